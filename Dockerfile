@@ -1,12 +1,12 @@
-# The bot alone, without what its tests need. Build: docker build -t pve-cluster-bot .
+# Runtime image, without test dependencies. Build: docker build -t pve-cluster-bot .
 # Run: docker run --read-only --tmpfs /tmp -v pve-cluster-bot:/data pve-cluster-bot   (config.toml, keys, known_hosts in /data)
-# A plain Debian with python3-venv does as well: --build-arg BASE=…
+# A Debian base image with python3-venv also works: --build-arg BASE=…
 ARG BASE=python:3.11-slim
 FROM ${BASE} AS build
 ENV UV_LINK_MODE=copy UV_PYTHON_DOWNLOADS=never PIP_DISABLE_PIP_VERSION_CHECK=1
 RUN python3 -m venv /uv && /uv/bin/pip install --no-cache-dir uv==0.13.9
 WORKDIR /app
-# The dependencies first: they change less often than the bot.
+# Install dependencies first, so that their layer stays cached.
 COPY pyproject.toml uv.lock README.md ./
 RUN /uv/bin/uv sync --locked --no-dev --extra postgres --extra pictures --no-install-project --compile-bytecode
 COPY bot ./bot

@@ -1,10 +1,10 @@
-# Everything a person runs here. `make` alone lists it.
+# Development tasks. Run `make` to list them.
 SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
 .DELETE_ON_ERROR:
 UV_VERSION := 0.13.9
-PYTHON ?= # of the virtual environment; empty: the distribution's, if it is new enough
+PYTHON ?= # interpreter for the virtual environment; defaults to the distribution's, if it is new enough
 export NO_MKDOCS_2_WARNING := 1
 BIN := .venv/bin
 # Lab nodes mostly wait, so more files run at once than in the other tiers.
@@ -12,18 +12,18 @@ LAB_WORKERS = $${WORKERS:-$$(($$(nproc) < 4 ? 2 * $$(nproc) + 1 : 8))}
 
 .PHONY: help setup demo docs test ci test-lab test-all check static image bench chaos pictures clean
 
-help: ## this list
+help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-9s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-setup: .venv/.synced ## the virtual environment with the locked dependencies
+setup: .venv/.synced ## create the virtual environment with the locked dependencies
 
-demo: setup ## simulated nodes, a local Slack and its page on this machine
+demo: setup ## start the demo: simulated nodes and a local Slack
 	$(BIN)/python -m bot demo
 
-docs: .venv/.docs ## the documentation as a site, in site/; to read it: python3 -m http.server --directory site
+docs: .venv/.docs ## build the documentation in site/; to serve it: python3 -m http.server --directory site
 	$(BIN)/mkdocs build --strict --quiet
 
-test: setup ## the fast tests: no root, system packages or retries
+test: setup ## run the fast tests: no root, system packages or retries
 	scripts/test --tier fast
 	@echo
 	@echo 'Not run by `make test` (as root, these install the Debian packages they need):'
@@ -31,38 +31,38 @@ test: setup ## the fast tests: no root, system packages or retries
 	@echo '  make test-lab K=remove   one action against real corosync, systemd and sshd (root only)'
 	@echo '  make test-all            everything, including all lab, browser and Slack SDK tests'
 
-check: static test ## the static checks and the fast tests
+check: static test ## run the static checks and the fast tests
 
-ci: setup ## what CI runs: `check`, integration tests and smoke tests
+ci: setup ## run the CI suite: `check`, integration tests and smoke tests
 	$(MAKE) --no-print-directory -j2 static .venv/.test-packages .venv/.docs
 	$(MAKE) --no-print-directory test
 	scripts/test --tier ci
 
-test-lab: setup .venv/.test-packages ## the lab tests; K=remove selects by name, like pytest -k
+test-lab: setup .venv/.test-packages ## run the lab tests; K=remove selects by name, like pytest -k
 	@$(BIN)/python -c 'from tests.lab.requirements import unavailable_reason; raise SystemExit((why := unavailable_reason()) and f"Cannot run the lab: {why}")'
 	WORKERS=$(LAB_WORKERS) scripts/test -m lab -k '$(K)' tests/lab tests/contract tests/chaos
 
-test-all: ci .venv/.peers ## every test this machine can run
+test-all: ci .venv/.peers ## run every test this machine supports
 	WORKERS=$(LAB_WORKERS) scripts/test --tier full
 
-image: setup .venv/.test-packages ## the image alone, built on a plain Debian and run read-only
+image: setup .venv/.test-packages ## build the container image on Debian and test it read-only
 	$(BIN)/pytest tests/lab/test_image.py
 
-bench: .venv/.bench ## the benchmarks; B="peers scale" selects by name
+bench: .venv/.bench ## run the benchmarks; B="peers scale" selects by name
 	$(BIN)/python -m benchmarks $(B)
 
-chaos: setup ## kill, stop and cut off bots at random, at length: nothing is run twice, lost, late or stuck
+chaos: setup ## run the long chaos test, which kills, pauses and disconnects bots at random
 	$(BIN)/python -m tests.chaos
 
-pictures: setup .venv/.test-packages ## the README's pictures anew, from those that the browser tests keep in dist/pictures
+pictures: setup .venv/.test-packages ## regenerate the README screenshots with the browser tests
 	$(BIN)/pytest tests/browser
 	cp dist/pictures/{status,approval}.png docs/
 
-clean: ## remove what these commands made
+clean: ## remove the virtual environment, build output and caches
 	rm -rf .venv site .pytest_cache .ruff_cache .mypy_cache .hypothesis .import_linter_cache tests/peers/node_modules
 	find . -name __pycache__ -type d -prune -exec rm -rf {} +
 
-static: setup ## ruff, mypy and the import contracts
+static: setup ## run ruff, mypy and the import contracts
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
 	$(BIN)/mypy
@@ -73,7 +73,7 @@ static: setup ## ruff, mypy and the import contracts
 	$(BIN)/python -m pip install --quiet --disable-pip-version-check uv==$(UV_VERSION)
 	touch $@
 
-# --inexact leaves pip and uv, which put the rest here.
+# --inexact keeps pip and uv installed.
 .venv/.synced: .venv/.uv-$(UV_VERSION) pyproject.toml uv.lock
 	VIRTUAL_ENV=$(CURDIR)/.venv $(BIN)/uv sync --quiet --locked --all-extras --inexact --compile-bytecode --python $(BIN)/python
 	touch $@

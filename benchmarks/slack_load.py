@@ -111,7 +111,9 @@ def _file(slack: LocalSlack, user: str, line: str) -> float:
 def _vote(slack: LocalSlack, user: str) -> float:
     card, started = _cards(slack, CHANNEL)[-1], time.perf_counter()
     slack.run(slack.acts.click(user, {"channel": CHANNEL, "ts": card.ts}, "approve", None, 0))
-    _wait(slack, lambda: any(one.ephemeral_to == user and "is counted" in one.text for one in slack.workspace.messages))
+    _wait(
+        slack, lambda: any(one.ephemeral_to == user and "is recorded" in one.text for one in slack.workspace.messages)
+    )
     return time.perf_counter() - started
 
 

@@ -1,4 +1,7 @@
-# Alert rules for Prometheus; docs/monitoring.md says what to do about each. The job of the bot is called pve-cluster-bot.
+# Prometheus alert rules for the scrape job pve-cluster-bot. See docs/monitoring.md for how to respond to each.
+#
+# Some alerts have a more conventional name in their `alias` label. Routes and silences can match either name, and
+# each condition has only one rule, so nothing pages twice. The rules use the metric names that every version exports.
 groups:
   - name: pve-cluster-bot
     rules:
@@ -7,80 +10,80 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: The bot on {{ $labels.instance }} does not answer
+          summary: The bot on {{ $labels.instance }} does not respond
       - alert: PveClusterBotNotReady
         expr: pve_cluster_bot_amiss{part=~"database|ledger|slack"} == 1
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: "Commands are not recorded or not answered by {{ $labels.instance }}: {{ $labels.part }}"
+          summary: "The bot on {{ $labels.instance }} cannot process commands: {{ $labels.part }}"
       - alert: PveClusterBotAmiss
         expr: pve_cluster_bot_amiss{part!~"database|ledger|slack"} == 1
         for: 10m
-        labels: { severity: warning }
+        labels: { severity: warning, alias: PveClusterBotComponentUnhealthy }
         annotations:
-          summary: "A part of the bot on {{ $labels.instance }} does not do its work: {{ $labels.part }}"
+          summary: "A component of the bot on {{ $labels.instance }} is unhealthy: {{ $labels.part }}"
       - alert: PveClusterBotOutcomeUnknown
         expr: pve_cluster_bot_requests{state="indeterminate"} > 0
         labels: { severity: critical }
         annotations:
-          summary: Nobody can tell what became of a run; its cluster takes no change until people have said so
+          summary: A run has an unknown outcome; its cluster is locked until it is resolved on the card
       - alert: PveClusterBotApprovedNotRun
         expr: min_over_time(pve_cluster_bot_requests{state="approved"}[1h]) > 0
         labels: { severity: warning }
         annotations:
-          summary: For an hour there has always been an approved request that does not run
+          summary: The queue of approved requests has not been empty for an hour
       - alert: PveClusterBotNotRecorded
         expr: increase(pve_cluster_bot_ack_seconds_count{recorded="no"}[10m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: Somebody was told that their command was not recorded
+          summary: A command could not be recorded
       - alert: PveClusterBotSlowAcks
         expr: histogram_quantile(0.95, sum by (instance, le) (rate(pve_cluster_bot_ack_seconds_bucket[15m]))) > 1
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: Slack waits for more than a second of the three that it grants
+          summary: The p95 acknowledgement time exceeds 1 s (Slack times out at 3 s)
       - alert: PveClusterBotFailed
         expr: >-
           increase(pve_cluster_bot_commands_total{outcome="failed"}[15m]) > 0
           or (pve_cluster_bot_commands_total{outcome="failed"} unless pve_cluster_bot_commands_total{outcome="failed"} offset 15m)
-        labels: { severity: warning }
+        labels: { severity: warning, alias: PveClusterBotCommandFailed }
         annotations:
-          summary: "A command failed because of a mistake in the bot: {{ $labels.action }}"
+          summary: "A command failed because of an internal error: {{ $labels.action }}"
       - alert: PveClusterBotMessagesWait
         expr: min_over_time(pve_cluster_bot_outbox_behind[10m]) > 0
-        labels: { severity: warning }
+        labels: { severity: warning, alias: PveClusterBotOutboxBacklog }
         annotations:
-          summary: For ten minutes there have always been messages that Slack did not take
+          summary: The Slack outbox has had a backlog for 10 minutes
       - alert: PveClusterBotFeedBehind
         expr: min_over_time(pve_cluster_bot_feed_behind[30m]) > 0
-        labels: { severity: warning }
+        labels: { severity: warning, alias: PveClusterBotFeedBacklog }
         annotations:
-          summary: "For half an hour a receiver has not had all events: {{ $labels.feed }}"
+          summary: "An audit feed has had a backlog for 30 minutes: {{ $labels.feed }}"
       - alert: PveClusterBotWatchOld
         expr: pve_cluster_bot_watch_age_seconds > 900
-        labels: { severity: warning }
+        labels: { severity: warning, alias: PveClusterBotWatchStale }
         annotations:
-          summary: "A watched cluster was not looked at for a quarter of an hour: {{ $labels.cluster }}"
+          summary: "The health watch has not polled a cluster for 15 minutes: {{ $labels.cluster }}"
       - alert: PveClusterBotNoConnections
         expr: pve_cluster_bot_database_connections{use="free"} == 0
         for: 2m
-        labels: { severity: warning }
+        labels: { severity: warning, alias: PveClusterBotDatabasePoolExhausted }
         annotations:
-          summary: The bot on {{ $labels.instance }} has used up its connections to the database
+          summary: The bot on {{ $labels.instance }} has exhausted its database connection pool
       - alert: PveClusterBotNotSigned
         expr: time() - pve_cluster_bot_checkpoint_timestamp_seconds > 7200
-        labels: { severity: warning }
+        labels: { severity: warning, alias: PveClusterBotCheckpointStale }
         annotations:
-          summary: The ledger was not signed for two hours
+          summary: No audit checkpoint has been signed for two hours
       - alert: PveClusterBotNotVerified
         expr: time() - pve_cluster_bot_verified_timestamp_seconds > 8 * 86400
         labels: { severity: warning }
         annotations:
-          summary: The whole ledger was not verified for more than a week, or never
+          summary: The audit log has not been fully verified in the last 8 days
       - alert: PveClusterBotConfigNotTaken
         expr: pve_cluster_bot_config_taken == 0
-        labels: { severity: warning }
+        labels: { severity: warning, alias: PveClusterBotConfigReloadFailed }
         annotations:
-          summary: The bot on {{ $labels.instance }} works with an older configuration than the file has
+          summary: Config reload failed on {{ $labels.instance }}; the previous config is still active

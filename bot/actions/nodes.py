@@ -211,19 +211,19 @@ def _data(node: NodeName, facts: Facts) -> dict[str, Json]:
 
 
 SAME_VERSIONS = Text(
-    en="{answered} of {nodes} nodes answered, and they run the same",
-    fr="{answered} nœuds sur {nodes} ont répondu et sont identiques",
+    en="{answered} of {nodes} nodes responded; versions match",
+    fr="Nœuds ayant répondu : {answered} sur {nodes} ; versions identiques",
 )
 DIFFER = Text(
-    en="{answered} of {nodes} nodes answered, and they differ",
-    fr="{answered} nœuds sur {nodes} ont répondu et diffèrent",
+    en="{answered} of {nodes} nodes responded; versions differ",
+    fr="Nœuds ayant répondu : {answered} sur {nodes} ; versions différentes",
 )
-NO_NODE_ANSWERED = Text(en="No node answered", fr="Aucun nœud n'a répondu")
+NO_NODE_ANSWERED = Text(en="No node responded", fr="Aucun nœud n'a répondu")
 DIFFERENT = Text(code="nodes.versions-differ", en="{what} differs: {views}", fr="{what} diffère : {views}")
 PVE = Text(en="The Proxmox VE version", fr="La version de Proxmox VE")
 COROSYNC = Text(en="The corosync version", fr="La version de corosync")
 CONFIG = Text(en="The config version", fr="La version de la configuration")
-UPGRADE = Text(en="Bring all nodes to the same version soon", fr="Amenez bientôt tous les nœuds à la même version")
+UPGRADE = Text(en="Upgrade all nodes to the same version soon", fr="Mettez rapidement tous les nœuds à la même version")
 NO_RELOAD = Text(
     en="Do not reload corosync.conf before the versions are equal (corosync-cfgtool(8))",
     fr="Ne rechargez pas corosync.conf avant que les versions soient égales (corosync-cfgtool(8))",
@@ -231,33 +231,33 @@ NO_RELOAD = Text(
 SEE_STATUS = Text(en="See: /pve-cluster status", fr="Voir : /pve-cluster status")
 CLOCK_OFF = Text(
     code="nodes.clock-offset",
-    en="The clock of {node} is off by {offset} against the bot's",
-    fr="L'horloge de {node} a un écart de {offset} avec celle du bot",
+    en="The clock of {node} differs from the bot's by {offset}",
+    fr="L'horloge de {node} diffère de {offset} de celle du bot",
 )
 SYNC = Text(
     en="On {node}: chronyc tracking, then repair the time source",
     fr="Sur {node} : chronyc tracking, puis réparez la source de temps",
 )
-RESTARTED = Text(
-    code="nodes.recently-booted", en="{node} started only {since} ago", fr="{node} a démarré il y a seulement {since}"
-)
+RESTARTED = Text(code="nodes.recently-booted", en="{node} booted {since} ago", fr="{node} a démarré il y a {since}")
 SEE_LOG = Text(
-    en="If nobody restarted it, a watchdog may have: /pve-cluster corosync log {node}",
-    fr="Si personne ne l'a redémarré, c'est peut-être un chien de garde : /pve-cluster corosync log {node}",
+    en="If the reboot was unplanned, the node may have been fenced: /pve-cluster corosync log {node}",
+    fr="Un redémarrage imprévu peut venir d'un fencing : /pve-cluster corosync log {node}",
 )
-UNREACHABLE = Text(code="nodes.no-answer", en="{node} gave no answer: {why}", fr="{node} n'a pas répondu : {why}")
+UNREACHABLE = Text(code="nodes.no-answer", en="{node} does not respond: {why}", fr="{node} ne répond pas : {why}")
 READ_FAILED = Text(
-    code="nodes.read-failed", en="{node} left something unsaid: {why}", fr="{node} n'a pas tout dit : {why}"
+    code="nodes.read-failed",
+    en="{node} returned incomplete data: {why}",
+    fr="{node} a renvoyé des données incomplètes : {why}",
 )
 UNKNOWN = Text(en="unknown", fr="inconnu")
 COLUMNS = (
     Text(en="Node", fr="Nœud"),
     Text(en="PVE", fr="PVE"),
     Text(en="corosync", fr="corosync"),
-    Text(en="Up for", fr="Allumé depuis"),
+    Text(en="Uptime", fr="Démarré depuis"),
     Text(en="Guests running", fr="Machines actives"),
     Text(en="Config", fr="Config"),
-    Text(en="Clock against the bot", fr="Horloge face au bot"),
+    Text(en="Clock offset", fr="Décalage d'horloge"),
 )
 
 ACTION = Action(
@@ -279,12 +279,15 @@ ACTION = Action(
         ),
     ),
     help=Text(
-        en="Asks every node: its package pve-manager, corosync -v, its kernel and uptime, /etc/pve/.members, its clock, and the guests as "
-        "the cluster file system lists them (.vmlist, .rrd). Nothing of it starts Perl, and all of it works without quorum. Guests are "
-        "running/total without templates. The clock is compared with the bot's, give or take half the time the question took.",
-        fr="Demande à chaque nœud : son paquet pve-manager, corosync -v, son noyau et sa durée, /etc/pve/.members, son heure, et les "
-        "machines telles que le système de fichiers du cluster les liste (.vmlist, .rrd). Rien n'y démarre Perl, et tout marche sans "
-        "quorum. Les "
-        "machines sont données actives/total, sans les modèles. L'heure est comparée à celle du bot, à la moitié du délai de la question près.",
+        en="Shows each node's pve-manager, corosync and kernel versions, uptime, config version, guests and clock. "
+        "Works without quorum.\n"
+        "\n"
+        "Guests are shown as running/total, excluding templates. The clock offset is relative to the bot and "
+        "accurate to half the round-trip time.",
+        fr="Affiche, par nœud, les versions de pve-manager, de corosync, du noyau et de la configuration, la durée "
+        "de fonctionnement, les invités et l'horloge. Fonctionne sans quorum.\n"
+        "\n"
+        "Les invités sont indiqués en actifs/total, hors modèles. Le décalage d'horloge est mesuré par rapport au "
+        "bot, à un demi-aller-retour près.",
     ),
 )

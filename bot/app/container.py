@@ -216,7 +216,7 @@ def _build_app_home(
 def _register_handlers(app: AsyncApp, services: ApprovalServices, receiver: CommandReceiver) -> None:
     """Register the Slack handlers for commands, buttons and forms."""
     flow, who = services.clerk.workflow, services.people.who
-    wizard = Wizard(app, receiver, flow.actions, services.ask, services.drafts)
+    wizard = Wizard(app, receiver, flow.actions, services.ask, services.drafts, flow.resolve_line)
     editor, filler = ConfEditor(app, receiver, flow, who), CommandFormHandler(app, receiver, flow, who)
     register_button_handlers(
         ButtonHandler(app, receiver, services.docket, who, services.judge, (wizard.open, editor.open, filler.open))

@@ -123,9 +123,11 @@ def delivery_error(outbox: store.SqlOutbox, channels: Iterable[str]) -> str | No
 def register_gauges(metrics: Metrics, engine: Engine, ready: Readiness, beside: BackgroundServices) -> None:
     """Make the gauges query their components on each scrape."""
     for part in COMPONENTS:
-        metrics.amiss.labels(part).set_function(partial(_is_unhealthy, ready, part))
+        for gauge in (metrics.component_unhealthy, metrics.amiss):
+            gauge.labels(part).set_function(partial(_is_unhealthy, ready, part))
     for one in beside.feeders:
-        metrics.feed_behind.labels(one.name).set_function(partial(feeds.backlog, one))
+        for gauge in (metrics.feed_backlog, metrics.feed_behind):
+            gauge.labels(one.name).set_function(partial(feeds.backlog, one))
     for name in beside.lookout.watched:
         metrics.watch_age.labels(name).set_function(partial(monitoring.age_s, beside.lookout, name))
     vitals = store.StoreMetrics(engine)
@@ -133,7 +135,8 @@ def register_gauges(metrics: Metrics, engine: Engine, ready: Readiness, beside: 
         metrics.requests.labels(state).set_function(_nan_on_error(partial(vitals.requests, state)))
     metrics.connections.labels("used").set_function(lambda: vitals.connections()[0])
     metrics.connections.labels("free").set_function(lambda: vitals.connections()[1])
-    metrics.outbox_behind.set_function(_nan_on_error(vitals.outbox_backlog))
+    for gauge in (metrics.outbox_backlog, metrics.outbox_behind):
+        gauge.set_function(_nan_on_error(vitals.outbox_backlog))
     metrics.verified_at.set_function(_nan_on_error(lambda: vitals.verified_us() / SECOND_US))
     is_signed = beside.notary is not None
     metrics.checkpoint_at.set_function(
@@ -159,10 +162,10 @@ def _nan_on_error(ask: Callable[[], float]) -> Callable[[], float]:
 
 CLOCK_BEHIND = Text(
     code="check.clock-behind",
-    en="The machine's clock is {seconds} s behind the last event of the ledger",
-    fr="L'horloge de la machine retarde de {seconds} s sur le dernier événement du registre",
+    en="The system clock is {seconds} s behind the last audit event",
+    fr="L'horloge système retarde de {seconds} s sur le dernier événement d'audit",
 )
 UNDELIVERED = Text(
-    en="The last message did not get into {channel}: {why}",
-    fr="Le dernier message n'est pas arrivé dans {channel} : {why}",
+    en="The last message to {channel} was not delivered: {why}",
+    fr="Le dernier message pour {channel} n'a pas été remis : {why}",
 )

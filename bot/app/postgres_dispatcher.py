@@ -107,11 +107,11 @@ class PostgresDispatcher:
         while not self._ending.is_set():
             try:
                 asyncio.run(self._work())
-                log.info("the worker ends")
+                log.info("worker stopping")
             except asyncio.CancelledError:
-                log.info("the worker ends before it worked")
+                log.info("worker stopped during startup")
             except Exception as error:  # noqa: BLE001 - the worker must survive any error
-                log.warning("the worker must start again", why=repr(error))
+                log.warning("restarting the worker", why=repr(error))
             self._ending.wait(self.again_s)
 
     async def _work(self) -> None:

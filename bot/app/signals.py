@@ -50,7 +50,7 @@ class ProcessSignals:
 
 
 def _force_exit() -> None:
-    log.warning("not all that was begun has ended: the next start goes on with it")
+    log.warning("shutdown timed out; unfinished work resumes at the next start")
     os._exit(0)
 
 

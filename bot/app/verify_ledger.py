@@ -48,7 +48,7 @@ def verify_database(url: str, trust: store.TrustSources, read: store.ProgressCal
         return Verification(EXIT_BROKEN, NOT_INTACT.format(problem=problem, rows=verdict.rows), problem)
     missing = state.guards_missing if isinstance(state, store.CurrentSchema) else ()
     if missing:
-        problem = f"guards are missing, altered or not of the bot: {', '.join(missing)}"
+        problem = f"database guards are missing, altered or unexpected: {', '.join(missing)}"
         return Verification(EXIT_BROKEN, TRIGGERS_MISSING.format(rows=verdict.rows, guards=", ".join(missing)), problem)
     summary = INTACT.format(rows=verdict.rows, anchors=len(trust.anchors) - len(verdict.excused))
     if verdict.unread:
@@ -98,39 +98,42 @@ def verify_in_subprocess(url: str, trust: store.TrustSources) -> Verification:
 
 
 INTACT = Text(
-    en="All {rows} events are as they were written, and so are checkpoints, requests, votes and steps; {anchors} anchors agree",
-    fr="Les {rows} événements sont tels qu'ils furent écrits, de même que points de contrôle, demandes, votes et étapes ; "
-    "{anchors} ancres concordent",
+    en="All {rows} events are intact, as are the checkpoints, requests, votes and steps. Matching anchors: {anchors}",
+    fr="Les {rows} événements sont intacts, ainsi que les points de contrôle, demandes, votes et étapes. Ancres "
+    "concordantes : {anchors}",
 )
 REST_INTACT = Text(
-    en="Events {first} to {last} are as they were written, and follow on what was signed of the {unread} before them, whose files "
-    "cannot be read where they were put: verify_audit.py verifies those wherever they are",
-    fr="Les événements {first} à {last} sont tels qu'ils furent écrits, et suivent ce qui fut signé des {unread} précédents, dont "
-    "les fichiers ne peuvent pas être lus où ils furent mis : verify_audit.py les vérifie où qu'ils soient",
+    en="Events {first} to {last} are intact and continue the signed chain of the {unread} archived events. The "
+    "archive files cannot be read at their recorded location: check them with verify_audit.py",
+    fr="Les événements {first} à {last} sont intacts et prolongent la chaîne signée des {unread} événements "
+    "archivés. Les archives sont illisibles à l'emplacement enregistré : vérifiez-les avec verify_audit.py",
 )
 EXCUSED = Text(
-    en="{said}. Not among them: anchors {anchors}, of what was lost with a database that was put back from a backup, as audit.recovered says",
-    fr="{said}. Sans compter les ancres {anchors}, de ce qui fut perdu avec une base venue d'une sauvegarde, comme le dit audit.recovered",
+    en="{said}. Skipped anchors {anchors}: they cover events lost in a restore from backup (see audit.recovered)",
+    fr="{said}. Ancres {anchors} ignorées : elles couvrent des événements perdus lors d'une restauration (voir "
+    "audit.recovered)",
 )
 COMPARE = Text(
-    en="{said}. Whose signature counts only the ledger itself says here: compare key {keys} with the one that you know",
-    fr="{said}. Seul le registre lui-même dit ici quelle signature compte : comparez la clé {keys} avec celle que vous connaissez",
+    en="{said}. The signing key comes from the audit log itself: compare key {keys} with your trusted copy",
+    fr="{said}. La clé de signature provient du journal d'audit lui-même : comparez la clé {keys} à votre copie "
+    "de confiance",
 )
 NOT_INTACT = Text(
-    en="The ledger is not as it was written: {problem}. The {rows} events before were read without a mistake",
-    fr="Le registre n'est pas tel qu'il fut écrit : {problem}. Les {rows} événements d'avant ont été lus sans erreur",
+    en="The audit log has been altered: {problem}. The preceding {rows} events were read without error",
+    fr="Le journal d'audit a été altéré : {problem}. Les {rows} événements précédents ont été lus sans erreur",
 )
 TRIGGERS_MISSING = Text(
-    en="All {rows} events are as they were written, but the database does not protect them: {guards} missing, altered or not of the bot",
-    fr="Les {rows} événements sont tels qu'ils furent écrits, mais la base ne les protège pas : {guards} absents, modifiés ou étrangers au bot",
+    en="All {rows} events are intact, but the database does not protect them: {guards} missing, altered or unexpected",
+    fr="Les {rows} événements sont intacts, mais la base ne les protège pas. Protections absentes, altérées ou "
+    "inattendues : {guards}",
 )
 WHAT_TO_DO = Text(
-    en="Keep a copy of the database as it is now, change nothing through the bot, and compare with the checkpoints that are kept "
-    "elsewhere: pve-cluster-bot audit verify, on the bot's server, takes them with --anchor",
-    fr="Gardez une copie de la base telle qu'elle est, ne changez rien par le bot, et comparez avec les points de contrôle gardés "
-    "ailleurs : pve-cluster-bot audit verify, sur le serveur du bot, les prend avec --anchor",
+    en="Keep a copy of the database and make no changes through the bot. To compare it with your external "
+    "checkpoints, run pve-cluster-bot audit verify with --anchor on the bot's server.",
+    fr="Conservez une copie de la base et ne modifiez rien via le bot. Pour la comparer à vos points de contrôle "
+    "externes, lancez pve-cluster-bot audit verify avec --anchor sur le serveur du bot.",
 )
 ENDED = Text(
-    en="The process that read the ledger was ended before it could tell: ask again",
-    fr="Le processus qui lisait le registre a été arrêté avant de pouvoir le dire : redemandez",
+    en="The verification process was terminated before it finished. Try again.",
+    fr="Le processus de vérification a été interrompu. Réessayez.",
 )

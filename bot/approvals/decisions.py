@@ -67,7 +67,7 @@ def decide(request: Request, act: Interaction, who: User, at_us: int, glass: Bre
     if not (who.is_member or _is_own_cli_cancel(request, act, who)):
         raise UserError(NOT_A_MEMBER[who.standing].format(name=who.name))
     if act.deed is not InteractionType.CANCEL:  # a requester may cancel even after losing access
-        _require_visible(request, who)
+        require_visible(request, who)
     if act.plan_hash and act.plan_hash != request.plan_hash:
         raise UserError(PLAN_MISMATCH)
     require_short(act.typed, act.statement, act.reason)
@@ -80,7 +80,8 @@ def _is_own_cli_cancel(request: Request, interaction: Interaction, user: User) -
     return is_own and interaction.deed is InteractionType.CANCEL
 
 
-def _require_visible(request: Request, user: User) -> None:
+def require_visible(request: Request, user: User) -> None:
+    """Raise `UserError` unless the user may see the request."""
     if not check_membership(lambda candidate: can_view(candidate, request.demand), user):
         raise UserError(ACCESS_DENIED.format(id=request.id, groups=describe_viewers(request.demand)))
 
@@ -299,97 +300,114 @@ _HANDLERS: Mapping[InteractionType, DecisionHandler] = {
 
 NOT_A_MEMBER: Mapping[MembershipStatus, Text] = {
     MembershipStatus.GUEST: Text(
-        en="{name} is a guest in this workspace: only full members decide",
-        fr="{name} est un invité de cet espace de travail : seuls les membres à part entière décident",
+        en="{name} is a guest in this workspace. Only full members can act on requests.",
+        fr="{name} a un compte invité dans cet espace de travail. Seuls les membres à part entière peuvent agir sur "
+        "les demandes.",
     ),
     MembershipStatus.INVITED: Text(
-        en="{name} has not joined this workspace yet: accept the invitation first",
-        fr="{name} n'a pas encore rejoint cet espace de travail : acceptez d'abord l'invitation",
+        en="{name} has not joined this workspace yet. Accept the invitation first.",
+        fr="{name} n'a pas encore rejoint cet espace de travail. Acceptez d'abord l'invitation.",
     ),
     MembershipStatus.BOT: Text(
-        en="{name} is a bot: only people decide", fr="{name} est un bot : seules des personnes décident"
+        en="{name} is a bot. Bots cannot act on requests.",
+        fr="{name} est un bot. Les bots ne peuvent pas agir sur les demandes.",
     ),
-    MembershipStatus.DEACTIVATED: Text(
-        en="The account of {name} is deactivated", fr="Le compte de {name} est désactivé"
-    ),
+    MembershipStatus.DEACTIVATED: Text(en="{name}'s account is deactivated", fr="Le compte de {name} est désactivé"),
     MembershipStatus.EXTERNAL: Text(
-        en="{name} belongs to another organisation: only our own members decide",
-        fr="{name} appartient à une autre organisation : seuls nos propres membres décident",
+        en="{name} belongs to another organization. Only members of this workspace can act on requests.",
+        fr="{name} appartient à une autre organisation. Seuls les membres de cet espace de travail peuvent agir sur "
+        "les demandes.",
     ),
     MembershipStatus.OPERATOR: Text(
-        en="At the shell nobody can prove who they are to Slack: {name}, decide in Slack",
-        fr="Au shell, personne ne prouve à Slack qui il est : {name}, décidez dans Slack",
+        en="The shell cannot verify {name}'s Slack identity. Use the request's card in Slack.",
+        fr="Le shell ne permet pas de vérifier l'identité Slack de {name}. Utilisez la carte de la demande dans Slack.",
     ),
     MembershipStatus.UNMAPPED: Text(
-        en="The login {name} is not in [people] of the configuration, so it may only read",
-        fr="Le compte système {name} n'est pas dans [people] de la configuration : il peut seulement lire",
+        en="The login {name} is not in [people] in the config, so it has read-only access",
+        fr="L'identifiant {name} ne figure pas dans la section [people] de la configuration : son accès est en "
+        "lecture seule",
     ),
 }
 ACCESS_DENIED = Text(
-    en="Request {id} is closed to you: only members of {groups} decide about it",
-    fr="La demande {id} vous est fermée : seuls les membres de {groups} en décident",
+    en="Request {id} is restricted to members of {groups}",
+    fr="La demande {id} est réservée aux membres de {groups}",
 )
 BECAUSE = Text(en=": {reason}", fr=" : {reason}")
-COUNTED = Text(en="Your vote is counted", fr="Votre voix est comptée")
-DENIED = Text(en="Denied: it will not run", fr="Rejetée : elle ne sera pas exécutée")
+COUNTED = Text(en="Your decision is recorded", fr="Votre décision est enregistrée")
+DENIED = Text(en="Denied. The request will not run.", fr="Demande rejetée. Elle ne sera pas exécutée.")
 DENIED_BY = Text(en="Denied by {name} ({account}){because}", fr="Rejetée par {name} ({account}){because}")
 EXPLAINED = Text(en="Your reason is recorded", fr="Votre raison est enregistrée")
-CANCELLED = Text(en="Cancelled: it will not run", fr="Annulée : elle ne sera pas exécutée")
+CANCELLED = Text(en="Cancelled. The request will not run.", fr="Demande annulée. Elle ne sera pas exécutée.")
 CANCELLED_BY = Text(en="Cancelled by {name} ({account}){because}", fr="Annulée par {name} ({account}){because}")
-STOPPED = Text(en="Stopped: nothing of it was started", fr="Arrêtée : rien n'en a été lancé")
+STOPPED = Text(en="Stopped. No step was started.", fr="Demande arrêtée. Aucune étape n'a été lancée.")
 STOPPED_BY = Text(en="Stopped by {name} ({account}){because}", fr="Arrêtée par {name} ({account}){because}")
 STOPPING = Text(
-    en="It stops before its next step; the step that runs now cannot be called back",
-    fr="Elle s'arrête avant l'étape suivante ; l'étape en cours ne peut être rappelée",
+    en="The request stops before its next step. The current step cannot be interrupted.",
+    fr="La demande s'arrêtera avant l'étape suivante. L'étape en cours ne peut pas être interrompue.",
 )
 BREAK_GLASS_USED = Text(
-    en="Glass broken: it runs now, and everybody was told", fr="Bris de glace : elle s'exécute, et tous sont avertis"
+    en="Break-glass used. The request runs now, and an alert was sent.",
+    fr="Bris de glace utilisé. La demande s'exécute maintenant et une alerte a été envoyée.",
 )
 BREAK_GLASS_BY = Text(
     en="Break-glass by {name} ({account}){because}", fr="Bris de glace par {name} ({account}){because}"
 )
 REVIEWED = Text(en="Reviewed: break-glass can be used again", fr="Examiné : le bris de glace peut resservir")
-CONFIRMED_RAN = Text(en="It did run, say {names}", fr="Elle a bien été exécutée, disent {names}")
-CONFIRMED_NOT_RUN = Text(en="It did not run, say {names}", fr="Elle n'a pas été exécutée, disent {names}")
+CONFIRMED_RAN = Text(en="{names} confirmed that the step ran", fr="Exécution de l'étape confirmée par {names}")
+CONFIRMED_NOT_RUN = Text(
+    en="{names} confirmed that the step did not run", fr="Non-exécution de l'étape confirmée par {names}"
+)
 SELF_APPROVAL = Text(
     en="Someone else must approve your request, whichever account you use",
     fr="Quelqu'un d'autre doit approuver votre demande, quel que soit votre compte",
 )
-NOT_ELIGIBLE = Text(en="This takes: {groups}", fr="Il faut pour cela : {groups}")
-ALREADY_VOTED = Text(en="You have said so already: it counts once", fr="Vous l'avez déjà dit : cela compte une fois")
-NOT_YOURS = Text(en="Only who asked for it can cancel it", fr="Seul son demandeur peut l'annuler")
-NOT_YOUR_DENIAL = Text(en="Only who denied it can say why", fr="Seul qui l'a rejetée peut dire pourquoi")
+NOT_ELIGIBLE = Text(
+    en="You are not an approver of this request. It needs: {groups}",
+    fr="Vous ne faites pas partie des approbateurs de cette demande. Il faut : {groups}",
+)
+ALREADY_VOTED = Text(
+    en="Your decision was already recorded and counts once",
+    fr="Votre décision a déjà été enregistrée et ne compte qu'une fois",
+)
+NOT_YOURS = Text(en="Only the requester can cancel this request", fr="Seul le demandeur peut annuler cette demande")
+NOT_YOUR_DENIAL = Text(
+    en="Only the person who denied this request can add a reason",
+    fr="Seule la personne qui a rejeté cette demande peut ajouter un motif",
+)
 TOO_LATE = Text(en="Too late: this request is {state}", fr="Trop tard : cette demande est {state}")
-RUNNING_NOW = Text(en="Too late: it is running", fr="Trop tard : elle est en cours")
+RUNNING_NOW = Text(en="Too late: this request is running", fr="Trop tard : cette demande est en cours d'exécution")
 OUTCOME_UNKNOWN = Text(
-    en="It was started and its outcome is not known: look at the node, then say whether it did",
-    fr="Elle a été lancée et son issue n'est pas connue : regardez le nœud, puis dites si elle a eu lieu",
+    en="This request started, but its outcome is unknown. Check the node, then confirm whether the step ran.",
+    fr="Cette demande a démarré, mais son résultat est inconnu. Vérifiez le nœud, puis indiquez si l'étape a été "
+    "exécutée.",
 )
 LAST_STEP_STARTED = Text(
-    en="Its last step has been started: there is no way back",
-    fr="Sa dernière étape est lancée : il n'y a plus de retour",
+    en="The last step has already started and cannot be stopped",
+    fr="La dernière étape a déjà démarré et ne peut pas être arrêtée",
 )
 PLAN_MISMATCH = Text(
-    en="What you were shown is not this plan: open its card again with /pve-cluster requests",
-    fr="Ce qui vous a été montré n'est pas ce plan : rouvrez sa carte avec /pve-cluster requests",
+    en="The plan you saw does not match this request. Reopen the card with /pve-cluster requests",
+    fr="Le plan affiché ne correspond pas à cette demande. Rouvrez la carte avec /pve-cluster requests",
 )
 CONFIRMATION_REQUIRED = Text(en="Type “{word}” to confirm", fr="Tapez « {word} » pour confirmer")
 ATTESTATION_REQUIRED = Text(en="An answer is needed: {question}", fr="Il faut une réponse : {question}")
 OUTSIDE_WINDOW = Text(
-    en="This may be approved and run only at: {hours}", fr="Ceci ne s'approuve et ne s'exécute que : {hours}"
+    en="This request can be approved and run only during: {hours}",
+    fr="Cette demande ne peut être approuvée et exécutée que sur ces plages horaires : {hours}",
 )
 RUN_OUTSIDE_WINDOW = Text(
-    en="Not now: it runs {minutes} min after its approval, and may run only at: {hours}",
-    fr="Pas maintenant : elle s'exécute {minutes} min après son approbation, et seulement : {hours}",
+    en="Cannot approve now. The request would run {minutes} min after approval, outside the allowed hours: {hours}",
+    fr="Approbation impossible pour le moment. La demande s'exécuterait {minutes} min plus tard, hors des plages "
+    "autorisées : {hours}",
 )
 BREAK_GLASS_DISABLED = Text(en="Break-glass is not configured", fr="Le bris de glace n'est pas configuré")
 BREAK_GLASS_FORBIDDEN = Text(
-    en="Break-glass is for requesters who are members of {group}, on their own request",
-    fr="Le bris de glace est pour les demandeurs membres de {group}, sur leur propre demande",
+    en="Only members of {group} can use break-glass, and only on their own requests",
+    fr="Le bris de glace est réservé aux membres de {group}, pour leurs propres demandes",
 )
 UNREVIEWED = Text(
-    en="The last break-glass ({id}) waits for its review: no other one until then",
-    fr="Le dernier bris de glace ({id}) attend son examen : pas d'autre d'ici là",
+    en="Break-glass is unavailable until its last use ({id}) has been reviewed",
+    fr="Le bris de glace est indisponible tant que sa dernière utilisation ({id}) n'a pas été examinée",
 )
 BREAK_GLASS_NEEDS_REASON = Text(en="Break-glass needs a reason", fr="Le bris de glace exige une raison")
 NOTHING_TO_REVIEW = Text(en="There is nothing to review here", fr="Il n'y a rien à examiner ici")

@@ -76,24 +76,29 @@ TERMINAL_EVENTS = frozenset(STATE_EVENTS[state] for state in State if state not 
 
 
 INVALID_MAC = Text(
-    en="What the ledger says of it has not this bot's stamp: somebody wrote to the database, or audit.key is another one "
-    "since. If it is the key, ask again; else find out who",
-    fr="Ce que le registre en dit n'a pas le tampon de ce bot : quelqu'un a écrit dans la base, ou audit.key a changé "
-    "depuis. Si c'est la clé, redemandez ; sinon, cherchez qui",
+    en="The request's audit log entries failed authentication. If audit.key was changed, submit the request "
+    "again. Otherwise the database was modified outside the bot: investigate.",
+    fr="L'authentification des entrées du journal d'audit de cette demande a échoué. Si audit.key a changé, "
+    "refaites la demande. Sinon, la base de données a été modifiée en dehors du bot : recherchez-en "
+    "l'origine.",
 )
 NEVER_CREATED = Text(
-    en="The ledger knows of no such request: somebody wrote to the database. Find out who",
-    fr="Le registre ne connaît pas cette demande : quelqu'un a écrit dans la base. Cherchez qui",
+    en="The audit log has no record of this request. The database was modified outside the bot: investigate.",
+    fr="Cette demande est absente du journal d'audit. La base de données a été modifiée en dehors du bot : "
+    "recherchez-en l'origine.",
 )
 PLAN_MISMATCH = Text(
-    en="The plan in the database is not the one in the ledger: somebody changed it. Find out who",
-    fr="Le plan dans la base n'est pas celui du registre : quelqu'un l'a modifié. Cherchez qui",
+    en="The stored plan does not match the audit log. The database was modified outside the bot: investigate.",
+    fr="Le plan enregistré ne correspond pas au journal d'audit. La base de données a été modifiée en dehors du "
+    "bot : recherchez-en l'origine.",
 )
 VOTE_NOT_RECORDED = Text(
-    en="The ledger knows of no approval by {names}: somebody wrote to the database. Find out who",
-    fr="Le registre ne connaît aucune approbation de {names} : quelqu'un a écrit dans la base. Cherchez qui",
+    en="The audit log has no approval by {names}. The database was modified outside the bot: investigate.",
+    fr="Le journal d'audit ne contient aucune approbation de {names}. La base de données a été modifiée en "
+    "dehors du bot : recherchez-en l'origine.",
 )
 STATE_MISMATCH = Text(
-    en="The ledger does not know that it was approved, or has come so far: somebody wrote to the database. Find out who",
-    fr="Le registre ne sait pas qu'elle fut approuvée, ou en est là : quelqu'un a écrit dans la base. Cherchez qui",
+    en="The request's state does not match the audit log. The database was modified outside the bot: investigate.",
+    fr="L'état de la demande ne correspond pas au journal d'audit. La base de données a été modifiée en dehors "
+    "du bot : recherchez-en l'origine.",
 )

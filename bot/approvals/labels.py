@@ -23,18 +23,18 @@ SEVERITY_LABELS: Mapping[Severity, Text] = {
 }
 STATE_LABELS: Mapping[State, Text] = {
     State.PENDING: Text(en="waiting for approval", fr="en attente d'approbation"),
-    State.APPROVED: Text(en="approved, in line to run", fr="approuvée, en file d'attente"),
+    State.APPROVED: Text(en="approved and queued", fr="approuvée, en file d'attente"),
     State.RUNNING: Text(en="running", fr="en cours"),
-    State.SUCCEEDED: Text(en="done", fr="faite"),
-    State.FAILED: Text(en="failed", fr="échouée"),
-    State.ABORTED: Text(en="stopped on the way", fr="arrêtée en route"),
+    State.SUCCEEDED: Text(en="done", fr="terminée"),
+    State.FAILED: Text(en="failed", fr="en échec"),
+    State.ABORTED: Text(en="aborted", fr="interrompue"),
     State.DENIED: Text(en="denied", fr="rejetée"),
     State.CANCELLED: Text(en="cancelled by the requester", fr="annulée par le demandeur"),
     State.EXPIRED: Text(en="expired", fr="expirée"),
-    State.SUPERSEDED: Text(en="overtaken by other facts", fr="dépassée par les faits"),
-    State.INDETERMINATE: Text(en="of unknown outcome", fr="d'issue inconnue"),
-    State.RECONCILED: Text(en="settled by people", fr="tranchée par des personnes"),
-    State.REFUSED: Text(en="refused by a check", fr="refusée par un contrôle"),
+    State.SUPERSEDED: Text(en="superseded", fr="caduque"),
+    State.INDETERMINATE: Text(en="in an unknown state", fr="dans un état inconnu"),
+    State.RECONCILED: Text(en="resolved manually", fr="résolue manuellement"),
+    State.REFUSED: Text(en="blocked by a check", fr="bloquée par une vérification"),
 }
 # For accessibility, always show an icon together with its label.
 STATE_ICONS: Mapping[State, str] = {

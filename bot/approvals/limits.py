@@ -38,14 +38,15 @@ def require_approvable_in_time(request: Request) -> None:
 
 
 OUTSIDE_WINDOW = Text(
-    en="Nobody may approve this before it would expire: that is allowed only at {hours}. Ask for it again then",
-    fr="Personne ne peut l'approuver avant son expiration : ce n'est permis que {hours}. Redemandez-la alors",
+    en="This request would expire before it could be approved. Submit it during the allowed hours: {hours}",
+    fr="Cette demande expirerait avant de pouvoir être approuvée. Refaites-la pendant les plages autorisées : {hours}",
 )
 ALREADY_PENDING = Text(
-    en="The same waits for approval already, as request {id}. Its card: /pve-cluster requests {id}",
-    fr="La même attend déjà d'être approuvée : demande {id}. Sa carte : /pve-cluster requests {id}",
+    en="The same change is already pending as request {id}. Show it with /pve-cluster requests {id}",
+    fr="Ce changement est déjà en attente dans la demande {id}. Pour l'afficher : /pve-cluster requests {id}",
 )
 TOO_MANY = Text(
-    en="{number} of your requests wait already: have them decided, or cancel some (/pve-cluster requests mine)",
-    fr="{number} de vos demandes attendent déjà : faites-les décider, ou annulez-en (/pve-cluster requests mine)",
+    en="You already have {number} pending requests. Cancel one or wait for a decision (/pve-cluster requests mine).",
+    fr="Vous avez déjà {number} demandes en attente. Annulez-en une ou attendez une décision (/pve-cluster "
+    "requests mine).",
 )

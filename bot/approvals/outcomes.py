@@ -68,44 +68,45 @@ def transition_for_removed_cluster(request: Request) -> Transition:
 
 
 STEP_FAILED = Text(
-    en="Step {number} on {node} ended with exit code {exit}; the rest was not started",
-    fr="L'étape {number} sur {node} s'est terminée avec le code {exit} ; la suite n'a pas été lancée",
+    en="Step {number} on {node} failed with exit code {exit}. No later step was started.",
+    fr="L'étape {number} sur {node} a échoué avec le code de sortie {exit}. Les étapes suivantes n'ont pas été "
+    "lancées.",
 )
 STEP_MARKER_MISSING = Text(
-    en="Step {number} on {node} ended without a word of success, its exit code {exit} proves nothing; "
-    "the rest was not started",
-    fr="L'étape {number} sur {node} s'est terminée sans annoncer de succès, son code {exit} ne prouve rien ; "
-    "la suite n'a pas été lancée",
+    en="Step {number} on {node} exited with code {exit} but did not report success. No later step was started.",
+    fr="L'étape {number} sur {node} s'est terminée avec le code {exit} sans confirmer sa réussite. Les étapes "
+    "suivantes n'ont pas été lancées.",
 )
 STEP_TOO_SLOW = Text(
-    en="Step {number} on {node} was killed or ran out of time; the rest was not started",
-    fr="L'étape {number} sur {node} a été tuée ou a dépassé son délai ; la suite n'a pas été lancée",
+    en="Step {number} on {node} was killed or timed out. No later step was started.",
+    fr="L'étape {number} sur {node} a été tuée ou a dépassé son délai. Les étapes suivantes n'ont pas été lancées.",
 )
 STEP_REFUSED = Text(
-    en="{node} refused step {number}, so it never ran: the facts are not those approved, or its clock is off",
-    fr="{node} a refusé l'étape {number}, qui n'a donc pas eu lieu : les faits ne sont plus ceux approuvés, "
-    "ou son horloge est fausse",
+    en="{node} refused step {number}, so it never ran: a precondition failed, or the node's clock is wrong",
+    fr="{node} a refusé l'étape {number}, qui n'a donc pas été exécutée : une précondition n'est pas remplie, ou "
+    "l'horloge du nœud est déréglée",
 )
 STEP_NOT_STARTED = Text(
-    en="Step {number} was not started on {node}: it never ran, nor can it any more. Ask again",
-    fr="L'étape {number} n'a pas été lancée sur {node} : elle n'a jamais eu lieu et ne le peut plus. Redemandez",
+    en="Step {number} was not started on {node} and can no longer run. Submit the request again.",
+    fr="L'étape {number} n'a pas été lancée sur {node} et ne peut plus l'être. Refaites la demande.",
 )
 STEP_UNKNOWN = Text(
-    en="Nobody can tell whether step {number} ran on {node}: look there, then say so below",
-    fr="Personne ne peut dire si l'étape {number} a eu lieu sur {node} : regardez, puis dites-le ci-dessous",
+    en="The bot cannot tell whether step {number} ran on {node}. Check the node, then confirm on the card.",
+    fr="Le bot ne peut pas déterminer si l'étape {number} a été exécutée sur {node}. Vérifiez le nœud, puis "
+    "répondez sur la carte.",
 )
 STOPPED = Text(en="Stopped by {name} before step {number}", fr="Arrêtée par {name} avant l'étape {number}")
 CLUSTER_REMOVED_MID_STEP = Text(
-    en="{cluster} is no longer configured, so nobody can tell whether step {number} ran: look on {node}, "
-    "then say so below",
-    fr="{cluster} n'est plus configuré, donc personne ne peut dire si l'étape {number} a eu lieu : regardez sur {node}, "
-    "puis dites-le ci-dessous",
+    en="{cluster} is no longer configured, so the bot cannot tell whether step {number} ran. Check {node}, then "
+    "confirm on the card.",
+    fr="{cluster} n'est plus configuré : le bot ne peut pas déterminer si l'étape {number} a été exécutée. "
+    "Vérifiez {node}, puis répondez sur la carte.",
 )
 CLUSTER_REMOVED = Text(
     en="{cluster} is no longer configured: {done} of {all} steps ran, and no other was started",
     fr="{cluster} n'est plus configuré : {done} étapes sur {all} ont eu lieu, et aucune autre n'a été lancée",
 )
 NOT_CONFIRMED = Text(
-    en="Counted as failed, for nobody could see that it worked. {what}",
-    fr="Comptée comme échouée, car personne n'a pu voir que cela a marché. {what}",
+    en="Marked as failed because the result could not be verified. {what}",
+    fr="Demande considérée en échec, car son résultat n'a pas pu être vérifié. {what}",
 )

@@ -116,7 +116,7 @@ def next_state(state: State, move: Trigger) -> State:
     try:
         return TRANSITIONS[state][move]
     except KeyError:
-        raise IllegalTransitionError(f"{move} in {state}") from None
+        raise IllegalTransitionError(f"{move} is not allowed in state {state}") from None
 
 
 class Verdict(StrEnum):

@@ -194,13 +194,15 @@ COUNT_OF_GROUP = Text(en="{count} of: {group}", fr="{count} parmi : {group}")
 RESTRICTED_TO = Text(en="{needed} (only members of: {groups})", fr="{needed} (seulement des membres de : {groups})")
 AND = Text(en="{one} and {other}", fr="{one} et {other}")
 CONTAINS_SECRET = Text(
-    en="There is a password, a token or a key in your words, and they would stay in the ledger for ever: say it without",
-    fr="Vos mots contiennent un mot de passe, un jeton ou une clé, et resteraient pour toujours dans le registre : dites-le sans",
+    en="Your input appears to contain a password, token or key, which would stay in the audit log permanently. "
+    "Remove it and try again.",
+    fr="Votre saisie semble contenir un mot de passe, un jeton ou une clé, qui resterait définitivement dans le "
+    "journal d'audit. Retirez ce secret et réessayez.",
 )
 REASON_REQUIRED = Text(
-    en='The policy wants a reason: add --reason "…"', fr='La politique veut une raison : ajoutez --reason "…"'
+    en='The policy requires a reason: add --reason "…"', fr='La politique exige un motif : ajoutez --reason "…"'
 )
 TICKET_REQUIRED = Text(
-    en="The policy wants a ticket of the form {pattern}: add --ticket …",
-    fr="La politique veut un ticket de la forme {pattern} : ajoutez --ticket …",
+    en="The policy requires a ticket matching {pattern}: add --ticket …",
+    fr="La politique exige un ticket au format {pattern} : ajoutez --ticket …",
 )

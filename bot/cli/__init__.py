@@ -6,7 +6,7 @@ Exit codes: 0 success, 1 refused or failed, 2 usage error, 3 outcome unknown.
 from __future__ import annotations
 
 import sys
-from typing import NoReturn
+from typing import Annotated, NoReturn
 
 import typer
 
@@ -25,8 +25,9 @@ from bot.cli import (
     db,
     do,
     serve,
+    sudoers,
 )
-from bot.cli.output import language, print_json, print_stderr
+from bot.cli.output import language, message_keys, print_json, print_stderr
 from bot.cli.progress import notice_if_slow
 from bot.config.loader import ConfigError
 from bot.core.action import NodeUnreachableError
@@ -52,8 +53,27 @@ app.add_typer(audit.app, name="audit")
 app.command()(serve.serve)
 app.command()(serve.demo)
 app.command()(notice_if_slow()(check.check))
-app.command()(do.do)
+app.command(cls=do.DoCommand)(do.do)
 app.command()(serve.manifest)
+app.command()(sudoers.sudoers)
+
+
+def _print_version(requested: bool) -> None:  # noqa: FBT001 - called by Typer
+    if requested:
+        from importlib.metadata import version  # deferred for faster startup
+
+        typer.echo(f"pve-cluster-bot {version('pve-cluster-bot')}")
+        raise typer.Exit
+
+
+@app.callback()
+def _global_options(
+    *,
+    _version: Annotated[
+        bool, typer.Option("--version", callback=_print_version, is_eager=True, help="Show the version and exit.")
+    ] = False,
+) -> None:
+    pass
 
 
 def main(argv: list[str] | None = None) -> None:
@@ -74,7 +94,7 @@ def _refuse(words: list[str], *reasons: Text, code: int = 1) -> NoReturn:
     """Print the errors and exit. With `--json`, stdout still gets exactly one object."""
     message = [reason.render(language()) for reason in reasons]
     if asks_for_json(words):
-        print_json({"ok": False, "said": "\n".join(message)})
+        print_json({"ok": False, **message_keys("\n".join(message))})
     for line in message:
         print_stderr(line)
     sys.exit(code)

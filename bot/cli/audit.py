@@ -17,14 +17,14 @@ from bot.cli.audit_list import COLUMNS, EVENTS, list_, select_events
 from bot.cli.audit_output import load_outputs, print_outputs
 from bot.cli.do import shell_account
 from bot.cli.options import AsJson, ConfigFile, EventSelector, LimitOption
-from bot.cli.output import language, print_json, print_report, print_stderr
+from bot.cli.output import language, message_keys, print_json, print_report, print_stderr
 from bot.core.action import Finding, Json, Report, Severity, Table
 from bot.core.i18n import Text, UserError, replace_surrogates
 from bot.core.names import truncate
 from bot.services.audit.args import Filter, ListArgs
 from bot.store import LedgerRow
 
-app = typer.Typer(help="Read the ledger of everything that happened.", no_args_is_help=True)
+app = typer.Typer(help="Search, verify, export and prune the audit log.", no_args_is_help=True)
 MAX_EVENTS = 10_000
 MAX_DETAIL_LENGTH = 300  # per history line; `audit show SEQ` has the full text
 
@@ -38,7 +38,7 @@ def show(
     what: EventSelector,
     limit: LimitOption = 50,
     *,
-    output: Annotated[bool, typer.Option("--output", help="All that its steps printed, instead.")] = False,
+    output: Annotated[bool, typer.Option("--output", help="Show the full output of the steps instead.")] = False,
     as_json: AsJson = False,
 ) -> None:
     """Show an event, matching events or a request's history in full. Exit code 1 if any event was altered."""
@@ -75,10 +75,14 @@ def _rows(session: base.LedgerSession, what: list[str], limit: int) -> tuple[lis
     return session.ledger.page(request=what[0], limit=MAX_EVENTS), f"show {what[0]}"
 
 
+def _problem_keys(problems: list[str]) -> dict[str, Json]:
+    return {"message": "\n".join(problems), "said": [*problems]} if problems else {}
+
+
 def _print_events(rows: list[LedgerRow], problems: Mapping[int, str], *, as_json: bool) -> None:
     altered = [ALTERED.format(seq=seq, problem=problem).render(language()) for seq, problem in problems.items()]
     if as_json:
-        message: dict[str, Json] = {"said": [*altered]} if altered else {}
+        message = _problem_keys(altered)
         print_json({"ok": not altered, **message, "events": [_event_with_hashes(row) for row in rows]})
         return
     for row in rows:
@@ -90,7 +94,7 @@ def _print_events(rows: list[LedgerRow], problems: Mapping[int, str], *, as_json
 def _print_history(request: str, rows: list[LedgerRow], problems: Mapping[int, str], *, as_json: bool) -> None:
     altered = [ALTERED.format(seq=seq, problem=problem) for seq, problem in problems.items()]
     if as_json:
-        message: dict[str, Json] = {"said": [why.render(language()) for why in altered]} if altered else {}
+        message = _problem_keys([why.render(language()) for why in altered])
         print_json({"ok": not altered, **message, "request": request, "events": [_event(row) for row in rows]})
         return
     findings = tuple(Finding(Severity.BAD, why) for why in altered)
@@ -133,7 +137,9 @@ def _command_line(plan: object) -> str:
 def _print_one(row: LedgerRow, problem: str | None, *, as_json: bool) -> None:
     why = ALTERED.format(seq=row.seq, problem=problem) if problem else None
     if as_json:
-        print_json({"ok": why is None, **({"said": why.render(language())} if why else {}), **_event_with_hashes(row)})
+        print_json(
+            {"ok": why is None, **(message_keys(why.render(language())) if why else {}), **_event_with_hashes(row)}
+        )
         return
     typer.echo(_format_json(row))
     if why:
@@ -161,16 +167,20 @@ def _format_time(at_us: int) -> str:
 
 
 ONE_OR_FILTERS = Text(
-    en="one number, one request, or filters only", fr="un seul numéro, une seule demande, ou seulement des filtres"
+    en="expected one event number, one request ID, or only filters",
+    fr="indiquez un numéro d'événement, un ID de demande ou uniquement des filtres",
 )
 HISTORY = Text(
     en="Request {request}: {count} {count:event|events}", fr="Demande {request} : {count} {count:événement|événements}"
 )
-NO_SUCH_EVENT = Text(en="The ledger has no event {what}", fr="Le registre n'a pas d'événement {what}")
-NO_SUCH_REQUEST = Text(en="The ledger knows no request {what}", fr="Le registre ne connaît pas de demande {what}")
+NO_SUCH_EVENT = Text(en="The audit log has no event {what}", fr="Le journal d'audit ne contient pas d'événement {what}")
+NO_SUCH_REQUEST = Text(
+    en="The audit log has no request {what}", fr="Le journal d'audit ne contient pas de demande {what}"
+)
 ALTERED = Text(
     code="audit.request-event-altered",
-    en="Event {seq} is not as it was written: {problem}. All of the ledger: pve-cluster-bot check --config F",
-    fr="L'événement {seq} n'est pas tel qu'il fut écrit : {problem}. Tout le registre : pve-cluster-bot check --config F",
+    en="Event {seq} was altered: {problem}. Check the whole audit log with pve-cluster-bot audit verify.",
+    fr="L'événement {seq} a été altéré : {problem}. Vérifiez tout le journal d'audit avec pve-cluster-bot audit "
+    "verify.",
 )
-HISTORY_COLUMNS = (*COLUMNS[:4], COLUMNS[6], Text(en="Particulars", fr="Détails"))
+HISTORY_COLUMNS = (*COLUMNS[:4], COLUMNS[6], Text(en="Details", fr="Détails"))

@@ -28,10 +28,10 @@ NO_LIMIT = 2**62  # no scan limit in the shell
 
 def chart(
     config: ConfigFile,
-    to: Annotated[Path, typer.Option("--to", metavar="FILE", help="Where to, as PNG; it must not be there yet.")],
+    to: Annotated[Path, typer.Option("--to", metavar="FILE", help="PNG file to create. Must not exist.")],
     filters: Filters = None,
     *,
-    mine: Annotated[bool, typer.Option("--mine", help="Only your own.")] = False,
+    mine: Annotated[bool, typer.Option("--mine", help="Include only your own events.")] = False,
     as_json: AsJson = False,
 ) -> None:
     """Chart activity by person, action and time."""

@@ -13,7 +13,7 @@ from bot.services.clock import now_us
 
 
 def checkpoint(config: ConfigFile, *, as_json: AsJson = False) -> None:
-    """Sign the ledger now and send the checkpoint to the configured file and channel."""
+    """Sign the audit log now and send the checkpoint to the configured file and channel."""
     from bot import store  # deferred for faster startup
     from bot.app.factories import checkpoints  # deferred for faster startup
 
@@ -29,18 +29,21 @@ def checkpoint(config: ConfigFile, *, as_json: AsJson = False) -> None:
         checkpointer.write_file()
     shown: dict[str, Json] = {**signed.document, "public": checkpointer.signer.public.hex()}
     if as_json:
-        print_json({"ok": True, **shown})
+        print_json({"ok": True, **shown, "public_key": shown["public"]})
         return
     for name, value in shown.items():
         typer.echo(f"{name:<12} {value}")
 
 
 NOT_SIGNED = Text(
-    en="Nothing is signed now: the database is older than its checkpoints. An owner runs pve-cluster-bot audit recover",
-    fr="Rien n'est signé pour l'instant : la base est plus ancienne que ses points de contrôle. Un responsable lance "
-    "pve-cluster-bot audit recover",
+    en="Cannot sign: the database is older than its checkpoints. An audit owner must run pve-cluster-bot audit "
+    "recover.",
+    fr="Signature impossible : la base est antérieure à ses points de contrôle. Un responsable de l'audit doit "
+    "lancer pve-cluster-bot audit recover.",
 )
 NO_KEY = Text(
-    en='Nobody signs this ledger: write key = "file:audit.key" in [audit], and make it with openssl rand -base64 32',
-    fr='Personne ne signe ce registre : écrivez key = "file:audit.key" dans [audit], et créez-la par openssl rand -base64 32',
+    en='The audit log has no signing key. Create one with openssl rand -base64 32 and set key = "file:audit.key" '
+    "in [audit].",
+    fr="Le journal d'audit n'a pas de clé de signature. Créez-en une avec openssl rand -base64 32 et ajoutez key "
+    '= "file:audit.key" dans [audit].',
 )

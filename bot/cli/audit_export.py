@@ -27,12 +27,14 @@ if TYPE_CHECKING:
 
 def export(
     config: ConfigFile,
-    to: Annotated[Path, typer.Option("--to", metavar="FILE", help="Where to; it must not be there yet.")],
+    to: Annotated[Path, typer.Option("--to", metavar="FILE", help="File to create. Must not exist.")],
     filters: Filters = None,
-    as_format: Annotated[Format, typer.Option("--format", help="jsonl can be verified by anybody.")] = Format.JSONL,
+    as_format: Annotated[
+        Format, typer.Option("--format", help="Only jsonl can be verified without the bot.")
+    ] = Format.JSONL,
     *,
-    mine: Annotated[bool, typer.Option("--mine", help="Only your own.")] = False,
-    output: Annotated[bool, typer.Option("--output", help="With what steps printed; only jsonl has it.")] = False,
+    mine: Annotated[bool, typer.Option("--mine", help="Include only your own events.")] = False,
+    output: Annotated[bool, typer.Option("--output", help="Include step output (jsonl only).")] = False,
     as_json: AsJson = False,
 ) -> None:
     """Export events to a file. The jsonl format is signed and comes with verify_audit.py."""
@@ -119,12 +121,16 @@ def _record(session: base.LedgerSession, detail: dict[str, Json]) -> None:
 
 
 WRITTEN = Text(
-    en="{events} {events:event|events} in {path}. To verify it, anywhere: python3 -I {verifier} {path}",
-    fr="{events} {events:événement|événements} dans {path}. Pour le vérifier, n'importe où : python3 -I {verifier} {path}",
+    en="Exported {events} {events:event|events} to {path}. Verify with: python3 -I {verifier} {path}",
+    fr="{events} {events:événement exporté|événements exportés} vers {path}. Pour vérifier : python3 -I "
+    "{verifier} {path}",
 )
 PLAIN = Text(
-    en="{events} {events:event|events} in {path}. Only --format jsonl can be verified without the bot",
-    fr="{events} {events:événement|événements} dans {path}. Seul --format jsonl se vérifie sans le bot",
+    en="Exported {events} {events:event|events} to {path}. Only --format jsonl can be verified without the bot.",
+    fr="{events} {events:événement exporté|événements exportés} vers {path}. Seul --format jsonl est vérifiable "
+    "sans le bot.",
 )
-ONLY_JSONL = Text(en="only --format jsonl has it", fr="seul --format jsonl en dispose")
-NO_EVENT = Text(en="The ledger knows no request {request}", fr="Le registre ne connaît pas de demande {request}")
+ONLY_JSONL = Text(en="requires --format jsonl", fr="nécessite --format jsonl")
+NO_EVENT = Text(
+    en="The audit log has no request {request}", fr="Le journal d'audit ne contient pas de demande {request}"
+)

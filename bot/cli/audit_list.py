@@ -30,7 +30,7 @@ def list_(
     filters: Filters = None,
     limit: LimitOption = 50,
     *,
-    mine: Annotated[bool, typer.Option("--mine", help="Only your own.")] = False,
+    mine: Annotated[bool, typer.Option("--mine", help="Include only your own events.")] = False,
     as_json: AsJson = False,
 ) -> None:
     """List the most recent events in chronological order."""
@@ -109,5 +109,5 @@ COLUMNS = (
     Text(en="Who", fr="Qui"),
     Text(en="Cluster", fr="Cluster"),
     Text(en="Action", fr="Action"),
-    Text(en="Outcome", fr="Issue"),
+    Text(en="Outcome", fr="Résultat"),
 )

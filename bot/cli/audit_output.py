@@ -43,7 +43,7 @@ def print_outputs(what: str, found: dict[LedgerRow, str], *, as_json: bool) -> N
     if not found:
         raise UserError(NOTHING_TO_ERASE.format(what=what))
     if as_json:
-        payload: list[Json] = [{"seq": row.seq, "printed": text} for row, text in found.items()]
+        payload: list[Json] = [{"seq": row.seq, "output": text, "printed": text} for row, text in found.items()]
         print_json({"ok": True, "outputs": payload})
         return
     for row, text in found.items():
@@ -51,14 +51,14 @@ def print_outputs(what: str, found: dict[LedgerRow, str], *, as_json: bool) -> N
 
 
 ERASED = Text(
-    en="What {what} printed is gone from the database. The nodes have their own files of it (docs/run-once.md), and so have "
-    "backups of the database",
-    fr="Ce que {what} a affiché n'est plus dans la base. Les nœuds en ont leurs propres fichiers (docs/run-once.md), et les "
-    "sauvegardes de la base aussi",
+    en="Erased the output of {what} from the database. Copies remain on the nodes (docs/run-once.md) and in "
+    "database backups.",
+    fr="La sortie de {what} est effacée de la base. Des copies subsistent sur les nœuds (docs/run-once.md) et "
+    "dans les sauvegardes.",
 )
 STILL_IN_LOG = Text(
-    en="What {what} printed is erased, but its old pages are in the log of the database (the file that ends with -wal) until the "
-    "bot is stopped and started: somebody else reads it",
-    fr="Ce que {what} a affiché est effacé, mais ses anciennes pages restent dans le journal de la base (le fichier en -wal) "
-    "jusqu'à ce que le bot soit arrêté et relancé : quelqu'un d'autre la lit",
+    en="Erased the output of {what}, but another process is reading the database. Old pages remain in the -wal "
+    "file until the bot is restarted.",
+    fr="La sortie de {what} est effacée, mais un autre processus lit la base. Les anciennes pages restent dans "
+    "le fichier -wal jusqu'au redémarrage du bot.",
 )

@@ -30,16 +30,16 @@ from bot.store.ledger.holds import place_hold, release_hold
 from bot.store.ledger.retention import Segment, SqlPruning
 
 Moment = Annotated[
-    datetime | None, typer.Option(formats=["%Y-%m-%d", "%Y-%m-%dT%H:%M"], help="Only what happened before then.")
+    datetime | None, typer.Option(formats=["%Y-%m-%d", "%Y-%m-%dT%H:%M"], help="Archive events before this time.")
 ]
 
 
 def prune(
     config: ConfigFile,
-    to: Annotated[Path, typer.Option("--to", metavar="DIR", help="Where the sealed file goes; best on another host.")],
+    to: Annotated[Path, typer.Option("--to", metavar="DIR", help="Archive directory, ideally on another host.")],
     before: Moment = None,
     keep: Annotated[
-        int | None, typer.Option(min=0, max=36_500, metavar="DAYS", help="Only what is older than so many days.")
+        int | None, typer.Option(min=0, max=36_500, metavar="DAYS", help="Archive events older than DAYS.")
     ] = None,
     *,
     as_json: AsJson = False,
@@ -144,34 +144,34 @@ def _sync_directory(folder: Path) -> None:
         os.close(descriptor)
 
 
-ONE_OF = Text(en="name one of them", fr="indiquez l'une des deux")
+ONE_OF = Text(en="use exactly one of these options", fr="utilisez une seule de ces options")
 BROKEN = Text(
-    en="Nothing is taken out: the ledger is not as it was written: {problem}",
-    fr="Rien n'est retiré : le registre n'est pas tel qu'il fut écrit : {problem}",
+    en="Nothing was pruned. The audit log was altered: {problem}",
+    fr="Aucune purge effectuée. Le journal d'audit a été altéré : {problem}",
 )
 PRUNED = Text(
-    en="{events} events, {first} to {last}, are in {path} and no longer in the database. Keep that file: audit verify reads it "
-    "there, and verify_audit.py beside it verifies it alone",
-    fr="{events} événements, de {first} à {last}, sont dans {path} et plus dans la base. Gardez ce fichier : audit verify l'y "
-    "lit, et verify_audit.py à côté le vérifie seul",
+    en="Moved {events} events ({first} to {last}) from the database to {path}. Keep the file there for audit "
+    "verify. To verify it alone, use verify_audit.py in the same directory.",
+    fr="{events} événements ({first} à {last}) déplacés de la base vers {path}. Laissez-y ce fichier pour audit "
+    "verify. Pour le vérifier seul, utilisez verify_audit.py dans le même répertoire.",
 )
-NO_MOMENT = Text(en="{moment} is no moment of this calendar", fr="{moment} n'est pas un moment de ce calendrier")
+NO_MOMENT = Text(en="The date {moment} is out of range", fr="La date {moment} est hors limites")
 NO_SIGNER = Text(
-    en="Nothing is taken out: [audit] names no key, and what is taken out must be signed",
-    fr="Rien n'est retiré : [audit] n'indique pas de clé, et ce qui est retiré doit être signé",
+    en="Nothing was pruned. Archives must be signed: set key in [audit].",
+    fr="Aucune purge effectuée. Les archives doivent être signées : définissez key dans [audit].",
 )
 NO_KEY = Text(
-    en="Nothing is taken out: the checkpoint was signed by key {key}, which the configuration does not know: add its public key to "
-    "audit.former_keys",
-    fr="Rien n'est retiré : le point de contrôle fut signé par la clé {key}, que la configuration ne connaît pas : ajoutez sa "
-    "clé publique à audit.former_keys",
+    en="Nothing was pruned. The checkpoint was signed by unknown key {key}. Add its public key to audit.former_keys.",
+    fr="Aucune purge effectuée. Le point de contrôle est signé par la clé inconnue {key}. Ajoutez sa clé "
+    "publique à audit.former_keys.",
 )
 DIFFERS = Text(
-    en="Nothing is taken out: {path} does not say what the database says ({why}). Move it away, or name another directory",
-    fr="Rien n'est retiré : {path} ne dit pas ce que dit la base ({why}). Déplacez-le, ou indiquez un autre répertoire",
+    en="Nothing was pruned. {path} does not match the database ({why}). Move it aside or choose another directory.",
+    fr="Aucune purge effectuée. {path} ne correspond pas à la base ({why}). Déplacez-le ou choisissez un autre "
+    "répertoire.",
 )
 IS_HELD = Text(
-    en="{what} is held: it stays in the database, and all that came after it",
-    fr="{what} est retenu : il reste dans la base, et tout ce qui suit",
+    en="Placed a hold on {what}. It and all later events are protected from pruning.",
+    fr="{what} et tous les événements suivants sont désormais protégés de la purge",
 )
-IS_RELEASED = Text(en="{what} is held no longer", fr="{what} n'est plus retenu")
+IS_RELEASED = Text(en="Released the hold on {what}", fr="La protection de {what} est levée")

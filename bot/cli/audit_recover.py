@@ -13,7 +13,7 @@ from bot.app.factories import base, signing
 from bot.cli.audit_checkpoint import NO_KEY
 from bot.cli.do import shell_account
 from bot.cli.options import AsJson, ConfigFile
-from bot.cli.output import language, print_json
+from bot.cli.output import language, message_keys, print_json
 from bot.cli.permissions import require_owner
 from bot.config.loader import Config, database_url
 from bot.core.action import Json
@@ -36,7 +36,7 @@ def recover(config: ConfigFile, *, as_json: AsJson = False) -> None:
         else:
             message, payload = _recover(read, engine, signer, str(who))
     if as_json:
-        print_json({"ok": True, "said": message, **payload})
+        print_json({"ok": True, **message_keys(message), **payload})
     else:
         typer.echo(message)
 
@@ -69,21 +69,22 @@ def _engine(config: Config) -> Iterator[Engine]:
 
 
 NO_FILE = Text(
-    en="Nothing is kept elsewhere (audit.file), so there is nothing to compare this database with",
-    fr="Rien n'est gardé ailleurs (audit.file), donc rien à quoi comparer cette base",
+    en="audit.file is not set, so there are no external checkpoints to compare the database with",
+    fr="audit.file n'est pas défini : aucun point de contrôle externe ne permet de vérifier la base",
 )
 NOTHING = Text(
-    en="This database has all that is kept elsewhere: there is nothing to recover",
-    fr="Cette base a tout ce qui est gardé ailleurs : il n'y a rien à récupérer",
+    en="The database matches its external checkpoints: there is nothing to recover",
+    fr="La base correspond à ses points de contrôle externes : il n'y a rien à récupérer",
 )
 BROKEN = Text(
-    en="This database is not as it was written ({problem}), so it is no backup that can be relied upon: put another one back",
-    fr="Cette base n'est pas telle qu'elle fut écrite ({problem}), ce n'est donc pas une sauvegarde fiable : remettez-en une autre",
+    en="This database was altered ({problem}) and cannot be trusted. Restore another backup.",
+    fr="Cette base a été altérée ({problem}) et n'est pas fiable. Restaurez une autre sauvegarde.",
 )
 RECOVERED = Text(
-    en="In use again, with {now} events; what came after, up to checkpoint {lost} of {size} events, is lost, and the ledger says so "
-    "(checkpoint {number}). Requests that were open have ended; what was running, people must say what became of",
-    fr="De nouveau en service, avec {now} événements ; la suite, jusqu'au point de contrôle {lost} de {size} événements, est perdue, "
-    "et le registre le dit (point de contrôle {number}). Les demandes ouvertes sont closes ; pour ce qui était en cours, "
-    "on doit dire ce qu'il en est advenu",
+    en="Recovered the database with {now} events. Later events, up to checkpoint {lost} ({size} events), are "
+    "lost; checkpoint {number} records the loss. Open requests were closed. Confirm the outcome of any that "
+    "were running.",
+    fr="Base remise en service avec {now} événements. Les suivants, jusqu'au point de contrôle {lost} ({size} "
+    "événements), sont perdus ; le point de contrôle {number} consigne cette perte. Les demandes ouvertes "
+    "sont closes. Confirmez le résultat de celles qui étaient en cours.",
 )

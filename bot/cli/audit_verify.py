@@ -15,13 +15,13 @@ from bot import store
 from bot.app.factories import base, signing
 from bot.app.verify_ledger import EXIT_BROKEN, EXIT_INTACT, EXIT_UNKNOWN, Verification, verify_database
 from bot.cli.do import shell_account
-from bot.cli.options import AsJson
-from bot.cli.output import language, print_json, print_stderr
+from bot.cli.options import CONFIG_HELP, AsJson, default_config
+from bot.cli.output import language, message_keys, print_json, print_stderr
 from bot.cli.progress import progress_bar
 from bot.config.loader import Config, database_url
 from bot.connectors.anchors import FileAnchor, fetch_checkpoints
 from bot.core.events import Event, EventType
-from bot.core.i18n import Text, UserError
+from bot.core.i18n import Text, UserError, verbatim
 from bot.ledger import verify_audit
 from bot.ledger.checkpoint import Keyring, SignedCheckpoint, parse_public_key
 
@@ -29,19 +29,19 @@ Option = typer.Option
 
 
 def verify(
-    config: Annotated[Path | None, Option("--config", metavar="FILE", help="The configuration, a TOML file.")] = None,
-    db: Annotated[str | None, Option("--db", metavar="URL", help="A database, without any configuration.")] = None,
-    jsonl: Annotated[Path | None, Option("--jsonl", metavar="FILE", help="An export.")] = None,
-    pubkey: Annotated[
-        list[str] | None, Option("--pubkey", help="A public key that counts; several may be named.")
-    ] = None,
+    config: Annotated[Path | None, Option("--config", metavar="FILE", help=CONFIG_HELP)] = None,
+    db: Annotated[str | None, Option("--db", metavar="URL", help="Verify this database without a config file.")] = None,
+    jsonl: Annotated[Path | None, Option("--jsonl", metavar="FILE", help="Verify this export.")] = None,
+    pubkey: Annotated[list[str] | None, Option("--pubkey", help="Trusted public key. Can be repeated.")] = None,
     anchor: Annotated[
-        list[str] | None, Option("--anchor", metavar="FILE|URL", help="Checkpoints that were kept elsewhere.")
+        list[str] | None, Option("--anchor", metavar="FILE|URL", help="External checkpoints. Can be repeated.")
     ] = None,
     *,
     as_json: AsJson = False,
 ) -> None:
-    """Verify the whole ledger. Exit code 0: intact; 1: altered; 3: could not be verified."""
+    """Verify the whole audit log. Exit code 0: intact; 1: altered; 3: could not be verified."""
+    if db is None and jsonl is None:
+        config = config or default_config()
     if sum(one is not None for one in (config, db, jsonl)) != 1:
         raise typer.BadParameter(ONE_OF.render(language()), param_hint="--config, --db, --jsonl")
     try:
@@ -51,7 +51,12 @@ def verify(
     if as_json:
         message = found.said.render(language())
         print_json(
-            {"ok": found.code == EXIT_INTACT, "code": found.code, "said": message, "problem": found.problem or None}
+            {
+                "ok": found.code == EXIT_INTACT,
+                "code": found.code,
+                **message_keys(message),
+                "problem": found.problem or None,
+            }
         )
     else:
         print_stderr(found.said.render(language()))
@@ -94,7 +99,7 @@ def _verify_database(url: str, trust: store.TrustSources) -> Verification:
 def _verify_export(path: Path, pubkeys: list[str], anchors: list[str]) -> Verification:
     with _files(anchors) as files:
         code, message = verify_audit.verify(str(path), pubkeys, files)
-    return Verification(code, Text(message, message), message if code == EXIT_BROKEN else "")
+    return Verification(code, verbatim(message), message if code == EXIT_BROKEN else "")
 
 
 @contextmanager
@@ -122,7 +127,7 @@ def _is_url(anchor: str) -> bool:
     return anchor.startswith(("http://", "https://"))
 
 
-READING = Text(en="The ledger is read again", fr="Le registre est relu")
-ONE_OF = Text(en="name one of them", fr="indiquez-en un")
-CANNOT_TELL = Text(en="Cannot tell: {why}", fr="Impossible à dire : {why}")
-NO_ANCHOR = Text(en="{path} is not there", fr="{path} n'existe pas")
+READING = Text(en="Verifying the audit log", fr="Vérification du journal d'audit")
+ONE_OF = Text(en="use exactly one of these options", fr="utilisez une seule de ces options")
+CANNOT_TELL = Text(en="Cannot verify: {why}", fr="Vérification impossible : {why}")
+NO_ANCHOR = Text(en="{path} does not exist", fr="{path} n'existe pas")

@@ -14,7 +14,9 @@ from bot.approvals.request import OPEN, State
 from bot.cli.options import AsJson, ConfigFile
 from bot.cli.output import format_finding, language, print_json
 from bot.commands.node_reads import NodeRead
+from bot.commands.policy import RISKS
 from bot.config.loader import Config, ConfigError, resolve_secret, secret_references
+from bot.config.open_changes import check_open_changes
 from bot.connectors.ssh.nodes import Login, SshProbe
 from bot.connectors.ssh.sudoers import sudoers_line
 from bot.core.action import CommandResult, Finding, Json, NodeUnreachableError, Severity
@@ -44,6 +46,7 @@ def check(
     try:
         read = base.load_config(config)
         lines += [("config", Finding(Severity.GOOD, READ.format(path=config)))]
+        lines += [("policy", finding) for finding in check_open_changes(read, RISKS)]
         lines += [*_check_secrets(read), *_check_database(read)]
         lines += _check_slack(read) if slack or not ssh else ()
         lines += _check_nodes(read) if ssh or not slack else ()
@@ -61,9 +64,12 @@ def _show(lines: list[Section], *, as_json: bool) -> None:
     if as_json:
         payload: list[Json] = [
             {
+                "component": part,
                 "part": part,
                 "code": f.code,
                 "level": f.level.value,
+                "severity": f.level.value,
+                "message": f.text.render(lang),
                 "text": f.text.render(lang),
                 "fix": f.fix.render(lang) if f.fix else None,
             }

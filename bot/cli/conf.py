@@ -23,8 +23,8 @@ from bot.core.action import ParseError, Report, Severity
 from bot.core.i18n import Text, UserError, replace_surrogates
 
 app = typer.Typer(help="Check or change a corosync.conf file.", no_args_is_help=True)
-ConfFile = Annotated[Path, typer.Argument(metavar="FILE", help="A corosync.conf.")]
-Settings = Annotated[list[str], typer.Argument(metavar="KEY=VALUE…", help="As in totem.token=5000.")]
+ConfFile = Annotated[Path, typer.Argument(metavar="FILE", help="Path to a corosync.conf file.")]
+Settings = Annotated[list[str], typer.Argument(metavar="KEY=VALUE…", help="Settings, such as totem.token=5000.")]
 PMXCFS_ROOT = Path("/etc/pve")
 
 
@@ -36,6 +36,7 @@ def lint(file: ConfFile, *, as_json: AsJson = False) -> None:
         print_json(
             {
                 "ok": worst_issue_severity(issues) is not Severity.BAD,
+                "findings": [issue_to_json(issue) for issue in issues],
                 "flaws": [issue_to_json(issue) for issue in issues],
             }
         )
@@ -112,13 +113,15 @@ def _temporary_sibling(file: Path) -> Iterator[IO[bytes]]:
 
 
 LIVE_FILE = Text(
-    en="{file} is the cluster's own: writing it changes every node at once. Work on a copy",
-    fr="{file} est celui du cluster : l'écrire change tous les nœuds aussitôt. Travaillez sur une copie",
+    en="{file} is the live cluster config: writing it changes every node at once. Work on a copy.",
+    fr="{file} est la configuration active du cluster : la modifier affecte aussitôt tous les nœuds. Travaillez "
+    "sur une copie.",
 )
 NOT_READ = Text(en="{file}: {why}", fr="{file} : {why}")
 NOT_A_CONF = Text(en="{file} is not a corosync.conf: {why}", fr="{file} n'est pas un corosync.conf : {why}")
 NOT_WRITTEN = Text(
-    en="Nothing was written: {file} would be broken by it", fr="Rien n'est écrit : {file} en serait cassé"
+    en="Nothing was written: the change would break {file}",
+    fr="Aucune écriture : la modification rendrait {file} invalide",
 )
 UTF16 = Text(
     en="{file} is encoded as UTF-16, which corosync cannot read. Save it as UTF-8 without a byte-order mark",

@@ -19,7 +19,7 @@ from bot.core.i18n import Text
 from bot.services.clock import now_us
 
 app = typer.Typer(
-    help="Bring the database's tables to this version, say whether they are, or bring all to another database.",
+    help="Upgrade, check or move the database.",
     no_args_is_help=True,
 )
 
@@ -35,7 +35,7 @@ def upgrade(config: ConfigFile) -> None:
 @app.command()
 @notice_if_slow()
 def check(config: ConfigFile) -> None:
-    """Check that the tables and the ledger's triggers match this version."""
+    """Check that the tables and the audit log's triggers match this version."""
     base.require_head(base.load_config(config))
     print_stderr(AT_HEAD.render(language()))
 
@@ -45,7 +45,10 @@ def check(config: ConfigFile) -> None:
 def copy(
     config: ConfigFile,
     to: Annotated[
-        str, typer.Option(metavar="URL", help="An empty PostgreSQL database; with a password as env:NAME or file:PATH.")
+        str,
+        typer.Option(
+            metavar="URL", help="Empty PostgreSQL database. If the URL has a password, use env:NAME or file:PATH."
+        ),
     ],
     *,
     as_json: AsJson = False,
@@ -66,7 +69,7 @@ def copy(
             "hash": copied.hash,
             "rows": {**copied.rows},
         }
-        print_json({"ok": True, **payload, "was_there": copied.was_there})
+        print_json({"ok": True, **payload, "already_copied": copied.was_there, "was_there": copied.was_there})
     rows = sum(copied.rows.values())
     message = (WAS_THERE if copied.was_there else COPIED).format(to=copied.to, events=copied.events, rows=rows)
     print_stderr(message.render(language()))
@@ -82,20 +85,20 @@ def reopen(config: ConfigFile) -> None:
     print_stderr(REOPENED.format(to=to).render(language()))
 
 
-AT_HEAD = Text(en="The database is at this version", fr="La base de données est à la bonne version")
+AT_HEAD = Text(en="The database is up to date", fr="La base de données est à jour")
 COPIED = Text(
-    en="{rows} rows, among them all {events} events of the ledger, are in {to} and were verified there. Write that address as "
-    "database.url and start the bot; on the file that was copied no bot starts any more",
-    fr="{rows} lignes, dont les {events} événements du registre, sont dans {to} et y ont été vérifiées. Indiquez cette adresse "
-    "dans database.url et démarrez le bot ; sur le fichier copié aucun bot ne démarre plus",
+    en="Copied and verified {rows} rows, including all {events} audit events, in {to}. Set database.url to that "
+    "database and start the bot. The bot no longer starts on the source file.",
+    fr="{rows} lignes, dont les {events} événements d'audit, ont été copiées et vérifiées dans {to}. Indiquez "
+    "cette base dans database.url et démarrez le bot. Il ne démarre plus sur le fichier source.",
 )
 WAS_THERE = Text(
-    en="An earlier run had brought all {events} events to {to}: write that address as database.url and start the bot; on the "
-    "file that was copied no bot starts any more",
-    fr="Une exécution précédente avait amené les {events} événements dans {to} : indiquez cette adresse dans database.url et "
-    "démarrez le bot ; sur le fichier copié aucun bot ne démarre plus",
+    en="An earlier run already copied all {events} events to {to}. Set database.url to that database and start "
+    "the bot. The bot no longer starts on the source file.",
+    fr="Les {events} événements ont déjà été copiés dans {to}. Indiquez cette base dans database.url et démarrez "
+    "le bot. Il ne démarre plus sur le fichier source.",
 )
 REOPENED = Text(
-    en="The ledger goes on here. Never start a bot on {to}: each would then have a part of what happened",
-    fr="Le registre continue ici. Ne démarrez jamais de bot sur {to} : chacun n'aurait alors qu'une partie de ce qui s'est passé",
+    en="Reopened this database. Never start a bot on {to}: the audit log would be split between the two.",
+    fr="Cette base est rouverte. Ne démarrez jamais de bot sur {to} : le journal d'audit serait scindé entre les deux.",
 )

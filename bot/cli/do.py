@@ -9,11 +9,12 @@ import sys
 import time
 from collections.abc import Callable
 from contextlib import suppress
-from typing import Annotated
+from typing import Annotated, Any
 from uuid import uuid4
 
 import typer
 from sqlalchemy import Engine
+from typer.core import TyperCommand
 
 from bot import store
 from bot.app.factories import base
@@ -23,15 +24,17 @@ from bot.approvals.messages import InboundCommand
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Progress, Request, State
 from bot.cli.options import AsJson, ConfigFile
-from bot.cli.output import language, print_json, print_report, print_stderr
+from bot.cli.output import language, message_keys, print_json, print_report, print_stderr
 from bot.cli.progress import notice_if_slow, status_line
 from bot.commands.result import Response
 from bot.commands.tokenizer import truncate_line
+from bot.commands.usage import common_options, options
 from bot.core import progress
 from bot.core.action import Finding, Json, Severity
 from bot.core.i18n import Language, Text
 from bot.core.identity import Account
 from bot.core.names import truncate
+from bot.core.redact import redact
 from bot.core.units import SECOND_US
 from bot.services.clock import now_us
 from bot.services.inbox_worker import HandledCommand
@@ -42,10 +45,24 @@ LINE_MAX = 100
 OPEN = frozenset({State.PENDING, State.APPROVED, State.RUNNING})
 
 
-Words = Annotated[list[str] | None, typer.Argument(metavar="WORDS", help="What follows /pve-cluster.")]
-Follow = Annotated[bool, typer.Option("--follow", help="Wait until what was asked for has ended, and say how it goes.")]
-ClusterOption = Annotated[str | None, typer.Option("--cluster", metavar="NAME", help="Which cluster.")]
+Words = Annotated[list[str] | None, typer.Argument(metavar="WORDS", help="The command, such as: nodes pve01")]
+Follow = Annotated[bool, typer.Option("--follow", help="Wait for the request to finish and show its progress.")]
+ClusterOption = Annotated[str | None, typer.Option("--cluster", metavar="NAME", help="Cluster to run the command on.")]
 EXIT_UNKNOWN = 3
+
+
+class DoCommand(TyperCommand):
+    """Pass on the options of actions, such as `--dry-run`, even without `--`. Any other option is a usage error."""
+
+    def parse_args(self, ctx: Any, args: list[str]) -> list[str]:
+        before = args[: args.index("--")] if "--" in args else args
+        foreign = {word.partition("=")[0] for word in before if word.startswith("-")}
+        foreign -= {name for parameter in self.get_params(ctx) for name in parameter.opts}
+        if foreign:
+            verbs = (verb for action in base.all_actions().values() for verb in action.verbs)
+            known = {one.option for verb in verbs for one in (*options(verb), *common_options(verb))}
+            ctx.ignore_unknown_options = foreign <= known
+        return super().parse_args(ctx, args)
 
 
 def do(
@@ -82,6 +99,8 @@ def _print_progress(notice: Text) -> None:
 
 
 def _print(answer: Response) -> None:
+    if answer.understood:
+        print_stderr(answer.understood.render(language()))
     if answer.report:
         print_report(answer.report, language())
         if answer.report.enclosed:
@@ -167,10 +186,13 @@ def _json(done: HandledCommand, lang: Language = "en") -> dict[str, Json]:
         "ok": answer.refusal is None and not answer.blocked,
         "request": done.filing.request.id if done.filing else None,
         "action": answer.action,
+        "subcommand": answer.verb,
         "verb": answer.verb,
+        "resolved_command": redact(answer.line) if answer.is_resolved else None,
         "cluster": answer.cluster,
         "level": answer.report.level if answer.report else None,
-        "said": message.render(lang) if message else None,
+        "severity": answer.report.level if answer.report else None,
+        **message_keys(message.render(lang) if message else None),
         "findings": [_finding(one, lang) for one in answer.report.findings] if answer.report else [],
         "data": dict(answer.report.data) if answer.report else {},
     }
@@ -181,8 +203,11 @@ def _finding(finding: Finding, lang: Language) -> dict[str, Json]:
     return {
         "code": finding.code,
         "level": finding.level,
+        "severity": finding.level,
+        "message": finding.text.render(lang),
         "text": finding.text.render(lang),
         "fix": fix,
+        "suggested_command": finding.ask,
         "ask": finding.ask,
     }
 
@@ -191,6 +216,6 @@ BECAME = Text(en="Request {id}: {state}{why}", fr="Demande {id} : {state}{why}")
 WHY = Text(en=". {why}", fr=". {why}")
 STEP = Text(en="Step {number} of {all}, on {node}: {title}", fr="Étape {number} sur {all}, sur {node} : {title}")
 IN_SLACK = Text(
-    en="What comes with this answer is sent in Slack only",
-    fr="Ce qui accompagne cette réponse n'est envoyé que dans Slack",
+    en="The attachment is only available in Slack",
+    fr="La pièce jointe n'est disponible que dans Slack",
 )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 from pathlib import Path
 from typing import Annotated
@@ -12,6 +13,8 @@ from bot.cli.output import language
 from bot.core.i18n import Text, UserError
 from bot.services.audit.args import Filter
 
+CONFIG_VARIABLE = "PVE_CLUSTER_BOT_CONFIG"
+CONFIG_HELP = f"Config file. Default: ${CONFIG_VARIABLE}, then ./config.toml."
 MAX_SEQ = 2**63 - 1  # the largest database integer
 REQUEST = re.compile(r"(?=.*[a-z])[a-z0-9-]{2,60}")
 
@@ -24,14 +27,29 @@ def _number_or_name(word: str) -> str:
     return word
 
 
-ConfigFile = Annotated[Path, typer.Option("--config", metavar="FILE", help="The configuration, a TOML file.")]
-AsJson = Annotated[bool, typer.Option("--json", help="Print one JSON object and nothing else.")]
-EventOrRequest = Annotated[
-    str, typer.Argument(metavar="SEQ|REQUEST", parser=_number_or_name, help="An event's number, or a request.")
-]
-ReasonOption = Annotated[str, typer.Option("--reason", help="Why; it is recorded.")]
+def default_config() -> Path:
+    """Return the config file to use without `--config`, or raise a usage error."""
+    if named := os.environ.get(CONFIG_VARIABLE):
+        return Path(named)
+    if not os.path.lexists("config.toml"):
+        raise typer.BadParameter(NO_CONFIG.format(variable=CONFIG_VARIABLE).render(language()), param_hint="--config")
+    return Path("config.toml")
 
-NEITHER = Text(en="a number from 1 on, or the id of a request", fr="un numéro à partir de 1, ou l'id d'une demande")
+
+ConfigFile = Annotated[
+    Path, typer.Option("--config", metavar="FILE", default_factory=default_config, show_default=False, help=CONFIG_HELP)
+]
+AsJson = Annotated[bool, typer.Option("--json", help="Print the result as one JSON object.")]
+EventOrRequest = Annotated[
+    str, typer.Argument(metavar="SEQ|REQUEST", parser=_number_or_name, help="Event number or request ID.")
+]
+ReasonOption = Annotated[str, typer.Option("--reason", help="Reason to record in the audit log.")]
+
+NO_CONFIG = Text(
+    en="no config.toml in this directory. Pass --config FILE or set {variable}.",
+    fr="aucun config.toml dans ce répertoire. Indiquez --config FICHIER ou définissez {variable}.",
+)
+NEITHER = Text(en="expected an event number or a request ID", fr="numéro d'événement ou ID de demande attendu")
 
 
 def as_filter(word: str) -> Filter:
@@ -44,7 +62,7 @@ def as_filter(word: str) -> Filter:
 
 Filters = Annotated[
     list[Filter] | None,
-    typer.Argument(metavar="[NAME:VALUE]…", parser=as_filter, help="As in who:alice since:yesterday."),
+    typer.Argument(metavar="[NAME:VALUE]…", parser=as_filter, help="Filters, such as who:alice since:yesterday."),
 ]
 
 
@@ -58,7 +76,7 @@ EventSelector = Annotated[
     typer.Argument(
         metavar="SEQ|REQUEST|NAME:VALUE…",
         parser=_parse_selector,
-        help="An event's number, a request, or filters as of list.",
+        help="Event number, request ID, or filters as for audit list.",
     ),
 ]
-LimitOption = Annotated[int, typer.Option("--limit", min=1, max=10_000, help="The newest so many.")]
+LimitOption = Annotated[int, typer.Option("--limit", min=1, max=10_000, help="Number of recent events to show.")]

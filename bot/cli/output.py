@@ -7,8 +7,10 @@ import os
 import sys
 from collections.abc import Mapping
 
+from rich.cells import cell_len
 from rich.console import Console
 from rich.markup import escape
+from rich.padding import Padding
 from rich.table import Table as Grid
 
 from bot.approvals.labels import with_severity
@@ -38,6 +40,11 @@ def print_json(value: Mapping[str, Json]) -> None:
     sys.stdout.write(replace_surrogates(json.dumps(value, ensure_ascii=False, indent=2)) + "\n")
 
 
+def message_keys(message: str | None) -> dict[str, Json]:
+    """Return a message under its JSON key and under `said`, which existing scripts read."""
+    return {"message": message, "said": message}
+
+
 def print_report(report: Report, spoken: Language) -> None:
     """Print a report's sections in the same order as in Slack."""
     console = _console()
@@ -45,11 +52,12 @@ def print_report(report: Report, spoken: Language) -> None:
         f"[bold]{MARKS[report.level]} {escape(with_severity(report.level, report.headline).render(spoken))}[/bold]\n"
     )
     for label, value in report.pairs:
-        console.print(f"  {escape(LABEL.format(label=label).render(spoken))}{escape(render_cell(value, spoken))}")
+        content = render_cell(value, spoken).replace("\n", "\n    ")
+        console.print(f"  {escape(LABEL.format(label=label).render(spoken))}{escape(content)}")
     for finding in report.findings:
         console.print(f"\n{escape(format_finding(finding, spoken))}")
     for table in report.tables:
-        console.print(_grid(table, spoken), soft_wrap=False)
+        _print_table(console, table, spoken)
     for code in report.code:
         _print_code(console, code, spoken)
     for step in report.next:
@@ -72,10 +80,40 @@ def render_cell(cell: Cell, spoken: Language) -> str:
     return cell.render(spoken) if isinstance(cell, Text) else replace_surrogates(cell)
 
 
-def _grid(table: Table, lang: Language) -> Grid:
+def _print_table(console: Console, table: Table, lang: Language) -> None:
+    """Print a grid if it fits without splitting a word, or else one block of labelled values per row."""
+    if widths := _column_widths(table, lang, console.width):
+        console.print(_grid(table, lang, widths), soft_wrap=False)
+        return
+    if table.title:
+        console.print(f"\n[bold]{escape(table.title.render(lang))}[/bold]", soft_wrap=False)
+    for row in table.rows:
+        console.print()
+        for number, (column, cell) in enumerate(zip(table.columns, row, strict=True)):
+            if value := render_cell(cell, lang):
+                line = escape(LABEL.format(label=column).render(lang) + value)
+                console.print(Padding.indent(line, 2) if number else f"[bold]{line}[/bold]", soft_wrap=False)
+
+
+def _column_widths(table: Table, lang: Language, available: int) -> list[int] | None:
+    """Narrow the widest columns until the table fits. Return None if that would split a word."""
+    columns = [
+        "\n".join(render_cell(cell, lang) for cell in cells) for cells in zip(table.columns, *table.rows, strict=True)
+    ]
+    widths = [max(map(cell_len, column.expandtabs().split("\n"))) for column in columns]
+    minimums = [max(map(cell_len, column.split()), default=0) for column in columns]
+    room = available - 3 * len(columns) - 1  # borders and padding
+    if sum(minimums) > room:
+        return None
+    while sum(widths) > room:
+        widths[max((at for at, width in enumerate(widths) if width > minimums[at]), key=widths.__getitem__)] -= 1
+    return widths
+
+
+def _grid(table: Table, lang: Language, widths: list[int]) -> Grid:
     grid = Grid(title=escape(table.title.render(lang)) if table.title else None, title_justify="left")
-    for column in table.columns:
-        grid.add_column(escape(column.render(lang)), overflow="fold")
+    for column, width in zip(table.columns, widths, strict=True):
+        grid.add_column(escape(column.render(lang)), overflow="fold", width=width)
     for row in table.rows:
         grid.add_row(*(escape(render_cell(cell, lang)) for cell in row))
     return grid

@@ -16,10 +16,10 @@ def require_owner(config: Config, who: Account) -> None:
 
 
 NOT_IN = Text(
-    en="{login} is not in {group} (audit.owners): somebody of that group must do this",
-    fr="{login} n'est pas dans {group} (audit.owners) : quelqu'un de ce groupe doit le faire",
+    en="{login} is not in {group} (audit.owners). Ask a member of that group to run this command.",
+    fr="{login} n'est pas dans {group} (audit.owners). Demandez à un membre de ce groupe de lancer cette commande.",
 )
 NOT_MAPPED = Text(
-    en="{login} is nobody's login in [people]: only a known person may do this",
-    fr="{login} n'est le compte de personne dans [people] : seule une personne connue peut le faire",
+    en="The login {login} is not listed in [people]. Add it to the config to run this command.",
+    fr="Le compte {login} ne figure pas dans [people]. Ajoutez-le à la configuration pour lancer cette commande.",
 )

@@ -12,6 +12,7 @@ import typer
 
 from bot.app.factories import base
 from bot.app.logs import log_to_stderr
+from bot.cli.do import shell_account
 from bot.cli.options import ConfigFile
 from bot.cli.output import language, print_stderr
 from bot.core.i18n import Text
@@ -20,7 +21,7 @@ from bot.core.i18n import Text
 def serve(
     config: ConfigFile,
     *,
-    log_json: Annotated[bool, typer.Option("--log-json", help="One JSON object a line on stderr.")] = False,
+    log_json: Annotated[bool, typer.Option("--log-json", help="Log to stderr as JSON lines.")] = False,
 ) -> None:
     """Run the bot until SIGINT or SIGTERM. SIGHUP reloads the configuration."""
     from bot.app import server
@@ -31,35 +32,36 @@ def serve(
 
 
 def demo(
-    port: Annotated[int, typer.Option(min=0, max=65535, help="Of the local Slack's page; 0 takes a free one.")] = 0,
-    lang: Annotated[str, typer.Option(help="en or fr: the language of those whose Slack has none.")] = "en",
+    port: Annotated[int, typer.Option(min=0, max=65535, help="Port of the demo page; 0 picks a free one.")] = 0,
+    lang: Annotated[str, typer.Option(help="Default language: en or fr.")] = "en",
     directory: Annotated[
-        Path | None, typer.Option("--dir", help="Keep configuration, database and keys there.")
+        Path | None, typer.Option("--dir", help="Keep the config, database and keys in this directory.")
     ] = None,
     *,
-    http: Annotated[bool, typer.Option("--http", help="Signed HTTP instead of Socket Mode.")] = False,
-    no_browser: Annotated[bool, typer.Option("--no-browser", help="Open no page.")] = False,
+    http: Annotated[bool, typer.Option("--http", help="Use signed HTTP instead of Socket Mode.")] = False,
+    no_browser: Annotated[bool, typer.Option("--no-browser", help="Do not open a browser.")] = False,
 ) -> None:
     """Try the bot with a local Slack and simulated nodes behind a real SSH server."""
     from bot.demo import run
 
     if lang not in {"en", "fr"}:
-        raise typer.BadParameter("en or fr", param_hint="--lang")
+        raise typer.BadParameter("expected en or fr", param_hint="--lang")
     run.demo(
-        run.DemoOptions(port=port, language=lang, folder=directory, http=http, browser=not no_browser), print_stderr
+        run.DemoOptions(
+            port=port, language=lang, folder=directory, http=http, browser=not no_browser, login=shell_account().user
+        ),
+        print_stderr,
     )
 
 
 def manifest(
-    url: Annotated[
-        str | None, typer.Option(help="Where Slack reaches the bot over HTTP; without: Socket Mode.")
-    ] = None,
+    url: Annotated[str | None, typer.Option(help="The bot's public HTTPS URL. Omit it for Socket Mode.")] = None,
 ) -> None:
     """Print the Slack app's manifest."""
     from bot.slack.api.manifest import manifest as build_manifest
 
     if url is not None and not url.startswith("https://"):
-        raise typer.BadParameter("Slack calls https:// addresses only", param_hint="--url")
+        raise typer.BadParameter("Slack requires an https:// URL", param_hint="--url")
     typer.echo(json.dumps(build_manifest(url), indent=2))
 
 

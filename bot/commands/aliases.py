@@ -64,7 +64,18 @@ FRENCH_SUBCOMMANDS: Mapping[str, frozenset[str]] = {
     "deny": frozenset({"refuser"}),
 }
 
-_FRENCH_KEYWORDS = frozenset(FRENCH_ACTIONS).union(*FRENCH_SUBCOMMANDS.values())
+# Operations that people ask for and that no action performs.
+POWER_WORDS = frozenset({"reboot", "restart", "shutdown", "poweroff", "poweron", "halt", "stop", "start"}).union(
+    {"redemarrer", "redemarre", "redemarrage", "relancer", "eteindre", "arreter", "arret", "demarrer", "allumer"}
+)
+MIGRATION_WORDS = frozenset({"move", "migrate", "relocate", "deplacer", "migrer"})
+RESTORE_WORDS = frozenset({"restore", "recover", "rollback", "restaurer", "retablir", "recuperer"})
+# Aliases of `remove` that people also use for guests.
+DELETE_WORDS = frozenset({"delete", "supprimer"})
+
+_FRENCH_KEYWORDS = frozenset(FRENCH_ACTIONS).union(
+    *FRENCH_SUBCOMMANDS.values(), POWER_WORDS, MIGRATION_WORDS, RESTORE_WORDS
+)
 _WORD = re.compile(r"(?<!\S)[^\W\d_]+(?:-[^\W\d_]+)*(?!\S)")
 
 

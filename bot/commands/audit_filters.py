@@ -36,6 +36,19 @@ _FILTER = re.compile(
     re.IGNORECASE | re.DOTALL,
 )
 _QUOTED_FILTER = re.compile(rf"(?P<key>{_KEY})\s*(?P<plain>.*)", re.IGNORECASE | re.DOTALL)
+# Quoted values and whatever follows `text` or `--reason` are free text, in which `=` stays.
+_EQUALS = re.compile(
+    rf"[{_OPENED}][^{_CLOSED}]*[{_CLOSED}]|(?<!\S)(?:{_SHELL}|(?:texte?\s*:|{_DASH}+(?:text|reason)).*"
+    rf"|(?P<key>(?P<text>texte?)|{_NAMES})=(?P<rest>(?(text).*)))",
+    re.IGNORECASE | re.DOTALL,
+)
+
+
+def with_filter_colons(line: str) -> str:
+    """Rewrite `who=alice` as `who:alice` in an `audit` command."""
+    if not _AUDIT_COMMAND.match(line):
+        return line
+    return _EQUALS.sub(lambda found: f"{found['key']}:{found['rest']}" if found["key"] else found[0], line)
 
 
 def find_filters(line: str) -> Iterator[FreeTextSpan]:

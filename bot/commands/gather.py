@@ -244,10 +244,10 @@ def _digest(call: RemoteCommand, output: CommandResult | NodeUnreachableError) -
 
 
 NO_SUCH_NODE = Text(
-    en="This cluster has no node “{node}”: it has {known}", fr="Ce cluster n'a pas de nœud « {node} » : il a {known}"
+    en="This cluster has no node “{node}”. Nodes: {known}", fr="Ce cluster n'a pas de nœud « {node} ». Nœuds : {known}"
 )
-NO_NODE_RESPONDED = Text(en="No node gave an answer. {reason}", fr="Aucun nœud n'a répondu. {reason}")
+NO_NODE_RESPONDED = Text(en="No node responded. {reason}", fr="Aucun nœud n'a répondu. {reason}")
 UNPARSABLE_OUTPUT = Text(
-    en="did not understand what `{command}` answered: {error}", fr="réponse de `{command}` incomprise : {error}"
+    en="cannot parse the output of `{command}`: {error}", fr="impossible d'analyser la sortie de `{command}` : {error}"
 )
 NO_API = Text(en="No API token is configured for this cluster", fr="Aucun jeton d'API n'est configuré pour ce cluster")

@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from difflib import get_close_matches
 
 from bot.commands.aliases import expand_alias
+from bot.commands.examples import examples_of
+from bot.commands.policy import RISKS
+from bot.commands.spelling import action_hint
 from bot.commands.usage import usage
-from bot.core.action import Action, AnySubcommand, CodeBlock, Json, NoFacts, Report, Severity, Subcommand, Table
-from bot.core.i18n import Text, UserError, verbatim
+from bot.core.action import Action, AnySubcommand, CodeBlock, Json, NoFacts, Report, Risk, Severity, Subcommand
+from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.names import Topic
 
 _SLASH = "/pve-cluster"
+_MAX_DESCRIBED = 3  # more third-party actions than this are listed by name only, to fit one screen
 
 
 @dataclass(frozen=True)
@@ -47,75 +50,110 @@ def help_report(actions: Mapping[str, Action], topic: str | None) -> Report:
     alias = expand_alias([topic])
     if alias != [topic]:
         return help_report(actions, alias[0])
-    known = [*actions, *TOPICS]
-    near = get_close_matches(topic, known, n=1, cutoff=0.5)
-    hint = DID_YOU_MEAN.format(near=near[0]) if near else KNOWN_TOPICS.format(known=", ".join(known))
-    raise UserError(NO_SUCH_TOPIC.format(topic=topic, hint=hint))
+    raise UserError(NO_SUCH_TOPIC.format(topic=topic, hint=action_hint(topic, actions, TOPICS) or MORE))
 
 
 def _overview(actions: Mapping[str, Action]) -> Report:
-    rows = tuple(_overview_row(action, verb) for action in actions.values() for verb in action.verbs)
-    topics = tuple((f"{_SLASH} help {topic}", title) for topic, (title, _) in TOPICS.items())
-    data: dict[str, Json] = {"actions": list[Json](actions), "topics": list[Json](TOPICS)}
+    groups = [(title, [actions[name] for name in names if name in actions]) for title, names in GROUPS]
+    pairs = [(title, _describe(members)) for title, members in groups if members]
+    grouped = {"help", *(name for _, names in GROUPS for name in names)}
+    if others := [action for name, action in actions.items() if name not in grouped]:
+        listed = verbatim(", ".join(f"`{action.name}`" for action in others))
+        pairs.append((OTHER, _describe(others) if len(others) <= _MAX_DESCRIBED else listed))
     return Report(
         level=Severity.NOTE,
         headline=OVERVIEW,
-        pairs=((ANYWHERE, CLUSTER_OPTION),),
-        tables=(Table((TYPE, SHOWS), rows), Table((TYPE, EXPLAINS), topics)),
-        next=(FIRST, EACH),
-        data=data,
+        pairs=tuple(pairs),
+        next=(FIRST, EACH, KNOWN_TOPICS.format(known=", ".join(f"`help {topic}`" for topic in TOPICS))),
+        data={"actions": list[Json](actions), "topics": list[Json](TOPICS)},
     )
 
 
-def _overview_row(action: Action, verb: AnySubcommand) -> tuple[str, Text]:
-    return f"{_SLASH} {usage(action, verb)}", action.summary if len(action.verbs) == 1 else verb.summary
+def _describe(actions: Iterable[Action]) -> Text:
+    return _lines(join_texts((verbatim(f"`{action.name}`"), action.summary), " ") for action in actions)
+
+
+def _lines(texts: Iterable[Text]) -> Text:
+    """Put each text on its own line below the label."""
+    return join_texts((verbatim(""), *texts), "\n")
 
 
 def _action_help(action: Action) -> Report:
-    rows = tuple((f"{_SLASH} {usage(action, verb)}", verb.summary) for verb in action.verbs)
+    examples = examples_of(action)
+    pairs = [
+        (EXAMPLES, _lines(verbatim(f"`{_SLASH} {line}`") for line in examples)),
+        (USAGE, _lines(_usage_line(action, verb) for verb in action.verbs)),
+    ]
+    if any(verb.change for verb in action.verbs):
+        pairs.append((FOR_CHANGES, CHANGE_OPTIONS))
+    if action.help:
+        pairs.append((DETAILS, action.help))
+    subcommands: list[Json] = [_subcommand_data(action, verb) for verb in action.verbs]
     return Report(
         level=Severity.NOTE,
         headline=ABOUT.format(action=action.name, summary=action.summary),
-        pairs=((WHAT_IT_DOES, action.help),) if action.help else (),
-        tables=(Table((TYPE, SHOWS), rows),),
-        next=(verbatim(f"{_SLASH} {action.name}"), MORE) if action.name != "help" else (MORE,),
-        data={"action": action.name, "verbs": [_subcommand_data(action, verb) for verb in action.verbs]},
+        pairs=tuple(pairs),
+        next=(MORE,),
+        data={"action": action.name, "examples": [*examples], "subcommands": subcommands, "verbs": subcommands},
     )
+
+
+def _usage_line(action: Action, verb: AnySubcommand) -> Text:
+    return join_texts((verbatim(f"`{usage(action, verb, common=False)}`"), marked_summary(action, verb)), " ")
+
+
+def marked_summary(action: Action, verb: AnySubcommand) -> Text:
+    """Return a subcommand's summary with the approval that it needs by default."""
+    if verb.change is None:
+        return verb.summary
+    is_destructive = RISKS.get((action.name, verb.name), Risk.DESTRUCTIVE) is Risk.DESTRUCTIVE
+    return (NEEDS_APPROVAL if is_destructive else NEEDS_CONFIRMATION).format(summary=verb.summary)
 
 
 def _subcommand_data(action: Action, verb: AnySubcommand) -> dict[str, Json]:
     return {"name": verb.name, "usage": usage(action, verb), "summary": verb.summary.render("en")}
 
 
-OVERVIEW = Text(
-    en="I look at Proxmox VE clusters and say how they are; what changes one is first asked of people",
-    fr="Je regarde des clusters Proxmox VE et dis leur état ; ce qui en change un est d'abord demandé à des personnes",
+GROUPS = (
+    (Text(en="Check health", fr="Vérifier l'état"), ("status", "nodes", "diagnose")),
+    (Text(en="Maintain", fr="Entretenir"), ("maintenance", "evacuate", "ha", "certs")),
+    (Text(en="Quorum and network", fr="Quorum et réseau"), ("corosync", "links", "qdevice", "expected")),
+    (
+        Text(en="Add or remove nodes", fr="Ajouter ou retirer des nœuds"),
+        ("wizard", "build", "create", "join", "remove", "reset"),
+    ),
+    (Text(en="Track changes", fr="Suivre les modifications"), ("requests", "audit")),
 )
-HELP_SUMMARY = Text(
-    en="This help, or that of one action or topic", fr="Cette aide, ou celle d'une action ou d'un sujet"
-)
+OTHER = Text(en="Other actions", fr="Autres actions")
+OVERVIEW = Text(en="Usage: /pve-cluster ACTION", fr="Syntaxe : /pve-cluster ACTION")
+HELP_SUMMARY = Text(en="Show help for an action or topic", fr="Afficher l'aide d'une action ou d'un sujet")
 HELP_HELP = Text(
-    en="--help after any action does the same. Topics: {topics}. Commands known from the shell are understood too: pvecm "
-    "status, corosync-cfgtool -s, cat /etc/pve/corosync.conf …",
-    fr="--help après une action fait de même. Sujets : {topics}. Les commandes connues du shell sont comprises aussi : pvecm "
-    "status, corosync-cfgtool -s, cat /etc/pve/corosync.conf …",
-)
-TYPE = Text(en="Type", fr="Tapez")
-SHOWS = Text(en="It shows", fr="Ce qui s'affiche")
-EXPLAINS = Text(en="It explains", fr="Ce qui est expliqué")
-ANYWHERE = Text(en="With any of them", fr="Avec chacune")
-CLUSTER_OPTION = Text(
-    en="--cluster NAME chooses the cluster; without it the channel's own, or the only one",
-    fr="--cluster NOM choisit le cluster ; sans lui, celui du canal, ou le seul",
+    en="You can also add `--help` to any action. Topics: {topics}.\n"
+    "Without `--cluster NAME`, a command uses the channel's cluster, then the default or only one.\n"
+    "Familiar shell commands work too, such as `pvecm status` and `corosync-cfgtool -s`.",
+    fr="Vous pouvez aussi ajouter `--help` à toute action. Sujets : {topics}.\n"
+    "Sans `--cluster NOM`, une commande vise le cluster du canal, sinon le cluster par défaut ou unique.\n"
+    "Les commandes shell habituelles fonctionnent aussi, comme `pvecm status` et `corosync-cfgtool -s`.",
 )
 FIRST = Text(en="Start with /pve-cluster status", fr="Commencez par /pve-cluster status")
-EACH = Text(en="More on one action: /pve-cluster help nodes", fr="Plus sur une action : /pve-cluster help nodes")
+EACH = Text(
+    en="Examples: `help ACTION`. Preview a change: `--dry-run`. Another cluster: `--cluster NAME`",
+    fr="Exemples : `help ACTION`. Simulation : `--dry-run`. Autre cluster : `--cluster NOM`",
+)
+KNOWN_TOPICS = Text(en="Guides: {known}", fr="Guides : {known}")
 MORE = Text(en="All actions: /pve-cluster help", fr="Toutes les actions : /pve-cluster help")
 ABOUT = Text(en="{action}: {summary}", fr="{action} : {summary}")
-WHAT_IT_DOES = Text(en="Behind it", fr="Derrière")
-NO_SUCH_TOPIC = Text(en="The help has nothing on “{topic}”. {hint}", fr="L'aide n'a rien sur « {topic} ». {hint}")
-DID_YOU_MEAN = Text(en="Did you mean “{near}”?", fr="Vouliez-vous dire « {near} » ?")
-KNOWN_TOPICS = Text(en="It has: {known}", fr="Elle a : {known}")
+EXAMPLES = Text(en="Examples", fr="Exemples")
+USAGE = Text(en="Usage", fr="Syntaxe")
+DETAILS = Text(en="Details", fr="Détails")
+FOR_CHANGES = Text(en="Options for changes", fr="Options des modifications")
+CHANGE_OPTIONS = Text(
+    en="`--dry-run` only shows the plan. `--reason TEXT` and `--ticket ID` are recorded with the request.",
+    fr="`--dry-run` affiche seulement le plan. `--reason TEXTE` et `--ticket ID` sont enregistrés avec la demande.",
+)
+NEEDS_APPROVAL = Text(en="{summary} (needs approval)", fr="{summary} (approbation requise)")
+NEEDS_CONFIRMATION = Text(en="{summary} (needs confirmation)", fr="{summary} (confirmation requise)")
+NO_SUCH_TOPIC = Text(en="No help for “{topic}”. {hint}", fr="Aucune aide pour « {topic} ». {hint}")
 
 
 QUORUM = Text(
@@ -124,46 +162,46 @@ QUORUM RULES
 Votes count, not nodes: quorum = floor(expected / 2) + 1
 The QDevice's votes are part of the expected votes.
 
-2 nodes           2 votes  quorum 2   survives 0   QDevice recommended
-2 nodes + QDevice 3 votes  quorum 2   survives 1
-3 nodes           3 votes  quorum 2   survives 1
-4 nodes           4 votes  quorum 3   survives 1
-4 nodes + QDevice 5 votes  quorum 3   survives 2
-5 nodes           5 votes  quorum 3   survives 2
+2 nodes           2 votes  quorum 2   tolerates 0   QDevice recommended
+2 nodes + QDevice 3 votes  quorum 2   tolerates 1
+3 nodes           3 votes  quorum 2   tolerates 1
+4 nodes           4 votes  quorum 3   tolerates 1
+4 nodes + QDevice 5 votes  quorum 3   tolerates 2
+5 nodes           5 votes  quorum 3   tolerates 2
 Odd nodes + QDevice: not advised, the QDevice gets N-1 votes
 and becomes nearly a single point of failure.
 
 WITHOUT QUORUM
 - /etc/pve is read-only: no start, no migration, no change
-- guests that run go on running
-- a node with active HA services resets itself after 60 s
+- running guests keep running
+- a node with active HA resources is fenced after 60 s
 
 EXPECTED VOTES
-Only for a side without quorum, whose missing nodes are proven off.
-The number is the votes present, never blindly 1. It is not kept.""",
+Lower them only without quorum, once the missing nodes are confirmed off.
+Use the number of votes present, not just 1. The value is not persistent.""",
     fr="""\
 RÈGLES DE QUORUM
 Ce sont les voix qui comptent : quorum = partie entière(attendues / 2) + 1
 Les voix du QDevice font partie des voix attendues.
 
-2 nœuds           2 voix  quorum 2   supporte 0   QDevice recommandé
-2 nœuds + QDevice 3 voix  quorum 2   supporte 1
-3 nœuds           3 voix  quorum 2   supporte 1
-4 nœuds           4 voix  quorum 3   supporte 1
-4 nœuds + QDevice 5 voix  quorum 3   supporte 2
-5 nœuds           5 voix  quorum 3   supporte 2
+2 nœuds           2 voix  quorum 2   tolère 0   QDevice recommandé
+2 nœuds + QDevice 3 voix  quorum 2   tolère 1
+3 nœuds           3 voix  quorum 2   tolère 1
+4 nœuds           4 voix  quorum 3   tolère 1
+4 nœuds + QDevice 5 voix  quorum 3   tolère 2
+5 nœuds           5 voix  quorum 3   tolère 2
 Nombre impair + QDevice : déconseillé, le QDevice reçoit N-1 voix
 et devient presque un point unique de panne.
 
 SANS QUORUM
 - /etc/pve en lecture seule : ni démarrage, ni migration, ni changement
-- les machines qui tournent continuent
-- un nœud aux services HA actifs redémarre seul après 60 s
+- les invités démarrés continuent de fonctionner
+- un nœud avec des ressources HA actives redémarre (fencing) après 60 s
 
 VOIX ATTENDUES
-Seulement d'un côté sans quorum, dont les nœuds absents sont éteints,
-preuve à l'appui. Le nombre est celui des voix présentes, jamais 1 à
-l'aveugle. Il n'est pas conservé.""",
+Ne les abaissez que sans quorum, après avoir vérifié que les nœuds absents
+sont éteints. Indiquez le nombre de voix présentes, pas 1 par défaut.
+La valeur n'est pas persistante.""",
 )
 NETWORK = Text(
     en="""\
@@ -177,10 +215,10 @@ Latency   below 5 ms between nodes; above 10 ms only up to 3 nodes
 MTU       the same on every link
 UDP       5405-5412 between the nodes (5405 + link number)
 TCP       22 (SSH), 8006 (join), 5403 from nodes to the QDevice host
-Not on    the storage or migration network: it must never be full
+Avoid     storage and migration networks: links must never saturate
 Options   --link0, --link1 (--ring0_addr is gone since PVE 6)
 
-LOOKING
+CHECKING LINKS
 corosync-cfgtool -s, -n show the links.
 corosync-cfgtool -R does not: it reloads the file on all nodes.""",
     fr="""\
@@ -194,10 +232,10 @@ Latence   moins de 5 ms entre nœuds ; plus de 10 ms : 3 nœuds au plus
 MTU       identique sur chaque lien
 UDP       5405-5412 entre les nœuds (5405 + numéro du lien)
 TCP       22 (SSH), 8006 (join), 5403 des nœuds vers l'hôte QDevice
-Pas sur   le réseau de stockage ou de migration : jamais saturé
+À éviter  réseaux de stockage et de migration : risque de saturation
 Options   --link0, --link1 (--ring0_addr n'existe plus depuis PVE 6)
 
-REGARDER
+VÉRIFIER LES LIENS
 corosync-cfgtool -s et -n montrent les liens.
 corosync-cfgtool -R non : il recharge le fichier sur tous les nœuds.""",
 )
@@ -206,10 +244,10 @@ ARCHITECTURE = Text(
 PRODUCTION CLUSTER
 Minimum   3 nodes, or 2 nodes and a QDevice
 Good      5 nodes: 2 may fail
-Maximum   no fixed limit; over 50 seen. Watch token time and latency
-Network   two links; storage and guests on networks of their own
+Maximum   no fixed limit; over 50 reported. Watch token timeout and latency
+Network   two links; storage and guests on separate networks
 NTP       on every node, less than 1 s apart
-HA        a node without quorum resets itself after 60 s
+HA        a node without quorum is fenced after 60 s
 
 2 NODES AND A QDEVICE
 ┌─────────┐      ┌─────────┐      ┌─────────┐
@@ -230,9 +268,9 @@ CLUSTER DE PRODUCTION
 Minimum   3 nœuds, ou 2 nœuds et un QDevice
 Bien      5 nœuds : 2 pannes possibles
 Maximum   pas de limite fixe ; plus de 50 vus. Surveiller token, latence
-Réseau    deux liens ; stockage et machines sur leurs propres réseaux
+Réseau    deux liens ; stockage et invités sur des réseaux séparés
 NTP       sur chaque nœud, moins de 1 s d'écart
-HA        un nœud sans quorum redémarre seul après 60 s
+HA        un nœud sans quorum redémarre (fencing) après 60 s
 
 2 NŒUDS ET UN QDEVICE
 ┌─────────┐      ┌─────────┐      ┌─────────┐
@@ -244,14 +282,14 @@ HA        un nœud sans quorum redémarre seul après 60 s
 Le QDevice tourne hors du cluster (corosync-qnetd, TCP 5403),
 et corosync-qdevice sur chaque nœud.
 
-AVANT QU'UN NŒUD REJOIGNE
+AVANT D'AJOUTER UN NŒUD
 - même version majeure, à jour ; nom d'hôte unique et résolu
-- pas de machines : tout son /etc/pve est remplacé
+- aucun invité : tout son /etc/pve est remplacé
 - TCP 8006 et 22, UDP 5405-5412, horloge à moins de 1 s""",
 )
 # Topic → its title and its text.
 TOPICS: Mapping[str, tuple[Text, Text]] = {
-    "quorum": (Text(en="How quorum is counted", fr="Comment se compte le quorum"), QUORUM),
-    "network": (Text(en="The network a cluster wants", fr="Le réseau qu'il faut à un cluster"), NETWORK),
-    "architecture": (Text(en="How a cluster is built", fr="Comment bâtir un cluster"), ARCHITECTURE),
+    "quorum": (Text(en="How quorum is counted", fr="Calcul du quorum"), QUORUM),
+    "network": (Text(en="Network requirements", fr="Prérequis réseau"), NETWORK),
+    "architecture": (Text(en="Cluster design", fr="Architecture d'un cluster"), ARCHITECTURE),
 }

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, replace
-from difflib import get_close_matches
 from typing import Any
 
 from bot.commands.aliases import OLD_OPTIONS, expand_alias, matches_keyword, translate_action
+from bot.commands.spelling import DID_YOU_MEAN, action_hint, closest
 from bot.commands.tokenizer import tokenize
 from bot.commands.usage import Parameter, common_options, options, positionals, usage
 from bot.core.action import Action, AnySubcommand
@@ -54,14 +54,11 @@ def parse(line: str, actions: Mapping[str, Action]) -> Command:
         IncompleteCommandError: The only problem is a missing argument.
         UserError: The line is invalid.
     """
-    tokens = tokenize(line)
-    if tokens[:1] == [SLASH]:
-        tokens = tokens[1:]
-    tokens, cluster = _extract_cluster(tokens)
-    if not tokens or tokens[0].lower() in _HELP_WORDS or _HELP_FLAGS.intersection(tokens):
+    tokens, cluster = split_line(line)
+    if is_help(tokens):
         return _help_command(tokens, actions, cluster)
     tokens = expand_alias(translate_action(tokens))
-    action, subcommand, rest = _find_subcommand(tokens, actions)
+    action, subcommand, rest = find_subcommand(tokens, actions)
     try:
         values = _parse_arguments(action, subcommand, rest)
     except IncompleteCommandError as incomplete:
@@ -69,6 +66,16 @@ def parse(line: str, actions: Mapping[str, Action]) -> Command:
         raise
     shared = {word.name: values.pop(word.name) for word in common_options(subcommand) if word.name in values}
     return Command(action, subcommand, subcommand.args(**values), cluster, **shared, taken_as=_renamed_options(rest))
+
+
+def split_line(line: str) -> tuple[list[str], ClusterName | None]:
+    """Return the tokens without /pve-cluster and `--cluster`, and the value of that option."""
+    tokens = tokenize(line)
+    return _extract_cluster(tokens[1:] if tokens and tokens[0].lower() == SLASH else tokens)
+
+
+def is_help(tokens: list[str]) -> bool:
+    return not tokens or tokens[0].lower() in _HELP_WORDS or not _HELP_FLAGS.isdisjoint(tokens)
 
 
 def _extract_cluster(tokens: list[str]) -> tuple[list[str], ClusterName | None]:
@@ -104,14 +111,16 @@ def _help_command(tokens: list[str], actions: Mapping[str, Action], cluster: Clu
     )
 
 
-def _find_subcommand(tokens: list[str], actions: Mapping[str, Action]) -> tuple[Action, AnySubcommand, list[str]]:
+def find_subcommand(tokens: list[str], actions: Mapping[str, Action]) -> tuple[Action, AnySubcommand, list[str]]:
     """Return the action and subcommand that the tokens start with, and the remaining tokens."""
     name, *rest = tokens
     action = actions.get(name.lower())
     if action is None:
-        raise UserError(_unknown_word_message(name, actions, SLASH, NO_SUCH_ACTION))
+        hint = action_hint(name, actions)
+        text = NO_SUCH_ACTION.format(hint=hint) if hint else UNKNOWN_ACTION
+        raise UserError(text.format(word=truncate(name), usage=SLASH))
     verbs = {subcommand.name: subcommand for subcommand in action.verbs}
-    found = _longest_match(rest, verbs)
+    found = longest_match(rest, verbs)
     if found:
         return action, verbs[found], rest[len(found.split()) :]
     first = action.verbs[0]
@@ -126,12 +135,13 @@ def _find_subcommand(tokens: list[str], actions: Mapping[str, Action]) -> tuple[
                 candidates or verbs,
                 f"{SLASH} {action.name}",
                 NO_SUCH_SUBCOMMAND,
+                changes=[verb.name for verb in action.verbs if verb.change],
             )
         )
     return action, first, rest
 
 
-def _longest_match(tokens: list[str], verbs: Iterable[str]) -> str:
+def longest_match(tokens: list[str], verbs: Iterable[str]) -> str:
     """Return the longest subcommand name that the tokens start with, or an empty string."""
     begins = [subcommand for subcommand in verbs if _starts_with(tokens, subcommand.split())]
     return max(begins, key=len, default="")
@@ -170,14 +180,14 @@ def _parse_arguments(action: Action, subcommand: AnySubcommand, tokens: list[str
     return values
 
 
-def _normalize_option(word: str) -> str:
+def normalize_option(word: str) -> str:
     """Return the option's name in the form `--kebab-case`."""
     return "--" + word.partition("=")[0].lstrip("-").replace("_", "-").lower()
 
 
 def _renamed_options(tokens: Iterable[str]) -> tuple[tuple[str, str], ...]:
-    old = [word.partition("=")[0] for word in tokens if word.startswith("-") and _normalize_option(word) in OLD_OPTIONS]
-    return tuple((word, OLD_OPTIONS[_normalize_option(word)]) for word in old)
+    old = [word.partition("=")[0] for word in tokens if word.startswith("-") and normalize_option(word) in OLD_OPTIONS]
+    return tuple((word, OLD_OPTIONS[normalize_option(word)]) for word in old)
 
 
 def _parse_positionals(
@@ -202,7 +212,7 @@ def _find_option(
     word: str, known: Mapping[str, Parameter], action: Action, subcommand: AnySubcommand
 ) -> tuple[Parameter, str]:
     name, _, value = word.partition("=")
-    option = OLD_OPTIONS.get(_normalize_option(word), _normalize_option(word))
+    option = OLD_OPTIONS.get(normalize_option(word), normalize_option(word))
     if option not in known:
         raise UserError(_unknown_word_message(name, known, _usage(action, subcommand), NO_SUCH_OPTION))
     return known[option], value
@@ -233,40 +243,41 @@ def _usage(action: Action, subcommand: AnySubcommand) -> str:
     return f"{SLASH} {usage(action, subcommand)}"
 
 
-def _unknown_word_message(word: str, known: Iterable[str], usage_: str, text: Text) -> Text:
+def _unknown_word_message(
+    word: str, known: Iterable[str], usage_: str, text: Text, changes: Collection[str] = ()
+) -> Text:
     names = list(known)
-    near = get_close_matches(word.lower(), names, n=1, cutoff=0.5)
-    hint = (
-        DID_YOU_MEAN.format(near=near[0]) if near else CHOICES.format(known=", ".join(names)) if names else NO_CHOICES
-    )
+    near = closest(word, names, changes)
+    hint = DID_YOU_MEAN.format(near=near) if near else CHOICES.format(known=", ".join(names)) if names else NO_CHOICES
     return text.format(word=truncate(word), hint=hint, usage=usage_)
 
 
 NO_SUCH_ACTION = Text(
-    en="There is no action “{word}”. {hint} All of them: {usage} help",
-    fr="Il n'y a pas d'action « {word} ». {hint} Toutes : {usage} help",
+    en="Unknown action “{word}”. {hint} All actions: {usage} help",
+    fr="Action « {word} » inconnue. {hint} Toutes les actions : {usage} help",
 )
 NO_SUCH_SUBCOMMAND = Text(
-    en="“{word}” is not something this action does. {hint} Help: {usage} --help",
-    fr="Cette action ne sait pas faire « {word} ». {hint} Aide : {usage} --help",
+    en="Unknown subcommand “{word}”. {hint} Help: {usage} --help",
+    fr="Sous-commande « {word} » inconnue. {hint} Aide : {usage} --help",
 )
 NO_SUCH_OPTION = Text(
-    en="There is no option “{word}” here. {hint} Usage: {usage} [--cluster NAME]",
-    fr="Il n'y a pas d'option « {word} » ici. {hint} Utilisation : {usage} [--cluster NOM]",
+    en="Unknown option “{word}”. {hint} Usage: {usage} [--cluster NAME]",
+    fr="Option « {word} » inconnue. {hint} Utilisation : {usage} [--cluster NOM]",
 )
-DID_YOU_MEAN = Text(en="Did you mean “{near}”?", fr="Vouliez-vous dire « {near} » ?")
-CHOICES = Text(en="I know: {known}.", fr="Je connais : {known}.")
-NO_CHOICES = Text(en="There is none but --cluster.", fr="Il n'y en a pas d'autre que --cluster.")
-DUPLICATE_OPTION = Text(en="{option} is given twice: keep one", fr="{option} est donné deux fois : n'en gardez qu'un")
-UNEXPECTED_VALUE = Text(en="{option} takes no value: leave it out", fr="{option} ne prend pas de valeur : retirez-la")
-NO_VALUE = Text(
-    en="{option} needs a value after it. Usage: {usage}", fr="{option} attend une valeur. Utilisation : {usage}"
+UNKNOWN_ACTION = Text(
+    en="Unknown action “{word}”. All actions: {usage} help",
+    fr="Action « {word} » inconnue. Toutes les actions : {usage} help",
 )
+CHOICES = Text(en="Choose from: {known}.", fr="Choix possibles : {known}.")
+NO_CHOICES = Text(en="The only option is --cluster.", fr="La seule option est --cluster.")
+DUPLICATE_OPTION = Text(en="{option} is given twice", fr="L'option {option} est indiquée deux fois")
+UNEXPECTED_VALUE = Text(en="{option} takes no value", fr="{option} ne prend pas de valeur")
+NO_VALUE = Text(en="{option} needs a value. Usage: {usage}", fr="{option} attend une valeur. Utilisation : {usage}")
 TOO_MANY = Text(
-    en="“{word}” is one word too many. Usage: {usage}", fr="« {word} » est un mot de trop. Utilisation : {usage}"
+    en="Unexpected argument “{word}”. Usage: {usage}", fr="Argument « {word} » inattendu. Utilisation : {usage}"
 )
 MISSING = Text(en="{name} is missing. Usage: {usage}", fr="Il manque {name}. Utilisation : {usage}")
 BAD_VALUE = Text(
     en="“{word}” is not a valid {name}. Usage: {usage}",
-    fr="« {word} » n'est pas un {name} valable. Utilisation : {usage}",
+    fr="Valeur « {word} » incorrecte pour {name}. Utilisation : {usage}",
 )

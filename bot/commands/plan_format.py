@@ -69,12 +69,10 @@ def _code_block(title: Text, script: str, diff: ScriptDiff | None) -> CodeBlock:
     )
 
 
-GUARD = Text(
-    en="Only if this holds on the node at that moment", fr="Seulement si ceci est vrai sur le nœud à ce moment"
-)
+GUARD = Text(en="Precondition script", fr="Script des préconditions")
 SAME_AS_STEP = Text(en="{title}: the same as in step {step}", fr="{title} : comme à l'étape {step}")
 SAME_EXCEPT_LINES = Text(
-    en="{title}: the same as in step {step}, but for these lines",
-    fr="{title} : comme à l'étape {step}, sauf ces lignes",
+    en="{title}: the same as in step {step}, except for these lines",
+    fr="{title} : comme à l'étape {step}, à l'exception de ces lignes",
 )
 LINE = Text(en="line {number}: {line}", fr="ligne {number} : {line}")

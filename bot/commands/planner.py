@@ -71,8 +71,8 @@ def stale_reason(approved: Plan, now: Plan) -> Text | None:
 
 
 def _untitled_steps(plan: Plan) -> list[Step]:
-    """Return the steps with a placeholder title. Stored titles are already rendered and would compare unequal."""
-    return [replace(step, title=NODE) for step in plan.steps]
+    """Return the steps without their wording, which may differ between versions of the bot."""
+    return [replace(step, title=NODE, key_commands=()) for step in plan.steps]
 
 
 def blocked_report(command: Command, found: tuple[Finding, ...]) -> Report:
@@ -109,29 +109,34 @@ def _changed_keys(first: Mapping[str, Json], second: Mapping[str, Json]) -> list
 
 OPTION_RENAMED = Text(
     code="request.option-renamed",
-    en="{typed} was taken as {meant}: pvecm knows the old name no longer",
-    fr="{typed} a été pris pour {meant} : pvecm ne connaît plus l'ancien nom",
+    en="Using {meant} instead of {typed}, which pvecm no longer accepts",
+    fr="{meant} est utilisé à la place de {typed}, que pvecm n'accepte plus",
 )
-BLOCKED = Text(en="{action} is refused; nobody was asked", fr="{action} est refusé ; personne n'a été sollicité")
-DRY_RUN = Text(en="Dry run, nothing was asked: {words}", fr="À blanc, rien n'a été demandé : {words}")
+BLOCKED = Text(
+    en="Cannot run {action}. No request was created.",
+    fr="Impossible d'exécuter {action}. Aucune demande n'a été créée.",
+)
+DRY_RUN = Text(en="Dry run, no request created: {words}", fr="Simulation, aucune demande créée : {words}")
 NODE = Text(en="Node", fr="Nœud")
 STEP = Text(en="{number}. {title} · on {node}", fr="{number}. {title} · sur {node}")
 UNDO = Text(en="To undo", fr="Pour annuler")
 NEEDS = Text(en="Would need", fr="Il faudrait")
-FORBIDDEN = Text(en="A check forbids it now: {finding}", fr="Un contrôle l'interdit maintenant : {finding}")
+FORBIDDEN = Text(
+    en="A check now blocks this change: {finding}", fr="Une vérification bloque désormais ce changement : {finding}"
+)
 CHANGED = Text(
-    en="The facts it was approved on have changed: {what}",
-    fr="Les faits sur lesquels elle reposait ont changé : {what}",
+    en="Preconditions have changed since the request was made: {what}",
+    fr="Les préconditions ont changé depuis la demande : {what}",
 )
 HOST_CHANGED = Text(
-    en="Login or host key is no longer the approved one: {nodes}",
-    fr="L'accès ou la clé d'hôte n'est plus celui approuvé : {nodes}",
+    en="The SSH login or host key differs from the approved plan: {nodes}",
+    fr="L'identifiant SSH ou la clé d'hôte diffère du plan approuvé : {nodes}",
 )
 STEPS_CHANGED = Text(
     en="The commands would no longer be the approved ones: the cluster or the bot's version changed. Submit the request again",
     fr="Les commandes ne seraient plus celles approuvées : le cluster ou la version du bot a changé. Refaites la demande",
 )
 POLICY_CHANGED = Text(
-    en="The policy, or what is configured of its cluster, has changed since it was asked for; ask again",
-    fr="La politique, ou ce qui est configuré de son cluster, a changé depuis la demande ; redemandez",
+    en="The policy or the cluster's config has changed since the request was made. Submit it again.",
+    fr="La politique ou la configuration du cluster a changé depuis la demande. Refaites-la.",
 )

@@ -228,34 +228,33 @@ ALLOWED_STATUSES = frozenset({MembershipStatus.MEMBER, MembershipStatus.OPERATOR
 STATUS_REFUSALS: Mapping[MembershipStatus, Text] = {
     MembershipStatus.GUEST: Text(
         en="{name} is a guest in this workspace: only full members may use this bot",
-        fr="{name} est un invité de cet espace de travail : seuls les membres à part entière peuvent utiliser ce bot",
+        fr="{name} a un compte invité dans cet espace de travail : seuls les membres à part entière peuvent utiliser ce bot",
     ),
     MembershipStatus.INVITED: Text(
-        en="{name} has not joined this workspace yet: accept the invitation first",
+        en="{name} has not joined this workspace yet. Accept the invitation first.",
         fr="{name} n'a pas encore rejoint cet espace de travail : acceptez d'abord l'invitation",
     ),
     MembershipStatus.BOT: Text(
-        en="{name} is a bot: only people may use this bot", fr="{name} est un bot : seules des personnes l'utilisent"
+        en="{name} is a bot account. Only people can run commands.",
+        fr="{name} est un bot. Seules des personnes peuvent lancer des commandes.",
     ),
-    MembershipStatus.DEACTIVATED: Text(
-        en="The account of {name} is deactivated", fr="Le compte de {name} est désactivé"
-    ),
+    MembershipStatus.DEACTIVATED: Text(en="{name}'s account is deactivated", fr="Le compte de {name} est désactivé"),
     MembershipStatus.EXTERNAL: Text(
-        en="{name} belongs to another organisation: only our own members may use this bot",
-        fr="{name} appartient à une autre organisation : seuls nos propres membres peuvent utiliser ce bot",
+        en="{name} belongs to another organization. External users cannot use this bot.",
+        fr="{name} appartient à une autre organisation. Les utilisateurs externes ne peuvent pas utiliser ce bot.",
     ),
     MembershipStatus.UNMAPPED: Text(
-        en="The login {name} is not in [people] of the configuration, so it may only read",
-        fr="Le compte système {name} n'est pas dans [people] de la configuration : il peut seulement lire",
+        en="The login {name} is not in [people] in the config, so it has read-only access",
+        fr="Le compte système {name} ne figure pas dans la section [people] : son accès est en lecture seule",
     ),
 }
 NOT_IN_GROUP = Text(
-    en="“{action}” is for members of: {groups}. Ask one of them, or the owner of the bot's configuration",
-    fr="« {action} » est réservé aux membres de : {groups}. Adressez-vous à l'un d'eux ou au responsable du bot",
+    en="“{action}” is for members of: {groups}. Ask one of them or the bot's administrator.",
+    fr="« {action} » est réservé aux membres de : {groups}. Adressez-vous à l'un d'eux ou à l'administrateur du bot.",
 )
 GROUP_UNKNOWN = Text(
-    en="“{action}” is for members of {groups}, and Slack does not say who they are ({reason}). "
-    "Try again in a minute, or name the people in [groups] of the configuration",
-    fr="« {action} » est réservé aux membres de {groups}, et Slack ne dit pas qui ils sont ({reason}). "
-    "Réessayez dans une minute, ou nommez les personnes dans [groups] de la configuration",
+    en="“{action}” is for members of {groups}, but the Slack group lookup failed ({reason}). Try again in a "
+    "minute, or list the members under [groups] in the config.",
+    fr="« {action} » est réservé aux membres de {groups}, mais la lecture du groupe Slack a échoué ({reason}). "
+    "Réessayez dans une minute ou listez les membres dans la section [groups].",
 )

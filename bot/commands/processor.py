@@ -12,6 +12,7 @@ from bot.cluster.host.clock import Clock
 from bot.commands import parser, planner, policy
 from bot.commands.gather import ApiReader, FactCollector, NodeReader, StepExecutor
 from bot.commands.parser import Command
+from bot.commands.resolver import KnownNames, UnresolvedNodeError, resolve
 from bot.commands.result import LocalChange, Proposal, ReplanResult, Response
 from bot.commands.suggestions import add_suggestions
 from bot.core.action import NOT_QUERIED, Action, Finding, NodeUnreachableError, PerNode, Report, Step, blocker
@@ -37,6 +38,7 @@ class Cluster:
         secrets: References, by name, to the secrets that steps may read from stdin.
         is_default: Whether it is the default in all other channels.
         beside: External hosts that `nodes` and `hands` can also reach.
+        hosts: The SSH host of each node, which users may type instead of its name.
     """
 
     name: ClusterName
@@ -47,6 +49,7 @@ class Cluster:
     secrets: Mapping[str, str] = field(default_factory=dict)
     is_default: bool = False
     beside: tuple[NodeName, ...] = ()
+    hosts: Mapping[str, str] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)
@@ -85,18 +88,50 @@ class CommandProcessor:
     def process(self, line: str, who: User, channel: str | None = None, track: CollectorHook | None = None) -> Response:
         """Process a command line. Refusals are returned as responses; any exception is a bug."""
         try:
-            command = parser.parse(line, self.actions)
+            resolved = resolve(line, self.actions, self._known_names(channel))
+            command = parser.parse(resolved, self.actions)
+        except UnresolvedNodeError as unresolved:
+            return Response(line, refusal=self._node_candidates(unresolved, who, channel))
         except UserError as refused:
             return Response(
                 line, refusal=refused.text, is_incomplete=isinstance(refused, parser.IncompleteCommandError)
             )
         where = self._cluster_name(command, channel)
         base = Response(line, action=command.action.name, verb=command.verb.name, cluster=where)
+        # The resolved line names nodes, which unauthorized users must not learn.
+        if resolved != line and policy.is_authorized(who, command, where, self.rules):
+            base = replace(base, line=resolved, is_resolved=True)
         try:
             response = self._dispatch(base, command, who, channel, track)
         except UserError as refused:
             return _refusal(base, refused)
         return replace(response, report=add_suggestions(response.report, self.actions)) if response.report else response
+
+    def resolve_line(self, line: str, channel: str | None) -> str:
+        """Return the line as `process` reads it, or an empty line, which opens no form, if it is refused."""
+        try:
+            return resolve(line, self.actions, self._known_names(channel))
+        except UserError:
+            return ""
+
+    def _known_names(self, channel: str | None) -> KnownNames:
+        hosts = {
+            name: {node: cluster.hosts.get(node, "") for node in cluster.nodes.names}
+            for name, cluster in self.clusters.items()
+        }
+        try:
+            return KnownNames(hosts, self.cluster_for(None, channel).name)
+        except UserError:
+            return KnownNames(hosts)
+
+    def _node_candidates(self, error: UnresolvedNodeError, user: User, channel: str | None) -> Text:
+        try:
+            policy.authorize(user, error.command, None, self.rules)
+            cluster = self.cluster_for(error.command.cluster, channel)
+            policy.authorize(user, error.command, cluster.name, self.rules)
+        except UserError as refused:
+            return refused.text
+        return NODE_CANDIDATES.format(problem=error.text, cluster=cluster.name, known=", ".join(cluster.nodes.names))
 
     def _dispatch(
         self, base: Response, command: Command, user: User, channel: str | None, track: CollectorHook | None
@@ -348,32 +383,37 @@ def _clock_finding(node: NodeName, clock: Clock) -> Finding:
     return blocker(text, SET_CLOCK.format(node=node))
 
 
+NODE_CANDIDATES = Text(en="{problem}. Nodes of {cluster}: {known}", fr="{problem}. Nœuds de {cluster} : {known}")
 NO_SUCH_CLUSTER = Text(
-    en="No cluster “{name}” is configured: I know {known}", fr="Aucun cluster « {name} » configuré : je connais {known}"
+    en="Unknown cluster “{name}”. Configured clusters: {known}",
+    fr="Cluster « {name} » inconnu. Clusters configurés : {known}",
 )
 WHICH_CLUSTER = Text(
-    en="Which cluster? Add --cluster with one of: {known}", fr="Quel cluster ? Ajoutez --cluster et l'un de : {known}"
+    en="Which cluster? Add --cluster with one of: {known}",
+    fr="Quel cluster ? Ajoutez --cluster suivi de l'un de ces noms : {known}",
 )
 NO_CHANNEL = Text(
-    en="The cluster {cluster} has no channel where approval could be asked: add one to its `channels`",
-    fr="Le cluster {cluster} n'a pas de canal où demander l'approbation : ajoutez-en un à ses `channels`",
+    en="Cluster {cluster} has no channel for approvals. Add one to its `channels` in the config.",
+    fr="Le cluster {cluster} n'a pas de canal d'approbation. Ajoutez-en un à `channels` dans la configuration.",
 )
 NO_SECRET = Text(
-    en="The configuration has no {name} in [clusters.{cluster}], which this needs",
-    fr="La configuration n'a pas de {name} dans [clusters.{cluster}], dont ceci a besoin",
+    en="This command needs {name} in [clusters.{cluster}]. Add it to the config.",
+    fr="Cette commande nécessite {name} dans [clusters.{cluster}]. Complétez la configuration.",
 )
 READ_ONLY_CLUSTER = Text(
-    en="Nothing here may change the cluster {cluster}: it is only read",
-    fr="Rien ici ne peut changer le cluster {cluster} : il est seulement lu",
+    en="Cluster {cluster} is read-only",
+    fr="Le cluster {cluster} est en lecture seule",
 )
 
 
 CLOCK_AHEAD = Text(
     code="node.clock-ahead-of-bot",
-    en="The clock of {node} is {seconds} s ahead of the bot's: there every step would be too late, for {limit} s is what it has",
-    fr="L'horloge de {node} avance de {seconds} s sur celle du bot : là, chaque étape arriverait trop tard, car elle a {limit} s",
+    en="The clock of {node} is {seconds} s ahead of the bot's. Steps expire after {limit} s, so the node would "
+    "reject them.",
+    fr="L'horloge de {node} avance de {seconds} s sur celle du bot. Les étapes expirent après {limit} s : le "
+    "nœud les refuserait.",
 )
 SET_CLOCK = Text(
-    en="On {node}, and on the bot's own host, for either may be wrong: chronyc tracking; systemctl restart chrony",
-    fr="Sur {node}, et sur l'hôte du bot, car les deux peuvent se tromper : chronyc tracking ; systemctl restart chrony",
+    en="On both {node} and the bot's host, run: chronyc tracking; systemctl restart chrony",
+    fr="Sur {node} et sur l'hôte du bot, lancez : chronyc tracking ; systemctl restart chrony",
 )

@@ -9,8 +9,9 @@ from bot.approvals.requirements import ApprovalRequirements
 from bot.commands.gather import OutputDigest
 from bot.core.action import Report
 from bot.core.i18n import Text
-from bot.core.names import ClusterName
+from bot.core.names import ClusterName, truncate
 from bot.core.plan import Plan
+from bot.core.redact import redact
 
 
 @dataclass(frozen=True)
@@ -55,6 +56,7 @@ class Response:
         said: The reply to an interaction with a request.
         is_incomplete: Whether it was refused only for missing arguments, which a form can ask for.
         is_interim: Whether the command is still running and a final response follows.
+        is_resolved: Whether `line` is a rewritten form of what the user typed.
     """
 
     line: str
@@ -70,3 +72,12 @@ class Response:
     said: Text | None = None
     is_incomplete: bool = False
     is_interim: bool = False
+    is_resolved: bool = False
+
+    @property
+    def understood(self) -> Text | None:
+        """The notice that tells the user how their input was read, if it was rewritten."""
+        return UNDERSTOOD.format(line=truncate(redact(self.line), 300)) if self.is_resolved else None
+
+
+UNDERSTOOD = Text(en="Understood as: /pve-cluster {line}", fr="Interprété comme : /pve-cluster {line}")

@@ -147,26 +147,27 @@ def _character_error(character: str) -> Text:
 
 
 TOO_LONG = Text(
-    en="That is {length} characters long: a command has {most} at most",
-    fr="Ce texte fait {length} caractères : une commande en a {most} au plus",
+    en="The command is {length} characters long. The limit is {most}.",
+    fr="La commande fait {length} caractères. La limite est de {most}.",
 )
 UNCLOSED_QUOTE = Text(
-    en="A quote is not closed in “{line}”: close it, or leave the quotes out",
-    fr="Un guillemet n'est pas fermé dans « {line} » : fermez-le, ou n'en mettez pas",
+    en="A quote is not closed in “{line}”",
+    fr="Un guillemet n'est pas fermé dans « {line} »",
 )
 SHELL_CHARACTER = Text(
-    en="“{character}” has no place here: no shell reads this line. Type one command, without it",
-    fr="« {character} » n'a pas sa place ici : aucun shell ne lit cette ligne. Tapez une seule commande, sans ce signe",
+    en="“{character}” is not allowed. Type a single command, without shell syntax.",
+    fr="« {character} » n'est pas autorisé. Saisissez une seule commande, sans syntaxe shell.",
 )
 UNSUPPORTED_CHARACTER = Text(
-    en="“{character}” ({code}) is not used in any command: use plain letters, digits and hyphens",
-    fr="« {character} » ({code}) ne sert dans aucune commande : lettres sans accent, chiffres et tirets seulement",
+    en="“{character}” ({code}) is not allowed. Use plain letters, digits and hyphens.",
+    fr="« {character} » ({code}) n'est pas autorisé. Utilisez des lettres sans accent, des chiffres et des tirets.",
 )
 RIGHT_TO_LEFT = Text(
-    en="The line holds a right-to-left character ({code}), which can hide what is meant: type it again in plain letters",
-    fr="La ligne contient un caractère de droite à gauche ({code}), qui peut cacher le sens : retapez-la en lettres simples",
+    en="The command contains a right-to-left character ({code}), which can disguise text. Retype it in plain letters.",
+    fr="La commande contient un caractère de droite à gauche ({code}), qui peut masquer du texte. "
+    "Ressaisissez-la en lettres simples.",
 )
 INVISIBLE = Text(
-    en="The line holds an invisible control character ({code}): type it again by hand",
-    fr="La ligne contient un caractère de contrôle invisible ({code}) : retapez-la à la main",
+    en="The command contains an invisible control character ({code}). Retype it instead of pasting.",
+    fr="La commande contient un caractère de contrôle invisible ({code}). Ressaisissez-la sans copier-coller.",
 )

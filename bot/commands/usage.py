@@ -49,11 +49,11 @@ def options(verb: AnySubcommand) -> tuple[Parameter, ...]:
     return tuple(_parameter(verb, field) for field in fields(verb.args) if field.kw_only)
 
 
-def usage(action: Action, verb: AnySubcommand) -> str:
-    """Return the syntax that follows /pve-cluster, with optional parts in brackets."""
+def usage(action: Action, verb: AnySubcommand, *, common: bool = True) -> str:
+    """Return the syntax that follows /pve-cluster, with optional parts in brackets. See `common_options`."""
     named = [action.name, *_subcommand_words(action, verb)]
     words = [_format_positional(parameter) for parameter in positionals(verb)]
-    return " ".join([*named, *words, *_option_usage((*options(verb), *common_options(verb)))])
+    return " ".join([*named, *words, *_option_usage((*options(verb), *(common_options(verb) if common else ())))])
 
 
 def _format_positional(parameter: Parameter) -> str:
@@ -117,56 +117,57 @@ def field_label(name: str) -> Text:
 NUMBERED = Text(en="{label} {number}", fr="{label} {number}")
 FIELD_LABELS: Mapping[str, Text] = {
     "account": Text(en="ACME account", fr="Compte ACME"),
-    "address": Text(en="Address of the host outside the cluster", fr="Adresse de l'hôte hors du cluster"),
+    "address": Text(en="QDevice host address", fr="Adresse de l'hôte QDevice"),
     "addresses": Text(en="Address of each node on this link", fr="Adresse de chaque nœud sur ce lien"),
     "api": Text(en="DNS provider", fr="Fournisseur DNS"),
     "at_restart": Text(
-        en="Also what holds only from the next start on", fr="Aussi ce qui ne vaut qu'au prochain démarrage"
+        en="Allow settings that need a corosync restart",
+        fr="Autoriser les paramètres exigeant un redémarrage de corosync",
     ),
-    "cleanup": Text(en="Also clear away what it left", fr="Enlever aussi ce qu'il a laissé"),
+    "cleanup": Text(en="Also clean up the node's leftovers", fr="Nettoyer aussi les restes du nœud"),
     "cluster": Text(en="Cluster", fr="Cluster"),
     "directory": Text(en="ACME directory", fr="Annuaire ACME"),
     "domain": Text(en="Domains", fr="Domaines"),
-    "dry_run": Text(en="Only show what would be asked", fr="Montrer seulement ce qui serait demandé"),
+    "dry_run": Text(en="Dry run: only show the plan", fr="Simulation : afficher seulement le plan"),
     "fingerprint": Text(en="Fingerprint of the member's certificate", fr="Empreinte du certificat du membre"),
-    "force": Text(en="Do it all the same", fr="Le faire quand même"),
+    "force": Text(en="Force", fr="Forcer"),
     "id": Text(en="Request", fr="Demande"),
-    "keep": Text(en="Guests that stay", fr="Machines qui restent"),
+    "keep": Text(en="Guests to leave on the node", fr="Invités à laisser sur le nœud"),
     "link": Text(en="Link", fr="Lien"),
-    "mail": Text(en="Mail address", fr="Adresse électronique"),
-    "max_relocate": Text(en="Tries on another node", fr="Essais sur un autre nœud"),
-    "max_restart": Text(en="Tries on the same node", fr="Essais sur le même nœud"),
+    "mail": Text(en="Email address", fr="Adresse e-mail"),
+    "max_relocate": Text(en="Max. relocation attempts", fr="Nombre max. de déplacements"),
+    "max_restart": Text(en="Max. restart attempts", fr="Nombre max. de redémarrages"),
     "member": Text(en="Address of a member", fr="Adresse d'un membre"),
-    "mine": Text(en="Only what I did", fr="Seulement ce que j'ai fait"),
-    "minutes": Text(en="For how many minutes", fr="Pour combien de minutes"),
-    "mode": Text(en="What becomes of the services", fr="Ce que deviennent les services"),
-    "n": Text(en="Expected votes", fr="Votes attendus"),
+    "mine": Text(en="Only my events", fr="Mes événements uniquement"),
+    "minutes": Text(en="Minutes", fr="Minutes"),
+    "mode": Text(en="HA resource mode", fr="Mode des ressources HA"),
+    "n": Text(en="Expected votes", fr="Voix attendues"),
     "name": Text(en="Name", fr="Nom"),
     "network": Text(en="Network", fr="Réseau"),
     "node": Text(en="Node", fr="Nœud"),
     "nodes": Text(en="Each node with its addresses", fr="Chaque nœud avec ses adresses"),
-    "nodeid": Text(en="Number of the node in corosync", fr="Numéro du nœud dans corosync"),
-    "outcome": Text(en="Outcome", fr="Issue"),
-    "picture": Text(en="Also as a picture", fr="Aussi en image"),
-    "plugin": Text(en="ACME plugin", fr="Greffon ACME"),
-    "prepare": Text(en="Install what is missing", fr="Installer ce qui manque"),
+    "nodeid": Text(en="Node ID", fr="ID du nœud"),
+    "outcome": Text(en="Outcome", fr="Résultat"),
+    "picture": Text(en="Include a diagram", fr="Joindre un schéma"),
+    "plugin": Text(en="ACME plugin", fr="Plugin ACME"),
+    "prepare": Text(en="Install missing prerequisites", fr="Installer les prérequis manquants"),
     "priorities": Text(en="Priority of each link", fr="Priorité de chaque lien"),
-    "reason": Text(en="Why?", fr="Pourquoi ?"),
+    "reason": Text(en="Reason", fr="Motif"),
     "request": Text(en="Request", fr="Demande"),
-    "seconds": Text(en="For how many seconds", fr="Pendant combien de secondes"),
-    "server": Text(en="Also on the host outside the cluster", fr="Aussi sur l'hôte hors du cluster"),
-    "settings": Text(en="Settings", fr="Réglages"),
-    "sid": Text(en="Guest", fr="Machine"),
+    "seconds": Text(en="Duration in seconds", fr="Durée en secondes"),
+    "server": Text(en="Also clean up the QDevice host", fr="Nettoyer aussi l'hôte QDevice"),
+    "settings": Text(en="Settings", fr="Paramètres"),
+    "sid": Text(en="Guest", fr="Invité"),
     "since": Text(en="Since", fr="Depuis"),
     "state": Text(en="State", fr="État"),
     "text": Text(en="Text", fr="Texte"),
     "ticket": Text(en="Ticket", fr="Ticket"),
-    "to": Text(en="To these nodes only", fr="Vers ces nœuds seulement"),
+    "to": Text(en="Target nodes", fr="Nœuds cibles"),
     "until": Text(en="Until the end of", fr="Jusqu'à la fin de"),
-    "use_ssh": Text(en="Over SSH instead of the API", fr="Par SSH plutôt que par l'API"),
-    "votes": Text(en="Votes", fr="Votes"),
-    "what": Text(en="Action or kind of event", fr="Action ou sorte d'événement"),
+    "use_ssh": Text(en="Use SSH instead of the API", fr="Utiliser SSH au lieu de l'API"),
+    "votes": Text(en="Votes", fr="Voix"),
+    "what": Text(en="Action or event type", fr="Action ou type d'événement"),
     "which": Text(en="Event or request", fr="Événement ou demande"),
     "who": Text(en="Who", fr="Qui"),
-    "public": Text(en="For all in the channel", fr="Pour tout le canal"),
+    "public": Text(en="Show to the whole channel", fr="Afficher pour tout le canal"),
 }

@@ -161,6 +161,7 @@ class Step:
         secret: The secret to pass on stdin. Actions give its name in the cluster's configuration; the stored plan has
             the reference configured under that name.
         marker: Output required for success, for commands that exit with 0 even on failure.
+        key_commands: For a script, the commands to show on the request card, copied exactly from the script.
     """
 
     on: NodeName
@@ -170,6 +171,7 @@ class Step:
     timeout_s: int = 60
     secret: str = ""
     marker: str = ""
+    key_commands: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -196,7 +198,7 @@ class Table:
 
     def __post_init__(self) -> None:
         if any(len(row) != len(self.columns) for row in self.rows):
-            raise ValueError("a row is not as long as the columns")
+            raise ValueError("each row must have one cell per column")
 
 
 @dataclass(frozen=True)
@@ -323,12 +325,14 @@ class Action:
     Attributes:
         verbs: The subcommands. The first is the default.
         help: The text for `help NAME`: the purpose, the underlying commands and any caveats.
+        examples: The command lines that `help NAME` starts with, without /pve-cluster.
     """
 
     name: str
     summary: Text
     verbs: tuple[AnySubcommand, ...]
     help: Text | None = None
+    examples: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

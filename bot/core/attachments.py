@@ -54,4 +54,4 @@ def picture_attachment(drawn: Text, alt: Text, comment: Text, channel: str = "")
 
 
 COMMENT = Text(en="{headline} · `/pve-cluster {line}`", fr="{headline} · `/pve-cluster {line}`")
-NO_PICTURE = Text(en="There is no picture of it: {why}", fr="Il n'y en a pas d'image : {why}")
+NO_PICTURE = Text(en="Cannot create the image: {why}", fr="Impossible de créer l'image : {why}")

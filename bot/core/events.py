@@ -103,7 +103,7 @@ def _require_canonical(value: object) -> None:
             value.encode()  # a lone surrogate has no UTF-8, so no hash
         case int():
             if abs(value) > MAX_INT:
-                raise ValueError(f"no exact number in JSON: {value}")
+                raise ValueError(f"integer out of range for JSON: {value}")
         case Mapping():
             for key, item in value.items():
                 if not isinstance(key, str):
@@ -114,4 +114,4 @@ def _require_canonical(value: object) -> None:
             for item in value:
                 _require_canonical(item)
         case _:
-            raise TypeError(f"not for the ledger: {type(value).__name__}")
+            raise TypeError(f"unsupported type in an audit event: {type(value).__name__}")

@@ -70,6 +70,6 @@ def _unquote(quoted: str) -> str:
 
 
 TOO_LONG = Text(
-    en="That is {length} characters long: {most} at most are kept, so say it in fewer",
-    fr="Ce texte fait {length} caractères : on en garde {most} au plus, dites-le plus court",
+    en="The text is {length} characters long. The limit is {most}.",
+    fr="Le texte fait {length} caractères. La limite est de {most}.",
 )

@@ -101,6 +101,7 @@ GROUP_REMEDIES: Mapping[str, Text] = {
     ),
 }
 GROUP_UNKNOWN = Text(
-    en="This is for members of {groups}, and Slack does not say who they are ({reason}): try again in a minute",
-    fr="Ceci revient aux membres de {groups}, et Slack ne dit pas qui ils sont ({reason}) : réessayez dans une minute",
+    en="This is for members of {groups}, but the Slack group lookup failed ({reason}). Try again in a minute.",
+    fr="Cette opération est réservée aux membres de {groups}, mais la lecture du groupe Slack a échoué "
+    "({reason}). Réessayez dans une minute.",
 )

@@ -80,6 +80,6 @@ NOT_A_CLUSTER_NAME = Text(
     fr="« {name} » n'est pas un nom de cluster : lettres, chiffres et tirets, 15 caractères au plus",
 )
 NOT_A_NUMBER = Text(
-    en="“{word}” is not a whole number from 1 on", fr="« {word} » n'est pas un nombre entier à partir de 1"
+    en="“{word}” is not a whole number from 1 to 999999", fr="« {word} » n'est pas un nombre entier de 1 à 999999"
 )
-NOT_A_TOPIC = Text(en="“{word}” is not a topic of the help", fr="« {word} » n'est pas un sujet de l'aide")
+NOT_A_TOPIC = Text(en="“{word}” is not a help topic", fr="« {word} » n'est pas un sujet d'aide")

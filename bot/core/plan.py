@@ -12,6 +12,7 @@ from bot.core.action import Finding, Json, Risk, Severity, Step, Votes
 from bot.core.events import canonical
 from bot.core.i18n import Text, literal
 from bot.core.names import NodeName
+from bot.core.preconditions import DescribedShell, Description, with_descriptions
 
 VERSION = 1
 
@@ -68,7 +69,7 @@ def parse_plan(text: str) -> Plan:
     """Decode a plan so that `parse_plan(text).text == text`. Raise `ValueError` for an unknown version."""
     document = json.loads(text)
     if document.pop("v") != VERSION:
-        raise ValueError("a plan of another version")
+        raise ValueError("unsupported plan version")
     return _decode_plan(document)
 
 
@@ -97,15 +98,24 @@ def _encode_text(text: Text) -> Json:
 
 
 def _encode_step(step: Step) -> Json:
+    # Optional keys are omitted, so that plans stored without them keep their hashes.
+    described: dict[str, Json] = {"key_commands": [*step.key_commands]} if step.key_commands else {}
+    if isinstance(step.guard, DescribedShell):
+        described["preconditions"] = [_encode_description(item) for item in step.guard.descriptions]
     return {
         "on": step.on,
         "title": _encode_text(step.title),
         "argv": list(step.argv),
-        "guard": step.guard,
+        "guard": str(step.guard),
         "timeout_s": step.timeout_s,
         "secret": step.secret,
         **({"marker": step.marker} if step.marker else {}),
+        **described,
     }
+
+
+def _encode_description(description: Description) -> Json:
+    return {name: _encode_text(text) for name, text in vars(description).items() if text}
 
 
 def _encode_finding(finding: Finding) -> Json:
@@ -142,7 +152,14 @@ def _decode_plan(document: dict[str, Any]) -> Plan:
 
 def _decode_step(step: dict[str, Any]) -> Step:
     decoded = {"on": NodeName(step["on"]), "title": literal(**step["title"]), "argv": tuple(step["argv"])}
+    decoded["key_commands"] = tuple(step.get("key_commands", ()))
+    if "preconditions" in step:
+        decoded["guard"] = with_descriptions(step["guard"], tuple(map(_decode_description, step.pop("preconditions"))))
     return Step(**{**step, **decoded})
+
+
+def _decode_description(description: dict[str, Any]) -> Description:
+    return Description(**{name: literal(**text) for name, text in description.items()})
 
 
 def _decode_finding(finding: dict[str, Any]) -> Finding:

@@ -39,17 +39,17 @@ def parse(words: str) -> TimeWindow:
     """Parse a time window, or raise `ValueError`."""
     match = _FORM.fullmatch(words)
     if match is None:
-        raise ValueError(f"not hours, as in “Mon-Fri 08:00-18:00 Europe/Paris”: {words!r}")
+        raise ValueError(f"expected hours such as “Mon-Fri 08:00-18:00 Europe/Paris”: {words!r}")
     first = DAYS.index(match["first"])
     last = DAYS.index(match["last"] or match["first"])
     days = frozenset((first + n) % 7 for n in range((last - first) % 7 + 1))
     if match["from"] == match["to"]:
-        raise ValueError(f"ends when it begins: {words!r}")
+        raise ValueError(f"start and end times are equal: {words!r}")
     start, end = (time.fromisoformat(clock) for clock in (match["from"], match["to"].replace("24:00", "00:00")))
     try:
         return TimeWindow(days, start, end, ZoneInfo(match["zone"]))
     except (ZoneInfoNotFoundError, ValueError, OSError):
-        raise ValueError(f"no such time zone: {match['zone']!r}") from None
+        raise ValueError(f"unknown time zone: {match['zone']!r}") from None
 
 
 def is_within(words: str, at_us: int) -> bool:

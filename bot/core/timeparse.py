@@ -296,21 +296,24 @@ def _unknown_time_message(words: str, normalized: str) -> Text:
     return NO_TIME.format(word=truncate(words), hint=hint)
 
 
-NO_TIME = Text(en="“{word}” is no time that I know. {hint}", fr="« {word} » n'est pas un moment que je connais. {hint}")
+NO_TIME = Text(
+    en="“{word}” is not a recognized date or time. {hint}",
+    fr="« {word} » n'est pas une date ou une heure reconnue. {hint}",
+)
 DID_YOU_MEAN = Text(en="Did you mean “{near}”?", fr="Vouliez-vous dire « {near} » ?")
 EXAMPLES = Text(
-    en="As in: yesterday, 2h, last week, monday 9:00, 2026-11-25, 2026-11-25 14:30",
-    fr="Par exemple : hier, 2h, la semaine dernière, lundi 9h00, 25/11/2026, 2026-11-25 14:30",
+    en="Examples: yesterday, 2h, last week, monday 9:00, 2026-11-25, 2026-11-25 14:30",
+    fr="Exemples : hier, 2h, la semaine dernière, lundi 9:00, 2026-11-25, 2026-11-25 14:30",
 )
 NO_SUCH_DAY = Text(
-    en="“{word}” is no day of the calendar: write year-month-day, as in 2026-11-25, or day/month/year",
-    fr="« {word} » n'est pas un jour du calendrier : écrivez année-mois-jour, comme 2026-11-25, ou jour/mois/année",
+    en="“{word}” is not a valid date. Use year-month-day, as in 2026-11-25, or day/month/year.",
+    fr="« {word} » n'est pas une date valide. Utilisez année-mois-jour, comme 2026-11-25, ou jour/mois/année.",
 )
 NO_SUCH_TIME = Text(
-    en="“{word}” is no time of the day: write hours:minutes, as in 14:30",
-    fr="« {word} » n'est pas une heure : écrivez heures:minutes, comme 14:30 ou 14h30",
+    en="“{word}” is not a valid time. Use hours:minutes, as in 14:30.",
+    fr="« {word} » n'est pas une heure valide. Utilisez heures:minutes, comme 14:30.",
 )
 TOO_LONG_AGO = Text(
-    en="“{word}” is before all calendars: write a date, as in 2026-11-25",
-    fr="« {word} » est avant tout calendrier : écrivez une date, comme 2026-11-25",
+    en="“{word}” is too far in the past. Use a date such as 2026-11-25.",
+    fr="« {word} » remonte trop loin. Utilisez une date comme 2026-11-25.",
 )

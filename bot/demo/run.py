@@ -6,6 +6,7 @@ import json
 import os
 import secrets
 import tempfile
+import tomllib
 import webbrowser
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
@@ -33,6 +34,7 @@ class DemoOptions:
     folder: Path | None = None
     http: bool = False
     browser: bool = True
+    login: str = ""  # the shell user, who acts as alice
 
 
 @dataclass(frozen=True)
@@ -54,7 +56,8 @@ class DemoEnvironment:
             _write(self.folder / "audit.key", secrets.token_hex(32))
 
     def _config(self) -> str:
-        return _config(self.wanted, self.slack, self.nodes) + _policy(self.folder / "policy.toml")
+        policy = _policy(self.folder / "policy.toml")
+        return _config(self.wanted, self.slack, self.nodes) + _shell_person(self.wanted.login, policy) + policy
 
     def connect(self, port: int) -> None:
         """Point the local Slack at the bot's HTTP `port`, and write all addresses to demo.json."""
@@ -120,7 +123,7 @@ def _folder(requested: Path | None) -> Iterator[Path]:
 
 def _config(requested: DemoOptions, slack: LocalSlack, nodes: SimulatedNodes) -> str:
     """Build config.toml. The tokens work only with the local Slack, but the configuration never holds secrets inline."""
-    return f"""# Written anew by each `pve-cluster-bot demo --dir` here; [[policy]] and the like from policy.toml stand at its end.
+    return f"""# Overwritten each time the demo starts. Put your own settings in policy.toml, which is appended.
 [slack]
 transport = "{"http" if requested.http else "socket"}"
 bot_token = "file:bot_token"
@@ -158,6 +161,16 @@ def _cluster_tables(nodes: SimulatedNodes) -> str:
     return text
 
 
+def _shell_person(login: str, policy: str) -> str:
+    """Map the shell user to alice, so that `do` can request changes, unless policy.toml defines the people."""
+    try:
+        if not login or "people" in tomllib.loads(policy):
+            return ""
+    except tomllib.TOMLDecodeError:  # reported when the config is loaded
+        return ""
+    return f'[people.alice]\naccounts = ["T0LOCAL/U0ALICE"]\nlogins = [{json.dumps(login)}]\n'
+
+
 def _policy(path: Path) -> str:
     """Read the user's extra configuration, such as [[policy]], from a file that the demo never overwrites."""
     return f"\n{path.read_text()}" if path.exists() else ""
@@ -171,6 +184,14 @@ def _write(path: Path, text: str) -> None:
 
 CLUSTER_SETTINGS = ('channels = ["C0OPS"]\ndefault = true\n', 'channels = ["C0NEW"]\n')
 READY = Text(
-    en="The local Slack: {page}\nBeside it, with --config {folder}/config.toml: do, audit, check. Ctrl-C ends it.",
-    fr="Le Slack local : {page}\nÀ côté, avec --config {folder}/config.toml : do, audit, check. Ctrl-C termine.",
+    en="The local Slack: {page}\n"
+    "To try the CLI, in another terminal:\n"
+    "  export PVE_CLUSTER_BOT_CONFIG={folder}/config.toml\n"
+    "  pve-cluster-bot do remove pve04 --dry-run\n"
+    "Press Ctrl-C to stop.",
+    fr="Le Slack local : {page}\n"
+    "Pour essayer la ligne de commande, dans un autre terminal :\n"
+    "  export PVE_CLUSTER_BOT_CONFIG={folder}/config.toml\n"
+    "  pve-cluster-bot do remove pve04 --dry-run\n"
+    "Ctrl-C pour arrêter.",
 )

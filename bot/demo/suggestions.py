@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bot.app.factories import base
-from bot.commands.help import with_help
+from bot.commands.help import marked_summary, with_help
 from bot.commands.usage import usage
 from bot.core.i18n import Text
 from bot.demo.slack.people import Object
@@ -17,7 +17,10 @@ def command_suggestions() -> Iterator[Object]:
         if len(action.verbs) > 1:
             yield _suggestion(action.name, action.summary)
         for verb in action.verbs:
-            yield _suggestion(usage(action, verb), action.summary if len(action.verbs) == 1 else verb.summary)
+            yield _suggestion(
+                usage(action, verb),
+                marked_summary(action, verb) if verb.change or len(action.verbs) > 1 else action.summary,
+            )
 
 
 def _suggestion(typed: str, about: Text) -> Object:

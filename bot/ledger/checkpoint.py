@@ -87,13 +87,13 @@ def parse_checkpoint(line: str) -> SignedCheckpoint:
     """Parse `SignedCheckpoint.line`, or raise `ValueError`."""
     document = json.loads(line)
     if not isinstance(document, dict) or document.pop("v", None) != 1:
-        raise ValueError("no checkpoint of version 1")
+        raise ValueError("not a version 1 checkpoint")
     signature = document.pop("signature", None)
     kinds = {"number": int, "size": int, "at_us": int}
     if document.keys() != {field.name for field in fields(Checkpoint)} or not isinstance(signature, str):
-        raise ValueError("not the fields of a checkpoint")
+        raise ValueError("invalid checkpoint fields")
     if not all(type(value) is kinds.get(name, str) for name, value in document.items()):
-        raise ValueError("not the values of a checkpoint")
+        raise ValueError("invalid checkpoint values")
     return SignedCheckpoint(Checkpoint(**document), signature)
 
 
@@ -153,7 +153,7 @@ class Keyring:
         try:
             words = signed.checkpoint.signed_bytes
         except (TypeError, ValueError):  # SQLite allows any value in any column
-            return "signature is wrong"
+            return "invalid signature"
         return self.signature_error(signed.checkpoint.key_id, signed.signature, words)
 
     def signature_error(self, key_id: str, signature: str, words: bytes) -> str | None:
@@ -164,7 +164,7 @@ class Keyring:
         try:
             Ed25519PublicKey.from_public_bytes(public).verify(bytes.fromhex(signature), words)
         except (InvalidSignature, ValueError, TypeError):
-            return "signature is wrong"
+            return "invalid signature"
         return None
 
 
@@ -184,10 +184,11 @@ def _decode_key(words: str, refusal: Text) -> bytes:
 
 
 NOT_A_KEY = Text(
-    en="audit.key holds no key for signing: make one with “openssl rand -base64 32”, on one line",
-    fr="audit.key ne contient pas de clé de signature : créez-en une avec « openssl rand -base64 32 », sur une ligne",
+    en="audit.key is not a valid signing key. Generate one with “openssl rand -base64 32” and keep it on one line.",
+    fr="audit.key n'est pas une clé de signature valide. Générez-en une avec « openssl rand -base64 32 », sur "
+    "une seule ligne.",
 )
 NOT_PUBLIC = Text(
-    en="that is no public key: 32 bytes in hex or base64, as “audit checkpoint” shows them",
-    fr="ce n'est pas une clé publique : 32 octets en hexadécimal ou base64, tels que « audit checkpoint » les montre",
+    en="invalid public key: expected 32 bytes in hex or base64, as printed by “audit checkpoint”",
+    fr="clé publique invalide : 32 octets attendus, en hexadécimal ou base64, comme les affiche « audit checkpoint »",
 )

@@ -39,7 +39,7 @@ class Frontier:
         except RecursionError:
             raise ValueError("not a list of hashes") from None
         if [len(digest) for digest in hashes] != [len(EMPTY)] * int.bit_count(size):
-            raise ValueError(f"not the hashes of a tree of {size}")
+            raise ValueError(f"hashes do not match a tree of size {size}")
         return cls(size, hashes)
 
     def extended(self, leaves: Iterable[bytes]) -> Frontier:

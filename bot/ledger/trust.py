@@ -23,13 +23,16 @@ def require_trusted_anchor(anchor: SignedCheckpoint, keyring: Keyring) -> None:
 
 BROKEN = Text(
     code="audit.log-altered",
-    en="The ledger is not as it was written ({problem}), so no checkpoint is signed: pve-cluster-bot audit verify --config F",
-    fr="Le registre n'est pas tel qu'il fut écrit ({problem}), donc aucun point de contrôle n'est signé : "
+    en="The audit log has been altered ({problem}), so no checkpoint is signed. Run pve-cluster-bot audit verify "
+    "--config F",
+    fr="Le journal d'audit a été altéré ({problem}) : aucun point de contrôle n'est signé. Lancez "
     "pve-cluster-bot audit verify --config F",
 )
 ANCHOR_UNTRUSTED = Text(
-    en="checkpoint {number}, kept elsewhere, cannot be relied upon ({problem}: {key}); if that key was in use before, "
-    "add its public key to audit.former_keys; if not, find out who wrote it, and name a copy of the file without that line",
-    fr="le point de contrôle {number}, gardé ailleurs, n'est pas fiable ({problem} : {key}) ; si cette clé servait avant, "
-    "ajoutez sa clé publique à audit.former_keys ; sinon, cherchez qui l'a écrit et indiquez une copie du fichier sans cette ligne",
+    en="external checkpoint {number} is not trusted ({problem}: {key}). If you used that key before, add its "
+    "public key to audit.former_keys. Otherwise, find out who wrote the checkpoint and use a copy of the file "
+    "without that line",
+    fr="le point de contrôle externe {number} n'est pas fiable ({problem} : {key}). S'il s'agit d'une de vos "
+    "anciennes clés, ajoutez sa clé publique à audit.former_keys. Sinon, identifiez son auteur et utilisez "
+    "une copie du fichier sans cette ligne",
 )

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Verify a ledger export or a run's receipt. This file is standalone and needs only Python 3.8 or newer.
+"""Verify an audit log export or a run's receipt. This file is standalone and needs only Python 3.8 or newer.
 
     python3 -I verify_audit.py FILE [--pubkey KEY]... [--anchor FILE]...
 
@@ -49,10 +49,10 @@ class InconclusiveError(Exception):
 
 
 def main(argv: list[str] | None = None) -> int:
-    parser = argparse.ArgumentParser(description="Verify an export of the ledger, or a receipt.")
+    parser = argparse.ArgumentParser(description="Verify an audit log export or a receipt.")
     parser.add_argument("file")
-    parser.add_argument("--pubkey", action="append", default=[], help="32 bytes in hex or base64")
-    parser.add_argument("--anchor", action="append", default=[], help="a file of checkpoints, one a line")
+    parser.add_argument("--pubkey", action="append", default=[], help="trusted public key: 32 bytes in hex or base64")
+    parser.add_argument("--anchor", action="append", default=[], help="file of external checkpoints, one per line")
     args = parser.parse_args(argv)
     code, message = verify(args.file, args.pubkey, args.anchor)
     # A file name may contain unprintable characters, and sys.stdout is None if it was closed.
@@ -74,10 +74,10 @@ def verify(path: str, pubkeys: Iterable[str] = (), anchors: Iterable[str] = ()) 
     except TamperedError as broken:
         return BROKEN, f"broken: {broken}"
     except InconclusiveError as why:
-        return UNKNOWN, f"cannot tell: {why}"
+        return UNKNOWN, f"inconclusive: {why}"
     except OSError as error:
-        return UNKNOWN, f"cannot tell: {error.filename}: {error.strerror}"
-    return INTACT, f"whole: {message}"
+        return UNKNOWN, f"inconclusive: {error.filename}: {error.strerror}"
+    return INTACT, f"intact: {message}"
 
 
 def _verify_file(file: IO[bytes], keys: Keys, anchors: list[JsonObject]) -> str:
@@ -90,7 +90,7 @@ def _verify_file(file: IO[bytes], keys: Keys, anchors: list[JsonObject]) -> str:
     if head["type"] == "receipt":
         return _verify_receipt(head, keys, anchors)
     if head.get("format") != FORMAT:
-        raise InconclusiveError(f"an export of another format: {head.get('format')!a}")
+        raise InconclusiveError(f"unsupported export format: {head.get('format')!a}")
     return ExportVerifier(head, keys, anchors).read(file)
 
 
@@ -100,7 +100,7 @@ class ExportVerifier:
     def __init__(self, head: JsonObject, keys: Keys, anchors: list[JsonObject]) -> None:
         _reject_unknown_keys(head)
         if head.get("selection") not in ("range", "some"):
-            raise TamperedError("the header does not say whether events were chosen")
+            raise TamperedError("the header has no valid selection field")
         self.head, self.is_range = head, head["selection"] == "range"
         self.seq, self.hash = _number(head, "from_seq") - 1, _hash(head, "prev_hash")
         self.tree = Tree(self.seq, _hashes(head, "frontier"))
@@ -119,12 +119,14 @@ class ExportVerifier:
         for number, line in enumerate(file, start=2):
             record = _parse_object(line) if line.endswith(b"\n") else None
             if record is None:
-                raise TamperedError(f"line {number} is cut off, is no JSON or has a key twice, after event {self.seq}")
+                raise TamperedError(
+                    f"line {number} is truncated, is invalid JSON or has a duplicate key, after event {self.seq}"
+                )
             if record.get("type") == "end":
                 _reject_unknown_keys(record)
                 return self._finish(record, file.read())
             self._check_line(number, record)
-        raise TamperedError(f"the end is missing: cut off after event {self.seq}")
+        raise TamperedError(f"the end record is missing: truncated after event {self.seq}")
 
     def _check_line(self, number: int, record: JsonObject) -> None:
         if record.get("type") == "checkpoint" and self.checkpoint is None:
@@ -134,7 +136,7 @@ class ExportVerifier:
         elif record.get("type") == "event" and self.checkpoint is not None:
             self._check_event(record, self.checkpoint)
         else:
-            raise TamperedError(f"line {number} does not belong there, after event {self.seq}")
+            raise TamperedError(f"line {number} is unexpected, after event {self.seq}")
 
     def _check_event(self, record: JsonObject, checkpoint: JsonObject) -> None:
         _reject_unknown_keys(record)
@@ -150,18 +152,18 @@ class ExportVerifier:
             raise TamperedError(f"body altered at {seq}")
         self._check_body(seq, body)
         if "output" in record and not _output_matches(record["output"], json.loads(body)):
-            raise TamperedError(f"what its step printed is altered at {seq}")
+            raise TamperedError(f"step output altered at {seq}")
         self._check_inclusion(seq, hash_, record, checkpoint)
         self.seq, self.hash, self.events = seq, hash_, self.events + 1
 
     def _check_body(self, seq: int, body: str) -> None:
         record = _parse_object(body.encode(), None)  # the canonical form check catches duplicate keys
         if record is None or record.get("v") != 1 or _canonical(record) != body:
-            raise TamperedError(f"body is no event at {seq}")
+            raise TamperedError(f"invalid event body at {seq}")
         if record.get("seq") != seq:
-            raise TamperedError(f"body is of another event at {seq}")
+            raise TamperedError(f"body belongs to another event at {seq}")
         if not isinstance(record.get("at_us"), int) or record["at_us"] < self.at_us:
-            raise TamperedError(f"time goes back at {seq}")
+            raise TamperedError(f"timestamp out of order at {seq}")
         self.at_us = record["at_us"]
         if record.get("kind") == "audit.recovered" and isinstance(record.get("detail"), dict):
             kept, lost = record["detail"].get("kept_number"), record["detail"].get("lost_number")
@@ -176,7 +178,7 @@ class ExportVerifier:
                 raise TamperedError(f"not in the signed checkpoint at {seq}")
             return
         if "path" in record:
-            raise TamperedError(f"'path' does not belong there, at {seq}")
+            raise TamperedError(f"'path' is unexpected, at {seq}")
         self._compare_anchors()
         self.tree.push(found)
 
@@ -189,11 +191,11 @@ class ExportVerifier:
 
     def _finish(self, record: JsonObject, after: bytes) -> str:
         if after:
-            raise TamperedError("something follows the end")
+            raise TamperedError("unexpected data after the end record")
         if record.get("events") != self.events:
-            raise TamperedError(f"the end says {record.get('events')!a} events, there are {self.events}")
+            raise TamperedError(f"the end record declares {record.get('events')!a} events, found {self.events}")
         if self.checkpoint is None:
-            raise InconclusiveError("whole in itself, but nothing signed covers it")
+            raise InconclusiveError("the file has no signed checkpoint")
         if self.is_range:
             self._check_root(self.checkpoint)
         self.met += [item for item in self.anchors if _tree(item) == _tree(self.checkpoint)]
@@ -204,17 +206,17 @@ class ExportVerifier:
         )
         if not self.events:
             raise InconclusiveError(
-                f"none of the {self.checkpoint['size']} events in checkpoint {self.checkpoint['number']} is here"
+                f"the file has none of the {self.checkpoint['size']} events in checkpoint {self.checkpoint['number']}"
             )
         return self._summary(self.checkpoint, excused)
 
     def _check_root(self, signed: JsonObject) -> None:
         if self.seq != signed["size"]:
             raise TamperedError(
-                f"tail cut: the checkpoint has {signed['size']} events, the last one here is {self.seq}"
+                f"truncated: the checkpoint has {signed['size']} events, but the file ends at {self.seq}"
             )
         if self.hash != signed["head_hash"] or self.tree.root() != signed["root"]:
-            raise TamperedError(f"checkpoint {signed['number']} is not of these {signed['size']} events")
+            raise TamperedError(f"checkpoint {signed['number']} does not match these {signed['size']} events")
         beyond = [item for item in self.anchors if item["size"] > signed["size"]]
         self.unmet += [item for item in beyond if item["number"] < signed["number"]]
 
@@ -246,28 +248,28 @@ class ExportVerifier:
         """Describe which events were verified, and the limits of the proof."""
         which = f"event {self.seq}" if self.events == 1 else f"events {self.seq - self.events + 1} to {self.seq}"
         if not self.is_range:
-            which = f"{self.events} single event{'s' * (self.events != 1)}"
+            which = f"{self.events} selected event{'s' * (self.events != 1)}"
         message = [
             f"{which} of the {signed['size']} in checkpoint {signed['number']}, signed by key {signed['key_id']}"
         ]
         if not self.is_range:
-            message.append("what was left out cannot be told")
+            message.append("omissions cannot be detected")
         if excused:
-            message.append(f"not of these: anchors {format_ranges(excused)}, of what was lost, as audit.recovered says")
+            message.append(f"skipped anchors {format_ranges(excused)}, lost in a restore (see audit.recovered)")
         last = max(self.anchors, key=lambda item: item["number"], default=signed)
         if last["number"] > signed["number"]:
-            message.append(f"the anchors go on to checkpoint {last['number']} of {last['size']} events")
+            message.append(f"the anchors continue to checkpoint {last['number']} of {last['size']} events")
         if not self.trusts:
-            message.append("compare this key with the one you know")
+            message.append("compare this key with your trusted copy")
         return "; ".join(message)
 
 
 def _check_header(head: JsonObject, signed: JsonObject) -> None:
     """Check the unsigned header against the signed checkpoint."""
     if head.get("deployment") != signed["deployment"] or _number(head, "to_seq") != signed["size"]:
-        raise TamperedError(f"the header names another ledger or last event than checkpoint {signed['number']}")
+        raise TamperedError(f"the header's deployment or last event does not match checkpoint {signed['number']}")
     if signed["key_id"] not in _embedded_key(head):
-        raise InconclusiveError(f"the header names another key than the one that signed checkpoint {signed['number']}")
+        raise InconclusiveError(f"the header's key did not sign checkpoint {signed['number']}")
 
 
 def _conflicting_anchors(signed: JsonObject, anchors: list[JsonObject]) -> list[JsonObject]:
@@ -284,10 +286,10 @@ def _raise_on_conflict(signed: JsonObject, conflicts: list[JsonObject], keys: Ke
     """Raise `TamperedError` for the first conflict, or `InconclusiveError` if an omitted event could explain it."""
     for anchor in conflicts:
         _verify_checkpoint(anchor, keys)  # authenticate an anchor before using it as evidence
-        what = "tail cut: it is beyond" if anchor["size"] > signed["size"] else "it is not of"
-        message = f"anchor {anchor['number']} of {anchor['size']} events: {what} these"
+        what = "truncated: it extends beyond" if anchor["size"] > signed["size"] else "it does not match"
+        message = f"anchor {anchor['number']} of {anchor['size']} events: {what} this file"
         if anchor["number"] < signed["number"] and events < signed["size"]:
-            raise InconclusiveError(f"{message}, unless an audit.recovered that is not here excuses it")
+            raise InconclusiveError(f"{message}, unless an audit.recovered event outside the file explains it")
         raise TamperedError(message)
 
 
@@ -316,37 +318,37 @@ def format_ranges(numbers: Iterable[int]) -> str:
 def _verify_receipt(record: JsonObject, keys: Keys, anchors: list[JsonObject]) -> str:
     signed = record.get("checkpoint")
     if not isinstance(signed, dict):
-        raise InconclusiveError("a receipt without its checkpoint")
+        raise InconclusiveError("the receipt has no checkpoint")
     _reject_unknown_keys(record)
     _reject_unknown_keys({**signed, "type": "checkpoint"})
     if not keys:
-        raise InconclusiveError("a receipt holds no key: name the one you know with --pubkey")
+        raise InconclusiveError("receipts contain no key: pass a trusted one with --pubkey")
     checkpoint = _verify_checkpoint(signed, keys)
     seq, body = _number(record, "seq"), bytes.fromhex(_hash(record, "body_sha256"))
     row = sha256(b"pve-audit/1\0" + bytes.fromhex(_hash(record, "prev_hash")) + body).digest()
     if root_from_path(leaf(row), seq - 1, checkpoint["size"], _hashes(record, "path")) != checkpoint["root"]:
         raise TamperedError(f"event {seq} is not in checkpoint {checkpoint['number']}")
     _raise_on_conflict(checkpoint, _conflicting_anchors(checkpoint, anchors), keys, events=1)
-    return f"event {seq} is in checkpoint {checkpoint['number']} of {checkpoint['size']} events; its row is {row.hex()}"
+    return f"event {seq} is in checkpoint {checkpoint['number']} of {checkpoint['size']} events; row hash {row.hex()}"
 
 
 def _verify_checkpoint(record: JsonObject, keys: Keys) -> JsonObject:
     """Return the signed fields, or raise `TamperedError` unless one of `keys` signed them."""
     if not _is_checkpoint(record):
-        raise TamperedError("the checkpoint is none")
+        raise TamperedError("the checkpoint is malformed")
     signed = {"v": 1, **{name: record[name] for name in FIELDS}}
     text = _canonical(signed).encode()
     key = keys.get(record["key_id"])
     if key is None:
         raise TamperedError(
-            f"checkpoint {record['number']} is signed by key {record['key_id']!a}, which is none of those named"
+            f"checkpoint {record['number']} is signed by key {record['key_id']!a}, which is not trusted"
         )
     try:
         signature = bytes.fromhex(record["signature"])
     except (KeyError, TypeError, ValueError):
         signature = b""
     if not ed25519(key, b"pve-audit-checkpoint/1\0" + text, signature):
-        raise TamperedError(f"the signature of checkpoint {record['number']} is wrong")
+        raise TamperedError(f"the signature of checkpoint {record['number']} is invalid")
     return signed
 
 
@@ -366,7 +368,7 @@ def _parse_key(words: str) -> bytes:
     except (ValueError, binascii.Error):
         found = b""
     if len(found) != 32:
-        raise InconclusiveError(f"{words[:70]} is no public key: 32 bytes in hex or base64")
+        raise InconclusiveError(f"{words[:70]} is not a public key: expected 32 bytes in hex or base64")
     return found
 
 
@@ -381,13 +383,13 @@ def _read_anchors(path: str) -> Iterator[JsonObject]:
             if record is not None and _is_checkpoint(record):
                 yield record
             elif line.endswith(b"\n"):  # ignore a partially written last line
-                raise InconclusiveError(f"line {number} of {path} is no checkpoint")
+                raise InconclusiveError(f"line {number} of {path} is not a checkpoint")
 
 
 def _reject_duplicate_keys(pairs: Pairs) -> JsonObject:
     record = dict(pairs)
     if len(record) != len(pairs):
-        raise ValueError("a key twice")
+        raise ValueError("duplicate key")
     return record
 
 
@@ -409,7 +411,7 @@ def _canonical(record: JsonObject) -> str:
 def _reject_unknown_keys(record: JsonObject) -> None:
     unexpected = record.keys() - ALLOWED_KEYS[record["type"]] - {"type"}
     if unexpected:
-        raise TamperedError(f"{min(unexpected)!a} does not belong there, {_location(record)}")
+        raise TamperedError(f"{min(unexpected)!a} is unexpected, {_location(record)}")
 
 
 def _location(record: JsonObject) -> str:
@@ -419,21 +421,21 @@ def _location(record: JsonObject) -> str:
 def _number(record: JsonObject, name: str) -> int:
     value = record.get(name)
     if type(value) is not int or not 0 < value < 2**53:
-        raise TamperedError(f"no number as {name} {_location(record)}")
+        raise TamperedError(f"invalid number for {name} {_location(record)}")
     return value
 
 
 def _hash(record: JsonObject, name: str) -> str:
     value = record.get(name)
     if not _is_hash(value):
-        raise TamperedError(f"no hash as {name} {_location(record)}")
+        raise TamperedError(f"invalid hash for {name} {_location(record)}")
     return str(value)
 
 
 def _hashes(record: JsonObject, name: str) -> list[bytes]:
     value = record.get(name)
     if not isinstance(value, list) or not all(map(_is_hash, value)):
-        raise TamperedError(f"no hashes as {name} {_location(record)}")
+        raise TamperedError(f"invalid hashes for {name} {_location(record)}")
     return [bytes.fromhex(item) for item in value]
 
 
@@ -457,8 +459,8 @@ class Tree:
     """An RFC 6962 Merkle tree, stored as a compact range."""
 
     def __init__(self, size: int, hashes: list[bytes]) -> None:
-        if bin(size).count("1") != len(hashes):  # noqa: FURB161 - bit_count is of Python 3.10
-            raise TamperedError("the header does not fit its first event")
+        if bin(size).count("1") != len(hashes):  # noqa: FURB161 - bit_count needs Python 3.10
+            raise TamperedError("the header does not match the first event")
         self.size, self.hashes = size, hashes
 
     def push(self, found: bytes) -> None:

@@ -353,11 +353,11 @@ def _extra_events(current: Request, interaction: Interaction, who: User) -> tupl
 VOTES = frozenset({InteractionType.APPROVE, InteractionType.BREAK_GLASS})
 COUNTED = VOTES | {InteractionType.DID, InteractionType.DID_NOT, InteractionType.REVIEW}
 REQUESTER_CHANGED = Text(
-    en="{name}, who asked for it, is known as somebody else since; it must be asked for again",
-    fr="{name}, qui l'a demandée, est connu depuis comme une autre personne ; il faut redemander",
+    en="The identity of the requester, {name}, has changed. Submit a new request.",
+    fr="L'identité du demandeur, {name}, a changé. Créez une nouvelle demande.",
 )
 REQUESTER_UNAUTHORIZED = Text(
-    en="{name}, who asked for it, may no longer do so; somebody who may must ask again",
-    fr="{name}, qui l'a demandée, n'en a plus le droit ; à qui l'a de redemander",
+    en="The requester, {name}, is no longer authorized. An authorized user must submit a new request.",
+    fr="Le demandeur, {name}, n'a plus les droits requis. Un utilisateur autorisé doit refaire la demande.",
 )
-NO_SUCH_REQUEST = Text(en="There is no request {id}", fr="Il n'y a pas de demande {id}")
+NO_SUCH_REQUEST = Text(en="There is no request {id}", fr="La demande {id} n'existe pas")

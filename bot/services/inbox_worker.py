@@ -139,7 +139,7 @@ class CommandHandler:
         except UserError as refused:
             return replace(answer, proposal=None, refusal=refused.text), who, EventType.REQUEST_REFUSED, None
         except Exception:
-            log.exception("request not filed", **command.names)
+            log.exception("cannot create the request", **command.names)
             return _internal_error(command), who, EventType.COMMAND_FAILED, None
         message = SUBMITTED.format(
             id=submission.request.id,
@@ -266,7 +266,7 @@ class InboxWorker:
             self.inbox.finish(command, handled.event, messages, handled.filing)
         except Exception:
             self.inbox.leave(command)
-            log.exception("not recorded", **command.names)
+            log.exception("cannot record the command result", **command.names)
         else:
             self.answered(handled.event)
 
@@ -276,7 +276,7 @@ def _event(kind: EventType, command: InboundCommand, answer: Response, who: User
     message = answer.report.headline if answer.report else answer.refusal or answer.said
     detail: dict[str, Json] = {
         "key": command.key,
-        "line": redact(command.line),
+        "line": redact(answer.line if answer.is_resolved else command.line),  # `command.received` has it as typed
         "name": who.name,
         "via": command.via,
         "channel": command.channel,
@@ -300,19 +300,19 @@ def _output(seen: OutputDigest) -> dict[str, Json]:
 
 
 SUBMITTED = Text(
-    en="Request {id} waits for approval: {words}. Needed: {needs}",
-    fr="La demande {id} attend d'être approuvée : {words}. Il faut : {needs}",
+    en="Request {id} is awaiting approval: {words}. Needed: {needs}",
+    fr="La demande {id} est en attente d'approbation : {words}. Requis : {needs}",
 )
 NO_APPROVERS = Text(
-    en="Nobody is there who could approve this. Missing: {missing}",
-    fr="Personne n'est là qui puisse approuver ceci. Il manque : {missing}",
+    en="There are not enough eligible approvers. Missing: {missing}",
+    fr="Il n'y a pas assez d'approbateurs habilités. Il manque : {missing}",
 )
 TOO_LONG = Text(
     code="request.plan-too-long",
-    en="This plan is longer than anybody can be shown, so nobody can approve it: ask for less at once",
-    fr="Ce plan est trop long pour être montré, donc personne ne peut l'approuver : demandez moins à la fois",
+    en="This plan is too long to show for approval. Split it into smaller requests.",
+    fr="Ce plan est trop long pour être présenté aux approbateurs. Scindez-le en plusieurs demandes.",
 )
 FAILED = Text(
-    en="That failed because of a mistake in the bot, not in what you typed. Its log has the reason under number {number}",
-    fr="Échec dû à une erreur du bot, pas à ce que vous avez tapé. Son journal en dit la raison sous le numéro {number}",
+    en="The command failed because of an internal error. See the bot's log under number {number}",
+    fr="La commande a échoué sur une erreur interne. Consultez les logs du bot sous le numéro {number}",
 )

@@ -90,18 +90,16 @@ class PeriodicTask:
                 while not self._ending.is_set() and call():
                     pass
         except UserError as refused:
-            log.warning("put off to the next round", why=str(refused))
+            log.warning("background task deferred to the next cycle", why=str(refused))
             return refused.text
         except Exception:
-            log.exception("a round stumbled")
+            log.exception("background task failed")
             return JOB_FAILED
         return None
 
 
-ENDED = Text(en="it has ended", fr="c'est terminé")
+ENDED = Text(en="the task has stopped", fr="la tâche s'est arrêtée")
 STUCK = Text(
-    en="it has been at the same thing for more than two minutes", fr="même tâche en cours depuis plus de deux minutes"
+    en="the task has been stuck for more than two minutes", fr="la tâche est bloquée depuis plus de deux minutes"
 )
-JOB_FAILED = Text(
-    en="a mistake in the bot; its log has the reason", fr="une erreur du bot ; son journal en dit la raison"
-)
+JOB_FAILED = Text(en="internal error; see the bot's log", fr="erreur interne ; consultez les logs du bot")

@@ -87,7 +87,7 @@ class RequestTimers:
         except UserError:
             raise
         except Exception:
-            log.exception("a request could not be looked at", request=request.id)
+            log.exception("cannot process the request's timers", request=request.id)
 
     def _on_time(self, at_us: int, request: Request) -> None:
         timer = timers.due_timer(request, at_us)

@@ -143,7 +143,7 @@ def _data(request: Request) -> dict[str, Json]:
 
 def _handled_by_service(_args: object, _facts: NoFacts, _after: NoFacts) -> Report:
     """Fail if called: the answer depends on the caller, so `RequestsHandler` produces it."""
-    raise TypeError("requests are kept by the bot, not by nodes")
+    raise TypeError("request commands do not run on nodes")
 
 
 INTERACTIONS: Mapping[str, InteractionType] = {
@@ -151,57 +151,59 @@ INTERACTIONS: Mapping[str, InteractionType] = {
     "deny": InteractionType.DENY,
     "stop": InteractionType.STOP,
 }
-NOT_AN_ID = Text(en="“{word}” is not the number of a request", fr="« {word} » n'est pas le numéro d'une demande")
+NOT_AN_ID = Text(en="“{word}” is not a request ID", fr="« {word} » n'est pas un identifiant de demande")
 NO_SUCH = Text(
-    en="There is no request {id}. Those that wait: /pve-cluster requests",
-    fr="Il n'y a pas de demande {id}. Celles qui attendent : /pve-cluster requests",
+    en="There is no request {id}. List open requests: /pve-cluster requests",
+    fr="La demande {id} n'existe pas. Demandes en cours : /pve-cluster requests",
 )
 NOT_SHOWN = Text(
     code="request.cluster-hidden",
-    en="Those of {cluster} are not shown to you. {why}",
-    fr="Celles de {cluster} ne vous sont pas montrées. {why}",
+    en="Requests for {cluster} are hidden. {why}",
+    fr="Les demandes de {cluster} sont masquées. {why}",
 )
-OPEN_ONES = Text(en="Requests that are not over: {count}", fr="Demandes non terminées : {count}")
+OPEN_ONES = Text(en="Open requests: {count}", fr="Demandes en cours : {count}")
 HEADLINES: Mapping[str, Text] = {
-    PENDING: Text(en="Requests that wait for approval: {count}", fr="Demandes en attente d'approbation : {count}"),
+    PENDING: Text(en="Requests awaiting approval: {count}", fr="Demandes en attente d'approbation : {count}"),
     MINE: Text(en="Your requests: {count}", fr="Vos demandes : {count}"),
 }
 ONE = Text(en="Request {id}: {words}", fr="Demande {id} : {words}")
 ONE_OF_THEM = Text(
-    en="Open the card of one again: /pve-cluster requests ID", fr="Rouvrir la carte de l'une : /pve-cluster requests ID"
+    en="To repost a card: /pve-cluster requests ID", fr="Pour republier une carte : /pve-cluster requests ID"
 )
-IN_ITS_CHANNEL = Text(en="Its card is put up again in its channel", fr="Sa carte est remise dans son canal")
-TO_YOU = Text(en="Its card comes to you directly", fr="Sa carte vous arrive en message direct")
+IN_ITS_CHANNEL = Text(en="The card will be reposted in its channel", fr="La carte sera republiée dans son canal")
+TO_YOU = Text(en="The card will be sent to you in a direct message", fr="La carte vous sera envoyée en message direct")
 MARKED = Text(en="{mark} {state}", fr="{mark} {state}")
 REQUEST = Text(en="Request", fr="Demande")
 STATE = Text(en="State", fr="État")
 CLUSTER = Text(en="Cluster", fr="Cluster")
-WHAT = Text(en="What", fr="Quoi")
-REQUESTED_BY = Text(en="Asked by", fr="Demandé par")
-REASON = Text(en="Reason", fr="Raison")
-OUTCOME = Text(en="Outcome", fr="Issue")
-NEEDS = Text(en="Needs", fr="Il faut")
+WHAT = Text(en="Change", fr="Modification")
+REQUESTED_BY = Text(en="Requested by", fr="Demandé par")
+REASON = Text(en="Reason", fr="Motif")
+OUTCOME = Text(en="Outcome", fr="Résultat")
+NEEDS = Text(en="Needs", fr="Requis")
 SUMMARY = Text(
-    en="Requests for approval: list them, open one again, take one back",
-    fr="Demandes d'approbation : les lister, en rouvrir une, en retirer une",
+    en="List, cancel, deny or stop requests",
+    fr="Lister et gérer les demandes",
 )
 HELP = Text(
-    en="What changes a cluster is first asked of people, on a card. `requests` lists those that are not over, `requests "
-    "pending` those that wait, `requests mine` yours; with a number the card is put up again, also when it was deleted. "
-    "Approving is done on the card only, where the whole plan is seen.",
-    fr="Ce qui change un cluster est d'abord demandé à des personnes, sur une carte. `requests` liste celles non terminées, "
-    "`requests pending` celles qui attendent, `requests mine` les vôtres ; avec un numéro la carte est remise, même si elle "
-    "a été supprimée. On n'approuve que sur la carte, où l'on voit tout le plan.",
+    en="Every change starts as a request with a card. `requests` lists open requests, `requests pending` those "
+    "awaiting approval, and `requests mine` your own.\n\n"
+    "Give a request ID to repost its card, even if it was deleted. You can approve only from the card, which "
+    "links to the full plan.",
+    fr="Toute modification commence par une demande et sa carte. `requests` liste les demandes en cours, "
+    "`requests pending` celles à approuver et `requests mine` les vôtres.\n\n"
+    "Indiquez un identifiant pour republier la carte, même supprimée. L'approbation se fait uniquement depuis "
+    "la carte, qui donne accès au plan complet.",
 )
 LIST = Text(
-    en="The requests that are not over, that wait, or yours; with ID: that card again",
-    fr="Les demandes non terminées, en attente, ou les vôtres ; avec ID : cette carte à nouveau",
+    en="List requests, or repost the card of one",
+    fr="Lister les demandes, ou republier une carte",
 )
-CANCEL = Text(en="Takes your own request back, until it runs", fr="Retire votre demande, jusqu'à son exécution")
-DENY = Text(en="Denies a request that you could approve", fr="Rejette une demande que vous pourriez approuver")
+CANCEL = Text(en="Cancel your request before it runs", fr="Annuler votre demande avant son exécution")
+DENY = Text(en="Deny a request that you can approve", fr="Rejeter une demande que vous pouvez approuver")
 STOP = Text(
-    en="Stops an approved request; one that runs, before its next step",
-    fr="Arrête une demande approuvée ; en cours, avant l'étape suivante",
+    en="Stop an approved request before its next step",
+    fr="Arrêter une demande approuvée avant l'étape suivante",
 )
 ACTION = Action(
     name=NAME,

@@ -63,21 +63,21 @@ def test_a_different_version_stands_out() -> None:
 
 def test_a_clock_that_is_off_stands_out() -> None:
     seen = asked(pve02={CLOCK: "2.500000000\n"})
-    assert told(seen) == "The clock of pve02 is off by +2.500 s ± 0 ms against the bot's"
+    assert told(seen) == "The clock of pve02 differs from the bot's by +2.500 s ± 0 ms"
 
 
 def test_a_node_that_just_started_is_noted() -> None:
-    assert told(asked(pve02={BOOTED: "61.00 1.00\n6.17.2-1-pve\n"})) == "pve02 started only 0 h 01 min ago"
+    assert told(asked(pve02={BOOTED: "61.00 1.00\n6.17.2-1-pve\n"})) == "pve02 booted 0 h 01 min ago"
 
 
 def test_a_node_that_says_nothing_keeps_its_row_and_its_reason() -> None:
     why = Text(en="no route to host", fr="hôte injoignable")
     seen = asked(pve02=dict.fromkeys((*SAID, "cat /etc/pve/.members"), why))
     assert seen.tables[0].rows[1][0] == "pve02"
-    assert told(seen) == "pve02 gave no answer: no route to host"
+    assert told(seen) == "pve02 does not respond: no route to host"
 
 
 def test_garbage_is_named_with_its_line() -> None:
     said = told(asked(pve02={VERSION: "<html>"}))
-    assert said.startswith("pve02 left something unsaid: ")
+    assert said.startswith("pve02 returned incomplete data: ")
     assert "line 1: '<html>'" in said

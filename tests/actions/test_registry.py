@@ -13,7 +13,7 @@ from bot.actions.expected.facts import Facts as ExpectedFacts
 from bot.actions.reset.facts import Facts as ResetFacts
 from bot.app.factories.base import all_actions
 from bot.approvals.requirements import REQUESTER
-from bot.commands.help import with_help
+from bot.commands.help import marked_summary, with_help
 from bot.commands.parser import Command, parse
 from bot.commands.planner import build_plan
 from bot.commands.policy import DEFAULTS, RISKS, requirements_for, risk_of
@@ -167,10 +167,9 @@ def test_what_changes_a_cluster_is_no_read_and_what_is_a_read_changes_none(actio
 def test_a_verb_says_that_it_needs_approval_exactly_when_a_second_person_is_asked(
     action: Action, verb: AnySubcommand
 ) -> None:
-    """The table of risks and the words of the verb are two hands that wrote the same: neither is lowered alone."""
     second = any(slot.group != REQUESTER for slot in DEFAULTS[RISKS[action.name, verb.name]].slots)
-    assert ("needs approval" in verb.summary.render("en")) == second
-    assert ("demande approbation" in verb.summary.render("fr")) == second
+    assert ("needs approval" in marked_summary(action, verb).render("en")) == second
+    assert ("approbation requise" in marked_summary(action, verb).render("fr")) == second
 
 
 @pytest.mark.parametrize("risk", [Risk.CHANGE, Risk.DESTRUCTIVE])

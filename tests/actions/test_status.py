@@ -34,7 +34,7 @@ def test_every_recorded_situation_gets_an_answer_in_both_languages(situation: st
 def test_a_healthy_cluster_is_good_news_without_findings() -> None:
     seen = asked(RecordedNodes("healthy-5", healthy_reads()))
     assert (seen.level, seen.findings) == (Severity.GOOD, ())
-    assert seen.headline.render("en") == "pve-lab has quorum: 5 of 5 votes. It survives 2 more failures"
+    assert seen.headline.render("en") == "pve-lab has quorum: 5 of 5 votes. Tolerates 2 more failures"
     assert seen.data["survives"] == 2
 
 
@@ -47,7 +47,7 @@ def test_an_offline_node_is_in_the_table_and_a_warning() -> None:
     state = seen.tables[0].rows[4][2]
     assert isinstance(state, Text)
     assert (seen.tables[0].rows[4][0], state.render("en")) == ("pve05", "🟡 offline")
-    assert "pve05 gave no answer: no route to host" in told(seen)
+    assert "pve05 does not respond: no route to host" in told(seen)
     assert told(seen).count("no route to host") == 1
 
 
@@ -72,8 +72,7 @@ def test_what_one_side_without_quorum_sees_is_not_told_as_the_clusters_state() -
     seen = asked(one_side_heard())
     assert seen.level is Severity.UNKNOWN
     assert seen.headline.render("en") == (
-        "Seen from pve01, pve02 alone, pve-lab has no quorum: 2 of 5 votes, 3 needed. "
-        "Whether there is quorum among pve03, pve04, pve05 is unknown"
+        "pve-lab has no quorum on pve01, pve02: 2 of 5 votes, 3 needed. Quorum on pve03, pve04, pve05 is unknown"
     )
     assert (seen.data["quorate"], seen.data["survives"]) == (None, None)
 
@@ -83,12 +82,12 @@ def test_a_node_that_nobody_could_speak_of_is_unknown_and_not_offline() -> None:
     states = [row[2].render("en") for row in seen.tables[0].rows if isinstance(row[2], Text)]
     assert states == ["🟢 online", "🟢 online", "❔ unknown", "❔ unknown", "❔ unknown"]
     assert "is offline" not in told(seen)
-    assert "Without quorum on pve01, pve02: there /etc/pve is read-only" in told(seen)
+    assert "Without quorum on pve01, pve02, /etc/pve is read-only" in told(seen)
 
 
 def test_nothing_is_said_to_come_from_other_nodes_where_none_could_say_it() -> None:
     fixes = [finding.fix.render("en") for finding in asked(one_side_heard()).findings if finding.fix]
-    assert not [fix for fix in fixes if "the other nodes say" in fix]
+    assert not [fix for fix in fixes if "reported by the other nodes" in fix]
     down = RecordedNodes("one-node-down", {("pve05", "*"): SILENT}, ("pve05",))
     [offline] = [finding for finding in asked(down).findings if finding.code == "node.offline"]
     assert "node.unreachable" in symptom_codes(offline)
@@ -101,17 +100,17 @@ def test_a_side_with_quorum_speaks_for_the_cluster_whoever_is_silent() -> None:
 
 def test_the_qdevices_state_is_told_in_words_and_by_node() -> None:
     pairs = {label.render("en"): value for label, value in asked(RecordedNodes("two-node-qdevice-qnetd-down")).pairs}
-    said = pairs["QDevice as pve01, pve02 has it"]
+    said = pairs["QDevice seen from pve01, pve02"]
     assert isinstance(said, Text)
-    assert said.render("en").startswith("A,NV,NMW: its daemon is alive, it gives no vote")
+    assert said.render("en").startswith("A,NV,NMW: daemon alive, not voting")
     assert not [label for label, _ in asked(RecordedNodes("healthy-3")).pairs if "QDevice" in label.render("en")]
 
 
 def test_a_qdevice_without_a_vote_is_shown_with_what_it_is_worth() -> None:
     seen = asked(RecordedNodes("two-node-qdevice-qnetd-down"))
     assert seen.tables[0].rows[-1][3] == "0 (1)"
-    assert "The QDevice gives no vote" in told(seen)
-    assert "One more failure ends the quorum" in told(seen)
+    assert "The QDevice is not voting" in told(seen)
+    assert "One more failure would lose quorum" in told(seen)
     assert "A,NV,NMW" in json.dumps(seen.data["qdevice"])
 
 
@@ -124,7 +123,7 @@ def test_a_node_cut_off_is_another_partition_and_not_a_power_failure() -> None:
 
 def test_a_stopped_corosync_is_told_from_a_missing_node() -> None:
     seen = asked(RecordedNodes("corosync-stopped"))
-    assert "pve03 answers, but corosync does not run there" in told(seen)
+    assert "pve03 responds, but corosync is not running" in told(seen)
     assert seen.level is Severity.BAD
 
 
@@ -146,7 +145,7 @@ def test_garbage_from_one_node_does_not_hide_the_others() -> None:
     seen = asked(RecordedNodes("healthy-3", {("pve02", "corosync-quorumtool -siH"): "Quorate: Yes\n<html>\n"}))
     assert seen.data["quorate"] is True
     assert "line 2: '<html>'" in told(seen)
-    assert "pve02 is in the ring, but gave the bot no answer" in told(seen)
+    assert "pve02 is online but does not respond to the bot" in told(seen)
 
 
 def test_nodes_with_different_files_disagree_aloud() -> None:
@@ -168,17 +167,15 @@ def test_ha_is_armed_only_where_services_run() -> None:
     seen = asked(RecordedNodes("healthy-3", {("pve01", "cat /etc/pve/ha/manager_status"): ha}))
     assert seen.data["ha_armed"] == ["pve02"]
     shown = [text.render("en") for _, text in seen.pairs if isinstance(text, Text)]
-    assert [text for text in shown if "without quorum these nodes reset themselves after 60 s" in text], (
-        "not only read-only"
-    )
+    assert [text for text in shown if "fenced after 60 s without quorum" in text], "not only read-only"
     assert asked(RecordedNodes("healthy-3")).data["ha_armed"] == []
 
 
 @pytest.mark.parametrize(
     ("said", "nodes", "told_"),
     [
-        (lrm_holding("pve02"), ["pve02"], "Armed on pve02 (1 service): without quorum these nodes reset themselves"),
-        (CommandResult(NodeName("pve01"), 1, ""), [], "Not armed: no node resets itself"),
+        (lrm_holding("pve02"), ["pve02"], "Armed on pve02 (1 service): fenced after 60 s without quorum"),
+        (CommandResult(NodeName("pve01"), 1, ""), [], "Not armed: no fencing"),
         (verbatim("timed out"), [], "unknown"),
     ],
 )

@@ -53,6 +53,16 @@ def test_as_json_each_line_is_one_object_without_a_secret() -> None:
     assert WORD not in ran.stderr
 
 
+def test_json_logs_have_conventional_keys_beside_the_original_ones() -> None:
+    script = SCRIPT.replace("log_to_stderr()", "log_to_stderr(as_json=True)")
+    script = script.replace("number=7", "request='k7m2', command='click/1', letter=5")
+    line = json.loads(subprocess.run([sys.executable, "-c", script], capture_output=True, check=True).stderr)
+    assert line["request_id"] == line["request"] == "k7m2"
+    assert line["command_id"] == line["command"] == "click/1"
+    assert line["message_id"] == line["letter"] == 5
+    assert line["reason"] == line["why"] == "--password ***"
+
+
 def test_a_warning_is_said_once_a_minute_and_whatever_else_happens_each_time() -> None:
     now_s = 0.0
     heard = RepeatFilter(monotonic=lambda: now_s)

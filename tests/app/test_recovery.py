@@ -148,7 +148,7 @@ def test_one_in_use_stays_open_while_the_database_is_away(engine: Engine, anchor
 def test_what_nobody_signed_is_not_taken_for_lost(old: Engine, anchor: FileAnchor, number: int) -> None:
     before = SqlLedger(old, noon_us).verify().rows
     anchor.append([unsigned([*anchor.all()][-1], number)])
-    with pytest.raises(UserError, match="signature is wrong"):
+    with pytest.raises(UserError, match="invalid signature"):
         recovered(old, anchor)
     assert SqlLedger(old, noon_us).verify().rows == before
 
@@ -156,9 +156,9 @@ def test_what_nobody_signed_is_not_taken_for_lost(old: Engine, anchor: FileAncho
 def test_while_it_is_in_doubt_no_request_is_changed_or_filed(old: Engine, anchor: FileAnchor) -> None:
     docket = SqlRequestRepository(old, noon_us, require=gate(old, anchor).require)
     before = SqlLedger(old, noon_us).verify().rows
-    with pytest.raises(UserError, match="only read"):
+    with pytest.raises(UserError, match="Changes are disabled"):
         docket.change("r1", lambda _now, _at_us: RequestUpdate())
-    with pytest.raises(UserError, match="only read"):
+    with pytest.raises(UserError, match="Changes are disabled"):
         docket.require_open()
     assert docket.get("r1")
     assert SqlLedger(old, noon_us).verify().rows == before
@@ -205,7 +205,7 @@ def test_the_ledger_says_what_is_lost_and_is_whole_with_all_anchors(old: Engine,
 
 def test_without_that_event_the_same_anchors_accuse(old: Engine, anchor: FileAnchor) -> None:
     problem = verify_database(old, TrustSources(KEYS, [*anchor.all()])).problem
-    assert problem == "checkpoint 2 is not the one that was anchored"
+    assert problem == "checkpoint 2 differs from its anchor"
 
 
 def test_what_was_lost_before_stays_lost_and_is_not_lost_again(old: Engine, anchor: FileAnchor, tmp_path: Path) -> None:
@@ -225,5 +225,5 @@ def test_what_was_lost_before_stays_lost_and_is_not_lost_again(old: Engine, anch
     exported = tmp_path / "export.jsonl"
     exported.write_text("".join(f"{line}\n" for line in SignedExport([*anchor.all()][-1], SIGNER.public).lines(again)))
     code, said = verify_audit.verify(str(exported), [SIGNER.public.hex()], [str(anchor.path)])
-    assert (code, "not of these: anchors 3, 5, of what was lost" in said) == (0, True), said
+    assert (code, "skipped anchors 3, 5, lost in a restore" in said) == (0, True), said
     again.dispose()

@@ -89,8 +89,8 @@ def test_a_second_bot_on_the_same_file_is_refused_and_what_works_beside_it_still
     with serving(shell):
         second = shell.run("serve")
         assert second.code == 1
-        assert "Another bot works on sqlite:///" in second.stderr
-        assert "stop it first" in second.stderr
+        assert "Another bot is using sqlite:///" in second.stderr
+        assert "Stop it" in second.stderr
         assert "Traceback" not in second.stderr
         assert shell.run("do", "--", "status").code == 0
         assert shell.run("check", "--slack").code == 0
@@ -108,7 +108,7 @@ def test_a_port_in_use_is_said_in_a_sentence_and_nothing_is_started(shell: Shell
         shell.config.write_text(shell.config.read_text().replace("port = 0", f"port = {other.getsockname()[1]}"))
         ran = shell.run("serve")
     assert ran.code == 1
-    assert ran.stderr.startswith("http.host and http.port: cannot listen on 127.0.0.1")
+    assert ran.stderr.startswith("Cannot listen on 127.0.0.1")
     assert len(ran.stderr.splitlines()) == 1
     events = json.loads(shell.run("audit list", "--json").stdout)["events"]
     assert EventType.BOT_STARTED not in [event["kind"] for event in events]
@@ -124,12 +124,13 @@ def test_another_configuration_takes_effect_and_nothing_that_was_asked_is_lost(
         rewrite(shell, "[slack]", '[slack]\nlanguage = "fr"')
         bot.process.send_signal(signal.SIGHUP)
         answers: list[Future[str]] = []
-        while "another configuration is in force" not in said(shell):
+        while "config reloaded" not in said(shell):
             answers += [people.submit(outside.types, "help") for _ in range(3)]
             wait(answers)
         assert all("'ok': True" in one.result() and "--cluster NAME" in one.result() for one in answers)
         waiting.click("U0BOB", "approve")
         waiting.becomes(STATE_LABELS[State.SUCCEEDED].fr, 30)
+    assert "check.changes-open" in said(shell)
     assert kinds(shell).count(EventType.CONFIG_CHANGED) == 2
     assert kinds(shell).count(EventType.BOT_STARTED) == 1
 
@@ -200,13 +201,13 @@ def test_a_configuration_that_is_no_good_changes_nothing_and_the_ledger_says_why
         for file, bad, why in (
             (shell.config, good.replace("[http]", "[htpp]"), "htpp"),
             (shell.config, good.replace("env:BOT_TOKEN", "env:APP_TOKEN"), "Slack does not take the bot token"),
-            (shell.config, good.replace("port = 0", "port = 9"), "stop the bot and start it again"),
-            (database, "sqlite:///other.db", "stop the bot and start it again"),
+            (shell.config, good.replace("port = 0", "port = 9"), "requires a restart"),
+            (database, "sqlite:///other.db", "requires a restart"),
         ):
             before, log = file.read_text(), said(shell)
             file.write_text(bad)
             bot.process.send_signal(signal.SIGHUP)
-            until(lambda log=log: "the configuration is not taken" in said(shell)[len(log) :])  # type: ignore[misc]
+            until(lambda log=log: "config reload failed" in said(shell)[len(log) :])  # type: ignore[misc]
             assert why in said(shell)[len(log) :]
             file.write_text(before)
         assert "--cluster NAME" in outside.types("help")
@@ -243,7 +244,7 @@ def test_it_ends_in_time_whatever_hangs() -> None:
     """The result is the same as after a crash; see the next test and tests/chaos."""
     ran = subprocess.run([sys.executable, "-c", STUCK], capture_output=True, text=True, timeout=60, check=False)
     assert ran.returncode == 0
-    assert "the next start goes on with it" in ran.stdout
+    assert "resumes at the next start" in ran.stdout
 
 
 async def test_what_a_killed_bot_had_begun_is_answered_by_the_next_one_at_once(tmp_path: Path) -> None:

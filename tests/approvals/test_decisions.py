@@ -47,7 +47,10 @@ def test_each_kind_of_stranger_hears_a_reason_of_their_own() -> None:
 
 
 def test_who_is_in_no_group_that_it_takes_hears_which_it_takes() -> None:
-    assert refusal(InteractionType.APPROVE, make_user("dan"), make_request(demand=TWO)) == "This takes: ops and net"
+    assert (
+        refusal(InteractionType.APPROVE, make_user("dan"), make_request(demand=TWO))
+        == "You are not an approver of this request. It needs: ops and net"
+    )
 
 
 @pytest.mark.parametrize("person", [BOB, replace(make_user("bob2", "net"), person="bob")])
@@ -79,7 +82,7 @@ def test_no_vote_is_counted_once_it_is_pending_no_more(state: State, deed: Inter
 
 def test_a_vote_for_other_bytes_than_those_stored_counts_nothing() -> None:
     for plan_hash in ("", "0" * 64):
-        assert "not this plan" in refusal(InteractionType.APPROVE, BOB, plan_hash=plan_hash)
+        assert "does not match this request" in refusal(InteractionType.APPROVE, BOB, plan_hash=plan_hash)
 
 
 @pytest.mark.parametrize("typed", ["", "pve", "PVE-PROD", "pve-prod pve-prod"])
@@ -114,7 +117,7 @@ def test_what_could_not_run_any_more_is_not_approved() -> None:
     asked = make_request(
         demand=ApprovalRequirements((ApproverQuota(ANYONE),), hours=("Fri 11:00-12:05 UTC",), cooldown_s=600)
     )
-    assert "10 min after its approval" in refusal(InteractionType.APPROVE, BOB, asked)
+    assert "10 min after approval" in refusal(InteractionType.APPROVE, BOB, asked)
     assert decide_as(InteractionType.APPROVE, BOB, replace(asked, demand=replace(asked.demand, cooldown_s=240)))
 
 

@@ -35,7 +35,7 @@ def test_break_glass_approves_ones_own_request_at_once_and_without_cooling_down(
         (ALICE, BreakGlassPolicy("net"), {"reason": "fire"}, "members of net"),
         (ALICE, BreakGlassPolicy("ops", "old-1"), {"reason": "fire"}, "old-1"),
         (ALICE, GLASS, {"reason": " "}, "needs a reason"),
-        (ALICE, GLASS, {"reason": "fire", "plan_hash": ""}, "not this plan"),
+        (ALICE, GLASS, {"reason": "fire", "plan_hash": ""}, "does not match this request"),
     ],
 )
 def test_break_glass_has_its_own_conditions(

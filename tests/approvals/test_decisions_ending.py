@@ -48,7 +48,7 @@ def test_who_could_not_approve_it_neither_denies_nor_settles_it(deed: Interactio
 
 @pytest.mark.parametrize("state", State)
 def test_only_who_asked_cancels_and_only_until_it_runs(state: State) -> None:
-    assert "Only who asked" in refusal(InteractionType.CANCEL, BOB, make_request(state=state))
+    assert "Only the requester" in refusal(InteractionType.CANCEL, BOB, make_request(state=state))
     for person in (ALICE, ALICE2):
         if state in {State.PENDING, State.APPROVED}:
             moved = decide_as(InteractionType.CANCEL, person, make_request(state=state)).moved
@@ -66,10 +66,10 @@ def test_at_the_shell_one_takes_back_ones_own_request_and_does_nothing_else(deed
         assert moved is not None
         assert moved.move is Trigger.CANCEL
     else:
-        assert "At the shell" in refusal(
+        assert "The shell cannot" in refusal(
             deed, login, make_request(demand=ApprovalRequirements((ApproverQuota(REQUESTER),))), glass=GLASS
         )
-    assert "At the shell" in refusal(deed, replace(login, person="bob"))
+    assert "The shell cannot" in refusal(deed, replace(login, person="bob"))
 
 
 @pytest.mark.parametrize("person", [ALICE, BOB])
@@ -80,7 +80,7 @@ def test_who_asked_and_who_may_approve_stop_it_until_its_last_step_has_begun(per
     running = make_request(state=State.RUNNING, made=make_plan(steps=2))
     assert decide_as(InteractionType.STOP, person, running).fields == {"stop_by": person.name}
     last = (StepRun(0, Progress.DONE), StepRun(1, Progress.STARTED))
-    assert "no way back" in refusal(InteractionType.STOP, person, replace(running, steps=last))
+    assert "cannot be stopped" in refusal(InteractionType.STOP, person, replace(running, steps=last))
 
 
 @pytest.mark.parametrize("state", [state for state in State if state not in {State.APPROVED, State.RUNNING}])

@@ -22,7 +22,7 @@ def test_there_is_room_for_a_handful() -> None:
 
 
 def test_one_more_is_refused() -> None:
-    with pytest.raises(UserError, match=f"{MAX_PENDING_PER_PERSON} of your requests wait"):
+    with pytest.raises(UserError, match=f"{MAX_PENDING_PER_PERSON} pending requests"):
         require_pending_capacity(waiting(MAX_PENDING_PER_PERSON), make_plan())
 
 

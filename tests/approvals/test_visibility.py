@@ -49,7 +49,7 @@ COULD: dict[InteractionType, tuple[User, Request]] = {
 def test_nobody_does_anything_to_a_request_that_is_closed_to_them(deed: InteractionType) -> None:
     person, asked = COULD[deed]
     said = refusal(deed, person, asked, glass=GLASS, reason="fire")
-    assert said == "Request abc-1 is closed to you: only members of storage decide about it"
+    assert said == "Request abc-1 is restricted to members of storage"
     owner = replace(person, groups=person.groups | {"storage"})
     assert decide_as(deed, owner, asked, glass=GLASS, reason="fire")
 
@@ -59,7 +59,7 @@ def test_nobody_does_anything_to_a_request_that_is_closed_to_them(deed: Interact
 )
 def test_who_asked_and_sees_it_no_more_takes_it_back_and_does_nothing_else(deed: InteractionType, state: State) -> None:
     asked = make_request(demand=HERS, state=state)
-    assert "closed to you" in refusal(deed, ALICE, asked)
+    assert "restricted to members" in refusal(deed, ALICE, asked)
     moved = decide_as(InteractionType.CANCEL, ALICE, asked).moved
     assert moved is not None
     assert moved.move is Trigger.CANCEL
@@ -68,7 +68,7 @@ def test_who_asked_and_sees_it_no_more_takes_it_back_and_does_nothing_else(deed:
 def test_that_slack_does_not_say_who_is_in_the_group_is_said_as_such() -> None:
     person = replace(BOB, unknown_groups={"storage": "ratelimited", "net": "ratelimited"})
     said = refusal(InteractionType.DENY, person, make_request(demand=OWNED))
-    assert "Slack does not say who they are (ratelimited)" in said
+    assert "the Slack group lookup failed (ratelimited)" in said
 
 
 def test_an_open_place_is_filled_only_by_who_sees_the_request() -> None:

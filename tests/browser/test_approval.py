@@ -20,7 +20,7 @@ def asked(page: Page, demo: Demo) -> Iterator[Locator]:
     page.get_by_role("button", name="# ops").click()
     page.fill("#line", "/pve-cluster expected 2")
     page.press("#line", "Enter")
-    card = page.locator("#messages > li", has=page.get_by_role("button", name="Review and approve…")).last
+    card = page.locator("#messages > li", has=page.get_by_role("button", name="Review and approve")).last
     card.wait_for()
     yield card
     withdraw(demo)
@@ -35,9 +35,9 @@ def test_alice_asks_bob_approves_in_a_window_of_his_own_and_hers_ends_done(
 ) -> None:
     expect(asked).to_contain_text("waiting for approval")
     his = windows(demo.about["page"] + "&as=U0BOB")
-    his.get_by_role("button", name="Review and approve…").last.click()
+    his.get_by_role("button", name="Review and approve").last.click()
     form = his.locator("#modal")
-    expect(form.locator("pre").nth(1)).to_have_text("pvecm expected 2")
+    expect(form.locator("pre").last).to_have_text("pve01: pvecm expected 2")
     form.get_by_label("pve-prod").fill("pve-prd")
     form.locator("textarea").fill("All three are unplugged.\nI stand before the rack.")
     form.locator("footer button.primary").click()
@@ -51,11 +51,11 @@ def test_alice_asks_bob_approves_in_a_window_of_his_own_and_hers_ends_done(
     replies = page.locator("#messages > li.reply")
     expect(replies.filter(has_text="Quorum")).to_be_visible(timeout=RUN_MS)
     expect(replies.filter(has_text="Receipt for request")).to_be_visible(timeout=RUN_MS)
-    expect(done.get_by_role("button")).to_have_count(0)
+    expect(done.get_by_role("button")).to_have_text(["Full plan"])
 
 
 def test_who_asked_cannot_approve(page: Page, asked: Locator) -> None:
-    asked.get_by_role("button", name="Review and approve…").click()
+    asked.get_by_role("button", name="Review and approve").click()
     expect(page.locator("#messages > li").last).to_contain_text("Someone else must approve your request")
     expect(page.locator("#modal")).to_be_hidden()
     expect(asked).to_contain_text("waiting for approval")
@@ -64,9 +64,9 @@ def test_who_asked_cannot_approve(page: Page, asked: Locator) -> None:
 def test_a_request_is_reviewed_and_denied_by_keyboard_alone(asked: Locator, demo: Demo, windows: Windows) -> None:
     hers = windows(demo.about["page"] + "&as=U0CAROL")
     expect(hers.locator("#line")).to_be_focused()
-    walk(hers, "Shift+Tab", hers.get_by_role("button", name="Review and approve…").last)
+    walk(hers, "Shift+Tab", hers.get_by_role("button", name="Review and approve").last)
     hers.keyboard.press("Enter")
-    expect(hers.get_by_role("heading", name="Approve a request")).to_be_focused()
+    expect(hers.get_by_role("heading", name="Approve request")).to_be_focused()
     hers.keyboard.press("Escape")
     expect(hers.locator("#modal")).to_be_hidden()
     walk(hers, "Tab", hers.get_by_role("button", name="Deny").last)
@@ -99,13 +99,13 @@ def test_who_denies_is_asked_why_and_the_card_says_it(page: Page, asked: Locator
 
 def test_a_form_that_is_closed_changes_nothing(page: Page, asked: Locator, picture: Picture) -> None:
     page.select_option("#person", "U0CAROL")
-    page.get_by_role("button", name="Review and approve…").last.click()
+    page.get_by_role("button", name="Review and approve").last.click()
     page.locator("#modal label.input input").fill("pve-prod")
     page.locator("#modal textarea").fill("All three are unplugged.\nI stand before the rack.")
     picture(page, "approval")
     page.locator("#modal footer button").first.click()
     expect(page.locator("#modal")).to_be_hidden()
-    expect(page.get_by_role("button", name="Review and approve…").last).to_be_visible()
+    expect(page.get_by_role("button", name="Review and approve").last).to_be_visible()
 
 
 @pytest.fixture

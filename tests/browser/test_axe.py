@@ -49,7 +49,7 @@ def test_axe_finds_nothing_serious_on_a_page_with_a_tour_an_answer_the_wire_and_
 ) -> None:
     type_line(checked, "/pve-cluster statut")
     expect(checked.locator("#messages > li").last).to_contain_text("4 voix sur 5")
-    checked.locator("summary", has_text="Échanges").click()
+    checked.locator("summary", has_text="Trafic").click()
     checked.locator("#sent summary").first.click()
     checked.locator("#line").press_sequentially("/pve-cluster l")
     expect(checked.locator("#offers li")).not_to_have_count(0)
@@ -64,7 +64,7 @@ def test_nor_on_the_home_with_the_troubles_open(checked: Page) -> None:
 
 
 def test_nor_in_a_form_with_something_amiss(checked: Page) -> None:
-    checked.get_by_role("button", name="Review and approve…").last.click()
+    checked.get_by_role("button", name="Review and approve").last.click()
     form = checked.locator("#modal")
     form.get_by_role("button", name="Approuver").click()
     expect(form.locator("[aria-invalid=true]")).to_have_count(2)

@@ -19,7 +19,7 @@ SAID = re.compile(r"help architecture: \w+( ms)?$")
 def troubled(page: Page, demo: Demo) -> Iterator[Page]:
     """With the panel open."""
     page.get_by_role("button", name="# general").click()
-    page.locator("summary", has_text="Trouble").click()
+    page.locator("summary", has_text="Faults").click()
     yield page
     for name, is_on in demo.sim("state")["faults"].items():
         if is_on:
@@ -39,10 +39,10 @@ def test_each_trouble_has_a_switch_with_words(troubled: Page, demo: Demo) -> Non
 
 
 def test_a_command_that_slack_delivers_twice_is_answered_once(troubled: Page) -> None:
-    switch(troubled, "Everything is delivered twice")
+    switch(troubled, "Duplicate deliveries")
     type_line(troubled, "/pve-cluster help network")
     sent = troubled.locator("#sent summary", has_text="/pve-cluster help network")
-    troubled.locator("summary", has_text="Wire").click()
+    troubled.locator("summary", has_text="Traffic").click()
     expect(sent).to_have_count(2)
     expect(
         troubled.locator("#messages > li", has_text="/pve-cluster help network", has_not_text="Still working")
@@ -50,14 +50,14 @@ def test_a_command_that_slack_delivers_twice_is_answered_once(troubled: Page) ->
 
 
 def test_an_ack_that_gets_lost_is_told_as_slack_does_and_the_answer_comes_all_the_same(troubled: Page) -> None:
-    switch(troubled, "The bot's ack gets lost")
+    switch(troubled, "Lost acknowledgements")
     type_line(troubled, "/pve-cluster help quorum")
     expect(troubled.locator("#status")).to_contain_text("operation_timeout")
     expect(troubled.locator("#messages > li").last).to_contain_text("/pve-cluster help quorum")
 
 
 def test_a_bot_that_is_killed_comes_back_and_answers(troubled: Page) -> None:
-    troubled.get_by_role("button", name="Kill the bot, start it again").click()
+    troubled.get_by_role("button", name="Kill and restart the bot").click()
 
     def is_back() -> bool | None:
         type_line(troubled, "/pve-cluster help architecture")

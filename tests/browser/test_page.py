@@ -36,9 +36,9 @@ def test_status_answers_on_the_page(page: Page, picture: Picture) -> None:
 
 def test_another_person_sees_only_their_own_answers(page: Page) -> None:
     type_line(page, "/pve-cluster help")
-    expect(page.locator("#messages")).to_contain_text("/pve-cluster help")
+    expect(page.locator("#messages")).to_contain_text("Check health")
     page.select_option("#person", "U0BOB")
-    expect(page.locator("#messages")).not_to_contain_text("/pve-cluster help network")
+    expect(page.locator("#messages")).not_to_contain_text("Check health")
 
 
 def test_a_french_person_is_answered_in_french_on_a_french_page(page: Page) -> None:
@@ -73,7 +73,7 @@ def test_day_turns_into_night_and_stays_until_it_is_turned_back(page: Page) -> N
 
 
 def test_the_tab_key_alone_reaches_all_that_can_be_pressed_or_filled_in(page: Page) -> None:
-    for panel in ("Trouble", "Wire", "Nodes"):
+    for panel in ("Faults", "Traffic", "Nodes"):
         page.locator("summary", has_text=panel).click()
         for _ in range(page.evaluate(MARK) + SCROLLED):
             page.keyboard.press("Tab")
@@ -98,7 +98,7 @@ def test_the_hosts_of_both_clusters_are_there_by_cluster_with_their_switches(pag
     expect(page.locator("#status")).to_contain_text("new02 off")
     page.get_by_role("button", name="# pve-new").click()
     type_line(page, "/pve-cluster status")
-    expect(page.locator("#messages li").last).to_contain_text("new02 gave no answer")
+    expect(page.locator("#messages li").last).to_contain_text("new02 does not respond")
     demo.sim("node", node="new02", power="on")
     demo.sim("link", node="new02", link=1, up=True)
 
@@ -139,7 +139,7 @@ def test_what_can_be_typed_is_offered_and_what_was_typed_comes_back(page: Page) 
 
 
 def test_what_slack_and_the_bot_say_to_each_other_can_be_read(page: Page) -> None:
-    page.get_by_text("Wire", exact=True).click()
+    page.get_by_text("Traffic", exact=True).click()
     type_line(page, "/pve-cluster help quorum")
     entry = page.locator("#sent > li", has=page.locator("summary", has_text="/pve-cluster help quorum")).first
     entry.locator("summary").click()
@@ -157,7 +157,7 @@ def test_a_network_is_cut_in_two_and_made_whole_again(page: Page) -> None:
 def test_the_page_of_a_demo_that_ended_says_so(demo: Demo, browser: Browser) -> None:
     page = browser.new_page()
     page.goto(demo.about["url"] + "/?token=old")
-    expect(page.locator("#status")).to_contain_text("of a demo that has ended")
+    expect(page.locator("#status")).to_contain_text("This demo has ended")
 
 
 def test_a_line_that_is_no_command_is_told_so(page: Page) -> None:
@@ -168,7 +168,7 @@ def test_a_line_that_is_no_command_is_told_so(page: Page) -> None:
 def test_a_chart_is_seen_as_a_picture_and_an_export_as_files(page: Page, picture: Picture) -> None:
     page.get_by_role("button", name="# ops").click()
     type_line(page, "/pve-cluster audit chart")
-    expect(page.locator("#messages li").last).to_contain_text("The picture comes to you in a direct message")
+    expect(page.locator("#messages li").last).to_contain_text("The chart will be sent to you in a direct message")
     page.get_by_role("button", name="✉ pve-cluster-bot").click()
     chart = page.locator("#messages a.file img").last
     expect(chart).to_have_attribute("alt", re.compile(r"Who: .*alice"), timeout=DRAWN_MS)

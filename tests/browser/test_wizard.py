@@ -14,11 +14,11 @@ def test_the_wizard_leads_to_a_healthy_cluster(spent_demo: Demo, windows: Window
     for page in (alice, carol):
         page.get_by_role("button", name="# pve-new").click()
     type_line(alice, "/pve-cluster wizard")
-    for step, button in (("1 of 3", "Next"), ("2 of 3", "Next"), ("3 of 3", "Ask for approval")):
+    for step, button in (("1 of 3", "Next"), ("2 of 3", "Next"), ("3 of 3", "Request approval")):
         expect(alice.locator("#modal")).to_contain_text(step)
         alice.locator("#modal").get_by_role("button", name=button).click()
     expect(alice.locator("#modal")).to_be_hidden()
-    carol.get_by_role("button", name="Review and approve…").last.click()
+    carol.get_by_role("button", name="Review and approve").last.click()
     carol.locator("#modal").get_by_role("button", name="Approve").click()
     expect(alice.locator("#messages > li", has_text="— done")).to_be_visible(timeout=RUN_MS)
     type_line(alice, "/pve-cluster status")

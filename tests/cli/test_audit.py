@@ -39,11 +39,11 @@ def test_show_of_a_row_that_was_altered_says_so(
     with bypass_triggers(audited) as raw:
         raw.execute(f"UPDATE audit_event SET {statement} WHERE seq = 3")
     ran = audited.here(capsys, "audit show", "3")
-    assert "Event 3 is not as it was written: " in ran.stderr
+    assert "Event 3 was altered: " in ran.stderr
     assert ran.code == 1
     as_json = audited.here(capsys, "audit show", "--json", "3")
     assert as_json.json["ok"] is False
-    assert as_json.json["said"].startswith("Event 3 is not as it was written: ")
+    assert as_json.json["said"].startswith("Event 3 was altered: ")
 
 
 def test_show_of_the_row_after_a_forged_one_says_so(audited: Shell, capsys: pytest.CaptureFixture[str]) -> None:
@@ -89,7 +89,7 @@ def test_a_number_that_no_event_can_have_is_a_usage_mistake(
 
 def test_an_event_that_there_is_not_is_refused(audited: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     ran = audited.here(capsys, "audit show", str(2**63 - 1))
-    assert ran.stderr == f"The ledger has no event {2**63 - 1}\n"
+    assert ran.stderr == f"The audit log has no event {2**63 - 1}\n"
     assert ran.code == 1
 
 

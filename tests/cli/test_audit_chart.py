@@ -38,5 +38,5 @@ def test_where_nothing_happened_there_is_no_picture(shell: Shell, capsys: pytest
     shell.here(capsys, "db upgrade")
     to = shell.folder / "chart.png"
     ran = shell.here(capsys, "audit chart", "--to", str(to), "until:yesterday")
-    assert (ran.code, ran.stderr) == (1, "Nothing like that happened\n")
+    assert (ran.code, ran.stderr) == (1, "No matching events\n")
     assert not to.exists()

@@ -48,7 +48,7 @@ def test_an_export_is_verified_by_what_lies_beside_it(shell: Shell, capsys: pyte
     assert "python3 -I" in ran.stderr
     anchors = str(shell.folder / "checkpoints.jsonl")
     code, said = verified(out, "--pubkey", signed.json["public"], "--anchor", anchors)
-    assert (code, said.startswith("whole: events 1 to 4 of the 4 in ")) == (0, True)
+    assert (code, said.startswith("intact: events 1 to 4 of the 4 in ")) == (0, True)
     assert sorted(one.name for one in out.iterdir()) == ["export.jsonl", "verify_audit.py"]
 
 
@@ -61,7 +61,7 @@ def test_an_export_is_in_the_ledger_that_it_shows(shell: Shell) -> None:
 
 def test_a_request_that_there_is_not_is_refused(shell: Shell) -> None:
     ran = shell.run("audit export", "--to", str(shell.folder / "x"), "request:none")
-    assert (ran.code, ran.stderr) == (1, "The ledger knows no request none\n")
+    assert (ran.code, ran.stderr) == (1, "The audit log has no request none\n")
 
 
 def test_without_a_key_nothing_is_signed_and_how_to_make_one_is_said(shell: Shell) -> None:
@@ -73,7 +73,7 @@ def test_without_a_key_nothing_is_signed_and_how_to_make_one_is_said(shell: Shel
 
 def test_a_key_that_is_none_or_not_there_is_named(shell: Shell) -> None:
     (shell.folder / "audit.key").write_text("-----BEGIN PRIVATE KEY-----\n")
-    assert "audit.key holds no key" in shell.run("audit checkpoint").stderr
+    assert "audit.key is not a valid signing key" in shell.run("audit checkpoint").stderr
     (shell.folder / "audit.key").unlink()
     assert "file:audit.key holds no secret" in shell.run("audit checkpoint").stderr
 
@@ -81,7 +81,7 @@ def test_a_key_that_is_none_or_not_there_is_named(shell: Shell) -> None:
 def test_a_file_that_is_there_is_not_written_over(tmp_path: Path) -> None:
     path = tmp_path / "export.jsonl"
     path.write_text("mine")
-    with pytest.raises(UserError, match="already there"):
+    with pytest.raises(UserError, match="already exists"):
         write_atomically(path, ["x"])
     assert path.read_text() == "mine"
 
@@ -148,7 +148,7 @@ def test_some_events_can_be_verified_as_well_as_all(shell: Shell) -> None:
     path = shell.folder / "export.jsonl"
     assert shell.run("audit export", "--to", str(path), "what:audit.read").code == 0
     code, said = verified(shell.folder)
-    assert (code, said.startswith("whole: 1 single event of the ")) == (0, True), said
+    assert (code, said.startswith("intact: 1 selected event of the ")) == (0, True), said
 
 
 @pytest.mark.parametrize("word", ["who", "when:yesterday", "since:"])

@@ -77,12 +77,12 @@ def test_show_of_a_request_whose_story_was_altered_says_so(
         raw.execute("UPDATE audit_event SET actor = 'T1/U9' WHERE kind = 'vote.recorded'")
     ran = with_a_request.here(capsys, "audit show", "--json", "abcdefgh23")
     assert (ran.code, ran.json["ok"]) == (1, False)
-    assert "is not as it was written" in ran.json["said"][0]
+    assert "was altered" in ran.json["said"][0]
 
 
 def test_a_request_that_there_is_not_is_refused(audited: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     ran = audited.here(capsys, "audit show", "abcdefgh99")
-    assert (ran.code, ran.stderr) == (1, "The ledger knows no request abcdefgh99\n")
+    assert (ran.code, ran.stderr) == (1, "The audit log has no request abcdefgh99\n")
 
 
 def test_list_can_be_of_one_request(with_a_request: Shell, capsys: pytest.CaptureFixture[str]) -> None:
@@ -133,7 +133,7 @@ def test_show_by_filters_says_which_event_was_altered(
     with bypass_triggers(with_a_request) as raw:
         raw.execute("UPDATE audit_event SET outcome = 'deny' WHERE kind = 'vote.recorded'")
     ran = with_a_request.here(capsys, "audit show", "what:vote")
-    assert (ran.code, ran.stderr.startswith("Event 6 is not as it was written: ")) == (1, True)
+    assert (ran.code, ran.stderr.startswith("Event 6 was altered: ")) == (1, True)
 
 
 @pytest.mark.parametrize("words", [("3", "4"), ("3", "what:vote"), ("what:vote", "abcdefgh23"), ("wat:vote",)])
@@ -156,13 +156,13 @@ def test_what_is_asked_at_the_shell_is_recorded_with_its_filters(
     ("words", "why"),
     [
         (("since:yesteday",), "Did you mean “yesterday”?"),
-        (("since:2026-02-30",), "is no day of the calendar"),
-        (("who:T1/U22",), "Nobody called “T1/U22” has ever done anything here"),
+        (("since:2026-02-30",), "is not a valid date"),
+        (("who:T1/U22",), "No events for user “T1/U22”"),
         (("what:vottes",), "Did you mean “vote”?"),
         (("outcome:aprove",), "Did you mean “approve”?"),
-        (("since:9999-12-31T23:59:59",), "is still to come"),
+        (("since:9999-12-31T23:59:59",), "is in the future"),
         (("since:2h", "until:3h"), "is not before"),
-        (("cluster:nosuch",), "There is and was no cluster “nosuch”"),
+        (("cluster:nosuch",), "Unknown cluster “nosuch”"),
         (("who:alice", "who:bob"), "who: is given twice"),
     ],
 )

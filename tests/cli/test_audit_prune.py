@@ -95,7 +95,7 @@ def test_a_file_that_says_something_else_is_not_relied_upon(shell: Shell, capsys
     name = shell.folder / "out" / "audit-000000001-000000003.jsonl"
     name.write_text("{}\n")
     ran = prune(shell, capsys)
-    assert (ran.code, "does not say what the database says" in ran.stderr) == (1, True)
+    assert (ran.code, "does not match the database" in ran.stderr) == (1, True)
     assert seqs(shell, capsys)[0] == 1
     assert name.read_text() == "{}\n"
 
@@ -135,7 +135,7 @@ def test_without_a_key_nothing_is_taken_out(shell: Shell, capsys: pytest.Capture
     known = shell.here(capsys, "audit checkpoint", "--json").json["public"]
     shell.configure(SLACK, NODES, f'[audit]\nformer_keys = ["{known}"]\n', ME)
     ran = prune(shell, capsys)
-    assert (ran.code, "[audit] names no key" in ran.stderr) == (1, True)
+    assert (ran.code, "set key in [audit]" in ran.stderr) == (1, True)
     assert seqs(shell, capsys)[0] == 1
 
 
@@ -158,7 +158,7 @@ def test_words_that_make_no_sense_are_usage(shell: Shell, capsys: pytest.Capture
 def test_what_is_held_stays_and_who_said_so_is_recorded(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     assert shell.here(capsys, "audit hold", "2", "--reason", "case 7").code == 0
     ran = prune(shell, capsys)
-    assert (ran.code, "2 is held" in ran.stderr) == (1, True)
+    assert (ran.code, "2 is on hold" in ran.stderr) == (1, True)
     assert shell.here(capsys, "audit release", "2", "--reason", "closed").code == 0
     assert prune(shell, capsys).code == 0
     listed = shell.here(capsys, "audit list", "--json").json["events"]

@@ -51,7 +51,7 @@ def without(shell: Shell, capsys: pytest.CaptureFixture[str], *words: str) -> tu
 def test_a_whole_ledger_ends_with_0(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     code, said = verify(shell, capsys)
     assert code == 0
-    assert "2 anchors agree" in said
+    assert "Matching anchors: 2" in said
     url = f"sqlite:///{shell.folder}/pve-cluster-bot.db"
     anchors = ("--anchor", str(shell.folder / "checkpoints.jsonl"))
     code, alone = without(shell, capsys, "--db", url, *anchors)
@@ -95,7 +95,7 @@ def test_an_export_is_verified_as_its_own_verifier_does(shell: Shell, capsys: py
     path = shell.folder / "export.jsonl"
     shell.run("audit export", "--to", str(path))
     code, said = without(shell, capsys, "--jsonl", str(path), "--anchor", str(shell.folder / "checkpoints.jsonl"))
-    assert (code, "whole: " in said) == (0, True)
+    assert (code, "intact: " in said) == (0, True)
     path.write_bytes(path.read_bytes().replace(b"audit.read", b"audit.reap", 1))
     code, said = without(shell, capsys, "--jsonl", str(path))
     assert (code, "body altered at 2" in said) == (1, True)
@@ -118,9 +118,9 @@ def test_a_backup_that_was_put_back_is_found_and_an_owner_takes_it_on(
 ) -> None:
     put_back(shell, capsys)
     code, said = verify(shell, capsys)
-    assert (code, "tail cut: anchor 3" in said) == (1, True)
+    assert (code, "truncated: anchor 3" in said) == (1, True)
     ran = shell.run("audit recover")
-    assert (ran.code, "is lost" in ran.stdout) == (0, True)
+    assert (ran.code, "are lost" in ran.stdout) == (0, True)
     assert verify(shell, capsys)[0] == 0
     assert "nothing to recover" in shell.run("audit recover").stdout
 
@@ -132,7 +132,7 @@ def test_only_an_owner_takes_it_on(shell: Shell, capsys: pytest.CaptureFixture[s
     assert (ran.code, "is not in yours" in ran.stderr) == (1, True)
     shell.configure(SLACK, NODES, AUDIT)
     ran = shell.run("audit recover")
-    assert (ran.code, "nobody's login" in ran.stderr) == (1, True)
+    assert (ran.code, "not listed in [people]" in ran.stderr) == (1, True)
     shell.configure(SLACK, NODES, AUDIT + 'owners = "mine"\n', PEOPLE, GROUPS)
     assert shell.run("audit recover").code == 0
 
@@ -151,7 +151,7 @@ def test_nothing_is_signed_over_it_before_that(shell: Shell, capsys: pytest.Capt
     for _ in range(3):
         ran = shell.here(capsys, "audit checkpoint")
         assert (ran.code, "older than its checkpoints" in ran.stderr) == (1, True)
-    assert "is lost" in shell.run("audit recover").stdout
+    assert "are lost" in shell.run("audit recover").stdout
 
 
 def test_another_key_goes_on_only_from_one_that_the_configuration_names(

@@ -72,7 +72,7 @@ def test_a_database_that_is_not_migrated_is_told_with_the_command(
 ) -> None:
     ran = shell.configure(SLACK, NODES).here(capsys, "check", "--ssh", "--json")
     (told,) = texts(ran, "database")
-    assert told.endswith("does not have the tables of this version: run pve-cluster-bot db upgrade --config F")
+    assert told.endswith("is missing or out of date: run pve-cluster-bot db upgrade --config F")
     assert not (shell.folder / "pve-cluster-bot.db").exists()
     assert ran.code == 1
 
@@ -85,7 +85,7 @@ def test_a_database_of_another_version_is_told_with_the_way_out(
         raw.execute("UPDATE alembic_version SET version_num = '9999'")
     raw.close()
     (told,) = texts(shell.here(capsys, "check", "--ssh", "--json"), "database")
-    assert "install the version that made them" in told
+    assert "Install the version that created it" in told
 
 
 def test_a_database_that_cannot_be_written_is_told_with_the_way_out(
@@ -95,7 +95,7 @@ def test_a_database_that_cannot_be_written_is_told_with_the_way_out(
     url = f"sqlite:///file:{shell.folder}/pve-cluster-bot.db?mode=ro&uri=true"
     shell.configure(SLACK, NODES, f'[database]\nurl = "{url}"')
     (told,) = texts(shell.here(capsys, "check", "--ssh", "--json"), "database")
-    assert "cannot be written. Give the bot's user write access" in told
+    assert "is read-only. Give the bot's user write access" in told
 
 
 def test_a_request_that_cannot_be_read_is_named_and_is_no_disaster_once_it_is_over(
@@ -120,7 +120,7 @@ def test_a_clock_behind_the_ledger_is_told_with_how_far(shell: Shell, capsys: py
         SqlLedger(engine, lambda: now_us() + 3_600_000_000).record(Event(EventType.BOT_STARTED, "bot"))
     ran = shell.here(capsys, "check", "--ssh", "--json")
     (told,) = (one for one in json.loads(ran.stdout)["findings"] if one["part"] == "clock")
-    assert (told["level"], "behind the last event of the ledger" in told["text"]) == ("warning", True)
+    assert (told["level"], "behind the last audit event" in told["text"]) == ("warning", True)
     assert " 35" in told["text"] or " 3600 s" in told["text"]
     assert "timedatectl" in told["fix"]
 
@@ -132,7 +132,7 @@ def test_a_database_server_that_does_not_answer_is_told_without_its_password(
     shell.configure(SLACK, NODES, '[database]\nurl = "env:TEST_DATABASE_URL"')
     ran = shell.here(capsys, "check", "--ssh", "--json")
     (told,) = texts(ran, "database")
-    assert "does not answer. Start it, or correct database.url" in told
+    assert "does not respond. Start it, or correct database.url" in told
     assert "sesame" not in ran.stdout + ran.stderr
 
 
@@ -225,5 +225,6 @@ def test_for_a_person_each_line_starts_with_its_part_and_says_what_to_do(
     ran = shell.configure(SLACK, NODES).here(capsys, "check", "--ssh")
     lines = ran.stdout.splitlines()
     assert lines[0] == f"config     ✅ OK · {shell.config} is in order"
-    assert [line.split()[0] for line in lines] == ["config", "secrets", "secrets", "database", "pve-prod"]
+    parts = [line.split()[0] for line in lines]
+    assert parts == ["config", "policy", "→", "secrets", "secrets", "database", "pve-prod"]
     assert ran.stderr == ""

@@ -32,7 +32,7 @@ def test_a_symlink_to_the_clusters_own_file_hides_nothing(tmp_path: Path, capsys
     (tmp_path / "file").symlink_to("/etc/pve/corosync.conf")
     for hidden in (tmp_path / "folder" / "corosync.conf", tmp_path / "file"):
         assert set_(hidden) == 1
-        assert "/etc/pve/corosync.conf is the cluster's own" in capsys.readouterr().err
+        assert "/etc/pve/corosync.conf is the live cluster config" in capsys.readouterr().err
 
 
 def test_a_symlink_stays_one(tmp_path: Path, file: Path) -> None:

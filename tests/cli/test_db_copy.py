@@ -39,7 +39,7 @@ def test_all_goes_on_in_the_new_database(
     assert "sesame" not in ran.stdout + ran.stderr
     for command in (("do", "--", "status"), ("serve",)):
         refused = shell.here(capsys, *command[:1], *command[1:])
-        assert (refused.code, "goes on in postgresql" in refused.stderr) == (1, True)
+        assert (refused.code, "was moved to postgresql" in refused.stderr) == (1, True)
     assert shell.here(capsys, "audit list").code == 0
     there = Shell(shell.folder / "there")
     there.folder.mkdir()
@@ -50,7 +50,7 @@ def test_all_goes_on_in_the_new_database(
     assert "[people]" in shell.here(capsys, "db reopen").stderr
     shell.configure(SLACK, NODES, ME)
     assert shell.here(capsys, "db reopen").code == 0
-    assert "goes on in" not in shell.here(capsys, "do", "--", "status").stderr
+    assert "was moved to" not in shell.here(capsys, "do", "--", "status").stderr
 
 
 def test_what_is_no_such_database_is_refused(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:

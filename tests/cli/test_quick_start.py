@@ -34,7 +34,7 @@ def configured(outside: Environment) -> str:
     """The configuration of the page, with this Slack and these nodes."""
     _, _, after = START.partition("```toml\n")
     slack, _, _ = dedent(after.partition("```")[0]).partition("[clusters")
-    return f'{slack}base_url = "{outside.slack.url}/api/"\n{outside.tables}'
+    return slack.replace("[slack]\n", f'[slack]\nbase_url = "{outside.slack.url}/api/"\n') + outside.tables
 
 
 @needs_keyscan
@@ -52,6 +52,7 @@ def test_its_steps_lead_to_the_first_command(tmp_path: Path) -> None:
         checked = shell.run("check", "--json")
         assert checked.bad == []
         assert checked.code == 0
+        assert "policy" not in {finding["part"] for finding in checked.json["findings"]}
         with serving(shell):
             assert "5 of 5 votes" in outside.types("status")
         ran = shell.run("do", "--", "status")

@@ -32,6 +32,6 @@ def test_it_reads_and_changes_nothing(tmp_path: Path) -> None:
         put_back(shell)
         with serving(shell):
             assert "has quorum" in outside.types("status")
-            assert "Nothing can be changed now, only read" in outside.types(CHANGE)
-            assert "was put back from a backup" in shell.run("do", "--", *CHANGE.split()).stderr
+            assert "Changes are disabled" in outside.types(CHANGE)
+            assert "was restored from a backup" in shell.run("do", "--", *CHANGE.split()).stderr
             assert "audit.found_broken" in shell.run("audit list", "--json").stdout

@@ -17,7 +17,7 @@ def test_neither_of_a_line_nor_of_a_reason(tmp_path: Path) -> None:
         with serving(shell):
             for line in LINES:
                 said = outside.types(line)
-            assert "in the ledger for ever: say it without" in said
+            assert "in the audit log permanently" in said
             shell.run("do", "--", *LINES[0].split())
             told = shell.run("audit list", "--json").stdout
     assert told.count("--password ***") >= 4, "received and answered, at both doors"

@@ -58,7 +58,7 @@ def refused(ran: ShellResult, node: socket.socket) -> str:
 @pytest.mark.parametrize("words", COMMANDS, ids=" ".join)
 def test_a_database_that_is_not_migrated_refuses(shell: Shell, node: socket.socket, words: tuple[str, ...]) -> None:
     assert refused(shell.run(*words), node) == (
-        f"The database sqlite:///{shell.folder}/pve-cluster-bot.db does not have the tables of this version: "
+        f"The schema of sqlite:///{shell.folder}/pve-cluster-bot.db is missing or out of date: "
         "run pve-cluster-bot db upgrade --config F"
     )
 
@@ -69,8 +69,8 @@ def test_a_database_that_is_read_only_refuses(shell: Shell, node: socket.socket,
     url = f"sqlite:///file:{shell.folder}/pve-cluster-bot.db?mode=ro&uri=true"
     shell.configure(SLACK, tables(node), f'[database]\nurl = "{url}"')
     assert refused(shell.run(*words), node) == (
-        f"Not recorded, so nothing is done: the database sqlite:///file%3A{shell.folder}/pve-cluster-bot.db cannot be "
-        "written. Give the bot's user write access to the file and its directory, or to the tables "
+        f"Not recorded, so nothing was done: the database sqlite:///file%3A{shell.folder}/pve-cluster-bot.db is "
+        "read-only. Give the bot's user write access to the file and its directory, or to the tables "
         "(attempt to write a readonly database)"
     )
 
@@ -90,5 +90,5 @@ def test_a_database_that_is_full_refuses(
     inside = Shell(shell.folder, TOKENS, ("unshare", "-m", "sh", "-c", fill, "sh"))
     inside.configure(SLACK, tables(node), f'[database]\nurl = "sqlite:///{full}/bot.db"')
     said = refused(inside.run(*words), node)
-    assert said.startswith("Not recorded, so nothing is done: ")
+    assert said.startswith("Not recorded, so nothing was done: ")
     assert "Free some space" in said

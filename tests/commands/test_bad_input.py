@@ -82,50 +82,48 @@ def refusal(line: str, who: User = ALICE, rules: Sequence[Rule] = ()) -> str:
 
 
 def test_an_unknown_action_gets_the_nearest_one() -> None:
-    assert refusal("stauts") == ("There is no action “stauts”. Did you mean “status”? All of them: /pve-cluster help")
+    assert refusal("stauts") == ("Unknown action “stauts”. Did you mean “status”? All actions: /pve-cluster help")
 
 
-def test_an_action_like_no_other_gets_them_all() -> None:
-    assert refusal("zzzzqqq") == (
-        f"There is no action “zzzzqqq”. I know: {', '.join(ACTIONS)}. All of them: /pve-cluster help"
-    )
+def test_an_action_like_no_other_points_to_help() -> None:
+    assert refusal("zzzzqqq") == ("Unknown action “zzzzqqq”. All actions: /pve-cluster help")
 
 
 def test_an_unknown_verb_gets_the_nearest_one() -> None:
     assert refusal("corosync lgo") == (
-        "“lgo” is not something this action does. Did you mean “log”? Help: /pve-cluster corosync --help"
+        "Unknown subcommand “lgo”. Did you mean “log”? Help: /pve-cluster corosync --help"
     )
 
 
 def test_an_unknown_option_gets_the_nearest_one_and_the_usage() -> None:
     assert refusal("corosync log --lnies 5") == (
-        "There is no option “--lnies” here. Did you mean “--lines”? "
+        "Unknown option “--lnies”. Did you mean “--lines”? "
         "Usage: /pve-cluster corosync log [NODE] [--lines LINES] [--cluster NAME]"
     )
 
 
 def test_an_option_where_there_is_none_says_so() -> None:
     assert refusal("wizard --colour") == (
-        "There is no option “--colour” here. There is none but --cluster. Usage: /pve-cluster wizard [--cluster NAME]"
+        "Unknown option “--colour”. The only option is --cluster. Usage: /pve-cluster wizard [--cluster NAME]"
     )
 
 
 def test_an_unknown_topic_of_the_help_gets_the_nearest_one() -> None:
-    assert refusal("help quroum") == "The help has nothing on “quroum”. Did you mean “quorum”?"
+    assert refusal("help quroum") == "No help for “quroum”. Did you mean “quorum”?"
 
 
-def test_an_address_where_a_name_belongs_says_what_a_name_is() -> None:
+def test_an_address_where_a_name_belongs_lists_the_nodes() -> None:
     assert refusal("nodes 10.0.1.300") == (
-        "“10.0.1.300” is not a node name: letters, digits and hyphens only, as in pve01"
+        "“10.0.1.300” does not identify a single node. Nodes of pve-prod: pve01, pve02"
     )
 
 
 def test_a_name_that_no_node_has_gets_those_there_are() -> None:
-    assert refusal("nodes pve09") == "This cluster has no node “pve09”: it has pve01, pve02"
+    assert refusal("nodes pve09") == "This cluster has no node “pve09”. Nodes: pve01, pve02"
 
 
 def test_a_word_too_many_gets_the_usage() -> None:
-    assert refusal("wizard pve01") == "“pve01” is one word too many. Usage: /pve-cluster wizard"
+    assert refusal("wizard pve01") == "Unexpected argument “pve01”. Usage: /pve-cluster wizard"
 
 
 @pytest.mark.parametrize("number", ["many", "0", "501", "3.5", "9" * 1900, "0x10", "1e3"])
@@ -135,29 +133,28 @@ def test_a_number_that_is_none_gets_the_range(number: str) -> None:
 
 def test_a_negative_number_is_no_value() -> None:
     assert refusal("corosync log --lines -5") == (
-        "--lines needs a value after it. Usage: /pve-cluster corosync log [NODE] [--lines LINES]"
+        "--lines needs a value. Usage: /pve-cluster corosync log [NODE] [--lines LINES]"
     )
 
 
 def test_quotes_that_do_not_close_are_shown() -> None:
-    assert refusal("status 'oops") == ("A quote is not closed in “status 'oops”: close it, or leave the quotes out")
+    assert refusal("status 'oops") == ("A quote is not closed in “status 'oops”")
 
 
 @pytest.mark.parametrize("start", ["", "status ", "status '", "nodes ", "help "])
 def test_100_kb_of_text_get_the_limit_and_are_not_repeated(start: str) -> None:
     line = start + "x" * (100_000 - len(start))
-    assert refusal(line) == "That is 100000 characters long: a command has 2000 at most"
+    assert refusal(line) == "The command is 100000 characters long. The limit is 2000."
 
 
 def test_emoji_are_named() -> None:
-    assert refusal("status 😀") == ("“😀” (U+1F600) is not used in any command: use plain letters, digits and hyphens")
+    assert refusal("status 😀") == ("“😀” (U+1F600) is not allowed. Use plain letters, digits and hyphens.")
 
 
 @pytest.mark.parametrize(("line", "code"), [("nodes שלום", "U+05E9"), ("status \u202egnp", "U+202E"), ("س", "U+0633")])
 def test_right_to_left_characters_are_named_by_code(line: str, code: str) -> None:
     assert refusal(line) == (
-        f"The line holds a right-to-left character ({code}), which can hide what is meant: "
-        "type it again in plain letters"
+        f"The command contains a right-to-left character ({code}), which can disguise text. Retype it in plain letters."
     )
 
 
@@ -179,12 +176,12 @@ def places(action: Action, verb: AnySubcommand) -> Iterator[str]:
 def test_rm_rf_in_every_place_of_every_verb_is_refused(action: Action, verb: AnySubcommand, glue: str) -> None:
     for place in places(action, verb):
         assert refusal(f"{place}{glue}; rm -rf /") == (
-            "“;” has no place here: no shell reads this line. Type one command, without it"
+            "“;” is not allowed. Type a single command, without shell syntax."
         )
 
 
 def test_a_cluster_that_is_not_configured_gets_those_that_are() -> None:
-    assert refusal("status --cluster nope") == "No cluster “nope” is configured: I know pve-prod"
+    assert refusal("status --cluster nope") == "Unknown cluster “nope”. Configured clusters: pve-prod"
 
 
 def test_a_cluster_name_that_cannot_be_one_says_what_it_is() -> None:
@@ -195,9 +192,9 @@ def test_a_cluster_name_that_cannot_be_one_says_what_it_is() -> None:
 
 STRANGERS = {
     MembershipStatus.GUEST: "eve is a guest in this workspace: only full members may use this bot",
-    MembershipStatus.BOT: "eve is a bot: only people may use this bot",
-    MembershipStatus.DEACTIVATED: "The account of eve is deactivated",
-    MembershipStatus.EXTERNAL: "eve belongs to another organisation: only our own members may use this bot",
+    MembershipStatus.BOT: "eve is a bot account. Only people can run commands.",
+    MembershipStatus.DEACTIVATED: "eve's account is deactivated",
+    MembershipStatus.EXTERNAL: "eve belongs to another organization. External users cannot use this bot.",
 }
 
 
@@ -238,7 +235,7 @@ def test_who_is_no_member_is_told_why_by_every_verb(
 
 def test_who_is_not_in_the_group_is_told_whom_to_ask() -> None:
     assert refusal("status", rules=[Rule(groups=frozenset({"admins", "night-shift"}))]) == (
-        "“status” is for members of: admins, night-shift. Ask one of them, or the owner of the bot's configuration"
+        "“status” is for members of: admins, night-shift. Ask one of them or the bot's administrator."
     )
 
 
@@ -249,7 +246,7 @@ def test_an_unmapped_login_may_read_and_no_more() -> None:
     changes = CommandProcessor({}, {"shake": Action(name="shake", summary=verbatim("s"), verbs=(verb,))})
     refused = changes.process("shake --cluster x", who).refusal
     assert refused is not None
-    assert refused.render("en") == "The login zoe is not in [people] of the configuration, so it may only read"
+    assert refused.render("en") == "The login zoe is not in [people] in the config, so it has read-only access"
     assert asked("status", who)[0].report is not None
 
 

@@ -1,6 +1,7 @@
 """Generated help covers every action in both languages."""
 
 import re
+from dataclasses import replace
 
 import pytest
 
@@ -10,6 +11,7 @@ from bot.commands.parser import parse
 from bot.commands.usage import usage
 from bot.core.action import Report, Severity
 from bot.core.i18n import Text, UserError
+from bot.slack.outbound.replies import render_report
 
 ACTIONS = with_help(all_actions())
 VERBS = [(action, verb) for action in ACTIONS.values() for verb in action.verbs]
@@ -41,28 +43,53 @@ def test_every_verb_says_what_it_is_in_both_languages(action, verb) -> None:
 def test_help_of_an_action_shows_how_every_verb_is_typed(name: str) -> None:
     text = shown(help_report(ACTIONS, name), "en")
     for verb in ACTIONS[name].verbs:
-        assert f"/pve-cluster {usage(ACTIONS[name], verb)}" in text
+        assert f"`{usage(ACTIONS[name], verb, common=False)}`" in text
+        assert verb.change is None or "--dry-run" in text
 
 
 @pytest.mark.parametrize("name", ["maintenance", "ha", "evacuate"])
 def test_nobody_is_told_to_disable_what_ha_looks_after_and_the_help_says_why(name: str) -> None:
     help_ = ACTIONS[name].help
     assert help_ is not None
-    assert re.search(r"never [^.]*\bdisabled`[^.]*\bstops (it|the guest)\b", help_.render("en"), re.IGNORECASE)
-    assert re.search(r"jamais [^.]*\bdisabled`[^.]*\barrête la machine\b", help_.render("fr"), re.IGNORECASE)
+    assert re.search(
+        r"(not use [^.]*disabled`|`disabled` is refused)[^.]*\bstops (it|the guest)\b",
+        help_.render("en"),
+        re.IGNORECASE,
+    )
+    assert re.search(
+        r"(utilisez pas [^.]*disabled`|`disabled` est refusé)[^.]*\barrête l'invité\b",
+        help_.render("fr"),
+        re.IGNORECASE,
+    )
 
 
-@pytest.mark.parametrize(("action", "verb"), VERBS, ids=[f"{a.name}-{v.name}" for a, v in VERBS])
-def test_the_overview_shows_every_verb(action, verb) -> None:
-    typed = [row[0] for row in help_report(ACTIONS, None).tables[0].rows]
-    assert f"/pve-cluster {usage(action, verb)}" in typed
+@pytest.mark.parametrize("language", ["en", "fr"])
+@pytest.mark.parametrize("count", [0, 3, 20])
+def test_overview_fits_one_screen_and_lists_third_party_actions(language, count) -> None:
+    extra = {f"plugin{n}": replace(ACTIONS["nodes"], name=f"plugin{n}") for n in range(count)}
+    text = "\n".join(block.text for block in render_report(help_report(ACTIONS | extra, None), language, ""))
+    assert len(text) < 1750  # leaves room for the button and footer
+    assert all(f"`{name}`" in text for name in extra)
+
+
+@pytest.mark.parametrize("name", ACTIONS)
+def test_action_help_leads_with_examples_that_parse(name: str) -> None:
+    label, *examples = render_report(help_report(ACTIONS, name), "en", "")[1].text.split("\nUsage")[0].splitlines()
+    assert label.strip() == "Examples:"
+    assert {parse(line, ACTIONS).action.name for line in examples} == {name}
+
+
+@pytest.mark.parametrize("declared", [(), ("kernel pve01",)])
+def test_third_party_action_has_examples(declared) -> None:
+    action = replace(ACTIONS["nodes"], name="kernel", examples=declared)
+    assert help_report({"kernel": action}, "kernel").data["examples"] == [*(declared or ["kernel nodes"])]
 
 
 def test_the_overview_names_every_action_and_topic() -> None:
     report = help_report(ACTIONS, None)
     assert report.level is Severity.NOTE
     for name in (*ACTIONS, *TOPICS):
-        assert f"/pve-cluster {name}" in shown(report, "en") or f"help {name}" in shown(report, "en")
+        assert f"`{name}" in shown(report, "en") or f"help {name}" in shown(report, "en")
     assert "wizard" in shown(report, "fr")
 
 

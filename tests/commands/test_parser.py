@@ -152,7 +152,7 @@ def test_options_and_words_become_typed_values() -> None:
         ("corosync lgo", "Did you mean “log”?"),
         ("corosync log --linse 3", "Did you mean “--lines”?"),
         ("nodes bad_name", "not a node name"),
-        ("nodes pve01 pve02", "“pve02” is one word too many. Usage: /pve-cluster nodes [NODE]"),
+        ("nodes pve01 pve02", "Unexpected argument “pve02”. Usage: /pve-cluster nodes [NODE]"),
         ("corosync log --lines", "--lines needs a value"),
         ("corosync log --lines x", "“x” is not a valid LINES"),
         ("corosync log --all=yes", "takes no value"),
@@ -163,15 +163,15 @@ def test_options_and_words_become_typed_values() -> None:
         ("qdevice stauts", "Did you mean “status”?"),
         (
             "certs foo",
-            "“foo” is not something this action does. I know: status, update. Help: /pve-cluster certs --help",
+            "Unknown subcommand “foo”. Choose from: status, update. Help: /pve-cluster certs --help",
         ),
-        ("status foo", "“foo” is one word too many"),
-        ("nodes --foo", "“--foo” here. There is none but --cluster. Usage: /pve-cluster nodes"),
+        ("status foo", "Unexpected argument “foo”"),
+        ("nodes --foo", "“--foo”. The only option is --cluster. Usage: /pve-cluster nodes"),
         ("status 'oops", "quote is not closed"),
         ("status “oops", "quote is not closed"),
-        ("status; rm -rf /", "“;” has no place here"),
-        ("nodes $(reboot)", "“$” has no place here"),
-        ("nodes pve01 && reboot", "“&” has no place here"),
+        ("status; rm -rf /", "“;” is not allowed"),
+        ("nodes $(reboot)", "“$” is not allowed"),
+        ("nodes pve01 && reboot", "“&” is not allowed"),
         ("status 🔥", "U+1F525"),
         ("status \u202egnp", "right-to-left"),
         ("nodes שלום", "right-to-left"),
@@ -191,7 +191,7 @@ def test_a_bad_line_is_refused_with_its_fix(line: str, said: str) -> None:
 def test_a_line_that_was_cut_to_be_kept_is_refused_with_its_true_length(length: int) -> None:
     kept = truncate_line("x" * length)
     assert len(kept) < 2050
-    assert f"That is {length} characters long" in refusal(kept)
+    assert f"The command is {length} characters long" in refusal(kept)
     assert truncate_line("x" * 2000) == "x" * 2000
 
 
@@ -199,7 +199,7 @@ def test_what_an_action_cannot_do_is_said_in_good_french() -> None:
     with pytest.raises(UserError) as caught:
         parse("corosync lgo", ACTIONS)
     assert caught.value.text.render("fr").startswith(
-        "Cette action ne sait pas faire «\u00a0lgo\u00a0». Vouliez-vous dire «\u00a0log\u00a0»\u00a0?"
+        "Sous-commande «\u00a0lgo\u00a0» inconnue. Vouliez-vous dire «\u00a0log\u00a0»\u00a0?"
     )
 
 
@@ -208,7 +208,7 @@ def test_what_an_action_cannot_do_is_said_in_good_french() -> None:
     "attack", ["; rm -rf /", "x`reboot`", "$(reboot)", "| sh", "> /etc/passwd", "--cluster ;", "'; rm -rf /'"]
 )
 def test_shell_syntax_is_refused_in_every_argument(name: str, attack: str) -> None:
-    assert "has no place here" in refusal(f"{name} {attack}")
+    assert "is not allowed" in refusal(f"{name} {attack}")
 
 
 def test_every_alias_leads_somewhere() -> None:

@@ -34,9 +34,9 @@ def test_a_long_script_is_read_once_and_then_what_differs() -> None:
     first, second, third = format_steps([step(node, script) for node in (PVE01, PVE02, PVE02)], where)
     assert [str(code.lines).count("echo") for code in first] == [60, 60]
     assert [(code.title.render("en"), shown(code.lines)) for code in second] == [
-        ("Step 2: the same as in step 1, but for these lines", "line 60: echo 59' x pve02"),
+        ("Step 2: the same as in step 1, except for these lines", "line 60: echo 59' x pve02"),
         (
-            "Only if this holds on the node at that moment: the same as in step 1, but for these lines",
+            "Precondition script: the same as in step 1, except for these lines",
             "line 1: is pve02",
         ),
     ]

@@ -139,7 +139,7 @@ def test_a_refusal_shows_every_finding_and_says_that_nobody_was_asked() -> None:
     report = blocked_report(command(), found)
     assert report.findings == found
     assert report.data == {"refused": ["on fire"]}
-    assert "nobody was asked" in report.headline.render("en")
+    assert "No request was created" in report.headline.render("en")
 
 
 @dataclass(frozen=True)
@@ -152,7 +152,7 @@ def test_a_refusal_names_what_was_typed() -> None:
     typed = command()
     verb = replace(typed.verb, args=OneArg)
     named = replace(typed, verb=verb, args=OneArg("pve03"))
-    assert blocked_report(named, ()).headline.render("en") == "turn pve03 is refused; nobody was asked"
+    assert blocked_report(named, ()).headline.render("en") == "Cannot run turn pve03. No request was created."
 
 
 @dataclass(frozen=True)
@@ -166,7 +166,7 @@ def test_a_refusal_names_each_of_several_words_as_it_was_typed() -> None:
     named = replace(typed, verb=replace(typed.verb, args=Words), args=Words(1, ("pve01=10.0.0.1", "pve02=10.0.0.2")))
     assert (
         blocked_report(named, ()).headline.render("en")
-        == "turn 1 pve01=10.0.0.1 pve02=10.0.0.2 is refused; nobody was asked"
+        == "Cannot run turn 1 pve01=10.0.0.1 pve02=10.0.0.2. No request was created."
     )
 
 
@@ -188,5 +188,5 @@ def test_a_dry_run_says_what_it_would_run_and_what_it_would_take() -> None:
 def test_what_was_taken_for_something_else_is_said() -> None:
     asked = replace(command(), taken_as=(("--ring0_addr", "--link0"),))
     assert [found.text.render("en") for found in run_checks(asked, Facts())][-1].startswith(
-        "--ring0_addr was taken as --link0"
+        "Using --link0 instead of --ring0_addr"
     )

@@ -165,7 +165,7 @@ def test_where_the_channel_says_nothing_the_default_is_meant(channel: str | None
     assert both.process("status", ALICE, "C2").cluster == "test"
 
 
-@pytest.mark.parametrize(("line", "word"), [("status", "Which cluster"), ("status --cluster nope", "No cluster")])
+@pytest.mark.parametrize(("line", "word"), [("status", "Which cluster"), ("status --cluster nope", "Unknown cluster")])
 def test_no_cluster_is_guessed(line: str, word: str) -> None:
     nodes = FakeNodes(lambda _call: "7")
     answer = workflow(prod(nodes), Cluster(ClusterName("test"), nodes)).process(line, ALICE, "C9")
@@ -283,5 +283,5 @@ def test_a_secret_stands_in_a_plan_by_its_reference() -> None:
     step = Step(PVE01, verbatim("s"), ("x",), secret="root_password")
     cluster = replace(prod(FakeNodes(lambda _call: "7")), secrets={"root_password": "file:pw"})
     assert _with_secret(step, cluster).secret == "file:pw"
-    with pytest.raises(UserError, match="no root_password in"):
+    with pytest.raises(UserError, match="needs root_password in"):
         _with_secret(step, replace(cluster, secrets={}))

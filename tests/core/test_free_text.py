@@ -94,7 +94,7 @@ def test_a_reason_hides_nothing(hidden: str) -> None:
 
 @pytest.mark.parametrize("line", ["--ticket 'é'", "--reason a;reboot", "--reason 'a';reboot", "é --reason 'a'"])
 def test_only_what_is_said_in_ones_own_words_is_free(line: str) -> None:
-    with pytest.raises(UserError, match=r"no place here|not used in any command"):
+    with pytest.raises(UserError, match=r"is not allowed"):
         tokenize(f"expected 1 {line}")
 
 
@@ -103,7 +103,7 @@ def test_only_what_is_said_in_ones_own_words_is_free(line: str) -> None:
 def test_no_act_says_more_than_is_kept(deed: InteractionType, entered: str) -> None:
     of = make_request()
     act = Interaction(deed, of.id, "modal", of.plan_hash, **{entered: "x" * (MAX_FREE_TEXT_LENGTH + 1)})
-    with pytest.raises(UserError, match="That is 3001 characters long: 3000 at most are kept"):
+    with pytest.raises(UserError, match=r"The text is 3001 characters long\. The limit is 3000"):
         decide(of, act, BOB, NOON_US, BreakGlassPolicy("ops"))
 
 
@@ -117,5 +117,5 @@ def test_as_much_as_is_kept_is_kept_whole() -> None:
 
 def test_no_request_is_filed_with_a_longer_reason_than_is_kept() -> None:
     require_reason_and_ticket(ApprovalRequirements(()), "x" * MAX_FREE_TEXT_LENGTH, "")
-    with pytest.raises(UserError, match="3000 at most are kept"):
+    with pytest.raises(UserError, match="The limit is 3000"):
         require_reason_and_ticket(ApprovalRequirements(()), "x" * (MAX_FREE_TEXT_LENGTH + 1), "")

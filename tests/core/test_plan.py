@@ -117,5 +117,5 @@ def test_the_order_of_facts_and_hosts_does_not_count() -> None:
 
 
 def test_a_plan_of_another_version_is_not_read() -> None:
-    with pytest.raises(ValueError, match="another version"):
+    with pytest.raises(ValueError, match="unsupported plan version"):
         parse_plan(make_plan().text.replace('"v":1', '"v":2'))

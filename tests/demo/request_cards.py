@@ -30,6 +30,19 @@ class Card:
         return blocks_text(self._message["blocks"])
 
     @property
+    def request_id(self) -> str:
+        return str(self._message["blocks"][-1]["elements"][0]["value"]).split()[0]
+
+    def full_plan(self, user: str = "U0ALICE") -> str:
+        """Open the full plan, close it, and return its text."""
+        self.click(user, "form/plan")
+        view = until(
+            lambda: next((v for v in self.demo.sim("state")["views"] if v.get("callback_id") == "form/plan"), None)
+        )
+        self.demo.sim("close", user=user, view_id=view["id"], wait_s=0)
+        return blocks_text(view["blocks"])
+
+    @property
     def buttons(self) -> list[str]:
         rows = [block["elements"] for block in self._message["blocks"] if block["type"] == "actions"]
         return [button["action_id"] for row in rows for button in row]

@@ -84,7 +84,7 @@ def cooled_down(demo: Demo) -> None:
 
 def test_on_the_first_screen_a_number_below_the_votes_is_refused_and_nobody_is_asked(any_demo: Demo) -> None:
     said = any_demo.types("expected 3")
-    assert "corosync refuses 3: it is below the 4 votes that are present" in said
+    assert "corosync rejects 3: it is below the 4 votes present" in said
     assert not [one for one in messages(any_demo) if is_public(one)]
     assert "request.refused" in event_kinds(any_demo)
     assert "request.created" not in event_kinds(any_demo)
@@ -103,7 +103,7 @@ def test_alice_asks_bob_approves_and_the_cluster_has_quorum(any_demo: Demo) -> N
     done = card.becomes("done")
     assert "bob" in done
     assert "Pulled\nall the plugs" in done
-    assert not card.buttons
+    assert card.buttons == ["form/plan"]
     assert "has quorum: 2 of 2 votes." in any_demo.types("status")
     assert [kind for kind in event_kinds(any_demo) if kind in STORY] == STORY
 
@@ -117,7 +117,7 @@ def test_the_report_hangs_in_the_thread_and_the_ledger_is_whole(card: Card) -> N
 
 
 def test_those_who_can_approve_are_told_directly_and_nobody_else(card: Card) -> None:
-    at = card.text.splitlines()[1].split(" · ")[0].split()[-1]
+    at = card.request_id
     direct = lambda: {m["channel"] for m in messages(card.demo) if at in _words(m) and m["channel"] != "C0OPS"}  # noqa: E731 - one use
     assert until(lambda: direct() if len(direct()) == 2 else None) == {"D0BOB", "D0CAROL"}
 

@@ -16,12 +16,12 @@ from tests.demo.demo_process import Demo, running_demo
 from tests.demo.request_cards import Card, lose_quorum, submit_request, until
 from tests.store.ledger.test_chain import without_guards
 
-ENGLISH = ("alice asked for it", "bob approved it in the form", "Step 1 was done on pve01", "All of it was done")
+ENGLISH = ("alice created the request", "bob approved it in the form", "Step 1 succeeded on pve01", "The run succeeded")
 FRENCH = (
-    "alice en fait la demande",
-    "bob l'approuve dans le formulaire",
-    "L'étape 1 est faite sur pve01",
-    "Tout est fait",
+    "alice a créé la demande",
+    "bob l'a approuvée dans le formulaire",
+    "Étape 1 réussie sur pve01",
+    "L'exécution a réussi",
 )
 
 
@@ -66,7 +66,7 @@ def test_its_export_is_verified_without_the_bot(demo: Demo, done: str, tmp_path:
         text=True,
         check=False,
     )
-    assert (verified.returncode, "whole" in verified.stdout) == (0, True), verified.stderr
+    assert (verified.returncode, "intact" in verified.stdout) == (0, True), verified.stderr
 
 
 def test_one_changed_byte_is_named(demo: Demo, done: str) -> None:

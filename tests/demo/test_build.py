@@ -39,20 +39,22 @@ def says(demo: Demo, line: str, words: str) -> None:
 def test_three_empty_hosts_become_a_cluster(demo: Demo) -> None:
     card = approved(demo)
     card.becomes("done")
-    card.tells("The cluster pve-new stands: 3 nodes (new01, new02, new03), 3 of 3 votes, 1 may fail")
+    card.tells(
+        "Cluster pve-new is ready: 3 nodes (new01, new02, new03), 3 of 3 votes, all links connected, tolerates 1 failure"
+    )
     says(demo, "status", "has quorum: 3 of 3 votes")
-    says(demo, LINE, "All of these are in the cluster pve-new already")
+    says(demo, LINE, "All these nodes are already in cluster pve-new: ")
 
 
 def test_what_broke_off_in_the_middle_is_finished_by_the_same_line(demo: Demo) -> None:
     card = approved(demo)
     until(lambda: "Step 1: " in card.text or None, lambda: card.text)
     demo.sim("node", node="new03", power="off")
-    left = card.tells("2 of 3 nodes are in the cluster pve-new: new01, new02. ")
+    left = card.tells("2 of 3 nodes are in cluster pve-new: new01, new02. ")
     assert f"/pve-cluster {LINE}" in left
     demo.sim("node", node="new03", power="on")
-    until(lambda: "new03 does not answer" not in demo.types(f"{LINE} --dry-run", channel=NEW) or None)
+    until(lambda: "new03 does not respond" not in demo.types(f"{LINE} --dry-run", channel=NEW) or None)
     again = approved(demo)
-    assert "Join new03 to the cluster pve-new, which new01 is in already" in again.text
+    assert "Join new03 to cluster pve-new through new01" in again.text
     again.becomes("done")
     says(demo, "status", "has quorum: 3 of 3 votes")

@@ -32,7 +32,7 @@ def picture(demo: Demo, name: str, thread: str | None = None) -> dict[str, Any]:
 def test_status_is_answered_at_once_and_its_picture_follows(demo: Demo) -> None:
     told = demo.types("status --picture")
     assert "has quorum" in told
-    assert "The picture comes to you in a direct message" in told
+    assert "The chart will be sent to you in a direct message" in told
     alt = picture(demo, "cluster.png")["alt_txt"]
     assert "pve01: online, link 0 up, link 1 up" in alt
     assert "pve04: offline" in alt
@@ -41,5 +41,5 @@ def test_status_is_answered_at_once_and_its_picture_follows(demo: Demo) -> None:
 def test_the_thread_of_a_removal_shows_the_votes_before_and_after(demo: Demo) -> None:
     card: Card = submit_request(demo, "remove pve04")
     alt = picture(demo, "votes.png", card.ts)["alt_txt"]
-    assert "Now: 4 of 5 votes, survives 1 failure" in alt
+    assert "Now: 4 of 5 votes, tolerates 1 failure" in alt
     assert "After: " in alt

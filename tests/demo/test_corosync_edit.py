@@ -31,7 +31,7 @@ def test_the_file_is_edited_in_a_form_and_put_in_place_once_somebody_else_approv
     demo.sim("submit", user="U0ALICE", view_id=view["id"], values={"conf": edited, "reason": "slow links"})
     why = lambda: "\n".join(blocks_text(one["blocks"]) for one in messages(demo)[-3:])  # noqa: E731 - one use
     card = Card(demo, until(lambda: next((c["ts"] for c in cards(demo) if c["ts"] not in before), None), why))
-    assert "Replace corosync.conf by the edited one" in card.text
+    assert "Replace corosync.conf with the edited file" in card.text
     assert "+  token: 6000" in card.text
     assert "slow links" in card.text
     card.click("U0BOB", "approve") if "approve" in card.buttons else card.send(card.open_form("U0BOB"), "U0BOB")

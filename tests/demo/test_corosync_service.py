@@ -25,18 +25,18 @@ def approved(demo: Demo, line: str) -> Card:
 
 def test_while_a_node_is_off_no_other_restarts(demo: Demo) -> None:
     said = demo.types("corosync restart")
-    assert "pve04 is not in the ring" in said
-    assert "pve04 does not answer" in said
+    assert "Offline: pve04" in said
+    assert "pve04 does not respond" in said
 
 
 def test_all_nodes_restart_one_after_the_other(demo: Demo) -> None:
     demo.sim("node", node="pve04", power="on")
     card = approved(demo, "corosync restart")
-    assert "corosync was restarted on pve01, pve02, pve03, pve04: all 4 nodes are in the ring" in card.text
+    assert "corosync was restarted on pve01, pve02, pve03, pve04: all 4 nodes are online" in card.text
 
 
 def test_what_is_stopped_is_started_again(demo: Demo) -> None:
     stopped = approved(demo, "corosync stop --node pve03")
-    assert "corosync is stopped on pve03; the others keep the quorum" in stopped.text
+    assert "corosync is stopped on pve03; the other nodes are quorate" in stopped.text
     started = approved(demo, "corosync start --node pve03")
-    assert "corosync runs on pve03, in a ring of 4 nodes with quorum" in started.text
+    assert "corosync is running on pve03: the cluster is quorate with 4 nodes" in started.text

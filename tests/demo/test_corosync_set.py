@@ -18,8 +18,8 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
 
 def test_while_a_node_is_off_nothing_is_changed(demo: Demo) -> None:
     said = demo.types("corosync set totem.token=5000")
-    assert "pve04 is not in the ring" in said
-    assert "pve04 does not say how its corosync is" in said
+    assert "Offline: pve04" in said
+    assert "Cannot check corosync or its config on pve04" in said
 
 
 def test_the_token_is_changed_on_all_nodes(demo: Demo) -> None:
@@ -31,13 +31,13 @@ def test_the_token_is_changed_on_all_nodes(demo: Demo) -> None:
     card.becomes("done")
     shown = demo.types("corosync show")
     assert "5250" in shown
-    assert "corosync.conf is in force on all nodes" in card.text
+    assert "corosync.conf is loaded on all nodes" in card.text
 
 
 def test_every_node_is_had_to_load_its_file(demo: Demo) -> None:
     """Typed as in the shell."""
     card = submit_request(demo, "corosync-cfgtool -R")
-    assert "it shows no rings" in card.text
+    assert "it does not show link status" in card.text
     card.click("U0BOB", "approve") if "approve" in card.buttons else card.send(card.open_form("U0BOB"), "U0BOB")
     card.becomes("done")
-    assert "corosync.conf is in force on all nodes" in card.text
+    assert "corosync.conf is loaded on all nodes" in card.text

@@ -40,7 +40,7 @@ def test_the_first_screen_is_the_one_of_the_reference(demo: Demo) -> None:
     assert "4 of 5 votes" in told
     assert "pve04" in told
     assert "🟡 offline" in told
-    assert "survives 1 more failure" in told
+    assert "Tolerates 1 more failure" in told
 
 
 @pytest.mark.parametrize("channel", ["C0OPS", "C0GENERAL", "D0ALICE"])
@@ -52,7 +52,7 @@ def test_the_first_cluster_is_meant_wherever_no_channel_says_another(demo: Demo,
 @pytest.mark.parametrize(("line", "channel"), [("status", "C0NEW"), ("status --cluster pve-new", "C0OPS")])
 def test_the_hosts_of_the_second_cluster_are_in_none_yet(demo: Demo, line: str, channel: str) -> None:
     told = demo.types(line, channel=channel)
-    assert "the nodes that answered stand alone" in told
+    assert "all responding nodes are standalone" in told
     assert "pve-new" in told
 
 
@@ -71,7 +71,7 @@ def test_the_hosts_of_the_second_cluster_can_be_switched_too(demo: Demo) -> None
     state = demo.sim("link", node="new02", link=1, up=False)["cluster"]["nodes"]
     shown = {one["name"]: (one["power"], one["links"].get("1")) for one in state}
     assert (shown["new03"], shown["new02"]) == (("off", True), ("on", False))
-    assert "new03 gave no answer" in demo.types("status", channel="C0NEW")
+    assert "new03 does not respond" in demo.types("status", channel="C0NEW")
     demo.sim("node", node="new03", power="on")
     demo.sim("link", node="new02", link=1, up=True)
 
@@ -80,7 +80,7 @@ def test_a_slow_node_is_waited_for(all_on: Demo) -> None:
     shown = all_on.sim("node", node="pve02", power="slow")["cluster"]["nodes"]
     assert [one["name"] for one in shown if one["power"] == "slow"] == ["pve02"]
     begun = time.monotonic()
-    assert "pve02 gave no answer" not in all_on.types("status")
+    assert "pve02 does not respond" not in all_on.types("status")
     assert time.monotonic() - begun > LAG_S
 
 
@@ -95,7 +95,7 @@ def test_the_same_over_signed_http(tmp_path: Path) -> None:
 
 
 def test_requests_are_listed_though_no_node_knows_of_them(demo: Demo) -> None:
-    assert "Requests that are not over: 0" in demo.types("requests")
+    assert "Open requests: 0" in demo.types("requests")
 
 
 def test_losing_the_quorum_is_told_and_so_is_its_return(all_on: Demo) -> None:
@@ -111,7 +111,7 @@ def test_a_node_that_hangs_does_not_keep_the_others_from_answering(all_on: Demo)
     all_on.sim("node", node="pve02", power="hang")
     answer = all_on.sim("slash", user="U0ALICE", channel="C0OPS", text="status", wait_s=25)
     told = answer["messages"][0]["text"]
-    assert "pve02 gave no answer" in told
+    assert "pve02 does not respond" in told
     assert "3" in told.splitlines()[0]
 
 
@@ -145,7 +145,7 @@ def test_every_reading_action_answers_in_both_languages(demo: Demo, action: str)
 
 @pytest.mark.parametrize(
     ("user", "word"),
-    [("U0DAVE", "guest"), ("U0SAM", "guest"), ("U0ERIN", "another organisation"), ("U0FRANK", "deactivated")],
+    [("U0DAVE", "guest"), ("U0SAM", "guest"), ("U0ERIN", "another organization"), ("U0FRANK", "deactivated")],
 )
 def test_who_may_not_use_it_is_told_why(demo: Demo, user: str, word: str) -> None:
     assert word in demo.types("status", user=user)
@@ -281,8 +281,8 @@ def test_a_directory_of_an_earlier_version_is_taken_over(tmp_path: Path) -> None
     nodes = {"boots": {}, "tickets": {}, **nodes, "situation": {**old, "separated": ["pve04"]}}
     (tmp_path / "nodes.json").write_text(json.dumps(nodes))
     with running_demo(tmp_path) as demo:
-        assert "pve04 answers, but corosync does not run there" in demo.types("status")
-        assert "stand alone" in demo.types("status", channel="C0NEW")
+        assert "pve04 responds, but corosync is not running" in demo.types("status")
+        assert "are standalone" in demo.types("status", channel="C0NEW")
 
 
 def test_a_signal_that_another_thread_gets_ends_it_as_well(tmp_path: Path) -> None:

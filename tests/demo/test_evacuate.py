@@ -23,24 +23,24 @@ def approved(demo: Demo, line: str) -> Card:
 
 
 def test_what_is_not_there_is_refused(demo: Demo) -> None:
-    assert "pve04 cannot take guests: it is not online" in demo.types("evacuate pve03 --to pve04")
-    assert "pve04 is not in the ring" in demo.types("evacuate pve04")
+    assert "Target pve04 is offline" in demo.types("evacuate pve03 --to pve04")
+    assert "pve04 is offline or does not respond" in demo.types("evacuate pve04")
 
 
 def test_stop_ends_it_between_two_guests(demo: Demo) -> None:
     card = approved(demo, "evacuate pve03 --to pve02")
     until(lambda: "Step 1: started" in card.text or None)
     card.click("U0BOB", "stop")
-    card.becomes("stopped on the way")
+    card.becomes("aborted")
     assert "Stopped by bob before step 2" in card.text
-    card.tells("Moved: 300 qemu300. Still on pve03")
+    card.tells("Migrated: 300 qemu300. Still on pve03")
 
 
 def test_the_same_command_moves_the_rest(demo: Demo) -> None:
     card = submit_request(demo, "evacuate pve03 --to pve02")
-    assert "Containers cannot move while they run" in card.text
+    assert "Containers restart and are down" in card.text
     assert "302 lxc302" in card.text
     card.click("U0BOB", "approve") if "approve" in card.buttons else card.send(card.open_form("U0BOB"), "U0BOB")
     card.becomes("done")
-    card.tells("2 guests left pve03; it has none any more")
-    assert demo.types("evacuate pve03").count("pve03 has no guest to move") == 1
+    card.tells("Migrated 2 guests off pve03, which is now empty")
+    assert demo.types("evacuate pve03").count("pve03 has no guests to migrate") == 1

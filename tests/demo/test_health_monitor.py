@@ -40,9 +40,9 @@ def becomes(demo: Demo, number: int, words: str) -> str:
 def test_a_node_that_loses_power_has_one_message_that_is_closed(demo: Demo) -> None:
     assert "pve04 is offline" in becomes(demo, 0, "pve04")
     demo.sim("node", node="pve03", power="off")
-    assert "One more failure ends the quorum" in becomes(demo, 1, "pve03 is offline")
+    assert "One more failure would lose quorum" in becomes(demo, 1, "pve03 is offline")
     demo.sim("node", node="pve03", power="on")
-    assert "It survives 1 more failure" in becomes(demo, 1, "well again after")
+    assert "Tolerates 1 more failure" in becomes(demo, 1, "recovered after")
     assert len(told(demo)) == 2
 
 

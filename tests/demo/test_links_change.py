@@ -26,9 +26,9 @@ def done(card: Card, by: str = "U0BOB") -> None:
 
 def test_a_link_is_added_ranked_and_removed(demo: Demo) -> None:
     card = submit_request(demo, ADD)
-    assert "+    ring2_addr: 10.0.0.11" in card.text
+    assert "+    ring2_addr: 10.0.0.11" in card.full_plan()
     done(card)
-    assert "is in force on all nodes" in card.text
+    assert "is loaded on all nodes" in card.text
     assert "Link 2" in demo.types("links")
     done(submit_request(demo, "links priority 2=10"), "U0ALICE")
     assert "priority 10" in demo.types("links")
@@ -38,5 +38,5 @@ def test_a_link_is_added_ranked_and_removed(demo: Demo) -> None:
 
 def test_a_link_without_which_two_nodes_are_apart_stays(demo: Demo) -> None:
     demo.sim("link", node="pve03", link=0, up=False)
-    assert "no other link connects them now" in demo.types("links remove 1")
+    assert "is the only working link between these nodes" in demo.types("links remove 1")
     demo.sim("link", node="pve03", link=0, up=True)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import getpass
 from pathlib import Path
 
 import pytest
@@ -13,7 +12,6 @@ from tests.demo.request_cards import submit_request, until
 pytestmark = pytest.mark.integration
 
 NEW = "C0NEW"
-ME = f'\n[people.me]\naccounts = ["T0LOCAL/U0ALICE"]\nlogins = ["{getpass.getuser()}"]\n'
 PRINTED = "Writing corosync config to /etc/pve/corosync.conf"
 
 
@@ -26,18 +24,24 @@ def test_what_a_step_printed_is_read_and_erased_where_people_are(tmp_path: Path)
         seq, id_ = str(events[-1]["seq"]), events[-1]["request_id"]
 
         assert PRINTED in demo.types(f"audit show {seq}")
-        assert f"audit show NO., with one of these numbers: {seq}" in demo.types(f"audit request {id_}")
+        assert f"audit show NUMBER, with one of these numbers: {seq}" in demo.types(f"audit request {id_}")
         whole = demo.shell("audit", "show", seq, "--output")
         assert (whole.returncode, PRINTED in whole.stdout) == (0, True)
         assert demo.shell("audit", "show", id_, "--output").stdout == f"==> {seq} <==\n{whole.stdout}"
 
-        with (tmp_path / "config.toml").open("a") as config:
-            config.write(ME)
         erased = demo.shell("audit", "erase", id_, "--reason", "a password")
-        assert (erased.returncode, "is gone" in erased.stderr) == (0, True), erased.stderr
+        assert (erased.returncode, "Copies remain" in erased.stderr) == (0, True), erased.stderr
         until(lambda: PRINTED not in card.text or None, lambda: card.text)
         assert "was erased" in demo.types(f"audit show {seq}")
-        assert "erased what its steps had printed: “a password”" in demo.types(f"audit request {id_}")
+        assert "erased the step output: “a password”" in demo.types(f"audit request {id_}")
         assert demo.shell("audit", "show", seq, "--output").returncode == 1
         assert demo.shell("audit", "verify").returncode == 0
         assert all(PRINTED.encode() not in path.read_bytes() for path in tmp_path.glob("bot.db*"))
+
+
+def test_the_shell_user_can_request_a_change(tmp_path: Path) -> None:
+    with running_demo(tmp_path) as demo:
+        answer = demo.ask("do", "--json", "remove", "PVE04")
+        assert answer["resolved_command"] == "remove pve04"
+        assert answer["request"] in demo.types("requests")
+        assert "Understood as: /pve-cluster nodes pve01" in demo.types("nodes PVE01")

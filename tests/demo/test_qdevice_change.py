@@ -28,10 +28,10 @@ def test_qnetd_goes_with_the_device_and_comes_back(demo: Demo) -> None:
     card = submit_request(demo, "qdevice remove --server")
     assert "Remove corosync-qnetd from qnetd" in card.text
     done(card)
-    assert "has no QDevice any more" in card.text
+    assert "The QDevice was removed from" in card.text
     assert "4 of 4 votes" in demo.types("status")
     refused = demo.types("qdevice setup 10.0.1.100")
-    assert "does not reach TCP port 5403" in refused
+    assert "cannot reach TCP port 5403" in refused
     assert "--prepare" in refused
     card = submit_request(demo, "qdevice setup 10.0.1.100 --prepare")
     assert "Install corosync-qnetd on qnetd" in card.text
@@ -41,7 +41,5 @@ def test_qnetd_goes_with_the_device_and_comes_back(demo: Demo) -> None:
 
 def test_a_host_that_is_off_is_no_host_to_prepare(demo: Demo) -> None:
     demo.sim("node", node="qnetd", power="off")
-    assert "qnetd, outside of the cluster, does not say whether qnetd runs there" in demo.types(
-        "qdevice remove --server"
-    )
+    assert "Cannot check the qnetd service on the qnetd host qnetd" in demo.types("qdevice remove --server")
     demo.sim("node", node="qnetd", power="on")

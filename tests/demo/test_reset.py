@@ -33,7 +33,7 @@ def test_a_stuck_node_is_separated_after_its_name_was_typed(demo: Demo) -> None:
     done = card.becomes("done")
     assert "stands alone; 5 keys may log in again" in done
     card.tells("/pve-cluster remove pve04")
-    assert "pve04 answers, but corosync does not run there" in demo.types("status")
+    assert "pve04 responds, but corosync is not running" in demo.types("status")
 
 
 def test_a_plan_too_long_for_a_message_is_whole_in_a_file_of_its_thread(demo: Demo) -> None:

@@ -60,4 +60,4 @@ def test_a_cluster_is_built_loses_a_node_and_gets_it_back(demo: Demo) -> None:
 
 
 def _id(card: Card) -> str:
-    return card.text.splitlines()[1].split(" · ")[0].split()[-1]
+    return card.request_id

@@ -57,12 +57,12 @@ def test_three_clicks_ask_for_a_cluster_of_three(demo: Demo) -> None:
     assert sends(demo, opened(demo, HOSTS, "--wizard")) == {}
     assert sends(demo, page(demo, NETWORKS)) == {}
     last = page(demo, ASK)
-    assert "Those that join have no guests: yes" in blocks_text(last["blocks"])
+    assert "Joining nodes have no guests: yes" in blocks_text(last["blocks"])
     assert sends(demo, last) == {}
     approved(demo).becomes("done")
     until(lambda: "has quorum: 3 of 3 votes" in demo.types("status", channel=NEW) or None)
     demo.types("wizard", channel=NEW)
-    until(lambda: "The cluster stands" in str(windows(demo)) or None)
+    until(lambda: "The cluster is complete" in str(windows(demo)) or None)
 
 
 def test_what_is_in_the_way_is_mended_and_looked_at_again_and_two_nodes_lead_to_a_qdevice(demo: Demo) -> None:
@@ -72,14 +72,14 @@ def test_what_is_in_the_way_is_mended_and_looked_at_again_and_two_nodes_lead_to_
     demo.sim("node", node="new02", power="off")
     assert sends(demo, page(demo, NETWORKS)) == {}
     refused = page(demo, AGAIN)
-    assert "new02 does not answer" in blocks_text(refused["blocks"])
+    assert "new02 does not respond" in blocks_text(refused["blocks"])
     demo.sim("node", node="new02", power="on")
     until(lambda: (sends(demo, page(demo, AGAIN)) == {} and _may_ask(demo)) or None)
     assert sends(demo, page(demo, ASK)) == {}
     card = approved(demo)
     card.becomes("done")
     device = presses(demo, card)
-    assert "With a QDevice it is 1" in blocks_text(device["blocks"])
+    assert "or 1 with a QDevice" in blocks_text(device["blocks"])
     assert sends(demo, device, address="qnetd").keys() == {"address"}
     assert sends(demo, device, address="10.20.1.100") == {}
 
@@ -92,7 +92,7 @@ def presses(demo: Demo, card: Card) -> View:
 
 
 def _offers(message: dict[str, Any], card: Card) -> bool:
-    return message.get("thread_ts") == card.ts and "Ask: wizard" in blocks_text(message["blocks"])
+    return message.get("thread_ts") == card.ts and "Run: wizard" in blocks_text(message["blocks"])
 
 
 def _may_ask(demo: Demo) -> bool:

@@ -142,33 +142,37 @@ DEVICE = "/^quorum/a\\  device {\\n    model: net\\n    votes: 1\\n    net {\\n 
 FILE, LIST = "/etc/pve/corosync.conf", "/etc/pve/.members"
 LISTED = "/etc/pve/priv/authorized_keys"
 CASES: Mapping[str, Case] = {
-    "join.unknown-node": command_case("has no node “pve09”: it has pve01, pve02, pve03", "join pve01 --node pve09"),
-    "join.node-unreachable": Case("pve03 does not answer: ", *off(NEW)),
-    "join.hostname-mismatch": script_case(
-        NEW, "hostname pve07", f"hostname {NEW}", "The host that answers as pve03 is named pve07"
+    "join.unknown-node": command_case(
+        "has no node “pve09” in config.toml. Nodes: pve01, pve02, pve03", "join pve01 --node pve09"
     ),
-    "join.no-cluster": Case("None of the other nodes that answer is in a cluster", *off("pve01", "pve02")),
+    "join.node-unreachable": Case("pve03 does not respond: ", *off(NEW)),
+    "join.hostname-mismatch": script_case(
+        NEW, "hostname pve07", f"hostname {NEW}", "The host configured as pve03 is named pve07"
+    ),
+    "join.no-cluster": Case(
+        "No other reachable node is in a cluster: there is nothing to join", *off("pve01", "pve02")
+    ),
     "join.unknown-member": command_case(
-        "10.77.0.99 is neither the name nor an address", f"join 10.77.0.99 --node {NEW}"
+        "10.77.0.99 is not the name or address of a configured member. Members: ", f"join 10.77.0.99 --node {NEW}"
     ),
     "join.member-unreachable": Case(
-        "pve02, which is to take the new node in, does not answer", *off("pve02"), f"join pve02 --node {NEW}"
+        "Cannot join through pve02, which does not respond: ", *off("pve02"), f"join pve02 --node {NEW}"
     ),
     "join.member-address-unknown": script_case(
         "pve01",
         f"""sed 's/, *"ip": "[^"]*"//' {LIST} >/root/list; sed 's/\\(ring._addr\\): .*\\.11$/\\1: pve01/' {FILE} >/root/conf; """
         f"mount --bind /root/list {LIST}; mount --bind /root/conf {FILE}",
         f"umount {LIST} {FILE}",
-        "No IP address of pve01 is known",
+        "No IP address found for pve01 in /etc/pve/.members or corosync.conf",
     ),
     "join.no-quorum": Case("pve01 has no quorum", alone_without_quorum, off("pve02")[1]),
-    "join.loses-quorum": Case("With pve03 that is 2 of 4, and 3 are needed", lower_expected, restore_expected),
-    "join.membership-mismatch": Case("The members do not see the same ring: pve01: 1 · pve02: 2", partition, heal),
+    "join.loses-quorum": Case("would lose quorum: 2 of 4 votes, 3 needed", lower_expected, restore_expected),
+    "join.membership-mismatch": Case("The nodes report different memberships: pve01: 1 · pve02: 2", partition, heal),
     "join.pmxcfs-read-only": script_case(
         "pve01", "systemctl stop pve-cluster", "systemctl start pve-cluster", "/etc/pve cannot be written on pve01 yet"
     ),
-    "join.name-taken": command_case("The cluster lab lists a node pve02 already", "join pve01 --node pve02"),
-    "join.hostname-unresolved": hosts_file_case("", "pve03 does not resolve its own name"),
+    "join.name-taken": command_case("Cluster lab already has a node named pve02", "join pve01 --node pve02"),
+    "join.hostname-unresolved": hosts_file_case("", "pve03 cannot resolve its hostname"),
     "join.hostname-loopback": hosts_file_case("127.0.1.1 pve03", "pve03 resolves its own name to 127.0.1.1"),
     "join.hostname-not-local": hosts_file_case("10.77.0.99 pve03", "pve03 resolves its own name to 10.77.0.99"),
     "join.has-guests": Case("pve03 has guests: 300, 301", has_guests, has_none),
@@ -179,28 +183,31 @@ CASES: Mapping[str, Case] = {
         NEW,
         f"printf '%s' '{CONF}' >/etc/corosync/corosync.conf",
         "rm /etc/corosync/corosync.conf",
-        "pve03 has a corosync.conf already: /etc/corosync/corosync.conf",
+        "pve03 already has a corosync.conf: /etc/corosync/corosync.conf",
     ),
     "join.authkey-exists": script_case(
-        NEW, "touch /etc/corosync/authkey", "rm /etc/corosync/authkey", "pve03 still has the key of a cluster"
+        NEW,
+        "touch /etc/corosync/authkey",
+        "rm /etc/corosync/authkey",
+        "pve03 already has a cluster key: /etc/corosync/authkey",
     ),
     "join.corosync-running": script_case(
         NEW,
         f"printf '%s' '{CONF}' >/etc/corosync/corosync.conf; systemctl start corosync",
         "systemctl stop corosync; rm /etc/corosync/corosync.conf",
-        "corosync runs on pve03",
+        "corosync is running on pve03",
     ),
     "join.major-version-mismatch": script_case(
         NEW,
         "sed -i.away 's/^Version: 9.1.1$/Version: 8.4.1/' /var/lib/dpkg/status",
         "mv /var/lib/dpkg/status.away /var/lib/dpkg/status",
-        "pve03 runs Proxmox VE 8.4.1, pve01 9.1.1, pve02 9.1.1: not the same major version",
+        "pve03 runs Proxmox VE 8.4.1, a different major version from pve01 9.1.1, pve02 9.1.1",
     ),
     "join.port-unreachable": script_case(
         "pve01",
         "systemctl stop pveproxy-lab.socket",
         "systemctl start pveproxy-lab.socket",
-        "pve03 does not reach TCP port 8006 of pve01 (10.77.0.11): connection refused",
+        "pve03 cannot reach TCP port 8006 on pve01 (10.77.0.11): connection refused",
     ),
     "join.link-address-missing": script_case(
         NEW,
@@ -214,16 +221,14 @@ CASES: Mapping[str, Case] = {
         "ip addr del 10.77.2.113/24 dev eth2",
         "pve03 has several addresses in 10.77.2.0/24, the network of link 1: 10.77.2.13, 10.77.2.113",
     ),
-    "join.link-network-unknown": Case(
-        "pve01 does not say in which network its address of link 1 lies", link_is_gone, link_is_back
-    ),
-    "join.unknown-link": command_case("The cluster has no link 2: it has 0, 1", f"{OVER_API} --link2 10.77.0.13"),
-    "join.address-taken": command_case("10.77.2.12 is the address of pve02", f"{OVER_API} --link1 10.77.2.12"),
+    "join.link-network-unknown": Case("Cannot determine the network of link 1 on pve01", link_is_gone, link_is_back),
+    "join.unknown-link": command_case("The cluster has no link 2. Links: 0, 1", f"{OVER_API} --link2 10.77.0.13"),
+    "join.address-taken": command_case("10.77.2.12 is already used by pve02", f"{OVER_API} --link1 10.77.2.12"),
     "join.interface-mismatch": script_case(
         "pve01",
         f"cp {FILE} /root/conf; sed '/interface {{/{{N;/linknumber: 1/{{N;d}}}}' /root/conf >{FILE}",
         f"cat /root/conf >{FILE}",
-        "an interface section for 0, and its nodes have the links 0, 1",
+        "corosync.conf (0) do not match the nodes' links (0, 1)",
     ),
     "network.loopback-address": command_case("127.0.0.1", f"{OVER_API} --link1 127.0.0.1"),
     "network.address-not-local": command_case("10.77.2.99", f"{OVER_API} --link1 10.77.2.99"),
@@ -234,7 +239,7 @@ CASES: Mapping[str, Case] = {
         "cat /root/conf >/etc/pve/corosync.conf",
         "The cluster has a QDevice (on 10.77.0.200)",
     ),
-    "join.node-id-taken": command_case("pve02 has the node id 2 already", f"{OVER_API} --nodeid 2"),
+    "join.node-id-taken": command_case("Node ID 2 is already used by pve02", f"{OVER_API} --nodeid 2"),
     "join.clock-skew": stub_tool_case(
         NEW, "date", 'exec /usr/bin/date -d "+5 seconds" "$@"', "The clocks of pve03 and pve01 are "
     ),
@@ -242,23 +247,23 @@ CASES: Mapping[str, Case] = {
         "pve01",
         f"cp {LISTED} /root/keys; grep -v bot@pvelab /root/keys >{LISTED}",
         f"cat /root/keys >{LISTED}",
-        "The bot's own key is not in the cluster's list",
+        "The bot's key is not in the cluster's authorized_keys: the join would lock the bot out of ",
     ),
     "join.bot-uses-node-key": script_case(
         NEW,
         "cp /root/.ssh/id_rsa.pub /root/own.pub; grep bot@pvelab /root/.ssh/authorized_keys >/root/.ssh/id_rsa.pub",
         "mv /root/own.pub /root/.ssh/id_rsa.pub",
-        "The bot logs in with the key that is root's own on pve03",
+        "The bot uses the root SSH key of pve03, which the cluster would accept from any address",
     ),
     "join.tfa-enabled": script_case(
         "pve01",
         """echo '{"users":{"root@pam":{"totp":[]}}}' >/etc/pve/priv/tfa.cfg""",
         "rm /etc/pve/priv/tfa.cfg",
-        "root@pam has a second factor",
+        "root@pam uses two-factor authentication, which prevents an unattended join over the API",
     ),
-    "cert.signing-ca-invalid": ca_case(f"echo none >{CA}", "The cluster's CA is no certificate"),
-    "cert.signing-ca-expiring": ca_case(new_ca_script(13), "The cluster's CA ends in 1"),
-    "cert.signing-ca-expired": ca_case(new_ca_script(-1), "The cluster's CA expired"),
+    "cert.signing-ca-invalid": ca_case(f"echo none >{CA}", "The cluster CA is not a valid certificate"),
+    "cert.signing-ca-expiring": ca_case(new_ca_script(13), "The cluster CA expires in 1"),
+    "cert.signing-ca-expired": ca_case(new_ca_script(-1), "The cluster CA expired"),
     "join.member-certificate-missing": missing_file_case(
         "pve01", "/etc/pve/nodes/pve01/pve-ssl.pem", "pve01 has no certificate in /etc/pve"
     ),
@@ -266,17 +271,17 @@ CASES: Mapping[str, Case] = {
         "pve02",
         "cp /etc/pve/nodes/pve02/pve-ssl.pem /root/other.pem; mount --bind /root/other.pem /etc/pve/nodes/pve01/pve-ssl.pem",
         "umount /etc/pve/nodes/pve01/pve-ssl.pem",
-        "pve01 and pve02 do not have the same certificate of pve01",
+        "pve01 and pve02 hold different certificates for pve01: ",
     ),
     "join.fingerprint-mismatch": command_case(
-        "is not that of pve01: given AB:AB:", f"{OVER_API} --fingerprint {OTHER}"
+        "Wrong fingerprint for pve01: given AB:AB:", f"{OVER_API} --fingerprint {OTHER}"
     ),
     "join.served-certificate-mismatch": script_case(
         "pve01",
         "systemctl stop pveproxy-lab.socket; systemd-run --quiet --unit=other openssl s_server -quiet -accept 8006 "
         "-cert /etc/pve/nodes/pve02/pve-ssl.pem -key /etc/pve/nodes/pve02/pve-ssl.key",
         "systemctl stop other; systemctl start pveproxy-lab.socket",
-        "What answers pve03 on 10.77.0.11:8006 shows another certificate than pve01 has",
+        "The certificate that pve03 receives from 10.77.0.11:8006 does not match pve01: got ",
     ),
     "join.root-key-missing": missing_file_case(
         NEW, "/root/.ssh/id_rsa.pub", "root on pve03 has no SSH key of its own", OVER_SSH
@@ -284,7 +289,5 @@ CASES: Mapping[str, Case] = {
     "join.host-key-missing": missing_file_case(
         "pve01", "/etc/ssh/ssh_host_ed25519_key.pub", "pve01 has no SSH host key", OVER_SSH
     ),
-    "join.read-failed": stub_tool_case(
-        NEW, "dpkg-query", "exit 1", "pve03 does not say which version of Proxmox VE it runs"
-    ),
+    "join.read-failed": stub_tool_case(NEW, "dpkg-query", "exit 1", "Cannot read the Proxmox VE version on pve03"),
 }

@@ -22,7 +22,7 @@ STATEMENT = "I stand before them"
 GOOD = "✅ "
 WITH_QDEVICE = "corosync-quorumtool -s | grep -q 'Total votes: *4$'"
 ENDS_S = 120
-OPEN = ("waiting for approval", "approved, in line to run", "running")
+OPEN = ("waiting for approval", "approved and queued", "running")
 
 
 @dataclass(frozen=True)
@@ -84,7 +84,7 @@ class Story:
         removal.plug_in(self.lab, LOST)
         self.lab.start(LOST)
         self.lab.wait_members(1, [LOST], quorate=False)
-        until(lambda: "does not answer" not in self.site.types(f"reset {LOST} --dry-run") or None)
+        until(lambda: "does not respond" not in self.site.types(f"reset {LOST} --dry-run") or None)
         self._run_request(f"reset {LOST}", LOST)
         self._run_request(f"remove {LOST} --cleanup", LOST)
         self._run_request("qdevice remove")
@@ -117,7 +117,7 @@ class Story:
 
 def request_id_of(card: Card) -> str:
     """Return the request ID shown on the card."""
-    return card.text.splitlines()[1].split(" · ")[0].split()[-1]
+    return card.request_id
 
 
 def qnetd_table(lab: Lab) -> str:

@@ -22,17 +22,17 @@ class Broken:
     says: Mapping[str, str] = field(default_factory=dict)
 
 
-STOPPED = "pve03 answers, but corosync does not run there"
+STOPPED = "pve03 responds, but corosync is not running"
 LOST = {
-    "status": "pve03 gave no answer",
-    "nodes": "2 of 3 nodes answered",
-    "expected": "pve03 gave no answer",
-    "qdevice": "pve03 gave no answer",
-    "links": "No link reaches pve03, and it does not answer",
-    "certs": "pve03: no answer",
-    "corosync show": "pve03: no answer",
-    "corosync lint": "pve03: no answer",
-    "corosync log": "pve03: no answer",
+    "status": "pve03 does not respond",
+    "nodes": "2 of 3 nodes responded",
+    "expected": "pve03 does not respond",
+    "qdevice": "pve03 does not respond",
+    "links": "No link reaches pve03, and it does not respond",
+    "certs": "pve03: no response",
+    "corosync show": "pve03: no response",
+    "corosync lint": "pve03: no response",
+    "corosync log": "pve03: no response",
 }
 CASES = {
     "a node off": Broken(transitions.power_off("pve03"), transitions.power_on("pve03"), ("pve03",), LOST),
@@ -44,7 +44,7 @@ CASES = {
             **LOST,
             "status": "no quorum",
             "expected": "no quorum",
-            "nodes": "1 of 3 nodes answered",
+            "nodes": "1 of 3 nodes responded",
         },
     ),
     "a link cut": Broken(
@@ -55,7 +55,7 @@ CASES = {
             "links": "Link 1 between pve01 and pve03 is down; another link carries the traffic",
             "corosync log": "a link to another node went down",
             "status": "3 of 3 votes",
-            "nodes": "3 of 3 nodes answered",
+            "nodes": "3 of 3 nodes responded",
         },
     ),
     "corosync stopped": Broken(
@@ -66,9 +66,9 @@ CASES = {
             "status": STOPPED,
             "expected": STOPPED,
             "qdevice": STOPPED,
-            "links": "corosync does not run on pve03",
-            "corosync show": "corosync does not run on pve03",
-            "nodes": "3 of 3 nodes answered",
+            "links": "corosync is not running on pve03",
+            "corosync show": "corosync is not running on pve03",
+            "nodes": "3 of 3 nodes responded",
             "certs": "pve03",
         },
     ),
@@ -76,7 +76,7 @@ CASES = {
         transitions.new_host_key("pve03"),
         transitions.old_host_key("pve03"),
         ("pve03", "SHA256:"),
-        {"status": "pve03 is in the ring, but gave the bot no answer", "nodes": "2 of 3 nodes answered"},
+        {"status": "pve03 is online but does not respond to the bot", "nodes": "2 of 3 nodes responded"},
     ),
     "a node that hangs": Broken(transitions.freeze("pve03"), transitions.thaw("pve03"), ("pve03",), LOST),
 }
@@ -110,7 +110,7 @@ def _wait_until_noticed(name: str, bench: LabReader) -> None:
 def test_every_question_is_answered_by_those_who_can(broken: tuple[Broken, LabReader], line: str) -> None:
     case, bench = broken
     told = bench.ask(line).lower()
-    assert "did not understand" not in told
+    assert "cannot parse the output" not in told
     assert [words for words in (*case.everywhere, case.says.get(line, "")) if words.lower() not in told] == []
 
 
@@ -121,4 +121,4 @@ def test_a_question_to_the_broken_node_alone_says_why_it_has_no_answer(
     case, bench = broken
     told = bench.ask(line)
     assert [words for words in case.everywhere if words.startswith("SHA256") and told.count(words) < 2] == []
-    assert ("No node answered" in told) is bool(case.everywhere)
+    assert ("No node responded" in told) is bool(case.everywhere)

@@ -38,7 +38,7 @@ def test_three_empty_hosts_become_a_cluster_of_two_links(booted: Lab, bot: Chang
     assert_state(ended, State.SUCCEEDED)
     told = bot.reports[-1]
     assert told.headline.render("en").startswith(
-        "The cluster lab stands: 3 nodes (pve01, pve02, pve03), 3 of 3 votes"
+        "Cluster lab is ready: 3 nodes (pve01, pve02, pve03), 3 of 3 votes, all links connected, tolerates "
     ), told
     assert told.findings == ()
     booted.wait_members(3)
@@ -51,9 +51,7 @@ def test_a_host_that_is_lost_in_the_middle_is_brought_in_by_the_same_line(booted
     ended = bot.run(request, at_step(3, lambda: booted.kill("pve03")))
     assert_state(ended, State.ABORTED)
     told = bot.reports[-1]
-    assert told.headline.render("en").startswith("2 of 3 nodes are in the cluster lab: pve01, pve02. "), describe_run(
-        ended
-    )
+    assert told.headline.render("en").startswith("2 of 3 nodes are in cluster lab: pve01, pve02. "), describe_run(ended)
     assert f"/pve-cluster {LINE}" in [one.render("en") for one in told.next]
     booted.wait_members(2, ["pve01", "pve02"])
     booted.start("pve03")

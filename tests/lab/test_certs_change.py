@@ -133,9 +133,7 @@ def test_renew_makes_a_new_certificate_and_port_8006_shows_it(lab: Lab, bot: Cha
 def test_renew_leaves_a_custom_certificate_alone_and_says_so(lab: Lab, bot: ChangeDriver) -> None:
     with certs_cases.custom_certificate()(lab):
         custom = fingerprint(lab, f"{CUSTOM}.pem")
-        assert [
-            text for text in told(bot, RENEW) if text.startswith("warning: pveproxy of pve01 shows pveproxy-ssl.pem")
-        ]
+        assert [text for text in told(bot, RENEW) if text.startswith("warning: pve01 keeps serving pveproxy-ssl.pem")]
         ended = bot.change(RENEW)
         assert_state(ended, State.SUCCEEDED)
         assert shown(lab) == custom == fingerprint(lab, f"{CUSTOM}.pem")
@@ -185,7 +183,7 @@ def test_a_ca_that_is_broken_is_replaced(lab: Lab, bot: ChangeDriver) -> None:
     """What notes do about it, a plain updatecerts, leaves it as it is."""
     run(lab, NODE, f"echo none >{CA}; pvecm updatecerts || true")
     assert run(lab, NODE, f"cat {CA}") == "none\n"
-    assert any("is no certificate" in text.text.render("en") for text in bot.ask("certs").report.findings)  # type: ignore[union-attr]  # it reports
+    assert any("is not a valid certificate" in text.text.render("en") for text in bot.ask("certs").report.findings)  # type: ignore[union-attr]  # it reports
     assert_state(bot.change(RENEW_CA), State.SUCCEEDED)
     assert of_the_new_ca(lab) == [*lab.members]
 

@@ -88,7 +88,7 @@ def test_all_that_forbids_it_is_said_at_once(empty: Empty) -> None:
 @needs_ping
 def test_empty_nodes_on_two_good_networks_give_nothing_to_warn_of(empty: Empty) -> None:
     assert [text for text in empty.told() if not text.startswith("note: ")] == []
-    assert "note: Whether UDP 5405, 5406 passes cannot be seen before corosync runs at both ends" in empty.told()
+    assert "note: UDP 5405, 5406 cannot be tested until corosync runs at both ends" in empty.told()
 
 
 @needs_ping
@@ -102,9 +102,9 @@ def test_a_slow_network_is_warned_of_from_5_ms_on(empty: Empty) -> None:
 
 def _is_a_little_slow(told: list[str]) -> bool:
     """Check that only link 1 is reported as slow, from both ends."""
-    found = [text for text in told if "ms away" in text]
+    found = [text for text in told if "latency from" in text]
     return len(found) == 2 and all(
-        text.startswith("warning: On link 1, ") and "5 is the limit" in text for text in found
+        text.startswith("warning: On link 1, ") and "a stable cluster needs 5 ms or less" in text for text in found
     )
 
 
@@ -126,7 +126,7 @@ def test_ends_with_different_mtu_are_named(empty: Empty) -> None:
 def test_a_closed_api_port_is_named(empty: Empty) -> None:
     with faults.port_closed(empty.lab, FIRST, 8006, OTHER):
         assert [text for text in empty.told() if "8006" in text] == [
-            f"warning: From {OTHER}, TCP 8006 of {FIRST} (10.77.0.11) is silent, as behind a firewall"
+            f"warning: From {OTHER}, TCP 8006 of {FIRST} (10.77.0.11) is filtered, probably by a firewall"
         ]
 
 
@@ -140,8 +140,8 @@ def test_the_management_network_first_is_turned_round(empty: Empty) -> None:
 def test_a_version_and_a_clock_that_differ_a_little_warn(empty: Empty) -> None:
     with faults.pve_version(empty.lab, OTHER, "8.4.1"), faults.clock_skew(empty.lab, OTHER, 30):
         found = empty.told()
-    assert [text for text in found if text.startswith("warning: The nodes do not have the same Proxmox VE")]
-    assert [text for text in found if text.startswith(f"warning: The clock of {OTHER} is ")]
+    assert [text for text in found if text.startswith("warning: Proxmox VE versions differ: ")]
+    assert [text for text in found if text.startswith(f"warning: The clocks of {OTHER} and ")]
 
 
 # What becomes of its one step
@@ -165,7 +165,9 @@ def test_a_command_that_seems_to_succeed_is_not_believed(empty: Empty) -> None:
     assert ended.steps[0].progress is Progress.DONE
     assert MARKER in describe_run(ended)
     report = empty.bot.reports[-1]
-    assert report.headline.render("en").startswith("Half a cluster is left: pve01 has the corosync.conf of new")
+    assert report.headline.render("en").startswith(
+        "The cluster is only partly created: pve01 has the corosync.conf of new"
+    )
     assert [one.render("en") for one in report.next] == [f"/pve-cluster reset {FIRST}", f"/pve-cluster {LINE}"]
     assert_state(empty.bot.change(f"reset {FIRST}"), State.SUCCEEDED)
     assert not empty.bot.ask(f"{LINE} --dry-run").blocked
@@ -176,7 +178,7 @@ def test_where_pmxcfs_does_not_come_back_the_way_to_it_is_told(empty: Empty) -> 
         assert_state(empty.bot.change(LINE), State.FAILED)
         report = empty.bot.reports[-1]
     assert report.headline.render("en").startswith(
-        "/etc/pve is not mounted on pve01; there is: /etc/corosync/authkey, /etc/"
+        "/etc/pve is not mounted on pve01 (files found: /etc/corosync/authkey, /etc/"
     )
     assert [one.lines for one in report.code] == ["systemctl start pve-cluster"]
 
@@ -255,4 +257,4 @@ def approved(empty: Empty) -> Request:
 
 def good(report: Report, links: str) -> None:
     assert report.level is Severity.GOOD, report
-    assert report.headline.render("en").endswith(f"has the links {links}")
+    assert report.headline.render("en").endswith(f"Links: {links}")

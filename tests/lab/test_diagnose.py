@@ -17,7 +17,7 @@ from tests.connectors.ssh.sshd import until
 from tests.lab import faults, network_faults, transitions
 from tests.lab.conftest import LabReader
 
-SLOW = " ms on average"
+SLOW = " ms average latency"
 
 
 @pytest.fixture(autouse=True)
@@ -59,7 +59,7 @@ def wrong(bench: LabReader, line: str) -> list[str]:
 
 
 def test_a_member_has_joined(bench: LabReader) -> None:
-    assert "pve03 is a member of lab already" in said(first(bench, "diagnose join pve03"))
+    assert "pve03 is already a member of lab" in said(first(bench, "diagnose join pve03"))
 
 
 def test_corosync_stopped(bench: LabReader) -> None:
@@ -67,8 +67,8 @@ def test_corosync_stopped(bench: LabReader) -> None:
         bench.lab.wait_members(2, ["pve01", "pve02"])
         for line in ("diagnose", "diagnose corosync pve03"):
             told = said(first(bench, line))
-            assert "corosync does not run on pve03" in told
-            assert "systemd says of corosync loaded, inactive (result success" in told
+            assert "corosync is not running on pve03" in told
+            assert "corosync is loaded, inactive (result success" in told
             assert "systemctl start corosync" in told
 
 
@@ -99,8 +99,8 @@ def test_udp_of_corosync_that_a_firewall_drops(bench: LabReader) -> None:
             connected = f"""[ "$(corosync-cfgtool -n | grep -c ' connected ')" -eq {2 * others} ]"""
             bench.lab.wait_for(node, command=connected)
         told = said(first(bench))
-    assert "Link 0: a ping passes between pve03 and pve01, pve02, corosync's UDP 5405 does not" in told
-    assert "Let UDP 5405 pass" in told
+    assert "Link 0: ping works between pve03 and pve01, pve02, but a firewall blocks corosync's UDP 5405" in told
+    assert "Allow UDP 5405" in told
 
 
 def test_a_name_that_is_debians_loopback(bench: LabReader) -> None:

@@ -64,7 +64,7 @@ def test_a_minority_is_quorate_again_after_real_power_offs(side: Minority) -> No
 def test_a_number_that_corosync_would_refuse_is_refused_before_anybody_is_asked(side: Minority) -> None:
     side.lab.kill("pve03")
     side.lab.wait_members(2)
-    assert side.bot.refused("expected 1") == ["corosync refuses 1: it is below the 2 votes that are present"]
+    assert side.bot.refused("expected 1") == ["corosync rejects 1: it is below the 2 votes present"]
     assert side.lab.ssh("pve01", "pvecm expected 1").returncode != 0
 
 
@@ -72,9 +72,8 @@ def test_while_the_other_side_lives_nobody_can_approve_it(side: Minority) -> Non
     side.lab.partition("pve01")
     side.lab.wait_members(1, ["pve01"], quorate=False)
     side.lab.wait_members(2, ["pve02", "pve03"])
-    assert (
-        "pve01 is alive: its corosync runs in another partition. Two sides would have quorum at once"
-        in side.bot.refused("expected 2")
+    assert "pve01 is running in another partition: both partitions could become quorate" in side.bot.refused(
+        "expected 2"
     )
 
 
@@ -83,7 +82,7 @@ def test_two_sides_without_quorum_are_refused_too(side: Minority) -> None:
     side.lab.partition("pve02")
     side.lab.wait_members(1, ["pve01", "pve02"], quorate=False)
     refused = side.bot.refused("expected 1")
-    assert len([why for why in refused if "its corosync runs in another partition" in why]) == 1
+    assert len([why for why in refused if "is running in another partition" in why]) == 1
 
 
 def test_a_node_that_comes_back_after_the_approval_supersedes_it(side: Minority) -> None:

@@ -74,7 +74,7 @@ def test_a_step_over_ssh_that_fails_leaves_what_is_told(joining: JoinLab, number
     assert joining.told.data["step"] == number + 1
     keys = lab.exec("pve01", "cat", KEYS).stdout
     assert (LINE in keys) == broken.is_admitted
-    assert any("ends by itself within the hour" in text for text in texts(joining.told)) == broken.is_admitted
+    assert any("expires within an hour" in text for text in texts(joining.told)) == broken.is_admitted
     lab.exec("pve01", "sed", "-i", f"/{LINE}/d", KEYS, check=True)
 
 
@@ -227,9 +227,9 @@ def test_a_join_that_waits_for_quorum_is_ended_and_explained_and_can_be_begun_an
         assert "waiting for quorum..." in describe_run(ended)
         assert told.data["state"] == "listed, waits for quorum", told
         assert told.level is Severity.BAD
-        assert any("UDP 5405, UDP 5406 does not pass" in text for text in texts(told))
-        assert "lab has quorum: 2 of 3 votes, 2 in the ring" in texts(told)
-        assert f"{NEW} has no quorum: 1 of 3 votes, 2 needed, 1 in the ring" in texts(told)
+        assert any("UDP 5405, UDP 5406 is blocked" in text for text in texts(told))
+        assert "lab is quorate: 2 of 3 votes, 2 members" in texts(told)
+        assert f"{NEW} has no quorum: 1 of 3 votes, 2 needed, 1 member" in texts(told)
         assert f"/pve-cluster reset {NEW}" in [each.render("en") for each in told.next]
         assert_state(joining.bot.change(f"reset {NEW}"), State.SUCCEEDED)
     assert lab.ssh(NEW, "true").returncode == 0, "a new login"

@@ -74,7 +74,7 @@ def test_a_member_that_freezes_meanwhile_does_not_keep_the_others_from_it(joinin
     assert told.level is Severity.WARNING, told
     assert told.headline.render("en").startswith(f"{NEW} is a member of lab"), told
     fixes = [found.fix.render("en") for found in told.findings if found.fix]
-    assert any(f"copy /etc/corosync/corosync.conf of {MEMBER} to it, then on {OTHER}: " in fix for fix in fixes), told
+    assert any(f"copy /etc/corosync/corosync.conf from {MEMBER}, then on {OTHER}: " in fix for fix in fixes), told
     lab.wait_members(1, [OTHER], quorate=False)
     conf = lab.exec(MEMBER, "cat", "/etc/corosync/corosync.conf", check=True).stdout
     script = "cat >/etc/corosync/corosync.conf; systemctl restart corosync pve-cluster"
@@ -120,7 +120,7 @@ def test_an_answer_that_is_lost_leaves_it_listed_and_what_is_said_brings_it_in(j
     assert_state(ended, State.FAILED)
     assert joining.told.data["state"] == "listed, not begun", joining.told
     assert [each.render("en") for each in joining.told.next] == [
-        f"Power {NEW} off: a node that is up is not taken out of the list",
+        f"Power off {NEW}: a running node cannot be removed",
         f"/pve-cluster remove {NEW}",
         f"Power {NEW} on again",
         f"/pve-cluster {OVER_API}",

@@ -20,7 +20,7 @@ from tests.lab.network import connector
 pytestmark = pytest.mark.parametrize("booted", [{"count": 2, "links": 2, "standalone": True}], indirect=True)
 NEW = "pve02"
 LINE = f"join {FIRST} --node {NEW}"
-WINDOW = f"From the moment that the cluster lists {NEW} until it is up there is no quorum: 1 of 2 votes needed"
+WINDOW = f"Quorum is lost while {NEW} joins (1 of 2 votes needed)"
 
 
 @dataclass(frozen=True)
@@ -65,12 +65,12 @@ def test_a_join_that_breaks_in_the_window_is_got_out_of_as_it_is_told(pair: Pair
         ended = hurried.run(request)
         assert_state(ended, State.FAILED)
         assert "waiting for quorum..." in describe_run(ended)
-        assert any("The cluster itself has no quorum now" in text for text in pair.told())
+        assert any("The cluster lost quorum because it expects the vote of " in text for text in pair.told())
         assert pair.next() == [
             f"/pve-cluster corosync log {NEW}",
             f"/pve-cluster reset {NEW}",
             "/pve-cluster expected 1",
-            f"Power {NEW} off: a node that is up is not taken out of the list",
+            f"Power off {NEW}: a running node cannot be removed",
             f"/pve-cluster remove {NEW}",
             f"Power {NEW} on again",
             f"/pve-cluster {LINE}",

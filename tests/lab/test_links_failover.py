@@ -228,7 +228,7 @@ def test_the_timer_ends_it_when_the_script_itself_is_killed_in_the_middle(lab: L
     assert_state(ended, State.FAILED)
     report = bot.reports[-1]
     assert report.headline.en == failover.STILL_CUT.en, report
-    assert re.search(r"ends that at \d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC", report.headline.render("en"))
+    assert re.search(r"unblocks it at \d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC", report.headline.render("en"))
     assert report.code[0].lines == f"nft delete table inet {TABLE}"
     lab.wait_for(NODE, command=f"! {THERE} && ! {ARMED}", timeout=4 + GRACE_S + 2)
     assert ring(lab) == before

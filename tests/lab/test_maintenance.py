@@ -236,7 +236,7 @@ def test_people_are_reminded_by_what_the_cluster_says_over_restarts_of_the_bot(
     assert_state(request, State.SUCCEEDED)
     assert reminded(bot, 7.9) == []
     with another_bot(lab, config) as later:
-        assert reminded(later, 8.1) == [f"{THIRD}, of lab, is still in maintenance: HA places nothing there"]
+        assert reminded(later, 8.1) == [f"{THIRD} (lab) is still in maintenance: HA places no guests on it"]
     with another_bot(lab, config) as restarted:
         assert reminded(restarted, 8.2) == []
         assert len(reminded(restarted, 32.1)) == 1

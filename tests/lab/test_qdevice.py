@@ -63,7 +63,7 @@ WITHOUT_QNETD = {
     "status": "2 of 3 votes",
     "expected": "Votes present: 2",
     "qdevice": "A,NV,NMW",
-    "nodes": "2 of 2 nodes answered",
+    "nodes": "2 of 2 nodes responded",
     "links": "All connected",
 }
 
@@ -71,5 +71,5 @@ WITHOUT_QNETD = {
 @pytest.mark.parametrize("line", READS)
 def test_qnetd_gone_is_not_taken_for_healthy(qnetd_gone: LabReader, line: str) -> None:
     told = qnetd_gone.ask(line)
-    assert "did not understand" not in told
+    assert "cannot parse the output" not in told
     assert WITHOUT_QNETD.get(line, "") in told

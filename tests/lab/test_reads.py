@@ -19,14 +19,15 @@ def whole_again(bench: LabReader):
 @pytest.mark.parametrize("line", READS)
 def test_a_healthy_cluster_answers_everything(bench: LabReader, line: str) -> None:
     told = bench.ask(line)
-    assert "did not understand" not in told
-    assert "no answer" not in told
+    assert "cannot parse the output" not in told
+    assert "no response" not in told
+    assert "does not respond" not in told
 
 
 def test_a_healthy_status(bench: LabReader) -> None:
     told = bench.ask("status")
     assert "3 of 3 votes" in told
-    assert "survives 1 more failure" in told
+    assert "Tolerates 1 more failure" in told
     assert told.count("online") == 3
 
 
@@ -35,7 +36,7 @@ def test_a_node_that_is_off(bench: LabReader) -> None:
     bench.lab.wait_members(2)
     told = bench.ask("status")
     assert "2 of 3 votes" in told
-    assert "pve03 gave no answer" in told
+    assert "pve03 does not respond" in told
     assert "offline" in told
 
 

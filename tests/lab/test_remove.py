@@ -55,7 +55,7 @@ def test_a_dead_node_is_removed_and_what_is_left_is_told(dead: RemovalLab) -> No
     assert dead.told.data["config_version"] == int(str(plan.rests_on["config_version"])) + 1
     assert [row[2] for row in dead.told.tables[0].rows] == ["pve01, pve02", "pve01, pve02"]
     assert dead.told.next[0].render("en") == f"/pve-cluster {CLEANUP}"
-    assert any(f"{FOLDER} is still there" in found.text.render("en") for found in dead.told.findings)
+    assert any(f"{FOLDER} still exists" in found.text.render("en") for found in dead.told.findings)
     assert not removal.is_listed(dead.lab)
 
 
@@ -71,7 +71,7 @@ def test_a_node_that_comes_back_after_the_approval_supersedes_it(dead: RemovalLa
     with BACK(dead.lab):
         ended = dead.bot.run(request)
     assert_state(ended, State.SUPERSEDED)
-    assert "pve03 is online, say pve01, pve02" in describe_run(ended)
+    assert "pve03 is online according to pve01, pve02" in describe_run(ended)
 
 
 def test_a_node_that_answers_in_the_last_moment_stops_it_on_the_node(dead: RemovalLab) -> None:
@@ -98,7 +98,7 @@ def test_another_member_that_vanishes_after_the_approval_supersedes_it(dead: Rem
     with NO_QUORUM(dead.lab):
         ended = dead.bot.run(request)
     assert_state(ended, State.SUPERSEDED)
-    assert "There is no quorum (1 of 2 votes)" in describe_run(ended)
+    assert "No quorum (1 of 2 votes needed): /etc/pve is read-only" in describe_run(ended)
 
 
 def test_without_quorum_in_the_last_moment_it_stops_on_the_node(dead: RemovalLab) -> None:

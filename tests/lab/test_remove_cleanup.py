@@ -28,7 +28,7 @@ def test_all_that_was_left_is_taken_away_and_nothing_else(gone: RemovalLab) -> N
     assert_state(ended, State.SUCCEEDED)
     lab = gone.lab
     assert tuple(step.argv[3] if step.argv[0] == "sh" else step.argv[0] for step in ended.plan.steps) == STEPS
-    assert (gone.told.level, gone.told.headline.render("en")) == (Severity.GOOD, "Nothing is left of pve03")
+    assert (gone.told.level, gone.told.headline.render("en")) == (Severity.GOOD, "Cleanup of pve03 is complete")
     assert run(lab, OTHER, "ls /etc/pve/nodes") == "pve01\npve02\n"
     archive = run(lab, EXECUTOR, "ls -t /var/lib/pve-cluster-bot/nodes-pve03-*.tar | head -n 1").strip()
     assert archive in describe_run(ended)
@@ -55,7 +55,7 @@ def test_each_step_has_a_case_in_which_it_fails(gone: RemovalLab) -> None:
 def test_a_step_that_fails_is_told_with_what_is_left_and_can_be_taken_up_again(gone: RemovalLab, number: int) -> None:
     _, told = matrix.assert_step_fails(gone.lab, gone.bot, CLEANUP, number, FAILURES_CLEANUP[number])
     assert told.headline.render("en").startswith(
-        f"The clean-up stopped at step {number + 1}; this is still left of pve03"
+        f"Cleanup of pve03 stopped at step {number + 1}; earlier steps completed"
     )
     assert told.next[0].render("en") == f"/pve-cluster {CLEANUP}"
     assert (FOLDER in told.findings[0].text.render("en")) is (number == 0)
@@ -103,4 +103,4 @@ def test_a_removed_node_that_comes_back_is_told(gone: RemovalLab) -> None:
     finally:
         removal.power_off(gone.lab)
     assert told is not None
-    assert (told.level, told.headline.render("en")) == (Severity.BAD, "pve03 was removed, and answers again")
+    assert (told.level, told.headline.render("en")) == (Severity.BAD, "pve03 was removed but is responding again")

@@ -51,7 +51,7 @@ def test_the_dead_node_of_a_pair_goes_first_while_the_qdevice_stays(beside: Besi
     first = lab.exec("pve01", "pvecm", "qdevice", "remove")
     assert "All nodes must be online! Node pve02 is offline, aborting." in first.stderr
     request = beside.bot.file("remove pve02")
-    assert any("So the node goes first" in found.text.render("en") for found in request.plan.findings)
+    assert any("The node is removed before the QDevice" in found.text.render("en") for found in request.plan.findings)
     assert request.plan.after is not None
     assert (request.plan.after.expected, request.plan.after.quorate) == (2, True)
     beside.bot.approve(request)

@@ -51,13 +51,13 @@ def in_db(lab: Lab, script: str) -> None:
 
 
 def test_a_node_that_is_not_there_is_refused(stuck: Stuck) -> None:
-    assert stuck.bot.refused("reset pve09") == ["This cluster has no node “pve09”: it has pve01, pve02, pve03"]
+    assert stuck.bot.refused("reset pve09") == ["This cluster has no node “pve09”. Nodes: pve01, pve02, pve03"]
 
 
 def test_a_healthy_member_is_refused_and_what_the_rest_would_lose_is_said(stuck: Stuck) -> None:
     assert stuck.bot.refused("reset pve02") == [
-        "pve02 is a healthy member of a quorate ring",
-        "Without pve02 the rest loses the quorum: 1 vote would be left of 2 needed",
+        "pve02 is a healthy member of a quorate cluster",
+        "Without pve02 the cluster loses quorum: 1 vote left, 2 needed",
     ]
 
 
@@ -88,7 +88,7 @@ def test_services_of_ha_are_refused(stuck: Stuck) -> None:
         f"""echo '{{"service_status":{{"vm:7":{{"node":"{NODE}","state":"stopped"}}}}}}' >ha/manager_status""",
     )
     try:
-        assert stuck.bot.refused(f"reset {NODE}") == ["HA has services on pve03: vm:7"]
+        assert stuck.bot.refused(f"reset {NODE}") == ["pve03 has HA resources: vm:7"]
     finally:
         in_db(stuck.lab, "rm ha/manager_status")
 
@@ -111,9 +111,7 @@ def test_without_etc_pve_nobody_knows_its_guests(stuck: Stuck) -> None:
     stuck.bot.ask("status")  # a connection that stands before the keys are gone
     stuck.lab.exec(NODE, "systemctl", "stop", "pve-cluster", check=True)
     try:
-        assert "/etc/pve is not mounted on pve03, so nobody knows whether it has guests" in stuck.bot.refused(
-            f"reset {NODE}"
-        )
+        assert "/etc/pve is not mounted on pve03, so its guests cannot be listed" in stuck.bot.refused(f"reset {NODE}")
     finally:
         stuck.lab.exec(NODE, "systemctl", "start", "pve-cluster", check=True)
 
@@ -197,7 +195,7 @@ def test_a_node_is_separated_and_joins_again_by_hand(stuck: Stuck) -> None:
     report = stuck.bot.reports[-1]
     assert (report.level, report.headline.render("en")) == (
         Severity.GOOD,
-        "pve03 stands alone, and 4 keys may log in there",
+        "pve03 is standalone, with 4 authorized SSH keys",
     )
     assert "/pve-cluster remove pve03" in [each.render("en") for each in report.next]
     assert lab.ssh(NODE, "true").returncode == 0, "a new login"
@@ -209,7 +207,7 @@ def test_a_node_is_separated_and_joins_again_by_hand(stuck: Stuck) -> None:
     ]
     kept = lab.ssh(NODE, f"cd $(ls -d {BACKUP} | tail -n 1) && ls . etc-corosync && ls etc-pve/nodes").stdout.split()
     assert {"authkey", "corosync.conf", "etc-pve", "var-lib-pve-cluster", "pve01", "pve02", "pve03"} <= set(kept)
-    assert stuck.bot.refused(f"reset {NODE}") == ["pve03 is in no cluster: there is nothing to separate"]
+    assert stuck.bot.refused(f"reset {NODE}") == ["pve03 is already standalone"]
 
     assert lab.ssh("pve01", "pvecm delnode pve03").returncode == 0
     join(lab)

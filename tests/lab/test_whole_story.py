@@ -22,17 +22,17 @@ STEP = [("run.started", BOT), ("run.finished", BOT)]
 ENDED = [("run.succeeded", BOT)]
 # Of each chapter, in order: what its story says among other things.
 TOLD = (
-    ("pve01: pvecm create lab --link0 10.77.1.11 · exit 0", "The cluster lab is there"),
+    ("pve01: pvecm create lab --link0 10.77.1.11 · exit 0", "Cluster lab created: "),
     ("pve02", "pve02: pvecm add 10.77.0.11", "2 of 2 votes"),
     ("pve03", "pve03: pvecm add 10.77.0.11 --use_ssh 1", "3 of 3 votes"),
     ("pve04", "pve04: pvecm add 10.77.0.11", "4 of 4 votes"),
-    ("is in force on all nodes",),
+    ("is loaded on all nodes",),
     ("pve01: pvecm qdevice setup 10.77.0.200 · exit 0", "5 of 5 votes"),
-    ("is in force on all nodes",),
+    ("is loaded on all nodes",),
     ("pve01: pvecm expected 2 · exit 0", STATEMENT, "Quorum: 2 votes of"),
-    ("pvecm delnode pve04 · exit 0", STATEMENT, "pve04 is removed"),
-    ("pve04 stands alone",),
-    ("Nothing is left of pve04",),
+    ("pvecm delnode pve04 · exit 0", STATEMENT, "pve04 was removed"),
+    ("pve04 is standalone",),
+    ("Cleanup of pve04 is complete",),
     ("pve01: pvecm qdevice remove · exit 0", "3 of 3 votes"),
     ("pve04: pvecm add 10.77.0.11", "--link1 10.77.2.14", "4 of 4 votes"),
     ("pve01: pvecm qdevice setup 10.77.0.200 · exit 0", "5 of 5 votes"),
@@ -51,10 +51,10 @@ async def test_four_empty_hosts_become_a_cluster_that_loses_a_node_and_its_quoru
 
 def is_healthy(site: Site) -> None:
     for line, says in (
-        ("status", "5 of 5 votes. It survives 2 more failures"),
-        ("qdevice status", "works and gives 1 vote"),
-        ("nodes", "4 of 4 nodes answered"),
-        ("certs status", "All certificates are in order"),
+        ("status", "5 of 5 votes. Tolerates 2 more failures"),
+        ("qdevice status", "works and provides 1 vote"),
+        ("nodes", "4 of 4 nodes responded"),
+        ("certs status", "All certificates are valid"),
     ):
         said = site.types(line)
         assert said.startswith(GOOD), said

@@ -38,13 +38,13 @@ def test_what_is_signed_is_known_again_from_its_line() -> None:
 def test_every_field_is_under_the_signature(changed: dict[str, object]) -> None:
     signed = SIGNER.sign(ONE)
     forged = replace(signed, checkpoint=replace(ONE, **changed))  # type: ignore[arg-type]  # keyword arguments
-    assert KEYS.checkpoint_error(forged) == "signature is wrong"
+    assert KEYS.checkpoint_error(forged) == "invalid signature"
 
 
 def test_another_key_does_not_count_whatever_it_calls_itself() -> None:
     assert KEYS.checkpoint_error(OTHER.sign(replace(ONE, key_id=OTHER.key_id))) == "signed by an unknown key"
-    assert KEYS.checkpoint_error(OTHER.sign(ONE)) == "signature is wrong"
-    assert KEYS.checkpoint_error(replace(SIGNER.sign(ONE), signature="no hex")) == "signature is wrong"
+    assert KEYS.checkpoint_error(OTHER.sign(ONE)) == "invalid signature"
+    assert KEYS.checkpoint_error(replace(SIGNER.sign(ONE), signature="no hex")) == "invalid signature"
 
 
 def test_after_a_rotation_both_keys_count() -> None:
@@ -57,7 +57,7 @@ def test_after_a_rotation_both_keys_count() -> None:
 def test_what_is_no_key_is_refused_with_how_to_make_one(words: str) -> None:
     with pytest.raises(UserError, match="openssl rand -base64 32"):
         Signer.of(Secret(words))
-    with pytest.raises(UserError, match="no public key"):
+    with pytest.raises(UserError, match="invalid public key"):
         parse_public_key(words)
 
 

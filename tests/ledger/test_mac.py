@@ -59,7 +59,7 @@ def test_a_forged_request_or_approval_runs_nothing_and_that_is_said(world: Runne
     with_key(world, forger).approved()
     assert world.runner().run("a1")
     assert (world.request().state, world.nodes.sent()) == (State.SUPERSEDED, [])
-    assert "has not this bot's stamp" in world.why()
+    assert "failed authentication" in world.why()
 
 
 def test_a_forged_approval_of_a_true_request_runs_nothing(world: RunnerHarness) -> None:

@@ -30,7 +30,7 @@ def test_a_bare_python_finds_an_export_whole(made: ExportFixture) -> None:
     made.write()
     assert made.verify("--pubkey", KEY, "--anchor", str(made.anchors)) == (
         0,
-        f"whole: events 1 to 11 of the 11 in checkpoint 5, signed by key {SIGNER.key_id}",
+        f"intact: events 1 to 11 of the 11 in checkpoint 5, signed by key {SIGNER.key_id}",
     )
 
 
@@ -57,7 +57,7 @@ CHANGES: dict[str, tuple[Callable[[Lines], object], str]] = {
     "a body and its hash": (lambda t: rewrite_event(t[5], actor="T1/U2"), "broken link at 5"),
     "the last body and its hash": (
         lambda t: rewrite_event(t[-2], actor="T1/U2"),
-        "checkpoint 5 is not of these 11 events",
+        "checkpoint 5 does not match these 11 events",
     ),
     "a hash": (lambda t: t[5].update(hash="0" * 64), "body altered at 4"),
     "a link": (lambda t: t[5].update(prev_hash="0" * 64), "broken link at 4"),
@@ -66,29 +66,29 @@ CHANGES: dict[str, tuple[Callable[[Lines], object], str]] = {
     "a row twice": (lambda t: t.insert(5, t[5]), "gap: 5 is missing at 4"),
     "two rows changed places": (lambda t: t.insert(5, t.pop(6)), "gap: 4 is missing at 5"),
     "the first row less": (lambda t: t.pop(2), "gap: 1 is missing at 2"),
-    "the tail cut": (lambda t: t.pop(-2), "the end says 11 events, there are 10"),
-    "the tail and the end": (lambda t: (t.pop(-2), t[-1].update(events=10)), "tail cut: the checkpoint has 11 events"),
-    "no end": (lambda t: t.pop(), "cut off after event 11"),
-    "something after the end": (lambda t: t.append(t[5]), "something follows the end"),
-    "a second checkpoint": (lambda t: t.insert(5, t[1]), "line 6 does not belong there, after event 3"),
-    "a checkpoint's size": (lambda t: t[1].update(size=10), "signature of checkpoint 5 is wrong"),
-    "a checkpoint's root": (lambda t: t[1].update(root="0" * 64), "signature of checkpoint 5 is wrong"),
-    "a checkpoint's hash": (lambda t: t[1].update(head_hash="0" * 64), "signature of checkpoint 5 is wrong"),
-    "a checkpoint's time": (lambda t: t[1].update(at_us=1), "signature of checkpoint 5 is wrong"),
-    "a checkpoint's number": (lambda t: t[1].update(number=6), "signature of checkpoint 6 is wrong"),
-    "a checkpoint's deployment": (lambda t: t[1].update(deployment="x"), "signature of checkpoint 5 is wrong"),
-    "a checkpoint's key": (lambda t: t[1].update(key_id="0" * 16), "none of those named"),
-    "a checkpoint's signature": (lambda t: t[1].update(signature="00" * 64), "signature of checkpoint 5 is wrong"),
-    "no signature": (lambda t: t[1].pop("signature"), "signature of checkpoint 5 is wrong"),
-    "no checkpoint": (lambda t: t.pop(1), "line 2 does not belong there"),
-    "where it begins": (lambda t: t[0].update(from_seq=2), "the header does not fit"),
+    "the truncated": (lambda t: t.pop(-2), "the end record declares 11 events, found 10"),
+    "the tail and the end": (lambda t: (t.pop(-2), t[-1].update(events=10)), "truncated: the checkpoint has 11 events"),
+    "no end": (lambda t: t.pop(), "truncated after event 11"),
+    "something after the end": (lambda t: t.append(t[5]), "unexpected data after the end record"),
+    "a second checkpoint": (lambda t: t.insert(5, t[1]), "line 6 is unexpected, after event 3"),
+    "a checkpoint's size": (lambda t: t[1].update(size=10), "signature of checkpoint 5 is invalid"),
+    "a checkpoint's root": (lambda t: t[1].update(root="0" * 64), "signature of checkpoint 5 is invalid"),
+    "a checkpoint's hash": (lambda t: t[1].update(head_hash="0" * 64), "signature of checkpoint 5 is invalid"),
+    "a checkpoint's time": (lambda t: t[1].update(at_us=1), "signature of checkpoint 5 is invalid"),
+    "a checkpoint's number": (lambda t: t[1].update(number=6), "signature of checkpoint 6 is invalid"),
+    "a checkpoint's deployment": (lambda t: t[1].update(deployment="x"), "signature of checkpoint 5 is invalid"),
+    "a checkpoint's key": (lambda t: t[1].update(key_id="0" * 16), "not trusted"),
+    "a checkpoint's signature": (lambda t: t[1].update(signature="00" * 64), "signature of checkpoint 5 is invalid"),
+    "no signature": (lambda t: t[1].pop("signature"), "signature of checkpoint 5 is invalid"),
+    "no checkpoint": (lambda t: t.pop(1), "line 2 is unexpected"),
+    "where it begins": (lambda t: t[0].update(from_seq=2), "the header does not match"),
     "another beginning": (lambda t: t[0].update(prev_hash="1" * 64), "broken link at 1"),
-    "a body that is no event": (lambda t: rewrite_event(t[-2], seq=99), "body is of another event at 11"),
-    "another time": (lambda t: rewrite_event(t[-2], at_us=5), "time goes back at 11"),
-    "a version of tomorrow": (lambda t: rewrite_event(t[-2], v=2), "body is no event at 11"),
+    "a body that is no event": (lambda t: rewrite_event(t[-2], seq=99), "body belongs to another event at 11"),
+    "another time": (lambda t: rewrite_event(t[-2], at_us=5), "timestamp out of order at 11"),
+    "a version of tomorrow": (lambda t: rewrite_event(t[-2], v=2), "invalid event body at 11"),
     "not one text of one event": (
         lambda t: t[-2].update(body="{} ", hash=verify_audit.chain_hash(t[-2]["prev_hash"], "{} ")),
-        "body is no event at 11",
+        "invalid event body at 11",
     ),
 }
 
@@ -105,8 +105,8 @@ def test_whatever_is_changed_is_found_and_named(made: ExportFixture, change: str
     [
         (lambda t: rewrite_event(first(t), actor="T1/U2"), "not in the signed checkpoint at 2"),
         (lambda t: first(t)["path"].pop(), "not in the signed checkpoint at 2"),
-        (lambda t: first(t).pop("path"), "no hashes as path at 2"),
-        (lambda t: first(t).update(seq=3), "body is of another event at 3"),
+        (lambda t: first(t).pop("path"), "invalid hashes for path at 2"),
+        (lambda t: first(t).update(seq=3), "body belongs to another event at 3"),
         (lambda t: t.insert(2, t.pop(3)), "out of order at 2"),
     ],
 )
@@ -145,7 +145,7 @@ def test_an_anchor_tells_what_the_export_no_longer_has(made: ExportFixture) -> N
     told[1] = {"type": "checkpoint", **again.document}
     short.put(told)
     code, said = short.here(made.anchors)
-    assert (code, "tail cut: it is beyond these" in said) == (1, True)
+    assert (code, "truncated: it extends beyond this file" in said) == (1, True)
 
 
 def test_an_anchor_of_other_rows_is_named_and_so_is_one_that_nobody_signed(made: ExportFixture) -> None:
@@ -153,10 +153,10 @@ def test_an_anchor_of_other_rows_is_named_and_so_is_one_that_nobody_signed(made:
     other = made.checkpoints[1].checkpoint.__class__(**{**_fields(made.checkpoints[1].document), "root": "a" * 64})
     made.anchors.write_text(SIGNER.sign(other).line + "\n")
     code, said = made.here(made.anchors)
-    assert (code, "anchor 2 of 5 events: it is not of these" in said) == (1, True)
+    assert (code, "anchor 2 of 5 events: it does not match this file" in said) == (1, True)
     made.anchors.write_text(STRANGER.sign(other).line + "\n")
     code, said = made.here(made.anchors)
-    assert (code, "signature of checkpoint 2 is wrong" in said) == (1, True)
+    assert (code, "signature of checkpoint 2 is invalid" in said) == (1, True)
 
 
 @pytest.mark.parametrize(

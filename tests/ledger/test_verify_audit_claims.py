@@ -44,9 +44,9 @@ def without_the_first(told: Lines, count: int) -> Lines:
 @pytest.mark.parametrize(
     ("count", "verdict"),
     [
-        (8, (0, f"whole: events 9 to 11 of the 11 in checkpoint 5, {BY}")),
-        (10, (0, f"whole: event 11 of the 11 in checkpoint 5, {BY}")),
-        (11, (3, "cannot tell: none of the 11 events in checkpoint 5 is here")),
+        (8, (0, f"intact: events 9 to 11 of the 11 in checkpoint 5, {BY}")),
+        (10, (0, f"intact: event 11 of the 11 in checkpoint 5, {BY}")),
+        (11, (3, "inconclusive: the file has none of the 11 events in checkpoint 5")),
     ],
 )
 def test_where_the_first_events_are_not_there_it_vouches_for_the_others_alone(
@@ -58,7 +58,7 @@ def test_where_the_first_events_are_not_there_it_vouches_for_the_others_alone(
 
 def test_of_single_events_nobody_can_say_that_they_are_all(made: ExportFixture) -> None:
     made.write("r1")
-    said = f"whole: 3 single events of the 11 in checkpoint 5, {BY}; what was left out cannot be told"
+    said = f"intact: 3 selected events of the 11 in checkpoint 5, {BY}; omissions cannot be detected"
     assert made.here(made.anchors) == (0, said)
 
 
@@ -67,7 +67,7 @@ def test_that_the_anchors_go_on_is_said(made: ExportFixture, only: str | None) -
     replace(made, checkpoints=made.checkpoints[:3]).write(only)
     made.anchors.write_text("".join(f"{one.line}\n" for one in made.checkpoints))
     code, said = made.here(made.anchors)
-    assert (code, said.endswith("; the anchors go on to checkpoint 5 of 11 events")) == (0, True)
+    assert (code, said.endswith("; the anchors continue to checkpoint 5 of 11 events")) == (0, True)
 
 
 def signed(like: SignedCheckpoint, **values: object) -> str:
@@ -101,7 +101,7 @@ def test_a_receipt_is_held_to_the_anchors_too(made: ExportFixture) -> None:
     assert receipt
     made.put([receipt.document])
     made.anchors.write_text(signed(receipt.signed, root="a" * 64))
-    assert made.here(made.anchors) == (1, "broken: anchor 2 of 5 events: it is not of these")
+    assert made.here(made.anchors) == (1, "broken: anchor 2 of 5 events: it does not match this file")
 
 
 def claimed(made: ExportFixture, kept: int, lost: int, after: int = 0) -> ExportFixture:
@@ -119,13 +119,13 @@ def test_a_recovery_excuses_what_it_says_is_lost_and_it_is_named(made: ExportFix
     other = [signed(made.checkpoints[-1], number=number, size=number + 5, root="a" * 64) for number in (6, 7, 8)]
     with made.anchors.open("a") as file:
         file.writelines(other)
-    said = f"whole: events 1 to 12 of the 12 in checkpoint 9, {BY}"
+    said = f"intact: events 1 to 12 of the 12 in checkpoint 9, {BY}"
     assert again.here(made.anchors) == (
         0,
-        f"{said}; not of these: anchors 6-8, of what was lost, as audit.recovered says",
+        f"{said}; skipped anchors 6-8, lost in a restore (see audit.recovered)",
     )
     made.anchors.write_text(signed(again.checkpoints[-1], root="a" * 64))
-    assert again.here(made.anchors) == (1, "broken: anchor 9 of 12 events: it is not of these")
+    assert again.here(made.anchors) == (1, "broken: anchor 9 of 12 events: it does not match this file")
 
 
 @pytest.mark.parametrize("lost", [6, 7, 99])
@@ -134,7 +134,7 @@ def test_a_loss_that_was_none_when_it_was_signed_excuses_nothing(made: ExportFix
     again = claimed(claimed(made, 3, lost), 5, 5)
     again.write()
     made.anchors.write_text(signed(made.checkpoints[-1], size=99) + again.checkpoints[-2].line + "\n")
-    assert again.here(made.anchors) == (1, "broken: anchor 5 of 99 events: tail cut: it is beyond these")
+    assert again.here(made.anchors) == (1, "broken: anchor 5 of 99 events: truncated: it extends beyond this file")
 
 
 def test_a_number_that_these_events_have_too_is_not_lost(made: ExportFixture) -> None:
@@ -143,7 +143,7 @@ def test_a_number_that_these_events_have_too_is_not_lost(made: ExportFixture) ->
     again.write()
     with made.anchors.open("a") as file:
         file.write(signed(made.checkpoints[3], root="a" * 64))
-    assert again.here(made.anchors) == (1, "broken: anchor 4 of 9 events: it is not of these")
+    assert again.here(made.anchors) == (1, "broken: anchor 4 of 9 events: it does not match this file")
 
 
 def test_whom_nobody_knows_refutes_no_loss(made: ExportFixture) -> None:
@@ -152,18 +152,21 @@ def test_whom_nobody_knows_refutes_no_loss(made: ExportFixture) -> None:
     lost = signed(made.checkpoints[-1], number=6, root="a" * 64)
     one = replace(again.checkpoints[-1].checkpoint, number=7)
     made.anchors.write_text(lost + STRANGER.sign(one).line + "\n")
-    assert again.here(made.anchors) == (1, "broken: the signature of checkpoint 7 is wrong")
+    assert again.here(made.anchors) == (1, "broken: the signature of checkpoint 7 is invalid")
 
 
 UNSIGNED: dict[str, tuple[Callable[[Lines], object], str]] = {
-    "an actor beside an event": (lambda t: t[5].update(actor="T1/UCEO"), "'actor' does not belong there, at 4"),
-    "a path where all are": (lambda t: t[5].update(path=[]), "'path' does not belong there, at 4"),
-    "a note in the header": (lambda t: t[0].update(note="x"), "'note' does not belong there, in the header"),
-    "a note at the checkpoint": (lambda t: t[1].update(note="x"), "'note' does not belong there, in the checkpoint"),
-    "a note at the end": (lambda t: t[-1].update(note="x"), "'note' does not belong there, in the end"),
-    "another deployment": (lambda t: t[0].update(deployment="x"), "the header names another ledger or last event"),
-    "another last event": (lambda t: t[0].update(to_seq=99), "the header names another ledger or last event"),
-    "another selection": (lambda t: t[0].update(selection="x"), "does not say whether events were chosen"),
+    "an actor beside an event": (lambda t: t[5].update(actor="T1/UCEO"), "'actor' is unexpected, at 4"),
+    "a path where all are": (lambda t: t[5].update(path=[]), "'path' is unexpected, at 4"),
+    "a note in the header": (lambda t: t[0].update(note="x"), "'note' is unexpected, in the header"),
+    "a note at the checkpoint": (lambda t: t[1].update(note="x"), "'note' is unexpected, in the checkpoint"),
+    "a note at the end": (lambda t: t[-1].update(note="x"), "'note' is unexpected, in the end"),
+    "another deployment": (
+        lambda t: t[0].update(deployment="x"),
+        "the header's deployment or last event does not match",
+    ),
+    "another last event": (lambda t: t[0].update(to_seq=99), "the header's deployment or last event does not match"),
+    "another selection": (lambda t: t[0].update(selection="x"), "has no valid selection field"),
 }
 
 
@@ -177,7 +180,7 @@ def test_what_nobody_signed_is_not_taken(made: ExportFixture, change: str) -> No
 def test_a_key_that_stands_there_twice_is_found(made: ExportFixture) -> None:
     made.write()
     made.path.write_text(made.path.read_text().replace('"body":', '"body":"false","body":', 1))
-    assert made.here() == (1, "broken: line 3 is cut off, is no JSON or has a key twice, after event 0")
+    assert made.here() == (1, "broken: line 3 is truncated, is invalid JSON or has a duplicate key, after event 0")
 
 
 def test_another_key_in_the_header_than_the_one_that_signed_is_not_passed_on(made: ExportFixture) -> None:
@@ -207,11 +210,11 @@ def test_whatever_else_stands_somewhere_is_said_and_never_whole(
 def test_an_anchor_that_is_none_cannot_be_read(made: ExportFixture, name: str) -> None:
     made.write()
     made.anchors.write_text(json.dumps({**made.checkpoints[0].document, name: ["x"]}) + "\n")
-    assert made.here(made.anchors) == (3, f"cannot tell: line 1 of {made.anchors} is no checkpoint")
+    assert made.here(made.anchors) == (3, f"inconclusive: line 1 of {made.anchors} is not a checkpoint")
 
 
 def test_a_name_that_cannot_be_printed_is_no_traceback(made: ExportFixture) -> None:
     assert made.verify("--anchor", os.fsdecode(b"/none/\xff")) == (
         3,
-        r"cannot tell: /none/\udcff: No such file or directory",
+        r"inconclusive: /none/\udcff: No such file or directory",
     )

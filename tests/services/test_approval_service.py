@@ -123,7 +123,7 @@ def test_who_asked_is_known_as_somebody_else_since_so_nobody_approves(court: App
     one = "al"
     court.people.known |= {"UALICE": replace(ALICE, person=one), "UCAROL": replace(CAROL, person=one)}
     for who in (BOB, CAROL):
-        with pytest.raises(UserError, match="known as somebody else"):
+        with pytest.raises(UserError, match="identity of the requester"):
             court.hear(who)
     found = court.judge.docket.get("abc-1")
     assert found is not None
@@ -135,7 +135,7 @@ def test_nobody_approves_for_who_could_not_ask_for_it_any_more(court: ApprovalHa
     """Alice was removed from ops; the requirements are unchanged."""
     court.rules.askers = frozenset({"ops"})
     court.people.known["UALICE"] = replace(ALICE, groups=frozenset())
-    with pytest.raises(UserError, match="alice, who asked for it, may no longer do so"):
+    with pytest.raises(UserError, match="The requester, alice, is no longer authorized"):
         court.hear(BOB if deed is InteractionType.APPROVE else ALICE, deed, reason="nobody answers")
     assert (court.request.state, court.request.votes) == (State.PENDING, ())
     court.people.known["UALICE"] = ALICE
@@ -204,7 +204,7 @@ def test_of_two_who_break_the_glass_at_one_moment_one_is_refused(engine: Engine)
         return judge.handle(act, ALICE.account).render("en")
 
     broken("abc-1")
-    with pytest.raises(UserError, match="waits for its review"):
+    with pytest.raises(UserError, match="has been reviewed"):
         broken("abc-2")
     second = docket.get("abc-2")
     assert second is not None

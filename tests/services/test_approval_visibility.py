@@ -63,7 +63,7 @@ def test_who_may_not_see_it_changes_nothing_and_that_is_recorded(
 ) -> None:
     before(court)
     was = court.request
-    with pytest.raises(UserError, match="closed to you: only members of ops"):
+    with pytest.raises(UserError, match="restricted to members of ops"):
         court.hear(CAROL, deed)
     assert court.request == was
     (told,) = court.recorded
@@ -76,7 +76,7 @@ def test_who_may_not_see_it_changes_nothing_and_that_is_recorded(
 
 
 def test_nor_are_they_asked_for_more(court: ApprovalHarness) -> None:
-    with pytest.raises(UserError, match="closed to you"):
+    with pytest.raises(UserError, match="restricted to members"):
         court.judge.precheck(
             Interaction(InteractionType.APPROVE, "abc-1", "modal", make_request().plan_hash), CAROL, NOON_US
         )

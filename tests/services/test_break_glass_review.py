@@ -53,7 +53,7 @@ def test_who_broke_the_glass_never_reviews_it_and_another_always_can(
     broken(court, ApprovalRequirements((then,)))
     court.rules.demand = ApprovalRequirements((now,))
     court.people.known["UALICE"] = asker
-    with pytest.raises(UserError, match="This takes"):
+    with pytest.raises(UserError, match="not an approver"):
         court.hear(asker, InteractionType.REVIEW, "abc-2")
     court.hear(BOB, InteractionType.REVIEW, "abc-2")
     assert court.judge.docket.unreviewed() == ""
@@ -91,5 +91,5 @@ def test_another_account_of_hers_is_nobody_else_also_where_they_were_parted_sinc
     court.people.known["UALICE"] = replace(ALICE, person="T1/UALICE")  # taken out of her entry
     court.people.known["UALICE2"] = replace(ALICE, account=Account("T1", "UALICE2"))
     for account in ("UALICE", "UALICE2"):
-        with pytest.raises(UserError, match="This takes"):
+        with pytest.raises(UserError, match="not an approver"):
             court.hear(court.people.known[account], InteractionType.REVIEW, "abc-2")

@@ -201,7 +201,7 @@ def test_what_keeps_checkpoints_from_their_places_is_told_until_they_are_there(
         with pytest.raises(UserError):
             call()
     told = str(checkpoints.health_error(own))
-    assert "in the file of [audit]" in told
+    assert "to the [audit] file" in told
     assert "503" in told
     folder.mkdir()
     clock.at_us += MINUTE_US
@@ -217,7 +217,7 @@ def test_a_line_in_the_file_that_nobody_signed_is_told(engine: Engine, clock: Cl
     signed = own.sign()
     assert signed
     anchor.append([SignedCheckpoint(replace(signed.checkpoint, number=10**9), "00" * 64)])
-    with pytest.raises(UserError, match="signature is wrong"):
+    with pytest.raises(UserError, match="invalid signature"):
         own.write_file()
     assert "checkpoint 1000000000" in str(checkpoints.health_error(own))
 
@@ -232,7 +232,7 @@ def test_a_database_that_is_away_is_told_too(engine: Engine, clock: Clock, tmp_p
     Path(sqlite_url.removeprefix("sqlite:///")).unlink()
     with pytest.raises(StorageError):
         own.write_file()
-    assert "in the file of [audit]" in str(checkpoints.health_error(own))
+    assert "to the [audit] file" in str(checkpoints.health_error(own))
 
 
 def test_after_a_failure_it_waits_longer_each_time(engine: Engine, clock: Clock, receiver: Receiver) -> None:

@@ -52,7 +52,7 @@ def test_the_last_vote_is_not_taken_while_nobody_says_whether_it_is_the_last(cou
     court.people.known |= {"UBOB": BOB, "UDORA": DORA}
     court.hear(BOB, id_="abc-2")
     court.people.known["UBOB"] = unsaid(BOB)
-    with pytest.raises(UserError, match="Slack does not say who they are"):
+    with pytest.raises(UserError, match="the Slack group lookup failed"):
         court.hear(DORA, id_="abc-2")
     court.people.known["UBOB"] = BOB
     court.hear(DORA, id_="abc-2")
@@ -72,7 +72,7 @@ def test_a_vote_is_taken_where_it_would_not_be_the_last_in_any_case(court: Appro
 def test_who_may_be_one_of_those_it_takes_is_not_told_that_they_are_not(deed: InteractionType) -> None:
     person = unsaid(ALICE if deed is InteractionType.BREAK_GLASS else BOB)
     said = refusal(deed, person, make_request(demand=ApprovalRequirements((OPS,))), glass=GLASS, reason="fire")
-    assert said == "This is for members of ops, and Slack does not say who they are (timeout): try again in a minute"
+    assert said == "This is for members of ops, but the Slack group lookup failed (timeout). Try again in a minute."
 
 
 @pytest.mark.parametrize("by_glass", [True, False])

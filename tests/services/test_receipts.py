@@ -49,7 +49,7 @@ def test_each_destructive_run_has_one_receipt_in_its_thread(engine: Engine, cloc
     row = SqlLedger(engine, clock).row(told["seq"])
     assert row
     assert (row.kind, row.request_id) == (EventType.RUN_SUCCEEDED, "one")
-    assert f"{32 * len(told['path'])} bytes" in said
+    assert f"{32 * len(told['path'])}-byte" in said
     assert Keyring.of([SIGNER.public]).checkpoint_error(parse_checkpoint(json.dumps(told["checkpoint"]))) is None
 
 

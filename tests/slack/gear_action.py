@@ -24,7 +24,7 @@ from bot.core.plan import Host
 from bot.core.step_ticket import StepStatus, StepTicket
 from tests.support.counter_action import PVE01, Facts
 
-LONG, HUGE = 40, 2_000
+LONG, HUGE = 60, 2_000
 
 
 @dataclass

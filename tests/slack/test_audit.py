@@ -64,7 +64,7 @@ async def test_what_happened_is_asked_by_who_what_and_when(office: SlackHarness,
             assert "vote.recorded" in told
             assert "carol" in told
             assert "request.created" not in told
-        assert "Nothing like that happened" in await office.types("audit who:carol until:yesterday")
+        assert "No matching events" in await office.types("audit who:carol until:yesterday")
 
 
 async def test_the_answer_is_for_who_asked_alone_unless_they_say_otherwise(office: SlackHarness) -> None:
@@ -79,7 +79,7 @@ async def test_the_answer_is_for_who_asked_alone_unless_they_say_otherwise(offic
 async def test_in_a_channel_that_nobody_configured_nothing_is_shown_to_all(office: SlackHarness) -> None:
     async with office.open():
         for line in ("audit --public", "audit chart --public", "audit export --public"):
-            assert "ask there, or without --public" in await office.types(line, channel="C0GENERAL")
+            assert "Run the command there, or without --public" in await office.types(line, channel="C0GENERAL")
 
 
 async def test_a_page_where_others_read_stays_when_somebody_turns_it_over(office: SlackHarness) -> None:
@@ -146,7 +146,7 @@ async def test_rights_are_asked_again_at_each_turn(
         await closed.settle()
         told = shown(closed, "U0CAROL")["text"]
         assert "deed" not in told
-        assert "Those of pve-prod are not shown to you" in told
+        assert "Events for pve-prod are hidden" in told
 
 
 async def test_a_guest_reads_nothing(office: SlackHarness) -> None:
@@ -187,7 +187,7 @@ async def test_each_group_reads_as_far_as_the_configuration_says(
         told = await office.types("audit", "U0ALICE")
         assert [words in told for words in ("her own", "of the cluster", "of nothing")] == [own, of_cluster, other]
         for seq, may in ((2, own), (3, of_cluster), (4, other)):
-            assert ("is not yours to read" not in await office.types(f"audit show {seq}", "U0ALICE")) is may
+            assert ("You are not allowed to read" not in await office.types(f"audit show {seq}", "U0ALICE")) is may
 
 
 async def test_who_reads_only_their_own_asks_for_nobody_else(
@@ -196,8 +196,8 @@ async def test_who_reads_only_their_own_asks_for_nobody_else(
     office = SlackHarness(local_slack, engine, threads, reading=OWN)
     happened(office, 3)
     async with office.open():
-        assert "You may read your own events only" in await office.types("audit who:bob", "U0CAROL")
-        assert "You may read your own events only" in await office.types("audit who:nobody-such", "U0CAROL")
+        assert "You can only read your own events" in await office.types("audit who:bob", "U0CAROL")
+        assert "You can only read your own events" in await office.types("audit who:nobody-such", "U0CAROL")
         assert "deed" not in await office.types("audit", "U0CAROL")
         assert "deed 0" in await office.types("audit who:moi", "U0BOB")
         assert "deed 0" in await office.types("audit --mine", "U0BOB")
@@ -211,11 +211,11 @@ async def test_a_request_is_told_as_minutes_in_both_languages(office: SlackHarne
         await office.types("requests deny req1 --reason no", "U0BOB")
         english = await office.types("audit request req1")
         french = await office.types("audit show req1", "U0BOB")
-    assert "Minutes of request req1: Turn the gear" in english
-    for words in ("Present: ", "alice asked for it: “the gear is hot”", "Command: gear typed"):
+    assert "History of request req1: Turn the gear" in english
+    for words in ("Participants: ", "alice created the request: “the gear is hot”", "Command: gear typed"):
         assert words in english
-    assert "Procès-verbal de la demande req1\u00a0: Tourner l'engrenage" in french
-    assert "alice en fait la demande\u00a0: «\u00a0the gear is hot\u00a0»" in french
+    assert "Historique de la demande req1\u00a0: Tourner l'engrenage" in french
+    assert "alice a créé la demande\u00a0: «\u00a0the gear is hot\u00a0»" in french
 
 
 async def test_a_request_of_ones_own_is_told_whole_also_to_who_reads_only_their_own(
@@ -228,7 +228,7 @@ async def test_a_request_of_ones_own_is_told_whole_also_to_who_reads_only_their_
         told = await office.types("audit request req1")
         assert "approved it on the card" in told
         assert "approved it on the card" in await office.types("audit request req1", "U0CAROL")
-        assert "Vous ne pouvez pas lire req1" in await office.types("audit request req1", "U0BOB")
+        assert "Vous n'avez pas accès à req1" in await office.types("audit request req1", "U0BOB")
 
 
 async def test_times_are_those_where_the_person_is(office: SlackHarness) -> None:
@@ -255,25 +255,25 @@ async def test_that_the_ledger_was_read_is_in_the_ledger_with_the_question_only(
 async def test_what_cannot_be_is_said_plainly(office: SlackHarness) -> None:
     happened(office, 1)
     refused = {
-        "audit who:bobb": "Nobody called “bobb” has ever done anything here. Did you mean “bob”?",
-        "audit whom:bob": "“whom:bob” is no filter. Did you mean “who:”?",
-        "audit what:vottes": "is neither an action nor a kind of event. Did you mean “vote”?",
-        "audit since:yesteday": "“yesteday” is no time that I know. Did you mean “yesterday”?",
-        "audit since:2026-02-30": "is no day of the calendar",
-        "audit since:25:61": "is no time of the day",
-        "audit since:demain": "is still to come",
+        "audit who:bobb": "No events for user “bobb”. Did you mean “bob”?",
+        "audit whom:bob": "“whom:bob” is not a filter. Did you mean “who:”?",
+        "audit what:vottes": "is neither an action nor an event type. Did you mean “vote”?",
+        "audit since:yesteday": "“yesteday” is not a recognized date or time. Did you mean “yesterday”?",
+        "audit since:2026-02-30": "is not a valid date",
+        "audit since:25:61": "is not a valid time",
+        "audit since:demain": "is in the future",
         "audit since:today until:last week": "is not before",
         "audit since:2h until:3h": "is not before",
-        "audit cluster:pve-prd": "There is and was no cluster “pve-prd”. Did you mean “pve-prod”?",
+        "audit cluster:pve-prd": "Unknown cluster “pve-prd”. Did you mean “pve-prod”?",
         "audit outcome:godo": "Did you mean “good”?",
         "audit who:bob who:alice": "who: is given twice",
         "audit who:": "who: needs a value",
-        "audit who:bob --mine": "keep one of them",
+        "audit who:bob --mine": "--mine conflicts",
         "audit cluster:pve-prod --cluster pve-prod2": "cluster: is given twice",
         "audit node:../etc": "is not a node name",
-        "audit show nosuch": "The ledger knows no request nosuch",
-        "audit show 999": "The ledger has no event 999",
-        "audit show 0": "is not the number of an event",
+        "audit show nosuch": "The audit log has no request nosuch",
+        "audit show 999": "The audit log has no event 999",
+        "audit show 0": "is not an event number",
         "audit 12": "/pve-cluster audit show 12",
         "audit lst": "Did you mean “audit list”?",
     }
@@ -291,9 +291,9 @@ async def test_what_is_past_one_thousand_is_not_counted(office: SlackHarness) ->
 async def test_the_ledger_is_verified_and_the_first_bad_row_named(office: SlackHarness) -> None:
     happened(office, 3)
     async with office.open():
-        assert "events are as they were written" in await office.types("audit verify")
+        assert "events are intact" in await office.types("audit verify")
         without_guards(office.engine, "UPDATE audit_event SET body = body || ' ' WHERE seq = 3")
         told = await office.types("audit verify")
-        assert "not as it was written: body altered at 3" in told
-        assert "audit verify, on the bot's server" in told
-        assert "n'est pas tel qu'il fut écrit" in await office.types("audit verify", "U0BOB")
+        assert "has been altered: body altered at 3" in told
+        assert "audit verify with --anchor on the bot's server" in told
+        assert "a été altéré" in await office.types("audit verify", "U0BOB")

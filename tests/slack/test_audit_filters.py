@@ -101,6 +101,6 @@ async def test_one_event_is_shown_with_who_and_when_and_that_it_is_as_it_was_wri
     async with office.open():
         told = await office.types(f"audit show {seq}")
         assert "bob" in told
-        assert "as it was written" in told
+        assert "intact" in told
         without_guards(office.engine, f"UPDATE audit_event SET actor = 'T0LOCAL/U0EVE' WHERE seq = {seq}")
         assert "columns differ from the body" in await office.types(f"audit show {seq}")

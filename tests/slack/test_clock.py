@@ -17,7 +17,7 @@ async def test_a_request_that_is_made_while_the_clock_is_behind_lives_its_full_t
         assert await office.asks() == "req1"
         office.made.sweep.fire_due_timers()
         assert office.request().state is State.PENDING
-        assert "Your vote is counted" in await office.told("U0CAROL", "approve")
+        assert "Your decision is recorded" in await office.told("U0CAROL", "approve")
     request = office.request()
     assert request.approve_by_us - request.created_us == APPROVE_WITHIN_US
     assert 0 <= office.docket.clock_us() - request.created_us < MINUTE_US

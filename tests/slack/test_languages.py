@@ -31,8 +31,8 @@ async def test_each_reads_the_home_in_their_own_language(
     local_slack: LocalSlack, tmp_path: Path, transport: str
 ) -> None:
     async with running_bot(tmp_path, local_slack, transport):
-        assert "In a channel, type" in await home_of(local_slack, "U0ALICE")
-        assert "Dans un canal, tapez" in await home_of(local_slack, "U0BOB")
+        assert "in a channel, or" in await home_of(local_slack, "U0ALICE")
+        assert "dans un canal, ou" in await home_of(local_slack, "U0BOB")
 
 
 async def test_who_is_told_that_nothing_was_recorded_is_told_in_their_language(
@@ -40,8 +40,8 @@ async def test_who_is_told_that_nothing_was_recorded_is_told_in_their_language(
 ) -> None:
     reception = make_receiver(BrokenInbox(), threads, language_of=of_bob)
     async with receiving(local_slack, reception, transport):
-        assert "mistake in the bot" in await told(local_slack, "U0ALICE")
-        assert "erreur du bot" in await told(local_slack, "U0BOB")
+        assert "internal error" in await told(local_slack, "U0ALICE")
+        assert "erreur interne" in await told(local_slack, "U0BOB")
 
 
 async def test_a_slack_that_is_slow_to_say_the_language_does_not_delay_the_acknowledgement(
@@ -54,5 +54,5 @@ async def test_a_slack_that_is_slow_to_say_the_language_does_not_delay_the_ackno
         return "fr"
 
     async with receiving(local_slack, make_receiver(BrokenInbox(), threads, language_of=slowly)):
-        assert "mistake in the bot" in await told(local_slack, "U0BOB")
+        assert "internal error" in await told(local_slack, "U0BOB")
         gate.set()

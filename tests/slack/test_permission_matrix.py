@@ -49,11 +49,11 @@ KINDS: dict[str, tuple[dict[str, Any], str, str]] = {
     "bot": ({"is_bot": True}, TEAM, "is a bot"),
     "app": ({"more": {"is_app_user": True}}, TEAM, "is a bot"),
     "workflow": ({"more": {"is_workflow_bot": True}}, TEAM, "is a bot"),
-    "partner": ({"team_id": PARTNER}, PARTNER, "belongs to another organisation"),
-    "partner in a press of ours": ({"team_id": PARTNER}, TEAM, "belongs to another organisation"),
-    "member in a press of theirs": ({}, PARTNER, "belongs to another organisation"),
-    "stranger": ({"more": {"is_stranger": True}}, TEAM, "belongs to another organisation"),
-    "other team of a grid": ({"team_id": "T0OTHER", "more": GRID}, "T0OTHER", "belongs to another organisation"),
+    "partner": ({"team_id": PARTNER}, PARTNER, "belongs to another organization"),
+    "partner in a press of ours": ({"team_id": PARTNER}, TEAM, "belongs to another organization"),
+    "member in a press of theirs": ({}, PARTNER, "belongs to another organization"),
+    "stranger": ({"more": {"is_stranger": True}}, TEAM, "belongs to another organization"),
+    "other team of a grid": ({"team_id": "T0OTHER", "more": GRID}, "T0OTHER", "belongs to another organization"),
 }
 CHANNELS = {"public": OPS, "private": "C0SECRET", "direct": f"D{ANN[1:]}", "shared": "C0PARTNER"}
 
@@ -77,7 +77,7 @@ async def test_who_may_approve_there_does_and_the_others_hear_why_and_it_is_reco
                 )
                 assert why in told, kind
             else:
-                assert "Your vote is counted" in told, kind
+                assert "Your decision is recorded" in told, kind
                 await _again(office)
 
 
@@ -111,7 +111,7 @@ async def test_a_vote_is_never_judged_by_what_slack_said_before(office: SlackHar
         office.knows("U0CAROL", deleted=True)
         assert "is deactivated" in await office.told("U0CAROL", "approve")
         office.knows("U0CAROL", deleted=False)
-        assert "Your vote is counted" in await office.told("U0CAROL", "approve")
+        assert "Your decision is recorded" in await office.told("U0CAROL", "approve")
 
 
 async def test_a_slack_that_does_not_say_who_votes_counts_no_vote(office: SlackHarness) -> None:
@@ -155,7 +155,7 @@ async def test_who_is_missing_is_named_by_group(
     crowded = SlackHarness(office.slack, office.engine, office.pool, rules=rules)
     async with crowded.open():
         assert "Missing: ops" in await crowded.types("gear turn", "U0ALICE")
-        assert "waits for approval" in await crowded.types("gear turn", "U0CAROL")
+        assert "is awaiting approval" in await crowded.types("gear turn", "U0CAROL")
     assert "2 of: ops" in card_text(crowded.card())
 
 
@@ -165,7 +165,7 @@ async def test_somebody_whom_slack_does_not_know_any_more_is_in_nobody_s_way(off
     group = Group(frozenset({"T0LOCAL/U0GONE", "T0LOCAL/U0BOB"}))
     mixed.directory.settings = replace(mixed.settings, groups={"mixed": group})
     async with mixed.open():
-        assert "waits for approval" in await mixed.types("gear turn")
+        assert "is awaiting approval" in await mixed.types("gear turn")
 
 
 async def test_of_a_crowded_channel_no_more_are_asked_for_than_are_needed(office: SlackHarness) -> None:
@@ -173,6 +173,6 @@ async def test_of_a_crowded_channel_no_more_are_asked_for_than_are_needed(office
     office.slack.on_loop(lambda: office.slack.workspace.people.update(crowd))
     office.channel(OPS, members=frozenset(crowd) | {"U0ALICE", BOT_USER})
     async with office.open():
-        assert "waits for approval" in await office.types("gear turn")
+        assert "is awaiting approval" in await office.types("gear turn")
     calls = office.slack.on_loop(lambda: [name for name, _ in office.slack.web_api.calls])
     assert calls.count("users.info") < 25

@@ -33,9 +33,9 @@ async def test_the_lists_are_of_what_is_open_what_waits_and_ones_own(office: Sla
         everything = await office.types("requests")
         waiting = await office.types("requests pending")
         mine = await office.types("requests mine")
-    assert "Requests that are not over: 2" in everything
-    assert "approved, in line to run" in everything
-    assert "Requests that wait for approval: 1" in waiting
+    assert "Open requests: 2" in everything
+    assert "approved and queued" in everything
+    assert "Requests awaiting approval: 1" in waiting
     assert "req2" in waiting
     assert "req1" not in waiting
     assert "Your requests: 2" in mine
@@ -45,7 +45,7 @@ async def test_the_lists_are_of_what_is_open_what_waits_and_ones_own(office: Sla
 async def test_each_reads_the_list_in_their_language(office: SlackHarness) -> None:
     async with office.open():
         await office.asks()
-        assert "Demandes non terminées\u00a0: 1" in await office.types("requests", "U0BOB")
+        assert "Demandes en cours\u00a0: 1" in await office.types("requests", "U0BOB")
 
 
 async def test_a_request_is_denied_by_word_with_its_reason(office: SlackHarness, transport: str) -> None:
@@ -69,8 +69,8 @@ async def test_words_are_judged_as_presses_are_and_recorded_as_words(office: Sla
     async with office.open():
         await office.asks()
         refused = [
-            ("requests cancel req1", "U0CAROL", "Only who asked for it can cancel it"),
-            ("requests deny req1", "U0ALICE", "This takes"),
+            ("requests cancel req1", "U0CAROL", "Only the requester can cancel"),
+            ("requests deny req1", "U0ALICE", "not an approver"),
             ("requests stop req1", "U0CAROL", "Too late: this request is waiting for approval"),
             ("requests stop req1", "U0DAVE", "is a guest"),
             ("requests cancel req9", "U0ALICE", "There is no request req9"),
@@ -95,14 +95,14 @@ async def test_nothing_is_approved_by_word(office: SlackHarness) -> None:
     async with office.open():
         await office.asks()
         said = await office.types("requests approve req1", "U0CAROL")
-        assert "one word too many" in said
+        assert "Unexpected argument" in said
     assert office.request().state is State.PENDING
 
 
 async def test_a_request_that_there_is_not_is_said_so(office: SlackHarness) -> None:
     async with office.open():
         assert "There is no request nosuch" in await office.types("requests nosuch")
-        assert "is not the number of a request" in await office.types("requests ../etc")
+        assert "is not a request ID" in await office.types("requests ../etc")
 
 
 async def test_no_node_is_asked_for_what_the_bot_keeps(office: SlackHarness) -> None:
@@ -128,10 +128,10 @@ async def test_who_may_not_read_of_a_cluster_sees_none_of_its_requests(
             listing = await office.types(words, "U0CAROL")
             assert "req1" not in listing
             assert "other" in listing
-            assert "Those of pve-prod are not shown to you. “requests” is for members of: ops" in listing
+            assert "Requests for pve-prod are hidden. “requests” is for members of: ops" in listing
         assert "is for members of: ops" in await office.types("requests req1", "U0CAROL")
         assert len(office.messages("D0CAROL")) == cards
-        assert "not shown" not in await office.types("requests", "U0ALICE")
+        assert "are hidden" not in await office.types("requests", "U0ALICE")
         assert "Request req1" in await office.types("requests req1", "U0ALICE")
 
 
@@ -142,7 +142,7 @@ async def test_a_rule_for_everything_on_a_cluster_closes_its_requests_too(
     office = SlackHarness(local_slack, engine, threads, rules=(rule,))
     async with office.open():
         await office.asks()
-        assert "Requests that are not over: 0" in await office.types("requests", "U0CAROL")
+        assert "Open requests: 0" in await office.types("requests", "U0CAROL")
         assert "is for members of: ops" in await office.types("requests req1", "U0CAROL")
 
 
@@ -160,5 +160,5 @@ def test_more_than_are_shown_are_not_counted_as_if_that_were_all() -> None:
     many = [make_request(id=f"r{n}") for n in range(MAX_LISTED + 1)]
     for found, count in ((many, "50+"), (many[1:], "50")):
         report = list_report(found, None)
-        assert report.headline.render("en") == f"Requests that are not over: {count}"
+        assert report.headline.render("en") == f"Open requests: {count}"
         assert len(report.tables[0].rows) == MAX_LISTED

@@ -30,14 +30,14 @@ async def test_an_open_place_is_for_owners_alone(owned: SlackHarness) -> None:
     async with owned.open():
         await owned.asks()
         for button in ("approve", "deny"):
-            assert "closed to you: only members of ops" in await owned.told("U0CAROL", button)
-        assert "closed to you" in await owned.types("requests deny req1", "U0CAROL")
+            assert "restricted to members of ops" in await owned.told("U0CAROL", button)
+        assert "restricted to members" in await owned.types("requests deny req1", "U0CAROL")
         assert owned.views("U0CAROL") == []  # nor is she asked why
         assert owned.request().state is State.PENDING
         await owned.told("U0BOB", "approve", owned.card("D0BOB"))
         assert owned.request().state is State.APPROVED
-        assert "closed to you" in await owned.told("U0CAROL", "stop")
-        assert "closed to you" in await owned.types("requests stop req1", "U0CAROL")
+        assert "restricted to members" in await owned.told("U0CAROL", "stop")
+        assert "restricted to members" in await owned.types("requests stop req1", "U0CAROL")
     assert owned.request().state is State.APPROVED
     assert len(owned.events(EventType.VOTE_REFUSED)) == 5
 
@@ -45,7 +45,7 @@ async def test_an_open_place_is_for_owners_alone(owned: SlackHarness) -> None:
 async def test_a_form_does_not_open_for_who_may_not_send_it(owned: SlackHarness) -> None:
     async with owned.open():
         await owned.asks("gear typed")
-        assert "closed to you" in await owned.hears("U0CAROL", "form/approve")
+        assert "restricted to members" in await owned.hears("U0CAROL", "form/approve")
         assert owned.views("U0CAROL") == []
 
 

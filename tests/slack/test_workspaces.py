@@ -23,7 +23,7 @@ from tests.slack.harness import OPS, SlackHarness
 
 pytestmark = pytest.mark.integration
 
-COUNTED = "Your vote is counted"
+COUNTED = "Your decision is recorded"
 STAFF = tuple(f"U0STAFF{number:03}" for number in range(120))
 
 
@@ -121,7 +121,7 @@ async def test_grid_members_approve_and_cancel_but_never_approve_their_own_reque
     async with office.open():
         await office.asks()
         assert "Someone else must approve" in await office.told("U0ALICE", "approve")
-        assert "another organisation" in await office.told("U0ERIN", "approve")
+        assert "another organization" in await office.told("U0ERIN", "approve")
         assert COUNTED in await office.told("U0CAROL", "approve")
         assert "Cancelled" in await office.told("U0ALICE", "cancel")
     assert office.request().person == "E0LOCAL/U0ALICE"  # as the release stored it
@@ -147,7 +147,7 @@ async def test_a_requester_stored_as_another_person_cannot_approve(office: Slack
     async with office.open():
         await office.asks()
         join_grid(office, "U0ALICE")
-        assert "must be asked for again" in await office.told("U0ALICE", "approve")
+        assert "Submit a new request" in await office.told("U0ALICE", "approve")
     assert office.request().votes == ()
 
 

@@ -14,8 +14,8 @@ from bot.core.action import Action, Change, Subcommand
 from bot.core.i18n import Text
 
 SUMMARY = Text(
-    en="Build a whole cluster from empty hosts; needs approval",
-    fr="Construire un cluster entier à partir d'hôtes vides ; demande approbation",
+    en="Build a cluster from empty hosts",
+    fr="Construire un cluster à partir d'hôtes vides",
 )
 ACTION = Action(
     name="build",
@@ -41,17 +41,21 @@ ACTION = Action(
         ),
     ),
     help=Text(
-        en="What `create` does on the first host, then what `join` does on each of the others, in the order typed: one plan, one "
-        "approval. Each host with its IP address on link 0, then on link 1: "
-        "build pve-prod pve01=10.0.1.11,10.0.2.11 pve02=10.0.1.12,10.0.2.12. All of them are looked at before, and all that "
-        "stands in the way is said at once. Before each join, the cluster is seen to have all votes and to take writes. If a step "
-        "fails, the same line goes on from there: who is in the cluster already stays as it is. /pve-cluster help create and help join "
-        "say the rest.",
-        fr="Ce que `create` fait sur le premier hôte, puis ce que `join` fait sur chacun des autres, dans l'ordre tapé : un plan, une "
-        "approbation. Chaque hôte avec son adresse IP sur le lien 0, puis sur le lien 1 : "
-        "build pve-prod pve01=10.0.1.11,10.0.2.11 pve02=10.0.1.12,10.0.2.12. Tous sont examinés avant, et tout ce qui gêne est dit "
-        "d'un coup. Avant chaque jonction, on vérifie que le cluster a toutes ses voix et accepte des écritures. Si une étape "
-        "échoue, la même ligne reprend de là : qui est déjà dans le cluster reste tel quel. /pve-cluster help create et help join "
-        "disent le reste.",
+        en="Runs `create` on the first host, then `join` on the others in order, with one plan and one approval. "
+        "Give each host's address on link 0, then on link 1: pve01=10.0.1.11,10.0.2.11.\n"
+        "\n"
+        "All hosts are checked first. Each join waits until all votes are present and /etc/pve is writable.\n"
+        "\n"
+        "If a step fails, repeat the command to resume; existing members are skipped. See also `help create` and "
+        "`help join`.",
+        fr="Exécute `create` sur le premier hôte, puis `join` sur les autres dans l'ordre, avec un seul plan et une "
+        "seule approbation. Indiquez l'adresse de chaque hôte sur le lien 0, puis sur le lien 1 : "
+        "pve01=10.0.1.11,10.0.2.11.\n"
+        "\n"
+        "Tous les hôtes sont d'abord vérifiés. Chaque ajout attend que toutes les voix soient présentes et que "
+        "/etc/pve soit accessible en écriture.\n"
+        "\n"
+        "En cas d'échec, relancez la commande pour reprendre ; les membres existants sont ignorés. Voir aussi "
+        "`help create` et `help join`.",
     ),
 )

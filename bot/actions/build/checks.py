@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 
 from bot.actions.build.facts import Args, Facts
 from bot.actions.build.state import BuildState
@@ -14,7 +15,7 @@ from bot.cluster.changes.join.state import JoinState, votes_after_join
 from bot.cluster.links.node_args import NodeLinks
 from bot.cluster.quorum.votes import as_votes, count_tolerated_failures, votes_needed
 from bot.core.action import Finding, Severity, Votes, blocker
-from bot.core.i18n import Text, pluralize
+from bot.core.i18n import Text
 
 _SINGLE_NODE = Votes(1, 1, 1, quorate=True, survives=0)
 
@@ -70,7 +71,7 @@ def _check_args(args: Args) -> Iterator[Finding]:
 
 
 def _address_count(of: NodeLinks) -> Text:
-    return pluralize(len(of.links), en=("address", "addresses"), fr=("adresse", "adresses"))
+    return Text(en="{n} {n:address|addresses}", fr="{n} {n:adresse|adresses}").format(n=len(of.links))
 
 
 def _check_hosts(building: BuildState) -> Iterator[Finding]:
@@ -101,8 +102,14 @@ def _check_join(building: BuildState, join: JoinState) -> Iterator[Finding]:
     if building.first.node not in building.facts.identity.by_node:
         yield from check_new_node_answers(join) or check_new_node(join)
         return
+    # Only the finished cluster's vote count matters, and its token timeout is the longest.
+    superseded = {impact.EVEN.code, impact.ODD.code}
+    if join is not building.joins[-1]:
+        superseded.add(impact.TOKEN_TIMEOUT_HIGH.code)
     for found in join_checks.check(join.args, join.facts):
-        if found.text.code not in {impact.EVEN.code, impact.ODD.code}:  # the vote count of an unfinished cluster
+        if found.text.code == impact.REPLACED.code and len(building.joins) > 1:
+            yield replace(found, text=found.text.format(node=EACH_JOINING_NODE))
+        elif found.text.code not in superseded:
             yield found
 
 
@@ -114,43 +121,47 @@ def _deduplicate(found: Iterable[Finding]) -> list[Finding]:
     return [*kept.values()]
 
 
-DUPLICATE_NODE = Text(code="build.duplicate-node", en="{node} is named twice", fr="{node} est nommé deux fois")
+DUPLICATE_NODE = Text(code="build.duplicate-node", en="{node} is listed twice", fr="{node} figure deux fois")
 LINKS_MISMATCH = Text(
     code="build.links-mismatch",
-    en="{node} is given {links}, {first} {wanted}: every node needs an address on every link",
-    fr="{node} reçoit {links}, {first} {wanted} : chaque nœud a besoin d'une adresse sur chaque lien",
+    en="{node} has {links}, but {first} has {wanted}: every node needs an address on every link",
+    fr="{node} a {links}, mais {first} a {wanted} : chaque nœud doit avoir une adresse par lien",
 )
 ADDRESS_MISMATCH = Text(
     code="build.address-mismatch",
-    en="{node} is in the cluster {name} already, with {own} and not with {typed}",
-    fr="{node} est déjà dans le cluster {name}, avec {own} et non avec {typed}",
+    en="{node} is already in cluster {name} with {own}, not {typed}",
+    fr="{node} est déjà dans le cluster {name} avec {own}, et non {typed}",
 )
 ALREADY_COMPLETE = Text(
     code="build.already-complete",
-    en="All of these are in the cluster {name} already: {nodes}",
-    fr="Tous ceux-ci sont déjà dans le cluster {name} : {nodes}",
+    en="All these nodes are already in cluster {name}: {nodes}",
+    fr="Tous ces nœuds sont déjà dans le cluster {name} : {nodes}",
 )
 
 ODD = Text(
     code="build.odd-votes",
-    en="{votes} votes afterwards: {needed} needed, {survives} may fail",
-    fr="{votes} voix ensuite : il en faut {needed}, {survives} {survives:peut|peuvent} tomber",
+    en="{votes} {votes:vote|votes} afterwards, {needed} needed: tolerates {survives} {survives:failure|failures}",
+    fr="{votes} voix ensuite, quorum à {needed} : tolère {survives} {survives:panne|pannes}",
 )
 EVEN = Text(
     code="build.even-votes",
-    en="{votes} votes are an even number: {needed} needed, {survives} may fail. With a QDevice it is {more}: one is recommended",
-    fr="{votes} voix, c'est un nombre pair : il en faut {needed}, {survives} {survives:peut|peuvent} tomber. Avec un QDevice, {more} : il est "
-    "recommandé",
+    en="Even vote count ({votes}, {needed} needed): tolerates {survives} {survives:failure|failures}, or {more} "
+    "with a QDevice",
+    fr="Nombre pair de voix ({votes}, quorum à {needed}) : tolère {survives} {survives:panne|pannes}, ou {more} "
+    "avec un QDevice",
 )
 QDEVICE = Text(
-    en="Once it stands, /pve-cluster wizard asks where; typed: /pve-cluster qdevice setup IP, a host outside of the cluster",
-    fr="Une fois debout, /pve-cluster wizard demande où ; tapé : /pve-cluster qdevice setup IP, un hôte hors du cluster",
+    en="Add one later on an external host: /pve-cluster wizard, or /pve-cluster qdevice setup IP",
+    fr="Ajoutez-en un ensuite sur un hôte externe : /pve-cluster wizard, ou /pve-cluster qdevice setup IP",
 )
 
-NAME_ONCE = Text(en="Name each host once", fr="Nommez chaque hôte une seule fois")
+NAME_ONCE = Text(en="List each host once", fr="Indiquez chaque hôte une seule fois")
 SAME_NUMBER = Text(
-    en="Give all of them as many addresses, in the order of the links",
-    fr="Donnez à tous autant d'adresses, dans l'ordre des liens",
+    en="Give each host the same number of addresses, in link order",
+    fr="Indiquez le même nombre d'adresses par hôte, dans l'ordre des liens",
 )
-SEE_STATUS = Text(en="See how they are: /pve-cluster status", fr="Voyez leur état : /pve-cluster status")
-USE_CURRENT_ADDRESSES = Text(en="Type it as it is: {node}={own}", fr="Tapez-le tel qu'il est : {node}={own}")
+SEE_STATUS = Text(en="Check the cluster: /pve-cluster status", fr="Vérifiez le cluster : /pve-cluster status")
+USE_CURRENT_ADDRESSES = Text(
+    en="Use the current addresses: {node}={own}", fr="Utilisez les adresses actuelles : {node}={own}"
+)
+EACH_JOINING_NODE = Text(en="each joining node", fr="chaque nœud ajouté")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from bot.actions.build import checks
 from bot.actions.build.facts import Args, Facts
@@ -18,6 +19,7 @@ from bot.core.action import Json, Step, Votes
 from bot.core.i18n import Text
 
 WAIT_S = 60  # /etc/pve becomes writable about 5 s after corosync gains quorum (observed)
+_MAX_NAMED_NODES = 8  # the card of a larger build is abbreviated
 WAIT_TIMEOUT_S = WAIT_S + 30
 _WAIT_SCRIPT = f"""set -eu
 votes=$1
@@ -37,7 +39,13 @@ SETTLE_S = 40
 
 
 def build_steps(building: BuildState) -> tuple[Step, ...]:
-    return tuple(each for _, each in _steps_with_nodes(building))
+    steps = tuple(each for _, each in _steps_with_nodes(building))
+    return tuple(map(_abbreviate_join, steps)) if len(building.pending) > _MAX_NAMED_NODES else steps
+
+
+def _abbreviate_join(step: Step) -> Step:
+    """Show only `pvecm add MEMBER` on the card. The full plan has each node's options."""
+    return replace(step, key_commands=(" ".join(step.argv[:3]),)) if step.argv[:2] == ("pvecm", "add") else step
 
 
 def step_nodes(building: BuildState) -> tuple[NodeLinks, ...]:
@@ -62,10 +70,15 @@ def _join_steps(joining: JoinState) -> tuple[Step, ...]:
 def _wait_step(joining: JoinState) -> Step:
     """Return the step that verifies the result of the earlier steps, which is unknown at approval time."""
     member = require_member(joining)
-    title = WAIT_TITLE.format(
-        cluster=joining.views.name, nodes=", ".join(sorted(joining.views.ids)), node=joining.new_node
+    title = WAIT_TITLE.format(cluster=joining.views.name, node=joining.new_node)
+    return Step(
+        member,
+        title,
+        wait_argv(joining),
+        guards.build_guard(*_membership_guards(joining)),
+        WAIT_TIMEOUT_S,
+        key_commands=("corosync-quorumtool -siH",),
     )
-    return Step(member, title, wait_argv(joining), guards.build_guard(*_membership_guards(joining)), WAIT_TIMEOUT_S)
 
 
 def wait_argv(joining: JoinState) -> tuple[str, ...]:
@@ -89,8 +102,9 @@ def _vote_guards(joining: JoinState) -> tuple[str, ...]:
 def summarize(args: Args, facts: Facts) -> Text:
     building = BuildState(args, facts)
     coming = ", ".join(each.node for each in building.pending)
+    nodes = NODE_COUNT.format(n=len(building.pending)) if len(building.pending) > _MAX_NAMED_NODES else coming
     text = RESUME if building.existing else BUILD if coming else CREATE
-    return text.format(name=args.name, first=building.first.node, nodes=coming)
+    return text.format(name=args.name, first=building.first.node, nodes=nodes)
 
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
@@ -124,24 +138,23 @@ def describe_undo(args: Args, _facts: Facts) -> Text:
 
 
 WAIT_TITLE = Text(
-    en="Wait until {cluster} stands with {nodes}, and takes {node} in",
-    fr="Attendre que {cluster} soit debout avec {nodes}, et accueille {node}",
+    en="Wait until {cluster} is ready for {node}",
+    fr="Attendre que {cluster} soit prêt pour {node}",
 )
 
 BUILD = Text(
-    en="Create the cluster {name} on {first}, and join {nodes} to it, one after the other",
-    fr="Créer le cluster {name} sur {first}, et y joindre {nodes}, l'un après l'autre",
+    en="Create cluster {name} on {first}, then join {nodes}",
+    fr="Créer le cluster {name} sur {first}, puis ajouter {nodes}",
 )
 RESUME = Text(
-    en="Join {nodes} to the cluster {name}, which {first} is in already, one after the other",
-    fr="Joindre {nodes} au cluster {name}, dont {first} fait déjà partie, l'un après l'autre",
+    en="Join {nodes} to cluster {name} through {first}",
+    fr="Ajouter {nodes} au cluster {name} via {first}",
 )
-CREATE = Text(en="Create the cluster {name} on {first}", fr="Créer le cluster {name} sur {first}")
+CREATE = Text(en="Create cluster {name} on {first}", fr="Créer le cluster {name} sur {first}")
 UNDO = Text(
-    en="One node after the other, the last first: power {last} off, /pve-cluster remove {last}, then /pve-cluster reset {last} once "
-    "it is on again; the only one left: /pve-cluster reset. What the /etc/pve of those that joined held before comes back only "
-    "from the copy in /var/lib/pve-cluster/backup",
-    fr="Un nœud après l'autre, en commençant par le dernier : éteindre {last}, /pve-cluster remove {last}, puis /pve-cluster reset "
-    "{last} une fois rallumé ; le seul qui reste : /pve-cluster reset. Ce que contenait le /etc/pve de ceux qui ont rejoint ne "
-    "revient que de la copie dans /var/lib/pve-cluster/backup",
+    en="Per node, last first: power off, /pve-cluster remove {last}, power on, /pve-cluster reset {last}. First "
+    "node: reset only",
+    fr="Par nœud, en ordre inverse : éteignez, /pve-cluster remove {last}, rallumez, /pve-cluster reset {last}. "
+    "Premier nœud : reset seul",
 )
+NODE_COUNT = Text(en="{n} nodes", fr="{n} nœuds")

@@ -86,25 +86,24 @@ def _node_failure_report(now: BuildState, failed: NodeLinks, retry: Text) -> Rep
 
 
 BUILT = Text(
-    en="The cluster {name} stands: {count} nodes ({nodes}), {present} of {expected} votes, {survives} may fail; each sees all others "
-    "on every link",
-    fr="Le cluster {name} est debout : {count} nœuds ({nodes}), {present} voix sur {expected}, {survives} {survives:peut|peuvent} tomber ; chacun "
-    "voit tous les autres sur chaque lien",
+    en="Cluster {name} is ready: {count} {count:node|nodes} ({nodes}), {present} of {expected} votes, all links "
+    "connected, tolerates {survives} {survives:failure|failures}",
+    fr="Le cluster {name} est prêt : {count} {count:nœud|nœuds} ({nodes}), {present} voix sur {expected}, tous "
+    "les liens connectés, tolère {survives} {survives:panne|pannes}",
 )
 INCOMPLETE = Text(
-    en="The cluster {name} has {count} of {wanted} nodes ({nodes}), {present} of {expected} votes, and not all is as it should be",
-    fr="Le cluster {name} a {count} nœuds sur {wanted} ({nodes}), {present} voix sur {expected}, et tout n'est pas en ordre",
+    en="Cluster {name} needs attention: {count} of {wanted} nodes ({nodes}), {present} of {expected} votes",
+    fr="Le cluster {name} est à vérifier : {count} {count:nœud|nœuds} sur {wanted} ({nodes}), {present} voix sur "
+    "{expected}",
 )
-NO_CLUSTER = Text(
-    en="There is no cluster {name} on any of these hosts", fr="Il n'y a de cluster {name} sur aucun de ces hôtes"
-)
-UNREACHABLE = Text(code="build.node-unreachable", en="{node} does not answer", fr="{node} ne répond pas")
+NO_CLUSTER = Text(en="None of these hosts is in cluster {name}", fr="Aucun de ces hôtes n'est dans le cluster {name}")
+UNREACHABLE = Text(code="build.node-unreachable", en="{node} does not respond", fr="{node} ne répond pas")
 
 USE_WIZARD = Text(
-    en="Or, seeing first what is in the way: /pve-cluster wizard",
-    fr="Ou, en voyant d'abord ce qui gêne : /pve-cluster wizard",
+    en="Or review the checks first: /pve-cluster wizard",
+    fr="Ou consultez d'abord les vérifications : /pve-cluster wizard",
 )
 PROGRESS = Text(
-    en="{count} of {wanted} nodes are in the cluster {name}: {nodes}. {what}",
-    fr="{count} nœuds sur {wanted} sont dans le cluster {name} : {nodes}. {what}",
+    en="{count} of {wanted} nodes are in cluster {name}: {nodes}. {what}",
+    fr="Le cluster {name} compte {count} {count:nœud|nœuds} sur {wanted} : {nodes}. {what}",
 )

@@ -14,8 +14,8 @@ from bot.core.i18n import Text
 STATUS = Subcommand(
     name="status",
     summary=Text(
-        en="Every node's certificates, and the one shown",
-        fr="Les certificats de chaque nœud, et celui qui est montré",
+        en="Show each node's certificates and expiry dates",
+        fr="Afficher les certificats et leur expiration",
     ),
     args=NoArgs,
     facts=status.Facts,
@@ -25,8 +25,8 @@ STATUS = Subcommand(
 UPDATE = Subcommand(
     name="update",
     summary=Text(
-        en="Write node files and SSH keys anew, on all nodes or one; changes no certificate",
-        fr="Réécrire fichiers de nœud et clés SSH, sur tous les nœuds ou un seul ; ne change aucun certificat",
+        en="Refresh node files and SSH keys, keeping certificates",
+        fr="Actualiser les fichiers des nœuds et les clés SSH",
     ),
     args=update.Args,
     facts=Facts,
@@ -47,8 +47,8 @@ UPDATE = Subcommand(
 RENEW = Subcommand(
     name="renew",
     summary=Text(
-        en="Sign a new certificate for a node, and have its pveproxy show it",
-        fr="Signer un nouveau certificat pour un nœud, et le faire montrer par son pveproxy",
+        en="Renew a node's certificate and reload pveproxy",
+        fr="Renouveler le certificat d'un nœud et recharger pveproxy",
     ),
     args=renew.Args,
     facts=Facts,
@@ -69,8 +69,8 @@ RENEW = Subcommand(
 RENEW_CA = Subcommand(
     name="renew-ca",
     summary=Text(
-        en="Give the cluster a new CA, and every node a certificate of it; needs approval",
-        fr="Donner au cluster une nouvelle CA, et à chaque nœud un certificat d'elle ; demande approbation",
+        en="Replace the cluster CA and all node certificates",
+        fr="Remplacer la CA et les certificats de tous les nœuds",
     ),
     args=NoArgs,
     facts=Facts,
@@ -91,41 +91,43 @@ RENEW_CA = Subcommand(
 BACKUP = Subcommand(
     name="backup",
     summary=Text(
-        en="The certificates to keep elsewhere, and how to copy the keys by hand; reads only",
-        fr="Les certificats à garder ailleurs, et comment copier les clés à la main ; ne fait que lire",
+        en="Export certificates and show how to back up the keys",
+        fr="Exporter les certificats et expliquer la sauvegarde des clés",
     ),
     args=NoArgs,
     facts=backup.Facts,
     report=backup.report,
 )
 HELP = Text(
-    en="Reads pve-root-ca.pem, pve-ssl.pem and pveproxy-ssl.pem on each node. pveproxy shows pveproxy-ssl.pem where it "
-    "exists (your own or ACME's), else pve-ssl.pem; the fingerprint that a join needs is the one of the certificate "
-    "shown, not of the CA, and not of SSH. It changes with every renewal: take it fresh.\n"
-    "`update` runs `pvecm updatecerts`, which works on the node where it runs, so once on each; without --force it leaves "
-    "a certificate alone, even an expired one. `renew` is `pvecm updatecerts --force` and a reload of pveproxy, which shows "
-    "the old one until then; it never touches pveproxy-ssl.pem. Proxmox VE renews its own by itself 14 days before the end.\n"
-    "`renew-ca` archives the CA on one node, removes it, makes a new one and a certificate of it on each node: updatecerts alone "
-    "keeps a CA that is there, even a broken one. All nodes must be there, and every fingerprint changes.\n"
-    "`acme`: an account, a plugin for DNS with the secrets that config.toml points to, each node's domains, then the order; "
-    "Proxmox VE renews it 30 days before the end. There is no `pvenode acme cert list`: it is `pvenode cert info`.",
-    fr="Lit pve-root-ca.pem, pve-ssl.pem et pveproxy-ssl.pem sur chaque nœud. pveproxy montre pveproxy-ssl.pem s'il "
-    "existe (le vôtre ou celui d'ACME), sinon pve-ssl.pem ; l'empreinte demandée pour rejoindre est celle du certificat "
-    "montré, pas de la CA, ni de SSH. Elle change à chaque renouvellement : relisez-la.\n"
-    "`update` exécute `pvecm updatecerts`, qui n'agit que sur le nœud où il s'exécute, donc une fois sur chacun ; sans "
-    "--force il ne touche pas à un certificat, même expiré. `renew`, c'est `pvecm updatecerts --force` puis un rechargement "
-    "de pveproxy, qui montre l'ancien jusque-là ; pveproxy-ssl.pem n'est jamais touché. Proxmox VE renouvelle le sien seul "
-    "14 jours avant la fin.\n"
-    "`renew-ca` archive la CA sur un nœud, l'enlève, en fait une nouvelle et un certificat d'elle sur chaque nœud : updatecerts seul "
-    "garde une CA présente, même abîmée. Tous les nœuds doivent être là, et chaque empreinte change.\n"
-    "`acme` : un compte, un plugin DNS avec les secrets que désigne config.toml, les domaines de chaque nœud, puis la commande ; "
-    "Proxmox VE le renouvelle 30 jours avant la fin. `pvenode acme cert list` n'existe pas : c'est `pvenode cert info`.",
+    en="pveproxy serves pveproxy-ssl.pem (custom or ACME) if it exists, otherwise pve-ssl.pem. A join needs the "
+    "served certificate's fingerprint, not the CA or SSH one. It changes with every renewal.\n"
+    "`update` runs `pvecm updatecerts` on each node and keeps existing certificates, even expired ones. "
+    "`renew` adds --force and reloads pveproxy; it never changes pveproxy-ssl.pem. Proxmox VE renews "
+    "pve-ssl.pem 14 days before it expires.\n"
+    "`renew-ca` archives and replaces the CA, which updatecerts keeps even if it is invalid. All nodes must "
+    "be online, and every fingerprint changes.\n"
+    "`acme`: register an account, add a DNS plugin (credentials are referenced in config.toml), set the "
+    "domains, then order. Proxmox VE renews 30 days before expiry. To list certificates on a node, run "
+    "`pvenode cert info`; "
+    "there is no `pvenode acme cert list`.",
+    fr="pveproxy présente pveproxy-ssl.pem (personnalisé ou ACME) s'il existe, sinon pve-ssl.pem. L'ajout d'un "
+    "nœud exige l'empreinte du certificat présenté, pas celle de la CA ni de SSH. Elle change à chaque "
+    "renouvellement.\n"
+    "`update` lance `pvecm updatecerts` sur chaque nœud et conserve les certificats, même expirés. `renew` "
+    "ajoute --force et recharge pveproxy, sans modifier pveproxy-ssl.pem. Proxmox VE renouvelle pve-ssl.pem "
+    "14 jours avant son expiration.\n"
+    "`renew-ca` archive et remplace la CA, qu'updatecerts conserve même invalide. Tous les nœuds doivent être "
+    "en ligne et toutes les empreintes changent.\n"
+    "`acme` : enregistrez un compte, ajoutez un plugin DNS (identifiants référencés dans config.toml), "
+    "définissez les domaines, puis commandez. Proxmox VE renouvelle 30 jours avant l'expiration. Pour lister "
+    "les certificats sur un nœud : `pvenode cert info` "
+    "(`pvenode acme cert list` n'existe pas).",
 )
 ACTION = Action(
     name="certs",
     summary=Text(
-        en="Certificates: who signed them, how long they last, and new ones",
-        fr="Certificats : signés par qui, valables combien de temps, et de nouveaux",
+        en="Inspect and renew certificates",
+        fr="Consulter et renouveler les certificats",
     ),
     verbs=(STATUS, UPDATE, RENEW, RENEW_CA, BACKUP, *SUBCOMMANDS),
     help=HELP,

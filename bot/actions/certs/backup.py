@@ -75,31 +75,32 @@ def _backup_commands() -> str:
 
 
 HEADLINE = Text(
-    en="The certificates, their dates and fingerprints: copy them to where they outlive the cluster",
-    fr="Les certificats, leurs dates et leurs empreintes : copiez-les là où ils survivront au cluster",
+    en="Certificates and fingerprints to store outside the cluster",
+    fr="Certificats et empreintes à conserver hors du cluster",
 )
 NO_NODE_ANSWERED = Text(
-    en="The certificates are unknown: no node answered", fr="Certificats inconnus : aucun nœud n'a répondu"
+    en="Cannot read the certificates: no node responded",
+    fr="Impossible de lire les certificats : aucun nœud n'a répondu",
 )
 NO_KEYS = Text(
     code="cert.backup-excludes-keys",
-    en="Private keys never leave a node through the bot, nor are they read: {key} alone can sign in the cluster's name. By hand, on one "
-    "node, as root, into an archive that only root can read",
-    fr="Les clés privées ne quittent jamais un nœud par le bot, et ne sont pas lues : {key} seule peut signer au nom du cluster. À la "
-    "main, sur un nœud, en root, dans une archive que seul root peut lire",
+    en="The bot never reads or exports private keys: anyone with {key} can sign for the cluster. Back them up as "
+    "root on one node, into an archive that only root can read",
+    fr="Le bot ne lit ni n'exporte les clés privées : {key} suffit pour signer au nom du cluster. "
+    "Sauvegardez-les en root sur un nœud, dans une archive lisible par root uniquement",
 )
 AVOID_FULL_COPY = Text(
     code="cert.backup-copy-unsafe",
-    en="Not `cp -a /etc/pve /root/…`, as notes have it: that leaves every secret of the cluster lying in a second place",
-    fr="Pas `cp -a /etc/pve /root/…`, comme on le lit : cela laisse tous les secrets du cluster à un second endroit",
+    en="Avoid `cp -a /etc/pve /root/…`: it leaves a copy of every cluster secret",
+    fr="Évitez `cp -a /etc/pve /root/…` : cela laisse une copie de tous les secrets du cluster",
 )
 CLUSTER_FILE = Text(en="{file} of the cluster", fr="{file} du cluster")
 NODE_FILE = Text(en="{file} of {node}", fr="{file} de {node}")
 MANUAL_FIX = Text(
-    en="To type on one node; take the archive off it by scp, then remove it",
-    fr="À taper sur un nœud ; emportez l'archive par scp, puis supprimez-la",
+    en="Run on one node, download the archive with scp, then delete it from the node",
+    fr="À lancer sur un nœud ; récupérez l'archive par scp, puis supprimez-la du nœud",
 )
 NODE_COLUMN = Text(en="Node", fr="Nœud")
 FILE = Text(en="File", fr="Fichier")
-VALIDITY = Text(en="From – until (UTC)", fr="Du – au (UTC)")
+VALIDITY = Text(en="Validity (UTC)", fr="Validité (UTC)")
 FINGERPRINT = Text(en="SHA-256 fingerprint", fr="Empreinte SHA-256")

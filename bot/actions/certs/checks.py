@@ -95,18 +95,20 @@ def require_fact(node: NodeName, asked: PerNode[Any], what: Text) -> Iterator[Fi
         yield blocker(NOT_KNOWN.format(node=node, what=what, why=asked.silent[node]), messages.RETRY)
 
 
-UNREACHABLE = Text(code="cert.node-unreachable", en="{node} does not answer: {why}", fr="{node} ne répond pas : {why}")
-NOT_KNOWN = Text(code="cert.read-failed", en="{node} does not say {what}: {why}", fr="{node} ne dit pas {what} : {why}")
+UNREACHABLE = Text(code="cert.node-unreachable", en="{node} does not respond: {why}", fr="{node} ne répond pas : {why}")
+NOT_KNOWN = Text(
+    code="cert.read-failed", en="Cannot read {what} on {node}: {why}", fr="Impossible de lire {what} sur {node} : {why}"
+)
 OTHER_HOST = Text(
     code="cert.hostname-mismatch",
-    en="The host that answers as {node} is named {host}",
-    fr="L'hôte qui répond comme {node} s'appelle {host}",
+    en="The host configured as {node} has hostname {host}",
+    fr="L'hôte configuré comme {node} se nomme {host}",
 )
-NO_CLUSTER = Text(code="cert.no-cluster", en="{node} is in no cluster", fr="{node} n'est dans aucun cluster")
+NO_CLUSTER = Text(code="cert.no-cluster", en="{node} is not in a cluster", fr="{node} n'appartient à aucun cluster")
 OTHER_CLUSTER = Text(
     code="cert.cluster-mismatch",
-    en="The nodes are not of one cluster: {views}",
-    fr="Les nœuds ne sont pas d'un seul cluster : {views}",
+    en="The nodes belong to different clusters: {views}",
+    fr="Les nœuds appartiennent à des clusters différents : {views}",
 )
 NOT_CONFIGURED = Text(
     code="cert.node-not-configured",
@@ -115,26 +117,26 @@ NOT_CONFIGURED = Text(
 )
 NODE_OFFLINE = Text(
     code="cert.node-offline",
-    en="{node} is not in the ring: it would keep a certificate of the old CA",
-    fr="{node} n'est pas dans l'anneau : il garderait un certificat de l'ancienne CA",
+    en="{node} is offline and would keep a certificate from the old CA",
+    fr="{node} est hors ligne et garderait un certificat de l'ancienne CA",
 )
 NO_COROSYNC = Text(
-    code="cert.corosync-stopped", en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}"
+    code="cert.corosync-stopped", en="corosync is not running on {node}", fr="corosync est arrêté sur {node}"
 )
 NO_QUORUM = Text(
     code="cert.no-quorum",
-    en="{node} has no quorum: updatecerts would wait 80 s for it, and exit with 4",
-    fr="{node} n'a pas le quorum : updatecerts l'attendrait 80 s, puis sortirait avec 4",
+    en="{node} has no quorum: updatecerts would wait 80 s and exit with code 4",
+    fr="{node} n'a pas le quorum : updatecerts attendrait 80 s puis échouerait avec le code 4",
 )
 READ_ONLY = Text(
     code="cert.pmxcfs-read-only",
-    en="/etc/pve takes no writes on {node}",
-    fr="/etc/pve n'accepte pas d'écriture sur {node}",
+    en="/etc/pve is read-only on {node}",
+    fr="/etc/pve est en lecture seule sur {node}",
 )
 NO_CA = Text(
     code="cert.ca-incomplete",
-    en="The cluster's CA is not whole, {missing} is missing: updatecerts would make a new one, which no other node's certificate "
-    "is signed by",
-    fr="La CA du cluster n'est pas entière, {missing} manque : updatecerts en ferait une nouvelle, qui n'a signé le certificat "
-    "d'aucun autre nœud",
+    en="The cluster CA is incomplete (missing: {missing}). updatecerts would create a new CA that does not match "
+    "the other nodes' certificates",
+    fr="La CA du cluster est incomplète (il manque {missing}). updatecerts en créerait une nouvelle, sans lien "
+    "avec les certificats des autres nœuds",
 )

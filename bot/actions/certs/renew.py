@@ -153,85 +153,84 @@ def _rows(node: NodeName, before: Facts, after: Facts) -> Iterator[tuple[Cell, .
 
 
 SUMMARY = Text(
-    en="Renew the certificate of {node} (pve-ssl.pem, until now {until}), and have pveproxy show it",
-    fr="Renouveler le certificat de {node} (pve-ssl.pem, jusqu'ici {until}), et le faire montrer par pveproxy",
+    en="Renew pve-ssl.pem on {node} (current expiry: {until})",
+    fr="Renouveler pve-ssl.pem sur {node} (expiration actuelle : {until})",
 )
 CUSTOM_UNCHANGED = Text(
     code="cert.custom-kept",
-    en="pveproxy of {node} shows pveproxy-ssl.pem (signed by {issuer}, until {until}), which this does not touch: on port 8006 "
-    "nothing changes",
-    fr="pveproxy de {node} montre pveproxy-ssl.pem (signé par {issuer}, jusqu'au {until}), que ceci ne touche pas : sur le port "
-    "8006 rien ne change",
+    en="{node} keeps serving pveproxy-ssl.pem (issuer {issuer}, expires {until}), which this does not renew",
+    fr="{node} présentera toujours pveproxy-ssl.pem (émetteur {issuer}, expiration {until}), qui n'est pas "
+    "renouvelé ici",
 )
 RENEW_CUSTOM = Text(
-    en="Renew that one where it came from; if the node has ACME domains, with `certs acme order --node {node} --force`",
-    fr="Renouvelez celui-là d'où il vient ; si le nœud a des domaines ACME, avec `certs acme order --node {node} --force`",
+    en="Renew it with its issuer. For ACME: `certs acme order --node {node} --force`",
+    fr="Renouvelez-le auprès de son émetteur. Pour ACME : `certs acme order --node {node} --force`",
 )
 FINGERPRINT_CHANGES = Text(
     code="cert.fingerprint-changes",
-    en="The fingerprint of {node} changes: whoever has it by heart (Proxmox Backup Server, Datacenter Manager, Terraform, other bots, "
-    "[clusters.NAME.api] of this one) must be told the new one",
-    fr="L'empreinte de {node} change : qui la connaît par cœur (Proxmox Backup Server, Datacenter Manager, Terraform, d'autres bots, "
-    "[clusters.NOM.api] de celui-ci) doit recevoir la nouvelle",
+    en="The fingerprint of {node} changes. Update clients that pin it (Proxmox Backup Server, Datacenter "
+    "Manager, Terraform, this bot's [clusters.NAME.api])",
+    fr="L'empreinte de {node} change. Mettez à jour les clients qui l'épinglent (Proxmox Backup Server, "
+    "Datacenter Manager, Terraform, [clusters.NAME.api] de ce bot)",
 )
 SEE_FINGERPRINT = Text(
-    en="The report shows it, and /pve-cluster certs", fr="Le rapport la montre, et /pve-cluster certs"
+    en="Get the new fingerprint with /pve-cluster certs", fr="Nouvelle empreinte : /pve-cluster certs"
 )
 SESSIONS_INTERRUPTED = Text(
     code="cert.sessions-interrupted",
-    en="The web sessions and API calls of {node} break off for a moment; guests and the cluster do not notice",
-    fr="Les sessions web et appels d'API de {node} sont coupés un instant ; les machines et le cluster ne remarquent rien",
+    en="Web sessions and API calls on {node} are briefly interrupted. Guests and corosync are not affected",
+    fr="Les sessions web et appels d'API de {node} sont brièvement interrompus, sans effet sur les invités ni corosync",
 )
 LIFETIME = Text(
     code="cert.validity-period",
-    en="The new one lasts 2 years, or until 2 days before the CA ends. It is renewed by itself 14 days before the end, where "
-    "pve-daily-update.timer runs",
-    fr="Le nouveau dure 2 ans, ou jusqu'à 2 jours avant la fin de la CA. Il se renouvelle seul 14 jours avant la fin, là où "
-    "pve-daily-update.timer tourne",
+    en="The new certificate is valid for 2 years, or until 2 days before the CA expires. pve-daily-update.timer "
+    "renews it 14 days before expiry",
+    fr="Le nouveau certificat est valable 2 ans, ou jusqu'à 2 jours avant l'expiration de la CA. "
+    "pve-daily-update.timer le renouvelle 14 jours avant l'échéance",
 )
 STALE_SERVED = Text(
     code="cert.served-mismatch",
-    en="Now pveproxy of {node} does not show the certificate that its files have",
-    fr="Actuellement pveproxy de {node} ne montre pas le certificat de ses fichiers",
+    en="pveproxy on {node} is not serving the installed certificate",
+    fr="pveproxy sur {node} ne présente pas le certificat installé",
 )
 UNDO = Text(
-    en="It is not undone: the old certificate is not kept. Whatever knew its fingerprint gets the new one",
-    fr="Cela ne s'annule pas : l'ancien certificat n'est pas gardé. Ce qui connaissait son empreinte reçoit la nouvelle",
+    en="This cannot be undone: the old certificate is not kept",
+    fr="Opération irréversible : l'ancien certificat n'est pas conservé",
 )
 RENEWED = Text(
-    en="{node} has a new certificate, and port 8006 shows it",
-    fr="{node} a un nouveau certificat, et le port 8006 le montre",
+    en="{node} has a new certificate and serves it on port 8006",
+    fr="{node} a un nouveau certificat et le présente sur le port 8006",
 )
 RENEWED_CUSTOM_SERVED = Text(
-    en="{node} has a new pve-ssl.pem; port 8006 shows pveproxy-ssl.pem as before",
-    fr="{node} a un nouveau pve-ssl.pem ; le port 8006 montre pveproxy-ssl.pem comme avant",
+    en="{node} has a new pve-ssl.pem; port 8006 still serves pveproxy-ssl.pem",
+    fr="{node} a un nouveau pve-ssl.pem ; le port 8006 présente toujours pveproxy-ssl.pem",
 )
 NOT_RENEWED = Text(
     code="cert.renew-failed", en="{node} has no new certificate", fr="{node} n'a pas de nouveau certificat"
 )
 OLD_SERVED = Text(
     code="cert.renew-old-served",
-    en="{node} has a new certificate, but port 8006 shows another",
-    fr="{node} a un nouveau certificat, mais le port 8006 en montre un autre",
+    en="{node} has a new certificate, but port 8006 serves a different one",
+    fr="{node} a un nouveau certificat, mais le port 8006 en présente un autre",
 )
 NOT_SERVED = Text(
     code="cert.renew-not-served",
-    en="{node} has a new certificate, but port 8006 shows none",
-    fr="{node} a un nouveau certificat, mais le port 8006 n'en montre aucun",
+    en="{node} has a new certificate, but port 8006 serves none",
+    fr="{node} a un nouveau certificat, mais le port 8006 n'en présente aucun",
 )
 NODE_STATE_UNKNOWN = Text(
     code="cert.renew-unverified",
-    en="{node} does not say which certificate it has",
-    fr="{node} ne dit pas quel certificat il a",
+    en="Cannot read the certificate of {node}",
+    fr="Impossible de lire le certificat de {node}",
 )
 DONE_DESPITE_ERROR = Text(
-    en="The step did not end as it should, but {node} has a new certificate, and port 8006 shows what it is to show",
-    fr="L'étape ne s'est pas terminée comme prévu, mais {node} a un nouveau certificat, et le port 8006 montre ce qu'il doit montrer",
+    en="The step did not finish cleanly, but {node} has a new certificate and port 8006 serves the expected one",
+    fr="L'étape s'est mal terminée, mais {node} a un nouveau certificat et le port 8006 présente celui attendu",
 )
 RETRY = Text(
     code="cert.retry-renewal",
-    en="Nothing was changed. Once the reason is out of the way: /pve-cluster certs renew --node {node}",
-    fr="Rien n'a été changé. Une fois la cause écartée : /pve-cluster certs renew --node {node}",
+    en="Nothing was changed. Fix the cause, then run /pve-cluster certs renew --node {node}",
+    fr="Rien n'a été modifié. Corrigez la cause, puis lancez /pve-cluster certs renew --node {node}",
 )
 FIXES = {
     NOT_RENEWED.code: RETRY,
@@ -241,7 +240,7 @@ FIXES = {
 }
 NODE_COLUMN = Text(en="Node", fr="Nœud")
 CERTIFICATE = Text(en="Certificate", fr="Certificat")
-VALIDITY = Text(en="From – until (UTC)", fr="Du – au (UTC)")
+VALIDITY = Text(en="Validity (UTC)", fr="Validité (UTC)")
 FINGERPRINT = Text(en="SHA-256 fingerprint", fr="Empreinte SHA-256")
 BEFORE = Text(en="{file} before", fr="{file} avant")
 NOW = Text(en="{file} now", fr="{file} maintenant")

@@ -8,7 +8,7 @@ from bot.actions.certs import checks, messages, renew, steps
 from bot.actions.certs.checks import NODE_OFFLINE
 from bot.actions.certs.facts import Facts, current_votes
 from bot.actions.certs.renew import certificate_table, was_renewed
-from bot.actions.certs.scripts import ARCHIVE_PREFIX, archive_and_remove, restore_commands
+from bot.actions.certs.scripts import ARCHIVE_PREFIX, KEY_COMMANDS, archive_and_remove, restore_commands
 from bot.actions.certs.status import format_date
 from bot.cluster.certs.ca import DIGEST_COMMAND
 from bot.cluster.certs.checks import format_days
@@ -30,9 +30,17 @@ def check(_args: NoArgs, facts: Facts) -> list[Finding]:
     found = [*checks.check_cluster(facts), *checks.check_nodes(nodes, facts), *_check_all_online(nodes, facts)]
     return [
         *found,
-        *(finding for node in nodes for finding in renew.warn_custom_certificate(node, facts)),
+        *_warn_custom_certificates(facts),
         *_impact(facts),
     ]
+
+
+def _warn_custom_certificates(facts: Facts) -> list[Finding]:
+    """Return at most one warning, so that the card of a large cluster stays short."""
+    nodes = [node for node in facts.queried_members if facts.certificate(node, CUSTOM)]
+    if len(nodes) > 1:
+        return [Finding(Severity.WARNING, CUSTOM_UNCHANGED.format(nodes=", ".join(nodes)))]
+    return [finding for node in nodes for finding in renew.warn_custom_certificate(node, facts)]
 
 
 def _check_all_online(nodes: tuple[NodeName, ...], facts: Facts) -> list[Finding]:
@@ -92,10 +100,10 @@ def _removal_steps(facts: Facts) -> tuple[Step, ...]:
         return ()
     guarded = guards.build_guard(
         *steps.node_guards(node, facts),
-        guards.require_output("SHA-256 of pve-root-ca.pem", DIGEST_COMMAND, facts.digest.by_node[node].sha256),
+        guards.require_output("SHA-256 of pve-root-ca.pem", DIGEST_COMMAND, facts.digest.by_node[node].sha256, SAME_CA),
     )
-    title = REMOVE.format(node=node, archives=ARCHIVE_PREFIX)
-    return (Step(node, title, archive_and_remove(), guarded, timeout_s=ARCHIVE_S),)
+    title = REMOVE.format(node=node)
+    return (Step(node, title, archive_and_remove(), guarded, timeout_s=ARCHIVE_S, key_commands=KEY_COMMANDS),)
 
 
 def preconditions(_args: NoArgs, facts: Facts) -> dict[str, Json]:
@@ -216,112 +224,117 @@ def _incomplete_finding(node: NodeName, before: Facts, after: Facts) -> Finding:
 
 
 SUMMARY = Text(
-    en="Give the cluster {cluster} a new CA (the old one: until {until}), and a certificate of it to {count}",
-    fr="Donner au cluster {cluster} une nouvelle CA (l'ancienne : jusqu'au {until}), et un certificat d'elle à {count}",
+    en="Replace the CA of {cluster} ({count}, expiry: {until})",
+    fr="Remplacer la CA de {cluster} ({count}, expiration : {until})",
 )
 REMOVE = Text(
-    en="Archive the CA on {node} ({archives}…), compare, then remove it",
-    fr="Archiver la CA sur {node} ({archives}…), comparer, puis l'enlever",
+    en="Archive and remove the CA on {node}",
+    fr="Archiver et supprimer la CA sur {node}",
 )
 FINGERPRINTS_CHANGE = Text(
     code="cert.all-fingerprints-change",
-    en="The fingerprint of every node changes: whoever has one by heart (Proxmox Backup Server, Datacenter Manager, Terraform, other "
-    "bots, [clusters.NAME.api] of this one) must be told the new one",
-    fr="L'empreinte de chaque nœud change : qui en connaît une par cœur (Proxmox Backup Server, Datacenter Manager, Terraform, "
-    "d'autres bots, [clusters.NOM.api] de celui-ci) doit recevoir la nouvelle",
+    en="Every node's fingerprint changes. Update clients that pin one (PBS, Datacenter "
+    "Manager, Terraform, this bot's [clusters.NAME.api])",
+    fr="Toutes les empreintes changent. Mettez à jour les clients qui les épinglent (PBS, "
+    "Datacenter Manager, Terraform, [clusters.NAME.api] du bot)",
 )
-SEE_FINGERPRINTS = Text(
-    en="The report shows them, and /pve-cluster certs", fr="Le rapport les montre, et /pve-cluster certs"
-)
+SEE_FINGERPRINTS = Text(en="New fingerprints: /pve-cluster certs", fr="Nouvelles empreintes : /pve-cluster certs")
 TRUST_NEW_CA = Text(
     code="cert.ca-trust-update",
-    en="Browsers and programs that trust the old CA must be given the new one: /pve-cluster certs backup shows it",
-    fr="Les navigateurs et programmes qui font confiance à l'ancienne CA doivent recevoir la nouvelle : /pve-cluster certs backup la "
-    "montre",
+    en="Clients that trust the old CA need the new one: /pve-cluster certs backup",
+    fr="Installez la nouvelle CA sur les clients : /pve-cluster certs backup",
 )
 MIXED_CAS = Text(
     code="cert.ca-rolling-renewal",
-    en="It goes node by node; in between, nodes show certificates of two CAs. Web sessions and API calls of each break off for a moment; "
-    "guests and corosync do not notice",
-    fr="Cela va nœud par nœud ; entre-temps, les nœuds montrent des certificats de deux CA. Les sessions web et appels d'API de chacun "
-    "sont coupés un instant ; les machines et corosync ne remarquent rien",
+    en="Nodes switch to the new CA one at a time. Web sessions and API calls are briefly interrupted. Guests and "
+    "corosync are not affected",
+    fr="Les nœuds passent un par un à la nouvelle CA. Les sessions web et appels d'API sont brièvement "
+    "interrompus, sans effet sur les invités ni corosync",
 )
 OLD_CA_ARCHIVED = Text(
     code="cert.ca-archived",
-    en="The old CA stays in {archives}… of that node, with its private key: remove it there when nobody needs it",
-    fr="L'ancienne CA reste dans {archives}… de ce nœud, avec sa clé privée : supprimez-la quand plus personne n'en a besoin",
+    en="The old CA and its private key stay in {archives}… on the first node. Delete the archive when you no "
+    "longer need it",
+    fr="L'ancienne CA et sa clé privée restent dans {archives}… sur le premier nœud. Supprimez l'archive une "
+    "fois inutile",
 )
 REMAINING_VALIDITY = Text(
     code="cert.ca-still-valid",
-    en="The CA that is there would last another {days}",
-    fr="La CA présente durerait encore {days}",
+    en="The current CA expires in {days}",
+    fr="La CA actuelle expire dans {days}",
 )
 BRING_BACK = Text(
-    en="Bring it back into the ring, or take it out of the cluster: its certificate would be of a CA that is gone",
-    fr="Ramenez-le dans l'anneau, ou retirez-le du cluster : son certificat serait d'une CA disparue",
+    en="Bring the node online or remove it from the cluster",
+    fr="Remettez le nœud en ligne ou retirez-le du cluster",
 )
 NO_UNDO = Text(
-    en="There is no CA now, so there is none to go back to",
-    fr="Il n'y a pas de CA à présent, donc aucune à remettre",
+    en="There is no previous CA to restore",
+    fr="Il n'y a pas d'ancienne CA à restaurer",
 )
 UNDO = Text(
-    en="On {node}, with {archives}….tar, whose name the output has, as ARCHIVE: {back}; then /pve-cluster certs renew for each node. "
+    en="On {node} (ARCHIVE is {archives}….tar): {back}; then /pve-cluster certs renew for each node. "
     "Fingerprints change again",
-    fr="Sur {node}, avec {archives}….tar, dont la sortie a le nom, comme ARCHIVE : {back} ; puis /pve-cluster certs renew pour chaque "
-    "nœud. Les empreintes changent encore",
+    fr="Sur {node} (ARCHIVE = {archives}….tar) : {back}; puis /pve-cluster certs renew par nœud. Les empreintes "
+    "changent encore",
 )
 
 ALL_RENEWED = Text(
-    en="Every node has a certificate of the new CA, and port 8006 shows what it is to show",
-    fr="Chaque nœud a un certificat de la nouvelle CA, et le port 8006 montre ce qu'il doit montrer",
+    en="Every node has a certificate from the new CA, and port 8006 serves the expected one",
+    fr="Chaque nœud a un certificat de la nouvelle CA et le port 8006 présente celui attendu",
 )
 PARTLY_RENEWED = Text(
-    en="Not every node shows a certificate of the new CA: {nodes}",
-    fr="Tous les nœuds ne montrent pas un certificat de la nouvelle CA : {nodes}",
+    en="The switch to the new CA is incomplete on {nodes}",
+    fr="Le passage à la nouvelle CA est incomplet sur {nodes}",
 )
 NODE_STATE_UNKNOWN = Text(
-    en="{nodes} does not say which certificate it has and shows", fr="{nodes} ne dit pas quel certificat il a et montre"
+    en="Cannot verify the certificates on {nodes}", fr="Impossible de vérifier les certificats sur {nodes}"
 )
-CA_UNKNOWN = Text(en="{node} does not say what became of the CA", fr="{node} ne dit pas ce qu'est devenue la CA")
+CA_UNKNOWN = Text(en="Cannot read the state of the CA on {node}", fr="Impossible de lire l'état de la CA sur {node}")
 CA_MISSING = Text(
-    en="The CA is not whole: its files are removed, and none has been made since. What nodes show goes on being shown; nothing is signed "
-    "until there is one",
-    fr="La CA n'est pas entière : ses fichiers sont enlevés, et aucune n'a été faite depuis. Ce que les nœuds montrent reste montré ; "
-    "rien n'est signé tant qu'il n'y en a pas",
+    en="The CA was removed and no new one was created. Nodes keep serving their certificates, but none can be signed",
+    fr="La CA a été supprimée sans être recréée. Les nœuds présentent toujours leurs certificats, mais aucun ne "
+    "peut être signé",
 )
 RESTORE = Text(
-    en="To put the old one back, on {node}, with the name that the first line shows for ARCHIVE",
-    fr="Pour remettre l'ancienne, sur {node}, avec le nom que montre la première ligne pour ARCHIVE",
+    en="To restore the old CA, run this on {node}. Replace ARCHIVE with the file that the first command lists",
+    fr="Pour restaurer l'ancienne CA, lancez ceci sur {node}. Remplacez ARCHIVE par le fichier listé par la "
+    "première commande",
 )
 CA_UNCHANGED = Text(
-    en="The CA is the old one, and nothing was changed: ask again once the reason is out of the way",
-    fr="La CA est l'ancienne, et rien n'a été changé : redemandez une fois la cause écartée",
+    en="The CA is unchanged. Fix the cause and try again",
+    fr="La CA est inchangée. Corrigez la cause et réessayez",
 )
 STILL_NO_CA = Text(
-    en="There was no CA, and none has been made: ask again once the reason is out of the way",
-    fr="Il n'y avait pas de CA, et aucune n'a été faite : redemandez une fois la cause écartée",
+    en="The cluster still has no CA. Fix the cause and try again",
+    fr="Le cluster n'a toujours pas de CA. Corrigez la cause et réessayez",
 )
 DONE_DESPITE_ERROR = Text(
-    en="The step did not end as it should, but every node has a certificate of the new CA and shows what it is to show",
-    fr="L'étape ne s'est pas terminée comme prévu, mais chaque nœud a un certificat de la nouvelle CA et montre ce qu'il doit montrer",
+    en="The step did not finish cleanly, but every node has a certificate from the new CA and serves the expected one",
+    fr="L'étape s'est mal terminée, mais chaque nœud a un certificat de la nouvelle CA et présente celui attendu",
 )
 NO_ANSWER = Text(
     code="cert.renewal-unverified",
-    en="{node} does not say which certificate it has",
-    fr="{node} ne dit pas quel certificat il a",
+    en="Cannot read the certificate of {node}",
+    fr="Impossible de lire le certificat de {node}",
 )
 SIGNED_BY_OLD_CA = Text(
     code="cert.signed-by-old-ca",
-    en="{node} still has a certificate of the old CA",
+    en="{node} still has a certificate from the old CA",
     fr="{node} a encore un certificat de l'ancienne CA",
 )
 OLD_SERVED = Text(
     code="cert.renewed-not-served",
-    en="{node} has a certificate of the new CA, but port 8006 does not show it",
-    fr="{node} a un certificat de la nouvelle CA, mais le port 8006 ne le montre pas",
+    en="{node} has a certificate from the new CA, but port 8006 does not serve it",
+    fr="{node} a un certificat de la nouvelle CA, mais le port 8006 ne le présente pas",
 )
 CUSTOM_NOT_SERVED = Text(
     code="cert.custom-not-served",
-    en="{node} has a certificate of the new CA; port 8006 does not show its pveproxy-ssl.pem",
-    fr="{node} a un certificat de la nouvelle CA ; le port 8006 ne montre pas son pveproxy-ssl.pem",
+    en="{node} has a certificate from the new CA, but port 8006 does not serve its pveproxy-ssl.pem",
+    fr="{node} a un certificat de la nouvelle CA, mais le port 8006 ne présente pas son pveproxy-ssl.pem",
 )
+CUSTOM_UNCHANGED = Text(
+    code="cert.custom-kept-on-nodes",
+    en="These nodes keep serving pveproxy-ssl.pem, which this does not renew: {nodes}",
+    fr="Ces nœuds présenteront toujours pveproxy-ssl.pem, qui n'est pas renouvelé ici : {nodes}",
+)
+SAME_CA = Text(en="the CA is unchanged", fr="la CA est inchangée")

@@ -104,12 +104,12 @@ def format_date(at_us: int) -> str:
 
 
 ALL_GOOD = Text(
-    en="All certificates are in order; the first ends in {days} ({nodes})",
-    fr="Tous les certificats sont en ordre ; le premier expire dans {days} ({nodes})",
+    en="All certificates are valid; the first expires in {days} ({nodes})",
+    fr="Tous les certificats sont valides ; le premier expire dans {days} ({nodes})",
 )
 NOT_ALL_GOOD = Text(
-    en="Not all certificates are in order; the first ends in {days} ({nodes})",
-    fr="Tous les certificats ne sont pas en ordre ; le premier expire dans {days} ({nodes})",
+    en="Certificates need attention; the first expires in {days} ({nodes})",
+    fr="Des certificats sont à vérifier ; le premier expire dans {days} ({nodes})",
 )
 NOT_CHECKED = Text(en="Certificates not checked on {nodes}", fr="Certificats non vérifiés sur {nodes}")
 NOT_MOUNTED = Text(
@@ -119,17 +119,18 @@ NOT_MOUNTED = Text(
 )
 CHECK_PMXCFS = Text(en="On {node}: systemctl status pve-cluster", fr="Sur {node} : systemctl status pve-cluster")
 NO_NODE_ANSWERED = Text(
-    en="The certificates are unknown: no node answered", fr="Certificats inconnus : aucun nœud n'a répondu"
+    en="Cannot read the certificates: no node responded",
+    fr="Impossible de lire les certificats : aucun nœud n'a répondu",
 )
 NODE = Text(en="Node", fr="Nœud")
 FILE = Text(en="File", fr="Fichier")
 ISSUER = Text(en="Issuer", fr="Émetteur")
-UNTIL = Text(en="Until (UTC)", fr="Jusqu'au (UTC)")
+UNTIL = Text(en="Expires (UTC)", fr="Expiration (UTC)")
 DAYS = Text(en="Days left", fr="Jours restants")
 PVEPROXY = Text(en="pveproxy", fr="pveproxy")
-SERVED = Text(en="shows this one", fr="montre celui-ci")
+SERVED = Text(en="served", fr="présenté")
 FINGERPRINT = Text(en="SHA-256 fingerprint", fr="Empreinte SHA-256")
 JOIN_FINGERPRINTS = Text(
-    en="What pvecm add --fingerprint needs, by the node that is joined",
-    fr="Ce que demande pvecm add --fingerprint, selon le nœud rejoint",
+    en="Fingerprints for pvecm add --fingerprint, by existing member",
+    fr="Empreintes pour pvecm add --fingerprint, par membre existant",
 )

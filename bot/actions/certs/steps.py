@@ -42,11 +42,11 @@ def reload(node: NodeName) -> Step:
 
 
 UPDATE = Text(
-    en="Write the node files of {node} anew and merge SSH keys; certificates stay as they are",
-    fr="Réécrire les fichiers du nœud {node} et fusionner les clés SSH ; les certificats restent tels quels",
+    en="Refresh node files and merge SSH keys on {node}",
+    fr="Actualiser les fichiers et fusionner les clés SSH sur {node}",
 )
 RENEW = Text(
-    en="Sign a new pve-ssl.pem for {node}, with the key it has",
-    fr="Signer un nouveau pve-ssl.pem pour {node}, avec sa clé actuelle",
+    en="Renew pve-ssl.pem on {node} (same key)",
+    fr="Renouveler pve-ssl.pem sur {node} (même clé)",
 )
-RELOAD = Text(en="Let pveproxy of {node} show it", fr="Faire montrer celui-ci par pveproxy de {node}")
+RELOAD = Text(en="Reload pveproxy on {node}", fr="Recharger pveproxy sur {node}")

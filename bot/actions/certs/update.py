@@ -160,18 +160,18 @@ def _certificate_note(node: NodeName, before: Facts, after: Facts) -> Finding:
 
 
 SUMMARY = Text(
-    en="Run `pvecm updatecerts` on {count}, one after the other: {nodes}",
-    fr="Exécuter `pvecm updatecerts` sur {count}, l'un après l'autre : {nodes}",
+    en="Run `pvecm updatecerts` on {count}: {nodes}",
+    fr="Lancer `pvecm updatecerts` sur {count} : {nodes}",
 )
 RUNS_PER_NODE = Text(
     code="cert.update-per-node",
-    en="`pvecm updatecerts` works on the node where it runs and on no other: so it runs on {nodes}",
-    fr="`pvecm updatecerts` n'agit que sur le nœud où il s'exécute : il s'exécute donc sur {nodes}",
+    en="`pvecm updatecerts` only affects the local node, so it runs on {nodes}",
+    fr="`pvecm updatecerts` n'agit que sur le nœud local et sera donc lancé sur {nodes}",
 )
 KEEPS_CERTIFICATES = Text(
     code="cert.update-keeps-existing",
-    en="Without --force it changes no certificate that is there, not even an expired one",
-    fr="Sans --force il ne change aucun certificat présent, même expiré",
+    en="Without --force, existing certificates are kept, even expired ones",
+    fr="Sans --force, les certificats existants sont conservés, même expirés",
 )
 RENEW = Text(
     en="To renew one: /pve-cluster certs renew --node {node}",
@@ -179,24 +179,24 @@ RENEW = Text(
 )
 CREATES_CERTIFICATE = Text(
     code="cert.update-creates-missing",
-    en="{node} has no pve-ssl.pem: it gets one, and its pveproxy is reloaded to show it",
-    fr="{node} n'a pas de pve-ssl.pem : il en reçoit un, et son pveproxy est rechargé pour le montrer",
+    en="{node} has no pve-ssl.pem. This creates one and reloads pveproxy",
+    fr="{node} n'a pas de pve-ssl.pem. Il sera créé et pveproxy sera rechargé",
 )
 UNDO = Text(
-    en="There is nothing to undo: missing files are made, keys are added to the lists, nothing is taken away",
-    fr="Il n'y a rien à annuler : les fichiers manquants sont créés, des clés ajoutées aux listes, rien n'est enlevé",
+    en="Nothing to undo: this only adds missing files and keys",
+    fr="Rien à annuler : seuls les fichiers et clés manquants sont ajoutés",
 )
-DONE = Text(en="The files were written anew on {nodes}", fr="Les fichiers ont été réécrits sur {nodes}")
-NOT_DONE = Text(en="The files were not written anew on {nodes}", fr="Les fichiers n'ont pas été réécrits sur {nodes}")
+DONE = Text(en="Node files were refreshed on {nodes}", fr="Les fichiers ont été actualisés sur {nodes}")
+NOT_DONE = Text(en="Node files were not refreshed on {nodes}", fr="Les fichiers n'ont pas été actualisés sur {nodes}")
 NOT_SERVED = Text(
     code="cert.update-not-served",
-    en="The files were written anew, but port 8006 of {nodes} does not show the certificate that was made",
-    fr="Les fichiers ont été réécrits, mais le port 8006 de {nodes} ne montre pas le certificat qui a été fait",
+    en="Node files were refreshed, but port 8006 on {nodes} does not serve the new certificate",
+    fr="Les fichiers ont été actualisés, mais le port 8006 de {nodes} ne présente pas le nouveau certificat",
 )
 NODE_STATE_UNKNOWN = Text(
     code="cert.update-unverified",
-    en="{nodes} does not say whether the files were written anew",
-    fr="{nodes} ne dit pas si les fichiers ont été réécrits",
+    en="Cannot verify the node files on {nodes}",
+    fr="Impossible de vérifier les fichiers sur {nodes}",
 )
 UNCHANGED = Text(code="cert.unchanged", en="{node} keeps its certificate", fr="{node} garde son certificat")
 CHANGED = Text(
@@ -205,14 +205,14 @@ CHANGED = Text(
     fr="{node} a un nouveau certificat : {fingerprint}",
 )
 NONE_DONE = Text(
-    en="{rest} is not done: ask again once the reason is out of the way",
-    fr="{rest} n'est pas fait : redemandez une fois la cause écartée",
+    en="Not updated: {rest}. Fix the cause and try again",
+    fr="Non mis à jour : {rest}. Corrigez la cause et réessayez",
 )
 PARTLY_DONE = Text(
-    en="{done} is done, {rest} is not: ask again for what is left",
-    fr="{done} est fait, {rest} ne l'est pas : redemandez pour le reste",
+    en="Updated: {done}. Try again for {rest}",
+    fr="Mis à jour : {done}. Réessayez pour {rest}",
 )
 DONE_DESPITE_ERROR = Text(
-    en="The step did not end as it should, but the files were written anew on {nodes}",
-    fr="L'étape ne s'est pas terminée comme prévu, mais les fichiers ont été réécrits sur {nodes}",
+    en="The step did not finish cleanly, but node files were refreshed on {nodes}",
+    fr="L'étape s'est mal terminée, mais les fichiers ont été actualisés sur {nodes}",
 )

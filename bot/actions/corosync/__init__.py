@@ -19,8 +19,8 @@ from bot.core.i18n import Text
 SHOW = Subcommand(
     name="show",
     summary=Text(
-        en="Show the file, the timeouts in force, and nodes whose copy differs",
-        fr="Afficher le fichier, les délais en vigueur et les nœuds dont la copie diffère",
+        en="Show corosync.conf, effective timeouts and differing copies",
+        fr="Afficher corosync.conf, les délais et les copies divergentes",
     ),
     args=NoArgs,
     facts=show.Facts,
@@ -29,8 +29,8 @@ SHOW = Subcommand(
 LINT = Subcommand(
     name="lint",
     summary=Text(
-        en="Find what is wrong with the file, beyond what corosync checks",
-        fr="Trouver ce qui ne va pas dans le fichier, au-delà de ce que corosync vérifie",
+        en="Check corosync.conf for mistakes",
+        fr="Rechercher les erreurs dans corosync.conf",
     ),
     args=NoArgs,
     facts=report.LintFacts,
@@ -39,8 +39,8 @@ LINT = Subcommand(
 LOG = Subcommand(
     name="log",
     summary=Text(
-        en="Show the last lines of corosync's log, explained",
-        fr="Afficher et expliquer les dernières lignes du journal de corosync",
+        en="Show and explain the recent corosync log",
+        fr="Afficher et expliquer le journal récent de corosync",
     ),
     args=corosync_log.Args,
     facts=corosync_log.Facts,
@@ -61,8 +61,8 @@ CHANGE = Change(
 SET = Subcommand(
     name="set",
     summary=Text(
-        en="Change settings of the file on all nodes at once, and go back if it does not hold; needs approval",
-        fr="Changer des réglages du fichier sur tous les nœuds, et revenir s'il ne tient pas ; demande approbation",
+        en="Change settings on all nodes, with automatic rollback",
+        fr="Modifier des paramètres, avec retour arrière automatique",
     ),
     args=conf_change.SetArgs,
     facts=ConfUpdateFacts,
@@ -73,8 +73,8 @@ SET = Subcommand(
 EDIT = Subcommand(
     name="edit",
     summary=Text(
-        en="Open the whole file in a form, where Slack asks; what is sent goes the way of `set`",
-        fr="Ouvrir tout le fichier dans un formulaire, depuis Slack ; l'envoi suit le chemin de `set`",
+        en="Edit corosync.conf in a Slack form",
+        fr="Modifier corosync.conf dans un formulaire Slack",
     ),
     args=NoArgs,
     facts=edit.Facts,
@@ -83,8 +83,8 @@ EDIT = Subcommand(
 REPLACE = Subcommand(
     name="replace",
     summary=Text(
-        en="What the form of `edit` sends: the whole new file, as one word; needs approval",
-        fr="Ce que le formulaire de `edit` envoie : tout le nouveau fichier, en un mot ; demande approbation",
+        en="Replace corosync.conf (submitted by `edit`)",
+        fr="Remplacer corosync.conf (envoyé par `edit`)",
     ),
     args=conf_change.ReplaceArgs,
     facts=ConfUpdateFacts,
@@ -95,8 +95,8 @@ REPLACE = Subcommand(
 RELOAD = Subcommand(
     name="reload",
     summary=Text(
-        en="Have every node load the file that lies there, as `corosync-cfgtool -R` does; needs approval",
-        fr="Faire charger par chaque nœud le fichier qui y est, comme `corosync-cfgtool -R` ; demande approbation",
+        en="Reload corosync.conf on all nodes",
+        fr="Recharger corosync.conf sur tous les nœuds",
     ),
     args=NoArgs,
     facts=reload.Facts,
@@ -114,50 +114,35 @@ RELOAD = Subcommand(
     ),
 )
 HELP = Text(
-    en="`show` reads /etc/pve/corosync.conf and /etc/corosync/corosync.conf on every node, and asks the running corosync "
-    "(`corosync-cmapctl`) what it really uses. The default token is 3000 ms since corosync 3.1, not 1000, plus a "
-    "coefficient of 650 ms (125 in clusters made since pve-cluster 9.1) for each node from the third on.\n"
-    "`lint` reads the same files: `corosync -t` accepts far too much, so it is not relied upon. There is no "
-    "`corosync-cfgtool -c`. `log` reads `journalctl -u corosync`.\n"
-    "Beware: saving /etc/pve/corosync.conf applies it at once on all nodes, even if it is wrong; each change needs a "
-    "greater config_version; a restart of corosync is rarely needed. Change the token only, leave out `consensus` "
-    "(1.2 × the effective token by itself), and do not copy `join`, `max_messages` or retransmits from old examples. "
-    "`corosync-cfgtool -R` does not show rings: it reloads the file on the whole cluster.\n"
-    "`set` tries the new file with corosync on every node, puts it in place under pvecm's own lock with the next version, looks "
-    "whether it holds, and goes back by itself if not. Approvers see the diff and the effective timeouts. HA is disarmed around it where pve-ha-manager can (5.1.3). What holds "
-    "only from the next start of corosync on is written with `--at-restart`. `edit` opens the whole file in a form of Slack's "
-    "(3000 characters), and sends it the same way.\n"
-    "`reload` is `corosync-cfgtool -R`, once all nodes are there with one file that corosync and the lint take: for a node that did not "
-    "load it, and for the timers of the links.\n"
-    "`restart` takes one node after the other: each begins only while all are in the ring and the others keep the quorum without it, "
-    "and ends when it is back and its /etc/pve takes writes; `--node` takes one only. `stop` and `start` are for one node: `stop` is "
-    "refused where the others would lose the quorum or HA has services there, for a node with HA and without corosync resets itself "
-    "after 60 s. Guests go on in all three.",
-    fr="`show` lit /etc/pve/corosync.conf et /etc/corosync/corosync.conf sur chaque nœud, et demande au corosync en marche "
-    "(`corosync-cmapctl`) ce qu'il utilise vraiment. Le token par défaut est de 3000 ms depuis corosync 3.1, pas 1000, "
-    "plus un coefficient de 650 ms (125 dans les clusters créés depuis pve-cluster 9.1) par nœud à partir du troisième.\n"
-    "`lint` lit les mêmes fichiers : `corosync -t` accepte beaucoup trop, on ne s'y fie pas. `corosync-cfgtool -c` "
-    "n'existe pas. `log` lit `journalctl -u corosync`.\n"
-    "Attention : enregistrer /etc/pve/corosync.conf l'applique aussitôt sur tous les nœuds, même faux ; chaque "
-    "modification demande un config_version plus grand ; redémarrer corosync est rarement nécessaire. Ne changez que le "
-    "token, n'écrivez pas `consensus` (1,2 × le token effectif, de lui-même), et ne recopiez pas `join`, `max_messages` "
-    "ni les retransmissions d'anciens exemples. `corosync-cfgtool -R` ne montre pas les anneaux : il recharge le fichier "
-    "sur tout le cluster.\n"
-    "`set` essaie le nouveau fichier avec corosync sur chaque nœud, le met en place sous le verrou même de pvecm avec la version "
-    "suivante, regarde s'il tient, et revient de lui-même sinon. Les approbateurs voient le diff et les délais effectifs. La HA est désarmée le temps du changement là où pve-ha-manager le "
-    "permet (5.1.3). Ce qui ne vaut qu'au prochain démarrage de corosync s'écrit avec `--at-restart`. `edit` ouvre tout le "
-    "fichier dans un formulaire de Slack (3000 caractères), et l'envoie par le même chemin.\n"
-    "`reload` est `corosync-cfgtool -R`, quand tous les nœuds sont là avec un même fichier que corosync et le lint acceptent : pour un "
-    "nœud qui ne l'a pas chargé, et pour les minuteries des liens.\n"
-    "`restart` prend un nœud après l'autre : chacun ne commence que si tous sont dans l'anneau et que les autres gardent le quorum sans "
-    "lui, et finit quand il est revenu et que son /etc/pve accepte les écritures ; `--node` n'en prend qu'un. `stop` et `start` valent "
-    "pour un nœud : `stop` est refusé si les autres perdraient le quorum ou si la HA y a des services, car un nœud avec HA et sans "
-    "corosync se réinitialise après 60 s. Les machines continuent dans les trois cas.",
+    en="`show` compares /etc/pve/corosync.conf, /etc/corosync/corosync.conf and the running config on every "
+    "node. `lint` finds mistakes that `corosync -t` accepts. There is no `corosync-cfgtool -c`.\n"
+    "`set` and `edit` (up to 3000 characters) test the new file on every node, apply it and roll back if "
+    "verification fails. HA is disarmed meanwhile (pve-ha-manager 5.1.3 or later). Settings that need a "
+    "restart require `--at-restart`. A manual edit needs a higher config_version and applies to all nodes at "
+    "once, even if it is wrong.\n"
+    "To tune timeouts, change only `token`. It defaults to 3000 ms since corosync 3.1, plus 650 ms per node "
+    "from the third (125 ms in clusters created since pve-cluster 9.1). `consensus` follows at 1.2 × that. Do "
+    "not copy `join`, `max_messages` or retransmit values from old examples.\n"
+    "`reload` runs `corosync-cfgtool -R`, which affects the whole cluster. `restart` is rarely needed; it "
+    "takes one node at a time and keeps quorum. `stop` is refused if quorum would be lost or the node has HA "
+    "resources, because it would be fenced after 60 s. Guests keep running.",
+    fr="`show` compare /etc/pve/corosync.conf, /etc/corosync/corosync.conf et la configuration active de chaque "
+    "nœud. `lint` trouve les erreurs que `corosync -t` accepte. `corosync-cfgtool -c` n'existe pas.\n"
+    "`set` et `edit` (3000 caractères au plus) testent le fichier sur chaque nœud, l'appliquent et reviennent "
+    "en arrière si la vérification échoue. La HA est désarmée entre-temps (pve-ha-manager 5.1.3 ou "
+    "ultérieur). Les paramètres exigeant un redémarrage demandent `--at-restart`. Une modification manuelle "
+    "exige un config_version supérieur et s'applique aussitôt partout, même erronée.\n"
+    "Pour régler les délais, ne modifiez que `token` : 3000 ms par défaut depuis corosync 3.1, plus 650 ms "
+    "par nœud à partir du troisième (125 ms pour les clusters créés depuis pve-cluster 9.1). `consensus` vaut "
+    "1,2 × ce total. Ne reprenez pas `join`, `max_messages` ni les retransmissions d'anciens exemples.\n"
+    "`reload` exécute `corosync-cfgtool -R`, qui agit sur tout le cluster. `restart`, rarement nécessaire, "
+    "traite un nœud à la fois en conservant le quorum. `stop` est refusé s'il fait perdre le quorum ou si le "
+    "nœud a des ressources HA (fencing après 60 s). Les invités restent en marche.",
 )
 
 ACTION = Action(
     name="corosync",
-    summary=Text(en="corosync's file, timeouts and log", fr="Le fichier, les délais et le journal de corosync"),
+    summary=Text(en="corosync config, log and service", fr="Configuration, journal et service corosync"),
     verbs=(SHOW, LINT, LOG, SET, EDIT, REPLACE, RELOAD, *service.SUBCOMMANDS),
     help=HELP,
 )

@@ -185,7 +185,7 @@ def check(args: ConfChangeArgs, facts: ConfUpdateFacts) -> list[Finding]:
         *objected,
         *update.findings(),
         *_check_keys(args, keys),
-        *(_notes(update) if update.ring and not update.parse_error else ()),
+        *(_notes(args, update) if update.ring and not update.parse_error else ()),
     ]
 
 
@@ -205,8 +205,9 @@ def _check_keys(args: ConfChangeArgs, keys: list[KeyPath]) -> Iterator[Finding]:
             )
 
 
-def _notes(update: ConfUpdate) -> Iterator[Finding]:
-    yield update.diff_finding
+def _notes(args: ConfChangeArgs, update: ConfUpdate) -> Iterator[Finding]:
+    # Only the diff says what an edited file changes, and cards may omit notes.
+    yield replace(update.diff_finding, level=Severity.WARNING) if isinstance(args, ReplaceArgs) else update.diff_finding
     old, new = update.conf.timeouts, update.candidate.timeouts
     if old != new:
         values = {"token": old.effective_token_ms, "consensus": old.consensus_ms}
@@ -267,54 +268,55 @@ def _timeout_cell(facts: ConfUpdateFacts, node: NodeName, key: str) -> str:
 
 IMMUTABLE_KEY = Text(
     code="conf.immutable-key",
-    en="{key} holds from the start of corosync on: nodes with the old and with the new value do not talk to each other",
-    fr="{key} vaut dès le démarrage de corosync : des nœuds avec l'ancienne et la nouvelle valeur ne se parlent pas",
+    en="{key} cannot be changed on a running cluster: nodes with different values cannot communicate",
+    fr="{key} ne peut pas être modifié à chaud : des nœuds aux valeurs différentes ne communiquent pas",
 )
 MEMBERSHIP_KEY = Text(
     code="conf.managed-key",
-    en="{key} is not set by hand: it says who is in the cluster, and whose vote counts",
-    fr="{key} ne se règle pas à la main : il dit qui est dans le cluster, et quelles voix comptent",
+    en="{key} cannot be set directly because it controls membership or votes",
+    fr="{key} ne peut pas être modifié directement, car il détermine les membres ou les voix",
 )
 NEEDS_RESTART = Text(
     code="conf.restart-required",
-    en="{key} holds only from the next start of corosync on: written now, it changes nothing yet",
-    fr="{key} ne vaut qu'au prochain démarrage de corosync : écrit maintenant, il ne change encore rien",
+    en="{key} has no effect until corosync restarts",
+    fr="{key} reste sans effet jusqu'au redémarrage de corosync",
 )
 STALE = Text(
     code="conf.edit-stale",
-    en="Somebody changed the file after this form was opened, and that would be lost: /pve-cluster corosync edit opens it anew",
-    fr="Quelqu'un a changé le fichier après l'ouverture du formulaire, et ce serait perdu : /pve-cluster corosync edit le rouvre",
+    en="corosync.conf changed after this form was opened. To avoid overwriting that change, start again: "
+    "/pve-cluster corosync edit",
+    fr="corosync.conf a changé depuis l'ouverture du formulaire. Pour ne pas écraser cette modification, "
+    "recommencez : /pve-cluster corosync edit",
 )
 
-SET_SUMMARY = Text(en="Set {settings} in corosync.conf", fr="Régler {settings} dans corosync.conf")
+SET_SUMMARY = Text(en="Set {settings} in corosync.conf", fr="Définir {settings} dans corosync.conf")
 
 REPLACE_SUMMARY = Text(
-    en="Replace corosync.conf by the edited one", fr="Remplacer corosync.conf par le fichier modifié"
+    en="Replace corosync.conf with the edited file", fr="Remplacer corosync.conf par le fichier modifié"
 )
 
-SUMMARY = Text(en="{what}, of the cluster {cluster}", fr="{what}, du cluster {cluster}")
+SUMMARY = Text(en="{what} (cluster {cluster})", fr="{what} (cluster {cluster})")
 SWAP = Text(
-    en="Put the new file in the place of the old one on all nodes, and go back by itself if it does not hold",
-    fr="Mettre le nouveau fichier à la place de l'ancien sur tous les nœuds, et revenir de soi-même s'il ne tient pas",
+    en="Apply the new corosync.conf to all nodes, with automatic rollback",
+    fr="Appliquer le nouveau corosync.conf à tous les nœuds, avec retour arrière automatique",
 )
 UNDO = Text(
-    en="/pve-cluster {back}; the whole old file is in {backups}… on the node that the output names",
-    fr="/pve-cluster {back} ; tout l'ancien fichier est dans {backups}… sur le nœud que la sortie nomme",
+    en="/pve-cluster {back}; the step saves a backup on its node as {backups}…",
+    fr="/pve-cluster {back} ; l'étape crée une sauvegarde sur son nœud : {backups}…",
 )
 UNDO_BY_HAND = Text(
-    en="/pve-cluster corosync edit, where the lines that came are taken out and the others put back; the whole old file is in {backups}… "
-    "on the node that the output names",
-    fr="/pve-cluster corosync edit, en ôtant les lignes ajoutées et en remettant les autres ; tout l'ancien fichier est dans {backups}… "
-    "sur le nœud que la sortie nomme",
+    en="Revert the diff with /pve-cluster corosync edit; the step saves a backup on its node as {backups}…",
+    fr="Annulez les modifications avec /pve-cluster corosync edit ; l'étape crée une sauvegarde sur son nœud : "
+    "{backups}…",
 )
 
 USE_OTHER_COMMANDS = Text(
-    en="Nodes: create, join and remove. Links and the QDevice have actions of their own",
-    fr="Les nœuds : create, join et remove. Les liens et le QDevice ont leurs propres actions",
+    en="Use create, join, remove, links or qdevice instead",
+    fr="Utilisez plutôt create, join, remove, links ou qdevice",
 )
 USE_AT_RESTART = Text(
-    en="To write it all the same, for the next restart of corosync: --at-restart",
-    fr="Pour l'écrire quand même, en vue du prochain redémarrage de corosync : --at-restart",
+    en="To save it for the next restart, add --at-restart",
+    fr="Pour l'enregistrer en vue du prochain redémarrage, ajoutez --at-restart",
 )
 NOT_LIVE = Text(
     code="conf.applies-at-restart",
@@ -327,24 +329,28 @@ RESTART = Text(
 )
 TIMEOUTS = Text(
     code="conf.timeouts-change",
-    en="In force: token {token} → {new_token} ms, consensus {consensus} → {new_consensus} ms",
-    fr="En vigueur : token {token} → {new_token} ms, consensus {consensus} → {new_consensus} ms",
+    en="Effective timeouts: token {token} → {new_token} ms, consensus {consensus} → {new_consensus} ms",
+    fr="Délais effectifs : token {token} → {new_token} ms, consensus {consensus} → {new_consensus} ms",
 )
 RELOADS_TWICE = Text(
     code="conf.reloaded-twice",
-    en="It is loaded twice: before corosync 3.1.10-pve1 the timers of the links go on by the old token until a second reload: {nodes}",
-    fr="Il est chargé deux fois : avant corosync 3.1.10-pve1, les minuteries des liens suivent l'ancien token jusqu'à un second rechargement : {nodes}",
+    en="The config is reloaded twice, because corosync before 3.1.10-pve1 updates link timers only on the second "
+    "reload: {nodes}",
+    fr="La configuration est rechargée deux fois, car avant 3.1.10-pve1 corosync n'actualise les délais des "
+    "liens qu'au second rechargement : {nodes}",
 )
 
 RELOAD = verbatim("/pve-cluster corosync reload")
 LATE_TIMERS = Text(
     code="conf.link-timers-outdated",
-    en="{node} takes link {link} for down after {ping} ms only, by an older token: a member would be lost before another link carries",
-    fr="{node} ne tient le lien {link} pour coupé qu'après {ping} ms, d'après un ancien token : un membre serait perdu avant qu'un autre lien porte",
+    en="{node} has outdated timers and needs {ping} ms to detect a failure of link {link}. A member would drop "
+    "out before failover.",
+    fr="{node} a des délais obsolètes et met {ping} ms à détecter une panne du lien {link}. Un membre serait "
+    "perdu avant la bascule.",
 )
 SHOW = verbatim("/pve-cluster corosync show")
 NODE = Text(en="Node", fr="Nœud")
-LOADED_VERSION = Text(en="Runs version", fr="Version utilisée")
+LOADED_VERSION = Text(en="Loaded version", fr="Version chargée")
 TOKEN = verbatim("Token (ms)")
 CONSENSUS = verbatim("Consensus (ms)")
 QUORATE = Text(en="Quorum", fr="Quorum")

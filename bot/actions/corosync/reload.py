@@ -15,7 +15,7 @@ from bot.cluster.changes.conf_outcome import STATE_UNKNOWN, UpdateOutcome
 from bot.cluster.changes.conf_refusals import (
     NO_CLUSTER,
 )
-from bot.cluster.changes.conf_reload import TIMEOUT_S, ReloadScript
+from bot.cluster.changes.conf_reload import RELOAD_COMMAND, TIMEOUT_S, ReloadScript
 from bot.cluster.changes.conf_swap import IN_FORCE
 from bot.cluster.changes.conf_update import UNREADABLE, ConfUpdate
 from bot.cluster.conf.files import config_version
@@ -27,6 +27,7 @@ from bot.cluster.host.identity import CONF
 from bot.cluster.quorum.votes import as_votes, predict_reload
 from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text, verbatim
+from bot.core.preconditions import precondition
 
 SHARED_CONF = "/etc/pve/corosync.conf"
 # A stale lock from a crashed change remains until it is taken over, and must not block a reload.
@@ -57,8 +58,10 @@ def plan(_args: NoArgs, facts: Facts) -> tuple[Step, ...]:
         for path in (CONF, SHARED_CONF)
         for line in guards.require_conf(update.conf.name, update.conf.version, path)
     ]
-    lines = guards.build_guard(guards.require_hostname(node), *files, *guards.require_ring(view), _NOT_LOCKED)
-    return (Step(node, LOAD, argv, lines, timeout_s=TIMEOUT_S, marker=IN_FORCE),)
+    lines = guards.build_guard(
+        guards.require_hostname(node), *files, *guards.require_ring(view), precondition(UNLOCKED, _NOT_LOCKED)
+    )
+    return (Step(node, LOAD, argv, lines, timeout_s=TIMEOUT_S, marker=IN_FORCE, key_commands=(RELOAD_COMMAND,)),)
 
 
 def preconditions(_args: NoArgs, facts: Facts) -> dict[str, Json]:
@@ -180,68 +183,73 @@ def _build_report(outcome: UpdateOutcome, level: Severity, headline: Text) -> Re
 
 LINT_ERROR = Text(
     code="corosync.reload-conf-invalid",
-    en="The file is broken, and every node would load it: {rule}, {what}",
-    fr="Le fichier est cassé, et chaque nœud le chargerait : {rule}, {what}",
+    en="Every node would load an invalid corosync.conf: {rule}, {what}",
+    fr="Tous les nœuds chargeraient un corosync.conf invalide : {rule}, {what}",
 )
 CONF_REJECTED = Text(
     code="corosync.reload-conf-rejected",
-    en="corosync on {node} refuses the file that lies there: {why}",
-    fr="corosync sur {node} refuse le fichier qui y est : {why}",
+    en="corosync on {node} rejects the current corosync.conf: {why}",
+    fr="corosync sur {node} rejette le corosync.conf actuel : {why}",
 )
 CONF_OUTDATED = Text(
     code="corosync.reload-conf-outdated",
-    en="{node} runs version {loaded}, and its file is older: version {version}",
-    fr="{node} utilise la version {loaded}, et son fichier est plus ancien : version {version}",
+    en="{node} runs config version {loaded}, but its file is older (version {version})",
+    fr="{node} utilise la version {loaded} de la configuration, mais son fichier est plus ancien (version {version})",
 )
 NOT_KNOWN = Text(
     code="corosync.reload-conf-untested",
-    en="{node} does not say whether its file would do: {why}",
-    fr="{node} ne dit pas si son fichier conviendrait : {why}",
+    en="Cannot test corosync.conf on {node}: {why}",
+    fr="Impossible de tester corosync.conf sur {node} : {why}",
 )
 SUMMARY = Text(
-    en="Have every node of {cluster} load version {version} of corosync.conf",
-    fr="Faire charger la version {version} de corosync.conf par chaque nœud de {cluster}",
+    en="Reload corosync.conf version {version} on all nodes of {cluster}",
+    fr="Recharger la version {version} de corosync.conf sur tous les nœuds de {cluster}",
 )
 LOAD = Text(
-    en="Have the corosync of every node load the file that lies there, and wait until it is in force here",
-    fr="Faire charger par le corosync de chaque nœud le fichier qui y est, et attendre qu'il soit en vigueur ici",
+    en="Reload corosync.conf on all nodes and verify it on this node",
+    fr="Recharger corosync.conf sur tous les nœuds et le vérifier sur ce nœud",
 )
 UNDO = Text(
-    en="Nothing is written, so nothing is undone: to go back, change the file: /pve-cluster corosync set",
-    fr="Rien n'est écrit, donc rien ne s'annule : pour revenir, changez le fichier : /pve-cluster corosync set",
+    en="No file is changed. To revert a setting: /pve-cluster corosync set",
+    fr="Aucun fichier n'est modifié. Pour rétablir un paramètre : /pve-cluster corosync set",
 )
 
 BUMP = Text(
-    en="Bring the file that is in force back, with a greater config_version: /pve-cluster corosync edit",
-    fr="Remettez le fichier en vigueur, avec un config_version plus grand : /pve-cluster corosync edit",
+    en="Restore the running config with a higher config_version: /pve-cluster corosync edit",
+    fr="Rétablissez la configuration active avec un config_version supérieur : /pve-cluster corosync edit",
 )
 NODES_BEHIND = Text(
     code="corosync.reload-pending",
-    en="Version {version} is new to {nodes}",
-    fr="La version {version} est nouvelle pour {nodes}",
+    en="Version {version} is not yet loaded on {nodes}",
+    fr="La version {version} n'est pas encore chargée sur {nodes}",
 )
 NOTHING_NEW = Text(
     code="corosync.reload-no-change",
-    en="Version {version} is in force everywhere already: loaded again, only timers and votes are reckoned anew",
-    fr="La version {version} est déjà en vigueur partout : rechargée, seuls les minuteries et les votes sont recalculés",
+    en="Version {version} is already loaded on all nodes, so a reload only recalculates timers and votes",
+    fr="La version {version} est déjà chargée partout : seuls les délais et les voix seront recalculés",
 )
 NOT_A_LINK_CHECK = Text(
     code="corosync.reload-cluster-wide",
-    en="This is `corosync-cfgtool -R`, on the whole cluster at once; it shows no rings",
-    fr="C'est `corosync-cfgtool -R`, sur tout le cluster d'un coup ; cela ne montre pas les anneaux",
+    en="`corosync-cfgtool -R` reloads the whole cluster; it does not show link status",
+    fr="`corosync-cfgtool -R` recharge tout le cluster ; il n'affiche pas l'état des liens",
 )
-LINKS = Text(en="To look at the links: /pve-cluster links status", fr="Pour voir les liens : /pve-cluster links status")
+LINKS = Text(
+    en="To check the links: /pve-cluster links status", fr="Pour vérifier les liens : /pve-cluster links status"
+)
 
 LOG = verbatim("/pve-cluster corosync log")
 LOADED_EVERYWHERE = Text(
-    en="Version {version} of corosync.conf is in force on all nodes; that it was loaded anew only the output of the step says",
-    fr="La version {version} de corosync.conf est en vigueur sur tous les nœuds ; qu'elle a été rechargée, seule la sortie de l'étape le dit",
+    en="Version {version} of corosync.conf is loaded on all nodes; check the step output to confirm the reload",
+    fr="La version {version} de corosync.conf est chargée sur tous les nœuds ; confirmez le rechargement dans la "
+    "sortie de l'étape",
 )
 STILL_BEHIND = Text(
-    en="The step did not end as it should, and not every node runs version {version} of its file; no file was changed",
-    fr="L'étape ne s'est pas terminée comme prévu, et tous les nœuds n'utilisent pas la version {version} de leur fichier ; aucun fichier n'a été changé",
+    en="The step failed and some nodes have not loaded version {version}; no file was changed",
+    fr="L'étape a échoué et certains nœuds n'ont pas chargé la version {version} ; aucun fichier n'a été modifié",
 )
 DONE_DESPITE_ERROR = Text(
-    en="The step did not end as it should, but every node runs version {version}, that of its file",
-    fr="L'étape ne s'est pas terminée comme prévu, mais chaque nœud utilise la version {version}, celle de son fichier",
+    en="The step failed, but every node runs version {version}, which matches its file",
+    fr="L'étape a échoué, mais chaque nœud utilise la version {version}, conforme à son fichier",
 )
+
+UNLOCKED = Text(en="corosync.conf is not locked", fr="corosync.conf n'est pas verrouillé")

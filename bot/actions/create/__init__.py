@@ -13,8 +13,8 @@ from bot.core.action import Action, Change, Subcommand
 from bot.core.i18n import Text
 
 SUMMARY = Text(
-    en="Create a cluster on its first node; needs approval",
-    fr="Créer un cluster sur son premier nœud ; demande approbation",
+    en="Create a cluster on its first node",
+    fr="Créer un cluster sur son premier nœud",
 )
 ACTION = Action(
     name="create",
@@ -40,15 +40,24 @@ ACTION = Action(
         ),
     ),
     help=Text(
-        en="Runs `pvecm create` on a host that stands alone: its guests stay. The name can never be changed. A link is an address "
-        "of that host, `IP` or `IP,priority=N`: the higher priority carries the traffic (pvecm's own help says the opposite), of "
-        "equal ones the lowest number, so the dedicated network comes first. Without links, link 0 is the address of the host's "
-        "name. The other nodes in config.toml are looked at as future members: MTU, latency (5 ms is the limit), TCP 22 and 8006; "
-        "UDP 5405-5412 cannot be seen before. pvecm checks no address and exits with 0 when it fails: what counts is what is seen.",
-        fr="Lance `pvecm create` sur un hôte autonome : ses machines restent. Le nom ne peut plus changer. Un lien est une adresse "
-        "de cet hôte, `IP` ou `IP,priority=N` : la priorité plus haute porte le trafic (l'aide de pvecm dit le contraire), à "
-        "égalité le numéro le plus bas, donc le réseau dédié d'abord. Sans liens, le lien 0 est l'adresse du nom de l'hôte. Les "
-        "autres nœuds de config.toml sont regardés comme futurs membres : MTU, latence (5 ms est la limite), TCP 22 et 8006 ; "
-        "UDP 5405-5412 ne se voit pas avant. pvecm ne vérifie aucune adresse et sort avec 0 en échouant : seul compte ce qu'on voit.",
+        en="Runs `pvecm create` on a standalone host, which keeps its guests. The cluster name cannot be changed "
+        "later.\n"
+        "\n"
+        "A link is a local address, `IP` or `IP,priority=N`. The highest priority carries the traffic (pvecm's "
+        "help says the opposite). On a tie the lowest link number wins, so put the dedicated network first. By "
+        "default, link 0 uses the hostname's address.\n"
+        "\n"
+        "The other nodes in config.toml are checked as future members: MTU, latency (5 ms at most), TCP 22 and "
+        "8006. UDP 5405-5412 cannot be tested in advance. The bot verifies the result, because pvecm does not "
+        "validate addresses and can exit with 0 on failure.",
+        fr="Exécute `pvecm create` sur un hôte autonome, qui conserve ses invités. Le nom du cluster est définitif.\n"
+        "\n"
+        "Un lien est une adresse locale, `IP` ou `IP,priority=N`. La priorité la plus haute porte le trafic "
+        "(l'aide de pvecm dit l'inverse). À égalité, le plus petit numéro l'emporte : placez le réseau dédié en "
+        "premier. Par défaut, le lien 0 utilise l'adresse du nom d'hôte.\n"
+        "\n"
+        "Les autres nœuds de config.toml sont vérifiés comme futurs membres : MTU, latence (5 ms au plus), TCP 22 "
+        "et 8006. UDP 5405-5412 ne peut pas être testé à l'avance. Le bot vérifie le résultat, car pvecm ne "
+        "valide pas les adresses et peut renvoyer 0 en cas d'échec.",
     ),
 )

@@ -66,15 +66,15 @@ def _format_links(links: Iterable[LinkAddress]) -> str:
 
 
 SUMMARY = Text(
-    en="Create the cluster {name} on {node}, its first node, with the links {links}",
-    fr="Créer le cluster {name} sur {node}, son premier nœud, avec les liens {links}",
+    en="Create cluster {name} on {node} with links {links}",
+    fr="Créer le cluster {name} sur {node} avec les liens {links}",
 )
 UNDO = Text(
-    en="As long as it is the only node and has no guests: /pve-cluster reset {node}",
-    fr="Tant qu'il est seul et n'a pas de machines : /pve-cluster reset {node}",
+    en="While {node} is the only node and has no guests: /pve-cluster reset {node}",
+    fr="Tant que {node} est le seul nœud et n'a pas d'invités : /pve-cluster reset {node}",
 )
 CREATED = Text(
-    en="The cluster {name} is there: {node} has quorum, writes to /etc/pve, and has the links {links}",
-    fr="Le cluster {name} est là : {node} a le quorum, écrit dans /etc/pve, et a les liens {links}",
+    en="Cluster {name} created: {node} is quorate and /etc/pve is writable. Links: {links}",
+    fr="Cluster {name} créé : {node} a le quorum et /etc/pve est accessible en écriture. Liens : {links}",
 )
 NEXT = Text(en="/pve-cluster join {address} --node …", fr="/pve-cluster join {address} --node …")

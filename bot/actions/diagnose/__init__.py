@@ -12,8 +12,8 @@ from bot.core.action import Action, NoArgs, Subcommand
 from bot.core.i18n import Text
 
 SUMMARY = Text(
-    en="Say what is wrong, the worst first, with what was seen and what mends it",
-    fr="Dire ce qui ne va pas, le pire d'abord, avec ce qui a été vu et le remède",
+    en="Find problems, with evidence and fixes",
+    fr="Détecter les problèmes et proposer des correctifs",
 )
 DIAGNOSE = Subcommand(
     name="diagnose", summary=SUMMARY, args=NoArgs, facts=Facts, further=followup_facts, report=report.report_all
@@ -28,7 +28,9 @@ JOIN = Subcommand(
 )
 QUORUM = Subcommand(
     name="quorum",
-    summary=Text(en="Why votes are missing, and how they come back", fr="Pourquoi des voix manquent, et leur retour"),
+    summary=Text(
+        en="Why votes are missing and how to restore them", fr="Pourquoi des voix manquent et comment les rétablir"
+    ),
     args=NoArgs,
     facts=Facts,
     further=followup_facts,
@@ -37,8 +39,8 @@ QUORUM = Subcommand(
 COROSYNC = Subcommand(
     name="corosync",
     summary=Text(
-        en="Why corosync does not start on a node, or is not reached there",
-        fr="Pourquoi corosync ne démarre pas sur un nœud, ou n'y est pas joint",
+        en="Why corosync is down or unreachable on a node",
+        fr="Pourquoi corosync est arrêté ou injoignable sur un nœud",
     ),
     args=NodeArgs,
     facts=Facts,
@@ -47,7 +49,7 @@ COROSYNC = Subcommand(
 )
 CERTS = Subcommand(
     name="certs",
-    summary=Text(en="Which certificates are wrong, and why", fr="Quels certificats sont en cause, et pourquoi"),
+    summary=Text(en="Which certificates are invalid, and why", fr="Quels certificats sont invalides, et pourquoi"),
     args=NoArgs,
     facts=Facts,
     further=followup_facts,
@@ -58,15 +60,22 @@ ACTION = Action(
     summary=SUMMARY,
     verbs=(DIAGNOSE, JOIN, QUORUM, COROSYNC, CERTS),
     help=Text(
-        en="Only looks. Each finding says what was seen on which node; what a command of the bot's would mend has a button that "
-        "asks for it, anything else is text to copy. Where a link is down although corosync runs at both ends, both ping each "
-        "other: `nc -zvu` proves nothing with UDP, a ping that passes does. There is no `corosync-cfgtool -c`: the file is "
-        "checked as `corosync lint` does. Never empty /var/lib/corosync by hand: `reset NODE` keeps a backup. "
-        "`pvecm updatecerts` alone renews no certificate. What a node did not answer is unknown, not well.",
-        fr="Ne fait que regarder. Chaque constat dit ce qui a été vu sur quel nœud ; ce qu'une commande du bot réparerait a un "
-        "bouton qui la demande, le reste est du texte à copier. Si un lien est coupé alors que corosync tourne des deux côtés, "
-        "chacun envoie un ping à l'autre : `nc -zvu` ne prouve rien en UDP, un ping qui passe si. `corosync-cfgtool -c` n'existe "
-        "pas : le fichier est vérifié comme par `corosync lint`. Ne videz jamais /var/lib/corosync à la main : `reset NODE` garde "
-        "une sauvegarde. `pvecm updatecerts` seul ne renouvelle aucun certificat. Ce qu'un nœud n'a pas répondu est inconnu, pas sain.",
+        en="Read-only. Lists findings by severity, with evidence and either a button that requests the fix or a "
+        "command to copy. Checks that could not run are reported as unknown.\n"
+        "\n"
+        "If a link is down while corosync runs at both ends, the nodes ping each other (`nc -zvu` cannot test "
+        "UDP). corosync.conf is checked as in `corosync lint`; `corosync-cfgtool -c` does not exist.\n"
+        "\n"
+        "Never empty /var/lib/corosync manually: `reset NODE` keeps a backup. `pvecm updatecerts` alone does not "
+        "renew certificates.",
+        fr="Lecture seule. Liste les constats par gravité, avec leurs preuves et un bouton pour demander le "
+        "correctif ou une commande à copier. Une vérification impossible donne un état inconnu.\n"
+        "\n"
+        "Si un lien est coupé alors que corosync tourne des deux côtés, les nœuds le testent par ping (`nc -zvu` "
+        "ne permet pas de tester UDP). corosync.conf est vérifié comme avec `corosync lint` ; `corosync-cfgtool "
+        "-c` n'existe pas.\n"
+        "\n"
+        "Ne videz jamais /var/lib/corosync à la main : `reset NODE` conserve une sauvegarde. `pvecm updatecerts` "
+        "seul ne renouvelle pas les certificats.",
     ),
 )

@@ -50,16 +50,17 @@ def _balancing_bonds(facts: Facts, node: NodeName, link: int) -> Mapping[str, st
 
 BALANCING_BOND = Text(
     code="network.bond-load-balancing",
-    en="Link {link} goes over a bond that spreads its packets on {nodes}: where one card in it fails with its light on, nodes see "
-    "each other only in part, the ring does not form, and HA resets nodes that are well",
-    fr="Le lien {link} passe par un bond qui répartit ses paquets sur {nodes} : si une de ses cartes tombe voyant allumé, les nœuds "
-    "ne se voient qu'en partie, l'anneau ne se forme pas, et la HA réinitialise des nœuds sains",
+    en="Link {link} uses a load-balancing bond on {nodes}: a silent NIC failure can break the membership and "
+    "make HA fence healthy nodes",
+    fr="Le lien {link} utilise un bond à répartition de charge sur {nodes} : une panne silencieuse de carte peut "
+    "scinder le cluster et provoquer le fencing de nœuds sains",
 )
 BOND_FIX = Text(
-    en="Give the link a network card of its own: /pve-cluster help links. Or in /etc/network/interfaces, one node after the other: "
-    "bond-mode active-backup, then ifreload -a; for 802.3ad with bond-lacp-rate fast, on the switch too",
-    fr="Donnez au lien sa propre carte réseau : /pve-cluster help links. Ou dans /etc/network/interfaces, un nœud après l'autre : "
-    "bond-mode active-backup, puis ifreload -a ; en 802.3ad avec bond-lacp-rate fast, sur le commutateur aussi",
+    en="Use a dedicated NIC: /pve-cluster help links. Or set bond-mode active-backup in /etc/network/interfaces "
+    "and run ifreload -a, one node at a time. 802.3ad needs bond-lacp-rate fast, on the switch too",
+    fr="Utilisez une carte dédiée : /pve-cluster help links. Ou définissez bond-mode active-backup dans "
+    "/etc/network/interfaces et lancez ifreload -a, un nœud à la fois. 802.3ad exige bond-lacp-rate fast, y "
+    "compris sur le switch",
 )
 MODES = Text(en="/sys/class/net/*/bonding/mode: {modes}", fr="/sys/class/net/*/bonding/mode : {modes}")
 # pve-docs 9.1.3, pvecm.adoc, "Corosync Over Bonds".

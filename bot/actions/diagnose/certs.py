@@ -62,8 +62,8 @@ def _check_names(facts: Facts, node: NodeName, found: Certificates) -> Iterator[
 
 NOT_SERVED = Text(
     code="cert.not-served",
-    en="{node} shows no certificate on port 8006: its web interface and its API do not answer",
-    fr="{node} ne montre aucun certificat sur le port 8006 : son interface web et son API ne répondent pas",
+    en="{node} serves no certificate on port 8006: the web interface and the API are down",
+    fr="{node} ne présente aucun certificat sur le port 8006 : l'interface web et l'API sont indisponibles",
 )
 START = Text(
     en="On {node}: systemctl status pveproxy; systemctl restart pveproxy",
@@ -72,18 +72,18 @@ START = Text(
 ERROR_EVIDENCE = Text(en="{node}, at its own address: {why}", fr="{node}, à sa propre adresse : {why}")
 STALE_SERVED = Text(
     code="cert.served-differs",
-    en="{node} shows another certificate than its files have: pveproxy was not reloaded since the last renewal",
-    fr="{node} montre un autre certificat que celui de ses fichiers : pveproxy n'a pas été rechargé depuis le renouvellement",
+    en="{node} serves an outdated certificate: pveproxy was not reloaded after the last renewal",
+    fr="{node} présente un ancien certificat : pveproxy n'a pas été rechargé après le renouvellement",
 )
 RELOAD = Text(
     en="On {node}: systemctl reload-or-restart pveproxy",
     fr="Sur {node} : systemctl reload-or-restart pveproxy",
 )
-FINGERPRINTS = Text(en="{node}: shown {shown}; {file} is {own}", fr="{node} : montré {shown} ; {file} est {own}")
+FINGERPRINTS = Text(en="{node}: serves {shown}; {file} is {own}", fr="{node} : présente {shown} ; {file} : {own}")
 NOT_YET_VALID = Text(
     code="cert.not-yet-valid",
-    en="{node}: {file} is valid only in {minutes} min, by the bot's clock: it was made on a clock that was ahead",
-    fr="{node} : {file} n'est valable que dans {minutes} min, à l'heure du bot : il fut créé sur une horloge en avance",
+    en="{node}: {file} is not valid for another {minutes} min by the bot's clock: the issuer's clock was ahead",
+    fr="{node} : {file} ne sera valide que dans {minutes} min selon le bot : l'horloge de l'émetteur avançait",
 )
 CLOCKS = Text(
     en="Compare the clocks: on {node}, timedatectl and chronyc tracking",
@@ -91,8 +91,10 @@ CLOCKS = Text(
 )
 NAME_MISSING = Text(
     code="cert.name-missing",
-    en="{node}: pve-ssl.pem does not name {missing}: name or address changed since it was signed",
-    fr="{node} : pve-ssl.pem ne nomme pas {missing} : le nom ou l'adresse ont changé depuis sa signature",
+    en="{node}: pve-ssl.pem does not cover {missing}: the name or address changed after it was issued",
+    fr="{node} : pve-ssl.pem ne couvre pas {missing} : le nom ou l'adresse a changé depuis son émission",
 )
-NAMES = Text(en="{node}: it names {names}", fr="{node} : il nomme {names}")
-RENEW = Text(en="Sign a new one; its fingerprint changes", fr="Signez-en un nouveau ; son empreinte change")
+NAMES = Text(en="{node}: the certificate covers {names}", fr="{node} : le certificat couvre {names}")
+RENEW = Text(
+    en="Renew the certificate; its fingerprint will change", fr="Renouvelez le certificat ; son empreinte changera"
+)

@@ -112,17 +112,17 @@ def _fix_command(facts: Facts, text: str | None) -> str:
 
 STOPPED = Text(
     code="corosync.not-running",
-    en="corosync does not run on {node}: it has no quorum and takes no part in the cluster",
-    fr="corosync ne tourne pas sur {node} : il n'a pas de quorum et ne participe pas au cluster",
+    en="corosync is not running on {node}: the node is out of the cluster and has no quorum",
+    fr="corosync est arrêté sur {node} : le nœud est hors du cluster et sans quorum",
 )
 START = Text(
-    en="Nothing in its log says that it failed: somebody stopped it. `corosync start --node {node}` (systemctl start corosync)",
-    fr="Rien dans son journal ne dit qu'il a échoué : quelqu'un l'a arrêté. `corosync start --node {node}` (systemctl start corosync)",
+    en="corosync was stopped cleanly. Start it with `corosync start --node {node}` (systemctl start corosync)",
+    fr="corosync a été arrêté proprement. Démarrez-le avec `corosync start --node {node}` (systemctl start corosync)",
 )
 UNMASK = Text(
-    en="It is masked, as `expected` leaves it while votes are counted. On {node}: systemctl unmask --runtime corosync; "
-    "systemctl start corosync",
-    fr="Il est masqué, comme `expected` le laisse pendant le compte des voix. Sur {node} : systemctl unmask --runtime corosync ; "
+    en="corosync is masked, possibly by `expected`. On {node}: systemctl unmask --runtime corosync; systemctl "
+    "start corosync",
+    fr="corosync est masqué, peut-être par `expected`. Sur {node} : systemctl unmask --runtime corosync; "
     "systemctl start corosync",
 )
 FIX_CONF_FIRST = Text(

@@ -142,18 +142,20 @@ def _check_corosync_version(facts: Facts) -> Iterator[Finding]:
 
 
 HOSTNAME_EVIDENCE = Text(
-    en="pmxcfs takes the node's address from its name when it starts, and so does a join",
-    fr="pmxcfs prend l'adresse du nœud de son nom quand il démarre, une jonction aussi",
+    en="pmxcfs and joins resolve the host name to find the node's address",
+    fr="pmxcfs et l'ajout au cluster déduisent l'adresse du nœud de son nom d'hôte",
 )
 AHEAD = Text(
     code="node.clock-ahead",
-    en="The clock of {node} is {seconds} s ahead of the bot's: certificates, tickets and joins go by it",
-    fr="L'horloge de {node} avance de {seconds} s sur celle du bot : certificats, tickets et jonctions en dépendent",
+    en="The clock of {node} is {seconds} s ahead of the bot's: certificate checks, logins and joins may fail",
+    fr="L'horloge de {node} avance de {seconds} s sur celle du bot : certificats, connexions et ajouts de nœuds "
+    "peuvent être refusés",
 )
 BEHIND = Text(
     code="node.clock-behind",
-    en="The clock of {node} is {seconds} s behind the bot's: certificates, tickets and joins go by it",
-    fr="L'horloge de {node} retarde de {seconds} s sur celle du bot : certificats, tickets et jonctions en dépendent",
+    en="The clock of {node} is {seconds} s behind the bot's: certificate checks, logins and joins may fail",
+    fr="L'horloge de {node} retarde de {seconds} s sur celle du bot : certificats, connexions et ajouts de nœuds "
+    "peuvent être refusés",
 )
 CLOCK_FIX = Text(
     en="On {node}: chronyc tracking; systemctl restart chrony",
@@ -161,42 +163,46 @@ CLOCK_FIX = Text(
 )
 ONE_LINK = Text(
     code="ha.single-link",
-    en="HA is armed on {nodes} and corosync has one link only: {seconds} s without that network and they all reset themselves",
-    fr="La HA est armée sur {nodes} et corosync n'a qu'un lien : {seconds} s sans ce réseau et tous se réinitialisent",
+    en="HA is armed on {nodes} and corosync has only one link: a network outage of {seconds} s fences all these nodes",
+    fr="La HA est armée sur {nodes} et corosync n'a qu'un lien : une coupure de {seconds} s provoque le fencing "
+    "de tous ces nœuds",
 )
 ONE_LINK_FIX = Text(
-    en="Give corosync a second link on another network: /pve-cluster help links",
-    fr="Donnez à corosync un second lien sur un autre réseau : /pve-cluster help links",
+    en="Add a second link on a separate network: /pve-cluster help links",
+    fr="Ajoutez un second lien sur un réseau distinct : /pve-cluster help links",
 )
 DISARMED = Text(
     code="diagnose.ha-disarmed",
-    en="HA is {state}: it neither recovers nor moves anything, and no node resets itself, until it is armed again",
-    fr="La HA est {state} : elle ne récupère ni ne déplace rien, et aucun nœud ne se réinitialise, tant qu'elle n'est pas réarmée",
+    en="HA is {state}: no recovery, migration or fencing until it is armed again",
+    fr="La HA est à l'état {state} : ni reprise, ni migration, ni fencing avant son réarmement",
 )
 IN_MAINTENANCE = Text(
     code="ha.left-in-maintenance",
-    en="{node} is in maintenance: HA places nothing there until somebody ends it",
-    fr="{node} est en maintenance : la HA n'y place rien avant que quelqu'un y mette fin",
+    en="{node} is in maintenance mode: HA places no guests on it",
+    fr="{node} est en maintenance : la HA n'y place aucun invité",
 )
-LRM_EVIDENCE = Text(en="{node}: {written}; HA runs {sids} there", fr="{node} : {written} ; la HA y fait tourner {sids}")
+LRM_EVIDENCE = Text(en="{node}: {written}; HA resources: {sids}", fr="{node} : {written} ; ressources HA : {sids}")
 WRITTEN = Text(en="lrm_status written {ago} s ago", fr="lrm_status écrit il y a {ago} s")
-NO_LRM_STATUS = Text(en="no lrm_status at all", fr="aucun lrm_status")
+NO_LRM_STATUS = Text(en="lrm_status is missing", fr="lrm_status est absent")
 STALE_NODE_DIR = Text(
     code="node.leftover-directory",
-    en="/etc/pve/nodes/{name} is of no node of this cluster: a removed node's folder stays, and the web interface shows it",
-    fr="/etc/pve/nodes/{name} n'est d'aucun nœud de ce cluster : le dossier d'un nœud retiré reste, et l'interface web le montre",
+    en="/etc/pve/nodes/{name} is left over from a removed node, which still appears in the web interface",
+    fr="/etc/pve/nodes/{name} provient d'un nœud retiré, encore visible dans l'interface web",
 )
 ORPHANED_JOBS = Text(
     code="node.leftover-replication",
-    en="Replication goes to {name}, which is no node of this cluster: {jobs}. The web interface cannot remove that",
-    fr="La réplication va vers {name}, qui n'est pas un nœud de ce cluster : {jobs}. L'interface web ne peut pas l'ôter",
+    en="Replication jobs target {name}, which is not a cluster member: {jobs}. The web interface cannot remove them",
+    fr="Des tâches de réplication ciblent {name}, qui n'est pas membre du cluster : {jobs}. L'interface web ne "
+    "peut pas les supprimer",
 )
 OLD_COROSYNC = Text(
     code="corosync.outdated-with-ha",
-    en="With this corosync a node that comes back with an old corosync.conf can hang /etc/pve on all, and HA is armed: {shown}",
-    fr="Avec ce corosync, un nœud qui revient avec un vieux corosync.conf peut bloquer /etc/pve partout, et la HA est armée : {shown}",
+    en="HA is armed, and this corosync version can hang /etc/pve on all nodes when one returns with an old "
+    "corosync.conf: {shown}",
+    fr="La HA est armée et cette version de corosync peut bloquer /etc/pve partout si un nœud revient avec un "
+    "ancien corosync.conf : {shown}",
 )
 UPGRADE = Text(
-    en="3.1.10-pve3 mends it. On each of them, one after the other: apt update && apt full-upgrade",
-    fr="3.1.10-pve3 le corrige. Sur chacun d'eux, l'un après l'autre : apt update && apt full-upgrade",
+    en="Fixed in 3.1.10-pve3. Upgrade one node at a time: apt update && apt full-upgrade",
+    fr="Corrigé en 3.1.10-pve3. Mettez à jour un nœud à la fois : apt update && apt full-upgrade",
 )

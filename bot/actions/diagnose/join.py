@@ -71,24 +71,24 @@ def _with_command(found: Finding, node: NodeName) -> Finding:
 
 
 NO_OBSTACLES = Text(
-    en="Nothing that was seen keeps {node} from joining", fr="Rien de ce qui a été vu n'empêche {node} de joindre"
+    en="Found nothing that prevents {node} from joining", fr="Aucun obstacle détecté à l'ajout de {node}"
 )
 MEMBER = Text(
     code="diagnose.already-member",
-    en="{node} is a member of {cluster} already, in its ring and with quorum",
-    fr="{node} est déjà membre de {cluster}, dans son anneau et avec quorum",
+    en="{node} is already a member of {cluster}, online and quorate",
+    fr="{node} est déjà membre de {cluster}, en ligne et avec le quorum",
 )
 HALF_JOINED = Text(
     code="diagnose.join-incomplete",
-    en="{cluster} lists {node} as a member, but it is not in its ring with quorum ({why}): a join that broke half-way, or its "
-    "corosync is down",
-    fr="{cluster} liste {node} comme membre, mais il n'est pas dans son anneau avec quorum ({why}) : jonction interrompue, ou "
-    "corosync arrêté",
+    en="{cluster} lists {node} as a member, but it is not in the quorate partition ({why}): the join is "
+    "incomplete or corosync is down",
+    fr="{node} est membre de {cluster}, mais hors de la partition qui a le quorum ({why}) : l'ajout est "
+    "incomplet ou corosync est arrêté",
 )
 HALF_JOINED_FIX = Text(
-    en="First why its corosync is not there: /pve-cluster diagnose corosync {node}. If that join is to be undone: "
-    "/pve-cluster remove {node} with it off, then /pve-cluster reset {node}",
-    fr="D'abord pourquoi son corosync n'y est pas : /pve-cluster diagnose corosync {node}. Pour annuler cette jonction : "
-    "/pve-cluster remove {node} une fois éteint, puis /pve-cluster reset {node}",
+    en="Find the cause: /pve-cluster diagnose corosync {node}. To undo the join: /pve-cluster remove {node} "
+    "while it is powered off, then /pve-cluster reset {node}",
+    fr="Cherchez la cause : /pve-cluster diagnose corosync {node}. Pour annuler l'ajout : /pve-cluster remove "
+    "{node} une fois le nœud éteint, puis /pve-cluster reset {node}",
 )
-NO_VIEW = Text(en="its own corosync says so", fr="son propre corosync le dit")
+NO_VIEW = Text(en="as reported by the node", fr="selon le nœud lui-même")

@@ -162,20 +162,21 @@ def _ping_succeeds(facts: Facts, source: NodeName, to: str) -> bool:
 
 UDP_BLOCKED = Text(
     code="network.udp-blocked",
-    en="Link {link}: a ping passes between {node} and {others}, corosync's UDP {port} does not: a firewall is in the way",
-    fr="Lien {link} : un ping passe entre {node} et {others}, l'UDP {port} de corosync non : un pare-feu le bloque",
+    en="Link {link}: ping works between {node} and {others}, but a firewall blocks corosync's UDP {port}",
+    fr="Lien {link} : le ping passe entre {node} et {others}, mais un pare-feu bloque le port UDP {port} de corosync",
 )
 UDP_FIX = Text(
-    en="Let UDP {port} pass both ways between {node} and {others}: Datacenter → Firewall, nft list ruleset on the nodes, and "
-    "the switches between them",
-    fr="Laissez passer UDP {port} dans les deux sens entre {node} et {others} : Datacenter → Firewall, nft list ruleset sur "
-    "les nœuds, et les commutateurs entre eux",
+    en="Allow UDP {port} both ways between {node} and {others}. Check Datacenter → Firewall, nft list ruleset on "
+    "the nodes, and the switches",
+    fr="Autorisez UDP {port} dans les deux sens entre {node} et {others}. Vérifiez Centre de données → Pare-feu, "
+    "nft list ruleset sur les nœuds et les switchs",
 )
 MS = Text(en="{ms} ms", fr="{ms} ms")
 PING = Text(en="{source} → {to}: {received}/{sent}, {took}", fr="{source} → {to} : {received}/{sent}, {took}")
 MORE = Text(en="{more} more", fr="{more} {more:autre|autres}")
 PINGS = Text(
-    en="ping {pings}; on both sides corosync says disconnected", fr="ping {pings} ; des deux côtés corosync dit coupé"
+    en="ping {pings}; corosync reports disconnected on both sides",
+    fr="ping {pings} ; corosync signale une déconnexion des deux côtés",
 )
 LOGGED = Text(en="corosync's log: {meaning}", fr="Journal de corosync : {meaning}")
 TIMES = Text(en="{node}, {times}, last {last}", fr="{node}, {times}, la dernière le {last}")

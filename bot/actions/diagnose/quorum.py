@@ -113,28 +113,30 @@ def _check_qdevice(facts: Facts, best: QuorumView) -> Iterator[Finding]:
         yield from qdevice_checks.check_qdevice(facts.views, facts.daemon, file.device)
 
 
-PARTITIONS = Text(en="votes (and who is in the ring) on {rings}", fr="voix (et membres de l'anneau) sur {rings}")
+PARTITIONS = Text(en="votes (and membership) on {rings}", fr="voix (et membres) sur {rings}")
 NO_QUORUM = Text(
     code="quorum.lost",
-    en="No quorum on {nodes}: {votes} of {expected} votes, {needed} needed. /etc/pve is read-only there, nothing starts or changes",
-    fr="Pas de quorum sur {nodes} : {votes} voix sur {expected}, il en faut {needed}. /etc/pve y est en lecture seule, rien ne démarre ni ne change",
+    en="No quorum on {nodes}: {votes} of {expected} votes, {needed} needed. /etc/pve is read-only there, so "
+    "guests cannot be started or changed",
+    fr="Pas de quorum sur {nodes} : {votes} voix sur {expected}, {needed} requises. /etc/pve y est en lecture "
+    "seule : impossible de démarrer ou de modifier un invité",
 )
 REPAIR = Text(
-    en="{nodes} can be reached: bring their corosync back, as is said below. No `expected` while they live; where two sides live "
-    "and cannot be joined, keep one and power the other off",
-    fr="{nodes} répondent : ramenez leur corosync, comme dit plus bas. Pas d'`expected` tant qu'ils vivent ; si deux côtés vivent "
-    "sans pouvoir se rejoindre, gardez-en un et éteignez l'autre",
+    en="Still reachable: {nodes}. Restore corosync there as described below. Do not use `expected` while they "
+    "are running. If two partitions cannot be reconnected, power one off",
+    fr="Nœuds encore joignables : {nodes}. Rétablissez-y corosync comme indiqué plus bas. N'utilisez pas "
+    "`expected` tant qu'ils tournent. Si deux partitions ne peuvent pas être reconnectées, éteignez-en une",
 )
 ONLY_IF_OFF = Text(
-    en="{find_out}. Bring them back; only if they are off and stay so for now: /pve-cluster expected {n}",
-    fr="{find_out}. Ramenez-les ; seulement s'ils sont éteints et le restent : /pve-cluster expected {n}",
+    en="{find_out}. Bring them back online. Only if they will stay powered off: /pve-cluster expected {n}",
+    fr="{find_out}. Remettez-les en ligne. Uniquement s'ils restent éteints : /pve-cluster expected {n}",
 )
 ARMED = Text(
     code="ha.armed-without-quorum",
-    en="HA is armed on {nodes}: {seconds} s without quorum and they reset themselves",
-    fr="La HA est armée sur {nodes} : après {seconds} s sans quorum ils se réinitialisent",
+    en="HA is armed on {nodes}: nodes are fenced after {seconds} s without quorum",
+    fr="La HA est armée sur {nodes} : fencing après {seconds} s sans quorum",
 )
 ARMED_FIX = Text(
-    en="Bring the quorum back first; a node that restarts over and over: stop its guests' HA when there is quorum",
-    fr="Ramenez d'abord le quorum ; un nœud qui redémarre sans cesse : ôtez la HA de ses machines une fois le quorum revenu",
+    en="Restore quorum first. If a node keeps rebooting, disable HA for its guests once the cluster is quorate",
+    fr="Rétablissez d'abord le quorum. Si un nœud redémarre en boucle, désactivez ensuite la HA de ses invités",
 )

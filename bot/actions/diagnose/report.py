@@ -15,7 +15,7 @@ from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.quorum import views
 from bot.cluster.quorum.views import pmxcfs_outages
 from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity
-from bot.core.i18n import Text, pluralize, verbatim
+from bot.core.i18n import Text, verbatim
 
 Diagnostic = Callable[[Facts], Iterable[Finding]]
 # Causes come before symptoms, because findings of equal severity keep this order.
@@ -92,7 +92,7 @@ def _report(chapter: str, facts: Facts, found: Iterable[Finding], only: NodeArgs
             if findings and findings[0].level is Severity.BAD
             else _report_no_answer(chapter, findings or tuple(_unreachable_findings(facts)))
         )
-    nodes = pluralize(len(facts.services.by_node), en=("node", "nodes"), fr=("nœud", "nœuds"))
+    nodes = Text(en="{n} {n:node|nodes}", fr="{n} {n:nœud|nœuds}").format(n=len(facts.services.by_node))
     report = build_report(chapter, findings, GOOD.format(nodes=nodes, all=len(facts.nodes)))
     return _with_coverage(report, facts, reads)
 
@@ -159,7 +159,7 @@ def _headline(wrong: list[Finding]) -> Text:
     more = len(wrong) - 1
     if not more:
         return first
-    others = pluralize(more, en=("more finding", "more findings"), fr=("autre constat", "autres constats"))
+    others = Text(en="{n} {n:more finding|more findings}", fr="{n} {n:autre constat|autres constats}").format(n=more)
     if wrong[0].level is not Severity.BAD and (problems := sum(finding.level is Severity.BAD for finding in wrong)):
         others = WITH_PROBLEMS.format(more=others, problems=problems)
     return AND_MORE.format(first=first, more=others)
@@ -200,10 +200,10 @@ NEXT = {
     "corosync": ("corosync log", "corosync lint"),
     "certs": ("certs status",),
 }
-GOOD = Text(en="Nothing wrong was seen on {nodes} of {all}", fr="Rien d'anormal n'a été vu sur {nodes} de {all}")
+GOOD = Text(en="No problems found on {nodes} of {all}", fr="Aucun problème détecté sur {nodes} sur {all}")
 NO_NODE_ANSWERED = Text(
-    en="No node answered: nothing can be said of this cluster",
-    fr="Aucun nœud n'a répondu : rien ne peut être dit de ce cluster",
+    en="No node responded: the cluster state is unknown",
+    fr="Aucun nœud n'a répondu : l'état du cluster est inconnu",
 )
 AND_MORE = Text(en="{first} ({more})", fr="{first} ({more})")
 WITH_PROBLEMS = Text(

@@ -14,8 +14,8 @@ from bot.core.action import Action, Change, Subcommand
 from bot.core.i18n import Text
 
 SUMMARY = Text(
-    en="Move the guests of a node to the others, one by one; needs approval",
-    fr="Déplacer les machines d'un nœud vers les autres, une à une ; demande approbation",
+    en="Migrate all guests off a node",
+    fr="Migrer tous les invités d'un nœud",
 )
 ACTION = Action(
     name="evacuate",
@@ -41,17 +41,19 @@ ACTION = Action(
         ),
     ),
     help=Text(
-        en="One step for each guest, on the node itself: `qm migrate --online` for a virtual machine that runs, `pct migrate "
-        "--restart` for a container that runs (it is down meanwhile: containers have no live migration), and offline for what is "
-        "stopped, templates included. What HA looks after goes through HA, and the step waits until it is there; never `ha-manager "
-        "set --state disabled`, which stops it. Targets are chosen by the memory that their guests were promised; --to restricts "
-        "them. A guest that cannot move forbids it: --keep leaves it there, and the approvers see that. Stop ends it between two "
-        "guests; one that fails ends it too. First `maintenance enter`, or guests may start there again.",
-        fr="Une étape par machine, sur le nœud même : `qm migrate --online` pour une machine virtuelle en marche, `pct migrate "
-        "--restart` pour un conteneur en marche (hors service entre-temps : pas de migration à chaud pour eux), et à l'arrêt pour "
-        "le reste, modèles compris. Ce dont la HA s'occupe passe par la HA, et l'étape attend l'arrivée ; jamais `ha-manager set "
-        "--state disabled`, qui arrête la machine. Les cibles sont choisies par la mémoire promise à leurs machines ; --to les "
-        "restreint. Une machine qui ne peut pas partir l'interdit : --keep la laisse, et les approbateurs le voient. Stop l'arrête "
-        "entre deux machines ; un échec aussi. D'abord `maintenance enter`, sinon des machines peuvent y redémarrer.",
+        en="Guests migrate one at a time: running VMs live (`qm migrate --online`), running containers with downtime "
+        "(`pct migrate --restart`), stopped guests and templates offline. HA resources migrate through HA. Do not "
+        "use `ha-manager set --state disabled`, which stops the guest.\n"
+        "Targets are chosen by allocated memory; --to restricts them. A guest that cannot migrate blocks the "
+        "request unless --keep leaves it on the node, which approvers see.\n"
+        "Stop takes effect between guests. A failed migration also ends the run. Run `maintenance enter` first, "
+        "or HA may place guests on the node again.",
+        fr="Les invités migrent un par un : les VM actives à chaud (`qm migrate --online`), les conteneurs actifs "
+        "avec interruption (`pct migrate --restart`), les invités arrêtés et les modèles à froid. Les ressources "
+        "HA migrent via la HA. N'utilisez pas `ha-manager set --state disabled`, qui arrête l'invité.\n"
+        "Les cibles sont choisies selon la mémoire allouée ; --to les restreint. Un invité non migrable bloque la "
+        "demande, sauf si --keep le laisse sur le nœud, ce que voient les approbateurs.\n"
+        "L'arrêt prend effet entre deux invités. Un échec de migration met aussi fin à l'opération. Lancez "
+        "d'abord `maintenance enter`, sinon la HA peut replacer des invités sur le nœud.",
     ),
 )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import replace
 
 from bot.actions.evacuate import refusals
@@ -14,7 +14,7 @@ from bot.actions.evacuate.transfer import UNKNOWN_SIZE_H, copied_disks, has_repl
 from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.resources import LXC
 from bot.core.action import Finding, Severity, blocker
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName
 
 _BlockedGuest = tuple[Text, Guest, str | Text]
@@ -235,7 +235,7 @@ def _failing_back_guests(plan: Placement) -> Iterator[_BlockedGuest]:
 def _unplaced_guests(plan: Placement) -> Iterator[_BlockedGuest]:
     for guest in plan.evac.leaving:
         if guest.id in plan.without:
-            yield refusals.NO_ELIGIBLE_TARGET, guest, _join_texts(plan.without[guest.id], en="; ", fr=" ; ")
+            yield refusals.NO_ELIGIBLE_TARGET, guest, join_texts(plan.without[guest.id], "; ")
 
 
 def _group_by_reason(stuck: list[_BlockedGuest]) -> Iterator[tuple[Text, list[_BlockedGuest]]]:
@@ -250,14 +250,7 @@ def _blocked_finding(evac: Evacuation, text: Text, found: list[_BlockedGuest]) -
         DETAIL.format(guest=verbatim(guest.label), why=reason) if reason else verbatim(guest.label)
         for _, guest, reason in found
     ]
-    return blocker(text.format(node=evac.node, guests=_join_texts(named)), FIXES[text.code].format(node=evac.node))
-
-
-def _join_texts(texts: Sequence[Text], *, en: str = ", ", fr: str = ", ") -> Text:
-    """Join texts without nesting them, which would exceed the recursion limit for hundreds of guests."""
-    names = [f"{{one{number}}}" for number in range(len(texts))]
-    values = {f"one{number}": text for number, text in enumerate(texts)}
-    return Text(en.join(names), fr.join(names)).format(**values)
+    return blocker(text.format(node=evac.node, guests=join_texts(named, ", ")), FIXES[text.code].format(node=evac.node))
 
 
 def _suggest_keep(evac: Evacuation, stuck: list[Guest]) -> Iterator[Finding]:
@@ -274,58 +267,56 @@ def _suggest_keep(evac: Evacuation, stuck: list[Guest]) -> Iterator[Finding]:
 
 
 FREE_MEMORY = Text(
-    en="Stop guests there or here, give more targets with --to, or let some stay with --keep",
-    fr="Arrêtez des machines là-bas ou ici, donnez plus de cibles avec --to, ou laissez-en avec --keep",
+    en="Stop some guests, add targets with --to, or exclude guests with --keep",
+    fr="Arrêtez des invités, ajoutez des cibles avec --to ou excluez des invités avec --keep",
 )
 HEADROOM = Text(
     code="evacuate.target-capacity",
-    en="{target} gets {guests} and has {left} of {memory} left (its guests were promised {promised}, and {given} CPUs of {cpus})",
-    fr="{target} reçoit {guests} et il lui reste {left} sur {memory} (ses machines se sont vu promettre {promised}, et {given} CPU "
-    "sur {cpus})",
+    en="{target} gets {guests} and has {left} of {memory} left (allocated: {promised}, {given} of {cpus} CPUs)",
+    fr="{target} reçoit {guests} et garde {left} libres sur {memory} (alloués : {promised}, {given} CPU sur {cpus})",
 )
 OVERCOMMITTED = Text(
     code="evacuate.memory-overcommitted",
-    en="{target} gets {guests}, and its guests were then promised {promised} of {memory}: it does if they do not all take it "
-    "({left} left by what they take now; {given} CPUs of {cpus})",
-    fr="{target} reçoit {guests}, et ses machines se seront vu promettre {promised} sur {memory} : cela tient si toutes ne prennent "
-    "pas tout ({left} restants d'après l'usage actuel ; {given} CPU sur {cpus})",
+    en="{target} gets {guests} and is overcommitted: {promised} of {memory} allocated ({left} free at current "
+    "usage; {given} of {cpus} CPUs)",
+    fr="{target} reçoit {guests} et sera en surallocation : {promised} sur {memory} ({left} libres à l'usage "
+    "actuel ; {given} CPU sur {cpus})",
 )
 
 KEPT_GUESTS = Text(
     code="evacuate.guests-remain",
-    en="These stay on {node}, and go down with it: {guests}",
-    fr="Celles-ci restent sur {node}, et s'arrêtent avec lui : {guests}",
+    en="These guests stay on {node} and stop if it shuts down: {guests}",
+    fr="Ces invités restent sur {node} et s'arrêteront avec lui : {guests}",
 )
 TOO_MANY_GUESTS = Text(
     code="evacuate.guest-limit",
-    en="{count} guests are more than one request can show: this one moves {most}; ask again for the others when it is done",
-    fr="{count} machines, c'est plus qu'une demande ne peut en montrer : celle-ci en déplace {most} ; redemandez ensuite pour les "
-    "autres",
+    en="This request migrates only {most} of {count} guests. Run it again for the rest",
+    fr="Cette demande ne migre que {most} invités sur {count}. Relancez-la pour les autres",
 )
 DOWNTIME = Text(
     code="evacuate.container-restart",
-    en="Containers cannot move while they run. These stop here and start there, and are down meanwhile: {guests}",
-    fr="Un conteneur ne se déplace pas sans arrêt. Ceux-ci s'arrêtent ici et démarrent là-bas, hors service entre-temps : {guests}",
+    en="Containers restart and are down while they migrate: {guests}",
+    fr="Les conteneurs redémarrent et sont indisponibles pendant la migration : {guests}",
 )
 NEEDS_DEVICE = Text(
     code="evacuate.device-required",
-    en="These start there only if that node has such a device too: {guests}",
-    fr="Ceux-ci n'y démarrent que si ce nœud a aussi un tel périphérique : {guests}",
+    en="These guests start only if the target has the same device: {guests}",
+    fr="Ces invités ne démarrent que si la cible a le même périphérique : {guests}",
 )
 STOPPED = Text(
     code="evacuate.offline-migration",
-    en="These are stopped, and are moved as they are: {guests}",
-    fr="Celles-ci sont arrêtées, et déplacées telles quelles : {guests}",
+    en="Stopped guests migrate offline: {guests}",
+    fr="Les invités arrêtés migrent à froid : {guests}",
 )
 DISKS_COPIED = Text(
     code="evacuate.disks-copied",
-    en="Their disks are on local storages and are copied over the network, {size} in all: {guests}",
-    fr="Leurs disques sont sur des stockages locaux et sont copiés par le réseau, {size} en tout : {guests}",
+    en="Local disks ({size}) are copied over the network: {guests}",
+    fr="Les disques locaux ({size}) sont copiés par le réseau : {guests}",
 )
 UNKNOWN_SIZE = Text(
     code="evacuate.disk-size-unknown",
     en="These local disks of unknown size also migrate: {disks}. Free space for them was not checked; each such guest is allowed {hours} h more",
-    fr="Ces disques locaux de taille inconnue migrent aussi : {disks}. L'espace nécessaire n'a pas été vérifié ; chaque machine concernée "
+    fr="Ces disques locaux de taille inconnue migrent aussi : {disks}. L'espace nécessaire n'a pas été vérifié ; chaque invité concerné "
     "dispose de {hours} h de plus",
 )
 THIN_OVERCOMMITTED = Text(
@@ -340,7 +331,7 @@ CHECK_USAGE = Text(
 REPLICA_UNVERIFIED = Text(
     code="evacuate.replica-not-checked",
     en="The replication state is unavailable. Without a replica on the target, these guests' disks are copied in full: {guests}",
-    fr="L'état de la réplication est indisponible. Sans réplique sur la cible, les disques de ces machines sont copiés en entier : {guests}",
+    fr="L'état de la réplication est indisponible. Sans réplique sur la cible, les disques de ces invités sont copiés en entier : {guests}",
 )
 CHECK_REPLICATION = Text(en="On {node}: pvesr status", fr="Sur {node} : pvesr status")
 SETTINGS_UNREAD = Text(
@@ -350,55 +341,55 @@ SETTINGS_UNREAD = Text(
 )
 OLDER_TARGET = Text(
     code="evacuate.older-target",
-    en="These go to an older Proxmox VE than that of {node} while they run. That may fail, and then ends it there: {guests}",
-    fr="Celles-ci vont en marche vers un Proxmox VE plus ancien que celui de {node}. Cela peut échouer, et tout s'arrête là : {guests}",
+    en="Live migration from {node} to an older Proxmox VE may fail and stop the evacuation: {guests}",
+    fr="La migration à chaud de {node} vers un Proxmox VE plus ancien peut échouer et arrêter l'évacuation : {guests}",
 )
 UPGRADE = Text(
-    en="Upgrade those nodes first, or stop the guests, which then move offline",
-    fr="Mettez d'abord ces nœuds à jour, ou arrêtez ces machines, qui partent alors à l'arrêt",
+    en="Upgrade the targets first, or stop the guests to migrate them offline",
+    fr="Mettez d'abord les cibles à jour, ou arrêtez les invités pour les migrer à froid",
 )
 REPLICATION_REVERSES = Text(
     code="evacuate.replication-reversed",
-    en="These are replicated: they go where their copy is, and are then replicated to {node}: {guests}",
-    fr="Celles-ci sont répliquées : elles vont là où est leur copie, puis se répliquent vers {node} : {guests}",
+    en="These guests migrate to their replication target, then replicate back to {node}: {guests}",
+    fr="Ces invités migrent vers leur cible de réplication, puis sont répliqués vers {node} : {guests}",
 )
 BY_HA = Text(
     code="evacuate.ha-managed",
-    en="HA looks after these: it moves them itself, and each step waits until it has: {guests}",
-    fr="La HA s'occupe de celles-ci : elle les déplace elle-même, et chaque étape l'attend : {guests}",
+    en="HA migrates these guests, and each step waits for it: {guests}",
+    fr="La HA migre ces invités et chaque étape attend la fin de la migration : {guests}",
 )
 NOT_IN_MAINTENANCE = Text(
     code="evacuate.not-in-maintenance",
-    en="{node} is not in maintenance: HA and people may start guests there again",
-    fr="{node} n'est pas en maintenance : la HA ou quelqu'un peut y redémarrer des machines",
+    en="{node} is not in maintenance: HA or an admin may start guests on it again",
+    fr="{node} n'est pas en maintenance : la HA ou un administrateur peut y redémarrer des invités",
 )
 RUN_FIRST = Text(en="First: /pve-cluster {line}", fr="D'abord : /pve-cluster {line}")
 
-STATUS = Text(en="See: /pve-cluster status", fr="Voir : /pve-cluster status")
+STATUS = Text(en="Check /pve-cluster status", fr="Consultez /pve-cluster status")
 DIAGNOSE = Text(
     en="Find the cause with /pve-cluster diagnose. If {node} is dead, HA recovers its services; start the other guests elsewhere "
     "by hand once it is known to be off",
-    fr="Cherchez la cause avec /pve-cluster diagnose. Si {node} est en panne, la HA reprend ses services ; relancez les autres machines "
+    fr="Cherchez la cause avec /pve-cluster diagnose. Si {node} est en panne, la HA reprend ses services ; relancez les autres invités "
     "ailleurs à la main une fois son arrêt confirmé",
 )
-WAIT = Text(en="That is normal for about 10 s after a start", fr="C'est normal environ 10 s après un démarrage")
+WAIT = Text(en="This is normal for about 10 s after startup", fr="C'est normal pendant environ 10 s après le démarrage")
 LEAVE = Text(en="/pve-cluster maintenance leave {target}", fr="/pve-cluster maintenance leave {target}")
 START_ONE = Text(en="Bring another node online first", fr="Remettez d'abord un autre nœud en ligne")
 OTHERS_CAN_MOVE = Text(
     code="evacuate.partial-possible",
-    en="All others on {node} can be moved, if these stay there",
-    fr="Toutes les autres de {node} peuvent partir, si celles-ci restent",
+    en="The other guests can migrate if these stay on {node}",
+    fr="Les autres invités peuvent migrer si ceux-ci restent sur {node}",
 )
 COMMAND = Text(en="/pve-cluster {line}", fr="/pve-cluster {line}")
 DETAIL = Text(en="{guest} ({why})", fr="{guest} ({why})")
-WHICH_GUESTS = Text(en="which guests run where", fr="quelles machines tournent où")
-WHICH_OBSTACLES = Text(en="what stands in the way of its guests", fr="ce qui retient ses machines")
-WHICH_NODES = Text(en="which nodes there are", fr="quels nœuds existent")
-WHERE_SERVICES = Text(en="where HA's services are", fr="où sont les services HA")
-WHICH_SERVICES = Text(en="what HA looks after", fr="ce dont la HA s'occupe")
-WHICH_RULES = Text(en="what HA's rules say", fr="ce que disent les règles HA")
-WHICH_STORAGES = Text(en="which storages are where", fr="quels stockages sont où")
-WHICH_JOBS = Text(en="what is replicated", fr="ce qui est répliqué")
+WHICH_GUESTS = Text(en="the guest list", fr="la liste des invités")
+WHICH_OBSTACLES = Text(en="the migration preconditions", fr="les préconditions de migration")
+WHICH_NODES = Text(en="the node list", fr="la liste des nœuds")
+WHERE_SERVICES = Text(en="the HA status", fr="l'état de la HA")
+WHICH_SERVICES = Text(en="the HA resources", fr="les ressources HA")
+WHICH_RULES = Text(en="the HA rules", fr="les règles HA")
+WHICH_STORAGES = Text(en="the storage config", fr="la configuration du stockage")
+WHICH_JOBS = Text(en="the replication jobs", fr="les tâches de réplication")
 FIXES = {
     refusals.HIBERNATED.code: Text(
         en="Resume the VM with qm start ID, or leave it on {node} with --keep",
@@ -410,59 +401,61 @@ FIXES = {
     ),
     refusals.HA_PINNED.code: Text(
         en="Change the rule to allow another node, or leave the guest on {node} with --keep",
-        fr="Modifiez la règle pour autoriser un autre nœud, ou laissez la machine sur {node} avec --keep",
+        fr="Modifiez la règle pour autoriser un autre nœud, ou laissez l'invité sur {node} avec --keep",
     ),
     refusals.LOCKED.code: Text(
-        en="Wait for its end. Of a task that has died the lock stays: on the node, when nothing works on it any more, qm unlock ID "
+        en="Wait for the task to finish. If no task is running, clear the stale lock on the node with qm unlock ID "
         "or pct unlock ID",
-        fr="Attendez la fin. D'une tâche morte le verrou reste : sur le nœud, quand plus rien n'y travaille, qm unlock ID ou pct "
-        "unlock ID",
+        fr="Attendez la fin de la tâche. Si aucune n'est en cours, levez le verrou sur le nœud avec qm unlock ID ou "
+        "pct unlock ID",
     ),
     refusals.PRECONDITIONS_UNKNOWN.code: Text(
-        en="Ask it on the node: pvesh get /nodes/NODE/qemu/ID/migrate (containers: lxc)",
-        fr="Demandez-le sur le nœud : pvesh get /nodes/NŒUD/qemu/ID/migrate (conteneurs : lxc)",
+        en="On the node: pvesh get /nodes/NODE/qemu/ID/migrate (containers: lxc)",
+        fr="Sur le nœud : pvesh get /nodes/NODE/qemu/ID/migrate (conteneurs : lxc)",
     ),
     refusals.STATE_UNKNOWN.code: Text(
         en="On the node: systemctl status pvestatd", fr="Sur le nœud : systemctl status pvestatd"
     ),
     refusals.DEVICES.code: Text(
-        en="Take the devices out, map them to one of each node, or stop the guest there and let it stay",
-        fr="Retirez ces périphériques, associez-les à un par nœud, ou arrêtez la machine et laissez-la",
+        en="Remove the devices, use resource mappings, or stop the guest and exclude it with --keep",
+        fr="Retirez les périphériques, utilisez des mappages de ressources, ou arrêtez l'invité et excluez-le avec "
+        "--keep",
     ),
     refusals.MOUNTS.code: Text(
-        en="Take the mounts out, or mark them shared=1 if every node has them",
-        fr="Retirez ces montages, ou marquez-les shared=1 si chaque nœud les possède",
+        en="Remove the mount points, or mark them shared=1 if every node has them",
+        fr="Retirez les points de montage, ou marquez-les shared=1 s'ils existent sur chaque nœud",
     ),
     refusals.LOCAL_CDROM.code: Text(
-        en="Eject it: qm set ID --ide2 none,media=cdrom (the drive that names the image)",
-        fr="Éjectez-la : qm set ID --ide2 none,media=cdrom (le lecteur qui nomme l'image)",
+        en="Eject the image: qm set ID --ide2 none,media=cdrom (adjust the drive name)",
+        fr="Éjectez l'image : qm set ID --ide2 none,media=cdrom (adaptez le nom du lecteur)",
     ),
     refusals.SNAPSHOTS.code: Text(
-        en="Stop it if the storage takes them along (ZFS, Btrfs, qcow2 without volume chains), move the disks to a shared storage, or delete the snapshots",
-        fr="Arrêtez-la si le stockage les emmène (ZFS, Btrfs, qcow2 sans chaîne de volumes), déplacez les disques sur un stockage partagé, ou supprimez les "
-        "instantanés",
+        en="Stop the guest if its storage migrates snapshots offline (ZFS, Btrfs, qcow2 without volume chains), move "
+        "the disks to shared storage, or delete the snapshots",
+        fr="Arrêtez l'invité si son stockage migre les instantanés à froid (ZFS, Btrfs, qcow2 sans chaînes de "
+        "volumes), déplacez les disques sur un stockage partagé ou supprimez les instantanés",
     ),
     refusals.CLONES.code: Text(
-        en="Make it a full clone, or move its disks to a shared storage",
-        fr="Faites-en un clone complet, ou déplacez ses disques sur un stockage partagé",
+        en="Make a full clone, or move the disks to shared storage",
+        fr="Créez un clone intégral ou déplacez les disques sur un stockage partagé",
     ),
-    refusals.HA_DISARMED.code: Text(en="Arm it again: /pve-cluster ha arm", fr="Réarmez-la : /pve-cluster ha arm"),
-    refusals.HA_ERROR.code: Text(
-        en="Look at it first: /pve-cluster ha status", fr="Regardez d'abord : /pve-cluster ha status"
-    ),
+    refusals.HA_DISARMED.code: Text(en="Rearm HA: /pve-cluster ha arm", fr="Réarmez la HA : /pve-cluster ha arm"),
+    refusals.HA_ERROR.code: Text(en="Check /pve-cluster ha status", fr="Consultez /pve-cluster ha status"),
     refusals.HA_MOVES.code: Text(
-        en="Wait until it is done, then ask again", fr="Attendez que ce soit fini, puis redemandez"
+        en="Try again when the migration has finished", fr="Réessayez une fois la migration terminée"
     ),
     refusals.KEPT_TOGETHER.code: Text(
-        en="Keep all of them or none, or disable the rule meanwhile: ha-manager rules set resource-affinity RULE --disable 1",
-        fr="Gardez-les toutes ou aucune, ou désactivez la règle entre-temps : ha-manager rules set resource-affinity RÈGLE --disable 1",
+        en="Keep all of these guests or none, or disable the rule temporarily: ha-manager rules set "
+        "resource-affinity RULE --disable 1",
+        fr="Gardez tous ces invités ou aucun, ou désactivez temporairement la règle : ha-manager rules set "
+        "resource-affinity RULE --disable 1",
     ),
     refusals.HA_FAILS_BACK.code: Text(
-        en="/pve-cluster maintenance enter {node}: HA then moves them itself, and keeps them away",
-        fr="/pve-cluster maintenance enter {node} : la HA les déplace alors elle-même, et les tient à l'écart",
+        en="Have HA migrate them and keep them off the node: /pve-cluster maintenance enter {node}",
+        fr="Pour que la HA les migre sans les ramener : /pve-cluster maintenance enter {node}",
     ),
     refusals.NO_ELIGIBLE_TARGET.code: Text(
-        en="Give other targets with --to, or let them stay with --keep",
-        fr="Donnez d'autres cibles avec --to, ou laissez-les avec --keep",
+        en="Choose other targets with --to, or exclude the guests with --keep",
+        fr="Choisissez d'autres cibles avec --to ou excluez les invités avec --keep",
     ),
 }

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from bot.actions.evacuate.facts import Guest
-from bot.core.i18n import Text, pluralize
+from bot.core.i18n import Text
 
 _GIB = 1024**3
 
@@ -19,7 +19,8 @@ def format_guests(guests: Iterable[Guest]) -> str:
 
 
 def guest_count(count: int) -> Text:
-    return pluralize(count, en=("guest", "guests"), fr=("machine", "machines"))
+    return GUEST_COUNT.format(n=count)
 
 
 GIB = Text(en="{size} GiB", fr="{size} Gio")
+GUEST_COUNT = Text(en="{n} {n:guest|guests}", fr="{n} {n:invité|invités}")

@@ -156,12 +156,14 @@ def would_fail_back(evac: Evacuation, guest: Guest, target: NodeName) -> bool:
     return goes_back and ha_priority(evac, guest, evac.node) > ha_priority(evac, guest, target)
 
 
-FORBIDDEN = Text(en="{target}: Proxmox VE forbids it ({why})", fr="{target} : Proxmox VE l'interdit ({why})")
-NO_STORAGE = Text(en="{target}: the storage {storage} is not there", fr="{target} : le stockage {storage} n'y est pas")
-NOT_REPLICATED = Text(
-    en="{target}: it is replicated to {copies} only", fr="{target} : elle est répliquée vers {copies} seulement"
+FORBIDDEN = Text(en="{target}: not allowed by Proxmox VE ({why})", fr="{target} : refusé par Proxmox VE ({why})")
+NO_STORAGE = Text(
+    en="{target}: storage {storage} is unavailable", fr="{target} : le stockage {storage} est indisponible"
 )
-BY_RULE = Text(en="{target}: the HA rule {rule}", fr="{target} : la règle HA {rule}")
+NOT_REPLICATED = Text(
+    en="{target}: the guest is replicated to {copies} only", fr="{target} : l'invité n'est répliqué que vers {copies}"
+)
+BY_RULE = Text(en="{target}: excluded by HA rule {rule}", fr="{target} : exclu par la règle HA {rule}")
 JOB_BEING_REMOVED = Text(
     en="{target}: replication job {job} is marked for removal, wait until it is gone",
     fr="{target} : la tâche de réplication {job} est en cours de suppression, attendez qu'elle disparaisse",

@@ -16,6 +16,7 @@ from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Json, Step, Votes
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
+from bot.core.preconditions import precondition
 
 CONFIG_DIRS = {QEMU: "qemu-server", LXC: "lxc"}
 DONE_MARKER = "migration finished successfully"  # the last line of both commands (AbstractMigrate.pm)
@@ -34,6 +35,7 @@ def migration_step(evac: Evacuation, group: GuestGroup, target: NodeName) -> Ste
         guards.build_guard(*_guard_lines(evac, group, target)),
         timeout_s=limit_s,
         marker="" if first.is_ha else DONE_MARKER,
+        key_commands=(scripts.MIGRATE,) if first.is_ha else (),
     )
 
 
@@ -78,11 +80,21 @@ def _undo_command_parts(evac: Evacuation, guest: Guest) -> tuple[str, str]:
 def _guard_lines(evac: Evacuation, group: GuestGroup, target: NodeName) -> tuple[str, ...]:
     return (
         guards.require_hostname(evac.node),
-        *(line for guest in group for line in _unlocked_guard(evac, guest)),
-        "members=$(cat /etc/pve/.members)",
-        _members_guard("quorum", '"quorate": 1'),
-        _members_guard(f"{target} online", f'"{target}":.*"online": 1'),
-        _no_maintenance_guard(target),
+        *(
+            precondition(
+                UNLOCKED.format(id=guest.id, node=evac.node),
+                *_unlocked_guard(evac, guest),
+                general=ALL_UNLOCKED.format(node=evac.node),
+            )
+            for guest in group
+        ),
+        precondition(QUORATE, "members=$(cat /etc/pve/.members)", _members_guard("quorum", '"quorate": 1')),
+        precondition(
+            TARGET_READY.format(target=target),
+            _members_guard(f"{target} online", f'"{target}":.*"online": 1'),
+            _no_maintenance_guard(target),
+            general=TARGETS_READY,
+        ),
         *map(_ha_unchanged_guard, group),
     )
 
@@ -114,7 +126,7 @@ def _ha_unchanged_guard(guest: Guest) -> str:
     """
     kind, id_ = guest.sid.split(":")
     count = f"cat /etc/pve/ha/resources.cfg 2>/dev/null | grep -c '^{kind}: *{id_}$' || true"
-    return guards.require_output(f"HA's entries for {guest.sid}", count, int(guest.is_in_ha))
+    return guards.require_output(f"HA's entries for {guest.sid}", count, int(guest.is_in_ha), HA_UNCHANGED)
 
 
 def summarize(args: Args, facts: Facts) -> Text:
@@ -157,19 +169,27 @@ def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]
     return now, now
 
 
-ONLINE = Text(en="Move {guest} to {target} while it runs", fr="Déplacer {guest} vers {target} sans l'arrêter")
+ONLINE = Text(en="Live-migrate {guest} to {target}", fr="Migrer {guest} à chaud vers {target}")
 RESTART = Text(
-    en="Move {guest} to {target}: it stops here and starts there",
-    fr="Déplacer {guest} vers {target} : arrêt ici, démarrage là-bas",
+    en="Migrate {guest} to {target} with a restart",
+    fr="Migrer {guest} vers {target} avec redémarrage",
 )
-OFFLINE = Text(en="Move {guest}, which is stopped, to {target}", fr="Déplacer {guest}, arrêtée, vers {target}")
+OFFLINE = Text(en="Migrate {guest} to {target} offline", fr="Migrer {guest} à froid vers {target}")
 BY_HA = Text(
-    en="Have HA move {guest} to {target}, and wait until that is done",
-    fr="Faire déplacer {guest} vers {target} par la HA, et attendre que ce soit fait",
+    en="Migrate {guest} to {target} through HA",
+    fr="Migrer {guest} vers {target} via la HA",
 )
 
-SUMMARY = Text(en="Move {guests} from {node} to {targets}", fr="Déplacer {guests} de {node} vers {targets}")
+SUMMARY = Text(en="Migrate {guests} from {node} to {targets}", fr="Migrer {guests} de {node} vers {targets}")
 UNDO = Text(
-    en="Bring them back when {node} is ready, on each node what stands after its name: {lines}",
-    fr="Ramenez-les quand {node} est prêt, sur chaque nœud ce qui suit son nom : {lines}",
+    en="To migrate back to {node}, run on {lines}",
+    fr="Pour revenir sur {node}, lancez sur {lines}",
 )
+UNLOCKED = Text(en="guest {id} is on {node} and unlocked", fr="l'invité {id} est sur {node} sans verrou")
+ALL_UNLOCKED = Text(en="each guest is on {node} and unlocked", fr="chaque invité est sur {node} sans verrou")
+QUORATE = Text(en="the cluster is quorate", fr="le cluster a le quorum")
+TARGET_READY = Text(en="{target} is online and not in maintenance", fr="{target} est en ligne et hors maintenance")
+TARGETS_READY = Text(
+    en="each target is online and not in maintenance", fr="chaque cible est en ligne et hors maintenance"
+)
+HA_UNCHANGED = Text(en="no migrating guest joined or left HA", fr="aucun invité à migrer n'a rejoint ou quitté la HA")

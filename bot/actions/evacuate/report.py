@@ -167,68 +167,68 @@ def _start_command(guest: Guest) -> str:
     return f"{_tool(guest)} start {guest.id}"
 
 
-STATE_UNKNOWN = Text(en="{node} does not say which guests are where", fr="{node} ne dit pas quelles machines sont où")
+STATE_UNKNOWN = Text(en="Cannot read the guest list on {node}", fr="Impossible de lire la liste des invités sur {node}")
 NOT_MOVED = Text(en="Still on {node}: {left}", fr="Encore sur {node} : {left}")
 NOT_RUNNING = Text(
-    en="All have left {node}, but these ran before and are not seen to run now: {stopped}",
-    fr="Toutes ont quitté {node}, mais celles-ci tournaient et ne sont pas vues en marche : {stopped}",
+    en="The guests migrated off {node}, but these are no longer reported as running: {stopped}",
+    fr="Les invités ont quitté {node}, mais ceux-ci ne sont plus signalés comme actifs : {stopped}",
 )
-MOVED = Text(en="{moved} left {node}", fr="{moved} : départ de {node} accompli")
-EMPTY = Text(
-    en="{moved} left {node}; it has none any more", fr="{moved} : départ de {node} accompli ; il n'en a plus aucune"
-)
-NO_GUESTS = Text(en="{node} has no guest any more", fr="{node} n'a plus aucune machine")
-GUESTS_REMAIN = Text(en="{node} still has guests, as is said below", fr="{node} a encore des machines, dites plus bas")
-TABLE_TITLE = Text(en="Guests", fr="Machines")
-GUEST = Text(en="Guest", fr="Machine")
-FROM = Text(en="Was on", fr="Était sur")
-TO = Text(en="Is on", fr="Est sur")
+MOVED = Text(en="Migrated {moved} off {node}", fr="Migration de {moved} depuis {node} terminée")
+EMPTY = Text(en="Migrated {moved} off {node}, which is now empty", fr="Migration de {moved} terminée : {node} est vide")
+NO_GUESTS = Text(en="{node} has no guests left", fr="{node} n'a plus d'invités")
+GUESTS_REMAIN = Text(en="{node} still has guests", fr="{node} a encore des invités")
+TABLE_TITLE = Text(en="Guests", fr="Invités")
+GUEST = Text(en="Guest", fr="Invité")
+FROM = Text(en="Source", fr="Source")
+TO = Text(en="Current node", fr="Nœud actuel")
 STATE = Text(en="State", fr="État")
 
 REMAINING_UNKNOWN = Text(
-    en="{node} does not say which guests are still there: look before anything else is moved",
-    fr="{node} ne dit pas quelles machines y sont encore : regardez avant d'en déplacer d'autres",
+    en="Cannot read the guest list on {node}. Check it before migrating anything else",
+    fr="Impossible de lire la liste des invités sur {node}. Vérifiez-la avant toute autre migration",
 )
 SOME_MOVED = Text(
-    en="It ended at step {number}. Moved: {moved}. Still on {node}, untouched but for what is said below: {left}",
-    fr="Fin à l'étape {number}. Déplacées : {moved}. Encore sur {node}, intactes sauf ce qui est dit plus bas : {left}",
+    en="Evacuation stopped at step {number}. Migrated: {moved}. Still on {node}: {left}",
+    fr="Évacuation arrêtée à l'étape {number}. Migrés : {moved}. Encore sur {node} : {left}",
 )
 NONE_MOVED = Text(
-    en="It ended at step {number}, and none has moved. On {node}: {left}",
-    fr="Fin à l'étape {number}, et aucune n'est partie. Sur {node} : {left}",
+    en="Evacuation stopped at step {number}. No guest was migrated. Still on {node}: {left}",
+    fr="Évacuation arrêtée à l'étape {number}. Aucun invité migré. Encore sur {node} : {left}",
 )
 ALL_MOVED = Text(
-    en="Step {number} did not end well, but all have left {node}: {moved}",
-    fr="L'étape {number} a mal fini, mais toutes ont quitté {node} : {moved}",
+    en="Step {number} did not finish cleanly, but the guests migrated off {node}: {moved}",
+    fr="L'étape {number} s'est mal terminée, mais les invités ont quitté {node} : {moved}",
 )
 UNCHANGED = Text(
-    code="evacuate.guest-unchanged", en="{guest} is on {node} as before", fr="{guest} est sur {node} comme avant"
+    code="evacuate.guest-unchanged",
+    en="{guest} is still on {node}, unchanged",
+    fr="{guest} est toujours sur {node}, sans changement",
 )
-SEE_OUTPUT = Text(en="The output of the step says why", fr="La sortie de l'étape dit pourquoi")
+SEE_OUTPUT = Text(en="Check the step output", fr="Consultez la sortie de l'étape")
 MOVED_DESPITE_ERROR = Text(
     code="evacuate.migrated-with-errors",
-    en="{guest} is on {target} all the same",
-    fr="{guest} est malgré tout sur {target}",
+    en="{guest} migrated to {target} despite the error",
+    fr="{guest} a migré vers {target} malgré l'erreur",
 )
 LOCKED = Text(
     code="evacuate.leftover-lock",
-    en="{guest} has kept the lock “{lock}” of its migration",
-    fr="{guest} a gardé le verrou « {lock} » de sa migration",
+    en="{guest} is still locked ({lock})",
+    fr="{guest} est encore verrouillé ({lock})",
 )
 UNLOCK = Text(
-    en="When no migration of it runs any more, on its node: {tool} unlock {id}; a copy of its disks may lie on the target",
-    fr="Quand plus aucune migration n'en tourne, sur son nœud : {tool} unlock {id} ; une copie de ses disques peut rester sur la "
-    "cible",
+    en="Once no migration is running, run {tool} unlock {id} on its node. Check the target for leftover disks",
+    fr="Quand aucune migration n'est en cours, lancez {tool} unlock {id} sur son nœud. Cherchez les disques "
+    "résiduels sur la cible",
 )
 DOWN = Text(
     code="evacuate.guest-down",
-    en="{guest} ran before, and is down on {node} now",
-    fr="{guest} tournait, et est arrêtée sur {node} maintenant",
+    en="{guest} was running and is now stopped on {node}",
+    fr="{guest} était actif et est maintenant arrêté sur {node}",
 )
-START = Text(en="There: {command}", fr="Là-bas : {command}")
+START = Text(en="On that node: {command}", fr="Sur ce nœud : {command}")
 HA_MAY_STILL_MOVE = Text(
     code="evacuate.ha-migration-pending",
-    en="HA may still move {guest} by itself: its order was given, and is not taken back",
-    fr="La HA peut encore déplacer {guest} d'elle-même : l'ordre est donné, et n'est pas repris",
+    en="HA may still migrate {guest}: a queued command is not cancelled",
+    fr="La HA peut encore migrer {guest} : une commande en attente n'est pas annulée",
 )
-SEE_HA_STATUS = Text(en="See what it does: /pve-cluster ha status", fr="Voir ce qu'elle fait : /pve-cluster ha status")
+SEE_HA_STATUS = Text(en="Check /pve-cluster ha status", fr="Consultez /pve-cluster ha status")

@@ -6,6 +6,7 @@ POLL_INTERVAL_S = 2
 START_TIMEOUT_S = 90  # the CRM reads commands every 10 s, and only a few guests migrate at a time
 
 NAME = "move-by-ha"
+MIGRATE = 'ha-manager migrate "$sid" "$target"'
 # A service in transit is in state migrate or relocate. HA decides its state on arrival.
 _MOVE = f"""set -eu
 sid=$1 target=$2 wait_s=$3
@@ -34,7 +35,7 @@ arrives() {{
   exit 1
 }}
 [ -n "$(home "$sid")" ] || {{ say "HA does not know $sid" >&2; exit 1; }}
-ha-manager migrate "$sid" "$target"
+{MIGRATE}
 say "HA is told to move $sid to $target"
 all= code=0
 for one in "$sid" "$@"; do

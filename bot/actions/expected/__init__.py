@@ -10,15 +10,13 @@ from bot.core.i18n import Text
 
 ACTION = Action(
     name="expected",
-    summary=Text(
-        en="The vote arithmetic, and what a change would do", fr="Le calcul des voix, et l'effet d'un changement"
-    ),
+    summary=Text(en="Show or lower the expected votes", fr="Afficher ou abaisser les voix attendues"),
     verbs=(
         Subcommand(
             name="expected",
             summary=Text(
-                en="Show the votes and what each number of expected votes would do",
-                fr="Afficher les voix et l'effet de chaque nombre de voix attendues",
+                en="Show the votes and the effect of each value",
+                fr="Afficher les voix et l'effet de chaque valeur",
             ),
             args=NoArgs,
             facts=show.Facts,
@@ -27,8 +25,8 @@ ACTION = Action(
         Subcommand(
             name="set",
             summary=Text(
-                en="Restore quorum on a surviving side, when the others are off; needs approval",
-                fr="Rétablir le quorum du côté survivant, les autres étant éteints ; demande approbation",
+                en="Restore quorum when the missing nodes are powered off",
+                fr="Rétablir le quorum si les nœuds absents sont éteints",
             ),
             is_bare=True,
             args=Args,
@@ -50,15 +48,23 @@ ACTION = Action(
         ),
     ),
     help=Text(
-        en="pvecm expected without a number is an error: it only sets. Here it shows the arithmetic, by corosync's own rule: "
-        "a number below the votes present is refused, and on a quorate cluster also one that would end the quorum. The right "
-        "number on a surviving side is the number of votes present, never blindly 1. With a number, a second person must "
-        "approve it, stating how they know that the missing nodes are off; while one of them lives on another side, nobody can. "
-        "If a missing QDevice would still block quorum, the plan first suspends its votes; qdevice restore brings them back.",
-        fr="pvecm expected sans nombre est une erreur : il ne sait que régler. Ici il montre le calcul, selon la règle même de "
-        "corosync : un nombre inférieur aux voix présentes est refusé et, avec quorum, aussi celui qui le ferait perdre. Le bon "
-        "nombre du côté survivant est celui des voix présentes, jamais 1 à l'aveugle. Avec un nombre, une deuxième personne "
-        "doit approuver, en disant comment elle sait les absents éteints ; si l'un d'eux vit d'un autre côté, personne ne le peut. "
-        "Si un QDevice absent bloque encore le quorum, le plan suspend d'abord ses voix ; qdevice restore les rétablit.",
+        en="Without a number, shows the effect of each value. corosync rejects a value below the votes present, or "
+        "one that would lose quorum.\n"
+        "\n"
+        "With a number, runs `pvecm expected`. Use the number of votes present, which is not always 1. The "
+        "approver must state how they know that the missing nodes are powered off. The request is refused while "
+        "one runs in another partition.\n"
+        "\n"
+        "If a missing QDevice would still block quorum, the plan first suspends its votes; `qdevice restore` "
+        "brings them back.",
+        fr="Sans nombre, affiche l'effet de chaque valeur. corosync refuse une valeur inférieure aux voix présentes, "
+        "ou qui ferait perdre le quorum.\n"
+        "\n"
+        "Avec un nombre, exécute `pvecm expected`. Indiquez le nombre de voix présentes, qui n'est pas toujours "
+        "1. L'approbateur doit préciser comment il sait que les nœuds absents sont éteints. La demande est "
+        "refusée si l'un d'eux tourne dans une autre partition.\n"
+        "\n"
+        "Si un QDevice absent bloque encore le quorum, le plan suspend d'abord ses voix ; `qdevice restore` les "
+        "rétablit.",
     ),
 )

@@ -19,8 +19,9 @@ from bot.cluster.quorum.votes import (
     votes_needed,
 )
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
-from bot.core.i18n import Text, UserError, pluralize, verbatim
+from bot.core.i18n import Text, UserError, verbatim
 from bot.core.names import NodeName
+from bot.core.preconditions import precondition
 
 SETTLE_S = 15
 _QNETD_DISCONNECTED = """if corosync-qdevice-tool -s 2>/dev/null | grep -q '^State:[[:space:]]*Connected'; then
@@ -154,6 +155,7 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
             qdevice_votes.SUSPEND_ARGV,
             _state_guard(facts, node, is_first=node == members[0]),
             timeout_s=30,
+            key_commands=tuple(qdevice_votes.SUSPEND_LINES.splitlines()),
         )
         for node in members
     ]
@@ -181,7 +183,7 @@ def _state_guard(facts: Facts, node: NodeName, *, is_first: bool) -> str:
     version = conf.version if conf else 0
     state = guards.require_ring(facts.view) if is_first else guards.require_membership(facts.view)
     if facts.missing_device and qdevice_votes.is_eligible(facts.views, facts.view):
-        state = (*state, _QNETD_DISCONNECTED)
+        state = (*state, precondition(QNETD_DISCONNECTED, _QNETD_DISCONNECTED))
     return guards.build_guard(guards.require_hostname(node), *guards.require_conf(facts.views.name, version), *state)
 
 
@@ -212,7 +214,7 @@ def predict_votes(args: Args, facts: Facts) -> tuple[Votes, Votes]:
 
 
 def _format_votes(n: int) -> Text:
-    return pluralize(n, en=("vote", "votes"), fr=("voix", "voix"))
+    return Text(en="{n} {n:vote|votes}", fr="{n} voix").format(n=n)
 
 
 def describe_undo(_args: Args, facts: Facts) -> Text:
@@ -287,51 +289,55 @@ STANDALONE = Text(
 )
 QUORUM_UNKNOWN = Text(
     code="expected.no-quorum-status",
-    en="No node could say how the votes stand: start corosync on one",
-    fr="Aucun nœud n'a pu dire où en sont les voix : démarrez corosync sur l'un d'eux",
+    en="No node reported its quorum state. Start corosync on one node.",
+    fr="Aucun nœud n'a indiqué l'état du quorum. Démarrez corosync sur un nœud.",
 )
 TOO_LOW = Text(
     code="expected.too-low",
-    en="corosync refuses {n}: it is below the {votes} votes that are present",
+    en="corosync rejects {n}: it is below the {votes} votes present",
     fr="corosync refuse {n} : c'est moins que les {votes} voix présentes",
 )
 TOO_HIGH = Text(
     code="expected.too-high",
-    en="corosync refuses {n}: that needs {needed} votes, {votes} {votes:is|are} present, and the quorum would be lost",
-    fr="corosync refuse {n} : il faudrait {needed} voix, {votes} {votes:est présente|sont présentes}, et le quorum serait perdu",
+    en="corosync rejects {n}: quorum would be lost ({needed} votes needed, {votes} present)",
+    fr="corosync refuse {n} : le quorum serait perdu ({votes} voix sur {needed} requises)",
 )
 NO_EFFECT = Text(
     code="expected.no-effect",
-    en="{n} would change nothing: that needs {needed} votes, and {votes} {votes:is|are} present",
-    fr="{n} ne changerait rien : il faudrait {needed} voix, et {votes} {votes:est présente|sont présentes}",
+    en="{n} would not restore quorum: {needed} votes needed, {votes} present",
+    fr="{n} ne rétablirait pas le quorum : {votes} voix sur {needed} requises",
 )
 TRY = Text(en="To restore quorum: expected {n}", fr="Pour rétablir le quorum : expected {n}")
 ALREADY = Text(
-    code="expected.already-set", en="The expected votes are {n} already", fr="Les voix attendues sont déjà {n}"
+    code="expected.already-set", en="Expected votes are already set to {n}", fr="Les voix attendues sont déjà à {n}"
 )
 RAISES = Text(
     code="expected.raise-while-quorate",
-    en="There is quorum with {votes} of {expected} votes; expecting {n} adds no vote, it only makes the next failure fatal",
-    fr="Il y a quorum avec {votes} voix sur {expected} ; en attendre {n} n'ajoute aucune voix et rend la panne suivante fatale",
+    en="The cluster is quorate with {votes} of {expected} votes: raising the value to {n} can only reduce "
+    "failure tolerance",
+    fr="Le cluster a le quorum avec {votes} voix sur {expected} : passer à {n} ne peut que réduire la tolérance "
+    "aux pannes",
 )
 LOWERS = Text(
     code="expected.lower-while-quorate",
-    en="There is quorum with {votes} of {expected} votes: lowering it to {n} only removes what guards against a split",
-    fr="Il y a quorum avec {votes} voix sur {expected} : l'abaisser à {n} ne fait qu'ôter la protection contre la scission",
+    en="The cluster is quorate with {votes} of {expected} votes: lowering the value to {n} only weakens "
+    "split-brain protection",
+    fr="Le cluster a le quorum avec {votes} voix sur {expected} : passer à {n} ne fait qu'affaiblir la "
+    "protection contre le split-brain",
 )
 CONF_UNREADABLE = Text(
     code="expected.conf-unreadable",
-    en="{node} has no readable /etc/pve/corosync.conf, so nobody can say which nodes are missing",
-    fr="{node} n'a pas de /etc/pve/corosync.conf lisible : personne ne peut dire quels nœuds manquent",
+    en="Cannot read /etc/pve/corosync.conf on {node}, so the missing nodes are unknown",
+    fr="Impossible de lire /etc/pve/corosync.conf sur {node} : les nœuds absents sont inconnus",
 )
 START_PMXCFS = Text(
-    en="On {node}: systemctl start pve-cluster, then ask again",
-    fr="Sur {node} : systemctl start pve-cluster, puis redemandez",
+    en="On {node}: systemctl start pve-cluster, then try again",
+    fr="Sur {node} : systemctl start pve-cluster, puis réessayez",
 )
 NOT_CONFIGURED = Text(
     code="expected.node-not-configured",
-    en="{node} is missing, and the bot was not told of it: it could not try whether it lives",
-    fr="{node} manque, et le bot ne le connaît pas : il n'a pas pu essayer s'il vit",
+    en="{node} is not in config.toml, so the bot cannot check that it is powered off",
+    fr="{node} n'est pas dans config.toml : le bot ne peut pas vérifier qu'il est éteint",
 )
 CONFIGURE = Text(
     en="Add {node} to the nodes of this cluster in config.toml",
@@ -339,91 +345,93 @@ CONFIGURE = Text(
 )
 OTHER_CLUSTER = Text(
     code="expected.cluster-name-mismatch",
-    en="{node} belongs to the cluster {own}, and another node that is configured here to {other}",
-    fr="{node} appartient au cluster {own}, et un autre nœud configuré ici à {other}",
+    en="{node} is in cluster {own}, but another configured node is in {other}",
+    fr="{node} est dans le cluster {own}, mais un autre nœud configuré est dans {other}",
 )
 CHECK_CONFIG = Text(
     en="Check the nodes of this cluster in config.toml", fr="Vérifiez les nœuds de ce cluster dans config.toml"
 )
 STALE = Text(
     code="expected.conf-outdated",
-    en="{nodes} has version {version} of corosync.conf, this side only {own}: there was quorum without this side since",
-    fr="{nodes} a la version {version} de corosync.conf, ce côté seulement {own} : il y a eu quorum sans ce côté depuis",
+    en="Config version is {version} on {nodes}, but {own} in this partition: another partition has been quorate "
+    "since the split",
+    fr="La version de configuration est {version} sur {nodes}, mais {own} ici : une autre partition a eu le "
+    "quorum depuis la coupure",
 )
 DISAGREE = Text(
     code="expected.ring-mismatch",
-    en="The nodes of this side do not see the same ring",
-    fr="Les nœuds de ce côté ne voient pas le même anneau",
+    en="The nodes in this partition report different memberships",
+    fr="Les nœuds de cette partition ne voient pas les mêmes membres",
 )
 RETRY = Text(
-    en="That lasts seconds after a loss: ask again. If it stays: /pve-cluster links status",
-    fr="Cela dure quelques secondes après une perte : redemandez. Si cela dure : /pve-cluster links status",
+    en="Try again in a few seconds. If it persists: /pve-cluster links status",
+    fr="Réessayez dans quelques secondes. Si cela persiste : /pve-cluster links status",
 )
 OTHER_PARTITION = Text(
     code="expected.other-partition",
-    en="{node} is alive: its corosync runs in another partition. Two sides would have quorum at once",
-    fr="{node} est vivant : son corosync tourne dans une autre partition. Deux côtés auraient le quorum en même temps",
+    en="{node} is running in another partition: both partitions could become quorate",
+    fr="{node} tourne dans une autre partition : les deux pourraient avoir le quorum",
 )
 QUORATE_BY_API = Text(
     code="expected.node-quorate-api",
-    en="{node} is alive and has quorum, says its API on port 8006",
-    fr="{node} est vivant et a le quorum, dit son API sur le port 8006",
+    en="{node} is running and quorate according to its API (port 8006)",
+    fr="{node} tourne et a le quorum selon son API (port 8006)",
 )
 QUORATE_BY_FILES = Text(
     code="expected.node-quorate-pmxcfs",
-    en="{node} is alive: its /etc/pve says that it has quorum",
-    fr="{node} est vivant : son /etc/pve dit qu'il a le quorum",
+    en="{node} is running and quorate according to its /etc/pve",
+    fr="{node} tourne et a le quorum selon son /etc/pve",
 )
 LINKS = Text(
     en="Repair the links instead: /pve-cluster links status", fr="Réparez plutôt les liens : /pve-cluster links status"
 )
 UNCLEAR = Text(
     code="expected.corosync-state-unknown",
-    en="{node} is up, and does not say whether its corosync runs: it may have quorum on another side",
-    fr="{node} est allumé et ne dit pas si son corosync tourne : il a peut-être le quorum d'un autre côté",
+    en="{node} is up, but its corosync state is unknown: it may be quorate in another partition",
+    fr="{node} est allumé, mais l'état de corosync est inconnu : il a peut-être le quorum dans une autre partition",
 )
 ONLY_API = Text(
     code="expected.node-api-only",
-    en="{node} does not answer over SSH, but its API does: it is not off, and nothing can keep it from coming back meanwhile",
-    fr="{node} ne répond pas en SSH, mais son API répond : il n'est pas éteint, et rien ne peut l'empêcher de revenir entre-temps",
+    en="{node} responds on its API but not over SSH, so the bot cannot keep it from rejoining during the change",
+    fr="{node} répond par son API mais pas par SSH : le bot ne peut pas l'empêcher de revenir pendant l'opération",
 )
 POWER_OFF = Text(
-    en="Power {node} off, or repair its SSH and stop its corosync",
-    fr="Éteignez {node}, ou réparez son SSH et arrêtez son corosync",
+    en="Power off {node}, or restore SSH access and stop corosync there",
+    fr="Éteignez {node}, ou rétablissez l'accès SSH et arrêtez-y corosync",
 )
 STOPPED = Text(
     code="expected.corosync-stopped",
-    en="{node} is up with corosync stopped; {running} of its {total} guests run there",
-    fr="{node} est allumé, corosync arrêté ; {running} de ses {total} machines y tournent",
+    en="{node} is up with corosync stopped; running guests: {running} of {total}",
+    fr="{node} est allumé, corosync arrêté ; invités en marche : {running} sur {total}",
 )
 STOPPED_UNKNOWN = Text(
     code="expected.corosync-stopped-guests-unknown",
-    en="{node} is up with corosync stopped; how many of its guests run there is unknown",
-    fr="{node} est allumé, corosync arrêté ; on ne sait pas combien de ses machines y tournent",
+    en="{node} is up with corosync stopped and may be running guests",
+    fr="{node} est allumé, corosync arrêté, et des invités y tournent peut-être",
 )
 KEPT_STOPPED = Text(
-    en="Its corosync is kept from starting while this runs; repair it afterwards",
-    fr="Son corosync est empêché de démarrer pendant l'opération ; réparez-le ensuite",
+    en="corosync is masked there during the change; repair it afterwards",
+    fr="corosync y est masqué pendant l'opération ; réparez-le ensuite",
 )
 UNREACHABLE = Text(
     code="expected.node-unreachable",
-    en="{node} does not answer over SSH: {why}",
-    fr="{node} ne répond pas en SSH : {why}",
+    en="{node} does not respond over SSH: {why}",
+    fr="{node} ne répond pas par SSH : {why}",
 )
 SSH_AND_API_UNREACHABLE = Text(
     code="expected.node-and-api-unreachable",
-    en="{node} does not answer. SSH: {why}. API: {api}",
+    en="{node} does not respond. SSH: {why}. API: {api}",
     fr="{node} ne répond pas. SSH : {why}. API : {api}",
 )
 SPLIT_BRAIN_RISK = Text(
     code="expected.split-brain-risk",
-    en="If one of these still runs, guests start twice and destroy their disks: {nodes}",
-    fr="Si l'un d'eux tourne encore, des machines démarrent en double et détruisent leurs disques : {nodes}",
+    en="Guests can start twice and corrupt their disks if any of these is still running: {nodes}",
+    fr="Des invités peuvent démarrer en double et corrompre leurs disques si l'un de ces nœuds tourne encore : {nodes}",
 )
 DEVICE = Text(
     code="expected.qdevice-not-voting",
-    en="The QDevice on {host} gives no vote here: either it is away too, or it votes for the nodes that do not answer",
-    fr="Le QDevice sur {host} ne vote pas ici : soit il est absent aussi, soit il vote pour les nœuds qui ne répondent pas",
+    en="The QDevice on {host} is not voting here: it is down, or voting for the missing nodes",
+    fr="Le QDevice sur {host} ne vote pas ici : il est en panne, ou vote pour les nœuds absents",
 )
 SUSPENDS = Text(
     code="expected.suspends-qdevice",
@@ -443,15 +451,15 @@ RECOVER_LMS = Text(
 )
 WATCHDOG = Text(
     code="expected.ha-armed",
-    en="HA is armed: {nodes} reset themselves {seconds} s after the quorum is lost, and HA restarts their services elsewhere "
-    "once there is quorum",
-    fr="La HA est armée : {nodes} se réinitialisent {seconds} s après la perte du quorum, et la HA relance leurs services "
-    "ailleurs dès qu'il y a quorum",
+    en="HA is armed: {nodes} will be fenced {seconds} s after losing quorum. HA recovers their resources once "
+    "quorum returns.",
+    fr="La HA est armée : fencing de {nodes} {seconds} s après la perte du quorum. La HA relance leurs "
+    "ressources au retour du quorum.",
 )
 TEMPORARY = Text(
     code="expected.temporary",
-    en="The number is not kept: it climbs again as nodes come back, and a reload of corosync.conf recomputes it",
-    fr="Le nombre n'est pas conservé : il remonte au retour des nœuds, et recharger corosync.conf le recalcule",
+    en="The value is temporary: it rises as nodes return, and reloading corosync.conf resets it",
+    fr="La valeur est temporaire : elle remonte au retour des nœuds, et un rechargement de corosync.conf la recalcule",
 )
 
 SUMMARY = Text(
@@ -459,20 +467,19 @@ SUMMARY = Text(
     fr="Régler les voix attendues de {cluster} à {n} ; présence : {votes} (sur {node})",
 )
 SET = Text(en="Set the expected votes to {n}", fr="Régler les voix attendues à {n}")
-MASK_TITLE = Text(
-    en="Keep corosync on {node} from starting meanwhile", fr="Empêcher corosync de démarrer sur {node} entre-temps"
-)
-UNMASK_TITLE = Text(en="Let corosync on {node} start again", fr="Permettre à corosync de redémarrer sur {node}")
+MASK_TITLE = Text(en="Mask corosync on {node}", fr="Masquer corosync sur {node}")
+UNMASK_TITLE = Text(en="Unmask corosync on {node}", fr="Démasquer corosync sur {node}")
 UNDO = Text(
-    en="It undoes itself: as the missing nodes come back, the expected votes climb to {expected} again",
-    fr="Cela s'annule de soi-même : au retour des nœuds absents, les voix attendues remontent à {expected}",
+    en="Expected votes return to {expected} automatically as the missing nodes rejoin",
+    fr="Les voix attendues remontent automatiquement à {expected} au retour des nœuds absents",
 )
 UNDO_MASKED = Text(
-    en="{climbs}. If it stops half-way, on each of {nodes}: systemctl unmask --runtime corosync",
-    fr="{climbs}. En cas d'arrêt à mi-chemin, sur chacun de {nodes} : systemctl unmask --runtime corosync",
+    en="{climbs}. If interrupted, run on {nodes}: systemctl unmask --runtime corosync",
+    fr="{climbs}. En cas d'interruption, sur {nodes} : systemctl unmask --runtime corosync",
 )
 ATTEST_OFF = Text(
-    en="How do you know that these are off: {nodes}?", fr="Comment savez-vous que ceux-ci sont éteints : {nodes} ?"
+    en="How do you know that these nodes are powered off: {nodes}?",
+    fr="Comment savez-vous que ces nœuds sont éteints : {nodes} ?",
 )
 QUORATE = Text(
     en="Quorum: {votes} of {expected} expected, {needed} needed",
@@ -486,7 +493,7 @@ STILL_NO_QUORUM = Text(
     en="Still no quorum: {votes} of {expected} expected, {needed} needed; {n} was set",
     fr="Toujours pas de quorum : {votes} sur {expected} attendues, il en faut {needed} ; {n} était demandé",
 )
-STATE_UNKNOWN = Text(en="No node can say how the votes stand now", fr="Aucun nœud ne peut dire où en sont les voix")
+STATE_UNKNOWN = Text(en="The current quorum state is unknown", fr="L'état actuel du quorum est inconnu")
 SUMMARY_SUSPENDING = Text(
     en="Suspend the QDevice's votes and set the expected votes of {cluster} to {n}, with {votes} present (on {node})",
     fr="Suspendre les voix du QDevice et régler les voix attendues de {cluster} à {n} ; présence : {votes} (sur {node})",
@@ -523,3 +530,4 @@ NOT_RESTORED = Text(
     en="The QDevice's votes in {cluster} have not been restored yet",
     fr="Les voix du QDevice de {cluster} ne sont pas encore rétablies",
 )
+QNETD_DISCONNECTED = Text(en="the QDevice is still disconnected", fr="le QDevice est toujours déconnecté")

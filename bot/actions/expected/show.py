@@ -13,7 +13,7 @@ from bot.cluster.quorum.views import ClusterViews, check_views
 from bot.cluster.quorum.views_json import votes_to_json
 from bot.cluster.quorum.votes import ExpectedOutcome, failure_tolerance, predict_expected_range, suggest_expected
 from bot.core.action import Cell, Finding, Json, NoArgs, PerNode, Report, Severity, Table
-from bot.core.i18n import Text, pluralize, verbatim
+from bot.core.i18n import Text, verbatim
 
 _MAX_ROWS = 12
 
@@ -54,7 +54,7 @@ def _headline(views: ClusterViews, view: QuorumView) -> Text:
         )
     if n is None:
         return (NOTHING_TO_DO if view.quorate else NOTHING_HELPS).format(votes=view.total, expected=view.expected)
-    votes = pluralize(view.total, en=("vote", "votes"), fr=("voix", "voix"))
+    votes = Text(en="{n} {n:vote|votes}", fr="{n} voix").format(n=view.total)
     return PROPOSED.format(n=n, votes=votes, needed=view.needed)
 
 
@@ -108,29 +108,29 @@ def _data(views: ClusterViews, view: QuorumView) -> dict[str, Json]:
 
 
 NOTHING_TO_DO = Text(
-    en="There is quorum with {votes} of {expected} votes: the expected votes need no change",
-    fr="Il y a quorum avec {votes} voix sur {expected} : les voix attendues n'ont pas à changer",
+    en="Quorate with {votes} of {expected} votes: no change needed",
+    fr="Quorum atteint avec {votes} voix sur {expected} : rien à modifier",
 )
 PROPOSED = Text(
     en="No quorum: {votes} of {needed} needed. As a last resort, expected {n} would restore it",
     fr="Pas de quorum : {votes} sur les {needed} nécessaires. En dernier recours, expected {n} le rétablirait",
 )
 ONE_SIDE = Text(
-    en="No quorum on {heard}. Whether there is quorum among {unheard} is unknown. Only if they are all off, as a last "
-    "resort: expected {n}",
-    fr="Pas de quorum sur {heard}. On ne sait pas s'il y a quorum parmi {unheard}. Seulement s'ils sont tous éteints, en "
-    "dernier recours : expected {n}",
+    en="No quorum on {heard}; the state of {unheard} is unknown. As a last resort, only if they are all powered "
+    "off: expected {n}",
+    fr="Pas de quorum sur {heard} ; l'état de {unheard} est inconnu. En dernier recours, seulement s'ils sont "
+    "tous éteints : expected {n}",
 )
 ONLY_ONE_SIDE = Text(
-    en="No quorum on {heard}; whether there is quorum among {unheard} is unknown",
-    fr="Pas de quorum sur {heard} ; on ne sait pas s'il y a quorum parmi {unheard}",
+    en="No quorum on {heard}; the state of {unheard} is unknown",
+    fr="Pas de quorum sur {heard} ; l'état de {unheard} est inconnu",
 )
 UNKNOWN = Text(en="unknown", fr="inconnu")
 NOTHING_HELPS = Text(
     en="No quorum, with {votes} of {expected} votes: lowering the expected votes is not enough",
     fr="Pas de quorum, avec {votes} voix sur {expected} : baisser les voix attendues ne suffit pas",
 )
-QUORUM_UNKNOWN = Text(en="No node could say how the votes stand", fr="Aucun nœud n'a pu dire où en sont les voix")
+QUORUM_UNKNOWN = Text(en="No node reported its quorum state", fr="Aucun nœud n'a indiqué l'état du quorum")
 STANDALONE = Text(
     en="Not in a cluster: there are no votes to count", fr="Pas de cluster : il n'y a pas de voix à compter"
 )
@@ -138,27 +138,27 @@ PRESENT = Text(en="Votes present", fr="Voix présentes")
 EXPECTED = Text(en="Expected votes", fr="Voix attendues")
 HIGHEST = Text(en="Highest expected", fr="Maximum attendu")
 NEEDED = Text(en="Votes needed", fr="Voix nécessaires")
-SURVIVES = Text(en="Failures survived", fr="Pannes supportées")
-TABLE_TITLE = Text(en="What each number would do (← now)", fr="Ce que ferait chaque nombre (← actuel)")
+SURVIVES = Text(en="Failures tolerated", fr="Pannes tolérées")
+TABLE_TITLE = Text(en="Effect of each value (← current)", fr="Effet de chaque valeur (← actuelle)")
 N = Text(en="N", fr="N")
-ANSWER = Text(en="corosync says", fr="corosync répond")
+ANSWER = Text(en="Result", fr="Résultat")
 QUORUM_AFTER = Text(en="Votes needed", fr="Voix nécessaires")
 QUORATE = Text(en="Quorum", fr="Quorum")
 ACCEPTED = Text(en="accepted", fr="accepté")
-USELESS = Text(en="accepted, useless", fr="accepté, inutile")
-TOO_LOW = Text(en="refused: below the votes present", fr="refusé : moins que les voix présentes")
-TOO_HIGH = Text(en="refused: it would end the quorum", fr="refusé : le quorum serait perdu")
+USELESS = Text(en="accepted, no effect", fr="accepté, sans effet")
+TOO_LOW = Text(en="rejected: below the votes present", fr="refusé : inférieur aux voix présentes")
+TOO_HIGH = Text(en="rejected: would lose quorum", fr="refusé : perte du quorum")
 YES = Text(en="yes", fr="oui")
 NO = Text(en="no", fr="non")
 RAISING = Text(
     code="expected.raising-reduces-margin",
-    en="A higher number only makes the cluster more fragile: more votes are needed, none is added",
-    fr="Un nombre plus grand ne fait que fragiliser : il faut plus de voix, aucune ne s'ajoute",
+    en="A higher value adds no votes and can reduce failure tolerance",
+    fr="Une valeur plus haute n'ajoute aucune voix et peut réduire la tolérance aux pannes",
 )
 STILL_ALIVE = Text(
     code="expected.missing-node-running",
-    en="{node} is missing from the ring but answers the bot: it is not off, and its guests may be running",
-    fr="{node} manque à l'anneau mais répond au bot : il n'est pas éteint, ses machines tournent peut-être",
+    en="{node} left the membership but still responds: its guests may be running",
+    fr="{node} a quitté la partition mais répond encore : ses invités tournent peut-être",
 )
 POWER_OFF = Text(
     en="Repair its corosync (/pve-cluster corosync log {node}), or power it off",
@@ -166,8 +166,9 @@ POWER_OFF = Text(
 )
 LAST_RESORT = Text(
     code="expected.last-resort",
-    en="Lowering the expected votes while a missing node still runs starts guests twice and destroys their disks",
-    fr="Baisser les voix attendues quand un nœud absent tourne encore démarre des machines en double et détruit leurs disques",
+    en="Lowering the expected votes while a missing node is running can start guests twice and corrupt their disks",
+    fr="Abaisser les voix attendues alors qu'un nœud absent tourne peut démarrer des invités en double et "
+    "corrompre leurs disques",
 )
 PROVE_OFF = Text(
     en="First make sure that these are powered off: {nodes}",
@@ -175,6 +176,6 @@ PROVE_OFF = Text(
 )
 NOT_PERSISTENT = Text(
     code="expected.not-persistent",
-    en="The number is not kept: it climbs again as nodes return, and a reload of corosync.conf recomputes it",
-    fr="Le nombre n'est pas conservé : il remonte au retour des nœuds, et recharger corosync.conf le recalcule",
+    en="The value is temporary: it rises as nodes return, and reloading corosync.conf resets it",
+    fr="La valeur est temporaire : elle remonte au retour des nœuds, et un rechargement de corosync.conf la recalcule",
 )

@@ -26,8 +26,8 @@ def _failure_report(report: Reporter[A]) -> Callable[[A, Facts, Facts, int], Rep
 STATUS = Subcommand(
     name="status",
     summary=Text(
-        en="Show what HA looks after, which watchdogs are armed, and what is wrong",
-        fr="Afficher ce dont la HA s'occupe, les watchdogs armés et ce qui ne va pas",
+        en="Show HA resources, watchdogs and problems",
+        fr="Afficher les ressources HA, watchdogs et problèmes",
     ),
     args=NoArgs,
     facts=Facts,
@@ -37,8 +37,8 @@ STATUS = Subcommand(
 ADD = Subcommand(
     name="add",
     summary=Text(
-        en="Have HA look after a guest: started again elsewhere when its node fails; needs approval",
-        fr="Confier une machine à la HA : redémarrée ailleurs si son nœud tombe ; demande approbation",
+        en="Add a guest to HA",
+        fr="Ajouter un invité à la HA",
     ),
     args=AddArgs,
     facts=Facts,
@@ -58,8 +58,8 @@ ADD = Subcommand(
 REMOVE = Subcommand(
     name="remove",
     summary=Text(
-        en="Have HA let go of a guest, which stays as it is; needs approval",
-        fr="Faire lâcher une machine par la HA, sans la toucher ; demande approbation",
+        en="Remove a guest from HA without stopping it",
+        fr="Retirer un invité de la HA sans l'arrêter",
     ),
     args=RemoveArgs,
     facts=Facts,
@@ -79,8 +79,8 @@ REMOVE = Subcommand(
 SET = Subcommand(
     name="set",
     summary=Text(
-        en="Have HA start, stop or leave alone a guest that it looks after; needs approval",
-        fr="Faire démarrer, arrêter ou laisser par la HA une machine dont elle s'occupe ; demande approbation",
+        en="Set the requested state of an HA resource",
+        fr="Définir l'état demandé d'une ressource HA",
     ),
     args=SetArgs,
     facts=Facts,
@@ -100,8 +100,8 @@ SET = Subcommand(
 DISARM = Subcommand(
     name="disarm",
     summary=Text(
-        en="Let go of every watchdog, so that no node resets itself; needs approval",
-        fr="Lâcher tous les watchdogs, pour qu'aucun nœud ne se réinitialise ; demande approbation",
+        en="Suspend HA fencing and recovery",
+        fr="Suspendre le fencing et la reprise HA",
     ),
     args=DisarmArgs,
     facts=Facts,
@@ -120,7 +120,7 @@ DISARM = Subcommand(
 )
 ARM = Subcommand(
     name="arm",
-    summary=Text(en="Take up the watchdogs again; needs approval", fr="Reprendre les watchdogs ; demande approbation"),
+    summary=Text(en="Resume HA fencing and recovery", fr="Réactiver le fencing et la reprise HA"),
     args=NoArgs,
     facts=Facts,
     report=arm.report,
@@ -136,33 +136,30 @@ ARM = Subcommand(
     ),
 )
 HELP = Text(
-    en="`add SID` runs `ha-manager add SID --state started`: HA starts the guest again elsewhere when its node fails. From the first one "
-    "on, a node with such guests resets itself 60 s after it has lost the quorum. SID is vm:100, ct:101, or the number.\n"
-    "`set SID --state started|stopped|ignored`: `stopped` shuts the guest down and still moves it when its node fails; `ignored` lets "
-    "people do with it as they like. Never `disabled`, as old notes have it for maintenance: it stops the guest, and HA no longer "
-    "recovers it; all it is for is to clear a service in error, by hand. To empty a node: `maintenance enter NODE`.\n"
-    "`remove SID` leaves the guest as it is, and takes it out of HA's rules (from pve-ha-manager 5.0.7). "
-    "`ha-manager` only queues all of this: the bot looks until HA "
-    "has done it, three minutes at most.\n"
-    "`disarm [--mode freeze|ignore]` and `arm` (pve-ha-manager 5.1.3) let go of all watchdogs and take them up again; `freeze` keeps "
-    "the services as they are, `ignore` lets people start and stop them. The bot reminds as long as HA is disarmed.",
-    fr="`add SID` lance `ha-manager add SID --state started` : la HA redémarre la machine ailleurs si son nœud tombe. Dès la première, "
-    "un nœud qui en a se réinitialise 60 s après avoir perdu le quorum. SID est vm:100, ct:101, ou le numéro.\n"
-    "`set SID --state started|stopped|ignored` : `stopped` arrête la machine et la déplace encore si son nœud tombe ; `ignored` laisse "
-    "les gens en faire ce qu'ils veulent. Jamais `disabled`, comme d'anciennes notes le disent pour la maintenance : cela arrête la "
-    "machine, et la HA ne la récupère plus ; cela ne sert qu'à sortir un service de l'erreur, à la main. Pour vider un nœud : "
-    "`maintenance enter NŒUD`.\n"
-    "`remove SID` laisse la machine en l'état, et la retire des règles de la HA (depuis pve-ha-manager 5.0.7). "
-    "`ha-manager` ne fait que mettre tout cela en file : le "
-    "bot regarde jusqu'à ce que la HA l'ait fait, trois minutes au plus.\n"
-    "`disarm [--mode freeze|ignore]` et `arm` (pve-ha-manager 5.1.3) lâchent et reprennent tous les watchdogs ; `freeze` garde les "
-    "services en l'état, `ignore` laisse les gens les démarrer et les arrêter. Le bot le rappelle tant que la HA est désarmée.",
+    en="`add SID` has HA restart the guest elsewhere if its node fails. A node with HA resources self-fences "
+    "(resets) 60 s after losing quorum. SID is vm:100, ct:101 or a VMID.\n"
+    "`set`: `stopped` shuts the guest down, and HA still relocates it after a node failure; `ignored` allows "
+    "manual control. `disabled` is refused: it stops the guest and its recovery, and is only for clearing an "
+    "error manually. To empty a node, use `maintenance enter NODE`.\n"
+    "`remove` does not stop the guest. From pve-ha-manager 5.0.7, it also removes it from HA rules. The bot "
+    "waits up to 3 minutes for HA to apply a change.\n"
+    "`disarm` releases all watchdogs until `arm` (pve-ha-manager 5.1.3 or later), and the bot sends "
+    "reminders. Mode `freeze` holds resources in their state; `ignore` allows manual starts and stops.",
+    fr="Avec `add SID`, la HA redémarre l'invité ailleurs si son nœud tombe. Un nœud portant des ressources HA "
+    "redémarre de force (fencing) 60 s après la perte du quorum. SID vaut vm:100, ct:101 ou un VMID.\n"
+    "`set` : `stopped` arrête l'invité, que la HA déplace encore en cas de panne ; `ignored` permet la "
+    "gestion manuelle. `disabled` est refusé : il arrête l'invité, empêche sa reprise et ne sert qu'à "
+    "acquitter une erreur. Pour vider un nœud : `maintenance enter NODE`.\n"
+    "`remove` n'arrête pas l'invité. Depuis pve-ha-manager 5.0.7, il le retire aussi des règles HA. Le bot "
+    "attend jusqu'à 3 minutes que la HA applique un changement.\n"
+    "`disarm` libère les watchdogs jusqu'à `arm` (pve-ha-manager 5.1.3 minimum) et le bot envoie des rappels. "
+    "Le mode `freeze` fige les ressources ; `ignore` permet de les démarrer et arrêter manuellement.",
 )
 ACTION = Action(
     name="ha",
     summary=Text(
-        en="High availability: which guests are started elsewhere when a node fails",
-        fr="Haute disponibilité : quelles machines redémarrent ailleurs si un nœud tombe",
+        en="Manage high availability",
+        fr="Gérer la haute disponibilité",
     ),
     verbs=(STATUS, ADD, REMOVE, SET, DISARM, ARM),
     help=HELP,

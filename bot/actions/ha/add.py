@@ -123,27 +123,28 @@ def report(args: AddArgs, _before: Facts, after: Facts) -> Report:
 
 
 SUMMARY = Text(
-    en="Have HA of the cluster {cluster} keep {sid} {state}",
-    fr="Faire garder {sid} {state} par la HA du cluster {cluster}",
+    en="Add {sid} to HA on {cluster} with state {state}",
+    fr="Ajouter {sid} à la HA de {cluster} à l'état {state}",
 )
-ADD = Text(en="Tell HA to look after {sid}", fr="Dire à la HA de s'occuper de {sid}")
+ADD = Text(en="Add HA resource {sid}", fr="Ajouter la ressource HA {sid}")
 LOCAL_DISKS = Text(
     code="ha.local-disks",
-    en="{sid} has disks on {storages}, which no other node has: if {node} fails, HA can start it nowhere, unless they are replicated",
-    fr="{sid} a des disques sur {storages}, qu'aucun autre nœud n'a : si {node} tombe, la HA ne peut le démarrer nulle part, sauf réplication",
+    en="{sid} has local disks on {storages}. Unless they are replicated, HA cannot recover it if {node} fails",
+    fr="{sid} a des disques locaux sur {storages}. Sans réplication, la HA ne pourra pas le relancer si {node} tombe",
 )
 DEVICES = Text(
     code="ha.local-devices",
-    en="{sid} uses devices of {node} ({devices}): HA can start it only where there are the same",
-    fr="{sid} utilise des périphériques de {node} ({devices}) : la HA ne peut le démarrer que là où il y a les mêmes",
+    en="{sid} uses devices of {node} ({devices}). HA can only start it on nodes with the same devices",
+    fr="{sid} utilise des périphériques de {node} ({devices}). La HA ne peut le démarrer que sur les nœuds qui "
+    "en disposent",
 )
 LOCKED = Text(
     code="ha.guest-locked",
-    en="{sid} is locked ({lock}): HA waits until that is over",
-    fr="{sid} est verrouillé ({lock}) : la HA attend que cela finisse",
+    en="{sid} is locked ({lock}). HA waits until it is unlocked",
+    fr="{sid} est verrouillé ({lock}). La HA attend son déverrouillage",
 )
 TOO_FEW = Text(
     code="ha.too-few-nodes",
-    en="With {count} nodes HA cannot rely on the quorum: it wants three at least",
-    fr="Avec {count} nœuds la HA ne peut compter sur le quorum : il en faut trois au moins",
+    en="HA needs at least 3 nodes for reliable quorum; this cluster has {count}",
+    fr="La HA exige au moins 3 nœuds pour un quorum fiable ; ce cluster en a {count}",
 )

@@ -69,32 +69,33 @@ class AttemptCount(int):
 
 
 NOT_A_SID = Text(
-    en="“{word}” is no service of HA: write vm:100, ct:101, or the guest's number",
-    fr="« {word} » n'est pas un service de la HA : écrivez vm:100, ct:101, ou le numéro de la machine",
+    en="“{word}” is not an HA resource ID. Use vm:100, ct:101 or a VMID",
+    fr="« {word} » n'est pas un identifiant de ressource HA. Utilisez vm:100, ct:101 ou un VMID",
 )
 NOT_A_STATE = Text(
-    en="“{word}” is no state to ask for: started, stopped or ignored",
-    fr="« {word} » n'est pas un état à demander : started, stopped ou ignored",
+    en="“{word}” is not a valid state. Use started, stopped or ignored",
+    fr="« {word} » n'est pas un état valide. Utilisez started, stopped ou ignored",
 )
 REJECTED_STATES = {
     "disabled": Text(
-        en="`disabled` stops the guest, and HA no longer recovers it: its only use is to clear a service in error, by hand on a "
-        "node. To empty a node: maintenance enter NODE. To stop the guest and keep it protected: --state stopped. "
-        "To let HA keep its hands off: --state ignored",
-        fr="`disabled` arrête la machine, et la HA ne la récupère plus : cela ne sert qu'à sortir un service de l'erreur, à la main "
-        "sur un nœud. Pour vider un nœud : maintenance enter NŒUD. Pour arrêter la machine en la gardant protégée : "
-        "--state stopped. Pour que la HA n'y touche pas : --state ignored",
+        en="`disabled` stops the guest, and HA no longer recovers it. Use it only on a node, to clear an error "
+        "state. To empty a node: maintenance enter NODE. To stop the guest and keep it protected: --state "
+        "stopped. To manage it manually: --state ignored",
+        fr="`disabled` arrête l'invité et empêche sa reprise par la HA. Ne l'utilisez que sur un nœud, pour "
+        "acquitter une erreur. Pour vider un nœud : maintenance enter NODE. Pour arrêter l'invité en le gardant "
+        "protégé : --state stopped. Pour le gérer manuellement : --state ignored",
     ),
     "enabled": Text(
-        en="`enabled` is an old word for `started`: write --state started",
-        fr="`enabled` est un ancien mot pour `started` : écrivez --state started",
+        en="`enabled` is a legacy alias of `started`. Use --state started",
+        fr="`enabled` est un ancien alias de `started`. Utilisez --state started",
     ),
 }
 NOT_A_MODE = Text(
-    en="“{word}” is neither freeze nor ignore: freeze keeps services as they are, ignore lets people start and stop them by hand",
-    fr="« {word} » n'est ni freeze ni ignore : freeze garde les services en l'état, ignore laisse les gens les démarrer et les arrêter",
+    en="“{word}” is not a valid mode. Use freeze to hold resources in their state, or ignore to manage them manually",
+    fr="« {word} » n'est pas un mode valide. Utilisez freeze pour figer les ressources ou ignore pour les gérer "
+    "manuellement",
 )
 INVALID_COUNT = Text(
-    en="“{word}” is not how often: a whole number from 0 to 99",
-    fr="« {word} » n'est pas un nombre de fois : un entier de 0 à 99",
+    en="“{word}” is not a whole number from 0 to 99",
+    fr="« {word} » n'est pas un entier de 0 à 99",
 )

@@ -31,7 +31,8 @@ def describe_impact(facts: Facts) -> Iterator[Finding]:
     best = facts.views.best
     if best is not None:
         yield Finding(
-            Severity.NOTE, SELF_FENCING.format(seconds=Ha.WATCHDOG_S, failures=failure_count(as_votes(best).survives))
+            Severity.WARNING,
+            SELF_FENCING.format(seconds=Ha.WATCHDOG_S, failures=failure_count(as_votes(best).survives)),
         )
 
 
@@ -53,17 +54,17 @@ def report(_args: NoArgs, _before: Facts, after: Facts) -> Report:
     )
 
 
-SUMMARY = Text(en="Arm HA of the cluster {cluster} again", fr="Réarmer la HA du cluster {cluster}")
+SUMMARY = Text(en="Rearm HA on {cluster}", fr="Réarmer la HA de {cluster}")
 ARM = Text(
-    en="Tell HA to take up its watchdogs again, and to look after its services",
-    fr="Dire à la HA de reprendre ses watchdogs, et de s'occuper de ses services",
+    en="Arm the watchdogs and resume recovery",
+    fr="Armer les watchdogs et réactiver la reprise",
 )
 SELF_FENCING = Text(
     code="ha.enables-fencing",
-    en="From then on nodes with services reset themselves {seconds} s after they have lost the quorum; the cluster survives {failures} "
-    "before that",
-    fr="Dès lors les nœuds ayant des services se réinitialisent {seconds} s après avoir perdu le quorum ; le cluster survit à {failures} "
-    "avant cela",
+    en="Nodes with HA resources will self-fence (reset) {seconds} s after losing quorum. The cluster tolerates "
+    "{failures}",
+    fr="Les nœuds portant des ressources HA redémarreront de force {seconds} s après une perte de quorum. Le "
+    "cluster tolère {failures}",
 )
 IS_ARMED = Text(en="HA is armed", fr="La HA est armée")
 STILL_DISARMED = Text(en="HA is still disarmed", fr="La HA est encore désarmée")

@@ -13,7 +13,7 @@ from bot.cluster.ha import checks
 from bot.cluster.ha.status import Ha
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Finding, PerNode, Severity, blocker
-from bot.core.i18n import Text, pluralize
+from bot.core.i18n import Text
 
 SHUTDOWN_S = 60  # pve-ha-manager 5.2.0, HA/Resources/PVEVM.pm; PVECT.pm does not pass forceStop
 
@@ -66,7 +66,7 @@ def warn_watchdog_armed(node: str, facts: Facts) -> Iterator[Finding]:
 
 
 def failure_count(failures: int) -> Text:
-    return pluralize(failures, en=("more failure", "more failures"), fr=("panne de plus", "pannes de plus"))
+    return FAILURE_COUNT.format(n=failures)
 
 
 def watchdog_release_note(args: ResourceArgs, facts: Facts) -> Iterator[Finding]:
@@ -98,99 +98,103 @@ def check_disarm_supported(facts: Facts) -> Iterator[Finding]:
 
 NO_VIEW = Text(
     code="ha.no-corosync",
-    en="On no node that answers does corosync run: nobody can say how the cluster stands",
-    fr="Corosync ne tourne sur aucun nœud qui répond : personne ne peut dire où en est le cluster",
+    en="The cluster state is unknown: corosync is not running on any reachable node",
+    fr="L'état du cluster est inconnu : corosync ne tourne sur aucun nœud joignable",
 )
 NO_QUORUM = Text(
     code="ha.quorum-required",
-    en="There is no quorum ({present} of {needed} votes needed): HA can be told nothing",
-    fr="Il n'y a pas de quorum ({present} voix sur {needed} nécessaires) : on ne peut rien dire à la HA",
+    en="HA accepts no commands without quorum ({present} of {needed} required votes)",
+    fr="La HA n'accepte aucune commande sans quorum ({present} voix sur {needed} requises)",
 )
 NO_WRITABLE_NODE = Text(
     code="ha.no-writable-node",
-    en="No node of the ring can be told: on none that answers does /etc/pve take writes",
-    fr="Aucun nœud de l'anneau ne peut recevoir l'ordre : /etc/pve n'accepte d'écriture sur aucun de ceux qui répondent",
+    en="/etc/pve is not writable on any reachable member",
+    fr="/etc/pve n'est accessible en écriture sur aucun membre joignable",
 )
 NOT_KNOWN = Text(
     code="ha.facts-missing",
-    en="No node says {what}, so nothing is done on a guess",
-    fr="Aucun nœud ne dit {what} ; rien n'est fait au jugé",
+    en="Cannot read {what} from any node",
+    fr="Aucun nœud ne permet de lire {what}",
 )
 NO_SUCH_GUEST = Text(
-    code="ha.unknown-guest", en="This cluster has no guest {id}", fr="Ce cluster n'a pas de machine {id}"
+    code="ha.unknown-guest", en="This cluster has no guest {id}", fr="Ce cluster n'a pas d'invité {id}"
 )
-WRONG_KIND = Text(code="ha.wrong-guest-type", en="{typed} is {is_}", fr="{typed} est {is_}")
+WRONG_KIND = Text(
+    code="ha.wrong-guest-type",
+    en="{typed} has the wrong guest type. Use {is_}",
+    fr="Le type d'invité de {typed} est incorrect. Utilisez {is_}",
+)
 TEMPLATE = Text(
     code="ha.guest-is-template",
-    en="{sid} is a template: it never runs, so there is nothing to keep running",
-    fr="{sid} est un modèle : il ne tourne jamais, il n'y a rien à faire tourner",
+    en="{sid} is a template and cannot be an HA resource",
+    fr="{sid} est un modèle et ne peut pas être une ressource HA",
 )
 ALREADY_MANAGED = Text(
     code="ha.already-managed",
-    en="HA looks after {sid} already, and keeps it {state}",
-    fr="La HA s'occupe déjà de {sid} et le garde {state}",
+    en="{sid} is already an HA resource (state {state})",
+    fr="{sid} est déjà une ressource HA (état {state})",
 )
-NOT_MANAGED = Text(code="ha.not-managed", en="HA does not look after {sid}", fr="La HA ne s'occupe pas de {sid}")
+NOT_MANAGED = Text(code="ha.not-managed", en="{sid} is not an HA resource", fr="{sid} n'est pas une ressource HA")
 STATE_UNCHANGED = Text(
-    code="ha.state-unchanged", en="HA keeps {sid} {state} already", fr="La HA garde déjà {sid} {state}"
+    code="ha.state-unchanged",
+    en="The requested state of {sid} is already {state}",
+    fr="L'état demandé de {sid} est déjà {state}",
 )
 IN_ERROR = Text(
     code="ha.error-not-cleared",
-    en="{sid} is in error: HA does nothing with it until somebody has mended and cleared it",
-    fr="{sid} est en erreur : la HA n'y touche plus avant que quelqu'un l'ait réparé et remis à zéro",
+    en="{sid} is in error state. HA ignores it until the error is fixed and cleared",
+    fr="{sid} est en erreur. La HA l'ignore tant que l'erreur n'est pas corrigée et acquittée",
 )
 TOO_OLD = Text(
     code="ha.disarm-unsupported",
-    en="{nodes}: this pve-ha-manager cannot be disarmed as a whole, which came with 5.1.3",
-    fr="{nodes} : ce pve-ha-manager ne sait pas désarmer l'ensemble, ce qui est venu avec 5.1.3",
+    en="{nodes}: disarming HA requires pve-ha-manager 5.1.3 or later",
+    fr="{nodes} : désarmer la HA exige pve-ha-manager 5.1.3 minimum",
 )
 NOT_USED = Text(
     code="ha.nothing-to-disarm",
-    en="HA looks after nothing: no watchdog is armed, so there is nothing to disarm",
-    fr="La HA ne s'occupe de rien : aucun watchdog n'est armé, il n'y a rien à désarmer",
+    en="Nothing to disarm: HA has no resources and no watchdog is armed",
+    fr="Rien à désarmer : aucune ressource HA ni aucun watchdog armé",
 )
-DISARMED_ALREADY = Text(code="ha.already-disarmed", en="HA is {state} already", fr="La HA est déjà {state}")
+DISARMED_ALREADY = Text(code="ha.already-disarmed", en="HA is already {state}", fr="La HA est déjà à l'état {state}")
 NOT_DISARMED = Text(code="ha.not-disarmed", en="HA is not disarmed", fr="La HA n'est pas désarmée")
 
 DISARMED_WARNING = Text(
     code="ha.disarmed",
-    en="HA is {state}: it neither recovers nor moves anything until it is armed again",
-    fr="La HA est {state} : elle ne récupère ni ne déplace rien tant qu'elle n'est pas réarmée",
+    en="HA is {state}: no guest is recovered or migrated until it is rearmed",
+    fr="La HA est à l'état {state} : aucune reprise ni migration avant son réarmement",
 )
 
 ARMS_FIRST_WATCHDOG = Text(
     code="ha.arms-first-watchdog",
-    en="This arms the first HA watchdog: from then on {node} resets itself {seconds} s after it has lost the quorum. The cluster "
-    "survives {failures} before that",
-    fr="Cela arme le premier watchdog HA : dès lors {node} se réinitialise {seconds} s après avoir perdu le quorum. Le cluster "
-    "survit à {failures} avant cela",
+    en="This arms the first HA watchdog: {node} will self-fence (reset) {seconds} s after losing quorum. The "
+    "cluster tolerates {failures}",
+    fr="Le premier watchdog HA sera armé : {node} redémarrera de force {seconds} s après une perte de quorum. Le "
+    "cluster tolère {failures}",
 )
 ARMS_WATCHDOG = Text(
     code="ha.arms-watchdog",
-    en="From then on {node} too resets itself {seconds} s after it has lost the quorum; the cluster survives {failures} "
-    "before that",
-    fr="Dès lors {node} aussi se réinitialise {seconds} s après avoir perdu le quorum ; le cluster survit à {failures} "
-    "avant cela",
+    en="{node} will also self-fence (reset) {seconds} s after losing quorum. The cluster tolerates {failures}",
+    fr="{node} redémarrera lui aussi de force {seconds} s après une perte de quorum. Le cluster tolère {failures}",
 )
 STARTS = Text(
     code="ha.starts-guest",
-    en="HA starts {sid} on {node} if it does not run",
-    fr="La HA démarre {sid} sur {node} s'il ne tourne pas",
+    en="HA starts {sid} on {node} if it is not running",
+    fr="La HA démarre {sid} sur {node} s'il est arrêté",
 )
 STOPS = Text(
     code="ha.stops-guest",
-    en="HA shuts {sid} down on {node}: it is away until somebody has it started again; HA still moves it if the node fails",
-    fr="La HA arrête {sid} sur {node} : absent jusqu'à ce que quelqu'un le fasse redémarrer ; la HA le déplace encore si le nœud tombe",
+    en="HA shuts {sid} down on {node} and keeps it stopped. HA still relocates it if the node fails",
+    fr="La HA arrête {sid} sur {node} et le maintient arrêté. Elle le déplace encore si le nœud tombe",
 )
 UNPROTECTED = Text(
     code="ha.guest-unprotected",
-    en="{sid} stays as it is, running or not; if its node fails, nobody starts it elsewhere",
-    fr="{sid} reste en l'état, en marche ou non ; si son nœud tombe, personne ne le démarre ailleurs",
+    en="{sid} keeps its current state, but is no longer recovered if its node fails",
+    fr="{sid} garde son état actuel, mais ne sera plus relancé si son nœud tombe",
 )
 RELEASES_WATCHDOG = Text(
     code="ha.releases-watchdog",
-    en="It is the last that HA has on {node}: ten minutes later its watchdog is let go",
-    fr="C'est le dernier que la HA ait sur {node} : dix minutes après, son watchdog est lâché",
+    en="This is the last HA resource on {node}. Its watchdog is released 10 minutes later",
+    fr="C'est la dernière ressource HA de {node}. Son watchdog sera libéré 10 minutes plus tard",
 )
 FORCED_STOP = Text(
     code="ha.forced-stop",
@@ -198,4 +202,5 @@ FORCED_STOP = Text(
     fr="Si {sid} ne s'est pas arrêtée après {seconds} s, la HA l'éteint de force. Les données non enregistrées sont perdues",
 )
 
-MANAGED_SERVICES = Text(en="It looks after {services}", fr="Elle s'occupe de {services}")
+MANAGED_SERVICES = Text(en="HA resources: {services}", fr="Ressources HA : {services}")
+FAILURE_COUNT = Text(en="{n} more {n:failure|failures}", fr="{n} {n:panne|pannes} de plus")

@@ -96,33 +96,33 @@ def report(_args: DisarmArgs, _before: Facts, after: Facts) -> Report:
     return build_report(after, Severity.WARNING, DISARM_PENDING if after.state.disarm else STILL_ARMED)
 
 
-SUMMARY = Text(en="Disarm HA of the cluster {cluster} ({mode})", fr="Désarmer la HA du cluster {cluster} ({mode})")
+SUMMARY = Text(en="Disarm HA on {cluster} ({mode})", fr="Désarmer la HA de {cluster} ({mode})")
 DISARM = Text(
-    en="Tell HA to let go of every watchdog: no node resets itself, and nothing is recovered",
-    fr="Dire à la HA de lâcher tous les watchdogs : aucun nœud ne se réinitialise, rien n'est récupéré",
+    en="Release the watchdogs and suspend recovery",
+    fr="Libérer les watchdogs et suspendre la reprise",
 )
 STILL_DISARMED = Text(en="HA is still {state}", fr="La HA est encore {state}")
 NO_RECOVERY = Text(
     code="ha.still-disarmed",
-    en="No guest is started elsewhere when its node fails",
-    fr="Aucune machine n'est redémarrée ailleurs si son nœud tombe",
+    en="Guests are not recovered if their node fails",
+    fr="Les invités ne sont pas relancés si leur nœud tombe",
 )
 NOTHING_RECOVERED = Text(
     code="ha.disables-recovery",
-    en="While HA is disarmed, nothing is recovered: {services}",
-    fr="Tant que la HA est désarmée, rien n'est récupéré : {services}",
+    en="While HA is disarmed, these resources are not recovered: {services}",
+    fr="Tant que la HA est désarmée, ces ressources ne sont pas relancées : {services}",
 )
 WATCHDOG_STAYS_ARMED = Text(
     code="ha.watchdog-kept",
-    en="In maintenance, and with services still there: {nodes}. In mode `ignore` the watchdog stays armed there; in mode `freeze`, which is "
-    "the usual one, it does not",
-    fr="En maintenance, et avec encore des services : {nodes}. En mode `ignore` le watchdog y reste armé ; en mode `freeze`, le mode "
-    "habituel, non",
+    en="In mode `ignore`, the watchdog stays armed on nodes in maintenance that still have HA resources: "
+    "{nodes}. The default mode `freeze` releases it",
+    fr="En mode `ignore`, le watchdog reste armé sur les nœuds en maintenance qui ont encore des ressources HA : "
+    "{nodes}. Le mode par défaut `freeze` le libère",
 )
 ARM_AGAIN = Text(
     code="ha.disarm-persists",
-    en="It stays so, also over reboots, until somebody arms it again; the bot reminds of it",
-    fr="Cela reste ainsi, même après un redémarrage, jusqu'à ce que quelqu'un la réarme ; le bot le rappelle",
+    en="HA stays disarmed across reboots until you rearm it. The bot sends reminders",
+    fr="La HA reste désarmée jusqu'à son réarmement, même après un redémarrage. Le bot envoie des rappels",
 )
 DISARM_DEFERRED = Text(
     code="ha.disarm-deferred",
@@ -130,8 +130,8 @@ DISARM_DEFERRED = Text(
     fr="La HA ne termine son désarmement qu'après avoir récupéré {services}",
 )
 IS_DISARMED = Text(
-    en="HA is disarmed: no node resets itself, and nothing is recovered",
-    fr="La HA est désarmée : aucun nœud ne se réinitialise, rien n'est récupéré",
+    en="HA is disarmed: fencing and recovery are suspended",
+    fr="La HA est désarmée : le fencing et la reprise sont suspendus",
 )
 PARTLY_DISARMED = Text(
     en="HA is disarmed, but its watchdog is still armed on {nodes}",
@@ -139,8 +139,8 @@ PARTLY_DISARMED = Text(
 )
 STAYS_DISARMED = Text(
     code="ha.rearm-needed",
-    en="It stays so until somebody arms it again",
-    fr="Cela reste ainsi jusqu'à ce que quelqu'un la réarme",
+    en="HA stays disarmed until you rearm it",
+    fr="La HA reste désarmée jusqu'à son réarmement",
 )
-DISARM_PENDING = Text(en="HA is on its way to being disarmed", fr="La HA est en train d'être désarmée")
+DISARM_PENDING = Text(en="HA is still disarming", fr="Le désarmement de la HA est en cours")
 STILL_ARMED = Text(en="HA is still armed", fr="La HA est encore armée")

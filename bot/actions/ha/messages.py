@@ -9,9 +9,11 @@ def slash_command(line: str) -> Text:
 
 STATUS = slash_command("ha status")
 UPGRADE = Text(
-    en="On each of them: apt update && apt full-upgrade. Until then: maintenance enter NODE, one node at a time",
-    fr="Sur chacun d'eux : apt update && apt full-upgrade. D'ici là : maintenance enter NŒUD, un nœud à la fois",
+    en="On each of these nodes: apt update && apt full-upgrade. Until then, use maintenance enter NODE, one node "
+    "at a time",
+    fr="Sur chacun de ces nœuds : apt update && apt full-upgrade. D'ici là, utilisez maintenance enter NODE, un "
+    "nœud à la fois",
 )
-FACT_RULES = Text(en="which rules HA has", fr="quelles règles a la HA")
-FACT_FILE = Text(en="where the guest's disks are", fr="où sont les disques de la machine")
-STATE_UNKNOWN = Text(en="No node says now what HA does", fr="Aucun nœud ne dit maintenant ce que fait la HA")
+FACT_RULES = Text(en="the HA rules", fr="les règles HA")
+FACT_FILE = Text(en="the guest config", fr="la configuration de l'invité")
+STATE_UNKNOWN = Text(en="Cannot read the HA status from any node", fr="Aucun nœud ne permet de lire l'état de la HA")

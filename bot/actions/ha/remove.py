@@ -49,7 +49,7 @@ def _add_command(name: str, config: HaResource) -> Text:
 
 
 def describe_impact(args: RemoveArgs, facts: Facts) -> Iterator[Finding]:
-    yield Finding(Severity.NOTE, UNPROTECTED.format(sid=facts.full_sid(args.sid)))
+    yield Finding(Severity.WARNING, UNPROTECTED.format(sid=facts.full_sid(args.sid)))
     if rules := facts.rules_of(args.sid):
         yield from _rule_changes(facts.full_sid(args.sid), rules, facts)
     yield from watchdog_release_note(args, facts)
@@ -87,21 +87,21 @@ def _removal_outcome(args: RemoveArgs, after: Facts) -> tuple[Severity, Text]:
 
 
 SUMMARY = Text(
-    en="Have HA of the cluster {cluster} no longer look after {sid}",
-    fr="Ne plus faire surveiller {sid} par la HA du cluster {cluster}",
+    en="Remove {sid} from HA on {cluster}",
+    fr="Retirer {sid} de la HA de {cluster}",
 )
 REMOVE = Text(
-    en="Tell HA to let go of {sid}: the guest stays as it is",
-    fr="Dire à la HA de lâcher {sid} : la machine reste en l'état",
+    en="Remove HA resource {sid}",
+    fr="Retirer la ressource HA {sid}",
 )
 UNDO = Text(
-    en="{line}; it is put back into its rules by hand: {rules}",
-    fr="{line} ; ses règles se remettent à la main : {rules}",
+    en="{line}; then add it back to these rules manually: {rules}",
+    fr="{line} ; rajoutez-le ensuite à ces règles : {rules}",
 )
 LEAVES_RULES = Text(
     code="ha.removed-from-rules",
-    en="{sid} is also taken out of HA's rules: {rules}",
-    fr="{sid} est aussi retiré des règles de la HA : {rules}",
+    en="{sid} is also removed from these HA rules: {rules}",
+    fr="{sid} est aussi retiré de ces règles HA : {rules}",
 )
 STAYS_IN_RULES = Text(
     code="ha.stays-in-rules",
@@ -118,9 +118,9 @@ DELETES_RULES = Text(
     en="HA rules left without resources are deleted: {rules}",
     fr="Les règles HA qui n'ont plus de ressource sont supprimées : {rules}",
 )
-REMOVED = Text(en="HA no longer looks after {sid}", fr="La HA ne s'occupe plus de {sid}")
+REMOVED = Text(en="HA no longer manages {sid}", fr="La HA ne gère plus {sid}")
 REMOVAL_PENDING = Text(
-    en="HA was told to let go of {sid}, and has not done it yet",
-    fr="La HA doit lâcher {sid}, et ne l'a pas encore fait",
+    en="Removal of {sid} from HA is still pending",
+    fr="Le retrait de {sid} de la HA est encore en attente",
 )
-STILL_MANAGED = Text(en="HA still looks after {sid}", fr="La HA s'occupe toujours de {sid}")
+STILL_MANAGED = Text(en="HA still manages {sid}", fr="La HA gère toujours {sid}")

@@ -118,29 +118,30 @@ def build_report(after: Facts, level: Severity, headline: Text, *findings: Findi
     )
 
 
-SERVICES = Text(en="Services", fr="Services")
-SERVICE, NAME = Text(en="Service", fr="Service"), Text(en="Name", fr="Nom")
+SERVICES = Text(en="Resources", fr="Ressources")
+SERVICE, NAME = Text(en="Resource", fr="Ressource"), Text(en="Name", fr="Nom")
 NODE, STATE = Text(en="Node", fr="Nœud"), Text(en="State", fr="État")
-REQUESTED, RULES = Text(en="Asked for", fr="Demandé"), Text(en="Rules", fr="Règles")
-RING, LRM = Text(en="Ring", fr="Anneau"), Text(en="HA there", fr="HA sur place")
-WATCHDOG, COUNT = Text(en="Watchdog", fr="Watchdog"), Text(en="Services", fr="Services")
+REQUESTED, RULES = Text(en="Requested", fr="Demandé"), Text(en="Rules", fr="Règles")
+RING, LRM = Text(en="Online", fr="En ligne"), Text(en="LRM", fr="LRM")
+WATCHDOG, COUNT = Text(en="Watchdog", fr="Watchdog"), Text(en="Resources", fr="Ressources")
 YES, NO, UNKNOWN = Text(en="yes", fr="oui"), Text(en="no", fr="non"), Text(en="unknown", fr="inconnu")
-LRM_STALE = Text(en="silent for over a minute", fr="muette depuis plus d'une minute")
+LRM_STALE = Text(en="no update for over a minute", fr="sans mise à jour depuis plus d'une minute")
 
-STATE_REACHED = Text(en="HA keeps {sid} {state}", fr="La HA garde {sid} {state}")
+STATE_REACHED = Text(en="HA resource {sid} is {state}", fr="La ressource HA {sid} est à l'état {state}")
 STATE_PENDING = Text(
-    en="HA was told that {sid} shall be {state}, and has not done it yet",
-    fr="La HA sait que {sid} doit être {state}, et ne l'a pas encore fait",
+    en="{sid} has not reached the requested state {state} yet",
+    fr="{sid} n'a pas encore atteint l'état demandé {state}",
 )
 STATE_NOT_REQUESTED = Text(
-    en="HA was not told that {sid} shall be {state}", fr="La HA n'a pas appris que {sid} doit être {state}"
+    en="The requested state of {sid} was not set to {state}", fr="L'état demandé de {sid} n'a pas été défini à {state}"
 )
 FAILED = Text(
-    en="HA was told that {sid} shall be {state}, and gave up: it is in error",
-    fr="La HA sait que {sid} doit être {state}, et a renoncé : il est en erreur",
+    en="{sid} is in error state instead of {state}",
+    fr="{sid} est en erreur au lieu de l'état {state}",
 )
 MAY_STILL_APPLY = Text(
     code="ha.request-may-apply",
-    en="HA does what it was told, also when the command broke off after that: what it is told now is below",
-    fr="La HA fait ce qu'on lui a dit, même si la commande s'est interrompue après : ce qu'elle sait est ci-dessous",
+    en="HA applies a queued change even if the command failed afterwards. Check the requested state below",
+    fr="La HA applique un changement en attente même si la commande a échoué ensuite. Vérifiez l'état demandé "
+    "ci-dessous",
 )

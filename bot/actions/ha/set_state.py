@@ -55,7 +55,7 @@ def describe_impact(args: SetArgs, facts: Facts) -> Iterator[Finding]:
         yield from warn_shutdown(sid, node)
         yield from warn_watchdog_armed(node, facts) if guest and not status else ()
     else:
-        yield Finding(Severity.NOTE, UNPROTECTED.format(sid=sid))
+        yield Finding(Severity.WARNING, UNPROTECTED.format(sid=sid))
         yield from watchdog_release_note(args, facts)
 
 
@@ -79,7 +79,7 @@ def report(args: SetArgs, _before: Facts, after: Facts) -> Report:
 
 
 SUMMARY = Text(
-    en="Have HA of the cluster {cluster} keep {sid} {state}",
-    fr="Faire garder {sid} {state} par la HA du cluster {cluster}",
+    en="Set HA resource {sid} to {state} on {cluster}",
+    fr="Passer la ressource HA {sid} de {cluster} à l'état {state}",
 )
-SET = Text(en="Tell HA that {sid} shall be {state}", fr="Dire à la HA que {sid} doit être {state}")
+SET = Text(en="Request state {state} for {sid}", fr="Demander l'état {state} pour {sid}")

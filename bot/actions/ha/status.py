@@ -11,7 +11,7 @@ from bot.actions.ha.reporting import node_table, report_data, service_ids, servi
 from bot.cluster.ha.status import ERROR, Ha
 from bot.cluster.parsing.results import no_answer_finding, worst_severity
 from bot.core.action import Finding, NoArgs, Report, Severity
-from bot.core.i18n import Text, pluralize
+from bot.core.i18n import Text
 
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
@@ -32,7 +32,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         *warn_disarmed(facts),
         *facts.offerable((*_check_services(facts), *_check_nodes(facts))),
     )
-    guests = pluralize(len(service_ids(facts)), en=("guest", "guests"), fr=("machine", "machines"))
+    guests = GUEST_COUNT.format(n=len(service_ids(facts)))
     armed = ", ".join(sorted(facts.armed)) or "–"
     text = HEALTHY
     if any(item.level is Severity.BAD for item in found):
@@ -97,18 +97,18 @@ def _check_nodes(facts: Facts) -> Iterator[Finding]:
 
 
 UNUSED = Text(
-    en="HA looks after nothing: no guest is started elsewhere when its node fails, and no watchdog is armed",
-    fr="La HA ne s'occupe de rien : aucune machine n'est redémarrée ailleurs si son nœud tombe, aucun watchdog n'est armé",
+    en="HA is not in use: guests are not recovered if their node fails, and no watchdog is armed",
+    fr="La HA n'est pas utilisée : aucun invité n'est relancé en cas de panne et aucun watchdog n'est armé",
 )
 SEE_HELP = messages.slash_command("help ha")
 HEALTHY = Text(
-    en="HA looks after {guests}; {master} decides; watchdogs armed on {armed}",
-    fr="La HA s'occupe de {guests} ; {master} décide ; watchdogs armés sur {armed}",
+    en="HA manages {guests}. Master: {master}. Watchdogs armed on {armed}",
+    fr="La HA gère {guests}. Maître : {master}. Watchdogs armés sur {armed}",
 )
 NO_QUORUM = Text(
     code="ha.no-quorum",
-    en="There is no quorum: HA does nothing, and {nodes} reset themselves {seconds} s after they lost it",
-    fr="Il n'y a pas de quorum : la HA ne fait rien, et {nodes} se réinitialisent {seconds} s après l'avoir perdu",
+    en="There is no quorum: HA cannot act, and {nodes} will self-fence (reset) {seconds} s after losing it",
+    fr="Pas de quorum : la HA ne peut pas agir et le watchdog redémarre {nodes} {seconds} s après sa perte",
 )
 IS_DISABLED = Text(
     code="ha.service-disabled",
@@ -117,13 +117,13 @@ IS_DISABLED = Text(
 )
 NO_GUEST = Text(
     code="ha.guest-missing",
-    en="HA is to look after {sid}, and there is no such guest",
-    fr="La HA doit s'occuper de {sid}, et cette machine n'existe pas",
+    en="HA resource {sid} refers to a guest that does not exist",
+    fr="La ressource HA {sid} désigne un invité inexistant",
 )
 IN_MAINTENANCE = Text(
     code="ha.node-in-maintenance",
-    en="{node} is in maintenance: HA places nothing there",
-    fr="{node} est en maintenance : la HA n'y place rien",
+    en="{node} is in maintenance: HA places no guests on it",
+    fr="{node} est en maintenance : la HA n'y place aucun invité",
 )
 NO_MASTER = Text(
     en="HA is not protecting {guests}: there is no active master",
@@ -133,7 +133,7 @@ DEGRADED = Text(
     en="HA is degraded. It manages {guests}. Master: {master}. Watchdogs armed on {armed}",
     fr="La HA est dégradée. Elle gère {guests}. Maître : {master}. Watchdogs armés sur {armed}",
 )
-NO_GUESTS = Text(en="HA manages no guests", fr="La HA ne gère aucune machine")
+NO_GUESTS = Text(en="HA manages no guests", fr="La HA ne gère aucun invité")
 STILL_ARMED = Text(
     code="ha.watchdog-still-armed",
     en="The watchdog stays armed on {nodes} for about ten minutes after the last service was removed. Until then, losing quorum "
@@ -146,3 +146,4 @@ LRM_UNKNOWN = Text(
     en="The LRMs and their watchdogs were not checked: no node returned lrm_status",
     fr="Les LRM et leurs watchdogs n'ont pas été vérifiés : aucun nœud n'a renvoyé lrm_status",
 )
+GUEST_COUNT = Text(en="{n} {n:guest|guests}", fr="{n} {n:invité|invités}")

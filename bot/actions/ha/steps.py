@@ -6,6 +6,7 @@ from shlex import join, quote
 
 from bot.actions.ha.facts import AddArgs, Facts, RemoveArgs, SetArgs
 from bot.cluster.changes import guards
+from bot.cluster.ha.checks import HA_NOT_DISARMED, MASTER_CURRENT
 from bot.cluster.ha.config import HaResources
 from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.resources import QEMU
@@ -13,6 +14,7 @@ from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Json, Step, Votes
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.preconditions import precondition
 
 ResourceArgs = RemoveArgs | AddArgs | SetArgs
 COMMAND_TIMEOUT_S = 60
@@ -37,7 +39,7 @@ def require_executor(facts: Facts) -> NodeName:
         ValueError: No node is eligible. `check` refuses in that case.
     """
     if facts.executor is None:
-        raise ValueError("nobody can be told")
+        raise ValueError("no node can run HA commands")
     return facts.executor
 
 
@@ -49,7 +51,10 @@ def _resource_guard(args: ResourceArgs, facts: Facts) -> str:
         *guards.require_conf(facts.views.name, facts.version),
         *guards.require_ring(facts.view(node)),
         guards.require_output(
-            "what HA is told of it", _configured_state_command(name), config.state if config else "nothing"
+            "what HA is told of it",
+            _configured_state_command(name),
+            config.state if config else "nothing",
+            (HAS_STATE if config else NOT_IN_HA).format(sid=name),
         ),
         *_guest_location_guard(args, facts),
     )
@@ -68,7 +73,12 @@ def _guest_location_guard(args: ResourceArgs, facts: Facts) -> tuple[str, ...]:
     if guest is None:
         return ()
     path = f"{NODES_DIR}/{guest.node}/{'qemu-server' if guest.kind == QEMU else 'lxc'}/{guest.id}.conf"
-    return (f"cat {path} >/dev/null 2>&1 || {{ echo 'guest {guest.id} is not on {guest.node}' >&2; exit 1; }}",)
+    return (
+        precondition(
+            ON_NODE.format(id=guest.id, node=guest.node),
+            f"cat {path} >/dev/null 2>&1 || {{ echo 'guest {guest.id} is not on {guest.node}' >&2; exit 1; }}",
+        ),
+    )
 
 
 def resource_preconditions(args: ResourceArgs, facts: Facts) -> dict[str, Json]:
@@ -114,12 +124,15 @@ def crm_step(facts: Facts, title: Text, *words: str) -> Step:
         guards.require_hostname(node),
         *guards.require_conf(facts.views.name, facts.version),
         *guards.require_ring(facts.view(node)),
-        "ha=$(ha-manager status)",
+        precondition(MASTER_CURRENT, "ha=$(ha-manager status)"),
         guards.require_output(
-            "stale HA masters", """printf '%s\\n' "$ha" | grep -c '^master .*old timestamp' || :""", 0
+            "stale HA masters", """printf '%s\\n' "$ha" | grep -c '^master .*old timestamp' || :""", 0, MASTER_CURRENT
         ),
         guards.require_output(
-            "signs that HA is disarmed", """printf '%s\\n' "$ha" | grep -c '^fencing disarm' || :""", disarms
+            "signs that HA is disarmed",
+            """printf '%s\\n' "$ha" | grep -c '^fencing disarm' || :""",
+            disarms,
+            HA_DISARMED if disarms else HA_NOT_DISARMED,
         ),
     )
     return Step(node, title, ("ha-manager", "crm-command", *words), lines, timeout_s=COMMAND_TIMEOUT_S)
@@ -137,5 +150,9 @@ def crm_preconditions(_args: object, facts: Facts) -> dict[str, Json]:
     }
 
 
-UNDO = Text(en="Take it back with {line}", fr="Revenir en arrière avec {line}")
+UNDO = Text(en="Run {line}", fr="Lancez {line}")
 MANUAL_FIX = Text(en="On any node: {command}", fr="Sur un nœud : {command}")
+HA_DISARMED = Text(en="HA is disarmed", fr="la HA est désarmée")
+HAS_STATE = Text(en="the requested state of {sid} is {value}", fr="l'état demandé de {sid} est {value}")
+NOT_IN_HA = Text(en="{sid} is not an HA resource", fr="{sid} n'est pas une ressource HA")
+ON_NODE = Text(en="guest {id} is on {node}", fr="l'invité {id} est sur {node}")

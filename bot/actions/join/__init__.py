@@ -13,8 +13,8 @@ from bot.core.action import Action, Change, Subcommand
 from bot.core.i18n import Text
 
 SUMMARY = Text(
-    en="Join a new, empty node to the cluster; needs approval",
-    fr="Joindre un nœud neuf et vide au cluster ; demande approbation",
+    en="Join an empty node to the cluster",
+    fr="Ajouter un nœud vide au cluster",
 )
 ACTION = Action(
     name="join",
@@ -40,15 +40,20 @@ ACTION = Action(
         ),
     ),
     help=Text(
-        en="pvecm add, run on the new node, which must be among the nodes of this cluster in config.toml. MEMBER: the name or an "
-        "address of a member. The links are derived from the networks of the cluster's own; the fingerprint is taken from the "
-        "cluster, never from what answers. Over the API it needs root's password (root_password in config.toml); with --use_ssh "
-        "the trust between the two nodes is made, and taken back. Never --force. All of /etc/pve on the new node is replaced. "
-        "pvecm add exits with 0 when it fails: what counts is its last line, and what is seen afterwards.",
-        fr="pvecm add, exécuté sur le nouveau nœud, qui doit figurer parmi les nœuds de ce cluster dans config.toml. MEMBER : le "
-        "nom ou une adresse d'un membre. Les liens sont déduits des réseaux du cluster ; l'empreinte vient du cluster, jamais de "
-        "ce qui répond. Par l'API il faut le mot de passe de root (root_password dans config.toml) ; avec --use_ssh la confiance "
-        "entre les deux nœuds est établie, puis reprise. Jamais --force. Tout /etc/pve du nouveau nœud est remplacé. pvecm add "
-        "sort avec 0 quand il échoue : ce qui compte est sa dernière ligne, et ce qui se voit ensuite.",
+        en="Runs `pvecm add` on the new node, which must be in config.toml. Its entire /etc/pve is replaced. MEMBER "
+        "is the name or address of an existing member.\n"
+        "\n"
+        "Links default to the cluster's networks. The fingerprint is read from the cluster itself. Joining over "
+        "the API needs root_password in config.toml; --use_ssh sets up temporary SSH trust instead.\n"
+        "\n"
+        "The bot never passes --force. It verifies the result, because `pvecm add` can exit with 0 on failure.",
+        fr="Exécute `pvecm add` sur le nouveau nœud, qui doit figurer dans config.toml. Tout son /etc/pve est "
+        "remplacé. MEMBER est le nom ou l'adresse d'un membre existant.\n"
+        "\n"
+        "Par défaut, les liens suivent les réseaux du cluster. L'empreinte est lue dans le cluster lui-même. "
+        "L'ajout par l'API nécessite root_password dans config.toml ; --use_ssh établit à la place un accès SSH "
+        "temporaire.\n"
+        "\n"
+        "Le bot n'utilise jamais --force. Il vérifie le résultat, car `pvecm add` peut renvoyer 0 en cas d'échec.",
     ),
 )

@@ -50,16 +50,16 @@ def describe_undo(args: Args, _facts: Facts) -> Text:
 
 
 SUMMARY_API = Text(
-    en="Join {node} to the cluster {cluster} through {member}, over its API",
-    fr="Joindre {node} au cluster {cluster} par {member}, via son API",
+    en="Join {node} to {cluster} through {member}, over the API",
+    fr="Ajouter {node} à {cluster} via {member}, par l'API",
 )
 SUMMARY_SSH = Text(
-    en="Join {node} to the cluster {cluster} through {member}, over SSH",
-    fr="Joindre {node} au cluster {cluster} par {member}, via SSH",
+    en="Join {node} to {cluster} through {member}, over SSH",
+    fr="Ajouter {node} à {cluster} via {member}, par SSH",
 )
 UNDO = Text(
-    en="Power {node} off, /pve-cluster remove {node}, then /pve-cluster reset {node} once it is on again. What its /etc/pve held "
-    "before comes back only from the copy of its database in /var/lib/pve-cluster/backup",
-    fr="Éteindre {node}, /pve-cluster remove {node}, puis /pve-cluster reset {node} une fois rallumé. Ce que contenait son "
-    "/etc/pve ne revient que de la copie de sa base dans /var/lib/pve-cluster/backup",
+    en="Power off {node}, /pve-cluster remove {node}, power it on, /pve-cluster reset {node}. Its old /etc/pve "
+    "survives only in /var/lib/pve-cluster/backup",
+    fr="Éteignez {node}, /pve-cluster remove {node}, rallumez-le, /pve-cluster reset {node}. Son ancien /etc/pve "
+    "ne subsiste que dans /var/lib/pve-cluster/backup",
 )

@@ -13,7 +13,7 @@ from bot.core.i18n import Text
 
 STATUS = Subcommand(
     name="status",
-    summary=Text(en="Show every link between every two nodes", fr="Afficher chaque lien entre chaque paire de nœuds"),
+    summary=Text(en="Show each link between each pair of nodes", fr="Afficher les liens entre chaque paire de nœuds"),
     args=NoArgs,
     facts=state.LinkFacts,
     further=status.followup_facts,
@@ -22,8 +22,8 @@ STATUS = Subcommand(
 ADD = Subcommand(
     name="add",
     summary=Text(
-        en="Add a link between all nodes, live, and go back if it does not connect; needs approval",
-        fr="Ajouter un lien entre tous les nœuds, à chaud, et revenir s'il ne relie pas ; demande approbation",
+        en="Add a link, with rollback if it does not connect",
+        fr="Ajouter un lien, avec retour arrière en cas d'échec",
     ),
     args=add.Args,
     facts=AddFacts,
@@ -34,8 +34,8 @@ ADD = Subcommand(
 REMOVE = Subcommand(
     name="remove",
     summary=Text(
-        en="Remove a link that no two nodes need, live; needs approval",
-        fr="Retirer un lien dont deux nœuds n'ont pas besoin, à chaud ; demande approbation",
+        en="Remove a redundant link",
+        fr="Supprimer un lien redondant",
     ),
     args=remove.Args,
     facts=Facts,
@@ -46,8 +46,8 @@ REMOVE = Subcommand(
 PRIORITY = Subcommand(
     name="priority",
     summary=Text(
-        en="Set which link carries the traffic: the highest priority; you confirm it",
-        fr="Régler quel lien porte le trafic : la plus haute priorité ; vous confirmez",
+        en="Set link priorities; the highest carries the traffic",
+        fr="Définir les priorités ; la plus haute porte le trafic",
     ),
     args=priority.Args,
     facts=Facts,
@@ -58,8 +58,8 @@ PRIORITY = Subcommand(
 TEST = Subcommand(
     name="test",
     summary=Text(
-        en="Cut corosync's port on one link of one node for a while, and see whether another link carries; needs approval",
-        fr="Couper un temps le port de corosync sur un lien d'un nœud, et voir si un autre porte ; demande approbation",
+        en="Test failover by briefly blocking a link on one node",
+        fr="Tester la bascule en bloquant brièvement un lien d'un nœud",
     ),
     args=failover.Args,
     facts=failover.Facts,
@@ -76,40 +76,34 @@ TEST = Subcommand(
     ),
 )
 HELP = Text(
-    en="`status` asks the running corosync of every node (`corosync-cmapctl -m stats`) and its log; priorities are in the "
-    "file. Of several links the one with the higher priority carries the traffic, of equal ones the lowest number: give "
-    "corosync's own network link 0 or the higher priority, the management network is the spare.\n"
-    "Never use `corosync-cfgtool -R` to look: it reloads the configuration of the whole cluster. Never test with "
-    "`ip link set vmbr0 down`: it cuts guests and your own session, and the `up` is never run. A new link also needs its "
-    "`interface` section with the linknumber; it is applied live, without a restart.\n"
-    "Latency should stay below 5 ms. An answer of `nc -zvu` proves nothing with UDP.\n"
-    "`add` wants one IP address of each node, all in one network, or each a /32 of its own where they are routed: corosync itself "
-    "takes any address without a word. `remove` refuses the last link, and one without which two nodes would be apart now. Of `priority`, 0 to 255, the higher "
-    "one wins; a link without one has 1. All three put a new corosync.conf in place as `corosync set` does: tried on every "
-    "node, looked at, and gone back on by itself if a link that is to connect does not.\n"
-    "`test N --node NODE` is how to test: for some seconds (15, or `--seconds`) it cuts nothing but corosync's UDP port on link N of "
-    "NODE, watches that no member is lost and another link carries, and says how long the switch took. It is given up at once "
-    "when it goes wrong, and a timer on the node ends it whoever dies.",
-    fr="`status` interroge le corosync en marche de chaque nœud (`corosync-cmapctl -m stats`) et son journal ; les priorités "
-    "sont dans le fichier. De plusieurs liens, celui de plus haute priorité porte le trafic, à égalité le plus petit "
-    "numéro : donnez au réseau propre à corosync le lien 0 ou la plus haute priorité, le réseau d'administration sert de "
-    "secours.\nN'utilisez jamais `corosync-cfgtool -R` pour regarder : il recharge la configuration de tout le cluster. "
-    "Ne testez jamais avec `ip link set vmbr0 down` : cela coupe les machines et votre propre session, et le `up` n'est "
-    "jamais exécuté. Un nouveau lien demande aussi sa section `interface` avec son linknumber ; il est appliqué à chaud, "
-    "sans redémarrage.\nLa latence doit rester sous 5 ms. Une réponse de `nc -zvu` ne prouve rien en UDP.\n"
-    "`add` veut une adresse IP de chaque nœud, toutes dans un même réseau, ou chacune en /32 si elles sont routées : corosync "
-    "lui-même prend n'importe quelle adresse sans un mot. `remove` refuse le dernier lien, et celui sans lequel deux nœuds seraient séparés maintenant. "
-    "Pour `priority`, de 0 à 255, la plus haute l'emporte ; un lien sans priorité a 1. Les trois mettent en place un nouveau "
-    "corosync.conf comme `corosync set` : essayé sur chaque nœud, regardé, et abandonné de soi-même si un lien qui doit "
-    "relier ne relie pas.\n"
-    "`test N --node NODE` est la façon de tester : quelques secondes (15, ou `--seconds`), il ne coupe que le "
-    "port UDP de corosync sur le lien N de NODE, regarde qu'aucun membre ne se perd et qu'un autre lien porte, et dit combien de "
-    "temps a pris la bascule. Il est abandonné dès que cela tourne mal, et une minuterie du nœud y met fin quoi qu'il arrive.",
+    en="The link with the highest priority (0 to 255, default 1) carries the traffic; on a tie, the lowest "
+    "number wins. Prefer a dedicated corosync network, with the management network as standby. Latency should "
+    "stay below 5 ms.\n"
+    "`add` needs one IP address per node, all in one subnet or each a routed /32. `remove` refuses to "
+    "disconnect any two nodes. `add`, `remove` and `priority` apply without a restart and roll back if a "
+    "required link does not connect.\n"
+    "`test` blocks only corosync's UDP port on one link of one node for 15 s (or `--seconds`) and measures "
+    "the failover. It aborts if a member is lost. A timer on the node removes the block even if the bot "
+    "fails.\n"
+    "Never check links with `corosync-cfgtool -R`, which reloads the whole cluster's config, or with `ip link "
+    "set vmbr0 down`, which disconnects guests and your own session. `nc -zvu` proves nothing for UDP.",
+    fr="Le lien de plus haute priorité (0 à 255, 1 par défaut) porte le trafic ; à égalité, le plus petit numéro "
+    "l'emporte. Privilégiez un réseau dédié à corosync, avec le réseau d'administration en secours. La "
+    "latence doit rester sous 5 ms.\n"
+    "`add` exige une adresse IP par nœud, toutes dans un même sous-réseau ou chacune en /32 routé. `remove` "
+    "refuse de déconnecter deux nœuds. `add`, `remove` et `priority` s'appliquent à chaud et reviennent en "
+    "arrière si un lien requis ne se connecte pas.\n"
+    "`test` bloque uniquement le port UDP de corosync sur un lien d'un nœud pendant 15 s (ou `--seconds`) et "
+    "mesure la bascule. Il s'interrompt si un membre est perdu. Un minuteur sur le nœud lève le blocage même "
+    "si le bot tombe en panne.\n"
+    "Ne vérifiez jamais les liens avec `corosync-cfgtool -R`, qui recharge la configuration de tout le "
+    "cluster, ni avec `ip link set vmbr0 down`, qui coupe les invités et votre session. `nc -zvu` ne prouve "
+    "rien en UDP.",
 )
 
 ACTION = Action(
     name="links",
-    summary=Text(en="The networks between the nodes", fr="Les réseaux entre les nœuds"),
+    summary=Text(en="corosync links between the nodes", fr="Liens corosync entre les nœuds"),
     verbs=(STATUS, ADD, REMOVE, PRIORITY, TEST),
     help=HELP,
 )

@@ -175,62 +175,62 @@ def _redundancy_notes(args: Args, conf: CorosyncConf, facts: AddFacts) -> Iterat
 
 TAKEN = Text(
     code="links.link-exists",
-    en="There is a link {link} already: the cluster has {links}",
-    fr="Il y a déjà un lien {link} : le cluster a {links}",
+    en="Link {link} already exists. Links: {links}",
+    fr="Le lien {link} existe déjà. Liens : {links}",
 )
 NO_ADDRESS = Text(
     code="links.address-missing",
-    en="{nodes}: no address on link {link} is given, and a link has one on every node",
-    fr="{nodes} : aucune adresse sur le lien {link} n'est donnée, et un lien en a une sur chaque nœud",
+    en="Link {link} needs an address for every node. Missing: {nodes}",
+    fr="Le lien {link} exige une adresse par nœud. Il en manque pour : {nodes}",
 )
 NO_SUCH_NODE = Text(
     code="links.add-unknown-node",
-    en="{nodes}: not in the cluster {cluster}, which has {known}",
-    fr="{nodes} : pas dans le cluster {cluster}, qui a {known}",
+    en="Not in cluster {cluster}: {nodes}. Nodes: {known}",
+    fr="Hors du cluster {cluster} : {nodes}. Nœuds : {known}",
 )
 GIVEN_TWICE = Text(
     code="links.duplicate-node",
-    en="{nodes}: more than one address is given, and a node has one on each link",
-    fr="{nodes} : plus d'une adresse est donnée, et un nœud en a une par lien",
+    en="More than one address was given for {nodes}; a link takes one per node",
+    fr="Plusieurs adresses sont indiquées pour {nodes} ; un lien n'en accepte qu'une par nœud",
 )
 ADDRESSES_UNKNOWN = Text(
     code="links.addresses-unknown",
-    en="{node} does not say which addresses it has ({why}), and corosync takes any without a word",
-    fr="{node} ne dit pas quelles adresses il a ({why}), et corosync les prend toutes sans un mot",
+    en="Cannot check the addresses of {node} ({why}), and corosync does not validate them",
+    fr="Impossible de vérifier les adresses de {node} ({why}), et corosync ne les valide pas",
 )
 TWO_NETWORKS = Text(
     code="links.several-networks",
-    en="Link {link} would lie in several networks: {networks}",
-    fr="Le lien {link} serait dans plusieurs réseaux : {networks}",
+    en="Link {link} would span several subnets: {networks}",
+    fr="Le lien {link} couvrirait plusieurs sous-réseaux : {networks}",
 )
 OTHER_FAMILY = Text(
     code="links.wrong-address-family",
-    en="ip_version of this cluster is {version}, and {addresses} is not of it",
-    fr="ip_version de ce cluster est {version}, et {addresses} n'en est pas",
+    en="The cluster's ip_version is {version}, which excludes {addresses}",
+    fr="Le paramètre ip_version du cluster vaut {version}, ce qui exclut {addresses}",
 )
 NOT_KNET = Text(
     code="links.knet-required",
-    en="The transport of this cluster is {transport}: only knet has more than one link that heals by itself",
-    fr="Le transport de ce cluster est {transport} : seul knet a plus d'un lien qui se répare de lui-même",
+    en="Redundant links require knet, but this cluster uses transport {transport}",
+    fr="Les liens redondants exigent knet, mais ce cluster utilise le transport {transport}",
 )
 
 SUMMARY = Text(en="Add link {link}: {addresses}", fr="Ajouter le lien {link} : {addresses}")
 
 USE_FREE_NUMBER = Text(
-    en="Take another number, from 0 to 7; another address of a link that is there: remove it, then add it",
-    fr="Prenez un autre numéro, de 0 à 7 ; une autre adresse d'un lien existant : retirez-le, puis ajoutez-le",
+    en="Use a free number from 0 to 7. To change a link's addresses, remove it and add it again.",
+    fr="Utilisez un numéro libre de 0 à 7. Pour changer les adresses d'un lien, supprimez-le puis recréez-le.",
 )
-ADD_ADDRESSES = Text(en="Give these too: {words}", fr="Donnez aussi : {words}")
+ADD_ADDRESSES = Text(en="Add to the command: {words}", fr="Ajoutez à la commande : {words}")
 ONE_NETWORK = Text(
-    en="Give the addresses that the nodes have in one network",
-    fr="Donnez les adresses que les nœuds ont dans un même réseau",
+    en="Use addresses from a single subnet",
+    fr="Utilisez des adresses d'un même sous-réseau",
 )
 STANDBY_LINK = Text(
     code="links.added-as-fallback",
-    en="Link {link} is a spare: of equal priority the lowest number carries the traffic",
-    fr="Le lien {link} sert de secours : à priorité égale, le plus petit numéro porte le trafic",
+    en="Link {link} will be a standby: at equal priority, the lowest link number carries the traffic",
+    fr="Le lien {link} servira de secours : à priorité égale, le plus petit numéro porte le trafic",
 )
 RAISE_PRIORITY = Text(
-    en="If it is corosync's own network, afterwards: /pve-cluster links priority {link}=10",
-    fr="Si c'est le réseau propre à corosync, ensuite : /pve-cluster links priority {link}=10",
+    en="For a dedicated corosync network, run afterwards: /pve-cluster links priority {link}=10",
+    fr="Pour un réseau dédié à corosync, exécutez ensuite : /pve-cluster links priority {link}=10",
 )

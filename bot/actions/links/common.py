@@ -221,39 +221,40 @@ def build_change(check: Callable[[A, F], list[Finding]]) -> Change[A, F]:
     )
 
 
-SUMMARY = Text(en="{what}, of the cluster {cluster}", fr="{what}, du cluster {cluster}")
+SUMMARY = Text(en="{what} (cluster {cluster})", fr="{what} (cluster {cluster})")
 SWAP = Text(
-    en="Put the file with these links in the place of the old one on all nodes, and go back by itself if it does not hold",
-    fr="Mettre le fichier avec ces liens à la place de l'ancien sur tous les nœuds, et revenir de soi-même s'il ne tient pas",
+    en="Update the links in corosync.conf on all nodes, with automatic rollback",
+    fr="Modifier les liens dans corosync.conf sur tous les nœuds, avec retour arrière automatique",
 )
 REDUNDANCY = Text(
     code="links.redundancy",
-    en="Links: {before} → {after}. Before two nodes lose each other, this many networks may fail: {now} → {then}",
-    fr="Liens : {before} → {after}. Avant que deux nœuds se perdent, tant de réseaux peuvent tomber : {now} → {then}",
+    en="Links: {before} → {after}. Network failures tolerated: {now} → {then}",
+    fr="Liens : {before} → {after}. Pannes réseau tolérées : {now} → {then}",
 )
-UNDO = Text(en="/pve-cluster {back}; it goes the same way", fr="/pve-cluster {back} ; par le même chemin")
+UNDO = Text(en="Run /pve-cluster {back}", fr="Lancez /pve-cluster {back}")
 TRAFFIC_MOVES = Text(
     code="links.active-link-changes",
-    en="The traffic goes over link {before} now and will go over link {after}",
-    fr="Le trafic passe par le lien {before} et passera par le lien {after}",
+    en="Traffic will move from link {before} to link {after}",
+    fr="Le trafic passera du lien {before} au lien {after}",
 )
 
 STATUS = verbatim("/pve-cluster links status")
 LINK = Text(en="Link", fr="Lien")
 PRIORITY = Text(en="Priority", fr="Priorité")
 CONNECTED = Text(en="Connected pairs", fr="Paires reliées")
-TRAFFIC = Text(en="Carries the traffic", fr="Porte le trafic")
+TRAFFIC = Text(en="Active", fr="Actif")
 NODE = Text(en="Node", fr="Nœud")
-LOADED_VERSION = Text(en="Runs version", fr="Version utilisée")
+LOADED_VERSION = Text(en="Loaded version", fr="Version chargée")
 QUORATE = Text(en="Quorum", fr="Quorum")
 MEMBERS = Text(en="Members", fr="Membres")
 YES = Text(en="yes", fr="oui")
 NOT_CONNECTED = Text(
     code="links.not-connected",
-    en="Link {link} is in force and does not connect {pairs}",
-    fr="Le lien {link} est en vigueur et ne relie pas {pairs}",
+    en="Link {link} is configured but does not connect {pairs}",
+    fr="Le lien {link} est configuré, mais ne connecte pas {pairs}",
 )
 CHECK_NETWORK = Text(
-    en="See cable, VLAN and firewall of that network: UDP {port} must pass both ways; or go back: /pve-cluster {back}",
-    fr="Voyez câble, VLAN et pare-feu de ce réseau : UDP {port} doit passer dans les deux sens ; ou revenez : /pve-cluster {back}",
+    en="Check the cabling, VLAN and firewall: UDP {port} must pass both ways. To revert: /pve-cluster {back}",
+    fr="Vérifiez le câblage, le VLAN et le pare-feu : UDP {port} doit passer dans les deux sens. Pour annuler : "
+    "/pve-cluster {back}",
 )

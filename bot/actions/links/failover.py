@@ -114,7 +114,7 @@ class Failover:
     @property
     def conf(self) -> CorosyncConf:
         if self.known_conf is None:
-            raise ValueError("nobody has a corosync.conf")
+            raise ValueError("no node has a corosync.conf")
         return self.known_conf
 
     @property
@@ -316,7 +316,17 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
         *guards.require_ring(test.view),
     )
     title = CUT.format(link=args.link, node=args.node, seconds=args.seconds, ends=args.seconds + GRACE_S)
-    return (Step(args.node, title, cut.argv, guards.build_guard(*lines), timeout_s=cut.timeout_s, marker=QUORUM_HELD),)
+    return (
+        Step(
+            args.node,
+            title,
+            cut.argv,
+            guards.build_guard(*lines),
+            timeout_s=cut.timeout_s,
+            marker=QUORUM_HELD,
+            key_commands=("nft -f -",),
+        ),
+    )
 
 
 def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
@@ -536,241 +546,259 @@ INVALID_SECONDS = Text(
 
 NO_CLUSTER = Text(
     code="links.test-no-cluster",
-    en="No node that answers has a corosync.conf: there is no link to test",
-    fr="Aucun nœud qui répond n'a de corosync.conf : il n'y a pas de lien à tester",
+    en="No reachable node has a corosync.conf, so there is no link to test",
+    fr="Aucun nœud joignable n'a de corosync.conf : aucun lien à tester",
 )
 NO_SUCH_NODE = Text(
     code="links.test-unknown-node",
-    en="{node} is not in {cluster}: it has {known}",
-    fr="{node} n'est pas dans {cluster}, qui a {known}",
+    en="{node} is not in {cluster}. Nodes: {known}",
+    fr="{node} n'est pas dans {cluster}. Nœuds : {known}",
 )
 NOT_CONFIGURED = Text(
     code="links.test-node-not-configured",
-    en="{node} is a member, and the bot was not told of it: it can cut nothing there",
-    fr="{node} est membre, et le bot ne le connaît pas : il n'y peut rien couper",
+    en="{node} is a cluster member but is missing from the bot's config",
+    fr="{node} est membre du cluster, mais absent de la configuration du bot",
 )
 NO_SUCH_LINK = Text(
     code="links.test-unknown-link",
-    en="There is no link {link}: there is {known}",
-    fr="Il n'y a pas de lien {link} : il y a {known}",
+    en="There is no link {link}. Links: {known}",
+    fr="Le lien {link} n'existe pas. Liens : {known}",
 )
 ONE_LINK = Text(
     code="links.test-single-link",
-    en="Link {link} is the only one: cutting it would cut {node} off",
-    fr="Le lien {link} est le seul : le couper isolerait {node}",
+    en="Link {link} is the only link: blocking it would isolate {node}",
+    fr="Le lien {link} est le seul : le bloquer isolerait {node}",
 )
 UNREACHABLE = Text(
     code="links.test-node-unreachable",
-    en="{node} does not say how it is ({why}), and the test runs there",
-    fr="{node} ne dit pas comment il va ({why}), et le test s'y exécute",
+    en="Cannot check {node}, where the test would run: {why}",
+    fr="Impossible de vérifier {node}, où le test doit s'exécuter : {why}",
 )
 NOT_RUNNING = Text(
-    code="links.test-corosync-stopped", en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}"
+    code="links.test-corosync-stopped", en="corosync is not running on {node}", fr="corosync ne tourne pas sur {node}"
 )
 NO_QUORUM = Text(code="links.test-no-quorum", en="{node} has no quorum now", fr="{node} n'a pas le quorum en ce moment")
 NO_MARGIN = Text(
     code="links.test-no-quorum-margin",
-    en="If link {link} is all that carries after all, the others lose the quorum without {node}: {rest} {rest:vote is|votes are} left, {needed} needed",
-    fr="Si le lien {link} est finalement seul à porter, les autres perdent le quorum sans {node} : il reste {rest} voix, il en faut {needed}",
+    en="If failover from link {link} fails, the cluster loses quorum without {node}: {rest} {rest:vote|votes} "
+    "left, {needed} needed",
+    fr="Si la bascule depuis le lien {link} échoue, le cluster perd le quorum sans {node} : il reste {rest} "
+    "voix, quorum à {needed}",
 )
 LINK_DOWN = Text(
     code="links.test-link-down",
-    en="Link {link} of {node} is not connected to {peers}: there is nothing to switch over from",
-    fr="Le lien {link} de {node} n'est pas connecté à {peers} : il n'y a rien à basculer",
+    en="Link {link} of {node} is not connected to {peers}, so failover cannot be tested",
+    fr="Le lien {link} de {node} n'est pas connecté à {peers} : impossible de tester la bascule",
 )
 OTHERS_DOWN = Text(
     code="links.test-no-fallback",
-    en="No other link connects {node} and {peers} right now: it would be cut off",
-    fr="Aucun autre lien ne relie {node} et {peers} en ce moment : il serait isolé",
+    en="No other link connects {node} and {peers}, so the test would disconnect them",
+    fr="Aucun autre lien ne relie {node} et {peers} : le test les déconnecterait",
 )
 FENCED = Text(
     code="links.test-node-ha-armed",
-    en="HA is armed on {node}: if the test cuts it off, it resets itself with all its guests",
-    fr="La HA est armée sur {node} : si le test l'isole, il se réinitialise avec toutes ses machines",
+    en="HA is armed on {node}: if the test isolates the node, it is fenced and all its guests stop",
+    fr="La HA est armée sur {node} : si le test l'isole, il subit un fencing et tous ses invités s'arrêtent",
 )
 TOO_SHORT = Text(
     code="links.test-too-short",
-    en="{seconds} s are too short: with a token of {token} ms a cut that long need not be noticed",
-    fr="{seconds} s, c'est trop court : avec un token de {token} ms, une telle coupure peut passer inaperçue",
+    en="{seconds} s is too short: with a token timeout of {token} ms, corosync may not detect the outage",
+    fr="Une durée de {seconds} s est trop courte : avec un token de {token} ms, corosync peut ne pas détecter la "
+    "coupure",
 )
 STALE_TIMERS = Text(
     code="links.test-stale-timers",
-    en="{node} takes a link for down after {ping} ms only, and the token is lost after {token} ms: its timers are those of an older "
-    "token, and a member would be lost before another link carries",
-    fr="{node} ne tient un lien pour coupé qu'après {ping} ms, et le token est perdu après {token} ms : ses minuteries sont celles "
-    "d'un ancien token, et un membre serait perdu avant qu'un autre lien porte",
+    en="{node} has outdated timers: it needs {ping} ms to detect a link failure, but the token times out after "
+    "{token} ms. A member would drop out before failover.",
+    fr="{node} a des délais obsolètes : il met {ping} ms à détecter une panne de lien, mais le token expire "
+    "après {token} ms. Un membre serait perdu avant la bascule.",
 )
-NO_NFT = Text(code="links.test-nft-missing", en="There is no nft on {node}", fr="Il n'y a pas de nft sur {node}")
+NO_NFT = Text(
+    code="links.test-nft-missing", en="nft is not installed on {node}", fr="nft n'est pas installé sur {node}"
+)
 LEFT_OVER = Text(
     code="links.test-leftover-table",
-    en="The table {table} of another test is on {node}",
-    fr="La table {table} d'un autre test est sur {node}",
+    en="{node} still has the nftables table {table} from another test",
+    fr="{node} a encore la table nftables {table} d'un autre test",
 )
 NO_ADDRESS = Text(
     code="links.test-address-unknown",
-    en="corosync.conf does not give every node an address on link {link}, all of one family: what would be cut is not known",
-    fr="corosync.conf ne donne pas à chaque nœud une adresse sur le lien {link}, toutes d'une même famille : on ne sait pas ce qui serait coupé",
+    en="To test link {link}, corosync.conf must give every node an IP address of the same family on it",
+    fr="Pour tester le lien {link}, corosync.conf doit y donner à chaque nœud une adresse IP de la même famille",
 )
 OTHER_TRANSPORT = Text(
     code="links.test-udp-required",
-    en="Link {link} does not go over UDP but {transport}: the test knows only UDP",
-    fr="Le lien {link} ne passe pas par UDP mais par {transport} : le test ne connaît qu'UDP",
+    en="Link {link} uses {transport}, but the test supports only UDP",
+    fr="Le lien {link} utilise {transport}, mais le test ne prend en charge qu'UDP",
 )
 
 START = Text(en="/pve-cluster corosync start --node {node}", fr="/pve-cluster corosync start --node {node}")
 ADD = Text(
-    en="A second link makes a cluster outlive a dead switch: /pve-cluster help network",
-    fr="Un second lien fait survivre un cluster à un commutateur mort : /pve-cluster help network",
+    en="Add a second link to tolerate a switch failure: /pve-cluster help network",
+    fr="Ajoutez un second lien pour tolérer la panne d'un commutateur : /pve-cluster help network",
 )
-LONGER = Text(en="Give it more: --seconds", fr="Donnez-lui plus : --seconds")
+LONGER = Text(en="Increase --seconds", fr="Augmentez --seconds")
 INSTALL = Text(en="On {node}: apt-get install nftables", fr="Sur {node} : apt-get install nftables")
 REMOVE = Text(
-    en="It goes by itself as soon as its test ends; if none runs, on {node}: {command}",
-    fr="Elle part d'elle-même dès que son test finit ; si aucun ne tourne, sur {node} : {command}",
+    en="The table is removed when that test ends. If no test is running, run on {node}: {command}",
+    fr="La table est supprimée à la fin de ce test. Si aucun test n'est en cours, exécutez sur {node} : {command}",
 )
 DISARM = Text(
-    en="Disarm HA meanwhile: /pve-cluster ha disarm; afterwards: /pve-cluster ha arm",
-    fr="Désarmez la HA le temps du test : /pve-cluster ha disarm ; ensuite : /pve-cluster ha arm",
+    en="Run /pve-cluster ha disarm before the test and /pve-cluster ha arm after it",
+    fr="Exécutez /pve-cluster ha disarm avant le test, puis /pve-cluster ha arm après",
 )
 ARMED = Text(
     code="links.test-ha-armed",
-    en="HA is armed on {nodes}: if more goes wrong than one node, they reset themselves {seconds} s after the quorum is lost",
-    fr="La HA est armée sur {nodes} : s'il arrive pire que la perte d'un nœud, ils se réinitialisent {seconds} s après la perte du quorum",
+    en="HA is armed on {nodes}: if a wider failure costs quorum, fencing follows after {seconds} s",
+    fr="La HA est armée sur {nodes} : si une panne plus large fait perdre le quorum, le fencing intervient après "
+    "{seconds} s",
 )
 QDEVICE_DECIDES = Text(
     code="links.test-depends-on-qdevice",
-    en="If the test cuts {node} off, the QDevice decides which side keeps the quorum",
-    fr="Si le test isole {node}, le QDevice décide quel côté garde le quorum",
+    en="If the test isolates {node}, the QDevice decides which partition keeps quorum",
+    fr="Si le test isole {node}, le QDevice décide quelle partition conserve le quorum",
 )
 CUT_SCOPE = Text(
     code="links.test-scope",
-    en="Only UDP port {port} between {own} ({node}) and {others} is cut, both ways; SSH, storage, migration and guests on that network are not",
-    fr="Seul le port UDP {port} entre {own} ({node}) et {others} est coupé, dans les deux sens ; pas SSH, le stockage, la migration ni les machines de ce réseau",
+    en="Only UDP port {port} between {own} ({node}) and {others} is blocked, both ways. SSH, storage, migration "
+    "and guests are unaffected.",
+    fr="Seul le port UDP {port} entre {own} ({node}) et {others} est bloqué, dans les deux sens. SSH, le "
+    "stockage, la migration et les invités ne sont pas touchés.",
 )
 NO_SWITCHOVER_TIME = Text(
     code="links.test-not-timed",
-    en="With link_mode {mode} several links carry at once: whether the others carry on is seen, and no time of a switch-over",
-    fr="Avec link_mode {mode} plusieurs liens portent à la fois : on verra si les autres continuent, et aucune durée de bascule",
+    en="With link_mode {mode}, several links are active at once, so the test cannot measure failover time",
+    fr="Avec link_mode {mode}, plusieurs liens sont actifs à la fois : le test ne peut pas mesurer le temps de bascule",
 )
 PEERS_UNKNOWN = Text(
     code="links.test-peers-unknown",
-    en="How the links look from {peers} is not known: nothing was heard from there",
-    fr="On ne sait pas comment {peers} voit les liens : rien n'en est parvenu",
+    en="Cannot read the link status on {peers}",
+    fr="Impossible de lire l'état des liens sur {peers}",
 )
 
 SUMMARY = Text(
-    en="Cut link {link} of {node} for {seconds} s, to see whether another link of the cluster {cluster} carries",
-    fr="Couper le lien {link} de {node} pendant {seconds} s, pour voir si un autre lien du cluster {cluster} porte",
+    en="Test failover in {cluster}: block link {link} of {node} for {seconds} s",
+    fr="Tester la bascule dans {cluster} : bloquer le lien {link} de {node} pendant {seconds} s",
 )
 CUT = Text(
-    en="Cut corosync's port on link {link} of {node} for {seconds} s and watch; it is given up at once if a member is lost, and "
-    "ends after {ends} s whoever dies",
-    fr="Couper le port de corosync sur le lien {link} de {node} pendant {seconds} s et regarder ; abandonné aussitôt si un membre "
-    "est perdu, fini après {ends} s quoi qu'il arrive",
+    en="Block corosync on link {link} of {node} for {seconds} s ({ends} s at most); abort if a member is lost",
+    fr="Bloquer corosync sur le lien {link} de {node} pendant {seconds} s ({ends} s au plus) ; interrompre si un "
+    "membre est perdu",
 )
 UNDO = Text(
-    en="It ends by itself, after {ends} s at the latest; at once, on {node}: {command}",
-    fr="Cela finit tout seul, après {ends} s au plus tard ; tout de suite, sur {node} : {command}",
+    en="The block expires within {ends} s. To remove it sooner, run on {node}: {command}",
+    fr="Le blocage expire sous {ends} s. Pour le lever plus tôt, exécutez sur {node} : {command}",
 )
 STATUS = verbatim("/pve-cluster links status")
 
 SWITCHED = Text(
-    en="The failover works: {time} after link {link} of {node} was cut, another one carried, and no member was lost",
-    fr="La bascule fonctionne : {time} après la coupure du lien {link} de {node}, un autre portait, et aucun membre n'a été perdu",
+    en="Failover works: another link took over {time} after link {link} of {node} was blocked, and no member was lost",
+    fr="La bascule fonctionne : un autre lien a pris le relais {time} après le blocage du lien {link} de {node}, "
+    "sans perte de membre",
 )
 WAS_STANDBY = Text(
-    en="Link {link} of {node} was the spare: cut, it was missed by nobody (seen down after {down}), and no member was lost",
-    fr="Le lien {link} de {node} était celui de secours : coupé, il n'a manqué à personne (vu coupé après {down}), et aucun membre n'a été perdu",
+    en="Link {link} of {node} was on standby, so no failover was needed (detected down after {down}), and no "
+    "member was lost",
+    fr="Le lien {link} de {node} était en secours : aucune bascule nécessaire (coupure détectée après {down}), "
+    "aucun membre perdu",
 )
 TRAFFIC_WAS_SHARED = Text(
-    en="With link {link} of {node} cut (seen down after {down}) others carried on, and no member was lost. They carried before too, so how "
-    "long a switch-over takes is not seen",
-    fr="Lien {link} de {node} coupé (vu coupé après {down}), d'autres ont continué à porter, et aucun membre n'a été perdu. Ils portaient "
-    "déjà avant : la durée d'une bascule n'est pas vue",
+    en="Traffic continued with link {link} of {node} blocked (detected down after {down}), and no member was "
+    "lost. Other links were already active, so failover time was not measured",
+    fr="Le trafic a continué pendant le blocage du lien {link} de {node} (détecté après {down}), sans perte de "
+    "membre. D'autres liens étant déjà actifs, le temps de bascule n'a pas été mesuré",
 )
 MEMBERSHIP_CHANGED = Text(
-    en="Another link carried, but the ring is another since: a member was lost and came back, or left",
-    fr="Un autre lien a porté, mais l'anneau a changé depuis : un membre a été perdu puis est revenu, ou est parti",
+    en="Another link took over, but the membership has since changed: a node left, at least briefly",
+    fr="Un autre lien a pris le relais, mais les membres ont changé depuis : un nœud est parti, au moins brièvement",
 )
 NOT_RECONNECTED = Text(
-    en="Another link carried, but link {link} of {node} is not connected everywhere again",
-    fr="Un autre lien a porté, mais le lien {link} de {node} n'est pas reconnecté partout",
+    en="Another link took over, but link {link} of {node} has not reconnected to all nodes",
+    fr="Un autre lien a pris le relais, mais le lien {link} de {node} n'est pas reconnecté à tous les nœuds",
 )
 STATE_UNKNOWN = Text(
-    en="How the test on {node} ended cannot be read there now; the output of the step says it",
-    fr="La fin du test sur {node} ne peut y être lue maintenant ; la sortie de l'étape la dit",
+    en="Cannot read the test result on {node}; see the step output",
+    fr="Impossible de lire le résultat du test sur {node} ; consultez la sortie de l'étape",
 )
 NODES_UNOBSERVED = Text(
     code="links.test-result-unknown",
-    en="How these lived through it is not known: {nodes}",
-    fr="On ne sait pas comment ceux-ci l'ont vécu : {nodes}",
+    en="The test's effect is unknown on {nodes}",
+    fr="L'effet du test est inconnu sur {nodes}",
 )
 SECONDS = Text(en="{seconds} s", fr="{seconds} s")
-SWITCHED_AFTER = Text(en="Another link carried after", fr="Un autre lien portait après")
-DOWN_AFTER = Text(en="Seen down to every node after", fr="Vu coupé vers chaque nœud après")
-BACK_AFTER = Text(en="Connected again, after the end of the cut", fr="Reconnecté, après la fin de la coupure")
+SWITCHED_AFTER = Text(en="Failover time", fr="Temps de bascule")
+DOWN_AFTER = Text(en="Detected down to all peers after", fr="Coupure détectée vers tous les pairs après")
+BACK_AFTER = Text(en="Time to reconnect", fr="Temps de reconnexion")
 BY_NODE = Text(
-    en="From every node's view, by its log, from the cut on", fr="Vu de chaque nœud, par son journal, depuis la coupure"
+    en="Time since the block began, from each node's log",
+    fr="Temps depuis le début du blocage, d'après le journal de chaque nœud",
 )
 NODE = Text(en="Node", fr="Nœud")
 DOWN_AT = Text(en="Link down after", fr="Lien coupé après")
 UP_AT = Text(en="Link up after", fr="Lien rétabli après")
 QUORUM = Text(en="Quorum held", fr="Quorum tenu")
 HELD_LABELS: dict[bool | None, Cell] = {True: Text(en="yes", fr="oui"), False: Text(en="no", fr="non"), None: "–"}
-END_MANUALLY = Text(en="To end it at once, on {node}", fr="Pour la finir tout de suite, sur {node}")
+END_MANUALLY = Text(
+    en="To remove the block now, run on {node}", fr="Pour lever le blocage maintenant, exécutez sur {node}"
+)
 CUT_UNKNOWN = Text(
-    en="{node} does not say whether it is still cut: it ends by itself, {ends} s after it began at the latest",
-    fr="{node} ne dit pas si la coupure dure : elle finit d'elle-même, {ends} s après son début au plus tard",
+    en="Cannot check whether the link is still blocked on {node}; the block expires within {ends} s of its start",
+    fr="Impossible de vérifier si le lien est encore bloqué sur {node} ; le blocage expire au plus tard {ends} s "
+    "après son début",
 )
 STILL_CUT = Text(
-    en="Link {link} of {node} is still cut: the timer on the node ends that at {at}",
-    fr="Le lien {link} de {node} est encore coupé : la minuterie du nœud y met fin à {at}",
+    en="Link {link} of {node} is still blocked; the node's timer unblocks it at {at}",
+    fr="Le lien {link} de {node} est encore bloqué ; déblocage par le minuteur du nœud : {at}",
 )
 TIMER_UNKNOWN = Text(
-    en="The table {table} is still on {node}, which does not say whether a timer takes it away: its addresses leave it {ends} s after "
-    "it was placed, and from then on it cuts nothing",
-    fr="La table {table} est encore sur {node}, qui ne dit pas si une minuterie l'enlève : ses adresses en sortent {ends} s après sa "
-    "pose, et dès lors elle ne coupe rien",
+    en="The table {table} is still on {node}, and its cleanup timer could not be checked; it stops blocking "
+    "traffic {ends} s after its creation",
+    fr="La table {table} est encore sur {node} et son minuteur de nettoyage n'a pas pu être vérifié ; elle cesse "
+    "de bloquer le trafic {ends} s après sa création",
 )
 NO_TIMER = Text(
-    en="The table {table} is still on {node}, and no timer takes it away: its addresses leave it {ends} s after it was placed, and "
-    "from then on it cuts nothing",
-    fr="La table {table} est encore sur {node}, et aucune minuterie ne l'enlève : ses adresses en sortent {ends} s après sa pose, et "
-    "dès lors elle ne coupe rien",
+    en="The table {table} is still on {node} and has no cleanup timer; it stops blocking traffic {ends} s after "
+    "its creation",
+    fr="La table {table} est encore sur {node}, sans minuteur de nettoyage ; elle cesse de bloquer le trafic "
+    "{ends} s après sa création",
 )
 NOTHING_CUT = Text(
-    en="Nothing is cut: the table {table} is not there; the output of the step says why it stopped",
-    fr="Rien n'est coupé : la table {table} n'est pas là ; la sortie de l'étape dit pourquoi elle s'est arrêtée",
+    en="Nothing is blocked (the table {table} does not exist); see the step output for why the test stopped",
+    fr="Rien n'est bloqué (la table {table} n'existe pas) ; la sortie de l'étape indique pourquoi le test s'est arrêté",
 )
 FAILURE_MESSAGES = {
     "ring": Text(
-        en="The failover does NOT work: with link {link} cut, a member or the quorum was lost. The cut was ended at once",
-        fr="La bascule ne fonctionne PAS : lien {link} coupé, un membre ou le quorum a été perdu. La coupure a été finie aussitôt",
+        en="Failover does NOT work: a member or quorum was lost with link {link} blocked. The block was removed "
+        "immediately",
+        fr="La bascule ne fonctionne PAS : un membre ou le quorum a été perdu pendant le blocage du lien {link}. Le "
+        "blocage a été levé aussitôt",
     ),
     "ring-after": Text(
-        en="Another link carried and link {link} came back, but after the end of the cut a member or the quorum was lost. Nothing is cut any more",
-        fr="Un autre lien a porté et le lien {link} est revenu, mais après la fin de la coupure un membre ou le quorum a été perdu. Plus rien n'est coupé",
+        en="Another link took over and link {link} reconnected, but a member or quorum was lost after the block was "
+        "removed",
+        fr="Un autre lien a pris le relais et le lien {link} s'est reconnecté, mais un membre ou le quorum a été "
+        "perdu après la levée du blocage",
     ),
     "unreached": Text(
-        en="With link {link} cut, no other one was connected to every node any more. The cut was ended at once",
-        fr="Lien {link} coupé, aucun autre n'était plus connecté à chaque nœud. La coupure a été finie aussitôt",
+        en="With link {link} blocked, no other link reached every node. The block was removed immediately",
+        fr="Pendant le blocage du lien {link}, aucun autre lien n'atteignait tous les nœuds. Le blocage a été levé "
+        "aussitôt",
     ),
     "never-down": Text(
-        en="Link {link} was never seen down, so nothing is proved: something else passes what was cut, or it was too short",
-        fr="Le lien {link} n'a jamais été vu coupé, donc rien n'est prouvé : autre chose laisse passer, ou c'était trop court",
+        en="The test is inconclusive: link {link} never went down. Traffic bypassed the block, or the test was too short",
+        fr="Test non concluant : le lien {link} n'est jamais tombé. Le trafic a contourné le blocage, ou le test "
+        "était trop court",
     ),
     "not-carried": Text(
-        en="Link {link} went down, and nothing was seen going over another one. Nothing is cut any more",
-        fr="Le lien {link} est tombé, et rien n'a été vu passer par un autre. Plus rien n'est coupé",
+        en="Link {link} went down, but no traffic was seen on another link. The block was removed",
+        fr="Le lien {link} est tombé, mais aucun trafic n'a été observé sur un autre lien. Le blocage a été levé",
     ),
     "not-back": Text(
-        en="Another link carried, but link {link} did not come back after the end of the cut. Nothing is cut any more",
-        fr="Un autre lien a porté, mais le lien {link} n'est pas revenu après la fin de la coupure. Plus rien n'est coupé",
+        en="Another link took over, but link {link} did not reconnect after the block was removed",
+        fr="Un autre lien a pris le relais, mais le lien {link} ne s'est pas reconnecté après la levée du blocage",
     ),
 }
 NO_QUORUM_NOW = Text(
     code="links.test-quorum-lost", en="There is no quorum now", fr="Il n'y a pas de quorum en ce moment"
 )
-NODE_OFFLINE = Text(
-    code="links.test-member-lost", en="{node} is not in the ring now", fr="{node} n'est pas dans l'anneau en ce moment"
-)
+NODE_OFFLINE = Text(code="links.test-member-lost", en="{node} is now offline", fr="{node} est maintenant hors ligne")

@@ -81,8 +81,8 @@ def _traffic_notes(args: Args, conf: CorosyncConf, facts: Facts) -> Iterator[Fin
 
 NO_SUCH_LINK = Text(
     code="links.priority-unknown-link",
-    en="No link {unknown} to rank: the cluster has {links}",
-    fr="Pas de lien {unknown} à classer : le cluster a {links}",
+    en="There is no link {unknown}. Links: {links}",
+    fr="Le lien {unknown} n'existe pas. Liens : {links}",
 )
 RANKED_TWICE = Text(
     code="links.duplicate-priority",
@@ -90,21 +90,23 @@ RANKED_TWICE = Text(
     fr="Plus d'une priorité est donnée au lien {ranked}",
 )
 
-SUMMARY = Text(en="Set the priority of links: {priorities}", fr="Régler la priorité des liens : {priorities}")
+SUMMARY = Text(en="Set link priorities: {priorities}", fr="Définir la priorité des liens : {priorities}")
 
 PRIORITIES = Text(code="links.priorities", en="Priority by link: {listed}", fr="Priorité par lien : {listed}")
 OTHER_MODE = Text(
     code="links.priority-ignored",
-    en="link_mode of this cluster is {mode}: priorities count only with passive",
-    fr="link_mode de ce cluster est {mode} : les priorités ne comptent qu'avec passive",
+    en="The cluster's link_mode is {mode}, but priorities apply only in passive mode",
+    fr="Le link_mode du cluster est {mode}, mais les priorités ne s'appliquent qu'en mode passive",
 )
 SET_PASSIVE = Text(
-    en="It holds from the next start of corosync on: /pve-cluster corosync set totem.link_mode=passive --at-restart",
-    fr="Cela vaut au prochain démarrage de corosync : /pve-cluster corosync set totem.link_mode=passive --at-restart",
+    en="To switch at the next corosync restart: /pve-cluster corosync set totem.link_mode=passive --at-restart",
+    fr="Pour changer de mode au prochain redémarrage de corosync : /pve-cluster corosync set "
+    "totem.link_mode=passive --at-restart",
 )
 ACTIVE_LINK_DEGRADED = Text(
     code="links.preferred-link-down",
-    en="Link {link}, which would carry the traffic, does not connect all nodes now: between those it takes another one",
-    fr="Le lien {link}, qui porterait le trafic, ne relie pas tous les nœuds maintenant : entre ceux-là il en prend un autre",
+    en="Link {link} would be preferred but does not connect all nodes; the affected nodes will use another link",
+    fr="Le lien {link} serait prioritaire, mais ne connecte pas tous les nœuds ; les nœuds concernés utiliseront "
+    "un autre lien",
 )
-SEE_STATUS = Text(en="Which are down: /pve-cluster links status", fr="Lesquels sont coupés : /pve-cluster links status")
+SEE_STATUS = Text(en="For details: /pve-cluster links status", fr="Pour les détails : /pve-cluster links status")

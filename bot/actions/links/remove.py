@@ -77,32 +77,32 @@ def _redundancy_notes(args: Args, conf: CorosyncConf, facts: Facts) -> Iterator[
 
 NO_SUCH_LINK = Text(
     code="links.remove-unknown-link",
-    en="There is no link {link}: the cluster has {links}",
-    fr="Il n'y a pas de lien {link} : le cluster a {links}",
+    en="There is no link {link}. Links: {links}",
+    fr="Le lien {link} n'existe pas. Liens : {links}",
 )
 LAST_LINK = Text(
     code="links.last-link",
-    en="Link {link} is the only one: without it no node reaches another",
-    fr="Le lien {link} est le seul : sans lui, aucun nœud n'en atteint un autre",
+    en="Link {link} is the only link: removing it would isolate every node",
+    fr="Le lien {link} est le seul : le supprimer isolerait tous les nœuds",
 )
 WOULD_DISCONNECT = Text(
     code="links.remove-would-partition",
-    en="Without link {link} these would be apart, for no other link connects them now: {pairs}",
-    fr="Sans le lien {link}, ceux-ci seraient séparés, car aucun autre lien ne les relie maintenant : {pairs}",
+    en="Link {link} is the only working link between these nodes: {pairs}",
+    fr="Le lien {link} est le seul qui fonctionne entre ces nœuds : {pairs}",
 )
 LINKS_UNKNOWN = Text(
     code="links.remove-state-unknown",
-    en="{node} does not say which links connect it ({why}), and the others may be down",
-    fr="{node} ne dit pas quels liens le relient ({why}), et les autres peuvent être coupés",
+    en="Cannot read the link status on {node} ({why}); its other links may be down",
+    fr="Impossible de lire l'état des liens sur {node} ({why}) ; ses autres liens sont peut-être coupés",
 )
 
 SUMMARY = Text(en="Remove link {link}", fr="Retirer le lien {link}")
 
 ADD_FIRST = Text(
-    en="Add another one first: /pve-cluster links add N NODE=ADDRESS…",
-    fr="Ajoutez d'abord un autre lien : /pve-cluster links add N NŒUD=ADRESSE…",
+    en="Add another link first: /pve-cluster links add N NODE=ADDRESS…",
+    fr="Ajoutez d'abord un autre lien : /pve-cluster links add N NODE=ADDRESS…",
 )
 FIX_OTHER_LINKS = Text(
-    en="Mend the other links first; which are down: /pve-cluster links status",
-    fr="Réparez d'abord les autres liens ; lesquels sont coupés : /pve-cluster links status",
+    en="Repair the other links first: /pve-cluster links status",
+    fr="Réparez d'abord les autres liens : /pve-cluster links status",
 )

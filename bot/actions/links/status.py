@@ -10,7 +10,7 @@ from bot.cluster.links.checks import check_links, no_answer_findings, problem_pa
 from bot.cluster.links.state import LinkFacts, LinkPair, link_pairs, stopped_nodes
 from bot.cluster.parsing.results import worst_severity
 from bot.core.action import Cell, Finding, FollowupReads, Json, NoArgs, Report, Severity, Table
-from bot.core.i18n import Text, pluralize, verbatim
+from bot.core.i18n import Text, verbatim
 from bot.core.timeparse import format_timestamp
 
 MAX_ROWS = 30  # more rows would hide the important ones, and Slack truncates them
@@ -74,10 +74,7 @@ def _headline(found: tuple[LinkPair, ...], level: Severity, conf: CorosyncConf) 
     unseen = sum(pair.connected is None for pair in found)
     if unseen:
         return SOME_UNKNOWN.format(unseen=unseen, all=len(found))
-    links = pluralize(len(conf.links), en=("link", "links"), fr=("lien", "liens"))
-    return ALL_UP.format(
-        links=links, all=pluralize(len(found), en=("connection", "connections"), fr=("connexion", "connexions"))
-    )
+    return ALL_UP.format(links=len(conf.links), all=len(found))
 
 
 def _priorities(conf: CorosyncConf) -> Iterator[tuple[Text, Cell]]:
@@ -90,13 +87,9 @@ def _omitted_counts(found: tuple[LinkPair, ...], odd: tuple[LinkPair, ...]) -> I
     more = len(odd[MAX_ROWS:])
     normal = sum(bool(pair.connected) for pair in found) - sum(bool(pair.connected) for pair in odd)
     rest = len(found) - len(odd) - normal
-    for count, en, fr in (
-        (more, UNHEALTHY_EN, UNHEALTHY_FR),
-        (normal, NORMAL_EN, NORMAL_FR),
-        (rest, UNREACHED_EN, UNREACHED_FR),
-    ):
+    for count, text in ((more, MORE_UNHEALTHY), (normal, HEALTHY), (rest, UNREACHABLE)):
         if count:
-            yield NOT_LISTED, pluralize(count, en=en, fr=fr)
+            yield NOT_LISTED, text.format(count=count)
 
 
 def _table(found: tuple[LinkPair, ...]) -> Table:
@@ -152,39 +145,47 @@ def _pair_data(pair: LinkPair) -> Json:
 
 
 ALL_UP = Text(
-    en="All connected: {all} over {links}",
-    fr="Tout est connecté : {all} sur {links}",
+    en="All connected: {all} {all:connection|connections} over {links} {links:link|links}",
+    fr="Tout est connecté : {all} {all:connexion|connexions} sur {links} {links:lien|liens}",
 )
 SOME_DOWN = Text(
     en="{down} of {all} connections {down:is|are} down",
     fr="{down} {down:connexion|connexions} sur {all} {down:est coupée|sont coupées}",
 )
 SOME_UNKNOWN = Text(
-    en="What was seen is connected; nobody could be asked about {unseen} of {all} connections",
-    fr="Ce qui a été vu est connecté ; personne n'a pu parler de {unseen} connexions sur {all}",
+    en="{unseen} of {all} connections could not be checked; the rest are up",
+    fr="Vérification impossible pour {unseen} {unseen:connexion|connexions} sur {all} ; les autres fonctionnent",
 )
 UNKNOWN_STATE = Text(
-    en="The state of the links is unknown: no running corosync answered",
-    fr="L'état des liens est inconnu : aucun corosync en marche n'a répondu",
+    en="Link status is unknown: corosync did not respond on any node",
+    fr="État des liens inconnu : corosync n'a répondu sur aucun nœud",
 )
 NOT_KNET = Text(
     en="corosync runs on {nodes} with transport {transport}, which has no link statistics",
     fr="corosync tourne sur {nodes} avec le transport {transport}, qui n'a pas de statistiques de lien",
 )
-SINGLE_NODE = Text(en="One node alone: it has no link to another", fr="Un seul nœud : il n'a de lien avec aucun autre")
+SINGLE_NODE = Text(
+    en="A single-node cluster has no connections to check",
+    fr="Un cluster à un seul nœud n'a aucune connexion à vérifier",
+)
 NO_NODE_ANSWERED = Text(
-    en="The links are unknown: no node showed a corosync.conf",
-    fr="Les liens sont inconnus : aucun nœud n'a montré de corosync.conf",
+    en="Link status is unknown: no node returned a corosync.conf",
+    fr="État des liens inconnu : aucun nœud n'a fourni de corosync.conf",
 )
 LINK_N = Text(en="Link {link}", fr="Lien {link}")
 PRIORITY = Text(en="priority {priority}", fr="priorité {priority}")
 NOT_LISTED = Text(en="Not listed", fr="Hors du tableau")
-UNHEALTHY_EN = ("connection more, which is not well", "connections more, which are not well")
-UNHEALTHY_FR = ("autre connexion, qui ne va pas bien", "autres connexions, qui ne vont pas bien")
-NORMAL_EN = ("connection, which is well", "connections, which are well")
-NORMAL_FR = ("connexion en bon état", "connexions en bon état")
-UNREACHED_EN = ("connection of a node that nobody reaches", "connections of nodes that nobody reaches")
-UNREACHED_FR = ("connexion d'un nœud que personne n'atteint", "connexions de nœuds que personne n'atteint")
+MORE_UNHEALTHY = Text(
+    en="{count} more {count:connection|connections} with problems",
+    fr="{count} {count:autre connexion|autres connexions} en défaut",
+)
+HEALTHY = Text(
+    en="{count} healthy {count:connection|connections}", fr="{count} {count:connexion|connexions} en bon état"
+)
+UNREACHABLE = Text(
+    en="{count} {count:connection|connections} to unreachable nodes",
+    fr="{count} {count:connexion|connexions} vers des nœuds injoignables",
+)
 LINK = Text(en="Link", fr="Lien")
 PAIR = Text(en="Between", fr="Entre")
 STATE = Text(en="State", fr="État")

@@ -14,8 +14,8 @@ from bot.core.i18n import Text
 STATUS = Subcommand(
     name="status",
     summary=Text(
-        en="Show which nodes are in maintenance, since when, and what HA moved away from them",
-        fr="Afficher les nœuds en maintenance, depuis quand, et ce que la HA en a déplacé",
+        en="Show nodes in maintenance and their HA resources",
+        fr="Afficher les nœuds en maintenance et leurs ressources HA",
     ),
     args=NoArgs,
     facts=status.Facts,
@@ -25,8 +25,8 @@ STATUS = Subcommand(
 ENTER = Subcommand(
     name="enter",
     summary=Text(
-        en="Have HA move its services away from a node, and wait for it; you confirm it",
-        fr="Faire déplacer par la HA ses services hors d'un nœud, et attendre ; vous confirmez",
+        en="Start maintenance and migrate HA resources away",
+        fr="Démarrer la maintenance et migrer les ressources HA",
     ),
     args=Args,
     facts=Facts,
@@ -47,8 +47,8 @@ ENTER = Subcommand(
 LEAVE = Subcommand(
     name="leave",
     summary=Text(
-        en="End a node's maintenance: HA moves back what it moved away; you confirm it",
-        fr="Mettre fin à la maintenance d'un nœud : la HA ramène ce qu'elle a déplacé ; vous confirmez",
+        en="End maintenance and migrate HA resources back",
+        fr="Terminer la maintenance et ramener les ressources HA",
     ),
     args=Args,
     facts=Facts,
@@ -66,31 +66,28 @@ LEAVE = Subcommand(
     ),
 )
 HELP = Text(
-    en="`enter NODE` tells HA `ha-manager crm-command node-maintenance enable NODE`, which only queues it: then HA is waited for "
-    "(`--minutes M`, 10), with progress, until its services have left the node. It lasts over a reboot, and HA places nothing there "
-    "until `leave NODE`, which moves back what was moved. The bot reminds in the thread after 8 hours and then daily "
-    "(`[reminders]`), as long as the cluster says that the node is in it.\n"
-    "Only HA's services move, and only those that are to run: other guests stay (`evacuate NODE`), and so do those that HA's rules "
-    "bind to the node. Containers are restarted on their way. HA does not look at memory; the bot does, before.\n"
-    "Never `ha-manager set vm:100 --state disabled`, as old notes have it: that stops the guest, and HA no longer recovers it. "
-    "`ignored` leaves it running and unprotected. Maintenance keeps both. It costs no vote: what the quorum would be with the node "
-    "off is shown before.",
-    fr="`enter NODE` donne à la HA l'ordre `ha-manager crm-command node-maintenance enable NODE`, qui n'est que mis en file : on "
-    "attend ensuite la HA (`--minutes M`, 10), avec la progression, jusqu'à ce que ses services aient quitté le nœud. Elle dure "
-    "au-delà d'un redémarrage, et la HA n'y place rien avant `leave NODE`, qui ramène ce qui a été déplacé. Le bot le rappelle dans "
-    "le fil après 8 heures puis chaque jour (`[reminders]`), tant que le cluster dit que le nœud y est.\n"
-    "Seuls les services de la HA se déplacent, et seulement ceux qui doivent tourner : les autres machines restent "
-    "(`evacuate NODE`), comme celles que les règles de la HA lient au nœud. Les conteneurs sont redémarrés en chemin. La HA ne "
-    "regarde pas la mémoire ; le bot le fait avant.\n"
-    "Jamais `ha-manager set vm:100 --state disabled`, comme le disent d'anciennes notes : cela arrête la machine, et la HA ne la "
-    "récupère plus. `ignored` la laisse tourner sans protection. La maintenance garde les deux. Elle ne coûte pas de voix : le "
-    "quorum sans le nœud est montré avant.",
+    en="`enter NODE` runs `ha-manager crm-command node-maintenance enable NODE` and waits for HA resources to "
+    "migrate (`--minutes`, default 10). Maintenance persists across reboots until `leave NODE`, which "
+    "migrates them back. The bot sends a reminder after 8 hours, then daily (`[reminders]`).\n"
+    "Only started HA resources migrate, unless HA rules pin them. Use `evacuate NODE` for other guests. "
+    "Containers restart. The bot checks free memory first, which HA does not. The node keeps its vote; the "
+    "plan shows quorum with it powered off.\n"
+    "Do not use `ha-manager set vm:100 --state disabled` for maintenance: it stops the guest and its "
+    "recovery. `ignored` leaves it running but unprotected.",
+    fr="`enter NODE` lance `ha-manager crm-command node-maintenance enable NODE` et attend la migration des "
+    "ressources HA (`--minutes`, 10 par défaut). La maintenance persiste après un redémarrage, jusqu'à `leave "
+    "NODE` qui les ramène. Le bot envoie un rappel après 8 heures, puis chaque jour (`[reminders]`).\n"
+    "Seules les ressources HA démarrées migrent, sauf si une règle les retient. Utilisez `evacuate NODE` pour "
+    "les autres invités. Les conteneurs redémarrent. Le bot vérifie la mémoire libre, contrairement à la HA. "
+    "Le nœud garde sa voix ; le plan indique le quorum une fois le nœud éteint.\n"
+    "N'utilisez pas `ha-manager set vm:100 --state disabled` pour une maintenance : cela arrête l'invité et "
+    "empêche sa reprise. `ignored` le laisse actif mais sans protection.",
 )
 ACTION = Action(
     name="maintenance",
     summary=Text(
-        en="HA's maintenance mode: empty a node of HA's services, and fill it again",
-        fr="Le mode maintenance de la HA : vider un nœud de ses services HA, puis les ramener",
+        en="Manage a node's HA maintenance mode",
+        fr="Gérer le mode maintenance HA d'un nœud",
     ),
     verbs=(STATUS, ENTER, LEAVE),
     help=HELP,

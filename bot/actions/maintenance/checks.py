@@ -74,41 +74,41 @@ def manager_notes(facts: Facts) -> Iterator[Finding]:
 
 NO_VIEW = Text(
     code="maintenance.no-corosync",
-    en="On no node that answers does corosync run: nobody can say how the cluster stands",
-    fr="Corosync ne tourne sur aucun nœud qui répond : personne ne peut dire où en est le cluster",
+    en="The cluster state is unknown: corosync is not running on any reachable node",
+    fr="L'état du cluster est inconnu : corosync ne tourne sur aucun nœud joignable",
 )
 NO_SUCH_NODE = Text(
     code="maintenance.unknown-node",
-    en="This cluster has no node “{node}”: it has {known}",
-    fr="Ce cluster n'a pas de nœud « {node} » : il a {known}",
+    en="This cluster has no node “{node}”. Nodes: {known}",
+    fr="Ce cluster n'a pas de nœud « {node} ». Nœuds : {known}",
 )
 NO_QUORUM = Text(
     code="maintenance.quorum-required",
-    en="There is no quorum ({present} of {needed} votes needed): HA takes no commands and moves nothing",
-    fr="Il n'y a pas de quorum ({present} voix sur {needed} nécessaires) : la HA ne prend pas d'ordre et ne déplace rien",
+    en="HA accepts no commands without quorum ({present} of {needed} required votes)",
+    fr="La HA n'accepte aucune commande sans quorum ({present} voix sur {needed} requises)",
 )
 NO_WRITABLE_NODE = Text(
     code="maintenance.no-writable-node",
-    en="No node of the ring can be told: on none that answers does /etc/pve take writes",
-    fr="Aucun nœud de l'anneau ne peut recevoir l'ordre : /etc/pve n'accepte d'écriture sur aucun de ceux qui répondent",
+    en="/etc/pve is not writable on any reachable member",
+    fr="/etc/pve n'est accessible en écriture sur aucun membre joignable",
 )
 NOT_KNOWN = Text(
     code="maintenance.facts-missing",
-    en="No node says {what}, so nothing is done on a guess",
-    fr="Aucun nœud ne dit {what} ; rien n'est fait au jugé",
+    en="Cannot read {what} from any node",
+    fr="Aucun nœud ne permet de lire {what}",
 )
 DISARMED = Text(
     code="maintenance.armed-ha-required",
-    en="HA is {state}: its manager ignores this command until HA is armed again",
-    fr="La HA est {state} : son gestionnaire ignore cet ordre tant qu'elle n'est pas réarmée",
+    en="HA is {state} and ignores this command until it is rearmed",
+    fr="La HA est à l'état {state} et ignore cette commande jusqu'à son réarmement",
 )
 TOO_OLD = Text(
     code="maintenance.unsupported",
-    en="{nodes}: this pve-ha-manager has no maintenance mode, which came with 3.6.0 (Proxmox VE 7.4)",
-    fr="{nodes} : ce pve-ha-manager n'a pas de mode maintenance, venu avec 3.6.0 (Proxmox VE 7.4)",
+    en="{nodes}: maintenance mode requires pve-ha-manager 3.6.0 (Proxmox VE 7.4) or later",
+    fr="{nodes} : le mode maintenance exige pve-ha-manager 3.6.0 (Proxmox VE 7.4) minimum",
 )
 MANAGER_IDLE = Text(
     code="maintenance.manager-idle",
-    en="HA has no services, and on {nodes} its manager then sleeps and takes no command: pve-ha-manager before 4.0.6",
-    fr="La HA n'a aucun service, et sur {nodes} son gestionnaire dort alors et ne prend pas d'ordre : pve-ha-manager avant 4.0.6",
+    en="{nodes}: pve-ha-manager before 4.0.6 ignores commands while there are no HA resources",
+    fr="{nodes} : avant la version 4.0.6, pve-ha-manager ignore les commandes en l'absence de ressources HA",
 )

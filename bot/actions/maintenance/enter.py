@@ -185,105 +185,107 @@ def failure_report(args: Args, before: Facts, after: Facts) -> Report:
 
 OFFLINE = Text(
     code="maintenance.node-offline",
-    en="{node} is not in the ring: nothing can be moved away from it, and HA recovers its services by itself",
-    fr="{node} n'est pas dans l'anneau : rien ne peut en être déplacé, et la HA récupère ses services d'elle-même",
+    en="{node} is offline, so its guests cannot migrate. HA recovers its resources automatically",
+    fr="{node} est hors ligne : ses invités ne peuvent pas migrer. La HA relance ses ressources automatiquement",
 )
 FENCED = Text(
     code="maintenance.node-unavailable",
-    en="HA takes {node} for “{state}”, not for online: it would not go into maintenance",
-    fr="La HA tient {node} pour « {state} », pas en ligne : il n'entrerait pas en maintenance",
+    en="{node} cannot enter maintenance: its HA state is “{state}”, not online",
+    fr="{node} ne peut pas passer en maintenance : son état HA est « {state} » et non online",
 )
 ALREADY_IN_MAINTENANCE = Text(
     code="maintenance.already-enabled",
-    en="{node} is in maintenance already, or about to be",
-    fr="{node} est déjà en maintenance, ou en train d'y entrer",
+    en="{node} is already in maintenance or entering it",
+    fr="{node} est déjà en maintenance ou en train d'y passer",
 )
 NO_TARGETS = Text(
     code="maintenance.no-target",
-    en="No other node could take its services: {others}",
-    fr="Aucun autre nœud ne pourrait prendre ses services : {others}",
+    en="No other node can take the HA resources: {others}",
+    fr="Aucun autre nœud ne peut accueillir les ressources HA : {others}",
 )
 
-LEAVE = Text(en="To take it out again:", fr="Pour l'en sortir :")
+LEAVE = Text(en="To end maintenance:", fr="Pour terminer la maintenance :")
 POWER_ON = Text(
-    en="See whether it has power and network; what HA does meanwhile: /pve-cluster status",
-    fr="Voyez s'il a du courant et du réseau ; ce que fait la HA entre-temps : /pve-cluster status",
+    en="Check the node's power and network, then /pve-cluster status",
+    fr="Vérifiez l'alimentation et le réseau du nœud, puis /pve-cluster status",
 )
 WAIT = Text(
-    en="HA recovers its services first, which takes minutes: /pve-cluster ha status",
-    fr="La HA récupère d'abord ses services, en quelques minutes : /pve-cluster ha status",
+    en="Wait a few minutes for HA recovery: /pve-cluster ha status",
+    fr="Attendez quelques minutes la reprise HA : /pve-cluster ha status",
 )
 BRING_BACK = Text(
-    en="Bring another node back, or out of its maintenance: /pve-cluster maintenance",
-    fr="Ramenez un autre nœud, ou sortez-le de sa maintenance : /pve-cluster maintenance",
+    en="Bring another node online or out of maintenance: /pve-cluster maintenance",
+    fr="Remettez un autre nœud en ligne ou terminez sa maintenance : /pve-cluster maintenance",
 )
 OTHERS_IN_MAINTENANCE = Text(
     code="maintenance.other-nodes",
-    en="In maintenance already: {nodes}. Only {left} would take services",
-    fr="Déjà en maintenance : {nodes}. Seuls {left} prendraient des services",
+    en="Already in maintenance: {nodes}. Only {left} can take HA resources",
+    fr="Déjà en maintenance : {nodes}. Il ne reste que {left} pour les ressources HA",
 )
 ONE_BY_ONE = Text(
-    en="One node at a time is the safe way: see /pve-cluster maintenance",
-    fr="Un nœud à la fois est le plus sûr : voir /pve-cluster maintenance",
+    en="Work on one node at a time. Check /pve-cluster maintenance",
+    fr="Intervenez sur un nœud à la fois. Consultez /pve-cluster maintenance",
 )
 
 SUMMARY = Text(
-    en="Put {node}, of {cluster}, into HA's maintenance mode",
-    fr="Mettre {node}, de {cluster}, en mode maintenance de la HA",
+    en="Put {node} ({cluster}) into HA maintenance mode",
+    fr="Mettre {node} ({cluster}) en mode maintenance HA",
 )
 REQUEST_TITLE = Text(
-    en="Tell HA that {node} goes into maintenance: it moves its services away",
-    fr="Dire à la HA que {node} entre en maintenance : elle en déplace ses services",
+    en="Enable maintenance and migrate HA resources off {node}",
+    fr="Activer la maintenance et migrer les ressources HA de {node}",
 )
 MAINTENANCE_UNKNOWN = Text(
-    en="Whether {node} is still in maintenance cannot be seen now",
-    fr="On ne voit pas si {node} est encore en maintenance",
+    en="Cannot check whether {node} is still in maintenance",
+    fr="Impossible de vérifier si {node} est encore en maintenance",
 )
 STILL_IN_MAINTENANCE = Text(
-    en="{node}, of {cluster}, is still in maintenance: HA places nothing there",
-    fr="{node}, de {cluster}, est encore en maintenance : la HA n'y place rien",
+    en="{node} ({cluster}) is still in maintenance: HA places no guests on it",
+    fr="{node} ({cluster}) est toujours en maintenance : la HA n'y place aucun invité",
 )
 DISPLACED = Text(
     code="maintenance.services-away",
-    en="Away from {node} meanwhile, and back when it ends: {services}",
-    fr="Hors de {node} entre-temps, et de retour à la fin : {services}",
+    en="These HA resources return to {node} after maintenance: {services}",
+    fr="Ces ressources HA reviendront sur {node} après la maintenance : {services}",
 )
 END_MAINTENANCE = Text(
-    code="maintenance.reminder", en="If the work there is done, end it:", fr="Si le travail y est fini, mettez-y fin :"
+    code="maintenance.reminder",
+    en="If the work is done, end maintenance:",
+    fr="Si l'intervention est finie, terminez la maintenance :",
 )
 ENTERED = Text(
-    en="{node} is in maintenance, and HA has nothing left there to move",
-    fr="{node} est en maintenance, et la HA n'a plus rien à y déplacer",
+    en="{node} is in maintenance, with no HA resources left to migrate",
+    fr="{node} est en maintenance et n'a plus de ressource HA à migrer",
 )
 NOT_EMPTY = Text(
-    en="{node} is in maintenance, and not everything has moved away yet",
-    fr="{node} est en maintenance, et tout n'en est pas encore parti",
+    en="{node} is in maintenance, but some HA resources have not migrated yet",
+    fr="{node} est en maintenance, mais des ressources HA n'ont pas encore migré",
 )
 ENTER_PENDING = Text(
-    en="HA was told, and {node} is not in maintenance yet",
-    fr="La HA est prévenue, et {node} n'est pas encore en maintenance",
+    en="Maintenance was requested, but {node} is not in maintenance yet",
+    fr="La maintenance de {node} est demandée, mais pas encore active",
 )
 NOT_ENTERED = Text(en="{node} is not in maintenance", fr="{node} n'est pas en maintenance")
-MOVED = Text(code="maintenance.services-moved", en="Moved: {services}", fr="Déplacés : {services}")
+MOVED = Text(code="maintenance.services-moved", en="Migrated: {services}", fr="Ressources migrées : {services}")
 MOVES_PENDING = Text(
     code="maintenance.migration-pending",
-    en="HA has yet to move: {services}",
-    fr="La HA doit encore déplacer : {services}",
+    en="Not migrated yet: {services}",
+    fr="Ressources restant à migrer : {services}",
 )
 SEE_TASKS = Text(
-    en="It tries again by itself. Why it takes long: the tasks of {node} in the web interface, or journalctl -u pve-ha-lrm there",
-    fr="Elle réessaie d'elle-même. Pourquoi c'est long : les tâches de {node} dans l'interface web, ou journalctl -u pve-ha-lrm là-bas",
+    en="HA retries automatically. Check the task log or journalctl -u pve-ha-lrm on {node}",
+    fr="La HA réessaie automatiquement. Consultez les tâches ou journalctl -u pve-ha-lrm sur {node}",
 )
 HA_CONTINUES = Text(
     code="maintenance.continues",
-    en="HA was told and goes on by itself: {node} stays in maintenance until that is ended",
-    fr="La HA est prévenue et continue d'elle-même : {node} reste en maintenance jusqu'à ce qu'on y mette fin",
+    en="HA continues in the background. {node} stays in maintenance until you end it",
+    fr="La HA continue en arrière-plan. {node} reste en maintenance jusqu'à ce que vous y mettiez fin",
 )
-BACK_OUT = Text(en="To take it back:", fr="Pour revenir en arrière :")
+BACK_OUT = Text(en="To undo:", fr="Pour annuler :")
 ENTER_NOT_REQUESTED = Text(
     code="maintenance.not-requested",
-    en="HA was not told: nothing has moved, and {node} may be asked for again",
-    fr="La HA n'a pas été prévenue : rien n'a bougé, et on peut redemander {node}",
+    en="HA did not receive the command for {node}, and nothing migrated. You can try again",
+    fr="La HA n'a pas reçu la commande pour {node} et rien n'a migré. Vous pouvez réessayer",
 )
 PINNED_REMAIN = Text(
     en="{node} is in maintenance, but HA rules keep services running on it",

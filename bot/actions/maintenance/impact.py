@@ -13,13 +13,11 @@ from bot.cluster.pve.migration import GuestConditions
 from bot.cluster.pve.resources import Resource
 from bot.cluster.quorum.votes import as_votes, votes_without
 from bot.core.action import Finding, Severity
-from bot.core.i18n import Text, pluralize
+from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 _GIB = 1024**3
 _MAX_LISTED = 12  # longer lists are truncated
-
-GUESTS_EN, GUESTS_FR = ("guest", "guests"), ("machine", "machines")
 
 
 @dataclass(frozen=True)
@@ -171,9 +169,7 @@ def _unmanaged_findings(room: MigrationForecast) -> Iterator[Finding]:
             ask=f"evacuate {evacuate_args(room)}",
         )
     if idle := len(guests) - len(running):
-        yield Finding(
-            Severity.NOTE, STOPPED_GUESTS.format(guests=pluralize(idle, en=GUESTS_EN, fr=GUESTS_FR), node=room.node)
-        )
+        yield Finding(Severity.NOTE, STOPPED_GUESTS.format(guests=GUEST_COUNT.format(n=idle), node=room.node))
 
 
 def _constraint_findings(room: MigrationForecast) -> Iterator[Finding]:
@@ -235,13 +231,9 @@ def _check_quorum(room: MigrationForecast) -> Iterator[Finding]:
     now = as_votes(best)
     numbers = {"node": room.node, "now": now.present, "after": after.present, "needed": after.needed}
     if after.quorate:
-        yield Finding(Severity.NOTE, KEEPS_QUORUM.format(failures=_failure_count(after.survives), **numbers))
+        yield Finding(Severity.NOTE, KEEPS_QUORUM.format(failures=FAILURE_COUNT.format(n=after.survives), **numbers))
     else:
         yield Finding(Severity.WARNING, LOSES_QUORUM.format(**numbers), RESTORE_NODES_FIRST)
-
-
-def _failure_count(failures: int) -> Text:
-    return pluralize(failures, en=("more may fail",) * 2, fr=("panne encore possible", "pannes encore possibles"))
 
 
 def suggest_evacuate(room: MigrationForecast) -> Text:
@@ -265,107 +257,111 @@ def format_guest(guest: Resource) -> str:
 
 NO_SERVICES = Text(
     code="maintenance.no-services",
-    en="HA has no services here at all: maintenance would move nothing",
-    fr="La HA n'a aucun service ici : la maintenance ne déplacerait rien",
+    en="The cluster has no HA resources, so maintenance migrates nothing",
+    fr="Le cluster n'a aucune ressource HA : la maintenance ne migre rien",
 )
 NOTHING_MOVES = Text(
     code="maintenance.nothing-moves",
-    en="HA has nothing on {node} that it would move",
-    fr="La HA n'a rien sur {node} qu'elle déplacerait",
+    en="{node} has no HA resources to migrate",
+    fr="{node} n'a aucune ressource HA à migrer",
 )
 MOVES = Text(
     code="maintenance.services-move",
-    en="HA moves these away by itself, and back when the maintenance ends: {services}; to {others}",
-    fr="La HA déplace elle-même ceux-ci, et les ramène à la fin de la maintenance : {services} ; vers {others}",
+    en="HA migrates {services} to {others}, and back after maintenance",
+    fr="La HA migre {services} vers {others}, avec retour après la maintenance",
 )
 DOWNTIME = Text(
     code="maintenance.restarts-containers",
-    en="Containers cannot move while they run: each is shut down, moved and started again, both ways: {services}",
-    fr="Les conteneurs ne se déplacent pas en marche : chacun est arrêté, déplacé et redémarré, à l'aller et au retour : {services}",
+    en="Containers restart and are down while they migrate, both ways: {services}",
+    fr="Les conteneurs redémarrent et sont indisponibles pendant la migration, à l'aller comme au retour : {services}",
 )
 UNMANAGED_GUESTS = Text(
     code="maintenance.running-guests-stay",
-    en="These run on {node}, and HA does not move them: {guests}",
-    fr="Celles-ci tournent sur {node}, et la HA ne les déplace pas : {guests}",
+    en="HA does not migrate these guests running on {node}: {guests}",
+    fr="La HA ne migre pas ces invités actifs sur {node} : {guests}",
 )
 STOPPED_GUESTS = Text(
     code="maintenance.stopped-guests-stay",
     en="Stopped guests and templates stay on {node}: {guests}",
-    fr="Les machines arrêtées et les modèles restent sur {node} : {guests}",
+    fr="Les invités arrêtés et les modèles restent sur {node} : {guests}",
 )
 EVACUATE = Text(
-    en="What HA does not move: /pve-cluster evacuate {node}, or by hand, or shut down before the node is",
-    fr="Ce que la HA ne déplace pas : /pve-cluster evacuate {node}, ou à la main, ou arrêter avant le nœud",
+    en="Before powering off, shut the guests down or migrate them: /pve-cluster evacuate {node}",
+    fr="Avant d'éteindre le nœud, arrêtez ou migrez les invités : /pve-cluster evacuate {node}",
 )
 PINNED = Text(
     code="maintenance.services-pinned",
-    en="HA's rules ({rules}) leave these no other node, so they stay on {node} and run: {services}",
-    fr="Les règles de la HA ({rules}) ne laissent aucun autre nœud à ceux-ci, qui restent et tournent sur {node} : {services}",
+    en="HA rules ({rules}) allow no other node, so these resources keep running on {node}: {services}",
+    fr="Les règles HA ({rules}) n'autorisent aucun autre nœud ; ces ressources restent actives sur {node} : {services}",
 )
 WIDEN_RULES = Text(
-    en="Widen the rule or group meanwhile, or shut them down: ha-manager rules list (groupconfig before Proxmox VE 9)",
-    fr="Élargissez la règle ou le groupe entre-temps, ou arrêtez-les : ha-manager rules list (groupconfig avant Proxmox VE 9)",
+    en="Allow another node or shut the guests down. See ha-manager rules list (groupconfig before Proxmox VE 9)",
+    fr="Autorisez un autre nœud ou arrêtez les invités. Voir ha-manager rules list (groupconfig avant Proxmox VE 9)",
 )
 DEVICES = Text(
     code="maintenance.local-devices",
-    en="These have something of their node itself, and may not move while they run: {services}",
-    fr="Ceux-ci ont quelque chose du nœud lui-même, et peuvent ne pas se déplacer en marche : {services}",
+    en="Local devices or mount points may prevent migration: {services}",
+    fr="Des périphériques ou points de montage locaux peuvent empêcher la migration : {services}",
 )
 MANUAL_FIX = Text(
-    en="HA tries, and leaves them there when it fails: shut them down, or map the device on other nodes",
-    fr="La HA essaie, et les laisse là en cas d'échec : arrêtez-les, ou mappez le périphérique sur d'autres nœuds",
+    en="If migration fails, the guests stay on the node. Shut them down or map the device on other nodes",
+    fr="En cas d'échec, les invités restent sur le nœud. Arrêtez-les ou mappez le périphérique sur d'autres nœuds",
 )
 LOCAL_DISKS = Text(
     code="maintenance.local-disks",
-    en="These have disks that only their node has, which are copied over the network: that takes long: {services}",
-    fr="Ceux-ci ont des disques que seul leur nœud a, copiés par le réseau : cela prend du temps : {services}",
+    en="Local disks are copied over the network, which can be slow: {services}",
+    fr="Les disques locaux sont copiés par le réseau, ce qui peut être long : {services}",
 )
 CONSTRAINTS_UNKNOWN = Text(
     code="maintenance.preconditions-unknown",
-    en="Whether disks or devices tie these to their node is not known: {services} ({why})",
-    fr="On ne sait pas si des disques ou périphériques lient ceux-ci à leur nœud : {services} ({why})",
+    en="Cannot check for local disks or devices: {services} ({why})",
+    fr="Impossible de vérifier les disques et périphériques locaux : {services} ({why})",
 )
 MEMORY_UNKNOWN = Text(
     code="maintenance.memory-unknown",
-    en="How much memory is free is not known of {nodes}",
-    fr="La mémoire libre n'est pas connue de {nodes}",
+    en="Free memory is unknown on {nodes}",
+    fr="La mémoire libre est inconnue sur {nodes}",
 )
 TOO_LARGE = Text(
     code="maintenance.guest-too-large",
-    en="No node that may take them has that much memory free: {services}",
-    fr="Aucun nœud possible n'a autant de mémoire libre : {services}",
+    en="No eligible node has enough free memory for {services}",
+    fr="Aucun nœud autorisé n'a assez de mémoire libre pour {services}",
 )
 TOO_LITTLE_MEMORY = Text(
     code="maintenance.memory-insufficient",
-    en="What moves may take {needed} GiB of memory, and {others} together have {free} GiB free: HA does not look at that",
-    fr="Ce qui se déplace peut prendre {needed} Gio de mémoire, et {others} en ont ensemble {free} de libres : la HA n'y regarde pas",
+    en="The guests need up to {needed} GiB of memory, but only {free} GiB is free on {others}. HA does not check this",
+    fr="Les invités demandent jusqu'à {needed} Gio de mémoire, pour seulement {free} Gio libres sur {others}. La "
+    "HA ne le vérifie pas",
 )
 MAKE_ROOM = Text(
-    en="Shut guests down that can wait, here or there", fr="Arrêtez des machines qui peuvent attendre, ici ou là"
+    en="Shut down nonessential guests on this node or the targets",
+    fr="Arrêtez les invités non essentiels sur ce nœud ou sur les cibles",
 )
 ENOUGH_MEMORY = Text(
     code="maintenance.memory-sufficient",
-    en="What moves may take {needed} GiB of memory; {others} together have {free} GiB free",
-    fr="Ce qui se déplace peut prendre {needed} Gio de mémoire ; {others} en ont ensemble {free} de libres",
+    en="The guests need up to {needed} GiB of memory; {free} GiB is free on {others}",
+    fr="Les invités demandent jusqu'à {needed} Gio de mémoire, pour {free} Gio libres sur {others}",
 )
 KEEPS_QUORUM = Text(
     code="maintenance.quorum-kept",
-    en="Maintenance costs no vote. If {node} is then switched off: {now} → {after} {after:vote|votes}, {needed} needed, {failures}",
-    fr="La maintenance ne coûte pas de voix. Si {node} est ensuite éteint : {now} → {after} voix, il en faut {needed}, {failures}",
+    en="{node} keeps its vote. If it is powered off: {now} → {after} {after:vote|votes}, {needed} needed, "
+    "tolerates {failures}",
+    fr="{node} garde sa voix. S'il est éteint : {now} → {after} voix, quorum à {needed}, tolère {failures}",
 )
 LOSES_QUORUM = Text(
     code="maintenance.quorum-at-risk",
-    en="If {node} is then switched off, the quorum is lost: {now} → {after} {after:vote|votes}, {needed} needed",
-    fr="Si {node} est ensuite éteint, le quorum est perdu : {now} → {after} voix, il en faut {needed}",
+    en="If {node} is powered off, quorum is lost: {now} → {after} {after:vote|votes}, {needed} needed",
+    fr="Si {node} est éteint, le quorum est perdu : {now} → {after} voix, quorum à {needed}",
 )
 RESTORE_NODES_FIRST = Text(
-    en="Bring other nodes back before it goes off: /pve-cluster status",
-    fr="Ramenez d'autres nœuds avant de l'éteindre : /pve-cluster status",
+    en="Bring other nodes online first: /pve-cluster status",
+    fr="Remettez d'abord d'autres nœuds en ligne : /pve-cluster status",
 )
 PERSISTS = Text(
     code="maintenance.persists",
-    en="It lasts, also over a reboot of {node}, until somebody ends it: you will be reminded in this thread",
-    fr="Elle dure, même après un redémarrage de {node}, jusqu'à ce que quelqu'un y mette fin : un rappel viendra dans ce fil",
+    en="{node} stays in maintenance across reboots until you end it. The bot sends reminders in this thread",
+    fr="{node} reste en maintenance, même après un redémarrage, jusqu'à ce que vous y mettiez fin. Le bot envoie "
+    "des rappels dans ce fil",
 )
 ONE_WAY = Text(
     code="maintenance.services-move-one-way",
@@ -377,3 +373,5 @@ NO_FAILBACK = Text(
     en="These services stay where they are. Their state, options or rules keep HA from moving them back to {node}: {services}",
     fr="Ces services restent en place. Leur état, leurs options ou leurs règles empêchent leur retour sur {node} : {services}",
 )
+GUEST_COUNT = Text(en="{n} {n:guest|guests}", fr="{n} {n:invité|invités}")
+FAILURE_COUNT = Text(en="{n} more {n:failure|failures}", fr="{n} {n:panne|pannes} de plus")

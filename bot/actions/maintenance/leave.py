@@ -119,71 +119,74 @@ NOT_IN_MAINTENANCE = Text(
 )
 
 SHUTDOWN_POLICY = Text(
-    en="HA moves its services away because it shuts down (policy `migrate`): that ends by itself when it is back",
-    fr="La HA en déplace les services parce qu'il s'arrête (politique `migrate`) : cela finit de soi-même à son retour",
+    en="The node is shutting down with policy `migrate`. That state clears when it is back online",
+    fr="Le nœud s'arrête avec la politique `migrate`. Cet état prendra fin à son retour en ligne",
 )
 NODE_OFFLINE = Text(
     code="maintenance.leave-deferred",
-    en="{node} is not in the ring: it is taken out as soon as it is back, and nothing moves before",
-    fr="{node} n'est pas dans l'anneau : il en sort dès son retour, et rien ne bouge avant",
+    en="{node} is offline. It leaves maintenance when it is back online; nothing migrates until then",
+    fr="{node} est hors ligne. Il sortira de maintenance à son retour ; rien ne migre d'ici là",
 )
 DISARMED = Text(
     code="maintenance.return-deferred",
-    en="HA is {state}: nothing moves back before it is armed again",
-    fr="La HA est {state} : rien ne revient avant qu'elle soit réarmée",
+    en="HA is {state}: nothing migrates back until it is rearmed",
+    fr="La HA est à l'état {state} : rien ne revient avant son réarmement",
 )
 WILL_RETURN = Text(
     code="maintenance.services-return",
-    en="HA moves these back to {node} by itself: {services}",
-    fr="La HA ramène elle-même ceux-ci sur {node} : {services}",
+    en="HA migrates {services} back to {node}",
+    fr="La HA ramène {services} sur {node}",
 )
 NOTHING_RETURNS = Text(
     code="maintenance.nothing-returns",
-    en="HA has nothing that it moved away from there: nothing moves back, but it may be chosen again",
-    fr="La HA n'a rien qu'elle en ait déplacé : rien ne revient, mais il peut de nouveau être choisi",
+    en="No HA resources migrate back, but HA can place guests on the node again",
+    fr="Aucune ressource ne revient, mais la HA peut de nouveau placer des invités sur le nœud",
 )
 DOWNTIME = Text(
     code="maintenance.return-restarts-containers",
-    en="Containers are shut down, moved and started again: {services}",
-    fr="Les conteneurs sont arrêtés, déplacés et redémarrés : {services}",
+    en="Containers restart and are down while they migrate: {services}",
+    fr="Les conteneurs redémarrent et sont indisponibles pendant la migration : {services}",
 )
 
 SUMMARY = Text(
-    en="Take {node}, of {cluster}, out of HA's maintenance mode",
-    fr="Sortir {node}, de {cluster}, du mode maintenance de la HA",
+    en="Take {node} ({cluster}) out of HA maintenance mode",
+    fr="Sortir {node} ({cluster}) du mode maintenance HA",
 )
 REQUEST_TITLE = Text(
-    en="Tell HA that the maintenance of {node} is over",
-    fr="Dire à la HA que la maintenance de {node} est finie",
+    en="Disable maintenance on {node}",
+    fr="Désactiver la maintenance de {node}",
 )
 LEAVE_NOT_REQUESTED = Text(
     code="maintenance.still-enabled",
-    en="HA was not told that it is over: {node} is still in maintenance; asking again is safe",
-    fr="La HA n'a pas été prévenue de la fin : {node} est encore en maintenance ; redemander est sans danger",
+    en="HA did not receive the command: {node} is still in maintenance. You can try again",
+    fr="La HA n'a pas reçu la commande : {node} est toujours en maintenance. Vous pouvez réessayer",
 )
 LEFT = Text(
-    en="{node} is out of maintenance, and what HA had moved away is back",
-    fr="{node} n'est plus en maintenance, et ce que la HA avait déplacé est revenu",
+    en="{node} is out of maintenance, and its HA resources are back",
+    fr="{node} est sorti de maintenance et ses ressources HA sont revenues",
 )
 NOT_LEFT = Text(en="{node} is still in maintenance", fr="{node} est encore en maintenance")
 LEAVE_PENDING = Text(
-    en="HA was told, and {node} is still on its way out of maintenance",
-    fr="La HA est prévenue, et {node} n'est pas encore sorti de maintenance",
+    en="{node} is still leaving maintenance",
+    fr="La sortie de maintenance de {node} est en cours",
 )
 LEAVES_AT_BOOT = Text(
-    en="HA was told: {node}, which is off, is out of maintenance as soon as it is back",
-    fr="La HA est prévenue : {node}, éteint, sortira de maintenance dès son retour",
+    en="{node} is offline and leaves maintenance when it is back online",
+    fr="{node} est hors ligne et sortira de maintenance à son retour",
 )
 FAILBACK_INCOMPLETE = Text(
-    en="{node} is out of maintenance, and not everything is back there",
-    fr="{node} n'est plus en maintenance, et tout n'y est pas revenu",
+    en="{node} is out of maintenance, but some HA resources are not back",
+    fr="{node} est sorti de maintenance, mais des ressources HA ne sont pas revenues",
 )
-RETURNED = Text(code="maintenance.services-returned", en="Back: {services}", fr="Revenus : {services}")
+RETURNED = Text(
+    code="maintenance.services-returned", en="Migrated back: {services}", fr="Ressources revenues : {services}"
+)
 NOT_RETURNED = Text(
     code="maintenance.return-pending", en="Not back on {node}: {services}", fr="Pas revenus sur {node} : {services}"
 )
 SEE_RULES = Text(
-    en="HA moves them when it can, unless a rule or somebody placed them anew meanwhile: /pve-cluster ha status",
-    fr="La HA les déplace dès qu'elle peut, sauf si une règle ou quelqu'un les a placés autrement : /pve-cluster ha status",
+    en="HA migrates them back when it can, unless a rule or an admin has placed them elsewhere: /pve-cluster ha status",
+    fr="La HA les ramène dès que possible, sauf si une règle ou un administrateur les a placées ailleurs : "
+    "/pve-cluster ha status",
 )
 ENDED = Text(en="{node} is out of maintenance", fr="{node} n'est plus en maintenance")

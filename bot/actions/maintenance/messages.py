@@ -18,33 +18,35 @@ def slash_command(line: str) -> Text:
 
 STATUS = verbatim("/pve-cluster maintenance")
 UPGRADE = Text(
-    en="On each of them: apt update && apt full-upgrade, or move the guests by hand",
-    fr="Sur chacun d'eux : apt update && apt full-upgrade, ou déplacez les machines à la main",
+    en="Run apt update && apt full-upgrade on these nodes, or migrate the guests manually",
+    fr="Lancez apt update && apt full-upgrade sur ces nœuds, ou migrez les invités manuellement",
 )
 ARM = Text(
-    en="When nobody wants it so any more: /pve-cluster ha arm",
-    fr="Quand plus personne ne le veut ainsi : /pve-cluster ha arm",
+    en="If HA no longer needs to be disarmed: /pve-cluster ha arm",
+    fr="Si la HA n'a plus à rester désarmée : /pve-cluster ha arm",
 )
-FACT_MANAGERS = Text(en="how HA's part on each node is", fr="où en est la HA sur chaque nœud")
+FACT_MANAGERS = Text(en="the LRM status", fr="l'état des LRM")
 MASTER = Text(
     code="maintenance.ha-master",
-    en="HA's manager decides on {node}; when that node goes off, another takes over within two minutes",
-    fr="Le gestionnaire de la HA décide sur {node} ; si ce nœud s'éteint, un autre prend le relais en deux minutes",
+    en="The HA master is {node}. If it goes offline, another node takes over within two minutes",
+    fr="Le maître HA est {node}. S'il s'arrête, un autre nœud prend le relais sous deux minutes",
 )
 LRM_STALE = Text(
     code="maintenance.lrm-stale",
-    en="HA's part on {nodes} has written nothing for over a minute: it does not run there, or the clocks differ",
-    fr="La HA sur {nodes} n'a rien écrit depuis plus d'une minute : elle n'y tourne pas, ou les horloges diffèrent",
+    en="pve-ha-lrm on {nodes} has not updated its status for over a minute: it is stopped, or the clocks differ",
+    fr="pve-ha-lrm sur {nodes} n'a pas actualisé son état depuis plus d'une minute : il est arrêté ou les "
+    "horloges divergent",
 )
 CHECK_LRM = Text(
-    en="There: systemctl status pve-ha-lrm pve-ha-crm", fr="Là-bas : systemctl status pve-ha-lrm pve-ha-crm"
+    en="On these nodes: systemctl status pve-ha-lrm pve-ha-crm",
+    fr="Sur ces nœuds : systemctl status pve-ha-lrm pve-ha-crm",
 )
 NODE = Text(en="Node", fr="Nœud")
-RING = Text(en="Ring", fr="Anneau")
-HA_STATE = Text(en="HA says", fr="La HA dit")
+RING = Text(en="Online", fr="En ligne")
+HA_STATE = Text(en="HA state", fr="État HA")
 MAINTENANCE = Text(en="Maintenance", fr="Maintenance")
-SERVICES = Text(en="HA's services here", fr="Services HA ici")
-RETURNING = Text(en="To come back", fr="À revenir")
+SERVICES = Text(en="HA resources", fr="Ressources HA")
+RETURNING = Text(en="Due to return", fr="Retour prévu")
 YES, NO, UNKNOWN = Text(en="yes", fr="oui"), Text(en="no", fr="non"), Text(en="unknown", fr="inconnu")
-ENTERING = Text(en="asked for, not yet in it", fr="demandée, pas encore effective")
-LEAVING = Text(en="on its way out, or shutting down", fr="en train d'en sortir, ou de s'arrêter")
+ENTERING = Text(en="entering", fr="activation en cours")
+LEAVING = Text(en="leaving or shutting down", fr="sortie ou arrêt en cours")

@@ -74,4 +74,4 @@ def build_report(args: Args, after: Facts, level: Severity, text: Text, found: t
     )
 
 
-STATE_UNKNOWN = Text(en="No node says now what HA does", fr="Aucun nœud ne dit maintenant ce que fait la HA")
+STATE_UNKNOWN = Text(en="Cannot read the HA status from any node", fr="Aucun nœud ne permet de lire l'état de la HA")

@@ -80,30 +80,32 @@ def _warn_disarmed(facts: Facts) -> Iterator[Finding]:
 
 
 STATE_UNKNOWN = Text(
-    en="No node says what HA does, so nobody can tell which nodes are in maintenance",
-    fr="Aucun nœud ne dit ce que fait la HA ; on ne sait pas quels nœuds sont en maintenance",
+    en="Maintenance status is unknown: cannot read the HA status from any node",
+    fr="État de maintenance inconnu : aucun nœud ne permet de lire l'état de la HA",
 )
 NO_NODES = Text(en="No node is in maintenance", fr="Aucun nœud n'est en maintenance")
 NO_MASTER = Text(en="HA has no active master. {summary}", fr="La HA n'a pas de maître actif. {summary}")
 SOME_NODES = Text(en="In maintenance: {nodes}", fr="En maintenance : {nodes}")
 IN_MAINTENANCE = Text(
     code="maintenance.enabled",
-    en="{node} is in maintenance {since}. HA moves back when it ends: {services}",
-    fr="{node} est en maintenance {since}. La HA ramène à la fin : {services}",
+    en="{node} has been in maintenance {since}. Due to return afterwards: {services}",
+    fr="{node} est en maintenance {since}. Retour prévu ensuite : {services}",
 )
 NOTHING_RETURNS = Text(
     code="maintenance.enabled-nothing-returns",
-    en="{node} is in maintenance {since}. HA has nothing to move back{services}",
-    fr="{node} est en maintenance {since}. La HA n'a rien à ramener{services}",
+    en="{node} has been in maintenance {since}. No HA resources are due to return",
+    fr="{node} est en maintenance {since}. Aucune ressource HA ne doit y revenir",
 )
 SHUTDOWN_POLICY = Text(
     code="maintenance.node-shutting-down",
-    en="{node} moves its services away {since} because it shuts down, or is about to leave: nobody asked for maintenance",
-    fr="{node} déplace ses services {since} parce qu'il s'arrête, ou en sort : personne n'a demandé de maintenance",
+    en="{node} has been in maintenance {since} with no active request: it is shutting down or leaving maintenance",
+    fr="{node} est en maintenance {since} sans demande active : il s'arrête ou sort de maintenance",
 )
 SINCE = Text(en="since {moment}", fr="depuis {moment}")
-SINCE_UNKNOWN = Text(en="(no log says since when)", fr="(aucun journal ne dit depuis quand)")
-TO_END = Text(en="To take it out again:", fr="Pour l'en sortir :")
+SINCE_UNKNOWN = Text(en="for an unknown time", fr="depuis une date inconnue")
+TO_END = Text(en="To end maintenance:", fr="Pour terminer la maintenance :")
 DISARMED = Text(
-    code="maintenance.ha-disarmed", en="HA is {state}: it moves nothing", fr="La HA est {state} : elle ne déplace rien"
+    code="maintenance.ha-disarmed",
+    en="HA is {state} and migrates no guests",
+    fr="La HA est à l'état {state} et ne migre aucun invité",
 )

@@ -8,10 +8,12 @@ from shlex import quote
 from bot.actions.maintenance import messages, scripts
 from bot.actions.maintenance.facts import Args, Facts
 from bot.cluster.changes import guards
+from bot.cluster.ha.checks import HA_NOT_DISARMED, MASTER_CURRENT
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Json, Step, Votes
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.preconditions import precondition
 
 DEFAULT_WAIT_MINUTES = 10
 COMMAND_TIMEOUT_S = 60
@@ -41,7 +43,7 @@ def require_executor(args: Args, facts: Facts) -> NodeName:
     """
     found = facts.executor(args.node)
     if found is None:
-        raise ValueError("nobody can be told")
+        raise ValueError("no node can run HA commands")
     return found
 
 
@@ -62,7 +64,15 @@ def wait_step(args: Args, facts: Facts, way: Direction, sids: tuple[str, ...]) -
     argv = scripts.wait(args.node, way.way, wait_s=wait_s, sids=sids)
     title = WAIT.format(minutes=wait_s // 60)
     lines = guards.build_guard(guards.require_hostname(node), *guards.require_conf(facts.views.name, facts.version))
-    return Step(node, title, argv, lines, timeout_s=wait_s + scripts.TIMEOUT_MARGIN_S, marker=scripts.DONE_MARKER)
+    return Step(
+        node,
+        title,
+        argv,
+        lines,
+        timeout_s=wait_s + scripts.TIMEOUT_MARGIN_S,
+        marker=scripts.DONE_MARKER,
+        key_commands=("ha-manager status",),
+    )
 
 
 def _request_guard(args: Args, facts: Facts, way: Direction) -> str:
@@ -72,18 +82,22 @@ def _request_guard(args: Args, facts: Facts, way: Direction) -> str:
         guards.require_hostname(node),
         *guards.require_conf(facts.views.name, facts.version),
         *guards.require_ring(facts.view(node)),
-        "ha=$(ha-manager status)",
-        guards.require_output("stale HA masters", _count_command("^master .*old timestamp"), 0),
+        precondition(MASTER_CURRENT, "ha=$(ha-manager status)"),
+        guards.require_output("stale HA masters", _count_command("^master .*old timestamp"), 0, MASTER_CURRENT),
         guards.require_output(
             "nodes in maintenance of this name",
             _count_command(f"^lrm {args.node} (maintenance mode"),
             int(facts.is_in_maintenance(args.node)),
+            SAME_MODE.format(node=args.node),
         ),
         guards.require_output(
-            "HA's services there", _services_command(args.node), " ".join(facts.services_on(args.node))
+            "HA's services there",
+            _services_command(args.node),
+            " ".join(facts.services_on(args.node)),
+            SAME_RESOURCES.format(node=args.node),
         ),
         *(
-            [guards.require_output("signs that HA is disarmed", _count_command("^fencing disarm"), 0)]
+            [guards.require_output("signs that HA is disarmed", _count_command("^fencing disarm"), 0, HA_NOT_DISARMED)]
             if way is ENTER
             else []
         ),
@@ -127,7 +141,9 @@ def undo_command(line: str) -> Text:
 
 
 WAIT = Text(
-    en="Wait until HA has done it and each service is where it belongs, {minutes} min at most; HA goes on after that too",
-    fr="Attendre que la HA l'ait fait et que chaque service soit à sa place, {minutes} min au plus ; la HA continue ensuite",
+    en="Wait up to {minutes} min for HA, which continues after a timeout",
+    fr="Attendre la HA jusqu'à {minutes} min (elle continue au-delà)",
 )
-UNDO = Text(en="{line}; it goes the same way", fr="{line} ; par le même chemin")
+UNDO = Text(en="Run {line}", fr="Lancez {line}")
+SAME_MODE = Text(en="the maintenance state of {node} is unchanged", fr="l'état de maintenance de {node} est inchangé")
+SAME_RESOURCES = Text(en="{node} has the same HA resources", fr="{node} a les mêmes ressources HA")

@@ -13,13 +13,13 @@ from bot.core.i18n import Text
 ACTION = Action(
     name="qdevice",
     summary=Text(
-        en="The outside vote: configured, connected, counted? Set it up, remove it",
-        fr="La voix extérieure : configurée, connectée, comptée ? L'installer, la retirer",
+        en="Check, set up or remove the QDevice (external vote)",
+        fr="Vérifier, configurer ou retirer le QDevice (voix externe)",
     ),
     verbs=(
         Subcommand(
             name="status",
-            summary=Text(en="Show the QDevice as each node has it", fr="Afficher le QDevice vu par chaque nœud"),
+            summary=Text(en="Show the QDevice status on each node", fr="Afficher l'état du QDevice sur chaque nœud"),
             args=NoArgs,
             facts=status.Facts,
             report=status.report,
@@ -27,8 +27,8 @@ ACTION = Action(
         Subcommand(
             name="setup",
             summary=Text(
-                en="Set up a QDevice: qnetd on a host outside the cluster; needs approval",
-                fr="Installer un QDevice : qnetd sur un hôte hors du cluster ; demande approbation",
+                en="Set up a QDevice on a host outside the cluster",
+                fr="Configurer un QDevice sur un hôte hors du cluster",
             ),
             args=SetupArgs,
             facts=Facts,
@@ -48,8 +48,8 @@ ACTION = Action(
         Subcommand(
             name="remove",
             summary=Text(
-                en="Remove the QDevice, or what a setup that broke off left; needs approval",
-                fr="Retirer le QDevice, ou ce qu'une installation interrompue a laissé ; demande approbation",
+                en="Remove the QDevice or clean up an interrupted setup",
+                fr="Retirer le QDevice ou nettoyer une installation interrompue",
             ),
             args=RemoveArgs,
             facts=Facts,
@@ -69,8 +69,8 @@ ACTION = Action(
         Subcommand(
             name="restore",
             summary=Text(
-                en="Restore the QDevice's votes after expected N suspended them; needs approval",
-                fr="Rétablir les voix du QDevice suspendues par expected N ; demande approbation",
+                en="Restore the QDevice's votes after `expected N`",
+                fr="Rétablir les voix du QDevice après `expected N`",
             ),
             args=NoArgs,
             facts=restore.Facts,
@@ -88,23 +88,24 @@ ACTION = Action(
         ),
     ),
     help=Text(
-        en="status compares corosync.conf, the QDevice column of corosync and corosync-qdevice-tool on every node. When qnetd is "
-        "unreachable corosync shows A,NV and not NA: the daemon is alive, the vote is missing. A QDevice is recommended for two "
-        "nodes, useful for any even number, and not advised for an odd one. setup and remove are pvecm qdevice setup and remove, "
-        "on the member with the lowest id; both want all nodes online. setup needs corosync-qdevice on every node, corosync-qnetd "
-        "on the other host, TCP 5403 from each node to it, and root's login from that member to the host and to every node. An "
-        "odd number of nodes, or what is left of an earlier setup, needs --force. setup --prepare installs and starts what is missing, "
-        "on the other host over the bot's own login there ([clusters.<name>.qnetd]), and lets root of that member in there for the "
-        "setup only. remove also undoes a setup that broke off; remove --server then stops and removes qnetd on its host, if no "
-        "other cluster is or was set up with it.",
-        fr="status compare corosync.conf, la colonne Qdevice de corosync et corosync-qdevice-tool sur chaque nœud. Quand qnetd est "
-        "injoignable, corosync affiche A,NV et non NA : le démon répond, la voix manque. Un QDevice est recommandé pour deux "
-        "nœuds, utile pour tout nombre pair, déconseillé pour un nombre impair. setup et remove sont pvecm qdevice setup et remove, "
-        "sur le membre de plus petit id ; les deux veulent tous les nœuds en ligne. setup demande corosync-qdevice sur chaque nœud, "
-        "corosync-qnetd sur l'autre hôte, TCP 5403 de chaque nœud vers lui, et la connexion de root de ce membre à l'hôte et à "
-        "chaque nœud. Un nombre impair de nœuds, ou des restes d'une installation, demande --force. setup --prepare installe et "
-        "démarre ce qui manque, sur l'autre hôte par l'accès du bot ([clusters.<nom>.qnetd]), et n'y laisse entrer le root de ce "
-        "membre que pour l'installation. remove annule aussi une installation interrompue ; remove --server arrête et enlève ensuite "
-        "qnetd sur son hôte, si aucun autre cluster n'y est ou n'y fut installé.",
+        en="A QDevice is recommended for two nodes, useful for any even number and not advised for an odd number. If "
+        "qnetd is unreachable, corosync shows A,NV rather than NA: the daemon is alive but not voting.\n"
+        "`setup` and `remove` run `pvecm qdevice` on the member with the lowest ID and need all nodes online. "
+        "`setup` also needs corosync-qdevice on every node, corosync-qnetd on the external host, TCP 5403 open to "
+        "that host, and root SSH from that member to the host and every node. An odd node count or leftovers from "
+        "an earlier setup require `--force`.\n"
+        "`setup --prepare` installs and starts anything missing and grants temporary root SSH access, using the "
+        "login in [clusters.<name>.qnetd]. `remove --server` also uninstalls qnetd, unless another cluster is or "
+        "was set up with it.",
+        fr="Un QDevice est recommandé pour deux nœuds, utile pour tout nombre pair et déconseillé pour un nombre "
+        "impair. Si qnetd est injoignable, corosync affiche A,NV et non NA : le démon est actif, mais ne vote "
+        "pas.\n"
+        "`setup` et `remove` exécutent `pvecm qdevice` sur le membre de plus petit ID et exigent que tous les "
+        "nœuds soient en ligne. `setup` exige aussi corosync-qdevice sur chaque nœud, corosync-qnetd sur l'hôte "
+        "externe, TCP 5403 ouvert vers cet hôte, et un accès SSH root de ce membre vers l'hôte et chaque nœud. Un "
+        "nombre impair de nœuds ou les restes d'une installation précédente demandent `--force`.\n"
+        "`setup --prepare` installe et démarre ce qui manque et accorde un accès SSH root temporaire, via le "
+        "compte défini dans [clusters.<name>.qnetd]. `remove --server` désinstalle aussi qnetd, sauf si un autre "
+        "cluster l'utilise ou l'a utilisé.",
     ),
 )

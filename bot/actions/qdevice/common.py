@@ -14,6 +14,7 @@ from bot.cluster.quorum.views import format_by_value
 from bot.core.action import Finding, PerNode, Step, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.preconditions import precondition
 
 QDEVICE_DIR = "/etc/corosync/qdevice"
 CLEANUP_NAME = "undo-qdevice"
@@ -150,35 +151,40 @@ def cleanup_steps(standing: QdeviceState) -> tuple[Step, ...]:
 
 def _cleanup_step(standing: QdeviceState, node: NodeName) -> Step:
     conf = standing.conf
-    lines = (guards.require_hostname(node), *(guards.require_conf(conf.name, conf.version) if conf else ()), _NO_DEVICE)
+    lines = (
+        guards.require_hostname(node),
+        *(guards.require_conf(conf.name, conf.version) if conf else ()),
+        precondition(NO_QDEVICE, _NO_DEVICE),
+    )
     return Step(
         node,
         CLEANUP_TITLE.format(node=node),
         ("sh", "-c", CLEANUP_SCRIPT, CLEANUP_NAME),
         guards.build_guard(*lines),
         CLEANUP_TIMEOUT_S,
+        key_commands=("systemctl disable --now corosync-qdevice", f"rm -rf {QDEVICE_DIR}"),
     )
 
 
 QUORUM_UNKNOWN = Text(
     code="qdevice.no-quorum-status",
-    en="Corosync runs on no node that answers, so nobody can say who is in the cluster",
-    fr="Corosync ne tourne sur aucun nœud qui répond : personne ne peut dire qui est dans le cluster",
+    en="corosync is not running on any reachable node, so the membership is unknown",
+    fr="corosync ne tourne sur aucun nœud joignable : les membres sont inconnus",
 )
 CONF_UNREADABLE = Text(
     code="qdevice.conf-unreadable",
-    en="{node} does not say what is in /etc/pve/corosync.conf: {why}",
-    fr="{node} ne dit pas ce qu'il y a dans /etc/pve/corosync.conf : {why}",
+    en="Cannot read /etc/pve/corosync.conf on {node}: {why}",
+    fr="Impossible de lire /etc/pve/corosync.conf sur {node} : {why}",
 )
 NOT_CONFIGURED = Text(
     code="qdevice.node-not-configured",
-    en="{node} is a node of the cluster, and the bot was not told of it",
-    fr="{node} est un nœud du cluster, et le bot ne le connaît pas",
+    en="{node} is a cluster member but is missing from the bot's config",
+    fr="{node} est membre du cluster, mais absent de la configuration du bot",
 )
 HOSTNAME_MISMATCH = Text(
     code="qdevice.hostname-mismatch",
-    en="The host that answers as {node} is named {host}",
-    fr="L'hôte qui répond comme {node} s'appelle {host}",
+    en="The host configured as {node} is named {host}",
+    fr="L'hôte configuré comme {node} s'appelle {host}",
 )
 OFFLINE = Text(
     code="qdevice.node-offline",
@@ -197,24 +203,28 @@ DISAGREE = Text(
 )
 READ_ONLY = Text(
     code="qdevice.pmxcfs-read-only",
-    en="/etc/pve cannot be written on {node} yet, although corosync has quorum",
-    fr="/etc/pve n'accepte pas encore d'écriture sur {node}, alors que corosync a le quorum",
+    en="/etc/pve is still read-only on {node}, although corosync is quorate",
+    fr="/etc/pve est encore en lecture seule sur {node}, bien que corosync ait le quorum",
 )
 CHANGING = Text(
     code="qdevice.conf-change-in-progress",
-    en="Somebody is changing corosync.conf at this moment: {path} is there",
-    fr="Quelqu'un change corosync.conf en ce moment : {path} existe",
+    en="Another change to corosync.conf is in progress: {path} exists",
+    fr="Une autre modification de corosync.conf est en cours : {path} existe",
 )
 READ_FAILED = Text(
-    code="qdevice.node-read-failed", en="{node} does not say {what}: {why}", fr="{node} ne dit pas {what} : {why}"
+    code="qdevice.node-read-failed",
+    en="Cannot check {what} on {node}: {why}",
+    fr="Impossible de vérifier {what} sur {node} : {why}",
 )
 NODE_SSH_FAILED = Text(
     code="qdevice.node-ssh-failed",
-    en="root of {executor} cannot log in to {node} ({address}) by itself, as pvecm does: {said}",
-    fr="root de {executor} ne peut pas se connecter seul à {node} ({address}), comme le fait pvecm : {said}",
+    en="pvecm needs passwordless root SSH from {executor} to {node} ({address}), which failed: {said}",
+    fr="pvecm exige un accès SSH root sans mot de passe de {executor} vers {node} ({address}), qui a échoué : {said}",
 )
 
 CLEANUP_TITLE = Text(
-    en="Take away on {node} what is left of a setup that broke off",
-    fr="Enlever de {node} ce qui reste d'une installation interrompue",
+    en="Remove QDevice leftovers from {node}",
+    fr="Supprimer les restes du QDevice sur {node}",
 )
+
+NO_QDEVICE = Text(en="no QDevice is configured", fr="aucun QDevice n'est configuré")

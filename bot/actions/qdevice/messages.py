@@ -5,7 +5,8 @@ from __future__ import annotations
 from bot.core.i18n import Text
 
 START_COROSYNC = Text(
-    en="Start corosync on one of them: /pve-cluster status", fr="Démarrez corosync sur l'un d'eux : /pve-cluster status"
+    en="Start corosync on a node first. See /pve-cluster status",
+    fr="Démarrez d'abord corosync sur un nœud. Voir /pve-cluster status",
 )
 CONFIGURE = Text(
     en="Add {node} to the nodes of this cluster in config.toml",
@@ -17,49 +18,52 @@ BRING_ONLINE = Text(
     fr="Remettez d'abord {node} en service. S'il est perdu, `remove {node}` fonctionne avec un QDevice, s'il y a quorum et aucune machine sur {node}",
 )
 RESTORE = Text(
-    en="Restore the quorum first: /pve-cluster expected", fr="Rétablissez d'abord le quorum : /pve-cluster expected"
+    en="Restore quorum first: /pve-cluster expected", fr="Rétablissez d'abord le quorum : /pve-cluster expected"
 )
 RETRY = Text(
-    en="During a change that lasts seconds: ask again. If it stays: /pve-cluster status",
-    fr="Pendant un changement, cela dure quelques secondes : redemandez. Si cela dure : /pve-cluster status",
+    en="Try again in a few seconds. If this persists: /pve-cluster status",
+    fr="Réessayez dans quelques secondes. Si cela persiste : /pve-cluster status",
 )
-WAIT = Text(en="That takes about 10 s: ask again", fr="Cela prend une dizaine de secondes : redemandez")
+WAIT = Text(en="Try again in about 10 s", fr="Réessayez dans environ 10 s")
 EXPIRES = Text(
-    en="Wait until that `pvecm` is done; what a dead one left expires after {seconds} s",
-    fr="Attendez la fin de ce `pvecm` ; ce qu'un `pvecm` mort a laissé expire après {seconds} s",
+    en="Wait for `pvecm` to finish; a stale lock expires after {seconds} s",
+    fr="Attendez la fin de `pvecm` ; un verrou abandonné expire après {seconds} s",
 )
 FINISH = Text(
-    en="Ask who prepares it, or remove it: rm {path}", fr="Demandez qui le prépare, ou supprimez-le : rm {path}"
+    en="If no one is editing the file, remove it: rm {path}",
+    fr="Si personne ne modifie ce fichier, supprimez-le : rm {path}",
 )
 REPAIR_SSH = Text(
     en="On {executor}: ssh root@{address}. If the host key is unknown: pvecm updatecerts, on both nodes",
     fr="Sur {executor} : ssh root@{address}. Si la clé d'hôte est inconnue : pvecm updatecerts, sur les deux nœuds",
 )
 NO_ADDRESS = Text(
-    en="/etc/pve/.members lists no address of it", fr="/etc/pve/.members ne donne aucune adresse pour lui"
+    en="/etc/pve/.members lists no address for the node", fr="/etc/pve/.members n'indique aucune adresse pour ce nœud"
 )
 GIVE_ADDRESS = Text(
-    en="On {node}: its name must lead to its own address (/etc/hosts); then systemctl restart pve-cluster",
-    fr="Sur {node} : son nom doit mener à sa propre adresse (/etc/hosts) ; puis systemctl restart pve-cluster",
+    en="On {node}, make the hostname resolve to the node's address in /etc/hosts, then run: systemctl restart "
+    "pve-cluster",
+    fr="Sur {node}, associez le nom d'hôte à l'adresse du nœud dans /etc/hosts, puis exécutez : systemctl "
+    "restart pve-cluster",
 )
 REMOVE_FIRST = Text(
-    en="To set it up elsewhere: /pve-cluster qdevice remove, then this",
-    fr="Pour l'installer ailleurs : /pve-cluster qdevice remove, puis ceci",
+    en="To move the QDevice, remove it first: /pve-cluster qdevice remove",
+    fr="Pour déplacer le QDevice, retirez-le d'abord : /pve-cluster qdevice remove",
 )
 UNDO_HALF = Text(
-    en="If the QDevice only lost qnetd: /pve-cluster qdevice status. To undo it: /pve-cluster qdevice remove",
-    fr="Si le QDevice a seulement perdu qnetd : /pve-cluster qdevice status. Pour l'annuler : /pve-cluster qdevice remove",
+    en="Check the connection to qnetd: /pve-cluster qdevice status. To start over: /pve-cluster qdevice remove",
+    fr="Vérifiez la connexion à qnetd : /pve-cluster qdevice status. Pour recommencer : /pve-cluster qdevice remove",
 )
 UNDO_LEFTOVERS = Text(
-    en="To undo it: /pve-cluster qdevice remove. To set up over it: --force",
-    fr="Pour l'annuler : /pve-cluster qdevice remove. Pour installer par-dessus : --force",
+    en="Clean up with /pve-cluster qdevice remove, or add --force",
+    fr="Nettoyez avec /pve-cluster qdevice remove, ou ajoutez --force",
 )
-FORCE = Text(en="If that is wanted: --force", fr="Si c'est voulu : --force")
-DROP_MODE = Text(en="Take {key} out of the section quorum first", fr="Ôtez d'abord {key} de la section quorum")
-MOVE_OUT = Text(en="Name a host outside the cluster", fr="Nommez un hôte hors du cluster")
+FORCE = Text(en="To proceed anyway, add --force", fr="Pour continuer malgré tout, ajoutez --force")
+DROP_MODE = Text(en="Remove {key} from the quorum section first", fr="Supprimez d'abord {key} de la section quorum")
+MOVE_OUT = Text(en="Use a host outside the cluster", fr="Utilisez un hôte hors du cluster")
 OTHER_NETWORK = Text(
-    en="pvecm itself does nothing with --network: leave it out, or name the network of the nodes and the QDevice",
-    fr="pvecm lui-même n'en fait rien : retirez --network, ou nommez le réseau des nœuds et du QDevice",
+    en="Omit --network (pvecm ignores it), or give the subnet shared by the nodes and the QDevice",
+    fr="Omettez --network (pvecm l'ignore), ou indiquez le sous-réseau commun aux nœuds et au QDevice",
 )
 INSTALL = Text(en="On {node}: apt install corosync-qdevice", fr="Sur {node} : apt install corosync-qdevice")
 OPEN_PORT = Text(
@@ -71,68 +75,72 @@ MAKE_KEY = Text(
     fr="Sur {node} : ssh-keygen -t rsa -b 4096 -N '' -f /root/.ssh/id_rsa",
 )
 COPY_KEY = Text(
-    en="On {executor}, as a person, once: ssh-copy-id -i /root/.ssh/id_rsa root@{address}",
-    fr="Sur {executor}, par une personne, une fois : ssh-copy-id -i /root/.ssh/id_rsa root@{address}",
+    en="Run once, interactively, on {executor}: ssh-copy-id -i /root/.ssh/id_rsa root@{address}",
+    fr="Exécutez une fois, en interactif, sur {executor} : ssh-copy-id -i /root/.ssh/id_rsa root@{address}",
 )
 ADD_LOGIN = Text(
-    en="Add [clusters.<name>.qnetd] to config.toml, with its host key in known_hosts; or do without",
-    fr="Ajoutez [clusters.<nom>.qnetd] à config.toml, avec sa clé d'hôte dans known_hosts ; ou faites sans",
+    en="Add [clusters.<name>.qnetd] to config.toml and the host key to known_hosts, or omit the option",
+    fr="Ajoutez [clusters.<name>.qnetd] à config.toml et la clé d'hôte à known_hosts, ou omettez l'option",
 )
 REPAIR_LOGIN = Text(
-    en="Repair the bot's way to {host}: pve-cluster-bot check",
-    fr="Réparez l'accès du bot à {host} : pve-cluster-bot check",
+    en="Check the bot's connection to {host}: pve-cluster-bot check",
+    fr="Vérifiez la connexion du bot à {host} : pve-cluster-bot check",
 )
 OR_PREPARE = Text(
-    en="{fix}. Or --prepare does it, with [clusters.<name>.qnetd] in config.toml",
-    fr="{fix}. Ou --prepare le fait, avec [clusters.<nom>.qnetd] dans config.toml",
+    en="{fix}. Or use --prepare, which needs [clusters.<name>.qnetd] in config.toml",
+    fr="{fix}. Ou utilisez --prepare, qui exige [clusters.<name>.qnetd] dans config.toml",
 )
 REPAIR_DPKG = Text(
     en="On {host}: dpkg --configure -a; then apt-get -f install",
     fr="Sur {host} : dpkg --configure -a ; puis apt-get -f install",
 )
-TRY_APT = Text(en="To see it, on {host}: apt-get check", fr="Pour le voir, sur {host} : apt-get check")
+TRY_APT = Text(
+    en="For details, run on {host}: apt-get check", fr="Pour les détails, exécutez sur {host} : apt-get check"
+)
 ADD_REPOSITORY = Text(
-    en="On {host}: apt-get update. A node has it from a repository of Proxmox VE (without a subscription: pve-no-subscription), "
-    "the other host from Debian's own",
-    fr="Sur {host} : apt-get update. Un nœud l'a d'un dépôt de Proxmox VE (sans abonnement : pve-no-subscription), l'autre hôte "
-    "de ceux de Debian",
+    en="On {host}: apt-get update. Nodes need a Proxmox VE repository (pve-no-subscription if you have no "
+    "subscription); the qnetd host uses Debian's.",
+    fr="Sur {host} : apt-get update. Les nœuds ont besoin d'un dépôt Proxmox VE (pve-no-subscription sans "
+    "abonnement) ; l'hôte qnetd utilise celui de Debian.",
 )
 UPGRADE_FIRST = Text(
-    en="Update {host} in its own time, as updates are done there; then this",
-    fr="Mettez {host} à jour à son heure, comme les mises à jour s'y font ; puis ceci",
+    en="Upgrade {host} with your usual procedure, then try again",
+    fr="Mettez {host} à jour selon votre procédure habituelle, puis réessayez",
 )
 WITHOUT_SERVER = Text(
-    en="Leave qnetd there: /pve-cluster qdevice remove", fr="Laissez qnetd là-bas : /pve-cluster qdevice remove"
+    en="Keep qnetd installed: /pve-cluster qdevice remove", fr="Laissez qnetd installé : /pve-cluster qdevice remove"
 )
 DROP_SIGNED = Text(
-    en="Without --server it stays. Of a cluster that is no more, on {host}: rm /etc/corosync/qnetd/nssdb/cluster-NAME.crt",
-    fr="Sans --server il reste. D'un cluster qui n'est plus, sur {host} : rm /etc/corosync/qnetd/nssdb/cluster-NOM.crt",
+    en="Omit --server to keep qnetd. If a cluster no longer exists, run on {host}: rm "
+    "/etc/corosync/qnetd/nssdb/cluster-NAME.crt",
+    fr="Omettez --server pour conserver qnetd. Si un cluster n'existe plus, exécutez sur {host} : rm "
+    "/etc/corosync/qnetd/nssdb/cluster-NAME.crt",
 )
 MANUAL_FIX = Text(
-    en="Without --server; then look on {host} what needs it: apt-get -s remove corosync-qnetd",
-    fr="Sans --server ; puis voyez sur {host} ce qui en dépend : apt-get -s remove corosync-qnetd",
+    en="Omit --server, then check the dependencies on {host}: apt-get -s remove corosync-qnetd",
+    fr="Omettez --server, puis vérifiez les dépendances sur {host} : apt-get -s remove corosync-qnetd",
 )
 RENAME = Text(
-    en="Use another qnetd for one of the two, or find out which cluster that is: corosync-qnetd-tool -l -v",
-    fr="Prenez un autre qnetd pour l'un des deux, ou voyez quel cluster c'est : corosync-qnetd-tool -l -v",
+    en="Use a different qnetd host, or identify the other cluster: corosync-qnetd-tool -l -v",
+    fr="Utilisez un autre hôte qnetd, ou identifiez l'autre cluster : corosync-qnetd-tool -l -v",
 )
-STATUS = Text(en="To look: /pve-cluster qdevice status", fr="Pour regarder : /pve-cluster qdevice status")
-FACT_RING = Text(en="who is in the ring (node IDs)", fr="les membres de l'anneau (ID des nœuds)")
+STATUS = Text(en="For details: /pve-cluster qdevice status", fr="Pour les détails : /pve-cluster qdevice status")
+FACT_RING = Text(en="the membership (node IDs)", fr="la liste des membres (ID des nœuds)")
 EXPECTED = Text(en="the expected votes", fr="les voix attendues")
-VERSION = Text(en="the version of corosync.conf", fr="la version de corosync.conf")
-CLUSTER = Text(en="the name of the cluster", fr="le nom du cluster")
-FACT_QUORUM = Text(en="what corosync says of the quorum", fr="ce que corosync dit du quorum")
-FACT_MEMBERS = Text(en="what /etc/pve/.members says", fr="ce que dit /etc/pve/.members")
-FACT_CONF = Text(en="what is in corosync.conf", fr="ce qu'il y a dans corosync.conf")
-FACT_DAEMON = Text(en="whether corosync-qdevice runs there", fr="si corosync-qdevice y tourne")
-FACT_STORE = Text(en="whether it has certificates of a QDevice", fr="s'il a des certificats d'un QDevice")
-FACT_CHANGE = Text(en="whether corosync.conf is being changed", fr="si corosync.conf est en cours de changement")
-FACT_ADDRESSES = Text(en="which addresses it has", fr="quelles adresses il a")
-FACT_KEY = Text(en="which SSH key root has there", fr="quelle clé SSH root y a")
-FACT_REACHABILITY = Text(en="what it reaches of the QDevice's host", fr="ce qu'il atteint de l'hôte du QDevice")
-FACT_QNETD = Text(en="whether qnetd runs there", fr="si qnetd y tourne")
-FACT_HOST_KEYS = Text(en="which SSH host keys it has", fr="quelles clés d'hôte SSH il a")
-FACT_LOGINS = Text(en="whom it lets in for a while", fr="qui il laisse entrer un moment")
-FACT_CERTIFICATES = Text(en="whose certificates it has signed", fr="de qui il a signé les certificats")
-FACT_APT = Text(en="what apt would do there", fr="ce qu'apt y ferait")
-FACT_TRUST = Text(en="where its root can log in", fr="où son root peut se connecter")
+VERSION = Text(en="the config version", fr="la version de la configuration")
+CLUSTER = Text(en="the cluster name", fr="le nom du cluster")
+FACT_QUORUM = Text(en="the quorum state", fr="l'état du quorum")
+FACT_MEMBERS = Text(en="/etc/pve/.members", fr="/etc/pve/.members")
+FACT_CONF = Text(en="corosync.conf", fr="corosync.conf")
+FACT_DAEMON = Text(en="the corosync-qdevice service", fr="le service corosync-qdevice")
+FACT_STORE = Text(en="the QDevice certificates", fr="les certificats du QDevice")
+FACT_CHANGE = Text(en="the corosync.conf lock", fr="le verrou de corosync.conf")
+FACT_ADDRESSES = Text(en="the IP addresses", fr="les adresses IP")
+FACT_KEY = Text(en="root's SSH key", fr="la clé SSH de root")
+FACT_REACHABILITY = Text(en="connectivity to the qnetd host", fr="la connectivité vers l'hôte qnetd")
+FACT_QNETD = Text(en="the qnetd service", fr="le service qnetd")
+FACT_HOST_KEYS = Text(en="the SSH host keys", fr="les clés d'hôte SSH")
+FACT_LOGINS = Text(en="the temporary logins", fr="les accès temporaires")
+FACT_CERTIFICATES = Text(en="the signed certificates", fr="les certificats signés")
+FACT_APT = Text(en="apt's planned changes", fr="les modifications prévues par apt")
+FACT_TRUST = Text(en="root's SSH access", fr="les accès SSH de root")

@@ -26,6 +26,8 @@ from bot.core.names import NodeName
 INSTALL_TIMEOUT_S, STEP_TIMEOUT_S = 600, 60
 NODE_PACKAGE, QNETD_PACKAGE = "corosync-qdevice", "corosync-qnetd"
 TAG = "pve-cluster-bot qdevice"
+_REWRITE_AUTHORIZED_KEYS = ("list=$(readlink -f /root/.ssh/authorized_keys)", 'mv -f "$new" "$list"')
+_REWRITE_KNOWN_HOSTS = ("list=$(readlink -f /root/.ssh/known_hosts)", 'mv -f "$new" "$list"')
 
 
 def preparation_steps(standing: QdeviceState, address: str) -> tuple[Step, ...]:
@@ -46,13 +48,21 @@ def revocation_steps(standing: QdeviceState, address: str) -> tuple[Step, ...]:
         guards.build_guard(guards.require_hostname(executor)),
     )
     return (
-        Step(host, REVOKE_LOGIN.format(**names), revoke, qnetd_guard, STEP_TIMEOUT_S),
+        Step(
+            host,
+            REVOKE_LOGIN.format(**names),
+            revoke,
+            qnetd_guard,
+            STEP_TIMEOUT_S,
+            key_commands=_REWRITE_AUTHORIZED_KEYS,
+        ),
         Step(
             executor,
             REMOVE_HOST_KEYS.format(**names),
             remove_known_hosts_argv(_known_hosts_lines(standing, address)),
             executor_guard,
             STEP_TIMEOUT_S,
+            key_commands=_REWRITE_KNOWN_HOSTS,
         ),
     )
 
@@ -153,8 +163,11 @@ def _login_steps(standing: QdeviceState, address: str) -> tuple[Step, ...]:
             add_known_hosts_argv(_known_hosts_lines(standing, address)),
             executor_guard,
             STEP_TIMEOUT_S,
+            key_commands=_REWRITE_KNOWN_HOSTS,
         ),
-        Step(host, GRANT_LOGIN.format(**names), grant, qnetd_guard, STEP_TIMEOUT_S),
+        Step(
+            host, GRANT_LOGIN.format(**names), grant, qnetd_guard, STEP_TIMEOUT_S, key_commands=_REWRITE_AUTHORIZED_KEYS
+        ),
     )
 
 
@@ -260,55 +273,55 @@ def _half_installed_findings(host: NodeName, package: str, now: QdeviceState) ->
 
 
 INSTALL = Text(en="Install {package} on {host}", fr="Installer {package} sur {host}")
-START = Text(
-    en="Start qnetd on {host}, now and at each boot", fr="Démarrer qnetd sur {host}, maintenant et à chaque démarrage"
-)
-ADD_HOST_KEYS = Text(
-    en="Let {node} know the host keys of {host}", fr="Faire connaître à {node} les clés d'hôte de {host}"
-)
+START = Text(en="Enable and start qnetd on {host}", fr="Activer et démarrer qnetd sur {host}")
+ADD_HOST_KEYS = Text(en="Trust {host}'s host keys on {node}", fr="Ajouter les clés d'hôte de {host} sur {node}")
 GRANT_LOGIN = Text(
-    en="Let root of {node} log in to {host} for {hours} h at most",
-    fr="Laisser root de {node} se connecter à {host}, {hours} h au plus",
+    en="Allow root SSH from {node} to {host} for up to {hours} h",
+    fr="Autoriser le SSH root de {node} vers {host} pendant {hours} h au plus",
 )
-REVOKE_LOGIN = Text(en="Take that login back on {host}", fr="Reprendre cet accès sur {host}")
+REVOKE_LOGIN = Text(en="Revoke the temporary login on {host}", fr="Révoquer l'accès temporaire sur {host}")
 REMOVE_HOST_KEYS = Text(
-    en="Take the host keys of {host} out of {node}'s own list",
-    fr="Retirer les clés d'hôte de {host} de la liste de {node}",
+    en="Remove {host}'s host keys from {node}",
+    fr="Supprimer les clés d'hôte de {host} sur {node}",
 )
 
 WILL_INSTALL = Text(
-    code="qdevice.packages-to-install", en="On {host} apt installs {packages}", fr="Sur {host}, apt installe {packages}"
+    code="qdevice.packages-to-install",
+    en="apt will install {packages} on {host}",
+    fr="apt installera {packages} sur {host}",
 )
 
 INSTALL_UNKNOWN = Text(
     code="qdevice.install-unknown",
-    en="{host} does not say whether it has {package} now",
-    fr="{host} ne dit pas s'il a {package} maintenant",
+    en="Cannot check whether {package} is installed on {host}",
+    fr="Impossible de vérifier si {package} est installé sur {host}",
 )
 INSTALL_FAILED = Text(
-    code="qdevice.install-failed", en="{host} still lacks {package}", fr="Il manque toujours {package} à {host}"
+    code="qdevice.install-failed",
+    en="{package} is still not installed on {host}",
+    fr="{package} n'est toujours pas installé sur {host}",
 )
 INSTALLED = Text(
     code="qdevice.package-installed",
-    en="{host} has {package} now: it stays, and does nothing by itself",
-    fr="{host} a {package} maintenant : il reste, et ne fait rien de lui-même",
+    en="{package} was installed on {host} and is harmless while unused",
+    fr="{package} a été installé sur {host} et reste sans effet tant qu'il n'est pas utilisé",
 )
 UNINSTALL = Text(
-    en="To take it away again, on {host}: apt-get remove {package}",
-    fr="Pour l'enlever, sur {host} : apt-get remove {package}",
+    en="To uninstall it, run on {host}: apt-get remove {package}",
+    fr="Pour le désinstaller, exécutez sur {host} : apt-get remove {package}",
 )
 HALF_INSTALLED = Text(
     code="qdevice.package-half-installed",
-    en="{package} on {host} is only half installed: its own setup did not succeed",
-    fr="{package} sur {host} n'est installé qu'à moitié : sa propre configuration n'a pas réussi",
+    en="{package} on {host} is only half installed: package configuration failed",
+    fr="{package} n'est que partiellement installé sur {host} : la configuration du paquet a échoué",
 )
 QNETD_STARTED = Text(
     code="qdevice.qnetd-started",
-    en="qnetd runs on {host} now, and serves nobody yet",
-    fr="qnetd tourne maintenant sur {host}, et ne sert encore personne",
+    en="qnetd is now running on {host}, with no clients yet",
+    fr="qnetd tourne maintenant sur {host}, encore sans client",
 )
 QNETD_NOT_STARTED = Text(
-    code="qdevice.qnetd-not-started", en="qnetd does not run on {host}", fr="qnetd ne tourne pas sur {host}"
+    code="qdevice.qnetd-not-started", en="qnetd is not running on {host}", fr="qnetd ne tourne pas sur {host}"
 )
 SEE_UNIT = Text(
     en="On {host}: journalctl -u corosync-qnetd; systemctl enable --now corosync-qnetd",
@@ -316,32 +329,32 @@ SEE_UNIT = Text(
 )
 ROOT_LOGIN_KEPT = Text(
     code="qdevice.root-login-kept",
-    en="Root of a node can go on logging in to {address} as root: pvecm needed it, and corosync does not. To take its key out of "
-    "/root/.ssh/authorized_keys there is yours to decide",
-    fr="Le root d'un nœud peut continuer à se connecter en root sur {address} : pvecm en avait besoin, corosync non. À vous de "
-    "décider s'il faut y enlever sa clé de /root/.ssh/authorized_keys",
+    en="A node still has root SSH access to {address}, which only the setup needed. You can remove its key from "
+    "/root/.ssh/authorized_keys there.",
+    fr="Un nœud conserve un accès SSH root à {address}, utile seulement à l'installation. Vous pouvez y retirer "
+    "sa clé de /root/.ssh/authorized_keys.",
 )
 LOGIN_ACTIVE = Text(
     code="qdevice.temporary-login-active",
-    en="root of {node} can still log in to {host}; if by the line “{tag}” of its authorized_keys, {hours} h at most. Lines of "
-    "known_hosts on {node} with the same words are true and do no harm",
-    fr="root de {node} peut encore se connecter à {host} ; si c'est par la ligne « {tag} » de son authorized_keys, {hours} h au plus. "
-    "Les lignes de known_hosts sur {node} avec les mêmes mots sont vraies et sans danger",
+    en="root on {node} can still log in to {host}. The authorized_keys entry “{tag}” expires within {hours} h. "
+    "The matching known_hosts entries on {node} are harmless.",
+    fr="root sur {node} peut encore se connecter à {host}. L'entrée « {tag} » d'authorized_keys expire sous "
+    "{hours} h. Les entrées correspondantes de known_hosts sur {node} sont sans risque.",
 )
 REVOKE_MANUALLY = Text(
-    en="To end it now, on {host}: sed -i '/{tag}$/d' /root/.ssh/authorized_keys",
-    fr="Pour y mettre fin maintenant, sur {host} : sed -i '/{tag}$/d' /root/.ssh/authorized_keys",
+    en="To revoke it now, run on {host}: sed -i '/{tag}$/d' /root/.ssh/authorized_keys",
+    fr="Pour la révoquer maintenant, exécutez sur {host} : sed -i '/{tag}$/d' /root/.ssh/authorized_keys",
 )
 LOGIN_UNKNOWN = Text(
     code="qdevice.temporary-login-unknown",
-    en="Nobody can tell whether root of {node} can still log in to {host}; if so, by the line “{tag}” of its authorized_keys, and "
-    "{hours} h at most",
-    fr="Personne ne peut dire si root de {node} peut encore se connecter à {host} ; si oui, par la ligne « {tag} » de son "
-    "authorized_keys, et {hours} h au plus",
+    en="Cannot check whether root on {node} can still log in to {host}. The authorized_keys entry “{tag}” "
+    "expires within {hours} h.",
+    fr="Impossible de vérifier si root sur {node} peut encore se connecter à {host}. L'entrée « {tag} » "
+    "d'authorized_keys expire sous {hours} h.",
 )
 LOGIN_REMOVED = Text(
     code="qdevice.temporary-login-removed",
-    en="root of {node} cannot log in to {host} any more; lines “{tag}” of its known_hosts may be there, are true and do no harm",
-    fr="root de {node} ne peut plus se connecter à {host} ; des lignes « {tag} » peuvent rester dans son known_hosts, vraies et "
-    "sans danger",
+    en="root on {node} can no longer log in to {host}. Any remaining “{tag}” entries in known_hosts are harmless.",
+    fr="root sur {node} ne peut plus se connecter à {host}. Les éventuelles entrées « {tag} » de known_hosts "
+    "sont sans risque.",
 )

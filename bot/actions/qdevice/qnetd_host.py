@@ -13,6 +13,7 @@ from bot.cluster.host.apt import LOCK_S, AptObstacle, AptTrial
 from bot.core.action import Finding, PerNode, Severity, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.preconditions import precondition
 
 _TOUCHED = r"'s/^Inst \([^ ]*\) \[.*/\1/p; s/^Remv \([^ ]*\).*/\1/p'"
 _REMOVED = r"'s/^Remv \([^ ]*\).*/\1/p'"
@@ -21,14 +22,17 @@ _REMOVED = r"'s/^Remv \([^ ]*\).*/\1/p'"
 def require_qnetd_host(standing: QdeviceState) -> NodeName:
     """Return the qnetd host. The checks have already refused if none is configured."""
     if standing.qnetd_host is None:
-        raise ValueError("no login of the QDevice's host is configured")
+        raise ValueError("no login is configured for the qnetd host")
     return standing.qnetd_host
 
 
 def address_guard(address: str) -> str:
     """Return a guard line that requires the host to have this address."""
     own = quote(address)
-    return f"ip -o addr | tr ' /' '\\n\\n' | grep -qxF {own} || {{ echo 'not the host of' {own} >&2; exit 1; }}"
+    return precondition(
+        HAS_ADDRESS.format(address=address),
+        f"ip -o addr | tr ' /' '\\n\\n' | grep -qxF {own} || {{ echo 'not the host of' {own} >&2; exit 1; }}",
+    )
 
 
 def no_upgrade_guard(words: tuple[str, ...]) -> str:
@@ -37,13 +41,13 @@ def no_upgrade_guard(words: tuple[str, ...]) -> str:
     touched = guards.require_output(
         "what apt would renew or remove", f"""printf '%s\\n' "$said" | sed -n {_TOUCHED}""", ""
     )
-    return f"{dry_run}\n{touched}"
+    return precondition(INSTALLS_ONLY, dry_run, touched)
 
 
 def removal_guard(package: str) -> str:
     """Return a guard line that requires apt to remove this package and no other."""
     command = f"apt-get -q -s -y remove {package} | sed -n {_REMOVED} | xargs echo"
-    return guards.require_output("what apt would remove", command, package)
+    return guards.require_output("what apt would remove", command, package, REMOVES_ONLY)
 
 
 def check_qnetd_login(standing: QdeviceState, address: str, *asked: tuple[PerNode[Any], Text]) -> Iterator[Finding]:
@@ -86,39 +90,39 @@ def explain_apt_failure(host: NodeName, package: str, trial: AptTrial | None) ->
 
 NO_LOGIN = Text(
     code="qdevice.host-login-missing",
-    en="The bot has no login on the QDevice's host, which this needs",
-    fr="Le bot n'a pas d'accès à l'hôte du QDevice, ce que ceci demande",
+    en="This option needs a login on the qnetd host, but none is configured",
+    fr="Cette option exige un accès à l'hôte qnetd, mais aucun n'est configuré",
 )
 HOST_READ_FAILED = Text(
     code="qdevice.host-read-failed",
-    en="{host}, outside of the cluster, does not say {what}: {why}",
-    fr="{host}, hors du cluster, ne dit pas {what} : {why}",
+    en="Cannot check {what} on the qnetd host {host}: {why}",
+    fr="Impossible de vérifier {what} sur l'hôte qnetd {host} : {why}",
 )
 ADDRESS_MISMATCH = Text(
     code="qdevice.host-address-mismatch",
-    en="The host of the bot's login, {host}, does not have the address {address}",
-    fr="L'hôte de l'accès du bot, {host}, n'a pas l'adresse {address}",
+    en="The configured qnetd host, {host}, does not have the address {address}",
+    fr="L'hôte qnetd configuré, {host}, n'a pas l'adresse {address}",
 )
 DPKG_INTERRUPTED = Text(
     code="qdevice.dpkg-interrupted",
-    en="dpkg on {host} has something to finish first, whoever began it: {said}",
-    fr="dpkg sur {host} doit d'abord finir quelque chose, qui que ce soit qui l'ait commencé : {said}",
+    en="dpkg on {host} has an unfinished operation: {said}",
+    fr="dpkg a une opération inachevée sur {host} : {said}",
 )
 APT_FAILS = Text(
     code="qdevice.apt-failed",
-    en="apt on {host} would not do it for {package}: {said}",
-    fr="apt sur {host} ne le ferait pas pour {package} : {said}",
+    en="The apt dry run for {package} failed on {host}: {said}",
+    fr="La simulation apt pour {package} a échoué sur {host} : {said}",
 )
 
 NO_SUCH_PACKAGE = Text(
     code="qdevice.package-unavailable",
-    en="apt on {host} knows no package {package}",
-    fr="apt sur {host} ne connaît pas de paquet {package}",
+    en="apt on {host} cannot find the package {package}",
+    fr="apt ne trouve pas le paquet {package} sur {host}",
 )
 WOULD_UPGRADE = Text(
     code="qdevice.install-would-upgrade",
-    en="To install {package} on {host}, apt would also bring newer versions of what runs there: {others}",
-    fr="Pour installer {package} sur {host}, apt mettrait aussi à jour ce qui y tourne : {others}",
+    en="Installing {package} on {host} would also upgrade: {others}",
+    fr="Installer {package} sur {host} mettrait aussi à jour : {others}",
 )
 NO_HOST_KEY = Text(
     code="qdevice.host-key-missing", en="{host} has no SSH host key", fr="{host} n'a pas de clé d'hôte SSH"
@@ -126,25 +130,25 @@ NO_HOST_KEY = Text(
 
 APT_BUSY = Text(
     code="qdevice.apt-busy",
-    en="Another apt or dpkg runs on {host}; it is waited for, {seconds} s at most",
-    fr="Un autre apt ou dpkg tourne sur {host} ; il est attendu, {seconds} s au plus",
+    en="Another apt or dpkg process is running on {host}; the step waits up to {seconds} s for it",
+    fr="Un autre processus apt ou dpkg tourne sur {host} ; l'étape l'attend {seconds} s au plus",
 )
 
 APT_LOCK_TIMEOUT = Text(
     code="qdevice.apt-lock-timeout",
-    en="Another apt or dpkg runs on {host}: {said}. It was waited for, {seconds} s",
-    fr="Un autre apt ou dpkg tourne sur {host} : {said}. Il a été attendu, {seconds} s",
+    en="Another apt or dpkg process is still running on {host} after {seconds} s: {said}",
+    fr="Un autre processus apt ou dpkg tourne encore sur {host} après {seconds} s : {said}",
 )
-RETRY_AFTER_APT = Text(en="When it is done, the same again", fr="Quand il aura fini, la même chose")
+RETRY_AFTER_APT = Text(en="Try again when it finishes", fr="Réessayez lorsqu'il aura terminé")
 NOT_FETCHED = Text(
     code="qdevice.apt-fetch-failed",
-    en="dpkg on {host} is whole, and apt knows what to do: it could not fetch or unpack something. The output of the step says "
-    "what (a proxy, a repository, an index that is too old, a full disk)",
-    fr="dpkg sur {host} est en ordre, et apt sait quoi faire : il n'a pas pu télécharger ou déballer quelque chose. La sortie de "
-    "l'étape dit quoi (un proxy, un dépôt, un index trop vieux, un disque plein)",
+    en="apt on {host} could not fetch or unpack a package; the dpkg state is intact. See the step output for the "
+    "cause (proxy, repository, outdated index or full disk).",
+    fr="apt n'a pas pu télécharger ou dépaqueter un paquet sur {host} ; l'état de dpkg est intact. La sortie de "
+    "l'étape indique la cause (proxy, dépôt, index obsolète ou disque plein).",
 )
 UPDATE = Text(
-    en="On {host}: apt-get update; then the same again", fr="Sur {host} : apt-get update ; puis la même chose"
+    en="Run apt-get update on {host}, then try again", fr="Exécutez apt-get update sur {host}, puis réessayez"
 )
 _APT_FAILURES: dict[AptObstacle, tuple[Text, Text]] = {
     AptObstacle.LOCKED: (APT_LOCK_TIMEOUT, RETRY_AFTER_APT),
@@ -153,3 +157,7 @@ _APT_FAILURES: dict[AptObstacle, tuple[Text, Text]] = {
     AptObstacle.OTHER: (APT_FAILS, messages.TRY_APT),
     AptObstacle.NONE: (NOT_FETCHED, UPDATE),
 }
+
+HAS_ADDRESS = Text(en="the qnetd host is {address}", fr="l'hôte qnetd est {address}")
+INSTALLS_ONLY = Text(en="apt upgrades and removes nothing", fr="apt ne met à jour ni ne supprime aucun paquet")
+REMOVES_ONLY = Text(en="apt removes only {value}", fr="apt ne supprime que {value}")

@@ -20,6 +20,7 @@ from bot.cluster.quorum.qnetd import NOT_RUNNING, STORE
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
+from bot.core.preconditions import precondition
 
 PACKAGE = "corosync-qnetd"
 STOP_TIMEOUT_S, REMOVE_TIMEOUT_S = 150, 600
@@ -68,7 +69,11 @@ def server_steps(standing: QdeviceState) -> tuple[Step, ...]:
 def _server_guards(standing: QdeviceState) -> tuple[str, ...]:
     own = quote(f"cluster-{_escape_glob(standing.views.name)}.crt")
     there = (qnetd_host.address_guard(standing.device.host),) if standing.device else ()
-    return (*there, _NO_CLIENTS, _NO_OTHER_CERTIFICATES.replace("@OWN@", own))
+    return (
+        *there,
+        precondition(QNETD_IDLE, _NO_CLIENTS),
+        precondition(QNETD_UNSHARED, _NO_OTHER_CERTIFICATES.replace("@OWN@", own)),
+    )
 
 
 def _escape_glob(name: str) -> str:
@@ -166,7 +171,7 @@ def _cluster_summary(standing: QdeviceState) -> Text:
     name = standing.views.name
     if standing.device is None:
         return SUMMARY_CLEANUP.format(cluster=name)
-    return SUMMARY.format(host=standing.device.host, cluster=name, executor=standing.executor)
+    return SUMMARY.format(host=standing.device.host, cluster=name)
 
 
 def _has_node_state(standing: QdeviceState) -> bool:
@@ -331,116 +336,116 @@ def _data(now: QdeviceState, *, done: bool) -> dict[str, Json]:
 
 NOTHING_TO_REMOVE = Text(
     code="qdevice.nothing-to-remove",
-    en="No QDevice is configured, and nothing is left of one on any node",
-    fr="Aucun QDevice n'est configuré, et il n'en reste rien sur aucun nœud",
+    en="No QDevice is configured, and no node has leftovers",
+    fr="Aucun QDevice n'est configuré, et il n'en reste rien sur les nœuds",
 )
 
 OTHERS_CONNECTED = Text(
     code="qdevice.qnetd-other-clients",
-    en="qnetd on {host} serves others than the cluster that leaves it: {clusters}",
-    fr="qnetd sur {host} sert d'autres que le cluster qui le quitte : {clusters}",
+    en="qnetd on {host} serves other clusters: {clusters}",
+    fr="qnetd sur {host} sert d'autres clusters : {clusters}",
 )
 OTHERS_SIGNED = Text(
     code="qdevice.qnetd-other-certs",
-    en="qnetd on {host} has signed certificates of other clusters, connected now or not: {clusters}",
-    fr="qnetd sur {host} a signé des certificats d'autres clusters, connectés maintenant ou non : {clusters}",
+    en="qnetd on {host} has signed certificates for other clusters, which may still need it: {clusters}",
+    fr="qnetd sur {host} a signé les certificats d'autres clusters, qui peuvent encore en dépendre : {clusters}",
 )
 ALSO_REMOVES = Text(
     code="qdevice.apt-removes-others",
-    en="With {package}, apt on {host} would take away more: {others}",
-    fr="Avec {package}, apt sur {host} enlèverait aussi : {others}",
+    en="Removing {package} from {host} would also remove: {others}",
+    fr="Supprimer {package} de {host} supprimerait aussi : {others}",
 )
 
-STOP_QNETD = Text(en="Stop qnetd on {host}, for good", fr="Arrêter qnetd sur {host}, pour de bon")
+STOP_QNETD = Text(en="Stop and disable qnetd on {host}", fr="Arrêter et désactiver qnetd sur {host}")
 REMOVE_QNETD = Text(en="Remove {package} from {host}", fr="Enlever {package} de {host}")
 
 QNETD_NOT_INSTALLED = Text(
     code="qdevice.qnetd-not-installed",
-    en="No qnetd is installed on {host}: nothing is removed there",
-    fr="Aucun qnetd n'est installé sur {host} : rien n'y est enlevé",
+    en="qnetd is not installed on {host}, so there is nothing to uninstall",
+    fr="qnetd n'est pas installé sur {host} : rien à désinstaller",
 )
 
 NOT_WORKING = Text(
     code="qdevice.remove-not-working",
-    en="The QDevice on {host} does not work on {nodes}, and its vote is expected all the same",
-    fr="Le QDevice sur {host} ne marche pas sur {nodes}, et sa voix est attendue quand même",
+    en="The QDevice on {host} does not work on {nodes}, but still counts toward expected votes",
+    fr="Le QDevice sur {host} ne fonctionne pas sur {nodes}, mais compte toujours dans les voix attendues",
 )
 SLOW = Text(
     code="qdevice.remove-slow",
-    en="The output may stand still for 90 s a node, while systemd waits for corosync-qdevice to stop (seen)",
-    fr="La sortie peut s'arrêter 90 s par nœud, pendant que systemd attend l'arrêt de corosync-qdevice (observé)",
+    en="Output may pause for 90 s per node while corosync-qdevice stops",
+    fr="La sortie peut se figer 90 s par nœud pendant l'arrêt de corosync-qdevice",
 )
 LEFTOVERS = Text(
     code="qdevice.remove-leftovers",
-    en="No QDevice is configured; of a setup that broke off {node} still has {paths}: that is taken away",
-    fr="Aucun QDevice n'est configuré ; d'une installation interrompue {node} a encore {paths} : c'est enlevé",
+    en="Leftovers from an interrupted setup will be deleted on {node}: {paths}",
+    fr="Les restes d'une installation interrompue seront supprimés sur {node} : {paths}",
 )
 NO_MARGIN = Text(
     code="qdevice.remove-no-margin",
-    en="Without it the cluster survives no failure: with {nodes} nodes each of them is then needed",
-    fr="Sans lui le cluster ne supporte aucune panne : avec {nodes} nœuds, chacun est alors nécessaire",
+    en="Without the QDevice, this {nodes}-node cluster tolerates no failure",
+    fr="Sans le QDevice, ce cluster à {nodes} {nodes:nœud|nœuds} ne tolère aucune panne",
 )
 
 SUMMARY = Text(
-    en="Remove the QDevice (qnetd on {host}) from the cluster {cluster} (on {executor})",
-    fr="Retirer le QDevice (qnetd sur {host}) du cluster {cluster} (sur {executor})",
+    en="Remove the QDevice (qnetd on {host}) from {cluster}",
+    fr="Retirer le QDevice (qnetd sur {host}) de {cluster}",
 )
 SUMMARY_CLEANUP = Text(
-    en="Take away what a setup of a QDevice that broke off left on the nodes of {cluster}",
-    fr="Enlever ce qu'une installation interrompue d'un QDevice a laissé sur les nœuds de {cluster}",
+    en="Clean up an interrupted QDevice setup in {cluster}",
+    fr="Nettoyer une installation de QDevice interrompue dans {cluster}",
 )
 AND_SERVER = Text(
     en="{what}; then stop and remove qnetd on {host}", fr="{what} ; puis arrêter et enlever qnetd sur {host}"
 )
 SERVER = Text(en="Stop and remove qnetd on {host}", fr="Arrêter et enlever qnetd sur {host}")
 REMOVE = Text(
-    en="Take the QDevice out of corosync.conf, and its certificates off every node",
-    fr="Ôter le QDevice de corosync.conf, et ses certificats de chaque nœud",
+    en="Remove the QDevice from corosync.conf and its certificates from all nodes",
+    fr="Retirer le QDevice de corosync.conf et ses certificats de tous les nœuds",
 )
 UNDO = Text(
-    en="/pve-cluster qdevice setup {host}{prepare}, which makes new certificates",
-    fr="/pve-cluster qdevice setup {host}{prepare}, qui fait de nouveaux certificats",
+    en="/pve-cluster qdevice setup {host}{prepare}, which creates new certificates",
+    fr="/pve-cluster qdevice setup {host}{prepare}, qui crée de nouveaux certificats",
 )
 NOT_UNDONE = Text(
-    en="It is not undone: nothing used what is taken away",
-    fr="Cela ne s'annule pas : rien n'employait ce qui est enlevé",
+    en="Cannot be undone, but only unused files are removed",
+    fr="Irréversible, mais seuls des fichiers inutilisés sont supprimés",
 )
 
 QNETD_UNKNOWN = Text(
     code="qdevice.qnetd-unknown",
-    en="Nobody can tell whether {host} still has qnetd",
-    fr="Personne ne peut dire si {host} a encore qnetd",
+    en="Cannot check whether qnetd is still installed on {host}",
+    fr="Impossible de vérifier si qnetd est encore installé sur {host}",
 )
 QNETD_REMOVED = Text(
     code="qdevice.qnetd-removed",
-    en="{host} has no corosync-qnetd any more; /etc/corosync/qnetd with its own authority stays",
-    fr="{host} n'a plus corosync-qnetd ; /etc/corosync/qnetd, avec sa propre autorité, reste",
+    en="corosync-qnetd is no longer installed on {host}; its CA remains in /etc/corosync/qnetd",
+    fr="corosync-qnetd n'est plus installé sur {host} ; son autorité de certification reste dans /etc/corosync/qnetd",
 )
 QNETD_RUNNING = Text(
-    code="qdevice.qnetd-still-running", en="qnetd still runs on {host}", fr="qnetd tourne encore sur {host}"
+    code="qdevice.qnetd-still-running", en="qnetd is still running on {host}", fr="qnetd tourne toujours sur {host}"
 )
 QNETD_STOPPED = Text(
     code="qdevice.qnetd-still-installed",
-    en="qnetd on {host} is stopped and its package is still there",
-    fr="qnetd sur {host} est arrêté, son paquet y est encore",
+    en="qnetd on {host} is stopped but still installed",
+    fr="qnetd est arrêté sur {host}, mais reste installé",
 )
 START = Text(
-    en="To have it again, on {host}: systemctl enable --now corosync-qnetd",
-    fr="Pour le retrouver, sur {host} : systemctl enable --now corosync-qnetd",
+    en="To start it again, run on {host}: systemctl enable --now corosync-qnetd",
+    fr="Pour le relancer, exécutez sur {host} : systemctl enable --now corosync-qnetd",
 )
 QNETD_IN_USE = Text(
     code="qdevice.qnetd-in-use",
-    en="Others need it by now, or may: {clusters}",
-    fr="D'autres en ont maintenant besoin, ou peut-être : {clusters}",
+    en="Other clusters may now depend on qnetd: {clusters}",
+    fr="D'autres clusters peuvent désormais dépendre de qnetd : {clusters}",
 )
 QNETD_DPKG_INTERRUPTED = Text(
     code="qdevice.qnetd-dpkg-interrupted",
-    en="dpkg on {host} has something to finish: {said}",
-    fr="dpkg sur {host} a quelque chose à finir : {said}",
+    en="dpkg on {host} has an unfinished operation: {said}",
+    fr="dpkg a une opération inachevée sur {host} : {said}",
 )
 
 STATE_UNKNOWN = Text(
-    en="No node can say whether the QDevice is removed", fr="Aucun nœud ne peut dire si le QDevice est retiré"
+    en="Cannot check whether the QDevice was removed", fr="Impossible de vérifier si le QDevice a été retiré"
 )
 HOST_FILES_NOT_CHECKED = Text(
     code="qdevice.host-files-not-checked",
@@ -450,16 +455,20 @@ HOST_FILES_NOT_CHECKED = Text(
     "certificat de {cluster} dans /etc/corosync/qnetd/nssdb. Supprimez-les s'ils y sont et ne servent plus",
 )
 REMOVED = Text(
-    en="{cluster} has no QDevice any more, and no node has anything of one: {present} of {expected} votes, {needed} needed",
-    fr="{cluster} n'a plus de QDevice, et aucun nœud n'en a rien : {present} voix sur {expected}, il en faut {needed}",
+    en="The QDevice was removed from {cluster}, with no leftovers on the nodes: {present} of {expected} votes, "
+    "{needed} needed",
+    fr="Le QDevice a été retiré de {cluster}, sans restes sur les nœuds : {present} voix sur {expected}, quorum "
+    "à {needed}",
 )
 REMOVED_WITH_LEFTOVERS = Text(
-    en="{cluster} has no QDevice any more, but something is left of it: {present} of {expected} votes, {needed} needed",
-    fr="{cluster} n'a plus de QDevice, mais il en reste quelque chose : {present} voix sur {expected}, il en faut {needed}",
+    en="The QDevice was removed from {cluster}, but cleanup is incomplete: {present} of {expected} votes, "
+    "{needed} needed",
+    fr="Le QDevice a été retiré de {cluster}, mais le nettoyage est incomplet : {present} voix sur {expected}, "
+    "quorum à {needed}",
 )
 PARTLY_REMOVED = Text(
-    en="corosync.conf knows of no QDevice, but something is left of one: the same command takes it away",
-    fr="corosync.conf ne connaît pas de QDevice, mais il en reste quelque chose : la même commande l'enlève",
+    en="corosync.conf has no QDevice, but cleanup is incomplete; run the command again to finish",
+    fr="corosync.conf n'a plus de QDevice, mais le nettoyage est incomplet ; relancez la commande pour terminer",
 )
 STILL_CONFIGURED = Text(
     en="The QDevice on {host} is still configured: {present} of {expected} votes, {needed} needed",
@@ -468,21 +477,25 @@ STILL_CONFIGURED = Text(
 FILES_LEFT = Text(code="qdevice.remove-files-left", en="{node} has {paths}", fr="{node} a {paths}")
 DAEMON_RUNNING = Text(
     code="qdevice.daemon-still-running",
-    en="corosync-qdevice still runs on {node}",
-    fr="corosync-qdevice tourne encore sur {node}",
+    en="corosync-qdevice is still running on {node}",
+    fr="corosync-qdevice tourne toujours sur {node}",
 )
 VOTES_STILL_EXPECTED = Text(
     code="qdevice.votes-still-expected",
-    en="{node} still counts with a QDevice: it expects {expected} votes",
-    fr="{node} compte encore avec un QDevice : il attend {expected} voix",
+    en="{node} still counts the QDevice and expects {expected} votes",
+    fr="{node} compte encore le QDevice et attend {expected} voix",
 )
 NODE_STATE_UNKNOWN = Text(
     code="qdevice.remove-state-unknown",
-    en="{node} does not say whether anything is left there",
-    fr="{node} ne dit pas s'il en reste quelque chose",
+    en="Cannot check {node} for leftovers",
+    fr="Impossible de rechercher les restes sur {node}",
 )
 LOCK = Text(
     code="qdevice.remove-lock-held",
-    en="A change right after this can fail with “got lock request timeout”: the lock of a pvecm that died ends after 120 s",
-    fr="Un changement juste après peut échouer avec « got lock request timeout » : le verrou d'un pvecm mort finit en 120 s",
+    en="The next change may fail with “got lock request timeout”: a stale pvecm lock expires after 120 s",
+    fr="La prochaine modification peut échouer avec « got lock request timeout » : un verrou pvecm abandonné "
+    "expire après 120 s",
 )
+
+QNETD_IDLE = Text(en="qnetd has no clients", fr="qnetd n'a aucun client")
+QNETD_UNSHARED = Text(en="qnetd has no other cluster's certificate", fr="qnetd n'a aucun certificat d'un autre cluster")

@@ -60,7 +60,10 @@ def _step(views: ClusterViews, node: NodeName, *, is_first: bool) -> Step:
         else guards.require_membership(view)
     )
     script = guards.build_guard(guards.require_hostname(node), *guards.require_conf(conf.name, conf.version), *state)
-    return Step(node, STEP.format(node=node, votes=worth), qdevice_votes.restore_argv(worth), script)
+    commands = ('corosync-cmapctl -s quorum.device.votes u32 "$1"', "systemctl start corosync-qdevice")
+    return Step(
+        node, STEP.format(node=node, votes=worth), qdevice_votes.restore_argv(worth), script, key_commands=commands
+    )
 
 
 def preconditions(_args: NoArgs, facts: Facts) -> dict[str, Json]:

@@ -19,6 +19,7 @@ from bot.cluster.links.preflight import PORT_STATE_LABELS
 from bot.cluster.quorum.qdevice import NSS_DB
 from bot.core.action import CodeBlock, Finding, Json, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text, verbatim
+from bot.core.preconditions import precondition
 
 SETUP_TIMEOUT_S = 180  # took 11 s with two nodes; pvecm waits up to 10 s for the corosync.conf lock
 SETTLE_S = 60
@@ -157,7 +158,7 @@ def _check_cluster_name(args: SetupArgs, standing: QdeviceState) -> Iterator[Fin
     if qnetd is not None and name in qnetd.clusters:
         yield blocker(SAME_NAME.format(host=host, cluster=name), messages.RENAME)
     elif known is not None and name in known.clusters:
-        yield Finding(Severity.NOTE, SIGNED_BEFORE.format(host=host, cluster=name))
+        yield Finding(Severity.WARNING, SIGNED_BEFORE.format(host=host, cluster=name))
 
 
 def _notes(args: SetupArgs) -> Iterator[Finding]:
@@ -169,7 +170,7 @@ def _notes(args: SetupArgs) -> Iterator[Finding]:
 
 def summarize(args: SetupArgs, facts: Facts) -> Text:
     standing = QdeviceState(facts)
-    return SUMMARY.format(address=args.address, cluster=standing.views.name, executor=standing.executor)
+    return SUMMARY.format(address=args.address, cluster=standing.views.name)
 
 
 def plan(args: SetupArgs, facts: Facts) -> tuple[Step, ...]:
@@ -186,7 +187,9 @@ def _setup_step(args: SetupArgs, standing: QdeviceState) -> Step:
         standing.executor,
         SETUP.format(address=args.address),
         ("pvecm", "qdevice", "setup", args.address, *network, *force),
-        guards.build_guard(*standing.guards(), _NO_STORE, root_login_guard(args.address)),
+        guards.build_guard(
+            *standing.guards(), precondition(NO_CERTIFICATES, _NO_STORE), root_login_guard(args.address)
+        ),
         SETUP_TIMEOUT_S,
     )
 
@@ -194,7 +197,10 @@ def _setup_step(args: SetupArgs, standing: QdeviceState) -> Step:
 def root_login_guard(address: str) -> str:
     """Return a guard line that tests the login that pvecm uses; pvecm itself would hang at a prompt."""
     login = join([*LOGIN, f"root@{address}", "true"])
-    return f"timeout 10 {login} || {{ echo 'no login as root on' {quote(address)} >&2; exit 1; }}"
+    return precondition(
+        ROOT_LOGIN_WORKS.format(address=address),
+        f"timeout 10 {login} || {{ echo 'no login as root on' {quote(address)} >&2; exit 1; }}",
+    )
 
 
 def preconditions(args: SetupArgs, facts: Facts) -> dict[str, Json]:
@@ -361,41 +367,43 @@ def _data(now: QdeviceState, state: SetupProgress) -> dict[str, Json]:
 
 CONFIGURED = Text(
     code="qdevice.already-configured",
-    en="The cluster has a QDevice already (on {host}), and pvecm never sets up a second one",
-    fr="Le cluster a déjà un QDevice (sur {host}), et pvecm n'en installe jamais un second",
+    en="The cluster already has a QDevice (on {host}) and can have only one",
+    fr="Le cluster a déjà un QDevice (sur {host}) et ne peut en avoir qu'un",
 )
 HALF_CONFIGURED = Text(
     code="qdevice.partly-configured",
-    en="The cluster has a QDevice already (on {host}), and it does not work on {nodes}: a setup that broke off, or a failure. "
-    "Its vote is expected all the same",
-    fr="Le cluster a déjà un QDevice (sur {host}), qui ne marche pas sur {nodes} : une installation interrompue, ou une panne. Sa "
-    "voix est attendue quand même",
+    en="The cluster already has a QDevice (on {host}). It counts toward expected votes but does not work on "
+    "{nodes}, after a failure or an interrupted setup.",
+    fr="Le cluster a déjà un QDevice (sur {host}). Il compte dans les voix attendues, mais ne fonctionne pas sur "
+    "{nodes}, à la suite d'une panne ou d'une installation interrompue.",
 )
 LEFTOVERS = Text(
     code="qdevice.setup-leftovers",
-    en="A setup broke off before: {node} still has {paths}, and no QDevice is configured",
-    fr="Une installation a été interrompue : {node} a encore {paths}, et aucun QDevice n'est configuré",
+    en="{node} has leftovers from an interrupted QDevice setup: {paths}",
+    fr="{node} contient les restes d'une installation de QDevice interrompue : {paths}",
 )
 ODD = Text(
     code="qdevice.setup-odd-node-count",
-    en="The cluster has {nodes} nodes, an odd number. Without a QDevice {alone} of them may fail. With one (algorithm lms, {worth} "
-    "of {expected} votes) all but one may, but while the QDevice is away none may",
-    fr="Le cluster a {nodes} nœuds, un nombre impair. Sans QDevice {alone} {alone:peut|peuvent} tomber. Avec (algorithme lms, {worth} voix sur "
-    "{expected}) tous sauf un le peuvent, mais aucun tant que le QDevice est absent",
+    en="The cluster has an odd number of nodes ({nodes}) and tolerates {alone} {alone:failure|failures}. With a "
+    "QDevice (algorithm lms, {worth} of {expected} votes), all nodes but one may fail, but none while the "
+    "QDevice is down.",
+    fr="Le cluster a un nombre impair de nœuds ({nodes}) et tolère {alone} {alone:panne|pannes}. Avec un QDevice "
+    "(algorithme lms, {worth} voix sur {expected}), tous les nœuds sauf un peuvent tomber, mais aucun si le "
+    "QDevice est indisponible.",
 )
 INCOMPATIBLE_OPTION = Text(
     code="qdevice.incompatible-option",
-    en="corosync.conf says {key}: {value}, which excludes a QDevice (votequorum(5))",
-    fr="corosync.conf dit {key} : {value}, ce qui exclut un QDevice (votequorum(5))",
+    en="corosync.conf sets {key}: {value}, which is incompatible with a QDevice (votequorum(5))",
+    fr="corosync.conf contient {key}: {value}, incompatible avec un QDevice (votequorum(5))",
 )
 ADDRESS_IN_CLUSTER = Text(
     code="qdevice.address-in-cluster",
-    en="{address} is an address of {node}: a QDevice inside the cluster it votes for falls with it",
-    fr="{address} est une adresse de {node} : un QDevice dans le cluster pour lequel il vote tombe avec lui",
+    en="{address} belongs to {node}, so the QDevice would fail with that node",
+    fr="{address} appartient à {node} : le QDevice tomberait avec ce nœud",
 )
 OUTSIDE_NETWORK = Text(
     code="qdevice.address-outside-network",
-    en="{address} does not lie in {network}",
+    en="{address} is not in {network}",
     fr="{address} n'est pas dans {network}",
 )
 NOT_IN_NETWORK = Text(
@@ -405,38 +413,38 @@ NOT_IN_NETWORK = Text(
 )
 NO_PACKAGE = Text(
     code="qdevice.setup-package-missing",
-    en="{node} lacks the package corosync-qdevice",
-    fr="Il manque à {node} le paquet corosync-qdevice",
+    en="corosync-qdevice is not installed on {node}",
+    fr="corosync-qdevice n'est pas installé sur {node}",
 )
 PORT_CLOSED = Text(
     code="qdevice.port-unreachable",
-    en="{node} does not reach TCP port {port} of {address}: {how}",
-    fr="{node} n'atteint pas le port TCP {port} de {address} : {how}",
+    en="{node} cannot reach TCP port {port} on {address}: {how}",
+    fr="{node} ne peut pas joindre le port TCP {port} de {address} : {how}",
 )
 NO_ROOT_KEY = Text(
     code="qdevice.root-key-missing",
-    en="root on {node} has no SSH key of its own (/root/.ssh/id_rsa)",
-    fr="root sur {node} n'a pas de clé SSH (/root/.ssh/id_rsa)",
+    en="root on {node} has no SSH key (/root/.ssh/id_rsa)",
+    fr="root n'a pas de clé SSH sur {node} (/root/.ssh/id_rsa)",
 )
 HOST_KEY_UNKNOWN = Text(
     code="qdevice.host-key-unknown",
-    en="root of {executor} does not know the host key of {address}, or knows another one",
-    fr="root de {executor} ne connaît pas la clé d'hôte de {address}, ou en connaît une autre",
+    en="The host key of {address} is unknown to root on {executor}, or has changed",
+    fr="La clé d'hôte de {address} est inconnue de root sur {executor}, ou a changé",
 )
 KEY_REFUSED = Text(
     code="qdevice.root-key-rejected",
-    en="root of {executor} is not let in as root on {address} with its own key",
-    fr="root de {executor} n'est pas admis comme root sur {address} avec sa propre clé",
+    en="{address} rejects the SSH key of root on {executor}",
+    fr="{address} refuse la clé SSH de root sur {executor}",
 )
 HOST_SSH_FAILED = Text(
     code="qdevice.host-ssh-failed",
-    en="root of {executor} cannot log in to {address}: {said}",
-    fr="root de {executor} ne peut pas se connecter à {address} : {said}",
+    en="root on {executor} cannot log in to {address}: {said}",
+    fr="root sur {executor} ne peut pas se connecter à {address} : {said}",
 )
 SAME_NAME = Text(
     code="qdevice.duplicate-cluster-name",
-    en="qnetd on {host} already serves another cluster named {cluster}: it tells clusters apart by their names alone",
-    fr="qnetd sur {host} sert déjà un autre cluster nommé {cluster} : il ne distingue les clusters que par leur nom",
+    en="qnetd on {host} already serves another cluster named {cluster}, and needs unique cluster names",
+    fr="qnetd sur {host} sert déjà un autre cluster nommé {cluster} et exige des noms uniques",
 )
 
 _LOGIN_REFUSALS: dict[LoginStatus, Text] = {
@@ -446,46 +454,46 @@ _LOGIN_REFUSALS: dict[LoginStatus, Text] = {
 }
 MUST_BE_EXTERNAL = Text(
     code="qdevice.host-must-be-external",
-    en="{address} must be no guest of this cluster, which nobody can tell by an address: its vote would fall with the node it runs on",
-    fr="{address} ne doit pas être un invité de ce cluster, ce qu'une adresse ne dit pas : sa voix tomberait avec le nœud qui le porte",
+    en="{address} must not be a guest of this cluster, or its vote is lost when its node fails. The bot cannot "
+    "check this.",
+    fr="{address} ne doit pas être un invité de ce cluster, sinon sa voix disparaît avec son nœud. Le bot ne "
+    "peut pas le vérifier.",
 )
 CLEARED = Text(
-    en="--force: it is taken away first, on every node that has any of it",
-    fr="--force : c'est d'abord enlevé, sur chaque nœud qui en a",
+    en="--force deletes the leftovers on every node first",
+    fr="--force supprime d'abord ces restes sur chaque nœud",
 )
 SIGNED_BEFORE = Text(
     code="qdevice.cert-replaced",
-    en="qnetd on {host} has signed a certificate for a cluster named {cluster} before; it is replaced",
-    fr="qnetd sur {host} a déjà signé un certificat pour un cluster nommé {cluster} ; il est remplacé",
+    en="qnetd on {host} already has a certificate for a cluster named {cluster}, which will be replaced",
+    fr="qnetd sur {host} a déjà un certificat pour un cluster nommé {cluster} ; il sera remplacé",
 )
 HARMLESS = Text(
     code="qdevice.nssdb-message",
-    en="“Certificate database … already exists. Delete it to initialize new db” in the output is harmless: qnetd keeps its own",
-    fr="« Certificate database … already exists. Delete it to initialize new db » dans la sortie est sans gravité : qnetd garde la sienne",
+    en="The output “Certificate database … already exists. Delete it to initialize new db” is harmless",
+    fr="Le message « Certificate database … already exists. Delete it to initialize new db » est sans conséquence",
 )
 NETWORK_UNUSED = Text(
     code="qdevice.network-option-unused",
-    en="pvecm does nothing with --network; the bot itself looked whether all addresses lie there",
-    fr="pvecm ne fait rien de --network ; le bot a vérifié lui-même que toutes les adresses y sont",
+    en="pvecm ignores --network; the bot checked the addresses against it",
+    fr="pvecm ignore --network ; le bot s'en est servi pour vérifier les adresses",
 )
 
 SUMMARY = Text(
-    en="Set up a QDevice for the cluster {cluster}: qnetd on {address} (on {executor})",
-    fr="Installer un QDevice pour le cluster {cluster} : qnetd sur {address} (sur {executor})",
+    en="Set up a QDevice for {cluster} with qnetd on {address}",
+    fr="Configurer un QDevice pour {cluster} avec qnetd sur {address}",
 )
 SETUP = Text(
-    en="Exchange certificates with qnetd on {address}, and let every node expect its vote",
-    fr="Échanger les certificats avec qnetd sur {address}, et faire attendre sa voix à tous les nœuds",
+    en="Exchange certificates with {address} and add its vote",
+    fr="Échanger les certificats avec {address} et ajouter sa voix",
 )
 UNDO = Text(
-    en="/pve-cluster qdevice remove, while all nodes are online; also for a setup that broke off",
-    fr="/pve-cluster qdevice remove, tous les nœuds étant en ligne ; aussi pour une installation interrompue",
+    en="/pve-cluster qdevice remove, with all nodes online; this also cleans up an interrupted setup",
+    fr="/pve-cluster qdevice remove, avec tous les nœuds en ligne ; cela nettoie aussi une installation interrompue",
 )
 UNDO_ALL = Text(
-    en="/pve-cluster qdevice remove --server, while all nodes are online; the package corosync-qdevice stays on the nodes, where "
-    "it does nothing without a QDevice",
-    fr="/pve-cluster qdevice remove --server, tous les nœuds étant en ligne ; le paquet corosync-qdevice reste sur les nœuds, où "
-    "il ne fait rien sans QDevice",
+    en="/pve-cluster qdevice remove --server, with all nodes online; corosync-qdevice stays installed",
+    fr="/pve-cluster qdevice remove --server, avec tous les nœuds en ligne ; corosync-qdevice reste installé",
 )
 
 _LEVELS = {
@@ -496,21 +504,21 @@ _LEVELS = {
     SetupProgress.UNSEEN: Severity.UNKNOWN,
 }
 STATE_UNKNOWN = Text(
-    en="No node can say whether the QDevice on {address} is set up now",
-    fr="Aucun nœud ne peut dire si le QDevice sur {address} est installé maintenant",
+    en="Cannot check whether the QDevice on {address} was set up",
+    fr="Impossible de vérifier si le QDevice sur {address} a été configuré",
 )
 HEADLINES = {
     SetupProgress.NOTHING: Text(
-        en="No QDevice is configured: pvecm ended well, but nothing changed",
-        fr="Aucun QDevice n'est configuré : pvecm a bien fini, mais rien n'a changé",
+        en="No QDevice is configured: pvecm reported success, but nothing changed",
+        fr="Aucun QDevice n'est configuré : pvecm a signalé un succès, mais rien n'a changé",
     ),
     SetupProgress.TRACES: Text(
-        en="No QDevice is configured: only its certificates are there",
-        fr="Aucun QDevice n'est configuré : il n'y a que ses certificats",
+        en="No QDevice is configured: only its certificates were created",
+        fr="Aucun QDevice n'est configuré : seuls ses certificats ont été créés",
     ),
     SetupProgress.COUNTED: Text(
-        en="The QDevice on {address} is configured, and does not work on {nodes}: {present} of {expected} votes",
-        fr="Le QDevice sur {address} est configuré, et ne marche pas sur {nodes} : {present} voix sur {expected}",
+        en="The QDevice on {address} is configured but does not work on {nodes}: {present} of {expected} votes",
+        fr="Le QDevice sur {address} est configuré, mais ne fonctionne pas sur {nodes} : {present} voix sur {expected}",
     ),
     SetupProgress.WORKS: Text(
         en="{cluster} has a QDevice on {address}: {present} of {expected} votes; every node is connected and counts its vote",
@@ -520,24 +528,24 @@ HEADLINES = {
 }
 FAILURE_HEADLINES = {
     SetupProgress.NOTHING: Text(
-        en="No QDevice was set up, and no node has anything of one. The output of the step says why",
-        fr="Aucun QDevice n'a été installé, et aucun nœud n'en a rien. La sortie de l'étape dit pourquoi",
+        en="No QDevice was set up, and no node has leftovers; see the step output for the cause",
+        fr="Aucun QDevice n'a été configuré, et il n'en reste rien sur les nœuds ; la sortie de l'étape indique la cause",
     ),
     SetupProgress.TRACES: Text(
-        en="The setup broke off: certificates are there, corosync.conf knows of no QDevice, and no vote is expected of it. "
-        "The same command again would stop at these certificates: undo it first",
-        fr="L'installation s'est interrompue : il y a des certificats, corosync.conf ne connaît pas de QDevice, et aucune voix n'en "
-        "est attendue. La même commande s'arrêterait à ces certificats : annulez d'abord",
+        en="The setup was interrupted after creating certificates; corosync.conf and expected votes are unchanged. "
+        "Remove the leftovers before trying again",
+        fr="L'installation a été interrompue après la création des certificats ; corosync.conf et les voix attendues "
+        "sont inchangés. Supprimez les restes avant de réessayer",
     ),
     SetupProgress.COUNTED: Text(
-        en="The setup broke off late: the vote of {address} is expected, and {nodes} does not get it. Start what is missing, or "
-        "undo it",
-        fr="L'installation s'est interrompue tard : la voix de {address} est attendue, et {nodes} ne l'a pas. Démarrez ce qui "
-        "manque, ou annulez",
+        en="The setup was interrupted: the vote of {address} is expected but missing on {nodes}. Start the missing "
+        "services or remove the QDevice",
+        fr="L'installation a été interrompue : la voix de {address} est attendue, mais manque sur {nodes}. Démarrez "
+        "les services manquants ou retirez le QDevice",
     ),
     SetupProgress.WORKS: Text(
-        en="The QDevice on {address} works on every node; only what comes after that did not succeed",
-        fr="Le QDevice sur {address} marche sur chaque nœud ; seul ce qui suit n'a pas réussi",
+        en="The QDevice on {address} works on every node, but a later part of the setup failed",
+        fr="Le QDevice sur {address} fonctionne sur tous les nœuds, mais la fin de l'installation a échoué",
     ),
     SetupProgress.UNSEEN: STATE_UNKNOWN,
 }
@@ -548,12 +556,12 @@ OLD_FILE = Text(
 )
 NODE_STATE_UNKNOWN = Text(
     code="qdevice.setup-state-unknown",
-    en="{node} does not say whether it is connected",
-    fr="{node} ne dit pas s'il est connecté",
+    en="Cannot check the QDevice connection on {node}",
+    fr="Impossible de vérifier la connexion du QDevice sur {node}",
 )
 DAEMON_OFF = Text(
     code="qdevice.setup-daemon-stopped",
-    en="corosync-qdevice does not run on {node}",
+    en="corosync-qdevice is not running on {node}",
     fr="corosync-qdevice ne tourne pas sur {node}",
 )
 START = Text(
@@ -566,19 +574,19 @@ UNCONNECTED = Text(
 )
 NO_VOTE = Text(
     code="qdevice.setup-no-vote",
-    en="{node} is connected to qnetd, but counts no vote of it",
-    fr="{node} est connecté à qnetd, mais ne compte pas sa voix",
+    en="{node} is connected to qnetd but does not receive its vote",
+    fr="{node} est connecté à qnetd, mais ne reçoit pas sa voix",
 )
 CLUSTER_NOT_LISTED = Text(
     code="qdevice.setup-cluster-not-listed",
-    en="qnetd on {host} does not list {cluster} among the clusters that are connected",
-    fr="qnetd sur {host} ne liste pas {cluster} parmi les clusters connectés",
+    en="qnetd on {host} does not list {cluster} as connected",
+    fr="qnetd sur {host} n'indique pas {cluster} comme connecté",
 )
 FILES_LEFT = Text(code="qdevice.setup-files-left", en="{node} has {paths}", fr="{node} a {paths}")
 STILL_QUORATE = Text(
     code="qdevice.setup-quorum-kept",
-    en="There is quorum all the same: {present} of {expected} votes, {needed} needed",
-    fr="Il y a quand même le quorum : {present} voix sur {expected}, il en faut {needed}",
+    en="The cluster is still quorate: {present} of {expected} votes, {needed} needed",
+    fr="Le cluster conserve le quorum : {present} voix sur {expected}, quorum à {needed}",
 )
 QUORUM_LOST = Text(
     code="qdevice.setup-quorum-lost",
@@ -587,7 +595,11 @@ QUORUM_LOST = Text(
 )
 LOCK = Text(
     code="qdevice.setup-lock-held",
-    en="A change right after this can fail with “got lock request timeout”: the lock of a pvecm that died ends after 120 s",
-    fr="Un changement juste après peut échouer avec « got lock request timeout » : le verrou d'un pvecm mort finit en 120 s",
+    en="The next change may fail with “got lock request timeout”: a stale pvecm lock expires after 120 s",
+    fr="La prochaine modification peut échouer avec « got lock request timeout » : un verrou pvecm abandonné "
+    "expire après 120 s",
 )
-RUN_ON = Text(en="To type on {node}", fr="À taper sur {node}")
+RUN_ON = Text(en="Run on {node}", fr="À exécuter sur {node}")
+
+NO_CERTIFICATES = Text(en="the node has no QDevice certificates", fr="le nœud n'a aucun certificat de QDevice")
+ROOT_LOGIN_WORKS = Text(en="root can log in to {address}", fr="root peut se connecter à {address}")

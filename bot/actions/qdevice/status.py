@@ -127,21 +127,21 @@ def _node_data(facts: Facts, views: ClusterViews, node: NodeName) -> dict[str, J
 
 
 WORKS = Text(
-    en="The QDevice on {host} works and gives {votes}",
-    fr="Le QDevice sur {host} fonctionne et donne {votes}",
+    en="The QDevice on {host} works and provides {votes}",
+    fr="Le QDevice sur {host} fonctionne et apporte {votes}",
 )
 NOT_VOTING = Text(
-    en="The QDevice on {host} gives no vote ({votes} when it works)",
-    fr="Le QDevice sur {host} ne donne pas de voix ({votes} quand il fonctionne)",
+    en="The QDevice on {host} is not voting (normally {votes})",
+    fr="Le QDevice sur {host} ne vote pas (normalement {votes})",
 )
 UNKNOWN_STATE = Text(
-    en="Whether the QDevice votes is unknown: no corosync answered",
-    fr="On ignore si le QDevice vote : aucun corosync n'a répondu",
+    en="Cannot check whether the QDevice is voting: corosync did not respond",
+    fr="Impossible de vérifier si le QDevice vote : corosync n'a pas répondu",
 )
 NOT_CONFIGURED = Text(en="No QDevice is configured", fr="Aucun QDevice n'est configuré")
 STANDALONE = Text(en="Not in a cluster, so there is no QDevice", fr="Pas de cluster, donc pas de QDevice")
 CONF_UNREADABLE = Text(
-    en="No node could say whether there is a QDevice", fr="Aucun nœud n'a pu dire s'il y a un QDevice"
+    en="Cannot check whether a QDevice is configured", fr="Impossible de vérifier si un QDevice est configuré"
 )
 TWO_NODES = Text(
     code="qdevice.recommended",
@@ -150,8 +150,8 @@ TWO_NODES = Text(
 )
 EVEN = Text(
     code="qdevice.would-add-margin",
-    en="With {nodes} nodes a QDevice would let one more fail",
-    fr="Avec {nodes} nœuds, un QDevice permettrait une panne de plus",
+    en="With {nodes} nodes, a QDevice would let the cluster tolerate 1 more failure",
+    fr="Avec {nodes} nœuds, un QDevice permettrait de tolérer 1 panne de plus",
 )
 ODD = Text(
     code="qdevice.not-recommended",
@@ -166,8 +166,8 @@ VOTES_CAST = Text(en="{cast} of {worth}", fr="{cast} sur {worth}")
 UNKNOWN = Text(en="unknown", fr="inconnu")
 NODE = Text(en="Node", fr="Nœud")
 DAEMON = Text(en="Daemon", fr="Démon")
-COLUMN = Text(en="What corosync says", fr="Ce que dit corosync")
-NO_ANSWER = Text(en="no answer", fr="pas de réponse")
+COLUMN = Text(en="corosync flags", fr="Indicateurs corosync")
+NO_ANSWER = Text(en="no response", fr="pas de réponse")
 NOT_INSTALLED = Text(en="not installed", fr="non installé")
 STOPPED = Text(en="not running", fr="arrêté")
-NOT_A_MEMBER = Text(en="not in the ring", fr="pas dans l'anneau")
+NOT_A_MEMBER = Text(en="offline", fr="hors ligne")

@@ -13,8 +13,8 @@ from bot.core.action import Action, Change, Subcommand
 from bot.core.i18n import Text
 
 SUMMARY = Text(
-    en="Take a node that is off out of the cluster for good, or clean up after it; needs approval",
-    fr="Retirer définitivement du cluster un nœud éteint, ou nettoyer après lui ; demande approbation",
+    en="Remove a powered-off node, or clean up after it",
+    fr="Retirer un nœud éteint, ou nettoyer ses restes",
 )
 ACTION = Action(
     name="remove",
@@ -45,13 +45,21 @@ ACTION = Action(
         ),
     ),
     help=Text(
-        en="Runs `pvecm delnode` on another node. pvecm itself would kill an online node's corosync and looks at nothing else; here "
-        "the node must be off, by every member's view and by every way to try it, and hold no guest, HA service, replication job or "
-        "Ceph daemon. Move guests by evacuating, never by `ha-manager remove`. It must not start again on this network as it is; the "
-        "bot watches for 30 days. --cleanup afterwards archives and removes what is left in /etc/pve, also as a request of its own.",
-        fr="Exécute `pvecm delnode` sur un autre nœud. pvecm lui-même tuerait le corosync d'un nœud en ligne et ne regarde rien "
-        "d'autre ; ici le nœud doit être éteint, pour chaque membre et par tous les moyens d'essayer, sans machine, service HA, "
-        "réplication ni démon Ceph. Évacuez les machines, jamais `ha-manager remove`. Il ne doit pas redémarrer tel quel sur ce "
-        "réseau ; le bot surveille 30 jours. Ensuite --cleanup archive et enlève ce qui reste dans /etc/pve, par une autre demande.",
+        en="Runs `pvecm delnode` on another member. Unlike pvecm, the bot requires the node to be powered off and to "
+        "have no guests, HA resources, replication jobs or Ceph daemons. Migrate guests with `evacuate`; do not "
+        "use `ha-manager remove`.\n"
+        "\n"
+        "The node must not boot on this network again until it is reinstalled or reset. The bot watches for it "
+        "for 30 days.\n"
+        "\n"
+        "Afterwards, a separate request with --cleanup archives and deletes its leftovers in /etc/pve.",
+        fr="Exécute `pvecm delnode` sur un autre membre. Contrairement à pvecm, le bot exige un nœud éteint, sans "
+        "invité, ressource HA, tâche de réplication ni démon Ceph. Migrez les invités avec `evacuate` ; "
+        "n'utilisez pas `ha-manager remove`.\n"
+        "\n"
+        "Le nœud ne doit plus démarrer sur ce réseau avant d'être réinstallé ou réinitialisé. Le bot surveille "
+        "son retour pendant 30 jours.\n"
+        "\n"
+        "Ensuite, une demande distincte avec --cleanup archive et supprime ses restes dans /etc/pve.",
     ),
 )

@@ -46,21 +46,22 @@ def _notes(removal: Removal) -> list[Finding]:
 
 
 START_COROSYNC = Text(
-    en="Start corosync on one of them: /pve-cluster status", fr="Démarrez corosync sur l'un d'eux : /pve-cluster status"
+    en="Start corosync on another member: /pve-cluster status",
+    fr="Démarrez corosync sur un autre membre : /pve-cluster status",
 )
 CLEANUP = Text(
-    en="If it was removed before, what is left of it: /pve-cluster remove {node} --cleanup",
-    fr="S'il a été retiré avant, ce qu'il en reste : /pve-cluster remove {node} --cleanup",
+    en="If it was already removed, delete its leftovers: /pve-cluster remove {node} --cleanup",
+    fr="S'il est déjà retiré, supprimez ses restes : /pve-cluster remove {node} --cleanup",
 )
 HARMLESS = Text(
     code="remove.kill-error-expected",
-    en="`Could not kill node (error = CS_ERR_NOT_EXIST)` in the output is harmless: it only says that the node is off",
-    fr="`Could not kill node (error = CS_ERR_NOT_EXIST)` dans la sortie est sans gravité : le nœud est éteint, rien d'autre",
+    en="`Could not kill node (error = CS_ERR_NOT_EXIST)` in the output is harmless: the node is offline",
+    fr="Le message `Could not kill node (error = CS_ERR_NOT_EXIST)` est sans gravité : le nœud est hors ligne",
 )
 LEFTOVERS_EXPECTED = Text(
     code="remove.leftovers-expected",
-    en="It leaves /etc/pve/nodes/{node} and the node's keys; the report says what, and --cleanup takes it away",
-    fr="Cela laisse /etc/pve/nodes/{node} et les clés du nœud ; le rapport le dit, et --cleanup l'enlève",
+    en="/etc/pve/nodes/{node} and the node's SSH keys remain until you run --cleanup",
+    fr="/etc/pve/nodes/{node} et les clés SSH du nœud sont conservés jusqu'à --cleanup",
 )
 IN_MAINTENANCE = Text(
     code="remove.in-maintenance",

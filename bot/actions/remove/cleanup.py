@@ -83,19 +83,39 @@ def plan(removal: Removal) -> tuple[Step, ...]:
 def _directory_steps(removal: Removal, found: NodeLeftovers) -> Iterator[Step]:
     if found.folder is not None:
         title = ARCHIVE_TITLE.format(folder=f"{NODES_DIR}/{removal.node}", executor=removal.executor)
-        yield _step(removal, title, scripts.archive_and_remove(removal.node), scripts.no_guests_guard(removal.node))
+        yield _step(
+            removal,
+            title,
+            scripts.archive_and_remove(removal.node),
+            scripts.no_guests_guard(removal.node),
+            key_commands=scripts.ARCHIVE_COMMANDS,
+        )
 
 
 def _key_steps(removal: Removal, found: NodeLeftovers) -> Iterator[Step]:
     node = removal.node
     if found.logins:
-        is_same = guards.require_output("keys of the node", scripts.authorized_keys_digest(node), _digest(found.logins))
-        yield _step(removal, AUTHORIZED_KEYS_TITLE.format(node=node), scripts.remove_authorized_keys(node), is_same)
+        is_same = guards.require_output(
+            "keys of the node", scripts.authorized_keys_digest(node), _digest(found.logins), SAME_KEYS
+        )
+        yield _step(
+            removal,
+            AUTHORIZED_KEYS_TITLE.format(node=node),
+            scripts.remove_authorized_keys(node),
+            is_same,
+            key_commands=scripts.AUTHORIZED_KEYS_COMMANDS,
+        )
     if found.hosts:
         is_same = guards.require_output(
-            "host keys of the node", scripts.known_hosts_digest(found.names), _digest(found.hosts)
+            "host keys of the node", scripts.known_hosts_digest(found.names), _digest(found.hosts), SAME_KEYS
         )
-        yield _step(removal, KNOWN_HOSTS_TITLE.format(node=node), scripts.remove_known_hosts(found.names), is_same)
+        yield _step(
+            removal,
+            KNOWN_HOSTS_TITLE.format(node=node),
+            scripts.remove_known_hosts(found.names),
+            is_same,
+            key_commands=scripts.KNOWN_HOSTS_COMMANDS,
+        )
 
 
 def _reference_steps(removal: Removal, found: NodeLeftovers) -> Iterator[Step]:
@@ -111,9 +131,9 @@ def _reference_steps(removal: Removal, found: NodeLeftovers) -> Iterator[Step]:
         yield _step(removal, JOB_TITLE.format(job=job.id), ("pvesr", "delete", job.id, "--force"))
 
 
-def _step(removal: Removal, title: Text, argv: tuple[str, ...], *more: str) -> Step:
+def _step(removal: Removal, title: Text, argv: tuple[str, ...], *more: str, key_commands: tuple[str, ...] = ()) -> Step:
     lines = guards.build_guard(*scripts.cluster_guards(removal), scripts.not_listed_guard(removal.node), *more)
-    return Step(removal.executor, title, argv, lines, timeout_s=TIMEOUT_S)
+    return Step(removal.executor, title, argv, lines, timeout_s=TIMEOUT_S, key_commands=key_commands)
 
 
 def _digest(lines: tuple[str, ...]) -> str:
@@ -235,13 +255,13 @@ def _is_in_ha(removal: Removal) -> bool:
 
 QUORUM_UNKNOWN = Text(
     code="remove.cleanup-quorum-unknown",
-    en="No node says how the votes stand: nobody can write /etc/pve",
-    fr="Aucun nœud ne dit où en sont les voix : personne ne peut écrire dans /etc/pve",
+    en="No node reported its quorum state, so /etc/pve cannot be changed",
+    fr="Aucun nœud n'a indiqué l'état du quorum : impossible de modifier /etc/pve",
 )
 NO_QUORUM = Text(
     code="remove.cleanup-no-quorum",
-    en="There is no quorum ({votes} of {needed} votes): /etc/pve cannot be written",
-    fr="Il n'y a pas de quorum ({votes} voix sur {needed}) : /etc/pve n'accepte aucune écriture",
+    en="No quorum ({votes} of {needed} votes needed): /etc/pve is read-only",
+    fr="Pas de quorum ({votes} voix sur {needed} requises) : /etc/pve est en lecture seule",
 )
 READ_ONLY = Text(
     code="remove.cleanup-read-only",
@@ -250,75 +270,74 @@ READ_ONLY = Text(
 )
 TWO_CLUSTERS = Text(
     code="remove.cleanup-multiple-clusters",
-    en="The nodes that answer are not all in one cluster: {views}",
-    fr="Les nœuds qui répondent ne sont pas tous dans le même cluster : {views}",
+    en="The nodes belong to different clusters: {views}",
+    fr="Les nœuds appartiennent à des clusters différents : {views}",
 )
 STILL_LISTED = Text(
     code="remove.cleanup-still-listed",
-    en="{node} is still a node of the cluster, by corosync.conf on {nodes}",
-    fr="{node} est encore un nœud du cluster, d'après corosync.conf sur {nodes}",
+    en="{node} is still in corosync.conf on {nodes}",
+    fr="{node} figure encore dans corosync.conf sur {nodes}",
 )
 STILL_A_MEMBER = Text(
     code="remove.cleanup-still-member",
-    en="{node} is still a member of the cluster, by /etc/pve/.members on {nodes}",
-    fr="{node} est encore membre du cluster, d'après /etc/pve/.members sur {nodes}",
+    en="{node} is still in /etc/pve/.members on {nodes}",
+    fr="{node} figure encore dans /etc/pve/.members sur {nodes}",
 )
 NODE_RETURNED = Text(
     code="remove.cleanup-node-returned",
-    en="{node} is up, and takes itself for a member of the cluster: it came back after its removal",
-    fr="{node} est allumé et se croit membre du cluster : il est revenu après son retrait",
+    en="{node} was removed but is running again with its old cluster config",
+    fr="{node} a été retiré mais tourne de nouveau avec son ancienne configuration",
 )
 MEMBER_UNREACHABLE = Text(
     code="remove.cleanup-member-unreachable",
-    en="{member} is in the ring and does not tell the bot whether it still knows {node}: {why}",
-    fr="{member} est dans l'anneau et ne dit pas au bot s'il connaît encore {node} : {why}",
+    en="Cannot check whether online member {member} still lists {node}: {why}",
+    fr="Impossible de vérifier si le membre en ligne {member} référence encore {node} : {why}",
 )
 CHANGING = Text(
     code="remove.cleanup-conf-change-in-progress",
-    en="Somebody else is changing corosync.conf: {path} is there",
-    fr="Quelqu'un d'autre modifie corosync.conf : {path} existe",
+    en="Another change to corosync.conf is in progress: {path} exists",
+    fr="Une autre modification de corosync.conf est en cours : {path} existe",
 )
 GUESTS = Text(
     code="remove.cleanup-has-guests",
-    en="/etc/pve/nodes/{node} holds guests, and may be all that is left of them: {guests}",
-    fr="/etc/pve/nodes/{node} contient des machines, et peut-être tout ce qu'il en reste : {guests}",
+    en="/etc/pve/nodes/{node} holds guest configs, possibly the only copies: {guests}",
+    fr="/etc/pve/nodes/{node} contient des configurations d'invités, peut-être les seules copies : {guests}",
 )
 SERVICES = Text(
     code="remove.cleanup-has-ha-services",
-    en="HA has services on {node}: {services}",
-    fr="La HA a des services sur {node} : {services}",
+    en="{node} has HA resources: {services}",
+    fr="{node} a des ressources HA : {services}",
 )
 BOT_KEY = Text(
     code="remove.cleanup-bot-key-conflict",
-    en="The key with which the bot itself logs in is named {name}, as that of {node} is",
-    fr="La clé avec laquelle le bot lui-même se connecte s'appelle {name}, comme celle de {node}",
+    en="The bot's SSH key has the comment {name} and would be deleted with the keys of {node}",
+    fr="La clé SSH du bot a pour commentaire {name} et serait supprimée avec celles de {node}",
 )
 READ_FAILED = Text(
     code="remove.cleanup-read-failed",
-    en="{executor} does not say {what}: {why}",
-    fr="{executor} ne dit pas {what} : {why}",
+    en="Cannot read {what} on {executor}: {why}",
+    fr="Impossible de lire {what} sur {executor} : {why}",
 )
 NOTHING_TO_DO = Text(
     code="remove.cleanup-nothing-to-do",
-    en="There is nothing of {node} to clean up",
-    fr="Il n'y a rien de {node} à nettoyer",
+    en="Nothing to clean up for {node}",
+    fr="Rien à nettoyer pour {node}",
 )
 
 ARCHIVE_TITLE = Text(
-    en="Archive {folder} on {executor}, compare, then remove it",
-    fr="Archiver {folder} sur {executor}, comparer, puis le supprimer",
+    en="Archive {folder} on {executor}, verify the archive, then delete the directory",
+    fr="Archiver {folder} sur {executor}, vérifier l'archive, puis supprimer le répertoire",
 )
-AUTHORIZED_KEYS_TITLE = Text(
-    en="Take the key of {node} out of those that may log in", fr="Ôter la clé de {node} de celles qui donnent accès"
-)
-KNOWN_HOSTS_TITLE = Text(en="Forget the host key of {node}", fr="Oublier la clé d'hôte de {node}")
-STORAGE_TITLE = Text(en="Take {node} out of the storage {storage}", fr="Ôter {node} du stockage {storage}")
-RULE_TITLE = Text(en="Take {node} out of the HA rule {rule}", fr="Ôter {node} de la règle HA {rule}")
+AUTHORIZED_KEYS_TITLE = Text(en="Remove {node} from authorized_keys", fr="Retirer {node} de authorized_keys")
+KNOWN_HOSTS_TITLE = Text(en="Remove {node} from known_hosts", fr="Retirer {node} de known_hosts")
+STORAGE_TITLE = Text(en="Remove {node} from storage {storage}", fr="Retirer {node} du stockage {storage}")
+RULE_TITLE = Text(en="Remove {node} from HA rule {rule}", fr="Retirer {node} de la règle HA {rule}")
 JOB_TITLE = Text(en="Delete the replication job {job}", fr="Supprimer la tâche de réplication {job}")
 
 CHECK_CONFIG = Text(
-    en="The nodes of one table of config.toml are those of one cluster: correct it, or `reset` the one that strayed",
-    fr="Les nœuds d'une table de config.toml sont ceux d'un seul cluster : corrigez-la, ou faites un `reset` de celui qui s'est égaré",
+    en="Correct this cluster's nodes in config.toml, or `reset` the node that is in the wrong cluster",
+    fr="Corrigez les nœuds de ce cluster dans config.toml, ou lancez `reset` sur le nœud qui est dans le mauvais "
+    "cluster",
 )
 REMOVE_FIRST = Text(en="First: /pve-cluster remove {node}", fr="D'abord : /pve-cluster remove {node}")
 RESET = Text(
@@ -329,18 +348,18 @@ RENAME = Text(
     en="Give the bot's key another comment in /etc/pve/priv/authorized_keys",
     fr="Donnez un autre commentaire à la clé du bot dans /etc/pve/priv/authorized_keys",
 )
-FACT_STORAGES = Text(en="what the storages name", fr="ce que nomment les stockages")
-FACT_FOLDERS = Text(en="what lies in /etc/pve/nodes", fr="ce qu'il y a dans /etc/pve/nodes")
-FACT_KEYS = Text(en="which keys the cluster knows", fr="quelles clés le cluster connaît")
+FACT_STORAGES = Text(en="the storage config", fr="la configuration du stockage")
+FACT_FOLDERS = Text(en="the contents of /etc/pve/nodes", fr="le contenu de /etc/pve/nodes")
+FACT_KEYS = Text(en="the cluster's SSH keys", fr="les clés SSH du cluster")
 RULE_KEPT = Text(
     code="remove.cleanup-rule-kept",
-    en="The HA rule {rule} is for {node} alone: it is not touched",
-    fr="La règle HA {rule} est pour {node} seul : elle reste telle quelle",
+    en="HA rule {rule} lists only {node} and is left unchanged",
+    fr="La règle HA {rule} ne cite que {node} et reste inchangée",
 )
 HA_FORGETS = Text(
     code="remove.ha-still-lists-node",
-    en="HA still lists {node}; it forgets a removed node by itself after a while",
-    fr="La HA liste encore {node} ; elle oublie d'elle-même un nœud retiré au bout d'un moment",
+    en="HA still lists {node} and will drop it automatically",
+    fr="La HA référence encore {node} et le retirera automatiquement",
 )
 PREPARE_REMOVAL = Text(
     en="Remove the node first: once it is empty and powered off, run `remove {node}`",
@@ -352,3 +371,4 @@ IN_MAINTENANCE = Text(
     fr="La HA a encore une demande de maintenance pour {node}. Si un nœud de ce nom rejoint le cluster, lancez ensuite "
     "`maintenance leave {node}`",
 )
+SAME_KEYS = Text(en="the keys to delete are unchanged", fr="les clés à supprimer sont inchangées")

@@ -21,9 +21,7 @@ def probe_warnings(removal: Removal) -> list[Finding]:
     if removal.answers_over_ssh(node) or node in facts.api.by_node or node not in facts.quorum.silent:
         return []
     addresses = ", ".join(removal.addresses) or "—"
-    message = UNREACHABLE.format(
-        node=node, why=facts.quorum.silent[node], addresses=addresses, members=", ".join(removal.ring)
-    )
+    message = UNREACHABLE.format(node=node, why=facts.quorum.silent[node], addresses=addresses)
     return [Finding(Severity.WARNING, message), Finding(Severity.WARNING, MUST_STAY_OFF.format(node=node))]
 
 
@@ -115,28 +113,28 @@ def _power_off(node: NodeName) -> Text:
 
 
 POWER_OFF = Text(
-    en="Move its guests away, then power {node} off; stopping its corosync is not enough",
-    fr="Déplacez ses machines, puis éteignez {node} ; arrêter son corosync ne suffit pas",
+    en="Migrate its guests, then power off {node}; stopping corosync is not enough",
+    fr="Migrez ses invités, puis éteignez {node} ; arrêter corosync ne suffit pas",
 )
 CONFIGURE = Text(
     en="Add {node} to the nodes of this cluster in config.toml",
     fr="Ajoutez {node} aux nœuds de ce cluster dans config.toml",
 )
-NO_PING = Text(en="there is no ping there", fr="il n'y a pas de ping là-bas")
+NO_PING = Text(en="ping is not installed", fr="ping n'est pas installé")
 UNRESOLVED = Text(
-    en="it does not know what {names} means: put it into /etc/hosts there, or into the DNS",
-    fr="il ne sait pas ce que désigne {names} : mettez-le dans /etc/hosts là-bas, ou au DNS",
+    en="cannot resolve {names}; add it to /etc/hosts or DNS",
+    fr="impossible de résoudre {names} ; complétez /etc/hosts ou le DNS",
 )
-NO_ADDRESS = Text(en="no address of it is known", fr="aucune de ses adresses n'est connue")
+NO_ADDRESS = Text(en="no known address", fr="aucune adresse connue")
 UNREACHABLE = Text(
     code="remove.node-unreachable",
-    en="{node} does not answer the bot: {why}. Nor does anything answer {members} at {addresses} (ping, TCP 22 and 8006)",
-    fr="{node} ne répond pas au bot : {why}. Rien ne répond non plus à {members} sur {addresses} (ping, TCP 22 et 8006)",
+    en="{node} does not respond: {why}. No member reaches {addresses} (ping, TCP 22 and 8006).",
+    fr="{node} ne répond pas : {why}. Aucun membre ne joint {addresses} (ping, TCP 22 et 8006).",
 )
 MUST_STAY_OFF = Text(
     code="remove.node-must-stay-off",
-    en="{node} must never start again on this network as it is: its old corosync.conf can stop the cluster, and guests that start "
-    "with it start a second time",
-    fr="{node} ne doit jamais redémarrer tel quel sur ce réseau : son ancien corosync.conf peut figer le cluster, et les machines "
-    "qui démarrent avec lui démarrent une deuxième fois",
+    en="{node} must not boot on this network again until reinstalled or reset: it could halt the cluster and "
+    "start guests twice",
+    fr="{node} ne doit plus démarrer sur ce réseau avant réinstallation ou réinitialisation : il pourrait "
+    "bloquer le cluster et démarrer des invités en double",
 )

@@ -38,7 +38,7 @@ def _address_probes(removal: Removal, addresses: Sequence[str]) -> FollowupReads
 def summarize(args: Args, facts: Facts) -> Text:
     removal = facts.for_node(args.node)
     text = CLEAN_UP if args.cleanup else REMOVE
-    return text.format(node=args.node, cluster=removal.views.name, executor=removal.executor)
+    return text.format(node=args.node, cluster=removal.views.name)
 
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
@@ -83,6 +83,7 @@ def _delnode_step(removal: Removal) -> Step:
         argv,
         guards.build_guard(*lines),
         timeout_s=TIMEOUT_S + (quorum.LOWERING_TIMEOUT_S if n else 0),
+        key_commands=quorum.lowering_commands(suspend_qdevice=suspend) if n else (),
     )
 
 
@@ -133,30 +134,28 @@ def attestation(args: Args, facts: Facts) -> Text | None:
 
 
 REMOVE = Text(
-    en="Remove {node} from the cluster {cluster} for good (on {executor})",
-    fr="Retirer définitivement {node} du cluster {cluster} (sur {executor})",
+    en="Remove {node} from {cluster}",
+    fr="Retirer {node} de {cluster}",
 )
 CLEAN_UP = Text(
-    en="Take away what the removed node {node} left in the cluster {cluster} (on {executor})",
-    fr="Enlever ce que le nœud retiré {node} a laissé dans le cluster {cluster} (sur {executor})",
+    en="Delete the leftovers of {node} from {cluster}",
+    fr="Supprimer les restes de {node} dans {cluster}",
 )
 END_MAINTENANCE = Text(en="End HA maintenance mode for {node}", fr="Sortir {node} du mode maintenance HA")
-DELNODE = Text(
-    en="Take {node} out of corosync.conf, on all nodes", fr="Ôter {node} de corosync.conf, sur tous les nœuds"
-)
+DELNODE = Text(en="Remove {node} from corosync.conf", fr="Retirer {node} de corosync.conf")
 DELNODE_AND_EXPECT = Text(
-    en="Take {node} out of corosync.conf, on all nodes that are left, then set the expected votes to {n}",
-    fr="Ôter {node} de corosync.conf, sur tous les nœuds restants, puis régler les voix attendues à {n}",
+    en="Remove {node} from corosync.conf, then set the expected votes to {n}",
+    fr="Retirer {node} de corosync.conf, puis fixer les voix attendues à {n}",
 )
 UNDO = Text(
-    en="It is not undone: {node} can join again as a new node, reinstalled or after /pve-cluster reset {node}",
-    fr="Cela ne s'annule pas : {node} peut rejoindre comme un nouveau nœud, réinstallé ou après /pve-cluster reset {node}",
+    en="This cannot be undone. {node} can join as a new node after a reinstall or /pve-cluster reset {node}",
+    fr="Irréversible. {node} pourra revenir comme nouveau nœud après réinstallation ou /pve-cluster reset {node}",
 )
 UNDO_CLEAN_UP = Text(
-    en="tar -C /etc/pve/nodes -xf {archives}{node}-….tar, on the node whose output names it; each line that was taken out of a list "
-    "of keys is in the output; storages, rules and jobs by hand",
-    fr="tar -C /etc/pve/nodes -xf {archives}{node}-….tar, sur le nœud dont la sortie le nomme ; chaque ligne ôtée d'une liste de "
-    "clés est dans la sortie ; stockages, règles et tâches à la main",
+    en="On the same node: tar -C /etc/pve/nodes -xf {archives}{node}-….tar. Deleted keys are in the output. "
+    "Restore storages, rules and jobs manually",
+    fr="Sur le même nœud : tar -C /etc/pve/nodes -xf {archives}{node}-….tar. Les clés supprimées figurent dans "
+    "la sortie. Rétablissez stockages, règles et tâches à la main",
 )
 ATTEST_OFF = Text(
     en="How do you know that {node} is off, and will not come back on this network?",

@@ -233,6 +233,11 @@ def lowering_argv(node: NodeName, n: int, *, suspend_qdevice: bool = False) -> t
     return ("sh", "-c", _SCRIPT, SCRIPT_NAME, node, str(n))
 
 
+def lowering_commands(*, suspend_qdevice: bool) -> tuple[str, ...]:
+    """Return the commands of the script that the request card shows."""
+    return ('pvecm delnode "$1"', *(SUSPEND_LINES.splitlines() if suspend_qdevice else ()), 'pvecm expected "$2"')
+
+
 def recovery_command(removal: Removal) -> str:
     """Return the shell line that restores quorum after the reload."""
     suspend = SUSPEND_LINES.splitlines() if suspends_qdevice(removal) else []
@@ -257,75 +262,78 @@ def lowering_warnings(removal: Removal) -> list[Finding]:
     return [Finding(Severity.WARNING, WITHOUT_QUORUM.format(node=removal.node, n=n), manual_fix), *device, *reset]
 
 
-RESTORE_QUORUM = Text(en="Restore it first: /pve-cluster expected", fr="Rétablissez-le d'abord : /pve-cluster expected")
+RESTORE_QUORUM = Text(
+    en="Restore quorum first: /pve-cluster expected", fr="Rétablissez d'abord le quorum : /pve-cluster expected"
+)
 WAIT = Text(
-    en="That is normal for some seconds after a start: ask again",
-    fr="C'est normal quelques secondes après un démarrage : redemandez",
+    en="This is normal just after startup. Try again in a few seconds",
+    fr="C'est normal juste après un démarrage. Réessayez dans quelques secondes",
 )
 BRING_BACK = Text(
-    en="A reload counts all votes of corosync.conf anew, also where they were lowered: bring another node back first",
-    fr="Un rechargement recompte toutes les voix de corosync.conf, même abaissées : ramenez d'abord un autre nœud",
+    en="Bring another node online first: reloading corosync.conf resets lowered expected votes",
+    fr="Remettez d'abord un autre nœud en ligne : recharger corosync.conf annule l'abaissement des voix attendues",
 )
 UNCONFIGURED = Text(en="it is not in config.toml", fr="il n'est pas dans config.toml")
 REPAIR_ACCESS = Text(
-    en="Repair the bot's way to {member}, or add it to config.toml",
-    fr="Réparez l'accès du bot à {member}, ou ajoutez-le à config.toml",
+    en="Restore the bot's access to {member}, or add it to config.toml",
+    fr="Rétablissez l'accès du bot à {member}, ou ajoutez-le à config.toml",
 )
-CLUSTER = Text(en="the name of the cluster", fr="le nom du cluster")
-MEMBERSHIP = Text(en="who is in the ring (node IDs)", fr="les membres de l'anneau (ID des nœuds)")
+CLUSTER = Text(en="the cluster name", fr="le nom du cluster")
+MEMBERSHIP = Text(en="the membership (node IDs)", fr="la liste des membres (ID des nœuds)")
 EXPECTED_VOTES = Text(en="the expected votes", fr="les voix attendues")
-VERSION = Text(en="the version of corosync.conf", fr="la version de corosync.conf")
+VERSION = Text(en="the config version", fr="la version de configuration")
 RETRY = Text(
-    en="During a change that lasts seconds: ask again. If it stays: /pve-cluster status",
-    fr="Pendant un changement, cela dure quelques secondes : redemandez. Si cela dure : /pve-cluster status",
+    en="Try again in a few seconds. If it persists: /pve-cluster status",
+    fr="Réessayez dans quelques secondes. Si cela persiste : /pve-cluster status",
 )
 REPAIR = Text(
-    en="Bring it back into the ring (/pve-cluster corosync log {other}), or power it off",
-    fr="Ramenez-le dans l'anneau (/pve-cluster corosync log {other}), ou éteignez-le",
+    en="Reconnect it to the cluster (/pve-cluster corosync log {other}), or power it off",
+    fr="Reconnectez-le au cluster (/pve-cluster corosync log {other}), ou éteignez-le",
 )
 EXPIRES = Text(
     en="Wait for that `pvecm` to finish. An abandoned lock is ignored {seconds} s after it was taken",
     fr="Attendez la fin de ce `pvecm`. Un verrou abandonné est ignoré {seconds} s après sa création",
 )
 FINISH = Text(
-    en="Ask who prepares it, or remove it: rm {path}", fr="Demandez qui le prépare, ou supprimez-le : rm {path}"
+    en="If nobody is editing the file, delete it: rm {path}",
+    fr="Si personne ne modifie ce fichier, supprimez-le : rm {path}",
 )
 NO_MARGIN = Text(
     code="remove.no-failure-margin",
-    en="After it the cluster survives no further failure",
-    fr="Ensuite le cluster ne supportera plus aucune panne",
+    en="Afterwards, the cluster tolerates no more failures",
+    fr="Ensuite, le cluster ne tolérera plus aucune panne",
 )
 DEVICE = Text(
     code="remove.qdevice-configured",
-    en="There is a QDevice ({host}). The documented order, QDevice first, does not work with a dead node: "
-    "`pvecm qdevice remove` wants all nodes online. So the node goes first",
-    fr="Il y a un QDevice ({host}). L'ordre documenté, QDevice d'abord, ne marche pas avec un nœud mort : "
-    "`pvecm qdevice remove` veut tous les nœuds en ligne. Le nœud part donc d'abord",
+    en="The node is removed before the QDevice ({host}), unlike in the admin guide, because `pvecm qdevice "
+    "remove` needs all nodes online",
+    fr="Contrairement au guide, le nœud est retiré avant le QDevice ({host}), car `pvecm qdevice remove` exige "
+    "que tous les nœuds soient en ligne",
 )
 ODD = Text(
-    en="An odd number of nodes is left, which wants no QDevice: `qdevice remove` afterwards",
-    fr="Il reste un nombre impair de nœuds, qui se passe de QDevice : `qdevice remove` ensuite",
+    en="An odd number of nodes remains: run `qdevice remove` afterwards",
+    fr="Il restera un nombre impair de nœuds : lancez ensuite `qdevice remove`",
 )
 EVEN = Text(
-    en="An even number of nodes is left; the QDevice was set up for an odd one: `qdevice remove`, then `qdevice setup` again",
-    fr="Il reste un nombre pair de nœuds ; le QDevice était réglé pour un impair : `qdevice remove`, puis `qdevice setup`",
+    en="An even number of nodes remains, but the QDevice was set up for an odd number: run `qdevice remove`, "
+    "then `qdevice setup`",
+    fr="Il restera un nombre pair de nœuds, or le QDevice est configuré pour un nombre impair : lancez `qdevice "
+    "remove`, puis `qdevice setup`",
 )
 
 WITHOUT_QUORUM = Text(
     code="remove.quorum-interrupted",
-    en="Most nodes are gone: without {node} in the list the quorum is lost for some seconds, until the same step has set the "
-    "expected votes to {n}",
-    fr="La plupart des nœuds manquent : sans {node} dans la liste, le quorum est perdu quelques secondes, jusqu'à ce que la même "
-    "étape ait réglé les voix attendues à {n}",
+    en="Removing {node} loses quorum for a few seconds, until the step sets the expected votes to {n}",
+    fr="Retirer {node} fait perdre le quorum quelques secondes, le temps que l'étape fixe les voix attendues à {n}",
 )
 MANUAL_FIX = Text(
-    en="If it stops in between, at once on {executor}: {command}",
-    fr="Si elle s'arrête entre les deux, aussitôt sur {executor} : {command}",
+    en="If interrupted, run immediately on {executor}: {command}",
+    fr="En cas d'interruption, lancez aussitôt sur {executor} : {command}",
 )
 WATCHDOG_ARMED = Text(
     code="remove.watchdog-armed",
-    en="HA is armed on {nodes}: should the quorum stay away for {seconds} s, they reset themselves",
-    fr="La HA est armée sur {nodes} : si le quorum reste perdu {seconds} s, ils se réinitialisent",
+    en="HA is armed on {nodes}: {seconds} s without quorum triggers fencing",
+    fr="La HA est armée sur {nodes} : {seconds} s sans quorum déclenchent le fencing",
 )
 SUSPENDS_QDEVICE = Text(
     code="remove.suspends-qdevice",

@@ -6,23 +6,23 @@ from bot.core.i18n import Text
 
 QUORUM_UNKNOWN = Text(
     code="remove.quorum-unknown",
-    en="No node other than {node} says how the votes stand: nobody can remove it",
-    fr="Aucun autre nœud que {node} ne dit où en sont les voix : personne ne peut le retirer",
+    en="Cannot remove {node}: no other node reported its quorum state",
+    fr="Impossible de retirer {node} : aucun autre nœud n'a indiqué l'état du quorum",
 )
 NO_SUCH_NODE = Text(
     code="remove.unknown-node",
-    en="The cluster {cluster} has no node “{node}”: it has {known}",
-    fr="Le cluster {cluster} n'a pas de nœud « {node} » : il a {known}",
+    en="Cluster {cluster} has no node “{node}”. Nodes: {known}",
+    fr="Le cluster {cluster} n'a pas de nœud « {node} ». Nœuds : {known}",
 )
 NOT_CONFIGURED = Text(
     code="remove.node-not-configured",
-    en="The bot was never told of {node}, so it cannot try whether it is off",
-    fr="Le bot ne connaît pas {node} et ne peut pas vérifier qu'il est éteint",
+    en="{node} is not in config.toml, so the bot cannot check that it is powered off",
+    fr="{node} n'est pas dans config.toml : le bot ne peut pas vérifier qu'il est éteint",
 )
 NO_QUORUM = Text(
     code="remove.no-quorum",
-    en="There is no quorum ({votes} of {needed} votes): /etc/pve cannot be written",
-    fr="Il n'y a pas de quorum ({votes} voix sur {needed}) : /etc/pve n'accepte aucune écriture",
+    en="No quorum ({votes} of {needed} votes needed): /etc/pve is read-only",
+    fr="Pas de quorum ({votes} voix sur {needed} requises) : /etc/pve est en lecture seule",
 )
 READ_ONLY = Text(
     code="remove.read-only",
@@ -36,33 +36,33 @@ LOSES_QUORUM = Text(
 )
 ONLINE = Text(
     code="remove.node-online",
-    en="{node} is online, say {nodes}: its corosync would be killed, and with HA it resets itself",
-    fr="{node} est en ligne, disent {nodes} : son corosync serait tué et, avec la HA, il se réinitialise",
+    en="{node} is online according to {nodes}: removal would kill its corosync and, with HA, fence it",
+    fr="{node} est en ligne selon {nodes} : le retirer tuerait son corosync et, avec la HA, déclencherait son fencing",
 )
 ANSWERS_SSH = Text(
     code="remove.node-answers-ssh",
-    en="{node} answers the bot over SSH: it is not off",
-    fr="{node} répond au bot en SSH : il n'est pas éteint",
+    en="{node} still responds over SSH",
+    fr="{node} répond encore par SSH",
 )
 ANSWERS_API = Text(
     code="remove.node-answers-api",
-    en="{node} answers the bot on port 8006: it is not off",
-    fr="{node} répond au bot sur le port 8006 : il n'est pas éteint",
+    en="{node} still responds on port 8006",
+    fr="{node} répond encore sur le port 8006",
 )
 ANSWERS_MEMBER = Text(
     code="remove.node-answers-member",
-    en="Something answers at an address of {node}: {address} ({ways}), tried from {member}",
-    fr="Quelque chose répond à une adresse de {node} : {address} ({ways}), essayée depuis {member}",
+    en="An address of {node} still responds: {address} ({ways}), probed from {member}",
+    fr="Une adresse de {node} répond encore : {address} ({ways}), testée depuis {member}",
 )
 PROBE_FAILED = Text(
     code="remove.probe-failed",
-    en="{member} does not say whether {node} answers it: {why}",
-    fr="{member} ne dit pas si {node} lui répond : {why}",
+    en="Cannot probe {node} from {member}: {why}",
+    fr="Impossible de sonder {node} depuis {member} : {why}",
 )
 MEMBER_UNREACHABLE = Text(
     code="remove.member-unreachable",
-    en="{member} is in the ring and does not tell the bot how it sees {node}: {why}",
-    fr="{member} est dans l'anneau et ne dit pas au bot comment il voit {node} : {why}",
+    en="Cannot check whether online member {member} sees {node}: {why}",
+    fr="Impossible de vérifier si le membre en ligne {member} voit {node} : {why}",
 )
 MEMBERS_DISAGREE = Text(
     code="remove.members-disagree",
@@ -71,19 +71,19 @@ MEMBERS_DISAGREE = Text(
 )
 OTHER_ALIVE = Text(
     code="remove.other-node-partitioned",
-    en="{other} is up, but not in the ring: it would keep a corosync.conf that lists {node}",
-    fr="{other} est allumé, mais hors de l'anneau : il garderait un corosync.conf qui liste {node}",
+    en="{other} is up but outside the membership: it would keep a corosync.conf that lists {node}",
+    fr="{other} est allumé mais hors de la partition : il garderait un corosync.conf contenant {node}",
 )
 CHANGING = Text(
     code="remove.conf-change-in-progress",
-    en="Somebody else is changing corosync.conf: {path} is there",
-    fr="Quelqu'un d'autre modifie corosync.conf : {path} existe",
+    en="Another change to corosync.conf is in progress: {path} exists",
+    fr="Une autre modification de corosync.conf est en cours : {path} existe",
 )
 GUESTS = Text(code="remove.has-guests", en="{node} has guests: {guests}", fr="{node} a des machines : {guests}")
 SERVICES = Text(
     code="remove.has-ha-services",
-    en="HA has services on {node}: {services}",
-    fr="La HA a des services sur {node} : {services}",
+    en="{node} has HA resources: {services}",
+    fr="{node} a des ressources HA : {services}",
 )
 ONLY_NODE_OF_RULE = Text(
     code="remove.only-node-of-rule",
@@ -92,8 +92,8 @@ ONLY_NODE_OF_RULE = Text(
 )
 REPLICATION = Text(
     code="remove.has-replication-jobs",
-    en="Replication still goes to or from {node}: {jobs}",
-    fr="La réplication va encore vers {node} ou en vient : {jobs}",
+    en="Replication jobs still use {node}: {jobs}",
+    fr="Des tâches de réplication utilisent encore {node} : {jobs}",
 )
 CEPH = Text(
     code="remove.has-ceph-daemons",
@@ -101,5 +101,7 @@ CEPH = Text(
     fr="Ceph a des démons sur {node} : {daemons}",
 )
 READ_FAILED = Text(
-    code="remove.read-failed", en="{executor} does not say {what}: {why}", fr="{executor} ne dit pas {what} : {why}"
+    code="remove.read-failed",
+    en="Cannot read {what} on {executor}: {why}",
+    fr="Impossible de lire {what} sur {executor} : {why}",
 )

@@ -11,7 +11,7 @@ from bot.cluster.changes.conf_lock import HELD_S
 from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.key_lists import HOSTS, LOGINS
 from bot.core.action import CodeBlock, Finding, Json, Report, Severity, Table
-from bot.core.i18n import Text, pluralize, verbatim
+from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 
 RELOAD = "corosync-cfgtool -R"
@@ -68,7 +68,9 @@ def _job_findings(removal: Removal) -> Iterator[Finding]:
 
 
 def _format_guest_files(count: int) -> Text:
-    return pluralize(count, en=("guest's file", "guests' files"), fr=("fichier de machine", "fichiers de machines"))
+    return Text(en="{n} guest {n:config|configs}", fr="{n} {n:configuration d'invité|configurations d'invités}").format(
+        n=count
+    )
 
 
 def report(args: Args, before: Facts, after: Facts) -> Report:
@@ -85,7 +87,7 @@ def _removal_report(before: Removal, after: Removal) -> Report:
         node=after.node,
         nodes=", ".join(lagging_members(before, after)),
         version=after.conf.version if after.conf else "?",
-        votes=pluralize(view.total, en=("vote", "votes"), fr=("voix", "voix")),
+        votes=Text(en="{n} {n:vote|votes}", fr="{n} voix").format(n=view.total),
         expected=view.expected,
         needed=view.needed,
     )
@@ -257,12 +259,12 @@ def _cleanup_failure(after: Removal, number: int) -> Report:
 
 LEFTOVER_DIRECTORY = Text(
     code="remove.leftover-directory",
-    en="{folder} is still there, with {guests}: {entries}",
-    fr="{folder} est encore là, avec {guests} : {entries}",
+    en="{folder} still exists, with {guests}: {entries}",
+    fr="{folder} existe encore, avec {guests} : {entries}",
 )
 DROP_DIRECTORY = Text(
-    en="With --cleanup it is archived first. By hand, when no guest is left in it: rm -r {folder}",
-    fr="Avec --cleanup, il est d'abord archivé. À la main, quand il ne contient plus de machine : rm -r {folder}",
+    en="--cleanup archives and deletes it. Or, once it holds no guests: rm -r {folder}",
+    fr="--cleanup l'archive et le supprime. Sinon, s'il ne contient plus d'invités : rm -r {folder}",
 )
 LEFTOVER_KEY = Text(
     code="remove.leftover-key",
@@ -274,95 +276,104 @@ DROP_KEY = Text(en="By hand: sed -i '/ root@{node}$/d' {file}", fr="À la main :
 DROP_HOST = Text(en="`remove {node} --cleanup` deletes this key", fr="`remove {node} --cleanup` supprime cette clé")
 LEFTOVER_JOB = Text(
     code="remove.leftover-replication-job",
-    en="The replication job {job} still goes to or from {node}",
-    fr="La tâche de réplication {job} va encore vers {node} ou en vient",
+    en="Replication job {job} still uses {node}",
+    fr="La tâche de réplication {job} utilise encore {node}",
 )
 DROP_JOB = Text(en="By hand: pvesr delete {job} --force", fr="À la main : pvesr delete {job} --force")
 
 STATE_UNKNOWN = Text(
-    en="No node says how the cluster stands now, without {node}",
-    fr="Aucun nœud ne dit où en est le cluster, sans {node}",
+    en="Cannot verify the removal of {node}: no member reported its state",
+    fr="Impossible de vérifier le retrait de {node} : aucun membre n'a indiqué son état",
 )
-STILL_LISTED = Text(en="{node} is still a node of the cluster", fr="{node} est encore un nœud du cluster")
+STILL_LISTED = Text(en="{node} is still a cluster member", fr="{node} est toujours membre du cluster")
 NOT_EVERYWHERE = Text(
-    en="Half done: {node} is out of corosync.conf (version {version}), but {nodes} cannot be seen to have taken it",
-    fr="À moitié fait : {node} n'est plus dans corosync.conf (version {version}), mais {nodes} ne semble pas l'avoir pris",
+    en="Incomplete: {node} was removed from corosync.conf (version {version}), but the change is not confirmed "
+    "on {nodes}",
+    fr="Incomplet : {node} est retiré de corosync.conf (version {version}), mais ce n'est pas confirmé sur {nodes}",
 )
-RELOAD_ON = Text(en="To reload it everywhere, on {executor}", fr="Pour le recharger partout, sur {executor}")
+RELOAD_ON = Text(
+    en="To reload the config on all nodes, run on {executor}",
+    fr="Pour recharger la configuration partout, lancez sur {executor}",
+)
 REMOVED = Text(
-    en="{node} is removed: version {version} of corosync.conf everywhere, {votes} of {expected} expected, {needed} needed",
-    fr="{node} est retiré : version {version} de corosync.conf partout, {votes} sur {expected} attendues, il en faut {needed}",
+    en="{node} was removed: config version {version} on all online members, {votes} of {expected} expected, "
+    "{needed} needed",
+    fr="{node} a été retiré : configuration en version {version} sur tous les membres en ligne, {votes} sur "
+    "{expected}, quorum à {needed}",
 )
 WITHOUT_QUORUM = Text(
-    en="{node} is removed, but there is no quorum: {votes} of {expected} expected, {needed} needed",
-    fr="{node} est retiré, mais il n'y a pas de quorum : {votes} sur {expected} attendues, il en faut {needed}",
+    en="{node} was removed, but there is no quorum: {votes} of {expected} expected, {needed} needed",
+    fr="{node} a été retiré, mais le quorum est perdu : {votes} sur {expected}, quorum à {needed}",
 )
 KEEP_CONFIGURED = Text(
     code="remove.node-still-configured",
-    en="Leave {node} in config.toml until it is reset or reinstalled: for 30 days the bot watches whether it comes back",
-    fr="Laissez {node} dans config.toml tant qu'il n'est pas séparé ou réinstallé : pendant 30 jours, le bot surveille s'il revient",
+    en="Leave {node} in config.toml until it is reset or reinstalled: the bot watches for its return for 30 days",
+    fr="Laissez {node} dans config.toml jusqu'à sa réinitialisation ou réinstallation : le bot surveille son "
+    "retour pendant 30 jours",
 )
-TABLE_TITLE = Text(en="What every member sees", fr="Ce que voit chaque membre")
+TABLE_TITLE = Text(en="State per member", fr="État par membre")
 MEMBER = Text(en="Member", fr="Membre")
 VERSION = Text(en="Version", fr="Version")
 LISTS = Text(en="Nodes", fr="Nœuds")
 EXPECTED = Text(en="Votes", fr="Voix")
-CLEAN = Text(en="Nothing is left of {node}", fr="Il ne reste rien de {node}")
-LEFTOVERS_REMAIN = Text(en="Something is still left of {node}", fr="Il reste encore quelque chose de {node}")
-CAME_BACK = Text(en="{node} was removed, and answers again", fr="{node} a été retiré, et répond à nouveau")
+CLEAN = Text(en="Cleanup of {node} is complete", fr="Le nettoyage de {node} est terminé")
+LEFTOVERS_REMAIN = Text(en="Cleanup of {node} is incomplete", fr="Le nettoyage de {node} est incomplet")
+CAME_BACK = Text(en="{node} was removed but is responding again", fr="{node} a été retiré mais répond de nouveau")
 DANGER = Text(
     code="remove.node-returned",
-    en="It still has its old corosync.conf and its old guests: `pvecm expected 1` there would start them a second time",
-    fr="Il a encore son ancien corosync.conf et ses anciennes machines : `pvecm expected 1` là-bas les démarrerait une 2e fois",
+    en="The node still has its old corosync.conf and guest configs: `pvecm expected 1` there would start those "
+    "guests twice",
+    fr="Le nœud a encore son ancien corosync.conf et ses invités : y lancer `pvecm expected 1` les démarrerait "
+    "en double",
 )
 DISCONNECT = Text(
-    en="Power {node} off, or pull its network; then reset or reinstall it",
-    fr="Éteignez {node} ou débranchez son réseau ; puis séparez-le ou réinstallez-le",
+    en="Power off or disconnect {node}, then reset or reinstall it",
+    fr="Éteignez ou déconnectez {node}, puis réinitialisez-le ou réinstallez-le",
 )
 
 REMOVED_DESPITE_ERROR = Text(
-    en="{node} is out of the cluster all the same: every member sees it so",
-    fr="{node} est malgré tout hors du cluster : chaque membre le voit ainsi",
+    en="{node} was removed despite the error, as all online members confirm",
+    fr="{node} a été retiré malgré l'erreur : tous les membres en ligne le confirment",
 )
 OUT_WITHOUT_QUORUM = Text(
-    en="{node} is out of corosync.conf, but there is no quorum: set the expected votes now",
-    fr="{node} n'est plus dans corosync.conf, mais il n'y a pas de quorum : réglez maintenant les voix attendues",
+    en="{node} was removed from corosync.conf, but there is no quorum: set the expected votes now",
+    fr="{node} est retiré de corosync.conf, mais le quorum est perdu : réglez immédiatement les voix attendues",
 )
 NOT_RELOADED = Text(
-    en="Half done: {node} is out of corosync.conf, but corosync on {nodes} still runs with the file before",
-    fr="À moitié fait : {node} n'est plus dans corosync.conf, mais corosync sur {nodes} tourne encore avec l'ancien fichier",
+    en="Incomplete: {node} was removed from corosync.conf, but corosync on {nodes} still uses the old config",
+    fr="Incomplet : {node} est retiré de corosync.conf, mais corosync utilise encore l'ancienne configuration "
+    "sur {nodes}",
 )
 DIFFERENT_FILES = Text(
-    en="Half done: some members have a corosync.conf without {node}, others one with it; no node may restart corosync until all "
-    "have the same",
-    fr="À moitié fait : des membres ont un corosync.conf sans {node}, d'autres avec ; aucun nœud ne doit redémarrer corosync avant "
-    "que tous aient le même",
+    en="Incomplete: some members still list {node} in corosync.conf. Do not restart corosync until all copies match",
+    fr="Incomplet : certains membres ont encore {node} dans corosync.conf. Ne redémarrez pas corosync tant que "
+    "les copies diffèrent",
 )
 LOST_QUORUM = Text(
     en="Nothing was changed: the quorum was lost, and {node} is still listed",
     fr="Rien n'a été changé : le quorum a été perdu, et {node} est encore listé",
 )
 LOCKED = Text(
-    en="Nothing was changed: somebody else holds the lock of corosync.conf. It ends with their command, or {seconds} s after it died; "
-    "{node} is still listed",
-    fr="Rien n'a été changé : quelqu'un d'autre tient le verrou de corosync.conf. Il finit avec sa commande, ou {seconds} s après sa "
-    "mort ; {node} est encore listé",
+    en="Nothing was changed: corosync.conf is locked, and {node} is still listed. The lock ends with the other "
+    "command, or after {seconds} s if abandoned",
+    fr="Aucune modification : corosync.conf est verrouillé et {node} y figure encore. Le verrou est levé à la "
+    "fin de l'autre commande, ou après {seconds} s s'il est abandonné",
 )
 READ_ONLY = Text(
     en="Nothing was changed: /etc/pve could not be written, and {node} is still listed",
     fr="Rien n'a été changé : /etc/pve n'acceptait aucune écriture, et {node} est encore listé",
 )
 UNCHANGED = Text(
-    en="Nothing was changed: {node} is still a node of the cluster for every member; the output of the step says why",
-    fr="Rien n'a été changé : {node} est encore un nœud du cluster pour chaque membre ; la sortie de l'étape dit pourquoi",
+    en="Nothing was changed: {node} is still a cluster member. See the step's output",
+    fr="Aucune modification : {node} est toujours membre du cluster. Consultez la sortie de l'étape",
 )
 STOPPED_AT = Text(
-    en="The clean-up stopped at step {number}; this is still left of {node}, and the steps before it are done",
-    fr="Le nettoyage s'est arrêté à l'étape {number} ; il reste ceci de {node}, et les étapes d'avant sont faites",
+    en="Cleanup of {node} stopped at step {number}; earlier steps completed",
+    fr="Le nettoyage de {node} s'est arrêté à l'étape {number} ; les précédentes sont terminées",
 )
 NOTHING_LEFT = Text(
-    en="Step {number} did not end well, but nothing is left of {node}",
-    fr="L'étape {number} a mal fini, mais il ne reste rien de {node}",
+    en="Step {number} failed, but the cleanup of {node} is complete",
+    fr="L'étape {number} a échoué, mais le nettoyage de {node} est terminé",
 )
 MAINTENANCE_ENDED = Text(
     code="remove.maintenance-ended",

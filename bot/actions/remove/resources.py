@@ -9,7 +9,7 @@ from bot.actions.remove.facts import Facts, Removal
 from bot.cluster.ha.config import GROUP, HaRule
 from bot.cluster.pve.replication import ReplicationJob
 from bot.core.action import Finding, PerNode, Severity, blocker
-from bot.core.i18n import Text, pluralize, verbatim
+from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 
 RequiredFact: TypeAlias = tuple[PerNode[Any], Text]
@@ -46,7 +46,7 @@ def _describe_guests(removal: Removal) -> Text | None:
         return verbatim(", ".join(map(str, ids)))
     counts = [listed.on(node) for name, listed in removal.facts.guests.by_node.items() if name in members]
     most = max((count.total + count.templates for count in counts), default=0)
-    return pluralize(most, en=("by the list", "by the list"), fr=("selon la liste", "selon la liste")) if most else None
+    return Text(en="{n} in the resource list", fr="{n} dans la liste des ressources").format(n=most) if most else None
 
 
 def check_ha_services(removal: Removal, text: Text) -> list[Finding]:
@@ -198,18 +198,21 @@ EVACUATE = Text(
     en="Migrate them first: /pve-cluster evacuate {node}", fr="Migrez-les d'abord : /pve-cluster evacuate {node}"
 )
 MOVE_GUESTS = Text(
-    en="If {node} is dead: once no doubt is left about their disks, move their files on another node, "
-    "mv /etc/pve/nodes/{node}/qemu-server/ID.conf /etc/pve/nodes/OTHER/qemu-server/ (containers: lxc)",
-    fr="Si {node} est mort : quand aucun doute ne reste sur leurs disques, déplacez leurs fichiers sur "
-    "un autre nœud, mv /etc/pve/nodes/{node}/qemu-server/ID.conf /etc/pve/nodes/AUTRE/qemu-server/ (conteneurs : lxc)",
+    en="If {node} is dead, check the guests' disks, then move their configs from another node: mv "
+    "/etc/pve/nodes/{node}/qemu-server/ID.conf /etc/pve/nodes/OTHER/qemu-server/ (containers: lxc)",
+    fr="Si {node} est hors service, vérifiez les disques des invités, puis déplacez leurs configurations depuis "
+    "un autre nœud : mv /etc/pve/nodes/{node}/qemu-server/ID.conf /etc/pve/nodes/AUTRE/qemu-server/ "
+    "(conteneurs : lxc)",
 )
 MOVE_SERVICES = Text(
-    en="Let HA recover or move them first: /pve-cluster ha status; `ha remove` would lose their protection and their place in rules",
-    fr="Laissez d'abord la HA les reprendre ou les déplacer : /pve-cluster ha status ; `ha remove` leur ôterait sa protection et leurs règles",
+    en="Let HA recover or migrate them first: /pve-cluster ha status; `ha remove` would drop them from HA and "
+    "its rules",
+    fr="Laissez d'abord la HA les relancer ou les migrer : /pve-cluster ha status ; `ha remove` les retirerait "
+    "de la HA et de ses règles",
 )
 ADD_RULE_NODE = Text(
-    en="Give it another node: {command}; or remove it: {remove}",
-    fr="Donnez-lui un autre nœud : {command} ; ou supprimez-la : {remove}",
+    en="Add a node to the rule: {command}; or remove it: {remove}",
+    fr="Ajoutez un nœud à la règle : {command} ; ou supprimez-la : {remove}",
 )
 AVOID_FEWER = Text(
     en="The rule avoids every other node. Shorten its list: {command}; or remove it: {remove}",
@@ -221,36 +224,36 @@ OBSOLETE_RULE = Text(
     fr="La règle HA {rule} n'évite que {node} : elle est sans effet sans ce nœud",
 )
 DELETE_JOBS = Text(
-    en="On a member: {commands} (with --force, since the node cannot clean up; without it, the jobs stay for ever)",
-    fr="Sur un membre : {commands} (avec --force, car le nœud ne peut pas nettoyer ; sans cela, les tâches restent à jamais)",
+    en="On a member: {commands} (--force is required because the node cannot clean up)",
+    fr="Sur un membre : {commands} (--force est requis, car le nœud ne peut pas faire le nettoyage)",
 )
 TAKE_OUT_OSDS = Text(
-    en="OSDs: out, wait until Ceph is healthy, `pveceph osd destroy`; monitors and the others: `pveceph mon destroy`, mgr, mds; "
-    "last, `ceph osd crush remove` the host",
-    fr="OSD : out, attendre que Ceph soit sain, `pveceph osd destroy` ; moniteurs et autres : `pveceph mon destroy`, mgr, mds ; "
-    "enfin `ceph osd crush remove` l'hôte",
+    en="Mark the OSDs out, wait until Ceph is healthy, then run `pveceph osd destroy` and `pveceph mon destroy` "
+    "(likewise mgr, mds). Finally, `ceph osd crush remove` the host",
+    fr="Passez les OSD en out, attendez que Ceph soit sain, puis lancez `pveceph osd destroy` et `pveceph mon "
+    "destroy` (de même pour mgr, mds). Enfin, retirez l'hôte avec `ceph osd crush remove`",
 )
-FACT_GUESTS = Text(en="which guests are where", fr="quelles machines sont où")
-FACT_SERVICES = Text(en="where HA's services are", fr="où sont les services HA")
-FACT_RULES = Text(en="what HA's rules name", fr="ce que nomment les règles HA")
-FACT_JOBS = Text(en="what is replicated", fr="ce qui est répliqué")
-FACT_DAEMONS = Text(en="where Ceph's daemons are", fr="où sont les démons de Ceph")
-FACT_CONF_CHANGE = Text(en="whether corosync.conf is being changed", fr="si corosync.conf est en train d'être modifié")
-RUN_ON_MEMBER = Text(en="To type on a member: {command}", fr="À taper sur un membre : {command}")
+FACT_GUESTS = Text(en="the guest list", fr="la liste des invités")
+FACT_SERVICES = Text(en="the HA resources", fr="les ressources HA")
+FACT_RULES = Text(en="the HA rules", fr="les règles HA")
+FACT_JOBS = Text(en="the replication jobs", fr="les tâches de réplication")
+FACT_DAEMONS = Text(en="the Ceph daemon list", fr="la liste des démons Ceph")
+FACT_CONF_CHANGE = Text(en="the corosync.conf lock", fr="le verrou de corosync.conf")
+RUN_ON_MEMBER = Text(en="Run on a member: {command}", fr="Lancez sur un membre : {command}")
 IN_RULE = Text(
-    code="remove.referenced-by-rule", en="The HA rule {rule} names {node}", fr="La règle HA {rule} nomme {node}"
+    code="remove.referenced-by-rule", en="HA rule {rule} lists {node}", fr="La règle HA {rule} référence {node}"
 )
 IN_STORAGE = Text(
     code="remove.referenced-by-storage",
-    en="The storage {storage} names {node}",
-    fr="Le stockage {storage} nomme {node}",
+    en="Storage {storage} lists {node}",
+    fr="Le stockage {storage} référence {node}",
 )
 ONLY_IN_STORAGE = Text(
     code="remove.only-node-of-storage",
-    en="The storage {storage} is for {node} alone",
-    fr="Le stockage {storage} est pour {node} seul",
+    en="Storage {storage} is restricted to {node}",
+    fr="Le stockage {storage} est réservé à {node}",
 )
 REMOVE_STORAGE = Text(
-    en="Nobody else can use it; when nothing of it is needed any more: pvesm remove {storage}",
-    fr="Personne d'autre ne peut l'utiliser ; quand plus rien n'en sert : pvesm remove {storage}",
+    en="Once its data is no longer needed: pvesm remove {storage}",
+    fr="Quand ses données ne sont plus utiles : pvesm remove {storage}",
 )

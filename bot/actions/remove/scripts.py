@@ -10,7 +10,9 @@ from bot.cluster.changes import guards
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.pve.guest_config import NODES_DIR, LocalGuests
 from bot.cluster.pve.key_lists import HOSTS, LOGINS
+from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.preconditions import precondition
 from bot.core.step_ticket import NODE_STATE_DIR
 
 _PING = "ping -n -q -c 2 -i 0.3 -W 1"
@@ -70,6 +72,9 @@ awk -v want=0 @OF@ "$file" >"$file.new"
 mv "$file.new" "$file"
 echo "pve-cluster-bot: taken out of $file"
 """
+ARCHIVE_COMMANDS = ('tar -cf "$archive.part" -- "$node"', f'rm -rf -- "{NODES_DIR}/$node"')
+AUTHORIZED_KEYS_COMMANDS = (f"file={LOGINS}", 'mv "$file.new" "$file"')
+KNOWN_HOSTS_COMMANDS = (f"file={HOSTS}", 'mv "$file.new" "$file"')
 
 
 def cluster_guards(removal: Removal) -> tuple[str, ...]:
@@ -78,27 +83,32 @@ def cluster_guards(removal: Removal) -> tuple[str, ...]:
 
 
 def listed_guard(node: NodeName) -> str:
-    return f"{_listed_test(node)} || {_abort(f'{node} is not in corosync.conf')}"
+    return precondition(
+        LISTED.format(node=node), f"{_listed_test(node)} || {_abort(f'{node} is not in corosync.conf')}"
+    )
 
 
 def not_listed_guard(node: NodeName) -> str:
-    return f"! {_listed_test(node)} || {_abort(f'{node} is in corosync.conf')}"
+    return precondition(
+        NOT_LISTED.format(node=node), f"! {_listed_test(node)} || {_abort(f'{node} is in corosync.conf')}"
+    )
 
 
 def no_guests_guard(node: NodeName) -> str:
     """Require that the node owns no guests. If /etc/pve is not mounted, `find` fails and so does the guard."""
     find = " ".join(map(quote, LocalGuests.ARGV))
-    return (
+    return precondition(
+        NO_GUESTS.format(node=node),
         f"files=$({find})\n"
         f"found=$(printf '%s\\n' \"$files\" | grep -E '^/etc/pve/nodes/{node}/(qemu-server|lxc)/' | tr '\\n' ' ')\n"
-        '[ -z "$found" ] || { echo "guests: $found" >&2; exit 1; }'
+        '[ -z "$found" ] || { echo "guests: $found" >&2; exit 1; }',
     )
 
 
 def no_ping_guard(addresses: tuple[str, ...]) -> str:
     """Require that none of the addresses answers a ping. The guard also fails if ping is not installed."""
     lines = (f"! {_PING} {quote(address)} >/dev/null 2>&1 || {_abort(f'{address} answers')}" for address in addresses)
-    return "\n".join((f"command -v ping >/dev/null || {_abort('there is no ping here')}", *lines))
+    return precondition(NO_PING, f"command -v ping >/dev/null || {_abort('there is no ping here')}", *lines)
 
 
 def _listed_test(node: NodeName) -> str:
@@ -140,3 +150,9 @@ def known_hosts_digest(names: Sequence[str]) -> str:
     return (
         f"cat {HOSTS} | awk -v want=1 -v names={quote(' '.join(names))} {_KNOWN_HOSTS_FILTER} | sha256sum | cut -c -64"
     )
+
+
+LISTED = Text(en="{node} is in corosync.conf", fr="{node} est dans corosync.conf")
+NOT_LISTED = Text(en="{node} is not in corosync.conf", fr="{node} n'est pas dans corosync.conf")
+NO_GUESTS = Text(en="{node} has no guests", fr="{node} n'a pas d'invités")
+NO_PING = Text(en="no node declared off answers ping", fr="aucun nœud déclaré éteint ne répond au ping")

@@ -9,8 +9,8 @@ from bot.core.action import Action, Change, Subcommand
 from bot.core.i18n import Text
 
 SUMMARY = Text(
-    en="Separate a node that is stuck or was removed, so that it can join anew; needs approval",
-    fr="Séparer un nœud bloqué ou déjà retiré, pour qu'il puisse rejoindre à nouveau ; demande approbation",
+    en="Make a stuck or removed node standalone again",
+    fr="Rendre autonome un nœud bloqué ou retiré",
 )
 ACTION = Action(
     name="reset",
@@ -35,12 +35,17 @@ ACTION = Action(
         ),
     ),
     help=Text(
-        en="The documented separation (pve-cluster stopped, pmxcfs -l, corosync.conf and authkey removed, pve-cluster started), "
-        "as one script: step by step over SSH it locks you out, for root's keys lie in /etc/pve. It backs up first and says "
-        "where. Refused with guests, shared storage, HA services, or on a healthy member. A reinstallation is cleaner.",
-        fr="La séparation documentée (pve-cluster arrêté, pmxcfs -l, corosync.conf et authkey supprimés, pve-cluster relancé), "
-        "en un seul script : étape par étape en SSH on s'enferme dehors, car les clés de root sont dans /etc/pve. Il sauvegarde "
-        "d'abord et dit où. Refusé avec des machines, du stockage partagé, des services HA, ou sur un membre sain. Une "
+        en="Separates a node without reinstalling it: takes a backup, stops pve-cluster, deletes corosync.conf and "
+        "authkey under `pmxcfs -l`, and restarts pve-cluster. This runs as one script, because root cannot log in "
+        "over SSH while /etc/pve is unmounted.\n"
+        "\n"
+        "Refused on a healthy member, or a node with guests, shared storage or HA resources. Reinstalling is "
+        "cleaner.",
+        fr="Sépare un nœud sans le réinstaller : sauvegarde, arrêt de pve-cluster, suppression de corosync.conf et "
+        "authkey sous `pmxcfs -l`, puis redémarrage de pve-cluster. Un seul script fait tout, car root ne peut "
+        "pas se connecter par SSH quand /etc/pve est démonté.\n"
+        "\n"
+        "Refusé sur un membre sain, ou un nœud ayant des invités, du stockage partagé ou des ressources HA. Une "
         "réinstallation est plus propre.",
     ),
 )

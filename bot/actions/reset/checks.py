@@ -10,7 +10,7 @@ from bot.cluster.host.identity import Identity
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import votes_needed
 from bot.core.action import Finding, PerNode, Severity, blocker
-from bot.core.i18n import Text, pluralize
+from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 
@@ -105,7 +105,7 @@ def _check_membership(node: NodeName, facts: Facts) -> list[Finding]:
     is_reused = any(id_ == facts.node_id(node) for name, id_ in facts.other_views(node).ids.items() if name != node)
     is_member = best is not None and facts.node_id(node) in best.member_ids and not is_reused
     if _is_only_node(node, facts):
-        found = [Finding(Severity.NOTE, LAST_NODE.format(node=node, cluster=facts.identity_of(node).cluster))]
+        found = [Finding(Severity.WARNING, LAST_NODE.format(node=node, cluster=facts.identity_of(node).cluster))]
     elif (view and view.quorate) or (best and best.quorate and is_member):
         found = [blocker(HEALTHY.format(node=node), USE_REMOVE.format(node=node))]
     elif view and len(view.members) > 1:
@@ -115,7 +115,7 @@ def _check_membership(node: NodeName, facts: Facts) -> list[Finding]:
     if best and best.quorate and is_member:
         left = best.total - next(member.votes for member in best.members if member.id == facts.node_id(node))
         if left < votes_needed(best.expected):
-            votes = pluralize(left, en=("vote", "votes"), fr=("voix", "voix"))
+            votes = Text(en="{n} {n:vote|votes}", fr="{n} voix").format(n=left)
             found.append(blocker(LOSES_QUORUM.format(node=node, left=votes, needed=votes_needed(best.expected))))
     return found + _require_fact(node, facts.quorum, FACT_RING)
 
@@ -153,7 +153,7 @@ def _describe_impact(node: NodeName, facts: Facts) -> list[Finding]:
     rest = facts.other_views(node)
     found = [
         Finding(Severity.NOTE, BACKUP),
-        Finding(Severity.NOTE, CLUSTER_DATA_DELETED),
+        Finding(Severity.WARNING, CLUSTER_DATA_DELETED),
         _kept_storages(node, facts),
         Finding(Severity.NOTE, PAUSED.format(node=node)),
     ]
@@ -168,33 +168,35 @@ def _describe_impact(node: NodeName, facts: Facts) -> list[Finding]:
 
 NO_SUCH_NODE = Text(
     code="reset.unknown-node",
-    en="This cluster has no node “{node}”: it has {known}",
-    fr="Ce cluster n'a pas de nœud « {node} » : il a {known}",
+    en="This cluster has no node “{node}”. Nodes: {known}",
+    fr="Ce cluster n'a pas de nœud « {node} ». Nœuds : {known}",
 )
-UNREACHABLE = Text(code="reset.node-unreachable", en="{node} does not answer: {why}", fr="{node} ne répond pas : {why}")
+UNREACHABLE = Text(
+    code="reset.node-unreachable", en="{node} does not respond: {why}", fr="{node} ne répond pas : {why}"
+)
 REPAIR_ACCESS = Text(
-    en="Repair the bot's way to {node} first: all of this runs on it",
-    fr="Réparez d'abord l'accès du bot à {node} : tout se passe sur lui",
+    en="Restore the bot's access to {node} first",
+    fr="Rétablissez d'abord l'accès du bot à {node}",
 )
 ALREADY_STANDALONE = Text(
     code="reset.already-standalone",
-    en="{node} is in no cluster: there is nothing to separate",
-    fr="{node} n'est dans aucun cluster : rien à séparer",
+    en="{node} is already standalone",
+    fr="{node} est déjà autonome",
 )
 HOSTNAME_MISMATCH = Text(
     code="reset.hostname-mismatch",
-    en="The host that answers as {node} is named {host}",
-    fr="L'hôte qui répond comme {node} s'appelle {host}",
+    en="The host configured as {node} is named {host}",
+    fr="L'hôte configuré comme {node} s'appelle {host}",
 )
 CHECK_CONFIG = Text(en="Check the nodes in config.toml", fr="Vérifiez les nœuds dans config.toml")
 PARTLY_SEPARATED = Text(
     code="reset.partly-separated",
-    en="{node} has no /etc/corosync/corosync.conf any more, but does not stand alone either",
-    fr="{node} n'a plus de /etc/corosync/corosync.conf, mais n'est pas autonome non plus",
+    en="{node} is partly separated: it has no /etc/corosync/corosync.conf but is not standalone",
+    fr="{node} est partiellement séparé : il n'a plus /etc/corosync/corosync.conf, sans être autonome",
 )
 MANUAL_FIX = Text(
-    en="Finish by hand what was begun: docs/actions.md, “reset”",
-    fr="Terminez à la main ce qui a été commencé : docs/actions.md, « reset »",
+    en="Finish manually: see `reset` in the bot's manual",
+    fr="Terminez à la main : voir `reset` dans le manuel du bot",
 )
 OTHER_CLUSTER = Text(
     code="reset.cluster-mismatch",
@@ -241,12 +243,12 @@ AWAIT_RECOVERY = Text(
 )
 NO_PMXCFS = Text(
     code="reset.pmxcfs-not-mounted",
-    en="/etc/pve is not mounted on {node}, so nobody knows whether it has guests",
-    fr="/etc/pve n'est pas monté sur {node} : personne ne sait s'il a des machines",
+    en="/etc/pve is not mounted on {node}, so its guests cannot be listed",
+    fr="/etc/pve n'est pas monté sur {node} : impossible de lister ses invités",
 )
 START_PMXCFS = Text(
-    en="On {node}: systemctl start pve-cluster, then ask again",
-    fr="Sur {node} : systemctl start pve-cluster, puis redemandez",
+    en="On {node}: systemctl start pve-cluster, then try again",
+    fr="Sur {node} : systemctl start pve-cluster, puis réessayez",
 )
 SHARED = Text(
     code="reset.shared-storage-mounted",
@@ -254,67 +256,76 @@ SHARED = Text(
     fr="{node} a du stockage partagé monté : {mounts}",
 )
 DETACH = Text(
-    en="Two clusters on one storage destroy each other's disks. Leave {node} out of that storage's nodes, then unmount it there",
-    fr="Deux clusters sur un même stockage détruisent leurs disques. Excluez {node} des nœuds de ce stockage, puis démontez-le",
+    en="Two clusters sharing a storage can destroy each other's disks. Remove {node} from the storage's node "
+    "list, then unmount it there",
+    fr="Deux clusters partageant un stockage peuvent détruire leurs disques. Retirez {node} des nœuds du "
+    "stockage, puis démontez celui-ci sur ce nœud",
 )
 SERVICES = Text(
     code="reset.has-ha-services",
-    en="HA has services on {node}: {services}",
-    fr="La HA a des services sur {node} : {services}",
+    en="{node} has HA resources: {services}",
+    fr="{node} a des ressources HA : {services}",
 )
 MOVE_SERVICES = Text(
-    en="Move them first, /pve-cluster maintenance enter {node} while it is in the ring; removing them from HA would lose their protection",
-    fr="Déplacez-les d'abord, /pve-cluster maintenance enter {node} tant qu'il est dans l'anneau ; les retirer de la HA leur ôterait sa protection",
+    en="Migrate them while the node is a member: /pve-cluster maintenance enter {node}. Removing them from HA "
+    "would leave them unprotected",
+    fr="Migrez-les tant que le nœud est membre : /pve-cluster maintenance enter {node}. Les retirer de la HA les "
+    "laisserait sans protection",
 )
 LAST_NODE = Text(
     code="reset.last-node",
-    en="{node} is all there is of the cluster {cluster}, which ends with this",
-    fr="{node} est tout le cluster {cluster}, qui prend fin avec ceci",
+    en="{node} is the last node: cluster {cluster} will cease to exist",
+    fr="{node} est le dernier nœud : le cluster {cluster} cessera d'exister",
 )
 HEALTHY = Text(
     code="reset.quorate-member",
-    en="{node} is a healthy member of a quorate ring",
-    fr="{node} est un membre sain d'un anneau qui a le quorum",
+    en="{node} is a healthy member of a quorate cluster",
+    fr="{node} est un membre sain d'un cluster qui a le quorum",
 )
 USE_REMOVE = Text(
-    en="To take it out for good: power it off, then run `remove {node}`. "
-    "This is for a node that is stuck or was removed",
-    fr="Pour le retirer : éteignez-le, puis lancez `remove {node}`. Ceci est pour un nœud bloqué ou déjà retiré",
+    en="To remove it permanently, power it off, then run `remove {node}`. Only stuck or removed nodes can be reset",
+    fr="Pour le retirer définitivement, éteignez-le, puis lancez `remove {node}`. Seul un nœud bloqué ou retiré "
+    "peut être réinitialisé",
 )
 IN_RING = Text(
     code="reset.inquorate-member",
-    en="{node} is in a ring with {count} more, without quorum: its vote counts for getting it back",
-    fr="{node} est dans un anneau avec {count} autres, sans quorum : sa voix compte pour le retrouver",
+    en="{node} is in an inquorate partition with {count} other {count:node|nodes}: its vote helps restore quorum",
+    fr="{node} est dans une partition sans quorum avec {count} {count:autre nœud|autres nœuds} : sa voix compte "
+    "pour le rétablir",
 )
 RESTORE = Text(
-    en="Restore the quorum first: /pve-cluster expected", fr="Rétablissez d'abord le quorum : /pve-cluster expected"
+    en="Restore quorum first: /pve-cluster expected", fr="Rétablissez d'abord le quorum : /pve-cluster expected"
 )
 LOSES_QUORUM = Text(
     code="reset.would-lose-quorum",
-    en="Without {node} the rest loses the quorum: {left} would be left of {needed} needed",
-    fr="Sans {node} le reste perd le quorum : il resterait {left} sur les {needed} nécessaires",
+    en="Without {node} the cluster loses quorum: {left} left, {needed} needed",
+    fr="Sans {node}, le cluster perd le quorum : {left} sur {needed} requises",
 )
 READ_FAILED = Text(
-    code="reset.read-failed", en="{node} does not say {what}: {why}", fr="{node} ne dit pas {what} : {why}"
+    code="reset.read-failed",
+    en="Cannot read {what} on {node}: {why}",
+    fr="Impossible de lire {what} sur {node} : {why}",
 )
-FACT_GUESTS = Text(en="which guests it has", fr="quelles machines il a")
-FACT_MOUNTS = Text(en="what is mounted there", fr="ce qui y est monté")
-FACT_SERVICES = Text(en="which HA services are there", fr="quels services HA y sont")
-FACT_RING = Text(en="whether its corosync is in a ring", fr="si son corosync est dans un anneau")
+FACT_GUESTS = Text(en="the guest list", fr="la liste des invités")
+FACT_MOUNTS = Text(en="the mounts", fr="les montages")
+FACT_SERVICES = Text(en="the HA resources", fr="les ressources HA")
+FACT_RING = Text(en="the corosync state", fr="l'état de corosync")
 BACKUP = Text(
     code="reset.backup",
-    en="/etc/pve, /etc/corosync and the database are copied on the node first; the output says where",
-    fr="/etc/pve, /etc/corosync et la base sont d'abord copiés sur le nœud ; la sortie dit où",
+    en="/etc/pve, /etc/corosync and the pmxcfs database are backed up on the node first; the output shows the path",
+    fr="/etc/pve, /etc/corosync et la base pmxcfs sont d'abord sauvegardés sur le nœud ; la sortie indique le chemin",
 )
 CLUSTER_DATA_DELETED = Text(
     code="reset.cluster-data-deleted",
-    en="Its copy of the other nodes' guests and of HA's list goes too: its own HA would take them over",
-    fr="Sa copie des machines des autres nœuds et de la liste de la HA part aussi : sa propre HA les reprendrait",
+    en="The node's copies of other nodes' guest configs and of the HA config are deleted, so that it cannot "
+    "start those guests",
+    fr="Les copies locales des configurations HA et des invités des autres nœuds sont supprimées, pour que ce "
+    "nœud ne les démarre pas",
 )
 STORAGES = Text(
     code="reset.storage-config-kept",
-    en="{node} keeps its storage.cfg: take shared storages out of it before guests are created there",
-    fr="{node} garde son storage.cfg : ôtez-en les stockages partagés avant d'y créer des machines",
+    en="{node} keeps its storage.cfg: remove shared storages before creating guests there",
+    fr="{node} conserve son storage.cfg : retirez les stockages partagés avant d'y créer des invités",
 )
 SHARED_KEPT = Text(
     code="reset.shared-storage-kept",
@@ -336,16 +347,18 @@ PAUSED = Text(
 )
 CLUSTER_UNREACHABLE = Text(
     code="reset.cluster-unreachable",
-    en="No other node says how the rest of the cluster is: {node} may be the last one that has its /etc/pve",
-    fr="Aucun autre nœud ne dit comment va le reste du cluster : {node} est peut-être le dernier à avoir son /etc/pve",
+    en="No other node reported its state: {node} may hold the last copy of the cluster's /etc/pve",
+    fr="Aucun autre nœud n'a indiqué son état : {node} détient peut-être la dernière copie de /etc/pve",
 )
 REST_WITHOUT_QUORUM = Text(
     code="reset.cluster-not-quorate",
-    en="The rest has no quorum, which is needed to remove {node} afterwards",
-    fr="Le reste n'a pas de quorum, qu'il faut pour retirer {node} ensuite",
+    en="The other nodes have no quorum, which is needed to remove {node} afterwards",
+    fr="Les autres nœuds n'ont pas le quorum, nécessaire pour retirer {node} ensuite",
 )
 STILL_LISTED = Text(
     code="reset.still-listed",
-    en="The rest still lists {node} and its vote: afterwards power it off, and /pve-cluster remove {node}",
-    fr="Le reste liste encore {node} et sa voix : ensuite éteignez-le, et /pve-cluster remove {node}",
+    en="The cluster still lists {node} and expects its vote. Afterwards, power it off and run /pve-cluster "
+    "remove {node}",
+    fr="Le cluster référence encore {node} et attend sa voix. Ensuite, éteignez-le et lancez /pve-cluster remove "
+    "{node}",
 )

@@ -7,7 +7,7 @@ from shlex import quote
 
 from bot.actions.reset import stale
 from bot.actions.reset.facts import Args, Facts
-from bot.actions.reset.scripts import BACKUPS, separation_argv
+from bot.actions.reset.scripts import BACKUPS, KEY_COMMANDS, separation_argv
 from bot.cluster.changes import guards
 from bot.cluster.host.identity import CONF
 from bot.cluster.host.mounts import SHARED
@@ -15,6 +15,7 @@ from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
+from bot.core.preconditions import precondition
 
 TIMEOUT_S = 300
 SETTLE_S = 30
@@ -52,7 +53,7 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     title = SEPARATE.format(node=args.node)
     guests, storages = stale.guests(args.node, facts), stale.storages(args.node, facts).values()
     argv = separation_argv(args.node, *_bot_key(args.node, facts), guests=guests, storages=storages)
-    return (Step(args.node, title, argv, _guard(args.node, facts), timeout_s=TIMEOUT_S),)
+    return (Step(args.node, title, argv, _guard(args.node, facts), timeout_s=TIMEOUT_S, key_commands=KEY_COMMANDS),)
 
 
 def _bot_key(node: NodeName, facts: Facts) -> tuple[str, ...]:
@@ -64,21 +65,27 @@ def _bot_key(node: NodeName, facts: Facts) -> tuple[str, ...]:
 def _guard(node: NodeName, facts: Facts) -> str:
     """Require the approved identity and membership, an empty node and a disarmed watchdog."""
     own, view = facts.identity_of(node), facts.view(node)
-    moved = stale.guests(node, facts)
+    moved, detached = stale.guests(node, facts), stale.storages(node, facts)
     return guards.build_guard(
         guards.require_hostname(node),
         *guards.require_conf(own.cluster, own.conf.version if own.conf else 0, CONF),
-        guards.require_output("node id", _NODE_ID % node, "" if own.node_id is None else own.node_id),
+        guards.require_output("node id", _NODE_ID % node, "" if own.node_id is None else own.node_id, SAME_NODE_ID),
         *(guards.require_ring(view) if view else (guards.require_corosync_stopped(),)),
-        _FIND_GUESTS % (node, node),
-        *_ignore(f".*/{id_}[.]conf" for id_ in moved),
-        _NO_GUESTS,
-        _FIND_MOUNTS,
-        *_ignore(target.replace(".", "[.]") for target in stale.storages(node, facts)),
-        _NO_MOUNTS,
+        precondition(
+            NO_OTHER_GUESTS if moved else NO_GUESTS.format(node=node),
+            _FIND_GUESTS % (node, node),
+            *_ignore(f".*/{id_}[.]conf" for id_ in moved),
+            _NO_GUESTS,
+        ),
+        precondition(
+            NO_OTHER_MOUNTS if detached else NO_MOUNTS,
+            _FIND_MOUNTS,
+            *_ignore(target.replace(".", "[.]") for target in detached),
+            _NO_MOUNTS,
+        ),
         # An outdated manager_status proves nothing; a new service would bring its guest's file.
-        *(() if stale.services(node, facts) else (_NO_SERVICES % node,)),
-        _NO_WATCHDOG,
+        *(() if stale.services(node, facts) else (precondition(NO_SERVICES.format(node=node), _NO_SERVICES % node),)),
+        precondition(NO_WATCHDOG, _NO_WATCHDOG),
     )
 
 
@@ -160,51 +167,62 @@ def _removal_commands(node: NodeName) -> tuple[Text, ...]:
 
 
 SUMMARY = Text(
-    en="Separate {node} from the cluster {cluster}: it will stand alone, without guests",
-    fr="Séparer {node} du cluster {cluster} : il sera autonome, sans machines",
+    en="Separate {node} from {cluster} and make it standalone",
+    fr="Séparer {node} de {cluster} et le rendre autonome",
 )
 SEPARATE = Text(
-    en="Back up, then take {node} out of its cluster, in one script that runs by itself",
-    fr="Sauvegarder, puis sortir {node} de son cluster, en un seul script autonome",
+    en="Back up and delete the cluster config on {node}",
+    fr="Sauvegarder puis supprimer la configuration du cluster sur {node}",
 )
 UNDO = Text(
-    en="As long as the others list it, on {node}, with the directory that the output names: systemctl stop pve-cluster; "
-    "cp -a {backup}/etc-corosync/. /etc/corosync/; rm -rf /var/lib/pve-cluster; cp -a {backup}/var-lib-pve-cluster "
-    "/var/lib/pve-cluster; systemctl start pve-cluster corosync. With a QDevice: systemctl enable --now corosync-qdevice",
-    fr="Tant que les autres le listent, sur {node}, avec le dossier que la sortie nomme : systemctl stop pve-cluster ; "
-    "cp -a {backup}/etc-corosync/. /etc/corosync/ ; rm -rf /var/lib/pve-cluster ; cp -a {backup}/var-lib-pve-cluster "
-    "/var/lib/pve-cluster ; systemctl start pve-cluster corosync. Avec un QDevice : systemctl enable --now corosync-qdevice",
+    en="While the cluster lists {node}, run there (backup path in the output): systemctl stop pve-cluster; cp -a "
+    "{backup}/etc-corosync/. /etc/corosync/; rm -rf /var/lib/pve-cluster; cp -a {backup}/var-lib-pve-cluster "
+    "/var/lib/pve-cluster; systemctl start pve-cluster corosync. With a QDevice: systemctl enable --now "
+    "corosync-qdevice",
+    fr="Tant que le cluster référence {node}, lancez-y (chemin dans la sortie) : systemctl stop pve-cluster; cp "
+    "-a {backup}/etc-corosync/. /etc/corosync/; rm -rf /var/lib/pve-cluster; cp -a "
+    "{backup}/var-lib-pve-cluster /var/lib/pve-cluster; systemctl start pve-cluster corosync. Avec un QDevice "
+    ": systemctl enable --now corosync-qdevice",
 )
 NO_ANSWER = Text(
-    en="{node} gives no answer, so whether it stands alone is unknown: {why}",
-    fr="{node} ne répond pas, on ne sait donc pas s'il est autonome : {why}",
+    en="{node} does not respond, so the reset cannot be verified: {why}",
+    fr="{node} ne répond pas, la réinitialisation ne peut pas être vérifiée : {why}",
 )
 NOT_STANDALONE = Text(
-    en="{node} does not stand alone: the output of the step says where it stopped",
-    fr="{node} n'est pas autonome : la sortie de l'étape dit où elle s'est arrêtée",
+    en="{node} is not standalone: see the step's output",
+    fr="{node} n'est pas autonome : consultez la sortie de l'étape",
 )
 STANDALONE = Text(
-    en="{node} stands alone, and {keys} keys may log in there", fr="{node} est autonome, et {keys} clés y donnent accès"
+    en="{node} is standalone, with {keys} authorized SSH {keys:key|keys}",
+    fr="{node} est autonome, avec {keys} {keys:clé SSH autorisée|clés SSH autorisées}",
 )
 STILL_MOUNTED = Text(
-    en="{node} stands alone, but shared storage is still mounted: {mounts}. Unmount it before creating guests there",
-    fr="{node} est autonome, mais du stockage partagé est encore monté : {mounts}. Démontez-le avant d'y créer des machines",
+    en="{node} is standalone, but shared storage is still mounted: {mounts}. Unmount it before creating guests there",
+    fr="{node} est autonome, mais du stockage partagé est encore monté : {mounts}. Démontez-le avant d'y créer "
+    "des invités",
 )
 FEWER_KEYS = Text(
-    en="{node} stands alone, but only {keys} keys may log in there; before, {before}",
-    fr="{node} est autonome, mais seulement {keys} clés y donnent accès ; avant, {before}",
+    en="{node} is standalone, but kept only {keys} of {before} authorized SSH keys",
+    fr="{node} est autonome, mais a perdu des clés SSH autorisées : il en reste {keys} sur {before}",
 )
 LISTED = Text(
     code="reset.removal-pending",
-    en="The others still list {node} and expect its vote",
-    fr="Les autres listent encore {node} et attendent sa voix",
+    en="The cluster still lists {node} and expects its vote",
+    fr="Le cluster référence encore {node} et attend sa voix",
 )
 FIRST_QUORUM = Text(
     code="reset.removal-needs-quorum",
-    en="That needs quorum, which they do not have: /pve-cluster expected",
-    fr="Il y faut le quorum, qu'ils n'ont pas : /pve-cluster expected",
+    en="Restore quorum before removing the node: /pve-cluster expected",
+    fr="Rétablissez le quorum avant de retirer le nœud : /pve-cluster expected",
 )
 POWER_OFF = Text(
-    en="Power {node} off: a node that is up is not taken out of the list",
-    fr="Éteignez {node} : un nœud allumé n'est pas ôté de la liste",
+    en="Power off {node}: a running node cannot be removed",
+    fr="Éteignez {node} : un nœud allumé ne peut pas être retiré",
 )
+SAME_NODE_ID = Text(en="the node ID is unchanged", fr="l'ID du nœud est inchangé")
+NO_GUESTS = Text(en="{node} has no guests", fr="{node} n'a pas d'invités")
+NO_OTHER_GUESTS = Text(en="no guest is new or running", fr="aucun invité n'est nouveau ou en marche")
+NO_MOUNTS = Text(en="no shared storage is mounted", fr="aucun stockage partagé n'est monté")
+NO_OTHER_MOUNTS = Text(en="no other shared storage is mounted", fr="aucun autre stockage partagé n'est monté")
+NO_SERVICES = Text(en="{node} has no HA resources", fr="{node} n'a pas de ressources HA")
+NO_WATCHDOG = Text(en="the HA watchdog is disarmed", fr="le watchdog HA est désarmé")

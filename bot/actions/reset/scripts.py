@@ -144,6 +144,7 @@ else
   say "$node stands alone; $count keys are in their place, but a login with its own key failed; backup in $backup"
 fi
 """.replace("@BACKUPS@", BACKUPS).replace("@PROVED@", LOGIN_VERIFIED)
+KEY_COMMANDS = ("systemctl stop corosync", "pmxcfs -l", "rm -f /etc/pve/corosync.conf")
 
 
 def separation_argv(

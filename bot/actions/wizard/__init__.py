@@ -82,16 +82,16 @@ def _build_command(best: tuple[SharedNetwork, ...]) -> Text:
 
 
 OPENS = Text(
-    en="Slack opens a form that leads to a new cluster. Elsewhere, build does the same",
-    fr="Slack ouvre un formulaire qui mène à un nouveau cluster. Ailleurs, build fait de même",
+    en="The wizard opens a form in Slack. Elsewhere, use `build`",
+    fr="L'assistant ouvre un formulaire dans Slack. Ailleurs, utilisez `build`",
 )
 NO_NETWORK = Text(
-    en="The hosts that answer have no network in common, so no cluster can be made of them",
-    fr="Les hôtes qui répondent n'ont aucun réseau en commun : on ne peut pas en faire un cluster",
+    en="Cannot build a cluster: the reachable hosts have no network in common",
+    fr="Impossible de construire un cluster : les hôtes joignables n'ont aucun réseau commun",
 )
 NO_NODE_ANSWERED = Text(
-    en="No host says which addresses it has, so nobody can say what a cluster could be made of",
-    fr="Aucun hôte ne dit quelles adresses il a : on ne peut pas dire de quoi faire un cluster",
+    en="No host reported its network addresses",
+    fr="Aucun hôte n'a indiqué ses adresses réseau",
 )
 BUILD_COMMAND = Text(en="/pve-cluster build NAME {hosts}", fr="/pve-cluster build NOM {hosts}")
 NETWORK = Text(en="Network", fr="Réseau")
@@ -99,15 +99,18 @@ KIND = Text(en="Used for", fr="Sert à")
 ADDRESSES = Text(en="Addresses", fr="Adresses")
 MANAGEMENT = Text(en="management", fr="la gestion")
 DEDICATED = Text(en="free for corosync", fr="libre pour corosync")
-SUMMARY = Text(en="Lead through a new cluster, step by step", fr="Guider pas à pas vers un nouveau cluster")
+SUMMARY = Text(en="Set up a new cluster step by step", fr="Configurer un nouveau cluster pas à pas")
 ACTION = Action(
     name="wizard",
     summary=SUMMARY,
     verbs=(Subcommand(name="wizard", summary=SUMMARY, args=NoArgs, facts=Facts, report=report),),
     help=Text(
-        en="Opens a form: which hosts, over which networks, what stands in the way and how to mend it, and in the end the `build` line "
-        "that asks for approval. What you chose is kept: typed again, it goes on where you were, also after a failure.",
-        fr="Ouvre un formulaire : quels hôtes, par quels réseaux, ce qui gêne et comment y remédier, et à la fin la ligne `build` "
-        "qui demande l'approbation. Vos choix sont gardés : retapé, il reprend où vous en étiez, aussi après un échec.",
+        en="Opens a form to choose hosts and networks, review the checks and submit a `build` request.\n"
+        "\n"
+        "Your choices are saved. Run it again to resume, even after a failure.",
+        fr="Ouvre un formulaire pour choisir les hôtes et les réseaux, consulter les vérifications et soumettre une "
+        "demande `build`.\n"
+        "\n"
+        "Vos choix sont enregistrés. Relancez la commande pour reprendre, même après un échec.",
     ),
 )

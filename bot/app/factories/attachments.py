@@ -81,6 +81,6 @@ class ExportFileWriter:
 
 
 OTHER_KEY = Text(
-    en="the ledger is signed by another key since: ask again",
-    fr="le registre est signé par une autre clé depuis : redemandez",
+    en="the audit signing key has changed. Request the export again",
+    fr="la clé de signature d'audit a changé. Redemandez l'export",
 )

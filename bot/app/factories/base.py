@@ -89,6 +89,7 @@ def open_clusters(config: Config, connect: Connect | None = None) -> Iterator[Ma
                 _secrets(table),
                 table.default,
                 tuple(external_logins(config, table)),
+                {node.name: node.host for node in table.nodes},
             )
             for name, table in config.clusters.items()
         }

@@ -61,13 +61,13 @@ def health_error(made: Checkpointer | None) -> str | None:
 
 def report_untrusted_database(config: Config, engine: Engine, reason: Text) -> None:
     """Report an untrusted database in the log, the ledger and the audit channel."""
-    log.error("nothing can be changed, only read", why=reason.render("en"))
+    log.error("changes are disabled; the bot is read-only", why=reason.render("en"))
     event = Event(EventType.AUDIT_FOUND_BROKEN, "bot", outcome="doubt", detail={"problem": reason.render("en")})
     notices = CheckpointNotices(now_us, config.slack.language, config.audit.channel or "")
     store.SqlLedger(engine, now_us).record(event, notices.broken(READ_ONLY.format(why=reason)))
 
 
 WAITS = Text(
-    en="No new checkpoint in the {place} of [audit]: {why}",
-    fr="Pas de nouveau point de contrôle ({place} de [audit]) : {why}",
+    en="Cannot publish checkpoints to the [audit] {place}: {why}",
+    fr="Impossible de publier les points de contrôle vers {place} dans [audit] : {why}",
 )

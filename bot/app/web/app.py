@@ -75,7 +75,7 @@ def _slack_route(endpoint: SlackEndpoint) -> Route:
         try:
             return await handler.handle(request)
         except Exception as error:  # noqa: BLE001 - Bolt raises many types for malformed payloads
-            log.warning("signed, but not understood", error=type(error).__name__)
-            return PlainTextResponse("not understood", 400)
+            log.warning("malformed request with a valid signature", error=type(error).__name__)
+            return PlainTextResponse("malformed request", 400)
 
     return Route("/slack/events", events, methods=["POST"])

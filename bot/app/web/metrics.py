@@ -22,46 +22,59 @@ class Metrics:
         self.registry = CollectorRegistry()
         self._count()
         gauge = partial(Gauge, registry=self.registry)
-        self.amiss = gauge("pve_cluster_bot_amiss", "1 while a part does not do its work", ["part"])
-        self.requests = gauge("pve_cluster_bot_requests", "Requests that are not over", ["state"])
-        self.outbox_behind = gauge("pve_cluster_bot_outbox_behind", "Messages that Slack has not taken yet")
-        self.connections = gauge("pve_cluster_bot_database_connections", "Connections to the database", ["use"])
-        self.feed_behind = gauge(
-            "pve_cluster_bot_feed_behind", "Events of the ledger that a feed has not sent yet", ["feed"]
+        self.component_unhealthy = gauge(
+            "pve_cluster_bot_component_unhealthy", "1 while a component is unhealthy", ["component"]
         )
+        self.amiss = gauge("pve_cluster_bot_amiss", "Alias of pve_cluster_bot_component_unhealthy", ["part"])
+        self.requests = gauge("pve_cluster_bot_requests", "Open requests", ["state"])
+        self.outbox_backlog = gauge("pve_cluster_bot_outbox_backlog", "Messages not yet delivered to Slack")
+        self.outbox_behind = gauge("pve_cluster_bot_outbox_behind", "Alias of pve_cluster_bot_outbox_backlog")
+        self.connections = gauge("pve_cluster_bot_database_connections", "Database connections", ["use"])
+        self.feed_backlog = gauge("pve_cluster_bot_feed_backlog", "Audit events not yet sent to a feed", ["feed"])
+        self.feed_behind = gauge("pve_cluster_bot_feed_behind", "Alias of pve_cluster_bot_feed_backlog", ["feed"])
         self.watch_age = gauge(
-            "pve_cluster_bot_watch_age_seconds", "Since a watched cluster was last looked at", ["cluster"]
+            "pve_cluster_bot_watch_age_seconds", "Time since the health watch last polled the cluster", ["cluster"]
         )
-        self.checkpoint_at = gauge("pve_cluster_bot_checkpoint_timestamp_seconds", "When the ledger was last signed")
+        self.checkpoint_at = gauge("pve_cluster_bot_checkpoint_timestamp_seconds", "Time of the last signed checkpoint")
         self.verified_at = gauge(
-            "pve_cluster_bot_verified_timestamp_seconds", "When the whole ledger was last read again, and was whole"
+            "pve_cluster_bot_verified_timestamp_seconds", "Time of the last successful full audit log verification"
         )
-        self.config_taken = gauge("pve_cluster_bot_config_taken", "0 after a configuration that was not taken")
-        self.config_taken.set(1)
+        self.config_reload_success = gauge(
+            "pve_cluster_bot_config_reload_success", "0 if the last config reload failed"
+        )
+        self.config_taken = gauge("pve_cluster_bot_config_taken", "Alias of pve_cluster_bot_config_reload_success")
+        self.record_config_load(succeeded=True)
 
     def _count(self) -> None:
         counter, histogram = partial(Counter, registry=self.registry), partial(Histogram, registry=self.registry)
         self._commands = counter(
-            "pve_cluster_bot_commands", "Commands done, by action and outcome", ["action", "outcome"]
+            "pve_cluster_bot_commands", "Completed commands, by action and outcome", ["action", "outcome"]
         )
-        self._seconds = histogram("pve_cluster_bot_command_seconds", "From Slack's request to the recorded answer")
+        self._seconds = histogram(
+            "pve_cluster_bot_command_seconds", "Time from a Slack request to the recorded response"
+        )
         self._acks = histogram(
             "pve_cluster_bot_ack_seconds",
-            "From Slack's request to its acknowledgement",
+            "Time from a Slack request to its acknowledgement",
             ["recorded"],
             buckets=ACK_BUCKETS_S,
         )
         self._waits = histogram(
             "pve_cluster_bot_approval_seconds",
-            "From a request to the last approval it needed",
+            "Time from a request to its final approval",
             buckets=APPROVAL_BUCKETS_S,
         )
-        self._runs = counter("pve_cluster_bot_runs", "Runs that ended, by outcome", ["outcome"])
+        self._runs = counter("pve_cluster_bot_runs", "Completed runs, by outcome", ["outcome"])
         # Start each series at 0, or Prometheus misses its first increase.
         for outcome in RUN_END_STATES:
             self._runs.labels(outcome)
         for recorded in ("yes", "no"):
             self._acks.labels(recorded)
+
+    def record_config_load(self, *, succeeded: bool) -> None:
+        """Record whether the config file was accepted."""
+        for gauge in (self.config_reload_success, self.config_taken):
+            gauge.set(succeeded)
 
     def record_command(self, event: Event) -> None:
         """Count the event that ends a command."""

@@ -38,7 +38,7 @@ class SignatureGuard:
         if _is_ssl_check(request, body):
             return PlainTextResponse("")  # Slack's SSL check is unsigned and expects 200
         if not self._is_signed(request, body):
-            return PlainTextResponse("not signed by Slack just now", 401)
+            return PlainTextResponse("invalid or expired Slack signature", 401)
         return None
 
     def _is_signed(self, request: Request, body: bytes) -> bool:

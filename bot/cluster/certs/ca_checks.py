@@ -26,20 +26,20 @@ def check_ca_expiry(seen: Iterable[Certificates]) -> Iterator[Finding]:
 
 CA_BROKEN = Text(
     code="cert.signing-ca-invalid",
-    en="The cluster's CA is no certificate, and Proxmox VE leaves it as it is: {why}",
-    fr="La CA du cluster n'est pas un certificat, et Proxmox VE la laisse telle quelle : {why}",
+    en="The cluster CA is not a valid certificate, and Proxmox VE does not repair it: {why}",
+    fr="La CA du cluster n'est pas un certificat valide et Proxmox VE ne la répare pas : {why}",
 )
 CA_EXPIRING = Text(
     code="cert.signing-ca-expiring",
-    en="The cluster's CA ends in {days}: with less than 14 days left Proxmox VE makes no certificate of it",
-    fr="La CA du cluster expire dans {days} : à moins de 14 jours Proxmox VE n'en fait plus de certificat",
+    en="The cluster CA expires in {days}. Proxmox VE signs no certificates in its last 14 days",
+    fr="La CA du cluster expire dans {days}. Proxmox VE ne signe aucun certificat durant ses 14 derniers jours",
 )
 CA_EXPIRED = Text(
     code="cert.signing-ca-expired",
-    en="The cluster's CA expired {days} ago: Proxmox VE makes no certificate of it",
-    fr="La CA du cluster a expiré il y a {days} : Proxmox VE n'en fait plus de certificat",
+    en="The cluster CA expired {days} ago and cannot sign certificates",
+    fr="La CA du cluster a expiré il y a {days} et ne peut plus signer de certificats",
 )
 RENEW_CA = Text(
-    en="A new CA, and with it all certificates: /pve-cluster certs renew-ca",
-    fr="Une nouvelle CA, et avec elle tous les certificats : /pve-cluster certs renew-ca",
+    en="Replace the CA and all node certificates: /pve-cluster certs renew-ca",
+    fr="Remplacez la CA et les certificats des nœuds : /pve-cluster certs renew-ca",
 )

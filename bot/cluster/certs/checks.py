@@ -9,7 +9,7 @@ from bot.cluster.certs.acme import NodeAcme
 from bot.cluster.certs.facts import CA, CUSTOM, NODE, Certificate, Certificates
 from bot.cluster.pve.members import Members
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity
-from bot.core.i18n import Text, pluralize
+from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 # Proxmox VE renews node certificates 14 days before expiry and ACME ones 30 days before, but its daily timer
@@ -126,46 +126,48 @@ def _check_cas(by_node: Mapping[NodeName, Certificates], *, is_one_cluster: bool
 
 
 def format_days(n: int) -> Text:
-    return pluralize(n, en=("day", "days"), fr=("jour", "jours"))
+    return DAY_COUNT.format(n=n)
 
 
 EXPIRED = Text(code="cert.expired", en="{node}: {file} expired {days} ago", fr="{node} : {file} a expiré il y a {days}")
-EXPIRING = Text(code="cert.expiring", en="{node}: {file} ends in {days}", fr="{node} : {file} expire dans {days}")
+EXPIRING = Text(code="cert.expiring", en="{node}: {file} expires in {days}", fr="{node} : {file} expire dans {days}")
 CA_EXPIRED = Text(
     code="cert.ca-expired",
-    en="The cluster's CA ({file}) expired {days} ago",
+    en="The cluster CA ({file}) expired {days} ago",
     fr="La CA du cluster ({file}) a expiré il y a {days}",
 )
 CA_EXPIRING = Text(
     code="cert.ca-expiring",
-    en="The cluster's CA ({file}) ends in {days}",
+    en="The cluster CA ({file}) expires in {days}",
     fr="La CA du cluster ({file}) expire dans {days}",
 )
 CA_BROKEN = Text(
     code="cert.ca-invalid",
-    en="The cluster's CA is no certificate: {why}",
-    fr="La CA du cluster n'est pas un certificat : {why}",
+    en="The cluster CA is not a valid certificate: {why}",
+    fr="La CA du cluster n'est pas un certificat valide : {why}",
 )
 NODE_CERT_FIX = Text(
-    en="/pve-cluster certs renew --node {node}. It is renewed by itself 14 days before the end where pve-daily-update.timer runs",
-    fr="/pve-cluster certs renew --node {node}. Il se renouvelle seul 14 jours avant la fin là où pve-daily-update.timer tourne",
+    en="/pve-cluster certs renew --node {node}. If active, pve-daily-update.timer renews it 14 days before expiry",
+    fr="/pve-cluster certs renew --node {node}. S'il est actif, pve-daily-update.timer le renouvelle 14 jours "
+    "avant l'expiration",
 )
 CUSTOM_FIX = Text(
-    en="Renew it where it came from: pvecm never touches pveproxy-ssl.pem. To have ACME order one: /pve-cluster certs acme domain "
-    "DOMAIN… --node {node}",
-    fr="Renouvelez-le là d'où il vient : pvecm ne touche jamais à pveproxy-ssl.pem. Pour qu'ACME en commande un : /pve-cluster certs "
-    "acme domain DOMAINE… --node {node}",
+    en="Renew it with its issuer: pvecm never touches pveproxy-ssl.pem. To use ACME: /pve-cluster certs acme "
+    "domain DOMAIN… --node {node}",
+    fr="Renouvelez-le auprès de son émetteur : pvecm ne modifie jamais pveproxy-ssl.pem. Pour utiliser ACME : "
+    "/pve-cluster certs acme domain DOMAIN… --node {node}",
 )
 ACME_FIX = Text(
-    en="/pve-cluster certs acme order --node {node} --force. It is renewed by itself 30 days before the end where "
-    "pve-daily-update.timer runs",
-    fr="/pve-cluster certs acme order --node {node} --force. Il se renouvelle seul 30 jours avant la fin là où "
-    "pve-daily-update.timer tourne",
+    en="/pve-cluster certs acme order --node {node} --force. If active, pve-daily-update.timer renews it 30 days "
+    "before expiry",
+    fr="/pve-cluster certs acme order --node {node} --force. S'il est actif, pve-daily-update.timer le "
+    "renouvelle 30 jours avant l'expiration",
 )
 CA_FIX = Text(
-    en="Nothing renews it by itself, and updatecerts keeps one that exists: /pve-cluster certs renew-ca. Every fingerprint changes",
-    fr="Rien ne la renouvelle d'elle-même, et updatecerts garde celle qui existe : /pve-cluster certs renew-ca. Toutes les empreintes "
-    "changent",
+    en="The CA is not renewed automatically or by updatecerts. Run /pve-cluster certs renew-ca. Every "
+    "fingerprint changes",
+    fr="La CA n'est renouvelée ni automatiquement ni par updatecerts. Lancez /pve-cluster certs renew-ca. Toutes "
+    "les empreintes changent",
 )
 FIXES = {CA: CA_FIX, CUSTOM: CUSTOM_FIX, NODE: NODE_CERT_FIX}
 NONE_SERVED = Text(
@@ -178,16 +180,16 @@ NONE_SERVED_FIX = Text(
 )
 UNSIGNED = Text(
     code="cert.not-signed-by-ca",
-    en="{node}: pve-ssl.pem is not signed by the CA that the cluster has now",
+    en="{node}: pve-ssl.pem is not signed by the current cluster CA",
     fr="{node} : pve-ssl.pem n'est pas signé par la CA actuelle du cluster",
 )
 UNSIGNED_FIX = Text(en="/pve-cluster certs renew --node {node}", fr="À faire : /pve-cluster certs renew --node {node}")
 DIFFERENT_CA = Text(
     code="cert.ca-mismatch",
-    en="The nodes do not have the same CA: they do not see the same /etc/pve",
-    fr="Les nœuds n'ont pas la même CA : ils ne voient pas le même /etc/pve",
+    en="The nodes have different CAs: /etc/pve is out of sync",
+    fr="Les nœuds ont des CA différentes : /etc/pve est désynchronisé",
 )
-DIFFERENT_CA_FIX = Text(en="Look at /pve-cluster status first", fr="Regardez d'abord /pve-cluster status")
+DIFFERENT_CA_FIX = Text(en="Check /pve-cluster status first", fr="Consultez d'abord /pve-cluster status")
 CA_MISSING = Text(
     code="cert.ca-missing",
     en="The CA certificate /etc/pve/{file} is missing on {nodes}",
@@ -224,3 +226,4 @@ STANDALONE_CA_FIX = Text(
     fr="Sur {node}, déplacez /etc/pve/pve-root-ca.pem s'il existe, puis lancez : pvecm updatecerts --force ; "
     "systemctl reload-or-restart pveproxy",
 )
+DAY_COUNT = Text(en="{n} {n:day|days}", fr="{n} {n:jour|jours}")

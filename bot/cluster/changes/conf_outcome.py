@@ -138,53 +138,55 @@ def _was_rolled_back(old: str, new: str) -> bool:
 
 YES, NO = Text(en="yes", fr="oui"), Text(en="no", fr="non")
 LOADED_EVERYWHERE = Text(
-    en="{what}: version {version} of corosync.conf is in force on all nodes",
-    fr="{what} : la version {version} de corosync.conf est en vigueur sur tous les nœuds",
+    en="{what}: version {version} of corosync.conf is loaded on all nodes",
+    fr="{what} : la version {version} de corosync.conf est chargée sur tous les nœuds",
 )
 PARTLY_LOADED = Text(
-    en="{what}: version {version} is in the file, but not yet in force on {nodes}",
-    fr="{what} : la version {version} est dans le fichier, mais pas encore en vigueur sur {nodes}",
+    en="{what}: version {version} was saved but is not yet loaded on {nodes}",
+    fr="{what} : la version {version} est enregistrée, mais pas encore chargée sur {nodes}",
 )
 OVERWRITTEN = Text(
-    en="The file, in version {version}, does not say {what}: somebody changed it after this",
-    fr="Le fichier, en version {version}, ne dit pas {what} : quelqu'un l'a changé après ceci",
+    en="corosync.conf version {version} does not include {what}: a later change overwrote it",
+    fr="La version {version} de corosync.conf n'inclut pas {what} : une modification ultérieure l'a écrasé",
 )
 NO_QUORUM_NOW = Text(
-    en="The quorum is lost after {what}; the file has version {version}",
-    fr="Le quorum est perdu après {what} ; le fichier a la version {version}",
+    en="Quorum is lost after {what}; the config version is {version}",
+    fr="Le quorum est perdu après {what} ; la configuration est en version {version}",
 )
 STATE_UNKNOWN = Text(
-    en="No node can say which corosync.conf is in force now",
-    fr="Aucun nœud ne peut dire quel corosync.conf est en vigueur",
+    en="Cannot check which corosync.conf is loaded",
+    fr="Impossible de vérifier quel corosync.conf est chargé",
 )
 UNCHANGED = Text(
-    en="Nothing was changed: the old file is in its place, version {version}",
-    fr="Rien n'a été changé : l'ancien fichier est à sa place, version {version}",
+    en="Nothing was changed: corosync.conf is still at version {version}",
+    fr="Rien n'a été modifié : corosync.conf est toujours en version {version}",
 )
 ROLLED_BACK = Text(
-    en="The change did not hold: the old content is back, as version {version}",
-    fr="Le changement n'a pas tenu : l'ancien contenu est revenu, en version {version}",
+    en="The change failed verification and was rolled back as version {version}",
+    fr="La vérification a échoué : l'ancienne configuration est rétablie en version {version}",
 )
 NOT_APPLIED = Text(
-    en="The file has version {version}, and nothing of this is in it: it was not changed, or the old content is back",
-    fr="Le fichier a la version {version}, et rien de ceci n'y est : il n'a pas été changé, ou l'ancien contenu est revenu",
+    en="corosync.conf version {version} does not include this change: it was never applied or was rolled back",
+    fr="La version {version} de corosync.conf n'inclut pas cette modification : elle n'a pas été appliquée ou a "
+    "été annulée",
 )
 OTHER_FILE = Text(
-    en="Somebody else changed the file, which has version {version} now; nothing of this is in it",
-    fr="Quelqu'un d'autre a changé le fichier, qui a maintenant la version {version} ; rien de ceci n'y est",
+    en="Someone else changed corosync.conf; version {version} does not include this change",
+    fr="Quelqu'un d'autre a modifié corosync.conf ; la version {version} n'inclut pas cette modification",
 )
 UNVERIFIED = Text(
-    en="The new file is in its place as version {version}, and nobody looked whether it holds",
-    fr="Le nouveau fichier est en place en version {version}, et personne n'a regardé s'il tient",
+    en="The new corosync.conf was saved as version {version} but was not verified",
+    fr="Le nouveau corosync.conf est enregistré en version {version}, mais n'a pas été vérifié",
 )
 LAGGING = Text(
     code="conf.edit-not-loaded",
-    en="These do not run the version of the file: {nodes}",
-    fr="Ceux-ci n'utilisent pas la version du fichier : {nodes}",
+    en="The current config version is not loaded on {nodes}",
+    fr="La version actuelle de la configuration n'est pas chargée sur {nodes}",
 )
 LIST_BACKUPS = CodeBlock(
     Text(
-        en="The old file, to look at on the node of the step", fr="L'ancien fichier, à regarder sur le nœud de l'étape"
+        en="List the backups on the node that ran the step",
+        fr="Lister les sauvegardes sur le nœud qui a exécuté l'étape",
     ),
     "ls -l /var/lib/pve-cluster-bot/corosync.conf-* /etc/pve/corosync.conf.bak",
 )

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from bot.cluster.changes.conf_swap import IN_FORCE, VERIFY_FUNCTIONS, WAIT_S
 from bot.cluster.ha.disarm_script import DISARM_FUNCTIONS, FREEZE, KEEP, MAX_HA_WAIT_S
 
+RELOAD_COMMAND = "corosync-cfgtool -R"
 TIMEOUT_S = MAX_HA_WAIT_S + WAIT_S + 60
 
 # Notes on the script, kept here because the request card would show them as commands:
@@ -29,7 +30,7 @@ trap ended EXIT
 trap 'exit 143' TERM
 if [ "$ha" = {FREEZE} ] && ! is_disarmed; then disarmed=yes; disarm; fi
 at="having every node load its file"
-corosync-cfgtool -R
+{RELOAD_COMMAND}
 at="looking whether it holds; the file was loaded"
 if waited "$version"; then say "version $version {IN_FORCE}"; exit 0; fi
 say "after {WAIT_S} s version $version is not in force here, or the ring is another" >&2

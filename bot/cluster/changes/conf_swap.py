@@ -46,6 +46,7 @@ waited() {{
 CONF = "/etc/pve/corosync.conf"
 TWICE, ONCE = "twice", "once"
 BACKUPS = f"{NODE_STATE_DIR}/corosync.conf-"
+SWAP_COMMAND = f'mv {STAGING_PATH} "$conf"'
 TIMEOUT_S = 300  # covers all waits in the script, plus cleanup after SIGTERM
 
 # Notes on the script, kept here because the request card would show them as commands:
@@ -97,7 +98,7 @@ say "copies: $conf.bak and $copy"
 put() {{
   printf %s "$1" >{STAGING_PATH}
   printf %s "$1" | cmp - {STAGING_PATH}
-  mv {STAGING_PATH} "$conf"
+  {SWAP_COMMAND}
 }}
 {VERIFY_FUNCTIONS}again() {{
   [ "$twice" = {TWICE} ] || return 0

@@ -27,7 +27,7 @@ from bot.cluster.changes.conf_refusals import (
     REJECTED,
     UNTESTED,
 )
-from bot.cluster.changes.conf_swap import IN_FORCE, TIMEOUT_S, SwapScript
+from bot.cluster.changes.conf_swap import IN_FORCE, SWAP_COMMAND, TIMEOUT_S, SwapScript
 from bot.cluster.conf.diff import TIMEOUT_KEYS, changed_keys
 from bot.cluster.conf.files import ConfCopies, LocalConf, SharedConf, check_copies
 from bot.cluster.conf.lint.engine import lint
@@ -159,7 +159,15 @@ class ConfUpdate:
             *guards.require_ring(view),
             *more,
         )
-        return Step(self.executor, title, script.argv, guards.build_guard(*lines), timeout_s=TIMEOUT_S, marker=IN_FORCE)
+        return Step(
+            self.executor,
+            title,
+            script.argv,
+            guards.build_guard(*lines),
+            timeout_s=TIMEOUT_S,
+            marker=IN_FORCE,
+            key_commands=(SWAP_COMMAND,),
+        )
 
     @property
     def stale_timer_nodes(self) -> tuple[NodeName, ...]:
@@ -286,27 +294,28 @@ def failed_edit_blockers(facts: ConfUpdateFacts, why: UserError | ConfSyntaxErro
 
 
 LINE = Text(en="line {line}: {why}", fr="ligne {line} : {why}")
-DIFF = Text(code="conf.diff", en="What changes in the file:\n{lines}", fr="Ce qui change dans le fichier :\n{lines}")
+DIFF = Text(code="conf.diff", en="Changes to corosync.conf:\n{lines}", fr="Modifications de corosync.conf :\n{lines}")
 WAIT = Text(
-    en="Wait for it to end; what a killed one left is given up after two minutes",
-    fr="Attendez qu'elle finisse ; ce qu'une commande tuée a laissé est abandonné après deux minutes",
+    en="Wait for that change to finish; a stale lock expires after two minutes",
+    fr="Attendez la fin de cette modification ; un verrou abandonné expire après deux minutes",
 )
 RELOAD = Text(
-    en="Once all are in the ring, have every node load its file: /pve-cluster corosync reload",
-    fr="Quand tous sont dans l'anneau, faites relire son fichier à chacun : /pve-cluster corosync reload",
+    en="Once all nodes are online, reload the config: /pve-cluster corosync reload",
+    fr="Une fois tous les nœuds en ligne, rechargez la configuration : /pve-cluster corosync reload",
 )
 DIAGNOSE = Text(
     en="Find out why the file was not loaded: /pve-cluster diagnose",
     fr="Cherchez pourquoi le fichier n'a pas été chargé : /pve-cluster diagnose",
 )
-UPGRADE = Text(en="Bring all nodes to the same version first", fr="Mettez d'abord tous les nœuds à la même version")
+UPGRADE = Text(en="Upgrade all nodes to the same version first", fr="Mettez d'abord tous les nœuds à la même version")
 
 # A node that was offline during an update joins with the old file and exits at once, which can hang pmxcfs on the
 # others (corosync-pve, changelog of 3.1.10-pve3).
 OFFLINE_NODE_OUTDATED = Text(
     code="conf.offline-node-outdated",
-    en="While {other} is off it keeps version {version} of corosync.conf. Before corosync 3.1.10-pve3 its return can then stop "
-    "/etc/pve on all nodes: bring it back first, or copy the new file to it before its corosync reaches the others",
-    fr="Tant que {other} est éteint, il garde la version {version} de corosync.conf. Avant corosync 3.1.10-pve3, son retour peut "
-    "alors figer /etc/pve partout : ramenez-le d'abord, ou copiez-y le nouveau fichier avant que son corosync joigne les autres",
+    en="{other} is offline and keeps config version {version}. Before corosync 3.1.10-pve3, its return can hang "
+    "/etc/pve on all nodes. Bring it online first, or copy the new corosync.conf to it before it reconnects.",
+    fr="{other} est hors ligne et garde la version {version} de la configuration. Avant corosync 3.1.10-pve3, "
+    "son retour peut bloquer /etc/pve sur tous les nœuds. Remettez-le d'abord en ligne, ou copiez-y le "
+    "nouveau corosync.conf avant sa reconnexion.",
 )

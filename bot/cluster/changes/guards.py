@@ -11,7 +11,9 @@ from shlex import join, quote
 
 from bot.cluster.pve.writable import Writable
 from bot.cluster.quorum.quorumtool import QuorumView
+from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.preconditions import Description, describe, precondition, with_descriptions
 
 _PREAMBLE = """set -eu
 is() { [ "$2" = "$3" ] || { echo "$1: $2; approved: $3" >&2; exit 1; }; }
@@ -22,41 +24,61 @@ _COROSYNC_IS_DOWN = """code=0; corosync-quorumtool -siH >/dev/null 2>&1 || code=
 
 
 def build_guard(*lines: str) -> str:
-    """Combine `lines` into a guard script."""
-    return _PREAMBLE + "".join(f"{line}\n" for line in lines)
+    """Combine `lines` into a guard script. Build each with `precondition`, so that cards can describe it."""
+    descriptions: list[Description] = []
+    for line in lines:
+        descriptions += [item for item in describe(line) if item not in descriptions]
+    return with_descriptions(_PREAMBLE + "".join(f"{line}\n" for line in lines), tuple(descriptions))
 
 
-def require_output(what: str, command: str, value: object) -> str:
-    """Require `command` to print `value`. `what` names the value in the error message."""
-    return f'is {quote(what)} "$({command})" {quote(str(value))}'
+def require_output(
+    what: str, command: str, value: object, words: Text | None = None, general: Text | None = None
+) -> str:
+    """Require `command` to print `value`.
+
+    `what` names the value in the error message. `words` describes the condition and may contain `{value}`.
+    """
+    shell = f'is {quote(what)} "$({command})" {quote(str(value))}'
+    if words is None:
+        return shell
+    return precondition(words.format(value=value) if "{value" in words.en else words, shell, general=general)
 
 
 def require_hostname(node: NodeName) -> str:
     """Require the first label of the host name, which is the node name, to be `node` (INotify.pm, nodename)."""
-    return require_output("host name", "hostname | cut -d. -f1", node)
+    return require_output("host name", "hostname | cut -d. -f1", node, HOSTNAME)
 
 
 def require_conf(cluster: str, version: int, path: str = "/etc/pve/corosync.conf") -> tuple[str, ...]:
     return (
         require_cluster_name(cluster, path),
-        require_output("version of corosync.conf", _last_value_command("config_version", path), version),
+        require_output(
+            "version of corosync.conf",
+            _last_value_command("config_version", path),
+            version,
+            CONFIG_VERSION,
+            CONFIG_VERSIONS,
+        ),
     )
 
 
 def require_cluster_name(name: str, path: str = "/etc/pve/corosync.conf") -> str:
-    return require_output("cluster", _last_value_command("cluster_name", path), name)
+    return require_output("cluster", _last_value_command("cluster_name", path), name, CLUSTER_NAME)
 
 
 def require_nodes(names: Iterable[str]) -> str:
     """Require corosync.conf to list exactly these nodes."""
     return require_output(
-        "nodes of the cluster", f"{_values_command('name')} | LC_ALL=C sort | paste -sd ' ' -", " ".join(sorted(names))
+        "nodes of the cluster",
+        f"{_values_command('name')} | LC_ALL=C sort | paste -sd ' ' -",
+        " ".join(sorted(names)),
+        NODE_LIST,
     )
 
 
 def require_corosync_stopped() -> str:
     # Exit 1: corosync is unreachable; 0 and 2 mean that it responded (quorumtool(8)).
-    return _COROSYNC_IS_DOWN
+    return precondition(COROSYNC_STOPPED, _COROSYNC_IS_DOWN)
 
 
 def require_ring(view: QuorumView) -> tuple[str, ...]:
@@ -66,40 +88,46 @@ def require_ring(view: QuorumView) -> tuple[str, ...]:
 
 def require_membership(view: QuorumView) -> tuple[str, ...]:
     """Require the same members, whatever the vote counts are."""
-    return (_READ_QUORUM, _require_member_ids(view))
+    return (precondition(MEMBERS, _READ_QUORUM), _require_member_ids(view))
 
 
 def _require_member_ids(view: QuorumView) -> str:
-    return require_output("ring", _MEMBERS, " ".join(f"0x{member:08x}" for member in sorted(view.member_ids)))
+    return require_output("ring", _MEMBERS, " ".join(f"0x{member:08x}" for member in sorted(view.member_ids)), MEMBERS)
 
 
 def require_votes(view: QuorumView) -> tuple[str, ...]:
     """Require the same votes and quorum state as in `view`."""
     return (
-        _READ_QUORUM,
-        require_output("quorate", _quorum_field_command("Quorate"), "Yes" if view.quorate else "No"),
-        require_output("votes present", _quorum_field_command("Total votes"), view.total),
-        require_output("votes expected", _quorum_field_command("Expected votes"), view.expected),
+        precondition(VOTES, _READ_QUORUM),
+        require_output("quorate", _quorum_field_command("Quorate"), "Yes" if view.quorate else "No", VOTES),
+        require_output("votes present", _quorum_field_command("Total votes"), view.total, VOTES),
+        require_output("votes expected", _quorum_field_command("Expected votes"), view.expected, VOTES),
     )
 
 
 def require_loaded_version(version: int) -> str:
     """Require corosync to have loaded this config_version."""
-    return require_output("version in force", "corosync-cmapctl -g totem.config_version | sed 's/.*= //'", version)
+    return require_output(
+        "version in force", "corosync-cmapctl -g totem.config_version | sed 's/.*= //'", version, LOADED_VERSION
+    )
 
 
 def require_qdevice_flags(view: QuorumView) -> str:
     """Require each member's QDevice flags to match `view`. Must follow `require_ring`."""
     seen = sorted((member.id, member.cell or "-") for member in view.members)
     return require_output(
-        "QDevice of the members", _QDEVICE_FLAGS, " ".join(f"0x{id_:08x}={cell}" for id_, cell in seen)
+        "QDevice of the members", _QDEVICE_FLAGS, " ".join(f"0x{id_:08x}={cell}" for id_, cell in seen), QDEVICE
     )
 
 
 def require_link_peers(link: int, count: int) -> str:
     """Require `count` peers to be connected on `link`. cfgtool omits peers that no link reaches."""
     return require_output(
-        f"peers connected on link {link}", f"corosync-cfgtool -n | grep -c 'LINK: {link} .* connected '", count
+        f"peers connected on link {link}",
+        f"corosync-cfgtool -n | grep -c 'LINK: {link} .* connected '",
+        count,
+        LINK_PEERS.format(link=link),
+        LINKS,
     )
 
 
@@ -132,3 +160,18 @@ STATUS_FUNCTIONS = f"""say() {{ echo "pve-cluster-bot: $*"; }}
 field() {{ printf '%s\\n' "$said" | sed -n "s/^$1: *//p"; }}
 writes() {{ [ -n "$({join(Writable.ARGV)})" ] && grep -q '"quorate": *1' /etc/pve/.members; }}
 """
+
+HOSTNAME = Text(en="hostname matches", fr="le nom d'hôte correspond")
+CLUSTER_NAME = Text(en="cluster is {value}", fr="le cluster est {value}")
+CONFIG_VERSION = Text(en="config version is {value}", fr="la version de configuration est {value}")
+CONFIG_VERSIONS = Text(en="config versions are as planned", fr="les versions de configuration sont celles prévues")
+LOADED_VERSION = Text(en="corosync has loaded version {value}", fr="corosync a chargé la version {value}")
+NODE_LIST = Text(en="the node list is as planned", fr="la liste des nœuds est celle prévue")
+COROSYNC_STOPPED = Text(en="corosync is stopped", fr="corosync est arrêté")
+MEMBERS = Text(en="members are unchanged", fr="les membres sont inchangés")
+VOTES = Text(en="votes are as planned", fr="les voix sont celles prévues")
+QDEVICE = Text(en="QDevice state is unchanged", fr="l'état du QDevice est inchangé")
+LINK_PEERS = Text(
+    en="link {link} reaches {value} {value:peer|peers}", fr="le lien {link} atteint {value} {value:pair|pairs}"
+)
+LINKS = Text(en="the links reach the expected peers", fr="les liens atteignent les pairs attendus")

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+import re
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from difflib import get_close_matches
 from typing import ClassVar, Self
 
 from bot.cluster.conf.model import DEFAULT_PRIORITY, interface_link, node_addresses
@@ -17,10 +19,12 @@ from bot.cluster.conf.parser import (
     with_value,
     with_version_bumped,
 )
+from bot.cluster.conf.schema import FREE_FORM_KEYS, INTERFACE, NODE, known_keys, sections_of
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, truncate
 
 PRIORITY = "knet_link_priority"
+_SELECTORS: Mapping[tuple[str, ...], str] = {INTERFACE: "N", NODE: "NODE"}  # for sections that repeat
 
 
 class KeyValue(str):
@@ -45,6 +49,63 @@ class KeyValue(str):
     @property
     def value(self) -> str:
         return self.partition("=")[2]
+
+
+def qualify_settings(words: Sequence[str]) -> list[str]:
+    """Rewrite `token=5000`, `Token: 5000` or `token 5000` as `totem.token=5000`.
+
+    Raise `UserError` with the candidates if a key fits several sections. Other mistakes are left to `KeyValue`.
+    """
+    return [_qualify(setting) for setting in _join_assignments(words)]
+
+
+def _join_assignments(words: Sequence[str]) -> Iterator[str]:
+    remaining = list(words)
+    while remaining:
+        for length in (3, 2, 1):
+            found = re.fullmatch(r"([\w.-]+)(?: ?= ?| ?: ?| )(?!:$)([^\s=]+)", " ".join(remaining[:length]))
+            if found and sections_of(_key_name(found[1])):
+                yield f"{found[1]}={found[2]}"
+                del remaining[:length]
+                break
+        else:
+            yield remaining.pop(0)
+
+
+def _key_name(path: str) -> str:
+    return path.rpartition(".")[2].lower().replace("-", "_")
+
+
+def _qualify(setting: str) -> str:
+    path, equals, value = setting.partition("=")
+    key, typed = _key_name(path), path.split(".")[:-1]
+    if not equals:
+        return setting
+    candidates = _paths_of(key)
+    fitting = [full for candidate in candidates if (full := _complete_path(typed, candidate.split(".")[:-1]))]
+    if len(fitting) == 1 and (typed or len(candidates) == 1):
+        return f"{fitting[0]}.{key}={value}"
+    if not candidates:
+        keys = sorted({name for section in FREE_FORM_KEYS for name in known_keys(section) or ()})
+        candidates = [full for near in get_close_matches(key, keys, cutoff=0.75) for full in _paths_of(near)]
+    if typed or not candidates:
+        return setting
+    raise UserError(WHICH_KEY.format(key=truncate(path), candidates=", ".join(candidates)))
+
+
+def _paths_of(key: str) -> list[str]:
+    return [".".join(filter(None, (*section, _SELECTORS.get(section), key))) for section in sections_of(key)]
+
+
+def _complete_path(typed: list[str], section: list[str]) -> str | None:
+    """Return the full path of a section if `typed` is its end, including the link or node that it needs."""
+    selector: list[str] = []
+    if section[-1] in _SELECTORS.values():
+        if len(typed) < 2:
+            return None
+        section, typed, selector = section[:-1], typed[:-1], typed[-1:]
+    is_end = not typed or section[-len(typed) :] == [part.lower() for part in typed]
+    return ".".join([*section, *selector]) if is_end else None
 
 
 def with_changes(root: Section, changes: Sequence[KeyValue]) -> Section:
@@ -182,6 +243,11 @@ def _reparse(root: Section) -> Section:
     return parse(render(root))
 
 
+WHICH_KEY = Text(
+    code="conf.edit-which-key",
+    en="“{key}” does not identify a single setting. Candidates: {candidates}",
+    fr="« {key} » ne désigne pas un paramètre unique. Choix possibles : {candidates}",
+)
 NOT_A_SETTING = Text(
     code="conf.edit-not-a-setting",
     en="“{setting}” is not KEY=VALUE, as in totem.token=5000 or nodelist.node.pve01.ring1_addr=10.0.2.11",
@@ -194,11 +260,11 @@ NO_SECTION = Text(
 )
 NO_VERSION = Text(
     code="conf.edit-version-missing",
-    en="The file has no config_version that could be raised, so nodes would ignore the change",
-    fr="Le fichier n'a pas de config_version à augmenter : les nœuds ignoreraient le changement",
+    en="The file has no config_version to increment, so nodes would ignore the change",
+    fr="Le fichier n'a pas de config_version à incrémenter : les nœuds ignoreraient la modification",
 )
 VERSION_IS_MANAGED = Text(
     code="conf.edit-version-managed",
-    en="config_version is raised by one with each change: leave it out",
-    fr="config_version augmente d'un à chaque changement : ne l'indiquez pas",
+    en="config_version is incremented automatically: leave it out",
+    fr="config_version est incrémenté automatiquement : ne l'indiquez pas",
 )

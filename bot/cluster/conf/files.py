@@ -107,13 +107,15 @@ NODES_DIFFER = Text(
     fr="Les nœuds n'ont pas le même /etc/pve/corosync.conf ({kinds})",
 )
 NODES_DIFFER_FIX = Text(
-    en="Look which nodes form the quorate partition: /pve-cluster status. Restarting a stale node as it is can hurt the others",
-    fr="Regardez quels nœuds forment la partition avec quorum : /pve-cluster status. Redémarrer tel quel un nœud périmé peut nuire aux autres",
+    en="Identify the quorate partition: /pve-cluster status. Restarting a node with an outdated file can disrupt "
+    "the others",
+    fr="Identifiez la partition qui a le quorum : /pve-cluster status. Redémarrer un nœud au fichier périmé peut "
+    "perturber les autres",
 )
 NO_SHARED = Text(
     code="conf.shared-copy-missing",
-    en="{node} has no /etc/pve/corosync.conf but a local one: pmxcfs does not run there",
-    fr="{node} n'a pas de /etc/pve/corosync.conf mais une copie locale : pmxcfs n'y tourne pas",
+    en="{node} has no /etc/pve/corosync.conf, only the local copy: pmxcfs is not running",
+    fr="{node} n'a pas de /etc/pve/corosync.conf, seulement la copie locale : pmxcfs est arrêté",
 )
 START_PMXCFS = Text(en="Start pve-cluster on {node}", fr="Démarrez pve-cluster sur {node}")
 NO_LOCAL = Text(
@@ -122,8 +124,8 @@ NO_LOCAL = Text(
     fr="{node} n'a pas de /etc/corosync/corosync.conf : corosync ne peut pas y démarrer",
 )
 NO_LOCAL_FIX = Text(
-    en="Restart pve-cluster on {node}: it writes the file again",
-    fr="Redémarrez pve-cluster sur {node} : il réécrit le fichier",
+    en="Restart pve-cluster on {node} to recreate the file",
+    fr="Redémarrez pve-cluster sur {node} pour recréer le fichier",
 )
 DIFFERENT_COPIES = Text(
     code="conf.copies-differ",

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from bot.cluster.conf.edit import KeyValue, with_changes
+from bot.cluster.conf.edit import KeyValue, qualify_settings, with_changes
 from bot.cluster.conf.lint.engine import lint
 from bot.cluster.conf.lint.issue import LintIssue
 from bot.cluster.conf.parser import diff, parse, render
@@ -31,7 +31,7 @@ def apply_settings(text: str, settings: Sequence[str]) -> EditResult:
     Raise `ParseError` if `text` is malformed, or `UserError` if an assignment is invalid or its section is missing.
     """
     old = parse(text)
-    new = with_changes(old, [KeyValue(setting) for setting in settings])
+    new = with_changes(old, [KeyValue(setting) for setting in qualify_settings(settings)])
     known = {(issue.rule, issue.what.render("en")) for issue in lint(text)}
     worse = tuple(issue for issue in lint(render(new)) if (issue.rule, issue.what.render("en")) not in known)
     return EditResult(render(new), diff(old, new), worse)

@@ -73,23 +73,22 @@ def _unpack(word: str) -> str:
 
 TOO_LONG = Text(
     code="conf.edit-too-long",
-    en="The file has {length} characters, and a form of Slack's takes {most}: change single lines with "
-    "/pve-cluster corosync set KEY=VALUE…",
-    fr="Le fichier fait {length} caractères, et un formulaire de Slack en prend {most} : changez des lignes avec "
-    "/pve-cluster corosync set CLÉ=VALEUR…",
+    en="The file has {length} characters, but a Slack form allows {most}. Use /pve-cluster corosync set KEY=VALUE…",
+    fr="Le fichier compte {length} caractères, mais un formulaire Slack en accepte {most}. Utilisez /pve-cluster "
+    "corosync set KEY=VALUE…",
 )
 PAYLOAD_TOO_LARGE = Text(
     code="conf.edit-payload-too-large",
-    en="This is more than a command can carry: change single lines with /pve-cluster corosync set KEY=VALUE…",
-    fr="C'est plus qu'une commande ne peut porter : changez des lignes avec /pve-cluster corosync set CLÉ=VALEUR…",
+    en="The file is too large for one command. Use /pve-cluster corosync set KEY=VALUE…",
+    fr="Le fichier est trop volumineux pour une commande. Utilisez /pve-cluster corosync set KEY=VALUE…",
 )
 CONTROL_CHARACTERS = Text(
     code="conf.edit-invalid-characters",
-    en="The file has invisible control characters: leave them out",
-    fr="Le fichier contient des caractères de contrôle invisibles : retirez-les",
+    en="The file has invisible control characters. Remove them",
+    fr="Le fichier contient des caractères de contrôle invisibles. Supprimez-les",
 )
 NOT_PACKED = Text(
     code="conf.edit-payload-invalid",
-    en="`corosync replace` is what the form of `corosync edit` sends; to type: /pve-cluster corosync set KEY=VALUE…",
-    fr="`corosync replace` est ce qu'envoie le formulaire de `corosync edit` ; à taper : /pve-cluster corosync set CLÉ=VALEUR…",
+    en="`corosync replace` is reserved for the `corosync edit` form. Use /pve-cluster corosync set KEY=VALUE…",
+    fr="`corosync replace` est réservé au formulaire de `corosync edit`. Utilisez /pve-cluster corosync set KEY=VALUE…",
 )

@@ -162,7 +162,7 @@ def with_version_bumped(root: Section) -> Section:
     """
     current = root.last("totem", "config_version")
     if current is None or current.int_value is None:
-        raise ValueError("the file has no config_version that could be increased")
+        raise ValueError("the file has no config_version to increment")
     return with_value(root, ("totem", "config_version"), str(current.int_value + 1))
 
 
@@ -239,15 +239,15 @@ def _new_line(section: Section, key: str, value: str) -> Setting:
 
 
 INVALID_LINE = Text(
-    en="“{shown}” opens or closes no section and is no “key: value”",
-    fr="« {shown} » n'ouvre ni ne ferme une section et n'est pas de la forme « clé: valeur »",
+    en="“{shown}” is neither a section delimiter nor “key: value”",
+    fr="« {shown} » n'est ni un délimiteur de section ni « clé: valeur »",
 )
-UNEXPECTED_BRACE = Text(en="a closing brace too many", fr="une accolade fermante de trop")
+UNEXPECTED_BRACE = Text(en="unexpected closing brace", fr="accolade fermante inattendue")
 NOT_CLOSED = Text(
     en="the section “{name}” opened in line {opened} is not closed",
     fr="la section « {name} » ouverte ligne {opened} n'est pas fermée",
 )
 TOO_DEEP = Text(
-    en="sections lie more than {most} deep in one another", fr="des sections imbriquées à plus de {most} niveaux"
+    en="sections are nested more than {most} deep", fr="les sections sont imbriquées sur plus de {most} niveaux"
 )
 NO_NAME = Text(en="a section without a name", fr="une section sans nom")

@@ -39,7 +39,7 @@ FILE = Text(
 LINT = Text(
     en="Check the file with /pve-cluster corosync lint", fr="Vérifiez le fichier avec /pve-cluster corosync lint"
 )
-STATUS = Text(en="See who is a member with /pve-cluster status", fr="Voyez qui est membre avec /pve-cluster status")
+STATUS = Text(en="Check membership with /pve-cluster status", fr="Vérifiez les membres avec /pve-cluster status")
 DIAGNOSE = Text(
     en="If a link is still down, find the cause with /pve-cluster diagnose",
     fr="Si un lien est encore coupé, cherchez la cause avec /pve-cluster diagnose",
@@ -51,15 +51,17 @@ COROSYNC_MESSAGES: tuple[KnownMessage, ...] = (
         Severity.BAD,
         Text(
             code="corosync.log-version-mismatch",
-            en="this node has another config_version than the cluster, and corosync stopped itself",
-            fr="ce nœud a un autre config_version que le cluster, et corosync s'est arrêté",
+            en="corosync exited because its config_version differs from the cluster's",
+            fr="corosync s'est arrêté car son config_version diffère de celui du cluster",
         ),
         FILE,
     ),
     define_message(
         r"parse error in config|parser error",
         Severity.BAD,
-        Text(code="corosync.log-parse-error", en="corosync refused its file", fr="corosync a refusé son fichier"),
+        Text(
+            code="corosync.log-parse-error", en="corosync rejected its config", fr="corosync a rejeté sa configuration"
+        ),
         LINT,
     ),
     define_message(
@@ -75,7 +77,11 @@ COROSYNC_MESSAGES: tuple[KnownMessage, ...] = (
     define_message(
         r"exiting with status",
         Severity.BAD,
-        Text(code="corosync.log-error-exit", en="corosync ended with an error", fr="corosync s'est terminé en erreur"),
+        Text(
+            code="corosync.log-error-exit",
+            en="corosync exited with an error",
+            fr="corosync s'est arrêté sur une erreur",
+        ),
         LINT,
     ),
     define_message(
@@ -83,8 +89,8 @@ COROSYNC_MESSAGES: tuple[KnownMessage, ...] = (
         Severity.WARNING,
         Text(
             code="corosync.log-retransmits",
-            en="messages were lost and sent again: the network loses packets or a node is overloaded",
-            fr="des messages perdus ont été renvoyés : le réseau perd des paquets ou un nœud est surchargé",
+            en="retransmits: packet loss or an overloaded node",
+            fr="retransmissions : perte de paquets ou nœud surchargé",
         ),
         NETWORK,
     ),
@@ -93,8 +99,8 @@ COROSYNC_MESSAGES: tuple[KnownMessage, ...] = (
         Severity.WARNING,
         Text(
             code="corosync.log-token-timeout",
-            en="the token did not come round in time: the network is slow or a node stopped",
-            fr="le token n'est pas revenu à temps : le réseau est lent ou un nœud s'est arrêté",
+            en="token timeout: the network is slow or a node stopped",
+            fr="expiration du token : réseau lent ou nœud arrêté",
         ),
         NETWORK,
     ),
@@ -103,10 +109,10 @@ COROSYNC_MESSAGES: tuple[KnownMessage, ...] = (
         Severity.WARNING,
         Text(
             code="corosync.log-scheduling-pause",
-            en="corosync did not get the processor in time: the node is overloaded or was paused",
-            fr="corosync n'a pas eu le processeur à temps : le nœud est surchargé ou a été suspendu",
+            en="corosync was not scheduled in time: the node is overloaded or was paused",
+            fr="corosync a manqué de temps processeur : nœud surchargé ou suspendu",
         ),
-        Text(en="Look at the load of that node", fr="Regardez la charge de ce nœud"),
+        Text(en="Check the node's load", fr="Vérifiez la charge du nœud"),
     ),
     define_message(
         r"has no active links",
@@ -133,8 +139,8 @@ COROSYNC_MESSAGES: tuple[KnownMessage, ...] = (
         Severity.WARNING,
         Text(
             code="corosync.log-member-lost",
-            en="a node vanished without saying goodbye",
-            fr="un nœud a disparu sans prévenir",
+            en="a node left unexpectedly",
+            fr="un nœud a quitté le cluster inopinément",
         ),
         STATUS,
     ),
@@ -191,8 +197,8 @@ COROSYNC_MESSAGES: tuple[KnownMessage, ...] = (
         Severity.NOTE,
         Text(
             code="corosync.log-membership-changed",
-            en="the set of members changed",
-            fr="l'ensemble des membres a changé",
+            en="membership changed",
+            fr="la liste des membres a changé",
         ),
         STATUS,
     ),
@@ -201,8 +207,8 @@ COROSYNC_MESSAGES: tuple[KnownMessage, ...] = (
         Severity.NOTE,
         Text(
             code="corosync.log-reloaded",
-            en="the file was reloaded on the whole cluster",
-            fr="le fichier a été rechargé sur tout le cluster",
+            en="the config was reloaded cluster-wide",
+            fr="la configuration a été rechargée sur tout le cluster",
         ),
         FILE,
     ),

@@ -72,12 +72,12 @@ PMXCFS_MESSAGES: tuple[KnownMessage, ...] = (
         r"Unable to resolve node name .* to a non-loopback IP address|Unable to get local IP address",
         Severity.BAD,
         Text(
-            en="the node's own name stands for no address but a loopback one, so the file system does not start",
-            fr="le nom du nœud ne désigne qu'une adresse de bouclage, donc le système de fichiers ne démarre pas",
+            en="the host name does not resolve to a non-loopback address, so pmxcfs cannot start",
+            fr="le nom d'hôte ne se résout en aucune adresse hors loopback : pmxcfs ne peut pas démarrer",
         ),
         Text(
-            en="In /etc/hosts there: the node's own address beside its name, and no line with 127.0.1.1",
-            fr="Dans son /etc/hosts : l'adresse du nœud à côté de son nom, et aucune ligne avec 127.0.1.1",
+            en="In /etc/hosts, map the host name to the node's address and remove any 127.0.1.1 line",
+            fr="Dans /etc/hosts, associez le nom d'hôte à l'adresse du nœud et supprimez toute ligne 127.0.1.1",
         ),
     ),
     define_message(
@@ -126,8 +126,8 @@ PMXCFS_MESSAGES: tuple[KnownMessage, ...] = (
             fr="/etc/pve n'a pas pu être monté : un ancien pmxcfs le tient encore",
         ),
         Text(
-            en="There: systemctl stop pve-cluster; umount -l /etc/pve; systemctl start pve-cluster",
-            fr="Là-bas : systemctl stop pve-cluster ; umount -l /etc/pve ; systemctl start pve-cluster",
+            en="On the node: systemctl stop pve-cluster; umount -l /etc/pve; systemctl start pve-cluster",
+            fr="Sur le nœud : systemctl stop pve-cluster; umount -l /etc/pve; systemctl start pve-cluster",
         ),
     ),
 )

@@ -166,38 +166,39 @@ def _node_data(node: NodeName, facts: Facts) -> dict[str, Json]:
 
 
 NO_RESPONSE = Text(
-    en="No node answered: the file could not be read", fr="Aucun nœud n'a répondu : le fichier n'a pas pu être lu"
+    en="No node responded: cannot read corosync.conf", fr="Aucun nœud n'a répondu : impossible de lire corosync.conf"
 )
 NO_FILE = Text(
-    en="No /etc/pve/corosync.conf on any node: they are in no cluster, or pmxcfs does not run",
-    fr="Pas de /etc/pve/corosync.conf, sur aucun nœud : ils ne sont dans aucun cluster, ou pmxcfs ne tourne pas",
+    en="No /etc/pve/corosync.conf on any node: the nodes are standalone, or pmxcfs is not running",
+    fr="Aucun nœud n'a de /etc/pve/corosync.conf : ils sont autonomes ou pmxcfs est arrêté",
 )
 SAME = Text(
     en="corosync.conf version {version}: the same on all {nodes} nodes, and loaded",
     fr="corosync.conf version {version} : identique sur les {nodes} nœuds, et chargé",
 )
 NOT_SAME = Text(
-    en="corosync.conf version {version}: not everywhere the same, loaded or known",
-    fr="corosync.conf version {version} : pas partout identique, chargé ou connu",
+    en="corosync.conf version {version}: different, not loaded or unknown on some nodes",
+    fr="corosync.conf version {version} : différent, non chargé ou inconnu sur certains nœuds",
 )
 STOPPED = Text(
-    code="corosync.no-running-config", en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}"
+    code="corosync.no-running-config", en="corosync is not running on {node}", fr="corosync est arrêté sur {node}"
 )
 STOPPED_FIX = Text(
     en="See why with /pve-cluster corosync log {node}", fr="Voyez pourquoi avec /pve-cluster corosync log {node}"
 )
 NOT_LOADED = Text(
     code="corosync.config-not-loaded",
-    en="{node} runs with version {loaded} while its file says {disk}: the reload failed or was never done",
-    fr="{node} tourne avec la version {loaded} alors que son fichier dit {disk} : le rechargement a échoué ou n'a pas eu lieu",
+    en="{node} runs config version {loaded} but has {disk} on disk: the reload failed or was skipped",
+    fr="{node} utilise la version {loaded}, mais a la {disk} sur disque : le rechargement a échoué ou n'a pas eu lieu",
 )
 DIAGNOSE_FIX = Text(
     en="Find out whether a reload is enough or a restart is needed: /pve-cluster diagnose corosync {node}",
     fr="Vérifiez si un rechargement suffit ou s'il faut redémarrer : /pve-cluster diagnose corosync {node}",
 )
 NOT_LOADED_FIX = Text(
-    en="Have every node load it: /pve-cluster corosync reload; before any restart check the file: /pve-cluster corosync lint",
-    fr="Faites-le charger par chaque nœud : /pve-cluster corosync reload ; avant tout redémarrage, vérifiez le fichier : /pve-cluster corosync lint",
+    en="Reload the config: /pve-cluster corosync reload. Before any restart, run /pve-cluster corosync lint",
+    fr="Rechargez la configuration : /pve-cluster corosync reload. Avant tout redémarrage, lancez /pve-cluster "
+    "corosync lint",
 )
 TIMEOUTS_DIFFER = Text(
     code="corosync.timeouts-differ",
@@ -209,13 +210,13 @@ TIMEOUTS_DIFFER_FIX = Text(
     fr="Redémarrez corosync sur le nœud qui diffère, une fois tous les nœuds membres",
 )
 KEY = Text(en="Setting", fr="Réglage")
-IN_FORCE = Text(en="In force, whatever the file says", fr="En vigueur, quoi que dise le fichier")
+IN_FORCE = Text(en="Runtime values", fr="Valeurs effectives")
 COPIES = Text(en="Copies of the file: version (digest)", fr="Copies du fichier : version (empreinte)")
 NODE = Text(en="Node", fr="Nœud")
 SHARED = verbatim("/etc/pve")
 LOCAL = verbatim("/etc/corosync")
 LOADED = Text(en="Loaded", fr="Chargée")
-NO_ANSWER = Text(en="no answer", fr="pas de réponse")
+NO_ANSWER = Text(en="no response", fr="pas de réponse")
 NOT_RUNNING = Text(en="stopped", fr="arrêté")
 NONE = Text(en="none", fr="aucune")
 FILE = Text(en="/etc/pve/corosync.conf on {nodes}", fr="/etc/pve/corosync.conf sur {nodes}")

@@ -171,19 +171,19 @@ def check_active_lrms(views: ClusterViews, ha: Ha, lrms: Lrms) -> Iterator[Findi
 
 IN_ERROR = Text(
     code="ha.service-error",
-    en="{sid} on {node} is in error: HA gave up, and does nothing with it any more",
-    fr="{sid} sur {node} est en erreur : la HA a renoncé et n'y touche plus",
+    en="{sid} on {node} is in error state: HA has stopped trying to recover it",
+    fr="{sid} sur {node} est en erreur : la HA ne tente plus de le relancer",
 )
 CLEAR_ERROR = Text(
-    en="Why: journalctl -u pve-ha-crm -u pve-ha-lrm on {node}. Once it is mended, there: ha-manager set {sid} --state disabled; "
-    "then ha-manager set {sid} --state started",
-    fr="Pourquoi : journalctl -u pve-ha-crm -u pve-ha-lrm sur {node}. Une fois réparé, là-bas : ha-manager set {sid} --state "
-    "disabled ; puis ha-manager set {sid} --state started",
+    en="Check journalctl -u pve-ha-crm -u pve-ha-lrm on {node}. After fixing the cause, run ha-manager set {sid} "
+    "--state disabled; then ha-manager set {sid} --state started",
+    fr="Consultez journalctl -u pve-ha-crm -u pve-ha-lrm sur {node}. Après correction, lancez ha-manager set "
+    "{sid} --state disabled, puis ha-manager set {sid} --state started",
 )
 LRM_STALE = Text(
     code="ha.lrm-stale",
-    en="HA's part on {node} has written nothing for over a minute, and its watchdog is armed",
-    fr="La HA sur {node} n'a rien écrit depuis plus d'une minute, et son watchdog est armé",
+    en="pve-ha-lrm on {node} has not updated its status for over a minute, and its watchdog is armed",
+    fr="pve-ha-lrm sur {node} n'a pas actualisé son état depuis plus d'une minute et son watchdog est armé",
 )
 CHECK_LRM = Text(
     en="On {node}: systemctl status pve-ha-lrm pve-ha-crm watchdog-mux; compare the clocks: /pve-cluster nodes",
@@ -193,13 +193,13 @@ MASTER_STALE = Text(
     code="ha.master-stale",
     en="HA has no active master: pve-ha-crm on {node} last updated its status {age} ago. No guest is recovered and no HA "
     "command is carried out",
-    fr="La HA n'a pas de maître actif : pve-ha-crm sur {node} n'a pas actualisé son état depuis {age}. Aucune machine n'est "
-    "récupérée et aucune commande HA n'est exécutée",
+    fr="La HA n'a pas de maître actif : pve-ha-crm sur {node} n'a pas actualisé son état depuis {age}. Aucun invité n'est "
+    "récupéré et aucune commande HA n'est exécutée",
 )
 MASTER_MISSING = Text(
     code="ha.master-missing",
     en="HA resources are configured, but no pve-ha-crm has become master yet. No guest is recovered until one does",
-    fr="Des ressources HA sont configurées, mais aucun pve-ha-crm n'est encore maître. D'ici là, aucune machine n'est récupérée",
+    fr="Des ressources HA sont configurées, mais aucun pve-ha-crm n'est encore maître. D'ici là, aucun invité n'est récupéré",
 )
 CHECK_CRM = Text(
     en="On each node, check systemctl status pve-ha-crm watchdog-mux, and start them if they are stopped",
@@ -227,7 +227,7 @@ IN_FENCE = Text(
 AWAIT_FENCING = Text(
     en="Fencing {node} and recovery normally take two to three minutes. Do not start the guests by hand. "
     "Follow it with /pve-cluster ha status",
-    fr="L'isolation de {node} et la récupération prennent normalement deux à trois minutes. Ne démarrez pas les machines à la "
+    fr="L'isolation de {node} et la récupération prennent normalement deux à trois minutes. Ne démarrez pas les invités à la "
     "main. Suivi : /pve-cluster ha status",
 )
 NEEDS_MASTER = Text(
@@ -255,28 +255,30 @@ RECOVERY_BLOCKED = Text(
 )
 WIDEN_RULE = Text(
     en="The guests stay down until {node} is back or you allow another node under Datacenter > HA",
-    fr="Les machines restent arrêtées jusqu'au retour de {node}, sauf si vous autorisez un autre nœud dans Centre de données > HA",
+    fr="Les invités restent arrêtés jusqu'au retour de {node}, sauf si vous autorisez un autre nœud dans Centre de données > HA",
 )
 STANDBY_STALE = Text(
     code="ha.standby-lrm-stale",
     en="pve-ha-lrm on {node} last updated its status {age} ago. HA cannot start guests on that node",
-    fr="pve-ha-lrm sur {node} n'a pas actualisé son état depuis {age}. La HA ne peut pas démarrer de machine sur ce nœud",
+    fr="pve-ha-lrm sur {node} n'a pas actualisé son état depuis {age}. La HA ne peut pas démarrer d'invité sur ce nœud",
 )
 
 START_COROSYNC = Text(
-    en="Start it on one: /pve-cluster corosync start --node {node}",
-    fr="Démarrez-le sur l'un d'eux : /pve-cluster corosync start --node {node}",
+    en="Start corosync: /pve-cluster corosync start --node {node}",
+    fr="Démarrez corosync : /pve-cluster corosync start --node {node}",
 )
 RESTORE_QUORUM = Text(
-    en="Bring nodes that are away back first; the arithmetic: /pve-cluster expected",
-    fr="Ramenez d'abord les nœuds absents ; le calcul : /pve-cluster expected",
+    en="Bring offline nodes back first. For vote counts, see /pve-cluster expected",
+    fr="Remettez d'abord les nœuds en ligne. Décompte des voix : /pve-cluster expected",
 )
 READ_ONLY_FIX = Text(
-    en="See why: /pve-cluster status; right after a start that lasts about 10 s",
-    fr="Voir pourquoi : /pve-cluster status ; juste après un démarrage cela dure environ 10 s",
+    en="This is normal for about 10 s after startup. If it persists, check /pve-cluster status",
+    fr="C'est normal environ 10 s après le démarrage. Si cela persiste, consultez /pve-cluster status",
 )
-RETRY_LATER = Text(en="Ask again once one answers", fr="Redemandez quand l'un d'eux répondra")
-STATE_LABEL = Text(en="what HA's manager does", fr="ce que fait le gestionnaire de la HA")
-SERVICES_LABEL = Text(en="what HA is to keep running", fr="ce que la HA doit faire tourner")
-GUESTS_LABEL = Text(en="which guests there are", fr="quelles machines il y a")
-PACKAGE_LABEL = Text(en="which pve-ha-manager it has", fr="quel pve-ha-manager il a")
+RETRY_LATER = Text(en="Try again when a node responds", fr="Réessayez quand un nœud répondra")
+STATE_LABEL = Text(en="the HA status", fr="l'état de la HA")
+SERVICES_LABEL = Text(en="the HA resources", fr="les ressources HA")
+GUESTS_LABEL = Text(en="the guest list", fr="la liste des invités")
+PACKAGE_LABEL = Text(en="the pve-ha-manager version", fr="la version de pve-ha-manager")
+MASTER_CURRENT = Text(en="the HA master is not stale", fr="l'état du maître HA est à jour")
+HA_NOT_DISARMED = Text(en="HA is not disarmed", fr="la HA n'est pas désarmée")

@@ -46,7 +46,7 @@ class HaLog:
         if output.exit == 1 and not output.stdout and not output.stderr:
             return cls(())
         if output.exit != 0 or output.truncated:
-            raise ParseError(output.stderr.strip() or f"exit code {output.exit}, the log is not whole")
+            raise ParseError(output.stderr.strip() or f"exit code {output.exit}, incomplete log")
         # With --grep and --lines, journalctl prints the newest first (journalctl(1)).
         return cls(tuple(sorted(_parse_changes(parse_journal(output.stdout)), key=lambda turn: turn.at_us)))
 

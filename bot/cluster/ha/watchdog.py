@@ -77,33 +77,33 @@ def check_left_disarmed(before: PerNode[Ha] | None, after: PerNode[Ha]) -> Itera
 
 HA_UNKNOWN = Text(
     code="ha.fencing-unknown",
-    en="No node says whether HA is armed: if it is, nodes without quorum reset themselves",
-    fr="Aucun nœud ne dit si la HA est armée : si oui, des nœuds sans quorum se réinitialisent",
+    en="The HA status is unknown. If HA is armed, nodes that lose quorum self-fence (reset)",
+    fr="L'état de la HA est inconnu. Si elle est armée, les nœuds sans quorum redémarrent de force",
 )
 MAY_BE_ARMED = Text(
-    en="Nobody says whether HA is armed, so it is not disarmed meanwhile. Why is that acceptable now?",
-    fr="Personne ne dit si la HA est armée, donc elle n'est pas désarmée entre-temps. Pourquoi est-ce acceptable ?",
+    en="The HA status is unknown, so HA will not be disarmed for this change. Why is that acceptable now?",
+    fr="L'état de la HA est inconnu : elle ne sera pas désarmée pour ce changement. Pourquoi est-ce acceptable ?",
 )
 WILL_DISARM = Text(
     code="ha.will-disarm",
-    en="HA is armed ({nodes}): it is disarmed before the file changes, and armed again afterwards, however that ends",
-    fr="La HA est armée ({nodes}) : elle est désarmée avant le changement, puis réarmée, quelle qu'en soit la fin",
+    en="HA is armed ({nodes}). It is disarmed for the change and rearmed afterwards, even on failure",
+    fr="La HA est armée ({nodes}). Elle sera désarmée pour le changement puis réarmée, même en cas d'échec",
 )
 STAYS_ARMED = Text(
-    en="HA stays armed on {nodes} while this runs: not every node has a pve-ha-manager that can be disarmed (5.1.3), or somebody "
-    "is about to disarm it. Why is that acceptable now?",
-    fr="La HA reste armée sur {nodes} pendant l'opération : tous les nœuds n'ont pas un pve-ha-manager qui se désarme (5.1.3), ou "
-    "quelqu'un est en train de la désarmer. Pourquoi est-ce acceptable ?",
+    en="HA stays armed on {nodes}: some nodes lack pve-ha-manager 5.1.3, or disarming is already in progress. "
+    "Why is that acceptable now?",
+    fr="La HA reste armée sur {nodes} : des nœuds n'ont pas pve-ha-manager 5.1.3, ou un désarmement est déjà en "
+    "cours. Pourquoi est-ce acceptable ?",
 )
 ARMED = Text(
     code="ha.stays-armed",
-    en="HA is armed: if this goes wrong, {nodes} reset themselves {seconds} s after the quorum is lost",
-    fr="La HA est armée : si cela tourne mal, {nodes} se réinitialisent {seconds} s après la perte du quorum",
+    en="HA is armed: if quorum is lost, {nodes} will self-fence (reset) after {seconds} s",
+    fr="La HA est armée : si le quorum est perdu, le watchdog redémarre {nodes} après {seconds} s",
 )
 DISARMED = Text(code="ha.left-disarmed", en="HA is {state} now", fr="La HA est maintenant {state}")
 ARM = Text(
-    en="If that stays so and nobody wants it: /pve-cluster ha arm",
-    fr="Si cela reste ainsi sans que personne le veuille : /pve-cluster ha arm",
+    en="If this persists and is not intended: /pve-cluster ha arm",
+    fr="Si cela persiste sans être voulu : /pve-cluster ha arm",
 )
 CANNOT_DISARM = Text(
     code="ha.cannot-disarm",

@@ -12,7 +12,7 @@ from bot.cluster.links.failover_log import mark_link_tests
 from bot.cluster.parsing.journal import LogLine
 from bot.cluster.parsing.results import no_answer_finding, worst_severity
 from bot.core.action import CodeBlock, Finding, Json, PerNode, Report, Severity, Table
-from bot.core.i18n import Text, UserError, pluralize, verbatim
+from bot.core.i18n import Text, UserError, verbatim
 from bot.core.names import NodeName
 from bot.core.timeparse import format_timestamp
 
@@ -80,7 +80,7 @@ def check_logs(by_node: Mapping[NodeName, CorosyncLog]) -> Iterator[Finding]:
         for index, at_us in _message_times(log).items():
             each = COROSYNC_MESSAGES[index]
             if each.level is not Severity.NOTE:
-                times = pluralize(len(at_us), en=("time", "times"), fr=("fois", "fois"))
+                times = Text(en="{n} {n:time|times}", fr="{n} fois").format(n=len(at_us))
                 text = OCCURRENCES.format(
                     node=node, times=times, last=format_timestamp(max(at_us)), meaning=each.meaning
                 )
@@ -102,8 +102,8 @@ def _headline(by_node: Mapping[NodeName, CorosyncLog]) -> Text:
         for index, at_us in _message_times(log).items()
         if COROSYNC_MESSAGES[index].level is not Severity.NOTE and _is_recent(log, at_us)
     }
-    messages = pluralize(
-        len(kinds), en=("kind of message", "kinds of messages"), fr=("sorte de message", "sortes de messages")
+    messages = Text(en="{n} {n:message type|message types}", fr="{n} {n:type de message|types de messages}").format(
+        n=len(kinds)
     )
     return TROUBLE.format(kinds=messages) if kinds else QUIET
 
@@ -119,8 +119,8 @@ def _table(by_node: Mapping[NodeName, CorosyncLog]) -> tuple[Table, ...]:
 
 def _log_excerpt(node: NodeName, log: CorosyncLog, lines: int) -> CodeBlock:
     shown = "\n".join(f"{format_timestamp(line.at_us)} {line.text}" for line in log.lines[-lines:])
-    count = pluralize(
-        min(lines, len(log.lines)), en=("last line", "last lines"), fr=("dernière ligne", "dernières lignes")
+    count = Text(en="{n} {n:last line|last lines}", fr="{n} {n:dernière ligne|dernières lignes}").format(
+        n=min(lines, len(log.lines))
     )
     return CodeBlock(LAST.format(node=node, lines=count), shown or EMPTY)
 
@@ -132,15 +132,16 @@ def _line_to_json(line: LogLine, log: CorosyncLog) -> Json:
 
 NOT_A_COUNT = Text(en="--lines takes a number from 1 to {most}", fr="--lines prend un nombre de 1 à {most}")
 NO_RESPONSE = Text(
-    en="No node answered: no log could be read", fr="Aucun nœud n'a répondu : aucun journal n'a pu être lu"
+    en="No node responded: cannot read the corosync log",
+    fr="Aucun nœud n'a répondu : impossible de lire le journal de corosync",
 )
 QUIET = Text(
-    en="No trouble in what could be read of corosync's log over the last 7 days",
-    fr="Aucune anomalie dans ce qui a pu être lu du journal de corosync sur les 7 derniers jours",
+    en="No problems in the available corosync logs of the last 7 days",
+    fr="Aucun problème dans les journaux corosync disponibles des 7 derniers jours",
 )
 TROUBLE = Text(
-    en="corosync's log shows trouble: {kinds} to look at",
-    fr="Le journal de corosync montre des anomalies : {kinds} à regarder",
+    en="The corosync log shows problems: {kinds} to review",
+    fr="Le journal de corosync signale des problèmes : {kinds} à examiner",
 )
 OCCURRENCES = Text(
     en="{node}, {times}, last {last}: {meaning}", fr="{node}, {times}, la dernière le {last} : {meaning}"

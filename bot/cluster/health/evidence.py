@@ -114,8 +114,8 @@ def _mentioned_names(text: Text) -> set[str]:
 WITH_EVIDENCE = Text(en="{what}\nSeen: {seen}", fr="{what}\nVu : {seen}")
 WITH_EVIDENCE_LIST = Text(en="{what}\nSeen:\n• {seen}", fr="{what}\nVu :\n• {seen}")
 BY_SYSTEMD = Text(
-    en="{node}: systemd says of {unit} {load}, {active} (result {result}, last exit {status})",
-    fr="{node} : systemd dit de {unit} {load}, {active} (résultat {result}, dernière sortie {status})",
+    en="{node}: {unit} is {load}, {active} (result {result}, last exit {status})",
+    fr="{node} : {unit} est {load}, {active} (résultat {result}, dernier code de sortie {status})",
 )
 LINE = Text(en="{node}, {at}: “{line}”", fr="{node}, {at} : « {line} »")
 EXPLAINED = Text(en="{quote}: {meaning}", fr="{quote} : {meaning}")

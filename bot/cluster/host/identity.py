@@ -33,7 +33,7 @@ class Identity:
         if before or not files.get(_HOST, "").strip():
             raise ParseError(f"line 1: {output.stdout[:80]!r}")
         if output.truncated:
-            raise ParseError("the answer was cut off")
+            raise ParseError("truncated output")
         if CONF not in files and "No such file or directory" not in output.stderr:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
         host = files[_HOST].strip().partition(".")[0]

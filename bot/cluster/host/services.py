@@ -68,7 +68,7 @@ class Services:
             raise ParseError(f"exit {output.exit}: {(output.stderr or output.stdout).strip()[:200]!r}")
         found = dict(_parse_units(output.stdout))
         if found.keys() != {COROSYNC, PMXCFS}:
-            raise ParseError(f"not the two units: {', '.join(found) or 'none'}")
+            raise ParseError(f"expected two units, found: {', '.join(found) or 'none'}")
         return cls(found)
 
 

@@ -92,16 +92,16 @@ class LinkNumber(int):
 
 
 NO_ADDRESS = Text(
-    en="“{word}” is not an IP address. A link takes an address, as in 10.0.1.11 or 10.0.1.11,priority=20: a host name may "
-    "come to mean another one later",
-    fr="« {word} » n'est pas une adresse IP. Un lien prend une adresse, comme 10.0.1.11 ou 10.0.1.11,priority=20 : un nom "
-    "d'hôte peut en désigner une autre plus tard",
+    en="“{word}” is not an IP address. Example: 10.0.1.11 or 10.0.1.11,priority=20. Host names are not accepted "
+    "because their address can change",
+    fr="« {word} » n'est pas une adresse IP. Exemple : 10.0.1.11 ou 10.0.1.11,priority=20. Les noms d'hôte sont "
+    "refusés, car leur adresse peut changer",
 )
 NO_PRIORITY = Text(
-    en="“{word}” is not the priority of a link: priority=0 to priority=255, and the higher one carries the traffic",
-    fr="« {word} » n'est pas la priorité d'un lien : priority=0 à priority=255, et la plus haute porte le trafic",
+    en="“{word}” is not a link priority. Use priority=0 to priority=255; the highest carries the traffic",
+    fr="« {word} » n'est pas une priorité de lien. Utilisez priority=0 à priority=255 ; la plus haute porte le trafic",
 )
 
 NOT_A_LINK = Text(
-    en="“{word}” is not the number of a link: 0 to 7", fr="« {word} » n'est pas le numéro d'un lien : de 0 à 7"
+    en="“{word}” is not a link number: use 0 to 7", fr="« {word} » n'est pas un numéro de lien : utilisez 0 à 7"
 )

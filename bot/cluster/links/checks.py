@@ -19,7 +19,7 @@ from bot.cluster.links.state import (
 )
 from bot.cluster.parsing.results import no_answer_finding
 from bot.core.action import Finding, Severity
-from bot.core.i18n import Text, pluralize
+from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 # Clusters up to this size get one finding per pair. The limit counts nodes rather than failed pairs, so that the health
@@ -131,7 +131,7 @@ def _check_pair(pair: LinkPair, usual_mtu: int) -> Iterator[QualityIssue]:
     yield from _check_mtu(pair, usual_mtu)
     failures = pair.downs - pair.orderly_downs
     if failures > (0 if pair.connected else 1):
-        times = pluralize(failures, en=("time", "times"), fr=("fois", "fois"))
+        times = Text(en="{n} {n:time|times}", fr="{n} fois").format(n=failures)
         yield QualityIssue(
             pair, failures, Finding(Severity.WARNING, _format_pair(pair, FLAPS).format(times=times), FLAPS_FIX)
         )
@@ -277,22 +277,24 @@ PARTITIONED_CUT = Text(
     fr="Le lien {link} est coupé entre {nodes} et {others}, et aucun autre ne les relie tous",
 )
 PARTITIONED_FIX = Text(
-    en="Check what is between the two on that network: the line between their switches, a router, a firewall (UDP 5405 + link number)",
-    fr="Vérifiez ce qui sépare les deux sur ce réseau : la liaison entre leurs commutateurs, un routeur, un pare-feu (UDP 5405 + numéro du lien)",
+    en="Check the switch uplinks, routers and firewalls between the two groups (UDP 5405 + link number)",
+    fr="Vérifiez les liaisons entre switchs, les routeurs et les pare-feu entre les deux groupes (UDP 5405 + "
+    "numéro du lien)",
 )
 
 MORE_AFFECTED = Text(
-    en="{worst}. {more} more {more:connection|connections} of this link {more:is|are} like that, none worse",
-    fr="{worst}. {more} {more:autre connexion|autres connexions} de ce lien {more:est|sont} dans ce cas, aucune pire",
+    en="{worst}. {more} more {more:connection|connections} on this link {more:is|are} affected, none worse",
+    fr="{worst}. {more} {more:autre connexion touchée|autres connexions touchées} sur ce lien, sans être "
+    "{more:pire|pires}",
 )
 SLOW = Text(
     code="link.high-latency",
-    en="Link {link} between {a} and {b} takes {ms} ms on average: 5 is the limit for a steady cluster",
-    fr="Le lien {link} entre {a} et {b} met {ms} ms en moyenne : 5 est la limite d'un cluster stable",
+    en="Link {link} between {a} and {b} has {ms} ms average latency: a stable cluster needs 5 ms or less",
+    fr="Le lien {link} entre {a} et {b} a une latence moyenne de {ms} ms : un cluster stable exige 5 ms au plus",
 )
 SLOW_FIX = Text(
-    en="Give corosync a network of its own, without storage or migration traffic",
-    fr="Donnez à corosync un réseau à lui, sans trafic de stockage ni de migration",
+    en="Give corosync a dedicated network, without storage or migration traffic",
+    fr="Dédiez un réseau à corosync, sans trafic de stockage ni de migration",
 )
 SMALL_MTU = Text(
     code="link.mtu-low",
@@ -345,8 +347,8 @@ DOWN_FIX = Text(
 )
 NODE_UNREACHABLE = Text(
     code="link.node-unreachable",
-    en="No link reaches {node}, and it does not answer: {why}",
-    fr="Aucun lien n'atteint {node}, et il ne répond pas : {why}",
+    en="No link reaches {node}, and it does not respond: {why}",
+    fr="Aucun lien n'atteint {node}, qui ne répond pas : {why}",
 )
 ISOLATED = Text(
     code="link.node-isolated",
@@ -354,8 +356,8 @@ ISOLATED = Text(
     fr="Aucun lien ne relie {node} à un autre nœud",
 )
 LOST_FIX = Text(
-    en="See whether {node} is on; if it is, check its cables, the switch and the firewall (UDP 5405 + link number)",
-    fr="Voyez si {node} est allumé ; s'il l'est, vérifiez ses câbles, le commutateur et le pare-feu (UDP 5405 + numéro du lien)",
+    en="Check that {node} is powered on, then its cables, the switch and the firewall (UDP 5405 + link number)",
+    fr="Vérifiez que {node} est allumé, puis ses câbles, le switch et le pare-feu (UDP 5405 + numéro du lien)",
 )
 ONE_SIDED = Text(
     code="link.one-way",
@@ -363,11 +365,11 @@ ONE_SIDED = Text(
     fr="Le lien {link} entre {a} et {b} n'est établi que d'un côté",
 )
 ONE_SIDED_FIX = Text(
-    en="Check the firewall in both directions; look again in a few seconds, it may be changing",
-    fr="Vérifiez le pare-feu dans les deux sens ; regardez de nouveau dans quelques secondes, cela change peut-être",
+    en="Try again in a few seconds. If it persists, check the firewall in both directions",
+    fr="Réessayez dans quelques secondes. Si cela persiste, vérifiez le pare-feu dans les deux sens",
 )
 STOPPED = Text(
-    code="link.corosync-stopped", en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}"
+    code="link.corosync-stopped", en="corosync is not running on {node}", fr="corosync est arrêté sur {node}"
 )
 STOPPED_FIX = Text(
     en="See why with /pve-cluster corosync log {node}", fr="Voyez pourquoi avec /pve-cluster corosync log {node}"
@@ -382,8 +384,8 @@ DISAGREE_FIX = Text(
 )
 ONE_LINK = Text(
     code="link.no-redundancy",
-    en="There is one link only: if its network fails, quorum is lost, and with HA the nodes reset",
-    fr="Il n'y a qu'un lien : si son réseau tombe, le quorum est perdu, et avec HA les nœuds redémarrent",
+    en="Only one link is configured: if it fails, quorum is lost and HA nodes are fenced",
+    fr="Un seul lien est configuré : sa panne entraîne la perte du quorum et le fencing des nœuds HA",
 )
 ONE_LINK_FIX = Text(en="Plan a second link on another network", fr="Prévoyez un second lien sur un autre réseau")
 NO_STATISTICS = Text(

@@ -11,7 +11,7 @@ from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import Json, Votes
 from bot.core.attachments import Attachment, picture_attachment
-from bot.core.i18n import Language, Text, per_language, pluralize
+from bot.core.i18n import Language, Text, per_language
 from bot.core.names import NodeName
 from bot.core.plan import Plan
 
@@ -59,7 +59,7 @@ class ClusterDiagram:
 
     def _node(self, node: NodeName, language: Language) -> Json:
         state, description = self._state(node)
-        votes = pluralize(self._votes(node), en=("vote", "votes"), fr=("voix", "voix"))
+        votes = Text(en="{n} {n:vote|votes}", fr="{n} voix").format(n=self._votes(node))
         links: list[Json] = [self._link_state(node, number) for number in self._links]
         return {
             "name": node,
@@ -158,7 +158,7 @@ def _segments(votes: int, *, is_cast: bool) -> list[Json]:
 
 
 def _describe_votes(votes: Votes) -> Text:
-    failures = pluralize(votes.survives, en=("failure", "failures"), fr=("panne", "pannes"))
+    failures = Text(en="{n} {n:failure|failures}", fr="{n} {n:panne|pannes}").format(n=votes.survives)
     status = QUORATE.format(failures=failures) if votes.quorate else NOT_QUORATE
     return VOTE_SUMMARY.format(present=votes.present, expected=votes.expected, told=status)
 
@@ -177,7 +177,7 @@ STATES: Mapping[bool | None, tuple[str, Text]] = {
 }
 LINKS = {
     "up": Text(en="up", fr="actif"),
-    "partly": Text(en="cut to some", fr="coupé vers certains"),
+    "partly": Text(en="partly down", fr="coupé en partie"),
     "down": Text(en="down", fr="coupé"),
     "unknown": UNKNOWN,
 }
@@ -191,5 +191,5 @@ PANEL = Text(en="{name}: {votes}", fr="{name} : {votes}")
 VOTE_SUMMARY = Text(
     en="{present} of {expected} {expected:vote|votes}, {told}", fr="{present} voix sur {expected}, {told}"
 )
-QUORATE = Text(en="survives {failures}", fr="supporte {failures}")
+QUORATE = Text(en="tolerates {failures}", fr="tolère {failures}")
 NOT_QUORATE = Text(en="no quorum", fr="pas de quorum")

@@ -71,9 +71,9 @@ class LinkPriority(str):
 
 
 NOT_AN_ADDRESS = Text(
-    en="“{word}” is not NODE=ADDRESS, as in pve01=10.0.2.11, with an IP address: a host name may come to mean another one later",
-    fr="« {word} » n'est pas NŒUD=ADRESSE, comme pve01=10.0.2.11, avec une adresse IP : un nom d'hôte peut en désigner une "
-    "autre plus tard",
+    en="“{word}” is not NODE=ADDRESS, as in pve01=10.0.2.11. Use an IP address, not a host name",
+    fr="« {word} » n'est pas de la forme NODE=ADDRESS, comme pve01=10.0.2.11. Utilisez une adresse IP, pas un "
+    "nom d'hôte",
 )
 NOT_A_PRIORITY = Text(
     en="“{word}” is not N=P, as in 1=10: the priority of link N, from 0 to 255, and the higher one carries the traffic",

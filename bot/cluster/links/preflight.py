@@ -210,15 +210,15 @@ LOOPBACK = Text(
     fr="Le lien {link} serait {ip}, que nul autre hôte ne peut atteindre",
 )
 LOOPBACK_FIX = Text(
-    en="Take an address of a network card. If it is what the host's own name means: in /etc/hosts, give the name its real "
-    "address, and remove a line 127.0.1.1",
-    fr="Prenez une adresse d'une carte réseau. Si c'est ce que désigne le nom de l'hôte : dans /etc/hosts, donnez au nom sa "
-    "vraie adresse, et ôtez une ligne 127.0.1.1",
+    en="Use the address of a NIC. If the host name resolves to loopback, map it to the real address in "
+    "/etc/hosts and remove any 127.0.1.1 line",
+    fr="Utilisez l'adresse d'une carte réseau. Si le nom d'hôte pointe sur le loopback, corrigez /etc/hosts et "
+    "supprimez toute ligne 127.0.1.1",
 )
 NOT_LOCAL = Text(
     code="network.address-not-local",
-    en="Link {link} would be {ip}, which is no address of {node}",
-    fr="Le lien {link} serait {ip}, qui n'est pas une adresse de {node}",
+    en="Link {link} would be {ip}, which is not configured on {node}",
+    fr="Le lien {link} utiliserait {ip}, qui n'est pas configurée sur {node}",
 )
 NOT_LOCAL_FIX = Text(en="{node} has {known}", fr="{node} a {known}")
 DUPLICATE_ADDRESS = Text(
@@ -227,35 +227,35 @@ DUPLICATE_ADDRESS = Text(
     fr="Les liens {one} et {other} seraient tous deux {ip}",
 )
 USE_ANOTHER = Text(
-    en="A second link is there for when the first network fails: give it another one",
-    fr="Un second lien sert quand le premier réseau tombe : donnez-lui un autre réseau",
+    en="Put each link on a separate network for redundancy",
+    fr="Placez chaque lien sur un réseau distinct pour la redondance",
 )
 # Warnings and notes
 SHARED_SUBNET = Text(
     code="network.shared-subnet",
-    en="Links {one} and {other} are in one network: what fails takes both",
-    fr="Les liens {one} et {other} sont dans le même réseau : une panne prend les deux",
+    en="Links {one} and {other} share a subnet and can fail together",
+    fr="Les liens {one} et {other} partagent un sous-réseau et peuvent tomber ensemble",
 )
 DOWN = Text(
     code="network.interface-down",
     en="Link {link} would be on {interface}, which is down on {node}",
     fr="Le lien {link} serait sur {interface}, qui est hors service sur {node}",
 )
-DOWN_FIX = Text(en="See its cable, and: ip link set {name} up", fr="Voyez son câble, et : ip link set {name} up")
+DOWN_FIX = Text(
+    en="Check the cable and run ip link set {name} up", fr="Vérifiez le câble et lancez ip link set {name} up"
+)
 DEDICATED = Text(
     code="network.no-dedicated-link",
-    en="Corosync's traffic would go over link {link}, the management network, and only when that fails over link {other}, which "
-    "has a network of its own",
-    fr="Le trafic de corosync passerait par le lien {link}, le réseau de gestion, et seulement s'il tombe par le lien {other}, "
-    "qui a un réseau à lui",
+    en="corosync would prefer link {link}, the management network, over the dedicated link {other}",
+    fr="corosync préférerait le lien {link}, le réseau d'administration, au lien dédié {other}",
 )
 DEDICATED_FIX = Text(
-    en="The dedicated network first: {words}; or give it the higher priority",
-    fr="Le réseau dédié d'abord : {words} ; ou donnez-lui la priorité plus haute",
+    en="Put the dedicated network first: {words}; or give it the higher priority",
+    fr="Placez le réseau dédié en premier : {words} ; ou augmentez sa priorité",
 )
 PREFERRED_FIX = Text(
-    en="Let the dedicated network carry it: /pve-cluster links priority {changes}",
-    fr="Faites passer par le réseau dédié : /pve-cluster links priority {changes}",
+    en="Prefer the dedicated network: /pve-cluster links priority {changes}",
+    fr="Privilégiez le réseau dédié : /pve-cluster links priority {changes}",
 )
 NOT_IN_SUBNET = Text(
     code="network.no-address-in-subnet",
@@ -263,8 +263,8 @@ NOT_IN_SUBNET = Text(
     fr="{node} n'a pas d'adresse dans le réseau du lien {link}",
 )
 NOT_IN_SUBNET_FIX = Text(
-    en="It needs one there to join: the nodes of a cluster have the same links",
-    fr="Il lui en faut une pour rejoindre : les nœuds d'un cluster ont les mêmes liens",
+    en="Add an address in that network: every node needs every link",
+    fr="Ajoutez une adresse dans ce réseau : chaque nœud doit avoir tous les liens",
 )
 MTU = Text(
     code="network.interface-mtu-mismatch",
@@ -277,23 +277,23 @@ MTU_FIX = Text(
 )
 NO_PING = Text(
     code="network.ping-not-installed",
-    en="{node} has no ping: latency and MTU of its links are unknown",
-    fr="{node} n'a pas ping : latence et MTU de ses liens sont inconnus",
+    en="ping is not installed on {node}: link latency and MTU are unknown",
+    fr="ping n'est pas installé sur {node} : latence et MTU des liens inconnues",
 )
 NO_PING_FIX = Text(en="On {node}: apt install iputils-ping", fr="Sur {node} : apt install iputils-ping")
 REACHABILITY_UNKNOWN = Text(
     code="network.reachability-unknown",
-    en="{node} does not say whom it reaches: {why}",
-    fr="{node} ne dit pas qui il atteint : {why}",
+    en="Cannot test connectivity from {node}: {why}",
+    fr="Impossible de tester la connectivité depuis {node} : {why}",
 )
 NO_ANSWER = Text(
     code="network.ping-failed",
-    en="On link {link}, {node} gets no answer from {target} ({ip})",
-    fr="Sur le lien {link}, {node} n'a pas de réponse de {target} ({ip})",
+    en="On link {link}, {node} cannot reach {target} ({ip})",
+    fr="Sur le lien {link}, {node} ne peut pas joindre {target} ({ip})",
 )
 CHECK_ROUTE = Text(
-    en="See cable, VLAN and firewall: ping and UDP {port} must pass both ways",
-    fr="Voyez câble, VLAN et pare-feu : ping et UDP {port} doivent passer dans les deux sens",
+    en="Check the cable, VLAN and firewall: ping and UDP {port} must pass both ways",
+    fr="Vérifiez le câble, le VLAN et le pare-feu : ping et UDP {port} doivent passer dans les deux sens",
 )
 FRAGMENTS = Text(
     code="network.path-mtu-low",
@@ -307,17 +307,19 @@ FRAGMENTS_FIX = Text(
 )
 SLOW = Text(
     code="network.latency-high",
-    en="On link {link}, {target} is {ms} ms away from {node}: 5 is the limit for a steady cluster",
-    fr="Sur le lien {link}, {target} est à {ms} ms de {node} : 5 est la limite d'un cluster stable",
+    en="On link {link}, latency from {node} to {target} is {ms} ms: a stable cluster needs 5 ms or less",
+    fr="Sur le lien {link}, la latence de {node} à {target} est de {ms} ms : un cluster stable exige 5 ms au plus",
 )
 TOO_SLOW = Text(
     code="network.latency-too-high",
-    en="On link {link}, {target} is {ms} ms away from {node}: above 10 a cluster of more than three hardly works",
-    fr="Sur le lien {link}, {target} est à {ms} ms de {node} : au-delà de 10, un cluster de plus de trois ne marche guère",
+    en="On link {link}, latency from {node} to {target} is {ms} ms: above 10 ms, clusters of more than three "
+    "nodes are unreliable",
+    fr="Sur le lien {link}, la latence de {node} à {target} est de {ms} ms : au-delà de 10 ms, un cluster de "
+    "plus de trois nœuds est instable",
 )
 SLOW_FIX = Text(
-    en="Give corosync a network of its own, without storage or migration traffic, and no long way between the nodes",
-    fr="Donnez à corosync un réseau à lui, sans trafic de stockage ni de migration, et sans longue distance entre les nœuds",
+    en="Give corosync a dedicated local network, without storage or migration traffic",
+    fr="Dédiez un réseau local à corosync, sans trafic de stockage ni de migration",
 )
 PORT = Text(
     code="network.tcp-port-unreachable",
@@ -325,19 +327,19 @@ PORT = Text(
     fr="Depuis {node}, TCP {port} de {target} ({ip}) est {door}",
 )
 CLOSED = Text(en="closed", fr="fermé")
-FILTERED = Text(en="silent, as behind a firewall", fr="muet, comme derrière un pare-feu")
+FILTERED = Text(en="filtered, probably by a firewall", fr="filtré, sans doute par un pare-feu")
 PORT_FIX = Text(
     en="Open TCP 22 and 8006 between the nodes: joining needs 8006, migration and consoles 22",
     fr="Ouvrez TCP 22 et 8006 entre les nœuds : rejoindre demande 8006, migrations et consoles 22",
 )
 UDP = Text(
     code="network.udp-not-checked",
-    en="Whether UDP {ports} passes cannot be seen before corosync runs at both ends",
-    fr="On ne peut voir si UDP {ports} passe avant que corosync tourne aux deux bouts",
+    en="UDP {ports} cannot be tested until corosync runs at both ends",
+    fr="UDP {ports} ne peut être testé que si corosync tourne des deux côtés",
 )
 UDP_FIX = Text(
-    en="Let UDP 5405-5412 pass between the nodes in every firewall; nc -zu proves nothing. Afterwards: corosync-cfgtool -n",
-    fr="Laissez passer UDP 5405-5412 entre les nœuds dans chaque pare-feu ; nc -zu ne prouve rien. Ensuite : corosync-cfgtool -n",
+    en="Allow UDP 5405-5412 between the nodes (nc -zu proves nothing). Verify afterwards: corosync-cfgtool -n",
+    fr="Autorisez UDP 5405-5412 entre les nœuds (nc -zu ne prouve rien). Vérifiez ensuite : corosync-cfgtool -n",
 )
 
 PORT_STATE_LABELS = {PortState.REFUSED: CLOSED, PortState.SILENT: FILTERED}

@@ -78,7 +78,7 @@ def split_head_output(output: CommandResult, paths: tuple[str, ...]) -> dict[str
     if before or not found.keys() <= set(paths):
         raise ParseError(f"line 1: {output.stdout[:80]!r}")
     if output.truncated or any(len(text) >= MAX_FILE_BYTES for text in found.values()):
-        raise ParseError("the answer was cut off")
+        raise ParseError("truncated output")
     if output.stderr.count(_ABSENT) + len(found) != len(paths):
         raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
     # head puts an empty line between two files.

@@ -38,6 +38,6 @@ class GuestIds(str):
 
 
 INVALID_IDS = Text(
-    en="“{word}” is not a list of guests: their numbers with commas between, as in 101,105",
-    fr="« {word} » n'est pas une liste de machines : leurs numéros séparés par des virgules, comme 101,105",
+    en="“{word}” is not a list of guests. Use comma-separated VMIDs, as in 101,105",
+    fr="« {word} » n'est pas une liste d'invités. Séparez les VMID par des virgules : 101,105",
 )

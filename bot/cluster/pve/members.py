@@ -74,5 +74,5 @@ class Members:
 def _parse_member(node: Mapping[str, Any]) -> MemberEntry:
     address = str(node.get("ip", ""))
     if address and not is_ip(address):
-        raise ValueError(f"{address[:80]!r} is no address")
+        raise ValueError(f"{address[:80]!r} is not an address")
     return MemberEntry(int(node["id"]), bool(node["online"]), address)

@@ -102,7 +102,7 @@ class Disk:
         """The base volume of a linked clone. Other volumes raise `ValueError`."""
         match = _BASE.fullmatch(self.volume)
         if match is None:
-            raise ValueError(f"{self.volume} is no clone")
+            raise ValueError(f"{self.volume} is not a linked clone")
         return match[1]
 
 
@@ -171,7 +171,9 @@ class MoveConditions:
             raise ParseError(f"exit {output.exit}: {(output.stderr or output.stdout).strip()[-200:]!r}")
         found = {item.id: item for item in map(_parse_guest, _split_guests(lines[:-1]))}
         if lines[-1:] != [f"all {len(found)}"]:
-            raise ParseError(f"line {len(lines)}: {lines[-1][:80] if lines else ''!r} is not all {len(found)}")
+            raise ParseError(
+                f"line {len(lines)}: {lines[-1][:80] if lines else ''!r} does not confirm {len(found)} results"
+            )
         return cls(found)
 
 
@@ -260,7 +262,7 @@ def _with_api_response(guest: GuestConditions, answer: Any) -> GuestConditions:
             devices=_devices(known),
         )
     except (KeyError, TypeError, AttributeError, ValueError, UserError) as error:
-        raise ParseError(f"line 1: not the conditions of guest {guest.id}: {error}") from error
+        raise ParseError(f"line 1: invalid migration preconditions for guest {guest.id}: {error}") from error
 
 
 def _local_disk(row: Mapping[str, Any]) -> Disk:

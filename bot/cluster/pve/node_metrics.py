@@ -29,5 +29,5 @@ class NodeMetrics:
         if output.exit != 0 or not header:
             raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
         if output.truncated or len(rrd) >= int(cls.ARGV[cls.ARGV.index("-c") + 1]):
-            raise ParseError("the answer was cut off")
+            raise ParseError("truncated output")
         return cls(dict(sorted((node, int(at_s)) for node, at_s in _NODE.findall(rrd))), output.sent_at_us)

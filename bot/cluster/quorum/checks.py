@@ -76,40 +76,44 @@ def describe_sides(views: ClusterViews) -> dict[str, str]:
 
 BLOCKED = Text(
     code="quorum.blocked",
-    en="/etc/pve is read-only and nothing can be started or changed; running guests go on, unless HA is armed",
-    fr="/etc/pve est en lecture seule, rien ne démarre ni ne change ; les machines continuent, sauf si la HA est armée",
+    en="/etc/pve is read-only, so guests cannot be started or changed. Guests keep running unless HA is armed",
+    fr="/etc/pve est en lecture seule : impossible de démarrer ou de modifier un invité. Les invités actifs "
+    "continuent, sauf si la HA est armée",
 )
 BLOCKED_ON_REACHABLE = Text(
     code="quorum.blocked-on-reachable-nodes",
-    en="Without quorum on {heard}: there /etc/pve is read-only and nothing can be started or changed; running guests go "
-    "on, unless HA is armed",
-    fr="Sans quorum sur {heard} : /etc/pve y est en lecture seule, rien n'y démarre ni n'y change ; les machines "
-    "continuent, sauf si la HA est armée",
+    en="Without quorum on {heard}, /etc/pve is read-only there, so guests cannot be started or changed. Guests "
+    "keep running unless HA is armed",
+    fr="Sans quorum sur {heard}, /etc/pve y est en lecture seule : impossible de démarrer ou de modifier un "
+    "invité. Les invités actifs continuent, sauf si la HA est armée",
 )
 FIND_OUT = Text(
-    en="First find out, at their console, how {unheard} are: they may be running, with quorum and with guests",
-    fr="Voyez d'abord, à la console, l'état de {unheard} : ils tournent peut-être, avec quorum et machines",
+    en="First check {unheard} at the console: unreachable nodes may still be quorate and running guests",
+    fr="Vérifiez d'abord {unheard} à la console : des nœuds injoignables peuvent avoir le quorum et des invités actifs",
 )
 SEE_EXPECTED = Text(
-    en="Bring missing nodes back first. The arithmetic: /pve-cluster expected",
-    fr="Ramenez d'abord les nœuds absents. Le calcul : /pve-cluster expected",
+    en="Bring missing nodes back first. For vote counts: /pve-cluster expected",
+    fr="Rétablissez d'abord les nœuds manquants. Décompte des voix : /pve-cluster expected",
 )
 NO_MARGIN = Text(
-    code="quorum.no-margin", en="One more failure ends the quorum", fr="Une panne de plus et le quorum est perdu"
+    code="quorum.no-margin", en="One more failure would lose quorum", fr="Une panne de plus ferait perdre le quorum"
 )
-BRING_BACK = Text(en="Stop no node now, and bring missing ones back", fr="N'arrêtez aucun nœud, et ramenez les absents")
+BRING_BACK = Text(
+    en="Do not stop any node. Bring the missing nodes back online",
+    fr="N'arrêtez aucun nœud. Remettez en ligne les nœuds manquants",
+)
 ONE_MORE_VOTE = Text(
-    en="All nodes are there: a vote from outside, or one more node, gives it a margin: /pve-cluster help qdevice",
-    fr="Tous les nœuds sont là : une voix extérieure, ou un nœud de plus, lui donne une marge : /pve-cluster help qdevice",
+    en="All nodes are online. Add a QDevice or a node to tolerate a failure: /pve-cluster help qdevice",
+    fr="Tous les nœuds sont en ligne. Ajoutez un QDevice ou un nœud pour tolérer une panne : /pve-cluster help qdevice",
 )
 OFFLINE = Text(
     code="node.offline",
-    en="{node} is offline: it is not in the ring",
-    fr="{node} est hors ligne : il n'est pas dans l'anneau",
+    en="{node} is offline: it is not in the corosync membership",
+    fr="{node} est hors ligne : absent des membres corosync",
 )
-POWER = Text(en="See whether {node} has power and network", fr="Voyez si {node} a du courant et du réseau")
+POWER = Text(en="Check power and network on {node}", fr="Vérifiez l'alimentation et le réseau de {node}")
 QDEVICE_NOT_VOTING = Text(
-    code="quorum.qdevice-vote-missing", en="The QDevice gives no vote", fr="Le QDevice ne donne pas sa voix"
+    code="quorum.qdevice-vote-missing", en="The QDevice is not voting", fr="Le QDevice ne vote pas"
 )
 SEE_QDEVICE = Text(en="See why: /pve-cluster qdevice status", fr="Voir pourquoi : /pve-cluster qdevice status")
 WAITS_FOR_ALL = Text(

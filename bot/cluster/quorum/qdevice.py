@@ -101,23 +101,23 @@ class QdeviceStore:
 
 
 REGISTERED = {
-    "A": Text(en="its daemon is alive", fr="son démon répond"),
-    "NA": Text(en="its daemon does not answer corosync", fr="son démon ne répond pas à corosync"),
+    "A": Text(en="daemon alive", fr="démon actif"),
+    "NA": Text(en="daemon not responding to corosync", fr="le démon ne répond pas à corosync"),
 }
 VOTE = {
-    "V": Text(en="it gives its vote", fr="il donne sa voix"),
+    "V": Text(en="voting", fr="vote"),
     "NV": Text(
-        en="it gives no vote (qnetd unreachable, or the vote went to the other side)",
-        fr="il ne donne pas de voix (qnetd injoignable, ou voix donnée à l'autre côté)",
+        en="not voting (qnetd is unreachable or voted for another partition)",
+        fr="ne vote pas (qnetd est injoignable ou vote pour une autre partition)",
     ),
 }
 MASTER_WINS = {
-    "MW": Text(en="its side always wins", fr="son côté gagne toujours"),
-    "NMW": Text(en="no side is preferred", fr="aucun côté n'est préféré"),
+    "MW": Text(en="master_wins on", fr="master_wins activé"),
+    "NMW": Text(en="master_wins off", fr="master_wins désactivé"),
 }
 NOT_REGISTERED = Text(
-    en="not registered: corosync-qdevice does not run there", fr="non enregistré : corosync-qdevice n'y tourne pas"
+    en="not registered: corosync-qdevice is not running", fr="non enregistré : corosync-qdevice est arrêté"
 )
-NO_FLAGS = Text(en="nothing is said of a QDevice there", fr="rien n'y est dit d'un QDevice")
+NO_FLAGS = Text(en="no QDevice reported", fr="aucun QDevice signalé")
 ALL_FLAGS = Text(en="{cell}: {alive}, {vote}, {wins}", fr="{cell} : {alive}, {vote}, {wins}")
 SINGLE_FLAG = Text(en="{cell}: {words}", fr="{cell} : {words}")

@@ -50,14 +50,15 @@ class Cidr(str):
 
 
 INVALID_ADDRESS = Text(
-    en="“{word}” is not an IP address. pvecm takes no host name for a QDevice: a name may come to mean another host",
-    fr="« {word} » n'est pas une adresse IP. pvecm n'accepte pas de nom d'hôte pour un QDevice : un nom peut désigner un autre hôte",
+    en="“{word}” is not an IP address. pvecm does not accept a host name for a QDevice",
+    fr="« {word} » n'est pas une adresse IP. pvecm n'accepte pas de nom d'hôte pour un QDevice",
 )
 UNROUTABLE_ADDRESS = Text(
-    en="“{word}” is not the address of another host that all nodes can reach: it is their own, of a link, of a group, or none",
-    fr="« {word} » n'est pas l'adresse d'un autre hôte que tous les nœuds atteignent : c'est la leur, celle d'un lien, d'un groupe, ou aucune",
+    en="“{word}” is a loopback, link-local, multicast or unspecified address. Use one that all nodes can reach",
+    fr="« {word} » est une adresse loopback, lien-local, multicast ou indéfinie. Utilisez une adresse joignable "
+    "par tous les nœuds",
 )
 INVALID_NETWORK = Text(
-    en="“{word}” is not a network: it is written like 10.0.1.0/24, without bits of a host",
-    fr="« {word} » n'est pas un réseau : il s'écrit comme 10.0.1.0/24, sans bits d'hôte",
+    en="“{word}” is not a network. Use CIDR notation without host bits, as in 10.0.1.0/24",
+    fr="« {word} » n'est pas un réseau. Utilisez la notation CIDR sans bits d'hôte : 10.0.1.0/24",
 )

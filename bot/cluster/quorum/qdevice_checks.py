@@ -9,7 +9,7 @@ from bot.cluster.quorum import qdevice_votes
 from bot.cluster.quorum.qdevice import QdeviceDaemon
 from bot.cluster.quorum.views import ClusterViews, errors_by_node
 from bot.core.action import Finding, PerNode, Severity
-from bot.core.i18n import Text, pluralize
+from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 
@@ -77,7 +77,7 @@ def _check_daemon(node: NodeName, daemon: QdeviceDaemon | None) -> list[Finding]
 
 
 def format_device_votes(device: Device) -> Text:
-    return pluralize(device.votes, en=("vote", "votes"), fr=("voix", "voix"))
+    return Text(en="{n} {n:vote|votes}", fr="{n} voix").format(n=device.votes)
 
 
 ODD_NODE_COUNT = Text(
@@ -86,13 +86,13 @@ ODD_NODE_COUNT = Text(
     fr="{nodes} nœuds est un nombre impair : le QDevice ({votes}) devient presque un point unique de panne",
 )
 REMOVE_IT = Text(
-    en="Without it an odd cluster is safer: /pve-cluster qdevice remove; or add a node",
-    fr="Sans lui un cluster impair est plus sûr : /pve-cluster qdevice remove ; ou ajoutez un nœud",
+    en="Add a node, or remove the QDevice: /pve-cluster qdevice remove",
+    fr="Ajoutez un nœud ou retirez le QDevice : /pve-cluster qdevice remove",
 )
 DAEMON_UNKNOWN = Text(
     code="qdevice.daemon-unknown",
-    en="{node} did not say how its QDevice daemon is: {why}",
-    fr="{node} n'a pas dit l'état de son démon QDevice : {why}",
+    en="Cannot read the corosync-qdevice status on {node}: {why}",
+    fr="Impossible de lire l'état de corosync-qdevice sur {node} : {why}",
 )
 HOST_IN_CLUSTER = Text(
     code="qdevice.host-in-cluster",
@@ -108,8 +108,8 @@ NO_PACKAGE = Text(
 INSTALL = Text(en="On {node}: apt install corosync-qdevice", fr="Sur {node} : apt install corosync-qdevice")
 DAEMON_OFF = Text(
     code="qdevice.daemon-stopped",
-    en="corosync-qdevice does not run on {node}: the QDevice's vote is not counted there",
-    fr="corosync-qdevice ne tourne pas sur {node} : la voix du QDevice n'y est pas comptée",
+    en="corosync-qdevice is not running on {node}: the QDevice's vote is not counted there",
+    fr="corosync-qdevice est arrêté sur {node} : la voix du QDevice n'y est pas comptée",
 )
 START = Text(
     en="On {node}: systemctl enable --now corosync-qdevice", fr="Sur {node} : systemctl enable --now corosync-qdevice"
@@ -120,6 +120,6 @@ UNCONNECTED = Text(
     fr="{node} n'a pas de connexion à qnetd sur {host} ({state})",
 )
 CHECK_QNETD = Text(
-    en="See that the host is up, corosync-qnetd runs there, and TCP 5403 is open from the nodes",
-    fr="Vérifiez que l'hôte est allumé, que corosync-qnetd y tourne, et que TCP 5403 est ouvert depuis les nœuds",
+    en="Check that the host is up, corosync-qnetd is running, and TCP 5403 is open from the nodes",
+    fr="Vérifiez que l'hôte et corosync-qnetd fonctionnent et que TCP 5403 est ouvert aux nœuds",
 )

@@ -13,7 +13,7 @@ _MEMBER = re.compile(r"\s*0x([0-9a-f]{8})\s+(\d{1,9})\s+(?:(N?A,N?V,N?MW|NR)\s+)
 _QDEVICE = re.compile(r"\s*0x0{8}\s+(\d{1,9})\s+Qdevice(?:\s+\(votes (\d{1,9})\))?\s*")
 _TITLES = ("Quorum information", "Votequorum information", "Membership information")
 _NO_COROSYNC = "Cannot initialize C"  # "… CMAP service" (seen), "… CFG service" (quorumtool.c)
-_TRUNCATED = "the answer was cut off"
+_TRUNCATED = "truncated output"
 
 
 @dataclass(frozen=True)

@@ -272,19 +272,19 @@ def _check_inventory(views: ClusterViews) -> list[Finding]:
 
 
 _ORDER = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.NOTE, Severity.GOOD)
-UNREACHABLE = Text(code="node.unreachable", en="{node} gave no answer: {why}", fr="{node} n'a pas répondu : {why}")
+UNREACHABLE = Text(code="node.unreachable", en="{node} does not respond: {why}", fr="{node} ne répond pas : {why}")
 MEMBER_UNREACHABLE = Text(
     code="node.member-unreachable",
-    en="{node} is in the ring, but gave the bot no answer: {why}",
-    fr="{node} est dans l'anneau, mais n'a pas répondu au bot : {why}",
+    en="{node} is online but does not respond to the bot: {why}",
+    fr="{node} est en ligne, mais ne répond pas au bot : {why}",
 )
 REPORTED_BY_PEERS = Text(
-    en="What is said of it here is what the other nodes say", fr="Ce qui en est dit ici vient des autres nœuds"
+    en="Its state is shown as reported by the other nodes", fr="L'état affiché provient des autres nœuds"
 )
 COROSYNC_STOPPED = Text(
     code="corosync.stopped",
-    en="{node} answers, but corosync does not run there",
-    fr="{node} répond, mais corosync n'y tourne pas",
+    en="{node} responds, but corosync is not running",
+    fr="{node} répond, mais corosync est arrêté",
 )
 READ_LOG = Text(en="See why: /pve-cluster corosync log {node}", fr="Voir pourquoi : /pve-cluster corosync log {node}")
 OTHER_PARTITION = Text(
@@ -304,8 +304,8 @@ STOP_GUESTS = Text(
 )
 NO_PMXCFS = Text(
     code="pmxcfs.not-mounted",
-    en="The cluster file system (pmxcfs) does not run on {node}: /etc/pve is empty there",
-    fr="Le système de fichiers du cluster (pmxcfs) ne tourne pas sur {node} : /etc/pve y est vide",
+    en="The cluster file system (pmxcfs) is not running on {node}: /etc/pve is not mounted",
+    fr="Le système de fichiers du cluster (pmxcfs) est arrêté sur {node} : /etc/pve n'est pas monté",
 )
 START_PMXCFS = Text(
     en="On {node}: systemctl status pve-cluster, then start it",
@@ -317,8 +317,8 @@ READ_ONLY = Text(
     fr="/etc/pve est en lecture seule sur {node}, alors que corosync a le quorum",
 )
 WAIT_FOR_PMXCFS = Text(
-    en="That is normal for about 10 s after a start; if it stays: systemctl restart pve-cluster on {node}",
-    fr="C'est normal environ 10 s après un démarrage ; si cela dure : systemctl restart pve-cluster sur {node}",
+    en="This is normal for about 10 s after startup. If it persists: systemctl restart pve-cluster on {node}",
+    fr="C'est normal environ 10 s après le démarrage. Si cela persiste : systemctl restart pve-cluster sur {node}",
 )
 DISAGREE = Text(
     code="quorum.nodes-disagree",
@@ -328,20 +328,20 @@ DISAGREE = Text(
 QUORATE = Text(en="whether there is quorum", fr="le quorum")
 EXPECTED = Text(en="the expected votes", fr="les voix attendues")
 VOTES = Text(en="the votes present", fr="les voix présentes")
-MEMBERS = Text(en="who is in the ring (node IDs)", fr="les membres de l'anneau (ID des nœuds)")
+MEMBERS = Text(en="the membership (node IDs)", fr="les membres (ID des nœuds)")
 VERSION = Text(en="the version of corosync.conf", fr="la version de corosync.conf")
 ASK_AGAIN = Text(
-    en="During a change that lasts seconds: ask again. If it stays: /pve-cluster links status",
-    fr="Pendant un changement, cela dure quelques secondes : redemandez. Si cela dure : /pve-cluster links status",
+    en="Try again in a few seconds. If it persists: /pve-cluster links status",
+    fr="Réessayez dans quelques secondes. Si cela persiste : /pve-cluster links status",
 )
 OLD_VERSION = Text(
-    en="A node with an older file must not restart corosync before the file is equalised",
-    fr="Un nœud au fichier plus ancien ne doit pas redémarrer corosync avant que le fichier soit le même partout",
+    en="Do not restart corosync on a node until its corosync.conf is up to date",
+    fr="Ne redémarrez pas corosync sur un nœud dont le corosync.conf est périmé",
 )
 NOT_CONFIGURED = Text(
     code="node.not-configured",
-    en="{node} belongs to the cluster, but the bot was not told of it",
-    fr="{node} appartient au cluster, mais le bot ne le connaît pas",
+    en="{node} belongs to the cluster, but is missing from the bot's config",
+    fr="{node} appartient au cluster, mais manque dans la configuration du bot",
 )
 CONFIGURE = Text(
     en="Add {node} to the nodes of this cluster in config.toml",

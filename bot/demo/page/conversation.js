@@ -44,7 +44,7 @@ function rows() {
 }
 
 function empty() {
-  const words = say("Nothing was said here yet. Type /pve-cluster status below.", "Rien n'a encore été dit ici. Tapez /pve-cluster status ci-dessous.");
+  const words = say("No messages yet. Type /pve-cluster status below.", "Aucun message pour l'instant. Tapez /pve-cluster status ci-dessous.");
   return { key: "empty", what: words, draw: () => element("li", { className: "empty", textContent: words }) };
 }
 

@@ -7,7 +7,7 @@ import { doing, onChange, state } from "./sim.js";
 const POWER = {
   on: () => say("on", "allumé"),
   slow: () => say("slow", "lent"),
-  hang: () => say("hangs", "figé"),
+  hang: () => say("hung", "figé"),
   off: () => say("off", "éteint"),
 };
 
@@ -41,8 +41,8 @@ const switchLink = (node, number, up) => doing(say(`link ${number} of ${node}`, 
 function heading(name, nodes) {
   const wired = nodes.filter((node) => Object.keys(node.links).length);
   const isAlone = (node) => Object.values(node.links).every((isUp) => !isUp);
-  const whole = ["", say("network whole", "réseau entier")];
-  const cuts = wired.map((node) => [node.name, say(`${node.name} cut off`, `${node.name} isolé`)]);
+  const whole = ["", say("no partition", "aucune partition")];
+  const cuts = wired.map((node) => [node.name, say(`${node.name} isolated`, `${node.name} isolé`)]);
   const network = choice(say(`Network of ${name}`, `Réseau de ${name}`), wired.find(isAlone)?.name ?? "", [whole, ...cuts]);
   network.addEventListener("change", () => partition(wired, network.value));
   return element("li", { className: "cluster" }, element("h3", { textContent: name }), network);

@@ -62,8 +62,8 @@ async function load() {
       draw();
     }
   } catch (error) {
-    const old = say("This page is of a demo that has ended. Open the address that the new one printed", "Cette page est celle d'une démo terminée. Ouvrez l'adresse affichée par la nouvelle");
-    status(error.message === "wrong token" ? old : say("The demo does not answer", "La démo ne répond pas"));
+    const old = say("This demo has ended. Open the URL printed by the new one", "Cette démo est terminée. Ouvrez l'URL affichée par la nouvelle");
+    status(error.message === "wrong token" ? old : say("The demo does not respond", "La démo ne répond pas"));
   }
 }
 

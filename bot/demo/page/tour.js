@@ -11,36 +11,36 @@ const press = (action) => [...document.querySelectorAll(`#messages [data-action=
 
 const STEPS = [
   {
-    title: () => say("How is the cluster?", "Comment va le cluster ?"),
-    text: () => say("The bot asks every node at once and says what the quorum would survive. One node of four is off.", "Le bot interroge tous les nœuds à la fois et dit à quoi le quorum survivrait. Un nœud sur quatre est éteint."),
-    label: () => say("Ask for the status", "Demander l'état"),
+    title: () => say("Check the cluster", "Vérifier le cluster"),
+    text: () => say("The bot queries all nodes and reports how many more failures the cluster tolerates. One of the four nodes is offline.", "Le bot interroge tous les nœuds et indique combien de pannes le cluster tolère encore. Un des quatre nœuds est hors ligne."),
+    label: () => say("Show the status", "Afficher l'état"),
     act: () => send("/pve-cluster status"),
   },
   {
-    title: () => say("Ask for a change", "Demander un changement"),
-    text: () => say("pve04 never comes back. Taking it out of the cluster is first a request: the card shows every command, and the votes before and after.", "pve04 ne reviendra pas. Le retirer du cluster est d'abord une demande : la carte montre chaque commande, et les voix avant et après."),
-    label: () => say("Ask to remove pve04", "Demander le retrait de pve04"),
+    title: () => say("Request a change", "Demander une modification"),
+    text: () => say("pve04 is dead, and removing it needs approval. The card shows the risks, the effect on quorum and the main commands. The scripts are under Full plan.", "pve04 est hors service et son retrait doit être approuvé. La carte montre les risques, l'effet sur le quorum et les commandes principales. Les scripts sont dans Plan complet."),
+    label: () => say("Request removal of pve04", "Demander le retrait de pve04"),
     act: () => send("/pve-cluster remove pve04"),
   },
   {
     title: () => say("Approve it yourself?", "L'approuver vous-même ?"),
-    text: () => say("You are alice, who asked. Whatever her rights are, she is refused.", "Vous êtes alice, qui a demandé. Quels que soient ses droits, elle est refusée."),
+    text: () => say("You are alice, the requester. Whatever your permissions, someone else must approve this request.", "Vous êtes alice, à l'origine de la demande. Quels que soient vos droits, une autre personne doit l'approuver."),
     label: () => say("Try to approve", "Essayer d'approuver"),
     act: () => press("form/approve"),
   },
   {
     title: () => say("A second person approves", "Une deuxième personne approuve"),
-    text: () => say("Become carol. The form has the very bytes that will run; type the node's name, say how you know that it is off, and approve.", "Devenez carol. Le formulaire contient exactement ce qui sera exécuté ; tapez le nom du nœud, dites comment vous savez qu'il est éteint, et approuvez."),
-    label: () => say("Be carol, open the form", "Être carol, ouvrir le formulaire"),
+    text: () => say("Switch to carol and review the plan. Type the node's name, state how you know it is powered off, and approve.", "Passez sur le compte de carol et relisez le plan. Saisissez le nom du nœud, indiquez comment vous savez qu'il est éteint, puis approuvez."),
+    label: () => say("Review as carol", "Examiner en tant que carol"),
     act: async () => {
       await become(APPROVES);
       press("form/approve");
     },
   },
   {
-    title: () => say("Now break something", "Maintenant, cassez quelque chose"),
-    text: () => say("Pull the plug of pve03 and ask again. All switches are under Nodes and Trouble; Wire shows what Slack and the bot say to each other.", "Débranchez pve03 et redemandez. Tous les interrupteurs sont sous Nœuds et Pannes ; Échanges montre ce que Slack et le bot se disent."),
-    label: () => say("Switch pve03 off, ask again", "Éteindre pve03, redemander"),
+    title: () => say("Now break something", "Provoquez une panne"),
+    text: () => say("Power off pve03 and check the status again. Nodes and Faults simulate more failures. Traffic shows the messages between Slack and the bot.", "Éteignez pve03 et revérifiez l'état. Nœuds et Pannes simulent d'autres incidents. Trafic montre les messages entre Slack et le bot."),
+    label: () => say("Power off pve03", "Éteindre pve03"),
     act: async () => {
       await doing("pve03 off", "/sim/node", { node: "pve03", power: "off" });
       await send("/pve-cluster status");

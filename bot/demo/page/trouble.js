@@ -5,21 +5,21 @@ import { language, say } from "./language.js";
 import { doing, onChange, state } from "./sim.js";
 
 const LASTING = {
-  lost_ack: () => say("The bot's ack gets lost", "L'accusé du bot se perd"),
-  duplicate_delivery: () => say("Everything is delivered twice", "Tout est livré deux fois"),
-  cut_before_answer: () => say("Slack does it, then hangs up", "Slack le fait, puis raccroche"),
-  rate_limited: () => say("Slack says: too many calls", "Slack dit : trop d'appels"),
-  silent_socket: () => say("The connection goes mute", "La connexion devient muette"),
+  lost_ack: () => say("Lost acknowledgements", "Accusés de réception perdus"),
+  duplicate_delivery: () => say("Duplicate deliveries", "Messages reçus en double"),
+  cut_before_answer: () => say("Lost API responses", "Réponses de l'API perdues"),
+  rate_limited: () => say("Rate limiting", "Limitation de débit"),
+  silent_socket: () => say("Stalled connection", "Connexion figée"),
   refuse_upgrade: () => say("Slack refuses connections", "Slack refuse les connexions"),
   web_api_down: () => say("Slack's Web API is down", "L'API Web de Slack est en panne"),
-  slow: () => say("Slack answers 2 s late", "Slack répond 2 s en retard"),
+  slow: () => say("Slow responses (2 s)", "Réponses lentes (2 s)"),
 };
 const MOMENTARY = {
-  bot_killed: () => say("Kill the bot, start it again", "Tuer le bot, le relancer"),
-  cut_sockets: () => say("Cut the connection", "Couper la connexion"),
-  disconnect_warning: () => say("Slack warns: reconnect soon", "Slack prévient : reconnexion"),
-  disconnect_refresh_requested: () => say("Slack has the bot reconnect", "Slack fait reconnecter le bot"),
-  disconnect_link_disabled: () => say("Slack switches the socket off", "Slack désactive la connexion"),
+  bot_killed: () => say("Kill and restart the bot", "Tuer et relancer le bot"),
+  cut_sockets: () => say("Drop the connection", "Couper la connexion"),
+  disconnect_warning: () => say("Send a disconnect warning", "Annoncer une déconnexion"),
+  disconnect_refresh_requested: () => say("Request a reconnect", "Demander une reconnexion"),
+  disconnect_link_disabled: () => say("Disable Socket Mode", "Désactiver le Socket Mode"),
 };
 
 function drawTrouble() {

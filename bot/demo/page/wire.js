@@ -22,7 +22,7 @@ function entry({ at, to, what, body, answer, ms }) {
   const way = to === "bot" ? say("→ bot", "→ bot") : say("→ Slack", "→ Slack");
   const json = (value) => element("pre", { textContent: JSON.stringify(value, null, 1) });
   const head = element("summary", {}, element("span", { textContent: way }), element("code", { textContent: what }), element("small", { textContent: ms ? `${when} · ${ms} ms` : when }));
-  return element("li", {}, element("details", { className: to }, head, json(body), element("h3", { textContent: say("answered", "répondu") }), json(answer)));
+  return element("li", {}, element("details", { className: to }, head, json(body), element("h3", { textContent: say("Response", "Réponse") }), json(answer)));
 }
 
 panel.addEventListener("toggle", drawWire);

@@ -26,7 +26,7 @@ def build_action(blocks: list[Object], action_id: str, value: Any, ts: str) -> O
                     "action_ts": ts,
                 }
                 return entry | _selection(element, value)
-    raise NoSuchElementError(f"nothing to press: {action_id!r}")
+    raise NoSuchElementError(f"no such element: {action_id!r}")
 
 
 def store_state(view: View, entry: Object) -> None:
@@ -53,7 +53,7 @@ def _selection(element: Object, value: Any) -> Object:
         case kind if kind in modals.STATE_KEYS:
             return {modals.STATE_KEYS[kind][0]: state_value(element, value)}
         case kind:
-            raise NoSuchElementError(f"nobody can press a {kind}")
+            raise NoSuchElementError(f"a {kind} is not clickable")
 
 
 def state_value(element: Object, value: Any) -> Any:

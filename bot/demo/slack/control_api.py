@@ -184,7 +184,7 @@ def _json_endpoint(act: Callable[[Object], Awaitable[Object]]) -> Endpoint:
         except (ImpossibleActionError, NoSuchElementError) as error:
             return JSONResponse({"error": str(error)}, 404)
         except (KeyError, TypeError, ValueError) as error:
-            return JSONResponse({"error": f"not understood: {error}"}, 400)
+            return JSONResponse({"error": f"malformed request: {error}"}, 400)
 
     return posted
 

@@ -38,7 +38,7 @@ class Faults:
     def switch(self, name: str, *, on: bool, times: int = -1) -> None:
         """Turn a fault on or off. Raise `ValueError` for an unknown name."""
         if name not in PERSISTENT + ONE_SHOT:
-            raise ValueError(f"no fault {name!r}: {', '.join(PERSISTENT + ONE_SHOT)}")
+            raise ValueError(f"unknown fault {name!r}; choose from {', '.join(PERSISTENT + ONE_SHOT)}")
         if name in PERSISTENT:
             self.left[name] = times if on else 0
         for tell in self.on_switch:

@@ -125,7 +125,7 @@ class LocalSlack:
     def connect_http(self, events_url: str) -> None:
         """Switch from Socket Mode to signed HTTP requests to `events_url`."""
         if urlsplit(events_url).hostname not in {"127.0.0.1", "localhost", "::1"}:
-            raise ValueError("the local Slack talks to this machine only")
+            raise ValueError("the local Slack only connects to loopback addresses")
         self.run(self._connect_http(events_url))
 
     def on_loop(self, work: Callable[[], T]) -> T:

@@ -12,51 +12,50 @@ NAME = "audit"
 
 def _handled_by_service(_args: object, _facts: NoFacts, _after: NoFacts) -> Report:
     """Fail if called: the answer depends on the caller, so `AuditService` produces it."""
-    raise TypeError("the ledger is kept by the bot, not by nodes")
+    raise TypeError("audit commands do not run on nodes")
 
 
 SUMMARY = Text(
-    en="The ledger: who did what, when, and what became of it",
-    fr="Le registre : qui a fait quoi, quand, avec quelle issue",
+    en="Search, export and verify the audit log",
+    fr="Consulter et vérifier le journal d'audit",
 )
 HELP = Text(
-    en="Everything that happens is in the ledger, also what was refused, and who read it. Filters: `who:` a name, an account "
-    "or `me`; `what:` an action or a kind of event, as `vote`; `cluster:` `node:` `outcome:` `request:` `text:`; `since:` and "
-    "`until:` take `yesterday`, `2h`, `last week`, `monday 9:00`, a date. As in: `audit who:alice since:last week "
-    "outcome:refused`. `audit chart` draws who did what and when, `audit export` sends the events as a file; both take the "
-    "same filters. Only you see the answer, unless you add --public. You see your own events and those of the clusters "
-    "that you may read of; [audit.reading] of the configuration says otherwise for a group.",
-    fr="Tout ce qui se passe est dans le registre, aussi ce qui fut refusé, et qui l'a lu. Filtres : `qui:` un nom, un compte "
-    "ou `moi` ; `quoi:` une action ou une sorte d'événement, comme `vote` ; `cluster:` `noeud:` `issue:` `demande:` `texte:` ; "
-    "`depuis:` et `jusqu'à:` prennent `hier`, `2h`, `la semaine dernière`, `lundi 9h00`, une date. Par exemple : `audit "
-    "qui:alice depuis:la semaine dernière issue:refusé`. `audit chart` dessine qui a fait quoi et quand, `audit export` envoie "
-    "les événements en fichier ; les deux prennent les mêmes filtres. Vous seul voyez la réponse, sauf avec --public. Vous "
-    "voyez vos événements et ceux des clusters que vous pouvez lire ; [audit.reading] de la configuration en dit autrement "
-    "pour un groupe.",
+    en="The audit log records all activity, including refusals and reads of the log itself.\n\n"
+    "Filters for the list, `audit chart` and `audit export`: `who:` (a name, an account or `me`), `what:` (an "
+    "action or event type, such as `vote`), `cluster:`, `node:`, `outcome:`, `request:` and `text:`. `since:` "
+    "and `until:` accept `yesterday`, `2h`, `last week`, `monday 9:00` or a date.\n\n"
+    "Results are private unless you add --public. You see your own events and those of the clusters you can "
+    "read. [audit.reading] in the config overrides this per group.",
+    fr="Le journal d'audit enregistre toute l'activité, y compris les refus et ses propres consultations.\n\n"
+    "Filtres de la liste, d'`audit chart` et d'`audit export` : `who:` (un nom, un compte ou `me`), `what:` "
+    "(une action ou un type d'événement, comme `vote`), `cluster:`, `node:`, `outcome:`, `request:` et "
+    "`text:`. `since:` et `until:` acceptent `hier`, `2h`, `last week`, `lundi 9:00` ou une date.\n\n"
+    "Les résultats sont privés, sauf avec --public. Vous voyez vos événements et ceux des clusters que vous "
+    "pouvez consulter. [audit.reading] dans la configuration ajuste ces droits par groupe.",
 )
 LIST = Text(
-    en="What happened, the newest first, ten at a time; FILTER as who:alice or since:yesterday",
-    fr="Ce qui s'est passé, le plus récent d'abord, dix à la fois ; FILTER comme qui:alice ou depuis:hier",
+    en="List events, newest first",
+    fr="Lister les événements, du plus récent au plus ancien",
 )
 SHOW = Text(
-    en="One event, whole, and whether it is as it was written",
-    fr="Un événement, entier, et s'il est tel qu'il fut écrit",
+    en="Show one event and check its integrity",
+    fr="Afficher un événement et vérifier son intégrité",
 )
 REQUEST = Text(
-    en="A request from its beginning, as minutes: who said and did what, at what time",
-    fr="Une demande depuis le début, en procès-verbal : qui a dit et fait quoi, à quelle heure",
+    en="Show the history of a request",
+    fr="Afficher l'historique d'une demande",
 )
 VERIFY = Text(
-    en="Reads the whole ledger again, and names the first thing that is not as it was written",
-    fr="Relit tout le registre, et nomme la première chose qui n'est pas telle qu'elle fut écrite",
+    en="Verify the integrity of the entire audit log",
+    fr="Vérifier l'intégrité de tout le journal d'audit",
 )
 CHART = Text(
-    en="Who did what, and when: a picture of the same events, and its numbers",
-    fr="Qui a fait quoi, et quand : une image des mêmes événements, et ses chiffres",
+    en="Chart activity by user and time",
+    fr="Tracer l'activité par utilisateur et par période",
 )
 EXPORT = Text(
-    en="The same events as a file, to you or with --public to the channel; `jsonl` can be verified by anybody",
-    fr="Les mêmes événements en fichier, pour vous ou avec --public pour le canal ; `jsonl` est vérifiable par chacun",
+    en="Export events to a file (`jsonl` is verifiable)",
+    fr="Exporter des événements (`jsonl` est vérifiable)",
 )
 ACTION = Action(
     name=NAME,

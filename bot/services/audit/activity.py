@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from bot.approvals.repository import BOT
-from bot.core.i18n import Text, pluralize, verbatim
+from bot.core.i18n import Text, verbatim
 from bot.core.timeparse import local_time
 from bot.ledger.query import ActivityKey
 from bot.services.audit.listing import DisplayContext
@@ -75,11 +75,11 @@ def _local_time(key: ActivityKey, first: datetime, reader: DisplayContext) -> da
 
 
 def _title(activity: Mapping[ActivityKey, int], people: tuple[ChartGroup, ...]) -> Text:
-    events = pluralize(sum(activity.values()), en=("event", "events"), fr=("événement", "événements"))
+    events = EVENT_COUNT.format(n=sum(activity.values()))
     if any(key.actor == BOT for key in activity):
         return events
     persons = sum(len(group.members) for group in people)
-    by = pluralize(persons, en=("person", "people"), fr=("personne", "personnes"))
+    by = PEOPLE_COUNT.format(n=persons)
     return TITLE.format(events=events, people=by)
 
 
@@ -103,5 +103,7 @@ def _group_indexes(groups: tuple[ChartGroup, ...]) -> dict[str, int]:
     return {member: number for number, group in enumerate(groups) for member in group.members}
 
 
+EVENT_COUNT = Text(en="{n} {n:event|events}", fr="{n} {n:événement|événements}")
+PEOPLE_COUNT = Text(en="{n} {n:person|people}", fr="{n} {n:personne|personnes}")
 TITLE = Text(en="{events}, {people}", fr="{events}, {people}")
 OTHERS = Text(en="{count} others", fr="{count} autres")

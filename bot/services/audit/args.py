@@ -149,28 +149,28 @@ def _unknown_filter(word: str, key: str) -> Text:
 
 
 SUBCOMMANDS = ("list", "show", "request", "verify", "chart", "export")
-NO_FILTER = Text(en="“{word}” is no filter. {hint}", fr="« {word} » n'est pas un filtre. {hint}")
+NO_FILTER = Text(en="“{word}” is not a filter. {hint}", fr="« {word} » n'est pas un filtre. {hint}")
 DID_YOU_MEAN = Text(en="Did you mean “{near}”?", fr="Vouliez-vous dire « {near} » ?")
 CHOICES = Text(
-    en="I know: {known} As in: audit who:alice since:yesterday",
-    fr="Je connais : {known} Par exemple : audit qui:alice depuis:hier",
+    en="Filters: {known} Example: audit who:alice since:yesterday",
+    fr="Filtres : {known} Exemple : audit who:alice since:hier",
 )
 SHOW_IT = Text(
-    en="“{word}” is no filter. That event: /pve-cluster audit show {word}",
-    fr="« {word} » n'est pas un filtre. Cet événement : /pve-cluster audit show {word}",
+    en="“{word}” is not a filter. To show that event: /pve-cluster audit show {word}",
+    fr="« {word} » n'est pas un filtre. Pour afficher cet événement : /pve-cluster audit show {word}",
 )
-NO_VALUE = Text(en="{name}: needs a value behind it", fr="{name}: attend une valeur derrière")
-TOO_LONG = Text(en="{name}: takes {most} characters at most", fr="{name}: prend {most} caractères au plus")
+NO_VALUE = Text(en="{name}: needs a value", fr="{name}: attend une valeur")
+TOO_LONG = Text(en="{name}: is limited to {most} characters", fr="{name}: est limité à {most} caractères")
 NOT_A_SEQ = Text(
-    en="“{word}” is not the number of an event: whole numbers from 1 on",
-    fr="« {word} » n'est pas le numéro d'un événement : nombres entiers à partir de 1",
+    en="“{word}” is not an event number (1 or higher)",
+    fr="« {word} » n'est pas un numéro d'événement (1 ou plus)",
 )
 NEITHER = Text(
-    en="“{word}” is neither the number of an event nor that of a request",
-    fr="« {word} » n'est ni le numéro d'un événement ni celui d'une demande",
+    en="“{word}” is neither an event number nor a request ID",
+    fr="« {word} » n'est ni un numéro d'événement ni un identifiant de demande",
 )
 SEVERAL = Text(
-    en="“{word}” is a filter. Those events: /pve-cluster audit {word}",
-    fr="« {word} » est un filtre. Ces événements : /pve-cluster audit {word}",
+    en="“{word}” is a filter. To list matching events: /pve-cluster audit {word}",
+    fr="« {word} » est un filtre. Pour lister les événements correspondants : /pve-cluster audit {word}",
 )
-NOT_A_REQUEST = Text(en="“{word}” is not the number of a request", fr="« {word} » n'est pas le numéro d'une demande")
+NOT_A_REQUEST = Text(en="“{word}” is not a request ID", fr="« {word} » n'est pas un identifiant de demande")

@@ -123,14 +123,14 @@ def _data(chart: Chart) -> dict[str, Json]:
 
 HEADLINE = Text(en="{title}, {span}", fr="{title}, {span}")
 PAIR = Text(en="{name}: {value}", fr="{name} : {value}")
-BUSIEST = Text(en="Busiest", fr="Au plus fort")
+BUSIEST = Text(en="Busiest", fr="Pic d'activité")
 AT = Text(en="{when} ({count})", fr="{when} ({count})")
 WITHOUT_BOT = Text(
     code="audit.bot-events-excluded",
-    en="Without what the bot did by itself ({count}): that is with who:bot",
-    fr="Sans ce que le bot a fait de lui-même ({count}) : c'est avec qui:bot",
+    en="The bot's own events ({count}) are excluded. Use who:bot to see them.",
+    fr="Les événements du bot ({count}) sont exclus. Utilisez who:bot pour les voir.",
 )
 AT_SHELL = Text(
-    en="As a picture: pve-cluster-bot audit chart --config F --to FILE",
-    fr="En image : pve-cluster-bot audit chart --config F --to FICHIER",
+    en="To save the chart: pve-cluster-bot audit chart --config F --to FILE",
+    fr="Pour enregistrer le graphique : pve-cluster-bot audit chart --config F --to FILE",
 )

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
 from bot.core.action import Change, Finding, Json, Severity, Step, blocker
-from bot.core.i18n import Text, pluralize
+from bot.core.i18n import Text
 from bot.core.names import ClusterName
 from bot.services.audit.args import ExportArgs, Format
 from bot.services.audit.listing import NOT_SHOWN, NOTHING
@@ -63,7 +63,7 @@ def summarize(_args: ExportArgs, facts: ExportFacts) -> Text:
 
 
 def format_event_count(count: int) -> Text:
-    return pluralize(count, en=("event", "events"), fr=("événement", "événements"))
+    return Text(en="{n} {n:event|events}", fr="{n} {n:événement|événements}").format(n=count)
 
 
 def preconditions(args: ExportArgs, facts: ExportFacts) -> dict[str, Json]:
@@ -86,48 +86,52 @@ def describe_undo(_args: ExportArgs, _facts: ExportFacts) -> Text:
 
 
 CHANGE = Change(words=summarize, check=check, plan=no_steps, rests_on=preconditions, undo=describe_undo)
-SUMMARY = Text(en="Take {events} out of the ledger, into a file", fr="Sortir {events} du registre, dans un fichier")
+SUMMARY = Text(en="Export {events} from the audit log", fr="Exporter {events} du journal d'audit")
 UNDO = Text(
-    en="The file can be deleted in Slack; what somebody has saved of it is out",
-    fr="Le fichier peut être supprimé dans Slack ; ce que quelqu'un en a enregistré est dehors",
+    en="The file can be deleted in Slack, but downloaded copies cannot be recalled.",
+    fr="Le fichier peut être supprimé dans Slack, mais pas ses copies téléchargées.",
 )
 FOR_ALL = Text(
     code="audit.export-to-channel",
-    en="Everybody in the channel where it was asked for, and whoever joins it later, can have the file",
-    fr="Tous ceux du canal où il fut demandé, et quiconque le rejoint plus tard, peuvent avoir le fichier",
+    en="All current and future members of the requesting channel can download the file",
+    fr="Tous les membres actuels et futurs du canal d'origine pourront télécharger le fichier",
 )
 FOR_YOU = Text(
     code="audit.export-to-requester",
-    en="The file goes to who asked for it, in a direct message",
-    fr="Le fichier va à qui l'a demandé, en message direct",
+    en="The file is sent to the requester in a direct message",
+    fr="Le fichier est envoyé au demandeur en message direct",
 )
 VERIFIABLE = Text(
     code="audit.export-signed",
-    en="It is signed, and verify_audit.py comes with it: anybody can verify it with Python alone",
-    fr="Il est signé, et verify_audit.py l'accompagne : chacun peut le vérifier avec Python seul",
+    en="The export is signed and comes with verify_audit.py, which needs only Python",
+    fr="L'export est signé et accompagné de verify_audit.py, qui ne nécessite que Python",
 )
 PLAIN = Text(
     code="audit.export-not-verifiable",
-    en="Only --format jsonl can be verified by others",
-    fr="Seul --format jsonl est vérifiable par d'autres",
+    en="Only --format jsonl can be verified independently",
+    fr="Seul --format jsonl permet une vérification indépendante",
 )
 TOO_MANY = Text(
     code="audit.export-too-large",
-    en="These are more than {most} events: too many for a chat. Narrow it with since: and until:",
-    fr="Cela fait plus de {most} événements : trop pour une discussion. Réduisez avec since: et until:",
+    en="Cannot export more than {most} events to Slack. Narrow the range with since: and until:",
+    fr="Impossible d'exporter plus de {most} événements vers Slack. Réduisez la période avec since: et until:",
 )
 TAKES_LONG = Text(
     code="audit.export-scan-limit",
-    en="To find these, too much of the ledger must be looked through. Narrow it with since: and until:",
-    fr="Pour les trouver, il faut parcourir trop du registre. Réduisez avec since: et until:",
+    en="This search would scan too much of the audit log. Narrow the range with since: and until:",
+    fr="Cette recherche parcourrait trop d'événements. Réduisez la période avec since: et until:",
 )
 AT_SHELL = Text(
-    en="All of it, on the bot's server: `pve-cluster-bot audit export --config F --to FILE --format {format}{filters}`",
-    fr="Le tout, sur le serveur du bot : `pve-cluster-bot audit export --config F --to FICHIER --format {format}{filters}`",
+    en="For a full export, run on the bot's server: `pve-cluster-bot audit export --config F --to FILE --format "
+    "{format}{filters}`",
+    fr="Pour un export complet, lancez sur le serveur du bot : `pve-cluster-bot audit export --config F --to "
+    "FILE --format {format}{filters}`",
 )
 NOT_SIGNED = Text(
     code="audit.export-no-signing-key",
-    en="Nobody signs this ledger, so nobody could verify the file: [audit] of the configuration has no key",
-    fr="Personne ne signe ce registre, donc personne ne pourrait vérifier le fichier : [audit] de la configuration n'a pas de clé",
+    en="Cannot create a verifiable export: [audit] in the config has no key",
+    fr="Impossible de créer un export vérifiable : [audit] n'a pas de clé dans la configuration",
 )
-IN_ANOTHER_FORM = Text(en="Add --format csv, which needs none", fr="Ajoutez --format csv, qui n'en demande pas")
+IN_ANOTHER_FORM = Text(
+    en="Add --format csv, which needs no key", fr="Ajoutez --format csv, qui ne nécessite pas de clé"
+)

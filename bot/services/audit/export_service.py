@@ -133,12 +133,12 @@ def _decode_query(plain: Mapping[str, Any], reach: ReadAccess) -> AuditQuery:
     return AuditQuery(**values, reach=reach)
 
 
-DONE = Text(en="{events} of the ledger", fr="{events} du registre")
+DONE = Text(en="{events} from the audit log", fr="{events} du journal d'audit")
 VERIFY = Text(
-    en="{told}. To verify them, anywhere: `python3 -I verify_audit.py FILE`",
-    fr="{told}. Pour les vérifier, n'importe où : `python3 -I verify_audit.py FICHIER`",
+    en="{told}. To verify the export: `python3 -I verify_audit.py FILE`",
+    fr="{told}. Pour vérifier l'export : `python3 -I verify_audit.py FILE`",
 )
 NOT_SENT = Text(
-    en="The file with events of the ledger could not be sent: {why}. On the bot's server: `pve-cluster-bot audit export`",
-    fr="Le fichier d'événements du registre n'a pas pu être envoyé : {why}. Sur le serveur du bot : `pve-cluster-bot audit export`",
+    en="The audit export could not be sent: {why}. Run `pve-cluster-bot audit export` on the bot's server.",
+    fr="L'export d'audit n'a pas pu être envoyé : {why}. Lancez `pve-cluster-bot audit export` sur le serveur du bot.",
 )

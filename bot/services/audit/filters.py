@@ -188,37 +188,35 @@ OUTCOMES: Mapping[str, str] = {
     "tranche": "reconciled",
 }
 DID_YOU_MEAN = Text(en="Did you mean “{near}”?", fr="Vouliez-vous dire « {near} » ?")
-CHOICES = Text(en="I know: {known}", fr="Je connais : {known}")
-NONE = Text(en="Without that filter everything is shown", fr="Sans ce filtre, tout est affiché")
-DUPLICATE_FILTER = Text(en="{name}: is given twice: keep one", fr="{name}: est donné deux fois : n'en gardez qu'un")
+CHOICES = Text(en="Known values: {known}", fr="Valeurs connues : {known}")
+NONE = Text(en="Remove the filter to see all events", fr="Retirez le filtre pour voir tous les événements")
+DUPLICATE_FILTER = Text(en="{name}: is given twice. Remove one.", fr="{name}: figure deux fois. Retirez-en un.")
 MINE_AND_OTHER = Text(
-    en="--mine are your own, and who: names somebody else: keep one of them",
-    fr="--mine, ce sont les vôtres, et who: nomme quelqu'un d'autre : gardez l'un des deux",
+    en="--mine conflicts with a who: filter for another user. Remove one.",
+    fr="--mine est incompatible avec un filtre who: sur un autre utilisateur. Retirez l'un des deux.",
 )
 ONLY_YOURS = Text(
-    en="You may read your own events only: leave who: out. What your groups may read is in [audit.reading] of the configuration",
-    fr="Vous ne pouvez lire que vos propres événements : retirez who:. Ce que lisent vos groupes est dans [audit.reading] de la "
-    "configuration",
+    en="You can only read your own events, so remove the who: filter. Access is set by [audit.reading] in the config.",
+    fr="Vous ne pouvez consulter que vos événements : retirez le filtre who:. Les accès sont définis par "
+    "[audit.reading] dans la configuration.",
 )
 NO_PERSON = Text(
-    en="Nobody called “{word}” has ever done anything here. {hint}",
-    fr="Personne du nom de « {word} » n'a jamais rien fait ici. {hint}",
+    en="No events for user “{word}”. {hint}",
+    fr="Aucun événement pour l'utilisateur « {word} ». {hint}",
 )
 NO_OUTCOME = Text(
-    en="Nothing ever ended with “{word}”. {hint}", fr="Rien ne s'est jamais terminé par « {word} ». {hint}"
+    en="No events with outcome “{word}”. {hint}", fr="Aucun événement avec le résultat « {word} ». {hint}"
 )
-NO_CLUSTER = Text(
-    en="There is and was no cluster “{word}”. {hint}", fr="Il n'y a ni n'y eut de cluster « {word} ». {hint}"
-)
+NO_CLUSTER = Text(en="Unknown cluster “{word}”. {hint}", fr="Cluster « {word} » inconnu. {hint}")
 NO_KIND = Text(
-    en="“{word}” is neither an action nor a kind of event. {hint}",
-    fr="« {word} » n'est ni une action ni une sorte d'événement. {hint}",
+    en="“{word}” is neither an action nor an event type. {hint}",
+    fr="« {word} » n'est ni une action ni un type d'événement. {hint}",
 )
 NOT_YET = Text(
-    en="“{word}” is still to come: nothing has happened since then",
-    fr="« {word} » est encore à venir : rien ne s'est passé depuis",
+    en="“{word}” is in the future",
+    fr="« {word} » est dans le futur",
 )
 REVERSED_RANGE = Text(
-    en="since:{since} is not before until:{until}: swap them, or leave one out",
-    fr="since:{since} n'est pas avant until:{until} : échangez-les, ou retirez l'un des deux",
+    en="since:{since} is not before until:{until}. Swap them or remove one.",
+    fr="since:{since} ne précède pas until:{until}. Inversez-les ou retirez-en un.",
 )

@@ -189,56 +189,56 @@ MINUTES = Text(en="{minutes} min {seconds} s", fr="{minutes} min {seconds} s")
 HOURS = Text(en="{hours} h {minutes} min", fr="{hours} h {minutes} min")
 OTHER = Text(en="{who}: {kind} ({outcome})", fr="{who} : {kind} ({outcome})")
 BECAUSE = Text(en="{told}: “{why}”", fr="{told} : « {why} »")
-CREATED = Text(en="{who} asked for it", fr="{who} en fait la demande")
+CREATED = Text(en="{who} created the request", fr="{who} a créé la demande")
 VOTED: Mapping[str, Text] = {
-    "approve": Text(en="{who} approved it{via}", fr="{who} l'approuve{via}"),
-    "did": Text(en="{who} said that it was done{via}", fr="{who} déclare que ce fut fait{via}"),
-    "did_not": Text(en="{who} said that it was not done{via}", fr="{who} déclare que ce ne fut pas fait{via}"),
+    "approve": Text(en="{who} approved it{via}", fr="{who} l'a approuvée{via}"),
+    "did": Text(en="{who} confirmed{via} that the step ran", fr="{who} a confirmé{via} que l'étape a été exécutée"),
+    "did_not": Text(
+        en="{who} confirmed{via} that the step did not run", fr="{who} a confirmé{via} que l'étape n'a pas été exécutée"
+    ),
 }
-VOTED_OTHERWISE = Text(en="{who} voted{via}", fr="{who} vote{via}")
+VOTED_OTHERWISE = Text(en="{who} voted{via}", fr="{who} a voté{via}")
 TYPING = Text(en="{told}, typing “{typed}”", fr="{told}, en tapant « {typed} »")
-SAYING = Text(en="{told}, and said: “{statement}”", fr="{told}, et déclare : « {statement} »")
+SAYING = Text(en="{told}, and stated: “{statement}”", fr="{told}, et a déclaré : « {statement} »")
 INTERACTION_LABELS: Mapping[str, Text] = {
     "approve": Text(en="approve it", fr="l'approuver"),
     "deny": Text(en="deny it", fr="la rejeter"),
-    "cancel": Text(en="take it back", fr="la retirer"),
+    "cancel": Text(en="cancel it", fr="l'annuler"),
     "stop": Text(en="stop it", fr="l'arrêter"),
-    "explain": Text(en="say why", fr="dire pourquoi"),
-    "break_glass": Text(en="run it alone", fr="l'exécuter seul"),
-    "review": Text(en="review it", fr="la revoir"),
-    "did": Text(en="say that it was done", fr="dire que ce fut fait"),
-    "did_not": Text(en="say that it was not done", fr="dire que ce ne fut pas fait"),
+    "explain": Text(en="add a reason", fr="ajouter un motif"),
+    "break_glass": Text(en="use break-glass", fr="utiliser le bris de glace"),
+    "review": Text(en="review it", fr="l'examiner"),
+    "did": Text(en="confirm that the step ran", fr="confirmer l'exécution de l'étape"),
+    "did_not": Text(en="confirm that the step did not run", fr="confirmer la non-exécution de l'étape"),
 }
-SOMETHING = Text(en="act on it", fr="agir dessus")
+SOMETHING = Text(en="act on it", fr="intervenir")
 NOT_COUNTED = Text(
-    en="{who} wanted to {deed}{via}, and could not: “{why}”", fr="{who} veut {deed}{via}, sans pouvoir : « {why} »"
+    en="{who} tried to {deed}{via} and was refused: “{why}”", fr="{who} n'a pas pu {deed}{via} : « {why} »"
 )
-STARTED = Text(en="Step {step} was sent to {node}: {command}", fr="L'étape {step} part vers {node} : {command}")
+STARTED = Text(en="Step {step} was sent to {node}: {command}", fr="Étape {step} envoyée à {node} : {command}")
 ENDED: Mapping[str, Text] = {
-    "done": Text(en="Step {step} was done on {node}", fr="L'étape {step} est faite sur {node}"),
-    "failed": Text(en="Step {step} failed on {node}", fr="L'étape {step} échoue sur {node}"),
+    "done": Text(en="Step {step} succeeded on {node}", fr="Étape {step} réussie sur {node}"),
+    "failed": Text(en="Step {step} failed on {node}", fr="Étape {step} en échec sur {node}"),
     "refused": Text(
-        en="Step {step} did not run on {node}: its guard saw other facts",
-        fr="L'étape {step} n'est pas exécutée sur {node} : sa garde y voit d'autres faits",
+        en="Step {step} did not run on {node}: a precondition failed",
+        fr="Étape {step} non exécutée sur {node} : précondition non remplie",
     ),
     "never": Text(
-        en="Step {step} never ran on {node}, and cannot any more",
-        fr="L'étape {step} n'a jamais tourné sur {node}, et ne le peut plus",
+        en="Step {step} never ran on {node} and can no longer start",
+        fr="L'étape {step} n'a pas été exécutée sur {node} et ne peut plus démarrer",
     ),
     "unknown": Text(
-        en="What became of step {step} on {node}, nobody can tell",
-        fr="Ce qu'il est advenu de l'étape {step} sur {node}, personne ne peut le dire",
+        en="The outcome of step {step} on {node} is unknown",
+        fr="Le résultat de l'étape {step} sur {node} est inconnu",
     ),
 }
-ENDED_OTHERWISE = Text(
-    en="Step {step} ended on {node}: {outcome}", fr="L'étape {step} se termine sur {node} : {outcome}"
-)
+ENDED_OTHERWISE = Text(en="Step {step} ended on {node}: {outcome}", fr="Étape {step} terminée sur {node} : {outcome}")
 WITH_EXIT = Text(en="{told} (exit {exit}, after {took})", fr="{told} (code {exit}, après {took})")
 VIAS: Mapping[str, Text] = {
     "button": Text(en=" on the card", fr=" sur la carte"),
     "modal": Text(en=" in the form", fr=" dans le formulaire"),
-    "slash": Text(en=" by a command", fr=" par une commande"),
-    "cli": Text(en=" at the server's shell", fr=" depuis le shell du serveur"),
+    "slash": Text(en=" with a command", fr=" par une commande"),
+    "cli": Text(en=" from the CLI", fr=" en ligne de commande"),
 }
 SENTENCES: Mapping[str, Callable[[Entry], Text]] = {
     EventType.REQUEST_CREATED: _created,
@@ -246,68 +246,74 @@ SENTENCES: Mapping[str, Callable[[Entry], Text]] = {
     EventType.VOTE_REFUSED: _not_counted,
     EventType.RUN_STARTED: _started,
     EventType.RUN_FINISHED: _finished,
-    EventType.REQUEST_APPROVED: _template(Text(en="With that it was approved", fr="Avec cela, elle est approuvée")),
-    EventType.REQUEST_DENIED: _template(Text(en="{who} ended it: denied", fr="{who} y met fin : rejetée")),
-    EventType.REQUEST_EXPLAINED: _template(Text(en="{who} gave the reason", fr="{who} en donne la raison"), "reason"),
-    EventType.REQUEST_CANCELLED: _template(Text(en="{who} took it back", fr="{who} la retire")),
-    EventType.REQUEST_EXPIRED: _template(Text(en="Its time was over", fr="Son délai est passé")),
-    EventType.REQUEST_SUPERSEDED: _template(
-        Text(en="It was overtaken by other facts", fr="Elle est dépassée par les faits")
-    ),
+    EventType.REQUEST_APPROVED: _template(Text(en="The request was approved", fr="La demande a été approuvée")),
+    EventType.REQUEST_DENIED: _template(Text(en="{who} denied the request", fr="{who} a rejeté la demande")),
+    EventType.REQUEST_EXPLAINED: _template(Text(en="{who} added a reason", fr="{who} a ajouté un motif"), "reason"),
+    EventType.REQUEST_CANCELLED: _template(Text(en="{who} cancelled the request", fr="{who} a annulé la demande")),
+    EventType.REQUEST_EXPIRED: _template(Text(en="The request expired", fr="La demande a expiré")),
+    EventType.REQUEST_SUPERSEDED: _template(Text(en="The request was superseded", fr="La demande est devenue caduque")),
     EventType.REQUEST_REMINDED: _template(
-        Text(en="{who} reminded those who can approve", fr="{who} relance ceux qui peuvent approuver")
+        Text(en="{who} reminded the approvers", fr="{who} a relancé les approbateurs")
     ),
-    EventType.REQUEST_ESCALATED: _template(
-        Text(en="{who} told further people of it", fr="{who} en avertit d'autres personnes")
-    ),
+    EventType.REQUEST_ESCALATED: _template(Text(en="{who} escalated the request", fr="{who} a escaladé la demande")),
     EventType.RUN_CLAIMED: _template(
-        Text(en="{who} looked at all facts again and began", fr="{who} revoit tous les faits et commence")
+        Text(en="{who} rechecked the plan and started the run", fr="{who} a revérifié le plan et lancé l'exécution")
     ),
     EventType.RUN_STOPPING: _template(
-        Text(en="{who} said stop while it ran", fr="{who} demande l'arrêt en cours"), "reason"
+        Text(en="{who} asked to stop the run", fr="{who} a demandé l'arrêt de l'exécution"), "reason"
     ),
-    EventType.RUN_SUCCEEDED: _template(Text(en="All of it was done", fr="Tout est fait")),
-    EventType.RUN_FAILED: _template(Text(en="It failed", fr="Elle échoue")),
-    EventType.RUN_ABORTED: _template(Text(en="It was stopped on the way", fr="Elle est arrêtée en route")),
+    EventType.RUN_SUCCEEDED: _template(Text(en="The run succeeded", fr="L'exécution a réussi")),
+    EventType.RUN_FAILED: _template(Text(en="The run failed", fr="L'exécution a échoué")),
+    EventType.RUN_ABORTED: _template(Text(en="The run was aborted", fr="L'exécution a été interrompue")),
     EventType.RUN_INDETERMINATE: _template(
-        Text(en="Nobody could tell what became of it", fr="Personne ne peut dire ce qu'il en est advenu")
+        Text(en="The outcome of the run was unknown", fr="Le résultat de l'exécution était inconnu")
     ),
     EventType.RUN_RECONCILED: _template(
-        Text(en="With that it was settled by people", fr="Avec cela, elle est tranchée par des personnes")
+        Text(en="The request was resolved manually", fr="La demande a été résolue manuellement")
     ),
     EventType.RUN_UNDONE: _template(
-        Text(en="{who} looked later, and it did not hold", fr="{who} regarde plus tard, et cela n'a pas tenu"), "seen"
+        Text(en="{who} found a problem in a follow-up check", fr="{who} a détecté un problème lors du suivi"), "seen"
     ),
     EventType.RUN_REMINDED: _template(
-        Text(en="{who} saw that it still lasts, and said so", fr="{who} voit que cela dure encore, et le rappelle"),
+        Text(
+            en="{who} sent a reminder that the change is still active",
+            fr="{who} a rappelé que la modification est toujours active",
+        ),
         "seen",
     ),
-    EventType.RUN_OVER: _template(Text(en="{who} saw that it was over", fr="{who} voit que c'est terminé"), "seen"),
+    EventType.RUN_OVER: _template(
+        Text(
+            en="{who} found that the change is no longer active",
+            fr="{who} a constaté que la modification n'est plus active",
+        ),
+        "seen",
+    ),
     EventType.OUTPUT_ERASED: _template(
-        Text(en="{who} erased what its steps had printed", fr="{who} efface ce que ses étapes avaient affiché")
+        Text(en="{who} erased the step output", fr="{who} a effacé la sortie des étapes")
     ),
     EventType.BREAKGLASS_OPENED: _template(
-        Text(en="{who} broke the glass and ran it alone", fr="{who} brise la glace et l'exécute seul"), "reason"
+        Text(en="{who} used break-glass to bypass approval", fr="{who} a contourné l'approbation par bris de glace"),
+        "reason",
     ),
     EventType.BREAKGLASS_REVIEWED: _template(
-        Text(en="{who} reviewed that the glass was broken", fr="{who} revoit ce bris de glace"), "reason"
+        Text(en="{who} reviewed the use of break-glass", fr="{who} a examiné le bris de glace"), "reason"
     ),
 }
 
 
-HEADLINE = Text(en="Minutes of request {id}: {words}", fr="Procès-verbal de la demande {id} : {words}")
-OF = Text(en="Minutes of request {id}", fr="Procès-verbal de la demande {id}")
-PARTICIPANTS = Text(en="Present", fr="Présents")
+HEADLINE = Text(en="History of request {id}: {words}", fr="Historique de la demande {id} : {words}")
+OF = Text(en="History of request {id}", fr="Historique de la demande {id}")
+PARTICIPANTS = Text(en="Participants", fr="Participants")
 COMMAND = Text(en="Command", fr="Commande")
 TICKET = Text(en="Ticket", fr="Ticket")
-BEGUN = Text(en="Begun", fr="Début")
-BEGAN_ENDED = Text(en="{begun} ({zone}), over after {took}", fr="{begun} ({zone}), durée {took}")
-OUTCOME = Text(en="Outcome", fr="Issue")
+BEGUN = Text(en="Started", fr="Début")
+BEGAN_ENDED = Text(en="{begun} ({zone}), took {took}", fr="{begun} ({zone}), durée {took}")
+OUTCOME = Text(en="Outcome", fr="Résultat")
 SEE_OUTPUT = Text(
-    en="What a step printed: /pve-cluster audit show NO., with one of these numbers: {seqs}",
-    fr="Ce qu'une étape a affiché : /pve-cluster audit show N°, avec l'un de ces numéros : {seqs}",
+    en="Step output: /pve-cluster audit show NUMBER, with one of these numbers: {seqs}",
+    fr="Sortie des étapes : /pve-cluster audit show NUMÉRO, avec l'un de ces numéros : {seqs}",
 )
 EACH = Text(
-    en="Each event of it: /pve-cluster audit request:{id}",
-    fr="Chacun de ses événements : /pve-cluster audit demande:{id}",
+    en="All events: /pve-cluster audit request:{id}",
+    fr="Tous les événements : /pve-cluster audit request:{id}",
 )

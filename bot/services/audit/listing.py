@@ -174,9 +174,9 @@ def _event_label(kind: str) -> Text:
     return MEANS.format(kind=kind, meaning=meaning) if meaning else verbatim(kind)
 
 
-EVENTS = Text(en="Events: {count}, the newest first", fr="Événements : {count}, les plus récents d'abord")
-OLDER_ONES = Text(en="Events of {span}", fr="Événements de {span}")
-NOTHING = Text(code="audit.no-events", en="Nothing like that happened", fr="Rien de tel ne s'est passé")
+EVENTS = Text(en="Events: {count}, newest first", fr="Événements : {count}, du plus récent au plus ancien")
+OLDER_ONES = Text(en="Events for {span}", fr="Événements : {span}")
+NOTHING = Text(code="audit.no-events", en="No matching events", fr="Aucun événement correspondant")
 EVENT = Text(en="Event {seq}: {kind}", fr="Événement {seq} : {kind}")
 MEANS = Text(en="{kind}: {meaning}", fr="{kind} : {meaning}")
 HERE = Text(en="local time", fr="heure locale")
@@ -187,42 +187,47 @@ WHAT = Text(en="What", fr="Quoi")
 CLUSTER = Text(en="Cluster", fr="Cluster")
 ACTION = Text(en="Action", fr="Action")
 REQUEST = Text(en="Request", fr="Demande")
-OUTCOME = Text(en="Outcome", fr="Issue")
-DETAILS_COLUMN = Text(en="Particulars", fr="Détails")
-DETAIL = Text(en="All that is recorded of it", fr="Tout ce qui en est enregistré")
-OUTPUT = Text(en="What it printed", fr="Ce qu'elle a affiché")
+OUTCOME = Text(en="Outcome", fr="Résultat")
+DETAILS_COLUMN = Text(en="Details", fr="Détails")
+DETAIL = Text(en="Recorded data", fr="Données enregistrées")
+OUTPUT = Text(en="Output", fr="Sortie")
 OUTPUT_TRUNCATED = Text(
-    en="The end of what it printed. The {count} characters before this, on the bot's server: pve-cluster-bot audit show {seq} --output",
-    fr="La fin de ce qu'elle a affiché. Les {count} caractères précédents, sur le serveur du bot : pve-cluster-bot audit show "
-    "{seq} --output",
+    en="Output (first {count} characters omitted). For the full output, run on the bot's server: pve-cluster-bot "
+    "audit show {seq} --output",
+    fr="Sortie ({count} premiers caractères omis). Pour la sortie complète, lancez sur le serveur du bot : "
+    "pve-cluster-bot audit show {seq} --output",
 )
 ERASED = Text(
     code="audit.output-erased",
-    en="What it printed was erased: who did that, and why, is told by its request",
-    fr="Ce qu'elle a affiché fut effacé : par qui, et pourquoi, sa demande le dit",
+    en="The output was erased. The request's history shows by whom and why.",
+    fr="La sortie a été effacée. L'historique de la demande indique par qui et pourquoi.",
 )
-CHAIN = Text(en="In the ledger", fr="Dans le registre")
-INTACT = Text(en="as it was written", fr="tel qu'il fut écrit")
+CHAIN = Text(en="Integrity", fr="Intégrité")
+INTACT = Text(en="intact", fr="intact")
 ALTERED = Text(
     code="audit.event-altered",
-    en="Event {seq} is not as it was written: {problem}",
-    fr="L'événement {seq} n'est pas tel qu'il fut écrit : {problem}",
+    en="Event {seq} has been altered: {problem}",
+    fr="L'événement {seq} a été altéré : {problem}",
 )
-SEE_HISTORY = Text(en="Its request: /pve-cluster audit request {id}", fr="Sa demande : /pve-cluster audit request {id}")
+SEE_HISTORY = Text(
+    en="Request history: /pve-cluster audit request {id}",
+    fr="Historique de la demande : /pve-cluster audit request {id}",
+)
 SEE_EVENT = Text(
-    en="All of one: /pve-cluster audit show NO.; a request from its beginning: /pve-cluster audit request ID",
-    fr="Tout d'un seul : /pve-cluster audit show N° ; une demande depuis le début : /pve-cluster audit request ID",
+    en="Event details: /pve-cluster audit show NUMBER. Request history: /pve-cluster audit request ID",
+    fr="Détail d'un événement : /pve-cluster audit show NUMÉRO. Historique d'une demande : /pve-cluster audit "
+    "request ID",
 )
 OLDER = Text(en="Older", fr="Plus anciens")
 NEWER = Text(en="Newer", fr="Plus récents")
 FILTER = Text(en="Filter…", fr="Filtrer…")
 SEARCH_LIMITED = Text(
     code="audit.scan-limit",
-    en="Looked back to {time}: what is older is looked at with “Older”, or with since: and until:",
-    fr="Recherché jusqu'au {time} : plus ancien, avec « Plus anciens », ou avec since: et until:",
+    en="Searched back to {time}. For earlier events, press “Older” or use since: and until:",
+    fr="Recherche effectuée jusqu'à {time}. Pour remonter plus loin, utilisez « Plus anciens » ou since: et until:",
 )
 NOT_SHOWN = Text(
     code="audit.cluster-hidden",
-    en="Those of {cluster} are not shown to you. {why}",
-    fr="Ceux de {cluster} ne vous sont pas montrés. {why}",
+    en="Events for {cluster} are hidden. {why}",
+    fr="Les événements de {cluster} sont masqués. {why}",
 )

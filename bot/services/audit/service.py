@@ -250,26 +250,30 @@ def _format_filter(name: str, value: str) -> str:
 
 
 AT_SHELL = Text(
-    en="The file would come in Slack; here it is pve-cluster-bot audit export --config F --to FILE",
-    fr="Le fichier arriverait dans Slack ; ici, c'est pve-cluster-bot audit export --config F --to FICHIER",
+    en="This command sends the file in Slack. From the shell, run pve-cluster-bot audit export --config F --to FILE",
+    fr="Cette commande envoie le fichier dans Slack. Depuis le shell, lancez pve-cluster-bot audit export "
+    "--config F --to FILE",
 )
 NOT_HERE = Text(
-    en="What the ledger says is shown to all only in the channels of the clusters and of [audit]: ask there, or without --public",
-    fr="Ce que dit le registre ne se montre à tous que dans les canaux des clusters et de [audit] : demandez là-bas, ou sans --public",
+    en="Audit events can be posted only in the cluster and [audit] channels. Run the command there, or without "
+    "--public.",
+    fr="Les événements d'audit ne sont publiables que dans les canaux des clusters et d'[audit]. Lancez-y la "
+    "commande, ou retirez --public.",
 )
 NO_CHANNEL = Text(
-    en="--public is for a channel, and there is none here: leave it out",
-    fr="--public est pour un canal, et il n'y en a pas ici : retirez-le",
+    en="--public only works in a channel. Remove it.",
+    fr="--public ne fonctionne que dans un canal. Retirez cette option.",
 )
 NO_SUCH_EVENT = Text(
-    en="The ledger has no event {seq}. The newest: /pve-cluster audit",
-    fr="Le registre n'a pas d'événement {seq}. Les plus récents : /pve-cluster audit",
+    en="The audit log has no event {seq}. List recent events: /pve-cluster audit",
+    fr="L'événement {seq} ne figure pas au journal d'audit. Événements récents : /pve-cluster audit",
 )
 NO_SUCH_REQUEST = Text(
-    en="The ledger knows no request {id}. Those that there are: /pve-cluster audit what:request",
-    fr="Le registre ne connaît pas de demande {id}. Celles qu'il y a : /pve-cluster audit quoi:demande",
+    en="The audit log has no request {id}. List requests: /pve-cluster audit what:request",
+    fr="La demande {id} ne figure pas au journal d'audit. Liste des demandes : /pve-cluster audit what:request",
 )
 NOT_YOURS = Text(
-    en="{what} is not yours to read. What your groups may read is in [audit.reading] and [[policy]] of the configuration",
-    fr="Vous ne pouvez pas lire {what}. Ce que lisent vos groupes est dans [audit.reading] et [[policy]] de la configuration",
+    en="You are not allowed to read {what}. Access is set by [audit.reading] and [[policy]] in the config.",
+    fr="Vous n'avez pas accès à {what}. Les accès sont définis par [audit.reading] et [[policy]] dans la "
+    "configuration.",
 )

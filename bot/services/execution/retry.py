@@ -36,9 +36,9 @@ class RetryScheduler:
         try:
             is_done = self.run(id_)
         except ShutdownRequestedError:
-            log.info("a run is left to its node", request=id_)
+            log.info("detached from the run; any started step continues on its node", request=id_)
         except Exception:
-            log.exception("a run stumbled", request=id_)
+            log.exception("unexpected error during a run", request=id_)
             self._failures[id_] = self._failures.get(id_, 0) + 1
             self._defer(id_, backoff_s(self._failures[id_], first_s=self.rest_s, max_s=self.rest_most_s))
         else:

@@ -79,7 +79,7 @@ class Runner:
         try:
             return self._run(request)
         except (ClusterBusyError, UserError) as reason:
-            log.info("a request waits", request=id_, why=str(reason))
+            log.info("request is waiting", request=id_, why=str(reason))
             return False
         except ClaimLostError:
             return True
@@ -306,9 +306,9 @@ def _try_recheck(repository: RequestRepository, processor: CommandProcessor, req
     try:
         _recheck(repository, processor, request)
     except UserError as reason:
-        log.info("a waiting request could not be looked at", request=request.id, why=str(reason))
+        log.info("cannot recheck a queued request", request=request.id, why=str(reason))
     except Exception:
-        log.exception("a waiting request could not be looked at", request=request.id)
+        log.exception("cannot recheck a queued request", request=request.id)
 
 
 def _recheck(repository: RequestRepository, processor: CommandProcessor, request: Request) -> None:
@@ -380,27 +380,27 @@ def _may_start(request: Request, at_us: int) -> bool:
 
 
 NO_LONGER = Text(
-    en="{name}, who approved it, may no longer do so; ask again",
-    fr="{name}, qui l'a approuvée, n'en a plus le droit ; redemandez",
+    en="Approver {name} is no longer authorized. Submit a new request.",
+    fr="L'approbateur {name} n'a plus les droits requis. Créez une nouvelle demande.",
 )
 NOT_ENOUGH = Text(
-    en="Those who approved it ({names}) are no longer enough; ask again",
-    fr="Ceux qui l'ont approuvée ({names}) ne suffisent plus ; redemandez",
+    en="The approvals ({names}) no longer satisfy the policy. Submit a new request.",
+    fr="Les approbations ({names}) ne satisfont plus la politique. Créez une nouvelle demande.",
 )
 RECHECKING = Text(en="Verifying the plan before it runs. {notice}", fr="Contrôle du plan avant son exécution. {notice}")
-NOT_YET = Text(en="Its time has not come", fr="Son heure n'est pas venue")
+NOT_YET = Text(en="Waiting for the scheduled time", fr="En attente de l'heure prévue")
 NEVER_STARTED = Text(
-    en="{node} does not answer, so this step was never started: {why}",
-    fr="{node} ne répond pas, donc cette étape n'a pas été lancée : {why}",
+    en="{node} does not respond, so this step was never started: {why}",
+    fr="{node} ne répond pas, cette étape n'a donc pas été lancée : {why}",
 )
 CANNOT_START = Text(
     en="This step on {node} was never started: {why}", fr="Cette étape sur {node} n'a pas été lancée : {why}"
 )
 LEFT_UNSEEN = Text(
-    en="What is left could not be seen: {why}",
-    fr="Ce qui reste n'a pas pu être vu : {why}",
+    en="Cannot check the resulting state: {why}",
+    fr="Impossible de vérifier l'état résultant : {why}",
 )
 NOT_SEEN = Text(
-    en="All steps ended well, but the cluster could not be seen afterwards: {why}",
-    fr="Toutes les étapes se sont bien terminées, mais le cluster n'a pas pu être revu ensuite : {why}",
+    en="All steps succeeded, but the cluster could not be checked afterwards: {why}",
+    fr="Toutes les étapes ont réussi, mais le cluster n'a pas pu être vérifié ensuite : {why}",
 )

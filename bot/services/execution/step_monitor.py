@@ -197,10 +197,10 @@ def _combined_output(status: StepStatus | None) -> str:
 
 
 NO_ANSWER = Text(
-    en="{node} gave no answer when this was sent; what became of it is read there",
-    fr="{node} n'a pas répondu à l'envoi de ceci ; ce qu'il en est advenu y est lu",
+    en="{node} did not acknowledge this step. The bot reads the outcome from the node.",
+    fr="{node} n'a pas accusé réception de cette étape. Le bot en lit le résultat sur le nœud.",
 )
 NOT_READ = Text(
-    en="What it printed is not shown, for a secret that was given to it can no longer be taken out: {why}",
-    fr="Ce qu'elle a affiché n'est pas montré, car un secret qui lui fut donné ne peut plus en être retiré : {why}",
+    en="The output is hidden because a secret passed to the step can no longer be redacted: {why}",
+    fr="La sortie n'est pas affichée, car un secret transmis à l'étape ne peut plus être masqué : {why}",
 )

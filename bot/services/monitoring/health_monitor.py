@@ -80,7 +80,7 @@ class HealthMonitor:
             if lease is not None:
                 self._poll(lease, self.watched[name])
         except UserError as refused:
-            log.warning("the watch waits", cluster=name, why=str(refused))
+            log.warning("health watch stalled", cluster=name, why=str(refused))
             self.why[name] = refused.text
         else:
             self.why.pop(name, None)

@@ -71,7 +71,7 @@ class _PostRunCheck(ABC):
 class DriftCheck(_PostRunCheck):
     """A check that a change still holds, e.g. that a removed node stays away. `tell` renders its one alert."""
 
-    _FAILURE_LOG = "what was done cannot be watched"
+    _FAILURE_LOG = "cannot run the follow-up check"
 
     docket: RequestRepository
     workflow: CommandProcessor
@@ -119,7 +119,7 @@ class ReminderSchedule:
 class Reminders(_PostRunCheck):
     """Reminders about a state that someone must end, e.g. maintenance mode. `remind` renders the messages."""
 
-    _FAILURE_LOG = "whether it still lasts cannot be seen"
+    _FAILURE_LOG = "cannot check whether the change is still active"
 
     docket: RequestRepository
     workflow: CommandProcessor

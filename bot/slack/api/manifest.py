@@ -23,6 +23,7 @@ SCOPES: Mapping[str, str | None] = {
     "users.list": "users:read",
     "views.open": None,
     "views.publish": None,
+    "views.push": None,
     "views.update": None,
 }
 EXTRA_SCOPES = frozenset({"commands", "groups:read"})  # a private channel's conversations.* need groups:read

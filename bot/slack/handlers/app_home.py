@@ -93,7 +93,7 @@ class HomePublisher:
             try:
                 await self.catch_up()
             except Exception:  # a rendering failure must not stop the bot
-                log.exception("App Home stumbled")
+                log.exception("App Home refresh failed")
             with suppress(TimeoutError):
                 async with asyncio.timeout(POLL_S):
                     await self.news.wait()
@@ -112,7 +112,7 @@ class HomePublisher:
         try:
             now = await asyncio.to_thread(self.changed) if self._visitors else self._seen
         except UserError as error:
-            log.warning("whether something happened cannot be read", why=str(error))
+            log.warning("cannot check for new events", why=str(error))
             return
         if now != self._seen:
             self._seen = now
@@ -139,7 +139,7 @@ class HomePublisher:
             await self.client.views_publish(user_id=visitor.account.user, view=view)
         except CALL_ERRORS as error:
             failure = parse_failure(error)
-            log.warning("App Home was not drawn", user=str(visitor.account), why=failure.reason)
+            log.warning("cannot publish App Home", user=str(visitor.account), why=failure.reason)
             if failure.status == TOO_MANY:
                 self._budget.pause(failure.retry_after_s or PAUSE_S)
             return False
@@ -155,9 +155,9 @@ class HomePublisher:
         try:
             self.look(cluster)
         except UserError as error:
-            log.warning("a cluster was not looked at", cluster=cluster, why=str(error))
+            log.warning("cannot poll the cluster", cluster=cluster, why=str(error))
         except Exception:
-            log.exception("a look stumbled", cluster=cluster)
+            log.exception("unexpected error while polling the cluster", cluster=cluster)
 
 
 def calendar_of(who: User | None, now_us: int) -> Calendar:

@@ -6,14 +6,14 @@ import asyncio
 import re
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
 import structlog
 from slack_bolt.async_app import AsyncAck, AsyncApp, AsyncRespond
 
-from bot.approvals.decisions import NOT_YOUR_DENIAL, BreakGlassPolicy, decide
+from bot.approvals.decisions import NOT_YOUR_DENIAL, BreakGlassPolicy, decide, require_visible
 from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Request
@@ -86,11 +86,14 @@ class ButtonHandler:
     async def open(self, kind: str, body: Body, value: str) -> None:
         """Open a request modal. Raise `UserError` if that is not allowed, or fails within the trigger's three seconds."""
         account = account_of(body)
-        modal = Modal(self.app.client, body["trigger_id"], partial(self.reception.user_language, account.user))
+        is_stacked = (body.get("view") or {}).get("type") == "modal"
+        modal = Modal(
+            self.app.client, body["trigger_id"], partial(self.reception.user_language, account.user), is_stacked
+        )
         try:
             await modal.show(await modal.load(partial(self._build_modal, kind, value, account, channel_of(body))))
         except CALL_ERRORS as error:
-            log.warning("a form was not opened", request=value.partition(" ")[0], kind=kind, error=str(error)[:200])
+            log.warning("failed to open a modal", request=value.partition(" ")[0], kind=kind, error=str(error)[:200])
             raise UserError(NOT_OPENED) from None
 
     async def reply(self, body: Body, respond: AsyncRespond, text: Text) -> None:
@@ -108,11 +111,19 @@ class ButtonHandler:
         who = self._find_user(account)
         if kind == modals.EXPLAIN and not (who and self._may_explain_denial(request, who)):
             raise UserError(NOT_YOUR_DENIAL)
+        if kind == modals.PLAN:
+            self._require_visible(request, account)
         if kind != modals.EXPLAIN and not fits_in_modal(request):
             raise UserError(TOO_LONG)
         if kind in modals.PREAUTHORIZED_KINDS and who:
             self.judge.precheck(trial_interaction(kind, request), who, self.reception.now_us())
         return render_request_modal(kind, request, channel, who.language if who else self.reception.language)
+
+    def _require_visible(self, request: Request, account: Account) -> None:
+        """Apply the cluster's current restrictions: a card can outlive its reader's access."""
+        requirements = self.judge.rules.demand_now(request.plan) or request.demand
+        if requirements.seen_by:
+            require_visible(replace(request, demand=requirements), self.who(account))
 
     def _find_user(self, account: Account) -> User | None:
         try:
@@ -142,10 +153,10 @@ async def reply_privately(
     try:
         if body.get("response_url"):
             await respond(text=message, response_type="ephemeral", replace_original=False)
-        else:  # pressed in App Home
+        else:  # pressed in App Home or a modal
             await app.client.chat_postMessage(channel=user, text=message)
     except (ValueError, *CALL_ERRORS) as error:
-        log.warning("a press was not answered", error=str(error)[:200])
+        log.warning("failed to reply to a click", error=str(error)[:200])
 
 
 def register_button_handlers(counter: ButtonHandler) -> None:
@@ -241,14 +252,14 @@ async def _error_response(values: dict[str, str], problem: Text, receiver: Comma
 
 
 NO_SUCH_REQUEST = Text(
-    en="There is no such request (any more), so nothing was done: /pve-cluster requests lists them",
-    fr="Il n'y a pas (ou plus) de telle demande, donc rien n'est fait : /pve-cluster requests les liste",
+    en="There is no such request. List requests with /pve-cluster requests",
+    fr="Cette demande est introuvable. Pour lister les demandes : /pve-cluster requests",
 )
 DATABASE_TIMEOUT = Text(
-    en="The database did not answer in time, so nothing was done: press again",
-    fr="La base de données n'a pas répondu à temps, donc rien n'est fait : appuyez à nouveau",
+    en="The database timed out, so nothing was done. Try again.",
+    fr="La base de données n'a pas répondu à temps. Aucune action n'a été effectuée. Réessayez.",
 )
 NOT_OPENED = Text(
-    en="The form could not be opened in time, so nothing was done: press again",
-    fr="Le formulaire n'a pas pu s'ouvrir à temps, donc rien n'est fait : appuyez à nouveau",
+    en="The form could not be opened in time. Try again.",
+    fr="Le formulaire n'a pas pu s'ouvrir à temps. Réessayez.",
 )

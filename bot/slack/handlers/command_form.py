@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, get_type_hints
@@ -71,12 +70,13 @@ class CommandFormHandler:
 
     async def open(self, trigger_id: str, line: str, account: Account, channel: str) -> None:
         """Open the form if `line` is incomplete."""
-        if self.parse_error(line):
+        if self.parse_error(self.workflow.resolve_line(line, channel)):
             await self._open(trigger_id, line, account, channel)
 
     async def _open(self, trigger_id: str, line: str, account: Account, channel: str) -> Text | None:
         """Return why the form did not open. After a typed command, its answer already has the reason or a button."""
-        command = self.parse_partial(line)
+        resolved = self.workflow.resolve_line(line, channel)
+        command = self.parse_partial(resolved) if resolved else None
         if command is None:
             return None
 
@@ -89,12 +89,13 @@ class CommandFormHandler:
             who, choices = await modal.load(authorize)
             if choices.nodes and any(word.kind in ADDRESS_TYPES for word in form_arguments(command)):
                 await modal.show(render_loading(command, who.language))
-                choices = await asyncio.to_thread(self._with_addresses, choices)
-            await modal.show(render_command_form(command, choices, channel=channel, language=who.language))
+                choices = await modal.load(partial(self._with_addresses, choices))
+            render = partial(render_command_form, command, choices, channel=channel, language=who.language)
+            await modal.show(await modal.load(render))
         except UserError as error:
             return error.text
         except CALL_ERRORS as error:
-            log.warning("a form was not opened", error=str(error)[:200])
+            log.warning("cannot open the form", error=str(error)[:200])
             return NOT_OPENED
         return None
 
@@ -185,6 +186,6 @@ def _first_input_id(view: Body) -> str:
 
 
 OUTDATED_FORM = Text(
-    en="This form is of another version of the bot, so nothing was done: type the command again",
-    fr="Ce formulaire vient d'une autre version du bot, donc rien n'est fait : retapez la commande",
+    en="This form is from another version of the bot, so nothing was done. Run the command again.",
+    fr="Ce formulaire provient d'une autre version du bot : rien n'a été fait. Relancez la commande.",
 )

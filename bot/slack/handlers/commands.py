@@ -78,7 +78,7 @@ class CommandReceiver:
     ) -> BoltResponse | None:
         """Handle a listener's unexpected exception. The body is not logged, because it may contain user input."""
         if isinstance(error, BoltUnhandledRequestError):
-            log.info("nobody listens to that", kind=str(body.get("type")))
+            log.info("unhandled Slack payload", kind=str(body.get("type")))
         else:
             log.error("listener failed", error=type(error).__name__, exc_info=error)
         if response is None:  # acknowledged before it failed
@@ -151,11 +151,11 @@ def _render_escaped(text: Text, language: Language) -> str:
 
 
 TOO_SLOW = Text(
-    en="Not recorded in time, so nothing was done yet. If no answer comes within a minute, type it again",
-    fr="Pas enregistré à temps, donc rien n'est encore fait. Sans réponse d'ici une minute, tapez-le à nouveau",
+    en="Not recorded in time, so nothing was done yet. If there is no reply within a minute, try again.",
+    fr="L'enregistrement a pris trop de temps : rien n'a encore été fait. Sans réponse d'ici une minute, réessayez.",
 )
 NOT_RECORDED = Text(
-    en="Not recorded because of a mistake in the bot, so nothing was done. Its log has the reason",
-    fr="Pas enregistré à cause d'une erreur du bot, donc rien n'est fait. Son journal en dit la raison",
+    en="Not recorded because of an internal error, so nothing was done. See the bot's log.",
+    fr="Une erreur interne a empêché l'enregistrement : rien n'a été fait. Consultez les logs du bot.",
 )
-OTHER_COMMAND = Text(en="I only know {command}", fr="Je ne connais que {command}")
+OTHER_COMMAND = Text(en="This bot only handles {command}", fr="Ce bot ne traite que {command}")

@@ -71,7 +71,7 @@ class ConfEditor:
 
     async def open(self, trigger_id: str, line: str, account: Account, channel: str) -> None:
         """Open the editor if `line` is `corosync edit`."""
-        if not self._is_edit_command(line):
+        if not self._is_edit_command(self.workflow.resolve_line(line, channel)):
             return
         language = await self.reception.user_language(account.user, LANGUAGE_TIMEOUT_S)
         try:
@@ -79,7 +79,7 @@ class ConfEditor:
             view = await asyncio.to_thread(self._build_view, line, account, channel, language)
             await self.app.client.views_update(view_id=shown["view"]["id"], view=view)
         except CALL_ERRORS as error:  # the command's reply shows the file and an alternative
-            log.warning("the file was not opened", error=str(error)[:200])
+            log.warning("cannot open the corosync.conf editor", error=str(error)[:200])
 
     def _is_edit_command(self, line: str) -> bool:
         try:
@@ -94,7 +94,7 @@ class ConfEditor:
         except UserError as error:
             return render_error_modal(error.text, language)
         except Exception:
-            log.exception("the file was not read")
+            log.exception("cannot read corosync.conf")
             return render_error_modal(FAILED, language)
         return _render_editor(answer, channel, language)
 
@@ -177,19 +177,21 @@ def _input(name: str, label: Text, language: Language, **more: Any) -> Object:
 
 
 CLOSE = Text(en="Close", fr="Fermer")
-SEND = Text(en="Ask for it", fr="Demander")
-WHY = Text(en="Why?", fr="Pourquoi ?")
+SEND = Text(en="Request approval", fr="Demander l'approbation")
+WHY = Text(en="Reason", fr="Motif")
 FILE = Text(en="corosync.conf of {cluster}", fr="corosync.conf de {cluster}")
-READING = Text(en="The nodes are asked for the file…", fr="Le fichier est demandé aux nœuds…")
+READING = Text(en="Reading corosync.conf from the nodes…", fr="Lecture de corosync.conf sur les nœuds…")
 HINT = Text(
-    en="Nothing is changed yet: corosync tries what you send on every node, and people approve it. Leave config_version as it is.",
-    fr="Rien n'est encore changé : corosync essaie ce que vous envoyez sur chaque nœud, puis on l'approuve. Laissez config_version tel quel.",
+    en="Nothing changes until corosync has validated the file on every node and the request is approved. Do not "
+    "edit config_version.",
+    fr="Rien ne change avant la validation du fichier par corosync sur chaque nœud et l'approbation de la "
+    "demande. Ne modifiez pas config_version.",
 )
 OUTDATED_FORM = Text(
-    en="This form is of another version of the bot, so nothing was done: /pve-cluster corosync edit opens it anew",
-    fr="Ce formulaire vient d'une autre version du bot, donc rien n'est fait : /pve-cluster corosync edit le rouvre",
+    en="This form is from another version of the bot, so nothing was done. Run /pve-cluster corosync edit again.",
+    fr="Ce formulaire provient d'une autre version du bot : rien n'a été fait. Relancez /pve-cluster corosync edit.",
 )
 FAILED = Text(
-    en="The file could not be read because of a mistake in the bot. Its log has the reason",
-    fr="Le fichier n'a pas pu être lu à cause d'une erreur du bot. Son journal en dit la raison",
+    en="The file could not be read because of an internal error. See the bot's log.",
+    fr="Une erreur interne a empêché la lecture du fichier. Consultez les logs du bot.",
 )

@@ -4,15 +4,19 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import TypeVar
 
+import structlog
 from slack_sdk.web.async_client import AsyncWebClient
 
 from bot.core.i18n import Language, Text, UserError
+from bot.slack.api.errors import CALL_ERRORS
 from bot.slack.views.block_kit import Object, plain
 from bot.slack.views.modals import CLOSE, render_error_modal
 
+log = structlog.get_logger()
 PLACEHOLDER_AFTER_S = 0.7  # a trigger lasts 3 s
 LANGUAGE_S = 0.1
 PLACEHOLDER = "loading"
@@ -21,35 +25,66 @@ T = TypeVar("T")
 
 @dataclass
 class Modal:
-    """One modal window. `language` returns the user's language within the given number of seconds."""
+    """One modal window. `language` returns the user's language within the given number of seconds.
+
+    With `is_stacked`, it opens on top of the modal that the trigger came from, which keeps its inputs.
+    """
 
     client: AsyncWebClient
     trigger_id: str
     language: Callable[[float], Awaitable[Language]]
+    is_stacked: bool = False
     _view_id: str = ""
 
     async def show(self, view: Object) -> None:
         """Open the window, or replace its content if it is open."""
         if self._view_id:
-            await self.client.views_update(view_id=self._view_id, view=view)
+            await self._update(view)
         else:
-            opened = await self.client.views_open(trigger_id=self.trigger_id, view=view)
+            open_view = self.client.views_push if self.is_stacked else self.client.views_open
+            opened = await open_view(trigger_id=self.trigger_id, view=view)
             self._view_id = opened["view"]["id"]
 
+    async def _update(self, view: Object) -> None:
+        try:
+            await self.client.views_update(view_id=self._view_id, view=view)
+        except CALL_ERRORS:
+            await self._show_error(NOT_SHOWN)
+            raise
+
+    async def _show_error(self, problem: Text) -> None:
+        if self._view_id:
+            view = render_error_modal(problem, await self.language(LANGUAGE_S))
+            with suppress(*CALL_ERRORS):
+                await self.client.views_update(view_id=self._view_id, view=view)
+
     async def load(self, work: Callable[[], T]) -> T:
-        """Run `work` in a thread, with a placeholder if it is slow. A refusal replaces the placeholder and is raised."""
-        task = asyncio.create_task(asyncio.to_thread(work))
+        """Run `work` in a thread, with a placeholder if it is slow.
+
+        Raises:
+            UserError: `work` failed, for whatever reason. The error also replaces the placeholder.
+        """
+        task = asyncio.create_task(asyncio.to_thread(_run, work))
         try:
             await asyncio.wait([task], timeout=PLACEHOLDER_AFTER_S)
-            if not task.done():
+            if not task.done() and not self._view_id:
                 await self.show(_placeholder(await self.language(LANGUAGE_S)))
             return await task
         except UserError as error:
-            if self._view_id:
-                await self.show(render_error_modal(error.text, await self.language(LANGUAGE_S)))
+            await self._show_error(error.text)
             raise
         finally:
             task.cancel()
+
+
+def _run(work: Callable[[], T]) -> T:
+    try:
+        return work()
+    except UserError:
+        raise
+    except Exception as error:
+        log.exception("failed to build a modal")
+        raise UserError(INTERNAL_ERROR) from error
 
 
 def _placeholder(language: Language) -> Object:
@@ -64,3 +99,10 @@ def _placeholder(language: Language) -> Object:
 
 LOADING = Text(en="Loading…", fr="Chargement…")
 CHECKING = Text(en="Checking your permissions with Slack…", fr="Vérification de vos droits auprès de Slack…")
+NOT_SHOWN = Text(
+    en="Slack could not show this form. Try again.", fr="Slack n'a pas pu afficher ce formulaire. Réessayez."
+)
+INTERNAL_ERROR = Text(
+    en="An internal error prevented this form from loading. See the bot's log.",
+    fr="Une erreur interne a empêché le chargement du formulaire. Consultez le journal du bot.",
+)

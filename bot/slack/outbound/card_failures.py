@@ -57,6 +57,6 @@ ALLOW_POSTS = Text(
 )
 FIXES = {"not_in_channel": INVITE, "channel_not_found": INVITE, "is_archived": UNARCHIVE}
 NOT_ATTACHED = Text(
-    en="The plan could not be attached as a file ({why}). Press “Whole plan…” on the card to read it",
-    fr="Le plan n'a pas pu être joint ({why}). Appuyez sur « Plan entier… » dans la carte pour le lire",
+    en="The plan could not be attached as a file ({why}). Press “Full plan” on the card to read it.",
+    fr="Le plan n'a pas pu être joint ({why}). Cliquez sur « Plan complet » sur la carte pour le lire.",
 )

@@ -117,7 +117,7 @@ class CardSync:
         try:
             due = await asyncio.to_thread(self.cards.due, MAX_CONCURRENT, now_us=self.now_us())
         except UserError as error:
-            log.warning("the cards cannot be read", why=str(error))
+            log.warning("failed to load due cards", why=str(error))
             return False
         await asyncio.gather(*(self._try_sync(card) for card in due))
         return bool(due)
@@ -134,9 +134,9 @@ class CardSync:
         try:
             await self._sync(card)
         except UserError as error:
-            log.warning("a card was not recorded", request=card.request_id, why=str(error))
+            log.warning("failed to record a card", request=card.request_id, why=str(error))
         except Exception as error:
-            log.exception("a card was not drawn", request=card.request_id)
+            log.exception("failed to render a card", request=card.request_id)
             with suppress(UserError):
                 await self._schedule_retry(card, type(error).__name__, retry_delay_s(card.attempts))
 
@@ -310,7 +310,7 @@ class CardSync:
         task.add_done_callback(self._chart_tasks.discard)
 
     async def _upload_chart(self, card: Card, votes: Attachment, draw_png: Callable[[str], bytes]) -> None:
-        """Post the vote chart in the card's thread. Failures are not retried: the card has the same data as a table."""
+        """Post the vote chart in the card's thread. Failures are not retried: the card states the same votes."""
         try:
             language = await asyncio.to_thread(self._language, card.place)
             async with self._chart_lock:  # each chart needs a process and a thread from the shared pool
@@ -324,10 +324,10 @@ class CardSync:
                 channel=card.channel, thread_ts=card.ts, file_uploads=[picture], initial_comment=VOTES.render(language)
             )
         except (UserError, *CALL_ERRORS) as error:
-            log.info("a card has no picture", request=card.request_id, why=str(error))
+            log.info("failed to attach the vote chart", request=card.request_id, why=str(error))
 
     async def _schedule_retry(self, card: Card, why: str, after_s: float | None) -> None:
-        log.warning("a card does not hang", request=card.request_id, place=card.place, why=why)
+        log.warning("failed to post a card", request=card.request_id, place=card.place, why=why)
         due_us = None if after_s is None else self.now_us() + round(after_s * SECOND_US)
         await asyncio.to_thread(self.cards.later, card, due_us=due_us)
 
@@ -339,12 +339,12 @@ def _is_copy(card: Card, request: Request) -> bool:
 
 VOTES = Text(en="Votes before and after this change", fr="Voix avant et après ce changement")
 MOVED = Text(
-    en="The card of request {id} was put up again: look for the newer one",
-    fr="La carte de la demande {id} a été remise : voyez la plus récente",
+    en="Request {id} was reposted. Use the newer card.",
+    fr="La demande {id} a été republiée. Utilisez la carte la plus récente.",
 )
 WITHDRAWN = Text(
-    en="Request {id} is no longer shown here: this channel is shared with another organisation. /pve-cluster requests {id} "
-    "in a direct message opens it",
-    fr="La demande {id} n'est plus affichée ici : ce canal est partagé avec une autre organisation. /pve-cluster requests "
-    "{id} en message direct l'ouvre",
+    en="Request {id} is no longer shown here because this channel is shared with another organization. Run "
+    "/pve-cluster requests {id} in a direct message.",
+    fr="La demande {id} n'est plus affichée ici, car ce canal est partagé avec une autre organisation. Lancez "
+    "/pve-cluster requests {id} en message direct.",
 )

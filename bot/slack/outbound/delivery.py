@@ -116,7 +116,7 @@ class OutboxSender:
         try:
             return await asyncio.to_thread(self.outbox.due, limit, now_us=self.now_us()) if limit > 0 else []
         except UserError as error:
-            log.warning("the outbox cannot be read", why=str(error))
+            log.warning("cannot read the outbox", why=str(error))
             return []
 
     async def _deliver(self, message: OutboundMessage, web: aiohttp.ClientSession) -> None:
@@ -124,7 +124,7 @@ class OutboxSender:
         try:
             await self._send_and_record(message, web)
         except UserError as error:
-            log.warning("not recorded", **message.names, why=str(error))
+            log.warning("cannot record the delivery result", **message.names, why=str(error))
 
     async def _send_and_record(self, message: OutboundMessage, web: aiohttp.ClientSession) -> None:
         try:
@@ -134,7 +134,7 @@ class OutboxSender:
         except RetryableError as error:
             await self._schedule_retry(message, error)
         except Exception as error:
-            log.exception("letter not sent", **message.names)
+            log.exception("message delivery failed", **message.names)
             await self._schedule_retry(message, RetryableError(type(error).__name__, set_aside_after=SET_ASIDE_AFTER))
         else:
             await asyncio.to_thread(self.outbox.sent, message, now_us=self.now_us())
@@ -151,7 +151,7 @@ class OutboxSender:
         await asyncio.to_thread(self.outbox.later, message, due_us=due_us, why=why)
 
     async def _give_up(self, message: OutboundMessage, why: str) -> None:
-        log.warning("letter given up", **message.names, why=why)
+        log.warning("message dropped", **message.names, why=why)
         if message.way == "file":
             with suppress(RetryableError, PermanentError):
                 await self._uploader.report_failure(message, SLACK_SAYS.format(why=why))
@@ -183,7 +183,7 @@ class OutboxSender:
                 await self._respond(url, message, web)
                 return
         except ResponseUrlExpiredError:
-            log.info("response_url gone", **message.names)
+            log.info("response_url expired", **message.names)
         except RetryableError:
             if message.attempts < RESPONSE_ATTEMPTS:
                 raise
@@ -233,7 +233,7 @@ class OutboxSender:
         if self.now_us() - message.due_us > RESPONSE_URL_US and message.attempts == 0:
             raise ResponseUrlExpiredError
         if not self._is_slack_url(url):
-            raise PermanentError("a response_url that is not Slack's")
+            raise PermanentError("response_url is not a Slack URL")
         is_public = message.payload.get("response_type") == "in_channel"
         payload = with_short_text(message.payload) if is_public else message.payload
         body = {"response_type": "ephemeral", "replace_original": False, **payload}
@@ -288,4 +288,4 @@ def _raise_for_response(status: int, retry_after: str | None, code: str) -> None
     raise classify_status("response_url", status, retry_after, code)
 
 
-SLACK_SAYS = Text(en="Slack says {why}", fr="Slack dit {why}")
+SLACK_SAYS = Text(en="Slack returned {why}", fr="Slack a renvoyé {why}")

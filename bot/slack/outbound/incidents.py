@@ -109,13 +109,13 @@ def _minutes(us: int) -> int:
 
 DIAGNOSE = Text(en="Diagnose", fr="Diagnostiquer")
 ONGOING = Text(en="{cluster}: {what}", fr="{cluster} : {what}")
-RECOVERED = Text(en="{cluster}: well again after {minutes} min", fr="{cluster} : rétabli après {minutes} min")
-CLUSTER_LABEL = Text(en="The cluster", fr="Le cluster")
+RECOVERED = Text(en="{cluster}: recovered after {minutes} min", fr="{cluster} : rétabli après {minutes} min")
+CLUSTER_LABEL = Text(en="Cluster", fr="Cluster")
 RESOLVED = Text(
-    code="watch.resolved", en="No longer, after {minutes} min: {what}", fr="Terminé, après {minutes} min : {what}"
+    code="watch.resolved", en="Resolved after {minutes} min: {what}", fr="Résolu après {minutes} min : {what}"
 )
 MORE = Text(en="… and {count} more", fr="… et {count} autres")
 NOT_POSTED = Text(
-    en="Slack does not take what the watch has to say in {channel} ({reason}): see that the bot is in that channel",
-    fr="Slack n'accepte pas ce que la surveillance doit dire dans {channel} ({reason}) : voyez si le bot est dans ce canal",
+    en="The health watch cannot post in {channel} ({reason}). Check that the bot is in that channel.",
+    fr="La surveillance ne peut pas publier dans {channel} ({reason}). Vérifiez que le bot est membre de ce canal.",
 )

@@ -145,31 +145,33 @@ OUTCOME = Text(
 )
 WHY = Text(en=". {why}", fr=". {why}")
 CLUSTER_LOCKED = Text(
-    en=". The cluster {cluster} is locked until people say on the card what happened",
-    fr=". Le cluster {cluster} est verrouillé tant que personne n'a dit sur la carte ce qui s'est passé",
+    en=". Cluster {cluster} is locked until the outcome is confirmed on the card",
+    fr=". Le cluster {cluster} est verrouillé jusqu'à confirmation du résultat sur la carte",
 )
 REMINDED = Text(
     code="request.reminder",
-    en="Still waiting for approval, until {moment}: {words} ({id})",
-    fr="Toujours en attente d'approbation, jusqu'à {moment} : {words} ({id})",
+    en="Still waiting for approval, expires {moment}: {words} ({id})",
+    fr="Toujours en attente d'approbation, échéance {moment} : {words} ({id})",
 )
 ESCALATED = Text(
     code="request.escalated",
-    en="Still waiting for approval, until {moment}; {group} has been told: {words} ({id})",
-    fr="Toujours en attente d'approbation, jusqu'à {moment} ; {group} est prévenu : {words} ({id})",
+    en="Still waiting for approval, expires {moment}; escalated to {group}: {words} ({id})",
+    fr="Toujours en attente d'approbation, échéance {moment} ; escalade vers {group} : {words} ({id})",
 )
 ESCALATED_TO_SOME = Text(
     code="request.partly-escalated",
-    en="Still waiting for approval, until {moment}; those of {group} who may see it have been told: {words} ({id})",
-    fr="Toujours en attente d'approbation, jusqu'à {moment} ; ceux de {group} qui peuvent la voir sont prévenus : {words} ({id})",
+    en="Still waiting for approval, expires {moment}; escalated to the members of {group} with access: {words} ({id})",
+    fr="Toujours en attente d'approbation, échéance {moment} ; escalade vers les membres habilités de {group} : "
+    "{words} ({id})",
 )
 UNREACHED = Text(
     code="request.escalation-failed",
-    en="Still waiting for approval, until {moment}; nobody of {group} could be reached: {words} ({id})",
-    fr="Toujours en attente d'approbation, jusqu'à {moment} ; personne de {group} n'a pu être joint : {words} ({id})",
+    en="Still waiting for approval, expires {moment}; no member of {group} could be reached: {words} ({id})",
+    fr="Toujours en attente d'approbation, échéance {moment} ; aucun membre de {group} n'a pu être joint : "
+    "{words} ({id})",
 )
 ALARM = Text(
     code="request.break-glass",
-    en="BREAK-GLASS: {name} runs this alone on {cluster}, without a second person: {words} ({id}). It must be reviewed",
-    fr="BRIS DE GLACE : {name} exécute ceci seul sur {cluster}, sans deuxième personne : {words} ({id}). À examiner",
+    en="BREAK-GLASS: {name} bypassed approval on {cluster}: {words} ({id}). A review is required.",
+    fr="BRIS DE GLACE : {name} a contourné l'approbation sur {cluster} : {words} ({id}). Un examen est obligatoire.",
 )

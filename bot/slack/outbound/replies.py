@@ -30,7 +30,13 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
         if enclosed
         else []
     )
-    blocks = [*_render_response(answer, asked, who.language), *follows, block_kit.context(_footer_text(answer, asked))]
+    understood = [block_kit.context(answer.understood.render(who.language))] if answer.understood else []
+    blocks = [
+        *_render_response(answer, asked, who.language),
+        *follows,
+        *understood,
+        block_kit.context(_footer_text(answer, asked)),
+    ]
     packed = split_messages(blocks, who.language)
     is_public = answer.report is not None and answer.report.is_public
     found = [
@@ -154,13 +160,17 @@ def _footer_text(answer: Response, command: InboundCommand) -> str:
 
 
 INCOMPLETE = Text(
-    en="“{line}” needs more: the form asks for it", fr="« {line} » demande plus : le formulaire le demande"
+    en="“{line}” needs more arguments. Enter them in the form.",
+    fr="Il manque des arguments à « {line} ». Saisissez-les dans le formulaire.",
 )
 FILL_IN = Text(en="Fill in the form", fr="Remplir le formulaire")
-CHART_IN_CHANNEL = Text(en="The picture follows here", fr="L'image suit ici")
-CHART_IN_DM = Text(en="The picture comes to you in a direct message", fr="L'image vous arrive en message direct")
-NO_RESPONSE = Text(en="There is no answer", fr="Il n'y a pas de réponse")
+CHART_IN_CHANNEL = Text(en="The chart will be posted here", fr="Le graphique sera publié ici")
+CHART_IN_DM = Text(
+    en="The chart will be sent to you in a direct message", fr="Le graphique vous sera envoyé en message direct"
+)
+NO_RESPONSE = Text(en="The command could not be completed", fr="La commande n'a pas abouti")
 LEFT_OUT = Text(
-    en="… {lines} {lines:line is|lines are} left out here: Slack takes no more. All of it: pve-cluster-bot do",
-    fr="… {lines} {lines:ligne est omise|lignes sont omises} ici : Slack n'en prend pas plus. L'ensemble : pve-cluster-bot do",
+    en="… {lines} {lines:line|lines} omitted to fit Slack's limit. For the full output, use pve-cluster-bot do",
+    fr="… {lines} {lines:ligne omise|lignes omises} (limite de Slack). Pour la sortie complète, utilisez "
+    "pve-cluster-bot do",
 )

@@ -153,4 +153,4 @@ def _recipient(message: OutboundMessage) -> str:
     return message.to.rpartition("/")[2]
 
 
-NO_GENERATOR = Text(en="this bot makes none", fr="ce bot n'en fait pas")
+NO_GENERATOR = Text(en="this bot cannot generate the file", fr="ce bot ne peut pas générer le fichier")

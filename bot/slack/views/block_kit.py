@@ -53,7 +53,7 @@ SEVERITY_ICONS = {
 HEADER_MAX, BUTTON_MAX, VALUE_MAX = 150, 75, 2_000
 COMMAND_ACTION_ID, FORM_ACTION_ID = "ask", "fill"
 PAGE_ACTION_IDS = re.compile(r"\Aturn/\d\Z")
-COMMAND_LABEL = Text(en="Ask: {line}", fr="Demander : {line}")
+COMMAND_LABEL = Text(en="Run: {line}", fr="Lancer : {line}")
 TEXT_MAX = 2_900  # of one element; Slack documents 3,000 for a section and nothing for rich text
 ALARM_KEY = "is_alarm"  # stored in the outbox payload, and removed before sending
 COLUMN_WIDTH_MAX = 60

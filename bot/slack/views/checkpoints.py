@@ -58,13 +58,14 @@ class CheckpointNotices:
 
 ANCHORED = Text(
     code="audit.checkpoint",
-    en="Checkpoint {number} of the ledger: {size} events, {moment}, signed by key {key}",
-    fr="Point de contrôle {number} du registre : {size} événements, {moment}, signé par la clé {key}",
+    en="Checkpoint {number} of the audit log: {size} events, {moment}, signed by key {key}",
+    fr="Point de contrôle {number} du journal d'audit : {size} événements, {moment}, signé par la clé {key}",
 )
 RECEIPT = Text(
     code="audit.receipt",
-    en="Receipt for request {id}: event {seq} is in checkpoint {number} of {size} events; the proof has {bytes} bytes. "
-    "Save the lines below in a file and run verify_audit.py on it",
-    fr="Reçu pour la demande {id} : l'événement {seq} est dans le point de contrôle {number} de {size} événements ; la "
-    "preuve a {bytes} octets. Enregistrez les lignes ci-dessous dans un fichier et lancez verify_audit.py dessus",
+    en="Receipt for request {id}: event {seq} is in checkpoint {number} of {size} events ({bytes}-byte proof). "
+    "To verify it, save the lines below to a file and run verify_audit.py.",
+    fr="Reçu de la demande {id} : l'événement {seq} figure dans le point de contrôle {number} de {size} "
+    "événements (preuve de {bytes} octets). Pour le vérifier, enregistrez les lignes ci-dessous dans un "
+    "fichier et lancez verify_audit.py.",
 )

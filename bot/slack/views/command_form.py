@@ -167,7 +167,7 @@ def option(value: str, text: str) -> Object:
 
 
 NODE_ADDRESS_LABEL = Text(en="Address of {node}", fr="Adresse de {node}")
-ADDRESS_HINT = Text(en="It has {addresses}", fr="Il a {addresses}")
+ADDRESS_HINT = Text(en="Available: {addresses}", fr="Disponibles : {addresses}")
 YES = Text(en="Yes", fr="Oui")
 
 
@@ -291,9 +291,9 @@ def _value(state: Mapping[str, Any]) -> str:
 
 
 LOADING = Text(
-    en="The nodes are asked for their addresses. That takes some seconds…",
-    fr="Les nœuds sont interrogés sur leurs adresses. Cela prend quelques secondes…",
+    en="Reading the nodes' addresses…",
+    fr="Lecture des adresses des nœuds…",
 )
-SEND = Text(en="Go on", fr="Continuer")
+SEND = Text(en="Continue", fr="Continuer")
 CLOSE = Text(en="Close", fr="Fermer")
 NOT_VALID = Text(en="This is not a valid {name}", fr="Ce n'est pas un {name} valable")

@@ -164,33 +164,33 @@ def _shorten(text: Text) -> Text:
 
 UNRESTRICTED_BUTTONS = frozenset({"plan"})
 TITLE = Text(en="Proxmox VE clusters", fr="Clusters Proxmox VE")
-NEEDS_YOU = Text(en="Waiting for you", fr="En attente de vous")
-NOTHING_NEEDS_YOU = Text(en="Nothing waits for you", fr="Rien ne vous attend")
+NEEDS_YOU = Text(en="Waiting for you", fr="À traiter")
+NOTHING_NEEDS_YOU = Text(en="No requests need your attention", fr="Aucune demande à traiter")
 YOURS = Text(en="Your latest requests", fr="Vos dernières demandes")
-RECENT = Text(en="What happened", fr="Ce qui s'est passé")
+RECENT = Text(en="Recent activity", fr="Activité récente")
 CLUSTER_TITLE = Text(en="{mark} {cluster} · {verdict}", fr="{mark} {cluster} · {verdict}")
 VERDICT = Text(en="{mark} {said}", fr="{mark} {said}")
 LINKS_LABEL = Text(en="Links", fr="Liens")
 CERTS_LABEL = Text(en="Certificates", fr="Certificats")
 CHANGED = Text(en="Last change", fr="Dernier changement")
 CHANGE = Text(en="{words} ({when})", fr="{words} ({when})")
-SEEN = Text(en="As seen at {when}", fr="Tel que vu à {when}")
+SEEN = Text(en="Last checked {when}", fr="Dernière vérification : {when}")
 NOT_SEEN = Text(
     code="home.not-checked-yet",
-    en="{cluster} was not looked at yet: that is being done now",
-    fr="{cluster} n'a pas encore été vu : c'est en cours",
+    en="Checking {cluster} for the first time…",
+    fr="Première vérification de {cluster}…",
 )
 OTHERS = Text(
     code="home.clusters-omitted",
-    en="There is no room here for {names}: /pve-cluster status --cluster NAME",
-    fr="Il n'y a pas la place ici pour {names} : /pve-cluster status --cluster NOM",
+    en="Not shown: {names}. Use /pve-cluster status --cluster NAME",
+    fr="Non affichés : {names}. Utilisez /pve-cluster status --cluster NOM",
 )
 REQUEST = Text(en="{mark} {words}", fr="{mark} {words}")
 ABOUT = Text(en="{state} · {where} · {id}", fr="{state} · {where} · {id}")
 EVENT = Text(en="{what} · {where}", fr="{what} · {where}")
 USAGE_HINT = Text(
-    en="In a channel, type `{slash} status`; `{slash} help` says what else I can do",
-    fr="Dans un canal, tapez `{slash} status` ; `{slash} help` dit ce que je sais faire d'autre",
+    en="Type `{slash} status` in a channel, or `{slash} help` for all commands",
+    fr="Tapez `{slash} status` dans un canal, ou `{slash} help` pour la liste des commandes",
 )
 COMMAND_LABELS = {
     DIAGNOSE: Text(en="Diagnose", fr="Diagnostiquer"),

@@ -13,9 +13,21 @@ from bot.core.action import Finding, Json, Severity
 from bot.core.free_text import require_short
 from bot.core.i18n import Language, Text, UserError
 from bot.core.plan import Plan
+from bot.core.timeparse import format_timestamp
 from bot.slack.views import block_kit
-from bot.slack.views.block_kit import Object, plain
-from bot.slack.views.plan import render_plan
+from bot.slack.views.block_kit import Block, Object, plain
+from bot.slack.views.plan import render_plan, render_preconditions
+from bot.slack.views.progress import render_progress
+from bot.slack.views.request_summary import (
+    render_diff,
+    render_effects,
+    render_notes,
+    render_reference,
+    render_risks,
+    render_steps,
+    request_button,
+    requester_rows,
+)
 
 
 @dataclass(frozen=True)
@@ -31,7 +43,7 @@ class ModalMetadata:
         """Parse private_metadata. Raise `ValueError` or `TypeError` if it does not match this class."""
         found = cls(**json.loads(text))
         if not all(isinstance(value, str) for value in asdict(found).values()):
-            raise TypeError("not what a form is about")
+            raise TypeError("modal metadata must contain only strings")
         return found
 
 
@@ -75,7 +87,7 @@ def render_request_modal(kind: str, request: Request, channel: str, language: La
         "private_metadata": metadata.text,
         "title": plain(TITLES[kind].render(language)),
         "close": plain(CLOSE.render(language)),
-        "blocks": [*_plan_blocks(kind, request.plan, language), *_inputs(kind, request.plan, language)],
+        "blocks": [*_content(kind, request, language), *_inputs(kind, request.plan, language)],
     }
     return view if kind == PLAN else view | {"submit": plain(SUBMIT_LABELS[kind].render(language))}
 
@@ -97,12 +109,12 @@ def replace_modal(view: Object) -> dict[str, Any]:
 
 def fits_in_modal(request: Request) -> bool:
     """Return whether a modal can show the full plan in every language. If not, nobody can approve the plan."""
-    plan = request.plan
-    return len(plan.confirm) <= CONFIRM_MAX and all(_fits(plan, language) for language in LANGUAGES)
+    return len(request.plan.confirm) <= CONFIRM_MAX and all(
+        _fits(render(request, language)) for render in (_full_plan_blocks, _approval_blocks) for language in LANGUAGES
+    )
 
 
-def _fits(plan: Plan, language: Language) -> bool:
-    shown = _plan_blocks(APPROVE, plan, language)
+def _fits(shown: list[Json]) -> bool:
     return len(shown) <= BLOCKS_MAX and len(json.dumps(shown)) <= BYTES_MAX
 
 
@@ -133,13 +145,51 @@ def read_inputs(view: Mapping[str, Any]) -> dict[str, str]:
     return {name: block_kit.clean(value) for name, value in given.items()}
 
 
-def _plan_blocks(kind: str, plan: Plan, language: Language) -> list[Json]:
+def _content(kind: str, request: Request, language: Language) -> list[Json]:
     if kind == EXPLAIN:
         return []
-    lead = [*block_kit.title(plan.words, language), *render_plan(plan, language)]
-    if kind != PLAN and plan.statement:
-        lead += block_kit.finding(Finding(Severity.WARNING, plan.statement.with_code("request.attestation")), language)
-    return [part.block for part in lead]
+    if kind != PLAN:
+        return _approval_blocks(request, language)
+    plan = _full_plan_blocks(request, language)
+    progress = block_kit.merge_rich_text(render_progress(request, language))
+    with_progress: list[Json] = [*plan, *(part.block for part in progress)]
+    return with_progress if _fits(with_progress) else plan
+
+
+def _approval_blocks(request: Request, language: Language) -> list[Json]:
+    """Render the card's summary with all its notes, and a button for the full plan."""
+    plan = request.plan
+    button = request_button(request, f"form/{PLAN}", TITLES[PLAN].render(language))
+    sections = (
+        [*block_kit.title(plan.words, language), *block_kit.pairs(tuple(requester_rows(request)), language)],
+        [*render_risks(plan, language), *render_notes(plan, language)],
+        [*render_diff(plan, language), *render_effects(plan, language)],
+        render_steps(plan, language),
+        [Block({"type": "actions", "elements": [button]}, ""), render_reference(request, language)],
+    )
+    blocks = [part for section in sections for part in block_kit.merge_rich_text(section)]
+    return [part.block for part in blocks]
+
+
+def _full_plan_blocks(request: Request, language: Language) -> list[Json]:
+    plan = request.plan
+    rows = (
+        (REQUEST, f"{request.id} · /pve-cluster {plan.line}"),
+        *requester_rows(request),
+        (CREATED, f"{format_timestamp(request.created_us)} · {request.requester}"),
+        (EXECUTE, _within(request.demand.execute_within_s)),
+        (HASH, request.plan_hash),
+    )
+    header = [
+        *block_kit.title(plan.words, language),
+        *block_kit.pairs(rows, language),
+        *render_preconditions(plan, language),
+    ]
+    return [part.block for part in (*block_kit.merge_rich_text(header), *render_plan(plan, language))]
+
+
+def _within(seconds: int) -> Text:
+    return SECONDS.format(seconds=seconds) if seconds % 60 else WITHIN.format(minutes=seconds // 60)
 
 
 def _inputs(kind: str, plan: Plan, language: Language) -> list[Json]:
@@ -147,6 +197,7 @@ def _inputs(kind: str, plan: Plan, language: Language) -> list[Json]:
     if kind in {APPROVE, BREAK_GLASS} and plan.confirm:
         inputs.append(_input(TYPED, TYPE_IT.format(word=plan.confirm).render(language)))
     if kind in {APPROVE, BREAK_GLASS} and plan.statement:
+        inputs += [part.block for part in block_kit.title(plan.statement, language)]
         inputs.append(_input(STATEMENT, ANSWER.render(language), many_lines=True))
     if kind in {EXPLAIN, BREAK_GLASS}:
         inputs.append(_input(REASON, WHY.render(language), many_lines=True))
@@ -165,20 +216,26 @@ def _input(block_id: str, label: str, *, many_lines: bool = False) -> Object:
 
 LANGUAGES: tuple[Language, ...] = ("en", "fr")
 TITLES: Mapping[str, Text] = {
-    APPROVE: Text(en="Approve a request", fr="Approuver"),
-    PLAN: Text(en="The whole plan", fr="Le plan entier"),
-    EXPLAIN: Text(en="Why denied", fr="Raison du rejet"),
-    BREAK_GLASS: Text(en="Break glass", fr="Bris de glace"),
+    APPROVE: Text(en="Approve request", fr="Approuver"),
+    PLAN: Text(en="Full plan", fr="Plan complet"),
+    EXPLAIN: Text(en="Reason for denial", fr="Motif du rejet"),
+    BREAK_GLASS: Text(en="Break-glass", fr="Bris de glace"),
 }
 SUBMIT_LABELS: Mapping[str, Text] = {
     APPROVE: Text(en="Approve", fr="Approuver"),
     EXPLAIN: Text(en="Send", fr="Envoyer"),
-    BREAK_GLASS: Text(en="Run it alone", fr="Exécuter seul"),
+    BREAK_GLASS: Text(en="Run without approval", fr="Exécuter sans accord"),
 }
 CLOSE = Text(en="Close", fr="Fermer")
 TYPE_IT = Text(en="Type {word} to confirm", fr="Tapez {word} pour confirmer")
 MISTYPED = Text(en="Type exactly: {word}", fr="Tapez exactement : {word}")
-EMPTY = Text(en="An answer is needed here", fr="Il faut une réponse ici")
-WHY = Text(en="Why?", fr="Pourquoi ?")
-NOT_DONE = Text(en="Nothing was done", fr="Rien n'est fait")
+EMPTY = Text(en="This field is required", fr="Ce champ est obligatoire")
+WHY = Text(en="Reason", fr="Motif")
+NOT_DONE = Text(en="Nothing was done", fr="Aucune action effectuée")
 ANSWER = Text(en="Your answer", fr="Votre réponse")
+EXECUTE = Text(en="Time to start after approval", fr="Délai de lancement après approbation")
+SECONDS = Text(en="{seconds} s", fr="{seconds} s")
+WITHIN = Text(en="{minutes} min", fr="{minutes} min")
+REQUEST = Text(en="Request", fr="Demande")
+CREATED = Text(en="Created", fr="Création")
+HASH = Text(en="Plan SHA-256", fr="SHA-256 du plan")

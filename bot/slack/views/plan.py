@@ -1,10 +1,11 @@
-"""Rendering of a plan. The card, the modal and the attached file all use the same content."""
+"""Rendering of the full plan. Its modal and its attached file use the same content."""
 
 from __future__ import annotations
 
 from functools import partial
 
 from bot.commands.plan_format import format_steps
+from bot.commands.plan_summary import describe_preconditions
 from bot.core.action import Cell, CodeBlock, Step, Table, Votes
 from bot.core.i18n import Language, Text, verbatim
 from bot.core.plan import Plan
@@ -34,6 +35,12 @@ def render_outline(plan: Plan, language: Language) -> list[Block]:
 def render_overview(plan: Plan, language: Language) -> list[Block]:
     """Render the plan without its steps."""
     return block_kit.merge_rich_text(_overview(plan, language))
+
+
+def render_preconditions(plan: Plan, language: Language) -> list[Block]:
+    """Render the conditions of all guards in words."""
+    conditions = describe_preconditions(plan.steps)
+    return block_kit.pairs(((ONLY_IF, conditions),), language) if conditions else []
 
 
 def _overview(plan: Plan, language: Language) -> list[Block]:
@@ -85,9 +92,9 @@ STEP_TITLE = Text(
     en="{number}. {title} · on {node} as {login}, host key {key}",
     fr="{number}. {title} · sur {node} en {login}, clé d'hôte {key}",
 )
-LIMIT = Text(en="{where}, {seconds} s at most", fr="{where}, {seconds} s au plus")
-MARKER = Text(en="It has worked only if it prints", fr="Elle n'a réussi que si elle affiche")
-SECRET = Text(en="Reads from its input the secret", fr="Lit sur son entrée le secret")
+LIMIT = Text(en="{where}, timeout {seconds} s", fr="{where}, délai maximal {seconds} s")
+MARKER = Text(en="Output required for success", fr="Sortie attendue en cas de réussite")
+SECRET = Text(en="Secret passed on stdin", fr="Secret transmis sur l'entrée standard")
 VOTES = Text(en="Quorum", fr="Quorum")
 BEFORE = Text(en="now", fr="maintenant")
 AFTER = Text(en="after", fr="après")
@@ -95,7 +102,8 @@ PRESENT = Text(en="Votes present", fr="Voix présentes")
 EXPECTED = Text(en="Expected votes", fr="Voix attendues")
 NEEDED = Text(en="Votes needed", fr="Voix nécessaires")
 QUORUM = Text(en="Quorum", fr="Quorum")
-SURVIVES = Text(en="Failures survived", fr="Pannes supportées")
+SURVIVES = Text(en="Failures tolerated", fr="Pannes tolérées")
 YES = Text(en="yes", fr="oui")
 NO = Text(en="no", fr="non")
-UNDO = Text(en="To undo", fr="Pour annuler")
+UNDO = Text(en="Undo", fr="Retour arrière")
+ONLY_IF = Text(en="Runs only if", fr="Conditions d'exécution")

@@ -11,33 +11,40 @@ from bot.approvals.messages import InteractionType
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import REVIEW_WAIVED, Progress, Request, State, StepRun, Verdict
 from bot.approvals.requirements import describe_approvers, missing_approvals
-from bot.core.action import Cell, CodeBlock, Finding, Json, Severity, Step
+from bot.commands.plan_summary import group_steps
+from bot.core.action import Cell, Finding, Severity
 from bot.core.i18n import Language, Text
 from bot.core.identity import MembershipStatus, User
 from bot.core.plan import Plan
 from bot.core.step_ticket import NODE_STATE_DIR, ticket_id, unit_name
 from bot.core.timeparse import format_timestamp
-from bot.services.audit.history import format_elapsed
 from bot.services.inbox_worker import TOO_LONG
 from bot.slack.views import block_kit
-from bot.slack.views.block_kit import Block, Object, plain
+from bot.slack.views.block_kit import Block, Object
 from bot.slack.views.modals import fits_in_modal
 from bot.slack.views.notification import shorten
-from bot.slack.views.plan import plan_text, render_outline, render_overview, render_plan
+from bot.slack.views.plan import plan_text, render_plan
+from bot.slack.views.progress import OUTPUT_MAX, render_progress
+from bot.slack.views.request_summary import (
+    length,
+    render_diff,
+    render_effects,
+    render_notes,
+    render_reference,
+    render_risks,
+    render_steps,
+    request_button,
+    requester_rows,
+)
 
-OUTPUT_MAX = 2_000  # characters, shared between the steps shown
-STEPS_MAX = 10  # only the latest steps are shown
+TARGET_LENGTH = 1_100  # characters, without the buttons; notes are shown only while the card stays below it
+CARD_OUTPUT_MAX, CARD_STEPS_MAX = 400, 2  # the full plan shows more
 
 
 def render_header(request: Request, now_us: int, language: Language, ahead: QueueEntry | None = None) -> list[Block]:
     """Render the rows above the plan. `ahead` is the request that an approved one is queued behind."""
     title = TITLE.format(mark=STATE_ICONS[request.state], state=STATE_LABELS[request.state], words=request.plan.words)
-    rows: list[tuple[Text, Cell]] = [
-        (REQUEST, f"{request.id} · /pve-cluster {request.plan.line}"),
-        *([(CLUSTER, request.cluster)] if request.cluster else []),
-        (ASKED_BY, f"{request.name} ({request.requester}) · {format_timestamp(request.created_us)}"),
-    ]
-    rows += [(label, value) for label, value in ((REASON, request.reason), (TICKET, request.ticket)) if value]
+    rows = requester_rows(request)
     rows += [(OUTCOME, request.why)] if request.why else []
     rows += [
         *_running_rows(request),
@@ -46,7 +53,7 @@ def render_header(request: Request, now_us: int, language: Language, ahead: Queu
         *_break_glass_rows(request),
         *_investigation_rows(request),
     ]
-    return [*block_kit.title(title, language), *block_kit.pairs(tuple(rows), language)]
+    return block_kit.merge_rich_text([*block_kit.title(title, language), *block_kit.pairs(tuple(rows), language)])
 
 
 def summary(request: Request, language: Language) -> str:
@@ -62,13 +69,16 @@ def summary(request: Request, language: Language) -> str:
 
 
 def render_footer(request: Request, language: Language) -> list[Block]:
-    rows: list[tuple[Text, Cell]] = [(NEEDS, describe_approvers(request.demand))]
+    needs_votes = request.state in {State.PENDING, State.INDETERMINATE} or request.waits_for_review
+    rows: list[tuple[Text, Cell]] = [(NEEDS, describe_approvers(request.demand))] if needs_votes else []
     rows += [(_VERDICTS[vote.verdict], _vote(vote.name, vote.at_us, vote.statement)) for vote in request.votes]
     is_begun = request.state is State.PENDING and request.votes_for(Verdict.APPROVE)
     if is_begun and (needed := still_needed(request)):
         rows.append((STILL_NEEDED, needed))
-    digest = block_kit.context(f"SHA-256 {request.plan_hash}")
-    return [*block_kit.pairs(tuple(rows), language), *_render_progress(request, language), digest]
+    # The output of a failure explains it, so it gets more room.
+    output_max = OUTPUT_MAX if request.state in {State.FAILED, State.INDETERMINATE} else CARD_OUTPUT_MAX
+    progress = block_kit.merge_rich_text(render_progress(request, language, CARD_STEPS_MAX, output_max))
+    return [*block_kit.pairs(tuple(rows), language), *progress, render_reference(request, language)]
 
 
 def still_needed(request: Request) -> Text | None:
@@ -83,8 +93,7 @@ def still_needed(request: Request) -> Text | None:
 
 def _deadlines(request: Request, now_us: int) -> list[tuple[Text, Cell]]:
     if request.state is State.PENDING:
-        within = _within(request.demand.execute_within_s)
-        return [(APPROVE_BY, format_timestamp(request.approve_by_us)), (EXECUTE, within), *_hours(request)]
+        return [(APPROVE_BY, format_timestamp(request.approve_by_us)), *_hours(request)]
     if request.state is State.APPROVED and request.execute_by_us:
         waits = (request.not_before_us or 0) > now_us
         begins = [(NOT_BEFORE, format_timestamp(request.not_before_us or 0))] if waits else []
@@ -136,10 +145,6 @@ def _hours(request: Request) -> list[tuple[Text, Cell]]:
     return [(HOURS, hours) for hours in request.demand.hours]
 
 
-def _within(seconds: int) -> Text:
-    return SECONDS.format(seconds=seconds) if seconds % 60 else WITHIN.format(minutes=seconds // 60)
-
-
 def _break_glass_rows(request: Request) -> list[tuple[Text, Cell]]:
     if not request.by_glass:
         return []
@@ -152,87 +157,45 @@ def _vote(name: str, at_us: int, statement: str) -> str:
     return f"{name} · {format_timestamp(at_us)}" + (f" · {statement}" if statement else "")
 
 
-def _render_progress(request: Request, language: Language) -> list[Block]:
-    """Render the state and the output tail of the most recently started steps."""
-    ran = [step for step in request.steps if step.progress is not Progress.TODO]
-    shown = ran[-STEPS_MAX:]
-    each = max(200, OUTPUT_MAX // max(1, len(shown)))
-    of = len(request.steps)
-    # Steps run in order, so all earlier ones succeeded.
-    earlier = [EARLIER.format(last=shown[0].number, of=of).render(language)] if len(ran) > len(shown) else []
-    lines = [_describe_step(step, request.plan.steps[step.number], each, language) for step in shown]
-    return block_kit.code(CodeBlock(STEPS, "\n".join([*earlier, *lines])), language) if ran else []
-
-
-def _describe_step(step: StepRun, planned: Step, limit: int, language: Language) -> str:
-    title = STEP.format(number=step.number + 1, progress=PROGRESS[step.progress]).render(language)
-    title += f" · {planned.on} · {block_kit.clean(planned.title.render(language))}"
-    if step.started_us and step.finished_us:
-        title += f" · {format_elapsed(step.finished_us - step.started_us).render(language)}"
-    before = len(step.said) - limit
-    cut = [OUTPUT_OMITTED.format(count=before).render(language)] if before > 0 else []
-    return "\n".join([title, *cut, *([step.said[-limit:].rstrip("\n")] if step.said else [])])
-
-
 TITLE = Text(en="{mark} {words} — {state}", fr="{mark} {words} — {state}")
-REQUEST = Text(en="Request", fr="Demande")
-CLUSTER = Text(en="Cluster", fr="Cluster")
-ASKED_BY = Text(en="Asked by", fr="Demandé par")
-REASON = Text(en="Reason", fr="Raison")
-TICKET = Text(en="Ticket", fr="Ticket")
-OUTCOME = Text(en="Outcome", fr="Issue")
-APPROVE_BY = Text(en="Approve by", fr="À approuver avant")
-EXECUTE_BY = Text(en="Runs by", fr="S'exécute avant")
-EXECUTE = Text(en="Then runs within", fr="Puis s'exécute sous")
-SECONDS = Text(en="{seconds} s", fr="{seconds} s")
-WITHIN = Text(en="{minutes} min", fr="{minutes} min")
-NOT_BEFORE = Text(en="Runs not before", fr="Pas avant")
-HOURS = Text(en="Allowed only", fr="Permis seulement")
+OUTCOME = Text(en="Outcome", fr="Résultat")
+APPROVE_BY = Text(en="Expires", fr="Expiration")
+EXECUTE_BY = Text(en="Latest start", fr="Lancement au plus tard")
+NOT_BEFORE = Text(en="Earliest start", fr="Lancement au plus tôt")
+HOURS = Text(en="Allowed hours", fr="Plages autorisées")
 BY_GLASS = Text(en="Break-glass", fr="Bris de glace")
 REVIEWED_BY = Text(en="reviewed by {name}", fr="examiné par {name}")
-UNREVIEWED = Text(en="waits for its review", fr="attend son examen")
+UNREVIEWED = Text(en="awaiting review", fr="en attente d'examen")
 NO_REVIEW = Text(en="nothing ran, so it needs no review", fr="rien n'a été exécuté, donc rien à examiner")
-STEPS = Text(en="Steps", fr="Étapes")
-OUTPUT_OMITTED = Text(en="… {count} characters before this:", fr="… {count} caractères avant ceci :")
-REVIEW_BY = Text(en="review the plan in the card by {moment}", fr="plan à relire dans la carte avant {moment}")
+REVIEW_BY = Text(en="expires {moment}", fr="expire le {moment}")
 NOW = Text(en="Now", fr="Maintenant")
 SINCE = Text(
     en="step {number} of {of} on {node}, since {moment}", fr="étape {number} sur {of} sur {node}, depuis {moment}"
 )
-WAITS_FOR = Text(en="Waits for", fr="Attend")
+WAITS_FOR = Text(en="Queued behind", fr="En attente de")
 WAITS = Text(en="request {id}, {state}", fr="la demande {id}, {state}")
 WAITS_TO_SETTLE = Text(
-    en="request {id}, {state}: people must settle it first (/pve-cluster requests {id})",
-    fr="la demande {id}, {state} : des personnes doivent d'abord la trancher (/pve-cluster requests {id})",
+    en="request {id}, {state}. Resolve it first: /pve-cluster requests {id}",
+    fr="la demande {id}, {state}. Résolvez-la d'abord : /pve-cluster requests {id}",
 )
 LOCKED = Text(en="Locked", fr="Verrouillé")
 CLUSTER_LOCKED = Text(
-    en="the cluster takes no other change until people have said here what happened",
-    fr="le cluster n'accepte aucun autre changement tant que personne n'a dit ici ce qui s'est passé",
+    en="no other change can run on this cluster until the outcome is confirmed below",
+    fr="aucun autre changement ne peut s'exécuter sur ce cluster tant que le résultat n'est pas confirmé ci-dessous",
 )
-LOOK_AT = Text(en="Look at", fr="Regardez")
+LOOK_AT = Text(en="Check", fr="À vérifier")
 EVIDENCE_LOCATION = Text(
-    en="on {node}: `systemctl status {unit}`, and in {folder} the files {id}.result, {id}.spent, {id}.out and {id}.err "
-    "(docs/run-once.md says what they mean)",
-    fr="sur {node} : `systemctl status {unit}`, et dans {folder} les fichiers {id}.result, {id}.spent, {id}.out et "
-    "{id}.err (docs/run-once.md dit leur sens)",
+    en="on {node}: `systemctl status {unit}`, and {id}.result, .spent, .out and .err in {folder} (see "
+    "docs/run-once.md)",
+    fr="sur {node} : `systemctl status {unit}`, ainsi que {id}.result, .spent, .out et .err dans {folder} (voir "
+    "docs/run-once.md)",
 )
-NEEDS = Text(en="Needs", fr="Il faut")
+NEEDS = Text(en="Approvers", fr="Approbateurs")
 STILL_NEEDED = Text(en="Still needed", fr="Il manque encore")
-EARLIER = Text(en="Steps 1 to {last} of {of}: done", fr="Étapes 1 à {last} sur {of} : faites")
-STEP = Text(en="Step {number}: {progress}", fr="Étape {number} : {progress}")
-PROGRESS: Mapping[Progress, Text] = {
-    Progress.STARTED: Text(en="started", fr="lancée"),
-    Progress.DONE: Text(en="done", fr="faite"),
-    Progress.FAILED: Text(en="failed", fr="échouée"),
-    Progress.REFUSED: Text(en="never ran", fr="jamais exécutée"),
-    Progress.NEVER: Text(en="never ran", fr="jamais exécutée"),
-    Progress.UNKNOWN: Text(en="outcome unknown", fr="issue inconnue"),
-}
 _VERDICTS: Mapping[Verdict, Text] = {
     Verdict.APPROVE: Text(en="Approved by", fr="Approuvé par"),
-    Verdict.DID: Text(en="It did, says", fr="Elle a eu lieu, dit"),
-    Verdict.DID_NOT: Text(en="It did not, says", fr="Elle n'a pas eu lieu, dit"),
+    Verdict.DID: Text(en="Confirmed as run by", fr="Exécution confirmée par"),
+    Verdict.DID_NOT: Text(en="Confirmed as not run by", fr="Non-exécution confirmée par"),
 }
 
 
@@ -241,7 +204,7 @@ PLAN_BLOCKS_MAX, PLAN_MAX = 30, 5_500  # a whole message holds 50 blocks and abo
 
 @dataclass(frozen=True)
 class RenderedCard:
-    """A card's notification text and blocks. `plan_file` holds the full plan if it does not fit, otherwise ""."""
+    """A card's notification text and blocks. `plan_file` holds the full plan if it is long, otherwise ""."""
 
     text: str
     blocks: list[Object]
@@ -251,21 +214,30 @@ class RenderedCard:
 def render_card(
     request: Request, now_us: int, language: Language, *, has_glass: bool = False, ahead: QueueEntry | None = None
 ) -> RenderedCard:
-    """Render a card. A plan that does not fit goes into a file, and can be approved only in the modal that shows it.
+    """Render a card. `ahead` is the request that this one is queued behind.
 
-    `ahead` is the request that this one is queued behind.
+    A long plan is also attached as a file. One click approves only a short plan whose steps are all on the card.
     """
-    plan = render_plan(request.plan, language)
-    # Depends only on the plan, so the card stays consistent with its attached file in every state.
-    is_short = _fits(plan)
+    plan = request.plan
     top, bottom = render_header(request, now_us, language, ahead), render_footer(request, language)
     top += [] if fits_in_modal(request) else block_kit.finding(Finding(Severity.BAD, TOO_LONG), language)
-    buttons = render_buttons(request, language, is_short=is_short, has_glass=has_glass)
-    if is_short:
-        return _assemble(summary(request, language), [*top, *plan, *bottom], buttons)
-    in_file = block_kit.finding(Finding(Severity.WARNING, IN_FILE), language)
-    shown = [*top, *in_file, *_abridge_plan(request.plan, language), *bottom]
-    return _assemble(summary(request, language), shown, buttons, plan_text(request.plan, language))
+    body = _render_body(request, language, TARGET_LENGTH - length([*top, *bottom]))
+    # Depends only on the plan, so the card stays consistent with its attached file in every state.
+    is_short = _fits(render_plan(plan, language))
+    is_complete = is_short and _fits(body) and not any(group.is_abridged for group in group_steps(plan))
+    buttons = render_buttons(request, language, is_short=is_complete, has_glass=has_glass)
+    shown = [*top, *(body if _fits(body) else _render_oversized(plan, language)), *bottom]
+    return _assemble(summary(request, language), shown, buttons, "" if is_short else plan_text(plan, language))
+
+
+def _render_body(request: Request, language: Language, room: int) -> list[Block]:
+    """Render the plan's summary. Only notes give way to `room`; they and the preconditions go once it starts."""
+    plan, is_waiting = request.plan, request.state in {State.PENDING, State.APPROVED}
+    risks = render_risks(plan, language)
+    effects = [*render_diff(plan, language, is_abridged=True), *render_effects(plan, language)]
+    steps = render_steps(plan, language, with_preconditions=is_waiting)
+    notes = render_notes(plan, language, room - length([*risks, *effects, *steps])) if is_waiting else []
+    return [*block_kit.merge_rich_text([*risks, *notes]), *block_kit.merge_rich_text(effects), *steps]
 
 
 def fallbacks(request: Request, language: Language, *, has_glass: bool = False) -> list[RenderedCard]:
@@ -283,10 +255,12 @@ def _fits(plan: list[Block]) -> bool:
     return len(plan) <= PLAN_BLOCKS_MAX and sum(part.size for part in plan) <= PLAN_MAX
 
 
-def _abridge_plan(plan: Plan, language: Language) -> list[Block]:
-    """Render as much as fits of a long plan, keeping its findings, quorum table and undo instructions."""
-    shorter = (render_outline(plan, language), render_overview(plan, language))
-    return next((one for one in shorter if _fits(one)), [])
+def _render_oversized(plan: Plan, language: Language) -> list[Block]:
+    """Render what Slack has room for, risks first, below a warning that the rest is in the approval form."""
+    blocks = block_kit.merge_rich_text([*render_risks(plan, language), *render_effects(plan, language)])
+    while not _fits(blocks):
+        blocks.pop()
+    return [*block_kit.finding(Finding(Severity.WARNING, IN_FILE), language), *blocks]
 
 
 def _assemble(text: str, shown: list[Block], buttons: list[Object], plan_file: str = "") -> RenderedCard:
@@ -295,7 +269,7 @@ def _assemble(text: str, shown: list[Block], buttons: list[Object], plan_file: s
 
 
 def render_buttons(request: Request, language: Language, *, is_short: bool, has_glass: bool) -> list[Object]:
-    """Render the buttons for the current state. `is_short` means the full plan is visible, allowing direct approval."""
+    """Render the buttons for the current state. `is_short` allows approval without the form."""
     buttons: list[tuple[str, Text, str]] = list(_BUTTONS_BY_STATE.get(request.state, ()))
     if request.state is State.PENDING and fits_in_modal(request):
         needs_form = request.plan.confirm or request.plan.statement or not is_short
@@ -306,29 +280,26 @@ def render_buttons(request: Request, language: Language, *, is_short: bool, has_
         buttons += [("form/break_glass", BREAK_GLASS, "danger")] if has_glass else []
     if request.waits_for_review:
         buttons.append((InteractionType.REVIEW, REVIEWED, "primary"))
-    value = f"{request.id} {request.plan_hash}"
-    return [_button(action_id, label.render(language), style, value) for action_id, label, style in buttons]
-
-
-def _button(action_id: str, label: str, style: str, value: str) -> Object:
-    button: dict[str, Json] = {"type": "button", "action_id": action_id, "value": value}
-    button["text"] = plain(label)
-    return button | ({"style": style} if style else {})
+    if request.state is not State.PENDING:
+        buttons.append(("form/plan", FULL_PLAN, ""))
+    return [request_button(request, action_id, label.render(language), style) for action_id, label, style in buttons]
 
 
 IN_FILE = Text(
     code="request.plan-attached",
-    en="The plan is longer than a message, so its commands are not here. The approval form shows all of it",
-    fr="Le plan est plus long qu'un message, donc ses commandes n'y sont pas. Le formulaire d'approbation le montre en entier",
+    en="This card is incomplete: the plan is too long for a Slack message. Read all risks and steps in the "
+    "approval form or the full plan.",
+    fr="Cette carte est incomplète : le plan est trop long pour un message Slack. Lisez tous les risques et "
+    "étapes dans le formulaire d'approbation ou le plan complet.",
 )
 REJECTED = Text(en="Slack rejected the full card", fr="Slack a refusé la carte complète")
 IN_HOME = Text(en="Open the request in the bot's Home tab", fr="Ouvrez la demande dans l'onglet Accueil du bot")
 APPROVE = Text(en="Approve", fr="Approuver")
-REVIEW = Text(en="Review and approve…", fr="Relire et approuver…")
-FULL_PLAN = Text(en="Whole plan…", fr="Plan entier…")
-BREAK_GLASS = Text(en="Break glass…", fr="Bris de glace…")
-REVIEWED = Text(en="Reviewed", fr="Examiné")
-ASK_AGAIN = ("again", Text(en="Ask again", fr="Redemander"), "")
+REVIEW = Text(en="Review and approve", fr="Examiner et approuver")
+FULL_PLAN = Text(en="Full plan", fr="Plan complet")
+BREAK_GLASS = Text(en="Break-glass…", fr="Bris de glace…")
+REVIEWED = Text(en="Mark as reviewed", fr="Marquer comme examiné")
+ASK_AGAIN = ("again", Text(en="Request again", fr="Refaire la demande"), "")
 _BUTTONS_BY_STATE: Mapping[State, tuple[tuple[str, Text, str], ...]] = {
     State.PENDING: (
         (InteractionType.DENY, Text(en="Deny", fr="Rejeter"), "danger"),
@@ -341,13 +312,13 @@ _BUTTONS_BY_STATE: Mapping[State, tuple[tuple[str, Text, str], ...]] = {
     State.RUNNING: (
         (InteractionType.STOP, Text(en="Stop before the next step", fr="Arrêter avant la suite"), "danger"),
     ),
-    State.DENIED: (("form/explain", Text(en="Say why…", fr="Dire pourquoi…"), ""),),
+    State.DENIED: (("form/explain", Text(en="Add a reason…", fr="Ajouter un motif…"), ""),),
     State.EXPIRED: (ASK_AGAIN,),
     State.SUPERSEDED: (ASK_AGAIN,),
     State.FAILED: (ASK_AGAIN,),
     State.ABORTED: (ASK_AGAIN,),
     State.INDETERMINATE: (
-        (InteractionType.DID, Text(en="It did run", fr="Elle a eu lieu"), ""),
-        (InteractionType.DID_NOT, Text(en="It did not run", fr="Elle n'a pas eu lieu"), ""),
+        (InteractionType.DID, Text(en="The step ran", fr="Étape exécutée"), ""),
+        (InteractionType.DID_NOT, Text(en="The step did not run", fr="Étape non exécutée"), ""),
     ),
 }

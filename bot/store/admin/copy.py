@@ -160,7 +160,7 @@ def _fill_and_verify(old: Connection, new: Connection, target: Engine, context: 
     head = _read_head(old)
     if result.problem or _read_head(new) != head:
         raise UserError(
-            LEDGER_ALTERED.format(database=display_url(target.url), problem=result.problem or "another head")
+            LEDGER_ALTERED.format(database=display_url(target.url), problem=result.problem or "head mismatch")
         )
     _enqueue_approved(new)
     copied = CopyResult(display_url(target.url), head.events, head.hash, rows)
@@ -229,26 +229,30 @@ def _enqueue_approved(new: Connection) -> None:
 
 
 WRONG_BACKENDS = Text(
-    en="db copy brings a SQLite database to PostgreSQL: database.url is to be sqlite:///…, --to postgresql://user@host/name",
-    fr="db copy amène une base SQLite dans PostgreSQL : database.url doit être sqlite:///…, --to postgresql://utilisateur@hote/nom",
+    en="db copy copies SQLite to PostgreSQL: database.url must be sqlite:///… and --to must be "
+    "postgresql://user@host/name",
+    fr="db copy copie de SQLite vers PostgreSQL : database.url doit être de la forme sqlite:///… et --to de la "
+    "forme postgresql://user@host/name",
 )
 LEDGER_ALTERED = Text(
-    en="Nothing was copied: the ledger in {database} is not as it was written: {problem}. See audit verify",
-    fr="Rien n'a été copié : le registre dans {database} n'est pas tel qu'il fut écrit : {problem}. Voyez audit verify",
+    en="Nothing was copied: the audit log in {database} has been altered: {problem}. Run audit verify.",
+    fr="Rien n'a été copié : le journal d'audit de {database} a été altéré : {problem}. Lancez audit verify.",
 )
 NOT_EMPTY = Text(
-    en="Nothing was copied: {database} is not empty. Name a database that holds nothing (createdb makes one)",
-    fr="Rien n'a été copié : {database} n'est pas vide. Indiquez une base qui ne contient rien (createdb en crée une)",
+    en="Nothing was copied: {database} is not empty. Create an empty database with createdb.",
+    fr="Rien n'a été copié : {database} n'est pas vide. Créez une base vide avec createdb.",
 )
 TRIGGERS_INVALID = Text(
-    en="Nothing was copied: the ledger in {database} would not be protected: {guards} missing, altered or not of the bot",
-    fr="Rien n'a été copié : le registre dans {database} ne serait pas protégé : {guards} absents, modifiés ou étrangers au bot",
+    en="Nothing was copied: the audit log in {database} would not be protected: {guards} missing, altered or "
+    "unexpected",
+    fr="Rien n'a été copié : le journal d'audit de {database} ne serait pas protégé. Protections absentes, "
+    "altérées ou inattendues : {guards}",
 )
 NOTHING_COPIED = Text(
-    en="Nothing was copied, {database} holds what it held before: {why}. Then run db copy again",
-    fr="Rien n'a été copié, {database} contient ce qu'elle contenait : {why}. Puis relancez db copy",
+    en="Nothing was copied and {database} is unchanged: {why}. Fix this, then run db copy again.",
+    fr="Rien n'a été copié et {database} est inchangée : {why}. Corrigez, puis relancez db copy.",
 )
 ROW_REJECTED = Text(
-    en="Nothing was copied: PostgreSQL does not take a row of {table} after the first {after}: {why}",
-    fr="Rien n'a été copié : PostgreSQL n'accepte pas une ligne de {table} après les {after} premières : {why}",
+    en="Nothing was copied: PostgreSQL rejected a row of {table} after the first {after}: {why}",
+    fr="Rien n'a été copié : PostgreSQL a rejeté une ligne de {table} après les {after} premières : {why}",
 )

@@ -104,11 +104,12 @@ def _truncate_wal(engine: Engine) -> bool:
 
 
 NOTHING_TO_ERASE = Text(
-    en="Nothing is there that {what} printed: name a request, or the event with which one of its steps ended (run.finished)",
-    fr="Rien de ce que {what} a affiché n'est là : indiquez une demande, ou l'événement qui termine une étape (run.finished)",
+    en="No stored output for {what}. Give a request ID or the number of a run.finished event.",
+    fr="Aucune sortie enregistrée pour {what}. Indiquez un identifiant de demande ou le numéro d'un événement "
+    "run.finished.",
 )
 STILL_RUNNING = Text(
-    en="Request {id} still runs, and may print more: erase it when it has ended",
-    fr="La demande {id} est encore en cours, et peut afficher autre chose : effacez quand elle sera finie",
+    en="Request {id} is still running. Erase its output after it finishes.",
+    fr="La demande {id} est en cours d'exécution. Attendez la fin pour effacer sa sortie.",
 )
-NOT_ERASED = Text(en="Nothing is erased: {why}", fr="Rien n'est effacé : {why}")
+NOT_ERASED = Text(en="Nothing was erased: {why}", fr="Rien n'a été effacé : {why}")

@@ -148,18 +148,18 @@ def _record_upgrade(connection: Connection, before: str | None, now_us: int) -> 
 
 
 NOT_MIGRATED = Text(
-    en="The database {database} does not have the tables of this version: run pve-cluster-bot db upgrade --config F",
-    fr="La base de données {database} n'a pas les tables de cette version : lancez pve-cluster-bot db upgrade --config F",
+    en="The schema of {database} is missing or out of date: run pve-cluster-bot db upgrade --config F",
+    fr="Le schéma de {database} est absent ou obsolète : lancez pve-cluster-bot db upgrade --config F",
 )
 UNKNOWN_SCHEMA = Text(
-    en="The database {database} has tables that this version does not know (revision {revision}): "
-    "install the version that made them, or name another database in database.url",
-    fr="La base de données {database} a des tables que cette version ne connaît pas (révision {revision}) : "
-    "installez la version qui les a créées, ou indiquez une autre base dans database.url",
+    en="The database {database} has an unknown schema (revision {revision}). Install the version that created "
+    "it, or change database.url.",
+    fr="Le schéma de la base {database} est inconnu (révision {revision}). Installez la version qui l'a créé, ou "
+    "modifiez database.url.",
 )
 TRIGGERS_INVALID = Text(
-    en="The ledger in {database} is not protected: {guards} missing, altered or not of the bot. Find out who did it, "
-    "then restore the database from a backup",
-    fr="Le registre dans {database} n'est pas protégé : {guards} absents, modifiés ou étrangers au bot. Cherchez qui l'a fait, "
-    "puis restaurez la base depuis une sauvegarde",
+    en="The audit log in {database} is not protected: {guards} missing, altered or unexpected. Find out who "
+    "changed this, then restore the database from a backup.",
+    fr="Le journal d'audit de {database} n'est pas protégé. Protections absentes, altérées ou inattendues : "
+    "{guards}. Identifiez l'auteur du changement, puis restaurez une sauvegarde de la base.",
 )

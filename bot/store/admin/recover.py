@@ -74,6 +74,8 @@ def _close_request(request: Request, actor: str) -> RequestUpdate | None:
 
 
 RESTORED_FROM_BACKUP = Text(
-    en="The database was put back from a backup, and nobody knows what was decided since: look at the cluster, and ask again",
-    fr="La base vient d'une sauvegarde, et personne ne sait ce qui fut décidé depuis : regardez le cluster, puis redemandez",
+    en="The database was restored from a backup, so later decisions are unknown. Check the cluster and submit a "
+    "new request.",
+    fr="La base a été restaurée depuis une sauvegarde : les décisions ultérieures sont inconnues. Vérifiez le "
+    "cluster et créez une nouvelle demande.",
 )

@@ -177,12 +177,14 @@ def _begin_sqlite(connection: Connection) -> None:
 
 
 NOT_A_URL = Text(
-    en="database.url is not a database: write sqlite:////var/lib/pve-cluster-bot/bot.db or postgresql://user@host/name; "
-    "a URL that holds a password goes into the environment, as env:DATABASE_URL",
-    fr="database.url ne désigne pas une base de données : écrivez sqlite:////var/lib/pve-cluster-bot/bot.db ou "
-    "postgresql://utilisateur@hote/nom ; une URL avec mot de passe va dans l'environnement, par env:DATABASE_URL",
+    en="database.url is not a database URL. Use sqlite:////var/lib/pve-cluster-bot/bot.db or "
+    "postgresql://user@host/name. If the URL contains a password, put it in the environment and use "
+    "env:DATABASE_URL.",
+    fr="database.url n'est pas une URL de base de données. Utilisez sqlite:////var/lib/pve-cluster-bot/bot.db ou "
+    "postgresql://user@host/name. Si l'URL contient un mot de passe, placez-la dans l'environnement et "
+    "utilisez env:DATABASE_URL.",
 )
 NO_DRIVER = Text(
-    en="PostgreSQL needs the extra `postgres`: install the bot again as '.[postgres,pictures]'",
-    fr="PostgreSQL demande l'extra `postgres` : réinstallez le bot par '.[postgres,pictures]'",
+    en="PostgreSQL needs the `postgres` extra. Reinstall the bot as '.[postgres,pictures]'.",
+    fr="PostgreSQL nécessite l'extra `postgres`. Réinstallez le bot avec '.[postgres,pictures]'.",
 )

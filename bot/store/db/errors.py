@@ -68,32 +68,32 @@ def _reason(error: SQLAlchemyError, url: URL) -> str:
 
 
 READ_ONLY = Text(
-    en="Not recorded, so nothing is done: the database {database} cannot be written. "
-    "Give the bot's user write access to the file and its directory, or to the tables ({reason})",
-    fr="Non enregistré, donc rien n'est fait : la base de données {database} n'est pas accessible en écriture. "
-    "Donnez à l'utilisateur du bot le droit d'écrire le fichier et son répertoire, ou les tables ({reason})",
+    en="Not recorded, so nothing was done: the database {database} is read-only. Give the bot's user write "
+    "access to the file and its directory, or to the tables ({reason})",
+    fr="Enregistrement impossible, rien n'a été fait : la base {database} est en lecture seule. Donnez à "
+    "l'utilisateur du bot l'accès en écriture au fichier et à son répertoire, ou aux tables ({reason})",
 )
 FULL = Text(
-    en="Not recorded, so nothing is done: there is no room left for the database {database}. Free some space ({reason})",
-    fr="Non enregistré, donc rien n'est fait : plus de place pour la base de données {database}. "
-    "Libérez de l'espace ({reason})",
+    en="Not recorded, so nothing was done: no space left for the database {database}. Free some space ({reason})",
+    fr="Enregistrement impossible, rien n'a été fait : plus d'espace pour la base {database}. Libérez de "
+    "l'espace ({reason})",
 )
 DISK = Text(
-    en="Not recorded, so nothing is done: the disk does not take the database {database}. "
-    "Free some space; if there is enough, look at the disk ({reason})",
-    fr="Non enregistré, donc rien n'est fait : le disque n'accepte pas la base de données {database}. "
-    "Libérez de l'espace ; s'il y en a assez, regardez le disque ({reason})",
+    en="Not recorded, so nothing was done: disk error on the database {database}. Free some space or check the "
+    "disk ({reason})",
+    fr="Enregistrement impossible, rien n'a été fait : erreur disque sur la base {database}. Libérez de l'espace "
+    "ou vérifiez le disque ({reason})",
 )
 BUSY = Text(
-    en="Not recorded, so nothing is done: the database {database} is busy. Try again in a moment ({reason})",
-    fr="Non enregistré, donc rien n'est fait : la base de données {database} est occupée. "
-    "Réessayez dans un instant ({reason})",
+    en="Not recorded, so nothing was done: the database {database} is busy. Try again in a moment ({reason})",
+    fr="Enregistrement impossible, rien n'a été fait : la base {database} est occupée. Réessayez dans un instant "
+    "({reason})",
 )
 UNREACHABLE = Text(
-    en="Not recorded, so nothing is done: the database {database} does not answer. "
-    "Start it, or correct database.url ({reason})",
-    fr="Non enregistré, donc rien n'est fait : la base de données {database} ne répond pas. "
-    "Démarrez-la, ou corrigez database.url ({reason})",
+    en="Not recorded, so nothing was done: the database {database} does not respond. Start it, or correct "
+    "database.url ({reason})",
+    fr="Enregistrement impossible, rien n'a été fait : la base {database} ne répond pas. Démarrez-la, ou "
+    "corrigez database.url ({reason})",
 )
 POOLER_OPTIONS = Text(
     en="The connection pooler for {database} rejects a startup parameter. "
@@ -102,20 +102,20 @@ POOLER_OPTIONS = Text(
     "Retirez-le de database.url ou de PGOPTIONS, et utilisez plutôt ALTER ROLE … SET ({reason})",
 )
 CANNOT_OPEN = Text(
-    en="Not recorded, so nothing is done: the file of {database} cannot be opened. "
-    "Create its directory, writable for the bot's user ({reason})",
-    fr="Non enregistré, donc rien n'est fait : le fichier de {database} ne peut pas être ouvert. "
-    "Créez son répertoire, accessible en écriture à l'utilisateur du bot ({reason})",
+    en="Not recorded, so nothing was done: the database {database} cannot be opened. Create its directory and "
+    "make it writable by the bot's user ({reason})",
+    fr="Enregistrement impossible, rien n'a été fait : impossible d'ouvrir la base {database}. Créez son "
+    "répertoire, accessible en écriture à l'utilisateur du bot ({reason})",
 )
 WRITE_DISCARDED = Text(
-    en="Not recorded, so nothing is done: the database {database} took the event without a word, but did not keep it. "
-    "Find out who had it do so: pve-cluster-bot db check --config F",
-    fr="Non enregistré, donc rien n'est fait : la base de données {database} a pris l'événement sans un mot, mais ne l'a pas gardé. "
-    "Cherchez qui l'a voulu ainsi : pve-cluster-bot db check --config F",
+    en="Not recorded, so nothing was done: the database {database} silently discarded the event. Check for "
+    "tampering: pve-cluster-bot db check --config F",
+    fr="Enregistrement impossible, rien n'a été fait : la base {database} a ignoré l'événement sans erreur. "
+    "Recherchez une altération : pve-cluster-bot db check --config F",
 )
 OTHER = Text(
-    en="Not recorded, so nothing is done: the database {database} refused ({reason})",
-    fr="Non enregistré, donc rien n'est fait : la base de données {database} a refusé ({reason})",
+    en="Not recorded, so nothing was done: the database {database} refused the operation ({reason})",
+    fr="Enregistrement impossible, rien n'a été fait : la base {database} a refusé l'opération ({reason})",
 )
 _SQLITE_ERRORS = {
     "readonly database": READ_ONLY,

@@ -90,14 +90,14 @@ def _try_lock(descriptor: int) -> bool:
 
 
 IN_USE = Text(
-    en="Another bot works on {database} (process {process}): stop it first, or name another database in database.url. "
-    "The lock is on {file} and ends with that process",
-    fr="Un autre bot travaille sur {database} (processus {process}) : arrêtez-le d'abord, ou indiquez une autre base "
-    "dans database.url. Le verrou est sur {file} et finit avec ce processus",
+    en="Another bot is using {database} (process {process}). Stop it, or change database.url. The lock on {file} "
+    "is released when that process exits.",
+    fr="Un autre bot utilise {database} (processus {process}). Arrêtez-le, ou modifiez database.url. Le verrou "
+    "sur {file} est libéré à la fin de ce processus.",
 )
 IN_USE_BY_ALIAS = Text(
-    en="Another bot works on {database} under another name, such as a hard link or a mount: stop it first, or name another "
-    "database in database.url. fuser {file} says which process it is",
-    fr="Un autre bot travaille sur {database} sous un autre nom, comme un lien physique ou un montage : arrêtez-le d'abord, "
-    "ou indiquez une autre base dans database.url. fuser {file} dit quel processus c'est",
+    en="Another bot is using {database} under another name, such as a hard link or a mount. Stop it, or change "
+    "database.url. To find the process: fuser {file}",
+    fr="Un autre bot utilise {database} sous un autre nom (lien physique, montage). Arrêtez-le, ou modifiez "
+    "database.url. Pour trouver le processus : fuser {file}",
 )

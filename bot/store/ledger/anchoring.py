@@ -132,7 +132,7 @@ class SqlAnchoring:
         with write_tx(self.engine) as connection:
             connection.execute(update(audit_anchor).where(audit_anchor.c.target == target).values(number=restored))
         self.altered[target] = CURSOR_ALTERED.format(target=target, number=number, last=last)
-        log.error("somebody altered how far checkpoints are", why=self.altered[target].render("en"))
+        log.error("checkpoint delivery cursor was altered", why=self.altered[target].render("en"))
         return restored
 
 
@@ -144,8 +144,10 @@ def _max_cursor(target: str) -> ScalarSelect[int]:
 
 
 CURSOR_ALTERED = Text(
-    en="audit_anchor in the database had it that {target} has all up to number {number}, but the last there is {last}: somebody "
-    "else wrote there, or took away what followed. What would have been left out is sent; this is said until the next start",
-    fr="d'après audit_anchor, dans la base, {target} avait tout jusqu'au numéro {number}, mais le dernier est {last} : quelqu'un "
-    "d'autre y a écrit, ou a retiré la suite. Ce qui aurait été omis est envoyé ; ceci est dit jusqu'au prochain démarrage",
+    en="The audit_anchor table says {target} has checkpoints up to number {number}, but the last one is {last}. "
+    "The table was edited or checkpoints were removed. Skipped checkpoints are being sent; this warning stays "
+    "until the next restart.",
+    fr="Selon la table audit_anchor, {target} a reçu les points de contrôle jusqu'au numéro {number}, mais le "
+    "dernier est le {last}. La table a été modifiée ou des points de contrôle ont été supprimés. Ceux qui "
+    "manquent sont envoyés ; cet avertissement reste jusqu'au redémarrage.",
 )

@@ -21,7 +21,7 @@ from bot.store.db.tables import audit_archive, audit_checkpoint
 COLUMNS = ("seq", "event_id", "at_us", "kind", "actor", "cluster", "action", "request_id", "outcome")
 CHUNK_BYTES = 1 << 20
 SIGNATURE_PREFIX = b"pve-audit-archive/1\0"
-NO_SEAL_EVENT = "no event says that it was sealed so"
+NO_SEAL_EVENT = "no matching seal event"
 
 
 @dataclass(frozen=True)
@@ -139,11 +139,11 @@ class ArchiveSeal:
         if not _describe_archive(archive).items() <= self.detail.items():
             return NO_SEAL_EVENT
         if not {"key_id", "signature"} <= self.detail.keys():
-            return "nobody signed that it was sealed"
+            return "its seal is not signed"
         if problem := keyring.signature_error(self.detail["key_id"], self.detail["signature"], self.signed):
             return problem
         violations = sorted(what for what in self.held if _contains(archive, what, earlier))
-        return f"{violations[0]} was held when it was sealed" if violations else None
+        return f"{violations[0]} was on hold when it was sealed" if violations else None
 
 
 def _describe_archive(archive: Archive) -> dict[str, Json]:

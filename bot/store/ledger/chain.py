@@ -131,10 +131,10 @@ def check_row(row: LedgerRow, expected: int, previous: str, at_us: int) -> str |
         return "body altered"
     body = row.parsed_body
     if body is None or not _is_canonical(body, row.body):
-        return "body is no event"
+        return "invalid event body"
     if any(body.get(name) != getattr(row, name) for name in _IN_BODY):
         return "columns differ from the body"
-    return None if isinstance(row.at_us, int) and row.at_us >= at_us else "time goes back"
+    return None if isinstance(row.at_us, int) and row.at_us >= at_us else "timestamp out of order"
 
 
 def _is_canonical(body: dict[str, Json], text: str) -> bool:
@@ -153,6 +153,8 @@ def _hash_matches(row: LedgerRow) -> bool:
 
 
 HEAD_MISMATCH = Text(
-    en="The head of the ledger is not its last event, so none can follow: pve-cluster-bot audit verify --config F",
-    fr="La tête du registre n'est pas son dernier événement, donc aucun ne peut suivre : pve-cluster-bot audit verify --config F",
+    en="Cannot append: the head of the audit log does not match its last event. Run pve-cluster-bot audit verify "
+    "--config F",
+    fr="Ajout impossible : la tête du journal d'audit ne correspond pas à son dernier événement. Lancez "
+    "pve-cluster-bot audit verify --config F",
 )

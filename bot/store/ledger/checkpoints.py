@@ -181,7 +181,7 @@ def _translate_decode_errors() -> Iterator[None]:
         yield
     except OperationalError as error:
         if problem := describe_decode_error(error):
-            raise LedgerIntegrityError(f"something is no text ({problem})") from None
+            raise LedgerIntegrityError(f"invalid text encoding ({problem})") from None
         raise
 
 
@@ -216,7 +216,7 @@ def _signed_prefix(connection: Connection, last: SqlRow[Any] | None) -> _Verifie
     except (ValueError, TypeError):
         frontier = Frontier()
     if frontier.root.hex() != last.root or row is None or row.hash != last.head_hash:
-        raise LedgerIntegrityError(f"checkpoint {last.number} is not of these rows")
+        raise LedgerIntegrityError(f"checkpoint {last.number} does not match these rows")
     return _VerifiedPrefix(frontier, last.head_hash, row.at_us)
 
 

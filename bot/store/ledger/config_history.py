@@ -81,8 +81,8 @@ def parse_config_summary(text: str | None, *names: str) -> FlatConfig | None:
 
 
 LOCKED = Text(
-    en="clusters.{new}: it has nodes of {old}, where request {id} runs or is of unknown outcome. Leave them in {old} until "
-    "it has ended or was settled",
-    fr="clusters.{new} : il a des nœuds de {old}, où la demande {id} est en cours ou d'issue inconnue. Laissez-les dans {old} "
-    "jusqu'à ce qu'elle soit terminée ou réglée",
+    en="clusters.{new}: contains nodes of {old}, where request {id} is running or has an unknown outcome. Keep "
+    "them in {old} until it finishes or is resolved.",
+    fr="clusters.{new} : contient des nœuds de {old}, où la demande {id} est en cours ou a un résultat inconnu. "
+    "Laissez-les dans {old} jusqu'à sa fin ou sa résolution.",
 )

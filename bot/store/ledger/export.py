@@ -163,8 +163,10 @@ def _write_lines(path: Path, lines: Iterable[str], end: str) -> int:
     return count
 
 
-FILE_EXISTS = Text(en="{path} is already there: name another file", fr="{path} existe déjà : indiquez un autre fichier")
+FILE_EXISTS = Text(
+    en="{path} already exists. Choose another file name.", fr="{path} existe déjà. Choisissez un autre nom de fichier."
+)
 NOT_WRITTEN = Text(
-    en="Nothing was exported: {path} cannot be written ({why}). Name a file in a directory that can",
-    fr="Rien n'a été exporté : impossible d'écrire {path} ({why}). Indiquez un fichier dans un répertoire accessible",
+    en="Nothing was exported: {path} cannot be written ({why}). Choose a writable directory.",
+    fr="Rien n'a été exporté : impossible d'écrire {path} ({why}). Choisissez un répertoire accessible en écriture.",
 )

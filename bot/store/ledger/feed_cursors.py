@@ -60,9 +60,8 @@ class LedgerDivergedError(UserError):
 
 
 LEDGER_DIVERGED = Text(
-    en="event {seq}, the last that was sent, is not followed by what this ledger holds: it was cut or put back from a "
-    "backup. Nothing more is sent. See `audit verify`; to send this ledger from its start, give the feed another name",
-    fr="l'événement {seq}, le dernier envoyé, n'est pas suivi de ce que contient ce registre : il a été coupé ou restauré "
-    "d'une sauvegarde. Plus rien n'est envoyé. Voyez `audit verify` ; pour envoyer ce registre depuis le début, donnez "
-    "un autre nom à l'envoi",
+    en="the audit log does not continue from event {seq}, the last one sent: it was truncated or restored from a "
+    "backup. Sending has stopped. Run `audit verify`. To resend from the start, rename the feed",
+    fr="le journal d'audit ne prolonge pas l'événement {seq}, le dernier envoyé : il a été tronqué ou restauré. "
+    "L'envoi est arrêté. Lancez `audit verify`. Pour tout renvoyer, renommez le flux",
 )

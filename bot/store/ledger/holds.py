@@ -61,12 +61,13 @@ def _first_event(connection: Connection, what: str) -> int:
 
 
 TARGET_NOT_FOUND = Text(
-    en="{what} is no event and no request of which there are events in the database",
-    fr="{what} n'est ni un événement ni une demande dont des événements sont dans la base",
+    en="{what} matches no event or request in the database",
+    fr="{what} ne correspond à aucun événement ni à aucune demande dans la base",
 )
 HELD = Text(
-    en="{what} is held, and all that came after it: pve-cluster-bot audit release --config F {what}",
-    fr="{what} est retenu, et tout ce qui suit : pve-cluster-bot audit release --config F {what}",
+    en="{what} is on hold, along with all later events. To release it: pve-cluster-bot audit release --config F {what}",
+    fr="{what} est gelé, ainsi que tous les événements suivants. Pour lever le gel : pve-cluster-bot audit "
+    "release --config F {what}",
 )
-HELD_ALREADY = Text(en="{what} is held already", fr="{what} est déjà retenu")
-NOT_HELD = Text(en="{what} is not held", fr="{what} n'est pas retenu")
+HELD_ALREADY = Text(en="{what} is already on hold", fr="{what} est déjà gelé")
+NOT_HELD = Text(en="{what} is not on hold", fr="{what} n'est pas gelé")

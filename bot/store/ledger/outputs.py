@@ -52,9 +52,9 @@ def check_outputs(
     for step in steps:
         output = told.get(step.number)
         if output and (problem := _check_blob(blobs.pop(output["digest"], None), output, step.said)):
-            yield f"step {step.number + 1}: what it printed {problem}"
+            yield f"step {step.number + 1}: output {problem}"
     if blobs:
-        yield f"no event says that its steps printed {min(blobs)}"
+        yield f"no event records step output {min(blobs)}"
 
 
 def _recorded_digest(detail: object) -> str:
@@ -72,10 +72,10 @@ def _check_blob(blob: Row[Any] | None, recorded: Mapping[str, Any], tail: str) -
     if blob is None:
         return "is missing"
     if blob.erased_us != recorded.get("erased_us"):
-        return "was erased, and no event says so" if blob.erased_us else "is there, but an event erased it"
+        return "was erased without an erase event" if blob.erased_us else "is present despite an erase event"
     text = _verified_text(blob)
     is_intact = text is not None and tail == text[-TAIL_CHARS:] and blob.size == recorded["bytes"]
-    return None if is_intact else "is not as it was kept"
+    return None if is_intact else "has been altered"
 
 
 def _verified_text(blob: Row[Any]) -> str | None:

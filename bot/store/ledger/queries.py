@@ -179,7 +179,7 @@ class SqlRecords:
 
 
 def _no_clock() -> int:
-    raise TypeError("who only reads needs no clock")
+    raise TypeError("read-only queries must not use the clock")
 
 
 def _merge_scans(connection: Connection, scans: Sequence[IndexScan], limit: int) -> tuple[list[LedgerRow], int | None]:

@@ -74,7 +74,7 @@ class SqlLedger:
             return problem
         with read_tx(self.engine) as connection:
             is_intact = load_output(connection, row.detail) is not None
-        return None if is_intact else "what it printed is not as it was kept"
+        return None if is_intact else "output has been altered"
 
     def _check_link(self, row: LedgerRow) -> str | None:
         before = self.row(row.seq - 1)

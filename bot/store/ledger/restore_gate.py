@@ -75,12 +75,13 @@ class RestoreGate:
 
 
 READ_ONLY = Text(
-    en="Nothing can be changed now, only read: {why}",
-    fr="Rien ne peut être changé pour l'instant, seulement lu : {why}",
+    en="Changes are disabled: {why}",
+    fr="Les modifications sont désactivées : {why}",
 )
 DATABASE_BEHIND_ANCHOR = Text(
-    en="the database does not have checkpoint {number} of {size} events, which is kept elsewhere: it was put back from a backup, "
-    "or cut. Find out why; then an owner runs pve-cluster-bot audit recover --config F",
-    fr="la base n'a pas le point de contrôle {number} de {size} événements, gardé ailleurs : elle vient d'une sauvegarde, ou a "
-    "été coupée. Cherchez pourquoi ; puis un responsable lance pve-cluster-bot audit recover --config F",
+    en="the database does not have external checkpoint {number} of {size} events: it was restored from a backup "
+    "or truncated. Find the cause, then have an owner run pve-cluster-bot audit recover --config F",
+    fr="la base ne contient pas le point de contrôle externe {number} de {size} événements : elle a été "
+    "restaurée ou tronquée. Trouvez la cause, puis faites lancer par un propriétaire pve-cluster-bot audit "
+    "recover --config F",
 )

@@ -186,24 +186,24 @@ def _carried_entry(kind: str, body: Mapping[str, Any]) -> tuple[str, Any]:
     return "recovered", {**body["detail"], "seq": body["seq"]}
 
 
-NOTHING_PRUNED = Text(en="Nothing is taken out: {why}", fr="Rien n'est retiré : {why}")
+NOTHING_PRUNED = Text(en="Nothing was pruned: {why}", fr="Rien n'a été purgé : {why}")
 NOTHING_OLD_ENOUGH = Text(
-    en="no checkpoint that is so old has events that are still here",
-    fr="aucun point de contrôle aussi ancien n'a d'événements encore ici",
+    en="no checkpoint that old has events left in the database",
+    fr="aucun point de contrôle aussi ancien n'a encore d'événements dans la base",
 )
 UNSIGNED = Text(
-    en="what follows must be in a later checkpoint first: pve-cluster-bot audit checkpoint --config F",
-    fr="la suite doit d'abord être dans un point de contrôle ultérieur : pve-cluster-bot audit checkpoint --config F",
+    en="a later checkpoint is needed first: pve-cluster-bot audit checkpoint --config F",
+    fr="il faut d'abord un point de contrôle plus récent : pve-cluster-bot audit checkpoint --config F",
 )
 STILL_OPEN = Text(
-    en="a request that is so old is not over, or waits for its review",
-    fr="une demande aussi ancienne n'est pas finie, ou attend sa revue",
+    en="a request from that period is still open or awaiting review",
+    fr="une demande de cette période est encore en cours ou attend un examen",
 )
 NOT_SENT = Text(
-    en="{feed} does not have these events yet: see /readyz for what keeps it",
-    fr="{feed} n'a pas encore ces événements : voyez /readyz pour ce qui le retient",
+    en="{feed} has not received these events yet. See /readyz for the reason.",
+    fr="{feed} n'a pas encore reçu ces événements. La raison figure dans /readyz.",
 )
 NO_RECEIPT = Text(
-    en="the receipts of destructive runs are not given yet: a running bot does that",
-    fr="les reçus des opérations destructrices ne sont pas encore donnés : un bot en service s'en charge",
+    en="the receipts of destructive runs have not been issued yet. The bot issues them while it is running.",
+    fr="les reçus des exécutions destructives n'ont pas encore été émis. Le bot doit être démarré pour les émettre.",
 )

@@ -53,7 +53,7 @@ def verify_database(
         # The workers do not share this snapshot, so confirm a problem without them.
         serial = verify_in_transaction(connection, trust or TrustSources())
         if serial.is_intact:
-            log.warning("only one process could verify the ledger", why=result.problem)
+            log.warning("parallel verification failed; using one process", why=result.problem)
         return serial
 
 
@@ -99,10 +99,10 @@ def _translate_decode_errors() -> Iterator[None]:
     try:
         yield
     except DECODE_ERRORS as error:
-        raise VerificationError(f"something is not of its kind ({type(error).__name__}: {error})") from None
+        raise VerificationError(f"a value has the wrong type ({type(error).__name__}: {error})") from None
     except OperationalError as error:
         if problem := describe_decode_error(error):
-            raise VerificationError(f"something is no text ({problem})") from None
+            raise VerificationError(f"invalid text encoding ({problem})") from None
         raise
 
 
@@ -111,7 +111,7 @@ def _parse_checkpoint(row: Any) -> SignedCheckpoint:
     try:
         return parse_checkpoint(decode_checkpoint(row).line)
     except DECODE_ERRORS:
-        raise VerificationError(f"checkpoint {row.number}: it is none") from None
+        raise VerificationError(f"checkpoint {row.number}: malformed") from None
 
 
 def _start_scan(connection: Connection, marks: list[ExpectedRoot]) -> tuple[LedgerScan, list[Archive]]:
@@ -122,7 +122,7 @@ def _start_scan(connection: Connection, marks: list[ExpectedRoot]) -> tuple[Ledg
             return LedgerScan(marks), sealed
         return _scan_after_archives(load_chain_start(connection), sealed[-1].carried, marks), sealed
     except (*DECODE_ERRORS, NoResultFound):
-        raise VerificationError("archive: what the database says of it is not as it was written") from None
+        raise VerificationError("archive: its database record has been altered") from None
 
 
 def _scan_after_archives(first: ChainStart, carried: Mapping[str, Any], marks: list[ExpectedRoot]) -> LedgerScan:
@@ -153,14 +153,14 @@ def _scan_archive(scan: LedgerScan, archive: Archive, *, follows: bool) -> None:
                 if row[3] == EventType.AUDIT_PRUNED:
                     scan.interpret(row)
     except DECODE_ERRORS:
-        raise VerificationError(f"{archive.name}: its file {archive.location} is no export") from None
+        raise VerificationError(f"{archive.name}: its file {archive.location} is not an export") from None
     except OSError as error:
         raise UserError(ARCHIVE_READ_FAILED.format(file=archive.location, why=error.strerror)) from None
 
 
 def _require_intact(archive: Archive) -> None:
     if not archive.is_intact():
-        raise VerificationError(f"{archive.name}: its file {archive.location} is not as it was written")
+        raise VerificationError(f"{archive.name}: its file {archive.location} has been altered")
 
 
 def _check_archive_boundary(scan: LedgerScan, sealed: Sequence[Archive]) -> None:
@@ -169,9 +169,9 @@ def _check_archive_boundary(scan: LedgerScan, sealed: Sequence[Archive]) -> None
         return
     last = sealed[-1]
     if (last.to_seq, last.last_hash, last.last_us) != (scan.tree.size, scan.hash, scan.at_us):
-        raise VerificationError(f"{last.name}: it does not end so at {scan.tree.size}")
+        raise VerificationError(f"{last.name}: its end does not match at {scan.tree.size}")
     if last.root != scan.tree.root.hex():
-        raise VerificationError(f"{last.name}: its root is not of its rows")
+        raise VerificationError(f"{last.name}: its root does not match its rows")
     scan.compare_roots()
 
 
@@ -203,7 +203,7 @@ def _check_frontiers(checkpoints: Sequence[Any]) -> None:
         except DECODE_ERRORS:
             matches = False
         if not matches:
-            raise VerificationError(f"checkpoint {row.number}: its frontier is not of its root")
+            raise VerificationError(f"checkpoint {row.number}: its frontier does not match its root")
 
 
 def _check_request_tables(connection: Connection, replay: RequestReplay) -> None:
@@ -222,7 +222,7 @@ def _scan_rows(connection: Connection, scan: LedgerScan, others: ParallelReader 
             scan.add_rows([tuple(row) for row in batch])
     foreign = select(func.count()).select_from(audit_event).where(audit_event.c.chain != CHAIN)
     if count := connection.execute(foreign).scalar_one():
-        raise VerificationError(f"{count} rows of another chain")
+        raise VerificationError(f"{count} rows belong to another chain")
 
 
 def _check_unsigned_rows(connection: Connection, size: int) -> tuple[int, str] | None:
@@ -245,25 +245,25 @@ def _scan_in_parallel(scan: LedgerScan, others: ParallelReader, count: int) -> N
         with others.read(first, first + count - 1) as batches:
             is_intact = all(batch and scan.add_batch(batch) for batch in batches)
     except OSError as error:
-        raise VerificationError(f"no others can read: {error}") from error
+        raise VerificationError(f"verification workers failed: {error}") from error
     if not is_intact or scan.tree.size != first + count - 1:
-        raise VerificationError(f"something after {scan.tree.size}")
+        raise VerificationError(f"unexpected data after {scan.tree.size}")
 
 
 def _check_head(connection: Connection, scan: LedgerScan) -> None:
     found = connection.execute(select(audit_head)).all()
     if len(found) != 1 or found[0].chain != CHAIN:
         raise VerificationError(
-            f"the head says {'nothing' if not found else 'two things'}, the rows end at {scan.tree.size}"
+            f"the head is {'missing' if not found else 'duplicated'}, the rows end at {scan.tree.size}"
         )
     head = found[0]
     if (head.seq, head.hash) != (scan.tree.size, scan.hash):
-        raise VerificationError(f"the head says {head.seq}, the rows end at {scan.tree.size}")
+        raise VerificationError(f"the head is at {head.seq}, the rows end at {scan.tree.size}")
     if head.at_us != scan.at_us:
-        raise VerificationError(f"the head says another time than row {scan.tree.size}")
+        raise VerificationError(f"the head timestamp differs from row {scan.tree.size}")
 
 
 ARCHIVE_READ_FAILED = Text(
-    en="{file} cannot be read to its end ({why}): look at the disk that it is on",
-    fr="{file} ne peut pas être lu jusqu'au bout ({why}) : vérifiez le disque sur lequel il est",
+    en="{file} cannot be read completely ({why}). Check its disk.",
+    fr="Impossible de lire {file} en entier ({why}). Vérifiez son disque.",
 )

@@ -69,7 +69,7 @@ class ReplayedRequest:
     def apply_transition(self, kind: str) -> None:
         """Enter the event's state. Raise if the state machine has no such transition."""
         if STATE_BY_EVENT[kind] not in NEXT_STATES[self.state]:
-            raise IllegalTransitionError(f"{kind} cannot follow on {self.state or 'nothing'}")
+            raise IllegalTransitionError(f"{kind} cannot follow {self.state or 'nothing'}")
         self.state = STATE_BY_EVENT[kind]
 
     def apply_step(self, progress: str | None, detail: Mapping[str, Any]) -> None:
@@ -126,7 +126,7 @@ class RequestReplay:
             if row.id in self.earlier:
                 continue
             if replayed is None or not replayed.created:
-                yield f"request {row.id}: no event says that it was created"
+                yield f"request {row.id}: no creation event"
                 continue
             yield from (f"request {row.id}: {problem}" for problem in _compare_request(connection, row, replayed))
         yield from (
@@ -167,7 +167,7 @@ def _compare_request(connection: Connection, row: Row[Any], replayed: ReplayedRe
     query = select(request_step).where(request_step.c.request_id == row.id).order_by(request_step.c.number)
     steps = connection.execute(query).all()
     if [step.number for step in steps] != [*range(replayed.planned)]:
-        yield "its rows are not of the steps of its plan"
+        yield "its step rows do not match its plan"
     yield from outputs.check_outputs(connection, row.id, steps, replayed.outputs)
     for step in steps:
         stored = {**step._mapping, "said": _digest(step.said)}
@@ -185,7 +185,7 @@ def _compare_votes(cast: list[dict[str, Any]], recorded: list[dict[str, Any]]) -
 def _compare_fields(label: str, stored: Mapping[str, Any], replayed: Mapping[str, Any]) -> Iterator[str]:
     """Compare only the fields that the events recorded. Earlier versions recorded fewer."""
     names = (name for name, value in replayed.items() if stored.get(name) != value)
-    yield from (f"{label} {name} is not what its events say" for name in names)
+    yield from (f"{label} {name} does not match its events" for name in names)
 
 
 def _normalize_vote(vote: Row[Any]) -> dict[str, Any]:

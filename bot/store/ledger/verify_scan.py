@@ -138,7 +138,7 @@ class LedgerScan:
         try:
             self._apply_event(row)
         except DECODE_ERRORS:
-            raise VerificationError(f"body is no event of its kind at {row[0]}") from None
+            raise VerificationError(f"body does not match its event type at {row[0]}") from None
         except IllegalTransitionError as illegal:
             raise VerificationError(f"request {row[7]}: {illegal} at {row[0]}") from None
 
@@ -178,7 +178,7 @@ class LedgerScan:
         keyring = self.keyring(trust)
         for mark in self.unmet:
             if not mark.is_anchor:
-                raise VerificationError(f"{mark.name} is not of these {mark.size} rows")
+                raise VerificationError(f"{mark.name} does not match these {mark.size} rows")
         losses = self._acknowledged_losses(checkpoints)
         self._check_sequence(checkpoints, keyring, losses)
         numbers = {entry.checkpoint.number: entry for entry in checkpoints}
@@ -203,7 +203,7 @@ class LedgerScan:
             checkpoint = signed.checkpoint
             if checkpoint.size > self.tree.size:
                 raise VerificationError(
-                    f"tail cut: checkpoint {checkpoint.number} is of {checkpoint.size} rows, the last one is {self.tree.size}"
+                    f"truncated: checkpoint {checkpoint.number} covers {checkpoint.size} rows, the last one is {self.tree.size}"
                 )
             if problem := keyring.checkpoint_error(signed):
                 raise VerificationError(f"checkpoint {checkpoint.number}: {problem}")
@@ -212,7 +212,7 @@ class LedgerScan:
             ):
                 raise VerificationError(f"checkpoint {number + 1} is missing")
             if checkpoint.size < size or checkpoint.at_us < at_us or checkpoint.deployment != self.deployment:
-                raise VerificationError(f"checkpoint {checkpoint.number} does not follow the one before")
+                raise VerificationError(f"checkpoint {checkpoint.number} does not follow the previous one")
             number, size, at_us = checkpoint.number, checkpoint.size, checkpoint.at_us
 
     def _check_anchor(self, anchor: SignedCheckpoint, numbers: dict[int, SignedCheckpoint], keyring: Keyring) -> None:
@@ -221,12 +221,12 @@ class LedgerScan:
             raise VerificationError(f"anchor {checkpoint.number}: {problem}")
         if checkpoint.size > self.tree.size:
             raise VerificationError(
-                f"tail cut: anchor {checkpoint.number} is of {checkpoint.size} rows, the last one is {self.tree.size}"
+                f"truncated: anchor {checkpoint.number} covers {checkpoint.size} rows, the last one is {self.tree.size}"
             )
         if any(mark.signed == anchor for mark in self.unmet):
-            raise VerificationError(f"anchor {checkpoint.number} is not of these {checkpoint.size} rows")
+            raise VerificationError(f"anchor {checkpoint.number} does not match these {checkpoint.size} rows")
         if numbers.get(checkpoint.number) != anchor:
-            raise VerificationError(f"checkpoint {checkpoint.number} is not the one that was anchored")
+            raise VerificationError(f"checkpoint {checkpoint.number} differs from its anchor")
 
     def _acknowledged_losses(self, checkpoints: Sequence[SignedCheckpoint]) -> list[dict[str, Any]]:
         """Return the recoveries whose first covering checkpoint directly follows the lost numbers.
@@ -244,5 +244,5 @@ def _require_ints(detail: dict[str, Any], *names: str) -> dict[str, int]:
     """Return the named integers. Raise `LookupError` or `TypeError` if one is missing or of another type."""
     found = {name: detail[name] for name in names}
     if any(type(value) is not int for value in found.values()):
-        raise TypeError(f"no numbers: {found}")
+        raise TypeError(f"expected integers: {found}")
     return found

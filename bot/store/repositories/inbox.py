@@ -216,10 +216,11 @@ def _reject_forged(connection: Connection, row: Row[Any], now_us: int) -> None:
 
 
 NOT_AUTHENTIC = Text(
-    en="This command has not this bot's stamp, or was answered before: somebody wrote to the database, or audit.key is another one since",
-    fr="Cette commande n'a pas le tampon de ce bot, ou a déjà sa réponse : quelqu'un a écrit dans la base, ou audit.key a changé depuis",
+    en="This command failed authentication or was already answered. The database was edited, or audit.key has changed.",
+    fr="Cette commande n'a pas pu être authentifiée ou a déjà été traitée. La base a été modifiée, ou audit.key "
+    "a changé.",
 )
 CLAIM_LOST = Text(
-    en="Command {key} was already answered, or is another process's now",
-    fr="La commande {key} a déjà sa réponse, ou est maintenant celle d'un autre processus",
+    en="Command {key} was already answered or claimed by another process",
+    fr="La commande {key} a déjà été traitée ou prise en charge par un autre processus",
 )

@@ -183,7 +183,7 @@ class SqlRequestRepository:
         except CorruptRequestError as error:
             if id_ not in self._logged_ids:
                 self._logged_ids.add(id_)
-                log.error("a request cannot be read", request=id_, why=error.why)  # noqa: TRY400 - bad data, not a bug
+                log.error("cannot read the request", request=id_, why=error.why)  # noqa: TRY400 - bad data, not a bug
             raise
 
     def _after_transition(self, connection: Connection, request: Request, move: Trigger) -> None:

@@ -66,7 +66,7 @@ def test_addresses_are_links_in_their_order() -> None:
 def test_three_empty_hosts_with_nothing_in_the_way() -> None:
     assert blocker_texts() == []
     assert blocker_texts(line=OVER_SSH) == []
-    assert finding_texts()[-1] == "note: 3 votes afterwards: 2 needed, 1 may fail"
+    assert finding_texts()[-1] == "note: 3 votes afterwards, 2 needed: tolerates 1 failure"
 
 
 def test_all_that_is_wrong_with_every_host_is_said_at_once_and_each_with_its_fix() -> None:
@@ -78,7 +78,7 @@ def test_all_that_is_wrong_with_every_host_is_said_at_once_and_each_with_its_fix
     }
     found = "\n".join(blocker_texts(wrong))
     for part in (
-        f"pve01 is in no cluster, but has left of one: {KEY}",
+        f"pve01 has leftover cluster files: {KEY}",
         "pve02 resolves its own name to 127.0.1.1",
         "pve03 has guests: 100",
         "The clocks of pve03 and pve01 are 5 s apart",
@@ -91,25 +91,25 @@ def test_a_host_that_does_not_answer_forbids_it_and_hides_nothing_of_the_others(
     others = [other for other in HOSTS if other != node]
     wrong = {(other, create_helpers.LEFTOVERS): create_helpers.leftovers(KEY) for other in others}
     found = blocker_texts({(node, "*"): OFF, **wrong})
-    assert f"{node} does not answer: timed out" in found
+    assert f"{node} does not respond: timed out" in found
     assert all(any(text.startswith(f"{other} ") for text in found) for other in others)
-    assert not [text for text in found if text.startswith(f"{node} does not say")]
+    assert not [text for text in found if text.startswith("Cannot read") and f" on {node}: " in text]
 
 
 def test_a_host_of_another_cluster_is_named_and_nothing_is_taken_for_the_new_one() -> None:
     found = blocker_texts(cluster_answers("pve03", name="old"))
-    assert any("pve03 has a corosync.conf already" in text for text in found)
+    assert any("pve03 already has a corosync.conf: " in text for text in found)
     assert not [text for text in found if "pve02" in text]
 
 
 @pytest.mark.parametrize(
     ("line", "why"),
     [
-        ("build p pve01=10.0.1.11 pve01=10.0.1.11", "pve01 is named twice"),
-        ("build p pve01=10.0.1.11,10.0.2.11 pve02=10.0.1.12", "pve02 is given 1 address, pve01 2 addresses"),
+        ("build p pve01=10.0.1.11 pve01=10.0.1.11", "pve01 is listed twice"),
+        ("build p pve01=10.0.1.11,10.0.2.11 pve02=10.0.1.12", "pve02 has 1 address, but pve01 has 2 addresses"),
         ("build p pve01=10.0.1.11 pve09=10.0.1.12", "has no node “pve09”"),
-        ("build p pve01=10.0.1.11 pve02=10.0.1.99", "10.0.1.99, which is no address of pve02"),
-        ("build pve-test pve01=10.0.1.11", "another cluster of the name pve-test"),
+        ("build p pve01=10.0.1.11 pve02=10.0.1.99", "10.0.1.99, which is not configured on pve02"),
+        ("build pve-test pve01=10.0.1.11", "another cluster named pve-test"),
     ],
 )
 def test_what_is_typed_wrong_is_refused(line: str, why: str) -> None:
@@ -119,7 +119,7 @@ def test_what_is_typed_wrong_is_refused(line: str, why: str) -> None:
 def test_an_even_count_is_told_with_what_a_qdevice_would_add() -> None:
     two = " ".join(LINE.split()[:4])
     assert finding_texts(line=two)[-1] == (
-        "warning: 2 votes are an even number: 2 needed, 0 may fail. With a QDevice it is 1: one is recommended"
+        "warning: Even vote count (2, 2 needed): tolerates 0 failures, or 1 with a QDevice"
     )
 
 
@@ -147,18 +147,17 @@ def test_who_is_in_the_cluster_already_stays_as_it_is() -> None:
     there = cluster_answers("pve01", "pve02")
     assert steps(more=there) == ["pve01: stand", "pve03: pvecm add 10.0.0.11"]
     plan = make_plan(more=there)
-    assert plan.words.render("en").startswith("Join pve03 to the cluster pve-prod, which pve01 is in already")
+    assert plan.words.render("en").startswith("Join pve03 to cluster pve-prod through pve01")
     assert (plan.rests_on["cluster"], plan.rests_on["config_version"]) == ("pve-prod", 2)
 
 
 def test_a_cluster_that_is_whole_or_has_other_addresses_is_not_built_again() -> None:
     assert blocker_texts(cluster_answers(*HOSTS)) == [
-        "All of these are in the cluster pve-prod already: pve01, pve02, pve03"
+        "All these nodes are already in cluster pve-prod: pve01, pve02, pve03"
     ]
     other = LINE.replace("10.0.1.11,", "10.0.0.11,")
-    assert (
-        "pve01 is in the cluster pve-prod already, with 10.0.1.11,10.0.2.11 and not with 10.0.0.11,10.0.2.11"
-        in blocker_texts(cluster_answers("pve01"), other)
+    assert "pve01 is already in cluster pve-prod with 10.0.1.11,10.0.2.11, not 10.0.0.11,10.0.2.11" in blocker_texts(
+        cluster_answers("pve01"), other
     )
 
 
@@ -172,7 +171,7 @@ def alone_of(*nodes: str) -> Answers:
 
 def test_lowered_votes_count_again_with_the_first_that_joins() -> None:
     (found,) = blocker_texts(alone_of("pve01", "pve08", "pve09"))
-    assert found.endswith("With pve02 that is 2 of 4, and 3 are needed")
+    assert found.endswith("would lose quorum: 2 of 4 votes, 3 needed")
 
 
 @pytest.mark.parametrize("expected", [1, 2])
@@ -217,7 +216,7 @@ def test_it_stands_when_every_node_is_in_it() -> None:
     whole = reported(with_all_keys(cluster_answers(*HOSTS)))
     assert whole.level is Severity.GOOD, whole
     assert whole.headline.render("en").startswith(
-        "The cluster pve-prod stands: 3 nodes (pve01, pve02, pve03), 3 of 3 votes"
+        "Cluster pve-prod is ready: 3 nodes (pve01, pve02, pve03), 3 of 3 votes, all links connected, tolerates "
     )
 
 
@@ -241,7 +240,7 @@ def test_an_even_cluster_is_told_what_comes_next() -> None:
 def test_one_that_is_missing_is_named() -> None:
     found = reported(cluster_answers("pve01", "pve02"))
     assert found.level is Severity.BAD
-    assert found.headline.render("en").startswith("The cluster pve-prod has 2 of 3 nodes (pve01, pve02)")
+    assert found.headline.render("en").startswith("Cluster pve-prod needs attention: 2 of 3 nodes (pve01, pve02), ")
     assert "pve-prod does not list pve03" in [one.text.render("en") for one in found.findings]
 
 
@@ -252,13 +251,17 @@ def test_one_that_is_missing_is_named() -> None:
 @pytest.mark.parametrize(
     ("number", "there", "says"),
     [
-        (0, (), "0 of 3 nodes are in the cluster pve-prod: —. Nothing is left on pve01"),
+        (
+            0,
+            (),
+            "0 of 3 nodes are in cluster pve-prod: —. pve01 is unchanged and still standalone. Fix the cause and try again",
+        ),
         (
             1,
             ("pve01",),
-            "1 of 3 nodes are in the cluster pve-prod: pve01. pve02 did not join pve-prod, and nothing changed",
+            "1 of 3 nodes are in cluster pve-prod: pve01. pve02 did not join pve-prod, and nothing changed",
         ),
-        (4, ("pve01", "pve02"), "2 of 3 nodes are in the cluster pve-prod: pve01, pve02. pve03 did not join pve-prod"),
+        (4, ("pve01", "pve02"), "2 of 3 nodes are in cluster pve-prod: pve01, pve02. pve03 did not join pve-prod"),
     ],
 )
 def test_the_same_line_goes_on_from_wherever_it_stopped(
@@ -275,5 +278,5 @@ def test_a_step_after_the_last_join_says_that_all_are_there() -> None:
     found = failure_report(
         args(OVER_SSH), gather_facts(line=OVER_SSH), gather_facts(cluster_answers(*HOSTS), OVER_SSH), 12
     )
-    assert found.headline.render("en").startswith("3 of 3 nodes are in the cluster pve-prod")
+    assert found.headline.render("en").startswith("3 of 3 nodes are in cluster pve-prod: ")
     assert AGAIN not in [one.render("en") for one in found.next]

@@ -163,11 +163,12 @@ def test_the_alias_that_proves_a_domain_is_kept_with_it() -> None:
 @pytest.mark.parametrize("args", [of("b.example.com"), of("a.example.com", plugin="standalone")])
 def test_an_alias_that_goes_is_told(args: domain.Args) -> None:
     told = [one.text.render("en") for one in domain.check(args, having(MIXED))]
-    assert "No longer proved by DNS at another domain: a.example.com (alias proof.example.net)" in told
+    assert "These DNS validation aliases are removed: a.example.com (alias proof.example.net)" in told
     (step,) = domain.plan(args, having(MIXED))
     assert "alias" not in " ".join(step.argv)
     assert not any(
-        "No longer proved" in one.text.render("en") for one in domain.check(of("a.example.com"), having(MIXED))
+        "These DNS validation aliases" in one.text.render("en")
+        for one in domain.check(of("a.example.com"), having(MIXED))
     )
 
 

@@ -172,3 +172,11 @@ def test_a_half_of_a_ca_that_nobody_touched_is_not_said_to_be_removed() -> None:
 
 def test_an_update_goes_on_being_possible_afterwards() -> None:
     assert [found for found in update.check(update.Args(), renewed(*NODES)) if found.blocks] == []
+
+
+def test_custom_certificates_on_several_nodes_share_one_warning() -> None:
+    found = NOW.certificates.by_node[FIRST]
+    custom = replace(found, by_file={**found.by_file, CUSTOM: replace(found.by_file[NODE], file=CUSTOM)})
+    findings = renew_ca.check(ARGS, replace(NOW, certificates=every(custom)))
+    (warning,) = (item for item in findings if CUSTOM in item.text.render("en"))
+    assert (warning.level, warning.text.values["nodes"]) == (Severity.WARNING, ", ".join(NODES))

@@ -90,9 +90,9 @@ def test_an_ending_authority_is_not_passed_over() -> None:
 def test_the_clusters_authority_is_not_said_to_be_renewed_by_updatecerts_or_by_itself() -> None:
     ending = Certificates({CA: certificate(CA, 10), NODE: certificate(NODE, 700)}, NOW_US)
     (finding,) = seen({A: ending, B: ending}).findings
-    assert finding.text.render("en") == "The cluster's CA (pve-root-ca.pem) ends in 10 days"
+    assert finding.text.render("en") == "The cluster CA (pve-root-ca.pem) expires in 10 days"
     assert finding.fix is not None
-    assert "Nothing renews it by itself" in finding.fix.render("en")
+    assert "The CA is not renewed automatically" in finding.fix.render("en")
     assert "/pve-cluster certs renew-ca" in finding.fix.render("en")
 
 
@@ -102,7 +102,9 @@ def test_an_authority_that_is_no_certificate_and_one_that_signed_nothing_are_bad
     assert [f.code for f in seen({A: replace(node(), signed=False)}).findings] == [checks.UNSIGNED.code]
 
 
-@pytest.mark.parametrize(("days", "said"), [(1, "ends in 1 day"), (-1, "expired 1 day ago"), (2, "ends in 2 days")])
+@pytest.mark.parametrize(
+    ("days", "said"), [(1, "expires in 1 day"), (-1, "expired 1 day ago"), (2, "expires in 2 days")]
+)
 def test_one_day_is_no_plural(days: int, said: str) -> None:
     assert seen({A: node(days)}).findings[0].text.render("en").endswith(said)
 

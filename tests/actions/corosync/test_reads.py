@@ -130,18 +130,18 @@ def test_nodes_with_different_files_are_told_apart_and_both_files_shown() -> Non
 def test_a_file_that_was_never_loaded_is_seen() -> None:
     everywhere = dict.fromkeys((A, B, C), bumped(2))
     seen = Nodes(shared=everywhere, local=everywhere, loaded={A: 2, B: 2}).show()
-    assert told(seen).startswith("pve03 runs with version 1 while its file says 2")
+    assert told(seen).startswith("pve03 runs config version 1 but has 2 on disk")
 
 
 def test_a_stopped_corosync_and_other_timeouts_are_seen() -> None:
     seen = Nodes(loaded={B: None}, config={B: RunningConfig(None), C: running(token=9000)}).show()
-    assert "corosync does not run on pve02" in told(seen)
+    assert "corosync is not running on pve02" in told(seen)
     assert "token is not the same on all nodes: pve01 3650, pve03 9000" in told(seen)
 
 
 def test_a_silent_node_is_a_warning_and_nobody_at_all_is_unknown() -> None:
     one = Nodes(silent={C: TIMED_OUT}).show()
-    assert (one.level, told(one)) == (Severity.WARNING, "pve03: no answer. timed out")
+    assert (one.level, told(one)) == (Severity.WARNING, "pve03: no response. timed out")
     assert Nodes(silent=dict.fromkeys((A, B, C), TIMED_OUT)).show().level is Severity.UNKNOWN
     assert Nodes(silent=dict.fromkeys((A, B, C), TIMED_OUT)).lint().level is Severity.UNKNOWN
 
@@ -154,7 +154,7 @@ def test_nodes_in_no_cluster_have_no_file() -> None:
 
 def test_a_sound_file_is_said_to_be_sound() -> None:
     seen = Nodes().lint()
-    assert (seen.level, seen.headline.render("en")) == (Severity.NOTE, "The file is sound; some remarks")
+    assert (seen.level, seen.headline.render("en")) == (Severity.NOTE, "The file is valid, with notes")
 
 
 def test_a_broken_file_is_told_with_line_rule_and_fix() -> None:
@@ -212,14 +212,14 @@ def test_a_known_message_is_explained(line: str, level: Severity) -> None:
 def test_a_kind_of_message_counts_once_however_many_nodes_logged_it() -> None:
     down, lost = SAID[7][0], SAID[4][0]
     seen = logged(pve01=log(down, lost), pve02=log(down, lost), pve03=log(down))
-    assert seen.headline.render("en") == "corosync's log shows trouble: 2 kinds of messages to look at"
-    assert logged(pve01=log(down)).headline.render("en").endswith("1 kind of message to look at")
+    assert seen.headline.render("en") == "The corosync log shows problems: 2 message types to review"
+    assert logged(pve01=log(down)).headline.render("en").endswith("1 message type to review")
 
 
 def test_a_silent_node_is_no_trouble_in_the_log() -> None:
     facts = corosync_log.Facts(PerNode({A: log("x")}, {B: TIMED_OUT}))
     seen = checked(corosync_log.report(Args(), facts, facts))
-    assert (seen.level, "No trouble" in seen.headline.render("en")) == (Severity.WARNING, True)
+    assert (seen.level, "No problems" in seen.headline.render("en")) == (Severity.WARNING, True)
 
 
 @pytest.mark.parametrize(("days", "level"), [(6, Severity.BAD), (8, Severity.NOTE)])
@@ -228,7 +228,7 @@ def test_trouble_of_long_ago_is_told_with_its_day_and_no_longer_bad(days: int, l
     seen = logged(pve01=CorosyncLog(old.lines, old.lines[0].at_us + days * 86_400_000_000))
     assert seen.level is level
     assert "last 2026-01-01 12:00:00 UTC" in told(seen)
-    assert ("No trouble" in seen.headline.render("en")) is (level is Severity.NOTE)
+    assert ("No problems" in seen.headline.render("en")) is (level is Severity.NOTE)
 
 
 def test_one_error_is_no_plural() -> None:

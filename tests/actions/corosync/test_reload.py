@@ -129,7 +129,9 @@ def told(seen: Facts) -> list[Finding]:
 
 def test_a_node_that_did_not_load_the_file_is_what_it_is_for() -> None:
     found = told(facts(loaded=running(2)))
-    assert [one.text.render("en") for one in found if one.code == NODES_BEHIND.code] == ["Version 3 is new to pve02"]
+    assert [one.text.render("en") for one in found if one.code == NODES_BEHIND.code] == [
+        "Version 3 is not yet loaded on pve02"
+    ]
     assert NOTHING_NEW.code not in [one.code for one in found]
     assert NOTHING_NEW.code in [one.code for one in told(NOW)]
 
@@ -137,7 +139,7 @@ def test_a_node_that_did_not_load_the_file_is_what_it_is_for() -> None:
 def test_what_people_type_of_the_shell_asks_for_it_and_is_told_what_it_is_not() -> None:
     command = parse("corosync-cfgtool -R", load_actions())
     assert (command.action.name, command.verb.name) == ("corosync", "reload")
-    assert any("it shows no rings" in one.text.render("en") for one in told(NOW))
+    assert any("it does not show link status" in one.text.render("en") for one in told(NOW))
 
 
 def test_one_step_on_one_node_has_all_of_them_load_the_file() -> None:
@@ -170,7 +172,8 @@ def test_timers_that_are_still_of_an_older_token_are_told() -> None:
     totem = {**(NOW.running.by_node[PVE02].totem or {}), "interface.1.knet_ping_timeout": 3125}
     report = reload.report(NoArgs(), NOW, facts(running=on(PVE02, RunningConfig(totem), NOW.running)))
     assert report.level is Severity.WARNING
-    assert [one.text.render("en").split(" for")[0] for one in report.findings] == ["pve02 takes link 1"]
+    (text,) = (finding.text.render("en") for finding in report.findings)
+    assert text.startswith("pve02 has outdated timers and needs 3125 ms to detect a failure of link 1")
 
 
 def test_what_is_left_says_whether_every_node_runs_it() -> None:

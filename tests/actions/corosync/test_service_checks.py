@@ -177,9 +177,9 @@ def test_another_clusters_file_is_refused_by_its_name() -> None:
 
 def test_the_margin_is_told_with_its_numbers() -> None:
     told = [found.text.render("en") for found in service_restart.check(ALL, HEALTHY)]
-    assert "3 votes are present, 2 needed; while a node restarts, 2 are left at least" in told
+    assert "During each restart, at least 2 of 3 votes remain, 2 needed" in told
     (refused,) = [f for f in stop.check(THIRD, powered_off("pve02")) if f.blocks]
-    assert refused.text.render("en").startswith("Without pve03 the others lose the quorum: 1 vote would be left, and 2")
+    assert refused.text.render("en").startswith("Without pve03 the cluster would lose quorum: 1 vote left, 2 needed")
 
 
 def test_of_two_nodes_none_may_restart_and_it_is_said_what_to_do_by_hand() -> None:
@@ -250,7 +250,7 @@ def test_what_a_restart_brings_into_force_is_told() -> None:
     found = service_restart.check(ALL, loaded(HEALTHY, PVE02, netmtu="1400"))
     assert not blocking(found)
     told = [one.text.render("en") for one in found]
-    assert "With the start totem.netmtu comes into force as the file says it: 1400 → (none)" in told
+    assert "A pending change to totem.netmtu takes effect at startup: 1400 → (none)" in told
 
 
 def test_a_node_that_does_not_answer_says_not_with_what_it_runs_and_another_may_restart() -> None:
@@ -259,4 +259,4 @@ def test_a_node_that_does_not_answer_says_not_with_what_it_runs_and_another_may_
     )
     found = service_restart.check(RestartArgs(node=PVE01), mute)
     assert not blocking(found)
-    assert "With what pve03 runs is not known: it does not answer" in [one.text.render("en") for one in found]
+    assert "pve03 does not respond, so its running config is unknown" in [one.text.render("en") for one in found]

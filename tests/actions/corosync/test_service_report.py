@@ -142,8 +142,8 @@ def test_where_the_roll_stopped_is_said_with_what_is_done_and_what_is_next(text:
     report = restart.failure_report(ALL, HEALTHY, after, 1)
     assert report.headline.en == text.en
     told = [found.text.render("en") for found in report.findings]
-    assert "Restarted and back: pve01" in told
-    assert "Not touched: pve03" in told
+    assert "Restarted and rejoined: pve01" in told
+    assert "Not restarted: pve03" in told
     assert "/pve-cluster corosync restart --node pve03" in [one.render("en") for one in report.next]
 
 

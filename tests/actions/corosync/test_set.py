@@ -148,7 +148,7 @@ def test_a_file_that_cannot_be_hides_nothing_of_the_cluster(args: ConfChangeArgs
 
 def test_a_file_whose_braces_do_not_match_is_refused_with_its_line() -> None:
     [found] = check(conf_change.ReplaceArgs(UNCLOSED, since=SINCE), NOW)
-    assert found.text.render("en").startswith("The new file would be broken: unreadable, line ")
+    assert found.text.render("en").startswith("The new corosync.conf would be invalid: unreadable, line ")
     assert "totem" in found.text.render("fr")
 
 
@@ -159,7 +159,7 @@ def test_nothing_forbids_it_where_all_is_well_and_what_changes_is_said() -> None
     assert "+  token: 5000" in told
     assert "-  config_version: 3\n+  config_version: 4" in told
     assert "token 3125 → 5125 ms, consensus 3750 → 6150 ms" in told
-    assert "It is loaded twice" in told
+    assert "The config is reloaded twice" in told
 
 
 @pytest.mark.parametrize("word", ["totem.link_mode=active", "totem.netmtu=1400", "totem.ip_version=ipv6"])
@@ -203,7 +203,7 @@ def test_the_way_back_is_the_line_that_gives_the_content_of_before() -> None:
 
 
 def test_what_was_not_there_before_is_taken_out_again_in_the_form() -> None:
-    assert describe_undo(TOKEN, NOW).render("en").startswith("/pve-cluster corosync edit, ")
+    assert describe_undo(TOKEN, NOW).render("en").startswith("Revert the diff with /pve-cluster corosync edit;")
 
 
 def test_what_the_form_sends_goes_the_same_way_under_the_next_version() -> None:

@@ -32,7 +32,7 @@ def test_ha_that_is_armed_is_disarmed_around_it_where_every_node_can() -> None:
     able = with_ha(Ha(ARMED), "5.1.3", "5.2.0", "6.0.0")
     assert plan(TOKEN, able)[0].argv[9] == "freeze"
     assert attestation(TOKEN, able) is None
-    assert any("it is disarmed before the file changes" in found.text.render("en") for found in check(TOKEN, able))
+    assert any("It is disarmed for the change" in found.text.render("en") for found in check(TOKEN, able))
 
 
 def test_a_watchdog_that_ha_holds_without_services_is_disarmed_too() -> None:
@@ -61,10 +61,10 @@ def test_ha_that_somebody_else_is_disarming_is_theirs_to_arm() -> None:
 
 def test_ha_of_which_nobody_knows_is_a_warning_that_approvers_answer_for() -> None:
     mute = facts(ha=PerNode({}, {PVE02: verbatim("no")}))
-    assert any("No node says whether HA is armed" in found.text.render("en") for found in check(TOKEN, mute))
+    assert any("The HA status is unknown. If HA is armed" in found.text.render("en") for found in check(TOKEN, mute))
     asked = attestation(TOKEN, mute)
     assert asked is not None
-    assert "Nobody says whether HA is armed" in asked.render("en")
+    assert "The HA status is unknown, so HA will not be disarmed" in asked.render("en")
 
 
 @pytest.mark.parametrize("ha", [Ha(), Ha(ARMED, disarm="disarmed"), Ha({"vm:100": ("pve01", "ignored")})])

@@ -35,8 +35,8 @@ def told(more: Answers | None = None, line: str = LINE) -> list[str]:
 def test_hosts_that_stand_alone_on_good_networks_may_begin_a_cluster() -> None:
     assert refused() == []
     assert told() == [
-        "note: Whether UDP 5405, 5406 passes cannot be seen before corosync runs at both ends",
-        "note: The name pve-prod can never be changed, and must be the only one of its kind on the network",
+        "note: UDP 5405, 5406 cannot be tested until corosync runs at both ends",
+        "note: The name pve-prod can never be changed and must be unique on the network",
     ]
 
 
@@ -45,69 +45,69 @@ FORBIDDEN: list[tuple[str, Answers, str, str]] = [
         "create.unknown-node",
         {},
         "create pve-prod --node pve09",
-        "This cluster has no node “pve09” in config.toml: it has",
+        "This cluster has no node “pve09” in config.toml. Nodes: ",
     ),
-    ("create.node-unreachable", {("pve01", "*"): verbatim("timed out")}, LINE, "pve01 does not answer: timed out"),
+    ("create.node-unreachable", {("pve01", "*"): verbatim("timed out")}, LINE, "pve01 does not respond: timed out"),
     (
         "create.read-failed",
         {("pve01", helpers.ADDRESSES): verbatim("timed out")},
         LINE,
-        "pve01 does not say which addresses it has",
+        "Cannot read the network addresses on pve01",
     ),
     (
         "create.read-failed",
         {("pve01", helpers.LEFTOVERS): verbatim("timed out")},
         LINE,
-        "pve01 does not say what it has left of a",
+        "Cannot read the list of cluster files on pve01",
     ),
     (
         "create.read-failed",
         {("pve01", helpers.MEMBERS): verbatim("timed out")},
         LINE,
-        "pve01 does not say whether it is in a cluster",
+        "Cannot read the cluster membership on pve01",
     ),
     (
         "create.read-failed",
         {("pve01", helpers.QUORUM): verbatim("timed out")},
         LINE,
-        "pve01 does not say whether corosync runs",
+        "Cannot read the corosync state on pve01",
     ),
     (
         "create.read-failed",
         {("pve01", helpers.WRITABLE): verbatim("timed out")},
         LINE,
-        "pve01 does not say whether /etc/pve takes",
+        "Cannot read the permissions of /etc/pve on pve01",
     ),
     (
         "create.read-failed",
         {("pve01", helpers.NAME): verbatim("timed out")},
         LINE,
-        "pve01 does not say what its own host name means",
+        "Cannot read the hostname's address on pve01",
     ),
     (
         "create.read-failed",
         {("pve01", helpers.CLOCK): verbatim("timed out")},
         LINE,
-        "pve01 does not say what time it is there",
+        "Cannot read the clock on pve01",
     ),
     (
         "create.hostname-mismatch",
         {("pve01", helpers.IDENTITY): helpers.identity("pve07")},
         LINE,
-        "The host that answers as pve01 is named",
+        "The host configured as pve01 is named ",
     ),
-    ("create.already-member", helpers.created("old"), LINE, "pve01 is in the cluster old already"),
+    ("create.already-member", helpers.created("old"), LINE, "pve01 is already in cluster old"),
     (
         "create.leftover-files",
         {("pve01", helpers.LEFTOVERS): helpers.leftovers(helpers.KEY)},
         LINE,
-        "pve01 is in no cluster, but has left of",
+        "pve01 has leftover cluster files: ",
     ),
     (
         "create.corosync-running",
         {("pve01", helpers.QUORUM): helpers.ring("10.0.1.11")},
         LINE,
-        "corosync runs on pve01, which is in no",
+        "corosync is running on pve01, which is not in a cluster",
     ),
     (
         "create.pmxcfs-not-mounted",
@@ -115,30 +115,30 @@ FORBIDDEN: list[tuple[str, Answers, str, str]] = [
         LINE,
         "/etc/pve is not mounted on pve01",
     ),
-    ("create.pmxcfs-read-only", {("pve01", helpers.WRITABLE): ""}, LINE, "/etc/pve takes no writes on pve01"),
+    ("create.pmxcfs-read-only", {("pve01", helpers.WRITABLE): ""}, LINE, "/etc/pve is read-only on pve01"),
     (
         "create.hostname-unresolved",
         {("pve01", helpers.NAME): CommandResult(NEW, 1, "", "hostname: Name or service not known\n")},
         LINE,
-        "pve01 does not know its own host name",
+        "pve01 cannot resolve its hostname",
     ),
     (
         "create.hostname-not-local",
         {("pve01", helpers.NAME): "127.0.1.1\n"},
         LINE,
-        "On pve01 its own host name means 127.0.1.1, and",
+        "pve01 resolves its hostname to 127.0.1.1, where other nodes cannot reach it",
     ),
     (
         "create.hostname-not-local",
         {("pve01", helpers.NAME): "10.0.0.99\n"},
         LINE,
-        "On pve01 its own host name means 10.0.0.99, and",
+        "pve01 resolves its hostname to 10.0.0.99, where other nodes cannot reach it",
     ),
     (
         "create.link0-missing",
         {},
         "create pve-prod --node pve01 --link1 10.0.1.11",
-        "There is no link 0 among the links 1",
+        "Link 0 is missing (given: 1): corosync identifies a node by that address",
     ),
     (
         "network.loopback-address",
@@ -150,7 +150,7 @@ FORBIDDEN: list[tuple[str, Answers, str, str]] = [
         "network.address-not-local",
         {},
         "create pve-prod --node pve01 --link0 10.0.1.12",
-        "Link 0 would be 10.0.1.12, which is no",
+        "Link 0 would be 10.0.1.12, which is not configured",
     ),
     (
         "network.duplicate-address",
@@ -162,25 +162,25 @@ FORBIDDEN: list[tuple[str, Answers, str, str]] = [
         "create.clock-skew",
         {("pve01", helpers.CLOCK): helpers.clock(-301)},
         LINE,
-        "The clock of pve01 is 301 s off the bot's",
+        "The clock on pve01 differs from the bot's by 301 s",
     ),
     (
         "create.peer-in-cluster",
         {("pve02", helpers.MEMBERS): helpers.members("pve02", "old")},
         LINE,
-        "pve02, which is to be in the same cluster as pve01, is in the cluster old already",
+        "pve02, configured alongside pve01, is already in cluster old",
     ),
     (
         "create.name-configured",
         {},
         f"create {helpers.OTHER_CLUSTER} --node pve01",
-        "The configuration has another cluster of the name pve-test",
+        "config.toml already has another cluster named pve-test",
     ),
     (
         "create.name-taken",
         {("pve03", helpers.IDENTITY): helpers.identity("pve03", helpers.conf("pve-prod", "10.0.1.13"))},
         LINE,
-        "There is a cluster pve-prod already: pve03 is in it",
+        "Cluster pve-prod already exists on pve03",
     ),
 ]
 
@@ -239,23 +239,23 @@ def test_a_node_comes_into_a_cluster_that_is_there_by_joining() -> None:
 @pytest.mark.parametrize(
     ("more", "what"),
     [
-        ({("pve01", helpers.CLOCK): helpers.clock(1.1)}, "warning: The clock of pve01 is 1.1 s off that of the bot"),
-        ({("pve02", helpers.CLOCK): helpers.clock(-30)}, "warning: The clock of pve02 is 30 s off that of pve01"),
+        ({("pve01", helpers.CLOCK): helpers.clock(1.1)}, "warning: The clocks of pve01 and "),
+        ({("pve02", helpers.CLOCK): helpers.clock(-30)}, "warning: The clocks of pve02 and pve01 differ by 30 s"),
         (
             {("pve03", "*"): verbatim("no route")},
-            "warning: pve03 does not answer, so whether it can join later is unknown",
+            "warning: pve03 does not respond and was not checked as a future member: ",
         ),
         (
             {("pve02", helpers.PVE): helpers.package("pve-manager", "8.4.1")},
-            "warning: The nodes do not have the same Proxmox VE: pve01, pve03: 9.1.4 · pve02: 8.4.1",
+            "warning: Proxmox VE versions differ: pve01, pve03: 9.1.4 · pve02: 8.4.1",
         ),
         (
             {("pve02", helpers.COROSYNC): helpers.package("corosync", "3.1.9-pve2")},
-            "warning: The nodes do not have the same corosync: pve01, pve03: 3.1.10-pve3 · pve02: 3.1.9-pve2",
+            "warning: corosync versions differ: pve01, pve03: 3.1.10-pve3 · pve02: 3.1.9-pve2",
         ),
         (
             {("pve01", helpers.GUESTS): "/etc/pve/nodes/pve01/lxc/7.conf\n"},
-            "note: pve01 has 1 guest: they stay and go on running",
+            "note: pve01 keeps its 1 guest, without interruption. Nodes that join later must have none.",
         ),
         (
             {
@@ -302,7 +302,7 @@ def test_a_corosync_by_which_one_node_can_hang_all_is_noted(version: str, is_old
 
 def test_the_priority_that_pvecm_drops_is_said() -> None:
     line = "create p --node pve01 --link0 10.0.1.11,priority=0"
-    assert "note: pvecm drops the priority 0 of link 0: it gets corosync's own, 1" in told(line=line)
+    assert "note: pvecm ignores priority 0, so link 0 gets the default priority of 1" in told(line=line)
 
 
 @pytest.mark.parametrize(("code", "more", "line", "_why"), FORBIDDEN)
@@ -316,14 +316,10 @@ def test_every_finding_is_said_in_both_languages(code: str, more: Answers, line:
 
 def test_the_dedicated_network_comes_first() -> None:
     line = "create pve-prod --node pve01 --link0 10.0.0.11 --link1 10.0.2.11"
-    found = next(
-        one
-        for one in findings(line=line)
-        if one.text.render("en").startswith("Corosync's traffic would go over link 0")
-    )
+    found = next(one for one in findings(line=line) if one.text.render("en").startswith("corosync would prefer link 0"))
     assert found.fix is not None
     assert "--link0 10.0.2.11 --link1 10.0.0.11" in found.fix.render("en")
-    assert not [one for one in told(line=f"{line},priority=20") if "traffic would go over" in one], (
+    assert not [one for one in told(line=f"{line},priority=20") if "corosync would prefer" in one], (
         "the higher one wins"
     )
 
@@ -336,7 +332,7 @@ def test_latency_is_warned_of_from_5_ms_and_not_from_2(latency_ms: str, level: s
             NEW, 0, f"ping 10.0.1.12 56 0|{echoes}\nping 10.0.1.12 1472 0|{echoes}\n"
         )
     }
-    found = [one.partition(":")[0] for one in told(away) if "ms away" in one]
+    found = [one.partition(":")[0] for one in told(away) if "latency from" in one]
     assert found == ([level] if level else [])
 
 

@@ -67,11 +67,11 @@ def test_an_approval_rests_on_who_stands_alone_with_which_addresses() -> None:
     [
         ("create pve_prod --node pve01", "not a cluster name"),
         ("create much-too-long-name --node pve01", "15 characters at most"),
-        ("create -p --node pve01", "no option"),
+        ("create -p --node pve01", "Unknown option"),
         ("create pve-prod", "NODE is missing"),
         ("create pve-prod --node pve01 --link0 pve01", "not an IP address"),
-        ("create pve-prod --node pve01 --link8 10.0.1.11", "no option “--link8”"),
-        ("create pve-prod --node pve01 --votes 0", "not a whole number from 1 on"),
+        ("create pve-prod --node pve01 --link8 10.0.1.11", "Unknown option “--link8”"),
+        ("create pve-prod --node pve01 --votes 0", "not a whole number from 1 to 999999"),
         ("create pve-prod --node ../etc", "not a node name"),
     ],
 )
@@ -84,7 +84,9 @@ def test_the_old_names_of_links_are_taken_as_the_new_ones_and_said_so() -> None:
     """pvecm no longer accepts --ring0_addr."""
     line = "create pve-prod --node pve01 --ring0_addr 10.0.1.11 --ring1_addr 10.0.2.11"
     assert planned(line).steps[0].argv == planned().steps[0].argv
-    assert any(one.text.render("en").startswith("--ring0_addr was taken as --link0") for one in planned(line).findings)
+    assert any(
+        one.text.render("en").startswith("Using --link0 instead of --ring0_addr") for one in planned(line).findings
+    )
 
 
 # Guards

@@ -43,31 +43,31 @@ def test_an_address_is_the_wanted_one_however_it_was_typed() -> None:
 @pytest.mark.parametrize(
     ("more", "what"),
     [
-        ({}, "Nothing is left on pve01, it stands alone as before"),
-        (helpers.created("other"), "pve01 is in the cluster other, which this request did not make"),
+        ({}, "pve01 is unchanged and still standalone. Fix the cause and try again"),
+        (helpers.created("other"), "pve01 is in cluster other, which this request did not create or change"),
         (
             {**helpers.created(), ("pve01", helpers.MEMBERS): json.dumps({"nodename": "pve01", "version": 0})},
-            "Half a cluster is left: pve01 has the corosync.conf of pve-prod, but its /etc/pve does not go by it",
+            "The cluster is only partly created: pve01 has the corosync.conf of pve-prod, but pmxcfs has not loaded it. If this persists, reset the node and try again",
         ),
         (
             {**helpers.created(), ("pve01", helpers.MEMBERS): helpers.members("pve01", "pve-prod", quorate=False)},
-            "Half a cluster is left: pve01 is in the cluster pve-prod, but has no quorum",
+            "The cluster is only partly created: pve01 is in the cluster pve-prod, but has no quorum. If this persists, reset the node and try again",
         ),
         (
             {**helpers.created(), ("pve01", helpers.QUORUM): helpers.ring("10.0.1.11", quorate=False)},
-            "Half a cluster is left: pve01 is in the cluster pve-prod, but has no quorum",
+            "The cluster is only partly created: pve01 is in the cluster pve-prod, but has no quorum. If this persists, reset the node and try again",
         ),
         (
             helpers.created("pve-prod", "10.0.9.9", "10.0.2.11"),
-            "Half a cluster is left: The cluster pve-prod has not the links that were wanted: 10.0.9.9, 10.0.2.11",
+            "The cluster is only partly created: Cluster pve-prod has different links than requested: 10.0.9.9, 10.0.2.11. If this persists, reset the node and try again",
         ),
         (
             {**helpers.created(), ("pve01", helpers.QUORUM): helpers.ring("10.0.9.9")},
-            "Half a cluster is left: The cluster pve-prod has not the links that were wanted: 10.0.1.11, 10.0.2.11",
+            "The cluster is only partly created: Cluster pve-prod has different links than requested: 10.0.1.11, 10.0.2.11. If this persists, reset the node and try again",
         ),
         (
             {**helpers.created(), ("pve01", helpers.WRITABLE): ""},
-            "Half a cluster is left: The cluster pve-prod has quorum, but /etc/pve of pve01 takes no writes",
+            "The cluster is only partly created: Cluster pve-prod is quorate, but /etc/pve is read-only on pve01. If this persists, reset the node and try again",
         ),
     ],
 )
@@ -103,20 +103,20 @@ HALF: Answers = {
 @pytest.mark.parametrize(
     ("more", "headline", "next_"),
     [
-        ({}, "Nothing is left on pve01", [f"/pve-cluster {LINE}"]),
+        ({}, "pve01 is unchanged and still standalone. Fix the cause and try again", [f"/pve-cluster {LINE}"]),
         (
             {("pve01", helpers.LEFTOVERS): helpers.leftovers(helpers.KEY)},
-            "pve01 has a key of corosync's, and no cluster",
+            "pve01 has a leftover /etc/corosync/authkey. Move it aside and try again",
             [f"mv {helpers.KEY} {helpers.KEY}.old", f"/pve-cluster {LINE}"],
         ),
         (
             helpers.created("old"),
-            "pve01 is in the cluster old, which this request did not make",
+            "pve01 is in cluster old, which this request did not create or change",
             ["/pve-cluster status"],
         ),
         (
             HALF,
-            "Half a cluster is left: pve01 is in the cluster pve-prod, but has no quorum",
+            "The cluster is only partly created: pve01 is in the cluster pve-prod, but has no quorum. If this persists, reset the node and try again",
             ["/pve-cluster reset pve01", f"/pve-cluster {LINE}"],
         ),
         (
@@ -127,12 +127,12 @@ HALF: Answers = {
                 ),
                 ("pve01", helpers.LEFTOVERS): helpers.leftovers(helpers.KEY, helpers.CONF),
             },
-            f"/etc/pve is not mounted on pve01; there is: {helpers.KEY}, {helpers.CONF}",
+            f"/etc/pve is not mounted on pve01 (files found: {helpers.KEY}, {helpers.CONF}",
             ["systemctl start pve-cluster", "/pve-cluster status"],
         ),
         (
             helpers.created(),
-            "The step did not end as it should, but the cluster pve-prod is there",
+            "The step failed, but cluster pve-prod exists, is quorate and has the requested links",
             ["/pve-cluster status"],
         ),
     ],

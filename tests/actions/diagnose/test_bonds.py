@@ -64,7 +64,7 @@ def test_a_bond_that_spreads_its_packets_is_told_once_for_its_link_with_every_no
     [found] = told(mode, mode)
     name = mode.split(maxsplit=1)[0]
     assert found.level is Severity.WARNING
-    assert "Link 0 goes over a bond that spreads its packets on pve01, pve02:" in en(found.text)
+    assert "Link 0 uses a load-balancing bond on pve01, pve02:" in en(found.text)
     assert f"mode: pve01 bond0 {name}, pve02 bond0 {name}" in en(found.text)
     assert "bond-mode active-backup" in en(found.fix)
 

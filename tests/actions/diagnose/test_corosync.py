@@ -22,8 +22,8 @@ from tests.support.healthy_cluster import THREE
 def test_a_stopped_corosync_is_told_with_what_systemd_says_of_it() -> None:
     for line in ("diagnose", "diagnose corosync pve03"):
         found = first_finding(run_diagnosis(line, STOPPED))
-        assert "corosync does not run on pve03" in en(found.text)
-        assert "systemd says of corosync loaded, inactive (result success, last exit 0)" in en(found.text)
+        assert "corosync is not running on pve03" in en(found.text)
+        assert "corosync is loaded, inactive (result success, last exit 0)" in en(found.text)
         assert "systemctl start corosync" in en(found.fix)
         assert found.ask == "corosync start --node pve03"
 
@@ -43,7 +43,7 @@ def test_why_it_ended_is_taken_from_the_last_lines_of_its_log() -> None:
         run_diagnosis("diagnose corosync pve03", STOPPED, said={("pve03", "journalctl --unit=corosync"): (0, lines)})
     )
     assert "“[TOTEM ] config version (7) is different" in en(found.text)
-    assert "this node has another config_version than the cluster" in en(found.text)
+    assert "corosync exited because its config_version differs" in en(found.text)
     assert "corosync show" in en(found.fix)
 
 
@@ -89,22 +89,24 @@ def test_a_file_system_that_does_not_run_says_why() -> None:
     gone = (1, "cat: /etc/pve/.members: No such file or directory")
     said = {("pve02", "cat /etc/pve/.members"): gone, ("pve02", "journalctl --unit=pve-cluster"): (0, lines)}
     found = first_finding(run_diagnosis("diagnose", said=said))
-    assert "pmxcfs) does not run on pve02" in en(found.text)
-    assert "the node's own name stands for no address but a loopback one" in en(found.text)
+    assert "pmxcfs) is not running on pve02" in en(found.text)
+    assert "the host name does not resolve to a non-loopback address" in en(found.text)
     assert "127.0.1.1" in en(found.fix)
 
 
 def test_of_one_node_only_what_concerns_it_is_told() -> None:
     report = run_diagnosis("diagnose corosync pve01", STOPPED)
     assert "pve03" not in en(report.headline)
-    assert "corosync does not run on pve03" not in findings_text(report)
+    assert "corosync is not running on pve03" not in findings_text(report)
 
 
 def test_a_node_that_is_not_configured_is_said_to_be_so() -> None:
-    assert "has no node “pve09”: it has pve01, pve02, pve03" in en(run_diagnosis("diagnose corosync pve09").headline)
+    assert "has no node “pve09” in config.toml. Nodes: pve01, pve02, pve03" in en(
+        run_diagnosis("diagnose corosync pve09").headline
+    )
 
 
-# What systemd says of the units
+# What the is units
 
 
 def read(kind: type[Services | PmxcfsLog | OwnName], exit_: int, text: str) -> object:
@@ -118,5 +120,5 @@ def test_systemd_names_both_units_or_nothing_is_believed() -> None:
     assert (corosync.is_running, corosync.failed, corosync.status) == (False, True, 8)
     assert found.by_name["pve-cluster"].is_running
     for text in ("", SYSTEMD.split("\n\n", maxsplit=1)[0], SYSTEMD.replace("ExecMainStatus=8", "ExecMainStatus=x")):
-        with pytest.raises(ValueError, match=r"not the two|line 1"):
+        with pytest.raises(ValueError, match=r"expected two units|line 1"):
             read(Services, 0, text)

@@ -74,9 +74,9 @@ def mute(lrms: str, *changes: Fault, **manager: Any) -> list[str]:
 
 def test_a_node_whose_watchdog_is_armed_and_whose_part_of_ha_no_longer_writes() -> None:
     [told] = mute(lrm_status(200, 200))
-    assert "HA's part on pve01 has written nothing for over a minute, and its watchdog is armed" in told
-    assert "s ago; HA runs vm:100 there" in told
-    assert "no lrm_status at all" in mute("")[0]
+    assert "pve-ha-lrm on pve01 has not updated its status for over a minute, and its watchdog is armed" in told
+    assert "s ago; HA resources: vm:100" in told
+    assert "lrm_status is missing" in mute("")[0]
 
 
 def test_a_part_of_ha_that_writes_guards_nothing_or_cannot_write_is_no_fault_of_its_own() -> None:
@@ -88,14 +88,14 @@ def test_a_part_of_ha_that_writes_guards_nothing_or_cannot_write_is_no_fault_of_
 def test_the_folder_of_a_removed_node_gets_the_button_that_cleans_it_up() -> None:
     found = first_finding(told(STATUS[1], f"{FOLDERS}\n/etc/pve/nodes/pve07\n/etc/pve/nodes/pve07/qemu-server\n"))
     assert (found.level, found.ask) == (Severity.WARNING, "remove pve07 --cleanup")
-    assert "/etc/pve/nodes/pve07 is of no node of this cluster" in en(found.text)
+    assert "/etc/pve/nodes/pve07 is left over from a removed node" in en(found.text)
 
 
 def test_replication_to_a_removed_node_gets_that_button_also_where_its_folder_is_gone() -> None:
     jobs = "".join(f"local: {id_}\n\ttarget {target}\n\n" for id_, target in JOBS.items())
     found = first_finding(told("cat /etc/pve/replication.cfg", jobs))
     assert (found.level, found.ask) == (Severity.WARNING, "remove pve07 --cleanup")
-    assert "Replication goes to pve07, which is no node of this cluster: 100-0, 102-1." in en(found.text)
+    assert "Replication jobs target pve07, which is not a cluster member: 100-0, 102-1." in en(found.text)
 
 
 JOBS = {"100-0": "pve07", "101-0": "pve02", "102-1": "pve07"}
@@ -133,4 +133,4 @@ def is_margin(found: Finding) -> bool:
 
 def test_two_nodes_that_are_both_there_need_another_vote_and_no_repair() -> None:
     assert "/pve-cluster help qdevice" in margin_of("pve01", "pve02")
-    assert "bring missing ones back" in margin_of("pve01", "pve02", "pve03", off=("pve03",))
+    assert "Bring the missing nodes back" in margin_of("pve01", "pve02", "pve03", off=("pve03",))

@@ -27,7 +27,7 @@ def test_what_keeps_a_node_from_joining_is_told_with_the_button_that_mends_it() 
         {(helpers.NEW, "ls -d /etc/corosync/authkey /etc/corosync/corosync.conf /etc/pve/corosync.conf"): ls}
     )
     (found,) = (one for one in report.findings if one.blocks)
-    assert "pve04 has a corosync.conf already" in en(found.text)
+    assert "pve04 already has a corosync.conf: " in en(found.text)
     assert (found.ask, report.next) == ("reset pve04", ())
 
 
@@ -38,10 +38,10 @@ def test_a_loopback_name_keeps_a_node_from_joining() -> None:
 
 def test_a_member_that_is_in_its_ring_has_joined() -> None:
     report = run_diagnosis("diagnose join pve03")
-    assert (report.level, "is a member of pve-lab already" in en(report.headline)) == (Severity.GOOD, True)
+    assert (report.level, "is already a member of pve-lab" in en(report.headline)) == (Severity.GOOD, True)
 
 
 def test_a_member_that_is_not_in_its_ring_has_joined_half() -> None:
     found = first_finding(run_diagnosis("diagnose join pve03", STOPPED))
-    assert "pve-lab lists pve03 as a member, but it is not in its ring" in en(found.text)
+    assert "pve-lab lists pve03 as a member, but it is not in the quorate partition" in en(found.text)
     assert found.ask == "diagnose corosync pve03"

@@ -34,7 +34,7 @@ def test_a_minority_is_told_with_its_votes_and_offers_expected_only_once_the_oth
         found = first_finding(run_diagnosis(line, off, silent=("pve02", "pve03")))
         assert "No quorum on pve01: 1 of 3 votes, 2 needed" in en(found.text)
         assert "pve01: 1/3 (pve01)" in en(found.text)
-        assert "find out, at their console, how pve02, pve03 are" in en(found.fix)
+        assert "check pve02, pve03 at the console" in en(found.fix)
         assert found.ask == "expected 1"
 
 
@@ -42,7 +42,7 @@ def test_where_the_missing_ones_answer_they_are_repaired_and_nobody_forces_the_q
     two: Fault = lambda now: STOPPED(now.with_service("pve02", Service.COROSYNC, runs=False))  # noqa: E731 - a value
     found = first_finding(run_diagnosis("diagnose quorum", two))
     assert "No quorum on pve01" in en(found.text)
-    assert "pve02, pve03 can be reached: bring their corosync back" in en(found.fix)
+    assert "Still reachable: pve02, pve03. Restore corosync" in en(found.fix)
     assert found.ask == ""
 
 
@@ -51,7 +51,7 @@ def test_ha_that_is_armed_without_quorum_is_as_bad() -> None:
     off: Fault = lambda now: now.with_power("pve02", Power.OFF).with_power("pve03", Power.OFF)  # noqa: E731 - a value
     said = {("pve01", "cat /etc/pve/ha/manager_status"): (0, status)}
     report = run_diagnosis("diagnose quorum", off, silent=("pve02", "pve03"), said=said)
-    assert "HA is armed on pve01: 60 s without quorum" in en(report.headline)
+    assert "HA is armed on pve01: nodes are fenced after 60 s without quorum" in en(report.headline)
 
 
 def test_a_qdevice_without_a_vote_is_told() -> None:
@@ -86,8 +86,8 @@ def of_two_sides(line: str, *changes: Fault) -> Report:
 def test_of_two_sides_that_live_without_quorum_one_is_kept_and_none_is_forced(line: str) -> None:
     report = of_two_sides(line)
     assert "No quorum on pve01, pve02: 1 of 2 votes, 2 needed" in en(first_finding(report).text)
-    assert "pve02 can be reached: bring their corosync back" in en(first_finding(report).fix)
-    assert "keep one and power the other off" in en(first_finding(report).fix)
+    assert "Still reachable: pve02. Restore corosync" in en(first_finding(report).fix)
+    assert "power one off" in en(first_finding(report).fix)
     assert SPLIT_BRAIN.code not in [one.code for one in report.findings]
 
 
@@ -112,7 +112,7 @@ def test_a_link_that_pings_but_carries_no_corosync_is_a_firewall() -> None:
         for node, ips in addresses.items()
     }
     report = run_diagnosis("diagnose", TWO_LINKS_OUT, said=said)
-    assert "Link 0: a ping passes between pve03 and pve01, pve02, corosync's UDP 5405 does not" in en(
+    assert "Link 0: ping works between pve03 and pve01, pve02, but a firewall blocks corosync's UDP 5405" in en(
         first_finding(report).text
     )
     assert "pve01 → 10.0.1.13: 3/3, 0.2 ms" in en(first_finding(report).text)
@@ -146,10 +146,10 @@ def test_of_many_nodes_one_that_is_cut_off_on_a_link_is_told_once_with_some_of_t
     (one,) = of_six("pve02")
     assert "Link 0 of pve02 is down to all other nodes" in one
     assert "pve01 → 10.0.1.12: 0/3, – · pve02 → 10.0.1.11: 0/3, –" in one
-    assert " · 2 more; on both sides" in one
+    assert " · 2 more; corosync reports" in one
 
 
 def test_a_link_that_a_firewall_blocks_between_many_nodes_is_told_once() -> None:
     (one,) = of_six(*SIX.nodes, passes=True)
-    assert "between pve01 and pve02, pve03, pve04, pve05, pve06, corosync's UDP 5405 does not" in one
-    assert " · 22 more; on both sides" in one
+    assert "between pve01 and pve02, pve03, pve04, pve05, pve06, but a firewall blocks corosync's UDP 5405" in one
+    assert " · 22 more; corosync reports" in one

@@ -23,18 +23,18 @@ from tests.support.healthy_cluster import THREE
 def test_a_healthy_cluster_has_nothing_to_tell(line: str) -> None:
     report = run_diagnosis(line)
     assert (report.level, report.findings) == (Severity.GOOD, ())
-    assert en(report.headline) == "Nothing wrong was seen on 3 nodes of 3"
+    assert en(report.headline) == "No problems found on 3 nodes of 3"
 
 
 def test_nobody_who_answers_is_unknown_and_not_well() -> None:
     report = run_diagnosis("diagnose", silent=THREE.nodes)
     assert report.level is Severity.UNKNOWN
-    assert findings_text(report).count("gave no answer: no route") == 3
+    assert findings_text(report).count("does not respond: no route") == 3
 
 
 def test_a_silent_node_is_told_and_the_others_are_looked_at() -> None:
     report = run_diagnosis("diagnose", silent=("pve03",))
-    assert "pve03 is in the ring, but gave the bot no answer: no route" in findings_text(report)
+    assert "pve03 is online but does not respond to the bot: no route" in findings_text(report)
     assert report.level is Severity.WARNING
 
 
@@ -47,7 +47,7 @@ def test_what_one_fact_does_not_say_is_unknown() -> None:
 
 def test_the_headline_is_the_first_finding_without_its_evidence() -> None:
     report = run_diagnosis("diagnose", STOPPED, blemishes=MINOR_FAULTS)
-    assert en(report.headline).startswith("corosync does not run on pve03: it has no quorum")
+    assert en(report.headline).startswith("corosync is not running on pve03: the node is out of the cluster")
     assert "Seen" not in en(report.headline)
     assert "more findings)" in en(report.headline)
 
@@ -64,7 +64,7 @@ def test_the_worst_is_told_first() -> None:
 
 def test_a_certificate_that_ends_is_told_first_of_its_chapter() -> None:
     found = first_finding(run_diagnosis("diagnose certs", blemishes=MINOR_FAULTS))
-    assert "pve01: pveproxy-ssl.pem ends in 11 days" in en(found.text)
+    assert "pve01: pveproxy-ssl.pem expires in 11 days" in en(found.text)
     assert found.ask == ""
 
 
@@ -81,18 +81,18 @@ def test_a_certificate_that_acme_orders_gets_the_button_that_orders_the_next_one
 ) -> None:
     said = {("pve01", "cat /etc/pve/local/config"): (0, settings)}
     told = add_suggestions(run_diagnosis(line, blemishes=MINOR_FAULTS, said=said), load_actions())
-    assert [one.ask for one in told.findings if "pveproxy-ssl.pem ends in" in en(one.text)] == [ask]
+    assert [one.ask for one in told.findings if "pveproxy-ssl.pem expires in" in en(one.text)] == [ask]
 
 
 def test_a_node_that_shows_no_certificate_is_told_with_what_came_instead() -> None:
     report = run_diagnosis("diagnose certs", said={("pve02", "timeout 8 openssl"): (1, "connect: Connection refused")})
-    assert "pve02 shows no certificate on port 8006" in en(first_finding(report).text)
+    assert "pve02 serves no certificate on port 8006" in en(first_finding(report).text)
     assert "connect: Connection refused" in en(first_finding(report).text)
 
 
 def test_a_certificate_that_names_neither_the_node_nor_its_address_gets_the_button_that_signs_another() -> None:
     found = first_finding(run_diagnosis("diagnose certs", said={("pve02", "hostname -i"): (0, "10.9.9.9")}))
-    assert "pve02: pve-ssl.pem does not name 10.9.9.9" in en(found.text)
+    assert "pve02: pve-ssl.pem does not cover 10.9.9.9" in en(found.text)
     assert found.ask == "certs renew --node pve02"
 
 
@@ -100,7 +100,7 @@ def test_a_certificate_that_is_not_shown_needs_a_reload() -> None:
     other = SimulatedCluster(ClusterState(THREE), blemishes=NONE)
     shown = other.run("pve02", ("timeout", "8", "openssl", "s_client", "-connect", "10.0.0.12:8006")).stdout
     report = run_diagnosis("diagnose certs", said={("pve02", "timeout 8 openssl"): (0, shown)})
-    assert "pve02 shows another certificate than its files have" in en(first_finding(report).text)
+    assert "pve02 serves an outdated certificate" in en(first_finding(report).text)
     assert "reload-or-restart pveproxy" in en(first_finding(report).fix)
 
 
@@ -120,7 +120,7 @@ def test_ha_on_one_link_is_a_warning() -> None:
     status = '{"service_status": {"vm:100": {"node": "pve01", "state": "started"}}, "node_status": {}}'
     layout = Layout("pve-lab", ("pve01", "pve02", "pve03"), has_qdevice=False, version=3, links=1)
     report = run_diagnosis("diagnose", layout=layout, said={("pve01", "cat /etc/pve/ha/manager_status"): (0, status)})
-    assert "HA is armed on pve01 and corosync has one link only" in findings_text(report)
+    assert "HA is armed on pve01 and corosync has only one link" in findings_text(report)
 
 
 def test_a_watchdog_that_is_held_without_services_counts_as_armed() -> None:
@@ -128,6 +128,6 @@ def test_a_watchdog_that_is_held_without_services_counts_as_armed() -> None:
     held = json.dumps({"mode": "active", "state": "active", "timestamp": now_us() // 1_000_000})
     layout = Layout("pve-lab", ("pve01", "pve02", "pve03"), has_qdevice=False, version=3, links=1)
     said = {("pve01", "grep -r --include=lrm_status"): (0, f"/etc/pve/nodes/pve02/lrm_status:{held}")}
-    assert "HA is armed on pve02 and corosync has one link only" in findings_text(
+    assert "HA is armed on pve02 and corosync has only one link" in findings_text(
         run_diagnosis("diagnose", layout=layout, said=said)
     )

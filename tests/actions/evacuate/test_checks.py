@@ -53,10 +53,10 @@ def test_nothing_forbids_the_usual_guests() -> None:
 @pytest.mark.parametrize(
     ("line", "text"),
     [
-        ("evacuate pve09", "The cluster pve-lab has no node “pve09”: it has pve01, pve02, pve03"),
-        ("evacuate pve01 --to pve09", "pve09 cannot take guests: it is no other node of pve-lab"),
-        ("evacuate pve01 --to pve01", "pve01 cannot take guests: it is no other node of pve-lab"),
-        ("evacuate pve01 --keep 7,100", "pve01 has no guest 7, so none of that number can stay"),
+        ("evacuate pve09", "Cluster pve-lab has no node “pve09”. Nodes: pve01, pve02, pve03"),
+        ("evacuate pve01 --to pve09", "Target pve09 must be another node of pve-lab"),
+        ("evacuate pve01 --to pve01", "Target pve01 must be another node of pve-lab"),
+        ("evacuate pve01 --keep 7,100", "--keep lists guests that are not on pve01: 7"),
     ],
 )
 def test_a_word_that_names_nothing_is_refused(line: str, text: str) -> None:
@@ -64,13 +64,13 @@ def test_a_word_that_names_nothing_is_refused(line: str, text: str) -> None:
 
 
 def test_an_empty_node_has_nothing_to_move() -> None:
-    assert blocking(gather_facts()) == ["pve01 has no guest to move"]
-    assert blocking(gather_facts(FakeGuest(100)), "evacuate pve01 --keep 100") == ["pve01 has no guest to move"]
+    assert blocking(gather_facts()) == ["pve01 has no guests to migrate"]
+    assert blocking(gather_facts(FakeGuest(100)), "evacuate pve01 --keep 100") == ["pve01 has no guests to migrate"]
 
 
 def test_what_the_node_does_not_say_forbids_it() -> None:
     assert blocking(default_facts(mute="move-conditions")) == [
-        "pve01 does not say what stands in the way of its guests: no route"
+        "Cannot read the migration preconditions on pve01: no route"
     ]
 
 
@@ -243,7 +243,9 @@ def test_a_container_that_is_handed_a_device_moves_and_its_approvers_know() -> N
 
 def test_what_is_copied_is_said_with_its_size() -> None:
     guest = FakeGuest(100, answer={"local_disks": [LOCAL]})
-    assert "10 GiB in all: 100 g100" in finding(gather_facts(guest), checks.DISKS_COPIED).text.render("en")
+    assert "(10 GiB) are copied over the network: 100 g100" in finding(
+        gather_facts(guest), checks.DISKS_COPIED
+    ).text.render("en")
     shared = FakeGuest(100, "lxc", file="rootfs: nas:100/vm-100-disk-0.raw,size=8G")
     assert checks.DISKS_COPIED.code not in [found.code for found in check(gather_facts(shared))]
 
@@ -257,7 +259,7 @@ def test_maintenance_comes_first_unless_it_is_there() -> None:
 def test_one_request_moves_a_hundred_at_most_and_says_so() -> None:
     facts = gather_facts(*(FakeGuest(id_, gib=0.1) for id_ in range(100, 230)))
     assert len(build_plan(facts).steps) == 100
-    assert "130 guests are more than one request can show" in finding(facts, checks.TOO_MANY_GUESTS).text.render("en")
+    assert "migrates only 100 of 130 guests" in finding(facts, checks.TOO_MANY_GUESTS).text.render("en")
 
 
 @pytest.mark.parametrize("word", ["a", "1:2", "-1", "1,", "9999999999"])

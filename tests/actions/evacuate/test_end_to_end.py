@@ -150,7 +150,7 @@ def test_an_evacuation_is_approved_run_and_audited(engine):
     assert (bot.approve_and_run(ALICE), nodes.started) == (State.PENDING, [])
     assert bot.approve_and_run() is State.SUCCEEDED
     assert nodes.started == ["qm migrate 101 pve03 --online", "qm migrate 102 pve03"]
-    assert "2 guests left pve01" in bot.messages()[0].payload["text"]
+    assert "Migrated 2 guests off pve01" in bot.messages()[0].payload["text"]
     assert [row.kind for row in bot.ledger.page() if row.kind.startswith(("request", "vote", "run"))] == [
         "request.created",
         "vote.refused",

@@ -41,9 +41,7 @@ def test_a_target_in_maintenance_takes_none() -> None:
     files = {**HA, "manager": manager(nodes={"pve02": "maintenance"})}
     assert homes(FakeGuest(100), FakeGuest(200), files=files) == {100: "pve03", 200: "pve03"}
     line = "evacuate pve01 --to pve02"
-    assert "pve02 cannot take guests: HA has it in maintenance" in blocking(
-        gather_facts(FakeGuest(100), files=files, line=line), line
-    )
+    assert "Target pve02 is in maintenance" in blocking(gather_facts(FakeGuest(100), files=files, line=line), line)
 
 
 def rule(nodes: str, *more: str) -> str:
@@ -53,7 +51,7 @@ def rule(nodes: str, *more: str) -> str:
 def test_a_strict_rule_names_the_only_targets() -> None:
     assert homes(FakeGuest(100), files=HA, rules=rule("pve01,pve03", "strict 1")) == {100: "pve03"}
     assert (
-        "pve02: the HA rule near; pve03: the HA rule near"
+        "pve02: excluded by HA rule near; pve03: excluded by HA rule near"
         in blocking(gather_facts(FakeGuest(100), files=HA, rules=rule("pve01", "strict 1")))[0]
     )
 
@@ -102,7 +100,7 @@ def test_guests_that_ha_keeps_together_are_one_step_which_waits_for_all() -> Non
     guests = (FakeGuest(100), FakeGuest(101, "lxc"), FakeGuest(102))
     first, second = build_plan(gather_facts(*guests, files=PAIR, rules=TOGETHER)).steps
     assert (first.argv[4:6], first.argv[7:], second.argv[2]) == (("vm:100", "pve02"), ("ct:101",), "102")
-    assert first.title.render("en") == "Have HA move 100 g100, 101 g101 to pve02, and wait until that is done"
+    assert first.title.render("en") == "Migrate 100 g100, 101 g101 to pve02 through HA"
     assert all(f"/{file}.conf" in first.guard for file in ("qemu-server/100", "lxc/101"))
 
 
@@ -126,7 +124,7 @@ def test_none_can_stay_that_ha_moves_along_with_another() -> None:
     line = "evacuate pve01 --keep 101"
     facts = gather_facts(*guests, files=PAIR, rules=TOGETHER, line=line)
     assert blocking(facts, line) == [
-        "HA keeps them together with guests that are to stay, and would move those as well: 100 g100 (101)"
+        "HA affinity rules would migrate guests listed in --keep along with 100 g100 (101)"
     ]
     way_out = finding(facts, OTHERS_CAN_MOVE, line).ask
     assert way_out == "evacuate pve01 --keep 100,101"
@@ -146,14 +144,19 @@ def test_each_guest_of_a_step_that_failed_is_told() -> None:
     before = gather_facts(FakeGuest(100), FakeGuest(101, "lxc"), files=PAIR, rules=TOGETHER)
     after = gather_facts(FakeGuest(100, node="pve02"), FakeGuest(101, "lxc", runs=False), files=PAIR, rules=TOGETHER)
     said = [found.text.render("en") for found in failure_report(before, after, 0).findings]
-    assert said[:2] == ["100 g100 is on pve02 all the same", "101 g101 ran before, and is down on pve01 now"]
+    assert said[:2] == [
+        "100 g100 migrated to pve02 despite the error",
+        "101 g101 was running and is now stopped on pve01",
+    ]
 
 
 def test_guests_that_run_apart_go_apart() -> None:
     assert homes(FakeGuest(100), FakeGuest(101), files=TWO, rules=affinity("negative")) == {100: "pve02", 101: "pve03"}
     there = FakeGuest(300, node="pve02")
     refused = blocking(gather_facts(FakeGuest(100), FakeGuest(101), there, files=TWO, rules=affinity("negative")))
-    assert refused == ["No target can take them: 101 g101 (pve02: the HA rule pair; pve03: the HA rule pair)"]
+    assert refused == [
+        "No eligible target for 101 g101 (pve02: excluded by HA rule pair; pve03: excluded by HA rule pair)"
+    ]
 
 
 @pytest.mark.parametrize("strict", [0, 1])

@@ -73,10 +73,10 @@ def test_the_way_back_is_one_line_for_each_node_and_way() -> None:
     ("guests", "what"),
     [
         ((FakeGuest(100), FakeGuest(101)), "guest 101"),
-        ((), "pve01 has no guest to move"),
+        ((), "pve01 has no guests to migrate"),
         ((FakeGuest(100, runs=False),), "guest 100"),
         ((FakeGuest(100, gib=3),), "guest 100"),
-        ((FakeGuest(100, file="lock: backup"),), "Locked, so something is at work on them: 100 g100 (backup)"),
+        ((FakeGuest(100, file="lock: backup"),), "Locked guests cannot migrate: 100 g100 (backup)"),
     ],
 )
 def test_a_guest_that_came_went_or_changed_overtakes_the_request(guests: tuple[FakeGuest, ...], what: str) -> None:
@@ -199,7 +199,7 @@ def test_where_nobody_knows_what_was_before_it_is_told_what_is_there() -> None:
         gather_facts(FakeGuest(101), line="evacuate pve01 --keep 101"),
         default_facts(),
     )
-    assert success_report(empty, empty).headline.render("en") == "pve01 has no guest any more"
+    assert success_report(empty, empty).headline.render("en") == "pve01 has no guests left"
     report = success_report(kept, kept, "evacuate pve01 --keep 101")
     assert (report.level, report.headline.en) == (Severity.WARNING, GUESTS_REMAIN.en)
     assert report.findings[0].text.render("en").endswith("101 g101")
@@ -215,9 +215,9 @@ def test_a_node_that_says_nothing_afterwards_is_unknown() -> None:
 def test_a_step_that_fails_tells_who_has_moved_and_who_has_not() -> None:
     report = failure_report(default_facts(), gather_facts(*moved({100: "pve02"})), 1)
     assert report.headline.render("en") == (
-        "It ended at step 2. Moved: 100 g100. Still on pve01, untouched but for what is said below: 101 g101, 102 g102"
+        "Evacuation stopped at step 2. Migrated: 100 g100. Still on pve01: 101 g101, 102 g102"
     )
-    assert [found.text.render("en") for found in report.findings] == ["101 g101 is on pve01 as before"]
+    assert [found.text.render("en") for found in report.findings] == ["101 g101 is still on pve01, unchanged"]
     assert report.next[0].render("en") == "/pve-cluster evacuate pve01"
 
 
@@ -234,16 +234,16 @@ def test_a_container_that_stopped_and_did_not_move_is_told_as_down() -> None:
         FakeGuest(100, node="pve02"), FakeGuest(101, runs=False, node="pve03"), FakeGuest(102, "lxc", runs=False)
     )
     (found,) = failure_report(default_facts(), after, 2).findings
-    assert (found.level, found.text.render("en")) == (Severity.BAD, "102 g102 ran before, and is down on pve01 now")
+    assert (found.level, found.text.render("en")) == (Severity.BAD, "102 g102 was running and is now stopped on pve01")
     assert found.fix is not None
-    assert found.fix.render("en") == "There: pct start 102"
+    assert found.fix.render("en") == "On that node: pct start 102"
 
 
 def test_a_guest_that_moved_although_its_step_failed_is_told_where_it_is() -> None:
     after = gather_facts(*moved(ALL))
     report = failure_report(default_facts(), after, 2)
     assert report.headline.en == ALL_MOVED.en
-    assert report.findings[0].text.render("en") == "102 g102 is on pve03 all the same"
+    assert report.findings[0].text.render("en") == "102 g102 migrated to pve03 despite the error"
 
 
 def test_an_order_to_ha_is_said_to_stand() -> None:

@@ -47,7 +47,7 @@ def test_a_replica_needs_no_second_copy(guest):
 )
 def test_a_disk_without_a_replica_must_fit(replicate, job, state):
     facts = gather_facts(vm(size=600 * GIB, replicate=replicate), files={"jobs": job}, settings=state, free_gib=400)
-    assert "no room left on tank" in alarms(facts)[NO_TARGET]
+    assert "not enough space on tank" in alarms(facts)[NO_TARGET]
 
 
 def test_unreadable_settings_are_reported_and_do_not_block():

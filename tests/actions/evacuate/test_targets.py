@@ -59,7 +59,7 @@ def test_proxmoxs_own_word_on_a_node_holds() -> None:
     assert homes(guest) == {100: "pve03"}
     line = "evacuate pve01 --to pve02"
     assert blocking(gather_facts(guest, line=line), line) == [
-        "No target can take them: 100 g100 (pve02: Proxmox VE forbids it (fast))"
+        "No eligible target for 100 g100 (pve02: not allowed by Proxmox VE (fast))"
     ]
 
 
@@ -67,7 +67,7 @@ def test_a_local_disk_goes_where_its_storage_is_and_has_room() -> None:
     guest = FakeGuest(100, answer={"local_disks": [{"volid": "fast:vm-100-disk-0", "size": 20 * GIB}]})
     assert homes(guest) == {100: "pve02"}
     assert blocking(gather_facts(guest, free_gib=10)) == [
-        "No target can take them: 100 g100 (pve02: no room left on fast; pve03: the storage fast is not there)"
+        "No eligible target for 100 g100 (pve02: not enough space on fast; pve03: storage fast is unavailable)"
     ]
 
 
@@ -77,7 +77,7 @@ def test_a_disk_that_is_copied_takes_the_room_of_the_next() -> None:
         for id_ in (100, 101, 102)
     ]
     assert blocking(gather_facts(*guests, free_gib=10)) == [
-        "No target can take them: 102 g102 (pve02: no room left on local-lvm; pve03: no room left on local-lvm)"
+        "No eligible target for 102 g102 (pve02: not enough space on local-lvm; pve03: not enough space on local-lvm)"
     ]
 
 
@@ -91,7 +91,7 @@ def test_a_replicated_guest_goes_where_its_copy_is() -> None:
     )
     line = "evacuate pve01 --to pve02"
     assert (
-        "pve02: it is replicated to pve03 only"
+        "pve02: the guest is replicated to pve03 only"
         in blocking(gather_facts(FakeGuest(100), files=jobs, line=line), line)[0]
     )
 
@@ -127,9 +127,7 @@ def test_what_runs_and_goes_to_an_older_proxmox_is_named() -> None:
 def test_a_target_without_the_memory_for_what_runs_forbids_it() -> None:
     memory = {"pve01": (64, 8), "pve02": (16, 10), "pve03": (16, 10)}
     facts = gather_facts(FakeGuest(100, gib=8), memory_gib=memory)
-    assert blocking(facts) == [
-        "pve02 has too little memory: 8 GiB more is needed for the guests that run, 6 GiB is free"
-    ]
+    assert blocking(facts) == ["pve02 has too little memory: the running guests need 8 GiB, and 6 GiB is free"]
     assert blocking(gather_facts(FakeGuest(100, gib=8, runs=False), memory_gib=memory)) == []
 
 
@@ -149,7 +147,7 @@ def test_each_targets_headroom_is_told() -> None:
     facts = gather_facts(FakeGuest(100, gib=8), FakeGuest(300, node="pve02", gib=4), line="evacuate pve01 --to pve02")
     found = finding(facts, checks.HEADROOM, "evacuate pve01 --to pve02")
     assert found.text.render("en") == (
-        "pve02 gets 1 guest and has 48 GiB of 64 GiB left (its guests were promised 12 GiB, and 4 CPUs of 8)"
+        "pve02 gets 1 guest and has 48 GiB of 64 GiB left (allocated: 12 GiB, 4 of 8 CPUs)"
     )
 
 

@@ -26,9 +26,9 @@ GUESTS = "head -v -c 900000 /etc/pve/.vmlist /etc/pve/.rrd"
 @pytest.mark.parametrize(
     ("n", "said"),
     [
-        (1, "corosync refuses 1: it is below the 2 votes that are present"),
-        (4, "4 would change nothing: that needs 3 votes, and 2 are present"),
-        (5, "5 would change nothing: that needs 3 votes, and 2 are present"),
+        (1, "corosync rejects 1: it is below the 2 votes present"),
+        (4, "4 would not restore quorum: 3 votes needed, 2 present"),
+        (5, "5 would not restore quorum: 3 votes needed, 2 present"),
     ],
 )
 def test_without_quorum_a_number_that_brings_none_is_refused_with_the_right_one(n: int, said: str) -> None:
@@ -49,10 +49,10 @@ def test_without_quorum_the_numbers_that_bring_it_back_are_not_refused(n: int) -
 @pytest.mark.parametrize(
     ("n", "said"),
     [
-        (2, "corosync refuses 2: it is below the 3 votes that are present"),
-        (3, "The expected votes are 3 already"),
-        (4, "There is quorum with 3 of 3 votes; expecting 4 adds no vote, it only makes the next failure fatal"),
-        (6, "corosync refuses 6: that needs 4 votes, 3 are present, and the quorum would be lost"),
+        (2, "corosync rejects 2: it is below the 3 votes present"),
+        (3, "Expected votes are already set to 3"),
+        (4, "The cluster is quorate with 3 of 3 votes: raising the value to 4 can only reduce failure tolerance"),
+        (6, "corosync rejects 6: quorum would be lost (4 votes needed, 3 present)"),
     ],
 )
 def test_with_quorum_every_number_is_refused(n: int, said: str) -> None:
@@ -62,7 +62,7 @@ def test_with_quorum_every_number_is_refused(n: int, said: str) -> None:
 def test_lowering_it_under_quorum_would_only_take_the_guard_away() -> None:
     facts = gather_facts({("pve05", "*"): verbatim("timed out")}, situation="one-node-down", more=("pve05",))
     assert finding_texts(4, facts) == [
-        "There is quorum with 4 of 5 votes: lowering it to 4 only removes what guards against a split"
+        "The cluster is quorate with 4 of 5 votes: lowering the value to 4 only weakens split-brain protection"
     ]
 
 
@@ -92,7 +92,7 @@ def test_a_host_in_no_cluster_has_no_votes() -> None:
 
 def test_no_view_of_the_votes_is_a_refusal() -> None:
     assert finding_texts(1, gather_facts({**UNREACHABLE, **stopped("pve01", "pve02")})) == [
-        "No node could say how the votes stand: start corosync on one"
+        "No node reported its quorum state. Start corosync on one node."
     ]
 
 
@@ -100,13 +100,13 @@ def test_without_the_list_of_nodes_nobody_can_say_who_is_missing() -> None:
     away = CommandResult(NodeName("pve01"), 1, "", "cat: /etc/pve/corosync.conf: No such file or directory")
     said = {**UNREACHABLE, **{(node, "cat /etc/pve/corosync.conf"): away for node in ("pve01", "pve02")}}
     assert finding_texts(2, gather_facts(said))[0] == (
-        "pve01 has no readable /etc/pve/corosync.conf, so nobody can say which nodes are missing"
+        "Cannot read /etc/pve/corosync.conf on pve01, so the missing nodes are unknown"
     )
 
 
 def test_a_missing_node_that_the_bot_does_not_know_could_not_be_tried() -> None:
     assert finding_texts(2, gather_facts(UNREACHABLE, more=("pve03", "pve04"))) == [
-        "pve05 is missing, and the bot was not told of it: it could not try whether it lives"
+        "pve05 is not in config.toml, so the bot cannot check that it is powered off"
     ]
 
 
@@ -120,7 +120,7 @@ def test_nodes_of_one_side_that_see_different_rings_are_asked_again() -> None:
     other = replace(answers("no-quorum", "corosync-quorumtool -siH")[1])
     moved = replace(other, stdout=other.stdout.replace("Ring ID:          1.", "Ring ID:          1.9"))
     assert finding_texts(2, gather_facts({**UNREACHABLE, ("pve02", "corosync-quorumtool -siH"): moved})) == [
-        "The nodes of this side do not see the same ring"
+        "The nodes in this partition report different memberships"
     ]
 
 
@@ -129,14 +129,14 @@ def test_a_newer_file_elsewhere_proves_that_there_was_quorum_without_this_side()
     newer = CONF.replace(f"config_version: {version}", "config_version: 99")
     said = {**UNREACHABLE, **stopped("pve03"), ("pve03", "*"): "", ("pve03", "cat /etc/pve/corosync.conf"): newer}
     assert finding_texts(2, gather_facts(said)) == [
-        f"pve03 has version 99 of corosync.conf, this side only {version}: there was quorum without this side since"
+        f"Config version is 99 on pve03, but {version} in this partition: another partition has been quorate since the split"
     ]
 
 
 def test_a_file_of_another_cluster_is_no_file_of_this_one() -> None:
     strange = CONF.replace("cluster_name: ", "cluster_name: other").replace("config_version: ", "config_version: 9")
     said = {**UNREACHABLE, **stopped("pve03"), ("pve03", "*"): "", ("pve03", "cat /etc/pve/corosync.conf"): strange}
-    assert "pve01 belongs to the cluster" in finding_texts(2, gather_facts(said))[0]
+    assert "pve01 is in cluster " in finding_texts(2, gather_facts(said))[0]
 
 
 # Missing nodes that are running
@@ -149,7 +149,7 @@ def test_a_node_in_another_partition_forbids_it_with_or_without_quorum_there() -
     said = {**UNREACHABLE, ("pve03", "corosync-quorumtool -siH"): CommandResult(NodeName("pve03"), 2, alone)}
     refusals = [f for f in check(Args(Number("2")), gather_facts(said)) if f.blocks]
     assert [f.text.render("fr") for f in refusals] == [
-        "pve03 est vivant\u00a0: son corosync tourne dans une autre partition. Deux côtés auraient le quorum en même temps"
+        "pve03 tourne dans une autre partition\u00a0: les deux pourraient avoir le quorum"
     ]
     assert refusals[0].fix is not None
     assert refusals[0].fix.render("en") == "Repair the links instead: /pve-cluster links status"
@@ -157,26 +157,26 @@ def test_a_node_in_another_partition_forbids_it_with_or_without_quorum_there() -
 
 def test_a_node_that_is_quorate_by_its_api_forbids_it() -> None:
     facts = gather_facts(api={"pve04": api_status(quorate=True, node="pve04")})
-    assert finding_texts(2, facts) == ["pve04 is alive and has quorum, says its API on port 8006"]
+    assert finding_texts(2, facts) == ["pve04 is running and quorate according to its API (port 8006)"]
 
 
 def test_a_node_that_only_its_api_shows_is_not_off() -> None:
     facts = gather_facts(api={"pve04": api_status(quorate=False, node="pve04")})
     assert finding_texts(2, facts) == [
-        "pve04 does not answer over SSH, but its API does: it is not off, and nothing can keep it from coming back meanwhile"
+        "pve04 responds on its API but not over SSH, so the bot cannot keep it from rejoining during the change"
     ]
 
 
 def test_a_node_whose_files_say_quorum_forbids_it() -> None:
     listed = members("pve05", IDS, quorate=True)
     said = {**UNREACHABLE, **stopped("pve05"), ("pve05", "cat /etc/pve/.members"): listed}
-    assert finding_texts(2, gather_facts(said)) == ["pve05 is alive: its /etc/pve says that it has quorum"]
+    assert finding_texts(2, gather_facts(said)) == ["pve05 is running and quorate according to its /etc/pve"]
 
 
 def test_a_node_that_is_up_and_does_not_say_what_its_corosync_does_forbids_it() -> None:
     said = {**UNREACHABLE, ("pve05", "cat /etc/pve/.members"): members("pve05", IDS, quorate=False)}
     assert finding_texts(2, gather_facts(said)) == [
-        "pve05 is up, and does not say whether its corosync runs: it may have quorum on another side"
+        "pve05 is up, but its corosync state is unknown: it may be quorate in another partition"
     ]
 
 
@@ -187,7 +187,7 @@ def test_a_node_with_corosync_stopped_is_told_with_its_guests() -> None:
     facts = gather_facts({**UNREACHABLE, **stopped("pve05"), ("pve05", GUESTS): guests})
     assert finding_texts(2, facts) == []
     told = finding_texts(2, facts, blocks=False)
-    assert "pve05 is up with corosync stopped; 1 of its 2 guests run there" in told
+    assert "pve05 is up with corosync stopped; running guests: 1 of 2" in told
 
 
 NO_STATES = '==> /etc/pve/.vmlist <==\n{"ids": {"503": {"node": "pve05", "type": "qemu"}}}\n\n==> /etc/pve/.rrd <==\n'
@@ -196,9 +196,7 @@ NO_STATES = '==> /etc/pve/.vmlist <==\n{"ids": {"503": {"node": "pve05", "type":
 @pytest.mark.parametrize("guests", [verbatim("timed out"), NO_STATES], ids=["no answer", "no state"])
 def test_the_guests_of_a_node_that_does_not_say_are_unknown_not_none(guests: str | Text) -> None:
     facts = gather_facts({**UNREACHABLE, **stopped("pve05"), ("pve05", GUESTS): guests})
-    assert "pve05 is up with corosync stopped; how many of its guests run there is unknown" in finding_texts(
-        2, facts, blocks=False
-    )
+    assert "pve05 is up with corosync stopped and may be running guests" in finding_texts(2, facts, blocks=False)
 
 
 # Warnings and notes
@@ -206,19 +204,19 @@ def test_the_guests_of_a_node_that_does_not_say_are_unknown_not_none(guests: str
 
 def test_every_silent_node_is_told_with_what_was_tried() -> None:
     assert finding_texts(2, gather_facts(), blocks=False)[:3] == [
-        f"{node} does not answer. SSH: timed out. API: No API token is configured for this cluster" for node in GONE
+        f"{node} does not respond. SSH: timed out. API: No API token is configured for this cluster" for node in GONE
     ]
     assert (
         finding_texts(2, gather_facts(api={}), blocks=False)[0]
-        == "pve03 does not answer. SSH: timed out. API: no route"
+        == "pve03 does not respond. SSH: timed out. API: no route"
     )
 
 
 def test_the_danger_names_the_missing_and_says_that_the_number_climbs_again() -> None:
     told = finding_texts(2, gather_facts(), blocks=False)
     assert told[-2:] == [
-        "If one of these still runs, guests start twice and destroy their disks: pve03, pve04, pve05",
-        "The number is not kept: it climbs again as nodes come back, and a reload of corosync.conf recomputes it",
+        "Guests can start twice and corrupt their disks if any of these is still running: pve03, pve04, pve05",
+        "The value is temporary: it rises as nodes return, and reloading corosync.conf resets it",
     ]
 
 
@@ -226,7 +224,7 @@ def test_the_watchdog_is_told_where_services_keep_it_armed() -> None:
     status_ = {"service_status": {"vm:1": {"node": "pve02", "state": "started"}}}
     said = {**UNREACHABLE, ("pve01", "cat /etc/pve/ha/manager_status"): json.dumps(status_)}
     assert any(
-        "pve02 reset themselves 60 s after the quorum is lost" in one
+        "pve02 will be fenced 60 s after losing quorum" in one
         for one in finding_texts(2, gather_facts(said), blocks=False)
     )
 
@@ -235,7 +233,10 @@ def test_the_watchdog_is_told_where_it_is_held_without_services() -> None:
     held = finding_texts(
         2, gather_facts({**UNREACHABLE, ("pve01", " ".join(Lrms.ARGV)): lrm_holding("pve02")}), blocks=False
     )
-    assert "HA is armed: pve02 reset themselves 60 s after the quorum is lost" in "\n".join(held)
+    assert (
+        "HA is armed: pve02 will be fenced 60 s after losing quorum. HA recovers their resources once quorum returns."
+        in "\n".join(held)
+    )
 
 
 def test_the_watchdog_warning_does_not_depend_on_the_bots_clock() -> None:
@@ -251,7 +252,10 @@ def test_a_qdevice_that_gives_no_vote_here_may_vote_there() -> None:
     conf = CONF.replace("quorum {", device)
     facts = gather_facts({**UNREACHABLE, **{(node, "cat /etc/pve/corosync.conf"): conf for node in ("pve01", "pve02")}})
     assert finding_texts(2, facts) == []
-    assert any("The QDevice on 198.18.0.250 gives no vote here" in one for one in finding_texts(2, facts, blocks=False))
+    assert any(
+        "The QDevice on 198.18.0.250 is not voting here: it is down, or voting for the missing nodes" in one
+        for one in finding_texts(2, facts, blocks=False)
+    )
 
 
 @pytest.mark.parametrize("situation", ["no-quorum", "healthy-3", "standalone", "two-node-qdevice-node-and-qnetd-down"])
@@ -262,5 +266,5 @@ def test_every_finding_is_said_in_both_languages(situation: str) -> None:
 
 def test_of_a_number_that_corosync_refuses_no_consequence_is_told() -> None:
     texts = [one.text.render("en") for one in check(Args(Number("1")), gather_facts())]
-    assert any("corosync refuses 1" in text for text in texts)
-    assert not any("guests start twice" in text or "is not kept" in text for text in texts)
+    assert any("corosync rejects 1" in text for text in texts)
+    assert not any("can start twice" in text or "is temporary" in text for text in texts)

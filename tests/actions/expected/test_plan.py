@@ -74,8 +74,8 @@ def test_who_approves_types_the_cluster_and_says_how_they_know_of_the_silent_one
     assert made.confirm == made.rests_on["cluster"]
     assert made.statement is not None
     assert (made.statement.render("en"), made.statement.render("fr")) == (
-        "How do you know that these are off: pve03, pve04?",
-        "Comment savez-vous que ceux-ci sont éteints\u00a0: pve03, pve04\u00a0?",
+        "How do you know that these nodes are powered off: pve03, pve04?",
+        "Comment savez-vous que ces nœuds sont éteints\u00a0: pve03, pve04\u00a0?",
     )
     assert make_plan("expected 2", gather_facts({**UNREACHABLE, **stopped(*GONE)})).statement is None
 
@@ -88,7 +88,7 @@ def test_a_node_with_corosync_stopped_is_held_while_it_runs_and_let_go_afterward
         ("pve05", ("systemctl", "unmask", "--runtime", "corosync")),
     ]
     assert "corosync runs" in made.steps[0].guard
-    assert "on each of pve05: systemctl unmask --runtime corosync" in made.undo.render("en")
+    assert "run on pve05: systemctl unmask --runtime corosync" in made.undo.render("en")
     assert "unmask" not in make_plan("expected 2", gather_facts()).undo.render("en")
 
 
@@ -97,7 +97,7 @@ def test_a_dry_run_shows_the_plan_and_what_it_would_need_and_asks_nobody() -> No
     command = parse("expected 2 --dry-run", load_actions())
     assert command.dry_run
     shown = planner.dry_run_report(made, describe_approvers(requirements_for(command, ClusterName("pve-lab"), ())))
-    assert shown.headline.render("en").startswith("Dry run, nothing was asked: Set the expected votes of")
+    assert shown.headline.render("en").startswith("Dry run, no request created: Set the expected votes of")
     assert shown.data["steps"] == [{"on": "pve01", "argv": ["pvecm", "expected", "2"]}]
 
 

@@ -40,7 +40,7 @@ def test_without_quorum_the_votes_present_are_proposed_with_the_danger() -> None
     others = ("pve03", "pve04", "pve05")
     seen = asked(expected, RecordedNodes("no-quorum", stopped(*others), others))
     assert (seen.data["proposal"], seen.level) == (2, Severity.BAD)
-    assert "starts guests twice" in told(seen)
+    assert "can start guests twice" in told(seen)
 
 
 def test_while_silent_nodes_may_have_quorum_the_votes_present_are_proposed_on_that_condition() -> None:
@@ -49,11 +49,10 @@ def test_while_silent_nodes_may_have_quorum_the_votes_present_are_proposed_on_th
     assert (seen.level, seen.data["proposal"], seen.data["quorate"]) == (Severity.UNKNOWN, 2, None)
     assert seen.data["only_if_off"] == [*others]
     assert seen.headline.render("en") == (
-        "No quorum on pve01, pve02. Whether there is quorum among pve03, pve04, pve05 is unknown. Only if they are all off, "
-        "as a last resort: expected 2"
+        "No quorum on pve01, pve02; the state of pve03, pve04, pve05 is unknown. As a last resort, only if they are all powered off: expected 2"
     )
     assert seen.headline.render("fr").endswith(
-        "Seulement s'ils sont tous éteints, en dernier recours\u00a0: expected 2"
+        "En dernier recours, seulement s'ils sont tous éteints\u00a0: expected 2"
     )
 
 
@@ -64,7 +63,7 @@ def test_a_qdevice_that_may_vote_for_a_silent_side_is_not_said_to_be_mute() -> N
 
 
 def test_one_vote_is_no_plural() -> None:
-    assert "gives 1 vote" in asked(qdevice, RecordedNodes("two-node-qdevice-healthy")).headline.render("en")
+    assert "provides 1 vote" in asked(qdevice, RecordedNodes("two-node-qdevice-healthy")).headline.render("en")
     alone = asked(expected, RecordedNodes("dual-link-both-links-down", stopped("pve01", "pve03")))
     assert alone.headline.render("en").startswith("No quorum: 1 vote of 2 needed")
 
@@ -95,7 +94,7 @@ def test_an_unreachable_qnetd_is_named_by_node_and_state() -> None:
 
 def test_a_daemon_that_does_not_run_is_named() -> None:
     seen = asked(qdevice, RecordedNodes("two-node-qdevice-recovered"))
-    assert "corosync-qdevice does not run on pve02" in told(seen)
+    assert "corosync-qdevice is not running on pve02" in told(seen)
 
 
 @pytest.mark.parametrize(

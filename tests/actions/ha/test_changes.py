@@ -118,7 +118,7 @@ def test_the_first_service_arms_a_watchdog_and_the_card_says_after_how_many_fail
     [first] = [one for one in add(**UNUSED) if one.code == checks.ARMS_FIRST_WATCHDOG.code]
     assert first.level is Severity.WARNING
     assert (first.text.values["node"], first.text.values["seconds"]) == ("pve01", 60)
-    assert "survives 1 more failure before that" in first.text.render("en")
+    assert "tolerates 1 more failure" in first.text.render("en")
 
 
 def test_a_further_node_is_armed_too_and_one_that_is_already_is_not_told() -> None:
@@ -173,7 +173,7 @@ def test_remove_says_what_is_no_longer_recovered_and_which_rules_forget_it() -> 
 )
 def test_remove_edits_rules_only_from_5_0_7(package: Any, code: str) -> None:
     found = remove.check(REMOVE, facts(rules=RULES, ha_package=package))
-    assert [one.code for one in found if one.level is Severity.WARNING] == [code]
+    assert [one.code for one in found if one.level is Severity.WARNING] == ["ha.guest-unprotected", code]
 
 
 def test_add_needs_a_live_master() -> None:
@@ -258,11 +258,8 @@ def test_it_is_said_on_the_first_node_of_the_ring_that_takes_writes() -> None:
 
 
 def test_the_way_back() -> None:
-    assert ha_add.describe_undo(ADD, facts()).render("en") == "Take it back with /pve-cluster ha remove ct:101"
-    assert (
-        remove.describe_undo(REMOVE, facts()).render("en")
-        == "Take it back with /pve-cluster ha add vm:100 --state started"
-    )
+    assert ha_add.describe_undo(ADD, facts()).render("en") == "Run /pve-cluster ha remove ct:101"
+    assert remove.describe_undo(REMOVE, facts()).render("en") == "Run /pve-cluster ha add vm:100 --state started"
     known = HaResources.parse(
         CommandResult(
             PVE01, 0, "vm: 100\n\tstate stopped\n\tmax_restart 3\n\nvm: 101\n\tcomment the%20db\n\tgroup near\n"
@@ -270,17 +267,14 @@ def test_the_way_back() -> None:
     )
     kept = facts(services=known)
     assert remove.describe_undo(REMOVE, kept).render("en") == (
-        "Take it back with /pve-cluster ha add vm:100 --state stopped --max_restart 3"
+        "Run /pve-cluster ha add vm:100 --state stopped --max_restart 3"
     )
     assert remove.describe_undo(RemoveArgs(ServiceId("vm:101")), kept).render("en") == (
         "On any node: ha-manager add vm:101 --state started --comment 'the db' --group near"
     )
     off_ = facts(**service_in_state("stopped", "disabled"))
     assert remove.describe_undo(REMOVE, off_).render("en") == "On any node: ha-manager add vm:100 --state disabled"
-    assert (
-        set_state.describe_undo(STOP, facts()).render("en")
-        == "Take it back with /pve-cluster ha set vm:100 --state started"
-    )
+    assert set_state.describe_undo(STOP, facts()).render("en") == "Run /pve-cluster ha set vm:100 --state started"
     assert set_state.describe_undo(START, facts(**service_in_state("stopped", "disabled"))).render("en") == (
         "On any node: ha-manager set vm:100 --state disabled"
     )
@@ -322,5 +316,5 @@ def test_what_an_approval_rests_on_changes_with_each_of_them() -> None:
 
 
 def test_words_of_the_cards_are_there() -> None:
-    assert ha_add.summarize(ADD, facts()).render("fr") == "Faire garder ct:101 started par la HA du cluster pve-lab"
+    assert ha_add.summarize(ADD, facts()).render("fr") == "Ajouter ct:101 à la HA de pve-lab à l'état started"
     assert messages.STATUS.render("en") == "/pve-cluster ha status"

@@ -133,7 +133,7 @@ def shown(known: Facts) -> Report:
 def test_status_where_all_is_well() -> None:
     report = shown(facts())
     assert report.level is Severity.GOOD
-    assert report.headline.render("en") == "HA looks after 1 guest; pve02 decides; watchdogs armed on pve01"
+    assert report.headline.render("en") == "HA manages 1 guest. Master: pve02. Watchdogs armed on pve01"
     services, nodes = report.tables
     assert services.rows == (("vm:100", "db", "pve01", "started", "started", "–"),)
     assert [(row[0], row[4]) for row in nodes.rows] == [("pve01", "1"), ("pve02", "0"), ("pve03", "0")]

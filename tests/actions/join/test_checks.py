@@ -41,14 +41,14 @@ def test_a_member_is_nothing_else(word: str) -> None:
 def test_a_fingerprint_is_that_of_a_certificate_and_never_of_ssh() -> None:
     assert Fingerprint(":".join(["ab"] * 32)) == ":".join(["AB"] * 32)
     for wrong in ("SHA256:nThbg6kXUpJWGl7E1IGOCspRomTxdCARLviKw6E5SY8", ":".join(["AB"] * 20), "AB" * 32):
-        with pytest.raises(UserError, match="not the one of SSH"):
+        with pytest.raises(UserError, match="Do not use the SSH or CA fingerprint"):
             Fingerprint(wrong)
 
 
 def test_ring_addresses_are_taken_as_links_and_said() -> None:
     line = f"{OVER_API} --ring0_addr 10.0.1.14"
     assert args(line).link0 == "10.0.1.14"
-    assert "--ring0_addr was taken as --link0: pvecm knows the old name no longer" in [
+    assert "Using --link0 instead of --ring0_addr, which pvecm no longer accepts" in [
         found.text.render("en") for found in make_plan(gather_facts(line=line), line).findings
     ]
 
@@ -117,7 +117,7 @@ def test_a_second_factor_and_a_certificate_do_not_matter_over_ssh() -> None:
 def test_a_fingerprint_that_is_given_is_compared_over_ssh_too() -> None:
     wrong = ":".join(["AB"] * 32)
     (found,) = helpers.blocker_texts(line=f"{OVER_SSH} --fingerprint {wrong}")
-    assert found.startswith(f"The fingerprint that was given is not that of pve01: given {wrong}")
+    assert found.startswith(f"Wrong fingerprint for pve01: given {wrong}")
     assert helpers.blocker_texts(line=f"{OVER_SSH} --fingerprint {FINGERPRINT}") == []
     silent = {("pve01", helpers.CERTIFICATES): verbatim("timed out")}
     assert helpers.blocker_texts(silent, f"{OVER_SSH} --fingerprint {FINGERPRINT}") != []
@@ -134,7 +134,7 @@ def test_the_fix_of_a_missing_key_is_the_line_itself() -> None:
 def test_only_another_major_version_forbids(version: str, *, is_refused: bool) -> None:
     more = {(NEW, helpers.PVE): f"Package: pve-manager\nStatus: install ok installed\nVersion: {version}\n"}
     assert bool(helpers.blocker_texts(more)) is is_refused
-    assert f"pve04 runs Proxmox VE {version}, pve01 9.1.1" in helpers.advisory_texts(more)
+    assert f"pve04 runs Proxmox VE {version}, but pve01 runs 9.1.1" in helpers.advisory_texts(more)
 
 
 @pytest.mark.parametrize(("seconds", "is_refused"), [("5.9", False), ("6.0", True), ("4.0", True)])
@@ -156,13 +156,17 @@ ASKED_OF_NEW = [
 
 @pytest.mark.parametrize("question", [*ASKED_OF_NEW, helpers.OWN, "bash"])
 def test_what_the_new_node_does_not_say_is_not_taken_for_well(question: str) -> None:
-    assert any("pve04 does not say" in text for text in helpers.blocker_texts({(NEW, question): verbatim("timed out")}))
+    assert any(
+        text.startswith("Cannot read") and " on pve04: " in text
+        for text in helpers.blocker_texts({(NEW, question): verbatim("timed out")})
+    )
 
 
 @pytest.mark.parametrize("question", [helpers.LOGINS, helpers.TFA, helpers.CERTIFICATES])
 def test_nor_what_the_member_does_not_say(question: str) -> None:
     assert any(
-        "pve01 does not say" in text for text in helpers.blocker_texts({("pve01", question): verbatim("timed out")})
+        text.startswith("Cannot read") and " on pve01: " in text
+        for text in helpers.blocker_texts({("pve01", question): verbatim("timed out")})
     )
 
 
@@ -171,14 +175,14 @@ def test_nor_what_the_member_does_not_say(question: str) -> None:
 def test_a_node_of_another_cluster_with_the_same_numbers_is_no_member(stray: str, line: str) -> None:
     more = {(stray, "cat /etc/pve/corosync.conf"): helpers.CONF.replace("pve-lab", "other")}
     found = helpers.blocker_texts(more, line)
-    assert any("do not see the same ring" in text and f"{stray}: other" in text for text in found), found
+    assert any("report different memberships" in text and f"{stray}: other" in text for text in found), found
 
 
 @pytest.mark.parametrize("line", [OVER_API, OVER_SSH])
 def test_a_member_that_answers_as_another_lends_nobody_its_keys(line: str) -> None:
     as_other = f"==> /proc/sys/kernel/hostname <==\npve02\n\n==> /etc/corosync/corosync.conf <==\n{helpers.CONF}"
     assert helpers.blocker_texts({("pve01", helpers.IDENTITY): as_other}, line) == [
-        "The host that answers as pve01 is named pve02"
+        "The host configured as pve01 is named pve02"
     ]
 
 
@@ -188,7 +192,7 @@ def test_an_address_is_taken_however_the_cluster_writes_it() -> None:
     more = {(f"pve0{n}", "cat /etc/pve/corosync.conf"): six for n in (1, 2, 3)}
     more |= {(f"pve0{n}", helpers.ADDRESSES): interfaces(f"10.0.1.1{n}/24", f"fd00::1{n}/64") for n in (1, 2, 3)}
     more |= {(NEW, helpers.ADDRESSES): interfaces("10.0.1.14/24", "fd00::11/64"), (NEW, helpers.NAME): "10.0.1.14\n"}
-    assert helpers.blocker_texts(more) == ["fd00::11 is the address of pve01 in the cluster already"]
+    assert helpers.blocker_texts(more) == ["fd00::11 is already used by pve01"]
 
 
 def test_a_member_is_known_by_its_address_however_the_cluster_writes_it() -> None:
@@ -213,7 +217,9 @@ def test_where_corosync_has_a_host_name_the_member_is_reached_by_an_address_all_
 def test_a_member_of_which_no_address_is_known_is_not_guessed_at(line: str) -> None:
     named: Answers = {asked: str(conf).replace("10.0.2.11", "pve01.san") for asked, conf in NAMED.items()}
     more: Answers = {**named, **NO_IP}
-    assert helpers.blocker_texts(more, line)[0].startswith("No IP address of pve01 is known")
+    assert helpers.blocker_texts(more, line)[0].startswith(
+        "No IP address found for pve01 in /etc/pve/.members or corosync.conf"
+    )
 
 
 @pytest.mark.parametrize("line", [OVER_API, OVER_SSH])
@@ -221,7 +227,7 @@ def test_the_bots_own_key_is_not_let_in_without_its_restrictions(line: str) -> N
     """The join authorizes root's key without restrictions, while the bot's key has `from=`."""
     restricted = helpers.logins(f'from="10.9.9.9" {helpers.BOT} bot', *map(helpers.key, helpers.NODES[:3]))
     more: Answers = {("pve01", helpers.LOGINS): restricted, (NEW, helpers.OWN): f"{helpers.BOT} root@pve04\n"}
-    assert [text for text in helpers.blocker_texts(more, line) if text.startswith("The bot logs in with the key")]
+    assert [text for text in helpers.blocker_texts(more, line) if text.startswith("The bot uses the root SSH key of ")]
 
 
 @pytest.mark.parametrize(
@@ -230,18 +236,23 @@ def test_the_bots_own_key_is_not_let_in_without_its_restrictions(line: str) -> N
         ({}, "hostnamectl set-hostname NAME"),
         (
             {(NEW, helpers.GUESTS): "/etc/pve/nodes/pve04/lxc/7.conf\n"},
-            "a host with guests or in a cluster cannot change it",
+            "A host with guests or in a cluster cannot be renamed",
         ),
-        ({(NEW, helpers.GUESTS): verbatim("timed out")}, "a host with guests or in a cluster cannot change it"),
-        (begun(CONF_OF_FOUR.replace("pve-lab", "old")), "a host with guests or in a cluster cannot change it"),
-        (begun(), "It has that cluster's file already"),
+        ({(NEW, helpers.GUESTS): verbatim("timed out")}, "A host with guests or in a cluster cannot be renamed"),
+        (begun(CONF_OF_FOUR.replace("pve-lab", "old")), "A host with guests or in a cluster cannot be renamed"),
+        (
+            begun(),
+            "The node already has this cluster's config: /pve-cluster status. If it is stuck: /pve-cluster reset ",
+        ),
     ],
 )
 def test_only_an_empty_host_in_no_cluster_is_told_to_take_another_name(more: Answers, advice: str) -> None:
     """Renaming a cluster member orphans /etc/pve/nodes/OLD."""
     found = check(args(), gather_facts({**listed(), **more}))
     (fix,) = [
-        each.fix.render("en") for each in found if each.fix and "lists a node pve04 already" in each.text.render("en")
+        each.fix.render("en")
+        for each in found
+        if each.fix and "already has a node named pve04" in each.text.render("en")
     ]
     assert advice in fix
     assert ("hostnamectl" in fix) == (more == {})
@@ -257,7 +268,7 @@ def test_a_file_with_which_the_cluster_takes_nobody_in_forbids_it(lines: str) ->
     found = helpers.blocker_texts(
         of_members(WITHOUT.replace("totem {\n", f"totem {{\n  interface {{\n{lines}\n  }}\n"))
     )
-    assert [text for text in found if "Proxmox VE takes no node in" in text], found
+    assert [text for text in found if "Proxmox VE rejects joins" in text], found
 
 
 def test_a_file_without_any_section_of_a_link_forbids_nothing() -> None:
@@ -277,7 +288,7 @@ def with_ca(pem: str) -> Answers:
 
 
 @pytest.mark.parametrize("line", [OVER_API, OVER_SSH])
-@pytest.mark.parametrize(("days", "says"), [(-0.5, "expired 1 day ago"), (13.5, "ends in 13 days"), (14, "")])
+@pytest.mark.parametrize(("days", "says"), [(-0.5, "expired 1 day ago"), (13.5, "expires in 13 days"), (14, "")])
 def test_a_ca_that_signs_no_more_would_make_a_member_without_certificate(line: str, days: float, says: str) -> None:
     ca = SimulatedCa(Layout(), (days - 3650) * 86_400).own  # it lasts ten years
     found = helpers.blocker_texts(with_ca(ca), line)
@@ -287,4 +298,4 @@ def test_a_ca_that_signs_no_more_would_make_a_member_without_certificate(line: s
 
 def test_nor_does_one_that_is_no_certificate_sign() -> None:
     (found,) = helpers.blocker_texts(with_ca("none"))
-    assert found.startswith("The cluster's CA is no certificate")
+    assert found.startswith("The cluster CA is not a valid certificate")

@@ -27,7 +27,7 @@ from tests.support.recorded_nodes import answers
 
 def test_what_is_replaced_and_where_its_copy_lies_is_said() -> None:
     found = check(args(), gather_facts())
-    (replaced,) = (each for each in found if "gives way to the cluster's" in each.text.render("en"))
+    (replaced,) = (each for each in found if "/etc/pve on pve04 is replaced" in each.text.render("en"))
     assert replaced.fix is not None
     assert "/var/lib/pve-cluster/backup/config-" in replaced.fix.render("fr")
 
@@ -38,7 +38,7 @@ def test_whose_keys_go_is_said_by_name() -> None:
             f"{helpers.BOT} bot", helpers.key("pve04"), "ssh-ed25519 AAAAanna anna@laptop"
         )
     }
-    assert [text for text in advisory_texts(more) if "could not log in any more: anna@laptop" in text]
+    assert [text for text in advisory_texts(more) if "will lose access to pve04: anna@laptop" in text]
 
 
 def test_from_one_node_to_two_there_is_no_quorum_meanwhile() -> None:
@@ -46,8 +46,8 @@ def test_from_one_node_to_two_there_is_no_quorum_meanwhile() -> None:
     gone = {("pve03", "*"): verbatim("off")}
     less = {(f"pve0{n}", helpers.QUORUM): _two_of_three(n) for n in (1, 2)}
     found = advisory_texts({**gone, **less})
-    assert any("there is no quorum: 2 of 3 votes needed" in text for text in found), found
-    assert "pve03 does not answer: off" in found
+    assert any("Quorum is lost while pve04 joins (2 of 3 votes needed)" in text for text in found), found
+    assert "pve03 does not respond: off" in found
 
 
 def test_a_member_that_is_off_is_to_be_back_before_the_join_or_to_get_the_new_file_first() -> None:
@@ -59,7 +59,7 @@ def test_a_member_that_is_off_is_to_be_back_before_the_join_or_to_get_the_new_fi
         found.fix and found.fix.render("en")
         for facts in (in_the_ring, off)
         for found in check(args(), facts)
-        if found.text.render("en").startswith("pve03 does not answer")
+        if found.text.render("en").startswith("pve03 does not respond")
     ]
     assert fixes == [None, OFFLINE_NODE_OUTDATED.format(other="pve03", version=1).render("en")]
 
@@ -76,10 +76,13 @@ def _two_of_three(node_id: int) -> str:
 
 def test_even_and_odd_are_told_with_their_numbers() -> None:
     assert any(
-        text.startswith("4 votes afterwards, an even number: 3 needed, 1 more may fail") for text in advisory_texts()
+        text.startswith(
+            "4 votes afterwards, an even number: 3 needed, tolerates 1 failure. Consider another node or a QDevice."
+        )
+        for text in advisory_texts()
     )
     line = f"{OVER_API} --votes 2"
-    assert "5 votes afterwards: 3 needed, 1 more may fail" in advisory_texts(line=line)
+    assert "5 votes afterwards, 3 needed: tolerates 1 failure" in advisory_texts(line=line)
     made = make_plan(gather_facts(line=line), line)
     assert made.before is not None
     assert made.after is not None
@@ -95,7 +98,7 @@ def test_a_priority_that_is_not_the_links_own_is_said_to_change_nothing() -> Non
     """`pvecm add` accepts a priority and ignores it. The default is 1."""
     line = f"{OVER_API} --link0 10.0.1.14,priority=1 --link1 10.0.2.14,priority=20"
     (found,) = (each for each in check(args(line), gather_facts(line=line)) if "priority" in each.text.render("en"))
-    assert found.text.render("en").startswith("Link 1 keeps the priority 1 that it has in the cluster")
+    assert found.text.render("en").startswith("Link 1 keeps priority 1: pvecm ignores priorities when joining")
     assert found.fix is not None
     assert "/pve-cluster links priority 1=20" in found.fix.render("fr")
 
@@ -107,7 +110,7 @@ def test_no_number_of_nodes_is_the_most_but_that_a_failure_is_noticed_late_is_sa
     """With four nodes, the token timeout is 3 s plus twice the coefficient."""
     conf = CONF.replace("totem {\n", f"totem {{\n  token_coefficient: {coefficient}\n")
     found = advisory_texts({(f"pve0{n}", "cat /etc/pve/corosync.conf"): conf for n in (1, 2, 3)})
-    assert any("until a failure is noticed" in text for text in found) is is_said
+    assert any("failure detection takes" in text for text in found) is is_said
 
 
 @pytest.mark.parametrize("line", [OVER_API, OVER_SSH, f"{OVER_API} --nodeid 1 --link5 10.0.0.14 --link0 10.0.1.12"])
@@ -125,7 +128,7 @@ def test_a_dedicated_network_that_does_not_carry_the_traffic_is_told_with_what_c
     (found,) = [
         one
         for one in add_suggestions(report, load_actions()).findings
-        if "traffic would go over link 0" in one.text.render("en")
+        if "corosync would prefer link 0" in one.text.render("en")
     ]
     assert found.ask == "links priority 1=2"
-    assert not [text for text in advisory_texts() if "traffic would go over" in text]
+    assert not [text for text in advisory_texts() if "corosync would prefer" in text]

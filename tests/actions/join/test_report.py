@@ -75,7 +75,7 @@ def joined() -> dict[tuple[str, str], helpers.Answer]:
 
 
 AGAIN = "join pve01 --node pve04 --link1 10.0.2.14 --use_ssh --votes 2 --nodeid 9"
-OFF, ON = "Power pve04 off: a node that is up is not taken out of the list", "Power pve04 on again"
+OFF, ON = "Power off pve04: a running node cannot be removed", "Power pve04 on again"
 NO_CERTIFICATE = failing("head: cannot open '/etc/pve/local/pve-ssl.pem' for reading: No such file or directory")
 STATES: dict[JoinProgress, Answers] = {
     JoinProgress.NOTHING: {},
@@ -160,7 +160,9 @@ def test_a_node_of_another_cluster_is_left_in_peace() -> None:
     """The node is not half joined, whatever its ID and name; `reset` would take it out of a working cluster."""
     other = {(NEW, asked): str(said).replace("pve-lab", "other") for (_, asked), said in begun().items()}
     made = told({**listed(), **other})
-    assert made.headline.render("en").startswith("pve04 is in the cluster other, and not in pve-lab")
+    assert made.headline.render("en").startswith(
+        "pve04 is in cluster other, not pve-lab. This join did not cause that, so there is nothing to undo"
+    )
 
 
 def _left(*files: str) -> Answers:
@@ -179,14 +181,14 @@ def _left(*files: str) -> Answers:
 def test_what_is_left_on_the_node_is_put_aside_and_never_thrown_away(files: tuple[str, ...], lines: str) -> None:
     made = told(_left(*files))
     assert made.data["state"] == JoinProgress.KEY.value
-    assert [(code.title.render("en"), code.lines) for code in made.code] == [("To type on pve04", lines)]
+    assert [(code.title.render("en"), code.lines) for code in made.code] == [("Run on pve04", lines)]
 
 
 def test_waiting_for_quorum_is_explained_by_both_sides_and_the_ports() -> None:
     found = texts(told(STATES[JoinProgress.WAITING]))
-    assert "pve-lab has quorum: 3 of 4 votes, 3 in the ring" in found
-    assert "pve04 has no quorum: 1 of 4 votes, 3 needed, 1 in the ring" in found
-    assert any("UDP 5405, UDP 5406 does not pass between pve04 and the members" in text for text in found)
+    assert "pve-lab is quorate: 3 of 4 votes, 3 members" in found
+    assert "pve04 has no quorum: 1 of 4 votes, 3 needed, 1 member" in found
+    assert any("UDP 5405, UDP 5406 is blocked between pve04 and the members" in text for text in found)
 
 
 def test_a_cluster_that_lost_its_quorum_by_the_new_vote_is_restored_first() -> None:
@@ -195,24 +197,24 @@ def test_a_cluster_that_lost_its_quorum_by_the_new_vote_is_restored_first() -> N
     lost |= {asked: verbatim("off") for asked in helpers.default_answers() if asked[0] == "pve03"}
     made = told({**lost, **begun()})
     assert "/pve-cluster expected 2" in [each.render("en") for each in made.next]
-    assert any("The cluster itself has no quorum now" in text for text in texts(made))
+    assert any("The cluster lost quorum because it expects the vote of " in text for text in texts(made))
 
 
 def test_a_member_without_certificate_is_mended_by_a_command_to_copy() -> None:
     made = told(STATES[JoinProgress.BARE])
     assert [(code.title.render("en"), code.lines) for code in made.code] == [
-        ("To type on pve04", "pvecm updatecerts -f && systemctl restart pveproxy pvedaemon")
+        ("Run on pve04", "pvecm updatecerts -f && systemctl restart pveproxy pvedaemon")
     ]
 
 
 def test_the_trust_that_is_left_is_told_as_the_member_says_it() -> None:
     trust = f'restrict,from="10.0.1.14",expiry-time="209912312359" {helpers.key("pve04").rpartition(" ")[0]} {TAG}'
     with_it = {("pve01", helpers.LOGINS): helpers.logins(f"{helpers.BOT} bot", trust)}
-    assert any("ends by itself within the hour" in text for text in texts(told(with_it, OVER_SSH, 2)))
-    assert not any("within the hour" in text for text in texts(told({}, OVER_SSH, 2)))
+    assert any("expires within an hour" in text for text in texts(told(with_it, OVER_SSH, 2)))
+    assert not any("within an hour" in text for text in texts(told({}, OVER_SSH, 2)))
     unseen = {("pve01", helpers.LOGINS): verbatim("timed out")}
-    assert any("within the hour" in text for text in texts(told(unseen, OVER_SSH, 2)))
-    assert not any("within the hour" in text for text in texts(told(unseen, OVER_SSH, 0)))
+    assert any("within an hour" in text for text in texts(told(unseen, OVER_SSH, 2)))
+    assert not any("within an hour" in text for text in texts(told(unseen, OVER_SSH, 0)))
 
 
 # Success reports
@@ -222,7 +224,7 @@ def test_a_member_that_everybody_sees_is_good_news() -> None:
     made = report(args(), gather_facts(), gather_facts(joined()))
     assert (made.level, made.headline.render("en")) == (
         Severity.GOOD,
-        "pve04 is a member of pve-lab: 4 of 4 votes, seen by every node that answers, on every link",
+        "pve04 is a member of pve-lab: 4 of 4 votes, connected to all reachable nodes on every link",
     )
 
 
@@ -232,9 +234,9 @@ def test_a_member_that_everybody_sees_is_good_news() -> None:
         (
             {("pve02", helpers.QUORUM): view(2, range(1, 4))},
             Severity.BAD,
-            "pve02 does not see pve04 in a ring with quorum",
+            "pve02 does not see pve04 in a quorate partition",
         ),
-        ({(NEW, helpers.QUORUM): verbatim("no login")}, Severity.BAD, "corosync does not run on pve04"),
+        ({(NEW, helpers.QUORUM): verbatim("no login")}, Severity.BAD, "corosync is not running on pve04"),
         (
             {(NEW, helpers.MEMBERS): members(NEW, IDS, quorate=False)},
             Severity.WARNING,
@@ -243,7 +245,7 @@ def test_a_member_that_everybody_sees_is_good_news() -> None:
         (
             {(NEW, helpers.LOGINS): helpers.logins(helpers.key("pve01"))},
             Severity.WARNING,
-            "The bot's key is not in the list on pve04: it could not log in anew",
+            "The bot's key is not in authorized_keys on pve04: new logins will fail",
         ),
         ({(NEW, helpers.CERTIFICATES): NO_CERTIFICATE}, Severity.WARNING, "pve04 has no certificate yet"),
     ],
@@ -274,11 +276,11 @@ def test_a_member_that_was_away_may_not_know_the_new_one() -> None:
     }
     made = report(args(), gather_facts(), gather_facts({**joined(), **silent}))
     (found,) = (
-        each for each in made.findings if "it may not have the corosync.conf with pve04 in it" in each.text.render("en")
+        each for each in made.findings if "cannot rejoin if its corosync.conf lacks pve04" in each.text.render("en")
     )
     assert (made.level, found.level) == (Severity.WARNING, Severity.WARNING)
     assert found.fix is not None
-    assert "copy /etc/corosync/corosync.conf of pve01 to it" in found.fix.render("en")
+    assert "copy /etc/corosync/corosync.conf from pve01" in found.fix.render("en")
 
 
 def test_a_node_that_is_not_listed_is_no_member() -> None:

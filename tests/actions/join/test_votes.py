@@ -25,9 +25,9 @@ def lowered(ring: range) -> Answers:
 def test_a_join_that_would_end_a_quorum_by_lowered_votes_is_refused_with_what_helps() -> None:
     """Loading the new node list resets the expected votes, leaving two of four."""
     (found,) = (each for each in check(args(), gather_facts(lowered(range(1, 2)))) if each.blocks)
-    assert found.text.render("en").endswith("With pve04 that is 2 of 4, and 3 are needed")
+    assert found.text.render("en").endswith("would lose quorum: 2 of 4 votes, 3 needed")
     assert found.fix is not None
-    assert "until 2 votes are there: pve02, pve03." in found.fix.render("en")
+    assert "until 2 votes are present: pve02, pve03." in found.fix.render("en")
     assert "--votes 2, remove them" in found.fix.render("en")
 
 
@@ -42,5 +42,6 @@ def test_what_it_says_helps_does(line: str, ring: range) -> None:
 
 def test_of_lowered_votes_too_it_is_told_that_there_is_no_quorum_meanwhile() -> None:
     assert any(
-        "there is no quorum: 2 of 3 votes needed" in text for text in helpers.advisory_texts(lowered(range(1, 3)))
+        "Quorum is lost while pve04 joins (2 of 3 votes needed)" in text
+        for text in helpers.advisory_texts(lowered(range(1, 3)))
     )

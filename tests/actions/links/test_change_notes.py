@@ -30,11 +30,11 @@ from tests.support.healthy_cluster import ADD, THREE, HealthyNodes, gather_facts
 
 
 def test_approvers_see_how_many_networks_may_fail_before_and_after() -> None:
-    assert "Links: 2 → 3. Before two nodes lose each other, this many networks may fail: 1 → 2" in findings_text(ADD)
-    assert "Links: 2 → 1. Before two nodes lose each other, this many networks may fail: 1 → 0" in findings_text(REMOVE)
+    assert "Links: 2 → 3. Network failures tolerated: 1 → 2" in findings_text(ADD)
+    assert "Links: 2 → 1. Network failures tolerated: 1 → 0" in findings_text(REMOVE)
     (numbers,) = [found for found in findings(REMOVE, REMOVE_FACTS) if found.code == "links.redundancy"]
     assert numbers.level is Severity.WARNING
-    assert "The traffic goes over link 0 now and will go over link 1" in findings_text(PRIORITY)
+    assert "Traffic will move from link 0 to link 1" in findings_text(PRIORITY)
     assert "Priority by link: 0: 1 → 1, 1: 1 → 10" in findings_text(PRIORITY)
 
 
@@ -47,7 +47,7 @@ def test_the_ways_along_the_new_link_are_looked_at_between_all_nodes() -> None:
         PVE03: {"10.0.0.11", "10.0.0.12"},
     }
     slow = gather_facts(ADD, HealthyNodes(SimulatedCluster(ClusterState(replace(THREE, latencies_ms=((-1, 7.0),))))))
-    assert findings_text(ADD, slow).count("is 7 ms away") == 6
+    assert findings_text(ADD, slow).count("is 7 ms:") == 6
     assert "UDP 5407" in findings_text(ADD)
 
 
@@ -58,14 +58,14 @@ def test_ends_that_are_down_differ_or_share_a_network_are_told() -> None:
     assert "The ends of link 2 do not have the same MTU" in findings_text(ADD, seen)
     assert "Link 2 would be on vmbr0, which is down on pve03" in findings_text(ADD, seen)
     nowhere = replace(ADD_FACTS, paths=PerNode({PVE01: Paths()}, {PVE02: verbatim("no")}))
-    assert "pve01 has no ping" in findings_text(ADD, nowhere)
-    assert "pve02 does not say whom it reaches" in findings_text(ADD, nowhere)
-    assert findings_text("links add 2 pve01=10.0.2.11 pve02=10.0.2.12 pve03=10.0.2.13").count("are in one network") == 1
+    assert "ping is not installed on pve01" in findings_text(ADD, nowhere)
+    assert "Cannot test connectivity from pve02" in findings_text(ADD, nowhere)
+    assert findings_text("links add 2 pve01=10.0.2.11 pve02=10.0.2.12 pve03=10.0.2.13").count("share a subnet") == 1
 
 
 def test_priorities_that_count_for_nothing_are_told() -> None:
     active = with_edited_conf(lambda text: text.replace("link_mode: passive", "link_mode: active"), PRIORITY)
-    assert "priorities count only with passive" in findings_text(PRIORITY, active)
+    assert "priorities apply only in passive mode" in findings_text(PRIORITY, active)
     assert blocking(PRIORITY, active) == []
     cut = gather_facts(PRIORITY, nodes_after(lambda cluster: cluster.link("pve03", 1, up=False)))
-    assert "Link 1, which would carry the traffic, does not connect all nodes now" in findings_text(PRIORITY, cut)
+    assert "Link 1 would be preferred but does not connect all nodes" in findings_text(PRIORITY, cut)

@@ -78,7 +78,7 @@ def without_link_1(cluster: SimulatedCluster) -> None:
 def test_what_undoes_it_is_a_command(line: str, back: str) -> None:
     change = command(line).verb.change
     assert change is not None
-    assert f"/pve-cluster {back};" in change.undo(command(line).args, gather_facts(line)).render("en")
+    assert change.undo(command(line).args, gather_facts(line)).render("en") == f"Run /pve-cluster {back}"
     assert command(back).verb.change is not None
 
 
@@ -88,13 +88,13 @@ def test_what_undoes_the_removal_of_a_link_gives_it_its_priority_again() -> None
     text = command(PRIORITY).args.candidate(ranked.text)
     seen = with_edited_conf(lambda _old: text, REMOVE)
     told_ = change.undo(command(REMOVE).args, seen).render("en")
-    assert "pve03=10.0.2.13; /pve-cluster links priority 1=10;" in told_
+    assert told_.endswith("pve03=10.0.2.13; /pve-cluster links priority 1=10")
 
 
 def test_a_new_link_is_a_spare_unless_the_others_rank_below_it() -> None:
-    assert "Link 2 is a spare" in findings_text(ADD)
+    assert "Link 2 will be a standby" in findings_text(ADD)
     text = command("links priority 0=0 1=0").args.candidate(gather_facts(ADD).text)
-    assert "Link 2 is a spare" not in findings_text(ADD, with_edited_conf(lambda _old: text, ADD))
+    assert "Link 2 will be a standby" not in findings_text(ADD, with_edited_conf(lambda _old: text, ADD))
 
 
 def done(line: str, nodes: HealthyNodes | None = None, stages: int = 2) -> tuple[Facts, Facts]:
@@ -142,7 +142,7 @@ def test_a_link_that_connects_not_all_is_no_success() -> None:
     (found,) = [found for found in report.findings if found.code == common.NOT_CONNECTED.code]
     assert "pve02 ↔ pve03" in found.text.render("en")
     assert found.fix is not None
-    assert "or go back: /pve-cluster links remove 2" in found.fix.render("en")
+    assert "To revert: /pve-cluster links remove 2" in found.fix.render("en")
 
 
 def test_a_link_that_fails_meanwhile_is_told_too() -> None:

@@ -143,7 +143,9 @@ def told(seen: Facts) -> list[str]:
 
 def test_people_read_what_is_cut_and_what_is_not() -> None:
     (finding,) = (one for one in check(ARGS, HEALTHY) if one.code == CUT_SCOPE.code)
-    assert "Only UDP port 5406 between 10.0.2.12 (pve02) and 10.0.2.11, 10.0.2.13 is cut" in finding.text.render("en")
+    assert "Only UDP port 5406 between 10.0.2.12 (pve02) and 10.0.2.11, 10.0.2.13 is blocked" in finding.text.render(
+        "en"
+    )
 
 
 def test_ha_that_is_armed_elsewhere_is_a_warning() -> None:

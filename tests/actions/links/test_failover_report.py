@@ -71,7 +71,9 @@ def after(record: LinkRecord, **other: Any) -> Facts:
 def test_the_report_says_how_fast_another_link_carried_from_every_view() -> None:
     report = failover.report(ARGS, HEALTHY, after(WHOLE))
     assert report.level is Severity.GOOD
-    assert report.headline.render("en").startswith("The failover works: 0.7 s after link 1 of pve02 was cut")
+    assert report.headline.render("en").startswith(
+        "Failover works: another link took over 0.7 s after link 1 of pve02 was blocked"
+    )
     assert [tuple(cell_text(cell, "fr") for cell in row[:3]) for row in report.tables[0].rows] == [
         ("pve02", "0,6 s", "16,2 s"),
         ("pve01", "0,6 s", "16,1 s"),
@@ -119,7 +121,7 @@ def test_a_ring_that_is_another_afterwards_is_no_success() -> None:
 def test_a_node_that_says_nothing_afterwards_leaves_a_doubt() -> None:
     report = failover.report(ARGS, HEALTHY, after(WHOLE, quorum=without_answer(PVE03, HEALTHY.quorum)))
     assert report.level is Severity.WARNING
-    assert report.findings[0].text.render("en") == "How these lived through it is not known: pve03"
+    assert report.findings[0].text.render("en") == "The test's effect is unknown on pve03"
 
 
 def test_a_link_that_is_down_again_is_a_warning() -> None:
@@ -149,7 +151,7 @@ def test_a_table_that_is_still_there_goes_at_a_time_that_is_told() -> None:
     there = with_answer(PVE02, NftTables((f"inet {TABLE}",)), HEALTHY.tables)
     timer = with_answer(PVE02, RevertTimer(CUT_US + 20_000_000), HEALTHY.timer)
     report = left(replace(HEALTHY, tables=there, timer=timer))
-    assert report.headline.render("en").endswith("the timer on the node ends that at 2026-11-25 09:47:00 UTC")
+    assert report.headline.render("en").endswith("the node's timer unblocks it at 2026-11-25 09:47:00 UTC")
     assert report.code[0].lines == DELETE
 
 
@@ -188,5 +190,5 @@ def test_a_node_that_is_away_since_is_told() -> None:
     gone = HealthyNodes()
     gone.cluster.power("pve03", Power.OFF)
     report = left(facts(gone))
-    assert [finding.text.render("en") for finding in report.findings] == ["pve03 is not in the ring now"]
+    assert [finding.text.render("en") for finding in report.findings] == ["pve03 is now offline"]
     assert [finding.code for finding in left(with_peers_off()).findings] == [failover.NO_QUORUM_NOW.code]

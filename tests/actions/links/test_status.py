@@ -113,7 +113,7 @@ def _silenced(each: PerNode[object], silent: dict[NodeName, Text]) -> PerNode[ob
 
 def test_a_node_that_is_off_is_one_finding_with_the_reason() -> None:
     found = seen(without(recorded("dual-link-healthy"), C))
-    assert (found.level, told(found)) == (Severity.BAD, "No link reaches pve03, and it does not answer: timed out")
+    assert (found.level, told(found)) == (Severity.BAD, "No link reaches pve03, and it does not respond: timed out")
 
 
 def test_all_nodes_off_but_one_are_a_finding_each() -> None:
@@ -125,7 +125,7 @@ def test_a_silent_node_that_the_others_reach_is_not_called_off() -> None:
     facts = recorded("dual-link-healthy")
     silent = {C: verbatim("timed out")}
     found = seen(LinkFacts(*(_silenced(each, silent) for each in (facts.conf, facts.stats, facts.log))))  # type: ignore[arg-type] # each in its place
-    assert (found.level, told(found)) == (Severity.WARNING, "pve03: no answer. timed out")
+    assert (found.level, told(found)) == (Severity.WARNING, "pve03: no response. timed out")
 
 
 def test_if_nobody_reaches_anybody_no_node_is_singled_out() -> None:
@@ -137,7 +137,7 @@ def test_if_nobody_reaches_anybody_no_node_is_singled_out() -> None:
 
 def test_a_single_link_is_remarked() -> None:
     found = seen(recorded("healthy-3"))
-    assert (found.level, told(found).split(":")[0]) == (Severity.NOTE, "There is one link only")
+    assert (found.level, told(found).split(":")[0]) == (Severity.NOTE, "Only one link is configured")
 
 
 def test_a_link_that_only_one_end_sees_is_bad_news() -> None:
@@ -196,7 +196,7 @@ def test_when_a_link_turned_comes_from_the_log() -> None:
 def test_a_node_whose_corosync_is_stopped_is_named() -> None:
     facts = recorded("dual-link-healthy")
     stopped = replace(facts, stats=PerNode({**facts.stats.by_node, B: LinkStats(None)}, {}))
-    assert "corosync does not run on pve02" in told(seen(stopped))
+    assert "corosync is not running on pve02" in told(seen(stopped))
 
 
 def test_a_stopped_corosync_is_one_finding_and_not_one_for_each_of_its_links() -> None:
@@ -204,7 +204,7 @@ def test_a_stopped_corosync_is_one_finding_and_not_one_for_each_of_its_links() -
     for link in (0, 1):
         facts = with_link(with_link(facts, A, (2, link), connected=False), C, (2, link), connected=False)
     stopped = replace(facts, stats=PerNode({**facts.stats.by_node, B: LinkStats(None)}, {}))
-    assert told(seen(stopped)) == "corosync does not run on pve02"
+    assert told(seen(stopped)) == "corosync is not running on pve02"
 
 
 def test_nobody_to_ask_is_unknown_and_not_down() -> None:
@@ -234,14 +234,14 @@ def unlisted(found: Report) -> list[str]:
 def test_of_many_nodes_only_the_links_that_are_not_as_they_should_be_have_a_row() -> None:
     found, listed = of_twelve(lambda cluster: cluster.link("pve07", 1, up=False))
     assert listed == {f"{min(name, 'pve07')} ↔ {max(name, 'pve07')}" for name in TWELVE - {"pve07"}}
-    assert unlisted(found) == ["121 connections, which are well"]
+    assert unlisted(found) == ["121 healthy connections"]
 
 
 def test_of_many_nodes_one_that_is_off_is_a_finding_and_no_rows() -> None:
     found, listed = of_twelve(lambda cluster: cluster.power("pve07", Power.OFF), "pve07")
     assert "No link reaches pve07" in told(found)
     assert listed == set()
-    assert unlisted(found) == ["110 connections, which are well", "22 connections of nodes that nobody reaches"]
+    assert unlisted(found) == ["110 healthy connections", "22 connections to unreachable nodes"]
 
 
 def test_of_many_that_are_not_as_they_should_be_the_first_thirty_have_a_row() -> None:
@@ -252,4 +252,4 @@ def test_of_many_that_are_not_as_they_should_be_the_first_thirty_have_a_row() ->
     found, listed = of_twelve(cut)
     assert told(found) == "Link 1 is down between all nodes; another link carries the traffic"
     assert len(listed) == 30
-    assert unlisted(found) == ["36 connections more, which are not well", "66 connections, which are well"]
+    assert unlisted(found) == ["36 more connections with problems", "66 healthy connections"]

@@ -137,7 +137,7 @@ def worded(found: list[Finding], text: Text) -> str:
 
 def test_what_moves_is_named_with_the_containers_that_are_restarted() -> None:
     found = entering(facts())
-    assert worded(found, impact.MOVES).endswith("ct:302, vm:300; to pve01, pve02")
+    assert worded(found, impact.MOVES).endswith("ct:302, vm:300 to pve01, pve02, and back after maintenance")
     assert worded(found, impact.DOWNTIME).endswith(": ct:302")
 
 
@@ -146,7 +146,7 @@ def test_what_ha_does_not_move_is_named_and_evacuate_offered() -> None:
     stays = said(found, impact.UNMANAGED_GUESTS)
     assert stays is not None
     assert (stays.text.render("en"), stays.ask) == (
-        "These run on pve03, and HA does not move them: vm:301 old",
+        "HA does not migrate these guests running on pve03: vm:301 old",
         "evacuate pve03",
     )
     assert worded(found, impact.STOPPED_GUESTS).endswith("on pve03: 1 guest")
@@ -202,14 +202,14 @@ def test_memory_is_looked_at_which_ha_does_not() -> None:
     assert "5 GiB" in worded(entering(facts()), impact.ENOUGH_MEMORY)
     tight = {node: replace(room, used=room.memory - 2 * GIB) for node, room in NODES.items()}
     found = entering(facts(resources=Resources(GUESTS, tight)))
-    assert "4 GiB free" in worded(found, impact.TOO_LITTLE_MEMORY)
-    assert worded(found, impact.TOO_LARGE).endswith(": vm:300")
+    assert "4 GiB is free" in worded(found, impact.TOO_LITTLE_MEMORY)
+    assert worded(found, impact.TOO_LARGE).endswith("for vm:300")
     without = {node: room for node, room in NODES.items() if node != PVE02}
     assert worded(entering(facts(resources=Resources(GUESTS, without))), impact.MEMORY_UNKNOWN).endswith("pve02")
 
 
 def test_the_quorum_without_the_node_is_shown_and_warned_of_where_it_would_be_lost() -> None:
-    assert "3 → 2 votes, 2 needed, 0 more may fail" in worded(entering(facts()), impact.KEEPS_QUORUM)
+    assert "3 → 2 votes, 2 needed, tolerates 0 more failures" in worded(entering(facts()), impact.KEEPS_QUORUM)
     found = entering(facts(powered_off("pve02")))
     assert "2 → 1 vote, 2 needed" in worded(found, impact.LOSES_QUORUM)
 
@@ -217,8 +217,8 @@ def test_the_quorum_without_the_node_is_shown_and_warned_of_where_it_would_be_lo
 def test_others_in_maintenance_and_the_master_are_named() -> None:
     ha = replace(HA, nodes=ONLINE | {"pve02": "maintenance"}, asked=frozenset({"pve02"}), master="pve03")
     found = entering(facts(ha=ha, lrm=lrms("pve02")))
-    assert worded(found, enter.OTHERS_IN_MAINTENANCE).startswith("In maintenance already: pve02. Only pve01")
-    assert "on pve03" in worded(found, messages.MASTER)
+    assert worded(found, enter.OTHERS_IN_MAINTENANCE).startswith("Already in maintenance: pve02. Only pve01")
+    assert "master is pve03" in worded(found, messages.MASTER)
 
 
 def test_a_part_of_ha_that_writes_no_more_is_warned_of() -> None:
@@ -251,7 +251,7 @@ def test_leaving_a_node_that_is_off_or_a_disarmed_ha_is_said_to_move_nothing_yet
     disarmed = replace(seen, ha=everywhere(replace(seen.state, disarm="disarmed")))  # type: ignore[type-var]  # it is there
     assert said(leave.check(ARGS, disarmed), leave.DISARMED) is not None
     found = leave.check(ARGS, seen)
-    assert worded(found, leave.WILL_RETURN).endswith("ct:302, vm:300")
+    assert worded(found, leave.WILL_RETURN).endswith("ct:302, vm:300 back to pve03")
     assert worded(found, leave.DOWNTIME).endswith("ct:302")
     assert [one.level for one in found if one.level is Severity.BAD] == []
 

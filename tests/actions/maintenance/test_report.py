@@ -122,8 +122,8 @@ def finding(report: Report, text: Text) -> Finding:
 
 def test_it_is_good_only_when_the_node_is_in_it_and_nothing_is_left_to_move() -> None:
     done = enter.report(ARGS, facts(), in_maintenance("vm:300", "ct:302"))
-    assert headed(done) == (Severity.GOOD, "pve03 is in maintenance, and HA has nothing left there to move")
-    assert finding(done, enter.MOVED).text.render("en") == "Moved: ct:302 → pve01, vm:300 → pve01"
+    assert headed(done) == (Severity.GOOD, "pve03 is in maintenance, with no HA resources left to migrate")
+    assert finding(done, enter.MOVED).text.render("en") == "Migrated: ct:302 → pve01, vm:300 → pve01"
     assert finding(done, impact.UNMANAGED_GUESTS).ask == "evacuate pve03"
     assert done.next[0].render("en") == "/pve-cluster maintenance leave pve03"
     part = enter.report(ARGS, facts(), in_maintenance("vm:300"))
@@ -133,7 +133,7 @@ def test_it_is_good_only_when_the_node_is_in_it_and_nothing_is_left_to_move() ->
     asked = unasked(asked=frozenset({"pve03"}))
     assert headed(enter.report(ARGS, facts(), asked)) == (
         Severity.WARNING,
-        "HA was told, and pve03 is not in maintenance yet",
+        "Maintenance was requested, but pve03 is not in maintenance yet",
     )
     blind = facts(ha=PerNode({}, {PVE01: verbatim("no route")}))
     assert enter.report(ARGS, facts(), blind).level is Severity.UNKNOWN
@@ -154,13 +154,13 @@ def test_leaving_is_good_only_when_all_is_back() -> None:
     before = in_maintenance("vm:300", "ct:302")
     assert headed(leave.report(ARGS, before, facts())) == (
         Severity.GOOD,
-        "pve03 is out of maintenance, and what HA had moved away is back",
+        "pve03 is out of maintenance, and its HA resources are back",
     )
     away = unasked(services={**HA.services, "vm:300": ("pve02", "started")})
     part = leave.report(ARGS, before, away)
     assert part.level is Severity.WARNING
     assert finding(part, leave.NOT_RETURNED).text.render("en") == "Not back on pve03: vm:300 (pve02, started)"
-    assert finding(part, leave.RETURNED).text.render("en") == "Back: ct:302"
+    assert finding(part, leave.RETURNED).text.render("en") == "Migrated back: ct:302"
     assert leave.report(ARGS, before, before).level is Severity.BAD
     on_its_way = unasked("pve03")
     assert leave.report(ARGS, before, on_its_way).headline.en == leave.LEAVE_PENDING.en
@@ -201,7 +201,7 @@ def test_it_says_which_nodes_are_in_it_since_when_and_what_goes_back() -> None:
     report = reading(in_maintenance("vm:300"), *turns)
     assert headed(report) == (Severity.WARNING, "In maintenance: pve03")
     assert report.findings[0].text.render("en") == (
-        "pve03 is in maintenance since 2026-01-01 12:00:00 UTC. HA moves back when it ends: vm:300"
+        "pve03 has been in maintenance since 2026-01-01 12:00:00 UTC. Due to return afterwards: vm:300"
     )
     assert report.findings[0].ask == "maintenance leave pve03"
     assert report.data["since_us"] == {"pve03": SINCE_US}
@@ -211,7 +211,7 @@ def test_it_says_which_nodes_are_in_it_since_when_and_what_goes_back() -> None:
 
 def test_where_no_log_says_since_when_it_says_so() -> None:
     text = reading(in_maintenance(), NodeStateChange(SINCE_US, "pve03", "online")).findings[0].text.render("en")
-    assert "(no log says since when)" in text
+    assert "for an unknown time" in text
 
 
 def test_none_is_in_it_one_only_shuts_down_or_nobody_can_say() -> None:
@@ -227,7 +227,7 @@ def test_none_is_in_it_one_only_shuts_down_or_nobody_can_say() -> None:
 def test_people_are_reminded_while_the_cluster_says_that_it_is_asked_for() -> None:
     found = enter.remind(ARGS, in_maintenance("vm:300"))
     assert found is not None
-    assert headed(found) == (Severity.WARNING, "pve03, of pve-lab, is still in maintenance: HA places nothing there")
+    assert headed(found) == (Severity.WARNING, "pve03 (pve-lab) is still in maintenance: HA places no guests on it")
     assert "vm:300" in found.findings[0].text.render("en")
     assert found.findings[-1].ask == "maintenance leave pve03"
     assert enter.remind(ARGS, facts()) is None

@@ -121,31 +121,37 @@ def test_lines_of_others_or_without_an_end_are_nobodys_to_take_back(line: str) -
 
 def test_what_would_come_is_shown() -> None:
     told = [found.text.render("en") for found in findings(PREPARE, pair(instead=unprepared_answers()), beside=True)]
-    assert "On pve02 apt installs corosync-qdevice 3.0.3-1" in told
-    assert "On qnetd apt installs corosync-qnetd 3.0.3-1" in told
+    assert "apt will install corosync-qdevice 3.0.3-1 on pve02" in told
+    assert "apt will install corosync-qnetd 3.0.3-1 on qnetd" in told
 
 
 @pytest.mark.parametrize(
     ("says", "wanted"),
     [
-        ({("pve02", f"={NAME}"): (100, COMES, INTERRUPTED)}, "dpkg on pve02 has something to finish first"),
-        ({("pve01", f"={NAME}"): (0, HALF + HEAD, "")}, "dpkg on pve01 has something to finish first"),
-        ({("pve02", f"={NAME}"): (100, HEAD, "E: Unable to locate package corosync-qdevice\n")}, "apt on pve02 knows"),
-        ({("pve02", f"={NAME}"): (100, HEAD, "E: The list of sources could not be read.\n")}, "apt on pve02 would not"),
-        ({("pve02", f"={NAME}"): (0, RENEWS, "")}, "To install corosync-qdevice on pve02, apt would also bring newer"),
-        ({("pve02", f"={NAME}"): (127, "", "not found")}, "pve02 does not say what apt would do there"),
+        ({("pve02", f"={NAME}"): (100, COMES, INTERRUPTED)}, "dpkg on pve02 has an unfinished operation"),
+        ({("pve01", f"={NAME}"): (0, HALF + HEAD, "")}, "dpkg on pve01 has an unfinished operation"),
+        (
+            {("pve02", f"={NAME}"): (100, HEAD, "E: Unable to locate package corosync-qdevice\n")},
+            "apt on pve02 cannot find",
+        ),
+        (
+            {("pve02", f"={NAME}"): (100, HEAD, "E: The list of sources could not be read.\n")},
+            "The apt dry run for corosync-qdevice failed on pve02",
+        ),
+        ({("pve02", f"={NAME}"): (0, RENEWS, "")}, "Installing corosync-qdevice on pve02 would also upgrade"),
+        ({("pve02", f"={NAME}"): (127, "", "not found")}, "Cannot check apt's planned changes on pve02"),
         (
             unprepared_answers(apt=(127, "", "not found")),
-            "qnetd, outside of the cluster, does not say what apt would do there",
+            "Cannot check apt's planned changes on the qnetd host qnetd",
         ),
         (
             unprepared_answers(tool=(9, "", "odd")),
-            "qnetd, outside of the cluster, does not say whether qnetd runs there",
+            "Cannot check the qnetd service on the qnetd host qnetd",
         ),
-        (unprepared_answers(addr=(0, "[]", "")), "The host of the bot's login, qnetd, does not have the address"),
+        (unprepared_answers(addr=(0, "[]", "")), "The configured qnetd host, qnetd, does not have the address"),
         (
             unprepared_answers(brief=(2, "", "grep: Permission denied\n")),
-            "qnetd, outside of the cluster, does not say whom it lets in",
+            "Cannot check the temporary logins on the qnetd host qnetd",
         ),
         (
             unprepared_answers(keys=(1, "", "head: cannot open 'x' for reading: No such file or directory\n")),
@@ -160,7 +166,7 @@ def test_each_obstacle_of_a_preparation_is_told(says: Answers, wanted: str) -> N
 def test_without_a_login_there_is_none() -> None:
     for line, layout in ((PREPARE, PAIR), (SERVER, WITH_QDEVICE)):
         found = blocker_texts(line, pair(layout, instead={(n, f"={NAME}"): NOTHING_TO_DO for n in PAIR.nodes}))
-        assert found == ["The bot has no login on the QDevice's host, which this needs"]
+        assert found == ["This option needs a login on the qnetd host, but none is configured"]
 
 
 def test_another_apt_is_waited_for_and_said() -> None:
@@ -176,7 +182,7 @@ def test_another_apt_is_waited_for_and_said() -> None:
 def test_only_a_port_that_the_plan_opens_may_be_closed(door: str) -> None:
     ways: Answers = {(node, "=paths"): (0, f"tcp {ADDRESS} 5403 {door}\n", "") for node in PAIR.nodes}
     found = forbids(PREPARE, {**unprepared_answers(), **ways})
-    assert [text.partition(" does not reach")[0] for text in found] == ([] if "refused" in door else [*PAIR.nodes])
+    assert [text.partition(" cannot reach")[0] for text in found] == ([] if "refused" in door else [*PAIR.nodes])
     runs = unprepared_answers(tool=connected_clusters())
     assert len(forbids(PREPARE, {**runs, **ways})) == 2, "qnetd runs, so nothing would open it"
 
@@ -211,7 +217,7 @@ def test_qnetd_is_stopped_and_removed_after_the_device() -> None:
 def test_it_can_go_when_the_device_is_gone_already() -> None:
     assert [step.on for step in plan(SERVER, serving_answers(tool=connected_clusters()))] == [QNETD, QNETD]
     gone = serving_answers(tool=NOT_INSTALLED)
-    assert forbids(SERVER, gone) == ["No QDevice is configured, and nothing is left of one on any node"]
+    assert forbids(SERVER, gone) == ["No QDevice is configured, and no node has leftovers"]
     assert [step.argv[0] for step in plan(SERVER, gone, WITH_QDEVICE)] == ["pvecm"], "there is nothing to remove"
 
 
@@ -220,13 +226,13 @@ def test_it_can_go_when_the_device_is_gone_already() -> None:
     [
         (
             {"tool": connected_clusters("pve-lab", "other")},
-            "qnetd on qnetd serves others than the cluster that leaves it: other",
+            "qnetd on qnetd serves other clusters: other",
         ),
-        ({"signed": signed_clusters("pve-lab", "old")}, "qnetd on qnetd has signed certificates of other clusters"),
-        ({"apt": (0, GOES, "")}, "With corosync-qnetd, apt on qnetd would take away more: needs-qnetd"),
-        ({"apt": (100, HEAD, INTERRUPTED)}, "dpkg on qnetd has something to finish"),
-        ({"addr": (0, "[]", "")}, "The host of the bot's login, qnetd, does not have the address"),
-        ({"signed": (9, "", "odd")}, "qnetd, outside of the cluster, does not say whose certificates it has signed"),
+        ({"signed": signed_clusters("pve-lab", "old")}, "qnetd on qnetd has signed certificates for other clusters"),
+        ({"apt": (0, GOES, "")}, "Removing corosync-qnetd from qnetd would also remove: needs-qnetd"),
+        ({"apt": (100, HEAD, INTERRUPTED)}, "dpkg on qnetd has an unfinished operation"),
+        ({"addr": (0, "[]", "")}, "The configured qnetd host, qnetd, does not have the address"),
+        ({"signed": (9, "", "odd")}, "Cannot check the signed certificates on the qnetd host qnetd"),
     ],
 )
 def test_each_reason_to_leave_qnetd_where_it_is(says: dict[str, RawAnswer], wanted: str) -> None:
@@ -242,7 +248,7 @@ def test_without_a_device_of_its_own_a_cluster_of_its_name_is_another() -> None:
 @pytest.mark.parametrize("name", ["qnetd.example.com", "$(reboot)"])
 def test_a_device_that_is_written_by_name_is_not_the_host_of_the_login(name: str) -> None:
     (found,) = forbids(SERVER, serving_answers(), replace(WITH_QDEVICE, qnetd=name))
-    assert found == f"The host of the bot's login, qnetd, does not have the address {name}"
+    assert found == f"The configured qnetd host, qnetd, does not have the address {name}"
 
 
 def test_an_approval_is_for_the_packages_that_were_shown() -> None:

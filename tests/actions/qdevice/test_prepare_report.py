@@ -86,7 +86,7 @@ def test_a_qnetd_that_does_not_start_and_a_login_that_is_still_there_are_told() 
         if one.code == prepare.LOGIN_ACTIVE.code
     ]
     assert [one.fix.render("en") for one in found if one.fix] == [
-        "To end it now, on qnetd: sed -i '/pve-cluster-bot qdevice pve01$/d' /root/.ssh/authorized_keys"
+        "To revoke it now, run on qnetd: sed -i '/pve-cluster-bot qdevice pve01$/d' /root/.ssh/authorized_keys"
     ]
 
 
@@ -143,6 +143,6 @@ def test_what_a_host_that_says_nothing_now_may_have_is_told_as_unknown() -> None
     after = replace(seen(PREPARE, unprepared_answers()), qnetd=PerNode[Qnetd]({}, {}), apt=PerNode[AptTrial]({}, {}))
     report = left(PREPARE, seen(PREPARE, unprepared_answers()), after, 1)
     assert [one.text.render("en") for one in report.findings if one.level is Severity.UNKNOWN] == [
-        "qnetd does not say whether it has corosync-qnetd now"
+        "Cannot check whether corosync-qnetd is installed on qnetd"
     ]
     assert NodeName("qnetd") == QNETD

@@ -43,7 +43,7 @@ def test_it_is_pvecm_on_one_node_and_the_votes_go_back() -> None:
     assert before is not None
     assert after is not None
     assert (before.expected, after.expected, after.survives) == (3, 2, 0)
-    assert any("survives no failure" in found.text.render("en") for found in findings(REMOVE, pair(WITH_QDEVICE)))
+    assert any("tolerates no failure" in found.text.render("en") for found in findings(REMOVE, pair(WITH_QDEVICE)))
 
 
 def test_a_dead_node_forbids_it_and_the_way_out_is_said() -> None:
@@ -55,7 +55,7 @@ def test_a_dead_node_forbids_it_and_the_way_out_is_said() -> None:
 
 
 def test_where_there_is_nothing_it_is_refused() -> None:
-    assert blocker_texts(REMOVE) == ["No QDevice is configured, and nothing is left of one on any node"]
+    assert blocker_texts(REMOVE) == ["No QDevice is configured, and no node has leftovers"]
 
 
 def test_a_setup_that_broke_off_is_undone_on_each_node_without_pvecm() -> None:
@@ -72,7 +72,7 @@ def test_one_that_cannot_log_in_to_a_node_is_refused_for_a_device_and_not_for_tr
         ("pve01", "trust"): (0, "10.0.0.11 0|\n10.0.0.12 255|Permission denied\n", "")
     }
     (found,) = blocker_texts(REMOVE, pair(WITH_QDEVICE, instead=says))
-    assert found.startswith("root of pve01 cannot log in to pve02")
+    assert found.startswith("pvecm needs passwordless root SSH from pve01 to pve02")
     assert blocker_texts(REMOVE, pair(change=traces, instead=says)) == []
 
 

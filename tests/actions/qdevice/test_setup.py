@@ -85,7 +85,7 @@ def test_the_votes_of_an_odd_cluster_are_those_of_lms(layout: object, expected: 
 
 def test_an_odd_number_is_refused_with_its_numbers_and_forced_with_the_same() -> None:
     (refused,) = blocker_texts(SETUP, pair(THREE))
-    assert "3 nodes, an odd number" in refused
+    assert "an odd number of nodes (3)" in refused
     assert "2 of 5 votes" in refused
     line = f"{SETUP} --force"
     warned = [found for found in findings(line, pair(THREE)) if found.level is Severity.WARNING]
@@ -101,20 +101,20 @@ def test_an_odd_number_is_refused_with_its_numbers_and_forced_with_the_same() ->
 @pytest.mark.parametrize(
     ("says", "wanted"),
     [
-        ({("pve02", "corosync-qdevice-tool"): (127, "", "not found\n")}, "pve02 lacks the package corosync-qdevice"),
-        ({("pve01", "/root/.ssh/id_rsa.pub"): NO_SUCH_KEY}, "root on pve01 has no SSH key of its own"),
-        ({("pve01", "trust"): (0, MEMBERS + REFUSED, "")}, "root of pve01 is not let in as root on"),
-        ({("pve01", "trust"): (0, MEMBERS + STRANGE, "")}, "root of pve01 does not know the host key"),
-        ({("pve01", "trust"): (0, MEMBERS + f"{ADDRESS} 124|\n", "")}, "root of pve01 cannot log in to"),
+        ({("pve02", "corosync-qdevice-tool"): (127, "", "not found\n")}, "corosync-qdevice is not installed on pve02"),
+        ({("pve01", "/root/.ssh/id_rsa.pub"): NO_SUCH_KEY}, "root on pve01 has no SSH key"),
+        ({("pve01", "trust"): (0, MEMBERS + REFUSED, "")}, "10.0.1.100 rejects the SSH key of root on pve01"),
+        ({("pve01", "trust"): (0, MEMBERS + STRANGE, "")}, "The host key of 10.0.1.100 is unknown to root on pve01"),
+        ({("pve01", "trust"): (0, MEMBERS + f"{ADDRESS} 124|\n", "")}, "root on pve01 cannot log in to"),
         (
             {("pve01", "trust"): (0, f"10.0.0.11 0|\n10.0.0.12 255|Permission denied\n{ADDRESS} 0|\n", "")},
-            "root of pve01 cannot log in to pve02",
+            "pvecm needs passwordless root SSH from pve01 to pve02",
         ),
-        ({("pve02", "paths"): (0, f"tcp {ADDRESS} 5403 124|\n", "")}, "pve02 does not reach TCP port 5403"),
-        ({("pve02", "nssdb"): (5, "", "odd\n")}, "pve02 does not say whether it has certificates"),
+        ({("pve02", "paths"): (0, f"tcp {ADDRESS} 5403 124|\n", "")}, "pve02 cannot reach TCP port 5403"),
+        ({("pve02", "nssdb"): (5, "", "odd\n")}, "Cannot check the QDevice certificates on pve02"),
         (
             {("pve01", "corosync.conf.new"): (0, "/etc/pve/corosync.conf.new\n", "")},
-            "Somebody is changing corosync.conf at this moment",
+            "Another change to corosync.conf is in progress",
         ),
     ],
 )
@@ -126,7 +126,7 @@ def test_each_prerequisite_is_looked_at(says: dict[tuple[str, str], RawAnswer], 
 @pytest.mark.parametrize("key", ["two_node", "last_man_standing", "auto_tie_breaker", "allow_downscale"])
 def test_a_mode_of_corosync_that_excludes_a_device_forbids_it(key: str) -> None:
     (found,) = blocker_texts(SETUP, quorum_says(f"{key}: 1"))
-    assert found == f"corosync.conf says {key}: 1, which excludes a QDevice (votequorum(5))"
+    assert found == f"corosync.conf sets {key}: 1, which is incompatible with a QDevice (votequorum(5))"
     assert blocker_texts(SETUP, quorum_says(f"{key}: 0")) == []
 
 
@@ -141,8 +141,8 @@ def test_a_node_without_an_address_in_pmxcfs_forbids_it_for_nobody_can_log_in_th
     assert texts["pve01"] != listed["pve01"]
     nodes = pair(layout, instead={(node, Members.ARGV[-1]): (0, text, "") for node, text in texts.items()})
     (found,) = blocker_texts(line, nodes)
-    assert found.startswith("root of pve01 cannot log in to pve02")
-    assert found.endswith("/etc/pve/.members lists no address of it")
+    assert found.startswith("pvecm needs passwordless root SSH from pve01 to pve02")
+    assert found.endswith("/etc/pve/.members lists no address for the node")
 
 
 def test_all_that_forbids_it_is_told_at_once() -> None:
@@ -159,24 +159,24 @@ def test_a_node_that_is_off_or_unknown_to_the_bot_forbids_it() -> None:
     assert any(text.startswith("pve02 is offline") for text in found)
     known = pair(FOUR)
     known.names = known.names[:3]
-    assert "pve04 is a node of the cluster, and the bot was not told of it" in blocker_texts(SETUP, known)
+    assert "pve04 is a cluster member but is missing from the bot's config" in blocker_texts(SETUP, known)
 
 
 def test_a_device_inside_the_cluster_is_refused_by_any_address_of_a_node() -> None:
     for address in ("10.0.0.12", "10.0.1.12"):
-        assert f"{address} is an address of pve02" in blocker_texts(f"qdevice setup {address}")[0]
+        assert f"{address} belongs to pve02" in blocker_texts(f"qdevice setup {address}")[0]
 
 
 def test_a_device_that_is_there_is_told_from_one_that_does_not_work() -> None:
     (works,) = blocker_texts(SETUP, pair(WITH_QDEVICE))
-    assert works.startswith("The cluster has a QDevice already (on 10.0.1.100), and pvecm never")
+    assert works.startswith("The cluster already has a QDevice (on 10.0.1.100) and can have only one")
     dead = pair(WITH_QDEVICE, lambda now: now.with_service("pve02", Service.QDEVICE, runs=False))
     assert any("does not work on pve02" in text for text in blocker_texts(SETUP, dead))
 
 
 def test_what_an_earlier_setup_left_is_refused_with_its_undoing_or_cleared_first_by_force() -> None:
     (found,) = [one for one in findings(SETUP, pair(change=traces)) if one.blocks]
-    assert found.text.render("en").startswith("A setup broke off before: pve02 still has")
+    assert found.text.render("en").startswith("pve02 has leftovers from an interrupted QDevice setup")
     assert found.fix is not None
     assert "/pve-cluster qdevice remove" in found.fix.render("en")
     line = f"{SETUP} --force"
@@ -210,12 +210,12 @@ def test_what_is_no_address_is_refused_before_anybody_is_asked(word: str) -> Non
     "word", ["127.0.0.2", "0.0.0.0", "::", "::1", "224.0.0.1", "ff02::1", "169.254.1.1", "fe80::1", "::ffff:127.0.0.1"]
 )
 def test_an_address_that_is_no_other_hosts_is_refused(word: str) -> None:
-    with pytest.raises(UserError, match="not the address of another host"):
+    with pytest.raises(UserError, match="loopback, link-local, multicast or unspecified"):
         parse(f"qdevice setup {word}", load_actions())
 
 
 def test_an_address_of_a_node_in_the_form_of_ipv6_is_that_nodes() -> None:
-    assert "10.0.0.12 is an address of pve02" in blocker_texts("qdevice setup ::ffff:10.0.0.12")[0]
+    assert "10.0.0.12 belongs to pve02" in blocker_texts("qdevice setup ::ffff:10.0.0.12")[0]
 
 
 @pytest.mark.parametrize("word", ["10.0.1.0", "10.0.1.5/24", "net", "10.0.1.0/33"])

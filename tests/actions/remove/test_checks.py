@@ -55,32 +55,32 @@ SERVICE = json.dumps({"service_status": {"vm:1": {"node": "pve05", "state": "sto
 @pytest.mark.parametrize(
     ("more", "why"),
     [
-        (without_quorum(), "There is no quorum (3 of 4 votes): /etc/pve cannot be written"),
+        (without_quorum(), "No quorum (3 of 4 votes needed): /etc/pve is read-only"),
         (
             everywhere(MEMBERS, members("pve01", IDS, quorate=False, online=ALIVE)),
             "/etc/pve is still read-only on pve01, although corosync has quorum there",
         ),
         (
             {("pve03", MEMBERS): members("pve03", IDS, quorate=True, online=(*ALIVE, "pve05"))},
-            "pve05 is online, say pve03: its corosync would be killed, and with HA it resets itself",
+            "pve05 is online according to pve03: removal would kill its corosync and, with HA, fence it",
         ),
-        ({("pve05", STORAGES): ""}, "pve05 answers the bot over SSH: it is not off"),
-        (stopped("pve05"), "pve05 answers the bot over SSH: it is not off"),
+        ({("pve05", STORAGES): ""}, "pve05 still responds over SSH"),
+        (stopped("pve05"), "pve05 still responds over SSH"),
         (
             {("pve03", QUORUM): verbatim("timed out")},
-            "pve03 is in the ring and does not tell the bot how it sees pve05: timed out",
+            "Cannot check whether online member pve03 sees pve05: timed out",
         ),
         (
             {("pve02", CONF_CMD): verbatim("timed out")},
-            "pve02 is in the ring and does not tell the bot how it sees pve05: timed out",
+            "Cannot check whether online member pve02 sees pve05: timed out",
         ),
         (
             {("pve03", CONF_CMD): CONF.replace("cluster_name: pve-lab", "cluster_name: other")},
-            "The members do not agree on the name of the cluster: pve01, pve02, pve04: pve-lab · pve03: other",
+            "The members do not agree on the cluster name: pve01, pve02, pve04: pve-lab · pve03: other",
         ),
         (
             {("pve04", CONF_CMD): CONF.replace("config_version: 1", "config_version: 2")},
-            "The members do not agree on the version of corosync.conf: pve01, pve02, pve03: 1 · pve04: 2",
+            "The members do not agree on the config version: pve01, pve02, pve03: 1 · pve04: 2",
         ),
         (
             {("pve04", QUORUM): with_votes(answers("one-node-down", QUORUM)[3], Expected_votes="6")},
@@ -88,40 +88,43 @@ SERVICE = json.dumps({"service_status": {"vm:1": {"node": "pve05", "state": "sto
         ),
         (
             {("pve01", CHANGE): "/etc/pve/priv/lock/file-corosync_conf\n"},
-            "Somebody else is changing corosync.conf: /etc/pve/priv/lock/file-corosync_conf is there",
+            "Another change to corosync.conf is in progress: /etc/pve/priv/lock/file-corosync_conf exists",
         ),
         (
             {("pve01", CHANGE): "/etc/pve/corosync.conf.new\n"},
-            "Somebody else is changing corosync.conf: /etc/pve/corosync.conf.new is there",
+            "Another change to corosync.conf is in progress: /etc/pve/corosync.conf.new exists",
         ),
         (
             {("pve02", FILES): "/etc/pve/nodes/pve05/lxc/7.conf\n/etc/pve/nodes/pve05/qemu-server/8.conf\n"},
             "pve05 has guests: 7, 8",
         ),
-        ({("pve01", GUESTS): guest_list_output(**{"9": "pve05", "10": "pve05"})}, "pve05 has guests: 2 by the list"),
-        ({("pve02", HA): SERVICE}, "HA has services on pve05: vm:1"),
+        (
+            {("pve01", GUESTS): guest_list_output(**{"9": "pve05", "10": "pve05"})},
+            "pve05 has guests: 2 in the resource list",
+        ),
+        ({("pve02", HA): SERVICE}, "pve05 has HA resources: vm:1"),
         (
             {("pve01", RULES): head_output(RULES, "node-affinity: own\n\tnodes pve05:1\n", "")},
             "pve05 is the only node of the HA rule own: its guests would have nowhere to run",
         ),
-        ({("pve01", JOBS): "local: 100-0\n\ttarget pve05\n"}, "Replication still goes to or from pve05: 100-0"),
+        ({("pve01", JOBS): "local: 100-0\n\ttarget pve05\n"}, "Replication jobs still use pve05: 100-0"),
         (
             {("pve01", JOBS): "local: 999-1\n\ttarget pve02\n\tsource pve05\n"},
-            "Replication still goes to or from pve05: 999-1",
+            "Replication jobs still use pve05: 999-1",
         ),
         (
             {("pve02", CEPH): '{"mon":{"pve05":["pve05"]},"osd":{"pve05":[3]},"mds":{},"mgr":{}}'},
             "Ceph has daemons on pve05: mon.pve05, osd.3",
         ),
         *(
-            ({("pve01", command): verbatim("timed out")}, f"pve01 does not say {what}: timed out")
+            ({("pve01", command): verbatim("timed out")}, f"Cannot read {what} on pve01: timed out")
             for command, what in (
-                (FILES, "which guests are where"),
-                (HA, "where HA's services are"),
-                (RULES, "what HA's rules name"),
-                (JOBS, "what is replicated"),
-                (CEPH, "where Ceph's daemons are"),
-                (CHANGE, "whether corosync.conf is being changed"),
+                (FILES, "the guest list"),
+                (HA, "the HA resources"),
+                (RULES, "the HA rules"),
+                (JOBS, "the replication jobs"),
+                (CEPH, "the Ceph daemon list"),
+                (CHANGE, "the corosync.conf lock"),
             )
         ),
     ],
@@ -144,13 +147,13 @@ def test_a_job_of_a_guest_that_moved_away_from_the_node_comes_from_where_the_gue
 )
 def test_anything_that_answers_a_member_at_its_addresses_forbids_it(line: str, ways: str) -> None:
     assert blocker_texts(gather_facts(signs={"pve03": f"{line}\n"})) == [
-        f"Something answers at an address of pve05: 10.0.1.15 ({ways}), tried from pve03"
+        f"An address of pve05 still responds: 10.0.1.15 ({ways}), probed from pve03"
     ]
 
 
 def test_a_member_that_could_not_try_forbids_it() -> None:
     assert blocker_texts(gather_facts(signs={"pve02": verbatim("timed out")})) == [
-        "pve02 does not say whether pve05 answers it: timed out"
+        "Cannot probe pve05 from pve02: timed out"
     ]
     no_ping = "ping 10.0.1.15 56 127|bash: ping: command not found\n"
     facts = gather_facts(signs={"pve02": no_ping})
@@ -161,52 +164,48 @@ def test_a_member_that_could_not_try_forbids_it() -> None:
     }
     without = replace(facts.paths.by_node[NodeName("pve02")], echoes=echoes)
     paths = replace(facts.paths, by_node={**facts.paths.by_node, NodeName("pve02"): without})
-    assert blocker_texts(replace(facts, paths=paths)) == [
-        "pve02 does not say whether pve05 answers it: there is no ping there"
-    ]
+    assert blocker_texts(replace(facts, paths=paths)) == ["Cannot probe pve05 from pve02: ping is not installed"]
 
 
 def test_a_name_that_a_member_does_not_know_is_said_and_hides_nothing_else() -> None:
     nameless = "ping pve05.lan 56 2|ping: pve05.lan: Name or service not known\n"
     alive = "tcp 10.0.1.15 22 0|\n"
     found = blocker_texts(gather_facts(signs={"pve02": nameless + alive}))
-    assert found[0] == "Something answers at an address of pve05: 10.0.1.15 (TCP 22 open), tried from pve02"
-    assert found[1].startswith("pve02 does not say whether pve05 answers it: it does not know what pve05.lan means")
+    assert found[0] == "An address of pve05 still responds: 10.0.1.15 (TCP 22 open), probed from pve02"
+    assert found[1].startswith("Cannot probe pve05 from pve02: cannot resolve pve05.lan; add it to /etc/hosts or DNS")
 
 
 def test_an_api_that_answers_forbids_it() -> None:
     facts = gather_facts(api={"pve05": api_status(quorate=False, node="pve05")})
-    assert blocker_texts(facts) == ["pve05 answers the bot on port 8006: it is not off"]
+    assert blocker_texts(facts) == ["pve05 still responds on port 8006"]
 
 
 def test_a_node_in_the_ring_is_online_and_alive_in_every_way_at_once() -> None:
     assert blocker_texts(gather_facts(node="pve04"), "pve04") == [
-        "pve04 is online, say pve01, pve02, pve03: its corosync would be killed, and with HA it resets itself",
-        "pve04 answers the bot over SSH: it is not off",
+        "pve04 is online according to pve01, pve02, pve03: removal would kill its corosync and, with HA, fence it",
+        "pve04 still responds over SSH",
     ]
 
 
 def test_another_node_that_is_up_outside_the_ring_forbids_it_and_one_that_is_off_is_a_warning() -> None:
     up = {**stopped("pve04"), **three_members("pve04")}
-    assert "pve04 is up, but not in the ring: it would keep a corosync.conf that lists pve05" in blocker_texts(
+    assert "pve04 is up but outside the membership: it would keep a corosync.conf that lists pve05" in blocker_texts(
         gather_facts(up)
     )
     facts = gather_facts({**three_members("pve04"), ("pve04", "*"): verbatim("off")})
     assert blocker_texts(facts) == []
-    assert any(text.startswith("While pve04 is off it keeps version") for text in advisory_texts(facts))
+    assert any(text.startswith("pve04 is offline and keeps config version") for text in advisory_texts(facts))
 
 
 def test_where_no_other_node_has_a_view_nobody_can_remove_it() -> None:
     assert blocker_texts(gather_facts({(node, "*"): verbatim("off") for node in ALIVE})) == [
-        "No node other than pve05 says how the votes stand: nobody can remove it"
+        "Cannot remove pve05: no other node reported its quorum state"
     ]
 
 
 def test_an_unknown_node_without_leftovers_gets_no_cleanup_suggestion() -> None:
     (found,) = findings(gather_facts(node="pve09"), "pve09")
-    assert (
-        found.text.render("en") == "The cluster pve-lab has no node “pve09”: it has pve01, pve02, pve03, pve04, pve05"
-    )
+    assert found.text.render("en") == "Cluster pve-lab has no node “pve09”. Nodes: pve01, pve02, pve03, pve04, pve05"
     assert found.fix is None
 
 
@@ -227,7 +226,7 @@ def test_a_node_that_the_bot_was_never_told_of_cannot_be_tried() -> None:
     facts = gather_facts()
     quorum = replace(facts.quorum, silent={})
     assert blocker_texts(replace(facts, quorum=quorum)) == [
-        "The bot was never told of pve05, so it cannot try whether it is off"
+        "pve05 is not in config.toml, so the bot cannot check that it is powered off"
     ]
 
 

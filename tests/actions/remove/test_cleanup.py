@@ -73,51 +73,51 @@ LOST = {
 @pytest.mark.parametrize(
     ("more", "why"),
     [
-        ({("pve02", CONF_CMD): CONF}, "pve05 is still a node of the cluster, by corosync.conf on pve02"),
+        ({("pve02", CONF_CMD): CONF}, "pve05 is still in corosync.conf on pve02"),
         (
             {("pve02", MEMBERS): members("pve02", IDS, quorate=True, online=ALIVE)},
-            "pve05 is still a member of the cluster, by /etc/pve/.members on pve02",
+            "pve05 is still in /etc/pve/.members on pve02",
         ),
         (
             {("pve05", MEMBERS): members("pve05", IDS, quorate=False)},
-            "pve05 is up, and takes itself for a member of the cluster: it came back after its removal",
+            "pve05 was removed but is running again with its old cluster config",
         ),
         (
             {("pve02", CONF_CMD): CONF_WITHOUT_NODE.replace("pve-lab", "other")},
-            "The nodes that answer are not all in one cluster: pve01, pve03, pve04: pve-lab · pve02: other",
+            "The nodes belong to different clusters: pve01, pve03, pve04: pve-lab · pve02: other",
         ),
-        (LOST, "There is no quorum (4 of 3 votes): /etc/pve cannot be written"),
+        (LOST, "No quorum (4 of 3 votes needed): /etc/pve is read-only"),
         (
             everywhere(MEMBERS, members("pve01", FOUR, quorate=False, online=ALIVE)),
             "/etc/pve is still read-only on pve01, although corosync has quorum there",
         ),
         (
             {("pve03", CONF_CMD): verbatim("timed out")},
-            "pve03 is in the ring and does not tell the bot whether it still knows pve05: timed out",
+            "Cannot check whether online member pve03 still lists pve05: timed out",
         ),
         (
             {("pve01", CHANGE): "/etc/pve/corosync.conf.new\n"},
-            "Somebody else is changing corosync.conf: /etc/pve/corosync.conf.new is there",
+            "Another change to corosync.conf is in progress: /etc/pve/corosync.conf.new exists",
         ),
         (
             {("pve02", FILES): "/etc/pve/nodes/pve05/lxc/7.conf\n"},
-            "/etc/pve/nodes/pve05 holds guests, and may be all that is left of them: 7",
+            "/etc/pve/nodes/pve05 holds guest configs, possibly the only copies: 7",
         ),
         (
             {("pve01", HA): '{"service_status": {"vm:1": {"node": "pve05", "state": "error"}}}'},
-            "HA has services on pve05: vm:1",
+            "pve05 has HA resources: vm:1",
         ),
         *(
-            ({("pve01", command): verbatim("timed out")}, f"pve01 does not say {what}: timed out")
+            ({("pve01", command): verbatim("timed out")}, f"Cannot read {what} on pve01: timed out")
             for command, what in (
-                (FILES, "which guests are where"),
-                (HA, "where HA's services are"),
-                (RULES, "what HA's rules name"),
-                (JOBS, "what is replicated"),
-                (CHANGE, "whether corosync.conf is being changed"),
-                (STORAGES, "what the storages name"),
-                (FOLDERS, "what lies in /etc/pve/nodes"),
-                (KEYS, "which keys the cluster knows"),
+                (FILES, "the guest list"),
+                (HA, "the HA resources"),
+                (RULES, "the HA rules"),
+                (JOBS, "the replication jobs"),
+                (CHANGE, "the corosync.conf lock"),
+                (STORAGES, "the storage config"),
+                (FOLDERS, "the contents of /etc/pve/nodes"),
+                (KEYS, "the cluster's SSH keys"),
             )
         ),
     ],
@@ -137,7 +137,7 @@ def test_a_node_that_stands_alone_again_forbids_nothing() -> None:
 def test_the_key_of_the_bot_itself_is_never_taken_out() -> None:
     own = CommandResult(PVE05, 0, head_output(KEYS, "ssh-ed25519 AAAAB root@pve05\n", ""), key="ssh-ed25519 AAAAB")
     assert refused(cleanup_facts({("pve01", KEYS): own})) == [
-        "The key with which the bot itself logs in is named root@pve05, as that of pve05 is"
+        "The bot's SSH key has the comment root@pve05 and would be deleted with the keys of pve05"
     ]
 
 
@@ -152,10 +152,10 @@ NOTHING: Answers = {
 
 def test_where_nothing_is_left_there_is_nothing_to_clean_up_and_what_is_not_touched_is_told() -> None:
     facts = cleanup_facts(NOTHING)
-    assert refused(facts) == ["There is nothing of pve05 to clean up"]
+    assert refused(facts) == ["Nothing to clean up for pve05"]
     assert [each.text.render("en") for each in found(facts) if not each.blocks] == [
-        "The storage own is for pve05 alone",
-        "The HA rule own is for pve05 alone: it is not touched",
+        "Storage own is restricted to pve05",
+        "HA rule own lists only pve05 and is left unchanged",
     ]
 
 
@@ -163,15 +163,13 @@ def test_what_ha_still_lists_without_a_service_is_told_and_keeps_nothing() -> No
     """The HA manager drops a removed node by itself."""
     facts = cleanup_facts({("pve01", HA): '{"node_status": {"pve05": "gone"}, "service_status": {}}'})
     assert refused(facts) == []
-    assert "HA still lists pve05; it forgets a removed node by itself after a while" in [
-        each.text.render("en") for each in found(facts)
-    ]
+    assert "HA still lists pve05 and will drop it automatically" in [each.text.render("en") for each in found(facts)]
 
 
 def test_where_nobody_has_a_view_nobody_can_write() -> None:
     facts = cleanup_facts({(name, "*"): verbatim("off") for name in ALIVE} | {})
     assert refused(gather_facts({(name, "*"): verbatim("off") for name in ALIVE}, cleanup=True)) == [
-        "No node says how the votes stand: nobody can write /etc/pve"
+        "No node reported its quorum state, so /etc/pve cannot be changed"
     ]
     assert facts is not None
 
@@ -233,22 +231,22 @@ def told(after: Facts) -> Report:
 def test_nothing_left_is_good_news_and_something_left_is_not() -> None:
     assert (told(cleanup_facts(NOTHING)).level, told(cleanup_facts(NOTHING)).headline.render("en")) == (
         Severity.GOOD,
-        "Nothing is left of pve05",
+        "Cleanup of pve05 is complete",
     )
     more = told(cleanup_facts())
-    assert (more.level, more.headline.render("en")) == (Severity.WARNING, "Something is still left of pve05")
-    assert "The replication job 100-0 still goes to or from pve05" in [each.text.render("en") for each in more.findings]
+    assert (more.level, more.headline.render("en")) == (Severity.WARNING, "Cleanup of pve05 is incomplete")
+    assert "Replication job 100-0 still uses pve05" in [each.text.render("en") for each in more.findings]
 
 
 def test_a_step_that_broke_is_told_with_what_is_left_and_how_to_go_on() -> None:
     report = failure_report(ARGS, cleanup_facts(), cleanup_facts(), 3)
-    assert report.headline.render("en").startswith("The clean-up stopped at step 4; this is still left of pve05")
+    assert report.headline.render("en").startswith("Cleanup of pve05 stopped at step 4; earlier steps completed")
     assert [words.render("en") for words in report.next] == ["/pve-cluster remove pve05 --cleanup"]
     assert len(report.findings) == 8
     assert (
         failure_report(ARGS, cleanup_facts(), cleanup_facts(NOTHING), 6)
         .headline.render("en")
-        .endswith("nothing is left of pve05")
+        .endswith("the cleanup of pve05 is complete")
     )
 
 

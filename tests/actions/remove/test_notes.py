@@ -18,16 +18,15 @@ from tests.actions.remove.helpers import (
 
 def test_the_approvers_read_what_was_tried_and_that_it_may_never_come_back() -> None:
     said = advisory_texts(gather_facts())
-    assert said[0] == (
-        "pve05 does not answer the bot: timed out. Nor does anything answer pve01, pve02, pve03, pve04 at 10.0.1.15 "
-        "(ping, TCP 22 and 8006)"
+    assert said[0] == ("pve05 does not respond: timed out. No member reaches 10.0.1.15 (ping, TCP 22 and 8006).")
+    assert said[1].startswith(
+        "pve05 must not boot on this network again until reinstalled or reset: it could halt the cluster and start guests twice"
     )
-    assert said[1].startswith("pve05 must never start again on this network as it is")
     assert said[2].startswith("`Could not kill node (error = CS_ERR_NOT_EXIST)` in the output is harmless")
 
 
 def test_the_last_failure_that_is_survived_is_a_warning() -> None:
-    warning = "After it the cluster survives no further failure"
+    warning = "Afterwards, the cluster tolerates no more failures"
     assert warning not in advisory_texts(gather_facts())
     assert warning in advisory_texts(gather_facts({**three_members("pve04"), ("pve04", "*"): verbatim("off")})), (
         "three of four left"
@@ -56,8 +55,8 @@ def test_rules_and_storages_that_only_name_it_are_notes_with_the_command() -> No
     }
     assert blocker_texts(gather_facts(more)) == []
     assert found == {
-        "The HA rule near names pve05": "To type on a member: ha-manager rules set node-affinity near --nodes pve01:1",
-        "The HA rule old names pve05": "To type on a member: ha-manager groupset old --nodes pve02",
-        "The storage nas names pve05": "To type on a member: pvesm set nas --nodes pve02",
+        "HA rule near lists pve05": "Run on a member: ha-manager rules set node-affinity near --nodes pve01:1",
+        "HA rule old lists pve05": "Run on a member: ha-manager groupset old --nodes pve02",
+        "Storage nas lists pve05": "Run on a member: pvesm set nas --nodes pve02",
     }
-    assert "The storage own is for pve05 alone" in advisory_texts(gather_facts(more))
+    assert "Storage own is restricted to pve05" in advisory_texts(gather_facts(more))

@@ -184,7 +184,7 @@ def test_a_node_that_nobody_lists_any_more_is_removed() -> None:
     found = told(gone())
     assert (found.level, found.headline.render("en")) == (
         Severity.GOOD,
-        "pve05 is removed: version 2 of corosync.conf everywhere, 4 votes of 4 expected, 3 needed",
+        "pve05 was removed: config version 2 on all online members, 4 votes of 4 expected, 3 needed",
     )
     assert found.tables[0].rows[0] == ("pve01", "2", "pve01, pve02, pve03, pve04", "4/4")
     assert [words.render("en") for words in found.next] == [
@@ -204,8 +204,7 @@ def test_a_node_that_nobody_lists_any_more_is_removed() -> None:
 def test_what_is_left_is_told_each_with_the_command_that_takes_it_away() -> None:
     found = {f.text.render("en"): f.fix.render("en") for f in told(gone()).findings if f.fix}
     assert found == {
-        "/etc/pve/nodes/pve05 is still there, with 0 guests' files: lrm_status": "With --cleanup it is archived first. By hand, "
-        "when no guest is left in it: rm -r /etc/pve/nodes/pve05",
+        "/etc/pve/nodes/pve05 still exists, with 0 guest configs: lrm_status": "--cleanup archives and deletes it. Or, once it holds no guests: rm -r /etc/pve/nodes/pve05",
         "/etc/pve/priv/authorized_keys still has the key of pve05 (lines: 1)": "By hand: sed -i '/ root@pve05$/d' "
         "/etc/pve/priv/authorized_keys",
         "/etc/pve/priv/known_hosts still has the key of pve05 (lines: 1)": "`remove pve05 --cleanup` deletes this key",
@@ -217,15 +216,15 @@ def test_what_is_left_is_told_each_with_the_command_that_takes_it_away() -> None
 @pytest.mark.parametrize(
     ("more", "level", "says"),
     [
-        ({("pve03", CONF_CMD): CONF}, Severity.BAD, "but pve03 cannot be seen to have taken it"),
-        ({("pve03", CONF_CMD): verbatim("timed out")}, Severity.BAD, "but pve03 cannot be seen to have taken it"),
+        ({("pve03", CONF_CMD): CONF}, Severity.BAD, "but the change is not confirmed on pve03"),
+        ({("pve03", CONF_CMD): verbatim("timed out")}, Severity.BAD, "but the change is not confirmed on pve03"),
         (
             {("pve02", QUORUM): answers("one-node-down", QUORUM)[1]},
             Severity.BAD,
-            "but pve02 cannot be seen to have taken it",
+            "but the change is not confirmed on pve02",
         ),
-        (everywhere(CONF_CMD, CONF), Severity.BAD, "pve05 is still a node of the cluster"),
-        ({(name, "*"): verbatim("off") for name in ALIVE}, Severity.UNKNOWN, "No node says how the cluster stands now"),
+        (everywhere(CONF_CMD, CONF), Severity.BAD, "pve05 is still a cluster member"),
+        ({(name, "*"): verbatim("off") for name in ALIVE}, Severity.UNKNOWN, "Cannot verify the removal of "),
     ],
 )
 def test_what_is_not_so_everywhere_is_no_good_news(more: Answers, level: Severity, says: str) -> None:
@@ -252,23 +251,29 @@ def test_which_half_finished_state_it_is_is_told() -> None:
     lock = {("pve01", CHANGE): "/etc/pve/priv/lock/file-corosync_conf\n"}
     old = {(name, QUORUM): view for name, view in zip(ALIVE, answers("one-node-down", QUORUM), strict=True)}
     assert headline(gather_facts()).startswith(
-        "Nothing was changed: pve05 is still a node of the cluster for every member"
+        "Nothing was changed: pve05 is still a cluster member. See the step's output"
     )
     assert headline(gather_facts(everywhere(QUORUM, lost))).startswith("Nothing was changed: the quorum was lost")
-    assert headline(gather_facts(lock)).startswith("Nothing was changed: somebody else holds the lock of corosync.conf")
+    assert headline(gather_facts(lock)).startswith("Nothing was changed: corosync.conf is locked, and ")
     assert headline(gather_facts(read_only)).startswith("Nothing was changed: /etc/pve could not be written")
-    assert headline(gone({("pve03", CONF_CMD): CONF})).startswith("Half done: pve05 is out of corosync.conf")
-    assert headline(gather_facts({("pve03", CONF_CMD): WITHOUT})).startswith("Half done: ")
-    assert headline(gone(old)).startswith("Half done: pve05 is out of corosync.conf, but corosync on pve01, pve02")
-    assert headline(gone()).startswith("pve05 is out of the cluster all the same")
-    assert headline(gather_facts({(name, "*"): verbatim("off") for name in ALIVE})).startswith("No node says how")
+    assert headline(gone({("pve03", CONF_CMD): CONF})).startswith(
+        "Incomplete: pve05 was removed from corosync.conf, but corosync on "
+    )
+    assert headline(gather_facts({("pve03", CONF_CMD): WITHOUT})).startswith("Incomplete: ")
+    assert headline(gone(old)).startswith(
+        "Incomplete: pve05 was removed from corosync.conf, but corosync on pve01, pve02, pve03, pve04 still uses the old config"
+    )
+    assert headline(gone()).startswith("pve05 was removed despite the error, as all online members confirm")
+    assert headline(gather_facts({(name, "*"): verbatim("off") for name in ALIVE})).startswith(
+        "Cannot verify the removal of pve05"
+    )
 
 
 def test_a_file_that_was_not_reloaded_is_told_with_the_command_to_copy() -> None:
     old = {(name, QUORUM): view for name, view in zip(ALIVE, answers("one-node-down", QUORUM), strict=True)}
     found = failure_report(ARGS, gather_facts(), gone(old), 0)
     assert [(code.title.render("en"), code.lines) for code in found.code] == [
-        ("To reload it everywhere, on pve01", "corosync-cfgtool -R")
+        ("To reload the config on all nodes, run on pve01", "corosync-cfgtool -R")
     ]
 
 

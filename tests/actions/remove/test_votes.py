@@ -53,7 +53,7 @@ def test_where_the_others_are_dead_for_good_too_one_step_shortens_the_list_and_l
     assert made.statement is not None
     assert made.statement.render("en").endswith("on this network: pve05, pve02, pve03, pve04?")
     assert made.findings[0].fix is not None
-    assert made.findings[0].fix.render("en") == "If it stops in between, at once on pve01: pvecm expected 1"
+    assert made.findings[0].fix.render("en") == "If interrupted, run immediately on pve01: pvecm expected 1"
 
 
 def test_the_watchdog_is_told_where_the_quorum_is_lost_for_seconds() -> None:
@@ -61,7 +61,7 @@ def test_the_watchdog_is_told_where_the_quorum_is_lost_for_seconds() -> None:
     services = json.dumps({"service_status": {"vm:1": {"node": "pve02", "state": "started"}}})
     held = {("pve01", HA): services, ("pve01", " ".join(Lrms.ARGV)): lrm_holding("pve01")}
     made = make_plan("remove pve05", gather_facts({**lone_survivor(1), **held}))
-    assert any(one.text.render("en").startswith("HA is armed on pve01: should the quorum") for one in made.findings)
+    assert any(one.text.render("en").startswith("HA is armed on pve01: ") for one in made.findings)
 
 
 def test_a_reload_to_copy_gives_the_last_ones_their_quorum_back() -> None:
@@ -71,7 +71,7 @@ def test_a_reload_to_copy_gives_the_last_ones_their_quorum_back() -> None:
         gather_facts({**lone_survivor(1), ("pve01", CONF_CMD): CONF_WITHOUT_NODE}),
     )
     for report in (failure_report(Args(PVE05), before, after, 0), remove_report.report(Args(PVE05), before, after)):
-        assert report.headline.render("en").startswith("Half done")
+        assert report.headline.render("en").startswith("Incomplete")
         assert [code.lines for code in report.code] == ["corosync-cfgtool -R; sleep 2; pvecm expected 1"]
 
 
@@ -79,12 +79,12 @@ def test_a_missing_node_that_was_never_asked_is_not_taken_for_dead() -> None:
     facts = gather_facts(lone_survivor(1))
     silent = {node: why for node, why in facts.quorum.silent.items() if node != "pve03"}
     assert blocker_texts(replace(facts, quorum=replace(facts.quorum, silent=silent))) == [
-        "The bot was never told of pve03, so it cannot try whether it is off"
+        "pve03 is not in config.toml, so the bot cannot check that it is powered off"
     ]
 
 
 def test_nobody_is_told_to_bring_back_a_node_that_they_say_is_dead_for_good() -> None:
-    assert not any(text.startswith("While ") for text in advisory_texts(gather_facts(lone_survivor(1))))
+    assert not any("is offline and keeps" in text for text in advisory_texts(gather_facts(lone_survivor(1))))
 
 
 @pytest.mark.parametrize("count", [2, 3], ids=["ffsplit", "lms"])

@@ -22,7 +22,7 @@ def test_a_removed_node_that_answers_is_told_unless_it_joined_again_or_stands_al
     assert report.watch(ARGS, cleanup_facts()) is None
     found = report.watch(ARGS, cleanup_facts(lives))
     assert found is not None
-    assert (found.level, found.headline.render("en")) == (Severity.BAD, "pve05 was removed, and answers again")
+    assert (found.level, found.headline.render("en")) == (Severity.BAD, "pve05 was removed but is responding again")
     assert report.watch(ARGS, cleanup_facts(alone)) is None
     assert report.watch(ARGS, gather_facts(lives)) is None, "it is a member again"
     elsewhere = members("pve05", IDS, quorate=True, online=("pve05",)).replace("pve-lab", "other")

@@ -57,12 +57,12 @@ def test_a_stuck_node_with_nothing_on_it_may_be_separated() -> None:
 @pytest.mark.parametrize(
     ("more", "why"),
     [
-        ({("pve05", IDENTITY): verbatim("timed out")}, "pve05 does not answer: timed out"),
-        (STANDALONE, "pve05 is in no cluster: there is nothing to separate"),
-        ({("pve05", IDENTITY): identity("pve07")}, "The host that answers as pve05 is named pve07"),
+        ({("pve05", IDENTITY): verbatim("timed out")}, "pve05 does not respond: timed out"),
+        (STANDALONE, "pve05 is already standalone"),
+        ({("pve05", IDENTITY): identity("pve07")}, "The host configured as pve05 is named pve07"),
         (
             {("pve05", IDENTITY): identity("pve05", None)},
-            "pve05 has no /etc/corosync/corosync.conf any more, but does not stand alone either",
+            "pve05 is partly separated: it has no /etc/corosync/corosync.conf but is not standalone",
         ),
         (
             {("pve05", IDENTITY): identity("pve05", CONF.replace("cluster_name: pve-lab", "cluster_name: old"))},
@@ -75,20 +75,20 @@ def test_a_stuck_node_with_nothing_on_it_may_be_separated() -> None:
         ({("pve01", GUESTS): "/etc/pve/nodes/pve05/lxc/9.conf\n"}, "pve05 has guests: 9"),
         (
             {("pve05", GUESTS): CommandResult(PVE05, 1, "", "find: '/etc/pve/nodes': No such file or directory")},
-            "/etc/pve is not mounted on pve05, so nobody knows whether it has guests",
+            "/etc/pve is not mounted on pve05, so its guests cannot be listed",
         ),
-        ({("pve05", GUESTS): verbatim("timed out")}, "pve05 does not say which guests it has: timed out"),
+        ({("pve05", GUESTS): verbatim("timed out")}, "Cannot read the guest list on pve05: timed out"),
         (
             {("pve05", MOUNTS): "ext4 /\nnfs4 /mnt/pve/nas\ncifs /mnt/pve/win\nfuse.glusterfs /g\nceph /c\n"},
             "pve05 has shared storage mounted: /mnt/pve/nas (nfs4), /mnt/pve/win (cifs), /g (fuse.glusterfs), /c (ceph)",
         ),
-        ({("pve05", MOUNTS): verbatim("timed out")}, "pve05 does not say what is mounted there: timed out"),
+        ({("pve05", MOUNTS): verbatim("timed out")}, "Cannot read the mounts on pve05: timed out"),
         (
             {("pve02", HA): json.dumps({"service_status": {"vm:1": {"node": "pve05", "state": "stopped"}}})},
-            "HA has services on pve05: vm:1",
+            "pve05 has HA resources: vm:1",
         ),
-        ({("pve05", HA): verbatim("timed out")}, "pve05 does not say which HA services are there: timed out"),
-        ({("pve05", QUORUM): verbatim("timed out")}, "pve05 does not say whether its corosync is in a ring: timed out"),
+        ({("pve05", HA): verbatim("timed out")}, "Cannot read the HA resources on pve05: timed out"),
+        ({("pve05", QUORUM): verbatim("timed out")}, "Cannot read the corosync state on pve05: timed out"),
     ],
 )
 def test_what_forbids_it(more: Answers, why: str) -> None:
@@ -102,7 +102,7 @@ def test_everything_that_forbids_it_is_said_at_once() -> None:
 
 def test_a_node_that_there_is_not_is_named() -> None:
     assert refused(gather_facts(), "pve09") == [
-        "This cluster has no node “pve09”: it has pve01, pve02, pve03, pve04, pve05"
+        "This cluster has no node “pve09”. Nodes: pve01, pve02, pve03, pve04, pve05"
     ]
     with pytest.raises(UserError):
         parse("reset ../etc", load_actions())
@@ -111,7 +111,7 @@ def test_a_node_that_there_is_not_is_named() -> None:
 def test_a_healthy_member_is_to_be_removed_instead() -> None:
     healthy = {**stuck_answers("pve04"), ("pve04", QUORUM): answers("one-node-down", QUORUM)[3]}
     facts = gather_facts(healthy)
-    assert refused(facts, "pve04") == ["pve04 is a healthy member of a quorate ring"]
+    assert refused(facts, "pve04") == ["pve04 is a healthy member of a quorate cluster"]
     fix = next(found.fix for found in check(Args(NodeName("pve04")), facts) if found.blocks)
     assert fix is not None
     assert "`remove pve04`" in fix.render("fr")
@@ -125,7 +125,7 @@ def test_a_cluster_that_has_no_other_node_ends_with_it() -> None:
     facts = gather_facts({**others, ("pve05", IDENTITY): identity("pve05", conf), ("pve05", QUORUM): quorate})
     assert refused(facts) == []
     told = [found.text.render("en") for found in check(Args(PVE05), facts)]
-    assert "pve05 is all there is of the cluster new, which ends with this" in told
+    assert "pve05 is the last node: cluster new will cease to exist" in told
 
 
 def test_what_the_rest_would_lose_is_said() -> None:
@@ -135,13 +135,13 @@ def test_what_the_rest_would_lose_is_said() -> None:
         ("pve03", QUORUM): answers("dual-link-both-links-down", QUORUM)[2],
     }
     facts: Facts = FactCollector(RecordedNodes("dual-link-both-links-down", three)).gather(Facts)
-    assert "Without pve03 the rest loses the quorum: 1 vote would be left of 2 needed" in refused(facts, "pve03")
+    assert "Without pve03 the cluster loses quorum: 1 vote left, 2 needed" in refused(facts, "pve03")
 
 
 def test_a_ring_without_quorum_keeps_its_votes() -> None:
     nodes = RecordedNodes("no-quorum", {**stuck_answers("pve02"), ("pve02", QUORUM): answers("no-quorum", QUORUM)[1]})
     facts: Facts = FactCollector(nodes).gather(Facts)
-    assert "pve02 is in a ring with 1 more, without quorum: its vote counts for getting it back" in refused(
+    assert "pve02 is in an inquorate partition with 1 other node: its vote helps restore quorum" in refused(
         facts, "pve02"
     )
 
@@ -155,7 +155,7 @@ def test_every_finding_is_said_in_both_languages(more: Answers) -> None:
 def test_where_nobody_else_answers_that_is_said_and_not_forbidden() -> None:
     others = {(f"pve0{n}", "*"): verbatim("off") for n in range(1, 5)}
     told = [found.text.render("en") for found in check(Args(PVE05), gather_facts(others))]
-    assert told[0].startswith("No other node says how the rest of the cluster is")
+    assert told[0].startswith("No other node reported its state: ")
 
 
 # Plan
@@ -278,15 +278,15 @@ def test_a_node_that_stands_alone_is_told_with_what_is_left_to_do() -> None:
     report = plan.report(Args(PVE05), gather_facts(), gather_facts(STANDALONE))
     assert (report.level, report.headline.render("en")) == (
         Severity.GOOD,
-        "pve05 stands alone, and 6 keys may log in there",
+        "pve05 is standalone, with 6 authorized SSH keys",
     )
     assert [each.render("en") for each in report.next] == [
-        "Power pve05 off: a node that is up is not taken out of the list",
+        "Power off pve05: a running node cannot be removed",
         "/pve-cluster remove pve05",
         "/pve-cluster status",
     ]
     assert not report.code
-    assert report.findings[0].text.render("en") == "The others still list pve05 and expect its vote"
+    assert report.findings[0].text.render("en") == "The cluster still lists pve05 and expects its vote"
 
 
 def test_fewer_keys_than_before_are_no_good_news() -> None:
@@ -308,4 +308,4 @@ def test_a_removal_is_said_to_need_quorum_where_there_is_none() -> None:
     view = answers("one-node-down", QUORUM)[0]
     without = replace(view, exit=2, stdout=view.stdout.replace("Quorate:          Yes", "Quorate:          No"))
     report = plan.report(Args(PVE05), gather_facts(), gather_facts({**lost, **STANDALONE, ("pve01", QUORUM): without}))
-    assert report.findings[-1].text.render("en") == "That needs quorum, which they do not have: /pve-cluster expected"
+    assert report.findings[-1].text.render("en") == "Restore quorum before removing the node: /pve-cluster expected"

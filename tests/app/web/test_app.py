@@ -154,5 +154,5 @@ def test_nothing_of_any_body_is_logged(tmp_path: Path) -> None:
                 request(demo, "/slack/events", body, headers)
     said = (tmp_path / "said").read_text()
     assert "listener failed" in said
-    assert "signed, but not understood" in said
+    assert "malformed request with a valid signature" in said
     assert MARK not in said

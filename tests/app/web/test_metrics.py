@@ -34,6 +34,13 @@ def test_an_approval_counts_with_how_long_it_took_and_a_run_with_its_outcome(eng
     assert value(metrics, "approval_seconds_count") == 1
 
 
+def test_a_failed_reload_shows_under_both_names() -> None:
+    metrics = Metrics()
+    assert value(metrics, "config_reload_success") == value(metrics, "config_taken") == 1
+    metrics.record_config_load(succeeded=False)
+    assert value(metrics, "config_reload_success") == value(metrics, "config_taken") == 0
+
+
 async def test_what_could_not_be_recorded_counts_as_such_whatever_went_wrong() -> None:
     metrics, asked = Metrics(), InboundCommand("k", "status", Account("T1", "U1"), "slack", 1)
     with ThreadPoolExecutor(1) as threads, pytest.raises(KeyError):

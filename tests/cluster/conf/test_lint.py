@@ -236,8 +236,8 @@ def test_an_interface_or_a_device_of_one_node_is_no_plural() -> None:
         flaw.what.render("en")
         for flaw in lint(quorum("  two_node: 1\n" + device(votes=3, algorithm="ffsplit"), nodes=1))
     ]
-    assert any("makes the cluster depend" in text and "with 1 node," in text for text in told)
-    assert any("the QDevice has 1 vote here" in text for text in told)
+    assert any("adds more risk" in text and "with 1 node," in text for text in told)
+    assert any("the QDevice must have 1 vote" in text for text in told)
 
 
 def test_a_misspelt_key_is_answered_with_the_right_one() -> None:

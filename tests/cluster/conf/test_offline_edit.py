@@ -67,7 +67,7 @@ def test_what_would_break_the_cluster_may_not_be_written() -> None:
     "setting",
     [
         "token",
-        "token=1",
+        "votes=1",
         "totem.token=",
         "totem.token=1\n}",
         "totem.token=1 {",
@@ -129,3 +129,7 @@ def test_lint_of_a_broken_file_names_the_line_and_exits_with_one(tmp_path: Path)
 
 def test_the_clusters_own_file_is_never_written() -> None:
     assert cli("set", "/etc/pve/corosync.conf", "totem.token=4000").returncode == 1
+
+
+def test_an_unambiguous_key_needs_no_section() -> None:
+    assert apply_settings(CONF, ["token=5000"]) == apply_settings(CONF, ["totem.token=5000"])

@@ -35,7 +35,7 @@ def test_a_file_that_no_form_takes_is_refused_with_what_takes_it() -> None:
 
 def test_a_file_that_a_command_could_not_carry_is_refused_with_what_can() -> None:
     noise = "".join(chr(0x4E00 + number * 37 % 20_000) for number in range(1000))
-    with pytest.raises(UserError, match="more than a command can carry"):
+    with pytest.raises(UserError, match="too large for one command"):
         PackedConf.pack(noise)
 
 

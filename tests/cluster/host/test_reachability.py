@@ -87,7 +87,7 @@ def test_a_name_that_means_nothing_there_takes_nothing_from_what_is_said_of_othe
     paths = Paths.parse(said(NAMELESS + PINGED + OPEN))
     assert paths.nameless == {"pve09.lan"}
     assert paths.reaches("10.0.1.12") is True
-    assert paths.reaches("pve09.lan") is None, "nobody was asked"
+    assert paths.reaches("pve09.lan") is None, "No request was created"
 
 
 @pytest.mark.parametrize(
@@ -108,7 +108,7 @@ def test_whyever_a_name_means_nothing_it_is_that_one_alone(why: str) -> None:
 def test_a_name_for_which_no_server_answers_says_nothing_of_its_ports_either() -> None:
     paths = Paths.parse(said("ping pve09.lan 56 124|\ntcp pve09.lan 22 124|\n" + SILENT))
     assert paths.nameless == {"pve09.lan"}
-    assert paths.reaches("pve09.lan") is None, "nobody was asked"
+    assert paths.reaches("pve09.lan") is None, "No request was created"
     assert paths.reaches("10.9.0.1") is False
 
 

@@ -118,13 +118,13 @@ def test_of_a_few_nodes_each_connection_is_told() -> None:
         (
             replace(UP, latency_us=12_000),
             replace(UP, latency_us=6_000),
-            "Link 0 between pve03 and pve04 takes 12 ms on average: 5 is the limit for a steady cluster",
+            "Link 0 between pve03 and pve04 has 12 ms average latency: a stable cluster needs 5 ms or less",
         ),
     ],
 )
 def test_what_many_connections_have_in_common_is_told_of_the_worst(worst: LinkStat, rest: LinkStat, said: str) -> None:
     (one,) = found(lambda link, a, b: UP if link else worst if (a, b) == FIFTY[2:4] else rest)
-    assert one.text.render("en") == f"{said}. 1224 more connections of this link are like that, none worse"
+    assert one.text.render("en") == f"{said}. 1224 more connections on this link are affected, none worse"
 
 
 def test_what_has_a_finding_of_its_own_is_listed_before_what_is_down_together() -> None:

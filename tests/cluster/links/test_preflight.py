@@ -15,7 +15,7 @@ from bot.core.action import Finding, PerNode, Severity
 from bot.core.i18n import verbatim
 from tests.cluster.networks import LOST, PVE01, PVE02, NetworkScenario, addresses, per_node
 
-UDP = "Whether UDP 5405, 5406 passes cannot be seen before corosync runs at both ends"
+UDP = "UDP 5405, 5406 cannot be tested until corosync runs at both ends"
 ONE_WAY = {("pve01", Ping("10.0.2.12", size)): LOST for size in (56, 1472)}
 
 
@@ -45,7 +45,7 @@ def test_two_good_networks_leave_only_that_udp_cannot_be_seen() -> None:
 @pytest.mark.parametrize(
     ("links", "why"),
     [
-        ({0: "10.0.9.11"}, "Link 0 would be 10.0.9.11, which is no address of pve01"),
+        ({0: "10.0.9.11"}, "Link 0 would be 10.0.9.11, which is not configured on pve01"),
         ({3: "127.0.1.1"}, "Link 3 would be 127.0.1.1, which no other host can reach"),
         ({0: "::1"}, "Link 0 would be ::1, which no other host can reach"),
         ({0: "fe80::1"}, "Link 0 would be fe80::1, which no other host can reach"),
@@ -75,13 +75,13 @@ def test_the_addresses_that_there_are_are_named() -> None:
         ),
         (
             NetworkScenario(echoes={("pve01", Ping("10.0.1.12")): PingResult(3, 3, 5.0)}),
-            "warning: On link 0, pve02 is 5 ms away from pve01: 5 is the limit for a steady cluster",
+            "warning: On link 0, latency from pve01 to pve02 is 5 ms: a stable cluster needs 5 ms or less",
         ),
         (
             NetworkScenario(echoes={("pve02", Ping("10.0.1.11")): PingResult(3, 3, 10.1)}),
-            "bad: On link 0, pve01 is 10.1 ms away from pve02: above 10 a cluster of more than three hardly works",
+            "bad: On link 0, latency from pve02 to pve01 is 10.1 ms: above 10 ms, clusters of more than three nodes are unreliable",
         ),
-        (NetworkScenario(echoes=ONE_WAY), "warning: On link 1, pve01 gets no answer from pve02 (10.0.2.12)"),
+        (NetworkScenario(echoes=ONE_WAY), "warning: On link 1, pve01 cannot reach pve02 (10.0.2.12)"),
         (
             NetworkScenario(echoes={("pve01", Ping("10.0.1.12", 1472)): LOST}),
             "warning: On link 0, small packets from pve01 reach pve02, but none with 1472 bytes, which the interfaces allow",
@@ -92,7 +92,7 @@ def test_the_addresses_that_there_are_are_named() -> None:
         ),
         (
             NetworkScenario(doors={("pve01", Port("10.0.0.12", 22)): PortState.SILENT}),
-            "warning: From pve01, TCP 22 of pve02 (10.0.0.12) is silent, as behind a firewall",
+            "warning: From pve01, TCP 22 of pve02 (10.0.0.12) is filtered, probably by a firewall",
         ),
         (NetworkScenario(theirs={0: "10.0.1.12"}), "warning: pve02 has no address in the network of link 1"),
     ],
@@ -118,26 +118,26 @@ def test_two_links_in_one_network_and_an_interface_that_is_down_are_said() -> No
     assert found[:3] == [
         "warning: Link 0 would be on ens19, which is down on pve01",
         "warning: Link 1 would be on ens19, which is down on pve01",
-        "warning: Links 0 and 1 are in one network: what fails takes both",
+        "warning: Links 0 and 1 share a subnet and can fail together",
     ]
 
 
 def test_one_link_alone_is_noted() -> None:
     found = check_planned_links(PlannedLinks(PVE01, {0: "10.0.1.11"}), per_node({PVE01: addresses(11)}), per_node({}))
     assert [one.level for one in found] == [Severity.NOTE, Severity.NOTE]
-    assert found[0].text.render("en").startswith("There is one link only")
+    assert found[0].text.render("en").startswith("Only one link is configured")
 
 
 def test_a_node_without_ping_or_without_an_answer_leaves_the_way_unknown() -> None:
     seen = NetworkScenario()
     paths = PerNode({PVE01: Paths(ports=seen.paths.by_node[PVE01].ports)}, {PVE02: verbatim("timed out")})
     assert said(check_planned_links(seen.wanted, seen.addresses, paths))[:-1] == [
-        "unknown: pve01 has no ping: latency and MTU of its links are unknown",
-        "unknown: pve02 does not say whom it reaches: timed out",
+        "unknown: ping is not installed on pve01: link latency and MTU are unknown",
+        "unknown: Cannot test connectivity from pve02: timed out",
     ]
 
 
-# The dedicated network first
+# Put the dedicated network first
 
 
 def test_the_dedicated_network_belongs_first() -> None:
@@ -146,7 +146,7 @@ def test_the_dedicated_network_belongs_first() -> None:
     (found,) = suggest_link_order(seen.wanted, seen.addresses)
     assert found.level is Severity.NOTE
     assert found.fix is not None
-    assert found.fix.render("en").startswith("The dedicated network first: --link0 10.0.2.11 --link1 10.0.0.11;")
+    assert found.fix.render("en").startswith("Put the dedicated network first: --link0 10.0.2.11 --link1 10.0.0.11;")
 
 
 @pytest.mark.parametrize(

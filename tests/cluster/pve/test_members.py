@@ -53,7 +53,7 @@ def test_an_address_that_is_none_is_unreadable(ip: str) -> None:
     """It becomes a word of `pvecm add`, and is tried by ping."""
     nodelist = {"pve01": {"id": 1, "online": 1, "ip": ip}}
     text = json.dumps({"nodename": "pve01", "cluster": {"name": "c", "version": 1, "quorate": 1}, "nodelist": nodelist})
-    with pytest.raises(ParseError, match="is no address"):
+    with pytest.raises(ParseError, match="is not an address"):
         Members.parse(CommandResult(PVE01, 0, text))
 
 

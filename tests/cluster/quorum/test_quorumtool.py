@@ -72,7 +72,7 @@ def test_garbage_is_refused_and_named(text: str, named: str) -> None:
 
 def test_an_answer_that_was_cut_off_is_no_answer() -> None:
     whole = answers("healthy-3", COMMAND)[0]
-    with pytest.raises(ParseError, match="cut off"):
+    with pytest.raises(ParseError, match="truncated"):
         Quorum.parse(CommandResult(PVE01, 0, whole.stdout, truncated=True))
 
 

@@ -97,12 +97,12 @@ def test_what_the_bot_does_by_itself_is_named_and_shown_only_where_there_is_noth
     own = {ActivityKey(at("2026-12-18T09:00"), "bot", "certs"): 40}
     english, _ = told({**own, ActivityKey(at("2026-12-18T09:00"), "T1/U1", "certs"): 1})
     assert english[0].startswith("1 event, 1 person")
-    assert "Without what the bot did by itself (40)" in english[-1]
+    assert "The bot's own events (40) are excluded" in english[-1]
     assert told(own)[0][0] == "40 events, 18 Dec 2026"
 
 
 def test_nothing_is_said_to_be_nothing() -> None:
-    assert told({}) == (["Nothing like that happened"], ["Rien de tel ne s'est passé"])
+    assert told({}) == (["No matching events"], ["Aucun événement correspondant"])
 
 
 @pytest.mark.parametrize(

@@ -59,7 +59,7 @@ def test_what_is_left_and_cannot_be_seen_is_said_to_be_unseen(world: RunnerHarne
     world.approved(number=NUMBER + 1)
     assert world.runner(number=NUMBER + 1, then=None).run("a1")
     assert world.request().state is State.ABORTED
-    assert told(world)[0].startswith("What is left could not be seen: No node gave an answer.")
+    assert told(world)[0].startswith("Cannot check the resulting state: No node responded.")
     assert world.told[0].level is Severity.UNKNOWN
 
 

@@ -52,7 +52,7 @@ def test_a_guard_that_refuses_on_the_node_aborts_and_starts_nothing_more(world: 
     world.approved(number=NUMBER + 1)
     assert world.runner(number=NUMBER + 1).run("a1")
     assert (world.request().state, world.progress()) == (State.ABORTED, [Progress.REFUSED, Progress.TODO])
-    assert "its clock" in world.why()
+    assert "clock is wrong" in world.why()
     assert world.nodes.runs() == {}
 
 
@@ -70,7 +70,7 @@ def test_who_asked_must_still_be_who_they_were(world: RunnerHarness, changed: di
     world.people = FakeDirectory(**changed)
     assert world.runner().run("a1")
     assert world.request().state is State.SUPERSEDED
-    assert "who asked for it" in world.why()
+    assert "requester, alice," in world.why()
     assert world.nodes.runs() == {}
 
 
@@ -89,7 +89,7 @@ def test_who_asked_must_still_be_one_who_may_ask(world: RunnerHarness, *, by_gla
     world.glass_group = "net"
     world.approved(by_glass=by_glass)
     world.people.groups = frozenset({"net"})
-    require_given_up(world, "who asked for it, may no longer do so")
+    require_given_up(world, "The requester, alice, is no longer authorized")
 
 
 def test_nothing_is_run_while_nobody_says_who_the_approvers_are_now(world: RunnerHarness) -> None:
@@ -135,7 +135,7 @@ def test_who_broke_the_glass_must_still_be_one_who_may(world: RunnerHarness, gro
     """Break-glass is now disabled or belongs to another group."""
     world.approved(by_glass=True)
     world.glass_group = group
-    require_given_up(world, "may no longer")
+    require_given_up(world, "no longer authorized")
 
 
 @pytest.mark.parametrize("by_glass", [True, False])
@@ -147,7 +147,7 @@ def test_who_may_not_see_the_cluster_any_more_takes_their_approval_with_them(
     world.glass_group = "net"
     world.approved(by_glass=by_glass)
     world.people.groups = frozenset({"net"})
-    require_given_up(world, "may no longer")
+    require_given_up(world, "no longer authorized")
 
 
 def test_too_late_is_never(world: RunnerHarness) -> None:
@@ -160,7 +160,7 @@ def test_what_nobody_could_see_to_have_worked_is_not_said_to_have_failed(world: 
     world.approved()
     assert world.runner(then=None).run("a1")
     assert (world.request().state, world.progress()) == (State.FAILED, [Progress.DONE, Progress.DONE])
-    assert world.why().startswith("Counted as failed, for nobody could see that it worked. All steps ended well")
+    assert world.why().startswith("Marked as failed because the result could not be verified. All steps succeeded")
 
 
 @pytest.mark.parametrize(("then", "state"), [(NUMBER, State.PENDING), (NUMBER + 1, State.SUPERSEDED)])
@@ -196,7 +196,7 @@ def test_an_approved_request_of_a_cluster_that_is_configured_no_more_is_supersed
     world.approved()
     assert world.runner_without_cluster().run("a1")
     assert world.request().state is State.SUPERSEDED
-    assert "configured" in world.why()
+    assert "config has changed" in world.why()
 
 
 @pytest.mark.parametrize(("step", "state"), [(0, State.INDETERMINATE), (None, State.ABORTED)])
@@ -247,10 +247,10 @@ def test_a_run_that_was_left_is_followed_to_its_end_and_its_step_not_started_aga
 @pytest.mark.parametrize(
     ("within_us", "since", "now", "why"),
     [
-        (HOUR_US, {}, {"people": FakeDirectory(MembershipStatus.GUEST)}, "bob, who approved it, may no longer do so"),
+        (HOUR_US, {}, {"people": FakeDirectory(MembershipStatus.GUEST)}, "Approver bob is no longer authorized"),
         (HOUR_US, {}, {"rule": replace(ONE_OTHER, reason=True)}, "The policy"),
-        (HOUR_US, {"number": NUMBER + 1}, {}, "facts it was approved on have changed"),
-        (0, {}, {}, "It could not be run in time"),
+        (HOUR_US, {"number": NUMBER + 1}, {}, "Preconditions have changed"),
+        (0, {}, {}, "The request could not be run in time"),
     ],
 )
 def test_a_run_that_was_left_before_its_first_step_may_begin_only_as_one_that_nobody_took(
@@ -266,7 +266,7 @@ def test_a_run_that_was_left_before_its_first_step_may_begin_only_as_one_that_no
 @pytest.mark.parametrize(("people", "number"), [(FakeDirectory(None), NUMBER), (FakeDirectory(), None)])
 @pytest.mark.parametrize(
     ("within_us", "stop_by", "why"),
-    [(0, "", "It could not be run in time"), (HOUR_US, "carol", "Stopped by carol before step 1")],
+    [(0, "", "The request could not be run in time"), (HOUR_US, "carol", "Stopped by carol before step 1")],
 )
 def test_a_run_that_was_left_before_its_first_step_ends_when_late_or_stopped_though_nobody_answers(
     world: RunnerHarness, people: FakeDirectory, number: int | None, within_us: int, stop_by: str, why: str
@@ -286,7 +286,7 @@ def test_a_step_that_was_never_started_is_said_to_be_just_that(world: RunnerHarn
         world.runner(meanwhile=die).run("a1")
     assert world.runner().run("a1")
     assert (world.request().state, world.progress()) == (State.ABORTED, [Progress.NEVER, Progress.TODO])
-    assert "never ran" in world.why()
+    assert "can no longer run" in world.why()
     assert world.nodes.sent() == []
 
 

@@ -30,7 +30,7 @@ def test_a_state_that_was_written_into_the_database_runs_nothing(
         for statement in statements:
             connection.exec_driver_sql(statement)
     assert world.runner().run("a1")
-    assert (world.nodes.sent(), "somebody wrote to the database" in world.why()) == ([], True)
+    assert (world.nodes.sent(), "modified outside the bot" in world.why()) == ([], True)
 
 
 def test_a_plan_that_is_changed_while_it_runs_is_not_gone_on_with(world: RunnerHarness) -> None:

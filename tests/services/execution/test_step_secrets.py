@@ -51,5 +51,5 @@ def test_a_secret_that_its_step_prints_is_shown_to_nobody() -> None:
 
 def test_where_the_secret_is_gone_nothing_of_what_its_step_prints_is_kept() -> None:
     run = follower(FakeNode({0: ECHOED}), missing).follow(with_secret(), 0, lambda _said: None)
-    assert run.said.startswith("What it printed is not shown")
+    assert run.said.startswith("The output is hidden")
     assert run.said.endswith("file:pw holds no secret")

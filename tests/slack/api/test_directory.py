@@ -101,8 +101,8 @@ def test_a_full_member_is_let_in(door: Door, about: dict[str, Any]) -> None:
 
 
 GUEST = "is a guest in this workspace: only full members may use this bot"
-A_BOT = "is a bot: only people may use this bot"
-OUTSIDE = "belongs to another organisation: only our own members may use this bot"
+A_BOT = "is a bot account. Only people can run commands."
+OUTSIDE = "belongs to another organization. External users cannot use this bot."
 
 
 @pytest.mark.parametrize(
@@ -113,10 +113,10 @@ OUTSIDE = "belongs to another organisation: only our own members may use this bo
         (
             {"more": {"is_invited_user": True}},
             MembershipStatus.INVITED,
-            "ann has not joined this workspace yet: accept the invitation first",
+            "ann has not joined this workspace yet. Accept the invitation first.",
         ),
-        ({"deleted": True}, MembershipStatus.DEACTIVATED, "The account of ann is deactivated"),
-        ({"deleted": True, "is_bot": True}, MembershipStatus.DEACTIVATED, "The account of ann is deactivated"),
+        ({"deleted": True}, MembershipStatus.DEACTIVATED, "ann's account is deactivated"),
+        ({"deleted": True, "is_bot": True}, MembershipStatus.DEACTIVATED, "ann's account is deactivated"),
         ({"is_bot": True}, MembershipStatus.BOT, f"ann {A_BOT}"),
         ({"more": {"is_app_user": True}}, MembershipStatus.BOT, f"ann {A_BOT}"),
         ({"more": {"is_workflow_bot": True}}, MembershipStatus.BOT, f"ann {A_BOT}"),
@@ -179,7 +179,7 @@ def test_a_person_mapped_by_one_team_is_mapped_by_all(door: Door) -> None:
 
 
 OPS = Rule(groups=frozenset({"ops"}))
-FOR_OPS = "“help” is for members of: ops. Ask one of them, or the owner of the bot's configuration"
+FOR_OPS = "“help” is for members of: ops. Ask one of them or the bot's administrator."
 
 
 @pytest.mark.parametrize(
@@ -253,7 +253,7 @@ def test_somebody_deactivated_is_out_within_a_minute(door: Door) -> None:
     assert door.refusal(ANN) == ""
     door.knows(deleted=True)
     door.at_us += CACHE_TTL_US
-    assert door.refusal(ANN) == "The account of ann is deactivated"
+    assert door.refusal(ANN) == "ann's account is deactivated"
 
 
 SILENT = "Slack does not say who you are (users.info: {}), so nothing was done. Try again in a minute"
@@ -272,7 +272,7 @@ def test_a_slack_that_does_not_answer_refuses_and_is_asked_again(door: Door, fau
 def test_somebody_whom_slack_does_not_know_any_more_counts_as_deactivated(door: Door) -> None:
     """As one who voted once: were Slack taken for silent, nobody could ever settle that request."""
     assert door.directory.who_now(Account(TEAM, "U0NOBODY")).standing is MembershipStatus.DEACTIVATED
-    assert door.refusal(Account(TEAM, "U0NOBODY")) == "The account of U0NOBODY is deactivated"
+    assert door.refusal(Account(TEAM, "U0NOBODY")) == "U0NOBODY's account is deactivated"
 
 
 def test_the_person_s_own_language_is_used_and_else_the_configured_one(door: Door) -> None:
@@ -282,7 +282,7 @@ def test_the_person_s_own_language_is_used_and_else_the_configured_one(door: Doo
     assert door.directory.who(BOB).language == "fr"
     assert door.directory.language_of(ALICE.user) == "en"
     assert door.directory.language_of("U0NOBODY") == "fr"
-    assert door.refusal(ANN).startswith("ann est un invité de cet espace de travail")
+    assert door.refusal(ANN).startswith("ann a un compte invité dans cet espace de travail")
 
 
 @pytest.mark.parametrize("home", [TEAM, "T0OTHER", ENTERPRISE])

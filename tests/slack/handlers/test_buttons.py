@@ -16,7 +16,7 @@ from tests.slack.harness import OPS, SlackHarness
 
 pytestmark = pytest.mark.integration
 
-VOTE = "Your vote is counted"
+VOTE = "Your decision is recorded"
 
 
 async def test_a_second_person_approves_with_one_press(office: SlackHarness, transport: str) -> None:
@@ -70,7 +70,7 @@ async def test_a_form_is_in_the_language_of_who_opens_it(office: SlackHarness) -
 async def test_denying_is_one_press_and_its_reason_comes_after(office: SlackHarness, transport: str) -> None:
     async with office.open(transport):
         await office.asks()
-        assert "Denied: it will not run" in await office.told("U0CAROL", "deny")
+        assert "Denied. The request will not run." in await office.told("U0CAROL", "deny")
         assert office.request().state is State.DENIED
         await office.submits("U0CAROL", {"reason": "The gear is hot"})
     assert office.request().why is not None
@@ -81,20 +81,20 @@ async def test_denying_is_one_press_and_its_reason_comes_after(office: SlackHarn
 async def test_who_may_not_deny_is_not_asked_why(office: SlackHarness) -> None:
     async with office.open():
         await office.asks()
-        assert "This takes" in await office.told("U0ALICE", "deny")
+        assert "not an approver" in await office.told("U0ALICE", "deny")
         await office.told("U0CAROL", "deny")
         await office.submits("U0CAROL", {"reason": "hot"})
-        assert "Only who denied it can say why" in await office.hears("U0ALICE", "form/explain")
+        assert "Only the person who denied" in await office.hears("U0ALICE", "form/explain")
     assert office.views("U0ALICE") == []
 
 
 async def test_only_who_asked_takes_it_back(office: SlackHarness, transport: str) -> None:
     async with office.open(transport):
         await office.asks()
-        assert "Only who asked for it can cancel it" in await office.told("U0CAROL", "cancel")
+        assert "Only the requester can cancel" in await office.told("U0CAROL", "cancel")
         assert "Cancelled" in await office.told("U0ALICE", "cancel")
     assert office.request().state is State.CANCELLED
-    assert office.buttons() == []
+    assert office.buttons() == ["form/plan"]
 
 
 @pytest.mark.parametrize("user", ["U0ALICE", "U0CAROL"])
@@ -102,7 +102,7 @@ async def test_an_approved_request_is_stopped_before_it_runs(office: SlackHarnes
     async with office.open(transport):
         await office.asks()
         await office.told("U0CAROL", "approve")
-        assert "Stopped: nothing of it was started" in await office.told(user, "stop")
+        assert "No step was started" in await office.told(user, "stop")
     assert office.request().state is State.DENIED
 
 
@@ -150,7 +150,7 @@ async def test_what_nobody_there_could_approve_is_filed_for_who_may_break_the_gl
 async def test_who_is_not_of_the_group_breaks_no_glass_and_fills_in_no_form(glass_office: SlackHarness) -> None:
     async with glass_office.open():
         await glass_office.asks(user="U0CAROL")
-        assert "Break-glass is for requesters" in await glass_office.hears("U0CAROL", "form/break_glass")
+        assert "only on their own requests" in await glass_office.hears("U0CAROL", "form/break_glass")
     assert glass_office.views("U0CAROL") == []
     assert glass_office.request().state is State.PENDING
     assert "members of glass" in glass_office.events(EventType.VOTE_REFUSED)[-1]["detail"]["why"]
@@ -166,7 +166,7 @@ async def test_what_ran_out_of_time_is_asked_for_again_with_one_press_and_planne
         await office.settle()
         office.nodes.number = 8
         answer = await office.told("U0CAROL", "again")
-        assert "Request req2 waits for approval" in answer
+        assert "Request req2 is awaiting approval" in answer
     new = office.request("req2")
     assert (new.state, str(new.requester)) == (State.PENDING, "T0LOCAL/U0CAROL")
     assert new.plan.rests_on == {"number": 8}
@@ -181,8 +181,8 @@ async def test_an_unknown_outcome_is_settled_by_people(
         await office.asks()
         office.lose()
         await office.settle()
-        assert office.buttons() == ["did", "did_not"]
-        assert "This takes" in await office.told("U0ALICE", deed)
+        assert office.buttons() == ["did", "did_not", "form/plan"]
+        assert "not an approver" in await office.told("U0ALICE", deed)
         assert VOTE in await office.told("U0CAROL", deed)
     assert (office.request().state, office.request().did) == (State.RECONCILED, did)
 
@@ -200,7 +200,7 @@ async def test_a_blank_answer_is_said_in_the_form_which_stays(office: SlackHarne
         await office.asks("gear typed")
         await office.clicks("U0CAROL", "form/approve")
         blank = await office.submits("U0CAROL", {"typed": "pve-prod", "statement": " \n"})
-        assert blank["errors"] == {"statement": "An answer is needed here"}
+        assert blank["errors"] == {"statement": "This field is required"}
         assert len(office.views("U0CAROL")) == 1
     assert office.events(EventType.VOTE_REFUSED) == []
 
@@ -230,6 +230,6 @@ async def test_a_vote_under_another_policy_tells_all_that_it_must_be_asked_for_a
     stricter.later_us = office.later_us
     async with stricter.open():
         assert "policy" in await stricter.told("U0CAROL", "approve")
-        assert "overtaken by other facts" in stricter.card()["text"]
+        assert "superseded" in stricter.card()["text"]
         assert "again" in stricter.buttons()
     assert (stricter.request().state, stricter.request().votes) == (State.SUPERSEDED, ())

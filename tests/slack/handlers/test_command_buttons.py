@@ -27,7 +27,7 @@ def buttons(report: Report, language: Language = "en") -> list[dict[str, Any]]:
     return [one for block in blocks if block["type"] == "actions" for one in block["elements"]]
 
 
-@pytest.mark.parametrize(("language", "label"), [("en", "Ask: "), ("fr", "Demander\u00a0: ")])
+@pytest.mark.parametrize(("language", "label"), [("en", "Run: "), ("fr", "Lancer\u00a0: ")])
 def test_a_finding_with_a_command_has_a_button_that_names_it_and_the_cluster(language: Language, label: str) -> None:
     (one,) = buttons(Report(Severity.BAD, verbatim("bad"), findings=(FOUND,)), language)
     assert one["text"]["text"] == f"{label}certs renew --node pve02"

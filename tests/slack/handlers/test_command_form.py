@@ -187,9 +187,9 @@ async def submitted(office: SlackHarness, user: str, **values: str) -> JsonObjec
 
 async def test_a_form_opens_and_what_is_sent_is_answered(office: SlackHarness, transport: str) -> None:
     async with office.open(transport):
-        assert "demande plus" in await office.types("audit show", "U0BOB")
+        assert "manque des arguments" in await office.types("audit show", "U0BOB")
         refused = await submitted(office, "U0BOB", which="no such!")
-        assert "n'est ni le numéro d'un événement" in str(refused)
+        assert "n'est ni un numéro d'événement" in str(refused)
         await submitted(office, "U0BOB", which="2")
         await office.settle()
         assert "command.received" in office.private_messages("U0BOB")[-1]

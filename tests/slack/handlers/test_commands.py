@@ -87,7 +87,7 @@ async def test_another_command_is_told_which_one_there_is(
 ) -> None:
     async with receiving(local_slack, reception, transport):
         ack = await delivered(local_slack, "slash_commands", SLASH | {"command": "/pve"})
-    assert ack.body == {"text": "I only know /pve-cluster"}
+    assert ack.body == {"text": "This bot only handles /pve-cluster"}
 
 
 async def test_a_listener_that_fails_before_it_acknowledges_is_acknowledged(
@@ -119,7 +119,7 @@ async def test_a_mistake_in_the_bot_while_recording_says_that_nothing_was_done(
 ) -> None:
     async with receiving(local_slack, make_receiver(BrokenInbox(), threads), transport):
         seen = await asyncio.to_thread(Person(local_slack).types, "help")
-    assert "mistake in the bot, so nothing was done" in seen["messages"][0]["text"]
+    assert "internal error, so nothing was done" in seen["messages"][0]["text"]
 
 
 async def test_a_command_is_acknowledged_though_the_web_api_is_down(

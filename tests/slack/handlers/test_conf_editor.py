@@ -69,7 +69,7 @@ class Desk:
         )
         changes = self.slack.workspace.changes
         await asyncio.to_thread(
-            self.slack.run, changes.until(lambda: any("are asked" not in str(v) for v in self._views()), 60)
+            self.slack.run, changes.until(lambda: any("Reading corosync.conf" not in str(v) for v in self._views()), 60)
         )
         return self.slack.on_loop(self._views)[-1]
 
@@ -142,7 +142,7 @@ def submission(conf: str, **more: Any) -> dict[str, Any]:
     ("conf", "why"),
     [
         ("#" * (MAX_CONF_LENGTH + 1), "corosync set KEY=VALUE"),
-        ("".join(chr(0x4E00 + n * 37 % 20_000) for n in range(1000)), "more than a command can carry"),
+        ("".join(chr(0x4E00 + n * 37 % 20_000) for n in range(1000)), "too large for one command"),
         ("totem {\u202e\n}\n", "invisible"),
     ],
 )
@@ -174,7 +174,7 @@ async def test_where_no_node_answers_the_form_says_so(desk: Desk) -> None:
     desk.nodes = HealthyNodes(silent=frozenset({"pve01", "pve02", "pve03"}))
     async with desk.open():
         view = await desk.edits()
-    assert "none of them answers" in str(view)
+    assert "not in a cluster or do not respond" in str(view)
 
 
 async def test_the_button_of_a_finding_opens_the_form_as_typing_does(tmp_path: Path, local_slack: LocalSlack) -> None:
@@ -184,7 +184,7 @@ async def test_the_button_of_a_finding_opens_the_form_as_typing_does(tmp_path: P
     async with running_bot(tmp_path, local_slack):
         found = await call(local_slack, "chat.postMessage", channel="C0OPS", text="a flaw", blocks=blocks)
         await asyncio.to_thread(Person(local_slack).clicks, COMMAND_ACTION_ID, ts=found["ts"], wait_s=0)
-        await until(lambda: "none of them answers" in str(local_slack.sim.state()["views"]))
+        await until(lambda: "not in a cluster or do not respond" in str(local_slack.sim.state()["views"]))
 
 
 async def test_other_commands_open_nothing(desk: Desk) -> None:

@@ -19,7 +19,7 @@ from tests.slack.harness import JsonObject, SlackHarness
 
 pytestmark = pytest.mark.integration
 
-VOTE = "Your vote is counted"
+VOTE = "Your decision is recorded"
 
 
 def press(card: JsonObject, action: str = "approve", user: str = "U0CAROL", **more: Any) -> dict[str, Any]:
@@ -186,7 +186,7 @@ async def test_a_forged_value_is_refused_clearly_recorded_and_changes_nothing(of
         await office.settle()
     assert office.request() == before
     said = office.private_messages("U0CAROL")
-    assert all("There is no request" in one or "is not this plan" in one for one in said)
+    assert all("There is no request" in one or "does not match this request" in one for one in said)
     assert max(map(len, said)) < 500
     assert len(said) == len(office.events(EventType.VOTE_REFUSED)) == len(InteractionType)
 

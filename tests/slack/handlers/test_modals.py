@@ -23,7 +23,7 @@ pytestmark = pytest.mark.integration
 
 MUCH = "z" * 100_000
 FILLED = {"typed": "pve-prod", "statement": "I pulled the plug"}
-TOO_MUCH = f"That is 100000 characters long: {MAX_FREE_TEXT_LENGTH} at most are kept"
+TOO_MUCH = f"The text is 100000 characters long. The limit is {MAX_FREE_TEXT_LENGTH}"
 
 
 @dataclass(frozen=True)
@@ -115,7 +115,7 @@ async def test_a_database_that_is_busy_is_said_in_the_form_in_their_language_and
         await office.view("U0BOB")
         errors.append(StorageError(BUSY.format(database="bot.db", reason="locked")))
         refused = await office.submits("U0BOB", FILLED)
-        assert "rien n'est fait" in refused["errors"]["typed"]
+        assert "rien n'a été fait" in refused["errors"]["typed"]
         assert len(office.views("U0BOB")) == 1
         assert office.request().votes == ()
         errors.clear()
@@ -134,11 +134,11 @@ async def test_a_mistake_in_the_bot_takes_the_place_of_the_form(office: SlackHar
             await office.submits("U0CAROL", FILLED)
     (view,) = office.views("U0CAROL")
     assert view["title"]["text"] == "Nothing was done"
-    assert "mistake in the bot" in json.dumps(view["blocks"])
+    assert "internal error" in json.dumps(view["blocks"])
     assert office.request().votes == ()
 
 
-@pytest.mark.parametrize("kind", ["plan", "deny", "of another version"])
+@pytest.mark.parametrize("kind", ["plan", "deny", "from another version"])
 async def test_a_form_that_is_sent_to_nobody_is_refused_in_its_place(
     office: SlackHarness, transport: str, kind: str
 ) -> None:

@@ -70,7 +70,7 @@ async def test_a_line_too_long_to_be_kept_is_refused_with_its_true_length(
     local_slack: LocalSlack, tmp_path: Path, transport: str
 ) -> None:
     async with running_bot(tmp_path, local_slack, transport):
-        assert "That is 100000 characters long" in await types(local_slack, "x" * 100_000)
+        assert "The command is 100000 characters long" in await types(local_slack, "x" * 100_000)
 
 
 async def test_a_command_whose_acknowledgement_was_lost_is_answered_all_the_same(
@@ -91,7 +91,7 @@ async def test_while_the_database_is_locked_a_person_is_told_that_nothing_was_do
         with closing(sqlite3.connect(tmp_path / "pve-cluster-bot.db", isolation_level=None)) as other:
             other.execute("BEGIN IMMEDIATE")
             told = await types(local_slack)
-        assert "Not recorded, so nothing is done" in told
+        assert "Not recorded, so nothing was done" in told
         assert "busy" in told
         assert "/pve-cluster status" in await types(local_slack)
     assert events(tmp_path, EventType.COMMAND_RECEIVED) == 1
@@ -102,7 +102,7 @@ async def test_a_database_that_cannot_be_written_is_named_to_the_person(
 ) -> None:
     engine = open_engine(f"sqlite:///file:{tmp_path}/bot.db?mode=ro&uri=true")
     async with receiving(local_slack, make_receiver(SqlInbox(engine, now_us), threads), transport):
-        assert "cannot be written" in await types(local_slack)
+        assert "is read-only" in await types(local_slack)
     engine.dispose()
 
 
@@ -115,7 +115,7 @@ async def test_a_full_disk_is_named_to_the_person(
     inbox = SqlInbox(engine, now_us)
     async with receiving(local_slack, make_receiver(inbox, threads), transport):
         told: Sequence[str] = [await types(local_slack, "x" * 2000, wait_s=0) for _ in range(10)]
-    assert "no room left" in told[-1]
+    assert "no space left" in told[-1]
     assert len(inbox.take(20, now_us=now_us())) == told.count("")
 
 

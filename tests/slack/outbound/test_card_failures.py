@@ -143,7 +143,7 @@ async def test_disabled_uploads_are_explained_in_the_thread(office):
         await office.asks("gear long")
         await office.told("U0ALICE", "cancel")
     (reply,) = [one["text"] for one in office.messages() if "file_uploads_disabled" in one["text"] and one["thread_ts"]]
-    assert "Whole plan…" in reply
+    assert "Full plan" in reply
     assert "cancelled" in card_blocks(office)
 
 

@@ -79,7 +79,7 @@ async def test_an_alarm_that_does_not_get_into_its_channel_does_not_go_to_who_br
     assert [one for one in glass_office.messages("D0ALICE") if "BREAK-GLASS" in one["text"]] == []
     assert any("BREAK-GLASS" in one["text"] for one in glass_office.messages())
     told = delivery_error(SqlOutbox(glass_office.engine), ["C0OPS", "C0GENERAL"])
-    assert told == "The last message did not get into C0GENERAL: not_in_channel"
+    assert told == "The last message to C0GENERAL was not delivered: not_in_channel"
 
 
 @pytest.mark.parametrize("name", SAID)
@@ -117,7 +117,7 @@ async def test_a_card_is_withdrawn_when_its_channel_becomes_shared(office: Slack
         assert "Turn the gear" not in card_blocks(office)
         assert "no longer shown here" in office.card()["text"]
         assert office.buttons() == []
-        assert "Your vote is counted" in await office.told("U0CAROL", "approve", office.card("D0CAROL"))
+        assert "Your decision is recorded" in await office.told("U0CAROL", "approve", office.card("D0CAROL"))
         await office.settle()
     assert "Turn the gear" not in card_blocks(office)
     assert "approuvée" in card_blocks(office, "D0BOB")

@@ -15,8 +15,8 @@ async def test_a_card_that_somebody_deleted_is_put_up_again_when_asked_for(offic
         delete(office, office.card())
         await office.told("U0CAROL", "approve", office.card("D0CAROL"))
         assert [one for one in office.messages() if not one.get("ephemeral_to")] == []
-        assert "put up again in its channel" in await office.types("requests req1")
-    assert "approved, in line to run" in card_blocks(office)
+        assert "reposted in its channel" in await office.types("requests req1")
+    assert "approved and queued" in card_blocks(office)
 
 
 async def test_a_card_put_up_again_leaves_no_second_one_that_could_be_pressed(office: SlackHarness) -> None:
@@ -27,7 +27,7 @@ async def test_a_card_put_up_again_leaves_no_second_one_that_could_be_pressed(of
         await office.settle()
     assert office.card()["ts"] != old["ts"]
     (left,) = [one for one in office.messages() if one["ts"] == old["ts"]]
-    assert "was put up again" in left["text"]
+    assert "was reposted" in left["text"]
     assert office.buttons(left) == []
     assert "approve" in office.buttons()
 
@@ -47,8 +47,8 @@ async def test_elsewhere_a_card_comes_to_who_asks_for_it(office: SlackHarness) -
     async with office.open():
         await office.asks()
         before = len(office.messages())
-        assert "comes to you directly" in await office.types("requests req1", "U0ALICE", "C0GENERAL")
+        assert "sent to you in a direct message" in await office.types("requests req1", "U0ALICE", "C0GENERAL")
         assert "Turn the gear" in card_blocks(office, "D0ALICE")
         assert len(office.messages()) == before
-        assert "Your vote is counted" in await office.told("U0CAROL", "approve", office.card("D0CAROL"))
+        assert "Your decision is recorded" in await office.told("U0CAROL", "approve", office.card("D0CAROL"))
     assert "approved" in card_blocks(office, "D0ALICE")

@@ -38,9 +38,9 @@ async def test_a_vote_is_seen_on_every_card(office: SlackHarness) -> None:
         await office.asks()
         await office.told("U0CAROL", "approve", office.card("D0CAROL"))
     for channel in (OPS, "D0BOB", "D0CAROL"):
-        assert {"D0BOB": "approuvée, en file d'attente"}.get(channel, "approved, in line to run") in office.card(
-            channel
-        )["text"]
+        assert {"D0BOB": "approuvée, en file d'attente"}.get(channel, "approved and queued") in office.card(channel)[
+            "text"
+        ]
         assert "stop" in office.buttons(office.card(channel))
 
 
@@ -99,7 +99,7 @@ async def test_another_process_takes_over_the_cards(office: SlackHarness) -> Non
         assert "waiting for approval" in card_blocks(office)
         office.later_us += LEASE_US
         await office.new_card_sync().sync_due()
-    assert "overtaken by other facts" in card_blocks(office)
+    assert "superseded" in card_blocks(office)
 
 
 async def test_what_changes_while_a_card_is_drawn_is_drawn_next(office: SlackHarness) -> None:
@@ -193,4 +193,4 @@ async def test_a_card_that_is_in_line_names_what_it_waits_for(office: SlackHarne
         await office.asks("gear typed", "U0CAROL")
         office.moves(Trigger.APPROVE, "req2", execute_by_us=1 << 52)
         await office.settle()
-    assert "request req1, of unknown outcome: people must settle it first" in card_text(office.card())
+    assert "request req1, in an unknown state. Resolve it first" in card_text(office.card())

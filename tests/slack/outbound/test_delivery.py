@@ -213,7 +213,7 @@ async def test_where_the_bot_or_the_person_is_not_it_writes_to_them_directly(
 async def test_nothing_is_sent_to_an_address_that_is_not_slack_s(post: OutboxHarness, url: str) -> None:
     post.put(post.letter("hello", url))
     await post.delivery().send_due()
-    assert (post.seen, post.left, post.why) == ([], [], ["a response_url that is not Slack's"])
+    assert (post.seen, post.left, post.why) == ([], [], ["response_url is not a Slack URL"])
 
 
 async def test_another_port_of_the_same_machine_is_not_slack(post: OutboxHarness) -> None:
@@ -228,7 +228,7 @@ async def test_what_slack_will_never_take_is_given_up_at_once_and_the_log_has_it
     with capture_logs() as logs:
         await post.delivery().send_due()
     assert (post.seen, post.left, post.why) == (["after it"], [], ["channel_not_found", None])
-    assert [(one["event"], one["why"]) for one in logs] == [("letter given up", "channel_not_found")]
+    assert [(one["event"], one["why"]) for one in logs] == [("message dropped", "channel_not_found")]
 
 
 async def test_a_letter_is_given_up_after_its_last_attempt_and_the_next_one_then_goes(post: OutboxHarness) -> None:
@@ -241,7 +241,7 @@ async def test_a_letter_is_given_up_after_its_last_attempt_and_the_next_one_then
         for _ in range(2):
             await post.delivery().send_due()
             post.passes(300)
-    assert [one["why"] for one in logs if one["event"] == "letter given up"] == ["HTTP 503"]
+    assert [one["why"] for one in logs if one["event"] == "message dropped"] == ["HTTP 503"]
     await post.delivery().send_due()
     assert (post.seen, post.left) == (["two"], [])
 
@@ -286,7 +286,7 @@ async def test_a_letter_that_the_bot_itself_cannot_send_is_tried_later_and_the_o
         await post.delivery().send_due()
     (left,) = post.left
     assert (post.seen, left.attempts, left.due_us) == (["after it"], 1, post.now_us() + SECOND_US)
-    assert [one["event"] for one in logs if one["log_level"] == "error"] == ["letter not sent"]
+    assert [one["event"] for one in logs if one["log_level"] == "error"] == ["message delivery failed"]
 
 
 async def test_a_refusal_under_status_200_is_a_refusal(post: OutboxHarness) -> None:

@@ -59,7 +59,7 @@ def test_it_is_changed_where_it_stands(local_slack: LocalSlack) -> None:
     ts = bulletins.publish("C0OPS", "pve-prod", incident())
     assert bulletins.publish("C0OPS", "pve-prod", incident(over_us=120_000_001, ts=ts)) == ts
     (message,) = local_slack.on_loop(lambda: list(local_slack.workspace.messages))
-    assert "well again after 2 min" in message.text
+    assert "recovered after 2 min" in message.text
 
 
 def test_one_that_somebody_deleted_is_left_alone(local_slack: LocalSlack) -> None:

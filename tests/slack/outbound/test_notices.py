@@ -46,7 +46,7 @@ def test_nobody_is_told_of_what_goes_on(state: State) -> None:
 def test_of_an_unknown_outcome_all_who_can_settle_it_are_told_directly_in_their_language() -> None:
     said = told(make_request(state=State.INDETERMINATE))
     assert said.keys() == {"C1#abc-1", "UALICE", "UBOB", "UCAROL"}
-    assert "The cluster pve-prod is locked" in said["UCAROL"]
+    assert "Cluster pve-prod is locked" in said["UCAROL"]
     assert "Le cluster pve-prod est verrouillé" in said["UBOB"]
 
 
@@ -72,12 +72,12 @@ def test_each_who_has_the_card_directly_is_reminded_directly(due: TimerType) -> 
 
 
 def test_a_group_has_been_told_only_if_somebody_of_it_was() -> None:
-    assert "chiefs has been told" in reminded(Reminder(TimerType.ESCALATE, HANGS, ("UCHIEF",)))["UCAROL"]
+    assert "escalated to chiefs" in reminded(Reminder(TimerType.ESCALATE, HANGS, ("UCHIEF",)))["UCAROL"]
     some = reminded(Reminder(TimerType.ESCALATE, HANGS, ("UCHIEF",), left_out=True))["UCAROL"]
-    assert "those of chiefs who may see it have been told" in some
+    assert "escalated to the members of chiefs with access" in some
     unreached = reminded(Reminder(TimerType.ESCALATE, HANGS))["UCAROL"]
-    assert "nobody of chiefs could be reached" in unreached
-    assert "has been told" not in unreached
+    assert "no member of chiefs could be reached" in unreached
+    assert "escalated to" not in unreached
 
 
 async def test_a_denial_comes_to_who_asked_and_into_the_thread(office: SlackHarness) -> None:
@@ -96,7 +96,7 @@ async def test_who_is_to_settle_it_hears_so_directly(office: SlackHarness) -> No
         office.lose()
         await office.settle()
     assert "est verrouillé" in _said(office, "D0BOB")
-    assert "is locked until people say" in _said(office, "D0CAROL")
+    assert "is locked until the outcome is confirmed" in _said(office, "D0CAROL")
 
 
 async def test_an_end_is_told_in_the_transaction_of_its_move_and_once(office: SlackHarness) -> None:

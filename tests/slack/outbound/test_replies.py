@@ -86,7 +86,7 @@ def test_what_slack_does_not_take_is_said_by_the_number_of_lines() -> None:
     )
     text = "\n".join(str(letter.payload["text"]) for letter in sent)
     shown = sum(1 for line in text.splitlines() if line.startswith("line "))
-    said = next(line for line in text.splitlines() if "left out" in line)
+    said = next(line for line in text.splitlines() if "omitted" in line)
     assert shown + int(said.split()[1]) == 9_000
     assert "line 8999" in text
     assert "sleep" in text

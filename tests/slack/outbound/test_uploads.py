@@ -88,7 +88,7 @@ async def test_events_come_as_a_file_that_anybody_verifies_once_who_asked_confir
         assert "Needed: the requester" in told
         assert files(signing, ALICE) == []
         card = signing.card(ALICE)
-        assert "Take 2 events out of the ledger" in card["text"]
+        assert "Export 2 events from the audit log" in card["text"]
         await signing.told("U0ALICE", "approve", card)
         await signing.runs()
     events, verifier = files(signing, ALICE)
@@ -96,7 +96,7 @@ async def test_events_come_as_a_file_that_anybody_verifies_once_who_asked_confir
         (tmp_path / file["name"]).write_bytes(content(signing, file))
     argv = [sys.executable, "-I", "verify_audit.py", events["name"]]
     done = await asyncio.to_thread(subprocess.run, argv, capture_output=True, text=True, check=False, cwd=tmp_path)
-    assert (done.returncode, done.stdout.startswith("whole: 2 single events of the ")) == (0, True), done.stdout
+    assert (done.returncode, done.stdout.startswith("intact: 2 selected events of the ")) == (0, True), done.stdout
     assert signing.request().state is State.SUCCEEDED
     (exported,) = signing.events(EventType.AUDIT_EXPORTED)
     assert (exported["actor"], exported["detail"]["events"]) == ("T0LOCAL/U0ALICE", 2)
@@ -131,7 +131,7 @@ async def test_where_slack_takes_no_files_the_person_is_told_so(office: SlackHar
     office.slack.on_loop(lambda: setattr(office.slack.workspace, "takes_files", False))
     async with office.open():
         told = await office.types("audit chart")
-    assert "There is no picture of it: Slack says file_uploads_disabled" in told
+    assert "Cannot create the image: Slack returned file_uploads_disabled" in told
 
 
 async def test_a_table_needs_no_key_and_goes_to_the_channel_only_if_it_was_asked_and_confirmed_so(
@@ -141,7 +141,7 @@ async def test_a_table_needs_no_key_and_goes_to_the_channel_only_if_it_was_asked
     async with office.open():
         assert "no key" in await office.types("audit export who:bob")
         card = await confirmed(office, "audit export who:bob --format csv --public")
-    assert "Everybody in the channel where it was asked for" in card_text(card)
+    assert "All current and future members of the requesting channel" in card_text(card)
     (table,) = files(office, OPS)
     assert content(office, table).count(b"command.answered") == 2
     assert files(office, ALICE) == []
@@ -153,7 +153,7 @@ async def test_the_file_has_what_was_confirmed_and_nothing_that_came_since(offic
         card = await confirmed(office, "audit export --format csv")
     (table,) = files(office, ALICE)
     count = content(office, table).count(b"\r\n") - 1
-    assert f"Take {count} events out of the ledger" in card["text"]
+    assert f"Export {count} events from the audit log" in card["text"]
 
 
 async def test_nothing_is_taken_out_before_it_is_confirmed_nor_by_anybody_else(office: SlackHarness) -> None:

@@ -28,7 +28,7 @@ def buttons(asked: Request, language: Language = "en", *, glass: bool = False) -
 
 
 BUTTONS = {
-    State.PENDING: ["approve", "deny", "cancel", "form/plan"],
+    State.PENDING: ["approve", "deny", "cancel"],
     State.APPROVED: ["stop", "cancel"],
     State.RUNNING: ["stop"],
     State.INDETERMINATE: ["did", "did_not"],
@@ -46,7 +46,7 @@ def test_each_state_has_its_own_word_mark_and_buttons(state: State, language: La
     drawn = render_card(make_request(state=state), NOON_US, language)
     assert f"{STATE_ICONS[state]} " in blocks_text(drawn.blocks)
     assert STATE_LABELS[state].render(language) in blocks_text(drawn.blocks)
-    assert buttons(make_request(state=state), language) == BUTTONS.get(state, [])
+    assert buttons(make_request(state=state), language) == [*BUTTONS.get(state, []), "form/plan"]
 
 
 def test_no_two_states_look_alike() -> None:
@@ -58,19 +58,19 @@ def test_no_two_states_look_alike() -> None:
 def test_glass_is_broken_and_reviewed_only_where_it_may_be() -> None:
     assert buttons(make_request(), glass=True)[-1] == "form/break_glass"
     broken = make_request(state=State.SUCCEEDED, by_glass=True)
-    assert buttons(broken) == ["review"]
-    assert buttons(replace(broken, reviewed_by="bob")) == []
+    assert buttons(broken) == ["review", "form/plan"]
+    assert buttons(replace(broken, reviewed_by="bob")) == ["form/plan"]
     unused = replace(broken, state=State.EXPIRED, reviewed_by=REVIEW_WAIVED)
-    assert buttons(unused) == ["again"]
+    assert buttons(unused) == ["again", "form/plan"]
     assert "Break-glass: nothing ran, so it needs no review" in blocks_text(render_card(unused, NOON_US, "en").blocks)
-    assert buttons(make_request(state=State.RUNNING, by_glass=True)) == ["stop"]
+    assert buttons(make_request(state=State.RUNNING, by_glass=True)) == ["stop", "form/plan"]
 
 
 def test_a_plan_that_no_form_can_show_has_no_button_that_approves_it_and_says_so() -> None:
     asked = make_request(made=make_plan(steps=3_000))
     assert not fits_in_modal(asked)
     assert buttons(asked, glass=True) == ["deny", "cancel"]
-    for language, words in (("en", "nobody can approve it"), ("fr", "personne ne peut l'approuver")):
+    for language, words in (("en", "too long to show for approval"), ("fr", "trop long pour être présenté")):
         drawn = render_card(asked, NOON_US, language)  # type: ignore[arg-type]
         assert words in all_text(drawn.blocks)
         assert drawn.plan_file
@@ -85,7 +85,7 @@ def test_who_has_voted_and_who_is_still_needed_are_named() -> None:
         NOON_US,
         "en",
     )
-    assert "Needs: 2 of: ops and net" in blocks_text(drawn.blocks)
+    assert "Approvers: 2 of: ops and net" in blocks_text(drawn.blocks)
     assert f"Approved by: bob · {format_timestamp(NOON_US)}" in blocks_text(drawn.blocks)
     assert "Still needed: ops and net" in blocks_text(drawn.blocks)
 
@@ -103,7 +103,7 @@ def test_of_a_long_output_the_end_is_shown_and_how_much_was_before_it() -> None:
     step = StepRun(0, Progress.STARTED, said="a" * 10_000 + "the end")
     drawn = render_card(make_request(state=State.RUNNING, steps=(step,)), NOON_US, "en")
     assert "the end" in all_text(drawn.blocks)
-    assert "… 8007 characters before this:" in all_text(drawn.blocks)
+    assert "… 9607 characters omitted" in all_text(drawn.blocks)
 
 
 def test_a_card_of_one_request_is_the_same_whenever_it_is_drawn() -> None:
@@ -118,10 +118,10 @@ def test_of_unknown_outcome_the_place_to_look_is_named_and_that_the_cluster_is_l
         state=State.INDETERMINATE, steps=(StepRun(0, Progress.DONE), StepRun(1, progress)), made=make_plan(steps=2)
     )
     text = blocks_text(render_card(lost, NOON_US, "en").blocks)
-    assert "Look at: on pve01: systemctl status pve-cluster-bot-abc-1-1" in text
-    assert "/var/lib/pve-cluster-bot the files abc-1-1.result" in text
+    assert "Check: on pve01: systemctl status pve-cluster-bot-abc-1-1" in text
+    assert "abc-1-1.result, .spent, .out and .err in /var/lib/pve-cluster-bot" in text
     assert "docs/run-once.md" in text
-    assert "takes no other change until people have said here" in text
+    assert "no other change can run" in text
     assert "abc-1-0" not in text
 
 
@@ -130,30 +130,33 @@ def test_what_waits_names_what_it_waits_for() -> None:
     running, lost = (
         QueueEntry("r7", "pve-prod", state, NOON_US, NOON_US) for state in (State.RUNNING, State.INDETERMINATE)
     )
-    assert "Waits for: request r7, running" in blocks_text(render_card(asked, NOON_US, "en", ahead=running).blocks)
-    assert "people must settle it first (/pve-cluster requests r7)" in blocks_text(
+    assert "Queued behind: request r7, running" in blocks_text(render_card(asked, NOON_US, "en", ahead=running).blocks)
+    assert "Resolve it first: /pve-cluster requests r7" in blocks_text(
         render_card(asked, NOON_US, "en", ahead=lost).blocks
     )
-    assert "Waits for" not in blocks_text(render_card(asked, NOON_US, "en").blocks)
+    assert "Queued behind" not in blocks_text(render_card(asked, NOON_US, "en").blocks)
 
 
 @pytest.mark.parametrize("language", LANGUAGES)
-def test_of_a_long_plan_findings_quorum_and_undo_stay_on_the_card_and_only_commands_leave(language: Language) -> None:
-    long = make_request(made=make_plan(steps=40))
+def test_of_a_long_plan_findings_quorum_and_undo_stay_on_the_card_and_repeats_are_folded(language: Language) -> None:
+    long = make_request(made=make_plan(steps=60))
     drawn = render_card(long, NOON_US, language)
     shown = all_text(drawn.blocks)
     assert drawn.plan_file
     assert "four are away" in shown
-    assert {"en": "Votes present", "fr": "Voix présentes"}[language] in shown
+    assert {"en": "1 of 5 votes → 1 of 1", "fr": "1 voix sur 5 → 1 sur 1"}[language] in shown
     assert long.plan.undo.render(language) in shown
-    assert "40. step 39" in shown
-    assert "pvecm expected" not in shown
+    assert "+ 59 " in shown
+    assert shown.count("pvecm expected") == 1
 
 
 def test_findings_and_quorum_stand_before_commands_and_guards() -> None:
     text = blocks_text(render_card(make_request(), NOON_US, "en").blocks)
     assert (
-        text.index("four are away") < text.index("Votes present") < text.index("To undo") < text.index("pvecm expected")
+        text.index("four are away")
+        < text.index("1 of 5 votes → 1 of 1")
+        < text.index("Undo")
+        < text.index("pvecm expected")
     )
 
 

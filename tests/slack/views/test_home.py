@@ -47,20 +47,20 @@ async def test_a_request_is_approved_from_the_home_of_who_can(visits: HomeHarnes
     office = visits.office
     async with visits.open(transport):
         await office.asks("gear typed")
-        assert "En attente de vous" in await visits.comes("U0BOB")
+        assert "À traiter" in await visits.comes("U0BOB")
         assert "Turn the gear" in await visits.comes("U0CAROL")
         await visits.presses("U0CAROL", "form/approve")
         await office.submits("U0CAROL", {"typed": "pve-prod", "statement": "I looked"}, await visits.form("U0CAROL"))
         assert office.request().state is State.APPROVED
         await visits.happens()
-        assert "Nothing waits for you" in visits.sees("U0CAROL")
+        assert "No requests need your attention" in visits.sees("U0CAROL")
 
 
 async def test_who_asked_sees_it_as_theirs_and_can_only_take_it_back(visits: HomeHarness) -> None:
     async with visits.open():
         await visits.office.asks()
         told = await visits.comes("U0ALICE")
-        assert "Nothing waits for you" in told
+        assert "No requests need your attention" in told
         assert "Your latest requests" in told
         assert [one for one in visits.buttons("U0ALICE") if "turn" not in one] == ["cancel", "form/plan"]
         await visits.presses("U0ALICE", "cancel")
@@ -81,14 +81,14 @@ async def test_an_unknown_outcome_waits_for_those_who_settle_it_today(
         await before.asks(user="U0CAROL")
         before.lose()
         await before.settle()
-    assert f"Needs: {then}" in card_text(before.card())
+    assert f"Approvers: {then}" in card_text(before.card())
     after.later_us = before.later_us + RECHECK_US
     visits = HomeHarness.of(after)
     async with visits.open():
         await visits.comes("U0BOB")
         await after.settle()
     assert ("did" in visits.buttons("U0BOB")) is (now == "ops")
-    assert f"Needs: {now}" in card_text(after.card())
+    assert f"Approvers: {now}" in card_text(after.card())
 
 
 async def test_a_refusal_reaches_who_pressed_directly(visits: HomeHarness) -> None:
@@ -104,7 +104,7 @@ async def test_a_refusal_reaches_who_pressed_directly(visits: HomeHarness) -> No
 
 async def test_a_cluster_is_looked_at_because_somebody_came_and_then_shown(visits: HomeHarness) -> None:
     async with visits.open():
-        assert "was not looked at yet" in await visits.comes("U0ALICE")
+        assert "for the first time" in await visits.comes("U0ALICE")
         await visits.happens()
         assert "4 of 5 votes" in visits.sees("U0ALICE")
         visits.cluster.power("pve03", "off")
@@ -117,7 +117,7 @@ async def test_a_cluster_is_looked_at_because_somebody_came_and_then_shown(visit
         assert "3 of 5 votes" in visits.sees("U0ALICE")
 
 
-@pytest.mark.parametrize(("user", "why"), [("U0DAVE", "guest"), ("U0ERIN", "another organisation")])
+@pytest.mark.parametrize(("user", "why"), [("U0DAVE", "guest"), ("U0ERIN", "another organization")])
 async def test_who_is_not_one_of_us_sees_only_why(visits: HomeHarness, user: str, why: str) -> None:
     async with visits.open():
         await visits.office.asks()
@@ -185,7 +185,7 @@ async def test_of_a_cluster_is_shown_what_they_may_ask_for(visits: HomeHarness) 
         for user in ("U0ALICE", "U0CAROL"):
             await visits.comes(user)
         await visits.happens()
-        assert "pveproxy-ssl.pem ends" in visits.sees("U0ALICE")
+        assert "pveproxy-ssl.pem expires" in visits.sees("U0ALICE")
         told = visits.sees("U0CAROL")
     assert "pve04 is offline" in told
     assert "pveproxy-ssl.pem" not in told
@@ -197,8 +197,8 @@ async def test_what_happened_is_shown_as_far_as_they_may_read_it(office: SlackHa
     visits = HomeHarness.of(office)
     async with visits.open():
         await office.asks()
-        assert "a change was planned" in await visits.comes("U0ALICE")
-        assert "a change was planned" not in await visits.comes("U0CAROL")
+        assert "change requested" in await visits.comes("U0ALICE")
+        assert "change requested" not in await visits.comes("U0CAROL")
     assert ReadingTable().everybody is Scope.CLUSTERS
 
 

@@ -71,8 +71,8 @@ def test_slack_takes_its_card_however_far_it_is(done: int, state: State, last: P
 
 def test_its_card_says_how_far_it_is_and_which_guest_moves_now() -> None:
     words = all_text(render_card(evacuation(56, State.RUNNING), NOON_US, "en").blocks)
-    assert "Steps 1 to 47 of 100: done" in words
-    assert "Step 57: started · pve01 · Move 156 g156 to " in words
+    assert "55 of 100 steps completed earlier" in words
+    assert "Step 57: started · pve01 · Migrate 156 g156 to " in words
 
 
 @pytest.mark.parametrize("language", LANGUAGES)

@@ -57,7 +57,7 @@ def test_no_mark_stands_without_its_word(language: Language) -> None:
             assert all(SEVERITY_LABELS[level].render(language) in words for level in marked if level in SEVERITY_LABELS)
 
 
-def test_a_script_for_each_of_fifty_nodes_is_approved_from_a_form_that_shows_all_of_it(language: Language) -> None:
-    shown = normalize(all_text(views(language)["approve"]["blocks"]))
+def test_a_script_for_each_of_fifty_nodes_is_complete_in_the_full_plan(language: Language) -> None:
+    shown = normalize(all_text(views(language)["plan"]["blocks"]))
     assert missing_scripts(long_plan(), shown) == []
     assert all(f"x{node}" in shown for node in NODES)

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import asyncio
+
 from bot.approvals.repository import Card
 from bot.approvals.request import State
 from bot.slack.outbound.card_sync import CardSync
+from tests.demo.request_cards import until
+from tests.demo.slack.helpers import sim
 from tests.slack.card_helpers import MINUTE_US
 from tests.slack.gear_action import LONG
 from tests.slack.harness import OPS, SlackHarness
@@ -45,18 +49,25 @@ class NoFile(CardSync):
         raise TimeoutError
 
 
-async def test_the_form_of_a_long_plan_shows_all_of_it_and_approves_it(office: SlackHarness, transport: str) -> None:
+async def test_full_plan_opens_on_top_of_the_approval_form(office: SlackHarness, transport: str) -> None:
     async with office.open(transport):
         await office.asks("gear long")
         await office.clicks("U0CAROL", "form/approve")
         view = await office.view("U0CAROL")
+        assert f"+ {LONG - 1} similar steps" in str(view["blocks"])
+        click = {"user": "U0CAROL", "view_id": view["id"], "action_id": "form/plan", "wait_s": 0}
+        await asyncio.to_thread(sim, office.slack, "click", click)
+        (full,) = await asyncio.to_thread(
+            until, lambda: [one for one in office.views("U0CAROL") if one["callback_id"] == "form/plan"] or None
+        )
         for number in range(LONG):
-            assert f"turn --by={number} 'a b'" in str(view["blocks"])
+            assert f"turn --by={number} 'a b'" in str(full["blocks"])
+        await asyncio.to_thread(sim, office.slack, "close", {"user": "U0CAROL", "view_id": full["id"], "wait_s": 0})
         await office.submits("U0CAROL", {}, view)
     assert office.request().state is State.APPROVED
 
 
 async def test_a_plan_longer_than_any_form_is_refused_before_anybody_is_asked(office: SlackHarness) -> None:
     async with office.open():
-        assert "longer than anybody can be shown" in await office.types("gear huge")
+        assert "too long to show for approval" in await office.types("gear huge")
     assert office.docket.get("req1") is None

@@ -29,11 +29,11 @@ def everything(drawn: RenderedCard) -> str:
 
 @MANY
 @given(asked=requests(), language=st.sampled_from(LANGUAGES), glass=st.booleans())
-def test_a_card_is_complete_in_any_state_and_either_language(
+def test_card_and_full_plan_are_complete_in_any_state_and_either_language(
     asked: Request, language: Language, *, glass: bool
 ) -> None:
     drawn = render_card(asked, NOON_US, language, has_glass=glass)
-    shown = everything(drawn)
+    shown = everything(drawn) + normalize(all_text(render_request_modal("plan", asked, "C1", language)["blocks"]))
     for words in _must_be_there(asked, language):
         assert normalize(words) in shown
     assert missing_scripts(asked.plan, shown) == []
@@ -86,7 +86,7 @@ def test_slack_takes_every_form_of_a_plan_that_can_be_shown_and_it_is_whole(
     assert lint_blocks(view["blocks"], "modal") == []
     assert len(str(view).encode()) < 500_000
     assert len(view["private_metadata"]) <= 3_000
-    if kind != "explain":
+    if kind == "plan":
         assert missing_scripts(asked.plan, normalize(all_text(view["blocks"]))) == []
 
 

@@ -52,7 +52,7 @@ def test_of_good_hosts_every_line_is_good_but_what_nobody_can_see() -> None:
 def test_what_was_found_stands_in_its_line_with_what_mends_it() -> None:
     found = build_checklist(check(args(), gather_facts({("pve02", helpers.NAME): "127.0.1.1\n"})))
     (bad,) = [line for line in found if line.level is Severity.BAD]
-    assert bad.text.render("en").startswith("Host names mean")
+    assert bad.text.render("en").startswith("Hostnames resolve")
     assert [one.fix is not None for one in bad.found] == [True]
 
 

@@ -128,7 +128,7 @@ def test_a_host_that_is_off_for_a_while_stays_chosen() -> None:
     assert (meanwhile.hosts, meanwhile.links, meanwhile.page) == (made.hosts, made.links, Page.HOSTS)
     view = render_hosts(meanwhile, "en")
     assert lint_blocks(view["blocks"], "modal") == []
-    assert f"{off} does not answer now" in blocks_text(view["blocks"])
+    assert f"{off} does not respond" in blocks_text(view["blocks"])
     assert meanwhile.with_inventory(made.offer).hosts == made.hosts
 
 
@@ -137,5 +137,5 @@ def test_a_whole_cluster_is_told_so_and_leads_no_further() -> None:
     view = render_checklist(
         draft(), Response("", report=Report(Severity.BAD, verbatim("no"), findings=found), blocked=True), "en"
     )
-    assert "The cluster stands" in blocks_text(view["blocks"])
+    assert "The cluster is complete" in blocks_text(view["blocks"])
     assert "submit" not in view

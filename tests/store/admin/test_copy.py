@@ -159,7 +159,7 @@ def test_nothing_goes_on_in_the_old_one_until_somebody_takes_it_up_again(source:
         with pytest.raises(UserError, match="db reopen") as refused:
             require_not_moved(engine)
         assert "sesame" not in str(refused.value)
-        with pytest.raises(UserError, match="goes on in"):
+        with pytest.raises(UserError, match="was moved to"):
             copied(source, target)
         assert "127.0.0.1" in reopen(engine, "os/root", now_us)
         require_not_moved(engine)
@@ -253,7 +253,7 @@ def test_what_is_no_database_of_the_bot_is_refused(tmp_path: Path, target: str) 
         copied(f"sqlite:///{tmp_path}/garbage.db", target)
     with pytest.raises(UserError):
         copied(f"sqlite:///{tmp_path}/none.db", target)
-    with pytest.raises(UserError, match="brings a SQLite database to PostgreSQL"):
+    with pytest.raises(UserError, match="copies SQLite to PostgreSQL"):
         copied(target, target)
     assert inspect_schema(target) == EmptySchema()
 

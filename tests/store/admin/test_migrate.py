@@ -194,13 +194,13 @@ def test_the_file_is_for_its_owner_only(tmp_path: Path) -> None:
 
 def test_a_read_only_database_is_refused_at_the_start(url: str, tmp_path: Path, engine: Engine) -> None:
     if engine.dialect.name == "sqlite":
-        assert "cannot be written" in fail_to_start(f"sqlite:///file:{tmp_path}/bot.db?mode=ro&uri=true")
+        assert "is read-only" in fail_to_start(f"sqlite:///file:{tmp_path}/bot.db?mode=ro&uri=true")
         return
     with engine.connect() as connection:
         name = connection.exec_driver_sql("SELECT current_database()").scalar_one()
         connection.exec_driver_sql(f"ALTER DATABASE {name} SET default_transaction_read_only = on")
         connection.commit()
-    assert "cannot be written" in fail_to_start(url)
+    assert "is read-only" in fail_to_start(url)
 
 
 def test_on_a_full_disk_nothing_is_recorded_in_part(tmp_path: Path) -> None:
@@ -211,9 +211,9 @@ def test_on_a_full_disk_nothing_is_recorded_in_part(tmp_path: Path) -> None:
     with engine.connect() as connection:
         pages = connection.exec_driver_sql("PRAGMA page_count").scalar_one()
         connection.exec_driver_sql(f"PRAGMA max_page_count = {pages}")
-    with pytest.raises(StorageError, match="no room left"):
+    with pytest.raises(StorageError, match="no space left"):
         ledger.record(Event(EventType.BOT_STARTED, "bot", detail={"line": "x" * 100_000}))
-    with pytest.raises(StorageError, match="no room left"):
+    with pytest.raises(StorageError, match="no space left"):
         SqlInbox(engine, now_us).put(InboundCommand("k", "x" * 100_000, Account("T1", "U1"), "slack", 7))
     assert ledger.verify().rows == 1
     engine.dispose()
@@ -232,7 +232,7 @@ def test_a_busy_file_is_given_up_in_time_for_slack(tmp_path: Path) -> None:
 
 def test_a_server_that_does_not_answer_is_named_without_its_password() -> None:
     said = fail_to_start(f"postgresql://bot:sesame@127.0.0.1:{free_port()}/bot")
-    assert "does not answer" in said
+    assert "does not respond" in said
     assert "127.0.0.1" in said
     assert "sesame" not in said
 

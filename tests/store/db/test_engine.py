@@ -22,7 +22,7 @@ def test_without_the_extra_for_postgresql_it_is_said_what_to_install(
 ) -> None:
     """It is there wherever this runs."""
     monkeypatch.setitem(sys.modules, module, None)
-    with pytest.raises(UserError, match=r"again as '\.\[postgres,pictures\]'"):
+    with pytest.raises(UserError, match=r"the bot as '\.\[postgres,pictures\]'"):
         open_engine("postgresql://bot@127.0.0.1/bot")
 
 

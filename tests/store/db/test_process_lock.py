@@ -62,7 +62,7 @@ def test_a_second_one_is_refused_and_told_who_holds_it_until_the_first_is_killed
 ) -> None:
     with process(HOLDS, f"sqlite:///{tmp_path}/bot.db") as (other, said):
         assert said == "held\n"
-        with pytest.raises(DatabaseInUseError, match=rf"process {other.pid}\).*stop it first"), here.held():
+        with pytest.raises(DatabaseInUseError, match=rf"process {other.pid}\).*Stop it"), here.held():
             pass
         other.send_signal(signal.SIGKILL)
         other.wait()

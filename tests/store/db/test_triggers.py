@@ -66,7 +66,7 @@ def test_an_event_that_the_database_does_not_keep_was_not_recorded(ledger: SqlLe
     if by not in SWALLOWING[engine.dialect.name]:
         return
     done(engine, *SWALLOWING[engine.dialect.name][by])
-    with pytest.raises(StorageError, match="did not keep it") as refused:
+    with pytest.raises(StorageError, match="silently discarded") as refused:
         ledger.record(BY_EVE)
     assert refused.value.text.render("fr") != refused.value.text.render("en")
     assert ledger.record(BY_BOB) == 2
@@ -80,7 +80,7 @@ def test_what_swallows_events_is_named_wherever_guards_are_compared(url: str, en
     done(engine, *SWALLOWING[engine.dialect.name][by])
     assert sorted(amiss(url)) == ["audit_event.x", "audit_head.a"]
     for refusing in (open_checked_engine, lambda url: upgrade(url, now_us)):
-        with pytest.raises(StorageError, match=r"audit_head\.a.* missing, altered or not of the bot"):
+        with pytest.raises(StorageError, match=r"audit_head\.a.* missing, altered or unexpected"):
             refusing(url)
     told = verify_database(url, TrustSources())
     assert (told.code, "audit_event.x" in told.problem) == (EXIT_BROKEN, True)

@@ -65,7 +65,7 @@ def test_where_the_last_checkpoints_were_taken_away_the_next_one_is_sent(
     anchoring.mark_delivered("webhook", 2)
     without_guards(engine, "DELETE FROM audit_checkpoint WHERE number = 2")
     assert anchoring.cursor_if_due("webhook") == 1
-    assert "took away" in str(anchoring.altered["webhook"])
+    assert "checkpoints were removed" in str(anchoring.altered["webhook"])
 
 
 def test_the_last_that_there_is_accuses_nobody(engine: Engine, anchoring: SqlAnchoring, ledger: SqlLedger) -> None:

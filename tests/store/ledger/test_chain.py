@@ -104,12 +104,12 @@ def without_guards(engine: Engine, *statements: str) -> None:
         ("UPDATE audit_event SET actor = 'nobody' WHERE seq = 3", "columns differ from the body at 3"),
         ("UPDATE audit_event SET body = '{}' WHERE seq = 3", "body altered at 3"),
         ("UPDATE audit_event SET hash = prev_hash WHERE seq = 3", "body altered at 3"),
-        (f"UPDATE audit_event SET body = '[3]', hash = '{rehashed('[3]')}' WHERE seq = 1", "body is no event at 1"),
-        (f"UPDATE audit_event SET body = '{{', hash = '{rehashed('{')}' WHERE seq = 1", "body is no event at 1"),
+        (f"UPDATE audit_event SET body = '[3]', hash = '{rehashed('[3]')}' WHERE seq = 1", "invalid event body at 1"),
+        (f"UPDATE audit_event SET body = '{{', hash = '{rehashed('{')}' WHERE seq = 1", "invalid event body at 1"),
         (f"UPDATE audit_event SET prev_hash = '{FORGED}' WHERE seq = 3", "broken link at 3"),
         ("DELETE FROM audit_event WHERE seq = 3", "gap: 3 is missing at 4"),
-        ("DELETE FROM audit_event WHERE seq = 5", "the head says 5, the rows end at 4"),
-        ("DELETE FROM audit_head", "the head says nothing, the rows end at 5"),
+        ("DELETE FROM audit_event WHERE seq = 5", "the head is at 5, the rows end at 4"),
+        ("DELETE FROM audit_head", "the head is missing, the rows end at 5"),
     ],
 )
 def test_what_the_owner_changed_is_found(ledger: SqlLedger, engine: Engine, statement: str, problem: str) -> None:

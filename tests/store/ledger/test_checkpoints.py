@@ -124,9 +124,9 @@ def test_every_row_has_a_receipt(ledger: SqlLedger, checkpoints: SqlCheckpoints)
         ("UPDATE audit_event SET actor = 'nobody' WHERE seq = 4", "columns differ from the body at 4"),
         ("UPDATE audit_event SET body = '{}' WHERE seq = 4", "body altered at 4"),
         ("DELETE FROM audit_event WHERE seq = 3", "gap: 3 is missing at 4"),
-        ("UPDATE audit_event SET hash = prev_hash WHERE seq = 2", "checkpoint 1 is not of these rows"),
-        ("UPDATE audit_checkpoint SET frontier = '[]'", "checkpoint 1 is not of these rows"),
-        ("UPDATE audit_checkpoint SET frontier = '?'", "checkpoint 1 is not of these rows"),
+        ("UPDATE audit_event SET hash = prev_hash WHERE seq = 2", "checkpoint 1 does not match these rows"),
+        ("UPDATE audit_checkpoint SET frontier = '[]'", "checkpoint 1 does not match these rows"),
+        ("UPDATE audit_checkpoint SET frontier = '?'", "checkpoint 1 does not match these rows"),
     ],
 )
 def test_what_was_changed_is_not_signed(
@@ -149,8 +149,8 @@ def test_a_frontier_that_is_only_the_root_is_found_before_anything_goes_on_from_
     checkpoints.sign(SIGNER)  # of three rows, so of two subtrees
     ledger.record(STARTED)
     without_guards(engine, "UPDATE audit_checkpoint SET frontier = '[\"' || root || '\"]'")
-    assert "checkpoint 1: its frontier is not of its root" in str(ledger.verify().problem)
-    with pytest.raises(LedgerIntegrityError, match="checkpoint 1 is not of these rows"):
+    assert "checkpoint 1: its frontier does not match its root" in str(ledger.verify().problem)
+    with pytest.raises(LedgerIntegrityError, match="checkpoint 1 does not match these rows"):
         checkpoints.sign(SIGNER)
 
 
@@ -185,7 +185,7 @@ def test_it_goes_on_from_none_whose_signature_is_wrong(engine: Engine, checkpoin
     checkpoints.sign(SIGNER)
     with write_tx(engine) as connection:
         connection.exec_driver_sql(f"INSERT {INTO} {COPY.format('size', 'head_hash', 'at_us')}")
-    with pytest.raises(LedgerIntegrityError, match="checkpoint 2: signature is wrong"):
+    with pytest.raises(LedgerIntegrityError, match="checkpoint 2: invalid signature"):
         checkpoints.sign(SIGNER)
 
 

@@ -37,7 +37,7 @@ def test_what_is_locked_is_not_changed_under_another_name(engine: Engine) -> Non
     store.record_config_changes(engine, config(("prod", "10.0.0.1"), ("test", "10.0.0.2")), now_us)
     store_request(engine, cluster="prod", state=State.INDETERMINATE)
     for name in ("new", "test"):
-        with pytest.raises(UserError, match=f"clusters.{name}: it has nodes of prod, where request abc-1"):
+        with pytest.raises(UserError, match=f"clusters.{name}: contains nodes of prod, where request abc-1"):
             store.record_config_changes(engine, config((name, "10.0.0.1")), now_us)
     store.record_config_changes(engine, config(("prod", "10.0.0.3"), ("new", "10.0.0.2")), now_us)
 
@@ -49,7 +49,7 @@ def test_nor_is_it_when_a_configuration_between_did_not_name_its_nodes(
     store.record_config_changes(engine, config(("prod", "10.0.0.1")), now_us)
     store_request(engine, cluster="prod", state=State.RUNNING)
     store.record_config_changes(engine, config(*meanwhile), now_us)
-    with pytest.raises(UserError, match="it has nodes of prod, where request abc-1"):
+    with pytest.raises(UserError, match="contains nodes of prod, where request abc-1"):
         store.record_config_changes(engine, config(("new", "10.0.0.1")), now_us)
     store.record_config_changes(engine, config(("prod", "10.0.0.1")), now_us)
 
@@ -86,7 +86,7 @@ def test_what_was_configured_is_known_after_its_event_was_pruned(
     store.record_config_changes(engine, before, now_us)
     assert kept(engine)[-1] == last
     store.record_config_changes(engine, config(("test", "10.0.0.2")), now_us)
-    with pytest.raises(UserError, match="it has nodes of prod, where request abc-1"):
+    with pytest.raises(UserError, match="contains nodes of prod, where request abc-1"):
         store.record_config_changes(engine, config(("new", "10.0.0.1")), now_us)
     assert ledger.verify().is_intact
 

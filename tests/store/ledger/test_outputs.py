@@ -128,19 +128,19 @@ def test_what_is_not_there_held_or_still_running_is_not_erased(engine: Engine) -
         Trigger.CLAIM,
     )
     for what in ("none", "1", "99999", "silent", str(finished(engine, "silent")[0])):
-        with pytest.raises(UserError, match="Nothing is there"):
+        with pytest.raises(UserError, match="No stored output"):
             erase_output(engine, what, "why", "os/root", now_us)
-    with pytest.raises(UserError, match="still runs"):
+    with pytest.raises(UserError, match="is still running"):
         erase_output(engine, "runs", "why", "os/root", now_us)
     for held in ("abc-1", "2"):
         place_hold(engine, held, "case 7", "os/root", now_us)
-        with pytest.raises(UserError, match=f"{held} is held"):
+        with pytest.raises(UserError, match=f"{held} is on hold"):
             erase_output(engine, "abc-1", "why", "os/root", now_us)
         release_hold(engine, held, "closed", "os/root", now_us)
     later = SqlLedger(engine, now_us).record(Event(EventType.BOT_STARTED, "bot"))
     place_hold(engine, str(later), "case 8", "os/root", now_us)
     erase_output(engine, "abc-1", "why", "os/root", now_us)
-    with pytest.raises(UserError, match="Nothing is there"):
+    with pytest.raises(UserError, match="No stored output"):
         erase_output(engine, "abc-1", "why", "os/root", now_us)
     assert problem(engine) is None
 
@@ -164,7 +164,7 @@ def test_an_export_has_it_only_where_that_is_wanted_and_proves_it(engine: Engine
             code, said = verify_audit.verify(str(path), [SIGNER.public.hex()])
             assert (code, said) == (
                 verify_audit.BROKEN,
-                f"broken: what its step printed is altered at {finished(engine)[1]}",
+                f"broken: step output altered at {finished(engine)[1]}",
             )
 
 
@@ -174,16 +174,16 @@ GONE = "salt = NULL, content = NULL, erased_us = 5"
 @pytest.mark.parametrize(
     ("statement", "found"),
     [
-        ("UPDATE audit_blob SET content = salt", "step 1: what it printed is not as it was kept"),
-        (f"UPDATE audit_blob SET {GONE}", "step 1: what it printed was erased, and no event says so"),
-        (f"UPDATE audit_blob SET {GONE}; UPDATE request_step SET said = ''", "was erased, and no event says so"),
-        ("UPDATE request_step SET said = 'x'", "step 1: what it printed is not as it was kept"),
-        ("DELETE FROM audit_blob", "step 1: what it printed is missing"),
-        (f"UPDATE audit_blob SET digest = '{'a' * 64}'", "step 1: what it printed is missing"),
-        ("UPDATE audit_blob SET request_id = 'none'", "step 1: what it printed is missing"),
+        ("UPDATE audit_blob SET content = salt", "step 1: output has been altered"),
+        (f"UPDATE audit_blob SET {GONE}", "step 1: output was erased without an erase event"),
+        (f"UPDATE audit_blob SET {GONE}; UPDATE request_step SET said = ''", "was erased without an erase event"),
+        ("UPDATE request_step SET said = 'x'", "step 1: output has been altered"),
+        ("DELETE FROM audit_blob", "step 1: output is missing"),
+        (f"UPDATE audit_blob SET digest = '{'a' * 64}'", "step 1: output is missing"),
+        ("UPDATE audit_blob SET request_id = 'none'", "step 1: output is missing"),
         (
             f"INSERT INTO audit_blob VALUES ('{'a' * 64}', 'abc-1', 1, NULL, NULL, 5)",
-            f"no event says that its steps printed {'a' * 64}",
+            f"no event records step output {'a' * 64}",
         ),
         (f"INSERT INTO audit_blob VALUES ('{'a' * 64}', 'none', 1, NULL, NULL, 5)", "request none: its row is missing"),
     ],
@@ -202,7 +202,7 @@ def test_its_beginning_cannot_be_hidden_in_the_salt(engine: Engine) -> None:
     without_guards(engine, f"UPDATE request_step SET said = '{WORDS[8:]}'")
     with write_tx(engine) as connection:
         connection.execute(update(audit_blob).values(salt=salt + content[:8], content=content[8:]))
-    assert "step 1: what it printed is not as it was kept" in str(problem(engine))
+    assert "step 1: output has been altered" in str(problem(engine))
 
 
 def test_who_puts_back_what_was_erased_is_found(engine: Engine) -> None:
@@ -214,7 +214,7 @@ def test_who_puts_back_what_was_erased_is_found(engine: Engine) -> None:
     hexed = "X'{}'" if engine.dialect.name == "sqlite" else "'\\x{}'::bytea"
     put = f"salt = {hexed.format(salt.hex())}, content = {hexed.format(content.hex())}, erased_us = NULL"
     without_guards(engine, f"UPDATE audit_blob SET {put}")
-    assert "step 1: what it printed is there, but an event erased it" in str(problem(engine))
+    assert "step 1: output is present despite an erase event" in str(problem(engine))
 
 
 @pytest.mark.parametrize("is_there", [True, False])

@@ -131,7 +131,7 @@ def test_what_was_over_when_it_was_sealed_does_not_begin_again(
     if not is_there:
         path.unlink()
     seq = SqlLedger(engine, now_us).record(Event(kind, "T1/UEVE", request_id="abc-1"))
-    assert verify_database(engine, TRUST).problem == f"request abc-1: {kind} cannot follow on {before} at {seq}"
+    assert verify_database(engine, TRUST).problem == f"request abc-1: {kind} cannot follow {before} at {seq}"
 
 
 def test_an_altered_file_is_named(engine: Engine, signed: SignedCheckpoint, tmp_path: Path) -> None:
@@ -143,12 +143,12 @@ def test_an_altered_file_is_named(engine: Engine, signed: SignedCheckpoint, tmp_
 @pytest.mark.parametrize(
     ("statement", "problem"),
     [
-        ("UPDATE audit_archive SET last_us = 1", "does not end so"),
-        ("UPDATE audit_archive SET last_hash = first_prev", "does not end so"),
+        ("UPDATE audit_archive SET last_us = 1", "its end does not match"),
+        ("UPDATE audit_archive SET last_hash = first_prev", "its end does not match"),
         (f"UPDATE audit_archive SET file_sha256 = '{'a' * 64}'", "its file"),
         (f"UPDATE audit_archive SET root = '{'a' * 64}'", "its root"),
-        ("UPDATE audit_archive SET from_seq = 2", "no event says"),
-        ("UPDATE audit_archive SET carried = 'x'", "archive: what"),
+        ("UPDATE audit_archive SET from_seq = 2", "no matching seal event"),
+        ("UPDATE audit_archive SET carried = 'x'", "archive: its database record"),
         ("DELETE FROM audit_archive", "gap: 1 is missing"),
         ("DELETE FROM audit_event WHERE seq = (SELECT MIN(seq) FROM audit_event)", "is missing"),
     ],
@@ -178,7 +178,7 @@ def test_what_it_carries_on_is_held_to_its_event_also_without_its_file(
     pruned(engine, tmp_path).unlink()
     alone = ("ALTER TABLE audit_archive DISABLE TRIGGER ALL",) if _is_postgres(engine) else ()
     without_guards(engine, *alone, f"UPDATE audit_archive SET {altered}")
-    assert "no event says" in str(verify_database(engine, TRUST).problem)
+    assert "no matching seal event" in str(verify_database(engine, TRUST).problem)
 
 
 def _is_postgres(engine: Engine) -> bool:
@@ -250,7 +250,7 @@ def test_a_key_that_the_ledger_does_not_name_yet_takes_nothing_out(
     engine: Engine, signed: SignedCheckpoint, tmp_path: Path
 ) -> None:
     new = Signer.of(Secret("02" * 32), [SIGNER.public])
-    assert "in a later checkpoint first" in why_not(engine, signer=new)
+    assert "a later checkpoint is needed first" in why_not(engine, signer=new)
     SqlCheckpoints(engine, now_us).sign(new)
     pruned(engine, tmp_path, signer=new).unlink()
     assert verify_database(engine, TrustSources(new.keyring)).problem is None

@@ -24,9 +24,9 @@ __all__ = ["signed"]
 
 def test_a_hold_stops_it_until_it_is_released(engine: Engine, signed: SignedCheckpoint, tmp_path: Path) -> None:
     place_hold(engine, "abc-1", "case 7", "os/root", now_us)
-    with pytest.raises(UserError, match="held already"):
+    with pytest.raises(UserError, match="already on hold"):
         place_hold(engine, "abc-1", "case 7", "os/root", now_us)
-    assert "abc-1 is held" in why_not(engine)
+    assert "abc-1 is on hold" in why_not(engine)
     release_hold(engine, "abc-1", "closed", "os/root", now_us)
     place_hold(engine, str(signed.checkpoint.size + 1), "case 8", "os/root", now_us)
     pruned(engine, tmp_path)
@@ -35,7 +35,7 @@ def test_a_hold_stops_it_until_it_is_released(engine: Engine, signed: SignedChec
     for what in ("none", "1", "99999"):
         with pytest.raises(UserError):
             place_hold(engine, what, "case 9", "os/root", now_us)
-    with pytest.raises(UserError, match="not held"):
+    with pytest.raises(UserError, match="not on hold"):
         release_hold(engine, "abc-1", "again", "os/root", now_us)
 
 
@@ -45,13 +45,13 @@ def test_a_hold_that_comes_meanwhile_keeps_what_was_to_go(
     pruning = SqlPruning(engine, now_us, SIGNER)
     segment = pruning.segment(LATER_US)
     place_hold(engine, "1", "case 7", "os/root", now_us)
-    with pytest.raises(UserError, match="1 is held"):
+    with pytest.raises(UserError, match="1 is on hold"):
         pruning.seal(segment, tmp_path / "x", "a" * 64, "os/root")
     assert kept(engine)[0] == 1
 
 
 def test_a_feed_that_has_not_sent_it_stops_it(engine: Engine, signed: SignedCheckpoint, tmp_path: Path) -> None:
-    assert "syslog.siem does not have" in why_not(engine, ("syslog.siem",))
+    assert "syslog.siem has not received" in why_not(engine, ("syslog.siem",))
     size = signed.checkpoint.size
     SqlFeedCursors(engine).move(
         "syslog.siem", FeedCursor(), FeedCursor(size, signed.checkpoint.head_hash, size, signed.checkpoint.head_hash)
@@ -67,7 +67,7 @@ def test_a_request_that_is_not_over_stops_it(engine: Engine, ledger: SqlLedger) 
     SqlCheckpoints(engine, now_us).sign(SIGNER)
     ledger.record(Event(EventType.BOT_STARTED, "bot"))
     SqlCheckpoints(engine, now_us).sign(SIGNER)
-    assert "not over" in why_not(engine)
+    assert "still open" in why_not(engine)
 
 
 def test_receipts_that_are_not_given_yet_stop_it(engine: Engine, signed: SignedCheckpoint) -> None:

@@ -159,30 +159,33 @@ EXPECTED = {
         f"INSERT INTO audit_event ({COLUMNS}) VALUES (1, 99, 'x', 1, 'bot.started', 'bot', '{{}}', 'x', 'x')",
         "gap: 12 is missing at 99",
     ),
-    "audit_head_update": ("UPDATE audit_head SET seq = 5", "the head says 5, the rows end at 11"),
-    "audit_head_insert": ("INSERT INTO audit_head VALUES (2, 0, 'x', 0)", "the head says two things"),
-    "audit_head_delete": ("DELETE FROM audit_head", "the head says nothing"),
+    "audit_head_update": ("UPDATE audit_head SET seq = 5", "the head is at 5, the rows end at 11"),
+    "audit_head_insert": ("INSERT INTO audit_head VALUES (2, 0, 'x', 0)", "the head is duplicated"),
+    "audit_head_delete": ("DELETE FROM audit_head", "the head is missing"),
     "audit_checkpoint_update": ("UPDATE audit_checkpoint SET root = head_hash WHERE number = 2", "checkpoint 2"),
     "audit_checkpoint_delete": ("DELETE FROM audit_checkpoint WHERE number = 2", "checkpoint 2 is missing"),
     "audit_checkpoint_insert": (
         f"INSERT {INTO} {COPY.replace('number + 1', '4').format('99', 'head_hash', 'at_us')} WHERE number = 3",
-        "tail cut: checkpoint 4 is of 99 rows",
+        "truncated: checkpoint 4 covers 99 rows",
     ),
     "audit_archive_insert": (
         "INSERT INTO audit_archive VALUES (5, 1, 'x', 'x', 1, 'x', 'x', '/none', '{}')",
-        "archive: what the database says of it",
+        "archive: its database record",
     ),
     "audit_blob_update": (
         "UPDATE audit_blob SET content = salt",
-        "request r1: step 2: what it printed is not as it was",
+        "request r1: step 2: output has been altered",
     ),
-    "audit_blob_delete": ("DELETE FROM audit_blob", "request r1: step 2: what it printed is missing"),
-    "request_update": ("UPDATE request SET reason = 'x' WHERE id = 'r1'", "request r1: its reason is not"),
+    "audit_blob_delete": ("DELETE FROM audit_blob", "request r1: step 2: output is missing"),
+    "request_update": ("UPDATE request SET reason = 'x' WHERE id = 'r1'", "request r1: its reason does not match"),
     "request_delete": (
         "DELETE FROM request_step WHERE request_id = 'r2'; DELETE FROM card WHERE request_id = 'r2'; DELETE FROM request WHERE id = 'r2'",
         "request r2: its row is missing",
     ),
-    "request_vote_update": ("UPDATE request_vote SET statement = 'x'", "request r1: vote of bob: its statement is not"),
+    "request_vote_update": (
+        "UPDATE request_vote SET statement = 'x'",
+        "request r1: vote of bob: its statement does not match",
+    ),
     "request_vote_delete": ("DELETE FROM request_vote", "request r1: 0 votes in its rows, 1 in its events"),
 }
 # On PostgreSQL one trigger stands for several.
@@ -260,7 +263,7 @@ def cut_to(engine: Engine, size: int) -> None:
 def test_a_tail_that_was_cut_with_its_head_corrected_is_found_by_an_anchor_alone(case: Case) -> None:
     cut_to(case.engine, 2)
     assert case.problem() is None  # nothing in the database can tell
-    assert case.problem(*case.anchors) == "tail cut: anchor 2 is of 7 rows, the last one is 2"
+    assert case.problem(*case.anchors) == "truncated: anchor 2 covers 7 rows, the last one is 2"
 
 
 def test_a_loss_that_nobody_signed_for_excuses_nothing(case: Case) -> None:
@@ -270,7 +273,7 @@ def test_a_loss_that_nobody_signed_for_excuses_nothing(case: Case) -> None:
         append_event(
             connection, Event(EventType.AUDIT_RECOVERED, "os/root", outcome="recovered", detail=detail), now_us()
         )
-    assert case.problem(*case.anchors) == "tail cut: anchor 2 is of 7 rows, the last one is 3"
+    assert case.problem(*case.anchors) == "truncated: anchor 2 covers 7 rows, the last one is 3"
 
 
 def test_rows_made_anew_with_all_hashes_are_found_by_the_checkpoint(case: Case) -> None:
@@ -285,7 +288,7 @@ def test_rows_made_anew_with_all_hashes_are_found_by_the_checkpoint(case: Case) 
         statements.append(f"UPDATE audit_event SET {values} WHERE seq = {row.seq}".replace("%", "%%"))
         previous = hash_
     without_guards(case.engine, *statements, f"UPDATE audit_head SET hash = '{previous}'")
-    assert case.problem() == "checkpoint 2 is not of these 7 rows"
+    assert case.problem() == "checkpoint 2 does not match these 7 rows"
 
 
 def test_a_checkpoint_signed_by_a_key_of_ones_own_is_found_by_the_keys(case: Case) -> None:

@@ -51,7 +51,7 @@ def test_a_file_that_is_missing_hides_nothing_that_is_done_to_another(engine: En
     first.unlink()
     assert verify_database(engine, TRUST).problem is None
     second.write_text(second.read_text().replace("UALICE", "UMALLE") + " ")
-    assert f"its file {second} is not as it was written" in str(verify_database(engine, TRUST).problem)
+    assert f"its file {second} has been altered" in str(verify_database(engine, TRUST).problem)
 
 
 def test_where_a_file_is_said_to_be_is_held_to_its_event_in_the_next_one(
@@ -96,7 +96,7 @@ def test_a_file_that_cannot_be_opened_accuses_nobody(engine: Engine, two: tuple[
 def test_a_file_of_which_the_disk_gives_nothing_leaves_it_open(engine: Engine, two: tuple[Path, Path]) -> None:
     two[0].unlink()
     two[0].symlink_to("/proc/self/mem")  # it can be opened, and its first byte cannot be read
-    with pytest.raises(UserError, match=f"{two[0]} cannot be read to its end"):
+    with pytest.raises(UserError, match=f"{two[0]} cannot be read completely"):
         verify_database(engine, TRUST)
 
 
@@ -118,7 +118,7 @@ def test_a_request_of_which_all_events_are_there_is_held_to_them_whatever_is_car
         connection.execute(update(audit_archive).values(carried=json.dumps(carried)))
         connection.execute(update(audit_event).where(audit_event.c.seq == last.seq).values(body=body, hash=hash_))
         connection.execute(update(audit_head).values(hash=hash_))
-    told = f"request.created cannot follow on its end at {last.seq - 1}"
+    told = f"request.created cannot follow its end at {last.seq - 1}"
     assert verify_database(engine, TRUST).problem == f"request xyz-1: {told}"
 
 
@@ -148,10 +148,10 @@ def unsigned(one: Archive, previous: str) -> Detail:
 @pytest.mark.parametrize(
     ("sealing", "problem"),
     [
-        (unsigned, "nobody signed that it was sealed"),
+        (unsigned, "its seal is not signed"),
         (lambda one, previous: ArchiveSeal.of(one, STRANGER, previous).detail, "signed by an unknown key"),
-        (lambda one, _previous: ArchiveSeal.of(one, SIGNER, GENESIS).detail, "signature is wrong"),
-        (lambda one, previous: {**ArchiveSeal.of(one, SIGNER, previous).detail, "count": 1}, "signature is wrong"),
+        (lambda one, _previous: ArchiveSeal.of(one, SIGNER, GENESIS).detail, "invalid signature"),
+        (lambda one, previous: {**ArchiveSeal.of(one, SIGNER, previous).detail, "count": 1}, "invalid signature"),
     ],
 )
 def test_events_that_are_taken_out_without_the_key_are_found_out(
@@ -170,7 +170,7 @@ def test_what_was_held_is_named_also_if_the_key_took_it_out(
 ) -> None:
     place_hold(engine, what, "case 7", "os/root", now_us)
     name = taken_out(engine, signed, lambda one, previous: ArchiveSeal.of(one, SIGNER, previous).detail)
-    assert verify_database(engine, TRUST).problem == f"{name}: {what} was held when it was sealed"
+    assert verify_database(engine, TRUST).problem == f"{name}: {what} was on hold when it was sealed"
 
 
 def test_an_event_that_somebody_wrote_beforehand_vouches_for_nothing_and_accuses_nobody(

@@ -32,7 +32,7 @@ def test_a_backup_that_was_put_back_is_found_by_an_anchor(case: Case, url: str, 
         later = SqlCheckpoints(case.engine, now_us).sign(SIGNER)
         assert later
         assert Case(old, ()).problem(*case.anchors) is None
-        assert Case(old, ()).problem(*case.anchors, later) == "tail cut: anchor 4 is of 12 rows, the last one is 11"
+        assert Case(old, ()).problem(*case.anchors, later) == "truncated: anchor 4 covers 12 rows, the last one is 11"
 
 
 def test_a_backup_that_went_its_own_way_is_found_by_an_anchor_too(case: Case, url: str, tmp_path: Path) -> None:
@@ -42,7 +42,7 @@ def test_a_backup_that_went_its_own_way_is_found_by_an_anchor_too(case: Case, ur
         assert later
         for _ in range(3):
             SqlLedger(old, now_us).record(Event(EventType.BOT_STOPPED, "bot"))
-        assert Case(old, ()).problem(later) == "anchor 4 is not of these 12 rows"
+        assert Case(old, ()).problem(later) == "anchor 4 does not match these 12 rows"
 
 
 @dataclass(frozen=True)
@@ -72,7 +72,7 @@ def test_who_only_says_that_a_loss_was_taken_on_excuses_no_anchor(lost: Lost) ->
     detail: dict[str, Json] = {"kept_number": 3, "lost_number": 5}
     SqlLedger(lost.old.engine, now_us).record(Event(EventType.AUDIT_RECOVERED, "os/root", detail=detail))
     SqlCheckpoints(lost.old.engine, now_us).sign(SIGNER)
-    assert lost.old.problem(*lost.anchors) == "anchor 4 is not of these 12 rows"
+    assert lost.old.problem(*lost.anchors) == "anchor 4 does not match these 12 rows"
 
 
 def claimed(engine: Engine, kept: int, lost: int) -> SignedCheckpoint:
@@ -93,7 +93,7 @@ def test_a_loss_that_was_none_when_it_was_signed_excuses_nothing(case: Case, url
         assert later
         assert Case(cut, ()).problem(*case.anchors, signed) is None
         assert Case(cut, ()).problem(*case.anchors, signed, later) == (
-            "tail cut: anchor 5 is of 13 rows, the last one is 12"
+            "truncated: anchor 5 covers 13 rows, the last one is 12"
         )
 
 
@@ -107,7 +107,7 @@ def test_a_number_that_was_signed_twice_is_not_lost(lost: Lost) -> None:
     claimed(engine, 3, 5)
     without_guards(engine, "DELETE FROM audit_checkpoint WHERE number IN (4, 5)")
     anchors = [*lost.anchors, *(one for one in again if one)]
-    assert lost.old.problem(*anchors) == "anchor 4 is not of these 12 rows"
+    assert lost.old.problem(*anchors) == "anchor 4 does not match these 12 rows"
 
 
 def test_a_loss_excuses_no_checkpoint_that_was_kept(lost: Lost) -> None:
@@ -122,7 +122,10 @@ def test_anchors_that_a_loss_excuses_are_named_apart(lost: Lost) -> None:
     url = lost.old.engine.url.render_as_string(hide_password=False)
     found = verify_database(url, TrustSources(KEYS, [*lost.old.anchors, *lost.anchors]))
     assert found.code == EXIT_INTACT
-    for language, agree, apart in (("en", "3 anchors agree", "anchors 4-5,"), ("fr", "3 ancres", "ancres 4-5,")):
+    for language, agree, apart in (
+        ("en", "Matching anchors: 3", "anchors 4-5:"),
+        ("fr", "Ancres concordantes : 3", "Ancres 4-5 ignorées"),
+    ):
         said = found.said.render(language).replace("\N{NO-BREAK SPACE}", " ")  # type: ignore[arg-type]  # both are languages
         assert agree in said
         assert apart in said

@@ -38,11 +38,11 @@ def goes_on(engine: Engine, id_: str, *kinds: EventType) -> None:
         (
             "r1",
             (EventType.REQUEST_DENIED, EventType.REQUEST_APPROVED),
-            "request.denied cannot follow on succeeded at 12",
+            "request.denied cannot follow succeeded at 12",
         ),
-        ("r2", (EventType.RUN_CLAIMED,), "run.claimed cannot follow on pending at 12"),
-        ("r2", (EventType.REQUEST_DENIED, EventType.REQUEST_CREATED), "request.created cannot follow on denied at 13"),
-        ("r3", (EventType.REQUEST_CREATED,), "request.created cannot follow on pending at 12"),
+        ("r2", (EventType.RUN_CLAIMED,), "run.claimed cannot follow pending at 12"),
+        ("r2", (EventType.REQUEST_DENIED, EventType.REQUEST_CREATED), "request.created cannot follow denied at 13"),
+        ("r3", (EventType.REQUEST_CREATED,), "request.created cannot follow pending at 12"),
     ],
 )
 def test_a_life_that_no_request_can_have_is_found(
@@ -55,4 +55,4 @@ def test_a_life_that_no_request_can_have_is_found(
 def test_what_was_never_asked_for_cannot_be_approved(case: Case) -> None:
     with write_tx(case.engine) as connection:
         append_event(connection, Event(EventType.REQUEST_APPROVED, "T1/UEVE", request_id="r9"), now_us())
-    assert case.problem() == "request r9: request.approved cannot follow on nothing at 12"
+    assert case.problem() == "request r9: request.approved cannot follow nothing at 12"

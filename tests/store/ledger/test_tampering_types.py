@@ -43,7 +43,7 @@ def appended(case: Case, event: Event, **detail: Json) -> None:
 )
 def test_an_event_without_what_its_kind_has_is_named(case: Case, event: Event, detail: dict[str, Json]) -> None:
     appended(case, event, **detail)
-    assert case.problem(*case.anchors) == "body is no event of its kind at 12"
+    assert case.problem(*case.anchors) == "body does not match its event type at 12"
 
 
 def appended_as(case: Case, written: str, instead: str) -> None:
@@ -67,9 +67,9 @@ def test_an_event_that_the_bot_would_write_otherwise_is_named_and_not_signed(
     """Once it were signed, every export with it would be broken."""
     appended_as(case, written, instead)
     assert verify_database(case.engine, TrustSources(KEYS, case.anchors)) == VerificationResult(
-        11, "body is no event at 12"
+        11, "invalid event body at 12"
     )
-    with pytest.raises(LedgerIntegrityError, match="body is no event at 12"):
+    with pytest.raises(LedgerIntegrityError, match="invalid event body at 12"):
         SqlCheckpoints(case.engine, now_us).sign(SIGNER)
 
 
@@ -92,9 +92,12 @@ def test_only_the_first_event_says_whose_ledger_it_is(case: Case) -> None:
 @pytest.mark.parametrize(
     ("statement", "problem"),
     [
-        (f"UPDATE audit_checkpoint SET frontier = '{DEEP}' WHERE number = 2", "checkpoint 2: its frontier is not"),
-        (f"UPDATE request SET why = '{DEEP}' WHERE id = 'r1'", "request r1: its why is not"),
-        (f"UPDATE request SET requester = '{DEEP}' WHERE id = 'r1'", "request r1: its requester is not"),
+        (
+            f"UPDATE audit_checkpoint SET frontier = '{DEEP}' WHERE number = 2",
+            "checkpoint 2: its frontier does not match",
+        ),
+        (f"UPDATE request SET why = '{DEEP}' WHERE id = 'r1'", "request r1: its why does not match"),
+        (f"UPDATE request SET requester = '{DEEP}' WHERE id = 'r1'", "request r1: its requester does not match"),
     ],
 )
 def test_what_nests_too_deep_is_named(case: Case, statement: str, problem: str) -> None:
@@ -105,16 +108,16 @@ def test_what_nests_too_deep_is_named(case: Case, statement: str, problem: str) 
 @pytest.mark.parametrize(
     ("statement", "problem"),
     [
-        ("UPDATE audit_checkpoint SET at_us = at_us + 0.5 WHERE number = 2", "checkpoint 2: it is none"),
-        ("UPDATE audit_checkpoint SET size = 'x' WHERE number = 2", "checkpoint 2: it is none"),
-        ("UPDATE audit_checkpoint SET signature = x'00' WHERE number = 2", "checkpoint 2: it is none"),
-        ("UPDATE request_vote SET number = 'x'", "request r1: vote of bob: its number is not"),
-        ("UPDATE audit_blob SET digest = x'00'", "request r1: step 2: what it printed is missing"),
-        ("UPDATE request SET reason = CAST(x'ff' AS TEXT) WHERE id = 'r1'", "something is no text"),
-        ("UPDATE audit_event SET actor = CAST(x'ff' AS TEXT) WHERE seq = 4", "something is no text"),
-        ("UPDATE audit_checkpoint SET root = CAST(x'ff' AS TEXT) WHERE number = 2", "something is no text"),
-        ("UPDATE request SET by_glass = 'x' WHERE id = 'r1'", "request r1: its by_glass is not"),
-        ("UPDATE audit_head SET seq = x'ff'", "the head says"),
+        ("UPDATE audit_checkpoint SET at_us = at_us + 0.5 WHERE number = 2", "checkpoint 2: malformed"),
+        ("UPDATE audit_checkpoint SET size = 'x' WHERE number = 2", "checkpoint 2: malformed"),
+        ("UPDATE audit_checkpoint SET signature = x'00' WHERE number = 2", "checkpoint 2: malformed"),
+        ("UPDATE request_vote SET number = 'x'", "request r1: vote of bob: its number does not match"),
+        ("UPDATE audit_blob SET digest = x'00'", "request r1: step 2: output is missing"),
+        ("UPDATE request SET reason = CAST(x'ff' AS TEXT) WHERE id = 'r1'", "invalid text encoding"),
+        ("UPDATE audit_event SET actor = CAST(x'ff' AS TEXT) WHERE seq = 4", "invalid text encoding"),
+        ("UPDATE audit_checkpoint SET root = CAST(x'ff' AS TEXT) WHERE number = 2", "invalid text encoding"),
+        ("UPDATE request SET by_glass = 'x' WHERE id = 'r1'", "request r1: its by_glass does not match"),
+        ("UPDATE audit_head SET seq = x'ff'", "the head "),
     ],
 )
 def test_sqlite_keeps_anything_anywhere_and_it_is_named(case: Case, statement: str, problem: str) -> None:

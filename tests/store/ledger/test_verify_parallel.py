@@ -86,9 +86,9 @@ def test_it_is_told_how_far_it_has_come(long: Engine, others: Heard) -> None:
         ("UPDATE audit_event SET seq = 0 WHERE seq = 1", "gap: 1 is missing at 0"),
         (MORE.format("chain, seq + 1000"), "gap: 48 is missing at 1046"),
         (MORE.format("chain, seq - 1000"), "gap: 1 is missing at -954"),
-        (MORE.format("2, seq"), "1 rows of another chain"),
-        ("UPDATE audit_checkpoint SET head_hash = root WHERE number = 1", "checkpoint 1 is not of these 14 rows"),
-        ("UPDATE audit_head SET seq = 40", "the head says 40, the rows end at"),
+        (MORE.format("2, seq"), "1 rows belong to another chain"),
+        ("UPDATE audit_checkpoint SET head_hash = root WHERE number = 1", "checkpoint 1 does not match these 14 rows"),
+        ("UPDATE audit_head SET seq = 40", "the head is at 40, the rows end at"),
     ],
 )
 def test_what_was_altered_is_named_as_by_one_alone(long: Engine, others: Heard, statement: str, problem: str) -> None:

@@ -25,5 +25,5 @@ def test_what_is_no_time_is_named() -> None:
     """SQLite keeps a word where a number should be."""
     values = (1, "e1", "noon", *VALUES[3:])
     body = canonical({"v": 1, **dict(zip(COLUMNS, values, strict=True))})
-    with pytest.raises(VerificationError, match="time goes back at 1"):
+    with pytest.raises(VerificationError, match="timestamp out of order at 1"):
         LedgerScan([]).add_rows([(*values, body, GENESIS, chain_hash(GENESIS, body))])

@@ -18,7 +18,8 @@ LETS_ENCRYPT = DirectoryUrl("https://acme-v02.api.letsencrypt.org/directory")
 LETS_ENCRYPT_STAGING = DirectoryUrl("https://acme-staging-v02.api.letsencrypt.org/directory")
 TIMEOUT_S = 120
 # pvenode prompts for acceptance of the terms of service, and a systemd unit has no terminal.
-_SCRIPT = """printf 'y\\n' | pvenode acme account register "$1" "$2" --directory "$3\""""
+_REGISTER = 'pvenode acme account register "$1" "$2" --directory "$3"'
+_SCRIPT = f"printf 'y\\n' | {_REGISTER}"
 
 
 @dataclass(frozen=True)
@@ -69,6 +70,7 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
             guarded,
             timeout_s=TIMEOUT_S,
             marker=messages.DONE_MARKER,
+            key_commands=(_REGISTER,),
         ),
     )
 
@@ -97,22 +99,22 @@ def failure_report(args: Args, before: Facts, after: Facts, _number: int) -> Rep
 
 
 SUMMARY = Text(
-    en="Register the ACME account {name} with {directory}, for {mail}",
-    fr="Enregistrer le compte ACME {name} auprès de {directory}, pour {mail}",
+    en="Register ACME account {name} ({mail}) with {directory}",
+    fr="Enregistrer le compte ACME {name} ({mail}) auprès de {directory}",
 )
 TITLE = Text(
-    en="Register the account {name}, agreeing to the terms",
-    fr="Enregistrer le compte {name}, en acceptant les conditions",
+    en="Register account {name} and accept the terms",
+    fr="Enregistrer le compte {name} et accepter les conditions",
 )
 TERMS = Text(
     code="acme.terms-of-service",
-    en="With it the authority's terms of service are agreed to: whoever confirms does that",
-    fr="Cela accepte les conditions d'utilisation de l'autorité : qui confirme les accepte",
+    en="By confirming, you accept the CA's terms of service",
+    fr="En confirmant, vous acceptez les conditions d'utilisation de la CA",
 )
 CONTACT = Text(
     code="acme.contact-stored",
-    en="The authority keeps the address, and the account's key lies in /etc/pve/priv/acme, where only root reads it",
-    fr="L'autorité garde l'adresse, et la clé du compte est dans /etc/pve/priv/acme, où seul root la lit",
+    en="The CA stores the email address. The account key is in /etc/pve/priv/acme, readable only by root",
+    fr="La CA conserve l'adresse e-mail. La clé du compte est dans /etc/pve/priv/acme, lisible par root uniquement",
 )
 NO_EAB = Text(
     code="acme.eab-unsupported",
@@ -126,4 +128,4 @@ REGISTER_MANUALLY = Text(
 UNDO = Text(
     en="On {node}: pvenode acme account deactivate {name}", fr="Sur {node} : pvenode acme account deactivate {name}"
 )
-DONE = Text(en="The account {name} is there", fr="Le compte {name} existe")
+DONE = Text(en="ACME account {name} is registered", fr="Le compte ACME {name} est enregistré")

@@ -64,19 +64,19 @@ class DirectoryUrl(str):
 
 
 INVALID_DOMAIN = Text(
-    en="“{word}” is not a domain name, as in pve01.example.com",
-    fr="« {word} » n'est pas un nom de domaine, comme pve01.example.com",
+    en="“{word}” is not a domain name. Example: pve01.example.com",
+    fr="« {word} » n'est pas un nom de domaine. Exemple : pve01.example.com",
 )
 INVALID_ID = Text(
-    en="“{word}” is not a name here: a letter, then letters, digits, - and _; two characters at least",
-    fr="« {word} » n'est pas un nom ici : une lettre, puis lettres, chiffres, - et _ ; deux caractères au moins",
+    en="“{word}” is not a valid name. Use 2 to 63 letters, digits, - or _, starting with a letter",
+    fr="« {word} » n'est pas un nom valide. Utilisez 2 à 63 lettres, chiffres, - ou _, en commençant par une lettre",
 )
 INVALID_PROVIDER = Text(
-    en="“{word}” is not a DNS provider as acme.sh calls them; Cloudflare's is cf",
-    fr="« {word} » n'est pas un fournisseur DNS au sens d'acme.sh ; celui de Cloudflare est cf",
+    en="“{word}” is not a DNS provider ID. Use the acme.sh name, such as cf for Cloudflare",
+    fr="« {word} » n'est pas un identifiant de fournisseur DNS. Utilisez le nom d'acme.sh, comme cf pour Cloudflare",
 )
 INVALID_EMAIL = Text(en="“{word}” is not an e-mail address", fr="« {word} » n'est pas une adresse e-mail")
 INVALID_DIRECTORY = Text(
-    en="“{word}” is not the https:// address of an ACME authority",
-    fr="« {word} » n'est pas l'adresse https:// d'une autorité ACME",
+    en="“{word}” is not the https:// URL of an ACME directory",
+    fr="« {word} » n'est pas l'URL https:// d'un répertoire ACME",
 )

@@ -37,37 +37,38 @@ def check_plugin(name: str, facts: Facts) -> Iterator[Finding]:
 
 
 ACCOUNT_EXISTS = Text(
-    code="acme.account-exists", en="The account {name} is there already", fr="Le compte {name} existe déjà"
+    code="acme.account-exists", en="ACME account {name} already exists", fr="Le compte ACME {name} existe déjà"
 )
 PLUGIN_EXISTS = Text(
-    code="acme.plugin-exists", en="The plugin {name} is there already", fr="Le plugin {name} existe déjà"
+    code="acme.plugin-exists", en="ACME plugin {name} already exists", fr="Le plugin ACME {name} existe déjà"
 )
 NO_ACCOUNT = Text(
     code="acme.unknown-account",
-    en="The cluster has no ACME account {name}: it has {known}",
-    fr="Le cluster n'a pas de compte ACME {name} : il a {known}",
+    en="The cluster has no ACME account {name}. Accounts: {known}",
+    fr="Le cluster n'a pas de compte ACME {name}. Comptes : {known}",
 )
 NO_PLUGIN = Text(
     code="acme.unknown-plugin",
-    en="The cluster has no ACME plugin {name}: it has {known}",
-    fr="Le cluster n'a pas de plugin ACME {name} : il a {known}",
+    en="The cluster has no ACME plugin {name}. Plugins: {known}",
+    fr="Le cluster n'a pas de plugin ACME {name}. Plugins : {known}",
 )
 NO_DOMAINS = Text(
     code="acme.no-domains",
-    en="{node} has no domains to order a certificate for: “ACME domain list in node configuration is missing!”",
-    fr="{node} n'a aucun domaine pour lequel commander un certificat : « ACME domain list in node configuration is missing! »",
+    en="{node} has no ACME domains. The order would fail with “ACME domain list in node configuration is missing!”",
+    fr="{node} n'a aucun domaine ACME. La commande échouerait avec « ACME domain list in node configuration is "
+    "missing! »",
 )
 TOO_MANY_DOMAINS = Text(
     code="acme.too-many-domains",
-    en="{count} domains are more than the six that a node can have",
-    fr="{count} domaines, c'est plus que les six d'un nœud",
+    en="A node can have at most 6 domains; you gave {count}",
+    fr="Un nœud accepte 6 domaines au maximum ; vous en avez indiqué {count}",
 )
-DUPLICATE_DOMAIN = Text(
-    code="acme.duplicate-domain", en="{domain} stands there twice", fr="{domain} y figure deux fois"
+DUPLICATE_DOMAIN = Text(code="acme.duplicate-domain", en="{domain} is listed twice", fr="{domain} figure en double")
+NOTHING_CHANGES = Text(
+    code="acme.no-change", en="{node} already has these ACME settings", fr="{node} a déjà ces paramètres ACME"
 )
-NOTHING_CHANGES = Text(code="acme.no-change", en="That is how {node} has it already", fr="{node} l'a déjà ainsi")
 CERTIFICATE_EXISTS = Text(
     code="acme.certificate-exists",
-    en="{node} has a pveproxy-ssl.pem: without --force none is ordered over it",
-    fr="{node} a un pveproxy-ssl.pem : sans --force aucun n'est commandé par-dessus",
+    en="{node} already has a pveproxy-ssl.pem. Replacing it requires --force",
+    fr="{node} a déjà un pveproxy-ssl.pem. Son remplacement exige --force",
 )

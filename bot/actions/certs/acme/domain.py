@@ -78,7 +78,7 @@ def summarize(args: Args, _facts: Facts) -> Text:
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     acme = facts.acme.by_node[args.node]
-    held = guards.require_output("settings of the node", DIGEST_COMMAND, acme.digest)
+    held = guards.require_output("settings of the node", DIGEST_COMMAND, acme.digest, messages.CONFIG_UNCHANGED)
     guarded = guards.build_guard(*steps.node_guards(args.node, facts), held)
     return (Step(args.node, TITLE.format(node=args.node), _argv(args, acme), guarded),)
 
@@ -149,28 +149,32 @@ def failure_report(args: Args, before: Facts, after: Facts, _number: int) -> Rep
 
 
 SUMMARY = Text(
-    en="Let the ACME certificate of {node} be for {domains}, proved by the plugin {plugin}",
-    fr="Destiner le certificat ACME de {node} à {domains}, prouvés par le plugin {plugin}",
+    en="Set the ACME domains of {node} to {domains} (plugin {plugin})",
+    fr="Définir les domaines ACME de {node} : {domains} (plugin {plugin})",
 )
-TITLE = Text(en="Write the domains into the settings of {node}", fr="Écrire les domaines dans les réglages de {node}")
+TITLE = Text(en="Update the node config of {node}", fr="Mettre à jour la configuration de {node}")
 REPLACES = Text(
     code="acme.domains-replaced",
-    en="They take the place of those that {node} has: {domains}",
-    fr="Ils remplacent ceux de {node} : {domains}",
+    en="This replaces the current domains of {node}: {domains}",
+    fr="Les domaines actuels de {node} seront remplacés : {domains}",
 )
 PORT_80 = Text(
     code="acme.http-challenge",
-    en="Without --plugin the authority proves the domains at port 80 of {node}, from the internet: it must lead there",
-    fr="Sans --plugin l'autorité prouve les domaines sur le port 80 de {node}, depuis internet : il doit y mener",
+    en="Without --plugin, validation uses HTTP: port 80 of {node} must be reachable from the internet",
+    fr="Sans --plugin, la validation passe par HTTP : le port 80 de {node} doit être accessible depuis Internet",
 )
-ORDERS_NOTHING = Text(code="acme.order-required", en="This orders nothing yet", fr="Ceci ne commande encore rien")
+ORDERS_NOTHING = Text(
+    code="acme.order-required",
+    en="This does not order a certificate",
+    fr="Cette opération ne commande pas de certificat",
+)
 ORDER = Text(
     en="/pve-cluster certs acme order --node {node}", fr="À faire : /pve-cluster certs acme order --node {node}"
 )
 UNDO = Text(en="On {node}: {command}", fr="Sur {node} : {command}")
 LOSES_ALIAS = Text(
     code="acme.alias-removed",
-    en="No longer proved by DNS at another domain: {aliases}",
-    fr="Ne sont plus prouvés par DNS sous un autre domaine : {aliases}",
+    en="These DNS validation aliases are removed: {aliases}",
+    fr="Ces alias de validation DNS seront supprimés : {aliases}",
 )
-DONE = Text(en="The certificate of {node} will be for {domains}", fr="Le certificat de {node} sera pour {domains}")
+DONE = Text(en="ACME domains of {node}: {domains}", fr="Domaines ACME de {node} : {domains}")

@@ -70,21 +70,21 @@ def _table(facts: Facts) -> Table:
 
 HEADLINE = Text(en="ACME domains are set on {nodes}", fr="Des domaines ACME sont définis sur {nodes}")
 NO_NODE_ANSWERED = Text(
-    en="What there is of ACME is unknown: no node answered", fr="L'état d'ACME est inconnu : aucun nœud n'a répondu"
+    en="Cannot read the ACME config: no node responded", fr="Configuration ACME illisible : aucun nœud n'a répondu"
 )
 NO_ACCOUNT = Text(
     code="acme.node-account-missing",
-    en="{node}: its account {name} is not there, so nothing is renewed",
-    fr="{node} : son compte {name} n'existe pas, rien n'est renouvelé",
+    en="{node}: ACME account {name} does not exist, so renewal will fail",
+    fr="{node} : le compte ACME {name} n'existe pas, le renouvellement échouera",
 )
 NO_PLUGIN = Text(
     code="acme.node-plugin-missing",
-    en="{node}: its plugin {name} is not there, so nothing is renewed",
-    fr="{node} : son plugin {name} n'existe pas, rien n'est renouvelé",
+    en="{node}: ACME plugin {name} does not exist, so renewal will fail",
+    fr="{node} : le plugin ACME {name} n'existe pas, le renouvellement échouera",
 )
 ACCOUNTS = Text(en="Accounts", fr="Comptes")
 PLUGINS = Text(en="Plugins", fr="Plugins")
 NODE = Text(en="Node", fr="Nœud")
 DOMAINS = Text(en="Domains (plugin)", fr="Domaines (plugin)")
 ACCOUNT = Text(en="Account", fr="Compte")
-CERTIFICATE = Text(en="pveproxy-ssl.pem: issuer, until", fr="pveproxy-ssl.pem : émetteur, jusqu'au")
+CERTIFICATE = Text(en="pveproxy-ssl.pem: issuer, expiry", fr="pveproxy-ssl.pem : émetteur, expiration")

@@ -13,18 +13,21 @@ ADD_PLUGIN = Text(
     fr="/pve-cluster certs acme plugin add {name} --api FOURNISSEUR",
 )
 SEE_LIST = Text(
-    code="acme.check-list", en="Look at /pve-cluster certs acme list", fr="Regardez /pve-cluster certs acme list"
+    code="acme.check-list", en="Check /pve-cluster certs acme list", fr="Consultez /pve-cluster certs acme list"
 )
-FACT_ACCOUNTS = Text(en="which ACME accounts there are", fr="quels comptes ACME il y a")
-FACT_PLUGINS = Text(en="which ACME plugins there are", fr="quels plugins ACME il y a")
-FACT_NAMES = Text(en="which domains it has", fr="quels domaines il a")
+FACT_ACCOUNTS = Text(en="the ACME accounts", fr="les comptes ACME")
+FACT_PLUGINS = Text(en="the ACME plugins", fr="les plugins ACME")
+FACT_NAMES = Text(en="the ACME domains", fr="les domaines ACME")
 NO_ANSWER = Text(
-    en="{node} does not say what became of it: /pve-cluster certs acme list, as soon as it answers. Nothing is done twice",
-    fr="{node} ne dit pas ce qu'il en est advenu : /pve-cluster certs acme list, dès qu'il répond. Rien n'est fait deux fois",
+    en="Cannot verify the result on {node}. The step is not retried. When the node responds, check /pve-cluster "
+    "certs acme list",
+    fr="Impossible de vérifier le résultat sur {node}. L'étape ne sera pas relancée. Quand le nœud répondra, "
+    "consultez /pve-cluster certs acme list",
 )
 NOT_DONE = Text(
-    en="Nothing was changed: the output of the step says why. Ask again once the reason is out of the way",
-    fr="Rien n'a été changé : la sortie de l'étape dit pourquoi. Redemandez une fois la cause écartée",
+    en="Nothing was changed. Check the step output, fix the cause and try again",
+    fr="Rien n'a été modifié. Consultez la sortie de l'étape, corrigez la cause et réessayez",
 )
 DONE_MARKER = "Task OK"
 """The last line that pvenode prints for a successful task (pvenode.pm, upid_exit)."""
+CONFIG_UNCHANGED = Text(en="the node config is unchanged", fr="la configuration du nœud est inchangée")

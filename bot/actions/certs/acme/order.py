@@ -76,7 +76,9 @@ def summarize(args: Args, facts: Facts) -> Text:
 
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
-    held = guards.require_output("settings of the node", DIGEST_COMMAND, facts.acme.by_node[args.node].digest)
+    held = guards.require_output(
+        "settings of the node", DIGEST_COMMAND, facts.acme.by_node[args.node].digest, acme_messages.CONFIG_UNCHANGED
+    )
     guarded = guards.build_guard(*steps.node_guards(args.node, facts), held)
     argv = ("pvenode", "acme", "cert", "order", *(("--force", "1") if args.force else ()))
     return (
@@ -136,12 +138,12 @@ def failure_report(args: Args, before: Facts, after: Facts, _number: int) -> Rep
 
 
 SUMMARY = Text(
-    en="Order a certificate of the ACME authority for {node}: {domains}",
-    fr="Commander un certificat de l'autorité ACME pour {node} : {domains}",
+    en="Order an ACME certificate for {node}: {domains}",
+    fr="Commander un certificat ACME pour {node} : {domains}",
 )
 TITLE = Text(
-    en="Order it on {node}; pvenode writes pveproxy-ssl.pem and reloads pveproxy",
-    fr="Le commander sur {node} ; pvenode écrit pveproxy-ssl.pem et recharge pveproxy",
+    en="Order pveproxy-ssl.pem for {node} and reload pveproxy",
+    fr="Commander pveproxy-ssl.pem pour {node} et recharger pveproxy",
 )
 ORDER_DETAILS = Text(
     code="acme.order-summary",
@@ -158,27 +160,28 @@ FORCE = Text(
 )
 REPLACED = Text(
     code="acme.certificate-replaced",
-    en="The pveproxy-ssl.pem that is there is written over: signed by {issuer}, until {until}; its key too, and no copy is kept",
-    fr="Le pveproxy-ssl.pem présent est écrasé : signé par {issuer}, jusqu'au {until} ; sa clé aussi, et aucune copie n'est gardée",
+    en="The current pveproxy-ssl.pem (issuer {issuer}, expires {until}) and its key are overwritten without a backup",
+    fr="Le pveproxy-ssl.pem actuel (émetteur {issuer}, expiration {until}) et sa clé seront écrasés sans sauvegarde",
 )
 AUTO_RENEWAL = Text(
     code="acme.automatic-renewal",
-    en="pve-daily-update.timer renews it by itself 30 days before the end. Authorities limit how often one may order",
-    fr="pve-daily-update.timer le renouvelle seul 30 jours avant la fin. Les autorités limitent la fréquence des commandes",
+    en="pve-daily-update.timer renews the certificate 30 days before it expires. CAs rate-limit orders",
+    fr="pve-daily-update.timer renouvelle le certificat 30 jours avant son expiration. Les CA limitent la "
+    "fréquence des commandes",
 )
 UNDO = Text(
-    en="On {node}: pvenode acme cert revoke; port 8006 then shows pve-ssl.pem again",
-    fr="Sur {node} : pvenode acme cert revoke ; le port 8006 montre alors de nouveau pve-ssl.pem",
+    en="On {node}: pvenode acme cert revoke. Port 8006 then serves pve-ssl.pem again",
+    fr="Sur {node} : pvenode acme cert revoke. Le port 8006 présente alors de nouveau pve-ssl.pem",
 )
 ORDERED = Text(
-    en="{node} has a certificate of the ACME authority, and port 8006 shows it",
-    fr="{node} a un certificat de l'autorité ACME, et le port 8006 le montre",
+    en="{node} serves its new ACME certificate on port 8006",
+    fr="{node} présente son nouveau certificat ACME sur le port 8006",
 )
 NOT_ORDERED = Text(
-    en="{node} has no new certificate: the output of the step says how far the order came",
-    fr="{node} n'a pas de nouveau certificat : la sortie de l'étape dit jusqu'où est allée la commande",
+    en="{node} has no new certificate. Check the step output",
+    fr="{node} n'a pas de nouveau certificat. Consultez la sortie de l'étape",
 )
 NOT_SERVED = Text(
-    en="{node} has a new certificate, but port 8006 does not show it",
-    fr="{node} a un nouveau certificat, mais le port 8006 ne le montre pas",
+    en="{node} has a new certificate, but port 8006 does not serve it",
+    fr="{node} a un nouveau certificat, mais le port 8006 ne le présente pas",
 )

@@ -66,18 +66,16 @@ def failure_report(args: Args, before: Facts, after: Facts, _number: int) -> Rep
 
 
 SUMMARY = Text(
-    en="Add the ACME plugin {name}, which proves domains by the DNS of the provider {api}",
-    fr="Ajouter le plugin ACME {name}, qui prouve des domaines par le DNS du fournisseur {api}",
+    en="Add ACME plugin {name} for DNS provider {api}",
+    fr="Ajouter le plugin ACME {name} pour le fournisseur DNS {api}",
 )
-TITLE = Text(en="Add the plugin {name} with its secrets", fr="Ajouter le plugin {name} avec ses secrets")
+TITLE = Text(en="Add plugin {name} with its credentials", fr="Ajouter le plugin {name} avec ses identifiants")
 SECRET_SOURCE = Text(
     code="acme.plugin-credentials",
-    en="It gets what [clusters.NAME.acme.{name}] of config.toml points to, on its standard input; Proxmox VE keeps it in /etc/pve/priv, which "
-    "root of every node reads",
-    fr="Il reçoit ce que désigne [clusters.NOM.acme.{name}] de config.toml, sur son entrée standard ; Proxmox VE le garde dans /etc/pve/priv, "
-    "que root de chaque nœud lit",
+    en="The credentials referenced by [clusters.NAME.acme.{name}] in config.toml are sent on standard input and "
+    "stored in /etc/pve/priv, readable by root on every node",
+    fr="Les identifiants référencés par [clusters.NAME.acme.{name}] dans config.toml sont transmis sur l'entrée "
+    "standard et stockés dans /etc/pve/priv, lisible par root sur chaque nœud",
 )
 UNDO = Text(en="On {node}: pvenode acme plugin remove {name}", fr="Sur {node} : pvenode acme plugin remove {name}")
-DONE = Text(
-    en="The plugin {name} is there, for the provider {api}", fr="Le plugin {name} existe, pour le fournisseur {api}"
-)
+DONE = Text(en="Added ACME plugin {name} for provider {api}", fr="Plugin ACME {name} ajouté pour le fournisseur {api}")

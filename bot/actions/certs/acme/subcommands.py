@@ -12,8 +12,8 @@ from bot.core.i18n import Text
 LIST = Subcommand(
     name="acme list",
     summary=Text(
-        en="ACME accounts, plugins, and each node's domains",
-        fr="Comptes et plugins ACME, et les domaines de chaque nœud",
+        en="List ACME accounts, plugins and domains",
+        fr="Lister les comptes, plugins et domaines ACME",
     ),
     args=NoArgs,
     facts=listing.Facts,
@@ -22,8 +22,8 @@ LIST = Subcommand(
 ACCOUNT = Subcommand(
     name="acme account register",
     summary=Text(
-        en="Register an account with an ACME authority, agreeing to its terms",
-        fr="Enregistrer un compte auprès d'une autorité ACME, en acceptant ses conditions",
+        en="Register an ACME account and accept the CA's terms",
+        fr="Enregistrer un compte ACME et accepter les conditions",
     ),
     args=account.Args,
     facts=Facts,
@@ -42,8 +42,8 @@ ACCOUNT = Subcommand(
 PLUGIN = Subcommand(
     name="acme plugin add",
     summary=Text(
-        en="Add a DNS plugin, with the secrets that the configuration points to",
-        fr="Ajouter un plugin DNS, avec les secrets que désigne la configuration",
+        en="Add a DNS plugin with the configured credentials",
+        fr="Ajouter un plugin DNS avec les identifiants configurés",
     ),
     args=plugin.Args,
     facts=Facts,
@@ -62,8 +62,8 @@ PLUGIN = Subcommand(
 DOMAIN = Subcommand(
     name="acme domain",
     summary=Text(
-        en="For which domains the certificate of a node is ordered",
-        fr="Pour quels domaines le certificat d'un nœud est commandé",
+        en="Set a node's ACME domains",
+        fr="Définir les domaines ACME d'un nœud",
     ),
     args=domain.Args,
     facts=Facts,
@@ -83,8 +83,8 @@ DOMAIN = Subcommand(
 ORDER = Subcommand(
     name="acme order",
     summary=Text(
-        en="Order a certificate for a node, and have its pveproxy show it",
-        fr="Commander un certificat pour un nœud, et le faire montrer par son pveproxy",
+        en="Order and install an ACME certificate for a node",
+        fr="Commander et installer un certificat ACME sur un nœud",
     ),
     args=order.Args,
     facts=Facts,

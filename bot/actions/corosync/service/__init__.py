@@ -10,8 +10,8 @@ from bot.core.i18n import Text
 RESTART = Subcommand(
     name="restart",
     summary=Text(
-        en="Restart corosync, one node after the other while the quorum holds, or on one; needs approval",
-        fr="Redémarrer corosync, un nœud après l'autre tant que le quorum tient, ou sur un seul ; demande approbation",
+        en="Restart corosync, one node at a time",
+        fr="Redémarrer corosync, un nœud à la fois",
     ),
     args=RestartArgs,
     facts=Facts,
@@ -31,8 +31,8 @@ RESTART = Subcommand(
 START = Subcommand(
     name="start",
     summary=Text(
-        en="Start corosync on a node where it does not run; needs approval",
-        fr="Démarrer corosync sur un nœud où il ne tourne pas ; demande approbation",
+        en="Start corosync on a node",
+        fr="Démarrer corosync sur un nœud",
     ),
     args=Args,
     facts=Facts,
@@ -51,8 +51,8 @@ START = Subcommand(
 STOP = Subcommand(
     name="stop",
     summary=Text(
-        en="Stop corosync on a node, where the others keep the quorum; needs approval",
-        fr="Arrêter corosync sur un nœud, si les autres gardent le quorum ; demande approbation",
+        en="Stop corosync on a node if the others keep quorum",
+        fr="Arrêter corosync sur un nœud si le quorum est conservé",
     ),
     args=Args,
     facts=Facts,

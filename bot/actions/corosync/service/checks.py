@@ -114,7 +114,7 @@ def pending_setting_notes(nodes: Iterable[NodeName], facts: Facts) -> Iterator[F
     file = facts.views.file
     found = {difference for node in nodes for difference in (_pending_settings(node, file, facts) if file else ())}
     for difference in sorted(found, key=lambda difference: difference.key):
-        yield Finding(Severity.NOTE, TAKES_EFFECT.format(**difference_values(difference)))
+        yield Finding(Severity.WARNING, TAKES_EFFECT.format(**difference_values(difference)))
 
 
 def _pending_settings(node: NodeName, file: CorosyncConf, facts: Facts) -> Iterator[TotemDifference]:
@@ -151,21 +151,21 @@ def difference_values(one: TotemDifference) -> dict[str, str | Text]:
 
 NO_SUCH_NODE = Text(
     code="corosync.service-unknown-node",
-    en="This cluster has no node “{node}”: it has {known}",
-    fr="Ce cluster n'a pas de nœud « {node} » : il a {known}",
+    en="This cluster has no node “{node}”. Nodes: {known}",
+    fr="Ce cluster n'a pas de nœud « {node} ». Nœuds : {known}",
 )
 UNREACHABLE = Text(
-    code="corosync.service-node-unreachable", en="{node} does not answer: {why}", fr="{node} ne répond pas : {why}"
+    code="corosync.service-node-unreachable", en="{node} does not respond: {why}", fr="{node} ne répond pas : {why}"
 )
 NOT_CONFIGURED = Text(
     code="corosync.service-node-not-configured",
-    en="{node} is a member, and the bot was not told of it: it can do nothing there",
-    fr="{node} est membre, et le bot ne le connaît pas : il n'y peut rien faire",
+    en="{node} is a cluster member but is missing from the bot's config",
+    fr="{node} est membre du cluster, mais absent de la configuration du bot",
 )
 OTHER_HOST = Text(
     code="corosync.service-hostname-mismatch",
-    en="The host that answers as {node} is named {host}",
-    fr="L'hôte qui répond comme {node} s'appelle {host}",
+    en="The host configured as {node} is named {host}",
+    fr="L'hôte configuré comme {node} s'appelle {host}",
 )
 MASKED = Text(
     code="corosync.service-masked",
@@ -174,50 +174,52 @@ MASKED = Text(
 )
 CONF_REJECTED = Text(
     code="corosync.service-conf-rejected",
-    en="corosync would not start on {node} with the file that lies there: {why}",
-    fr="corosync ne démarrerait pas sur {node} avec le fichier qui y est : {why}",
+    en="corosync would not start on {node} with its current config: {why}",
+    fr="corosync ne démarrerait pas sur {node} avec sa configuration actuelle : {why}",
 )
 LINT_ERROR = Text(
     code="corosync.service-conf-invalid",
-    en="The file is broken, and corosync reads it anew when it starts: {rule}, {what}",
-    fr="Le fichier est cassé, et corosync le relit à son démarrage : {rule}, {what}",
+    en="corosync would read an invalid corosync.conf at startup: {rule}, {what}",
+    fr="corosync lirait un corosync.conf invalide au démarrage : {rule}, {what}",
 )
 COPIES_DIFFER = Text(
     code="corosync.service-conf-mismatch",
-    en="The nodes do not all have the same file, and a start takes the one of its node: {finding}",
-    fr="Les nœuds n'ont pas tous le même fichier, et un démarrage prend celui de son nœud : {finding}",
+    en="The copies of corosync.conf differ, and each node starts with its own: {finding}",
+    fr="Les copies de corosync.conf diffèrent, et chaque nœud démarre avec la sienne : {finding}",
 )
 CHANGING = Text(
     code="corosync.service-conf-locked",
-    en="Somebody is changing corosync.conf right now: {node} has {what}",
-    fr="Quelqu'un modifie corosync.conf en ce moment : {node} a {what}",
+    en="Another change to corosync.conf is in progress: {node} has {what}",
+    fr="Une autre modification de corosync.conf est en cours : {what} existe sur {node}",
 )
 INCOMPATIBLE_SETTING = Text(
     code="corosync.service-incompatible-setting",
-    en="{node} runs with totem.{key} {runs}, and its file says {file}: a node that starts with the file and those that go on "
-    "do not talk to each other",
-    fr="{node} tourne avec totem.{key} {runs}, et son fichier dit {file} : un nœud qui démarre avec le fichier et ceux qui "
-    "continuent ne se parlent pas",
+    en="{node} runs with totem.{key} {runs}, but its file has {file}. A node started with this file could not "
+    "communicate with the others.",
+    fr="{node} utilise totem.{key} {runs}, mais son fichier indique {file}. Un nœud démarré avec ce fichier ne "
+    "pourrait pas communiquer avec les autres.",
 )
 OTHER_SOCKET = Text(
     code="corosync.service-socket-mismatch",
-    en="On link {link} corosync of {node} has no socket at {address}, port {port}, as its file says: a node that starts with the "
-    "file does not find it there",
-    fr="Sur le lien {link} le corosync de {node} n'a pas de socket en {address}, port {port}, comme le dit son fichier : un nœud "
-    "qui démarre avec le fichier ne l'y trouve pas",
+    en="corosync on {node} is not listening on {address}, port {port}, as configured for link {link}. A node "
+    "started with this config could not reach it there.",
+    fr="corosync sur {node} n'écoute pas sur {address}, port {port}, comme prévu pour le lien {link}. Un nœud "
+    "démarré avec cette configuration ne pourrait pas l'y joindre.",
 )
 NOT_KNOWN = Text(
-    code="corosync.service-read-failed", en="{node} does not say {what}: {why}", fr="{node} ne dit pas {what} : {why}"
+    code="corosync.service-read-failed",
+    en="Cannot check {what} on {node}: {why}",
+    fr="Impossible de vérifier {what} sur {node} : {why}",
 )
 
 NONE = Text(en="(none)", fr="(aucun)")
 TAKES_EFFECT = Text(
     code="corosync.setting-applied-at-start",
-    en="With the start totem.{key} comes into force as the file says it: {runs} → {file}",
-    fr="Au démarrage totem.{key} entre en vigueur comme le dit le fichier : {runs} → {file}",
+    en="A pending change to totem.{key} takes effect at startup: {runs} → {file}",
+    fr="Une modification en attente de totem.{key} prend effet au démarrage : {runs} → {file}",
 )
 LOADED_CONF_UNKNOWN = Text(
     code="corosync.runtime-settings-unknown",
-    en="With what {node} runs is not known: it does not answer",
-    fr="On ne sait pas avec quoi {node} tourne : il ne répond pas",
+    en="{node} does not respond, so its running config is unknown",
+    fr="{node} ne répond pas : sa configuration active est inconnue",
 )

@@ -12,7 +12,9 @@ from bot.cluster.host.identity import CONF
 from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.writable import Writable
 from bot.cluster.quorum.quorumtool import QuorumView
+from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.preconditions import precondition
 
 
 def before_restart(node: NodeName, facts: Facts, view: QuorumView) -> str:
@@ -22,8 +24,8 @@ def before_restart(node: NodeName, facts: Facts, view: QuorumView) -> str:
         *guards.require_ring(view),
         guards.require_qdevice_flags(view),
         *_loaded_version_guard(facts),
-        _WRITABLE,
-        _WOULD_START,
+        precondition(WRITABLE, _WRITABLE),
+        precondition(CONF_ACCEPTED, _WOULD_START),
     )
 
 
@@ -32,12 +34,14 @@ def before_stop(node: NodeName, facts: Facts, view: QuorumView) -> str:
         *_identity_guards(node, facts),
         *guards.require_ring(view),
         guards.require_qdevice_flags(view),
-        _NO_HA.replace("@NODE@", node),
+        precondition(HA_IDLE.format(node=node), _NO_HA.replace("@NODE@", node)),
     )
 
 
 def before_start(node: NodeName, facts: Facts) -> str:
-    return guards.build_guard(*_identity_guards(node, facts), guards.require_corosync_stopped(), _WOULD_START)
+    return guards.build_guard(
+        *_identity_guards(node, facts), guards.require_corosync_stopped(), precondition(CONF_ACCEPTED, _WOULD_START)
+    )
 
 
 def _loaded_version_guard(facts: Facts) -> tuple[str, ...]:
@@ -70,3 +74,9 @@ lrm={NODES_DIR}/@NODE@/{LRM_FILE}
 held=""
 [ ! -e "$lrm" ] || held=$(find "$lrm" -mmin -1 -exec grep -Eq '"state" *: *"({"|".join(WATCHDOG_STATES)})"' {{}} ';' -print)
 [ -z "$held" ] || {{ echo "HA holds the watchdog here" >&2; exit 1; }}"""
+
+WRITABLE = Text(en="/etc/pve is writable", fr="/etc/pve est accessible en écriture")
+CONF_ACCEPTED = Text(en="corosync accepts its config", fr="corosync accepte sa configuration")
+HA_IDLE = Text(
+    en="{node} has no active HA resources or armed watchdog", fr="{node} n'a ni ressource HA active ni watchdog armé"
+)

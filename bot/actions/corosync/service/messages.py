@@ -18,8 +18,8 @@ def restart_command(node: NodeName) -> Text:
 
 STATUS, LINKS = verbatim("/pve-cluster status"), verbatim("/pve-cluster links status")
 FIX_CONNECTION = Text(
-    en="Repair the bot's way to it first: all of this runs there",
-    fr="Réparez d'abord l'accès du bot : tout se passe là",
+    en="Restore the bot's connection to the node first",
+    fr="Rétablissez d'abord la connexion du bot au nœud",
 )
 CHECK_CONFIG = Text(en="Check the nodes in config.toml", fr="Vérifiez les nœuds dans config.toml")
 CONFIGURE = Text(
@@ -27,33 +27,34 @@ CONFIGURE = Text(
     fr="Ajoutez {node} aux nœuds de ce cluster dans config.toml",
 )
 UNMASK = Text(
-    en="If nobody wants it so any more, on {node}: systemctl unmask --runtime corosync; systemctl unmask corosync",
-    fr="Si plus personne ne le veut ainsi, sur {node} : systemctl unmask --runtime corosync ; systemctl unmask corosync",
+    en="If the mask is no longer needed, run on {node}: systemctl unmask --runtime corosync; systemctl unmask corosync",
+    fr="Si le masquage n'est plus utile, exécutez sur {node} : systemctl unmask --runtime corosync; systemctl "
+    "unmask corosync",
 )
 RELOAD = verbatim("/pve-cluster corosync reload")
 RESTORE_SETTING = Text(
-    en="Put what is in force back into the file, by hand and with a greater config_version; or, where all may lose the quorum for "
-    "a moment, on all nodes at once: systemctl restart corosync",
-    fr="Remettez dans le fichier ce qui est en vigueur, à la main et avec un config_version plus grand ; ou, si tous peuvent perdre "
-    "le quorum un instant, sur tous les nœuds à la fois : systemctl restart corosync",
+    en="Manually restore the running value in corosync.conf and raise config_version. Or, if a brief loss of "
+    "quorum is acceptable, run on all nodes at once: systemctl restart corosync",
+    fr="Rétablissez manuellement la valeur active dans corosync.conf et augmentez config_version. Ou, si une "
+    "brève perte de quorum est acceptable, exécutez sur tous les nœuds à la fois : systemctl restart corosync",
 )
-LINT = Text(en="What is wrong with it: /pve-cluster corosync lint", fr="Ce qui ne va pas : /pve-cluster corosync lint")
-RETRY = Text(en="Ask again once it answers", fr="Redemandez quand il répondra")
+LINT = Text(en="For details: /pve-cluster corosync lint", fr="Pour les détails : /pve-cluster corosync lint")
+RETRY = Text(en="Try again when the node responds", fr="Réessayez lorsque le nœud répondra")
 TO_START = Text(
     en="To start it: /pve-cluster corosync start --node {node}",
     fr="Pour le démarrer : /pve-cluster corosync start --node {node}",
 )
-FACT_UNIT = Text(en="whether corosync runs there", fr="si corosync y tourne")
-FACT_FILE = Text(en="whether corosync would start there", fr="si corosync y démarrerait")
+FACT_UNIT = Text(en="the corosync service", fr="le service corosync")
+FACT_FILE = Text(en="whether corosync would start", fr="si corosync démarrerait")
 FACT_FILES = Text(
-    en="which corosync.conf it has, and whether somebody is changing it",
-    fr="quel corosync.conf il a, et si quelqu'un le modifie",
+    en="corosync.conf and its lock",
+    fr="corosync.conf et son verrou",
 )
-FACT_LOADED = Text(en="with what it runs", fr="avec quoi il tourne")
-FACT_RING = Text(en="which ring it is in", fr="dans quel anneau il est")
-FACT_WRITES = Text(en="whether its /etc/pve takes writes", fr="si son /etc/pve accepte les écritures")
-FACT_WATCHDOG = Text(en="whether HA holds its watchdog", fr="si la HA tient son watchdog")
-FACT_SERVICES = Text(en="which services HA has there", fr="quels services la HA y a")
+FACT_LOADED = Text(en="the running config", fr="la configuration active")
+FACT_RING = Text(en="the membership", fr="la liste des membres")
+FACT_WRITES = Text(en="whether /etc/pve is writable", fr="si /etc/pve est accessible en écriture")
+FACT_WATCHDOG = Text(en="the HA watchdog", fr="le watchdog HA")
+FACT_SERVICES = Text(en="the HA resources", fr="les ressources HA")
 NODE = Text(en="Node", fr="Nœud")
 UNIT_COLUMN = Text(en="corosync", fr="corosync")
 QUORATE = Text(en="Quorum", fr="Quorum")
@@ -61,11 +62,9 @@ MEMBERS = Text(en="Members", fr="Membres")
 PMXCFS_COLUMN = Text(en="/etc/pve", fr="/etc/pve")
 WRITABLE, READ_ONLY = Text(en="writable", fr="inscriptible"), Text(en="read-only", fr="lecture seule")
 YES, NO = Text(en="yes", fr="oui"), Text(en="no", fr="non")
-STATE_UNKNOWN = Text(
-    en="No node can say how the cluster is now", fr="Aucun nœud ne peut dire comment va le cluster maintenant"
-)
+STATE_UNKNOWN = Text(en="The current cluster state is unknown", fr="L'état actuel du cluster est inconnu")
 LOST_QUORUM = Text(
     code="corosync.service-quorum-lost",
-    en="The quorum is lost: {present} of {needed} votes needed {present:is|are} present",
-    fr="Le quorum est perdu : {present} voix {present:présente|présentes} sur {needed} nécessaires",
+    en="Quorum is lost: {present} {present:vote|votes} present, {needed} needed",
+    fr="Le quorum est perdu : {present} voix, quorum à {needed}",
 )

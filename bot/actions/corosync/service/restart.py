@@ -40,7 +40,13 @@ def _step(node: NodeName, facts: Facts) -> Step:
     argv = scripts.restart(node, members=len(view.members), votes=view.total, disarms=facts.watchdogs.will_disarm)
     lines = before_restart(node, facts, view)
     return Step(
-        node, RESTART.format(node=node), argv, lines, timeout_s=scripts.RESTART_S, marker=scripts.RESTARTED_MARKER
+        node,
+        RESTART.format(node=node),
+        argv,
+        lines,
+        timeout_s=scripts.RESTART_S,
+        marker=scripts.RESTARTED_MARKER,
+        key_commands=(scripts.RESTART_COMMAND,),
     )
 
 
@@ -228,26 +234,26 @@ def _quorum_finding(facts: Facts) -> Iterator[Finding]:
 
 NO_VIEW = Text(
     code="corosync.restart-no-membership",
-    en="On no node that answers does corosync run: there is no ring to look at",
-    fr="Corosync ne tourne sur aucun nœud qui répond : il n'y a pas d'anneau à regarder",
+    en="corosync is not running on any reachable node",
+    fr="corosync ne tourne sur aucun nœud joignable",
 )
 NOT_RUNNING = Text(
-    code="corosync.restart-not-running", en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}"
+    code="corosync.restart-not-running", en="corosync is not running on {node}", fr="corosync ne tourne pas sur {node}"
 )
 NODES_OFFLINE = Text(
     code="corosync.restart-node-offline",
-    en="{nodes} is not in the ring: until it is back, no other node may leave it",
-    fr="{nodes} n'est pas dans l'anneau : avant son retour, aucun autre nœud ne doit le quitter",
+    en="A restart requires all nodes to be online. Offline: {nodes}",
+    fr="Un redémarrage exige que tous les nœuds soient en ligne. Hors ligne : {nodes}",
 )
 NO_QUORUM = Text(
     code="corosync.restart-no-quorum",
-    en="There is no quorum: {present} of {needed} votes needed {present:is|are} present",
-    fr="Il n'y a pas de quorum : {present} voix {present:présente|présentes} sur {needed} nécessaires",
+    en="The cluster has no quorum: {present} {present:vote|votes} present, {needed} needed",
+    fr="Le cluster n'a pas le quorum : {present} voix, quorum à {needed}",
 )
 LOSES_QUORUM = Text(
     code="corosync.restart-loses-quorum",
-    en="While corosync restarts on {node} the others have {left} {left:vote|votes}, and {needed} are needed: all would lose the quorum",
-    fr="Pendant le redémarrage de corosync sur {node}, les autres ont {left} voix, et il en faut {needed} : tous perdraient le quorum",
+    en="Restarting corosync on {node} would lose quorum: {left} {left:vote|votes} left, {needed} needed",
+    fr="Redémarrer corosync sur {node} ferait perdre le quorum : il resterait {left} voix, quorum à {needed}",
 )
 READ_ONLY = Text(
     code="corosync.restart-pmxcfs-read-only",
@@ -256,103 +262,107 @@ READ_ONLY = Text(
 )
 
 SUMMARY_ALL = Text(
-    en="Restart corosync on every node of {cluster}, one after the other: {nodes}",
-    fr="Redémarrer corosync sur chaque nœud de {cluster}, l'un après l'autre : {nodes}",
+    en="Restart corosync on every node of {cluster}, one at a time",
+    fr="Redémarrer corosync sur tous les nœuds de {cluster}, un par un",
 )
-SUMMARY_ONE = Text(en="Restart corosync on {nodes}, of {cluster}", fr="Redémarrer corosync sur {nodes}, de {cluster}")
+SUMMARY_ONE = Text(en="Restart corosync on {nodes} in {cluster}", fr="Redémarrer corosync sur {nodes} dans {cluster}")
 RESTART = Text(
-    en="Restart corosync on {node}, and wait until all see it again and its /etc/pve takes writes",
-    fr="Redémarrer corosync sur {node}, et attendre que tous le revoient et que son /etc/pve accepte les écritures",
+    en="Restart corosync on {node} and wait for it to rejoin",
+    fr="Redémarrer corosync sur {node} et attendre son retour",
 )
 UNDO = Text(
-    en="There is nothing to undo: it runs as before, with the file that lies on the node",
-    fr="Il n'y a rien à annuler : il tourne comme avant, avec le fichier qui est sur le nœud",
+    en="Nothing to undo: corosync restarts with the node's existing config",
+    fr="Rien à annuler : corosync redémarre avec la configuration existante du nœud",
 )
 
 FIND_CAUSE = Text(
-    en="See why: /pve-cluster status, /pve-cluster links status. A node that runs corosync alone is stopped and started "
-    "again: /pve-cluster corosync stop --node NODE",
-    fr="Voir pourquoi : /pve-cluster status, /pve-cluster links status. Un nœud dont le corosync est seul s'arrête et se "
-    "redémarre : /pve-cluster corosync stop --node NODE",
+    en="Find the cause with /pve-cluster status and /pve-cluster links status. On an isolated node, stop "
+    "corosync and then start it: /pve-cluster corosync stop --node NODE",
+    fr="Cherchez la cause avec /pve-cluster status et /pve-cluster links status. Sur un nœud isolé, arrêtez "
+    "corosync puis démarrez-le : /pve-cluster corosync stop --node NODE",
 )
 MANUAL_FIX = Text(
-    en="With a QDevice the quorum would hold: /pve-cluster help qdevice. Without one, while nothing else changes /etc/pve and HA "
-    "has no services, on {node}: systemctl restart corosync",
-    fr="Avec un QDevice le quorum tiendrait : /pve-cluster help qdevice. Sans lui, quand rien d'autre ne change /etc/pve et que "
-    "la HA n'a pas de services, sur {node} : systemctl restart corosync",
+    en="A QDevice would preserve quorum: /pve-cluster help qdevice. Otherwise, make sure that there are no HA "
+    "resources and nothing is writing to /etc/pve, then run on {node}: systemctl restart corosync",
+    fr="Un QDevice préserverait le quorum : /pve-cluster help qdevice. Sinon, vérifiez qu'il n'y a ni ressource "
+    "HA ni écriture dans /etc/pve, puis exécutez sur {node} : systemctl restart corosync",
 )
 RESTART_PMXCFS = Text(
-    en="That is normal for about 10 s after a start; if it stays, on {node}: systemctl restart pve-cluster",
-    fr="C'est normal environ 10 s après un démarrage ; si cela dure, sur {node} : systemctl restart pve-cluster",
+    en="This is normal for about 10 s after startup. If it persists, run on {node}: systemctl restart pve-cluster",
+    fr="C'est normal pendant environ 10 s après le démarrage. Si cela persiste, exécutez sur {node} : systemctl "
+    "restart pve-cluster",
 )
 MARGIN = Text(
     code="corosync.restart-quorum-margin",
-    en="{present} {present:vote is|votes are} present, {needed} needed; while a node restarts, {least} {least:is|are} left at least",
-    fr="{present} voix {present:est présente|sont présentes} et il en faut {needed} ; pendant qu'un nœud redémarre, il en reste au moins {least}",
+    en="During each restart, at least {least} of {present} votes {least:remains|remain}, {needed} needed",
+    fr="Pendant chaque redémarrage, il reste au moins {least} voix sur {present}, quorum à {needed}",
 )
 ONE_BY_ONE = Text(
     code="corosync.restart-order",
-    en="In this order: {nodes}. Each begins only when the one before is back, all are in the ring, and its /etc/pve takes writes; "
-    "the first that does not come back ends it",
-    fr="Dans cet ordre : {nodes}. Chacun ne commence que si le précédent est revenu, tous sont dans l'anneau, et son /etc/pve "
-    "accepte les écritures ; le premier qui ne revient pas y met fin",
+    en="Order: {nodes}. Each node must rejoin with a writable /etc/pve, or the remaining restarts are skipped.",
+    fr="Ordre : {nodes}. Chaque nœud doit revenir avec /etc/pve accessible en écriture, sinon les suivants ne "
+    "sont pas traités.",
 )
 GUESTS_KEEP_RUNNING = Text(
     code="corosync.restart-guest-impact",
-    en="Guests go on; on a node whose corosync restarts /etc/pve is read-only for some seconds",
-    fr="Les machines continuent ; sur un nœud dont corosync redémarre /etc/pve est en lecture seule quelques secondes",
+    en="Guests keep running; /etc/pve is read-only for a few seconds on the restarting node",
+    fr="Les invités restent en marche ; /etc/pve est en lecture seule quelques secondes sur le nœud concerné",
 )
 
 QUORATE = Text(
     code="corosync.restart-quorum-kept",
-    en="The quorum holds: {present} {present:vote is|votes are} present, {needed} needed",
-    fr="Le quorum tient : {present} voix {present:présente|présentes}, il en faut {needed}",
+    en="The cluster is quorate: {present} {present:vote|votes} present, {needed} needed",
+    fr="Le cluster a le quorum : {present} voix, quorum à {needed}",
 )
 DONE = Text(
-    en="corosync was restarted on {nodes}: all {count} nodes are in the ring, and /etc/pve takes writes",
-    fr="corosync a été redémarré sur {nodes} : les {count} nœuds sont dans l'anneau, et /etc/pve accepte les écritures",
+    en="corosync was restarted on {nodes}: all {count} nodes are online and /etc/pve is writable",
+    fr="corosync a redémarré sur {nodes} : les {count} nœuds sont en ligne et /etc/pve est accessible en écriture",
 )
 ALL_ONLINE = Text(
-    en="All {count} nodes are in the ring, and /etc/pve takes writes; that corosync was restarted on {nodes} only the output of the steps says",
-    fr="Les {count} nœuds sont dans l'anneau, et /etc/pve accepte les écritures ; que corosync a été redémarré sur {nodes}, seule la sortie des étapes le dit",
+    en="All {count} nodes are online and /etc/pve is writable; check the step output to confirm the restart on {nodes}",
+    fr="Les {count} nœuds sont en ligne et /etc/pve est accessible en écriture ; confirmez le redémarrage sur "
+    "{nodes} dans la sortie des étapes",
 )
-NOT_REJOINED = Text(en="Not back as before: {nodes}", fr="Pas revenus comme avant : {nodes}")
-NOT_RESTARTED = Text(
-    en="On {nodes} the corosync of before still runs", fr="Sur {nodes} tourne encore le corosync d'avant"
-)
+NOT_REJOINED = Text(en="{nodes} did not fully rejoin the cluster", fr="Retour incomplet dans le cluster : {nodes}")
+NOT_RESTARTED = Text(en="corosync did not restart on {nodes}", fr="corosync n'a pas redémarré sur {nodes}")
 RESTARTED = Text(
-    code="corosync.restart-completed-nodes", en="Restarted and back: {nodes}", fr="Redémarrés et revenus : {nodes}"
+    code="corosync.restart-completed-nodes", en="Restarted and rejoined: {nodes}", fr="Redémarrage réussi : {nodes}"
 )
-UNTOUCHED = Text(code="corosync.restart-skipped-nodes", en="Not touched: {nodes}", fr="Pas touchés : {nodes}")
+UNTOUCHED = Text(
+    code="corosync.restart-skipped-nodes", en="Not restarted: {nodes}", fr="Redémarrage non effectué : {nodes}"
+)
 CONTINUE_LATER = Text(
-    en="Only when all nodes are in the ring again, one at a time",
-    fr="Seulement quand tous les nœuds sont de nouveau dans l'anneau, un à la fois",
+    en="Once all nodes are online, restart these one at a time",
+    fr="Une fois tous les nœuds en ligne, reprenez un nœud à la fois",
 )
 STOPPED = Text(
-    en="It stopped at {node}: corosync does not run there now; see why, then start it",
-    fr="Arrêt à {node} : corosync n'y tourne plus ; voyez pourquoi, puis démarrez-le",
+    en="The restart stopped at {node}: corosync is not running; check the log, then start it",
+    fr="Redémarrage interrompu à {node} : corosync ne tourne pas ; consultez le journal, puis démarrez-le",
 )
 ISOLATED = Text(
-    en="It stopped at {node}: corosync runs there, but the others do not have it in their ring",
-    fr="Arrêt à {node} : corosync y tourne, mais les autres ne l'ont pas dans leur anneau",
+    en="The restart stopped at {node}: corosync is running but has not rejoined the cluster",
+    fr="Redémarrage interrompu à {node} : corosync tourne, mais n'a pas rejoint le cluster",
 )
 STILL_READ_ONLY = Text(
-    en="It stopped at {node}: it is in the ring, but its /etc/pve is still read-only; if that stays, on {node}: systemctl restart pve-cluster",
-    fr="Arrêt à {node} : il est dans l'anneau, mais son /etc/pve est encore en lecture seule ; si cela dure, sur {node} : systemctl restart pve-cluster",
+    en="The restart stopped at {node}: the node rejoined, but /etc/pve is still read-only. If this persists, run "
+    "on {node}: systemctl restart pve-cluster",
+    fr="Redémarrage interrompu à {node} : le nœud est revenu, mais /etc/pve reste en lecture seule. Si cela "
+    "persiste, exécutez sur {node} : systemctl restart pve-cluster",
 )
 STOPPED_BEFORE_NODE = Text(
-    en="It stopped before {node}: the corosync of before runs there, and it is in the ring",
-    fr="Arrêt avant {node} : le corosync d'avant y tourne, et il est dans l'anneau",
+    en="The restart stopped before {node}, which is still online and was not restarted",
+    fr="Redémarrage interrompu avant {node}, qui reste en ligne et n'a pas été traité",
 )
 RESTART_UNVERIFIED = Text(
-    en="It stopped at {node}: corosync runs there and is in the ring; whether it was restarted nobody saw",
-    fr="Arrêt à {node} : corosync y tourne et est dans l'anneau ; personne n'a vu s'il a été redémarré",
+    en="The restart stopped at {node}: the node is online, but its restart could not be confirmed",
+    fr="Redémarrage interrompu à {node} : le nœud est en ligne, mais le redémarrage n'a pas pu être confirmé",
 )
 DONE_DESPITE_ERROR = Text(
-    en="The step on {node} did not end as it should, but its corosync is a new one, in the ring, and /etc/pve takes writes",
-    fr="L'étape sur {node} ne s'est pas terminée comme prévu, mais son corosync est un nouveau, dans l'anneau, et /etc/pve accepte les écritures",
+    en="The step on {node} failed, but corosync restarted and rejoined, and /etc/pve is writable",
+    fr="L'étape a échoué sur {node}, mais corosync a redémarré et rejoint le cluster, et /etc/pve est accessible "
+    "en écriture",
 )
 NODE_STATE_UNKNOWN = Text(
-    en="It stopped at {node}, which does not say whether its corosync runs",
-    fr="Arrêt à {node}, qui ne dit pas si son corosync tourne",
+    en="The restart stopped at {node}, where the state of corosync is unknown",
+    fr="Redémarrage interrompu à {node}, où l'état de corosync est inconnu",
 )

@@ -11,6 +11,7 @@ from bot.cluster.host.identity import CONF
 from bot.cluster.host.shell_retry import RETRY_FOR
 
 RESTARTED_MARKER, STARTED_MARKER = "is back in the ring", "corosync runs"
+RESTART_COMMAND, START_COMMAND = "systemctl restart corosync", "systemctl start corosync"
 WAIT_S = 60  # membership forms within seconds, and pmxcfs retries every 10 s
 _STOP_S = 100  # systemd kills a hanging unit after 90 s, as observed with corosync-qdevice
 RESTART_S = MAX_HA_WAIT_S + _STOP_S + WAIT_S + 60
@@ -45,7 +46,7 @@ is_back() {{
   writes || return 1
 }}
 at="restarting corosync"
-systemctl restart corosync
+{RESTART_COMMAND}
 at="waiting for corosync to be as it was"
 retry_for {WAIT_S} is_back || {{ say "after {WAIT_S} s: $found" >&2; exit 1; }}
 say "$node {RESTARTED_MARKER}: $members nodes, $votes votes, /etc/pve takes writes"
@@ -70,7 +71,7 @@ joined() {{
   writes || return 1
 }}
 systemctl reset-failed corosync 2>/dev/null || :
-systemctl start corosync
+{START_COMMAND}
 if grep -Eq '^[[:space:]]*device[[:space:]]*[{{]' {CONF} && systemctl is-enabled --quiet corosync-qdevice; then
   systemctl start --no-block corosync-qdevice || say "corosync-qdevice was not started" >&2
 fi

@@ -30,7 +30,17 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     argv = scripts.start(members=_member_count(facts) + 1, quorate=after.quorate)
     title = (START if after.quorate else START_WITHOUT_QUORUM).format(node=args.node)
     lines = before_start(args.node, facts)
-    return (Step(args.node, title, argv, lines, timeout_s=scripts.START_S, marker=scripts.STARTED_MARKER),)
+    return (
+        Step(
+            args.node,
+            title,
+            argv,
+            lines,
+            timeout_s=scripts.START_S,
+            marker=scripts.STARTED_MARKER,
+            key_commands=(scripts.START_COMMAND,),
+        ),
+    )
 
 
 def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
@@ -141,9 +151,8 @@ def _local_confs(nodes: set[NodeName], facts: Facts) -> Iterator[str]:
 def _notes(args: Args, facts: Facts) -> Iterator[Finding]:
     before, after = predict_votes(args, facts)
     if after is not None and after.quorate:
-        yield Finding(
-            Severity.NOTE, (KEEPS_QUORUM if before and before.quorate else GAINS_QUORUM).format(**_vote_values(after))
-        )
+        level, text = (Severity.NOTE, KEEPS_QUORUM) if before and before.quorate else (Severity.WARNING, GAINS_QUORUM)
+        yield Finding(level, text.format(**_vote_values(after)))
     elif after is not None:
         yield Finding(Severity.WARNING, STILL_NO_QUORUM.format(**_vote_values(after)), messages.STATUS)
 
@@ -197,34 +206,36 @@ def _build_report(args: Args, level: Severity, text: Text, after: Facts) -> Repo
 
 
 ALREADY_RUNNING = Text(
-    code="corosync.start-already-running", en="corosync runs on {node} already", fr="corosync tourne déjà sur {node}"
+    code="corosync.start-already-running",
+    en="corosync is already running on {node}",
+    fr="corosync tourne déjà sur {node}",
 )
 NO_CONF = Text(
     code="corosync.start-conf-missing",
-    en="{node} has no /etc/corosync/corosync.conf: it is in no cluster, and corosync does not start without one",
-    fr="{node} n'a pas de /etc/corosync/corosync.conf : il n'est dans aucun cluster, et corosync ne démarre pas sans",
+    en="{node} is not in a cluster: corosync cannot start without /etc/corosync/corosync.conf",
+    fr="{node} n'est dans aucun cluster : corosync ne peut pas démarrer sans /etc/corosync/corosync.conf",
 )
 OTHER_CLUSTER = Text(
     code="corosync.start-cluster-mismatch",
-    en="The file of {node} is of the cluster {own}, that of the others of {rest}",
-    fr="Le fichier de {node} est du cluster {own}, celui des autres de {rest}",
+    en="{node} is configured for cluster {own}, but the other nodes are in {rest}",
+    fr="{node} est configuré pour le cluster {own}, mais les autres nœuds sont dans {rest}",
 )
 OTHER_FILE = Text(
     code="corosync.start-conf-mismatch",
-    en="The file of {node} (version {own}) is not the one with which the others run (version {rest}): started so, it stops by itself at "
-    "best, and hangs /etc/pve on all nodes at worst",
-    fr="Le fichier de {node} (version {own}) n'est pas celui des autres (version {rest}) : démarré ainsi, il s'arrête de lui-même au "
-    "mieux, et bloque /etc/pve sur tous les nœuds au pire",
+    en="corosync.conf on {node} (version {own}) differs from the cluster's (version {rest}). corosync would "
+    "exit, or could hang /etc/pve on all nodes.",
+    fr="corosync.conf sur {node} (version {own}) diffère de celui du cluster (version {rest}). corosync "
+    "s'arrêterait, ou pourrait bloquer /etc/pve sur tous les nœuds.",
 )
 
-SUMMARY = Text(en="Start corosync on {node}, of {cluster}", fr="Démarrer corosync sur {node}, de {cluster}")
+SUMMARY = Text(en="Start corosync on {node} in {cluster}", fr="Démarrer corosync sur {node} dans {cluster}")
 START = Text(
-    en="Start corosync on {node}, and wait until it is in the ring with quorum and its /etc/pve takes writes",
-    fr="Démarrer corosync sur {node}, et attendre qu'il soit dans l'anneau avec quorum et que son /etc/pve accepte les écritures",
+    en="Start corosync on {node} and wait for quorum and a writable /etc/pve",
+    fr="Démarrer corosync sur {node}, puis attendre le quorum et l'accès en écriture à /etc/pve",
 )
 START_WITHOUT_QUORUM = Text(
-    en="Start corosync on {node}, and wait until it is in the ring; that has no quorum yet",
-    fr="Démarrer corosync sur {node}, et attendre qu'il soit dans l'anneau, qui n'a pas encore le quorum",
+    en="Start corosync on {node} and wait for it to join (no quorum yet)",
+    fr="Démarrer corosync sur {node} et attendre qu'il rejoigne le cluster (encore sans quorum)",
 )
 UNDO = Text(
     en="Stop it again: /pve-cluster corosync stop --node {node}",
@@ -236,56 +247,63 @@ CANNOT_START = Text(
     fr="corosync ne peut pas encore y être démarré. Cherchez la cause : /pve-cluster diagnose",
 )
 JOIN = Text(
-    en="To make it a member: /pve-cluster help join",
-    fr="Pour en faire un membre : /pve-cluster help join",
+    en="To add the node to a cluster: /pve-cluster help join",
+    fr="Pour ajouter le nœud à un cluster : /pve-cluster help join",
 )
 RESTART = Text(
     en="To restart it, use `corosync restart --node {node}`, which requires all nodes to be online",
     fr="Pour le redémarrer, utilisez `corosync restart --node {node}`, qui exige que tous les nœuds soient en ligne",
 )
 COPY_CONF = Text(
-    en="Put the file of the others into its /etc/corosync/corosync.conf first, by hand; if it was removed from the cluster: "
-    "/pve-cluster help reset",
-    fr="Mettez d'abord le fichier des autres dans son /etc/corosync/corosync.conf, à la main ; s'il a été retiré du cluster : "
-    "/pve-cluster help reset",
+    en="First copy the cluster's file to /etc/corosync/corosync.conf on this node. If the node was removed from "
+    "the cluster: /pve-cluster help reset",
+    fr="Copiez d'abord le fichier du cluster dans /etc/corosync/corosync.conf sur ce nœud. Si le nœud a été "
+    "retiré du cluster : /pve-cluster help reset",
 )
 KEEPS_QUORUM = Text(
     code="corosync.start-keeps-quorum",
-    en="With it, {present} {present:vote is|votes are} present, {needed} needed",
-    fr="Avec lui, {present} voix {present:est présente|sont présentes}, il en faut {needed}",
+    en="The cluster will have {present} {present:vote|votes}, {needed} needed",
+    fr="Le cluster aura {present} voix, quorum à {needed}",
 )
 GAINS_QUORUM = Text(
     code="corosync.start-gains-quorum",
-    en="With it there is quorum: {present} {present:vote is|votes are} present, {needed} needed. Guests that start at boot, and what waits for /etc/pve, may start then",
-    fr="Avec lui il y a quorum : {present} voix {present:est présente|sont présentes}, il en faut {needed}. Les machines qui démarrent avec le nœud, et ce qui attend /etc/pve, peuvent alors démarrer",
+    en="The cluster will regain quorum: {present} {present:vote|votes}, {needed} needed. Guests set to start at "
+    "boot and tasks waiting for /etc/pve may then start.",
+    fr="Le cluster retrouvera le quorum : {present} voix, quorum à {needed}. Les invités à démarrage automatique "
+    "et les tâches qui attendent /etc/pve pourront alors démarrer.",
 )
 STILL_NO_QUORUM = Text(
     code="corosync.start-no-quorum",
-    en="With it there is still no quorum: {present} of {needed} votes needed",
-    fr="Avec lui il n'y a toujours pas de quorum : {present} voix sur {needed} nécessaires",
+    en="The cluster will still have no quorum: {present} {present:vote|votes}, {needed} needed",
+    fr="Le cluster restera sans quorum : {present} voix, quorum à {needed}",
 )
 
 JOINED = Text(
-    en="corosync runs on {node}, in a ring of {count} nodes with quorum, and its /etc/pve takes writes",
-    fr="corosync tourne sur {node}, dans un anneau de {count} nœuds avec quorum, et son /etc/pve accepte les écritures",
+    en="corosync is running on {node}: the cluster is quorate with {count} {count:node|nodes} and /etc/pve is writable",
+    fr="corosync tourne sur {node} : le cluster a le quorum avec {count} {count:nœud|nœuds} et /etc/pve est "
+    "accessible en écriture",
 )
 READ_ONLY = Text(
-    en="corosync runs on {node}, in a ring with quorum, but its /etc/pve is still read-only: systemctl restart pve-cluster, if that stays",
-    fr="corosync tourne sur {node}, dans un anneau avec quorum, mais son /etc/pve est encore en lecture seule : systemctl restart pve-cluster, si cela dure",
+    en="corosync is running on {node} with quorum, but /etc/pve is still read-only. If this persists: systemctl "
+    "restart pve-cluster",
+    fr="corosync tourne sur {node} avec le quorum, mais /etc/pve reste en lecture seule. Si cela persiste : "
+    "systemctl restart pve-cluster",
 )
 WITHOUT_QDEVICE = Text(
-    en="corosync runs on {node}, in a ring of {count} nodes with quorum, but without the QDevice's vote: /pve-cluster qdevice status",
-    fr="corosync tourne sur {node}, dans un anneau de {count} nœuds avec quorum, mais sans la voix du QDevice : /pve-cluster qdevice status",
+    en="corosync is running on {node} and is quorate with {count} {count:node|nodes}, but without the QDevice's "
+    "vote: /pve-cluster qdevice status",
+    fr="corosync tourne sur {node} et a le quorum avec {count} {count:nœud|nœuds}, mais sans la voix du QDevice "
+    ": /pve-cluster qdevice status",
 )
 WITHOUT_QUORUM = Text(
-    en="corosync runs on {node}, in a ring without quorum: {present} of {needed} votes needed {present:is|are} present",
-    fr="corosync tourne sur {node}, dans un anneau sans quorum : {present} voix {present:présente|présentes} sur {needed} nécessaires",
+    en="corosync is running on {node} without quorum: {present} {present:vote|votes} present, {needed} needed",
+    fr="corosync tourne sur {node} sans quorum : {present} voix, quorum à {needed}",
 )
 ISOLATED = Text(
-    en="corosync runs on {node}, but the others do not have it in their ring",
-    fr="corosync tourne sur {node}, mais les autres ne l'ont pas dans leur anneau",
+    en="corosync is running on {node} but has not joined the cluster",
+    fr="corosync tourne sur {node}, mais n'a pas rejoint le cluster",
 )
-NOT_RUNNING = Text(en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}")
+NOT_RUNNING = Text(en="corosync is not running on {node}", fr="corosync ne tourne pas sur {node}")
 NODE_STATE_UNKNOWN = Text(
-    en="{node} does not say whether its corosync runs", fr="{node} ne dit pas si son corosync tourne"
+    en="The state of corosync on {node} is unknown", fr="L'état de corosync sur {node} est inconnu"
 )

@@ -115,8 +115,8 @@ def _notes(args: Args, facts: Facts) -> Iterator[Finding]:
     guests = (
         GUESTS_KEEP_RUNNING.format(node=node, running=count.running) if count else GUEST_COUNT_UNKNOWN.format(node=node)
     )
-    yield Finding(Severity.NOTE, guests)
-    yield Finding(Severity.NOTE, STAYS_STOPPED.format(node=node))
+    yield Finding(Severity.WARNING, guests)
+    yield Finding(Severity.WARNING, STAYS_STOPPED.format(node=node))
 
 
 def report(args: Args, _before: Facts, after: Facts) -> Report:
@@ -161,31 +161,33 @@ def _build_report(args: Args, level: Severity, text: Text, after: Facts, finding
 
 ALREADY_STOPPED = Text(
     code="corosync.stop-already-stopped",
-    en="corosync does not run on {node} already",
-    fr="corosync ne tourne déjà pas sur {node}",
+    en="corosync is already stopped on {node}",
+    fr="corosync est déjà arrêté sur {node}",
 )
 LOSES_QUORUM = Text(
     code="corosync.stop-loses-quorum",
-    en="Without {node} the others lose the quorum: {left} {left:vote|votes} would be left, and {needed} are needed",
-    fr="Sans {node} les autres perdent le quorum : il resterait {left} voix, et il en faut {needed}",
+    en="Without {node} the cluster would lose quorum: {left} {left:vote|votes} left, {needed} needed",
+    fr="Sans {node}, le cluster perdrait le quorum : il resterait {left} voix, quorum à {needed}",
 )
 SERVICES = Text(
     code="corosync.stop-ha-services",
-    en="HA has services on {node} ({services}): without corosync it is reset by its watchdog after {seconds} s, with all its guests",
-    fr="La HA a des services sur {node} ({services}) : sans corosync son watchdog le réinitialise après {seconds} s, avec toutes ses machines",
+    en="{node} has HA resources ({services}). Without corosync it would be fenced after {seconds} s, stopping "
+    "all its guests.",
+    fr="{node} a des ressources HA ({services}). Sans corosync, il subirait un fencing après {seconds} s, ce qui "
+    "arrêterait tous ses invités.",
 )
 WATCHDOG = Text(
     code="corosync.stop-watchdog-active",
-    en="HA still holds the watchdog of {node}, though it runs nothing there: without corosync that resets the node after {seconds} s, with "
-    "all its guests",
-    fr="La HA tient encore le watchdog de {node}, bien qu'elle n'y fasse rien tourner : sans corosync il réinitialise le nœud après "
-    "{seconds} s, avec toutes ses machines",
+    en="The HA watchdog on {node} is still armed, although no HA resource runs there. Without corosync the node "
+    "would be fenced after {seconds} s, stopping all its guests.",
+    fr="Le watchdog HA de {node} est encore armé, bien qu'aucune ressource HA n'y tourne. Sans corosync, le nœud "
+    "subirait un fencing après {seconds} s, ce qui arrêterait tous ses invités.",
 )
 
-SUMMARY = Text(en="Stop corosync on {node}, of {cluster}", fr="Arrêter corosync sur {node}, de {cluster}")
+SUMMARY = Text(en="Stop corosync on {node} in {cluster}", fr="Arrêter corosync sur {node} dans {cluster}")
 STOP = Text(
-    en="Stop corosync on {node}: its vote is gone, its /etc/pve is read-only, its guests go on",
-    fr="Arrêter corosync sur {node} : sa voix manque, son /etc/pve est en lecture seule, ses machines continuent",
+    en="Stop corosync on {node}",
+    fr="Arrêter corosync sur {node}",
 )
 UNDO = Text(
     en="Start it again: /pve-cluster corosync start --node {node}",
@@ -193,67 +195,75 @@ UNDO = Text(
 )
 
 BRING_BACK = Text(
-    en="Bring nodes that are away back first: /pve-cluster status",
-    fr="Ramenez d'abord les nœuds absents : /pve-cluster status",
+    en="Bring the offline nodes back first: /pve-cluster status",
+    fr="Remettez d'abord en ligne les nœuds absents : /pve-cluster status",
 )
 MOVE_AWAY = Text(
-    en="Move them first, which HA itself does in maintenance mode:",
-    fr="Déplacez-les d'abord, ce que la HA fait elle-même en mode maintenance :",
+    en="Migrate them first by entering maintenance mode:",
+    fr="Migrez-les d'abord en passant en mode maintenance :",
 )
 RELEASE_WATCHDOG = Text(
-    en="It lets go ten minutes after its last service has gone, also one that is stopped; in maintenance mode at once:",
-    fr="Elle le lâche dix minutes après le départ de son dernier service, même arrêté ; en mode maintenance, aussitôt :",
+    en="HA releases the watchdog ten minutes after the last resource (running or stopped) leaves the node, or "
+    "immediately in maintenance mode:",
+    fr="La HA libère le watchdog dix minutes après le départ de la dernière ressource (même arrêtée), ou "
+    "immédiatement en mode maintenance :",
 )
 KEEPS_QUORUM = Text(
     code="corosync.stop-keeps-quorum",
-    en="The others keep the quorum: {left} {left:vote is|votes are} left, {needed} needed",
-    fr="Les autres gardent le quorum : il reste {left} voix, il en faut {needed}",
+    en="The other nodes keep quorum: {left} {left:vote|votes} left, {needed} needed",
+    fr="Les autres nœuds conservent le quorum : il reste {left} voix, quorum à {needed}",
 )
 ALREADY_NO_QUORUM = Text(
     code="corosync.stop-no-quorum",
-    en="There is no quorum now either: {present} of {needed} votes needed {present:is|are} present",
-    fr="Il n'y a pas non plus de quorum maintenant : {present} voix {present:présente|présentes} sur {needed} nécessaires",
+    en="The cluster already has no quorum: {present} {present:vote|votes} present, {needed} needed",
+    fr="Le cluster est déjà sans quorum : {present} voix, quorum à {needed}",
 )
 GUESTS_KEEP_RUNNING = Text(
     code="corosync.stop-running-guests",
-    en="{running} {running:guest runs|guests run} on {node}, and {running:goes|go} on; as its /etc/pve is read-only, none can be started, changed or migrated there",
-    fr="{running} {running:machine tourne|machines tournent} sur {node} et {running:continue|continuent} ; son /etc/pve étant en lecture seule, aucune ne peut y être démarrée, modifiée ou migrée",
+    en="{running} {running:guest keeps|guests keep} running on {node}, but /etc/pve becomes read-only: no guest "
+    "can be started, changed or migrated there",
+    fr="{running} {running:invité reste|invités restent} en marche sur {node}, mais /etc/pve passe en lecture "
+    "seule : aucun invité ne peut y être démarré, modifié ou migré",
 )
 GUEST_COUNT_UNKNOWN = Text(
     code="corosync.stop-guest-impact",
-    en="Guests of {node} go on; as its /etc/pve is read-only, none can be started, changed or migrated there",
-    fr="Les machines de {node} continuent ; son /etc/pve étant en lecture seule, aucune ne peut y être démarrée, modifiée ou migrée",
+    en="Guests keep running on {node}, but /etc/pve becomes read-only: no guest can be started, changed or "
+    "migrated there",
+    fr="Les invités restent en marche sur {node}, mais /etc/pve passe en lecture seule : aucun invité ne peut y "
+    "être démarré, modifié ou migré",
 )
 STAYS_STOPPED = Text(
     code="corosync.stop-duration",
-    en="It stays so until /pve-cluster corosync start --node {node}, or until {node} boots; a change of corosync.conf meanwhile makes "
-    "its file an old one",
-    fr="Cela reste ainsi jusqu'à /pve-cluster corosync start --node {node}, ou jusqu'au démarrage de {node} ; un changement de corosync.conf "
-    "entre-temps rend son fichier périmé",
+    en="corosync stays stopped until you start it or {node} reboots. The node misses any change to corosync.conf "
+    "in the meantime.",
+    fr="corosync reste arrêté jusqu'à ce que vous le démarriez ou que {node} redémarre. Entre-temps, le nœud ne "
+    "reçoit aucune modification de corosync.conf.",
 )
 
 STOPPED = Text(
-    en="corosync is stopped on {node}; the others keep the quorum: {present} {present:vote is|votes are} present, {needed} needed",
-    fr="corosync est arrêté sur {node} ; les autres gardent le quorum : {present} voix {present:présente|présentes}, il en faut {needed}",
+    en="corosync is stopped on {node}; the other nodes are quorate: {present} {present:vote|votes} present, "
+    "{needed} needed",
+    fr="corosync est arrêté sur {node} ; les autres nœuds ont le quorum : {present} voix, quorum à {needed}",
 )
 WITHOUT_QUORUM = Text(
-    en="corosync is stopped on {node}; the others have no quorum: {present} of {needed} votes needed {present:is|are} present",
-    fr="corosync est arrêté sur {node} ; les autres n'ont pas le quorum : {present} voix {present:présente|présentes} sur {needed} nécessaires",
+    en="corosync is stopped on {node}; the other nodes have no quorum: {present} {present:vote|votes} present, "
+    "{needed} needed",
+    fr="corosync est arrêté sur {node} ; les autres nœuds n'ont pas le quorum : {present} voix, quorum à {needed}",
 )
-STILL_RUNS = Text(en="corosync still runs on {node}", fr="corosync tourne encore sur {node}")
+STILL_RUNS = Text(en="corosync is still running on {node}", fr="corosync tourne toujours sur {node}")
 STILL_MEMBER = Text(
-    en="corosync is stopped on {node}, and the others still have it in their ring",
-    fr="corosync est arrêté sur {node}, et les autres l'ont encore dans leur anneau",
+    en="corosync is stopped on {node}, but the other nodes still list it as a member",
+    fr="corosync est arrêté sur {node}, mais les autres nœuds le comptent encore comme membre",
 )
 NO_RING = Text(
-    en="corosync is stopped on {node}, and no other node says which ring it is in",
-    fr="corosync est arrêté sur {node}, et aucun autre nœud ne dit dans quel anneau il est",
+    en="corosync is stopped on {node}, and no other node reports its membership",
+    fr="corosync est arrêté sur {node}, et aucun autre nœud ne fournit la liste des membres",
 )
 NODE_STATE_UNKNOWN = Text(
-    en="{node} does not say whether its corosync runs", fr="{node} ne dit pas si son corosync tourne"
+    en="The state of corosync on {node} is unknown", fr="L'état de corosync sur {node} est inconnu"
 )
 READ_ONLY_UNTIL_START = Text(
     code="corosync.stop-pmxcfs-read-only",
-    en="Its guests go on; /etc/pve is read-only there until corosync runs again",
-    fr="Ses machines continuent ; /etc/pve y est en lecture seule jusqu'à ce que corosync tourne de nouveau",
+    en="The node's guests keep running; its /etc/pve is read-only until corosync starts",
+    fr="Les invités du nœud restent en marche ; son /etc/pve est en lecture seule jusqu'au démarrage de corosync",
 )

@@ -11,7 +11,7 @@ from bot.cluster.links import preflight
 from bot.cluster.links.args import links_from_args
 from bot.cluster.quorum.views import format_by_value
 from bot.core.action import Finding, PerNode, Severity, blocker
-from bot.core.i18n import Text, pluralize
+from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 # corosync does not need accurate clocks, but 1 s is the recommended limit. Above 300 s, Proxmox VE rejects another
@@ -164,40 +164,42 @@ def _notes(args: Args, facts: Facts) -> Iterator[Finding]:
     own = facts.guests.by_node.get(args.node)
     ids = own.on(args.node) if own else ()
     if ids:
-        guests = pluralize(len(ids), en=("guest", "guests"), fr=("machine", "machines"))
+        guests = Text(en="{n} {n:guest|guests}", fr="{n} {n:invité|invités}").format(n=len(ids))
         yield Finding(Severity.NOTE, GUESTS.format(node=args.node, guests=guests))
     yield Finding(Severity.NOTE, NAME_PERMANENT.format(name=args.name))
 
 
 NO_SUCH_NODE = Text(
     code="create.unknown-node",
-    en="This cluster has no node “{node}” in config.toml: it has {known}",
-    fr="Ce cluster n'a pas de nœud « {node} » dans config.toml : il a {known}",
+    en="This cluster has no node “{node}” in config.toml. Nodes: {known}",
+    fr="Ce cluster n'a pas de nœud « {node} » dans config.toml. Nœuds : {known}",
 )
 UNREACHABLE = Text(
-    code="create.node-unreachable", en="{node} does not answer: {why}", fr="{node} ne répond pas : {why}"
+    code="create.node-unreachable", en="{node} does not respond: {why}", fr="{node} ne répond pas : {why}"
 )
 READ_FAILED = Text(
-    code="create.read-failed", en="{node} does not say {what}: {why}", fr="{node} ne dit pas {what} : {why}"
+    code="create.read-failed",
+    en="Cannot read {what} on {node}: {why}",
+    fr="Impossible de lire {what} sur {node} : {why}",
 )
 HOSTNAME_MISMATCH = Text(
     code="create.hostname-mismatch",
-    en="The host that answers as {node} is named {host}",
-    fr="L'hôte qui répond comme {node} s'appelle {host}",
+    en="The host configured as {node} is named {host}",
+    fr="L'hôte configuré comme {node} s'appelle {host}",
 )
 ALREADY_MEMBER = Text(
     code="create.already-member",
-    en="{node} is in the cluster {cluster} already",
+    en="{node} is already in cluster {cluster}",
     fr="{node} est déjà dans le cluster {cluster}",
 )
 LEFTOVERS = Text(
     code="create.leftover-files",
-    en="{node} is in no cluster, but has left of one: {files}",
-    fr="{node} n'est dans aucun cluster, mais garde d'un autre : {files}",
+    en="{node} has leftover cluster files: {files}",
+    fr="{node} a des fichiers d'un ancien cluster : {files}",
 )
 RUNNING = Text(
     code="create.corosync-running",
-    en="corosync runs on {node}, which is in no cluster",
+    en="corosync is running on {node}, which is not in a cluster",
     fr="corosync tourne sur {node}, qui n'est dans aucun cluster",
 )
 NOT_MOUNTED = Text(
@@ -205,61 +207,61 @@ NOT_MOUNTED = Text(
 )
 READ_ONLY = Text(
     code="create.pmxcfs-read-only",
-    en="/etc/pve takes no writes on {node}",
-    fr="/etc/pve n'accepte pas d'écriture sur {node}",
+    en="/etc/pve is read-only on {node}",
+    fr="/etc/pve est en lecture seule sur {node}",
 )
 UNRESOLVED = Text(
     code="create.hostname-unresolved",
-    en="{node} does not know its own host name",
-    fr="{node} ne résout pas son propre nom d'hôte",
+    en="{node} cannot resolve its hostname",
+    fr="{node} ne résout pas son nom d'hôte",
 )
 HOSTNAME_NOT_LOCAL = Text(
     code="create.hostname-not-local",
-    en="On {node} its own host name means {addresses}, and none of that is an address by which others reach it",
-    fr="Sur {node} son propre nom d'hôte désigne {addresses}, et rien de cela n'est une adresse où les autres l'atteignent",
+    en="{node} resolves its hostname to {addresses}, where other nodes cannot reach it",
+    fr="{node} résout son nom d'hôte en {addresses}, où les autres nœuds ne peuvent pas le joindre",
 )
 NO_LINK0 = Text(
     code="create.link0-missing",
-    en="There is no link 0 among the links {links}: corosync knows a node by its address there",
-    fr="Il n'y a pas de lien 0 parmi les liens {links} : corosync reconnaît un nœud à son adresse là",
+    en="Link 0 is missing (given: {links}): corosync identifies a node by that address",
+    fr="Le lien 0 manque (liens indiqués : {links}) : corosync identifie un nœud par cette adresse",
 )
 LOOPBACK, NOT_LOCAL, TWICE = preflight.LOOPBACK, preflight.NOT_LOCAL, preflight.DUPLICATE_ADDRESS
 CLOCK = Text(
     code="create.clock-skew",
-    en="The clock of {node} is {seconds} s off the bot's",
-    fr="L'horloge de {node} diffère de {seconds} s de celle du bot",
+    en="The clock on {node} differs from the bot's by {seconds} s",
+    fr="L'horloge de {node} est décalée de {seconds} s par rapport au bot",
 )
 PEER_IN_CLUSTER = Text(
     code="create.peer-in-cluster",
-    en="{other}, which is to be in the same cluster as {node}, is in the cluster {cluster} already",
-    fr="{other}, qui doit être dans le même cluster que {node}, est déjà dans le cluster {cluster}",
+    en="{other}, configured alongside {node}, is already in cluster {cluster}",
+    fr="{other}, configuré avec {node}, est déjà dans le cluster {cluster}",
 )
 NAME_CONFIGURED = Text(
     code="create.name-configured",
-    en="The configuration has another cluster of the name {name}",
-    fr="La configuration a un autre cluster du nom de {name}",
+    en="config.toml already has another cluster named {name}",
+    fr="config.toml contient déjà un autre cluster nommé {name}",
 )
 NAME_TAKEN = Text(
     code="create.name-taken",
-    en="There is a cluster {cluster} already: {other} is in it",
-    fr="Il y a déjà un cluster {cluster} : {other} en fait partie",
+    en="Cluster {cluster} already exists on {other}",
+    fr="Le cluster {cluster} existe déjà sur {other}",
 )
 
 # Suggested fixes
 
 CHECK_CONFIG = Text(en="Check the nodes in config.toml", fr="Vérifiez les nœuds dans config.toml")
 REPAIR_ACCESS = Text(
-    en="Repair the bot's way to {node} first: all of this runs on it",
-    fr="Réparez d'abord l'accès du bot à {node} : tout se passe sur lui",
+    en="Restore the bot's access to {node} first",
+    fr="Rétablissez d'abord l'accès du bot à {node}",
 )
-RETRY = Text(en="Ask again as soon as it answers", fr="Redemandez dès qu'il répond")
+RETRY = Text(en="Try again once the node responds", fr="Réessayez quand le nœud répondra")
 JOIN_OR_RESET = Text(
-    en="To bring other nodes into it: /pve-cluster join. To take {node} out of it: /pve-cluster reset {node}",
-    fr="Pour y faire entrer d'autres nœuds : /pve-cluster join. Pour en sortir {node} : /pve-cluster reset {node}",
+    en="To add nodes: /pve-cluster join. To separate {node}: /pve-cluster reset {node}",
+    fr="Pour ajouter des nœuds : /pve-cluster join. Pour séparer {node} : /pve-cluster reset {node}",
 )
 RESET_FIRST = Text(
-    en="To take it away, with a copy kept: /pve-cluster reset {node}",
-    fr="Pour l'ôter, en gardant une copie : /pve-cluster reset {node}",
+    en="To back up and delete them: /pve-cluster reset {node}",
+    fr="Pour les sauvegarder et les supprimer : /pve-cluster reset {node}",
 )
 MOVE_KEY = Text(
     en="On {node}, if no cluster needs it any more: mv {key} {key}.old",
@@ -267,90 +269,90 @@ MOVE_KEY = Text(
 )
 STOP_COROSYNC = Text(en="On {node}: systemctl stop corosync", fr="Sur {node} : systemctl stop corosync")
 START_PMXCFS = Text(
-    en="On {node}: systemctl start pve-cluster, then ask again",
-    fr="Sur {node} : systemctl start pve-cluster, puis redemandez",
+    en="On {node}: systemctl start pve-cluster, then try again",
+    fr="Sur {node} : systemctl start pve-cluster, puis réessayez",
 )
 SEE_PMXCFS = Text(
-    en="On {node}, see why: journalctl -u pve-cluster; df /var/lib/pve-cluster",
-    fr="Sur {node}, voyez pourquoi : journalctl -u pve-cluster ; df /var/lib/pve-cluster",
+    en="Check on {node}: journalctl -u pve-cluster; df /var/lib/pve-cluster",
+    fr="Vérifiez sur {node} : journalctl -u pve-cluster; df /var/lib/pve-cluster",
 )
 HOSTS = Text(
-    en="In /etc/hosts of {node}, one line, and none with 127.0.1.1: {address} {node}.example.com {node}",
-    fr="Dans /etc/hosts de {node}, une ligne, et aucune avec 127.0.1.1 : {address} {node}.example.com {node}",
+    en="In /etc/hosts on {node}, remove any 127.0.1.1 line and add: {address} {node}.example.com {node}",
+    fr="Dans /etc/hosts sur {node}, supprimez toute ligne 127.0.1.1 et ajoutez : {address} {node}.example.com {node}",
 )
-ADDRESS_PLACEHOLDER = Text(en="ITS-ADDRESS", fr="SON-ADRESSE")
-BEGIN_WITH_0 = Text(en="Name the first one --link0", fr="Appelez le premier --link0")
+ADDRESS_PLACEHOLDER = Text(en="ADDRESS", fr="ADRESSE")
+BEGIN_WITH_0 = Text(en="Use --link0 for the first link", fr="Utilisez --link0 pour le premier lien")
 SET_CLOCK = Text(
-    en="Above {limit} s Proxmox VE takes no ticket of another host, and a new certificate may not be valid yet: no node could "
-    "join. On {node}: systemctl restart chrony; chronyc tracking",
-    fr="Au-delà de {limit} s Proxmox VE n'accepte aucun ticket d'un autre hôte, et un certificat neuf peut ne pas encore valoir : "
-    "aucun nœud ne pourrait rejoindre. Sur {node} : systemctl restart chrony ; chronyc tracking",
+    en="Above {limit} s, tickets and new certificates can be rejected, so no node could join. On {node}: "
+    "systemctl restart chrony; chronyc tracking",
+    fr="Au-delà de {limit} s, les tickets et les nouveaux certificats peuvent être refusés, ce qui empêche tout "
+    "ajout. Sur {node} : systemctl restart chrony; chronyc tracking",
 )
 JOIN_INSTEAD = Text(
-    en="A node comes into a cluster that is there by joining: /pve-cluster join {address} --node {node}",
-    fr="Un nœud entre dans un cluster existant en le rejoignant : /pve-cluster join {address} --node {node}",
+    en="Join the existing cluster instead: /pve-cluster join {address} --node {node}",
+    fr="Rejoignez plutôt le cluster existant : /pve-cluster join {address} --node {node}",
 )
 ANOTHER_NAME = Text(
-    en="Take a name that none of them has: it can never be changed",
-    fr="Prenez un nom qu'aucun n'a : il ne peut plus changer",
+    en="Choose a unique name: it cannot be changed later",
+    fr="Choisissez un nom unique : il est définitif",
 )
-FACT_MEMBERSHIP = Text(en="whether it is in a cluster", fr="s'il est dans un cluster")
-FACT_LEFTOVERS = Text(en="what it has left of a cluster", fr="ce qu'il garde d'un cluster")
-FACT_RING = Text(en="whether corosync runs", fr="si corosync tourne")
-FACT_WRITES = Text(en="whether /etc/pve takes writes", fr="si /etc/pve accepte des écritures")
-FACT_HOST_NAME = Text(en="what its own host name means", fr="ce que désigne son propre nom d'hôte")
-FACT_ADDRESSES = Text(en="which addresses it has", fr="quelles adresses il a")
-FACT_CLOCK = Text(en="what time it is there", fr="quelle heure il y est")
+FACT_MEMBERSHIP = Text(en="the cluster membership", fr="la liste des membres")
+FACT_LEFTOVERS = Text(en="the list of cluster files", fr="la liste des fichiers de cluster")
+FACT_RING = Text(en="the corosync state", fr="l'état de corosync")
+FACT_WRITES = Text(en="the permissions of /etc/pve", fr="les droits de /etc/pve")
+FACT_HOST_NAME = Text(en="the hostname's address", fr="l'adresse du nom d'hôte")
+FACT_ADDRESSES = Text(en="the network addresses", fr="les adresses réseau")
+FACT_CLOCK = Text(en="the clock", fr="l'horloge")
 
 # Warnings and notes
 CLOCK_OFF = Text(
     code="create.peer-clock-skew",
-    en="The clock of {node} is {seconds} s off that of {other}",
-    fr="L'horloge de {node} diffère de {seconds} s de celle de {other}",
+    en="The clocks of {node} and {other} differ by {seconds} s",
+    fr="Décalage d'horloge de {seconds} s entre {node} et {other}",
 )
-BOT = Text(en="the bot", fr="ce bot")
+BOT = Text(en="the bot", fr="le bot")
 SET_CLOCKS = Text(
-    en="Let both follow the same time servers: chronyc tracking",
-    fr="Faites suivre les mêmes serveurs de temps : chronyc tracking",
+    en="Use the same time servers on both: chronyc tracking",
+    fr="Utilisez les mêmes serveurs de temps : chronyc tracking",
 )
 PEER_UNREACHABLE = Text(
     code="create.peer-unreachable",
-    en="{node} does not answer, so whether it can join later is unknown: {why}",
-    fr="{node} ne répond pas, on ne sait donc pas s'il pourra rejoindre : {why}",
+    en="{node} does not respond and was not checked as a future member: {why}",
+    fr="{node} ne répond pas et n'a pas été vérifié comme futur membre : {why}",
 )
 PVE_DIFFERS = Text(
     code="create.pve-version-mismatch",
-    en="The nodes do not have the same Proxmox VE: {versions}",
-    fr="Les nœuds n'ont pas le même Proxmox VE : {versions}",
+    en="Proxmox VE versions differ: {versions}",
+    fr="Les versions de Proxmox VE diffèrent : {versions}",
 )
 COROSYNC_DIFFERS = Text(
     code="create.corosync-version-mismatch",
-    en="The nodes do not have the same corosync: {versions}",
-    fr="Les nœuds n'ont pas le même corosync : {versions}",
+    en="corosync versions differ: {versions}",
+    fr="Les versions de corosync diffèrent : {versions}",
 )
 UPDATE = Text(
-    en="Bring all of them up to date before the second one joins",
-    fr="Mettez-les tous à jour avant que le deuxième rejoigne",
+    en="Update all nodes before the first join",
+    fr="Mettez tous les nœuds à jour avant le premier ajout",
 )
 OLD_COROSYNC = Text(
     code="create.corosync-outdated",
-    en="{node} has corosync {version}: before 3.1.10-pve3 one node that comes back with an outdated corosync.conf can hang "
-    "/etc/pve on all of them, and with HA they all reset",
-    fr="{node} a corosync {version} : avant 3.1.10-pve3, un nœud qui revient avec un corosync.conf périmé peut figer /etc/pve "
-    "sur tous, et avec la HA tous redémarrent",
+    en="{node} has corosync {version}: before 3.1.10-pve3, a node returning with an outdated corosync.conf can "
+    "hang /etc/pve on all nodes and, with HA, get them fenced",
+    fr="{node} a corosync {version} : avant 3.1.10-pve3, un nœud revenant avec un corosync.conf périmé peut "
+    "bloquer /etc/pve partout et, avec la HA, provoquer le fencing de tous les nœuds",
 )
 GUESTS = Text(
     code="create.guests-kept",
-    en="{node} has {guests}: they stay and go on running. Nodes that join later must have none",
-    fr="{node} a {guests} : elles restent et continuent de tourner. Les nœuds qui rejoignent ensuite ne doivent pas en avoir",
+    en="{node} keeps its {guests}, without interruption. Nodes that join later must have none.",
+    fr="{node} conserve {guests}, sans interruption. Les nœuds ajoutés ensuite devront être vides.",
 )
 NAME_PERMANENT = Text(
     code="create.name-permanent",
-    en="The name {name} can never be changed, and must be the only one of its kind on the network",
-    fr="Le nom {name} ne pourra jamais changer, et doit être seul de son genre sur le réseau",
+    en="The name {name} can never be changed and must be unique on the network",
+    fr="Le nom {name} est définitif et doit être unique sur le réseau",
 )
 PRIORITY_0 = Text(
     code="create.zero-priority-ignored",
-    en="pvecm drops the priority 0 of link {link}: it gets corosync's own, 1",
-    fr="pvecm ignore la priorité 0 du lien {link} : il a celle de corosync, 1",
+    en="pvecm ignores priority 0, so link {link} gets the default priority of 1",
+    fr="pvecm ignore la priorité 0 : le lien {link} reçoit la priorité par défaut, 1",
 )

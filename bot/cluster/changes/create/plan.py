@@ -7,6 +7,7 @@ from bot.cluster.changes.create.facts import Args, Facts, link_addresses
 from bot.cluster.host.leftovers import FILES
 from bot.core.action import Step
 from bot.core.i18n import Text
+from bot.core.preconditions import precondition
 
 TIMEOUT_S = 120  # observed: 3 s
 # pvecm's last line of output. It exits with 0 even on failure (ClusterConfig.pm).
@@ -35,13 +36,21 @@ def _argv(args: Args, facts: Facts) -> tuple[str, ...]:
 
 
 def _guard(args: Args, facts: Facts) -> str:
-    here = [_HAS_ADDRESS.format(ip=link.address) for link in link_addresses(args, facts).values()]
+    here = [
+        precondition(HAS_ADDRESSES, _HAS_ADDRESS.format(ip=link.address))
+        for link in link_addresses(args, facts).values()
+    ]
     return guards.build_guard(
-        guards.require_hostname(args.node), _NO_LEFTOVERS, guards.require_corosync_stopped(), *here
+        guards.require_hostname(args.node),
+        precondition(STANDALONE, _NO_LEFTOVERS),
+        guards.require_corosync_stopped(),
+        *here,
     )
 
 
 CREATE = Text(
-    en="Create the cluster {name}: key, corosync.conf, restart of corosync and /etc/pve",
-    fr="Créer le cluster {name} : clé, corosync.conf, redémarrage de corosync et de /etc/pve",
+    en="Create cluster {name} and restart corosync and pve-cluster",
+    fr="Créer le cluster {name} et redémarrer corosync et pve-cluster",
 )
+STANDALONE = Text(en="the new node is standalone", fr="le nouveau nœud est autonome")
+HAS_ADDRESSES = Text(en="the link addresses exist", fr="les adresses des liens existent")

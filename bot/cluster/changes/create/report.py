@@ -84,13 +84,13 @@ def _manual_command(args: Args, command: str) -> tuple[CodeBlock, ...]:
 
 NOT_IN_CLUSTER = Text(
     code="create.result-not-in-cluster",
-    en="{node} is not in a cluster {name}",
-    fr="{node} n'est pas dans un cluster {name}",
+    en="{node} is not in cluster {name}",
+    fr="{node} n'est pas dans le cluster {name}",
 )
 NOT_STARTED = Text(
     code="create.result-corosync-stopped",
-    en="{node} has the corosync.conf of {name}, but its /etc/pve does not go by it",
-    fr="{node} a le corosync.conf de {name}, mais son /etc/pve ne le suit pas",
+    en="{node} has the corosync.conf of {name}, but pmxcfs has not loaded it",
+    fr="{node} a le corosync.conf de {name}, mais pmxcfs ne l'a pas chargé",
 )
 NO_QUORUM = Text(
     code="create.result-no-quorum",
@@ -99,45 +99,45 @@ NO_QUORUM = Text(
 )
 LINKS_MISMATCH = Text(
     code="create.result-links-mismatch",
-    en="The cluster {name} has not the links that were wanted: {links}",
-    fr="Le cluster {name} n'a pas les liens voulus : {links}",
+    en="Cluster {name} has different links than requested: {links}",
+    fr="Le cluster {name} a d'autres liens que ceux demandés : {links}",
 )
 READ_ONLY = Text(
     code="create.result-pmxcfs-read-only",
-    en="The cluster {name} has quorum, but /etc/pve of {node} takes no writes",
-    fr="Le cluster {name} a le quorum, mais /etc/pve de {node} n'accepte pas d'écriture",
+    en="Cluster {name} is quorate, but /etc/pve is read-only on {node}",
+    fr="Le cluster {name} a le quorum, mais /etc/pve est en lecture seule sur {node}",
 )
 
 NO_ANSWER = Text(
-    en="{node} gives no answer, so whether there is a cluster is unknown: {why}",
-    fr="{node} ne répond pas, on ne sait donc pas s'il y a un cluster : {why}",
+    en="{node} does not respond, so the new cluster cannot be verified: {why}",
+    fr="{node} ne répond pas, le nouveau cluster ne peut pas être vérifié : {why}",
 )
 LATER = Text(
-    en="As soon as {node} answers, look again: nothing is done twice",
-    fr="Dès que {node} répond, regardez de nouveau : rien n'est fait deux fois",
+    en="Check again once {node} responds; the step will not be repeated",
+    fr="Vérifiez quand {node} répondra ; l'étape ne sera pas relancée",
 )
 NOT_MOUNTED = Text(
-    en="/etc/pve is not mounted on {node}; there is: {files}. Mount it, then look what became of the cluster",
-    fr="/etc/pve n'est pas monté sur {node} ; il y a : {files}. Montez-le, puis voyez ce qu'est devenu le cluster",
+    en="/etc/pve is not mounted on {node} (files found: {files}). Mount it, then check the cluster",
+    fr="/etc/pve n'est pas monté sur {node} (fichiers trouvés : {files}). Montez-le, puis vérifiez le cluster",
 )
 ONLY_KEY_LEFT = Text(
-    en="{node} has a key of corosync's, and no cluster: put the key away, then ask again",
-    fr="{node} a une clé de corosync, et pas de cluster : mettez la clé de côté, puis redemandez",
+    en="{node} has a leftover /etc/corosync/authkey. Move it aside and try again",
+    fr="Il reste un /etc/corosync/authkey sur {node}. Déplacez-le et réessayez",
 )
 UNCHANGED = Text(
-    en="Nothing is left on {node}, it stands alone as before: ask again once the reason is out of the way",
-    fr="Rien ne reste sur {node}, il est autonome comme avant : redemandez une fois la cause écartée",
+    en="{node} is unchanged and still standalone. Fix the cause and try again",
+    fr="{node} est inchangé et toujours autonome. Corrigez la cause et réessayez",
 )
 CREATED_DESPITE_ERROR = Text(
-    en="The step did not end as it should, but the cluster {name} is there, with quorum and the wanted links",
-    fr="L'étape ne s'est pas terminée comme prévu, mais le cluster {name} est là, avec le quorum et les liens voulus",
+    en="The step failed, but cluster {name} exists, is quorate and has the requested links",
+    fr="L'étape a échoué, mais le cluster {name} existe, avec le quorum et les liens demandés",
 )
 OTHER_CLUSTER = Text(
-    en="{node} is in the cluster {cluster}, which this request did not make: nothing was done here",
-    fr="{node} est dans le cluster {cluster}, que cette demande n'a pas créé : rien n'a été fait ici",
+    en="{node} is in cluster {cluster}, which this request did not create or change",
+    fr="{node} est dans le cluster {cluster}, que cette demande n'a ni créé ni modifié",
 )
 INCOMPLETE = Text(
-    en="Half a cluster is left: {seen}. If that stays so, take it away and ask again",
-    fr="Il reste un cluster à moitié fait : {seen}. Si cela dure, ôtez-le et redemandez",
+    en="The cluster is only partly created: {seen}. If this persists, reset the node and try again",
+    fr="Le cluster n'est que partiellement créé : {seen}. Si cela persiste, réinitialisez le nœud et réessayez",
 )
-RUN_ON = Text(en="To type on {node}", fr="À taper sur {node}")
+RUN_ON = Text(en="Run on {node}", fr="À lancer sur {node}")

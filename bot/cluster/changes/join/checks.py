@@ -448,4 +448,4 @@ def _certificate_copy_read(joining: JoinState, member: NodeName) -> NodeCommands
 
 
 REFUSED = Text(en="connection refused", fr="connexion refusée")
-NO_RESPONSE = Text(en="nothing comes back", fr="rien ne revient")
+NO_RESPONSE = Text(en="no response", fr="aucune réponse")

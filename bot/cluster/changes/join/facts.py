@@ -100,8 +100,8 @@ class Facts:
 
 INVALID_ADDRESS = Text(en="“{word}” is not an IP address", fr="« {word} » n'est pas une adresse IP")
 INVALID_FINGERPRINT = Text(
-    en="“{word}” is not the SHA-256 fingerprint of a TLS certificate (32 bytes, AA:BB:…). It is not the one of SSH, nor that of "
-    "the CA; without --fingerprint the bot takes it from the cluster itself",
-    fr="« {word} » n'est pas l'empreinte SHA-256 d'un certificat TLS (32 octets, AA:BB:…). Ce n'est ni celle de SSH, ni celle de "
-    "la CA ; sans --fingerprint le bot la prend dans le cluster même",
+    en="“{word}” is not the SHA-256 fingerprint of a TLS certificate (32 bytes, AA:BB:…). Do not use the SSH or "
+    "CA fingerprint. Omit --fingerprint to read it from the cluster.",
+    fr="« {word} » n'est pas l'empreinte SHA-256 d'un certificat TLS (32 octets, AA:BB:…). N'utilisez pas "
+    "l'empreinte SSH ni celle de la CA. Omettez --fingerprint pour la lire dans le cluster.",
 )

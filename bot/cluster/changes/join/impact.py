@@ -16,7 +16,7 @@ from bot.core.i18n import Text
 
 
 def describe_impact(joining: JoinState) -> Iterator[Finding]:
-    yield Finding(Severity.WARNING, REPLACED.format(node=joining.new_node), BACKUP.format(node=joining.new_node))
+    yield Finding(Severity.WARNING, REPLACED.format(node=joining.new_node), BACKUP)
     yield from _quorum_findings(joining)
     yield from _warn_lost_keys(joining)
     yield from _warn_unchecked_members(joining)
@@ -106,65 +106,64 @@ def _warn_token_timeout(joining: JoinState) -> Iterator[Finding]:
 
 REPLACED = Text(
     code="join.config-replaced",
-    en="All of /etc/pve on {node} gives way to the cluster's: storage.cfg, users, tokens, jobs, firewall, ACME, certificates",
-    fr="Tout /etc/pve sur {node} cède la place à celui du cluster : storage.cfg, utilisateurs, jetons, tâches, pare-feu, ACME, "
-    "certificats",
+    en="All of /etc/pve on {node} is replaced: storage.cfg, users, tokens, jobs, firewall, ACME, certificates",
+    fr="Tout /etc/pve est remplacé sur {node} : storage.cfg, utilisateurs, jetons, tâches, pare-feu, ACME, certificats",
 )
 BACKUP = Text(
-    en="pvecm copies its database to /var/lib/pve-cluster/backup/config-….sql.gz on {node} first; nothing reads it back by itself",
-    fr="pvecm copie d'abord sa base dans /var/lib/pve-cluster/backup/config-….sql.gz sur {node} ; rien ne la relit de soi-même",
+    en="pvecm saves /var/lib/pve-cluster/backup/config-….sql.gz first; restoring is manual",
+    fr="pvecm crée d'abord /var/lib/pve-cluster/backup/config-….sql.gz ; la restauration est manuelle",
 )
 QUORUM_GAP = Text(
     code="join.temporary-quorum-loss",
-    en="From the moment that the cluster lists {node} until it is up there is no quorum: {present} of {needed} votes needed. If the "
-    "join breaks there, that lasts",
-    fr="Du moment où le cluster liste {node} jusqu'à son arrivée, il n'y a pas de quorum : {present} voix sur {needed} nécessaires. "
-    "Si la jonction casse là, cela dure",
+    en="Quorum is lost while {node} joins ({present} of {needed} votes needed), and stays lost if the join fails",
+    fr="Le quorum est perdu pendant l'ajout de {node} ({present} voix sur {needed} requises), et le reste en cas "
+    "d'échec",
 )
 QUORUM_GAP_FIX = Text(
-    en="About 6 s when all goes well; with HA armed, more than 60 s reset the nodes. What to do then is told if it happens",
-    fr="Environ 6 s si tout va bien ; avec la HA armée, plus de 60 s réinitialisent les nœuds. Que faire est dit si cela arrive",
+    en="Normally about 6 s. With HA armed, nodes are fenced after 60 s",
+    fr="Environ 6 s normalement. Si la HA est armée, fencing après 60 s",
 )
 EVEN = Text(
     code="join.even-votes",
-    en="{expected} votes afterwards, an even number: {needed} needed, {survives} more may fail. One more, or a QDevice, would help",
-    fr="{expected} voix ensuite, nombre pair : il en faut {needed}, {survives} de plus {survives:peut|peuvent} tomber. Une de plus, ou un QDevice, "
-    "aiderait",
+    en="{expected} votes afterwards, an even number: {needed} needed, tolerates {survives} "
+    "{survives:failure|failures}. Consider another node or a QDevice.",
+    fr="{expected} voix ensuite, un nombre pair : quorum à {needed}, tolère {survives} {survives:panne|pannes}. "
+    "Envisagez un nœud de plus ou un QDevice.",
 )
 ODD = Text(
     code="join.odd-votes",
-    en="{expected} votes afterwards: {needed} needed, {survives} more may fail",
-    fr="{expected} voix ensuite : il en faut {needed}, {survives} de plus {survives:peut|peuvent} tomber",
+    en="{expected} votes afterwards, {needed} needed: tolerates {survives} {survives:failure|failures}",
+    fr="{expected} voix ensuite, quorum à {needed} : tolère {survives} {survives:panne|pannes}",
 )
 KEYS_REPLACED = Text(
     code="join.ssh-keys-replaced",
-    en="The list of keys on {node} gives way to the cluster's; these could not log in any more: {names}",
-    fr="La liste de clés de {node} cède la place à celle du cluster ; celles-ci ne pourraient plus se connecter : {names}",
+    en="These SSH keys will lose access to {node}: {names}",
+    fr="Ces clés SSH perdront l'accès à {node} : {names}",
 )
 KEEP_KEYS = Text(
-    en="Who is to keep them adds them to /root/.ssh/authorized_keys on {member} first",
-    fr="Pour les garder, ajoutez-les d'abord à /root/.ssh/authorized_keys sur {member}",
+    en="To keep them, add them to /root/.ssh/authorized_keys on {member} first",
+    fr="Pour les conserver, ajoutez-les d'abord à /root/.ssh/authorized_keys sur {member}",
 )
 NOT_CONFIGURED = Text(
     code="join.peer-not-configured",
-    en="The cluster lists {node}, of which the bot was not told: nothing was seen of it",
-    fr="Le cluster liste {node}, que le bot ne connaît pas : rien n'a été vu de lui",
+    en="Member {node} is not in config.toml and was not checked",
+    fr="Le membre {node} n'est pas dans config.toml et n'a pas été vérifié",
 )
-UNREACHABLE = Text(code="join.peer-unreachable", en="{node} does not answer: {why}", fr="{node} ne répond pas : {why}")
+UNREACHABLE = Text(code="join.peer-unreachable", en="{node} does not respond: {why}", fr="{node} ne répond pas : {why}")
 OTHER_MINOR = Text(
     code="join.minor-version-mismatch",
-    en="{node} runs Proxmox VE {version}, {other} {theirs}",
-    fr="{node} est en Proxmox VE {version}, {other} en {theirs}",
+    en="{node} runs Proxmox VE {version}, but {other} runs {theirs}",
+    fr="{node} utilise Proxmox VE {version}, mais {other} utilise {theirs}",
 )
 OTHER_COROSYNC = Text(
     code="join.corosync-version-mismatch",
-    en="{node} runs corosync {version}, {other} {theirs}",
-    fr="{node} a corosync {version}, {other} a {theirs}",
+    en="{node} runs corosync {version}, but {other} runs {theirs}",
+    fr="{node} utilise corosync {version}, mais {other} utilise {theirs}",
 )
 PRIORITY = Text(
     code="join.priority-ignored",
-    en="Link {link} keeps the priority {priority} that it has in the cluster: pvecm takes another one only for a new cluster",
-    fr="Le lien {link} garde la priorité {priority} qu'il a dans le cluster : pvecm n'en prend une autre que pour un nouveau cluster",
+    en="Link {link} keeps priority {priority}: pvecm ignores priorities when joining",
+    fr="Le lien {link} garde la priorité {priority} : pvecm ignore les priorités lors d'un ajout",
 )
 SET_PRIORITY = Text(
     en="To change it for all nodes, afterwards: /pve-cluster links priority {link}={priority}",
@@ -172,6 +171,6 @@ SET_PRIORITY = Text(
 )
 TOKEN_TIMEOUT_HIGH = Text(
     code="join.token-timeout-high",
-    en="With {node} it takes up to {seconds} s until a failure is noticed, and HA's watchdog resets nodes after 60",
-    fr="Avec {node}, il faut jusqu'à {seconds} s pour constater une panne, et le watchdog HA redémarre les nœuds après 60",
+    en="With {node}, failure detection takes up to {seconds} s; the HA watchdog fences nodes after 60 s",
+    fr="Avec {node}, détecter une panne prend jusqu'à {seconds} s ; le watchdog HA redémarre les nœuds après 60 s",
 )

@@ -20,53 +20,53 @@ def require_fact(node: NodeName, asked: PerNode[Any], what: Text) -> list[Findin
 
 NOT_LISTED = Text(
     code="join.unknown-node",
-    en="The configuration of this cluster has no node “{node}”: it has {known}",
-    fr="La configuration de ce cluster n'a pas de nœud « {node} » : elle a {known}",
+    en="This cluster has no node “{node}” in config.toml. Nodes: {known}",
+    fr="Ce cluster n'a pas de nœud « {node} » dans config.toml. Nœuds : {known}",
 )
 NODE_UNREACHABLE = Text(
-    code="join.node-unreachable", en="{node} does not answer: {why}", fr="{node} ne répond pas : {why}"
+    code="join.node-unreachable", en="{node} does not respond: {why}", fr="{node} ne répond pas : {why}"
 )
 HOSTNAME_MISMATCH = Text(
     code="join.hostname-mismatch",
-    en="The host that answers as {node} is named {host}",
-    fr="L'hôte qui répond comme {node} s'appelle {host}",
+    en="The host configured as {node} is named {host}",
+    fr="L'hôte configuré comme {node} s'appelle {host}",
 )
 NO_CLUSTER = Text(
     code="join.no-cluster",
-    en="None of the other nodes that answer is in a cluster: there is nothing to join",
-    fr="Aucun des autres nœuds qui répondent n'est dans un cluster : il n'y a rien à rejoindre",
+    en="No other reachable node is in a cluster: there is nothing to join",
+    fr="Aucun autre nœud joignable n'est dans un cluster : il n'y a rien à rejoindre",
 )
 NOT_A_MEMBER = Text(
     code="join.unknown-member",
-    en="{member} is neither the name nor an address of a configured member: those are {known}",
-    fr="{member} n'est ni le nom ni une adresse d'un membre configuré : ce sont {known}",
+    en="{member} is not the name or address of a configured member. Members: {known}",
+    fr="{member} n'est ni le nom ni l'adresse d'un membre configuré. Membres : {known}",
 )
 NO_ADDRESS = Text(
     code="join.member-address-unknown",
-    en="No IP address of {member} is known: /etc/pve/.members has none, and corosync.conf only host names",
-    fr="Aucune adresse IP de {member} n'est connue : /etc/pve/.members n'en a pas, et corosync.conf que des noms d'hôtes",
+    en="No IP address found for {member} in /etc/pve/.members or corosync.conf",
+    fr="Aucune adresse IP trouvée pour {member} dans /etc/pve/.members ou corosync.conf",
 )
 MEMBER_UNREACHABLE = Text(
     code="join.member-unreachable",
-    en="{node}, which is to take the new node in, does not answer: {why}",
-    fr="{node}, qui doit accueillir le nouveau nœud, ne répond pas : {why}",
+    en="Cannot join through {node}, which does not respond: {why}",
+    fr="Ajout impossible via {node}, qui ne répond pas : {why}",
 )
 NO_QUORUM = Text(
     code="join.no-quorum",
-    en="{node} has no quorum, and without it a cluster takes nobody in",
-    fr="{node} n'a pas le quorum, et sans lui un cluster n'accueille personne",
+    en="{node} has no quorum, so no node can join",
+    fr="{node} n'a pas le quorum : aucun nœud ne peut être ajouté",
 )
 LOSES_QUORUM = Text(
     code="join.loses-quorum",
-    en="The cluster would lose its quorum: as soon as it lists {node}, all votes of corosync.conf count again, also where they "
-    "were lowered. With {node} that is {present} of {expected}, and {needed} are needed",
-    fr="Le cluster perdrait son quorum : dès qu'il liste {node}, toutes les voix de corosync.conf comptent de nouveau, même "
-    "abaissées. Avec {node} cela fait {present} sur {expected}, et il en faut {needed}",
+    en="Joining {node} resets any lowered expected votes and would lose quorum: {present} of {expected} votes, "
+    "{needed} needed",
+    fr="Ajouter {node} annule tout abaissement des voix attendues et ferait perdre le quorum : {present} voix "
+    "sur {expected}, quorum à {needed}",
 )
 DISAGREE = Text(
     code="join.membership-mismatch",
-    en="The members do not see the same ring: {views}",
-    fr="Les membres ne voient pas le même anneau : {views}",
+    en="The nodes report different memberships: {views}",
+    fr="Les nœuds ne voient pas les mêmes membres : {views}",
 )
 READ_ONLY = Text(
     code="join.pmxcfs-read-only",
@@ -75,19 +75,20 @@ READ_ONLY = Text(
 )
 NAME_TAKEN = Text(
     code="join.name-taken",
-    en="The cluster {cluster} lists a node {node} already",
-    fr="Le cluster {cluster} liste déjà un nœud {node}",
+    en="Cluster {cluster} already has a node named {node}",
+    fr="Le cluster {cluster} a déjà un nœud nommé {node}",
 )
 INTERFACES = Text(
     code="join.interface-mismatch",
-    en="corosync.conf has an interface section for {numbers}, and its nodes have the links {links}: so Proxmox VE takes no node in",
-    fr="corosync.conf a une section interface pour {numbers}, et ses nœuds ont les liens {links} : ainsi Proxmox VE n'accueille "
-    "aucun nœud",
+    en="The interface sections in corosync.conf ({numbers}) do not match the nodes' links ({links}), so Proxmox "
+    "VE rejects joins",
+    fr="Les sections interface de corosync.conf ({numbers}) ne correspondent pas aux liens des nœuds ({links}) : "
+    "Proxmox VE refuse tout ajout",
 )
 NAME_UNKNOWN = Text(
     code="join.hostname-unresolved",
-    en="{node} does not resolve its own name to any address",
-    fr="{node} ne résout son propre nom en aucune adresse",
+    en="{node} cannot resolve its hostname",
+    fr="{node} ne résout pas son nom d'hôte",
 )
 NAME_LOOPBACK = Text(
     code="join.hostname-loopback",
@@ -96,8 +97,8 @@ NAME_LOOPBACK = Text(
 )
 NAME_NOT_LOCAL = Text(
     code="join.hostname-not-local",
-    en="{node} resolves its own name to {address}, which it does not have",
-    fr="{node} résout son propre nom en {address}, qu'il n'a pas",
+    en="{node} resolves its own name to {address}, which is not a local address",
+    fr="{node} résout son nom en {address}, qui n'est pas une adresse locale",
 )
 HAS_GUESTS = Text(code="join.has-guests", en="{node} has guests: {ids}", fr="{node} a des machines : {ids}")
 NO_PMXCFS = Text(
@@ -105,24 +106,24 @@ NO_PMXCFS = Text(
 )
 HAS_CONF = Text(
     code="join.conf-exists",
-    en="{node} has a corosync.conf already: {files}",
+    en="{node} already has a corosync.conf: {files}",
     fr="{node} a déjà un corosync.conf : {files}",
 )
 HAS_AUTHKEY = Text(
     code="join.authkey-exists",
-    en="{node} still has the key of a cluster: /etc/corosync/authkey",
-    fr="{node} a encore la clé d'un cluster : /etc/corosync/authkey",
+    en="{node} already has a cluster key: /etc/corosync/authkey",
+    fr="{node} a déjà une clé de cluster : /etc/corosync/authkey",
 )
-COROSYNC_RUNS = Text(code="join.corosync-running", en="corosync runs on {node}", fr="corosync tourne sur {node}")
+COROSYNC_RUNS = Text(code="join.corosync-running", en="corosync is running on {node}", fr="corosync tourne sur {node}")
 OTHER_MAJOR = Text(
     code="join.major-version-mismatch",
-    en="{node} runs Proxmox VE {version}, {others}: not the same major version",
-    fr="{node} est en Proxmox VE {version}, {others} : pas la même version majeure",
+    en="{node} runs Proxmox VE {version}, a different major version from {others}",
+    fr="{node} utilise Proxmox VE {version}, une autre version majeure que {others}",
 )
 PORT_CLOSED = Text(
     code="join.port-unreachable",
-    en="{node} does not reach TCP port {port} of {member} ({address}): {how}",
-    fr="{node} n'atteint pas le port TCP {port} de {member} ({address}) : {how}",
+    en="{node} cannot reach TCP port {port} on {member} ({address}): {how}",
+    fr="{node} ne joint pas le port TCP {port} de {member} ({address}) : {how}",
 )
 LINK_MISSING = Text(
     code="join.link-address-missing",
@@ -136,47 +137,49 @@ LINK_AMBIGUOUS = Text(
 )
 NETWORK_UNKNOWN = Text(
     code="join.link-network-unknown",
-    en="{member} does not say in which network its address of link {link} lies",
-    fr="{member} ne dit pas dans quel réseau est son adresse du lien {link}",
+    en="Cannot determine the network of link {link} on {member}",
+    fr="Impossible de déterminer le réseau du lien {link} sur {member}",
 )
 LINK_UNKNOWN = Text(
     code="join.unknown-link",
-    en="The cluster has no link {link}: it has {links}",
-    fr="Le cluster n'a pas de lien {link} : il a {links}",
+    en="The cluster has no link {link}. Links: {links}",
+    fr="Le cluster n'a pas de lien {link}. Liens : {links}",
 )
 LOOPBACK, NOT_LOCAL, TWICE = preflight.LOOPBACK, preflight.NOT_LOCAL, preflight.DUPLICATE_ADDRESS
 ADDRESS_TAKEN = Text(
     code="join.address-taken",
-    en="{address} is the address of {other} in the cluster already",
-    fr="{address} est déjà l'adresse de {other}",
+    en="{address} is already used by {other}",
+    fr="{address} est déjà utilisée par {other}",
 )
 QDEVICE = Text(
     code="join.qdevice-configured",
-    en="The cluster has a QDevice (on {host}), and another number of nodes needs another set-up of it",
-    fr="Le cluster a un QDevice (sur {host}), et un autre nombre de nœuds en demande une autre configuration",
+    en="The cluster has a QDevice (on {host}), which must be removed before adding a node",
+    fr="Le cluster a un QDevice (sur {host}), à retirer avant d'ajouter un nœud",
 )
 ID_TAKEN = Text(
-    code="join.node-id-taken", en="{other} has the node id {id} already", fr="{other} a déjà l'identifiant de nœud {id}"
+    code="join.node-id-taken",
+    en="Node ID {id} is already used by {other}",
+    fr="L'ID de nœud {id} est déjà utilisé par {other}",
 )
 CLOCK = Text(
     code="join.clock-skew",
-    en="The clocks of {node} and {other} are {seconds} s apart; a join allows for less than 1 s",
-    fr="Les horloges de {node} et {other} diffèrent de {seconds} s ; une jonction en admet moins de 1 s",
+    en="The clocks of {node} and {other} are {seconds} s apart; joining requires less than 1 s",
+    fr="Les horloges de {node} et {other} sont décalées de {seconds} s ; l'ajout exige moins de 1 s",
 )
 BOT_KEY = Text(
     code="join.bot-key-missing",
-    en="The bot's own key is not in the cluster's list: after the join it could not log in to {node} any more",
-    fr="La clé du bot n'est pas dans la liste du cluster : après la jonction il ne pourrait plus se connecter à {node}",
+    en="The bot's key is not in the cluster's authorized_keys: the join would lock the bot out of {node}",
+    fr="La clé du bot manque dans authorized_keys du cluster : le bot perdrait l'accès à {node}",
 )
 SAME_KEY = Text(
     code="join.bot-uses-node-key",
-    en="The bot logs in with the key that is root's own on {node}: the cluster lets that one in from everywhere",
-    fr="Le bot se connecte avec la clé qui est celle de root sur {node} : le cluster laisse entrer celle-ci de partout",
+    en="The bot uses the root SSH key of {node}, which the cluster would accept from any address",
+    fr="Le bot utilise la clé SSH de root sur {node}, que le cluster accepterait depuis toute adresse",
 )
 SECOND_FACTOR = Text(
     code="join.tfa-enabled",
-    en="root@pam has a second factor, which a join over the API cannot give without a terminal",
-    fr="root@pam a un second facteur, qu'une jonction par l'API ne peut donner sans terminal",
+    en="root@pam uses two-factor authentication, which prevents an unattended join over the API",
+    fr="root@pam utilise la double authentification, ce qui empêche un ajout automatique par l'API",
 )
 CA_BROKEN, CA_ENDING, CA_EXPIRED = (
     ca_checks.CA_BROKEN,
@@ -185,24 +188,24 @@ CA_BROKEN, CA_ENDING, CA_EXPIRED = (
 )
 NO_CERTIFICATE = Text(
     code="join.member-certificate-missing",
-    en="{member} has no certificate in /etc/pve, so nobody can say what its fingerprint is",
-    fr="{member} n'a pas de certificat dans /etc/pve : personne ne peut dire quelle est son empreinte",
+    en="{member} has no certificate in /etc/pve, so its fingerprint is unknown",
+    fr="{member} n'a pas de certificat dans /etc/pve : son empreinte est inconnue",
 )
 COPIES_DIFFER = Text(
     code="join.certificate-mismatch",
-    en="{member} and {other} do not have the same certificate of {member}: {fingerprint} and {copy}",
-    fr="{member} et {other} n'ont pas le même certificat de {member} : {fingerprint} et {copy}",
+    en="{member} and {other} hold different certificates for {member}: {fingerprint} and {copy}",
+    fr="{member} et {other} ont des certificats différents pour {member} : {fingerprint} et {copy}",
 )
 WRONG_FINGERPRINT = Text(
     code="join.fingerprint-mismatch",
-    en="The fingerprint that was given is not that of {member}: given {given}; the cluster says {fingerprint}",
-    fr="L'empreinte donnée n'est pas celle de {member} : donnée {given} ; le cluster dit {fingerprint}",
+    en="Wrong fingerprint for {member}: given {given}, expected {fingerprint}",
+    fr="Empreinte incorrecte pour {member} : {given} au lieu de {fingerprint}",
 )
 SERVES_OTHER = Text(
     code="join.served-certificate-mismatch",
-    en="What answers {node} on {address}:8006 shows another certificate than {member} has: {served}; the cluster says "
+    en="The certificate that {node} receives from {address}:8006 does not match {member}: got {served}, expected "
     "{fingerprint}",
-    fr="Ce qui répond à {node} sur {address}:8006 montre un autre certificat que celui de {member} : {served} ; le cluster dit "
+    fr="Le certificat que {node} reçoit de {address}:8006 n'est pas celui de {member} : {served} au lieu de "
     "{fingerprint}",
 )
 NO_ROOT_KEY = Text(
@@ -214,70 +217,75 @@ NO_HOST_KEY = Text(
     code="join.host-key-missing", en="{member} has no SSH host key", fr="{member} n'a pas de clé d'hôte SSH"
 )
 READ_FAILED = Text(
-    code="join.read-failed", en="{node} does not say {what}: {why}", fr="{node} ne dit pas {what} : {why}"
+    code="join.read-failed", en="Cannot read {what} on {node}: {why}", fr="Impossible de lire {what} sur {node} : {why}"
 )
 
 CONFIGURE = Text(
-    en="Add it to the nodes of this cluster in config.toml, with its host key in known_hosts; it need be no member for that",
-    fr="Ajoutez-le aux nœuds de ce cluster dans config.toml, avec sa clé d'hôte dans known_hosts ; pas besoin d'être membre",
+    en="Add the new node to this cluster in config.toml, and its host key to known_hosts",
+    fr="Ajoutez le nouveau nœud à ce cluster dans config.toml, et sa clé d'hôte à known_hosts",
 )
-CHECK_NODE = Text(
-    en="Ask again; if it stays so, look why on {node}", fr="Redemandez ; si cela dure, voyez pourquoi sur {node}"
-)
+CHECK_NODE = Text(en="Try again. If it persists, check {node}", fr="Réessayez. Si cela persiste, vérifiez {node}")
 MAKE_HOST_KEYS = Text(en="On {host}: ssh-keygen -A", fr="Sur {host} : ssh-keygen -A")
-REPAIR = Text(en="Repair the bot's way to {node} first", fr="Réparez d'abord l'accès du bot à {node}")
+REPAIR = Text(en="Restore the bot's access to {node} first", fr="Rétablissez d'abord l'accès du bot à {node}")
 CHECK_CONFIG = Text(en="Check the nodes in config.toml", fr="Vérifiez les nœuds dans config.toml")
 CREATE_FIRST = Text(
-    en="/pve-cluster create NAME --node NODE makes one", fr="/pve-cluster create NOM --node NŒUD en fait un"
+    en="Create one first: /pve-cluster create NAME --node NODE",
+    fr="Créez-en un d'abord : /pve-cluster create NOM --node NŒUD",
 )
 TYPE_ADDRESS = Text(
-    en="Name it by an address that it has: /pve-cluster join IP --node {node}",
-    fr="Nommez-le par une adresse qu'il a : /pve-cluster join IP --node {node}",
+    en="Use the member's address: /pve-cluster join IP --node {node}",
+    fr="Utilisez l'adresse du membre : /pve-cluster join IP --node {node}",
 )
-ANOTHER_MEMBER = Text(en="Repair it, or name another member", fr="Réparez-le, ou nommez un autre membre")
+ANOTHER_MEMBER = Text(
+    en="Restore access, or choose another member", fr="Rétablissez l'accès, ou choisissez un autre membre"
+)
 RESTORE = Text(
     code="join.restore-quorum",
-    en="Restore the quorum first: /pve-cluster expected",
+    en="Restore quorum first: /pve-cluster expected",
     fr="Rétablissez d'abord le quorum : /pve-cluster expected",
 )
 BRING_BACK = Text(
-    en="Bring some of these back first, until {votes} votes are there: {nodes}. If they are gone for good, join {node} with "
-    "--votes {alone}, remove them, then set its quorum_votes back to 1 (corosync edit)",
-    fr="Ramenez d'abord certains de ceux-ci, jusqu'à {votes} voix : {nodes}. S'ils sont perdus pour de bon, joignez {node} avec "
-    "--votes {alone}, retirez-les, puis remettez son quorum_votes à 1 (corosync edit)",
+    en="Bring nodes online until {votes} votes are present: {nodes}. If they are permanently lost, join {node} "
+    "with --votes {alone}, remove them, then set its quorum_votes back to 1 (corosync edit)",
+    fr="Remettez des nœuds en ligne pour atteindre {votes} voix : {nodes}. S'ils sont perdus, ajoutez {node} "
+    "avec --votes {alone}, retirez-les, puis remettez son quorum_votes à 1 (corosync edit)",
 )
 RETRY = Text(
-    en="During a change that lasts seconds: ask again. If it stays: /pve-cluster links status",
-    fr="Pendant un changement, cela dure quelques secondes : redemandez. Si cela dure : /pve-cluster links status",
+    en="Try again in a few seconds. If it persists: /pve-cluster links status",
+    fr="Réessayez dans quelques secondes. Si cela persiste : /pve-cluster links status",
 )
-WAIT = Text(en="That takes about 10 s: ask again", fr="Cela prend une dizaine de secondes : redemandez")
+WAIT = Text(en="Try again in about 10 s", fr="Réessayez dans environ 10 s")
 REMOVE_OLD = Text(
-    en="If that is an old one of the same name: power that one off, /pve-cluster remove {node} first. This one keeps its name: a host "
-    "with guests or in a cluster cannot change it",
-    fr="Si c'en est un ancien du même nom : éteignez celui-là, d'abord /pve-cluster remove {node}. Celui-ci garde son nom : un hôte "
-    "avec des machines ou dans un cluster ne peut en changer",
+    en="To replace an old node of that name, power it off and run /pve-cluster remove {node} first. A host with "
+    "guests or in a cluster cannot be renamed",
+    fr="Pour remplacer un ancien nœud de ce nom, éteignez-le et lancez d'abord /pve-cluster remove {node}. Un "
+    "hôte ayant des invités ou membre d'un cluster ne peut pas être renommé",
 )
 ALREADY_HAS_CONF = Text(
-    en="It has that cluster's file already: /pve-cluster status. If it is stuck: /pve-cluster reset {node}. Its name cannot be changed",
-    fr="Il a déjà le fichier de ce cluster : /pve-cluster status. S'il est bloqué : /pve-cluster reset {node}. Son nom ne peut changer",
+    en="The node already has this cluster's config: /pve-cluster status. If it is stuck: /pve-cluster reset "
+    "{node}. It cannot be renamed",
+    fr="Le nœud a déjà la configuration de ce cluster : /pve-cluster status. S'il est bloqué : /pve-cluster "
+    "reset {node}. Il ne peut pas être renommé",
 )
 OTHER_NAME = Text(
-    en="If that is an old one of the same name: /pve-cluster remove {node} first. Else give the new host another name, on it: "
-    "hostnamectl set-hostname NAME, and the same in /etc/hosts",
-    fr="Si c'en est un ancien du même nom : d'abord /pve-cluster remove {node}. Sinon donnez un autre nom au nouvel hôte, sur "
-    "lui : hostnamectl set-hostname NOM, et de même dans /etc/hosts",
+    en="To replace an old node of that name, run /pve-cluster remove {node} first. Otherwise rename the new "
+    "host: hostnamectl set-hostname NAME, and update /etc/hosts",
+    fr="Pour remplacer un ancien nœud de ce nom, lancez d'abord /pve-cluster remove {node}. Sinon, renommez le "
+    "nouvel hôte : hostnamectl set-hostname NOM, et corrigez /etc/hosts",
 )
 ETC_HOSTS = Text(
-    en="On {node}, in /etc/hosts: take the name out of every line with 127. (127.0.1.1 is Debian's) or ::1, and add: {line}",
-    fr="Sur {node}, dans /etc/hosts : ôtez le nom de toute ligne en 127. (127.0.1.1 vient de Debian) ou ::1, et ajoutez : {line}",
+    en="In /etc/hosts on {node}, remove the hostname from all loopback lines (such as 127.0.1.1 or ::1) and add: "
+    "{line}",
+    fr="Dans /etc/hosts sur {node}, retirez le nom d'hôte des lignes de loopback (comme 127.0.1.1 ou ::1) et "
+    "ajoutez : {line}",
 )
 MOVE_GUESTS = Text(
-    en="A node must be empty to join: back them up elsewhere, remove them, and restore them afterwards",
-    fr="Un nœud doit être vide pour rejoindre un cluster : sauvegardez-les ailleurs, supprimez-les, et restaurez-les ensuite",
+    en="A node must be empty to join: back up the guests elsewhere, remove them, and restore them afterwards",
+    fr="Le nœud doit être vide : sauvegardez les invités ailleurs, supprimez-les, puis restaurez-les après l'ajout",
 )
 START_PMXCFS = Text(
-    en="On {node}: systemctl start pve-cluster, then ask again",
-    fr="Sur {node} : systemctl start pve-cluster, puis redemandez",
+    en="On {node}: systemctl start pve-cluster, then try again",
+    fr="Sur {node} : systemctl start pve-cluster, puis réessayez",
 )
 RESET = Text(
     code="join.reset-node",
@@ -285,36 +293,37 @@ RESET = Text(
     fr="S'il est bloqué dans un cluster, ou en a été retiré : /pve-cluster reset {node}",
 )
 REMOVE_KEY = Text(
-    en="Left by an older separation. On {node}: mv /etc/corosync/authkey /etc/corosync/authkey.old",
-    fr="Reste d'une séparation antérieure. Sur {node} : mv /etc/corosync/authkey /etc/corosync/authkey.old",
+    en="Move the leftover key aside. On {node}: mv /etc/corosync/authkey /etc/corosync/authkey.old",
+    fr="Déplacez l'ancienne clé. Sur {node} : mv /etc/corosync/authkey /etc/corosync/authkey.old",
 )
 STOP_COROSYNC = Text(
     en="On {node}: systemctl disable --now corosync", fr="Sur {node} : systemctl disable --now corosync"
 )
 UPGRADE = Text(
-    en="Bring all of them to the same major version first", fr="Mettez d'abord tous à la même version majeure"
+    en="Upgrade all nodes to the same major version first", fr="Mettez d'abord tous les nœuds à la même version majeure"
 )
 OPEN_PORT = Text(
-    en="Open TCP {port} from {node} to {member} in the firewalls between them (Datacenter → Firewall, and outside)",
-    fr="Ouvrez TCP {port} de {node} vers {member} dans les pare-feu entre eux (Datacenter → Firewall, et au-dehors)",
+    en="Open TCP {port} from {node} to {member} in Datacenter → Firewall and any external firewall",
+    fr="Ouvrez TCP {port} de {node} vers {member} dans Centre de données → Pare-feu et tout pare-feu externe",
 )
 GIVE_LINK = Text(
-    en="Give the node an address there, or name the address to use: --link{link} IP",
-    fr="Donnez au nœud une adresse dans ce réseau, ou nommez celle à employer : --link{link} IP",
+    en="Configure an address in that network, or specify one: --link{link} IP",
+    fr="Configurez une adresse dans ce réseau, ou indiquez-en une : --link{link} IP",
 )
 SAME_LINKS = Text(
-    en="All nodes have the same links: leave this one out", fr="Tous les nœuds ont les mêmes liens : retirez celui-ci"
+    en="Omit this link: all nodes must have the same links",
+    fr="Omettez ce lien : tous les nœuds doivent avoir les mêmes",
 )
-FREE_ADDRESS = Text(en="Two nodes cannot share one", fr="Deux nœuds ne peuvent la partager")
+FREE_ADDRESS = Text(en="Choose an unused address", fr="Choisissez une adresse libre")
 FIX_INTERFACES = Text(
     en="One section for each link, `interface {{ linknumber: N }}`: /pve-cluster corosync edit",
     fr="Une section pour chaque lien, `interface {{ linknumber: N }}` : /pve-cluster corosync edit",
 )
 DEVICE_FIRST = Text(
-    en="While all nodes are online: /pve-cluster qdevice remove. Then join, and set it up anew only if the number of nodes is "
-    "even: /pve-cluster qdevice setup {host}",
-    fr="Tous les nœuds étant en ligne : /pve-cluster qdevice remove. Puis joignez, et ne le remettez que si le nombre de nœuds "
-    "est pair : /pve-cluster qdevice setup {host}",
+    en="While all nodes are online: /pve-cluster qdevice remove. After the join, only if the node count is even: "
+    "/pve-cluster qdevice setup {host}",
+    fr="Tant que tous les nœuds sont en ligne : /pve-cluster qdevice remove. Après l'ajout, seulement si le "
+    "nombre de nœuds est pair : /pve-cluster qdevice setup {host}",
 )
 ONLINE_FIRST = Text(
     en="Bring all nodes online, then run `qdevice remove` and join. Set up the QDevice again only if the node count is even",
@@ -325,14 +334,14 @@ ALREADY_MEMBER = Text(
     en="{node} is already a member of this cluster: /pve-cluster status",
     fr="{node} est déjà membre de ce cluster : /pve-cluster status",
 )
-OTHER_ID = Text(en="Leave --nodeid out: a free one is taken", fr="Retirez --nodeid : un libre sera pris")
+OTHER_ID = Text(en="Omit --nodeid to use a free ID", fr="Omettez --nodeid pour utiliser un ID libre")
 SET_CLOCK = Text(
     en="On both: chronyc tracking; systemctl restart chrony",
     fr="Sur les deux : chronyc tracking ; systemctl restart chrony",
 )
 ADD_KEY = Text(
-    en="On {member}, as one line at the end of /root/.ssh/authorized_keys: {key}",
-    fr="Sur {member}, en une ligne à la fin de /root/.ssh/authorized_keys : {key}",
+    en="On {member}, append this line to /root/.ssh/authorized_keys: {key}",
+    fr="Sur {member}, ajoutez cette ligne à /root/.ssh/authorized_keys : {key}",
 )
 USE_SSH = Text(en="Join over SSH instead: add --use_ssh", fr="Joignez plutôt par SSH : ajoutez --use_ssh")
 UPDATECERTS = Text(
@@ -340,32 +349,35 @@ UPDATECERTS = Text(
     fr="Sur {member} : pvecm updatecerts -f ; systemctl restart pveproxy",
 )
 OMIT_FINGERPRINT = Text(
-    en="Leave --fingerprint out: the bot takes it from the cluster itself. It is the one of the node's certificate, not of the CA",
-    fr="Retirez --fingerprint : le bot la prend dans le cluster même. C'est celle du certificat du nœud, pas de la CA",
+    en="Omit --fingerprint to read it from the cluster, or use the node certificate's, not the CA's",
+    fr="Omettez --fingerprint pour la lire dans le cluster, ou utilisez celle du certificat du nœud, pas celle "
+    "de la CA",
 )
 CHECK_PVEPROXY = Text(
-    en="Either pveproxy shows an old one (on {member}: systemctl restart pveproxy), or another host answers there",
-    fr="Soit pveproxy en montre un ancien (sur {member} : systemctl restart pveproxy), soit un autre hôte y répond",
+    en="Either pveproxy serves an old certificate (on {member}: systemctl restart pveproxy), or another host has "
+    "that address",
+    fr="Soit pveproxy présente un ancien certificat (sur {member} : systemctl restart pveproxy), soit un autre "
+    "hôte a cette adresse",
 )
 OWN_BOT_KEY = Text(
-    en="Give the bot a key of its own (`key` in config.toml), with the from= that it is to have, in place of that one",
-    fr="Donnez au bot une clé à lui (`key` dans config.toml), avec le from= qu'elle doit avoir, à la place de celle-là",
+    en="Give the bot a dedicated key (`key` in config.toml), restricted with from=",
+    fr="Donnez au bot une clé dédiée (`key` dans config.toml), restreinte par from=",
 )
 MAKE_KEY = Text(
     en="On {node}: ssh-keygen -t rsa -b 4096 -N '' -f /root/.ssh/id_rsa",
     fr="Sur {node} : ssh-keygen -t rsa -b 4096 -N '' -f /root/.ssh/id_rsa",
 )
-FACT_GUESTS = Text(en="which guests it has", fr="quelles machines il a")
-FACT_LEFTOVERS = Text(en="what is left there of a cluster", fr="ce qui y reste d'un cluster")
-FACT_ADDRESSES = Text(en="which addresses it has", fr="quelles adresses il a")
-FACT_NAME = Text(en="what it makes of its own name", fr="en quoi il résout son propre nom")
-FACT_COROSYNC = Text(en="whether its corosync runs", fr="si son corosync tourne")
-FACT_VERSION = Text(en="which version of Proxmox VE it runs", fr="sa version de Proxmox VE")
-FACT_CLOCK = Text(en="what time it is there", fr="l'heure qu'il y est")
-FACT_KEYS = Text(en="whose keys may log in there", fr="quelles clés peuvent s'y connecter")
-FACT_OWN_KEY = Text(en="which SSH key root has there", fr="quelle clé SSH root y a")
-FACT_HOST_KEYS = Text(en="which host keys it has", fr="quelles clés d'hôte il a")
-FACT_CERTIFICATE = Text(en="which certificate it has", fr="quel certificat il a")
-FACT_SERVED = Text(en="which certificate it is shown", fr="quel certificat lui est montré")
-FACT_TFA = Text(en="whether root@pam has a second factor", fr="si root@pam a un second facteur")
-FACT_REACHABILITY = Text(en="what it reaches of the cluster", fr="ce qu'il atteint du cluster")
+FACT_GUESTS = Text(en="the guest list", fr="la liste des invités")
+FACT_LEFTOVERS = Text(en="the list of cluster files", fr="la liste des fichiers de cluster")
+FACT_ADDRESSES = Text(en="the network addresses", fr="les adresses réseau")
+FACT_NAME = Text(en="the hostname's address", fr="l'adresse du nom d'hôte")
+FACT_COROSYNC = Text(en="the corosync state", fr="l'état de corosync")
+FACT_VERSION = Text(en="the Proxmox VE version", fr="la version de Proxmox VE")
+FACT_CLOCK = Text(en="the clock", fr="l'horloge")
+FACT_KEYS = Text(en="the authorized SSH keys", fr="les clés SSH autorisées")
+FACT_OWN_KEY = Text(en="root's public SSH key", fr="la clé SSH publique de root")
+FACT_HOST_KEYS = Text(en="the SSH host keys", fr="les clés d'hôte SSH")
+FACT_CERTIFICATE = Text(en="the certificate", fr="le certificat")
+FACT_SERVED = Text(en="the certificate served by the member", fr="le certificat présenté par le membre")
+FACT_TFA = Text(en="the two-factor settings of root@pam", fr="les réglages de double authentification de root@pam")
+FACT_REACHABILITY = Text(en="the network probe results", fr="les résultats des tests réseau")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bot.cluster.changes import guards
+from bot.cluster.changes.create.plan import HAS_ADDRESSES, STANDALONE
 from bot.cluster.changes.join import trust
 from bot.cluster.changes.join.state import JoinState, routable_addresses
 from bot.cluster.host.leftovers import FILES
@@ -10,11 +11,14 @@ from bot.cluster.host.ssh_keys import LoginKey
 from bot.core.action import Step
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.preconditions import precondition
 
 ADD_TIMEOUT_S = 120  # observed: 11 to 14 s; a much longer join is waiting for quorum and would never end
 TRUST_TIMEOUT_S = 60
 VERIFY_TIMEOUT_S = 20
 MARKER = "successfully added node '{node}' to cluster."
+_REWRITE_AUTHORIZED_KEYS = ("list=$(readlink -f /root/.ssh/authorized_keys)", 'mv -f "$new" "$list"')
+_REWRITE_KNOWN_HOSTS = ("list=$(readlink -f /root/.ssh/known_hosts)", 'mv -f "$new" "$list"')
 _NO_LEFTOVERS = f"""found=$(ls -d {" ".join(FILES)} 2>/dev/null) || [ "$?" -eq 2 ]
 [ -z "$found" ] || {{ echo "left of a cluster: $found" >&2; exit 1; }}"""
 # If /etc/pve is not mounted, `find` fails and so does the guard.
@@ -83,6 +87,7 @@ def _ssh_steps(joining: JoinState, member_guard: str) -> tuple[Step, ...]:
             trust.add_known_hosts_argv(lines),
             _new_node_guard(joining),
             TRUST_TIMEOUT_S,
+            key_commands=_REWRITE_KNOWN_HOSTS,
         ),
         Step(
             member,
@@ -90,10 +95,16 @@ def _ssh_steps(joining: JoinState, member_guard: str) -> tuple[Step, ...]:
             trust.grant_join_login(key, addresses, new),
             member_guard,
             TRUST_TIMEOUT_S,
+            key_commands=_REWRITE_AUTHORIZED_KEYS,
         ),
         _pvecm_add_step(joining),
         Step(
-            member, REVOKE_LOGIN.format(**names), trust.revoke_join_login(key, new), member_host_guard, TRUST_TIMEOUT_S
+            member,
+            REVOKE_LOGIN.format(**names),
+            trust.revoke_join_login(key, new),
+            member_host_guard,
+            TRUST_TIMEOUT_S,
+            key_commands=('mv -f "$new" "$list"',),
         ),
         Step(
             new,
@@ -101,6 +112,7 @@ def _ssh_steps(joining: JoinState, member_guard: str) -> tuple[Step, ...]:
             trust.remove_known_hosts_argv(lines),
             node_host_guard,
             TRUST_TIMEOUT_S,
+            key_commands=('grep -vxF -f - "$list"',),
         ),
     )
 
@@ -108,7 +120,7 @@ def _ssh_steps(joining: JoinState, member_guard: str) -> tuple[Step, ...]:
 def require_member(joining: JoinState) -> NodeName:
     """Return the member to join through. The checks have already refused if there is none."""
     if joining.member is None:
-        raise ValueError(f"{joining.args.member} is no member")
+        raise ValueError(f"{joining.args.member} is not a cluster member")
     return joining.member
 
 
@@ -125,10 +137,10 @@ def _new_node_guard(joining: JoinState) -> str:
     addresses = (link.address for link in joining.links.values())
     return guards.build_guard(
         guards.require_hostname(joining.new_node),
-        _NO_LEFTOVERS,
+        precondition(STANDALONE, _NO_LEFTOVERS),
         guards.require_corosync_stopped(),
-        _NO_GUESTS.format(node=joining.new_node),
-        *(_HAS_ADDRESS.format(address=address) for address in addresses),
+        precondition(NO_GUESTS, _NO_GUESTS.format(node=joining.new_node)),
+        *(precondition(HAS_ADDRESSES, _HAS_ADDRESS.format(address=address)) for address in addresses),
     )
 
 
@@ -139,30 +151,30 @@ def _member_guard(joining: JoinState) -> str:
         guards.require_hostname(require_member(joining)),
         *(guards.require_conf(conf.name, conf.version) if conf else ()),
         *(guards.require_ring(view) if view else ()),
-        _NOT_LISTED.format(node=joining.new_node),
+        precondition(NOT_LISTED.format(node=joining.new_node), _NOT_LISTED.format(node=joining.new_node)),
     )
 
 
 VERIFY = Text(
-    en="Make sure on {member} that the cluster is still the approved one, and does not list {node}",
-    fr="S'assurer sur {member} que le cluster est toujours celui approuvé, et ne liste pas {node}",
+    en="Check on {member} that the cluster is unchanged and does not list {node}",
+    fr="Vérifier sur {member} que le cluster est inchangé et ne contient pas {node}",
 )
 ADD = Text(
-    en="Join {node}: all of its /etc/pve gives way to the cluster's",
-    fr="Joindre {node} : tout son /etc/pve cède la place à celui du cluster",
+    en="Join {node}, replacing its /etc/pve",
+    fr="Ajouter {node} en remplaçant son /etc/pve",
 )
-ADD_HOST_KEYS = Text(
-    en="Let {node} know the host keys of {member}", fr="Faire connaître à {node} les clés d'hôte de {member}"
-)
+ADD_HOST_KEYS = Text(en="Trust the host keys of {member}", fr="Accepter les clés d'hôte de {member}")
 GRANT_LOGIN = Text(
-    en="Let root of {node} log in to {member} for one hour at most",
-    fr="Laisser root de {node} se connecter à {member}, une heure au plus",
+    en="Allow root SSH from {node} for up to 1 hour",
+    fr="Autoriser SSH en root depuis {node}, 1 heure au plus",
 )
 REVOKE_LOGIN = Text(
-    en="Take that back on {member}; the lasting line of {node} stays",
-    fr="Reprendre cet accès sur {member} ; la ligne durable de {node} reste",
+    en="Revoke the temporary access of {node}",
+    fr="Révoquer l'accès temporaire de {node}",
 )
 REMOVE_HOST_KEYS = Text(
-    en="Take the host keys of {member} out of {node}'s own list",
-    fr="Retirer les clés d'hôte de {member} de la liste propre à {node}",
+    en="Remove the temporary known_hosts entries for {member}",
+    fr="Retirer de known_hosts les entrées temporaires de {member}",
 )
+NO_GUESTS = Text(en="the joining node has no guests", fr="le nœud ajouté n'a pas d'invités")
+NOT_LISTED = Text(en="{node} is not in corosync.conf", fr="{node} n'est pas dans corosync.conf")

@@ -270,141 +270,145 @@ def _verify_usable(now: JoinState) -> Iterator[Finding]:
 
 HEADLINES = {
     JoinProgress.NOTHING: Text(
-        en="{node} did not join {cluster}, and nothing changed on either side. The output of the step says why",
-        fr="{node} n'a pas rejoint {cluster}, et rien n'a changé d'aucun côté. La sortie de l'étape dit pourquoi",
+        en="{node} did not join {cluster}, and nothing changed on either side. See the step's output",
+        fr="{node} n'a pas rejoint {cluster} et rien n'a changé. Consultez la sortie de l'étape",
     ),
     JoinProgress.KEY: Text(
-        en="{node} did not join {cluster}: it is not listed there, but something of it is left on {node}",
-        fr="{node} n'a pas rejoint {cluster} : il n'y est pas listé, mais il en reste quelque chose sur {node}",
+        en="{node} did not join {cluster} and has leftover cluster files",
+        fr="{node} n'a pas rejoint {cluster} et conserve des fichiers du cluster",
     ),
     JoinProgress.LISTED: Text(
-        en="{cluster} lists {node} and expects its vote, but {node} itself has not begun to join",
-        fr="{cluster} liste {node} et attend sa voix, mais {node} lui-même n'a pas commencé à le rejoindre",
+        en="{cluster} lists {node} and expects its vote, but {node} has not started joining",
+        fr="{cluster} référence {node} et attend sa voix, mais l'ajout n'a pas commencé sur {node}",
     ),
     JoinProgress.WAITING: Text(
-        en="{cluster} lists {node}, and {node} does not reach it: it waits for a quorum that does not come",
-        fr="{cluster} liste {node}, et {node} ne l'atteint pas : il attend un quorum qui ne vient pas",
+        en="{cluster} lists {node}, but {node} cannot reach the cluster and is waiting for quorum",
+        fr="{cluster} référence {node}, mais {node} ne joint pas le cluster et attend le quorum",
     ),
     JoinProgress.STRANGER: Text(
-        en="{node} has the file of a cluster that does not list it",
-        fr="{node} a le fichier d'un cluster qui ne le liste pas",
+        en="{node} has the config of a cluster that does not list it",
+        fr="{node} a la configuration d'un cluster qui ne le référence pas",
     ),
     JoinProgress.ELSEWHERE: Text(
-        en="{node} is in the cluster {other}, and not in {cluster}: the join did not bring it there, so nothing is to be undone here",
-        fr="{node} est dans le cluster {other}, et pas dans {cluster} : la jonction ne l'y a pas mis, il n'y a rien à défaire ici",
+        en="{node} is in cluster {other}, not {cluster}. This join did not cause that, so there is nothing to undo",
+        fr="{node} est dans le cluster {other}, et non {cluster}. Cet ajout n'en est pas la cause : rien à annuler",
     ),
     JoinProgress.BARE: Text(
-        en="{node} is a member of {cluster}, but the join broke before it got its certificate",
-        fr="{node} est membre de {cluster}, mais la jonction a cassé avant qu'il ait son certificat",
+        en="{node} is a member of {cluster}, but the join failed before its certificate was issued",
+        fr="{node} est membre de {cluster}, mais l'ajout a échoué avant l'émission de son certificat",
     ),
     JoinProgress.JOINED: Text(
-        en="{node} is a member of {cluster} and has its certificate; only what comes after the join did not succeed",
-        fr="{node} est membre de {cluster} et a son certificat ; seul ce qui suit la jonction n'a pas réussi",
+        en="{node} is a member of {cluster} and has its certificate; the failure came after the join",
+        fr="{node} est membre de {cluster} et a son certificat ; l'échec est survenu après l'ajout",
     ),
     JoinProgress.UNSEEN: Text(
-        en="It cannot be seen how far {node} came: not both sides answer",
-        fr="On ne voit pas jusqu'où {node} est arrivé : les deux côtés ne répondent pas",
+        en="The join state of {node} is unknown: the node or the cluster does not respond",
+        fr="L'état de l'ajout de {node} est inconnu : le nœud ou le cluster ne répond pas",
     ),
 }
 QUORATE = Text(
     code="join.side-quorate",
-    en="{who} has quorum: {present} of {expected} votes, {count} in the ring",
-    fr="{who} a le quorum : {present} voix sur {expected}, {count} dans l'anneau",
+    en="{who} is quorate: {present} of {expected} votes, {count} {count:member|members}",
+    fr="{who} a le quorum : {present} voix sur {expected}, {count} {count:membre|membres}",
 )
 INQUORATE = Text(
     code="join.side-inquorate",
-    en="{who} has no quorum: {present} of {expected} votes, {needed} needed, {count} in the ring",
-    fr="{who} n'a pas le quorum : {present} voix sur {expected}, il en faut {needed}, {count} dans l'anneau",
+    en="{who} has no quorum: {present} of {expected} votes, {needed} needed, {count} {count:member|members}",
+    fr="{who} n'a pas le quorum : {present} voix sur {expected}, quorum à {needed}, {count} {count:membre|membres}",
 )
 BLOCKED = Text(
     code="join.check-firewall",
-    en="The usual reason: {ports} does not pass between {node} and the members, both ways",
-    fr="La raison habituelle : {ports} ne passe pas entre {node} et les membres, dans les deux sens",
+    en="Likely cause: {ports} is blocked between {node} and the members, in one or both directions",
+    fr="Cause probable : {ports} est bloqué entre {node} et les membres, dans au moins un sens",
 )
 CHECK_NETWORK = Text(
-    en="Look at the firewalls and the cables of {networks}. If it passes again, corosync finds the others by itself within "
-    "seconds; then, on the new node: pvecm updatecerts -f",
-    fr="Regardez les pare-feu et les câbles de {networks}. S'il repasse, corosync retrouve les autres tout seul en quelques "
+    en="Check firewalls and cabling on {networks}. Once fixed, corosync reconnects within seconds; then, on the "
+    "new node: pvecm updatecerts -f",
+    fr="Vérifiez les pare-feu et le câblage de {networks}. Après correction, corosync se reconnecte en quelques "
     "secondes ; puis, sur le nouveau nœud : pvecm updatecerts -f",
 )
 QUORUM_LOST = Text(
     code="join.quorum-lost",
-    en="The cluster itself has no quorum now, for it expects the vote of {node}: /etc/pve is read-only everywhere",
-    fr="Le cluster lui-même n'a plus le quorum, car il attend la voix de {node} : /etc/pve est partout en lecture seule",
+    en="The cluster lost quorum because it expects the vote of {node}: /etc/pve is read-only everywhere",
+    fr="Le cluster a perdu le quorum, car il attend la voix de {node} : /etc/pve est partout en lecture seule",
 )
 EXPECTED = Text(
-    en="With {n} votes present: /pve-cluster expected {n}. Then it can be taken out of the list",
-    fr="Avec {n} voix {n:présente|présentes} : /pve-cluster expected {n}. Ensuite on peut l'ôter de la liste",
+    en="Restore quorum with /pve-cluster expected {n}, then remove the node",
+    fr="Rétablissez le quorum avec /pve-cluster expected {n}, puis retirez le nœud",
 )
 LOCK = Text(
     code="join.lock-held",
-    en="A change right after this can fail with “got lock request timeout”: the lock of a broken join ends after 120 s",
-    fr="Un changement juste après peut échouer avec « got lock request timeout » : le verrou d'une jonction cassée finit en 120 s",
+    en="The next change may fail with “got lock request timeout”: a failed join's lock expires after 120 s",
+    fr="La prochaine modification peut échouer avec « got lock request timeout » : le verrou d'un ajout "
+    "interrompu expire après 120 s",
 )
 POWER_OFF = Text(
-    en="Power {node} off: a node that is up is not taken out of the list",
-    fr="Éteignez {node} : un nœud allumé n'est pas ôté de la liste",
+    en="Power off {node}: a running node cannot be removed",
+    fr="Éteignez {node} : un nœud allumé ne peut pas être retiré",
 )
 POWER_ON = Text(en="Power {node} on again", fr="Rallumez {node}")
 INCOMPLETE = Text(
     code="join.incomplete",
-    en="{node} has the files of the cluster, and is no member that works",
-    fr="{node} a les fichiers du cluster sans en être un membre qui fonctionne",
+    en="{node} has the cluster's config but is not a working member",
+    fr="{node} a la configuration du cluster, mais n'est pas un membre opérationnel",
 )
 RESET = Text(
-    en="To make it an empty node again, which can join anew: /pve-cluster reset {node}",
-    fr="Pour en refaire un nœud vide, qui peut rejoindre à nouveau : /pve-cluster reset {node}",
+    en="Make it standalone before joining again: /pve-cluster reset {node}",
+    fr="Rendez-le autonome avant de réessayer : /pve-cluster reset {node}",
 )
 LOGINS_FAIL = Text(
     code="join.login-unavailable",
-    en="During a join nobody can log in to {node}, for its list of keys lies in /etc/pve; without quorum that stays so",
-    fr="Pendant une jonction personne ne peut se connecter à {node}, car sa liste de clés est dans /etc/pve ; sans quorum, cela dure",
+    en="SSH logins to {node} fail during a join until it is quorate, because authorized_keys is in /etc/pve",
+    fr="Pendant l'ajout, les connexions SSH à {node} échouent jusqu'au quorum, car authorized_keys est dans /etc/pve",
 )
 ON_CONSOLE = Text(
-    en="Ask again in a minute; failed logins are punished, so not faster. Else on the console of {node}",
-    fr="Redemandez dans une minute ; les échecs de connexion sont punis, donc pas plus vite. Sinon, sur la console de {node}",
+    en="Wait a minute before retrying, because sshd penalizes failed logins. Or use the console of {node}",
+    fr="Attendez une minute avant de réessayer, car sshd pénalise les échecs de connexion. Ou utilisez la "
+    "console de {node}",
 )
 TRUST_LEFT = Text(
     code="join.leftover-authorized-key",
-    en="root of {node} may still log in to {member} by the line “{tag}”; that ends by itself within the hour",
-    fr="root de {node} peut encore se connecter à {member} par la ligne « {tag} » ; cela finit de soi-même dans l'heure",
+    en="root on {node} may still log in to {member} with the temporary key “{tag}”, which expires within an hour",
+    fr="root sur {node} peut encore se connecter à {member} avec la clé temporaire « {tag} », qui expire dans l'heure",
 )
 REVOKE_MANUALLY = Text(
-    en="To end it now, on {member}: take the line that ends with “{tag}” out of /root/.ssh/authorized_keys",
-    fr="Pour le finir maintenant, sur {member} : ôtez de /root/.ssh/authorized_keys la ligne qui finit par « {tag} »",
+    en="To revoke it now, delete the line ending in “{tag}” from /root/.ssh/authorized_keys on {member}",
+    fr="Pour la révoquer, supprimez la ligne finissant par « {tag} » de /root/.ssh/authorized_keys sur {member}",
 )
 HOST_KEYS_LEFT = Text(
     code="join.leftover-known-hosts",
-    en="/root/.ssh/known_hosts on {node} may keep lines of {member} that end with “{tag}”: they are true, and do no harm",
-    fr="/root/.ssh/known_hosts sur {node} peut garder des lignes de {member} qui finissent par « {tag} » : vraies et sans danger",
+    en="/root/.ssh/known_hosts on {node} may still have harmless entries for {member}, ending in “{tag}”",
+    fr="/root/.ssh/known_hosts sur {node} peut garder des entrées sans risque pour {member}, finissant par « {tag} »",
 )
-RUN_ON = Text(en="To type on {node}", fr="À taper sur {node}")
+RUN_ON = Text(en="Run on {node}", fr="À lancer sur {node}")
 
 NO_NODE_ANSWERED = Text(
-    en="No node can say whether {node} is a member now", fr="Aucun nœud ne peut dire si {node} est membre maintenant"
+    en="Cannot verify that {node} joined: no member reported its state",
+    fr="Impossible de vérifier l'ajout de {node} : aucun membre n'a indiqué son état",
 )
 JOINED = Text(
-    en="{node} is a member of {cluster}: {present} of {expected} votes, seen by every node that answers, on every link",
-    fr="{node} est membre de {cluster} : {present} voix sur {expected}, vu par tous les nœuds qui répondent, sur tous les liens",
+    en="{node} is a member of {cluster}: {present} of {expected} votes, connected to all reachable nodes on every link",
+    fr="{node} est membre de {cluster} : {present} voix sur {expected}, connecté à tous les nœuds joignables sur "
+    "chaque lien",
 )
 JOINED_WITH_WARNINGS = Text(
-    en="{node} is a member of {cluster} ({present} of {expected} votes), but not all is as it should be",
-    fr="{node} est membre de {cluster} ({present} voix sur {expected}), mais tout n'est pas en ordre",
+    en="{node} is a member of {cluster} ({present} of {expected} votes), with warnings",
+    fr="{node} est membre de {cluster} ({present} voix sur {expected}), avec des avertissements",
 )
 NOT_JOINED = Text(
-    en="{node} is not a member of {cluster} for every node that answers",
-    fr="{node} n'est pas membre de {cluster} pour tous les nœuds qui répondent",
+    en="Not all reachable nodes see {node} as a member of {cluster}",
+    fr="Certains nœuds joignables ne voient pas {node} comme membre de {cluster}",
 )
 NOT_LISTED = Text(
     code="join.result-not-listed", en="{cluster} does not list {node}", fr="{cluster} ne liste pas {node}"
 )
 NOT_IN_MEMBERSHIP = Text(
     code="join.result-not-in-membership",
-    en="{node} does not see {new} in a ring with quorum",
-    fr="{node} ne voit pas {new} dans un anneau avec quorum",
+    en="{node} does not see {new} in a quorate partition",
+    fr="{node} ne voit pas {new} dans une partition ayant le quorum",
 )
 NOT_RUNNING = Text(
-    code="join.result-corosync-stopped", en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}"
+    code="join.result-corosync-stopped", en="corosync is not running on {node}", fr="corosync ne tourne pas sur {node}"
 )
 LINK_DOWN = Text(
     code="join.result-link-down",
@@ -413,14 +417,14 @@ LINK_DOWN = Text(
 )
 MAY_BE_BEHIND = Text(
     code="join.result-peer-unreachable",
-    en="{node} does not answer ({why}): it may not have the corosync.conf with {new} in it, and then stays alone",
-    fr="{node} ne répond pas ({why}) : il n'a peut-être pas le corosync.conf où figure {new}, et reste alors seul",
+    en="{node} does not respond ({why}) and cannot rejoin if its corosync.conf lacks {new}",
+    fr="{node} ne répond pas ({why}) et restera isolé si {new} manque dans son corosync.conf",
 )
 COPY_CONF = Text(
-    en="Before its corosync reaches the others, or if it stays alone once it is back: copy /etc/corosync/corosync.conf of {other} "
-    "to it, then on {node}: systemctl restart corosync pve-cluster",
-    fr="Avant que son corosync joigne les autres, ou s'il reste seul à son retour : copiez-y /etc/corosync/corosync.conf "
-    "de {other}, puis sur {node} : systemctl restart corosync pve-cluster",
+    en="Before it reconnects, or if it stays isolated, copy /etc/corosync/corosync.conf from {other}, then on "
+    "{node}: systemctl restart corosync pve-cluster",
+    fr="Avant sa reconnexion, ou s'il reste isolé, copiez-y /etc/corosync/corosync.conf depuis {other}, puis sur "
+    "{node} : systemctl restart corosync pve-cluster",
 )
 READ_ONLY = Text(
     code="join.result-pmxcfs-read-only",
@@ -429,12 +433,12 @@ READ_ONLY = Text(
 )
 NO_LOGIN = Text(
     code="join.result-bot-key-missing",
-    en="The bot's key is not in the list on {node}: it could not log in anew",
-    fr="La clé du bot n'est pas dans la liste de {node} : il ne pourrait pas se reconnecter",
+    en="The bot's key is not in authorized_keys on {node}: new logins will fail",
+    fr="La clé du bot manque dans authorized_keys sur {node} : les prochaines connexions échoueront",
 )
 NO_CERTIFICATE = Text(
     code="join.result-certificate-missing", en="{node} has no certificate yet", fr="{node} n'a pas encore de certificat"
 )
 UPDATECERTS = Text(
-    en="If that stays, on {node}: pvecm updatecerts -f", fr="Si cela dure, sur {node} : pvecm updatecerts -f"
+    en="If it persists, on {node}: pvecm updatecerts -f", fr="Si cela persiste, sur {node} : pvecm updatecerts -f"
 )

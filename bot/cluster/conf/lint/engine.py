@@ -53,13 +53,13 @@ def _check_local_node(root: Section, local: NodeName) -> Iterator[LintIssue]:
 
 
 SYNTAX_FIX = Text(
-    en="Correct that line: as it is, corosync refuses the whole file",
-    fr="Corrigez cette ligne : telle quelle, corosync refuse tout le fichier",
+    en="Correct that line, or corosync rejects the whole file",
+    fr="Corrigez cette ligne, sinon corosync rejette tout le fichier",
 )
 NOT_LISTED = Text(
     code="conf.local-node-missing",
-    en="the file lies on {node} but does not list it: corosync does not start there",
-    fr="le fichier est sur {node} mais ne le liste pas : corosync n'y démarre pas",
+    en="{node} is missing from its own nodelist: corosync cannot start there",
+    fr="{node} manque dans sa propre nodelist : corosync ne peut pas y démarrer",
 )
 NOT_LISTED_FIX = Text(
     en="If the node was removed, separate it properly; if its host name changed, change it back",

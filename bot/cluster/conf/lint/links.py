@@ -133,14 +133,14 @@ MISSING_FIX = Text(
 )
 TOO_HIGH = Text(
     code="conf.link-number-too-high",
-    en="there is no link {link}: 7 is the last",
-    fr="il n'y a pas de lien {link} : 7 est le dernier",
+    en="link {link} is out of range: the maximum is 7",
+    fr="le lien {link} est hors plage : le maximum est 7",
 )
 TOO_HIGH_FIX = Text(en="Use ring0_addr to ring7_addr", fr="Utilisez ring0_addr à ring7_addr")
 ONE_LINK = Text(
     code="conf.single-link",
-    en="there is one link only: if its network fails, the cluster falls apart, and with HA its nodes reset",
-    fr="il n'y a qu'un lien : si son réseau tombe, le cluster se défait, et avec HA ses nœuds redémarrent",
+    en="only one link is configured: if it fails, quorum is lost and HA nodes are fenced",
+    fr="un seul lien est configuré : sa panne entraîne la perte du quorum et le fencing des nœuds HA",
 )
 ONE_LINK_FIX = Text(
     en="Add `ring1_addr` to every node and `interface {{ linknumber: 1 }}` to totem; it is applied live, without a restart",
@@ -151,7 +151,7 @@ MIXED = Text(
     en="link {link} mixes IPv4 and IPv6: corosync refuses the file",
     fr="le lien {link} mêle IPv4 et IPv6 : corosync refuse le fichier",
 )
-MIXED_FIX = Text(en="Use one family on each link", fr="Utilisez une seule famille par lien")
+MIXED_FIX = Text(en="Use one address family per link", fr="Utilisez une seule famille d'adresses par lien")
 NO_INTERFACE = Text(
     code="conf.interface-missing",
     en="link {link} has no interface section: Proxmox VE then refuses every later join",
@@ -162,10 +162,10 @@ NO_INTERFACE_FIX = Text(
 )
 NO_NUMBER = Text(
     code="conf.linknumber-missing",
-    en="an interface section has no `linknumber`: corosync takes it for link 0",
-    fr="une section interface n'a pas de `linknumber` : corosync la prend pour le lien 0",
+    en="an interface section has no `linknumber`: corosync assumes link 0",
+    fr="une section interface n'a pas de `linknumber` : corosync l'applique au lien 0",
 )
-NO_NUMBER_FIX = Text(en="Write its `linknumber`", fr="Écrivez son `linknumber`")
+NO_NUMBER_FIX = Text(en="Add `linknumber`", fr="Ajoutez `linknumber`")
 RINGNUMBER = Text(
     code="conf.ringnumber",
     en="`ringnumber` is obsolete since corosync 3; the links still work",
@@ -194,8 +194,8 @@ UNUSED_FIX = Text(
 )
 LONE_PRIORITY = Text(
     code="conf.priority-on-single-link",
-    en="a priority means nothing with one link (with several, the higher number wins)",
-    fr="une priorité ne signifie rien avec un seul lien (avec plusieurs, le plus grand nombre l'emporte)",
+    en="priority has no effect with one link (with several, the highest is used)",
+    fr="la priorité est sans effet avec un seul lien (sinon, la plus haute l'emporte)",
 )
 LONE_PRIORITY_FIX = Text(en="Remove `knet_link_priority`", fr="Supprimez `knet_link_priority`")
 

@@ -137,15 +137,18 @@ NO_NODES_FIX = Text(
 )
 NO_NAME = Text(
     code="conf.node-name-missing",
-    en="a node has no `name`: Proxmox VE cannot tell which one it is, and with several links corosync refuses to start",
-    fr="un nœud n'a pas de `name` : Proxmox VE ne sait pas lequel c'est, et avec plusieurs liens corosync refuse de démarrer",
+    en="a node has no `name`: Proxmox VE cannot identify it, and with several links corosync refuses to start",
+    fr="un nœud n'a pas de `name` : Proxmox VE ne peut pas l'identifier et, avec plusieurs liens, corosync "
+    "refuse de démarrer",
 )
 BAD_NAME = Text(
-    code="conf.node-name-invalid", en="“{name}” is no name of a node", fr="« {name} » n'est pas un nom de nœud"
+    code="conf.node-name-invalid",
+    en="“{name}” is not a valid node name",
+    fr="« {name} » n'est pas un nom de nœud valide",
 )
 NAME_FIX = Text(
-    en="Write the node's own host name, without a domain, once per node",
-    fr="Écrivez le nom d'hôte du nœud, sans domaine, une fois par nœud",
+    en="Use each node's unique host name, without the domain",
+    fr="Utilisez le nom d'hôte unique de chaque nœud, sans le domaine",
 )
 NO_ID = Text(
     code="conf.nodeid-missing",
@@ -153,18 +156,18 @@ NO_ID = Text(
     fr="le nœud {name} n'a pas de `nodeid` : corosync refuse de démarrer",
 )
 ID_FIX = Text(
-    en="Give every node a number of its own, 1 or more; never change one of a running cluster",
-    fr="Donnez à chaque nœud un numéro à lui, 1 ou plus ; n'en changez jamais sur un cluster en marche",
+    en="Give every node a unique ID of 1 or more. Never change IDs in a running cluster",
+    fr="Attribuez à chaque nœud un ID unique, à partir de 1. Ne le changez jamais dans un cluster en service",
 )
 SAME_NAME = Text(
     code="conf.duplicate-node-name",
-    en="the name “{value}” is already given in line {line}",
-    fr="le nom « {value} » est déjà donné ligne {line}",
+    en="the name “{value}” is already used on line {line}",
+    fr="le nom « {value} » est déjà utilisé ligne {line}",
 )
 SAME_ID = Text(
     code="conf.duplicate-nodeid",
-    en="nodeid {value} is already given in line {line}",
-    fr="le nodeid {value} est déjà donné ligne {line}",
+    en="nodeid {value} is already used on line {line}",
+    fr="le nodeid {value} est déjà utilisé ligne {line}",
 )
 SAME_ADDRESS = Text(
     code="conf.duplicate-address",
@@ -172,13 +175,13 @@ SAME_ADDRESS = Text(
     fr="{address} est déjà une adresse de {node}",
 )
 OWN_ADDRESS = Text(
-    en="Write the address that this node has on that link's network",
-    fr="Écrivez l'adresse que ce nœud a sur le réseau de ce lien",
+    en="Use this node's address on the link's network",
+    fr="Utilisez l'adresse de ce nœud sur le réseau du lien",
 )
 NOT_IP = Text(
     code="conf.address-invalid",
-    en="link {link}: “{value}” is no IP address; if a name cannot be resolved at start, corosync does not start",
-    fr="lien {link} : « {value} » n'est pas une adresse IP ; si un nom ne se résout pas au démarrage, corosync ne démarre pas",
+    en="link {link}: “{value}” is not an IP address; corosync does not start if it cannot be resolved",
+    fr="lien {link} : « {value} » n'est pas une adresse IP ; corosync ne démarre pas si la résolution échoue",
 )
 HOSTNAME = Text(
     code="conf.link-hostname",
@@ -186,17 +189,19 @@ HOSTNAME = Text(
     fr="des liens utilisent des noms d'hôte : c'est pris en charge, mais chaque nœud doit les résoudre en les mêmes adresses au démarrage de corosync",
 )
 IP_FIX = Text(
-    en="Write the IP address; names depend on DNS and /etc/hosts of every node",
-    fr="Écrivez l'adresse IP ; un nom dépend du DNS et du /etc/hosts de chaque nœud",
+    en="Use IP addresses; names depend on DNS and each node's /etc/hosts",
+    fr="Utilisez des adresses IP ; les noms dépendent du DNS et du /etc/hosts de chaque nœud",
 )
 UNUSABLE = Text(
-    code="conf.address-unusable", en="{value} reaches no other node", fr="{value} n'atteint aucun autre nœud"
+    code="conf.address-unusable",
+    en="{value} is unreachable from other nodes",
+    fr="{value} est injoignable depuis les autres nœuds",
 )
 VOTES = Text(
     code="conf.node-votes",
-    en="node {name} has {votes} votes instead of 1: the loss of one node then counts for more or for nothing",
-    fr="le nœud {name} a {votes} voix au lieu d'une : la perte d'un nœud compte alors plus, ou pas du tout",
+    en="node {name} has {votes} votes instead of 1: node failures affect quorum unequally",
+    fr="le nœud {name} a {votes} voix au lieu de 1 : les pannes pèsent inégalement sur le quorum",
 )
-VOTES_FIX = Text(en="Write `quorum_votes: 1`", fr="Écrivez `quorum_votes: 1`")
+VOTES_FIX = Text(en="Set `quorum_votes: 1`", fr="Définissez `quorum_votes: 1`")
 
 RULES: tuple[LintRule, ...] = (no_nodes, node_name, node_id, same_name, same_id, same_address, address, hostname, votes)

@@ -8,7 +8,7 @@ from bot.cluster.conf.lint.issue import LintIssue, LintRule, line_of
 from bot.cluster.conf.model import default_device_votes, is_ip, node_addresses
 from bot.cluster.conf.parser import Section, Setting
 from bot.core.action import Severity
-from bot.core.i18n import Text, pluralize
+from bot.core.i18n import Text
 from bot.core.names import truncate
 
 # Corosync does not start with a QDevice and any of these (votequorum.c). wait_for_all is compatible.
@@ -125,11 +125,11 @@ def _node_count(root: Section) -> int:
 
 
 def _format_nodes(n: int) -> Text:
-    return pluralize(n, en=("node", "nodes"), fr=("nœud", "nœuds"))
+    return Text(en="{n} {n:node|nodes}", fr="{n} {n:nœud|nœuds}").format(n=n)
 
 
 def _format_votes(n: int) -> Text:
-    return pluralize(n, en=("vote", "votes"), fr=("voix", "voix"))
+    return Text(en="{n} {n:vote|votes}", fr="{n} voix").format(n=n)
 
 
 def _is_enabled(setting: Setting | None) -> bool:
@@ -138,30 +138,31 @@ def _is_enabled(setting: Setting | None) -> bool:
 
 NO_PROVIDER = Text(
     code="conf.quorum-provider-missing",
-    en="no quorum provider: without it nothing counts votes, and /etc/pve never becomes writable",
-    fr="pas de fournisseur de quorum : sans lui rien ne compte les voix, et /etc/pve ne devient jamais modifiable",
+    en="no quorum provider: votes are not counted and /etc/pve stays read-only",
+    fr="aucun fournisseur de quorum : les voix ne sont pas comptées et /etc/pve reste en lecture seule",
 )
 PROVIDER_FIX = Text(
-    en="Write `provider: corosync_votequorum` in quorum", fr="Écrivez `provider: corosync_votequorum` dans quorum"
+    en="Set `provider: corosync_votequorum` in quorum", fr="Définissez `provider: corosync_votequorum` dans quorum"
 )
 TWO_NODE_DEVICE = Text(
     code="conf.two-node-with-qdevice",
-    en="`two_node` cannot be used with a QDevice: each wants to decide the tie",
-    fr="`two_node` ne va pas avec un QDevice : chacun veut trancher l'égalité",
+    en="`two_node` cannot be used with a QDevice",
+    fr="`two_node` est incompatible avec un QDevice",
 )
 TWO_NODE_COUNT = Text(
     code="conf.two-node-wrong-count",
-    en="`two_node` is on with {nodes}: it is for exactly two",
-    fr="`two_node` est actif avec {nodes} : il est fait pour deux exactement",
+    en="`two_node` requires exactly two nodes, but the file lists {nodes}",
+    fr="`two_node` exige exactement deux nœuds, mais le fichier liste {nodes}",
 )
 TWO_NODE = Text(
     code="conf.two-node",
-    en="`two_node` lets each of two separated nodes go on alone: guests may run twice; Proxmox VE does not use it",
-    fr="`two_node` laisse deux nœuds séparés continuer chacun seul : des machines peuvent tourner deux fois ; Proxmox VE ne l'utilise pas",
+    en="`two_node` keeps both nodes quorate when separated: guests may run twice; Proxmox VE does not use it",
+    fr="`two_node` laisse le quorum à deux nœuds séparés : des invités peuvent tourner en double ; Proxmox VE ne "
+    "l'utilise pas",
 )
 TWO_NODE_FIX = Text(
-    en="Remove `two_node` and set up a QDevice for the tie",
-    fr="Supprimez `two_node` et mettez en place un QDevice pour trancher",
+    en="Remove `two_node` and set up a QDevice as tie-breaker",
+    fr="Supprimez `two_node` et installez un QDevice comme arbitre",
 )
 UNSUPPORTED = Text(
     code="conf.unsupported-quorum-option",
@@ -171,11 +172,12 @@ UNSUPPORTED = Text(
 UNSUPPORTED_FIX = Text(en="Remove `{key}`", fr="Supprimez `{key}`")
 EXPECTED = Text(
     code="conf.expected-votes-set",
-    en="`expected_votes` is set although the nodes are listed: it goes wrong with the next node added or removed",
-    fr="`expected_votes` est fixé alors que les nœuds sont listés : il sera faux au prochain nœud ajouté ou retiré",
+    en="`expected_votes` is hard-coded: it becomes wrong when a node is added or removed",
+    fr="`expected_votes` est figé : il deviendra faux à l'ajout ou au retrait d'un nœud",
 )
 EXPECTED_FIX = Text(
-    en="Remove it: corosync adds up the votes of the list", fr="Supprimez-le : corosync additionne les voix de la liste"
+    en="Remove it: corosync computes it from the nodelist",
+    fr="Supprimez-le : corosync le calcule à partir de la nodelist",
 )
 NO_QDEVICE = Text(
     code="conf.two-nodes-without-qdevice",
@@ -192,7 +194,7 @@ NO_MODEL = Text(
     fr="le périphérique de quorum n'a pas de `model` : sa voix est attendue mais jamais donnée",
 )
 NO_MODEL_FIX = Text(
-    en="Write `model: net` or remove the device section", fr="Écrivez `model: net` ou supprimez la section device"
+    en="Set `model: net` or remove the device section", fr="Définissez `model: net` ou supprimez la section device"
 )
 NO_HOST = Text(
     code="conf.qdevice-host-missing",
@@ -201,8 +203,8 @@ NO_HOST = Text(
 )
 HOST_IS_MEMBER = Text(
     code="conf.qdevice-host-is-member",
-    en="the QDevice's host {host} is a node of this cluster: it falls silent when it is needed",
-    fr="l'hôte {host} du QDevice est un nœud de ce cluster : il se tait quand on a besoin de lui",
+    en="the QDevice host {host} is a cluster node: both votes are lost if it fails",
+    fr="l'hôte du QDevice {host} est un nœud du cluster : sa panne fait perdre les deux voix",
 )
 HOST_NAME = Text(
     code="conf.qdevice-hostname",
@@ -210,29 +212,29 @@ HOST_NAME = Text(
     fr="l'hôte « {host} » du QDevice est un nom : sa voix dépend alors du DNS",
 )
 HOST_FIX = Text(
-    en="Write the IP address of a machine outside the cluster", fr="Écrivez l'adresse IP d'une machine hors du cluster"
+    en="Use the IP address of a host outside the cluster", fr="Utilisez l'adresse IP d'un hôte extérieur au cluster"
 )
 ALGORITHM = Text(
     code="conf.qdevice-algorithm-invalid",
-    en="the QDevice has no algorithm “{name}”",
-    fr="le QDevice n'a pas d'algorithme « {name} »",
+    en="unknown QDevice algorithm “{name}”",
+    fr="algorithme de QDevice inconnu : « {name} »",
 )
 ALGORITHM_FIX = Text(en="Use ffsplit (even node count) or lms", fr="Utilisez ffsplit (nombre pair de nœuds) ou lms")
 DEVICE_VOTES = Text(
     code="conf.qdevice-votes",
-    en="with {algorithm} the QDevice has {right} here, not {has}",
-    fr="avec {algorithm}, le QDevice a ici {right}, pas {has}",
+    en="with {algorithm} the QDevice must have {right}, not {has}",
+    fr="avec {algorithm}, le QDevice doit avoir {right}, et non {has}",
 )
 VOTES_REQUIRED = Text(
     code="conf.qdevice-votes-required",
     en="the QDevice needs `votes` when `expected_votes` is set or nodes do not have one vote each: corosync refuses to start",
     fr="le QDevice exige `votes` si `expected_votes` est défini ou si les nœuds n'ont pas une voix chacun : corosync refuse de démarrer",
 )
-DEVICE_VOTES_FIX = Text(en="Write `votes: {right}` in device", fr="Écrivez `votes: {right}` dans device")
+DEVICE_VOTES_FIX = Text(en="Set `votes: {right}` in device", fr="Définissez `votes: {right}` dans device")
 ODD = Text(
     code="conf.qdevice-odd-nodes",
-    en="a QDevice with {nodes}, an odd number, makes the cluster depend on it more than it helps",
-    fr="un QDevice avec {nodes}, nombre impair, rend le cluster plus dépendant de lui qu'il n'aide",
+    en="with {nodes}, an odd number, a QDevice adds more risk than redundancy",
+    fr="avec {nodes}, un nombre impair, un QDevice apporte plus de risque que de redondance",
 )
 ODD_FIX = Text(
     en="Remove the QDevice or make the number of nodes even",

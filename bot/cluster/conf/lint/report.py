@@ -10,7 +10,7 @@ from bot.cluster.conf.lint.engine import lint
 from bot.cluster.conf.lint.issue import LintIssue
 from bot.cluster.parsing.results import no_answer_finding, worst_severity
 from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity, Table
-from bot.core.i18n import Text, pluralize, verbatim
+from bot.core.i18n import Text, verbatim
 
 
 @dataclass(frozen=True)
@@ -56,6 +56,8 @@ def issue_to_json(flaw: LintIssue) -> dict[str, Json]:
         "rule": flaw.rule,
         "line": flaw.line,
         "level": flaw.level.value,
+        "severity": flaw.level.value,
+        "message": flaw.what.render("en"),
         "what": flaw.what.render("en"),
         "fix": flaw.fix.render("en"),
     }
@@ -65,14 +67,14 @@ def summarize_issues(flaws: Sequence[LintIssue]) -> Text:
     bad = sum(issue.level is Severity.BAD for issue in flaws)
     warnings = sum(issue.level is Severity.WARNING for issue in flaws)
     if bad:
-        errors = pluralize(bad, en=("error", "errors"), fr=("erreur", "erreurs"))
+        errors = Text(en="{n} {n:error|errors}", fr="{n} {n:erreur|erreurs}").format(n=bad)
         text = BROKEN if any(issue.prevents_start for issue in flaws) else RUNS
         return text.format(bad=errors, warnings=_warnings(warnings))
     return WARNED.format(warnings=_warnings(warnings)) if warnings else NOTED if flaws else CLEAN
 
 
 def _warnings(n: int) -> Text:
-    return pluralize(n, en=("warning", "warnings"), fr=("avertissement", "avertissements"))
+    return Text(en="{n} {n:warning|warnings}", fr="{n} {n:avertissement|avertissements}").format(n=n)
 
 
 def _lint_copy(copies: ConfCopies, name: str, text: str) -> tuple[LintIssue, ...]:
@@ -112,24 +114,24 @@ RULE = Text(en="Rule", fr="Règle")
 WHY = Text(en="Why", fr="Pourquoi")
 FIX = Text(en="Fix", fr="Remède")
 TABLE_TITLE = Text(en="/etc/pve/corosync.conf on {nodes}", fr="/etc/pve/corosync.conf sur {nodes}")
-CLEAN = Text(en="The file has no flaw that I know of", fr="Le fichier n'a aucun défaut connu")
-NOTED = Text(en="The file is sound; some remarks", fr="Le fichier est sain ; quelques remarques")
+CLEAN = Text(en="No problems found in corosync.conf", fr="Aucun problème détecté dans corosync.conf")
+NOTED = Text(en="The file is valid, with notes", fr="Le fichier est valide, avec des remarques")
 WARNED = Text(
     en="The file works, but is risky: {warnings}",
     fr="Le fichier marche mais présente des risques : {warnings}",
 )
 BROKEN = Text(
-    en="The file is broken: {bad}, {warnings}. Restart nothing before they are corrected",
-    fr="Le fichier est cassé : {bad}, {warnings}. Ne redémarrez rien avant de les corriger",
+    en="The file is invalid: {bad}, {warnings}. Fix it before restarting anything",
+    fr="Le fichier est invalide : {bad}, {warnings}. Corrigez-le avant tout redémarrage",
 )
 RUNS = Text(
     en="corosync can run with this file, but it needs correcting: {bad}, {warnings}",
     fr="corosync peut tourner avec ce fichier, mais il est à corriger : {bad}, {warnings}",
 )
 NO_RESPONSE = Text(
-    en="No node answered: the file could not be read", fr="Aucun nœud n'a répondu : le fichier n'a pas pu être lu"
+    en="No node responded: cannot read corosync.conf", fr="Aucun nœud n'a répondu : impossible de lire corosync.conf"
 )
 NO_FILE = Text(
-    en="No /etc/pve/corosync.conf on any node: they are in no cluster, or pmxcfs does not run",
-    fr="Pas de /etc/pve/corosync.conf, sur aucun nœud : ils ne sont dans aucun cluster, ou pmxcfs ne tourne pas",
+    en="No /etc/pve/corosync.conf on any node: the nodes are standalone, or pmxcfs is not running",
+    fr="Aucun nœud n'a de /etc/pve/corosync.conf : ils sont autonomes ou pmxcfs est arrêté",
 )

@@ -142,7 +142,7 @@ VERSION = Text(
     en="totem's `version` is not 2: corosync refuses to start",
     fr="le `version` de totem n'est pas 2 : corosync refuse de démarrer",
 )
-VERSION_FIX = Text(en="Write `version: 2` in totem", fr="Écrivez `version: 2` dans totem")
+VERSION_FIX = Text(en="Set `version: 2` in totem", fr="Définissez `version: 2` dans totem")
 NO_CONFIG_VERSION = Text(
     code="conf.config-version-missing",
     en="`config_version` is missing: nodes cannot tell which file is newer, and Proxmox VE ignores the change",
@@ -150,8 +150,8 @@ NO_CONFIG_VERSION = Text(
 )
 CONFIG_VERSION = Text(
     code="conf.config-version-invalid",
-    en="`config_version` is no whole number above 0: corosync aborts or Proxmox VE ignores the file",
-    fr="`config_version` n'est pas un entier supérieur à 0 : corosync s'arrête ou Proxmox VE ignore le fichier",
+    en="`config_version` is not a positive integer: corosync aborts or Proxmox VE ignores the file",
+    fr="`config_version` n'est pas un entier positif : corosync s'arrête ou Proxmox VE ignore le fichier",
 )
 CONFIG_VERSION_FIX = Text(
     en="Set `config_version` to the current one plus 1", fr="Mettez dans `config_version` la version actuelle plus 1"
@@ -173,7 +173,7 @@ SECAUTH = Text(
     en="cluster traffic is neither encrypted nor authenticated",
     fr="le trafic du cluster n'est ni chiffré ni authentifié",
 )
-SECAUTH_FIX = Text(en="Write `secauth: on` in totem", fr="Écrivez `secauth: on` dans totem")
+SECAUTH_FIX = Text(en="Set `secauth: on` in totem", fr="Définissez `secauth: on` dans totem")
 TRANSPORT = Text(
     code="conf.legacy-transport",
     en="transport {name} has one link and no encryption; with `secauth: on` corosync refuses to start",
@@ -188,17 +188,18 @@ LINK_MODE = Text(
     en="link mode {mode} is not the one Proxmox VE uses, and takes effect only after a restart of corosync",
     fr="le mode de lien {mode} n'est pas celui de Proxmox VE et ne prend effet qu'au redémarrage de corosync",
 )
-LINK_MODE_FIX = Text(en="Write `link_mode: passive`", fr="Écrivez `link_mode: passive`")
+LINK_MODE_FIX = Text(en="Set `link_mode: passive`", fr="Définissez `link_mode: passive`")
 UNLISTED = Text(
     code="conf.unlisted-ips-allowed",
-    en="with `block_unlisted_ips: no` a removed node that comes back is heard again",
-    fr="avec `block_unlisted_ips: no`, un nœud retiré qui revient est de nouveau entendu",
+    en="`block_unlisted_ips: no` accepts traffic from removed nodes",
+    fr="`block_unlisted_ips: no` accepte le trafic des nœuds retirés",
 )
 UNLISTED_FIX = Text(en="Remove the line: yes is the default", fr="Supprimez la ligne : yes est le défaut")
 TOKEN = Text(
     code="conf.token-out-of-range",
-    en="token is {ms} ms: below 1000 a busy network tears the cluster apart, above 20000 a failure goes unnoticed too long",
-    fr="token vaut {ms} ms : sous 1000 un réseau chargé disloque le cluster, au-dessus de 20000 une panne passe trop longtemps inaperçue",
+    en="token is {ms} ms: below 1000, network load can split the cluster; above 20000, failure detection is too slow",
+    fr="token vaut {ms} ms : sous 1000, la charge réseau peut scinder le cluster ; au-delà de 20000, la "
+    "détection des pannes est trop lente",
 )
 TOKEN_ZERO = Text(
     code="conf.token-zero",
@@ -215,8 +216,8 @@ CONSENSUS = Text(
     fr="consensus vaut {ms} ms, moins que {least} = 1,2 × le token effectif de {token} ms ; corosync ne le vérifie pas",
 )
 CONSENSUS_FIX = Text(
-    en="Remove `consensus`, corosync then takes {least} ms by itself",
-    fr="Supprimez `consensus`, corosync prend alors {least} ms de lui-même",
+    en="Remove `consensus` to use the default of {least} ms",
+    fr="Supprimez `consensus` pour utiliser la valeur par défaut, {least} ms",
 )
 BELOW_JOIN = Text(
     code="conf.consensus-below-join",
@@ -225,17 +226,19 @@ BELOW_JOIN = Text(
 )
 WATCHDOG = Text(
     code="conf.timeouts-near-watchdog",
-    en="token {token} + consensus {consensus} = {total} ms to notice a failure, and the HA watchdog resets nodes at 60000",
-    fr="token {token} + consensus {consensus} = {total} ms pour constater une panne, et le watchdog HA redémarre les nœuds à 60000",
+    en="token {token} + consensus {consensus} = {total} ms to detect a failure; the HA watchdog fences nodes "
+    "after 60000 ms",
+    fr="token {token} + consensus {consensus} = {total} ms pour détecter une panne ; le watchdog HA redémarre "
+    "les nœuds après 60000 ms",
 )
 WATCHDOG_FIX = Text(
-    en="Set `token_coefficient: 125` (Proxmox VE's own for new clusters) or a shorter token",
-    fr="Mettez `token_coefficient: 125` (celui de Proxmox VE pour les nouveaux clusters) ou un token plus court",
+    en="Set `token_coefficient: 125` (the Proxmox VE default for new clusters) or lower `token`",
+    fr="Définissez `token_coefficient: 125` (valeur de Proxmox VE pour un nouveau cluster) ou réduisez `token`",
 )
 UNNEEDED_TUNING = Text(
     code="conf.unneeded-tuning",
-    en="`{key}` is {value} instead of {default}: it is copied from old examples and cures no slow network",
-    fr="`{key}` vaut {value} au lieu de {default} : recopié d'anciens exemples, il ne soigne aucun réseau lent",
+    en="`{key}` is {value} instead of {default}: this outdated tuning does not help on a slow network",
+    fr="`{key}` vaut {value} au lieu de {default} : cet ancien réglage est inutile sur un réseau lent",
 )
 REMOVE_TUNING = Text(
     en="Remove `{key}`; if the network is slow, change `token` only",

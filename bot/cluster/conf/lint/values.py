@@ -126,24 +126,24 @@ def _suggest_name(name: str, known: frozenset[str] | list[str]) -> Text:
 
 NOT_A_NUMBER = Text(
     code="conf.number-invalid",
-    en="`{key}` is “{value}”, which is no number in its range",
-    fr="`{key}` vaut « {value} », qui n'est pas un nombre dans sa plage",
+    en="`{key}` is “{value}”, which is not a number in the allowed range",
+    fr="`{key}` vaut « {value} », qui n'est pas un nombre de la plage autorisée",
 )
 NUMBER_FIX = Text(
-    en="Give `{key}` a whole number from {low} to {high}", fr="Donnez à `{key}` un entier de {low} à {high}"
+    en="Set `{key}` to an integer from {low} to {high}", fr="Définissez `{key}` avec un entier de {low} à {high}"
 )
 NOT_A_WORD = Text(
     code="conf.value-invalid",
-    en="`{key}` cannot be “{value}”: corosync refuses it or silently takes something else",
-    fr="`{key}` ne peut pas valoir « {value} » : corosync refuse ou prend autre chose sans le dire",
+    en="`{key}` cannot be “{value}”: corosync rejects it or silently uses another value",
+    fr="`{key}` ne peut pas valoir « {value} » : corosync rejette cette valeur ou la remplace sans avertir",
 )
 WORD_FIX = Text(en="Use one of: {allowed}", fr="Utilisez l'une de ces valeurs : {allowed}")
 EMPTY = Text(code="conf.value-empty", en="`{key}` has no value", fr="`{key}` n'a pas de valeur")
 EMPTY_FIX = Text(en="Give `{key}` a value or remove the line", fr="Donnez une valeur à `{key}` ou supprimez la ligne")
 TAIL_COMMENT = Text(
     code="conf.comment-after-value",
-    en="corosync takes the comment for a part of the value of `{key}`",
-    fr="corosync prend le commentaire pour une partie de la valeur de `{key}`",
+    en="corosync reads the comment as part of the value of `{key}`",
+    fr="corosync inclut le commentaire dans la valeur de `{key}`",
 )
 TAIL_COMMENT_FIX = Text(
     en="Put the comment on a line of its own, beginning with #",
@@ -151,8 +151,8 @@ TAIL_COMMENT_FIX = Text(
 )
 UNKNOWN_KEY = Text(
     code="conf.unknown-key",
-    en="corosync knows no key `{key}` here and ignores it without a word",
-    fr="corosync ne connaît pas de clé `{key}` ici et l'ignore sans rien dire",
+    en="unknown key `{key}`: corosync silently ignores it",
+    fr="clé inconnue `{key}` : corosync l'ignore sans avertir",
 )
 OBSOLETE_KEY = Text(
     code="conf.obsolete-key",
@@ -175,21 +175,21 @@ QUORUM_RISK = Text(
 )
 UNKNOWN_SECTION = Text(
     code="conf.unknown-section",
-    en="corosync knows no section “{name}” here",
-    fr="corosync ne connaît pas ici de section « {name} »",
+    en="unknown section “{name}”",
+    fr="section inconnue « {name} »",
 )
 NEAREST = Text(en="Did you mean `{near}`?", fr="Vouliez-vous dire `{near}` ?")
 REMOVE = Text(en="Remove it", fr="Supprimez-la")
 OUTSIDE = Text(
     code="conf.key-outside-section",
-    en="`{key}` stands outside every section, where nothing reads it",
-    fr="`{key}` est hors de toute section, où rien ne la lit",
+    en="`{key}` is outside any section and has no effect",
+    fr="`{key}` est hors de toute section et reste sans effet",
 )
 OUTSIDE_FIX = Text(en="Move `{key}` into its section", fr="Déplacez `{key}` dans sa section")
 REPEATED = Text(
     code="conf.duplicate-key",
-    en="`{key}` is set again in line {last}: only that one counts",
-    fr="`{key}` est redéfinie ligne {last} : seule celle-là compte",
+    en="`{key}` is overridden on line {last}",
+    fr="`{key}` est redéfini ligne {last}",
 )
 REPEATED_FIX = Text(en="Keep one of the two lines", fr="Gardez une seule des deux lignes")
 LONG = Text(

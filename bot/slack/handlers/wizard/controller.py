@@ -44,6 +44,7 @@ class Wizard:
     actions: Mapping[str, Action]
     ask: RunCommand
     drafts: DraftRepository
+    resolve_line: Callable[[str, str], str] = lambda line, _channel: line
 
     async def on_command(self, body: Body) -> None:
         """Open the wizard if a slash command asks for it. The command is also recorded and answered as usual."""
@@ -52,7 +53,7 @@ class Wizard:
 
     async def open(self, trigger_id: str, line: str, account: Account, channel: str) -> None:
         """Open a placeholder within the trigger's three seconds, and fill it once the hosts have responded."""
-        if not self._is_wizard_command(line):
+        if not self._is_wizard_command(self.resolve_line(line, channel)):
             return
         language = await self.reception.user_language(account.user, LANGUAGE_TIMEOUT_S)
         command = InboundCommand(f"wizard/{trigger_id}", line, account, "slack", self.reception.now_us(), channel)
@@ -60,7 +61,7 @@ class Wizard:
             shown = await self.app.client.views_open(trigger_id=trigger_id, view=pages.render_loading(language))
             await self.update_view(shown["view"]["id"], lambda: self._render_first_page(command, language), language)
         except CALL_ERRORS as error:  # the command's reply suggests an alternative
-            log.warning("the wizard was not opened", error=str(error)[:200])
+            log.warning("cannot open the wizard", error=str(error)[:200])
 
     async def update_view(self, view_id: str, draw: Callable[[], Object], language: Language) -> None:
         """Render a page in a thread and show it. Nothing is lost if the user has closed the modal meanwhile."""
@@ -69,12 +70,12 @@ class Wizard:
         except UserError as error:
             view = render_error_modal(error.text, language)
         except Exception:
-            log.exception("a page of the wizard was not drawn")
+            log.exception("cannot render the wizard page")
             view = render_error_modal(FAILED, language)
         try:
             await self.app.client.views_update(view_id=view_id, view=view)
         except CALL_ERRORS as error:
-            log.info("a page of the wizard was not shown", error=str(error)[:200])
+            log.info("cannot show the wizard page", error=str(error)[:200])
 
     async def offer_resume(self, draft: Draft, account: Account, language: Language) -> None:
         """Privately offer to resume: in the original channel if there is one, otherwise by direct message."""
@@ -88,7 +89,7 @@ class Wizard:
                     return
             await client.chat_postMessage(channel=account.user, text=text, blocks=blocks)
         except CALL_ERRORS as error:  # typed again, it goes on there all the same
-            log.info("the wizard was not offered again", error=str(error)[:200])
+            log.info("cannot offer to resume the wizard", error=str(error)[:200])
 
     def _is_wizard_command(self, line: str) -> bool:
         try:
@@ -132,10 +133,10 @@ class Wizard:
 
 
 NO_HOST_AVAILABLE = Text(
-    en="Every host that answers is in another cluster already",
-    fr="Chaque hôte qui répond est déjà dans un autre cluster",
+    en="Every reachable host is already in another cluster",
+    fr="Tous les hôtes joignables appartiennent déjà à un autre cluster",
 )
 FAILED = Text(
-    en="The wizard cannot go on because of a mistake in the bot. Its log has the reason",
-    fr="L'assistant ne peut pas continuer à cause d'une erreur du bot. Son journal en dit la raison",
+    en="The wizard stopped because of an internal error. See the bot's log.",
+    fr="L'assistant s'est arrêté sur une erreur interne. Consultez les logs du bot.",
 )

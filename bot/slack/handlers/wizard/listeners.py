@@ -175,6 +175,6 @@ def _go_back(wizard: Wizard, sender: Sender, page: Page) -> Body:
 
 
 NOT_SAVED = Text(
-    en="What you chose could not be kept, so nothing was done: /pve-cluster wizard goes on where you were",
-    fr="Vos choix n'ont pas pu être gardés, donc rien n'est fait : /pve-cluster wizard reprend où vous en étiez",
+    en="Your choices could not be saved, so nothing was done. Run /pve-cluster wizard to resume.",
+    fr="Vos choix n'ont pas pu être enregistrés : rien n'a été fait. Lancez /pve-cluster wizard pour reprendre.",
 )

@@ -71,12 +71,12 @@ PAGE_HANDLERS: Mapping[str, Callable[[Draft, InputValues], Draft]] = {
     ASK: _apply_reason,
     AGAIN: _apply_reason,
 }
-NOT_CHOSEN = Text(en="It is not among the hosts that you chose", fr="Il n'est pas parmi les hôtes choisis")
+NOT_CHOSEN = Text(en="Choose one of the selected hosts", fr="Choisissez l'un des hôtes sélectionnés")
 NOTHING_SHARED = Text(
-    en="These have no network in common: each needs an address in it",
-    fr="Ceux-ci n'ont aucun réseau en commun : chacun doit y avoir une adresse",
+    en="These hosts have no network in common. Each needs an address in the same subnet.",
+    fr="Ces hôtes n'ont aucun réseau commun. Chacun doit avoir une adresse dans le même sous-réseau.",
 )
 SAME_NETWORK = Text(
-    en="Two links in one network are one link: choose another, or none",
-    fr="Deux liens dans un réseau n'en font qu'un : choisissez-en un autre, ou aucun",
+    en="Two links on one network give no redundancy. Choose another network, or none.",
+    fr="Deux liens sur un même réseau n'offrent aucune redondance. Choisissez un autre réseau, ou aucun.",
 )

@@ -57,14 +57,14 @@ def _build_item(topic: ChecklistTopic, found: Iterable[Finding]) -> ChecklistIte
 
 ALREADY_COMPLETE = "build.already-complete"
 _WORST_FIRST = (Severity.BAD, Severity.UNKNOWN, Severity.WARNING)  # notes do not affect the checklist
-OTHER = Text(en="What else stands in the way", fr="Ce qui gêne encore")
+OTHER = Text(en="Other checks", fr="Autres vérifications")
 UDP = Text(
-    en="UDP 5405-5412 passes between them, which cannot be seen before corosync runs",
-    fr="UDP 5405-5412 passe entre eux, ce qui ne se voit pas avant que corosync tourne",
+    en="UDP 5405-5412 is open between the hosts (not testable until corosync runs)",
+    fr="UDP 5405-5412 est ouvert entre les hôtes (invérifiable avant le démarrage de corosync)",
 )
 TOPICS = (
     ChecklistTopic(
-        Text(en="Every host answers, and is the one meant", fr="Chaque hôte répond, et c'est bien lui"),
+        Text(en="Every host responds with the expected identity", fr="Chaque hôte répond avec l'identité attendue"),
         (
             create_checks.NO_SUCH_NODE,
             create_checks.UNREACHABLE,
@@ -80,8 +80,8 @@ TOPICS = (
     ),
     ChecklistTopic(
         Text(
-            en="None is in another cluster, nor has left of one",
-            fr="Aucun n'est dans un autre cluster ni n'en garde de restes",
+            en="No host is in another cluster or has leftover cluster files",
+            fr="Aucun hôte n'appartient à un autre cluster ni n'en garde de fichiers",
         ),
         (
             create_checks.ALREADY_MEMBER,
@@ -109,7 +109,7 @@ TOPICS = (
         codes=(ALREADY_COMPLETE,),
     ),
     ChecklistTopic(
-        Text(en="All have the same Proxmox VE", fr="Tous ont le même Proxmox VE"),
+        Text(en="Proxmox VE versions match", fr="Les versions de Proxmox VE concordent"),
         (
             create_checks.PVE_DIFFERS,
             create_checks.COROSYNC_DIFFERS,
@@ -120,8 +120,8 @@ TOPICS = (
     ),
     ChecklistTopic(
         Text(
-            en="Host names mean the hosts' own addresses, not 127.0.1.1",
-            fr="Les noms d'hôtes désignent leurs propres adresses, pas 127.0.1.1",
+            en="Hostnames resolve to the hosts' own addresses, not 127.0.1.1",
+            fr="Les noms d'hôte pointent vers leurs propres adresses, pas vers 127.0.1.1",
         ),
         (
             create_checks.UNRESOLVED,
@@ -132,15 +132,15 @@ TOPICS = (
         ),
     ),
     ChecklistTopic(
-        Text(en="The clocks agree to a second", fr="Les horloges s'accordent à la seconde"),
+        Text(en="Clocks are in sync to within a second", fr="Les horloges sont synchronisées à la seconde près"),
         (create_checks.CLOCK, create_checks.CLOCK_OFF, messages.CLOCK),
     ),
     ChecklistTopic(
-        Text(en="Those that join have no guests", fr="Ceux qui rejoignent n'ont pas de machines"),
+        Text(en="Joining nodes have no guests", fr="Les nœuds à ajouter n'ont aucun invité"),
         (messages.HAS_GUESTS,),
     ),
     ChecklistTopic(
-        Text(en="They reach each other on every link", fr="Ils se joignent sur chaque lien"),
+        Text(en="Hosts reach each other on every link", fr="Les hôtes communiquent sur chaque lien"),
         (
             create_checks.NO_LINK0,
             messages.NO_ADDRESS,
@@ -168,8 +168,8 @@ TOPICS = (
     ),
     ChecklistTopic(
         Text(
-            en="Root's way from one to the other is open: TCP 22 and 8006, keys, certificates",
-            fr="L'accès de root de l'un à l'autre est ouvert : TCP 22 et 8006, clés, certificats",
+            en="Root access works between hosts (TCP 22 and 8006, keys, certificates)",
+            fr="L'accès root fonctionne entre les hôtes (TCP 22 et 8006, clés, certificats)",
         ),
         (
             preflight.PORT,

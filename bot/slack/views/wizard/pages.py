@@ -181,63 +181,61 @@ def render_resume_offer(cluster: str, language: Language) -> list[Block]:
 
 DRAFT_SAVED = Text(
     code="wizard.draft-saved",
-    en="What you chose for a new cluster ({cluster}) is kept",
-    fr="Vos choix pour un nouveau cluster ({cluster}) sont gardés",
+    en="Your draft for the new cluster ({cluster}) is saved",
+    fr="Votre brouillon de nouveau cluster ({cluster}) est enregistré",
 )
-RESUME = Text(en="Go on with the wizard", fr="Reprendre l'assistant")
+RESUME = Text(en="Resume the wizard", fr="Reprendre l'assistant")
 TITLE = Text(en="New cluster", fr="Nouveau cluster")
-CLOSE = Text(en="Close, and keep it", fr="Fermer et garder")
+CLOSE = Text(en="Save and close", fr="Enregistrer et fermer")
 NEXT = Text(en="Next", fr="Suivant")
-SEND = Text(en="Ask for approval", fr="Demander l'accord")
-LOOK_AGAIN = Text(en="Look again", fr="Regarder à nouveau")
+SEND = Text(en="Request approval", fr="Demander l'approbation")
+LOOK_AGAIN = Text(en="Check again", fr="Revérifier")
 BACKS: Mapping[Page, Text] = {
-    Page.HOSTS: Text(en="Other hosts", fr="Autres hôtes"),
-    Page.NETWORKS: Text(en="Other networks", fr="Autres réseaux"),
+    Page.HOSTS: Text(en="Change hosts", fr="Modifier les hôtes"),
+    Page.NETWORKS: Text(en="Change networks", fr="Modifier les réseaux"),
 }
-LOADING = Text(
-    en="The hosts are looked at. That takes some seconds…", fr="Les hôtes sont examinés. Cela prend quelques secondes…"
-)
-HOSTS_STEP = Text(en="1 of 3: the hosts", fr="1 sur 3 : les hôtes")
-NETWORKS_STEP = Text(en="2 of 3: the networks", fr="2 sur 3 : les réseaux")
-CHECKLIST_STEP = Text(en="3 of 3: what the hosts say", fr="3 sur 3 : ce que disent les hôtes")
-COMPLETE_STEP = Text(en="The cluster stands", fr="Le cluster est debout")
-NAMED = Text(en="Name of the cluster, which can never be changed", fr="Nom du cluster, qui ne pourra plus changer")
-WHICH = Text(en="Which hosts?", fr="Quels hôtes ?")
+LOADING = Text(en="Checking the hosts…", fr="Vérification des hôtes…")
+HOSTS_STEP = Text(en="1 of 3: Hosts", fr="1 sur 3 : hôtes")
+NETWORKS_STEP = Text(en="2 of 3: Networks", fr="2 sur 3 : réseaux")
+CHECKLIST_STEP = Text(en="3 of 3: Preflight checks", fr="3 sur 3 : vérifications préalables")
+COMPLETE_STEP = Text(en="The cluster is complete", fr="Le cluster est complet")
+NAMED = Text(en="Cluster name (cannot be changed later)", fr="Nom du cluster (non modifiable par la suite)")
+WHICH = Text(en="Hosts to include", fr="Hôtes à inclure")
 WHICH_FIRST = Text(
-    en="Which one first? It keeps its guests; the others must have none",
-    fr="Lequel en premier ? Il garde ses machines ; les autres ne doivent pas en avoir",
+    en="First node (keeps its guests; the others must have none)",
+    fr="Premier nœud (conserve ses invités ; les autres ne doivent pas en avoir)",
 )
 TAKEN = Text(en="{host} is in the cluster {cluster}", fr="{host} est dans le cluster {cluster}")
 UNREACHABLE = Text(
-    en="{host} does not answer now. What you chose is kept: close this, and come back when it does; or go on without it",
-    fr="{host} ne répond pas pour l'instant. Vos choix sont gardés : fermez, et revenez quand il répondra ; ou continuez sans lui",
+    en="{host} does not respond. Your choices are saved: come back when it is online, or continue without it.",
+    fr="{host} ne répond pas. Vos choix sont enregistrés : revenez quand il sera en ligne, ou continuez sans lui.",
 )
-WHERE = Text(en="In all of these each host has an address", fr="Dans tous ceux-ci chaque hôte a une adresse")
+WHERE = Text(en="Networks shared by all hosts", fr="Réseaux communs à tous les hôtes")
 MANAGEMENT = Text(en="management", fr="gestion")
 FREE = Text(en="free for corosync", fr="libre pour corosync")
-FIRST_LINK = Text(en="Link 0, which carries the traffic", fr="Lien 0, qui porte le trafic")
-SECOND = Text(en="Link 1, for when link 0 fails", fr="Lien 1, pour quand le lien 0 tombe")
+FIRST_LINK = Text(en="Link 0 (primary)", fr="Lien 0 (principal)")
+SECOND = Text(en="Link 1 (fallback)", fr="Lien 1 (secours)")
 TWO_ARE_BETTER = Text(
-    en="Two networks are recommended, a dedicated one first; leave it empty for one alone",
-    fr="Deux réseaux sont recommandés, un dédié d'abord ; laissez vide pour un seul",
+    en="Two networks are recommended, with a dedicated one as link 0. Leave empty for a single link.",
+    fr="Deux réseaux sont recommandés, dont un dédié pour le lien 0. Laissez vide pour un seul lien.",
 )
 STATES: Mapping[Severity, Text] = {
     Severity.GOOD: Text(en="{line}: yes", fr="{line} : oui"),
-    Severity.WARNING: Text(en="{line}: not quite", fr="{line} : pas tout à fait"),
+    Severity.WARNING: Text(en="{line}: warning", fr="{line} : avertissement"),
     Severity.BAD: Text(en="{line}: no", fr="{line} : non"),
-    Severity.UNKNOWN: Text(en="{line}: unknown", fr="{line} : on ne sait pas"),
+    Severity.UNKNOWN: Text(en="{line}: unknown", fr="{line} : inconnu"),
 }
 LEFT_OUT = Text(
     code="wizard.output-truncated",
-    en="There is more than fits here: type the line below with --dry-run to see all of it",
-    fr="Il y en a plus que la place ici : tapez la ligne ci-dessous avec --dry-run pour tout voir",
+    en="Some results do not fit here. Run the command below with --dry-run to see them all.",
+    fr="Certains résultats ne tiennent pas ici. Lancez la commande ci-dessous avec --dry-run pour tout voir.",
 )
-TYPED = Text(en="The same, typed", fr="La même chose, tapée")
-WHY = Text(en="Why?", fr="Pourquoi ?")
-WHICH_TICKET = Text(en="For which ticket?", fr="Pour quel ticket ?")
-IF_WANTED = Text(en="Where your policy wants it", fr="Si votre politique le veut")
+TYPED = Text(en="Equivalent command", fr="Commande équivalente")
+WHY = Text(en="Reason", fr="Motif")
+WHICH_TICKET = Text(en="Ticket", fr="Ticket")
+IF_WANTED = Text(en="If your policy requires it", fr="Si votre politique l'exige")
 DEVICE_AT = Text(
-    en="IP address of a host outside of the cluster for the QDevice",
-    fr="Adresse IP d'un hôte hors du cluster pour le QDevice",
+    en="QDevice IP address (a host outside the cluster)",
+    fr="Adresse IP du QDevice (hôte extérieur au cluster)",
 )
-FAILED = Text(en="There is no answer", fr="Il n'y a pas de réponse")
+FAILED = Text(en="The checks could not be completed", fr="Les vérifications n'ont pas abouti")

@@ -1,0 +1,154 @@
+"""Summarize a plan for approvers: its main commands, its preconditions and its effect on quorum."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+
+from bot.commands.step_commands import main_commands
+from bot.core.action import Finding, Severity, Step, Votes
+from bot.core.i18n import Language, Text, join_texts, verbatim
+from bot.core.plan import Plan
+from bot.core.preconditions import Description, describe
+
+UNFOLDED_MAX = 300  # characters of titles and commands; beyond that, repeated steps are folded
+COMMAND_MAX = 240
+LISTED_MAX = 4
+_WORD = re.compile(r"[\w-]+")
+_VALUE = re.compile(r"([\w-]+(?:[.,:]\d+)*)")
+_FINGERPRINT = re.compile(r"((?:[0-9A-F]{2}:){4})(?:[0-9A-F]{2}:){27}[0-9A-F]{2}")
+_IPV6_OR_NUMBER = re.compile(r"(?:[0-9a-f]*:){2,}[0-9a-f]*|\d+")
+
+
+@dataclass(frozen=True)
+class StepGroup:
+    """Steps whose main commands differ only in node names and numbers. `numbers` count from 1."""
+
+    numbers: tuple[int, ...]
+    steps: tuple[Step, ...]
+
+    @property
+    def commands(self) -> tuple[str, ...]:
+        """The first step's main commands, with certificate fingerprints and very long commands shortened."""
+        commands = (_FINGERPRINT.sub(r"\1…", command) for command in main_commands(self.steps[0]))
+        return tuple(command if len(command) <= COMMAND_MAX else f"{command[:COMMAND_MAX]} …" for command in commands)
+
+    @property
+    def is_abridged(self) -> bool:
+        return len(self.steps) > 1 or not self.commands or self.commands != main_commands(self.steps[0])
+
+    @property
+    def repeats(self) -> Text | None:
+        """A description of the steps after the first."""
+        nodes = list(dict.fromkeys(step.on for step in self.steps[1:]))
+        return SIMILAR.format(n=len(self.steps) - 1, nodes=_abridge(nodes)) if nodes else None
+
+
+def group_steps(plan: Plan) -> list[StepGroup]:
+    """Fold the repeated steps of a long plan. Every distinct kind of command keeps a group of its own."""
+    size = sum(len(step.title.render("en")) + sum(map(len, main_commands(step))) for step in plan.steps)
+    names = _node_names(plan)
+    groups: dict[object, dict[int, Step]] = {}
+    for number, step in enumerate(plan.steps, 1):
+        groups.setdefault(_shape(step, names) if size > UNFOLDED_MAX else number, {})[number] = step
+    return [StepGroup(tuple(group), tuple(group.values())) for group in groups.values()]
+
+
+def _node_names(plan: Plan) -> set[str]:
+    # Nodes that only appear as arguments, such as migration targets, are listed among the approved facts.
+    listed = {str(item) for value in plan.rests_on.values() if isinstance(value, list) for item in value}
+    return listed | {step.on for step in plan.steps}
+
+
+def fold_findings(plan: Plan, level: Severity, language: Language) -> list[Finding]:
+    """Return the findings of one severity in one language, merging those that differ only in nodes and numbers."""
+    names = _node_names(plan)
+    groups: dict[object, list[Finding]] = {}
+    for finding in plan.findings:
+        if finding.level is level:
+            parts = (_words(text, language) for text in (finding.text, finding.fix) if text)
+            shape = tuple(
+                tuple(None if word in names else re.sub(r"\d+", "0", word) for word in words) for words in parts
+            )
+            groups.setdefault((finding.code, shape), []).append(finding)
+    return [finding for group in groups.values() for finding in _merge(group, language)]
+
+
+def _merge(group: list[Finding], language: Language) -> list[Finding]:
+    text = _columns([finding.text for finding in group], language)
+    fix = _columns([finding.fix for finding in group if finding.fix], language)
+    is_many = len(group) > LISTED_MAX
+    # Merging loses which value goes with which node, so a few such findings stay apart.
+    if not is_many and len({column for column in (*text, *fix) if len(column) > 1}) != 1:
+        return group
+    merged = REPEATED.format(text=_join_columns(text), n=len(group)) if is_many else _join_columns(text)
+    return [replace(group[0], text=merged.with_code(group[0].code), fix=_join_columns(fix) if fix else None)]
+
+
+def _words(text: Text, language: Language) -> list[str]:
+    return _VALUE.split(text.render(language))
+
+
+def _columns(texts: list[Text], language: Language) -> list[tuple[str, ...]]:
+    """Return the distinct words at each position, in numeric order so that abridging keeps the extremes."""
+    columns = zip(*(_words(text, language) for text in texts), strict=True)
+    return [tuple(sorted(set(column), key=lambda word: (len(word), word))) for column in columns]
+
+
+def _join_columns(columns: list[tuple[str, ...]]) -> Text:
+    return verbatim("".join(_abridge(column, "/") for column in columns))
+
+
+def _shape(step: Step, names: set[str]) -> str:
+    commands = "\n".join(main_commands(step)) or shlex.join(step.argv)
+    return _IPV6_OR_NUMBER.sub("#", _WORD.sub(lambda word: "#" if word[0] in names else word[0], commands))
+
+
+def _abridge(names: Sequence[str], separator: str = ", ") -> str:
+    return separator.join(names if len(names) <= LISTED_MAX else [*names[:2], "…", names[-1]])
+
+
+def describe_preconditions(steps: Sequence[Step]) -> Text | None:
+    """List each condition of the steps' guards once, or return None if there are no guards."""
+    kinds: dict[str, dict[str, Description]] = {}
+    for step in steps:
+        for item in describe(step.guard):
+            kinds.setdefault((item.general or item.words).render("en"), {})[item.words.render("en")] = item
+    clauses = [
+        first.general if others and first.general else first.words
+        for first, *others in (variants.values() for variants in kinds.values())
+    ]
+    return join_texts(clauses, ", ") if clauses else None
+
+
+def describe_quorum(before: Votes, after: Votes) -> Text:
+    """Say whether quorum is kept, with the votes and the remaining margin."""
+    votes = VOTES.format(present=before.present, expected=before.expected)
+    if (before.present, before.expected) != (after.present, after.expected):
+        votes = VOTES_CHANGE.format(before=votes, present=after.present, expected=after.expected)
+    if not after.quorate:
+        return (LOST if before.quorate else STILL_LOST).format(votes=votes, needed=after.needed)
+    margin = MARGIN.format(n=after.survives) if after.survives else NO_MARGIN
+    return (KEPT if before.quorate else GAINED).format(votes=votes, margin=margin)
+
+
+SIMILAR = Text(
+    en="+ {n} similar {n:step|steps} on {nodes}", fr="+ {n} {n:étape similaire|étapes similaires} sur {nodes}"
+)
+VOTES = Text(en="{present} of {expected} {expected:vote|votes}", fr="{present} voix sur {expected}")
+VOTES_CHANGE = Text(en="{before} → {present} of {expected}", fr="{before} → {present} sur {expected}")
+KEPT = Text(en="Quorum is kept: {votes}. {margin}", fr="Le quorum est conservé : {votes}. {margin}")
+GAINED = Text(
+    en="The cluster becomes quorate: {votes}. {margin}", fr="Le cluster obtient le quorum : {votes}. {margin}"
+)
+LOST = Text(
+    en="⛔ Quorum is lost: {votes}, {needed} needed.", fr="⛔ Le quorum est perdu : {votes}, il en faut {needed}."
+)
+STILL_LOST = Text(
+    en="Still no quorum: {votes}, {needed} needed.", fr="Toujours pas de quorum : {votes}, il en faut {needed}."
+)
+MARGIN = Text(en="Tolerates {n} more {n:failure|failures}.", fr="Tolère encore {n} {n:panne|pannes}.")
+NO_MARGIN = Text(en="Tolerates no more failures.", fr="Ne tolère plus aucune panne.")
+REPEATED = Text(en="{text} (all {n} in the full plan)", fr="{text} (les {n} cas sont dans le plan complet)")

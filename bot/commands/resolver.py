@@ -1,0 +1,321 @@
+"""Rewrite what people type as the one command line that it can mean.
+
+The result is what gets parsed, authorized and stored. Stored lines are never resolved again, so a later change to the
+config cannot give an approved request another target. Names are never matched by prefix or similarity.
+"""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
+from dataclasses import dataclass
+from ipaddress import ip_address
+
+from bot.cluster.changes.join.facts import Peer
+from bot.cluster.conf.edit import KeyValue, qualify_settings
+from bot.cluster.conf.schema import sections_of
+from bot.cluster.links.node_args import NodeAddress, NodeLinks
+from bot.cluster.pve.args import NodeNames
+from bot.commands import parser
+from bot.commands.aliases import DELETE_WORDS, OLD_OPTIONS, expand_alias, translate_action
+from bot.commands.audit_filters import FILTER_NAMES, with_filter_colons
+from bot.commands.tokenizer import MAX_LINE_LENGTH, tokenize
+from bot.commands.usage import Parameter, common_options, options, positionals
+from bot.core.action import Action, AnySubcommand
+from bot.core.free_text import find_reasons
+from bot.core.i18n import Text, UserError
+from bot.core.names import ClusterName, NodeName, truncate
+
+_TRUE = frozenset({"1", "true", "yes", "on", "oui"})
+_HOST = re.compile(r"[\w-]+(\.[\w-]+)+\.?")
+_REASON_KEY = re.compile(r"""^([^"'“«‘:]*\s)(?:reason|raison)=""", re.IGNORECASE)
+_NODE_SETTING = re.compile(r"(?<=^nodelist\.node\.)[^.=]+")
+
+
+@dataclass(frozen=True)
+class KnownNames:
+    """The SSH host of each node by cluster, and the cluster that applies if a command names none."""
+
+    hosts: Mapping[ClusterName, Mapping[NodeName, str]]
+    default: ClusterName | None = None
+
+    def cluster(self, word: str) -> str | None:
+        return _match(word, self.hosts)
+
+    def is_node(self, word: str) -> bool:
+        return any(self.node(word, cluster) for cluster in self.hosts)
+
+    def node(self, word: str, cluster: ClusterName | None) -> str | None:
+        """Return the only node of the cluster that has `word` as its name, SSH host or FQDN."""
+        here = cluster or self.default
+        nodes = self.hosts.get(here, {}) if here else {}
+        if name := _match(word, nodes):
+            return name
+        host = word.lower().removesuffix(".")
+        if not _is_host(host):
+            return None
+        if any(host == known.lower() for others in self.hosts.values() for known in others.values()):
+            return _only(node for node, known in nodes.items() if known.lower() == host)
+        name = None if _is_ip(host) else _match(host.partition(".")[0], nodes)
+        if name is None:
+            return None
+        # The domain may be all that tells two hosts apart.
+        has_other_domain = nodes[NodeName(name)].lower().startswith(f"{name.lower()}.")
+        is_shared = cluster is None and sum(bool(_match(name, others)) for others in self.hosts.values()) > 1
+        return None if has_other_domain or is_shared else name
+
+
+class UnresolvedNodeError(UserError):
+    """A host name or address identifies no single node. Authorize `command` before listing the candidates."""
+
+    def __init__(self, word: str, command: parser.Command) -> None:
+        super().__init__(UNRESOLVED_NODE.format(word=truncate(word)))
+        self.command = command
+
+
+def resolve(line: str, actions: Mapping[str, Action], known: KnownNames) -> str:
+    """Return the standard form of `line`, or `line` itself if it needs no rewriting.
+
+    Raises:
+        UserError: The line is ambiguous or names no command. Other mistakes are left to the parser.
+    """
+    prepared = _mark_free_text(line)
+    typed, typed_cluster = parser.split_line(prepared)
+    if parser.is_help(typed):
+        return line
+    tokens, clusters = _take_leading_clusters(typed, actions, known)
+    action, verb, rest = parser.find_subcommand(expand_alias(translate_action(tokens)), actions)
+    head = _command_words(action, verb, tokens, rest)
+    arguments = list(_read_arguments(rest, verb, known))
+    clusters += _take_cluster_words(arguments, verb, known)
+    cluster = _one_cluster([*clusters, *filter(None, [typed_cluster])], known)
+    arguments = _bind_positionals(arguments, verb, known)
+    if tokens[0].lower() in DELETE_WORDS:
+        _require_one_node(tokens[0], arguments, known)
+    command = parser.Command(action, verb, {}, cluster)
+    words = [*head, *(word for one in arguments for word in one.tokens(_resolve_value(one, command, known)))]
+    if (words, cluster) == (typed, typed_cluster):
+        return prepared
+    words += ["--cluster", cluster] if cluster else []
+    resolved = " ".join(map(_quote, words)) if action.name == "audit" else shlex.join(words)
+    with suppress(UserError):
+        if tokenize(resolved) == words:
+            return resolved
+    return line  # quoting it again would alter free text
+
+
+@dataclass(eq=False)
+class _Argument:
+    """A value, and the option in front of it if there is one: `--node` or `--node=`."""
+
+    value: str | None
+    option: str = ""
+    parameter: Parameter | None = None
+
+    def tokens(self, value: str) -> list[str]:
+        if self.value is None or not self.option or self.option.endswith("="):
+            return [self.option + value]
+        return [self.option, value]
+
+
+def _mark_free_text(line: str) -> str:
+    """Rewrite `reason=` and `who=` first, because the tokenizer allows any character only in known free text."""
+    if len(line) > MAX_LINE_LENGTH:
+        return line
+    return with_filter_colons(line if any(find_reasons(line)) else _REASON_KEY.sub(r"\1--reason=", line))
+
+
+def _take_leading_clusters(
+    tokens: list[str], actions: Mapping[str, Action], known: KnownNames
+) -> tuple[list[str], list[str]]:
+    """Take a cluster's name from before the action or subcommand. Keywords win over cluster names."""
+    name, *rest = expand_alias(translate_action(tokens))
+    action = actions.get(name.lower())
+    if action is None:
+        cluster = _cluster_word(name, known)
+        return (rest, [cluster]) if cluster and rest else (tokens, [])
+    verbs = [verb.name for verb in action.verbs]
+    if len(verbs) > 1 and rest and not parser.longest_match(rest, verbs) and (cluster := _cluster_word(rest[0], known)):
+        return [name, *rest[1:]], [cluster]
+    return tokens, []
+
+
+def _cluster_word(word: str, known: KnownNames) -> str | None:
+    key, equals, value = word.partition("=")
+    if equals:
+        return value if key.lower() == "cluster" and not known.is_node(key) else None
+    return None if word.isdecimal() else known.cluster(word)
+
+
+def _command_words(action: Action, verb: AnySubcommand, tokens: list[str], rest: list[str]) -> list[str]:
+    names_subcommand = len(expand_alias(translate_action(tokens))) > len(rest) + 1
+    return [action.name, *verb.name.split()] if names_subcommand else [action.name]
+
+
+def _read_arguments(tokens: list[str], verb: AnySubcommand, known: KnownNames) -> Iterator[_Argument]:
+    """Pair options with their values. `node=pve01` is an option too, and a sole positional may be typed as one."""
+    sole = [one for one in positionals(verb) if len(positionals(verb)) == 1 and not one.takes_rest]
+    by_option = {one.option: one for one in (*sole, *options(verb), *common_options(verb))}
+    remaining = iter(tokens)
+    for word in remaining:
+        key, equals, value = word.partition("=")
+        name, has_dash = parser.normalize_option(word), word.startswith("-")
+        parameter = by_option.get(OLD_OPTIONS.get(name, name))
+        if parameter is None or not (has_dash or ((equals or name == "--dry-run") and not known.is_node(key))):
+            yield _Argument(None, word) if has_dash else _Argument(word)
+        elif parameter.is_flag:
+            is_set = not equals or value.lower() in _TRUE
+            yield _Argument(None, word if has_dash else name if is_set else f"{name}={value or 0}")
+        elif not (given := value if equals else next(remaining, None)) or given.startswith("-"):
+            yield _Argument(given, name + equals)
+        else:
+            yield _Argument(given, "" if parameter in sole else key + equals if has_dash else name, parameter)
+
+
+def _take_cluster_words(arguments: list[_Argument], verb: AnySubcommand, known: KnownNames) -> list[str]:
+    """Remove and return the words that name a cluster and that the subcommand has no other use for."""
+    parameters, plain = positionals(verb), [one for one in arguments if not one.option]
+    spare = len(plain) - sum(not one.optional for one in parameters)
+    takes_node = any(one.kind is NodeName for one in (*parameters, *options(verb)))
+    clusters = []
+    for at, argument in enumerate(plain):
+        word = argument.value or ""
+        is_value = at < len(parameters) and parameters[at].kind in {ClusterName, str}
+        is_value |= spare < 1 or _follows_reason(argument, arguments) or (takes_node and known.is_node(word))
+        is_value |= at > 0 and bool(parameters) and parameters[0].kind is KeyValue and _awaits_value(plain[at - 1])
+        if argument.parameter is None and ("=" in word or not is_value) and (cluster := _cluster_word(word, known)):
+            clusters.append(cluster)
+            arguments.remove(argument)
+            spare -= 1
+    return clusters
+
+
+def _follows_reason(word: _Argument, arguments: list[_Argument]) -> bool:
+    """Return whether a word may be part of an unquoted reason, as in `--reason replacing pve02`."""
+    before = [one.option for one in arguments[: arguments.index(word)] if one.option]
+    return bool(before) and parser.normalize_option(before[-1]) == "--reason"
+
+
+def _awaits_value(setting: _Argument) -> bool:
+    word = setting.value or ""
+    return word.endswith(("=", ":")) or bool(sections_of(word.rpartition(".")[2].lower()))
+
+
+def _one_cluster(words: list[str], known: KnownNames) -> ClusterName | None:
+    names = list(dict.fromkeys(ClusterName(known.cluster(word) or word) for word in words))
+    if len(names) > 1:
+        raise UserError(SEVERAL_CLUSTERS.format(names=", ".join(names)))
+    return next(iter(names), None)
+
+
+def _bind_positionals(arguments: list[_Argument], verb: AnySubcommand, known: KnownNames) -> list[_Argument]:
+    """Give each plain word its parameter. A single surplus word goes to the only option that it can be meant for."""
+    parameters, plain = positionals(verb), [one for one in arguments if not one.option]
+    if [one.kind for one in parameters] == [KeyValue] and not _has_unknown_option(arguments, verb):
+        settings = qualify_settings([one.value or "" for one in plain])
+        if settings != [one.value for one in plain]:
+            plain = [_Argument(setting) for setting in settings]
+            arguments = [*plain, *(one for one in arguments if one.option)]
+    if parameters and parameters[-1].takes_rest:
+        parameters += parameters[-1:] * len(plain)
+    for argument, parameter in zip(plain, parameters, strict=False):
+        argument.parameter = parameter
+    if len(plain) == len(parameters) + 1 and not _has_unknown_option(arguments, verb):
+        unused = [one for one in options(verb) if all(argument.parameter != one for argument in arguments)]
+        fitting = [one for one in unused if _is_meant_for(one, plain[-1].value or "", known)]
+        if len(fitting) == 1 and not _follows_reason(plain[-1], arguments):
+            plain[-1].option, plain[-1].parameter = fitting[0].option, fitting[0]
+    return arguments
+
+
+def _has_unknown_option(arguments: list[_Argument], verb: AnySubcommand) -> bool:
+    valid = {*OLD_OPTIONS, *(one.option for one in (*options(verb), *common_options(verb)))}
+    return any(one.option and parser.normalize_option(one.option) not in valid for one in arguments)
+
+
+def _is_meant_for(option: Parameter, word: str, known: KnownNames) -> bool:
+    if option.kind is NodeName:
+        return known.is_node(word) and not _is_ip(word)
+    return "|" in option.metavar and word.lower() in option.metavar.split("|")
+
+
+def _require_one_node(word: str, arguments: list[_Argument], known: KnownNames) -> None:
+    """Keep `delete NODE` as an alias of `remove`, but do not lead `delete 100` or `delete vm 100` there."""
+    plain = [one.value or "" for one in arguments if not one.option]
+    is_cleanup = any(one.option == "--cleanup" for one in arguments)  # the node may have left the config
+    if len(plain) != 1 or not (is_cleanup or known.is_node(plain[0])):
+        raise UserError(NOTHING_TO_DELETE.format(word=word))
+
+
+def _resolve_value(argument: _Argument, command: parser.Command, known: KnownNames) -> str:
+    def node(word: str) -> str:
+        name = known.node(word, command.cluster)
+        if name is None and _is_host(word):
+            raise UnresolvedNodeError(word, command)
+        return name or word
+
+    value, kind = argument.value or "", argument.parameter.kind if argument.parameter else None
+    if kind is NodeName or (kind is Peer and value.strip("0123456789.") and not _is_ip(value)):
+        return node(value)
+    if kind is NodeNames:
+        return ",".join(map(node, value.split(",")))
+    if kind in {NodeAddress, NodeLinks} and "=" in value:
+        name, _, addresses = value.partition("=")
+        return f"{node(name)}={addresses}"
+    if kind is KeyValue:
+        return _NODE_SETTING.sub(lambda found: node(found[0]), value)
+    if argument.parameter and _is_meant_for(argument.parameter, value, known):
+        return value.lower()
+    return _resolve_filter(value, known) if command.action.name == "audit" and not argument.option else value
+
+
+def _resolve_filter(word: str, known: KnownNames) -> str:
+    """Resolve `node:` and `cluster:`. Unknown names stay, because the audit log outlives the config."""
+    key, _, value = word.partition(":")
+    if key == "node":
+        return f"node:{_only(filter(None, {known.node(value, cluster) for cluster in known.hosts})) or value}"
+    return f"cluster:{known.cluster(value) or value}" if key == "cluster" else word
+
+
+def _quote(word: str) -> str:
+    """Quote only a filter's value: an unquoted filter before it would swallow a fully quoted one."""
+    key, colon, value = word.partition(":")
+    return f'{key}:"{value}"' if colon and key in FILTER_NAMES and shlex.quote(word) != word else shlex.quote(word)
+
+
+def _match(word: str, names: Iterable[str]) -> str | None:
+    """Return the name equal to `word`, or else the only one that differs from it in case."""
+    alike = [name for name in names if name.lower() == word.lower()]
+    return word if word in alike else _only(alike)
+
+
+def _only(names: Iterable[str]) -> str | None:
+    found = list(names)
+    return found[0] if len(found) == 1 else None
+
+
+def _is_host(word: str) -> bool:
+    return bool(_HOST.fullmatch(word)) or _is_ip(word)
+
+
+def _is_ip(word: str) -> bool:
+    try:
+        ip_address(word)
+    except ValueError:
+        return False
+    return True
+
+
+UNRESOLVED_NODE = Text(en="“{word}” does not identify a single node", fr="« {word} » ne désigne pas un nœud unique")
+SEVERAL_CLUSTERS = Text(
+    en="The command names several clusters: {names}. Choose one.",
+    fr="La commande désigne plusieurs clusters : {names}. Choisissez-en un.",
+)
+NOTHING_TO_DELETE = Text(
+    en="“{word}” applies only to a configured node. The bot does not delete guests, storage or clusters. "
+    "All actions: /pve-cluster help",
+    fr="« {word} » ne s'applique qu'à un nœud configuré. Le bot ne supprime ni invités, ni stockages, ni clusters. "
+    "Toutes les actions : /pve-cluster help",
+)

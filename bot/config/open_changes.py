@@ -1,0 +1,64 @@
+"""Warnings about clusters that any workspace member can change."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from bot.config.cross_checks import ANYONE
+from bot.config.loader import Config
+from bot.config.schema import PolicyTable
+from bot.core.action import Finding, Risk, Severity
+from bot.core.i18n import Text
+
+MAX_LISTED = 4
+
+
+def check_open_changes(config: Config, risks: Mapping[tuple[str, str], Risk]) -> Iterator[Finding]:
+    """Warn where no group limits who requests or approves a change. `risks` is keyed by (action, subcommand)."""
+    # `audit export` needs confirmation but changes no cluster.
+    changes = {(action, risk) for (action, _), risk in risks.items() if risk is not Risk.READ and action != "audit"}
+    for cluster in config.clusters:
+        open_requests: set[str] = set()
+        open_approvals: set[str] = set()
+        for action, risk in changes:
+            rules = [rule for rule in config.policy if _applies(rule, action, risk, cluster)]
+            approvers = {approval.group for rule in rules for approval in rule.approvals}
+            if not any(rule.groups for rule in rules):
+                open_requests.add(action)
+            elif risk is Risk.DESTRUCTIVE and approvers <= {ANYONE}:
+                open_approvals.add(action)
+        for actions, text, fix in (
+            (open_requests, OPEN_REQUESTS, OPEN_REQUESTS_FIX),
+            (open_approvals, OPEN_APPROVALS, OPEN_APPROVALS_FIX),
+        ):
+            if actions:
+                listed = ", ".join(sorted(actions)[:MAX_LISTED]) + (", …" if len(actions) > MAX_LISTED else "")
+                yield Finding(Severity.WARNING, text.format(cluster=cluster, actions=listed), fix)
+
+
+def _applies(rule: PolicyTable, action: str, risk: Risk, cluster: str) -> bool:
+    return (
+        (not rule.actions or action in rule.actions)
+        and (not rule.risks or risk in rule.risks)
+        and (not rule.clusters or cluster in rule.clusters)
+    )
+
+
+OPEN_REQUESTS = Text(
+    code="check.changes-open",
+    en="Any workspace member can request changes to {cluster} ({actions})",
+    fr="Tout membre de l'espace de travail peut demander des modifications sur {cluster} ({actions})",
+)
+OPEN_REQUESTS_FIX = Text(
+    en="Add a [[policy]] whose `groups` and `approvals` name your operators. See docs/policies.md.",
+    fr="Ajoutez une [[policy]] dont `groups` et `approvals` désignent vos opérateurs. Voir docs/policies.md.",
+)
+OPEN_APPROVALS = Text(
+    code="check.approvals-open",
+    en="Any workspace member can approve destructive changes to {cluster} ({actions})",
+    fr="Tout membre de l'espace de travail peut approuver des modifications destructives sur {cluster} ({actions})",
+)
+OPEN_APPROVALS_FIX = Text(
+    en="Name your operators in the `approvals` of a [[policy]]. See docs/policies.md.",
+    fr="Désignez vos opérateurs dans le champ `approvals` d'une [[policy]]. Voir docs/policies.md.",
+)

@@ -1,0 +1,55 @@
+"""Rendering of the state and output of a request's steps."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from bot.approvals.request import Progress, Request, StepRun
+from bot.core.action import CodeBlock, Step
+from bot.core.i18n import Language, Text
+from bot.services.audit.history import format_elapsed
+from bot.slack.views import block_kit
+from bot.slack.views.block_kit import Block
+
+OUTPUT_MAX = 2_000  # characters, shared between the steps shown
+STEPS_MAX = 10  # only the latest steps are shown
+
+
+def render_progress(
+    request: Request, language: Language, steps_max: int = STEPS_MAX, output_max: int = OUTPUT_MAX
+) -> list[Block]:
+    """Render the state and the output tail of the most recently started steps."""
+    ran = [step for step in request.steps if step.progress is not Progress.TODO]
+    shown = ran[-steps_max:]
+    each = max(200, output_max // max(1, len(shown)))
+    of = len(request.steps)
+    # Steps run in order, so all earlier ones succeeded.
+    earlier = [EARLIER.format(last=shown[0].number, of=of).render(language)] if len(ran) > len(shown) else []
+    lines = [_describe_step(step, request.plan.steps[step.number], each, language) for step in shown]
+    return block_kit.code(CodeBlock(STEPS, "\n".join([*earlier, *lines])), language) if ran else []
+
+
+def _describe_step(step: StepRun, planned: Step, limit: int, language: Language) -> str:
+    title = STEP.format(number=step.number + 1, progress=PROGRESS[step.progress]).render(language)
+    title += f" · {planned.on} · {block_kit.clean(planned.title.render(language))}"
+    if step.started_us and step.finished_us:
+        title += f" · {format_elapsed(step.finished_us - step.started_us).render(language)}"
+    before = len(step.said) - limit
+    cut = [OUTPUT_OMITTED.format(count=before).render(language)] if before > 0 else []
+    return "\n".join([title, *cut, *([step.said[-limit:].rstrip("\n")] if step.said else [])])
+
+
+STEPS = Text(en="Progress", fr="Progression")
+OUTPUT_OMITTED = Text(en="… {count} characters omitted", fr="… {count} caractères omis")
+EARLIER = Text(
+    en="{last} of {of} steps completed earlier", fr="{last} {last:étape déjà terminée|étapes déjà terminées} sur {of}"
+)
+STEP = Text(en="Step {number}: {progress}", fr="Étape {number} : {progress}")
+PROGRESS: Mapping[Progress, Text] = {
+    Progress.STARTED: Text(en="started", fr="lancée"),
+    Progress.DONE: Text(en="done", fr="terminée"),
+    Progress.FAILED: Text(en="failed", fr="en échec"),
+    Progress.REFUSED: Text(en="never ran", fr="jamais exécutée"),
+    Progress.NEVER: Text(en="never ran", fr="jamais exécutée"),
+    Progress.UNKNOWN: Text(en="outcome unknown", fr="résultat inconnu"),
+}

@@ -1,0 +1,123 @@
+"""The summary of a request that its card and its approval form share."""
+
+from __future__ import annotations
+
+import re
+
+from bot.approvals.request import Request
+from bot.cluster.changes.conf_update import DIFF
+from bot.commands.plan_summary import StepGroup, describe_quorum, fold_findings, group_steps
+from bot.core.action import Cell, CodeBlock, Finding, Severity
+from bot.core.i18n import Language, Text, verbatim
+from bot.core.plan import Plan
+from bot.slack.views import block_kit
+from bot.slack.views.block_kit import Block, Object
+from bot.slack.views.plan import UNDO, render_preconditions
+
+RISKS = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN)
+SHORT_HASH = 8
+DIFF_LINES_MAX = 10
+
+
+def requester_rows(request: Request) -> list[tuple[Text, Cell]]:
+    """Say where, who and why. The user ID is shown because anyone can change their display name."""
+    is_named = request.cluster in re.findall(r"[\w-]+", request.plan.words.render("en"))
+    rows = (
+        (CLUSTER, "" if is_named else request.cluster),
+        (REQUESTED_BY, f"{request.name} ({request.requester.user})"),
+        (REASON, request.reason),
+        (TICKET, request.ticket),
+    )
+    return [(label, value) for label, value in rows if value]
+
+
+def render_risks(plan: Plan, language: Language) -> list[Block]:
+    """Render every risk, worst first."""
+    risks = [finding for level in RISKS for finding in fold_findings(plan, level, language)]
+    return [block for finding in risks for block in block_kit.finding(finding, language)]
+
+
+def render_diff(plan: Plan, language: Language, *, is_abridged: bool = False) -> list[Block]:
+    """Render the change to corosync.conf, if any. Abridged, it has only the first changed lines, without context."""
+    diff = next((finding for finding in plan.findings if finding.code == DIFF.code), None)
+    if diff is None:
+        return []
+    title, *lines = diff.text.render(language).rstrip().split("\n")
+    if is_abridged:
+        lines = [line for line in lines if line.startswith(("+", "-"))]
+        if omitted := lines[DIFF_LINES_MAX:]:
+            lines[DIFF_LINES_MAX:] = [MORE_LINES.format(n=len(omitted)).render(language)]
+    return block_kit.code(CodeBlock(verbatim(title), "\n".join(lines)), language)
+
+
+def render_effects(plan: Plan, language: Language) -> list[Block]:
+    """Render the effect on quorum, and how to undo the change."""
+    quorum = _line(describe_quorum(plan.before, plan.after), language) if plan.before and plan.after else []
+    return [*quorum, *block_kit.pairs(((UNDO, plan.undo),), language)]
+
+
+def render_notes(plan: Plan, language: Language, room: int | None = None) -> list[Block]:
+    """Render the notes that fit in `room` characters, and count the others."""
+    notes: list[Finding] = [
+        finding for finding in plan.findings if finding.level is Severity.NOTE and finding.code != DIFF.code
+    ]
+    shown: list[Block] = []
+    omitted = 0
+    for note in notes:
+        blocks = block_kit.finding(note, language)
+        if room is None or length([*shown, *blocks]) <= room:
+            shown += blocks
+        else:
+            omitted += 1
+    return shown + (_line(MORE_NOTES.format(n=omitted), language) if omitted else [])
+
+
+def render_steps(plan: Plan, language: Language, *, with_preconditions: bool = True) -> list[Block]:
+    """Render the main commands, with repeated steps folded."""
+    steps = [block for group in group_steps(plan) for block in _render_group(group, plan, language)]
+    return block_kit.merge_rich_text(steps + (render_preconditions(plan, language) if with_preconditions else []))
+
+
+def _render_group(group: StepGroup, plan: Plan, language: Language) -> list[Block]:
+    step = group.steps[0]
+    commands = group.commands or (SCRIPT.render(language),)
+    repeats_summary = len(plan.steps) == 1 and step.title.render(language) == plan.words.render(language)
+    title = [] if repeats_summary else _line(STEP.format(number=group.numbers[0], title=step.title), language)
+    # A step that runs `true` exists only for its guard.
+    code = "" if step.argv == ("true",) else f"{step.on}: " + "\n".join(commands)
+    repeats = _line(group.repeats, language) if group.repeats else []
+    return [*title, *block_kit.preformatted(block_kit.clean(code)), *repeats]
+
+
+def render_reference(request: Request, language: Language) -> Block:
+    return block_kit.context(REFERENCE.format(id=request.id, hash=request.plan_hash[:SHORT_HASH]).render(language))
+
+
+def request_button(request: Request, action_id: str, label: str, style: str = "") -> Object:
+    """Render a button that refers to the request and to the full hash of its plan."""
+    button: Object = {"type": "button", "action_id": action_id, "value": f"{request.id} {request.plan_hash}"}
+    button["text"] = block_kit.plain(label)
+    return button | ({"style": style} if style else {})
+
+
+def length(blocks: list[Block]) -> int:
+    return sum(len(block.text) + 1 for block in blocks)
+
+
+def _line(text: Text, language: Language) -> list[Block]:
+    content, most = block_kit.cell_text(text, language), block_kit.TEXT_MAX
+    pieces = (content[start : start + most] for start in range(0, len(content), most))
+    return [block_kit.rich({"type": "text", "text": piece}, text=piece) for piece in pieces]
+
+
+CLUSTER = Text(en="Cluster", fr="Cluster")
+REQUESTED_BY = Text(en="Requested by", fr="Demandé par")
+REASON = Text(en="Reason", fr="Motif")
+TICKET = Text(en="Ticket", fr="Ticket")
+STEP = Text(en="{number}. {title}", fr="{number}. {title}")
+SCRIPT = Text(en="(shell script: see the full plan)", fr="(script shell : voir le plan complet)")
+MORE_NOTES = Text(en="💬 {n} {n:note|notes} in the full plan", fr="💬 {n} {n:remarque|remarques} dans le plan complet")
+REFERENCE = Text(en="Request {id} · plan {hash}", fr="Demande {id} · plan {hash}")
+MORE_LINES = Text(
+    en="… {n} more {n:line|lines} in the full plan", fr="… {n} {n:autre ligne|autres lignes} dans le plan complet"
+)

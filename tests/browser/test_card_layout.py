@@ -1,0 +1,32 @@
+"""Real requests fit a phone and a desktop. Screenshots are saved."""
+
+import pytest
+from playwright.sync_api import expect
+
+from bot.demo.slack import modals
+from bot.slack.views.modals import render_request_modal
+from bot.slack.views.request_card import render_card
+from tests.browser.conftest import post
+from tests.browser.test_gallery import flaws
+from tests.slack.demo_plans import ON, demo_request
+from tests.support.builders import NOON_US
+
+SCENARIOS = (("prod", "remove pve04"), ("prod", ON, "corosync set totem.token=5000"), ("32", "corosync restart"))
+
+
+@pytest.mark.parametrize("width", [390, 1180])
+def test_cards_and_approval_form_do_not_overflow(slack, windows, picture, width):
+    page = windows(slack.page_url, viewport={"width": width, "height": 1500})
+    messages = page.locator("#messages > li")
+    requests = [demo_request(scenario) for scenario in SCENARIOS]
+    for number, request in enumerate(requests, 1):
+        post(slack, *render_card(request, NOON_US, "en").blocks)
+        expect(messages).to_have_count(number)
+        assert flaws(messages.last) == []
+        picture(messages.last, f"request-{width}-{request.plan.verb}")
+    view = render_request_modal("approve", requests[0], "C0OPS", "en")
+    slack.on_loop(lambda: modals.open_(slack.workspace, "U0ALICE", view))
+    form = page.locator("#modal")
+    expect(form.get_by_role("button", name="Full plan")).to_be_visible()
+    assert flaws(form) == []
+    picture(form, f"request-{width}-form")

@@ -1,0 +1,141 @@
+"""A request for every kind of change, planned against the demo's simulated clusters."""
+
+from __future__ import annotations
+
+import shlex
+import time
+from dataclasses import replace
+from functools import cache
+from types import SimpleNamespace
+from unittest.mock import patch
+
+from bot.app.factories.base import all_actions
+from bot.approvals.request import Request
+from bot.cluster.conf.packed import PackedConf
+from bot.commands.processor import CommandProcessor
+from bot.commands.result import Response
+from bot.core.plan import Host
+from bot.demo.cluster.changes import resolve_program
+from bot.demo.cluster.model.defects import DEMO, NONE
+from bot.demo.cluster.model.state import QNETD, ClusterState, Layout
+from bot.demo.cluster.simulated import SimulatedCluster, pve_new
+from tests.support.builders import ALICE, make_request
+from tests.support.simulated_nodes import SimulatedNodes
+
+KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI" + "A" * 43
+NODES_32 = tuple(f"pve{number:02}" for number in range(1, 33))
+STATES = {
+    "prod": None,
+    "new": pve_new(),
+    "32": ClusterState(Layout(nodes=NODES_32, has_qdevice=False)),
+    "32-new": ClusterState(replace(pve_new().layout, nodes=NODES_32, empty=frozenset(NODES_32))),
+}
+ON, CREATE = "power pve04 on", "create pve-new --node new01 --link0 10.20.1.11 --link1 10.20.2.11"
+JOIN = "join new01 --node new02 --link0 10.20.1.12 --link1 10.20.2.12"
+ACCOUNT, DOMAIN = (
+    "certs acme account register default ops@example.com",
+    "certs acme domain pve01.example.com --node pve01",
+)
+OUTAGE = ("power pve02 off", "power pve03 off", f"power {QNETD} off")
+
+
+class _NodesWithKey(SimulatedNodes):
+    """Report the bot's login key, as the SSH connector does."""
+
+    def ask(self, calls):
+        return [one if isinstance(one, Exception) else replace(one, key=KEY) for one in super().ask(calls)]
+
+
+def _addresses(nodes: tuple[str, ...], pattern: str) -> str:
+    return " ".join(f"{node}={pattern.format(number)}" for number, node in enumerate(nodes, 11))
+
+
+# The cluster, what happens first, and the request.
+SCENARIOS = [
+    ("prod", "remove pve04"),
+    ("prod", "remove pve04", "remove pve04 --cleanup"),
+    ("prod", "remove pve04", ON, "reset pve04"),
+    ("prod", *OUTAGE[:2], "expected 2"),
+    ("prod", *OUTAGE, "expected 1"),
+    ("prod", *OUTAGE, "expected 1", *(line.replace("off", "on") for line in OUTAGE), ON, "qdevice restore"),
+    ("prod", "evacuate pve03"),
+    ("prod", "maintenance enter pve03"),
+    ("prod", "maintenance enter pve03", "maintenance leave pve03"),
+    ("prod", "ha add 100"),
+    ("prod", "ha add 100", "ha set 100 --state stopped"),
+    ("prod", "ha add 100", "ha remove 100"),
+    ("prod", ON, "ha add 100", "ha disarm"),
+    ("prod", ON, "ha add 100", "ha disarm", "ha arm"),
+    ("prod", ON, "certs update"),
+    ("prod", "certs renew --node pve03"),
+    ("prod", ON, "certs renew-ca"),
+    ("prod", ACCOUNT),
+    ("prod", "certs acme plugin add cloudflare --api cf"),
+    ("prod", ACCOUNT, DOMAIN),
+    ("prod", ACCOUNT, DOMAIN, "certs acme order --node pve01 --force"),
+    ("prod", ON, "corosync set totem.token=5000"),
+    ("prod", ON, "corosync edit"),
+    ("prod", ON, "corosync reload"),
+    ("prod", ON, "corosync restart"),
+    ("prod", ON, "corosync stop --node pve04"),
+    ("prod", ON, "corosync stop --node pve04", "corosync start --node pve04"),
+    ("prod", ON, f"links add 2 {_addresses(NODES_32[:4], '10.0.0.{}')}"),
+    ("prod", ON, "links remove 1"),
+    ("prod", ON, "links priority 1=10"),
+    ("prod", ON, "links test 0 --node pve02"),
+    ("prod", ON, "qdevice remove --server"),
+    ("prod", ON, "qdevice remove --server", "qdevice setup 10.0.1.100 --prepare"),
+    ("new", CREATE),
+    ("new", CREATE, JOIN),
+    ("new", CREATE, f"{JOIN} --use-ssh"),
+    ("new", f"build pve-new {_addresses(pve_new().layout.nodes, '10.20.1.{0},10.20.2.{0}')}"),
+    ("32", "corosync restart"),
+    ("32", "certs renew-ca"),
+    ("32", f"links add 2 {_addresses(NODES_32, '10.0.0.{}')}"),
+    ("32-new", f"build pve-new {_addresses(NODES_32, '10.20.1.{0},10.20.2.{0}')}"),
+]
+
+
+@cache
+def demo_request(scenario: tuple[str, ...]) -> Request:
+    name, *earlier, line = scenario
+    cluster = SimulatedCluster(STATES[name], blemishes=DEMO if name == "prod" else NONE)
+    cluster.bot_key, cluster.host_keys = KEY, dict.fromkeys(cluster.hosts, KEY)
+    for event in earlier:
+        _apply(cluster, event)
+    if line == "corosync edit":
+        opened = _process(cluster, line).report.data
+        edited = opened["text"].replace("totem {", "totem {\n  token: 5000")
+        line = shlex.join(["corosync", "replace", PackedConf.pack(edited), "--since", opened["since"]])
+    return _request(cluster, line)
+
+
+def _apply(cluster: SimulatedCluster, line: str) -> None:
+    """Switch a host on or off, or apply a request's effects without waiting."""
+    if line.startswith("power "):
+        cluster.power(*line.split()[1:])
+        return
+    for step in _request(cluster, line).plan.steps:
+        for stage in resolve_program(step.argv).stages:
+            # A minute ago, so that the cluster has settled by now.
+            with patch.object(cluster, "_clock", lambda: time.time() - 60):
+                cluster._run_stage(step.on, stage)
+
+
+def _request(cluster: SimulatedCluster, line: str) -> Request:
+    response = _process(cluster, line)
+    assert response.proposal, response.refusal.render("en") if response.refusal else response.report.data
+    return make_request(
+        made=response.proposal.plan, demand=response.proposal.demand, id="62w7tc2bxa", reason="planned maintenance"
+    )
+
+
+def _process(simulated: SimulatedCluster, line: str) -> Response:
+    layout = simulated.situation.layout
+    cluster = replace(
+        _NodesWithKey(simulated).as_cluster(layout.cluster),
+        hands=SimpleNamespace(host=lambda node: Host(f"root@{node}:22", f"SHA256:{'k' * 43}")),
+        secrets=dict.fromkeys(("acme.cloudflare", "root_password"), "env:SECRET"),
+        beside=(QNETD,) if layout.has_qdevice else (),
+    )
+    return CommandProcessor({cluster.name: cluster}, all_actions()).process(line, ALICE)
