@@ -137,6 +137,7 @@ def test_who_has_said_the_contrary_since_says_so_no_more() -> None:
 
 
 def test_each_move_is_explained_on_the_page() -> None:
-    rows = [line for line in PAGE.read_text(encoding="utf-8").splitlines() if line.startswith("| ")]
+    section = PAGE.read_text(encoding="utf-8").partition("## Transitions")[2].partition("\n## ")[0]
+    rows = [line for line in section.splitlines() if line.startswith("| ")]
     explained = {word for row in rows for word in row.split("|")[1].replace(",", " ").split()}
-    assert explained - {"move"} == set(Trigger)
+    assert explained - {"Trigger"} == set(Trigger)

@@ -6,7 +6,10 @@ import sys
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from tests.release.surface import DATA, ROOT, declared, format_entries, observed, python_api
+from bot.actions import load_actions
+from bot.commands.node_reads import list_node_reads
+from bot.connectors.ssh.sudoers import sudoers_line
+from tests.release.surface import DATA, declared, format_entries, observed, python_api
 
 HEADER = "# Generated from the release. Do not edit; see tests/release/surface/__init__.py."
 
@@ -21,8 +24,7 @@ def main() -> None:
     if mode == "show":
         json.dump(surface, sys.stdout, indent=2)
         return
-    page = (ROOT / "docs/ssh.md").read_text(encoding="utf-8")
-    surface["sudoers"] = [line for line in page.splitlines() if line.startswith("pvebot ALL=")]
+    surface["sudoers"] = [sudoers_line("pvebot", read.argv) for read in list_node_reads(load_actions())]
     surface["python"] = list(python_api.describe())
     for kind, lines in surface.items():
         (DATA / f"{kind}.txt").write_text("\n".join([HEADER, *lines, ""]), encoding="utf-8")
