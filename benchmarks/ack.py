@@ -80,7 +80,12 @@ def run() -> list[Figure]:
     note = f"p50 {_percentile(ours, 50):.0f} ms against {_percentile(empty, 50):.0f}, p99 against {_percentile(empty, 99):.0f}; fsync {fsync_ms:.1f} ms"
     return [
         Figure(f"ack of a command, {IN_FLIGHT} in flight: p99", _percentile(ours, 99), "ms", 300, note),
-        Figure("the same against an empty Bolt listener: p99", _percentile(ours, 99) / _percentile(empty, 99), "x", 3),
+        Figure(
+            "ack of a command, against an empty Bolt listener: p99",
+            _percentile(ours, 99) / _percentile(empty, 99),
+            "x",
+            3,
+        ),
         Figure(
             f"ack of a click, {IN_FLIGHT} in flight: p99",
             _percentile(clicks, 99),

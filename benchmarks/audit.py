@@ -27,10 +27,10 @@ MIDDLE_US = START_US + EVENTS // 2 * MEAN_US
 QUERIES = {
     "the newest": AuditQuery(),
     "of a cluster": AuditQuery(cluster="pve-3"),
-    "of somebody in a window": AuditQuery(actors=ALICE, since_us=MIDDLE_US, until_us=MIDDLE_US + 86_400_000_000),
+    "by user and time range": AuditQuery(actors=ALICE, since_us=MIDDLE_US, until_us=MIDDLE_US + 86_400_000_000),
     "of a kind": AuditQuery(kinds=frozenset({"vote.refused"})),
-    "within somebody's reach": AuditQuery(reach=USER_SCOPE),
-    "of a cluster within it": AuditQuery(cluster="pve-1", reach=USER_SCOPE),
+    "within a user's scope": AuditQuery(reach=USER_SCOPE),
+    "by cluster within a user's scope": AuditQuery(cluster="pve-1", reach=USER_SCOPE),
 }
 LINES = (
     "audit",
@@ -58,7 +58,7 @@ def _query(name: str, records: store.SqlRecords, inquiry: AuditQuery) -> Figure:
 
 
 def _others(records: store.SqlRecords) -> Iterator[Figure]:
-    yield Figure("audit: the story of a request", _ms(lambda: records.story("r2000", 500)), "ms", 5.0)
+    yield Figure("audit: request history", _ms(lambda: records.story("r2000", 500)), "ms", 5.0)
     yield Figure("audit: count, up to 1000+", _ms(lambda: records.count(AuditQuery(cluster="pve-3"), 1000)), "ms", 5.0)
 
 

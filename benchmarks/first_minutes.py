@@ -38,14 +38,14 @@ exec chroot "$root" sh -c 'cd /root && git clone --quiet "$0" bot && cd bot && e
 
 def run() -> list[Figure]:
     if os.geteuid() != 0 or not shutil.which("mmdebstrap"):
-        sys.stderr.write("first_minutes: it needs root and mmdebstrap\n")
+        sys.stderr.write("skipped: first_minutes needs root and mmdebstrap\n")
         return []
     with _bare_debian() as root:
         started = time.perf_counter()
         with _demo(root) as page, urllib.request.urlopen(page) as answer:
             answer.read()
             took_s = time.perf_counter() - started
-    return [Figure("a bare Debian 12: git clone, make demo, the page", took_s, "s", LIMIT_S)]
+    return [Figure("git clone to demo page on a bare Debian 12", took_s, "s", LIMIT_S)]
 
 
 @contextmanager

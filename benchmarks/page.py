@@ -31,8 +31,8 @@ def run() -> list[Figure]:
         page.goto(slack.page_url)
         waits = [_post(slack, page, f"post {number}.") for number in range(POSTS)]
     return [
-        Figure("the demo's page: first paint", median(paints), "ms", 1000, f"slowest {max(paints):.0f} ms"),
-        Figure("a card on the page after the bot's post", median(waits), "ms", 300, f"slowest {max(waits):.0f} ms"),
+        Figure("demo page: first paint", median(paints), "ms", 1000, f"slowest {max(paints):.0f} ms"),
+        Figure("demo page: post to display", median(waits), "ms", 300, f"slowest {max(waits):.0f} ms"),
     ]
 
 

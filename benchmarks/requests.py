@@ -107,7 +107,7 @@ _WORK: dict[str, Callable[[store.SqlRequestRepository], None]] = {
     "change": _change,
     "due": _due,
     "find open": _find,
-    "find one's own": _mine,
+    "find by requester": _mine,
     "find the newest": _newest,
     "line": _queue,
 }

@@ -34,7 +34,7 @@ def _against_bare(login: Login, count: int) -> Figure:
         pairs = [(_ms(ours), _ms(bare)) for _ in range(ROUNDS[count])]  # alternate, to share any load
     ours_ms, bare_ms = median(p[0] for p in pairs), median(p[1] for p in pairs)
     note = f"{ours_ms:.1f} ms, bare {bare_ms:.1f} ms"
-    return Figure(f"ssh: ask {count} nodes, warm, against bare paramiko", ours_ms / bare_ms, "x", 1.3, note)
+    return Figure(f"ssh: query {count} nodes, warm, against bare paramiko", ours_ms / bare_ms, "x", 1.3, note)
 
 
 def _many_against_one(login: Login) -> Figure:

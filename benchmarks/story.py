@@ -14,7 +14,7 @@ from tests.lab.lab import Lab
 from tests.lab.requirements import unavailable_reason
 from tests.lab.story import NODES, CompletedRequest, Story, qnetd_table
 
-NAME = "the whole story: asked in Slack, approved, run, 14 requests"
+NAME = "full lab scenario: 14 requests through Slack"
 
 
 def run() -> list[Figure]:
@@ -38,4 +38,4 @@ async def _run_scenario(lab: Lab, folder: Path) -> list[CompletedRequest]:
 def _note(chapters: list[CompletedRequest]) -> str:
     longest = sorted(chapters, key=lambda chapter: -chapter.took_s)[:3]
     shown = ", ".join(f"{' '.join(chapter.line.split()[:2])} {chapter.took_s:.0f}" for chapter in longest)
-    return f"of {len(chapters)} requests the longest: {shown} s"
+    return f"slowest of {len(chapters)} requests: {shown} s"

@@ -42,8 +42,8 @@ def _measure(database: str, url: str, folder: Path) -> Iterator[Figure]:
     with million_event_ledger(url) as engine:
         yield _measure_verify(database, engine)
     few, all_ = (_exported_kb(url, folder, *which) for which in (["request:r1"], []))
-    note = f"{all_ / 1024:.0f} MB, for one request's {few / 1024:.0f} MB"
-    yield Figure(f"audit: memory of an export of all, {database}", all_ / few, "x", 1.2, note)
+    note = f"{all_ / 1024:.0f} MB, against {few / 1024:.0f} MB for one request"
+    yield Figure(f"audit: memory of a full export, {database}", all_ / few, "x", 1.2, note)
 
 
 def _measure_verify(database: str, engine: Engine) -> Figure:
@@ -69,6 +69,6 @@ def _exported_kb(url: str, folder: Path, *which: str) -> int:
     _, status, used = os.wait4(process.pid, 0)
     process.returncode = os.waitstatus_to_exitcode(status)
     if process.returncode:
-        raise RuntimeError(f"{which}: it ended with {process.returncode}")
+        raise RuntimeError(f"{which}: exit code {process.returncode}")
     file.unlink()
     return used.ru_maxrss

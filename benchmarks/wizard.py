@@ -27,7 +27,7 @@ def run() -> list[Figure]:
         started = time.monotonic()
         acts = asyncio.run(_run_wizard(lab, Path(folder)))
         took_s = time.monotonic() - started
-    return [Figure(NAME, took_s, "s", 180, ""), Figure(f"{NAME}: typed, pressed or sent", acts, "times", 25, "")]
+    return [Figure(NAME, took_s, "s", 180, ""), Figure(f"{NAME}: user interactions", acts, "times", 25, "")]
 
 
 async def _run_wizard(lab: Lab, folder: Path) -> int:

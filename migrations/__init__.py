@@ -1,1 +1,1 @@
-"""How a database comes to the tables of this version, one revision after the other."""
+"""Alembic migrations for the bot's database."""

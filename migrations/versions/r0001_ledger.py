@@ -1,4 +1,4 @@
-"""Inbox, outbox, and the ledger with its guards."""
+"""Create the inbox, the outbox, and the audit log with its triggers."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def upgrade() -> None:
     _mail()
     _head()
     _events()
-    # The head's first row, before the guard that allows no other.
+    # Insert the head row before the trigger that forbids inserts.
     head = sa.table("audit_head", *(sa.column(name) for name in ("chain", "seq", "hash", "at_us")))
     op.execute(sa.insert(head).values(chain=1, seq=0, hash="0" * 64, at_us=0))
     for statement in GUARD_SQL[op.get_bind().dialect.name]:

@@ -1,4 +1,4 @@
-"""Who works on a command of the inbox."""
+"""Record which worker has claimed an inbox command."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Requests, their votes, steps and cards, and the guards of what was shown and said."""
+"""Create requests, votes, steps and cards, with triggers that keep plans and votes immutable."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""The tables of procrastinate, which says on PostgreSQL whose job an approved request is.
+"""Create procrastinate's job queue on PostgreSQL.
 
-They are procrastinate's own, taken from the installed release and held to the digest below: one whose tables differ
-needs a revision of its own here. None of them is in `bot.store.tables`.
+The schema comes from the installed package and must match the digest below. A release that changes it needs a new
+migration. These tables are not in `bot.store.db.tables`.
 """
 
 from __future__ import annotations
@@ -15,18 +15,18 @@ down_revision = "0003"
 branch_labels = None
 depends_on = None
 
-SCHEMA_SHA256 = "c70ec4b400a60ad9592787653aae5ae77ae41bf801d56b5bd2712751a07f2009"  # of release 3.10
+SCHEMA_SHA256 = "c70ec4b400a60ad9592787653aae5ae77ae41bf801d56b5bd2712751a07f2009"  # procrastinate 3.10
 
 
 def upgrade() -> None:
     bind = op.get_bind()
     if bind.dialect.name == "postgresql":
-        bind.exec_driver_sql(schema().replace("%", "%%"))  # the driver makes one of two
+        bind.exec_driver_sql(schema().replace("%", "%%"))  # the driver turns %% into %
 
 
 def schema() -> str:
-    """Raise `RuntimeError` if the installed release has other tables than those that this version knows."""
-    from procrastinate.schema import SchemaManager  # of the extra `postgres`, like the driver
+    """Return procrastinate's schema, or raise `RuntimeError` if it differs from the pinned one."""
+    from procrastinate.schema import SchemaManager  # only installed with the `postgres` extra
 
     statements: str = SchemaManager.get_schema()
     if sha256(statements.encode()).hexdigest() != SCHEMA_SHA256:

@@ -1,4 +1,4 @@
-"""Signed checkpoints and how far each was anchored; outputs of runs, apart from the events that name them."""
+"""Create tables for signed checkpoints, anchor positions and step output."""
 
 from __future__ import annotations
 

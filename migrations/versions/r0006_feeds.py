@@ -1,4 +1,4 @@
-"""How far each feed of the ledger's events to another system has come."""
+"""Track the delivery position of each audit feed."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the ledger is asked by, beside who, where and when: which kind of event, which action, how it ended."""
+"""Index audit events by type, action and outcome."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ depends_on = None
 
 def upgrade() -> None:
     for name in ("kind", "action", "outcome"):
-        # Not in a batch: that would make the table anew, without its guards.
+        # Batch mode would recreate the table and lose its triggers.
         op.create_index(f"ix_audit_event_{name}_at_us_seq", "audit_event", [name, "at_us", "seq"])
 
 

@@ -1,4 +1,4 @@
-"""What of the ledger was exported and may be deleted, and the guards that allow that and nothing else."""
+"""Track audit archives, and allow deleting only archived events."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""How each cluster was last seen, and what the watch remembers of it."""
+"""Store each cluster's latest health snapshot and watch state."""
 
 from __future__ import annotations
 

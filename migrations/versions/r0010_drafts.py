@@ -1,4 +1,4 @@
-"""What people have chosen in a form that takes several steps, until it has done its work."""
+"""Store the drafts of multi-step forms."""
 
 from __future__ import annotations
 

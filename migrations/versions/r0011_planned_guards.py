@@ -1,4 +1,4 @@
-"""The guards that every append passes have their queries planned once, where the database can."""
+"""Let the database cache the query plans of the append triggers."""
 
 from __future__ import annotations
 
