@@ -266,53 +266,52 @@ def _strings(table: Any, key: str) -> list[str]:
 
 
 TRANSPORT = Text(
-    en="{key}: transport “{transport}” needs {needed}; add it",
-    fr="{key} : le transport « {transport} » a besoin de {needed} ; ajoutez-le",
+    en="{key}: transport “{transport}” requires {needed}; add it",
+    fr="{key} : le transport « {transport} » nécessite {needed} ; ajoutez cette clé",
 )
 NO_NODE = Text(en="{key}: empty; list at least one node", fr="{key} : vide ; indiquez au moins un nœud")
 DUPLICATE_NODE = Text(
     en="{key}: node {name} is listed twice; keep one", fr="{key} : le nœud {name} figure deux fois ; n'en gardez qu'un"
 )
 QNETD_IS_NODE = Text(
-    en="{key}: that is the node {name}; the QDevice's host must be outside the cluster, under another name",
-    fr="{key} : c'est le nœud {name} ; l'hôte du QDevice doit être hors du cluster, sous un autre nom",
+    en="{key}: matches cluster node {name}; the QDevice host must be outside the cluster and have a different name",
+    fr="{key} : correspond au nœud {name} ; l'hôte du QDevice doit être extérieur au cluster et porter un autre nom",
 )
 NO_WATCH_CHANNEL = Text(
-    en="{key}: the cluster has no channel where that could be told: add `channel`",
-    fr="{key} : le cluster n'a pas de canal où le dire : ajoutez `channel`",
+    en="{key}: the health watch has no channel for its alerts; add `channel`",
+    fr="{key} : la surveillance n'a aucun canal pour ses alertes ; ajoutez `channel`",
 )
 UNSIGNED = Text(
-    en="{key}: checkpoints go there, and nobody signs any; add audit.key",
-    fr="{key} : les points de contrôle y vont, et personne n'en signe ; ajoutez audit.key",
+    en="{key}: checkpoints require a signing key; add audit.key",
+    fr="{key} : les points de contrôle nécessitent une clé de signature ; ajoutez audit.key",
 )
 UNDEFINED = Text(
-    en="{key}: “{name}” is not defined; defined are: {known}",
-    fr="{key} : « {name} » n'est pas défini ; sont définis : {known}",
+    en="{key}: “{name}” is not defined; available: {known}",
+    fr="{key} : « {name} » n'est pas défini ; valeurs possibles : {known}",
 )
 ESCALATION_CONFLICT = Text(
-    en="{key}: {other} tells “{word}” about the same requests; name one group in both",
-    fr="{key} : {other} prévient « {word} » pour les mêmes demandes ; indiquez un même groupe dans les deux",
+    en="{key}: {other} escalates the same requests to “{word}”; use the same group in both rules",
+    fr="{key} : {other} fait remonter les mêmes demandes à « {word} » ; utilisez le même groupe dans les deux règles",
 )
 DISJOINT_WINDOWS = Text(
-    en="{key}: {other} allows the same requests only at “{word}”, so no moment is left; let them meet",
-    fr="{key} : {other} n'autorise les mêmes demandes que « {word} », donc jamais ; faites-les se recouper",
+    en="{key}: {other} limits the same requests to “{word}”, so they could never run; make the time windows overlap",
+    fr="{key} : {other} limite les mêmes demandes à « {word} », elles ne pourraient donc jamais s'exécuter ; "
+    "choisissez des plages horaires qui se chevauchent",
 )
 RESERVED = Text(
-    en="{key}: no group may be called “{name}”; give it a name without * and @",
-    fr="{key} : aucun groupe ne peut s'appeler « {name} » ; donnez-lui un nom sans * ni @",
+    en="{key}: the group name “{name}” is reserved; choose a name without * or @",
+    fr="{key} : le nom de groupe « {name} » est réservé ; choisissez un nom sans * ni @",
 )
 SHARED = Text(
     en="{key}: {word} also belongs to {other}; remove it from one of them",
     fr="{key} : {word} appartient aussi à {other} ; retirez-le de l'un des deux",
 )
-NO_ACTION = Text(
-    en="{key}: no action is called “{name}”; {hint}", fr="{key} : aucune action ne s'appelle « {name} » ; {hint}"
-)
+NO_ACTION = Text(en="{key}: unknown action “{name}”; {hint}", fr="{key} : action « {name} » inconnue ; {hint}")
 DID_YOU_MEAN = Text(en="did you mean “{near}”?", fr="vouliez-vous dire « {near} » ?")
-KNOWN = Text(en="there are: {known}", fr="il y a : {known}")
+KNOWN = Text(en="available: {known}", fr="valeurs possibles : {known}")
 EMPTY_RULE = Text(
-    en="{key}: the rule asks for nothing; name groups, approvals, or what else it wants",
-    fr="{key} : la règle ne demande rien ; indiquez des groupes, des approbations, ou ce qu'elle exige d'autre",
+    en="{key}: the rule has no effect; add groups, approvals or another requirement",
+    fr="{key} : la règle est sans effet ; ajoutez groups, approvals ou une autre exigence",
 )
 UNKNOWN_JUMP_HOST = Text(
     en="{key}: no jump host is named “{name}”; use the name of an [ssh.jump_hosts.NAME] table",

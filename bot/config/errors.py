@@ -44,63 +44,66 @@ def _tables(annotation: Any) -> Iterator[type[BaseModel]]:
 
 INVALID_NAME = Text(en="{key}: {why}", fr="{key} : {why}")
 OTHER = Text(en="{key}: {why}", fr="{key} : {why}")
-UNKNOWN_KEY = Text(en="{key}: no such key; remove it", fr="{key} : clé inconnue ; retirez-la")
+UNKNOWN_KEY = Text(en="{key}: unknown key; remove it", fr="{key} : clé inconnue ; supprimez-la")
 DID_YOU_MEAN = Text(
-    en="{key}: no such key; did you mean “{near}”?", fr="{key} : clé inconnue ; vouliez-vous dire « {near} » ?"
+    en="{key}: unknown key; did you mean “{near}”?", fr="{key} : clé inconnue ; vouliez-vous dire « {near} » ?"
 )
 MESSAGES: Mapping[str, Text] = {
-    "missing": Text(en="{key}: missing; add it", fr="{key} : manque ; ajoutez-la"),
+    "missing": Text(en="{key}: missing; add it", fr="{key} : clé manquante ; ajoutez-la"),
     "literal_secret": Text(
-        en="{key}: a secret never stands in this file; write env:NAME, file:PATH or credential:NAME",
-        fr="{key} : un secret ne figure jamais dans ce fichier ; écrivez env:NOM, file:CHEMIN ou credential:NOM",
+        en="{key}: secrets are not allowed in this file; use env:NAME, file:PATH or credential:NAME",
+        fr="{key} : les secrets sont interdits dans ce fichier ; utilisez env:NOM, file:CHEMIN ou credential:NOM",
     ),
     "password_in_url": Text(
-        en="{key}: a password never stands in this file; write env:DATABASE_URL and put the URL there",
-        fr="{key} : un mot de passe ne figure jamais dans ce fichier ; écrivez env:DATABASE_URL et mettez-y l'URL",
+        en="{key}: passwords are not allowed in this file; use env:DATABASE_URL and set that variable to the URL",
+        fr="{key} : les mots de passe sont interdits dans ce fichier ; utilisez env:DATABASE_URL et placez l'URL "
+        "dans cette variable",
     ),
     "no_home": Text(
-        en="{key}: ~NAME leads nowhere, for no such user is here; write the whole path",
-        fr="{key} : ~NOM ne mène nulle part, cet utilisateur n'existe pas ici ; écrivez le chemin entier",
+        en="{key}: cannot expand ~NAME because the user does not exist; use an absolute path",
+        fr="{key} : impossible de résoudre ~NOM, car l'utilisateur n'existe pas ; utilisez un chemin absolu",
     ),
     "no_path": Text(
-        en="{key}: no path holds a null character; remove it",
-        fr="{key} : aucun chemin ne contient de caractère nul ; retirez-le",
+        en="{key}: the path contains a null character; remove it",
+        fr="{key} : le chemin contient un caractère nul ; supprimez-le",
     ),
     "account": Text(
-        en="{key}: write a Slack account as TEAM/USER, as in T0123ABCD/U0456EFGH",
-        fr="{key} : écrivez un compte Slack sous la forme ÉQUIPE/UTILISATEUR, comme T0123ABCD/U0456EFGH",
+        en="{key}: must be a Slack account in the format TEAM/USER, such as T0123ABCD/U0456EFGH",
+        fr="{key} : doit être un compte Slack au format ÉQUIPE/UTILISATEUR, par exemple T0123ABCD/U0456EFGH",
     ),
     "pattern": Text(
-        en="{key}: not a regular expression: {error}", fr="{key} : expression rationnelle fausse : {error}"
+        en="{key}: invalid regular expression: {error}", fr="{key} : expression régulière non valide : {error}"
     ),
     "repeated_group": Text(
-        en="{key}: no group may be repeated in this pattern; write what it repeats as a class, as in [A-Z]+",
-        fr="{key} : aucun groupe ne peut être répété dans ce motif ; écrivez ce qu'il répète en classe, comme [A-Z]+",
+        en="{key}: repeated groups are not allowed; use a character class such as [A-Z]+",
+        fr="{key} : les groupes répétés sont interdits ; utilisez une classe de caractères comme [A-Z]+",
     ),
     "zone": Text(
-        en="{key}: no such time zone; write it as in Europe/Paris",
-        fr="{key} : pas de tel fuseau horaire ; écrivez-le comme Europe/Paris",
+        en="{key}: unknown time zone; use a name such as Europe/Paris",
+        fr="{key} : fuseau horaire inconnu ; utilisez un nom comme Europe/Paris",
     ),
     "hours": Text(en="{key}: {error}", fr="{key} : {error}"),
-    "too_short": Text(en="{key}: empty; name at least one", fr="{key} : vide ; indiquez-en au moins un"),
-    "literal_error": Text(en="{key}: write one of {expected}", fr="{key} : écrivez l'un de {expected}"),
-    "enum": Text(en="{key}: write one of {expected}", fr="{key} : écrivez l'un de {expected}"),
-    "string_type": Text(en="{key}: write a text in quotes", fr="{key} : écrivez un texte entre guillemets"),
+    "too_short": Text(en="{key}: empty; add at least one entry", fr="{key} : vide ; ajoutez au moins une entrée"),
+    "literal_error": Text(en="{key}: must be {expected}", fr="{key} : valeurs possibles : {expected}"),
+    "enum": Text(en="{key}: must be {expected}", fr="{key} : valeurs possibles : {expected}"),
+    "string_type": Text(en="{key}: must be a quoted string", fr="{key} : doit être une chaîne entre guillemets"),
     "string_pattern_mismatch": Text(
-        en="{key}: not of the form {pattern}; see config.example.toml",
-        fr="{key} : pas de la forme {pattern} ; voyez config.example.toml",
+        en="{key}: must match {pattern}; see config.example.toml",
+        fr="{key} : doit correspondre au motif {pattern} ; voir config.example.toml",
     ),
-    "bool_parsing": Text(en="{key}: write true or false", fr="{key} : écrivez true ou false"),
-    "bool_type": Text(en="{key}: write true or false", fr="{key} : écrivez true ou false"),
-    "int_parsing": Text(en="{key}: write a whole number", fr="{key} : écrivez un nombre entier"),
-    "int_type": Text(en="{key}: write a whole number", fr="{key} : écrivez un nombre entier"),
-    "float_parsing": Text(en="{key}: write a number", fr="{key} : écrivez un nombre"),
-    "float_type": Text(en="{key}: write a number", fr="{key} : écrivez un nombre"),
-    "greater_than": Text(en="{key}: must be more than {gt}", fr="{key} : doit dépasser {gt}"),
-    "greater_than_equal": Text(en="{key}: must be {ge} at least", fr="{key} : doit être au moins {ge}"),
-    "less_than_equal": Text(en="{key}: must be {le} at most", fr="{key} : doit être au plus {le}"),
-    "frozen_set_type": Text(en="{key}: write a list in brackets", fr="{key} : écrivez une liste entre crochets"),
-    "tuple_type": Text(en="{key}: write a list in brackets", fr="{key} : écrivez une liste entre crochets"),
-    "dict_type": Text(en="{key}: write a table", fr="{key} : écrivez une table"),
-    "model_type": Text(en="{key}: write a table", fr="{key} : écrivez une table"),
+    "bool_parsing": Text(en="{key}: must be true or false", fr="{key} : doit valoir true ou false"),
+    "bool_type": Text(en="{key}: must be true or false", fr="{key} : doit valoir true ou false"),
+    "int_parsing": Text(en="{key}: must be an integer", fr="{key} : doit être un entier"),
+    "int_type": Text(en="{key}: must be an integer", fr="{key} : doit être un entier"),
+    "float_parsing": Text(en="{key}: must be a number", fr="{key} : doit être un nombre"),
+    "float_type": Text(en="{key}: must be a number", fr="{key} : doit être un nombre"),
+    "greater_than": Text(en="{key}: must be greater than {gt}", fr="{key} : doit être supérieur à {gt}"),
+    "greater_than_equal": Text(en="{key}: must be at least {ge}", fr="{key} : doit valoir au moins {ge}"),
+    "less_than_equal": Text(en="{key}: must be at most {le}", fr="{key} : doit valoir au plus {le}"),
+    "frozen_set_type": Text(
+        en="{key}: must be a list in square brackets", fr="{key} : doit être une liste entre crochets"
+    ),
+    "tuple_type": Text(en="{key}: must be a list in square brackets", fr="{key} : doit être une liste entre crochets"),
+    "dict_type": Text(en="{key}: must be a table", fr="{key} : doit être une table"),
+    "model_type": Text(en="{key}: must be a table", fr="{key} : doit être une table"),
 }

@@ -170,10 +170,10 @@ def secret_references(config: Config) -> Iterator[tuple[str, str]]:
 
 
 NO_FILE = Text(en="{path}: {why}", fr="{path} : {why}")
-NOT_TOML = Text(en="{path} is not TOML: {why}", fr="{path} n'est pas du TOML : {why}")
+NOT_TOML = Text(en="{path} is not valid TOML: {why}", fr="{path} n'est pas un fichier TOML valide : {why}")
 NO_SECRET = Text(
-    en="{reference} holds no secret: set it, or point the key elsewhere",
-    fr="{reference} ne contient aucun secret : définissez-le, ou changez la référence",
+    en="{reference} is missing, empty or unreadable; set the secret or change the reference",
+    fr="{reference} est absent, vide ou illisible ; définissez le secret ou modifiez la référence",
 )
 NOT_UTF8 = Text(
     en="{path}, line {line}: invalid text encoding. Save the file as UTF-8",

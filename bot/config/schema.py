@@ -275,7 +275,7 @@ PublicKey = Annotated[str, Field(pattern=r"^([0-9a-f]{64}|[A-Za-z0-9+/]{43}=)$")
 
 
 class ReadingTable(Table):
-    """`[audit.reading]`: read access to the ledger.
+    """`[audit.reading]`: read access to the audit log.
 
     Attributes:
         everybody: The default scope.
@@ -311,7 +311,7 @@ FeedFormat = Literal["jsonl", "ocsf", "cef"]
 
 
 class SyslogTable(Table):
-    """`[syslog.<name>]`: a TLS receiver of ledger events. `certificate` and `key` are for client authentication."""
+    """`[syslog.<name>]`: a TLS receiver of audit events. `certificate` and `key` are for client authentication."""
 
     host: Host
     port: Annotated[int, Field(ge=1, le=65535)] = 6514
@@ -322,7 +322,7 @@ class SyslogTable(Table):
 
 
 class WebhookTable(Table):
-    """`[webhook.<name>]`: a URL that ledger events are posted to. `authorization` is the full header value."""
+    """`[webhook.<name>]`: a URL that audit events are posted to. `authorization` is the full header value."""
 
     url: SecretRef
     form: FeedFormat = "jsonl"

@@ -75,7 +75,7 @@ def test_a_key_that_is_none_or_not_there_is_named(shell: Shell) -> None:
     (shell.folder / "audit.key").write_text("-----BEGIN PRIVATE KEY-----\n")
     assert "audit.key is not a valid signing key" in shell.run("audit checkpoint").stderr
     (shell.folder / "audit.key").unlink()
-    assert "file:audit.key holds no secret" in shell.run("audit checkpoint").stderr
+    assert "file:audit.key is missing, empty or unreadable" in shell.run("audit checkpoint").stderr
 
 
 def test_a_file_that_is_there_is_not_written_over(tmp_path: Path) -> None:

@@ -46,11 +46,11 @@ def test_every_mistake_in_the_file_has_a_line_of_its_own(shell: Shell, capsys: p
     shell.configure('[slack]\nbot_token = "xoxb-literal"\n[http]\nport = 99999\n[palette]\n', NODES, "channels = 3")
     ran = shell.here(capsys, "check", "--json")
     assert texts(ran, "config") == [
-        "slack.bot_token: a secret never stands in this file; write env:NAME, file:PATH or credential:NAME",
-        "http.port: must be 65535 at most",
-        "clusters.pve-prod.channels: write a list in brackets",
-        "palette: no such key; remove it",
-        "slack: transport “socket” needs app_token; add it",
+        "slack.bot_token: secrets are not allowed in this file; use env:NAME, file:PATH or credential:NAME",
+        "http.port: must be at most 65535",
+        "clusters.pve-prod.channels: must be a list in square brackets",
+        "palette: unknown key; remove it",
+        "slack: transport “socket” requires app_token; add it",
     ]
     assert ran.code == 1
 
@@ -61,8 +61,8 @@ def test_each_secret_that_is_not_there_is_named_by_key_and_reference(
     shell.configure(SLACK.replace("TEST_APP_TOKEN", "NOT_SET"), '[database]\nurl = "file:no-such-file"', NODES)
     ran = shell.here(capsys, "check", "--slack", "--json")
     assert texts(ran, "secrets") == [
-        "slack.app_token: env:NOT_SET holds no secret: set it, or point the key elsewhere",
-        "database.url: file:no-such-file holds no secret: set it, or point the key elsewhere",
+        "slack.app_token: env:NOT_SET is missing, empty or unreadable; set the secret or change the reference",
+        "database.url: file:no-such-file is missing, empty or unreadable; set the secret or change the reference",
     ]
     assert ran.code == 1
 

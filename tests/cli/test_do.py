@@ -145,7 +145,7 @@ def test_json_is_one_object_also_when_the_configuration_is_wrong(
     assert ran.json["said"].splitlines() == [
         "slack.bot_token: missing; add it",
         "clusters: missing; add it",
-        "slack: transport “socket” needs app_token; add it",
+        "slack: transport “socket” requires app_token; add it",
     ]
     assert ran.code == 1
 

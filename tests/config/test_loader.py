@@ -159,17 +159,17 @@ def test_a_table_of_the_wrong_kind_is_told_in_both_languages(key: str) -> None:
     with pytest.raises(ConfigError) as caught:
         parse(changed(**{key: "text"}), Path("/etc/bot"))
     (told,) = caught.value.mistakes
-    assert told.render("en").startswith(f"{key}: write a ")
-    assert told.render("fr").startswith(f"{key}\u00a0: écrivez une ")
+    assert told.render("en").startswith(f"{key}: must be a ")
+    assert told.render("fr").startswith(f"{key}\u00a0: doit être une ")
 
 
 @pytest.mark.parametrize(
     ("document", "told"),
     [
         (changed(slack={"bot_token": "env:B", "app_tokn": "env:A"}), "did you mean “app_token”?"),
-        (changed(slack={"bot_token": "env:B", "app_token": "env:A", "command": "/pve"}), "slack.command: no such key"),
-        (changed(slack={"bot_token": "env:B"}), "transport “socket” needs app_token"),
-        (changed(slack={"bot_token": "env:B", "transport": "http"}), "needs signing_secret"),
+        (changed(slack={"bot_token": "env:B", "app_token": "env:A", "command": "/pve"}), "slack.command: unknown key"),
+        (changed(slack={"bot_token": "env:B"}), "transport “socket” requires app_token"),
+        (changed(slack={"bot_token": "env:B", "transport": "http"}), "requires signing_secret"),
         (changed(clusters={}), "clusters"),
         (changed(clusters={"pve_prod": {"nodes": NODES}}), "“pve_prod” is not a cluster name"),
         (changed(clusters={"pve-prod": {"nodes": NODES * 2}}), "pve01 is listed twice"),
@@ -177,21 +177,24 @@ def test_a_table_of_the_wrong_kind_is_told_in_both_languages(key: str) -> None:
         (changed(policy=[{"groups": []}]), "policy[0].groups"),
         (
             changed(groups={"@requester": {}}, policy=[{"approvals": [{"group": "@requester"}]}]),
-            "groups: no group may be called “@requester”",
+            "groups: the group name “@requester” is reserved",
         ),
-        (changed(groups={"*": {}}, policy=[{"groups": ["*"]}]), "groups: no group may be called “*”"),
+        (changed(groups={"*": {}}, policy=[{"groups": ["*"]}]), "groups: the group name “*” is reserved"),
         (
             changed(policy=[{"approvals": [{"group": "@requester"}]}]),
             "policy[0].approvals: “@requester” is not defined",
         ),
         (changed(policy=[{"escalate_to": "*"}]), "policy[0].escalate_to: “*” is not defined"),
         (changed(break_glass={"group": "*", "channel": "C1"}), "break_glass.group: “*” is not defined"),
-        (changed(policy=[{"approve_within_min": 241}]), "policy[0].approve_within_min: must be 240 at most"),
-        (changed(policy=[{"execute_within_min": 16}]), "policy[0].execute_within_min: must be 15 at most"),
-        (escalating({}, {}), "policy[1].escalate_to: policy[0] tells “a” about the same requests"),
-        (escalating({"risks": ["change"]}, {"actions": ["expected"]}), "policy[1].escalate_to: policy[0] tells “a”"),
+        (changed(policy=[{"approve_within_min": 241}]), "policy[0].approve_within_min: must be at most 240"),
+        (changed(policy=[{"execute_within_min": 16}]), "policy[0].execute_within_min: must be at most 15"),
+        (escalating({}, {}), "policy[1].escalate_to: policy[0] escalates the same requests to “a”"),
+        (
+            escalating({"risks": ["change"]}, {"actions": ["expected"]}),
+            "policy[1].escalate_to: policy[0] escalates the same requests to “a”",
+        ),
         (changed(groups={"ops": {"people": ["zoe"]}}), "groups.ops.people: “zoe” is not defined"),
-        (changed(people={"a": {"accounts": ["U1"]}}), "write a Slack account as TEAM/USER"),
+        (changed(people={"a": {"accounts": ["U1"]}}), "must be a Slack account in the format TEAM/USER"),
         (changed(people={"a": {"logins": ["x"]}, "b": {"logins": ["x"]}}), "x also belongs to a"),
         (changed(clusters={"p": {"nodes": [{"name": "pve01", "host": "a b"}]}}), "clusters.p.nodes[0].host"),
         (changed(clusters={name: {"nodes": NODES, "channels": ["C1"]} for name in ("a", "b")}), "C1 also belongs to a"),
@@ -200,11 +203,11 @@ def test_a_table_of_the_wrong_kind_is_told_in_both_languages(key: str) -> None:
             changed(clusters={name: {"nodes": NODES, "default": True} for name in ("a", "b")}),
             "clusters.b: default also belongs to a",
         ),
-        (inside({"name": "pve01", "host": "10.0.1.100"}), "clusters.p.qnetd: that is the node pve01"),
-        (inside({"name": "qnetd", "host": "10.0.1.11"}), "clusters.p.qnetd: that is the node pve01"),
-        (changed(policy=[{"ticket": "([A-Z]+)*-[0-9]+"}]), "policy[0].ticket: no group may be repeated"),
-        (changed(ssh={"key": "~no-such-user/key"}), "ssh.key: ~NAME leads nowhere"),
-        (changed(ssh={"known_hosts": "known\0hosts"}), "ssh.known_hosts: no path holds a null character"),
+        (inside({"name": "pve01", "host": "10.0.1.100"}), "clusters.p.qnetd: matches cluster node pve01"),
+        (inside({"name": "qnetd", "host": "10.0.1.11"}), "clusters.p.qnetd: matches cluster node pve01"),
+        (changed(policy=[{"ticket": "([A-Z]+)*-[0-9]+"}]), "policy[0].ticket: repeated groups are not allowed"),
+        (changed(ssh={"key": "~no-such-user/key"}), "ssh.key: cannot expand ~NAME"),
+        (changed(ssh={"known_hosts": "known\0hosts"}), "ssh.known_hosts: the path contains a null character"),
     ],
 )
 def test_a_mistake_names_its_key_and_the_way_out(document: dict[str, Any], told: str) -> None:
@@ -243,7 +246,10 @@ def test_a_literal_secret_is_refused_and_never_repeated() -> None:
 )
 def test_a_database_url_with_a_password_is_refused_and_never_repeated(url: str) -> None:
     (told,) = mistakes(changed(database={"url": url}))
-    assert told == "database.url: a password never stands in this file; write env:DATABASE_URL and put the URL there"
+    assert (
+        told
+        == "database.url: passwords are not allowed in this file; use env:DATABASE_URL and set that variable to the URL"
+    )
 
 
 @pytest.mark.parametrize(
@@ -265,12 +271,12 @@ def test_the_database_url_is_in_no_text_of_the_configuration() -> None:
         ("statsu", "did you mean “status”?"),
         ("Certs", "did you mean “certs”?"),
         ("remov", "“remove”?"),
-        ("x", "there are: "),
+        ("x", "available: "),
     ],
 )
 def test_a_rule_for_an_action_that_there_is_not_is_refused(tmp_path: Path, name: str, hint: str) -> None:
     (told,) = rule_for(tmp_path, name)
-    assert told.startswith(f"policy[0].actions: no action is called “{name}”; ")
+    assert told.startswith(f"policy[0].actions: unknown action “{name}”; ")
     assert hint in told
 
 
@@ -295,5 +301,5 @@ def test_a_file_that_is_not_toml_or_not_there_says_so(tmp_path: Path) -> None:
     with pytest.raises(ConfigError, match="No such file"):
         load(broken)
     broken.write_text("[slack\n", encoding="utf-8")
-    with pytest.raises(ConfigError, match="is not TOML"):
+    with pytest.raises(ConfigError, match="is not valid TOML"):
         load(broken)

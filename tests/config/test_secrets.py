@@ -36,7 +36,7 @@ def test_a_password_keeps_its_blanks(tmp_path: Path, password: str, end: str) ->
 @pytest.mark.parametrize("text", ["", "\n", " \nsecond line\n"])
 def test_a_file_without_a_first_line_holds_no_secret(tmp_path: Path, text: str) -> None:
     (tmp_path / "token").write_text(text, encoding="utf-8")
-    with pytest.raises(ConfigError, match="holds no secret"):
+    with pytest.raises(ConfigError, match="is missing, empty or unreadable"):
         resolve_secret("file:token", tmp_path)
 
 

@@ -118,6 +118,6 @@ def test_several_are_open_when_all_allow_the_same_moment(other: str, until: str,
 def test_two_rules_for_one_request_whose_hours_never_meet_are_a_mistake() -> None:
     office, weekend = {"hours": OFFICE}, {"hours": "Sat-Sun 06:00-10:00 Europe/Paris", "risks": ["destructive"]}
     (told,) = cross_check({"policy": [office, weekend]})
-    assert "policy[1].hours: policy[0] allows the same requests only at" in told.render("en")
+    assert "policy[1].hours: policy[0] limits the same requests to" in told.render("en")
     assert not [*cross_check({"policy": [{**office, "risks": ["change"]}, weekend]})]
     assert not [*cross_check({"policy": [{**office, "actions": ["maintenance"]}, weekend]})], "it destroys nothing"

@@ -129,4 +129,4 @@ def test_serve_does_what_slack_brings_and_refuses_what_was_written_into_its_inbo
         (tmp_path / "audit.key").unlink()
         for command in (["serve"], ["do", "--", "help"]):
             ran = shell.run(*command)
-            assert (ran.code, "file:audit.key holds no secret" in ran.stderr) == (1, True)
+            assert (ran.code, "file:audit.key is missing, empty or unreadable" in ran.stderr) == (1, True)
