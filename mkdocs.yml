@@ -1,4 +1,4 @@
-# The site of docs/, made by `make docs`: nothing on it is loaded from elsewhere.
+# The documentation site, built by `make docs`. It loads no external resources.
 site_name: pve-cluster-bot
 site_description: Operate Proxmox VE clusters from Slack, with a second person's approval
 site_dir: site
@@ -24,11 +24,10 @@ markdown_extensions:
   - pymdownx.highlight
   - pymdownx.superfences
 
-# --strict makes an error of each of these.
-not_in_nav: /tests/
+# --strict turns these warnings into errors.
 validation: { nav: { omitted_files: warn }, links: { anchors: warn, unrecognized_links: warn } }
 
-# What is not in docs/ comes from the project's folder, by scripts/site.py; the decisions follow at the end.
+# scripts/site.py adds the top-level pages and appends the decision records.
 nav:
   - Home: index.md
   - Start:
@@ -37,24 +36,40 @@ nav:
       - ssh.md
       - compatibility.md
       - demo.md
+  - Commands:
+      - commands/index.md
+      - commands/status.md
+      - commands/maintenance.md
+      - commands/ha.md
+      - commands/certs.md
+      - commands/corosync.md
+      - commands/links.md
+      - commands/quorum.md
+      - commands/cluster.md
+      - commands/remove.md
+      - commands/requests.md
+      - commands/cli.md
+  - Runbooks:
+      - runbooks/lost-quorum.md
+      - runbooks/replace-node.md
+      - runbooks/two-nodes.md
   - Use:
-      - words.md
       - approvals.md
       - policies.md
-      - Home and the watch: watch.md
+      - watch.md
   - Operate:
       - operating.md
       - monitoring.md
       - configuration.md
-      - commands.md
       - audit.md
+      - audit-admin.md
       - troubleshooting.md
   - How it works:
       - security.md
       - requests.md
-      - actions.md
       - run-once.md
-      - figures.md
+      - audit-format.md
+      - benchmarks.md
       - architecture.md
   - Project:
       - changelog.md

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from bot.actions import load_actions
-from bot.commands.aliases import FRENCH_ACTIONS, FRENCH_SUBCOMMANDS, matches_keyword
+from bot.commands.aliases import FRENCH_ACTIONS, FRENCH_SUBCOMMANDS, expand_alias, matches_keyword
 from bot.commands.help import with_help
 from bot.commands.parser import parse
 from bot.core.i18n import UserError
@@ -58,3 +58,17 @@ def test_no_french_word_is_an_english_one_or_two_verbs_of_an_action() -> None:
             others = [other.name for other in action.verbs if other is not verb and " " not in other.name]
             for french in FRENCH_SUBCOMMANDS.get(verb.name, ()):
                 assert not [other for other in others if matches_keyword(french, other)], (action.name, french)
+
+
+@pytest.mark.parametrize(
+    ("typed", "expected"),
+    [
+        ("corosync-cfgtool -c", ["corosync", "lint"]),
+        ("corosync-cfgtool -R", ["corosync", "reload"]),
+        ("pvenode acme cert list", ["certs", "status"]),
+        ("systemctl restart corosync", ["corosync", "restart"]),
+        ("pvecm updatecerts", ["certs", "update"]),
+    ],
+)
+def test_shell_commands_expand_to_bot_commands(typed: str, expected: list[str]) -> None:
+    assert expand_alias(typed.split()) == expected

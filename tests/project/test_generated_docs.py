@@ -1,13 +1,21 @@
-"""The generated documentation pages are up to date."""
+"""The generated documentation is up to date, and every command is documented."""
 
 from __future__ import annotations
 
+import re
 import shutil
 import subprocess
 import sys
+from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 import pytest
+import typer
+
+from bot.app.factories.base import all_actions
+from bot.cli import app
+from bot.commands.help import with_help
 
 ROOT = Path(__file__).parents[2]
 DOCS = ROOT / "docs"
@@ -22,18 +30,40 @@ def test_the_pages_are_as_the_code_is() -> None:
     [
         ("requests.md", "    approved --> denied : stop\n"),
         ("requests.md", "    running : 🔄 running\n"),
-        ("words.md", "- 👥 `remove NODE"),
+        ("commands/remove.md", " [--cleanup]"),
     ],
 )
 def test_a_page_that_lacks_a_line_is_found_and_written_anew(name: str, line: str, tmp_path: Path) -> None:
-    for page in ("requests.md", "words.md"):
-        shutil.copy(DOCS / page, tmp_path)
+    shutil.copytree(DOCS, tmp_path, dirs_exist_ok=True)
     whole = (tmp_path / name).read_text(encoding="utf-8")
     assert line in whole
     (tmp_path / name).write_text(whole.replace(line, ""), encoding="utf-8")
     assert write("--check", tmp_path) == 1
     assert write("", tmp_path) == 0
     assert (tmp_path / name).read_text(encoding="utf-8") == whole
+
+
+def test_every_action_has_one_syntax_table_and_an_index_entry() -> None:
+    pages = {page.name: page.read_text(encoding="utf-8") for page in DOCS.glob("commands/*.md")}
+    names = " ".join(re.findall(r"<!-- syntax: (.+) -->", "".join(pages.values()))).split()
+    assert sorted(names) == sorted(with_help(all_actions())), "add the action to a syntax marker in docs/commands/"
+    assert [name for name in names if f"`{name}" not in pages["index.md"]] == []
+
+
+def test_every_shell_command_is_documented_with_its_options() -> None:
+    page = (DOCS / "commands" / "cli.md").read_text(encoding="utf-8")
+    for name, options in shell_commands(typer.main.get_command(app)):
+        shown = re.findall(rf"`{name}\b[^`]*`", page)
+        assert shown, name
+        assert options - {"--config"} <= set(re.findall(r"--[a-z-]+", " ".join(shown))), name
+
+
+def shell_commands(command: Any, *path: str) -> Iterator[tuple[str, set[str]]]:
+    if hasattr(command, "commands"):
+        for name, child in command.commands.items():
+            yield from shell_commands(child, *path, name)
+    else:
+        yield " ".join(path), {option for one in command.params for option in one.opts if option.startswith("--")}
 
 
 def write(option: str, folder: Path) -> int:

@@ -42,11 +42,7 @@ def test_no_list_is_left_as_text(site: dict[str, str]) -> None:
     assert [name for name, page in site.items() if re.search(r"^(?:- |\d\. )", page, re.MULTILINE)] == []
 
 
-def test_every_command_is_there_as_it_is_typed(site: dict[str, str]) -> None:
-    page = site["words.html"].replace("&lt;", "<").replace("&gt;", ">")
-    typed = [usage(action, verb) for action in with_help(all_actions()).values() for verb in action.verbs]
-    assert [
-        one
-        for one in typed
-        if f"<code>{one.removesuffix(' [--reason REASON] [--ticket TICKET] [--dry-run]')}</code>" not in page
-    ] == []
+def test_every_subcommand_is_rendered_with_its_options(site: dict[str, str]) -> None:
+    pages = "".join(page for name, page in site.items() if name.startswith("commands/"))
+    lines = [usage(action, verb, common=False) for action in with_help(all_actions()).values() for verb in action.verbs]
+    assert [line for line in lines if f"<td><code>{line}</code></td>" not in pages] == []
