@@ -26,7 +26,7 @@ def upgrade() -> None:
 
 
 def downgrade() -> None:
-    raise NotImplementedError("a ledger is not taken back")
+    raise NotImplementedError("downgrades are not supported")
 
 
 def _mail() -> None:

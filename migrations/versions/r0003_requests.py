@@ -25,7 +25,7 @@ def upgrade() -> None:
 
 
 def downgrade() -> None:
-    raise NotImplementedError("what was approved is not taken back")
+    raise NotImplementedError("downgrades are not supported")
 
 
 def _request() -> None:

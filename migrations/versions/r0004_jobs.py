@@ -35,4 +35,4 @@ def schema() -> str:
 
 
 def downgrade() -> None:
-    raise NotImplementedError("what was approved is not taken back")
+    raise NotImplementedError("downgrades are not supported")

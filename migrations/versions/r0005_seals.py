@@ -21,7 +21,7 @@ def upgrade() -> None:
 
 
 def downgrade() -> None:
-    raise NotImplementedError("a ledger is not taken back")
+    raise NotImplementedError("downgrades are not supported")
 
 
 def _checkpoint() -> None:

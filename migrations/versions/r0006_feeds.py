@@ -26,4 +26,4 @@ def upgrade() -> None:
 
 
 def downgrade() -> None:
-    raise NotImplementedError("what was sent is not forgotten")
+    raise NotImplementedError("downgrades are not supported")

@@ -38,7 +38,7 @@ def upgrade() -> None:
 
 
 def downgrade() -> None:
-    raise NotImplementedError("a ledger is not taken back")
+    raise NotImplementedError("downgrades are not supported")
 
 
 # Frozen: existing databases hold this exact text. To change a trigger, add a migration.

@@ -26,4 +26,4 @@ def upgrade() -> None:
 
 
 def downgrade() -> None:
-    raise NotImplementedError("what people were told is not forgotten")
+    raise NotImplementedError("downgrades are not supported")
