@@ -23,7 +23,10 @@ from bot.core.names import ClusterName
 
 ROOT = Path(__file__).parents[2]
 UNIT = (ROOT / "deploy" / "pve-cluster-bot.service").read_text(encoding="utf-8")
-PAGES = {page.name: page.read_text(encoding="utf-8") for page in [ROOT / "README.md", *(ROOT / "docs").glob("*.md")]}
+PAGES = {
+    str(page.relative_to(ROOT)).removeprefix("docs/"): page.read_text(encoding="utf-8")
+    for page in [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
+}
 ACTIONS = with_help(all_actions())
 BLOCK = re.compile(r"^( *)```(\w+)\n(.*?)^\1```$", re.MULTILINE | re.DOTALL)
 # At the shell, in a block or at the top of the unit; with sudo as who is meant.
@@ -54,7 +57,10 @@ def at_the_shell() -> list[tuple[str, str]]:
 
 
 @pytest.mark.parametrize(("page", "typed"), at_the_shell())
-def test_the_command_line_takes_what_is_typed_at_the_shell(page: str, typed: str) -> None:
+def test_the_command_line_takes_what_is_typed_at_the_shell(
+    page: str, typed: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("PVE_CLUSTER_BOT_CONFIG", "config.toml")
     command: Any = typer.main.get_command(app)
     words = shlex.split(typed.partition(" > ")[0], comments=True)
     while hasattr(command, "commands"):
@@ -78,7 +84,8 @@ def with_piece(block: str) -> dict[str, Any]:
     clusters = {**SMALLEST["clusters"]}
     for name, table in piece.get("clusters", {}).items():
         clusters[name] = {**clusters.get(name, {}), **table}
-    return {**SMALLEST, **piece, "clusters": clusters}
+    groups = {**SMALLEST.get("groups", {}), **piece.get("groups", {})}
+    return {**SMALLEST, **piece, "clusters": clusters, "groups": groups}
 
 
 @pytest.mark.parametrize(("page", "block"), PIECES)

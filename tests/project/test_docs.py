@@ -16,21 +16,19 @@ from bot.actions.remove.scripts import ARCHIVES as NODES
 from bot.cli import app
 from bot.cluster.changes.conf_swap import BACKUPS
 from bot.commands.help import with_help
-from bot.commands.node_reads import list_node_reads
-from bot.connectors.ssh.sudoers import sudoers_line
 from bot.core.events import EventType
 from bot.slack.api.manifest import BOT_SCOPES
 
 ROOT = Path(__file__).parents[2]
-PAGES = sorted([ROOT / "README.md", *(ROOT / "docs").glob("*.md")])
-COMMAND = re.compile(r"(?:pve-cluster-bot |[| ]`)((?:serve|demo|check|do|manifest|db|conf|audit) [^`\n>]*)")
+PAGES = sorted([ROOT / "README.md", *(ROOT / "docs").rglob("*.md")])
+COMMAND = re.compile(r"(?:pve-cluster-bot |[| ]`)((?:serve|demo|check|do|manifest|sudoers|db|conf|audit) [^`\n>]*)")
 KIND = re.compile(r"`([a-z]+\.[a-z_]+)`")
 LINK = re.compile(r"\]\((?!https?:)([^)#]+)(?:#([^)]+))?\)")
 
 
 def commands() -> Iterator[tuple[str, str]]:
-    """Of the shell; those of the chat, which look alike, are written into their page by the code itself."""
-    for page in (one for one in PAGES if one.name != "words.md"):
+    """Yield the shell commands on each page. Skip the page on Slack's `audit`, whose subcommands look the same."""
+    for page in (one for one in PAGES if not one.match("commands/requests.md")):
         for found in COMMAND.findall(page.read_text(encoding="utf-8")):
             yield page.name, found.split("#")[0].strip()
 
@@ -65,12 +63,6 @@ def test_every_link_leads_somewhere(page: Path) -> None:
             assert heading in {re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-") for title in titles}
 
 
-def test_the_narrow_list_is_all_that_is_needed_and_no_more() -> None:
-    text = (ROOT / "docs" / "ssh.md").read_text(encoding="utf-8")
-    listed = [line.strip() for line in text.splitlines() if " NOPASSWD: " in line]
-    assert listed == [sudoers_line("pvebot", one.argv) for one in list_node_reads(load_actions())]
-
-
 def test_what_cleans_up_a_node_takes_the_tickets_and_nothing_that_is_kept(tmp_path: Path) -> None:
     text = (ROOT / "docs" / "run-once.md").read_text(encoding="utf-8")
     (line,) = re.findall(r"^(find /var/lib/pve-cluster-bot .*)$", text, re.MULTILINE)
@@ -88,14 +80,14 @@ def test_what_cleans_up_a_node_takes_the_tickets_and_nothing_that_is_kept(tmp_pa
 
 
 def test_the_page_of_the_ledger_names_every_kind_of_event_and_no_other() -> None:
-    text = (ROOT / "docs" / "audit.md").read_text(encoding="utf-8")
+    text = (ROOT / "docs" / "audit-format.md").read_text(encoding="utf-8")
     named = [kind for line in text.splitlines() if line.startswith("| `") for kind in KIND.findall(line.split("|")[1])]
     assert sorted(named) == sorted(EventType)
 
 
 def test_the_page_on_slack_says_what_each_permission_is_for() -> None:
     text = (ROOT / "docs" / "slack.md").read_text(encoding="utf-8")
-    _, _, table = text.partition("| scope | what for |")
+    _, _, table = text.partition("| Scope | Used for |")
     named = [
         scope
         for line in table.splitlines()
