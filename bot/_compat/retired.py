@@ -1,0 +1,23 @@
+"""Released constants that the bot no longer uses and that have no successor."""
+
+from bot.core.i18n import Text
+
+ODD_EN = ("more unhealthy connection", "more unhealthy connections")
+ODD_FR = ("autre connexion dégradée", "autres connexions dégradées")
+NORMAL_EN = ("healthy connection", "healthy connections")
+NORMAL_FR = ("connexion en bon état", "connexions en bon état")
+UNREACHED_EN = ("connection of an unreachable node", "connections of unreachable nodes")
+UNREACHED_FR = ("connexion d'un nœud injoignable", "connexions de nœuds injoignables")
+GUESTS_EN = ("guest", "guests")
+GUESTS_FR = ("invité", "invités")
+
+TYPE = Text(en="Command", fr="Commande")
+SHOWS = Text(en="Description", fr="Description")
+EXPLAINS = Text(en="Topic", fr="Sujet")
+ANYWHERE = Text(en="Common options", fr="Options communes")
+CLUSTER_OPTION = Text(
+    en="--cluster NAME selects the cluster. Default: the channel's cluster, or the only one",
+    fr="--cluster NOM sélectionne le cluster. Par défaut : celui du canal, ou le seul configuré",
+)
+WHAT_IT_DOES = Text(en="Details", fr="Détails")
+ASKED_BY = Text(en="Requested by", fr="Demandé par")
