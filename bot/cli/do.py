@@ -73,10 +73,13 @@ def do(
     as_json: AsJson = False,
     follow: Follow = False,
 ) -> None:
-    """Run a /pve-cluster command from the shell. Policies and audit logging apply."""
+    """Run a /pve-cluster command from the shell. Policies and audit logging apply.
+
+    `do help` lists the actions, and `do help ACTION` shows examples.
+    """
     from bot.app.factories import approvals  # deferred for faster startup
 
-    line = shlex.join([*(words or []), *(("--cluster", cluster) if cluster else ())])
+    line = shlex.join([*_split_quoted_command(words or []), *(("--cluster", cluster) if cluster else ())])
     # Arguments can contain invalid UTF-8, which must not reach the ledger.
     asked = InboundCommand(
         str(uuid4()), truncate_line(os.fsencode(line).decode(errors="replace")), shell_account(), "cli", now_us()
@@ -92,6 +95,14 @@ def do(
     if as_json:
         print_json(_json(done) | ({"state": ended.state} if ended else {}))
     sys.exit(_exit_code(done) if ended is None else exit_code_of(ended))
+
+
+def _split_quoted_command(words: list[str]) -> list[str]:
+    """Accept `do "nodes pve01"`. No action has a space in its name."""
+    if words and " " in words[0].strip():
+        with suppress(ValueError):  # unbalanced quotes
+            return [*shlex.split(words[0]), *words[1:]]
+    return words
 
 
 def _print_progress(notice: Text) -> None:

@@ -49,8 +49,10 @@ def print_report(report: Report, spoken: Language) -> None:
     """Print a report's sections in the same order as in Slack."""
     console = _console()
     console.print(
-        f"[bold]{MARKS[report.level]} {escape(with_severity(report.level, report.headline).render(spoken))}[/bold]\n"
+        f"[bold]{MARKS[report.level]} {escape(with_severity(report.level, report.headline).render(spoken))}[/bold]"
     )
+    if report.pairs or not report.findings:  # each finding starts with its own blank line
+        console.print()
     for label, value in report.pairs:
         content = render_cell(value, spoken).replace("\n", "\n    ")
         console.print(f"  {escape(LABEL.format(label=label).render(spoken))}{escape(content)}")

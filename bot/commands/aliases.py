@@ -68,7 +68,7 @@ FRENCH_SUBCOMMANDS: Mapping[str, frozenset[str]] = {
 POWER_WORDS = frozenset({"reboot", "restart", "shutdown", "poweroff", "poweron", "halt", "stop", "start"}).union(
     {"redemarrer", "redemarre", "redemarrage", "relancer", "eteindre", "arreter", "arret", "demarrer", "allumer"}
 )
-MIGRATION_WORDS = frozenset({"move", "migrate", "relocate", "deplacer", "migrer"})
+MIGRATION_WORDS = frozenset({"move", "migrate", "relocate", "drain", "deplacer", "migrer"})
 RESTORE_WORDS = frozenset({"restore", "recover", "rollback", "restaurer", "retablir", "recuperer"})
 # Aliases of `remove` that people also use for guests.
 DELETE_WORDS = frozenset({"delete", "supprimer"})
@@ -148,6 +148,9 @@ ALIASES: Mapping[tuple[str, ...], tuple[str, ...]] = {
     ("ha-manager",): ("ha",),
     ("maintenance", "enable"): ("maintenance", "enter"),
     ("maintenance", "disable"): ("maintenance", "leave"),
+    ("maintenance", "on"): ("maintenance", "enter"),
+    ("maintenance", "off"): ("maintenance", "leave"),
+    ("maintenance", "exit"): ("maintenance", "leave"),
     ("quorum",): ("status",),
     ("node",): ("nodes",),
     ("members",): ("nodes",),

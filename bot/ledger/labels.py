@@ -1,4 +1,4 @@
-"""A short description of each event type. docs/audit.md lists them too."""
+"""A short description of each event type. docs/audit-format.md lists them too."""
 
 from __future__ import annotations
 

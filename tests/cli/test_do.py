@@ -86,6 +86,11 @@ def test_a_reason_in_any_letters_is_no_hindrance(
     assert ran.json["findings"]
 
 
+def test_a_quoted_command_is_split(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+    ran = shell.here(capsys, "do", "--json", "--cluster", "pve-prod", "nodes PVE01")
+    assert (ran.code, ran.json["resolved_command"]) == (0, "nodes pve01 --cluster pve-prod")
+
+
 def test_100_kb_of_a_reason_are_refused_and_not_kept(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     ran = shell.here(capsys, "do", "--json", "--", "requests", "deny", "x", "--reason", "é" * 100_000)
     assert (ran.json["ok"], ran.code) == (False, 1)

@@ -43,6 +43,8 @@ def processor():
             for form in ("token=5000", "Totem.TOKEN=5000", "token = 5000", "token= 5000", "token: 5000", "token 5000")
         ),
         ("corosync set token 5000 debug on test", "corosync set totem.token=5000 logging.debug=on --cluster test"),
+        ("maintenance on PVE01", "maintenance enter pve01"),
+        ("maintenance off pve01", "maintenance leave pve01"),
         ("corosync set cluster_name test", "corosync set totem.cluster_name=test"),
         ("corosync set node.PVE01.quorum_votes=2", "corosync set nodelist.node.pve01.quorum_votes=2"),
         *(
