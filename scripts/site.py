@@ -19,6 +19,7 @@ TOP_LEVEL_PAGES = {
     "config.example.toml": "configuration.md",
 }
 CONFIGURATION = "# Configuration\n\nAll settings, as documented in `config.example.toml`.\n\n```toml\n{}```\n"
+SOURCE_LINK = re.compile(r"\[([^\]]+)\]\((?:\.\./)*(?:bot|deploy|scripts|tests)/[^)]*\)")
 MERMAID = re.compile(r"```mermaid\n(.*?)```", re.DOTALL)
 
 
@@ -44,10 +45,10 @@ def on_page_content(html: str, **_: object) -> str:
 
 
 def rewrite_links(markdown: str) -> str:
-    """Convert repository links to site links."""
+    """Convert repository links to site links. Source files are not on the site, so their links become text."""
     for there, here in TOP_LEVEL_PAGES.items():
         markdown = re.sub(rf"\]\((?:\.\./)?((?:\.\./)*){re.escape(there)}", rf"](\1{here}", markdown)
-    return markdown.replace("](docs/", "](")
+    return SOURCE_LINK.sub(r"\1", markdown).replace("](docs/", "](")
 
 
 def _render_diagram(found: re.Match[str]) -> str:
