@@ -27,6 +27,7 @@ from bot.cli import (
     serve,
     sudoers,
 )
+from bot.cli.init.command import init as init_command
 from bot.cli.output import language, message_keys, print_json, print_stderr
 from bot.cli.progress import notice_if_slow
 from bot.config.loader import ConfigError
@@ -50,6 +51,7 @@ audit.app.command()(notice_if_slow()(audit_recover.recover))
 for command in (audit_prune.prune, audit_prune.hold, audit_prune.release, audit_output.erase):
     audit.app.command()(notice_if_slow()(command))
 app.add_typer(audit.app, name="audit")
+app.command()(init_command)
 app.command()(serve.serve)
 app.command()(serve.demo)
 app.command()(notice_if_slow()(check.check))

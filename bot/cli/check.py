@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Iterator, Mapping
+from pathlib import Path
 from typing import Annotated
 
 import typer
@@ -37,11 +38,16 @@ OVER = frozenset(State) - OPEN
 def check(
     config: ConfigFile,
     *,
-    slack: Annotated[bool, typer.Option("--slack", help="Of the outside, only Slack.")] = False,
-    ssh: Annotated[bool, typer.Option("--ssh", help="Of the outside, only the nodes.")] = False,
+    slack: Annotated[bool, typer.Option("--slack", help="Test Slack, but not the nodes or syslog.")] = False,
+    ssh: Annotated[bool, typer.Option("--ssh", help="Test the nodes, but not Slack or syslog.")] = False,
     as_json: AsJson = False,
 ) -> None:
-    """Test each part of the configuration and suggest fixes."""
+    """Test the config, database, Slack app and node access, and suggest fixes."""
+    sys.exit(0 if run_checks(config, slack=slack, ssh=ssh, as_json=as_json) else 1)
+
+
+def run_checks(config: Path, *, slack: bool = False, ssh: bool = False, as_json: bool = False) -> bool:
+    """Print the findings, and return whether all checks passed."""
     lines: list[Section] = []
     try:
         read = base.load_config(config)
@@ -56,7 +62,7 @@ def check(
             ("config", Finding(Severity.BAD, mistake.with_code("check.config-invalid"))) for mistake in bad.mistakes
         ]
     _show(lines, as_json=as_json)
-    sys.exit(int(any(finding.level is Severity.BAD for _, finding in lines)))
+    return all(finding.level is not Severity.BAD for _, finding in lines)
 
 
 def _show(lines: list[Section], *, as_json: bool) -> None:
@@ -242,12 +248,12 @@ def _unparsable_read(node: NodeName, login: Login, read: NodeRead, exit_: int, w
 
 NOT_RUN = Text(
     code="check.read-refused",
-    en="{node}: {commands} cannot be run. {why}",
-    fr="{node} : {commands} ne peut pas tourner. {why}",
+    en="{node}: cannot run {commands}. {why}",
+    fr="{node} : impossible d'exécuter {commands}. {why}",
 )
 NOT_CHECKED = Text(
     code="check.optional-read-refused",
-    en="{node}: {commands} cannot be run. The checks that need them are reported as not checked; the rest works. {why}",
+    en="{node}: cannot run {commands}. Dependent checks are reported as not checked; everything else works. {why}",
     fr="{node} : impossible d'exécuter {commands}. Les contrôles concernés sont signalés comme non vérifiés ; le reste "
     "fonctionne. {why}",
 )
@@ -257,73 +263,72 @@ ALLOW = Text(
 )
 MISSING = Text(
     code="check.program-missing",
-    en="{node} has no {program}, which is needed for: {actions}",
-    fr="{node} n'a pas {program}, nécessaire pour : {actions}",
+    en="{node}: {program} not found. Needed for: {actions}",
+    fr="{node} : {program} est introuvable. Nécessaire pour : {actions}",
 )
 INSTALL = Text(
-    en="Install the package of {program} on {host}, or put it where {user} finds it (PATH)",
-    fr="Installez le paquet de {program} sur {host}, ou mettez-le là où {user} le trouve (PATH)",
+    en="Install {program} on {host}, or add it to the PATH of {user}",
+    fr="Installez {program} sur {host}, ou ajoutez-le au PATH de {user}",
 )
 NOT_READ = Text(
     code="check.output-unreadable",
-    en="{node}: what `{command}` answered cannot be read ({why}), which is needed for: {actions}",
-    fr="{node} : la réponse de `{command}` est illisible ({why}), nécessaire pour : {actions}",
+    en="{node}: cannot parse the output of `{command}` ({why}). Needed for: {actions}",
+    fr="{node} : impossible d'analyser la sortie de `{command}` ({why}). Nécessaire pour : {actions}",
 )
 TRY = Text(
-    en="Run it on {host} as {user} and mend what it says there",
-    fr="Lancez-la sur {host} en tant que {user} et corrigez ce qu'elle y dit",
+    en="Run the command on {host} as {user} and fix any error it reports",
+    fr="Lancez la commande sur {host} en tant que {user} et corrigez l'erreur signalée",
 )
-READ = Text(code="check.config-valid", en="{path} is in order", fr="{path} est en ordre")
+READ = Text(code="check.config-valid", en="{path} is valid", fr="{path} est valide")
 SECRET = Text(code="check.secret-unreadable", en="{key}: {why}", fr="{key} : {why}")
-SECRET_THERE = Text(
-    code="check.secret-found", en="{key}: {reference} holds a secret", fr="{key} : {reference} contient un secret"
-)
+SECRET_THERE = Text(code="check.secret-found", en="{key}: found in {reference}", fr="{key} : présent dans {reference}")
 DATABASE = Text(
     code="check.database-ready",
-    en="The database is at this version, guarded, and can be written",
-    fr="La base de données est à la bonne version, protégée et accessible en écriture",
+    en="The database is up to date and writable, and its triggers are intact",
+    fr="La base de données est à jour et accessible en écriture, et ses déclencheurs sont intacts",
 )
 LEDGER = Text(
     code="check.audit-log-intact",
-    en="Every row of the ledger is as it was written, from 1 to {rows}",
-    fr="Chaque ligne du registre est telle qu'elle fut écrite, de 1 à {rows}",
+    en="The audit log is intact ({rows} {rows:event|events})",
+    fr="Le journal d'audit est intact ({rows} {rows:événement|événements})",
 )
 BROKEN = Text(
     code="check.audit-log-altered",
-    en="The ledger was changed behind the bot's back: {problem}; the {rows} rows before are as they were written",
-    fr="Le registre a été modifié dans le dos du bot : {problem} ; les {rows} lignes d'avant sont telles qu'elles furent écrites",
+    en="The audit log was modified outside the bot: {problem}. Intact events before that point: {rows}",
+    fr="Le journal d'audit a été modifié en dehors du bot : {problem}. Événements intacts avant ce point : {rows}",
 )
 BROKEN_FIX = Text(
-    en="Keep the database as it is, find out who can write it, then start again from a backup",
-    fr="Gardez la base telle quelle, cherchez qui peut l'écrire, puis repartez d'une sauvegarde",
+    en="Keep the database as evidence, find out who has write access, then restore a backup",
+    fr="Conservez la base comme preuve, identifiez qui y a accès en écriture, puis restaurez une sauvegarde",
 )
 CORRUPT_REQUEST = Text(
     code="check.request-unreadable",
-    en="Request {id}, {state} in the database, cannot be read ({why}). It never runs; if it was running, its cluster stays locked",
-    fr="La demande {id}, {state} dans la base, est illisible ({why}). Elle n'est jamais exécutée ; si elle était en cours, "
-    "son cluster reste verrouillé",
+    en="Cannot read request {id} ({state}): {why}. It will not run. If it was running, its cluster stays locked.",
+    fr="Impossible de lire la demande {id} ({state}) : {why}. Elle ne sera pas exécutée. Si elle était en cours, "
+    "son cluster reste verrouillé.",
 )
 CORRUPT_REQUEST_FIX = Text(
-    en="Start the version of the bot that wrote it; if none did, find out who can write the database",
-    fr="Démarrez la version du bot qui l'a écrite ; si aucune ne l'a fait, cherchez qui peut écrire dans la base",
+    en="Run the bot version that created the request. If the bot did not create it, find out who has write "
+    "access to the database.",
+    fr="Lancez la version du bot qui a créé la demande. Si elle ne vient pas du bot, identifiez qui a accès à la "
+    "base en écriture.",
 )
 CLOCK_FIX = Text(
-    en="Look at what timedatectl says of its time server. Until then the bot counts on from the ledger, so that every "
-    "request has its full time",
-    fr="Voyez ce que timedatectl dit de son serveur de temps. D'ici là le bot compte à partir du registre, pour que chaque "
-    "demande ait tout son temps",
+    en="Check time synchronization with timedatectl. Meanwhile the bot counts time from the last audit event, so "
+    "requests do not expire early.",
+    fr="Vérifiez la synchronisation de l'heure avec timedatectl. En attendant, le bot compte le temps depuis le "
+    "dernier événement d'audit, afin que les demandes n'expirent pas trop tôt.",
 )
 NOT_REACHED = Text(code="check.node-unreachable", en="{node}: {why}", fr="{node} : {why}")
 REACHED = Text(
     code="check.node-ready",
-    en="{node}: reached and logged in, host key {fingerprint} as known; asked all {count} questions of the actions",
-    fr="{node} : joint, connexion acceptée, clé d'hôte {fingerprint}, celle attendue ; "
-    "les {count} questions des actions sont posées",
+    en="{node}: logged in, host key {fingerprint} verified, {count} read commands tested",
+    fr="{node} : connexion réussie, clé d'hôte {fingerprint} vérifiée, {count} commandes de lecture testées",
 )
 REACHED_EXTERNAL = Text(
     code="check.host-reachable",
-    en="{node}: reached and logged in, host key {fingerprint} as known",
-    fr="{node} : joint, connexion acceptée, clé d'hôte {fingerprint}, celle attendue",
+    en="{node}: logged in, host key {fingerprint} verified",
+    fr="{node} : connexion réussie, clé d'hôte {fingerprint} vérifiée",
 )
 THROUGH_JUMP_HOST = Text(
     code="check.jump-host-ready",
@@ -332,21 +337,21 @@ THROUGH_JUMP_HOST = Text(
 )
 HANDSHAKE_OK = Text(
     code="check.syslog-reachable",
-    en="syslog.{name}: {host} answers over TLS, with a certificate that is trusted",
-    fr="syslog.{name} : {host} répond en TLS, avec un certificat de confiance",
+    en="syslog.{name}: connected to {host} over TLS, certificate verified",
+    fr="syslog.{name} : connexion TLS à {host} réussie, certificat vérifié",
 )
 HANDSHAKE_FAILED = Text(code="check.syslog-unreachable", en="syslog.{name}: {why}", fr="syslog.{name} : {why}")
 NO_CHANGES = Text(
     code="check.node-read-only",
-    en="{node} can be read, but changes cannot be relied upon there. {why}",
-    fr="{node} peut être lu, mais on ne peut y compter sur les changements. {why}",
+    en="{node}: reads work, but changes may fail. {why}",
+    fr="{node} : les lectures fonctionnent, mais les modifications risquent d'échouer. {why}",
 )
 SLOW = Text(
     code="check.node-slow",
-    en="{node}: a command that does nothing takes {milliseconds} ms",
-    fr="{node} : une commande qui ne fait rien prend {milliseconds} ms",
+    en="{node}: the login shell takes {milliseconds} ms to run an empty command",
+    fr="{node} : le shell de connexion met {milliseconds} ms à exécuter une commande vide",
 )
 SLOW_FIX = Text(
-    en="Look at what the login shell's start-up files do, ~/.bashrc first",
-    fr="Regardez ce que font les fichiers de démarrage du shell, ~/.bashrc d'abord",
+    en="Check the shell's startup files, such as ~/.bashrc",
+    fr="Vérifiez les fichiers de démarrage du shell, comme ~/.bashrc",
 )

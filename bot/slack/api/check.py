@@ -94,56 +94,61 @@ def _failure_finding(error: Exception, text: Text, fix: Text, client: WebClient)
 
 FAILURES = (SlackApiError, SlackClientError, OSError)
 NO_ANSWER = Text(
-    code="slack.unreachable", en="Slack does not answer at {url}: {reason}", fr="Slack ne répond pas à {url} : {reason}"
+    code="slack.unreachable",
+    en="Cannot reach Slack at {url}: {reason}",
+    fr="Impossible de joindre Slack à l'adresse {url} : {reason}",
 )
 NO_ANSWER_FIX = Text(
-    en="Let this machine reach it over HTTPS (firewall, HTTPS_PROXY), then check again",
-    fr="Laissez cette machine l'atteindre en HTTPS (pare-feu, HTTPS_PROXY), puis vérifiez à nouveau",
+    en="Allow outbound HTTPS to Slack (firewall, HTTPS_PROXY) and try again",
+    fr="Autorisez le trafic HTTPS sortant vers Slack (pare-feu, HTTPS_PROXY), puis réessayez",
 )
 TOKEN = Text(
     code="slack.token-valid",
-    en="Slack knows the bot as {bot} in {team}",
-    fr="Slack connaît le bot sous le nom {bot} dans {team}",
+    en="Authenticated as {bot} in {team}",
+    fr="Authentifié en tant que {bot} dans {team}",
 )
 NO_TOKEN = Text(
     code="slack.token-rejected",
-    en="Slack does not take the bot token: {reason}",
-    fr="Slack n'accepte pas le jeton du bot : {reason}",
+    en="Slack rejected the bot token: {reason}",
+    fr="Slack a rejeté le jeton du bot : {reason}",
 )
 NO_TOKEN_FIX = Text(
-    en="Copy the Bot User OAuth Token (xoxb-…) of the installed app to where slack.bot_token points",
-    fr="Copiez le Bot User OAuth Token (xoxb-…) de l'app installée là où pointe slack.bot_token",
+    en="Copy the Bot User OAuth Token (xoxb-…) to the file or variable named in slack.bot_token",
+    fr="Copiez le Bot User OAuth Token (xoxb-…) dans le fichier ou la variable indiqués par slack.bot_token",
 )
 SCOPES_FINE = Text(
     code="slack.scopes-granted",
-    en="All scopes of the manifest are granted",
-    fr="Toutes les permissions du manifeste sont accordées",
+    en="All required scopes are granted",
+    fr="Toutes les permissions requises sont accordées",
 )
 NO_SCOPES = Text(code="slack.scopes-missing", en="Scopes missing: {scopes}", fr="Permissions manquantes : {scopes}")
 NO_SCOPES_FIX = Text(
-    en="Put the manifest of this version into the app's settings and reinstall it: pve-cluster-bot manifest",
-    fr="Mettez le manifeste de cette version dans les réglages de l'app et réinstallez-la : pve-cluster-bot manifest",
+    en="Update the app's manifest with the output of `pve-cluster-bot manifest`, then reinstall the app",
+    fr="Mettez à jour le manifeste de l'application avec la sortie de `pve-cluster-bot manifest`, puis réinstallez-la",
 )
-SOCKET_FINE = Text(code="slack.socket-mode-ready", en="Socket Mode can be opened", fr="Le Socket Mode peut être ouvert")
+SOCKET_FINE = Text(code="slack.socket-mode-ready", en="Socket Mode is available", fr="Le Socket Mode est disponible")
 NO_SOCKET = Text(
     code="slack.socket-mode-failed",
-    en="Socket Mode cannot be opened: {reason}",
-    fr="Le Socket Mode ne peut pas être ouvert : {reason}",
+    en="Cannot connect in Socket Mode: {reason}",
+    fr="Connexion en Socket Mode impossible : {reason}",
 )
 NO_SOCKET_FIX = Text(
-    en="Make an app-level token (xapp-…) with connections:write, and enable Socket Mode in the app's settings",
-    fr="Créez un jeton d'app (xapp-…) avec connections:write, et activez le Socket Mode dans les réglages de l'app",
+    en="Generate an app-level token (xapp-…) with connections:write, and enable Socket Mode in the app's settings",
+    fr="Générez un jeton d'application (xapp-…) avec connections:write et activez le Socket Mode dans les "
+    "réglages de l'application",
 )
-CHANNEL_FINE = Text(code="slack.channel-joined", en="{channel}: the bot is in it", fr="{channel} : le bot y est")
+CHANNEL_FINE = Text(
+    code="slack.channel-joined", en="The bot is a member of {channel}", fr="Le bot est membre de {channel}"
+)
 NO_CHANNEL = Text(code="slack.channel-unavailable", en="Channel {channel}: {reason}", fr="Canal {channel} : {reason}")
 NO_CHANNEL_FIX = Text(
-    en="Use the id from the channel's details (C…), and invite the bot if the channel is private",
-    fr="Utilisez l'identifiant du canal (C…) et invitez le bot si le canal est privé",
+    en="Use the ID from the channel's details (C…), and invite the bot if the channel is private",
+    fr="Utilisez l'ID indiqué dans les détails du canal (C…) et invitez le bot si le canal est privé",
 )
 ARCHIVED = Text(code="slack.channel-archived", en="{channel} is archived", fr="{channel} est archivé")
 ARCHIVED_FIX = Text(
-    en="Unarchive it, or name another channel in the configuration",
-    fr="Désarchivez-le, ou nommez un autre canal dans la configuration",
+    en="Unarchive the channel or configure another one",
+    fr="Désarchivez le canal ou configurez-en un autre",
 )
 NOT_MEMBER = Text(
     code="slack.channel-not-joined", en="The bot is not in {channel}", fr="Le bot n'est pas dans {channel}"
@@ -151,12 +156,12 @@ NOT_MEMBER = Text(
 NOT_MEMBER_FIX = Text(en="Type /invite @{bot} there", fr="Tapez-y /invite @{bot}")
 SHARED = Text(
     code="slack.channel-external",
-    en="{channel} is shared with another organisation",
+    en="{channel} is shared with another organization",
     fr="{channel} est partagé avec une autre organisation",
 )
 SHARED_FIX = Text(
-    en="Choose a channel of your own: what is said of a cluster is not for others",
-    fr="Choisissez un canal à vous : ce qui est dit d'un cluster ne regarde pas les autres",
+    en="Use an internal channel to keep cluster details private",
+    fr="Utilisez un canal interne pour ne pas divulguer d'informations sur le cluster",
 )
 GROUP_FINE = Text(
     code="slack.group-found",
@@ -165,6 +170,7 @@ GROUP_FINE = Text(
 )
 NO_GROUP = Text(code="slack.group-unavailable", en="User group {group}: {reason}", fr="Groupe {group} : {reason}")
 NO_GROUP_FIX = Text(
-    en="Use the group's id (S…); without a paid Slack plan list the people in the configuration instead",
-    fr="Utilisez l'identifiant du groupe (S…) ; sans abonnement Slack payant, nommez les personnes dans la configuration",
+    en="Use the group's ID (S…). User groups need a paid Slack plan; without one, list the members in the config.",
+    fr="Utilisez l'ID du groupe (S…). Les groupes nécessitent un forfait Slack payant ; à défaut, listez les "
+    "membres dans la configuration.",
 )

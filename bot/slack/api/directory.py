@@ -350,12 +350,13 @@ def membership_status(user: Object, account: Account, own_teams: frozenset[str])
 
 
 USER_LOOKUP_FAILED = Text(
-    en="Slack does not say who you are ({method}: {reason}), so nothing was done. Try again in a minute",
-    fr="Slack ne dit pas qui vous êtes ({method} : {reason}), donc rien n'est fait. Réessayez dans une minute",
+    en="Cannot look up your Slack account ({method}: {reason}), so nothing was done. Try again in a minute",
+    fr="Impossible de consulter votre compte Slack ({method} : {reason}), donc rien n'a été fait. Réessayez dans "
+    "une minute",
 )
 SHARED_CHANNEL = Text(
-    en="The channel {channel} is shared with another organisation: approvals are never shown there",
-    fr="Le canal {channel} est partagé avec une autre organisation : les approbations n'y sont jamais affichées",
+    en="Channel {channel} is shared with another organization and cannot be used for approvals",
+    fr="Le canal {channel} est partagé avec une autre organisation et ne peut pas servir aux approbations",
 )
 LOOKUP_FAILED = Text(
     en="A call to Slack failed ({method}: {reason}), so nothing was done. Try again in a minute",

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Mapping
+from urllib.parse import quote
 
 from bot.commands.parser import SLASH
 from bot.core.action import Json
@@ -14,6 +16,7 @@ SCOPES: Mapping[str, str | None] = {
     "chat.postEphemeral": "chat:write",
     "chat.update": "chat:write",
     "conversations.info": "channels:read",
+    "conversations.list": "channels:read",
     "conversations.members": "channels:read",
     "conversations.open": "im:write",
     "files.completeUploadExternal": "files:write",
@@ -46,10 +49,16 @@ def manifest(url: str | None) -> dict[str, Json]:
     }
 
 
+def create_app_url() -> str:
+    """Return a link that creates the Socket Mode app (docs.slack.dev/app-manifests/configuring-apps-with-app-manifests)."""
+    encoded = quote(json.dumps(manifest(None), separators=(",", ":")), safe="")
+    return f"https://api.slack.com/apps?new_app=1&manifest_json={encoded}"
+
+
 def _features(address: dict[str, Json]) -> dict[str, Json]:
     slash: dict[str, Json] = {
         "command": SLASH,
-        "description": "Look at a Proxmox VE cluster, ask for changes",
+        "description": "Inspect a Proxmox VE cluster or request a change",
         "usage_hint": HINT,
         "should_escape": False,
         **address,
@@ -81,7 +90,7 @@ HINT = (
     "join | remove NODE | reset NODE | wizard | build | create | audit"
 )
 ABOUT = (
-    "Looks at the nodes of Proxmox VE clusters over SSH and answers in Slack: quorum and what it would survive, links, "
-    "QDevice, certificates, corosync. It says what it saw and calls unknown what it did not see. What changes a "
-    "cluster is approved by a second person first and runs once. Every command is recorded in a hash-chained ledger."
+    "Reports the health of Proxmox VE clusters in Slack: quorum, corosync links, QDevice, HA and certificates. "
+    "Destructive changes need a second person's approval and run at most once. Every command is recorded in a "
+    "tamper-evident audit log."
 )

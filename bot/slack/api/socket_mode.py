@@ -67,7 +67,7 @@ class SocketConnection:
         if self._is_alive:
             self._alive_at = self.monotonic()
         elif self.monotonic() - self._alive_at > self.silent_s:
-            log.warning("socket silent: opening a new one")
+            log.warning("Socket Mode connection timed out, reconnecting")
             await self._close()
         else:
             # The SDK would try the same one-time URL for ever; without it, it asks for a new one.
@@ -125,4 +125,4 @@ class _Handler(AsyncSocketModeHandler):
                 while self._under_way:
                     await asyncio.wait({*self._under_way})
         except TimeoutError:
-            log.warning("the socket is closed all the same", not_acknowledged=len(self._under_way))
+            log.warning("closing the socket with unacknowledged events", not_acknowledged=len(self._under_way))

@@ -1,0 +1,1 @@
+"""`pve-cluster-bot init`: set up the bot from the address of one node."""

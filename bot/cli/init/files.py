@@ -1,0 +1,85 @@
+"""Keys and other private files. Writes are atomic, so an interruption leaves no partial file."""
+
+from __future__ import annotations
+
+import os
+import secrets
+import tempfile
+from base64 import b64encode
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from pathlib import Path
+
+from cryptography.exceptions import UnsupportedAlgorithm
+from cryptography.hazmat.primitives import serialization
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
+
+from bot.cli.init.prompts import tell, warn
+from bot.core.i18n import Text, UserError
+
+
+def create(path: Path, text: str, *, is_secret: bool = False) -> None:
+    """Create a file with mode 0600, or keep the existing one. Report which."""
+    if os.path.lexists(path):
+        tell(KEPT.format(path=path))
+        if is_secret and path.stat().st_mode & 0o004:
+            warn(WORLD_READABLE.format(path=path))
+        return
+    path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+    with _staged(path, text) as staged:
+        path.hardlink_to(staged)  # unlike a rename, this fails if the file has appeared meanwhile
+    tell(CREATED.format(path=path))
+
+
+def update(path: Path, text: str) -> None:
+    """Replace a file's content, keeping its mode, its owner and any symlink to it."""
+    path = path.resolve()
+    before = path.stat()
+    with _staged(path, text) as staged:
+        with suppress(PermissionError):
+            os.chown(staged, before.st_uid, before.st_gid)
+        staged.chmod(before.st_mode)
+        staged.replace(path)
+
+
+@contextmanager
+def _staged(path: Path, text: str) -> Iterator[Path]:
+    descriptor, name = tempfile.mkstemp(dir=path.parent, prefix=f".{path.name}.")
+    try:
+        with os.fdopen(descriptor, "w", encoding="utf-8", errors="surrogateescape") as file:
+            file.write(text)
+            file.flush()
+            os.fsync(file)
+        yield Path(name)
+    finally:
+        Path(name).unlink(missing_ok=True)
+
+
+def ensure_ssh_key(path: Path) -> str:
+    """Create the key pair unless it exists, and return the public key."""
+    new = Ed25519PrivateKey.generate().private_bytes(Encoding.PEM, PrivateFormat.OpenSSH, NoEncryption())
+    create(path, new.decode(), is_secret=True)
+    try:
+        key = serialization.load_ssh_private_key(path.read_bytes(), None)
+    except (ValueError, TypeError, UnsupportedAlgorithm):
+        raise UserError(BAD_KEY.format(path=path)) from None
+    public = key.public_key().public_bytes(Encoding.OpenSSH, PublicFormat.OpenSSH).decode()
+    create(path.with_name(f"{path.name}.pub"), f"{public} pve-cluster-bot\n")
+    return public
+
+
+def ensure_audit_key(path: Path) -> None:
+    create(path, f"{b64encode(secrets.token_bytes(32)).decode()}\n", is_secret=True)
+
+
+CREATED = Text(en="Created {path}", fr="Fichier créé : {path}")
+KEPT = Text(en="Kept the existing {path}", fr="Fichier existant conservé : {path}")
+WORLD_READABLE = Text(
+    en="{path} is world-readable. Restrict it with chmod 600.",
+    fr="{path} est lisible par tous. Protégez-le avec chmod 600.",
+)
+BAD_KEY = Text(
+    en="{path} is not an OpenSSH private key without a passphrase. Move it aside and run init again.",
+    fr="{path} n'est pas une clé privée OpenSSH sans phrase secrète. Déplacez ce fichier et relancez init.",
+)

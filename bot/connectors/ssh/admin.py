@@ -1,0 +1,174 @@
+"""The administrator's own SSH access, for `init`. The OpenSSH client applies their config, agent and password."""
+
+from __future__ import annotations
+
+import shlex
+import subprocess
+import tempfile
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, suppress
+from pathlib import Path
+
+from bot.connectors.ssh.host_keys import HostKey, TrustedHostKeys, read_known_hosts
+from bot.core.action import CommandResult
+from bot.core.i18n import Text, UserError
+from bot.core.names import NodeName
+
+ALGORITHMS = ("ssh-ed25519", "ecdsa-sha2-nistp256,ecdsa-sha2-nistp384,ecdsa-sha2-nistp521", "rsa-sha2-512,rsa-sha2-256")
+MARKER = "pve-cluster-bot-output\n"  # separates a script's output from that of shell startup files
+MAX_SOCKET_PATH = 80  # sun_path holds 108 bytes, and ssh appends a temporary suffix
+TIMEOUT_S = 30
+EXIT_TIMEOUT = 124
+EXIT_SSH = 255
+# sudo drops SSH_CONNECTION, so it is passed as $1.
+ROOT_SHELL = (
+    f'[ "$(id -u)" = 0 ] || set -- sudo -n; exec "$@" env LC_ALL=C timeout -k 2 {TIMEOUT_S} sh -s "$SSH_CONNECTION"'
+)
+OPTIONS = (
+    "CheckHostIP=no",
+    "ClearAllForwardings=yes",
+    "ConnectTimeout=15",
+    "ForwardAgent=no",
+    "ForwardX11=no",
+    "GlobalKnownHostsFile=/dev/null",
+    "LogLevel=INFO",
+    "PermitLocalCommand=no",
+    "RemoteCommand=none",
+    "RequestTTY=no",
+    "ServerAliveInterval=10",
+    "UpdateHostKeys=no",
+    "VerifyHostKeyDNS=no",
+)
+
+
+class AdminSsh:
+    """A connection to one host. Call `fetch_host_key` first: `run` accepts only that key. Failures raise `UserError`.
+
+    Attributes:
+        host: The host name after applying the ssh config.
+        is_proxied: Whether the ssh config reaches the host through a jump host or proxy command.
+    """
+
+    def __init__(self, destination: str, arguments: Sequence[str], scratch: Path) -> None:
+        self._destination, self._arguments = destination, arguments
+        self._pinned, socket = scratch / "known_hosts", scratch / "socket"
+        self._control = f'ControlPath="{socket}"' if len(bytes(socket)) <= MAX_SOCKET_PATH else "ControlPath=none"
+        result = self._ssh("-G")
+        if result.exit:
+            raise UserError(CANNOT_CONNECT.format(host=destination, why=_last_line(result)))
+        self._settings = dict(line.partition(" ")[::2] for line in result.stdout.splitlines())
+        self.user, self.host = self._settings["user"], self._settings["hostname"]
+        self.port = int(self._settings["port"])
+        self.is_proxied = any(self._settings.get(key, "none") != "none" for key in ("proxyjump", "proxycommand"))
+
+    @classmethod
+    @contextmanager
+    def open(cls, destination: str, arguments: Sequence[str]) -> Iterator[AdminSsh]:
+        """Yield a connection to `[USER@]HOST`. `arguments` are options for ssh."""
+        with tempfile.TemporaryDirectory(prefix="pve-init-") as scratch:
+            ssh = cls(destination, arguments, Path(scratch))
+            try:
+                yield ssh
+            finally:
+                ssh.close()
+
+    def close(self) -> None:
+        self._ssh("-o", self._control, "-O", "exit")
+
+    def known_keys(self) -> TrustedHostKeys:
+        """Return the host's entries in the administrator's known_hosts files."""
+        texts = []
+        for option in ("userknownhostsfile", "globalknownhostsfile"):
+            for name in self._settings.get(option, "").split():
+                with suppress(OSError):
+                    texts.append(Path(name).expanduser().read_text("utf-8", errors="replace"))
+        return self._entries("\n".join(texts))
+
+    def fetch_host_key(self, expected: Sequence[str]) -> HostKey:
+        """Fetch a host key without sending credentials, preferring one with an `expected` fingerprint."""
+        offered: dict[HostKey, str] = {}
+        for first in range(len(ALGORITHMS)):
+            self._pinned.write_text("", "utf-8")
+            result = self._connect(
+                "true",
+                "ControlPath=none",
+                "StrictHostKeyChecking=accept-new",
+                "PreferredAuthentications=none",
+                f"HostKeyAlgorithms={','.join(ALGORITHMS[first:])}",
+            )
+            line = self._pinned.read_text("utf-8")
+            for key in self._entries(line).keys:
+                if not expected or key.fingerprint in expected:
+                    return key
+                offered[key] = line
+            if not offered:
+                raise UserError(CANNOT_CONNECT.format(host=self._destination, why=_last_line(result)))
+        key, line = next(iter(offered.items()))
+        self._pinned.write_text(line, "utf-8")
+        return key
+
+    def run(self, script: str) -> CommandResult:
+        """Run a shell script as root. Calls share one connection, so ssh asks for a password once."""
+        (key,) = self._entries(self._pinned.read_text("utf-8")).keys
+        result = self._connect(
+            shlex.join(("sh", "-c", ROOT_SHELL)),
+            self._control,
+            "ControlMaster=auto",
+            "ControlPersist=120",
+            "StrictHostKeyChecking=yes",
+            f"HostKeyAlgorithms={','.join(key.algorithms)}",
+            stdin=f"echo {MARKER}{script}\n",
+        )
+        _, started, output = result.stdout.partition(MARKER)
+        if result.exit == EXIT_TIMEOUT:
+            raise UserError(TIMED_OUT.format(host=self.host, seconds=TIMEOUT_S))
+        if result.exit == EXIT_SSH or not started:
+            text = LOGIN_FAILED if result.exit == EXIT_SSH else NOT_ROOT
+            raise UserError(text.format(user=self.user, host=self.host, why=_last_line(result)))
+        return CommandResult(result.node, result.exit, output, result.stderr)
+
+    def _entries(self, known_hosts: str) -> TrustedHostKeys:
+        alias = self._settings.get("hostkeyalias")
+        return read_known_hosts(known_hosts, alias or self.host, 22 if alias else self.port)
+
+    def _connect(self, command: str, *options: str, stdin: str = "") -> CommandResult:
+        if "knownhostscommand" in self._settings:  # clients before OpenSSH 8.5 reject this option
+            options += ("KnownHostsCommand=none",)
+        options += (*OPTIONS, f'UserKnownHostsFile="{self._pinned}"')
+        return self._ssh(*(f"-o{option}" for option in options), command=(command,), stdin=stdin)
+
+    def _ssh(self, *options: str, command: Sequence[str] = (), stdin: str = "") -> CommandResult:
+        argv = ["ssh", *options, *self._arguments, "--", self._destination, *command]
+        # A proxy command outlives this call and would keep a stderr pipe open.
+        with tempfile.TemporaryFile() as errors:
+            try:
+                done = subprocess.run(argv, input=stdin.encode(), stdout=subprocess.PIPE, stderr=errors, check=False)
+            except FileNotFoundError:
+                raise UserError(NO_CLIENT) from None
+            errors.seek(0)
+            stdout, stderr = (data.decode(errors="replace") for data in (done.stdout, errors.read()))
+        return CommandResult(NodeName("host"), done.returncode, stdout, stderr)
+
+
+def _last_line(result: CommandResult) -> str:
+    return result.stderr.strip().rpartition("\n")[2].rstrip(".") or f"exit {result.exit}"
+
+
+NO_CLIENT = Text(
+    en="init needs the ssh command. Install openssh-client and try again.",
+    fr="init a besoin de la commande ssh. Installez openssh-client, puis réessayez.",
+)
+CANNOT_CONNECT = Text(en="Cannot connect to {host}: {why}", fr="Connexion à {host} impossible : {why}")
+LOGIN_FAILED = Text(
+    en="SSH to {user}@{host} failed: {why}. Choose the user with USER@HOST, or a key with --identity.",
+    fr="Échec de SSH vers {user}@{host} : {why}. Choisissez le compte avec USER@HOST, ou une clé avec --identity.",
+)
+NOT_ROOT = Text(
+    en="{user} cannot run commands as root on {host}: {why}. Log in as root or as a user with passwordless sudo.",
+    fr="{user} ne peut pas exécuter de commandes en tant que root sur {host} : {why}. Utilisez root ou un compte "
+    "disposant de sudo sans mot de passe.",
+)
+TIMED_OUT = Text(
+    en="A command on {host} timed out after {seconds} s. Check that /etc/pve responds there, or use another node.",
+    fr="Une commande sur {host} a dépassé le délai de {seconds} s. Vérifiez que /etc/pve y répond, ou utilisez un autre nœud.",
+)

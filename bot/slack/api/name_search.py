@@ -1,0 +1,124 @@
+"""Find channels and members by name, for `init`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+from difflib import get_close_matches
+from functools import cached_property
+from http.client import HTTPException
+from typing import Any
+
+from slack_sdk import WebClient
+
+from bot.core.i18n import Text, UserError
+from bot.core.identity import Account, MembershipStatus
+from bot.slack.api.check import SHARED
+from bot.slack.api.directory import PAGE_SIZE, Object, SlackLookupError, membership_status
+from bot.slack.api.errors import CALL_ERRORS, parse_failure
+from bot.slack.api.shared_channels import SHARED_FLAGS
+
+
+@dataclass(frozen=True)
+class Match:
+    """A channel or member. `id` has the form that the config uses."""
+
+    id: str
+    label: str
+    needs_invite: bool = False
+
+
+@dataclass
+class NameSearch:
+    """Exact, case-insensitive lookups. An unknown, ambiguous or unsuitable name raises `UserError`."""
+
+    client: WebClient
+
+    @cached_property
+    def identity(self) -> Any:
+        """The bot's user and workspace."""
+        return self._call("auth.test")
+
+    def channel(self, typed: str) -> Match:
+        """Find a channel by name or ID. Not cached: a private channel appears once the bot is invited."""
+        name, names = typed.strip().removeprefix("#").casefold(), []
+        types = "public_channel,private_channel"
+        for channel in self._list("conversations.list", "channels", types=types, exclude_archived="true"):
+            if name in {channel["name"].casefold(), channel["id"].casefold()}:
+                label = f"#{channel['name']}"
+                if any(channel.get(flag) for flag in SHARED_FLAGS):
+                    raise UserError(SHARED.format(channel=label))
+                return Match(channel["id"], label, needs_invite=not channel.get("is_member"))
+            names.append(channel["name"])
+        raise UserError(_with_similar(NO_CHANNEL.format(name=name, bot=self.identity["user"]), name, names))
+
+    def member(self, typed: str) -> Match:
+        """Find a full member by ID, username, display name or full name."""
+        name = typed.strip().removeprefix("@").casefold()
+        # Anyone can choose any display name, so only an ID takes precedence.
+        named = [user for user in self._users if user["id"].casefold() == name]
+        named = named or [user for user in self._users if name in _names(user)]
+        if not named:
+            names = {other for user in self._users if self._is_member(user) for other in _names(user)}
+            raise UserError(_with_similar(NO_MEMBER.format(name=typed), name, names))
+        members = [user for user in named if self._is_member(user)]
+        if not members:
+            raise UserError(NOT_FULL_MEMBER.format(name=typed))
+        if len(members) > 1:
+            candidates = ", ".join(f"{user['id']} {_label(user)}" for user in members)
+            raise UserError(AMBIGUOUS.format(name=typed, candidates=candidates))
+        return Match(f"{self.identity['team_id']}/{members[0]['id']}", _label(members[0]))
+
+    @cached_property
+    def _users(self) -> list[Object]:
+        return list(self._list("users.list", "members"))
+
+    def _is_member(self, user: Object) -> bool:
+        team = self.identity["team_id"]
+        return membership_status(user, Account(team, user["id"]), frozenset({team})) is MembershipStatus.MEMBER
+
+    def _list(self, method: str, key: str, **params: str) -> Iterator[Object]:
+        while True:
+            page = self._call(method, **params, limit=str(PAGE_SIZE))
+            yield from page[key]
+            params["cursor"] = (page.get("response_metadata") or {}).get("next_cursor", "")
+            if not params["cursor"]:
+                return
+
+    def _call(self, method: str, **params: str) -> Any:
+        try:
+            return self.client.api_call(method, params=params)
+        except (*CALL_ERRORS, HTTPException) as error:
+            raise SlackLookupError(method, parse_failure(error).reason) from error
+
+
+def _names(user: Object) -> set[str]:
+    profile = user.get("profile") or {}
+    names = (user.get("name"), profile.get("display_name"), profile.get("real_name"))
+    return {name.casefold() for name in names if name}
+
+
+def _label(user: Object) -> str:
+    label = f"{(user.get('profile') or {}).get('real_name', '')} (@{user.get('name', user['id'])})"
+    return "".join(filter(str.isprintable, label)).strip()
+
+
+def _with_similar(problem: Text, name: str, names: Iterable[str]) -> Text:
+    similar = get_close_matches(name, sorted(filter(str.isprintable, names)))
+    return SIMILAR.format(problem=problem, names=", ".join(similar)) if similar else problem
+
+
+NO_CHANNEL = Text(
+    en="No active channel is named #{name}. If it is private, type /invite @{bot} there first.",
+    fr="Aucun canal actif ne s'appelle #{name}. S'il est privé, tapez-y d'abord /invite @{bot}.",
+)
+NO_MEMBER = Text(en="No member is named “{name}”.", fr="Aucun membre ne s'appelle « {name} ».")
+SIMILAR = Text(en="{problem} Similar names: {names}", fr="{problem} Noms proches : {names}")
+NOT_FULL_MEMBER = Text(
+    en="{name} is not an active full member of this workspace and cannot be an operator",
+    fr="{name} n'est pas un membre actif à part entière de cet espace de travail et ne peut pas être opérateur",
+)
+AMBIGUOUS = Text(
+    en="Several members are named “{name}”. Use an ID: {candidates}",
+    fr="Plusieurs membres s'appellent « {name} ». Utilisez un ID : {candidates}",
+)
