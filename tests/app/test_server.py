@@ -200,7 +200,7 @@ def test_a_configuration_that_is_no_good_changes_nothing_and_the_ledger_says_why
         good = shell.config.read_text()
         for file, bad, why in (
             (shell.config, good.replace("[http]", "[htpp]"), "htpp"),
-            (shell.config, good.replace("env:BOT_TOKEN", "env:APP_TOKEN"), "Slack does not take the bot token"),
+            (shell.config, good.replace("env:BOT_TOKEN", "env:APP_TOKEN"), "Slack rejected the bot token"),
             (shell.config, good.replace("port = 0", "port = 9"), "requires a restart"),
             (database, "sqlite:///other.db", "requires a restart"),
         ):

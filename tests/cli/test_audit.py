@@ -68,7 +68,7 @@ def test_check_finds_what_was_altered_although_the_guards_are_there(
     forge(audited, "T1/U1")
     ran = audited.here(capsys, "check", "--ssh", "--json")
     (ledger,) = [one for one in ran.bad if one["part"] == "ledger"]
-    assert ledger["text"].startswith("The ledger was changed behind the bot's back: broken link at 4")
+    assert ledger["text"].startswith("The audit log was modified outside the bot: broken link at 4")
     assert ledger["fix"]
     assert ran.code == 1
 
@@ -76,7 +76,7 @@ def test_check_finds_what_was_altered_although_the_guards_are_there(
 def test_check_says_of_a_whole_ledger_how_many_rows_it_has(audited: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     findings = audited.here(capsys, "check", "--ssh", "--json").json["findings"]
     (told,) = [one["text"] for one in findings if one["part"] == "ledger"]
-    assert told == "Every row of the ledger is as it was written, from 1 to 4"
+    assert told == "The audit log is intact (4 events)"
 
 
 @pytest.mark.parametrize("seq", ["0", "-1", str(10**22), "x"])

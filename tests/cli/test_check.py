@@ -203,7 +203,7 @@ def test_the_login_on_the_host_of_a_qdevice_is_proved_too_and_asked_nothing(
     (unreached,) = texts(ran, "pve-prod")
     assert unreached.startswith("pve01: ")
     told = [one["text"] for one in json.loads(ran.stdout)["findings"] if one["text"].startswith("qnetd: ")]
-    assert [text.rpartition(" SHA256:")[0] for text in told] == ["qnetd: reached and logged in, host key"]
+    assert [text.rpartition(" SHA256:")[0] for text in told] == ["qnetd: logged in, host key"]
 
 
 def test_a_login_that_is_refused_is_told_with_its_key(
@@ -224,7 +224,7 @@ def test_for_a_person_each_line_starts_with_its_part_and_says_what_to_do(
 ) -> None:
     ran = shell.configure(SLACK, NODES).here(capsys, "check", "--ssh")
     lines = ran.stdout.splitlines()
-    assert lines[0] == f"config     ✅ OK · {shell.config} is in order"
+    assert lines[0] == f"config     ✅ OK · {shell.config} is valid"
     parts = [line.split()[0] for line in lines]
     assert parts == ["config", "policy", "→", "secrets", "secrets", "database", "pve-prod"]
     assert ran.stderr == ""

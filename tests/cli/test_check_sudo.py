@@ -44,7 +44,7 @@ def test_root_may_all(node: Node, shell: Shell) -> None:
     ran = checked(shell, node, "root")
     assert ran.bad == []
     assert ran.code == 0
-    assert f"asked all {len(NEEDED)} questions" in ran.stdout
+    assert f"{len(NEEDED)} read commands tested" in ran.stdout
 
 
 def test_a_user_who_is_not_root_without_sudo_is_told_both_ways_out(node: Node, shell: Shell) -> None:
@@ -70,7 +70,7 @@ def test_the_one_command_that_sudo_does_not_permit_is_named_with_the_line_that_p
     node.allow(*(line for line in LINES if line != missing))
     ran = checked(shell, node, USER, sudo=True)
     (bad,) = ran.bad
-    assert bad["text"].startswith(f"pve01: `cat /etc/pve/.members` cannot be run. sudo on 127.0.0.1 refuses {USER}: ")
+    assert bad["text"].startswith(f"pve01: cannot run `cat /etc/pve/.members`. sudo on 127.0.0.1 refuses {USER}: ")
     assert missing in bad["fix"]
     assert ran.code == 1
     node.allow(*LINES[:-1], missing, LINES[-1])
@@ -94,12 +94,12 @@ def test_a_program_that_is_not_installed_is_named_with_what_needs_it(
     with node.without("dpkg-query"):
         ran = checked(shell, node, user, sudo=sudo)
     words = [
-        f"pve01 has no dpkg-query, which is needed for: {', '.join(one.actions)}"
+        f"pve01: dpkg-query not found. Needed for: {', '.join(one.actions)}"
         for one in NEEDED
         if one.argv[0] == "dpkg-query"
     ]
     assert [bad["text"] for bad in ran.bad] == words
-    assert all("Install the package of dpkg-query on 127.0.0.1" in bad["fix"] for bad in ran.bad)
+    assert all("Install dpkg-query on 127.0.0.1" in bad["fix"] for bad in ran.bad)
     assert ran.code == 1
 
 
@@ -114,5 +114,5 @@ def test_an_answer_that_cannot_be_read_is_named_with_its_line(node: Node, shell:
     asked = [" ".join(one.argv) for one in NEEDED if one.argv[0] == "dpkg-query"]
     assert len(bad) == len(asked), bad
     for one, argv in zip(bad, asked, strict=True):
-        assert f"what `{argv}` answered cannot be read (line 1: 'welcome to this machine')" in one["text"]
-        assert one["fix"] == "Run it on 127.0.0.1 as root and mend what it says there"
+        assert f"cannot parse the output of `{argv}` (line 1: 'welcome to this machine')" in one["text"]
+        assert one["fix"] == "Run the command on 127.0.0.1 as root and fix any error it reports"

@@ -96,7 +96,7 @@ async def test_a_page_where_others_read_stays_when_somebody_turns_it_over(office
 async def test_nothing_is_shown_to_all_where_another_organisation_reads(office: SlackHarness) -> None:
     async with office.open():
         office.channel(OPS, is_ext_shared=True)
-        assert "shared with another organisation" in await office.types("audit --public")
+        assert "shared with another organization" in await office.types("audit --public")
         assert "Events:" in await office.types("audit")
 
 

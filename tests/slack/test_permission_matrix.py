@@ -66,7 +66,7 @@ async def test_who_may_approve_there_does_and_the_others_hear_why_and_it_is_reco
         await office.asks()
         card = office.card() | {"channel": CHANNELS[where]}
         for number, (kind, (about, team, their_own)) in enumerate(KINDS.items()):
-            why = their_own or ("is shared with another organisation" if where == "shared" else "")
+            why = their_own or ("is shared with another organization" if where == "shared" else "")
             told, events, is_open = await _pressed(office, f"U0ANN{number}", about, team, card)
             assert (kind, is_open) == (kind, bool(why))
             if why:
@@ -135,7 +135,7 @@ def shared(office: SlackHarness) -> None:
 
 @pytest.mark.parametrize(
     ("change", "why"),
-    [(nobody_else, "Missing: any full member but the requester"), (shared, "is shared with another organisation")],
+    [(nobody_else, "Missing: any full member but the requester"), (shared, "is shared with another organization")],
 )
 async def test_what_nobody_could_approve_or_see_is_refused_at_once(
     office: SlackHarness, change: Callable[[SlackHarness], None], why: str

@@ -19,12 +19,12 @@ from tests.demo.slack.helpers import running_slack
 from tests.slack.bot_helpers import settings_of
 
 Line = tuple[str, str]
-TOKEN_FIX = "Copy the Bot User OAuth Token (xoxb-…) of the installed app to where slack.bot_token points"
-SCOPES_FIX = "Put the manifest of this version into the app's settings and reinstall it: pve-cluster-bot manifest"
-SOCKET_FIX = "Make an app-level token (xapp-…) with connections:write, and enable Socket Mode in the app's settings"
-CHANNEL_FIX = "Use the id from the channel's details (C…), and invite the bot if the channel is private"
-GROUP_FIX = "Use the group's id (S…); without a paid Slack plan list the people in the configuration instead"
-NETWORK_FIX = "Let this machine reach it over HTTPS (firewall, HTTPS_PROXY), then check again"
+TOKEN_FIX = "Copy the Bot User OAuth Token (xoxb-…) to the file or variable named in slack.bot_token"
+SCOPES_FIX = "Update the app's manifest with the output of `pve-cluster-bot manifest`, then reinstall the app"
+SOCKET_FIX = "Generate an app-level token (xapp-…) with connections:write, and enable Socket Mode in the app's settings"
+CHANNEL_FIX = "Use the ID from the channel's details (C…), and invite the bot if the channel is private"
+GROUP_FIX = "Use the group's ID (S…). User groups need a paid Slack plan; without one, list the members in the config."
+NETWORK_FIX = "Allow outbound HTTPS to Slack (firewall, HTTPS_PROXY) and try again"
 
 
 def lines(slack: LocalSlack, **settings: Any) -> tuple[list[str], list[Line]]:
@@ -49,12 +49,12 @@ def test_a_workspace_that_is_set_up_has_nothing_wrong(local_slack: LocalSlack) -
     groups = {"ops": Group(usergroups=frozenset({"S0PVEOPS"}))}
     assert lines(local_slack, **channels("C0OPS", "C0SECRET"), groups=groups) == (
         [
-            "Slack knows the bot as pve-cluster-bot in Local",
-            "All scopes of the manifest are granted",
-            "#ops: the bot is in it",
-            "#secret: the bot is in it",
+            "Authenticated as pve-cluster-bot in Local",
+            "All required scopes are granted",
+            "The bot is a member of #ops",
+            "The bot is a member of #secret",
             "User group S0PVEOPS: 2 people",
-            "Socket Mode can be opened",
+            "Socket Mode is available",
         ],
         [],
     )
@@ -62,14 +62,14 @@ def test_a_workspace_that_is_set_up_has_nothing_wrong(local_slack: LocalSlack) -
 
 def test_a_wrong_bot_token_is_told_and_the_app_token_looked_at_all_the_same(local_slack: LocalSlack) -> None:
     assert lines(local_slack, bot_token=Secret("xoxb-wrong"), **channels("C0OPS")) == (
-        ["Socket Mode can be opened"],
-        [("Slack does not take the bot token: invalid_auth", TOKEN_FIX)],
+        ["Socket Mode is available"],
+        [("Slack rejected the bot token: invalid_auth", TOKEN_FIX)],
     )
 
 
 def test_the_app_token_in_place_of_the_bot_token_is_told(local_slack: LocalSlack) -> None:
     (line,) = wrong(local_slack, bot_token=Secret(local_slack.app_token))
-    assert line == ("Slack does not take the bot token: not_allowed_token_type", TOKEN_FIX)
+    assert line == ("Slack rejected the bot token: not_allowed_token_type", TOKEN_FIX)
 
 
 @pytest.mark.parametrize("scope", BOT_SCOPES)
@@ -99,7 +99,7 @@ class Pending(Channel):
         return super().to_json() | PENDING
 
 
-SHARED_FIX = "Choose a channel of your own: what is said of a cluster is not for others"
+SHARED_FIX = "Use an internal channel to keep cluster details private"
 
 
 @pytest.mark.parametrize(
@@ -107,10 +107,10 @@ SHARED_FIX = "Choose a channel of your own: what is said of a cluster is not for
     [
         ("C0NOWHERE", ("Channel C0NOWHERE: channel_not_found", CHANNEL_FIX)),
         ("C0RANDOM", ("The bot is not in #random", "Type /invite @pve-cluster-bot there")),
-        ("C0PARTNER", ("#with-partner is shared with another organisation", SHARED_FIX)),
-        ("C0INVITED", ("#invited is shared with another organisation", SHARED_FIX)),
-        ("C0OUTSIDE", ("#outside is shared with another organisation", SHARED_FIX)),
-        ("C0OLD", ("#old is archived", "Unarchive it, or name another channel in the configuration")),
+        ("C0PARTNER", ("#with-partner is shared with another organization", SHARED_FIX)),
+        ("C0INVITED", ("#invited is shared with another organization", SHARED_FIX)),
+        ("C0OUTSIDE", ("#outside is shared with another organization", SHARED_FIX)),
+        ("C0OLD", ("#old is archived", "Unarchive the channel or configure another one")),
     ],
 )
 def test_a_channel_where_the_bot_cannot_work_is_told(odd_slack: LocalSlack, channel: str, line: Line) -> None:
@@ -129,11 +129,11 @@ def odd_slack(local_slack: LocalSlack) -> LocalSlack:
 @pytest.mark.parametrize(("token", "reason"), [("xapp-wrong", "invalid_auth"), ("", "not_allowed_token_type")])
 def test_a_wrong_app_token_is_told(local_slack: LocalSlack, token: str, reason: str) -> None:
     (line,) = wrong(local_slack, app_token=Secret(token or local_slack.bot_token))
-    assert line == (f"Socket Mode cannot be opened: {reason}", SOCKET_FIX)
+    assert line == (f"Cannot connect in Socket Mode: {reason}", SOCKET_FIX)
 
 
 def test_over_http_there_is_no_app_token_to_check(local_slack: LocalSlack) -> None:
-    assert "Socket Mode can be opened" not in lines(local_slack, app_token=None)[0]
+    assert "Socket Mode is available" not in lines(local_slack, app_token=None)[0]
 
 
 @pytest.mark.parametrize(("paid", "group"), [(False, "S0PVEOPS"), (True, "S0NONE")])
@@ -146,13 +146,13 @@ def test_a_user_group_that_slack_does_not_open_is_told(local_slack: LocalSlack, 
 
 def test_a_slack_that_is_down_is_no_reason_to_change_a_token(local_slack: LocalSlack) -> None:
     local_slack.on_loop(lambda: local_slack.faults.switch("web_api_down", on=True))
-    line = (f"Slack does not answer at {local_slack.url}/api/: HTTP 503", NETWORK_FIX)
+    line = (f"Cannot reach Slack at {local_slack.url}/api/: HTTP 503", NETWORK_FIX)
     assert wrong(local_slack) == [line, line]
 
 
 def test_a_network_without_slack_is_told(local_slack: LocalSlack) -> None:
     found = wrong(local_slack, base_url="http://127.0.0.1:9/api/")
-    assert found == [("Slack does not answer at http://127.0.0.1:9/api/: URLError", NETWORK_FIX)] * 2
+    assert found == [("Cannot reach Slack at http://127.0.0.1:9/api/: URLError", NETWORK_FIX)] * 2
 
 
 def test_no_line_holds_a_token(local_slack: LocalSlack) -> None:

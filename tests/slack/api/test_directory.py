@@ -256,7 +256,7 @@ def test_somebody_deactivated_is_out_within_a_minute(door: Door) -> None:
     assert door.refusal(ANN) == "ann's account is deactivated"
 
 
-SILENT = "Slack does not say who you are (users.info: {}), so nothing was done. Try again in a minute"
+SILENT = "Cannot look up your Slack account (users.info: {}), so nothing was done. Try again in a minute"
 
 
 @pytest.mark.parametrize(

@@ -212,12 +212,12 @@ async def test_a_vote_where_another_organisation_reads_by_now_is_refused_at_once
     async with office.open(transport):
         await office.asks()
         office.channel(OPS, is_ext_shared=True)
-        assert "is shared with another organisation" in await office.told("U0CAROL", "approve")
+        assert "is shared with another organization" in await office.told("U0CAROL", "approve")
         assert office.request().state is State.PENDING
         assert VOTE in await office.told("U0CAROL", "approve", office.card("D0CAROL"))
     (refused,) = office.events(EventType.VOTE_REFUSED)
     assert (refused["actor"], refused["request_id"]) == ("T0LOCAL/U0CAROL", "req1")
-    assert "shared with another organisation" in refused["detail"]["why"]
+    assert "shared with another organization" in refused["detail"]["why"]
 
 
 async def test_a_vote_under_another_policy_tells_all_that_it_must_be_asked_for_again(
