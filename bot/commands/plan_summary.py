@@ -7,7 +7,7 @@ import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from bot.commands.step_commands import main_commands
+from bot.commands.step_commands import changed_files, is_scripted, main_commands
 from bot.core.action import Finding, Severity, Step, Votes
 from bot.core.i18n import Language, Text, join_texts, verbatim
 from bot.core.plan import Plan
@@ -24,7 +24,7 @@ _IPV6_OR_NUMBER = re.compile(r"(?:[0-9a-f]*:){2,}[0-9a-f]*|\d+")
 
 @dataclass(frozen=True)
 class StepGroup:
-    """Steps whose main commands differ only in node names and numbers. `numbers` count from 1."""
+    """Steps whose scripts and main commands differ only in node names and numbers. `numbers` count from 1."""
 
     numbers: tuple[int, ...]
     steps: tuple[Step, ...]
@@ -102,7 +102,10 @@ def _join_columns(columns: list[tuple[str, ...]]) -> Text:
 
 
 def _shape(step: Step, names: set[str]) -> str:
-    commands = "\n".join(main_commands(step)) or shlex.join(step.argv)
+    shown = (*main_commands(step), *changed_files(step))
+    # Scripts with opposite effects, such as granting and revoking a login, can share their key commands and files.
+    script = step.argv[2:3] if is_scripted(step) else ()
+    commands = "\n".join((*script, *shown)) if shown else shlex.join(step.argv)
     return _IPV6_OR_NUMBER.sub("#", _WORD.sub(lambda word: "#" if word[0] in names else word[0], commands))
 
 
@@ -126,7 +129,9 @@ def describe_preconditions(steps: Sequence[Step]) -> Text | None:
 def describe_quorum(before: Votes, after: Votes) -> Text:
     """Say whether quorum is kept, with the votes and the remaining margin."""
     votes = VOTES.format(present=before.present, expected=before.expected)
-    if (before.present, before.expected) != (after.present, after.expected):
+    if not before.expected:  # no cluster yet
+        votes = VOTES.format(present=after.present, expected=after.expected)
+    elif (before.present, before.expected) != (after.present, after.expected):
         votes = VOTES_CHANGE.format(before=votes, present=after.present, expected=after.expected)
     if not after.quorate:
         return (LOST if before.quorate else STILL_LOST).format(votes=votes, needed=after.needed)

@@ -19,11 +19,11 @@ def is_scripted(step: Step) -> bool:
 
 
 def missing_commands(step: Step) -> list[str]:
-    """Return the step's `key_commands` that are not in what it runs."""
+    """Return the step's `key_commands` and `key_files` that are not in what it runs."""
     sources = (*step.argv, shlex.join(step.argv))
     return [
         command
-        for command in step.key_commands
+        for command in (*step.key_commands, *step.key_files)
         if not any(re.search(rf"(?<![\w-]){re.escape(command)}(?![\w-])", source) for source in sources)
     ]
 
@@ -37,6 +37,11 @@ def main_commands(step: Step) -> tuple[str, ...]:
         values = _arguments(step) if is_scripted(step) else {}
         return tuple(_expand(command, values) for command in step.key_commands)
     return () if is_scripted(step) else (shlex.join(step.argv),)
+
+
+def changed_files(step: Step) -> tuple[str, ...]:
+    """Return a script's key files, provided that the script names all of them."""
+    return () if missing_commands(step) else step.key_files
 
 
 def _arguments(step: Step) -> dict[str, str]:

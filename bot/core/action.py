@@ -162,6 +162,7 @@ class Step:
             the reference configured under that name.
         marker: Output required for success, for commands that exit with 0 even on failure.
         key_commands: For a script, the commands to show on the request card, copied exactly from the script.
+        key_files: The files that a script changes, as it spells them. Shown where its commands would say nothing.
     """
 
     on: NodeName
@@ -172,6 +173,7 @@ class Step:
     secret: str = ""
     marker: str = ""
     key_commands: tuple[str, ...] = ()
+    key_files: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

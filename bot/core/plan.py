@@ -100,6 +100,8 @@ def _encode_text(text: Text) -> Json:
 def _encode_step(step: Step) -> Json:
     # Optional keys are omitted, so that plans stored without them keep their hashes.
     described: dict[str, Json] = {"key_commands": [*step.key_commands]} if step.key_commands else {}
+    if step.key_files:
+        described["key_files"] = [*step.key_files]
     if isinstance(step.guard, DescribedShell):
         described["preconditions"] = [_encode_description(item) for item in step.guard.descriptions]
     return {
@@ -152,7 +154,7 @@ def _decode_plan(document: dict[str, Any]) -> Plan:
 
 def _decode_step(step: dict[str, Any]) -> Step:
     decoded = {"on": NodeName(step["on"]), "title": literal(**step["title"]), "argv": tuple(step["argv"])}
-    decoded["key_commands"] = tuple(step.get("key_commands", ()))
+    decoded |= {key: tuple(step.get(key, ())) for key in ("key_commands", "key_files")}
     if "preconditions" in step:
         decoded["guard"] = with_descriptions(step["guard"], tuple(map(_decode_description, step.pop("preconditions"))))
     return Step(**{**step, **decoded})

@@ -8,6 +8,7 @@ from bot.slack.views.modals import render_request_modal
 from bot.slack.views.request_card import render_card
 from tests.browser.conftest import post
 from tests.browser.test_gallery import flaws
+from tests.browser.test_page import type_line
 from tests.slack.demo_plans import ON, demo_request
 from tests.support.builders import NOON_US
 
@@ -30,3 +31,18 @@ def test_cards_and_approval_form_do_not_overflow(slack, windows, picture, width)
     expect(form.get_by_role("button", name="Full plan")).to_be_visible()
     assert flaws(form) == []
     picture(form, f"request-{width}-form")
+    plan = render_request_modal("plan", requests[0], "C0OPS", "en")
+    slack.on_loop(lambda: modals.open_(slack.workspace, "U0ALICE", plan))
+    expect(form).to_contain_text(requests[0].plan_hash)
+    assert flaws(form) == []
+    picture(form, f"request-{width}-plan")
+
+
+@pytest.mark.parametrize("width", [390, 1180])
+def test_help_does_not_overflow(demo, windows, picture, width):
+    page = windows(demo.about["page"], viewport={"width": width, "height": 1500})
+    type_line(page, "/pve-cluster help")
+    answer = page.locator("#messages > li").last
+    expect(answer).to_contain_text("help ACTION")
+    assert flaws(answer) == []
+    picture(answer, f"help-{width}")

@@ -24,7 +24,11 @@ def plan_with(**fields):
 
 def test_descriptions_are_stored_and_hashed_but_do_not_supersede_older_plans():
     plain = plan_with(guard="true")
-    for described in (plan_with(guard=EMPTY), plan_with(guard="true", key_commands=("sync",))):
+    for described in (
+        plan_with(guard=EMPTY),
+        plan_with(guard="true", key_commands=("sync",)),
+        plan_with(guard="true", key_files=("/x",)),
+    ):
         assert parse_plan(described.text).text == described.text != plain.text
         assert stale_reason(parse_plan(plain.text), described) is None
     assert stale_reason(plan_with(guard="false"), plan_with(guard=EMPTY))

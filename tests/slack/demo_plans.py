@@ -43,7 +43,13 @@ class _NodesWithKey(SimulatedNodes):
     """Report the bot's login key, as the SSH connector does."""
 
     def ask(self, calls):
-        return [one if isinstance(one, Exception) else replace(one, key=KEY) for one in super().ask(calls)]
+        # One instant for the bot and the nodes, or a stall on a busy machine would look like clock skew.
+        now = time.time()
+        with patch.object(self.cluster, "_clock", lambda: now):
+            answers = super().ask(calls)
+        return [
+            one if isinstance(one, Exception) else replace(one, key=KEY, sent_at_us=int(now * 1e6)) for one in answers
+        ]
 
 
 def _addresses(nodes: tuple[str, ...], pattern: str) -> str:

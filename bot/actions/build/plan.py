@@ -152,9 +152,11 @@ RESUME = Text(
 )
 CREATE = Text(en="Create cluster {name} on {first}", fr="Créer le cluster {name} sur {first}")
 UNDO = Text(
-    en="Per node, last first: power off, /pve-cluster remove {last}, power on, /pve-cluster reset {last}. First "
+    en="Remove and reset each node\n"
+    "Per node, last first: power off, /pve-cluster remove {last}, power on, /pve-cluster reset {last}. First "
     "node: reset only",
-    fr="Par nœud, en ordre inverse : éteignez, /pve-cluster remove {last}, rallumez, /pve-cluster reset {last}. "
+    fr="Retirez et réinitialisez chaque nœud\n"
+    "Par nœud, en ordre inverse : éteignez, /pve-cluster remove {last}, rallumez, /pve-cluster reset {last}. "
     "Premier nœud : reset seul",
 )
 NODE_COUNT = Text(en="{n} nodes", fr="{n} nœuds")

@@ -8,7 +8,7 @@ from bot.actions.certs import checks, messages, renew, steps
 from bot.actions.certs.checks import NODE_OFFLINE
 from bot.actions.certs.facts import Facts, current_votes
 from bot.actions.certs.renew import certificate_table, was_renewed
-from bot.actions.certs.scripts import ARCHIVE_PREFIX, KEY_COMMANDS, archive_and_remove, restore_commands
+from bot.actions.certs.scripts import ARCHIVE_PREFIX, CA_FILES, archive_and_remove, restore_commands
 from bot.actions.certs.status import format_date
 from bot.cluster.certs.ca import DIGEST_COMMAND
 from bot.cluster.certs.checks import format_days
@@ -103,7 +103,7 @@ def _removal_steps(facts: Facts) -> tuple[Step, ...]:
         guards.require_output("SHA-256 of pve-root-ca.pem", DIGEST_COMMAND, facts.digest.by_node[node].sha256, SAME_CA),
     )
     title = REMOVE.format(node=node)
-    return (Step(node, title, archive_and_remove(), guarded, timeout_s=ARCHIVE_S, key_commands=KEY_COMMANDS),)
+    return (Step(node, title, archive_and_remove(), guarded, timeout_s=ARCHIVE_S, key_files=CA_FILES),)
 
 
 def preconditions(_args: NoArgs, facts: Facts) -> dict[str, Json]:
@@ -272,10 +272,10 @@ NO_UNDO = Text(
     fr="Il n'y a pas d'ancienne CA à restaurer",
 )
 UNDO = Text(
-    en="On {node} (ARCHIVE is {archives}….tar): {back}; then /pve-cluster certs renew for each node. "
-    "Fingerprints change again",
-    fr="Sur {node} (ARCHIVE = {archives}….tar) : {back}; puis /pve-cluster certs renew par nœud. Les empreintes "
-    "changent encore",
+    en="Restore the archived CA and renew every node's certificate. Fingerprints change again\n"
+    "On {node} (ARCHIVE is {archives}….tar): {back}; then /pve-cluster certs renew for each node",
+    fr="Restaurez la CA archivée et renouvelez chaque certificat. Les empreintes changent encore\n"
+    "Sur {node} (ARCHIVE = {archives}….tar) : {back}; puis /pve-cluster certs renew par nœud",
 )
 
 ALL_RENEWED = Text(

@@ -8,7 +8,6 @@ from bot.core.step_ticket import NODE_STATE_DIR
 
 CA_FILES = ("pve-root-ca.pem", "priv/pve-root-ca.key")
 ARCHIVE_PREFIX = f"{NODE_STATE_DIR}/ca-"
-KEY_COMMANDS = ('tar -cf "$archive.part" -- "$@"', 'rm -f -- "$@"')
 
 # The script is explained here because its own comments would appear on the approval card:
 # umask     the archive holds the CA's private key

@@ -182,8 +182,8 @@ BY_HA = Text(
 
 SUMMARY = Text(en="Migrate {guests} from {node} to {targets}", fr="Migrer {guests} de {node} vers {targets}")
 UNDO = Text(
-    en="To migrate back to {node}, run on {lines}",
-    fr="Pour revenir sur {node}, lancez sur {lines}",
+    en="Migrate the guests back to {node}\nRun on {lines}",
+    fr="Migrez de nouveau les invités vers {node}\nLancez sur {lines}",
 )
 UNLOCKED = Text(en="guest {id} is on {node} and unlocked", fr="l'invité {id} est sur {node} sans verrou")
 ALL_UNLOCKED = Text(en="each guest is on {node} and unlocked", fr="chaque invité est sur {node} sans verrou")

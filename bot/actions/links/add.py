@@ -26,6 +26,8 @@ from bot.core.names import NodeName
 
 FAMILIES = {"ipv4": 4, "ipv6": 6}  # ipv4-6 and ipv6-4 take both (corosync.conf(5))
 
+_MAX_NAMED_ADDRESSES = 8  # in the title; the diff has them all
+
 
 @dataclass(frozen=True)
 class Args:
@@ -38,7 +40,9 @@ class Args:
 
     @property
     def words(self) -> Text:
-        return SUMMARY.format(link=self.link, addresses=", ".join(self.addresses))
+        given = self.addresses
+        shown = given if len(given) <= _MAX_NAMED_ADDRESSES else (*given[:2], "…", given[-1])
+        return SUMMARY.format(link=self.link, addresses=", ".join(shown))
 
     @property
     def ips(self) -> dict[NodeName, str]:

@@ -324,7 +324,7 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
             guards.build_guard(*lines),
             timeout_s=cut.timeout_s,
             marker=QUORUM_HELD,
-            key_commands=("nft -f -",),
+            key_commands=("nft -f -", f"create table inet {TABLE}", f"udp sport {cut.port} udp dport {cut.port} drop"),
         ),
     )
 

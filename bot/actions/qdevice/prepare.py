@@ -26,8 +26,8 @@ from bot.core.names import NodeName
 INSTALL_TIMEOUT_S, STEP_TIMEOUT_S = 600, 60
 NODE_PACKAGE, QNETD_PACKAGE = "corosync-qdevice", "corosync-qnetd"
 TAG = "pve-cluster-bot qdevice"
-_REWRITE_AUTHORIZED_KEYS = ("list=$(readlink -f /root/.ssh/authorized_keys)", 'mv -f "$new" "$list"')
-_REWRITE_KNOWN_HOSTS = ("list=$(readlink -f /root/.ssh/known_hosts)", 'mv -f "$new" "$list"')
+_AUTHORIZED_KEYS = "/root/.ssh/authorized_keys"
+_KNOWN_HOSTS = "/root/.ssh/known_hosts"
 
 
 def preparation_steps(standing: QdeviceState, address: str) -> tuple[Step, ...]:
@@ -54,7 +54,7 @@ def revocation_steps(standing: QdeviceState, address: str) -> tuple[Step, ...]:
             revoke,
             qnetd_guard,
             STEP_TIMEOUT_S,
-            key_commands=_REWRITE_AUTHORIZED_KEYS,
+            key_files=(_AUTHORIZED_KEYS,),
         ),
         Step(
             executor,
@@ -62,7 +62,7 @@ def revocation_steps(standing: QdeviceState, address: str) -> tuple[Step, ...]:
             remove_known_hosts_argv(_known_hosts_lines(standing, address)),
             executor_guard,
             STEP_TIMEOUT_S,
-            key_commands=_REWRITE_KNOWN_HOSTS,
+            key_files=(_KNOWN_HOSTS,),
         ),
     )
 
@@ -163,11 +163,9 @@ def _login_steps(standing: QdeviceState, address: str) -> tuple[Step, ...]:
             add_known_hosts_argv(_known_hosts_lines(standing, address)),
             executor_guard,
             STEP_TIMEOUT_S,
-            key_commands=_REWRITE_KNOWN_HOSTS,
+            key_files=(_KNOWN_HOSTS,),
         ),
-        Step(
-            host, GRANT_LOGIN.format(**names), grant, qnetd_guard, STEP_TIMEOUT_S, key_commands=_REWRITE_AUTHORIZED_KEYS
-        ),
+        Step(host, GRANT_LOGIN.format(**names), grant, qnetd_guard, STEP_TIMEOUT_S, key_files=(_AUTHORIZED_KEYS,)),
     )
 
 

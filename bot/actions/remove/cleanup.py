@@ -103,7 +103,7 @@ def _key_steps(removal: Removal, found: NodeLeftovers) -> Iterator[Step]:
             AUTHORIZED_KEYS_TITLE.format(node=node),
             scripts.remove_authorized_keys(node),
             is_same,
-            key_commands=scripts.AUTHORIZED_KEYS_COMMANDS,
+            key_files=scripts.AUTHORIZED_KEYS_FILES,
         )
     if found.hosts:
         is_same = guards.require_output(
@@ -114,7 +114,7 @@ def _key_steps(removal: Removal, found: NodeLeftovers) -> Iterator[Step]:
             KNOWN_HOSTS_TITLE.format(node=node),
             scripts.remove_known_hosts(found.names),
             is_same,
-            key_commands=scripts.KNOWN_HOSTS_COMMANDS,
+            key_files=scripts.KNOWN_HOSTS_FILES,
         )
 
 
@@ -131,9 +131,18 @@ def _reference_steps(removal: Removal, found: NodeLeftovers) -> Iterator[Step]:
         yield _step(removal, JOB_TITLE.format(job=job.id), ("pvesr", "delete", job.id, "--force"))
 
 
-def _step(removal: Removal, title: Text, argv: tuple[str, ...], *more: str, key_commands: tuple[str, ...] = ()) -> Step:
+def _step(
+    removal: Removal,
+    title: Text,
+    argv: tuple[str, ...],
+    *more: str,
+    key_commands: tuple[str, ...] = (),
+    key_files: tuple[str, ...] = (),
+) -> Step:
     lines = guards.build_guard(*scripts.cluster_guards(removal), scripts.not_listed_guard(removal.node), *more)
-    return Step(removal.executor, title, argv, lines, timeout_s=TIMEOUT_S, key_commands=key_commands)
+    return Step(
+        removal.executor, title, argv, lines, timeout_s=TIMEOUT_S, key_commands=key_commands, key_files=key_files
+    )
 
 
 def _digest(lines: tuple[str, ...]) -> str:

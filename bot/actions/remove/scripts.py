@@ -72,9 +72,8 @@ awk -v want=0 @OF@ "$file" >"$file.new"
 mv "$file.new" "$file"
 echo "pve-cluster-bot: taken out of $file"
 """
-ARCHIVE_COMMANDS = ('tar -cf "$archive.part" -- "$node"', f'rm -rf -- "{NODES_DIR}/$node"')
-AUTHORIZED_KEYS_COMMANDS = (f"file={LOGINS}", 'mv "$file.new" "$file"')
-KNOWN_HOSTS_COMMANDS = (f"file={HOSTS}", 'mv "$file.new" "$file"')
+ARCHIVE_COMMANDS = (f'rm -rf -- "{NODES_DIR}/$node"',)
+AUTHORIZED_KEYS_FILES, KNOWN_HOSTS_FILES = (LOGINS,), (HOSTS,)
 
 
 def cluster_guards(removal: Removal) -> tuple[str, ...]:

@@ -175,11 +175,13 @@ SEPARATE = Text(
     fr="Sauvegarder puis supprimer la configuration du cluster sur {node}",
 )
 UNDO = Text(
-    en="While the cluster lists {node}, run there (backup path in the output): systemctl stop pve-cluster; cp -a "
+    en="Restore the backup, only while the cluster still lists {node}\n"
+    "Run on {node} (backup path in the output): systemctl stop pve-cluster; cp -a "
     "{backup}/etc-corosync/. /etc/corosync/; rm -rf /var/lib/pve-cluster; cp -a {backup}/var-lib-pve-cluster "
     "/var/lib/pve-cluster; systemctl start pve-cluster corosync. With a QDevice: systemctl enable --now "
     "corosync-qdevice",
-    fr="Tant que le cluster référence {node}, lancez-y (chemin dans la sortie) : systemctl stop pve-cluster; cp "
+    fr="Restaurez la sauvegarde, seulement tant que le cluster référence {node}\n"
+    "Lancez sur {node} (chemin dans la sortie) : systemctl stop pve-cluster; cp "
     "-a {backup}/etc-corosync/. /etc/corosync/; rm -rf /var/lib/pve-cluster; cp -a "
     "{backup}/var-lib-pve-cluster /var/lib/pve-cluster; systemctl start pve-cluster corosync. Avec un QDevice "
     ": systemctl enable --now corosync-qdevice",

@@ -38,6 +38,7 @@ from bot.slack.views.request_summary import (
 )
 
 TARGET_LENGTH = 1_100  # characters, without the buttons; notes are shown only while the card stays below it
+CROWDED_EXCESS = 400  # this far above the target, optional advice is omitted too
 CARD_OUTPUT_MAX, CARD_STEPS_MAX = 400, 2  # the full plan shows more
 
 
@@ -231,11 +232,13 @@ def render_card(
 
 
 def _render_body(request: Request, language: Language, room: int) -> list[Block]:
-    """Render the plan's summary. Only notes give way to `room`; they and the preconditions go once it starts."""
+    """Render the plan's summary. Notes and advice give way to `room`; notes and preconditions go once it starts."""
     plan, is_waiting = request.plan, request.state in {State.PENDING, State.APPROVED}
     risks = render_risks(plan, language)
     effects = [*render_diff(plan, language, is_abridged=True), *render_effects(plan, language)]
     steps = render_steps(plan, language, with_preconditions=is_waiting)
+    if length([*risks, *effects, *steps]) > room + CROWDED_EXCESS:
+        risks = render_risks(plan, language, is_crowded=True)
     notes = render_notes(plan, language, room - length([*risks, *effects, *steps])) if is_waiting else []
     return [*block_kit.merge_rich_text([*risks, *notes]), *block_kit.merge_rich_text(effects), *steps]
 

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 
 from bot.approvals.request import Request
 from bot.cluster.changes.conf_update import DIFF
 from bot.commands.plan_summary import StepGroup, describe_quorum, fold_findings, group_steps
+from bot.commands.step_commands import changed_files
 from bot.core.action import Cell, CodeBlock, Finding, Severity
 from bot.core.i18n import Language, Text, verbatim
 from bot.core.plan import Plan
@@ -17,6 +19,40 @@ from bot.slack.views.plan import UNDO, render_preconditions
 RISKS = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN)
 SHORT_HASH = 8
 DIFF_LINES_MAX = 10
+# Notes that state a hazard, something permanent, or the effect on guests or quorum. Like risks, they are never omitted.
+CAUTIONS = frozenset(
+    {
+        "acme.domains-replaced",
+        "cert.ca-rolling-renewal",
+        "cert.sessions-interrupted",
+        "conf.single-link",
+        "corosync.restart-guest-impact",
+        "corosync.restart-quorum-margin",
+        "corosync.restart-skipped-nodes",
+        "create.corosync-outdated",
+        "create.name-permanent",
+        "evacuate.not-in-maintenance",
+        "evacuate.settings-not-checked",
+        "expected.raising-reduces-margin",
+        "expected.temporary",
+        "ha.disarm-persists",
+        "ha.starts-guest",
+        "join.minor-version-mismatch",
+        "links.active-link-changes",
+        "maintenance.quorum-kept",
+        "maintenance.services-move",
+        "maintenance.services-move-one-way",
+        "maintenance.services-return",
+        "remove.only-node-of-storage",
+        "reset.services-paused",
+        "reset.still-listed",
+        "reset.storage-config-kept",
+    }
+)
+# Findings whose fix is only advice, which a crowded card leaves to the full plan. Other fixes may state a risk.
+OPTIONAL_ADVICE = frozenset(
+    {"build.even-votes", "create.corosync-outdated", "join.config-replaced", "join.token-timeout-high"}
+)
 
 
 def requester_rows(request: Request) -> list[tuple[Text, Cell]]:
@@ -31,16 +67,26 @@ def requester_rows(request: Request) -> list[tuple[Text, Cell]]:
     return [(label, value) for label, value in rows if value]
 
 
-def render_risks(plan: Plan, language: Language) -> list[Block]:
-    """Render every risk, worst first."""
+def render_risks(plan: Plan, language: Language, *, is_crowded: bool = False) -> list[Block]:
+    """Render every risk, worst first, then the cautions."""
     risks = [finding for level in RISKS for finding in fold_findings(plan, level, language)]
-    return [block for finding in risks for block in block_kit.finding(finding, language)]
+    risks += [note for note in fold_findings(plan, Severity.NOTE, language) if note.code in CAUTIONS]
+    shown = (replace(risk, fix=None) if is_crowded and risk.code in OPTIONAL_ADVICE else risk for risk in risks)
+    return [block for risk in shown for block in _render_risk(risk, language)]
+
+
+def _render_risk(risk: Finding, language: Language) -> list[Block]:
+    if risk.code != DIFF.code:
+        return block_kit.finding(risk, language)
+    title, _, lines = risk.text.render(language).partition("\n")
+    heading = replace(risk, text=verbatim(title).with_code(risk.code))
+    return [*block_kit.finding(heading, language), *block_kit.preformatted(block_kit.clean(lines))]
 
 
 def render_diff(plan: Plan, language: Language, *, is_abridged: bool = False) -> list[Block]:
     """Render the change to corosync.conf, if any. Abridged, it has only the first changed lines, without context."""
     diff = next((finding for finding in plan.findings if finding.code == DIFF.code), None)
-    if diff is None:
+    if diff is None or diff.level in RISKS:  # a manual edit is shown in full among the risks
         return []
     title, *lines = diff.text.render(language).rstrip().split("\n")
     if is_abridged:
@@ -51,15 +97,19 @@ def render_diff(plan: Plan, language: Language, *, is_abridged: bool = False) ->
 
 
 def render_effects(plan: Plan, language: Language) -> list[Block]:
-    """Render the effect on quorum, and how to undo the change."""
+    """Render the effect on quorum, and how to undo the change. Undo lines after the first are left to the full plan."""
+    summary, _, commands = plan.undo.render(language).partition("\n")
+    undo = SEE_FULL_PLAN.format(summary=summary) if commands else plan.undo
     quorum = _line(describe_quorum(plan.before, plan.after), language) if plan.before and plan.after else []
-    return [*quorum, *block_kit.pairs(((UNDO, plan.undo),), language)]
+    return [*quorum, *block_kit.pairs(((UNDO, undo),), language)]
 
 
 def render_notes(plan: Plan, language: Language, room: int | None = None) -> list[Block]:
-    """Render the notes that fit in `room` characters, and count the others."""
+    """Render the ordinary notes that fit in `room` characters, and count the others."""
     notes: list[Finding] = [
-        finding for finding in plan.findings if finding.level is Severity.NOTE and finding.code != DIFF.code
+        finding
+        for finding in plan.findings
+        if finding.level is Severity.NOTE and finding.code not in {DIFF.code, *CAUTIONS}
     ]
     shown: list[Block] = []
     omitted = 0
@@ -80,7 +130,8 @@ def render_steps(plan: Plan, language: Language, *, with_preconditions: bool = T
 
 def _render_group(group: StepGroup, plan: Plan, language: Language) -> list[Block]:
     step = group.steps[0]
-    commands = group.commands or (SCRIPT.render(language),)
+    files = ", ".join(changed_files(step))
+    commands = group.commands or ((FILE_SCRIPT.format(files=files) if files else SCRIPT).render(language),)
     repeats_summary = len(plan.steps) == 1 and step.title.render(language) == plan.words.render(language)
     title = [] if repeats_summary else _line(STEP.format(number=group.numbers[0], title=step.title), language)
     # A step that runs `true` exists only for its guard.
@@ -116,6 +167,8 @@ REASON = Text(en="Reason", fr="Motif")
 TICKET = Text(en="Ticket", fr="Ticket")
 STEP = Text(en="{number}. {title}", fr="{number}. {title}")
 SCRIPT = Text(en="(shell script: see the full plan)", fr="(script shell : voir le plan complet)")
+FILE_SCRIPT = Text(en="(script that changes {files})", fr="(script modifiant {files})")
+SEE_FULL_PLAN = Text(en="{summary} (see the full plan)", fr="{summary} (voir le plan complet)")
 MORE_NOTES = Text(en="💬 {n} {n:note|notes} in the full plan", fr="💬 {n} {n:remarque|remarques} dans le plan complet")
 REFERENCE = Text(en="Request {id} · plan {hash}", fr="Demande {id} · plan {hash}")
 MORE_LINES = Text(

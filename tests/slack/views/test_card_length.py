@@ -2,17 +2,22 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+from pathlib import Path
+
 import pytest
 
+import bot
 from bot.app.factories.base import all_actions
+from bot.approvals.request import Progress, State
 from bot.commands.plan_summary import fold_findings
-from bot.commands.step_commands import main_commands, missing_commands
+from bot.commands.step_commands import changed_files, main_commands, missing_commands
 from bot.core.preconditions import UNDESCRIBED, describe
 from bot.slack.views.modals import fits_in_modal, render_request_modal
-from bot.slack.views.request_card import render_card
-from bot.slack.views.request_summary import RISKS
+from bot.slack.views.request_card import CARD_OUTPUT_MAX, render_card
+from bot.slack.views.request_summary import CAUTIONS, OPTIONAL_ADVICE, RISKS
 from tests.demo.request_cards import blocks_text
-from tests.slack.demo_plans import SCENARIOS, demo_request
+from tests.slack.demo_plans import CREATE, JOIN, ON, SCENARIOS, demo_request
 from tests.slack.request_strategies import all_text, missing_scripts, normalize
 from tests.support.builders import NOON_US
 
@@ -20,16 +25,52 @@ pytestmark = pytest.mark.integration
 every_scenario = pytest.mark.parametrize("scenario", SCENARIOS, ids=lambda one: f"{one[0]} {one[-1][:28]}")
 
 
+def card_text(request, language="en"):
+    return blocks_text(render_card(request, NOON_US, language).blocks)
+
+
 @every_scenario
-def test_card_is_short_and_shows_every_risk(scenario):
+@pytest.mark.parametrize("language", ["en", "fr"])
+def test_card_is_short_and_shows_every_risk(scenario, language):
     request = demo_request(scenario)
-    text = blocks_text(render_card(request, NOON_US, "en").blocks)
-    print(f"\n--- {len(text)} characters\n{text}")  # noqa: T201
-    risks = [finding for level in RISKS for finding in fold_findings(request.plan, level, "en")]
+    text = card_text(request, language)
+    print(f"\n--- {language}: {len(text)} characters\n{text}")  # noqa: T201
+    risks = [finding for level in RISKS for finding in fold_findings(request.plan, level, language)]
     assert {risk.code for risk in risks} == {one.code for one in request.plan.findings if one.level in RISKS}
-    for risk in risks:
-        assert normalize(risk.text.render("en")) in normalize(text)
-    assert len(text) <= 1_800
+    for risk in (*risks, *(one for one in request.plan.findings if one.code in CAUTIONS)):
+        assert normalize(risk.text.render(language)) in normalize(text)
+        if risk.fix and risk.code not in OPTIONAL_ADVICE:
+            assert normalize(risk.fix.render(language)) in normalize(text)
+    assert len(text) <= (1_900 if (language, scenario[0]) == ("fr", "32-new") else 1_800)
+
+
+@every_scenario
+def test_card_stays_short_after_approval(scenario):
+    request = demo_request(scenario)
+    approved = replace(request, state=State.APPROVED, execute_by_us=request.approve_by_us)
+    assert len(card_text(approved)) <= 1_800
+    steps = tuple(replace(step, progress=Progress.DONE, said="output\n" * 1_000) for step in request.steps)
+    for state in (State.RUNNING, State.SUCCEEDED):
+        assert len(card_text(replace(request, state=state, steps=steps))) <= 1_800 + CARD_OUTPUT_MAX
+
+
+def test_a_long_reason_does_not_displace_cautions():
+    request = replace(demo_request(("new", CREATE)), reason="why " * 250)
+    assert "can never be changed" in card_text(request)
+
+
+def test_listed_finding_codes_exist():
+    source = "".join(path.read_text() for path in Path(bot.__file__).parent.rglob("*.py"))
+    assert [code for code in CAUTIONS | OPTIONAL_ADVICE if f'code="{code}"' not in source] == []
+
+
+def test_a_manual_edit_shows_its_diff_once():
+    assert card_text(demo_request(("prod", ON, "corosync edit"))).count("+  token: 5000") == 1
+
+
+def test_granting_and_revoking_a_login_are_not_folded():
+    text = card_text(demo_request(("new", CREATE, f"{JOIN} --use-ssh")))
+    assert text.count("/root/.ssh/authorized_keys") == text.count("/root/.ssh/known_hosts") == 2
 
 
 @every_scenario
@@ -39,6 +80,7 @@ def test_full_plan_is_complete(scenario):
     assert fits_in_modal(request)
     assert missing_scripts(request.plan, shown) == []
     assert request.plan_hash in shown
+    assert normalize(request.plan.undo.render("en")) in shown
     assert request.plan.text == request.plan_text
 
 
@@ -48,7 +90,8 @@ def test_guards_and_scripts_are_described(scenario):
         title = step.title.render("en")
         assert UNDESCRIBED.render("en") not in [item.words.render("en") for item in describe(step.guard)], title
         assert missing_commands(step) == [], title
-        assert main_commands(step), title
+        assert main_commands(step) or changed_files(step), title
+        assert "$" not in "".join(main_commands(step)), title
 
 
 def test_scenarios_cover_every_registered_change():

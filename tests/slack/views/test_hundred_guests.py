@@ -15,6 +15,7 @@ from bot.slack.outbound import replies
 from bot.slack.views.modals import KINDS, fits_in_modal, render_request_modal
 from bot.slack.views.request_card import render_card
 from tests.actions.evacuate.helpers import FakeGuest, build_plan, failure_report, gather_facts, success_report
+from tests.demo.request_cards import blocks_text
 from tests.slack.request_strategies import LANGUAGES, all_text
 from tests.support.builders import NOON_US, PVE01, make_request
 
@@ -83,3 +84,10 @@ def test_slack_takes_what_is_told_of_it(language: Language) -> None:
     for report in (success_report(before, after), failure_report(before, half, 50)):
         for message in replies.split_messages(replies.render_report(report, language, "pve-lab"), language):
             assert lint_blocks([part.block for part in message], "message") == []
+
+
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_pending_card_is_short(language: Language) -> None:
+    card = render_card(evacuation(), NOON_US, language)
+    assert len(blocks_text(card.blocks)) <= 1_800
+    assert "for id in" in card.plan_file

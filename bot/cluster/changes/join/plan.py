@@ -17,8 +17,8 @@ ADD_TIMEOUT_S = 120  # observed: 11 to 14 s; a much longer join is waiting for q
 TRUST_TIMEOUT_S = 60
 VERIFY_TIMEOUT_S = 20
 MARKER = "successfully added node '{node}' to cluster."
-_REWRITE_AUTHORIZED_KEYS = ("list=$(readlink -f /root/.ssh/authorized_keys)", 'mv -f "$new" "$list"')
-_REWRITE_KNOWN_HOSTS = ("list=$(readlink -f /root/.ssh/known_hosts)", 'mv -f "$new" "$list"')
+_AUTHORIZED_KEYS = "/root/.ssh/authorized_keys"
+_KNOWN_HOSTS = "/root/.ssh/known_hosts"
 _NO_LEFTOVERS = f"""found=$(ls -d {" ".join(FILES)} 2>/dev/null) || [ "$?" -eq 2 ]
 [ -z "$found" ] || {{ echo "left of a cluster: $found" >&2; exit 1; }}"""
 # If /etc/pve is not mounted, `find` fails and so does the guard.
@@ -87,7 +87,7 @@ def _ssh_steps(joining: JoinState, member_guard: str) -> tuple[Step, ...]:
             trust.add_known_hosts_argv(lines),
             _new_node_guard(joining),
             TRUST_TIMEOUT_S,
-            key_commands=_REWRITE_KNOWN_HOSTS,
+            key_files=(_KNOWN_HOSTS,),
         ),
         Step(
             member,
@@ -95,7 +95,7 @@ def _ssh_steps(joining: JoinState, member_guard: str) -> tuple[Step, ...]:
             trust.grant_join_login(key, addresses, new),
             member_guard,
             TRUST_TIMEOUT_S,
-            key_commands=_REWRITE_AUTHORIZED_KEYS,
+            key_files=(_AUTHORIZED_KEYS,),
         ),
         _pvecm_add_step(joining),
         Step(
@@ -104,7 +104,7 @@ def _ssh_steps(joining: JoinState, member_guard: str) -> tuple[Step, ...]:
             trust.revoke_join_login(key, new),
             member_host_guard,
             TRUST_TIMEOUT_S,
-            key_commands=('mv -f "$new" "$list"',),
+            key_files=(_AUTHORIZED_KEYS,),
         ),
         Step(
             new,
@@ -112,7 +112,7 @@ def _ssh_steps(joining: JoinState, member_guard: str) -> tuple[Step, ...]:
             trust.remove_known_hosts_argv(lines),
             node_host_guard,
             TRUST_TIMEOUT_S,
-            key_commands=('grep -vxF -f - "$list"',),
+            key_files=(_KNOWN_HOSTS,),
         ),
     )
 
