@@ -16,6 +16,7 @@ from bot.core.preconditions import Description, describe
 UNFOLDED_MAX = 300  # characters of titles and commands; beyond that, repeated steps are folded
 COMMAND_MAX = 240
 LISTED_MAX = 4
+SHORT_FINDING = 100  # characters
 _WORD = re.compile(r"[\w-]+")
 _VALUE = re.compile(r"([\w-]+(?:[.,:]\d+)*)")
 _FINGERPRINT = re.compile(r"((?:[0-9A-F]{2}:){4})(?:[0-9A-F]{2}:){27}[0-9A-F]{2}")
@@ -80,8 +81,11 @@ def _merge(group: list[Finding], language: Language) -> list[Finding]:
     text = _columns([finding.text for finding in group], language)
     fix = _columns([finding.fix for finding in group if finding.fix], language)
     is_many = len(group) > LISTED_MAX
-    # Merging loses which value goes with which node, so a few such findings stay apart.
-    if not is_many and len({column for column in (*text, *fix) if len(column) > 1}) != 1:
+    varying = {column for column in (*text, *fix) if len(column) > 1}
+    # A few findings that differ in several values stay apart, unless they are long and the values pair up in order.
+    is_paired = {len(column) for column in varying} == {len(group)}
+    is_long = len(group[0].text.render(language)) > SHORT_FINDING
+    if not (is_many or len(varying) == 1 or (is_paired and is_long)):
         return group
     merged = REPEATED.format(text=_join_columns(text), n=len(group)) if is_many else _join_columns(text)
     return [replace(group[0], text=merged.with_code(group[0].code), fix=_join_columns(fix) if fix else None)]
@@ -92,8 +96,10 @@ def _words(text: Text, language: Language) -> list[str]:
 
 
 def _columns(texts: list[Text], language: Language) -> list[tuple[str, ...]]:
-    """Return the distinct words at each position, in numeric order so that abridging keeps the extremes."""
+    """Return the distinct words at each position. Many are sorted numerically, so that abridging keeps the extremes."""
     columns = zip(*(_words(text, language) for text in texts), strict=True)
+    if len(texts) <= LISTED_MAX:
+        return [tuple(dict.fromkeys(column)) for column in columns]
     return [tuple(sorted(set(column), key=lambda word: (len(word), word))) for column in columns]
 
 

@@ -14,6 +14,7 @@ from bot.approvals.request import Request
 from bot.cluster.conf.packed import PackedConf
 from bot.commands.processor import CommandProcessor
 from bot.commands.result import Response
+from bot.core.i18n import verbatim
 from bot.core.plan import Host
 from bot.demo.cluster.changes import resolve_program
 from bot.demo.cluster.model.defects import DEMO, NONE
@@ -50,6 +51,16 @@ class _NodesWithKey(SimulatedNodes):
         return [
             one if isinstance(one, Exception) else replace(one, key=KEY, sent_at_us=int(now * 1e6)) for one in answers
         ]
+
+    def _answer(self, call):
+        answer = super()._answer(call)
+        if not isinstance(answer, Exception):
+            return answer
+        # As long as a real SSH error, and different for each node.
+        port = 40_000 + list(self.cluster.hosts).index(call.node)
+        return type(answer)(
+            verbatim(f"127.0.0.1 refuses connections on port {port}: check the port and that sshd runs")
+        )
 
 
 def _addresses(nodes: tuple[str, ...], pattern: str) -> str:

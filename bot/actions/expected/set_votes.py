@@ -155,7 +155,7 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
             qdevice_votes.SUSPEND_ARGV,
             _state_guard(facts, node, is_first=node == members[0]),
             timeout_s=30,
-            key_commands=tuple(qdevice_votes.SUSPEND_LINES.splitlines()),
+            key_commands=(qdevice_votes.SUSPEND_LINES.splitlines()[0],),  # the rest only forces a recount
         )
         for node in members
     ]

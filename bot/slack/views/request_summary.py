@@ -44,6 +44,7 @@ CAUTIONS = frozenset(
         "maintenance.services-move-one-way",
         "maintenance.services-return",
         "remove.only-node-of-storage",
+        "remove.qdevice-configured",
         "reset.services-paused",
         "reset.still-listed",
         "reset.storage-config-kept",

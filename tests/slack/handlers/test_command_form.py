@@ -222,3 +222,17 @@ async def test_who_may_not_ask_is_shown_no_form(office: SlackHarness) -> None:
     async with office.open():
         await office.types("audit show", "U0DAVE")
         assert await asyncio.to_thread(views, office) == []
+
+
+async def test_a_failed_address_lookup_replaces_the_loading_view(office: SlackHarness, monkeypatch) -> None:
+    def fail(*_args):
+        raise RuntimeError("lookup failed")
+
+    monkeypatch.setattr("bot.slack.handlers.command_form.FactCollector", fail)
+    flow, cluster = office.made.clerk.workflow, SimulatedNodes(SimulatedCluster()).as_cluster()
+    object.__setattr__(flow, "clusters", {cluster.name: cluster})
+    object.__setattr__(flow, "actions", ACTIONS)
+    async with office.open():
+        await office.types("links add 2")
+        await until(lambda: "An internal error prevented" in str(office.views("U0ALICE")))
+        assert len(office.views("U0ALICE")) == 1
