@@ -39,7 +39,7 @@ def test_alice_asks_bob_approves_in_a_window_of_his_own_and_hers_ends_done(
     form = his.locator("#modal")
     expect(form.locator("pre").last).to_have_text("pve01: pvecm expected 2")
     form.get_by_label("pve-prod").fill("pve-prd")
-    form.locator("textarea").fill("I checked the rack: all three are unplugged.")
+    form.locator("textarea").fill("All three are unplugged.\nI stand before the rack.")
     form.locator("footer button.primary").click()
     expect(form.locator(".input .error").first).to_contain_text("pve-prod")
     assert form.locator("textarea").input_value().startswith("All three are unplugged.")
