@@ -62,7 +62,7 @@ def test_the_command_line_takes_what_is_typed_at_the_shell(
 ) -> None:
     monkeypatch.setenv("PVE_CLUSTER_BOT_CONFIG", "config.toml")
     command: Any = typer.main.get_command(app)
-    words = shlex.split(typed.partition(" > ")[0], comments=True)
+    words = shlex.split(typed.partition(" > ")[0].replace("$FINGERPRINT", "SHA256:" + "A" * 43), comments=True)
     while hasattr(command, "commands"):
         command = command.commands[words.pop(0)]
     assert command.make_context(command.name, words)
