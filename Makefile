@@ -21,7 +21,7 @@ demo: setup ## start the demo: simulated nodes and a local Slack
 	$(BIN)/python -m bot demo
 
 docs: .venv/.docs ## build the documentation in site/; to serve it: python3 -m http.server --directory site
-	$(BIN)/mkdocs build --strict --quiet
+	$(BIN)/mkdocs build --strict
 
 test: setup ## run the fast tests: no root, system packages or retries
 	scripts/test --tier fast
