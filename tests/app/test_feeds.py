@@ -45,7 +45,7 @@ def test_every_event_reaches_a_receiver_that_came_late(tmp_path: Path) -> None:
         shell.configure(outside.slack_table(), DATABASE, hook, outside.tables)
         assert shell.run("db upgrade").code == 0
         with serving(shell) as port:
-            until(lambda: "feeds: Feed webhook.lake is stalled: 127.0.0.1 does not answer" in get(port, "readyz"))
+            until(lambda: "feeds: Feed webhook.lake is stalled: 127.0.0.1 does not respond" in get(port, "readyz"))
             assert 'pve_cluster_bot_feed_backlog{feed="webhook.lake"} 4.0' in get(port, "metrics")
             assert 'pve_cluster_bot_component_unhealthy{component="feeds"} 1.0' in get(port, "metrics")
             assert 'pve_cluster_bot_feed_behind{feed="webhook.lake"} 4.0' in get(port, "metrics")

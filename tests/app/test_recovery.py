@@ -80,7 +80,7 @@ def test_one_that_was_signed_is_not_while_what_is_kept_elsewhere_is_away(engine:
     assert away.is_open()
     again = RestoreGate(engine, anchor.last, KEYS, lambda: anchor.missing)
     SqlCheckpoints(engine, noon_us).sign(SIGNER)
-    assert "is not there" in str(again.reason())
+    assert "is missing" in str(again.reason())
     anchor.path.touch()
     assert again.is_open()
 

@@ -179,7 +179,7 @@ def test_a_changed_host_key_is_told_with_both_fingerprints(
 def test_a_node_that_refuses_connections_is_told(shell: Shell, sshd: Sshd, capsys: pytest.CaptureFixture[str]) -> None:
     port = free_port()
     told = unreachable(shell, sshd, capsys, "", port)
-    assert told == (f"pve01: 127.0.0.1 refuses connections on port {port}: check that sshd runs there, and the port")
+    assert told == (f"pve01: 127.0.0.1 refuses connections on port {port}: check sshd and the port")
 
 
 def test_a_port_that_says_nothing_is_given_up_and_told(
@@ -187,7 +187,7 @@ def test_a_port_that_says_nothing_is_given_up_and_told(
 ) -> None:
     with raw_server() as port:
         told = unreachable(shell, sshd, capsys, "", port)
-    assert told.startswith(f"pve01: 127.0.0.1 port {port} took the connection but the SSH handshake did not end within")
+    assert told.startswith(f"pve01: The SSH handshake with 127.0.0.1 port {port} timed out after")
 
 
 def test_the_login_on_the_host_of_a_qdevice_is_proved_too_and_asked_nothing(

@@ -161,3 +161,7 @@ def test_what_an_earlier_version_kept_is_read(tmp_path: Path) -> None:
 
 def test_all_that_changes_is_kept() -> None:
     assert {*SAVED_FIELDS, "layout"} == {one.name for one in fields(ClusterState)}
+
+
+def test_a_step_that_only_checks_preconditions_succeeds(hosts: Hosts) -> None:
+    assert hosts.run("new01", "true").result == "success exited 0"

@@ -107,7 +107,7 @@ def test_a_node_whose_systemd_does_not_answer_proves_nothing(node: Node) -> None
     ticket = node.ticket("true")
     node.sh("mv /usr/bin/systemctl /usr/bin/systemctl.away")
     try:
-        with pytest.raises(NodeUnreachableError, match="cannot tell whether the unit runs"):
+        with pytest.raises(NodeUnreachableError, match="cannot determine whether the unit is running"):
             node.nodes.trace(ticket)
     finally:
         node.sh("mv /usr/bin/systemctl.away /usr/bin/systemctl")

@@ -88,21 +88,23 @@ def _sync_directory(folder: Path) -> None:
 
 
 MISSING = Text(
-    en="audit.file: {path} is not there, so nobody can tell whether this database is older than its checkpoints. Mount the disk that "
-    "it is on; if the file is new, make it: touch {path}",
-    fr="audit.file : {path} n'est pas là, donc personne ne peut dire si cette base est plus ancienne que ses points de contrôle. "
-    "Montez le disque où il est ; si le fichier est nouveau, créez-le : touch {path}",
+    en="audit.file: {path} is missing, so the bot cannot check whether the database is older than its "
+    "checkpoints. Mount its disk, or if the file is new, create it: touch {path}",
+    fr="audit.file : {path} est introuvable, le bot ne peut donc pas vérifier si la base est antérieure à ses "
+    "points de contrôle. Montez le disque ou, si le fichier est nouveau, créez-le : touch {path}",
 )
 READ_FAILED = Text(
-    en="audit.file: {path} cannot be read ({why}). Give the bot's user the right to read and write it",
-    fr="audit.file : {path} est illisible ({why}). Donnez à l'utilisateur du bot le droit de le lire et de l'écrire",
+    en="audit.file: {path} cannot be read ({why}). Give the bot's user read and write access",
+    fr="audit.file : impossible de lire {path} ({why}). Accordez les droits de lecture et d'écriture à "
+    "l'utilisateur du bot",
 )
 INVALID_LINE = Text(
-    en="audit.file: line {number} of {path} is no checkpoint. Find out who wrote it; keep the file as it is, and name another",
-    fr="audit.file : la ligne {number} de {path} n'est pas un point de contrôle. Cherchez qui l'a écrite ; gardez le fichier "
-    "tel quel et indiquez-en un autre",
+    en="audit.file: line {number} of {path} is not a checkpoint. Find out who wrote it, keep the file unchanged "
+    "and configure a new one",
+    fr="audit.file : la ligne {number} de {path} n'est pas un point de contrôle. Identifiez son auteur, "
+    "conservez le fichier intact et configurez-en un autre",
 )
 WRITE_FAILED = Text(
-    en="audit.file: nothing can be written to {path} ({why}). The checkpoints wait in the database",
-    fr="audit.file : impossible d'écrire dans {path} ({why}). Les points de contrôle attendent dans la base",
+    en="audit.file: cannot write to {path} ({why}). Checkpoints stay queued in the database",
+    fr="audit.file : impossible d'écrire dans {path} ({why}). Les points de contrôle restent en attente dans la base",
 )

@@ -40,14 +40,14 @@ def fetch_checkpoints(url: str) -> list[SignedCheckpoint]:
 
 
 NO_RESPONSE = Text(
-    en="audit.webhook: {host} does not answer ({why}). The checkpoints wait",
-    fr="audit.webhook : {host} ne répond pas ({why}). Les points de contrôle attendent",
+    en="audit.webhook: {host} does not respond ({why}). Checkpoints stay queued",
+    fr="audit.webhook : {host} ne répond pas ({why}). Les points de contrôle restent en attente",
 )
 REJECTED = Text(
-    en="audit.webhook: {host} answers with status {status}. The checkpoints wait",
-    fr="audit.webhook : {host} répond avec le statut {status}. Les points de contrôle attendent",
+    en="audit.webhook: {host} returned HTTP status {status}. Checkpoints stay queued",
+    fr="audit.webhook : {host} a renvoyé le code HTTP {status}. Les points de contrôle restent en attente",
 )
 FETCH_FAILED = Text(
-    en="the checkpoints at {host} cannot be had ({why})",
-    fr="les points de contrôle chez {host} ne peuvent être obtenus ({why})",
+    en="cannot fetch checkpoints from {host} ({why})",
+    fr="impossible de récupérer les points de contrôle sur {host} ({why})",
 )

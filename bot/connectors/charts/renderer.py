@@ -48,16 +48,16 @@ def _render(value: str) -> bytes:
             env={**environment, "OPENBLAS_NUM_THREADS": "1"},
         )
     except (OSError, subprocess.SubprocessError) as error:
-        log.warning("a picture was not drawn", error=str(error), said=str(getattr(error, "stderr", None))[-500:])
+        log.warning("chart rendering failed", error=str(error), said=str(getattr(error, "stderr", None))[-500:])
         raise UserError(RENDER_FAILED) from None
     return done.stdout
 
 
 NO_LIBRARY = Text(
-    en="pictures need the extra `pictures` on the bot's server: install it again as '.[postgres,pictures]'",
-    fr="les images demandent l'extra `pictures` sur le serveur du bot : réinstallez-le par '.[postgres,pictures]'",
+    en="the `pictures` extra is not installed; reinstall the bot as '.[postgres,pictures]'",
+    fr="l'option `pictures` n'est pas installée ; réinstallez le bot avec '.[postgres,pictures]'",
 )
 RENDER_FAILED = Text(
-    en="it could not be drawn; the log of the bot has the reason",
-    fr="elle n'a pas pu être dessinée ; le journal du bot en dit la raison",
+    en="rendering failed; see the bot's log",
+    fr="le rendu a échoué ; consultez le journal du bot",
 )

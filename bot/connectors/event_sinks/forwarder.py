@@ -93,12 +93,12 @@ class EventForwarder:
 
     def _record_success(self) -> None:
         if self._failures:
-            log.info("events of the ledger are sent again", feed=self.name)
+            log.info("audit event forwarding resumed", feed=self.name)
         self.why, self._failures, self._retry_at = "", 0, float("-inf")
 
     def _record_failure(self, why: str) -> None:
         if why != self.why:
-            log.warning("events of the ledger wait: they cannot be sent", feed=self.name, why=why)
+            log.warning("cannot forward audit events", feed=self.name, why=why)
         self.why, self._failures = why, self._failures + 1
         self._retry_at = self.monotonic() + backoff_s(self._failures - 1, first_s=FIRST_BACKOFF_S, max_s=MAX_BACKOFF_S)
 

@@ -97,7 +97,7 @@ class SyslogTlsSink:
         if isinstance(error, ssl.SSLCertVerificationError):
             return error.verify_message
         if isinstance(error, TimeoutError):
-            return f"no answer within {self.wait_s:.0f} s, or taken too slowly"
+            return f"timed out after {self.wait_s:.0f} s"
         return error.strerror or str(error)
 
 

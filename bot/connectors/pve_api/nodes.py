@@ -113,14 +113,16 @@ def _use_tunnel(session: Any, connect: Callable[[str, int, float], socket.socket
 
 
 REFUSED = Text(
-    en="The API of {host} refuses the token or the question (HTTP {status}): give the token the role PVEAuditor on /",
-    fr="L'API de {host} refuse le jeton ou la question (HTTP {status}) : donnez au jeton le rôle PVEAuditor sur /",
+    en="The API of {host} rejected the request (HTTP {status}): check the token and give it the role PVEAuditor on /",
+    fr="L'API de {host} a rejeté la requête (HTTP {status}) : vérifiez le jeton et attribuez-lui le rôle "
+    "PVEAuditor sur /",
 )
 CERTIFICATE_MISMATCH = Text(
-    en="The API of {host} port {port} shows another certificate than the pinned one, so the token was not sent",
-    fr="L'API de {host} port {port} présente un autre certificat que celui attendu, donc le jeton n'a pas été envoyé",
+    en="The API certificate of {host} port {port} does not match the pinned fingerprint, so the token was not sent",
+    fr="Le certificat de l'API de {host} port {port} ne correspond pas à l'empreinte épinglée ; le jeton n'a pas "
+    "été envoyé",
 )
 NO_RESPONSE = Text(
-    en="The API of {host} port {port} does not answer ({error})",
+    en="The API of {host} port {port} does not respond ({error})",
     fr="L'API de {host} port {port} ne répond pas ({error})",
 )

@@ -183,12 +183,12 @@ UNKNOWN = Text(
 )
 CHANGED = Text(
     code="ssh.host-key-changed",
-    en="The host key of {host} port {port} has changed, so nothing was sent. Expected {expected}, offered {offered} "
-    "({type}). Someone may be in between: compare it on the node's console, and only if it is the node's own, "
-    "remove the old key and accept the new one with: `{accept}`",
-    fr="La clé d'hôte de {host} port {port} a changé, donc rien n'a été envoyé. Attendu {expected}, présenté {offered} "
-    "({type}). Quelqu'un est peut-être entre les deux : comparez-la sur la console du nœud et, seulement si c'est bien "
-    "la sienne, retirez l'ancienne clé et acceptez la nouvelle par : `{accept}`",
+    en="The host key of {host} port {port} has changed, so nothing was sent. Expected {expected}, offered "
+    "{offered} ({type}). This could be a man-in-the-middle attack. Check the key on the node's console. Only "
+    "if it matches, remove the old key and accept the new one with: `{accept}`",
+    fr="La clé d'hôte de {host} port {port} a changé ; rien n'a été envoyé. Clé attendue : {expected}, reçue : "
+    "{offered} ({type}). La connexion est peut-être interceptée. Vérifiez la clé sur la console du nœud. "
+    "Uniquement si elle correspond, supprimez l'ancienne et acceptez la nouvelle avec : `{accept}`",
 )
 REVOKED = Text(
     code="ssh.host-key-revoked",

@@ -39,23 +39,23 @@ def connect_error(error: OSError, login: Login) -> NodeUnreachableError:
 KNOWN_HOSTS_FILE = Text(en="your known_hosts file", fr="votre fichier known_hosts")
 NO_SUCH_HOST = Text(
     code="ssh.host-unresolved",
-    en="The name {host} does not resolve: correct the node's host in the configuration, or the DNS",
-    fr="Le nom {host} n'est pas résolu : corrigez l'hôte du nœud dans la configuration, ou le DNS",
+    en="The name {host} does not resolve: check DNS and the node's host in the config",
+    fr="Impossible de résoudre {host} : vérifiez le DNS et la clé host du nœud dans la configuration",
 )
 REFUSED = Text(
     code="ssh.connection-refused",
-    en="{host} refuses connections on port {port}: check that sshd runs there, and the port",
-    fr="{host} refuse les connexions sur le port {port} : vérifiez que sshd y tourne, et le port",
+    en="{host} refuses connections on port {port}: check sshd and the port",
+    fr="{host} refuse les connexions sur le port {port} : vérifiez sshd et le port",
 )
 TIMED_OUT = Text(
     code="ssh.connect-timeout",
-    en="{host} port {port} did not answer within {limit} s: check that the node is on, and the firewall",
-    fr="{host} port {port} n'a pas répondu en {limit} s : vérifiez que le nœud est allumé, et le pare-feu",
+    en="{host} port {port} did not respond within {limit} s: check the node's power and firewall",
+    fr="{host} port {port} n'a pas répondu en {limit} s : vérifiez l'alimentation et le pare-feu du nœud",
 )
 NO_ROUTE = Text(
     code="ssh.no-route",
-    en="There is no route to {host}: check that the node is on, and the network between",
-    fr="Aucune route vers {host} : vérifiez que le nœud est allumé, et le réseau entre les deux",
+    en="There is no route to {host}: check the node's power and the network",
+    fr="Aucune route vers {host} : vérifiez l'alimentation du nœud et le réseau",
 )
 NOT_CONNECTED = Text(
     code="ssh.connect-failed",
@@ -64,15 +64,13 @@ NOT_CONNECTED = Text(
 )
 HANDSHAKE_TIMEOUT = Text(
     code="ssh.handshake-timeout",
-    en="{host} port {port} took the connection but the SSH handshake did not end within {limit} s: "
-    "look at sshd and the load on the node",
-    fr="{host} port {port} a accepté la connexion mais l'échange SSH n'a pas abouti en {limit} s : "
-    "regardez sshd et la charge du nœud",
+    en="The SSH handshake with {host} port {port} timed out after {limit} s: check sshd and the node's load",
+    fr="La négociation SSH avec {host} port {port} a expiré après {limit} s : vérifiez sshd et la charge du nœud",
 )
 NOT_SSH = Text(
     code="ssh.protocol-error",
-    en="{host} port {port} does not speak SSH as expected ({error}): check the port, and sshd's log on the node",
-    fr="{host} port {port} ne parle pas SSH comme attendu ({error}) : vérifiez le port, et le journal de sshd",
+    en="SSH protocol error from {host} port {port} ({error}): check the port and the node's sshd log",
+    fr="Erreur de protocole SSH sur {host} port {port} ({error}) : vérifiez le port et le journal de sshd",
 )
 LOGIN_REFUSED = Text(
     code="ssh.login-refused",
@@ -83,18 +81,20 @@ LOGIN_REFUSED = Text(
 )
 LOGIN_TIMEOUT = Text(
     code="ssh.login-timeout",
-    en="{host} did not decide on the login of {user} within {limit} s: look at sshd and PAM on the node",
-    fr="{host} n'a pas tranché la connexion de {user} en {limit} s : regardez sshd et PAM sur le nœud",
+    en="Authentication of {user} on {host} timed out after {limit} s: check sshd and PAM on the node",
+    fr="L'authentification de {user} sur {host} a expiré après {limit} s : vérifiez sshd et PAM sur le nœud",
 )
 KEY_UNUSABLE = Text(
     code="ssh.key-unusable",
-    en="The SSH key {key} cannot be used ({error}): name a readable private key without passphrase, or use ssh-agent (agent = true)",
-    fr="La clé SSH {key} est inutilisable ({error}) : indiquez une clé privée lisible, sans phrase de passe, ou utilisez ssh-agent (agent = true)",
+    en="The SSH key {key} cannot be used ({error}): use a readable private key without a passphrase, or "
+    "ssh-agent (agent = true)",
+    fr="La clé SSH {key} est inutilisable ({error}) : utilisez une clé privée lisible sans phrase secrète, ou "
+    "ssh-agent (agent = true)",
 )
 KNOWN_HOSTS_UNREADABLE = Text(
     code="ssh.known-hosts-unreadable",
-    en="The file {known_hosts} cannot be read ({error}): correct its path or its rights",
-    fr="Le fichier {known_hosts} est illisible ({error}) : corrigez son chemin ou ses droits",
+    en="The file {known_hosts} cannot be read ({error}): check its path and permissions",
+    fr="Impossible de lire {known_hosts} ({error}) : vérifiez son chemin et ses droits",
 )
 SUDO_REFUSED = Text(
     code="ssh.sudo-refused",
@@ -103,8 +103,8 @@ SUDO_REFUSED = Text(
 )
 LOST = Text(
     code="ssh.connection-lost",
-    en="The connection to {host} was lost while it was being asked: ask again, and look at the node if it recurs",
-    fr="La connexion à {host} a été perdue pendant la question : redemandez, et regardez le nœud si cela se répète",
+    en="The connection to {host} was lost during a command: try again, and check the node if this recurs",
+    fr="La connexion à {host} a été perdue pendant une commande : réessayez, et vérifiez le nœud si cela se reproduit",
 )
 NO_SESSION = Text(
     code="ssh.session-refused",
@@ -113,28 +113,28 @@ NO_SESSION = Text(
 )
 COMMAND_TIMEOUT = Text(
     code="ssh.command-timeout",
-    en="`{command}` did not finish within {limit} s on {host}: look at the load and the storage of the node",
-    fr="`{command}` ne s'est pas terminée en {limit} s sur {host} : regardez la charge et le stockage du nœud",
+    en="`{command}` did not finish within {limit} s on {host}: check the node's load and storage",
+    fr="`{command}` ne s'est pas terminé en {limit} s sur {host} : vérifiez la charge et le stockage du nœud",
 )
 SIGNALLED = Text(
     code="ssh.command-killed",
-    en="`{command}` was ended on {host} before it could say how it went: look at the node's journal",
-    fr="`{command}` a été interrompue sur {host} sans pouvoir dire son résultat : regardez le journal du nœud",
+    en="`{command}` was terminated on {host} without an exit status: check the node's journal",
+    fr="`{command}` a été interrompu sur {host} sans code de retour : consultez le journal du nœud",
 )
 CLOSED = Text(
     code="ssh.shutting-down",
-    en="{host} was not asked: the bot is stopping; ask again when it is back",
-    fr="{host} n'a pas été interrogé : le bot s'arrête ; redemandez à son retour",
+    en="{host} was not contacted: the bot is stopping. Try again after it restarts",
+    fr="{host} n'a pas été contacté : le bot s'arrête. Réessayez après son redémarrage",
 )
 NOT_CONFIGURED = Text(
     code="ssh.node-not-configured",
-    en="{node} was not asked: it is no longer among the nodes of the configuration",
-    fr="{node} n'a pas été interrogé : il n'est plus parmi les nœuds de la configuration",
+    en="{node} was not contacted: it is no longer in the config",
+    fr="{node} n'a pas été contacté : il ne figure plus dans la configuration",
 )
 HOST_KEY_NOT_APPROVED = Text(
     code="ssh.host-key-not-approved",
-    en="{host} shows the host key {offered}, approved was {expected}: nothing was sent",
-    fr="{host} présente la clé d'hôte {offered}, {expected} était approuvée : rien n'a été envoyé",
+    en="{host} presented host key {offered} instead of the approved {expected}: nothing was sent",
+    fr="{host} a présenté la clé d'hôte {offered} au lieu de la clé approuvée {expected} : rien n'a été envoyé",
 )
 DROPPED = Text(
     code="ssh.closed-before-banner",

@@ -33,8 +33,8 @@ def check_prerequisites(login: Login, output: CommandResult) -> Iterator[Text]:
 
 CHECK_FAILED = Text(
     code="ssh.capability-unknown",
-    en="{host} does not say whether it can run changes: “{said}”",
-    fr="{host} ne dit pas s'il peut exécuter : « {said} »",
+    en="Cannot check whether {host} can run changes: “{said}”",
+    fr="Impossible de vérifier si {host} peut exécuter des modifications : « {said} »",
 )
 NO_PROGRAM = Text(code="ssh.program-missing", en="{host} has no {what}", fr="{host} n'a pas {what}")
 NOT_WRITABLE = Text(
@@ -44,11 +44,13 @@ NOT_WRITABLE = Text(
 )
 CLOCK_AHEAD = Text(
     code="ssh.clock-ahead",
-    en="The clock of {host} is {seconds} s ahead of this machine's: it may refuse a change as too late",
-    fr="L'horloge de {host} avance de {seconds} s sur celle d'ici : il peut refuser un changement comme trop tardif",
+    en="The clock of {host} is {seconds} s ahead of this machine's: the node may reject a change as expired",
+    fr="L'horloge de {host} avance de {seconds} s sur cette machine : le nœud risque de rejeter une modification "
+    "comme expirée",
 )
 CLOCK_BEHIND = Text(
     code="ssh.clock-behind",
-    en="The clock of {host} is {seconds} s behind this machine's: it may start a change that was given up",
-    fr="L'horloge de {host} retarde de {seconds} s sur celle d'ici : il peut lancer un changement déjà abandonné",
+    en="The clock of {host} is {seconds} s behind this machine's: the node may start a change after its deadline",
+    fr="L'horloge de {host} retarde de {seconds} s sur cette machine : le nœud risque de lancer une modification "
+    "hors délai",
 )

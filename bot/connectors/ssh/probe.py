@@ -99,8 +99,9 @@ def _run_without_sudo(call: RemoteCommand, handshake: Handshake, now_us: Callabl
 
 NO_UID = Text(
     code="ssh.uid-unreadable",
-    en="{host} answers “{said}” to `id -u` for {user}: give that user an ordinary shell without output of its own",
-    fr="{host} répond « {said} » à `id -u` pour {user} : donnez à cet utilisateur un shell ordinaire, muet au départ",
+    en="`id -u` returned “{said}” for {user} on {host}: give that user an ordinary shell that prints nothing at login",
+    fr="`id -u` a renvoyé « {said} » pour {user} sur {host} : attribuez à cet utilisateur un shell standard qui "
+    "n'affiche rien à la connexion",
 )
 NOT_ROOT = Text(
     code="ssh.not-root",

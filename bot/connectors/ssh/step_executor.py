@@ -76,6 +76,6 @@ class NodeStepExecutor:
 
 
 INCONCLUSIVE_OUTPUT = Text(
-    en="{host} answered something that proves nothing: {error}",
-    fr="{host} a répondu quelque chose qui ne prouve rien : {error}",
+    en="Inconclusive response from {host}: {error}",
+    fr="Réponse non concluante de {host} : {error}",
 )

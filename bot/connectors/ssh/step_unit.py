@@ -150,13 +150,13 @@ def _exists(text: str, kind: str) -> bool:
         return True
     if text.endswith(_ENOENT):
         return False
-    raise ParseError(f"cannot tell whether the ticket is burnt: {text[:200]!r}")
+    raise ParseError(f"cannot determine whether the ticket was used: {text[:200]!r}")
 
 
 def _is_active(text: str) -> bool:
     fields = dict(word.partition("=")[::2] for word in text.split())
     if "ActiveState" not in fields:
-        raise ParseError(f"cannot tell whether the unit runs: {text[:200]!r}")
+        raise ParseError(f"cannot determine whether the unit is running: {text[:200]!r}")
     return fields.get("ActiveState") in _ACTIVE or bool(fields.get("Job"))
 
 

@@ -90,6 +90,8 @@ def resolve_program(argv: tuple[str, ...], secret: str = "") -> Program:
 
 def _resolve_system_program(argv: tuple[str, ...]) -> Program:
     match argv:
+        case ("true",):
+            return single_stage(no_effect)
         case ("sleep", seconds):
             return single_stage(no_effect, float(seconds))
         case ("env", _, "apt-get", *words):

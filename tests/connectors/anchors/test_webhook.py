@@ -43,11 +43,11 @@ def test_any_other_answer_is_a_refusal(status: int) -> None:
 )
 def test_no_answer_is_a_refusal_too(error: Exception) -> None:
     responses.post(URL, body=error)
-    with pytest.raises(UserError, match=r"hooks\.example\.com does not answer") as refused:
+    with pytest.raises(UserError, match=r"hooks\.example\.com does not respond") as refused:
         WebhookAnchor(Secret(URL)).post(SIGNED)
     assert "sesame" not in str(refused.value)
 
 
 def test_what_is_no_address_is_a_refusal() -> None:
-    with pytest.raises(UserError, match="does not answer"):
+    with pytest.raises(UserError, match="does not respond"):
         WebhookAnchor(Secret("sesame")).post(SIGNED)

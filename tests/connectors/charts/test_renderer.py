@@ -62,7 +62,7 @@ def test_the_same_picture_is_drawn_once_and_few_are_kept() -> None:
 
 
 def test_what_cannot_be_drawn_is_refused_with_a_sentence() -> None:
-    with pytest.raises(UserError, match="could not be drawn"):
+    with pytest.raises(UserError, match="rendering failed"):
         ChartRenderer().png(json.dumps({"picture": "nothing that there is"}))
 
 
@@ -74,5 +74,5 @@ def test_a_bot_that_serves_does_not_load_the_library() -> None:
 def test_without_the_library_it_is_said_what_to_install(monkeypatch: pytest.MonkeyPatch) -> None:
     """It is there wherever this runs."""
     monkeypatch.setattr(renderer, "find_spec", lambda _name: None)
-    with pytest.raises(UserError, match=r"again as '\.\[postgres,pictures\]'"):
+    with pytest.raises(UserError, match=r"reinstall the bot as '\.\[postgres,pictures\]'"):
         ChartRenderer().png(value())

@@ -130,5 +130,5 @@ def test_a_receiver_that_stops_in_silence_is_not_waited_for_without_end(ours: Tl
 def test_a_receiver_that_takes_it_drop_by_drop_is_given_up(ours: TlsFiles) -> None:
     """Each wait is short: together they would be hours."""
     large = [record(detail={"output": "x" * 200_000})] * 40
-    with faulty_receiver(ours, reads=1024, drips=True) as port, pytest.raises(SinkError, match="too slowly"):
+    with faulty_receiver(ours, reads=1024, drips=True) as port, pytest.raises(SinkError, match="timed out after"):
         replace(to(port, ours), whole_s=1.0).send(large)

@@ -43,7 +43,7 @@ def test_any_other_answer_means_not_taken(status: int) -> None:
     responses.post(URL, status=status, headers={"Location": "https://elsewhere.example.com/"})
     with pytest.raises(SinkError) as caught:
         HOOK.send([record()])
-    assert str(caught.value) == f"lake.example.com answers with status {status}"
+    assert str(caught.value) == f"lake.example.com returned HTTP status {status}"
     assert len(responses.calls) == 1
 
 

@@ -68,11 +68,11 @@ def test_a_host_in_no_cluster_has_no_quorum_to_tell() -> None:
 @pytest.mark.parametrize(
     ("body", "said"),
     [
-        ({"status": 401}, "refuses the token"),
-        ({"status": 403}, "refuses the token"),
-        ({"status": 500}, "refuses the token"),
-        ({"body": requests.exceptions.ConnectTimeout()}, "does not answer (ConnectTimeout)"),
-        ({"body": requests.exceptions.ConnectionError()}, "does not answer (ConnectionError)"),
+        ({"status": 401}, "rejected the request"),
+        ({"status": 403}, "rejected the request"),
+        ({"status": 500}, "rejected the request"),
+        ({"body": requests.exceptions.ConnectTimeout()}, "does not respond (ConnectTimeout)"),
+        ({"body": requests.exceptions.ConnectionError()}, "does not respond (ConnectionError)"),
     ],
 )
 def test_what_is_no_answer_is_told_and_hides_no_other_node(body: dict[str, Any], said: str) -> None:

@@ -125,7 +125,7 @@ def test_a_silent_node_does_not_hold_up_or_hide_the_others(sshd: Sshd):
         assert not both.done()
         heard, silent = both.result()
     assert isinstance(heard, CommandResult)
-    assert "did not end within 5 s" in reason(silent)
+    assert "timed out after 5 s" in reason(silent)
 
 
 def test_garbage_instead_of_a_banner_is_said(sshd: Sshd):
@@ -134,7 +134,7 @@ def test_garbage_instead_of_a_banner_is_said(sshd: Sshd):
         closing(nodes_of(pve01=sshd.login(port=port, auth_timeout_s=3))) as nodes,
     ):
         (answer,) = nodes.ask([call("true")])
-    assert "does not speak SSH" in reason(answer)
+    assert "SSH protocol error" in reason(answer)
 
 
 def test_each_way_not_to_connect_has_its_words(sshd: Sshd):
@@ -175,7 +175,7 @@ def test_closing_ends_every_thread_and_answers_who_still_waits(sshd: Sshd):
         until(lambda: bool(connect.sockets))
         nodes.close()
         assert {reason(answer)[-41:] for answer in asked.result(60)} == {
-            "bot is stopping; ask again when it is back"[-41:]
+            "bot is stopping. Try again after it restarts"[-41:]
         }
     assert "is stopping" in reason(nodes.ask([call("true")])[0])
     until(lambda: set(threading.enumerate()) <= before)
@@ -207,6 +207,6 @@ def test_a_node_that_is_configured_no_more_is_one_that_does_not_answer():
     assert isinstance(answer, NodeUnreachableError)
     ticket = StepTicket("a1-0", PVE01, ("true",), "", 1, "", 1)
     for ask in (partial(nodes.boot_id, PVE01), partial(nodes.host, PVE01), partial(nodes.trace, ticket)):
-        with pytest.raises(NodeUnreachableError, match="no longer among the nodes"):
+        with pytest.raises(NodeUnreachableError, match="no longer in the config"):
             ask()
     nodes.close()

@@ -155,7 +155,7 @@ def test_a_silent_node_costs_its_wait_once_however_many_ask(sshd: Sshd):
         with closing(nodes_of(connect, pve01=login)) as nodes:
             answers = nodes.ask([call("true") for _ in range(16)])
     assert {reason(answer) for answer in answers} == {reason(answers[0])}
-    assert "did not end within 1 s" in reason(answers[0])
+    assert "timed out after 1 s" in reason(answers[0])
     assert len(connect.sockets) == 1
 
 

@@ -46,8 +46,8 @@ def test_each_thing_that_is_missing_is_named() -> None:
 
 @pytest.mark.parametrize("stdout", ["", "welcome\n", "9" * 5000 + "x\n"])
 def test_an_answer_that_says_nothing_is_told(stdout: str) -> None:
-    assert "does not say whether" in said(stdout)[0]
-    assert "does not say whether" in said(f"{NOW_S}\n", exit_=1)[0]
+    assert "Cannot check whether" in said(stdout)[0]
+    assert "Cannot check whether" in said(f"{NOW_S}\n", exit_=1)[0]
 
 
 def test_the_question_changes_nothing_and_is_answered_by_a_real_shell(sshd: Sshd) -> None:

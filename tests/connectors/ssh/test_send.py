@@ -66,7 +66,7 @@ def test_a_command_that_ends_before_it_read_everything_has_an_answer(sshd: Sshd,
 def test_a_command_that_is_killed_while_it_reads_is_no_success(sshd: Sshd) -> None:
     with kept(sshd.login(), RecordingConnector()) as connection:
         dying = call("sh", "-c", "head -c 100000 >/dev/null; kill -9 $$")
-        assert "before it could say how it went" in reason(connection.send(dying, MUCH, connection.fingerprint()))
+        assert "without an exit status" in reason(connection.send(dying, MUCH, connection.fingerprint()))
 
 
 def test_a_command_that_never_reads_is_given_up_in_its_time(sshd: Sshd) -> None:
