@@ -123,7 +123,7 @@ def test_what_came_after_the_receiver_had_closed_is_not_sent(ours: TlsFiles) -> 
 
 
 def test_a_receiver_that_stops_in_silence_is_not_waited_for_without_end(ours: TlsFiles) -> None:
-    with faulty_receiver(ours, reads=None) as port, pytest.raises(SinkError, match="no answer"):
+    with faulty_receiver(ours, reads=None) as port, pytest.raises(SinkError, match="timed out after"):
         replace(to(port, ours), wait_s=0.3).send([record()])
 
 
