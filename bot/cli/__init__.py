@@ -30,12 +30,14 @@ from bot.cli import (
 from bot.cli.init.command import init as init_command
 from bot.cli.output import language, message_keys, print_json, print_stderr
 from bot.cli.progress import notice_if_slow
+from bot.cli.root_group import RootGroup
 from bot.config.loader import ConfigError
 from bot.core.action import NodeUnreachableError
 from bot.core.i18n import Text, UserError
 
 app = typer.Typer(
     name="pve-cluster-bot",
+    cls=RootGroup,
     help="Operate Proxmox VE clusters from Slack, with a second person's approval.",
     no_args_is_help=True,
     pretty_exceptions_enable=False,

@@ -84,7 +84,8 @@ def _show(lines: list[Section], *, as_json: bool) -> None:
         print_json({"ok": all(f.level is not Severity.BAD for _, f in lines), "findings": payload})
         return
     for part, finding in lines:
-        typer.echo(f"{part:<10} {format_finding(finding, lang)}")
+        label = "audit log" if finding.code in {LEDGER.code, BROKEN.code} else part  # JSON keeps "ledger"
+        typer.echo(f"{label:<10} {format_finding(finding, lang)}")
 
 
 def _check_secrets(config: Config) -> Iterator[Section]:

@@ -110,7 +110,7 @@ def test_a_request_that_cannot_be_read_is_named_and_is_no_disaster_once_it_is_ov
             corrupt_request(engine, id_, demand='{"slots":[],"from_tomorrow":1}')
     ran = shell.here(capsys, "check", "--ssh", "--json")
     told = [one for one in json.loads(ran.stdout)["findings"] if one["part"] == "requests"]
-    assert {one["text"].split(",")[0]: one["level"] for one in told} == {"Request r1": "bad", "Request r2": "warning"}
+    assert {one["text"].split()[3]: one["level"] for one in told} == {"r1": "bad", "r2": "warning"}
     assert all("from_tomorrow" in one["text"] or "tickets" in one["text"] for one in told)
 
 

@@ -9,6 +9,7 @@ from urllib.parse import parse_qs, urlsplit
 
 import pytest
 
+from bot.cli.init.config_file import HEADER
 from bot.cli.options import CONFIG_VARIABLE
 from bot.commands.policy import RISKS
 from bot.config.loader import load
@@ -197,6 +198,14 @@ def test_ipv6_entry_node_of_an_ipv4_cluster(init, cluster, shell):
     assert init("--no-slack", host=f"root@[::1]:{cluster.sshd.port}").code == 0
     assert nodes(shell)["pve01"] == ("::1", cluster.sshd.port)
     assert 'from="127.0.0.1,::1"' in cluster.authorized_keys.read_text()
+
+
+def test_another_cluster_with_the_same_names_does_not_get_the_key(init, cluster, shell):
+    shell.folder.mkdir()
+    shell.configure(HEADER, SLACK, NODES)
+    (shell.folder / "known_hosts").write_text(f"[127.0.0.1]:9 {(cluster.folder / 'admin.pub').read_text()}")
+    assert "has a different host key for pve01" in init().stderr
+    assert "restrict" not in cluster.authorized_keys.read_text()
 
 
 def test_refused_login(init):

@@ -21,6 +21,8 @@ from bot.core.i18n import Text, UserError
 
 def create(path: Path, text: str, *, is_secret: bool = False) -> None:
     """Create a file with mode 0600, or keep the existing one. Report which."""
+    if path.is_relative_to(Path.cwd()):
+        path = path.relative_to(Path.cwd())
     if os.path.lexists(path):
         tell(KEPT.format(path=path))
         if is_secret and path.stat().st_mode & 0o004:

@@ -60,8 +60,8 @@ class SlackStage:
             if given and given != saved.reveal():
                 warn(TOKEN_KEPT.format(variable=variable, reference=reference))
             return saved
-        if not given and bot_token is None:
-            tell(CREATE_APP.format(url=create_app_url()))
+        if not given:
+            tell(CREATE_APP_TOKEN if bot_token else CREATE_APP.format(url=create_app_url()))
         while typed := given or self.prompts.read(question, is_secret=True):
             problem = _token_problem(Secret(typed), bot_token, config.slack.base_url)
             if problem is None:
@@ -114,11 +114,14 @@ def _token_problem(token: Secret, bot_token: Secret | None, base_url: str) -> Te
 
 CREATE_APP = Text(
     en="\nCreate the Slack app with this link:\n\n{url}\n\n"
-    "1. Under Install App, install it in your workspace and copy the Bot User OAuth Token.\n"
-    "2. Under Basic Information > App-Level Tokens, generate a token with the scope connections:write.\n",
+    "Under Install App, install it in your workspace and copy the Bot User OAuth Token.",
     fr="\nCréez l'application Slack avec ce lien :\n\n{url}\n\n"
-    "1. Dans Install App, installez-la dans votre espace de travail et copiez le Bot User OAuth Token.\n"
-    "2. Dans Basic Information > App-Level Tokens, générez un jeton avec la permission connections:write.\n",
+    "Dans Install App, installez-la dans votre espace de travail et copiez le Bot User OAuth Token.",
+)
+CREATE_APP_TOKEN = Text(
+    en="\nUnder the Slack app's Basic Information > App-Level Tokens, generate a token with the scope connections:write.",
+    fr="\nDans Basic Information > App-Level Tokens de l'application Slack, générez un jeton avec la permission "
+    "connections:write.",
 )
 BOT_TOKEN = Text(
     en="Bot token (xoxb-…, hidden; Enter to finish later):",
