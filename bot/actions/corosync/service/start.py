@@ -150,9 +150,10 @@ def _local_confs(nodes: set[NodeName], facts: Facts) -> Iterator[str]:
 
 def _notes(args: Args, facts: Facts) -> Iterator[Finding]:
     before, after = predict_votes(args, facts)
-    if after is not None and after.quorate:
-        level, text = (Severity.NOTE, KEEPS_QUORUM) if before and before.quorate else (Severity.WARNING, GAINS_QUORUM)
-        yield Finding(level, text.format(**_vote_values(after)))
+    if after is not None and after.quorate and before and before.quorate:
+        yield Finding(Severity.NOTE, KEEPS_QUORUM.format(**_vote_values(after)))
+    elif after is not None and after.quorate:
+        yield Finding(Severity.WARNING, GAINS_QUORUM.format(**_vote_values(after)))
     elif after is not None:
         yield Finding(Severity.WARNING, STILL_NO_QUORUM.format(**_vote_values(after)), messages.STATUS)
 
