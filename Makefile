@@ -10,7 +10,7 @@ BIN := .venv/bin
 # Lab nodes mostly wait, so more files run at once than in the other tiers.
 LAB_WORKERS = $${WORKERS:-$$(($$(nproc) < 4 ? 2 * $$(nproc) + 1 : 8))}
 
-.PHONY: help setup demo docs test ci test-lab test-all check static image bench chaos pictures clean
+.PHONY: help setup demo docs test ci test-lab test-all check static image bench chaos pictures translations clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-9s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -57,6 +57,9 @@ chaos: setup ## run the long chaos test, which kills, pauses and disconnects bot
 pictures: setup .venv/.test-packages ## regenerate the README screenshots with the browser tests
 	$(BIN)/pytest tests/browser
 	cp dist/pictures/{status,approval}.png docs/
+
+translations: setup ## update, check and compile the French catalog
+	$(BIN)/python -m scripts.translations
 
 clean: ## remove the virtual environment, build output and caches
 	rm -rf .venv site .pytest_cache .ruff_cache .mypy_cache .hypothesis .import_linter_cache tests/peers/node_modules

@@ -11,13 +11,10 @@ UNREACHED_FR = ("connexion d'un nœud injoignable", "connexions de nœuds injoig
 GUESTS_EN = ("guest", "guests")
 GUESTS_FR = ("invité", "invités")
 
-TYPE = Text(en="Command", fr="Commande")
-SHOWS = Text(en="Description", fr="Description")
-EXPLAINS = Text(en="Topic", fr="Sujet")
-ANYWHERE = Text(en="Common options", fr="Options communes")
-CLUSTER_OPTION = Text(
-    en="--cluster NAME selects the cluster. Default: the channel's cluster, or the only one",
-    fr="--cluster NOM sélectionne le cluster. Par défaut : celui du canal, ou le seul configuré",
-)
-WHAT_IT_DOES = Text(en="Details", fr="Détails")
-ASKED_BY = Text(en="Requested by", fr="Demandé par")
+TYPE = Text("Command")
+SHOWS = Text("Description")
+EXPLAINS = Text("Topic")
+ANYWHERE = Text("Common options")
+CLUSTER_OPTION = Text("--cluster NAME selects the cluster. Default: the channel's cluster, or the only one")
+WHAT_IT_DOES = Text("Details")
+ASKED_BY = Text("Requested by")

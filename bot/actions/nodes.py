@@ -210,68 +210,40 @@ def _data(node: NodeName, facts: Facts) -> dict[str, Json]:
     }
 
 
-SAME_VERSIONS = Text(
-    en="{answered} of {nodes} nodes responded; versions match",
-    fr="Nœuds ayant répondu : {answered} sur {nodes} ; versions identiques",
-)
-DIFFER = Text(
-    en="{answered} of {nodes} nodes responded; versions differ",
-    fr="Nœuds ayant répondu : {answered} sur {nodes} ; versions différentes",
-)
-NO_NODE_ANSWERED = Text(en="No node responded", fr="Aucun nœud n'a répondu")
-DIFFERENT = Text(code="nodes.versions-differ", en="{what} differs: {views}", fr="{what} diffère : {views}")
-PVE = Text(en="The Proxmox VE version", fr="La version de Proxmox VE")
-COROSYNC = Text(en="The corosync version", fr="La version de corosync")
-CONFIG = Text(en="The config version", fr="La version de la configuration")
-UPGRADE = Text(en="Upgrade all nodes to the same version soon", fr="Mettez rapidement tous les nœuds à la même version")
-NO_RELOAD = Text(
-    en="Do not reload corosync.conf before the versions are equal (corosync-cfgtool(8))",
-    fr="Ne rechargez pas corosync.conf avant que les versions soient égales (corosync-cfgtool(8))",
-)
-SEE_STATUS = Text(en="See: /pve-cluster status", fr="Voir : /pve-cluster status")
-CLOCK_OFF = Text(
-    code="nodes.clock-offset",
-    en="The clock of {node} differs from the bot's by {offset}",
-    fr="L'horloge de {node} diffère de {offset} de celle du bot",
-)
-SYNC = Text(
-    en="On {node}: chronyc tracking, then repair the time source",
-    fr="Sur {node} : chronyc tracking, puis réparez la source de temps",
-)
-RESTARTED = Text(code="nodes.recently-booted", en="{node} booted {since} ago", fr="{node} a démarré il y a {since}")
-SEE_LOG = Text(
-    en="If the reboot was unplanned, the node may have been fenced: /pve-cluster corosync log {node}",
-    fr="Un redémarrage imprévu peut venir d'un fencing : /pve-cluster corosync log {node}",
-)
-UNREACHABLE = Text(code="nodes.no-answer", en="{node} does not respond: {why}", fr="{node} ne répond pas : {why}")
-READ_FAILED = Text(
-    code="nodes.read-failed",
-    en="{node} returned incomplete data: {why}",
-    fr="{node} a renvoyé des données incomplètes : {why}",
-)
-UNKNOWN = Text(en="unknown", fr="inconnu")
+SAME_VERSIONS = Text("{answered} of {nodes} nodes responded; versions match")
+DIFFER = Text("{answered} of {nodes} nodes responded; versions differ")
+NO_NODE_ANSWERED = Text("No node responded")
+DIFFERENT = Text("{what} differs: {views}", code="nodes.versions-differ")
+PVE = Text("The Proxmox VE version")
+COROSYNC = Text("The corosync version")
+CONFIG = Text("The config version")
+UPGRADE = Text("Upgrade all nodes to the same version soon")
+NO_RELOAD = Text("Do not reload corosync.conf before the versions are equal (corosync-cfgtool(8))")
+SEE_STATUS = Text("See: /pve-cluster status")
+CLOCK_OFF = Text("The clock of {node} differs from the bot's by {offset}", code="nodes.clock-offset")
+SYNC = Text("On {node}: chronyc tracking, then repair the time source")
+RESTARTED = Text("{node} booted {since} ago", code="nodes.recently-booted")
+SEE_LOG = Text("If the reboot was unplanned, the node may have been fenced: /pve-cluster corosync log {node}")
+UNREACHABLE = Text("{node} does not respond: {why}", code="nodes.no-answer")
+READ_FAILED = Text("{node} returned incomplete data: {why}", code="nodes.read-failed")
+UNKNOWN = Text("unknown")
 COLUMNS = (
-    Text(en="Node", fr="Nœud"),
-    Text(en="PVE", fr="PVE"),
-    Text(en="corosync", fr="corosync"),
-    Text(en="Uptime", fr="Démarré depuis"),
-    Text(en="Guests running", fr="Machines actives"),
-    Text(en="Config", fr="Config"),
-    Text(en="Clock offset", fr="Décalage d'horloge"),
+    Text("Node"),
+    Text("PVE"),
+    Text("corosync"),
+    Text("Uptime"),
+    Text("Guests running"),
+    Text("Config"),
+    Text("Clock offset"),
 )
 
 ACTION = Action(
     name="nodes",
-    summary=Text(
-        en="Versions, uptime, guests, clock of each node", fr="Versions, durée, machines, horloge de chaque nœud"
-    ),
+    summary=Text("Versions, uptime, guests, clock of each node"),
     verbs=(
         Subcommand(
             name="nodes",
-            summary=Text(
-                en="Show all nodes side by side, or one of them",
-                fr="Afficher tous les nœuds côte à côte, ou l'un d'eux",
-            ),
+            summary=Text("Show all nodes side by side, or one of them"),
             args=Args,
             facts=Facts,
             report=report,
@@ -279,15 +251,10 @@ ACTION = Action(
         ),
     ),
     help=Text(
-        en="Shows each node's pve-manager, corosync and kernel versions, uptime, config version, guests and clock. "
+        "Shows each node's pve-manager, corosync and kernel versions, uptime, config version, guests and clock. "
         "Works without quorum.\n"
         "\n"
         "Guests are shown as running/total, excluding templates. The clock offset is relative to the bot and "
-        "accurate to half the round-trip time.",
-        fr="Affiche, par nœud, les versions de pve-manager, de corosync, du noyau et de la configuration, la durée "
-        "de fonctionnement, les invités et l'horloge. Fonctionne sans quorum.\n"
-        "\n"
-        "Les invités sont indiqués en actifs/total, hors modèles. Le décalage d'horloge est mesuré par rapport au "
-        "bot, à un demi-aller-retour près.",
+        "accurate to half the round-trip time."
     ),
 )

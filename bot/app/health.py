@@ -160,12 +160,5 @@ def _nan_on_error(ask: Callable[[], float]) -> Callable[[], float]:
     return read
 
 
-CLOCK_BEHIND = Text(
-    code="check.clock-behind",
-    en="The system clock is {seconds} s behind the last audit event",
-    fr="L'horloge système retarde de {seconds} s sur le dernier événement d'audit",
-)
-UNDELIVERED = Text(
-    en="The last message to {channel} was not delivered: {why}",
-    fr="Le dernier message pour {channel} n'a pas été remis : {why}",
-)
+CLOCK_BEHIND = Text("The system clock is {seconds} s behind the last audit event", code="check.clock-behind")
+UNDELIVERED = Text("The last message to {channel} was not delivered: {why}")

@@ -205,18 +205,10 @@ def _listen(config: Config) -> socket.socket:
         raise UserError(NO_PORT.format(host=http.host, port=http.port, reason=error.strerror)) from None
 
 
-RESTART = Text(
-    en="changing [http] or database.url requires a restart",
-    fr="modifier [http] ou database.url nécessite un redémarrage",
-)
-UNFINISHED = Text(
-    en="the config changed during validation. Finish writing it, then reload again",
-    fr="la configuration a changé pendant sa validation. Terminez son écriture, puis rechargez-la",
-)
-INTERNAL_ERROR = Text(en="internal error; see the bot's log", fr="erreur interne ; consultez les logs du bot")
+RESTART = Text("changing [http] or database.url requires a restart")
+UNFINISHED = Text("the config changed during validation. Finish writing it, then reload again")
+INTERNAL_ERROR = Text("internal error; see the bot's log")
 NO_PORT = Text(
-    en="Cannot listen on {host}, port {port} ({reason}). Stop the process using it (ss -ltnp), or change "
-    "http.host or http.port.",
-    fr="Impossible d'écouter sur {host}, port {port} ({reason}). Arrêtez le processus qui l'utilise (ss -ltnp), "
-    "ou modifiez http.host ou http.port.",
+    "Cannot listen on {host}, port {port} ({reason}). Stop the process using it (ss -ltnp), or change "
+    "http.host or http.port."
 )

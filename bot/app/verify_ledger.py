@@ -98,42 +98,22 @@ def verify_in_subprocess(url: str, trust: store.TrustSources) -> Verification:
 
 
 INTACT = Text(
-    en="All {rows} events are intact, as are the checkpoints, requests, votes and steps. Matching anchors: {anchors}",
-    fr="Les {rows} événements sont intacts, ainsi que les points de contrôle, demandes, votes et étapes. Ancres "
-    "concordantes : {anchors}",
+    "All {rows} events are intact, as are the checkpoints, requests, votes and steps. Matching anchors: {anchors}"
 )
 REST_INTACT = Text(
-    en="Events {first} to {last} are intact and continue the signed chain of the {unread} archived events. The "
-    "archive files cannot be read at their recorded location: check them with verify_audit.py",
-    fr="Les événements {first} à {last} sont intacts et prolongent la chaîne signée des {unread} événements "
-    "archivés. Les archives sont illisibles à l'emplacement enregistré : vérifiez-les avec verify_audit.py",
+    "Events {first} to {last} are intact and continue the signed chain of the {unread} archived events. The "
+    "archive files cannot be read at their recorded location: check them with verify_audit.py"
 )
 EXCUSED = Text(
-    en="{said}. Skipped anchors {anchors}: they cover events lost in a restore from backup (see audit.recovered)",
-    fr="{said}. Ancres {anchors} ignorées : elles couvrent des événements perdus lors d'une restauration (voir "
-    "audit.recovered)",
+    "{said}. Skipped anchors {anchors}: they cover events lost in a restore from backup (see audit.recovered)"
 )
-COMPARE = Text(
-    en="{said}. The signing key comes from the audit log itself: compare key {keys} with your trusted copy",
-    fr="{said}. La clé de signature provient du journal d'audit lui-même : comparez la clé {keys} à votre copie "
-    "de confiance",
-)
-NOT_INTACT = Text(
-    en="The audit log has been altered: {problem}. The preceding {rows} events were read without error",
-    fr="Le journal d'audit a été altéré : {problem}. Les {rows} événements précédents ont été lus sans erreur",
-)
+COMPARE = Text("{said}. The signing key comes from the audit log itself: compare key {keys} with your trusted copy")
+NOT_INTACT = Text("The audit log has been altered: {problem}. The preceding {rows} events were read without error")
 TRIGGERS_MISSING = Text(
-    en="All {rows} events are intact, but the database does not protect them: {guards} missing, altered or unexpected",
-    fr="Les {rows} événements sont intacts, mais la base ne les protège pas. Protections absentes, altérées ou "
-    "inattendues : {guards}",
+    "All {rows} events are intact, but the database does not protect them: {guards} missing, altered or unexpected"
 )
 WHAT_TO_DO = Text(
-    en="Keep a copy of the database and make no changes through the bot. To compare it with your external "
-    "checkpoints, run pve-cluster-bot audit verify with --anchor on the bot's server.",
-    fr="Conservez une copie de la base et ne modifiez rien via le bot. Pour la comparer à vos points de contrôle "
-    "externes, lancez pve-cluster-bot audit verify avec --anchor sur le serveur du bot.",
+    "Keep a copy of the database and make no changes through the bot. To compare it with your external "
+    "checkpoints, run pve-cluster-bot audit verify with --anchor on the bot's server."
 )
-ENDED = Text(
-    en="The verification process was terminated before it finished. Try again.",
-    fr="Le processus de vérification a été interrompu. Réessayez.",
-)
+ENDED = Text("The verification process was terminated before it finished. Try again.")

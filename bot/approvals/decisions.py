@@ -274,7 +274,7 @@ def _final_transition(trigger: Trigger, text: Text, user: User, interaction: Int
 
 
 def _with_reason(text: Text, user: User, reason: str) -> Text:
-    message = BECAUSE.format(reason=reason.strip()) if reason.strip() else Text("", "")
+    message = BECAUSE.format(reason=reason.strip()) if reason.strip() else Text("")
     return text.format(name=user.name, account=str(user.account), because=message)
 
 
@@ -299,116 +299,55 @@ _HANDLERS: Mapping[InteractionType, DecisionHandler] = {
 
 
 NOT_A_MEMBER: Mapping[MembershipStatus, Text] = {
-    MembershipStatus.GUEST: Text(
-        en="{name} is a guest in this workspace. Only full members can act on requests.",
-        fr="{name} a un compte invité dans cet espace de travail. Seuls les membres à part entière peuvent agir sur "
-        "les demandes.",
-    ),
-    MembershipStatus.INVITED: Text(
-        en="{name} has not joined this workspace yet. Accept the invitation first.",
-        fr="{name} n'a pas encore rejoint cet espace de travail. Acceptez d'abord l'invitation.",
-    ),
-    MembershipStatus.BOT: Text(
-        en="{name} is a bot. Bots cannot act on requests.",
-        fr="{name} est un bot. Les bots ne peuvent pas agir sur les demandes.",
-    ),
-    MembershipStatus.DEACTIVATED: Text(en="{name}'s account is deactivated", fr="Le compte de {name} est désactivé"),
+    MembershipStatus.GUEST: Text("{name} is a guest in this workspace. Only full members can act on requests."),
+    MembershipStatus.INVITED: Text("{name} has not joined this workspace yet. Accept the invitation first."),
+    MembershipStatus.BOT: Text("{name} is a bot. Bots cannot act on requests."),
+    MembershipStatus.DEACTIVATED: Text("{name}'s account is deactivated"),
     MembershipStatus.EXTERNAL: Text(
-        en="{name} belongs to another organization. Only members of this workspace can act on requests.",
-        fr="{name} appartient à une autre organisation. Seuls les membres de cet espace de travail peuvent agir sur "
-        "les demandes.",
+        "{name} belongs to another organization. Only members of this workspace can act on requests."
     ),
     MembershipStatus.OPERATOR: Text(
-        en="The shell cannot verify {name}'s Slack identity. Use the request's card in Slack.",
-        fr="Le shell ne permet pas de vérifier l'identité Slack de {name}. Utilisez la carte de la demande dans Slack.",
+        "The shell cannot verify {name}'s Slack identity. Use the request's card in Slack."
     ),
-    MembershipStatus.UNMAPPED: Text(
-        en="The login {name} is not in [people] in the config, so it has read-only access",
-        fr="L'identifiant {name} ne figure pas dans la section [people] de la configuration : son accès est en "
-        "lecture seule",
-    ),
+    MembershipStatus.UNMAPPED: Text("The login {name} is not in [people] in the config, so it has read-only access"),
 }
-ACCESS_DENIED = Text(
-    en="Request {id} is restricted to members of {groups}",
-    fr="La demande {id} est réservée aux membres de {groups}",
-)
-BECAUSE = Text(en=": {reason}", fr=" : {reason}")
-COUNTED = Text(en="Your decision is recorded", fr="Votre décision est enregistrée")
-DENIED = Text(en="Denied. The request will not run.", fr="Demande rejetée. Elle ne sera pas exécutée.")
-DENIED_BY = Text(en="Denied by {name} ({account}){because}", fr="Rejetée par {name} ({account}){because}")
-EXPLAINED = Text(en="Your reason is recorded", fr="Votre raison est enregistrée")
-CANCELLED = Text(en="Cancelled. The request will not run.", fr="Demande annulée. Elle ne sera pas exécutée.")
-CANCELLED_BY = Text(en="Cancelled by {name} ({account}){because}", fr="Annulée par {name} ({account}){because}")
-STOPPED = Text(en="Stopped. No step was started.", fr="Demande arrêtée. Aucune étape n'a été lancée.")
-STOPPED_BY = Text(en="Stopped by {name} ({account}){because}", fr="Arrêtée par {name} ({account}){because}")
-STOPPING = Text(
-    en="The request stops before its next step. The current step cannot be interrupted.",
-    fr="La demande s'arrêtera avant l'étape suivante. L'étape en cours ne peut pas être interrompue.",
-)
-BREAK_GLASS_USED = Text(
-    en="Break-glass used. The request runs now, and an alert was sent.",
-    fr="Bris de glace utilisé. La demande s'exécute maintenant et une alerte a été envoyée.",
-)
-BREAK_GLASS_BY = Text(
-    en="Break-glass by {name} ({account}){because}", fr="Bris de glace par {name} ({account}){because}"
-)
-REVIEWED = Text(en="Reviewed: break-glass can be used again", fr="Examiné : le bris de glace peut resservir")
-CONFIRMED_RAN = Text(en="{names} confirmed that the step ran", fr="Exécution de l'étape confirmée par {names}")
-CONFIRMED_NOT_RUN = Text(
-    en="{names} confirmed that the step did not run", fr="Non-exécution de l'étape confirmée par {names}"
-)
-SELF_APPROVAL = Text(
-    en="Someone else must approve your request, whichever account you use",
-    fr="Quelqu'un d'autre doit approuver votre demande, quel que soit votre compte",
-)
-NOT_ELIGIBLE = Text(
-    en="You are not an approver of this request. It needs: {groups}",
-    fr="Vous ne faites pas partie des approbateurs de cette demande. Il faut : {groups}",
-)
-ALREADY_VOTED = Text(
-    en="Your decision was already recorded and counts once",
-    fr="Votre décision a déjà été enregistrée et ne compte qu'une fois",
-)
-NOT_YOURS = Text(en="Only the requester can cancel this request", fr="Seul le demandeur peut annuler cette demande")
-NOT_YOUR_DENIAL = Text(
-    en="Only the person who denied this request can add a reason",
-    fr="Seule la personne qui a rejeté cette demande peut ajouter un motif",
-)
-TOO_LATE = Text(en="Too late: this request is {state}", fr="Trop tard : cette demande est {state}")
-RUNNING_NOW = Text(en="Too late: this request is running", fr="Trop tard : cette demande est en cours d'exécution")
+ACCESS_DENIED = Text("Request {id} is restricted to members of {groups}")
+BECAUSE = Text(": {reason}")
+COUNTED = Text("Your decision is recorded")
+DENIED = Text("Denied. The request will not run.")
+DENIED_BY = Text("Denied by {name} ({account}){because}")
+EXPLAINED = Text("Your reason is recorded")
+CANCELLED = Text("Cancelled. The request will not run.")
+CANCELLED_BY = Text("Cancelled by {name} ({account}){because}")
+STOPPED = Text("Stopped. No step was started.")
+STOPPED_BY = Text("Stopped by {name} ({account}){because}")
+STOPPING = Text("The request stops before its next step. The current step cannot be interrupted.")
+BREAK_GLASS_USED = Text("Break-glass used. The request runs now, and an alert was sent.")
+BREAK_GLASS_BY = Text("Break-glass by {name} ({account}){because}")
+REVIEWED = Text("Reviewed: break-glass can be used again")
+CONFIRMED_RAN = Text("{names} confirmed that the step ran")
+CONFIRMED_NOT_RUN = Text("{names} confirmed that the step did not run")
+SELF_APPROVAL = Text("Someone else must approve your request, whichever account you use")
+NOT_ELIGIBLE = Text("You are not an approver of this request. It needs: {groups}")
+ALREADY_VOTED = Text("Your decision was already recorded and counts once")
+NOT_YOURS = Text("Only the requester can cancel this request")
+NOT_YOUR_DENIAL = Text("Only the person who denied this request can add a reason")
+TOO_LATE = Text("Too late: this request is {state}")
+RUNNING_NOW = Text("Too late: this request is running")
 OUTCOME_UNKNOWN = Text(
-    en="This request started, but its outcome is unknown. Check the node, then confirm whether the step ran.",
-    fr="Cette demande a démarré, mais son résultat est inconnu. Vérifiez le nœud, puis indiquez si l'étape a été "
-    "exécutée.",
+    "This request started, but its outcome is unknown. Check the node, then confirm whether the step ran."
 )
-LAST_STEP_STARTED = Text(
-    en="The last step has already started and cannot be stopped",
-    fr="La dernière étape a déjà démarré et ne peut pas être arrêtée",
-)
-PLAN_MISMATCH = Text(
-    en="The plan you saw does not match this request. Reopen the card with /pve-cluster requests",
-    fr="Le plan affiché ne correspond pas à cette demande. Rouvrez la carte avec /pve-cluster requests",
-)
-CONFIRMATION_REQUIRED = Text(en="Type “{word}” to confirm", fr="Tapez « {word} » pour confirmer")
-ATTESTATION_REQUIRED = Text(en="An answer is needed: {question}", fr="Il faut une réponse : {question}")
-OUTSIDE_WINDOW = Text(
-    en="This request can be approved and run only during: {hours}",
-    fr="Cette demande ne peut être approuvée et exécutée que sur ces plages horaires : {hours}",
-)
+LAST_STEP_STARTED = Text("The last step has already started and cannot be stopped")
+PLAN_MISMATCH = Text("The plan you saw does not match this request. Reopen the card with /pve-cluster requests")
+CONFIRMATION_REQUIRED = Text("Type “{word}” to confirm")
+ATTESTATION_REQUIRED = Text("An answer is needed: {question}")
+OUTSIDE_WINDOW = Text("This request can be approved and run only during: {hours}")
 RUN_OUTSIDE_WINDOW = Text(
-    en="Cannot approve now. The request would run {minutes} min after approval, outside the allowed hours: {hours}",
-    fr="Approbation impossible pour le moment. La demande s'exécuterait {minutes} min plus tard, hors des plages "
-    "autorisées : {hours}",
+    "Cannot approve now. The request would run {minutes} min after approval, outside the allowed hours: {hours}"
 )
-BREAK_GLASS_DISABLED = Text(en="Break-glass is not configured", fr="Le bris de glace n'est pas configuré")
-BREAK_GLASS_FORBIDDEN = Text(
-    en="Only members of {group} can use break-glass, and only on their own requests",
-    fr="Le bris de glace est réservé aux membres de {group}, pour leurs propres demandes",
-)
-UNREVIEWED = Text(
-    en="Break-glass is unavailable until its last use ({id}) has been reviewed",
-    fr="Le bris de glace est indisponible tant que sa dernière utilisation ({id}) n'a pas été examinée",
-)
-BREAK_GLASS_NEEDS_REASON = Text(en="Break-glass needs a reason", fr="Le bris de glace exige une raison")
-NOTHING_TO_REVIEW = Text(en="There is nothing to review here", fr="Il n'y a rien à examiner ici")
-REVIEWED_BY = Text(en="Already reviewed by {name}", fr="Déjà examiné par {name}")
+BREAK_GLASS_DISABLED = Text("Break-glass is not configured")
+BREAK_GLASS_FORBIDDEN = Text("Only members of {group} can use break-glass, and only on their own requests")
+UNREVIEWED = Text("Break-glass is unavailable until its last use ({id}) has been reviewed")
+BREAK_GLASS_NEEDS_REASON = Text("Break-glass needs a reason")
+NOTHING_TO_REVIEW = Text("There is nothing to review here")
+REVIEWED_BY = Text("Already reviewed by {name}")

@@ -76,29 +76,18 @@ TERMINAL_EVENTS = frozenset(STATE_EVENTS[state] for state in State if state not 
 
 
 INVALID_MAC = Text(
-    en="The request's audit log entries failed authentication. If audit.key was changed, submit the request "
-    "again. Otherwise the database was modified outside the bot: investigate.",
-    fr="L'authentification des entrées du journal d'audit de cette demande a échoué. Si audit.key a changé, "
-    "refaites la demande. Sinon, la base de données a été modifiée en dehors du bot : recherchez-en "
-    "l'origine.",
+    "The request's audit log entries failed authentication. If audit.key was changed, submit the request "
+    "again. Otherwise the database was modified outside the bot: investigate."
 )
 NEVER_CREATED = Text(
-    en="The audit log has no record of this request. The database was modified outside the bot: investigate.",
-    fr="Cette demande est absente du journal d'audit. La base de données a été modifiée en dehors du bot : "
-    "recherchez-en l'origine.",
+    "The audit log has no record of this request. The database was modified outside the bot: investigate."
 )
 PLAN_MISMATCH = Text(
-    en="The stored plan does not match the audit log. The database was modified outside the bot: investigate.",
-    fr="Le plan enregistré ne correspond pas au journal d'audit. La base de données a été modifiée en dehors du "
-    "bot : recherchez-en l'origine.",
+    "The stored plan does not match the audit log. The database was modified outside the bot: investigate."
 )
 VOTE_NOT_RECORDED = Text(
-    en="The audit log has no approval by {names}. The database was modified outside the bot: investigate.",
-    fr="Le journal d'audit ne contient aucune approbation de {names}. La base de données a été modifiée en "
-    "dehors du bot : recherchez-en l'origine.",
+    "The audit log has no approval by {names}. The database was modified outside the bot: investigate."
 )
 STATE_MISMATCH = Text(
-    en="The request's state does not match the audit log. The database was modified outside the bot: investigate.",
-    fr="L'état de la demande ne correspond pas au journal d'audit. La base de données a été modifiée en dehors "
-    "du bot : recherchez-en l'origine.",
+    "The request's state does not match the audit log. The database was modified outside the bot: investigate."
 )

@@ -14,27 +14,27 @@ def with_severity(level: Severity, said: Text) -> Text:
     return WITH_SEVERITY.format(level=SEVERITY_LABELS[level], said=said) if level in SEVERITY_LABELS else said
 
 
-WITH_SEVERITY = Text(en="{level} · {said}", fr="{level} · {said}")
+WITH_SEVERITY = Text("{level} · {said}")
 SEVERITY_LABELS: Mapping[Severity, Text] = {
-    Severity.GOOD: Text(en="OK", fr="OK"),
-    Severity.WARNING: Text(en="Warning", fr="Attention"),
-    Severity.BAD: Text(en="Problem", fr="Problème"),
-    Severity.UNKNOWN: Text(en="Unknown", fr="Inconnu"),
+    Severity.GOOD: Text("OK"),
+    Severity.WARNING: Text("Warning"),
+    Severity.BAD: Text("Problem"),
+    Severity.UNKNOWN: Text("Unknown"),
 }
 STATE_LABELS: Mapping[State, Text] = {
-    State.PENDING: Text(en="waiting for approval", fr="en attente d'approbation"),
-    State.APPROVED: Text(en="approved and queued", fr="approuvée, en file d'attente"),
-    State.RUNNING: Text(en="running", fr="en cours"),
-    State.SUCCEEDED: Text(en="done", fr="terminée"),
-    State.FAILED: Text(en="failed", fr="en échec"),
-    State.ABORTED: Text(en="aborted", fr="interrompue"),
-    State.DENIED: Text(en="denied", fr="rejetée"),
-    State.CANCELLED: Text(en="cancelled by the requester", fr="annulée par le demandeur"),
-    State.EXPIRED: Text(en="expired", fr="expirée"),
-    State.SUPERSEDED: Text(en="superseded", fr="caduque"),
-    State.INDETERMINATE: Text(en="in an unknown state", fr="dans un état inconnu"),
-    State.RECONCILED: Text(en="resolved manually", fr="résolue manuellement"),
-    State.REFUSED: Text(en="blocked by a check", fr="bloquée par une vérification"),
+    State.PENDING: Text("waiting for approval"),
+    State.APPROVED: Text("approved and queued"),
+    State.RUNNING: Text("running"),
+    State.SUCCEEDED: Text("done"),
+    State.FAILED: Text("failed"),
+    State.ABORTED: Text("aborted"),
+    State.DENIED: Text("denied"),
+    State.CANCELLED: Text("cancelled by the requester"),
+    State.EXPIRED: Text("expired"),
+    State.SUPERSEDED: Text("superseded"),
+    State.INDETERMINATE: Text("in an unknown state"),
+    State.RECONCILED: Text("resolved manually"),
+    State.REFUSED: Text("blocked by a check"),
 }
 # For accessibility, always show an icon together with its label.
 STATE_ICONS: Mapping[State, str] = {

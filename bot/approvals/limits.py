@@ -38,15 +38,9 @@ def require_approvable_in_time(request: Request) -> None:
 
 
 OUTSIDE_WINDOW = Text(
-    en="This request would expire before it could be approved. Submit it during the allowed hours: {hours}",
-    fr="Cette demande expirerait avant de pouvoir être approuvée. Refaites-la pendant les plages autorisées : {hours}",
+    "This request would expire before it could be approved. Submit it during the allowed hours: {hours}"
 )
-ALREADY_PENDING = Text(
-    en="The same change is already pending as request {id}. Show it with /pve-cluster requests {id}",
-    fr="Ce changement est déjà en attente dans la demande {id}. Pour l'afficher : /pve-cluster requests {id}",
-)
+ALREADY_PENDING = Text("The same change is already pending as request {id}. Show it with /pve-cluster requests {id}")
 TOO_MANY = Text(
-    en="You already have {number} pending requests. Cancel one or wait for a decision (/pve-cluster requests mine).",
-    fr="Vous avez déjà {number} demandes en attente. Annulez-en une ou attendez une décision (/pve-cluster "
-    "requests mine).",
+    "You already have {number} pending requests. Cancel one or wait for a decision (/pve-cluster requests mine)."
 )

@@ -67,46 +67,22 @@ def transition_for_removed_cluster(request: Request) -> Transition:
     return Transition(Trigger.ABORT, CLUSTER_REMOVED.format(cluster=request.cluster, done=done, all=len(request.steps)))
 
 
-STEP_FAILED = Text(
-    en="Step {number} on {node} failed with exit code {exit}. No later step was started.",
-    fr="L'étape {number} sur {node} a échoué avec le code de sortie {exit}. Les étapes suivantes n'ont pas été "
-    "lancées.",
-)
+STEP_FAILED = Text("Step {number} on {node} failed with exit code {exit}. No later step was started.")
 STEP_MARKER_MISSING = Text(
-    en="Step {number} on {node} exited with code {exit} but did not report success. No later step was started.",
-    fr="L'étape {number} sur {node} s'est terminée avec le code {exit} sans confirmer sa réussite. Les étapes "
-    "suivantes n'ont pas été lancées.",
+    "Step {number} on {node} exited with code {exit} but did not report success. No later step was started."
 )
-STEP_TOO_SLOW = Text(
-    en="Step {number} on {node} was killed or timed out. No later step was started.",
-    fr="L'étape {number} sur {node} a été tuée ou a dépassé son délai. Les étapes suivantes n'ont pas été lancées.",
-)
+STEP_TOO_SLOW = Text("Step {number} on {node} was killed or timed out. No later step was started.")
 STEP_REFUSED = Text(
-    en="{node} refused step {number}, so it never ran: a precondition failed, or the node's clock is wrong",
-    fr="{node} a refusé l'étape {number}, qui n'a donc pas été exécutée : une précondition n'est pas remplie, ou "
-    "l'horloge du nœud est déréglée",
+    "{node} refused step {number}, so it never ran: a precondition failed, or the node's clock is wrong"
 )
-STEP_NOT_STARTED = Text(
-    en="Step {number} was not started on {node} and can no longer run. Submit the request again.",
-    fr="L'étape {number} n'a pas été lancée sur {node} et ne peut plus l'être. Refaites la demande.",
-)
+STEP_NOT_STARTED = Text("Step {number} was not started on {node} and can no longer run. Submit the request again.")
 STEP_UNKNOWN = Text(
-    en="The bot cannot tell whether step {number} ran on {node}. Check the node, then confirm on the card.",
-    fr="Le bot ne peut pas déterminer si l'étape {number} a été exécutée sur {node}. Vérifiez le nœud, puis "
-    "répondez sur la carte.",
+    "The bot cannot tell whether step {number} ran on {node}. Check the node, then confirm on the card."
 )
-STOPPED = Text(en="Stopped by {name} before step {number}", fr="Arrêtée par {name} avant l'étape {number}")
+STOPPED = Text("Stopped by {name} before step {number}")
 CLUSTER_REMOVED_MID_STEP = Text(
-    en="{cluster} is no longer configured, so the bot cannot tell whether step {number} ran. Check {node}, then "
-    "confirm on the card.",
-    fr="{cluster} n'est plus configuré : le bot ne peut pas déterminer si l'étape {number} a été exécutée. "
-    "Vérifiez {node}, puis répondez sur la carte.",
+    "{cluster} is no longer configured, so the bot cannot tell whether step {number} ran. Check {node}, then "
+    "confirm on the card."
 )
-CLUSTER_REMOVED = Text(
-    en="{cluster} is no longer configured: {done} of {all} steps ran, and no other was started",
-    fr="{cluster} n'est plus configuré : {done} étapes sur {all} ont eu lieu, et aucune autre n'a été lancée",
-)
-NOT_CONFIRMED = Text(
-    en="Marked as failed because the result could not be verified. {what}",
-    fr="Demande considérée en échec, car son résultat n'a pas pu être vérifié. {what}",
-)
+CLUSTER_REMOVED = Text("{cluster} is no longer configured: {done} of {all} steps ran, and no other was started")
+NOT_CONFIRMED = Text("Marked as failed because the result could not be verified. {what}")

@@ -269,8 +269,6 @@ def _json_fields(fields: Mapping[str, object]) -> dict[str, Json]:
 
 
 CORRUPT_REQUEST = Text(
-    en="Request {id} cannot be read and will not run. It was written by another version of the bot or edited "
-    "manually. Submit it again.",
-    fr="La demande {id} est illisible et ne sera pas exécutée. Elle provient d'une autre version du bot ou a été "
-    "modifiée à la main. Refaites-la.",
+    "Request {id} cannot be read and will not run. It was written by another version of the bot or edited "
+    "manually. Submit it again."
 )

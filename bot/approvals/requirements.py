@@ -186,23 +186,16 @@ def _describe_quota(group: Text, count: int) -> Text:
 
 
 SPECIAL_GROUP_LABELS: Mapping[str, Text] = {
-    ANYONE: Text(en="any full member but the requester", fr="tout membre à part entière sauf le demandeur"),
-    REQUESTER: Text(en="the requester", fr="le demandeur"),
-    MEMBER: Text(en="any full member", fr="tout membre à part entière"),
+    ANYONE: Text("any full member but the requester"),
+    REQUESTER: Text("the requester"),
+    MEMBER: Text("any full member"),
 }
-COUNT_OF_GROUP = Text(en="{count} of: {group}", fr="{count} parmi : {group}")
-RESTRICTED_TO = Text(en="{needed} (only members of: {groups})", fr="{needed} (seulement des membres de : {groups})")
-AND = Text(en="{one} and {other}", fr="{one} et {other}")
+COUNT_OF_GROUP = Text("{count} of: {group}")
+RESTRICTED_TO = Text("{needed} (only members of: {groups})")
+AND = Text("{one} and {other}")
 CONTAINS_SECRET = Text(
-    en="Your input appears to contain a password, token or key, which would stay in the audit log permanently. "
-    "Remove it and try again.",
-    fr="Votre saisie semble contenir un mot de passe, un jeton ou une clé, qui resterait définitivement dans le "
-    "journal d'audit. Retirez ce secret et réessayez.",
+    "Your input appears to contain a password, token or key, which would stay in the audit log permanently. "
+    "Remove it and try again."
 )
-REASON_REQUIRED = Text(
-    en='The policy requires a reason: add --reason "…"', fr='La politique exige un motif : ajoutez --reason "…"'
-)
-TICKET_REQUIRED = Text(
-    en="The policy requires a ticket matching {pattern}: add --ticket …",
-    fr="La politique exige un ticket au format {pattern} : ajoutez --ticket …",
-)
+REASON_REQUIRED = Text('The policy requires a reason: add --reason "…"')
+TICKET_REQUIRED = Text("The policy requires a ticket matching {pattern}: add --ticket …")

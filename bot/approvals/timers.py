@@ -66,5 +66,5 @@ def escalation_deadline_us(request: Request) -> int:
     return (reminder_us(request, len(REMIND_AT) - 1) + request.approve_by_us) // 2
 
 
-NOT_APPROVED = Text(en="The request was not approved in time", fr="La demande n'a pas été approuvée à temps")
-NOT_RUN = Text(en="The request could not be run in time", fr="La demande n'a pas pu être exécutée à temps")
+NOT_APPROVED = Text("The request was not approved in time")
+NOT_RUN = Text("The request could not be run in time")

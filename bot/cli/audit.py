@@ -166,21 +166,12 @@ def _format_time(at_us: int) -> str:
         return str(at_us)
 
 
-ONE_OR_FILTERS = Text(
-    en="expected one event number, one request ID, or only filters",
-    fr="indiquez un numéro d'événement, un ID de demande ou uniquement des filtres",
-)
-HISTORY = Text(
-    en="Request {request}: {count} {count:event|events}", fr="Demande {request} : {count} {count:événement|événements}"
-)
-NO_SUCH_EVENT = Text(en="The audit log has no event {what}", fr="Le journal d'audit ne contient pas d'événement {what}")
-NO_SUCH_REQUEST = Text(
-    en="The audit log has no request {what}", fr="Le journal d'audit ne contient pas de demande {what}"
-)
+ONE_OR_FILTERS = Text("expected one event number, one request ID, or only filters")
+HISTORY = Text("Request {request}: {count} {count:event|events}")
+NO_SUCH_EVENT = Text("The audit log has no event {what}")
+NO_SUCH_REQUEST = Text("The audit log has no request {what}")
 ALTERED = Text(
+    "Event {seq} was altered: {problem}. Check the whole audit log with pve-cluster-bot audit verify.",
     code="audit.request-event-altered",
-    en="Event {seq} was altered: {problem}. Check the whole audit log with pve-cluster-bot audit verify.",
-    fr="L'événement {seq} a été altéré : {problem}. Vérifiez tout le journal d'audit avec pve-cluster-bot audit "
-    "verify.",
 )
-HISTORY_COLUMNS = (*COLUMNS[:4], COLUMNS[6], Text(en="Details", fr="Détails"))
+HISTORY_COLUMNS = (*COLUMNS[:4], COLUMNS[6], Text("Details"))

@@ -66,4 +66,4 @@ def _write(path: Path, png: bytes) -> None:
         raise UserError(NOT_WRITTEN.format(path=path, why=error.strerror)) from None
 
 
-NOT_WRITTEN = Text(en="{path} cannot be written: {why}", fr="Impossible d'écrire {path} : {why}")
+NOT_WRITTEN = Text("{path} cannot be written: {why}")

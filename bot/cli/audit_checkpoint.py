@@ -36,14 +36,9 @@ def checkpoint(config: ConfigFile, *, as_json: AsJson = False) -> None:
 
 
 NOT_SIGNED = Text(
-    en="Cannot sign: the database is older than its checkpoints. An audit owner must run pve-cluster-bot audit "
-    "recover.",
-    fr="Signature impossible : la base est antérieure à ses points de contrôle. Un responsable de l'audit doit "
-    "lancer pve-cluster-bot audit recover.",
+    "Cannot sign: the database is older than its checkpoints. An audit owner must run pve-cluster-bot audit recover."
 )
 NO_KEY = Text(
-    en='The audit log has no signing key. Create one with openssl rand -base64 32 and set key = "file:audit.key" '
-    "in [audit].",
-    fr="Le journal d'audit n'a pas de clé de signature. Créez-en une avec openssl rand -base64 32 et ajoutez key "
-    '= "file:audit.key" dans [audit].',
+    'The audit log has no signing key. Create one with openssl rand -base64 32 and set key = "file:audit.key" '
+    "in [audit]."
 )

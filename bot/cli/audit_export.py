@@ -120,17 +120,7 @@ def _record(session: base.LedgerSession, detail: dict[str, Json]) -> None:
     session.ledger.record(Event(EventType.AUDIT_EXPORTED, str(shell_account()), outcome="exported", detail=detail))
 
 
-WRITTEN = Text(
-    en="Exported {events} {events:event|events} to {path}. Verify with: python3 -I {verifier} {path}",
-    fr="{events} {events:événement exporté|événements exportés} vers {path}. Pour vérifier : python3 -I "
-    "{verifier} {path}",
-)
-PLAIN = Text(
-    en="Exported {events} {events:event|events} to {path}. Only --format jsonl can be verified without the bot.",
-    fr="{events} {events:événement exporté|événements exportés} vers {path}. Seul --format jsonl est vérifiable "
-    "sans le bot.",
-)
-ONLY_JSONL = Text(en="requires --format jsonl", fr="nécessite --format jsonl")
-NO_EVENT = Text(
-    en="The audit log has no request {request}", fr="Le journal d'audit ne contient pas de demande {request}"
-)
+WRITTEN = Text("Exported {events} {events:event|events} to {path}. Verify with: python3 -I {verifier} {path}")
+PLAIN = Text("Exported {events} {events:event|events} to {path}. Only --format jsonl can be verified without the bot.")
+ONLY_JSONL = Text("requires --format jsonl")
+NO_EVENT = Text("The audit log has no request {request}")

@@ -101,13 +101,13 @@ def _row(entry: Entry, reader: DisplayContext) -> tuple[Cell, ...]:
     return (str(entry.seq), reader.time(entry.at_us), entry.kind, reader.name(entry.actor), *more)
 
 
-EVENTS = Text(en="{count} {count:event|events}", fr="{count} {count:événement|événements}")
+EVENTS = Text("{count} {count:event|events}")
 COLUMNS = (
-    Text(en="No.", fr="N°"),
-    Text(en="When", fr="Quand"),
-    Text(en="What", fr="Quoi"),
-    Text(en="Who", fr="Qui"),
-    Text(en="Cluster", fr="Cluster"),
-    Text(en="Action", fr="Action"),
-    Text(en="Outcome", fr="Résultat"),
+    Text("No."),
+    Text("When"),
+    Text("What"),
+    Text("Who"),
+    Text("Cluster"),
+    Text("Action"),
+    Text("Outcome"),
 )

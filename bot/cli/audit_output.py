@@ -51,14 +51,10 @@ def print_outputs(what: str, found: dict[LedgerRow, str], *, as_json: bool) -> N
 
 
 ERASED = Text(
-    en="Erased the output of {what} from the database. Copies remain on the nodes (docs/run-once.md) and in "
-    "database backups.",
-    fr="La sortie de {what} est effacée de la base. Des copies subsistent sur les nœuds (docs/run-once.md) et "
-    "dans les sauvegardes.",
+    "Erased the output of {what} from the database. Copies remain on the nodes (docs/run-once.md) and in "
+    "database backups."
 )
 STILL_IN_LOG = Text(
-    en="Erased the output of {what}, but another process is reading the database. Old pages remain in the -wal "
-    "file until the bot is restarted.",
-    fr="La sortie de {what} est effacée, mais un autre processus lit la base. Les anciennes pages restent dans "
-    "le fichier -wal jusqu'au redémarrage du bot.",
+    "Erased the output of {what}, but another process is reading the database. Old pages remain in the -wal "
+    "file until the bot is restarted."
 )

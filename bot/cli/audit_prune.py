@@ -144,34 +144,19 @@ def _sync_directory(folder: Path) -> None:
         os.close(descriptor)
 
 
-ONE_OF = Text(en="use exactly one of these options", fr="utilisez une seule de ces options")
-BROKEN = Text(
-    en="Nothing was pruned. The audit log was altered: {problem}",
-    fr="Aucune purge effectuée. Le journal d'audit a été altéré : {problem}",
-)
+ONE_OF = Text("use exactly one of these options")
+BROKEN = Text("Nothing was pruned. The audit log was altered: {problem}")
 PRUNED = Text(
-    en="Moved {events} events ({first} to {last}) from the database to {path}. Keep the file there for audit "
-    "verify. To verify it alone, use verify_audit.py in the same directory.",
-    fr="{events} événements ({first} à {last}) déplacés de la base vers {path}. Laissez-y ce fichier pour audit "
-    "verify. Pour le vérifier seul, utilisez verify_audit.py dans le même répertoire.",
+    "Moved {events} events ({first} to {last}) from the database to {path}. Keep the file there for audit "
+    "verify. To verify it alone, use verify_audit.py in the same directory."
 )
-NO_MOMENT = Text(en="The date {moment} is out of range", fr="La date {moment} est hors limites")
-NO_SIGNER = Text(
-    en="Nothing was pruned. Archives must be signed: set key in [audit].",
-    fr="Aucune purge effectuée. Les archives doivent être signées : définissez key dans [audit].",
-)
+NO_MOMENT = Text("The date {moment} is out of range")
+NO_SIGNER = Text("Nothing was pruned. Archives must be signed: set key in [audit].")
 NO_KEY = Text(
-    en="Nothing was pruned. The checkpoint was signed by unknown key {key}. Add its public key to audit.former_keys.",
-    fr="Aucune purge effectuée. Le point de contrôle est signé par la clé inconnue {key}. Ajoutez sa clé "
-    "publique à audit.former_keys.",
+    "Nothing was pruned. The checkpoint was signed by unknown key {key}. Add its public key to audit.former_keys."
 )
 DIFFERS = Text(
-    en="Nothing was pruned. {path} does not match the database ({why}). Move it aside or choose another directory.",
-    fr="Aucune purge effectuée. {path} ne correspond pas à la base ({why}). Déplacez-le ou choisissez un autre "
-    "répertoire.",
+    "Nothing was pruned. {path} does not match the database ({why}). Move it aside or choose another directory."
 )
-IS_HELD = Text(
-    en="Placed a hold on {what}. It and all later events are protected from pruning.",
-    fr="{what} et tous les événements suivants sont désormais protégés de la purge",
-)
-IS_RELEASED = Text(en="Released the hold on {what}", fr="La protection de {what} est levée")
+IS_HELD = Text("Placed a hold on {what}. It and all later events are protected from pruning.")
+IS_RELEASED = Text("Released the hold on {what}")

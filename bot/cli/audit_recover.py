@@ -68,23 +68,11 @@ def _engine(config: Config) -> Iterator[Engine]:
         engine.dispose()
 
 
-NO_FILE = Text(
-    en="audit.file is not set, so there are no external checkpoints to compare the database with",
-    fr="audit.file n'est pas défini : aucun point de contrôle externe ne permet de vérifier la base",
-)
-NOTHING = Text(
-    en="The database matches its external checkpoints: there is nothing to recover",
-    fr="La base correspond à ses points de contrôle externes : il n'y a rien à récupérer",
-)
-BROKEN = Text(
-    en="This database was altered ({problem}) and cannot be trusted. Restore another backup.",
-    fr="Cette base a été altérée ({problem}) et n'est pas fiable. Restaurez une autre sauvegarde.",
-)
+NO_FILE = Text("audit.file is not set, so there are no external checkpoints to compare the database with")
+NOTHING = Text("The database matches its external checkpoints: there is nothing to recover")
+BROKEN = Text("This database was altered ({problem}) and cannot be trusted. Restore another backup.")
 RECOVERED = Text(
-    en="Recovered the database with {now} events. Later events, up to checkpoint {lost} ({size} events), are "
+    "Recovered the database with {now} events. Later events, up to checkpoint {lost} ({size} events), are "
     "lost; checkpoint {number} records the loss. Open requests were closed. Confirm the outcome of any that "
-    "were running.",
-    fr="Base remise en service avec {now} événements. Les suivants, jusqu'au point de contrôle {lost} ({size} "
-    "événements), sont perdus ; le point de contrôle {number} consigne cette perte. Les demandes ouvertes "
-    "sont closes. Confirmez le résultat de celles qui étaient en cours.",
+    "were running."
 )

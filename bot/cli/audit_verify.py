@@ -127,7 +127,7 @@ def _is_url(anchor: str) -> bool:
     return anchor.startswith(("http://", "https://"))
 
 
-READING = Text(en="Verifying the audit log", fr="Vérification du journal d'audit")
-ONE_OF = Text(en="use exactly one of these options", fr="utilisez une seule de ces options")
-CANNOT_TELL = Text(en="Cannot verify: {why}", fr="Vérification impossible : {why}")
-NO_ANCHOR = Text(en="{path} does not exist", fr="{path} n'existe pas")
+READING = Text("Verifying the audit log")
+ONE_OF = Text("use exactly one of these options")
+CANNOT_TELL = Text("Cannot verify: {why}")
+NO_ANCHOR = Text("{path} does not exist")

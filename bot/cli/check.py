@@ -247,112 +247,50 @@ def _unparsable_read(node: NodeName, login: Login, read: NodeRead, exit_: int, w
     return Finding(level, NOT_READ.format(**values), TRY.format(host=login.host, user=login.user))
 
 
-NOT_RUN = Text(
-    code="check.read-refused",
-    en="{node}: cannot run {commands}. {why}",
-    fr="{node} : impossible d'exécuter {commands}. {why}",
-)
+NOT_RUN = Text("{node}: cannot run {commands}. {why}", code="check.read-refused")
 NOT_CHECKED = Text(
+    "{node}: cannot run {commands}. Dependent checks are reported as not checked; everything else works. {why}",
     code="check.optional-read-refused",
-    en="{node}: cannot run {commands}. Dependent checks are reported as not checked; everything else works. {why}",
-    fr="{node} : impossible d'exécuter {commands}. Les contrôles concernés sont signalés comme non vérifiés ; le reste "
-    "fonctionne. {why}",
 )
-ALLOW = Text(
-    en="If sudo refused, add to sudoers on {host} (visudo):\n     {lines}",
-    fr="Si sudo a refusé, ajoutez à sudoers sur {host} (visudo) :\n     {lines}",
-)
-MISSING = Text(
-    code="check.program-missing",
-    en="{node}: {program} not found. Needed for: {actions}",
-    fr="{node} : {program} est introuvable. Nécessaire pour : {actions}",
-)
-INSTALL = Text(
-    en="Install {program} on {host}, or add it to the PATH of {user}",
-    fr="Installez {program} sur {host}, ou ajoutez-le au PATH de {user}",
-)
+ALLOW = Text("If sudo refused, add to sudoers on {host} (visudo):\n     {lines}")
+MISSING = Text("{node}: {program} not found. Needed for: {actions}", code="check.program-missing")
+INSTALL = Text("Install {program} on {host}, or add it to the PATH of {user}")
 NOT_READ = Text(
-    code="check.output-unreadable",
-    en="{node}: cannot parse the output of `{command}` ({why}). Needed for: {actions}",
-    fr="{node} : impossible d'analyser la sortie de `{command}` ({why}). Nécessaire pour : {actions}",
+    "{node}: cannot parse the output of `{command}` ({why}). Needed for: {actions}", code="check.output-unreadable"
 )
-TRY = Text(
-    en="Run the command on {host} as {user} and fix any error it reports",
-    fr="Lancez la commande sur {host} en tant que {user} et corrigez l'erreur signalée",
-)
-READ = Text(code="check.config-valid", en="{path} is valid", fr="{path} est valide")
-SECRET = Text(code="check.secret-unreadable", en="{key}: {why}", fr="{key} : {why}")
-SECRET_THERE = Text(code="check.secret-found", en="{key}: found in {reference}", fr="{key} : présent dans {reference}")
-DATABASE = Text(
-    code="check.database-ready",
-    en="The database is up to date and writable, and its triggers are intact",
-    fr="La base de données est à jour et accessible en écriture, et ses déclencheurs sont intacts",
-)
-LEDGER = Text(
-    code="check.audit-log-intact",
-    en="The audit log is intact ({rows} {rows:event|events})",
-    fr="Le journal d'audit est intact ({rows} {rows:événement|événements})",
-)
+TRY = Text("Run the command on {host} as {user} and fix any error it reports")
+READ = Text("{path} is valid", code="check.config-valid")
+SECRET = Text("{key}: {why}", code="check.secret-unreadable")
+SECRET_THERE = Text("{key}: found in {reference}", code="check.secret-found")
+DATABASE = Text("The database is up to date and writable, and its triggers are intact", code="check.database-ready")
+LEDGER = Text("The audit log is intact ({rows} {rows:event|events})", code="check.audit-log-intact")
 BROKEN = Text(
+    "The audit log was modified outside the bot: {problem}. Intact events before that point: {rows}",
     code="check.audit-log-altered",
-    en="The audit log was modified outside the bot: {problem}. Intact events before that point: {rows}",
-    fr="Le journal d'audit a été modifié en dehors du bot : {problem}. Événements intacts avant ce point : {rows}",
 )
-BROKEN_FIX = Text(
-    en="Keep the database as evidence, find out who has write access, then restore a backup",
-    fr="Conservez la base comme preuve, identifiez qui y a accès en écriture, puis restaurez une sauvegarde",
-)
+BROKEN_FIX = Text("Keep the database as evidence, find out who has write access, then restore a backup")
 CORRUPT_REQUEST = Text(
+    "Cannot read request {id} ({state}): {why}. It will not run. If it was running, its cluster stays locked.",
     code="check.request-unreadable",
-    en="Cannot read request {id} ({state}): {why}. It will not run. If it was running, its cluster stays locked.",
-    fr="Impossible de lire la demande {id} ({state}) : {why}. Elle ne sera pas exécutée. Si elle était en cours, "
-    "son cluster reste verrouillé.",
 )
 CORRUPT_REQUEST_FIX = Text(
-    en="Run the bot version that created the request. If the bot did not create it, find out who has write "
-    "access to the database.",
-    fr="Lancez la version du bot qui a créé la demande. Si elle ne vient pas du bot, identifiez qui a accès à la "
-    "base en écriture.",
+    "Run the bot version that created the request. If the bot did not create it, find out who has write "
+    "access to the database."
 )
 CLOCK_FIX = Text(
-    en="Check time synchronization with timedatectl. Meanwhile the bot counts time from the last audit event, so "
-    "requests do not expire early.",
-    fr="Vérifiez la synchronisation de l'heure avec timedatectl. En attendant, le bot compte le temps depuis le "
-    "dernier événement d'audit, afin que les demandes n'expirent pas trop tôt.",
+    "Check time synchronization with timedatectl. Meanwhile the bot counts time from the last audit event, so "
+    "requests do not expire early."
 )
-NOT_REACHED = Text(code="check.node-unreachable", en="{node}: {why}", fr="{node} : {why}")
+NOT_REACHED = Text("{node}: {why}", code="check.node-unreachable")
 REACHED = Text(
-    code="check.node-ready",
-    en="{node}: logged in, host key {fingerprint} verified, {count} read commands tested",
-    fr="{node} : connexion réussie, clé d'hôte {fingerprint} vérifiée, {count} commandes de lecture testées",
+    "{node}: logged in, host key {fingerprint} verified, {count} read commands tested", code="check.node-ready"
 )
-REACHED_EXTERNAL = Text(
-    code="check.host-reachable",
-    en="{node}: logged in, host key {fingerprint} verified",
-    fr="{node} : connexion réussie, clé d'hôte {fingerprint} vérifiée",
-)
+REACHED_EXTERNAL = Text("{node}: logged in, host key {fingerprint} verified", code="check.host-reachable")
 THROUGH_JUMP_HOST = Text(
-    code="check.jump-host-ready",
-    en="{node}: connected through {hops}; host key verified on every hop",
-    fr="{node} : connexion via {hops} ; clé d'hôte vérifiée à chaque saut",
+    "{node}: connected through {hops}; host key verified on every hop", code="check.jump-host-ready"
 )
-HANDSHAKE_OK = Text(
-    code="check.syslog-reachable",
-    en="syslog.{name}: connected to {host} over TLS, certificate verified",
-    fr="syslog.{name} : connexion TLS à {host} réussie, certificat vérifié",
-)
-HANDSHAKE_FAILED = Text(code="check.syslog-unreachable", en="syslog.{name}: {why}", fr="syslog.{name} : {why}")
-NO_CHANGES = Text(
-    code="check.node-read-only",
-    en="{node}: reads work, but changes may fail. {why}",
-    fr="{node} : les lectures fonctionnent, mais les modifications risquent d'échouer. {why}",
-)
-SLOW = Text(
-    code="check.node-slow",
-    en="{node}: the login shell takes {milliseconds} ms to run an empty command",
-    fr="{node} : le shell de connexion met {milliseconds} ms à exécuter une commande vide",
-)
-SLOW_FIX = Text(
-    en="Check the shell's startup files, such as ~/.bashrc",
-    fr="Vérifiez les fichiers de démarrage du shell, comme ~/.bashrc",
-)
+HANDSHAKE_OK = Text("syslog.{name}: connected to {host} over TLS, certificate verified", code="check.syslog-reachable")
+HANDSHAKE_FAILED = Text("syslog.{name}: {why}", code="check.syslog-unreachable")
+NO_CHANGES = Text("{node}: reads work, but changes may fail. {why}", code="check.node-read-only")
+SLOW = Text("{node}: the login shell takes {milliseconds} ms to run an empty command", code="check.node-slow")
+SLOW_FIX = Text("Check the shell's startup files, such as ~/.bashrc")

@@ -112,18 +112,8 @@ def _temporary_sibling(file: Path) -> Iterator[IO[bytes]]:
             Path(new.name).unlink(missing_ok=True)
 
 
-LIVE_FILE = Text(
-    en="{file} is the live cluster config: writing it changes every node at once. Work on a copy.",
-    fr="{file} est la configuration active du cluster : la modifier affecte aussitôt tous les nœuds. Travaillez "
-    "sur une copie.",
-)
-NOT_READ = Text(en="{file}: {why}", fr="{file} : {why}")
-NOT_A_CONF = Text(en="{file} is not a corosync.conf: {why}", fr="{file} n'est pas un corosync.conf : {why}")
-NOT_WRITTEN = Text(
-    en="Nothing was written: the change would break {file}",
-    fr="Aucune écriture : la modification rendrait {file} invalide",
-)
-UTF16 = Text(
-    en="{file} is encoded as UTF-16, which corosync cannot read. Save it as UTF-8 without a byte-order mark",
-    fr="{file} est encodé en UTF-16, que corosync ne sait pas lire. Enregistrez-le en UTF-8 sans BOM",
-)
+LIVE_FILE = Text("{file} is the live cluster config: writing it changes every node at once. Work on a copy.")
+NOT_READ = Text("{file}: {why}")
+NOT_A_CONF = Text("{file} is not a corosync.conf: {why}")
+NOT_WRITTEN = Text("Nothing was written: the change would break {file}")
+UTF16 = Text("{file} is encoded as UTF-16, which corosync cannot read. Save it as UTF-8 without a byte-order mark")

@@ -85,20 +85,13 @@ def reopen(config: ConfigFile) -> None:
     print_stderr(REOPENED.format(to=to).render(language()))
 
 
-AT_HEAD = Text(en="The database is up to date", fr="La base de données est à jour")
+AT_HEAD = Text("The database is up to date")
 COPIED = Text(
-    en="Copied and verified {rows} rows, including all {events} audit events, in {to}. Set database.url to that "
-    "database and start the bot. The bot no longer starts on the source file.",
-    fr="{rows} lignes, dont les {events} événements d'audit, ont été copiées et vérifiées dans {to}. Indiquez "
-    "cette base dans database.url et démarrez le bot. Il ne démarre plus sur le fichier source.",
+    "Copied and verified {rows} rows, including all {events} audit events, in {to}. Set database.url to that "
+    "database and start the bot. The bot no longer starts on the source file."
 )
 WAS_THERE = Text(
-    en="An earlier run already copied all {events} events to {to}. Set database.url to that database and start "
-    "the bot. The bot no longer starts on the source file.",
-    fr="Les {events} événements ont déjà été copiés dans {to}. Indiquez cette base dans database.url et démarrez "
-    "le bot. Il ne démarre plus sur le fichier source.",
+    "An earlier run already copied all {events} events to {to}. Set database.url to that database and start "
+    "the bot. The bot no longer starts on the source file."
 )
-REOPENED = Text(
-    en="Reopened this database. Never start a bot on {to}: the audit log would be split between the two.",
-    fr="Cette base est rouverte. Ne démarrez jamais de bot sur {to} : le journal d'audit serait scindé entre les deux.",
-)
+REOPENED = Text("Reopened this database. Never start a bot on {to}: the audit log would be split between the two.")

@@ -223,10 +223,7 @@ def _finding(finding: Finding, lang: Language) -> dict[str, Json]:
     }
 
 
-BECAME = Text(en="Request {id}: {state}{why}", fr="Demande {id} : {state}{why}")
-WHY = Text(en=". {why}", fr=". {why}")
-STEP = Text(en="Step {number} of {all}, on {node}: {title}", fr="Étape {number} sur {all}, sur {node} : {title}")
-IN_SLACK = Text(
-    en="The attachment is only available in Slack",
-    fr="La pièce jointe n'est disponible que dans Slack",
-)
+BECAME = Text("Request {id}: {state}{why}")
+WHY = Text(". {why}")
+STEP = Text("Step {number} of {all}, on {node}: {title}")
+IN_SLACK = Text("The attachment is only available in Slack")

@@ -45,11 +45,8 @@ EventOrRequest = Annotated[
 ]
 ReasonOption = Annotated[str, typer.Option("--reason", help="Reason to record in the audit log.")]
 
-NO_CONFIG = Text(
-    en="no config.toml in this directory. Pass --config FILE or set {variable}.",
-    fr="aucun config.toml dans ce répertoire. Indiquez --config FICHIER ou définissez {variable}.",
-)
-NEITHER = Text(en="expected an event number or a request ID", fr="numéro d'événement ou ID de demande attendu")
+NO_CONFIG = Text("no config.toml in this directory. Pass --config FILE or set {variable}.")
+NEITHER = Text("expected an event number or a request ID")
 
 
 def as_filter(word: str) -> Filter:

@@ -22,7 +22,7 @@ MARKS = {Severity.GOOD: "✅", Severity.NOTE: "•", Severity.WARNING: "⚠️ "
 
 UNBOUNDED = 100_000
 
-LABEL = Text(en="{label}: ", fr="{label} : ")
+LABEL = Text("{label}: ")
 
 
 def language() -> Language:

@@ -15,11 +15,5 @@ def require_owner(config: Config, who: Account) -> None:
         raise UserError((NOT_IN.format(group=group) if group else NOT_MAPPED).format(login=who.user))
 
 
-NOT_IN = Text(
-    en="{login} is not in {group} (audit.owners). Ask a member of that group to run this command.",
-    fr="{login} n'est pas dans {group} (audit.owners). Demandez à un membre de ce groupe de lancer cette commande.",
-)
-NOT_MAPPED = Text(
-    en="The login {login} is not listed in [people]. Add it to the config to run this command.",
-    fr="Le compte {login} ne figure pas dans [people]. Ajoutez-le à la configuration pour lancer cette commande.",
-)
+NOT_IN = Text("{login} is not in {group} (audit.owners). Ask a member of that group to run this command.")
+NOT_MAPPED = Text("The login {login} is not listed in [people]. Add it to the config to run this command.")

@@ -33,7 +33,4 @@ def _adjust(command: Any, ctx: Any) -> None:
         _adjust(subcommand, ctx)
 
 
-USE_DO = Text(
-    en="“{action}” is a /pve-cluster action. Run it with: pve-cluster-bot do {action}",
-    fr="« {action} » est une action de /pve-cluster. Pour la lancer : pve-cluster-bot do {action}",
-)
+USE_DO = Text("“{action}” is a /pve-cluster action. Run it with: pve-cluster-bot do {action}")

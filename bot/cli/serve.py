@@ -65,7 +65,4 @@ def manifest(
     typer.echo(json.dumps(build_manifest(url), indent=2))
 
 
-READY = Text(
-    en="Ready: /healthz, /readyz and /metrics on port {port}",
-    fr="Prêt : /healthz, /readyz et /metrics sur le port {port}",
-)
+READY = Text("Ready: /healthz, /readyz and /metrics on port {port}")

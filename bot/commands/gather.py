@@ -243,11 +243,7 @@ def _digest(call: RemoteCommand, output: CommandResult | NodeUnreachableError) -
     return OutputDigest(call.node, call.argv, output.exit, len(text) - 1, sha256(text).hexdigest(), output.took_us)
 
 
-NO_SUCH_NODE = Text(
-    en="This cluster has no node “{node}”. Nodes: {known}", fr="Ce cluster n'a pas de nœud « {node} ». Nœuds : {known}"
-)
-NO_NODE_RESPONDED = Text(en="No node responded. {reason}", fr="Aucun nœud n'a répondu. {reason}")
-UNPARSABLE_OUTPUT = Text(
-    en="cannot parse the output of `{command}`: {error}", fr="impossible d'analyser la sortie de `{command}` : {error}"
-)
-NO_API = Text(en="No API token is configured for this cluster", fr="Aucun jeton d'API n'est configuré pour ce cluster")
+NO_SUCH_NODE = Text("This cluster has no node “{node}”. Nodes: {known}")
+NO_NODE_RESPONDED = Text("No node responded. {reason}")
+UNPARSABLE_OUTPUT = Text("cannot parse the output of `{command}`: {error}")
+NO_API = Text("No API token is configured for this cluster")

@@ -115,49 +115,41 @@ def _subcommand_data(action: Action, verb: AnySubcommand) -> dict[str, Json]:
 
 
 GROUPS = (
-    (Text(en="Check health", fr="Vérifier l'état"), ("status", "nodes", "diagnose")),
-    (Text(en="Maintain", fr="Entretenir"), ("maintenance", "evacuate", "ha", "certs")),
-    (Text(en="Quorum and network", fr="Quorum et réseau"), ("corosync", "links", "qdevice", "expected")),
+    (Text("Check health"), ("status", "nodes", "diagnose")),
+    (Text("Maintain"), ("maintenance", "evacuate", "ha", "certs")),
+    (Text("Quorum and network"), ("corosync", "links", "qdevice", "expected")),
     (
-        Text(en="Add or remove nodes", fr="Ajouter ou retirer des nœuds"),
+        Text("Add or remove nodes"),
         ("wizard", "build", "create", "join", "remove", "reset"),
     ),
-    (Text(en="Track changes", fr="Suivre les modifications"), ("requests", "audit")),
+    (Text("Track changes"), ("requests", "audit")),
 )
-OTHER = Text(en="Other actions", fr="Autres actions")
-OVERVIEW = Text(en="Usage: /pve-cluster ACTION", fr="Syntaxe : /pve-cluster ACTION")
-HELP_SUMMARY = Text(en="Show help for an action or topic", fr="Afficher l'aide d'une action ou d'un sujet")
+OTHER = Text("Other actions")
+OVERVIEW = Text("Usage: /pve-cluster ACTION")
+HELP_SUMMARY = Text("Show help for an action or topic")
 HELP_HELP = Text(
-    en="You can also add `--help` to any action. Topics: {topics}.\n"
+    "You can also add `--help` to any action. Topics: {topics}.\n"
     "Without `--cluster NAME`, a command uses the channel's cluster, then the default or only one.\n"
-    "Familiar shell commands work too, such as `pvecm status` and `corosync-cfgtool -s`.",
-    fr="Vous pouvez aussi ajouter `--help` à toute action. Sujets : {topics}.\n"
-    "Sans `--cluster NOM`, une commande vise le cluster du canal, sinon le cluster par défaut ou unique.\n"
-    "Les commandes shell habituelles fonctionnent aussi, comme `pvecm status` et `corosync-cfgtool -s`.",
+    "Familiar shell commands work too, such as `pvecm status` and `corosync-cfgtool -s`."
 )
-FIRST = Text(en="Start with /pve-cluster status", fr="Commencez par /pve-cluster status")
-EACH = Text(
-    en="Examples: `help ACTION`. Preview a change: `--dry-run`. Another cluster: `--cluster NAME`",
-    fr="Exemples : `help ACTION`. Simulation : `--dry-run`. Autre cluster : `--cluster NOM`",
-)
-KNOWN_TOPICS = Text(en="Guides: {known}", fr="Guides : {known}")
-MORE = Text(en="All actions: /pve-cluster help", fr="Toutes les actions : /pve-cluster help")
-ABOUT = Text(en="{action}: {summary}", fr="{action} : {summary}")
-EXAMPLES = Text(en="Examples", fr="Exemples")
-USAGE = Text(en="Usage", fr="Syntaxe")
-DETAILS = Text(en="Details", fr="Détails")
-FOR_CHANGES = Text(en="Options for changes", fr="Options des modifications")
+FIRST = Text("Start with /pve-cluster status")
+EACH = Text("Examples: `help ACTION`. Preview a change: `--dry-run`. Another cluster: `--cluster NAME`")
+KNOWN_TOPICS = Text("Guides: {known}")
+MORE = Text("All actions: /pve-cluster help")
+ABOUT = Text("{action}: {summary}")
+EXAMPLES = Text("Examples")
+USAGE = Text("Usage")
+DETAILS = Text("Details")
+FOR_CHANGES = Text("Options for changes")
 CHANGE_OPTIONS = Text(
-    en="`--dry-run` only shows the plan. `--reason TEXT` and `--ticket ID` are recorded with the request.",
-    fr="`--dry-run` affiche seulement le plan. `--reason TEXTE` et `--ticket ID` sont enregistrés avec la demande.",
+    "`--dry-run` only shows the plan. `--reason TEXT` and `--ticket ID` are recorded with the request."
 )
-NEEDS_APPROVAL = Text(en="{summary} (needs approval)", fr="{summary} (approbation requise)")
-NEEDS_CONFIRMATION = Text(en="{summary} (needs confirmation)", fr="{summary} (confirmation requise)")
-NO_SUCH_TOPIC = Text(en="No help for “{topic}”. {hint}", fr="Aucune aide pour « {topic} ». {hint}")
+NEEDS_APPROVAL = Text("{summary} (needs approval)")
+NEEDS_CONFIRMATION = Text("{summary} (needs confirmation)")
+NO_SUCH_TOPIC = Text("No help for “{topic}”. {hint}")
 
 
-QUORUM = Text(
-    en="""\
+QUORUM = Text("""\
 QUORUM RULES
 Votes count, not nodes: quorum = floor(expected / 2) + 1
 The QDevice's votes are part of the expected votes.
@@ -178,33 +170,8 @@ WITHOUT QUORUM
 
 EXPECTED VOTES
 Lower them only without quorum, once the missing nodes are confirmed off.
-Use the number of votes present, not just 1. The value is not persistent.""",
-    fr="""\
-RÈGLES DE QUORUM
-Ce sont les voix qui comptent : quorum = partie entière(attendues / 2) + 1
-Les voix du QDevice font partie des voix attendues.
-
-2 nœuds           2 voix  quorum 2   tolère 0   QDevice recommandé
-2 nœuds + QDevice 3 voix  quorum 2   tolère 1
-3 nœuds           3 voix  quorum 2   tolère 1
-4 nœuds           4 voix  quorum 3   tolère 1
-4 nœuds + QDevice 5 voix  quorum 3   tolère 2
-5 nœuds           5 voix  quorum 3   tolère 2
-Nombre impair + QDevice : déconseillé, le QDevice reçoit N-1 voix
-et devient presque un point unique de panne.
-
-SANS QUORUM
-- /etc/pve en lecture seule : ni démarrage, ni migration, ni changement
-- les invités démarrés continuent de fonctionner
-- un nœud avec des ressources HA actives redémarre (fencing) après 60 s
-
-VOIX ATTENDUES
-Ne les abaissez que sans quorum, après avoir vérifié que les nœuds absents
-sont éteints. Indiquez le nombre de voix présentes, pas 1 par défaut.
-La valeur n'est pas persistante.""",
-)
-NETWORK = Text(
-    en="""\
+Use the number of votes present, not just 1. The value is not persistent.""")
+NETWORK = Text("""\
 RECOMMENDED NETWORK
 Link 0  dedicated corosync VLAN or NIC   (10.0.2.0/24)
 Link 1  backup: management               (10.0.1.0/24)
@@ -220,27 +187,8 @@ Options   --link0, --link1 (--ring0_addr is gone since PVE 6)
 
 CHECKING LINKS
 corosync-cfgtool -s, -n show the links.
-corosync-cfgtool -R does not: it reloads the file on all nodes.""",
-    fr="""\
-RÉSEAU RECOMMANDÉ
-Lien 0  VLAN ou carte dédiés à corosync  (10.0.2.0/24)
-Lien 1  secours : management             (10.0.1.0/24)
-À priorité égale, le plus petit numéro porte le trafic ;
-sinon la plus haute priorité l'emporte.
-
-Latence   moins de 5 ms entre nœuds ; plus de 10 ms : 3 nœuds au plus
-MTU       identique sur chaque lien
-UDP       5405-5412 entre les nœuds (5405 + numéro du lien)
-TCP       22 (SSH), 8006 (join), 5403 des nœuds vers l'hôte QDevice
-À éviter  réseaux de stockage et de migration : risque de saturation
-Options   --link0, --link1 (--ring0_addr n'existe plus depuis PVE 6)
-
-VÉRIFIER LES LIENS
-corosync-cfgtool -s et -n montrent les liens.
-corosync-cfgtool -R non : il recharge le fichier sur tous les nœuds.""",
-)
-ARCHITECTURE = Text(
-    en="""\
+corosync-cfgtool -R does not: it reloads the file on all nodes.""")
+ARCHITECTURE = Text("""\
 PRODUCTION CLUSTER
 Minimum   3 nodes, or 2 nodes and a QDevice
 Good      5 nodes: 2 may fail
@@ -262,34 +210,10 @@ and corosync-qdevice on every node.
 BEFORE A NODE JOINS
 - same major version, up to date; host name unique and resolved
 - no guests: its whole /etc/pve is replaced
-- TCP 8006 and 22, UDP 5405-5412, clock within 1 s""",
-    fr="""\
-CLUSTER DE PRODUCTION
-Minimum   3 nœuds, ou 2 nœuds et un QDevice
-Bien      5 nœuds : 2 pannes possibles
-Maximum   pas de limite fixe ; plus de 50 vus. Surveiller token, latence
-Réseau    deux liens ; stockage et invités sur des réseaux séparés
-NTP       sur chaque nœud, moins de 1 s d'écart
-HA        un nœud sans quorum redémarre (fencing) après 60 s
-
-2 NŒUDS ET UN QDEVICE
-┌─────────┐      ┌─────────┐      ┌─────────┐
-│  pve01  │◄────►│ QDevice │◄────►│  pve02  │
-│ 1 voix  │      │ 1 voix  │      │ 1 voix  │
-└────┬────┘      └─────────┘      └────┬────┘
-     └──────────── corosync ───────────┘
-3 voix, quorum 2 : l'un des trois peut tomber.
-Le QDevice tourne hors du cluster (corosync-qnetd, TCP 5403),
-et corosync-qdevice sur chaque nœud.
-
-AVANT D'AJOUTER UN NŒUD
-- même version majeure, à jour ; nom d'hôte unique et résolu
-- aucun invité : tout son /etc/pve est remplacé
-- TCP 8006 et 22, UDP 5405-5412, horloge à moins de 1 s""",
-)
+- TCP 8006 and 22, UDP 5405-5412, clock within 1 s""")
 # Topic → its title and its text.
 TOPICS: Mapping[str, tuple[Text, Text]] = {
-    "quorum": (Text(en="How quorum is counted", fr="Calcul du quorum"), QUORUM),
-    "network": (Text(en="Network requirements", fr="Prérequis réseau"), NETWORK),
-    "architecture": (Text(en="Cluster design", fr="Architecture d'un cluster"), ARCHITECTURE),
+    "quorum": (Text("How quorum is counted"), QUORUM),
+    "network": (Text("Network requirements"), NETWORK),
+    "architecture": (Text("Cluster design"), ARCHITECTURE),
 }

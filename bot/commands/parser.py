@@ -252,32 +252,15 @@ def _unknown_word_message(
     return text.format(word=truncate(word), hint=hint, usage=usage_)
 
 
-NO_SUCH_ACTION = Text(
-    en="Unknown action “{word}”. {hint} All actions: {usage} help",
-    fr="Action « {word} » inconnue. {hint} Toutes les actions : {usage} help",
-)
-NO_SUCH_SUBCOMMAND = Text(
-    en="Unknown subcommand “{word}”. {hint} Help: {usage} --help",
-    fr="Sous-commande « {word} » inconnue. {hint} Aide : {usage} --help",
-)
-NO_SUCH_OPTION = Text(
-    en="Unknown option “{word}”. {hint} Usage: {usage} [--cluster NAME]",
-    fr="Option « {word} » inconnue. {hint} Utilisation : {usage} [--cluster NOM]",
-)
-UNKNOWN_ACTION = Text(
-    en="Unknown action “{word}”. All actions: {usage} help",
-    fr="Action « {word} » inconnue. Toutes les actions : {usage} help",
-)
-CHOICES = Text(en="Choose from: {known}.", fr="Choix possibles : {known}.")
-NO_CHOICES = Text(en="The only option is --cluster.", fr="La seule option est --cluster.")
-DUPLICATE_OPTION = Text(en="{option} is given twice", fr="L'option {option} est indiquée deux fois")
-UNEXPECTED_VALUE = Text(en="{option} takes no value", fr="{option} ne prend pas de valeur")
-NO_VALUE = Text(en="{option} needs a value. Usage: {usage}", fr="{option} attend une valeur. Utilisation : {usage}")
-TOO_MANY = Text(
-    en="Unexpected argument “{word}”. Usage: {usage}", fr="Argument « {word} » inattendu. Utilisation : {usage}"
-)
-MISSING = Text(en="{name} is missing. Usage: {usage}", fr="Il manque {name}. Utilisation : {usage}")
-BAD_VALUE = Text(
-    en="“{word}” is not a valid {name}. Usage: {usage}",
-    fr="Valeur « {word} » incorrecte pour {name}. Utilisation : {usage}",
-)
+NO_SUCH_ACTION = Text("Unknown action “{word}”. {hint} All actions: {usage} help")
+NO_SUCH_SUBCOMMAND = Text("Unknown subcommand “{word}”. {hint} Help: {usage} --help")
+NO_SUCH_OPTION = Text("Unknown option “{word}”. {hint} Usage: {usage} [--cluster NAME]")
+UNKNOWN_ACTION = Text("Unknown action “{word}”. All actions: {usage} help")
+CHOICES = Text("Choose from: {known}.")
+NO_CHOICES = Text("The only option is --cluster.")
+DUPLICATE_OPTION = Text("{option} is given twice")
+UNEXPECTED_VALUE = Text("{option} takes no value")
+NO_VALUE = Text("{option} needs a value. Usage: {usage}")
+TOO_MANY = Text("Unexpected argument “{word}”. Usage: {usage}")
+MISSING = Text("{name} is missing. Usage: {usage}")
+BAD_VALUE = Text("“{word}” is not a valid {name}. Usage: {usage}")

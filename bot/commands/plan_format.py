@@ -69,10 +69,7 @@ def _code_block(title: Text, script: str, diff: ScriptDiff | None) -> CodeBlock:
     )
 
 
-GUARD = Text(en="Precondition script", fr="Script des préconditions")
-SAME_AS_STEP = Text(en="{title}: the same as in step {step}", fr="{title} : comme à l'étape {step}")
-SAME_EXCEPT_LINES = Text(
-    en="{title}: the same as in step {step}, except for these lines",
-    fr="{title} : comme à l'étape {step}, à l'exception de ces lignes",
-)
-LINE = Text(en="line {number}: {line}", fr="ligne {number} : {line}")
+GUARD = Text("Precondition script")
+SAME_AS_STEP = Text("{title}: the same as in step {step}")
+SAME_EXCEPT_LINES = Text("{title}: the same as in step {step}, except for these lines")
+LINE = Text("line {number}: {line}")

@@ -145,21 +145,13 @@ def describe_quorum(before: Votes, after: Votes) -> Text:
     return (KEPT if before.quorate else GAINED).format(votes=votes, margin=margin)
 
 
-SIMILAR = Text(
-    en="+ {n} similar {n:step|steps} on {nodes}", fr="+ {n} {n:étape similaire|étapes similaires} sur {nodes}"
-)
-VOTES = Text(en="{present} of {expected} {expected:vote|votes}", fr="{present} voix sur {expected}")
-VOTES_CHANGE = Text(en="{before} → {present} of {expected}", fr="{before} → {present} sur {expected}")
-KEPT = Text(en="Quorum is kept: {votes}. {margin}", fr="Le quorum est conservé : {votes}. {margin}")
-GAINED = Text(
-    en="The cluster becomes quorate: {votes}. {margin}", fr="Le cluster obtient le quorum : {votes}. {margin}"
-)
-LOST = Text(
-    en="⛔ Quorum is lost: {votes}, {needed} needed.", fr="⛔ Le quorum est perdu : {votes}, il en faut {needed}."
-)
-STILL_LOST = Text(
-    en="Still no quorum: {votes}, {needed} needed.", fr="Toujours pas de quorum : {votes}, il en faut {needed}."
-)
-MARGIN = Text(en="Tolerates {n} more {n:failure|failures}.", fr="Tolère encore {n} {n:panne|pannes}.")
-NO_MARGIN = Text(en="Tolerates no more failures.", fr="Ne tolère plus aucune panne.")
-REPEATED = Text(en="{text} (all {n} in the full plan)", fr="{text} (les {n} cas sont dans le plan complet)")
+SIMILAR = Text("+ {n} similar {n:step|steps} on {nodes}")
+VOTES = Text("{present} of {expected} {expected:vote|votes}")
+VOTES_CHANGE = Text("{before} → {present} of {expected}")
+KEPT = Text("Quorum is kept: {votes}. {margin}")
+GAINED = Text("The cluster becomes quorate: {votes}. {margin}")
+LOST = Text("⛔ Quorum is lost: {votes}, {needed} needed.")
+STILL_LOST = Text("Still no quorum: {votes}, {needed} needed.")
+MARGIN = Text("Tolerates {n} more {n:failure|failures}.")
+NO_MARGIN = Text("Tolerates no more failures.")
+REPEATED = Text("{text} (all {n} in the full plan)")

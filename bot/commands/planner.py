@@ -107,36 +107,17 @@ def _changed_keys(first: Mapping[str, Json], second: Mapping[str, Json]) -> list
     return sorted((first.keys() ^ second.keys()) | {key for key in both if first[key] != second[key]})
 
 
-OPTION_RENAMED = Text(
-    code="request.option-renamed",
-    en="Using {meant} instead of {typed}, which pvecm no longer accepts",
-    fr="{meant} est utilisé à la place de {typed}, que pvecm n'accepte plus",
-)
-BLOCKED = Text(
-    en="Cannot run {action}. No request was created.",
-    fr="Impossible d'exécuter {action}. Aucune demande n'a été créée.",
-)
-DRY_RUN = Text(en="Dry run, no request created: {words}", fr="Simulation, aucune demande créée : {words}")
-NODE = Text(en="Node", fr="Nœud")
-STEP = Text(en="{number}. {title} · on {node}", fr="{number}. {title} · sur {node}")
-UNDO = Text(en="To undo", fr="Pour annuler")
-NEEDS = Text(en="Would need", fr="Il faudrait")
-FORBIDDEN = Text(
-    en="A check now blocks this change: {finding}", fr="Une vérification bloque désormais ce changement : {finding}"
-)
-CHANGED = Text(
-    en="Preconditions have changed since the request was made: {what}",
-    fr="Les préconditions ont changé depuis la demande : {what}",
-)
-HOST_CHANGED = Text(
-    en="The SSH login or host key differs from the approved plan: {nodes}",
-    fr="L'identifiant SSH ou la clé d'hôte diffère du plan approuvé : {nodes}",
-)
+OPTION_RENAMED = Text("Using {meant} instead of {typed}, which pvecm no longer accepts", code="request.option-renamed")
+BLOCKED = Text("Cannot run {action}. No request was created.")
+DRY_RUN = Text("Dry run, no request created: {words}")
+NODE = Text("Node")
+STEP = Text("{number}. {title} · on {node}")
+UNDO = Text("To undo")
+NEEDS = Text("Would need")
+FORBIDDEN = Text("A check now blocks this change: {finding}")
+CHANGED = Text("Preconditions have changed since the request was made: {what}")
+HOST_CHANGED = Text("The SSH login or host key differs from the approved plan: {nodes}")
 STEPS_CHANGED = Text(
-    en="The commands would no longer be the approved ones: the cluster or the bot's version changed. Submit the request again",
-    fr="Les commandes ne seraient plus celles approuvées : le cluster ou la version du bot a changé. Refaites la demande",
+    "The commands would no longer be the approved ones: the cluster or the bot's version changed. Submit the request again"
 )
-POLICY_CHANGED = Text(
-    en="The policy or the cluster's config has changed since the request was made. Submit it again.",
-    fr="La politique ou la configuration du cluster a changé depuis la demande. Refaites-la.",
-)
+POLICY_CHANGED = Text("The policy or the cluster's config has changed since the request was made. Submit it again.")

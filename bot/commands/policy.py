@@ -226,35 +226,15 @@ def _matches(rule: Rule, action: str, risk: Risk, cluster: ClusterName | None) -
 
 ALLOWED_STATUSES = frozenset({MembershipStatus.MEMBER, MembershipStatus.OPERATOR, MembershipStatus.UNMAPPED})
 STATUS_REFUSALS: Mapping[MembershipStatus, Text] = {
-    MembershipStatus.GUEST: Text(
-        en="{name} is a guest in this workspace: only full members may use this bot",
-        fr="{name} a un compte invité dans cet espace de travail : seuls les membres à part entière peuvent utiliser ce bot",
-    ),
-    MembershipStatus.INVITED: Text(
-        en="{name} has not joined this workspace yet. Accept the invitation first.",
-        fr="{name} n'a pas encore rejoint cet espace de travail : acceptez d'abord l'invitation",
-    ),
-    MembershipStatus.BOT: Text(
-        en="{name} is a bot account. Only people can run commands.",
-        fr="{name} est un bot. Seules des personnes peuvent lancer des commandes.",
-    ),
-    MembershipStatus.DEACTIVATED: Text(en="{name}'s account is deactivated", fr="Le compte de {name} est désactivé"),
-    MembershipStatus.EXTERNAL: Text(
-        en="{name} belongs to another organization. External users cannot use this bot.",
-        fr="{name} appartient à une autre organisation. Les utilisateurs externes ne peuvent pas utiliser ce bot.",
-    ),
-    MembershipStatus.UNMAPPED: Text(
-        en="The login {name} is not in [people] in the config, so it has read-only access",
-        fr="Le compte système {name} ne figure pas dans la section [people] : son accès est en lecture seule",
-    ),
+    MembershipStatus.GUEST: Text("{name} is a guest in this workspace: only full members may use this bot"),
+    MembershipStatus.INVITED: Text("{name} has not joined this workspace yet. Accept the invitation first."),
+    MembershipStatus.BOT: Text("{name} is a bot account. Only people can run commands."),
+    MembershipStatus.DEACTIVATED: Text("{name}'s account is deactivated"),
+    MembershipStatus.EXTERNAL: Text("{name} belongs to another organization. External users cannot use this bot."),
+    MembershipStatus.UNMAPPED: Text("The login {name} is not in [people] in the config, so it has read-only access"),
 }
-NOT_IN_GROUP = Text(
-    en="“{action}” is for members of: {groups}. Ask one of them or the bot's administrator.",
-    fr="« {action} » est réservé aux membres de : {groups}. Adressez-vous à l'un d'eux ou à l'administrateur du bot.",
-)
+NOT_IN_GROUP = Text("“{action}” is for members of: {groups}. Ask one of them or the bot's administrator.")
 GROUP_UNKNOWN = Text(
-    en="“{action}” is for members of {groups}, but the Slack group lookup failed ({reason}). Try again in a "
-    "minute, or list the members under [groups] in the config.",
-    fr="« {action} » est réservé aux membres de {groups}, mais la lecture du groupe Slack a échoué ({reason}). "
-    "Réessayez dans une minute ou listez les membres dans la section [groups].",
+    "“{action}” is for members of {groups}, but the Slack group lookup failed ({reason}). Try again in a "
+    "minute, or list the members under [groups] in the config."
 )

@@ -35,9 +35,6 @@ def _mark_pending(table: Table, pending: Sequence[NodeName]) -> Table:
     return replace(table, rows=tuple(map(marked, table.rows)))
 
 
-HEADLINE = Text(
-    en="Preliminary result. Pending: {nodes}. The full result follows",
-    fr="Résultat provisoire. En attente : {nodes}. Le résultat complet suit",
-)
-PENDING = Text(en="{node} ⏳ pending", fr="{node} ⏳ en attente")
-NOT_YET = Text(en="this read is still pending", fr="cette lecture est encore en attente")
+HEADLINE = Text("Preliminary result. Pending: {nodes}. The full result follows")
+PENDING = Text("{node} ⏳ pending")
+NOT_YET = Text("this read is still pending")

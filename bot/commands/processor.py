@@ -383,37 +383,17 @@ def _clock_finding(node: NodeName, clock: Clock) -> Finding:
     return blocker(text, SET_CLOCK.format(node=node))
 
 
-NODE_CANDIDATES = Text(en="{problem}. Nodes of {cluster}: {known}", fr="{problem}. Nœuds de {cluster} : {known}")
-NO_SUCH_CLUSTER = Text(
-    en="Unknown cluster “{name}”. Configured clusters: {known}",
-    fr="Cluster « {name} » inconnu. Clusters configurés : {known}",
-)
-WHICH_CLUSTER = Text(
-    en="Which cluster? Add --cluster with one of: {known}",
-    fr="Quel cluster ? Ajoutez --cluster suivi de l'un de ces noms : {known}",
-)
-NO_CHANNEL = Text(
-    en="Cluster {cluster} has no channel for approvals. Add one to its `channels` in the config.",
-    fr="Le cluster {cluster} n'a pas de canal d'approbation. Ajoutez-en un à `channels` dans la configuration.",
-)
-NO_SECRET = Text(
-    en="This command needs {name} in [clusters.{cluster}]. Add it to the config.",
-    fr="Cette commande nécessite {name} dans [clusters.{cluster}]. Complétez la configuration.",
-)
-READ_ONLY_CLUSTER = Text(
-    en="Cluster {cluster} is read-only",
-    fr="Le cluster {cluster} est en lecture seule",
-)
+NODE_CANDIDATES = Text("{problem}. Nodes of {cluster}: {known}")
+NO_SUCH_CLUSTER = Text("Unknown cluster “{name}”. Configured clusters: {known}")
+WHICH_CLUSTER = Text("Which cluster? Add --cluster with one of: {known}")
+NO_CHANNEL = Text("Cluster {cluster} has no channel for approvals. Add one to its `channels` in the config.")
+NO_SECRET = Text("This command needs {name} in [clusters.{cluster}]. Add it to the config.")
+READ_ONLY_CLUSTER = Text("Cluster {cluster} is read-only")
 
 
 CLOCK_AHEAD = Text(
-    code="node.clock-ahead-of-bot",
-    en="The clock of {node} is {seconds} s ahead of the bot's. Steps expire after {limit} s, so the node would "
+    "The clock of {node} is {seconds} s ahead of the bot's. Steps expire after {limit} s, so the node would "
     "reject them.",
-    fr="L'horloge de {node} avance de {seconds} s sur celle du bot. Les étapes expirent après {limit} s : le "
-    "nœud les refuserait.",
+    code="node.clock-ahead-of-bot",
 )
-SET_CLOCK = Text(
-    en="On both {node} and the bot's host, run: chronyc tracking; systemctl restart chrony",
-    fr="Sur {node} et sur l'hôte du bot, lancez : chronyc tracking ; systemctl restart chrony",
-)
+SET_CLOCK = Text("On both {node} and the bot's host, run: chronyc tracking; systemctl restart chrony")

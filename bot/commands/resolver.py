@@ -308,14 +308,9 @@ def _is_ip(word: str) -> bool:
     return True
 
 
-UNRESOLVED_NODE = Text(en="“{word}” does not identify a single node", fr="« {word} » ne désigne pas un nœud unique")
-SEVERAL_CLUSTERS = Text(
-    en="The command names several clusters: {names}. Choose one.",
-    fr="La commande désigne plusieurs clusters : {names}. Choisissez-en un.",
-)
+UNRESOLVED_NODE = Text("“{word}” does not identify a single node")
+SEVERAL_CLUSTERS = Text("The command names several clusters: {names}. Choose one.")
 NOTHING_TO_DELETE = Text(
-    en="“{word}” applies only to a configured node. The bot does not delete guests, storage or clusters. "
-    "All actions: /pve-cluster help",
-    fr="« {word} » ne s'applique qu'à un nœud configuré. Le bot ne supprime ni invités, ni stockages, ni clusters. "
-    "Toutes les actions : /pve-cluster help",
+    "“{word}” applies only to a configured node. The bot does not delete guests, storage or clusters. "
+    "All actions: /pve-cluster help"
 )

@@ -80,4 +80,4 @@ class Response:
         return UNDERSTOOD.format(line=truncate(redact(self.line), 300)) if self.is_resolved else None
 
 
-UNDERSTOOD = Text(en="Understood as: /pve-cluster {line}", fr="Interprété comme : /pve-cluster {line}")
+UNDERSTOOD = Text("Understood as: /pve-cluster {line}")

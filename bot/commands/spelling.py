@@ -44,16 +44,11 @@ def _changes_by_default(action: Action) -> bool:
     return any(verb.change for verb in action.verbs if verb is action.verbs[0] or verb.is_bare)
 
 
-DID_YOU_MEAN = Text(en="Did you mean “{near}”?", fr="Vouliez-vous dire « {near} » ?")
+DID_YOU_MEAN = Text("Did you mean “{near}”?")
 NO_POWER = Text(
-    en="The bot does not power nodes on or off, or reboot them. To prepare a node, see /pve-cluster help maintenance.",
-    fr="Le bot n'allume, n'éteint et ne redémarre pas les nœuds. Pour en préparer un, voir /pve-cluster help maintenance.",
+    "The bot does not power nodes on or off, or reboot them. To prepare a node, see /pve-cluster help maintenance."
 )
 NO_MIGRATION = Text(
-    en="To migrate a single guest, use Proxmox VE. To prepare a node for work, see /pve-cluster help maintenance.",
-    fr="Pour migrer un seul invité, utilisez Proxmox VE. Pour intervenir sur un nœud, voir /pve-cluster help maintenance.",
+    "To migrate a single guest, use Proxmox VE. To prepare a node for work, see /pve-cluster help maintenance."
 )
-NO_RESTORE = Text(
-    en="The bot does not restore backups. To troubleshoot a cluster, run /pve-cluster diagnose.",
-    fr="Le bot ne restaure pas de sauvegardes. Pour dépanner un cluster, lancez /pve-cluster diagnose.",
-)
+NO_RESTORE = Text("The bot does not restore backups. To troubleshoot a cluster, run /pve-cluster diagnose.")

@@ -146,28 +146,11 @@ def _character_error(character: str) -> Text:
     return UNSUPPORTED_CHARACTER.format(character=character, code=code)
 
 
-TOO_LONG = Text(
-    en="The command is {length} characters long. The limit is {most}.",
-    fr="La commande fait {length} caractères. La limite est de {most}.",
-)
-UNCLOSED_QUOTE = Text(
-    en="A quote is not closed in “{line}”",
-    fr="Un guillemet n'est pas fermé dans « {line} »",
-)
-SHELL_CHARACTER = Text(
-    en="“{character}” is not allowed. Type a single command, without shell syntax.",
-    fr="« {character} » n'est pas autorisé. Saisissez une seule commande, sans syntaxe shell.",
-)
-UNSUPPORTED_CHARACTER = Text(
-    en="“{character}” ({code}) is not allowed. Use plain letters, digits and hyphens.",
-    fr="« {character} » ({code}) n'est pas autorisé. Utilisez des lettres sans accent, des chiffres et des tirets.",
-)
+TOO_LONG = Text("The command is {length} characters long. The limit is {most}.")
+UNCLOSED_QUOTE = Text("A quote is not closed in “{line}”")
+SHELL_CHARACTER = Text("“{character}” is not allowed. Type a single command, without shell syntax.")
+UNSUPPORTED_CHARACTER = Text("“{character}” ({code}) is not allowed. Use plain letters, digits and hyphens.")
 RIGHT_TO_LEFT = Text(
-    en="The command contains a right-to-left character ({code}), which can disguise text. Retype it in plain letters.",
-    fr="La commande contient un caractère de droite à gauche ({code}), qui peut masquer du texte. "
-    "Ressaisissez-la en lettres simples.",
+    "The command contains a right-to-left character ({code}), which can disguise text. Retype it in plain letters."
 )
-INVISIBLE = Text(
-    en="The command contains an invisible control character ({code}). Retype it instead of pasting.",
-    fr="La commande contient un caractère de contrôle invisible ({code}). Ressaisissez-la sans copier-coller.",
-)
+INVISIBLE = Text("The command contains an invisible control character ({code}). Retype it instead of pasting.")

@@ -265,59 +265,24 @@ def _strings(table: Any, key: str) -> list[str]:
     return [word for word in _list(table, key) if isinstance(word, str)]
 
 
-TRANSPORT = Text(
-    en="{key}: transport “{transport}” requires {needed}; add it",
-    fr="{key} : le transport « {transport} » nécessite {needed} ; ajoutez cette clé",
-)
-NO_NODE = Text(en="{key}: empty; list at least one node", fr="{key} : vide ; indiquez au moins un nœud")
-DUPLICATE_NODE = Text(
-    en="{key}: node {name} is listed twice; keep one", fr="{key} : le nœud {name} figure deux fois ; n'en gardez qu'un"
-)
+TRANSPORT = Text("{key}: transport “{transport}” requires {needed}; add it")
+NO_NODE = Text("{key}: empty; list at least one node")
+DUPLICATE_NODE = Text("{key}: node {name} is listed twice; keep one")
 QNETD_IS_NODE = Text(
-    en="{key}: matches cluster node {name}; the QDevice host must be outside the cluster and have a different name",
-    fr="{key} : correspond au nœud {name} ; l'hôte du QDevice doit être extérieur au cluster et porter un autre nom",
+    "{key}: matches cluster node {name}; the QDevice host must be outside the cluster and have a different name"
 )
-NO_WATCH_CHANNEL = Text(
-    en="{key}: the health watch has no channel for its alerts; add `channel`",
-    fr="{key} : la surveillance n'a aucun canal pour ses alertes ; ajoutez `channel`",
-)
-UNSIGNED = Text(
-    en="{key}: checkpoints require a signing key; add audit.key",
-    fr="{key} : les points de contrôle nécessitent une clé de signature ; ajoutez audit.key",
-)
-UNDEFINED = Text(
-    en="{key}: “{name}” is not defined; available: {known}",
-    fr="{key} : « {name} » n'est pas défini ; valeurs possibles : {known}",
-)
-ESCALATION_CONFLICT = Text(
-    en="{key}: {other} escalates the same requests to “{word}”; use the same group in both rules",
-    fr="{key} : {other} fait remonter les mêmes demandes à « {word} » ; utilisez le même groupe dans les deux règles",
-)
+NO_WATCH_CHANNEL = Text("{key}: the health watch has no channel for its alerts; add `channel`")
+UNSIGNED = Text("{key}: checkpoints require a signing key; add audit.key")
+UNDEFINED = Text("{key}: “{name}” is not defined; available: {known}")
+ESCALATION_CONFLICT = Text("{key}: {other} escalates the same requests to “{word}”; use the same group in both rules")
 DISJOINT_WINDOWS = Text(
-    en="{key}: {other} limits the same requests to “{word}”, so they could never run; make the time windows overlap",
-    fr="{key} : {other} limite les mêmes demandes à « {word} », elles ne pourraient donc jamais s'exécuter ; "
-    "choisissez des plages horaires qui se chevauchent",
+    "{key}: {other} limits the same requests to “{word}”, so they could never run; make the time windows overlap"
 )
-RESERVED = Text(
-    en="{key}: the group name “{name}” is reserved; choose a name without * or @",
-    fr="{key} : le nom de groupe « {name} » est réservé ; choisissez un nom sans * ni @",
-)
-SHARED = Text(
-    en="{key}: {word} also belongs to {other}; remove it from one of them",
-    fr="{key} : {word} appartient aussi à {other} ; retirez-le de l'un des deux",
-)
-NO_ACTION = Text(en="{key}: unknown action “{name}”; {hint}", fr="{key} : action « {name} » inconnue ; {hint}")
-DID_YOU_MEAN = Text(en="did you mean “{near}”?", fr="vouliez-vous dire « {near} » ?")
-KNOWN = Text(en="available: {known}", fr="valeurs possibles : {known}")
-EMPTY_RULE = Text(
-    en="{key}: the rule has no effect; add groups, approvals or another requirement",
-    fr="{key} : la règle est sans effet ; ajoutez groups, approvals ou une autre exigence",
-)
-UNKNOWN_JUMP_HOST = Text(
-    en="{key}: no jump host is named “{name}”; use the name of an [ssh.jump_hosts.NAME] table",
-    fr="{key} : aucun hôte de rebond ne s'appelle « {name} » ; utilisez le nom d'une table [ssh.jump_hosts.NOM]",
-)
-JUMP_LOOP = Text(
-    en="{key}: the jump hosts form a loop ({chain}); remove jump from the first hop",
-    fr="{key} : les hôtes de rebond forment une boucle ({chain}) ; retirez jump du premier",
-)
+RESERVED = Text("{key}: the group name “{name}” is reserved; choose a name without * or @")
+SHARED = Text("{key}: {word} also belongs to {other}; remove it from one of them")
+NO_ACTION = Text("{key}: unknown action “{name}”; {hint}")
+DID_YOU_MEAN = Text("did you mean “{near}”?")
+KNOWN = Text("available: {known}")
+EMPTY_RULE = Text("{key}: the rule has no effect; add groups, approvals or another requirement")
+UNKNOWN_JUMP_HOST = Text("{key}: no jump host is named “{name}”; use the name of an [ssh.jump_hosts.NAME] table")
+JUMP_LOOP = Text("{key}: the jump hosts form a loop ({chain}); remove jump from the first hop")

@@ -42,68 +42,39 @@ def _tables(annotation: Any) -> Iterator[type[BaseModel]]:
         yield from _tables(part)
 
 
-INVALID_NAME = Text(en="{key}: {why}", fr="{key} : {why}")
-OTHER = Text(en="{key}: {why}", fr="{key} : {why}")
-UNKNOWN_KEY = Text(en="{key}: unknown key; remove it", fr="{key} : clé inconnue ; supprimez-la")
-DID_YOU_MEAN = Text(
-    en="{key}: unknown key; did you mean “{near}”?", fr="{key} : clé inconnue ; vouliez-vous dire « {near} » ?"
-)
+INVALID_NAME = Text("{key}: {why}")
+OTHER = Text("{key}: {why}")
+UNKNOWN_KEY = Text("{key}: unknown key; remove it")
+DID_YOU_MEAN = Text("{key}: unknown key; did you mean “{near}”?")
 MESSAGES: Mapping[str, Text] = {
-    "missing": Text(en="{key}: missing; add it", fr="{key} : clé manquante ; ajoutez-la"),
-    "literal_secret": Text(
-        en="{key}: secrets are not allowed in this file; use env:NAME, file:PATH or credential:NAME",
-        fr="{key} : les secrets sont interdits dans ce fichier ; utilisez env:NOM, file:CHEMIN ou credential:NOM",
-    ),
+    "missing": Text("{key}: missing; add it"),
+    "literal_secret": Text("{key}: secrets are not allowed in this file; use env:NAME, file:PATH or credential:NAME"),
     "password_in_url": Text(
-        en="{key}: passwords are not allowed in this file; use env:DATABASE_URL and set that variable to the URL",
-        fr="{key} : les mots de passe sont interdits dans ce fichier ; utilisez env:DATABASE_URL et placez l'URL "
-        "dans cette variable",
+        "{key}: passwords are not allowed in this file; use env:DATABASE_URL and set that variable to the URL"
     ),
-    "no_home": Text(
-        en="{key}: cannot expand ~NAME because the user does not exist; use an absolute path",
-        fr="{key} : impossible de résoudre ~NOM, car l'utilisateur n'existe pas ; utilisez un chemin absolu",
-    ),
-    "no_path": Text(
-        en="{key}: the path contains a null character; remove it",
-        fr="{key} : le chemin contient un caractère nul ; supprimez-le",
-    ),
-    "account": Text(
-        en="{key}: must be a Slack account in the format TEAM/USER, such as T0123ABCD/U0456EFGH",
-        fr="{key} : doit être un compte Slack au format ÉQUIPE/UTILISATEUR, par exemple T0123ABCD/U0456EFGH",
-    ),
-    "pattern": Text(
-        en="{key}: invalid regular expression: {error}", fr="{key} : expression régulière non valide : {error}"
-    ),
-    "repeated_group": Text(
-        en="{key}: repeated groups are not allowed; use a character class such as [A-Z]+",
-        fr="{key} : les groupes répétés sont interdits ; utilisez une classe de caractères comme [A-Z]+",
-    ),
-    "zone": Text(
-        en="{key}: unknown time zone; use a name such as Europe/Paris",
-        fr="{key} : fuseau horaire inconnu ; utilisez un nom comme Europe/Paris",
-    ),
-    "hours": Text(en="{key}: {error}", fr="{key} : {error}"),
-    "too_short": Text(en="{key}: empty; add at least one entry", fr="{key} : vide ; ajoutez au moins une entrée"),
-    "literal_error": Text(en="{key}: must be {expected}", fr="{key} : valeurs possibles : {expected}"),
-    "enum": Text(en="{key}: must be {expected}", fr="{key} : valeurs possibles : {expected}"),
-    "string_type": Text(en="{key}: must be a quoted string", fr="{key} : doit être une chaîne entre guillemets"),
-    "string_pattern_mismatch": Text(
-        en="{key}: must match {pattern}; see config.example.toml",
-        fr="{key} : doit correspondre au motif {pattern} ; voir config.example.toml",
-    ),
-    "bool_parsing": Text(en="{key}: must be true or false", fr="{key} : doit valoir true ou false"),
-    "bool_type": Text(en="{key}: must be true or false", fr="{key} : doit valoir true ou false"),
-    "int_parsing": Text(en="{key}: must be an integer", fr="{key} : doit être un entier"),
-    "int_type": Text(en="{key}: must be an integer", fr="{key} : doit être un entier"),
-    "float_parsing": Text(en="{key}: must be a number", fr="{key} : doit être un nombre"),
-    "float_type": Text(en="{key}: must be a number", fr="{key} : doit être un nombre"),
-    "greater_than": Text(en="{key}: must be greater than {gt}", fr="{key} : doit être supérieur à {gt}"),
-    "greater_than_equal": Text(en="{key}: must be at least {ge}", fr="{key} : doit valoir au moins {ge}"),
-    "less_than_equal": Text(en="{key}: must be at most {le}", fr="{key} : doit valoir au plus {le}"),
-    "frozen_set_type": Text(
-        en="{key}: must be a list in square brackets", fr="{key} : doit être une liste entre crochets"
-    ),
-    "tuple_type": Text(en="{key}: must be a list in square brackets", fr="{key} : doit être une liste entre crochets"),
-    "dict_type": Text(en="{key}: must be a table", fr="{key} : doit être une table"),
-    "model_type": Text(en="{key}: must be a table", fr="{key} : doit être une table"),
+    "no_home": Text("{key}: cannot expand ~NAME because the user does not exist; use an absolute path"),
+    "no_path": Text("{key}: the path contains a null character; remove it"),
+    "account": Text("{key}: must be a Slack account in the format TEAM/USER, such as T0123ABCD/U0456EFGH"),
+    "pattern": Text("{key}: invalid regular expression: {error}"),
+    "repeated_group": Text("{key}: repeated groups are not allowed; use a character class such as [A-Z]+"),
+    "zone": Text("{key}: unknown time zone; use a name such as Europe/Paris"),
+    "hours": Text("{key}: {error}"),
+    "too_short": Text("{key}: empty; add at least one entry"),
+    "literal_error": Text("{key}: must be {expected}"),
+    "enum": Text("{key}: must be {expected}"),
+    "string_type": Text("{key}: must be a quoted string"),
+    "string_pattern_mismatch": Text("{key}: must match {pattern}; see config.example.toml"),
+    "bool_parsing": Text("{key}: must be true or false"),
+    "bool_type": Text("{key}: must be true or false"),
+    "int_parsing": Text("{key}: must be an integer"),
+    "int_type": Text("{key}: must be an integer"),
+    "float_parsing": Text("{key}: must be a number"),
+    "float_type": Text("{key}: must be a number"),
+    "greater_than": Text("{key}: must be greater than {gt}"),
+    "greater_than_equal": Text("{key}: must be at least {ge}"),
+    "less_than_equal": Text("{key}: must be at most {le}"),
+    "frozen_set_type": Text("{key}: must be a list in square brackets"),
+    "tuple_type": Text("{key}: must be a list in square brackets"),
+    "dict_type": Text("{key}: must be a table"),
+    "model_type": Text("{key}: must be a table"),
 }

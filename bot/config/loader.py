@@ -169,17 +169,8 @@ def secret_references(config: Config) -> Iterator[tuple[str, str]]:
             yield from ((f"clusters.{name}.acme.{plugin}.{key}", value) for key, value in values.items())
 
 
-NO_FILE = Text(en="{path}: {why}", fr="{path} : {why}")
-NOT_TOML = Text(en="{path} is not valid TOML: {why}", fr="{path} n'est pas un fichier TOML valide : {why}")
-NO_SECRET = Text(
-    en="{reference} is missing, empty or unreadable; set the secret or change the reference",
-    fr="{reference} est absent, vide ou illisible ; définissez le secret ou modifiez la référence",
-)
-NOT_UTF8 = Text(
-    en="{path}, line {line}: invalid text encoding. Save the file as UTF-8",
-    fr="{path}, ligne {line} : encodage non valide. Enregistrez le fichier en UTF-8",
-)
-NOT_ASCII = Text(
-    en="{error}. The character there is {character}; remove it or retype it in ASCII",
-    fr="{error}. Le caractère à cet endroit est {character} ; supprimez-le ou ressaisissez-le en ASCII",
-)
+NO_FILE = Text("{path}: {why}")
+NOT_TOML = Text("{path} is not valid TOML: {why}")
+NO_SECRET = Text("{reference} is missing, empty or unreadable; set the secret or change the reference")
+NOT_UTF8 = Text("{path}, line {line}: invalid text encoding. Save the file as UTF-8")
+NOT_ASCII = Text("{error}. The character there is {character}; remove it or retype it in ASCII")

@@ -44,21 +44,9 @@ def _applies(rule: PolicyTable, action: str, risk: Risk, cluster: str) -> bool:
     )
 
 
-OPEN_REQUESTS = Text(
-    code="check.changes-open",
-    en="Any workspace member can request changes to {cluster} ({actions})",
-    fr="Tout membre de l'espace de travail peut demander des modifications sur {cluster} ({actions})",
-)
-OPEN_REQUESTS_FIX = Text(
-    en="Add a [[policy]] whose `groups` and `approvals` name your operators. See docs/policies.md.",
-    fr="Ajoutez une [[policy]] dont `groups` et `approvals` désignent vos opérateurs. Voir docs/policies.md.",
-)
+OPEN_REQUESTS = Text("Any workspace member can request changes to {cluster} ({actions})", code="check.changes-open")
+OPEN_REQUESTS_FIX = Text("Add a [[policy]] whose `groups` and `approvals` name your operators. See docs/policies.md.")
 OPEN_APPROVALS = Text(
-    code="check.approvals-open",
-    en="Any workspace member can approve destructive changes to {cluster} ({actions})",
-    fr="Tout membre de l'espace de travail peut approuver des modifications destructives sur {cluster} ({actions})",
+    "Any workspace member can approve destructive changes to {cluster} ({actions})", code="check.approvals-open"
 )
-OPEN_APPROVALS_FIX = Text(
-    en="Name your operators in the `approvals` of a [[policy]]. See docs/policies.md.",
-    fr="Désignez vos opérateurs dans le champ `approvals` d'une [[policy]]. Voir docs/policies.md.",
-)
+OPEN_APPROVALS_FIX = Text("Name your operators in the `approvals` of a [[policy]]. See docs/policies.md.")

@@ -8,10 +8,7 @@ from pathlib import Path
 
 from bot.core.i18n import Text
 
-BOM_NOT_ALLOWED = Text(
-    en="the file starts with a byte-order mark (BOM); save it as UTF-8 without BOM",
-    fr="le fichier commence par un indicateur d'ordre des octets (BOM) ; enregistrez-le en UTF-8 sans BOM",
-)
+BOM_NOT_ALLOWED = Text("the file starts with a byte-order mark (BOM); save it as UTF-8 without BOM")
 
 
 def has_bom(content: bytes) -> bool:

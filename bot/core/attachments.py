@@ -53,5 +53,5 @@ def picture_attachment(drawn: Text, alt: Text, comment: Text, channel: str = "")
     return Attachment("picture", drawn, comment, NO_PICTURE, in_words, channel)
 
 
-COMMENT = Text(en="{headline} · `/pve-cluster {line}`", fr="{headline} · `/pve-cluster {line}`")
-NO_PICTURE = Text(en="Cannot create the image: {why}", fr="Impossible de créer l'image : {why}")
+COMMENT = Text("{headline} · `/pve-cluster {line}`")
+NO_PICTURE = Text("Cannot create the image: {why}")

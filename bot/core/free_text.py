@@ -69,7 +69,4 @@ def _unquote(quoted: str) -> str:
     return quoted[1:-1] if re.match(f"{_DOUBLE}|{_SINGLE}", quoted) else quoted
 
 
-TOO_LONG = Text(
-    en="The text is {length} characters long. The limit is {most}.",
-    fr="Le texte fait {length} caractères. La limite est de {most}.",
-)
+TOO_LONG = Text("The text is {length} characters long. The limit is {most}.")

@@ -1,5 +1,6 @@
 """User-facing text in English and French, with numbers, plurals and dates formatted by CLDR rules.
 
+The source holds the English; the French is in the gettext catalog `locales/fr.po`.
 Babel is imported lazily, because it adds 0.1 s to startup and many CLI commands do not need it.
 """
 
@@ -7,8 +8,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import InitVar, dataclass, field, replace
 from datetime import datetime
+from functools import cache
+from gettext import GNUTranslations
+from io import BytesIO
+from pkgutil import get_data
 from string import Formatter
 from typing import Literal
 
@@ -16,7 +21,7 @@ from bot.core.errors import BotError
 
 # International English: 18 Dec 2026.
 _LOCALES = {"en": "en_001", "fr": "fr"}
-
+_FROM_CATALOG = "\0"
 
 Language = Literal["en", "fr"]
 _LONE_SURROGATES = re.compile("[\ud800-\udfff]")
@@ -30,19 +35,24 @@ class Text:
     `{n:vote|votes}` selects the plural form for `n`. Floats are shown with at most one decimal.
 
     Attributes:
+        fr: By default the catalog's translation, or the English if there is none.
+        context: Tells apart equal English messages that need different translations.
         is_literal: Whether to omit French no-break spaces, for text that may contain a command to copy.
         code: The stable name of the message, such as `ha.master-stale`. The text of every finding has one.
     """
 
     en: str
-    fr: str
+    fr: str = _FROM_CATALOG
     values: Mapping[str, object] = field(default_factory=dict)
     is_literal: bool = field(default=False, kw_only=True)
     code: str = field(default="", kw_only=True, compare=False)
+    context: InitVar[str] = field(default="", kw_only=True)
 
-    def __post_init__(self) -> None:
-        if _placeholders(self.en) != _placeholders(self.fr):
-            raise ValueError(f"the two languages do not name the same values: {self.en!r}")
+    def __post_init__(self, context: str = "") -> None:
+        if self.fr == _FROM_CATALOG:
+            object.__setattr__(self, "fr", _translate(self.en, context))
+        elif _placeholders(self.en) != _placeholders(self.fr):
+            raise ValueError(f"the English and French placeholders differ: {self.en!r}")
 
     def format(self, **values: object) -> Text:
         """Return a copy with placeholder values bound. A `Text` value is rendered in the same language."""
@@ -150,6 +160,17 @@ def _render_value(value: object, language: Language) -> str | _Number:
         case float():
             return format_number(value, language)
     return replace_surrogates(str(value))
+
+
+@cache
+def _catalog() -> GNUTranslations:
+    return GNUTranslations(BytesIO(get_data("bot.core", "locales/fr.mo") or b""))
+
+
+def _translate(english: str, context: str) -> str:
+    if not english:  # gettext would return the catalog's header
+        return ""
+    return _catalog().pgettext(context, english) if context else _catalog().gettext(english)
 
 
 def _placeholders(template: str) -> set[str]:

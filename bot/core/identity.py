@@ -81,27 +81,13 @@ def permanent_group_error(groups: str, reason: str) -> Text | None:
     return MEMBERSHIP_UNREADABLE.format(groups=groups, reason=reason, fix=fix) if fix else None
 
 
-MEMBERSHIP_UNREADABLE = Text(
-    en="Cannot check membership of {groups} in Slack ({reason}). {fix}",
-    fr="Impossible de vérifier l'appartenance à {groups} dans Slack ({reason}). {fix}",
-)
-NEEDS_PAID_PLAN = Text(
-    en="User groups need a paid Slack plan. List the people in [groups] of the configuration instead",
-    fr="Les groupes d'utilisateurs exigent un abonnement Slack payant. Listez plutôt les personnes dans [groups] de la configuration",
-)
+MEMBERSHIP_UNREADABLE = Text("Cannot check membership of {groups} in Slack ({reason}). {fix}")
+NEEDS_PAID_PLAN = Text("User groups need a paid Slack plan. List the people in [groups] of the configuration instead")
 GROUP_REMEDIES: Mapping[str, Text] = {
     "plan_upgrade_required": NEEDS_PAID_PLAN,
-    "no_such_subteam": Text(
-        en="Correct the user group's ID (S…) in [groups] of the configuration",
-        fr="Corrigez l'identifiant du groupe (S…) dans [groups] de la configuration",
-    ),
-    "missing_scope": Text(
-        en="Add the usergroups:read scope to the Slack app and reinstall it",
-        fr="Ajoutez la permission usergroups:read à l'app Slack et réinstallez-la",
-    ),
+    "no_such_subteam": Text("Correct the user group's ID (S…) in [groups] of the configuration"),
+    "missing_scope": Text("Add the usergroups:read scope to the Slack app and reinstall it"),
 }
 GROUP_UNKNOWN = Text(
-    en="This is for members of {groups}, but the Slack group lookup failed ({reason}). Try again in a minute.",
-    fr="Cette opération est réservée aux membres de {groups}, mais la lecture du groupe Slack a échoué "
-    "({reason}). Réessayez dans une minute.",
+    "This is for members of {groups}, but the Slack group lookup failed ({reason}). Try again in a minute."
 )

@@ -71,15 +71,7 @@ def truncate(word: str, most: int = 60) -> str:
     return word if len(word) <= most else word[: most - 1] + "…"
 
 
-NOT_A_NODE_NAME = Text(
-    en="“{name}” is not a node name: letters, digits and hyphens only, as in pve01",
-    fr="« {name} » n'est pas un nom de nœud : lettres, chiffres et tirets seulement, comme pve01",
-)
-NOT_A_CLUSTER_NAME = Text(
-    en="“{name}” is not a cluster name: letters, digits and hyphens, 15 characters at most",
-    fr="« {name} » n'est pas un nom de cluster : lettres, chiffres et tirets, 15 caractères au plus",
-)
-NOT_A_NUMBER = Text(
-    en="“{word}” is not a whole number from 1 to 999999", fr="« {word} » n'est pas un nombre entier de 1 à 999999"
-)
-NOT_A_TOPIC = Text(en="“{word}” is not a help topic", fr="« {word} » n'est pas un sujet d'aide")
+NOT_A_NODE_NAME = Text("“{name}” is not a node name: letters, digits and hyphens only, as in pve01")
+NOT_A_CLUSTER_NAME = Text("“{name}” is not a cluster name: letters, digits and hyphens, 15 characters at most")
+NOT_A_NUMBER = Text("“{word}” is not a whole number from 1 to 999999")
+NOT_A_TOPIC = Text("“{word}” is not a help topic")

@@ -48,6 +48,4 @@ def describe(shell: str) -> tuple[Description, ...]:
     return (Description(UNDESCRIBED),) if shell.strip() else ()
 
 
-UNDESCRIBED = Text(
-    en="the shell checks in the full plan pass", fr="les vérifications shell du plan complet réussissent"
-)
+UNDESCRIBED = Text("the shell checks in the full plan pass")

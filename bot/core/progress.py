@@ -12,7 +12,7 @@ from bot.core.units import SECOND_US
 Listener = Callable[[Text], object]
 INTERVAL_S = 30
 WORKING_AFTER_S = 1.7  # Leaves time to show the notice within 2 s.
-WORKING = Text(en="Still working on this command…", fr="Commande en cours de traitement…")
+WORKING = Text("Still working on this command…")
 _listener: ContextVar[Listener | None] = ContextVar("progress_listener", default=None)
 
 

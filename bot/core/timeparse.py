@@ -296,24 +296,9 @@ def _unknown_time_message(words: str, normalized: str) -> Text:
     return NO_TIME.format(word=truncate(words), hint=hint)
 
 
-NO_TIME = Text(
-    en="“{word}” is not a recognized date or time. {hint}",
-    fr="« {word} » n'est pas une date ou une heure reconnue. {hint}",
-)
-DID_YOU_MEAN = Text(en="Did you mean “{near}”?", fr="Vouliez-vous dire « {near} » ?")
-EXAMPLES = Text(
-    en="Examples: yesterday, 2h, last week, monday 9:00, 2026-11-25, 2026-11-25 14:30",
-    fr="Exemples : hier, 2h, la semaine dernière, lundi 9:00, 2026-11-25, 2026-11-25 14:30",
-)
-NO_SUCH_DAY = Text(
-    en="“{word}” is not a valid date. Use year-month-day, as in 2026-11-25, or day/month/year.",
-    fr="« {word} » n'est pas une date valide. Utilisez année-mois-jour, comme 2026-11-25, ou jour/mois/année.",
-)
-NO_SUCH_TIME = Text(
-    en="“{word}” is not a valid time. Use hours:minutes, as in 14:30.",
-    fr="« {word} » n'est pas une heure valide. Utilisez heures:minutes, comme 14:30.",
-)
-TOO_LONG_AGO = Text(
-    en="“{word}” is too far in the past. Use a date such as 2026-11-25.",
-    fr="« {word} » remonte trop loin. Utilisez une date comme 2026-11-25.",
-)
+NO_TIME = Text("“{word}” is not a recognized date or time. {hint}")
+DID_YOU_MEAN = Text("Did you mean “{near}”?")
+EXAMPLES = Text("Examples: yesterday, 2h, last week, monday 9:00, 2026-11-25, 2026-11-25 14:30")
+NO_SUCH_DAY = Text("“{word}” is not a valid date. Use year-month-day, as in 2026-11-25, or day/month/year.")
+NO_SUCH_TIME = Text("“{word}” is not a valid time. Use hours:minutes, as in 14:30.")
+TOO_LONG_AGO = Text("“{word}” is too far in the past. Use a date such as 2026-11-25.")

@@ -184,14 +184,9 @@ def _write(path: Path, text: str) -> None:
 
 CLUSTER_SETTINGS = ('channels = ["C0OPS"]\ndefault = true\n', 'channels = ["C0NEW"]\n')
 READY = Text(
-    en="The local Slack: {page}\n"
+    "The local Slack: {page}\n"
     "To try the CLI, in another terminal:\n"
     "  export PVE_CLUSTER_BOT_CONFIG={folder}/config.toml\n"
     "  pve-cluster-bot do remove pve04 --dry-run\n"
-    "Press Ctrl-C to stop.",
-    fr="Le Slack local : {page}\n"
-    "Pour essayer la ligne de commande, dans un autre terminal :\n"
-    "  export PVE_CLUSTER_BOT_CONFIG={folder}/config.toml\n"
-    "  pve-cluster-bot do remove pve04 --dry-run\n"
-    "Ctrl-C pour arrêter.",
+    "Press Ctrl-C to stop."
 )

@@ -184,11 +184,6 @@ def _decode_key(words: str, refusal: Text) -> bytes:
 
 
 NOT_A_KEY = Text(
-    en="audit.key is not a valid signing key. Generate one with “openssl rand -base64 32” and keep it on one line.",
-    fr="audit.key n'est pas une clé de signature valide. Générez-en une avec « openssl rand -base64 32 », sur "
-    "une seule ligne.",
+    "audit.key is not a valid signing key. Generate one with “openssl rand -base64 32” and keep it on one line."
 )
-NOT_PUBLIC = Text(
-    en="invalid public key: expected 32 bytes in hex or base64, as printed by “audit checkpoint”",
-    fr="clé publique invalide : 32 octets attendus, en hexadécimal ou base64, comme les affiche « audit checkpoint »",
-)
+NOT_PUBLIC = Text("invalid public key: expected 32 bytes in hex or base64, as printed by “audit checkpoint”")

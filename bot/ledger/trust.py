@@ -22,17 +22,12 @@ def require_trusted_anchor(anchor: SignedCheckpoint, keyring: Keyring) -> None:
 
 
 BROKEN = Text(
-    code="audit.log-altered",
-    en="The audit log has been altered ({problem}), so no checkpoint is signed. Run pve-cluster-bot audit verify "
+    "The audit log has been altered ({problem}), so no checkpoint is signed. Run pve-cluster-bot audit verify "
     "--config F",
-    fr="Le journal d'audit a été altéré ({problem}) : aucun point de contrôle n'est signé. Lancez "
-    "pve-cluster-bot audit verify --config F",
+    code="audit.log-altered",
 )
 ANCHOR_UNTRUSTED = Text(
-    en="external checkpoint {number} is not trusted ({problem}: {key}). If you used that key before, add its "
+    "external checkpoint {number} is not trusted ({problem}: {key}). If you used that key before, add its "
     "public key to audit.former_keys. Otherwise, find out who wrote the checkpoint and use a copy of the file "
-    "without that line",
-    fr="le point de contrôle externe {number} n'est pas fiable ({problem} : {key}). S'il s'agit d'une de vos "
-    "anciennes clés, ajoutez sa clé publique à audit.former_keys. Sinon, identifiez son auteur et utilisez "
-    "une copie du fichier sans cette ligne",
+    "without that line"
 )

@@ -352,12 +352,8 @@ def _extra_events(current: Request, interaction: Interaction, who: User) -> tupl
 
 VOTES = frozenset({InteractionType.APPROVE, InteractionType.BREAK_GLASS})
 COUNTED = VOTES | {InteractionType.DID, InteractionType.DID_NOT, InteractionType.REVIEW}
-REQUESTER_CHANGED = Text(
-    en="The identity of the requester, {name}, has changed. Submit a new request.",
-    fr="L'identité du demandeur, {name}, a changé. Créez une nouvelle demande.",
-)
+REQUESTER_CHANGED = Text("The identity of the requester, {name}, has changed. Submit a new request.")
 REQUESTER_UNAUTHORIZED = Text(
-    en="The requester, {name}, is no longer authorized. An authorized user must submit a new request.",
-    fr="Le demandeur, {name}, n'a plus les droits requis. Un utilisateur autorisé doit refaire la demande.",
+    "The requester, {name}, is no longer authorized. An authorized user must submit a new request."
 )
-NO_SUCH_REQUEST = Text(en="There is no request {id}", fr="La demande {id} n'existe pas")
+NO_SUCH_REQUEST = Text("There is no request {id}")

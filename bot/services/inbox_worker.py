@@ -299,20 +299,9 @@ def _output(seen: OutputDigest) -> dict[str, Json]:
     }
 
 
-SUBMITTED = Text(
-    en="Request {id} is awaiting approval: {words}. Needed: {needs}",
-    fr="La demande {id} est en attente d'approbation : {words}. Requis : {needs}",
-)
-NO_APPROVERS = Text(
-    en="There are not enough eligible approvers. Missing: {missing}",
-    fr="Il n'y a pas assez d'approbateurs habilités. Il manque : {missing}",
-)
+SUBMITTED = Text("Request {id} is awaiting approval: {words}. Needed: {needs}")
+NO_APPROVERS = Text("There are not enough eligible approvers. Missing: {missing}")
 TOO_LONG = Text(
-    code="request.plan-too-long",
-    en="This plan is too long to show for approval. Split it into smaller requests.",
-    fr="Ce plan est trop long pour être présenté aux approbateurs. Scindez-le en plusieurs demandes.",
+    "This plan is too long to show for approval. Split it into smaller requests.", code="request.plan-too-long"
 )
-FAILED = Text(
-    en="The command failed because of an internal error. See the bot's log under number {number}",
-    fr="La commande a échoué sur une erreur interne. Consultez les logs du bot sous le numéro {number}",
-)
+FAILED = Text("The command failed because of an internal error. See the bot's log under number {number}")

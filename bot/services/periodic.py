@@ -98,8 +98,6 @@ class PeriodicTask:
         return None
 
 
-ENDED = Text(en="the task has stopped", fr="la tâche s'est arrêtée")
-STUCK = Text(
-    en="the task has been stuck for more than two minutes", fr="la tâche est bloquée depuis plus de deux minutes"
-)
-JOB_FAILED = Text(en="internal error; see the bot's log", fr="erreur interne ; consultez les logs du bot")
+ENDED = Text("the task has stopped")
+STUCK = Text("the task has been stuck for more than two minutes")
+JOB_FAILED = Text("internal error; see the bot's log")

@@ -151,60 +151,38 @@ INTERACTIONS: Mapping[str, InteractionType] = {
     "deny": InteractionType.DENY,
     "stop": InteractionType.STOP,
 }
-NOT_AN_ID = Text(en="“{word}” is not a request ID", fr="« {word} » n'est pas un identifiant de demande")
-NO_SUCH = Text(
-    en="There is no request {id}. List open requests: /pve-cluster requests",
-    fr="La demande {id} n'existe pas. Demandes en cours : /pve-cluster requests",
-)
-NOT_SHOWN = Text(
-    code="request.cluster-hidden",
-    en="Requests for {cluster} are hidden. {why}",
-    fr="Les demandes de {cluster} sont masquées. {why}",
-)
-OPEN_ONES = Text(en="Open requests: {count}", fr="Demandes en cours : {count}")
+NOT_AN_ID = Text("“{word}” is not a request ID")
+NO_SUCH = Text("There is no request {id}. List open requests: /pve-cluster requests")
+NOT_SHOWN = Text("Requests for {cluster} are hidden. {why}", code="request.cluster-hidden")
+OPEN_ONES = Text("Open requests: {count}")
 HEADLINES: Mapping[str, Text] = {
-    PENDING: Text(en="Requests awaiting approval: {count}", fr="Demandes en attente d'approbation : {count}"),
-    MINE: Text(en="Your requests: {count}", fr="Vos demandes : {count}"),
+    PENDING: Text("Requests awaiting approval: {count}"),
+    MINE: Text("Your requests: {count}"),
 }
-ONE = Text(en="Request {id}: {words}", fr="Demande {id} : {words}")
-ONE_OF_THEM = Text(
-    en="To repost a card: /pve-cluster requests ID", fr="Pour republier une carte : /pve-cluster requests ID"
-)
-IN_ITS_CHANNEL = Text(en="The card will be reposted in its channel", fr="La carte sera republiée dans son canal")
-TO_YOU = Text(en="The card will be sent to you in a direct message", fr="La carte vous sera envoyée en message direct")
-MARKED = Text(en="{mark} {state}", fr="{mark} {state}")
-REQUEST = Text(en="Request", fr="Demande")
-STATE = Text(en="State", fr="État")
-CLUSTER = Text(en="Cluster", fr="Cluster")
-WHAT = Text(en="Change", fr="Modification")
-REQUESTED_BY = Text(en="Requested by", fr="Demandé par")
-REASON = Text(en="Reason", fr="Motif")
-OUTCOME = Text(en="Outcome", fr="Résultat")
-NEEDS = Text(en="Needs", fr="Requis")
-SUMMARY = Text(
-    en="List, cancel, deny or stop requests",
-    fr="Lister et gérer les demandes",
-)
+ONE = Text("Request {id}: {words}")
+ONE_OF_THEM = Text("To repost a card: /pve-cluster requests ID")
+IN_ITS_CHANNEL = Text("The card will be reposted in its channel")
+TO_YOU = Text("The card will be sent to you in a direct message")
+MARKED = Text("{mark} {state}")
+REQUEST = Text("Request")
+STATE = Text("State")
+CLUSTER = Text("Cluster")
+WHAT = Text("Change")
+REQUESTED_BY = Text("Requested by")
+REASON = Text("Reason")
+OUTCOME = Text("Outcome")
+NEEDS = Text("Needs")
+SUMMARY = Text("List, cancel, deny or stop requests")
 HELP = Text(
-    en="Every change starts as a request with a card. `requests` lists open requests, `requests pending` those "
+    "Every change starts as a request with a card. `requests` lists open requests, `requests pending` those "
     "awaiting approval, and `requests mine` your own.\n\n"
     "Give a request ID to repost its card, even if it was deleted. You can approve only from the card, which "
-    "links to the full plan.",
-    fr="Toute modification commence par une demande et sa carte. `requests` liste les demandes en cours, "
-    "`requests pending` celles à approuver et `requests mine` les vôtres.\n\n"
-    "Indiquez un identifiant pour republier la carte, même supprimée. L'approbation se fait uniquement depuis "
-    "la carte, qui donne accès au plan complet.",
+    "links to the full plan."
 )
-LIST = Text(
-    en="List requests, or repost the card of one",
-    fr="Lister les demandes, ou republier une carte",
-)
-CANCEL = Text(en="Cancel your request before it runs", fr="Annuler votre demande avant son exécution")
-DENY = Text(en="Deny a request that you can approve", fr="Rejeter une demande que vous pouvez approuver")
-STOP = Text(
-    en="Stop an approved request before its next step",
-    fr="Arrêter une demande approuvée avant l'étape suivante",
-)
+LIST = Text("List requests, or repost the card of one")
+CANCEL = Text("Cancel your request before it runs")
+DENY = Text("Deny a request that you can approve")
+STOP = Text("Stop an approved request before its next step")
 ACTION = Action(
     name=NAME,
     summary=SUMMARY,

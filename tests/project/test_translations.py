@@ -1,36 +1,74 @@
-"""Every user-facing message exists in both languages."""
+"""The French catalog is complete, compiled and used."""
 
-from __future__ import annotations
-
-import ast
 import re
-from collections.abc import Iterator
-from pathlib import Path
+from dataclasses import asdict
 
-ROOT = Path(__file__).parents[2]
-# What is no word: {values}, `what is typed`, lines with a slash before them.
-NO_WORDS = re.compile(r"\{[^{}]*\}|`[^`]*`|/\S.*")
+import pytest
+from babel.messages import Catalog
+
+from bot.core.i18n import Text
+from scripts.translations import extract, find_problems, read_catalog
+
+# Placeholders, code spans, file names and commands
+NOT_PROSE = re.compile(r"\{[^{}]*\}|`[^`]*`|\w+\.conf|/\S.*|; (?:systemctl|chronyc|df|cp|umount) ")
 WORD = re.compile(r"[^\W\d_]{2,}")
-# A colon belongs to what is typed or written in a file: `who:`, `clé: valeur`, `{name}:`.
+# Colons are exempt, because they also occur in filters and config lines.
 UNSPACED = re.compile(r"\w[;?»](?:\s|$)|«\S")
 
 
-def texts() -> Iterator[tuple[str, str, str]]:
-    """Where each sentence stands, and its two languages."""
-    for path in sorted((ROOT / "bot").rglob("*.py")):
-        source = path.read_text(encoding="utf-8")
-        for call in ast.walk(ast.parse(source)) if "Text(" in source else ():
-            if isinstance(call, ast.Call) and isinstance(call.func, ast.Name) and call.func.id == "Text":
-                said = [*call.args, *(keyword.value for keyword in call.keywords if keyword.arg != "code")]
-                if len(said) == 2 and all(isinstance(one, ast.Constant) for one in said):
-                    en, fr = map(ast.literal_eval, said)
-                    yield f"{path.relative_to(ROOT)}:{call.lineno}", en, fr
+@pytest.fixture(scope="module")
+def catalog():
+    return read_catalog()
 
 
-def test_every_sentence_is_translated_and_set_as_french_is() -> None:
-    """One word may be the same in both: “Quorum”."""
-    found = [*texts()]
-    assert len(found) > 2_000
-    alike = [(where, en) for where, en, fr in found if en == fr and len(WORD.findall(NO_WORDS.sub("", en))) > 1]
-    assert not alike
-    assert not [(where, fr) for where, _, fr in found if UNSPACED.search(NO_WORDS.sub("", fr))]
+def test_every_message_is_translated_with_its_placeholders(catalog):
+    assert len(catalog) > 2_000
+    assert list(find_problems(extract(), catalog)) == [], "run `make translations`"
+
+
+def test_the_bot_uses_the_current_translations(catalog):
+    stale = [entry.id for entry in catalog if entry.id and Text(entry.id, context=entry.context).fr != entry.string]
+    assert stale == [], "run `make translations`"
+
+
+def test_no_sentence_is_left_in_english(catalog):
+    same = [entry.id for entry in catalog if entry.id == entry.string]
+    assert [text for text in same if len(WORD.findall(NOT_PROSE.sub("", text))) > 1] == []
+
+
+def test_french_punctuation_is_spaced(catalog):
+    assert [entry.string for entry in catalog if entry.id and UNSPACED.search(NOT_PROSE.sub("", entry.string))] == []
+
+
+@pytest.mark.parametrize(
+    ("french", "flags", "problem"),
+    [
+        ("", (), "not translated"),
+        ("{node} est arrêté", ("fuzzy",), "not translated"),
+        ("{noeud} est arrêté", (), "placeholders differ"),
+        ("{node est arrêté", (), "placeholders differ"),
+    ],
+)
+def test_a_bad_translation_is_reported(french, flags, problem):
+    template, catalog = Catalog(), Catalog("fr")
+    template.add("{node} is down")
+    catalog.add("{node} is down", french, flags=flags)
+    assert list(find_problems(template, catalog)) == [f"{problem}: '{{node}} is down'"]
+
+
+@pytest.mark.parametrize("source", ['Text(f"{node} is down")', 'Text(en="Yes", fr="Oui")'])
+def test_a_text_that_bypasses_the_catalog_is_reported(tmp_path, source):
+    (tmp_path / "bot").mkdir()
+    (tmp_path / "bot/new.py").write_text(source)
+    with pytest.raises(ValueError, match=r"bot/new\.py:1"):
+        extract(tmp_path)
+
+
+def test_a_text_outside_the_catalog_uses_its_own_french_or_english():
+    assert Text("From a plugin", "D'un module").render("fr") == "D'un module"
+    assert Text("From a plugin").render("fr") == "From a plugin"
+    assert Text("").render("fr") == ""
+
+
+def test_a_stored_text_keeps_both_languages():
+    assert asdict(Text("Node")) == {"en": "Node", "fr": "Nœud", "values": {}, "is_literal": False, "code": ""}

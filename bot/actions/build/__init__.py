@@ -13,10 +13,7 @@ from bot.actions.build.state import followup_facts
 from bot.core.action import Action, Change, Subcommand
 from bot.core.i18n import Text
 
-SUMMARY = Text(
-    en="Build a cluster from empty hosts",
-    fr="Construire un cluster à partir d'hôtes vides",
-)
+SUMMARY = Text("Build a cluster from empty hosts")
 ACTION = Action(
     name="build",
     summary=SUMMARY,
@@ -41,21 +38,12 @@ ACTION = Action(
         ),
     ),
     help=Text(
-        en="Runs `create` on the first host, then `join` on the others in order, with one plan and one approval. "
+        "Runs `create` on the first host, then `join` on the others in order, with one plan and one approval. "
         "Give each host's address on link 0, then on link 1: pve01=10.0.1.11,10.0.2.11.\n"
         "\n"
         "All hosts are checked first. Each join waits until all votes are present and /etc/pve is writable.\n"
         "\n"
         "If a step fails, repeat the command to resume; existing members are skipped. See also `help create` and "
-        "`help join`.",
-        fr="Exécute `create` sur le premier hôte, puis `join` sur les autres dans l'ordre, avec un seul plan et une "
-        "seule approbation. Indiquez l'adresse de chaque hôte sur le lien 0, puis sur le lien 1 : "
-        "pve01=10.0.1.11,10.0.2.11.\n"
-        "\n"
-        "Tous les hôtes sont d'abord vérifiés. Chaque ajout attend que toutes les voix soient présentes et que "
-        "/etc/pve soit accessible en écriture.\n"
-        "\n"
-        "En cas d'échec, relancez la commande pour reprendre ; les membres existants sont ignorés. Voir aussi "
-        "`help create` et `help join`.",
+        "`help join`."
     ),
 )

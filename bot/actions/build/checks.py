@@ -71,7 +71,7 @@ def _check_args(args: Args) -> Iterator[Finding]:
 
 
 def _address_count(of: NodeLinks) -> Text:
-    return Text(en="{n} {n:address|addresses}", fr="{n} {n:adresse|adresses}").format(n=len(of.links))
+    return Text("{n} {n:address|addresses}").format(n=len(of.links))
 
 
 def _check_hosts(building: BuildState) -> Iterator[Finding]:
@@ -121,47 +121,27 @@ def _deduplicate(found: Iterable[Finding]) -> list[Finding]:
     return [*kept.values()]
 
 
-DUPLICATE_NODE = Text(code="build.duplicate-node", en="{node} is listed twice", fr="{node} figure deux fois")
+DUPLICATE_NODE = Text("{node} is listed twice", code="build.duplicate-node")
 LINKS_MISMATCH = Text(
+    "{node} has {links}, but {first} has {wanted}: every node needs an address on every link",
     code="build.links-mismatch",
-    en="{node} has {links}, but {first} has {wanted}: every node needs an address on every link",
-    fr="{node} a {links}, mais {first} a {wanted} : chaque nœud doit avoir une adresse par lien",
 )
-ADDRESS_MISMATCH = Text(
-    code="build.address-mismatch",
-    en="{node} is already in cluster {name} with {own}, not {typed}",
-    fr="{node} est déjà dans le cluster {name} avec {own}, et non {typed}",
-)
-ALREADY_COMPLETE = Text(
-    code="build.already-complete",
-    en="All these nodes are already in cluster {name}: {nodes}",
-    fr="Tous ces nœuds sont déjà dans le cluster {name} : {nodes}",
-)
+ADDRESS_MISMATCH = Text("{node} is already in cluster {name} with {own}, not {typed}", code="build.address-mismatch")
+ALREADY_COMPLETE = Text("All these nodes are already in cluster {name}: {nodes}", code="build.already-complete")
 
 ODD = Text(
+    "{votes} {votes:vote|votes} afterwards, {needed} needed: tolerates {survives} {survives:failure|failures}",
     code="build.odd-votes",
-    en="{votes} {votes:vote|votes} afterwards, {needed} needed: tolerates {survives} {survives:failure|failures}",
-    fr="{votes} voix ensuite, quorum à {needed} : tolère {survives} {survives:panne|pannes}",
 )
 EVEN = Text(
-    code="build.even-votes",
-    en="Even vote count ({votes}, {needed} needed): tolerates {survives} {survives:failure|failures}, or {more} "
+    "Even vote count ({votes}, {needed} needed): tolerates {survives} {survives:failure|failures}, or {more} "
     "with a QDevice",
-    fr="Nombre pair de voix ({votes}, quorum à {needed}) : tolère {survives} {survives:panne|pannes}, ou {more} "
-    "avec un QDevice",
+    code="build.even-votes",
 )
-QDEVICE = Text(
-    en="Add one later on an external host: /pve-cluster wizard, or /pve-cluster qdevice setup IP",
-    fr="Ajoutez-en un ensuite sur un hôte externe : /pve-cluster wizard, ou /pve-cluster qdevice setup IP",
-)
+QDEVICE = Text("Add one later on an external host: /pve-cluster wizard, or /pve-cluster qdevice setup IP")
 
-NAME_ONCE = Text(en="List each host once", fr="Indiquez chaque hôte une seule fois")
-SAME_NUMBER = Text(
-    en="Give each host the same number of addresses, in link order",
-    fr="Indiquez le même nombre d'adresses par hôte, dans l'ordre des liens",
-)
-SEE_STATUS = Text(en="Check the cluster: /pve-cluster status", fr="Vérifiez le cluster : /pve-cluster status")
-USE_CURRENT_ADDRESSES = Text(
-    en="Use the current addresses: {node}={own}", fr="Utilisez les adresses actuelles : {node}={own}"
-)
-EACH_JOINING_NODE = Text(en="each joining node", fr="chaque nœud ajouté")
+NAME_ONCE = Text("List each host once")
+SAME_NUMBER = Text("Give each host the same number of addresses, in link order")
+SEE_STATUS = Text("Check the cluster: /pve-cluster status")
+USE_CURRENT_ADDRESSES = Text("Use the current addresses: {node}={own}")
+EACH_JOINING_NODE = Text("each joining node")

@@ -137,26 +137,14 @@ def describe_undo(args: Args, _facts: Facts) -> Text:
     return UNDO.format(last=args.nodes[-1].node)
 
 
-WAIT_TITLE = Text(
-    en="Wait until {cluster} is ready for {node}",
-    fr="Attendre que {cluster} soit prêt pour {node}",
-)
+WAIT_TITLE = Text("Wait until {cluster} is ready for {node}")
 
-BUILD = Text(
-    en="Create cluster {name} on {first}, then join {nodes}",
-    fr="Créer le cluster {name} sur {first}, puis ajouter {nodes}",
-)
-RESUME = Text(
-    en="Join {nodes} to cluster {name} through {first}",
-    fr="Ajouter {nodes} au cluster {name} via {first}",
-)
-CREATE = Text(en="Create cluster {name} on {first}", fr="Créer le cluster {name} sur {first}")
+BUILD = Text("Create cluster {name} on {first}, then join {nodes}")
+RESUME = Text("Join {nodes} to cluster {name} through {first}")
+CREATE = Text("Create cluster {name} on {first}")
 UNDO = Text(
-    en="Remove and reset each node\n"
+    "Remove and reset each node\n"
     "Per node, last first: power off, /pve-cluster remove {last}, power on, /pve-cluster reset {last}. First "
-    "node: reset only",
-    fr="Retirez et réinitialisez chaque nœud\n"
-    "Par nœud, en ordre inverse : éteignez, /pve-cluster remove {last}, rallumez, /pve-cluster reset {last}. "
-    "Premier nœud : reset seul",
+    "node: reset only"
 )
-NODE_COUNT = Text(en="{n} nodes", fr="{n} nœuds")
+NODE_COUNT = Text("{n} nodes")

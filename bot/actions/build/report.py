@@ -86,24 +86,12 @@ def _node_failure_report(now: BuildState, failed: NodeLinks, retry: Text) -> Rep
 
 
 BUILT = Text(
-    en="Cluster {name} is ready: {count} {count:node|nodes} ({nodes}), {present} of {expected} votes, all links "
-    "connected, tolerates {survives} {survives:failure|failures}",
-    fr="Le cluster {name} est prêt : {count} {count:nœud|nœuds} ({nodes}), {present} voix sur {expected}, tous "
-    "les liens connectés, tolère {survives} {survives:panne|pannes}",
+    "Cluster {name} is ready: {count} {count:node|nodes} ({nodes}), {present} of {expected} votes, all links "
+    "connected, tolerates {survives} {survives:failure|failures}"
 )
-INCOMPLETE = Text(
-    en="Cluster {name} needs attention: {count} of {wanted} nodes ({nodes}), {present} of {expected} votes",
-    fr="Le cluster {name} est à vérifier : {count} {count:nœud|nœuds} sur {wanted} ({nodes}), {present} voix sur "
-    "{expected}",
-)
-NO_CLUSTER = Text(en="None of these hosts is in cluster {name}", fr="Aucun de ces hôtes n'est dans le cluster {name}")
-UNREACHABLE = Text(code="build.node-unreachable", en="{node} does not respond", fr="{node} ne répond pas")
+INCOMPLETE = Text("Cluster {name} needs attention: {count} of {wanted} nodes ({nodes}), {present} of {expected} votes")
+NO_CLUSTER = Text("None of these hosts is in cluster {name}")
+UNREACHABLE = Text("{node} does not respond", code="build.node-unreachable")
 
-USE_WIZARD = Text(
-    en="Or review the checks first: /pve-cluster wizard",
-    fr="Ou consultez d'abord les vérifications : /pve-cluster wizard",
-)
-PROGRESS = Text(
-    en="{count} of {wanted} nodes are in cluster {name}: {nodes}. {what}",
-    fr="Le cluster {name} compte {count} {count:nœud|nœuds} sur {wanted} : {nodes}. {what}",
-)
+USE_WIZARD = Text("Or review the checks first: /pve-cluster wizard")
+PROGRESS = Text("{count} of {wanted} nodes are in cluster {name}: {nodes}. {what}")

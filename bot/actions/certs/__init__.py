@@ -13,10 +13,7 @@ from bot.core.i18n import Text
 
 STATUS = Subcommand(
     name="status",
-    summary=Text(
-        en="Show each node's certificates and expiry dates",
-        fr="Afficher les certificats et leur expiration",
-    ),
+    summary=Text("Show each node's certificates and expiry dates"),
     args=NoArgs,
     facts=status.Facts,
     further=status.followup_facts,
@@ -24,10 +21,7 @@ STATUS = Subcommand(
 )
 UPDATE = Subcommand(
     name="update",
-    summary=Text(
-        en="Refresh node files and SSH keys, keeping certificates",
-        fr="Actualiser les fichiers des nœuds et les clés SSH",
-    ),
+    summary=Text("Refresh node files and SSH keys, keeping certificates"),
     args=update.Args,
     facts=Facts,
     on=update.nodes_to_query,
@@ -46,10 +40,7 @@ UPDATE = Subcommand(
 )
 RENEW = Subcommand(
     name="renew",
-    summary=Text(
-        en="Renew a node's certificate and reload pveproxy",
-        fr="Renouveler le certificat d'un nœud et recharger pveproxy",
-    ),
+    summary=Text("Renew a node's certificate and reload pveproxy"),
     args=renew.Args,
     facts=Facts,
     on=renew.nodes_to_query,
@@ -68,10 +59,7 @@ RENEW = Subcommand(
 )
 RENEW_CA = Subcommand(
     name="renew-ca",
-    summary=Text(
-        en="Replace the cluster CA and all node certificates",
-        fr="Remplacer la CA et les certificats de tous les nœuds",
-    ),
+    summary=Text("Replace the cluster CA and all node certificates"),
     args=NoArgs,
     facts=Facts,
     further=followup_facts,
@@ -90,16 +78,13 @@ RENEW_CA = Subcommand(
 )
 BACKUP = Subcommand(
     name="backup",
-    summary=Text(
-        en="Export certificates and show how to back up the keys",
-        fr="Exporter les certificats et expliquer la sauvegarde des clés",
-    ),
+    summary=Text("Export certificates and show how to back up the keys"),
     args=NoArgs,
     facts=backup.Facts,
     report=backup.report,
 )
 HELP = Text(
-    en="pveproxy serves pveproxy-ssl.pem (custom or ACME) if it exists, otherwise pve-ssl.pem. A join needs the "
+    "pveproxy serves pveproxy-ssl.pem (custom or ACME) if it exists, otherwise pve-ssl.pem. A join needs the "
     "served certificate's fingerprint, not the CA or SSH one. It changes with every renewal.\n"
     "`update` runs `pvecm updatecerts` on each node and keeps existing certificates, even expired ones. "
     "`renew` adds --force and reloads pveproxy; it never changes pveproxy-ssl.pem. Proxmox VE renews "
@@ -109,26 +94,11 @@ HELP = Text(
     "`acme`: register an account, add a DNS plugin (credentials are referenced in config.toml), set the "
     "domains, then order. Proxmox VE renews 30 days before expiry. To list certificates on a node, run "
     "`pvenode cert info`; "
-    "there is no `pvenode acme cert list`.",
-    fr="pveproxy présente pveproxy-ssl.pem (personnalisé ou ACME) s'il existe, sinon pve-ssl.pem. L'ajout d'un "
-    "nœud exige l'empreinte du certificat présenté, pas celle de la CA ni de SSH. Elle change à chaque "
-    "renouvellement.\n"
-    "`update` lance `pvecm updatecerts` sur chaque nœud et conserve les certificats, même expirés. `renew` "
-    "ajoute --force et recharge pveproxy, sans modifier pveproxy-ssl.pem. Proxmox VE renouvelle pve-ssl.pem "
-    "14 jours avant son expiration.\n"
-    "`renew-ca` archive et remplace la CA, qu'updatecerts conserve même invalide. Tous les nœuds doivent être "
-    "en ligne et toutes les empreintes changent.\n"
-    "`acme` : enregistrez un compte, ajoutez un plugin DNS (identifiants référencés dans config.toml), "
-    "définissez les domaines, puis commandez. Proxmox VE renouvelle 30 jours avant l'expiration. Pour lister "
-    "les certificats sur un nœud : `pvenode cert info` "
-    "(`pvenode acme cert list` n'existe pas).",
+    "there is no `pvenode acme cert list`."
 )
 ACTION = Action(
     name="certs",
-    summary=Text(
-        en="Inspect and renew certificates",
-        fr="Consulter et renouveler les certificats",
-    ),
+    summary=Text("Inspect and renew certificates"),
     verbs=(STATUS, UPDATE, RENEW, RENEW_CA, BACKUP, *SUBCOMMANDS),
     help=HELP,
 )

@@ -74,33 +74,20 @@ def _backup_commands() -> str:
     return f"umask 077; cd /; tar -cf {ARCHIVE} {kept} {own}\ntar -tvf {ARCHIVE}"
 
 
-HEADLINE = Text(
-    en="Certificates and fingerprints to store outside the cluster",
-    fr="Certificats et empreintes à conserver hors du cluster",
-)
-NO_NODE_ANSWERED = Text(
-    en="Cannot read the certificates: no node responded",
-    fr="Impossible de lire les certificats : aucun nœud n'a répondu",
-)
+HEADLINE = Text("Certificates and fingerprints to store outside the cluster")
+NO_NODE_ANSWERED = Text("Cannot read the certificates: no node responded")
 NO_KEYS = Text(
-    code="cert.backup-excludes-keys",
-    en="The bot never reads or exports private keys: anyone with {key} can sign for the cluster. Back them up as "
+    "The bot never reads or exports private keys: anyone with {key} can sign for the cluster. Back them up as "
     "root on one node, into an archive that only root can read",
-    fr="Le bot ne lit ni n'exporte les clés privées : {key} suffit pour signer au nom du cluster. "
-    "Sauvegardez-les en root sur un nœud, dans une archive lisible par root uniquement",
+    code="cert.backup-excludes-keys",
 )
 AVOID_FULL_COPY = Text(
-    code="cert.backup-copy-unsafe",
-    en="Avoid `cp -a /etc/pve /root/…`: it leaves a copy of every cluster secret",
-    fr="Évitez `cp -a /etc/pve /root/…` : cela laisse une copie de tous les secrets du cluster",
+    "Avoid `cp -a /etc/pve /root/…`: it leaves a copy of every cluster secret", code="cert.backup-copy-unsafe"
 )
-CLUSTER_FILE = Text(en="{file} of the cluster", fr="{file} du cluster")
-NODE_FILE = Text(en="{file} of {node}", fr="{file} de {node}")
-MANUAL_FIX = Text(
-    en="Run on one node, download the archive with scp, then delete it from the node",
-    fr="À lancer sur un nœud ; récupérez l'archive par scp, puis supprimez-la du nœud",
-)
-NODE_COLUMN = Text(en="Node", fr="Nœud")
-FILE = Text(en="File", fr="Fichier")
-VALIDITY = Text(en="Validity (UTC)", fr="Validité (UTC)")
-FINGERPRINT = Text(en="SHA-256 fingerprint", fr="Empreinte SHA-256")
+CLUSTER_FILE = Text("{file} of the cluster")
+NODE_FILE = Text("{file} of {node}")
+MANUAL_FIX = Text("Run on one node, download the archive with scp, then delete it from the node")
+NODE_COLUMN = Text("Node")
+FILE = Text("File")
+VALIDITY = Text("Validity (UTC)")
+FINGERPRINT = Text("SHA-256 fingerprint")

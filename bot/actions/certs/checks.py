@@ -95,48 +95,18 @@ def require_fact(node: NodeName, asked: PerNode[Any], what: Text) -> Iterator[Fi
         yield blocker(NOT_KNOWN.format(node=node, what=what, why=asked.silent[node]), messages.RETRY)
 
 
-UNREACHABLE = Text(code="cert.node-unreachable", en="{node} does not respond: {why}", fr="{node} ne répond pas : {why}")
-NOT_KNOWN = Text(
-    code="cert.read-failed", en="Cannot read {what} on {node}: {why}", fr="Impossible de lire {what} sur {node} : {why}"
-)
-OTHER_HOST = Text(
-    code="cert.hostname-mismatch",
-    en="The host configured as {node} has hostname {host}",
-    fr="L'hôte configuré comme {node} se nomme {host}",
-)
-NO_CLUSTER = Text(code="cert.no-cluster", en="{node} is not in a cluster", fr="{node} n'appartient à aucun cluster")
-OTHER_CLUSTER = Text(
-    code="cert.cluster-mismatch",
-    en="The nodes belong to different clusters: {views}",
-    fr="Les nœuds appartiennent à des clusters différents : {views}",
-)
-NOT_CONFIGURED = Text(
-    code="cert.node-not-configured",
-    en="{node} is a member of the cluster, but not in config.toml",
-    fr="{node} est membre du cluster, mais pas dans config.toml",
-)
-NODE_OFFLINE = Text(
-    code="cert.node-offline",
-    en="{node} is offline and would keep a certificate from the old CA",
-    fr="{node} est hors ligne et garderait un certificat de l'ancienne CA",
-)
-NO_COROSYNC = Text(
-    code="cert.corosync-stopped", en="corosync is not running on {node}", fr="corosync est arrêté sur {node}"
-)
-NO_QUORUM = Text(
-    code="cert.no-quorum",
-    en="{node} has no quorum: updatecerts would wait 80 s and exit with code 4",
-    fr="{node} n'a pas le quorum : updatecerts attendrait 80 s puis échouerait avec le code 4",
-)
-READ_ONLY = Text(
-    code="cert.pmxcfs-read-only",
-    en="/etc/pve is read-only on {node}",
-    fr="/etc/pve est en lecture seule sur {node}",
-)
+UNREACHABLE = Text("{node} does not respond: {why}", code="cert.node-unreachable")
+NOT_KNOWN = Text("Cannot read {what} on {node}: {why}", code="cert.read-failed")
+OTHER_HOST = Text("The host configured as {node} has hostname {host}", code="cert.hostname-mismatch")
+NO_CLUSTER = Text("{node} is not in a cluster", code="cert.no-cluster")
+OTHER_CLUSTER = Text("The nodes belong to different clusters: {views}", code="cert.cluster-mismatch")
+NOT_CONFIGURED = Text("{node} is a member of the cluster, but not in config.toml", code="cert.node-not-configured")
+NODE_OFFLINE = Text("{node} is offline and would keep a certificate from the old CA", code="cert.node-offline")
+NO_COROSYNC = Text("corosync is not running on {node}", code="cert.corosync-stopped")
+NO_QUORUM = Text("{node} has no quorum: updatecerts would wait 80 s and exit with code 4", code="cert.no-quorum")
+READ_ONLY = Text("/etc/pve is read-only on {node}", code="cert.pmxcfs-read-only")
 NO_CA = Text(
-    code="cert.ca-incomplete",
-    en="The cluster CA is incomplete (missing: {missing}). updatecerts would create a new CA that does not match "
+    "The cluster CA is incomplete (missing: {missing}). updatecerts would create a new CA that does not match "
     "the other nodes' certificates",
-    fr="La CA du cluster est incomplète (il manque {missing}). updatecerts en créerait une nouvelle, sans lien "
-    "avec les certificats des autres nœuds",
+    code="cert.ca-incomplete",
 )

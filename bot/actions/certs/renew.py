@@ -152,85 +152,40 @@ def _rows(node: NodeName, before: Facts, after: Facts) -> Iterator[tuple[Cell, .
         yield node, SERVED, "", after.served_fingerprint(node) or after.served.by_node[node].why or "—"
 
 
-SUMMARY = Text(
-    en="Renew pve-ssl.pem on {node} (current expiry: {until})",
-    fr="Renouveler pve-ssl.pem sur {node} (expiration actuelle : {until})",
-)
+SUMMARY = Text("Renew pve-ssl.pem on {node} (current expiry: {until})")
 CUSTOM_UNCHANGED = Text(
+    "{node} keeps serving pveproxy-ssl.pem (issuer {issuer}, expires {until}), which this does not renew",
     code="cert.custom-kept",
-    en="{node} keeps serving pveproxy-ssl.pem (issuer {issuer}, expires {until}), which this does not renew",
-    fr="{node} présentera toujours pveproxy-ssl.pem (émetteur {issuer}, expiration {until}), qui n'est pas "
-    "renouvelé ici",
 )
-RENEW_CUSTOM = Text(
-    en="Renew it with its issuer. For ACME: `certs acme order --node {node} --force`",
-    fr="Renouvelez-le auprès de son émetteur. Pour ACME : `certs acme order --node {node} --force`",
-)
+RENEW_CUSTOM = Text("Renew it with its issuer. For ACME: `certs acme order --node {node} --force`")
 FINGERPRINT_CHANGES = Text(
-    code="cert.fingerprint-changes",
-    en="The fingerprint of {node} changes. Update clients that pin it (Proxmox Backup Server, Datacenter "
+    "The fingerprint of {node} changes. Update clients that pin it (Proxmox Backup Server, Datacenter "
     "Manager, Terraform, this bot's [clusters.NAME.api])",
-    fr="L'empreinte de {node} change. Mettez à jour les clients qui l'épinglent (Proxmox Backup Server, "
-    "Datacenter Manager, Terraform, [clusters.NAME.api] de ce bot)",
+    code="cert.fingerprint-changes",
 )
-SEE_FINGERPRINT = Text(
-    en="Get the new fingerprint with /pve-cluster certs", fr="Nouvelle empreinte : /pve-cluster certs"
-)
+SEE_FINGERPRINT = Text("Get the new fingerprint with /pve-cluster certs")
 SESSIONS_INTERRUPTED = Text(
+    "Web sessions and API calls on {node} are briefly interrupted. Guests and corosync are not affected",
     code="cert.sessions-interrupted",
-    en="Web sessions and API calls on {node} are briefly interrupted. Guests and corosync are not affected",
-    fr="Les sessions web et appels d'API de {node} sont brièvement interrompus, sans effet sur les invités ni corosync",
 )
 LIFETIME = Text(
-    code="cert.validity-period",
-    en="The new certificate is valid for 2 years, or until 2 days before the CA expires. pve-daily-update.timer "
+    "The new certificate is valid for 2 years, or until 2 days before the CA expires. pve-daily-update.timer "
     "renews it 14 days before expiry",
-    fr="Le nouveau certificat est valable 2 ans, ou jusqu'à 2 jours avant l'expiration de la CA. "
-    "pve-daily-update.timer le renouvelle 14 jours avant l'échéance",
+    code="cert.validity-period",
 )
-STALE_SERVED = Text(
-    code="cert.served-mismatch",
-    en="pveproxy on {node} is not serving the installed certificate",
-    fr="pveproxy sur {node} ne présente pas le certificat installé",
-)
-UNDO = Text(
-    en="This cannot be undone: the old certificate is not kept",
-    fr="Opération irréversible : l'ancien certificat n'est pas conservé",
-)
-RENEWED = Text(
-    en="{node} has a new certificate and serves it on port 8006",
-    fr="{node} a un nouveau certificat et le présente sur le port 8006",
-)
-RENEWED_CUSTOM_SERVED = Text(
-    en="{node} has a new pve-ssl.pem; port 8006 still serves pveproxy-ssl.pem",
-    fr="{node} a un nouveau pve-ssl.pem ; le port 8006 présente toujours pveproxy-ssl.pem",
-)
-NOT_RENEWED = Text(
-    code="cert.renew-failed", en="{node} has no new certificate", fr="{node} n'a pas de nouveau certificat"
-)
-OLD_SERVED = Text(
-    code="cert.renew-old-served",
-    en="{node} has a new certificate, but port 8006 serves a different one",
-    fr="{node} a un nouveau certificat, mais le port 8006 en présente un autre",
-)
-NOT_SERVED = Text(
-    code="cert.renew-not-served",
-    en="{node} has a new certificate, but port 8006 serves none",
-    fr="{node} a un nouveau certificat, mais le port 8006 n'en présente aucun",
-)
-NODE_STATE_UNKNOWN = Text(
-    code="cert.renew-unverified",
-    en="Cannot read the certificate of {node}",
-    fr="Impossible de lire le certificat de {node}",
-)
+STALE_SERVED = Text("pveproxy on {node} is not serving the installed certificate", code="cert.served-mismatch")
+UNDO = Text("This cannot be undone: the old certificate is not kept")
+RENEWED = Text("{node} has a new certificate and serves it on port 8006")
+RENEWED_CUSTOM_SERVED = Text("{node} has a new pve-ssl.pem; port 8006 still serves pveproxy-ssl.pem")
+NOT_RENEWED = Text("{node} has no new certificate", code="cert.renew-failed")
+OLD_SERVED = Text("{node} has a new certificate, but port 8006 serves a different one", code="cert.renew-old-served")
+NOT_SERVED = Text("{node} has a new certificate, but port 8006 serves none", code="cert.renew-not-served")
+NODE_STATE_UNKNOWN = Text("Cannot read the certificate of {node}", code="cert.renew-unverified")
 DONE_DESPITE_ERROR = Text(
-    en="The step did not finish cleanly, but {node} has a new certificate and port 8006 serves the expected one",
-    fr="L'étape s'est mal terminée, mais {node} a un nouveau certificat et le port 8006 présente celui attendu",
+    "The step did not finish cleanly, but {node} has a new certificate and port 8006 serves the expected one"
 )
 RETRY = Text(
-    code="cert.retry-renewal",
-    en="Nothing was changed. Fix the cause, then run /pve-cluster certs renew --node {node}",
-    fr="Rien n'a été modifié. Corrigez la cause, puis lancez /pve-cluster certs renew --node {node}",
+    "Nothing was changed. Fix the cause, then run /pve-cluster certs renew --node {node}", code="cert.retry-renewal"
 )
 FIXES = {
     NOT_RENEWED.code: RETRY,
@@ -238,10 +193,10 @@ FIXES = {
     NOT_SERVED.code: messages.RESTART,
     NODE_STATE_UNKNOWN.code: messages.CHECK_LATER,
 }
-NODE_COLUMN = Text(en="Node", fr="Nœud")
-CERTIFICATE = Text(en="Certificate", fr="Certificat")
-VALIDITY = Text(en="Validity (UTC)", fr="Validité (UTC)")
-FINGERPRINT = Text(en="SHA-256 fingerprint", fr="Empreinte SHA-256")
-BEFORE = Text(en="{file} before", fr="{file} avant")
-NOW = Text(en="{file} now", fr="{file} maintenant")
-SERVED = Text(en="port 8006", fr="port 8006 montre")
+NODE_COLUMN = Text("Node")
+CERTIFICATE = Text("Certificate")
+VALIDITY = Text("Validity (UTC)")
+FINGERPRINT = Text("SHA-256 fingerprint")
+BEFORE = Text("{file} before")
+NOW = Text("{file} now")
+SERVED = Text("port 8006")

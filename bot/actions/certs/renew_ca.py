@@ -223,118 +223,58 @@ def _incomplete_finding(node: NodeName, before: Facts, after: Facts) -> Finding:
     return Finding(Severity.WARNING, OLD_SERVED.format(node=node), messages.RESTART.format(node=node))
 
 
-SUMMARY = Text(
-    en="Replace the CA of {cluster} ({count}, expiry: {until})",
-    fr="Remplacer la CA de {cluster} ({count}, expiration : {until})",
-)
-REMOVE = Text(
-    en="Archive and remove the CA on {node}",
-    fr="Archiver et supprimer la CA sur {node}",
-)
+SUMMARY = Text("Replace the CA of {cluster} ({count}, expiry: {until})")
+REMOVE = Text("Archive and remove the CA on {node}")
 FINGERPRINTS_CHANGE = Text(
-    code="cert.all-fingerprints-change",
-    en="Every node's fingerprint changes. Update clients that pin one (PBS, Datacenter "
+    "Every node's fingerprint changes. Update clients that pin one (PBS, Datacenter "
     "Manager, Terraform, this bot's [clusters.NAME.api])",
-    fr="Toutes les empreintes changent. Mettez à jour les clients qui les épinglent (PBS, "
-    "Datacenter Manager, Terraform, [clusters.NAME.api] du bot)",
+    code="cert.all-fingerprints-change",
 )
-SEE_FINGERPRINTS = Text(en="New fingerprints: /pve-cluster certs", fr="Nouvelles empreintes : /pve-cluster certs")
+SEE_FINGERPRINTS = Text("New fingerprints: /pve-cluster certs")
 TRUST_NEW_CA = Text(
-    code="cert.ca-trust-update",
-    en="Clients that trust the old CA need the new one: /pve-cluster certs backup",
-    fr="Installez la nouvelle CA sur les clients : /pve-cluster certs backup",
+    "Clients that trust the old CA need the new one: /pve-cluster certs backup", code="cert.ca-trust-update"
 )
 MIXED_CAS = Text(
-    code="cert.ca-rolling-renewal",
-    en="Nodes switch to the new CA one at a time. Web sessions and API calls are briefly interrupted. Guests and "
+    "Nodes switch to the new CA one at a time. Web sessions and API calls are briefly interrupted. Guests and "
     "corosync are not affected",
-    fr="Les nœuds passent un par un à la nouvelle CA. Les sessions web et appels d'API sont brièvement "
-    "interrompus, sans effet sur les invités ni corosync",
+    code="cert.ca-rolling-renewal",
 )
 OLD_CA_ARCHIVED = Text(
-    code="cert.ca-archived",
-    en="The old CA and its private key stay in {archives}… on the first node. Delete the archive when you no "
+    "The old CA and its private key stay in {archives}… on the first node. Delete the archive when you no "
     "longer need it",
-    fr="L'ancienne CA et sa clé privée restent dans {archives}… sur le premier nœud. Supprimez l'archive une "
-    "fois inutile",
+    code="cert.ca-archived",
 )
-REMAINING_VALIDITY = Text(
-    code="cert.ca-still-valid",
-    en="The current CA expires in {days}",
-    fr="La CA actuelle expire dans {days}",
-)
-BRING_BACK = Text(
-    en="Bring the node online or remove it from the cluster",
-    fr="Remettez le nœud en ligne ou retirez-le du cluster",
-)
-NO_UNDO = Text(
-    en="There is no previous CA to restore",
-    fr="Il n'y a pas d'ancienne CA à restaurer",
-)
+REMAINING_VALIDITY = Text("The current CA expires in {days}", code="cert.ca-still-valid")
+BRING_BACK = Text("Bring the node online or remove it from the cluster")
+NO_UNDO = Text("There is no previous CA to restore")
 UNDO = Text(
-    en="Restore the archived CA and renew every node's certificate. Fingerprints change again\n"
-    "On {node} (ARCHIVE is {archives}….tar): {back}; then /pve-cluster certs renew for each node",
-    fr="Restaurez la CA archivée et renouvelez chaque certificat. Les empreintes changent encore\n"
-    "Sur {node} (ARCHIVE = {archives}….tar) : {back}; puis /pve-cluster certs renew par nœud",
+    "Restore the archived CA and renew every node's certificate. Fingerprints change again\n"
+    "On {node} (ARCHIVE is {archives}….tar): {back}; then /pve-cluster certs renew for each node"
 )
 
-ALL_RENEWED = Text(
-    en="Every node has a certificate from the new CA, and port 8006 serves the expected one",
-    fr="Chaque nœud a un certificat de la nouvelle CA et le port 8006 présente celui attendu",
-)
-PARTLY_RENEWED = Text(
-    en="The switch to the new CA is incomplete on {nodes}",
-    fr="Le passage à la nouvelle CA est incomplet sur {nodes}",
-)
-NODE_STATE_UNKNOWN = Text(
-    en="Cannot verify the certificates on {nodes}", fr="Impossible de vérifier les certificats sur {nodes}"
-)
-CA_UNKNOWN = Text(en="Cannot read the state of the CA on {node}", fr="Impossible de lire l'état de la CA sur {node}")
+ALL_RENEWED = Text("Every node has a certificate from the new CA, and port 8006 serves the expected one")
+PARTLY_RENEWED = Text("The switch to the new CA is incomplete on {nodes}")
+NODE_STATE_UNKNOWN = Text("Cannot verify the certificates on {nodes}")
+CA_UNKNOWN = Text("Cannot read the state of the CA on {node}")
 CA_MISSING = Text(
-    en="The CA was removed and no new one was created. Nodes keep serving their certificates, but none can be signed",
-    fr="La CA a été supprimée sans être recréée. Les nœuds présentent toujours leurs certificats, mais aucun ne "
-    "peut être signé",
+    "The CA was removed and no new one was created. Nodes keep serving their certificates, but none can be signed"
 )
-RESTORE = Text(
-    en="To restore the old CA, run this on {node}. Replace ARCHIVE with the file that the first command lists",
-    fr="Pour restaurer l'ancienne CA, lancez ceci sur {node}. Remplacez ARCHIVE par le fichier listé par la "
-    "première commande",
-)
-CA_UNCHANGED = Text(
-    en="The CA is unchanged. Fix the cause and try again",
-    fr="La CA est inchangée. Corrigez la cause et réessayez",
-)
-STILL_NO_CA = Text(
-    en="The cluster still has no CA. Fix the cause and try again",
-    fr="Le cluster n'a toujours pas de CA. Corrigez la cause et réessayez",
-)
+RESTORE = Text("To restore the old CA, run this on {node}. Replace ARCHIVE with the file that the first command lists")
+CA_UNCHANGED = Text("The CA is unchanged. Fix the cause and try again")
+STILL_NO_CA = Text("The cluster still has no CA. Fix the cause and try again")
 DONE_DESPITE_ERROR = Text(
-    en="The step did not finish cleanly, but every node has a certificate from the new CA and serves the expected one",
-    fr="L'étape s'est mal terminée, mais chaque nœud a un certificat de la nouvelle CA et présente celui attendu",
+    "The step did not finish cleanly, but every node has a certificate from the new CA and serves the expected one"
 )
-NO_ANSWER = Text(
-    code="cert.renewal-unverified",
-    en="Cannot read the certificate of {node}",
-    fr="Impossible de lire le certificat de {node}",
-)
-SIGNED_BY_OLD_CA = Text(
-    code="cert.signed-by-old-ca",
-    en="{node} still has a certificate from the old CA",
-    fr="{node} a encore un certificat de l'ancienne CA",
-)
+NO_ANSWER = Text("Cannot read the certificate of {node}", code="cert.renewal-unverified")
+SIGNED_BY_OLD_CA = Text("{node} still has a certificate from the old CA", code="cert.signed-by-old-ca")
 OLD_SERVED = Text(
-    code="cert.renewed-not-served",
-    en="{node} has a certificate from the new CA, but port 8006 does not serve it",
-    fr="{node} a un certificat de la nouvelle CA, mais le port 8006 ne le présente pas",
+    "{node} has a certificate from the new CA, but port 8006 does not serve it", code="cert.renewed-not-served"
 )
 CUSTOM_NOT_SERVED = Text(
+    "{node} has a certificate from the new CA, but port 8006 does not serve its pveproxy-ssl.pem",
     code="cert.custom-not-served",
-    en="{node} has a certificate from the new CA, but port 8006 does not serve its pveproxy-ssl.pem",
-    fr="{node} a un certificat de la nouvelle CA, mais le port 8006 ne présente pas son pveproxy-ssl.pem",
 )
 CUSTOM_UNCHANGED = Text(
-    code="cert.custom-kept-on-nodes",
-    en="These nodes keep serving pveproxy-ssl.pem, which this does not renew: {nodes}",
-    fr="Ces nœuds présenteront toujours pveproxy-ssl.pem, qui n'est pas renouvelé ici : {nodes}",
+    "These nodes keep serving pveproxy-ssl.pem, which this does not renew: {nodes}", code="cert.custom-kept-on-nodes"
 )
-SAME_CA = Text(en="the CA is unchanged", fr="la CA est inchangée")
+SAME_CA = Text("the CA is unchanged")

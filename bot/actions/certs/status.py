@@ -103,34 +103,20 @@ def format_date(at_us: int) -> str:
     return datetime.fromtimestamp(at_us / 1_000_000, tz=UTC).strftime("%Y-%m-%d")
 
 
-ALL_GOOD = Text(
-    en="All certificates are valid; the first expires in {days} ({nodes})",
-    fr="Tous les certificats sont valides ; le premier expire dans {days} ({nodes})",
-)
-NOT_ALL_GOOD = Text(
-    en="Certificates need attention; the first expires in {days} ({nodes})",
-    fr="Des certificats sont à vérifier ; le premier expire dans {days} ({nodes})",
-)
-NOT_CHECKED = Text(en="Certificates not checked on {nodes}", fr="Certificats non vérifiés sur {nodes}")
+ALL_GOOD = Text("All certificates are valid; the first expires in {days} ({nodes})")
+NOT_ALL_GOOD = Text("Certificates need attention; the first expires in {days} ({nodes})")
+NOT_CHECKED = Text("Certificates not checked on {nodes}")
 NOT_MOUNTED = Text(
-    code="cert.pmxcfs-not-mounted",
-    en="/etc/pve is not mounted on {node}, so its certificates cannot be read",
-    fr="/etc/pve n'est pas monté sur {node} : ses certificats ne peuvent pas être lus",
+    "/etc/pve is not mounted on {node}, so its certificates cannot be read", code="cert.pmxcfs-not-mounted"
 )
-CHECK_PMXCFS = Text(en="On {node}: systemctl status pve-cluster", fr="Sur {node} : systemctl status pve-cluster")
-NO_NODE_ANSWERED = Text(
-    en="Cannot read the certificates: no node responded",
-    fr="Impossible de lire les certificats : aucun nœud n'a répondu",
-)
-NODE = Text(en="Node", fr="Nœud")
-FILE = Text(en="File", fr="Fichier")
-ISSUER = Text(en="Issuer", fr="Émetteur")
-UNTIL = Text(en="Expires (UTC)", fr="Expiration (UTC)")
-DAYS = Text(en="Days left", fr="Jours restants")
-PVEPROXY = Text(en="pveproxy", fr="pveproxy")
-SERVED = Text(en="served", fr="présenté")
-FINGERPRINT = Text(en="SHA-256 fingerprint", fr="Empreinte SHA-256")
-JOIN_FINGERPRINTS = Text(
-    en="Fingerprints for pvecm add --fingerprint, by existing member",
-    fr="Empreintes pour pvecm add --fingerprint, par membre existant",
-)
+CHECK_PMXCFS = Text("On {node}: systemctl status pve-cluster")
+NO_NODE_ANSWERED = Text("Cannot read the certificates: no node responded")
+NODE = Text("Node")
+FILE = Text("File")
+ISSUER = Text("Issuer")
+UNTIL = Text("Expires (UTC)")
+DAYS = Text("Days left")
+PVEPROXY = Text("pveproxy")
+SERVED = Text("served")
+FINGERPRINT = Text("SHA-256 fingerprint")
+JOIN_FINGERPRINTS = Text("Fingerprints for pvecm add --fingerprint, by existing member")

@@ -41,12 +41,6 @@ def reload(node: NodeName) -> Step:
     return Step(node, title, argv, guards.build_guard(guards.require_hostname(node)), timeout_s=RELOAD_S)
 
 
-UPDATE = Text(
-    en="Refresh node files and merge SSH keys on {node}",
-    fr="Actualiser les fichiers et fusionner les clés SSH sur {node}",
-)
-RENEW = Text(
-    en="Renew pve-ssl.pem on {node} (same key)",
-    fr="Renouveler pve-ssl.pem sur {node} (même clé)",
-)
-RELOAD = Text(en="Reload pveproxy on {node}", fr="Recharger pveproxy sur {node}")
+UPDATE = Text("Refresh node files and merge SSH keys on {node}")
+RENEW = Text("Renew pve-ssl.pem on {node} (same key)")
+RELOAD = Text("Reload pveproxy on {node}")

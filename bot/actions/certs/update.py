@@ -159,60 +159,27 @@ def _certificate_note(node: NodeName, before: Facts, after: Facts) -> Finding:
     return Finding(Severity.NOTE, CHANGED.format(node=node, fingerprint=after.fingerprint(node)))
 
 
-SUMMARY = Text(
-    en="Run `pvecm updatecerts` on {count}: {nodes}",
-    fr="Lancer `pvecm updatecerts` sur {count} : {nodes}",
-)
+SUMMARY = Text("Run `pvecm updatecerts` on {count}: {nodes}")
 RUNS_PER_NODE = Text(
-    code="cert.update-per-node",
-    en="`pvecm updatecerts` only affects the local node, so it runs on {nodes}",
-    fr="`pvecm updatecerts` n'agit que sur le nœud local et sera donc lancé sur {nodes}",
+    "`pvecm updatecerts` only affects the local node, so it runs on {nodes}", code="cert.update-per-node"
 )
 KEEPS_CERTIFICATES = Text(
-    code="cert.update-keeps-existing",
-    en="Without --force, existing certificates are kept, even expired ones",
-    fr="Sans --force, les certificats existants sont conservés, même expirés",
+    "Without --force, existing certificates are kept, even expired ones", code="cert.update-keeps-existing"
 )
-RENEW = Text(
-    en="To renew one: /pve-cluster certs renew --node {node}",
-    fr="Pour en renouveler un : /pve-cluster certs renew --node {node}",
-)
+RENEW = Text("To renew one: /pve-cluster certs renew --node {node}")
 CREATES_CERTIFICATE = Text(
-    code="cert.update-creates-missing",
-    en="{node} has no pve-ssl.pem. This creates one and reloads pveproxy",
-    fr="{node} n'a pas de pve-ssl.pem. Il sera créé et pveproxy sera rechargé",
+    "{node} has no pve-ssl.pem. This creates one and reloads pveproxy", code="cert.update-creates-missing"
 )
-UNDO = Text(
-    en="Nothing to undo: this only adds missing files and keys",
-    fr="Rien à annuler : seuls les fichiers et clés manquants sont ajoutés",
-)
-DONE = Text(en="Node files were refreshed on {nodes}", fr="Les fichiers ont été actualisés sur {nodes}")
-NOT_DONE = Text(en="Node files were not refreshed on {nodes}", fr="Les fichiers n'ont pas été actualisés sur {nodes}")
+UNDO = Text("Nothing to undo: this only adds missing files and keys")
+DONE = Text("Node files were refreshed on {nodes}")
+NOT_DONE = Text("Node files were not refreshed on {nodes}")
 NOT_SERVED = Text(
+    "Node files were refreshed, but port 8006 on {nodes} does not serve the new certificate",
     code="cert.update-not-served",
-    en="Node files were refreshed, but port 8006 on {nodes} does not serve the new certificate",
-    fr="Les fichiers ont été actualisés, mais le port 8006 de {nodes} ne présente pas le nouveau certificat",
 )
-NODE_STATE_UNKNOWN = Text(
-    code="cert.update-unverified",
-    en="Cannot verify the node files on {nodes}",
-    fr="Impossible de vérifier les fichiers sur {nodes}",
-)
-UNCHANGED = Text(code="cert.unchanged", en="{node} keeps its certificate", fr="{node} garde son certificat")
-CHANGED = Text(
-    code="cert.changed",
-    en="{node} has a new certificate: {fingerprint}",
-    fr="{node} a un nouveau certificat : {fingerprint}",
-)
-NONE_DONE = Text(
-    en="Not updated: {rest}. Fix the cause and try again",
-    fr="Non mis à jour : {rest}. Corrigez la cause et réessayez",
-)
-PARTLY_DONE = Text(
-    en="Updated: {done}. Try again for {rest}",
-    fr="Mis à jour : {done}. Réessayez pour {rest}",
-)
-DONE_DESPITE_ERROR = Text(
-    en="The step did not finish cleanly, but node files were refreshed on {nodes}",
-    fr="L'étape s'est mal terminée, mais les fichiers ont été actualisés sur {nodes}",
-)
+NODE_STATE_UNKNOWN = Text("Cannot verify the node files on {nodes}", code="cert.update-unverified")
+UNCHANGED = Text("{node} keeps its certificate", code="cert.unchanged")
+CHANGED = Text("{node} has a new certificate: {fingerprint}", code="cert.changed")
+NONE_DONE = Text("Not updated: {rest}. Fix the cause and try again")
+PARTLY_DONE = Text("Updated: {done}. Try again for {rest}")
+DONE_DESPITE_ERROR = Text("The step did not finish cleanly, but node files were refreshed on {nodes}")

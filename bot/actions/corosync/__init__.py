@@ -18,30 +18,21 @@ from bot.core.i18n import Text
 
 SHOW = Subcommand(
     name="show",
-    summary=Text(
-        en="Show corosync.conf, effective timeouts and differing copies",
-        fr="Afficher corosync.conf, les délais et les copies divergentes",
-    ),
+    summary=Text("Show corosync.conf, effective timeouts and differing copies"),
     args=NoArgs,
     facts=show.Facts,
     report=show.report,
 )
 LINT = Subcommand(
     name="lint",
-    summary=Text(
-        en="Check corosync.conf for mistakes",
-        fr="Rechercher les erreurs dans corosync.conf",
-    ),
+    summary=Text("Check corosync.conf for mistakes"),
     args=NoArgs,
     facts=report.LintFacts,
     report=report.report,
 )
 LOG = Subcommand(
     name="log",
-    summary=Text(
-        en="Show and explain the recent corosync log",
-        fr="Afficher et expliquer le journal récent de corosync",
-    ),
+    summary=Text("Show and explain the recent corosync log"),
     args=corosync_log.Args,
     facts=corosync_log.Facts,
     report=corosync_log.report,
@@ -60,10 +51,7 @@ CHANGE = Change(
 )
 SET = Subcommand(
     name="set",
-    summary=Text(
-        en="Change settings on all nodes, with automatic rollback",
-        fr="Modifier des paramètres, avec retour arrière automatique",
-    ),
+    summary=Text("Change settings on all nodes, with automatic rollback"),
     args=conf_change.SetArgs,
     facts=ConfUpdateFacts,
     further=conf_change.followup_facts,
@@ -72,20 +60,14 @@ SET = Subcommand(
 )
 EDIT = Subcommand(
     name="edit",
-    summary=Text(
-        en="Edit corosync.conf in a Slack form",
-        fr="Modifier corosync.conf dans un formulaire Slack",
-    ),
+    summary=Text("Edit corosync.conf in a Slack form"),
     args=NoArgs,
     facts=edit.Facts,
     report=edit.report,
 )
 REPLACE = Subcommand(
     name="replace",
-    summary=Text(
-        en="Replace corosync.conf (submitted by `edit`)",
-        fr="Remplacer corosync.conf (envoyé par `edit`)",
-    ),
+    summary=Text("Replace corosync.conf (submitted by `edit`)"),
     args=conf_change.ReplaceArgs,
     facts=ConfUpdateFacts,
     further=conf_change.followup_facts,
@@ -94,10 +76,7 @@ REPLACE = Subcommand(
 )
 RELOAD = Subcommand(
     name="reload",
-    summary=Text(
-        en="Reload corosync.conf on all nodes",
-        fr="Recharger corosync.conf sur tous les nœuds",
-    ),
+    summary=Text("Reload corosync.conf on all nodes"),
     args=NoArgs,
     facts=reload.Facts,
     report=reload.report,
@@ -114,7 +93,7 @@ RELOAD = Subcommand(
     ),
 )
 HELP = Text(
-    en="`show` compares /etc/pve/corosync.conf, /etc/corosync/corosync.conf and the running config on every "
+    "`show` compares /etc/pve/corosync.conf, /etc/corosync/corosync.conf and the running config on every "
     "node. `lint` finds mistakes that `corosync -t` accepts. There is no `corosync-cfgtool -c`.\n"
     "`set` and `edit` (up to 3000 characters) test the new file on every node, apply it and roll back if "
     "verification fails. HA is disarmed meanwhile (pve-ha-manager 5.1.3 or later). Settings that need a "
@@ -125,24 +104,12 @@ HELP = Text(
     "not copy `join`, `max_messages` or retransmit values from old examples.\n"
     "`reload` runs `corosync-cfgtool -R`, which affects the whole cluster. `restart` is rarely needed; it "
     "takes one node at a time and keeps quorum. `stop` is refused if quorum would be lost or the node has HA "
-    "resources, because it would be fenced after 60 s. Guests keep running.",
-    fr="`show` compare /etc/pve/corosync.conf, /etc/corosync/corosync.conf et la configuration active de chaque "
-    "nœud. `lint` trouve les erreurs que `corosync -t` accepte. `corosync-cfgtool -c` n'existe pas.\n"
-    "`set` et `edit` (3000 caractères au plus) testent le fichier sur chaque nœud, l'appliquent et reviennent "
-    "en arrière si la vérification échoue. La HA est désarmée entre-temps (pve-ha-manager 5.1.3 ou "
-    "ultérieur). Les paramètres exigeant un redémarrage demandent `--at-restart`. Une modification manuelle "
-    "exige un config_version supérieur et s'applique aussitôt partout, même erronée.\n"
-    "Pour régler les délais, ne modifiez que `token` : 3000 ms par défaut depuis corosync 3.1, plus 650 ms "
-    "par nœud à partir du troisième (125 ms pour les clusters créés depuis pve-cluster 9.1). `consensus` vaut "
-    "1,2 × ce total. Ne reprenez pas `join`, `max_messages` ni les retransmissions d'anciens exemples.\n"
-    "`reload` exécute `corosync-cfgtool -R`, qui agit sur tout le cluster. `restart`, rarement nécessaire, "
-    "traite un nœud à la fois en conservant le quorum. `stop` est refusé s'il fait perdre le quorum ou si le "
-    "nœud a des ressources HA (fencing après 60 s). Les invités restent en marche.",
+    "resources, because it would be fenced after 60 s. Guests keep running."
 )
 
 ACTION = Action(
     name="corosync",
-    summary=Text(en="corosync config, log and service", fr="Configuration, journal et service corosync"),
+    summary=Text("corosync config, log and service"),
     verbs=(SHOW, LINT, LOG, SET, EDIT, REPLACE, RELOAD, *service.SUBCOMMANDS),
     help=HELP,
 )

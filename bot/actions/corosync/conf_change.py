@@ -267,91 +267,52 @@ def _timeout_cell(facts: ConfUpdateFacts, node: NodeName, key: str) -> str:
 
 
 IMMUTABLE_KEY = Text(
+    "{key} cannot be changed on a running cluster: nodes with different values cannot communicate",
     code="conf.immutable-key",
-    en="{key} cannot be changed on a running cluster: nodes with different values cannot communicate",
-    fr="{key} ne peut pas être modifié à chaud : des nœuds aux valeurs différentes ne communiquent pas",
 )
-MEMBERSHIP_KEY = Text(
-    code="conf.managed-key",
-    en="{key} cannot be set directly because it controls membership or votes",
-    fr="{key} ne peut pas être modifié directement, car il détermine les membres ou les voix",
-)
-NEEDS_RESTART = Text(
-    code="conf.restart-required",
-    en="{key} has no effect until corosync restarts",
-    fr="{key} reste sans effet jusqu'au redémarrage de corosync",
-)
+MEMBERSHIP_KEY = Text("{key} cannot be set directly because it controls membership or votes", code="conf.managed-key")
+NEEDS_RESTART = Text("{key} has no effect until corosync restarts", code="conf.restart-required")
 STALE = Text(
-    code="conf.edit-stale",
-    en="corosync.conf changed after this form was opened. To avoid overwriting that change, start again: "
+    "corosync.conf changed after this form was opened. To avoid overwriting that change, start again: "
     "/pve-cluster corosync edit",
-    fr="corosync.conf a changé depuis l'ouverture du formulaire. Pour ne pas écraser cette modification, "
-    "recommencez : /pve-cluster corosync edit",
+    code="conf.edit-stale",
 )
 
-SET_SUMMARY = Text(en="Set {settings} in corosync.conf", fr="Définir {settings} dans corosync.conf")
+SET_SUMMARY = Text("Set {settings} in corosync.conf")
 
-REPLACE_SUMMARY = Text(
-    en="Replace corosync.conf with the edited file", fr="Remplacer corosync.conf par le fichier modifié"
-)
+REPLACE_SUMMARY = Text("Replace corosync.conf with the edited file")
 
-SUMMARY = Text(en="{what} (cluster {cluster})", fr="{what} (cluster {cluster})")
-SWAP = Text(
-    en="Apply the new corosync.conf to all nodes, with automatic rollback",
-    fr="Appliquer le nouveau corosync.conf à tous les nœuds, avec retour arrière automatique",
-)
-UNDO = Text(
-    en="/pve-cluster {back}; the step saves a backup on its node as {backups}…",
-    fr="/pve-cluster {back} ; l'étape crée une sauvegarde sur son nœud : {backups}…",
-)
+SUMMARY = Text("{what} (cluster {cluster})")
+SWAP = Text("Apply the new corosync.conf to all nodes, with automatic rollback")
+UNDO = Text("/pve-cluster {back}; the step saves a backup on its node as {backups}…")
 UNDO_BY_HAND = Text(
-    en="Revert the diff with /pve-cluster corosync edit; the step saves a backup on its node as {backups}…",
-    fr="Annulez les modifications avec /pve-cluster corosync edit ; l'étape crée une sauvegarde sur son nœud : "
-    "{backups}…",
+    "Revert the diff with /pve-cluster corosync edit; the step saves a backup on its node as {backups}…"
 )
 
-USE_OTHER_COMMANDS = Text(
-    en="Use create, join, remove, links or qdevice instead",
-    fr="Utilisez plutôt create, join, remove, links ou qdevice",
-)
-USE_AT_RESTART = Text(
-    en="To save it for the next restart, add --at-restart",
-    fr="Pour l'enregistrer en vue du prochain redémarrage, ajoutez --at-restart",
-)
-NOT_LIVE = Text(
-    code="conf.applies-at-restart",
-    en="{key} takes effect at the next restart of corosync on each node",
-    fr="{key} prend effet au prochain redémarrage de corosync sur chaque nœud",
-)
-RESTART = Text(
-    en="Afterwards, one node at a time: /pve-cluster corosync restart",
-    fr="Ensuite, un nœud à la fois : /pve-cluster corosync restart",
-)
+USE_OTHER_COMMANDS = Text("Use create, join, remove, links or qdevice instead")
+USE_AT_RESTART = Text("To save it for the next restart, add --at-restart")
+NOT_LIVE = Text("{key} takes effect at the next restart of corosync on each node", code="conf.applies-at-restart")
+RESTART = Text("Afterwards, one node at a time: /pve-cluster corosync restart")
 TIMEOUTS = Text(
+    "Effective timeouts: token {token} → {new_token} ms, consensus {consensus} → {new_consensus} ms",
     code="conf.timeouts-change",
-    en="Effective timeouts: token {token} → {new_token} ms, consensus {consensus} → {new_consensus} ms",
-    fr="Délais effectifs : token {token} → {new_token} ms, consensus {consensus} → {new_consensus} ms",
 )
 RELOADS_TWICE = Text(
-    code="conf.reloaded-twice",
-    en="The config is reloaded twice, because corosync before 3.1.10-pve1 updates link timers only on the second "
+    "The config is reloaded twice, because corosync before 3.1.10-pve1 updates link timers only on the second "
     "reload: {nodes}",
-    fr="La configuration est rechargée deux fois, car avant 3.1.10-pve1 corosync n'actualise les délais des "
-    "liens qu'au second rechargement : {nodes}",
+    code="conf.reloaded-twice",
 )
 
 RELOAD = verbatim("/pve-cluster corosync reload")
 LATE_TIMERS = Text(
-    code="conf.link-timers-outdated",
-    en="{node} has outdated timers and needs {ping} ms to detect a failure of link {link}. A member would drop "
+    "{node} has outdated timers and needs {ping} ms to detect a failure of link {link}. A member would drop "
     "out before failover.",
-    fr="{node} a des délais obsolètes et met {ping} ms à détecter une panne du lien {link}. Un membre serait "
-    "perdu avant la bascule.",
+    code="conf.link-timers-outdated",
 )
 SHOW = verbatim("/pve-cluster corosync show")
-NODE = Text(en="Node", fr="Nœud")
-LOADED_VERSION = Text(en="Loaded version", fr="Version chargée")
+NODE = Text("Node")
+LOADED_VERSION = Text("Loaded version")
 TOKEN = verbatim("Token (ms)")
 CONSENSUS = verbatim("Consensus (ms)")
-QUORATE = Text(en="Quorum", fr="Quorum")
-MEMBERS = Text(en="Members", fr="Membres")
+QUORATE = Text("Quorum")
+MEMBERS = Text("Members")

@@ -51,7 +51,4 @@ def _form_error(text: str) -> Text | None:
 
 FILE = verbatim("/etc/pve/corosync.conf")
 SET = verbatim("/pve-cluster corosync set KEY=VALUE…")
-OPEN = Text(
-    en="corosync.conf, version {version}. The editor is available only in Slack; elsewhere, use `corosync set`",
-    fr="corosync.conf, version {version}. L'éditeur n'existe que dans Slack ; ailleurs, utilisez `corosync set`",
-)
+OPEN = Text("corosync.conf, version {version}. The editor is available only in Slack; elsewhere, use `corosync set`")

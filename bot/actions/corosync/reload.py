@@ -181,75 +181,35 @@ def _build_report(outcome: UpdateOutcome, level: Severity, headline: Text) -> Re
     return Report(worst, headline, findings=found, tables=(node_table(outcome),), next=(SHOW,), data=outcome.data)
 
 
-LINT_ERROR = Text(
-    code="corosync.reload-conf-invalid",
-    en="Every node would load an invalid corosync.conf: {rule}, {what}",
-    fr="Tous les nœuds chargeraient un corosync.conf invalide : {rule}, {what}",
-)
+LINT_ERROR = Text("Every node would load an invalid corosync.conf: {rule}, {what}", code="corosync.reload-conf-invalid")
 CONF_REJECTED = Text(
-    code="corosync.reload-conf-rejected",
-    en="corosync on {node} rejects the current corosync.conf: {why}",
-    fr="corosync sur {node} rejette le corosync.conf actuel : {why}",
+    "corosync on {node} rejects the current corosync.conf: {why}", code="corosync.reload-conf-rejected"
 )
 CONF_OUTDATED = Text(
+    "{node} runs config version {loaded}, but its file is older (version {version})",
     code="corosync.reload-conf-outdated",
-    en="{node} runs config version {loaded}, but its file is older (version {version})",
-    fr="{node} utilise la version {loaded} de la configuration, mais son fichier est plus ancien (version {version})",
 )
-NOT_KNOWN = Text(
-    code="corosync.reload-conf-untested",
-    en="Cannot test corosync.conf on {node}: {why}",
-    fr="Impossible de tester corosync.conf sur {node} : {why}",
-)
-SUMMARY = Text(
-    en="Reload corosync.conf version {version} on all nodes of {cluster}",
-    fr="Recharger la version {version} de corosync.conf sur tous les nœuds de {cluster}",
-)
-LOAD = Text(
-    en="Reload corosync.conf on all nodes and verify it on this node",
-    fr="Recharger corosync.conf sur tous les nœuds et le vérifier sur ce nœud",
-)
-UNDO = Text(
-    en="No file is changed. To revert a setting: /pve-cluster corosync set",
-    fr="Aucun fichier n'est modifié. Pour rétablir un paramètre : /pve-cluster corosync set",
-)
+NOT_KNOWN = Text("Cannot test corosync.conf on {node}: {why}", code="corosync.reload-conf-untested")
+SUMMARY = Text("Reload corosync.conf version {version} on all nodes of {cluster}")
+LOAD = Text("Reload corosync.conf on all nodes and verify it on this node")
+UNDO = Text("No file is changed. To revert a setting: /pve-cluster corosync set")
 
-BUMP = Text(
-    en="Restore the running config with a higher config_version: /pve-cluster corosync edit",
-    fr="Rétablissez la configuration active avec un config_version supérieur : /pve-cluster corosync edit",
-)
-NODES_BEHIND = Text(
-    code="corosync.reload-pending",
-    en="Version {version} is not yet loaded on {nodes}",
-    fr="La version {version} n'est pas encore chargée sur {nodes}",
-)
+BUMP = Text("Restore the running config with a higher config_version: /pve-cluster corosync edit")
+NODES_BEHIND = Text("Version {version} is not yet loaded on {nodes}", code="corosync.reload-pending")
 NOTHING_NEW = Text(
+    "Version {version} is already loaded on all nodes, so a reload only recalculates timers and votes",
     code="corosync.reload-no-change",
-    en="Version {version} is already loaded on all nodes, so a reload only recalculates timers and votes",
-    fr="La version {version} est déjà chargée partout : seuls les délais et les voix seront recalculés",
 )
 NOT_A_LINK_CHECK = Text(
-    code="corosync.reload-cluster-wide",
-    en="`corosync-cfgtool -R` reloads the whole cluster; it does not show link status",
-    fr="`corosync-cfgtool -R` recharge tout le cluster ; il n'affiche pas l'état des liens",
+    "`corosync-cfgtool -R` reloads the whole cluster; it does not show link status", code="corosync.reload-cluster-wide"
 )
-LINKS = Text(
-    en="To check the links: /pve-cluster links status", fr="Pour vérifier les liens : /pve-cluster links status"
-)
+LINKS = Text("To check the links: /pve-cluster links status")
 
 LOG = verbatim("/pve-cluster corosync log")
 LOADED_EVERYWHERE = Text(
-    en="Version {version} of corosync.conf is loaded on all nodes; check the step output to confirm the reload",
-    fr="La version {version} de corosync.conf est chargée sur tous les nœuds ; confirmez le rechargement dans la "
-    "sortie de l'étape",
+    "Version {version} of corosync.conf is loaded on all nodes; check the step output to confirm the reload"
 )
-STILL_BEHIND = Text(
-    en="The step failed and some nodes have not loaded version {version}; no file was changed",
-    fr="L'étape a échoué et certains nœuds n'ont pas chargé la version {version} ; aucun fichier n'a été modifié",
-)
-DONE_DESPITE_ERROR = Text(
-    en="The step failed, but every node runs version {version}, which matches its file",
-    fr="L'étape a échoué, mais chaque nœud utilise la version {version}, conforme à son fichier",
-)
+STILL_BEHIND = Text("The step failed and some nodes have not loaded version {version}; no file was changed")
+DONE_DESPITE_ERROR = Text("The step failed, but every node runs version {version}, which matches its file")
 
-UNLOCKED = Text(en="corosync.conf is not locked", fr="corosync.conf n'est pas verrouillé")
+UNLOCKED = Text("corosync.conf is not locked")

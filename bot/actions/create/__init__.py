@@ -12,10 +12,7 @@ from bot.cluster.changes.create.report import failure_report
 from bot.core.action import Action, Change, Subcommand
 from bot.core.i18n import Text
 
-SUMMARY = Text(
-    en="Create a cluster on its first node",
-    fr="Créer un cluster sur son premier nœud",
-)
+SUMMARY = Text("Create a cluster on its first node")
 ACTION = Action(
     name="create",
     summary=SUMMARY,
@@ -40,7 +37,7 @@ ACTION = Action(
         ),
     ),
     help=Text(
-        en="Runs `pvecm create` on a standalone host, which keeps its guests. The cluster name cannot be changed "
+        "Runs `pvecm create` on a standalone host, which keeps its guests. The cluster name cannot be changed "
         "later.\n"
         "\n"
         "A link is a local address, `IP` or `IP,priority=N`. The highest priority carries the traffic (pvecm's "
@@ -49,15 +46,6 @@ ACTION = Action(
         "\n"
         "The other nodes in config.toml are checked as future members: MTU, latency (5 ms at most), TCP 22 and "
         "8006. UDP 5405-5412 cannot be tested in advance. The bot verifies the result, because pvecm does not "
-        "validate addresses and can exit with 0 on failure.",
-        fr="Exécute `pvecm create` sur un hôte autonome, qui conserve ses invités. Le nom du cluster est définitif.\n"
-        "\n"
-        "Un lien est une adresse locale, `IP` ou `IP,priority=N`. La priorité la plus haute porte le trafic "
-        "(l'aide de pvecm dit l'inverse). À égalité, le plus petit numéro l'emporte : placez le réseau dédié en "
-        "premier. Par défaut, le lien 0 utilise l'adresse du nom d'hôte.\n"
-        "\n"
-        "Les autres nœuds de config.toml sont vérifiés comme futurs membres : MTU, latence (5 ms au plus), TCP 22 "
-        "et 8006. UDP 5405-5412 ne peut pas être testé à l'avance. Le bot vérifie le résultat, car pvecm ne "
-        "valide pas les adresses et peut renvoyer 0 en cas d'échec.",
+        "validate addresses and can exit with 0 on failure."
     ),
 )

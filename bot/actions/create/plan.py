@@ -65,16 +65,7 @@ def _format_links(links: Iterable[LinkAddress]) -> str:
     return ", ".join(map(str, links))
 
 
-SUMMARY = Text(
-    en="Create cluster {name} on {node} with links {links}",
-    fr="Créer le cluster {name} sur {node} avec les liens {links}",
-)
-UNDO = Text(
-    en="While {node} is the only node and has no guests: /pve-cluster reset {node}",
-    fr="Tant que {node} est le seul nœud et n'a pas d'invités : /pve-cluster reset {node}",
-)
-CREATED = Text(
-    en="Cluster {name} created: {node} is quorate and /etc/pve is writable. Links: {links}",
-    fr="Cluster {name} créé : {node} a le quorum et /etc/pve est accessible en écriture. Liens : {links}",
-)
-NEXT = Text(en="/pve-cluster join {address} --node …", fr="/pve-cluster join {address} --node …")
+SUMMARY = Text("Create cluster {name} on {node} with links {links}")
+UNDO = Text("While {node} is the only node and has no guests: /pve-cluster reset {node}")
+CREATED = Text("Cluster {name} created: {node} is quorate and /etc/pve is writable. Links: {links}")
+NEXT = Text("/pve-cluster join {address} --node …")

@@ -49,30 +49,22 @@ def _balancing_bonds(facts: Facts, node: NodeName, link: int) -> Mapping[str, st
 
 
 BALANCING_BOND = Text(
-    code="network.bond-load-balancing",
-    en="Link {link} uses a load-balancing bond on {nodes}: a silent NIC failure can break the membership and "
+    "Link {link} uses a load-balancing bond on {nodes}: a silent NIC failure can break the membership and "
     "make HA fence healthy nodes",
-    fr="Le lien {link} utilise un bond à répartition de charge sur {nodes} : une panne silencieuse de carte peut "
-    "scinder le cluster et provoquer le fencing de nœuds sains",
+    code="network.bond-load-balancing",
 )
 BOND_FIX = Text(
-    en="Use a dedicated NIC: /pve-cluster help links. Or set bond-mode active-backup in /etc/network/interfaces "
-    "and run ifreload -a, one node at a time. 802.3ad needs bond-lacp-rate fast, on the switch too",
-    fr="Utilisez une carte dédiée : /pve-cluster help links. Ou définissez bond-mode active-backup dans "
-    "/etc/network/interfaces et lancez ifreload -a, un nœud à la fois. 802.3ad exige bond-lacp-rate fast, y "
-    "compris sur le switch",
+    "Use a dedicated NIC: /pve-cluster help links. Or set bond-mode active-backup in /etc/network/interfaces "
+    "and run ifreload -a, one node at a time. 802.3ad needs bond-lacp-rate fast, on the switch too"
 )
-MODES = Text(en="/sys/class/net/*/bonding/mode: {modes}", fr="/sys/class/net/*/bonding/mode : {modes}")
+MODES = Text("/sys/class/net/*/bonding/mode: {modes}")
 # pve-docs 9.1.3, pvecm.adoc, "Corosync Over Bonds".
 SLOW_LACP = Text(
-    code="network.bond-lacp-slow",
-    en="Link {link} uses an LACP bond at the slow rate on {nodes}: failover from a silently failed NIC takes 90 s, but HA "
+    "Link {link} uses an LACP bond at the slow rate on {nodes}: failover from a silently failed NIC takes 90 s, but HA "
     "fences nodes after about 60 s",
-    fr="Le lien {link} passe par un bond LACP à cadence lente sur {nodes} : la bascule après la panne silencieuse d'une carte "
-    "prend 90 s, alors que la HA réinitialise les nœuds après environ 60 s",
+    code="network.bond-lacp-slow",
 )
 LACP_FIX = Text(
-    en="Set bond-lacp-rate fast in /etc/network/interfaces and run ifreload -a, one node at a time. Set the fast rate on the switch too",
-    fr="Mettez bond-lacp-rate fast dans /etc/network/interfaces et lancez ifreload -a, un nœud à la fois. Réglez aussi la cadence rapide sur le commutateur",
+    "Set bond-lacp-rate fast in /etc/network/interfaces and run ifreload -a, one node at a time. Set the fast rate on the switch too"
 )
-RATES = Text(en="/sys/class/net/*/bonding/lacp_rate: {rates}", fr="/sys/class/net/*/bonding/lacp_rate : {rates}")
+RATES = Text("/sys/class/net/*/bonding/lacp_rate: {rates}")

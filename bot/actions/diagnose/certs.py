@@ -61,40 +61,24 @@ def _check_names(facts: Facts, node: NodeName, found: Certificates) -> Iterator[
 
 
 NOT_SERVED = Text(
-    code="cert.not-served",
-    en="{node} serves no certificate on port 8006: the web interface and the API are down",
-    fr="{node} ne présente aucun certificat sur le port 8006 : l'interface web et l'API sont indisponibles",
+    "{node} serves no certificate on port 8006: the web interface and the API are down", code="cert.not-served"
 )
-START = Text(
-    en="On {node}: systemctl status pveproxy; systemctl restart pveproxy",
-    fr="Sur {node} : systemctl status pveproxy ; systemctl restart pveproxy",
-)
-ERROR_EVIDENCE = Text(en="{node}, at its own address: {why}", fr="{node}, à sa propre adresse : {why}")
+START = Text("On {node}: systemctl status pveproxy; systemctl restart pveproxy")
+ERROR_EVIDENCE = Text("{node}, at its own address: {why}")
 STALE_SERVED = Text(
+    "{node} serves an outdated certificate: pveproxy was not reloaded after the last renewal",
     code="cert.served-differs",
-    en="{node} serves an outdated certificate: pveproxy was not reloaded after the last renewal",
-    fr="{node} présente un ancien certificat : pveproxy n'a pas été rechargé après le renouvellement",
 )
-RELOAD = Text(
-    en="On {node}: systemctl reload-or-restart pveproxy",
-    fr="Sur {node} : systemctl reload-or-restart pveproxy",
-)
-FINGERPRINTS = Text(en="{node}: serves {shown}; {file} is {own}", fr="{node} : présente {shown} ; {file} : {own}")
+RELOAD = Text("On {node}: systemctl reload-or-restart pveproxy")
+FINGERPRINTS = Text("{node}: serves {shown}; {file} is {own}")
 NOT_YET_VALID = Text(
+    "{node}: {file} is not valid for another {minutes} min by the bot's clock: the issuer's clock was ahead",
     code="cert.not-yet-valid",
-    en="{node}: {file} is not valid for another {minutes} min by the bot's clock: the issuer's clock was ahead",
-    fr="{node} : {file} ne sera valide que dans {minutes} min selon le bot : l'horloge de l'émetteur avançait",
 )
-CLOCKS = Text(
-    en="Compare the clocks: on {node}, timedatectl and chronyc tracking",
-    fr="Comparez les horloges : sur {node}, timedatectl et chronyc tracking",
-)
+CLOCKS = Text("Compare the clocks: on {node}, timedatectl and chronyc tracking")
 NAME_MISSING = Text(
+    "{node}: pve-ssl.pem does not cover {missing}: the name or address changed after it was issued",
     code="cert.name-missing",
-    en="{node}: pve-ssl.pem does not cover {missing}: the name or address changed after it was issued",
-    fr="{node} : pve-ssl.pem ne couvre pas {missing} : le nom ou l'adresse a changé depuis son émission",
 )
-NAMES = Text(en="{node}: the certificate covers {names}", fr="{node} : le certificat couvre {names}")
-RENEW = Text(
-    en="Renew the certificate; its fingerprint will change", fr="Renouvelez le certificat ; son empreinte changera"
-)
+NAMES = Text("{node}: the certificate covers {names}")
+RENEW = Text("Renew the certificate; its fingerprint will change")

@@ -111,41 +111,23 @@ def _fix_command(facts: Facts, text: str | None) -> str:
 
 
 STOPPED = Text(
-    code="corosync.not-running",
-    en="corosync is not running on {node}: the node is out of the cluster and has no quorum",
-    fr="corosync est arrêté sur {node} : le nœud est hors du cluster et sans quorum",
+    "corosync is not running on {node}: the node is out of the cluster and has no quorum", code="corosync.not-running"
 )
-START = Text(
-    en="corosync was stopped cleanly. Start it with `corosync start --node {node}` (systemctl start corosync)",
-    fr="corosync a été arrêté proprement. Démarrez-le avec `corosync start --node {node}` (systemctl start corosync)",
-)
+START = Text("corosync was stopped cleanly. Start it with `corosync start --node {node}` (systemctl start corosync)")
 UNMASK = Text(
-    en="corosync is masked, possibly by `expected`. On {node}: systemctl unmask --runtime corosync; systemctl "
-    "start corosync",
-    fr="corosync est masqué, peut-être par `expected`. Sur {node} : systemctl unmask --runtime corosync; "
-    "systemctl start corosync",
+    "corosync is masked, possibly by `expected`. On {node}: systemctl unmask --runtime corosync; systemctl "
+    "start corosync"
 )
-FIX_CONF_FIRST = Text(
-    en="Correct /etc/corosync/corosync.conf on {node} first, line {line}: {what}",
-    fr="Corrigez d'abord /etc/corosync/corosync.conf sur {node}, ligne {line} : {what}",
-)
+FIX_CONF_FIRST = Text("Correct /etc/corosync/corosync.conf on {node} first, line {line}: {what}")
 CRASHED = Text(
-    en="corosync crashed or was killed. Start it with `corosync start --node {node}`, then check the kernel log for "
-    "segfaults and out-of-memory kills: journalctl -k",
-    fr="corosync a planté ou a été tué. Démarrez-le avec `corosync start --node {node}`, puis cherchez une erreur de "
-    "segmentation ou un manque de mémoire dans le journal du noyau : journalctl -k",
+    "corosync crashed or was killed. Start it with `corosync start --node {node}`, then check the kernel log for "
+    "segfaults and out-of-memory kills: journalctl -k"
 )
 COPY_KEY = Text(
-    en="Copy /etc/corosync/authkey from a working member to {node} (owner root, mode 0400), then start corosync",
-    fr="Copiez /etc/corosync/authkey depuis un membre sain vers {node} (propriétaire root, mode 0400), puis démarrez corosync",
+    "Copy /etc/corosync/authkey from a working member to {node} (owner root, mode 0400), then start corosync"
 )
 INSPECT = Text(
-    en="Fix the error that systemctl status corosync shows on {node}, then start corosync. Full log: "
-    "/pve-cluster corosync log {node}",
-    fr="Corrigez l'erreur qu'affiche systemctl status corosync sur {node}, puis démarrez corosync. Journal complet : "
-    "/pve-cluster corosync log {node}",
+    "Fix the error that systemctl status corosync shows on {node}, then start corosync. Full log: "
+    "/pve-cluster corosync log {node}"
 )
-LINT_ISSUE = Text(
-    en="corosync.conf on {nodes}, line {line}: {what}",
-    fr="corosync.conf sur {nodes}, ligne {line} : {what}",
-)
+LINT_ISSUE = Text("corosync.conf on {nodes}, line {line}: {what}")

@@ -141,68 +141,37 @@ def _check_corosync_version(facts: Facts) -> Iterator[Finding]:
         yield Finding(Severity.NOTE, OLD_COROSYNC.format(shown=shown), UPGRADE)
 
 
-HOSTNAME_EVIDENCE = Text(
-    en="pmxcfs and joins resolve the host name to find the node's address",
-    fr="pmxcfs et l'ajout au cluster déduisent l'adresse du nœud de son nom d'hôte",
-)
+HOSTNAME_EVIDENCE = Text("pmxcfs and joins resolve the host name to find the node's address")
 AHEAD = Text(
+    "The clock of {node} is {seconds} s ahead of the bot's: certificate checks, logins and joins may fail",
     code="node.clock-ahead",
-    en="The clock of {node} is {seconds} s ahead of the bot's: certificate checks, logins and joins may fail",
-    fr="L'horloge de {node} avance de {seconds} s sur celle du bot : certificats, connexions et ajouts de nœuds "
-    "peuvent être refusés",
 )
 BEHIND = Text(
+    "The clock of {node} is {seconds} s behind the bot's: certificate checks, logins and joins may fail",
     code="node.clock-behind",
-    en="The clock of {node} is {seconds} s behind the bot's: certificate checks, logins and joins may fail",
-    fr="L'horloge de {node} retarde de {seconds} s sur celle du bot : certificats, connexions et ajouts de nœuds "
-    "peuvent être refusés",
 )
-CLOCK_FIX = Text(
-    en="On {node}: chronyc tracking; systemctl restart chrony",
-    fr="Sur {node} : chronyc tracking ; systemctl restart chrony",
-)
+CLOCK_FIX = Text("On {node}: chronyc tracking; systemctl restart chrony")
 ONE_LINK = Text(
+    "HA is armed on {nodes} and corosync has only one link: a network outage of {seconds} s fences all these nodes",
     code="ha.single-link",
-    en="HA is armed on {nodes} and corosync has only one link: a network outage of {seconds} s fences all these nodes",
-    fr="La HA est armée sur {nodes} et corosync n'a qu'un lien : une coupure de {seconds} s provoque le fencing "
-    "de tous ces nœuds",
 )
-ONE_LINK_FIX = Text(
-    en="Add a second link on a separate network: /pve-cluster help links",
-    fr="Ajoutez un second lien sur un réseau distinct : /pve-cluster help links",
-)
-DISARMED = Text(
-    code="diagnose.ha-disarmed",
-    en="HA is {state}: no recovery, migration or fencing until it is armed again",
-    fr="La HA est à l'état {state} : ni reprise, ni migration, ni fencing avant son réarmement",
-)
-IN_MAINTENANCE = Text(
-    code="ha.left-in-maintenance",
-    en="{node} is in maintenance mode: HA places no guests on it",
-    fr="{node} est en maintenance : la HA n'y place aucun invité",
-)
-LRM_EVIDENCE = Text(en="{node}: {written}; HA resources: {sids}", fr="{node} : {written} ; ressources HA : {sids}")
-WRITTEN = Text(en="lrm_status written {ago} s ago", fr="lrm_status écrit il y a {ago} s")
-NO_LRM_STATUS = Text(en="lrm_status is missing", fr="lrm_status est absent")
+ONE_LINK_FIX = Text("Add a second link on a separate network: /pve-cluster help links")
+DISARMED = Text("HA is {state}: no recovery, migration or fencing until it is armed again", code="diagnose.ha-disarmed")
+IN_MAINTENANCE = Text("{node} is in maintenance mode: HA places no guests on it", code="ha.left-in-maintenance")
+LRM_EVIDENCE = Text("{node}: {written}; HA resources: {sids}")
+WRITTEN = Text("lrm_status written {ago} s ago")
+NO_LRM_STATUS = Text("lrm_status is missing")
 STALE_NODE_DIR = Text(
+    "/etc/pve/nodes/{name} is left over from a removed node, which still appears in the web interface",
     code="node.leftover-directory",
-    en="/etc/pve/nodes/{name} is left over from a removed node, which still appears in the web interface",
-    fr="/etc/pve/nodes/{name} provient d'un nœud retiré, encore visible dans l'interface web",
 )
 ORPHANED_JOBS = Text(
+    "Replication jobs target {name}, which is not a cluster member: {jobs}. The web interface cannot remove them",
     code="node.leftover-replication",
-    en="Replication jobs target {name}, which is not a cluster member: {jobs}. The web interface cannot remove them",
-    fr="Des tâches de réplication ciblent {name}, qui n'est pas membre du cluster : {jobs}. L'interface web ne "
-    "peut pas les supprimer",
 )
 OLD_COROSYNC = Text(
-    code="corosync.outdated-with-ha",
-    en="HA is armed, and this corosync version can hang /etc/pve on all nodes when one returns with an old "
+    "HA is armed, and this corosync version can hang /etc/pve on all nodes when one returns with an old "
     "corosync.conf: {shown}",
-    fr="La HA est armée et cette version de corosync peut bloquer /etc/pve partout si un nœud revient avec un "
-    "ancien corosync.conf : {shown}",
+    code="corosync.outdated-with-ha",
 )
-UPGRADE = Text(
-    en="Fixed in 3.1.10-pve3. Upgrade one node at a time: apt update && apt full-upgrade",
-    fr="Corrigé en 3.1.10-pve3. Mettez à jour un nœud à la fois : apt update && apt full-upgrade",
-)
+UPGRADE = Text("Fixed in 3.1.10-pve3. Upgrade one node at a time: apt update && apt full-upgrade")

@@ -70,25 +70,15 @@ def _with_command(found: Finding, node: NodeName) -> Finding:
     return replace(found, ask=found.ask or ask)
 
 
-NO_OBSTACLES = Text(
-    en="Found nothing that prevents {node} from joining", fr="Aucun obstacle détecté à l'ajout de {node}"
-)
-MEMBER = Text(
-    code="diagnose.already-member",
-    en="{node} is already a member of {cluster}, online and quorate",
-    fr="{node} est déjà membre de {cluster}, en ligne et avec le quorum",
-)
+NO_OBSTACLES = Text("Found nothing that prevents {node} from joining")
+MEMBER = Text("{node} is already a member of {cluster}, online and quorate", code="diagnose.already-member")
 HALF_JOINED = Text(
-    code="diagnose.join-incomplete",
-    en="{cluster} lists {node} as a member, but it is not in the quorate partition ({why}): the join is "
+    "{cluster} lists {node} as a member, but it is not in the quorate partition ({why}): the join is "
     "incomplete or corosync is down",
-    fr="{node} est membre de {cluster}, mais hors de la partition qui a le quorum ({why}) : l'ajout est "
-    "incomplet ou corosync est arrêté",
+    code="diagnose.join-incomplete",
 )
 HALF_JOINED_FIX = Text(
-    en="Find the cause: /pve-cluster diagnose corosync {node}. To undo the join: /pve-cluster remove {node} "
-    "while it is powered off, then /pve-cluster reset {node}",
-    fr="Cherchez la cause : /pve-cluster diagnose corosync {node}. Pour annuler l'ajout : /pve-cluster remove "
-    "{node} une fois le nœud éteint, puis /pve-cluster reset {node}",
+    "Find the cause: /pve-cluster diagnose corosync {node}. To undo the join: /pve-cluster remove {node} "
+    "while it is powered off, then /pve-cluster reset {node}"
 )
-NO_VIEW = Text(en="as reported by the node", fr="selon le nœud lui-même")
+NO_VIEW = Text("as reported by the node")

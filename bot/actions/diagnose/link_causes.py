@@ -173,54 +173,37 @@ def _recent_logs(facts: Facts) -> Iterator[tuple[NodeName, list[LogLine], list[t
 
 
 ADDRESS_MISSING = Text(
-    code="network.address-missing",
-    en="{node} does not have {address}, which corosync.conf assigns to it on link {links}",
-    fr="{node} n'a pas l'adresse {address}, que corosync.conf lui attribue sur le lien {links}",
+    "{node} does not have {address}, which corosync.conf assigns to it on link {links}", code="network.address-missing"
 )
 ADDRESS_FIX = Text(
-    en="Restore {address} in /etc/network/interfaces on {node} and run ifreload -a. To keep a new address instead, put it in "
-    "corosync.conf, disarm HA and restart corosync on every node",
-    fr="Rétablissez {address} dans /etc/network/interfaces sur {node} et lancez ifreload -a. Pour garder une nouvelle adresse, "
-    "inscrivez-la dans corosync.conf, désarmez la HA et redémarrez corosync sur chaque nœud",
+    "Restore {address} in /etc/network/interfaces on {node} and run ifreload -a. To keep a new address instead, put it in "
+    "corosync.conf, disarm HA and restart corosync on every node"
 )
 RELOAD_REFUSED = Text(
+    "corosync on {nodes} still uses the old link settings: a reload cannot change a link's address or transport",
     code="network.reload-refused",
-    en="corosync on {nodes} still uses the old link settings: a reload cannot change a link's address or transport",
-    fr="corosync sur {nodes} utilise encore les anciens réglages de lien : un rechargement ne peut changer ni l'adresse ni le "
-    "transport d'un lien",
 )
 RESTART_FIX = Text(
-    en="Run systemctl restart corosync on {nodes}, one node at a time. Quorum may be lost meanwhile, so disarm HA first "
-    "(stop pve-ha-lrm on all nodes, then pve-ha-crm) and start both again afterwards",
-    fr="Lancez systemctl restart corosync sur {nodes}, un nœud à la fois. Le quorum peut être perdu entre-temps : désarmez "
-    "d'abord la HA (arrêtez pve-ha-lrm sur tous les nœuds, puis pve-ha-crm) et relancez les deux ensuite",
+    "Run systemctl restart corosync on {nodes}, one node at a time. Quorum may be lost meanwhile, so disarm HA first "
+    "(stop pve-ha-lrm on all nodes, then pve-ha-crm) and start both again afterwards"
 )
 SOURCE_REJECTED = Text(
+    "{node} sends corosync traffic from {address}, which is rejected by {others}. corosync.conf lists it as {listed}",
     code="network.source-rejected",
-    en="{node} sends corosync traffic from {address}, which is rejected by {others}. corosync.conf lists it as {listed}",
-    fr="{node} émet le trafic corosync depuis {address}, adresse rejetée par {others}. corosync.conf le désigne par {listed}",
 )
 HOSTS_FIX = Text(
-    en="{listed} must resolve to the same address on every node. Compare /etc/hosts on {node} with {others}, correct it, and "
-    "restart corosync where it was wrong",
-    fr="{listed} doit se résoudre en la même adresse sur chaque nœud. Comparez /etc/hosts sur {node} et sur {others}, "
-    "corrigez-le, puis redémarrez corosync là où il était faux",
+    "{listed} must resolve to the same address on every node. Compare /etc/hosts on {node} with {others}, correct it, and "
+    "restart corosync where it was wrong"
 )
 SOURCE_FIX = Text(
-    en="Compare /etc/corosync/corosync.conf on {node} with {others} and check for NAT rules. Restart corosync where it runs "
-    "with an outdated file",
-    fr="Comparez /etc/corosync/corosync.conf sur {node} et sur {others}, et cherchez des règles NAT. Redémarrez corosync là où "
-    "il tourne avec un fichier périmé",
+    "Compare /etc/corosync/corosync.conf on {node} with {others} and check for NAT rules. Restart corosync where it runs "
+    "with an outdated file"
 )
 CRYPTO_MISMATCH = Text(
+    "Packets between {node} and {others} arrive but cannot be decrypted: the corosync key or crypto settings differ",
     code="network.crypto-mismatch",
-    en="Packets between {node} and {others} arrive but cannot be decrypted: the corosync key or crypto settings differ",
-    fr="Les paquets entre {node} et {others} arrivent mais sont indéchiffrables : la clé ou les réglages de chiffrement de "
-    "corosync diffèrent",
 )
 CRYPTO_FIX = Text(
-    en="Copy /etc/corosync/authkey from another member to {node}, compare secauth and crypto_* in /etc/corosync/corosync.conf, "
-    "then run systemctl restart corosync on {node}",
-    fr="Copiez /etc/corosync/authkey d'un autre membre vers {node}, comparez secauth et crypto_* dans "
-    "/etc/corosync/corosync.conf, puis lancez systemctl restart corosync sur {node}",
+    "Copy /etc/corosync/authkey from another member to {node}, compare secauth and crypto_* in /etc/corosync/corosync.conf, "
+    "then run systemctl restart corosync on {node}"
 )

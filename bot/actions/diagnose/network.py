@@ -161,26 +161,17 @@ def _ping_succeeds(facts: Facts, source: NodeName, to: str) -> bool:
 
 
 UDP_BLOCKED = Text(
+    "Link {link}: ping works between {node} and {others}, but a firewall blocks corosync's UDP {port}",
     code="network.udp-blocked",
-    en="Link {link}: ping works between {node} and {others}, but a firewall blocks corosync's UDP {port}",
-    fr="Lien {link} : le ping passe entre {node} et {others}, mais un pare-feu bloque le port UDP {port} de corosync",
 )
 UDP_FIX = Text(
-    en="Allow UDP {port} both ways between {node} and {others}. Check Datacenter → Firewall, nft list ruleset on "
-    "the nodes, and the switches",
-    fr="Autorisez UDP {port} dans les deux sens entre {node} et {others}. Vérifiez Centre de données → Pare-feu, "
-    "nft list ruleset sur les nœuds et les switchs",
+    "Allow UDP {port} both ways between {node} and {others}. Check Datacenter → Firewall, nft list ruleset on "
+    "the nodes, and the switches"
 )
-MS = Text(en="{ms} ms", fr="{ms} ms")
-PING = Text(en="{source} → {to}: {received}/{sent}, {took}", fr="{source} → {to} : {received}/{sent}, {took}")
-MORE = Text(en="{more} more", fr="{more} {more:autre|autres}")
-PINGS = Text(
-    en="ping {pings}; corosync reports disconnected on both sides",
-    fr="ping {pings} ; corosync signale une déconnexion des deux côtés",
-)
-LOGGED = Text(en="corosync's log: {meaning}", fr="Journal de corosync : {meaning}")
-TIMES = Text(en="{node}, {times}, last {last}", fr="{node}, {times}, la dernière le {last}")
-RELOAD_LATER = Text(
-    en="Bring the missing nodes back first, then reload corosync",
-    fr="Ramenez d'abord les nœuds absents, puis rechargez corosync",
-)
+MS = Text("{ms} ms")
+PING = Text("{source} → {to}: {received}/{sent}, {took}")
+MORE = Text("{more} more")
+PINGS = Text("ping {pings}; corosync reports disconnected on both sides")
+LOGGED = Text("corosync's log: {meaning}")
+TIMES = Text("{node}, {times}, last {last}")
+RELOAD_LATER = Text("Bring the missing nodes back first, then reload corosync")

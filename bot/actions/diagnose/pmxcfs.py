@@ -45,4 +45,4 @@ def hosts_fix(facts: Facts, node: NodeName) -> Text:
     return ETC_HOSTS.format(node=node, line=f"{address} {node}")
 
 
-THEN_START = Text(en="Then run systemctl restart pve-cluster", fr="Lancez ensuite systemctl restart pve-cluster")
+THEN_START = Text("Then run systemctl restart pve-cluster")

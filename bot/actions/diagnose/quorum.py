@@ -113,30 +113,20 @@ def _check_qdevice(facts: Facts, best: QuorumView) -> Iterator[Finding]:
         yield from qdevice_checks.check_qdevice(facts.views, facts.daemon, file.device)
 
 
-PARTITIONS = Text(en="votes (and membership) on {rings}", fr="voix (et membres) sur {rings}")
+PARTITIONS = Text("votes (and membership) on {rings}")
 NO_QUORUM = Text(
-    code="quorum.lost",
-    en="No quorum on {nodes}: {votes} of {expected} votes, {needed} needed. /etc/pve is read-only there, so "
+    "No quorum on {nodes}: {votes} of {expected} votes, {needed} needed. /etc/pve is read-only there, so "
     "guests cannot be started or changed",
-    fr="Pas de quorum sur {nodes} : {votes} voix sur {expected}, {needed} requises. /etc/pve y est en lecture "
-    "seule : impossible de démarrer ou de modifier un invité",
+    code="quorum.lost",
 )
 REPAIR = Text(
-    en="Still reachable: {nodes}. Restore corosync there as described below. Do not use `expected` while they "
-    "are running. If two partitions cannot be reconnected, power one off",
-    fr="Nœuds encore joignables : {nodes}. Rétablissez-y corosync comme indiqué plus bas. N'utilisez pas "
-    "`expected` tant qu'ils tournent. Si deux partitions ne peuvent pas être reconnectées, éteignez-en une",
+    "Still reachable: {nodes}. Restore corosync there as described below. Do not use `expected` while they "
+    "are running. If two partitions cannot be reconnected, power one off"
 )
-ONLY_IF_OFF = Text(
-    en="{find_out}. Bring them back online. Only if they will stay powered off: /pve-cluster expected {n}",
-    fr="{find_out}. Remettez-les en ligne. Uniquement s'ils restent éteints : /pve-cluster expected {n}",
-)
+ONLY_IF_OFF = Text("{find_out}. Bring them back online. Only if they will stay powered off: /pve-cluster expected {n}")
 ARMED = Text(
-    code="ha.armed-without-quorum",
-    en="HA is armed on {nodes}: nodes are fenced after {seconds} s without quorum",
-    fr="La HA est armée sur {nodes} : fencing après {seconds} s sans quorum",
+    "HA is armed on {nodes}: nodes are fenced after {seconds} s without quorum", code="ha.armed-without-quorum"
 )
 ARMED_FIX = Text(
-    en="Restore quorum first. If a node keeps rebooting, disable HA for its guests once the cluster is quorate",
-    fr="Rétablissez d'abord le quorum. Si un nœud redémarre en boucle, désactivez ensuite la HA de ses invités",
+    "Restore quorum first. If a node keeps rebooting, disable HA for its guests once the cluster is quorate"
 )

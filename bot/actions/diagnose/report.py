@@ -92,7 +92,7 @@ def _report(chapter: str, facts: Facts, found: Iterable[Finding], only: NodeArgs
             if findings and findings[0].level is Severity.BAD
             else _report_no_answer(chapter, findings or tuple(_unreachable_findings(facts)))
         )
-    nodes = Text(en="{n} {n:node|nodes}", fr="{n} {n:nœud|nœuds}").format(n=len(facts.services.by_node))
+    nodes = Text("{n} {n:node|nodes}").format(n=len(facts.services.by_node))
     report = build_report(chapter, findings, GOOD.format(nodes=nodes, all=len(facts.nodes)))
     return _with_coverage(report, facts, reads)
 
@@ -159,7 +159,7 @@ def _headline(wrong: list[Finding]) -> Text:
     more = len(wrong) - 1
     if not more:
         return first
-    others = Text(en="{n} {n:more finding|more findings}", fr="{n} {n:autre constat|autres constats}").format(n=more)
+    others = Text("{n} {n:more finding|more findings}").format(n=more)
     if wrong[0].level is not Severity.BAD and (problems := sum(finding.level is Severity.BAD for finding in wrong)):
         others = WITH_PROBLEMS.format(more=others, problems=problems)
     return AND_MORE.format(first=first, more=others)
@@ -200,14 +200,8 @@ NEXT = {
     "corosync": ("corosync log", "corosync lint"),
     "certs": ("certs status",),
 }
-GOOD = Text(en="No problems found on {nodes} of {all}", fr="Aucun problème détecté sur {nodes} sur {all}")
-NO_NODE_ANSWERED = Text(
-    en="No node responded: the cluster state is unknown",
-    fr="Aucun nœud n'a répondu : l'état du cluster est inconnu",
-)
-AND_MORE = Text(en="{first} ({more})", fr="{first} ({more})")
-WITH_PROBLEMS = Text(
-    en="{more}, including {problems} {problems:problem|problems}",
-    fr="{more}, dont {problems} {problems:problème|problèmes}",
-)
-CHECKED = Text(en="Checked", fr="Vérifié")
+GOOD = Text("No problems found on {nodes} of {all}")
+NO_NODE_ANSWERED = Text("No node responded: the cluster state is unknown")
+AND_MORE = Text("{first} ({more})")
+WITH_PROBLEMS = Text("{more}, including {problems} {problems:problem|problems}")
+CHECKED = Text("Checked")

@@ -13,10 +13,7 @@ from bot.actions.evacuate.report import failure_report
 from bot.core.action import Action, Change, Subcommand
 from bot.core.i18n import Text
 
-SUMMARY = Text(
-    en="Migrate all guests off a node",
-    fr="Migrer tous les invités d'un nœud",
-)
+SUMMARY = Text("Migrate all guests off a node")
 ACTION = Action(
     name="evacuate",
     summary=SUMMARY,
@@ -41,19 +38,12 @@ ACTION = Action(
         ),
     ),
     help=Text(
-        en="Guests migrate one at a time: running VMs live (`qm migrate --online`), running containers with downtime "
+        "Guests migrate one at a time: running VMs live (`qm migrate --online`), running containers with downtime "
         "(`pct migrate --restart`), stopped guests and templates offline. HA resources migrate through HA. Do not "
         "use `ha-manager set --state disabled`, which stops the guest.\n"
         "Targets are chosen by allocated memory; --to restricts them. A guest that cannot migrate blocks the "
         "request unless --keep leaves it on the node, which approvers see.\n"
         "Stop takes effect between guests. A failed migration also ends the run. Run `maintenance enter` first, "
-        "or HA may place guests on the node again.",
-        fr="Les invités migrent un par un : les VM actives à chaud (`qm migrate --online`), les conteneurs actifs "
-        "avec interruption (`pct migrate --restart`), les invités arrêtés et les modèles à froid. Les ressources "
-        "HA migrent via la HA. N'utilisez pas `ha-manager set --state disabled`, qui arrête l'invité.\n"
-        "Les cibles sont choisies selon la mémoire allouée ; --to les restreint. Un invité non migrable bloque la "
-        "demande, sauf si --keep le laisse sur le nœud, ce que voient les approbateurs.\n"
-        "L'arrêt prend effet entre deux invités. Un échec de migration met aussi fin à l'opération. Lancez "
-        "d'abord `maintenance enter`, sinon la HA peut replacer des invités sur le nœud.",
+        "or HA may place guests on the node again."
     ),
 )

@@ -266,196 +266,110 @@ def _suggest_keep(evac: Evacuation, stuck: list[Guest]) -> Iterator[Finding]:
         yield Finding(Severity.NOTE, OTHERS_CAN_MOVE.format(node=evac.node), COMMAND.format(line=line), ask=line)
 
 
-FREE_MEMORY = Text(
-    en="Stop some guests, add targets with --to, or exclude guests with --keep",
-    fr="Arrêtez des invités, ajoutez des cibles avec --to ou excluez des invités avec --keep",
-)
+FREE_MEMORY = Text("Stop some guests, add targets with --to, or exclude guests with --keep")
 HEADROOM = Text(
+    "{target} gets {guests} and has {left} of {memory} left (allocated: {promised}, {given} of {cpus} CPUs)",
     code="evacuate.target-capacity",
-    en="{target} gets {guests} and has {left} of {memory} left (allocated: {promised}, {given} of {cpus} CPUs)",
-    fr="{target} reçoit {guests} et garde {left} libres sur {memory} (alloués : {promised}, {given} CPU sur {cpus})",
 )
 OVERCOMMITTED = Text(
-    code="evacuate.memory-overcommitted",
-    en="{target} gets {guests} and is overcommitted: {promised} of {memory} allocated ({left} free at current "
+    "{target} gets {guests} and is overcommitted: {promised} of {memory} allocated ({left} free at current "
     "usage; {given} of {cpus} CPUs)",
-    fr="{target} reçoit {guests} et sera en surallocation : {promised} sur {memory} ({left} libres à l'usage "
-    "actuel ; {given} CPU sur {cpus})",
+    code="evacuate.memory-overcommitted",
 )
 
-KEPT_GUESTS = Text(
-    code="evacuate.guests-remain",
-    en="These guests stay on {node} and stop if it shuts down: {guests}",
-    fr="Ces invités restent sur {node} et s'arrêteront avec lui : {guests}",
-)
+KEPT_GUESTS = Text("These guests stay on {node} and stop if it shuts down: {guests}", code="evacuate.guests-remain")
 TOO_MANY_GUESTS = Text(
-    code="evacuate.guest-limit",
-    en="This request migrates only {most} of {count} guests. Run it again for the rest",
-    fr="Cette demande ne migre que {most} invités sur {count}. Relancez-la pour les autres",
+    "This request migrates only {most} of {count} guests. Run it again for the rest", code="evacuate.guest-limit"
 )
-DOWNTIME = Text(
-    code="evacuate.container-restart",
-    en="Containers restart and are down while they migrate: {guests}",
-    fr="Les conteneurs redémarrent et sont indisponibles pendant la migration : {guests}",
-)
+DOWNTIME = Text("Containers restart and are down while they migrate: {guests}", code="evacuate.container-restart")
 NEEDS_DEVICE = Text(
-    code="evacuate.device-required",
-    en="These guests start only if the target has the same device: {guests}",
-    fr="Ces invités ne démarrent que si la cible a le même périphérique : {guests}",
+    "These guests start only if the target has the same device: {guests}", code="evacuate.device-required"
 )
-STOPPED = Text(
-    code="evacuate.offline-migration",
-    en="Stopped guests migrate offline: {guests}",
-    fr="Les invités arrêtés migrent à froid : {guests}",
-)
-DISKS_COPIED = Text(
-    code="evacuate.disks-copied",
-    en="Local disks ({size}) are copied over the network: {guests}",
-    fr="Les disques locaux ({size}) sont copiés par le réseau : {guests}",
-)
+STOPPED = Text("Stopped guests migrate offline: {guests}", code="evacuate.offline-migration")
+DISKS_COPIED = Text("Local disks ({size}) are copied over the network: {guests}", code="evacuate.disks-copied")
 UNKNOWN_SIZE = Text(
+    "These local disks of unknown size also migrate: {disks}. Free space for them was not checked; each such guest is allowed {hours} h more",
     code="evacuate.disk-size-unknown",
-    en="These local disks of unknown size also migrate: {disks}. Free space for them was not checked; each such guest is allowed {hours} h more",
-    fr="Ces disques locaux de taille inconnue migrent aussi : {disks}. L'espace nécessaire n'a pas été vérifié ; chaque invité concerné "
-    "dispose de {hours} h de plus",
 )
 THIN_OVERCOMMITTED = Text(
+    "Storage {storage} on {target} has {free} free and receives disks of up to {size}. It fills up if the thin volumes hold too much data",
     code="evacuate.storage-overcommitted",
-    en="Storage {storage} on {target} has {free} free and receives disks of up to {size}. It fills up if the thin volumes hold too much data",
-    fr="Le stockage {storage} de {target} a {free} de libre et reçoit jusqu'à {size} de disques. Il sera saturé si les volumes à allocation "
-    "dynamique contiennent trop de données",
 )
-CHECK_USAGE = Text(
-    en="Check their actual usage before approving", fr="Vérifiez leur occupation réelle avant d'approuver"
-)
+CHECK_USAGE = Text("Check their actual usage before approving")
 REPLICA_UNVERIFIED = Text(
+    "The replication state is unavailable. Without a replica on the target, these guests' disks are copied in full: {guests}",
     code="evacuate.replica-not-checked",
-    en="The replication state is unavailable. Without a replica on the target, these guests' disks are copied in full: {guests}",
-    fr="L'état de la réplication est indisponible. Sans réplique sur la cible, les disques de ces invités sont copiés en entier : {guests}",
 )
-CHECK_REPLICATION = Text(en="On {node}: pvesr status", fr="Sur {node} : pvesr status")
+CHECK_REPLICATION = Text("On {node}: pvesr status")
 SETTINGS_UNREAD = Text(
+    "Not checked: bandwidth limits, replication state and containers' unused volumes. {why}",
     code="evacuate.settings-not-checked",
-    en="Not checked: bandwidth limits, replication state and containers' unused volumes. {why}",
-    fr="Non vérifiés : limites de bande passante, état de la réplication et volumes inutilisés des conteneurs. {why}",
 )
 OLDER_TARGET = Text(
+    "Live migration from {node} to an older Proxmox VE may fail and stop the evacuation: {guests}",
     code="evacuate.older-target",
-    en="Live migration from {node} to an older Proxmox VE may fail and stop the evacuation: {guests}",
-    fr="La migration à chaud de {node} vers un Proxmox VE plus ancien peut échouer et arrêter l'évacuation : {guests}",
 )
-UPGRADE = Text(
-    en="Upgrade the targets first, or stop the guests to migrate them offline",
-    fr="Mettez d'abord les cibles à jour, ou arrêtez les invités pour les migrer à froid",
-)
+UPGRADE = Text("Upgrade the targets first, or stop the guests to migrate them offline")
 REPLICATION_REVERSES = Text(
+    "These guests migrate to their replication target, then replicate back to {node}: {guests}",
     code="evacuate.replication-reversed",
-    en="These guests migrate to their replication target, then replicate back to {node}: {guests}",
-    fr="Ces invités migrent vers leur cible de réplication, puis sont répliqués vers {node} : {guests}",
 )
-BY_HA = Text(
-    code="evacuate.ha-managed",
-    en="HA migrates these guests, and each step waits for it: {guests}",
-    fr="La HA migre ces invités et chaque étape attend la fin de la migration : {guests}",
-)
+BY_HA = Text("HA migrates these guests, and each step waits for it: {guests}", code="evacuate.ha-managed")
 NOT_IN_MAINTENANCE = Text(
-    code="evacuate.not-in-maintenance",
-    en="{node} is not in maintenance: HA or an admin may start guests on it again",
-    fr="{node} n'est pas en maintenance : la HA ou un administrateur peut y redémarrer des invités",
+    "{node} is not in maintenance: HA or an admin may start guests on it again", code="evacuate.not-in-maintenance"
 )
-RUN_FIRST = Text(en="First: /pve-cluster {line}", fr="D'abord : /pve-cluster {line}")
+RUN_FIRST = Text("First: /pve-cluster {line}")
 
-STATUS = Text(en="Check /pve-cluster status", fr="Consultez /pve-cluster status")
+STATUS = Text("Check /pve-cluster status")
 DIAGNOSE = Text(
-    en="Find the cause with /pve-cluster diagnose. If {node} is dead, HA recovers its services; start the other guests elsewhere "
-    "by hand once it is known to be off",
-    fr="Cherchez la cause avec /pve-cluster diagnose. Si {node} est en panne, la HA reprend ses services ; relancez les autres invités "
-    "ailleurs à la main une fois son arrêt confirmé",
+    "Find the cause with /pve-cluster diagnose. If {node} is dead, HA recovers its services; start the other guests elsewhere "
+    "by hand once it is known to be off"
 )
-WAIT = Text(en="This is normal for about 10 s after startup", fr="C'est normal pendant environ 10 s après le démarrage")
-LEAVE = Text(en="/pve-cluster maintenance leave {target}", fr="/pve-cluster maintenance leave {target}")
-START_ONE = Text(en="Bring another node online first", fr="Remettez d'abord un autre nœud en ligne")
-OTHERS_CAN_MOVE = Text(
-    code="evacuate.partial-possible",
-    en="The other guests can migrate if these stay on {node}",
-    fr="Les autres invités peuvent migrer si ceux-ci restent sur {node}",
-)
-COMMAND = Text(en="/pve-cluster {line}", fr="/pve-cluster {line}")
-DETAIL = Text(en="{guest} ({why})", fr="{guest} ({why})")
-WHICH_GUESTS = Text(en="the guest list", fr="la liste des invités")
-WHICH_OBSTACLES = Text(en="the migration preconditions", fr="les préconditions de migration")
-WHICH_NODES = Text(en="the node list", fr="la liste des nœuds")
-WHERE_SERVICES = Text(en="the HA status", fr="l'état de la HA")
-WHICH_SERVICES = Text(en="the HA resources", fr="les ressources HA")
-WHICH_RULES = Text(en="the HA rules", fr="les règles HA")
-WHICH_STORAGES = Text(en="the storage config", fr="la configuration du stockage")
-WHICH_JOBS = Text(en="the replication jobs", fr="les tâches de réplication")
+WAIT = Text("This is normal for about 10 s after startup")
+LEAVE = Text("/pve-cluster maintenance leave {target}")
+START_ONE = Text("Bring another node online first")
+OTHERS_CAN_MOVE = Text("The other guests can migrate if these stay on {node}", code="evacuate.partial-possible")
+COMMAND = Text("/pve-cluster {line}")
+DETAIL = Text("{guest} ({why})")
+WHICH_GUESTS = Text("the guest list")
+WHICH_OBSTACLES = Text("the migration preconditions")
+WHICH_NODES = Text("the node list")
+WHERE_SERVICES = Text("the HA status")
+WHICH_SERVICES = Text("the HA resources")
+WHICH_RULES = Text("the HA rules")
+WHICH_STORAGES = Text("the storage config")
+WHICH_JOBS = Text("the replication jobs")
 FIXES = {
-    refusals.HIBERNATED.code: Text(
-        en="Resume the VM with qm start ID, or leave it on {node} with --keep",
-        fr="Réveillez la VM avec qm start ID, ou laissez-la sur {node} avec --keep",
-    ),
+    refusals.HIBERNATED.code: Text("Resume the VM with qm start ID, or leave it on {node} with --keep"),
     refusals.CDROM_IN_SNAPSHOT.code: Text(
-        en="Delete the snapshot with qm delsnapshot ID NAME, or leave the VM on {node} with --keep",
-        fr="Supprimez l'instantané avec qm delsnapshot ID NOM, ou laissez la VM sur {node} avec --keep",
+        "Delete the snapshot with qm delsnapshot ID NAME, or leave the VM on {node} with --keep"
     ),
-    refusals.HA_PINNED.code: Text(
-        en="Change the rule to allow another node, or leave the guest on {node} with --keep",
-        fr="Modifiez la règle pour autoriser un autre nœud, ou laissez l'invité sur {node} avec --keep",
-    ),
+    refusals.HA_PINNED.code: Text("Change the rule to allow another node, or leave the guest on {node} with --keep"),
     refusals.LOCKED.code: Text(
-        en="Wait for the task to finish. If no task is running, clear the stale lock on the node with qm unlock ID "
-        "or pct unlock ID",
-        fr="Attendez la fin de la tâche. Si aucune n'est en cours, levez le verrou sur le nœud avec qm unlock ID ou "
-        "pct unlock ID",
+        "Wait for the task to finish. If no task is running, clear the stale lock on the node with qm unlock ID "
+        "or pct unlock ID"
     ),
-    refusals.PRECONDITIONS_UNKNOWN.code: Text(
-        en="On the node: pvesh get /nodes/NODE/qemu/ID/migrate (containers: lxc)",
-        fr="Sur le nœud : pvesh get /nodes/NODE/qemu/ID/migrate (conteneurs : lxc)",
-    ),
-    refusals.STATE_UNKNOWN.code: Text(
-        en="On the node: systemctl status pvestatd", fr="Sur le nœud : systemctl status pvestatd"
-    ),
+    refusals.PRECONDITIONS_UNKNOWN.code: Text("On the node: pvesh get /nodes/NODE/qemu/ID/migrate (containers: lxc)"),
+    refusals.STATE_UNKNOWN.code: Text("On the node: systemctl status pvestatd"),
     refusals.DEVICES.code: Text(
-        en="Remove the devices, use resource mappings, or stop the guest and exclude it with --keep",
-        fr="Retirez les périphériques, utilisez des mappages de ressources, ou arrêtez l'invité et excluez-le avec "
-        "--keep",
+        "Remove the devices, use resource mappings, or stop the guest and exclude it with --keep"
     ),
-    refusals.MOUNTS.code: Text(
-        en="Remove the mount points, or mark them shared=1 if every node has them",
-        fr="Retirez les points de montage, ou marquez-les shared=1 s'ils existent sur chaque nœud",
-    ),
-    refusals.LOCAL_CDROM.code: Text(
-        en="Eject the image: qm set ID --ide2 none,media=cdrom (adjust the drive name)",
-        fr="Éjectez l'image : qm set ID --ide2 none,media=cdrom (adaptez le nom du lecteur)",
-    ),
+    refusals.MOUNTS.code: Text("Remove the mount points, or mark them shared=1 if every node has them"),
+    refusals.LOCAL_CDROM.code: Text("Eject the image: qm set ID --ide2 none,media=cdrom (adjust the drive name)"),
     refusals.SNAPSHOTS.code: Text(
-        en="Stop the guest if its storage migrates snapshots offline (ZFS, Btrfs, qcow2 without volume chains), move "
-        "the disks to shared storage, or delete the snapshots",
-        fr="Arrêtez l'invité si son stockage migre les instantanés à froid (ZFS, Btrfs, qcow2 sans chaînes de "
-        "volumes), déplacez les disques sur un stockage partagé ou supprimez les instantanés",
+        "Stop the guest if its storage migrates snapshots offline (ZFS, Btrfs, qcow2 without volume chains), move "
+        "the disks to shared storage, or delete the snapshots"
     ),
-    refusals.CLONES.code: Text(
-        en="Make a full clone, or move the disks to shared storage",
-        fr="Créez un clone intégral ou déplacez les disques sur un stockage partagé",
-    ),
-    refusals.HA_DISARMED.code: Text(en="Rearm HA: /pve-cluster ha arm", fr="Réarmez la HA : /pve-cluster ha arm"),
-    refusals.HA_ERROR.code: Text(en="Check /pve-cluster ha status", fr="Consultez /pve-cluster ha status"),
-    refusals.HA_MOVES.code: Text(
-        en="Try again when the migration has finished", fr="Réessayez une fois la migration terminée"
-    ),
+    refusals.CLONES.code: Text("Make a full clone, or move the disks to shared storage"),
+    refusals.HA_DISARMED.code: Text("Rearm HA: /pve-cluster ha arm"),
+    refusals.HA_ERROR.code: Text("Check /pve-cluster ha status"),
+    refusals.HA_MOVES.code: Text("Try again when the migration has finished"),
     refusals.KEPT_TOGETHER.code: Text(
-        en="Keep all of these guests or none, or disable the rule temporarily: ha-manager rules set "
-        "resource-affinity RULE --disable 1",
-        fr="Gardez tous ces invités ou aucun, ou désactivez temporairement la règle : ha-manager rules set "
-        "resource-affinity RULE --disable 1",
+        "Keep all of these guests or none, or disable the rule temporarily: ha-manager rules set "
+        "resource-affinity RULE --disable 1"
     ),
     refusals.HA_FAILS_BACK.code: Text(
-        en="Have HA migrate them and keep them off the node: /pve-cluster maintenance enter {node}",
-        fr="Pour que la HA les migre sans les ramener : /pve-cluster maintenance enter {node}",
+        "Have HA migrate them and keep them off the node: /pve-cluster maintenance enter {node}"
     ),
-    refusals.NO_ELIGIBLE_TARGET.code: Text(
-        en="Choose other targets with --to, or exclude the guests with --keep",
-        fr="Choisissez d'autres cibles avec --to ou excluez les invités avec --keep",
-    ),
+    refusals.NO_ELIGIBLE_TARGET.code: Text("Choose other targets with --to, or exclude the guests with --keep"),
 }

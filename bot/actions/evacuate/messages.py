@@ -22,5 +22,5 @@ def guest_count(count: int) -> Text:
     return GUEST_COUNT.format(n=count)
 
 
-GIB = Text(en="{size} GiB", fr="{size} Gio")
-GUEST_COUNT = Text(en="{n} {n:guest|guests}", fr="{n} {n:invité|invités}")
+GIB = Text("{size} GiB")
+GUEST_COUNT = Text("{n} {n:guest|guests}")

@@ -156,15 +156,8 @@ def would_fail_back(evac: Evacuation, guest: Guest, target: NodeName) -> bool:
     return goes_back and ha_priority(evac, guest, evac.node) > ha_priority(evac, guest, target)
 
 
-FORBIDDEN = Text(en="{target}: not allowed by Proxmox VE ({why})", fr="{target} : refusé par Proxmox VE ({why})")
-NO_STORAGE = Text(
-    en="{target}: storage {storage} is unavailable", fr="{target} : le stockage {storage} est indisponible"
-)
-NOT_REPLICATED = Text(
-    en="{target}: the guest is replicated to {copies} only", fr="{target} : l'invité n'est répliqué que vers {copies}"
-)
-BY_RULE = Text(en="{target}: excluded by HA rule {rule}", fr="{target} : exclu par la règle HA {rule}")
-JOB_BEING_REMOVED = Text(
-    en="{target}: replication job {job} is marked for removal, wait until it is gone",
-    fr="{target} : la tâche de réplication {job} est en cours de suppression, attendez qu'elle disparaisse",
-)
+FORBIDDEN = Text("{target}: not allowed by Proxmox VE ({why})")
+NO_STORAGE = Text("{target}: storage {storage} is unavailable")
+NOT_REPLICATED = Text("{target}: the guest is replicated to {copies} only")
+BY_RULE = Text("{target}: excluded by HA rule {rule}")
+JOB_BEING_REMOVED = Text("{target}: replication job {job} is marked for removal, wait until it is gone")

@@ -163,5 +163,5 @@ def _any_running(group: GuestGroup) -> bool:
     return any(guest.runs for guest in group)
 
 
-STORAGE_FULL = Text(en="{target}: not enough space on {storage}", fr="{target} : espace insuffisant sur {storage}")
-BY_AFFINITY = Text(en="{target}: excluded by HA rule {rule}", fr="{target} : exclu par la règle HA {rule}")
+STORAGE_FULL = Text("{target}: not enough space on {storage}")
+BY_AFFINITY = Text("{target}: excluded by HA rule {rule}")

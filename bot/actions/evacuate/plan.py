@@ -169,27 +169,16 @@ def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]
     return now, now
 
 
-ONLINE = Text(en="Live-migrate {guest} to {target}", fr="Migrer {guest} à chaud vers {target}")
-RESTART = Text(
-    en="Migrate {guest} to {target} with a restart",
-    fr="Migrer {guest} vers {target} avec redémarrage",
-)
-OFFLINE = Text(en="Migrate {guest} to {target} offline", fr="Migrer {guest} à froid vers {target}")
-BY_HA = Text(
-    en="Migrate {guest} to {target} through HA",
-    fr="Migrer {guest} vers {target} via la HA",
-)
+ONLINE = Text("Live-migrate {guest} to {target}")
+RESTART = Text("Migrate {guest} to {target} with a restart")
+OFFLINE = Text("Migrate {guest} to {target} offline")
+BY_HA = Text("Migrate {guest} to {target} through HA")
 
-SUMMARY = Text(en="Migrate {guests} from {node} to {targets}", fr="Migrer {guests} de {node} vers {targets}")
-UNDO = Text(
-    en="Migrate the guests back to {node}\nRun on {lines}",
-    fr="Migrez de nouveau les invités vers {node}\nLancez sur {lines}",
-)
-UNLOCKED = Text(en="guest {id} is on {node} and unlocked", fr="l'invité {id} est sur {node} sans verrou")
-ALL_UNLOCKED = Text(en="each guest is on {node} and unlocked", fr="chaque invité est sur {node} sans verrou")
-QUORATE = Text(en="the cluster is quorate", fr="le cluster a le quorum")
-TARGET_READY = Text(en="{target} is online and not in maintenance", fr="{target} est en ligne et hors maintenance")
-TARGETS_READY = Text(
-    en="each target is online and not in maintenance", fr="chaque cible est en ligne et hors maintenance"
-)
-HA_UNCHANGED = Text(en="no migrating guest joined or left HA", fr="aucun invité à migrer n'a rejoint ou quitté la HA")
+SUMMARY = Text("Migrate {guests} from {node} to {targets}")
+UNDO = Text("Migrate the guests back to {node}\nRun on {lines}")
+UNLOCKED = Text("guest {id} is on {node} and unlocked")
+ALL_UNLOCKED = Text("each guest is on {node} and unlocked")
+QUORATE = Text("the cluster is quorate")
+TARGET_READY = Text("{target} is online and not in maintenance")
+TARGETS_READY = Text("each target is online and not in maintenance")
+HA_UNCHANGED = Text("no migrating guest joined or left HA")

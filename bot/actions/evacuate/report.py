@@ -167,68 +167,31 @@ def _start_command(guest: Guest) -> str:
     return f"{_tool(guest)} start {guest.id}"
 
 
-STATE_UNKNOWN = Text(en="Cannot read the guest list on {node}", fr="Impossible de lire la liste des invités sur {node}")
-NOT_MOVED = Text(en="Still on {node}: {left}", fr="Encore sur {node} : {left}")
-NOT_RUNNING = Text(
-    en="The guests migrated off {node}, but these are no longer reported as running: {stopped}",
-    fr="Les invités ont quitté {node}, mais ceux-ci ne sont plus signalés comme actifs : {stopped}",
-)
-MOVED = Text(en="Migrated {moved} off {node}", fr="Migration de {moved} depuis {node} terminée")
-EMPTY = Text(en="Migrated {moved} off {node}, which is now empty", fr="Migration de {moved} terminée : {node} est vide")
-NO_GUESTS = Text(en="{node} has no guests left", fr="{node} n'a plus d'invités")
-GUESTS_REMAIN = Text(en="{node} still has guests", fr="{node} a encore des invités")
-TABLE_TITLE = Text(en="Guests", fr="Invités")
-GUEST = Text(en="Guest", fr="Invité")
-FROM = Text(en="Source", fr="Source")
-TO = Text(en="Current node", fr="Nœud actuel")
-STATE = Text(en="State", fr="État")
+STATE_UNKNOWN = Text("Cannot read the guest list on {node}")
+NOT_MOVED = Text("Still on {node}: {left}")
+NOT_RUNNING = Text("The guests migrated off {node}, but these are no longer reported as running: {stopped}")
+MOVED = Text("Migrated {moved} off {node}")
+EMPTY = Text("Migrated {moved} off {node}, which is now empty")
+NO_GUESTS = Text("{node} has no guests left")
+GUESTS_REMAIN = Text("{node} still has guests")
+TABLE_TITLE = Text("Guests")
+GUEST = Text("Guest")
+FROM = Text("Source")
+TO = Text("Current node")
+STATE = Text("State")
 
-REMAINING_UNKNOWN = Text(
-    en="Cannot read the guest list on {node}. Check it before migrating anything else",
-    fr="Impossible de lire la liste des invités sur {node}. Vérifiez-la avant toute autre migration",
-)
-SOME_MOVED = Text(
-    en="Evacuation stopped at step {number}. Migrated: {moved}. Still on {node}: {left}",
-    fr="Évacuation arrêtée à l'étape {number}. Migrés : {moved}. Encore sur {node} : {left}",
-)
-NONE_MOVED = Text(
-    en="Evacuation stopped at step {number}. No guest was migrated. Still on {node}: {left}",
-    fr="Évacuation arrêtée à l'étape {number}. Aucun invité migré. Encore sur {node} : {left}",
-)
-ALL_MOVED = Text(
-    en="Step {number} did not finish cleanly, but the guests migrated off {node}: {moved}",
-    fr="L'étape {number} s'est mal terminée, mais les invités ont quitté {node} : {moved}",
-)
-UNCHANGED = Text(
-    code="evacuate.guest-unchanged",
-    en="{guest} is still on {node}, unchanged",
-    fr="{guest} est toujours sur {node}, sans changement",
-)
-SEE_OUTPUT = Text(en="Check the step output", fr="Consultez la sortie de l'étape")
-MOVED_DESPITE_ERROR = Text(
-    code="evacuate.migrated-with-errors",
-    en="{guest} migrated to {target} despite the error",
-    fr="{guest} a migré vers {target} malgré l'erreur",
-)
-LOCKED = Text(
-    code="evacuate.leftover-lock",
-    en="{guest} is still locked ({lock})",
-    fr="{guest} est encore verrouillé ({lock})",
-)
-UNLOCK = Text(
-    en="Once no migration is running, run {tool} unlock {id} on its node. Check the target for leftover disks",
-    fr="Quand aucune migration n'est en cours, lancez {tool} unlock {id} sur son nœud. Cherchez les disques "
-    "résiduels sur la cible",
-)
-DOWN = Text(
-    code="evacuate.guest-down",
-    en="{guest} was running and is now stopped on {node}",
-    fr="{guest} était actif et est maintenant arrêté sur {node}",
-)
-START = Text(en="On that node: {command}", fr="Sur ce nœud : {command}")
+REMAINING_UNKNOWN = Text("Cannot read the guest list on {node}. Check it before migrating anything else")
+SOME_MOVED = Text("Evacuation stopped at step {number}. Migrated: {moved}. Still on {node}: {left}")
+NONE_MOVED = Text("Evacuation stopped at step {number}. No guest was migrated. Still on {node}: {left}")
+ALL_MOVED = Text("Step {number} did not finish cleanly, but the guests migrated off {node}: {moved}")
+UNCHANGED = Text("{guest} is still on {node}, unchanged", code="evacuate.guest-unchanged")
+SEE_OUTPUT = Text("Check the step output")
+MOVED_DESPITE_ERROR = Text("{guest} migrated to {target} despite the error", code="evacuate.migrated-with-errors")
+LOCKED = Text("{guest} is still locked ({lock})", code="evacuate.leftover-lock")
+UNLOCK = Text("Once no migration is running, run {tool} unlock {id} on its node. Check the target for leftover disks")
+DOWN = Text("{guest} was running and is now stopped on {node}", code="evacuate.guest-down")
+START = Text("On that node: {command}")
 HA_MAY_STILL_MOVE = Text(
-    code="evacuate.ha-migration-pending",
-    en="HA may still migrate {guest}: a queued command is not cancelled",
-    fr="La HA peut encore migrer {guest} : une commande en attente n'est pas annulée",
+    "HA may still migrate {guest}: a queued command is not cancelled", code="evacuate.ha-migration-pending"
 )
-SEE_HA_STATUS = Text(en="Check /pve-cluster ha status", fr="Consultez /pve-cluster ha status")
+SEE_HA_STATUS = Text("Check /pve-cluster ha status")

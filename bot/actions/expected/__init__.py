@@ -10,24 +10,18 @@ from bot.core.i18n import Text
 
 ACTION = Action(
     name="expected",
-    summary=Text(en="Show or lower the expected votes", fr="Afficher ou abaisser les voix attendues"),
+    summary=Text("Show or lower the expected votes"),
     verbs=(
         Subcommand(
             name="expected",
-            summary=Text(
-                en="Show the votes and the effect of each value",
-                fr="Afficher les voix et l'effet de chaque valeur",
-            ),
+            summary=Text("Show the votes and the effect of each value"),
             args=NoArgs,
             facts=show.Facts,
             report=show.report,
         ),
         Subcommand(
             name="set",
-            summary=Text(
-                en="Restore quorum when the missing nodes are powered off",
-                fr="Rétablir le quorum si les nœuds absents sont éteints",
-            ),
+            summary=Text("Restore quorum when the missing nodes are powered off"),
             is_bare=True,
             args=Args,
             facts=Facts,
@@ -48,7 +42,7 @@ ACTION = Action(
         ),
     ),
     help=Text(
-        en="Without a number, shows the effect of each value. corosync rejects a value below the votes present, or "
+        "Without a number, shows the effect of each value. corosync rejects a value below the votes present, or "
         "one that would lose quorum.\n"
         "\n"
         "With a number, runs `pvecm expected`. Use the number of votes present, which is not always 1. The "
@@ -56,15 +50,6 @@ ACTION = Action(
         "one runs in another partition.\n"
         "\n"
         "If a missing QDevice would still block quorum, the plan first suspends its votes; `qdevice restore` "
-        "brings them back.",
-        fr="Sans nombre, affiche l'effet de chaque valeur. corosync refuse une valeur inférieure aux voix présentes, "
-        "ou qui ferait perdre le quorum.\n"
-        "\n"
-        "Avec un nombre, exécute `pvecm expected`. Indiquez le nombre de voix présentes, qui n'est pas toujours "
-        "1. L'approbateur doit préciser comment il sait que les nœuds absents sont éteints. La demande est "
-        "refusée si l'un d'eux tourne dans une autre partition.\n"
-        "\n"
-        "Si un QDevice absent bloque encore le quorum, le plan suspend d'abord ses voix ; `qdevice restore` les "
-        "rétablit.",
+        "brings them back."
     ),
 )

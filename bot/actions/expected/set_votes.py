@@ -214,7 +214,7 @@ def predict_votes(args: Args, facts: Facts) -> tuple[Votes, Votes]:
 
 
 def _format_votes(n: int) -> Text:
-    return Text(en="{n} {n:vote|votes}", fr="{n} voix").format(n=n)
+    return Text("{n} {n:vote|votes}").format(n=n)
 
 
 def describe_undo(_args: Args, facts: Facts) -> Text:
@@ -284,250 +284,126 @@ def _outcome(after: Facts) -> tuple[Severity, Text]:
     return (Severity.GOOD, QUORATE) if can_write else (Severity.WARNING, READ_ONLY)
 
 
-STANDALONE = Text(
-    code="expected.standalone", en="Not in a cluster: there are no votes", fr="Pas de cluster : il n'y a pas de voix"
-)
+STANDALONE = Text("Not in a cluster: there are no votes", code="expected.standalone")
 QUORUM_UNKNOWN = Text(
-    code="expected.no-quorum-status",
-    en="No node reported its quorum state. Start corosync on one node.",
-    fr="Aucun nœud n'a indiqué l'état du quorum. Démarrez corosync sur un nœud.",
+    "No node reported its quorum state. Start corosync on one node.", code="expected.no-quorum-status"
 )
-TOO_LOW = Text(
-    code="expected.too-low",
-    en="corosync rejects {n}: it is below the {votes} votes present",
-    fr="corosync refuse {n} : c'est moins que les {votes} voix présentes",
-)
+TOO_LOW = Text("corosync rejects {n}: it is below the {votes} votes present", code="expected.too-low")
 TOO_HIGH = Text(
-    code="expected.too-high",
-    en="corosync rejects {n}: quorum would be lost ({needed} votes needed, {votes} present)",
-    fr="corosync refuse {n} : le quorum serait perdu ({votes} voix sur {needed} requises)",
+    "corosync rejects {n}: quorum would be lost ({needed} votes needed, {votes} present)", code="expected.too-high"
 )
-NO_EFFECT = Text(
-    code="expected.no-effect",
-    en="{n} would not restore quorum: {needed} votes needed, {votes} present",
-    fr="{n} ne rétablirait pas le quorum : {votes} voix sur {needed} requises",
-)
-TRY = Text(en="To restore quorum: expected {n}", fr="Pour rétablir le quorum : expected {n}")
-ALREADY = Text(
-    code="expected.already-set", en="Expected votes are already set to {n}", fr="Les voix attendues sont déjà à {n}"
-)
+NO_EFFECT = Text("{n} would not restore quorum: {needed} votes needed, {votes} present", code="expected.no-effect")
+TRY = Text("To restore quorum: expected {n}")
+ALREADY = Text("Expected votes are already set to {n}", code="expected.already-set")
 RAISES = Text(
-    code="expected.raise-while-quorate",
-    en="The cluster is quorate with {votes} of {expected} votes: raising the value to {n} can only reduce "
+    "The cluster is quorate with {votes} of {expected} votes: raising the value to {n} can only reduce "
     "failure tolerance",
-    fr="Le cluster a le quorum avec {votes} voix sur {expected} : passer à {n} ne peut que réduire la tolérance "
-    "aux pannes",
+    code="expected.raise-while-quorate",
 )
 LOWERS = Text(
-    code="expected.lower-while-quorate",
-    en="The cluster is quorate with {votes} of {expected} votes: lowering the value to {n} only weakens "
+    "The cluster is quorate with {votes} of {expected} votes: lowering the value to {n} only weakens "
     "split-brain protection",
-    fr="Le cluster a le quorum avec {votes} voix sur {expected} : passer à {n} ne fait qu'affaiblir la "
-    "protection contre le split-brain",
+    code="expected.lower-while-quorate",
 )
 CONF_UNREADABLE = Text(
-    code="expected.conf-unreadable",
-    en="Cannot read /etc/pve/corosync.conf on {node}, so the missing nodes are unknown",
-    fr="Impossible de lire /etc/pve/corosync.conf sur {node} : les nœuds absents sont inconnus",
+    "Cannot read /etc/pve/corosync.conf on {node}, so the missing nodes are unknown", code="expected.conf-unreadable"
 )
-START_PMXCFS = Text(
-    en="On {node}: systemctl start pve-cluster, then try again",
-    fr="Sur {node} : systemctl start pve-cluster, puis réessayez",
-)
+START_PMXCFS = Text("On {node}: systemctl start pve-cluster, then try again")
 NOT_CONFIGURED = Text(
-    code="expected.node-not-configured",
-    en="{node} is not in config.toml, so the bot cannot check that it is powered off",
-    fr="{node} n'est pas dans config.toml : le bot ne peut pas vérifier qu'il est éteint",
+    "{node} is not in config.toml, so the bot cannot check that it is powered off", code="expected.node-not-configured"
 )
-CONFIGURE = Text(
-    en="Add {node} to the nodes of this cluster in config.toml",
-    fr="Ajoutez {node} aux nœuds de ce cluster dans config.toml",
-)
+CONFIGURE = Text("Add {node} to the nodes of this cluster in config.toml")
 OTHER_CLUSTER = Text(
-    code="expected.cluster-name-mismatch",
-    en="{node} is in cluster {own}, but another configured node is in {other}",
-    fr="{node} est dans le cluster {own}, mais un autre nœud configuré est dans {other}",
+    "{node} is in cluster {own}, but another configured node is in {other}", code="expected.cluster-name-mismatch"
 )
-CHECK_CONFIG = Text(
-    en="Check the nodes of this cluster in config.toml", fr="Vérifiez les nœuds de ce cluster dans config.toml"
-)
+CHECK_CONFIG = Text("Check the nodes of this cluster in config.toml")
 STALE = Text(
-    code="expected.conf-outdated",
-    en="Config version is {version} on {nodes}, but {own} in this partition: another partition has been quorate "
+    "Config version is {version} on {nodes}, but {own} in this partition: another partition has been quorate "
     "since the split",
-    fr="La version de configuration est {version} sur {nodes}, mais {own} ici : une autre partition a eu le "
-    "quorum depuis la coupure",
+    code="expected.conf-outdated",
 )
-DISAGREE = Text(
-    code="expected.ring-mismatch",
-    en="The nodes in this partition report different memberships",
-    fr="Les nœuds de cette partition ne voient pas les mêmes membres",
-)
-RETRY = Text(
-    en="Try again in a few seconds. If it persists: /pve-cluster links status",
-    fr="Réessayez dans quelques secondes. Si cela persiste : /pve-cluster links status",
-)
+DISAGREE = Text("The nodes in this partition report different memberships", code="expected.ring-mismatch")
+RETRY = Text("Try again in a few seconds. If it persists: /pve-cluster links status")
 OTHER_PARTITION = Text(
-    code="expected.other-partition",
-    en="{node} is running in another partition: both partitions could become quorate",
-    fr="{node} tourne dans une autre partition : les deux pourraient avoir le quorum",
+    "{node} is running in another partition: both partitions could become quorate", code="expected.other-partition"
 )
 QUORATE_BY_API = Text(
-    code="expected.node-quorate-api",
-    en="{node} is running and quorate according to its API (port 8006)",
-    fr="{node} tourne et a le quorum selon son API (port 8006)",
+    "{node} is running and quorate according to its API (port 8006)", code="expected.node-quorate-api"
 )
-QUORATE_BY_FILES = Text(
-    code="expected.node-quorate-pmxcfs",
-    en="{node} is running and quorate according to its /etc/pve",
-    fr="{node} tourne et a le quorum selon son /etc/pve",
-)
-LINKS = Text(
-    en="Repair the links instead: /pve-cluster links status", fr="Réparez plutôt les liens : /pve-cluster links status"
-)
+QUORATE_BY_FILES = Text("{node} is running and quorate according to its /etc/pve", code="expected.node-quorate-pmxcfs")
+LINKS = Text("Repair the links instead: /pve-cluster links status")
 UNCLEAR = Text(
+    "{node} is up, but its corosync state is unknown: it may be quorate in another partition",
     code="expected.corosync-state-unknown",
-    en="{node} is up, but its corosync state is unknown: it may be quorate in another partition",
-    fr="{node} est allumé, mais l'état de corosync est inconnu : il a peut-être le quorum dans une autre partition",
 )
 ONLY_API = Text(
+    "{node} responds on its API but not over SSH, so the bot cannot keep it from rejoining during the change",
     code="expected.node-api-only",
-    en="{node} responds on its API but not over SSH, so the bot cannot keep it from rejoining during the change",
-    fr="{node} répond par son API mais pas par SSH : le bot ne peut pas l'empêcher de revenir pendant l'opération",
 )
-POWER_OFF = Text(
-    en="Power off {node}, or restore SSH access and stop corosync there",
-    fr="Éteignez {node}, ou rétablissez l'accès SSH et arrêtez-y corosync",
-)
+POWER_OFF = Text("Power off {node}, or restore SSH access and stop corosync there")
 STOPPED = Text(
-    code="expected.corosync-stopped",
-    en="{node} is up with corosync stopped; running guests: {running} of {total}",
-    fr="{node} est allumé, corosync arrêté ; invités en marche : {running} sur {total}",
+    "{node} is up with corosync stopped; running guests: {running} of {total}", code="expected.corosync-stopped"
 )
 STOPPED_UNKNOWN = Text(
-    code="expected.corosync-stopped-guests-unknown",
-    en="{node} is up with corosync stopped and may be running guests",
-    fr="{node} est allumé, corosync arrêté, et des invités y tournent peut-être",
+    "{node} is up with corosync stopped and may be running guests", code="expected.corosync-stopped-guests-unknown"
 )
-KEPT_STOPPED = Text(
-    en="corosync is masked there during the change; repair it afterwards",
-    fr="corosync y est masqué pendant l'opération ; réparez-le ensuite",
-)
-UNREACHABLE = Text(
-    code="expected.node-unreachable",
-    en="{node} does not respond over SSH: {why}",
-    fr="{node} ne répond pas par SSH : {why}",
-)
+KEPT_STOPPED = Text("corosync is masked there during the change; repair it afterwards")
+UNREACHABLE = Text("{node} does not respond over SSH: {why}", code="expected.node-unreachable")
 SSH_AND_API_UNREACHABLE = Text(
-    code="expected.node-and-api-unreachable",
-    en="{node} does not respond. SSH: {why}. API: {api}",
-    fr="{node} ne répond pas. SSH : {why}. API : {api}",
+    "{node} does not respond. SSH: {why}. API: {api}", code="expected.node-and-api-unreachable"
 )
 SPLIT_BRAIN_RISK = Text(
+    "Guests can start twice and corrupt their disks if any of these is still running: {nodes}",
     code="expected.split-brain-risk",
-    en="Guests can start twice and corrupt their disks if any of these is still running: {nodes}",
-    fr="Des invités peuvent démarrer en double et corrompre leurs disques si l'un de ces nœuds tourne encore : {nodes}",
 )
 DEVICE = Text(
+    "The QDevice on {host} is not voting here: it is down, or voting for the missing nodes",
     code="expected.qdevice-not-voting",
-    en="The QDevice on {host} is not voting here: it is down, or voting for the missing nodes",
-    fr="Le QDevice sur {host} ne vote pas ici : il est en panne, ou vote pour les nœuds absents",
 )
 SUSPENDS = Text(
-    code="expected.suspends-qdevice",
-    en="The QDevice's votes will be suspended. Missing nodes that start and reach the QDevice, but not this side, can form "
+    "The QDevice's votes will be suspended. Missing nodes that start and reach the QDevice, but not this side, can form "
     "a second quorate partition",
-    fr="Les voix du QDevice seront suspendues. Des nœuds absents qui démarrent et joignent le QDevice, mais pas ce côté, "
-    "peuvent former une seconde partition avec quorum",
+    code="expected.suspends-qdevice",
 )
-RECOVER_FFSPLIT = Text(
-    en="corosync-qdevice will exit on this side. When the nodes are back, run `qdevice restore`",
-    fr="corosync-qdevice s'arrêtera de ce côté. Au retour des nœuds, lancez `qdevice restore`",
-)
+RECOVER_FFSPLIT = Text("corosync-qdevice will exit on this side. When the nodes are back, run `qdevice restore`")
 RECOVER_LMS = Text(
-    en="Bring the QDevice back before the nodes: a returning node makes corosync expect its votes again, which can lose quorum",
-    fr="Rétablissez le QDevice avant les nœuds : dès qu'un nœud revient, corosync attend de nouveau ses voix, ce qui peut faire "
-    "perdre le quorum",
+    "Bring the QDevice back before the nodes: a returning node makes corosync expect its votes again, which can lose quorum"
 )
 WATCHDOG = Text(
-    code="expected.ha-armed",
-    en="HA is armed: {nodes} will be fenced {seconds} s after losing quorum. HA recovers their resources once "
+    "HA is armed: {nodes} will be fenced {seconds} s after losing quorum. HA recovers their resources once "
     "quorum returns.",
-    fr="La HA est armée : fencing de {nodes} {seconds} s après la perte du quorum. La HA relance leurs "
-    "ressources au retour du quorum.",
+    code="expected.ha-armed",
 )
 TEMPORARY = Text(
-    code="expected.temporary",
-    en="The value is temporary: it rises as nodes return, and reloading corosync.conf resets it",
-    fr="La valeur est temporaire : elle remonte au retour des nœuds, et un rechargement de corosync.conf la recalcule",
+    "The value is temporary: it rises as nodes return, and reloading corosync.conf resets it", code="expected.temporary"
 )
 
-SUMMARY = Text(
-    en="Set the expected votes of {cluster} to {n}, with {votes} present (on {node})",
-    fr="Régler les voix attendues de {cluster} à {n} ; présence : {votes} (sur {node})",
-)
-SET = Text(en="Set the expected votes to {n}", fr="Régler les voix attendues à {n}")
-MASK_TITLE = Text(en="Mask corosync on {node}", fr="Masquer corosync sur {node}")
-UNMASK_TITLE = Text(en="Unmask corosync on {node}", fr="Démasquer corosync sur {node}")
-UNDO = Text(
-    en="Expected votes return to {expected} automatically as the missing nodes rejoin",
-    fr="Les voix attendues remontent automatiquement à {expected} au retour des nœuds absents",
-)
-UNDO_MASKED = Text(
-    en="{climbs}. If interrupted, run on {nodes}: systemctl unmask --runtime corosync",
-    fr="{climbs}. En cas d'interruption, sur {nodes} : systemctl unmask --runtime corosync",
-)
-ATTEST_OFF = Text(
-    en="How do you know that these nodes are powered off: {nodes}?",
-    fr="Comment savez-vous que ces nœuds sont éteints : {nodes} ?",
-)
-QUORATE = Text(
-    en="Quorum: {votes} of {expected} expected, {needed} needed",
-    fr="Quorum : {votes} sur {expected} attendues, il en faut {needed}",
-)
-READ_ONLY = Text(
-    en="Quorum: {votes} of {expected} expected, {needed} needed; but /etc/pve is still read-only",
-    fr="Quorum : {votes} sur {expected} attendues, il en faut {needed} ; mais /etc/pve est encore en lecture seule",
-)
-STILL_NO_QUORUM = Text(
-    en="Still no quorum: {votes} of {expected} expected, {needed} needed; {n} was set",
-    fr="Toujours pas de quorum : {votes} sur {expected} attendues, il en faut {needed} ; {n} était demandé",
-)
-STATE_UNKNOWN = Text(en="The current quorum state is unknown", fr="L'état actuel du quorum est inconnu")
+SUMMARY = Text("Set the expected votes of {cluster} to {n}, with {votes} present (on {node})")
+SET = Text("Set the expected votes to {n}")
+MASK_TITLE = Text("Mask corosync on {node}")
+UNMASK_TITLE = Text("Unmask corosync on {node}")
+UNDO = Text("Expected votes return to {expected} automatically as the missing nodes rejoin")
+UNDO_MASKED = Text("{climbs}. If interrupted, run on {nodes}: systemctl unmask --runtime corosync")
+ATTEST_OFF = Text("How do you know that these nodes are powered off: {nodes}?")
+QUORATE = Text("Quorum: {votes} of {expected} expected, {needed} needed")
+READ_ONLY = Text("Quorum: {votes} of {expected} expected, {needed} needed; but /etc/pve is still read-only")
+STILL_NO_QUORUM = Text("Still no quorum: {votes} of {expected} expected, {needed} needed; {n} was set")
+STATE_UNKNOWN = Text("The current quorum state is unknown")
 SUMMARY_SUSPENDING = Text(
-    en="Suspend the QDevice's votes and set the expected votes of {cluster} to {n}, with {votes} present (on {node})",
-    fr="Suspendre les voix du QDevice et régler les voix attendues de {cluster} à {n} ; présence : {votes} (sur {node})",
+    "Suspend the QDevice's votes and set the expected votes of {cluster} to {n}, with {votes} present (on {node})"
 )
-SUSPEND = Text(en="Suspend the QDevice's votes on {node}", fr="Suspendre les voix du QDevice sur {node}")
+SUSPEND = Text("Suspend the QDevice's votes on {node}")
 UNDO_SUSPENDED = Text(
-    en="The expected votes rise again as nodes return. If the QDevice's votes are still missing then, run `qdevice restore`. "
-    "corosync.conf is not changed",
-    fr="Les voix attendues remontent au retour des nœuds. Si les voix du QDevice manquent encore, lancez `qdevice restore`. "
-    "corosync.conf n'est pas modifié",
+    "The expected votes rise again as nodes return. If the QDevice's votes are still missing then, run `qdevice restore`. "
+    "corosync.conf is not changed"
 )
 ATTEST_DEVICE = Text(
-    en="The QDevice on {host} may still be voting for the other side. By approving, you accept that risk. "
-    "How do you know that these are off: {nodes}?",
-    fr="Le QDevice sur {host} vote peut-être encore pour l'autre côté. En approuvant, vous acceptez ce risque. "
-    "Comment savez-vous que ceux-ci sont éteints : {nodes} ?",
+    "The QDevice on {host} may still be voting for the other side. By approving, you accept that risk. "
+    "How do you know that these are off: {nodes}?"
 )
-INTERRUPTED = Text(en="Stopped at step {step} of {steps}. {state}", fr="Arrêt à l'étape {step} sur {steps}. {state}")
-MAYBE_SUSPENDED = Text(
-    code="expected.qdevice-state-unknown",
-    en="The QDevice's votes may be suspended on {nodes}",
-    fr="Les voix du QDevice sont peut-être suspendues sur {nodes}",
-)
-STILL_MASKED = Text(
-    code="expected.corosync-still-masked",
-    en="corosync was masked on {nodes} and has not been unmasked",
-    fr="corosync a été masqué sur {nodes} et n'a pas été démasqué",
-)
-UNMASK = Text(
-    en="On each of these nodes: systemctl unmask --runtime corosync",
-    fr="Sur chacun de ces nœuds : systemctl unmask --runtime corosync",
-)
-NOT_RESTORED = Text(
-    en="The QDevice's votes in {cluster} have not been restored yet",
-    fr="Les voix du QDevice de {cluster} ne sont pas encore rétablies",
-)
-QNETD_DISCONNECTED = Text(en="the QDevice is still disconnected", fr="le QDevice est toujours déconnecté")
+INTERRUPTED = Text("Stopped at step {step} of {steps}. {state}")
+MAYBE_SUSPENDED = Text("The QDevice's votes may be suspended on {nodes}", code="expected.qdevice-state-unknown")
+STILL_MASKED = Text("corosync was masked on {nodes} and has not been unmasked", code="expected.corosync-still-masked")
+UNMASK = Text("On each of these nodes: systemctl unmask --runtime corosync")
+NOT_RESTORED = Text("The QDevice's votes in {cluster} have not been restored yet")
+QNETD_DISCONNECTED = Text("the QDevice is still disconnected")

@@ -54,7 +54,7 @@ def _headline(views: ClusterViews, view: QuorumView) -> Text:
         )
     if n is None:
         return (NOTHING_TO_DO if view.quorate else NOTHING_HELPS).format(votes=view.total, expected=view.expected)
-    votes = Text(en="{n} {n:vote|votes}", fr="{n} voix").format(n=view.total)
+    votes = Text("{n} {n:vote|votes}").format(n=view.total)
     return PROPOSED.format(n=n, votes=votes, needed=view.needed)
 
 
@@ -107,75 +107,44 @@ def _data(views: ClusterViews, view: QuorumView) -> dict[str, Json]:
     }
 
 
-NOTHING_TO_DO = Text(
-    en="Quorate with {votes} of {expected} votes: no change needed",
-    fr="Quorum atteint avec {votes} voix sur {expected} : rien à modifier",
-)
-PROPOSED = Text(
-    en="No quorum: {votes} of {needed} needed. As a last resort, expected {n} would restore it",
-    fr="Pas de quorum : {votes} sur les {needed} nécessaires. En dernier recours, expected {n} le rétablirait",
-)
+NOTHING_TO_DO = Text("Quorate with {votes} of {expected} votes: no change needed")
+PROPOSED = Text("No quorum: {votes} of {needed} needed. As a last resort, expected {n} would restore it")
 ONE_SIDE = Text(
-    en="No quorum on {heard}; the state of {unheard} is unknown. As a last resort, only if they are all powered "
-    "off: expected {n}",
-    fr="Pas de quorum sur {heard} ; l'état de {unheard} est inconnu. En dernier recours, seulement s'ils sont "
-    "tous éteints : expected {n}",
+    "No quorum on {heard}; the state of {unheard} is unknown. As a last resort, only if they are all powered "
+    "off: expected {n}"
 )
-ONLY_ONE_SIDE = Text(
-    en="No quorum on {heard}; the state of {unheard} is unknown",
-    fr="Pas de quorum sur {heard} ; l'état de {unheard} est inconnu",
-)
-UNKNOWN = Text(en="unknown", fr="inconnu")
-NOTHING_HELPS = Text(
-    en="No quorum, with {votes} of {expected} votes: lowering the expected votes is not enough",
-    fr="Pas de quorum, avec {votes} voix sur {expected} : baisser les voix attendues ne suffit pas",
-)
-QUORUM_UNKNOWN = Text(en="No node reported its quorum state", fr="Aucun nœud n'a indiqué l'état du quorum")
-STANDALONE = Text(
-    en="Not in a cluster: there are no votes to count", fr="Pas de cluster : il n'y a pas de voix à compter"
-)
-PRESENT = Text(en="Votes present", fr="Voix présentes")
-EXPECTED = Text(en="Expected votes", fr="Voix attendues")
-HIGHEST = Text(en="Highest expected", fr="Maximum attendu")
-NEEDED = Text(en="Votes needed", fr="Voix nécessaires")
-SURVIVES = Text(en="Failures tolerated", fr="Pannes tolérées")
-TABLE_TITLE = Text(en="Effect of each value (← current)", fr="Effet de chaque valeur (← actuelle)")
-N = Text(en="N", fr="N")
-ANSWER = Text(en="Result", fr="Résultat")
-QUORUM_AFTER = Text(en="Votes needed", fr="Voix nécessaires")
-QUORATE = Text(en="Quorum", fr="Quorum")
-ACCEPTED = Text(en="accepted", fr="accepté")
-USELESS = Text(en="accepted, no effect", fr="accepté, sans effet")
-TOO_LOW = Text(en="rejected: below the votes present", fr="refusé : inférieur aux voix présentes")
-TOO_HIGH = Text(en="rejected: would lose quorum", fr="refusé : perte du quorum")
-YES = Text(en="yes", fr="oui")
-NO = Text(en="no", fr="non")
-RAISING = Text(
-    code="expected.raising-reduces-margin",
-    en="A higher value adds no votes and can reduce failure tolerance",
-    fr="Une valeur plus haute n'ajoute aucune voix et peut réduire la tolérance aux pannes",
-)
+ONLY_ONE_SIDE = Text("No quorum on {heard}; the state of {unheard} is unknown")
+UNKNOWN = Text("unknown")
+NOTHING_HELPS = Text("No quorum, with {votes} of {expected} votes: lowering the expected votes is not enough")
+QUORUM_UNKNOWN = Text("No node reported its quorum state")
+STANDALONE = Text("Not in a cluster: there are no votes to count")
+PRESENT = Text("Votes present")
+EXPECTED = Text("Expected votes")
+HIGHEST = Text("Highest expected")
+NEEDED = Text("Votes needed")
+SURVIVES = Text("Failures tolerated")
+TABLE_TITLE = Text("Effect of each value (← current)")
+N = Text("N")
+ANSWER = Text("Result")
+QUORUM_AFTER = Text("Votes needed")
+QUORATE = Text("Quorum")
+ACCEPTED = Text("accepted")
+USELESS = Text("accepted, no effect")
+TOO_LOW = Text("rejected: below the votes present")
+TOO_HIGH = Text("rejected: would lose quorum")
+YES = Text("yes")
+NO = Text("no")
+RAISING = Text("A higher value adds no votes and can reduce failure tolerance", code="expected.raising-reduces-margin")
 STILL_ALIVE = Text(
-    code="expected.missing-node-running",
-    en="{node} left the membership but still responds: its guests may be running",
-    fr="{node} a quitté la partition mais répond encore : ses invités tournent peut-être",
+    "{node} left the membership but still responds: its guests may be running", code="expected.missing-node-running"
 )
-POWER_OFF = Text(
-    en="Repair its corosync (/pve-cluster corosync log {node}), or power it off",
-    fr="Réparez son corosync (/pve-cluster corosync log {node}), ou éteignez-le",
-)
+POWER_OFF = Text("Repair its corosync (/pve-cluster corosync log {node}), or power it off")
 LAST_RESORT = Text(
+    "Lowering the expected votes while a missing node is running can start guests twice and corrupt their disks",
     code="expected.last-resort",
-    en="Lowering the expected votes while a missing node is running can start guests twice and corrupt their disks",
-    fr="Abaisser les voix attendues alors qu'un nœud absent tourne peut démarrer des invités en double et "
-    "corrompre leurs disques",
 )
-PROVE_OFF = Text(
-    en="First make sure that these are powered off: {nodes}",
-    fr="Assurez-vous d'abord que ceux-ci sont éteints : {nodes}",
-)
+PROVE_OFF = Text("First make sure that these are powered off: {nodes}")
 NOT_PERSISTENT = Text(
+    "The value is temporary: it rises as nodes return, and reloading corosync.conf resets it",
     code="expected.not-persistent",
-    en="The value is temporary: it rises as nodes return, and reloading corosync.conf resets it",
-    fr="La valeur est temporaire : elle remonte au retour des nœuds, et un rechargement de corosync.conf la recalcule",
 )

@@ -25,10 +25,7 @@ def _failure_report(report: Reporter[A]) -> Callable[[A, Facts, Facts, int], Rep
 
 STATUS = Subcommand(
     name="status",
-    summary=Text(
-        en="Show HA resources, watchdogs and problems",
-        fr="Afficher les ressources HA, watchdogs et problèmes",
-    ),
+    summary=Text("Show HA resources, watchdogs and problems"),
     args=NoArgs,
     facts=Facts,
     further=followup_guests,
@@ -36,10 +33,7 @@ STATUS = Subcommand(
 )
 ADD = Subcommand(
     name="add",
-    summary=Text(
-        en="Add a guest to HA",
-        fr="Ajouter un invité à la HA",
-    ),
+    summary=Text("Add a guest to HA"),
     args=AddArgs,
     facts=Facts,
     further=followup_facts,
@@ -57,10 +51,7 @@ ADD = Subcommand(
 )
 REMOVE = Subcommand(
     name="remove",
-    summary=Text(
-        en="Remove a guest from HA without stopping it",
-        fr="Retirer un invité de la HA sans l'arrêter",
-    ),
+    summary=Text("Remove a guest from HA without stopping it"),
     args=RemoveArgs,
     facts=Facts,
     further=followup_facts,
@@ -78,10 +69,7 @@ REMOVE = Subcommand(
 )
 SET = Subcommand(
     name="set",
-    summary=Text(
-        en="Set the requested state of an HA resource",
-        fr="Définir l'état demandé d'une ressource HA",
-    ),
+    summary=Text("Set the requested state of an HA resource"),
     args=SetArgs,
     facts=Facts,
     further=followup_facts,
@@ -99,10 +87,7 @@ SET = Subcommand(
 )
 DISARM = Subcommand(
     name="disarm",
-    summary=Text(
-        en="Suspend HA fencing and recovery",
-        fr="Suspendre le fencing et la reprise HA",
-    ),
+    summary=Text("Suspend HA fencing and recovery"),
     args=DisarmArgs,
     facts=Facts,
     report=disarm.report,
@@ -120,7 +105,7 @@ DISARM = Subcommand(
 )
 ARM = Subcommand(
     name="arm",
-    summary=Text(en="Resume HA fencing and recovery", fr="Réactiver le fencing et la reprise HA"),
+    summary=Text("Resume HA fencing and recovery"),
     args=NoArgs,
     facts=Facts,
     report=arm.report,
@@ -136,7 +121,7 @@ ARM = Subcommand(
     ),
 )
 HELP = Text(
-    en="`add SID` has HA restart the guest elsewhere if its node fails. A node with HA resources self-fences "
+    "`add SID` has HA restart the guest elsewhere if its node fails. A node with HA resources self-fences "
     "(resets) 60 s after losing quorum. SID is vm:100, ct:101 or a VMID.\n"
     "`set`: `stopped` shuts the guest down, and HA still relocates it after a node failure; `ignored` allows "
     "manual control. `disabled` is refused: it stops the guest and its recovery, and is only for clearing an "
@@ -144,23 +129,11 @@ HELP = Text(
     "`remove` does not stop the guest. From pve-ha-manager 5.0.7, it also removes it from HA rules. The bot "
     "waits up to 3 minutes for HA to apply a change.\n"
     "`disarm` releases all watchdogs until `arm` (pve-ha-manager 5.1.3 or later), and the bot sends "
-    "reminders. Mode `freeze` holds resources in their state; `ignore` allows manual starts and stops.",
-    fr="Avec `add SID`, la HA redémarre l'invité ailleurs si son nœud tombe. Un nœud portant des ressources HA "
-    "redémarre de force (fencing) 60 s après la perte du quorum. SID vaut vm:100, ct:101 ou un VMID.\n"
-    "`set` : `stopped` arrête l'invité, que la HA déplace encore en cas de panne ; `ignored` permet la "
-    "gestion manuelle. `disabled` est refusé : il arrête l'invité, empêche sa reprise et ne sert qu'à "
-    "acquitter une erreur. Pour vider un nœud : `maintenance enter NODE`.\n"
-    "`remove` n'arrête pas l'invité. Depuis pve-ha-manager 5.0.7, il le retire aussi des règles HA. Le bot "
-    "attend jusqu'à 3 minutes que la HA applique un changement.\n"
-    "`disarm` libère les watchdogs jusqu'à `arm` (pve-ha-manager 5.1.3 minimum) et le bot envoie des rappels. "
-    "Le mode `freeze` fige les ressources ; `ignore` permet de les démarrer et arrêter manuellement.",
+    "reminders. Mode `freeze` holds resources in their state; `ignore` allows manual starts and stops."
 )
 ACTION = Action(
     name="ha",
-    summary=Text(
-        en="Manage high availability",
-        fr="Gérer la haute disponibilité",
-    ),
+    summary=Text("Manage high availability"),
     verbs=(STATUS, ADD, REMOVE, SET, DISARM, ARM),
     help=HELP,
 )

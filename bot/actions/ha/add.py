@@ -122,29 +122,15 @@ def report(args: AddArgs, _before: Facts, after: Facts) -> Report:
     return build_report(after, level, text.format(sid=sid, state=requested_state(args)))
 
 
-SUMMARY = Text(
-    en="Add {sid} to HA on {cluster} with state {state}",
-    fr="Ajouter {sid} à la HA de {cluster} à l'état {state}",
-)
-ADD = Text(en="Add HA resource {sid}", fr="Ajouter la ressource HA {sid}")
+SUMMARY = Text("Add {sid} to HA on {cluster} with state {state}")
+ADD = Text("Add HA resource {sid}")
 LOCAL_DISKS = Text(
+    "{sid} has local disks on {storages}. Unless they are replicated, HA cannot recover it if {node} fails",
     code="ha.local-disks",
-    en="{sid} has local disks on {storages}. Unless they are replicated, HA cannot recover it if {node} fails",
-    fr="{sid} a des disques locaux sur {storages}. Sans réplication, la HA ne pourra pas le relancer si {node} tombe",
 )
 DEVICES = Text(
+    "{sid} uses devices of {node} ({devices}). HA can only start it on nodes with the same devices",
     code="ha.local-devices",
-    en="{sid} uses devices of {node} ({devices}). HA can only start it on nodes with the same devices",
-    fr="{sid} utilise des périphériques de {node} ({devices}). La HA ne peut le démarrer que sur les nœuds qui "
-    "en disposent",
 )
-LOCKED = Text(
-    code="ha.guest-locked",
-    en="{sid} is locked ({lock}). HA waits until it is unlocked",
-    fr="{sid} est verrouillé ({lock}). La HA attend son déverrouillage",
-)
-TOO_FEW = Text(
-    code="ha.too-few-nodes",
-    en="HA needs at least 3 nodes for reliable quorum; this cluster has {count}",
-    fr="La HA exige au moins 3 nœuds pour un quorum fiable ; ce cluster en a {count}",
-)
+LOCKED = Text("{sid} is locked ({lock}). HA waits until it is unlocked", code="ha.guest-locked")
+TOO_FEW = Text("HA needs at least 3 nodes for reliable quorum; this cluster has {count}", code="ha.too-few-nodes")

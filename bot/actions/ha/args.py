@@ -68,34 +68,17 @@ class AttemptCount(int):
         return super().__new__(cls, word)
 
 
-NOT_A_SID = Text(
-    en="“{word}” is not an HA resource ID. Use vm:100, ct:101 or a VMID",
-    fr="« {word} » n'est pas un identifiant de ressource HA. Utilisez vm:100, ct:101 ou un VMID",
-)
-NOT_A_STATE = Text(
-    en="“{word}” is not a valid state. Use started, stopped or ignored",
-    fr="« {word} » n'est pas un état valide. Utilisez started, stopped ou ignored",
-)
+NOT_A_SID = Text("“{word}” is not an HA resource ID. Use vm:100, ct:101 or a VMID")
+NOT_A_STATE = Text("“{word}” is not a valid state. Use started, stopped or ignored")
 REJECTED_STATES = {
     "disabled": Text(
-        en="`disabled` stops the guest, and HA no longer recovers it. Use it only on a node, to clear an error "
+        "`disabled` stops the guest, and HA no longer recovers it. Use it only on a node, to clear an error "
         "state. To empty a node: maintenance enter NODE. To stop the guest and keep it protected: --state "
-        "stopped. To manage it manually: --state ignored",
-        fr="`disabled` arrête l'invité et empêche sa reprise par la HA. Ne l'utilisez que sur un nœud, pour "
-        "acquitter une erreur. Pour vider un nœud : maintenance enter NODE. Pour arrêter l'invité en le gardant "
-        "protégé : --state stopped. Pour le gérer manuellement : --state ignored",
+        "stopped. To manage it manually: --state ignored"
     ),
-    "enabled": Text(
-        en="`enabled` is a legacy alias of `started`. Use --state started",
-        fr="`enabled` est un ancien alias de `started`. Utilisez --state started",
-    ),
+    "enabled": Text("`enabled` is a legacy alias of `started`. Use --state started"),
 }
 NOT_A_MODE = Text(
-    en="“{word}” is not a valid mode. Use freeze to hold resources in their state, or ignore to manage them manually",
-    fr="« {word} » n'est pas un mode valide. Utilisez freeze pour figer les ressources ou ignore pour les gérer "
-    "manuellement",
+    "“{word}” is not a valid mode. Use freeze to hold resources in their state, or ignore to manage them manually"
 )
-INVALID_COUNT = Text(
-    en="“{word}” is not a whole number from 0 to 99",
-    fr="« {word} » n'est pas un entier de 0 à 99",
-)
+INVALID_COUNT = Text("“{word}” is not a whole number from 0 to 99")

@@ -54,17 +54,11 @@ def report(_args: NoArgs, _before: Facts, after: Facts) -> Report:
     )
 
 
-SUMMARY = Text(en="Rearm HA on {cluster}", fr="Réarmer la HA de {cluster}")
-ARM = Text(
-    en="Arm the watchdogs and resume recovery",
-    fr="Armer les watchdogs et réactiver la reprise",
-)
+SUMMARY = Text("Rearm HA on {cluster}")
+ARM = Text("Arm the watchdogs and resume recovery")
 SELF_FENCING = Text(
+    "Nodes with HA resources will self-fence (reset) {seconds} s after losing quorum. The cluster tolerates {failures}",
     code="ha.enables-fencing",
-    en="Nodes with HA resources will self-fence (reset) {seconds} s after losing quorum. The cluster tolerates "
-    "{failures}",
-    fr="Les nœuds portant des ressources HA redémarreront de force {seconds} s après une perte de quorum. Le "
-    "cluster tolère {failures}",
 )
-IS_ARMED = Text(en="HA is armed", fr="La HA est armée")
-STILL_DISARMED = Text(en="HA is still disarmed", fr="La HA est encore désarmée")
+IS_ARMED = Text("HA is armed")
+STILL_DISARMED = Text("HA is still disarmed")

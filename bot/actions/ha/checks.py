@@ -96,111 +96,51 @@ def check_disarm_supported(facts: Facts) -> Iterator[Finding]:
         yield blocker(TOO_OLD.format(nodes=", ".join(old)), messages.UPGRADE)
 
 
-NO_VIEW = Text(
-    code="ha.no-corosync",
-    en="The cluster state is unknown: corosync is not running on any reachable node",
-    fr="L'état du cluster est inconnu : corosync ne tourne sur aucun nœud joignable",
-)
+NO_VIEW = Text("The cluster state is unknown: corosync is not running on any reachable node", code="ha.no-corosync")
 NO_QUORUM = Text(
-    code="ha.quorum-required",
-    en="HA accepts no commands without quorum ({present} of {needed} required votes)",
-    fr="La HA n'accepte aucune commande sans quorum ({present} voix sur {needed} requises)",
+    "HA accepts no commands without quorum ({present} of {needed} required votes)", code="ha.quorum-required"
 )
-NO_WRITABLE_NODE = Text(
-    code="ha.no-writable-node",
-    en="/etc/pve is not writable on any reachable member",
-    fr="/etc/pve n'est accessible en écriture sur aucun membre joignable",
-)
-NOT_KNOWN = Text(
-    code="ha.facts-missing",
-    en="Cannot read {what} from any node",
-    fr="Aucun nœud ne permet de lire {what}",
-)
-NO_SUCH_GUEST = Text(
-    code="ha.unknown-guest", en="This cluster has no guest {id}", fr="Ce cluster n'a pas d'invité {id}"
-)
-WRONG_KIND = Text(
-    code="ha.wrong-guest-type",
-    en="{typed} has the wrong guest type. Use {is_}",
-    fr="Le type d'invité de {typed} est incorrect. Utilisez {is_}",
-)
-TEMPLATE = Text(
-    code="ha.guest-is-template",
-    en="{sid} is a template and cannot be an HA resource",
-    fr="{sid} est un modèle et ne peut pas être une ressource HA",
-)
-ALREADY_MANAGED = Text(
-    code="ha.already-managed",
-    en="{sid} is already an HA resource (state {state})",
-    fr="{sid} est déjà une ressource HA (état {state})",
-)
-NOT_MANAGED = Text(code="ha.not-managed", en="{sid} is not an HA resource", fr="{sid} n'est pas une ressource HA")
-STATE_UNCHANGED = Text(
-    code="ha.state-unchanged",
-    en="The requested state of {sid} is already {state}",
-    fr="L'état demandé de {sid} est déjà {state}",
-)
+NO_WRITABLE_NODE = Text("/etc/pve is not writable on any reachable member", code="ha.no-writable-node")
+NOT_KNOWN = Text("Cannot read {what} from any node", code="ha.facts-missing")
+NO_SUCH_GUEST = Text("This cluster has no guest {id}", code="ha.unknown-guest")
+WRONG_KIND = Text("{typed} has the wrong guest type. Use {is_}", code="ha.wrong-guest-type")
+TEMPLATE = Text("{sid} is a template and cannot be an HA resource", code="ha.guest-is-template")
+ALREADY_MANAGED = Text("{sid} is already an HA resource (state {state})", code="ha.already-managed")
+NOT_MANAGED = Text("{sid} is not an HA resource", code="ha.not-managed")
+STATE_UNCHANGED = Text("The requested state of {sid} is already {state}", code="ha.state-unchanged")
 IN_ERROR = Text(
-    code="ha.error-not-cleared",
-    en="{sid} is in error state. HA ignores it until the error is fixed and cleared",
-    fr="{sid} est en erreur. La HA l'ignore tant que l'erreur n'est pas corrigée et acquittée",
+    "{sid} is in error state. HA ignores it until the error is fixed and cleared", code="ha.error-not-cleared"
 )
-TOO_OLD = Text(
-    code="ha.disarm-unsupported",
-    en="{nodes}: disarming HA requires pve-ha-manager 5.1.3 or later",
-    fr="{nodes} : désarmer la HA exige pve-ha-manager 5.1.3 minimum",
-)
-NOT_USED = Text(
-    code="ha.nothing-to-disarm",
-    en="Nothing to disarm: HA has no resources and no watchdog is armed",
-    fr="Rien à désarmer : aucune ressource HA ni aucun watchdog armé",
-)
-DISARMED_ALREADY = Text(code="ha.already-disarmed", en="HA is already {state}", fr="La HA est déjà à l'état {state}")
-NOT_DISARMED = Text(code="ha.not-disarmed", en="HA is not disarmed", fr="La HA n'est pas désarmée")
+TOO_OLD = Text("{nodes}: disarming HA requires pve-ha-manager 5.1.3 or later", code="ha.disarm-unsupported")
+NOT_USED = Text("Nothing to disarm: HA has no resources and no watchdog is armed", code="ha.nothing-to-disarm")
+DISARMED_ALREADY = Text("HA is already {state}", code="ha.already-disarmed")
+NOT_DISARMED = Text("HA is not disarmed", code="ha.not-disarmed")
 
-DISARMED_WARNING = Text(
-    code="ha.disarmed",
-    en="HA is {state}: no guest is recovered or migrated until it is rearmed",
-    fr="La HA est à l'état {state} : aucune reprise ni migration avant son réarmement",
-)
+DISARMED_WARNING = Text("HA is {state}: no guest is recovered or migrated until it is rearmed", code="ha.disarmed")
 
 ARMS_FIRST_WATCHDOG = Text(
-    code="ha.arms-first-watchdog",
-    en="This arms the first HA watchdog: {node} will self-fence (reset) {seconds} s after losing quorum. The "
+    "This arms the first HA watchdog: {node} will self-fence (reset) {seconds} s after losing quorum. The "
     "cluster tolerates {failures}",
-    fr="Le premier watchdog HA sera armé : {node} redémarrera de force {seconds} s après une perte de quorum. Le "
-    "cluster tolère {failures}",
+    code="ha.arms-first-watchdog",
 )
 ARMS_WATCHDOG = Text(
+    "{node} will also self-fence (reset) {seconds} s after losing quorum. The cluster tolerates {failures}",
     code="ha.arms-watchdog",
-    en="{node} will also self-fence (reset) {seconds} s after losing quorum. The cluster tolerates {failures}",
-    fr="{node} redémarrera lui aussi de force {seconds} s après une perte de quorum. Le cluster tolère {failures}",
 )
-STARTS = Text(
-    code="ha.starts-guest",
-    en="HA starts {sid} on {node} if it is not running",
-    fr="La HA démarre {sid} sur {node} s'il est arrêté",
-)
+STARTS = Text("HA starts {sid} on {node} if it is not running", code="ha.starts-guest")
 STOPS = Text(
-    code="ha.stops-guest",
-    en="HA shuts {sid} down on {node} and keeps it stopped. HA still relocates it if the node fails",
-    fr="La HA arrête {sid} sur {node} et le maintient arrêté. Elle le déplace encore si le nœud tombe",
+    "HA shuts {sid} down on {node} and keeps it stopped. HA still relocates it if the node fails", code="ha.stops-guest"
 )
 UNPROTECTED = Text(
-    code="ha.guest-unprotected",
-    en="{sid} keeps its current state, but is no longer recovered if its node fails",
-    fr="{sid} garde son état actuel, mais ne sera plus relancé si son nœud tombe",
+    "{sid} keeps its current state, but is no longer recovered if its node fails", code="ha.guest-unprotected"
 )
 RELEASES_WATCHDOG = Text(
-    code="ha.releases-watchdog",
-    en="This is the last HA resource on {node}. Its watchdog is released 10 minutes later",
-    fr="C'est la dernière ressource HA de {node}. Son watchdog sera libéré 10 minutes plus tard",
+    "This is the last HA resource on {node}. Its watchdog is released 10 minutes later", code="ha.releases-watchdog"
 )
 FORCED_STOP = Text(
+    "If {sid} has not shut down after {seconds} s, HA powers it off by force. Unsaved data is lost",
     code="ha.forced-stop",
-    en="If {sid} has not shut down after {seconds} s, HA powers it off by force. Unsaved data is lost",
-    fr="Si {sid} ne s'est pas arrêtée après {seconds} s, la HA l'éteint de force. Les données non enregistrées sont perdues",
 )
 
-MANAGED_SERVICES = Text(en="HA resources: {services}", fr="Ressources HA : {services}")
-FAILURE_COUNT = Text(en="{n} more {n:failure|failures}", fr="{n} {n:panne|pannes} de plus")
+MANAGED_SERVICES = Text("HA resources: {services}")
+FAILURE_COUNT = Text("{n} more {n:failure|failures}")

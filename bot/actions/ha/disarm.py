@@ -96,51 +96,24 @@ def report(_args: DisarmArgs, _before: Facts, after: Facts) -> Report:
     return build_report(after, Severity.WARNING, DISARM_PENDING if after.state.disarm else STILL_ARMED)
 
 
-SUMMARY = Text(en="Disarm HA on {cluster} ({mode})", fr="Désarmer la HA de {cluster} ({mode})")
-DISARM = Text(
-    en="Release the watchdogs and suspend recovery",
-    fr="Libérer les watchdogs et suspendre la reprise",
-)
-STILL_DISARMED = Text(en="HA is still {state}", fr="La HA est encore {state}")
-NO_RECOVERY = Text(
-    code="ha.still-disarmed",
-    en="Guests are not recovered if their node fails",
-    fr="Les invités ne sont pas relancés si leur nœud tombe",
-)
+SUMMARY = Text("Disarm HA on {cluster} ({mode})")
+DISARM = Text("Release the watchdogs and suspend recovery")
+STILL_DISARMED = Text("HA is still {state}")
+NO_RECOVERY = Text("Guests are not recovered if their node fails", code="ha.still-disarmed")
 NOTHING_RECOVERED = Text(
-    code="ha.disables-recovery",
-    en="While HA is disarmed, these resources are not recovered: {services}",
-    fr="Tant que la HA est désarmée, ces ressources ne sont pas relancées : {services}",
+    "While HA is disarmed, these resources are not recovered: {services}", code="ha.disables-recovery"
 )
 WATCHDOG_STAYS_ARMED = Text(
-    code="ha.watchdog-kept",
-    en="In mode `ignore`, the watchdog stays armed on nodes in maintenance that still have HA resources: "
+    "In mode `ignore`, the watchdog stays armed on nodes in maintenance that still have HA resources: "
     "{nodes}. The default mode `freeze` releases it",
-    fr="En mode `ignore`, le watchdog reste armé sur les nœuds en maintenance qui ont encore des ressources HA : "
-    "{nodes}. Le mode par défaut `freeze` le libère",
+    code="ha.watchdog-kept",
 )
 ARM_AGAIN = Text(
-    code="ha.disarm-persists",
-    en="HA stays disarmed across reboots until you rearm it. The bot sends reminders",
-    fr="La HA reste désarmée jusqu'à son réarmement, même après un redémarrage. Le bot envoie des rappels",
+    "HA stays disarmed across reboots until you rearm it. The bot sends reminders", code="ha.disarm-persists"
 )
-DISARM_DEFERRED = Text(
-    code="ha.disarm-deferred",
-    en="HA finishes disarming only after it has recovered {services}",
-    fr="La HA ne termine son désarmement qu'après avoir récupéré {services}",
-)
-IS_DISARMED = Text(
-    en="HA is disarmed: fencing and recovery are suspended",
-    fr="La HA est désarmée : le fencing et la reprise sont suspendus",
-)
-PARTLY_DISARMED = Text(
-    en="HA is disarmed, but its watchdog is still armed on {nodes}",
-    fr="La HA est désarmée, mais son watchdog est encore armé sur {nodes}",
-)
-STAYS_DISARMED = Text(
-    code="ha.rearm-needed",
-    en="HA stays disarmed until you rearm it",
-    fr="La HA reste désarmée jusqu'à son réarmement",
-)
-DISARM_PENDING = Text(en="HA is still disarming", fr="Le désarmement de la HA est en cours")
-STILL_ARMED = Text(en="HA is still armed", fr="La HA est encore armée")
+DISARM_DEFERRED = Text("HA finishes disarming only after it has recovered {services}", code="ha.disarm-deferred")
+IS_DISARMED = Text("HA is disarmed: fencing and recovery are suspended")
+PARTLY_DISARMED = Text("HA is disarmed, but its watchdog is still armed on {nodes}")
+STAYS_DISARMED = Text("HA stays disarmed until you rearm it", code="ha.rearm-needed")
+DISARM_PENDING = Text("HA is still disarming")
+STILL_ARMED = Text("HA is still armed")

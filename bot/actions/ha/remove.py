@@ -86,41 +86,19 @@ def _removal_outcome(args: RemoveArgs, after: Facts) -> tuple[Severity, Text]:
     return (Severity.WARNING, REMOVAL_PENDING) if after.service_status(args.sid) else (Severity.GOOD, REMOVED)
 
 
-SUMMARY = Text(
-    en="Remove {sid} from HA on {cluster}",
-    fr="Retirer {sid} de la HA de {cluster}",
-)
-REMOVE = Text(
-    en="Remove HA resource {sid}",
-    fr="Retirer la ressource HA {sid}",
-)
-UNDO = Text(
-    en="{line}; then add it back to these rules manually: {rules}",
-    fr="{line} ; rajoutez-le ensuite à ces règles : {rules}",
-)
-LEAVES_RULES = Text(
-    code="ha.removed-from-rules",
-    en="{sid} is also removed from these HA rules: {rules}",
-    fr="{sid} est aussi retiré de ces règles HA : {rules}",
-)
+SUMMARY = Text("Remove {sid} from HA on {cluster}")
+REMOVE = Text("Remove HA resource {sid}")
+UNDO = Text("{line}; then add it back to these rules manually: {rules}")
+LEAVES_RULES = Text("{sid} is also removed from these HA rules: {rules}", code="ha.removed-from-rules")
 STAYS_IN_RULES = Text(
+    "{sid} stays in these HA rules: {rules}. Before pve-ha-manager 5.0.7, you must edit them yourself",
     code="ha.stays-in-rules",
-    en="{sid} stays in these HA rules: {rules}. Before pve-ha-manager 5.0.7, you must edit them yourself",
-    fr="{sid} reste dans ces règles HA : {rules}. Avant pve-ha-manager 5.0.7, vous devez les modifier vous-même",
 )
 RULES_UNKNOWN = Text(
+    "The pve-ha-manager version is unknown. From 5.0.7, {sid} is also removed from these rules, and empty ones are deleted: {rules}",
     code="ha.rule-cleanup-unknown",
-    en="The pve-ha-manager version is unknown. From 5.0.7, {sid} is also removed from these rules, and empty ones are deleted: {rules}",
-    fr="La version de pve-ha-manager est inconnue. Depuis 5.0.7, {sid} est aussi retiré de ces règles, supprimées si vides : {rules}",
 )
-DELETES_RULES = Text(
-    code="ha.deletes-rules",
-    en="HA rules left without resources are deleted: {rules}",
-    fr="Les règles HA qui n'ont plus de ressource sont supprimées : {rules}",
-)
-REMOVED = Text(en="HA no longer manages {sid}", fr="La HA ne gère plus {sid}")
-REMOVAL_PENDING = Text(
-    en="Removal of {sid} from HA is still pending",
-    fr="Le retrait de {sid} de la HA est encore en attente",
-)
-STILL_MANAGED = Text(en="HA still manages {sid}", fr="La HA gère toujours {sid}")
+DELETES_RULES = Text("HA rules left without resources are deleted: {rules}", code="ha.deletes-rules")
+REMOVED = Text("HA no longer manages {sid}")
+REMOVAL_PENDING = Text("Removal of {sid} from HA is still pending")
+STILL_MANAGED = Text("HA still manages {sid}")

@@ -118,30 +118,20 @@ def build_report(after: Facts, level: Severity, headline: Text, *findings: Findi
     )
 
 
-SERVICES = Text(en="Resources", fr="Ressources")
-SERVICE, NAME = Text(en="Resource", fr="Ressource"), Text(en="Name", fr="Nom")
-NODE, STATE = Text(en="Node", fr="Nœud"), Text(en="State", fr="État")
-REQUESTED, RULES = Text(en="Requested", fr="Demandé"), Text(en="Rules", fr="Règles")
-RING, LRM = Text(en="Online", fr="En ligne"), Text(en="LRM", fr="LRM")
-WATCHDOG, COUNT = Text(en="Watchdog", fr="Watchdog"), Text(en="Resources", fr="Ressources")
-YES, NO, UNKNOWN = Text(en="yes", fr="oui"), Text(en="no", fr="non"), Text(en="unknown", fr="inconnu")
-LRM_STALE = Text(en="no update for over a minute", fr="sans mise à jour depuis plus d'une minute")
+SERVICES = Text("Resources")
+SERVICE, NAME = Text("Resource"), Text("Name")
+NODE, STATE = Text("Node"), Text("State")
+REQUESTED, RULES = Text("Requested"), Text("Rules")
+RING, LRM = Text("Online"), Text("LRM")
+WATCHDOG, COUNT = Text("Watchdog"), Text("Resources")
+YES, NO, UNKNOWN = Text("yes"), Text("no"), Text("unknown")
+LRM_STALE = Text("no update for over a minute")
 
-STATE_REACHED = Text(en="HA resource {sid} is {state}", fr="La ressource HA {sid} est à l'état {state}")
-STATE_PENDING = Text(
-    en="{sid} has not reached the requested state {state} yet",
-    fr="{sid} n'a pas encore atteint l'état demandé {state}",
-)
-STATE_NOT_REQUESTED = Text(
-    en="The requested state of {sid} was not set to {state}", fr="L'état demandé de {sid} n'a pas été défini à {state}"
-)
-FAILED = Text(
-    en="{sid} is in error state instead of {state}",
-    fr="{sid} est en erreur au lieu de l'état {state}",
-)
+STATE_REACHED = Text("HA resource {sid} is {state}")
+STATE_PENDING = Text("{sid} has not reached the requested state {state} yet")
+STATE_NOT_REQUESTED = Text("The requested state of {sid} was not set to {state}")
+FAILED = Text("{sid} is in error state instead of {state}")
 MAY_STILL_APPLY = Text(
+    "HA applies a queued change even if the command failed afterwards. Check the requested state below",
     code="ha.request-may-apply",
-    en="HA applies a queued change even if the command failed afterwards. Check the requested state below",
-    fr="La HA applique un changement en attente même si la commande a échoué ensuite. Vérifiez l'état demandé "
-    "ci-dessous",
 )

@@ -78,8 +78,5 @@ def report(args: SetArgs, _before: Facts, after: Facts) -> Report:
     return build_report(after, level, text.format(sid=after.full_sid(args.sid), state=args.state))
 
 
-SUMMARY = Text(
-    en="Set HA resource {sid} to {state} on {cluster}",
-    fr="Passer la ressource HA {sid} de {cluster} à l'état {state}",
-)
-SET = Text(en="Request state {state} for {sid}", fr="Demander l'état {state} pour {sid}")
+SUMMARY = Text("Set HA resource {sid} to {state} on {cluster}")
+SET = Text("Request state {state} for {sid}")

@@ -96,54 +96,25 @@ def _check_nodes(facts: Facts) -> Iterator[Finding]:
             yield Finding(Severity.WARNING, IN_MAINTENANCE.format(node=node), ask=ask)
 
 
-UNUSED = Text(
-    en="HA is not in use: guests are not recovered if their node fails, and no watchdog is armed",
-    fr="La HA n'est pas utilisée : aucun invité n'est relancé en cas de panne et aucun watchdog n'est armé",
-)
+UNUSED = Text("HA is not in use: guests are not recovered if their node fails, and no watchdog is armed")
 SEE_HELP = messages.slash_command("help ha")
-HEALTHY = Text(
-    en="HA manages {guests}. Master: {master}. Watchdogs armed on {armed}",
-    fr="La HA gère {guests}. Maître : {master}. Watchdogs armés sur {armed}",
-)
+HEALTHY = Text("HA manages {guests}. Master: {master}. Watchdogs armed on {armed}")
 NO_QUORUM = Text(
+    "There is no quorum: HA cannot act, and {nodes} will self-fence (reset) {seconds} s after losing it",
     code="ha.no-quorum",
-    en="There is no quorum: HA cannot act, and {nodes} will self-fence (reset) {seconds} s after losing it",
-    fr="Pas de quorum : la HA ne peut pas agir et le watchdog redémarre {nodes} {seconds} s après sa perte",
 )
-IS_DISABLED = Text(
-    code="ha.service-disabled",
-    en="{sid} is disabled: HA stopped it, and does not recover it",
-    fr="{sid} est désactivé : la HA l'a arrêté et ne le récupère pas",
-)
-NO_GUEST = Text(
-    code="ha.guest-missing",
-    en="HA resource {sid} refers to a guest that does not exist",
-    fr="La ressource HA {sid} désigne un invité inexistant",
-)
-IN_MAINTENANCE = Text(
-    code="ha.node-in-maintenance",
-    en="{node} is in maintenance: HA places no guests on it",
-    fr="{node} est en maintenance : la HA n'y place aucun invité",
-)
-NO_MASTER = Text(
-    en="HA is not protecting {guests}: there is no active master",
-    fr="La HA ne protège pas {guests} : aucun maître n'est actif",
-)
-DEGRADED = Text(
-    en="HA is degraded. It manages {guests}. Master: {master}. Watchdogs armed on {armed}",
-    fr="La HA est dégradée. Elle gère {guests}. Maître : {master}. Watchdogs armés sur {armed}",
-)
-NO_GUESTS = Text(en="HA manages no guests", fr="La HA ne gère aucun invité")
+IS_DISABLED = Text("{sid} is disabled: HA stopped it, and does not recover it", code="ha.service-disabled")
+NO_GUEST = Text("HA resource {sid} refers to a guest that does not exist", code="ha.guest-missing")
+IN_MAINTENANCE = Text("{node} is in maintenance: HA places no guests on it", code="ha.node-in-maintenance")
+NO_MASTER = Text("HA is not protecting {guests}: there is no active master")
+DEGRADED = Text("HA is degraded. It manages {guests}. Master: {master}. Watchdogs armed on {armed}")
+NO_GUESTS = Text("HA manages no guests")
 STILL_ARMED = Text(
-    code="ha.watchdog-still-armed",
-    en="The watchdog stays armed on {nodes} for about ten minutes after the last service was removed. Until then, losing quorum "
+    "The watchdog stays armed on {nodes} for about ten minutes after the last service was removed. Until then, losing quorum "
     "for {seconds} s resets the node",
-    fr="Le watchdog reste armé sur {nodes} environ dix minutes après le retrait du dernier service. D'ici là, une perte de quorum "
-    "de {seconds} s réinitialise le nœud",
+    code="ha.watchdog-still-armed",
 )
 LRM_UNKNOWN = Text(
-    code="ha.lrm-not-checked",
-    en="The LRMs and their watchdogs were not checked: no node returned lrm_status",
-    fr="Les LRM et leurs watchdogs n'ont pas été vérifiés : aucun nœud n'a renvoyé lrm_status",
+    "The LRMs and their watchdogs were not checked: no node returned lrm_status", code="ha.lrm-not-checked"
 )
-GUEST_COUNT = Text(en="{n} {n:guest|guests}", fr="{n} {n:invité|invités}")
+GUEST_COUNT = Text("{n} {n:guest|guests}")

@@ -150,9 +150,9 @@ def crm_preconditions(_args: object, facts: Facts) -> dict[str, Json]:
     }
 
 
-UNDO = Text(en="Run {line}", fr="Lancez {line}")
-MANUAL_FIX = Text(en="On any node: {command}", fr="Sur un nœud : {command}")
-HA_DISARMED = Text(en="HA is disarmed", fr="la HA est désarmée")
-HAS_STATE = Text(en="the requested state of {sid} is {value}", fr="l'état demandé de {sid} est {value}")
-NOT_IN_HA = Text(en="{sid} is not an HA resource", fr="{sid} n'est pas une ressource HA")
-ON_NODE = Text(en="guest {id} is on {node}", fr="l'invité {id} est sur {node}")
+UNDO = Text("Run {line}")
+MANUAL_FIX = Text("On any node: {command}")
+HA_DISARMED = Text("HA is disarmed")
+HAS_STATE = Text("the requested state of {sid} is {value}")
+NOT_IN_HA = Text("{sid} is not an HA resource")
+ON_NODE = Text("guest {id} is on {node}")

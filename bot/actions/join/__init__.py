@@ -12,10 +12,7 @@ from bot.cluster.changes.join.report import failure_report, report
 from bot.core.action import Action, Change, Subcommand
 from bot.core.i18n import Text
 
-SUMMARY = Text(
-    en="Join an empty node to the cluster",
-    fr="Ajouter un nœud vide au cluster",
-)
+SUMMARY = Text("Join an empty node to the cluster")
 ACTION = Action(
     name="join",
     summary=SUMMARY,
@@ -40,20 +37,12 @@ ACTION = Action(
         ),
     ),
     help=Text(
-        en="Runs `pvecm add` on the new node, which must be in config.toml. Its entire /etc/pve is replaced. MEMBER "
+        "Runs `pvecm add` on the new node, which must be in config.toml. Its entire /etc/pve is replaced. MEMBER "
         "is the name or address of an existing member.\n"
         "\n"
         "Links default to the cluster's networks. The fingerprint is read from the cluster itself. Joining over "
         "the API needs root_password in config.toml; --use_ssh sets up temporary SSH trust instead.\n"
         "\n"
-        "The bot never passes --force. It verifies the result, because `pvecm add` can exit with 0 on failure.",
-        fr="Exécute `pvecm add` sur le nouveau nœud, qui doit figurer dans config.toml. Tout son /etc/pve est "
-        "remplacé. MEMBER est le nom ou l'adresse d'un membre existant.\n"
-        "\n"
-        "Par défaut, les liens suivent les réseaux du cluster. L'empreinte est lue dans le cluster lui-même. "
-        "L'ajout par l'API nécessite root_password dans config.toml ; --use_ssh établit à la place un accès SSH "
-        "temporaire.\n"
-        "\n"
-        "Le bot n'utilise jamais --force. Il vérifie le résultat, car `pvecm add` peut renvoyer 0 en cas d'échec.",
+        "The bot never passes --force. It verifies the result, because `pvecm add` can exit with 0 on failure."
     ),
 )

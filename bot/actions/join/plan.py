@@ -49,17 +49,9 @@ def describe_undo(args: Args, _facts: Facts) -> Text:
     return UNDO.format(node=args.node)
 
 
-SUMMARY_API = Text(
-    en="Join {node} to {cluster} through {member}, over the API",
-    fr="Ajouter {node} à {cluster} via {member}, par l'API",
-)
-SUMMARY_SSH = Text(
-    en="Join {node} to {cluster} through {member}, over SSH",
-    fr="Ajouter {node} à {cluster} via {member}, par SSH",
-)
+SUMMARY_API = Text("Join {node} to {cluster} through {member}, over the API")
+SUMMARY_SSH = Text("Join {node} to {cluster} through {member}, over SSH")
 UNDO = Text(
-    en="Power off {node}, /pve-cluster remove {node}, power it on, /pve-cluster reset {node}. Its old /etc/pve "
-    "survives only in /var/lib/pve-cluster/backup",
-    fr="Éteignez {node}, /pve-cluster remove {node}, rallumez-le, /pve-cluster reset {node}. Son ancien /etc/pve "
-    "ne subsiste que dans /var/lib/pve-cluster/backup",
+    "Power off {node}, /pve-cluster remove {node}, power it on, /pve-cluster reset {node}. Its old /etc/pve "
+    "survives only in /var/lib/pve-cluster/backup"
 )

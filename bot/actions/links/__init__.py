@@ -13,7 +13,7 @@ from bot.core.i18n import Text
 
 STATUS = Subcommand(
     name="status",
-    summary=Text(en="Show each link between each pair of nodes", fr="Afficher les liens entre chaque paire de nœuds"),
+    summary=Text("Show each link between each pair of nodes"),
     args=NoArgs,
     facts=state.LinkFacts,
     further=status.followup_facts,
@@ -21,10 +21,7 @@ STATUS = Subcommand(
 )
 ADD = Subcommand(
     name="add",
-    summary=Text(
-        en="Add a link, with rollback if it does not connect",
-        fr="Ajouter un lien, avec retour arrière en cas d'échec",
-    ),
+    summary=Text("Add a link, with rollback if it does not connect"),
     args=add.Args,
     facts=AddFacts,
     further=add.followup_facts,
@@ -33,10 +30,7 @@ ADD = Subcommand(
 )
 REMOVE = Subcommand(
     name="remove",
-    summary=Text(
-        en="Remove a redundant link",
-        fr="Supprimer un lien redondant",
-    ),
+    summary=Text("Remove a redundant link"),
     args=remove.Args,
     facts=Facts,
     further=common.followup_facts,
@@ -45,10 +39,7 @@ REMOVE = Subcommand(
 )
 PRIORITY = Subcommand(
     name="priority",
-    summary=Text(
-        en="Set link priorities; the highest carries the traffic",
-        fr="Définir les priorités ; la plus haute porte le trafic",
-    ),
+    summary=Text("Set link priorities; the highest carries the traffic"),
     args=priority.Args,
     facts=Facts,
     further=common.followup_facts,
@@ -57,10 +48,7 @@ PRIORITY = Subcommand(
 )
 TEST = Subcommand(
     name="test",
-    summary=Text(
-        en="Test failover by briefly blocking a link on one node",
-        fr="Tester la bascule en bloquant brièvement un lien d'un nœud",
-    ),
+    summary=Text("Test failover by briefly blocking a link on one node"),
     args=failover.Args,
     facts=failover.Facts,
     report=failover.report,
@@ -76,7 +64,7 @@ TEST = Subcommand(
     ),
 )
 HELP = Text(
-    en="The link with the highest priority (0 to 255, default 1) carries the traffic; on a tie, the lowest "
+    "The link with the highest priority (0 to 255, default 1) carries the traffic; on a tie, the lowest "
     "number wins. Prefer a dedicated corosync network, with the management network as standby. Latency should "
     "stay below 5 ms.\n"
     "`add` needs one IP address per node, all in one subnet or each a routed /32. `remove` refuses to "
@@ -86,24 +74,12 @@ HELP = Text(
     "the failover. It aborts if a member is lost. A timer on the node removes the block even if the bot "
     "fails.\n"
     "Never check links with `corosync-cfgtool -R`, which reloads the whole cluster's config, or with `ip link "
-    "set vmbr0 down`, which disconnects guests and your own session. `nc -zvu` proves nothing for UDP.",
-    fr="Le lien de plus haute priorité (0 à 255, 1 par défaut) porte le trafic ; à égalité, le plus petit numéro "
-    "l'emporte. Privilégiez un réseau dédié à corosync, avec le réseau d'administration en secours. La "
-    "latence doit rester sous 5 ms.\n"
-    "`add` exige une adresse IP par nœud, toutes dans un même sous-réseau ou chacune en /32 routé. `remove` "
-    "refuse de déconnecter deux nœuds. `add`, `remove` et `priority` s'appliquent à chaud et reviennent en "
-    "arrière si un lien requis ne se connecte pas.\n"
-    "`test` bloque uniquement le port UDP de corosync sur un lien d'un nœud pendant 15 s (ou `--seconds`) et "
-    "mesure la bascule. Il s'interrompt si un membre est perdu. Un minuteur sur le nœud lève le blocage même "
-    "si le bot tombe en panne.\n"
-    "Ne vérifiez jamais les liens avec `corosync-cfgtool -R`, qui recharge la configuration de tout le "
-    "cluster, ni avec `ip link set vmbr0 down`, qui coupe les invités et votre session. `nc -zvu` ne prouve "
-    "rien en UDP.",
+    "set vmbr0 down`, which disconnects guests and your own session. `nc -zvu` proves nothing for UDP."
 )
 
 ACTION = Action(
     name="links",
-    summary=Text(en="corosync links between the nodes", fr="Liens corosync entre les nœuds"),
+    summary=Text("corosync links between the nodes"),
     verbs=(STATUS, ADD, REMOVE, PRIORITY, TEST),
     help=HELP,
 )

@@ -177,64 +177,28 @@ def _redundancy_notes(args: Args, conf: CorosyncConf, facts: AddFacts) -> Iterat
         yield Finding(Severity.NOTE, STANDBY_LINK.format(link=args.link), RAISE_PRIORITY.format(link=args.link))
 
 
-TAKEN = Text(
-    code="links.link-exists",
-    en="Link {link} already exists. Links: {links}",
-    fr="Le lien {link} existe déjà. Liens : {links}",
-)
-NO_ADDRESS = Text(
-    code="links.address-missing",
-    en="Link {link} needs an address for every node. Missing: {nodes}",
-    fr="Le lien {link} exige une adresse par nœud. Il en manque pour : {nodes}",
-)
-NO_SUCH_NODE = Text(
-    code="links.add-unknown-node",
-    en="Not in cluster {cluster}: {nodes}. Nodes: {known}",
-    fr="Hors du cluster {cluster} : {nodes}. Nœuds : {known}",
-)
+TAKEN = Text("Link {link} already exists. Links: {links}", code="links.link-exists")
+NO_ADDRESS = Text("Link {link} needs an address for every node. Missing: {nodes}", code="links.address-missing")
+NO_SUCH_NODE = Text("Not in cluster {cluster}: {nodes}. Nodes: {known}", code="links.add-unknown-node")
 GIVEN_TWICE = Text(
-    code="links.duplicate-node",
-    en="More than one address was given for {nodes}; a link takes one per node",
-    fr="Plusieurs adresses sont indiquées pour {nodes} ; un lien n'en accepte qu'une par nœud",
+    "More than one address was given for {nodes}; a link takes one per node", code="links.duplicate-node"
 )
 ADDRESSES_UNKNOWN = Text(
-    code="links.addresses-unknown",
-    en="Cannot check the addresses of {node} ({why}), and corosync does not validate them",
-    fr="Impossible de vérifier les adresses de {node} ({why}), et corosync ne les valide pas",
+    "Cannot check the addresses of {node} ({why}), and corosync does not validate them", code="links.addresses-unknown"
 )
-TWO_NETWORKS = Text(
-    code="links.several-networks",
-    en="Link {link} would span several subnets: {networks}",
-    fr="Le lien {link} couvrirait plusieurs sous-réseaux : {networks}",
-)
+TWO_NETWORKS = Text("Link {link} would span several subnets: {networks}", code="links.several-networks")
 OTHER_FAMILY = Text(
-    code="links.wrong-address-family",
-    en="The cluster's ip_version is {version}, which excludes {addresses}",
-    fr="Le paramètre ip_version du cluster vaut {version}, ce qui exclut {addresses}",
+    "The cluster's ip_version is {version}, which excludes {addresses}", code="links.wrong-address-family"
 )
-NOT_KNET = Text(
-    code="links.knet-required",
-    en="Redundant links require knet, but this cluster uses transport {transport}",
-    fr="Les liens redondants exigent knet, mais ce cluster utilise le transport {transport}",
-)
+NOT_KNET = Text("Redundant links require knet, but this cluster uses transport {transport}", code="links.knet-required")
 
-SUMMARY = Text(en="Add link {link}: {addresses}", fr="Ajouter le lien {link} : {addresses}")
+SUMMARY = Text("Add link {link}: {addresses}")
 
-USE_FREE_NUMBER = Text(
-    en="Use a free number from 0 to 7. To change a link's addresses, remove it and add it again.",
-    fr="Utilisez un numéro libre de 0 à 7. Pour changer les adresses d'un lien, supprimez-le puis recréez-le.",
-)
-ADD_ADDRESSES = Text(en="Add to the command: {words}", fr="Ajoutez à la commande : {words}")
-ONE_NETWORK = Text(
-    en="Use addresses from a single subnet",
-    fr="Utilisez des adresses d'un même sous-réseau",
-)
+USE_FREE_NUMBER = Text("Use a free number from 0 to 7. To change a link's addresses, remove it and add it again.")
+ADD_ADDRESSES = Text("Add to the command: {words}")
+ONE_NETWORK = Text("Use addresses from a single subnet")
 STANDBY_LINK = Text(
+    "Link {link} will be a standby: at equal priority, the lowest link number carries the traffic",
     code="links.added-as-fallback",
-    en="Link {link} will be a standby: at equal priority, the lowest link number carries the traffic",
-    fr="Le lien {link} servira de secours : à priorité égale, le plus petit numéro porte le trafic",
 )
-RAISE_PRIORITY = Text(
-    en="For a dedicated corosync network, run afterwards: /pve-cluster links priority {link}=10",
-    fr="Pour un réseau dédié à corosync, exécutez ensuite : /pve-cluster links priority {link}=10",
-)
+RAISE_PRIORITY = Text("For a dedicated corosync network, run afterwards: /pve-cluster links priority {link}=10")

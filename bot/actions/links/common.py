@@ -221,40 +221,23 @@ def build_change(check: Callable[[A, F], list[Finding]]) -> Change[A, F]:
     )
 
 
-SUMMARY = Text(en="{what} (cluster {cluster})", fr="{what} (cluster {cluster})")
-SWAP = Text(
-    en="Update the links in corosync.conf on all nodes, with automatic rollback",
-    fr="Modifier les liens dans corosync.conf sur tous les nœuds, avec retour arrière automatique",
-)
-REDUNDANCY = Text(
-    code="links.redundancy",
-    en="Links: {before} → {after}. Network failures tolerated: {now} → {then}",
-    fr="Liens : {before} → {after}. Pannes réseau tolérées : {now} → {then}",
-)
-UNDO = Text(en="Run /pve-cluster {back}", fr="Lancez /pve-cluster {back}")
-TRAFFIC_MOVES = Text(
-    code="links.active-link-changes",
-    en="Traffic will move from link {before} to link {after}",
-    fr="Le trafic passera du lien {before} au lien {after}",
-)
+SUMMARY = Text("{what} (cluster {cluster})")
+SWAP = Text("Update the links in corosync.conf on all nodes, with automatic rollback")
+REDUNDANCY = Text("Links: {before} → {after}. Network failures tolerated: {now} → {then}", code="links.redundancy")
+UNDO = Text("Run /pve-cluster {back}")
+TRAFFIC_MOVES = Text("Traffic will move from link {before} to link {after}", code="links.active-link-changes")
 
 STATUS = verbatim("/pve-cluster links status")
-LINK = Text(en="Link", fr="Lien")
-PRIORITY = Text(en="Priority", fr="Priorité")
-CONNECTED = Text(en="Connected pairs", fr="Paires reliées")
-TRAFFIC = Text(en="Active", fr="Actif")
-NODE = Text(en="Node", fr="Nœud")
-LOADED_VERSION = Text(en="Loaded version", fr="Version chargée")
-QUORATE = Text(en="Quorum", fr="Quorum")
-MEMBERS = Text(en="Members", fr="Membres")
-YES = Text(en="yes", fr="oui")
-NOT_CONNECTED = Text(
-    code="links.not-connected",
-    en="Link {link} is configured but does not connect {pairs}",
-    fr="Le lien {link} est configuré, mais ne connecte pas {pairs}",
-)
+LINK = Text("Link")
+PRIORITY = Text("Priority")
+CONNECTED = Text("Connected pairs")
+TRAFFIC = Text("Active")
+NODE = Text("Node")
+LOADED_VERSION = Text("Loaded version")
+QUORATE = Text("Quorum")
+MEMBERS = Text("Members")
+YES = Text("yes")
+NOT_CONNECTED = Text("Link {link} is configured but does not connect {pairs}", code="links.not-connected")
 CHECK_NETWORK = Text(
-    en="Check the cabling, VLAN and firewall: UDP {port} must pass both ways. To revert: /pve-cluster {back}",
-    fr="Vérifiez le câblage, le VLAN et le pare-feu : UDP {port} doit passer dans les deux sens. Pour annuler : "
-    "/pve-cluster {back}",
+    "Check the cabling, VLAN and firewall: UDP {port} must pass both ways. To revert: /pve-cluster {back}"
 )

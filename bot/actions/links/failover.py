@@ -540,265 +540,136 @@ def _membership_findings(after: Facts) -> tuple[Finding, ...]:
     return tuple(Finding(Severity.BAD, NODE_OFFLINE.format(node=name)) for name in away)
 
 
-INVALID_SECONDS = Text(
-    en="--seconds takes a number from {least} to {most}", fr="--seconds prend un nombre de {least} à {most}"
-)
+INVALID_SECONDS = Text("--seconds takes a number from {least} to {most}")
 
-NO_CLUSTER = Text(
-    code="links.test-no-cluster",
-    en="No reachable node has a corosync.conf, so there is no link to test",
-    fr="Aucun nœud joignable n'a de corosync.conf : aucun lien à tester",
-)
-NO_SUCH_NODE = Text(
-    code="links.test-unknown-node",
-    en="{node} is not in {cluster}. Nodes: {known}",
-    fr="{node} n'est pas dans {cluster}. Nœuds : {known}",
-)
+NO_CLUSTER = Text("No reachable node has a corosync.conf, so there is no link to test", code="links.test-no-cluster")
+NO_SUCH_NODE = Text("{node} is not in {cluster}. Nodes: {known}", code="links.test-unknown-node")
 NOT_CONFIGURED = Text(
-    code="links.test-node-not-configured",
-    en="{node} is a cluster member but is missing from the bot's config",
-    fr="{node} est membre du cluster, mais absent de la configuration du bot",
+    "{node} is a cluster member but is missing from the bot's config", code="links.test-node-not-configured"
 )
-NO_SUCH_LINK = Text(
-    code="links.test-unknown-link",
-    en="There is no link {link}. Links: {known}",
-    fr="Le lien {link} n'existe pas. Liens : {known}",
-)
-ONE_LINK = Text(
-    code="links.test-single-link",
-    en="Link {link} is the only link: blocking it would isolate {node}",
-    fr="Le lien {link} est le seul : le bloquer isolerait {node}",
-)
-UNREACHABLE = Text(
-    code="links.test-node-unreachable",
-    en="Cannot check {node}, where the test would run: {why}",
-    fr="Impossible de vérifier {node}, où le test doit s'exécuter : {why}",
-)
-NOT_RUNNING = Text(
-    code="links.test-corosync-stopped", en="corosync is not running on {node}", fr="corosync ne tourne pas sur {node}"
-)
-NO_QUORUM = Text(code="links.test-no-quorum", en="{node} has no quorum now", fr="{node} n'a pas le quorum en ce moment")
+NO_SUCH_LINK = Text("There is no link {link}. Links: {known}", code="links.test-unknown-link")
+ONE_LINK = Text("Link {link} is the only link: blocking it would isolate {node}", code="links.test-single-link")
+UNREACHABLE = Text("Cannot check {node}, where the test would run: {why}", code="links.test-node-unreachable")
+NOT_RUNNING = Text("corosync is not running on {node}", code="links.test-corosync-stopped")
+NO_QUORUM = Text("{node} has no quorum now", code="links.test-no-quorum")
 NO_MARGIN = Text(
-    code="links.test-no-quorum-margin",
-    en="If failover from link {link} fails, the cluster loses quorum without {node}: {rest} {rest:vote|votes} "
+    "If failover from link {link} fails, the cluster loses quorum without {node}: {rest} {rest:vote|votes} "
     "left, {needed} needed",
-    fr="Si la bascule depuis le lien {link} échoue, le cluster perd le quorum sans {node} : il reste {rest} "
-    "voix, quorum à {needed}",
+    code="links.test-no-quorum-margin",
 )
 LINK_DOWN = Text(
-    code="links.test-link-down",
-    en="Link {link} of {node} is not connected to {peers}, so failover cannot be tested",
-    fr="Le lien {link} de {node} n'est pas connecté à {peers} : impossible de tester la bascule",
+    "Link {link} of {node} is not connected to {peers}, so failover cannot be tested", code="links.test-link-down"
 )
 OTHERS_DOWN = Text(
-    code="links.test-no-fallback",
-    en="No other link connects {node} and {peers}, so the test would disconnect them",
-    fr="Aucun autre lien ne relie {node} et {peers} : le test les déconnecterait",
+    "No other link connects {node} and {peers}, so the test would disconnect them", code="links.test-no-fallback"
 )
 FENCED = Text(
+    "HA is armed on {node}: if the test isolates the node, it is fenced and all its guests stop",
     code="links.test-node-ha-armed",
-    en="HA is armed on {node}: if the test isolates the node, it is fenced and all its guests stop",
-    fr="La HA est armée sur {node} : si le test l'isole, il subit un fencing et tous ses invités s'arrêtent",
 )
 TOO_SHORT = Text(
+    "{seconds} s is too short: with a token timeout of {token} ms, corosync may not detect the outage",
     code="links.test-too-short",
-    en="{seconds} s is too short: with a token timeout of {token} ms, corosync may not detect the outage",
-    fr="Une durée de {seconds} s est trop courte : avec un token de {token} ms, corosync peut ne pas détecter la "
-    "coupure",
 )
 STALE_TIMERS = Text(
-    code="links.test-stale-timers",
-    en="{node} has outdated timers: it needs {ping} ms to detect a link failure, but the token times out after "
+    "{node} has outdated timers: it needs {ping} ms to detect a link failure, but the token times out after "
     "{token} ms. A member would drop out before failover.",
-    fr="{node} a des délais obsolètes : il met {ping} ms à détecter une panne de lien, mais le token expire "
-    "après {token} ms. Un membre serait perdu avant la bascule.",
+    code="links.test-stale-timers",
 )
-NO_NFT = Text(
-    code="links.test-nft-missing", en="nft is not installed on {node}", fr="nft n'est pas installé sur {node}"
-)
-LEFT_OVER = Text(
-    code="links.test-leftover-table",
-    en="{node} still has the nftables table {table} from another test",
-    fr="{node} a encore la table nftables {table} d'un autre test",
-)
+NO_NFT = Text("nft is not installed on {node}", code="links.test-nft-missing")
+LEFT_OVER = Text("{node} still has the nftables table {table} from another test", code="links.test-leftover-table")
 NO_ADDRESS = Text(
+    "To test link {link}, corosync.conf must give every node an IP address of the same family on it",
     code="links.test-address-unknown",
-    en="To test link {link}, corosync.conf must give every node an IP address of the same family on it",
-    fr="Pour tester le lien {link}, corosync.conf doit y donner à chaque nœud une adresse IP de la même famille",
 )
-OTHER_TRANSPORT = Text(
-    code="links.test-udp-required",
-    en="Link {link} uses {transport}, but the test supports only UDP",
-    fr="Le lien {link} utilise {transport}, mais le test ne prend en charge qu'UDP",
-)
+OTHER_TRANSPORT = Text("Link {link} uses {transport}, but the test supports only UDP", code="links.test-udp-required")
 
-START = Text(en="/pve-cluster corosync start --node {node}", fr="/pve-cluster corosync start --node {node}")
-ADD = Text(
-    en="Add a second link to tolerate a switch failure: /pve-cluster help network",
-    fr="Ajoutez un second lien pour tolérer la panne d'un commutateur : /pve-cluster help network",
-)
-LONGER = Text(en="Increase --seconds", fr="Augmentez --seconds")
-INSTALL = Text(en="On {node}: apt-get install nftables", fr="Sur {node} : apt-get install nftables")
-REMOVE = Text(
-    en="The table is removed when that test ends. If no test is running, run on {node}: {command}",
-    fr="La table est supprimée à la fin de ce test. Si aucun test n'est en cours, exécutez sur {node} : {command}",
-)
-DISARM = Text(
-    en="Run /pve-cluster ha disarm before the test and /pve-cluster ha arm after it",
-    fr="Exécutez /pve-cluster ha disarm avant le test, puis /pve-cluster ha arm après",
-)
+START = Text("/pve-cluster corosync start --node {node}")
+ADD = Text("Add a second link to tolerate a switch failure: /pve-cluster help network")
+LONGER = Text("Increase --seconds")
+INSTALL = Text("On {node}: apt-get install nftables")
+REMOVE = Text("The table is removed when that test ends. If no test is running, run on {node}: {command}")
+DISARM = Text("Run /pve-cluster ha disarm before the test and /pve-cluster ha arm after it")
 ARMED = Text(
+    "HA is armed on {nodes}: if a wider failure costs quorum, fencing follows after {seconds} s",
     code="links.test-ha-armed",
-    en="HA is armed on {nodes}: if a wider failure costs quorum, fencing follows after {seconds} s",
-    fr="La HA est armée sur {nodes} : si une panne plus large fait perdre le quorum, le fencing intervient après "
-    "{seconds} s",
 )
 QDEVICE_DECIDES = Text(
+    "If the test isolates {node}, the QDevice decides which partition keeps quorum",
     code="links.test-depends-on-qdevice",
-    en="If the test isolates {node}, the QDevice decides which partition keeps quorum",
-    fr="Si le test isole {node}, le QDevice décide quelle partition conserve le quorum",
 )
 CUT_SCOPE = Text(
-    code="links.test-scope",
-    en="Only UDP port {port} between {own} ({node}) and {others} is blocked, both ways. SSH, storage, migration "
+    "Only UDP port {port} between {own} ({node}) and {others} is blocked, both ways. SSH, storage, migration "
     "and guests are unaffected.",
-    fr="Seul le port UDP {port} entre {own} ({node}) et {others} est bloqué, dans les deux sens. SSH, le "
-    "stockage, la migration et les invités ne sont pas touchés.",
+    code="links.test-scope",
 )
 NO_SWITCHOVER_TIME = Text(
+    "With link_mode {mode}, several links are active at once, so the test cannot measure failover time",
     code="links.test-not-timed",
-    en="With link_mode {mode}, several links are active at once, so the test cannot measure failover time",
-    fr="Avec link_mode {mode}, plusieurs liens sont actifs à la fois : le test ne peut pas mesurer le temps de bascule",
 )
-PEERS_UNKNOWN = Text(
-    code="links.test-peers-unknown",
-    en="Cannot read the link status on {peers}",
-    fr="Impossible de lire l'état des liens sur {peers}",
-)
+PEERS_UNKNOWN = Text("Cannot read the link status on {peers}", code="links.test-peers-unknown")
 
-SUMMARY = Text(
-    en="Test failover in {cluster}: block link {link} of {node} for {seconds} s",
-    fr="Tester la bascule dans {cluster} : bloquer le lien {link} de {node} pendant {seconds} s",
-)
-CUT = Text(
-    en="Block corosync on link {link} of {node} for {seconds} s ({ends} s at most); abort if a member is lost",
-    fr="Bloquer corosync sur le lien {link} de {node} pendant {seconds} s ({ends} s au plus) ; interrompre si un "
-    "membre est perdu",
-)
-UNDO = Text(
-    en="The block expires within {ends} s. To remove it sooner, run on {node}: {command}",
-    fr="Le blocage expire sous {ends} s. Pour le lever plus tôt, exécutez sur {node} : {command}",
-)
+SUMMARY = Text("Test failover in {cluster}: block link {link} of {node} for {seconds} s")
+CUT = Text("Block corosync on link {link} of {node} for {seconds} s ({ends} s at most); abort if a member is lost")
+UNDO = Text("The block expires within {ends} s. To remove it sooner, run on {node}: {command}")
 STATUS = verbatim("/pve-cluster links status")
 
 SWITCHED = Text(
-    en="Failover works: another link took over {time} after link {link} of {node} was blocked, and no member was lost",
-    fr="La bascule fonctionne : un autre lien a pris le relais {time} après le blocage du lien {link} de {node}, "
-    "sans perte de membre",
+    "Failover works: another link took over {time} after link {link} of {node} was blocked, and no member was lost"
 )
 WAS_STANDBY = Text(
-    en="Link {link} of {node} was on standby, so no failover was needed (detected down after {down}), and no "
-    "member was lost",
-    fr="Le lien {link} de {node} était en secours : aucune bascule nécessaire (coupure détectée après {down}), "
-    "aucun membre perdu",
+    "Link {link} of {node} was on standby, so no failover was needed (detected down after {down}), and no "
+    "member was lost"
 )
 TRAFFIC_WAS_SHARED = Text(
-    en="Traffic continued with link {link} of {node} blocked (detected down after {down}), and no member was "
-    "lost. Other links were already active, so failover time was not measured",
-    fr="Le trafic a continué pendant le blocage du lien {link} de {node} (détecté après {down}), sans perte de "
-    "membre. D'autres liens étant déjà actifs, le temps de bascule n'a pas été mesuré",
+    "Traffic continued with link {link} of {node} blocked (detected down after {down}), and no member was "
+    "lost. Other links were already active, so failover time was not measured"
 )
-MEMBERSHIP_CHANGED = Text(
-    en="Another link took over, but the membership has since changed: a node left, at least briefly",
-    fr="Un autre lien a pris le relais, mais les membres ont changé depuis : un nœud est parti, au moins brièvement",
-)
-NOT_RECONNECTED = Text(
-    en="Another link took over, but link {link} of {node} has not reconnected to all nodes",
-    fr="Un autre lien a pris le relais, mais le lien {link} de {node} n'est pas reconnecté à tous les nœuds",
-)
-STATE_UNKNOWN = Text(
-    en="Cannot read the test result on {node}; see the step output",
-    fr="Impossible de lire le résultat du test sur {node} ; consultez la sortie de l'étape",
-)
-NODES_UNOBSERVED = Text(
-    code="links.test-result-unknown",
-    en="The test's effect is unknown on {nodes}",
-    fr="L'effet du test est inconnu sur {nodes}",
-)
-SECONDS = Text(en="{seconds} s", fr="{seconds} s")
-SWITCHED_AFTER = Text(en="Failover time", fr="Temps de bascule")
-DOWN_AFTER = Text(en="Detected down to all peers after", fr="Coupure détectée vers tous les pairs après")
-BACK_AFTER = Text(en="Time to reconnect", fr="Temps de reconnexion")
-BY_NODE = Text(
-    en="Time since the block began, from each node's log",
-    fr="Temps depuis le début du blocage, d'après le journal de chaque nœud",
-)
-NODE = Text(en="Node", fr="Nœud")
-DOWN_AT = Text(en="Link down after", fr="Lien coupé après")
-UP_AT = Text(en="Link up after", fr="Lien rétabli après")
-QUORUM = Text(en="Quorum held", fr="Quorum tenu")
-HELD_LABELS: dict[bool | None, Cell] = {True: Text(en="yes", fr="oui"), False: Text(en="no", fr="non"), None: "–"}
-END_MANUALLY = Text(
-    en="To remove the block now, run on {node}", fr="Pour lever le blocage maintenant, exécutez sur {node}"
-)
+MEMBERSHIP_CHANGED = Text("Another link took over, but the membership has since changed: a node left, at least briefly")
+NOT_RECONNECTED = Text("Another link took over, but link {link} of {node} has not reconnected to all nodes")
+STATE_UNKNOWN = Text("Cannot read the test result on {node}; see the step output")
+NODES_UNOBSERVED = Text("The test's effect is unknown on {nodes}", code="links.test-result-unknown")
+SECONDS = Text("{seconds} s")
+SWITCHED_AFTER = Text("Failover time")
+DOWN_AFTER = Text("Detected down to all peers after")
+BACK_AFTER = Text("Time to reconnect")
+BY_NODE = Text("Time since the block began, from each node's log")
+NODE = Text("Node")
+DOWN_AT = Text("Link down after")
+UP_AT = Text("Link up after")
+QUORUM = Text("Quorum held")
+HELD_LABELS: dict[bool | None, Cell] = {True: Text("yes"), False: Text("no"), None: "–"}
+END_MANUALLY = Text("To remove the block now, run on {node}")
 CUT_UNKNOWN = Text(
-    en="Cannot check whether the link is still blocked on {node}; the block expires within {ends} s of its start",
-    fr="Impossible de vérifier si le lien est encore bloqué sur {node} ; le blocage expire au plus tard {ends} s "
-    "après son début",
+    "Cannot check whether the link is still blocked on {node}; the block expires within {ends} s of its start"
 )
-STILL_CUT = Text(
-    en="Link {link} of {node} is still blocked; the node's timer unblocks it at {at}",
-    fr="Le lien {link} de {node} est encore bloqué ; déblocage par le minuteur du nœud : {at}",
-)
+STILL_CUT = Text("Link {link} of {node} is still blocked; the node's timer unblocks it at {at}")
 TIMER_UNKNOWN = Text(
-    en="The table {table} is still on {node}, and its cleanup timer could not be checked; it stops blocking "
-    "traffic {ends} s after its creation",
-    fr="La table {table} est encore sur {node} et son minuteur de nettoyage n'a pas pu être vérifié ; elle cesse "
-    "de bloquer le trafic {ends} s après sa création",
+    "The table {table} is still on {node}, and its cleanup timer could not be checked; it stops blocking "
+    "traffic {ends} s after its creation"
 )
 NO_TIMER = Text(
-    en="The table {table} is still on {node} and has no cleanup timer; it stops blocking traffic {ends} s after "
-    "its creation",
-    fr="La table {table} est encore sur {node}, sans minuteur de nettoyage ; elle cesse de bloquer le trafic "
-    "{ends} s après sa création",
+    "The table {table} is still on {node} and has no cleanup timer; it stops blocking traffic {ends} s after "
+    "its creation"
 )
 NOTHING_CUT = Text(
-    en="Nothing is blocked (the table {table} does not exist); see the step output for why the test stopped",
-    fr="Rien n'est bloqué (la table {table} n'existe pas) ; la sortie de l'étape indique pourquoi le test s'est arrêté",
+    "Nothing is blocked (the table {table} does not exist); see the step output for why the test stopped"
 )
 FAILURE_MESSAGES = {
     "ring": Text(
-        en="Failover does NOT work: a member or quorum was lost with link {link} blocked. The block was removed "
-        "immediately",
-        fr="La bascule ne fonctionne PAS : un membre ou le quorum a été perdu pendant le blocage du lien {link}. Le "
-        "blocage a été levé aussitôt",
+        "Failover does NOT work: a member or quorum was lost with link {link} blocked. The block was removed "
+        "immediately"
     ),
     "ring-after": Text(
-        en="Another link took over and link {link} reconnected, but a member or quorum was lost after the block was "
-        "removed",
-        fr="Un autre lien a pris le relais et le lien {link} s'est reconnecté, mais un membre ou le quorum a été "
-        "perdu après la levée du blocage",
+        "Another link took over and link {link} reconnected, but a member or quorum was lost after the block was "
+        "removed"
     ),
-    "unreached": Text(
-        en="With link {link} blocked, no other link reached every node. The block was removed immediately",
-        fr="Pendant le blocage du lien {link}, aucun autre lien n'atteignait tous les nœuds. Le blocage a été levé "
-        "aussitôt",
-    ),
+    "unreached": Text("With link {link} blocked, no other link reached every node. The block was removed immediately"),
     "never-down": Text(
-        en="The test is inconclusive: link {link} never went down. Traffic bypassed the block, or the test was too short",
-        fr="Test non concluant : le lien {link} n'est jamais tombé. Le trafic a contourné le blocage, ou le test "
-        "était trop court",
+        "The test is inconclusive: link {link} never went down. Traffic bypassed the block, or the test was too short"
     ),
-    "not-carried": Text(
-        en="Link {link} went down, but no traffic was seen on another link. The block was removed",
-        fr="Le lien {link} est tombé, mais aucun trafic n'a été observé sur un autre lien. Le blocage a été levé",
-    ),
-    "not-back": Text(
-        en="Another link took over, but link {link} did not reconnect after the block was removed",
-        fr="Un autre lien a pris le relais, mais le lien {link} ne s'est pas reconnecté après la levée du blocage",
-    ),
+    "not-carried": Text("Link {link} went down, but no traffic was seen on another link. The block was removed"),
+    "not-back": Text("Another link took over, but link {link} did not reconnect after the block was removed"),
 }
-NO_QUORUM_NOW = Text(
-    code="links.test-quorum-lost", en="There is no quorum now", fr="Il n'y a pas de quorum en ce moment"
-)
-NODE_OFFLINE = Text(code="links.test-member-lost", en="{node} is now offline", fr="{node} est maintenant hors ligne")
+NO_QUORUM_NOW = Text("There is no quorum now", code="links.test-quorum-lost")
+NODE_OFFLINE = Text("{node} is now offline", code="links.test-member-lost")

@@ -79,34 +79,20 @@ def _traffic_notes(args: Args, conf: CorosyncConf, facts: Facts) -> Iterator[Fin
         yield Finding(Severity.WARNING, ACTIVE_LINK_DEGRADED.format(link=carries), SEE_STATUS)
 
 
-NO_SUCH_LINK = Text(
-    code="links.priority-unknown-link",
-    en="There is no link {unknown}. Links: {links}",
-    fr="Le lien {unknown} n'existe pas. Liens : {links}",
-)
-RANKED_TWICE = Text(
-    code="links.duplicate-priority",
-    en="Link {ranked} is given more than one priority",
-    fr="Plus d'une priorité est donnée au lien {ranked}",
-)
+NO_SUCH_LINK = Text("There is no link {unknown}. Links: {links}", code="links.priority-unknown-link")
+RANKED_TWICE = Text("Link {ranked} is given more than one priority", code="links.duplicate-priority")
 
-SUMMARY = Text(en="Set link priorities: {priorities}", fr="Définir la priorité des liens : {priorities}")
+SUMMARY = Text("Set link priorities: {priorities}")
 
-PRIORITIES = Text(code="links.priorities", en="Priority by link: {listed}", fr="Priorité par lien : {listed}")
+PRIORITIES = Text("Priority by link: {listed}", code="links.priorities")
 OTHER_MODE = Text(
-    code="links.priority-ignored",
-    en="The cluster's link_mode is {mode}, but priorities apply only in passive mode",
-    fr="Le link_mode du cluster est {mode}, mais les priorités ne s'appliquent qu'en mode passive",
+    "The cluster's link_mode is {mode}, but priorities apply only in passive mode", code="links.priority-ignored"
 )
 SET_PASSIVE = Text(
-    en="To switch at the next corosync restart: /pve-cluster corosync set totem.link_mode=passive --at-restart",
-    fr="Pour changer de mode au prochain redémarrage de corosync : /pve-cluster corosync set "
-    "totem.link_mode=passive --at-restart",
+    "To switch at the next corosync restart: /pve-cluster corosync set totem.link_mode=passive --at-restart"
 )
 ACTIVE_LINK_DEGRADED = Text(
+    "Link {link} would be preferred but does not connect all nodes; the affected nodes will use another link",
     code="links.preferred-link-down",
-    en="Link {link} would be preferred but does not connect all nodes; the affected nodes will use another link",
-    fr="Le lien {link} serait prioritaire, mais ne connecte pas tous les nœuds ; les nœuds concernés utiliseront "
-    "un autre lien",
 )
-SEE_STATUS = Text(en="For details: /pve-cluster links status", fr="Pour les détails : /pve-cluster links status")
+SEE_STATUS = Text("For details: /pve-cluster links status")

@@ -75,34 +75,16 @@ def _redundancy_notes(args: Args, conf: CorosyncConf, facts: Facts) -> Iterator[
         )
 
 
-NO_SUCH_LINK = Text(
-    code="links.remove-unknown-link",
-    en="There is no link {link}. Links: {links}",
-    fr="Le lien {link} n'existe pas. Liens : {links}",
-)
-LAST_LINK = Text(
-    code="links.last-link",
-    en="Link {link} is the only link: removing it would isolate every node",
-    fr="Le lien {link} est le seul : le supprimer isolerait tous les nœuds",
-)
+NO_SUCH_LINK = Text("There is no link {link}. Links: {links}", code="links.remove-unknown-link")
+LAST_LINK = Text("Link {link} is the only link: removing it would isolate every node", code="links.last-link")
 WOULD_DISCONNECT = Text(
-    code="links.remove-would-partition",
-    en="Link {link} is the only working link between these nodes: {pairs}",
-    fr="Le lien {link} est le seul qui fonctionne entre ces nœuds : {pairs}",
+    "Link {link} is the only working link between these nodes: {pairs}", code="links.remove-would-partition"
 )
 LINKS_UNKNOWN = Text(
-    code="links.remove-state-unknown",
-    en="Cannot read the link status on {node} ({why}); its other links may be down",
-    fr="Impossible de lire l'état des liens sur {node} ({why}) ; ses autres liens sont peut-être coupés",
+    "Cannot read the link status on {node} ({why}); its other links may be down", code="links.remove-state-unknown"
 )
 
-SUMMARY = Text(en="Remove link {link}", fr="Retirer le lien {link}")
+SUMMARY = Text("Remove link {link}")
 
-ADD_FIRST = Text(
-    en="Add another link first: /pve-cluster links add N NODE=ADDRESS…",
-    fr="Ajoutez d'abord un autre lien : /pve-cluster links add N NODE=ADDRESS…",
-)
-FIX_OTHER_LINKS = Text(
-    en="Repair the other links first: /pve-cluster links status",
-    fr="Réparez d'abord les autres liens : /pve-cluster links status",
-)
+ADD_FIRST = Text("Add another link first: /pve-cluster links add N NODE=ADDRESS…")
+FIX_OTHER_LINKS = Text("Repair the other links first: /pve-cluster links status")

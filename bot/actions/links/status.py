@@ -144,58 +144,29 @@ def _pair_data(pair: LinkPair) -> Json:
     }
 
 
-ALL_UP = Text(
-    en="All connected: {all} {all:connection|connections} over {links} {links:link|links}",
-    fr="Tout est connecté : {all} {all:connexion|connexions} sur {links} {links:lien|liens}",
-)
-SOME_DOWN = Text(
-    en="{down} of {all} connections {down:is|are} down",
-    fr="{down} {down:connexion|connexions} sur {all} {down:est coupée|sont coupées}",
-)
-SOME_UNKNOWN = Text(
-    en="{unseen} of {all} connections could not be checked; the rest are up",
-    fr="Vérification impossible pour {unseen} {unseen:connexion|connexions} sur {all} ; les autres fonctionnent",
-)
-UNKNOWN_STATE = Text(
-    en="Link status is unknown: corosync did not respond on any node",
-    fr="État des liens inconnu : corosync n'a répondu sur aucun nœud",
-)
-NOT_KNET = Text(
-    en="corosync runs on {nodes} with transport {transport}, which has no link statistics",
-    fr="corosync tourne sur {nodes} avec le transport {transport}, qui n'a pas de statistiques de lien",
-)
-SINGLE_NODE = Text(
-    en="A single-node cluster has no connections to check",
-    fr="Un cluster à un seul nœud n'a aucune connexion à vérifier",
-)
-NO_NODE_ANSWERED = Text(
-    en="Link status is unknown: no node returned a corosync.conf",
-    fr="État des liens inconnu : aucun nœud n'a fourni de corosync.conf",
-)
-LINK_N = Text(en="Link {link}", fr="Lien {link}")
-PRIORITY = Text(en="priority {priority}", fr="priorité {priority}")
-NOT_LISTED = Text(en="Not listed", fr="Hors du tableau")
-MORE_UNHEALTHY = Text(
-    en="{count} more {count:connection|connections} with problems",
-    fr="{count} {count:autre connexion|autres connexions} en défaut",
-)
-HEALTHY = Text(
-    en="{count} healthy {count:connection|connections}", fr="{count} {count:connexion|connexions} en bon état"
-)
-UNREACHABLE = Text(
-    en="{count} {count:connection|connections} to unreachable nodes",
-    fr="{count} {count:connexion|connexions} vers des nœuds injoignables",
-)
-LINK = Text(en="Link", fr="Lien")
-PAIR = Text(en="Between", fr="Entre")
-STATE = Text(en="State", fr="État")
-SINCE = Text(en="Since", fr="Depuis")
-MEAN_MAX = Text(en="{mean} / {max}", fr="{mean} / {max}")
-LATENCY = Text(en="Latency mean / max (ms)", fr="Latence moyenne / max (ms)")
+ALL_UP = Text("All connected: {all} {all:connection|connections} over {links} {links:link|links}")
+SOME_DOWN = Text("{down} of {all} connections {down:is|are} down")
+SOME_UNKNOWN = Text("{unseen} of {all} connections could not be checked; the rest are up")
+UNKNOWN_STATE = Text("Link status is unknown: corosync did not respond on any node")
+NOT_KNET = Text("corosync runs on {nodes} with transport {transport}, which has no link statistics")
+SINGLE_NODE = Text("A single-node cluster has no connections to check")
+NO_NODE_ANSWERED = Text("Link status is unknown: no node returned a corosync.conf")
+LINK_N = Text("Link {link}")
+PRIORITY = Text("priority {priority}")
+NOT_LISTED = Text("Not listed")
+MORE_UNHEALTHY = Text("{count} more {count:connection|connections} with problems")
+HEALTHY = Text("{count} healthy {count:connection|connections}")
+UNREACHABLE = Text("{count} {count:connection|connections} to unreachable nodes")
+LINK = Text("Link")
+PAIR = Text("Between")
+STATE = Text("State")
+SINCE = Text("Since")
+MEAN_MAX = Text("{mean} / {max}")
+LATENCY = Text("Latency mean / max (ms)")
 MTU = verbatim("MTU")
-DOWNS = Text(en="Times down", fr="Coupures")
-UP = Text(en="connected", fr="connecté")
-DISCONNECTED = Text(en="disconnected", fr="coupé")
-ONE_WAY = Text(en="one way only", fr="un seul sens")
-UNKNOWN = Text(en="unknown", fr="inconnu")
-UNLOGGED = Text(en="not in the log", fr="pas au journal")
+DOWNS = Text("Times down")
+UP = Text("connected")
+DISCONNECTED = Text("disconnected")
+ONE_WAY = Text("one way only")
+UNKNOWN = Text("unknown")
+UNLOGGED = Text("not in the log")

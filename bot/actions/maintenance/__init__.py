@@ -13,10 +13,7 @@ from bot.core.i18n import Text
 
 STATUS = Subcommand(
     name="status",
-    summary=Text(
-        en="Show nodes in maintenance and their HA resources",
-        fr="Afficher les nœuds en maintenance et leurs ressources HA",
-    ),
+    summary=Text("Show nodes in maintenance and their HA resources"),
     args=NoArgs,
     facts=status.Facts,
     further=followup_guests,
@@ -24,10 +21,7 @@ STATUS = Subcommand(
 )
 ENTER = Subcommand(
     name="enter",
-    summary=Text(
-        en="Start maintenance and migrate HA resources away",
-        fr="Démarrer la maintenance et migrer les ressources HA",
-    ),
+    summary=Text("Start maintenance and migrate HA resources away"),
     args=Args,
     facts=Facts,
     further=followup_facts,
@@ -46,10 +40,7 @@ ENTER = Subcommand(
 )
 LEAVE = Subcommand(
     name="leave",
-    summary=Text(
-        en="End maintenance and migrate HA resources back",
-        fr="Terminer la maintenance et ramener les ressources HA",
-    ),
+    summary=Text("End maintenance and migrate HA resources back"),
     args=Args,
     facts=Facts,
     further=followup_guests,
@@ -66,29 +57,18 @@ LEAVE = Subcommand(
     ),
 )
 HELP = Text(
-    en="`enter NODE` runs `ha-manager crm-command node-maintenance enable NODE` and waits for HA resources to "
+    "`enter NODE` runs `ha-manager crm-command node-maintenance enable NODE` and waits for HA resources to "
     "migrate (`--minutes`, default 10). Maintenance persists across reboots until `leave NODE`, which "
     "migrates them back. The bot sends a reminder after 8 hours, then daily (`[reminders]`).\n"
     "Only started HA resources migrate, unless HA rules pin them. Use `evacuate NODE` for other guests. "
     "Containers restart. The bot checks free memory first, which HA does not. The node keeps its vote; the "
     "plan shows quorum with it powered off.\n"
     "Do not use `ha-manager set vm:100 --state disabled` for maintenance: it stops the guest and its "
-    "recovery. `ignored` leaves it running but unprotected.",
-    fr="`enter NODE` lance `ha-manager crm-command node-maintenance enable NODE` et attend la migration des "
-    "ressources HA (`--minutes`, 10 par défaut). La maintenance persiste après un redémarrage, jusqu'à `leave "
-    "NODE` qui les ramène. Le bot envoie un rappel après 8 heures, puis chaque jour (`[reminders]`).\n"
-    "Seules les ressources HA démarrées migrent, sauf si une règle les retient. Utilisez `evacuate NODE` pour "
-    "les autres invités. Les conteneurs redémarrent. Le bot vérifie la mémoire libre, contrairement à la HA. "
-    "Le nœud garde sa voix ; le plan indique le quorum une fois le nœud éteint.\n"
-    "N'utilisez pas `ha-manager set vm:100 --state disabled` pour une maintenance : cela arrête l'invité et "
-    "empêche sa reprise. `ignored` le laisse actif mais sans protection.",
+    "recovery. `ignored` leaves it running but unprotected."
 )
 ACTION = Action(
     name="maintenance",
-    summary=Text(
-        en="Manage a node's HA maintenance mode",
-        fr="Gérer le mode maintenance HA d'un nœud",
-    ),
+    summary=Text("Manage a node's HA maintenance mode"),
     verbs=(STATUS, ENTER, LEAVE),
     help=HELP,
 )

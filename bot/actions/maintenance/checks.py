@@ -73,42 +73,19 @@ def manager_notes(facts: Facts) -> Iterator[Finding]:
 
 
 NO_VIEW = Text(
-    code="maintenance.no-corosync",
-    en="The cluster state is unknown: corosync is not running on any reachable node",
-    fr="L'état du cluster est inconnu : corosync ne tourne sur aucun nœud joignable",
+    "The cluster state is unknown: corosync is not running on any reachable node", code="maintenance.no-corosync"
 )
-NO_SUCH_NODE = Text(
-    code="maintenance.unknown-node",
-    en="This cluster has no node “{node}”. Nodes: {known}",
-    fr="Ce cluster n'a pas de nœud « {node} ». Nœuds : {known}",
-)
+NO_SUCH_NODE = Text("This cluster has no node “{node}”. Nodes: {known}", code="maintenance.unknown-node")
 NO_QUORUM = Text(
-    code="maintenance.quorum-required",
-    en="HA accepts no commands without quorum ({present} of {needed} required votes)",
-    fr="La HA n'accepte aucune commande sans quorum ({present} voix sur {needed} requises)",
+    "HA accepts no commands without quorum ({present} of {needed} required votes)", code="maintenance.quorum-required"
 )
-NO_WRITABLE_NODE = Text(
-    code="maintenance.no-writable-node",
-    en="/etc/pve is not writable on any reachable member",
-    fr="/etc/pve n'est accessible en écriture sur aucun membre joignable",
-)
-NOT_KNOWN = Text(
-    code="maintenance.facts-missing",
-    en="Cannot read {what} from any node",
-    fr="Aucun nœud ne permet de lire {what}",
-)
-DISARMED = Text(
-    code="maintenance.armed-ha-required",
-    en="HA is {state} and ignores this command until it is rearmed",
-    fr="La HA est à l'état {state} et ignore cette commande jusqu'à son réarmement",
-)
+NO_WRITABLE_NODE = Text("/etc/pve is not writable on any reachable member", code="maintenance.no-writable-node")
+NOT_KNOWN = Text("Cannot read {what} from any node", code="maintenance.facts-missing")
+DISARMED = Text("HA is {state} and ignores this command until it is rearmed", code="maintenance.armed-ha-required")
 TOO_OLD = Text(
-    code="maintenance.unsupported",
-    en="{nodes}: maintenance mode requires pve-ha-manager 3.6.0 (Proxmox VE 7.4) or later",
-    fr="{nodes} : le mode maintenance exige pve-ha-manager 3.6.0 (Proxmox VE 7.4) minimum",
+    "{nodes}: maintenance mode requires pve-ha-manager 3.6.0 (Proxmox VE 7.4) or later", code="maintenance.unsupported"
 )
 MANAGER_IDLE = Text(
+    "{nodes}: pve-ha-manager before 4.0.6 ignores commands while there are no HA resources",
     code="maintenance.manager-idle",
-    en="{nodes}: pve-ha-manager before 4.0.6 ignores commands while there are no HA resources",
-    fr="{nodes} : avant la version 4.0.6, pve-ha-manager ignore les commandes en l'absence de ressources HA",
 )

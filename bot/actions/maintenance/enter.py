@@ -184,110 +184,43 @@ def failure_report(args: Args, before: Facts, after: Facts) -> Report:
 
 
 OFFLINE = Text(
+    "{node} is offline, so its guests cannot migrate. HA recovers its resources automatically",
     code="maintenance.node-offline",
-    en="{node} is offline, so its guests cannot migrate. HA recovers its resources automatically",
-    fr="{node} est hors ligne : ses invités ne peuvent pas migrer. La HA relance ses ressources automatiquement",
 )
 FENCED = Text(
-    code="maintenance.node-unavailable",
-    en="{node} cannot enter maintenance: its HA state is “{state}”, not online",
-    fr="{node} ne peut pas passer en maintenance : son état HA est « {state} » et non online",
+    "{node} cannot enter maintenance: its HA state is “{state}”, not online", code="maintenance.node-unavailable"
 )
-ALREADY_IN_MAINTENANCE = Text(
-    code="maintenance.already-enabled",
-    en="{node} is already in maintenance or entering it",
-    fr="{node} est déjà en maintenance ou en train d'y passer",
-)
-NO_TARGETS = Text(
-    code="maintenance.no-target",
-    en="No other node can take the HA resources: {others}",
-    fr="Aucun autre nœud ne peut accueillir les ressources HA : {others}",
-)
+ALREADY_IN_MAINTENANCE = Text("{node} is already in maintenance or entering it", code="maintenance.already-enabled")
+NO_TARGETS = Text("No other node can take the HA resources: {others}", code="maintenance.no-target")
 
-LEAVE = Text(en="To end maintenance:", fr="Pour terminer la maintenance :")
-POWER_ON = Text(
-    en="Check the node's power and network, then /pve-cluster status",
-    fr="Vérifiez l'alimentation et le réseau du nœud, puis /pve-cluster status",
-)
-WAIT = Text(
-    en="Wait a few minutes for HA recovery: /pve-cluster ha status",
-    fr="Attendez quelques minutes la reprise HA : /pve-cluster ha status",
-)
-BRING_BACK = Text(
-    en="Bring another node online or out of maintenance: /pve-cluster maintenance",
-    fr="Remettez un autre nœud en ligne ou terminez sa maintenance : /pve-cluster maintenance",
-)
+LEAVE = Text("To end maintenance:")
+POWER_ON = Text("Check the node's power and network, then /pve-cluster status")
+WAIT = Text("Wait a few minutes for HA recovery: /pve-cluster ha status")
+BRING_BACK = Text("Bring another node online or out of maintenance: /pve-cluster maintenance")
 OTHERS_IN_MAINTENANCE = Text(
-    code="maintenance.other-nodes",
-    en="Already in maintenance: {nodes}. Only {left} can take HA resources",
-    fr="Déjà en maintenance : {nodes}. Il ne reste que {left} pour les ressources HA",
+    "Already in maintenance: {nodes}. Only {left} can take HA resources", code="maintenance.other-nodes"
 )
-ONE_BY_ONE = Text(
-    en="Work on one node at a time. Check /pve-cluster maintenance",
-    fr="Intervenez sur un nœud à la fois. Consultez /pve-cluster maintenance",
-)
+ONE_BY_ONE = Text("Work on one node at a time. Check /pve-cluster maintenance")
 
-SUMMARY = Text(
-    en="Put {node} ({cluster}) into HA maintenance mode",
-    fr="Mettre {node} ({cluster}) en mode maintenance HA",
-)
-REQUEST_TITLE = Text(
-    en="Enable maintenance and migrate HA resources off {node}",
-    fr="Activer la maintenance et migrer les ressources HA de {node}",
-)
-MAINTENANCE_UNKNOWN = Text(
-    en="Cannot check whether {node} is still in maintenance",
-    fr="Impossible de vérifier si {node} est encore en maintenance",
-)
-STILL_IN_MAINTENANCE = Text(
-    en="{node} ({cluster}) is still in maintenance: HA places no guests on it",
-    fr="{node} ({cluster}) est toujours en maintenance : la HA n'y place aucun invité",
-)
-DISPLACED = Text(
-    code="maintenance.services-away",
-    en="These HA resources return to {node} after maintenance: {services}",
-    fr="Ces ressources HA reviendront sur {node} après la maintenance : {services}",
-)
-END_MAINTENANCE = Text(
-    code="maintenance.reminder",
-    en="If the work is done, end maintenance:",
-    fr="Si l'intervention est finie, terminez la maintenance :",
-)
-ENTERED = Text(
-    en="{node} is in maintenance, with no HA resources left to migrate",
-    fr="{node} est en maintenance et n'a plus de ressource HA à migrer",
-)
-NOT_EMPTY = Text(
-    en="{node} is in maintenance, but some HA resources have not migrated yet",
-    fr="{node} est en maintenance, mais des ressources HA n'ont pas encore migré",
-)
-ENTER_PENDING = Text(
-    en="Maintenance was requested, but {node} is not in maintenance yet",
-    fr="La maintenance de {node} est demandée, mais pas encore active",
-)
-NOT_ENTERED = Text(en="{node} is not in maintenance", fr="{node} n'est pas en maintenance")
-MOVED = Text(code="maintenance.services-moved", en="Migrated: {services}", fr="Ressources migrées : {services}")
-MOVES_PENDING = Text(
-    code="maintenance.migration-pending",
-    en="Not migrated yet: {services}",
-    fr="Ressources restant à migrer : {services}",
-)
-SEE_TASKS = Text(
-    en="HA retries automatically. Check the task log or journalctl -u pve-ha-lrm on {node}",
-    fr="La HA réessaie automatiquement. Consultez les tâches ou journalctl -u pve-ha-lrm sur {node}",
-)
+SUMMARY = Text("Put {node} ({cluster}) into HA maintenance mode")
+REQUEST_TITLE = Text("Enable maintenance and migrate HA resources off {node}")
+MAINTENANCE_UNKNOWN = Text("Cannot check whether {node} is still in maintenance")
+STILL_IN_MAINTENANCE = Text("{node} ({cluster}) is still in maintenance: HA places no guests on it")
+DISPLACED = Text("These HA resources return to {node} after maintenance: {services}", code="maintenance.services-away")
+END_MAINTENANCE = Text("If the work is done, end maintenance:", code="maintenance.reminder")
+ENTERED = Text("{node} is in maintenance, with no HA resources left to migrate")
+NOT_EMPTY = Text("{node} is in maintenance, but some HA resources have not migrated yet")
+ENTER_PENDING = Text("Maintenance was requested, but {node} is not in maintenance yet")
+NOT_ENTERED = Text("{node} is not in maintenance")
+MOVED = Text("Migrated: {services}", code="maintenance.services-moved")
+MOVES_PENDING = Text("Not migrated yet: {services}", code="maintenance.migration-pending")
+SEE_TASKS = Text("HA retries automatically. Check the task log or journalctl -u pve-ha-lrm on {node}")
 HA_CONTINUES = Text(
-    code="maintenance.continues",
-    en="HA continues in the background. {node} stays in maintenance until you end it",
-    fr="La HA continue en arrière-plan. {node} reste en maintenance jusqu'à ce que vous y mettiez fin",
+    "HA continues in the background. {node} stays in maintenance until you end it", code="maintenance.continues"
 )
-BACK_OUT = Text(en="To undo:", fr="Pour annuler :")
+BACK_OUT = Text("To undo:")
 ENTER_NOT_REQUESTED = Text(
+    "HA did not receive the command for {node}, and nothing migrated. You can try again",
     code="maintenance.not-requested",
-    en="HA did not receive the command for {node}, and nothing migrated. You can try again",
-    fr="La HA n'a pas reçu la commande pour {node} et rien n'a migré. Vous pouvez réessayer",
 )
-PINNED_REMAIN = Text(
-    en="{node} is in maintenance, but HA rules keep services running on it",
-    fr="{node} est en maintenance, mais des règles HA y maintiennent des services",
-)
+PINNED_REMAIN = Text("{node} is in maintenance, but HA rules keep services running on it")

@@ -255,123 +255,63 @@ def format_guest(guest: Resource) -> str:
     return f"{service_id(guest)} {guest.name}".rstrip()
 
 
-NO_SERVICES = Text(
-    code="maintenance.no-services",
-    en="The cluster has no HA resources, so maintenance migrates nothing",
-    fr="Le cluster n'a aucune ressource HA : la maintenance ne migre rien",
-)
-NOTHING_MOVES = Text(
-    code="maintenance.nothing-moves",
-    en="{node} has no HA resources to migrate",
-    fr="{node} n'a aucune ressource HA à migrer",
-)
-MOVES = Text(
-    code="maintenance.services-move",
-    en="HA migrates {services} to {others}, and back after maintenance",
-    fr="La HA migre {services} vers {others}, avec retour après la maintenance",
-)
+NO_SERVICES = Text("The cluster has no HA resources, so maintenance migrates nothing", code="maintenance.no-services")
+NOTHING_MOVES = Text("{node} has no HA resources to migrate", code="maintenance.nothing-moves")
+MOVES = Text("HA migrates {services} to {others}, and back after maintenance", code="maintenance.services-move")
 DOWNTIME = Text(
-    code="maintenance.restarts-containers",
-    en="Containers restart and are down while they migrate, both ways: {services}",
-    fr="Les conteneurs redémarrent et sont indisponibles pendant la migration, à l'aller comme au retour : {services}",
+    "Containers restart and are down while they migrate, both ways: {services}", code="maintenance.restarts-containers"
 )
 UNMANAGED_GUESTS = Text(
-    code="maintenance.running-guests-stay",
-    en="HA does not migrate these guests running on {node}: {guests}",
-    fr="La HA ne migre pas ces invités actifs sur {node} : {guests}",
+    "HA does not migrate these guests running on {node}: {guests}", code="maintenance.running-guests-stay"
 )
-STOPPED_GUESTS = Text(
-    code="maintenance.stopped-guests-stay",
-    en="Stopped guests and templates stay on {node}: {guests}",
-    fr="Les invités arrêtés et les modèles restent sur {node} : {guests}",
-)
-EVACUATE = Text(
-    en="Before powering off, shut the guests down or migrate them: /pve-cluster evacuate {node}",
-    fr="Avant d'éteindre le nœud, arrêtez ou migrez les invités : /pve-cluster evacuate {node}",
-)
+STOPPED_GUESTS = Text("Stopped guests and templates stay on {node}: {guests}", code="maintenance.stopped-guests-stay")
+EVACUATE = Text("Before powering off, shut the guests down or migrate them: /pve-cluster evacuate {node}")
 PINNED = Text(
+    "HA rules ({rules}) allow no other node, so these resources keep running on {node}: {services}",
     code="maintenance.services-pinned",
-    en="HA rules ({rules}) allow no other node, so these resources keep running on {node}: {services}",
-    fr="Les règles HA ({rules}) n'autorisent aucun autre nœud ; ces ressources restent actives sur {node} : {services}",
 )
 WIDEN_RULES = Text(
-    en="Allow another node or shut the guests down. See ha-manager rules list (groupconfig before Proxmox VE 9)",
-    fr="Autorisez un autre nœud ou arrêtez les invités. Voir ha-manager rules list (groupconfig avant Proxmox VE 9)",
+    "Allow another node or shut the guests down. See ha-manager rules list (groupconfig before Proxmox VE 9)"
 )
-DEVICES = Text(
-    code="maintenance.local-devices",
-    en="Local devices or mount points may prevent migration: {services}",
-    fr="Des périphériques ou points de montage locaux peuvent empêcher la migration : {services}",
-)
-MANUAL_FIX = Text(
-    en="If migration fails, the guests stay on the node. Shut them down or map the device on other nodes",
-    fr="En cas d'échec, les invités restent sur le nœud. Arrêtez-les ou mappez le périphérique sur d'autres nœuds",
-)
+DEVICES = Text("Local devices or mount points may prevent migration: {services}", code="maintenance.local-devices")
+MANUAL_FIX = Text("If migration fails, the guests stay on the node. Shut them down or map the device on other nodes")
 LOCAL_DISKS = Text(
-    code="maintenance.local-disks",
-    en="Local disks are copied over the network, which can be slow: {services}",
-    fr="Les disques locaux sont copiés par le réseau, ce qui peut être long : {services}",
+    "Local disks are copied over the network, which can be slow: {services}", code="maintenance.local-disks"
 )
 CONSTRAINTS_UNKNOWN = Text(
-    code="maintenance.preconditions-unknown",
-    en="Cannot check for local disks or devices: {services} ({why})",
-    fr="Impossible de vérifier les disques et périphériques locaux : {services} ({why})",
+    "Cannot check for local disks or devices: {services} ({why})", code="maintenance.preconditions-unknown"
 )
-MEMORY_UNKNOWN = Text(
-    code="maintenance.memory-unknown",
-    en="Free memory is unknown on {nodes}",
-    fr="La mémoire libre est inconnue sur {nodes}",
-)
-TOO_LARGE = Text(
-    code="maintenance.guest-too-large",
-    en="No eligible node has enough free memory for {services}",
-    fr="Aucun nœud autorisé n'a assez de mémoire libre pour {services}",
-)
+MEMORY_UNKNOWN = Text("Free memory is unknown on {nodes}", code="maintenance.memory-unknown")
+TOO_LARGE = Text("No eligible node has enough free memory for {services}", code="maintenance.guest-too-large")
 TOO_LITTLE_MEMORY = Text(
+    "The guests need up to {needed} GiB of memory, but only {free} GiB is free on {others}. HA does not check this",
     code="maintenance.memory-insufficient",
-    en="The guests need up to {needed} GiB of memory, but only {free} GiB is free on {others}. HA does not check this",
-    fr="Les invités demandent jusqu'à {needed} Gio de mémoire, pour seulement {free} Gio libres sur {others}. La "
-    "HA ne le vérifie pas",
 )
-MAKE_ROOM = Text(
-    en="Shut down nonessential guests on this node or the targets",
-    fr="Arrêtez les invités non essentiels sur ce nœud ou sur les cibles",
-)
+MAKE_ROOM = Text("Shut down nonessential guests on this node or the targets")
 ENOUGH_MEMORY = Text(
-    code="maintenance.memory-sufficient",
-    en="The guests need up to {needed} GiB of memory; {free} GiB is free on {others}",
-    fr="Les invités demandent jusqu'à {needed} Gio de mémoire, pour {free} Gio libres sur {others}",
+    "The guests need up to {needed} GiB of memory; {free} GiB is free on {others}", code="maintenance.memory-sufficient"
 )
 KEEPS_QUORUM = Text(
-    code="maintenance.quorum-kept",
-    en="{node} keeps its vote. If it is powered off: {now} → {after} {after:vote|votes}, {needed} needed, "
+    "{node} keeps its vote. If it is powered off: {now} → {after} {after:vote|votes}, {needed} needed, "
     "tolerates {failures}",
-    fr="{node} garde sa voix. S'il est éteint : {now} → {after} voix, quorum à {needed}, tolère {failures}",
+    code="maintenance.quorum-kept",
 )
 LOSES_QUORUM = Text(
+    "If {node} is powered off, quorum is lost: {now} → {after} {after:vote|votes}, {needed} needed",
     code="maintenance.quorum-at-risk",
-    en="If {node} is powered off, quorum is lost: {now} → {after} {after:vote|votes}, {needed} needed",
-    fr="Si {node} est éteint, le quorum est perdu : {now} → {after} voix, quorum à {needed}",
 )
-RESTORE_NODES_FIRST = Text(
-    en="Bring other nodes online first: /pve-cluster status",
-    fr="Remettez d'abord d'autres nœuds en ligne : /pve-cluster status",
-)
+RESTORE_NODES_FIRST = Text("Bring other nodes online first: /pve-cluster status")
 PERSISTS = Text(
+    "{node} stays in maintenance across reboots until you end it. The bot sends reminders in this thread",
     code="maintenance.persists",
-    en="{node} stays in maintenance across reboots until you end it. The bot sends reminders in this thread",
-    fr="{node} reste en maintenance, même après un redémarrage, jusqu'à ce que vous y mettiez fin. Le bot envoie "
-    "des rappels dans ce fil",
 )
 ONE_WAY = Text(
+    "HA moves these services to {others}. Their options or rules keep them there after the maintenance: {services}",
     code="maintenance.services-move-one-way",
-    en="HA moves these services to {others}. Their options or rules keep them there after the maintenance: {services}",
-    fr="La HA déplace ces services vers {others}. Leurs options ou règles les y maintiennent après la maintenance : {services}",
 )
 NO_FAILBACK = Text(
+    "These services stay where they are. Their state, options or rules keep HA from moving them back to {node}: {services}",
     code="maintenance.services-stay-away",
-    en="These services stay where they are. Their state, options or rules keep HA from moving them back to {node}: {services}",
-    fr="Ces services restent en place. Leur état, leurs options ou leurs règles empêchent leur retour sur {node} : {services}",
 )
-GUEST_COUNT = Text(en="{n} {n:guest|guests}", fr="{n} {n:invité|invités}")
-FAILURE_COUNT = Text(en="{n} more {n:failure|failures}", fr="{n} {n:panne|pannes} de plus")
+GUEST_COUNT = Text("{n} {n:guest|guests}")
+FAILURE_COUNT = Text("{n} more {n:failure|failures}")

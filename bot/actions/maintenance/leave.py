@@ -114,79 +114,36 @@ def _failback_findings(args: Args, before: Facts, after: Facts) -> Iterator[Find
         yield Finding(Severity.WARNING, NOT_RETURNED.format(services=format_list(locations), node=args.node), SEE_RULES)
 
 
-NOT_IN_MAINTENANCE = Text(
-    code="maintenance.not-enabled", en="{node} is not in maintenance", fr="{node} n'est pas en maintenance"
-)
+NOT_IN_MAINTENANCE = Text("{node} is not in maintenance", code="maintenance.not-enabled")
 
-SHUTDOWN_POLICY = Text(
-    en="The node is shutting down with policy `migrate`. That state clears when it is back online",
-    fr="Le nœud s'arrête avec la politique `migrate`. Cet état prendra fin à son retour en ligne",
-)
+SHUTDOWN_POLICY = Text("The node is shutting down with policy `migrate`. That state clears when it is back online")
 NODE_OFFLINE = Text(
+    "{node} is offline. It leaves maintenance when it is back online; nothing migrates until then",
     code="maintenance.leave-deferred",
-    en="{node} is offline. It leaves maintenance when it is back online; nothing migrates until then",
-    fr="{node} est hors ligne. Il sortira de maintenance à son retour ; rien ne migre d'ici là",
 )
-DISARMED = Text(
-    code="maintenance.return-deferred",
-    en="HA is {state}: nothing migrates back until it is rearmed",
-    fr="La HA est à l'état {state} : rien ne revient avant son réarmement",
-)
-WILL_RETURN = Text(
-    code="maintenance.services-return",
-    en="HA migrates {services} back to {node}",
-    fr="La HA ramène {services} sur {node}",
-)
+DISARMED = Text("HA is {state}: nothing migrates back until it is rearmed", code="maintenance.return-deferred")
+WILL_RETURN = Text("HA migrates {services} back to {node}", code="maintenance.services-return")
 NOTHING_RETURNS = Text(
-    code="maintenance.nothing-returns",
-    en="No HA resources migrate back, but HA can place guests on the node again",
-    fr="Aucune ressource ne revient, mais la HA peut de nouveau placer des invités sur le nœud",
+    "No HA resources migrate back, but HA can place guests on the node again", code="maintenance.nothing-returns"
 )
 DOWNTIME = Text(
-    code="maintenance.return-restarts-containers",
-    en="Containers restart and are down while they migrate: {services}",
-    fr="Les conteneurs redémarrent et sont indisponibles pendant la migration : {services}",
+    "Containers restart and are down while they migrate: {services}", code="maintenance.return-restarts-containers"
 )
 
-SUMMARY = Text(
-    en="Take {node} ({cluster}) out of HA maintenance mode",
-    fr="Sortir {node} ({cluster}) du mode maintenance HA",
-)
-REQUEST_TITLE = Text(
-    en="Disable maintenance on {node}",
-    fr="Désactiver la maintenance de {node}",
-)
+SUMMARY = Text("Take {node} ({cluster}) out of HA maintenance mode")
+REQUEST_TITLE = Text("Disable maintenance on {node}")
 LEAVE_NOT_REQUESTED = Text(
+    "HA did not receive the command: {node} is still in maintenance. You can try again",
     code="maintenance.still-enabled",
-    en="HA did not receive the command: {node} is still in maintenance. You can try again",
-    fr="La HA n'a pas reçu la commande : {node} est toujours en maintenance. Vous pouvez réessayer",
 )
-LEFT = Text(
-    en="{node} is out of maintenance, and its HA resources are back",
-    fr="{node} est sorti de maintenance et ses ressources HA sont revenues",
-)
-NOT_LEFT = Text(en="{node} is still in maintenance", fr="{node} est encore en maintenance")
-LEAVE_PENDING = Text(
-    en="{node} is still leaving maintenance",
-    fr="La sortie de maintenance de {node} est en cours",
-)
-LEAVES_AT_BOOT = Text(
-    en="{node} is offline and leaves maintenance when it is back online",
-    fr="{node} est hors ligne et sortira de maintenance à son retour",
-)
-FAILBACK_INCOMPLETE = Text(
-    en="{node} is out of maintenance, but some HA resources are not back",
-    fr="{node} est sorti de maintenance, mais des ressources HA ne sont pas revenues",
-)
-RETURNED = Text(
-    code="maintenance.services-returned", en="Migrated back: {services}", fr="Ressources revenues : {services}"
-)
-NOT_RETURNED = Text(
-    code="maintenance.return-pending", en="Not back on {node}: {services}", fr="Pas revenus sur {node} : {services}"
-)
+LEFT = Text("{node} is out of maintenance, and its HA resources are back")
+NOT_LEFT = Text("{node} is still in maintenance")
+LEAVE_PENDING = Text("{node} is still leaving maintenance")
+LEAVES_AT_BOOT = Text("{node} is offline and leaves maintenance when it is back online")
+FAILBACK_INCOMPLETE = Text("{node} is out of maintenance, but some HA resources are not back")
+RETURNED = Text("Migrated back: {services}", code="maintenance.services-returned")
+NOT_RETURNED = Text("Not back on {node}: {services}", code="maintenance.return-pending")
 SEE_RULES = Text(
-    en="HA migrates them back when it can, unless a rule or an admin has placed them elsewhere: /pve-cluster ha status",
-    fr="La HA les ramène dès que possible, sauf si une règle ou un administrateur les a placées ailleurs : "
-    "/pve-cluster ha status",
+    "HA migrates them back when it can, unless a rule or an admin has placed them elsewhere: /pve-cluster ha status"
 )
-ENDED = Text(en="{node} is out of maintenance", fr="{node} n'est plus en maintenance")
+ENDED = Text("{node} is out of maintenance")

@@ -74,4 +74,4 @@ def build_report(args: Args, after: Facts, level: Severity, text: Text, found: t
     )
 
 
-STATE_UNKNOWN = Text(en="Cannot read the HA status from any node", fr="Aucun nœud ne permet de lire l'état de la HA")
+STATE_UNKNOWN = Text("Cannot read the HA status from any node")

@@ -79,33 +79,22 @@ def _warn_disarmed(facts: Facts) -> Iterator[Finding]:
         )
 
 
-STATE_UNKNOWN = Text(
-    en="Maintenance status is unknown: cannot read the HA status from any node",
-    fr="État de maintenance inconnu : aucun nœud ne permet de lire l'état de la HA",
-)
-NO_NODES = Text(en="No node is in maintenance", fr="Aucun nœud n'est en maintenance")
-NO_MASTER = Text(en="HA has no active master. {summary}", fr="La HA n'a pas de maître actif. {summary}")
-SOME_NODES = Text(en="In maintenance: {nodes}", fr="En maintenance : {nodes}")
+STATE_UNKNOWN = Text("Maintenance status is unknown: cannot read the HA status from any node")
+NO_NODES = Text("No node is in maintenance")
+NO_MASTER = Text("HA has no active master. {summary}")
+SOME_NODES = Text("In maintenance: {nodes}")
 IN_MAINTENANCE = Text(
-    code="maintenance.enabled",
-    en="{node} has been in maintenance {since}. Due to return afterwards: {services}",
-    fr="{node} est en maintenance {since}. Retour prévu ensuite : {services}",
+    "{node} has been in maintenance {since}. Due to return afterwards: {services}", code="maintenance.enabled"
 )
 NOTHING_RETURNS = Text(
+    "{node} has been in maintenance {since}. No HA resources are due to return",
     code="maintenance.enabled-nothing-returns",
-    en="{node} has been in maintenance {since}. No HA resources are due to return",
-    fr="{node} est en maintenance {since}. Aucune ressource HA ne doit y revenir",
 )
 SHUTDOWN_POLICY = Text(
+    "{node} has been in maintenance {since} with no active request: it is shutting down or leaving maintenance",
     code="maintenance.node-shutting-down",
-    en="{node} has been in maintenance {since} with no active request: it is shutting down or leaving maintenance",
-    fr="{node} est en maintenance {since} sans demande active : il s'arrête ou sort de maintenance",
 )
-SINCE = Text(en="since {moment}", fr="depuis {moment}")
-SINCE_UNKNOWN = Text(en="for an unknown time", fr="depuis une date inconnue")
-TO_END = Text(en="To end maintenance:", fr="Pour terminer la maintenance :")
-DISARMED = Text(
-    code="maintenance.ha-disarmed",
-    en="HA is {state} and migrates no guests",
-    fr="La HA est à l'état {state} et ne migre aucun invité",
-)
+SINCE = Text("since {moment}")
+SINCE_UNKNOWN = Text("for an unknown time")
+TO_END = Text("To end maintenance:")
+DISARMED = Text("HA is {state} and migrates no guests", code="maintenance.ha-disarmed")

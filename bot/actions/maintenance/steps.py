@@ -140,10 +140,7 @@ def undo_command(line: str) -> Text:
     return UNDO.format(line=messages.slash_command(line))
 
 
-WAIT = Text(
-    en="Wait up to {minutes} min for HA, which continues after a timeout",
-    fr="Attendre la HA jusqu'à {minutes} min (elle continue au-delà)",
-)
-UNDO = Text(en="Run {line}", fr="Lancez {line}")
-SAME_MODE = Text(en="the maintenance state of {node} is unchanged", fr="l'état de maintenance de {node} est inchangé")
-SAME_RESOURCES = Text(en="{node} has the same HA resources", fr="{node} a les mêmes ressources HA")
+WAIT = Text("Wait up to {minutes} min for HA, which continues after a timeout")
+UNDO = Text("Run {line}")
+SAME_MODE = Text("the maintenance state of {node} is unchanged")
+SAME_RESOURCES = Text("{node} has the same HA resources")

@@ -12,24 +12,18 @@ from bot.core.i18n import Text
 
 ACTION = Action(
     name="qdevice",
-    summary=Text(
-        en="Check, set up or remove the QDevice (external vote)",
-        fr="Vérifier, configurer ou retirer le QDevice (voix externe)",
-    ),
+    summary=Text("Check, set up or remove the QDevice (external vote)"),
     verbs=(
         Subcommand(
             name="status",
-            summary=Text(en="Show the QDevice status on each node", fr="Afficher l'état du QDevice sur chaque nœud"),
+            summary=Text("Show the QDevice status on each node"),
             args=NoArgs,
             facts=status.Facts,
             report=status.report,
         ),
         Subcommand(
             name="setup",
-            summary=Text(
-                en="Set up a QDevice on a host outside the cluster",
-                fr="Configurer un QDevice sur un hôte hors du cluster",
-            ),
+            summary=Text("Set up a QDevice on a host outside the cluster"),
             args=SetupArgs,
             facts=Facts,
             report=setup.report,
@@ -47,10 +41,7 @@ ACTION = Action(
         ),
         Subcommand(
             name="remove",
-            summary=Text(
-                en="Remove the QDevice or clean up an interrupted setup",
-                fr="Retirer le QDevice ou nettoyer une installation interrompue",
-            ),
+            summary=Text("Remove the QDevice or clean up an interrupted setup"),
             args=RemoveArgs,
             facts=Facts,
             report=remove.report,
@@ -68,10 +59,7 @@ ACTION = Action(
         ),
         Subcommand(
             name="restore",
-            summary=Text(
-                en="Restore the QDevice's votes after `expected N`",
-                fr="Rétablir les voix du QDevice après `expected N`",
-            ),
+            summary=Text("Restore the QDevice's votes after `expected N`"),
             args=NoArgs,
             facts=restore.Facts,
             report=restore.report,
@@ -88,7 +76,7 @@ ACTION = Action(
         ),
     ),
     help=Text(
-        en="A QDevice is recommended for two nodes, useful for any even number and not advised for an odd number. If "
+        "A QDevice is recommended for two nodes, useful for any even number and not advised for an odd number. If "
         "qnetd is unreachable, corosync shows A,NV rather than NA: the daemon is alive but not voting.\n"
         "`setup` and `remove` run `pvecm qdevice` on the member with the lowest ID and need all nodes online. "
         "`setup` also needs corosync-qdevice on every node, corosync-qnetd on the external host, TCP 5403 open to "
@@ -96,16 +84,6 @@ ACTION = Action(
         "an earlier setup require `--force`.\n"
         "`setup --prepare` installs and starts anything missing and grants temporary root SSH access, using the "
         "login in [clusters.<name>.qnetd]. `remove --server` also uninstalls qnetd, unless another cluster is or "
-        "was set up with it.",
-        fr="Un QDevice est recommandé pour deux nœuds, utile pour tout nombre pair et déconseillé pour un nombre "
-        "impair. Si qnetd est injoignable, corosync affiche A,NV et non NA : le démon est actif, mais ne vote "
-        "pas.\n"
-        "`setup` et `remove` exécutent `pvecm qdevice` sur le membre de plus petit ID et exigent que tous les "
-        "nœuds soient en ligne. `setup` exige aussi corosync-qdevice sur chaque nœud, corosync-qnetd sur l'hôte "
-        "externe, TCP 5403 ouvert vers cet hôte, et un accès SSH root de ce membre vers l'hôte et chaque nœud. Un "
-        "nombre impair de nœuds ou les restes d'une installation précédente demandent `--force`.\n"
-        "`setup --prepare` installe et démarre ce qui manque et accorde un accès SSH root temporaire, via le "
-        "compte défini dans [clusters.<name>.qnetd]. `remove --server` désinstalle aussi qnetd, sauf si un autre "
-        "cluster l'utilise ou l'a utilisé.",
+        "was set up with it."
     ),
 )

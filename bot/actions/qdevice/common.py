@@ -167,64 +167,26 @@ def _cleanup_step(standing: QdeviceState, node: NodeName) -> Step:
 
 
 QUORUM_UNKNOWN = Text(
-    code="qdevice.no-quorum-status",
-    en="corosync is not running on any reachable node, so the membership is unknown",
-    fr="corosync ne tourne sur aucun nœud joignable : les membres sont inconnus",
+    "corosync is not running on any reachable node, so the membership is unknown", code="qdevice.no-quorum-status"
 )
-CONF_UNREADABLE = Text(
-    code="qdevice.conf-unreadable",
-    en="Cannot read /etc/pve/corosync.conf on {node}: {why}",
-    fr="Impossible de lire /etc/pve/corosync.conf sur {node} : {why}",
-)
+CONF_UNREADABLE = Text("Cannot read /etc/pve/corosync.conf on {node}: {why}", code="qdevice.conf-unreadable")
 NOT_CONFIGURED = Text(
-    code="qdevice.node-not-configured",
-    en="{node} is a cluster member but is missing from the bot's config",
-    fr="{node} est membre du cluster, mais absent de la configuration du bot",
+    "{node} is a cluster member but is missing from the bot's config", code="qdevice.node-not-configured"
 )
-HOSTNAME_MISMATCH = Text(
-    code="qdevice.hostname-mismatch",
-    en="The host configured as {node} is named {host}",
-    fr="L'hôte configuré comme {node} s'appelle {host}",
-)
+HOSTNAME_MISMATCH = Text("The host configured as {node} is named {host}", code="qdevice.hostname-mismatch")
 OFFLINE = Text(
-    code="qdevice.node-offline",
-    en="{node} is offline, and pvecm changes a QDevice only while all nodes are online",
-    fr="{node} est hors ligne, et pvecm ne change un QDevice que si tous les nœuds sont en ligne",
+    "{node} is offline, and pvecm changes a QDevice only while all nodes are online", code="qdevice.node-offline"
 )
-NO_QUORUM = Text(
-    code="qdevice.no-quorum",
-    en="The cluster has no quorum: {present} of {expected} votes, {needed} needed",
-    fr="Le cluster n'a pas le quorum : {present} voix sur {expected}, il en faut {needed}",
-)
-DISAGREE = Text(
-    code="qdevice.nodes-disagree",
-    en="The nodes do not agree on {what}: {views}",
-    fr="Les nœuds ne disent pas la même chose ; {what} : {views}",
-)
-READ_ONLY = Text(
-    code="qdevice.pmxcfs-read-only",
-    en="/etc/pve is still read-only on {node}, although corosync is quorate",
-    fr="/etc/pve est encore en lecture seule sur {node}, bien que corosync ait le quorum",
-)
-CHANGING = Text(
-    code="qdevice.conf-change-in-progress",
-    en="Another change to corosync.conf is in progress: {path} exists",
-    fr="Une autre modification de corosync.conf est en cours : {path} existe",
-)
-READ_FAILED = Text(
-    code="qdevice.node-read-failed",
-    en="Cannot check {what} on {node}: {why}",
-    fr="Impossible de vérifier {what} sur {node} : {why}",
-)
+NO_QUORUM = Text("The cluster has no quorum: {present} of {expected} votes, {needed} needed", code="qdevice.no-quorum")
+DISAGREE = Text("The nodes do not agree on {what}: {views}", code="qdevice.nodes-disagree")
+READ_ONLY = Text("/etc/pve is still read-only on {node}, although corosync is quorate", code="qdevice.pmxcfs-read-only")
+CHANGING = Text("Another change to corosync.conf is in progress: {path} exists", code="qdevice.conf-change-in-progress")
+READ_FAILED = Text("Cannot check {what} on {node}: {why}", code="qdevice.node-read-failed")
 NODE_SSH_FAILED = Text(
+    "pvecm needs passwordless root SSH from {executor} to {node} ({address}), which failed: {said}",
     code="qdevice.node-ssh-failed",
-    en="pvecm needs passwordless root SSH from {executor} to {node} ({address}), which failed: {said}",
-    fr="pvecm exige un accès SSH root sans mot de passe de {executor} vers {node} ({address}), qui a échoué : {said}",
 )
 
-CLEANUP_TITLE = Text(
-    en="Remove QDevice leftovers from {node}",
-    fr="Supprimer les restes du QDevice sur {node}",
-)
+CLEANUP_TITLE = Text("Remove QDevice leftovers from {node}")
 
-NO_QDEVICE = Text(en="no QDevice is configured", fr="aucun QDevice n'est configuré")
+NO_QDEVICE = Text("no QDevice is configured")

@@ -270,89 +270,42 @@ def _half_installed_findings(host: NodeName, package: str, now: QdeviceState) ->
         )
 
 
-INSTALL = Text(en="Install {package} on {host}", fr="Installer {package} sur {host}")
-START = Text(en="Enable and start qnetd on {host}", fr="Activer et démarrer qnetd sur {host}")
-ADD_HOST_KEYS = Text(en="Trust {host}'s host keys on {node}", fr="Ajouter les clés d'hôte de {host} sur {node}")
-GRANT_LOGIN = Text(
-    en="Allow root SSH from {node} to {host} for up to {hours} h",
-    fr="Autoriser le SSH root de {node} vers {host} pendant {hours} h au plus",
-)
-REVOKE_LOGIN = Text(en="Revoke the temporary login on {host}", fr="Révoquer l'accès temporaire sur {host}")
-REMOVE_HOST_KEYS = Text(
-    en="Remove {host}'s host keys from {node}",
-    fr="Supprimer les clés d'hôte de {host} sur {node}",
-)
+INSTALL = Text("Install {package} on {host}")
+START = Text("Enable and start qnetd on {host}")
+ADD_HOST_KEYS = Text("Trust {host}'s host keys on {node}")
+GRANT_LOGIN = Text("Allow root SSH from {node} to {host} for up to {hours} h")
+REVOKE_LOGIN = Text("Revoke the temporary login on {host}")
+REMOVE_HOST_KEYS = Text("Remove {host}'s host keys from {node}")
 
-WILL_INSTALL = Text(
-    code="qdevice.packages-to-install",
-    en="apt will install {packages} on {host}",
-    fr="apt installera {packages} sur {host}",
-)
+WILL_INSTALL = Text("apt will install {packages} on {host}", code="qdevice.packages-to-install")
 
-INSTALL_UNKNOWN = Text(
-    code="qdevice.install-unknown",
-    en="Cannot check whether {package} is installed on {host}",
-    fr="Impossible de vérifier si {package} est installé sur {host}",
-)
-INSTALL_FAILED = Text(
-    code="qdevice.install-failed",
-    en="{package} is still not installed on {host}",
-    fr="{package} n'est toujours pas installé sur {host}",
-)
-INSTALLED = Text(
-    code="qdevice.package-installed",
-    en="{package} was installed on {host} and is harmless while unused",
-    fr="{package} a été installé sur {host} et reste sans effet tant qu'il n'est pas utilisé",
-)
-UNINSTALL = Text(
-    en="To uninstall it, run on {host}: apt-get remove {package}",
-    fr="Pour le désinstaller, exécutez sur {host} : apt-get remove {package}",
-)
+INSTALL_UNKNOWN = Text("Cannot check whether {package} is installed on {host}", code="qdevice.install-unknown")
+INSTALL_FAILED = Text("{package} is still not installed on {host}", code="qdevice.install-failed")
+INSTALLED = Text("{package} was installed on {host} and is harmless while unused", code="qdevice.package-installed")
+UNINSTALL = Text("To uninstall it, run on {host}: apt-get remove {package}")
 HALF_INSTALLED = Text(
-    code="qdevice.package-half-installed",
-    en="{package} on {host} is only half installed: package configuration failed",
-    fr="{package} n'est que partiellement installé sur {host} : la configuration du paquet a échoué",
+    "{package} on {host} is only half installed: package configuration failed", code="qdevice.package-half-installed"
 )
-QNETD_STARTED = Text(
-    code="qdevice.qnetd-started",
-    en="qnetd is now running on {host}, with no clients yet",
-    fr="qnetd tourne maintenant sur {host}, encore sans client",
-)
-QNETD_NOT_STARTED = Text(
-    code="qdevice.qnetd-not-started", en="qnetd is not running on {host}", fr="qnetd ne tourne pas sur {host}"
-)
-SEE_UNIT = Text(
-    en="On {host}: journalctl -u corosync-qnetd; systemctl enable --now corosync-qnetd",
-    fr="Sur {host} : journalctl -u corosync-qnetd ; systemctl enable --now corosync-qnetd",
-)
+QNETD_STARTED = Text("qnetd is now running on {host}, with no clients yet", code="qdevice.qnetd-started")
+QNETD_NOT_STARTED = Text("qnetd is not running on {host}", code="qdevice.qnetd-not-started")
+SEE_UNIT = Text("On {host}: journalctl -u corosync-qnetd; systemctl enable --now corosync-qnetd")
 ROOT_LOGIN_KEPT = Text(
-    code="qdevice.root-login-kept",
-    en="A node still has root SSH access to {address}, which only the setup needed. You can remove its key from "
+    "A node still has root SSH access to {address}, which only the setup needed. You can remove its key from "
     "/root/.ssh/authorized_keys there.",
-    fr="Un nœud conserve un accès SSH root à {address}, utile seulement à l'installation. Vous pouvez y retirer "
-    "sa clé de /root/.ssh/authorized_keys.",
+    code="qdevice.root-login-kept",
 )
 LOGIN_ACTIVE = Text(
-    code="qdevice.temporary-login-active",
-    en="root on {node} can still log in to {host}. The authorized_keys entry “{tag}” expires within {hours} h. "
+    "root on {node} can still log in to {host}. The authorized_keys entry “{tag}” expires within {hours} h. "
     "The matching known_hosts entries on {node} are harmless.",
-    fr="root sur {node} peut encore se connecter à {host}. L'entrée « {tag} » d'authorized_keys expire sous "
-    "{hours} h. Les entrées correspondantes de known_hosts sur {node} sont sans risque.",
+    code="qdevice.temporary-login-active",
 )
-REVOKE_MANUALLY = Text(
-    en="To revoke it now, run on {host}: sed -i '/{tag}$/d' /root/.ssh/authorized_keys",
-    fr="Pour la révoquer maintenant, exécutez sur {host} : sed -i '/{tag}$/d' /root/.ssh/authorized_keys",
-)
+REVOKE_MANUALLY = Text("To revoke it now, run on {host}: sed -i '/{tag}$/d' /root/.ssh/authorized_keys")
 LOGIN_UNKNOWN = Text(
-    code="qdevice.temporary-login-unknown",
-    en="Cannot check whether root on {node} can still log in to {host}. The authorized_keys entry “{tag}” "
+    "Cannot check whether root on {node} can still log in to {host}. The authorized_keys entry “{tag}” "
     "expires within {hours} h.",
-    fr="Impossible de vérifier si root sur {node} peut encore se connecter à {host}. L'entrée « {tag} » "
-    "d'authorized_keys expire sous {hours} h.",
+    code="qdevice.temporary-login-unknown",
 )
 LOGIN_REMOVED = Text(
+    "root on {node} can no longer log in to {host}. Any remaining “{tag}” entries in known_hosts are harmless.",
     code="qdevice.temporary-login-removed",
-    en="root on {node} can no longer log in to {host}. Any remaining “{tag}” entries in known_hosts are harmless.",
-    fr="root sur {node} ne peut plus se connecter à {host}. Les éventuelles entrées « {tag} » de known_hosts "
-    "sont sans risque.",
 )

@@ -89,67 +89,35 @@ def explain_apt_failure(host: NodeName, package: str, trial: AptTrial | None) ->
 
 
 NO_LOGIN = Text(
-    code="qdevice.host-login-missing",
-    en="This option needs a login on the qnetd host, but none is configured",
-    fr="Cette option exige un accès à l'hôte qnetd, mais aucun n'est configuré",
+    "This option needs a login on the qnetd host, but none is configured", code="qdevice.host-login-missing"
 )
-HOST_READ_FAILED = Text(
-    code="qdevice.host-read-failed",
-    en="Cannot check {what} on the qnetd host {host}: {why}",
-    fr="Impossible de vérifier {what} sur l'hôte qnetd {host} : {why}",
-)
+HOST_READ_FAILED = Text("Cannot check {what} on the qnetd host {host}: {why}", code="qdevice.host-read-failed")
 ADDRESS_MISMATCH = Text(
-    code="qdevice.host-address-mismatch",
-    en="The configured qnetd host, {host}, does not have the address {address}",
-    fr="L'hôte qnetd configuré, {host}, n'a pas l'adresse {address}",
+    "The configured qnetd host, {host}, does not have the address {address}", code="qdevice.host-address-mismatch"
 )
-DPKG_INTERRUPTED = Text(
-    code="qdevice.dpkg-interrupted",
-    en="dpkg on {host} has an unfinished operation: {said}",
-    fr="dpkg a une opération inachevée sur {host} : {said}",
-)
-APT_FAILS = Text(
-    code="qdevice.apt-failed",
-    en="The apt dry run for {package} failed on {host}: {said}",
-    fr="La simulation apt pour {package} a échoué sur {host} : {said}",
-)
+DPKG_INTERRUPTED = Text("dpkg on {host} has an unfinished operation: {said}", code="qdevice.dpkg-interrupted")
+APT_FAILS = Text("The apt dry run for {package} failed on {host}: {said}", code="qdevice.apt-failed")
 
-NO_SUCH_PACKAGE = Text(
-    code="qdevice.package-unavailable",
-    en="apt on {host} cannot find the package {package}",
-    fr="apt ne trouve pas le paquet {package} sur {host}",
-)
+NO_SUCH_PACKAGE = Text("apt on {host} cannot find the package {package}", code="qdevice.package-unavailable")
 WOULD_UPGRADE = Text(
-    code="qdevice.install-would-upgrade",
-    en="Installing {package} on {host} would also upgrade: {others}",
-    fr="Installer {package} sur {host} mettrait aussi à jour : {others}",
+    "Installing {package} on {host} would also upgrade: {others}", code="qdevice.install-would-upgrade"
 )
-NO_HOST_KEY = Text(
-    code="qdevice.host-key-missing", en="{host} has no SSH host key", fr="{host} n'a pas de clé d'hôte SSH"
-)
+NO_HOST_KEY = Text("{host} has no SSH host key", code="qdevice.host-key-missing")
 
 APT_BUSY = Text(
-    code="qdevice.apt-busy",
-    en="Another apt or dpkg process is running on {host}; the step waits up to {seconds} s for it",
-    fr="Un autre processus apt ou dpkg tourne sur {host} ; l'étape l'attend {seconds} s au plus",
+    "Another apt or dpkg process is running on {host}; the step waits up to {seconds} s for it", code="qdevice.apt-busy"
 )
 
 APT_LOCK_TIMEOUT = Text(
-    code="qdevice.apt-lock-timeout",
-    en="Another apt or dpkg process is still running on {host} after {seconds} s: {said}",
-    fr="Un autre processus apt ou dpkg tourne encore sur {host} après {seconds} s : {said}",
+    "Another apt or dpkg process is still running on {host} after {seconds} s: {said}", code="qdevice.apt-lock-timeout"
 )
-RETRY_AFTER_APT = Text(en="Try again when it finishes", fr="Réessayez lorsqu'il aura terminé")
+RETRY_AFTER_APT = Text("Try again when it finishes")
 NOT_FETCHED = Text(
-    code="qdevice.apt-fetch-failed",
-    en="apt on {host} could not fetch or unpack a package; the dpkg state is intact. See the step output for the "
+    "apt on {host} could not fetch or unpack a package; the dpkg state is intact. See the step output for the "
     "cause (proxy, repository, outdated index or full disk).",
-    fr="apt n'a pas pu télécharger ou dépaqueter un paquet sur {host} ; l'état de dpkg est intact. La sortie de "
-    "l'étape indique la cause (proxy, dépôt, index obsolète ou disque plein).",
+    code="qdevice.apt-fetch-failed",
 )
-UPDATE = Text(
-    en="Run apt-get update on {host}, then try again", fr="Exécutez apt-get update sur {host}, puis réessayez"
-)
+UPDATE = Text("Run apt-get update on {host}, then try again")
 _APT_FAILURES: dict[AptObstacle, tuple[Text, Text]] = {
     AptObstacle.LOCKED: (APT_LOCK_TIMEOUT, RETRY_AFTER_APT),
     AptObstacle.UNFINISHED: (DPKG_INTERRUPTED, messages.REPAIR_DPKG),
@@ -158,6 +126,6 @@ _APT_FAILURES: dict[AptObstacle, tuple[Text, Text]] = {
     AptObstacle.NONE: (NOT_FETCHED, UPDATE),
 }
 
-HAS_ADDRESS = Text(en="the qnetd host is {address}", fr="l'hôte qnetd est {address}")
-INSTALLS_ONLY = Text(en="apt upgrades and removes nothing", fr="apt ne met à jour ni ne supprime aucun paquet")
-REMOVES_ONLY = Text(en="apt removes only {value}", fr="apt ne supprime que {value}")
+HAS_ADDRESS = Text("the qnetd host is {address}")
+INSTALLS_ONLY = Text("apt upgrades and removes nothing")
+REMOVES_ONLY = Text("apt removes only {value}")

@@ -334,168 +334,78 @@ def _data(now: QdeviceState, *, done: bool) -> dict[str, Json]:
     return {"removed": now.device is None, "clean": done and now.device is None, "traces": [*now.leftovers]}
 
 
-NOTHING_TO_REMOVE = Text(
-    code="qdevice.nothing-to-remove",
-    en="No QDevice is configured, and no node has leftovers",
-    fr="Aucun QDevice n'est configuré, et il n'en reste rien sur les nœuds",
-)
+NOTHING_TO_REMOVE = Text("No QDevice is configured, and no node has leftovers", code="qdevice.nothing-to-remove")
 
-OTHERS_CONNECTED = Text(
-    code="qdevice.qnetd-other-clients",
-    en="qnetd on {host} serves other clusters: {clusters}",
-    fr="qnetd sur {host} sert d'autres clusters : {clusters}",
-)
+OTHERS_CONNECTED = Text("qnetd on {host} serves other clusters: {clusters}", code="qdevice.qnetd-other-clients")
 OTHERS_SIGNED = Text(
+    "qnetd on {host} has signed certificates for other clusters, which may still need it: {clusters}",
     code="qdevice.qnetd-other-certs",
-    en="qnetd on {host} has signed certificates for other clusters, which may still need it: {clusters}",
-    fr="qnetd sur {host} a signé les certificats d'autres clusters, qui peuvent encore en dépendre : {clusters}",
 )
-ALSO_REMOVES = Text(
-    code="qdevice.apt-removes-others",
-    en="Removing {package} from {host} would also remove: {others}",
-    fr="Supprimer {package} de {host} supprimerait aussi : {others}",
-)
+ALSO_REMOVES = Text("Removing {package} from {host} would also remove: {others}", code="qdevice.apt-removes-others")
 
-STOP_QNETD = Text(en="Stop and disable qnetd on {host}", fr="Arrêter et désactiver qnetd sur {host}")
-REMOVE_QNETD = Text(en="Remove {package} from {host}", fr="Enlever {package} de {host}")
+STOP_QNETD = Text("Stop and disable qnetd on {host}")
+REMOVE_QNETD = Text("Remove {package} from {host}")
 
 QNETD_NOT_INSTALLED = Text(
-    code="qdevice.qnetd-not-installed",
-    en="qnetd is not installed on {host}, so there is nothing to uninstall",
-    fr="qnetd n'est pas installé sur {host} : rien à désinstaller",
+    "qnetd is not installed on {host}, so there is nothing to uninstall", code="qdevice.qnetd-not-installed"
 )
 
 NOT_WORKING = Text(
+    "The QDevice on {host} does not work on {nodes}, but still counts toward expected votes",
     code="qdevice.remove-not-working",
-    en="The QDevice on {host} does not work on {nodes}, but still counts toward expected votes",
-    fr="Le QDevice sur {host} ne fonctionne pas sur {nodes}, mais compte toujours dans les voix attendues",
 )
-SLOW = Text(
-    code="qdevice.remove-slow",
-    en="Output may pause for 90 s per node while corosync-qdevice stops",
-    fr="La sortie peut se figer 90 s par nœud pendant l'arrêt de corosync-qdevice",
-)
+SLOW = Text("Output may pause for 90 s per node while corosync-qdevice stops", code="qdevice.remove-slow")
 LEFTOVERS = Text(
-    code="qdevice.remove-leftovers",
-    en="Leftovers from an interrupted setup will be deleted on {node}: {paths}",
-    fr="Les restes d'une installation interrompue seront supprimés sur {node} : {paths}",
+    "Leftovers from an interrupted setup will be deleted on {node}: {paths}", code="qdevice.remove-leftovers"
 )
-NO_MARGIN = Text(
-    code="qdevice.remove-no-margin",
-    en="Without the QDevice, this {nodes}-node cluster tolerates no failure",
-    fr="Sans le QDevice, ce cluster à {nodes} {nodes:nœud|nœuds} ne tolère aucune panne",
-)
+NO_MARGIN = Text("Without the QDevice, this {nodes}-node cluster tolerates no failure", code="qdevice.remove-no-margin")
 
-SUMMARY = Text(
-    en="Remove the QDevice (qnetd on {host}) from {cluster}",
-    fr="Retirer le QDevice (qnetd sur {host}) de {cluster}",
-)
-SUMMARY_CLEANUP = Text(
-    en="Clean up an interrupted QDevice setup in {cluster}",
-    fr="Nettoyer une installation de QDevice interrompue dans {cluster}",
-)
-AND_SERVER = Text(
-    en="{what}; then stop and remove qnetd on {host}", fr="{what} ; puis arrêter et enlever qnetd sur {host}"
-)
-SERVER = Text(en="Stop and remove qnetd on {host}", fr="Arrêter et enlever qnetd sur {host}")
-REMOVE = Text(
-    en="Remove the QDevice from corosync.conf and its certificates from all nodes",
-    fr="Retirer le QDevice de corosync.conf et ses certificats de tous les nœuds",
-)
-UNDO = Text(
-    en="/pve-cluster qdevice setup {host}{prepare}, which creates new certificates",
-    fr="/pve-cluster qdevice setup {host}{prepare}, qui crée de nouveaux certificats",
-)
-NOT_UNDONE = Text(
-    en="Cannot be undone, but only unused files are removed",
-    fr="Irréversible, mais seuls des fichiers inutilisés sont supprimés",
-)
+SUMMARY = Text("Remove the QDevice (qnetd on {host}) from {cluster}")
+SUMMARY_CLEANUP = Text("Clean up an interrupted QDevice setup in {cluster}")
+AND_SERVER = Text("{what}; then stop and remove qnetd on {host}")
+SERVER = Text("Stop and remove qnetd on {host}")
+REMOVE = Text("Remove the QDevice from corosync.conf and its certificates from all nodes")
+UNDO = Text("/pve-cluster qdevice setup {host}{prepare}, which creates new certificates")
+NOT_UNDONE = Text("Cannot be undone, but only unused files are removed")
 
-QNETD_UNKNOWN = Text(
-    code="qdevice.qnetd-unknown",
-    en="Cannot check whether qnetd is still installed on {host}",
-    fr="Impossible de vérifier si qnetd est encore installé sur {host}",
-)
+QNETD_UNKNOWN = Text("Cannot check whether qnetd is still installed on {host}", code="qdevice.qnetd-unknown")
 QNETD_REMOVED = Text(
+    "corosync-qnetd is no longer installed on {host}; its CA remains in /etc/corosync/qnetd",
     code="qdevice.qnetd-removed",
-    en="corosync-qnetd is no longer installed on {host}; its CA remains in /etc/corosync/qnetd",
-    fr="corosync-qnetd n'est plus installé sur {host} ; son autorité de certification reste dans /etc/corosync/qnetd",
 )
-QNETD_RUNNING = Text(
-    code="qdevice.qnetd-still-running", en="qnetd is still running on {host}", fr="qnetd tourne toujours sur {host}"
-)
-QNETD_STOPPED = Text(
-    code="qdevice.qnetd-still-installed",
-    en="qnetd on {host} is stopped but still installed",
-    fr="qnetd est arrêté sur {host}, mais reste installé",
-)
-START = Text(
-    en="To start it again, run on {host}: systemctl enable --now corosync-qnetd",
-    fr="Pour le relancer, exécutez sur {host} : systemctl enable --now corosync-qnetd",
-)
-QNETD_IN_USE = Text(
-    code="qdevice.qnetd-in-use",
-    en="Other clusters may now depend on qnetd: {clusters}",
-    fr="D'autres clusters peuvent désormais dépendre de qnetd : {clusters}",
-)
+QNETD_RUNNING = Text("qnetd is still running on {host}", code="qdevice.qnetd-still-running")
+QNETD_STOPPED = Text("qnetd on {host} is stopped but still installed", code="qdevice.qnetd-still-installed")
+START = Text("To start it again, run on {host}: systemctl enable --now corosync-qnetd")
+QNETD_IN_USE = Text("Other clusters may now depend on qnetd: {clusters}", code="qdevice.qnetd-in-use")
 QNETD_DPKG_INTERRUPTED = Text(
-    code="qdevice.qnetd-dpkg-interrupted",
-    en="dpkg on {host} has an unfinished operation: {said}",
-    fr="dpkg a une opération inachevée sur {host} : {said}",
+    "dpkg on {host} has an unfinished operation: {said}", code="qdevice.qnetd-dpkg-interrupted"
 )
 
-STATE_UNKNOWN = Text(
-    en="Cannot check whether the QDevice was removed", fr="Impossible de vérifier si le QDevice a été retiré"
-)
+STATE_UNKNOWN = Text("Cannot check whether the QDevice was removed")
 HOST_FILES_NOT_CHECKED = Text(
-    code="qdevice.host-files-not-checked",
-    en="pvecm does not clean up {host}. Not checked: whether a node's root key is still in /root/.ssh/authorized_keys there, "
+    "pvecm does not clean up {host}. Not checked: whether a node's root key is still in /root/.ssh/authorized_keys there, "
     "or the certificate of {cluster} in /etc/corosync/qnetd/nssdb. Remove them if they are there and unused",
-    fr="pvecm ne nettoie pas {host}. Non vérifié : la présence de la clé root d'un nœud dans /root/.ssh/authorized_keys, et du "
-    "certificat de {cluster} dans /etc/corosync/qnetd/nssdb. Supprimez-les s'ils y sont et ne servent plus",
+    code="qdevice.host-files-not-checked",
 )
 REMOVED = Text(
-    en="The QDevice was removed from {cluster}, with no leftovers on the nodes: {present} of {expected} votes, "
-    "{needed} needed",
-    fr="Le QDevice a été retiré de {cluster}, sans restes sur les nœuds : {present} voix sur {expected}, quorum "
-    "à {needed}",
+    "The QDevice was removed from {cluster}, with no leftovers on the nodes: {present} of {expected} votes, "
+    "{needed} needed"
 )
 REMOVED_WITH_LEFTOVERS = Text(
-    en="The QDevice was removed from {cluster}, but cleanup is incomplete: {present} of {expected} votes, "
-    "{needed} needed",
-    fr="Le QDevice a été retiré de {cluster}, mais le nettoyage est incomplet : {present} voix sur {expected}, "
-    "quorum à {needed}",
+    "The QDevice was removed from {cluster}, but cleanup is incomplete: {present} of {expected} votes, {needed} needed"
 )
-PARTLY_REMOVED = Text(
-    en="corosync.conf has no QDevice, but cleanup is incomplete; run the command again to finish",
-    fr="corosync.conf n'a plus de QDevice, mais le nettoyage est incomplet ; relancez la commande pour terminer",
-)
-STILL_CONFIGURED = Text(
-    en="The QDevice on {host} is still configured: {present} of {expected} votes, {needed} needed",
-    fr="Le QDevice sur {host} est toujours configuré : {present} voix sur {expected}, il en faut {needed}",
-)
-FILES_LEFT = Text(code="qdevice.remove-files-left", en="{node} has {paths}", fr="{node} a {paths}")
-DAEMON_RUNNING = Text(
-    code="qdevice.daemon-still-running",
-    en="corosync-qdevice is still running on {node}",
-    fr="corosync-qdevice tourne toujours sur {node}",
-)
+PARTLY_REMOVED = Text("corosync.conf has no QDevice, but cleanup is incomplete; run the command again to finish")
+STILL_CONFIGURED = Text("The QDevice on {host} is still configured: {present} of {expected} votes, {needed} needed")
+FILES_LEFT = Text("{node} has {paths}", code="qdevice.remove-files-left")
+DAEMON_RUNNING = Text("corosync-qdevice is still running on {node}", code="qdevice.daemon-still-running")
 VOTES_STILL_EXPECTED = Text(
-    code="qdevice.votes-still-expected",
-    en="{node} still counts the QDevice and expects {expected} votes",
-    fr="{node} compte encore le QDevice et attend {expected} voix",
+    "{node} still counts the QDevice and expects {expected} votes", code="qdevice.votes-still-expected"
 )
-NODE_STATE_UNKNOWN = Text(
-    code="qdevice.remove-state-unknown",
-    en="Cannot check {node} for leftovers",
-    fr="Impossible de rechercher les restes sur {node}",
-)
+NODE_STATE_UNKNOWN = Text("Cannot check {node} for leftovers", code="qdevice.remove-state-unknown")
 LOCK = Text(
+    "The next change may fail with “got lock request timeout”: a stale pvecm lock expires after 120 s",
     code="qdevice.remove-lock-held",
-    en="The next change may fail with “got lock request timeout”: a stale pvecm lock expires after 120 s",
-    fr="La prochaine modification peut échouer avec « got lock request timeout » : un verrou pvecm abandonné "
-    "expire après 120 s",
 )
 
-QNETD_IDLE = Text(en="qnetd has no clients", fr="qnetd n'a aucun client")
-QNETD_UNSHARED = Text(en="qnetd has no other cluster's certificate", fr="qnetd n'a aucun certificat d'un autre cluster")
+QNETD_IDLE = Text("qnetd has no clients")
+QNETD_UNSHARED = Text("qnetd has no other cluster's certificate")

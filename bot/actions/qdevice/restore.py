@@ -119,30 +119,10 @@ def failure_report(args: NoArgs, before: Facts, after: Facts, number: int) -> Re
     return replace(result, data={**result.data, "step": number + 1})
 
 
-SUMMARY = Text(
-    en="Restore the QDevice's votes in {cluster} (on {nodes})",
-    fr="Rétablir les voix du QDevice de {cluster} (sur {nodes})",
-)
-STEP = Text(
-    en="Set the QDevice's votes to {votes} on {node} and start corosync-qdevice",
-    fr="Régler les voix du QDevice à {votes} sur {node} et démarrer corosync-qdevice",
-)
-UNDO = Text(
-    en="Nothing to undo: this returns to the votes configured in corosync.conf",
-    fr="Rien à annuler : c'est un retour aux voix configurées dans corosync.conf",
-)
-RESTORED = Text(
-    en="The QDevice votes again: {votes} of {expected} votes",
-    fr="Le QDevice vote de nouveau : {votes} voix sur {expected}",
-)
-NOT_VOTING = Text(
-    en="The QDevice's votes are restored, but it is not voting for every member yet",
-    fr="Les voix du QDevice sont rétablies, mais il ne vote pas encore pour chaque membre",
-)
-NO_QUORUM = Text(
-    en="The QDevice's votes are restored, but there is no quorum: {votes} of {expected} votes",
-    fr="Les voix du QDevice sont rétablies, mais il n'y a pas de quorum : {votes} voix sur {expected}",
-)
-INCOMPLETE = Text(
-    en="The QDevice's votes are not restored on {nodes}", fr="Les voix du QDevice ne sont pas rétablies sur {nodes}"
-)
+SUMMARY = Text("Restore the QDevice's votes in {cluster} (on {nodes})")
+STEP = Text("Set the QDevice's votes to {votes} on {node} and start corosync-qdevice")
+UNDO = Text("Nothing to undo: this returns to the votes configured in corosync.conf")
+RESTORED = Text("The QDevice votes again: {votes} of {expected} votes")
+NOT_VOTING = Text("The QDevice's votes are restored, but it is not voting for every member yet")
+NO_QUORUM = Text("The QDevice's votes are restored, but there is no quorum: {votes} of {expected} votes")
+INCOMPLETE = Text("The QDevice's votes are not restored on {nodes}")

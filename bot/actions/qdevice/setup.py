@@ -366,85 +366,40 @@ def _data(now: QdeviceState, state: SetupProgress) -> dict[str, Json]:
 
 
 CONFIGURED = Text(
-    code="qdevice.already-configured",
-    en="The cluster already has a QDevice (on {host}) and can have only one",
-    fr="Le cluster a déjà un QDevice (sur {host}) et ne peut en avoir qu'un",
+    "The cluster already has a QDevice (on {host}) and can have only one", code="qdevice.already-configured"
 )
 HALF_CONFIGURED = Text(
-    code="qdevice.partly-configured",
-    en="The cluster already has a QDevice (on {host}). It counts toward expected votes but does not work on "
+    "The cluster already has a QDevice (on {host}). It counts toward expected votes but does not work on "
     "{nodes}, after a failure or an interrupted setup.",
-    fr="Le cluster a déjà un QDevice (sur {host}). Il compte dans les voix attendues, mais ne fonctionne pas sur "
-    "{nodes}, à la suite d'une panne ou d'une installation interrompue.",
+    code="qdevice.partly-configured",
 )
-LEFTOVERS = Text(
-    code="qdevice.setup-leftovers",
-    en="{node} has leftovers from an interrupted QDevice setup: {paths}",
-    fr="{node} contient les restes d'une installation de QDevice interrompue : {paths}",
-)
+LEFTOVERS = Text("{node} has leftovers from an interrupted QDevice setup: {paths}", code="qdevice.setup-leftovers")
 ODD = Text(
-    code="qdevice.setup-odd-node-count",
-    en="The cluster has an odd number of nodes ({nodes}) and tolerates {alone} {alone:failure|failures}. With a "
+    "The cluster has an odd number of nodes ({nodes}) and tolerates {alone} {alone:failure|failures}. With a "
     "QDevice (algorithm lms, {worth} of {expected} votes), all nodes but one may fail, but none while the "
     "QDevice is down.",
-    fr="Le cluster a un nombre impair de nœuds ({nodes}) et tolère {alone} {alone:panne|pannes}. Avec un QDevice "
-    "(algorithme lms, {worth} voix sur {expected}), tous les nœuds sauf un peuvent tomber, mais aucun si le "
-    "QDevice est indisponible.",
+    code="qdevice.setup-odd-node-count",
 )
 INCOMPATIBLE_OPTION = Text(
+    "corosync.conf sets {key}: {value}, which is incompatible with a QDevice (votequorum(5))",
     code="qdevice.incompatible-option",
-    en="corosync.conf sets {key}: {value}, which is incompatible with a QDevice (votequorum(5))",
-    fr="corosync.conf contient {key}: {value}, incompatible avec un QDevice (votequorum(5))",
 )
 ADDRESS_IN_CLUSTER = Text(
-    code="qdevice.address-in-cluster",
-    en="{address} belongs to {node}, so the QDevice would fail with that node",
-    fr="{address} appartient à {node} : le QDevice tomberait avec ce nœud",
+    "{address} belongs to {node}, so the QDevice would fail with that node", code="qdevice.address-in-cluster"
 )
-OUTSIDE_NETWORK = Text(
-    code="qdevice.address-outside-network",
-    en="{address} is not in {network}",
-    fr="{address} n'est pas dans {network}",
-)
-NOT_IN_NETWORK = Text(
-    code="qdevice.node-outside-network",
-    en="{node} has no address in {network}",
-    fr="{node} n'a pas d'adresse dans {network}",
-)
-NO_PACKAGE = Text(
-    code="qdevice.setup-package-missing",
-    en="corosync-qdevice is not installed on {node}",
-    fr="corosync-qdevice n'est pas installé sur {node}",
-)
-PORT_CLOSED = Text(
-    code="qdevice.port-unreachable",
-    en="{node} cannot reach TCP port {port} on {address}: {how}",
-    fr="{node} ne peut pas joindre le port TCP {port} de {address} : {how}",
-)
-NO_ROOT_KEY = Text(
-    code="qdevice.root-key-missing",
-    en="root on {node} has no SSH key (/root/.ssh/id_rsa)",
-    fr="root n'a pas de clé SSH sur {node} (/root/.ssh/id_rsa)",
-)
+OUTSIDE_NETWORK = Text("{address} is not in {network}", code="qdevice.address-outside-network")
+NOT_IN_NETWORK = Text("{node} has no address in {network}", code="qdevice.node-outside-network")
+NO_PACKAGE = Text("corosync-qdevice is not installed on {node}", code="qdevice.setup-package-missing")
+PORT_CLOSED = Text("{node} cannot reach TCP port {port} on {address}: {how}", code="qdevice.port-unreachable")
+NO_ROOT_KEY = Text("root on {node} has no SSH key (/root/.ssh/id_rsa)", code="qdevice.root-key-missing")
 HOST_KEY_UNKNOWN = Text(
-    code="qdevice.host-key-unknown",
-    en="The host key of {address} is unknown to root on {executor}, or has changed",
-    fr="La clé d'hôte de {address} est inconnue de root sur {executor}, ou a changé",
+    "The host key of {address} is unknown to root on {executor}, or has changed", code="qdevice.host-key-unknown"
 )
-KEY_REFUSED = Text(
-    code="qdevice.root-key-rejected",
-    en="{address} rejects the SSH key of root on {executor}",
-    fr="{address} refuse la clé SSH de root sur {executor}",
-)
-HOST_SSH_FAILED = Text(
-    code="qdevice.host-ssh-failed",
-    en="root on {executor} cannot log in to {address}: {said}",
-    fr="root sur {executor} ne peut pas se connecter à {address} : {said}",
-)
+KEY_REFUSED = Text("{address} rejects the SSH key of root on {executor}", code="qdevice.root-key-rejected")
+HOST_SSH_FAILED = Text("root on {executor} cannot log in to {address}: {said}", code="qdevice.host-ssh-failed")
 SAME_NAME = Text(
+    "qnetd on {host} already serves another cluster named {cluster}, and needs unique cluster names",
     code="qdevice.duplicate-cluster-name",
-    en="qnetd on {host} already serves another cluster named {cluster}, and needs unique cluster names",
-    fr="qnetd sur {host} sert déjà un autre cluster nommé {cluster} et exige des noms uniques",
 )
 
 _LOGIN_REFUSALS: dict[LoginStatus, Text] = {
@@ -453,48 +408,27 @@ _LOGIN_REFUSALS: dict[LoginStatus, Text] = {
     LoginStatus.OTHER: HOST_SSH_FAILED,
 }
 MUST_BE_EXTERNAL = Text(
-    code="qdevice.host-must-be-external",
-    en="{address} must not be a guest of this cluster, or its vote is lost when its node fails. The bot cannot "
+    "{address} must not be a guest of this cluster, or its vote is lost when its node fails. The bot cannot "
     "check this.",
-    fr="{address} ne doit pas être un invité de ce cluster, sinon sa voix disparaît avec son nœud. Le bot ne "
-    "peut pas le vérifier.",
+    code="qdevice.host-must-be-external",
 )
-CLEARED = Text(
-    en="--force deletes the leftovers on every node first",
-    fr="--force supprime d'abord ces restes sur chaque nœud",
-)
+CLEARED = Text("--force deletes the leftovers on every node first")
 SIGNED_BEFORE = Text(
+    "qnetd on {host} already has a certificate for a cluster named {cluster}, which will be replaced",
     code="qdevice.cert-replaced",
-    en="qnetd on {host} already has a certificate for a cluster named {cluster}, which will be replaced",
-    fr="qnetd sur {host} a déjà un certificat pour un cluster nommé {cluster} ; il sera remplacé",
 )
 HARMLESS = Text(
+    "The output “Certificate database … already exists. Delete it to initialize new db” is harmless",
     code="qdevice.nssdb-message",
-    en="The output “Certificate database … already exists. Delete it to initialize new db” is harmless",
-    fr="Le message « Certificate database … already exists. Delete it to initialize new db » est sans conséquence",
 )
 NETWORK_UNUSED = Text(
-    code="qdevice.network-option-unused",
-    en="pvecm ignores --network; the bot checked the addresses against it",
-    fr="pvecm ignore --network ; le bot s'en est servi pour vérifier les adresses",
+    "pvecm ignores --network; the bot checked the addresses against it", code="qdevice.network-option-unused"
 )
 
-SUMMARY = Text(
-    en="Set up a QDevice for {cluster} with qnetd on {address}",
-    fr="Configurer un QDevice pour {cluster} avec qnetd sur {address}",
-)
-SETUP = Text(
-    en="Exchange certificates with {address} and add its vote",
-    fr="Échanger les certificats avec {address} et ajouter sa voix",
-)
-UNDO = Text(
-    en="/pve-cluster qdevice remove, with all nodes online; this also cleans up an interrupted setup",
-    fr="/pve-cluster qdevice remove, avec tous les nœuds en ligne ; cela nettoie aussi une installation interrompue",
-)
-UNDO_ALL = Text(
-    en="/pve-cluster qdevice remove --server, with all nodes online; corosync-qdevice stays installed",
-    fr="/pve-cluster qdevice remove --server, avec tous les nœuds en ligne ; corosync-qdevice reste installé",
-)
+SUMMARY = Text("Set up a QDevice for {cluster} with qnetd on {address}")
+SETUP = Text("Exchange certificates with {address} and add its vote")
+UNDO = Text("/pve-cluster qdevice remove, with all nodes online; this also cleans up an interrupted setup")
+UNDO_ALL = Text("/pve-cluster qdevice remove --server, with all nodes online; corosync-qdevice stays installed")
 
 _LEVELS = {
     SetupProgress.NOTHING: Severity.BAD,
@@ -503,103 +437,52 @@ _LEVELS = {
     SetupProgress.WORKS: Severity.GOOD,
     SetupProgress.UNSEEN: Severity.UNKNOWN,
 }
-STATE_UNKNOWN = Text(
-    en="Cannot check whether the QDevice on {address} was set up",
-    fr="Impossible de vérifier si le QDevice sur {address} a été configuré",
-)
+STATE_UNKNOWN = Text("Cannot check whether the QDevice on {address} was set up")
 HEADLINES = {
-    SetupProgress.NOTHING: Text(
-        en="No QDevice is configured: pvecm reported success, but nothing changed",
-        fr="Aucun QDevice n'est configuré : pvecm a signalé un succès, mais rien n'a changé",
-    ),
-    SetupProgress.TRACES: Text(
-        en="No QDevice is configured: only its certificates were created",
-        fr="Aucun QDevice n'est configuré : seuls ses certificats ont été créés",
-    ),
+    SetupProgress.NOTHING: Text("No QDevice is configured: pvecm reported success, but nothing changed"),
+    SetupProgress.TRACES: Text("No QDevice is configured: only its certificates were created"),
     SetupProgress.COUNTED: Text(
-        en="The QDevice on {address} is configured but does not work on {nodes}: {present} of {expected} votes",
-        fr="Le QDevice sur {address} est configuré, mais ne fonctionne pas sur {nodes} : {present} voix sur {expected}",
+        "The QDevice on {address} is configured but does not work on {nodes}: {present} of {expected} votes"
     ),
     SetupProgress.WORKS: Text(
-        en="{cluster} has a QDevice on {address}: {present} of {expected} votes; every node is connected and counts its vote",
-        fr="{cluster} a un QDevice sur {address} : {present} voix sur {expected} ; chaque nœud est connecté et compte sa voix",
+        "{cluster} has a QDevice on {address}: {present} of {expected} votes; every node is connected and counts its vote"
     ),
     SetupProgress.UNSEEN: STATE_UNKNOWN,
 }
 FAILURE_HEADLINES = {
-    SetupProgress.NOTHING: Text(
-        en="No QDevice was set up, and no node has leftovers; see the step output for the cause",
-        fr="Aucun QDevice n'a été configuré, et il n'en reste rien sur les nœuds ; la sortie de l'étape indique la cause",
-    ),
+    SetupProgress.NOTHING: Text("No QDevice was set up, and no node has leftovers; see the step output for the cause"),
     SetupProgress.TRACES: Text(
-        en="The setup was interrupted after creating certificates; corosync.conf and expected votes are unchanged. "
-        "Remove the leftovers before trying again",
-        fr="L'installation a été interrompue après la création des certificats ; corosync.conf et les voix attendues "
-        "sont inchangés. Supprimez les restes avant de réessayer",
+        "The setup was interrupted after creating certificates; corosync.conf and expected votes are unchanged. "
+        "Remove the leftovers before trying again"
     ),
     SetupProgress.COUNTED: Text(
-        en="The setup was interrupted: the vote of {address} is expected but missing on {nodes}. Start the missing "
-        "services or remove the QDevice",
-        fr="L'installation a été interrompue : la voix de {address} est attendue, mais manque sur {nodes}. Démarrez "
-        "les services manquants ou retirez le QDevice",
+        "The setup was interrupted: the vote of {address} is expected but missing on {nodes}. Start the missing "
+        "services or remove the QDevice"
     ),
-    SetupProgress.WORKS: Text(
-        en="The QDevice on {address} works on every node, but a later part of the setup failed",
-        fr="Le QDevice sur {address} fonctionne sur tous les nœuds, mais la fin de l'installation a échoué",
-    ),
+    SetupProgress.WORKS: Text("The QDevice on {address} works on every node, but a later part of the setup failed"),
     SetupProgress.UNSEEN: STATE_UNKNOWN,
 }
-OLD_FILE = Text(
-    code="qdevice.setup-conf-outdated",
-    en="{node} still has a corosync.conf without the QDevice",
-    fr="{node} a encore un corosync.conf sans le QDevice",
-)
-NODE_STATE_UNKNOWN = Text(
-    code="qdevice.setup-state-unknown",
-    en="Cannot check the QDevice connection on {node}",
-    fr="Impossible de vérifier la connexion du QDevice sur {node}",
-)
-DAEMON_OFF = Text(
-    code="qdevice.setup-daemon-stopped",
-    en="corosync-qdevice is not running on {node}",
-    fr="corosync-qdevice ne tourne pas sur {node}",
-)
-START = Text(
-    en="On {node}: systemctl enable --now corosync-qdevice", fr="Sur {node} : systemctl enable --now corosync-qdevice"
-)
-UNCONNECTED = Text(
-    code="qdevice.setup-disconnected",
-    en="corosync-qdevice on {node} has no connection to qnetd ({state})",
-    fr="corosync-qdevice sur {node} n'a pas de connexion à qnetd ({state})",
-)
-NO_VOTE = Text(
-    code="qdevice.setup-no-vote",
-    en="{node} is connected to qnetd but does not receive its vote",
-    fr="{node} est connecté à qnetd, mais ne reçoit pas sa voix",
-)
+OLD_FILE = Text("{node} still has a corosync.conf without the QDevice", code="qdevice.setup-conf-outdated")
+NODE_STATE_UNKNOWN = Text("Cannot check the QDevice connection on {node}", code="qdevice.setup-state-unknown")
+DAEMON_OFF = Text("corosync-qdevice is not running on {node}", code="qdevice.setup-daemon-stopped")
+START = Text("On {node}: systemctl enable --now corosync-qdevice")
+UNCONNECTED = Text("corosync-qdevice on {node} has no connection to qnetd ({state})", code="qdevice.setup-disconnected")
+NO_VOTE = Text("{node} is connected to qnetd but does not receive its vote", code="qdevice.setup-no-vote")
 CLUSTER_NOT_LISTED = Text(
-    code="qdevice.setup-cluster-not-listed",
-    en="qnetd on {host} does not list {cluster} as connected",
-    fr="qnetd sur {host} n'indique pas {cluster} comme connecté",
+    "qnetd on {host} does not list {cluster} as connected", code="qdevice.setup-cluster-not-listed"
 )
-FILES_LEFT = Text(code="qdevice.setup-files-left", en="{node} has {paths}", fr="{node} a {paths}")
+FILES_LEFT = Text("{node} has {paths}", code="qdevice.setup-files-left")
 STILL_QUORATE = Text(
-    code="qdevice.setup-quorum-kept",
-    en="The cluster is still quorate: {present} of {expected} votes, {needed} needed",
-    fr="Le cluster conserve le quorum : {present} voix sur {expected}, quorum à {needed}",
+    "The cluster is still quorate: {present} of {expected} votes, {needed} needed", code="qdevice.setup-quorum-kept"
 )
 QUORUM_LOST = Text(
-    code="qdevice.setup-quorum-lost",
-    en="There is no quorum now: {present} of {expected} votes, {needed} needed",
-    fr="Il n'y a plus de quorum : {present} voix sur {expected}, il en faut {needed}",
+    "There is no quorum now: {present} of {expected} votes, {needed} needed", code="qdevice.setup-quorum-lost"
 )
 LOCK = Text(
+    "The next change may fail with “got lock request timeout”: a stale pvecm lock expires after 120 s",
     code="qdevice.setup-lock-held",
-    en="The next change may fail with “got lock request timeout”: a stale pvecm lock expires after 120 s",
-    fr="La prochaine modification peut échouer avec « got lock request timeout » : un verrou pvecm abandonné "
-    "expire après 120 s",
 )
-RUN_ON = Text(en="Run on {node}", fr="À exécuter sur {node}")
+RUN_ON = Text("Run on {node}")
 
-NO_CERTIFICATES = Text(en="the node has no QDevice certificates", fr="le nœud n'a aucun certificat de QDevice")
-ROOT_LOGIN_WORKS = Text(en="root can log in to {address}", fr="root peut se connecter à {address}")
+NO_CERTIFICATES = Text("the node has no QDevice certificates")
+ROOT_LOGIN_WORKS = Text("root can log in to {address}")

@@ -126,48 +126,30 @@ def _node_data(facts: Facts, views: ClusterViews, node: NodeName) -> dict[str, J
     }
 
 
-WORKS = Text(
-    en="The QDevice on {host} works and provides {votes}",
-    fr="Le QDevice sur {host} fonctionne et apporte {votes}",
-)
-NOT_VOTING = Text(
-    en="The QDevice on {host} is not voting (normally {votes})",
-    fr="Le QDevice sur {host} ne vote pas (normalement {votes})",
-)
-UNKNOWN_STATE = Text(
-    en="Cannot check whether the QDevice is voting: corosync did not respond",
-    fr="Impossible de vérifier si le QDevice vote : corosync n'a pas répondu",
-)
-NOT_CONFIGURED = Text(en="No QDevice is configured", fr="Aucun QDevice n'est configuré")
-STANDALONE = Text(en="Not in a cluster, so there is no QDevice", fr="Pas de cluster, donc pas de QDevice")
-CONF_UNREADABLE = Text(
-    en="Cannot check whether a QDevice is configured", fr="Impossible de vérifier si un QDevice est configuré"
-)
+WORKS = Text("The QDevice on {host} works and provides {votes}")
+NOT_VOTING = Text("The QDevice on {host} is not voting (normally {votes})")
+UNKNOWN_STATE = Text("Cannot check whether the QDevice is voting: corosync did not respond")
+NOT_CONFIGURED = Text("No QDevice is configured")
+STANDALONE = Text("Not in a cluster, so there is no QDevice")
+CONF_UNREADABLE = Text("Cannot check whether a QDevice is configured")
 TWO_NODES = Text(
+    "Two nodes lose quorum as soon as one stops: a QDevice outside the cluster is recommended",
     code="qdevice.recommended",
-    en="Two nodes lose quorum as soon as one stops: a QDevice outside the cluster is recommended",
-    fr="Deux nœuds perdent le quorum dès que l'un s'arrête : un QDevice hors du cluster est recommandé",
 )
 EVEN = Text(
-    code="qdevice.would-add-margin",
-    en="With {nodes} nodes, a QDevice would let the cluster tolerate 1 more failure",
-    fr="Avec {nodes} nœuds, un QDevice permettrait de tolérer 1 panne de plus",
+    "With {nodes} nodes, a QDevice would let the cluster tolerate 1 more failure", code="qdevice.would-add-margin"
 )
-ODD = Text(
-    code="qdevice.not-recommended",
-    en="With {nodes} nodes, an odd number, a QDevice is not advised",
-    fr="Avec {nodes} nœuds, nombre impair, un QDevice est déconseillé",
-)
-MODEL = Text(en="Model", fr="Modèle")
-HOST = Text(en="Host", fr="Hôte")
-ALGORITHM = Text(en="Algorithm", fr="Algorithme")
-VOTES = Text(en="Votes", fr="Voix")
-VOTES_CAST = Text(en="{cast} of {worth}", fr="{cast} sur {worth}")
-UNKNOWN = Text(en="unknown", fr="inconnu")
-NODE = Text(en="Node", fr="Nœud")
-DAEMON = Text(en="Daemon", fr="Démon")
-COLUMN = Text(en="corosync flags", fr="Indicateurs corosync")
-NO_ANSWER = Text(en="no response", fr="pas de réponse")
-NOT_INSTALLED = Text(en="not installed", fr="non installé")
-STOPPED = Text(en="not running", fr="arrêté")
-NOT_A_MEMBER = Text(en="offline", fr="hors ligne")
+ODD = Text("With {nodes} nodes, an odd number, a QDevice is not advised", code="qdevice.not-recommended")
+MODEL = Text("Model")
+HOST = Text("Host")
+ALGORITHM = Text("Algorithm")
+VOTES = Text("Votes")
+VOTES_CAST = Text("{cast} of {worth}")
+UNKNOWN = Text("unknown")
+NODE = Text("Node")
+DAEMON = Text("Daemon")
+COLUMN = Text("corosync flags")
+NO_ANSWER = Text("no response")
+NOT_INSTALLED = Text("not installed")
+STOPPED = Text("not running")
+NOT_A_MEMBER = Text("offline")

@@ -12,10 +12,7 @@ from bot.actions.remove.report import failure_report
 from bot.core.action import Action, Change, Subcommand
 from bot.core.i18n import Text
 
-SUMMARY = Text(
-    en="Remove a powered-off node, or clean up after it",
-    fr="Retirer un nœud éteint, ou nettoyer ses restes",
-)
+SUMMARY = Text("Remove a powered-off node, or clean up after it")
 ACTION = Action(
     name="remove",
     summary=SUMMARY,
@@ -45,21 +42,13 @@ ACTION = Action(
         ),
     ),
     help=Text(
-        en="Runs `pvecm delnode` on another member. Unlike pvecm, the bot requires the node to be powered off and to "
+        "Runs `pvecm delnode` on another member. Unlike pvecm, the bot requires the node to be powered off and to "
         "have no guests, HA resources, replication jobs or Ceph daemons. Migrate guests with `evacuate`; do not "
         "use `ha-manager remove`.\n"
         "\n"
         "The node must not boot on this network again until it is reinstalled or reset. The bot watches for it "
         "for 30 days.\n"
         "\n"
-        "Afterwards, a separate request with --cleanup archives and deletes its leftovers in /etc/pve.",
-        fr="Exécute `pvecm delnode` sur un autre membre. Contrairement à pvecm, le bot exige un nœud éteint, sans "
-        "invité, ressource HA, tâche de réplication ni démon Ceph. Migrez les invités avec `evacuate` ; "
-        "n'utilisez pas `ha-manager remove`.\n"
-        "\n"
-        "Le nœud ne doit plus démarrer sur ce réseau avant d'être réinstallé ou réinitialisé. Le bot surveille "
-        "son retour pendant 30 jours.\n"
-        "\n"
-        "Ensuite, une demande distincte avec --cleanup archive et supprime ses restes dans /etc/pve.",
+        "Afterwards, a separate request with --cleanup archives and deletes its leftovers in /etc/pve."
     ),
 )

@@ -45,26 +45,16 @@ def _notes(removal: Removal) -> list[Finding]:
     ]
 
 
-START_COROSYNC = Text(
-    en="Start corosync on another member: /pve-cluster status",
-    fr="Démarrez corosync sur un autre membre : /pve-cluster status",
-)
-CLEANUP = Text(
-    en="If it was already removed, delete its leftovers: /pve-cluster remove {node} --cleanup",
-    fr="S'il est déjà retiré, supprimez ses restes : /pve-cluster remove {node} --cleanup",
-)
+START_COROSYNC = Text("Start corosync on another member: /pve-cluster status")
+CLEANUP = Text("If it was already removed, delete its leftovers: /pve-cluster remove {node} --cleanup")
 HARMLESS = Text(
+    "`Could not kill node (error = CS_ERR_NOT_EXIST)` in the output is harmless: the node is offline",
     code="remove.kill-error-expected",
-    en="`Could not kill node (error = CS_ERR_NOT_EXIST)` in the output is harmless: the node is offline",
-    fr="Le message `Could not kill node (error = CS_ERR_NOT_EXIST)` est sans gravité : le nœud est hors ligne",
 )
 LEFTOVERS_EXPECTED = Text(
-    code="remove.leftovers-expected",
-    en="/etc/pve/nodes/{node} and the node's SSH keys remain until you run --cleanup",
-    fr="/etc/pve/nodes/{node} et les clés SSH du nœud sont conservés jusqu'à --cleanup",
+    "/etc/pve/nodes/{node} and the node's SSH keys remain until you run --cleanup", code="remove.leftovers-expected"
 )
 IN_MAINTENANCE = Text(
+    "{node} is in HA maintenance mode. The plan ends it first, so that a new node with this name does not inherit it",
     code="remove.in-maintenance",
-    en="{node} is in HA maintenance mode. The plan ends it first, so that a new node with this name does not inherit it",
-    fr="{node} est en mode maintenance HA. Le plan l'en sort d'abord, pour qu'un nouveau nœud du même nom n'en hérite pas",
 )

@@ -263,121 +263,54 @@ def _is_in_ha(removal: Removal) -> bool:
 
 
 QUORUM_UNKNOWN = Text(
-    code="remove.cleanup-quorum-unknown",
-    en="No node reported its quorum state, so /etc/pve cannot be changed",
-    fr="Aucun nœud n'a indiqué l'état du quorum : impossible de modifier /etc/pve",
+    "No node reported its quorum state, so /etc/pve cannot be changed", code="remove.cleanup-quorum-unknown"
 )
-NO_QUORUM = Text(
-    code="remove.cleanup-no-quorum",
-    en="No quorum ({votes} of {needed} votes needed): /etc/pve is read-only",
-    fr="Pas de quorum ({votes} voix sur {needed} requises) : /etc/pve est en lecture seule",
-)
+NO_QUORUM = Text("No quorum ({votes} of {needed} votes needed): /etc/pve is read-only", code="remove.cleanup-no-quorum")
 READ_ONLY = Text(
-    code="remove.cleanup-read-only",
-    en="/etc/pve is still read-only on {executor}, although corosync has quorum there",
-    fr="/etc/pve est encore en lecture seule sur {executor}, alors que corosync y a le quorum",
+    "/etc/pve is still read-only on {executor}, although corosync has quorum there", code="remove.cleanup-read-only"
 )
-TWO_CLUSTERS = Text(
-    code="remove.cleanup-multiple-clusters",
-    en="The nodes belong to different clusters: {views}",
-    fr="Les nœuds appartiennent à des clusters différents : {views}",
-)
-STILL_LISTED = Text(
-    code="remove.cleanup-still-listed",
-    en="{node} is still in corosync.conf on {nodes}",
-    fr="{node} figure encore dans corosync.conf sur {nodes}",
-)
-STILL_A_MEMBER = Text(
-    code="remove.cleanup-still-member",
-    en="{node} is still in /etc/pve/.members on {nodes}",
-    fr="{node} figure encore dans /etc/pve/.members sur {nodes}",
-)
+TWO_CLUSTERS = Text("The nodes belong to different clusters: {views}", code="remove.cleanup-multiple-clusters")
+STILL_LISTED = Text("{node} is still in corosync.conf on {nodes}", code="remove.cleanup-still-listed")
+STILL_A_MEMBER = Text("{node} is still in /etc/pve/.members on {nodes}", code="remove.cleanup-still-member")
 NODE_RETURNED = Text(
-    code="remove.cleanup-node-returned",
-    en="{node} was removed but is running again with its old cluster config",
-    fr="{node} a été retiré mais tourne de nouveau avec son ancienne configuration",
+    "{node} was removed but is running again with its old cluster config", code="remove.cleanup-node-returned"
 )
 MEMBER_UNREACHABLE = Text(
-    code="remove.cleanup-member-unreachable",
-    en="Cannot check whether online member {member} still lists {node}: {why}",
-    fr="Impossible de vérifier si le membre en ligne {member} référence encore {node} : {why}",
+    "Cannot check whether online member {member} still lists {node}: {why}", code="remove.cleanup-member-unreachable"
 )
 CHANGING = Text(
-    code="remove.cleanup-conf-change-in-progress",
-    en="Another change to corosync.conf is in progress: {path} exists",
-    fr="Une autre modification de corosync.conf est en cours : {path} existe",
+    "Another change to corosync.conf is in progress: {path} exists", code="remove.cleanup-conf-change-in-progress"
 )
 GUESTS = Text(
-    code="remove.cleanup-has-guests",
-    en="/etc/pve/nodes/{node} holds guest configs, possibly the only copies: {guests}",
-    fr="/etc/pve/nodes/{node} contient des configurations d'invités, peut-être les seules copies : {guests}",
+    "/etc/pve/nodes/{node} holds guest configs, possibly the only copies: {guests}", code="remove.cleanup-has-guests"
 )
-SERVICES = Text(
-    code="remove.cleanup-has-ha-services",
-    en="{node} has HA resources: {services}",
-    fr="{node} a des ressources HA : {services}",
-)
+SERVICES = Text("{node} has HA resources: {services}", code="remove.cleanup-has-ha-services")
 BOT_KEY = Text(
+    "The bot's SSH key has the comment {name} and would be deleted with the keys of {node}",
     code="remove.cleanup-bot-key-conflict",
-    en="The bot's SSH key has the comment {name} and would be deleted with the keys of {node}",
-    fr="La clé SSH du bot a pour commentaire {name} et serait supprimée avec celles de {node}",
 )
-READ_FAILED = Text(
-    code="remove.cleanup-read-failed",
-    en="Cannot read {what} on {executor}: {why}",
-    fr="Impossible de lire {what} sur {executor} : {why}",
-)
-NOTHING_TO_DO = Text(
-    code="remove.cleanup-nothing-to-do",
-    en="Nothing to clean up for {node}",
-    fr="Rien à nettoyer pour {node}",
-)
+READ_FAILED = Text("Cannot read {what} on {executor}: {why}", code="remove.cleanup-read-failed")
+NOTHING_TO_DO = Text("Nothing to clean up for {node}", code="remove.cleanup-nothing-to-do")
 
-ARCHIVE_TITLE = Text(
-    en="Archive {folder} on {executor}, verify the archive, then delete the directory",
-    fr="Archiver {folder} sur {executor}, vérifier l'archive, puis supprimer le répertoire",
-)
-AUTHORIZED_KEYS_TITLE = Text(en="Remove {node} from authorized_keys", fr="Retirer {node} de authorized_keys")
-KNOWN_HOSTS_TITLE = Text(en="Remove {node} from known_hosts", fr="Retirer {node} de known_hosts")
-STORAGE_TITLE = Text(en="Remove {node} from storage {storage}", fr="Retirer {node} du stockage {storage}")
-RULE_TITLE = Text(en="Remove {node} from HA rule {rule}", fr="Retirer {node} de la règle HA {rule}")
-JOB_TITLE = Text(en="Delete the replication job {job}", fr="Supprimer la tâche de réplication {job}")
+ARCHIVE_TITLE = Text("Archive {folder} on {executor}, verify the archive, then delete the directory")
+AUTHORIZED_KEYS_TITLE = Text("Remove {node} from authorized_keys")
+KNOWN_HOSTS_TITLE = Text("Remove {node} from known_hosts")
+STORAGE_TITLE = Text("Remove {node} from storage {storage}")
+RULE_TITLE = Text("Remove {node} from HA rule {rule}")
+JOB_TITLE = Text("Delete the replication job {job}")
 
-CHECK_CONFIG = Text(
-    en="Correct this cluster's nodes in config.toml, or `reset` the node that is in the wrong cluster",
-    fr="Corrigez les nœuds de ce cluster dans config.toml, ou lancez `reset` sur le nœud qui est dans le mauvais "
-    "cluster",
-)
-REMOVE_FIRST = Text(en="First: /pve-cluster remove {node}", fr="D'abord : /pve-cluster remove {node}")
-RESET = Text(
-    en="Power it off, or separate it: /pve-cluster reset {node}",
-    fr="Éteignez-le, ou séparez-le : /pve-cluster reset {node}",
-)
-RENAME = Text(
-    en="Give the bot's key another comment in /etc/pve/priv/authorized_keys",
-    fr="Donnez un autre commentaire à la clé du bot dans /etc/pve/priv/authorized_keys",
-)
-FACT_STORAGES = Text(en="the storage config", fr="la configuration du stockage")
-FACT_FOLDERS = Text(en="the contents of /etc/pve/nodes", fr="le contenu de /etc/pve/nodes")
-FACT_KEYS = Text(en="the cluster's SSH keys", fr="les clés SSH du cluster")
-RULE_KEPT = Text(
-    code="remove.cleanup-rule-kept",
-    en="HA rule {rule} lists only {node} and is left unchanged",
-    fr="La règle HA {rule} ne cite que {node} et reste inchangée",
-)
-HA_FORGETS = Text(
-    code="remove.ha-still-lists-node",
-    en="HA still lists {node} and will drop it automatically",
-    fr="La HA référence encore {node} et le retirera automatiquement",
-)
-PREPARE_REMOVAL = Text(
-    en="Remove the node first: once it is empty and powered off, run `remove {node}`",
-    fr="Retirez d'abord le nœud : une fois qu'il est vide et éteint, lancez `remove {node}`",
-)
+CHECK_CONFIG = Text("Correct this cluster's nodes in config.toml, or `reset` the node that is in the wrong cluster")
+REMOVE_FIRST = Text("First: /pve-cluster remove {node}")
+RESET = Text("Power it off, or separate it: /pve-cluster reset {node}")
+RENAME = Text("Give the bot's key another comment in /etc/pve/priv/authorized_keys")
+FACT_STORAGES = Text("the storage config")
+FACT_FOLDERS = Text("the contents of /etc/pve/nodes")
+FACT_KEYS = Text("the cluster's SSH keys")
+RULE_KEPT = Text("HA rule {rule} lists only {node} and is left unchanged", code="remove.cleanup-rule-kept")
+HA_FORGETS = Text("HA still lists {node} and will drop it automatically", code="remove.ha-still-lists-node")
+PREPARE_REMOVAL = Text("Remove the node first: once it is empty and powered off, run `remove {node}`")
 IN_MAINTENANCE = Text(
+    "HA still has a maintenance request for {node}. If a node joins with this name, run `maintenance leave {node}` afterwards",
     code="remove.leftover-maintenance",
-    en="HA still has a maintenance request for {node}. If a node joins with this name, run `maintenance leave {node}` afterwards",
-    fr="La HA a encore une demande de maintenance pour {node}. Si un nœud de ce nom rejoint le cluster, lancez ensuite "
-    "`maintenance leave {node}`",
 )
-SAME_KEYS = Text(en="the keys to delete are unchanged", fr="les clés à supprimer sont inchangées")
+SAME_KEYS = Text("the keys to delete are unchanged")

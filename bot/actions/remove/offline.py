@@ -112,29 +112,17 @@ def _power_off(node: NodeName) -> Text:
     return POWER_OFF.format(node=node)
 
 
-POWER_OFF = Text(
-    en="Migrate its guests, then power off {node}; stopping corosync is not enough",
-    fr="Migrez ses invités, puis éteignez {node} ; arrêter corosync ne suffit pas",
-)
-CONFIGURE = Text(
-    en="Add {node} to the nodes of this cluster in config.toml",
-    fr="Ajoutez {node} aux nœuds de ce cluster dans config.toml",
-)
-NO_PING = Text(en="ping is not installed", fr="ping n'est pas installé")
-UNRESOLVED = Text(
-    en="cannot resolve {names}; add it to /etc/hosts or DNS",
-    fr="impossible de résoudre {names} ; complétez /etc/hosts ou le DNS",
-)
-NO_ADDRESS = Text(en="no known address", fr="aucune adresse connue")
+POWER_OFF = Text("Migrate its guests, then power off {node}; stopping corosync is not enough")
+CONFIGURE = Text("Add {node} to the nodes of this cluster in config.toml")
+NO_PING = Text("ping is not installed")
+UNRESOLVED = Text("cannot resolve {names}; add it to /etc/hosts or DNS")
+NO_ADDRESS = Text("no known address")
 UNREACHABLE = Text(
+    "{node} does not respond: {why}. No member reaches {addresses} (ping, TCP 22 and 8006).",
     code="remove.node-unreachable",
-    en="{node} does not respond: {why}. No member reaches {addresses} (ping, TCP 22 and 8006).",
-    fr="{node} ne répond pas : {why}. Aucun membre ne joint {addresses} (ping, TCP 22 et 8006).",
 )
 MUST_STAY_OFF = Text(
-    code="remove.node-must-stay-off",
-    en="{node} must not boot on this network again until reinstalled or reset: it could halt the cluster and "
+    "{node} must not boot on this network again until reinstalled or reset: it could halt the cluster and "
     "start guests twice",
-    fr="{node} ne doit plus démarrer sur ce réseau avant réinstallation ou réinitialisation : il pourrait "
-    "bloquer le cluster et démarrer des invités en double",
+    code="remove.node-must-stay-off",
 )

@@ -133,39 +133,18 @@ def attestation(args: Args, facts: Facts) -> Text | None:
     return question.format(nodes=", ".join(quorum.required_offline(removal)))
 
 
-REMOVE = Text(
-    en="Remove {node} from {cluster}",
-    fr="Retirer {node} de {cluster}",
-)
-CLEAN_UP = Text(
-    en="Delete the leftovers of {node} from {cluster}",
-    fr="Supprimer les restes de {node} dans {cluster}",
-)
-END_MAINTENANCE = Text(en="End HA maintenance mode for {node}", fr="Sortir {node} du mode maintenance HA")
-DELNODE = Text(en="Remove {node} from corosync.conf", fr="Retirer {node} de corosync.conf")
-DELNODE_AND_EXPECT = Text(
-    en="Remove {node} from corosync.conf, then set the expected votes to {n}",
-    fr="Retirer {node} de corosync.conf, puis fixer les voix attendues à {n}",
-)
-UNDO = Text(
-    en="This cannot be undone. {node} can join as a new node after a reinstall or /pve-cluster reset {node}",
-    fr="Irréversible. {node} pourra revenir comme nouveau nœud après réinstallation ou /pve-cluster reset {node}",
-)
+REMOVE = Text("Remove {node} from {cluster}")
+CLEAN_UP = Text("Delete the leftovers of {node} from {cluster}")
+END_MAINTENANCE = Text("End HA maintenance mode for {node}")
+DELNODE = Text("Remove {node} from corosync.conf")
+DELNODE_AND_EXPECT = Text("Remove {node} from corosync.conf, then set the expected votes to {n}")
+UNDO = Text("This cannot be undone. {node} can join as a new node after a reinstall or /pve-cluster reset {node}")
 UNDO_CLEAN_UP = Text(
-    en="On the same node: tar -C /etc/pve/nodes -xf {archives}{node}-….tar. Deleted keys are in the output. "
-    "Restore storages, rules and jobs manually",
-    fr="Sur le même nœud : tar -C /etc/pve/nodes -xf {archives}{node}-….tar. Les clés supprimées figurent dans "
-    "la sortie. Rétablissez stockages, règles et tâches à la main",
+    "On the same node: tar -C /etc/pve/nodes -xf {archives}{node}-….tar. Deleted keys are in the output. "
+    "Restore storages, rules and jobs manually"
 )
-ATTEST_OFF = Text(
-    en="How do you know that {node} is off, and will not come back on this network?",
-    fr="Comment savez-vous que {node} est éteint, et ne reviendra pas sur ce réseau ?",
-)
-ATTEST_ALL_OFF = Text(
-    en="How do you know that these are off, and will not come back on this network: {nodes}?",
-    fr="Comment savez-vous que ceux-ci sont éteints, et ne reviendront pas sur ce réseau : {nodes} ?",
-)
+ATTEST_OFF = Text("How do you know that {node} is off, and will not come back on this network?")
+ATTEST_ALL_OFF = Text("How do you know that these are off, and will not come back on this network: {nodes}?")
 ATTEST_WITH_QDEVICE = Text(
-    en="The QDevice may still be voting for these nodes: {nodes}. How do you know that they are off for good?",
-    fr="Le QDevice vote peut-être encore pour ces nœuds : {nodes}. Comment savez-vous qu'ils sont définitivement éteints ?",
+    "The QDevice may still be voting for these nodes: {nodes}. How do you know that they are off for good?"
 )

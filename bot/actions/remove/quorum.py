@@ -262,83 +262,41 @@ def lowering_warnings(removal: Removal) -> list[Finding]:
     return [Finding(Severity.WARNING, WITHOUT_QUORUM.format(node=removal.node, n=n), manual_fix), *device, *reset]
 
 
-RESTORE_QUORUM = Text(
-    en="Restore quorum first: /pve-cluster expected", fr="Rétablissez d'abord le quorum : /pve-cluster expected"
-)
-WAIT = Text(
-    en="This is normal just after startup. Try again in a few seconds",
-    fr="C'est normal juste après un démarrage. Réessayez dans quelques secondes",
-)
-BRING_BACK = Text(
-    en="Bring another node online first: reloading corosync.conf resets lowered expected votes",
-    fr="Remettez d'abord un autre nœud en ligne : recharger corosync.conf annule l'abaissement des voix attendues",
-)
-UNCONFIGURED = Text(en="it is not in config.toml", fr="il n'est pas dans config.toml")
-REPAIR_ACCESS = Text(
-    en="Restore the bot's access to {member}, or add it to config.toml",
-    fr="Rétablissez l'accès du bot à {member}, ou ajoutez-le à config.toml",
-)
-CLUSTER = Text(en="the cluster name", fr="le nom du cluster")
-MEMBERSHIP = Text(en="the membership (node IDs)", fr="la liste des membres (ID des nœuds)")
-EXPECTED_VOTES = Text(en="the expected votes", fr="les voix attendues")
-VERSION = Text(en="the config version", fr="la version de configuration")
-RETRY = Text(
-    en="Try again in a few seconds. If it persists: /pve-cluster status",
-    fr="Réessayez dans quelques secondes. Si cela persiste : /pve-cluster status",
-)
-REPAIR = Text(
-    en="Reconnect it to the cluster (/pve-cluster corosync log {other}), or power it off",
-    fr="Reconnectez-le au cluster (/pve-cluster corosync log {other}), ou éteignez-le",
-)
-EXPIRES = Text(
-    en="Wait for that `pvecm` to finish. An abandoned lock is ignored {seconds} s after it was taken",
-    fr="Attendez la fin de ce `pvecm`. Un verrou abandonné est ignoré {seconds} s après sa création",
-)
-FINISH = Text(
-    en="If nobody is editing the file, delete it: rm {path}",
-    fr="Si personne ne modifie ce fichier, supprimez-le : rm {path}",
-)
-NO_MARGIN = Text(
-    code="remove.no-failure-margin",
-    en="Afterwards, the cluster tolerates no more failures",
-    fr="Ensuite, le cluster ne tolérera plus aucune panne",
-)
+RESTORE_QUORUM = Text("Restore quorum first: /pve-cluster expected")
+WAIT = Text("This is normal just after startup. Try again in a few seconds")
+BRING_BACK = Text("Bring another node online first: reloading corosync.conf resets lowered expected votes")
+UNCONFIGURED = Text("it is not in config.toml")
+REPAIR_ACCESS = Text("Restore the bot's access to {member}, or add it to config.toml")
+CLUSTER = Text("the cluster name")
+MEMBERSHIP = Text("the membership (node IDs)")
+EXPECTED_VOTES = Text("the expected votes")
+VERSION = Text("the config version")
+RETRY = Text("Try again in a few seconds. If it persists: /pve-cluster status")
+REPAIR = Text("Reconnect it to the cluster (/pve-cluster corosync log {other}), or power it off")
+EXPIRES = Text("Wait for that `pvecm` to finish. An abandoned lock is ignored {seconds} s after it was taken")
+FINISH = Text("If nobody is editing the file, delete it: rm {path}")
+NO_MARGIN = Text("Afterwards, the cluster tolerates no more failures", code="remove.no-failure-margin")
 DEVICE = Text(
-    code="remove.qdevice-configured",
-    en="The node is removed before the QDevice ({host}), unlike in the admin guide, because `pvecm qdevice "
+    "The node is removed before the QDevice ({host}), unlike in the admin guide, because `pvecm qdevice "
     "remove` needs all nodes online",
-    fr="Contrairement au guide, le nœud est retiré avant le QDevice ({host}), car `pvecm qdevice remove` exige "
-    "que tous les nœuds soient en ligne",
+    code="remove.qdevice-configured",
 )
-ODD = Text(
-    en="An odd number of nodes remains: run `qdevice remove` afterwards",
-    fr="Il restera un nombre impair de nœuds : lancez ensuite `qdevice remove`",
-)
+ODD = Text("An odd number of nodes remains: run `qdevice remove` afterwards")
 EVEN = Text(
-    en="An even number of nodes remains, but the QDevice was set up for an odd number: run `qdevice remove`, "
-    "then `qdevice setup`",
-    fr="Il restera un nombre pair de nœuds, or le QDevice est configuré pour un nombre impair : lancez `qdevice "
-    "remove`, puis `qdevice setup`",
+    "An even number of nodes remains, but the QDevice was set up for an odd number: run `qdevice remove`, "
+    "then `qdevice setup`"
 )
 
 WITHOUT_QUORUM = Text(
+    "Removing {node} loses quorum for a few seconds, until the step sets the expected votes to {n}",
     code="remove.quorum-interrupted",
-    en="Removing {node} loses quorum for a few seconds, until the step sets the expected votes to {n}",
-    fr="Retirer {node} fait perdre le quorum quelques secondes, le temps que l'étape fixe les voix attendues à {n}",
 )
-MANUAL_FIX = Text(
-    en="If interrupted, run immediately on {executor}: {command}",
-    fr="En cas d'interruption, lancez aussitôt sur {executor} : {command}",
-)
+MANUAL_FIX = Text("If interrupted, run immediately on {executor}: {command}")
 WATCHDOG_ARMED = Text(
-    code="remove.watchdog-armed",
-    en="HA is armed on {nodes}: {seconds} s without quorum triggers fencing",
-    fr="La HA est armée sur {nodes} : {seconds} s sans quorum déclenchent le fencing",
+    "HA is armed on {nodes}: {seconds} s without quorum triggers fencing", code="remove.watchdog-armed"
 )
 SUSPENDS_QDEVICE = Text(
-    code="remove.suspends-qdevice",
-    en="The step suspends the QDevice's votes again after the reload. A missing node that still runs and reaches the QDevice "
+    "The step suspends the QDevice's votes again after the reload. A missing node that still runs and reaches the QDevice "
     "can form a second quorate partition",
-    fr="L'étape suspend de nouveau les voix du QDevice après le rechargement. Un nœud absent qui tourne encore et joint le QDevice "
-    "peut former une seconde partition avec quorum",
+    code="remove.suspends-qdevice",
 )

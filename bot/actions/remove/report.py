@@ -68,9 +68,7 @@ def _job_findings(removal: Removal) -> Iterator[Finding]:
 
 
 def _format_guest_files(count: int) -> Text:
-    return Text(en="{n} guest {n:config|configs}", fr="{n} {n:configuration d'invité|configurations d'invités}").format(
-        n=count
-    )
+    return Text("{n} guest {n:config|configs}").format(n=count)
 
 
 def report(args: Args, before: Facts, after: Facts) -> Report:
@@ -87,7 +85,7 @@ def _removal_report(before: Removal, after: Removal) -> Report:
         node=after.node,
         nodes=", ".join(lagging_members(before, after)),
         version=after.conf.version if after.conf else "?",
-        votes=Text(en="{n} {n:vote|votes}", fr="{n} voix").format(n=view.total),
+        votes=Text("{n} {n:vote|votes}").format(n=view.total),
         expected=view.expected,
         needed=view.needed,
     )
@@ -257,126 +255,62 @@ def _cleanup_failure(after: Removal, number: int) -> Report:
     return Report(Severity.WARNING, text, findings=leftover_findings(after), next=(again,))
 
 
-LEFTOVER_DIRECTORY = Text(
-    code="remove.leftover-directory",
-    en="{folder} still exists, with {guests}: {entries}",
-    fr="{folder} existe encore, avec {guests} : {entries}",
-)
-DROP_DIRECTORY = Text(
-    en="--cleanup archives and deletes it. Or, once it holds no guests: rm -r {folder}",
-    fr="--cleanup l'archive et le supprime. Sinon, s'il ne contient plus d'invités : rm -r {folder}",
-)
-LEFTOVER_KEY = Text(
-    code="remove.leftover-key",
-    en="{file} still has the key of {node} (lines: {count})",
-    fr="{file} a encore la clé de {node} (lignes : {count})",
-)
-DROP_KEY = Text(en="By hand: sed -i '/ root@{node}$/d' {file}", fr="À la main : sed -i '/ root@{node}$/d' {file}")
+LEFTOVER_DIRECTORY = Text("{folder} still exists, with {guests}: {entries}", code="remove.leftover-directory")
+DROP_DIRECTORY = Text("--cleanup archives and deletes it. Or, once it holds no guests: rm -r {folder}")
+LEFTOVER_KEY = Text("{file} still has the key of {node} (lines: {count})", code="remove.leftover-key")
+DROP_KEY = Text("By hand: sed -i '/ root@{node}$/d' {file}")
 # `ssh-keygen -R` needs a hard link, which pmxcfs does not implement (pve-cluster 9.1.6, pmxcfs.c).
-DROP_HOST = Text(en="`remove {node} --cleanup` deletes this key", fr="`remove {node} --cleanup` supprime cette clé")
-LEFTOVER_JOB = Text(
-    code="remove.leftover-replication-job",
-    en="Replication job {job} still uses {node}",
-    fr="La tâche de réplication {job} utilise encore {node}",
-)
-DROP_JOB = Text(en="By hand: pvesr delete {job} --force", fr="À la main : pvesr delete {job} --force")
+DROP_HOST = Text("`remove {node} --cleanup` deletes this key")
+LEFTOVER_JOB = Text("Replication job {job} still uses {node}", code="remove.leftover-replication-job")
+DROP_JOB = Text("By hand: pvesr delete {job} --force")
 
-STATE_UNKNOWN = Text(
-    en="Cannot verify the removal of {node}: no member reported its state",
-    fr="Impossible de vérifier le retrait de {node} : aucun membre n'a indiqué son état",
-)
-STILL_LISTED = Text(en="{node} is still a cluster member", fr="{node} est toujours membre du cluster")
+STATE_UNKNOWN = Text("Cannot verify the removal of {node}: no member reported its state")
+STILL_LISTED = Text("{node} is still a cluster member")
 NOT_EVERYWHERE = Text(
-    en="Incomplete: {node} was removed from corosync.conf (version {version}), but the change is not confirmed "
-    "on {nodes}",
-    fr="Incomplet : {node} est retiré de corosync.conf (version {version}), mais ce n'est pas confirmé sur {nodes}",
+    "Incomplete: {node} was removed from corosync.conf (version {version}), but the change is not confirmed on {nodes}"
 )
-RELOAD_ON = Text(
-    en="To reload the config on all nodes, run on {executor}",
-    fr="Pour recharger la configuration partout, lancez sur {executor}",
-)
+RELOAD_ON = Text("To reload the config on all nodes, run on {executor}")
 REMOVED = Text(
-    en="{node} was removed: config version {version} on all online members, {votes} of {expected} expected, "
-    "{needed} needed",
-    fr="{node} a été retiré : configuration en version {version} sur tous les membres en ligne, {votes} sur "
-    "{expected}, quorum à {needed}",
+    "{node} was removed: config version {version} on all online members, {votes} of {expected} expected, "
+    "{needed} needed"
 )
-WITHOUT_QUORUM = Text(
-    en="{node} was removed, but there is no quorum: {votes} of {expected} expected, {needed} needed",
-    fr="{node} a été retiré, mais le quorum est perdu : {votes} sur {expected}, quorum à {needed}",
-)
+WITHOUT_QUORUM = Text("{node} was removed, but there is no quorum: {votes} of {expected} expected, {needed} needed")
 KEEP_CONFIGURED = Text(
+    "Leave {node} in config.toml until it is reset or reinstalled: the bot watches for its return for 30 days",
     code="remove.node-still-configured",
-    en="Leave {node} in config.toml until it is reset or reinstalled: the bot watches for its return for 30 days",
-    fr="Laissez {node} dans config.toml jusqu'à sa réinitialisation ou réinstallation : le bot surveille son "
-    "retour pendant 30 jours",
 )
-TABLE_TITLE = Text(en="State per member", fr="État par membre")
-MEMBER = Text(en="Member", fr="Membre")
-VERSION = Text(en="Version", fr="Version")
-LISTS = Text(en="Nodes", fr="Nœuds")
-EXPECTED = Text(en="Votes", fr="Voix")
-CLEAN = Text(en="Cleanup of {node} is complete", fr="Le nettoyage de {node} est terminé")
-LEFTOVERS_REMAIN = Text(en="Cleanup of {node} is incomplete", fr="Le nettoyage de {node} est incomplet")
-CAME_BACK = Text(en="{node} was removed but is responding again", fr="{node} a été retiré mais répond de nouveau")
+TABLE_TITLE = Text("State per member")
+MEMBER = Text("Member")
+VERSION = Text("Version")
+LISTS = Text("Nodes")
+EXPECTED = Text("Votes")
+CLEAN = Text("Cleanup of {node} is complete")
+LEFTOVERS_REMAIN = Text("Cleanup of {node} is incomplete")
+CAME_BACK = Text("{node} was removed but is responding again")
 DANGER = Text(
-    code="remove.node-returned",
-    en="The node still has its old corosync.conf and guest configs: `pvecm expected 1` there would start those "
+    "The node still has its old corosync.conf and guest configs: `pvecm expected 1` there would start those "
     "guests twice",
-    fr="Le nœud a encore son ancien corosync.conf et ses invités : y lancer `pvecm expected 1` les démarrerait "
-    "en double",
+    code="remove.node-returned",
 )
-DISCONNECT = Text(
-    en="Power off or disconnect {node}, then reset or reinstall it",
-    fr="Éteignez ou déconnectez {node}, puis réinitialisez-le ou réinstallez-le",
-)
+DISCONNECT = Text("Power off or disconnect {node}, then reset or reinstall it")
 
-REMOVED_DESPITE_ERROR = Text(
-    en="{node} was removed despite the error, as all online members confirm",
-    fr="{node} a été retiré malgré l'erreur : tous les membres en ligne le confirment",
-)
-OUT_WITHOUT_QUORUM = Text(
-    en="{node} was removed from corosync.conf, but there is no quorum: set the expected votes now",
-    fr="{node} est retiré de corosync.conf, mais le quorum est perdu : réglez immédiatement les voix attendues",
-)
+REMOVED_DESPITE_ERROR = Text("{node} was removed despite the error, as all online members confirm")
+OUT_WITHOUT_QUORUM = Text("{node} was removed from corosync.conf, but there is no quorum: set the expected votes now")
 NOT_RELOADED = Text(
-    en="Incomplete: {node} was removed from corosync.conf, but corosync on {nodes} still uses the old config",
-    fr="Incomplet : {node} est retiré de corosync.conf, mais corosync utilise encore l'ancienne configuration "
-    "sur {nodes}",
+    "Incomplete: {node} was removed from corosync.conf, but corosync on {nodes} still uses the old config"
 )
 DIFFERENT_FILES = Text(
-    en="Incomplete: some members still list {node} in corosync.conf. Do not restart corosync until all copies match",
-    fr="Incomplet : certains membres ont encore {node} dans corosync.conf. Ne redémarrez pas corosync tant que "
-    "les copies diffèrent",
+    "Incomplete: some members still list {node} in corosync.conf. Do not restart corosync until all copies match"
 )
-LOST_QUORUM = Text(
-    en="Nothing was changed: the quorum was lost, and {node} is still listed",
-    fr="Rien n'a été changé : le quorum a été perdu, et {node} est encore listé",
-)
+LOST_QUORUM = Text("Nothing was changed: the quorum was lost, and {node} is still listed")
 LOCKED = Text(
-    en="Nothing was changed: corosync.conf is locked, and {node} is still listed. The lock ends with the other "
-    "command, or after {seconds} s if abandoned",
-    fr="Aucune modification : corosync.conf est verrouillé et {node} y figure encore. Le verrou est levé à la "
-    "fin de l'autre commande, ou après {seconds} s s'il est abandonné",
+    "Nothing was changed: corosync.conf is locked, and {node} is still listed. The lock ends with the other "
+    "command, or after {seconds} s if abandoned"
 )
-READ_ONLY = Text(
-    en="Nothing was changed: /etc/pve could not be written, and {node} is still listed",
-    fr="Rien n'a été changé : /etc/pve n'acceptait aucune écriture, et {node} est encore listé",
-)
-UNCHANGED = Text(
-    en="Nothing was changed: {node} is still a cluster member. See the step's output",
-    fr="Aucune modification : {node} est toujours membre du cluster. Consultez la sortie de l'étape",
-)
-STOPPED_AT = Text(
-    en="Cleanup of {node} stopped at step {number}; earlier steps completed",
-    fr="Le nettoyage de {node} s'est arrêté à l'étape {number} ; les précédentes sont terminées",
-)
-NOTHING_LEFT = Text(
-    en="Step {number} failed, but the cleanup of {node} is complete",
-    fr="L'étape {number} a échoué, mais le nettoyage de {node} est terminé",
-)
+READ_ONLY = Text("Nothing was changed: /etc/pve could not be written, and {node} is still listed")
+UNCHANGED = Text("Nothing was changed: {node} is still a cluster member. See the step's output")
+STOPPED_AT = Text("Cleanup of {node} stopped at step {number}; earlier steps completed")
+NOTHING_LEFT = Text("Step {number} failed, but the cleanup of {node} is complete")
 MAINTENANCE_ENDED = Text(
-    code="remove.maintenance-ended",
-    en="Step 1 did run: HA was told to end maintenance mode for {node}",
-    fr="L'étape 1 a bien été exécutée : la HA a reçu l'ordre de sortir {node} du mode maintenance",
+    "Step 1 did run: HA was told to end maintenance mode for {node}", code="remove.maintenance-ended"
 )

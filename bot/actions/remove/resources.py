@@ -46,7 +46,7 @@ def _describe_guests(removal: Removal) -> Text | None:
         return verbatim(", ".join(map(str, ids)))
     counts = [listed.on(node) for name, listed in removal.facts.guests.by_node.items() if name in members]
     most = max((count.total + count.templates for count in counts), default=0)
-    return Text(en="{n} in the resource list", fr="{n} dans la liste des ressources").format(n=most) if most else None
+    return Text("{n} in the resource list").format(n=most) if most else None
 
 
 def check_ha_services(removal: Removal, text: Text) -> list[Finding]:
@@ -194,66 +194,32 @@ def _remove_rule_command(rule: HaRule) -> str:
     return f"ha-manager groupremove {rule.name}" if rule.kind == GROUP else f"ha-manager rules remove {rule.name}"
 
 
-EVACUATE = Text(
-    en="Migrate them first: /pve-cluster evacuate {node}", fr="Migrez-les d'abord : /pve-cluster evacuate {node}"
-)
+EVACUATE = Text("Migrate them first: /pve-cluster evacuate {node}")
 MOVE_GUESTS = Text(
-    en="If {node} is dead, check the guests' disks, then move their configs from another node: mv "
-    "/etc/pve/nodes/{node}/qemu-server/ID.conf /etc/pve/nodes/OTHER/qemu-server/ (containers: lxc)",
-    fr="Si {node} est hors service, vérifiez les disques des invités, puis déplacez leurs configurations depuis "
-    "un autre nœud : mv /etc/pve/nodes/{node}/qemu-server/ID.conf /etc/pve/nodes/AUTRE/qemu-server/ "
-    "(conteneurs : lxc)",
+    "If {node} is dead, check the guests' disks, then move their configs from another node: mv "
+    "/etc/pve/nodes/{node}/qemu-server/ID.conf /etc/pve/nodes/OTHER/qemu-server/ (containers: lxc)"
 )
 MOVE_SERVICES = Text(
-    en="Let HA recover or migrate them first: /pve-cluster ha status; `ha remove` would drop them from HA and "
-    "its rules",
-    fr="Laissez d'abord la HA les relancer ou les migrer : /pve-cluster ha status ; `ha remove` les retirerait "
-    "de la HA et de ses règles",
+    "Let HA recover or migrate them first: /pve-cluster ha status; `ha remove` would drop them from HA and its rules"
 )
-ADD_RULE_NODE = Text(
-    en="Add a node to the rule: {command}; or remove it: {remove}",
-    fr="Ajoutez un nœud à la règle : {command} ; ou supprimez-la : {remove}",
-)
-AVOID_FEWER = Text(
-    en="The rule avoids every other node. Shorten its list: {command}; or remove it: {remove}",
-    fr="La règle évite tous les autres nœuds. Réduisez sa liste : {command} ; ou supprimez-la : {remove}",
-)
+ADD_RULE_NODE = Text("Add a node to the rule: {command}; or remove it: {remove}")
+AVOID_FEWER = Text("The rule avoids every other node. Shorten its list: {command}; or remove it: {remove}")
 OBSOLETE_RULE = Text(
-    code="remove.obsolete-rule",
-    en="The HA rule {rule} avoids only {node}, so it has no effect without that node",
-    fr="La règle HA {rule} n'évite que {node} : elle est sans effet sans ce nœud",
+    "The HA rule {rule} avoids only {node}, so it has no effect without that node", code="remove.obsolete-rule"
 )
-DELETE_JOBS = Text(
-    en="On a member: {commands} (--force is required because the node cannot clean up)",
-    fr="Sur un membre : {commands} (--force est requis, car le nœud ne peut pas faire le nettoyage)",
-)
+DELETE_JOBS = Text("On a member: {commands} (--force is required because the node cannot clean up)")
 TAKE_OUT_OSDS = Text(
-    en="Mark the OSDs out, wait until Ceph is healthy, then run `pveceph osd destroy` and `pveceph mon destroy` "
-    "(likewise mgr, mds). Finally, `ceph osd crush remove` the host",
-    fr="Passez les OSD en out, attendez que Ceph soit sain, puis lancez `pveceph osd destroy` et `pveceph mon "
-    "destroy` (de même pour mgr, mds). Enfin, retirez l'hôte avec `ceph osd crush remove`",
+    "Mark the OSDs out, wait until Ceph is healthy, then run `pveceph osd destroy` and `pveceph mon destroy` "
+    "(likewise mgr, mds). Finally, `ceph osd crush remove` the host"
 )
-FACT_GUESTS = Text(en="the guest list", fr="la liste des invités")
-FACT_SERVICES = Text(en="the HA resources", fr="les ressources HA")
-FACT_RULES = Text(en="the HA rules", fr="les règles HA")
-FACT_JOBS = Text(en="the replication jobs", fr="les tâches de réplication")
-FACT_DAEMONS = Text(en="the Ceph daemon list", fr="la liste des démons Ceph")
-FACT_CONF_CHANGE = Text(en="the corosync.conf lock", fr="le verrou de corosync.conf")
-RUN_ON_MEMBER = Text(en="Run on a member: {command}", fr="Lancez sur un membre : {command}")
-IN_RULE = Text(
-    code="remove.referenced-by-rule", en="HA rule {rule} lists {node}", fr="La règle HA {rule} référence {node}"
-)
-IN_STORAGE = Text(
-    code="remove.referenced-by-storage",
-    en="Storage {storage} lists {node}",
-    fr="Le stockage {storage} référence {node}",
-)
-ONLY_IN_STORAGE = Text(
-    code="remove.only-node-of-storage",
-    en="Storage {storage} is restricted to {node}",
-    fr="Le stockage {storage} est réservé à {node}",
-)
-REMOVE_STORAGE = Text(
-    en="Once its data is no longer needed: pvesm remove {storage}",
-    fr="Quand ses données ne sont plus utiles : pvesm remove {storage}",
-)
+FACT_GUESTS = Text("the guest list")
+FACT_SERVICES = Text("the HA resources")
+FACT_RULES = Text("the HA rules")
+FACT_JOBS = Text("the replication jobs")
+FACT_DAEMONS = Text("the Ceph daemon list")
+FACT_CONF_CHANGE = Text("the corosync.conf lock")
+RUN_ON_MEMBER = Text("Run on a member: {command}")
+IN_RULE = Text("HA rule {rule} lists {node}", code="remove.referenced-by-rule")
+IN_STORAGE = Text("Storage {storage} lists {node}", code="remove.referenced-by-storage")
+ONLY_IN_STORAGE = Text("Storage {storage} is restricted to {node}", code="remove.only-node-of-storage")
+REMOVE_STORAGE = Text("Once its data is no longer needed: pvesm remove {storage}")

@@ -151,7 +151,7 @@ def known_hosts_digest(names: Sequence[str]) -> str:
     )
 
 
-LISTED = Text(en="{node} is in corosync.conf", fr="{node} est dans corosync.conf")
-NOT_LISTED = Text(en="{node} is not in corosync.conf", fr="{node} n'est pas dans corosync.conf")
-NO_GUESTS = Text(en="{node} has no guests", fr="{node} n'a pas d'invités")
-NO_PING = Text(en="no node declared off answers ping", fr="aucun nœud déclaré éteint ne répond au ping")
+LISTED = Text("{node} is in corosync.conf")
+NOT_LISTED = Text("{node} is not in corosync.conf")
+NO_GUESTS = Text("{node} has no guests")
+NO_PING = Text("no node declared off answers ping")

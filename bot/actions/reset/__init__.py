@@ -8,10 +8,7 @@ from bot.actions.reset.facts import Args, Facts
 from bot.core.action import Action, Change, Subcommand
 from bot.core.i18n import Text
 
-SUMMARY = Text(
-    en="Make a stuck or removed node standalone again",
-    fr="Rendre autonome un nœud bloqué ou retiré",
-)
+SUMMARY = Text("Make a stuck or removed node standalone again")
 ACTION = Action(
     name="reset",
     summary=SUMMARY,
@@ -35,17 +32,11 @@ ACTION = Action(
         ),
     ),
     help=Text(
-        en="Separates a node without reinstalling it: takes a backup, stops pve-cluster, deletes corosync.conf and "
+        "Separates a node without reinstalling it: takes a backup, stops pve-cluster, deletes corosync.conf and "
         "authkey under `pmxcfs -l`, and restarts pve-cluster. This runs as one script, because root cannot log in "
         "over SSH while /etc/pve is unmounted.\n"
         "\n"
         "Refused on a healthy member, or a node with guests, shared storage or HA resources. Reinstalling is "
-        "cleaner.",
-        fr="Sépare un nœud sans le réinstaller : sauvegarde, arrêt de pve-cluster, suppression de corosync.conf et "
-        "authkey sous `pmxcfs -l`, puis redémarrage de pve-cluster. Un seul script fait tout, car root ne peut "
-        "pas se connecter par SSH quand /etc/pve est démonté.\n"
-        "\n"
-        "Refusé sur un membre sain, ou un nœud ayant des invités, du stockage partagé ou des ressources HA. Une "
-        "réinstallation est plus propre.",
+        "cleaner."
     ),
 )

@@ -115,7 +115,7 @@ def _check_membership(node: NodeName, facts: Facts) -> list[Finding]:
     if best and best.quorate and is_member:
         left = best.total - next(member.votes for member in best.members if member.id == facts.node_id(node))
         if left < votes_needed(best.expected):
-            votes = Text(en="{n} {n:vote|votes}", fr="{n} voix").format(n=left)
+            votes = Text("{n} {n:vote|votes}").format(n=left)
             found.append(blocker(LOSES_QUORUM.format(node=node, left=votes, needed=votes_needed(best.expected))))
     return found + _require_fact(node, facts.quorum, FACT_RING)
 
@@ -166,199 +166,102 @@ def _describe_impact(node: NodeName, facts: Facts) -> list[Finding]:
     return found
 
 
-NO_SUCH_NODE = Text(
-    code="reset.unknown-node",
-    en="This cluster has no node “{node}”. Nodes: {known}",
-    fr="Ce cluster n'a pas de nœud « {node} ». Nœuds : {known}",
-)
-UNREACHABLE = Text(
-    code="reset.node-unreachable", en="{node} does not respond: {why}", fr="{node} ne répond pas : {why}"
-)
-REPAIR_ACCESS = Text(
-    en="Restore the bot's access to {node} first",
-    fr="Rétablissez d'abord l'accès du bot à {node}",
-)
-ALREADY_STANDALONE = Text(
-    code="reset.already-standalone",
-    en="{node} is already standalone",
-    fr="{node} est déjà autonome",
-)
-HOSTNAME_MISMATCH = Text(
-    code="reset.hostname-mismatch",
-    en="The host configured as {node} is named {host}",
-    fr="L'hôte configuré comme {node} s'appelle {host}",
-)
-CHECK_CONFIG = Text(en="Check the nodes in config.toml", fr="Vérifiez les nœuds dans config.toml")
+NO_SUCH_NODE = Text("This cluster has no node “{node}”. Nodes: {known}", code="reset.unknown-node")
+UNREACHABLE = Text("{node} does not respond: {why}", code="reset.node-unreachable")
+REPAIR_ACCESS = Text("Restore the bot's access to {node} first")
+ALREADY_STANDALONE = Text("{node} is already standalone", code="reset.already-standalone")
+HOSTNAME_MISMATCH = Text("The host configured as {node} is named {host}", code="reset.hostname-mismatch")
+CHECK_CONFIG = Text("Check the nodes in config.toml")
 PARTLY_SEPARATED = Text(
+    "{node} is partly separated: it has no /etc/corosync/corosync.conf but is not standalone",
     code="reset.partly-separated",
-    en="{node} is partly separated: it has no /etc/corosync/corosync.conf but is not standalone",
-    fr="{node} est partiellement séparé : il n'a plus /etc/corosync/corosync.conf, sans être autonome",
 )
-MANUAL_FIX = Text(
-    en="Finish manually: see `reset` in the bot's manual",
-    fr="Terminez à la main : voir `reset` dans le manuel du bot",
-)
-OTHER_CLUSTER = Text(
-    code="reset.cluster-mismatch",
-    en="{node} belongs to the cluster {own}, the others to {rest}",
-    fr="{node} appartient au cluster {own}, les autres à {rest}",
-)
-GUESTS = Text(code="reset.has-guests", en="{node} has guests: {ids}", fr="{node} a des machines : {ids}")
-MOVE_AWAY = Text(
-    en="Migrate them first: /pve-cluster evacuate {node}", fr="Migrez-les d'abord : /pve-cluster evacuate {node}"
-)
+MANUAL_FIX = Text("Finish manually: see `reset` in the bot's manual")
+OTHER_CLUSTER = Text("{node} belongs to the cluster {own}, the others to {rest}", code="reset.cluster-mismatch")
+GUESTS = Text("{node} has guests: {ids}", code="reset.has-guests")
+MOVE_AWAY = Text("Migrate them first: /pve-cluster evacuate {node}")
 RECOVER_GUESTS = Text(
-    en="No quorate member reports them on another node. Stop them on {node}, then restore them or move their configuration "
-    "files to another node of the quorate cluster. If they are no longer needed, reinstall {node}",
-    fr="Aucun membre ayant le quorum ne les signale sur un autre nœud. Arrêtez-les sur {node}, puis restaurez-les ou déplacez leurs "
-    "fichiers de configuration vers un autre nœud du cluster qui a le quorum. Si elles ne servent plus, réinstallez {node}",
+    "No quorate member reports them on another node. Stop them on {node}, then restore them or move their configuration "
+    "files to another node of the quorate cluster. If they are no longer needed, reinstall {node}"
 )
 STALE_GUESTS = Text(
-    code="reset.stale-guests",
-    en="{node} has outdated configuration files for guests that are now on other nodes: {guests}. The files are backed up and "
+    "{node} has outdated configuration files for guests that are now on other nodes: {guests}. The files are backed up and "
     "deleted on {node} only. No disk is deleted, but local disks may hold data that was never replicated: "
     "save it before {node} joins again",
-    fr="{node} a des fichiers de configuration périmés pour des machines désormais sur d'autres nœuds : {guests}. Ces fichiers "
-    "sont sauvegardés puis supprimés sur {node} uniquement. Aucun disque n'est supprimé, mais les disques locaux "
-    "peuvent contenir des données jamais répliquées : sauvegardez-les avant de réintégrer {node}",
+    code="reset.stale-guests",
 )
 RUNNING = Text(
+    "{node} reports {count} running {count:guest|guests}. These are on other nodes now and may be running twice: {guests}",
     code="reset.guests-running",
-    en="{node} reports {count} running {count:guest|guests}. These are on other nodes now and may be running twice: {guests}",
-    fr="{node} signale {count} {count:machine|machines} en marche. Celles-ci sont désormais sur d'autres nœuds et tournent "
-    "peut-être en double : {guests}",
 )
-STOP_GUESTS = Text(
-    en="Stop the guests on {node} or reboot it, then try again",
-    fr="Arrêtez les machines sur {node} ou redémarrez-le, puis réessayez",
-)
+STOP_GUESTS = Text("Stop the guests on {node} or reboot it, then try again")
 STALE_STORAGES = Text(
+    "{node} still mounts the cluster's shared storage: {storages}. The plan disables and unmounts it on {node} only",
     code="reset.storage-detached",
-    en="{node} still mounts the cluster's shared storage: {storages}. The plan disables and unmounts it on {node} only",
-    fr="{node} monte encore le stockage partagé du cluster : {storages}. Le plan le désactive et le démonte sur {node} uniquement",
 )
-AWAIT_RECOVERY = Text(
-    en="Wait until the quorate cluster has recovered them on another node: /pve-cluster ha status",
-    fr="Attendez que le cluster qui a le quorum les ait repris sur un autre nœud : /pve-cluster ha status",
-)
-NO_PMXCFS = Text(
-    code="reset.pmxcfs-not-mounted",
-    en="/etc/pve is not mounted on {node}, so its guests cannot be listed",
-    fr="/etc/pve n'est pas monté sur {node} : impossible de lister ses invités",
-)
-START_PMXCFS = Text(
-    en="On {node}: systemctl start pve-cluster, then try again",
-    fr="Sur {node} : systemctl start pve-cluster, puis réessayez",
-)
-SHARED = Text(
-    code="reset.shared-storage-mounted",
-    en="{node} has shared storage mounted: {mounts}",
-    fr="{node} a du stockage partagé monté : {mounts}",
-)
+AWAIT_RECOVERY = Text("Wait until the quorate cluster has recovered them on another node: /pve-cluster ha status")
+NO_PMXCFS = Text("/etc/pve is not mounted on {node}, so its guests cannot be listed", code="reset.pmxcfs-not-mounted")
+START_PMXCFS = Text("On {node}: systemctl start pve-cluster, then try again")
+SHARED = Text("{node} has shared storage mounted: {mounts}", code="reset.shared-storage-mounted")
 DETACH = Text(
-    en="Two clusters sharing a storage can destroy each other's disks. Remove {node} from the storage's node "
-    "list, then unmount it there",
-    fr="Deux clusters partageant un stockage peuvent détruire leurs disques. Retirez {node} des nœuds du "
-    "stockage, puis démontez celui-ci sur ce nœud",
+    "Two clusters sharing a storage can destroy each other's disks. Remove {node} from the storage's node "
+    "list, then unmount it there"
 )
-SERVICES = Text(
-    code="reset.has-ha-services",
-    en="{node} has HA resources: {services}",
-    fr="{node} a des ressources HA : {services}",
-)
+SERVICES = Text("{node} has HA resources: {services}", code="reset.has-ha-services")
 MOVE_SERVICES = Text(
-    en="Migrate them while the node is a member: /pve-cluster maintenance enter {node}. Removing them from HA "
-    "would leave them unprotected",
-    fr="Migrez-les tant que le nœud est membre : /pve-cluster maintenance enter {node}. Les retirer de la HA les "
-    "laisserait sans protection",
+    "Migrate them while the node is a member: /pve-cluster maintenance enter {node}. Removing them from HA "
+    "would leave them unprotected"
 )
-LAST_NODE = Text(
-    code="reset.last-node",
-    en="{node} is the last node: cluster {cluster} will cease to exist",
-    fr="{node} est le dernier nœud : le cluster {cluster} cessera d'exister",
-)
-HEALTHY = Text(
-    code="reset.quorate-member",
-    en="{node} is a healthy member of a quorate cluster",
-    fr="{node} est un membre sain d'un cluster qui a le quorum",
-)
+LAST_NODE = Text("{node} is the last node: cluster {cluster} will cease to exist", code="reset.last-node")
+HEALTHY = Text("{node} is a healthy member of a quorate cluster", code="reset.quorate-member")
 USE_REMOVE = Text(
-    en="To remove it permanently, power it off, then run `remove {node}`. Only stuck or removed nodes can be reset",
-    fr="Pour le retirer définitivement, éteignez-le, puis lancez `remove {node}`. Seul un nœud bloqué ou retiré "
-    "peut être réinitialisé",
+    "To remove it permanently, power it off, then run `remove {node}`. Only stuck or removed nodes can be reset"
 )
 IN_RING = Text(
+    "{node} is in an inquorate partition with {count} other {count:node|nodes}: its vote helps restore quorum",
     code="reset.inquorate-member",
-    en="{node} is in an inquorate partition with {count} other {count:node|nodes}: its vote helps restore quorum",
-    fr="{node} est dans une partition sans quorum avec {count} {count:autre nœud|autres nœuds} : sa voix compte "
-    "pour le rétablir",
 )
-RESTORE = Text(
-    en="Restore quorum first: /pve-cluster expected", fr="Rétablissez d'abord le quorum : /pve-cluster expected"
-)
+RESTORE = Text("Restore quorum first: /pve-cluster expected")
 LOSES_QUORUM = Text(
-    code="reset.would-lose-quorum",
-    en="Without {node} the cluster loses quorum: {left} left, {needed} needed",
-    fr="Sans {node}, le cluster perd le quorum : {left} sur {needed} requises",
+    "Without {node} the cluster loses quorum: {left} left, {needed} needed", code="reset.would-lose-quorum"
 )
-READ_FAILED = Text(
-    code="reset.read-failed",
-    en="Cannot read {what} on {node}: {why}",
-    fr="Impossible de lire {what} sur {node} : {why}",
-)
-FACT_GUESTS = Text(en="the guest list", fr="la liste des invités")
-FACT_MOUNTS = Text(en="the mounts", fr="les montages")
-FACT_SERVICES = Text(en="the HA resources", fr="les ressources HA")
-FACT_RING = Text(en="the corosync state", fr="l'état de corosync")
+READ_FAILED = Text("Cannot read {what} on {node}: {why}", code="reset.read-failed")
+FACT_GUESTS = Text("the guest list")
+FACT_MOUNTS = Text("the mounts")
+FACT_SERVICES = Text("the HA resources")
+FACT_RING = Text("the corosync state")
 BACKUP = Text(
+    "/etc/pve, /etc/corosync and the pmxcfs database are backed up on the node first; the output shows the path",
     code="reset.backup",
-    en="/etc/pve, /etc/corosync and the pmxcfs database are backed up on the node first; the output shows the path",
-    fr="/etc/pve, /etc/corosync et la base pmxcfs sont d'abord sauvegardés sur le nœud ; la sortie indique le chemin",
 )
 CLUSTER_DATA_DELETED = Text(
-    code="reset.cluster-data-deleted",
-    en="The node's copies of other nodes' guest configs and of the HA config are deleted, so that it cannot "
+    "The node's copies of other nodes' guest configs and of the HA config are deleted, so that it cannot "
     "start those guests",
-    fr="Les copies locales des configurations HA et des invités des autres nœuds sont supprimées, pour que ce "
-    "nœud ne les démarre pas",
+    code="reset.cluster-data-deleted",
 )
 STORAGES = Text(
+    "{node} keeps its storage.cfg: remove shared storages before creating guests there",
     code="reset.storage-config-kept",
-    en="{node} keeps its storage.cfg: remove shared storages before creating guests there",
-    fr="{node} conserve son storage.cfg : retirez les stockages partagés avant d'y créer des invités",
 )
 SHARED_KEPT = Text(
-    code="reset.shared-storage-kept",
-    en="{node} keeps access to the cluster's shared storage: {storages}. Creating, destroying or backing up guests on {node} "
+    "{node} keeps access to the cluster's shared storage: {storages}. Creating, destroying or backing up guests on {node} "
     "can then destroy the cluster's disks or backups",
-    fr="{node} garde l'accès au stockage partagé du cluster : {storages}. Créer, détruire ou sauvegarder des machines sur {node} "
-    "peut alors détruire des disques ou des sauvegardes du cluster",
+    code="reset.shared-storage-kept",
 )
-DISABLE = Text(
-    en="After the reset, join {node} again, or run `pvesm set ID --disable 1` there for each storage",
-    fr="Après la séparation, réintégrez {node} au cluster, ou lancez-y `pvesm set ID --disable 1` pour chaque stockage",
-)
+DISABLE = Text("After the reset, join {node} again, or run `pvesm set ID --disable 1` there for each storage")
 PAUSED = Text(
-    code="reset.services-paused",
-    en="HA, scheduled jobs and guest autostart are paused on {node} during the step, and new SSH logins as root fail. "
+    "HA, scheduled jobs and guest autostart are paused on {node} during the step, and new SSH logins as root fail. "
     "The step does not start while the node's HA watchdog is armed",
-    fr="La HA, les tâches planifiées et le démarrage automatique des machines sont suspendus sur {node} pendant l'étape, et les "
-    "nouvelles connexions SSH de root échouent. L'étape ne démarre pas tant que le watchdog HA du nœud est armé",
+    code="reset.services-paused",
 )
 CLUSTER_UNREACHABLE = Text(
+    "No other node reported its state: {node} may hold the last copy of the cluster's /etc/pve",
     code="reset.cluster-unreachable",
-    en="No other node reported its state: {node} may hold the last copy of the cluster's /etc/pve",
-    fr="Aucun autre nœud n'a indiqué son état : {node} détient peut-être la dernière copie de /etc/pve",
 )
 REST_WITHOUT_QUORUM = Text(
-    code="reset.cluster-not-quorate",
-    en="The other nodes have no quorum, which is needed to remove {node} afterwards",
-    fr="Les autres nœuds n'ont pas le quorum, nécessaire pour retirer {node} ensuite",
+    "The other nodes have no quorum, which is needed to remove {node} afterwards", code="reset.cluster-not-quorate"
 )
 STILL_LISTED = Text(
+    "The cluster still lists {node} and expects its vote. Afterwards, power it off and run /pve-cluster remove {node}",
     code="reset.still-listed",
-    en="The cluster still lists {node} and expects its vote. Afterwards, power it off and run /pve-cluster "
-    "remove {node}",
-    fr="Le cluster référence encore {node} et attend sa voix. Ensuite, éteignez-le et lancez /pve-cluster remove "
-    "{node}",
 )

@@ -166,65 +166,29 @@ def _removal_commands(node: NodeName) -> tuple[Text, ...]:
     return POWER_OFF.format(node=node), verbatim(f"/pve-cluster remove {node}")
 
 
-SUMMARY = Text(
-    en="Separate {node} from {cluster} and make it standalone",
-    fr="Séparer {node} de {cluster} et le rendre autonome",
-)
-SEPARATE = Text(
-    en="Back up and delete the cluster config on {node}",
-    fr="Sauvegarder puis supprimer la configuration du cluster sur {node}",
-)
+SUMMARY = Text("Separate {node} from {cluster} and make it standalone")
+SEPARATE = Text("Back up and delete the cluster config on {node}")
 UNDO = Text(
-    en="Restore the backup, only while the cluster still lists {node}\n"
+    "Restore the backup, only while the cluster still lists {node}\n"
     "Run on {node} (backup path in the output): systemctl stop pve-cluster; cp -a "
     "{backup}/etc-corosync/. /etc/corosync/; rm -rf /var/lib/pve-cluster; cp -a {backup}/var-lib-pve-cluster "
     "/var/lib/pve-cluster; systemctl start pve-cluster corosync. With a QDevice: systemctl enable --now "
-    "corosync-qdevice",
-    fr="Restaurez la sauvegarde, seulement tant que le cluster référence {node}\n"
-    "Lancez sur {node} (chemin dans la sortie) : systemctl stop pve-cluster; cp "
-    "-a {backup}/etc-corosync/. /etc/corosync/; rm -rf /var/lib/pve-cluster; cp -a "
-    "{backup}/var-lib-pve-cluster /var/lib/pve-cluster; systemctl start pve-cluster corosync. Avec un QDevice "
-    ": systemctl enable --now corosync-qdevice",
+    "corosync-qdevice"
 )
-NO_ANSWER = Text(
-    en="{node} does not respond, so the reset cannot be verified: {why}",
-    fr="{node} ne répond pas, la réinitialisation ne peut pas être vérifiée : {why}",
-)
-NOT_STANDALONE = Text(
-    en="{node} is not standalone: see the step's output",
-    fr="{node} n'est pas autonome : consultez la sortie de l'étape",
-)
-STANDALONE = Text(
-    en="{node} is standalone, with {keys} authorized SSH {keys:key|keys}",
-    fr="{node} est autonome, avec {keys} {keys:clé SSH autorisée|clés SSH autorisées}",
-)
+NO_ANSWER = Text("{node} does not respond, so the reset cannot be verified: {why}")
+NOT_STANDALONE = Text("{node} is not standalone: see the step's output")
+STANDALONE = Text("{node} is standalone, with {keys} authorized SSH {keys:key|keys}")
 STILL_MOUNTED = Text(
-    en="{node} is standalone, but shared storage is still mounted: {mounts}. Unmount it before creating guests there",
-    fr="{node} est autonome, mais du stockage partagé est encore monté : {mounts}. Démontez-le avant d'y créer "
-    "des invités",
+    "{node} is standalone, but shared storage is still mounted: {mounts}. Unmount it before creating guests there"
 )
-FEWER_KEYS = Text(
-    en="{node} is standalone, but kept only {keys} of {before} authorized SSH keys",
-    fr="{node} est autonome, mais a perdu des clés SSH autorisées : il en reste {keys} sur {before}",
-)
-LISTED = Text(
-    code="reset.removal-pending",
-    en="The cluster still lists {node} and expects its vote",
-    fr="Le cluster référence encore {node} et attend sa voix",
-)
-FIRST_QUORUM = Text(
-    code="reset.removal-needs-quorum",
-    en="Restore quorum before removing the node: /pve-cluster expected",
-    fr="Rétablissez le quorum avant de retirer le nœud : /pve-cluster expected",
-)
-POWER_OFF = Text(
-    en="Power off {node}: a running node cannot be removed",
-    fr="Éteignez {node} : un nœud allumé ne peut pas être retiré",
-)
-SAME_NODE_ID = Text(en="the node ID is unchanged", fr="l'ID du nœud est inchangé")
-NO_GUESTS = Text(en="{node} has no guests", fr="{node} n'a pas d'invités")
-NO_OTHER_GUESTS = Text(en="no guest is new or running", fr="aucun invité n'est nouveau ou en marche")
-NO_MOUNTS = Text(en="no shared storage is mounted", fr="aucun stockage partagé n'est monté")
-NO_OTHER_MOUNTS = Text(en="no other shared storage is mounted", fr="aucun autre stockage partagé n'est monté")
-NO_SERVICES = Text(en="{node} has no HA resources", fr="{node} n'a pas de ressources HA")
-NO_WATCHDOG = Text(en="the HA watchdog is disarmed", fr="le watchdog HA est désarmé")
+FEWER_KEYS = Text("{node} is standalone, but kept only {keys} of {before} authorized SSH keys")
+LISTED = Text("The cluster still lists {node} and expects its vote", code="reset.removal-pending")
+FIRST_QUORUM = Text("Restore quorum before removing the node: /pve-cluster expected", code="reset.removal-needs-quorum")
+POWER_OFF = Text("Power off {node}: a running node cannot be removed")
+SAME_NODE_ID = Text("the node ID is unchanged")
+NO_GUESTS = Text("{node} has no guests")
+NO_OTHER_GUESTS = Text("no guest is new or running")
+NO_MOUNTS = Text("no shared storage is mounted")
+NO_OTHER_MOUNTS = Text("no other shared storage is mounted")
+NO_SERVICES = Text("{node} has no HA resources")
+NO_WATCHDOG = Text("the HA watchdog is disarmed")

@@ -81,36 +81,23 @@ def _build_command(best: tuple[SharedNetwork, ...]) -> Text:
     return BUILD_COMMAND.format(hosts=arguments)
 
 
-OPENS = Text(
-    en="The wizard opens a form in Slack. Elsewhere, use `build`",
-    fr="L'assistant ouvre un formulaire dans Slack. Ailleurs, utilisez `build`",
-)
-NO_NETWORK = Text(
-    en="Cannot build a cluster: the reachable hosts have no network in common",
-    fr="Impossible de construire un cluster : les hôtes joignables n'ont aucun réseau commun",
-)
-NO_NODE_ANSWERED = Text(
-    en="No host reported its network addresses",
-    fr="Aucun hôte n'a indiqué ses adresses réseau",
-)
-BUILD_COMMAND = Text(en="/pve-cluster build NAME {hosts}", fr="/pve-cluster build NOM {hosts}")
-NETWORK = Text(en="Network", fr="Réseau")
-KIND = Text(en="Used for", fr="Sert à")
-ADDRESSES = Text(en="Addresses", fr="Adresses")
-MANAGEMENT = Text(en="management", fr="la gestion")
-DEDICATED = Text(en="free for corosync", fr="libre pour corosync")
-SUMMARY = Text(en="Set up a new cluster step by step", fr="Configurer un nouveau cluster pas à pas")
+OPENS = Text("The wizard opens a form in Slack. Elsewhere, use `build`")
+NO_NETWORK = Text("Cannot build a cluster: the reachable hosts have no network in common")
+NO_NODE_ANSWERED = Text("No host reported its network addresses")
+BUILD_COMMAND = Text("/pve-cluster build NAME {hosts}")
+NETWORK = Text("Network")
+KIND = Text("Used for")
+ADDRESSES = Text("Addresses")
+MANAGEMENT = Text("management", context="within a sentence")
+DEDICATED = Text("free for corosync")
+SUMMARY = Text("Set up a new cluster step by step")
 ACTION = Action(
     name="wizard",
     summary=SUMMARY,
     verbs=(Subcommand(name="wizard", summary=SUMMARY, args=NoArgs, facts=Facts, report=report),),
     help=Text(
-        en="Opens a form to choose hosts and networks, review the checks and submit a `build` request.\n"
+        "Opens a form to choose hosts and networks, review the checks and submit a `build` request.\n"
         "\n"
-        "Your choices are saved. Run it again to resume, even after a failure.",
-        fr="Ouvre un formulaire pour choisir les hôtes et les réseaux, consulter les vérifications et soumettre une "
-        "demande `build`.\n"
-        "\n"
-        "Vos choix sont enregistrés. Relancez la commande pour reprendre, même après un échec.",
+        "Your choices are saved. Run it again to resume, even after a failure."
     ),
 )

@@ -80,7 +80,4 @@ class ExportFileWriter:
         return path, folder / VERIFIER
 
 
-OTHER_KEY = Text(
-    en="the audit signing key has changed. Request the export again",
-    fr="la clé de signature d'audit a changé. Redemandez l'export",
-)
+OTHER_KEY = Text("the audit signing key has changed. Request the export again")

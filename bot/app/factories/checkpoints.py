@@ -67,7 +67,4 @@ def report_untrusted_database(config: Config, engine: Engine, reason: Text) -> N
     store.SqlLedger(engine, now_us).record(event, notices.broken(READ_ONLY.format(why=reason)))
 
 
-WAITS = Text(
-    en="Cannot publish checkpoints to the [audit] {place}: {why}",
-    fr="Impossible de publier les points de contrôle vers {place} dans [audit] : {why}",
-)
+WAITS = Text("Cannot publish checkpoints to the [audit] {place}: {why}")

@@ -61,4 +61,4 @@ def _webhook(table: WebhookTable, config: Config) -> WebhookSink:
     return WebhookSink(resolve_token(table.url, config.folder), FORMATTERS[table.form], authorization)
 
 
-WAITS = Text(en="Feed {feed} is stalled: {why}", fr="Le flux {feed} est bloqué : {why}")
+WAITS = Text("Feed {feed} is stalled: {why}")

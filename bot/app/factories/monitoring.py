@@ -67,6 +67,4 @@ def health_error(made: HealthMonitor) -> str | None:
     return "; ".join(WAITS.format(cluster=name, why=why).render("en") for name, why in sorted(made.why.items())) or None
 
 
-WAITS = Text(
-    en="The health watch for {cluster} is stalled: {why}", fr="La surveillance de {cluster} est bloquée : {why}"
-)
+WAITS = Text("The health watch for {cluster} is stalled: {why}")

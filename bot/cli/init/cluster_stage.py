@@ -188,99 +188,55 @@ def _ensure_audit_key(config: Config) -> None:
     signing.load_signer(config)
 
 
-HOST_KEY = Text(en="Host key of {host}: {fingerprint} ({type})", fr="Clé d'hôte de {host} : {fingerprint} ({type})")
-KEY_KNOWN = Text(en="The key matches your own known_hosts", fr="La clé correspond à votre propre fichier known_hosts")
-COMPARE_KEY = Text(
-    en="Compare it on the node's console: ssh-keygen -lf /etc/ssh/ssh_host_{kind}_key.pub",
-    fr="Comparez-la sur la console du nœud : ssh-keygen -lf /etc/ssh/ssh_host_{kind}_key.pub",
-)
-TRUST_KEY = Text(en="Trust this host key?", fr="Faire confiance à cette clé d'hôte ?")
-KEY_DECLINED = Text(
-    en="The host key was not confirmed. Nothing was changed.",
-    fr="La clé d'hôte n'a pas été confirmée. Rien n'a été modifié.",
-)
-KEY_REVOKED = Text(
-    en="This host key is revoked in known_hosts. No login was attempted.",
-    fr="Cette clé d'hôte est révoquée dans known_hosts. Aucune authentification n'a été tentée.",
-)
+HOST_KEY = Text("Host key of {host}: {fingerprint} ({type})")
+KEY_KNOWN = Text("The key matches your own known_hosts")
+COMPARE_KEY = Text("Compare it on the node's console: ssh-keygen -lf /etc/ssh/ssh_host_{kind}_key.pub")
+TRUST_KEY = Text("Trust this host key?")
+KEY_DECLINED = Text("The host key was not confirmed. Nothing was changed.")
+KEY_REVOKED = Text("This host key is revoked in known_hosts. No login was attempted.")
 KEY_DIFFERS = Text(
-    en="The host key does not match {source} ({expected}). No login was attempted. Check the key on the node's console.",
-    fr="La clé d'hôte ne correspond pas à {source} ({expected}). Aucune authentification n'a été tentée. Vérifiez la "
-    "clé sur la console du nœud.",
+    "The host key does not match {source} ({expected}). No login was attempted. Check the key on the node's console."
 )
-FOUND_CLUSTER = Text(
-    en="Found cluster {name} with {n} {n:node|nodes}:", fr="Cluster {name} détecté, avec {n} {n:nœud|nœuds} :"
-)
-FOUND_STANDALONE = Text(en="Found a standalone node:", fr="Nœud autonome détecté :")
-OFFLINE = Text(
-    en="{node} is offline. Check its address above. It receives the bot's key when it rejoins the cluster.",
-    fr="{node} est hors ligne. Vérifiez son adresse ci-dessus. Il recevra la clé du bot à son retour dans le cluster.",
-)
+FOUND_CLUSTER = Text("Found cluster {name} with {n} {n:node|nodes}:")
+FOUND_STANDALONE = Text("Found a standalone node:")
+OFFLINE = Text("{node} is offline. Check its address above. It receives the bot's key when it rejoins the cluster.")
 NO_HOST_KEY = Text(
-    en="The cluster has no host key for {node}, so the bot will not connect to it. Run `pvecm updatecerts` on {node}, "
-    "then init again.",
-    fr="Le cluster n'a pas de clé d'hôte pour {node} : le bot ne s'y connectera pas. Lancez `pvecm updatecerts` sur "
-    "{node}, puis relancez init.",
+    "The cluster has no host key for {node}, so the bot will not connect to it. Run `pvecm updatecerts` on {node}, "
+    "then init again."
 )
-UNKNOWN_NODE = Text(
-    en="--node: {name} is not in this cluster. Nodes: {nodes}",
-    fr="--node : {name} ne fait pas partie de ce cluster. Nœuds : {nodes}",
-)
-BAD_NAME = Text(en="{why}\nChoose a name with --name.", fr="{why}\nChoisissez un nom avec --name.")
+UNKNOWN_NODE = Text("--node: {name} is not in this cluster. Nodes: {nodes}")
+BAD_NAME = Text("{why}\nChoose a name with --name.")
 OTHER_CLUSTER = Text(
-    en="{path} is for another cluster ({clusters}). Nothing was changed. Use --config with another directory.",
-    fr="{path} concerne un autre cluster ({clusters}). Rien n'a été modifié. Utilisez --config avec un autre répertoire.",
+    "{path} is for another cluster ({clusters}). Nothing was changed. Use --config with another directory."
 )
 OTHER_HOST = Text(
-    en="{path} has a different host key for {node} ({host}). If the node was reinstalled, remove its lines. For "
-    "another cluster, use --config with another directory.",
-    fr="{path} contient une autre clé d'hôte pour {node} ({host}). Si le nœud a été réinstallé, supprimez ses lignes. "
-    "Pour un autre cluster, utilisez --config avec un autre répertoire.",
+    "{path} has a different host key for {node} ({host}). If the node was reinstalled, remove its lines. For "
+    "another cluster, use --config with another directory."
 )
-NODE_NOT_CONFIGURED = Text(
-    en="{path} does not list {entry}. Edit `nodes` there and run init again.",
-    fr="{path} ne contient pas {entry}. Modifiez-y `nodes` et relancez init.",
-)
+NODE_NOT_CONFIGURED = Text("{path} does not list {entry}. Edit `nodes` there and run init again.")
 PROXIED = Text(
-    en="Your ssh config reaches {host} through a proxy, but the bot does not read that config. Add a jump host to "
-    "the bot's config afterwards (docs/ssh.md), or pass --from if the bot can connect directly.",
-    fr="Votre configuration ssh joint {host} par un relais, mais le bot ne la lit pas. Ajoutez ensuite un hôte de "
-    "rebond à la configuration du bot (docs/ssh.md), ou indiquez --from s'il peut se connecter directement.",
+    "Your ssh config reaches {host} through a proxy, but the bot does not read that config. Add a jump host to "
+    "the bot's config afterwards (docs/ssh.md), or pass --from if the bot can connect directly."
 )
-KEYS_ADDED = Text(
-    en="Added {n} host {n:key|keys} to {path}", fr="{n} {n:clé|clés} d'hôte {n:ajoutée|ajoutées} à {path}"
-)
+KEYS_ADDED = Text("Added {n} host {n:key|keys} to {path}")
 AUDIT_KEY_MISSING = Text(
-    en="{database} already exists, but its audit key {path} is missing. Restore the key, or use --config with "
-    "another directory.",
-    fr="{database} existe déjà, mais sa clé d'audit {path} est absente. Restaurez la clé, ou utilisez --config avec "
-    "un autre répertoire.",
+    "{database} already exists, but its audit key {path} is missing. Restore the key, or use --config with "
+    "another directory."
 )
-WILL_INSTALL = Text(
-    en="\nThis line in {path} gives the bot root access to every node, from {sources} only:\n  {line}",
-    fr="\nCette ligne dans {path} donne au bot un accès root à tous les nœuds, depuis {sources} uniquement :\n  {line}",
-)
-INSTALL = Text(en="Install the bot's key?", fr="Installer la clé du bot ?")
-INSTALLED = Text(en="Installed the bot's key", fr="La clé du bot a été installée")
-ALREADY_INSTALLED = Text(en="The bot's key is already installed", fr="La clé du bot est déjà installée")
+WILL_INSTALL = Text("\nThis line in {path} gives the bot root access to every node, from {sources} only:\n  {line}")
+INSTALL = Text("Install the bot's key?")
+INSTALLED = Text("Installed the bot's key")
+ALREADY_INSTALLED = Text("The bot's key is already installed")
 OTHER_OPTIONS = Text(
-    en="The key has different restrictions in {path}. To change them, replace\n  {installed}\nwith\n  {line}",
-    fr="La clé a d'autres restrictions dans {path}. Pour les changer, remplacez\n  {installed}\npar\n  {line}",
+    "The key has different restrictions in {path}. To change them, replace\n  {installed}\nwith\n  {line}"
 )
-INSTALL_DECLINED = Text(
-    en="The cluster was not changed. You can add the line yourself and run init again.",
-    fr="Le cluster n'a pas été modifié. Vous pouvez ajouter la ligne vous-même, puis relancer init.",
-)
+INSTALL_DECLINED = Text("The cluster was not changed. You can add the line yourself and run init again.")
 NO_QUORUM = Text(
-    en="Cannot install the bot's key: {node} is not quorate, so /etc/pve is read-only. Restore quorum, or run init "
-    "with a quorate node.",
-    fr="Impossible d'installer la clé du bot : {node} n'a pas le quorum, donc /etc/pve est en lecture seule. "
-    "Rétablissez le quorum, ou lancez init avec un nœud qui l'a.",
+    "Cannot install the bot's key: {node} is not quorate, so /etc/pve is read-only. Restore quorum, or run init "
+    "with a quorate node."
 )
-DATABASE_READY = Text(en="The database is ready\n", fr="La base de données est prête\n")
+DATABASE_READY = Text("The database is ready\n")
 BOT_LOGIN_FAILED = Text(
-    en="The bot cannot log in to {node} with its own key. {why}\nFix the node's SSH settings or {path} "
-    "(docs/ssh.md), then run init again.",
-    fr="Le bot ne peut pas se connecter à {node} avec sa propre clé. {why}\nCorrigez les réglages SSH du nœud ou "
-    "{path} (docs/ssh.md), puis relancez init.",
+    "The bot cannot log in to {node} with its own key. {why}\nFix the node's SSH settings or {path} "
+    "(docs/ssh.md), then run init again."
 )

@@ -149,30 +149,18 @@ def _resumable() -> Iterator[None]:
         os.umask(umask)
 
 
-EXPECTED = Text(en="expected format: {form}", fr="format attendu : {form}")
-CONFLICT = Text(en="cannot be combined with --channel or --operator", fr="incompatible avec --channel et --operator")
+EXPECTED = Text("expected format: {form}")
+CONFLICT = Text("cannot be combined with --channel or --operator")
 SLACK_SKIPPED = Text(
-    en="\nSkipped the Slack setup; run init again to finish it. Read-only commands already work:\n"
-    "  pve-cluster-bot do{option} diagnose",
-    fr="\nLa configuration de Slack a été ignorée ; relancez init pour la terminer. Les commandes de lecture "
-    "fonctionnent déjà :\n  pve-cluster-bot do{option} diagnose",
+    "\nSkipped the Slack setup; run init again to finish it. Read-only commands already work:\n"
+    "  pve-cluster-bot do{option} diagnose"
 )
 DONE = Text(
-    en="\nSetup is complete. Start the bot, then type /pve-cluster status in Slack:\n  pve-cluster-bot serve{option}",
-    fr="\nL'installation est terminée. Démarrez le bot, puis tapez /pve-cluster status dans Slack :\n"
-    "  pve-cluster-bot serve{option}",
+    "\nSetup is complete. Start the bot, then type /pve-cluster status in Slack:\n  pve-cluster-bot serve{option}"
 )
 CHECK_FAILED = Text(
-    en="\nThe setup is saved, but some checks failed. Fix the problems above, then run:\n"
-    "  pve-cluster-bot check{option}\n  pve-cluster-bot serve{option}",
-    fr="\nLa configuration est enregistrée, mais des contrôles ont échoué. Corrigez les problèmes ci-dessus, puis "
-    "lancez :\n  pve-cluster-bot check{option}\n  pve-cluster-bot serve{option}",
+    "\nThe setup is saved, but some checks failed. Fix the problems above, then run:\n"
+    "  pve-cluster-bot check{option}\n  pve-cluster-bot serve{option}"
 )
-INTERRUPTED = Text(
-    en="\nInterrupted. Run the same command again to continue.",
-    fr="\nInterrompu. Relancez la même commande pour continuer.",
-)
-FILE_ERROR = Text(
-    en="Setup stopped: {why}. Fix this and run init again.",
-    fr="Installation arrêtée : {why}. Corrigez le problème et relancez init.",
-)
+INTERRUPTED = Text("\nInterrupted. Run the same command again to continue.")
+FILE_ERROR = Text("Setup stopped: {why}. Fix this and run init again.")

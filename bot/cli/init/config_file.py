@@ -107,11 +107,9 @@ def _quote(value: str) -> str:
 
 
 FOREIGN = Text(
-    en="{path} already exists and was not created by init. Nothing was changed. Use --config with another directory.",
-    fr="{path} existe déjà et n'a pas été créé par init. Rien n'a été modifié. Utilisez --config avec un autre répertoire.",
+    "{path} already exists and was not created by init. Nothing was changed. Use --config with another directory."
 )
-FILLED = Text(en="Set {key} in {path}: {value}", fr="{key} défini dans {path} : {value}")
+FILLED = Text("Set {key} in {path}: {value}")
 ALREADY_SET = Text(
-    en="init does not replace existing settings. To change this one, edit [{table}] in {path}:\n{key} = {value}",
-    fr="init ne remplace pas les réglages existants. Pour changer celui-ci, modifiez [{table}] dans {path} :\n{key} = {value}",
+    "init does not replace existing settings. To change this one, edit [{table}] in {path}:\n{key} = {value}"
 )

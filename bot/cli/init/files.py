@@ -75,13 +75,7 @@ def ensure_audit_key(path: Path) -> None:
     create(path, f"{b64encode(secrets.token_bytes(32)).decode()}\n", is_secret=True)
 
 
-CREATED = Text(en="Created {path}", fr="Fichier créé : {path}")
-KEPT = Text(en="Kept the existing {path}", fr="Fichier existant conservé : {path}")
-WORLD_READABLE = Text(
-    en="{path} is world-readable. Restrict it with chmod 600.",
-    fr="{path} est lisible par tous. Protégez-le avec chmod 600.",
-)
-BAD_KEY = Text(
-    en="{path} is not an OpenSSH private key without a passphrase. Move it aside and run init again.",
-    fr="{path} n'est pas une clé privée OpenSSH sans phrase secrète. Déplacez ce fichier et relancez init.",
-)
+CREATED = Text("Created {path}")
+KEPT = Text("Kept the existing {path}")
+WORLD_READABLE = Text("{path} is world-readable. Restrict it with chmod 600.")
+BAD_KEY = Text("{path} is not an OpenSSH private key without a passphrase. Move it aside and run init again.")

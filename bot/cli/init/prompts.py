@@ -54,9 +54,6 @@ class Prompts:
         return answer.lower() in {"y", "yes", *YES.render(language()).split()}
 
 
-YES = Text(en="y yes", fr="o oui")
-YES_OR_NO = Text(en="{question} [y/N]", fr="{question} [o/N]")
-NO_ANSWER = Text(
-    en="An unattended run needs {option}. Add it and run init again.",
-    fr="Une exécution non interactive nécessite {option}. Ajoutez cette option et relancez init.",
-)
+YES = Text("y yes")
+YES_OR_NO = Text("{question} [y/N]")
+NO_ANSWER = Text("An unattended run needs {option}. Add it and run init again.")

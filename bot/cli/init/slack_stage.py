@@ -113,49 +113,22 @@ def _token_problem(token: Secret, bot_token: Secret | None, base_url: str) -> Te
 
 
 CREATE_APP = Text(
-    en="\nCreate the Slack app with this link:\n\n{url}\n\n"
-    "Under Install App, install it in your workspace and copy the Bot User OAuth Token.",
-    fr="\nCréez l'application Slack avec ce lien :\n\n{url}\n\n"
-    "Dans Install App, installez-la dans votre espace de travail et copiez le Bot User OAuth Token.",
+    "\nCreate the Slack app with this link:\n\n{url}\n\n"
+    "Under Install App, install it in your workspace and copy the Bot User OAuth Token."
 )
 CREATE_APP_TOKEN = Text(
-    en="\nUnder the Slack app's Basic Information > App-Level Tokens, generate a token with the scope connections:write.",
-    fr="\nDans Basic Information > App-Level Tokens de l'application Slack, générez un jeton avec la permission "
-    "connections:write.",
+    "\nUnder the Slack app's Basic Information > App-Level Tokens, generate a token with the scope connections:write."
 )
-BOT_TOKEN = Text(
-    en="Bot token (xoxb-…, hidden; Enter to finish later):",
-    fr="Jeton du bot (xoxb-…, masqué ; Entrée pour terminer plus tard) :",
-)
-APP_TOKEN = Text(
-    en="App-level token (xapp-…, hidden; Enter to finish later):",
-    fr="Jeton d'application (xapp-…, masqué ; Entrée pour terminer plus tard) :",
-)
-WRONG_TOKEN = Text(en="Expected a token that starts with {prefix}", fr="Le jeton attendu commence par {prefix}")
-BAD_VARIABLE = Text(en="Cannot use {variable}. {why}", fr="Impossible d'utiliser {variable}. {why}")
-TOKEN_KEPT = Text(
-    en="Ignored {variable}: {reference} already contains a different token",
-    fr="{variable} est ignorée : {reference} contient déjà un autre jeton",
-)
+BOT_TOKEN = Text("Bot token (xoxb-…, hidden; Enter to finish later):")
+APP_TOKEN = Text("App-level token (xapp-…, hidden; Enter to finish later):")
+WRONG_TOKEN = Text("Expected a token that starts with {prefix}")
+BAD_VARIABLE = Text("Cannot use {variable}. {why}")
+TOKEN_KEPT = Text("Ignored {variable}: {reference} already contains a different token")
 TOKENS_NEEDED = Text(
-    en="--channel and --operator need both Slack tokens. Set SLACK_BOT_TOKEN and SLACK_APP_TOKEN and run init again.",
-    fr="--channel et --operator nécessitent les deux jetons Slack. Définissez SLACK_BOT_TOKEN et SLACK_APP_TOKEN, puis "
-    "relancez init.",
+    "--channel and --operator need both Slack tokens. Set SLACK_BOT_TOKEN and SLACK_APP_TOKEN and run init again."
 )
-CONNECTED = Text(
-    en="Connected to the Slack workspace {team} as @{bot}",
-    fr="Connecté à l'espace de travail Slack {team} en tant que @{bot}",
-)
-CHANNEL = Text(en="Channel for approval requests:", fr="Canal des demandes d'approbation :")
-INVITE = Text(
-    en="Type /invite @{bot} in {channel}, then press Enter here.",
-    fr="Tapez /invite @{bot} dans {channel}, puis appuyez sur Entrée ici.",
-)
-OPERATORS = Text(
-    en="Operators who may request and approve changes (two or more names, separated by commas):",
-    fr="Opérateurs autorisés à demander et approuver des modifications (au moins deux noms, séparés par des virgules) :",
-)
-ONE_OPERATOR = Text(
-    en="No change can be approved until you add a second operator to [groups.operators] in {path}",
-    fr="Aucune modification ne pourra être approuvée sans un second opérateur dans [groups.operators] de {path}",
-)
+CONNECTED = Text("Connected to the Slack workspace {team} as @{bot}")
+CHANNEL = Text("Channel for approval requests:")
+INVITE = Text("Type /invite @{bot} in {channel}, then press Enter here.")
+OPERATORS = Text("Operators who may request and approve changes (two or more names, separated by commas):")
+ONE_OPERATOR = Text("No change can be approved until you add a second operator to [groups.operators] in {path}")

@@ -25,21 +25,12 @@ def check_ca_expiry(seen: Iterable[Certificates]) -> Iterator[Finding]:
 
 
 CA_BROKEN = Text(
+    "The cluster CA is not a valid certificate, and Proxmox VE does not repair it: {why}",
     code="cert.signing-ca-invalid",
-    en="The cluster CA is not a valid certificate, and Proxmox VE does not repair it: {why}",
-    fr="La CA du cluster n'est pas un certificat valide et Proxmox VE ne la répare pas : {why}",
 )
 CA_EXPIRING = Text(
+    "The cluster CA expires in {days}. Proxmox VE signs no certificates in its last 14 days",
     code="cert.signing-ca-expiring",
-    en="The cluster CA expires in {days}. Proxmox VE signs no certificates in its last 14 days",
-    fr="La CA du cluster expire dans {days}. Proxmox VE ne signe aucun certificat durant ses 14 derniers jours",
 )
-CA_EXPIRED = Text(
-    code="cert.signing-ca-expired",
-    en="The cluster CA expired {days} ago and cannot sign certificates",
-    fr="La CA du cluster a expiré il y a {days} et ne peut plus signer de certificats",
-)
-RENEW_CA = Text(
-    en="Replace the CA and all node certificates: /pve-cluster certs renew-ca",
-    fr="Remplacez la CA et les certificats des nœuds : /pve-cluster certs renew-ca",
-)
+CA_EXPIRED = Text("The cluster CA expired {days} ago and cannot sign certificates", code="cert.signing-ca-expired")
+RENEW_CA = Text("Replace the CA and all node certificates: /pve-cluster certs renew-ca")

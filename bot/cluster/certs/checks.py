@@ -129,101 +129,44 @@ def format_days(n: int) -> Text:
     return DAY_COUNT.format(n=n)
 
 
-EXPIRED = Text(code="cert.expired", en="{node}: {file} expired {days} ago", fr="{node} : {file} a expiré il y a {days}")
-EXPIRING = Text(code="cert.expiring", en="{node}: {file} expires in {days}", fr="{node} : {file} expire dans {days}")
-CA_EXPIRED = Text(
-    code="cert.ca-expired",
-    en="The cluster CA ({file}) expired {days} ago",
-    fr="La CA du cluster ({file}) a expiré il y a {days}",
-)
-CA_EXPIRING = Text(
-    code="cert.ca-expiring",
-    en="The cluster CA ({file}) expires in {days}",
-    fr="La CA du cluster ({file}) expire dans {days}",
-)
-CA_BROKEN = Text(
-    code="cert.ca-invalid",
-    en="The cluster CA is not a valid certificate: {why}",
-    fr="La CA du cluster n'est pas un certificat valide : {why}",
-)
+EXPIRED = Text("{node}: {file} expired {days} ago", code="cert.expired")
+EXPIRING = Text("{node}: {file} expires in {days}", code="cert.expiring")
+CA_EXPIRED = Text("The cluster CA ({file}) expired {days} ago", code="cert.ca-expired")
+CA_EXPIRING = Text("The cluster CA ({file}) expires in {days}", code="cert.ca-expiring")
+CA_BROKEN = Text("The cluster CA is not a valid certificate: {why}", code="cert.ca-invalid")
 NODE_CERT_FIX = Text(
-    en="/pve-cluster certs renew --node {node}. If active, pve-daily-update.timer renews it 14 days before expiry",
-    fr="/pve-cluster certs renew --node {node}. S'il est actif, pve-daily-update.timer le renouvelle 14 jours "
-    "avant l'expiration",
+    "/pve-cluster certs renew --node {node}. If active, pve-daily-update.timer renews it 14 days before expiry"
 )
 CUSTOM_FIX = Text(
-    en="Renew it with its issuer: pvecm never touches pveproxy-ssl.pem. To use ACME: /pve-cluster certs acme "
-    "domain DOMAIN… --node {node}",
-    fr="Renouvelez-le auprès de son émetteur : pvecm ne modifie jamais pveproxy-ssl.pem. Pour utiliser ACME : "
-    "/pve-cluster certs acme domain DOMAIN… --node {node}",
+    "Renew it with its issuer: pvecm never touches pveproxy-ssl.pem. To use ACME: /pve-cluster certs acme "
+    "domain DOMAIN… --node {node}"
 )
 ACME_FIX = Text(
-    en="/pve-cluster certs acme order --node {node} --force. If active, pve-daily-update.timer renews it 30 days "
-    "before expiry",
-    fr="/pve-cluster certs acme order --node {node} --force. S'il est actif, pve-daily-update.timer le "
-    "renouvelle 30 jours avant l'expiration",
+    "/pve-cluster certs acme order --node {node} --force. If active, pve-daily-update.timer renews it 30 days "
+    "before expiry"
 )
 CA_FIX = Text(
-    en="The CA is not renewed automatically or by updatecerts. Run /pve-cluster certs renew-ca. Every "
-    "fingerprint changes",
-    fr="La CA n'est renouvelée ni automatiquement ni par updatecerts. Lancez /pve-cluster certs renew-ca. Toutes "
-    "les empreintes changent",
+    "The CA is not renewed automatically or by updatecerts. Run /pve-cluster certs renew-ca. Every fingerprint changes"
 )
 FIXES = {CA: CA_FIX, CUSTOM: CUSTOM_FIX, NODE: NODE_CERT_FIX}
-NONE_SERVED = Text(
-    code="cert.missing",
-    en="{node} has no certificate for its web server",
-    fr="{node} n'a aucun certificat pour son serveur web",
-)
-NONE_SERVED_FIX = Text(
-    en="With quorum: /pve-cluster certs renew --node {node}", fr="Avec quorum : /pve-cluster certs renew --node {node}"
-)
-UNSIGNED = Text(
-    code="cert.not-signed-by-ca",
-    en="{node}: pve-ssl.pem is not signed by the current cluster CA",
-    fr="{node} : pve-ssl.pem n'est pas signé par la CA actuelle du cluster",
-)
-UNSIGNED_FIX = Text(en="/pve-cluster certs renew --node {node}", fr="À faire : /pve-cluster certs renew --node {node}")
-DIFFERENT_CA = Text(
-    code="cert.ca-mismatch",
-    en="The nodes have different CAs: /etc/pve is out of sync",
-    fr="Les nœuds ont des CA différentes : /etc/pve est désynchronisé",
-)
-DIFFERENT_CA_FIX = Text(en="Check /pve-cluster status first", fr="Consultez d'abord /pve-cluster status")
-CA_MISSING = Text(
-    code="cert.ca-missing",
-    en="The CA certificate /etc/pve/{file} is missing on {nodes}",
-    fr="Le certificat de la CA /etc/pve/{file} est absent sur {nodes}",
-)
+NONE_SERVED = Text("{node} has no certificate for its web server", code="cert.missing")
+NONE_SERVED_FIX = Text("With quorum: /pve-cluster certs renew --node {node}")
+UNSIGNED = Text("{node}: pve-ssl.pem is not signed by the current cluster CA", code="cert.not-signed-by-ca")
+UNSIGNED_FIX = Text("/pve-cluster certs renew --node {node}")
+DIFFERENT_CA = Text("The nodes have different CAs: /etc/pve is out of sync", code="cert.ca-mismatch")
+DIFFERENT_CA_FIX = Text("Check /pve-cluster status first")
+CA_MISSING = Text("The CA certificate /etc/pve/{file} is missing on {nodes}", code="cert.ca-missing")
 CA_MISSING_FIX = Text(
-    en="Restore the file from a backup, or create a new CA, which changes every fingerprint: /pve-cluster certs renew-ca",
-    fr="Restaurez le fichier depuis une sauvegarde, ou créez une nouvelle CA, ce qui change toutes les empreintes : "
-    "/pve-cluster certs renew-ca",
+    "Restore the file from a backup, or create a new CA, which changes every fingerprint: /pve-cluster certs renew-ca"
 )
-ON_NODE = Text(en="{node} (standalone): {problem}", fr="{node} (autonome) : {problem}")
-CA_FIRST = Text(
-    en="Fix the CA first: it cannot sign a new certificate",
-    fr="Corrigez d'abord la CA : elle ne peut pas signer de nouveau certificat",
-)
-QUORUM_FIRST = Text(
-    en="Restore quorum on {node}, then renew the certificate",
-    fr="Rétablissez le quorum sur {node}, puis renouvelez le certificat",
-)
-ALL_NODES_FIRST = Text(
-    en="Bring all nodes online, then renew the CA", fr="Remettez tous les nœuds en ligne, puis renouvelez la CA"
-)
-STANDALONE_FIX = Text(
-    en="On {node}: pvecm updatecerts --force; systemctl reload-or-restart pveproxy",
-    fr="Sur {node} : pvecm updatecerts --force ; systemctl reload-or-restart pveproxy",
-)
-STANDALONE_CUSTOM_FIX = Text(
-    en="Upload or order a new certificate in the web interface of {node}",
-    fr="Téléversez ou commandez un nouveau certificat dans l'interface web de {node}",
-)
+ON_NODE = Text("{node} (standalone): {problem}")
+CA_FIRST = Text("Fix the CA first: it cannot sign a new certificate")
+QUORUM_FIRST = Text("Restore quorum on {node}, then renew the certificate")
+ALL_NODES_FIRST = Text("Bring all nodes online, then renew the CA")
+STANDALONE_FIX = Text("On {node}: pvecm updatecerts --force; systemctl reload-or-restart pveproxy")
+STANDALONE_CUSTOM_FIX = Text("Upload or order a new certificate in the web interface of {node}")
 STANDALONE_CA_FIX = Text(
-    en="On {node}, move /etc/pve/pve-root-ca.pem aside if it exists, then run: pvecm updatecerts --force; "
-    "systemctl reload-or-restart pveproxy",
-    fr="Sur {node}, déplacez /etc/pve/pve-root-ca.pem s'il existe, puis lancez : pvecm updatecerts --force ; "
-    "systemctl reload-or-restart pveproxy",
+    "On {node}, move /etc/pve/pve-root-ca.pem aside if it exists, then run: pvecm updatecerts --force; "
+    "systemctl reload-or-restart pveproxy"
 )
-DAY_COUNT = Text(en="{n} {n:day|days}", fr="{n} {n:jour|jours}")
+DAY_COUNT = Text("{n} {n:day|days}")

@@ -136,57 +136,21 @@ def _was_rolled_back(old: str, new: str) -> bool:
         return False
 
 
-YES, NO = Text(en="yes", fr="oui"), Text(en="no", fr="non")
-LOADED_EVERYWHERE = Text(
-    en="{what}: version {version} of corosync.conf is loaded on all nodes",
-    fr="{what} : la version {version} de corosync.conf est chargée sur tous les nœuds",
-)
-PARTLY_LOADED = Text(
-    en="{what}: version {version} was saved but is not yet loaded on {nodes}",
-    fr="{what} : la version {version} est enregistrée, mais pas encore chargée sur {nodes}",
-)
-OVERWRITTEN = Text(
-    en="corosync.conf version {version} does not include {what}: a later change overwrote it",
-    fr="La version {version} de corosync.conf n'inclut pas {what} : une modification ultérieure l'a écrasé",
-)
-NO_QUORUM_NOW = Text(
-    en="Quorum is lost after {what}; the config version is {version}",
-    fr="Le quorum est perdu après {what} ; la configuration est en version {version}",
-)
-STATE_UNKNOWN = Text(
-    en="Cannot check which corosync.conf is loaded",
-    fr="Impossible de vérifier quel corosync.conf est chargé",
-)
-UNCHANGED = Text(
-    en="Nothing was changed: corosync.conf is still at version {version}",
-    fr="Rien n'a été modifié : corosync.conf est toujours en version {version}",
-)
-ROLLED_BACK = Text(
-    en="The change failed verification and was rolled back as version {version}",
-    fr="La vérification a échoué : l'ancienne configuration est rétablie en version {version}",
-)
+YES, NO = Text("yes"), Text("no")
+LOADED_EVERYWHERE = Text("{what}: version {version} of corosync.conf is loaded on all nodes")
+PARTLY_LOADED = Text("{what}: version {version} was saved but is not yet loaded on {nodes}")
+OVERWRITTEN = Text("corosync.conf version {version} does not include {what}: a later change overwrote it")
+NO_QUORUM_NOW = Text("Quorum is lost after {what}; the config version is {version}")
+STATE_UNKNOWN = Text("Cannot check which corosync.conf is loaded")
+UNCHANGED = Text("Nothing was changed: corosync.conf is still at version {version}")
+ROLLED_BACK = Text("The change failed verification and was rolled back as version {version}")
 NOT_APPLIED = Text(
-    en="corosync.conf version {version} does not include this change: it was never applied or was rolled back",
-    fr="La version {version} de corosync.conf n'inclut pas cette modification : elle n'a pas été appliquée ou a "
-    "été annulée",
+    "corosync.conf version {version} does not include this change: it was never applied or was rolled back"
 )
-OTHER_FILE = Text(
-    en="Someone else changed corosync.conf; version {version} does not include this change",
-    fr="Quelqu'un d'autre a modifié corosync.conf ; la version {version} n'inclut pas cette modification",
-)
-UNVERIFIED = Text(
-    en="The new corosync.conf was saved as version {version} but was not verified",
-    fr="Le nouveau corosync.conf est enregistré en version {version}, mais n'a pas été vérifié",
-)
-LAGGING = Text(
-    code="conf.edit-not-loaded",
-    en="The current config version is not loaded on {nodes}",
-    fr="La version actuelle de la configuration n'est pas chargée sur {nodes}",
-)
+OTHER_FILE = Text("Someone else changed corosync.conf; version {version} does not include this change")
+UNVERIFIED = Text("The new corosync.conf was saved as version {version} but was not verified")
+LAGGING = Text("The current config version is not loaded on {nodes}", code="conf.edit-not-loaded")
 LIST_BACKUPS = CodeBlock(
-    Text(
-        en="List the backups on the node that ran the step",
-        fr="Lister les sauvegardes sur le nœud qui a exécuté l'étape",
-    ),
+    Text("List the backups on the node that ran the step"),
     "ls -l /var/lib/pve-cluster-bot/corosync.conf-* /etc/pve/corosync.conf.bak",
 )

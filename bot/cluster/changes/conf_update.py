@@ -293,29 +293,17 @@ def failed_edit_blockers(facts: ConfUpdateFacts, why: UserError | ConfSyntaxErro
     ]
 
 
-LINE = Text(en="line {line}: {why}", fr="ligne {line} : {why}")
-DIFF = Text(code="conf.diff", en="Changes to corosync.conf:\n{lines}", fr="Modifications de corosync.conf :\n{lines}")
-WAIT = Text(
-    en="Wait for that change to finish; a stale lock expires after two minutes",
-    fr="Attendez la fin de cette modification ; un verrou abandonné expire après deux minutes",
-)
-RELOAD = Text(
-    en="Once all nodes are online, reload the config: /pve-cluster corosync reload",
-    fr="Une fois tous les nœuds en ligne, rechargez la configuration : /pve-cluster corosync reload",
-)
-DIAGNOSE = Text(
-    en="Find out why the file was not loaded: /pve-cluster diagnose",
-    fr="Cherchez pourquoi le fichier n'a pas été chargé : /pve-cluster diagnose",
-)
-UPGRADE = Text(en="Upgrade all nodes to the same version first", fr="Mettez d'abord tous les nœuds à la même version")
+LINE = Text("line {line}: {why}")
+DIFF = Text("Changes to corosync.conf:\n{lines}", code="conf.diff")
+WAIT = Text("Wait for that change to finish; a stale lock expires after two minutes")
+RELOAD = Text("Once all nodes are online, reload the config: /pve-cluster corosync reload")
+DIAGNOSE = Text("Find out why the file was not loaded: /pve-cluster diagnose")
+UPGRADE = Text("Upgrade all nodes to the same version first")
 
 # A node that was offline during an update joins with the old file and exits at once, which can hang pmxcfs on the
 # others (corosync-pve, changelog of 3.1.10-pve3).
 OFFLINE_NODE_OUTDATED = Text(
-    code="conf.offline-node-outdated",
-    en="{other} is offline and keeps config version {version}. Before corosync 3.1.10-pve3, its return can hang "
+    "{other} is offline and keeps config version {version}. Before corosync 3.1.10-pve3, its return can hang "
     "/etc/pve on all nodes. Bring it online first, or copy the new corosync.conf to it before it reconnects.",
-    fr="{other} est hors ligne et garde la version {version} de la configuration. Avant corosync 3.1.10-pve3, "
-    "son retour peut bloquer /etc/pve sur tous les nœuds. Remettez-le d'abord en ligne, ou copiez-y le "
-    "nouveau corosync.conf avant sa reconnexion.",
+    code="conf.offline-node-outdated",
 )

@@ -161,17 +161,15 @@ field() {{ printf '%s\\n' "$said" | sed -n "s/^$1: *//p"; }}
 writes() {{ [ -n "$({join(Writable.ARGV)})" ] && grep -q '"quorate": *1' /etc/pve/.members; }}
 """
 
-HOSTNAME = Text(en="hostname matches", fr="le nom d'hôte correspond")
-CLUSTER_NAME = Text(en="cluster is {value}", fr="le cluster est {value}")
-CONFIG_VERSION = Text(en="config version is {value}", fr="la version de configuration est {value}")
-CONFIG_VERSIONS = Text(en="config versions are as planned", fr="les versions de configuration sont celles prévues")
-LOADED_VERSION = Text(en="corosync has loaded version {value}", fr="corosync a chargé la version {value}")
-NODE_LIST = Text(en="the node list is as planned", fr="la liste des nœuds est celle prévue")
-COROSYNC_STOPPED = Text(en="corosync is stopped", fr="corosync est arrêté")
-MEMBERS = Text(en="members are unchanged", fr="les membres sont inchangés")
-VOTES = Text(en="votes are as planned", fr="les voix sont celles prévues")
-QDEVICE = Text(en="QDevice state is unchanged", fr="l'état du QDevice est inchangé")
-LINK_PEERS = Text(
-    en="link {link} reaches {value} {value:peer|peers}", fr="le lien {link} atteint {value} {value:pair|pairs}"
-)
-LINKS = Text(en="the links reach the expected peers", fr="les liens atteignent les pairs attendus")
+HOSTNAME = Text("hostname matches")
+CLUSTER_NAME = Text("cluster is {value}")
+CONFIG_VERSION = Text("config version is {value}")
+CONFIG_VERSIONS = Text("config versions are as planned")
+LOADED_VERSION = Text("corosync has loaded version {value}")
+NODE_LIST = Text("the node list is as planned")
+COROSYNC_STOPPED = Text("corosync is stopped")
+MEMBERS = Text("members are unchanged")
+VOTES = Text("votes are as planned")
+QDEVICE = Text("QDevice state is unchanged")
+LINK_PEERS = Text("link {link} reaches {value} {value:peer|peers}")
+LINKS = Text("the links reach the expected peers")

@@ -243,28 +243,13 @@ def _reparse(root: Section) -> Section:
     return parse(render(root))
 
 
-WHICH_KEY = Text(
-    code="conf.edit-which-key",
-    en="“{key}” does not identify a single setting. Candidates: {candidates}",
-    fr="« {key} » ne désigne pas un paramètre unique. Choix possibles : {candidates}",
-)
+WHICH_KEY = Text("“{key}” does not identify a single setting. Candidates: {candidates}", code="conf.edit-which-key")
 NOT_A_SETTING = Text(
+    "“{setting}” is not KEY=VALUE, as in totem.token=5000 or nodelist.node.pve01.ring1_addr=10.0.2.11",
     code="conf.edit-not-a-setting",
-    en="“{setting}” is not KEY=VALUE, as in totem.token=5000 or nodelist.node.pve01.ring1_addr=10.0.2.11",
-    fr="« {setting} » n'est pas CLÉ=VALEUR, comme totem.token=5000 ou nodelist.node.pve01.ring1_addr=10.0.2.11",
 )
-NO_SECTION = Text(
-    code="conf.edit-section-missing",
-    en="“{setting}”: the file has no section “{section}”",
-    fr="« {setting} » : le fichier n'a pas de section « {section} »",
-)
+NO_SECTION = Text("“{setting}”: the file has no section “{section}”", code="conf.edit-section-missing")
 NO_VERSION = Text(
-    code="conf.edit-version-missing",
-    en="The file has no config_version to increment, so nodes would ignore the change",
-    fr="Le fichier n'a pas de config_version à incrémenter : les nœuds ignoreraient la modification",
+    "The file has no config_version to increment, so nodes would ignore the change", code="conf.edit-version-missing"
 )
-VERSION_IS_MANAGED = Text(
-    code="conf.edit-version-managed",
-    en="config_version is incremented automatically: leave it out",
-    fr="config_version est incrémenté automatiquement : ne l'indiquez pas",
-)
+VERSION_IS_MANAGED = Text("config_version is incremented automatically: leave it out", code="conf.edit-version-managed")

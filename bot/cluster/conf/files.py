@@ -100,39 +100,21 @@ def _format_version(text: str) -> Text:
     return VERSION.format(version=version) if version is not None else verbatim("?")
 
 
-VERSION = Text(en="version {version}", fr="version {version}")
-NODES_DIFFER = Text(
-    code="conf.nodes-differ",
-    en="The nodes do not have the same /etc/pve/corosync.conf ({kinds})",
-    fr="Les nœuds n'ont pas le même /etc/pve/corosync.conf ({kinds})",
-)
+VERSION = Text("version {version}")
+NODES_DIFFER = Text("The nodes do not have the same /etc/pve/corosync.conf ({kinds})", code="conf.nodes-differ")
 NODES_DIFFER_FIX = Text(
-    en="Identify the quorate partition: /pve-cluster status. Restarting a node with an outdated file can disrupt "
-    "the others",
-    fr="Identifiez la partition qui a le quorum : /pve-cluster status. Redémarrer un nœud au fichier périmé peut "
-    "perturber les autres",
+    "Identify the quorate partition: /pve-cluster status. Restarting a node with an outdated file can disrupt "
+    "the others"
 )
 NO_SHARED = Text(
-    code="conf.shared-copy-missing",
-    en="{node} has no /etc/pve/corosync.conf, only the local copy: pmxcfs is not running",
-    fr="{node} n'a pas de /etc/pve/corosync.conf, seulement la copie locale : pmxcfs est arrêté",
+    "{node} has no /etc/pve/corosync.conf, only the local copy: pmxcfs is not running", code="conf.shared-copy-missing"
 )
-START_PMXCFS = Text(en="Start pve-cluster on {node}", fr="Démarrez pve-cluster sur {node}")
+START_PMXCFS = Text("Start pve-cluster on {node}")
 NO_LOCAL = Text(
-    code="conf.local-copy-missing",
-    en="{node} has no /etc/corosync/corosync.conf: corosync cannot start there",
-    fr="{node} n'a pas de /etc/corosync/corosync.conf : corosync ne peut pas y démarrer",
+    "{node} has no /etc/corosync/corosync.conf: corosync cannot start there", code="conf.local-copy-missing"
 )
-NO_LOCAL_FIX = Text(
-    en="Restart pve-cluster on {node} to recreate the file",
-    fr="Redémarrez pve-cluster sur {node} pour recréer le fichier",
-)
-DIFFERENT_COPIES = Text(
-    code="conf.copies-differ",
-    en="{node}: /etc/pve has {shared}, /etc/corosync has {local}",
-    fr="{node} : /etc/pve a la {shared}, /etc/corosync la {local}",
-)
+NO_LOCAL_FIX = Text("Restart pve-cluster on {node} to recreate the file")
+DIFFERENT_COPIES = Text("{node}: /etc/pve has {shared}, /etc/corosync has {local}", code="conf.copies-differ")
 DIFFERENT_COPIES_FIX = Text(
-    en="Compare both files on {node}; pmxcfs ignores a file whose config_version is lower than the local one",
-    fr="Comparez les deux fichiers sur {node} ; pmxcfs ignore un fichier dont le config_version est inférieur au local",
+    "Compare both files on {node}; pmxcfs ignores a file whose config_version is lower than the local one"
 )

@@ -72,23 +72,15 @@ def _unpack(word: str) -> str:
 
 
 TOO_LONG = Text(
+    "The file has {length} characters, but a Slack form allows {most}. Use /pve-cluster corosync set KEY=VALUE…",
     code="conf.edit-too-long",
-    en="The file has {length} characters, but a Slack form allows {most}. Use /pve-cluster corosync set KEY=VALUE…",
-    fr="Le fichier compte {length} caractères, mais un formulaire Slack en accepte {most}. Utilisez /pve-cluster "
-    "corosync set KEY=VALUE…",
 )
 PAYLOAD_TOO_LARGE = Text(
+    "The file is too large for one command. Use /pve-cluster corosync set KEY=VALUE…",
     code="conf.edit-payload-too-large",
-    en="The file is too large for one command. Use /pve-cluster corosync set KEY=VALUE…",
-    fr="Le fichier est trop volumineux pour une commande. Utilisez /pve-cluster corosync set KEY=VALUE…",
 )
-CONTROL_CHARACTERS = Text(
-    code="conf.edit-invalid-characters",
-    en="The file has invisible control characters. Remove them",
-    fr="Le fichier contient des caractères de contrôle invisibles. Supprimez-les",
-)
+CONTROL_CHARACTERS = Text("The file has invisible control characters. Remove them", code="conf.edit-invalid-characters")
 NOT_PACKED = Text(
+    "`corosync replace` is reserved for the `corosync edit` form. Use /pve-cluster corosync set KEY=VALUE…",
     code="conf.edit-payload-invalid",
-    en="`corosync replace` is reserved for the `corosync edit` form. Use /pve-cluster corosync set KEY=VALUE…",
-    fr="`corosync replace` est réservé au formulaire de `corosync edit`. Utilisez /pve-cluster corosync set KEY=VALUE…",
 )

@@ -238,16 +238,8 @@ def _new_line(section: Section, key: str, value: str) -> Setting:
     return Setting(key, value, f"{space}{key}: {value}{end}", 0)
 
 
-INVALID_LINE = Text(
-    en="“{shown}” is neither a section delimiter nor “key: value”",
-    fr="« {shown} » n'est ni un délimiteur de section ni « clé: valeur »",
-)
-UNEXPECTED_BRACE = Text(en="unexpected closing brace", fr="accolade fermante inattendue")
-NOT_CLOSED = Text(
-    en="the section “{name}” opened in line {opened} is not closed",
-    fr="la section « {name} » ouverte ligne {opened} n'est pas fermée",
-)
-TOO_DEEP = Text(
-    en="sections are nested more than {most} deep", fr="les sections sont imbriquées sur plus de {most} niveaux"
-)
-NO_NAME = Text(en="a section without a name", fr="une section sans nom")
+INVALID_LINE = Text("“{shown}” is neither a section delimiter nor “key: value”")
+UNEXPECTED_BRACE = Text("unexpected closing brace")
+NOT_CLOSED = Text("the section “{name}” opened in line {opened} is not closed")
+TOO_DEEP = Text("sections are nested more than {most} deep")
+NO_NAME = Text("a section without a name")

@@ -71,64 +71,39 @@ PMXCFS_MESSAGES: tuple[KnownMessage, ...] = (
     define_message(
         r"Unable to resolve node name .* to a non-loopback IP address|Unable to get local IP address",
         Severity.BAD,
-        Text(
-            en="the host name does not resolve to a non-loopback address, so pmxcfs cannot start",
-            fr="le nom d'hôte ne se résout en aucune adresse hors loopback : pmxcfs ne peut pas démarrer",
-        ),
-        Text(
-            en="In /etc/hosts, map the host name to the node's address and remove any 127.0.1.1 line",
-            fr="Dans /etc/hosts, associez le nom d'hôte à l'adresse du nœud et supprimez toute ligne 127.0.1.1",
-        ),
+        Text("the host name does not resolve to a non-loopback address, so pmxcfs cannot start"),
+        Text("In /etc/hosts, map the host name to the node's address and remove any 127.0.1.1 line"),
     ),
     define_message(
         r"database or disk is full|No space left on device|disk I/O error|Read-only file system|readonly database",
         Severity.BAD,
+        Text("the disk that holds its database is full, read-only or failing"),
         Text(
-            en="the disk that holds its database is full, read-only or failing",
-            fr="le disque qui contient sa base est plein, en lecture seule ou défaillant",
-        ),
-        Text(
-            en="Check for free space and disk errors (df /; df -i /; journalctl -k), then run systemctl restart pve-cluster",
-            fr="Vérifiez l'espace libre et les erreurs de disque (df / ; df -i / ; journalctl -k), puis lancez "
-            "systemctl restart pve-cluster",
+            "Check for free space and disk errors (df /; df -i /; journalctl -k), then run systemctl restart pve-cluster"
         ),
     ),
     define_message(
         r"mountpoint is not empty|fuse_mount error: File exists",
         Severity.BAD,
-        Text(en="the mount point /etc/pve is not empty", fr="le point de montage /etc/pve n'est pas vide"),
+        Text("the mount point /etc/pve is not empty"),
         Text(
-            en="While pmxcfs is stopped, move the files out of /etc/pve (ls -A /etc/pve), then run systemctl restart pve-cluster",
-            fr="Tant que pmxcfs est arrêté, déplacez les fichiers hors de /etc/pve (ls -A /etc/pve), puis lancez "
-            "systemctl restart pve-cluster",
+            "While pmxcfs is stopped, move the files out of /etc/pve (ls -A /etc/pve), then run systemctl restart pve-cluster"
         ),
     ),
     define_message(
         r"database disk image is malformed|unable to open database|memdb_open failed|sqlite3_.* failed",
         Severity.BAD,
+        Text("its database /var/lib/pve-cluster/config.db cannot be read"),
         Text(
-            en="its database /var/lib/pve-cluster/config.db cannot be read",
-            fr="sa base /var/lib/pve-cluster/config.db est illisible",
-        ),
-        Text(
-            en="Back up /var/lib/pve-cluster first. If the other members have quorum, move config.db* out of that directory "
-            "and run systemctl restart pve-cluster: pmxcfs resynchronizes from them. Otherwise restore config.db from a backup",
-            fr="Sauvegardez d'abord /var/lib/pve-cluster. Si les autres membres ont le quorum, déplacez config.db* hors de ce "
-            "répertoire et lancez systemctl restart pve-cluster : pmxcfs se resynchronise auprès d'eux. Sinon, restaurez "
-            "config.db depuis une sauvegarde",
+            "Back up /var/lib/pve-cluster first. If the other members have quorum, move config.db* out of that directory "
+            "and run systemctl restart pve-cluster: pmxcfs resynchronizes from them. Otherwise restore config.db from a backup"
         ),
     ),
     define_message(
         r"Transport endpoint is not connected|fuse_mount error: Device or resource busy|unable to acquire pmxcfs lock|already running",
         Severity.BAD,
-        Text(
-            en="/etc/pve could not be mounted: an old pmxcfs still holds it",
-            fr="/etc/pve n'a pas pu être monté : un ancien pmxcfs le tient encore",
-        ),
-        Text(
-            en="On the node: systemctl stop pve-cluster; umount -l /etc/pve; systemctl start pve-cluster",
-            fr="Sur le nœud : systemctl stop pve-cluster; umount -l /etc/pve; systemctl start pve-cluster",
-        ),
+        Text("/etc/pve could not be mounted: an old pmxcfs still holds it"),
+        Text("On the node: systemctl stop pve-cluster; umount -l /etc/pve; systemctl start pve-cluster"),
     ),
 )
 

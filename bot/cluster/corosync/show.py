@@ -165,58 +165,30 @@ def _node_data(node: NodeName, facts: Facts) -> dict[str, Json]:
     }
 
 
-NO_RESPONSE = Text(
-    en="No node responded: cannot read corosync.conf", fr="Aucun nœud n'a répondu : impossible de lire corosync.conf"
-)
-NO_FILE = Text(
-    en="No /etc/pve/corosync.conf on any node: the nodes are standalone, or pmxcfs is not running",
-    fr="Aucun nœud n'a de /etc/pve/corosync.conf : ils sont autonomes ou pmxcfs est arrêté",
-)
-SAME = Text(
-    en="corosync.conf version {version}: the same on all {nodes} nodes, and loaded",
-    fr="corosync.conf version {version} : identique sur les {nodes} nœuds, et chargé",
-)
-NOT_SAME = Text(
-    en="corosync.conf version {version}: different, not loaded or unknown on some nodes",
-    fr="corosync.conf version {version} : différent, non chargé ou inconnu sur certains nœuds",
-)
-STOPPED = Text(
-    code="corosync.no-running-config", en="corosync is not running on {node}", fr="corosync est arrêté sur {node}"
-)
-STOPPED_FIX = Text(
-    en="See why with /pve-cluster corosync log {node}", fr="Voyez pourquoi avec /pve-cluster corosync log {node}"
-)
+NO_RESPONSE = Text("No node responded: cannot read corosync.conf")
+NO_FILE = Text("No /etc/pve/corosync.conf on any node: the nodes are standalone, or pmxcfs is not running")
+SAME = Text("corosync.conf version {version}: the same on all {nodes} nodes, and loaded")
+NOT_SAME = Text("corosync.conf version {version}: different, not loaded or unknown on some nodes")
+STOPPED = Text("corosync is not running on {node}", code="corosync.no-running-config")
+STOPPED_FIX = Text("See why with /pve-cluster corosync log {node}")
 NOT_LOADED = Text(
+    "{node} runs config version {loaded} but has {disk} on disk: the reload failed or was skipped",
     code="corosync.config-not-loaded",
-    en="{node} runs config version {loaded} but has {disk} on disk: the reload failed or was skipped",
-    fr="{node} utilise la version {loaded}, mais a la {disk} sur disque : le rechargement a échoué ou n'a pas eu lieu",
 )
-DIAGNOSE_FIX = Text(
-    en="Find out whether a reload is enough or a restart is needed: /pve-cluster diagnose corosync {node}",
-    fr="Vérifiez si un rechargement suffit ou s'il faut redémarrer : /pve-cluster diagnose corosync {node}",
-)
+DIAGNOSE_FIX = Text("Find out whether a reload is enough or a restart is needed: /pve-cluster diagnose corosync {node}")
 NOT_LOADED_FIX = Text(
-    en="Reload the config: /pve-cluster corosync reload. Before any restart, run /pve-cluster corosync lint",
-    fr="Rechargez la configuration : /pve-cluster corosync reload. Avant tout redémarrage, lancez /pve-cluster "
-    "corosync lint",
+    "Reload the config: /pve-cluster corosync reload. Before any restart, run /pve-cluster corosync lint"
 )
-TIMEOUTS_DIFFER = Text(
-    code="corosync.timeouts-differ",
-    en="{key} is not the same on all nodes: {shown}",
-    fr="{key} n'est pas le même partout : {shown}",
-)
-TIMEOUTS_DIFFER_FIX = Text(
-    en="Restart corosync on the differing node once all nodes are members",
-    fr="Redémarrez corosync sur le nœud qui diffère, une fois tous les nœuds membres",
-)
-KEY = Text(en="Setting", fr="Réglage")
-IN_FORCE = Text(en="Runtime values", fr="Valeurs effectives")
-COPIES = Text(en="Copies of the file: version (digest)", fr="Copies du fichier : version (empreinte)")
-NODE = Text(en="Node", fr="Nœud")
+TIMEOUTS_DIFFER = Text("{key} is not the same on all nodes: {shown}", code="corosync.timeouts-differ")
+TIMEOUTS_DIFFER_FIX = Text("Restart corosync on the differing node once all nodes are members")
+KEY = Text("Setting")
+IN_FORCE = Text("Runtime values")
+COPIES = Text("Copies of the file: version (digest)")
+NODE = Text("Node")
 SHARED = verbatim("/etc/pve")
 LOCAL = verbatim("/etc/corosync")
-LOADED = Text(en="Loaded", fr="Chargée")
-NO_ANSWER = Text(en="no response", fr="pas de réponse")
-NOT_RUNNING = Text(en="stopped", fr="arrêté")
-NONE = Text(en="none", fr="aucune")
-FILE = Text(en="/etc/pve/corosync.conf on {nodes}", fr="/etc/pve/corosync.conf sur {nodes}")
+LOADED = Text("Loaded")
+NO_ANSWER = Text("no response")
+NOT_RUNNING = Text("stopped")
+NONE = Text("none", context="feminine")
+FILE = Text("/etc/pve/corosync.conf on {nodes}")

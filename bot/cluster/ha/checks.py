@@ -169,116 +169,63 @@ def check_active_lrms(views: ClusterViews, ha: Ha, lrms: Lrms) -> Iterator[Findi
             yield Finding(Severity.WARNING, LRM_STALE.format(node=node), CHECK_LRM.format(node=node))
 
 
-IN_ERROR = Text(
-    code="ha.service-error",
-    en="{sid} on {node} is in error state: HA has stopped trying to recover it",
-    fr="{sid} sur {node} est en erreur : la HA ne tente plus de le relancer",
-)
+IN_ERROR = Text("{sid} on {node} is in error state: HA has stopped trying to recover it", code="ha.service-error")
 CLEAR_ERROR = Text(
-    en="Check journalctl -u pve-ha-crm -u pve-ha-lrm on {node}. After fixing the cause, run ha-manager set {sid} "
-    "--state disabled; then ha-manager set {sid} --state started",
-    fr="Consultez journalctl -u pve-ha-crm -u pve-ha-lrm sur {node}. Après correction, lancez ha-manager set "
-    "{sid} --state disabled, puis ha-manager set {sid} --state started",
+    "Check journalctl -u pve-ha-crm -u pve-ha-lrm on {node}. After fixing the cause, run ha-manager set {sid} "
+    "--state disabled; then ha-manager set {sid} --state started"
 )
 LRM_STALE = Text(
-    code="ha.lrm-stale",
-    en="pve-ha-lrm on {node} has not updated its status for over a minute, and its watchdog is armed",
-    fr="pve-ha-lrm sur {node} n'a pas actualisé son état depuis plus d'une minute et son watchdog est armé",
+    "pve-ha-lrm on {node} has not updated its status for over a minute, and its watchdog is armed", code="ha.lrm-stale"
 )
 CHECK_LRM = Text(
-    en="On {node}: systemctl status pve-ha-lrm pve-ha-crm watchdog-mux; compare the clocks: /pve-cluster nodes",
-    fr="Sur {node} : systemctl status pve-ha-lrm pve-ha-crm watchdog-mux ; comparez les horloges : /pve-cluster nodes",
+    "On {node}: systemctl status pve-ha-lrm pve-ha-crm watchdog-mux; compare the clocks: /pve-cluster nodes"
 )
 MASTER_STALE = Text(
-    code="ha.master-stale",
-    en="HA has no active master: pve-ha-crm on {node} last updated its status {age} ago. No guest is recovered and no HA "
+    "HA has no active master: pve-ha-crm on {node} last updated its status {age} ago. No guest is recovered and no HA "
     "command is carried out",
-    fr="La HA n'a pas de maître actif : pve-ha-crm sur {node} n'a pas actualisé son état depuis {age}. Aucun invité n'est "
-    "récupéré et aucune commande HA n'est exécutée",
+    code="ha.master-stale",
 )
 MASTER_MISSING = Text(
+    "HA resources are configured, but no pve-ha-crm has become master yet. No guest is recovered until one does",
     code="ha.master-missing",
-    en="HA resources are configured, but no pve-ha-crm has become master yet. No guest is recovered until one does",
-    fr="Des ressources HA sont configurées, mais aucun pve-ha-crm n'est encore maître. D'ici là, aucun invité n'est récupéré",
 )
-CHECK_CRM = Text(
-    en="On each node, check systemctl status pve-ha-crm watchdog-mux, and start them if they are stopped",
-    fr="Sur chaque nœud, vérifiez systemctl status pve-ha-crm watchdog-mux, et démarrez-les s'ils sont arrêtés",
-)
+CHECK_CRM = Text("On each node, check systemctl status pve-ha-crm watchdog-mux, and start them if they are stopped")
 MASTER_OFFLINE = Text(
+    "The HA master {node} is offline (last update {age} ago). HA does nothing until another node takes over",
     code="ha.master-offline",
-    en="The HA master {node} is offline (last update {age} ago). HA does nothing until another node takes over",
-    fr="Le maître HA {node} est hors ligne (dernière mise à jour il y a {age}). La HA attend qu'un autre nœud prenne le relais",
 )
-AWAIT_TAKEOVER = Text(
-    en="The takeover takes about two minutes. Then check /pve-cluster ha status",
-    fr="Le relais prend environ deux minutes. Vérifiez ensuite /pve-cluster ha status",
-)
+AWAIT_TAKEOVER = Text("The takeover takes about two minutes. Then check /pve-cluster ha status")
 NODE_OFFLINE = Text(
-    code="ha.service-node-offline",
-    en="{node} is offline, and its HA services have not been recovered: {services}",
-    fr="{node} est hors ligne et ses services HA n'ont pas été récupérés : {services}",
+    "{node} is offline, and its HA services have not been recovered: {services}", code="ha.service-node-offline"
 )
-IN_FENCE = Text(
-    code="ha.service-fence",
-    en="HA is waiting to fence {node} before it can recover {services}",
-    fr="La HA attend l'isolation (fencing) de {node} pour pouvoir récupérer {services}",
-)
+IN_FENCE = Text("HA is waiting to fence {node} before it can recover {services}", code="ha.service-fence")
 AWAIT_FENCING = Text(
-    en="Fencing {node} and recovery normally take two to three minutes. Do not start the guests by hand. "
-    "Follow it with /pve-cluster ha status",
-    fr="L'isolation de {node} et la récupération prennent normalement deux à trois minutes. Ne démarrez pas les invités à la "
-    "main. Suivi : /pve-cluster ha status",
+    "Fencing {node} and recovery normally take two to three minutes. Do not start the guests by hand. "
+    "Follow it with /pve-cluster ha status"
 )
-NEEDS_MASTER = Text(
-    en="Recovery needs an HA master. Start pve-ha-crm, or bring {node} back",
-    fr="La récupération nécessite un maître HA. Démarrez pve-ha-crm ou remettez {node} en service",
-)
-FROZEN = Text(
-    en="HA does not recover services while they are frozen or it is disarmed. Bring {node} back",
-    fr="La HA ne récupère pas les services tant qu'ils sont gelés ou qu'elle est désarmée. Remettez {node} en service",
-)
-IN_RECOVERY = Text(
-    code="ha.service-recovery",
-    en="{node} was fenced, and HA has not found a recovery node for {services}",
-    fr="{node} a été isolé et la HA n'a pas trouvé de nœud pour récupérer {services}",
-)
+NEEDS_MASTER = Text("Recovery needs an HA master. Start pve-ha-crm, or bring {node} back")
+FROZEN = Text("HA does not recover services while they are frozen or it is disarmed. Bring {node} back")
+IN_RECOVERY = Text("{node} was fenced, and HA has not found a recovery node for {services}", code="ha.service-recovery")
 CHECK_RECOVERY = Text(
-    en="If this persists, bring {node} back, or check the HA rules and journalctl -u pve-ha-crm on the master",
-    fr="Si cela persiste, remettez {node} en service, ou vérifiez les règles HA et journalctl -u pve-ha-crm sur le maître",
+    "If this persists, bring {node} back, or check the HA rules and journalctl -u pve-ha-crm on the master"
 )
 RECOVERY_BLOCKED = Text(
+    "Recovery of {services} from {node} is blocked: HA rules or groups ({rules}) exclude every available node",
     code="ha.recovery-blocked",
-    en="Recovery of {services} from {node} is blocked: HA rules or groups ({rules}) exclude every available node",
-    fr="La récupération de {services} depuis {node} est bloquée : des règles ou groupes HA ({rules}) excluent tous les nœuds "
-    "disponibles",
 )
-WIDEN_RULE = Text(
-    en="The guests stay down until {node} is back or you allow another node under Datacenter > HA",
-    fr="Les invités restent arrêtés jusqu'au retour de {node}, sauf si vous autorisez un autre nœud dans Centre de données > HA",
-)
+WIDEN_RULE = Text("The guests stay down until {node} is back or you allow another node under Datacenter > HA")
 STANDBY_STALE = Text(
+    "pve-ha-lrm on {node} last updated its status {age} ago. HA cannot start guests on that node",
     code="ha.standby-lrm-stale",
-    en="pve-ha-lrm on {node} last updated its status {age} ago. HA cannot start guests on that node",
-    fr="pve-ha-lrm sur {node} n'a pas actualisé son état depuis {age}. La HA ne peut pas démarrer d'invité sur ce nœud",
 )
 
-START_COROSYNC = Text(
-    en="Start corosync: /pve-cluster corosync start --node {node}",
-    fr="Démarrez corosync : /pve-cluster corosync start --node {node}",
-)
-RESTORE_QUORUM = Text(
-    en="Bring offline nodes back first. For vote counts, see /pve-cluster expected",
-    fr="Remettez d'abord les nœuds en ligne. Décompte des voix : /pve-cluster expected",
-)
-READ_ONLY_FIX = Text(
-    en="This is normal for about 10 s after startup. If it persists, check /pve-cluster status",
-    fr="C'est normal environ 10 s après le démarrage. Si cela persiste, consultez /pve-cluster status",
-)
-RETRY_LATER = Text(en="Try again when a node responds", fr="Réessayez quand un nœud répondra")
-STATE_LABEL = Text(en="the HA status", fr="l'état de la HA")
-SERVICES_LABEL = Text(en="the HA resources", fr="les ressources HA")
-GUESTS_LABEL = Text(en="the guest list", fr="la liste des invités")
-PACKAGE_LABEL = Text(en="the pve-ha-manager version", fr="la version de pve-ha-manager")
-MASTER_CURRENT = Text(en="the HA master is not stale", fr="l'état du maître HA est à jour")
-HA_NOT_DISARMED = Text(en="HA is not disarmed", fr="la HA n'est pas désarmée")
+START_COROSYNC = Text("Start corosync: /pve-cluster corosync start --node {node}")
+RESTORE_QUORUM = Text("Bring offline nodes back first. For vote counts, see /pve-cluster expected")
+READ_ONLY_FIX = Text("This is normal for about 10 s after startup. If it persists, check /pve-cluster status")
+RETRY_LATER = Text("Try again when a node responds")
+STATE_LABEL = Text("the HA status")
+SERVICES_LABEL = Text("the HA resources")
+GUESTS_LABEL = Text("the guest list")
+PACKAGE_LABEL = Text("the pve-ha-manager version")
+MASTER_CURRENT = Text("the HA master is not stale")
+HA_NOT_DISARMED = Text("HA is not disarmed", context="within a sentence")

@@ -76,42 +76,21 @@ def check_left_disarmed(before: PerNode[Ha] | None, after: PerNode[Ha]) -> Itera
 
 
 HA_UNKNOWN = Text(
-    code="ha.fencing-unknown",
-    en="The HA status is unknown. If HA is armed, nodes that lose quorum self-fence (reset)",
-    fr="L'état de la HA est inconnu. Si elle est armée, les nœuds sans quorum redémarrent de force",
+    "The HA status is unknown. If HA is armed, nodes that lose quorum self-fence (reset)", code="ha.fencing-unknown"
 )
-MAY_BE_ARMED = Text(
-    en="The HA status is unknown, so HA will not be disarmed for this change. Why is that acceptable now?",
-    fr="L'état de la HA est inconnu : elle ne sera pas désarmée pour ce changement. Pourquoi est-ce acceptable ?",
-)
+MAY_BE_ARMED = Text("The HA status is unknown, so HA will not be disarmed for this change. Why is that acceptable now?")
 WILL_DISARM = Text(
+    "HA is armed ({nodes}). It is disarmed for the change and rearmed afterwards, even on failure",
     code="ha.will-disarm",
-    en="HA is armed ({nodes}). It is disarmed for the change and rearmed afterwards, even on failure",
-    fr="La HA est armée ({nodes}). Elle sera désarmée pour le changement puis réarmée, même en cas d'échec",
 )
 STAYS_ARMED = Text(
-    en="HA stays armed on {nodes}: some nodes lack pve-ha-manager 5.1.3, or disarming is already in progress. "
-    "Why is that acceptable now?",
-    fr="La HA reste armée sur {nodes} : des nœuds n'ont pas pve-ha-manager 5.1.3, ou un désarmement est déjà en "
-    "cours. Pourquoi est-ce acceptable ?",
+    "HA stays armed on {nodes}: some nodes lack pve-ha-manager 5.1.3, or disarming is already in progress. "
+    "Why is that acceptable now?"
 )
-ARMED = Text(
-    code="ha.stays-armed",
-    en="HA is armed: if quorum is lost, {nodes} will self-fence (reset) after {seconds} s",
-    fr="La HA est armée : si le quorum est perdu, le watchdog redémarre {nodes} après {seconds} s",
-)
-DISARMED = Text(code="ha.left-disarmed", en="HA is {state} now", fr="La HA est maintenant {state}")
-ARM = Text(
-    en="If this persists and is not intended: /pve-cluster ha arm",
-    fr="Si cela persiste sans être voulu : /pve-cluster ha arm",
-)
-CANNOT_DISARM = Text(
-    code="ha.cannot-disarm",
-    en="HA has no active master, so it cannot be disarmed for this change",
-    fr="La HA n'a pas de maître actif et ne peut donc pas être désarmée pour ce changement",
-)
+ARMED = Text("HA is armed: if quorum is lost, {nodes} will self-fence (reset) after {seconds} s", code="ha.stays-armed")
+DISARMED = Text("HA is {state} now", code="ha.left-disarmed")
+ARM = Text("If this persists and is not intended: /pve-cluster ha arm")
+CANNOT_DISARM = Text("HA has no active master, so it cannot be disarmed for this change", code="ha.cannot-disarm")
 NO_MASTER_STATEMENT = Text(
-    en="HA has no active master to disarm it, so the watchdog may reset {nodes} if quorum is lost. Why is that acceptable now?",
-    fr="La HA n'a pas de maître actif pour la désarmer : le watchdog peut réinitialiser {nodes} en cas de perte du quorum. "
-    "Pourquoi est-ce acceptable ?",
+    "HA has no active master to disarm it, so the watchdog may reset {nodes} if quorum is lost. Why is that acceptable now?"
 )

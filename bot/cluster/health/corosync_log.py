@@ -80,7 +80,7 @@ def check_logs(by_node: Mapping[NodeName, CorosyncLog]) -> Iterator[Finding]:
         for index, at_us in _message_times(log).items():
             each = COROSYNC_MESSAGES[index]
             if each.level is not Severity.NOTE:
-                times = Text(en="{n} {n:time|times}", fr="{n} fois").format(n=len(at_us))
+                times = Text("{n} {n:time|times}").format(n=len(at_us))
                 text = OCCURRENCES.format(
                     node=node, times=times, last=format_timestamp(max(at_us)), meaning=each.meaning
                 )
@@ -102,9 +102,7 @@ def _headline(by_node: Mapping[NodeName, CorosyncLog]) -> Text:
         for index, at_us in _message_times(log).items()
         if COROSYNC_MESSAGES[index].level is not Severity.NOTE and _is_recent(log, at_us)
     }
-    messages = Text(en="{n} {n:message type|message types}", fr="{n} {n:type de message|types de messages}").format(
-        n=len(kinds)
-    )
+    messages = Text("{n} {n:message type|message types}").format(n=len(kinds))
     return TROUBLE.format(kinds=messages) if kinds else QUIET
 
 
@@ -119,9 +117,7 @@ def _table(by_node: Mapping[NodeName, CorosyncLog]) -> tuple[Table, ...]:
 
 def _log_excerpt(node: NodeName, log: CorosyncLog, lines: int) -> CodeBlock:
     shown = "\n".join(f"{format_timestamp(line.at_us)} {line.text}" for line in log.lines[-lines:])
-    count = Text(en="{n} {n:last line|last lines}", fr="{n} {n:dernière ligne|dernières lignes}").format(
-        n=min(lines, len(log.lines))
-    )
+    count = Text("{n} {n:last line|last lines}").format(n=min(lines, len(log.lines)))
     return CodeBlock(LAST.format(node=node, lines=count), shown or EMPTY)
 
 
@@ -130,26 +126,15 @@ def _line_to_json(line: LogLine, log: CorosyncLog) -> Json:
     return {"at_us": line.at_us, "text": line.text, "meaning": message.meaning.render("en") if message else None}
 
 
-NOT_A_COUNT = Text(en="--lines takes a number from 1 to {most}", fr="--lines prend un nombre de 1 à {most}")
-NO_RESPONSE = Text(
-    en="No node responded: cannot read the corosync log",
-    fr="Aucun nœud n'a répondu : impossible de lire le journal de corosync",
-)
-QUIET = Text(
-    en="No problems in the available corosync logs of the last 7 days",
-    fr="Aucun problème dans les journaux corosync disponibles des 7 derniers jours",
-)
-TROUBLE = Text(
-    en="The corosync log shows problems: {kinds} to review",
-    fr="Le journal de corosync signale des problèmes : {kinds} à examiner",
-)
-OCCURRENCES = Text(
-    en="{node}, {times}, last {last}: {meaning}", fr="{node}, {times}, la dernière le {last} : {meaning}"
-)
-NODE = Text(en="Node", fr="Nœud")
-TIMES = Text(en="Times", fr="Fois")
-LAST_TIME = Text(en="Last", fr="Dernière")
-MEANING = Text(en="Meaning", fr="Signification")
-TABLE_TITLE = Text(en="Known messages among the last 1000 lines", fr="Messages connus parmi les 1000 dernières lignes")
-LAST = Text(en="{node}: {lines}", fr="{node} : {lines}")
-EMPTY = Text(en="(nothing logged)", fr="(rien dans le journal)")
+NOT_A_COUNT = Text("--lines takes a number from 1 to {most}")
+NO_RESPONSE = Text("No node responded: cannot read the corosync log")
+QUIET = Text("No problems in the available corosync logs of the last 7 days")
+TROUBLE = Text("The corosync log shows problems: {kinds} to review")
+OCCURRENCES = Text("{node}, {times}, last {last}: {meaning}")
+NODE = Text("Node")
+TIMES = Text("Times")
+LAST_TIME = Text("Last")
+MEANING = Text("Meaning")
+TABLE_TITLE = Text("Known messages among the last 1000 lines")
+LAST = Text("{node}: {lines}")
+EMPTY = Text("(nothing logged)")

@@ -40,34 +40,26 @@ def check_names(checks: Collection[str]) -> Text:
 
 
 CHECKS = {
-    "quorum": Text(en="quorum and membership", fr="quorum et membres"),
-    "corosync": Text(en="corosync (state, configuration, log)", fr="corosync (état, configuration, journal)"),
-    "links": Text(en="links and MTU", fr="liens et MTU"),
-    "network": Text(en="network probes and bonds", fr="sondes réseau et agrégats"),
+    "quorum": Text("quorum and membership"),
+    "corosync": Text("corosync (state, configuration, log)"),
+    "links": Text("links and MTU"),
+    "network": Text("network probes and bonds"),
     "qdevice": verbatim("QDevice"),
-    "pmxcfs": Text(en="pmxcfs log", fr="journal de pmxcfs"),
-    "daemons": Text(en="Proxmox VE daemons", fr="démons de Proxmox VE"),
-    "metrics": Text(en="node status updates", fr="mises à jour de l'état des nœuds"),
-    "disk": Text(en="root disk space", fr="espace du disque racine"),
-    "inodes": Text(en="root disk inodes", fr="inodes du disque racine"),
+    "pmxcfs": Text("pmxcfs log"),
+    "daemons": Text("Proxmox VE daemons"),
+    "metrics": Text("node status updates"),
+    "disk": Text("root disk space"),
+    "inodes": Text("root disk inodes"),
     "ha": verbatim("HA"),
-    "certificates": Text(en="certificates", fr="certificats"),
-    "web": Text(en="certificate on port 8006", fr="certificat du port 8006"),
-    "host-keys": Text(en="SSH host keys", fr="clés d'hôte SSH"),
-    "names": Text(en="host name resolution", fr="résolution du nom d'hôte"),
-    "clocks": Text(en="clocks", fr="horloges"),
-    "leftovers": Text(en="leftovers of removed nodes", fr="restes de nœuds retirés"),
+    "certificates": Text("certificates"),
+    "web": Text("certificate on port 8006"),
+    "host-keys": Text("SSH host keys"),
+    "names": Text("host name resolution"),
+    "clocks": Text("clocks"),
+    "leftovers": Text("leftovers of removed nodes"),
 }
-FAILED = Text(
-    code="node.check-failed", en="{node}: {check} not checked: {why}", fr="{node} : non vérifié ({check}) : {why}"
-)
-REFUSED = Text(
-    code="node.not-checked",
-    en="{nodes}: not checked, because sudo does not allow the commands: {checks}",
-    fr="{nodes} : non vérifié, car sudo n'autorise pas les commandes : {checks}",
-)
+FAILED = Text("{node}: {check} not checked: {why}", code="node.check-failed")
+REFUSED = Text("{nodes}: not checked, because sudo does not allow the commands: {checks}", code="node.not-checked")
 ALLOW = Text(
-    en="`pve-cluster-bot check` prints the missing sudoers lines. Probes with variable arguments need unrestricted sudo",
-    fr="`pve-cluster-bot check` affiche les lignes sudoers manquantes. Les sondes à arguments variables exigent un sudo "
-    "sans restriction",
+    "`pve-cluster-bot check` prints the missing sudoers lines. Probes with variable arguments need unrestricted sudo"
 )

@@ -111,11 +111,8 @@ def _mentioned_names(text: Text) -> set[str]:
     return found
 
 
-WITH_EVIDENCE = Text(en="{what}\nSeen: {seen}", fr="{what}\nVu : {seen}")
-WITH_EVIDENCE_LIST = Text(en="{what}\nSeen:\n• {seen}", fr="{what}\nVu :\n• {seen}")
-BY_SYSTEMD = Text(
-    en="{node}: {unit} is {load}, {active} (result {result}, last exit {status})",
-    fr="{node} : {unit} est {load}, {active} (résultat {result}, dernier code de sortie {status})",
-)
-LINE = Text(en="{node}, {at}: “{line}”", fr="{node}, {at} : « {line} »")
-EXPLAINED = Text(en="{quote}: {meaning}", fr="{quote} : {meaning}")
+WITH_EVIDENCE = Text("{what}\nSeen: {seen}")
+WITH_EVIDENCE_LIST = Text("{what}\nSeen:\n• {seen}")
+BY_SYSTEMD = Text("{node}: {unit} is {load}, {active} (result {result}, last exit {status})")
+LINE = Text("{node}, {at}: “{line}”")
+EXPLAINED = Text("{quote}: {meaning}")

@@ -139,113 +139,61 @@ class NodeHealth:
             )
 
 
-DISK_FULL = Text(
-    code="disk.root-full",
-    en="The root disk of {node} is full ({percent}% used, {mib} MiB free)",
-    fr="Le disque racine de {node} est plein ({percent} % utilisés, {mib} Mio libres)",
-)
-DISK_LOW = Text(
-    code="disk.root-low",
-    en="The root disk of {node} is low on space ({percent}% used, {mib} MiB free)",
-    fr="Le disque racine de {node} manque d'espace ({percent} % utilisés, {mib} Mio libres)",
-)
+DISK_FULL = Text("The root disk of {node} is full ({percent}% used, {mib} MiB free)", code="disk.root-full")
+DISK_LOW = Text("The root disk of {node} is low on space ({percent}% used, {mib} MiB free)", code="disk.root-low")
 INODES_FULL = Text(
-    code="disk.inodes-full",
-    en="The root disk of {node} has run out of inodes for new files ({free} of {total} free)",
-    fr="Le disque racine de {node} n'a plus d'inodes pour de nouveaux fichiers (libres : {free} sur {total})",
+    "The root disk of {node} has run out of inodes for new files ({free} of {total} free)", code="disk.inodes-full"
 )
-INODES_LOW = Text(
-    code="disk.inodes-low",
-    en="The root disk of {node} is low on inodes ({free} of {total} free)",
-    fr="Le disque racine de {node} manque d'inodes (libres : {free} sur {total})",
-)
+INODES_LOW = Text("The root disk of {node} is low on inodes ({free} of {total} free)", code="disk.inodes-low")
 FREE_INODES = Text(
-    en="Delete unneeded files on {node}; du -x --inodes --max-depth=3 / | sort -n shows where most files are. "
-    "If /etc/pve is not writable afterwards: systemctl restart pve-cluster",
-    fr="Supprimez des fichiers inutiles sur {node} ; du -x --inodes --max-depth=3 / | sort -n montre où ils s'accumulent. "
-    "Si /etc/pve refuse ensuite les écritures : systemctl restart pve-cluster",
+    "Delete unneeded files on {node}; du -x --inodes --max-depth=3 / | sort -n shows where most files are. "
+    "If /etc/pve is not writable afterwards: systemctl restart pve-cluster"
 )
-WITH_LOG = Text(en="{finding}. pmxcfs cannot write: “{line}”", fr="{finding}. pmxcfs ne peut plus écrire : « {line} »")
-FREE = Text(
-    en="Free space on {node}. To find large directories: du -xh --max-depth=3 / | sort -h",
-    fr="Libérez de l'espace sur {node}. Pour trouver les gros répertoires : du -xh --max-depth=3 / | sort -h",
-)
+WITH_LOG = Text("{finding}. pmxcfs cannot write: “{line}”")
+FREE = Text("Free space on {node}. To find large directories: du -xh --max-depth=3 / | sort -h")
 FREE_AND_RESTART = Text(
-    en="Free space on {node}, then run systemctl restart pve-cluster: after one failed write, pmxcfs rejects all writes",
-    fr="Libérez de l'espace sur {node}, puis lancez systemctl restart pve-cluster : après un échec d'écriture, pmxcfs "
-    "refuse toute écriture",
+    "Free space on {node}, then run systemctl restart pve-cluster: after one failed write, pmxcfs rejects all writes"
 )
 WRITE_FAILED = Text(
+    "pmxcfs on {node} could not write its database and rejects all writes until it is restarted: “{line}”",
     code="pmxcfs.write-failed",
-    en="pmxcfs on {node} could not write its database and rejects all writes until it is restarted: “{line}”",
-    fr="pmxcfs sur {node} n'a pas pu écrire dans sa base et refuse toute écriture jusqu'à son redémarrage : « {line} »",
 )
 CHECK_DISK = Text(
-    en="On {node}, check for free space and disk errors (df /; df -i /; journalctl -k), then run systemctl restart pve-cluster",
-    fr="Sur {node}, vérifiez l'espace libre et les erreurs de disque (df / ; df -i / ; journalctl -k), puis lancez "
-    "systemctl restart pve-cluster",
+    "On {node}, check for free space and disk errors (df /; df -i /; journalctl -k), then run systemctl restart pve-cluster"
 )
 PMXCFS_ERROR = Text(
-    code="pmxcfs.critical-error",
-    en="pmxcfs on {node} logged a critical error and no recovery since: “{line}”",
-    fr="pmxcfs sur {node} a signalé une erreur critique, sans rétablissement depuis : « {line} »",
+    "pmxcfs on {node} logged a critical error and no recovery since: “{line}”", code="pmxcfs.critical-error"
 )
-READ_LOG = Text(
-    en="On {node}: journalctl -u pve-cluster. If the error persists: systemctl restart pve-cluster",
-    fr="Sur {node} : journalctl -u pve-cluster. Si l'erreur persiste : systemctl restart pve-cluster",
-)
-DAEMON_DOWN = Text(
-    code="service.not-running",
-    en="{unit} is not running on {node} ({state}): {impact}",
-    fr="{unit} ne tourne pas sur {node} ({state}) : {impact}",
-)
+READ_LOG = Text("On {node}: journalctl -u pve-cluster. If the error persists: systemctl restart pve-cluster")
+DAEMON_DOWN = Text("{unit} is not running on {node} ({state}): {impact}", code="service.not-running")
 METRICS_STALE = Text(
-    code="service.pvestatd-stale",
-    en="pvestatd on {node} has published no status for {seconds} s: {impact}",
-    fr="pvestatd sur {node} n'a publié aucun état depuis {seconds} s : {impact}",
+    "pvestatd on {node} has published no status for {seconds} s: {impact}", code="service.pvestatd-stale"
 )
-METRICS_MISSING = Text(
-    code="service.pvestatd-no-status",
-    en="pvestatd on {node} has published no recent status: {impact}",
-    fr="pvestatd sur {node} n'a publié aucun état récent : {impact}",
-)
-START = Text(
-    en="On {node}: journalctl -u {unit}; systemctl start {unit}",
-    fr="Sur {node} : journalctl -u {unit} ; systemctl start {unit}",
-)
-UNMASK = Text(
-    en="On {node}: systemctl unmask {unit}; systemctl start {unit}",
-    fr="Sur {node} : systemctl unmask {unit} ; systemctl start {unit}",
-)
+METRICS_MISSING = Text("pvestatd on {node} has published no recent status: {impact}", code="service.pvestatd-no-status")
+START = Text("On {node}: journalctl -u {unit}; systemctl start {unit}")
+UNMASK = Text("On {node}: systemctl unmask {unit}; systemctl start {unit}")
 RESTART_PVESTATD = Text(
-    en="On {node}: systemctl restart pvestatd. If it stalls again, look for a storage that hangs: pvesm status",
-    fr="Sur {node} : systemctl restart pvestatd. S'il se bloque à nouveau, cherchez un stockage qui ne répond pas : pvesm status",
+    "On {node}: systemctl restart pvestatd. If it stalls again, look for a storage that hangs: pvesm status"
 )
-NO_STATUS = Text(
-    en="the web interface shows old values, then a grey question mark. Guests keep running",
-    fr="l'interface web affiche d'anciennes valeurs, puis un point d'interrogation gris. Les machines continuent de tourner",
-)
-NO_HA = Text(en="HA cannot manage guests on this node", fr="la HA ne peut pas gérer de machines sur ce nœud")
+NO_STATUS = Text("the web interface shows old values, then a grey question mark. Guests keep running")
+NO_HA = Text("HA cannot manage guests on this node")
 IMPACT = {
     "pvestatd": (Severity.WARNING, NO_STATUS),
     "pvedaemon": (
         Severity.BAD,
-        Text(en="web logins and API tasks fail", fr="les connexions web et les tâches de l'API échouent"),
+        Text("web logins and API tasks fail"),
     ),
     "pveproxy": (
         Severity.BAD,
-        Text(en="the web interface and the API are down", fr="l'interface web et l'API sont indisponibles"),
+        Text("the web interface and the API are down"),
     ),
     "pvescheduler": (
         Severity.WARNING,
-        Text(
-            en="scheduled backups and replication do not start",
-            fr="les sauvegardes et réplications planifiées ne démarrent pas",
-        ),
+        Text("scheduled backups and replication do not start"),
     ),
     "pve-ha-crm": (
         Severity.WARNING,
-        Text(en="this node cannot be the HA master", fr="ce nœud ne peut pas être le maître HA"),
+        Text("this node cannot be the HA master"),
     ),
     "pve-ha-lrm": (Severity.WARNING, NO_HA),
     "watchdog-mux": (Severity.WARNING, NO_HA),

@@ -40,12 +40,7 @@ def stale_keys(views: ClusterViews, pinned: PerNode[PinnedHostKeys], actual: Per
 
 
 STALE = Text(
+    "The SSH host key of {node} is not in /etc/pve/nodes/{node}/ssh_known_hosts: migration and replication to {node} fail",
     code="ssh.pinned-host-key-stale",
-    en="The SSH host key of {node} is not in /etc/pve/nodes/{node}/ssh_known_hosts: migration and replication to {node} fail",
-    fr="La clé d'hôte SSH de {node} est absente de /etc/pve/nodes/{node}/ssh_known_hosts : la migration et la réplication "
-    "vers {node} échouent",
 )
-UPDATE = Text(
-    en="Publish the current key: /pve-cluster certs update --node {node}",
-    fr="Publiez la clé actuelle : /pve-cluster certs update --node {node}",
-)
+UPDATE = Text("Publish the current key: /pve-cluster certs update --node {node}")

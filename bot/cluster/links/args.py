@@ -92,16 +92,9 @@ class LinkNumber(int):
 
 
 NO_ADDRESS = Text(
-    en="“{word}” is not an IP address. Example: 10.0.1.11 or 10.0.1.11,priority=20. Host names are not accepted "
-    "because their address can change",
-    fr="« {word} » n'est pas une adresse IP. Exemple : 10.0.1.11 ou 10.0.1.11,priority=20. Les noms d'hôte sont "
-    "refusés, car leur adresse peut changer",
+    "“{word}” is not an IP address. Example: 10.0.1.11 or 10.0.1.11,priority=20. Host names are not accepted "
+    "because their address can change"
 )
-NO_PRIORITY = Text(
-    en="“{word}” is not a link priority. Use priority=0 to priority=255; the highest carries the traffic",
-    fr="« {word} » n'est pas une priorité de lien. Utilisez priority=0 à priority=255 ; la plus haute porte le trafic",
-)
+NO_PRIORITY = Text("“{word}” is not a link priority. Use priority=0 to priority=255; the highest carries the traffic")
 
-NOT_A_LINK = Text(
-    en="“{word}” is not a link number: use 0 to 7", fr="« {word} » n'est pas un numéro de lien : utilisez 0 à 7"
-)
+NOT_A_LINK = Text("“{word}” is not a link number: use 0 to 7")

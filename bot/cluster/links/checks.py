@@ -131,7 +131,7 @@ def _check_pair(pair: LinkPair, usual_mtu: int) -> Iterator[QualityIssue]:
     yield from _check_mtu(pair, usual_mtu)
     failures = pair.downs - pair.orderly_downs
     if failures > (0 if pair.connected else 1):
-        times = Text(en="{n} {n:time|times}", fr="{n} fois").format(n=failures)
+        times = Text("{n} {n:time|times}").format(n=failures)
         yield QualityIssue(
             pair, failures, Finding(Severity.WARNING, _format_pair(pair, FLAPS).format(times=times), FLAPS_FIX)
         )
@@ -239,160 +239,85 @@ def _format_pair(pair: LinkPair, text: Text) -> Text:
 
 
 DOWN_EVERYWHERE = Text(
-    code="link.down-everywhere",
-    en="Link {link} is down between all nodes; another link carries the traffic",
-    fr="Le lien {link} est coupé entre tous les nœuds ; un autre porte le trafic",
+    "Link {link} is down between all nodes; another link carries the traffic", code="link.down-everywhere"
 )
 CUT_EVERYWHERE = Text(
+    "Link {link} is down between all nodes, and no other link connects them all",
     code="link.down-everywhere-no-fallback",
-    en="Link {link} is down between all nodes, and no other link connects them all",
-    fr="Le lien {link} est coupé entre tous les nœuds, et aucun autre ne les relie tous",
 )
-EVERYWHERE_FIX = Text(
-    en="Check the switch of that network first, then the firewall of the nodes (UDP 5405 + link number)",
-    fr="Vérifiez d'abord le commutateur de ce réseau, puis le pare-feu des nœuds (UDP 5405 + numéro du lien)",
-)
+EVERYWHERE_FIX = Text("Check the switch of that network first, then the firewall of the nodes (UDP 5405 + link number)")
 DOWN_ON_NODE = Text(
-    code="link.down-on-node",
-    en="Link {link} of {node} is down to all other nodes; another link carries the traffic",
-    fr="Le lien {link} de {node} est coupé vers tous les autres nœuds ; un autre porte le trafic",
+    "Link {link} of {node} is down to all other nodes; another link carries the traffic", code="link.down-on-node"
 )
 CUT_ON_NODE = Text(
+    "Link {link} of {node} is down to all other nodes, and no other link connects it to all of them",
     code="link.down-on-node-no-fallback",
-    en="Link {link} of {node} is down to all other nodes, and no other link connects it to all of them",
-    fr="Le lien {link} de {node} est coupé vers tous les autres nœuds, et aucun autre ne le relie à tous",
 )
 DOWN_ON_NODE_FIX = Text(
-    en="Check the cable of {node} on that network, its port on the switch and its firewall (UDP 5405 + link number)",
-    fr="Vérifiez le câble de {node} sur ce réseau, son port du commutateur et son pare-feu (UDP 5405 + numéro du lien)",
+    "Check the cable of {node} on that network, its port on the switch and its firewall (UDP 5405 + link number)"
 )
 PARTITIONED = Text(
-    code="link.partitioned",
-    en="Link {link} is cut between {nodes} and {others}; another link carries the traffic",
-    fr="Le lien {link} est coupé entre {nodes} et {others} ; un autre porte le trafic",
+    "Link {link} is cut between {nodes} and {others}; another link carries the traffic", code="link.partitioned"
 )
 PARTITIONED_CUT = Text(
+    "Link {link} is cut between {nodes} and {others}, and no other link connects them all",
     code="link.partitioned-no-fallback",
-    en="Link {link} is cut between {nodes} and {others}, and no other link connects them all",
-    fr="Le lien {link} est coupé entre {nodes} et {others}, et aucun autre ne les relie tous",
 )
 PARTITIONED_FIX = Text(
-    en="Check the switch uplinks, routers and firewalls between the two groups (UDP 5405 + link number)",
-    fr="Vérifiez les liaisons entre switchs, les routeurs et les pare-feu entre les deux groupes (UDP 5405 + "
-    "numéro du lien)",
+    "Check the switch uplinks, routers and firewalls between the two groups (UDP 5405 + link number)"
 )
 
 MORE_AFFECTED = Text(
-    en="{worst}. {more} more {more:connection|connections} on this link {more:is|are} affected, none worse",
-    fr="{worst}. {more} {more:autre connexion touchée|autres connexions touchées} sur ce lien, sans être "
-    "{more:pire|pires}",
+    "{worst}. {more} more {more:connection|connections} on this link {more:is|are} affected, none worse"
 )
 SLOW = Text(
+    "Link {link} between {a} and {b} has {ms} ms average latency: a stable cluster needs 5 ms or less",
     code="link.high-latency",
-    en="Link {link} between {a} and {b} has {ms} ms average latency: a stable cluster needs 5 ms or less",
-    fr="Le lien {link} entre {a} et {b} a une latence moyenne de {ms} ms : un cluster stable exige 5 ms au plus",
 )
-SLOW_FIX = Text(
-    en="Give corosync a dedicated network, without storage or migration traffic",
-    fr="Dédiez un réseau à corosync, sans trafic de stockage ni de migration",
-)
+SLOW_FIX = Text("Give corosync a dedicated network, without storage or migration traffic")
 SMALL_MTU = Text(
-    code="link.mtu-low",
-    en="Link {link} between {a} and {b} carries only {mtu} bytes where the others carry {usual}",
-    fr="Le lien {link} entre {a} et {b} ne passe que {mtu} octets là où les autres passent {usual}",
+    "Link {link} between {a} and {b} carries only {mtu} bytes where the others carry {usual}", code="link.mtu-low"
 )
 MTU_STALLED = Text(
+    "MTU discovery does not finish on link {link} between {a} and {b}: the MTU is still the initial {mtu} bytes",
     code="link.mtu-discovery-stalled",
-    en="MTU discovery does not finish on link {link} between {a} and {b}: the MTU is still the initial {mtu} bytes",
-    fr="La découverte du MTU n'aboutit pas sur le lien {link} entre {a} et {b} : il reste à sa valeur initiale de {mtu} octets",
 )
 BELOW_INTERFACE = Text(
+    "Link {link} between {a} and {b} carries only {mtu} bytes although the interface MTU is {interface}",
     code="link.mtu-below-interface",
-    en="Link {link} between {a} and {b} carries only {mtu} bytes although the interface MTU is {interface}",
-    fr="Le lien {link} entre {a} et {b} ne passe que {mtu} octets alors que le MTU de l'interface est de {interface}",
 )
 PROBE_FIX = Text(
-    en="Run ping -M do -s {payload} between all nodes to find the path with a smaller MTU. Allow MTU {interface} on every "
-    "interface and switch port of this network, or lower it on all nodes",
-    fr="Lancez ping -M do -s {payload} entre tous les nœuds pour trouver le chemin au MTU plus petit. Autorisez un MTU de "
-    "{interface} sur chaque interface et port de commutateur de ce réseau, ou abaissez-le sur tous les nœuds",
+    "Run ping -M do -s {payload} between all nodes to find the path with a smaller MTU. Allow MTU {interface} on every "
+    "interface and switch port of this network, or lower it on all nodes"
 )
-MTU_FIX = Text(
-    en="Look for a switch, bridge or tunnel with a smaller MTU on that path",
-    fr="Cherchez un commutateur, un pont ou un tunnel de MTU plus petit sur ce chemin",
-)
-FLAPS = Text(
-    code="link.flapping",
-    en="Link {link} between {a} and {b} went down {times} since corosync started",
-    fr="Le lien {link} entre {a} et {b} est tombé {times} depuis le démarrage de corosync",
-)
-FLAPS_FIX = Text(
-    en="See when in /pve-cluster corosync log; look for a bad cable or an overloaded network",
-    fr="Voyez quand dans /pve-cluster corosync log ; cherchez un mauvais câble ou un réseau surchargé",
-)
+MTU_FIX = Text("Look for a switch, bridge or tunnel with a smaller MTU on that path")
+FLAPS = Text("Link {link} between {a} and {b} went down {times} since corosync started", code="link.flapping")
+FLAPS_FIX = Text("See when in /pve-cluster corosync log; look for a bad cable or an overloaded network")
 
-DOWN = Text(
-    code="link.down",
-    en="Link {link} between {a} and {b} is down; another link carries the traffic",
-    fr="Le lien {link} entre {a} et {b} est coupé ; un autre porte le trafic",
-)
+DOWN = Text("Link {link} between {a} and {b} is down; another link carries the traffic", code="link.down")
 CUT_OFF = Text(
-    code="link.down-no-fallback",
-    en="Link {link} between {a} and {b} is down, and no other link connects the two",
-    fr="Le lien {link} entre {a} et {b} est coupé, et aucun autre ne relie les deux",
+    "Link {link} between {a} and {b} is down, and no other link connects the two", code="link.down-no-fallback"
 )
 DOWN_FIX = Text(
-    en="Check cable, switch and firewall (UDP 5405 + link number), and whether the node is on; testing a UDP port with nc proves nothing",
-    fr="Vérifiez câble, commutateur et pare-feu (UDP 5405 + numéro du lien), et si le nœud est allumé ; tester un port UDP avec nc ne prouve rien",
+    "Check cable, switch and firewall (UDP 5405 + link number), and whether the node is on; testing a UDP port with nc proves nothing"
 )
-NODE_UNREACHABLE = Text(
-    code="link.node-unreachable",
-    en="No link reaches {node}, and it does not respond: {why}",
-    fr="Aucun lien n'atteint {node}, qui ne répond pas : {why}",
-)
-ISOLATED = Text(
-    code="link.node-isolated",
-    en="No link connects {node} to any other node",
-    fr="Aucun lien ne relie {node} à un autre nœud",
-)
+NODE_UNREACHABLE = Text("No link reaches {node}, and it does not respond: {why}", code="link.node-unreachable")
+ISOLATED = Text("No link connects {node} to any other node", code="link.node-isolated")
 LOST_FIX = Text(
-    en="Check that {node} is powered on, then its cables, the switch and the firewall (UDP 5405 + link number)",
-    fr="Vérifiez que {node} est allumé, puis ses câbles, le switch et le pare-feu (UDP 5405 + numéro du lien)",
+    "Check that {node} is powered on, then its cables, the switch and the firewall (UDP 5405 + link number)"
 )
-ONE_SIDED = Text(
-    code="link.one-way",
-    en="Link {link} between {a} and {b} is up for one side only",
-    fr="Le lien {link} entre {a} et {b} n'est établi que d'un côté",
-)
-ONE_SIDED_FIX = Text(
-    en="Try again in a few seconds. If it persists, check the firewall in both directions",
-    fr="Réessayez dans quelques secondes. Si cela persiste, vérifiez le pare-feu dans les deux sens",
-)
-STOPPED = Text(
-    code="link.corosync-stopped", en="corosync is not running on {node}", fr="corosync est arrêté sur {node}"
-)
-STOPPED_FIX = Text(
-    en="See why with /pve-cluster corosync log {node}", fr="Voyez pourquoi avec /pve-cluster corosync log {node}"
-)
-DISAGREE = Text(
-    code="link.config-differs",
-    en="The nodes' files do not list the same links",
-    fr="Les fichiers des nœuds ne listent pas les mêmes liens",
-)
-DISAGREE_FIX = Text(
-    en="Compare them with /pve-cluster corosync show", fr="Comparez-les avec /pve-cluster corosync show"
-)
+ONE_SIDED = Text("Link {link} between {a} and {b} is up for one side only", code="link.one-way")
+ONE_SIDED_FIX = Text("Try again in a few seconds. If it persists, check the firewall in both directions")
+STOPPED = Text("corosync is not running on {node}", code="link.corosync-stopped")
+STOPPED_FIX = Text("See why with /pve-cluster corosync log {node}")
+DISAGREE = Text("The nodes' files do not list the same links", code="link.config-differs")
+DISAGREE_FIX = Text("Compare them with /pve-cluster corosync show")
 ONE_LINK = Text(
-    code="link.no-redundancy",
-    en="Only one link is configured: if it fails, quorum is lost and HA nodes are fenced",
-    fr="Un seul lien est configuré : sa panne entraîne la perte du quorum et le fencing des nœuds HA",
+    "Only one link is configured: if it fails, quorum is lost and HA nodes are fenced", code="link.no-redundancy"
 )
-ONE_LINK_FIX = Text(en="Plan a second link on another network", fr="Prévoyez un second lien sur un autre réseau")
+ONE_LINK_FIX = Text("Plan a second link on another network")
 NO_STATISTICS = Text(
+    "Link state, latency and MTU were not checked: transport {transport} has no link statistics",
     code="link.no-statistics",
-    en="Link state, latency and MTU were not checked: transport {transport} has no link statistics",
-    fr="L'état, la latence et le MTU des liens n'ont pas été vérifiés : le transport {transport} n'a pas de statistiques de lien",
 )
-NO_STATISTICS_FIX = Text(
-    en="Check membership with /pve-cluster status", fr="Vérifiez les membres avec /pve-cluster status"
-)
+NO_STATISTICS_FIX = Text("Check membership with /pve-cluster status")

@@ -59,7 +59,7 @@ class ClusterDiagram:
 
     def _node(self, node: NodeName, language: Language) -> Json:
         state, description = self._state(node)
-        votes = Text(en="{n} {n:vote|votes}", fr="{n} voix").format(n=self._votes(node))
+        votes = Text("{n} {n:vote|votes}").format(n=self._votes(node))
         links: list[Json] = [self._link_state(node, number) for number in self._links]
         return {
             "name": node,
@@ -158,7 +158,7 @@ def _segments(votes: int, *, is_cast: bool) -> list[Json]:
 
 
 def _describe_votes(votes: Votes) -> Text:
-    failures = Text(en="{n} {n:failure|failures}", fr="{n} {n:panne|pannes}").format(n=votes.survives)
+    failures = Text("{n} {n:failure|failures}").format(n=votes.survives)
     status = QUORATE.format(failures=failures) if votes.quorate else NOT_QUORATE
     return VOTE_SUMMARY.format(present=votes.present, expected=votes.expected, told=status)
 
@@ -167,29 +167,27 @@ def _json(picture: str, shown: Mapping[str, Json]) -> str:
     return json.dumps({"picture": picture, **shown}, ensure_ascii=False)
 
 
-ONLINE = Text(en="online", fr="en ligne")
-OFFLINE = Text(en="offline", fr="hors ligne")
-UNKNOWN = Text(en="unknown", fr="inconnu")
+ONLINE = Text("online")
+OFFLINE = Text("offline")
+UNKNOWN = Text("unknown")
 STATES: Mapping[bool | None, tuple[str, Text]] = {
     True: ("online", ONLINE),
     False: ("offline", OFFLINE),
     None: ("unknown", UNKNOWN),
 }
 LINKS = {
-    "up": Text(en="up", fr="actif"),
-    "partly": Text(en="partly down", fr="coupé en partie"),
-    "down": Text(en="down", fr="coupé"),
+    "up": Text("up"),
+    "partly": Text("partly down"),
+    "down": Text("down"),
     "unknown": UNKNOWN,
 }
-NODE = Text(en="{node}: {state}{links}", fr="{node} : {state}{links}")
-LINK = Text(en="Link {number}", fr="Lien {number}")
-LINK_IS = Text(en=", link {number} {state}", fr=", lien {number} {state}")
-NEEDED = Text(en="{needed} needed", fr="il en faut {needed}")
-NOW = Text(en="Now", fr="Maintenant")
-AFTER = Text(en="After", fr="Après")
-PANEL = Text(en="{name}: {votes}", fr="{name} : {votes}")
-VOTE_SUMMARY = Text(
-    en="{present} of {expected} {expected:vote|votes}, {told}", fr="{present} voix sur {expected}, {told}"
-)
-QUORATE = Text(en="tolerates {failures}", fr="tolère {failures}")
-NOT_QUORATE = Text(en="no quorum", fr="pas de quorum")
+NODE = Text("{node}: {state}{links}")
+LINK = Text("Link {number}")
+LINK_IS = Text(", link {number} {state}")
+NEEDED = Text("{needed} needed")
+NOW = Text("Now")
+AFTER = Text("After")
+PANEL = Text("{name}: {votes}")
+VOTE_SUMMARY = Text("{present} of {expected} {expected:vote|votes}, {told}")
+QUORATE = Text("tolerates {failures}")
+NOT_QUORATE = Text("no quorum")

@@ -30,10 +30,8 @@ class NodeLinks(str):
 
 
 NO_NODE_LINKS = Text(
-    en="“{word}” is not NODE=ADDRESS,…, as in pve01=10.0.1.11,10.0.2.11: the IP address of a host on link 0, then on link 1; "
-    "{most} links at most",
-    fr="« {word} » n'est pas NŒUD=ADRESSE,…, comme pve01=10.0.1.11,10.0.2.11 : l'adresse IP d'un hôte sur le lien 0, puis sur le "
-    "lien 1 ; {most} liens au plus",
+    "“{word}” is not NODE=ADDRESS,…, as in pve01=10.0.1.11,10.0.2.11: the IP address of a host on link 0, then on link 1; "
+    "{most} links at most"
 )
 
 
@@ -70,12 +68,7 @@ class LinkPriority(str):
         return self
 
 
-NOT_AN_ADDRESS = Text(
-    en="“{word}” is not NODE=ADDRESS, as in pve01=10.0.2.11. Use an IP address, not a host name",
-    fr="« {word} » n'est pas de la forme NODE=ADDRESS, comme pve01=10.0.2.11. Utilisez une adresse IP, pas un "
-    "nom d'hôte",
-)
+NOT_AN_ADDRESS = Text("“{word}” is not NODE=ADDRESS, as in pve01=10.0.2.11. Use an IP address, not a host name")
 NOT_A_PRIORITY = Text(
-    en="“{word}” is not N=P, as in 1=10: the priority of link N, from 0 to 255, and the higher one carries the traffic",
-    fr="« {word} » n'est pas N=P, comme 1=10 : la priorité du lien N, de 0 à 255, et la plus haute porte le trafic",
+    "“{word}” is not N=P, as in 1=10: the priority of link N, from 0 to 255, and the higher one carries the traffic"
 )

@@ -204,142 +204,54 @@ def _format_route(route: LinkRoute, text: Text) -> Text:
 
 
 # Blockers
-LOOPBACK = Text(
-    code="network.loopback-address",
-    en="Link {link} would be {ip}, which no other host can reach",
-    fr="Le lien {link} serait {ip}, que nul autre hôte ne peut atteindre",
-)
+LOOPBACK = Text("Link {link} would be {ip}, which no other host can reach", code="network.loopback-address")
 LOOPBACK_FIX = Text(
-    en="Use the address of a NIC. If the host name resolves to loopback, map it to the real address in "
-    "/etc/hosts and remove any 127.0.1.1 line",
-    fr="Utilisez l'adresse d'une carte réseau. Si le nom d'hôte pointe sur le loopback, corrigez /etc/hosts et "
-    "supprimez toute ligne 127.0.1.1",
+    "Use the address of a NIC. If the host name resolves to loopback, map it to the real address in "
+    "/etc/hosts and remove any 127.0.1.1 line"
 )
-NOT_LOCAL = Text(
-    code="network.address-not-local",
-    en="Link {link} would be {ip}, which is not configured on {node}",
-    fr="Le lien {link} utiliserait {ip}, qui n'est pas configurée sur {node}",
-)
-NOT_LOCAL_FIX = Text(en="{node} has {known}", fr="{node} a {known}")
-DUPLICATE_ADDRESS = Text(
-    code="network.duplicate-address",
-    en="Links {one} and {other} would both be {ip}",
-    fr="Les liens {one} et {other} seraient tous deux {ip}",
-)
-USE_ANOTHER = Text(
-    en="Put each link on a separate network for redundancy",
-    fr="Placez chaque lien sur un réseau distinct pour la redondance",
-)
+NOT_LOCAL = Text("Link {link} would be {ip}, which is not configured on {node}", code="network.address-not-local")
+NOT_LOCAL_FIX = Text("{node} has {known}")
+DUPLICATE_ADDRESS = Text("Links {one} and {other} would both be {ip}", code="network.duplicate-address")
+USE_ANOTHER = Text("Put each link on a separate network for redundancy")
 # Warnings and notes
-SHARED_SUBNET = Text(
-    code="network.shared-subnet",
-    en="Links {one} and {other} share a subnet and can fail together",
-    fr="Les liens {one} et {other} partagent un sous-réseau et peuvent tomber ensemble",
-)
-DOWN = Text(
-    code="network.interface-down",
-    en="Link {link} would be on {interface}, which is down on {node}",
-    fr="Le lien {link} serait sur {interface}, qui est hors service sur {node}",
-)
-DOWN_FIX = Text(
-    en="Check the cable and run ip link set {name} up", fr="Vérifiez le câble et lancez ip link set {name} up"
-)
+SHARED_SUBNET = Text("Links {one} and {other} share a subnet and can fail together", code="network.shared-subnet")
+DOWN = Text("Link {link} would be on {interface}, which is down on {node}", code="network.interface-down")
+DOWN_FIX = Text("Check the cable and run ip link set {name} up")
 DEDICATED = Text(
+    "corosync would prefer link {link}, the management network, over the dedicated link {other}",
     code="network.no-dedicated-link",
-    en="corosync would prefer link {link}, the management network, over the dedicated link {other}",
-    fr="corosync préférerait le lien {link}, le réseau d'administration, au lien dédié {other}",
 )
-DEDICATED_FIX = Text(
-    en="Put the dedicated network first: {words}; or give it the higher priority",
-    fr="Placez le réseau dédié en premier : {words} ; ou augmentez sa priorité",
-)
-PREFERRED_FIX = Text(
-    en="Prefer the dedicated network: /pve-cluster links priority {changes}",
-    fr="Privilégiez le réseau dédié : /pve-cluster links priority {changes}",
-)
-NOT_IN_SUBNET = Text(
-    code="network.no-address-in-subnet",
-    en="{node} has no address in the network of link {link}",
-    fr="{node} n'a pas d'adresse dans le réseau du lien {link}",
-)
-NOT_IN_SUBNET_FIX = Text(
-    en="Add an address in that network: every node needs every link",
-    fr="Ajoutez une adresse dans ce réseau : chaque nœud doit avoir tous les liens",
-)
-MTU = Text(
-    code="network.interface-mtu-mismatch",
-    en="The ends of link {link} do not have the same MTU: {mtus}",
-    fr="Les bouts du lien {link} n'ont pas le même MTU : {mtus}",
-)
-MTU_FIX = Text(
-    en="Set one MTU on all interfaces and switches of that network",
-    fr="Mettez un seul MTU sur toutes les interfaces et tous les commutateurs de ce réseau",
-)
-NO_PING = Text(
-    code="network.ping-not-installed",
-    en="ping is not installed on {node}: link latency and MTU are unknown",
-    fr="ping n'est pas installé sur {node} : latence et MTU des liens inconnues",
-)
-NO_PING_FIX = Text(en="On {node}: apt install iputils-ping", fr="Sur {node} : apt install iputils-ping")
-REACHABILITY_UNKNOWN = Text(
-    code="network.reachability-unknown",
-    en="Cannot test connectivity from {node}: {why}",
-    fr="Impossible de tester la connectivité depuis {node} : {why}",
-)
-NO_ANSWER = Text(
-    code="network.ping-failed",
-    en="On link {link}, {node} cannot reach {target} ({ip})",
-    fr="Sur le lien {link}, {node} ne peut pas joindre {target} ({ip})",
-)
-CHECK_ROUTE = Text(
-    en="Check the cable, VLAN and firewall: ping and UDP {port} must pass both ways",
-    fr="Vérifiez le câble, le VLAN et le pare-feu : ping et UDP {port} doivent passer dans les deux sens",
-)
+DEDICATED_FIX = Text("Put the dedicated network first: {words}; or give it the higher priority")
+PREFERRED_FIX = Text("Prefer the dedicated network: /pve-cluster links priority {changes}")
+NOT_IN_SUBNET = Text("{node} has no address in the network of link {link}", code="network.no-address-in-subnet")
+NOT_IN_SUBNET_FIX = Text("Add an address in that network: every node needs every link")
+MTU = Text("The ends of link {link} do not have the same MTU: {mtus}", code="network.interface-mtu-mismatch")
+MTU_FIX = Text("Set one MTU on all interfaces and switches of that network")
+NO_PING = Text("ping is not installed on {node}: link latency and MTU are unknown", code="network.ping-not-installed")
+NO_PING_FIX = Text("On {node}: apt install iputils-ping")
+REACHABILITY_UNKNOWN = Text("Cannot test connectivity from {node}: {why}", code="network.reachability-unknown")
+NO_ANSWER = Text("On link {link}, {node} cannot reach {target} ({ip})", code="network.ping-failed")
+CHECK_ROUTE = Text("Check the cable, VLAN and firewall: ping and UDP {port} must pass both ways")
 FRAGMENTS = Text(
+    "On link {link}, small packets from {node} reach {target}, but none with {size} bytes, which the interfaces allow",
     code="network.path-mtu-low",
-    en="On link {link}, small packets from {node} reach {target}, but none with {size} bytes, which the interfaces allow",
-    fr="Sur le lien {link}, de petits paquets de {node} atteignent {target}, mais aucun de {size} octets, que les interfaces "
-    "permettent",
 )
-FRAGMENTS_FIX = Text(
-    en="Look for a switch, bridge or tunnel with a smaller MTU on that path",
-    fr="Cherchez un commutateur, un pont ou un tunnel de MTU plus petit sur ce chemin",
-)
+FRAGMENTS_FIX = Text("Look for a switch, bridge or tunnel with a smaller MTU on that path")
 SLOW = Text(
+    "On link {link}, latency from {node} to {target} is {ms} ms: a stable cluster needs 5 ms or less",
     code="network.latency-high",
-    en="On link {link}, latency from {node} to {target} is {ms} ms: a stable cluster needs 5 ms or less",
-    fr="Sur le lien {link}, la latence de {node} à {target} est de {ms} ms : un cluster stable exige 5 ms au plus",
 )
 TOO_SLOW = Text(
-    code="network.latency-too-high",
-    en="On link {link}, latency from {node} to {target} is {ms} ms: above 10 ms, clusters of more than three "
+    "On link {link}, latency from {node} to {target} is {ms} ms: above 10 ms, clusters of more than three "
     "nodes are unreliable",
-    fr="Sur le lien {link}, la latence de {node} à {target} est de {ms} ms : au-delà de 10 ms, un cluster de "
-    "plus de trois nœuds est instable",
+    code="network.latency-too-high",
 )
-SLOW_FIX = Text(
-    en="Give corosync a dedicated local network, without storage or migration traffic",
-    fr="Dédiez un réseau local à corosync, sans trafic de stockage ni de migration",
-)
-PORT = Text(
-    code="network.tcp-port-unreachable",
-    en="From {node}, TCP {port} of {target} ({ip}) is {door}",
-    fr="Depuis {node}, TCP {port} de {target} ({ip}) est {door}",
-)
-CLOSED = Text(en="closed", fr="fermé")
-FILTERED = Text(en="filtered, probably by a firewall", fr="filtré, sans doute par un pare-feu")
-PORT_FIX = Text(
-    en="Open TCP 22 and 8006 between the nodes: joining needs 8006, migration and consoles 22",
-    fr="Ouvrez TCP 22 et 8006 entre les nœuds : rejoindre demande 8006, migrations et consoles 22",
-)
-UDP = Text(
-    code="network.udp-not-checked",
-    en="UDP {ports} cannot be tested until corosync runs at both ends",
-    fr="UDP {ports} ne peut être testé que si corosync tourne des deux côtés",
-)
-UDP_FIX = Text(
-    en="Allow UDP 5405-5412 between the nodes (nc -zu proves nothing). Verify afterwards: corosync-cfgtool -n",
-    fr="Autorisez UDP 5405-5412 entre les nœuds (nc -zu ne prouve rien). Vérifiez ensuite : corosync-cfgtool -n",
-)
+SLOW_FIX = Text("Give corosync a dedicated local network, without storage or migration traffic")
+PORT = Text("From {node}, TCP {port} of {target} ({ip}) is {door}", code="network.tcp-port-unreachable")
+CLOSED = Text("closed")
+FILTERED = Text("filtered, probably by a firewall")
+PORT_FIX = Text("Open TCP 22 and 8006 between the nodes: joining needs 8006, migration and consoles 22")
+UDP = Text("UDP {ports} cannot be tested until corosync runs at both ends", code="network.udp-not-checked")
+UDP_FIX = Text("Allow UDP 5405-5412 between the nodes (nc -zu proves nothing). Verify afterwards: corosync-cfgtool -n")
 
 PORT_STATE_LABELS = {PortState.REFUSED: CLOSED, PortState.SILENT: FILTERED}

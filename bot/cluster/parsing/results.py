@@ -39,4 +39,4 @@ def worst_severity(levels: Iterable[Severity], *, answered: bool = True) -> Seve
     return next((level for level in _WORST_FIRST if level in found), Severity.GOOD)
 
 
-NO_ANSWER = Text(code="node.no-answer", en="{node}: no response. {why}", fr="{node} : pas de réponse. {why}")
+NO_ANSWER = Text("{node}: no response. {why}", code="node.no-answer")

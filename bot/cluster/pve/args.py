@@ -37,7 +37,4 @@ class GuestIds(str):
         return self
 
 
-INVALID_IDS = Text(
-    en="“{word}” is not a list of guests. Use comma-separated VMIDs, as in 101,105",
-    fr="« {word} » n'est pas une liste d'invités. Séparez les VMID par des virgules : 101,105",
-)
+INVALID_IDS = Text("“{word}” is not a list of guests. Use comma-separated VMIDs, as in 101,105")

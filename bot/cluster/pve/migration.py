@@ -311,7 +311,4 @@ def _name(value: Any) -> str:
     return str(value["sid"]) if isinstance(value, dict) else str(value)
 
 
-CHECKING = Text(
-    en="Checking which guests on {node} can migrate: {done} of {total} done",
-    fr="Vérification des machines à migrer depuis {node} : {done} sur {total}",
-)
+CHECKING = Text("Checking which guests on {node} can migrate: {done} of {total} done")

@@ -75,50 +75,24 @@ def describe_sides(views: ClusterViews) -> dict[str, str]:
 
 
 BLOCKED = Text(
+    "/etc/pve is read-only, so guests cannot be started or changed. Guests keep running unless HA is armed",
     code="quorum.blocked",
-    en="/etc/pve is read-only, so guests cannot be started or changed. Guests keep running unless HA is armed",
-    fr="/etc/pve est en lecture seule : impossible de démarrer ou de modifier un invité. Les invités actifs "
-    "continuent, sauf si la HA est armée",
 )
 BLOCKED_ON_REACHABLE = Text(
-    code="quorum.blocked-on-reachable-nodes",
-    en="Without quorum on {heard}, /etc/pve is read-only there, so guests cannot be started or changed. Guests "
+    "Without quorum on {heard}, /etc/pve is read-only there, so guests cannot be started or changed. Guests "
     "keep running unless HA is armed",
-    fr="Sans quorum sur {heard}, /etc/pve y est en lecture seule : impossible de démarrer ou de modifier un "
-    "invité. Les invités actifs continuent, sauf si la HA est armée",
+    code="quorum.blocked-on-reachable-nodes",
 )
-FIND_OUT = Text(
-    en="First check {unheard} at the console: unreachable nodes may still be quorate and running guests",
-    fr="Vérifiez d'abord {unheard} à la console : des nœuds injoignables peuvent avoir le quorum et des invités actifs",
-)
-SEE_EXPECTED = Text(
-    en="Bring missing nodes back first. For vote counts: /pve-cluster expected",
-    fr="Rétablissez d'abord les nœuds manquants. Décompte des voix : /pve-cluster expected",
-)
-NO_MARGIN = Text(
-    code="quorum.no-margin", en="One more failure would lose quorum", fr="Une panne de plus ferait perdre le quorum"
-)
-BRING_BACK = Text(
-    en="Do not stop any node. Bring the missing nodes back online",
-    fr="N'arrêtez aucun nœud. Remettez en ligne les nœuds manquants",
-)
-ONE_MORE_VOTE = Text(
-    en="All nodes are online. Add a QDevice or a node to tolerate a failure: /pve-cluster help qdevice",
-    fr="Tous les nœuds sont en ligne. Ajoutez un QDevice ou un nœud pour tolérer une panne : /pve-cluster help qdevice",
-)
-OFFLINE = Text(
-    code="node.offline",
-    en="{node} is offline: it is not in the corosync membership",
-    fr="{node} est hors ligne : absent des membres corosync",
-)
-POWER = Text(en="Check power and network on {node}", fr="Vérifiez l'alimentation et le réseau de {node}")
-QDEVICE_NOT_VOTING = Text(
-    code="quorum.qdevice-vote-missing", en="The QDevice is not voting", fr="Le QDevice ne vote pas"
-)
-SEE_QDEVICE = Text(en="See why: /pve-cluster qdevice status", fr="Voir pourquoi : /pve-cluster qdevice status")
+FIND_OUT = Text("First check {unheard} at the console: unreachable nodes may still be quorate and running guests")
+SEE_EXPECTED = Text("Bring missing nodes back first. For vote counts: /pve-cluster expected")
+NO_MARGIN = Text("One more failure would lose quorum", code="quorum.no-margin")
+BRING_BACK = Text("Do not stop any node. Bring the missing nodes back online")
+ONE_MORE_VOTE = Text("All nodes are online. Add a QDevice or a node to tolerate a failure: /pve-cluster help qdevice")
+OFFLINE = Text("{node} is offline: it is not in the corosync membership", code="node.offline")
+POWER = Text("Check power and network on {node}")
+QDEVICE_NOT_VOTING = Text("The QDevice is not voting", code="quorum.qdevice-vote-missing")
+SEE_QDEVICE = Text("See why: /pve-cluster qdevice status")
 WAITS_FOR_ALL = Text(
+    "After a start, corosync waits for all nodes to be online once before it grants quorum (wait_for_all, implied by two_node)",
     code="quorum.waiting-for-all",
-    en="After a start, corosync waits for all nodes to be online once before it grants quorum (wait_for_all, implied by two_node)",
-    fr="Après un démarrage, corosync attend que tous les nœuds aient été en ligne avant d'accorder le quorum (wait_for_all, "
-    "activé par two_node)",
 )

@@ -101,23 +101,18 @@ class QdeviceStore:
 
 
 REGISTERED = {
-    "A": Text(en="daemon alive", fr="démon actif"),
-    "NA": Text(en="daemon not responding to corosync", fr="le démon ne répond pas à corosync"),
+    "A": Text("daemon alive"),
+    "NA": Text("daemon not responding to corosync"),
 }
 VOTE = {
-    "V": Text(en="voting", fr="vote"),
-    "NV": Text(
-        en="not voting (qnetd is unreachable or voted for another partition)",
-        fr="ne vote pas (qnetd est injoignable ou vote pour une autre partition)",
-    ),
+    "V": Text("voting"),
+    "NV": Text("not voting (qnetd is unreachable or voted for another partition)"),
 }
 MASTER_WINS = {
-    "MW": Text(en="master_wins on", fr="master_wins activé"),
-    "NMW": Text(en="master_wins off", fr="master_wins désactivé"),
+    "MW": Text("master_wins on"),
+    "NMW": Text("master_wins off"),
 }
-NOT_REGISTERED = Text(
-    en="not registered: corosync-qdevice is not running", fr="non enregistré : corosync-qdevice est arrêté"
-)
-NO_FLAGS = Text(en="no QDevice reported", fr="aucun QDevice signalé")
-ALL_FLAGS = Text(en="{cell}: {alive}, {vote}, {wins}", fr="{cell} : {alive}, {vote}, {wins}")
-SINGLE_FLAG = Text(en="{cell}: {words}", fr="{cell} : {words}")
+NOT_REGISTERED = Text("not registered: corosync-qdevice is not running")
+NO_FLAGS = Text("no QDevice reported")
+ALL_FLAGS = Text("{cell}: {alive}, {vote}, {wins}")
+SINGLE_FLAG = Text("{cell}: {words}")

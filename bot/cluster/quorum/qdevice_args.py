@@ -49,16 +49,8 @@ class Cidr(str):
         return ip_address(address) in self.network
 
 
-INVALID_ADDRESS = Text(
-    en="“{word}” is not an IP address. pvecm does not accept a host name for a QDevice",
-    fr="« {word} » n'est pas une adresse IP. pvecm n'accepte pas de nom d'hôte pour un QDevice",
-)
+INVALID_ADDRESS = Text("“{word}” is not an IP address. pvecm does not accept a host name for a QDevice")
 UNROUTABLE_ADDRESS = Text(
-    en="“{word}” is a loopback, link-local, multicast or unspecified address. Use one that all nodes can reach",
-    fr="« {word} » est une adresse loopback, lien-local, multicast ou indéfinie. Utilisez une adresse joignable "
-    "par tous les nœuds",
+    "“{word}” is a loopback, link-local, multicast or unspecified address. Use one that all nodes can reach"
 )
-INVALID_NETWORK = Text(
-    en="“{word}” is not a network. Use CIDR notation without host bits, as in 10.0.1.0/24",
-    fr="« {word} » n'est pas un réseau. Utilisez la notation CIDR sans bits d'hôte : 10.0.1.0/24",
-)
+INVALID_NETWORK = Text("“{word}” is not a network. Use CIDR notation without host bits, as in 10.0.1.0/24")

@@ -77,49 +77,24 @@ def _check_daemon(node: NodeName, daemon: QdeviceDaemon | None) -> list[Finding]
 
 
 def format_device_votes(device: Device) -> Text:
-    return Text(en="{n} {n:vote|votes}", fr="{n} voix").format(n=device.votes)
+    return Text("{n} {n:vote|votes}").format(n=device.votes)
 
 
 ODD_NODE_COUNT = Text(
+    "{nodes} nodes is an odd number: the QDevice ({votes}) becomes nearly a single point of failure",
     code="qdevice.odd-node-count",
-    en="{nodes} nodes is an odd number: the QDevice ({votes}) becomes nearly a single point of failure",
-    fr="{nodes} nœuds est un nombre impair : le QDevice ({votes}) devient presque un point unique de panne",
 )
-REMOVE_IT = Text(
-    en="Add a node, or remove the QDevice: /pve-cluster qdevice remove",
-    fr="Ajoutez un nœud ou retirez le QDevice : /pve-cluster qdevice remove",
-)
-DAEMON_UNKNOWN = Text(
-    code="qdevice.daemon-unknown",
-    en="Cannot read the corosync-qdevice status on {node}: {why}",
-    fr="Impossible de lire l'état de corosync-qdevice sur {node} : {why}",
-)
+REMOVE_IT = Text("Add a node, or remove the QDevice: /pve-cluster qdevice remove")
+DAEMON_UNKNOWN = Text("Cannot read the corosync-qdevice status on {node}: {why}", code="qdevice.daemon-unknown")
 HOST_IN_CLUSTER = Text(
-    code="qdevice.host-in-cluster",
-    en="The QDevice host {host} is the node {node}: its vote fails together with that node",
-    fr="L'hôte du QDevice {host} est le nœud {node} : sa voix tombe avec ce nœud",
+    "The QDevice host {host} is the node {node}: its vote fails together with that node", code="qdevice.host-in-cluster"
 )
-MOVE_OUT = Text(en="Move qnetd to a machine outside the cluster", fr="Déplacez qnetd sur une machine hors du cluster")
-NO_PACKAGE = Text(
-    code="qdevice.package-missing",
-    en="The package corosync-qdevice is not installed on {node}",
-    fr="Il manque à {node} le paquet corosync-qdevice",
-)
-INSTALL = Text(en="On {node}: apt install corosync-qdevice", fr="Sur {node} : apt install corosync-qdevice")
+MOVE_OUT = Text("Move qnetd to a machine outside the cluster")
+NO_PACKAGE = Text("The package corosync-qdevice is not installed on {node}", code="qdevice.package-missing")
+INSTALL = Text("On {node}: apt install corosync-qdevice")
 DAEMON_OFF = Text(
-    code="qdevice.daemon-stopped",
-    en="corosync-qdevice is not running on {node}: the QDevice's vote is not counted there",
-    fr="corosync-qdevice est arrêté sur {node} : la voix du QDevice n'y est pas comptée",
+    "corosync-qdevice is not running on {node}: the QDevice's vote is not counted there", code="qdevice.daemon-stopped"
 )
-START = Text(
-    en="On {node}: systemctl enable --now corosync-qdevice", fr="Sur {node} : systemctl enable --now corosync-qdevice"
-)
-UNCONNECTED = Text(
-    code="qdevice.disconnected",
-    en="{node} has no connection to qnetd on {host} ({state})",
-    fr="{node} n'a pas de connexion à qnetd sur {host} ({state})",
-)
-CHECK_QNETD = Text(
-    en="Check that the host is up, corosync-qnetd is running, and TCP 5403 is open from the nodes",
-    fr="Vérifiez que l'hôte et corosync-qnetd fonctionnent et que TCP 5403 est ouvert aux nœuds",
-)
+START = Text("On {node}: systemctl enable --now corosync-qdevice")
+UNCONNECTED = Text("{node} has no connection to qnetd on {host} ({state})", code="qdevice.disconnected")
+CHECK_QNETD = Text("Check that the host is up, corosync-qnetd is running, and TCP 5403 is open from the nodes")

@@ -159,69 +159,45 @@ def _own_flags(view: QuorumView) -> str:
 
 
 BLOCKS_QUORUM = Text(
-    code="qdevice.blocks-quorum",
-    en="No number of expected votes restores quorum by itself: corosync also expects the votes of the QDevice, which is "
+    "No number of expected votes restores quorum by itself: corosync also expects the votes of the QDevice, which is "
     "not voting. Even at the lowest setting, {needed} votes are needed; present: {votes}",
-    fr="Aucun nombre de voix attendues ne suffit à rétablir le quorum : corosync attend aussi les voix du QDevice, qui ne "
-    "vote pas. Même au réglage le plus bas, il en faut {needed}, présentes : {votes}",
+    code="qdevice.blocks-quorum",
 )
-BRING_BACK = Text(en="Bring back the missing nodes or the QDevice", fr="Rétablissez les nœuds absents ou le QDevice")
+BRING_BACK = Text("Bring back the missing nodes or the QDevice")
 FORCE_QUORUM = Text(
-    en="Bring back the missing nodes or the QDevice. Only if all missing nodes are powered off: /pve-cluster expected {n}, "
-    "which first suspends the QDevice's votes",
-    fr="Rétablissez les nœuds absents ou le QDevice. Seulement si tous les nœuds absents sont éteints : /pve-cluster "
-    "expected {n}, qui suspend d'abord les voix du QDevice",
+    "Bring back the missing nodes or the QDevice. Only if all missing nodes are powered off: /pve-cluster expected {n}, "
+    "which first suspends the QDevice's votes"
 )
 VOTE_DENIED = Text(
+    "qnetd is connected to {nodes} but withholds its vote. Another partition may be running with that vote",
     code="qdevice.vote-denied",
-    en="qnetd is connected to {nodes} but withholds its vote. Another partition may be running with that vote",
-    fr="qnetd est connecté à {nodes} mais refuse sa voix. Une autre partition fonctionne peut-être avec cette voix",
 )
 LIST_CLIENTS = Text(
-    en="Run `corosync-qnetd-tool -l` on the QDevice host to see which nodes have the vote. If the failure has just "
-    "happened, try again in a minute",
-    fr="Lancez `corosync-qnetd-tool -l` sur l'hôte du QDevice pour voir quels nœuds ont la voix. Si la panne vient de "
-    "se produire, réessayez dans une minute",
+    "Run `corosync-qnetd-tool -l` on the QDevice host to see which nodes have the vote. If the failure has just "
+    "happened, try again in a minute"
 )
 MEMBER_UNREACHABLE = Text(
+    "{node} is a member but does not answer the bot. The QDevice's votes must be set on every member",
     code="qdevice.member-unreachable",
-    en="{node} is a member but does not answer the bot. The QDevice's votes must be set on every member",
-    fr="{node} est membre mais ne répond pas au bot. Les voix du QDevice doivent être réglées sur chaque membre",
 )
-REPAIR_ACCESS = Text(en="Restore the bot's SSH access to {node}", fr="Rétablissez l'accès SSH du bot à {node}")
+REPAIR_ACCESS = Text("Restore the bot's SSH access to {node}")
 STATE_UNKNOWN = Text(
-    code="qdevice.restore-state-unknown",
-    en="Cannot read the quorum status and corosync.conf of every member",
-    fr="Impossible de lire l'état du quorum et le corosync.conf de chaque membre",
+    "Cannot read the quorum status and corosync.conf of every member", code="qdevice.restore-state-unknown"
 )
-DIAGNOSE = Text(en="Find the cause: /pve-cluster diagnose", fr="Cherchez la cause : /pve-cluster diagnose")
-NOT_CONFIGURED = Text(code="qdevice.not-configured", en="No QDevice is configured", fr="Aucun QDevice n'est configuré")
+DIAGNOSE = Text("Find the cause: /pve-cluster diagnose")
+NOT_CONFIGURED = Text("No QDevice is configured", code="qdevice.not-configured")
 NOTHING_TO_RESTORE = Text(
+    "The QDevice's votes are not suspended, and corosync-qdevice runs on every member",
     code="qdevice.nothing-to-restore",
-    en="The QDevice's votes are not suspended, and corosync-qdevice runs on every member",
-    fr="Les voix du QDevice ne sont pas suspendues, et corosync-qdevice tourne sur chaque membre",
 )
 WOULD_LOSE_QUORUM = Text(
+    "Restoring the QDevice's votes now would lose quorum: {needed} needed, {votes} present",
     code="qdevice.restore-loses-quorum",
-    en="Restoring the QDevice's votes now would lose quorum: {needed} needed, {votes} present",
-    fr="Rétablir les voix du QDevice maintenant ferait perdre le quorum : il en faut {needed}, présentes : {votes}",
 )
-NODES_FIRST = Text(
-    en="Bring back {nodes} first, then run `qdevice restore`",
-    fr="Remettez d'abord {nodes} en service, puis lancez `qdevice restore`",
-)
-REMOVE_DEVICE = Text(
-    en="The remaining nodes cannot keep quorum with this QDevice: /pve-cluster qdevice remove",
-    fr="Les nœuds restants ne peuvent pas garder le quorum avec ce QDevice : /pve-cluster qdevice remove",
-)
-SUSPENDED = Text(
-    code="qdevice.votes-suspended",
-    en="The QDevice's votes are suspended on {nodes}",
-    fr="Les voix du QDevice sont suspendues sur {nodes}",
-)
+NODES_FIRST = Text("Bring back {nodes} first, then run `qdevice restore`")
+REMOVE_DEVICE = Text("The remaining nodes cannot keep quorum with this QDevice: /pve-cluster qdevice remove")
+SUSPENDED = Text("The QDevice's votes are suspended on {nodes}", code="qdevice.votes-suspended")
 NOT_COUNTED = Text(
-    code="qdevice.votes-not-counted",
-    en="The QDevice's votes are not counted on {nodes}: corosync-qdevice is down there",
-    fr="Les voix du QDevice ne sont pas comptées sur {nodes} : corosync-qdevice y est hors service",
+    "The QDevice's votes are not counted on {nodes}: corosync-qdevice is down there", code="qdevice.votes-not-counted"
 )
-RESTORE = Text(en="Restore them: /pve-cluster qdevice restore", fr="Rétablissez-les : /pve-cluster qdevice restore")
+RESTORE = Text("Restore them: /pve-cluster qdevice restore")

@@ -272,118 +272,50 @@ def _check_inventory(views: ClusterViews) -> list[Finding]:
 
 
 _ORDER = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.NOTE, Severity.GOOD)
-UNREACHABLE = Text(code="node.unreachable", en="{node} does not respond: {why}", fr="{node} ne répond pas : {why}")
-MEMBER_UNREACHABLE = Text(
-    code="node.member-unreachable",
-    en="{node} is online but does not respond to the bot: {why}",
-    fr="{node} est en ligne, mais ne répond pas au bot : {why}",
-)
-REPORTED_BY_PEERS = Text(
-    en="Its state is shown as reported by the other nodes", fr="L'état affiché provient des autres nœuds"
-)
-COROSYNC_STOPPED = Text(
-    code="corosync.stopped",
-    en="{node} responds, but corosync is not running",
-    fr="{node} répond, mais corosync est arrêté",
-)
-READ_LOG = Text(en="See why: /pve-cluster corosync log {node}", fr="Voir pourquoi : /pve-cluster corosync log {node}")
+UNREACHABLE = Text("{node} does not respond: {why}", code="node.unreachable")
+MEMBER_UNREACHABLE = Text("{node} is online but does not respond to the bot: {why}", code="node.member-unreachable")
+REPORTED_BY_PEERS = Text("Its state is shown as reported by the other nodes")
+COROSYNC_STOPPED = Text("{node} responds, but corosync is not running", code="corosync.stopped")
+READ_LOG = Text("See why: /pve-cluster corosync log {node}")
 OTHER_PARTITION = Text(
-    code="quorum.other-partition",
-    en="{node} runs corosync in another partition: the two sides do not see each other",
-    fr="{node} fait tourner corosync dans une autre partition : les deux côtés ne se voient pas",
+    "{node} runs corosync in another partition: the two sides do not see each other", code="quorum.other-partition"
 )
-CHECK_LINKS = Text(en="See the links: /pve-cluster links status", fr="Voir les liens : /pve-cluster links status")
+CHECK_LINKS = Text("See the links: /pve-cluster links status")
 SPLIT_BRAIN = Text(
-    code="quorum.split-brain",
-    en="Two partitions are quorate at once: guests may run twice on the same disks",
-    fr="Deux partitions ont le quorum en même temps : des machines peuvent tourner deux fois sur les mêmes disques",
+    "Two partitions are quorate at once: guests may run twice on the same disks", code="quorum.split-brain"
 )
-STOP_GUESTS = Text(
-    en="Choose one side, stop the guests on the other, then power it off",
-    fr="Choisissez un côté, arrêtez les machines de l'autre, puis éteignez-le",
-)
+STOP_GUESTS = Text("Choose one side, stop the guests on the other, then power it off")
 NO_PMXCFS = Text(
-    code="pmxcfs.not-mounted",
-    en="The cluster file system (pmxcfs) is not running on {node}: /etc/pve is not mounted",
-    fr="Le système de fichiers du cluster (pmxcfs) est arrêté sur {node} : /etc/pve n'est pas monté",
+    "The cluster file system (pmxcfs) is not running on {node}: /etc/pve is not mounted", code="pmxcfs.not-mounted"
 )
-START_PMXCFS = Text(
-    en="On {node}: systemctl status pve-cluster, then start it",
-    fr="Sur {node} : systemctl status pve-cluster, puis démarrez-le",
-)
-READ_ONLY = Text(
-    code="pmxcfs.read-only",
-    en="/etc/pve is read-only on {node}, although corosync is quorate",
-    fr="/etc/pve est en lecture seule sur {node}, alors que corosync a le quorum",
-)
+START_PMXCFS = Text("On {node}: systemctl status pve-cluster, then start it")
+READ_ONLY = Text("/etc/pve is read-only on {node}, although corosync is quorate", code="pmxcfs.read-only")
 WAIT_FOR_PMXCFS = Text(
-    en="This is normal for about 10 s after startup. If it persists: systemctl restart pve-cluster on {node}",
-    fr="C'est normal environ 10 s après le démarrage. Si cela persiste : systemctl restart pve-cluster sur {node}",
+    "This is normal for about 10 s after startup. If it persists: systemctl restart pve-cluster on {node}"
 )
-DISAGREE = Text(
-    code="quorum.nodes-disagree",
-    en="The nodes do not agree on {what}: {views}",
-    fr="Les nœuds ne disent pas la même chose ; {what} : {views}",
-)
-QUORATE = Text(en="whether there is quorum", fr="le quorum")
-EXPECTED = Text(en="the expected votes", fr="les voix attendues")
-VOTES = Text(en="the votes present", fr="les voix présentes")
-MEMBERS = Text(en="the membership (node IDs)", fr="les membres (ID des nœuds)")
-VERSION = Text(en="the version of corosync.conf", fr="la version de corosync.conf")
-ASK_AGAIN = Text(
-    en="Try again in a few seconds. If it persists: /pve-cluster links status",
-    fr="Réessayez dans quelques secondes. Si cela persiste : /pve-cluster links status",
-)
-OLD_VERSION = Text(
-    en="Do not restart corosync on a node until its corosync.conf is up to date",
-    fr="Ne redémarrez pas corosync sur un nœud dont le corosync.conf est périmé",
-)
-NOT_CONFIGURED = Text(
-    code="node.not-configured",
-    en="{node} belongs to the cluster, but is missing from the bot's config",
-    fr="{node} appartient au cluster, mais manque dans la configuration du bot",
-)
-CONFIGURE = Text(
-    en="Add {node} to the nodes of this cluster in config.toml",
-    fr="Ajoutez {node} aux nœuds de ce cluster dans config.toml",
-)
-NOT_IN_CLUSTER = Text(
-    code="node.not-a-member",
-    en="{node} is configured here, but is not a node of {cluster}",
-    fr="{node} est configuré ici, mais n'est pas un nœud de {cluster}",
-)
-UNCONFIGURE = Text(en="Check the name in config.toml", fr="Vérifiez le nom dans config.toml")
-UNJOINED = Text(
-    code="node.standalone",
-    en="{node} is a standalone host and has not joined {cluster}",
-    fr="{node} est un hôte autonome et n'a pas rejoint {cluster}",
-)
-JOIN = Text(
-    en="Add it with `join`. To check the prerequisites: /pve-cluster diagnose join {node}",
-    fr="Ajoutez-le avec `join`. Pour vérifier les prérequis : /pve-cluster diagnose join {node}",
-)
+DISAGREE = Text("The nodes do not agree on {what}: {views}", code="quorum.nodes-disagree")
+QUORATE = Text("whether there is quorum")
+EXPECTED = Text("the expected votes")
+VOTES = Text("the votes present")
+MEMBERS = Text("the membership (node IDs)")
+VERSION = Text("the version of corosync.conf")
+ASK_AGAIN = Text("Try again in a few seconds. If it persists: /pve-cluster links status")
+OLD_VERSION = Text("Do not restart corosync on a node until its corosync.conf is up to date")
+NOT_CONFIGURED = Text("{node} belongs to the cluster, but is missing from the bot's config", code="node.not-configured")
+CONFIGURE = Text("Add {node} to the nodes of this cluster in config.toml")
+NOT_IN_CLUSTER = Text("{node} is configured here, but is not a node of {cluster}", code="node.not-a-member")
+UNCONFIGURE = Text("Check the name in config.toml")
+UNJOINED = Text("{node} is a standalone host and has not joined {cluster}", code="node.standalone")
+JOIN = Text("Add it with `join`. To check the prerequisites: /pve-cluster diagnose join {node}")
 PMXCFS_HANGS = Text(
+    "The cluster file system (pmxcfs) hangs on {node}: reads of /etc/pve time out while other commands work",
     code="pmxcfs.unresponsive",
-    en="The cluster file system (pmxcfs) hangs on {node}: reads of /etc/pve time out while other commands work",
-    fr="Le système de fichiers du cluster (pmxcfs) est bloqué sur {node} : les lectures de /etc/pve expirent alors que "
-    "les autres commandes fonctionnent",
 )
-RESTART_PMXCFS = Text(
-    en="On {node}: journalctl -u pve-cluster -u corosync, then systemctl restart pve-cluster",
-    fr="Sur {node} : journalctl -u pve-cluster -u corosync, puis systemctl restart pve-cluster",
-)
+RESTART_PMXCFS = Text("On {node}: journalctl -u pve-cluster -u corosync, then systemctl restart pve-cluster")
 PMXCFS_OFFLINE = Text(
-    code="pmxcfs.offline",
-    en="The cluster file system (pmxcfs) is down on {node}: the node is a corosync member, but offline in the other "
+    "The cluster file system (pmxcfs) is down on {node}: the node is a corosync member, but offline in the other "
     "nodes' /etc/pve/.members. {why}",
-    fr="Le système de fichiers du cluster (pmxcfs) est arrêté sur {node} : le nœud est membre de corosync, mais hors "
-    "ligne dans /etc/pve/.members des autres nœuds. {why}",
+    code="pmxcfs.offline",
 )
-KEYS_GONE = Text(
-    en="SSH logins fail because root's keys are stored in /etc/pve",
-    fr="Les connexions SSH échouent car les clés de root sont stockées dans /etc/pve",
-)
-USE_CONSOLE = Text(
-    en="At the console of {node}: systemctl status pve-cluster, then systemctl restart pve-cluster",
-    fr="À la console de {node} : systemctl status pve-cluster, puis systemctl restart pve-cluster",
-)
+KEYS_GONE = Text("SSH logins fail because root's keys are stored in /etc/pve")
+USE_CONSOLE = Text("At the console of {node}: systemctl status pve-cluster, then systemctl restart pve-cluster")

@@ -88,23 +88,12 @@ def _sync_directory(folder: Path) -> None:
 
 
 MISSING = Text(
-    en="audit.file: {path} is missing, so the bot cannot check whether the database is older than its "
-    "checkpoints. Mount its disk, or if the file is new, create it: touch {path}",
-    fr="audit.file : {path} est introuvable, le bot ne peut donc pas vérifier si la base est antérieure à ses "
-    "points de contrôle. Montez le disque ou, si le fichier est nouveau, créez-le : touch {path}",
+    "audit.file: {path} is missing, so the bot cannot check whether the database is older than its "
+    "checkpoints. Mount its disk, or if the file is new, create it: touch {path}"
 )
-READ_FAILED = Text(
-    en="audit.file: {path} cannot be read ({why}). Give the bot's user read and write access",
-    fr="audit.file : impossible de lire {path} ({why}). Accordez les droits de lecture et d'écriture à "
-    "l'utilisateur du bot",
-)
+READ_FAILED = Text("audit.file: {path} cannot be read ({why}). Give the bot's user read and write access")
 INVALID_LINE = Text(
-    en="audit.file: line {number} of {path} is not a checkpoint. Find out who wrote it, keep the file unchanged "
-    "and configure a new one",
-    fr="audit.file : la ligne {number} de {path} n'est pas un point de contrôle. Identifiez son auteur, "
-    "conservez le fichier intact et configurez-en un autre",
+    "audit.file: line {number} of {path} is not a checkpoint. Find out who wrote it, keep the file unchanged "
+    "and configure a new one"
 )
-WRITE_FAILED = Text(
-    en="audit.file: cannot write to {path} ({why}). Checkpoints stay queued in the database",
-    fr="audit.file : impossible d'écrire dans {path} ({why}). Les points de contrôle restent en attente dans la base",
-)
+WRITE_FAILED = Text("audit.file: cannot write to {path} ({why}). Checkpoints stay queued in the database")

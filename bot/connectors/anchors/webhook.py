@@ -39,15 +39,6 @@ def fetch_checkpoints(url: str) -> list[SignedCheckpoint]:
         raise UserError(FETCH_FAILED.format(host=host, why=type(error).__name__)) from None
 
 
-NO_RESPONSE = Text(
-    en="audit.webhook: {host} does not respond ({why}). Checkpoints stay queued",
-    fr="audit.webhook : {host} ne répond pas ({why}). Les points de contrôle restent en attente",
-)
-REJECTED = Text(
-    en="audit.webhook: {host} returned HTTP status {status}. Checkpoints stay queued",
-    fr="audit.webhook : {host} a renvoyé le code HTTP {status}. Les points de contrôle restent en attente",
-)
-FETCH_FAILED = Text(
-    en="cannot fetch checkpoints from {host} ({why})",
-    fr="impossible de récupérer les points de contrôle sur {host} ({why})",
-)
+NO_RESPONSE = Text("audit.webhook: {host} does not respond ({why}). Checkpoints stay queued")
+REJECTED = Text("audit.webhook: {host} returned HTTP status {status}. Checkpoints stay queued")
+FETCH_FAILED = Text("cannot fetch checkpoints from {host} ({why})")

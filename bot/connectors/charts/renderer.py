@@ -53,11 +53,5 @@ def _render(value: str) -> bytes:
     return done.stdout
 
 
-NO_LIBRARY = Text(
-    en="the `pictures` extra is not installed; reinstall the bot as '.[postgres,pictures]'",
-    fr="l'option `pictures` n'est pas installée ; réinstallez le bot avec '.[postgres,pictures]'",
-)
-RENDER_FAILED = Text(
-    en="rendering failed; see the bot's log",
-    fr="le rendu a échoué ; consultez le journal du bot",
-)
+NO_LIBRARY = Text("the `pictures` extra is not installed; reinstall the bot as '.[postgres,pictures]'")
+RENDER_FAILED = Text("rendering failed; see the bot's log")

@@ -123,4 +123,4 @@ def _is_in_flight(stream: socket.socket) -> bool:
     return left
 
 
-SEND_FAILED = Text(en="{host}, port {port}: {why}", fr="{host}, port {port} : {why}")
+SEND_FAILED = Text("{host}, port {port}: {why}")

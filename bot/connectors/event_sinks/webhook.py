@@ -37,5 +37,5 @@ class WebhookSink:
             raise SinkError(REJECTED.format(host=result.host, status=result.status))
 
 
-NO_RESPONSE = Text(en="{host} does not respond ({why})", fr="{host} ne répond pas ({why})")
-REJECTED = Text(en="{host} returned HTTP status {status}", fr="{host} a renvoyé le code HTTP {status}")
+NO_RESPONSE = Text("{host} does not respond ({why})")
+REJECTED = Text("{host} returned HTTP status {status}")

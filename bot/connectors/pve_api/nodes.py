@@ -113,16 +113,9 @@ def _use_tunnel(session: Any, connect: Callable[[str, int, float], socket.socket
 
 
 REFUSED = Text(
-    en="The API of {host} rejected the request (HTTP {status}): check the token and give it the role PVEAuditor on /",
-    fr="L'API de {host} a rejeté la requête (HTTP {status}) : vérifiez le jeton et attribuez-lui le rôle "
-    "PVEAuditor sur /",
+    "The API of {host} rejected the request (HTTP {status}): check the token and give it the role PVEAuditor on /"
 )
 CERTIFICATE_MISMATCH = Text(
-    en="The API certificate of {host} port {port} does not match the pinned fingerprint, so the token was not sent",
-    fr="Le certificat de l'API de {host} port {port} ne correspond pas à l'empreinte épinglée ; le jeton n'a pas "
-    "été envoyé",
+    "The API certificate of {host} port {port} does not match the pinned fingerprint, so the token was not sent"
 )
-NO_RESPONSE = Text(
-    en="The API of {host} port {port} does not respond ({error})",
-    fr="L'API de {host} port {port} ne répond pas ({error})",
-)
+NO_RESPONSE = Text("The API of {host} port {port} does not respond ({error})")

@@ -154,21 +154,12 @@ def _last_line(result: CommandResult) -> str:
     return result.stderr.strip().rpartition("\n")[2].rstrip(".") or f"exit {result.exit}"
 
 
-NO_CLIENT = Text(
-    en="init needs the ssh command. Install openssh-client and try again.",
-    fr="init a besoin de la commande ssh. Installez openssh-client, puis réessayez.",
-)
-CANNOT_CONNECT = Text(en="Cannot connect to {host}: {why}", fr="Connexion à {host} impossible : {why}")
-LOGIN_FAILED = Text(
-    en="SSH to {user}@{host} failed: {why}. Choose the user with USER@HOST, or a key with --identity.",
-    fr="Échec de SSH vers {user}@{host} : {why}. Choisissez le compte avec USER@HOST, ou une clé avec --identity.",
-)
+NO_CLIENT = Text("init needs the ssh command. Install openssh-client and try again.")
+CANNOT_CONNECT = Text("Cannot connect to {host}: {why}")
+LOGIN_FAILED = Text("SSH to {user}@{host} failed: {why}. Choose the user with USER@HOST, or a key with --identity.")
 NOT_ROOT = Text(
-    en="{user} cannot run commands as root on {host}: {why}. Log in as root or as a user with passwordless sudo.",
-    fr="{user} ne peut pas exécuter de commandes en tant que root sur {host} : {why}. Utilisez root ou un compte "
-    "disposant de sudo sans mot de passe.",
+    "{user} cannot run commands as root on {host}: {why}. Log in as root or as a user with passwordless sudo."
 )
 TIMED_OUT = Text(
-    en="A command on {host} timed out after {seconds} s. Check that /etc/pve responds there, or use another node.",
-    fr="Une commande sur {host} a dépassé le délai de {seconds} s. Vérifiez que /etc/pve y répond, ou utilisez un autre nœud.",
+    "A command on {host} timed out after {seconds} s. Check that /etc/pve responds there, or use another node."
 )

@@ -68,18 +68,12 @@ def _request(login: Login, request: bytes, expected: bytes) -> paramiko.Message:
     return paramiko.Message(reply[1:])
 
 
-NO_SOCKET = Text(
-    code="ssh.agent-not-configured",
-    en="Cannot find ssh-agent: set SSH_AUTH_SOCK, or agent_socket in [ssh]",
-    fr="ssh-agent est introuvable : définissez SSH_AUTH_SOCK, ou agent_socket dans [ssh]",
-)
+NO_SOCKET = Text("Cannot find ssh-agent: set SSH_AUTH_SOCK, or agent_socket in [ssh]", code="ssh.agent-not-configured")
 UNAVAILABLE = Text(
+    "Cannot reach ssh-agent at {path} ({error}): check that it runs as the same user as the bot",
     code="ssh.agent-unavailable",
-    en="Cannot reach ssh-agent at {path} ({error}): check that it runs as the same user as the bot",
-    fr="Impossible de joindre ssh-agent sur {path} ({error}) : vérifiez qu'il tourne sous le même utilisateur que le bot",
 )
 REFUSED = Text(
+    "ssh-agent at {path} refused the request: run it as the bot's user, and add the key without `-c` or `-h`",
     code="ssh.agent-refused",
-    en="ssh-agent at {path} refused the request: run it as the bot's user, and add the key without `-c` or `-h`",
-    fr="ssh-agent sur {path} a refusé la requête : lancez-le sous l'utilisateur du bot et ajoutez la clé sans `-c` ni `-h`",
 )

@@ -90,17 +90,11 @@ def _date(seconds: int) -> str:
     return f"{datetime.fromtimestamp(min(seconds, LAST_DATE_S), UTC):%Y-%m-%d %H:%M} UTC"
 
 
-EXPIRED = Text(en="expired on {date}", fr="a expiré le {date}")
-NOT_YET_VALID = Text(en="is not valid before {date}", fr="n'est pas valide avant le {date}")
-BAD_SIGNATURE = Text(en="has an invalid or SHA-1 signature", fr="porte une signature invalide ou en SHA-1")
-NOT_FOR_HOSTS = Text(en="is a user certificate", fr="est un certificat d'utilisateur")
-CRITICAL_OPTIONS = Text(en="has unsupported critical options", fr="contient des options critiques non prises en charge")
-OTHER_PRINCIPALS = Text(
-    en="does not list {host} among its principals [{principals}]",
-    fr="ne compte pas {host} parmi ses noms autorisés [{principals}]",
-)
-UNSUPPORTED = Text(en="is malformed or of an unsupported type", fr="est mal formé ou d'un type non pris en charge")
-UNTRUSTED = Text(
-    en="is signed by {authority}, which is not a @cert-authority for this host",
-    fr="est signé par {authority}, qui n'est pas une @cert-authority pour cet hôte",
-)
+EXPIRED = Text("expired on {date}")
+NOT_YET_VALID = Text("is not valid before {date}")
+BAD_SIGNATURE = Text("has an invalid or SHA-1 signature")
+NOT_FOR_HOSTS = Text("is a user certificate")
+CRITICAL_OPTIONS = Text("has unsupported critical options")
+OTHER_PRINCIPALS = Text("does not list {host} among its principals [{principals}]")
+UNSUPPORTED = Text("is malformed or of an unsupported type")
+UNTRUSTED = Text("is signed by {authority}, which is not a @cert-authority for this host")

@@ -121,14 +121,8 @@ def _find_key(public_key: str, path: str) -> str:
 
 
 NOT_PROXMOX = Text(
-    en="/etc/pve is not mounted on {host}. Check that it is a Proxmox VE node and that pve-cluster is running.",
-    fr="/etc/pve n'est pas monté sur {host}. Vérifiez qu'il s'agit d'un nœud Proxmox VE et que pve-cluster est démarré.",
+    "/etc/pve is not mounted on {host}. Check that it is a Proxmox VE node and that pve-cluster is running."
 )
-UNREADABLE = Text(
-    en="Cannot read /etc/pve/.members on {host}: {why}", fr="Impossible de lire /etc/pve/.members sur {host} : {why}"
-)
-NO_SOURCE = Text(
-    en="The node did not report this machine's address. Pass it with --from.",
-    fr="Le nœud n'a pas indiqué l'adresse de cette machine. Précisez-la avec --from.",
-)
-NOT_WRITTEN = Text(en="Cannot write {path} on {host}: {why}", fr="Impossible d'écrire {path} sur {host} : {why}")
+UNREADABLE = Text("Cannot read /etc/pve/.members on {host}: {why}")
+NO_SOURCE = Text("The node did not report this machine's address. Pass it with --from.")
+NOT_WRITTEN = Text("Cannot write {path} on {host}: {why}")

@@ -175,39 +175,28 @@ def _hash_matches(pattern: str, name: str) -> bool:
 
 
 UNKNOWN = Text(
-    code="ssh.host-key-unknown",
-    en="The host key of {host} port {port} is unknown, so nothing was sent. It offers {offered} ({type}). "
+    "The host key of {host} port {port} is unknown, so nothing was sent. It offers {offered} ({type}). "
     "Compare it on the node's console (`ssh-keygen -lf /etc/ssh/…pub`), then accept it with: `{accept}`",
-    fr="La clé d'hôte de {host} port {port} est inconnue, donc rien n'a été envoyé. Il présente {offered} ({type}). "
-    "Comparez-la sur la console du nœud (`ssh-keygen -lf /etc/ssh/…pub`), puis acceptez-la par : `{accept}`",
+    code="ssh.host-key-unknown",
 )
 CHANGED = Text(
-    code="ssh.host-key-changed",
-    en="The host key of {host} port {port} has changed, so nothing was sent. Expected {expected}, offered "
+    "The host key of {host} port {port} has changed, so nothing was sent. Expected {expected}, offered "
     "{offered} ({type}). This could be a man-in-the-middle attack. Check the key on the node's console. Only "
     "if it matches, remove the old key and accept the new one with: `{accept}`",
-    fr="La clé d'hôte de {host} port {port} a changé ; rien n'a été envoyé. Clé attendue : {expected}, reçue : "
-    "{offered} ({type}). La connexion est peut-être interceptée. Vérifiez la clé sur la console du nœud. "
-    "Uniquement si elle correspond, supprimez l'ancienne et acceptez la nouvelle avec : `{accept}`",
+    code="ssh.host-key-changed",
 )
 REVOKED = Text(
-    code="ssh.host-key-revoked",
-    en="The host key {offered} ({type}) of {host} port {port} is marked @revoked in {known_hosts}, so nothing was sent. "
+    "The host key {offered} ({type}) of {host} port {port} is marked @revoked in {known_hosts}, so nothing was sent. "
     "Give the node a new host key, then accept that one, for example with: `{accept}`",
-    fr="La clé d'hôte {offered} ({type}) de {host} port {port} est marquée @revoked dans {known_hosts}, donc rien n'a "
-    "été envoyé. Donnez une nouvelle clé d'hôte au nœud, puis acceptez celle-là, par exemple par : `{accept}`",
+    code="ssh.host-key-revoked",
 )
 AUTHORITY_REVOKED = Text(
-    code="ssh.host-authority-revoked",
-    en="The host certificate of {host} port {port} is signed by {authority}, which is marked @revoked in {known_hosts}. "
+    "The host certificate of {host} port {port} is signed by {authority}, which is marked @revoked in {known_hosts}. "
     "Nothing was sent. Sign the host key with a trusted authority",
-    fr="Le certificat d'hôte de {host} port {port} est signé par {authority}, marquée @revoked dans {known_hosts}. "
-    "Rien n'a été envoyé. Signez la clé d'hôte avec une autorité de confiance",
+    code="ssh.host-authority-revoked",
 )
 CERTIFICATE_INVALID = Text(
-    code="ssh.host-certificate-invalid",
-    en="The host certificate of {host} port {port} {problem}. Nothing was sent. Compare its key {offered} on the "
+    "The host certificate of {host} port {port} {problem}. Nothing was sent. Compare its key {offered} on the "
     "host's console, then issue a new certificate with `ssh-keygen -s CA -h -I NAME -n {host} KEY.pub`",
-    fr="Le certificat d'hôte de {host} port {port} {problem}. Rien n'a été envoyé. Comparez sa clé {offered} sur la "
-    "console de l'hôte, puis émettez un nouveau certificat avec `ssh-keygen -s CA -h -I NOM -n {host} KEY.pub`",
+    code="ssh.host-certificate-invalid",
 )

@@ -102,22 +102,11 @@ def _parse_private_key(content: bytes) -> paramiko.PKey:
     raise UnsupportedAlgorithm(type(key).__name__)
 
 
-ENCRYPTED = Text(en="protected by a passphrase", fr="protégée par une phrase de passe")
-UNKNOWN_FORMAT = Text(
-    en="not an Ed25519, ECDSA or RSA private key", fr="ce n'est pas une clé privée Ed25519, ECDSA ou RSA"
-)
-AGENT_EMPTY = Text(
-    code="ssh.agent-empty",
-    en="ssh-agent has no keys or is locked: add the bot's key with `ssh-add`",
-    fr="ssh-agent ne contient aucune clé ou est verrouillé : ajoutez la clé du bot avec `ssh-add`",
-)
+ENCRYPTED = Text("protected by a passphrase")
+UNKNOWN_FORMAT = Text("not an Ed25519, ECDSA or RSA private key")
+AGENT_EMPTY = Text("ssh-agent has no keys or is locked: add the bot's key with `ssh-add`", code="ssh.agent-empty")
 NO_PUBLIC_KEY = Text(
+    "Cannot read a public key for {key}. With agent = true, set key to the .pub file of a key in ssh-agent",
     code="ssh.public-key-unreadable",
-    en="Cannot read a public key for {key}. With agent = true, set key to the .pub file of a key in ssh-agent",
-    fr="Impossible de lire la clé publique de {key}. Avec agent = true, key doit désigner le fichier .pub d'une clé de ssh-agent",
 )
-NOT_IN_AGENT = Text(
-    code="ssh.agent-key-missing",
-    en="ssh-agent does not hold the key {key}: add it with `ssh-add`",
-    fr="ssh-agent ne contient pas la clé {key} : ajoutez-la avec `ssh-add`",
-)
+NOT_IN_AGENT = Text("ssh-agent does not hold the key {key}: add it with `ssh-add`", code="ssh.agent-key-missing")

@@ -61,25 +61,17 @@ def _connect_through(
     raise NodeUnreachableError(text.format(jump=jump.host, host=host, port=port))
 
 
-JUMP_FAILED = Text(
-    code="ssh.jump-host-failed",
-    en="Cannot use jump host {jump}, so {host} was not contacted. {why}",
-    fr="L'hôte de rebond {jump} est inutilisable, {host} n'a donc pas été contacté. {why}",
-)
+JUMP_FAILED = Text("Cannot use jump host {jump}, so {host} was not contacted. {why}", code="ssh.jump-host-failed")
 PROHIBITED = Text(
-    code="ssh.jump-forwarding-prohibited",
-    en="Jump host {jump} does not allow forwarding to {host} port {port}: check AllowTcpForwarding and PermitOpen "
+    "Jump host {jump} does not allow forwarding to {host} port {port}: check AllowTcpForwarding and PermitOpen "
     "in its sshd_config, and the key's options in authorized_keys",
-    fr="L'hôte de rebond {jump} interdit la redirection vers {host} port {port} : vérifiez AllowTcpForwarding et "
-    "PermitOpen dans son sshd_config, ainsi que les options de la clé dans authorized_keys",
+    code="ssh.jump-forwarding-prohibited",
 )
 NOT_CONNECTED = Text(
+    "Jump host {jump} cannot connect to {host} port {port} ({error}): check that the node is on, and its address",
     code="ssh.jump-connect-failed",
-    en="Jump host {jump} cannot connect to {host} port {port} ({error}): check that the node is on, and its address",
-    fr="L'hôte de rebond {jump} ne peut pas joindre {host} port {port} ({error}) : vérifiez que le nœud est allumé, et son adresse",
 )
 TIMED_OUT = Text(
+    "{host} port {port} did not answer jump host {jump} within {limit} s: check that the node is on, and the firewall",
     code="ssh.jump-connect-timeout",
-    en="{host} port {port} did not answer jump host {jump} within {limit} s: check that the node is on, and the firewall",
-    fr="{host} port {port} n'a pas répondu à l'hôte de rebond {jump} en {limit} s : vérifiez que le nœud est allumé, et le pare-feu",
 )

@@ -31,26 +31,14 @@ def check_prerequisites(login: Login, output: CommandResult) -> Iterator[Text]:
         yield (CLOCK_AHEAD if skew_s > 0 else CLOCK_BEHIND).format(host=login.host, seconds=abs(skew_s))
 
 
-CHECK_FAILED = Text(
-    code="ssh.capability-unknown",
-    en="Cannot check whether {host} can run changes: “{said}”",
-    fr="Impossible de vérifier si {host} peut exécuter des modifications : « {said} »",
-)
-NO_PROGRAM = Text(code="ssh.program-missing", en="{host} has no {what}", fr="{host} n'a pas {what}")
-NOT_WRITABLE = Text(
-    code="ssh.directory-not-writable",
-    en="{what} on {host} cannot be written",
-    fr="{what} sur {host} n'est pas accessible en écriture",
-)
+CHECK_FAILED = Text("Cannot check whether {host} can run changes: “{said}”", code="ssh.capability-unknown")
+NO_PROGRAM = Text("{host} has no {what}", code="ssh.program-missing")
+NOT_WRITABLE = Text("{what} on {host} cannot be written", code="ssh.directory-not-writable")
 CLOCK_AHEAD = Text(
+    "The clock of {host} is {seconds} s ahead of this machine's: the node may reject a change as expired",
     code="ssh.clock-ahead",
-    en="The clock of {host} is {seconds} s ahead of this machine's: the node may reject a change as expired",
-    fr="L'horloge de {host} avance de {seconds} s sur cette machine : le nœud risque de rejeter une modification "
-    "comme expirée",
 )
 CLOCK_BEHIND = Text(
+    "The clock of {host} is {seconds} s behind this machine's: the node may start a change after its deadline",
     code="ssh.clock-behind",
-    en="The clock of {host} is {seconds} s behind this machine's: the node may start a change after its deadline",
-    fr="L'horloge de {host} retarde de {seconds} s sur cette machine : le nœud risque de lancer une modification "
-    "hors délai",
 )

@@ -98,13 +98,7 @@ def _run_without_sudo(call: RemoteCommand, handshake: Handshake, now_us: Callabl
 
 
 NO_UID = Text(
+    "`id -u` returned “{said}” for {user} on {host}: give that user an ordinary shell that prints nothing at login",
     code="ssh.uid-unreadable",
-    en="`id -u` returned “{said}” for {user} on {host}: give that user an ordinary shell that prints nothing at login",
-    fr="`id -u` a renvoyé « {said} » pour {user} sur {host} : attribuez à cet utilisateur un shell standard qui "
-    "n'affiche rien à la connexion",
 )
-NOT_ROOT = Text(
-    code="ssh.not-root",
-    en="{user} on {host} is not root and sudo is off: set sudo = true, or log in as root",
-    fr="{user} sur {host} n'est pas root et sudo est désactivé : mettez sudo = true, ou connectez-vous en root",
-)
+NOT_ROOT = Text("{user} on {host} is not root and sudo is off: set sudo = true, or log in as root", code="ssh.not-root")

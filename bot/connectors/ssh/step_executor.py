@@ -75,7 +75,4 @@ class NodeStepExecutor:
         return output
 
 
-INCONCLUSIVE_OUTPUT = Text(
-    en="Inconclusive response from {host}: {error}",
-    fr="Réponse non concluante de {host} : {error}",
-)
+INCONCLUSIVE_OUTPUT = Text("Inconclusive response from {host}: {error}")

@@ -15,48 +15,21 @@ def _handled_by_service(_args: object, _facts: NoFacts, _after: NoFacts) -> Repo
     raise TypeError("audit commands do not run on nodes")
 
 
-SUMMARY = Text(
-    en="Search, export and verify the audit log",
-    fr="Consulter et vérifier le journal d'audit",
-)
+SUMMARY = Text("Search, export and verify the audit log")
 HELP = Text(
-    en="The audit log records all activity, including refusals and reads of the log itself.\n\n"
+    "The audit log records all activity, including refusals and reads of the log itself.\n\n"
     "Filters for the list, `audit chart` and `audit export`: `who:` (a name, an account or `me`), `what:` (an "
     "action or event type, such as `vote`), `cluster:`, `node:`, `outcome:`, `request:` and `text:`. `since:` "
     "and `until:` accept `yesterday`, `2h`, `last week`, `monday 9:00` or a date.\n\n"
     "Results are private unless you add --public. You see your own events and those of the clusters you can "
-    "read. [audit.reading] in the config overrides this per group.",
-    fr="Le journal d'audit enregistre toute l'activité, y compris les refus et ses propres consultations.\n\n"
-    "Filtres de la liste, d'`audit chart` et d'`audit export` : `who:` (un nom, un compte ou `me`), `what:` "
-    "(une action ou un type d'événement, comme `vote`), `cluster:`, `node:`, `outcome:`, `request:` et "
-    "`text:`. `since:` et `until:` acceptent `hier`, `2h`, `last week`, `lundi 9:00` ou une date.\n\n"
-    "Les résultats sont privés, sauf avec --public. Vous voyez vos événements et ceux des clusters que vous "
-    "pouvez consulter. [audit.reading] dans la configuration ajuste ces droits par groupe.",
+    "read. [audit.reading] in the config overrides this per group."
 )
-LIST = Text(
-    en="List events, newest first",
-    fr="Lister les événements, du plus récent au plus ancien",
-)
-SHOW = Text(
-    en="Show one event and check its integrity",
-    fr="Afficher un événement et vérifier son intégrité",
-)
-REQUEST = Text(
-    en="Show the history of a request",
-    fr="Afficher l'historique d'une demande",
-)
-VERIFY = Text(
-    en="Verify the integrity of the entire audit log",
-    fr="Vérifier l'intégrité de tout le journal d'audit",
-)
-CHART = Text(
-    en="Chart activity by user and time",
-    fr="Tracer l'activité par utilisateur et par période",
-)
-EXPORT = Text(
-    en="Export events to a file (`jsonl` is verifiable)",
-    fr="Exporter des événements (`jsonl` est vérifiable)",
-)
+LIST = Text("List events, newest first")
+SHOW = Text("Show one event and check its integrity")
+REQUEST = Text("Show the history of a request")
+VERIFY = Text("Verify the integrity of the entire audit log")
+CHART = Text("Chart activity by user and time")
+EXPORT = Text("Export events to a file (`jsonl` is verifiable)")
 ACTION = Action(
     name=NAME,
     summary=SUMMARY,

@@ -103,7 +103,7 @@ def _group_indexes(groups: tuple[ChartGroup, ...]) -> dict[str, int]:
     return {member: number for number, group in enumerate(groups) for member in group.members}
 
 
-EVENT_COUNT = Text(en="{n} {n:event|events}", fr="{n} {n:événement|événements}")
-PEOPLE_COUNT = Text(en="{n} {n:person|people}", fr="{n} {n:personne|personnes}")
-TITLE = Text(en="{events}, {people}", fr="{events}, {people}")
-OTHERS = Text(en="{count} others", fr="{count} autres")
+EVENT_COUNT = Text("{n} {n:event|events}")
+PEOPLE_COUNT = Text("{n} {n:person|people}")
+TITLE = Text("{events}, {people}")
+OTHERS = Text("{count} others")

@@ -149,28 +149,13 @@ def _unknown_filter(word: str, key: str) -> Text:
 
 
 SUBCOMMANDS = ("list", "show", "request", "verify", "chart", "export")
-NO_FILTER = Text(en="“{word}” is not a filter. {hint}", fr="« {word} » n'est pas un filtre. {hint}")
-DID_YOU_MEAN = Text(en="Did you mean “{near}”?", fr="Vouliez-vous dire « {near} » ?")
-CHOICES = Text(
-    en="Filters: {known} Example: audit who:alice since:yesterday",
-    fr="Filtres : {known} Exemple : audit who:alice since:hier",
-)
-SHOW_IT = Text(
-    en="“{word}” is not a filter. To show that event: /pve-cluster audit show {word}",
-    fr="« {word} » n'est pas un filtre. Pour afficher cet événement : /pve-cluster audit show {word}",
-)
-NO_VALUE = Text(en="{name}: needs a value", fr="{name}: attend une valeur")
-TOO_LONG = Text(en="{name}: is limited to {most} characters", fr="{name}: est limité à {most} caractères")
-NOT_A_SEQ = Text(
-    en="“{word}” is not an event number (1 or higher)",
-    fr="« {word} » n'est pas un numéro d'événement (1 ou plus)",
-)
-NEITHER = Text(
-    en="“{word}” is neither an event number nor a request ID",
-    fr="« {word} » n'est ni un numéro d'événement ni un identifiant de demande",
-)
-SEVERAL = Text(
-    en="“{word}” is a filter. To list matching events: /pve-cluster audit {word}",
-    fr="« {word} » est un filtre. Pour lister les événements correspondants : /pve-cluster audit {word}",
-)
-NOT_A_REQUEST = Text(en="“{word}” is not a request ID", fr="« {word} » n'est pas un identifiant de demande")
+NO_FILTER = Text("“{word}” is not a filter. {hint}")
+DID_YOU_MEAN = Text("Did you mean “{near}”?")
+CHOICES = Text("Filters: {known} Example: audit who:alice since:yesterday")
+SHOW_IT = Text("“{word}” is not a filter. To show that event: /pve-cluster audit show {word}")
+NO_VALUE = Text("{name}: needs a value")
+TOO_LONG = Text("{name}: is limited to {most} characters")
+NOT_A_SEQ = Text("“{word}” is not an event number (1 or higher)")
+NEITHER = Text("“{word}” is neither an event number nor a request ID")
+SEVERAL = Text("“{word}” is a filter. To list matching events: /pve-cluster audit {word}")
+NOT_A_REQUEST = Text("“{word}” is not a request ID")

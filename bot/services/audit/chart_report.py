@@ -121,16 +121,11 @@ def _data(chart: Chart) -> dict[str, Json]:
     }
 
 
-HEADLINE = Text(en="{title}, {span}", fr="{title}, {span}")
-PAIR = Text(en="{name}: {value}", fr="{name} : {value}")
-BUSIEST = Text(en="Busiest", fr="Pic d'activité")
-AT = Text(en="{when} ({count})", fr="{when} ({count})")
+HEADLINE = Text("{title}, {span}")
+PAIR = Text("{name}: {value}")
+BUSIEST = Text("Busiest")
+AT = Text("{when} ({count})")
 WITHOUT_BOT = Text(
-    code="audit.bot-events-excluded",
-    en="The bot's own events ({count}) are excluded. Use who:bot to see them.",
-    fr="Les événements du bot ({count}) sont exclus. Utilisez who:bot pour les voir.",
+    "The bot's own events ({count}) are excluded. Use who:bot to see them.", code="audit.bot-events-excluded"
 )
-AT_SHELL = Text(
-    en="To save the chart: pve-cluster-bot audit chart --config F --to FILE",
-    fr="Pour enregistrer le graphique : pve-cluster-bot audit chart --config F --to FILE",
-)
+AT_SHELL = Text("To save the chart: pve-cluster-bot audit chart --config F --to FILE")

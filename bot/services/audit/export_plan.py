@@ -63,7 +63,7 @@ def summarize(_args: ExportArgs, facts: ExportFacts) -> Text:
 
 
 def format_event_count(count: int) -> Text:
-    return Text(en="{n} {n:event|events}", fr="{n} {n:événement|événements}").format(n=count)
+    return Text("{n} {n:event|events}").format(n=count)
 
 
 def preconditions(args: ExportArgs, facts: ExportFacts) -> dict[str, Json]:
@@ -86,52 +86,29 @@ def describe_undo(_args: ExportArgs, _facts: ExportFacts) -> Text:
 
 
 CHANGE = Change(words=summarize, check=check, plan=no_steps, rests_on=preconditions, undo=describe_undo)
-SUMMARY = Text(en="Export {events} from the audit log", fr="Exporter {events} du journal d'audit")
-UNDO = Text(
-    en="The file can be deleted in Slack, but downloaded copies cannot be recalled.",
-    fr="Le fichier peut être supprimé dans Slack, mais pas ses copies téléchargées.",
-)
+SUMMARY = Text("Export {events} from the audit log")
+UNDO = Text("The file can be deleted in Slack, but downloaded copies cannot be recalled.")
 FOR_ALL = Text(
-    code="audit.export-to-channel",
-    en="All current and future members of the requesting channel can download the file",
-    fr="Tous les membres actuels et futurs du canal d'origine pourront télécharger le fichier",
+    "All current and future members of the requesting channel can download the file", code="audit.export-to-channel"
 )
-FOR_YOU = Text(
-    code="audit.export-to-requester",
-    en="The file is sent to the requester in a direct message",
-    fr="Le fichier est envoyé au demandeur en message direct",
-)
+FOR_YOU = Text("The file is sent to the requester in a direct message", code="audit.export-to-requester")
 VERIFIABLE = Text(
-    code="audit.export-signed",
-    en="The export is signed and comes with verify_audit.py, which needs only Python",
-    fr="L'export est signé et accompagné de verify_audit.py, qui ne nécessite que Python",
+    "The export is signed and comes with verify_audit.py, which needs only Python", code="audit.export-signed"
 )
-PLAIN = Text(
-    code="audit.export-not-verifiable",
-    en="Only --format jsonl can be verified independently",
-    fr="Seul --format jsonl permet une vérification indépendante",
-)
+PLAIN = Text("Only --format jsonl can be verified independently", code="audit.export-not-verifiable")
 TOO_MANY = Text(
+    "Cannot export more than {most} events to Slack. Narrow the range with since: and until:",
     code="audit.export-too-large",
-    en="Cannot export more than {most} events to Slack. Narrow the range with since: and until:",
-    fr="Impossible d'exporter plus de {most} événements vers Slack. Réduisez la période avec since: et until:",
 )
 TAKES_LONG = Text(
+    "This search would scan too much of the audit log. Narrow the range with since: and until:",
     code="audit.export-scan-limit",
-    en="This search would scan too much of the audit log. Narrow the range with since: and until:",
-    fr="Cette recherche parcourrait trop d'événements. Réduisez la période avec since: et until:",
 )
 AT_SHELL = Text(
-    en="For a full export, run on the bot's server: `pve-cluster-bot audit export --config F --to FILE --format "
-    "{format}{filters}`",
-    fr="Pour un export complet, lancez sur le serveur du bot : `pve-cluster-bot audit export --config F --to "
-    "FILE --format {format}{filters}`",
+    "For a full export, run on the bot's server: `pve-cluster-bot audit export --config F --to FILE --format "
+    "{format}{filters}`"
 )
 NOT_SIGNED = Text(
-    code="audit.export-no-signing-key",
-    en="Cannot create a verifiable export: [audit] in the config has no key",
-    fr="Impossible de créer un export vérifiable : [audit] n'a pas de clé dans la configuration",
+    "Cannot create a verifiable export: [audit] in the config has no key", code="audit.export-no-signing-key"
 )
-IN_ANOTHER_FORM = Text(
-    en="Add --format csv, which needs no key", fr="Ajoutez --format csv, qui ne nécessite pas de clé"
-)
+IN_ANOTHER_FORM = Text("Add --format csv, which needs no key")

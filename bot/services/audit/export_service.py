@@ -133,12 +133,6 @@ def _decode_query(plain: Mapping[str, Any], reach: ReadAccess) -> AuditQuery:
     return AuditQuery(**values, reach=reach)
 
 
-DONE = Text(en="{events} from the audit log", fr="{events} du journal d'audit")
-VERIFY = Text(
-    en="{told}. To verify the export: `python3 -I verify_audit.py FILE`",
-    fr="{told}. Pour vérifier l'export : `python3 -I verify_audit.py FILE`",
-)
-NOT_SENT = Text(
-    en="The audit export could not be sent: {why}. Run `pve-cluster-bot audit export` on the bot's server.",
-    fr="L'export d'audit n'a pas pu être envoyé : {why}. Lancez `pve-cluster-bot audit export` sur le serveur du bot.",
-)
+DONE = Text("{events} from the audit log")
+VERIFY = Text("{told}. To verify the export: `python3 -I verify_audit.py FILE`")
+NOT_SENT = Text("The audit export could not be sent: {why}. Run `pve-cluster-bot audit export` on the bot's server.")

@@ -187,36 +187,17 @@ OUTCOMES: Mapping[str, str] = {
     "depasse": "superseded",
     "tranche": "reconciled",
 }
-DID_YOU_MEAN = Text(en="Did you mean “{near}”?", fr="Vouliez-vous dire « {near} » ?")
-CHOICES = Text(en="Known values: {known}", fr="Valeurs connues : {known}")
-NONE = Text(en="Remove the filter to see all events", fr="Retirez le filtre pour voir tous les événements")
-DUPLICATE_FILTER = Text(en="{name}: is given twice. Remove one.", fr="{name}: figure deux fois. Retirez-en un.")
-MINE_AND_OTHER = Text(
-    en="--mine conflicts with a who: filter for another user. Remove one.",
-    fr="--mine est incompatible avec un filtre who: sur un autre utilisateur. Retirez l'un des deux.",
-)
+DID_YOU_MEAN = Text("Did you mean “{near}”?")
+CHOICES = Text("Known values: {known}")
+NONE = Text("Remove the filter to see all events")
+DUPLICATE_FILTER = Text("{name}: is given twice. Remove one.")
+MINE_AND_OTHER = Text("--mine conflicts with a who: filter for another user. Remove one.")
 ONLY_YOURS = Text(
-    en="You can only read your own events, so remove the who: filter. Access is set by [audit.reading] in the config.",
-    fr="Vous ne pouvez consulter que vos événements : retirez le filtre who:. Les accès sont définis par "
-    "[audit.reading] dans la configuration.",
+    "You can only read your own events, so remove the who: filter. Access is set by [audit.reading] in the config."
 )
-NO_PERSON = Text(
-    en="No events for user “{word}”. {hint}",
-    fr="Aucun événement pour l'utilisateur « {word} ». {hint}",
-)
-NO_OUTCOME = Text(
-    en="No events with outcome “{word}”. {hint}", fr="Aucun événement avec le résultat « {word} ». {hint}"
-)
-NO_CLUSTER = Text(en="Unknown cluster “{word}”. {hint}", fr="Cluster « {word} » inconnu. {hint}")
-NO_KIND = Text(
-    en="“{word}” is neither an action nor an event type. {hint}",
-    fr="« {word} » n'est ni une action ni un type d'événement. {hint}",
-)
-NOT_YET = Text(
-    en="“{word}” is in the future",
-    fr="« {word} » est dans le futur",
-)
-REVERSED_RANGE = Text(
-    en="since:{since} is not before until:{until}. Swap them or remove one.",
-    fr="since:{since} ne précède pas until:{until}. Inversez-les ou retirez-en un.",
-)
+NO_PERSON = Text("No events for user “{word}”. {hint}")
+NO_OUTCOME = Text("No events with outcome “{word}”. {hint}")
+NO_CLUSTER = Text("Unknown cluster “{word}”. {hint}")
+NO_KIND = Text("“{word}” is neither an action nor an event type. {hint}")
+NOT_YET = Text("“{word}” is in the future")
+REVERSED_RANGE = Text("since:{since} is not before until:{until}. Swap them or remove one.")

@@ -183,62 +183,49 @@ def format_elapsed(took_us: int) -> Text:
     return HOURS.format(hours=hours, minutes=minutes) if hours else MINUTES.format(minutes=minutes, seconds=rest)
 
 
-THE_BOT = Text(en="The bot", fr="Le bot")
-SECONDS = Text(en="{seconds} s", fr="{seconds} s")
-MINUTES = Text(en="{minutes} min {seconds} s", fr="{minutes} min {seconds} s")
-HOURS = Text(en="{hours} h {minutes} min", fr="{hours} h {minutes} min")
-OTHER = Text(en="{who}: {kind} ({outcome})", fr="{who} : {kind} ({outcome})")
-BECAUSE = Text(en="{told}: “{why}”", fr="{told} : « {why} »")
-CREATED = Text(en="{who} created the request", fr="{who} a créé la demande")
+THE_BOT = Text("The bot")
+SECONDS = Text("{seconds} s")
+MINUTES = Text("{minutes} min {seconds} s")
+HOURS = Text("{hours} h {minutes} min")
+OTHER = Text("{who}: {kind} ({outcome})")
+BECAUSE = Text("{told}: “{why}”")
+CREATED = Text("{who} created the request")
 VOTED: Mapping[str, Text] = {
-    "approve": Text(en="{who} approved it{via}", fr="{who} l'a approuvée{via}"),
-    "did": Text(en="{who} confirmed{via} that the step ran", fr="{who} a confirmé{via} que l'étape a été exécutée"),
-    "did_not": Text(
-        en="{who} confirmed{via} that the step did not run", fr="{who} a confirmé{via} que l'étape n'a pas été exécutée"
-    ),
+    "approve": Text("{who} approved it{via}"),
+    "did": Text("{who} confirmed{via} that the step ran"),
+    "did_not": Text("{who} confirmed{via} that the step did not run"),
 }
-VOTED_OTHERWISE = Text(en="{who} voted{via}", fr="{who} a voté{via}")
-TYPING = Text(en="{told}, typing “{typed}”", fr="{told}, en tapant « {typed} »")
-SAYING = Text(en="{told}, and stated: “{statement}”", fr="{told}, et a déclaré : « {statement} »")
+VOTED_OTHERWISE = Text("{who} voted{via}")
+TYPING = Text("{told}, typing “{typed}”")
+SAYING = Text("{told}, and stated: “{statement}”")
 INTERACTION_LABELS: Mapping[str, Text] = {
-    "approve": Text(en="approve it", fr="l'approuver"),
-    "deny": Text(en="deny it", fr="la rejeter"),
-    "cancel": Text(en="cancel it", fr="l'annuler"),
-    "stop": Text(en="stop it", fr="l'arrêter"),
-    "explain": Text(en="add a reason", fr="ajouter un motif"),
-    "break_glass": Text(en="use break-glass", fr="utiliser le bris de glace"),
-    "review": Text(en="review it", fr="l'examiner"),
-    "did": Text(en="confirm that the step ran", fr="confirmer l'exécution de l'étape"),
-    "did_not": Text(en="confirm that the step did not run", fr="confirmer la non-exécution de l'étape"),
+    "approve": Text("approve it"),
+    "deny": Text("deny it"),
+    "cancel": Text("cancel it"),
+    "stop": Text("stop it"),
+    "explain": Text("add a reason"),
+    "break_glass": Text("use break-glass"),
+    "review": Text("review it"),
+    "did": Text("confirm that the step ran"),
+    "did_not": Text("confirm that the step did not run"),
 }
-SOMETHING = Text(en="act on it", fr="intervenir")
-NOT_COUNTED = Text(
-    en="{who} tried to {deed}{via} and was refused: “{why}”", fr="{who} n'a pas pu {deed}{via} : « {why} »"
-)
-STARTED = Text(en="Step {step} was sent to {node}: {command}", fr="Étape {step} envoyée à {node} : {command}")
+SOMETHING = Text("act on it")
+NOT_COUNTED = Text("{who} tried to {deed}{via} and was refused: “{why}”")
+STARTED = Text("Step {step} was sent to {node}: {command}")
 ENDED: Mapping[str, Text] = {
-    "done": Text(en="Step {step} succeeded on {node}", fr="Étape {step} réussie sur {node}"),
-    "failed": Text(en="Step {step} failed on {node}", fr="Étape {step} en échec sur {node}"),
-    "refused": Text(
-        en="Step {step} did not run on {node}: a precondition failed",
-        fr="Étape {step} non exécutée sur {node} : précondition non remplie",
-    ),
-    "never": Text(
-        en="Step {step} never ran on {node} and can no longer start",
-        fr="L'étape {step} n'a pas été exécutée sur {node} et ne peut plus démarrer",
-    ),
-    "unknown": Text(
-        en="The outcome of step {step} on {node} is unknown",
-        fr="Le résultat de l'étape {step} sur {node} est inconnu",
-    ),
+    "done": Text("Step {step} succeeded on {node}"),
+    "failed": Text("Step {step} failed on {node}"),
+    "refused": Text("Step {step} did not run on {node}: a precondition failed"),
+    "never": Text("Step {step} never ran on {node} and can no longer start"),
+    "unknown": Text("The outcome of step {step} on {node} is unknown"),
 }
-ENDED_OTHERWISE = Text(en="Step {step} ended on {node}: {outcome}", fr="Étape {step} terminée sur {node} : {outcome}")
-WITH_EXIT = Text(en="{told} (exit {exit}, after {took})", fr="{told} (code {exit}, après {took})")
+ENDED_OTHERWISE = Text("Step {step} ended on {node}: {outcome}")
+WITH_EXIT = Text("{told} (exit {exit}, after {took})")
 VIAS: Mapping[str, Text] = {
-    "button": Text(en=" on the card", fr=" sur la carte"),
-    "modal": Text(en=" in the form", fr=" dans le formulaire"),
-    "slash": Text(en=" with a command", fr=" par une commande"),
-    "cli": Text(en=" from the CLI", fr=" en ligne de commande"),
+    "button": Text(" on the card"),
+    "modal": Text(" in the form"),
+    "slash": Text(" with a command"),
+    "cli": Text(" from the CLI"),
 }
 SENTENCES: Mapping[str, Callable[[Entry], Text]] = {
     EventType.REQUEST_CREATED: _created,
@@ -246,74 +233,46 @@ SENTENCES: Mapping[str, Callable[[Entry], Text]] = {
     EventType.VOTE_REFUSED: _not_counted,
     EventType.RUN_STARTED: _started,
     EventType.RUN_FINISHED: _finished,
-    EventType.REQUEST_APPROVED: _template(Text(en="The request was approved", fr="La demande a été approuvée")),
-    EventType.REQUEST_DENIED: _template(Text(en="{who} denied the request", fr="{who} a rejeté la demande")),
-    EventType.REQUEST_EXPLAINED: _template(Text(en="{who} added a reason", fr="{who} a ajouté un motif"), "reason"),
-    EventType.REQUEST_CANCELLED: _template(Text(en="{who} cancelled the request", fr="{who} a annulé la demande")),
-    EventType.REQUEST_EXPIRED: _template(Text(en="The request expired", fr="La demande a expiré")),
-    EventType.REQUEST_SUPERSEDED: _template(Text(en="The request was superseded", fr="La demande est devenue caduque")),
-    EventType.REQUEST_REMINDED: _template(
-        Text(en="{who} reminded the approvers", fr="{who} a relancé les approbateurs")
-    ),
-    EventType.REQUEST_ESCALATED: _template(Text(en="{who} escalated the request", fr="{who} a escaladé la demande")),
-    EventType.RUN_CLAIMED: _template(
-        Text(en="{who} rechecked the plan and started the run", fr="{who} a revérifié le plan et lancé l'exécution")
-    ),
-    EventType.RUN_STOPPING: _template(
-        Text(en="{who} asked to stop the run", fr="{who} a demandé l'arrêt de l'exécution"), "reason"
-    ),
-    EventType.RUN_SUCCEEDED: _template(Text(en="The run succeeded", fr="L'exécution a réussi")),
-    EventType.RUN_FAILED: _template(Text(en="The run failed", fr="L'exécution a échoué")),
-    EventType.RUN_ABORTED: _template(Text(en="The run was aborted", fr="L'exécution a été interrompue")),
-    EventType.RUN_INDETERMINATE: _template(
-        Text(en="The outcome of the run was unknown", fr="Le résultat de l'exécution était inconnu")
-    ),
-    EventType.RUN_RECONCILED: _template(
-        Text(en="The request was resolved manually", fr="La demande a été résolue manuellement")
-    ),
-    EventType.RUN_UNDONE: _template(
-        Text(en="{who} found a problem in a follow-up check", fr="{who} a détecté un problème lors du suivi"), "seen"
-    ),
+    EventType.REQUEST_APPROVED: _template(Text("The request was approved")),
+    EventType.REQUEST_DENIED: _template(Text("{who} denied the request")),
+    EventType.REQUEST_EXPLAINED: _template(Text("{who} added a reason"), "reason"),
+    EventType.REQUEST_CANCELLED: _template(Text("{who} cancelled the request")),
+    EventType.REQUEST_EXPIRED: _template(Text("The request expired")),
+    EventType.REQUEST_SUPERSEDED: _template(Text("The request was superseded")),
+    EventType.REQUEST_REMINDED: _template(Text("{who} reminded the approvers")),
+    EventType.REQUEST_ESCALATED: _template(Text("{who} escalated the request")),
+    EventType.RUN_CLAIMED: _template(Text("{who} rechecked the plan and started the run")),
+    EventType.RUN_STOPPING: _template(Text("{who} asked to stop the run"), "reason"),
+    EventType.RUN_SUCCEEDED: _template(Text("The run succeeded")),
+    EventType.RUN_FAILED: _template(Text("The run failed")),
+    EventType.RUN_ABORTED: _template(Text("The run was aborted")),
+    EventType.RUN_INDETERMINATE: _template(Text("The outcome of the run was unknown")),
+    EventType.RUN_RECONCILED: _template(Text("The request was resolved manually")),
+    EventType.RUN_UNDONE: _template(Text("{who} found a problem in a follow-up check"), "seen"),
     EventType.RUN_REMINDED: _template(
-        Text(
-            en="{who} sent a reminder that the change is still active",
-            fr="{who} a rappelé que la modification est toujours active",
-        ),
+        Text("{who} sent a reminder that the change is still active"),
         "seen",
     ),
     EventType.RUN_OVER: _template(
-        Text(
-            en="{who} found that the change is no longer active",
-            fr="{who} a constaté que la modification n'est plus active",
-        ),
+        Text("{who} found that the change is no longer active"),
         "seen",
     ),
-    EventType.OUTPUT_ERASED: _template(
-        Text(en="{who} erased the step output", fr="{who} a effacé la sortie des étapes")
-    ),
+    EventType.OUTPUT_ERASED: _template(Text("{who} erased the step output")),
     EventType.BREAKGLASS_OPENED: _template(
-        Text(en="{who} used break-glass to bypass approval", fr="{who} a contourné l'approbation par bris de glace"),
+        Text("{who} used break-glass to bypass approval"),
         "reason",
     ),
-    EventType.BREAKGLASS_REVIEWED: _template(
-        Text(en="{who} reviewed the use of break-glass", fr="{who} a examiné le bris de glace"), "reason"
-    ),
+    EventType.BREAKGLASS_REVIEWED: _template(Text("{who} reviewed the use of break-glass"), "reason"),
 }
 
 
-HEADLINE = Text(en="History of request {id}: {words}", fr="Historique de la demande {id} : {words}")
-OF = Text(en="History of request {id}", fr="Historique de la demande {id}")
-PARTICIPANTS = Text(en="Participants", fr="Participants")
-COMMAND = Text(en="Command", fr="Commande")
-TICKET = Text(en="Ticket", fr="Ticket")
-BEGUN = Text(en="Started", fr="Début")
-BEGAN_ENDED = Text(en="{begun} ({zone}), took {took}", fr="{begun} ({zone}), durée {took}")
-OUTCOME = Text(en="Outcome", fr="Résultat")
-SEE_OUTPUT = Text(
-    en="Step output: /pve-cluster audit show NUMBER, with one of these numbers: {seqs}",
-    fr="Sortie des étapes : /pve-cluster audit show NUMÉRO, avec l'un de ces numéros : {seqs}",
-)
-EACH = Text(
-    en="All events: /pve-cluster audit request:{id}",
-    fr="Tous les événements : /pve-cluster audit request:{id}",
-)
+HEADLINE = Text("History of request {id}: {words}")
+OF = Text("History of request {id}")
+PARTICIPANTS = Text("Participants")
+COMMAND = Text("Command")
+TICKET = Text("Ticket")
+BEGUN = Text("Started")
+BEGAN_ENDED = Text("{begun} ({zone}), took {took}")
+OUTCOME = Text("Outcome")
+SEE_OUTPUT = Text("Step output: /pve-cluster audit show NUMBER, with one of these numbers: {seqs}")
+EACH = Text("All events: /pve-cluster audit request:{id}")

@@ -174,60 +174,37 @@ def _event_label(kind: str) -> Text:
     return MEANS.format(kind=kind, meaning=meaning) if meaning else verbatim(kind)
 
 
-EVENTS = Text(en="Events: {count}, newest first", fr="Événements : {count}, du plus récent au plus ancien")
-OLDER_ONES = Text(en="Events for {span}", fr="Événements : {span}")
-NOTHING = Text(code="audit.no-events", en="No matching events", fr="Aucun événement correspondant")
-EVENT = Text(en="Event {seq}: {kind}", fr="Événement {seq} : {kind}")
-MEANS = Text(en="{kind}: {meaning}", fr="{kind} : {meaning}")
-HERE = Text(en="local time", fr="heure locale")
-SEQ = Text(en="No.", fr="N°")
-WHEN = Text(en="When ({zone})", fr="Quand ({zone})")
-WHO = Text(en="Who", fr="Qui")
-WHAT = Text(en="What", fr="Quoi")
-CLUSTER = Text(en="Cluster", fr="Cluster")
-ACTION = Text(en="Action", fr="Action")
-REQUEST = Text(en="Request", fr="Demande")
-OUTCOME = Text(en="Outcome", fr="Résultat")
-DETAILS_COLUMN = Text(en="Details", fr="Détails")
-DETAIL = Text(en="Recorded data", fr="Données enregistrées")
-OUTPUT = Text(en="Output", fr="Sortie")
+EVENTS = Text("Events: {count}, newest first")
+OLDER_ONES = Text("Events for {span}")
+NOTHING = Text("No matching events", code="audit.no-events")
+EVENT = Text("Event {seq}: {kind}")
+MEANS = Text("{kind}: {meaning}")
+HERE = Text("local time")
+SEQ = Text("No.")
+WHEN = Text("When ({zone})")
+WHO = Text("Who")
+WHAT = Text("What")
+CLUSTER = Text("Cluster")
+ACTION = Text("Action")
+REQUEST = Text("Request")
+OUTCOME = Text("Outcome")
+DETAILS_COLUMN = Text("Details")
+DETAIL = Text("Recorded data")
+OUTPUT = Text("Output")
 OUTPUT_TRUNCATED = Text(
-    en="Output (first {count} characters omitted). For the full output, run on the bot's server: pve-cluster-bot "
-    "audit show {seq} --output",
-    fr="Sortie ({count} premiers caractères omis). Pour la sortie complète, lancez sur le serveur du bot : "
-    "pve-cluster-bot audit show {seq} --output",
+    "Output (first {count} characters omitted). For the full output, run on the bot's server: pve-cluster-bot "
+    "audit show {seq} --output"
 )
-ERASED = Text(
-    code="audit.output-erased",
-    en="The output was erased. The request's history shows by whom and why.",
-    fr="La sortie a été effacée. L'historique de la demande indique par qui et pourquoi.",
-)
-CHAIN = Text(en="Integrity", fr="Intégrité")
-INTACT = Text(en="intact", fr="intact")
-ALTERED = Text(
-    code="audit.event-altered",
-    en="Event {seq} has been altered: {problem}",
-    fr="L'événement {seq} a été altéré : {problem}",
-)
-SEE_HISTORY = Text(
-    en="Request history: /pve-cluster audit request {id}",
-    fr="Historique de la demande : /pve-cluster audit request {id}",
-)
-SEE_EVENT = Text(
-    en="Event details: /pve-cluster audit show NUMBER. Request history: /pve-cluster audit request ID",
-    fr="Détail d'un événement : /pve-cluster audit show NUMÉRO. Historique d'une demande : /pve-cluster audit "
-    "request ID",
-)
-OLDER = Text(en="Older", fr="Plus anciens")
-NEWER = Text(en="Newer", fr="Plus récents")
-FILTER = Text(en="Filter…", fr="Filtrer…")
+ERASED = Text("The output was erased. The request's history shows by whom and why.", code="audit.output-erased")
+CHAIN = Text("Integrity")
+INTACT = Text("intact")
+ALTERED = Text("Event {seq} has been altered: {problem}", code="audit.event-altered")
+SEE_HISTORY = Text("Request history: /pve-cluster audit request {id}")
+SEE_EVENT = Text("Event details: /pve-cluster audit show NUMBER. Request history: /pve-cluster audit request ID")
+OLDER = Text("Older")
+NEWER = Text("Newer")
+FILTER = Text("Filter…")
 SEARCH_LIMITED = Text(
-    code="audit.scan-limit",
-    en="Searched back to {time}. For earlier events, press “Older” or use since: and until:",
-    fr="Recherche effectuée jusqu'à {time}. Pour remonter plus loin, utilisez « Plus anciens » ou since: et until:",
+    "Searched back to {time}. For earlier events, press “Older” or use since: and until:", code="audit.scan-limit"
 )
-NOT_SHOWN = Text(
-    code="audit.cluster-hidden",
-    en="Events for {cluster} are hidden. {why}",
-    fr="Les événements de {cluster} sont masqués. {why}",
-)
+NOT_SHOWN = Text("Events for {cluster} are hidden. {why}", code="audit.cluster-hidden")

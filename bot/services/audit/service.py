@@ -250,30 +250,12 @@ def _format_filter(name: str, value: str) -> str:
 
 
 AT_SHELL = Text(
-    en="This command sends the file in Slack. From the shell, run pve-cluster-bot audit export --config F --to FILE",
-    fr="Cette commande envoie le fichier dans Slack. Depuis le shell, lancez pve-cluster-bot audit export "
-    "--config F --to FILE",
+    "This command sends the file in Slack. From the shell, run pve-cluster-bot audit export --config F --to FILE"
 )
 NOT_HERE = Text(
-    en="Audit events can be posted only in the cluster and [audit] channels. Run the command there, or without "
-    "--public.",
-    fr="Les événements d'audit ne sont publiables que dans les canaux des clusters et d'[audit]. Lancez-y la "
-    "commande, ou retirez --public.",
+    "Audit events can be posted only in the cluster and [audit] channels. Run the command there, or without --public."
 )
-NO_CHANNEL = Text(
-    en="--public only works in a channel. Remove it.",
-    fr="--public ne fonctionne que dans un canal. Retirez cette option.",
-)
-NO_SUCH_EVENT = Text(
-    en="The audit log has no event {seq}. List recent events: /pve-cluster audit",
-    fr="L'événement {seq} ne figure pas au journal d'audit. Événements récents : /pve-cluster audit",
-)
-NO_SUCH_REQUEST = Text(
-    en="The audit log has no request {id}. List requests: /pve-cluster audit what:request",
-    fr="La demande {id} ne figure pas au journal d'audit. Liste des demandes : /pve-cluster audit what:request",
-)
-NOT_YOURS = Text(
-    en="You are not allowed to read {what}. Access is set by [audit.reading] and [[policy]] in the config.",
-    fr="Vous n'avez pas accès à {what}. Les accès sont définis par [audit.reading] et [[policy]] dans la "
-    "configuration.",
-)
+NO_CHANNEL = Text("--public only works in a channel. Remove it.")
+NO_SUCH_EVENT = Text("The audit log has no event {seq}. List recent events: /pve-cluster audit")
+NO_SUCH_REQUEST = Text("The audit log has no request {id}. List requests: /pve-cluster audit what:request")
+NOT_YOURS = Text("You are not allowed to read {what}. Access is set by [audit.reading] and [[policy]] in the config.")

@@ -379,28 +379,11 @@ def _may_start(request: Request, at_us: int) -> bool:
     return within and at_us >= (request.not_before_us or 0)
 
 
-NO_LONGER = Text(
-    en="Approver {name} is no longer authorized. Submit a new request.",
-    fr="L'approbateur {name} n'a plus les droits requis. Créez une nouvelle demande.",
-)
-NOT_ENOUGH = Text(
-    en="The approvals ({names}) no longer satisfy the policy. Submit a new request.",
-    fr="Les approbations ({names}) ne satisfont plus la politique. Créez une nouvelle demande.",
-)
-RECHECKING = Text(en="Verifying the plan before it runs. {notice}", fr="Contrôle du plan avant son exécution. {notice}")
-NOT_YET = Text(en="Waiting for the scheduled time", fr="En attente de l'heure prévue")
-NEVER_STARTED = Text(
-    en="{node} does not respond, so this step was never started: {why}",
-    fr="{node} ne répond pas, cette étape n'a donc pas été lancée : {why}",
-)
-CANNOT_START = Text(
-    en="This step on {node} was never started: {why}", fr="Cette étape sur {node} n'a pas été lancée : {why}"
-)
-LEFT_UNSEEN = Text(
-    en="Cannot check the resulting state: {why}",
-    fr="Impossible de vérifier l'état résultant : {why}",
-)
-NOT_SEEN = Text(
-    en="All steps succeeded, but the cluster could not be checked afterwards: {why}",
-    fr="Toutes les étapes ont réussi, mais le cluster n'a pas pu être vérifié ensuite : {why}",
-)
+NO_LONGER = Text("Approver {name} is no longer authorized. Submit a new request.")
+NOT_ENOUGH = Text("The approvals ({names}) no longer satisfy the policy. Submit a new request.")
+RECHECKING = Text("Verifying the plan before it runs. {notice}")
+NOT_YET = Text("Waiting for the scheduled time")
+NEVER_STARTED = Text("{node} does not respond, so this step was never started: {why}")
+CANNOT_START = Text("This step on {node} was never started: {why}")
+LEFT_UNSEEN = Text("Cannot check the resulting state: {why}")
+NOT_SEEN = Text("All steps succeeded, but the cluster could not be checked afterwards: {why}")

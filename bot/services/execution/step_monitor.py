@@ -196,11 +196,5 @@ def _combined_output(status: StepStatus | None) -> str:
     return "" if status is None else status.out + (f"\n{status.err}" if status.err else "")
 
 
-NO_ANSWER = Text(
-    en="{node} did not acknowledge this step. The bot reads the outcome from the node.",
-    fr="{node} n'a pas accusé réception de cette étape. Le bot en lit le résultat sur le nœud.",
-)
-NOT_READ = Text(
-    en="The output is hidden because a secret passed to the step can no longer be redacted: {why}",
-    fr="La sortie n'est pas affichée, car un secret transmis à l'étape ne peut plus être masqué : {why}",
-)
+NO_ANSWER = Text("{node} did not acknowledge this step. The bot reads the outcome from the node.")
+NOT_READ = Text("The output is hidden because a secret passed to the step can no longer be redacted: {why}")

@@ -93,84 +93,30 @@ def _failure_finding(error: Exception, text: Text, fix: Text, client: WebClient)
 
 
 FAILURES = (SlackApiError, SlackClientError, OSError)
-NO_ANSWER = Text(
-    code="slack.unreachable",
-    en="Cannot reach Slack at {url}: {reason}",
-    fr="Impossible de joindre Slack à l'adresse {url} : {reason}",
-)
-NO_ANSWER_FIX = Text(
-    en="Allow outbound HTTPS to Slack (firewall, HTTPS_PROXY) and try again",
-    fr="Autorisez le trafic HTTPS sortant vers Slack (pare-feu, HTTPS_PROXY), puis réessayez",
-)
-TOKEN = Text(
-    code="slack.token-valid",
-    en="Authenticated as {bot} in {team}",
-    fr="Authentifié en tant que {bot} dans {team}",
-)
-NO_TOKEN = Text(
-    code="slack.token-rejected",
-    en="Slack rejected the bot token: {reason}",
-    fr="Slack a rejeté le jeton du bot : {reason}",
-)
-NO_TOKEN_FIX = Text(
-    en="Copy the Bot User OAuth Token (xoxb-…) to the file or variable named in slack.bot_token",
-    fr="Copiez le Bot User OAuth Token (xoxb-…) dans le fichier ou la variable indiqués par slack.bot_token",
-)
-SCOPES_FINE = Text(
-    code="slack.scopes-granted",
-    en="All required scopes are granted",
-    fr="Toutes les permissions requises sont accordées",
-)
-NO_SCOPES = Text(code="slack.scopes-missing", en="Scopes missing: {scopes}", fr="Permissions manquantes : {scopes}")
-NO_SCOPES_FIX = Text(
-    en="Update the app's manifest with the output of `pve-cluster-bot manifest`, then reinstall the app",
-    fr="Mettez à jour le manifeste de l'application avec la sortie de `pve-cluster-bot manifest`, puis réinstallez-la",
-)
-SOCKET_FINE = Text(code="slack.socket-mode-ready", en="Socket Mode is available", fr="Le Socket Mode est disponible")
-NO_SOCKET = Text(
-    code="slack.socket-mode-failed",
-    en="Cannot connect in Socket Mode: {reason}",
-    fr="Connexion en Socket Mode impossible : {reason}",
-)
+NO_ANSWER = Text("Cannot reach Slack at {url}: {reason}", code="slack.unreachable")
+NO_ANSWER_FIX = Text("Allow outbound HTTPS to Slack (firewall, HTTPS_PROXY) and try again")
+TOKEN = Text("Authenticated as {bot} in {team}", code="slack.token-valid")
+NO_TOKEN = Text("Slack rejected the bot token: {reason}", code="slack.token-rejected")
+NO_TOKEN_FIX = Text("Copy the Bot User OAuth Token (xoxb-…) to the file or variable named in slack.bot_token")
+SCOPES_FINE = Text("All required scopes are granted", code="slack.scopes-granted")
+NO_SCOPES = Text("Scopes missing: {scopes}", code="slack.scopes-missing")
+NO_SCOPES_FIX = Text("Update the app's manifest with the output of `pve-cluster-bot manifest`, then reinstall the app")
+SOCKET_FINE = Text("Socket Mode is available", code="slack.socket-mode-ready")
+NO_SOCKET = Text("Cannot connect in Socket Mode: {reason}", code="slack.socket-mode-failed")
 NO_SOCKET_FIX = Text(
-    en="Generate an app-level token (xapp-…) with connections:write, and enable Socket Mode in the app's settings",
-    fr="Générez un jeton d'application (xapp-…) avec connections:write et activez le Socket Mode dans les "
-    "réglages de l'application",
+    "Generate an app-level token (xapp-…) with connections:write, and enable Socket Mode in the app's settings"
 )
-CHANNEL_FINE = Text(
-    code="slack.channel-joined", en="The bot is a member of {channel}", fr="Le bot est membre de {channel}"
-)
-NO_CHANNEL = Text(code="slack.channel-unavailable", en="Channel {channel}: {reason}", fr="Canal {channel} : {reason}")
-NO_CHANNEL_FIX = Text(
-    en="Use the ID from the channel's details (C…), and invite the bot if the channel is private",
-    fr="Utilisez l'ID indiqué dans les détails du canal (C…) et invitez le bot si le canal est privé",
-)
-ARCHIVED = Text(code="slack.channel-archived", en="{channel} is archived", fr="{channel} est archivé")
-ARCHIVED_FIX = Text(
-    en="Unarchive the channel or configure another one",
-    fr="Désarchivez le canal ou configurez-en un autre",
-)
-NOT_MEMBER = Text(
-    code="slack.channel-not-joined", en="The bot is not in {channel}", fr="Le bot n'est pas dans {channel}"
-)
-NOT_MEMBER_FIX = Text(en="Type /invite @{bot} there", fr="Tapez-y /invite @{bot}")
-SHARED = Text(
-    code="slack.channel-external",
-    en="{channel} is shared with another organization",
-    fr="{channel} est partagé avec une autre organisation",
-)
-SHARED_FIX = Text(
-    en="Use an internal channel to keep cluster details private",
-    fr="Utilisez un canal interne pour ne pas divulguer d'informations sur le cluster",
-)
-GROUP_FINE = Text(
-    code="slack.group-found",
-    en="User group {group}: {count} {count:person|people}",
-    fr="Groupe {group} : {count} {count:personne|personnes}",
-)
-NO_GROUP = Text(code="slack.group-unavailable", en="User group {group}: {reason}", fr="Groupe {group} : {reason}")
+CHANNEL_FINE = Text("The bot is a member of {channel}", code="slack.channel-joined")
+NO_CHANNEL = Text("Channel {channel}: {reason}", code="slack.channel-unavailable")
+NO_CHANNEL_FIX = Text("Use the ID from the channel's details (C…), and invite the bot if the channel is private")
+ARCHIVED = Text("{channel} is archived", code="slack.channel-archived")
+ARCHIVED_FIX = Text("Unarchive the channel or configure another one")
+NOT_MEMBER = Text("The bot is not in {channel}", code="slack.channel-not-joined")
+NOT_MEMBER_FIX = Text("Type /invite @{bot} there")
+SHARED = Text("{channel} is shared with another organization", code="slack.channel-external")
+SHARED_FIX = Text("Use an internal channel to keep cluster details private")
+GROUP_FINE = Text("User group {group}: {count} {count:person|people}", code="slack.group-found")
+NO_GROUP = Text("User group {group}: {reason}", code="slack.group-unavailable")
 NO_GROUP_FIX = Text(
-    en="Use the group's ID (S…). User groups need a paid Slack plan; without one, list the members in the config.",
-    fr="Utilisez l'ID du groupe (S…). Les groupes nécessitent un forfait Slack payant ; à défaut, listez les "
-    "membres dans la configuration.",
+    "Use the group's ID (S…). User groups need a paid Slack plan; without one, list the members in the config."
 )

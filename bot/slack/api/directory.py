@@ -350,43 +350,21 @@ def membership_status(user: Object, account: Account, own_teams: frozenset[str])
 
 
 USER_LOOKUP_FAILED = Text(
-    en="Cannot look up your Slack account ({method}: {reason}), so nothing was done. Try again in a minute",
-    fr="Impossible de consulter votre compte Slack ({method} : {reason}), donc rien n'a été fait. Réessayez dans "
-    "une minute",
+    "Cannot look up your Slack account ({method}: {reason}), so nothing was done. Try again in a minute"
 )
-SHARED_CHANNEL = Text(
-    en="Channel {channel} is shared with another organization and cannot be used for approvals",
-    fr="Le canal {channel} est partagé avec une autre organisation et ne peut pas servir aux approbations",
-)
-LOOKUP_FAILED = Text(
-    en="A call to Slack failed ({method}: {reason}), so nothing was done. Try again in a minute",
-    fr="Un appel à Slack a échoué ({method} : {reason}), donc rien n'a été fait. Réessayez dans une minute",
-)
-TOKEN_REJECTED = Text(
-    en="Slack rejected the bot token ({reason}), so nothing was done. {fix}",
-    fr="Slack a rejeté le jeton du bot ({reason}), donc rien n'a été fait. {fix}",
-)
-SCOPE_MISSING = Text(
-    en="The Slack app lacks a scope for {method} (missing_scope), so nothing was done. {fix}",
-    fr="Il manque à l'app Slack une permission pour {method} (missing_scope), donc rien n'a été fait. {fix}",
-)
-GROUP_UNREADABLE = Text(
-    en="Cannot read the Slack user group {group} ({reason}), so nothing was done. {fix}",
-    fr="Impossible de lire le groupe Slack {group} ({reason}), donc rien n'a été fait. {fix}",
-)
+SHARED_CHANNEL = Text("Channel {channel} is shared with another organization and cannot be used for approvals")
+LOOKUP_FAILED = Text("A call to Slack failed ({method}: {reason}), so nothing was done. Try again in a minute")
+TOKEN_REJECTED = Text("Slack rejected the bot token ({reason}), so nothing was done. {fix}")
+SCOPE_MISSING = Text("The Slack app lacks a scope for {method} (missing_scope), so nothing was done. {fix}")
+GROUP_UNREADABLE = Text("Cannot read the Slack user group {group} ({reason}), so nothing was done. {fix}")
 CHANNEL_NOT_FOUND = Text(
-    en="The bot cannot see channel {channel} (channel_not_found), so nothing was done. "
-    "If the channel is private, add the bot with /invite. Otherwise correct its ID in the configuration",
-    fr="Le bot ne voit pas le canal {channel} (channel_not_found), donc rien n'a été fait. "
-    "Si le canal est privé, ajoutez-y le bot avec /invite. Sinon, corrigez son identifiant dans la configuration",
+    "The bot cannot see channel {channel} (channel_not_found), so nothing was done. "
+    "If the channel is private, add the bot with /invite. Otherwise correct its ID in the configuration"
 )
 CHANNEL_ARCHIVED = Text(
-    en="{channel} is archived, so no request was created. Unarchive it, or configure another channel for the cluster",
-    fr="{channel} est archivé, donc aucune demande n'a été créée. Désarchivez-le ou configurez un autre canal pour le cluster",
+    "{channel} is archived, so no request was created. Unarchive it, or configure another channel for the cluster"
 )
 NOT_INVITED = Text(
-    en="The bot is not in {channel} and cannot post the approval card. No request was created. "
-    "Type /invite @{bot} there and try again",
-    fr="Le bot n'est pas dans {channel} et ne peut pas y publier la carte d'approbation. Aucune demande n'a été créée. "
-    "Tapez-y /invite @{bot}, puis réessayez",
+    "The bot is not in {channel} and cannot post the approval card. No request was created. "
+    "Type /invite @{bot} there and try again"
 )

@@ -108,17 +108,8 @@ def _with_similar(problem: Text, name: str, names: Iterable[str]) -> Text:
     return SIMILAR.format(problem=problem, names=", ".join(similar)) if similar else problem
 
 
-NO_CHANNEL = Text(
-    en="No active channel is named #{name}. If it is private, type /invite @{bot} there first.",
-    fr="Aucun canal actif ne s'appelle #{name}. S'il est privé, tapez-y d'abord /invite @{bot}.",
-)
-NO_MEMBER = Text(en="No member is named “{name}”.", fr="Aucun membre ne s'appelle « {name} ».")
-SIMILAR = Text(en="{problem} Similar names: {names}", fr="{problem} Noms proches : {names}")
-NOT_FULL_MEMBER = Text(
-    en="{name} is not an active full member of this workspace and cannot be an operator",
-    fr="{name} n'est pas un membre actif à part entière de cet espace de travail et ne peut pas être opérateur",
-)
-AMBIGUOUS = Text(
-    en="Several members are named “{name}”. Use an ID: {candidates}",
-    fr="Plusieurs membres s'appellent « {name} ». Utilisez un ID : {candidates}",
-)
+NO_CHANNEL = Text("No active channel is named #{name}. If it is private, type /invite @{bot} there first.")
+NO_MEMBER = Text("No member is named “{name}”.")
+SIMILAR = Text("{problem} Similar names: {names}")
+NOT_FULL_MEMBER = Text("{name} is not an active full member of this workspace and cannot be an operator")
+AMBIGUOUS = Text("Several members are named “{name}”. Use an ID: {candidates}")

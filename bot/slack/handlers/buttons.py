@@ -251,15 +251,6 @@ async def _error_response(values: dict[str, str], problem: Text, receiver: Comma
     return replace_modal(render_error_modal(problem, language))
 
 
-NO_SUCH_REQUEST = Text(
-    en="There is no such request. List requests with /pve-cluster requests",
-    fr="Cette demande est introuvable. Pour lister les demandes : /pve-cluster requests",
-)
-DATABASE_TIMEOUT = Text(
-    en="The database timed out, so nothing was done. Try again.",
-    fr="La base de données n'a pas répondu à temps. Aucune action n'a été effectuée. Réessayez.",
-)
-NOT_OPENED = Text(
-    en="The form could not be opened in time. Try again.",
-    fr="Le formulaire n'a pas pu s'ouvrir à temps. Réessayez.",
-)
+NO_SUCH_REQUEST = Text("There is no such request. List requests with /pve-cluster requests")
+DATABASE_TIMEOUT = Text("The database timed out, so nothing was done. Try again.")
+NOT_OPENED = Text("The form could not be opened in time. Try again.")

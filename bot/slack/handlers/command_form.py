@@ -185,7 +185,4 @@ def _first_input_id(view: Body) -> str:
     return next(str(block["block_id"]) for block in view["blocks"] if block["type"] == "input")
 
 
-OUTDATED_FORM = Text(
-    en="This form is from another version of the bot, so nothing was done. Run the command again.",
-    fr="Ce formulaire provient d'une autre version du bot : rien n'a été fait. Relancez la commande.",
-)
+OUTDATED_FORM = Text("This form is from another version of the bot, so nothing was done. Run the command again.")

@@ -150,12 +150,6 @@ def _render_escaped(text: Text, language: Language) -> str:
     return escape(text.render(language))
 
 
-TOO_SLOW = Text(
-    en="Not recorded in time, so nothing was done yet. If there is no reply within a minute, try again.",
-    fr="L'enregistrement a pris trop de temps : rien n'a encore été fait. Sans réponse d'ici une minute, réessayez.",
-)
-NOT_RECORDED = Text(
-    en="Not recorded because of an internal error, so nothing was done. See the bot's log.",
-    fr="Une erreur interne a empêché l'enregistrement : rien n'a été fait. Consultez les logs du bot.",
-)
-OTHER_COMMAND = Text(en="This bot only handles {command}", fr="Ce bot ne traite que {command}")
+TOO_SLOW = Text("Not recorded in time, so nothing was done yet. If there is no reply within a minute, try again.")
+NOT_RECORDED = Text("Not recorded because of an internal error, so nothing was done. See the bot's log.")
+OTHER_COMMAND = Text("This bot only handles {command}")

@@ -176,22 +176,16 @@ def _input(name: str, label: Text, language: Language, **more: Any) -> Object:
     return {"type": "input", "block_id": name, "label": plain(label.render(language)), "element": element}
 
 
-CLOSE = Text(en="Close", fr="Fermer")
-SEND = Text(en="Request approval", fr="Demander l'approbation")
-WHY = Text(en="Reason", fr="Motif")
-FILE = Text(en="corosync.conf of {cluster}", fr="corosync.conf de {cluster}")
-READING = Text(en="Reading corosync.conf from the nodes…", fr="Lecture de corosync.conf sur les nœuds…")
+CLOSE = Text("Close")
+SEND = Text("Request approval")
+WHY = Text("Reason")
+FILE = Text("corosync.conf of {cluster}")
+READING = Text("Reading corosync.conf from the nodes…")
 HINT = Text(
-    en="Nothing changes until corosync has validated the file on every node and the request is approved. Do not "
-    "edit config_version.",
-    fr="Rien ne change avant la validation du fichier par corosync sur chaque nœud et l'approbation de la "
-    "demande. Ne modifiez pas config_version.",
+    "Nothing changes until corosync has validated the file on every node and the request is approved. Do not "
+    "edit config_version."
 )
 OUTDATED_FORM = Text(
-    en="This form is from another version of the bot, so nothing was done. Run /pve-cluster corosync edit again.",
-    fr="Ce formulaire provient d'une autre version du bot : rien n'a été fait. Relancez /pve-cluster corosync edit.",
+    "This form is from another version of the bot, so nothing was done. Run /pve-cluster corosync edit again."
 )
-FAILED = Text(
-    en="The file could not be read because of an internal error. See the bot's log.",
-    fr="Une erreur interne a empêché la lecture du fichier. Consultez les logs du bot.",
-)
+FAILED = Text("The file could not be read because of an internal error. See the bot's log.")

@@ -97,12 +97,7 @@ def _placeholder(language: Language) -> Object:
     }
 
 
-LOADING = Text(en="Loading…", fr="Chargement…")
-CHECKING = Text(en="Checking your permissions with Slack…", fr="Vérification de vos droits auprès de Slack…")
-NOT_SHOWN = Text(
-    en="Slack could not show this form. Try again.", fr="Slack n'a pas pu afficher ce formulaire. Réessayez."
-)
-INTERNAL_ERROR = Text(
-    en="An internal error prevented this form from loading. See the bot's log.",
-    fr="Une erreur interne a empêché le chargement du formulaire. Consultez le journal du bot.",
-)
+LOADING = Text("Loading…")
+CHECKING = Text("Checking your permissions with Slack…")
+NOT_SHOWN = Text("Slack could not show this form. Try again.")
+INTERNAL_ERROR = Text("An internal error prevented this form from loading. See the bot's log.")

@@ -36,27 +36,12 @@ def not_attached(request_id: str, place: str, why: str, language: Language, at_u
     )
 
 
-NOT_POSTED = Text(
-    en="The card of request {id} could not be sent to {place} ({why}). {fix}",
-    fr="La carte de la demande {id} n'a pas pu être envoyée à {place} ({why}). {fix}",
-)
-IS_SHARED = Text(en="shared with another organisation", fr="canal partagé avec une autre organisation")
-RETRYING = Text(en="The bot retries until Slack accepts it", fr="Le bot réessaie jusqu'à ce que Slack l'accepte")
-OPEN_IT = Text(
-    en="Approvers can find the request in the bot's Home tab",
-    fr="Les approbateurs trouveront la demande dans l'onglet Accueil du bot",
-)
-INVITE = Text(
-    en="Add the bot to that channel with /invite, and the card will follow",
-    fr="Ajoutez le bot à ce canal avec /invite, et la carte suivra",
-)
-UNARCHIVE = Text(en="Unarchive the channel, and the card will follow", fr="Désarchivez le canal, et la carte suivra")
-ALLOW_POSTS = Text(
-    en="Ask a Slack admin to let the bot post there, and the card will follow",
-    fr="Demandez à un administrateur Slack d'autoriser le bot à y publier, et la carte suivra",
-)
+NOT_POSTED = Text("The card of request {id} could not be sent to {place} ({why}). {fix}")
+IS_SHARED = Text("shared with another organisation")
+RETRYING = Text("The bot retries until Slack accepts it")
+OPEN_IT = Text("Approvers can find the request in the bot's Home tab")
+INVITE = Text("Add the bot to that channel with /invite, and the card will follow")
+UNARCHIVE = Text("Unarchive the channel, and the card will follow")
+ALLOW_POSTS = Text("Ask a Slack admin to let the bot post there, and the card will follow")
 FIXES = {"not_in_channel": INVITE, "channel_not_found": INVITE, "is_archived": UNARCHIVE}
-NOT_ATTACHED = Text(
-    en="The plan could not be attached as a file ({why}). Press “Full plan” on the card to read it.",
-    fr="Le plan n'a pas pu être joint ({why}). Cliquez sur « Plan complet » sur la carte pour le lire.",
-)
+NOT_ATTACHED = Text("The plan could not be attached as a file ({why}). Press “Full plan” on the card to read it.")

@@ -337,14 +337,9 @@ def _is_copy(card: Card, request: Request) -> bool:
     return card.place != request.channel and PERSON.fullmatch(card.place) is not None
 
 
-VOTES = Text(en="Votes before and after this change", fr="Voix avant et après ce changement")
-MOVED = Text(
-    en="Request {id} was reposted. Use the newer card.",
-    fr="La demande {id} a été republiée. Utilisez la carte la plus récente.",
-)
+VOTES = Text("Votes before and after this change")
+MOVED = Text("Request {id} was reposted. Use the newer card.")
 WITHDRAWN = Text(
-    en="Request {id} is no longer shown here because this channel is shared with another organization. Run "
-    "/pve-cluster requests {id} in a direct message.",
-    fr="La demande {id} n'est plus affichée ici, car ce canal est partagé avec une autre organisation. Lancez "
-    "/pve-cluster requests {id} en message direct.",
+    "Request {id} is no longer shown here because this channel is shared with another organization. Run "
+    "/pve-cluster requests {id} in a direct message."
 )

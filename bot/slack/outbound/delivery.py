@@ -288,4 +288,4 @@ def _raise_for_response(status: int, retry_after: str | None, code: str) -> None
     raise classify_status("response_url", status, retry_after, code)
 
 
-SLACK_SAYS = Text(en="Slack returned {why}", fr="Slack a renvoyé {why}")
+SLACK_SAYS = Text("Slack returned {why}")

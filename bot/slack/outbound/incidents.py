@@ -107,15 +107,10 @@ def _minutes(us: int) -> int:
     return max(1, round(us / (60 * SECOND_US)))
 
 
-DIAGNOSE = Text(en="Diagnose", fr="Diagnostiquer")
-ONGOING = Text(en="{cluster}: {what}", fr="{cluster} : {what}")
-RECOVERED = Text(en="{cluster}: recovered after {minutes} min", fr="{cluster} : rétabli après {minutes} min")
-CLUSTER_LABEL = Text(en="Cluster", fr="Cluster")
-RESOLVED = Text(
-    code="watch.resolved", en="Resolved after {minutes} min: {what}", fr="Résolu après {minutes} min : {what}"
-)
-MORE = Text(en="… and {count} more", fr="… et {count} autres")
-NOT_POSTED = Text(
-    en="The health watch cannot post in {channel} ({reason}). Check that the bot is in that channel.",
-    fr="La surveillance ne peut pas publier dans {channel} ({reason}). Vérifiez que le bot est membre de ce canal.",
-)
+DIAGNOSE = Text("Diagnose")
+ONGOING = Text("{cluster}: {what}")
+RECOVERED = Text("{cluster}: recovered after {minutes} min")
+CLUSTER_LABEL = Text("Cluster")
+RESOLVED = Text("Resolved after {minutes} min: {what}", code="watch.resolved")
+MORE = Text("… and {count} more")
+NOT_POSTED = Text("The health watch cannot post in {channel} ({reason}). Check that the bot is in that channel.")

@@ -125,8 +125,8 @@ def _user_ids(places: Sequence[str]) -> list[str]:
 
 
 def _describe_outcome(request: Request) -> Text:
-    why = WHY.format(why=request.why) if request.why else Text("", "")
-    locked = CLUSTER_LOCKED.format(cluster=request.cluster) if request.state is State.INDETERMINATE else Text("", "")
+    why = WHY.format(why=request.why) if request.why else Text("")
+    locked = CLUSTER_LOCKED.format(cluster=request.cluster) if request.state is State.INDETERMINATE else Text("")
     return OUTCOME.format(
         id=request.id, words=request.plan.words, state=STATE_LABELS[request.state], why=why, locked=locked
     )
@@ -139,39 +139,22 @@ LEVELS: Mapping[State, Severity] = {
     State.FAILED: Severity.BAD,
     State.INDETERMINATE: Severity.BAD,
 }
-OUTCOME = Text(
-    en="Request {id}, {words} — {state}{why}{locked}",
-    fr="Demande {id}, {words} — {state}{why}{locked}",
-)
-WHY = Text(en=". {why}", fr=". {why}")
-CLUSTER_LOCKED = Text(
-    en=". Cluster {cluster} is locked until the outcome is confirmed on the card",
-    fr=". Le cluster {cluster} est verrouillé jusqu'à confirmation du résultat sur la carte",
-)
-REMINDED = Text(
-    code="request.reminder",
-    en="Still waiting for approval, expires {moment}: {words} ({id})",
-    fr="Toujours en attente d'approbation, échéance {moment} : {words} ({id})",
-)
+OUTCOME = Text("Request {id}, {words} — {state}{why}{locked}")
+WHY = Text(". {why}")
+CLUSTER_LOCKED = Text(". Cluster {cluster} is locked until the outcome is confirmed on the card")
+REMINDED = Text("Still waiting for approval, expires {moment}: {words} ({id})", code="request.reminder")
 ESCALATED = Text(
-    code="request.escalated",
-    en="Still waiting for approval, expires {moment}; escalated to {group}: {words} ({id})",
-    fr="Toujours en attente d'approbation, échéance {moment} ; escalade vers {group} : {words} ({id})",
+    "Still waiting for approval, expires {moment}; escalated to {group}: {words} ({id})", code="request.escalated"
 )
 ESCALATED_TO_SOME = Text(
+    "Still waiting for approval, expires {moment}; escalated to the members of {group} with access: {words} ({id})",
     code="request.partly-escalated",
-    en="Still waiting for approval, expires {moment}; escalated to the members of {group} with access: {words} ({id})",
-    fr="Toujours en attente d'approbation, échéance {moment} ; escalade vers les membres habilités de {group} : "
-    "{words} ({id})",
 )
 UNREACHED = Text(
+    "Still waiting for approval, expires {moment}; no member of {group} could be reached: {words} ({id})",
     code="request.escalation-failed",
-    en="Still waiting for approval, expires {moment}; no member of {group} could be reached: {words} ({id})",
-    fr="Toujours en attente d'approbation, échéance {moment} ; aucun membre de {group} n'a pu être joint : "
-    "{words} ({id})",
 )
 ALARM = Text(
+    "BREAK-GLASS: {name} bypassed approval on {cluster}: {words} ({id}). A review is required.",
     code="request.break-glass",
-    en="BREAK-GLASS: {name} bypassed approval on {cluster}: {words} ({id}). A review is required.",
-    fr="BRIS DE GLACE : {name} a contourné l'approbation sur {cluster} : {words} ({id}). Un examen est obligatoire.",
 )

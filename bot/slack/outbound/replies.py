@@ -159,18 +159,11 @@ def _footer_text(answer: Response, command: InboundCommand) -> str:
     return f"{answer.cluster} · {line}" if answer.cluster else line
 
 
-INCOMPLETE = Text(
-    en="“{line}” needs more arguments. Enter them in the form.",
-    fr="Il manque des arguments à « {line} ». Saisissez-les dans le formulaire.",
-)
-FILL_IN = Text(en="Fill in the form", fr="Remplir le formulaire")
-CHART_IN_CHANNEL = Text(en="The chart will be posted here", fr="Le graphique sera publié ici")
-CHART_IN_DM = Text(
-    en="The chart will be sent to you in a direct message", fr="Le graphique vous sera envoyé en message direct"
-)
-NO_RESPONSE = Text(en="The command could not be completed", fr="La commande n'a pas abouti")
+INCOMPLETE = Text("“{line}” needs more arguments. Enter them in the form.")
+FILL_IN = Text("Fill in the form")
+CHART_IN_CHANNEL = Text("The chart will be posted here")
+CHART_IN_DM = Text("The chart will be sent to you in a direct message")
+NO_RESPONSE = Text("The command could not be completed")
 LEFT_OUT = Text(
-    en="… {lines} {lines:line|lines} omitted to fit Slack's limit. For the full output, use pve-cluster-bot do",
-    fr="… {lines} {lines:ligne omise|lignes omises} (limite de Slack). Pour la sortie complète, utilisez "
-    "pve-cluster-bot do",
+    "… {lines} {lines:line|lines} omitted to fit Slack's limit. For the full output, use pve-cluster-bot do"
 )

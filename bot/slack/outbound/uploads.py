@@ -153,4 +153,4 @@ def _recipient(message: OutboundMessage) -> str:
     return message.to.rpartition("/")[2]
 
 
-NO_GENERATOR = Text(en="this bot cannot generate the file", fr="ce bot ne peut pas générer le fichier")
+NO_GENERATOR = Text("this bot cannot generate the file")

@@ -53,7 +53,7 @@ SEVERITY_ICONS = {
 HEADER_MAX, BUTTON_MAX, VALUE_MAX = 150, 75, 2_000
 COMMAND_ACTION_ID, FORM_ACTION_ID = "ask", "fill"
 PAGE_ACTION_IDS = re.compile(r"\Aturn/\d\Z")
-COMMAND_LABEL = Text(en="Run: {line}", fr="Lancer : {line}")
+COMMAND_LABEL = Text("Run: {line}")
 TEXT_MAX = 2_900  # of one element; Slack documents 3,000 for a section and nothing for rich text
 ALARM_KEY = "is_alarm"  # stored in the outbox payload, and removed before sending
 COLUMN_WIDTH_MAX = 60
@@ -61,7 +61,7 @@ ROWS_MAX, COLUMNS_MAX, CELLS_MAX = 100, 20, 9_000
 EMPTY = "–"  # Slack refuses an element or a cell without text
 # Control characters and lone surrogates, which JSON or Slack reject, and bidirectional text controls.
 UNSAFE_CHARACTERS = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\ud800-\udfff\u202a-\u202e\u2066-\u2069]")
-LABEL = Text(en="{label}: ", fr="{label} : ")
+LABEL = Text("{label}: ")
 Object = dict[str, Json]
 
 

@@ -57,15 +57,10 @@ class CheckpointNotices:
 
 
 ANCHORED = Text(
-    code="audit.checkpoint",
-    en="Checkpoint {number} of the audit log: {size} events, {moment}, signed by key {key}",
-    fr="Point de contrôle {number} du journal d'audit : {size} événements, {moment}, signé par la clé {key}",
+    "Checkpoint {number} of the audit log: {size} events, {moment}, signed by key {key}", code="audit.checkpoint"
 )
 RECEIPT = Text(
-    code="audit.receipt",
-    en="Receipt for request {id}: event {seq} is in checkpoint {number} of {size} events ({bytes}-byte proof). "
+    "Receipt for request {id}: event {seq} is in checkpoint {number} of {size} events ({bytes}-byte proof). "
     "To verify it, save the lines below to a file and run verify_audit.py.",
-    fr="Reçu de la demande {id} : l'événement {seq} figure dans le point de contrôle {number} de {size} "
-    "événements (preuve de {bytes} octets). Pour le vérifier, enregistrez les lignes ci-dessous dans un "
-    "fichier et lancez verify_audit.py.",
+    code="audit.receipt",
 )

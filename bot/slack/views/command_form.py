@@ -166,9 +166,9 @@ def option(value: str, text: str) -> Object:
     return {"text": plain(text[:OPTION_MAX]), "value": value}
 
 
-NODE_ADDRESS_LABEL = Text(en="Address of {node}", fr="Adresse de {node}")
-ADDRESS_HINT = Text(en="Available: {addresses}", fr="Disponibles : {addresses}")
-YES = Text(en="Yes", fr="Oui")
+NODE_ADDRESS_LABEL = Text("Address of {node}")
+ADDRESS_HINT = Text("Available: {addresses}")
+YES = Text("Yes")
 
 
 CALLBACK_ID = "filled"
@@ -290,10 +290,7 @@ def _value(state: Mapping[str, Any]) -> str:
     return str(typed_in or ",".join(str(one.get("value") or "") for one in chosen))
 
 
-LOADING = Text(
-    en="Reading the nodes' addresses…",
-    fr="Lecture des adresses des nœuds…",
-)
-SEND = Text(en="Continue", fr="Continuer")
-CLOSE = Text(en="Close", fr="Fermer")
-NOT_VALID = Text(en="This is not a valid {name}", fr="Ce n'est pas un {name} valable")
+LOADING = Text("Reading the nodes' addresses…")
+SEND = Text("Continue")
+CLOSE = Text("Close")
+NOT_VALID = Text("This is not a valid {name}")

@@ -163,38 +163,27 @@ def _shorten(text: Text) -> Text:
 
 
 UNRESTRICTED_BUTTONS = frozenset({"plan"})
-TITLE = Text(en="Proxmox VE clusters", fr="Clusters Proxmox VE")
-NEEDS_YOU = Text(en="Waiting for you", fr="À traiter")
-NOTHING_NEEDS_YOU = Text(en="No requests need your attention", fr="Aucune demande à traiter")
-YOURS = Text(en="Your latest requests", fr="Vos dernières demandes")
-RECENT = Text(en="Recent activity", fr="Activité récente")
-CLUSTER_TITLE = Text(en="{mark} {cluster} · {verdict}", fr="{mark} {cluster} · {verdict}")
-VERDICT = Text(en="{mark} {said}", fr="{mark} {said}")
-LINKS_LABEL = Text(en="Links", fr="Liens")
-CERTS_LABEL = Text(en="Certificates", fr="Certificats")
-CHANGED = Text(en="Last change", fr="Dernier changement")
-CHANGE = Text(en="{words} ({when})", fr="{words} ({when})")
-SEEN = Text(en="Last checked {when}", fr="Dernière vérification : {when}")
-NOT_SEEN = Text(
-    code="home.not-checked-yet",
-    en="Checking {cluster} for the first time…",
-    fr="Première vérification de {cluster}…",
-)
-OTHERS = Text(
-    code="home.clusters-omitted",
-    en="Not shown: {names}. Use /pve-cluster status --cluster NAME",
-    fr="Non affichés : {names}. Utilisez /pve-cluster status --cluster NOM",
-)
-REQUEST = Text(en="{mark} {words}", fr="{mark} {words}")
-ABOUT = Text(en="{state} · {where} · {id}", fr="{state} · {where} · {id}")
-EVENT = Text(en="{what} · {where}", fr="{what} · {where}")
-USAGE_HINT = Text(
-    en="Type `{slash} status` in a channel, or `{slash} help` for all commands",
-    fr="Tapez `{slash} status` dans un canal, ou `{slash} help` pour la liste des commandes",
-)
+TITLE = Text("Proxmox VE clusters")
+NEEDS_YOU = Text("Waiting for you")
+NOTHING_NEEDS_YOU = Text("No requests need your attention")
+YOURS = Text("Your latest requests")
+RECENT = Text("Recent activity")
+CLUSTER_TITLE = Text("{mark} {cluster} · {verdict}")
+VERDICT = Text("{mark} {said}")
+LINKS_LABEL = Text("Links")
+CERTS_LABEL = Text("Certificates")
+CHANGED = Text("Last change")
+CHANGE = Text("{words} ({when})")
+SEEN = Text("Last checked {when}")
+NOT_SEEN = Text("Checking {cluster} for the first time…", code="home.not-checked-yet")
+OTHERS = Text("Not shown: {names}. Use /pve-cluster status --cluster NAME", code="home.clusters-omitted")
+REQUEST = Text("{mark} {words}")
+ABOUT = Text("{state} · {where} · {id}")
+EVENT = Text("{what} · {where}")
+USAGE_HINT = Text("Type `{slash} status` in a channel, or `{slash} help` for all commands")
 COMMAND_LABELS = {
-    DIAGNOSE: Text(en="Diagnose", fr="Diagnostiquer"),
-    STATUS: Text(en="Status", fr="État"),
-    LINKS: Text(en="Links", fr="Liens"),
-    CERTS: Text(en="Certificates", fr="Certificats"),
+    DIAGNOSE: Text("Diagnose"),
+    STATUS: Text("Status"),
+    LINKS: Text("Links"),
+    CERTS: Text("Certificates"),
 }

@@ -216,26 +216,26 @@ def _input(block_id: str, label: str, *, many_lines: bool = False) -> Object:
 
 LANGUAGES: tuple[Language, ...] = ("en", "fr")
 TITLES: Mapping[str, Text] = {
-    APPROVE: Text(en="Approve request", fr="Approuver"),
-    PLAN: Text(en="Full plan", fr="Plan complet"),
-    EXPLAIN: Text(en="Reason for denial", fr="Motif du rejet"),
-    BREAK_GLASS: Text(en="Break-glass", fr="Bris de glace"),
+    APPROVE: Text("Approve request"),
+    PLAN: Text("Full plan"),
+    EXPLAIN: Text("Reason for denial"),
+    BREAK_GLASS: Text("Break-glass"),
 }
 SUBMIT_LABELS: Mapping[str, Text] = {
-    APPROVE: Text(en="Approve", fr="Approuver"),
-    EXPLAIN: Text(en="Send", fr="Envoyer"),
-    BREAK_GLASS: Text(en="Run without approval", fr="Exécuter sans accord"),
+    APPROVE: Text("Approve"),
+    EXPLAIN: Text("Send"),
+    BREAK_GLASS: Text("Run without approval"),
 }
-CLOSE = Text(en="Close", fr="Fermer")
-TYPE_IT = Text(en="Type {word} to confirm", fr="Tapez {word} pour confirmer")
-MISTYPED = Text(en="Type exactly: {word}", fr="Tapez exactement : {word}")
-EMPTY = Text(en="This field is required", fr="Ce champ est obligatoire")
-WHY = Text(en="Reason", fr="Motif")
-NOT_DONE = Text(en="Nothing was done", fr="Aucune action effectuée")
-ANSWER = Text(en="Your answer", fr="Votre réponse")
-EXECUTE = Text(en="Time to start after approval", fr="Délai de lancement après approbation")
-SECONDS = Text(en="{seconds} s", fr="{seconds} s")
-WITHIN = Text(en="{minutes} min", fr="{minutes} min")
-REQUEST = Text(en="Request", fr="Demande")
-CREATED = Text(en="Created", fr="Création")
-HASH = Text(en="Plan SHA-256", fr="SHA-256 du plan")
+CLOSE = Text("Close")
+TYPE_IT = Text("Type {word} to confirm")
+MISTYPED = Text("Type exactly: {word}")
+EMPTY = Text("This field is required")
+WHY = Text("Reason")
+NOT_DONE = Text("Nothing was done")
+ANSWER = Text("Your answer")
+EXECUTE = Text("Time to start after approval")
+SECONDS = Text("{seconds} s")
+WITHIN = Text("{minutes} min")
+REQUEST = Text("Request")
+CREATED = Text("Created")
+HASH = Text("Plan SHA-256")

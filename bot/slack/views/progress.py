@@ -39,17 +39,15 @@ def _describe_step(step: StepRun, planned: Step, limit: int, language: Language)
     return "\n".join([title, *cut, *([step.said[-limit:].rstrip("\n")] if step.said else [])])
 
 
-STEPS = Text(en="Progress", fr="Progression")
-OUTPUT_OMITTED = Text(en="… {count} characters omitted", fr="… {count} caractères omis")
-EARLIER = Text(
-    en="{last} of {of} steps completed earlier", fr="{last} {last:étape déjà terminée|étapes déjà terminées} sur {of}"
-)
-STEP = Text(en="Step {number}: {progress}", fr="Étape {number} : {progress}")
+STEPS = Text("Progress")
+OUTPUT_OMITTED = Text("… {count} characters omitted")
+EARLIER = Text("{last} of {of} steps completed earlier")
+STEP = Text("Step {number}: {progress}")
 PROGRESS: Mapping[Progress, Text] = {
-    Progress.STARTED: Text(en="started", fr="lancée"),
-    Progress.DONE: Text(en="done", fr="terminée"),
-    Progress.FAILED: Text(en="failed", fr="en échec"),
-    Progress.REFUSED: Text(en="never ran", fr="jamais exécutée"),
-    Progress.NEVER: Text(en="never ran", fr="jamais exécutée"),
-    Progress.UNKNOWN: Text(en="outcome unknown", fr="résultat inconnu"),
+    Progress.STARTED: Text("started"),
+    Progress.DONE: Text("done"),
+    Progress.FAILED: Text("failed"),
+    Progress.REFUSED: Text("never ran"),
+    Progress.NEVER: Text("never ran"),
+    Progress.UNKNOWN: Text("outcome unknown"),
 }

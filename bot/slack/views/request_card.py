@@ -158,45 +158,34 @@ def _vote(name: str, at_us: int, statement: str) -> str:
     return f"{name} · {format_timestamp(at_us)}" + (f" · {statement}" if statement else "")
 
 
-TITLE = Text(en="{mark} {words} — {state}", fr="{mark} {words} — {state}")
-OUTCOME = Text(en="Outcome", fr="Résultat")
-APPROVE_BY = Text(en="Expires", fr="Expiration")
-EXECUTE_BY = Text(en="Latest start", fr="Lancement au plus tard")
-NOT_BEFORE = Text(en="Earliest start", fr="Lancement au plus tôt")
-HOURS = Text(en="Allowed hours", fr="Plages autorisées")
-BY_GLASS = Text(en="Break-glass", fr="Bris de glace")
-REVIEWED_BY = Text(en="reviewed by {name}", fr="examiné par {name}")
-UNREVIEWED = Text(en="awaiting review", fr="en attente d'examen")
-NO_REVIEW = Text(en="nothing ran, so it needs no review", fr="rien n'a été exécuté, donc rien à examiner")
-REVIEW_BY = Text(en="expires {moment}", fr="expire le {moment}")
-NOW = Text(en="Now", fr="Maintenant")
-SINCE = Text(
-    en="step {number} of {of} on {node}, since {moment}", fr="étape {number} sur {of} sur {node}, depuis {moment}"
-)
-WAITS_FOR = Text(en="Queued behind", fr="En attente de")
-WAITS = Text(en="request {id}, {state}", fr="la demande {id}, {state}")
-WAITS_TO_SETTLE = Text(
-    en="request {id}, {state}. Resolve it first: /pve-cluster requests {id}",
-    fr="la demande {id}, {state}. Résolvez-la d'abord : /pve-cluster requests {id}",
-)
-LOCKED = Text(en="Locked", fr="Verrouillé")
-CLUSTER_LOCKED = Text(
-    en="no other change can run on this cluster until the outcome is confirmed below",
-    fr="aucun autre changement ne peut s'exécuter sur ce cluster tant que le résultat n'est pas confirmé ci-dessous",
-)
-LOOK_AT = Text(en="Check", fr="À vérifier")
+TITLE = Text("{mark} {words} — {state}")
+OUTCOME = Text("Outcome")
+APPROVE_BY = Text("Expires")
+EXECUTE_BY = Text("Latest start")
+NOT_BEFORE = Text("Earliest start")
+HOURS = Text("Allowed hours")
+BY_GLASS = Text("Break-glass")
+REVIEWED_BY = Text("reviewed by {name}")
+UNREVIEWED = Text("awaiting review")
+NO_REVIEW = Text("nothing ran, so it needs no review")
+REVIEW_BY = Text("expires {moment}")
+NOW = Text("Now")
+SINCE = Text("step {number} of {of} on {node}, since {moment}")
+WAITS_FOR = Text("Queued behind")
+WAITS = Text("request {id}, {state}")
+WAITS_TO_SETTLE = Text("request {id}, {state}. Resolve it first: /pve-cluster requests {id}")
+LOCKED = Text("Locked")
+CLUSTER_LOCKED = Text("no other change can run on this cluster until the outcome is confirmed below")
+LOOK_AT = Text("Check")
 EVIDENCE_LOCATION = Text(
-    en="on {node}: `systemctl status {unit}`, and {id}.result, .spent, .out and .err in {folder} (see "
-    "docs/run-once.md)",
-    fr="sur {node} : `systemctl status {unit}`, ainsi que {id}.result, .spent, .out et .err dans {folder} (voir "
-    "docs/run-once.md)",
+    "on {node}: `systemctl status {unit}`, and {id}.result, .spent, .out and .err in {folder} (see docs/run-once.md)"
 )
-NEEDS = Text(en="Approvers", fr="Approbateurs")
-STILL_NEEDED = Text(en="Still needed", fr="Il manque encore")
+NEEDS = Text("Approvers")
+STILL_NEEDED = Text("Still needed")
 _VERDICTS: Mapping[Verdict, Text] = {
-    Verdict.APPROVE: Text(en="Approved by", fr="Approuvé par"),
-    Verdict.DID: Text(en="Confirmed as run by", fr="Exécution confirmée par"),
-    Verdict.DID_NOT: Text(en="Confirmed as not run by", fr="Non-exécution confirmée par"),
+    Verdict.APPROVE: Text("Approved by"),
+    Verdict.DID: Text("Confirmed as run by"),
+    Verdict.DID_NOT: Text("Confirmed as not run by"),
 }
 
 
@@ -289,39 +278,35 @@ def render_buttons(request: Request, language: Language, *, is_short: bool, has_
 
 
 IN_FILE = Text(
-    code="request.plan-attached",
-    en="This card is incomplete: the plan is too long for a Slack message. Read all risks and steps in the "
+    "This card is incomplete: the plan is too long for a Slack message. Read all risks and steps in the "
     "approval form or the full plan.",
-    fr="Cette carte est incomplète : le plan est trop long pour un message Slack. Lisez tous les risques et "
-    "étapes dans le formulaire d'approbation ou le plan complet.",
+    code="request.plan-attached",
 )
-REJECTED = Text(en="Slack rejected the full card", fr="Slack a refusé la carte complète")
-IN_HOME = Text(en="Open the request in the bot's Home tab", fr="Ouvrez la demande dans l'onglet Accueil du bot")
-APPROVE = Text(en="Approve", fr="Approuver")
-REVIEW = Text(en="Review and approve", fr="Examiner et approuver")
-FULL_PLAN = Text(en="Full plan", fr="Plan complet")
-BREAK_GLASS = Text(en="Break-glass…", fr="Bris de glace…")
-REVIEWED = Text(en="Mark as reviewed", fr="Marquer comme examiné")
-ASK_AGAIN = ("again", Text(en="Request again", fr="Refaire la demande"), "")
+REJECTED = Text("Slack rejected the full card")
+IN_HOME = Text("Open the request in the bot's Home tab")
+APPROVE = Text("Approve")
+REVIEW = Text("Review and approve")
+FULL_PLAN = Text("Full plan")
+BREAK_GLASS = Text("Break-glass…")
+REVIEWED = Text("Mark as reviewed")
+ASK_AGAIN = ("again", Text("Request again"), "")
 _BUTTONS_BY_STATE: Mapping[State, tuple[tuple[str, Text, str], ...]] = {
     State.PENDING: (
-        (InteractionType.DENY, Text(en="Deny", fr="Rejeter"), "danger"),
-        (InteractionType.CANCEL, Text(en="Cancel my request", fr="Annuler ma demande"), ""),
+        (InteractionType.DENY, Text("Deny"), "danger"),
+        (InteractionType.CANCEL, Text("Cancel my request"), ""),
     ),
     State.APPROVED: (
-        (InteractionType.STOP, Text(en="Stop", fr="Arrêter"), "danger"),
-        (InteractionType.CANCEL, Text(en="Cancel my request", fr="Annuler ma demande"), ""),
+        (InteractionType.STOP, Text("Stop"), "danger"),
+        (InteractionType.CANCEL, Text("Cancel my request"), ""),
     ),
-    State.RUNNING: (
-        (InteractionType.STOP, Text(en="Stop before the next step", fr="Arrêter avant la suite"), "danger"),
-    ),
-    State.DENIED: (("form/explain", Text(en="Add a reason…", fr="Ajouter un motif…"), ""),),
+    State.RUNNING: ((InteractionType.STOP, Text("Stop before the next step"), "danger"),),
+    State.DENIED: (("form/explain", Text("Add a reason…"), ""),),
     State.EXPIRED: (ASK_AGAIN,),
     State.SUPERSEDED: (ASK_AGAIN,),
     State.FAILED: (ASK_AGAIN,),
     State.ABORTED: (ASK_AGAIN,),
     State.INDETERMINATE: (
-        (InteractionType.DID, Text(en="The step ran", fr="Étape exécutée"), ""),
-        (InteractionType.DID_NOT, Text(en="The step did not run", fr="Étape non exécutée"), ""),
+        (InteractionType.DID, Text("The step ran"), ""),
+        (InteractionType.DID_NOT, Text("The step did not run"), ""),
     ),
 }

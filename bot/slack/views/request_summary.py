@@ -162,16 +162,14 @@ def _line(text: Text, language: Language) -> list[Block]:
     return [block_kit.rich({"type": "text", "text": piece}, text=piece) for piece in pieces]
 
 
-CLUSTER = Text(en="Cluster", fr="Cluster")
-REQUESTED_BY = Text(en="Requested by", fr="Demandé par")
-REASON = Text(en="Reason", fr="Motif")
-TICKET = Text(en="Ticket", fr="Ticket")
-STEP = Text(en="{number}. {title}", fr="{number}. {title}")
-SCRIPT = Text(en="(shell script: see the full plan)", fr="(script shell : voir le plan complet)")
-FILE_SCRIPT = Text(en="(script that changes {files})", fr="(script modifiant {files})")
-SEE_FULL_PLAN = Text(en="{summary} (see the full plan)", fr="{summary} (voir le plan complet)")
-MORE_NOTES = Text(en="💬 {n} {n:note|notes} in the full plan", fr="💬 {n} {n:remarque|remarques} dans le plan complet")
-REFERENCE = Text(en="Request {id} · plan {hash}", fr="Demande {id} · plan {hash}")
-MORE_LINES = Text(
-    en="… {n} more {n:line|lines} in the full plan", fr="… {n} {n:autre ligne|autres lignes} dans le plan complet"
-)
+CLUSTER = Text("Cluster")
+REQUESTED_BY = Text("Requested by")
+REASON = Text("Reason")
+TICKET = Text("Ticket")
+STEP = Text("{number}. {title}")
+SCRIPT = Text("(shell script: see the full plan)")
+FILE_SCRIPT = Text("(script that changes {files})")
+SEE_FULL_PLAN = Text("{summary} (see the full plan)")
+MORE_NOTES = Text("💬 {n} {n:note|notes} in the full plan")
+REFERENCE = Text("Request {id} · plan {hash}")
+MORE_LINES = Text("… {n} more {n:line|lines} in the full plan")

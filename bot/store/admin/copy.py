@@ -229,30 +229,12 @@ def _enqueue_approved(new: Connection) -> None:
 
 
 WRONG_BACKENDS = Text(
-    en="db copy copies SQLite to PostgreSQL: database.url must be sqlite:///… and --to must be "
-    "postgresql://user@host/name",
-    fr="db copy copie de SQLite vers PostgreSQL : database.url doit être de la forme sqlite:///… et --to de la "
-    "forme postgresql://user@host/name",
+    "db copy copies SQLite to PostgreSQL: database.url must be sqlite:///… and --to must be postgresql://user@host/name"
 )
-LEDGER_ALTERED = Text(
-    en="Nothing was copied: the audit log in {database} has been altered: {problem}. Run audit verify.",
-    fr="Rien n'a été copié : le journal d'audit de {database} a été altéré : {problem}. Lancez audit verify.",
-)
-NOT_EMPTY = Text(
-    en="Nothing was copied: {database} is not empty. Create an empty database with createdb.",
-    fr="Rien n'a été copié : {database} n'est pas vide. Créez une base vide avec createdb.",
-)
+LEDGER_ALTERED = Text("Nothing was copied: the audit log in {database} has been altered: {problem}. Run audit verify.")
+NOT_EMPTY = Text("Nothing was copied: {database} is not empty. Create an empty database with createdb.")
 TRIGGERS_INVALID = Text(
-    en="Nothing was copied: the audit log in {database} would not be protected: {guards} missing, altered or "
-    "unexpected",
-    fr="Rien n'a été copié : le journal d'audit de {database} ne serait pas protégé. Protections absentes, "
-    "altérées ou inattendues : {guards}",
+    "Nothing was copied: the audit log in {database} would not be protected: {guards} missing, altered or unexpected"
 )
-NOTHING_COPIED = Text(
-    en="Nothing was copied and {database} is unchanged: {why}. Fix this, then run db copy again.",
-    fr="Rien n'a été copié et {database} est inchangée : {why}. Corrigez, puis relancez db copy.",
-)
-ROW_REJECTED = Text(
-    en="Nothing was copied: PostgreSQL rejected a row of {table} after the first {after}: {why}",
-    fr="Rien n'a été copié : PostgreSQL a rejeté une ligne de {table} après les {after} premières : {why}",
-)
+NOTHING_COPIED = Text("Nothing was copied and {database} is unchanged: {why}. Fix this, then run db copy again.")
+ROW_REJECTED = Text("Nothing was copied: PostgreSQL rejected a row of {table} after the first {after}: {why}")

@@ -103,13 +103,6 @@ def _truncate_wal(engine: Engine) -> bool:
     return not is_busy
 
 
-NOTHING_TO_ERASE = Text(
-    en="No stored output for {what}. Give a request ID or the number of a run.finished event.",
-    fr="Aucune sortie enregistrée pour {what}. Indiquez un identifiant de demande ou le numéro d'un événement "
-    "run.finished.",
-)
-STILL_RUNNING = Text(
-    en="Request {id} is still running. Erase its output after it finishes.",
-    fr="La demande {id} est en cours d'exécution. Attendez la fin pour effacer sa sortie.",
-)
-NOT_ERASED = Text(en="Nothing was erased: {why}", fr="Rien n'a été effacé : {why}")
+NOTHING_TO_ERASE = Text("No stored output for {what}. Give a request ID or the number of a run.finished event.")
+STILL_RUNNING = Text("Request {id} is still running. Erase its output after it finishes.")
+NOT_ERASED = Text("Nothing was erased: {why}")

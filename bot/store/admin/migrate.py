@@ -147,19 +147,12 @@ def _record_upgrade(connection: Connection, before: str | None, now_us: int) -> 
         )
 
 
-NOT_MIGRATED = Text(
-    en="The schema of {database} is missing or out of date: run pve-cluster-bot db upgrade --config F",
-    fr="Le schéma de {database} est absent ou obsolète : lancez pve-cluster-bot db upgrade --config F",
-)
+NOT_MIGRATED = Text("The schema of {database} is missing or out of date: run pve-cluster-bot db upgrade --config F")
 UNKNOWN_SCHEMA = Text(
-    en="The database {database} has an unknown schema (revision {revision}). Install the version that created "
-    "it, or change database.url.",
-    fr="Le schéma de la base {database} est inconnu (révision {revision}). Installez la version qui l'a créé, ou "
-    "modifiez database.url.",
+    "The database {database} has an unknown schema (revision {revision}). Install the version that created "
+    "it, or change database.url."
 )
 TRIGGERS_INVALID = Text(
-    en="The audit log in {database} is not protected: {guards} missing, altered or unexpected. Find out who "
-    "changed this, then restore the database from a backup.",
-    fr="Le journal d'audit de {database} n'est pas protégé. Protections absentes, altérées ou inattendues : "
-    "{guards}. Identifiez l'auteur du changement, puis restaurez une sauvegarde de la base.",
+    "The audit log in {database} is not protected: {guards} missing, altered or unexpected. Find out who "
+    "changed this, then restore the database from a backup."
 )

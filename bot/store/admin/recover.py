@@ -74,8 +74,6 @@ def _close_request(request: Request, actor: str) -> RequestUpdate | None:
 
 
 RESTORED_FROM_BACKUP = Text(
-    en="The database was restored from a backup, so later decisions are unknown. Check the cluster and submit a "
-    "new request.",
-    fr="La base a été restaurée depuis une sauvegarde : les décisions ultérieures sont inconnues. Vérifiez le "
-    "cluster et créez une nouvelle demande.",
+    "The database was restored from a backup, so later decisions are unknown. Check the cluster and submit a "
+    "new request."
 )

@@ -49,12 +49,7 @@ def _moved_to(connection: Connection) -> str | None:
 
 
 MOVED = Text(
-    en="The audit log in {database} was moved to {to}. Update database.url. If that copy has never been used and "
-    "never will be, reopen this one with pve-cluster-bot db reopen --config F",
-    fr="Le journal d'audit de {database} a été déplacé vers {to}. Mettez à jour database.url. Si cette copie n'a "
-    "jamais servi et ne servira pas, rouvrez celle-ci avec pve-cluster-bot db reopen --config F",
+    "The audit log in {database} was moved to {to}. Update database.url. If that copy has never been used and "
+    "never will be, reopen this one with pve-cluster-bot db reopen --config F"
 )
-NOT_MOVED = Text(
-    en="The audit log in {database} was not moved, so there is nothing to reopen",
-    fr="Le journal d'audit de {database} n'a pas été déplacé : il n'y a rien à rouvrir",
-)
+NOT_MOVED = Text("The audit log in {database} was not moved, so there is nothing to reopen")

@@ -177,14 +177,8 @@ def _begin_sqlite(connection: Connection) -> None:
 
 
 NOT_A_URL = Text(
-    en="database.url is not a database URL. Use sqlite:////var/lib/pve-cluster-bot/bot.db or "
+    "database.url is not a database URL. Use sqlite:////var/lib/pve-cluster-bot/bot.db or "
     "postgresql://user@host/name. If the URL contains a password, put it in the environment and use "
-    "env:DATABASE_URL.",
-    fr="database.url n'est pas une URL de base de données. Utilisez sqlite:////var/lib/pve-cluster-bot/bot.db ou "
-    "postgresql://user@host/name. Si l'URL contient un mot de passe, placez-la dans l'environnement et "
-    "utilisez env:DATABASE_URL.",
+    "env:DATABASE_URL."
 )
-NO_DRIVER = Text(
-    en="PostgreSQL needs the `postgres` extra. Reinstall the bot as '.[postgres,pictures]'.",
-    fr="PostgreSQL nécessite l'extra `postgres`. Réinstallez le bot avec '.[postgres,pictures]'.",
-)
+NO_DRIVER = Text("PostgreSQL needs the `postgres` extra. Reinstall the bot as '.[postgres,pictures]'.")

@@ -68,55 +68,32 @@ def _reason(error: SQLAlchemyError, url: URL) -> str:
 
 
 READ_ONLY = Text(
-    en="Not recorded, so nothing was done: the database {database} is read-only. Give the bot's user write "
-    "access to the file and its directory, or to the tables ({reason})",
-    fr="Enregistrement impossible, rien n'a été fait : la base {database} est en lecture seule. Donnez à "
-    "l'utilisateur du bot l'accès en écriture au fichier et à son répertoire, ou aux tables ({reason})",
+    "Not recorded, so nothing was done: the database {database} is read-only. Give the bot's user write "
+    "access to the file and its directory, or to the tables ({reason})"
 )
-FULL = Text(
-    en="Not recorded, so nothing was done: no space left for the database {database}. Free some space ({reason})",
-    fr="Enregistrement impossible, rien n'a été fait : plus d'espace pour la base {database}. Libérez de "
-    "l'espace ({reason})",
-)
+FULL = Text("Not recorded, so nothing was done: no space left for the database {database}. Free some space ({reason})")
 DISK = Text(
-    en="Not recorded, so nothing was done: disk error on the database {database}. Free some space or check the "
-    "disk ({reason})",
-    fr="Enregistrement impossible, rien n'a été fait : erreur disque sur la base {database}. Libérez de l'espace "
-    "ou vérifiez le disque ({reason})",
+    "Not recorded, so nothing was done: disk error on the database {database}. Free some space or check the "
+    "disk ({reason})"
 )
-BUSY = Text(
-    en="Not recorded, so nothing was done: the database {database} is busy. Try again in a moment ({reason})",
-    fr="Enregistrement impossible, rien n'a été fait : la base {database} est occupée. Réessayez dans un instant "
-    "({reason})",
-)
+BUSY = Text("Not recorded, so nothing was done: the database {database} is busy. Try again in a moment ({reason})")
 UNREACHABLE = Text(
-    en="Not recorded, so nothing was done: the database {database} does not respond. Start it, or correct "
-    "database.url ({reason})",
-    fr="Enregistrement impossible, rien n'a été fait : la base {database} ne répond pas. Démarrez-la, ou "
-    "corrigez database.url ({reason})",
+    "Not recorded, so nothing was done: the database {database} does not respond. Start it, or correct "
+    "database.url ({reason})"
 )
 POOLER_OPTIONS = Text(
-    en="The connection pooler for {database} rejects a startup parameter. "
-    "Remove it from database.url or PGOPTIONS, and use ALTER ROLE … SET instead ({reason})",
-    fr="Le pooler de connexions de {database} refuse un paramètre de démarrage. "
-    "Retirez-le de database.url ou de PGOPTIONS, et utilisez plutôt ALTER ROLE … SET ({reason})",
+    "The connection pooler for {database} rejects a startup parameter. "
+    "Remove it from database.url or PGOPTIONS, and use ALTER ROLE … SET instead ({reason})"
 )
 CANNOT_OPEN = Text(
-    en="Not recorded, so nothing was done: the database {database} cannot be opened. Create its directory and "
-    "make it writable by the bot's user ({reason})",
-    fr="Enregistrement impossible, rien n'a été fait : impossible d'ouvrir la base {database}. Créez son "
-    "répertoire, accessible en écriture à l'utilisateur du bot ({reason})",
+    "Not recorded, so nothing was done: the database {database} cannot be opened. Create its directory and "
+    "make it writable by the bot's user ({reason})"
 )
 WRITE_DISCARDED = Text(
-    en="Not recorded, so nothing was done: the database {database} silently discarded the event. Check for "
-    "tampering: pve-cluster-bot db check --config F",
-    fr="Enregistrement impossible, rien n'a été fait : la base {database} a ignoré l'événement sans erreur. "
-    "Recherchez une altération : pve-cluster-bot db check --config F",
+    "Not recorded, so nothing was done: the database {database} silently discarded the event. Check for "
+    "tampering: pve-cluster-bot db check --config F"
 )
-OTHER = Text(
-    en="Not recorded, so nothing was done: the database {database} refused the operation ({reason})",
-    fr="Enregistrement impossible, rien n'a été fait : la base {database} a refusé l'opération ({reason})",
-)
+OTHER = Text("Not recorded, so nothing was done: the database {database} refused the operation ({reason})")
 _SQLITE_ERRORS = {
     "readonly database": READ_ONLY,
     "disk is full": FULL,

@@ -151,8 +151,6 @@ def allow_long_write(connection: Connection) -> None:
 
 
 NOT_UTF8 = Text(
-    en="The database {database} is encoded in {encoding}, but the bot needs UTF8. "
-    "Create one with: createdb --encoding=UTF8 --locale=C --template=template0 NAME",
-    fr="La base de données {database} est encodée en {encoding}, mais le bot exige UTF8. "
-    "Créez-en une avec : createdb --encoding=UTF8 --locale=C --template=template0 NOM",
+    "The database {database} is encoded in {encoding}, but the bot needs UTF8. "
+    "Create one with: createdb --encoding=UTF8 --locale=C --template=template0 NAME"
 )

@@ -90,14 +90,10 @@ def _try_lock(descriptor: int) -> bool:
 
 
 IN_USE = Text(
-    en="Another bot is using {database} (process {process}). Stop it, or change database.url. The lock on {file} "
-    "is released when that process exits.",
-    fr="Un autre bot utilise {database} (processus {process}). Arrêtez-le, ou modifiez database.url. Le verrou "
-    "sur {file} est libéré à la fin de ce processus.",
+    "Another bot is using {database} (process {process}). Stop it, or change database.url. The lock on {file} "
+    "is released when that process exits."
 )
 IN_USE_BY_ALIAS = Text(
-    en="Another bot is using {database} under another name, such as a hard link or a mount. Stop it, or change "
-    "database.url. To find the process: fuser {file}",
-    fr="Un autre bot utilise {database} sous un autre nom (lien physique, montage). Arrêtez-le, ou modifiez "
-    "database.url. Pour trouver le processus : fuser {file}",
+    "Another bot is using {database} under another name, such as a hard link or a mount. Stop it, or change "
+    "database.url. To find the process: fuser {file}"
 )

@@ -33,11 +33,8 @@ def detect_write_stall(engine: Engine) -> Text | None:
 
 
 STALLED = Text(
-    en="A bot process has stalled inside a write (PostgreSQL pid {pid}). Its transaction is rolled back after {seconds} s",
-    fr="Un processus du bot est figé en pleine écriture (pid PostgreSQL {pid}). Sa transaction est annulée après {seconds} s",
+    "A bot process has stalled inside a write (PostgreSQL pid {pid}). Its transaction is rolled back after {seconds} s"
 )
 LOCKED = Text(
-    en="Writes are stalled: another transaction has locked the audit log. If this persists, find it in pg_stat_activity",
-    fr="Les écritures sont bloquées : une autre transaction verrouille le journal d'audit. "
-    "Si cela persiste, cherchez-la dans pg_stat_activity",
+    "Writes are stalled: another transaction has locked the audit log. If this persists, find it in pg_stat_activity"
 )

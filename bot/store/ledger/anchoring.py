@@ -144,10 +144,7 @@ def _max_cursor(target: str) -> ScalarSelect[int]:
 
 
 CURSOR_ALTERED = Text(
-    en="The audit_anchor table says {target} has checkpoints up to number {number}, but the last one is {last}. "
+    "The audit_anchor table says {target} has checkpoints up to number {number}, but the last one is {last}. "
     "The table was edited or checkpoints were removed. Skipped checkpoints are being sent; this warning stays "
-    "until the next restart.",
-    fr="Selon la table audit_anchor, {target} a reçu les points de contrôle jusqu'au numéro {number}, mais le "
-    "dernier est le {last}. La table a été modifiée ou des points de contrôle ont été supprimés. Ceux qui "
-    "manquent sont envoyés ; cet avertissement reste jusqu'au redémarrage.",
+    "until the next restart."
 )

@@ -153,8 +153,6 @@ def _hash_matches(row: LedgerRow) -> bool:
 
 
 HEAD_MISMATCH = Text(
-    en="Cannot append: the head of the audit log does not match its last event. Run pve-cluster-bot audit verify "
-    "--config F",
-    fr="Ajout impossible : la tête du journal d'audit ne correspond pas à son dernier événement. Lancez "
-    "pve-cluster-bot audit verify --config F",
+    "Cannot append: the head of the audit log does not match its last event. Run pve-cluster-bot audit verify "
+    "--config F"
 )

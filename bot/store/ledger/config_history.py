@@ -81,8 +81,6 @@ def parse_config_summary(text: str | None, *names: str) -> FlatConfig | None:
 
 
 LOCKED = Text(
-    en="clusters.{new}: contains nodes of {old}, where request {id} is running or has an unknown outcome. Keep "
-    "them in {old} until it finishes or is resolved.",
-    fr="clusters.{new} : contient des nœuds de {old}, où la demande {id} est en cours ou a un résultat inconnu. "
-    "Laissez-les dans {old} jusqu'à sa fin ou sa résolution.",
+    "clusters.{new}: contains nodes of {old}, where request {id} is running or has an unknown outcome. Keep "
+    "them in {old} until it finishes or is resolved."
 )

@@ -163,10 +163,5 @@ def _write_lines(path: Path, lines: Iterable[str], end: str) -> int:
     return count
 
 
-FILE_EXISTS = Text(
-    en="{path} already exists. Choose another file name.", fr="{path} existe déjà. Choisissez un autre nom de fichier."
-)
-NOT_WRITTEN = Text(
-    en="Nothing was exported: {path} cannot be written ({why}). Choose a writable directory.",
-    fr="Rien n'a été exporté : impossible d'écrire {path} ({why}). Choisissez un répertoire accessible en écriture.",
-)
+FILE_EXISTS = Text("{path} already exists. Choose another file name.")
+NOT_WRITTEN = Text("Nothing was exported: {path} cannot be written ({why}). Choose a writable directory.")

@@ -60,8 +60,6 @@ class LedgerDivergedError(UserError):
 
 
 LEDGER_DIVERGED = Text(
-    en="the audit log does not continue from event {seq}, the last one sent: it was truncated or restored from a "
-    "backup. Sending has stopped. Run `audit verify`. To resend from the start, rename the feed",
-    fr="le journal d'audit ne prolonge pas l'événement {seq}, le dernier envoyé : il a été tronqué ou restauré. "
-    "L'envoi est arrêté. Lancez `audit verify`. Pour tout renvoyer, renommez le flux",
+    "the audit log does not continue from event {seq}, the last one sent: it was truncated or restored from a "
+    "backup. Sending has stopped. Run `audit verify`. To resend from the start, rename the feed"
 )

@@ -60,14 +60,9 @@ def _first_event(connection: Connection, what: str) -> int:
     return int(connection.execute(query).scalar_one() or 0)
 
 
-TARGET_NOT_FOUND = Text(
-    en="{what} matches no event or request in the database",
-    fr="{what} ne correspond à aucun événement ni à aucune demande dans la base",
-)
+TARGET_NOT_FOUND = Text("{what} matches no event or request in the database")
 HELD = Text(
-    en="{what} is on hold, along with all later events. To release it: pve-cluster-bot audit release --config F {what}",
-    fr="{what} est gelé, ainsi que tous les événements suivants. Pour lever le gel : pve-cluster-bot audit "
-    "release --config F {what}",
+    "{what} is on hold, along with all later events. To release it: pve-cluster-bot audit release --config F {what}"
 )
-HELD_ALREADY = Text(en="{what} is already on hold", fr="{what} est déjà gelé")
-NOT_HELD = Text(en="{what} is not on hold", fr="{what} n'est pas gelé")
+HELD_ALREADY = Text("{what} is already on hold")
+NOT_HELD = Text("{what} is not on hold")

@@ -74,14 +74,8 @@ class RestoreGate:
         )
 
 
-READ_ONLY = Text(
-    en="Changes are disabled: {why}",
-    fr="Les modifications sont désactivées : {why}",
-)
+READ_ONLY = Text("Changes are disabled: {why}")
 DATABASE_BEHIND_ANCHOR = Text(
-    en="the database does not have external checkpoint {number} of {size} events: it was restored from a backup "
-    "or truncated. Find the cause, then have an owner run pve-cluster-bot audit recover --config F",
-    fr="la base ne contient pas le point de contrôle externe {number} de {size} événements : elle a été "
-    "restaurée ou tronquée. Trouvez la cause, puis faites lancer par un propriétaire pve-cluster-bot audit "
-    "recover --config F",
+    "the database does not have external checkpoint {number} of {size} events: it was restored from a backup "
+    "or truncated. Find the cause, then have an owner run pve-cluster-bot audit recover --config F"
 )

@@ -186,24 +186,9 @@ def _carried_entry(kind: str, body: Mapping[str, Any]) -> tuple[str, Any]:
     return "recovered", {**body["detail"], "seq": body["seq"]}
 
 
-NOTHING_PRUNED = Text(en="Nothing was pruned: {why}", fr="Rien n'a été purgé : {why}")
-NOTHING_OLD_ENOUGH = Text(
-    en="no checkpoint that old has events left in the database",
-    fr="aucun point de contrôle aussi ancien n'a encore d'événements dans la base",
-)
-UNSIGNED = Text(
-    en="a later checkpoint is needed first: pve-cluster-bot audit checkpoint --config F",
-    fr="il faut d'abord un point de contrôle plus récent : pve-cluster-bot audit checkpoint --config F",
-)
-STILL_OPEN = Text(
-    en="a request from that period is still open or awaiting review",
-    fr="une demande de cette période est encore en cours ou attend un examen",
-)
-NOT_SENT = Text(
-    en="{feed} has not received these events yet. See /readyz for the reason.",
-    fr="{feed} n'a pas encore reçu ces événements. La raison figure dans /readyz.",
-)
-NO_RECEIPT = Text(
-    en="the receipts of destructive runs have not been issued yet. The bot issues them while it is running.",
-    fr="les reçus des exécutions destructives n'ont pas encore été émis. Le bot doit être démarré pour les émettre.",
-)
+NOTHING_PRUNED = Text("Nothing was pruned: {why}")
+NOTHING_OLD_ENOUGH = Text("no checkpoint that old has events left in the database")
+UNSIGNED = Text("a later checkpoint is needed first: pve-cluster-bot audit checkpoint --config F")
+STILL_OPEN = Text("a request from that period is still open or awaiting review")
+NOT_SENT = Text("{feed} has not received these events yet. See /readyz for the reason.")
+NO_RECEIPT = Text("the receipts of destructive runs have not been issued yet. The bot issues them while it is running.")

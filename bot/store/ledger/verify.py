@@ -263,7 +263,4 @@ def _check_head(connection: Connection, scan: LedgerScan) -> None:
         raise VerificationError(f"the head timestamp differs from row {scan.tree.size}")
 
 
-ARCHIVE_READ_FAILED = Text(
-    en="{file} cannot be read completely ({why}). Check its disk.",
-    fr="Impossible de lire {file} en entier ({why}). Vérifiez son disque.",
-)
+ARCHIVE_READ_FAILED = Text("{file} cannot be read completely ({why}). Check its disk.")

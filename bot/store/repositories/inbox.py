@@ -216,11 +216,6 @@ def _reject_forged(connection: Connection, row: Row[Any], now_us: int) -> None:
 
 
 NOT_AUTHENTIC = Text(
-    en="This command failed authentication or was already answered. The database was edited, or audit.key has changed.",
-    fr="Cette commande n'a pas pu être authentifiée ou a déjà été traitée. La base a été modifiée, ou audit.key "
-    "a changé.",
+    "This command failed authentication or was already answered. The database was edited, or audit.key has changed."
 )
-CLAIM_LOST = Text(
-    en="Command {key} was already answered or claimed by another process",
-    fr="La commande {key} a déjà été traitée ou prise en charge par un autre processus",
-)
+CLAIM_LOST = Text("Command {key} was already answered or claimed by another process")

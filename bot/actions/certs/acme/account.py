@@ -98,34 +98,17 @@ def failure_report(args: Args, before: Facts, after: Facts, _number: int) -> Rep
     return report(args, before, after)
 
 
-SUMMARY = Text(
-    en="Register ACME account {name} ({mail}) with {directory}",
-    fr="Enregistrer le compte ACME {name} ({mail}) auprès de {directory}",
-)
-TITLE = Text(
-    en="Register account {name} and accept the terms",
-    fr="Enregistrer le compte {name} et accepter les conditions",
-)
-TERMS = Text(
-    code="acme.terms-of-service",
-    en="By confirming, you accept the CA's terms of service",
-    fr="En confirmant, vous acceptez les conditions d'utilisation de la CA",
-)
+SUMMARY = Text("Register ACME account {name} ({mail}) with {directory}")
+TITLE = Text("Register account {name} and accept the terms")
+TERMS = Text("By confirming, you accept the CA's terms of service", code="acme.terms-of-service")
 CONTACT = Text(
+    "The CA stores the email address. The account key is in /etc/pve/priv/acme, readable only by root",
     code="acme.contact-stored",
-    en="The CA stores the email address. The account key is in /etc/pve/priv/acme, readable only by root",
-    fr="La CA conserve l'adresse e-mail. La clé du compte est dans /etc/pve/priv/acme, lisible par root uniquement",
 )
 NO_EAB = Text(
+    "The bot does not support external account binding (EAB). Registration fails if this CA requires it",
     code="acme.eab-unsupported",
-    en="The bot does not support external account binding (EAB). Registration fails if this CA requires it",
-    fr="Le bot ne prend pas en charge la liaison de compte externe (EAB). L'enregistrement échoue si cette CA l'exige",
 )
-REGISTER_MANUALLY = Text(
-    en="In that case, run this in a terminal on {node}: {command}",
-    fr="Dans ce cas, lancez ceci dans un terminal sur {node} : {command}",
-)
-UNDO = Text(
-    en="On {node}: pvenode acme account deactivate {name}", fr="Sur {node} : pvenode acme account deactivate {name}"
-)
-DONE = Text(en="ACME account {name} is registered", fr="Le compte ACME {name} est enregistré")
+REGISTER_MANUALLY = Text("In that case, run this in a terminal on {node}: {command}")
+UNDO = Text("On {node}: pvenode acme account deactivate {name}")
+DONE = Text("ACME account {name} is registered")

@@ -63,20 +63,8 @@ class DirectoryUrl(str):
         return super().__new__(cls, word)
 
 
-INVALID_DOMAIN = Text(
-    en="“{word}” is not a domain name. Example: pve01.example.com",
-    fr="« {word} » n'est pas un nom de domaine. Exemple : pve01.example.com",
-)
-INVALID_ID = Text(
-    en="“{word}” is not a valid name. Use 2 to 63 letters, digits, - or _, starting with a letter",
-    fr="« {word} » n'est pas un nom valide. Utilisez 2 à 63 lettres, chiffres, - ou _, en commençant par une lettre",
-)
-INVALID_PROVIDER = Text(
-    en="“{word}” is not a DNS provider ID. Use the acme.sh name, such as cf for Cloudflare",
-    fr="« {word} » n'est pas un identifiant de fournisseur DNS. Utilisez le nom d'acme.sh, comme cf pour Cloudflare",
-)
-INVALID_EMAIL = Text(en="“{word}” is not an e-mail address", fr="« {word} » n'est pas une adresse e-mail")
-INVALID_DIRECTORY = Text(
-    en="“{word}” is not the https:// URL of an ACME directory",
-    fr="« {word} » n'est pas l'URL https:// d'un répertoire ACME",
-)
+INVALID_DOMAIN = Text("“{word}” is not a domain name. Example: pve01.example.com")
+INVALID_ID = Text("“{word}” is not a valid name. Use 2 to 63 letters, digits, - or _, starting with a letter")
+INVALID_PROVIDER = Text("“{word}” is not a DNS provider ID. Use the acme.sh name, such as cf for Cloudflare")
+INVALID_EMAIL = Text("“{word}” is not an e-mail address")
+INVALID_DIRECTORY = Text("“{word}” is not the https:// URL of an ACME directory")

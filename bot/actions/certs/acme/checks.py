@@ -36,39 +36,17 @@ def check_plugin(name: str, facts: Facts) -> Iterator[Finding]:
         yield blocker(text, messages.ADD_PLUGIN.format(name=name))
 
 
-ACCOUNT_EXISTS = Text(
-    code="acme.account-exists", en="ACME account {name} already exists", fr="Le compte ACME {name} existe déjà"
-)
-PLUGIN_EXISTS = Text(
-    code="acme.plugin-exists", en="ACME plugin {name} already exists", fr="Le plugin ACME {name} existe déjà"
-)
-NO_ACCOUNT = Text(
-    code="acme.unknown-account",
-    en="The cluster has no ACME account {name}. Accounts: {known}",
-    fr="Le cluster n'a pas de compte ACME {name}. Comptes : {known}",
-)
-NO_PLUGIN = Text(
-    code="acme.unknown-plugin",
-    en="The cluster has no ACME plugin {name}. Plugins: {known}",
-    fr="Le cluster n'a pas de plugin ACME {name}. Plugins : {known}",
-)
+ACCOUNT_EXISTS = Text("ACME account {name} already exists", code="acme.account-exists")
+PLUGIN_EXISTS = Text("ACME plugin {name} already exists", code="acme.plugin-exists")
+NO_ACCOUNT = Text("The cluster has no ACME account {name}. Accounts: {known}", code="acme.unknown-account")
+NO_PLUGIN = Text("The cluster has no ACME plugin {name}. Plugins: {known}", code="acme.unknown-plugin")
 NO_DOMAINS = Text(
+    "{node} has no ACME domains. The order would fail with “ACME domain list in node configuration is missing!”",
     code="acme.no-domains",
-    en="{node} has no ACME domains. The order would fail with “ACME domain list in node configuration is missing!”",
-    fr="{node} n'a aucun domaine ACME. La commande échouerait avec « ACME domain list in node configuration is "
-    "missing! »",
 )
-TOO_MANY_DOMAINS = Text(
-    code="acme.too-many-domains",
-    en="A node can have at most 6 domains; you gave {count}",
-    fr="Un nœud accepte 6 domaines au maximum ; vous en avez indiqué {count}",
-)
-DUPLICATE_DOMAIN = Text(code="acme.duplicate-domain", en="{domain} is listed twice", fr="{domain} figure en double")
-NOTHING_CHANGES = Text(
-    code="acme.no-change", en="{node} already has these ACME settings", fr="{node} a déjà ces paramètres ACME"
-)
+TOO_MANY_DOMAINS = Text("A node can have at most 6 domains; you gave {count}", code="acme.too-many-domains")
+DUPLICATE_DOMAIN = Text("{domain} is listed twice", code="acme.duplicate-domain")
+NOTHING_CHANGES = Text("{node} already has these ACME settings", code="acme.no-change")
 CERTIFICATE_EXISTS = Text(
-    code="acme.certificate-exists",
-    en="{node} already has a pveproxy-ssl.pem. Replacing it requires --force",
-    fr="{node} a déjà un pveproxy-ssl.pem. Son remplacement exige --force",
+    "{node} already has a pveproxy-ssl.pem. Replacing it requires --force", code="acme.certificate-exists"
 )

@@ -148,33 +148,15 @@ def failure_report(args: Args, before: Facts, after: Facts, _number: int) -> Rep
     return report(args, before, after)
 
 
-SUMMARY = Text(
-    en="Set the ACME domains of {node} to {domains} (plugin {plugin})",
-    fr="Définir les domaines ACME de {node} : {domains} (plugin {plugin})",
-)
-TITLE = Text(en="Update the node config of {node}", fr="Mettre à jour la configuration de {node}")
-REPLACES = Text(
-    code="acme.domains-replaced",
-    en="This replaces the current domains of {node}: {domains}",
-    fr="Les domaines actuels de {node} seront remplacés : {domains}",
-)
+SUMMARY = Text("Set the ACME domains of {node} to {domains} (plugin {plugin})")
+TITLE = Text("Update the node config of {node}")
+REPLACES = Text("This replaces the current domains of {node}: {domains}", code="acme.domains-replaced")
 PORT_80 = Text(
+    "Without --plugin, validation uses HTTP: port 80 of {node} must be reachable from the internet",
     code="acme.http-challenge",
-    en="Without --plugin, validation uses HTTP: port 80 of {node} must be reachable from the internet",
-    fr="Sans --plugin, la validation passe par HTTP : le port 80 de {node} doit être accessible depuis Internet",
 )
-ORDERS_NOTHING = Text(
-    code="acme.order-required",
-    en="This does not order a certificate",
-    fr="Cette opération ne commande pas de certificat",
-)
-ORDER = Text(
-    en="/pve-cluster certs acme order --node {node}", fr="À faire : /pve-cluster certs acme order --node {node}"
-)
-UNDO = Text(en="On {node}: {command}", fr="Sur {node} : {command}")
-LOSES_ALIAS = Text(
-    code="acme.alias-removed",
-    en="These DNS validation aliases are removed: {aliases}",
-    fr="Ces alias de validation DNS seront supprimés : {aliases}",
-)
-DONE = Text(en="ACME domains of {node}: {domains}", fr="Domaines ACME de {node} : {domains}")
+ORDERS_NOTHING = Text("This does not order a certificate", code="acme.order-required")
+ORDER = Text("/pve-cluster certs acme order --node {node}")
+UNDO = Text("On {node}: {command}")
+LOSES_ALIAS = Text("These DNS validation aliases are removed: {aliases}", code="acme.alias-removed")
+DONE = Text("ACME domains of {node}: {domains}")

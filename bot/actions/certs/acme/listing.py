@@ -68,23 +68,13 @@ def _table(facts: Facts) -> Table:
     return Table((NODE, DOMAINS, ACCOUNT, CERTIFICATE), tuple(rows))
 
 
-HEADLINE = Text(en="ACME domains are set on {nodes}", fr="Des domaines ACME sont définis sur {nodes}")
-NO_NODE_ANSWERED = Text(
-    en="Cannot read the ACME config: no node responded", fr="Configuration ACME illisible : aucun nœud n'a répondu"
-)
-NO_ACCOUNT = Text(
-    code="acme.node-account-missing",
-    en="{node}: ACME account {name} does not exist, so renewal will fail",
-    fr="{node} : le compte ACME {name} n'existe pas, le renouvellement échouera",
-)
-NO_PLUGIN = Text(
-    code="acme.node-plugin-missing",
-    en="{node}: ACME plugin {name} does not exist, so renewal will fail",
-    fr="{node} : le plugin ACME {name} n'existe pas, le renouvellement échouera",
-)
-ACCOUNTS = Text(en="Accounts", fr="Comptes")
-PLUGINS = Text(en="Plugins", fr="Plugins")
-NODE = Text(en="Node", fr="Nœud")
-DOMAINS = Text(en="Domains (plugin)", fr="Domaines (plugin)")
-ACCOUNT = Text(en="Account", fr="Compte")
-CERTIFICATE = Text(en="pveproxy-ssl.pem: issuer, expiry", fr="pveproxy-ssl.pem : émetteur, expiration")
+HEADLINE = Text("ACME domains are set on {nodes}")
+NO_NODE_ANSWERED = Text("Cannot read the ACME config: no node responded")
+NO_ACCOUNT = Text("{node}: ACME account {name} does not exist, so renewal will fail", code="acme.node-account-missing")
+NO_PLUGIN = Text("{node}: ACME plugin {name} does not exist, so renewal will fail", code="acme.node-plugin-missing")
+ACCOUNTS = Text("Accounts")
+PLUGINS = Text("Plugins")
+NODE = Text("Node")
+DOMAINS = Text("Domains (plugin)")
+ACCOUNT = Text("Account")
+CERTIFICATE = Text("pveproxy-ssl.pem: issuer, expiry")

@@ -137,51 +137,20 @@ def failure_report(args: Args, before: Facts, after: Facts, _number: int) -> Rep
     return report(args, before, after)
 
 
-SUMMARY = Text(
-    en="Order an ACME certificate for {node}: {domains}",
-    fr="Commander un certificat ACME pour {node} : {domains}",
-)
-TITLE = Text(
-    en="Order pveproxy-ssl.pem for {node} and reload pveproxy",
-    fr="Commander pveproxy-ssl.pem pour {node} et recharger pveproxy",
-)
-ORDER_DETAILS = Text(
-    code="acme.order-summary",
-    en="Domains and plugins: {domains}; account {account}",
-    fr="Domaines et plugins : {domains} ; compte {account}",
-)
-SET_FIRST = Text(
-    en="/pve-cluster certs acme domain DOMAIN --node {node}",
-    fr="À faire : /pve-cluster certs acme domain DOMAINE --node {node}",
-)
-FORCE = Text(
-    en="To replace it: /pve-cluster certs acme order --node {node} --force",
-    fr="Pour le remplacer : /pve-cluster certs acme order --node {node} --force",
-)
+SUMMARY = Text("Order an ACME certificate for {node}: {domains}")
+TITLE = Text("Order pveproxy-ssl.pem for {node} and reload pveproxy")
+ORDER_DETAILS = Text("Domains and plugins: {domains}; account {account}", code="acme.order-summary")
+SET_FIRST = Text("/pve-cluster certs acme domain DOMAIN --node {node}")
+FORCE = Text("To replace it: /pve-cluster certs acme order --node {node} --force")
 REPLACED = Text(
+    "The current pveproxy-ssl.pem (issuer {issuer}, expires {until}) and its key are overwritten without a backup",
     code="acme.certificate-replaced",
-    en="The current pveproxy-ssl.pem (issuer {issuer}, expires {until}) and its key are overwritten without a backup",
-    fr="Le pveproxy-ssl.pem actuel (émetteur {issuer}, expiration {until}) et sa clé seront écrasés sans sauvegarde",
 )
 AUTO_RENEWAL = Text(
+    "pve-daily-update.timer renews the certificate 30 days before it expires. CAs rate-limit orders",
     code="acme.automatic-renewal",
-    en="pve-daily-update.timer renews the certificate 30 days before it expires. CAs rate-limit orders",
-    fr="pve-daily-update.timer renouvelle le certificat 30 jours avant son expiration. Les CA limitent la "
-    "fréquence des commandes",
 )
-UNDO = Text(
-    en="On {node}: pvenode acme cert revoke. Port 8006 then serves pve-ssl.pem again",
-    fr="Sur {node} : pvenode acme cert revoke. Le port 8006 présente alors de nouveau pve-ssl.pem",
-)
-ORDERED = Text(
-    en="{node} serves its new ACME certificate on port 8006",
-    fr="{node} présente son nouveau certificat ACME sur le port 8006",
-)
-NOT_ORDERED = Text(
-    en="{node} has no new certificate. Check the step output",
-    fr="{node} n'a pas de nouveau certificat. Consultez la sortie de l'étape",
-)
-NOT_SERVED = Text(
-    en="{node} has a new certificate, but port 8006 does not serve it",
-    fr="{node} a un nouveau certificat, mais le port 8006 ne le présente pas",
-)
+UNDO = Text("On {node}: pvenode acme cert revoke. Port 8006 then serves pve-ssl.pem again")
+ORDERED = Text("{node} serves its new ACME certificate on port 8006")
+NOT_ORDERED = Text("{node} has no new certificate. Check the step output")
+NOT_SERVED = Text("{node} has a new certificate, but port 8006 does not serve it")

@@ -65,17 +65,12 @@ def failure_report(args: Args, before: Facts, after: Facts, _number: int) -> Rep
     return report(args, before, after)
 
 
-SUMMARY = Text(
-    en="Add ACME plugin {name} for DNS provider {api}",
-    fr="Ajouter le plugin ACME {name} pour le fournisseur DNS {api}",
-)
-TITLE = Text(en="Add plugin {name} with its credentials", fr="Ajouter le plugin {name} avec ses identifiants")
+SUMMARY = Text("Add ACME plugin {name} for DNS provider {api}")
+TITLE = Text("Add plugin {name} with its credentials")
 SECRET_SOURCE = Text(
-    code="acme.plugin-credentials",
-    en="The credentials referenced by [clusters.NAME.acme.{name}] in config.toml are sent on standard input and "
+    "The credentials referenced by [clusters.NAME.acme.{name}] in config.toml are sent on standard input and "
     "stored in /etc/pve/priv, readable by root on every node",
-    fr="Les identifiants référencés par [clusters.NAME.acme.{name}] dans config.toml sont transmis sur l'entrée "
-    "standard et stockés dans /etc/pve/priv, lisible par root sur chaque nœud",
+    code="acme.plugin-credentials",
 )
-UNDO = Text(en="On {node}: pvenode acme plugin remove {name}", fr="Sur {node} : pvenode acme plugin remove {name}")
-DONE = Text(en="Added ACME plugin {name} for provider {api}", fr="Plugin ACME {name} ajouté pour le fournisseur {api}")
+UNDO = Text("On {node}: pvenode acme plugin remove {name}")
+DONE = Text("Added ACME plugin {name} for provider {api}")

@@ -11,20 +11,14 @@ from bot.core.i18n import Text
 
 LIST = Subcommand(
     name="acme list",
-    summary=Text(
-        en="List ACME accounts, plugins and domains",
-        fr="Lister les comptes, plugins et domaines ACME",
-    ),
+    summary=Text("List ACME accounts, plugins and domains"),
     args=NoArgs,
     facts=listing.Facts,
     report=listing.report,
 )
 ACCOUNT = Subcommand(
     name="acme account register",
-    summary=Text(
-        en="Register an ACME account and accept the CA's terms",
-        fr="Enregistrer un compte ACME et accepter les conditions",
-    ),
+    summary=Text("Register an ACME account and accept the CA's terms"),
     args=account.Args,
     facts=Facts,
     further=followup_facts,
@@ -41,10 +35,7 @@ ACCOUNT = Subcommand(
 )
 PLUGIN = Subcommand(
     name="acme plugin add",
-    summary=Text(
-        en="Add a DNS plugin with the configured credentials",
-        fr="Ajouter un plugin DNS avec les identifiants configurés",
-    ),
+    summary=Text("Add a DNS plugin with the configured credentials"),
     args=plugin.Args,
     facts=Facts,
     further=followup_facts,
@@ -61,10 +52,7 @@ PLUGIN = Subcommand(
 )
 DOMAIN = Subcommand(
     name="acme domain",
-    summary=Text(
-        en="Set a node's ACME domains",
-        fr="Définir les domaines ACME d'un nœud",
-    ),
+    summary=Text("Set a node's ACME domains"),
     args=domain.Args,
     facts=Facts,
     on=domain.nodes_to_query,
@@ -82,10 +70,7 @@ DOMAIN = Subcommand(
 )
 ORDER = Subcommand(
     name="acme order",
-    summary=Text(
-        en="Order and install an ACME certificate for a node",
-        fr="Commander et installer un certificat ACME sur un nœud",
-    ),
+    summary=Text("Order and install an ACME certificate for a node"),
     args=order.Args,
     facts=Facts,
     on=order.nodes_to_query,

@@ -9,10 +9,7 @@ from bot.core.i18n import Text
 
 RESTART = Subcommand(
     name="restart",
-    summary=Text(
-        en="Restart corosync, one node at a time",
-        fr="Redémarrer corosync, un nœud à la fois",
-    ),
+    summary=Text("Restart corosync, one node at a time"),
     args=RestartArgs,
     facts=Facts,
     report=restart.report,
@@ -30,10 +27,7 @@ RESTART = Subcommand(
 )
 START = Subcommand(
     name="start",
-    summary=Text(
-        en="Start corosync on a node",
-        fr="Démarrer corosync sur un nœud",
-    ),
+    summary=Text("Start corosync on a node"),
     args=Args,
     facts=Facts,
     report=start.report,
@@ -50,10 +44,7 @@ START = Subcommand(
 )
 STOP = Subcommand(
     name="stop",
-    summary=Text(
-        en="Stop corosync on a node if the others keep quorum",
-        fr="Arrêter corosync sur un nœud si le quorum est conservé",
-    ),
+    summary=Text("Stop corosync on a node if the others keep quorum"),
     args=Args,
     facts=Facts,
     report=stop.report,

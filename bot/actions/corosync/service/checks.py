@@ -149,77 +149,42 @@ def difference_values(one: TotemDifference) -> dict[str, str | Text]:
     }
 
 
-NO_SUCH_NODE = Text(
-    code="corosync.service-unknown-node",
-    en="This cluster has no node “{node}”. Nodes: {known}",
-    fr="Ce cluster n'a pas de nœud « {node} ». Nœuds : {known}",
-)
-UNREACHABLE = Text(
-    code="corosync.service-node-unreachable", en="{node} does not respond: {why}", fr="{node} ne répond pas : {why}"
-)
+NO_SUCH_NODE = Text("This cluster has no node “{node}”. Nodes: {known}", code="corosync.service-unknown-node")
+UNREACHABLE = Text("{node} does not respond: {why}", code="corosync.service-node-unreachable")
 NOT_CONFIGURED = Text(
-    code="corosync.service-node-not-configured",
-    en="{node} is a cluster member but is missing from the bot's config",
-    fr="{node} est membre du cluster, mais absent de la configuration du bot",
+    "{node} is a cluster member but is missing from the bot's config", code="corosync.service-node-not-configured"
 )
-OTHER_HOST = Text(
-    code="corosync.service-hostname-mismatch",
-    en="The host configured as {node} is named {host}",
-    fr="L'hôte configuré comme {node} s'appelle {host}",
-)
-MASKED = Text(
-    code="corosync.service-masked",
-    en="corosync is masked on {node}: systemd will not start it",
-    fr="corosync est masqué sur {node} : systemd ne le démarrera pas",
-)
+OTHER_HOST = Text("The host configured as {node} is named {host}", code="corosync.service-hostname-mismatch")
+MASKED = Text("corosync is masked on {node}: systemd will not start it", code="corosync.service-masked")
 CONF_REJECTED = Text(
-    code="corosync.service-conf-rejected",
-    en="corosync would not start on {node} with its current config: {why}",
-    fr="corosync ne démarrerait pas sur {node} avec sa configuration actuelle : {why}",
+    "corosync would not start on {node} with its current config: {why}", code="corosync.service-conf-rejected"
 )
 LINT_ERROR = Text(
-    code="corosync.service-conf-invalid",
-    en="corosync would read an invalid corosync.conf at startup: {rule}, {what}",
-    fr="corosync lirait un corosync.conf invalide au démarrage : {rule}, {what}",
+    "corosync would read an invalid corosync.conf at startup: {rule}, {what}", code="corosync.service-conf-invalid"
 )
 COPIES_DIFFER = Text(
+    "The copies of corosync.conf differ, and each node starts with its own: {finding}",
     code="corosync.service-conf-mismatch",
-    en="The copies of corosync.conf differ, and each node starts with its own: {finding}",
-    fr="Les copies de corosync.conf diffèrent, et chaque nœud démarre avec la sienne : {finding}",
 )
 CHANGING = Text(
-    code="corosync.service-conf-locked",
-    en="Another change to corosync.conf is in progress: {node} has {what}",
-    fr="Une autre modification de corosync.conf est en cours : {what} existe sur {node}",
+    "Another change to corosync.conf is in progress: {node} has {what}", code="corosync.service-conf-locked"
 )
 INCOMPATIBLE_SETTING = Text(
-    code="corosync.service-incompatible-setting",
-    en="{node} runs with totem.{key} {runs}, but its file has {file}. A node started with this file could not "
+    "{node} runs with totem.{key} {runs}, but its file has {file}. A node started with this file could not "
     "communicate with the others.",
-    fr="{node} utilise totem.{key} {runs}, mais son fichier indique {file}. Un nœud démarré avec ce fichier ne "
-    "pourrait pas communiquer avec les autres.",
+    code="corosync.service-incompatible-setting",
 )
 OTHER_SOCKET = Text(
-    code="corosync.service-socket-mismatch",
-    en="corosync on {node} is not listening on {address}, port {port}, as configured for link {link}. A node "
+    "corosync on {node} is not listening on {address}, port {port}, as configured for link {link}. A node "
     "started with this config could not reach it there.",
-    fr="corosync sur {node} n'écoute pas sur {address}, port {port}, comme prévu pour le lien {link}. Un nœud "
-    "démarré avec cette configuration ne pourrait pas l'y joindre.",
+    code="corosync.service-socket-mismatch",
 )
-NOT_KNOWN = Text(
-    code="corosync.service-read-failed",
-    en="Cannot check {what} on {node}: {why}",
-    fr="Impossible de vérifier {what} sur {node} : {why}",
-)
+NOT_KNOWN = Text("Cannot check {what} on {node}: {why}", code="corosync.service-read-failed")
 
-NONE = Text(en="(none)", fr="(aucun)")
+NONE = Text("(none)")
 TAKES_EFFECT = Text(
-    code="corosync.setting-applied-at-start",
-    en="A pending change to totem.{key} takes effect at startup: {runs} → {file}",
-    fr="Une modification en attente de totem.{key} prend effet au démarrage : {runs} → {file}",
+    "A pending change to totem.{key} takes effect at startup: {runs} → {file}", code="corosync.setting-applied-at-start"
 )
 LOADED_CONF_UNKNOWN = Text(
-    code="corosync.runtime-settings-unknown",
-    en="{node} does not respond, so its running config is unknown",
-    fr="{node} ne répond pas : sa configuration active est inconnue",
+    "{node} does not respond, so its running config is unknown", code="corosync.runtime-settings-unknown"
 )

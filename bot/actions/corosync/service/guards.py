@@ -75,8 +75,6 @@ held=""
 [ ! -e "$lrm" ] || held=$(find "$lrm" -mmin -1 -exec grep -Eq '"state" *: *"({"|".join(WATCHDOG_STATES)})"' {{}} ';' -print)
 [ -z "$held" ] || {{ echo "HA holds the watchdog here" >&2; exit 1; }}"""
 
-WRITABLE = Text(en="/etc/pve is writable", fr="/etc/pve est accessible en écriture")
-CONF_ACCEPTED = Text(en="corosync accepts its config", fr="corosync accepte sa configuration")
-HA_IDLE = Text(
-    en="{node} has no active HA resources or armed watchdog", fr="{node} n'a ni ressource HA active ni watchdog armé"
-)
+WRITABLE = Text("/etc/pve is writable")
+CONF_ACCEPTED = Text("corosync accepts its config")
+HA_IDLE = Text("{node} has no active HA resources or armed watchdog")

@@ -232,137 +232,72 @@ def _quorum_finding(facts: Facts) -> Iterator[Finding]:
         )
 
 
-NO_VIEW = Text(
-    code="corosync.restart-no-membership",
-    en="corosync is not running on any reachable node",
-    fr="corosync ne tourne sur aucun nœud joignable",
-)
-NOT_RUNNING = Text(
-    code="corosync.restart-not-running", en="corosync is not running on {node}", fr="corosync ne tourne pas sur {node}"
-)
+NO_VIEW = Text("corosync is not running on any reachable node", code="corosync.restart-no-membership")
+NOT_RUNNING = Text("corosync is not running on {node}", code="corosync.restart-not-running")
 NODES_OFFLINE = Text(
-    code="corosync.restart-node-offline",
-    en="A restart requires all nodes to be online. Offline: {nodes}",
-    fr="Un redémarrage exige que tous les nœuds soient en ligne. Hors ligne : {nodes}",
+    "A restart requires all nodes to be online. Offline: {nodes}", code="corosync.restart-node-offline"
 )
 NO_QUORUM = Text(
+    "The cluster has no quorum: {present} {present:vote|votes} present, {needed} needed",
     code="corosync.restart-no-quorum",
-    en="The cluster has no quorum: {present} {present:vote|votes} present, {needed} needed",
-    fr="Le cluster n'a pas le quorum : {present} voix, quorum à {needed}",
 )
 LOSES_QUORUM = Text(
+    "Restarting corosync on {node} would lose quorum: {left} {left:vote|votes} left, {needed} needed",
     code="corosync.restart-loses-quorum",
-    en="Restarting corosync on {node} would lose quorum: {left} {left:vote|votes} left, {needed} needed",
-    fr="Redémarrer corosync sur {node} ferait perdre le quorum : il resterait {left} voix, quorum à {needed}",
 )
 READ_ONLY = Text(
-    code="corosync.restart-pmxcfs-read-only",
-    en="/etc/pve is read-only on {node}, although corosync is quorate",
-    fr="/etc/pve est en lecture seule sur {node}, alors que corosync a le quorum",
+    "/etc/pve is read-only on {node}, although corosync is quorate", code="corosync.restart-pmxcfs-read-only"
 )
 
-SUMMARY_ALL = Text(
-    en="Restart corosync on every node of {cluster}, one at a time",
-    fr="Redémarrer corosync sur tous les nœuds de {cluster}, un par un",
-)
-SUMMARY_ONE = Text(en="Restart corosync on {nodes} in {cluster}", fr="Redémarrer corosync sur {nodes} dans {cluster}")
-RESTART = Text(
-    en="Restart corosync on {node} and wait for it to rejoin",
-    fr="Redémarrer corosync sur {node} et attendre son retour",
-)
-UNDO = Text(
-    en="Nothing to undo: corosync restarts with the node's existing config",
-    fr="Rien à annuler : corosync redémarre avec la configuration existante du nœud",
-)
+SUMMARY_ALL = Text("Restart corosync on every node of {cluster}, one at a time")
+SUMMARY_ONE = Text("Restart corosync on {nodes} in {cluster}")
+RESTART = Text("Restart corosync on {node} and wait for it to rejoin")
+UNDO = Text("Nothing to undo: corosync restarts with the node's existing config")
 
 FIND_CAUSE = Text(
-    en="Find the cause with /pve-cluster status and /pve-cluster links status. On an isolated node, stop "
-    "corosync and then start it: /pve-cluster corosync stop --node NODE",
-    fr="Cherchez la cause avec /pve-cluster status et /pve-cluster links status. Sur un nœud isolé, arrêtez "
-    "corosync puis démarrez-le : /pve-cluster corosync stop --node NODE",
+    "Find the cause with /pve-cluster status and /pve-cluster links status. On an isolated node, stop "
+    "corosync and then start it: /pve-cluster corosync stop --node NODE"
 )
 MANUAL_FIX = Text(
-    en="A QDevice would preserve quorum: /pve-cluster help qdevice. Otherwise, make sure that there are no HA "
-    "resources and nothing is writing to /etc/pve, then run on {node}: systemctl restart corosync",
-    fr="Un QDevice préserverait le quorum : /pve-cluster help qdevice. Sinon, vérifiez qu'il n'y a ni ressource "
-    "HA ni écriture dans /etc/pve, puis exécutez sur {node} : systemctl restart corosync",
+    "A QDevice would preserve quorum: /pve-cluster help qdevice. Otherwise, make sure that there are no HA "
+    "resources and nothing is writing to /etc/pve, then run on {node}: systemctl restart corosync"
 )
 RESTART_PMXCFS = Text(
-    en="This is normal for about 10 s after startup. If it persists, run on {node}: systemctl restart pve-cluster",
-    fr="C'est normal pendant environ 10 s après le démarrage. Si cela persiste, exécutez sur {node} : systemctl "
-    "restart pve-cluster",
+    "This is normal for about 10 s after startup. If it persists, run on {node}: systemctl restart pve-cluster"
 )
 MARGIN = Text(
+    "During each restart, at least {least} of {present} votes {least:remains|remain}, {needed} needed",
     code="corosync.restart-quorum-margin",
-    en="During each restart, at least {least} of {present} votes {least:remains|remain}, {needed} needed",
-    fr="Pendant chaque redémarrage, il reste au moins {least} voix sur {present}, quorum à {needed}",
 )
 ONE_BY_ONE = Text(
+    "Order: {nodes}. Each node must rejoin with a writable /etc/pve, or the remaining restarts are skipped.",
     code="corosync.restart-order",
-    en="Order: {nodes}. Each node must rejoin with a writable /etc/pve, or the remaining restarts are skipped.",
-    fr="Ordre : {nodes}. Chaque nœud doit revenir avec /etc/pve accessible en écriture, sinon les suivants ne "
-    "sont pas traités.",
 )
 GUESTS_KEEP_RUNNING = Text(
+    "Guests keep running; /etc/pve is read-only for a few seconds on the restarting node",
     code="corosync.restart-guest-impact",
-    en="Guests keep running; /etc/pve is read-only for a few seconds on the restarting node",
-    fr="Les invités restent en marche ; /etc/pve est en lecture seule quelques secondes sur le nœud concerné",
 )
 
 QUORATE = Text(
+    "The cluster is quorate: {present} {present:vote|votes} present, {needed} needed",
     code="corosync.restart-quorum-kept",
-    en="The cluster is quorate: {present} {present:vote|votes} present, {needed} needed",
-    fr="Le cluster a le quorum : {present} voix, quorum à {needed}",
 )
-DONE = Text(
-    en="corosync was restarted on {nodes}: all {count} nodes are online and /etc/pve is writable",
-    fr="corosync a redémarré sur {nodes} : les {count} nœuds sont en ligne et /etc/pve est accessible en écriture",
-)
+DONE = Text("corosync was restarted on {nodes}: all {count} nodes are online and /etc/pve is writable")
 ALL_ONLINE = Text(
-    en="All {count} nodes are online and /etc/pve is writable; check the step output to confirm the restart on {nodes}",
-    fr="Les {count} nœuds sont en ligne et /etc/pve est accessible en écriture ; confirmez le redémarrage sur "
-    "{nodes} dans la sortie des étapes",
+    "All {count} nodes are online and /etc/pve is writable; check the step output to confirm the restart on {nodes}"
 )
-NOT_REJOINED = Text(en="{nodes} did not fully rejoin the cluster", fr="Retour incomplet dans le cluster : {nodes}")
-NOT_RESTARTED = Text(en="corosync did not restart on {nodes}", fr="corosync n'a pas redémarré sur {nodes}")
-RESTARTED = Text(
-    code="corosync.restart-completed-nodes", en="Restarted and rejoined: {nodes}", fr="Redémarrage réussi : {nodes}"
-)
-UNTOUCHED = Text(
-    code="corosync.restart-skipped-nodes", en="Not restarted: {nodes}", fr="Redémarrage non effectué : {nodes}"
-)
-CONTINUE_LATER = Text(
-    en="Once all nodes are online, restart these one at a time",
-    fr="Une fois tous les nœuds en ligne, reprenez un nœud à la fois",
-)
-STOPPED = Text(
-    en="The restart stopped at {node}: corosync is not running; check the log, then start it",
-    fr="Redémarrage interrompu à {node} : corosync ne tourne pas ; consultez le journal, puis démarrez-le",
-)
-ISOLATED = Text(
-    en="The restart stopped at {node}: corosync is running but has not rejoined the cluster",
-    fr="Redémarrage interrompu à {node} : corosync tourne, mais n'a pas rejoint le cluster",
-)
+NOT_REJOINED = Text("{nodes} did not fully rejoin the cluster")
+NOT_RESTARTED = Text("corosync did not restart on {nodes}")
+RESTARTED = Text("Restarted and rejoined: {nodes}", code="corosync.restart-completed-nodes")
+UNTOUCHED = Text("Not restarted: {nodes}", code="corosync.restart-skipped-nodes")
+CONTINUE_LATER = Text("Once all nodes are online, restart these one at a time")
+STOPPED = Text("The restart stopped at {node}: corosync is not running; check the log, then start it")
+ISOLATED = Text("The restart stopped at {node}: corosync is running but has not rejoined the cluster")
 STILL_READ_ONLY = Text(
-    en="The restart stopped at {node}: the node rejoined, but /etc/pve is still read-only. If this persists, run "
-    "on {node}: systemctl restart pve-cluster",
-    fr="Redémarrage interrompu à {node} : le nœud est revenu, mais /etc/pve reste en lecture seule. Si cela "
-    "persiste, exécutez sur {node} : systemctl restart pve-cluster",
+    "The restart stopped at {node}: the node rejoined, but /etc/pve is still read-only. If this persists, run "
+    "on {node}: systemctl restart pve-cluster"
 )
-STOPPED_BEFORE_NODE = Text(
-    en="The restart stopped before {node}, which is still online and was not restarted",
-    fr="Redémarrage interrompu avant {node}, qui reste en ligne et n'a pas été traité",
-)
-RESTART_UNVERIFIED = Text(
-    en="The restart stopped at {node}: the node is online, but its restart could not be confirmed",
-    fr="Redémarrage interrompu à {node} : le nœud est en ligne, mais le redémarrage n'a pas pu être confirmé",
-)
-DONE_DESPITE_ERROR = Text(
-    en="The step on {node} failed, but corosync restarted and rejoined, and /etc/pve is writable",
-    fr="L'étape a échoué sur {node}, mais corosync a redémarré et rejoint le cluster, et /etc/pve est accessible "
-    "en écriture",
-)
-NODE_STATE_UNKNOWN = Text(
-    en="The restart stopped at {node}, where the state of corosync is unknown",
-    fr="Redémarrage interrompu à {node}, où l'état de corosync est inconnu",
-)
+STOPPED_BEFORE_NODE = Text("The restart stopped before {node}, which is still online and was not restarted")
+RESTART_UNVERIFIED = Text("The restart stopped at {node}: the node is online, but its restart could not be confirmed")
+DONE_DESPITE_ERROR = Text("The step on {node} failed, but corosync restarted and rejoined, and /etc/pve is writable")
+NODE_STATE_UNKNOWN = Text("The restart stopped at {node}, where the state of corosync is unknown")

@@ -206,105 +206,59 @@ def _build_report(args: Args, level: Severity, text: Text, after: Facts) -> Repo
     )
 
 
-ALREADY_RUNNING = Text(
-    code="corosync.start-already-running",
-    en="corosync is already running on {node}",
-    fr="corosync tourne déjà sur {node}",
-)
+ALREADY_RUNNING = Text("corosync is already running on {node}", code="corosync.start-already-running")
 NO_CONF = Text(
+    "{node} is not in a cluster: corosync cannot start without /etc/corosync/corosync.conf",
     code="corosync.start-conf-missing",
-    en="{node} is not in a cluster: corosync cannot start without /etc/corosync/corosync.conf",
-    fr="{node} n'est dans aucun cluster : corosync ne peut pas démarrer sans /etc/corosync/corosync.conf",
 )
 OTHER_CLUSTER = Text(
-    code="corosync.start-cluster-mismatch",
-    en="{node} is configured for cluster {own}, but the other nodes are in {rest}",
-    fr="{node} est configuré pour le cluster {own}, mais les autres nœuds sont dans {rest}",
+    "{node} is configured for cluster {own}, but the other nodes are in {rest}", code="corosync.start-cluster-mismatch"
 )
 OTHER_FILE = Text(
-    code="corosync.start-conf-mismatch",
-    en="corosync.conf on {node} (version {own}) differs from the cluster's (version {rest}). corosync would "
+    "corosync.conf on {node} (version {own}) differs from the cluster's (version {rest}). corosync would "
     "exit, or could hang /etc/pve on all nodes.",
-    fr="corosync.conf sur {node} (version {own}) diffère de celui du cluster (version {rest}). corosync "
-    "s'arrêterait, ou pourrait bloquer /etc/pve sur tous les nœuds.",
+    code="corosync.start-conf-mismatch",
 )
 
-SUMMARY = Text(en="Start corosync on {node} in {cluster}", fr="Démarrer corosync sur {node} dans {cluster}")
-START = Text(
-    en="Start corosync on {node} and wait for quorum and a writable /etc/pve",
-    fr="Démarrer corosync sur {node}, puis attendre le quorum et l'accès en écriture à /etc/pve",
-)
-START_WITHOUT_QUORUM = Text(
-    en="Start corosync on {node} and wait for it to join (no quorum yet)",
-    fr="Démarrer corosync sur {node} et attendre qu'il rejoigne le cluster (encore sans quorum)",
-)
-UNDO = Text(
-    en="Stop it again: /pve-cluster corosync stop --node {node}",
-    fr="L'arrêter de nouveau : /pve-cluster corosync stop --node {node}",
-)
+SUMMARY = Text("Start corosync on {node} in {cluster}")
+START = Text("Start corosync on {node} and wait for quorum and a writable /etc/pve")
+START_WITHOUT_QUORUM = Text("Start corosync on {node} and wait for it to join (no quorum yet)")
+UNDO = Text("Stop it again: /pve-cluster corosync stop --node {node}")
 
-CANNOT_START = Text(
-    en="corosync cannot be started there yet. Find the cause: /pve-cluster diagnose",
-    fr="corosync ne peut pas encore y être démarré. Cherchez la cause : /pve-cluster diagnose",
-)
-JOIN = Text(
-    en="To add the node to a cluster: /pve-cluster help join",
-    fr="Pour ajouter le nœud à un cluster : /pve-cluster help join",
-)
-RESTART = Text(
-    en="To restart it, use `corosync restart --node {node}`, which requires all nodes to be online",
-    fr="Pour le redémarrer, utilisez `corosync restart --node {node}`, qui exige que tous les nœuds soient en ligne",
-)
+CANNOT_START = Text("corosync cannot be started there yet. Find the cause: /pve-cluster diagnose")
+JOIN = Text("To add the node to a cluster: /pve-cluster help join")
+RESTART = Text("To restart it, use `corosync restart --node {node}`, which requires all nodes to be online")
 COPY_CONF = Text(
-    en="First copy the cluster's file to /etc/corosync/corosync.conf on this node. If the node was removed from "
-    "the cluster: /pve-cluster help reset",
-    fr="Copiez d'abord le fichier du cluster dans /etc/corosync/corosync.conf sur ce nœud. Si le nœud a été "
-    "retiré du cluster : /pve-cluster help reset",
+    "First copy the cluster's file to /etc/corosync/corosync.conf on this node. If the node was removed from "
+    "the cluster: /pve-cluster help reset"
 )
 KEEPS_QUORUM = Text(
-    code="corosync.start-keeps-quorum",
-    en="The cluster will have {present} {present:vote|votes}, {needed} needed",
-    fr="Le cluster aura {present} voix, quorum à {needed}",
+    "The cluster will have {present} {present:vote|votes}, {needed} needed", code="corosync.start-keeps-quorum"
 )
 GAINS_QUORUM = Text(
-    code="corosync.start-gains-quorum",
-    en="The cluster will regain quorum: {present} {present:vote|votes}, {needed} needed. Guests set to start at "
+    "The cluster will regain quorum: {present} {present:vote|votes}, {needed} needed. Guests set to start at "
     "boot and tasks waiting for /etc/pve may then start.",
-    fr="Le cluster retrouvera le quorum : {present} voix, quorum à {needed}. Les invités à démarrage automatique "
-    "et les tâches qui attendent /etc/pve pourront alors démarrer.",
+    code="corosync.start-gains-quorum",
 )
 STILL_NO_QUORUM = Text(
+    "The cluster will still have no quorum: {present} {present:vote|votes}, {needed} needed",
     code="corosync.start-no-quorum",
-    en="The cluster will still have no quorum: {present} {present:vote|votes}, {needed} needed",
-    fr="Le cluster restera sans quorum : {present} voix, quorum à {needed}",
 )
 
 JOINED = Text(
-    en="corosync is running on {node}: the cluster is quorate with {count} {count:node|nodes} and /etc/pve is writable",
-    fr="corosync tourne sur {node} : le cluster a le quorum avec {count} {count:nœud|nœuds} et /etc/pve est "
-    "accessible en écriture",
+    "corosync is running on {node}: the cluster is quorate with {count} {count:node|nodes} and /etc/pve is writable"
 )
 READ_ONLY = Text(
-    en="corosync is running on {node} with quorum, but /etc/pve is still read-only. If this persists: systemctl "
-    "restart pve-cluster",
-    fr="corosync tourne sur {node} avec le quorum, mais /etc/pve reste en lecture seule. Si cela persiste : "
-    "systemctl restart pve-cluster",
+    "corosync is running on {node} with quorum, but /etc/pve is still read-only. If this persists: systemctl "
+    "restart pve-cluster"
 )
 WITHOUT_QDEVICE = Text(
-    en="corosync is running on {node} and is quorate with {count} {count:node|nodes}, but without the QDevice's "
-    "vote: /pve-cluster qdevice status",
-    fr="corosync tourne sur {node} et a le quorum avec {count} {count:nœud|nœuds}, mais sans la voix du QDevice "
-    ": /pve-cluster qdevice status",
+    "corosync is running on {node} and is quorate with {count} {count:node|nodes}, but without the QDevice's "
+    "vote: /pve-cluster qdevice status"
 )
 WITHOUT_QUORUM = Text(
-    en="corosync is running on {node} without quorum: {present} {present:vote|votes} present, {needed} needed",
-    fr="corosync tourne sur {node} sans quorum : {present} voix, quorum à {needed}",
+    "corosync is running on {node} without quorum: {present} {present:vote|votes} present, {needed} needed"
 )
-ISOLATED = Text(
-    en="corosync is running on {node} but has not joined the cluster",
-    fr="corosync tourne sur {node}, mais n'a pas rejoint le cluster",
-)
-NOT_RUNNING = Text(en="corosync is not running on {node}", fr="corosync ne tourne pas sur {node}")
-NODE_STATE_UNKNOWN = Text(
-    en="The state of corosync on {node} is unknown", fr="L'état de corosync sur {node} est inconnu"
-)
+ISOLATED = Text("corosync is running on {node} but has not joined the cluster")
+NOT_RUNNING = Text("corosync is not running on {node}")
+NODE_STATE_UNKNOWN = Text("The state of corosync on {node} is unknown")

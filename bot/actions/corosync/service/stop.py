@@ -159,111 +159,67 @@ def _build_report(args: Args, level: Severity, text: Text, after: Facts, finding
     )
 
 
-ALREADY_STOPPED = Text(
-    code="corosync.stop-already-stopped",
-    en="corosync is already stopped on {node}",
-    fr="corosync est déjà arrêté sur {node}",
-)
+ALREADY_STOPPED = Text("corosync is already stopped on {node}", code="corosync.stop-already-stopped")
 LOSES_QUORUM = Text(
+    "Without {node} the cluster would lose quorum: {left} {left:vote|votes} left, {needed} needed",
     code="corosync.stop-loses-quorum",
-    en="Without {node} the cluster would lose quorum: {left} {left:vote|votes} left, {needed} needed",
-    fr="Sans {node}, le cluster perdrait le quorum : il resterait {left} voix, quorum à {needed}",
 )
 SERVICES = Text(
-    code="corosync.stop-ha-services",
-    en="{node} has HA resources ({services}). Without corosync it would be fenced after {seconds} s, stopping "
+    "{node} has HA resources ({services}). Without corosync it would be fenced after {seconds} s, stopping "
     "all its guests.",
-    fr="{node} a des ressources HA ({services}). Sans corosync, il subirait un fencing après {seconds} s, ce qui "
-    "arrêterait tous ses invités.",
+    code="corosync.stop-ha-services",
 )
 WATCHDOG = Text(
-    code="corosync.stop-watchdog-active",
-    en="The HA watchdog on {node} is still armed, although no HA resource runs there. Without corosync the node "
+    "The HA watchdog on {node} is still armed, although no HA resource runs there. Without corosync the node "
     "would be fenced after {seconds} s, stopping all its guests.",
-    fr="Le watchdog HA de {node} est encore armé, bien qu'aucune ressource HA n'y tourne. Sans corosync, le nœud "
-    "subirait un fencing après {seconds} s, ce qui arrêterait tous ses invités.",
+    code="corosync.stop-watchdog-active",
 )
 
-SUMMARY = Text(en="Stop corosync on {node} in {cluster}", fr="Arrêter corosync sur {node} dans {cluster}")
-STOP = Text(
-    en="Stop corosync on {node}",
-    fr="Arrêter corosync sur {node}",
-)
-UNDO = Text(
-    en="Start it again: /pve-cluster corosync start --node {node}",
-    fr="Le redémarrer : /pve-cluster corosync start --node {node}",
-)
+SUMMARY = Text("Stop corosync on {node} in {cluster}")
+STOP = Text("Stop corosync on {node}")
+UNDO = Text("Start it again: /pve-cluster corosync start --node {node}")
 
-BRING_BACK = Text(
-    en="Bring the offline nodes back first: /pve-cluster status",
-    fr="Remettez d'abord en ligne les nœuds absents : /pve-cluster status",
-)
-MOVE_AWAY = Text(
-    en="Migrate them first by entering maintenance mode:",
-    fr="Migrez-les d'abord en passant en mode maintenance :",
-)
+BRING_BACK = Text("Bring the offline nodes back first: /pve-cluster status")
+MOVE_AWAY = Text("Migrate them first by entering maintenance mode:")
 RELEASE_WATCHDOG = Text(
-    en="HA releases the watchdog ten minutes after the last resource (running or stopped) leaves the node, or "
-    "immediately in maintenance mode:",
-    fr="La HA libère le watchdog dix minutes après le départ de la dernière ressource (même arrêtée), ou "
-    "immédiatement en mode maintenance :",
+    "HA releases the watchdog ten minutes after the last resource (running or stopped) leaves the node, or "
+    "immediately in maintenance mode:"
 )
 KEEPS_QUORUM = Text(
-    code="corosync.stop-keeps-quorum",
-    en="The other nodes keep quorum: {left} {left:vote|votes} left, {needed} needed",
-    fr="Les autres nœuds conservent le quorum : il reste {left} voix, quorum à {needed}",
+    "The other nodes keep quorum: {left} {left:vote|votes} left, {needed} needed", code="corosync.stop-keeps-quorum"
 )
 ALREADY_NO_QUORUM = Text(
+    "The cluster already has no quorum: {present} {present:vote|votes} present, {needed} needed",
     code="corosync.stop-no-quorum",
-    en="The cluster already has no quorum: {present} {present:vote|votes} present, {needed} needed",
-    fr="Le cluster est déjà sans quorum : {present} voix, quorum à {needed}",
 )
 GUESTS_KEEP_RUNNING = Text(
-    code="corosync.stop-running-guests",
-    en="{running} {running:guest keeps|guests keep} running on {node}, but /etc/pve becomes read-only: no guest "
+    "{running} {running:guest keeps|guests keep} running on {node}, but /etc/pve becomes read-only: no guest "
     "can be started, changed or migrated there",
-    fr="{running} {running:invité reste|invités restent} en marche sur {node}, mais /etc/pve passe en lecture "
-    "seule : aucun invité ne peut y être démarré, modifié ou migré",
+    code="corosync.stop-running-guests",
 )
 GUEST_COUNT_UNKNOWN = Text(
+    "Guests keep running on {node}, but /etc/pve becomes read-only: no guest can be started, changed or migrated there",
     code="corosync.stop-guest-impact",
-    en="Guests keep running on {node}, but /etc/pve becomes read-only: no guest can be started, changed or "
-    "migrated there",
-    fr="Les invités restent en marche sur {node}, mais /etc/pve passe en lecture seule : aucun invité ne peut y "
-    "être démarré, modifié ou migré",
 )
 STAYS_STOPPED = Text(
-    code="corosync.stop-duration",
-    en="corosync stays stopped until you start it or {node} reboots. The node misses any change to corosync.conf "
+    "corosync stays stopped until you start it or {node} reboots. The node misses any change to corosync.conf "
     "in the meantime.",
-    fr="corosync reste arrêté jusqu'à ce que vous le démarriez ou que {node} redémarre. Entre-temps, le nœud ne "
-    "reçoit aucune modification de corosync.conf.",
+    code="corosync.stop-duration",
 )
 
 STOPPED = Text(
-    en="corosync is stopped on {node}; the other nodes are quorate: {present} {present:vote|votes} present, "
-    "{needed} needed",
-    fr="corosync est arrêté sur {node} ; les autres nœuds ont le quorum : {present} voix, quorum à {needed}",
+    "corosync is stopped on {node}; the other nodes are quorate: {present} {present:vote|votes} present, "
+    "{needed} needed"
 )
 WITHOUT_QUORUM = Text(
-    en="corosync is stopped on {node}; the other nodes have no quorum: {present} {present:vote|votes} present, "
-    "{needed} needed",
-    fr="corosync est arrêté sur {node} ; les autres nœuds n'ont pas le quorum : {present} voix, quorum à {needed}",
+    "corosync is stopped on {node}; the other nodes have no quorum: {present} {present:vote|votes} present, "
+    "{needed} needed"
 )
-STILL_RUNS = Text(en="corosync is still running on {node}", fr="corosync tourne toujours sur {node}")
-STILL_MEMBER = Text(
-    en="corosync is stopped on {node}, but the other nodes still list it as a member",
-    fr="corosync est arrêté sur {node}, mais les autres nœuds le comptent encore comme membre",
-)
-NO_RING = Text(
-    en="corosync is stopped on {node}, and no other node reports its membership",
-    fr="corosync est arrêté sur {node}, et aucun autre nœud ne fournit la liste des membres",
-)
-NODE_STATE_UNKNOWN = Text(
-    en="The state of corosync on {node} is unknown", fr="L'état de corosync sur {node} est inconnu"
-)
+STILL_RUNS = Text("corosync is still running on {node}")
+STILL_MEMBER = Text("corosync is stopped on {node}, but the other nodes still list it as a member")
+NO_RING = Text("corosync is stopped on {node}, and no other node reports its membership")
+NODE_STATE_UNKNOWN = Text("The state of corosync on {node} is unknown")
 READ_ONLY_UNTIL_START = Text(
+    "The node's guests keep running; its /etc/pve is read-only until corosync starts",
     code="corosync.stop-pmxcfs-read-only",
-    en="The node's guests keep running; its /etc/pve is read-only until corosync starts",
-    fr="Les invités du nœud restent en marche ; son /etc/pve est en lecture seule jusqu'au démarrage de corosync",
 )

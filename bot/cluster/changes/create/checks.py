@@ -164,195 +164,84 @@ def _notes(args: Args, facts: Facts) -> Iterator[Finding]:
     own = facts.guests.by_node.get(args.node)
     ids = own.on(args.node) if own else ()
     if ids:
-        guests = Text(en="{n} {n:guest|guests}", fr="{n} {n:invité|invités}").format(n=len(ids))
+        guests = Text("{n} {n:guest|guests}").format(n=len(ids))
         yield Finding(Severity.NOTE, GUESTS.format(node=args.node, guests=guests))
     yield Finding(Severity.NOTE, NAME_PERMANENT.format(name=args.name))
 
 
-NO_SUCH_NODE = Text(
-    code="create.unknown-node",
-    en="This cluster has no node “{node}” in config.toml. Nodes: {known}",
-    fr="Ce cluster n'a pas de nœud « {node} » dans config.toml. Nœuds : {known}",
-)
-UNREACHABLE = Text(
-    code="create.node-unreachable", en="{node} does not respond: {why}", fr="{node} ne répond pas : {why}"
-)
-READ_FAILED = Text(
-    code="create.read-failed",
-    en="Cannot read {what} on {node}: {why}",
-    fr="Impossible de lire {what} sur {node} : {why}",
-)
-HOSTNAME_MISMATCH = Text(
-    code="create.hostname-mismatch",
-    en="The host configured as {node} is named {host}",
-    fr="L'hôte configuré comme {node} s'appelle {host}",
-)
-ALREADY_MEMBER = Text(
-    code="create.already-member",
-    en="{node} is already in cluster {cluster}",
-    fr="{node} est déjà dans le cluster {cluster}",
-)
-LEFTOVERS = Text(
-    code="create.leftover-files",
-    en="{node} has leftover cluster files: {files}",
-    fr="{node} a des fichiers d'un ancien cluster : {files}",
-)
-RUNNING = Text(
-    code="create.corosync-running",
-    en="corosync is running on {node}, which is not in a cluster",
-    fr="corosync tourne sur {node}, qui n'est dans aucun cluster",
-)
-NOT_MOUNTED = Text(
-    code="create.pmxcfs-not-mounted", en="/etc/pve is not mounted on {node}", fr="/etc/pve n'est pas monté sur {node}"
-)
-READ_ONLY = Text(
-    code="create.pmxcfs-read-only",
-    en="/etc/pve is read-only on {node}",
-    fr="/etc/pve est en lecture seule sur {node}",
-)
-UNRESOLVED = Text(
-    code="create.hostname-unresolved",
-    en="{node} cannot resolve its hostname",
-    fr="{node} ne résout pas son nom d'hôte",
-)
+NO_SUCH_NODE = Text("This cluster has no node “{node}” in config.toml. Nodes: {known}", code="create.unknown-node")
+UNREACHABLE = Text("{node} does not respond: {why}", code="create.node-unreachable")
+READ_FAILED = Text("Cannot read {what} on {node}: {why}", code="create.read-failed")
+HOSTNAME_MISMATCH = Text("The host configured as {node} is named {host}", code="create.hostname-mismatch")
+ALREADY_MEMBER = Text("{node} is already in cluster {cluster}", code="create.already-member")
+LEFTOVERS = Text("{node} has leftover cluster files: {files}", code="create.leftover-files")
+RUNNING = Text("corosync is running on {node}, which is not in a cluster", code="create.corosync-running")
+NOT_MOUNTED = Text("/etc/pve is not mounted on {node}", code="create.pmxcfs-not-mounted")
+READ_ONLY = Text("/etc/pve is read-only on {node}", code="create.pmxcfs-read-only")
+UNRESOLVED = Text("{node} cannot resolve its hostname", code="create.hostname-unresolved")
 HOSTNAME_NOT_LOCAL = Text(
-    code="create.hostname-not-local",
-    en="{node} resolves its hostname to {addresses}, where other nodes cannot reach it",
-    fr="{node} résout son nom d'hôte en {addresses}, où les autres nœuds ne peuvent pas le joindre",
+    "{node} resolves its hostname to {addresses}, where other nodes cannot reach it", code="create.hostname-not-local"
 )
 NO_LINK0 = Text(
-    code="create.link0-missing",
-    en="Link 0 is missing (given: {links}): corosync identifies a node by that address",
-    fr="Le lien 0 manque (liens indiqués : {links}) : corosync identifie un nœud par cette adresse",
+    "Link 0 is missing (given: {links}): corosync identifies a node by that address", code="create.link0-missing"
 )
 LOOPBACK, NOT_LOCAL, TWICE = preflight.LOOPBACK, preflight.NOT_LOCAL, preflight.DUPLICATE_ADDRESS
-CLOCK = Text(
-    code="create.clock-skew",
-    en="The clock on {node} differs from the bot's by {seconds} s",
-    fr="L'horloge de {node} est décalée de {seconds} s par rapport au bot",
-)
+CLOCK = Text("The clock on {node} differs from the bot's by {seconds} s", code="create.clock-skew")
 PEER_IN_CLUSTER = Text(
-    code="create.peer-in-cluster",
-    en="{other}, configured alongside {node}, is already in cluster {cluster}",
-    fr="{other}, configuré avec {node}, est déjà dans le cluster {cluster}",
+    "{other}, configured alongside {node}, is already in cluster {cluster}", code="create.peer-in-cluster"
 )
-NAME_CONFIGURED = Text(
-    code="create.name-configured",
-    en="config.toml already has another cluster named {name}",
-    fr="config.toml contient déjà un autre cluster nommé {name}",
-)
-NAME_TAKEN = Text(
-    code="create.name-taken",
-    en="Cluster {cluster} already exists on {other}",
-    fr="Le cluster {cluster} existe déjà sur {other}",
-)
+NAME_CONFIGURED = Text("config.toml already has another cluster named {name}", code="create.name-configured")
+NAME_TAKEN = Text("Cluster {cluster} already exists on {other}", code="create.name-taken")
 
 # Suggested fixes
 
-CHECK_CONFIG = Text(en="Check the nodes in config.toml", fr="Vérifiez les nœuds dans config.toml")
-REPAIR_ACCESS = Text(
-    en="Restore the bot's access to {node} first",
-    fr="Rétablissez d'abord l'accès du bot à {node}",
-)
-RETRY = Text(en="Try again once the node responds", fr="Réessayez quand le nœud répondra")
-JOIN_OR_RESET = Text(
-    en="To add nodes: /pve-cluster join. To separate {node}: /pve-cluster reset {node}",
-    fr="Pour ajouter des nœuds : /pve-cluster join. Pour séparer {node} : /pve-cluster reset {node}",
-)
-RESET_FIRST = Text(
-    en="To back up and delete them: /pve-cluster reset {node}",
-    fr="Pour les sauvegarder et les supprimer : /pve-cluster reset {node}",
-)
-MOVE_KEY = Text(
-    en="On {node}, if no cluster needs it any more: mv {key} {key}.old",
-    fr="Sur {node}, si plus aucun cluster n'en a besoin : mv {key} {key}.old",
-)
-STOP_COROSYNC = Text(en="On {node}: systemctl stop corosync", fr="Sur {node} : systemctl stop corosync")
-START_PMXCFS = Text(
-    en="On {node}: systemctl start pve-cluster, then try again",
-    fr="Sur {node} : systemctl start pve-cluster, puis réessayez",
-)
-SEE_PMXCFS = Text(
-    en="Check on {node}: journalctl -u pve-cluster; df /var/lib/pve-cluster",
-    fr="Vérifiez sur {node} : journalctl -u pve-cluster; df /var/lib/pve-cluster",
-)
-HOSTS = Text(
-    en="In /etc/hosts on {node}, remove any 127.0.1.1 line and add: {address} {node}.example.com {node}",
-    fr="Dans /etc/hosts sur {node}, supprimez toute ligne 127.0.1.1 et ajoutez : {address} {node}.example.com {node}",
-)
-ADDRESS_PLACEHOLDER = Text(en="ADDRESS", fr="ADRESSE")
-BEGIN_WITH_0 = Text(en="Use --link0 for the first link", fr="Utilisez --link0 pour le premier lien")
+CHECK_CONFIG = Text("Check the nodes in config.toml")
+REPAIR_ACCESS = Text("Restore the bot's access to {node} first")
+RETRY = Text("Try again once the node responds")
+JOIN_OR_RESET = Text("To add nodes: /pve-cluster join. To separate {node}: /pve-cluster reset {node}")
+RESET_FIRST = Text("To back up and delete them: /pve-cluster reset {node}")
+MOVE_KEY = Text("On {node}, if no cluster needs it any more: mv {key} {key}.old")
+STOP_COROSYNC = Text("On {node}: systemctl stop corosync")
+START_PMXCFS = Text("On {node}: systemctl start pve-cluster, then try again")
+SEE_PMXCFS = Text("Check on {node}: journalctl -u pve-cluster; df /var/lib/pve-cluster")
+HOSTS = Text("In /etc/hosts on {node}, remove any 127.0.1.1 line and add: {address} {node}.example.com {node}")
+ADDRESS_PLACEHOLDER = Text("ADDRESS")
+BEGIN_WITH_0 = Text("Use --link0 for the first link")
 SET_CLOCK = Text(
-    en="Above {limit} s, tickets and new certificates can be rejected, so no node could join. On {node}: "
-    "systemctl restart chrony; chronyc tracking",
-    fr="Au-delà de {limit} s, les tickets et les nouveaux certificats peuvent être refusés, ce qui empêche tout "
-    "ajout. Sur {node} : systemctl restart chrony; chronyc tracking",
+    "Above {limit} s, tickets and new certificates can be rejected, so no node could join. On {node}: "
+    "systemctl restart chrony; chronyc tracking"
 )
-JOIN_INSTEAD = Text(
-    en="Join the existing cluster instead: /pve-cluster join {address} --node {node}",
-    fr="Rejoignez plutôt le cluster existant : /pve-cluster join {address} --node {node}",
-)
-ANOTHER_NAME = Text(
-    en="Choose a unique name: it cannot be changed later",
-    fr="Choisissez un nom unique : il est définitif",
-)
-FACT_MEMBERSHIP = Text(en="the cluster membership", fr="la liste des membres")
-FACT_LEFTOVERS = Text(en="the list of cluster files", fr="la liste des fichiers de cluster")
-FACT_RING = Text(en="the corosync state", fr="l'état de corosync")
-FACT_WRITES = Text(en="the permissions of /etc/pve", fr="les droits de /etc/pve")
-FACT_HOST_NAME = Text(en="the hostname's address", fr="l'adresse du nom d'hôte")
-FACT_ADDRESSES = Text(en="the network addresses", fr="les adresses réseau")
-FACT_CLOCK = Text(en="the clock", fr="l'horloge")
+JOIN_INSTEAD = Text("Join the existing cluster instead: /pve-cluster join {address} --node {node}")
+ANOTHER_NAME = Text("Choose a unique name: it cannot be changed later")
+FACT_MEMBERSHIP = Text("the cluster membership")
+FACT_LEFTOVERS = Text("the list of cluster files")
+FACT_RING = Text("the corosync state")
+FACT_WRITES = Text("the permissions of /etc/pve")
+FACT_HOST_NAME = Text("the hostname's address")
+FACT_ADDRESSES = Text("the network addresses")
+FACT_CLOCK = Text("the clock")
 
 # Warnings and notes
-CLOCK_OFF = Text(
-    code="create.peer-clock-skew",
-    en="The clocks of {node} and {other} differ by {seconds} s",
-    fr="Décalage d'horloge de {seconds} s entre {node} et {other}",
-)
-BOT = Text(en="the bot", fr="le bot")
-SET_CLOCKS = Text(
-    en="Use the same time servers on both: chronyc tracking",
-    fr="Utilisez les mêmes serveurs de temps : chronyc tracking",
-)
+CLOCK_OFF = Text("The clocks of {node} and {other} differ by {seconds} s", code="create.peer-clock-skew")
+BOT = Text("the bot")
+SET_CLOCKS = Text("Use the same time servers on both: chronyc tracking")
 PEER_UNREACHABLE = Text(
-    code="create.peer-unreachable",
-    en="{node} does not respond and was not checked as a future member: {why}",
-    fr="{node} ne répond pas et n'a pas été vérifié comme futur membre : {why}",
+    "{node} does not respond and was not checked as a future member: {why}", code="create.peer-unreachable"
 )
-PVE_DIFFERS = Text(
-    code="create.pve-version-mismatch",
-    en="Proxmox VE versions differ: {versions}",
-    fr="Les versions de Proxmox VE diffèrent : {versions}",
-)
-COROSYNC_DIFFERS = Text(
-    code="create.corosync-version-mismatch",
-    en="corosync versions differ: {versions}",
-    fr="Les versions de corosync diffèrent : {versions}",
-)
-UPDATE = Text(
-    en="Update all nodes before the first join",
-    fr="Mettez tous les nœuds à jour avant le premier ajout",
-)
+PVE_DIFFERS = Text("Proxmox VE versions differ: {versions}", code="create.pve-version-mismatch")
+COROSYNC_DIFFERS = Text("corosync versions differ: {versions}", code="create.corosync-version-mismatch")
+UPDATE = Text("Update all nodes before the first join")
 OLD_COROSYNC = Text(
-    code="create.corosync-outdated",
-    en="{node} has corosync {version}: before 3.1.10-pve3, a node returning with an outdated corosync.conf can "
+    "{node} has corosync {version}: before 3.1.10-pve3, a node returning with an outdated corosync.conf can "
     "hang /etc/pve on all nodes and, with HA, get them fenced",
-    fr="{node} a corosync {version} : avant 3.1.10-pve3, un nœud revenant avec un corosync.conf périmé peut "
-    "bloquer /etc/pve partout et, avec la HA, provoquer le fencing de tous les nœuds",
+    code="create.corosync-outdated",
 )
 GUESTS = Text(
-    code="create.guests-kept",
-    en="{node} keeps its {guests}, without interruption. Nodes that join later must have none.",
-    fr="{node} conserve {guests}, sans interruption. Les nœuds ajoutés ensuite devront être vides.",
+    "{node} keeps its {guests}, without interruption. Nodes that join later must have none.", code="create.guests-kept"
 )
 NAME_PERMANENT = Text(
-    code="create.name-permanent",
-    en="The name {name} can never be changed and must be unique on the network",
-    fr="Le nom {name} est définitif et doit être unique sur le réseau",
+    "The name {name} can never be changed and must be unique on the network", code="create.name-permanent"
 )
 PRIORITY_0 = Text(
-    code="create.zero-priority-ignored",
-    en="pvecm ignores priority 0, so link {link} gets the default priority of 1",
-    fr="pvecm ignore la priorité 0 : le lien {link} reçoit la priorité par défaut, 1",
+    "pvecm ignores priority 0, so link {link} gets the default priority of 1", code="create.zero-priority-ignored"
 )

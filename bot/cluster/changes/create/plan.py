@@ -48,9 +48,6 @@ def _guard(args: Args, facts: Facts) -> str:
     )
 
 
-CREATE = Text(
-    en="Create cluster {name} and restart corosync and pve-cluster",
-    fr="Créer le cluster {name} et redémarrer corosync et pve-cluster",
-)
-STANDALONE = Text(en="the new node is standalone", fr="le nouveau nœud est autonome")
-HAS_ADDRESSES = Text(en="the link addresses exist", fr="les adresses des liens existent")
+CREATE = Text("Create cluster {name} and restart corosync and pve-cluster")
+STANDALONE = Text("the new node is standalone")
+HAS_ADDRESSES = Text("the link addresses exist")

@@ -82,62 +82,22 @@ def _manual_command(args: Args, command: str) -> tuple[CodeBlock, ...]:
     return (CodeBlock(RUN_ON.format(node=args.node), command),)
 
 
-NOT_IN_CLUSTER = Text(
-    code="create.result-not-in-cluster",
-    en="{node} is not in cluster {name}",
-    fr="{node} n'est pas dans le cluster {name}",
-)
+NOT_IN_CLUSTER = Text("{node} is not in cluster {name}", code="create.result-not-in-cluster")
 NOT_STARTED = Text(
-    code="create.result-corosync-stopped",
-    en="{node} has the corosync.conf of {name}, but pmxcfs has not loaded it",
-    fr="{node} a le corosync.conf de {name}, mais pmxcfs ne l'a pas chargé",
+    "{node} has the corosync.conf of {name}, but pmxcfs has not loaded it", code="create.result-corosync-stopped"
 )
-NO_QUORUM = Text(
-    code="create.result-no-quorum",
-    en="{node} is in the cluster {name}, but has no quorum",
-    fr="{node} est dans le cluster {name}, mais sans quorum",
-)
-LINKS_MISMATCH = Text(
-    code="create.result-links-mismatch",
-    en="Cluster {name} has different links than requested: {links}",
-    fr="Le cluster {name} a d'autres liens que ceux demandés : {links}",
-)
+NO_QUORUM = Text("{node} is in the cluster {name}, but has no quorum", code="create.result-no-quorum")
+LINKS_MISMATCH = Text("Cluster {name} has different links than requested: {links}", code="create.result-links-mismatch")
 READ_ONLY = Text(
-    code="create.result-pmxcfs-read-only",
-    en="Cluster {name} is quorate, but /etc/pve is read-only on {node}",
-    fr="Le cluster {name} a le quorum, mais /etc/pve est en lecture seule sur {node}",
+    "Cluster {name} is quorate, but /etc/pve is read-only on {node}", code="create.result-pmxcfs-read-only"
 )
 
-NO_ANSWER = Text(
-    en="{node} does not respond, so the new cluster cannot be verified: {why}",
-    fr="{node} ne répond pas, le nouveau cluster ne peut pas être vérifié : {why}",
-)
-LATER = Text(
-    en="Check again once {node} responds; the step will not be repeated",
-    fr="Vérifiez quand {node} répondra ; l'étape ne sera pas relancée",
-)
-NOT_MOUNTED = Text(
-    en="/etc/pve is not mounted on {node} (files found: {files}). Mount it, then check the cluster",
-    fr="/etc/pve n'est pas monté sur {node} (fichiers trouvés : {files}). Montez-le, puis vérifiez le cluster",
-)
-ONLY_KEY_LEFT = Text(
-    en="{node} has a leftover /etc/corosync/authkey. Move it aside and try again",
-    fr="Il reste un /etc/corosync/authkey sur {node}. Déplacez-le et réessayez",
-)
-UNCHANGED = Text(
-    en="{node} is unchanged and still standalone. Fix the cause and try again",
-    fr="{node} est inchangé et toujours autonome. Corrigez la cause et réessayez",
-)
-CREATED_DESPITE_ERROR = Text(
-    en="The step failed, but cluster {name} exists, is quorate and has the requested links",
-    fr="L'étape a échoué, mais le cluster {name} existe, avec le quorum et les liens demandés",
-)
-OTHER_CLUSTER = Text(
-    en="{node} is in cluster {cluster}, which this request did not create or change",
-    fr="{node} est dans le cluster {cluster}, que cette demande n'a ni créé ni modifié",
-)
-INCOMPLETE = Text(
-    en="The cluster is only partly created: {seen}. If this persists, reset the node and try again",
-    fr="Le cluster n'est que partiellement créé : {seen}. Si cela persiste, réinitialisez le nœud et réessayez",
-)
-RUN_ON = Text(en="Run on {node}", fr="À lancer sur {node}")
+NO_ANSWER = Text("{node} does not respond, so the new cluster cannot be verified: {why}")
+LATER = Text("Check again once {node} responds; the step will not be repeated")
+NOT_MOUNTED = Text("/etc/pve is not mounted on {node} (files found: {files}). Mount it, then check the cluster")
+ONLY_KEY_LEFT = Text("{node} has a leftover /etc/corosync/authkey. Move it aside and try again")
+UNCHANGED = Text("{node} is unchanged and still standalone. Fix the cause and try again")
+CREATED_DESPITE_ERROR = Text("The step failed, but cluster {name} exists, is quorate and has the requested links")
+OTHER_CLUSTER = Text("{node} is in cluster {cluster}, which this request did not create or change")
+INCOMPLETE = Text("The cluster is only partly created: {seen}. If this persists, reset the node and try again")
+RUN_ON = Text("Run on {node}")

@@ -447,5 +447,5 @@ def _certificate_copy_read(joining: JoinState, member: NodeName) -> NodeCommands
     return {other: PeerCertificate.argv(member)} if other else {}
 
 
-REFUSED = Text(en="connection refused", fr="connexion refusée")
-NO_RESPONSE = Text(en="no response", fr="aucune réponse")
+REFUSED = Text("connection refused")
+NO_RESPONSE = Text("no response")

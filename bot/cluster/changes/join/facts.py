@@ -98,10 +98,8 @@ class Facts:
         return tuple(sorted({*self.identity.by_node, *self.identity.silent}))
 
 
-INVALID_ADDRESS = Text(en="“{word}” is not an IP address", fr="« {word} » n'est pas une adresse IP")
+INVALID_ADDRESS = Text("“{word}” is not an IP address")
 INVALID_FINGERPRINT = Text(
-    en="“{word}” is not the SHA-256 fingerprint of a TLS certificate (32 bytes, AA:BB:…). Do not use the SSH or "
-    "CA fingerprint. Omit --fingerprint to read it from the cluster.",
-    fr="« {word} » n'est pas l'empreinte SHA-256 d'un certificat TLS (32 octets, AA:BB:…). N'utilisez pas "
-    "l'empreinte SSH ni celle de la CA. Omettez --fingerprint pour la lire dans le cluster.",
+    "“{word}” is not the SHA-256 fingerprint of a TLS certificate (32 bytes, AA:BB:…). Do not use the SSH or "
+    "CA fingerprint. Omit --fingerprint to read it from the cluster."
 )

@@ -105,72 +105,37 @@ def _warn_token_timeout(joining: JoinState) -> Iterator[Finding]:
 
 
 REPLACED = Text(
+    "All of /etc/pve on {node} is replaced: storage.cfg, users, tokens, jobs, firewall, ACME, certificates",
     code="join.config-replaced",
-    en="All of /etc/pve on {node} is replaced: storage.cfg, users, tokens, jobs, firewall, ACME, certificates",
-    fr="Tout /etc/pve est remplacé sur {node} : storage.cfg, utilisateurs, jetons, tâches, pare-feu, ACME, certificats",
 )
-BACKUP = Text(
-    en="pvecm saves /var/lib/pve-cluster/backup/config-….sql.gz first; restoring is manual",
-    fr="pvecm crée d'abord /var/lib/pve-cluster/backup/config-….sql.gz ; la restauration est manuelle",
-)
+BACKUP = Text("pvecm saves /var/lib/pve-cluster/backup/config-….sql.gz first; restoring is manual")
 QUORUM_GAP = Text(
+    "Quorum is lost while {node} joins ({present} of {needed} votes needed), and stays lost if the join fails",
     code="join.temporary-quorum-loss",
-    en="Quorum is lost while {node} joins ({present} of {needed} votes needed), and stays lost if the join fails",
-    fr="Le quorum est perdu pendant l'ajout de {node} ({present} voix sur {needed} requises), et le reste en cas "
-    "d'échec",
 )
-QUORUM_GAP_FIX = Text(
-    en="Normally about 6 s. With HA armed, nodes are fenced after 60 s",
-    fr="Environ 6 s normalement. Si la HA est armée, fencing après 60 s",
-)
+QUORUM_GAP_FIX = Text("Normally about 6 s. With HA armed, nodes are fenced after 60 s")
 EVEN = Text(
-    code="join.even-votes",
-    en="{expected} votes afterwards, an even number: {needed} needed, tolerates {survives} "
+    "{expected} votes afterwards, an even number: {needed} needed, tolerates {survives} "
     "{survives:failure|failures}. Consider another node or a QDevice.",
-    fr="{expected} voix ensuite, un nombre pair : quorum à {needed}, tolère {survives} {survives:panne|pannes}. "
-    "Envisagez un nœud de plus ou un QDevice.",
+    code="join.even-votes",
 )
 ODD = Text(
+    "{expected} votes afterwards, {needed} needed: tolerates {survives} {survives:failure|failures}",
     code="join.odd-votes",
-    en="{expected} votes afterwards, {needed} needed: tolerates {survives} {survives:failure|failures}",
-    fr="{expected} voix ensuite, quorum à {needed} : tolère {survives} {survives:panne|pannes}",
 )
-KEYS_REPLACED = Text(
-    code="join.ssh-keys-replaced",
-    en="These SSH keys will lose access to {node}: {names}",
-    fr="Ces clés SSH perdront l'accès à {node} : {names}",
-)
-KEEP_KEYS = Text(
-    en="To keep them, add them to /root/.ssh/authorized_keys on {member} first",
-    fr="Pour les conserver, ajoutez-les d'abord à /root/.ssh/authorized_keys sur {member}",
-)
-NOT_CONFIGURED = Text(
-    code="join.peer-not-configured",
-    en="Member {node} is not in config.toml and was not checked",
-    fr="Le membre {node} n'est pas dans config.toml et n'a pas été vérifié",
-)
-UNREACHABLE = Text(code="join.peer-unreachable", en="{node} does not respond: {why}", fr="{node} ne répond pas : {why}")
-OTHER_MINOR = Text(
-    code="join.minor-version-mismatch",
-    en="{node} runs Proxmox VE {version}, but {other} runs {theirs}",
-    fr="{node} utilise Proxmox VE {version}, mais {other} utilise {theirs}",
-)
+KEYS_REPLACED = Text("These SSH keys will lose access to {node}: {names}", code="join.ssh-keys-replaced")
+KEEP_KEYS = Text("To keep them, add them to /root/.ssh/authorized_keys on {member} first")
+NOT_CONFIGURED = Text("Member {node} is not in config.toml and was not checked", code="join.peer-not-configured")
+UNREACHABLE = Text("{node} does not respond: {why}", code="join.peer-unreachable")
+OTHER_MINOR = Text("{node} runs Proxmox VE {version}, but {other} runs {theirs}", code="join.minor-version-mismatch")
 OTHER_COROSYNC = Text(
-    code="join.corosync-version-mismatch",
-    en="{node} runs corosync {version}, but {other} runs {theirs}",
-    fr="{node} utilise corosync {version}, mais {other} utilise {theirs}",
+    "{node} runs corosync {version}, but {other} runs {theirs}", code="join.corosync-version-mismatch"
 )
 PRIORITY = Text(
-    code="join.priority-ignored",
-    en="Link {link} keeps priority {priority}: pvecm ignores priorities when joining",
-    fr="Le lien {link} garde la priorité {priority} : pvecm ignore les priorités lors d'un ajout",
+    "Link {link} keeps priority {priority}: pvecm ignores priorities when joining", code="join.priority-ignored"
 )
-SET_PRIORITY = Text(
-    en="To change it for all nodes, afterwards: /pve-cluster links priority {link}={priority}",
-    fr="Pour la changer sur tous les nœuds, ensuite : /pve-cluster links priority {link}={priority}",
-)
+SET_PRIORITY = Text("To change it for all nodes, afterwards: /pve-cluster links priority {link}={priority}")
 TOKEN_TIMEOUT_HIGH = Text(
+    "With {node}, failure detection takes up to {seconds} s; the HA watchdog fences nodes after 60 s",
     code="join.token-timeout-high",
-    en="With {node}, failure detection takes up to {seconds} s; the HA watchdog fences nodes after 60 s",
-    fr="Avec {node}, détecter une panne prend jusqu'à {seconds} s ; le watchdog HA redémarre les nœuds après 60 s",
 )

@@ -155,26 +155,11 @@ def _member_guard(joining: JoinState) -> str:
     )
 
 
-VERIFY = Text(
-    en="Check on {member} that the cluster is unchanged and does not list {node}",
-    fr="Vérifier sur {member} que le cluster est inchangé et ne contient pas {node}",
-)
-ADD = Text(
-    en="Join {node}, replacing its /etc/pve",
-    fr="Ajouter {node} en remplaçant son /etc/pve",
-)
-ADD_HOST_KEYS = Text(en="Trust the host keys of {member}", fr="Accepter les clés d'hôte de {member}")
-GRANT_LOGIN = Text(
-    en="Allow root SSH from {node} for up to 1 hour",
-    fr="Autoriser SSH en root depuis {node}, 1 heure au plus",
-)
-REVOKE_LOGIN = Text(
-    en="Revoke the temporary access of {node}",
-    fr="Révoquer l'accès temporaire de {node}",
-)
-REMOVE_HOST_KEYS = Text(
-    en="Remove the temporary known_hosts entries for {member}",
-    fr="Retirer de known_hosts les entrées temporaires de {member}",
-)
-NO_GUESTS = Text(en="the joining node has no guests", fr="le nœud ajouté n'a pas d'invités")
-NOT_LISTED = Text(en="{node} is not in corosync.conf", fr="{node} n'est pas dans corosync.conf")
+VERIFY = Text("Check on {member} that the cluster is unchanged and does not list {node}")
+ADD = Text("Join {node}, replacing its /etc/pve")
+ADD_HOST_KEYS = Text("Trust the host keys of {member}")
+GRANT_LOGIN = Text("Allow root SSH from {node} for up to 1 hour")
+REVOKE_LOGIN = Text("Revoke the temporary access of {node}")
+REMOVE_HOST_KEYS = Text("Remove the temporary known_hosts entries for {member}")
+NO_GUESTS = Text("the joining node has no guests")
+NOT_LISTED = Text("{node} is not in corosync.conf")

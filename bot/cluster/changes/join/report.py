@@ -270,175 +270,88 @@ def _verify_usable(now: JoinState) -> Iterator[Finding]:
 
 HEADLINES = {
     JoinProgress.NOTHING: Text(
-        en="{node} did not join {cluster}, and nothing changed on either side. See the step's output",
-        fr="{node} n'a pas rejoint {cluster} et rien n'a changé. Consultez la sortie de l'étape",
+        "{node} did not join {cluster}, and nothing changed on either side. See the step's output"
     ),
-    JoinProgress.KEY: Text(
-        en="{node} did not join {cluster} and has leftover cluster files",
-        fr="{node} n'a pas rejoint {cluster} et conserve des fichiers du cluster",
-    ),
-    JoinProgress.LISTED: Text(
-        en="{cluster} lists {node} and expects its vote, but {node} has not started joining",
-        fr="{cluster} référence {node} et attend sa voix, mais l'ajout n'a pas commencé sur {node}",
-    ),
-    JoinProgress.WAITING: Text(
-        en="{cluster} lists {node}, but {node} cannot reach the cluster and is waiting for quorum",
-        fr="{cluster} référence {node}, mais {node} ne joint pas le cluster et attend le quorum",
-    ),
-    JoinProgress.STRANGER: Text(
-        en="{node} has the config of a cluster that does not list it",
-        fr="{node} a la configuration d'un cluster qui ne le référence pas",
-    ),
+    JoinProgress.KEY: Text("{node} did not join {cluster} and has leftover cluster files"),
+    JoinProgress.LISTED: Text("{cluster} lists {node} and expects its vote, but {node} has not started joining"),
+    JoinProgress.WAITING: Text("{cluster} lists {node}, but {node} cannot reach the cluster and is waiting for quorum"),
+    JoinProgress.STRANGER: Text("{node} has the config of a cluster that does not list it"),
     JoinProgress.ELSEWHERE: Text(
-        en="{node} is in cluster {other}, not {cluster}. This join did not cause that, so there is nothing to undo",
-        fr="{node} est dans le cluster {other}, et non {cluster}. Cet ajout n'en est pas la cause : rien à annuler",
+        "{node} is in cluster {other}, not {cluster}. This join did not cause that, so there is nothing to undo"
     ),
-    JoinProgress.BARE: Text(
-        en="{node} is a member of {cluster}, but the join failed before its certificate was issued",
-        fr="{node} est membre de {cluster}, mais l'ajout a échoué avant l'émission de son certificat",
-    ),
+    JoinProgress.BARE: Text("{node} is a member of {cluster}, but the join failed before its certificate was issued"),
     JoinProgress.JOINED: Text(
-        en="{node} is a member of {cluster} and has its certificate; the failure came after the join",
-        fr="{node} est membre de {cluster} et a son certificat ; l'échec est survenu après l'ajout",
+        "{node} is a member of {cluster} and has its certificate; the failure came after the join"
     ),
-    JoinProgress.UNSEEN: Text(
-        en="The join state of {node} is unknown: the node or the cluster does not respond",
-        fr="L'état de l'ajout de {node} est inconnu : le nœud ou le cluster ne répond pas",
-    ),
+    JoinProgress.UNSEEN: Text("The join state of {node} is unknown: the node or the cluster does not respond"),
 }
 QUORATE = Text(
-    code="join.side-quorate",
-    en="{who} is quorate: {present} of {expected} votes, {count} {count:member|members}",
-    fr="{who} a le quorum : {present} voix sur {expected}, {count} {count:membre|membres}",
+    "{who} is quorate: {present} of {expected} votes, {count} {count:member|members}", code="join.side-quorate"
 )
 INQUORATE = Text(
+    "{who} has no quorum: {present} of {expected} votes, {needed} needed, {count} {count:member|members}",
     code="join.side-inquorate",
-    en="{who} has no quorum: {present} of {expected} votes, {needed} needed, {count} {count:member|members}",
-    fr="{who} n'a pas le quorum : {present} voix sur {expected}, quorum à {needed}, {count} {count:membre|membres}",
 )
 BLOCKED = Text(
+    "Likely cause: {ports} is blocked between {node} and the members, in one or both directions",
     code="join.check-firewall",
-    en="Likely cause: {ports} is blocked between {node} and the members, in one or both directions",
-    fr="Cause probable : {ports} est bloqué entre {node} et les membres, dans au moins un sens",
 )
 CHECK_NETWORK = Text(
-    en="Check firewalls and cabling on {networks}. Once fixed, corosync reconnects within seconds; then, on the "
-    "new node: pvecm updatecerts -f",
-    fr="Vérifiez les pare-feu et le câblage de {networks}. Après correction, corosync se reconnecte en quelques "
-    "secondes ; puis, sur le nouveau nœud : pvecm updatecerts -f",
+    "Check firewalls and cabling on {networks}. Once fixed, corosync reconnects within seconds; then, on the "
+    "new node: pvecm updatecerts -f"
 )
 QUORUM_LOST = Text(
+    "The cluster lost quorum because it expects the vote of {node}: /etc/pve is read-only everywhere",
     code="join.quorum-lost",
-    en="The cluster lost quorum because it expects the vote of {node}: /etc/pve is read-only everywhere",
-    fr="Le cluster a perdu le quorum, car il attend la voix de {node} : /etc/pve est partout en lecture seule",
 )
-EXPECTED = Text(
-    en="Restore quorum with /pve-cluster expected {n}, then remove the node",
-    fr="Rétablissez le quorum avec /pve-cluster expected {n}, puis retirez le nœud",
-)
+EXPECTED = Text("Restore quorum with /pve-cluster expected {n}, then remove the node")
 LOCK = Text(
+    "The next change may fail with “got lock request timeout”: a failed join's lock expires after 120 s",
     code="join.lock-held",
-    en="The next change may fail with “got lock request timeout”: a failed join's lock expires after 120 s",
-    fr="La prochaine modification peut échouer avec « got lock request timeout » : le verrou d'un ajout "
-    "interrompu expire après 120 s",
 )
-POWER_OFF = Text(
-    en="Power off {node}: a running node cannot be removed",
-    fr="Éteignez {node} : un nœud allumé ne peut pas être retiré",
-)
-POWER_ON = Text(en="Power {node} on again", fr="Rallumez {node}")
-INCOMPLETE = Text(
-    code="join.incomplete",
-    en="{node} has the cluster's config but is not a working member",
-    fr="{node} a la configuration du cluster, mais n'est pas un membre opérationnel",
-)
-RESET = Text(
-    en="Make it standalone before joining again: /pve-cluster reset {node}",
-    fr="Rendez-le autonome avant de réessayer : /pve-cluster reset {node}",
-)
+POWER_OFF = Text("Power off {node}: a running node cannot be removed")
+POWER_ON = Text("Power {node} on again")
+INCOMPLETE = Text("{node} has the cluster's config but is not a working member", code="join.incomplete")
+RESET = Text("Make it standalone before joining again: /pve-cluster reset {node}")
 LOGINS_FAIL = Text(
+    "SSH logins to {node} fail during a join until it is quorate, because authorized_keys is in /etc/pve",
     code="join.login-unavailable",
-    en="SSH logins to {node} fail during a join until it is quorate, because authorized_keys is in /etc/pve",
-    fr="Pendant l'ajout, les connexions SSH à {node} échouent jusqu'au quorum, car authorized_keys est dans /etc/pve",
 )
-ON_CONSOLE = Text(
-    en="Wait a minute before retrying, because sshd penalizes failed logins. Or use the console of {node}",
-    fr="Attendez une minute avant de réessayer, car sshd pénalise les échecs de connexion. Ou utilisez la "
-    "console de {node}",
-)
+ON_CONSOLE = Text("Wait a minute before retrying, because sshd penalizes failed logins. Or use the console of {node}")
 TRUST_LEFT = Text(
+    "root on {node} may still log in to {member} with the temporary key “{tag}”, which expires within an hour",
     code="join.leftover-authorized-key",
-    en="root on {node} may still log in to {member} with the temporary key “{tag}”, which expires within an hour",
-    fr="root sur {node} peut encore se connecter à {member} avec la clé temporaire « {tag} », qui expire dans l'heure",
 )
 REVOKE_MANUALLY = Text(
-    en="To revoke it now, delete the line ending in “{tag}” from /root/.ssh/authorized_keys on {member}",
-    fr="Pour la révoquer, supprimez la ligne finissant par « {tag} » de /root/.ssh/authorized_keys sur {member}",
+    "To revoke it now, delete the line ending in “{tag}” from /root/.ssh/authorized_keys on {member}"
 )
 HOST_KEYS_LEFT = Text(
+    "/root/.ssh/known_hosts on {node} may still have harmless entries for {member}, ending in “{tag}”",
     code="join.leftover-known-hosts",
-    en="/root/.ssh/known_hosts on {node} may still have harmless entries for {member}, ending in “{tag}”",
-    fr="/root/.ssh/known_hosts sur {node} peut garder des entrées sans risque pour {member}, finissant par « {tag} »",
 )
-RUN_ON = Text(en="Run on {node}", fr="À lancer sur {node}")
+RUN_ON = Text("Run on {node}")
 
-NO_NODE_ANSWERED = Text(
-    en="Cannot verify that {node} joined: no member reported its state",
-    fr="Impossible de vérifier l'ajout de {node} : aucun membre n'a indiqué son état",
-)
+NO_NODE_ANSWERED = Text("Cannot verify that {node} joined: no member reported its state")
 JOINED = Text(
-    en="{node} is a member of {cluster}: {present} of {expected} votes, connected to all reachable nodes on every link",
-    fr="{node} est membre de {cluster} : {present} voix sur {expected}, connecté à tous les nœuds joignables sur "
-    "chaque lien",
+    "{node} is a member of {cluster}: {present} of {expected} votes, connected to all reachable nodes on every link"
 )
-JOINED_WITH_WARNINGS = Text(
-    en="{node} is a member of {cluster} ({present} of {expected} votes), with warnings",
-    fr="{node} est membre de {cluster} ({present} voix sur {expected}), avec des avertissements",
-)
-NOT_JOINED = Text(
-    en="Not all reachable nodes see {node} as a member of {cluster}",
-    fr="Certains nœuds joignables ne voient pas {node} comme membre de {cluster}",
-)
-NOT_LISTED = Text(
-    code="join.result-not-listed", en="{cluster} does not list {node}", fr="{cluster} ne liste pas {node}"
-)
-NOT_IN_MEMBERSHIP = Text(
-    code="join.result-not-in-membership",
-    en="{node} does not see {new} in a quorate partition",
-    fr="{node} ne voit pas {new} dans une partition ayant le quorum",
-)
-NOT_RUNNING = Text(
-    code="join.result-corosync-stopped", en="corosync is not running on {node}", fr="corosync ne tourne pas sur {node}"
-)
-LINK_DOWN = Text(
-    code="join.result-link-down",
-    en="Link {link} between {node} and {others} is not connected",
-    fr="Le lien {link} entre {node} et {others} est coupé",
-)
+JOINED_WITH_WARNINGS = Text("{node} is a member of {cluster} ({present} of {expected} votes), with warnings")
+NOT_JOINED = Text("Not all reachable nodes see {node} as a member of {cluster}")
+NOT_LISTED = Text("{cluster} does not list {node}", code="join.result-not-listed")
+NOT_IN_MEMBERSHIP = Text("{node} does not see {new} in a quorate partition", code="join.result-not-in-membership")
+NOT_RUNNING = Text("corosync is not running on {node}", code="join.result-corosync-stopped")
+LINK_DOWN = Text("Link {link} between {node} and {others} is not connected", code="join.result-link-down")
 MAY_BE_BEHIND = Text(
+    "{node} does not respond ({why}) and cannot rejoin if its corosync.conf lacks {new}",
     code="join.result-peer-unreachable",
-    en="{node} does not respond ({why}) and cannot rejoin if its corosync.conf lacks {new}",
-    fr="{node} ne répond pas ({why}) et restera isolé si {new} manque dans son corosync.conf",
 )
 COPY_CONF = Text(
-    en="Before it reconnects, or if it stays isolated, copy /etc/corosync/corosync.conf from {other}, then on "
-    "{node}: systemctl restart corosync pve-cluster",
-    fr="Avant sa reconnexion, ou s'il reste isolé, copiez-y /etc/corosync/corosync.conf depuis {other}, puis sur "
-    "{node} : systemctl restart corosync pve-cluster",
+    "Before it reconnects, or if it stays isolated, copy /etc/corosync/corosync.conf from {other}, then on "
+    "{node}: systemctl restart corosync pve-cluster"
 )
-READ_ONLY = Text(
-    code="join.result-pmxcfs-read-only",
-    en="/etc/pve cannot be written on {node} yet",
-    fr="/etc/pve n'accepte pas encore d'écriture sur {node}",
-)
+READ_ONLY = Text("/etc/pve cannot be written on {node} yet", code="join.result-pmxcfs-read-only")
 NO_LOGIN = Text(
-    code="join.result-bot-key-missing",
-    en="The bot's key is not in authorized_keys on {node}: new logins will fail",
-    fr="La clé du bot manque dans authorized_keys sur {node} : les prochaines connexions échoueront",
+    "The bot's key is not in authorized_keys on {node}: new logins will fail", code="join.result-bot-key-missing"
 )
-NO_CERTIFICATE = Text(
-    code="join.result-certificate-missing", en="{node} has no certificate yet", fr="{node} n'a pas encore de certificat"
-)
-UPDATECERTS = Text(
-    en="If it persists, on {node}: pvecm updatecerts -f", fr="Si cela persiste, sur {node} : pvecm updatecerts -f"
-)
+NO_CERTIFICATE = Text("{node} has no certificate yet", code="join.result-certificate-missing")
+UPDATECERTS = Text("If it persists, on {node}: pvecm updatecerts -f")

@@ -52,22 +52,13 @@ def _check_local_node(root: Section, local: NodeName) -> Iterator[LintIssue]:
         yield LintIssue("local-node", line, Severity.BAD, NOT_LISTED.format(node=local), NOT_LISTED_FIX)
 
 
-SYNTAX_FIX = Text(
-    en="Correct that line, or corosync rejects the whole file",
-    fr="Corrigez cette ligne, sinon corosync rejette tout le fichier",
-)
+SYNTAX_FIX = Text("Correct that line, or corosync rejects the whole file")
 NOT_LISTED = Text(
-    code="conf.local-node-missing",
-    en="{node} is missing from its own nodelist: corosync cannot start there",
-    fr="{node} manque dans sa propre nodelist : corosync ne peut pas y démarrer",
+    "{node} is missing from its own nodelist: corosync cannot start there", code="conf.local-node-missing"
 )
-NOT_LISTED_FIX = Text(
-    en="If the node was removed, separate it properly; if its host name changed, change it back",
-    fr="Si le nœud a été retiré, séparez-le proprement ; si son nom d'hôte a changé, remettez l'ancien",
-)
+NOT_LISTED_FIX = Text("If the node was removed, separate it properly; if its host name changed, change it back")
 BOM = Text(
+    "the file starts with a byte-order mark, which corosync reads as part of the first line",
     code="conf.byte-order-mark",
-    en="the file starts with a byte-order mark, which corosync reads as part of the first line",
-    fr="le fichier commence par une marque d'ordre des octets (BOM), que corosync lit comme une partie de la première ligne",
 )
-BOM_FIX = Text(en="Save it as UTF-8 without BOM", fr="Enregistrez-le en UTF-8 sans BOM")
+BOM_FIX = Text("Save it as UTF-8 without BOM")

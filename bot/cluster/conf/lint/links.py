@@ -124,80 +124,41 @@ def _family(value: str) -> int | None:
 
 
 MISSING = Text(
+    "{name} has no address on link {links}, which other nodes have: corosync refuses the file",
     code="conf.link-address-missing",
-    en="{name} has no address on link {links}, which other nodes have: corosync refuses the file",
-    fr="{name} n'a pas d'adresse sur le lien {links}, que d'autres nœuds ont : corosync refuse le fichier",
 )
-MISSING_FIX = Text(
-    en="Give every node a `ringN_addr` for every link", fr="Donnez à chaque nœud un `ringN_addr` pour chaque lien"
-)
-TOO_HIGH = Text(
-    code="conf.link-number-too-high",
-    en="link {link} is out of range: the maximum is 7",
-    fr="le lien {link} est hors plage : le maximum est 7",
-)
-TOO_HIGH_FIX = Text(en="Use ring0_addr to ring7_addr", fr="Utilisez ring0_addr à ring7_addr")
+MISSING_FIX = Text("Give every node a `ringN_addr` for every link")
+TOO_HIGH = Text("link {link} is out of range: the maximum is 7", code="conf.link-number-too-high")
+TOO_HIGH_FIX = Text("Use ring0_addr to ring7_addr")
 ONE_LINK = Text(
-    code="conf.single-link",
-    en="only one link is configured: if it fails, quorum is lost and HA nodes are fenced",
-    fr="un seul lien est configuré : sa panne entraîne la perte du quorum et le fencing des nœuds HA",
+    "only one link is configured: if it fails, quorum is lost and HA nodes are fenced", code="conf.single-link"
 )
 ONE_LINK_FIX = Text(
-    en="Add `ring1_addr` to every node and `interface {{ linknumber: 1 }}` to totem; it is applied live, without a restart",
-    fr="Ajoutez `ring1_addr` à chaque nœud et `interface {{ linknumber: 1 }}` à totem ; c'est appliqué à chaud, sans redémarrage",
+    "Add `ring1_addr` to every node and `interface {{ linknumber: 1 }}` to totem; it is applied live, without a restart"
 )
-MIXED = Text(
-    code="conf.mixed-address-families",
-    en="link {link} mixes IPv4 and IPv6: corosync refuses the file",
-    fr="le lien {link} mêle IPv4 et IPv6 : corosync refuse le fichier",
-)
-MIXED_FIX = Text(en="Use one address family per link", fr="Utilisez une seule famille d'adresses par lien")
+MIXED = Text("link {link} mixes IPv4 and IPv6: corosync refuses the file", code="conf.mixed-address-families")
+MIXED_FIX = Text("Use one address family per link")
 NO_INTERFACE = Text(
-    code="conf.interface-missing",
-    en="link {link} has no interface section: Proxmox VE then refuses every later join",
-    fr="le lien {link} n'a pas de section interface : Proxmox VE refuse alors tout ajout de nœud",
+    "link {link} has no interface section: Proxmox VE then refuses every later join", code="conf.interface-missing"
 )
-NO_INTERFACE_FIX = Text(
-    en="Add `interface {{ linknumber: {link} }}` to totem", fr="Ajoutez `interface {{ linknumber: {link} }}` à totem"
-)
-NO_NUMBER = Text(
-    code="conf.linknumber-missing",
-    en="an interface section has no `linknumber`: corosync assumes link 0",
-    fr="une section interface n'a pas de `linknumber` : corosync l'applique au lien 0",
-)
-NO_NUMBER_FIX = Text(en="Add `linknumber`", fr="Ajoutez `linknumber`")
-RINGNUMBER = Text(
-    code="conf.ringnumber",
-    en="`ringnumber` is obsolete since corosync 3; the links still work",
-    fr="`ringnumber` est obsolète depuis corosync 3 ; les liens fonctionnent toujours",
-)
+NO_INTERFACE_FIX = Text("Add `interface {{ linknumber: {link} }}` to totem")
+NO_NUMBER = Text("an interface section has no `linknumber`: corosync assumes link 0", code="conf.linknumber-missing")
+NO_NUMBER_FIX = Text("Add `linknumber`")
+RINGNUMBER = Text("`ringnumber` is obsolete since corosync 3; the links still work", code="conf.ringnumber")
 WRONG_LINK = Text(
-    code="conf.ringnumber-option",
-    en="`{key}` applies to link 0, not link {link}, because corosync 3 ignores `ringnumber`",
-    fr="`{key}` s'applique au lien 0 et non au lien {link}, car corosync 3 ignore `ringnumber`",
+    "`{key}` applies to link 0, not link {link}, because corosync 3 ignores `ringnumber`", code="conf.ringnumber-option"
 )
-RINGNUMBER_FIX = Text(en="Rename `ringnumber` to `linknumber`", fr="Renommez `ringnumber` en `linknumber`")
-SAME_NUMBER = Text(
-    code="conf.duplicate-linknumber",
-    en="link {link} already has an interface section in line {line}",
-    fr="le lien {link} a déjà une section interface ligne {line}",
-)
-SAME_NUMBER_FIX = Text(en="Merge the two sections", fr="Réunissez les deux sections")
+RINGNUMBER_FIX = Text("Rename `ringnumber` to `linknumber`")
+SAME_NUMBER = Text("link {link} already has an interface section in line {line}", code="conf.duplicate-linknumber")
+SAME_NUMBER_FIX = Text("Merge the two sections")
 UNUSED = Text(
-    code="conf.unused-interface",
-    en="there is an interface section for link {link}, on which no node has an address",
-    fr="une section interface existe pour le lien {link}, où aucun nœud n'a d'adresse",
+    "there is an interface section for link {link}, on which no node has an address", code="conf.unused-interface"
 )
-UNUSED_FIX = Text(
-    en="Add `ring{link}_addr` to every node or remove the section",
-    fr="Ajoutez `ring{link}_addr` à chaque nœud ou supprimez la section",
-)
+UNUSED_FIX = Text("Add `ring{link}_addr` to every node or remove the section")
 LONE_PRIORITY = Text(
-    code="conf.priority-on-single-link",
-    en="priority has no effect with one link (with several, the highest is used)",
-    fr="la priorité est sans effet avec un seul lien (sinon, la plus haute l'emporte)",
+    "priority has no effect with one link (with several, the highest is used)", code="conf.priority-on-single-link"
 )
-LONE_PRIORITY_FIX = Text(en="Remove `knet_link_priority`", fr="Supprimez `knet_link_priority`")
+LONE_PRIORITY_FIX = Text("Remove `knet_link_priority`")
 
 RULES: tuple[LintRule, ...] = (
     different_links,

@@ -127,81 +127,33 @@ def _is_unroutable(value: str) -> bool:
     return at.is_loopback or at.is_multicast or at.is_unspecified
 
 
-NO_NODES = Text(
-    code="conf.no-nodes",
-    en="the file lists no node: corosync refuses to start",
-    fr="le fichier ne liste aucun nœud : corosync refuse de démarrer",
-)
-NO_NODES_FIX = Text(
-    en="List every node in `nodelist {{ node {{ … }} }}`", fr="Listez chaque nœud dans `nodelist {{ node {{ … }} }}`"
-)
+NO_NODES = Text("the file lists no node: corosync refuses to start", code="conf.no-nodes")
+NO_NODES_FIX = Text("List every node in `nodelist {{ node {{ … }} }}`")
 NO_NAME = Text(
+    "a node has no `name`: Proxmox VE cannot identify it, and with several links corosync refuses to start",
     code="conf.node-name-missing",
-    en="a node has no `name`: Proxmox VE cannot identify it, and with several links corosync refuses to start",
-    fr="un nœud n'a pas de `name` : Proxmox VE ne peut pas l'identifier et, avec plusieurs liens, corosync "
-    "refuse de démarrer",
 )
-BAD_NAME = Text(
-    code="conf.node-name-invalid",
-    en="“{name}” is not a valid node name",
-    fr="« {name} » n'est pas un nom de nœud valide",
-)
-NAME_FIX = Text(
-    en="Use each node's unique host name, without the domain",
-    fr="Utilisez le nom d'hôte unique de chaque nœud, sans le domaine",
-)
-NO_ID = Text(
-    code="conf.nodeid-missing",
-    en="node {name} has no `nodeid`: corosync refuses to start",
-    fr="le nœud {name} n'a pas de `nodeid` : corosync refuse de démarrer",
-)
-ID_FIX = Text(
-    en="Give every node a unique ID of 1 or more. Never change IDs in a running cluster",
-    fr="Attribuez à chaque nœud un ID unique, à partir de 1. Ne le changez jamais dans un cluster en service",
-)
-SAME_NAME = Text(
-    code="conf.duplicate-node-name",
-    en="the name “{value}” is already used on line {line}",
-    fr="le nom « {value} » est déjà utilisé ligne {line}",
-)
-SAME_ID = Text(
-    code="conf.duplicate-nodeid",
-    en="nodeid {value} is already used on line {line}",
-    fr="le nodeid {value} est déjà utilisé ligne {line}",
-)
-SAME_ADDRESS = Text(
-    code="conf.duplicate-address",
-    en="{address} is already an address of {node}",
-    fr="{address} est déjà une adresse de {node}",
-)
-OWN_ADDRESS = Text(
-    en="Use this node's address on the link's network",
-    fr="Utilisez l'adresse de ce nœud sur le réseau du lien",
-)
+BAD_NAME = Text("“{name}” is not a valid node name", code="conf.node-name-invalid")
+NAME_FIX = Text("Use each node's unique host name, without the domain")
+NO_ID = Text("node {name} has no `nodeid`: corosync refuses to start", code="conf.nodeid-missing")
+ID_FIX = Text("Give every node a unique ID of 1 or more. Never change IDs in a running cluster")
+SAME_NAME = Text("the name “{value}” is already used on line {line}", code="conf.duplicate-node-name")
+SAME_ID = Text("nodeid {value} is already used on line {line}", code="conf.duplicate-nodeid")
+SAME_ADDRESS = Text("{address} is already an address of {node}", code="conf.duplicate-address")
+OWN_ADDRESS = Text("Use this node's address on the link's network")
 NOT_IP = Text(
+    "link {link}: “{value}” is not an IP address; corosync does not start if it cannot be resolved",
     code="conf.address-invalid",
-    en="link {link}: “{value}” is not an IP address; corosync does not start if it cannot be resolved",
-    fr="lien {link} : « {value} » n'est pas une adresse IP ; corosync ne démarre pas si la résolution échoue",
 )
 HOSTNAME = Text(
+    "links use host names: this is supported, but every node must resolve them to the same addresses when corosync starts",
     code="conf.link-hostname",
-    en="links use host names: this is supported, but every node must resolve them to the same addresses when corosync starts",
-    fr="des liens utilisent des noms d'hôte : c'est pris en charge, mais chaque nœud doit les résoudre en les mêmes adresses au démarrage de corosync",
 )
-IP_FIX = Text(
-    en="Use IP addresses; names depend on DNS and each node's /etc/hosts",
-    fr="Utilisez des adresses IP ; les noms dépendent du DNS et du /etc/hosts de chaque nœud",
-)
-UNUSABLE = Text(
-    code="conf.address-unusable",
-    en="{value} is unreachable from other nodes",
-    fr="{value} est injoignable depuis les autres nœuds",
-)
+IP_FIX = Text("Use IP addresses; names depend on DNS and each node's /etc/hosts")
+UNUSABLE = Text("{value} is unreachable from other nodes", code="conf.address-unusable")
 VOTES = Text(
-    code="conf.node-votes",
-    en="node {name} has {votes} votes instead of 1: node failures affect quorum unequally",
-    fr="le nœud {name} a {votes} voix au lieu de 1 : les pannes pèsent inégalement sur le quorum",
+    "node {name} has {votes} votes instead of 1: node failures affect quorum unequally", code="conf.node-votes"
 )
-VOTES_FIX = Text(en="Set `quorum_votes: 1`", fr="Définissez `quorum_votes: 1`")
+VOTES_FIX = Text("Set `quorum_votes: 1`")
 
 RULES: tuple[LintRule, ...] = (no_nodes, node_name, node_id, same_name, same_id, same_address, address, hostname, votes)

@@ -125,11 +125,11 @@ def _node_count(root: Section) -> int:
 
 
 def _format_nodes(n: int) -> Text:
-    return Text(en="{n} {n:node|nodes}", fr="{n} {n:nœud|nœuds}").format(n=n)
+    return Text("{n} {n:node|nodes}").format(n=n)
 
 
 def _format_votes(n: int) -> Text:
-    return Text(en="{n} {n:vote|votes}", fr="{n} voix").format(n=n)
+    return Text("{n} {n:vote|votes}").format(n=n)
 
 
 def _is_enabled(setting: Setting | None) -> bool:
@@ -137,109 +137,50 @@ def _is_enabled(setting: Setting | None) -> bool:
 
 
 NO_PROVIDER = Text(
-    code="conf.quorum-provider-missing",
-    en="no quorum provider: votes are not counted and /etc/pve stays read-only",
-    fr="aucun fournisseur de quorum : les voix ne sont pas comptées et /etc/pve reste en lecture seule",
+    "no quorum provider: votes are not counted and /etc/pve stays read-only", code="conf.quorum-provider-missing"
 )
-PROVIDER_FIX = Text(
-    en="Set `provider: corosync_votequorum` in quorum", fr="Définissez `provider: corosync_votequorum` dans quorum"
-)
-TWO_NODE_DEVICE = Text(
-    code="conf.two-node-with-qdevice",
-    en="`two_node` cannot be used with a QDevice",
-    fr="`two_node` est incompatible avec un QDevice",
-)
+PROVIDER_FIX = Text("Set `provider: corosync_votequorum` in quorum")
+TWO_NODE_DEVICE = Text("`two_node` cannot be used with a QDevice", code="conf.two-node-with-qdevice")
 TWO_NODE_COUNT = Text(
-    code="conf.two-node-wrong-count",
-    en="`two_node` requires exactly two nodes, but the file lists {nodes}",
-    fr="`two_node` exige exactement deux nœuds, mais le fichier liste {nodes}",
+    "`two_node` requires exactly two nodes, but the file lists {nodes}", code="conf.two-node-wrong-count"
 )
 TWO_NODE = Text(
+    "`two_node` keeps both nodes quorate when separated: guests may run twice; Proxmox VE does not use it",
     code="conf.two-node",
-    en="`two_node` keeps both nodes quorate when separated: guests may run twice; Proxmox VE does not use it",
-    fr="`two_node` laisse le quorum à deux nœuds séparés : des invités peuvent tourner en double ; Proxmox VE ne "
-    "l'utilise pas",
 )
-TWO_NODE_FIX = Text(
-    en="Remove `two_node` and set up a QDevice as tie-breaker",
-    fr="Supprimez `two_node` et installez un QDevice comme arbitre",
-)
+TWO_NODE_FIX = Text("Remove `two_node` and set up a QDevice as tie-breaker")
 UNSUPPORTED = Text(
-    code="conf.unsupported-quorum-option",
-    en="`{key}` changes how votes are counted, and Proxmox VE never uses it",
-    fr="`{key}` change la façon de compter les voix, et Proxmox VE ne l'utilise jamais",
+    "`{key}` changes how votes are counted, and Proxmox VE never uses it", code="conf.unsupported-quorum-option"
 )
-UNSUPPORTED_FIX = Text(en="Remove `{key}`", fr="Supprimez `{key}`")
+UNSUPPORTED_FIX = Text("Remove `{key}`")
 EXPECTED = Text(
-    code="conf.expected-votes-set",
-    en="`expected_votes` is hard-coded: it becomes wrong when a node is added or removed",
-    fr="`expected_votes` est figé : il deviendra faux à l'ajout ou au retrait d'un nœud",
+    "`expected_votes` is hard-coded: it becomes wrong when a node is added or removed", code="conf.expected-votes-set"
 )
-EXPECTED_FIX = Text(
-    en="Remove it: corosync computes it from the nodelist",
-    fr="Supprimez-le : corosync le calcule à partir de la nodelist",
-)
+EXPECTED_FIX = Text("Remove it: corosync computes it from the nodelist")
 NO_QDEVICE = Text(
-    code="conf.two-nodes-without-qdevice",
-    en="two nodes without a QDevice: when one stops, the other loses quorum",
-    fr="deux nœuds sans QDevice : quand l'un s'arrête, l'autre perd le quorum",
+    "two nodes without a QDevice: when one stops, the other loses quorum", code="conf.two-nodes-without-qdevice"
 )
-NO_QDEVICE_FIX = Text(
-    en="Set up a QDevice on a machine outside the cluster",
-    fr="Mettez en place un QDevice sur une machine hors du cluster",
-)
+NO_QDEVICE_FIX = Text("Set up a QDevice on a machine outside the cluster")
 NO_MODEL = Text(
-    code="conf.qdevice-model-missing",
-    en="the quorum device has no `model`: its vote is expected but never cast",
-    fr="le périphérique de quorum n'a pas de `model` : sa voix est attendue mais jamais donnée",
+    "the quorum device has no `model`: its vote is expected but never cast", code="conf.qdevice-model-missing"
 )
-NO_MODEL_FIX = Text(
-    en="Set `model: net` or remove the device section", fr="Définissez `model: net` ou supprimez la section device"
-)
-NO_HOST = Text(
-    code="conf.qdevice-host-missing",
-    en="the QDevice has no `host` in its net section",
-    fr="le QDevice n'a pas de `host` dans sa section net",
-)
+NO_MODEL_FIX = Text("Set `model: net` or remove the device section")
+NO_HOST = Text("the QDevice has no `host` in its net section", code="conf.qdevice-host-missing")
 HOST_IS_MEMBER = Text(
-    code="conf.qdevice-host-is-member",
-    en="the QDevice host {host} is a cluster node: both votes are lost if it fails",
-    fr="l'hôte du QDevice {host} est un nœud du cluster : sa panne fait perdre les deux voix",
+    "the QDevice host {host} is a cluster node: both votes are lost if it fails", code="conf.qdevice-host-is-member"
 )
-HOST_NAME = Text(
-    code="conf.qdevice-hostname",
-    en="the QDevice's host “{host}” is a name: its vote then depends on DNS",
-    fr="l'hôte « {host} » du QDevice est un nom : sa voix dépend alors du DNS",
-)
-HOST_FIX = Text(
-    en="Use the IP address of a host outside the cluster", fr="Utilisez l'adresse IP d'un hôte extérieur au cluster"
-)
-ALGORITHM = Text(
-    code="conf.qdevice-algorithm-invalid",
-    en="unknown QDevice algorithm “{name}”",
-    fr="algorithme de QDevice inconnu : « {name} »",
-)
-ALGORITHM_FIX = Text(en="Use ffsplit (even node count) or lms", fr="Utilisez ffsplit (nombre pair de nœuds) ou lms")
-DEVICE_VOTES = Text(
-    code="conf.qdevice-votes",
-    en="with {algorithm} the QDevice must have {right}, not {has}",
-    fr="avec {algorithm}, le QDevice doit avoir {right}, et non {has}",
-)
+HOST_NAME = Text("the QDevice's host “{host}” is a name: its vote then depends on DNS", code="conf.qdevice-hostname")
+HOST_FIX = Text("Use the IP address of a host outside the cluster")
+ALGORITHM = Text("unknown QDevice algorithm “{name}”", code="conf.qdevice-algorithm-invalid")
+ALGORITHM_FIX = Text("Use ffsplit (even node count) or lms")
+DEVICE_VOTES = Text("with {algorithm} the QDevice must have {right}, not {has}", code="conf.qdevice-votes")
 VOTES_REQUIRED = Text(
+    "the QDevice needs `votes` when `expected_votes` is set or nodes do not have one vote each: corosync refuses to start",
     code="conf.qdevice-votes-required",
-    en="the QDevice needs `votes` when `expected_votes` is set or nodes do not have one vote each: corosync refuses to start",
-    fr="le QDevice exige `votes` si `expected_votes` est défini ou si les nœuds n'ont pas une voix chacun : corosync refuse de démarrer",
 )
-DEVICE_VOTES_FIX = Text(en="Set `votes: {right}` in device", fr="Définissez `votes: {right}` dans device")
-ODD = Text(
-    code="conf.qdevice-odd-nodes",
-    en="with {nodes}, an odd number, a QDevice adds more risk than redundancy",
-    fr="avec {nodes}, un nombre impair, un QDevice apporte plus de risque que de redondance",
-)
-ODD_FIX = Text(
-    en="Remove the QDevice or make the number of nodes even",
-    fr="Retirez le QDevice ou rendez le nombre de nœuds pair",
-)
+DEVICE_VOTES_FIX = Text("Set `votes: {right}` in device")
+ODD = Text("with {nodes}, an odd number, a QDevice adds more risk than redundancy", code="conf.qdevice-odd-nodes")
+ODD_FIX = Text("Remove the QDevice or make the number of nodes even")
 
 RULES: tuple[LintRule, ...] = (
     no_provider,

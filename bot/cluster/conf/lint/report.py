@@ -67,14 +67,14 @@ def summarize_issues(flaws: Sequence[LintIssue]) -> Text:
     bad = sum(issue.level is Severity.BAD for issue in flaws)
     warnings = sum(issue.level is Severity.WARNING for issue in flaws)
     if bad:
-        errors = Text(en="{n} {n:error|errors}", fr="{n} {n:erreur|erreurs}").format(n=bad)
+        errors = Text("{n} {n:error|errors}").format(n=bad)
         text = BROKEN if any(issue.prevents_start for issue in flaws) else RUNS
         return text.format(bad=errors, warnings=_warnings(warnings))
     return WARNED.format(warnings=_warnings(warnings)) if warnings else NOTED if flaws else CLEAN
 
 
 def _warnings(n: int) -> Text:
-    return Text(en="{n} {n:warning|warnings}", fr="{n} {n:avertissement|avertissements}").format(n=n)
+    return Text("{n} {n:warning|warnings}").format(n=n)
 
 
 def _lint_copy(copies: ConfCopies, name: str, text: str) -> tuple[LintIssue, ...]:
@@ -102,36 +102,22 @@ def _title(copies: ConfCopies, name: str) -> Text:
 
 
 LEVELS = {
-    Severity.BAD: Text(en="broken", fr="cassé"),
-    Severity.WARNING: Text(en="risky", fr="risqué"),
-    Severity.NOTE: Text(en="note", fr="note"),
-    Severity.UNKNOWN: Text(en="unknown", fr="inconnu"),
-    Severity.GOOD: Text(en="good", fr="bon"),
+    Severity.BAD: Text("broken"),
+    Severity.WARNING: Text("risky"),
+    Severity.NOTE: Text("note"),
+    Severity.UNKNOWN: Text("unknown"),
+    Severity.GOOD: Text("good"),
 }
-LEVEL = Text(en="Verdict", fr="Verdict")
-LINE = Text(en="Line", fr="Ligne")
-RULE = Text(en="Rule", fr="Règle")
-WHY = Text(en="Why", fr="Pourquoi")
-FIX = Text(en="Fix", fr="Remède")
-TABLE_TITLE = Text(en="/etc/pve/corosync.conf on {nodes}", fr="/etc/pve/corosync.conf sur {nodes}")
-CLEAN = Text(en="No problems found in corosync.conf", fr="Aucun problème détecté dans corosync.conf")
-NOTED = Text(en="The file is valid, with notes", fr="Le fichier est valide, avec des remarques")
-WARNED = Text(
-    en="The file works, but is risky: {warnings}",
-    fr="Le fichier marche mais présente des risques : {warnings}",
-)
-BROKEN = Text(
-    en="The file is invalid: {bad}, {warnings}. Fix it before restarting anything",
-    fr="Le fichier est invalide : {bad}, {warnings}. Corrigez-le avant tout redémarrage",
-)
-RUNS = Text(
-    en="corosync can run with this file, but it needs correcting: {bad}, {warnings}",
-    fr="corosync peut tourner avec ce fichier, mais il est à corriger : {bad}, {warnings}",
-)
-NO_RESPONSE = Text(
-    en="No node responded: cannot read corosync.conf", fr="Aucun nœud n'a répondu : impossible de lire corosync.conf"
-)
-NO_FILE = Text(
-    en="No /etc/pve/corosync.conf on any node: the nodes are standalone, or pmxcfs is not running",
-    fr="Aucun nœud n'a de /etc/pve/corosync.conf : ils sont autonomes ou pmxcfs est arrêté",
-)
+LEVEL = Text("Verdict")
+LINE = Text("Line")
+RULE = Text("Rule")
+WHY = Text("Why")
+FIX = Text("Fix")
+TABLE_TITLE = Text("/etc/pve/corosync.conf on {nodes}")
+CLEAN = Text("No problems found in corosync.conf")
+NOTED = Text("The file is valid, with notes")
+WARNED = Text("The file works, but is risky: {warnings}")
+BROKEN = Text("The file is invalid: {bad}, {warnings}. Fix it before restarting anything")
+RUNS = Text("corosync can run with this file, but it needs correcting: {bad}, {warnings}")
+NO_RESPONSE = Text("No node responded: cannot read corosync.conf")
+NO_FILE = Text("No /etc/pve/corosync.conf on any node: the nodes are standalone, or pmxcfs is not running")

@@ -137,122 +137,64 @@ def _ms(setting: Setting) -> int:
     return setting.int_value or 0
 
 
-VERSION = Text(
-    code="conf.totem-version",
-    en="totem's `version` is not 2: corosync refuses to start",
-    fr="le `version` de totem n'est pas 2 : corosync refuse de démarrer",
-)
-VERSION_FIX = Text(en="Set `version: 2` in totem", fr="Définissez `version: 2` dans totem")
+VERSION = Text("totem's `version` is not 2: corosync refuses to start", code="conf.totem-version")
+VERSION_FIX = Text("Set `version: 2` in totem")
 NO_CONFIG_VERSION = Text(
+    "`config_version` is missing: nodes cannot tell which file is newer, and Proxmox VE ignores the change",
     code="conf.config-version-missing",
-    en="`config_version` is missing: nodes cannot tell which file is newer, and Proxmox VE ignores the change",
-    fr="`config_version` manque : les nœuds ne savent pas quel fichier est le plus récent, et Proxmox VE ignore la modification",
 )
 CONFIG_VERSION = Text(
+    "`config_version` is not a positive integer: corosync aborts or Proxmox VE ignores the file",
     code="conf.config-version-invalid",
-    en="`config_version` is not a positive integer: corosync aborts or Proxmox VE ignores the file",
-    fr="`config_version` n'est pas un entier positif : corosync s'arrête ou Proxmox VE ignore le fichier",
 )
-CONFIG_VERSION_FIX = Text(
-    en="Set `config_version` to the current one plus 1", fr="Mettez dans `config_version` la version actuelle plus 1"
-)
-NO_NAME = Text(
-    code="conf.cluster-name-missing", en="the cluster has no `cluster_name`", fr="le cluster n'a pas de `cluster_name`"
-)
-LONG_NAME = Text(
-    code="conf.cluster-name-too-long",
-    en="`cluster_name` is longer than 15 characters",
-    fr="`cluster_name` dépasse 15 caractères",
-)
-NO_NAME_FIX = Text(
-    en="Keep the name given at creation: it cannot be changed on a running cluster",
-    fr="Gardez le nom donné à la création : il ne se change pas sur un cluster en marche",
-)
-SECAUTH = Text(
-    code="conf.secauth-off",
-    en="cluster traffic is neither encrypted nor authenticated",
-    fr="le trafic du cluster n'est ni chiffré ni authentifié",
-)
-SECAUTH_FIX = Text(en="Set `secauth: on` in totem", fr="Définissez `secauth: on` dans totem")
+CONFIG_VERSION_FIX = Text("Set `config_version` to the current one plus 1")
+NO_NAME = Text("the cluster has no `cluster_name`", code="conf.cluster-name-missing")
+LONG_NAME = Text("`cluster_name` is longer than 15 characters", code="conf.cluster-name-too-long")
+NO_NAME_FIX = Text("Keep the name given at creation: it cannot be changed on a running cluster")
+SECAUTH = Text("cluster traffic is neither encrypted nor authenticated", code="conf.secauth-off")
+SECAUTH_FIX = Text("Set `secauth: on` in totem")
 TRANSPORT = Text(
+    "transport {name} has one link and no encryption; with `secauth: on` corosync refuses to start",
     code="conf.legacy-transport",
-    en="transport {name} has one link and no encryption; with `secauth: on` corosync refuses to start",
-    fr="le transport {name} n'a qu'un lien et pas de chiffrement ; avec `secauth: on`, corosync refuse de démarrer",
 )
-TRANSPORT_FIX = Text(
-    en="Remove the line: knet is the default and the one Proxmox VE supports",
-    fr="Supprimez la ligne : knet est le défaut et le seul que Proxmox VE prend en charge",
-)
+TRANSPORT_FIX = Text("Remove the line: knet is the default and the one Proxmox VE supports")
 LINK_MODE = Text(
+    "link mode {mode} is not the one Proxmox VE uses, and takes effect only after a restart of corosync",
     code="conf.link-mode",
-    en="link mode {mode} is not the one Proxmox VE uses, and takes effect only after a restart of corosync",
-    fr="le mode de lien {mode} n'est pas celui de Proxmox VE et ne prend effet qu'au redémarrage de corosync",
 )
-LINK_MODE_FIX = Text(en="Set `link_mode: passive`", fr="Définissez `link_mode: passive`")
-UNLISTED = Text(
-    code="conf.unlisted-ips-allowed",
-    en="`block_unlisted_ips: no` accepts traffic from removed nodes",
-    fr="`block_unlisted_ips: no` accepte le trafic des nœuds retirés",
-)
-UNLISTED_FIX = Text(en="Remove the line: yes is the default", fr="Supprimez la ligne : yes est le défaut")
+LINK_MODE_FIX = Text("Set `link_mode: passive`")
+UNLISTED = Text("`block_unlisted_ips: no` accepts traffic from removed nodes", code="conf.unlisted-ips-allowed")
+UNLISTED_FIX = Text("Remove the line: yes is the default")
 TOKEN = Text(
+    "token is {ms} ms: below 1000, network load can split the cluster; above 20000, failure detection is too slow",
     code="conf.token-out-of-range",
-    en="token is {ms} ms: below 1000, network load can split the cluster; above 20000, failure detection is too slow",
-    fr="token vaut {ms} ms : sous 1000, la charge réseau peut scinder le cluster ; au-delà de 20000, la "
-    "détection des pannes est trop lente",
 )
-TOKEN_ZERO = Text(
-    code="conf.token-zero",
-    en="`token: 0` means the default, 3000 ms",
-    fr="`token: 0` signifie la valeur par défaut, 3000 ms",
-)
-TOKEN_FIX = Text(
-    en="Remove the line (3000 ms is the default since corosync 3.1, not 1000) or choose 1000 to 20000 ms",
-    fr="Supprimez la ligne (3000 ms est le défaut depuis corosync 3.1, pas 1000) ou choisissez de 1000 à 20000 ms",
-)
+TOKEN_ZERO = Text("`token: 0` means the default, 3000 ms", code="conf.token-zero")
+TOKEN_FIX = Text("Remove the line (3000 ms is the default since corosync 3.1, not 1000) or choose 1000 to 20000 ms")
 CONSENSUS = Text(
+    "consensus is {ms} ms, below {least} = 1.2 × the effective token of {token} ms; corosync does not check it",
     code="conf.consensus-too-short",
-    en="consensus is {ms} ms, below {least} = 1.2 × the effective token of {token} ms; corosync does not check it",
-    fr="consensus vaut {ms} ms, moins que {least} = 1,2 × le token effectif de {token} ms ; corosync ne le vérifie pas",
 )
-CONSENSUS_FIX = Text(
-    en="Remove `consensus` to use the default of {least} ms",
-    fr="Supprimez `consensus` pour utiliser la valeur par défaut, {least} ms",
-)
+CONSENSUS_FIX = Text("Remove `consensus` to use the default of {least} ms")
 BELOW_JOIN = Text(
+    "join ({join} ms) is longer than consensus ({consensus} ms): corosync refuses to start",
     code="conf.consensus-below-join",
-    en="join ({join} ms) is longer than consensus ({consensus} ms): corosync refuses to start",
-    fr="join ({join} ms) dépasse consensus ({consensus} ms) : corosync refuse de démarrer",
 )
 WATCHDOG = Text(
-    code="conf.timeouts-near-watchdog",
-    en="token {token} + consensus {consensus} = {total} ms to detect a failure; the HA watchdog fences nodes "
+    "token {token} + consensus {consensus} = {total} ms to detect a failure; the HA watchdog fences nodes "
     "after 60000 ms",
-    fr="token {token} + consensus {consensus} = {total} ms pour détecter une panne ; le watchdog HA redémarre "
-    "les nœuds après 60000 ms",
+    code="conf.timeouts-near-watchdog",
 )
-WATCHDOG_FIX = Text(
-    en="Set `token_coefficient: 125` (the Proxmox VE default for new clusters) or lower `token`",
-    fr="Définissez `token_coefficient: 125` (valeur de Proxmox VE pour un nouveau cluster) ou réduisez `token`",
-)
+WATCHDOG_FIX = Text("Set `token_coefficient: 125` (the Proxmox VE default for new clusters) or lower `token`")
 UNNEEDED_TUNING = Text(
+    "`{key}` is {value} instead of {default}: this outdated tuning does not help on a slow network",
     code="conf.unneeded-tuning",
-    en="`{key}` is {value} instead of {default}: this outdated tuning does not help on a slow network",
-    fr="`{key}` vaut {value} au lieu de {default} : cet ancien réglage est inutile sur un réseau lent",
 )
-REMOVE_TUNING = Text(
-    en="Remove `{key}`; if the network is slow, change `token` only",
-    fr="Supprimez `{key}` ; si le réseau est lent, ne changez que `token`",
-)
-TOO_SHORT = Text(
-    code="conf.timeout-too-short",
-    en="`{key}` is {ms} ms: corosync refuses less than {least}",
-    fr="`{key}` vaut {ms} ms : corosync refuse moins de {least}",
-)
+REMOVE_TUNING = Text("Remove `{key}`; if the network is slow, change `token` only")
+TOO_SHORT = Text("`{key}` is {ms} ms: corosync refuses less than {least}", code="conf.timeout-too-short")
 TOO_MANY_RETRANSMITS = Text(
+    "{n} retransmits within the token of {token} ms leave less than {least} ms for each: corosync refuses to start",
     code="conf.too-many-retransmits",
-    en="{n} retransmits within the token of {token} ms leave less than {least} ms for each: corosync refuses to start",
-    fr="{n} retransmissions dans le token de {token} ms laissent moins de {least} ms à chacune : corosync refuse de démarrer",
 )
 
 RULES: tuple[LintRule, ...] = (

@@ -124,80 +124,33 @@ def _suggest_name(name: str, known: frozenset[str] | list[str]) -> Text:
     return NEAREST.format(near=near[0]) if near else REMOVE
 
 
-NOT_A_NUMBER = Text(
-    code="conf.number-invalid",
-    en="`{key}` is “{value}”, which is not a number in the allowed range",
-    fr="`{key}` vaut « {value} », qui n'est pas un nombre de la plage autorisée",
-)
-NUMBER_FIX = Text(
-    en="Set `{key}` to an integer from {low} to {high}", fr="Définissez `{key}` avec un entier de {low} à {high}"
-)
+NOT_A_NUMBER = Text("`{key}` is “{value}”, which is not a number in the allowed range", code="conf.number-invalid")
+NUMBER_FIX = Text("Set `{key}` to an integer from {low} to {high}")
 NOT_A_WORD = Text(
-    code="conf.value-invalid",
-    en="`{key}` cannot be “{value}”: corosync rejects it or silently uses another value",
-    fr="`{key}` ne peut pas valoir « {value} » : corosync rejette cette valeur ou la remplace sans avertir",
+    "`{key}` cannot be “{value}”: corosync rejects it or silently uses another value", code="conf.value-invalid"
 )
-WORD_FIX = Text(en="Use one of: {allowed}", fr="Utilisez l'une de ces valeurs : {allowed}")
-EMPTY = Text(code="conf.value-empty", en="`{key}` has no value", fr="`{key}` n'a pas de valeur")
-EMPTY_FIX = Text(en="Give `{key}` a value or remove the line", fr="Donnez une valeur à `{key}` ou supprimez la ligne")
-TAIL_COMMENT = Text(
-    code="conf.comment-after-value",
-    en="corosync reads the comment as part of the value of `{key}`",
-    fr="corosync inclut le commentaire dans la valeur de `{key}`",
-)
-TAIL_COMMENT_FIX = Text(
-    en="Put the comment on a line of its own, beginning with #",
-    fr="Mettez le commentaire sur sa propre ligne, commençant par #",
-)
-UNKNOWN_KEY = Text(
-    code="conf.unknown-key",
-    en="unknown key `{key}`: corosync silently ignores it",
-    fr="clé inconnue `{key}` : corosync l'ignore sans avertir",
-)
-OBSOLETE_KEY = Text(
-    code="conf.obsolete-key",
-    en="`{key}` is obsolete: corosync 3 ignores it",
-    fr="`{key}` est obsolète : corosync 3 l'ignore",
-)
-MISPLACED = Text(
-    code="conf.misplaced-key",
-    en="`{key}` belongs in {section} and has no effect in {here}",
-    fr="`{key}` relève de {section} et reste sans effet dans {here}",
-)
-MOVE = Text(en="Move `{key}` to {section}, or remove it", fr="Déplacez `{key}` dans {section}, ou supprimez-la")
+WORD_FIX = Text("Use one of: {allowed}")
+EMPTY = Text("`{key}` has no value", code="conf.value-empty")
+EMPTY_FIX = Text("Give `{key}` a value or remove the line")
+TAIL_COMMENT = Text("corosync reads the comment as part of the value of `{key}`", code="conf.comment-after-value")
+TAIL_COMMENT_FIX = Text("Put the comment on a line of its own, beginning with #")
+UNKNOWN_KEY = Text("unknown key `{key}`: corosync silently ignores it", code="conf.unknown-key")
+OBSOLETE_KEY = Text("`{key}` is obsolete: corosync 3 ignores it", code="conf.obsolete-key")
+MISPLACED = Text("`{key}` belongs in {section} and has no effect in {here}", code="conf.misplaced-key")
+MOVE = Text("Move `{key}` to {section}, or remove it")
 TWO_NODE_RISK = Text(
-    en="Remove it and use a QDevice. In quorum, it would let two separated nodes both stay quorate and run the same guests",
-    fr="Supprimez-la et utilisez un QDevice. Dans quorum, elle laisserait deux nœuds séparés garder le quorum et exécuter les mêmes machines",
+    "Remove it and use a QDevice. In quorum, it would let two separated nodes both stay quorate and run the same guests"
 )
-QUORUM_RISK = Text(
-    en="Remove it. In quorum, it would change when the cluster is quorate, and Proxmox VE does not use it",
-    fr="Supprimez-la. Dans quorum, elle changerait les conditions du quorum, et Proxmox VE ne l'utilise pas",
-)
-UNKNOWN_SECTION = Text(
-    code="conf.unknown-section",
-    en="unknown section “{name}”",
-    fr="section inconnue « {name} »",
-)
-NEAREST = Text(en="Did you mean `{near}`?", fr="Vouliez-vous dire `{near}` ?")
-REMOVE = Text(en="Remove it", fr="Supprimez-la")
-OUTSIDE = Text(
-    code="conf.key-outside-section",
-    en="`{key}` is outside any section and has no effect",
-    fr="`{key}` est hors de toute section et reste sans effet",
-)
-OUTSIDE_FIX = Text(en="Move `{key}` into its section", fr="Déplacez `{key}` dans sa section")
-REPEATED = Text(
-    code="conf.duplicate-key",
-    en="`{key}` is overridden on line {last}",
-    fr="`{key}` est redéfini ligne {last}",
-)
-REPEATED_FIX = Text(en="Keep one of the two lines", fr="Gardez une seule des deux lignes")
-LONG = Text(
-    code="conf.line-too-long",
-    en="the line of `{key}` is too long for corosync",
-    fr="la ligne de `{key}` est trop longue pour corosync",
-)
-LONG_FIX = Text(en="Shorten it to {most} bytes", fr="Raccourcissez-la à {most} octets")
+QUORUM_RISK = Text("Remove it. In quorum, it would change when the cluster is quorate, and Proxmox VE does not use it")
+UNKNOWN_SECTION = Text("unknown section “{name}”", code="conf.unknown-section")
+NEAREST = Text("Did you mean `{near}`?")
+REMOVE = Text("Remove it")
+OUTSIDE = Text("`{key}` is outside any section and has no effect", code="conf.key-outside-section")
+OUTSIDE_FIX = Text("Move `{key}` into its section")
+REPEATED = Text("`{key}` is overridden on line {last}", code="conf.duplicate-key")
+REPEATED_FIX = Text("Keep one of the two lines")
+LONG = Text("the line of `{key}` is too long for corosync", code="conf.line-too-long")
+LONG_FIX = Text("Shorten it to {most} bytes")
 
 RULES: tuple[LintRule, ...] = (
     number,

@@ -132,11 +132,5 @@ class Wizard:
         return view | {"private_metadata": draft.cluster}
 
 
-NO_HOST_AVAILABLE = Text(
-    en="Every reachable host is already in another cluster",
-    fr="Tous les hôtes joignables appartiennent déjà à un autre cluster",
-)
-FAILED = Text(
-    en="The wizard stopped because of an internal error. See the bot's log.",
-    fr="L'assistant s'est arrêté sur une erreur interne. Consultez les logs du bot.",
-)
+NO_HOST_AVAILABLE = Text("Every reachable host is already in another cluster")
+FAILED = Text("The wizard stopped because of an internal error. See the bot's log.")

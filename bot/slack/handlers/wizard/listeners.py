@@ -174,7 +174,4 @@ def _go_back(wizard: Wizard, sender: Sender, page: Page) -> Body:
     return wizard.render_page(draft, sender.account, sender.language)
 
 
-NOT_SAVED = Text(
-    en="Your choices could not be saved, so nothing was done. Run /pve-cluster wizard to resume.",
-    fr="Vos choix n'ont pas pu être enregistrés : rien n'a été fait. Lancez /pve-cluster wizard pour reprendre.",
-)
+NOT_SAVED = Text("Your choices could not be saved, so nothing was done. Run /pve-cluster wizard to resume.")

@@ -71,12 +71,6 @@ PAGE_HANDLERS: Mapping[str, Callable[[Draft, InputValues], Draft]] = {
     ASK: _apply_reason,
     AGAIN: _apply_reason,
 }
-NOT_CHOSEN = Text(en="Choose one of the selected hosts", fr="Choisissez l'un des hôtes sélectionnés")
-NOTHING_SHARED = Text(
-    en="These hosts have no network in common. Each needs an address in the same subnet.",
-    fr="Ces hôtes n'ont aucun réseau commun. Chacun doit avoir une adresse dans le même sous-réseau.",
-)
-SAME_NETWORK = Text(
-    en="Two links on one network give no redundancy. Choose another network, or none.",
-    fr="Deux liens sur un même réseau n'offrent aucune redondance. Choisissez un autre réseau, ou aucun.",
-)
+NOT_CHOSEN = Text("Choose one of the selected hosts")
+NOTHING_SHARED = Text("These hosts have no network in common. Each needs an address in the same subnet.")
+SAME_NETWORK = Text("Two links on one network give no redundancy. Choose another network, or none.")

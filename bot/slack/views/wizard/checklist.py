@@ -57,14 +57,11 @@ def _build_item(topic: ChecklistTopic, found: Iterable[Finding]) -> ChecklistIte
 
 ALREADY_COMPLETE = "build.already-complete"
 _WORST_FIRST = (Severity.BAD, Severity.UNKNOWN, Severity.WARNING)  # notes do not affect the checklist
-OTHER = Text(en="Other checks", fr="Autres vérifications")
-UDP = Text(
-    en="UDP 5405-5412 is open between the hosts (not testable until corosync runs)",
-    fr="UDP 5405-5412 est ouvert entre les hôtes (invérifiable avant le démarrage de corosync)",
-)
+OTHER = Text("Other checks")
+UDP = Text("UDP 5405-5412 is open between the hosts (not testable until corosync runs)")
 TOPICS = (
     ChecklistTopic(
-        Text(en="Every host responds with the expected identity", fr="Chaque hôte répond avec l'identité attendue"),
+        Text("Every host responds with the expected identity"),
         (
             create_checks.NO_SUCH_NODE,
             create_checks.UNREACHABLE,
@@ -79,10 +76,7 @@ TOPICS = (
         codes=("build.duplicate-node",),
     ),
     ChecklistTopic(
-        Text(
-            en="No host is in another cluster or has leftover cluster files",
-            fr="Aucun hôte n'appartient à un autre cluster ni n'en garde de fichiers",
-        ),
+        Text("No host is in another cluster or has leftover cluster files"),
         (
             create_checks.ALREADY_MEMBER,
             create_checks.LEFTOVERS,
@@ -109,7 +103,7 @@ TOPICS = (
         codes=(ALREADY_COMPLETE,),
     ),
     ChecklistTopic(
-        Text(en="Proxmox VE versions match", fr="Les versions de Proxmox VE concordent"),
+        Text("Proxmox VE versions match"),
         (
             create_checks.PVE_DIFFERS,
             create_checks.COROSYNC_DIFFERS,
@@ -119,10 +113,7 @@ TOPICS = (
         ),
     ),
     ChecklistTopic(
-        Text(
-            en="Hostnames resolve to the hosts' own addresses, not 127.0.1.1",
-            fr="Les noms d'hôte pointent vers leurs propres adresses, pas vers 127.0.1.1",
-        ),
+        Text("Hostnames resolve to the hosts' own addresses, not 127.0.1.1"),
         (
             create_checks.UNRESOLVED,
             create_checks.HOSTNAME_NOT_LOCAL,
@@ -132,15 +123,15 @@ TOPICS = (
         ),
     ),
     ChecklistTopic(
-        Text(en="Clocks are in sync to within a second", fr="Les horloges sont synchronisées à la seconde près"),
+        Text("Clocks are in sync to within a second"),
         (create_checks.CLOCK, create_checks.CLOCK_OFF, messages.CLOCK),
     ),
     ChecklistTopic(
-        Text(en="Joining nodes have no guests", fr="Les nœuds à ajouter n'ont aucun invité"),
+        Text("Joining nodes have no guests"),
         (messages.HAS_GUESTS,),
     ),
     ChecklistTopic(
-        Text(en="Hosts reach each other on every link", fr="Les hôtes communiquent sur chaque lien"),
+        Text("Hosts reach each other on every link"),
         (
             create_checks.NO_LINK0,
             messages.NO_ADDRESS,
@@ -167,10 +158,7 @@ TOPICS = (
         codes=("build.links-mismatch", "build.address-mismatch"),
     ),
     ChecklistTopic(
-        Text(
-            en="Root access works between hosts (TCP 22 and 8006, keys, certificates)",
-            fr="L'accès root fonctionne entre les hôtes (TCP 22 et 8006, clés, certificats)",
-        ),
+        Text("Root access works between hosts (TCP 22 and 8006, keys, certificates)"),
         (
             preflight.PORT,
             messages.PORT_CLOSED,

@@ -179,63 +179,48 @@ def render_resume_offer(cluster: str, language: Language) -> list[Block]:
     ]
 
 
-DRAFT_SAVED = Text(
-    code="wizard.draft-saved",
-    en="Your draft for the new cluster ({cluster}) is saved",
-    fr="Votre brouillon de nouveau cluster ({cluster}) est enregistré",
-)
-RESUME = Text(en="Resume the wizard", fr="Reprendre l'assistant")
-TITLE = Text(en="New cluster", fr="Nouveau cluster")
-CLOSE = Text(en="Save and close", fr="Enregistrer et fermer")
-NEXT = Text(en="Next", fr="Suivant")
-SEND = Text(en="Request approval", fr="Demander l'approbation")
-LOOK_AGAIN = Text(en="Check again", fr="Revérifier")
+DRAFT_SAVED = Text("Your draft for the new cluster ({cluster}) is saved", code="wizard.draft-saved")
+RESUME = Text("Resume the wizard")
+TITLE = Text("New cluster")
+CLOSE = Text("Save and close")
+NEXT = Text("Next")
+SEND = Text("Request approval")
+LOOK_AGAIN = Text("Check again")
 BACKS: Mapping[Page, Text] = {
-    Page.HOSTS: Text(en="Change hosts", fr="Modifier les hôtes"),
-    Page.NETWORKS: Text(en="Change networks", fr="Modifier les réseaux"),
+    Page.HOSTS: Text("Change hosts"),
+    Page.NETWORKS: Text("Change networks"),
 }
-LOADING = Text(en="Checking the hosts…", fr="Vérification des hôtes…")
-HOSTS_STEP = Text(en="1 of 3: Hosts", fr="1 sur 3 : hôtes")
-NETWORKS_STEP = Text(en="2 of 3: Networks", fr="2 sur 3 : réseaux")
-CHECKLIST_STEP = Text(en="3 of 3: Preflight checks", fr="3 sur 3 : vérifications préalables")
-COMPLETE_STEP = Text(en="The cluster is complete", fr="Le cluster est complet")
-NAMED = Text(en="Cluster name (cannot be changed later)", fr="Nom du cluster (non modifiable par la suite)")
-WHICH = Text(en="Hosts to include", fr="Hôtes à inclure")
-WHICH_FIRST = Text(
-    en="First node (keeps its guests; the others must have none)",
-    fr="Premier nœud (conserve ses invités ; les autres ne doivent pas en avoir)",
-)
-TAKEN = Text(en="{host} is in the cluster {cluster}", fr="{host} est dans le cluster {cluster}")
+LOADING = Text("Checking the hosts…")
+HOSTS_STEP = Text("1 of 3: Hosts")
+NETWORKS_STEP = Text("2 of 3: Networks")
+CHECKLIST_STEP = Text("3 of 3: Preflight checks")
+COMPLETE_STEP = Text("The cluster is complete")
+NAMED = Text("Cluster name (cannot be changed later)")
+WHICH = Text("Hosts to include")
+WHICH_FIRST = Text("First node (keeps its guests; the others must have none)")
+TAKEN = Text("{host} is in the cluster {cluster}")
 UNREACHABLE = Text(
-    en="{host} does not respond. Your choices are saved: come back when it is online, or continue without it.",
-    fr="{host} ne répond pas. Vos choix sont enregistrés : revenez quand il sera en ligne, ou continuez sans lui.",
+    "{host} does not respond. Your choices are saved: come back when it is online, or continue without it."
 )
-WHERE = Text(en="Networks shared by all hosts", fr="Réseaux communs à tous les hôtes")
-MANAGEMENT = Text(en="management", fr="gestion")
-FREE = Text(en="free for corosync", fr="libre pour corosync")
-FIRST_LINK = Text(en="Link 0 (primary)", fr="Lien 0 (principal)")
-SECOND = Text(en="Link 1 (fallback)", fr="Lien 1 (secours)")
-TWO_ARE_BETTER = Text(
-    en="Two networks are recommended, with a dedicated one as link 0. Leave empty for a single link.",
-    fr="Deux réseaux sont recommandés, dont un dédié pour le lien 0. Laissez vide pour un seul lien.",
-)
+WHERE = Text("Networks shared by all hosts")
+MANAGEMENT = Text("management")
+FREE = Text("free for corosync")
+FIRST_LINK = Text("Link 0 (primary)")
+SECOND = Text("Link 1 (fallback)")
+TWO_ARE_BETTER = Text("Two networks are recommended, with a dedicated one as link 0. Leave empty for a single link.")
 STATES: Mapping[Severity, Text] = {
-    Severity.GOOD: Text(en="{line}: yes", fr="{line} : oui"),
-    Severity.WARNING: Text(en="{line}: warning", fr="{line} : avertissement"),
-    Severity.BAD: Text(en="{line}: no", fr="{line} : non"),
-    Severity.UNKNOWN: Text(en="{line}: unknown", fr="{line} : inconnu"),
+    Severity.GOOD: Text("{line}: yes"),
+    Severity.WARNING: Text("{line}: warning"),
+    Severity.BAD: Text("{line}: no"),
+    Severity.UNKNOWN: Text("{line}: unknown"),
 }
 LEFT_OUT = Text(
+    "Some results do not fit here. Run the command below with --dry-run to see them all.",
     code="wizard.output-truncated",
-    en="Some results do not fit here. Run the command below with --dry-run to see them all.",
-    fr="Certains résultats ne tiennent pas ici. Lancez la commande ci-dessous avec --dry-run pour tout voir.",
 )
-TYPED = Text(en="Equivalent command", fr="Commande équivalente")
-WHY = Text(en="Reason", fr="Motif")
-WHICH_TICKET = Text(en="Ticket", fr="Ticket")
-IF_WANTED = Text(en="If your policy requires it", fr="Si votre politique l'exige")
-DEVICE_AT = Text(
-    en="QDevice IP address (a host outside the cluster)",
-    fr="Adresse IP du QDevice (hôte extérieur au cluster)",
-)
-FAILED = Text(en="The checks could not be completed", fr="Les vérifications n'ont pas abouti")
+TYPED = Text("Equivalent command")
+WHY = Text("Reason")
+WHICH_TICKET = Text("Ticket")
+IF_WANTED = Text("If your policy requires it")
+DEVICE_AT = Text("QDevice IP address (a host outside the cluster)")
+FAILED = Text("The checks could not be completed")
