@@ -48,7 +48,7 @@ class Text:
     code: str = field(default="", kw_only=True, compare=False)
     context: InitVar[str] = field(default="", kw_only=True)
 
-    def __post_init__(self, context: str = "") -> None:
+    def __post_init__(self, context: str) -> None:
         if self.fr == _FROM_CATALOG:
             object.__setattr__(self, "fr", _translate(self.en, context))
         elif _placeholders(self.en) != _placeholders(self.fr):
