@@ -40,6 +40,7 @@ WITHOUT = {
     "serve": "starts and stops: tests/app/test_server.py",
     "check": "compares what is there with what must be, and shows no event",
     "db check": "the same",
+    "init": "creates the database as `db upgrade` does, then runs `status`",
     "db copy": "fills a new database; the old one is only read: tests of its own",
     "audit checkpoint": "a checkpoint has a table of its own, and a chain: tests/store/ledger/test_checkpoints.py",
     "audit chart": "needs a file to write: tests/cli/test_audit_chart.py has its event",

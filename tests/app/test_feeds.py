@@ -53,7 +53,7 @@ def test_every_event_reaches_a_receiver_that_came_late(tmp_path: Path) -> None:
                 until(lambda: 'feed_behind{feed="webhook.lake"} 0.0' in get(port, "metrics"))
                 until(lambda: "feeds: ok" in get(port, "readyz"))
         assert got(out) == [1, 2, 3, 4]
-        assert "cannot be sent" in (tmp_path / "serve.log").read_text()
+        assert "cannot forward audit events" in (tmp_path / "serve.log").read_text()
 
 
 def test_check_says_of_each_syslog_receiver_whether_it_answers(tmp_path: Path) -> None:

@@ -9,7 +9,7 @@ from bot.core.names import ClusterName, NodeName, Secret, Topic, truncate
 
 
 def test_a_sentence_that_names_other_values_in_french_is_refused() -> None:
-    with pytest.raises(ValueError, match="same values"):
+    with pytest.raises(ValueError, match="placeholders differ"):
         Text(en="{node} is off", fr="{noeud} est éteint")
 
 
