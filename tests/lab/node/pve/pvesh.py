@@ -55,9 +55,9 @@ def _answer(path: str, options: dict[str, str]):
     if path.startswith("/cluster/config/"):
         from .api_config import ANSWERS
     elif path.startswith("/cluster/ha/"):
-        pass
+        from .api_ha import ANSWERS
     else:
-        pass
+        from .api_cluster import ANSWERS
     if path not in ANSWERS:
         raise CommandError(f"No 'get' handler defined for '{path}'", 1)
     return ANSWERS[path]()
