@@ -11,7 +11,6 @@ import socket
 import threading
 import time
 from collections.abc import Sequence
-from contextlib import suppress
 
 import paramiko
 
@@ -44,8 +43,12 @@ class Transport(paramiko.Transport):
     def responds(self, timeout_s: float) -> bool:
         """Return whether the server answers a request for a session. A refusal is an answer too."""
         deadline = time.monotonic() + timeout_s
-        with suppress(*ERRORS):
+        try:
             self.open_session(timeout=timeout_s).close()
+        except (EOFError, OSError):  # a write can fail before paramiko's thread marks the transport inactive
+            return False
+        except paramiko.SSHException:
+            pass
         return self.is_active() and time.monotonic() < deadline
 
     def open_forward(self, host: str, port: int) -> paramiko.Channel:
