@@ -39,8 +39,12 @@ async def serve(
     ready: Callable[[int], None],
     connect: Connect | None = None,
     again: Callable[[], Config] | None = None,
+    *,
+    warn_if_open: bool = True,
 ) -> None:
     """Run until SIGINT or SIGTERM. `ready` receives the HTTP port; `again` loads the configuration on SIGHUP.
+
+    `warn_if_open` logs at startup if any workspace member can request or approve changes.
 
     Raises:
         UserError: The port or the database is unavailable.
@@ -54,7 +58,8 @@ async def serve(
         bot = Instance.build(
             config, SharedResources(engine, store.SqlInbox(engine, now_us), ReloadableApp(), connect), signals.stop.set
         )
-        _warn_about_open_changes(config)
+        if warn_if_open:
+            _warn_about_open_changes(config)
         try:
             await bot.run()
             bot.open()

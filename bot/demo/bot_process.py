@@ -92,7 +92,7 @@ def _serve(config: Path, demo: Connection) -> None:
     signal.signal(signal.SIGTERM, signal.SIG_DFL)  # until the bot installs its own handler
     try:
         read = partial(load, config)
-        asyncio.run(server.serve(read(), lambda port: demo.send((os.getpid(), port)), again=read))
+        asyncio.run(server.serve(read(), lambda port: demo.send((os.getpid(), port)), again=read, warn_if_open=False))
     except UserError as error:
         sys.exit(str(error))
 
