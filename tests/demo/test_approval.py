@@ -173,7 +173,7 @@ def test_what_is_approved_can_be_stopped_and_then_never_runs(tmp_path: Path) -> 
 
 
 @pytest.mark.parametrize(
-    ("user", "word"), [("U0DAVE", "guest"), ("U0SAM", "guest"), ("U0ERIN", "organisation"), ("U0FRANK", "deactivated")]
+    ("user", "word"), [("U0DAVE", "guest"), ("U0SAM", "guest"), ("U0ERIN", "organization"), ("U0FRANK", "deactivated")]
 )
 def test_guests_strangers_and_former_members_do_not_count(card: Card, user: str, word: str) -> None:
     assert card.click(user, "form/approve")["views"] == []

@@ -132,7 +132,7 @@ def test_a_second_person_has_a_guest_kept_and_let_go_again(demo: Demo) -> None:
     assert "Watchdogs armed on pve01" in demo.types("ha status")
     assert "stops the guest" in demo.types("ha set 100 --state disabled")
     approved(demo, "ha disarm")
-    assert "HA is disarmed: no recovery, migration or fencing" in demo.types("ha-manager status")
+    assert "HA is disarmed: no guest is recovered" in demo.types("ha-manager status")
     approved(demo, "ha arm")
     approved(demo, "ha-manager remove vm:100")
     assert "HA is not in use" in demo.types("ha")

@@ -108,7 +108,7 @@ def test_who_asks_confirms_and_the_read_tells_it_and_leave_ends_it(demo: Demo) -
     assert "No node is in maintenance" in demo.types("maintenance")
     card = submit_request(demo, "maintenance enter pve03")
     assert "The cluster has no HA resources" in card.full_plan()
-    assert "If pve03 is powered off" in card.full_plan()
+    assert "pve03 keeps its vote. If it is powered off" in card.full_plan()
     card.click("U0ALICE", "approve")
     card.becomes("done")
     said = demo.types("maintenance status")

@@ -41,7 +41,7 @@ def test_what_a_step_printed_is_read_and_erased_where_people_are(tmp_path: Path)
 
 def test_the_shell_user_can_request_a_change(tmp_path: Path) -> None:
     with running_demo(tmp_path) as demo:
+        assert "Understood as: /pve-cluster nodes pve01" in demo.types("nodes PVE01")
         answer = demo.ask("do", "--json", "remove", "PVE04")
         assert answer["resolved_command"] == "remove pve04"
         assert answer["request"] in demo.types("requests")
-        assert "Understood as: /pve-cluster nodes pve01" in demo.types("nodes PVE01")

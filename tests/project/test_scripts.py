@@ -42,7 +42,7 @@ def test_a_plain_user_is_told_what_may_be_skipped_and_why(tmp_path: Path) -> Non
     assert ran.returncode == 0
     for what in ("the lab", "tests of check with sudo", "PostgreSQL tests", "the image", "peer tests"):
         (line,) = [one for one in ran.stdout.splitlines() if one.startswith(f"{what} may be skipped")]
-        assert line.endswith("only root installs packages")
+        assert line.endswith("installing packages requires root")
     assert "postgresql" in ran.stdout
     assert "they need root" in ran.stdout
 
@@ -50,10 +50,7 @@ def test_a_plain_user_is_told_what_may_be_skipped_and_why(tmp_path: Path) -> Non
 def test_where_there_is_no_apt_get_root_is_told_so(tmp_path: Path) -> None:
     ran = run("install-test-packages", tools(tmp_path / "bin", id="echo 0"))
     assert ran.returncode == 0
-    assert (
-        "PostgreSQL tests may be skipped: not installed from packages: postgresql pgbouncer; there is no apt-get"
-        in ran.stdout
-    )
+    assert "PostgreSQL tests may be skipped: missing packages: postgresql pgbouncer; apt-get not found" in ran.stdout
 
 
 # As Debian and Ubuntu have it without python3-venv: the interpreter is there, ensurepip is not.
