@@ -1,0 +1,1 @@
+"""The `update NODE` command."""
