@@ -11,10 +11,12 @@ from bot.core import progress
 from bot.core.action import (
     NOT_QUERIED,
     ApiFact,
+    ApprovedPreconditions,
     CommandResult,
     ExternalHosts,
     Fact,
     FollowupReads,
+    Json,
     NodeUnreachableError,
     OtherClusters,
     ParseError,
@@ -107,6 +109,7 @@ class FactCollector:
         beside: External hosts that follow-up reads may query.
         elsewhere: The names of the other configured clusters.
         seen: A digest of each read so far, for the ledger.
+        approved: The preconditions of the plan being reported on.
     """
 
     nodes: NodeReader
@@ -115,6 +118,7 @@ class FactCollector:
     beside: tuple[NodeName, ...] = ()
     elsewhere: tuple[str, ...] = ()
     seen: list[OutputDigest] = field(default_factory=list)
+    approved: Mapping[str, Json] = field(default_factory=dict)
 
     def gather(self, facts: type[Any], further: FollowupSelector = lambda _facts: {}) -> Any:
         """Read `PerNode` fields from all nodes, other fields from one node, then the follow-ups from `further`.
@@ -198,6 +202,8 @@ class FactCollector:
         return sorted(self._target_nodes(), key=lambda node: node in unresponsive)
 
     def _read_single(self, kind: Any, order: Sequence[NodeName]) -> Any:
+        if kind is ApprovedPreconditions:
+            return ApprovedPreconditions(self.approved)
         if kind is OtherClusters:
             return OtherClusters(self.elsewhere)
         return ExternalHosts(self.beside) if kind is ExternalHosts else self._read_from_any(kind, order)

@@ -72,7 +72,7 @@ def stale_reason(approved: Plan, now: Plan) -> Text | None:
 
 def _untitled_steps(plan: Plan) -> list[Step]:
     """Return the steps without their wording, which may differ between versions of the bot."""
-    return [replace(step, title=NODE, key_commands=(), key_files=()) for step in plan.steps]
+    return [replace(step, title=NODE, key_commands=(), key_files=(), phase=None) for step in plan.steps]
 
 
 def blocked_report(command: Command, found: tuple[Finding, ...]) -> Report:

@@ -236,7 +236,7 @@ class CommandProcessor:
         if not approved.cluster:
             return self.carried_out[approved.action](approved)
         command, cluster = self._parse(approved), self.clusters[ClusterName(approved.cluster)]
-        after = _gather(self._collector(cluster, command), command)
+        after = _gather(self._collector(cluster, command, approved), command)
         return add_suggestions(
             command.verb.report(command.args, after if before is None else before, after), self.actions
         )
@@ -247,7 +247,7 @@ class CommandProcessor:
         left = planner.change_of(command).left
         if left is None:
             return None
-        after = _gather(self._collector(cluster, command), command)
+        after = _gather(self._collector(cluster, command, approved), command)
         return add_suggestions(left(command.args, after if before is None else before, after, number), self.actions)
 
     def watch_s(self, approved: Plan) -> int:
@@ -260,7 +260,7 @@ class CommandProcessor:
         command, cluster = self._parse(approved), self.clusters[ClusterName(approved.cluster)]
         change, args = planner.change_of(command), command.args
         followups = change.watch_further or (lambda args, facts, _rests_on: command.verb.further(args, facts))
-        collector = self._collector(cluster, command)
+        collector = self._collector(cluster, command, approved)
         result = change.watch(
             args, collector.gather(command.verb.facts, lambda facts: followups(args, facts, approved.rests_on))
         )
@@ -277,7 +277,9 @@ class CommandProcessor:
         command, cluster = self._parse(approved), self.clusters[ClusterName(approved.cluster)]
         spec = planner.change_of(command).lasts
         result = (
-            spec.remind(command.args, self._collector(cluster, command).gather(command.verb.facts)) if spec else None
+            spec.remind(command.args, self._collector(cluster, command, approved).gather(command.verb.facts))
+            if spec
+            else None
         )
         return add_suggestions(result, self.actions) if result else None
 
@@ -314,9 +316,10 @@ class CommandProcessor:
         except UserError:
             return None
 
-    def _collector(self, cluster: Cluster, command: Command) -> FactCollector:
+    def _collector(self, cluster: Cluster, command: Command, approved: Plan | None = None) -> FactCollector:
         others = tuple(name for name in self.clusters if name != cluster.name)
-        return FactCollector(cluster.nodes, cluster.api, command.verb.on(command.args), cluster.beside, others)
+        nodes, preconditions = command.verb.on(command.args), approved.rests_on if approved else {}
+        return FactCollector(cluster.nodes, cluster.api, nodes, cluster.beside, others, approved=preconditions)
 
     def cluster_for(self, name: ClusterName | None, channel: str | None) -> Cluster:
         """Return the named cluster, else the channel's, else the default, else the only one.

@@ -22,6 +22,7 @@ F_contra = TypeVar("F_contra", contravariant=True)
 
 
 READ_TIMEOUT_S = 20
+NOT_YET = 75  # a probe's exit code for "keep waiting"; EX_TEMPFAIL in sysexits.h
 Json: TypeAlias = "str | int | bool | list[Json] | dict[str, Json] | None"
 
 
@@ -153,7 +154,7 @@ def blocker(text: Text, fix: Text | None = None, ask: str = "") -> Finding:
 
 @dataclass(frozen=True)
 class Step:
-    """A remote command in a plan, run at most once.
+    """A remote command in a plan, run at most once unless it is a wait.
 
     Attributes:
         on: The node to run it on.
@@ -163,6 +164,11 @@ class Step:
         marker: Output required for success, for commands that exit with 0 even on failure.
         key_commands: For a script, the commands to show on the request card, copied exactly from the script.
         key_files: The files that a script changes, as it spells them. Shown where its commands would say nothing.
+        wait: Whether `argv` is a quick read-only probe, which the bot repeats until it exits with 0. `NOT_YET` or no
+            response continues the wait; any other exit code, or `timeout_s`, fails it. It has no guard or secret.
+        kill_on_timeout: If false, a step that exceeds `timeout_s` is reported as overdue and keeps running.
+        phase: The heading under which the card groups consecutive steps.
+        disrupts: The nodes whose absence is expected while this is the current step.
     """
 
     on: NodeName
@@ -174,6 +180,14 @@ class Step:
     marker: str = ""
     key_commands: tuple[str, ...] = ()
     key_files: tuple[str, ...] = ()
+    wait: bool = False
+    kill_on_timeout: bool = True
+    phase: Text | None = None
+    disrupts: tuple[NodeName, ...] = ()
+
+    def __post_init__(self) -> None:
+        if self.wait and (self.guard or self.secret or self.marker):
+            raise ValueError("a waiting step cannot have a guard, secret or marker")
 
 
 @dataclass(frozen=True)
@@ -373,5 +387,14 @@ class ExternalHosts(tuple[NodeName, ...]):
 
 class OtherClusters(tuple[str, ...]):
     """A facts field listing the names of the other configured clusters. It causes no read."""
+
+    __slots__ = ()
+
+
+class ApprovedPreconditions(dict[str, Json]):
+    """A facts field with the approved plan's `rests_on`. It is empty while planning, and causes no read.
+
+    Unlike the facts from before the run, it is still available after another worker takes over.
+    """
 
     __slots__ = ()

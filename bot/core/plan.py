@@ -104,6 +104,12 @@ def _encode_step(step: Step) -> Json:
         described["key_files"] = [*step.key_files]
     if isinstance(step.guard, DescribedShell):
         described["preconditions"] = [_encode_description(item) for item in step.guard.descriptions]
+    optional: dict[str, Json] = {
+        "marker": step.marker,
+        "wait": step.wait,
+        "phase": _encode_text(step.phase) if step.phase else None,
+        "disrupts": [*step.disrupts],
+    }
     return {
         "on": step.on,
         "title": _encode_text(step.title),
@@ -111,7 +117,8 @@ def _encode_step(step: Step) -> Json:
         "guard": str(step.guard),
         "timeout_s": step.timeout_s,
         "secret": step.secret,
-        **({"marker": step.marker} if step.marker else {}),
+        **{key: value for key, value in optional.items() if value},
+        **({} if step.kill_on_timeout else {"kill_on_timeout": False}),
         **described,
     }
 
@@ -154,7 +161,9 @@ def _decode_plan(document: dict[str, Any]) -> Plan:
 
 def _decode_step(step: dict[str, Any]) -> Step:
     decoded = {"on": NodeName(step["on"]), "title": literal(**step["title"]), "argv": tuple(step["argv"])}
-    decoded |= {key: tuple(step.get(key, ())) for key in ("key_commands", "key_files")}
+    decoded |= {key: tuple(step.get(key, ())) for key in ("key_commands", "key_files", "disrupts")}
+    if "phase" in step:
+        decoded["phase"] = literal(**step["phase"])
     if "preconditions" in step:
         decoded["guard"] = with_descriptions(step["guard"], tuple(map(_decode_description, step.pop("preconditions"))))
     return Step(**{**step, **decoded})

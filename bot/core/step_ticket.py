@@ -15,6 +15,7 @@ from bot.core.names import NodeName, Secret
 
 NODE_STATE_DIR = "/var/lib/pve-cluster-bot"  # see docs/run-once.md
 START_WITHIN_S = 60  # well below the step monitor's grace period for declaring an outcome unknown
+PROBE_PREFIX = ("sh", "-c", 'exec "$@"', "pve-cluster-bot-probe")  # identifies probes in the sudo log
 _ID = re.compile(r"[a-z0-9-]{1,60}")
 _RESULT = re.compile(r"(?P<why>[a-z-]+)(?: (?P<code>exited|killed|dumped) (?P<status>[A-Z0-9+-]{1,12}))?")
 
@@ -38,6 +39,7 @@ class StepTicket:
     fingerprint: str
     not_after_s: int
     secret: Secret | None = None
+    kill_on_timeout: bool = True
 
     def __post_init__(self) -> None:
         if not _ID.fullmatch(self.id):

@@ -9,7 +9,8 @@ from pathlib import Path
 from threading import RLock
 from uuid import uuid4
 
-from bot.demo.cluster import guard, persistence, reads, tickets
+from bot.core.step_ticket import PROBE_PREFIX
+from bot.demo.cluster import guard, persistence, probes, reads, tickets
 from bot.demo.cluster.changes import resolve_program
 from bot.demo.cluster.handlers import corosync_tools, qnetd
 from bot.demo.cluster.host import HostContext
@@ -100,6 +101,8 @@ class SimulatedCluster:
     def run(self, node: str, argv: tuple[str, ...], stdin: Stdin = lambda _most: b"") -> ProcessOutput:
         """Run a command on a node, ignoring `exec`, `timeout`, `env` and `sudo` wrappers."""
         argv, host = _strip_wrappers(argv), self._host(node)
+        if argv[: len(PROBE_PREFIX)] == PROBE_PREFIX:
+            return probes.answer(host, argv[len(PROBE_PREFIX) :], partial(self._run_guard, node))
         if node == QNETD:
             return tickets.answer(self._units[node], host.boot_id, argv, stdin) or qnetd.answer(host, argv)
         return (

@@ -1,0 +1,22 @@
+"""Answer the probes of waiting steps."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Callable, Mapping
+
+from bot.demo.cluster.host import HostContext
+from bot.demo.cluster.program import ProcessOutput
+
+Probe = Callable[[HostContext, tuple[str, ...]], ProcessOutput]
+PROBES: Mapping[str, Probe] = {}
+"""The simulations of `sh -c SCRIPT NAME ARGS…`, by name."""
+TIMEOUT_S = 10
+
+
+def answer(host: HostContext, argv: tuple[str, ...], run_shell: Callable[[str, float], ProcessOutput]) -> ProcessOutput:
+    """Run the probe's simulation if it has one. Otherwise run its real text like a guard, against stub tools."""
+    match argv:
+        case ("sh", "-c", _, name, *words) if name in PROBES:
+            return PROBES[name](host, tuple(words))
+    return run_shell(shlex.join(argv), TIMEOUT_S)
