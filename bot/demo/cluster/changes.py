@@ -20,6 +20,7 @@ from bot.demo.cluster.handlers import (
     qnetd,
     remove,
     reset,
+    run_record,
 )
 from bot.demo.cluster.handlers.corosync_tools import NO_CLUSTER, NO_CMAP
 from bot.demo.cluster.model import votes
@@ -47,6 +48,7 @@ SCRIPTS: Scripts = {
     **acme.SCRIPTS,
     **guests.SCRIPTS,
     **ha.SCRIPTS,
+    **run_record.SCRIPTS,
 }
 
 

@@ -21,6 +21,7 @@ from bot.demo.cluster.handlers import (
     network,
     preflight,
     qdevice,
+    run_record,
     sockets,
     ssh_trust,
 )
@@ -46,6 +47,7 @@ HANDLERS = (
     guests.HANDLER,
     ha.HANDLER,
     ha_manager.HANDLER,
+    run_record.HANDLER,
 )
 
 

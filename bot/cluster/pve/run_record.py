@@ -1,0 +1,119 @@
+"""The record that `reboot` and `update` keep in /etc/pve of what they change, until the node is back in service.
+
+A record states intent: compare it with live facts to learn what is left. It is not a lock.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterable, Mapping
+from dataclasses import asdict, dataclass, field
+from typing import Any, ClassVar, Self
+
+from bot.cluster.parsing.json_output import read_json
+from bot.cluster.pve.guest_config import NODES_DIR
+from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+FILE_NAME = "pve-cluster-bot.json"
+_LINE = re.compile(rf"{NODES_DIR}/([^:]+)/{re.escape(FILE_NAME)}:(.*)")
+_OPTIONS = r"(?: --(?:to|shutdown|minutes) [A-Za-z0-9,-]+| --(?:no-)?reboot)*"
+
+
+@dataclass(frozen=True)
+class RunRecord:
+    """What the runs on one node have changed, or were about to change.
+
+    Attributes:
+        command: The command that finishes the run, without /pve-cluster. Empty if the record is damaged.
+        boot_id: The node's boot ID when the run started.
+        maintenance: Whether a run, and not an operator, enabled maintenance mode.
+        moved: The guests migrated away.
+        stopped: The guests shut down.
+        osds: The OSDs on which a run set noout.
+    """
+
+    command: str = ""
+    boot_id: str = ""
+    reboots: bool = False
+    maintenance: bool = False
+    moved: tuple[int, ...] = ()
+    stopped: tuple[int, ...] = ()
+    osds: tuple[int, ...] = ()
+
+    def to_json(self) -> str:
+        return json.dumps(asdict(self), separators=(",", ":"))
+
+    @classmethod
+    def from_json(cls, node: str, text: str) -> Self:
+        """Decode a record. A damaged one claims no changes, so that the next run can replace it."""
+        try:
+            data = read_json(text)
+            if not re.fullmatch(rf"(?:reboot|update) {re.escape(node)}{_OPTIONS}", data["command"]):
+                return cls()
+            return cls(
+                command=data["command"],
+                boot_id=str(data["boot_id"]),
+                reboots=data["reboots"] is True,
+                maintenance=data["maintenance"] is True,
+                moved=_ids(data["moved"]),
+                stopped=_ids(data["stopped"]),
+                osds=_ids(data["osds"]),
+            )
+        except (ParseError, KeyError, TypeError):
+            return cls()
+
+
+def _ids(values: Any) -> tuple[int, ...]:
+    if not all(type(value) is int and value >= 0 for value in values):
+        raise TypeError("not a list of IDs")
+    return tuple(values)
+
+
+@dataclass(frozen=True)
+class RunRecords:
+    """The records of all nodes. Any member can read them, also while their node is down."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("grep", "-r", "--include", FILE_NAME, ".", NODES_DIR)
+
+    by_node: Mapping[str, RunRecord] = field(default_factory=dict)
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        is_empty = output.exit == 1 and not output.stderr
+        if output.truncated or not (output.exit == 0 or is_empty):
+            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        texts: dict[str, str] = {}
+        for number, line in enumerate(output.stdout.splitlines(), 1):
+            match = _LINE.fullmatch(line)
+            if match is None:
+                raise ParseError(f"line {number}: {line[:200]!r}")
+            texts[match[1]] = texts.get(match[1], "") + match[2]
+        return cls({node: RunRecord.from_json(node, text) for node, text in texts.items()})
+
+
+def record_path(node: str) -> str:
+    return f"{NODES_DIR}/{node}/{FILE_NAME}"
+
+
+def unfinished_runs(records: PerNode[RunRecords], nodes: Iterable[NodeName]) -> list[Finding]:
+    """Warn about each of `nodes` that has a record."""
+    recorded = {node for answer in records.by_node.values() for node in answer.by_node}
+    return [
+        Finding(Severity.WARNING, UNFINISHED.format(node=node), IF_ENDED, ask=f"return {node}")
+        for node in nodes
+        if node in recorded
+    ]
+
+
+UNFINISHED = Text(
+    en="An update or reboot of {node} is running or unfinished",
+    fr="Une mise à jour ou un redémarrage de {node} est en cours ou inachevé",
+    code="reboot.unfinished",
+)
+IF_ENDED = Text(
+    en="If that request has ended, repeat it or return the node to service:",
+    fr="Si cette demande est terminée, relancez-la ou remettez le nœud en service :",
+)
