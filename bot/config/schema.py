@@ -244,6 +244,7 @@ class ClusterTable(Table):
         qnetd: The QDevice host, for `qdevice setup --prepare` and `qdevice remove --server`.
         watch: Enables health monitoring.
         acme: Credentials of ACME DNS plugins, by plugin ID and variable name.
+        protected_guests: The VMIDs of guests that no command may stop or restart, such as the VM that runs the bot.
     """
 
     nodes: tuple[NodeTable, ...]
@@ -255,6 +256,7 @@ class ClusterTable(Table):
     qnetd: QnetdTable | None = None
     watch: WatchTable | None = None
     acme: dict[PluginId, Annotated[dict[Variable, OneLine], Field(min_length=1)]] = {}
+    protected_guests: frozenset[Annotated[int, Field(strict=True, ge=100, le=999_999_999)]] = frozenset()
 
 
 class PersonTable(Table):
