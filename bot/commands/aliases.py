@@ -18,6 +18,10 @@ FRENCH_ACTIONS: Mapping[str, str] = {
     **dict.fromkeys(("retirer", "supprimer", "enlever"), "remove"),
     "reinitialiser": "reset",
     "evacuer": "evacuate",
+    **dict.fromkeys(("mises-a-jour", "maj"), "updates"),
+    "mettre-a-jour": "update",
+    **dict.fromkeys(("reamorcer", "rebooter"), "reboot"),  # not "redemarrer", which may mean a service or a guest
+    "rapatrier": "return",
     **dict.fromkeys(("diagnostic", "diagnostiquer"), "diagnose"),
     **dict.fromkeys(("demande", "demandes"), "requests"),
     **dict.fromkeys(("registre", "historique"), "audit"),
@@ -44,6 +48,8 @@ FRENCH_SUBCOMMANDS: Mapping[str, frozenset[str]] = {
     "restore": frozenset({"retablir"}),
     "setup": frozenset({"installer"}),
     "update": frozenset({"actualiser"}),
+    "refresh": frozenset({"actualiser", "rafraichir"}),
+    "repair": frozenset({"reparer"}),
     "renew": frozenset({"renouveler"}),
     "renew-ca": frozenset({"renouveler-ca"}),
     "backup": frozenset({"sauvegarder", "sauvegarde"}),
@@ -64,8 +70,8 @@ FRENCH_SUBCOMMANDS: Mapping[str, frozenset[str]] = {
     "deny": frozenset({"refuser"}),
 }
 
-# Operations that people ask for and that no action performs.
-POWER_WORDS = frozenset({"reboot", "restart", "shutdown", "poweroff", "poweron", "halt", "stop", "start"}).union(
+# Operations that people ask for and that no action performs, or that are too vague to act on.
+POWER_WORDS = frozenset({"restart", "shutdown", "poweroff", "poweron", "halt", "stop", "start"}).union(
     {"redemarrer", "redemarre", "redemarrage", "relancer", "eteindre", "arreter", "arret", "demarrer", "allumer"}
 )
 MIGRATION_WORDS = frozenset({"move", "migrate", "relocate", "drain", "deplacer", "migrer"})
@@ -151,6 +157,7 @@ ALIASES: Mapping[tuple[str, ...], tuple[str, ...]] = {
     ("maintenance", "on"): ("maintenance", "enter"),
     ("maintenance", "off"): ("maintenance", "leave"),
     ("maintenance", "exit"): ("maintenance", "leave"),
+    ("upgrades",): ("updates",),
     ("quorum",): ("status",),
     ("node",): ("nodes",),
     ("members",): ("nodes",),

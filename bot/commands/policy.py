@@ -24,6 +24,12 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("join", "join"): Risk.DESTRUCTIVE,
     ("remove", "remove"): Risk.DESTRUCTIVE,
     ("evacuate", "evacuate"): Risk.DESTRUCTIVE,
+    ("updates", "updates"): Risk.READ,
+    ("updates", "refresh"): Risk.CHANGE,
+    ("updates", "repair"): Risk.DESTRUCTIVE,
+    ("update", "update"): Risk.DESTRUCTIVE,
+    ("reboot", "reboot"): Risk.DESTRUCTIVE,
+    ("return", "return"): Risk.DESTRUCTIVE,  # like evacuate, it restarts containers
     ("requests", "list"): Risk.READ,
     # These change a request, never a cluster, and `decide` authorizes them.
     ("requests", "cancel"): Risk.READ,
