@@ -1,0 +1,1 @@
+"""The Ceph cluster on the nodes: its health, and taking a node's daemons down and back up."""

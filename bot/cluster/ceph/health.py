@@ -1,0 +1,160 @@
+"""The health of the Ceph cluster that runs on the nodes, from `ceph status`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import Any, ClassVar, Self
+
+from bot.cluster.parsing.json_output import read_json
+from bot.core.action import CommandResult, Finding, Json, ParseError, PerNode, Severity
+from bot.core.i18n import Text
+
+TIMEOUT_S = 2
+NO_RESPONSE = 69  # EX_UNAVAILABLE
+
+HARMLESS_CHECKS = (
+    # Tolerated by Proxmox's rolling restart (pve-manager 9.2.11, PVE/Ceph/Services.pm, check_health_acceptable).
+    "AUTH_INSECURE_GLOBAL_ID_RECLAIM",
+    "AUTH_INSECURE_GLOBAL_ID_RECLAIM_ALLOWED",
+    "BLUESTORE_DISK_SIZE_MISMATCH",
+    "BLUESTORE_SLOW_OP_ALERT",
+    "LARGE_OMAP_OBJECTS",
+    "MON_CLOCK_SKEW",
+    "PG_NOT_DEEP_SCRUBBED",
+    "PG_NOT_SCRUBBED",
+    "RECENT_CRASH",
+    "TELEMETRY_CHANGED",
+    # Raised by a partly updated cluster, and cleared only by restarting the remaining daemons.
+    "DAEMON_OLD_VERSION",
+)
+"""Warnings that do not make it less safe to stop a node."""
+_RESTART_EFFECTS = frozenset(
+    {"MON_DOWN", "OSD_DOWN", "OSD_HOST_DOWN", "OSD_FLAGS", "PG_DEGRADED", "FS_DEGRADED", "MDS_INSUFFICIENT_STANDBY"}
+)
+
+# Every node has the client, which may be configured for an external cluster. A local one needs ceph-mon and
+# /etc/pve/ceph.conf (PVE/Ceph/Tools.pm, check_ceph_inited) with a monitor. One line, so that sudoers can list it.
+_SCRIPT = (
+    "command -v ceph-mon >/dev/null || exit 0; cat /etc/pve/.members >/dev/null || exit; "
+    "cat /etc/pve/ceph.conf 2>/dev/null | grep -q mon.host || exit 0; "
+    f"timeout -k 1 {TIMEOUT_S} ceph status --format json || exit {NO_RESPONSE}"
+)
+
+
+@dataclass(frozen=True)
+class HealthCheck:
+    code: str
+    message: str
+    is_error: bool
+
+
+@dataclass(frozen=True)
+class CephStatus:
+    """The local Ceph cluster as one node sees it.
+
+    Attributes:
+        health: HEALTH_OK, HEALTH_WARN or HEALTH_ERR; empty if Ceph is not set up or did not respond.
+        checks: The failing health checks that are not muted.
+    """
+
+    ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "ceph-status")
+
+    is_set_up: bool = False
+    health: str = ""
+    checks: tuple[HealthCheck, ...] = ()
+    osds: int = 0
+    osds_up: int = 0
+    monitors: int = 0
+    monitors_up: int = 0
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit == NO_RESPONSE:
+            return cls(is_set_up=True)
+        if output.exit != 0 or output.truncated:
+            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        if not output.stdout:
+            return cls()
+        status = read_json(output.stdout)
+        try:
+            return cls(
+                is_set_up=True,
+                health=str(status["health"]["status"]),
+                checks=tuple(_parse_checks(status["health"]["checks"])),
+                osds=int(status["osdmap"]["num_osds"]),
+                osds_up=int(status["osdmap"]["num_up_osds"]),
+                monitors=int(status["monmap"]["num_mons"]),
+                monitors_up=len(status["quorum_names"]),
+            )
+        except (KeyError, TypeError, AttributeError, ValueError) as error:
+            raise ParseError(f"line 1: not a Ceph status: {error}") from error
+
+    @property
+    def figures(self) -> dict[str, int]:
+        return {"osds": self.osds, "osds_up": self.osds_up, "monitors": self.monitors, "monitors_up": self.monitors_up}
+
+
+def _parse_checks(checks: Any) -> Iterator[HealthCheck]:
+    for code, check in checks.items():
+        if not check.get("muted"):
+            yield HealthCheck(code, str(check["summary"]["message"]), check["severity"] == "HEALTH_ERR")
+
+
+def cluster_status(each: PerNode[CephStatus]) -> CephStatus | None:
+    """Return the status from a node that reached the monitors, if any did; None if no node has Ceph set up."""
+    set_up = (status for status in each.by_node.values() if status.is_set_up)
+    return max(set_up, key=lambda status: bool(status.health), default=None)
+
+
+def check_health(each: PerNode[CephStatus]) -> Iterator[Finding]:
+    """Yield one finding for each failing health check, with Ceph's code as the text value `check`."""
+    status = cluster_status(each)
+    if status is None:
+        return
+    if not status.health:
+        yield Finding(Severity.BAD, UNRESPONSIVE.format(seconds=TIMEOUT_S), CHECK_MONITORS)
+    for check in status.checks:
+        values = {"check": check.code, "message": check.message}
+        if check.is_error:
+            yield Finding(Severity.BAD, ERROR.format(**values), SEE_DETAIL)
+        elif check.code in HARMLESS_CHECKS:
+            yield Finding(Severity.NOTE, NOTICE.format(**values), SEE_DETAIL)
+        else:
+            yield Finding(Severity.WARNING, WARNING.format(**values), SEE_DETAIL)
+
+
+def is_restart_effect(finding: Finding) -> bool:
+    """Return whether rebooting one node with noout set is expected to cause this finding."""
+    return finding.code == WARNING.code and finding.text.values["check"] in _RESTART_EFFECTS
+
+
+def describe_status(status: CephStatus) -> Text:
+    return SUMMARY.format(health=status.health, **status.figures) if status.health else NOT_RESPONDING
+
+
+def status_to_json(status: CephStatus) -> Json:
+    if not status.health:
+        return {"health": None}
+    return {"health": status.health, "checks": [check.code for check in status.checks], **status.figures}
+
+
+UNRESPONSIVE = Text(
+    en="Ceph did not respond within {seconds} s. If its monitors have lost quorum, guests on Ceph storage can hang",
+    fr="Ceph n'a pas répondu en {seconds} s. Si ses moniteurs ont perdu le quorum, les invités stockés sur Ceph "
+    "peuvent se bloquer",
+    code="ceph.unresponsive",
+)
+CHECK_MONITORS = Text(
+    en="On the Ceph nodes, check `ceph status` and `systemctl status 'ceph-mon@*' 'ceph-mgr@*'`",
+    fr="Sur les nœuds Ceph, vérifiez `ceph status` et `systemctl status 'ceph-mon@*' 'ceph-mgr@*'`",
+)
+ERROR = Text(en="Ceph error {check}: {message}", fr="Erreur Ceph {check} : {message}", code="ceph.error")
+WARNING = Text(en="Ceph warning {check}: {message}", fr="Avertissement Ceph {check} : {message}", code="ceph.warning")
+NOTICE = Text(en="Ceph reports {check}: {message}", fr="Ceph signale {check} : {message}", code="ceph.notice")
+SEE_DETAIL = Text(en="Run `ceph health detail` on a Ceph node", fr="Lancez `ceph health detail` sur un nœud Ceph")
+SUMMARY = Text(
+    en="{health}: {osds_up}/{osds} OSDs up, {monitors_up}/{monitors} monitors in quorum",
+    fr="{health} : {osds_up}/{osds} OSD actifs, {monitors_up}/{monitors} moniteurs dans le quorum",
+)
+NOT_RESPONDING = Text(en="Not responding", fr="Ne répond pas")

@@ -1,0 +1,157 @@
+"""Whether Ceph can do without a node: the facts and the blockers."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Self
+
+from bot.cluster.ceph import scripts
+from bot.cluster.ceph.health import CHECK_MONITORS, SEE_DETAIL, CephStatus, cluster_status
+from bot.core.action import NOT_QUERIED, NOT_YET, CommandResult, Finding, FollowupReads, ParseError, PerNode, blocker
+from bot.core.i18n import Text
+from bot.core.names import NodeName, truncate
+
+_MAX_DETAIL_CHARS = 300
+
+
+@dataclass(frozen=True)
+class CephNode:
+    """One node's part in Ceph.
+
+    Attributes:
+        flagged: Its OSDs that have their own noout flag.
+        obstacles: The reasons not to stop it, as (kind, detail).
+        is_listed: Whether `daemons` and `flagged` are complete.
+    """
+
+    daemons: tuple[str, ...] = ()
+    flagged: tuple[int, ...] = ()
+    obstacles: tuple[tuple[str, str], ...] = ()
+    is_listed: bool = False
+
+    @staticmethod
+    def argv(node: NodeName) -> tuple[str, ...]:
+        return ("sh", "-c", scripts.INSPECT, "ceph-node", node)
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        found: dict[str, list[str]] = {kind: [] for kind in ("daemon", "noout", "inspected", *_OBSTACLES)}
+        for number, line in enumerate(output.stdout.splitlines(), 1):
+            kind, _, detail = line.partition(": ")
+            if kind not in found or (kind == "noout" and not detail.isdecimal()):
+                raise ParseError(f"line {number}: {line[:200]!r}")
+            found[kind].append(detail)
+        obstacles = tuple((kind, "; ".join(found[kind])) for kind in _OBSTACLES if found[kind])
+        if output.truncated or output.exit != (NOT_YET if obstacles else 0) or not (obstacles or found["inspected"]):
+            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        return cls(tuple(found["daemon"]), tuple(map(int, found["noout"])), obstacles, bool(found["inspected"]))
+
+
+@dataclass(frozen=True)
+class Facts:
+    """`node` describes the node to stop, and is keyed by the node that was asked."""
+
+    status: PerNode[CephStatus]
+    node: PerNode[CephNode] = NOT_QUERIED
+
+    @property
+    def is_unknown(self) -> bool:
+        """Whether the node may have daemons or flags that could not be read."""
+        if self.node.any:
+            return not self.node.any.is_listed
+        return cluster_status(self.status) is not None or not self.status.by_node
+
+    @property
+    def daemons(self) -> tuple[str, ...]:
+        return self.node.any.daemons if self.node.any else ()
+
+    @property
+    def osds(self) -> tuple[int, ...]:
+        return tuple(sorted(int(name.removeprefix("osd.")) for name in self.daemons if name.startswith("osd.")))
+
+    @property
+    def flagged(self) -> tuple[int, ...]:
+        return self.node.any.flagged if self.node.any else ()
+
+    @property
+    def unflagged(self) -> tuple[int, ...]:
+        return tuple(osd for osd in self.osds if osd not in self.flagged)
+
+    def executor(self, node: NodeName) -> NodeName:
+        """Return `node`, or another node with Ceph if `node` has none or is unreachable."""
+        usable = [name for name, status in self.status.by_node.items() if status.is_set_up]
+        return node if node in usable else min(usable, default=node)
+
+
+def followup_facts(node: NodeName, facts: Facts) -> FollowupReads:
+    return {"node": {facts.executor(node): CephNode.argv(node)}} if cluster_status(facts.status) else {}
+
+
+def check(node: NodeName, facts: Facts) -> list[Finding]:
+    """Return the blockers of a shutdown of `node`. An unknown state blocks it."""
+    if facts.node.any is None:
+        reason = next(iter(facts.node.silent.values()), None) or facts.status.silent.get(node)
+        return [blocker(NOT_CHECKED.format(node=node, why=reason))] if reason else []
+    found = []
+    for kind, detail in facts.node.any.obstacles:
+        text, fix = _OBSTACLES[kind]
+        found.append(blocker(text.format(node=node, detail=truncate(detail, _MAX_DETAIL_CHARS)), fix))
+    return found
+
+
+NOT_CHECKED = Text(
+    en="Cannot check whether Ceph depends on {node}: {why}",
+    fr="Impossible de vérifier si Ceph dépend de {node} : {why}",
+    code="ceph.stop-not-checked",
+)
+NO_RESPONSE = Text(
+    en="Ceph does not respond (`{detail}`), so stopping {node} may be unsafe",
+    fr="Ceph ne répond pas (`{detail}`) : arrêter {node} peut être dangereux",
+    code="ceph.stop-unresponsive",
+)
+ERRORS = Text(
+    en="Ceph errors make it unsafe to stop {node}: {detail}",
+    fr="Des erreurs Ceph rendent l'arrêt de {node} dangereux : {detail}",
+    code="ceph.stop-errors",
+)
+WARNINGS = Text(
+    en="Ceph warnings may make it unsafe to stop {node}: {detail}",
+    fr="Des avertissements Ceph peuvent rendre l'arrêt de {node} dangereux : {detail}",
+    code="ceph.stop-warnings",
+)
+FIX_OR_MUTE = Text(
+    en="See `ceph health detail`. To accept a warning: `ceph health mute CODE 4h`",
+    fr="Voir `ceph health detail`. Pour accepter un avertissement : `ceph health mute CODE 4h`",
+)
+NOT_OK_TO_STOP = Text(
+    en="Ceph needs the daemons on {node}: {detail}",
+    fr="Ceph a besoin des démons de {node} : {detail}",
+    code="ceph.not-ok-to-stop",
+)
+ADD_REDUNDANCY = Text(
+    en="Start or add daemons on other nodes first. Each pool must keep min_size replicas",
+    fr="Démarrez ou ajoutez d'abord des démons sur d'autres nœuds. Chaque pool doit garder min_size répliques",
+)
+NOT_CLEAN = Text(
+    en="Ceph placement groups are not clean: {detail}",
+    fr="Des groupes de placement Ceph ne sont pas sains : {detail}",
+    code="ceph.pgs-not-clean",
+)
+AWAIT_RECOVERY = Text(en="Wait for recovery: `ceph status`", fr="Attendez la fin de la récupération : `ceph status`")
+BULK_RESTART = Text(
+    en="Proxmox VE is restarting Ceph daemons (config-key {detail})",
+    fr="Proxmox VE redémarre des démons Ceph (config-key {detail})",
+    code="ceph.bulk-restart",
+)
+AWAIT_TASK = Text(
+    en="Wait for that task. An abandoned lock expires after 4 hours",
+    fr="Attendez la fin de cette tâche. Un verrou abandonné expire après 4 heures",
+)
+_OBSTACLES = {
+    "no response": (NO_RESPONSE, CHECK_MONITORS),
+    "error": (ERRORS, SEE_DETAIL),
+    "not ok to stop": (NOT_OK_TO_STOP, ADD_REDUNDANCY),
+    "warning": (WARNINGS, FIX_OR_MUTE),
+    "PGs not clean": (NOT_CLEAN, AWAIT_RECOVERY),
+    "bulk restart": (BULK_RESTART, AWAIT_TASK),
+}

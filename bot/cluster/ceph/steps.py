@@ -1,0 +1,63 @@
+"""The Ceph steps around a reboot. Each function returns nothing if the node has no daemon that needs it."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from shlex import quote
+
+from bot.cluster.ceph import scripts
+from bot.cluster.ceph.shutdown import Facts
+from bot.cluster.changes.guards import build_guard, require_hostname
+from bot.core.action import Step
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+from bot.core.preconditions import precondition
+
+
+def gate(node: NodeName, facts: Facts, minutes: int = 10) -> tuple[Step, ...]:
+    """Wait until `guard_lines` would pass."""
+    return _wait(node, facts, GATE.format(node=node), (scripts.MAY_STOP, "ceph-may-stop", node), minutes)
+
+
+def guard_lines(node: NodeName, facts: Facts) -> tuple[str, ...]:
+    """Require that Ceph can do without the node."""
+    shell = f"(set -- {quote(node)}\n{scripts.MAY_STOP}) >&2 || exit 1"
+    return (precondition(OK_TO_STOP, shell),) if facts.daemons else ()
+
+
+def set_noout(node: NodeName, facts: Facts, osds: Collection[int]) -> tuple[Step, ...]:
+    """Flag single OSDs, which leaves the cluster-wide flag and other nodes alone."""
+    return _change_flag(facts.executor(node), SET_NOOUT.format(node=node), "set-group", osds)
+
+
+def unset_noout(node: NodeName, facts: Facts, osds: Collection[int]) -> tuple[Step, ...]:
+    """Clear the flag. This also succeeds for OSDs that do not have it."""
+    return _change_flag(facts.executor(node), UNSET_NOOUT.format(node=node), "unset-group", osds)
+
+
+def wait_for_daemons(node: NodeName, facts: Facts, minutes: int = 10) -> tuple[Step, ...]:
+    probe = (scripts.DAEMONS_UP, "ceph-daemons-up", *facts.daemons)
+    return _wait(node, facts, DAEMONS_UP.format(node=node), probe, minutes)
+
+
+def wait_for_clean(node: NodeName, facts: Facts, minutes: int = 30) -> tuple[Step, ...]:
+    """Wait for the placement groups, not for HEALTH_OK, which any flag or harmless warning prevents."""
+    return _wait(node, facts, CLEAN, (scripts.CLEAN, "ceph-clean"), minutes) if facts.osds else ()
+
+
+def _wait(node: NodeName, facts: Facts, title: Text, probe: tuple[str, ...], minutes: int) -> tuple[Step, ...]:
+    step = Step(facts.executor(node), title, ("sh", "-c", *probe), timeout_s=minutes * 60, wait=True)
+    return (step,) if facts.daemons else ()
+
+
+def _change_flag(on: NodeName, title: Text, verb: str, osds: Collection[int]) -> tuple[Step, ...]:
+    argv = ("ceph", "osd", verb, "noout", *(f"osd.{osd}" for osd in sorted(osds)))
+    return (Step(on, title, argv, build_guard(require_hostname(on))),) if osds else ()
+
+
+GATE = Text(en="Wait until Ceph can do without {node}", fr="Attendre que Ceph puisse se passer de {node}")
+OK_TO_STOP = Text(en="Ceph is ok to stop", fr="Ceph autorise l'arrêt")
+SET_NOOUT = Text(en="Set noout on the OSDs of {node}", fr="Activer noout sur les OSD de {node}")
+UNSET_NOOUT = Text(en="Unset noout on the OSDs of {node}", fr="Retirer noout des OSD de {node}")
+DAEMONS_UP = Text(en="Wait for the Ceph daemons on {node}", fr="Attendre les démons Ceph de {node}")
+CLEAN = Text(en="Wait for Ceph to recover", fr="Attendre la récupération de Ceph")
