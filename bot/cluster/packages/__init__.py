@@ -1,0 +1,1 @@
+"""Pending updates, repositories, dpkg and kernels: facts, checks and scripts."""

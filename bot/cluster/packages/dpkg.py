@@ -1,0 +1,125 @@
+"""The state of dpkg, and the check and guard that prevent a reboot in the middle of an installation."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from shlex import join
+from typing import ClassVar, Self
+
+from bot.cluster.packages.sections import build_read, match_line, split_sections
+from bot.cluster.packages.summaries import abbreviate, first_error
+from bot.cluster.packages.transaction import PackageChange
+from bot.core.action import CommandResult, Finding, PerNode, blocker
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+from bot.core.preconditions import precondition
+
+# The status has three characters: the selection, the state and an error flag (dpkg-query(1)).
+LIST_ARGV = ("dpkg-query", "--show", "--showformat=${db:Status-Abbrev} ${Package} ${Version};")
+# Fails while the dpkg lock is held, after an interrupted dpkg run, and on unmet dependencies.
+CHECK_ARGV = ("apt-get", "-qq", "-o", "DPkg::Lock::Timeout=10", "check")
+_ENTRY = re.compile(r"([uihrp][ncHUFWti][ R]) (\S+) (\S*)")
+_SETTLED = ".[nci] "
+_CLEAN = f"""{join(CHECK_ARGV)} >&2 || exit 1
+packages=$({join(LIST_ARGV)}) || exit 1
+if printf %s "$packages" | tr ';' '\\n' | grep -v '^{_SETTLED}' >&2; then echo "packages are half configured" >&2; exit 1; fi"""
+
+
+@dataclass(frozen=True)
+class DpkgState:
+    """The package database. Reading it takes no lock.
+
+    Attributes:
+        installed: The name and version of each fully configured package.
+        unfinished: Packages that are half installed, unconfigured or waiting for triggers.
+        error: Why apt would refuse to run.
+        new_configs: Maintainers' versions of locally modified configuration files.
+    """
+
+    ARGV: ClassVar[tuple[str, ...]] = build_read(
+        "dpkg-state",
+        packages=f"{join(LIST_ARGV)} || exit",
+        journal="ls /var/lib/dpkg/updates",
+        check="apt-get -qq -s check 2>&1 | grep ^E:",
+        running="pgrep -x dpkg",
+        configs="find /etc -path /etc/pve -prune -o -name '*.dpkg-dist' -print",
+    )
+
+    installed: frozenset[tuple[str, str]] = frozenset()
+    unfinished: tuple[PackageChange, ...] = ()
+    held: tuple[str, ...] = ()
+    error: str = ""
+    is_running: bool = False
+    new_configs: tuple[str, ...] = ()
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        packages, journal, check, running, configs = split_sections(
+            output, "packages", "journal", "check", "running", "configs"
+        )
+        entries = [match_line(_ENTRY, entry).groups() for entry in packages.removesuffix(";").split(";")]
+        return cls(
+            frozenset((name, version) for status, name, version in entries if status.endswith("i ")),
+            tuple(
+                PackageChange(name, version, version)
+                for status, name, version in entries
+                if not re.match(_SETTLED, status)
+            ),
+            tuple(name for status, name, _ in entries if status.startswith("h")),
+            "dpkg was interrupted" if any(map(str.isdecimal, journal.split())) else first_error(check),
+            bool(running),
+            tuple(sorted(configs.splitlines())),
+        )
+
+    @property
+    def needs_repair(self) -> bool:
+        is_broken = bool(self.unfinished) or self.error.startswith(("dpkg was interrupted", "Unmet dependencies"))
+        return is_broken and not self.is_running
+
+    def has_package(self, name: str) -> bool:
+        return any(name == other for other, _ in self.installed)
+
+    def has_applied(self, change: PackageChange) -> bool:
+        name = change.name.partition(":")[0]
+        return (name, change.new) in self.installed if change.new else not self.has_package(change.name)
+
+
+def require_dpkg_clean() -> str:
+    """Require that no installation is running or unfinished. `dpkg --audit` exits with 0 either way."""
+    return precondition(CLEAN, _CLEAN)
+
+
+def check_dpkg(states: PerNode[DpkgState], node: NodeName) -> list[Finding]:
+    """Block unless dpkg is known to be idle and consistent on `node`."""
+    state = states.by_node.get(node)
+    if state is None:
+        return [blocker(UNREADABLE.format(node=node), states.silent.get(node))]
+    if state.is_running:
+        return [blocker(RUNNING.format(node=node), WAIT)]
+    if state.needs_repair:
+        what = abbreviate([package.name for package in state.unfinished]) or state.error
+        return [blocker(UNFINISHED.format(node=node, what=what), REPAIR.format(node=node), f"updates repair {node}")]
+    return [blocker(APT_FAILS.format(node=node, why=state.error))] if state.error else []
+
+
+CLEAN = Text(en="no package is half configured", fr="aucun paquet n'est à moitié configuré")
+UNREADABLE = Text(
+    en="Cannot read the package state of {node}",
+    fr="Impossible de lire l'état des paquets de {node}",
+    code="packages.unreadable",
+)
+RUNNING = Text(
+    en="dpkg is running on {node}", fr="dpkg est en cours d'exécution sur {node}", code="packages.dpkg-running"
+)
+WAIT = Text(en="Let the installation finish, then try again", fr="Laissez l'installation se terminer, puis réessayez")
+UNFINISHED = Text(
+    en="{node} has an unfinished installation and must not reboot: {what}",
+    fr="{node} a une installation inachevée et ne doit pas redémarrer : {what}",
+    code="packages.unfinished",
+)
+REPAIR = Text(
+    en="To finish the installation: /pve-cluster updates repair {node}",
+    fr="Pour terminer l'installation : /pve-cluster updates repair {node}",
+)
+APT_FAILS = Text(en="apt fails on {node}: {why}", fr="apt échoue sur {node} : {why}", code="packages.apt-error")

@@ -1,0 +1,76 @@
+"""The running kernel and the one that boots next."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from typing import ClassVar, Self
+
+from bot.cluster.packages.sections import build_read, match_line, split_sections
+from bot.cluster.packages.transaction import PackageChange
+from bot.core.action import CommandResult
+
+_RELEASE = re.compile(r"\d[\w.+~-]*")
+# GRUB skips these backup and signature files (grub 2.06, grub-mkconfig_lib).
+_IMAGE = re.compile(rf"^vmlinuz-(?!.*(?:\.dpkg-.*|\.sig|\.old)$)({_RELEASE.pattern})$", re.MULTILINE)
+_GRUB_DEFAULT = re.compile(r"""GRUB_DEFAULT=["']?([^"'\s#]*)""")
+
+
+@dataclass(frozen=True)
+class Kernels:
+    """A node's kernels.
+
+    Attributes:
+        pinned: The kernel set with `proxmox-boot-tool kernel pin`. A pin for the next boot takes precedence.
+        has_custom_default: Whether GRUB is set to boot something other than its first entry.
+        is_flagged: Whether /run/reboot-required exists. Proxmox's kernels do not create it.
+    """
+
+    ARGV: ClassVar[tuple[str, ...]] = build_read(
+        "kernels",
+        running="uname -r",
+        boot="ls /boot",
+        pins="grep -hs . /etc/kernel/next-boot-pin /etc/kernel/proxmox-boot-pin",
+        grub="grep -hs ^GRUB_DEFAULT= /etc/default/grub /etc/default/grub.d/*.cfg",
+        flag="ls /run/reboot-required 2>/dev/null",
+    )
+
+    running: str
+    installed: frozenset[str] = frozenset()
+    pinned: str = ""
+    has_custom_default: bool = False
+    is_flagged: bool = False
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        running, boot, pins, grub, flag = split_sections(output, "running", "boot", "pins", "grub", "flag")
+        default = ["0", *_GRUB_DEFAULT.findall(grub)][-1]
+        return cls(
+            match_line(_RELEASE, running)[0],
+            frozenset(_IMAGE.findall(boot)),
+            pinned=next(iter(pins.split()), ""),
+            has_custom_default=default not in {"0", ""},
+            is_flagged=bool(flag),
+        )
+
+    @property
+    def newest(self) -> str:
+        return max(sorted(self.installed), key=lambda release: [*map(int, re.findall(r"\d+", release))], default="")
+
+    @property
+    def next_boot(self) -> str:
+        """The kernel that boots next, or an empty string if that is unknown."""
+        if self.pinned:
+            return self.pinned if self.pinned in self.installed else ""
+        return "" if self.has_custom_default else self.newest
+
+    @property
+    def is_reboot_due(self) -> bool:
+        return self.is_flagged or self.next_boot not in {"", self.running}
+
+    def after(self, changes: Sequence[PackageChange]) -> Self:
+        """Predict the kernels once `changes` are applied."""
+        added = {change.kernel for change in changes if change.kernel and change.new}
+        removed = {change.kernel for change in changes if not change.new}
+        return replace(self, installed=self.installed - removed | added)

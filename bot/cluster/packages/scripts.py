@@ -1,0 +1,64 @@
+"""Step scripts that run apt and dpkg. Their arguments are the approved changes: NAME=VERSION, or NAME- to remove."""
+
+from __future__ import annotations
+
+from bot.cluster.host.apt import LOCK_S
+from bot.cluster.packages.dpkg import require_dpkg_clean
+from bot.cluster.packages.repositories import REFRESH_FAILED, REFRESH_OK
+
+REFRESH_S = 150
+INSTALL_S = 1800
+REFRESH_COMMAND = "apt-get update --error-on=any"
+INSTALL_COMMAND = "apt-get install"
+DOWNLOAD_COMMAND = "apt-get install --download-only"
+CONFIGURE_COMMAND = "dpkg --configure -a"
+
+# Always exits with 0, so that the remaining nodes are refreshed too. The report reads the outcome from the files.
+_REFRESH = f"""umask 022
+if timeout -k 5 {REFRESH_S} {REFRESH_COMMAND} -q 2>{REFRESH_FAILED}; then
+    mv {REFRESH_FAILED} {REFRESH_OK}
+else
+    touch {REFRESH_FAILED}
+    cat {REFRESH_FAILED} >&2
+    echo "The refresh failed: the updates of this node are unknown" >&2
+fi
+exit 0
+"""
+
+# --mark-auto: without it, every named package becomes "manually installed" and old kernels are never autoremoved.
+# NEEDRESTART_SUSPEND: needrestart, where installed, could restart the unit that runs this script.
+_PREAMBLE = f"""set -eu
+umask 022
+export DEBIAN_FRONTEND=noninteractive UCF_FORCE_CONFFOLD=1 APT_LISTCHANGES_FRONTEND=none NEEDRESTART_SUSPEND=1
+case "$* " in *"- "*) remove=true ;; *) remove=false ;; esac
+options="-q -y --mark-auto --no-install-recommends -o APT::Get::Remove=$remove -o DPkg::Lock::Timeout={LOCK_S}
+    -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold"
+verify() {{
+    trial=$({INSTALL_COMMAND} --simulate $options "$@") || {{ echo "apt cannot install the approved versions" >&2; exit 1; }}
+    changes=$(printf '%s\\n' "$trial" | awk '
+        /^(Remv|Purg) / {{ change[$2] = "-" }}
+        /^Inst / {{ change[$2] = "=" substr($3 ~ /^[(]/ ? $3 : $4, 2) }}
+        END {{ for (name in change) print name change[name] }}')
+    differences=$(printf '%s\\n' "$changes" "$@" | sort | uniq -u | xargs)
+    [ -z "$differences" ] || {{ echo "The transaction differs from the approved one: $differences" >&2; exit 1; }}
+}}
+"""
+_DOWNLOAD = f"""{_PREAMBLE}verify "$@"
+{DOWNLOAD_COMMAND} $options "$@"
+"""
+_INSTALL = f"""{_PREAMBLE}verify "$@"
+{INSTALL_COMMAND} $options "$@"
+"""
+# apt refuses to run until dpkg has replayed its journal, and dpkg fails while dependencies are missing.
+_REPAIR = f"""{_PREAMBLE}{CONFIGURE_COMMAND} --force-confdef --force-confold || [ "$#" -gt 0 ]
+if [ "$#" -gt 0 ]; then
+    verify "$@"
+    {INSTALL_COMMAND} $options "$@"
+fi
+{require_dpkg_clean()}
+"""
+
+REFRESH_ARGV = ("sh", "-c", _REFRESH, "apt-refresh")
+DOWNLOAD_ARGV = ("sh", "-c", _DOWNLOAD, "apt-download")
+INSTALL_ARGV = ("sh", "-c", _INSTALL, "apt-install")
+REPAIR_ARGV = ("sh", "-c", _REPAIR, "apt-repair")
