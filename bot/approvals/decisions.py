@@ -156,6 +156,8 @@ def _stop(request: Request, interaction: Interaction, user: User, _at_us: int, _
         return Decision(STOPPED, moved=_final_transition(Trigger.STOP, STOPPED_BY, user, interaction))
     if request.state is not State.RUNNING:
         raise UserError(_too_late_message(request))
+    if request.stops_at_once:
+        return Decision(STOPPING_NOW, fields={"stop_by": user.name})
     if not any(step.progress is Progress.TODO for step in request.steps):
         raise UserError(LAST_STEP_STARTED)
     return Decision(STOPPING, fields={"stop_by": user.name})
@@ -321,6 +323,10 @@ CANCELLED = Text("Cancelled. The request will not run.")
 CANCELLED_BY = Text("Cancelled by {name} ({account}){because}")
 STOPPED = Text("Stopped. No step was started.")
 STOPPED_BY = Text("Stopped by {name} ({account}){because}")
+STOPPING_NOW = Text(
+    en="The bot stops waiting now. Earlier steps are not undone, and anything they started continues.",
+    fr="Le bot cesse d'attendre. Les étapes précédentes ne sont pas annulées, et ce qu'elles ont lancé continue.",
+)
 STOPPING = Text("The request stops before its next step. The current step cannot be interrupted.")
 BREAK_GLASS_USED = Text("Break-glass used. The request runs now, and an alert was sent.")
 BREAK_GLASS_BY = Text("Break-glass by {name} ({account}){because}")

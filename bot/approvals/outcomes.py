@@ -6,11 +6,23 @@ from bot.approvals.request import Progress, Request, State, StepRun, Transition,
 from bot.approvals.timers import NOT_RUN
 from bot.core.action import Report, Severity
 from bot.core.i18n import Text
+from bot.core.step_ticket import NODE_STATE_DIR, ticket_id
 
 
 def transition_for_step(request: Request, ended: StepRun) -> Transition | None:
     """Return the transition that ends the run if this step did not succeed, else None."""
-    values = {"number": ended.number + 1, "node": request.plan.steps[ended.number].on, "exit": ended.exit}
+    plan = request.plan
+    step = plan.steps[ended.number]
+    if step.wait and ended.progress is Progress.FAILED and ended.exit is None:
+        if request.stop_by:
+            return Transition(Trigger.ABORT, WAIT_STOPPED.format(name=request.stop_by, number=ended.number + 1))
+        return Transition(
+            Trigger.FAIL, WAIT_TIMED_OUT.format(number=ended.number + 1, seconds=step.timeout_s, title=step.title)
+        )
+    if ended.progress is Progress.UNKNOWN and request.stop_by and plan.absence_s(ended.number):
+        # The node is away as planned, which is the same situation as a Stop during the wait that follows.
+        return Transition(Trigger.ABORT, WAIT_STOPPED.format(name=request.stop_by, number=ended.number + 1))
+    values = {"number": ended.number + 1, "node": step.on, "exit": ended.exit}
     moves = {
         Progress.FAILED: (Trigger.FAIL, _failure_message(ended)),
         Progress.REFUSED: (Trigger.ABORT, STEP_REFUSED),
@@ -52,13 +64,21 @@ def transition_for_orphan(request: Request, at_us: int) -> Transition | None:
 
 def stopped_message(request: Request, number: int) -> Text:
     """Explain that the run was stopped before step `number` (counted from 0)."""
+    if number and number == len(request.steps):
+        return CHECK_STOPPED.format(name=request.stop_by)
     return STOPPED.format(name=request.stop_by, number=number + 1)
+
+
+def overdue_message(request: Request, number: int) -> Text:
+    """Explain that a step that is never killed has exceeded its timeout."""
+    step, output = request.plan.steps[number], f"{NODE_STATE_DIR}/{ticket_id(request.id, number)}.out"
+    return OVERDUE.format(number=number + 1, node=step.on, seconds=step.timeout_s, file=output)
 
 
 def transition_for_removed_cluster(request: Request) -> Transition:
     """End a run whose cluster was removed from the configuration."""
     begun = next((step for step in request.steps if step.progress is Progress.STARTED), None)
-    if begun is not None:
+    if begun is not None and not request.plan.steps[begun.number].wait:
         node = request.plan.steps[begun.number].on
         return Transition(
             Trigger.LOSE, CLUSTER_REMOVED_MID_STEP.format(cluster=request.cluster, number=begun.number + 1, node=node)
@@ -86,3 +106,19 @@ CLUSTER_REMOVED_MID_STEP = Text(
 )
 CLUSTER_REMOVED = Text("{cluster} is no longer configured: {done} of {all} steps ran, and no other was started")
 NOT_CONFIRMED = Text("Marked as failed because the result could not be verified. {what}")
+WAIT_STOPPED = Text(
+    en="Stopped by {name} while waiting at step {number}", fr="Arrêtée par {name} pendant l'attente à l'étape {number}"
+)
+WAIT_TIMED_OUT = Text(
+    en="Step {number} timed out after {seconds} s: {title}. No later step was started.",
+    fr="L'étape {number} a expiré après {seconds} s : {title}. Aucune étape suivante n'a été lancée.",
+)
+CHECK_STOPPED = Text(
+    en="Stopped by {name} after the last step, before the result was verified",
+    fr="Arrêtée par {name} après la dernière étape, avant la vérification du résultat",
+)
+OVERDUE = Text(
+    en="Step {number} on {node} is still running after {seconds} s. The bot does not kill it. Check {file} on the node.",
+    fr="L'étape {number} sur {node} dure depuis plus de {seconds} s. Le bot ne l'interrompt pas. Consultez {file} sur le nœud.",
+    code="request.step-overdue",
+)

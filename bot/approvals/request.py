@@ -258,6 +258,17 @@ class Request:
         waits = all(step.progress is Progress.TODO for step in self.steps)
         return self.state is State.APPROVED or (self.state is State.RUNNING and waits)
 
+    @property
+    def current_step(self) -> StepRun | None:
+        """The first step that has not succeeded, if any."""
+        return next((step for step in self.steps if step.progress is not Progress.DONE), None)
+
+    @property
+    def stops_at_once(self) -> bool:
+        """Whether the run is at a wait, or at the final check of a plan with waits."""
+        step = self.current_step
+        return self.state is State.RUNNING and (self.plan.steps[step.number].wait if step else self.plan.has_waits)
+
     def votes_for(self, verdict: Verdict) -> tuple[Vote, ...]:
         """Return every vote with this verdict, including revised ones."""
         return tuple(vote for vote in self.votes if vote.verdict is verdict)

@@ -67,6 +67,13 @@ class StepExecutor(Protocol):
         """
 
 
+class Prober(Protocol):
+    """What a `StepExecutor` must also provide to run plans with waits."""
+
+    def probe(self, node: NodeName, argv: tuple[str, ...], fingerprint: str) -> CommandResult:
+        """Run a read-only command. Raise `NodeUnreachableError` without a result, or if the host key differs."""
+
+
 class ApiReader(Protocol):
     """The Proxmox VE API of a cluster's nodes, used as a second liveness check."""
 

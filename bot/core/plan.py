@@ -55,6 +55,17 @@ class Plan:
     statement: Text | None = None
 
     @property
+    def has_waits(self) -> bool:
+        return any(step.wait for step in self.steps)
+
+    def absence_s(self, number: int) -> int:
+        """Return how long a step may take its own node away: the timeout of the wait for it that follows, or 0."""
+        step, following = self.steps[number], self.steps[number + 1 : number + 2]
+        if step.wait or not step.kill_on_timeout:
+            return 0
+        return sum(after.timeout_s for after in following if after.wait and step.on in after.disrupts)
+
+    @property
     def text(self) -> str:
         """The canonical JSON form, which contains both languages and is the same for every reader."""
         return canonical({"v": VERSION, **_encode_plan(self)})

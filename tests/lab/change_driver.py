@@ -143,6 +143,12 @@ class _HookedMonitor:
         self.before_step(number)
         return self.follower.start(request, number)
 
+    def wait(self, request: Request, number: int, *args) -> StepRun:
+        self.before_step(number)
+        ended = self.follower.wait(request, number, *args)
+        self.after_step(number)
+        return ended
+
     def follow(self, request: Request, number: int, heard: Callable[[str], object]) -> StepRun:
         ended = self.follower.follow(request, number, heard)
         self.after_step(number)

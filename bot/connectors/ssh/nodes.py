@@ -151,6 +151,9 @@ class SshNodes:
     def burn(self, ticket: StepTicket) -> bool:
         return self._client(ticket.node).once.burn(ticket)
 
+    def probe(self, node: NodeName, argv: tuple[str, ...], fingerprint: str) -> CommandResult:
+        return self._client(node).once.probe(argv, fingerprint)
+
     def tunnel(self, node: NodeName) -> Connect | None:
         """Return a function that connects to the node's other ports, if it is behind a jump host."""
         client = self._client(node)

@@ -29,6 +29,7 @@ FAST_FAILURE_S = 0.5
 # Pauses after consecutive failed logins. By default each costs up to 5 s of penalty, which runs down in real time, and
 # sshd blocks an address that has over 15 s (PerSourcePenalties in sshd_config(5); srclimit_penalise in srclimit.c).
 FIRST_LOGIN_PAUSE_S, MAX_LOGIN_PAUSE_S = 6, 15
+POLL_KEEPALIVE_S = 2
 
 
 @dataclass(frozen=True)
@@ -41,10 +42,14 @@ class ConnectionLease:
 
 @dataclass(frozen=True)
 class CachedFailure:
-    """A connection error that is returned without a new attempt until the monotonic time `until`."""
+    """A connection error that is returned without a new attempt until the monotonic time `until`.
+
+    Polls try again from `poll_at`, which is only as late as sshd's penalties require.
+    """
 
     reason: BaseException
     until: float
+    poll_at: float = 0
 
 
 class PersistentConnection:
@@ -121,6 +126,20 @@ class PersistentConnection:
         except NodeUnreachableError as reason:
             return reason
 
+    def poll(self, call: RemoteCommand, fingerprint: str) -> CommandResult | NodeUnreachableError:
+        """Like `send`, for a caller that is waiting for the node and must notice its return quickly."""
+        try:
+            lease = self._acquire(is_poll=True)
+        except NodeUnreachableError as reason:
+            return reason
+        # A node that rebooted in mid-command resets the old connection only when it receives a packet.
+        lease.transport.set_keepalive(POLL_KEEPALIVE_S)
+        try:
+            return self.send(call, b"", fingerprint)
+        finally:
+            lease.transport.set_keepalive(self._login.keepalive_s)
+            self._release(lease.transport, is_healthy=True)
+
     def fingerprint(self) -> str:
         """Return the host key's fingerprint, connecting if needed. Raise `NodeUnreachableError` on failure."""
         lease = self._acquire()
@@ -182,11 +201,13 @@ class PersistentConnection:
         finally:
             self._release(lease.transport, is_healthy=is_healthy)
 
-    def _acquire(self) -> ConnectionLease:
+    def _acquire(self, *, is_poll: bool = False) -> ConnectionLease:
         with self._lock:
             if self._is_closed:
                 raise unreachable_error(messages.CLOSED, self._login)
-            if self._failure is not None and time.monotonic() < self._failure.until:
+            if self._failure is not None and time.monotonic() < (
+                self._failure.poll_at if is_poll else self._failure.until
+            ):
                 raise self._failure.reason
             opening, is_mine = self._opening, False
             if opening is None or _is_dead(opening):
@@ -205,11 +226,12 @@ class PersistentConnection:
         try:
             transport = open_connection(self._login, self._connect)
         except BaseException as error:  # noqa: BLE001 - handed on to everyone who waits for this connection
-            self._cache_failure(opening, CachedFailure(error, self._retry_at(error, started)))
+            poll_at = time.monotonic() + FIRST_LOGIN_PAUSE_S if isinstance(error, LoginAbortedError) else 0
+            self._cache_failure(opening, CachedFailure(error, self._retry_at(error, started), poll_at))
             opening.set_exception(error)
             return
         with self._lock:
-            self._failed_logins = 0
+            self._failed_logins, self._failure = 0, None
             is_too_late = self._is_closed
         if is_too_late:
             close_transport(transport)

@@ -12,7 +12,7 @@ from bot.core.action import CommandResult, NodeUnreachableError, ParseError, Rem
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.plan import Host
-from bot.core.step_ticket import StepStatus, StepTicket
+from bot.core.step_ticket import PROBE_PREFIX, StepStatus, StepTicket
 
 QUERY_TIMEOUT_S = 10
 START_TIMEOUT_S = 20
@@ -67,6 +67,13 @@ class NodeStepExecutor:
             return step_unit.parse_revocation(output)
         except ParseError as error:
             raise unreachable_error(INCONCLUSIVE_OUTPUT, self.login, error=error) from error
+
+    def probe(self, argv: tuple[str, ...], fingerprint: str) -> CommandResult:
+        """Run the probe of a waiting step."""
+        output = self.connection.poll(RemoteCommand(self.node, (*PROBE_PREFIX, *argv)), fingerprint)
+        if isinstance(output, NodeUnreachableError):
+            raise output
+        return output
 
     def _read(self, argv: tuple[str, ...]) -> CommandResult:
         output = self.connection.read(RemoteCommand(self.node, argv, QUERY_TIMEOUT_S))

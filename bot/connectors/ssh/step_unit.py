@@ -128,6 +128,12 @@ def _properties(ticket: StepTicket) -> tuple[str, ...]:
     base, secret = f"{NODE_STATE_DIR}/{ticket.id}", f"{SECRETS_DIR}/{ticket.id}.in"
     # Not %%s: a property of systemd-run has no specifiers.
     in_time = f"[ $(date +%s) -le {ticket.not_after_s} ] || {{ echo {TOO_LATE} >&2; exit 1; }}"
+    if ticket.kill_on_timeout:
+        limits, guard_limit = [f"TimeoutStartSec={ticket.timeout_s}"], ""
+    else:
+        # By default systemd also stops a unit when the kernel kills one of its processes (systemd.service(5)).
+        limits = ["TimeoutStartSec=infinity", "OOMPolicy=continue"]
+        guard_limit = f"/usr/bin/timeout {ticket.timeout_s} "
     return (
         "Type=oneshot",
         "CollectMode=inactive-or-failed",
@@ -135,12 +141,12 @@ def _properties(ticket: StepTicket) -> tuple[str, ...]:
         f"StandardOutput=append:{base}.out",
         f"StandardError=append:{base}.err",
         "Environment=HOME=/root LC_ALL=C",
-        f"TimeoutStartSec={ticket.timeout_s}",
+        *limits,
         # Atomic: a second start can never run. As a condition, its failure is told apart from a guard's refusal.
         f"ExecCondition=/usr/bin/mkdir {base}.spent",
         f"ExecStartPre=/usr/bin/sync {NODE_STATE_DIR}",  # the spent marker must survive a power cut
         f"ExecStartPre=/bin/sh -c '{in_time}'",
-        f"ExecStartPre=/bin/sh {base}.guard",
+        f"ExecStartPre={guard_limit}/bin/sh {base}.guard",
         f"ExecStopPost=-/bin/sh {NODE_STATE_DIR}/ended {ticket.id}",  # reads $SERVICE_RESULT, see systemd.exec(5)
     )
 

@@ -179,7 +179,10 @@ class UnitManager:
             case ("/usr/bin/sync", _):
                 return ProcessOutput()
             case ("/bin/sh", "-c", script):
-                return self.judge(script.replace("%%", "%"), unit.limit_s)
+                return self.judge(script.replace("%%", "%"), min(unit.limit_s, LIMIT_S))
+            case ("/usr/bin/timeout", seconds, *command):
+                output = self._run_pre_start(replace(unit, limit_s=float(seconds)), tuple(command))
+                return replace(output, exit=1) if output.exit == TIMED_OUT else output  # not systemd's own timeout
             case ("/bin/sh", _):
                 return self.judge(self.ticket_files(unit.ticket).guard, unit.limit_s)
         return ProcessOutput("", f"{words[0]}: not on this node\n", 127)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, TypeVar
 
@@ -32,13 +32,14 @@ from bot.core.time_windows import is_within
 from bot.core.units import SECOND_US
 from bot.services.approval_service import LookupFactory, UserDirectory, requester_error
 from bot.services.execution.step_monitor import StepMonitor
+from bot.services.execution.stopping import RunStoppedError, read_unless_stopped
 from bot.services.periodic import ShutdownRequestedError
 
 log = structlog.get_logger()
 MAX_RECHECKED = 10_000
 
 
-R = TypeVar("R", Report, Report | None)
+T = TypeVar("T")
 Clock = Callable[[], int]
 SETTLE_POLL_S = 2.0
 ResultRenderer = Callable[[Request, Report], tuple[OutboundMessage, ...]]
@@ -104,7 +105,10 @@ class Runner:
 
     def _notify(self, request: Request, notice: Text) -> None:
         """Post the progress of the pre-run check in the request's thread."""
-        report = Report(Severity.NOTE, RECHECKING.format(notice=notice))
+        self._post(request, Report(Severity.NOTE, RECHECKING.format(notice=notice)))
+
+    def _post(self, request: Request, report: Report) -> None:
+        """Post a report in the request's thread, unless the run has moved on."""
 
         def edit(current: Request, _at_us: int) -> RequestUpdate | None:
             return (
@@ -177,19 +181,102 @@ class Runner:
 
     def _run_step(self, request: Request, number: int, before: Any) -> Request:
         """Start a step unless any worker already has, then follow it to its end."""
-        if request.steps[number].progress is Progress.TODO:
+        is_wait, must_send = request.plan.steps[number].wait, request.steps[number].progress is Progress.TODO
+        if must_send:
             request = self._record_start(request, number, before)
             if request.state is not State.RUNNING:
                 return request
-            start_error = self.follower.start(request, number)
-            request = self._record_output(request, number, start_error) if start_error else request
-        ended = self.follower.follow(request, number, partial(self._record_output, request, number))
-        return self._record_result(request, ended, self._failure_report(request, ended, before))
+        elif request.plan.has_waits and not is_wait and self.follower.is_unsent(request, number):
+            request = self._renew_start(request, number)
+            must_send = not request.stop_by
+        if must_send and not is_wait and (start_error := self.follower.start(request, number)):
+            request = self._record_output(request, number, start_error)
+        ended = self._wait(request, number) if is_wait else self._follow(request, number)
+        if ended.progress is Progress.DONE:
+            return self._record_result(request, ended, None)
+        return self._end_with_failure_report(request, number, before, partial(self._record_result, request, ended))
+
+    def _renew_start(self, request: Request, number: int) -> Request:
+        """Renew the start deadline of a step that the previous worker never sent. Its ticket stays single-use."""
+
+        def edit(current: Request, at_us: int) -> RequestUpdate | None:
+            self._require_claim(current, request)
+            renewed = replace(current.steps[number], fence=request.fence, started_us=at_us)
+            return None if current.stop_by else RequestUpdate(step=renewed)
+
+        return self.docket.change(request.id, edit)
+
+    def _wait(self, request: Request, number: int) -> StepRun:
+        heard, check_stop = partial(self._record_output, request, number), partial(self._check_stop, request)
+        return self.follower.wait(request, number, heard, check_stop, self._seconds_left(request, number))
+
+    def _follow(self, request: Request, number: int) -> StepRun:
+        if request.plan.absence_s(number):
+            try:
+                self.follower.wait_out_absence(request, number, partial(self._check_stop, request))
+            except RunStoppedError:
+                return replace(request.steps[number], progress=Progress.UNKNOWN)
+        if request.plan.steps[number].kill_on_timeout:
+            return self.follower.follow(request, number, partial(self._record_output, request, number))
+        return self._follow_without_limit(request, number)
+
+    def _follow_without_limit(self, request: Request, number: int) -> StepRun:
+        """Follow a step that is never killed, and post one warning when it is overdue."""
+        due_us = self.follower.now_us() + self._seconds_left(request, number) * SECOND_US
+        recorded, has_warned = "", False
+
+        def heard(output: str) -> None:
+            nonlocal recorded, has_warned
+            if output != recorded:
+                recorded = output
+                self._record_output(request, number, output)
+            if not has_warned and self.follower.now_us() >= due_us:
+                with suppress(UserError):  # database outage; the next poll tries again
+                    self._post(request, Report(Severity.WARNING, outcomes.overdue_message(request, number)))
+                    has_warned = True
+
+        return self.follower.follow(request, number, heard)
+
+    def _seconds_left(self, request: Request, number: int) -> float:
+        """Return the rest of a step's timeout, which counts from its stored start."""
+        elapsed_us = self.docket.clock_us() - (request.steps[number].started_us or 0)
+        return request.plan.steps[number].timeout_s - elapsed_us / SECOND_US
+
+    def _check_stop(self, request: Request) -> None:
+        """Raise `RunStoppedError` after a Stop, or `ClaimLostError` after a takeover."""
+        with suppress(UserError):  # nobody can stop a run during a database outage
+            current = self.docket.get(request.id) or request
+            self._require_claim(current, request)
+            if current.stop_by:
+                raise RunStoppedError
+
+    def _read(self, request: Request, read: Callable[[], T]) -> T:
+        """Read from nodes. A plan with waits expects unresponsive nodes, so Stop interrupts its reads."""
+        return read_unless_stopped(read, partial(self._check_stop, request)) if request.plan.has_waits else read()
+
+    def _boot_id(self, request: Request, number: int) -> str:
+        """Read the boot ID. An earlier step may have restarted sshd or pmxcfs, so later steps retry for a while."""
+
+        def attempt() -> str | NodeUnreachableError:
+            try:
+                return self._read(request, partial(self.follower.boot_id, request, number))
+            except NodeUnreachableError as error:
+                self._check_stop(request)
+                return error
+
+        limit_s = self.follower.pace.reconnect_s if number else 0
+        for result in _poll(attempt, limit_s, self.follower.sleep, self.follower.now_us):
+            if isinstance(result, str):
+                return result
+            failure = result
+        raise failure
 
     def _record_start(self, request: Request, number: int, before: Any) -> Request:
         """Record the start before sending the step, or abort if the run was stopped or the step cannot start."""
         try:
-            boot_id = self.follower.boot_id(request, number)
+            boot_id = "" if request.plan.steps[number].wait else self._boot_id(request, number)
+        except RunStoppedError:
+            boot_id = ""  # the edit below sees the Stop
         except UserError as reason:
             return self._abort_before_step(request, number, before, _never_started(request, number, reason))
 
@@ -210,13 +297,13 @@ class Runner:
 
     def _abort_before_step(self, request: Request, number: int, before: Any, why: Text) -> Request:
         """Abort the run and report the state that earlier steps left."""
-        report = self._stable_failure_report(request, number, before) if number else None
+        abort = partial(self._record_end, request, Transition(Trigger.ABORT, why))
+        return self._end_with_failure_report(request, number, before, abort) if number else abort(None)
 
+    def _record_end(self, request: Request, transition: Transition, report: Report | None) -> Request:
         def edit(current: Request, _at_us: int) -> RequestUpdate:
             self._require_claim(current, request)
-            return RequestUpdate(
-                moved=Transition(Trigger.ABORT, why), letters=self.tell(current, report) if report else ()
-            )
+            return RequestUpdate(moved=transition, letters=self.tell(current, report) if report else ())
 
         return self.docket.change(request.id, edit)
 
@@ -230,17 +317,23 @@ class Runner:
         except UserError:
             return request  # database outage; the output is stored when the step ends
 
-    def _failure_report(self, request: Request, ended: StepRun, before: Any) -> Report | None:
-        """Build the report before the failure is stored, so that a worker taking over here also reports it."""
-        if outcomes.transition_for_step(request, ended) is None:
-            return None
-        return self._stable_failure_report(request, ended.number, before)
+    def _end_with_failure_report(
+        self, request: Request, number: int, before: Any, end: Callable[[Report | None], Request]
+    ) -> Request:
+        """Build the report before `end` stores the failure, so that a worker taking over here also reports it.
 
-    def _stable_failure_report(self, request: Request, number: int, before: Any) -> Report | None:
+        A Stop reverses the order, because an urgent change may be waiting for the cluster.
+        """
+        query = partial(self._query_failure_report, request, number, before)
         limit_s = self.workflow.settle_s(request.plan)
-        return poll_until_stable(
-            lambda: self._query_failure_report(request, number, before), limit_s, self.sleep, self.follower.now_us
-        )
+        try:
+            report = poll_until_stable(lambda: self._read(request, query), limit_s, self.sleep, self.follower.now_us)
+        except RunStoppedError:
+            ended = end(None)
+            if report := query():
+                self.follower.retry_write(partial(self._post, ended, report))
+            return ended
+        return end(report)
 
     def _query_failure_report(self, request: Request, number: int, before: Any) -> Report | None:
         try:
@@ -262,14 +355,17 @@ class Runner:
 
     def _finish(self, request: Request, before: Any) -> None:
         limit_s = self.workflow.settle_s(request.plan)
-        report = poll_until_good(lambda: self._report(request, before), limit_s, self.sleep, self.follower.now_us)
-        transition = outcomes.transition_for_report(report)
-
-        def edit(current: Request, _at_us: int) -> RequestUpdate:
-            self._require_claim(current, request)
-            return RequestUpdate(moved=transition, letters=self.tell(current, report))
-
-        self.follower.retry_write(lambda: self.docket.change(request.id, edit))
+        query = partial(self._report, request, before)
+        try:
+            report = poll_until_good(lambda: self._read(request, query), limit_s, self.sleep, self.follower.now_us)
+        except RunStoppedError:
+            why = outcomes.stopped_message(self.docket.get(request.id) or request, len(request.steps))
+            ended = self._record_end(request, Transition(Trigger.ABORT, why), None)
+            self.follower.retry_write(partial(self._post, ended, query()))
+        else:
+            self.follower.retry_write(
+                partial(self._record_end, request, outcomes.transition_for_report(report), report)
+            )
 
     def _report(self, request: Request, before: Any) -> Report:
         try:
@@ -346,7 +442,7 @@ def poll_until_stable(
     return report
 
 
-def _poll(query: Callable[[], R], limit_s: float, sleep: Callable[[float], object], now_us: Clock) -> Iterator[R]:
+def _poll(query: Callable[[], T], limit_s: float, sleep: Callable[[float], object], now_us: Clock) -> Iterator[T]:
     """Yield a report now and after each pause. The first poll that starts after the deadline is the last."""
     deadline_us = now_us() + limit_s * SECOND_US
     yield query()

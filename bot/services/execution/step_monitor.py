@@ -5,11 +5,12 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
-from typing import TypeVar
+from functools import partial
+from typing import TypeVar, cast
 
 from bot.approvals.request import Progress, Request, StepRun
-from bot.commands.gather import StepExecutor
-from bot.core.action import NodeUnreachableError
+from bot.commands.gather import Prober, StepExecutor
+from bot.core.action import NOT_YET, NodeUnreachableError
 from bot.core.backoff import backoff_s
 from bot.core.i18n import Language, Text, UserError, replace_surrogates
 from bot.core.names import ClusterName, Secret
@@ -24,10 +25,14 @@ from bot.core.step_ticket import (
     ticket_id,
 )
 from bot.core.units import SECOND_US
+from bot.services.execution.stopping import RunStoppedError, StopCheck, read_unless_stopped
 
 T = TypeVar("T")
 # PostgreSQL cannot store NUL, and node output must not control a terminal.
 _NO_TEXT = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]")
+# Exit codes that say nothing about a probe's condition: timeout(1), and the HUP, KILL and TERM of a shutdown.
+_INTERRUPTED = frozenset({124, 129, 137, 143})
+PROBE_OUTPUT_MAX = 4_000  # characters
 PROGRESS: Mapping[StepOutcome, Progress] = {
     StepOutcome.SUCCEEDED: Progress.DONE,
     StepOutcome.FAILED: Progress.FAILED,
@@ -50,6 +55,8 @@ class PollTiming:
         silent_max_s: The longest such delay.
         grace_s: How long past the step's timeout a node may be unreachable before the outcome is unknown.
         database_s: How long to retry storing a result.
+        probe_s: The interval between the probes of a wait. The SSH connector spaces out failed logins.
+        reconnect_s: How long to retry a node that does not respond between two steps.
     """
 
     look_s: float = 0.1
@@ -58,6 +65,8 @@ class PollTiming:
     silent_max_s: float = 20.0
     grace_s: float = 120.0
     database_s: float = 300.0
+    probe_s: float = 2.0
+    reconnect_s: float = 30.0
 
 
 @dataclass(frozen=True)
@@ -97,9 +106,14 @@ class StepMonitor:
             return NO_ANSWER.format(node=node).render(self.language)
 
     def follow(self, request: Request, number: int, heard: Callable[[str], object]) -> StepRun:
-        """Poll a step until it ends, passing its output to `heard` whenever it grows."""
+        """Poll a step until it ends, passing its output to `heard` whenever it grows.
+
+        For a step that is never killed, `heard` is called on every poll, so that it can report the step as overdue.
+        """
         ticket, run = self._ticket(request, number), request.steps[number]
         until_us = self._deadline(ticket.timeout_s + self.pace.grace_s)
+        # An upgrade can keep sshd or root's authorized keys away for much of its duration.
+        grace_s = max(self.pace.grace_s, 0 if ticket.kill_on_timeout else ticket.timeout_s)
         printed, wait_s, failures = "", self.pace.look_s, 0
         while True:
             status = self._read_status(request, ticket)
@@ -110,14 +124,74 @@ class StepMonitor:
                 output = self._sanitize(request, _combined_output(status)) or run.said
                 return _finished_run(replace(run, said=output), result, status, request.plan.steps[number].marker)
             if result is not None:
-                until_us = max(until_us, self._deadline(self.pace.grace_s))
-            if status is not None and _combined_output(status) != printed:
+                until_us = max(until_us, self._deadline(grace_s))
+            if status is not None and (_combined_output(status) != printed or not ticket.kill_on_timeout):
                 printed = _combined_output(status)
                 heard(self._sanitize(request, printed))
             retry_s = backoff_s(failures, first_s=self.pace.silent_s, max_s=self.pace.silent_max_s)
             self.sleep(min(retry_s if status is None else wait_s, self._seconds_until(until_us)))
             wait_s = min(wait_s * 1.5, self.pace.look_max_s)
             failures = failures + 1 if status is None else 0
+
+    def wait(
+        self, request: Request, number: int, heard: Callable[[str], object], check_stop: StopCheck, left_s: float
+    ) -> StepRun:
+        """Repeat a wait's probe for `left_s`, but at least once. A timeout or Stop fails it without an exit code."""
+        run, until_us = request.steps[number], self._deadline(left_s)
+        probe = partial(self._probe, request, self._ticket(request, number))
+        try:
+            while True:
+                is_last = self.now_us() >= until_us
+                exit_, output = read_unless_stopped(probe, check_stop)
+                if exit_ != NOT_YET:
+                    return replace(run, progress=Progress.FAILED if exit_ else Progress.DONE, exit=exit_, said=output)
+                if output != run.said:
+                    run = replace(run, said=output)
+                    heard(output)
+                if is_last:
+                    return replace(run, progress=Progress.FAILED)
+                self._pause(check_stop)
+        except RunStoppedError:
+            return replace(run, progress=Progress.FAILED)
+
+    def wait_out_absence(self, request: Request, number: int, check_stop: StopCheck) -> None:
+        """Wait until the result of a step that takes its node away can be read, or the node is overdue.
+
+        Raises:
+            RunStoppedError: The run was stopped while the node was away.
+        """
+        ticket, until_us = self._ticket(request, number), self._deadline(request.plan.absence_s(number))
+        is_back = partial(self._probe, request, replace(ticket, argv=("true",)))
+        while self.now_us() < until_us:
+            status = self._read_status(request, ticket)
+            if status is None:
+                self._pause(check_stop)
+                read_unless_stopped(is_back, check_stop)  # unlike a status read, this reconnects without a backoff
+            elif status.is_active and not status.result:
+                self.sleep(self.pace.look_s)
+            else:
+                return
+
+    def is_unsent(self, request: Request, number: int) -> bool:
+        """Return whether the node proves that a step recorded as started has not reached it."""
+        status = self._read_status(request, self._ticket(request, number))
+        return status is not None and interpret_status(status, request.steps[number].boot_id).fate is StepOutcome.NEVER
+
+    def _probe(self, request: Request, ticket: StepTicket) -> tuple[int, str]:
+        """Return a probe's exit code and output. No result counts as `NOT_YET`."""
+        try:
+            result = cast("Prober", self._executor(request)).probe(ticket.node, ticket.argv, ticket.fingerprint)
+        except NodeUnreachableError as reason:
+            exit_, output = NOT_YET, AWAY.format(node=ticket.node, why=reason.text).render(self.language)
+        else:
+            exit_ = NOT_YET if result.exit in _INTERRUPTED else result.exit
+            output = f"{result.stderr.rstrip()}\n{result.stdout}".strip()
+        return exit_, self._sanitize(request, output)[-PROBE_OUTPUT_MAX:]
+
+    def _pause(self, check_stop: StopCheck) -> None:
+        self.sleep(self.pace.probe_s / 2)
+        check_stop()
+        self.sleep(self.pace.probe_s / 2)
 
     def retry_write(self, write: Callable[[], T]) -> T:
         """Retry a write during a database outage, since no other process has the data."""
@@ -168,7 +242,16 @@ class StepMonitor:
         step = plan.steps[number]
         id_, fingerprint = ticket_id(request.id, number), plan.hosts[step.on].fingerprint
         begun_s = (request.steps[number].started_us or 0) // SECOND_US
-        return StepTicket(id_, step.on, step.argv, step.guard, step.timeout_s, fingerprint, begun_s + START_WITHIN_S)
+        return StepTicket(
+            id_,
+            step.on,
+            step.argv,
+            step.guard,
+            step.timeout_s,
+            fingerprint,
+            begun_s + START_WITHIN_S,
+            kill_on_timeout=step.kill_on_timeout,
+        )
 
     def _sanitize(self, request: Request, printed: str) -> str:
         """Remove secrets and control characters. All step output must pass through here.
@@ -198,3 +281,4 @@ def _combined_output(status: StepStatus | None) -> str:
 
 NO_ANSWER = Text("{node} did not acknowledge this step. The bot reads the outcome from the node.")
 NOT_READ = Text("The output is hidden because a secret passed to the step can no longer be redacted: {why}")
+AWAY = Text(en="{why}\nWaiting for {node} to respond", fr="{why}\nEn attente d'une réponse de {node}")

@@ -1,0 +1,37 @@
+"""Let a user's Stop interrupt a slow read, so that an unresponsive node does not keep its cluster locked."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from concurrent.futures import Future, wait
+from contextvars import copy_context
+from threading import Thread
+from typing import TypeVar
+
+from bot.core.errors import BotError
+
+T = TypeVar("T")
+CHECK_INTERVAL_S = 0.5
+StopCheck = Callable[[], None]
+"""Raise `RunStoppedError` if a user has stopped the run."""
+
+
+class RunStoppedError(BotError):
+    """A user stopped the run while the bot was only reading."""
+
+
+def read_unless_stopped(read: Callable[[], T], check_stop: StopCheck) -> T:
+    """Return the result of `read`. If `check_stop` raises first, the read is left to end by its own timeout."""
+    result: Future[T] = Future()
+
+    def run() -> None:
+        try:
+            result.set_result(read())
+        except BaseException as error:  # noqa: BLE001 - raised again in the caller's thread
+            result.set_exception(error)
+
+    check_stop()
+    Thread(target=copy_context().run, args=(run,), name="stoppable-read", daemon=True).start()
+    while not wait([result], CHECK_INTERVAL_S).done:
+        check_stop()
+    return result.result()
