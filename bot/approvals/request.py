@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
+from functools import lru_cache
 
 from bot.approvals.requirements import ApprovalRequirements
 from bot.core.errors import BotError
@@ -15,6 +16,10 @@ from bot.core.events import EventType
 from bot.core.i18n import Text
 from bot.core.identity import Account
 from bot.core.plan import Plan, parse_plan
+
+_parse_cached = lru_cache(maxsize=16)(
+    parse_plan
+)  # a run reads its plan, which may have hundreds of steps, on every poll
 
 
 class State(StrEnum):
@@ -237,7 +242,7 @@ class Request:
 
     @property
     def plan(self) -> Plan:
-        return parse_plan(self.plan_text)
+        return _parse_cached(self.plan_text)
 
     @property
     def is_open(self) -> bool:

@@ -21,6 +21,7 @@ from bot.core.action import (
     OtherClusters,
     ParseError,
     PerNode,
+    ProtectedGuests,
     RemoteCommand,
 )
 from bot.core.i18n import Text, UserError
@@ -117,6 +118,7 @@ class FactCollector:
         elsewhere: The names of the other configured clusters.
         seen: A digest of each read so far, for the ledger.
         approved: The preconditions of the plan being reported on.
+        protected: The VMIDs of guests that must never be stopped.
     """
 
     nodes: NodeReader
@@ -126,6 +128,7 @@ class FactCollector:
     elsewhere: tuple[str, ...] = ()
     seen: list[OutputDigest] = field(default_factory=list)
     approved: Mapping[str, Json] = field(default_factory=dict)
+    protected: frozenset[int] = frozenset()
 
     def gather(self, facts: type[Any], further: FollowupSelector = lambda _facts: {}) -> Any:
         """Read `PerNode` fields from all nodes, other fields from one node, then the follow-ups from `further`.
@@ -211,6 +214,8 @@ class FactCollector:
     def _read_single(self, kind: Any, order: Sequence[NodeName]) -> Any:
         if kind is ApprovedPreconditions:
             return ApprovedPreconditions(self.approved)
+        if kind is ProtectedGuests:
+            return ProtectedGuests(self.protected)
         if kind is OtherClusters:
             return OtherClusters(self.elsewhere)
         return ExternalHosts(self.beside) if kind is ExternalHosts else self._read_from_any(kind, order)

@@ -35,6 +35,12 @@ def format_steps(steps: Sequence[Step], where: Callable[[int, Step], Text]) -> l
     ]
 
 
+def describe_timeout(where: Text, step: Step) -> Text:
+    """Add the step's timeout, and what it means for this kind of step, to its title."""
+    text = WAIT_LIMIT if step.wait else LIMIT if step.kill_on_timeout else NO_LIMIT
+    return text.format(where=where, seconds=step.timeout_s)
+
+
 def find_repeats(scripts: Sequence[str]) -> list[ScriptDiff | None]:
     """Return each script's diff from an earlier, fully shown script, or None if it must be shown in full."""
     whole: dict[int, list[str]] = {}
@@ -73,3 +79,10 @@ GUARD = Text("Precondition script")
 SAME_AS_STEP = Text("{title}: the same as in step {step}")
 SAME_EXCEPT_LINES = Text("{title}: the same as in step {step}, except for these lines")
 LINE = Text("line {number}: {line}")
+LIMIT = Text("{where}, timeout {seconds} s")
+WAIT_LIMIT = Text(
+    en="{where}, check repeated for up to {seconds} s", fr="{where}, vérification répétée pendant {seconds} s au plus"
+)
+NO_LIMIT = Text(
+    en="{where}, never killed, overdue after {seconds} s", fr="{where}, jamais interrompue, en retard après {seconds} s"
+)

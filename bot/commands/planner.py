@@ -9,7 +9,7 @@ from typing import Any
 
 from bot.approvals.requirements import ApprovalRequirements
 from bot.commands.parser import Command
-from bot.commands.plan_format import format_steps
+from bot.commands.plan_format import describe_timeout, format_steps
 from bot.commands.policy import risk_of
 from bot.commands.usage import positionals
 from bot.core.action import Change, Finding, Json, Report, Severity, Step
@@ -94,7 +94,8 @@ def dry_run_report(made: Plan, needs: Text) -> Report:
 
 
 def _step_title(number: int, step: Step) -> Text:
-    return STEP.format(number=number, title=step.title, node=step.on)
+    title = STEP.format(number=number, title=step.title, node=step.on)
+    return describe_timeout(title, step) if step.wait or not step.kill_on_timeout else title
 
 
 def _logins(hosts: Mapping[NodeName, Host]) -> dict[str, Json]:

@@ -39,6 +39,7 @@ class Cluster:
         is_default: Whether it is the default in all other channels.
         beside: External hosts that `nodes` and `hands` can also reach.
         hosts: The SSH host of each node, which users may type instead of its name.
+        protected_guests: The VMIDs of guests that must never be stopped.
     """
 
     name: ClusterName
@@ -50,6 +51,7 @@ class Cluster:
     is_default: bool = False
     beside: tuple[NodeName, ...] = ()
     hosts: Mapping[str, str] = field(default_factory=dict)
+    protected_guests: frozenset[int] = frozenset()
 
 
 @dataclass(frozen=True)
@@ -319,7 +321,15 @@ class CommandProcessor:
     def _collector(self, cluster: Cluster, command: Command, approved: Plan | None = None) -> FactCollector:
         others = tuple(name for name in self.clusters if name != cluster.name)
         nodes, preconditions = command.verb.on(command.args), approved.rests_on if approved else {}
-        return FactCollector(cluster.nodes, cluster.api, nodes, cluster.beside, others, approved=preconditions)
+        return FactCollector(
+            cluster.nodes,
+            cluster.api,
+            nodes,
+            cluster.beside,
+            others,
+            approved=preconditions,
+            protected=cluster.protected_guests,
+        )
 
     def cluster_for(self, name: ClusterName | None, channel: str | None) -> Cluster:
         """Return the named cluster, else the channel's, else the default, else the only one.

@@ -398,3 +398,9 @@ class ApprovedPreconditions(dict[str, Json]):
     """
 
     __slots__ = ()
+
+
+class ProtectedGuests(frozenset[int]):
+    """A facts field with the VMIDs that the cluster's configuration forbids stopping. It causes no read."""
+
+    __slots__ = ()

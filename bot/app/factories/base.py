@@ -90,6 +90,7 @@ def open_clusters(config: Config, connect: Connect | None = None) -> Iterator[Ma
                 table.default,
                 tuple(external_logins(config, table)),
                 {node.name: node.host for node in table.nodes},
+                table.protected_guests,
             )
             for name, table in config.clusters.items()
         }

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 
-from bot.commands.plan_format import format_steps
+from bot.commands.plan_format import describe_timeout, format_steps
 from bot.commands.plan_summary import describe_preconditions
 from bot.core.action import Cell, CodeBlock, Step, Table, Votes
 from bot.core.i18n import Language, Text, verbatim
@@ -55,7 +55,7 @@ def _overview(plan: Plan, language: Language) -> list[Block]:
 def _step_title(plan: Plan, number: int, step: Step) -> Text:
     host = plan.hosts[step.on]
     where = STEP_TITLE.format(number=number, title=step.title, login=host.login, node=step.on, key=host.fingerprint)
-    return LIMIT.format(where=where, seconds=step.timeout_s)
+    return describe_timeout(where, step)
 
 
 def _render_step(step: Step, codes: tuple[CodeBlock, ...], language: Language) -> list[Block]:
@@ -89,7 +89,6 @@ def _cell(value: object) -> Cell:
 
 
 STEP_TITLE = Text("{number}. {title} · on {node} as {login}, host key {key}")
-LIMIT = Text("{where}, timeout {seconds} s")
 MARKER = Text("Output required for success")
 SECRET = Text("Secret passed on stdin")
 VOTES = Text("Quorum")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 
 from bot.approvals.request import Progress, Request, StepRun
 from bot.core.action import CodeBlock, Step
@@ -30,7 +31,12 @@ def render_progress(
 
 
 def _describe_step(step: StepRun, planned: Step, limit: int, language: Language) -> str:
-    title = STEP.format(number=step.number + 1, progress=PROGRESS[step.progress]).render(language)
+    label = PROGRESS[step.progress]
+    if planned.wait and step.progress is Progress.STARTED:
+        label, step = WAITING, replace(step, said=step.said.rpartition("\n")[2])
+    elif planned.wait and step.progress is Progress.FAILED and step.exit is None:
+        label = WAIT_ENDED
+    title = STEP.format(number=step.number + 1, progress=label).render(language)
     title += f" · {planned.on} · {block_kit.clean(planned.title.render(language))}"
     if step.started_us and step.finished_us:
         title += f" · {format_elapsed(step.finished_us - step.started_us).render(language)}"
@@ -43,6 +49,8 @@ STEPS = Text("Progress")
 OUTPUT_OMITTED = Text("… {count} characters omitted")
 EARLIER = Text("{last} of {of} steps completed earlier")
 STEP = Text("Step {number}: {progress}")
+WAITING = Text(en="waiting", fr="en attente")
+WAIT_ENDED = Text(en="stopped waiting", fr="attente interrompue")
 PROGRESS: Mapping[Progress, Text] = {
     Progress.STARTED: Text("started"),
     Progress.DONE: Text("done"),

@@ -18,11 +18,13 @@ from bot.core.identity import MembershipStatus, User
 from bot.core.plan import Plan
 from bot.core.step_ticket import NODE_STATE_DIR, ticket_id, unit_name
 from bot.core.timeparse import format_timestamp
+from bot.core.units import SECOND_US
 from bot.services.inbox_worker import TOO_LONG
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block, Object
 from bot.slack.views.modals import fits_in_modal
 from bot.slack.views.notification import shorten
+from bot.slack.views.phases import find_phases, render_phase_progress, render_phases
 from bot.slack.views.plan import plan_text, render_plan
 from bot.slack.views.progress import OUTPUT_MAX, render_progress
 from bot.slack.views.request_summary import (
@@ -38,6 +40,7 @@ from bot.slack.views.request_summary import (
 )
 
 TARGET_LENGTH = 1_100  # characters, without the buttons; notes are shown only while the card stays below it
+PHASED_LENGTH = 1_650  # the card of a plan with phases shows commands only while it stays below this
 CROWDED_EXCESS = 400  # this far above the target, optional advice is omitted too
 CARD_OUTPUT_MAX, CARD_STEPS_MAX = 400, 2  # the full plan shows more
 
@@ -49,6 +52,7 @@ def render_header(request: Request, now_us: int, language: Language, ahead: Queu
     rows += [(OUTCOME, request.why)] if request.why else []
     rows += [
         *_running_rows(request),
+        *_timeout_rows(request, now_us),
         *_queue_rows(ahead),
         *_deadlines(request, now_us),
         *_break_glass_rows(request),
@@ -78,7 +82,8 @@ def render_footer(request: Request, language: Language) -> list[Block]:
         rows.append((STILL_NEEDED, needed))
     # The output of a failure explains it, so it gets more room.
     output_max = OUTPUT_MAX if request.state in {State.FAILED, State.INDETERMINATE} else CARD_OUTPUT_MAX
-    progress = block_kit.merge_rich_text(render_progress(request, language, CARD_STEPS_MAX, output_max))
+    limits = (1, CARD_OUTPUT_MAX) if find_phases(request.plan) else (CARD_STEPS_MAX, output_max)
+    progress = block_kit.merge_rich_text(render_progress(request, language, *limits))
     return [*block_kit.pairs(tuple(rows), language), *progress, render_reference(request, language)]
 
 
@@ -118,6 +123,18 @@ def _running_rows(request: Request) -> list[tuple[Text, Cell]]:
         for s in begun
         if s.started_us
     ]
+
+
+def _timeout_rows(request: Request, now_us: int) -> list[tuple[Text, Cell]]:
+    """Say when the current wait gives up, or that a step that is never killed is overdue."""
+    run = request.current_step
+    if request.state is not State.RUNNING or run is None or not run.started_us:
+        return []
+    step = request.plan.steps[run.number]
+    due_us = run.started_us + step.timeout_s * SECOND_US
+    if step.wait:
+        return [(WAITS_UNTIL, format_timestamp(due_us))]
+    return [(OVERDUE_SINCE, format_timestamp(due_us))] if not step.kill_on_timeout and now_us >= due_us else []
 
 
 def _queue_rows(ahead: QueueEntry | None) -> list[tuple[Text, Cell]]:
@@ -171,6 +188,8 @@ NO_REVIEW = Text("nothing ran, so it needs no review")
 REVIEW_BY = Text("expires {moment}")
 NOW = Text("Now")
 SINCE = Text("step {number} of {of} on {node}, since {moment}")
+WAITS_UNTIL = Text(en="Wait times out", fr="Expiration de l'attente")
+OVERDUE_SINCE = Text(en="Overdue since", fr="En retard depuis")
 WAITS_FOR = Text("Queued behind")
 WAITS = Text("request {id}, {state}")
 WAITS_TO_SETTLE = Text("request {id}, {state}. Resolve it first: /pve-cluster requests {id}")
@@ -211,11 +230,16 @@ def render_card(
     plan = request.plan
     top, bottom = render_header(request, now_us, language, ahead), render_footer(request, language)
     top += [] if fits_in_modal(request) else block_kit.finding(Finding(Severity.BAD, TOO_LONG), language)
-    body = _render_body(request, language, TARGET_LENGTH - length([*top, *bottom]))
+    used, has_phases = length([*top, *bottom]), bool(find_phases(plan))
+    body = (
+        _render_phased_body(request, language, PHASED_LENGTH - used)
+        if has_phases
+        else _render_body(request, language, TARGET_LENGTH - used)
+    )
     # Depends only on the plan, so the card stays consistent with its attached file in every state.
     is_short = _fits(render_plan(plan, language))
     is_complete = is_short and _fits(body) and not any(group.is_abridged for group in group_steps(plan))
-    buttons = render_buttons(request, language, is_short=is_complete, has_glass=has_glass)
+    buttons = render_buttons(request, language, is_short=is_complete and not has_phases, has_glass=has_glass)
     shown = [*top, *(body if _fits(body) else _render_oversized(plan, language)), *bottom]
     return _assemble(summary(request, language), shown, buttons, "" if is_short else plan_text(plan, language))
 
@@ -230,6 +254,19 @@ def _render_body(request: Request, language: Language, room: int) -> list[Block]
         risks = render_risks(plan, language, is_crowded=True)
     notes = render_notes(plan, language, room - length([*risks, *effects, *steps])) if is_waiting else []
     return [*block_kit.merge_rich_text([*risks, *notes]), *block_kit.merge_rich_text(effects), *steps]
+
+
+def _render_phased_body(request: Request, language: Language, room: int) -> list[Block]:
+    """Render risks, effects and phases. Once the run starts, its progress takes the place of the risks."""
+    plan = request.plan
+    effects = block_kit.merge_rich_text(render_effects(plan, language))
+    if any(step.progress is not Progress.TODO for step in request.steps):
+        return [*effects, *render_phase_progress(request, language)]
+    risks = render_risks(plan, language)
+    room -= length([*risks, *effects, *render_notes(plan, language, 0)])
+    phases = render_phases(plan, language, room)
+    notes = render_notes(plan, language, room - length(phases))
+    return [*block_kit.merge_rich_text([*risks, *notes]), *effects, *phases]
 
 
 def fallbacks(request: Request, language: Language, *, has_glass: bool = False) -> list[RenderedCard]:
@@ -263,6 +300,8 @@ def _assemble(text: str, shown: list[Block], buttons: list[Object], plan_file: s
 def render_buttons(request: Request, language: Language, *, is_short: bool, has_glass: bool) -> list[Object]:
     """Render the buttons for the current state. `is_short` allows approval without the form."""
     buttons: list[tuple[str, Text, str]] = list(_BUTTONS_BY_STATE.get(request.state, ()))
+    if request.stops_at_once:
+        buttons = [(InteractionType.STOP, STOP_NOW, "danger")]
     if request.state is State.PENDING and fits_in_modal(request):
         needs_form = request.plan.confirm or request.plan.statement or not is_short
         buttons.insert(
@@ -289,6 +328,7 @@ REVIEW = Text("Review and approve")
 FULL_PLAN = Text("Full plan")
 BREAK_GLASS = Text("Break-glass…")
 REVIEWED = Text("Mark as reviewed")
+STOP_NOW = Text(en="Stop now", fr="Arrêter maintenant")
 ASK_AGAIN = ("again", Text("Request again"), "")
 _BUTTONS_BY_STATE: Mapping[State, tuple[tuple[str, Text, str], ...]] = {
     State.PENDING: (

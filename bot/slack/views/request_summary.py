@@ -135,8 +135,8 @@ def _render_group(group: StepGroup, plan: Plan, language: Language) -> list[Bloc
     commands = group.commands or ((FILE_SCRIPT.format(files=files) if files else SCRIPT).render(language),)
     repeats_summary = len(plan.steps) == 1 and step.title.render(language) == plan.words.render(language)
     title = [] if repeats_summary else _line(STEP.format(number=group.numbers[0], title=step.title), language)
-    # A step that runs `true` exists only for its guard.
-    code = "" if step.argv == ("true",) else f"{step.on}: " + "\n".join(commands)
+    # A step that runs `true` exists only for its guard, and a wait changes nothing.
+    code = "" if step.argv == ("true",) or (step.wait and not group.commands) else f"{step.on}: " + "\n".join(commands)
     repeats = _line(group.repeats, language) if group.repeats else []
     return [*title, *block_kit.preformatted(block_kit.clean(code)), *repeats]
 

@@ -1,0 +1,84 @@
+"""Rendering of a long plan as a list of phases. The approval form and the full plan show its steps."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from itertools import groupby
+
+from bot.approvals.labels import STATE_ICONS
+from bot.approvals.request import Progress, Request, State
+from bot.commands.plan_summary import group_steps
+from bot.core.i18n import Language, Text
+from bot.core.plan import Plan
+from bot.slack.views import block_kit
+from bot.slack.views.block_kit import Block
+from bot.slack.views.plan import render_preconditions
+from bot.slack.views.request_summary import length
+
+COMMAND_MAX = 70  # characters
+NOT_STARTED = "▫️"
+
+
+@dataclass(frozen=True)
+class Phase:
+    """Consecutive steps under one heading. `numbers` count from 0."""
+
+    title: Text
+    numbers: tuple[int, ...]
+
+
+def find_phases(plan: Plan) -> list[Phase]:
+    """Return the plan's phases, if it has any. A step outside every phase is listed under its own title."""
+    if not any(step.phase for step in plan.steps):
+        return []
+    titles = [step.phase or step.title for step in plan.steps]
+    groups = (tuple(numbers) for _, numbers in groupby(range(len(titles)), lambda n: titles[n].render("en")))
+    return [Phase(titles[numbers[0]], numbers) for numbers in groups]
+
+
+def render_phases(plan: Plan, language: Language, room: int) -> list[Block]:
+    """Render every phase, with as many commands and preconditions as fit in `room` characters."""
+    phases = [(phase.title.render(language), _commands(plan, phase)) for phase in find_phases(plan)]
+    pointer = block_kit.context(DETAILS.format(n=len(plan.steps)).render(language))
+    for limit in range(max(len(commands) for _, commands in phases), -1, -1):
+        lines = []
+        for number, (title, commands) in enumerate(phases, 1):
+            lines += [f"{number}. {title}", *(f"   {command}" for command in commands[:limit])]
+            lines += ["   …"] if 0 < limit < len(commands) else []
+        blocks = block_kit.preformatted(block_kit.clean("\n".join(lines)))
+        if length([*blocks, pointer]) <= room:
+            break
+    complete = [*blocks, *render_preconditions(plan, language), pointer]
+    return complete if length(complete) <= room else [*blocks, pointer]
+
+
+def render_phase_progress(request: Request, language: Language) -> list[Block]:
+    """Render each phase with its state, and the number of finished steps in the current one."""
+    lines, current = [], request.current_step
+    for phase in find_phases(request.plan):
+        title = phase.title.render(language)
+        done = sum(request.steps[number].progress is Progress.DONE for number in phase.numbers)
+        if current and current.number in phase.numbers:
+            count = DONE.format(done=done, n=len(phase.numbers)).render(language)
+            lines.append(f"{STATE_ICONS[request.state]} {title} · {count}")
+        else:
+            lines.append(f"{STATE_ICONS[State.SUCCEEDED] if done else NOT_STARTED} {title}")
+    return block_kit.preformatted(block_kit.clean("\n".join(lines)))
+
+
+def _commands(plan: Plan, phase: Phase) -> list[str]:
+    """Return one line for each kind of command that changes something."""
+    steps = tuple(plan.steps[number] for number in phase.numbers if not plan.steps[number].wait)
+    return [
+        (command if len(command) <= COMMAND_MAX else f"{command[:COMMAND_MAX]} …")
+        + (f" (+{len(group.steps) - 1})" if group.repeats else "")
+        for group in group_steps(replace(plan, steps=steps))
+        for command in group.commands
+    ]
+
+
+DETAILS = Text(
+    en="The full plan has all {n} steps and their preconditions",
+    fr="Le plan complet détaille les {n} étapes et leurs préconditions",
+)
+DONE = Text(en="steps done: {done} of {n}", fr="étapes terminées : {done} sur {n}")
