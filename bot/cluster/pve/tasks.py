@@ -1,0 +1,81 @@
+"""The running tasks and scheduled backups of the whole cluster."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any, ClassVar, Self
+
+from bot.cluster.parsing.json_output import read_json
+from bot.core.action import CommandResult, ParseError
+
+# Worker names in pve-manager 9.2.11, qemu-server 9.2.6 and pve-container.
+TRANSFER_TYPES = (
+    *("vzdump", "qmrestore", "vzrestore"),
+    *("qmigrate", "vzmigrate", "hamigrate", "migrateall", "bulk-migrate", "qmtunnel", "vzmtunnel"),
+    *("qmmove", "move_volume", "qmclone", "vzclone"),
+)
+"""The tasks that copy guest data, possibly to or from another node."""
+
+
+@dataclass(frozen=True)
+class Task:
+    """`id` is usually a VMID. It is empty for a backup of several guests."""
+
+    node: str
+    type: str
+    id: str = ""
+
+
+@dataclass(frozen=True)
+class Tasks:
+    """The unfinished tasks. Nodes broadcast each one as it starts (pve-common, RESTEnvironment.pm: fork_worker)."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("pvesh", "get", "/cluster/tasks", "--output-format", "json")
+
+    running: tuple[Task, ...] = ()
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        rows = [row for row in _read_rows(output) if "endtime" not in row]
+        try:
+            return cls(tuple(Task(str(row["node"]), str(row["type"]), str(row.get("id") or "")) for row in rows))
+        except KeyError as error:
+            raise ParseError(f"line 1: a task has no {error}") from error
+
+    @property
+    def transfers(self) -> tuple[Task, ...]:
+        return tuple(task for task in self.running if task.type in TRANSFER_TYPES)
+
+
+@dataclass(frozen=True)
+class BackupJob:
+    id: str
+    schedule: str
+    starts_in_s: int
+
+
+@dataclass(frozen=True)
+class BackupJobs:
+    """The enabled jobs with a next run. The API computes none for jobs in the legacy vzdump.cron."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("pvesh", "get", "/cluster/backup", "--output-format", "json")
+
+    jobs: tuple[BackupJob, ...] = ()
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        rows, now_s = _read_rows(output), output.sent_at_us // 1_000_000
+        try:
+            due = (row for row in rows if "next-run" in row and int(row.get("enabled", 1)))
+            return cls(tuple(BackupJob(str(r["id"]), str(r["schedule"]), int(r["next-run"]) - now_s) for r in due))
+        except (KeyError, TypeError, ValueError, OverflowError) as error:
+            raise ParseError(f"line 1: not a list of backup jobs: {error}") from error
+
+
+def _read_rows(output: CommandResult) -> list[dict[str, Any]]:
+    if output.exit != 0 or output.truncated:
+        raise ParseError(f"exit {output.exit}: {(output.stderr or output.stdout).strip()[:200]!r}")
+    rows = read_json(output.stdout)
+    if not isinstance(rows, list) or not all(isinstance(row, dict) for row in rows):
+        raise ParseError(f"line 1: not a list of objects: {output.stdout[:200]!r}")
+    return rows
