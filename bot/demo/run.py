@@ -18,7 +18,7 @@ from bot.config.loader import load
 from bot.core.i18n import Text
 from bot.demo.bot_process import BotProcess
 from bot.demo.cluster.handlers.join import ROOT_PASSWORD
-from bot.demo.cluster.simulated import SimulatedCluster, pve_new
+from bot.demo.cluster.simulated import SimulatedCluster, pve_new, pve_prod
 from bot.demo.nodes import SimulatedNodes
 from bot.demo.slack.control_api import NodeControls
 from bot.demo.slack.server import LocalSlack
@@ -107,7 +107,7 @@ def _on_ready(environment: DemoEnvironment, port: int, say: Callable[[str], None
 
 def _clusters(folder: Path) -> tuple[SimulatedCluster, ...]:
     """Create a running cluster, and standalone hosts for building another."""
-    running, empty = SimulatedCluster(file=folder / "nodes.json"), folder / "nodes-new.json"
+    running, empty = SimulatedCluster(pve_prod(ceph=True), file=folder / "nodes.json"), folder / "nodes-new.json"
     return running, SimulatedCluster(pve_new(), file=empty)
 
 

@@ -6,10 +6,12 @@ from bot.cluster.host.clock import Clock
 from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import Daemons
 from bot.cluster.pve.node_metrics import NodeMetrics
+from bot.cluster.pveceph.health import CephStatus
 
 NODES = [f"pve0{number}" for number in range(1, 6)]
 METRICS = "".join(f"pve-node-9.0/{node}:600::0:0.2\n" for node in NODES)
 ANSWERS = {
+    CephStatus: "",
     Clock: "0.000000000\n",
     Lrms: "",
     NodeMetrics: f"==> /etc/pve/.rrd <==\n{METRICS}",

@@ -34,6 +34,7 @@ from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_dirs import NodeFolders
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.replication import Replication
+from bot.cluster.pveceph.health import CephStatus, cluster_status
 from bot.cluster.quorum.qdevice import QdeviceDaemon
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews
@@ -93,6 +94,7 @@ class Facts:
     rules: PerNode[HaRules] = NO_ANSWERS
     host_keys: PerNode[HostKeys] = NO_ANSWERS
     pinned_keys: PerNode[PinnedHostKeys] = NO_ANSWERS
+    ceph: PerNode[CephStatus] = NO_ANSWERS
 
     @property
     def health(self) -> NodeHealth:
@@ -108,6 +110,7 @@ class Facts:
             "qdevice": (self.daemon,) if self.views.file and self.views.file.device else (),
             **self.health.reads,
             "ha": (self.ha, self.lrm, self.resources, self.rules),
+            "ceph": (self.ceph,) if cluster_status(self.ceph) or not self.ceph.by_node else (),
             "certificates": (self.certificates, self.acme),
             "web": (self.served,),
             "host-keys": (self.host_keys, self.pinned_keys),

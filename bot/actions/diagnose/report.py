@@ -12,6 +12,7 @@ from bot.cluster.health.causes import group_by_cause
 from bot.cluster.health.coverage import Reads, check_names, not_checked
 from bot.cluster.health.evidence import ORDER, is_about, symptom_codes, without_evidence
 from bot.cluster.parsing.results import no_answer_finding
+from bot.cluster.pveceph.health import check_health
 from bot.cluster.quorum import views
 from bot.cluster.quorum.views import pmxcfs_outages
 from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity
@@ -25,6 +26,7 @@ ALL_CHECKS: tuple[Diagnostic, ...] = (
     quorum.check,
     certs.check,
     general.check,
+    lambda facts: check_health(facts.ceph),
     corosync.check_log,
 )
 

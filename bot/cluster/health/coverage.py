@@ -51,6 +51,7 @@ CHECKS = {
     "disk": Text("root disk space"),
     "inodes": Text("root disk inodes"),
     "ha": verbatim("HA"),
+    "ceph": verbatim("Ceph"),
     "certificates": Text("certificates"),
     "web": Text("certificate on port 8006"),
     "host-keys": Text("SSH host keys"),

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from bot.demo.cluster.handlers import (
     acme,
+    ceph,
     certs,
     conf_update,
     corosync_service,
@@ -71,6 +72,7 @@ SYSTEMCTL: Mapping[tuple[str, ...], Effect] = {
 
 
 TOOLS: Mapping[str, Callable[[tuple[str, ...], str], Program]] = {
+    "ceph": ceph.change_flag,
     "pvenode": acme.pvenode,
     "qm": lambda words, _secret: guests.migrate("qm", words),
     "pct": lambda words, _secret: guests.migrate("pct", words),

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from bot.demo.cluster.handlers import (
     acme,
+    ceph,
     certs,
     cleanup,
     conf_update,
@@ -36,6 +37,7 @@ HANDLERS = (
     network.HANDLER,
     preflight.HANDLER,
     ssh_trust.HANDLER,
+    ceph.HANDLER,
     cleanup.HANDLER,
     conf_update.HANDLER,
     certs.HANDLER,

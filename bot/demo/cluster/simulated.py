@@ -24,9 +24,9 @@ from bot.demo.cluster.tickets import Stdin
 from bot.demo.cluster.units import StageResult, TicketFiles, UnitManager
 
 
-def pve_prod() -> ClusterState:
+def pve_prod(*, ceph: bool = False) -> ClusterState:
     """Return the default demo cluster: 4 of 5 votes, with pve04 off and empty so that it can be reset."""
-    layout = Layout(empty=frozenset({"pve04"}))
+    layout = Layout(empty=frozenset({"pve04"}), ceph=("pve01", "pve02", "pve03") if ceph else ())
     return ClusterState(layout, outside=QnetdHostState(signed=(layout.cluster,))).with_power("pve04", Power.OFF)
 
 

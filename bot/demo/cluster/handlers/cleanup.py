@@ -7,7 +7,6 @@ from datetime import UTC, datetime
 
 from bot.actions.remove.scripts import ARCHIVES
 from bot.cluster.changes.conf_lock import LOCK, STAGING_PATH, ConfChange
-from bot.cluster.pve.ceph import Ceph
 from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.key_lists import HOSTS, LOGINS
 from bot.cluster.pve.node_dirs import NodeFolders
@@ -22,7 +21,6 @@ from bot.demo.cluster.program import Effect, Invocation, ProcessOutput, Program,
 FOLDERS = ("lxc", "openvz", "priv", "pve-ssl.key", "pve-ssl.pem", "qemu-server", "ssh_known_hosts")
 PING = ("ping", "-n", "-q", "-c", "2", "-i", "0.3", "-W", "1")
 ABSENT = "find: ‘{path}’: No such file or directory\n"
-NO_CEPH = "Error initializing cluster client: ObjectNotFound('RADOS object not found (error calling conf_read_file)')\n"
 
 
 def _archive(invocation: Invocation) -> Program:
@@ -74,8 +72,6 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
         return ProcessOutput("".join(f"{path}\n" for path in _folders(host)))
     if argv == ConfChange.ARGV:
         return ProcessOutput("", "".join(ABSENT.format(path=path) for path in (STAGING_PATH, LOCK)), 1)
-    if argv == Ceph.ARGV:
-        return ProcessOutput("", NO_CEPH, 1)
     if argv[: len(PING)] == PING:
         return ProcessOutput(exit=0 if networks.latency_ms(host.now, host.node, argv[-1]) is not None else 1)
     return None

@@ -24,6 +24,7 @@ class Layout:
         standalone: Start without a cluster, ignoring `cluster`, `version` and the QDevice.
         latencies_ms: Round-trip times by cable; the default is that of a single switch.
         files: Initial files in /etc/pve.
+        ceph: Nodes with Ceph daemons.
     """
 
     cluster: str = "pve-prod"
@@ -41,6 +42,7 @@ class Layout:
     latencies_ms: tuple[tuple[int, float], ...] = ()
     files: tuple[tuple[str, str], ...] = (("storage.cfg", STORAGE),)
     guests_per_node: int = 3  # at most 100
+    ceph: tuple[str, ...] = ()
 
     def number(self, node: str) -> int:
         return self.nodes.index(node) + 1

@@ -85,6 +85,7 @@ class ClusterState:
         changes: A counter that serves as the ring sequence number.
         suspended: Nodes where the QDevice has 0 votes, each with its partition.
         failed_daemons: Nodes where that suspension made corosync-qdevice exit.
+        noout: Ceph OSDs with the noout flag.
     """
 
     layout: Layout = field(default_factory=Layout)
@@ -105,6 +106,7 @@ class ClusterState:
     changes: int = 0
     suspended: tuple[tuple[str, tuple[str, ...]], ...] = ()
     failed_daemons: frozenset[str] = frozenset()
+    noout: frozenset[int] = frozenset()
 
     def pve_of(self, node: str) -> PveFilesystem:
         return self._pve.get(node) or self.layout.initial_pve(node)

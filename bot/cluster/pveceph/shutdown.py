@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Self
 
-from bot.cluster.ceph import scripts
-from bot.cluster.ceph.health import CHECK_MONITORS, SEE_DETAIL, CephStatus, cluster_status
+from bot.cluster.pveceph import scripts
+from bot.cluster.pveceph.health import CHECK_MONITORS, SEE_DETAIL, CephStatus, cluster_status
 from bot.core.action import NOT_QUERIED, NOT_YET, CommandResult, Finding, FollowupReads, ParseError, PerNode, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName, truncate

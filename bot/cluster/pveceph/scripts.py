@@ -6,7 +6,7 @@ Planning, the wait before a reboot and the reboot's guard all run `MAY_STOP`, so
 
 from __future__ import annotations
 
-from bot.cluster.ceph.health import HARMLESS_CHECKS
+from bot.cluster.pveceph.health import HARMLESS_CHECKS
 from bot.core.action import NOT_YET
 
 # From pve-manager 9.2.11, PVE/Ceph/Services.pm.

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection
 from shlex import quote
 
-from bot.cluster.ceph import scripts
-from bot.cluster.ceph.shutdown import Facts
 from bot.cluster.changes.guards import build_guard, require_hostname
+from bot.cluster.pveceph import scripts
+from bot.cluster.pveceph.shutdown import Facts
 from bot.core.action import Step
 from bot.core.i18n import Text
 from bot.core.names import NodeName

@@ -1,0 +1,142 @@
+"""Ceph: a monitor, a manager and two OSDs on each node of `Layout.ceph`, which run while the node is on."""
+
+from __future__ import annotations
+
+import json
+import shlex
+from dataclasses import replace
+from typing import Any
+
+from bot.cluster.pve.ceph import Ceph
+from bot.cluster.pveceph.health import NO_RESPONSE, CephStatus
+from bot.cluster.pveceph.scripts import LOCK_PREFIX
+from bot.core.action import READ_TIMEOUT_S
+from bot.demo.cluster.guard import run_guard
+from bot.demo.cluster.host import Argv, HostContext, ReadHandler
+from bot.demo.cluster.model.state import ClusterState, Power
+from bot.demo.cluster.program import ProcessOutput, Program, single_stage
+
+NO_CEPH = "Error initializing cluster client: ObjectNotFound('RADOS object not found (error calling conf_read_file)')\n"
+TIMED_OUT = ProcessOutput("", "timed out\n", 1)
+STATUS, NODES = "status --format json", "node ls --format json"
+PGS = 129
+
+
+def _osds(state: ClusterState, node: str) -> tuple[int, int]:
+    first = 2 * state.layout.ceph.index(node)
+    return first, first + 1
+
+
+def _running(state: ClusterState) -> list[str]:
+    return [node for node in state.layout.ceph if state.power_of(node) is Power.ON]
+
+
+def _has_quorum(state: ClusterState, without: str = "") -> bool:
+    return 2 * len(set(_running(state)) - {without}) > len(state.layout.ceph)
+
+
+def _warnings(state: ClusterState) -> dict[str, str]:
+    found, up, total = {}, _running(state), len(state.layout.ceph)
+    if down := total - len(up):
+        found["MON_DOWN"] = f"{down}/{total} mons down, quorum {','.join(up)}"
+        found["OSD_DOWN"] = f"{2 * down} osds down"
+        found["PG_DEGRADED"] = f"Degraded data redundancy: {PGS} pgs undersized"
+    if state.noout:
+        found["OSD_FLAGS"] = (
+            f"{len(state.noout)} OSDs or CRUSH {{nodes, device-classes}} have {{NOUP,NODOWN,NOIN,NOOUT}} flags set"
+        )
+    return found
+
+
+def _status(state: ClusterState) -> dict[str, Any]:
+    up, total = _running(state), len(state.layout.ceph)
+    checks = {
+        code: {"severity": "HEALTH_WARN", "summary": {"message": message}, "muted": False}
+        for code, message in _warnings(state).items()
+    }
+    pg_state = "active+clean" if len(up) == total else "active+undersized"
+    return {
+        "health": {"status": "HEALTH_WARN" if checks else "HEALTH_OK", "checks": checks},
+        "quorum_names": up,
+        "quorum_age": 600,
+        "monmap": {"num_mons": total},
+        "osdmap": {"num_osds": 2 * total, "num_up_osds": 2 * len(up)},
+        "pgmap": {"pgs_by_state": [{"state_name": pg_state, "count": PGS}]},
+        "mgrmap": {"available": True, "num_standbys": len(up) - 1},
+    }
+
+
+def _answers(state: ClusterState) -> dict[str, ProcessOutput]:
+    """Return the output of each `ceph` command, by its arguments."""
+    if not _has_quorum(state):
+        return dict.fromkeys((STATUS, NODES), TIMED_OUT)
+    nodes, up = state.layout.ceph, _running(state)
+    placement = {
+        "mon": {node: [node] for node in nodes},
+        "osd": {node: _osds(state, node) for node in nodes},
+        "mgr": {node: [node] for node in up},
+    }
+    standbys = [{"gid": gid, "name": node} for gid, node in enumerate(up[1:], 4100)]
+    texts = {
+        STATUS: json.dumps(_status(state)),
+        NODES: json.dumps(placement),
+        "mgr dump --format json": json.dumps({"active_name": up[0], "standbys": standbys}),
+        "health detail": "\n".join(f"[WRN] {code}: {text}" for code, text in _warnings(state).items()) or "HEALTH_OK",
+        "osd dump": "\n".join(_osd_line(state, osd, is_up=node in up) for node in nodes for osd in _osds(state, node)),
+        f"config-key dump {LOCK_PREFIX}": "{}",
+    }
+    answers = {command: ProcessOutput(f"{text}\n") for command, text in texts.items()}
+    for node in nodes:
+        refusals = {
+            f"mon ok-to-stop {node}": "not enough monitors would be available",
+            "osd ok-to-stop {} {}".format(*_osds(state, node)): "unsafe to stop osd(s) at this time",
+        }
+        for command, reason in refusals.items():
+            is_safe = _has_quorum(state, without=node)
+            answers[command] = ProcessOutput() if is_safe else ProcessOutput("", f"Error EBUSY: {reason}\n", 16)
+    return answers
+
+
+def _osd_line(state: ClusterState, osd: int, *, is_up: bool) -> str:
+    flags = "exists" + ",noout" * (osd in state.noout) + ",up" * is_up
+    return f"osd.{osd} {'up  ' if is_up else 'down'} in  weight 1 {flags} 00000000-0000-4000-8000-{osd:012}"
+
+
+def _is_set_up(host: HostContext) -> bool:
+    return host.node in host.now.layout.ceph and host.now.conf_of(host.node) is not None
+
+
+def _commands(host: HostContext) -> dict[Argv, ProcessOutput]:
+    answers = _answers(host.now) if _is_set_up(host) else {NODES: ProcessOutput("", NO_CEPH, 1)}
+    return {("ceph", *command.split()): output for command, output in answers.items()}
+
+
+def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
+    match argv:
+        case CephStatus.ARGV if not _is_set_up(host):
+            return ProcessOutput()
+        case CephStatus.ARGV:
+            return _answers(host.now)[STATUS] if _has_quorum(host.now) else ProcessOutput(exit=NO_RESPONSE)
+        case Ceph.ARGV:
+            return _commands(host)["ceph", *NODES.split()]
+        case ("sh", "-c", _, "ceph-node", _):
+            return run_guard(shlex.join(argv), _commands(host), READ_TIMEOUT_S)
+        case ("ceph", *_):
+            return _commands(host).get(argv)
+    return None
+
+
+def change_flag(words: tuple[str, ...], _secret: str) -> Program:
+    """Simulate `ceph osd set-group noout` and `unset-group`."""
+    osds = {int(name.removeprefix("osd.")) for name in words[3:]}
+
+    def effect(state: ClusterState, _node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        if not _has_quorum(state):
+            return TIMED_OUT, state
+        flagged = state.noout | osds if words[1] == "set-group" else state.noout - osds
+        return ProcessOutput(), replace(state, noout=flagged)
+
+    return single_stage(effect)
+
+
+HANDLER = ReadHandler(answer=_answer, guarded=_commands)
