@@ -17,6 +17,7 @@ from bot.demo.cluster.handlers import (
     ha_manager,
     join,
     link_test,
+    packages,
     qdevice,
     qnetd,
     remove,
@@ -49,6 +50,7 @@ SCRIPTS: Scripts = {
     **acme.SCRIPTS,
     **guests.SCRIPTS,
     **ha.SCRIPTS,
+    **packages.SCRIPTS,
     **run_record.SCRIPTS,
 }
 

@@ -20,6 +20,7 @@ from bot.demo.cluster.handlers import (
     link_test,
     machine,
     network,
+    packages,
     preflight,
     qdevice,
     run_record,
@@ -49,6 +50,7 @@ HANDLERS = (
     guests.HANDLER,
     ha.HANDLER,
     ha_manager.HANDLER,
+    packages.HANDLER,
     run_record.HANDLER,
 )
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bot.cluster.host.services import DAEMONS, PMXCFS
+from bot.demo.cluster.handlers.packages import installed_versions
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.model.defects import DAY_S
 from bot.demo.cluster.output import files
@@ -21,7 +22,7 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
         case ("date", "+%s.%N"):
             output = ProcessOutput(f"{host.clock + host.blemishes.clock_off_s.get(host.node, 0):.9f}\n")
         case ("dpkg-query", "--status", "pve-manager"):
-            output = ProcessOutput(files.package("pve-manager", host.blemishes.pve.get(host.node, PVE)))
+            output = ProcessOutput(files.package("pve-manager", installed_versions(host)["pve-manager"]))
         case ("df", "-P", "/"):
             output = ProcessOutput(ROOT_DISK)
         case ("df", "--output=itotal,iavail", "/"):
@@ -69,7 +70,7 @@ def _files(host: HostContext) -> Files:
         "/etc/hostname": lambda: node + "\n",
         "/proc/sys/kernel/hostname": lambda: f"{node}.{state.layout.domain}\n",
         "/proc/uptime": lambda: f"{uptime_s:.2f} 8123.45\n",
-        "/proc/sys/kernel/osrelease": lambda: KERNEL + "\n",
+        "/proc/sys/kernel/osrelease": lambda: state.packages_of(node).running + "\n",
         "/proc/sys/kernel/random/boot_id": lambda: host.boot_id + "\n",
     }
 
@@ -80,7 +81,6 @@ def _guard_commands(_host: HostContext) -> tuple[Argv, ...]:
 
 
 UNITS = ("corosync", "corosync-qdevice", "pve-cluster")
-PVE, KERNEL = "9.1.4", "6.14.11-4-pve"
 COROSYNC_VERSION = "Corosync Cluster Engine, version '3.1.9'\nCopyright (c) 2006-2021 Red Hat, Inc.\n"
 ROOT_DISK = (
     "Filesystem           1024-blocks     Used Available Capacity Mounted on\n"

@@ -8,6 +8,7 @@ from functools import cached_property
 
 from bot.demo.cluster.model.conf import SimulatedConf
 from bot.demo.cluster.model.layout import Layout
+from bot.demo.cluster.model.packages import NodePackages
 from bot.demo.cluster.model.pve import PveFilesystem
 
 DOWN_MS = 640  # until corosync marks a cut link as down
@@ -107,6 +108,10 @@ class ClusterState:
     suspended: tuple[tuple[str, tuple[str, ...]], ...] = ()
     failed_daemons: frozenset[str] = frozenset()
     noout: frozenset[int] = frozenset()
+    packages: tuple[tuple[str, NodePackages], ...] = ()
+
+    def packages_of(self, node: str) -> NodePackages:
+        return dict(self.packages).get(node, NodePackages())
 
     def pve_of(self, node: str) -> PveFilesystem:
         return self._pve.get(node) or self.layout.initial_pve(node)

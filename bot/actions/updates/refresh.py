@@ -1,0 +1,54 @@
+"""`updates refresh`: download the package lists on every node that responds."""
+
+from __future__ import annotations
+
+from bot.actions.updates.status import Args, Facts, report
+from bot.cluster.changes.guards import build_guard, require_hostname
+from bot.cluster.packages import scripts
+from bot.core.action import Change, Finding, Json, Severity, Step, blocker
+from bot.core.i18n import Text
+
+
+def summarize(_args: Args, facts: Facts) -> Text:
+    return SUMMARY.format(nodes=", ".join(facts.members.by_node))
+
+
+def check(_args: Args, facts: Facts) -> list[Finding]:
+    skipped = [SKIPPED.format(node=node, why=why) for node, why in facts.members.silent.items()]
+    return [Finding(Severity.WARNING, text) if facts.members.by_node else blocker(text) for text in skipped]
+
+
+def plan(_args: Args, facts: Facts) -> tuple[Step, ...]:
+    return tuple(
+        Step(
+            node,
+            REFRESH,
+            scripts.REFRESH_ARGV,
+            build_guard(require_hostname(node)),
+            timeout_s=scripts.REFRESH_S + 30,
+            key_commands=(scripts.REFRESH_COMMAND,),
+        )
+        for node in facts.members.by_node
+    )
+
+
+def preconditions(_args: Args, facts: Facts) -> dict[str, Json]:
+    members = next(iter(facts.members.by_node.values()))
+    return {"cluster": members.cluster, "config_version": members.version}
+
+
+SUMMARY = Text(en="Refresh the package lists of {nodes}", fr="Actualiser les listes de paquets de {nodes}")
+SKIPPED = Text(
+    en="Cannot refresh {node}: {why}", fr="Impossible d'actualiser {node} : {why}", code="updates.node-skipped"
+)
+REFRESH = Text(en="Refresh the package lists", fr="Actualiser les listes de paquets")
+UNDO = Text(en="Nothing to undo: no package is installed", fr="Rien à annuler : aucun paquet n'est installé")
+
+CHANGE: Change[Args, Facts] = Change(
+    words=summarize,
+    check=check,
+    plan=plan,
+    rests_on=preconditions,
+    undo=lambda _args, _facts: UNDO,
+    left=lambda args, before, now, _step: report(args, before, now),
+)

@@ -1,0 +1,123 @@
+"""`updates repair NODE`: finish an interrupted installation."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from bot.cluster.changes.guards import build_guard, require_hostname
+from bot.cluster.packages import scripts
+from bot.cluster.packages.checks import check_new_configs, check_transaction
+from bot.cluster.packages.dpkg import UNREADABLE, DpkgState, check_dpkg
+from bot.cluster.packages.summaries import abbreviate
+from bot.cluster.packages.transaction import APPROVED_KEY, PackageChange, PendingRepair
+from bot.cluster.pve.members import Members
+from bot.cluster.pve.run_record import RunRecords
+from bot.core.action import Change, Finding, Json, PerNode, Report, Severity, Step, blocker
+from bot.core.i18n import Text, verbatim
+from bot.core.names import NodeName
+
+
+@dataclass(frozen=True)
+class Args:
+    node: NodeName
+
+
+@dataclass(frozen=True)
+class Facts:
+    members: PerNode[Members]
+    dpkg: PerNode[DpkgState]
+    repair: PerNode[PendingRepair]
+    records: PerNode[RunRecords]
+
+
+def check(args: Args, facts: Facts) -> list[Finding]:
+    """Require no quorum: the unfinished package may be the reason why the node has none."""
+    node = args.node
+    for fact in (facts.members, facts.dpkg, facts.repair):
+        if node not in fact.by_node:
+            return [blocker(UNREADABLE.format(node=node), fact.silent.get(node))]
+    if not facts.dpkg.by_node[node].needs_repair:
+        return check_dpkg(facts.dpkg, node) or [blocker(NOTHING_TO_REPAIR.format(node=node))]
+    found = [
+        *check_transaction(facts.repair.by_node[node], node),
+        Finding(Severity.WARNING, RESTARTS.format(node=node)),
+    ]
+    if names := [change.name for change in _changes(node, facts)]:
+        found.append(Finding(Severity.NOTE, AFFECTED.format(names=abbreviate(names, 8))))
+    return found
+
+
+def _changes(node: NodeName, facts: Facts) -> list[PackageChange]:
+    both = (*facts.dpkg.by_node[node].unfinished, *facts.repair.by_node[node].changes)
+    return sorted({change.name: change for change in both}.values())
+
+
+def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
+    missing = facts.repair.by_node[args.node].arguments
+    step = Step(
+        args.node,
+        CONFIGURE,
+        (*scripts.REPAIR_ARGV, *missing),
+        build_guard(require_hostname(args.node)),
+        timeout_s=scripts.INSTALL_S,
+        key_commands=(scripts.CONFIGURE_COMMAND, *([scripts.INSTALL_COMMAND] if missing else [])),
+        kill_on_timeout=False,
+    )
+    return (step,)
+
+
+def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
+    members = facts.members.by_node[args.node]
+    return {
+        "cluster": members.cluster,
+        "config_version": members.version,
+        APPROVED_KEY: [change.line for change in _changes(args.node, facts)],
+    }
+
+
+def report(args: Args, _before: Facts, facts: Facts) -> Report:
+    node = args.node
+    if found := check_dpkg(facts.dpkg, node):
+        if node not in facts.dpkg.by_node:
+            return Report(Severity.UNKNOWN, found[0].text, findings=tuple(found))
+        return Report(Severity.BAD, NOT_REPAIRED.format(node=node), findings=tuple(found))
+    record = (facts.records.any or RunRecords()).by_node.get(node)
+    ask = record.command if record and record.command else "updates"
+    return Report(
+        Severity.GOOD,
+        REPAIRED.format(node=node),
+        findings=tuple(check_new_configs(facts.dpkg.by_node[node], node)),
+        next=(verbatim(f"/pve-cluster {ask}"),),
+        asks=(ask,),
+    )
+
+
+SUMMARY = Text(en="Finish the interrupted installation on {node}", fr="Terminer l'installation interrompue sur {node}")
+CONFIGURE = Text(en="Configure the unfinished packages", fr="Configurer les paquets en attente")
+UNDO = Text(en="The bot cannot downgrade packages", fr="Le bot ne peut pas rétablir les anciennes versions des paquets")
+NOTHING_TO_REPAIR = Text(
+    en="{node} has no unfinished installation",
+    fr="{node} n'a aucune installation inachevée",
+    code="updates.nothing-to-repair",
+)
+RESTARTS = Text(
+    en="Packages may restart corosync and HA services, so {node} may briefly lose its vote. No guest is migrated",
+    fr="Des paquets peuvent redémarrer corosync et les services HA : {node} peut perdre brièvement sa voix. Aucun invité n'est migré",
+    code="updates.repair-restarts",
+)
+AFFECTED = Text(en="Affected packages: {names}", fr="Paquets concernés : {names}", code="updates.repair-packages")
+REPAIRED = Text(en="All packages on {node} are configured", fr="Tous les paquets de {node} sont configurés")
+NOT_REPAIRED = Text(
+    en="The installation on {node} is still unfinished. Fix the error in the step's output first",
+    fr="L'installation sur {node} reste inachevée. Corrigez d'abord l'erreur affichée par l'étape",
+)
+
+CHANGE: Change[Args, Facts] = Change(
+    words=lambda args, _facts: SUMMARY.format(node=args.node),
+    check=check,
+    plan=plan,
+    rests_on=preconditions,
+    undo=lambda _args, _facts: UNDO,
+    confirm=lambda args, _facts: args.node,
+    left=lambda args, before, now, _step: report(args, before, now),
+)

@@ -1,0 +1,144 @@
+"""`updates`: show each node's pending packages, the age of its lists and whether it needs a reboot."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import asdict, dataclass
+
+from bot.cluster.packages.checks import check_new_configs, check_packages
+from bot.cluster.packages.facts import PackageFacts
+from bot.cluster.packages.overview import UNKNOWN, describe_node, is_reboot_due, next_request, pending_count
+from bot.cluster.packages.transaction import PackageChange
+from bot.cluster.parsing.results import worst_severity
+from bot.cluster.pve.members import Members
+from bot.cluster.pve.run_record import RunRecords, unfinished_runs
+from bot.core.action import Cell, CodeBlock, Finding, Json, PerNode, Report, Severity, Table
+from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.names import NodeName
+
+MAX_LISTED = 15  # per group of nodes; `--node` lists all
+
+
+@dataclass(frozen=True, kw_only=True)
+class Args:
+    node: NodeName | None = None
+
+
+@dataclass(frozen=True, kw_only=True)
+class Facts(PackageFacts):
+    members: PerNode[Members]
+    records: PerNode[RunRecords]
+
+
+def nodes_to_query(args: Args) -> tuple[NodeName, ...] | None:
+    return (args.node,) if args.node else None
+
+
+def report(args: Args, _before: Facts, facts: Facts) -> Report:
+    queried = {*facts.upgrade.by_node, *facts.upgrade.silent}
+    listed = {node for members in facts.members.by_node.values() for node in members.nodes}
+    nodes = [args.node] if args.node else sorted(queried | listed)
+    unfinished = unfinished_runs(facts.records, nodes)
+    found = (*unfinished, *(finding for node in nodes for finding in _check_node(facts, node)))
+    level, headline = _verdict(facts, nodes, found)
+    asks = () if unfinished else tuple(filter(None, (next_request(facts, node) for node in nodes)))[:1]
+    return Report(
+        level,
+        headline,
+        findings=found,
+        tables=(Table(COLUMNS, tuple(_row(facts, node) for node in nodes)),),
+        code=tuple(_package_lists(facts, nodes)),
+        next=tuple(verbatim(f"/pve-cluster {ask}") for ask in asks),
+        asks=asks,
+        data={"nodes": [_data(facts, node) for node in nodes]},
+    )
+
+
+def _check_node(facts: Facts, node: NodeName) -> Iterator[Finding]:
+    yield from check_packages(facts, node)
+    if dpkg := facts.dpkg.by_node.get(node):
+        yield from check_new_configs(dpkg, node)
+
+
+def _verdict(facts: Facts, nodes: list[NodeName], found: tuple[Finding, ...]) -> tuple[Severity, Text]:
+    counts = [pending_count(facts, node) for node in nodes]
+    totals = (
+        (SOME_PENDING, sum(map(bool, counts))),
+        (SOME_REBOOTS, sum(bool(is_reboot_due(facts, node)) for node in nodes)),
+        (SOME_UNKNOWN, counts.count(None)),
+    )
+    level = worst_severity(finding.level for finding in found if finding.level is not Severity.NOTE)
+    parts = [text.format(n=n) for text, n in totals if n]
+    if not parts:
+        return level, ALL_CURRENT.format(n=len(nodes)) if level is Severity.GOOD else NOTHING_TO_INSTALL
+    return Severity.UNKNOWN if None in counts else worst_severity((level, Severity.NOTE)), join_texts(parts, " · ")
+
+
+def _row(facts: Facts, node: NodeName) -> tuple[Cell, ...]:
+    kernels, repositories = facts.kernels.by_node.get(node), facts.repositories.by_node.get(node)
+    reboot: Cell = {True: DUE, False: NOT_DUE, None: UNKNOWN}[is_reboot_due(facts, node)]
+    if kernels and kernels.next_boot not in {"", kernels.running}:
+        reboot = DUE_FOR.format(kernel=kernels.next_boot)
+    age = _format_age(repositories.age_s if repositories else None)
+    return (node, describe_node(facts, node), age, kernels.running if kernels else UNKNOWN, reboot)
+
+
+def _format_age(age_s: int | None) -> Cell:
+    if age_s is None:
+        return UNKNOWN
+    hours = age_s // 3600
+    return DAYS.format(n=hours // 24) if hours >= 48 else f"{hours} h" if hours else f"{age_s // 60} min"
+
+
+def _package_lists(facts: Facts, nodes: list[NodeName]) -> Iterator[CodeBlock]:
+    """List each change once, under the nodes that share it."""
+    nodes_by_change: dict[PackageChange, list[NodeName]] = {}
+    for node in nodes:
+        for change in facts.upgrade.by_node[node].changes if pending_count(facts, node) else ():
+            nodes_by_change.setdefault(change, []).append(node)
+    groups: dict[tuple[NodeName, ...], list[str]] = {}
+    for change, sharing in nodes_by_change.items():
+        groups.setdefault(tuple(sharing), []).append(change.line)
+    for group, lines in groups.items():
+        shown = lines if len(nodes) == 1 else lines[:MAX_LISTED]
+        rest = [MORE.format(n=len(lines) - len(shown), node=group[0])] if shown != lines else []
+        yield CodeBlock(PENDING_ON.format(nodes=", ".join(group)), join_texts([*map(verbatim, shown), *rest], "\n"))
+
+
+def _data(facts: Facts, node: NodeName) -> dict[str, Json]:
+    kernels, repositories = facts.kernels.by_node.get(node), facts.repositories.by_node.get(node)
+    count = pending_count(facts, node)
+    return {
+        "name": node,
+        "pending": count,
+        "packages": None if count is None else [asdict(change) for change in facts.upgrade.by_node[node].changes],
+        "lists_age_s": repositories.age_s if repositories else None,
+        "kernel": kernels.running if kernels else None,
+        "next_kernel": (kernels.next_boot or None) if kernels else None,
+        "reboot_due": is_reboot_due(facts, node),
+    }
+
+
+SOME_PENDING = Text(en="{n} {n:node has|nodes have} updates", fr="{n} {n:nœud a|nœuds ont} des mises à jour")
+SOME_REBOOTS = Text(en="{n} {n:node needs|nodes need} a reboot", fr="{n} {n:nœud doit|nœuds doivent} redémarrer")
+SOME_UNKNOWN = Text(en="Updates unknown on {n} {n:node|nodes}", fr="Mises à jour inconnues sur {n} {n:nœud|nœuds}")
+ALL_CURRENT = Text(en="{n:The node is|All nodes are} up to date", fr="{n:Le nœud est|Tous les nœuds sont} à jour")
+NOTHING_TO_INSTALL = Text(
+    en="No updates to install, but some checks need attention",
+    fr="Aucune mise à jour à installer, mais certains points sont à vérifier",
+)
+DUE = Text(en="due", fr="requis")
+DUE_FOR = Text(en="due: {kernel}", fr="requis : {kernel}")
+NOT_DUE = Text(en="not due", fr="non requis")
+DAYS = Text(en="{n} {n:day|days}", fr="{n} {n:jour|jours}")
+PENDING_ON = Text(en="Pending on {nodes}", fr="En attente sur {nodes}")
+MORE = Text(
+    en="… and {n} more: /pve-cluster updates --node {node}", fr="… et {n} de plus : /pve-cluster updates --node {node}"
+)
+COLUMNS = (
+    Text("Node"),
+    Text("State"),
+    Text(en="List age", fr="Âge des listes"),
+    Text(en="Running kernel", fr="Noyau actif"),
+    Text(en="Reboot", fr="Redémarrage"),
+)
