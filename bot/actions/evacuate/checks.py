@@ -11,6 +11,7 @@ from bot.actions.evacuate.messages import format_gib, format_guests, guest_count
 from bot.actions.evacuate.obstacles import affinity_group, guest_obstacles, would_fail_back
 from bot.actions.evacuate.placement import MAX_GUESTS, Placement, place_guests
 from bot.actions.evacuate.transfer import UNKNOWN_SIZE_H, copied_disks, has_replica, unsized_disks
+from bot.cluster.pve import protected
 from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.resources import LXC
 from bot.core.action import Finding, Severity, blocker
@@ -122,25 +123,28 @@ def suggest_maintenance(evac: Evacuation) -> Iterator[Finding]:
 
 def check(args: Args, facts: Facts) -> list[Finding]:
     evac = facts.of(args)
+    return check_source(evac) or [
+        *check_args(evac),
+        *check_targets(evac),
+        *(_check_guests(evac) if evac.leaving else [_nothing_to_move(evac)]),
+    ]
+
+
+def check_source(evac: Evacuation) -> list[Finding]:
+    """Check that the node is a quorate member and gave all facts. The other checks depend on this."""
     if evac.node not in evac.views.ids and evac.views.ids:
         known = ", ".join(evac.views.ids)
         return [
             blocker(refusals.NO_SUCH_NODE.format(cluster=evac.views.name, node=evac.node, known=known)),
-            *_check_args(evac),
+            *check_args(evac),
         ]
     if evac.node not in evac.views.ring:
         return [
             blocker(refusals.NODE_OFFLINE.format(node=evac.node), DIAGNOSE.format(node=evac.node)),
-            *_check_args(evac),
+            *check_args(evac),
         ]
     cluster = [*_check_writable(evac), *_require_facts(evac)]
-    if cluster:
-        return [*cluster, *_check_args(evac)]
-    return [
-        *_check_args(evac),
-        *_check_targets(evac),
-        *(_check_guests(evac) if evac.leaving else [_nothing_to_move(evac)]),
-    ]
+    return [*cluster, *check_args(evac)] if cluster else []
 
 
 def _check_writable(evac: Evacuation) -> Iterator[Finding]:
@@ -169,7 +173,7 @@ def _require_facts(evac: Evacuation) -> Iterator[Finding]:
             yield blocker(refusals.NOT_KNOWN.format(node=evac.node, what=what, why=each.silent[evac.node]))
 
 
-def _check_args(evac: Evacuation) -> Iterator[Finding]:
+def check_args(evac: Evacuation) -> Iterator[Finding]:
     """Check that `--to` and `--keep` name existing nodes and guests, even if migration is blocked."""
     for target in evac.args.to.names if evac.args.to else ():
         if not _is_other_member(evac, target):
@@ -180,7 +184,7 @@ def _check_args(evac: Evacuation) -> Iterator[Finding]:
         yield blocker(refusals.NO_SUCH_GUEST.format(node=evac.node, guests=", ".join(unknown)))
 
 
-def _check_targets(evac: Evacuation) -> Iterator[Finding]:
+def check_targets(evac: Evacuation) -> Iterator[Finding]:
     for target in evac.args.to.names if evac.args.to else ():
         if _is_other_member(evac, target):
             yield from _check_target(evac, target)
@@ -205,8 +209,8 @@ def _nothing_to_move(evac: Evacuation) -> Finding:
 
 def _check_guests(evac: Evacuation) -> list[Finding]:
     plan = place_guests(evac)
-    stuck = [*_immovable_guests(evac), *_failing_back_guests(plan), *(_unplaced_guests(plan) if evac.targets else ())]
-    blockers = [_blocked_finding(evac, text, found) for text, found in _group_by_reason(stuck)]
+    stuck = [*blocked_guests(plan), *_failing_back_guests(plan)]
+    blockers = blocked_findings(evac, stuck)
     staying = [guest for _, guest, _ in stuck]
     if evac.ha_master_problem and (managed := [guest for guest in evac.leaving if guest.is_ha]):
         blockers.append(replace(evac.ha_master_problem, blocks=True))
@@ -219,6 +223,15 @@ def _check_guests(evac: Evacuation) -> list[Finding]:
         *headroom_findings(plan),
         *suggest_maintenance(evac),
     ]
+
+
+def blocked_guests(plan: Placement) -> list[_BlockedGuest]:
+    """Return (refusal, guest, detail) for the guests that cannot migrate or have no target."""
+    return [*_immovable_guests(plan.evac), *(_unplaced_guests(plan) if plan.evac.targets else ())]
+
+
+def blocked_findings(evac: Evacuation, stuck: list[_BlockedGuest]) -> list[Finding]:
+    return [_blocked_finding(evac, text, found) for text, found in _group_by_reason(stuck)]
 
 
 def _immovable_guests(evac: Evacuation) -> Iterator[_BlockedGuest]:
@@ -261,7 +274,7 @@ def _suggest_keep(evac: Evacuation, stuck: list[Guest]) -> Iterator[Finding]:
         to = f" --to {evac.args.to}" if evac.args.to else ""
         line = f"evacuate {evac.node}{to} --keep {ids}"
         rest = evac.facts.of(replace(evac.args, keep=GuestIds(ids)))
-        if any(_check_targets(rest)) or any(check_memory(place_guests(rest))):
+        if any(check_targets(rest)) or any(check_memory(place_guests(rest))):
             return  # that command would be refused too
         yield Finding(Severity.NOTE, OTHERS_CAN_MOVE.format(node=evac.node), COMMAND.format(line=line), ask=line)
 
@@ -340,6 +353,7 @@ WHICH_RULES = Text("the HA rules")
 WHICH_STORAGES = Text("the storage config")
 WHICH_JOBS = Text("the replication jobs")
 FIXES = {
+    protected.RESTART.code: protected.UNPROTECT,
     refusals.HIBERNATED.code: Text("Resume the VM with qm start ID, or leave it on {node} with --keep"),
     refusals.CDROM_IN_SNAPSHOT.code: Text(
         "Delete the snapshot with qm delsnapshot ID NAME, or leave the VM on {node} with --keep"

@@ -22,7 +22,7 @@ from bot.cluster.pve.resources import QEMU, Resource, Resources
 from bot.cluster.pve.storages import Storage, Storages
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
 from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode
+from bot.core.action import NOT_QUERIED, ApprovedPreconditions, Finding, FollowupReads, PerNode, ProtectedGuests
 from bot.core.names import NodeName
 
 
@@ -49,6 +49,8 @@ class Facts:
     settings: PerNode[MigrationSettings] = NOT_QUERIED
     clocks: PerNode[Clock] = NO_CLOCKS
     ha_packages: PerNode[HaPackage] = field(default_factory=lambda: PerNode({}, {}))
+    protected: ProtectedGuests = field(default_factory=ProtectedGuests)
+    approved: ApprovedPreconditions = field(default_factory=ApprovedPreconditions)
 
     def of(self, args: Args) -> Evacuation:
         return Evacuation(args, self)
@@ -115,10 +117,11 @@ class Guest:
 
 @dataclass(frozen=True)
 class Evacuation:
-    """The facts as seen from the source node, `args.node`."""
+    """The facts as seen from the source node, `args.node`. Of equally safe targets, `preferred` ones are used first."""
 
     args: Args
     facts: Facts
+    preferred: frozenset[NodeName] = frozenset()
 
     @property
     def node(self) -> NodeName:

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from bot.actions.evacuate import refusals
 from bot.actions.evacuate.facts import Evacuation, Guest
 from bot.cluster.ha.config import HaRule
+from bot.cluster.pve import protected
 from bot.cluster.pve.migration import Disk
 from bot.cluster.pve.resources import LXC
 from bot.core.i18n import Text
@@ -40,6 +41,8 @@ def guest_obstacles(evac: Evacuation, guest: Guest) -> Iterator[tuple[Text, str]
         yield refusals.PRECONDITIONS_UNKNOWN, conditions.said
     if guest.resource is None or guest.resource.status == "unknown":
         yield refusals.STATE_UNKNOWN, ""
+    if guest.kind == LXC and guest.runs and guest.id in evac.facts.protected:
+        yield protected.RESTART, ""
     if conditions.devices:
         yield refusals.DEVICES, ", ".join(conditions.devices)
     if conditions.mounts:

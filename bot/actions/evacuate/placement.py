@@ -70,12 +70,12 @@ class Placement:
     def _assign(self, group: GuestGroup, target: NodeName) -> Placement:
         return replace(self, homes={**self.homes, **dict.fromkeys((guest.id for guest in group), target)})
 
-    def _sort_key(self, group: GuestGroup, target: NodeName) -> tuple[int, bool, bool, bool, int, NodeName]:
+    def _sort_key(self, group: GuestGroup, target: NodeName) -> tuple[int, bool, bool, bool, bool, int, NodeName]:
         """Rank a target for a group; the lowest key wins.
 
         The criteria are, in order: HA priority, enough free memory now, enough storage, no overcommit or live
-        migration to an older version, and the most uncommitted memory. Stopped guests are placed as if all guests
-        were running.
+        migration to an older version, a preferred target, and the most uncommitted memory. Stopped guests are placed
+        as if all guests were running.
         """
         wanted = sum(ha_priority(self.evac, guest, target) for guest in group)
         left = self._uncommitted_bytes(target, stopped_too=not _any_running(group))
@@ -83,7 +83,15 @@ class Placement:
         is_worse = is_risky or left < sum(guest.memory for guest in group)
         placed = self._assign(group, target)
         may_not_fit = any(placed._overfilled_by(guest, target, count_thin=True) for guest in group)
-        return -wanted, placed.free_bytes(target) < 0, may_not_fit, is_worse, -left, target
+        return (
+            -wanted,
+            placed.free_bytes(target) < 0,
+            may_not_fit,
+            is_worse,
+            target not in self.evac.preferred,
+            -left,
+            target,
+        )
 
     def _uncommitted_bytes(self, target: NodeName, *, stopped_too: bool) -> int:
         resident = [guest.memory for guest in self.evac.resources.on(target) if guest.is_running or stopped_too]

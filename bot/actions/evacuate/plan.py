@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
-from itertools import groupby
+from collections.abc import Iterable, Sequence
 
 from bot.actions.evacuate import scripts, transfer
 from bot.actions.evacuate.facts import Args, Evacuation, Facts, Guest
 from bot.actions.evacuate.messages import format_guests, guest_count
 from bot.actions.evacuate.obstacles import local_disks
-from bot.actions.evacuate.placement import GuestGroup, place_guests
+from bot.actions.evacuate.placement import MAX_GUESTS, GuestGroup, place_guests
 from bot.cluster.changes import guards
 from bot.cluster.pve.resources import LXC, QEMU
 from bot.cluster.quorum.votes import as_votes
@@ -23,19 +22,35 @@ DONE_MARKER = "migration finished successfully"  # the last line of both command
 _MIN_TIMEOUT_S = 900
 
 
+def migration_steps(evac: Evacuation, group: GuestGroup, target: NodeName) -> tuple[Step, ...]:
+    step = migration_step(evac, group, target)
+    if not group[0].is_ha:
+        return (step,)
+    return step, ha_arrival_step(evac.node, [guest.sid for guest in group], target, timeout_s(evac, group))
+
+
 def migration_step(evac: Evacuation, group: GuestGroup, target: NodeName) -> Step:
-    first, *along = group
-    limit_s = timeout_s(evac, group)
-    direct = (*_command(first), str(target), *_migrate_options(evac, first))
-    by_ha = scripts.ha_migrate(first.sid, target, limit_s - 60, *(guest.sid for guest in along))
+    """Return the step that migrates a guest, or has HA start to. HA takes the rest of the group along."""
+    first, title, guard = group[0], step_title(group, target), guards.build_guard(*_guard_lines(evac, group, target))
+    if first.is_ha:
+        return ha_request_step(evac.node, title, [first.sid], target, guard)
+    argv = (*_command(first), str(target), *_migrate_options(evac, first))
+    return Step(evac.node, title, argv, guard, timeout_s=timeout_s(evac, group), marker=DONE_MARKER)
+
+
+def ha_request_step(on: NodeName, title: Text, sids: Sequence[str], target: NodeName, guard: str) -> Step:
+    argv = scripts.request_migration(target, sids)
+    return Step(on, title, argv, guard, timeout_s=_MIN_TIMEOUT_S, key_commands=(scripts.MIGRATE,))
+
+
+def ha_arrival_step(on: NodeName, sids: Sequence[str], target: NodeName, limit_s: int) -> Step:
     return Step(
-        evac.node,
-        step_title(group, target),
-        by_ha if first.is_ha else direct,
-        guards.build_guard(*_guard_lines(evac, group, target)),
+        on,
+        HA_ARRIVES.format(target=target),
+        scripts.arrival_probe(target, sids),
         timeout_s=limit_s,
-        marker="" if first.is_ha else DONE_MARKER,
-        key_commands=(scripts.MIGRATE,) if first.is_ha else (),
+        wait=True,
+        key_commands=("ha-manager status",),
     )
 
 
@@ -62,21 +77,6 @@ def step_title(group: GuestGroup, target: NodeName) -> Text:
     return text.format(guest=verbatim(format_guests(group)), target=target)
 
 
-def undo_commands(evac: Evacuation, moves: Iterable[tuple[Guest, NodeName]]) -> Iterator[str]:
-    """Yield the commands that migrate the guests back, one per target and migration method."""
-    ways = sorted((target, *_undo_command_parts(evac, guest), guest.id) for guest, target in moves)
-    for (target, tool, options), same_way in groupby(ways, key=lambda entry: entry[:3]):
-        ids = " ".join(str(entry[3]) for entry in same_way)
-        yield f"{target}: for id in {ids}; do {tool}$id {evac.node}{options}; done"
-
-
-def _undo_command_parts(evac: Evacuation, guest: Guest) -> tuple[str, str]:
-    options = "".join(f" {option}" for option in _migrate_options(evac, guest))
-    if guest.is_ha:
-        return f"ha-manager migrate {guest.sid.partition(':')[0]}:", ""
-    return " ".join((*_command(guest)[:2], "")), options
-
-
 def _guard_lines(evac: Evacuation, group: GuestGroup, target: NodeName) -> tuple[str, ...]:
     return (
         guards.require_hostname(evac.node),
@@ -95,7 +95,7 @@ def _guard_lines(evac: Evacuation, group: GuestGroup, target: NodeName) -> tuple
             _no_maintenance_guard(target),
             general=TARGETS_READY,
         ),
-        *map(_ha_unchanged_guard, group),
+        *(ha_unchanged_guard(guest.sid, is_in_ha=guest.is_in_ha) for guest in group),
     )
 
 
@@ -119,14 +119,14 @@ def _no_maintenance_guard(target: NodeName) -> str:
     return f"if {found}; then echo 'not so: {target} out of maintenance' >&2; exit 1; fi"
 
 
-def _ha_unchanged_guard(guest: Guest) -> str:
+def ha_unchanged_guard(sid: str, *, is_in_ha: bool) -> str:
     """Require the guest's HA membership to be unchanged: for an HA guest, `qm migrate` only queues a request.
 
     A missing resources.cfg means that there are no HA guests.
     """
-    kind, id_ = guest.sid.split(":")
+    kind, id_ = sid.split(":")
     count = f"cat /etc/pve/ha/resources.cfg 2>/dev/null | grep -c '^{kind}: *{id_}$' || true"
-    return guards.require_output(f"HA's entries for {guest.sid}", count, int(guest.is_in_ha), HA_UNCHANGED)
+    return guards.require_output(f"HA's entries for {sid}", count, int(is_in_ha), HA_UNCHANGED)
 
 
 def summarize(args: Args, facts: Facts) -> Text:
@@ -137,7 +137,7 @@ def summarize(args: Args, facts: Facts) -> Text:
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     evac = facts.of(args)
-    return tuple(migration_step(evac, group, target) for group, target in place_guests(evac).steps)
+    return tuple(step for group, target in place_guests(evac).steps for step in migration_steps(evac, group, target))
 
 
 def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
@@ -149,17 +149,25 @@ def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
         "node": args.node,
         "targets": [*evac.targets],
     }
-    return of_all | {f"guest {guest.id}": _guest_state(guest) for guest in evac.guests}
+    return of_all | {f"guest {guest.id}": guest_state(guest) for guest in evac.guests}
 
 
-def _guest_state(guest: Guest) -> Json:
+def guest_state(guest: Guest) -> Json:
     return {"kind": guest.kind, "runs": guest.runs, "by_ha": guest.is_ha, "memory": guest.memory}
 
 
-def describe_undo(args: Args, facts: Facts) -> Text:
-    evac = facts.of(args)
-    lines = " · ".join(undo_commands(evac, place_guests(evac).moves))
-    return UNDO.format(node=args.node, lines=verbatim(lines))
+def approved_guests(facts: Facts) -> list[int]:
+    """Return the guests that were on the node at approval. Unlike the earlier facts, these survive a bot restart."""
+    return [int(key.removeprefix("guest ")) for key in facts.approved if key.startswith("guest ")]
+
+
+def return_command(node: NodeName, ids: Iterable[int]) -> str:
+    """Build the command that brings guests back. `MAX_GUESTS` VMIDs of nine digits fit in a button."""
+    return f"return {node} --guests {','.join(map(str, sorted(ids)[:MAX_GUESTS]))}"
+
+
+def describe_undo(args: Args, _facts: Facts) -> Text:
+    return UNDO.format(node=args.node)
 
 
 def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
@@ -175,7 +183,11 @@ OFFLINE = Text("Migrate {guest} to {target} offline")
 BY_HA = Text("Migrate {guest} to {target} through HA")
 
 SUMMARY = Text("Migrate {guests} from {node} to {targets}")
-UNDO = Text("Migrate the guests back to {node}\nRun on {lines}")
+HA_ARRIVES = Text(en="Wait for HA's migration to {target}", fr="Attendre la migration HA vers {target}")
+UNDO = Text(
+    en="The result has a button that returns the guests to {node}",
+    fr="Le résultat propose un bouton pour ramener les invités sur {node}",
+)
 UNLOCKED = Text("guest {id} is on {node} and unlocked")
 ALL_UNLOCKED = Text("each guest is on {node} and unlocked")
 QUORATE = Text("the cluster is quorate")

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.actions.evacuate.checks import KEPT_GUESTS, suggest_maintenance
+from bot.actions.evacuate.checks import COMMAND, KEPT_GUESTS, suggest_maintenance
 from bot.actions.evacuate.facts import Args, Evacuation, Facts, Guest
 from bot.actions.evacuate.messages import format_guests, guest_count
 from bot.actions.evacuate.placement import Placement, place_guests
+from bot.actions.evacuate.plan import approved_guests, migration_steps, return_command
 from bot.cluster.pve.resources import Resource
 from bot.core.action import Finding, Json, Report, Severity, Table
 from bot.core.i18n import Text, verbatim
@@ -21,7 +22,12 @@ Moves = tuple[tuple[Guest, NodeName], ...]
 def report(args: Args, before: Facts, after: Facts) -> Report:
     evac = after.of(args)
     if not after.resources.by_node or not after.conditions.by_node:
-        return Report(Severity.UNKNOWN, STATE_UNKNOWN.format(node=args.node), next=(verbatim("/pve-cluster nodes"),))
+        return Report(
+            Severity.UNKNOWN,
+            STATE_UNKNOWN.format(node=args.node),
+            findings=_offer_return(evac, ()),
+            next=(verbatim("/pve-cluster nodes"),),
+        )
     moves = place_guests(before.of(args)).moves
     level, headline = _outcome(evac, moves)
     return Report(
@@ -32,11 +38,23 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
             stopped=format_guests(_stopped_guests(evac, moves)),
             left=format_guests(_unmoved_guests(evac, moves)),
         ),
-        findings=(*_warn_remaining(evac, moves), *suggest_maintenance(evac)),
+        findings=(*_warn_remaining(evac, moves), *suggest_maintenance(evac), *_offer_return(evac, moves)),
         tables=(guest_table(evac, moves),) if moves else (),
         next=(verbatim("/pve-cluster nodes"),),
         data=report_data(evac, moves),
     )
+
+
+def _offer_return(evac: Evacuation, moves: Moves) -> tuple[Finding, ...]:
+    """Offer to bring back the guests that left or that HA is still migrating; all of them if the node is silent."""
+    leaving = {sid for sid, (_, state) in evac.ha.services.items() if state in {"migrate", "relocate"}}
+    here = {guest.id for guest in evac.guests if guest.sid not in leaving}
+    kept = evac.args.keep.ids if evac.args.keep else ()
+    gone = {*approved_guests(evac.facts), *(guest.id for guest, _ in moves)}.difference(here, kept)
+    if not gone:
+        return ()
+    line = return_command(evac.node, gone)
+    return (Finding(Severity.NOTE, CAN_RETURN.format(node=evac.node), COMMAND.format(line=line), ask=line),)
 
 
 def _outcome(evac: Evacuation, moves: Moves) -> tuple[Severity, Text]:
@@ -92,7 +110,10 @@ def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Repo
     evac = after.of(args)
     if not after.conditions.by_node:
         return Report(
-            Severity.UNKNOWN, REMAINING_UNKNOWN.format(node=args.node), next=(verbatim("/pve-cluster nodes"),)
+            Severity.UNKNOWN,
+            REMAINING_UNKNOWN.format(node=args.node),
+            findings=_offer_return(evac, ()),
+            next=(verbatim("/pve-cluster nodes"),),
         )
     plan = place_guests(before.of(args))
     moves = plan.moves
@@ -103,7 +124,7 @@ def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Repo
     return Report(
         Severity.WARNING,
         headline.format(node=args.node, number=number + 1, moved=format_guests(gone), left=format_guests(stay)),
-        findings=tuple(_failed_step_findings(evac, plan, number)),
+        findings=(*_failed_step_findings(evac, plan, number), *_offer_return(evac, moves)),
         tables=(guest_table(evac, moves),) if moves else (),
         next=(verbatim(format_command("evacuate", args)),) if evac.leaving else (verbatim("/pve-cluster nodes"),),
         data=report_data(evac, moves),
@@ -111,7 +132,8 @@ def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Repo
 
 
 def _failed_step_findings(evac: Evacuation, plan: Placement, number: int) -> Iterator[Finding]:
-    for group, target in plan.steps[number : number + 1]:
+    by_step = [move for move in plan.steps for _ in migration_steps(plan.evac, *move)]
+    for group, target in by_step[number : number + 1]:
         for guest in group:
             yield from _guest_findings(evac, guest, target)
 
@@ -195,3 +217,8 @@ HA_MAY_STILL_MOVE = Text(
     "HA may still migrate {guest}: a queued command is not cancelled", code="evacuate.ha-migration-pending"
 )
 SEE_HA_STATUS = Text("Check /pve-cluster ha status")
+CAN_RETURN = Text(
+    en="When {node} is ready, bring its guests back",
+    fr="Quand {node} sera prêt, ramenez ses invités",
+    code="evacuate.return-possible",
+)

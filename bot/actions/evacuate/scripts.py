@@ -1,52 +1,63 @@
-"""The shell script that migrates an HA guest and waits, since `ha-manager migrate` only queues a request."""
+"""Shell scripts for HA migrations: `ha-manager migrate` only queues a request, so a probe follows its progress."""
 
 from __future__ import annotations
 
-POLL_INTERVAL_S = 2
-START_TIMEOUT_S = 90  # the CRM reads commands every 10 s, and only a few guests migrate at a time
+from collections.abc import Sequence
 
-NAME = "move-by-ha"
+from bot.core.action import NOT_YET
+
+POLL_INTERVAL_S = 2
+START_TIMEOUT_S = 90  # the CRM reads commands every 10 s
+
+NAME, PROBE_NAME = "move-by-ha", "arrived-by-ha"
 MIGRATE = 'ha-manager migrate "$sid" "$target"'
-# A service in transit is in state migrate or relocate. HA decides its state on arrival.
-_MOVE = f"""set -eu
-sid=$1 target=$2 wait_s=$3
-shift 3
-home() {{ ha-manager status | sed -n "s/^service $1 (\\([^,]*\\), \\([^,)]*\\).*/\\1 \\2/p"; }}
-say() {{ echo "pve-cluster-bot: $*"; }}
-arrives() {{
-  begun=no last= waited=0 start=$(date +%s)
-  while [ "$waited" -lt "$wait_s" ]; do
-    now=$(home "$1")
-    [ "$now" = "$last" ] || say "$1: ${{now:-gone}}"
-    last=$now
-    case $now in
-      *" migrate" | *" relocate") begun=yes ;;
-      *" error" | *" fence" | *" recovery") say "HA gave up: $1 is $now" >&2; exit 1 ;;
-      "$target "*) say "$1 is on $target"; exit 0 ;;
-      *)
-        [ "$begun" = no ] || {{ say "HA did not move $1: it is $now" >&2; exit 1; }}
-        [ "$waited" -lt {START_TIMEOUT_S} ] || {{ say "HA has not begun with $1 after {START_TIMEOUT_S} s; it may still do so" >&2; exit 1; }}
-        ;;
-    esac
-    sleep {POLL_INTERVAL_S}
-    waited=$(($(date +%s) - start))
-  done
-  say "after $wait_s s HA still moves $1; it goes on" >&2
-  exit 1
-}}
-[ -n "$(home "$sid")" ] || {{ say "HA does not know $sid" >&2; exit 1; }}
-{MIGRATE}
-say "HA is told to move $sid to $target"
-all= code=0
-for one in "$sid" "$@"; do
-  arrives "$one" &
-  all="$all $!"
+# Prints "pve01 started" for $sid, or nothing if it is no longer an HA resource.
+SERVICE_STATE = r"""state() { printf '%s\n' "$ha" | sed -n "s/^service $sid (\([^,]*\), \([^,)]*\).*/\1 \2/p"; }"""
+# This ends only once HA has begun, so that the probe can take a service at rest elsewhere for a failed migration.
+_REQUEST = f"""set -eu
+target=$1; shift
+{SERVICE_STATE}
+begun() {{ case $(state) in "" | "$target "* | *" migrate" | *" relocate") ;; *) return 1 ;; esac; }}
+ha=$(ha-manager status)
+pending= code=0
+for sid; do
+  if begun; then continue; fi
+  if {MIGRATE}; then pending="$pending $sid"; else code=1; fi
 done
-for one in $all; do wait "$one" || code=1; done
+deadline=$(($(date +%s) + {START_TIMEOUT_S}))
+while [ -n "$pending" ]; do
+  case $ha in "quorum No quorum"*) deadline=0 ;; esac
+  [ "$(date +%s)" -lt "$deadline" ] || {{ echo "HA has not begun to migrate$pending; it may still do so" >&2; exit 1; }}
+  sleep {POLL_INTERVAL_S}
+  ha=$(ha-manager status) || continue
+  pending=$(for sid in $pending; do begun || printf ' %s' "$sid"; done)
+done
 exit "$code"
+"""
+_PROBE = f"""set -eu
+target=$1; shift
+{SERVICE_STATE}
+ha=$(ha-manager status) || exit {NOT_YET}
+moving= failed=
+for sid; do
+  now=$(state)
+  case $now in
+    *" migrate" | *" relocate") moving="$moving $sid" ;;
+    *" error" | *" fence" | *" recovery") failed="$failed $sid ($now)" ;;
+    "" | "$target "*) ;;
+    *) failed="$failed $sid ($now)" ;;
+  esac
+done
+[ -z "$moving" ] || {{ echo "migrating:$moving"; exit {NOT_YET}; }}
+[ -z "$failed" ] || {{ echo "HA migration to $target failed:$failed" >&2; exit 1; }}
+echo "arrived on $target"
 """
 
 
-def ha_migrate(sid: str, target: str, wait_s: int, *along: str) -> tuple[str, ...]:
-    """Return a command that migrates `sid` and waits for it and for the services that HA moves `along`."""
-    return ("sh", "-c", _MOVE, NAME, sid, target, str(wait_s), *along)
+def request_migration(target: str, sids: Sequence[str]) -> tuple[str, ...]:
+    """Return a command that has HA start migrating the services that are neither on `target` nor in transit."""
+    return ("sh", "-c", _REQUEST, NAME, target, *sids)
+
+
+def arrival_probe(target: str, sids: Sequence[str]) -> tuple[str, ...]:
+    return ("sh", "-c", _PROBE, PROBE_NAME, target, *sids)

@@ -13,6 +13,7 @@ from bot.actions.ha.checks import (
     TEMPLATE,
     WRONG_KIND,
     check_prerequisites,
+    check_protected,
     warn_disarmed,
     warn_shutdown,
     warn_watchdog_armed,
@@ -106,6 +107,7 @@ def _check_guest(args: AddArgs, facts: Facts) -> Iterator[Finding]:
 
 
 def _check_eligible(args: AddArgs, facts: Facts, sid: ServiceId) -> Iterator[Finding]:
+    yield from check_protected(sid, requested_state(args), facts)
     if facts.file.any and facts.file.any.is_template:
         yield blocker(TEMPLATE.format(sid=sid))
     if config := facts.service_config(sid):

@@ -7,10 +7,13 @@ from dataclasses import replace
 from typing import Any
 
 from bot.actions.ha import messages
+from bot.actions.ha.args import ServiceId
 from bot.actions.ha.facts import Facts
 from bot.actions.ha.steps import ResourceArgs
 from bot.cluster.ha import checks
+from bot.cluster.ha.relocation import would_relocate
 from bot.cluster.ha.status import Ha
+from bot.cluster.pve import protected
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Finding, PerNode, Severity, blocker
 from bot.core.i18n import Text
@@ -45,6 +48,20 @@ def warn_disarmed(facts: Facts) -> Iterator[Finding]:
             DISARMED_WARNING.format(state=facts.state.disarm),
             ask="ha arm" if facts.accepts_commands else "",
         )
+
+
+def check_protected(sid: ServiceId, state: str, facts: Facts) -> Iterator[Finding]:
+    """Refuse a state in which HA would stop a protected guest, or restart it on another node."""
+    guest = facts.guest(sid)
+    if state in {"stopped", "disabled"}:
+        yield from protected.check_shutdown(facts.protected, [sid.id])
+    elif (
+        state == "started"
+        and guest
+        and guest.status != "stopped"
+        and would_relocate(facts, facts.full_sid(sid), guest.node)
+    ):
+        yield from protected.check_migration(facts.protected, [facts.full_sid(sid)])
 
 
 def warn_shutdown(sid: str, node: str) -> Iterator[Finding]:

@@ -12,6 +12,7 @@ from bot.actions.ha.checks import (
     UNPROTECTED,
     check_managed,
     check_prerequisites,
+    check_protected,
     warn_disarmed,
     warn_no_master,
     warn_shutdown,
@@ -68,7 +69,7 @@ def check(args: SetArgs, facts: Facts) -> list[Finding]:
         return [blocker(IN_ERROR.format(sid=sid), CLEAR_ERROR.format(sid=sid, node=status[0]))]
     if config and config.state == args.state:
         return [blocker(STATE_UNCHANGED.format(sid=sid, state=config.state))]
-    if args.state != "ignored" and (bad := [*facts.require_master()]):
+    if args.state != "ignored" and (bad := [*facts.require_master(), *check_protected(args.sid, args.state, facts)]):
         return bad
     return [*warn_no_master(facts), *warn_disarmed(facts), *describe_impact(args, facts)]
 

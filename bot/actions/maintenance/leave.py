@@ -8,19 +8,33 @@ from bot.actions.maintenance import checks, messages, steps
 from bot.actions.maintenance.facts import Args, Facts
 from bot.actions.maintenance.impact import format_list, no_failback_note
 from bot.actions.maintenance.reporting import STATE_UNKNOWN, build_report
+from bot.cluster.ha.relocation import would_relocate
+from bot.cluster.pve import protected
 from bot.core.action import Finding, Json, Report, Severity, Step, blocker
 from bot.core.i18n import Text
+from bot.core.names import NodeName
 
 
 def check(args: Args, facts: Facts) -> list[Finding]:
     if bad := checks.check_prerequisites(args, facts):
         return bad
-    found = [*checks.check_ha_ready(args, facts), *_check_requested(args, facts)]
+    found = [
+        *checks.check_ha_ready(args, facts),
+        *_check_requested(args, facts),
+        *protected.check_migration(facts.protected, arriving_services(args.node, facts)),
+    ]
     return (
         found
         if any(finding.blocks for finding in found)
         else [*found, *checks.manager_notes(facts), *_impact(args, facts)]
     )
+
+
+def arriving_services(node: NodeName, facts: Facts) -> set[str]:
+    """Return the services that HA moves once `node` leaves maintenance, including those whose rules prefer it."""
+    running = ((sid, place) for place in facts.nodes if place != node for sid in facts.movable_services(place))
+    drawn = {sid for sid, place in running if would_relocate(facts, sid, place, returning=node)}
+    return drawn.union(facts.returning_services(node))
 
 
 def _check_requested(args: Args, facts: Facts) -> Iterator[Finding]:

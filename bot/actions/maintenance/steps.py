@@ -47,31 +47,29 @@ def require_executor(args: Args, facts: Facts) -> NodeName:
     return found
 
 
+def request_command(node: NodeName, way: Direction) -> tuple[str, ...]:
+    return ("ha-manager", "crm-command", "node-maintenance", way.verb, node)
+
+
 def request_step(args: Args, facts: Facts, way: Direction, title: Text) -> Step:
-    argv = ("ha-manager", "crm-command", "node-maintenance", way.verb, args.node)
     return Step(
         require_executor(args, facts),
         title.format(node=args.node),
-        argv,
+        request_command(args.node, way),
         _request_guard(args, facts, way),
         timeout_s=COMMAND_TIMEOUT_S,
     )
 
 
 def wait_step(args: Args, facts: Facts, way: Direction, sids: tuple[str, ...]) -> Step:
-    wait_s = (args.minutes or DEFAULT_WAIT_MINUTES) * 60
-    node = require_executor(args, facts)
-    argv = scripts.wait(args.node, way.way, wait_s=wait_s, sids=sids)
-    title = WAIT.format(minutes=wait_s // 60)
-    lines = guards.build_guard(guards.require_hostname(node), *guards.require_conf(facts.views.name, facts.version))
+    minutes = args.minutes or DEFAULT_WAIT_MINUTES
     return Step(
-        node,
-        title,
-        argv,
-        lines,
-        timeout_s=wait_s + scripts.TIMEOUT_MARGIN_S,
-        marker=scripts.DONE_MARKER,
+        require_executor(args, facts),
+        WAIT.format(minutes=minutes),
+        scripts.probe(args.node, way.way, sids),
+        timeout_s=minutes * 60,
         key_commands=("ha-manager status",),
+        wait=True,
     )
 
 

@@ -19,7 +19,7 @@ from bot.cluster.pve.resources import QEMU, Resource, Resources
 from bot.cluster.pve.writable import Writable
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
 from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode
+from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, ProtectedGuests
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -40,6 +40,7 @@ class HaFacts:
     rules: PerNode[HaRules]
     resources: PerNode[Resources] = NOT_QUERIED
     clocks: PerNode[Clock] = field(default=NO_CLOCKS, kw_only=True)
+    protected: ProtectedGuests = field(default_factory=ProtectedGuests, kw_only=True)
 
     @property
     def views(self) -> ClusterViews:

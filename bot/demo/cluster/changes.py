@@ -12,8 +12,8 @@ from bot.demo.cluster.handlers import (
     conf_update,
     corosync_service,
     create,
+    guest_power,
     guests,
-    ha,
     ha_manager,
     join,
     link_test,
@@ -49,7 +49,7 @@ SCRIPTS: Scripts = {
     **link_test.SCRIPTS,
     **acme.SCRIPTS,
     **guests.SCRIPTS,
-    **ha.SCRIPTS,
+    **guest_power.SCRIPTS,
     **packages.SCRIPTS,
     **run_record.SCRIPTS,
 }

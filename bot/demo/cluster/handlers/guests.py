@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 
 from bot.actions.evacuate import scripts
@@ -127,7 +127,7 @@ def migrate(tool: str, words: tuple[str, ...]) -> Program:
     if verb != "migrate":
         return single_stage(print_effect("", f"ERROR: unknown command '{tool} {verb}'\n"))
     begins = Stage(lambda state, node, _clock: (ProcessOutput(_begin(state, node, tool, id_, target)), state))
-    return Program((begins, Stage(lambda state, node, clock: _move(state, node, clock, int(id_), target), MOVE_S)))
+    return Program((begins, Stage(lambda state, node, clock: move(state, node, clock, int(id_), target), MOVE_S)))
 
 
 def _begin(state: ClusterState, node: str, tool: str, id_: str, target: str) -> str:
@@ -138,7 +138,7 @@ def _begin(state: ClusterState, node: str, tool: str, id_: str, target: str) -> 
     return f"starting migration of {word} {id_} to node '{target}' ({state.layout.management(target)})\n"
 
 
-def _move(state: ClusterState, node: str, clock: float, id_: int, target: str) -> tuple[ProcessOutput, ClusterState]:
+def move(state: ClusterState, node: str, clock: float, id_: int, target: str) -> tuple[ProcessOutput, ClusterState]:
     if not state.can_write(node, clock) or target not in state.members(node):
         output = "ERROR: migration aborted (duration 00:00:20): Can't connect to destination address using public key\n"
         raise ProgramExitError(ProcessOutput(output, "migration aborted\n", 255))
@@ -148,16 +148,17 @@ def _move(state: ClusterState, node: str, clock: float, id_: int, target: str) -
 
 
 def _migrate_by_ha(invocation: Invocation) -> Program:
-    sid, target, _wait_s, *along = invocation.words
-    told = f"pve-cluster-bot: HA is told to move {sid} to {target}\npve-cluster-bot: {sid}: migrate\n"
-    arrive = (Stage(partial(_move_by_ha, one, target), MOVE_S) for one in (sid, *along))
-    return Program((Stage(print_effect(told)), *arrive))
+    target, *sids = invocation.words
+    return Program(tuple(Stage(partial(_move_by_ha, sid, target), MOVE_S / len(sids)) for sid in sids))
 
 
 def _move_by_ha(
     sid: str, target: str, state: ClusterState, node: str, clock: float
 ) -> tuple[ProcessOutput, ClusterState]:
-    _, moved = _move(state, node, clock, int(sid.partition(":")[2]), target)
+    _, moved = move(state, node, clock, int(sid.partition(":")[2]), target)
+    manager = moved.pve_of(node).ha
+    homes = tuple(entry for entry in manager.homes if entry != (sid, target))
+    moved = pmxcfs.write(moved, node, ha=replace(manager, homes=homes))
     return ProcessOutput(f"pve-cluster-bot: {sid} is on {target}\n"), moved
 
 

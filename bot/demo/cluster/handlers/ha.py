@@ -9,7 +9,6 @@ from functools import partial
 from hashlib import sha256
 from time import ctime
 
-from bot.actions.maintenance.scripts import DONE_MARKER, IN, NAME, TIMEOUT_MARKER
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.log import HaLog
 from bot.cluster.ha.status import MAINTENANCE, Ha, Lrms
@@ -22,13 +21,8 @@ from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guests, journal_entry
 from bot.demo.cluster.program import (
     PACE,
-    Effect,
-    Invocation,
     ProcessOutput,
     Program,
-    ProgramExitError,
-    Scripts,
-    Stage,
     single_stage,
 )
 
@@ -152,10 +146,10 @@ def _status(host: HostContext) -> Iterator[str]:
 
 
 def node_maintenance(words: tuple[str, ...]) -> Program:
-    """Simulate `ha-manager crm-command node-maintenance`. Unlike real HA, it takes effect immediately."""
+    """Simulate `ha-manager crm-command node-maintenance`. Unlike real HA, it moves the services itself."""
     match words:
         case ("crm-command", "node-maintenance", "enable" | "disable" as verb, name):
-            return single_stage(partial(_set_maintenance, name, is_in=verb == "enable"))
+            return single_stage(partial(_set_maintenance, name, is_in=verb == "enable"), MOVE_S)
     return single_stage(lambda state, _node, _clock: (ProcessOutput("", "400 not enough arguments\n", 255), state))
 
 
@@ -207,27 +201,4 @@ def _apply_moves(state: ClusterState, node: str, moves: Mapping[str, str]) -> Cl
     return pmxcfs.write(state, node, ha=ha, homes=tuple(sorted(guests_at.items())))
 
 
-def _wait(asked: Invocation) -> Program:
-    name, way, wait_s, *sids = asked.words
-    moving = [Stage(_print(f"still to move: {', '.join(sids[number:])}"), MOVE_S) for number in range(len(sids))]
-    return Program((*moving, Stage(partial(_finish_wait, name, way, wait_s), MOVE_S)))
-
-
-def _print(text: str) -> Effect:
-    return lambda state, _node, _clock: (ProcessOutput(f"pve-cluster-bot: {text}\n"), state)
-
-
-def _finish_wait(
-    name: str, way: str, wait_s: str, state: ClusterState, node: str, _clock: float
-) -> tuple[ProcessOutput, ClusterState]:
-    is_in = name in state.pve_of(node).ha.asked
-    if is_in != (way == IN):
-        late = (
-            f"pve-cluster-bot: after {wait_s} {TIMEOUT_MARKER}{name} is {'still' if is_in else 'not'} in maintenance\n"
-        )
-        raise ProgramExitError(ProcessOutput("", late, 1))
-    return ProcessOutput(f"pve-cluster-bot: {DONE_MARKER}\n"), state
-
-
-SCRIPTS: Scripts = {NAME: _wait}
 HANDLER = ReadHandler(_answer, _files, guarded=lambda _host: (STATUS,))

@@ -47,7 +47,9 @@ def _edit_resources(
     if problem := change(known, state, node):
         return ProcessOutput("", f"{problem}\n", 255), state
     files[ha.RESOURCES] = "".join(_section(sid, keys) for sid, keys in sorted(known.items()))
-    return ProcessOutput(), pmxcfs.write(state, node, files=tuple(sorted(files.items())))
+    wanted = {int(sid.partition(":")[2]): keys.get("state", "started") for sid, keys in known.items()}
+    power = state.pve_of(node).power_with({id_: word == "started" for id_, word in wanted.items() if word != "ignored"})
+    return ProcessOutput(), pmxcfs.write(state, node, files=tuple(sorted(files.items())), power=power)
 
 
 def _section(sid: str, keys: Mapping[str, str]) -> str:

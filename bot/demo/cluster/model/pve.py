@@ -84,6 +84,7 @@ class PveFilesystem:
         files: Other files, by path relative to /etc/pve.
         homes: The current node of each migrated guest, by VMID.
         revision: Orders the copies; the highest is the newest.
+        power: Whether each guest that was started or shut down is running, by VMID.
     """
 
     conf: SimulatedConf | None
@@ -96,6 +97,10 @@ class PveFilesystem:
     homes: tuple[tuple[int, str], ...] = ()
     ha: HaManagerState = field(default_factory=HaManagerState)
     revision: int = 0
+    power: tuple[tuple[int, bool], ...] = ()
+
+    def power_with(self, changes: dict[int, bool]) -> tuple[tuple[int, bool], ...]:
+        return tuple(sorted((dict(self.power) | changes).items()))
 
 
 def root_key_comment(node: str) -> str:

@@ -108,7 +108,7 @@ def guests(now: ClusterState, seen_from: str) -> Iterator[tuple[int, str, str, b
     By default, each non-empty node has two VMs and a container.
     """
     pve = now.pve_of(seen_from)
-    homes = dict(pve.homes)
+    homes, power = dict(pve.homes), dict(pve.power)
     for number, started in enumerate(now.layout.nodes, start=1):
         if started in now.layout.empty:
             continue
@@ -116,7 +116,7 @@ def guests(now: ClusterState, seen_from: str) -> Iterator[tuple[int, str, str, b
             kind, runs = (("qemu", True), ("qemu", False), ("lxc", True))[offset % 3]
             id_ = 100 * number + offset
             if (node := homes.get(id_, started)) in pve.nodes:
-                yield id_, node, kind, runs
+                yield id_, node, kind, power.get(id_, runs)
 
 
 def journal(now: ClusterState, node: str, clock: float) -> str:

@@ -1,0 +1,35 @@
+"""Refusals that keep the guests listed in `protected_guests` running."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from bot.core.action import Finding, blocker
+from bot.core.i18n import Text
+
+
+def check_shutdown(protected: frozenset[int], ids: Iterable[int]) -> Iterator[Finding]:
+    if found := sorted(protected.intersection(ids)):
+        yield blocker(SHUTDOWN.format(guests=", ".join(map(str, found))), UNPROTECT)
+
+
+def check_migration(protected: frozenset[int], sids: Iterable[str]) -> Iterator[Finding]:
+    """Refuse to migrate protected containers among the running guests `sids`. VMs migrate live."""
+    if found := sorted({f"ct:{id_}" for id_ in protected}.intersection(sids)):
+        yield blocker(RESTART.format(guests=", ".join(found)), UNPROTECT)
+
+
+SHUTDOWN = Text(
+    en="Protected guests cannot be shut down: {guests}",
+    fr="Les invités protégés ne peuvent pas être arrêtés : {guests}",
+    code="guests.protected-shutdown",
+)
+RESTART = Text(
+    en="Migration would restart these protected containers: {guests}",
+    fr="La migration redémarrerait ces conteneurs protégés : {guests}",
+    code="guests.protected-restart",
+)
+UNPROTECT = Text(
+    en="Handle these guests in Proxmox VE, or remove them from protected_guests in the bot's configuration",
+    fr="Traitez ces invités dans Proxmox VE, ou retirez-les de protected_guests dans la configuration du bot",
+)

@@ -1,0 +1,65 @@
+"""Simulate listing, shutting down, starting and returning guests."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from bot.actions.reboot.guests import scripts
+from bot.cluster.pve.onboot import OnBoot
+from bot.demo.cluster.handlers import ha_manager
+from bot.demo.cluster.handlers.guests import MEMORY, MOVE_S, TOOLS, move
+from bot.demo.cluster.host import Argv, HostContext, ReadHandler
+from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.state import ClusterState
+from bot.demo.cluster.output.files import guests
+from bot.demo.cluster.program import PACE, Invocation, ProcessOutput, Program, Scripts, single_stage
+
+POWER_S = 5 * PACE
+LISTS = (("qm", "list"), ("pct", "list"))
+
+
+def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
+    if argv == OnBoot.ARGV:
+        return ProcessOutput(exit=1)  # no guest starts at boot
+    return _list(host, argv[0]) if argv in LISTS else None
+
+
+def _list(host: HostContext, tool: str) -> ProcessOutput:
+    if tool == "qm":
+        head = "      VMID NAME                 STATUS     MEM(MB)    BOOTDISK(GB) PID\n"
+        row = "{id:>10} {name:20} {status:10} {mib:<10}        32.00 {pid}\n"
+    else:
+        head, row = "VMID       Status     Lock         Name\n", "{id:<10} {status:23} {name}\n"
+    rows = "".join(
+        row.format(
+            id=id_, name=f"{kind}{id_}", status="running" if runs else "stopped", mib=MEMORY[kind] >> 20, pid=id_ * runs
+        )
+        for id_, node, kind, runs in guests(host.now, host.node)
+        if (node, kind) == (host.node, TOOLS[tool][0])
+    )
+    return ProcessOutput(head + rows if rows else "")
+
+
+def _power(invocation: Invocation, *, runs: bool) -> Program:
+    id_ = int(invocation.words[1])
+
+    def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        if not any(guest[:2] == (id_, node) for guest in guests(state, node)):
+            return ProcessOutput("", f"Configuration file '{id_}.conf' does not exist\n", 2), state
+        return ProcessOutput(), pmxcfs.write(state, node, power=state.pve_of(node).power_with({id_: runs}))
+
+    return single_stage(effect, POWER_S)
+
+
+def _return(invocation: Invocation) -> Program:
+    _tool, _kind, id_, _here, home, *_options = invocation.words
+    return single_stage(lambda state, node, clock: move(state, node, clock, int(id_), home), MOVE_S)
+
+
+SCRIPTS: Scripts = {
+    scripts.SHUTDOWN_NAME: partial(_power, runs=False),
+    scripts.HA_SHUTDOWN_NAME: lambda call: ha_manager.ha_manager(("set", call.words[-1], "--state", "stopped")),
+    scripts.START_NAME: partial(_power, runs=True),
+    scripts.RETURN_NAME: _return,
+}
+HANDLER = ReadHandler(_answer, guarded=lambda _host: LISTS)
