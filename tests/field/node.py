@@ -203,7 +203,9 @@ class Node:
         probes = [args[index : index + 3] for index, arg in enumerate(args) if arg in {"ping", "tcp"}]
         return _ok("".join(f"{' '.join(probe)} {self._probe(*probe)}\n" for probe in probes))
 
-    do_sh = do_bash
+    def do_sh(self, args):
+        """No case has Ceph."""
+        return _ok("") if args[2:] == ["ceph-status"] else self.do_bash(args)
 
     def _probe(self, kind, target, size):
         reachable = (self._resolve(target) or target) in self.state["ping"]

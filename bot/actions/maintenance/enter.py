@@ -37,7 +37,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
     return (
         found
         if any(finding.blocks for finding in found)
-        else [*found, *checks.manager_notes(facts), *impact.describe_impact(room)]
+        else [*found, *checks.manager_notes(facts), *impact.describe_impact(room), *impact.check_ceph(room)]
     )
 
 

@@ -10,8 +10,11 @@ from bot.actions.maintenance import failback
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.facts import HaFacts, followup_guests, service_id
 from bot.cluster.ha.status import Ha
+from bot.cluster.health.coverage import NO_ANSWERS
 from bot.cluster.pve.migration import GuestConditions, MoveConditions
 from bot.cluster.pve.resources import Resource
+from bot.cluster.pveceph import shutdown
+from bot.cluster.pveceph.health import CephStatus
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.names import NodeName, Number
 
@@ -35,6 +38,12 @@ class Args:
 @dataclass(frozen=True)
 class Facts(HaFacts):
     conditions: PerNode[MoveConditions] = NOT_QUERIED
+    ceph_status: PerNode[CephStatus] = NO_ANSWERS
+    ceph_node: PerNode[shutdown.CephNode] = NOT_QUERIED
+
+    @property
+    def ceph(self) -> shutdown.Facts:
+        return shutdown.Facts(self.ceph_status, self.ceph_node)
 
     def executor(self, node: NodeName) -> NodeName | None:
         """Choose the eligible node with the lowest ID to run the command, avoiding `node`, which may shut down."""
@@ -127,6 +136,12 @@ class Facts(HaFacts):
 
 
 def followup_facts(args: Args, facts: Facts) -> FollowupReads:
+    """Request what the forecast needs. Ceph is only asked until maintenance has been requested."""
+    ceph = {} if facts.is_requested(args.node) else shutdown.followup_facts(args.node, facts.ceph)
+    return {**_followup_migration(args, facts), **({"ceph_node": ceph["node"]} if ceph else {})}
+
+
+def _followup_migration(args: Args, facts: Facts) -> FollowupReads:
     """Request the guest list and the migration preconditions, which only the guests' own node knows."""
     configured, known = facts.resource_config or HaResources(), facts.state or Ha()
     is_unplaced = any(configured.manages(sid) and sid not in known.services for sid in configured.by_sid)

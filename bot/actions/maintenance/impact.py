@@ -1,9 +1,9 @@
-"""Predict the impact of maintenance: which guests move or stay, memory on the targets, and quorum."""
+"""Predict the impact of maintenance: which guests move or stay, memory on the targets, quorum and Ceph."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 
 from bot.actions.maintenance.facts import Facts
@@ -11,6 +11,7 @@ from bot.cluster.ha.config import HaRules
 from bot.cluster.ha.facts import service_id
 from bot.cluster.pve.migration import GuestConditions
 from bot.cluster.pve.resources import Resource
+from bot.cluster.pveceph import shutdown
 from bot.cluster.quorum.votes import as_votes, votes_without
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
@@ -236,6 +237,16 @@ def _check_quorum(room: MigrationForecast) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, LOSES_QUORUM.format(**numbers), RESTORE_NODES_FIRST)
 
 
+def check_ceph(room: MigrationForecast) -> Iterator[Finding]:
+    """Show whether Ceph can do without the node. Maintenance stops no daemon, so nothing blocks."""
+    ceph = room.facts.ceph
+    if obstacles := shutdown.check(room.node, ceph):
+        level = Severity.WARNING if ceph.node.by_node or ceph.node.silent else Severity.NOTE
+        yield replace(obstacles[0], level=level, blocks=False)
+    elif ceph.daemons:
+        yield Finding(Severity.NOTE, CEPH_OK_TO_STOP.format(node=room.node))
+
+
 def suggest_evacuate(room: MigrationForecast) -> Text:
     return EVACUATE.format(node=evacuate_args(room))
 
@@ -299,6 +310,11 @@ KEEPS_QUORUM = Text(
 LOSES_QUORUM = Text(
     "If {node} is powered off, quorum is lost: {now} → {after} {after:vote|votes}, {needed} needed",
     code="maintenance.quorum-at-risk",
+)
+CEPH_OK_TO_STOP = Text(
+    en="Ceph stays available if {node} is powered off",
+    fr="Ceph reste disponible si {node} est éteint",
+    code="maintenance.ceph-ok-to-stop",
 )
 RESTORE_NODES_FIRST = Text("Bring other nodes online first: /pve-cluster status")
 PERSISTS = Text(

@@ -1,10 +1,14 @@
 """The Ceph OSDs that the lab's nodes have; with none at all Ceph is not installed."""
 
+import os
+
 from .command import CommandError
-from .files import LAB, NODE, load, save
+from .files import LAB, NODE, PVE, load, save, write
 from .members import listed
 
 FILE = f"{LAB}/osds.json"
+FLAGS = f"{LAB}/noout.json"
+CONF = f"{PVE}/ceph.conf"
 
 
 def osds() -> dict[str, list[int]]:
@@ -16,6 +20,20 @@ def set_osds(numbers: list[str]) -> None:
     """Replace this node's OSDs."""
     wanted = osds() | {NODE: [int(number) for number in numbers]}
     save(FILE, {node: own for node, own in wanted.items() if own}, 0o644)
+    set_flagged(flagged() & {osd for own in wanted.values() for osd in own})
+    if osds():
+        write(CONF, f"[global]\n\tmon_host = {' '.join(osds())}\n")
+    elif os.path.exists(CONF):
+        os.remove(CONF)
+
+
+def flagged() -> set[int]:
+    """Return the OSDs with the noout flag."""
+    return set(load(FLAGS, []))
+
+
+def set_flagged(ids: set[int]) -> None:
+    save(FLAGS, sorted(ids), 0o644)
 
 
 def tree():
