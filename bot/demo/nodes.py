@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import json
+import threading
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 from typing import Self
@@ -17,6 +18,7 @@ from bot.demo.sshd import CommandRunner, Endpoint, known_hosts, new_private_key,
 
 KEY, KNOWN_HOSTS, HOST_KEYS, PORTS = "id_ed25519", "known_hosts", "host_keys.json", "node_ports.json"
 SLOW, LAG_S = "slow", 3.0
+REBOOT_POLL_S = 0.1
 
 
 @dataclass(frozen=True)
@@ -26,6 +28,8 @@ class SimulatedNodes:
     clusters: tuple[SimulatedCluster, ...]
     endpoints: Mapping[str, Endpoint]
     outside: Mapping[str, Endpoint]
+    _closed: threading.Event = field(default_factory=threading.Event, init=False)
+    _power_lock: threading.Lock = field(default_factory=threading.Lock, init=False)
 
     @classmethod
     def start(cls, folder: Path, *clusters: SimulatedCluster) -> Self:
@@ -48,9 +52,23 @@ class SimulatedNodes:
         for node, endpoint in endpoints.items():
             endpoint.power(owners[node].situation.power_of(node))
         outside = {host: endpoints.pop(host) for host in (QNETD,) if host in endpoints}
-        return cls(clusters, endpoints, outside)
+        nodes = cls(clusters, endpoints, outside)
+        threading.Thread(target=nodes._follow_reboots, name="reboots", daemon=True).start()
+        return nodes
+
+    def _follow_reboots(self) -> None:
+        """Close the endpoint of a rebooting node, and reopen it when the node is back."""
+        while not self._closed.wait(REBOOT_POLL_S):
+            with self._power_lock:
+                if self._closed.is_set():
+                    return
+                for state in (cluster.situation for cluster in self.clusters):
+                    for node, _ in state.reboots:
+                        self.endpoints[node].power(state.power_of(node))
 
     def close(self) -> None:
+        with self._power_lock:
+            self._closed.set()
         for endpoint in (*self.endpoints.values(), *self.outside.values()):
             endpoint.close()
         for cluster in self.clusters:
@@ -59,9 +77,10 @@ class SimulatedNodes:
     def power(self, host: str, power: str) -> None:
         """Set a host's power state; "slow" means on, with SSH lag. Raise `ValueError` for an unknown host or state."""
         meant = Power.ON if power == SLOW else Power(power)
-        self._cluster_of(host).power(host, meant)
-        endpoint = self._sshd(host)
-        endpoint.power(meant)
+        with self._power_lock:
+            self._cluster_of(host).power(host, meant)
+            endpoint = self._sshd(host)
+            endpoint.power(meant)
         endpoint.lag_s = LAG_S if power == SLOW else 0.0
 
     def link(self, node: str, number: int, up: bool) -> None:  # noqa: FBT001 - as the local Slack calls it

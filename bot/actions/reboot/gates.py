@@ -14,7 +14,7 @@ from bot.actions.corosync.service.guards import before_restart
 from bot.actions.corosync.service.restart import NO_QUORUM, NO_VIEW, READ_ONLY, RESTART_PMXCFS
 from bot.actions.maintenance.impact import LOSES_QUORUM, format_list
 from bot.cluster.changes import guards
-from bot.cluster.ha.checks import master_problem
+from bot.cluster.ha.checks import RETRY_LATER, master_problem
 from bot.cluster.ha.config import HaResources
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.boot_state import BOOT_ID, NEW_INTERFACES, BootState
@@ -122,7 +122,7 @@ def check(node: NodeName, facts: Facts, *, reboots: bool = True) -> list[Finding
 def check_not_rebooting(node: NodeName, facts: Facts) -> list[Finding]:
     boot = facts.boots.by_node.get(node)
     if boot and boot.is_rebooting:
-        return [blocker(REBOOTING.format(node=node), messages.RETRY)]
+        return [blocker(REBOOTING.format(node=node), RETRY_LATER)]
     if boot and boot.has_scheduled_shutdown:
         return [blocker(SHUTDOWN_SCHEDULED.format(node=node), CANCEL_SHUTDOWN.format(node=node))]
     return []
@@ -171,7 +171,7 @@ def _check_ha(node: NodeName, facts: Facts) -> Iterator[Finding]:
         if peer in ha.asked or lrms.in_maintenance(peer):
             yield blocker(PEER_IN_MAINTENANCE.format(node=peer), END_MAINTENANCE.format(node=peer))
         elif not lrms.is_stale(peer) and lrms.by_node[peer].mode in STOPPING_MODES:
-            yield blocker(PEER_STOPPING.format(node=peer), messages.RETRY)
+            yield blocker(PEER_STOPPING.format(node=peer), RETRY_LATER)
 
 
 def _check_links(facts: Facts) -> Iterator[Finding]:
@@ -189,7 +189,7 @@ def _check_reads(node: NodeName, facts: Facts) -> Iterator[Finding]:
         *((facts.ha, facts.lrm, facts.services, facts.links) if node in facts.ids else ()),
     )
     if why := next((fact.silent[node] for fact in required if node in fact.silent), None):
-        yield blocker(READ_FAILED.format(node=node, why=why), messages.RETRY)
+        yield blocker(READ_FAILED.format(node=node, why=why), RETRY_LATER)
     if node in facts.backups.silent:
         yield Finding(Severity.UNKNOWN, BACKUPS_UNKNOWN.format(why=facts.backups.silent[node]))
 

@@ -20,6 +20,7 @@ from bot.demo.cluster.handlers import (
     packages,
     qdevice,
     qnetd,
+    reboot,
     remove,
     reset,
     run_record,
@@ -52,6 +53,7 @@ SCRIPTS: Scripts = {
     **guest_power.SCRIPTS,
     **packages.SCRIPTS,
     **run_record.SCRIPTS,
+    **reboot.SCRIPTS,
 }
 
 

@@ -24,6 +24,7 @@ from bot.demo.cluster.handlers import (
     packages,
     preflight,
     qdevice,
+    reboot,
     run_record,
     sockets,
     ssh_trust,
@@ -54,6 +55,7 @@ HANDLERS = (
     ha_manager.HANDLER,
     packages.HANDLER,
     run_record.HANDLER,
+    reboot.HANDLER,
 )
 
 

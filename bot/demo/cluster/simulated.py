@@ -9,13 +9,16 @@ from pathlib import Path
 from threading import RLock
 from uuid import uuid4
 
+from bot.actions.reboot import boot
 from bot.core.step_ticket import PROBE_PREFIX
 from bot.demo.cluster import guard, persistence, probes, reads, tickets
 from bot.demo.cluster.changes import resolve_program
-from bot.demo.cluster.handlers import corosync_tools, qnetd
+from bot.demo.cluster.handlers import corosync_tools, packages, qnetd
+from bot.demo.cluster.handlers.reboot import DOWNTIME_S
 from bot.demo.cluster.host import HostContext
 from bot.demo.cluster.model.ca import CaRegistry
 from bot.demo.cluster.model.defects import DEMO, Defects
+from bot.demo.cluster.model.reboot import Reboot, RebootFault, RebootPhase
 from bot.demo.cluster.model.state import QNETD, ClusterState, Layout, Power, QnetdHostState, Service
 from bot.demo.cluster.model.votes import converge
 from bot.demo.cluster.persistence import SavedState
@@ -40,7 +43,8 @@ def pve_new() -> ClusterState:
 class SimulatedCluster:
     """A thread-safe simulation of nodes running Proxmox VE 9 and corosync 3.1.9.
 
-    The state is saved to `file`, if given. `pace` scales the duration of commands.
+    The state is saved to `file`, if given. `pace` scales the duration of commands. Reboots follow `clock`, and
+    advance whenever the cluster is observed.
     """
 
     def __init__(
@@ -55,7 +59,7 @@ class SimulatedCluster:
         known = persistence.read(file, begin.situation) if file else begin
         self._now, self._file = known.situation, file
         self._blemishes, self._clock, self._pace = blemishes, clock, pace
-        self._lock = RLock()
+        self._lock, self._reboot_lock = RLock(), RLock()
         self.bot_key, self.host_keys = "", dict[str, str]()
         nodes = (*self._now.layout.nodes, QNETD)
         self._boots = {node: known.boots.get(node) or str(uuid4()) for node in nodes}
@@ -64,6 +68,7 @@ class SimulatedCluster:
 
     @property
     def situation(self) -> ClusterState:
+        self._advance_reboots()
         return self._now
 
     @property
@@ -100,6 +105,10 @@ class SimulatedCluster:
 
     def run(self, node: str, argv: tuple[str, ...], stdin: Stdin = lambda _most: b"") -> ProcessOutput:
         """Run a command on a node, ignoring `exec`, `timeout`, `env` and `sudo` wrappers."""
+        self._advance_reboots(is_awaited=boot.WAIT_NAME in argv)
+        return self._answer(node, argv, stdin)
+
+    def _answer(self, node: str, argv: tuple[str, ...], stdin: Stdin = lambda _most: b"") -> ProcessOutput:
         argv, host = _strip_wrappers(argv), self._host(node)
         if argv[: len(PROBE_PREFIX)] == PROBE_PREFIX:
             return probes.answer(host, argv[len(PROBE_PREFIX) :], partial(self._run_guard, node))
@@ -110,6 +119,42 @@ class SimulatedCluster:
             or corosync_tools.answer(host.now, node, argv, host.clock)
             or reads.answer(host, argv)
         )
+
+    def _advance_reboots(self, *, is_awaited: bool = False) -> None:
+        """Fire due timers and boot due nodes. `pace` shortens a timer only once the bot has its step's result."""
+        delay_s, downtime_s = boot.DELAY_S * (self._pace if is_awaited else 1), DOWNTIME_S * self._pace
+        with self._reboot_lock:
+            for node, reboot in self._now.reboots:
+                if reboot.phase is RebootPhase.ARMED and self._clock() >= reboot.since_s + delay_s:
+                    self._fire_timer(node, reboot.since_s + delay_s)
+            for node, reboot in self._now.reboots:
+                returns = (node, RebootFault.NEVER_RETURNS) not in self._now.reboot_faults
+                is_due = returns and self._clock() >= reboot.since_s + downtime_s
+                if reboot.phase is RebootPhase.DOWN and (is_due or self._now.power_of(node) is Power.ON):
+                    self._boot(node)
+
+    def _fire_timer(self, node: str, at_s: float) -> None:
+        """Rerun the guard of the step that armed the timer, then shut the node down."""
+        units = self._units[node]
+        steps = dict(units.kept)
+        armed = [files for files in steps.values() if boot.ARMED in files.out]
+        if not armed or any(map(units.is_active, steps)):
+            return
+        output = self._run_guard(node, armed[-1].guard, boot.GUARD_S)
+        if output.exit:
+            cause = (output.stdout + output.stderr).strip().rpartition("\n")[2]
+            self.change(lambda state: state.with_reboot(node, Reboot(RebootPhase.REFUSED, at_s, cause)))
+        elif (node, RebootFault.NEVER_REBOOTS) in self._now.reboot_faults:
+            self.change(lambda state: state.with_reboot(node, Reboot(RebootPhase.IGNORED, at_s)))
+        else:
+            down = Reboot(RebootPhase.DOWN, at_s)
+            self.change(lambda state: state.with_power(node, Power.OFF).with_reboot(node, down))
+
+    def _boot(self, node: str) -> None:
+        booted = Reboot(RebootPhase.BOOTED, self._clock())
+        with self._lock:
+            self._boots[node] = str(uuid4())
+            self.change(lambda state: packages.boot(state, node).with_power(node, Power.ON).with_reboot(node, booted))
 
     def _host(self, node: str) -> HostContext:
         known = self._blemishes, self._authorities, self.bot_key, self.host_keys
@@ -133,7 +178,7 @@ class SimulatedCluster:
             if node == QNETD
             else [*corosync_tools.GUARD_COMMANDS, *reads.guard_commands(host)]
         )
-        return guard.run_guard(script, {argv: self.run(node, argv) for argv in invocation}, limit_s)
+        return guard.run_guard(script, {argv: self._answer(node, argv) for argv in invocation}, limit_s)
 
     def _run_stage(self, node: str, stage: Stage) -> StageResult:
         with self._lock:

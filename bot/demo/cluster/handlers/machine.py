@@ -6,6 +6,7 @@ from bot.cluster.host.services import DAEMONS, PMXCFS
 from bot.demo.cluster.handlers.packages import installed_versions
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.model.defects import DAY_S
+from bot.demo.cluster.model.reboot import RebootPhase
 from bot.demo.cluster.output import files
 from bot.demo.cluster.program import ProcessOutput
 
@@ -48,6 +49,7 @@ def _answer_systemd(host: HostContext, argv: Argv) -> ProcessOutput | None:
 def _is_active(host: HostContext, unit: str, *, is_quiet: bool) -> ProcessOutput:
     state, node = host.now, host.node
     runs = {"corosync": state.has_corosync(node), "corosync-qdevice": state.has_daemon(node), "pve-cluster": True}
+    runs |= dict.fromkeys(DAEMONS, True)
     dead = "failed" if unit == "corosync" and node in state.killed else "inactive"
     word = "active" if runs.get(unit) else dead
     return ProcessOutput("" if is_quiet else f"{word}\n", exit=0 if runs.get(unit) else 3)  # systemctl(1), EXIT STATUS
@@ -63,13 +65,19 @@ def _systemctl_show(host: HostContext, unit: str) -> str:
     return f"Result={result}\nExecMainStatus={status}\nId={unit}.service\nLoadState={load}\nActiveState={active}\n"
 
 
+def uptime_s(host: HostContext) -> float:
+    reboot = host.now.reboot_of(host.node)
+    if reboot and reboot.phase is RebootPhase.BOOTED:
+        return max(0.0, host.clock - reboot.since_s)
+    return host.blemishes.uptime_s.get(host.node, DAY_S) + host.clock % DAY_S
+
+
 def _files(host: HostContext) -> Files:
     state, node = host.now, host.node
-    uptime_s = host.blemishes.uptime_s.get(node, DAY_S) + host.clock % DAY_S
     return {
         "/etc/hostname": lambda: node + "\n",
         "/proc/sys/kernel/hostname": lambda: f"{node}.{state.layout.domain}\n",
-        "/proc/uptime": lambda: f"{uptime_s:.2f} 8123.45\n",
+        "/proc/uptime": lambda: f"{uptime_s(host):.2f} 8123.45\n",
         "/proc/sys/kernel/osrelease": lambda: state.packages_of(node).running + "\n",
         "/proc/sys/kernel/random/boot_id": lambda: host.boot_id + "\n",
     }
@@ -80,7 +88,7 @@ def _guard_commands(_host: HostContext) -> tuple[Argv, ...]:
     return (("hostname",), ("id", "-u"), *invocation)
 
 
-UNITS = ("corosync", "corosync-qdevice", "pve-cluster")
+UNITS = ("corosync", "corosync-qdevice", "pve-cluster", *DAEMONS)
 COROSYNC_VERSION = "Corosync Cluster Engine, version '3.1.9'\nCopyright (c) 2006-2021 Red Hat, Inc.\n"
 ROOT_DISK = (
     "Filesystem           1024-blocks     Used Available Capacity Mounted on\n"

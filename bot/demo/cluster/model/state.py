@@ -10,6 +10,7 @@ from bot.demo.cluster.model.conf import SimulatedConf
 from bot.demo.cluster.model.layout import Layout
 from bot.demo.cluster.model.packages import NodePackages
 from bot.demo.cluster.model.pve import PveFilesystem
+from bot.demo.cluster.model.reboot import Reboot, RebootFault
 
 DOWN_MS = 640  # until corosync marks a cut link as down
 
@@ -86,6 +87,8 @@ class ClusterState:
         changes: A counter that serves as the ring sequence number.
         suspended: Nodes where the QDevice has 0 votes, each with its partition.
         failed_daemons: Nodes where that suspension made corosync-qdevice exit.
+        reboots: The latest reboot that the bot armed on each node.
+        tasks: The node, type and ID of each running task.
         noout: Ceph OSDs with the noout flag.
     """
 
@@ -107,6 +110,9 @@ class ClusterState:
     changes: int = 0
     suspended: tuple[tuple[str, tuple[str, ...]], ...] = ()
     failed_daemons: frozenset[str] = frozenset()
+    reboots: tuple[tuple[str, Reboot], ...] = ()
+    reboot_faults: tuple[tuple[str, RebootFault], ...] = ()
+    tasks: tuple[tuple[str, str, str], ...] = ()
     noout: frozenset[int] = frozenset()
     packages: tuple[tuple[str, NodePackages], ...] = ()
 
@@ -148,7 +154,14 @@ class ClusterState:
     def _clear_runtime_state(self, host: str) -> ClusterState:
         stopped = self.stopped - {(host, Service.COROSYNC)} if host in self.killed else self.stopped
         trials = tuple(replace(one, cuts=False) if one.node == host else one for one in self.trials)
-        return replace(self, masked=self.masked - {host}, killed=self.killed - {host}, stopped=stopped, trials=trials)
+        state = replace(self, reboots=tuple(entry for entry in self.reboots if entry[0] != host))
+        return replace(state, masked=self.masked - {host}, killed=self.killed - {host}, stopped=stopped, trials=trials)
+
+    def reboot_of(self, node: str) -> Reboot | None:
+        return dict(self.reboots).get(node)
+
+    def with_reboot(self, node: str, reboot: Reboot) -> ClusterState:
+        return replace(self, reboots=tuple({**dict(self.reboots), node: reboot}.items()))
 
     def with_link(self, node: str, link: int, *, up: bool) -> ClusterState:
         """Plug or unplug a link. Raise `ValueError` if it does not exist."""

@@ -1,0 +1,74 @@
+"""Arm the reboot timer, and answer the reads before and after a reboot. `SimulatedCluster` fires the timer."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+
+from bot.actions.reboot import boot
+from bot.cluster.host.boot_state import REBOOT_STATUS
+from bot.cluster.host.ssh_client import SshClient
+from bot.cluster.pve.tasks import BackupJobs, Tasks
+from bot.demo.cluster.handlers.machine import uptime_s
+from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
+from bot.demo.cluster.model.reboot import Reboot, RebootPhase
+from bot.demo.cluster.model.state import ClusterState, Power
+from bot.demo.cluster.program import ProcessOutput, Scripts, single_stage
+
+DOWNTIME_S = 4
+STORAGES = (
+    "Name         Type     Status           Total            Used       Available        %\n"
+    "nfs           nfs     active      2147483648       536870912      1610612736   25.00%\n"
+)
+
+
+def _arm(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+    earlier = state.reboot_of(node)
+    if earlier and earlier.phase is RebootPhase.ARMED:
+        return ProcessOutput("", "a reboot is already pending\n", 1), state
+    return ProcessOutput(f"{boot.ARMED}\n"), state.with_reboot(node, Reboot(RebootPhase.ARMED, clock))
+
+
+def _files(host: HostContext) -> Files:
+    reboot, deadline = host.now.reboot_of(host.node), int(uptime_s(host)) + boot.WINDOW_S
+    if reboot is None or reboot.phase is RebootPhase.BOOTED:
+        return {}
+    status = {
+        RebootPhase.ARMED: f"{deadline} {boot.ARMED}",
+        RebootPhase.REFUSED: f"0 {boot.REFUSED}: {reboot.cause}",
+        RebootPhase.IGNORED: f"0 {boot.REQUESTED}",
+        RebootPhase.DOWN: f"{deadline} {boot.REQUESTED}",
+    }[reboot.phase]
+    return {REBOOT_STATUS: lambda: f"{status}\n"}
+
+
+def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
+    if argv == Tasks.ARGV:
+        return ProcessOutput(json.dumps([*_tasks(host)], separators=(",", ":"), sort_keys=True) + "\n")
+    if argv == boot.SYSTEM_STATE:
+        is_on = host.now.power_of(host.node) is Power.ON
+        return ProcessOutput("running\n") if is_on else ProcessOutput("stopping\n", exit=1)
+    if argv == boot.recent_lrm_status(host.node):
+        return ProcessOutput(f"{argv[1]}\n")
+    return _FIXED.get(argv)
+
+
+def _tasks(host: HostContext) -> Iterator[dict[str, object]]:
+    start = int(host.clock)
+    for pid, (node, kind, id_) in enumerate(host.now.tasks, 4000):
+        upid = f"UPID:{node}:{pid:08X}:000709C9:{start:08X}:{kind}:{id_}:root@pam:"
+        task: dict[str, object] = {"upid": upid, "node": node, "type": kind, "id": id_, "user": "root@pam"}
+        yield task | {"pid": pid, "saved": "0", "starttime": start}
+
+
+def _guard_commands(host: HostContext) -> tuple[Argv, ...]:
+    return Tasks.ARGV, boot.SYSTEM_STATE, boot.STORAGE_STATUS, boot.recent_lrm_status(host.node)
+
+
+_FIXED: dict[Argv, ProcessOutput] = {
+    BackupJobs.ARGV: ProcessOutput("[]\n"),
+    SshClient.ARGV: ProcessOutput("127.0.0.1 50022 127.0.0.1 22\n"),
+    boot.STORAGE_STATUS: ProcessOutput(STORAGES),
+}
+SCRIPTS: Scripts = {boot.ARM_NAME: lambda _invocation: single_stage(_arm)}
+HANDLER = ReadHandler(_answer, _files, _guard_commands)

@@ -1,0 +1,28 @@
+"""The state of a reboot that the bot armed on a simulated node."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import StrEnum
+
+
+class RebootPhase(StrEnum):
+    ARMED = "armed"
+    REFUSED = "refused"
+    IGNORED = "ignored"  # `systemctl reboot` succeeded, and nothing happened
+    DOWN = "down"
+    BOOTED = "booted"
+
+
+class RebootFault(StrEnum):
+    NEVER_REBOOTS = "never-reboots"
+    NEVER_RETURNS = "never-returns"  # until the node is powered on
+
+
+@dataclass(frozen=True)
+class Reboot:
+    """`since_s` is the Unix time at which the phase began. `cause` is the error of a guard that refused."""
+
+    phase: RebootPhase
+    since_s: float
+    cause: str = ""
