@@ -166,6 +166,7 @@ class Step:
         key_files: The files that a script changes, as it spells them. Shown where its commands would say nothing.
         wait: Whether `argv` is a quick read-only probe, which the bot repeats until it exits with 0. `NOT_YET` or no
             response continues the wait; any other exit code, or `timeout_s`, fails it. It has no guard or secret.
+            $BOT_TIME holds the bot's Unix time.
         kill_on_timeout: If false, a step that exceeds `timeout_s` is reported as overdue and keeps running.
         phase: The heading under which the card groups consecutive steps.
         disrupts: The nodes whose absence is expected while this is the current step.

@@ -21,6 +21,7 @@ from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.names import NodeName
 from bot.core.plan import Host
 from bot.core.step_ticket import StepStatus, StepTicket
+from bot.core.units import SECOND_US
 
 __all__ = ["Login", "SshNodes", "SshProbe"]
 
@@ -152,7 +153,7 @@ class SshNodes:
         return self._client(ticket.node).once.burn(ticket)
 
     def probe(self, node: NodeName, argv: tuple[str, ...], fingerprint: str) -> CommandResult:
-        return self._client(node).once.probe(argv, fingerprint)
+        return self._client(node).once.probe(argv, fingerprint, self._now_us() // SECOND_US)
 
     def tunnel(self, node: NodeName) -> Connect | None:
         """Return a function that connects to the node's other ports, if it is behind a jump host."""

@@ -68,9 +68,10 @@ class NodeStepExecutor:
         except ParseError as error:
             raise unreachable_error(INCONCLUSIVE_OUTPUT, self.login, error=error) from error
 
-    def probe(self, argv: tuple[str, ...], fingerprint: str) -> CommandResult:
-        """Run the probe of a waiting step."""
-        output = self.connection.poll(RemoteCommand(self.node, (*PROBE_PREFIX, *argv)), fingerprint)
+    def probe(self, argv: tuple[str, ...], fingerprint: str, now_s: int) -> CommandResult:
+        """Run the probe of a waiting step, with the bot's Unix time in $BOT_TIME."""
+        command = ("env", f"BOT_TIME={now_s}", *PROBE_PREFIX, *argv)
+        output = self.connection.poll(RemoteCommand(self.node, command), fingerprint)
         if isinstance(output, NodeUnreachableError):
             raise output
         return output

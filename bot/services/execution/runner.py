@@ -32,7 +32,7 @@ from bot.core.time_windows import is_within
 from bot.core.units import SECOND_US
 from bot.services.approval_service import LookupFactory, UserDirectory, requester_error
 from bot.services.execution.step_monitor import StepMonitor
-from bot.services.execution.stopping import RunStoppedError, read_unless_stopped
+from bot.services.execution.stopping import RunStoppedError, finish_or_detach, read_unless_stopped
 from bot.services.periodic import ShutdownRequestedError
 
 log = structlog.get_logger()
@@ -100,8 +100,22 @@ class Runner:
         claimed = self._claim(request)
         if claimed.state is State.RUNNING:
             self._run_steps(claimed, before)
-            recheck_pending(self.docket, self.workflow, request.cluster, self.sleep)
+            self._after_run(request, partial(recheck_pending, self.docket, self.workflow, request.cluster, self.sleep))
         return True
+
+    def _after_run(self, request: Request, work: Callable[[], object]) -> None:
+        """Do work that may read a dead node. On PostgreSQL, the cluster's next job waits until this one returns."""
+        if request.plan.has_waits:
+            finish_or_detach(work, lambda: bool(self.docket.find({State.APPROVED}, cluster=request.cluster, limit=1)))
+        else:
+            work()
+
+    def _report_after_stop(self, ended: Request, query: Callable[[], Report | None]) -> None:
+        def post() -> None:
+            if report := query():
+                self.follower.retry_write(partial(self._post, ended, report))
+
+        self._after_run(ended, post)
 
     def _notify(self, request: Request, notice: Text) -> None:
         """Post the progress of the pre-run check in the request's thread."""
@@ -330,8 +344,7 @@ class Runner:
             report = poll_until_stable(lambda: self._read(request, query), limit_s, self.sleep, self.follower.now_us)
         except RunStoppedError:
             ended = end(None)
-            if report := query():
-                self.follower.retry_write(partial(self._post, ended, report))
+            self._report_after_stop(ended, query)
             return ended
         return end(report)
 
@@ -361,7 +374,7 @@ class Runner:
         except RunStoppedError:
             why = outcomes.stopped_message(self.docket.get(request.id) or request, len(request.steps))
             ended = self._record_end(request, Transition(Trigger.ABORT, why), None)
-            self.follower.retry_write(partial(self._post, ended, query()))
+            self._report_after_stop(ended, query)
         else:
             self.follower.retry_write(
                 partial(self._record_end, request, outcomes.transition_for_report(report), report)

@@ -8,8 +8,11 @@ from contextvars import copy_context
 from threading import Thread
 from typing import TypeVar
 
+import structlog
+
 from bot.core.errors import BotError
 
+log = structlog.get_logger()
 T = TypeVar("T")
 CHECK_INTERVAL_S = 0.5
 StopCheck = Callable[[], None]
@@ -22,6 +25,29 @@ class RunStoppedError(BotError):
 
 def read_unless_stopped(read: Callable[[], T], check_stop: StopCheck) -> T:
     """Return the result of `read`. If `check_stop` raises first, the read is left to end by its own timeout."""
+    check_stop()
+    result = _start(read)
+    while not wait([result], CHECK_INTERVAL_S).done:
+        check_stop()
+    return result.result()
+
+
+def finish_or_detach(work: Callable[[], object], must_detach: Callable[[], bool]) -> None:
+    """Wait for `work`, or leave it running in the background once `must_detach` returns true."""
+    result = _start(work)
+    while not wait([result], CHECK_INTERVAL_S).done:
+        if must_detach():
+            result.add_done_callback(_log_failure)
+            return
+    result.result()
+
+
+def _log_failure(result: Future[object]) -> None:
+    if error := result.exception():
+        log.warning("cannot finish the follow-up of a run", why=repr(error))
+
+
+def _start(read: Callable[[], T]) -> Future[T]:
     result: Future[T] = Future()
 
     def run() -> None:
@@ -30,8 +56,5 @@ def read_unless_stopped(read: Callable[[], T], check_stop: StopCheck) -> T:
         except BaseException as error:  # noqa: BLE001 - raised again in the caller's thread
             result.set_exception(error)
 
-    check_stop()
     Thread(target=copy_context().run, args=(run,), name="stoppable-read", daemon=True).start()
-    while not wait([result], CHECK_INTERVAL_S).done:
-        check_stop()
-    return result.result()
+    return result

@@ -11,6 +11,7 @@ import pytest
 from cryptography.hazmat.primitives import serialization
 
 from bot.connectors.ssh import persistent
+from bot.core.action import NodeUnreachableError
 from tests.connectors.ssh.credentials import ask, code, needs_sshd, public, running_agent, sign
 from tests.connectors.ssh.sshd import RecordingConnector, call, new_key, nodes_of, reason, run_one, running_sshd
 
@@ -126,6 +127,27 @@ def test_a_refused_login_is_retried_only_after_its_penalty_has_passed(server, tm
         authorize(server, key)
         now += 16
         assert run_one(nodes, "true").exit == 0
+
+
+def test_a_probe_retries_a_refused_login_as_soon_as_one_penalty_has_passed(server, tmp_path, monkeypatch):
+    now = time.monotonic()
+    monkeypatch.setattr(persistent, "time", SimpleNamespace(monotonic=lambda: now))
+    key, connect = new_key(tmp_path / "key"), RecordingConnector()
+    with closing(nodes_of(connect, pve01=server.login(key=key))) as nodes:
+        for wait_s, attempts in [(0, 1), (5, 1), (2, 2), (5, 2), (2, 3)]:
+            now += wait_s
+            with pytest.raises(NodeUnreachableError):
+                nodes.probe("pve01", ("true",), "")
+            assert len(connect.sockets) == attempts
+        authorize(server, key)
+        now += 7
+        with pytest.raises(NodeUnreachableError, match="SHA256:other"):
+            nodes.probe("pve01", ("touch", str(tmp_path / "ran")), "SHA256:other")
+        assert not (tmp_path / "ran").exists()
+        result = nodes.probe(
+            "pve01", ("sh", "-c", "[ $BOT_TIME -ge 0 ] && echo 'a  b'; exit 75"), nodes.host("pve01").fingerprint
+        )
+        assert (result.exit, result.stdout) == (75, "a  b\n")
 
 
 def test_a_connection_closed_before_the_banner_names_the_likely_settings(server):

@@ -1,0 +1,201 @@
+"""Plans with waits: probing, timeouts, Stop and takeover."""
+
+from dataclasses import replace
+from itertools import chain, repeat
+from threading import Event
+
+import pytest
+
+from bot.approvals.messages import InteractionType
+from bot.approvals.request import Progress, State
+from bot.core.action import NOT_YET, CommandResult, NodeUnreachableError, Report, Severity, Step
+from bot.core.i18n import verbatim
+from bot.core.plan import parse_plan
+from bot.services.clock import now_us
+from bot.services.execution import stopping
+from bot.slack.views.request_card import render_card
+from bot.store import SqlLedger, SqlRequestRepository
+from tests.app.dispatch.directory import OpenDirectory
+from tests.app.dispatch.harness import BOB
+from tests.app.dispatch.nodes import NodeBehavior
+from tests.app.dispatch.sample_action import NUMBER, guard
+from tests.connectors.ssh.sshd import until
+from tests.demo.request_cards import blocks_text
+from tests.services.execution.test_failure_reports import told, with_change
+from tests.support.counter_action import PVE01
+from tests.support.decisions import decide_as
+from tests.support.runner_harness import die, world
+
+__all__ = ["world"]
+
+WORK = Step(PVE01, verbatim("work"), ("work",), guard(NUMBER), phase=verbatim("Reboot"))
+WAIT = Step(PVE01, verbatim("wait"), ("probe",), timeout_s=600, wait=True, phase=WORK.phase, disrupts=(PVE01,))
+INSTALL = replace(WORK, kill_on_timeout=False, timeout_s=600, phase=verbatim("Install"))
+
+
+class Scenario:
+    """An approved plan and its node, on a clock that only sleeping advances. The node is silent while `away`."""
+
+    def __init__(self, world, *steps, exits=(0,)):
+        self.world, self.seconds, self.epoch_us = world, 0.0, now_us()
+        self.exits, self.away, self.on_sleep = chain(exits, repeat(exits[-1])), lambda: False, lambda: None
+        world.docket = SqlRequestRepository(world.engine, self.now_us)
+        left = lambda _args, _before, _after, number: Report(Severity.BAD, verbatim(f"left at {number}"))  # noqa: E731
+        world.action = with_change(plan=lambda *_: steps, left=left, settle_s=60)
+        world.approved()
+
+    def __getattr__(self, name):
+        self._connect()
+        return getattr(self.nodes, name)
+
+    def _connect(self):
+        if self.away():
+            raise NodeUnreachableError(verbatim("no route"))
+
+    def now_us(self):
+        return self.epoch_us + int(self.seconds * 1e6)
+
+    def sleep(self, seconds):
+        self.seconds += seconds
+        self.on_sleep()
+
+    def probe(self, node, _argv, fingerprint):
+        self._connect()
+        assert fingerprint == "SHA256:key"
+        return CommandResult(node, next(self.exits), "detail\n3 PGs left\n")
+
+    def stop(self):
+        self.world.sets(**decide_as(InteractionType.STOP, OpenDirectory().who(BOB), self.world.request()).fields)
+
+    def card(self):
+        return blocks_text(render_card(self.world.request(), self.now_us(), "en").blocks)
+
+    def run(self, **nodes):
+        runner = self.world.runner(**nodes)
+        self.nodes = runner.follower.hands["a"]
+        monitor = replace(runner.follower, hands={"a": self}, now_us=self.now_us, sleep=self.sleep)
+        assert replace(runner, follower=monitor).run("a1")
+        return self.world.request().state
+
+    def crash(self, **nodes):
+        with pytest.raises(KeyboardInterrupt):
+            self.run(**nodes)
+        self.on_sleep = lambda: None
+
+
+@pytest.fixture(autouse=True)
+def _quick_checks(monkeypatch):
+    monkeypatch.setattr(stopping, "CHECK_INTERVAL_S", 0.02)
+
+
+def assert_verifiable(world):
+    result = SqlLedger(world.engine, now_us).verify()
+    assert result.is_intact, result
+
+
+def test_new_fields_are_stored_only_when_set(world):
+    Scenario(world, INSTALL, WAIT)
+    plan = world.request().plan
+    assert [(s.wait, s.kill_on_timeout, s.disrupts) for s in plan.steps] == [(False, False, ()), (True, True, (PVE01,))]
+    assert parse_plan(plan.text).text == world.request().plan_text
+    plain = replace(plan, steps=(replace(WORK, phase=None),)).text
+    assert not any(f'"{key}"' in plain for key in ("wait", "kill_on_timeout", "phase", "disrupts"))
+
+
+def test_a_wait_outlasts_silence_and_killed_probes_without_a_ticket(world):
+    scenario = Scenario(world, WAIT, WORK, exits=(NOT_YET, 143, 0))
+    scenario.away = lambda: 3 < scenario.seconds < 41
+    assert scenario.run() is State.SUCCEEDED
+    assert (scenario.seconds, world.nodes.sent()) == (42, ["a1-1"])
+    assert_verifiable(world)
+
+
+def test_another_exit_code_fails_the_wait(world):
+    assert Scenario(world, WAIT, WORK, exits=(NOT_YET, 3)).run() is State.FAILED
+    assert (world.request().steps[0].exit, world.nodes.sent(), told(world)) == (3, [], ["left at 0"])
+
+
+def test_the_timeout_counts_from_the_stored_start_and_leaves_no_lock(world):
+    scenario = Scenario(world, WAIT)
+    scenario.away, scenario.on_sleep = lambda: True, die
+    scenario.crash()
+    scenario.seconds = 590
+    assert (scenario.run(), scenario.seconds) == (State.FAILED, pytest.approx(601, abs=1))
+    assert "timed out after 600 s" in world.why()
+    assert_verifiable(world)
+
+
+def test_a_takeover_hours_later_still_probes(world):
+    scenario = Scenario(world, INSTALL, WORK, WAIT, WORK, exits=(NOT_YET, 0))
+    scenario.on_sleep = die
+    scenario.crash()
+    for line in ("✅ Install", "🔄 Reboot · steps done: 1 of 3", "Step 3: waiting", "3 PGs left", "Wait times out"):
+        assert line in scenario.card()
+    scenario.seconds = 9 * 3600
+    assert scenario.run() is State.SUCCEEDED
+    assert world.nodes.sent() == ["a1-0", "a1-1", "a1-3"]
+
+
+def test_stop_ends_a_last_wait_whose_probe_hangs_and_frees_the_cluster_before_reading(world):
+    scenario, release, states = Scenario(world, WORK, WAIT), Event(), []
+    scenario.probe = lambda *_: (scenario.stop(), release.wait(30))
+    assert scenario.run(then=lambda: states.append(world.request().state) or NUMBER) is State.ABORTED
+    release.set()
+    assert (set(states), told(world)) == ({State.ABORTED}, ["left at 1"])
+
+
+def test_stop_ends_the_final_check_and_a_slow_report_does_not_delay_the_next_request(world):
+    scenario, release = Scenario(world, WORK, WAIT), Event()
+    world.approved("a2")
+
+    def hang():
+        if world.request().state is State.RUNNING:
+            scenario.stop()
+        release.wait(30)
+        return NUMBER
+
+    assert (scenario.run(then=hang), world.told) == (State.ABORTED, [])
+    release.set()
+    until(lambda: told(world) == ["worked"])
+
+
+@pytest.mark.parametrize("is_stopped", [False, True])
+def test_a_takeover_sends_a_step_that_never_arrived_unless_stopped(world, is_stopped):
+    scenario = Scenario(world, WORK, WAIT)
+    scenario.crash(meanwhile=die)
+    scenario.seconds = 3600
+    if is_stopped:
+        scenario.stop()
+        assert (scenario.run(), world.nodes.sent()) == (State.ABORTED, [])
+    else:
+        assert (scenario.run(), world.nodes.sent()) == (State.SUCCEEDED, ["a1-0"])
+        assert world.request().steps[0].started_us == scenario.now_us()
+        assert_verifiable(world)
+
+
+@pytest.mark.parametrize(("is_stopped", "state", "seconds"), [(False, State.SUCCEEDED, 200), (True, State.ABORTED, 1)])
+def test_a_takeover_waits_for_the_node_that_the_current_step_rebooted(world, is_stopped, state, seconds):
+    scenario = Scenario(world, WORK, WAIT)
+    scenario.crash(afterwards=die)
+    world.nodes.boots()
+    scenario.away = lambda: scenario.seconds < 200
+    if is_stopped:
+        scenario.stop()
+    assert (scenario.run(), scenario.seconds, world.nodes.sent()) == (state, seconds, ["a1-0"])
+
+
+@pytest.mark.parametrize(("away_s", "state"), [(20, State.SUCCEEDED), (60, State.ABORTED)])
+def test_a_node_may_refuse_logins_briefly_between_steps(world, away_s, state):
+    scenario = Scenario(world, WORK, WORK)
+    scenario.away = lambda: world.progress()[0] is Progress.DONE and scenario.seconds < away_s
+    assert scenario.run() is state
+
+
+def test_an_overdue_install_is_reported_once_and_survives_a_long_loss_of_ssh(world):
+    scenario, cards = Scenario(world, INSTALL), []
+    world.nodes.changes(NodeBehavior(lasts_s=(600.0,)))
+    scenario.away = lambda: 700 < scenario.seconds < 1000
+    scenario.on_sleep = lambda: scenario.seconds > 1100 and (cards.append(scenario.card()), world.nodes.ends("a1-0"))
+    assert scenario.run() is State.SUCCEEDED
+    assert [report.headline.code for report in world.told] == ["request.step-overdue", ""]
+    assert "Overdue since" in cards[0]
