@@ -26,7 +26,7 @@ def format_command(action: str, args: Any) -> str:
 
 def _field_tokens(field: Field[Any], value: object) -> Iterator[str]:
     if field.kw_only:
-        yield f"--{field.name}"
+        yield f"--{field.name.replace('_', '-')}"
     if value is not True:
         yield from argument_tokens(value)
 

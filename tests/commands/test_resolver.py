@@ -137,7 +137,6 @@ def test_lists_candidates(processor, line, candidates):
 @pytest.mark.parametrize(
     "word",
     [
-        "reboot",
         "restart",
         "shutdown",
         "restore",

@@ -7,6 +7,8 @@ from dataclasses import dataclass, field
 from bot.cluster.pve.args import GuestIds, NodeNames
 from bot.core.names import NodeName, Number
 
+MAX_MINUTES = 720
+
 
 @dataclass(frozen=True)
 class Args:

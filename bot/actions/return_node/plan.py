@@ -1,0 +1,143 @@
+"""The checks, plan and reports of `return`."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, replace
+
+from bot.actions.reboot import boot, gates, phases, record, report
+from bot.actions.reboot.facts import RECORD_KEY, Facts, followup_facts
+from bot.actions.reboot.leftovers import Leftovers, check_node, format_ids
+from bot.actions.reboot.phases import in_phase
+from bot.actions.reboot.plan import UNDO_RETURN
+from bot.cluster.pve.args import GuestIds
+from bot.cluster.pve.run_record import RunRecord
+from bot.cluster.pveceph.health import check_health
+from bot.cluster.pveceph.steps import unset_noout
+from bot.core.action import Change, Finding, Json, Report, Severity, Step, Subcommand, Votes, blocker
+from bot.core.i18n import Text
+from bot.core.introspect import format_command
+from bot.core.names import NodeName
+
+
+@dataclass(frozen=True)
+class Args:
+    """Arguments of `return`. `guests` replaces the guests that an unfinished run recorded."""
+
+    node: NodeName
+    guests: GuestIds | None = field(default=None, kw_only=True)
+
+
+def _leftovers(args: Args, facts: Facts, changes: RunRecord | None = None) -> Leftovers:
+    changes = changes or facts.record_of(args.node) or RunRecord()
+    if args.guests:
+        ids = tuple(sorted(args.guests.ids))
+        changes = replace(changes, moved=ids, stopped=tuple(vmid for vmid in ids if vmid in changes.stopped))
+    return Leftovers(args.node, facts, changes)
+
+
+def _check(args: Args, facts: Facts) -> list[Finding]:
+    if refused := check_node(args.node, facts):
+        return refused
+    left, recorded = _leftovers(args, facts), facts.record_of(args.node)
+    if recorded is None and args.guests is None:
+        return [blocker(NO_RUN.format(node=args.node), NAME_GUESTS)]
+    found = [*left.check_return()]
+    if any(finding.blocks for finding in found):
+        return found
+    if args.guests and left.displaced.missing:
+        return [blocker(NO_SUCH_GUESTS.format(guests=format_ids([*left.displaced.missing])))]
+    if recorded is None:
+        return found if left.is_drained else [blocker(ALREADY_BACK.format(node=args.node))]
+    displaced = Leftovers(args.node, facts, recorded).displaced
+    if omitted := {*displaced.away, *displaced.down} - {*left.record.moved, *left.record.stopped}:
+        found.append(Finding(Severity.WARNING, OMITTED.format(guests=format_ids([*omitted]))))
+    return found + [finding for finding in check_health(facts.for_ceph.status) if finding.level is not Severity.NOTE]
+
+
+def _plan(args: Args, facts: Facts) -> tuple[Step, ...]:
+    """Undo without waiting for Ceph: one failed disk must not keep the node out of service for good."""
+    node, left = args.node, _leftovers(args, facts)
+    if facts.record_of(node) is None:
+        return left.displaced.steps()
+    recovery = (boot.recovery_step(node, facts),) if left.is_drained else ()
+    steps = (*unset_noout(node, facts.for_ceph, left.osds), *left.displaced.steps(), record.remove_step(node))
+    return (*in_phase(phases.RECOVER, *recovery), *in_phase(phases.RETURN, *steps))
+
+
+def _preconditions(args: Args, facts: Facts) -> dict[str, Json]:
+    recorded = facts.record_of(args.node)
+    return {
+        **_leftovers(args, facts).displaced.preconditions(),
+        **gates.preconditions(args.node, facts),
+        RECORD_KEY: recorded.to_json() if recorded else None,
+    }
+
+
+def _summarize(args: Args, facts: Facts) -> Text:
+    if facts.record_of(args.node):
+        return RETURN_NODE.format(node=args.node)
+    return RETURN_GUESTS.format(node=args.node, n=len(_leftovers(args, facts).displaced.away))
+
+
+def _predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
+    now, _ = gates.predict_votes(args.node, facts)
+    return now, now
+
+
+def _result(args: Args, before: Facts, after: Facts) -> Report:
+    result = report.result(_leftovers(args, after, after.approved_record(args.node)), before)
+    if after.approved.get(RECORD_KEY):
+        return result
+    if result.level is Severity.GOOD:  # after a plain `evacuate`, updates are beside the point
+        result = replace(result, headline=GUESTS_BACK.format(node=args.node), next=())
+    return replace(result, tables=())
+
+
+def _failure(args: Args, _before: Facts, after: Facts, _step: int) -> Report:
+    left = _leftovers(args, after, after.approved_record(args.node))
+    return report.failure(left, format_command("return", args), can_undo=False)
+
+
+RETURN = Subcommand(
+    name="return",
+    summary=Text(en="Put a node back in service", fr="Remettre un nœud en service"),
+    args=Args,
+    facts=Facts,
+    further=lambda args, facts: followup_facts(args.node, facts, drains=False),
+    report=_result,
+    change=Change(
+        words=_summarize,
+        check=_check,
+        plan=_plan,
+        rests_on=_preconditions,
+        undo=lambda args, _facts: UNDO_RETURN.format(node=args.node),
+        votes=_predict_votes,
+        settle_s=report.SETTLE_S,
+        left=_failure,
+    ),
+)
+NO_RUN = Text(
+    en="{node} has no unfinished update or reboot",
+    fr="{node} n'a ni mise à jour ni redémarrage inachevé",
+    code="return.no-run",
+)
+NAME_GUESTS = Text(
+    en="After `evacuate`, name the guests with --guests. To end maintenance mode, use `maintenance leave`",
+    fr="Après `evacuate`, nommez les invités avec --guests. Pour quitter la maintenance, utilisez `maintenance leave`",
+)
+NO_SUCH_GUESTS = Text(
+    en="No such guests in this cluster: {guests}",
+    fr="Invités introuvables dans ce cluster : {guests}",
+    code="return.no-such-guests",
+)
+ALREADY_BACK = Text(
+    en="These guests are already on {node}", fr="Ces invités sont déjà sur {node}", code="return.already-back"
+)
+OMITTED = Text(
+    en="Guests not named in --guests stay away or shut down: {guests}",
+    fr="Les invités absents de --guests restent déplacés ou arrêtés : {guests}",
+    code="return.guests-omitted",
+)
+RETURN_NODE = Text(en="Return {node} to service", fr="Remettre {node} en service")
+RETURN_GUESTS = Text(en="Migrate {n} {n:guest|guests} back to {node}", fr="Rapatrier {n} {n:invité|invités} sur {node}")
+GUESTS_BACK = Text(en="The guests are back on {node}", fr="Les invités sont de retour sur {node}")

@@ -1,0 +1,76 @@
+"""The arguments, plan and reports of `update`: a reboot's run, with packages and an optional reboot."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, replace
+
+from bot.actions.reboot import report
+from bot.actions.reboot.args import Args as RebootArgs
+from bot.actions.reboot.facts import Facts, followup_facts
+from bot.actions.reboot.plan import NodeRun, declare_change
+from bot.actions.update.packages import NodeUpdate
+from bot.cluster.packages.transaction import APPROVED_KEY
+from bot.core.action import Finding, Report, Severity, Subcommand, blocker
+from bot.core.i18n import Text
+from bot.core.introspect import format_command
+
+
+@dataclass(frozen=True)
+class Args(RebootArgs):
+    """Arguments of `update`. Without either flag, the node reboots if its packages or kernel call for it."""
+
+    reboot: bool = field(default=False, kw_only=True)
+    no_reboot: bool = field(default=False, kw_only=True)
+
+
+def _run(args: Args, facts: Facts) -> NodeRun:
+    packages, earlier = NodeUpdate(facts, args.node), facts.record_of(args.node)
+    # Once microcode, for example, is installed, only the record shows that its reboot is outstanding.
+    is_due = packages.needs_reboot or bool(earlier and earlier.reboots)
+    return NodeRun("update", args, facts, args.reboot or (is_due and not args.no_reboot), packages)
+
+
+def _check(args: Args, facts: Facts) -> list[Finding]:
+    if args.reboot and args.no_reboot:
+        return [blocker(CONFLICT)]
+    found = _run(args, facts).check()
+    if args.no_reboot and NodeUpdate(facts, args.node).needs_reboot:
+        found.append(Finding(Severity.WARNING, REBOOT_SKIPPED.format(node=args.node)))
+    return found
+
+
+def _result(args: Args, before: Facts, after: Facts) -> Report:
+    outcome = NodeUpdate(after, args.node).outcome(after.approved)
+    result = report.result(report.approved_changes(args.node, after), before, outcome)
+    approved = after.approved.get(APPROVED_KEY)
+    if result.level is not Severity.GOOD or not isinstance(approved, list):
+        return result
+    if any(finding.code == "packages.not-applied" for finding in outcome):
+        return replace(result, level=Severity.BAD, headline=report.NEEDS_ATTENTION.format(node=args.node), next=())
+    return replace(result, headline=INSTALLED.format(n=len(approved), result=result.headline))
+
+
+def _failure(args: Args, _before: Facts, after: Facts, _step: int) -> Report:
+    outcome = NodeUpdate(after, args.node).outcome(after.approved) if args.node in after.dpkg.by_node else []
+    return report.failure(report.approved_changes(args.node, after), format_command("update", args), outcome)
+
+
+UPDATE = Subcommand(
+    name="update",
+    summary=Text(en="Drain and update a node", fr="Évacuer et mettre à jour un nœud"),
+    args=Args,
+    facts=Facts,
+    further=lambda args, facts: followup_facts(args.node, facts),
+    report=_result,
+    change=replace(declare_change("update", _run, _failure), check=_check),
+)
+CONFLICT = Text(
+    en="Use either --reboot or --no-reboot", fr="Utilisez soit --reboot, soit --no-reboot", code="update.flag-conflict"
+)
+REBOOT_SKIPPED = Text(
+    en="{node} will still need a reboot", fr="{node} devra encore être redémarré", code="update.reboot-skipped"
+)
+INSTALLED = Text(
+    en="Installed {n} {n:update|updates}. {result}",
+    fr="{n} {n:mise à jour installée|mises à jour installées}. {result}",
+)
