@@ -132,8 +132,8 @@ REFRESH_FAILED = Text(
     code="packages.refresh-failed",
 )
 NOT_FETCHED = Text(
-    en="The updates of {node} are unknown, because its last refresh did not fetch {sources}",
-    fr="Les mises à jour de {node} sont inconnues, car sa dernière actualisation n'a pas récupéré {sources}",
+    en="The updates of {node} are unknown: there is no sign that its last refresh reached {sources}",
+    fr="Les mises à jour de {node} sont inconnues : rien n'indique que sa dernière actualisation ait atteint {sources}",
     code="packages.not-fetched",
 )
 STALE = Text(

@@ -12,7 +12,7 @@ from bot.cluster.packages.transaction import PackageChange
 from bot.core.action import CommandResult
 
 _RELEASE = re.compile(r"\d[\w.+~-]*")
-# GRUB skips these backup and signature files (grub 2.06, grub-mkconfig_lib).
+# Backups and signatures are not kernels.
 _IMAGE = re.compile(rf"^vmlinuz-(?!.*(?:\.dpkg-.*|\.sig|\.old)$)({_RELEASE.pattern})$", re.MULTILINE)
 _GRUB_DEFAULT = re.compile(r"""GRUB_DEFAULT=["']?([^"'\s#]*)""")
 

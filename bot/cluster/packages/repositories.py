@@ -2,7 +2,8 @@
 
 Proxmox's daily refresh runs a plain `apt-get update` (pve-manager 9.2.11, PVE/API2/APT.pm), which exits with 0 when a
 mirror is down, so a successful task proves nothing. The evidence is the ctime of each Release file: apt updates it
-whenever the repository answers, even with "not modified". The mtime is the server's.
+whenever a signed repository answers, even with "not modified" (apt 2.6.1 and 3.0.4). The mtime is the server's. An
+unsigned, unchanged repository leaves no such trace, so only the bot's own refresh confirms it.
 """
 
 from __future__ import annotations
@@ -25,6 +26,7 @@ MAX_REFRESH_S = 900
 
 _SECONDS = re.compile(r"\d{1,12}")
 _STAT = re.compile(r"(\d{1,12}\.\d+) (\d{1,12}) (/.*)")
+_RELEASE = re.compile(r"(.*_)(?:InRelease|Release|Release\.gpg)")
 _TARGET = re.compile(r"(/.*)\|(.*)\|(.*)\|(.*)")
 # The start, end and status of a finished task (pve-manager 9.2.11, PVE/API2/Tasks.pm).
 _TASK = re.compile(r":([0-9A-F]{8}):aptupdate:\S* ([0-9A-F]{8}) (.+)")
@@ -109,17 +111,17 @@ class Repositories:
 
     @property
     def missed(self) -> list[str]:
-        """The repositories that the latest refresh did not fetch."""
+        """The repositories that the latest refresh is not known to have reached."""
         return sorted({source.label for source in self.sources if source.refreshed_s < max(1, self.attempted_s)})
 
 
 def _parse_sources(targets: str, ctimes: Mapping[str, float]) -> tuple[Repository, ...]:
-    releases = {re.sub("(In)?Release$", "", path): time for path, time in ctimes.items() if path.endswith("Release")}
+    releases = [(match[1], time) for path, time in ctimes.items() if (match := _RELEASE.fullmatch(path))]
     refreshed: dict[tuple[str, str, str], float] = {}
     for line in targets.splitlines():
         if line.startswith("/"):
             index, site, suite, component = match_line(_TARGET, line).groups()
-            times = [time for prefix, time in releases.items() if index.startswith(prefix)]
+            times = [time for prefix, time in releases if index.startswith(prefix)]
             times = times or [time for path, time in ctimes.items() if path.startswith(index)]  # no Release file
             key = (redact(site), suite, component.removeprefix("$(COMPONENT)"))  # a flat repository has none
             latest = max(*times, ctimes.get(REFRESH_OK, 0)) if times else 0
