@@ -120,17 +120,18 @@ is_pending() {{
 }}"""
 
 # $1: the path of the arming step's files, without the suffix. $2: the deadline.
+# A timer that starts late reports nothing, because the status may by then belong to a newer one.
 # Without the two variables, newer systemd may turn the reboot into a kexec or a soft reboot (systemctl(1)).
 _FIRE = f"""set -eu
 {_NOW}
 {_REPORT}
 refuse() {{ report 0 "$*"; exit 1; }}
-last_line() {{ printf '%s\\n' "$output" | tail -n 1; }}
 mkdir "$1.fired"
+[ "$(now)" -lt "$2" ] || exit 1
 while [ ! -s "$1.result" ] && [ "$(now)" -lt "$2" ]; do sleep 1; done
 grep -qs '^success' "$1.result" || refuse "the step that armed the timer did not succeed"
 sync "$1.result" {NODE_STATE_DIR}
-output=$(sh "$1.guard" 2>&1) || refuse "{REFUSED}: $(last_line)"
+output=$(sh "$1.guard" 2>&1) || refuse "{REFUSED}: $(printf '%s\\n' "$output" | tail -n 1)"
 report "$(($(now) + {SHUTDOWN_S}))" "{REQUESTED}"
 [ "$(now)" -lt "$2" ] || refuse "the timer missed its {WINDOW_S} s deadline"
 export SYSTEMCTL_SKIP_AUTO_KEXEC=1 SYSTEMCTL_SKIP_AUTO_SOFT_REBOOT=1

@@ -14,10 +14,10 @@ from bot.actions.corosync.service.guards import before_restart
 from bot.actions.corosync.service.restart import NO_QUORUM, NO_VIEW, READ_ONLY, RESTART_PMXCFS
 from bot.actions.maintenance.impact import LOSES_QUORUM, format_list
 from bot.cluster.changes import guards
-from bot.cluster.ha.checks import RETRY_LATER, master_problem
+from bot.cluster.ha.checks import master_problem
 from bot.cluster.ha.config import HaResources
 from bot.cluster.host.addresses import Addresses
-from bot.cluster.host.boot_state import BOOT_ID, NEW_INTERFACES, BootState
+from bot.cluster.host.boot_state import BOOT_ID, NEW_INTERFACES, SCHEDULED_SHUTDOWN, BootState
 from bot.cluster.host.services import Daemons
 from bot.cluster.host.ssh_client import SshClient
 from bot.cluster.links.state import LinkFacts, LinkPair, LinkStats, link_pairs
@@ -122,7 +122,7 @@ def check(node: NodeName, facts: Facts, *, reboots: bool = True) -> list[Finding
 def check_not_rebooting(node: NodeName, facts: Facts) -> list[Finding]:
     boot = facts.boots.by_node.get(node)
     if boot and boot.is_rebooting:
-        return [blocker(REBOOTING.format(node=node), RETRY_LATER)]
+        return [blocker(REBOOTING.format(node=node), RETRY_WHEN_BACK)]
     if boot and boot.has_scheduled_shutdown:
         return [blocker(SHUTDOWN_SCHEDULED.format(node=node), CANCEL_SHUTDOWN.format(node=node))]
     return []
@@ -171,7 +171,7 @@ def _check_ha(node: NodeName, facts: Facts) -> Iterator[Finding]:
         if peer in ha.asked or lrms.in_maintenance(peer):
             yield blocker(PEER_IN_MAINTENANCE.format(node=peer), END_MAINTENANCE.format(node=peer))
         elif not lrms.is_stale(peer) and lrms.by_node[peer].mode in STOPPING_MODES:
-            yield blocker(PEER_STOPPING.format(node=peer), RETRY_LATER)
+            yield blocker(PEER_STOPPING.format(node=peer), RETRY_WHEN_BACK)
 
 
 def _check_links(facts: Facts) -> Iterator[Finding]:
@@ -189,7 +189,7 @@ def _check_reads(node: NodeName, facts: Facts) -> Iterator[Finding]:
         *((facts.ha, facts.lrm, facts.services, facts.links) if node in facts.ids else ()),
     )
     if why := next((fact.silent[node] for fact in required if node in fact.silent), None):
-        yield blocker(READ_FAILED.format(node=node, why=why), RETRY_LATER)
+        yield blocker(READ_FAILED.format(node=node, why=why), messages.RETRY)
     if node in facts.backups.silent:
         yield Finding(Severity.UNKNOWN, BACKUPS_UNKNOWN.format(why=facts.backups.silent[node]))
 
@@ -231,8 +231,8 @@ def wait_step(node: NodeName, facts: Facts, minutes: int | None = None) -> Step:
 
 
 def _identity_lines(node: NodeName, facts: Facts) -> tuple[str, ...]:
-    same_boot = guards.require_output("boot ID", f"cat {BOOT_ID}", boot_id(node, facts), SAME_BOOT)
-    return guards.require_hostname(node), same_boot
+    same_boot = guards.require_output("boot ID", f"cat {BOOT_ID}", boot_id(node, facts))
+    return guards.require_hostname(node), precondition(NO_OTHER_REBOOT, same_boot, _NOT_SCHEDULED)
 
 
 def _transient_lines(node: NodeName, facts: Facts) -> Iterator[str]:
@@ -247,6 +247,7 @@ def _transient_lines(node: NodeName, facts: Facts) -> Iterator[str]:
     yield precondition(COROSYNC_UNCHANGED, before_restart(node, facts, facts.views.by_node[node]), *links)
 
 
+_NOT_SCHEDULED = f'! cat {SCHEDULED_SHUTDOWN} >/dev/null 2>&1 || {{ echo "a shutdown is scheduled" >&2; exit 1; }}'
 # A UPID is UPID:node:pid:pstart:starttime:type:id:user:.
 _NO_TRANSFERS = rf"""tasks=$({join(Tasks.ARGV)})
 case $tasks in '['*']') ;; *) echo "cannot read the task list" >&2; exit 1 ;; esac
@@ -284,6 +285,7 @@ REBOOTING = Text(
     fr="{node} va redémarrer à la suite d’une demande précédente",
     code="reboot.already-pending",
 )
+RETRY_WHEN_BACK = Text(en="Try again when the node is back", fr="Réessayez une fois le nœud revenu")
 SHUTDOWN_SCHEDULED = Text(
     en="A shutdown or reboot is scheduled on {node}",
     fr="Un arrêt ou un redémarrage est programmé sur {node}",
@@ -358,7 +360,7 @@ JUMP_HOST = Text(
     code="reboot.jump-host",
 )
 WAIT = Text(en="Wait until the cluster can spare {node}", fr="Attendre que le cluster puisse se passer de {node}")
-SAME_BOOT = Text(en="the boot ID is unchanged", fr="l’ID de démarrage est inchangé")
+NO_OTHER_REBOOT = Text(en="no other reboot intervenes", fr="aucun autre redémarrage n’intervient")
 NO_TRANSFERS = Text(en="no backup or migration runs", fr="aucune sauvegarde ni migration n’est en cours")
 HA_READY = Text(en="HA is ready", fr="la HA est prête")
 COROSYNC_UNCHANGED = Text(
