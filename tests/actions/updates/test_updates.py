@@ -1,0 +1,165 @@
+"""`updates` and the package half of `update`, starting from the demo's facts."""
+
+from dataclasses import fields, replace
+
+import pytest
+
+from bot.actions.update.packages import NodeUpdate
+from bot.actions.updates import status
+from bot.cluster.packages.overview import next_request
+from bot.cluster.packages.repositories import Repository
+from bot.cluster.packages.transaction import PackageChange
+from bot.commands.gather import FactCollector
+from bot.core.action import PerNode, Severity
+from bot.core.events import EventType
+from bot.core.i18n import verbatim
+from bot.demo.cluster import SimulatedCluster
+from bot.demo.cluster.handlers.packages import set_packages
+from bot.demo.cluster.model.packages import NEW_KERNEL, OLD_KERNEL
+from bot.ledger.query import Entry
+from bot.services.audit.history import history_report
+from bot.services.audit.listing import DisplayContext
+from tests.support.in_process import run
+from tests.support.simulated_nodes import SimulatedNodes
+
+NODE, NOW = "pve01", 1_800_000_000
+PROXMOX = Repository("http://download.proxmox.com/debian/pve", "trixie", "pve-no-subscription", NOW)
+ENTERPRISE = Repository("https://enterprise.proxmox.com/debian/pve", "trixie", "pve-enterprise", NOW)
+DEMO = FactCollector(SimulatedNodes(SimulatedCluster(clock=lambda: NOW))).gather(status.Facts)
+
+
+def facts_with(**edits):
+    """Return the demo's facts, with the given fields replaced in each named fact."""
+    edited = {name: replace(getattr(DEMO, name).by_node[NODE], **values) for name, values in edits.items()}
+    return replace(DEMO, **{name: PerNode({NODE: fact}, {}) for name, fact in edited.items()})
+
+
+def pending(*lines):
+    return {"upgrade": {"changes": tuple(map(PackageChange.from_line, lines))}}
+
+
+def sources(*repositories):
+    return {"repositories": {"sources": repositories}}
+
+
+def report(facts):
+    return status.report(status.Args(node=NODE), facts, facts)
+
+
+@pytest.mark.parametrize(
+    ("code", "blocks", "edits"),
+    [
+        ("major-upgrade", True, pending("pve-manager 9.2.1 -> 10.0.1", "proxmox-ve 9.2.0 -> 10.0.0")),
+        ("major-upgrade", True, pending("base-files 12.4+deb12u11 -> 13.8")),
+        ("major-upgrade", True, pending("ceph-common 1:19.2.3-pve1 -> 1:20.2.0-pve1")),
+        ("removes-proxmox", True, pending("proxmox-ve 9.2.0 -> (none)")),
+        ("removals", False, pending("libfoo1 1 -> (none)")),
+        ("apt-error", True, {"upgrade": {"error": "Malformed"}, "repositories": {"error": "Malformed"}}),
+        ("no-proxmox-repository", True, sources(replace(PROXMOX, component="main"))),
+        ("mixed-suites", True, sources(PROXMOX, replace(PROXMOX, suite="bookworm-security"))),
+        ("no-subscription", True, sources(ENTERPRISE)),
+        ("refresh-failed", True, {"repositories": {"refresh_error": "401"}}),
+        ("not-fetched", True, sources(replace(PROXMOX, refreshed_s=0))),
+        ("lists-stale", False, sources(replace(PROXMOX, refreshed_s=NOW - 4 * 86_400))),
+        ("low-space", True, {"package_space": {"system_mib": {"/": 900}}}),
+        ("low-space", False, {"package_space": {"system_mib": {"/": 4000}}}),
+        ("low-space", True, {"package_space": {"boot_mib": {"/boot": 60}}}),
+        ("dkms", False, {"dpkg": {"installed": {("dkms", "3.2.2-1")}}}),
+        ("held", False, {"dpkg": {"held": ("corosync",)}, "upgrade": {"kept_back": ("corosync",)}}),
+        ("kept-back", False, {"upgrade": {"kept_back": ("corosync",)}}),
+        ("unfinished", True, {"dpkg": {"error": "dpkg was interrupted"}}),
+        ("dpkg-running", True, {"dpkg": {"error": "dpkg was interrupted", "is_running": True}}),
+        ("kernel-pinned", False, {"kernels": {"pinned": OLD_KERNEL}}),
+        ("next-kernel-unknown", False, {"kernels": {"pinned": "6.2.16-3-pve"}}),
+    ],
+)
+def test_findings(code, blocks, edits):
+    facts = facts_with(**edits)
+    (finding,) = NodeUpdate(facts, NODE).findings()
+    assert (finding.code, finding.blocks) == (f"packages.{code}", blocks)
+    assert NODE in finding.text.render("fr")
+
+
+def test_subscribed_enterprise_repository_is_accepted():
+    """adminsyspro/proxcenter-ui#853."""
+    vendor = Repository("https://vendor.example", "stable", "main", NOW)
+    facts = facts_with(**sources(ENTERPRISE, vendor), subscription={"status": "active"})
+    assert NodeUpdate(facts, NODE).findings() == []
+
+
+@pytest.mark.parametrize(
+    ("edits", "reboots", "kernel"),
+    [
+        ({}, True, NEW_KERNEL),
+        ({"kernels": {"pinned": OLD_KERNEL}}, False, OLD_KERNEL),
+        ({"kernels": {"has_custom_default": True}}, True, ""),
+        (pending("proxmox-kernel-6.8.12-17-pve-signed (none) -> 6.8.12-17"), False, OLD_KERNEL),
+        (pending("proxmox-kernel-6.14.11-10-pve (none) -> 6.14.11-10"), True, "6.14.11-10-pve"),
+        (pending(f"proxmox-kernel-{OLD_KERNEL}-signed 6.14.11-4 -> 6.14.11-5"), True, OLD_KERNEL),
+        (pending("proxmox-kernel-helper 9.0.3 -> 9.0.4"), False, OLD_KERNEL),
+        (pending("intel-microcode 3.1 -> 3.2"), True, OLD_KERNEL),
+        ({**pending(), "kernels": {"is_flagged": True}}, True, OLD_KERNEL),
+    ],
+)
+def test_reboot_decision(edits, reboots, kernel):
+    update = NodeUpdate(facts_with(**edits), NODE)
+    assert (update.needs_reboot, update.expected_kernel) == (reboots, kernel)
+
+
+def test_current_node_gets_no_steps_and_no_button():
+    """adminsyspro/proxcenter-ui#211: nodes with nothing to install were drained."""
+    facts = facts_with(**pending())
+    update = NodeUpdate(facts, NODE)
+    assert update.download_steps() == update.install_steps() == ()
+    assert (report(facts).level, report(facts).asks) == (Severity.GOOD, ())
+
+
+def test_node_that_only_needs_a_reboot_is_offered_one():
+    """PegaProx/project-pegaprox#22."""
+    facts = facts_with(**pending(), kernels={"installed": {OLD_KERNEL, NEW_KERNEL}})
+    assert next_request(facts, NODE) == "reboot pve01"
+
+
+def test_outcome_names_packages_that_were_not_installed():
+    """PegaProx/project-pegaprox#183: an interrupted run showed as updated."""
+    update = NodeUpdate(DEMO, NODE)
+    assert [finding.code for finding in update.outcome(update.preconditions())] == ["packages.not-applied"]
+
+
+@pytest.mark.parametrize("doubt", [{"refresh_error": "401"}, {"attempted_s": NOW}, {"now_s": NOW * 2}, {"sources": ()}])
+def test_doubtful_lists_are_never_up_to_date(doubt):
+    shown = report(facts_with(**pending(), repositories=doubt))
+    assert (shown.level, shown.data["nodes"][0]["pending"]) == (Severity.UNKNOWN, None)
+
+
+@pytest.mark.parametrize("name", [field.name for field in fields(status.PackageFacts) if field.name != "subscription"])
+def test_failed_read_blocks_the_update(name):
+    facts = replace(DEMO, **{name: PerNode({}, {NODE: verbatim("timeout")})})
+    assert any(finding.blocks for finding in NodeUpdate(facts, NODE).findings())
+    assert report(facts).level is not Severity.GOOD
+
+
+def test_long_lists_are_complete_for_a_single_node():
+    facts = facts_with(**pending(*(f"lib{number} 1 -> 2" for number in range(200))))
+    assert report(facts).code[0].lines.render("en").count("->") == 200
+    assert "185 more" in status.report(status.Args(), facts, facts).code[0].lines.render("en")
+
+
+def test_refresh_skips_an_unreachable_node():
+    nodes = SimulatedNodes(SimulatedCluster())
+    result = run(nodes, "updates refresh")
+    assert [step.on for step in result.plan.steps] == ["pve01", "pve02", "pve03"]
+    assert result.alarms == ["updates.node-skipped"]
+    assert run(nodes, "updates refresh --node pve04").refused
+
+
+def test_repair_is_never_killed_and_its_versions_are_in_the_audit_history():
+    nodes = SimulatedNodes(SimulatedCluster())
+    assert run(nodes, "updates repair pve01").codes == ["updates.nothing-to-repair"]
+    nodes.cluster.change(lambda state: set_packages(state, NODE, unfinished=frozenset({"qemu-server"})))
+    plan = run(nodes, "updates repair pve01").plan
+    assert [step.kill_on_timeout for step in plan.steps] == [False]
+
+    created = Entry(1, 0, EventType.REQUEST_CREATED, "U1", "lab", "updates", "r", None, "", "", "", {"plan": plan.text})
+    history = history_report("r", [created], {}, DisplayContext(None, {}))
+    assert [block.lines for block in history.code] == ["qemu-server 9.1.3 -> 9.1.3"]
