@@ -11,12 +11,15 @@ from bot.actions.maintenance import enter, leave
 from bot.actions.maintenance.facts import Args, Facts
 from bot.cluster.ha.log import HaLog
 from bot.cluster.ha.status import Ha, Lrms
+from bot.core.action import NOT_YET
 from bot.core.names import NodeName
+from bot.core.step_ticket import PROBE_PREFIX
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.simulated import SimulatedCluster
 from tests.demo.demo_process import Demo, running_demo
 from tests.demo.hosts import Hosts
 from tests.demo.request_cards import submit_request
+from tests.demo.steps import run_step
 from tests.support.healthy_cluster import THREE, HealthyNodes, gather_facts
 
 pytestmark = pytest.mark.integration
@@ -76,14 +79,12 @@ def test_the_plan_runs_and_its_guards_hold(hosts: Hosts) -> None:
     before = seen(hosts)
     assert before.movable_services(NodeName("pve03")) == ("ct:302", "vm:300")
     for step in enter.plan(ARGS, before):
-        assert guarded(hosts, step.guard) == ""
-        assert hosts.run_words(str(step.on), step.argv).result == WELL
+        run_step(hosts.cluster, step)
     after = seen(hosts, "maintenance leave pve03")
     assert after.returning_services(NodeName("pve03")) == ("ct:302", "vm:300")
     assert "nodes in maintenance of this name: 1; approved: 0" in guarded(hosts, enter.plan(ARGS, before)[0].guard)
     for step in leave.plan(ARGS, after):
-        assert guarded(hosts, step.guard) == ""
-        assert hosts.run_words(str(step.on), step.argv).result == WELL
+        run_step(hosts.cluster, step)
     assert places(hosts) == {"vm:300": "pve03", "vm:301": "pve03", "ct:302": "pve03"}
 
 
@@ -93,9 +94,9 @@ def guarded(hosts: Hosts, script: str) -> str:
     return said.stderr if said.exit else ""
 
 
-def test_a_wait_for_what_nobody_told_ends_badly(hosts: Hosts) -> None:
+def test_the_wait_continues_until_maintenance_is_requested(hosts: Hosts) -> None:
     wait = enter.plan(ARGS, seen(hosts))[1]
-    assert hosts.run_words("pve01", wait.argv).result == "exit-code exited 1"
+    assert hosts.cluster.run("pve01", (*PROBE_PREFIX, *wait.argv)).exit == NOT_YET
 
 
 @pytest.fixture(scope="module")

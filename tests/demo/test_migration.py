@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from bot.actions.evacuate.scripts import ha_migrate
+from bot.actions.evacuate.scripts import request_migration
 from bot.demo.cluster.changes import resolve_program
 from bot.demo.cluster.model.state import ClusterState, Power
 from bot.demo.cluster.output.files import guests
@@ -31,7 +31,7 @@ def homes(now: ClusterState) -> dict[int, str]:
     [
         (("qm", "migrate", "100", "pve02", "--online"), 100, "migration finished successfully"),
         (("pct", "migrate", "102", "pve02", "--restart"), 102, "migration finished successfully"),
-        (ha_migrate("vm:100", "pve02", 60), 100, "vm:100 is on pve02"),
+        (request_migration("pve02", ["vm:100"]), 100, "vm:100 is on pve02"),
     ],
 )
 def test_a_guest_is_where_it_was_sent_for_every_node(argv: tuple[str, ...], id_: int, told: str) -> None:

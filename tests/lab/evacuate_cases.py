@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 from functools import partial
 
-from bot.actions.evacuate.report import HA_MAY_STILL_MOVE, LOCKED, NONE_MOVED, SOME_MOVED, UNCHANGED
+from bot.actions.evacuate.report import CAN_RETURN, HA_MAY_STILL_MOVE, LOCKED, NONE_MOVED, SOME_MOVED, UNCHANGED
 from bot.approvals.request import State
 from tests.lab import faults, pve_files
 from tests.lab.certs_cases import stub_tool
@@ -213,11 +213,10 @@ def snapshot(lab: Lab) -> AbstractContextManager[object]:
     return container(disk, "[before]", disk)(lab)
 
 
-GIVES_UP = stub_tool(
-    NODE,
-    "ha-manager",
-    f"""[ "$1" != migrate ] || exit 0\n{REAL} ha-manager "$@" | sed 's/(pve01, started/(pve01, error/'""",
+REFUSES = stub_tool(
+    NODE, "ha-manager", f"""[ "$1" != migrate ] || {{ echo refused >&2; exit 2; }}\n{REAL} ha-manager "$@" """
 )
+GIVES_UP = stub_tool(NODE, "ha-manager", "echo 'service vm:100 (pve01, error)'")
 
 # In the order of the plans' steps.
 FAILURES: Mapping[int, StepFailure] = {
@@ -230,4 +229,7 @@ FAILURES: Mapping[int, StepFailure] = {
     ),
     2: StepFailure(snapshot, tells=(SOME_MOVED, UNCHANGED)),
 }
-FAILURES_BY_HA: Mapping[int, StepFailure] = {0: StepFailure(GIVES_UP, tells=(HA_MAY_STILL_MOVE,))}
+FAILURES_BY_HA: Mapping[int, StepFailure] = {
+    0: StepFailure(REFUSES, tells=(HA_MAY_STILL_MOVE,)),
+    1: StepFailure(GIVES_UP, tells=(CAN_RETURN,)),
+}

@@ -100,10 +100,10 @@ def test_disks_on_local_storages_go_along(lab: Lab, bot: ChangeDriver) -> None:
 def test_ha_moves_what_it_looks_after_and_is_waited_for(lab: Lab, bot: ChangeDriver) -> None:
     with in_ha(lab, rule(f"{NODE}:1,{THIRD}:1")):
         request = approved(bot)
-        assert request.plan.steps[0].argv[4:6] == ("vm:100", THIRD)
+        assert request.plan.steps[0].argv[4:6] == (THIRD, "vm:100")
         ended = bot.run(request)
     assert_state(ended, State.SUCCEEDED)
-    assert f"vm:100 is on {THIRD}" in describe_run(ended)
+    assert f"arrived on {THIRD}" in describe_run(ended)
     assert guest_locations(lab)[100] == THIRD
 
 
@@ -111,7 +111,7 @@ def test_what_ha_keeps_together_moves_in_one_step(lab: Lab, bot: ChangeDriver) -
     with kept_together(lab):
         ended = bot.run(approved(bot))
         assert_state(ended, State.SUCCEEDED)
-        assert len(ended.steps) == 1
+        assert [step.wait for step in ended.plan.steps] == [False, True]
         assert guest_locations(lab) == {100: OTHER, 102: OTHER}
 
 
@@ -236,4 +236,4 @@ def test_a_guest_that_does_not_move_ends_it_there(lab: Lab, bot: ChangeDriver, n
 def test_an_order_that_ha_does_not_carry_out_ends_it(lab: Lab, bot: ChangeDriver, number: int) -> None:
     with in_ha(lab):
         ended, _ = matrix.assert_step_fails(lab, bot, BY_HA, number, FAILURES_BY_HA[number])
-    assert "HA gave up: vm:100 is pve01 error" in describe_run(ended)
+    assert ("refused", "vm:100 (pve01 error)")[number] in describe_run(ended)

@@ -7,7 +7,7 @@ from contextlib import contextmanager
 
 import pytest
 
-from bot.actions.maintenance import enter, impact, leave
+from bot.actions.maintenance import enter, impact, leave, scripts
 from bot.approvals.request import Request, State
 from bot.approvals.requirements import REQUESTER
 from bot.config.loader import Config, load
@@ -114,7 +114,7 @@ def test_services_leave_the_node_come_back_and_the_rest_stays(lab: Lab, bot: Cha
     bot.approve(request)
     ended = bot.run(request)
     assert_state(ended, State.SUCCEEDED)
-    assert f"{VM} ({THIRD}, " in describe_run(ended)
+    assert scripts.DONE_MARKER in describe_run(ended)
     report = bot.reports[-1]
     assert (report.level, report.headline.en) == (Severity.GOOD, enter.ENTERED.en)
     assert places(lab, bot)[THIRD] == []

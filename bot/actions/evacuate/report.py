@@ -118,13 +118,16 @@ def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Repo
     plan = place_guests(before.of(args))
     moves = plan.moves
     here = {guest.id: guest for guest in evac.guests}
-    gone = [guest for guest, _ in moves if guest.id not in here]
+    # After a bot restart, `before` lacks the guests that had left by then, and its steps are not the approved ones.
+    earlier = sorted(set(approved_guests(after)) - {guest.id for guest in plan.evac.guests})
+    gone = [*map(str, earlier), *(guest.label for guest, _ in moves if guest.id not in here)]
+    causes = () if earlier else _failed_step_findings(evac, plan, number)
     stay = [guest for guest, _ in moves if guest.id in here]
     headline = (SOME_MOVED if gone else NONE_MOVED) if stay else ALL_MOVED
     return Report(
         Severity.WARNING,
-        headline.format(node=args.node, number=number + 1, moved=format_guests(gone), left=format_guests(stay)),
-        findings=(*_failed_step_findings(evac, plan, number), *_offer_return(evac, moves)),
+        headline.format(node=args.node, number=number + 1, moved=", ".join(gone), left=format_guests(stay)),
+        findings=(*causes, *_offer_return(evac, moves)),
         tables=(guest_table(evac, moves),) if moves else (),
         next=(verbatim(format_command("evacuate", args)),) if evac.leaving else (verbatim("/pve-cluster nodes"),),
         data=report_data(evac, moves),

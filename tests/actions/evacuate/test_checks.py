@@ -40,9 +40,8 @@ def homes(*guests: FakeGuest, line: str = "evacuate pve01", **more: Any) -> dict
     """The target of each guest, by its steps."""
     found: dict[int, str] = {}
     for step in build_plan(gather_facts(*guests, **more), line).steps:
-        first, target, *others = step.argv[4:] if step.argv[0] == "sh" else step.argv[2:]
-        along = [word for word in others if ":" in word]
-        found |= {int(word.rpartition(":")[2]): target for word in (first, *along)}
+        target, *names = step.argv[4:] if step.argv[0] == "sh" else (step.argv[3], step.argv[2])
+        found |= {int(word.rpartition(":")[2]): target for word in names}
     return found
 
 

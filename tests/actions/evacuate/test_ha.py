@@ -12,8 +12,9 @@ from tests.actions.evacuate.test_checks import HA, homes, manager
 
 
 def test_what_ha_looks_after_goes_through_ha() -> None:
-    (step,) = build_plan(gather_facts(FakeGuest(100), files=HA)).steps
-    assert (*step.argv[:2], *step.argv[3:6]) == ("sh", "-c", "move-by-ha", "vm:100", "pve02")
+    step, wait = build_plan(gather_facts(FakeGuest(100), files=HA)).steps
+    assert (step.wait, wait.wait) == (False, True)
+    assert (*step.argv[:2], *step.argv[3:6]) == ("sh", "-c", "move-by-ha", "pve02", "vm:100")
     assert "ha-manager migrate" in step.argv[2]
     assert "disabled" not in " ".join(step.argv)
 
@@ -98,8 +99,8 @@ TOGETHER = "resource-affinity: pair\n\taffinity positive\n\tresources vm:100,ct:
 
 def test_guests_that_ha_keeps_together_are_one_step_which_waits_for_all() -> None:
     guests = (FakeGuest(100), FakeGuest(101, "lxc"), FakeGuest(102))
-    first, second = build_plan(gather_facts(*guests, files=PAIR, rules=TOGETHER)).steps
-    assert (first.argv[4:6], first.argv[7:], second.argv[2]) == (("vm:100", "pve02"), ("ct:101",), "102")
+    first, wait, second = build_plan(gather_facts(*guests, files=PAIR, rules=TOGETHER)).steps
+    assert (first.argv[4:], wait.argv[5:], second.argv[2]) == (("pve02", "vm:100"), ("vm:100", "ct:101"), "102")
     assert first.title.render("en") == "Migrate 100 g100, 101 g101 to pve02 through HA"
     assert all(f"/{file}.conf" in first.guard for file in ("qemu-server/100", "lxc/101"))
 
@@ -107,10 +108,10 @@ def test_guests_that_ha_keeps_together_are_one_step_which_waits_for_all() -> Non
 def test_rules_that_share_a_guest_are_one() -> None:
     more = "\nresource-affinity: more\n\taffinity positive\n\tresources ct:101,vm:102\n"
     files = {**PAIR, "services": "vm: 100\n\nct: 101\n\nvm: 102\n"}
-    (step,) = build_plan(
+    _, wait = build_plan(
         gather_facts(FakeGuest(100), FakeGuest(101, "lxc"), FakeGuest(102), files=files, rules=TOGETHER + more)
     ).steps
-    assert step.argv[7:] == ("ct:101", "vm:102")
+    assert wait.argv[5:] == ("vm:100", "ct:101", "vm:102")
 
 
 def test_they_go_where_all_of_them_can() -> None:

@@ -58,17 +58,6 @@ def test_a_step_has_the_time_that_its_bytes_need() -> None:
     assert (small, large, stopped, copied) == (951, 2948, 900, 1412)
 
 
-def test_the_way_back_is_one_line_for_each_node_and_way() -> None:
-    undo = build_plan(default_facts()).undo.render("en")
-    assert undo.endswith(
-        "pve02: for id in 101; do qm migrate $id pve01; done · pve02: for id in 100; do qm migrate $id pve01 --online; done · "
-        "pve03: for id in 102; do pct migrate $id pve01 --restart; done"
-    )
-    assert "do ha-manager migrate vm:$id pve01; done" in build_plan(gather_facts(FakeGuest(100), files=HA)).undo.render(
-        "en"
-    )
-
-
 @pytest.mark.parametrize(
     ("guests", "what"),
     [
@@ -217,7 +206,10 @@ def test_a_step_that_fails_tells_who_has_moved_and_who_has_not() -> None:
     assert report.headline.render("en") == (
         "Evacuation stopped at step 2. Migrated: 100 g100. Still on pve01: 101 g101, 102 g102"
     )
-    assert [found.text.render("en") for found in report.findings] == ["101 g101 is still on pve01, unchanged"]
+    assert [found.text.render("en") for found in report.findings] == [
+        "101 g101 is still on pve01, unchanged",
+        "When pve01 is ready, bring its guests back",
+    ]
     assert report.next[0].render("en") == "/pve-cluster evacuate pve01"
 
 
@@ -233,7 +225,7 @@ def test_a_container_that_stopped_and_did_not_move_is_told_as_down() -> None:
     after = gather_facts(
         FakeGuest(100, node="pve02"), FakeGuest(101, runs=False, node="pve03"), FakeGuest(102, "lxc", runs=False)
     )
-    (found,) = failure_report(default_facts(), after, 2).findings
+    found, _offer = failure_report(default_facts(), after, 2).findings
     assert (found.level, found.text.render("en")) == (Severity.BAD, "102 g102 was running and is now stopped on pve01")
     assert found.fix is not None
     assert found.fix.render("en") == "On that node: pct start 102"

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import os
 import subprocess
+from functools import partial
 from pathlib import Path
 
 import pytest
 
-from bot.actions.evacuate.scripts import START_TIMEOUT_S, ha_migrate
+from bot.actions.evacuate.scripts import arrival_probe, request_migration
+from bot.core.action import NOT_YET
 
 # Each status is the next line of `states`, the last one for ever.
 HA_MANAGER = """#!/bin/sh
@@ -25,7 +27,7 @@ state=$(head -n 1 states)
 DATE = '#!/bin/sh\necho $((5 * $(wc -l <"$(dirname "$0")/../polls")))\n'
 
 
-def run(folder: Path, *states: str, wait_s: int = 300, along: str = "") -> tuple[int, str, list[str]]:
+def run(folder: Path, *states: str, along: str = "") -> tuple[int, str, list[str]]:
     tools = folder / "bin"
     tools.mkdir()
     for name, script in (("ha-manager", HA_MANAGER), ("date", DATE), ("sleep", "#!/bin/sh\n:\n")):
@@ -34,14 +36,12 @@ def run(folder: Path, *states: str, wait_s: int = 300, along: str = "") -> tuple
     (folder / "states").write_text("\n".join(states) + "\n")
     (folder / "others").write_text(f"service ct:101 ({along})\n" if along else "")
     env = {"PATH": f"{tools}:{os.environ['PATH']}"}
-    done = subprocess.run(
-        ha_migrate("vm:100", "pve02", wait_s, *(["ct:101"] if along else [])),
-        check=False,
-        env=env,
-        text=True,
-        capture_output=True,
-        timeout=60,
-    )
+    execute = partial(subprocess.run, check=False, env=env, text=True, capture_output=True, timeout=60)
+    done = execute(request_migration("pve02", ["vm:100"]))
+    for _ in range(0 if done.returncode else len(states)):
+        done = execute(arrival_probe("pve02", ["vm:100", "ct:101"]))
+        if done.returncode != NOT_YET:
+            break
     asked = (folder / "asked").read_text().splitlines() if (folder / "asked").exists() else []
     return done.returncode, done.stdout + done.stderr, asked
 
@@ -52,13 +52,7 @@ HERE, GOES, THERE = "pve01, started", "pve01, migrate", "pve02, started"
 def test_it_ends_well_when_ha_has_it_there(tmp_path: Path) -> None:
     code, said, asked = run(tmp_path, HERE, HERE, GOES, GOES, THERE)
     assert (code, asked) == (0, ["migrate vm:100 pve02"])
-    assert [line.removeprefix("pve-cluster-bot: ") for line in said.splitlines()] == [
-        "HA is told to move vm:100 to pve02",
-        "vm:100: pve01 started",
-        "vm:100: pve01 migrate",
-        "vm:100: pve02 started",
-        "vm:100 is on pve02",
-    ]
+    assert said == "arrived on pve02\n"
 
 
 @pytest.mark.parametrize("word", ["stopped", "started"])
@@ -68,35 +62,38 @@ def test_a_service_that_is_stopped_moves_as_well(tmp_path: Path, word: str) -> N
 
 def test_back_where_it_was_is_a_failure(tmp_path: Path) -> None:
     code, said, _ = run(tmp_path, HERE, GOES, HERE)
-    assert (code, "HA did not move vm:100: it is pve01 started" in said) == (1, True)
+    assert (code, "failed: vm:100 (pve01 started)" in said) == (1, True)
 
 
 def test_what_goes_along_is_waited_for_as_well(tmp_path: Path) -> None:
-    code, said, asked = run(tmp_path, THERE, along="pve02, started")
-    assert (code, asked, "ct:101 is on pve02" in said) == (0, ["migrate vm:100 pve02"], True)
+    assert run(tmp_path, THERE, along="pve01, relocate") == (NOT_YET, "migrating: ct:101\n", [])
 
 
 def test_what_does_not_arrive_with_the_first_is_a_failure(tmp_path: Path) -> None:
     code, said, _ = run(tmp_path, THERE, along="pve01, error")
-    assert (code, "HA gave up: ct:101 is pve01 error" in said, "vm:100 is on pve02" in said) == (1, True, True)
+    assert (code, said) == (1, "HA migration to pve02 failed: ct:101 (pve01 error)\n")
 
 
 def test_an_error_of_ha_is_a_failure(tmp_path: Path) -> None:
     code, said, _ = run(tmp_path, HERE, GOES, "pve01, error")
-    assert (code, "HA gave up: vm:100 is pve01 error" in said) == (1, True)
+    assert (code, "failed: vm:100 (pve01 error)" in said) == (1, True)
 
 
 def test_what_ha_does_not_begin_is_a_failure_that_says_what_may_still_come(tmp_path: Path) -> None:
     code, said, _ = run(tmp_path, HERE)
-    assert (code, f"HA has not begun with vm:100 after {START_TIMEOUT_S} s; it may still do so" in said) == (1, True)
+    assert (code, "HA has not begun to migrate vm:100; it may still do so" in said) == (1, True)
 
 
-def test_what_takes_too_long_is_a_failure_that_says_that_it_goes_on(tmp_path: Path) -> None:
-    code, said, _ = run(tmp_path, HERE, GOES, wait_s=20)
-    assert (code, "after 20 s HA still moves vm:100; it goes on" in said) == (1, True)
-    assert (tmp_path / "polls").read_text().count("\n") == 1 + 20 // 5
+def test_the_request_ends_once_ha_has_begun(tmp_path: Path) -> None:
+    assert run(tmp_path, HERE, GOES) == (NOT_YET, "migrating: vm:100\n", ["migrate vm:100 pve02"])
 
 
-def test_what_ha_does_not_know_is_never_asked_for(tmp_path: Path) -> None:
-    code, said, asked = run(tmp_path, "")
-    assert (code, asked, "HA does not know vm:100" in said) == (1, [], True)
+def test_a_migration_that_ends_between_two_polls_succeeds(tmp_path: Path) -> None:
+    """PegaProx/project-pegaprox#647 reported completed migrations as failed."""
+    assert run(tmp_path, HERE, THERE)[0] == 0
+
+
+@pytest.mark.parametrize("states", [("",), (THERE,), (GOES, THERE)])
+def test_a_removed_arrived_or_migrating_service_is_not_requested(tmp_path: Path, states: tuple[str, ...]) -> None:
+    code, _, asked = run(tmp_path, *states)
+    assert (code, asked) == (0, [])

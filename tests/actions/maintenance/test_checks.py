@@ -15,7 +15,7 @@ from bot.cluster.host.identity import Identity
 from bot.cluster.pve.migration import Disk, MoveConditions
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.writable import Writable
-from bot.core.action import Finding, PerNode, Severity
+from bot.core.action import Finding, PerNode, ProtectedGuests, Severity
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 from tests.actions.maintenance.helpers import (
@@ -60,6 +60,7 @@ BOTH: dict[str, dict[str, Any]] = {
     "maintenance.manager-idle": {"ha_package": SLEEPY, "services": NOTHING},
 }
 ENTERS: dict[str, Facts] = {
+    "guests.protected-restart": replace(facts(), protected=ProtectedGuests({302})),
     "maintenance.no-corosync": facts(without_corosync("pve01", "pve02", "pve03")),
     "maintenance.quorum-required": facts(powered_off("pve01", "pve02")),
     "maintenance.node-offline": facts(powered_off("pve03")),
@@ -70,6 +71,7 @@ ENTERS: dict[str, Facts] = {
     **{name: facts(**other) for name, other in BOTH.items()},
 }
 LEAVES: dict[str, Facts] = {
+    "guests.protected-restart": replace(in_maintenance("ct:302"), protected=ProtectedGuests({302})),
     "maintenance.no-corosync": facts(without_corosync("pve01", "pve02", "pve03")),
     "maintenance.quorum-required": in_maintenance(nodes=powered_off("pve01", "pve02")),
     "maintenance.not-enabled": facts(),

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from bot.actions.maintenance import enter, impact, leave, scripts, status, steps
+from bot.actions.maintenance import enter, impact, leave, status, steps
 from bot.actions.maintenance.facts import Args, Facts
 from bot.cluster.ha.config import HaRule, HaRules
 from bot.cluster.ha.log import HaLog, NodeStateChange
@@ -42,23 +42,23 @@ def test_ha_is_told_on_another_node_and_then_waited_for() -> None:
         PVE01,
         ("ha-manager", "crm-command", "node-maintenance", "enable", "pve03"),
     )
-    assert (wait.on, wait.argv[4:], wait.marker) == (
+    assert (wait.on, wait.argv[4:], wait.wait) == (
         PVE01,
-        ("pve03", "in", "600", "ct:302", "vm:300"),
-        scripts.DONE_MARKER,
+        ("pve03", "in", "ct:302", "vm:300"),
+        True,
     )
-    assert wait.timeout_s > 600
-    assert enter.plan(Args(PVE03, minutes=Number("5")), facts())[1].argv[6] == "300"
+    assert wait.timeout_s == 600
+    assert enter.plan(Args(PVE03, minutes=Number("5")), facts())[1].timeout_s == 300
 
 
 def test_what_a_rule_keeps_there_is_not_waited_for() -> None:
     strict = HaRule("node-affinity", "here", {PVE03: ""}, ("vm:300",), strict=True)
-    assert enter.plan(ARGS, facts(rules=HaRules((strict,))))[1].argv[7:] == ("ct:302",)
+    assert enter.plan(ARGS, facts(rules=HaRules((strict,))))[1].argv[6:] == ("ct:302",)
 
 
 def test_leaving_waits_for_what_goes_back_and_for_nothing_while_the_node_is_off_or_ha_disarmed() -> None:
     tell, wait = leave.plan(ARGS, in_maintenance("vm:300"))
-    assert (tell.argv[3:], wait.argv[4:]) == (("disable", "pve03"), ("pve03", "out", "600", "vm:300"))
+    assert (tell.argv[3:], wait.argv[4:]) == (("disable", "pve03"), ("pve03", "out", "vm:300"))
     assert len(leave.plan(ARGS, in_maintenance("vm:300", nodes=powered_off("pve03")))) == 1
     seen = in_maintenance()
     assert seen.state is not None

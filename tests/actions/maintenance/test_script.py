@@ -13,7 +13,8 @@ from pathlib import Path
 import pytest
 
 from bot.actions.maintenance import scripts
-from bot.actions.maintenance.scripts import IN, OUT
+from bot.actions.maintenance.scripts import IN, OUT, SETTLED
+from bot.core.action import NOT_YET
 
 HEAD = "quorum OK\nmaster pve01 (active, Thu Nov 26 10:00:00 2026)\n"
 ACTIVE = "lrm pve03 (active, watchdog active, Thu Nov 26 10:00:00 2026)\n"
@@ -38,15 +39,19 @@ class Host:
 
     root: Path
 
-    def wait(self, way: str, *said: str | None, wait_s: int = 60, sids: tuple[str, ...] = ("vm:300", "ct:302")) -> Told:
+    def wait(self, way: str, *said: str | None, sids: tuple[str, ...] = ("vm:300", "ct:302")) -> Told:
         for number, text in enumerate(said):
             if text is not None:
                 (self.root / f"said.{number}").write_text(HEAD + OTHER + text)
         (self.root / "last").write_text(str(len(said) - 1))
         env = {"PATH": f"{self.root}/bin:{os.environ['PATH']}"}
-        argv = scripts.wait("pve03", way, wait_s=wait_s, sids=sids)
-        done = subprocess.run(argv, check=False, env=env, text=True, capture_output=True, timeout=60)
-        return Told(done.returncode, done.stdout.replace("pve-cluster-bot: ", "").splitlines(), done.stderr)
+        argv, lines = scripts.probe("pve03", way, sids), []
+        for _ in said:
+            done = subprocess.run(argv, check=False, env=env, text=True, capture_output=True, timeout=60)
+            lines += done.stdout.splitlines()
+            if done.returncode != NOT_YET:
+                break
+        return Told(done.returncode, lines, done.stderr)
 
 
 HA_MANAGER = """#!/bin/sh
@@ -72,7 +77,7 @@ def test_it_tells_what_is_still_to_move_and_ends_when_nothing_is(host: Host) -> 
     both = service("ct:302", "pve03", "relocate") + service("vm:300", "pve03", "migrate")
     one = service("ct:302", "pve01") + service("vm:300", "pve03", "migrate")
     none = service("ct:302", "pve01", "starting") + service("vm:300", "pve02")
-    done = host.wait(IN, ACTIVE + both, MAINTAINED + both, MAINTAINED + both, MAINTAINED + one, MAINTAINED + none)
+    done = host.wait(IN, ACTIVE + both, MAINTAINED + both, MAINTAINED + one, MAINTAINED + none)
     assert (done.exit, done.error) == (0, "")
     assert done.lines == [
         "pve03 is not in maintenance yet; still to move: vm:300 (pve03, migrate), ct:302 (pve03, relocate)",
@@ -101,11 +106,16 @@ def test_out_of_it_all_must_be_back_but_what_ha_has_no_more(host: Host) -> None:
     )
 
 
-def test_after_its_time_it_fails_and_names_what_has_not_moved(host: Host) -> None:
-    done = host.wait(IN, MAINTAINED + service("vm:300", "pve03", "migrate"), wait_s=0)
-    assert done.exit == 1
-    assert done.error.endswith("after 0 s: still to move: vm:300 (pve03, migrate)\n")
-    assert scripts.DONE_MARKER not in done.lines
+def test_maintenance_mode_alone_does_not_end_the_wait(host: Host) -> None:
+    """gyptazy/ProxPatch (main.rs) sleeps 30 s instead of watching the services leave."""
+    done = host.wait(IN, MAINTAINED + service("vm:300", "pve03", "migrate"))
+    assert (done.exit, done.lines) == (NOT_YET, ["still to move: vm:300 (pve03, migrate)"])
+
+
+def test_settling_waits_for_migrations_but_not_for_a_failback(host: Host) -> None:
+    away = service("vm:300", "pve01")
+    done = host.wait(SETTLED, MAINTAINED + away, ACTIVE + service("vm:300", "pve03", "migrate"), ACTIVE + away)
+    assert (done.exit, len(done.lines)) == (0, 3)
 
 
 def test_what_ha_gave_up_on_is_not_waited_for_once_nothing_else_moves(host: Host) -> None:
@@ -113,7 +123,7 @@ def test_what_ha_gave_up_on_is_not_waited_for_once_nothing_else_moves(host: Host
     done = host.wait(IN, MAINTAINED + broken + service("ct:302", "pve03", "relocate"), MAINTAINED + broken)
     assert done.exit == 1
     assert done.error.endswith("HA gave up on vm:300 (pve03, error)\n")
-    assert len(done.lines) == 2
+    assert len(done.lines) == 1
 
 
 def test_a_manager_that_gives_no_answer_for_a_while_is_asked_again(host: Host) -> None:

@@ -90,4 +90,4 @@ def test_slack_takes_what_is_told_of_it(language: Language) -> None:
 def test_pending_card_is_short(language: Language) -> None:
     card = render_card(evacuation(), NOON_US, language)
     assert len(blocks_text(card.blocks)) <= 1_800
-    assert "for id in" in card.plan_file
+    assert "qm migrate 199" in card.plan_file

@@ -26,7 +26,7 @@ from bot.cluster.pve import protected
 from bot.cluster.pve.migration import GuestConditions
 from bot.cluster.pve.resources import LXC, QEMU, Resource
 from bot.core.action import Finding, Json, Severity, Step, blocker
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
 
@@ -95,6 +95,22 @@ class Restore:
         return self.in_maintenance or bool(self.drain and self.drain.enters_maintenance)
 
     @cached_property
+    def _stranded(self) -> dict[int, Text]:
+        """The guests that cannot be restored now. They are skipped, so that the node can still return to service."""
+        return {guest.id: why for guest in self._find({*self.away, *self.down}) if (why := self._obstacle(guest))}
+
+    def _obstacle(self, guest: Resource) -> Text | None:
+        ha = self.facts.ha_facts
+        if guest.node != self.node and (guest.node not in ha.views.ring or guest.status == "unknown"):
+            return UNREACHABLE.format(node=guest.node)
+        if not self.facts.is_ha(guest):
+            return None
+        if self._ha_state(guest) == "error":
+            return IN_ERROR
+        is_barred = guest.is_running and would_relocate(ha, service_id(guest), self.node, returning=self.node)
+        return BARRED if is_barred and guest.id in self.away else None
+
+    @cached_property
     def _returning(self) -> list[Resource]:
         """The guests to migrate back, as they will be after the drain. HA's choice of node is unknown."""
         drained = self.drain.moved if self.drain else {}
@@ -102,20 +118,26 @@ class Restore:
         at_risk = [guest.id for guest in self._find(self.moved) if self.in_maintenance and self.facts.is_ha(guest)]
         return [
             replace(guest, node=NodeName(drained[guest.id]), status="running") if drained.get(guest.id) else guest
-            for guest in self._find({*self.away, *drained, *at_risk})
+            for guest in self._find({*self.away, *drained, *at_risk}.difference(self._stranded))
         ]
 
     @cached_property
     def _starting(self) -> list[Resource]:
-        return self._find({*self.down, *(self.drain.stopped if self.drain else ())})
+        return self._find({*self.down, *(self.drain.stopped if self.drain else ())}.difference(self._stranded))
 
     def check(self) -> list[Finding]:
         """Check what earlier runs left. The drain checks its own guests."""
         if (self.moved or self.stopped) and not (self.is_known and self.facts.services.by_node):
             what = ha_labels.SERVICES_LABEL if self.is_known else ha_labels.GUESTS_LABEL
             return [blocker(ha_checks.NOT_KNOWN.format(what=what), ha_labels.RETRY_LATER)]
-        away = self._find(self.away)
-        found = [*self._check_ha(away), *self._check_guests(away), *self._check_protected(away), *self._warn_older()]
+        away = self._find(self.away.keys() - self._stranded)
+        found = [
+            *self._check_ha(away),
+            *self._check_protected(away),
+            *self._warn_stranded(),
+            *self._warn_memory(away),
+            *self._warn_older(),
+        ]
         if containers := steps.labels(guest for guest in away if guest.kind == LXC and guest.is_running):
             found.append(Finding(Severity.WARNING, checks.DOWNTIME.format(guests=format_list(containers))))
         return found
@@ -131,19 +153,18 @@ class Restore:
             yield blocker(
                 refusals.TARGET_IN_MAINTENANCE.format(target=self.node), checks.LEAVE.format(target=self.node)
             )
-        if broken := steps.labels(guest for guest in managed if self._ha_state(guest) == "error"):
-            yield blocker(refusals.HA_ERROR.format(guests=format_list(broken)), checks.FIXES[refusals.HA_ERROR.code])
-        running = (guest for guest in managed if guest.is_running)
-        if barred := steps.labels(
-            g for g in running if would_relocate(ha, service_id(g), self.node, returning=self.node)
-        ):
-            yield blocker(BARRED.format(node=self.node, guests=format_list(barred)), CHANGE_RULE)
 
-    def _check_guests(self, away: Sequence[Resource]) -> Iterator[Finding]:
-        views, room = self.facts.ha_facts.views, self.facts.inventory.nodes.get(self.node)
-        lost = [guest for guest in away if guest.node not in views.ring or guest.status == "unknown"]
-        if lost:
-            yield blocker(UNREACHABLE.format(guests=_format_places(lost)), checks.STATUS)
+    def _warn_stranded(self) -> Iterator[Finding]:
+        found = [
+            checks.DETAIL.format(guest=steps.label(guest), why=self._stranded[guest.id])
+            for guest in self._find(self._stranded)
+        ]
+        if found:
+            later = LATER.format(line=plan.return_command(self.node, self._stranded))
+            yield Finding(Severity.WARNING, STRANDED.format(guests=join_texts(found, ", ")), later)
+
+    def _warn_memory(self, away: Sequence[Resource]) -> Iterator[Finding]:
+        room = self.facts.inventory.nodes.get(self.node)
         needed = sum(guest.memory for guest in away if guest.is_running)
         # Not a refusal: the guests ran here before, and most do not use all their memory.
         if room and needed > (free := max(0, room.memory - room.used)):
@@ -178,7 +199,7 @@ class Restore:
         }
 
     def steps(self) -> tuple[Step, ...]:
-        """Start guests early to limit downtime. HA guests follow their partners, which HA would send them to."""
+        """Start guests early to limit downtime. HA guests wait until their affinity partners are back."""
         managed = [*filter(self.facts.is_ha, self._returning)]
         return (
             *self._start_steps(by_ha=False),
@@ -229,24 +250,15 @@ class Restore:
         return (steps.replication_wait(one, self.node, self._limit_s([one])) for one in guests if one.id in replicated)
 
 
-def _format_places(guests: Sequence[Resource]) -> str:
-    return format_list([f"{steps.label(guest)} ({guest.node})" for guest in guests])
-
-
-BARRED = Text(
-    en="HA rules keep these guests off {node}: {guests}",
-    fr="Des règles HA tiennent ces invités à l'écart de {node} : {guests}",
-    code="guests.return-barred",
+STRANDED = Text(
+    en="These guests cannot be restored now and are skipped: {guests}",
+    fr="Ces invités ne peuvent pas être rétablis pour l'instant et sont ignorés : {guests}",
+    code="guests.return-skipped",
 )
-CHANGE_RULE = Text(
-    en="Change the rules, then try again. See /pve-cluster ha status",
-    fr="Modifiez les règles, puis réessayez. Voir /pve-cluster ha status",
-)
-UNREACHABLE = Text(
-    en="These guests cannot return, because their node is offline or reports no status: {guests}",
-    fr="Ces invités ne peuvent pas revenir, car leur nœud est hors ligne ou ne signale aucun état : {guests}",
-    code="guests.source-offline",
-)
+LATER = Text(en="Once that is fixed: /pve-cluster {line}", fr="Une fois la cause corrigée : /pve-cluster {line}")
+UNREACHABLE = Text(en="no status from {node}", fr="aucun état reçu de {node}")
+IN_ERROR = Text(en="HA error state", fr="en erreur dans la HA")
+BARRED = Text(en="HA rules place it elsewhere", fr="des règles HA le placent ailleurs")
 OLDER = Text(
     en="{node} runs an older Proxmox VE than {others}, so live migration back may fail: {guests}",
     fr="{node} utilise un Proxmox VE plus ancien que {others} ; le retour à chaud peut échouer : {guests}",

@@ -1,0 +1,133 @@
+"""The guest scripts in a real shell, with stubs for Proxmox's programs."""
+
+import os
+import subprocess
+
+import pytest
+
+from bot.actions.reboot.guests import scripts
+from bot.cluster.pve.onboot import OnBoot
+from bot.core.action import NOT_YET, CommandResult
+
+QM = """case $1 in
+  status) read -r now <status; echo "status: $now" ;;
+  *) echo "qm $*" >>calls; {effect} ;;
+esac"""
+VMLIST = """read -r node <node
+echo '"1000": { "node": "pve09", "type": "qemu", "version": 3 },'
+[ -z "$node" ] || printf '"100": { "node": "%s", "type": "qemu", "version": 58 }}\\n' "$node"
+"""
+SHUTDOWN = "qm shutdown 100 --timeout 600 --forceStop 0"
+
+
+@pytest.fixture
+def run(tmp_path):
+    """Return a function that runs a script with the given stubs, and returns its exit code and their logged calls."""
+
+    def execute(script, words, status="running", node="", **tools):
+        (tmp_path / "bin").mkdir()
+        for name, text in {"sleep": ":", **tools}.items():
+            tool = tmp_path / "bin" / name.replace("_", "-")
+            tool.write_text(f"#!/bin/sh\n{text}\n")
+            tool.chmod(0o755)
+        for name, text in {"status": f"{status}\n", "node": f"{node}\n", "calls": ""}.items():
+            (tmp_path / name).write_text(text)
+        env = {"PATH": f"{tmp_path}/bin:{os.environ['PATH']}"}
+        done = subprocess.run(
+            ["sh", "-c", script, "test", *words.split()], cwd=tmp_path, env=env, check=False, timeout=30
+        )
+        return done.returncode, (tmp_path / "calls").read_text().splitlines()
+
+    return execute
+
+
+@pytest.mark.parametrize(
+    ("status", "effect", "result"),
+    [
+        ("running", "echo stopped >status", (0, [SHUTDOWN])),
+        ("running", ":", (1, [SHUTDOWN])),
+        ("stopped", ":", (0, [])),
+    ],
+)
+def test_a_shutdown_is_verified_and_never_forced(run, status, effect, result):
+    assert run(scripts.SHUTDOWN, "qm 100 600", status, qm=QM.format(effect=effect)) == result
+
+
+@pytest.mark.parametrize(
+    ("effect", "code", "state"),
+    [("echo stopped >status", 0, "stopped"), ("exit 255", 255, "started"), ("kill $PPID", 1, "started")],
+)
+def test_ha_releases_a_guest_for_its_shutdown_and_always_gets_it_back(run, effect, code, state):
+    manager = """echo poll >>calls; echo '"vm:1000"'; [ -e seen ] || echo '"vm:100"'; : >seen"""
+    tools = {"qm": QM.format(effect=effect), "ha_manager": 'echo "$*" >>calls', "cat": manager}
+    calls = ["set vm:100 --state ignored", "poll", "poll", SHUTDOWN, f"set vm:100 --state {state}"]
+    assert run(scripts.HA_SHUTDOWN, "qm 100 600 vm:100", **tools) == (code, calls)
+
+
+@pytest.mark.parametrize(
+    ("status", "effect", "result"),
+    [
+        ("running", ":", (0, [])),
+        ("stopped", "echo running >status", (0, ["qm start 100"])),
+        ("stopped", "echo running >status; exit 255", (0, ["qm start 100"])),
+        ("stopped", "exit 255", (1, ["qm start 100"])),
+    ],
+)
+def test_a_start_tolerates_onboot(run, status, effect, result):
+    assert run(scripts.START, "qm 100", status, qm=QM.format(effect=effect)) == result
+
+
+@pytest.mark.parametrize(("state", "code"), [("started", 0), ("starting", NOT_YET), ("error", 1)])
+def test_an_ha_start_is_awaited(run, state, code):
+    assert run(scripts.STARTED, "vm:100", ha_manager=f"echo 'service vm:100 (pve01, {state})'")[0] == code
+
+
+@pytest.mark.parametrize(
+    ("node", "ends_on", "result"),
+    [
+        ("pve02", "pve01", (0, ["migrate 100 pve01 --online"])),
+        ("pve03", "pve01", (0, ["create /nodes/pve03/qemu/100/migrate --target pve01 --online"])),
+        ("pve02", "pve02", (1, ["migrate 100 pve01 --online"])),
+        ("pve01", "", (0, [])),
+        ("", "", (0, [])),
+    ],
+)
+def test_a_guest_returns_from_wherever_it_is(run, node, ends_on, result):
+    move = f'echo "$*" >>calls; echo {ends_on} >node'
+    assert run(scripts.RETURN, "qm qemu 100 pve02 pve01 --online", node=node, cat=VMLIST, qm=move, pvesh=move) == result
+
+
+def test_an_unreadable_guest_list_is_not_a_deleted_guest(run):
+    assert run(scripts.RETURN, "qm qemu 100 pve02 pve01", cat="exit 1") == (1, [])
+
+
+@pytest.mark.parametrize(
+    ("pvesh", "code"), [("""echo '[{"pid":7}]'""", NOT_YET), ("exit 2", NOT_YET), ("""echo '[{"fail_count":1}]'""", 0)]
+)
+def test_only_a_running_replication_is_awaited(run, pvesh, code):
+    assert run(scripts.REPLICATION_IDLE, "100 pve01", node="pve02", cat=VMLIST, pvesh=pvesh)[0] == code
+
+
+@pytest.mark.parametrize(
+    ("qm", "pct", "code"),
+    [
+        (":", ":", 0),
+        ("echo VMID; echo 100 VM 100 stopped 512 1.00 0", "echo VMID; echo 102 stopped running", 0),
+        ("echo VMID; echo 100 stopped running 512 1.00 7", ":", 1),
+        ("echo VMID; echo 100 db paused 512 1.00 7", ":", 1),
+        (":", "echo VMID; echo 102 running backup dns", 1),
+        ("exit 2", ":", 2),
+    ],
+)
+def test_the_guard_refuses_while_any_guest_may_run(run, qm, pct, code):
+    """A migration may have failed (PegaProx/project-pegaprox#40), or a balancer undone it (#78, gyptazy/ProxLB#232)."""
+    assert run(f"set -eu\n{scripts.NONE_RUNNING}", "", qm=qm, pct=pct)[0] == code
+
+
+def test_onboot_ignores_snapshots_and_templates(tmp_path):
+    (tmp_path / "lxc").mkdir()
+    configs = ("onboot: 1\n[old]\nonboot: 0", "onboot: 0", "[old]\nonboot: 1", "onboot: 1\ntemplate: 1")
+    for id_, text in enumerate(configs, 100):
+        (tmp_path / "lxc" / f"{id_}.conf").write_text(text)
+    output = subprocess.check_output([*OnBoot.ARGV[:-1], tmp_path], text=True)
+    assert OnBoot.parse(CommandResult("pve01", 0, output)).ids == {100}
