@@ -193,7 +193,7 @@ done"""
 _QDEVICE_VOTES = r"""printf '%s\n' "$quorum" | grep -q ' A,V,.*(local)' || fail 'the QDevice is not voting'"""
 _WRITABLE = f'[ -n "$({join(Writable.ARGV)})" ] || fail "/etc/pve is read-only"'
 _DAEMONS_RUN = 'for unit in @UNITS@; do systemctl is-active --quiet "$unit" || fail "$unit is not running"; done'
-# /cluster/resources may still show the storages as they were before the reboot.
+# /cluster/resources may still show the state before the reboot. Columns: pve-storage 0e58fffc, CLI/pvesm.pm.
 _STORAGES_ACTIVE = rf"""storages=$({join(STORAGE_STATUS)})
 for id in @STORAGES@; do
   printf '%s\n' "$storages" | grep -Eq "^$id +[^ ]+ +active " || fail "storage $id is not active"
