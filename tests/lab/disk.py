@@ -16,10 +16,13 @@ HERE = Path(__file__).resolve().parent
 UNITS = HERE / "node/units"  # installed in every node; what the host has enabled is not
 COMMANDS = (
     *("pvecm", "pvesh", "pveversion", "qm", "pct", "ha-manager", "pvesr", "pvesm", "pvenode", "ceph", "pmxcfs"),
-    "pveproxy-answer",
+    *("ceph-mon", "pveproxy-answer"),
 )
-SERVICES = ("pve-cluster.service", "pvedaemon.service", "pveproxy.service", "pvestatd.service", "corosync.service")
-KEEP_TOP = {"bin", "boot", "dev", "etc", "lib", "lib32", "lib64", "libx32", "proc", "run", "sbin", "sys", "usr", "var"}
+SERVICES = (
+    *("pve-cluster.service", "pvedaemon.service", "pveproxy.service", "pvestatd.service", "corosync.service"),
+    *("boot-kernel.service", "pve-guests.service"),
+)
+KEEP_TOP = {"bin", "dev", "etc", "lib", "lib32", "lib64", "libx32", "proc", "run", "sbin", "sys", "usr", "var"}
 EMPTY = (
     "root",
     "etc/ssh",
@@ -32,7 +35,17 @@ EMPTY = (
     "var/lib/postgresql",
     "etc/pve",
     "var/lib/systemd",
-    "etc/apt/apt.conf.d",  # the host's apt hooks
+    "etc/apt",  # the host's repositories and hooks
+    "etc/apt/apt.conf.d",
+    "etc/apt/preferences.d",
+    "etc/apt/sources.list.d",
+    "etc/dpkg/dpkg.cfg.d",  # may answer conffile prompts
+    "etc/kernel",
+    "var/cache/apt",
+    "var/cache/apt/archives/partial",
+    "var/lib/apt",
+    "var/lib/apt/lists/partial",
+    "var/log/apt",
     "etc/cron.d",
     "etc/cron.daily",
 )
@@ -75,7 +88,11 @@ PK12UTIL = """#!/bin/sh
 case " $* " in *" -o "*) set -- -C none -c RC4 "$@" ;; esac
 exec /usr/lib/pve-lab/pk12util "$@"
 """
-PVE_VERSION, HA_VERSION = "9.1.1", "5.2.0"
+UNAME = """#!/bin/sh
+case "$*" in -r | --kernel-release) exec cat /proc/sys/kernel/osrelease ;; esac
+exec /usr/lib/pve-lab/uname "$@"
+"""
+PVE_VERSION, HA_VERSION, KERNEL = "9.1.1", "5.2.0", "6.17.2-1-pve"
 SSHD = (
     # The default, sntrup761, costs both sides half a second of CPU.
     "KexAlgorithms curve25519-sha256,curve25519-sha256@libssh.org\n"
@@ -146,12 +163,19 @@ def _pve(upper: Path, base: Path, spec: Spec, node: Node) -> None:
     for command in COMMANDS:
         write_file(upper / "usr/bin" / command, _stub_script(command), 0o755)
     shutil.copytree(base / "fs/stub", upper / "usr/lib/pve-lab")
-    shutil.copy("/usr/bin/pk12util", upper / "usr/lib/pve-lab")
+    for program in ("/usr/bin/pk12util", "/usr/bin/uname", HERE / "node/boot-kernel"):
+        shutil.copy(program, upper / "usr/lib/pve-lab")
+    write_file(upper / "usr/bin/uname", UNAME, 0o755)
+    for image in ("vmlinuz", "initrd.img"):
+        write_file(upper / f"boot/{image}-{KERNEL}", KERNEL)
     write_file(upper / "usr/bin/pk12util", PK12UTIL, 0o755)
     for folder in PVE_FOLDERS:
         (upper / folder).mkdir(parents=True)
     packages = {"pve-manager": spec.settings.get("version", PVE_VERSION), "pve-ha-manager": HA_VERSION}
     write_file(upper / STATUS, build_status(packages))
+    for name in packages:
+        for kind in ("list", "md5sums"):  # `dpkg --audit` reports packages without them
+            write_file(upper / f"var/lib/dpkg/info/{name}.{kind}", "")
     if node.clustered:
         write_file(upper / "etc/corosync/corosync.conf", spec.conf)
         write_file(upper / "etc/corosync/authkey", bytes.fromhex(spec.authkey), 0o400)

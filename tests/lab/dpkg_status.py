@@ -8,6 +8,7 @@ from pathlib import Path
 
 STATUS = "var/lib/dpkg/status"
 NEEDED = ("apt", "bash", "corosync", "corosync-qdevice", "corosync-qnetd")
+_DETAILS = "Maintainer: Lab <root@lab.test>\nDescription: stand-in"
 
 
 def build_status(others: Mapping[str, str]) -> str:
@@ -33,4 +34,4 @@ def _package_names(text: str, field: str) -> list[list[str]]:
 
 
 def _package(name: str, version: str) -> str:
-    return f"Package: {name}\nStatus: install ok installed\nArchitecture: all\nVersion: {version}"
+    return f"Package: {name}\nStatus: install ok installed\nArchitecture: all\nVersion: {version}\n{_DETAILS}"

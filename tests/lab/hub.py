@@ -13,6 +13,7 @@ import socket
 import sys
 import threading
 import time
+from collections.abc import Iterator
 from pathlib import Path
 
 from tests.lab import cables, disk
@@ -22,6 +23,7 @@ from tests.lab.topology import Node, Spec
 SOCKET, LOG = "hub.sock", "hub.log"
 UP = b"up"
 _POLL_S = 0.3
+_REBOOT_EXIT = 133  # with --keep-unit, the caller restarts the container (see systemd-nspawn@.service)
 _GREETING_S = 180  # allows for other labs on a busy machine
 
 
@@ -41,10 +43,19 @@ def main(base: Path) -> None:
     server.bind(str(base / SOCKET))
     server.listen(32)
     os.dup2(os.open(base / LOG, os.O_WRONLY | os.O_CREAT | os.O_APPEND), 1)
+    running: dict[int, Node] = {}  # by the PID of systemd-nspawn
     while True:
         if select.select([server], [], [], _POLL_S)[0]:
-            _boot_for(server.accept()[0], base, spec)
-        _reap()
+            running |= _boot_for(server.accept()[0], base, spec)
+        for pid, exit_code in _reap():
+            node = running.pop(pid, None)
+            if node and exit_code == _REBOOT_EXIT and not hold_file(base, node.name).exists():
+                running[_boot(base, node)] = node
+
+
+def hold_file(base: Path, name: str) -> Path:
+    """Return the file whose presence keeps a node off when it reboots."""
+    return base / f"hold-{name}"
 
 
 def _own_mounts(base: Path) -> None:
@@ -62,30 +73,33 @@ def _disks(base: Path, spec: Spec) -> None:
         disk.build(base, spec, node)
 
 
-def _reap() -> None:
+def _reap() -> Iterator[tuple[int, int]]:
+    """Yield the PID and exit code of each child that has ended."""
     with contextlib.suppress(ChildProcessError):
-        while os.waitpid(-1, os.WNOHANG)[0]:
-            pass
+        while (ended := os.waitpid(-1, os.WNOHANG))[0]:
+            yield ended[0], os.waitstatus_to_exitcode(ended[1])
 
 
-def _boot_for(caller: socket.socket, base: Path, spec: Spec) -> None:
+def _boot_for(caller: socket.socket, base: Path, spec: Spec) -> dict[int, Node]:
     node = spec.nodes[caller.recv(200).decode()]
-    _boot(base, node)
+    pid = _boot(base, node)
     threading.Thread(target=_answer_when_up, args=(caller, node), daemon=True).start()
+    return {pid: node}
 
 
-def _boot(base: Path, node: Node) -> None:
-    """One systemd-nspawn, in a cgroup of the node's own."""
+def _boot(base: Path, node: Node) -> int:
+    """Start systemd-nspawn in the node's own cgroup, and return its PID."""
     groups = [root / base.name / node.name for root in cgroup_roots()]
     for group in groups:
         group.mkdir(parents=True, exist_ok=True)
     entries = [os.open(group / "cgroup.procs", os.O_WRONLY) for group in groups]
-    if not os.fork():
+    if not (pid := os.fork()):
         for entry in entries:
             os.write(entry, b"0")
         _exec_nspawn(base, node)
     for entry in entries:
         os.close(entry)
+    return pid
 
 
 def _exec_nspawn(base: Path, node: Node) -> None:

@@ -14,7 +14,7 @@ from tests.lab.lab import Lab
 
 def connect(lab: Lab, host: str, port: int, timeout_s: float) -> socket.socket:
     """Connect from the lab's network. A socket stays in the namespace it was created in."""
-    with _inside(lab):
+    with inside(lab):
         return socket.create_connection((host, port), timeout_s)
 
 
@@ -23,7 +23,7 @@ def connector(lab: Lab) -> partial[socket.socket]:
 
 
 @contextmanager
-def _inside(lab: Lab) -> Iterator[None]:
+def inside(lab: Lab) -> Iterator[None]:
     """Enter the lab's network in this thread only (setns(2))."""
     own = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
     theirs = os.open(lab.network, os.O_RDONLY)

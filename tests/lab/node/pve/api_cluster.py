@@ -1,4 +1,4 @@
-"""API endpoints for the version, node list, cluster status and replication."""
+"""API endpoints for the version, node list, cluster status and replication. The task and backup lists are empty."""
 
 import os
 
@@ -53,4 +53,6 @@ ANSWERS = {
     "/nodes": _nodes,
     "/cluster/status": _status,
     "/cluster/replication": _replication,
+    "/cluster/tasks": list,
+    "/cluster/backup": list,
 }

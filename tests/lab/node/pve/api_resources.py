@@ -32,7 +32,8 @@ def _guests():
         row = _guest(guest(vmid, *where), is_up=known.get(where[0], {}).get("online"))
         sid = f"{SHORT[where[1]]}:{vmid}"
         if sid in looked_after:
-            row["hastate"] = placed.get(sid, {}).get("state", "queued")
+            unplaced = "ignored" if looked_after[sid]["state"] == "ignored" else "queued"
+            row["hastate"] = placed.get(sid, {}).get("state", unplaced)
         rows.append(row)
     return rows
 

@@ -21,7 +21,7 @@ def rows():
         {"id": "fencing", "type": "fencing", "node": status["master_node"], **_armed(status)},
         *(_lrm(node, entry["online"]) for node, entry in sorted(nodes().items())),
         *(_service(sid, service, wanted.get(sid, {})) for sid, service in sorted(placed.items())),
-        *map(_queued, sorted(set(wanted) - set(placed))),
+        *(_unplaced(sid, wanted[sid]["state"]) for sid in sorted(set(wanted) - set(placed))),
     ]
 
 
@@ -80,11 +80,12 @@ def _service(sid: str, service, keys: dict[str, str]):
     }
 
 
-def _queued(sid: str):
-    """Return the row of a service that the manager has not seen yet."""
+def _unplaced(sid: str, requested: str):
+    """Return the row of a service that the manager ignores or has not seen yet."""
+    state = "ignored" if requested == "ignored" else "queued"
     node = all_guests().get(int(sid.partition(":")[2]), ("---",))[0]
-    row = {"id": f"service:{sid}", "type": "service", "sid": sid, "node": node, "state": "queued"}
-    return row | {"request_state": "started", "status": f"{sid} ({node}, queued)"}
+    row = {"id": f"service:{sid}", "type": "service", "sid": sid, "node": node, "state": state}
+    return row | {"request_state": requested, "status": f"{sid} ({node}, {state})"}
 
 
 def _now() -> str:

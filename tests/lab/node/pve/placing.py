@@ -18,6 +18,8 @@ def place(status, resources: dict[str, dict[str, str]], known) -> None:
     """Place services, moving at most one per round and none while HA is disarmed."""
     _recover(status, known)
     services, guests, may_move = status["service_status"], all_guests(), not status.get("disarm")
+    # pve-ha-manager 5.2.0, Manager.pm, manage: ignored services leave the manager's status.
+    resources = {sid: keys for sid, keys in resources.items() if keys["state"] != "ignored"}
     for sid in [sid for sid in services if sid not in resources]:
         del services[sid]
     for sid, keys in resources.items():

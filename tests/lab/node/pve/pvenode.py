@@ -1,4 +1,4 @@
-"""pvenode: this node's configuration, certificates and ACME accounts."""
+"""pvenode: this node's configuration, guests, certificates and ACME accounts."""
 
 from .command import CommandError, echo, echo_json
 from .files import NODE, PVE, read, write
@@ -15,6 +15,10 @@ def run(args: list[str]) -> int | None:
             from .certificate_list import own_certificates
 
             echo_json(own_certificates(), options.get("output-format"))
+        case ["startall" | "stopall" as verb]:
+            from .guest_startup import start_all, stop_all
+
+            (start_all if verb == "startall" else stop_all)()
         case ["config", "get", *_]:
             echo(read(CONF), end="")
         case ["config", "set", *_]:

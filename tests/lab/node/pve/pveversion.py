@@ -1,9 +1,10 @@
 """The `pveversion` command; `-v` lists package versions."""
 
 from .command import echo
+from .files import read
 from .settings import setting
 
-BUILD, KERNEL = "42db4a6cf33dac83", "6.17.2-1-pve"
+BUILD, KERNEL = "42db4a6cf33dac83", read("/proc/sys/kernel/osrelease").strip()
 
 
 def version() -> str:
