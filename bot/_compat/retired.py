@@ -18,3 +18,5 @@ ANYWHERE = Text("Common options")
 CLUSTER_OPTION = Text("--cluster NAME selects the cluster. Default: the channel's cluster, or the only one")
 WHAT_IT_DOES = Text("Details")
 ASKED_BY = Text("Requested by")
+
+MAINTENANCE_SCRIPTS: dict[str, object] = {}  # the demo now runs the real probe

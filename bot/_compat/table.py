@@ -2458,6 +2458,7 @@ RENAMED: dict[str, str] = {
     "bot.demo.cluster.machine": "bot.demo.cluster.handlers.machine",
     "bot.demo.cluster.machine:TOPIC": "bot.demo.cluster.handlers.machine:HANDLER",
     "bot.demo.cluster.maintaining": "bot.demo.cluster.handlers.ha",
+    "bot.demo.cluster.maintaining:SCRIPTS": "bot._compat.retired:MAINTENANCE_SCRIPTS",
     "bot.demo.cluster.maintaining:TOPIC": "bot.demo.cluster.handlers.ha:HANDLER",
     "bot.demo.cluster.moving": "bot.demo.cluster.handlers.guests",
     "bot.demo.cluster.moving:TOPIC": "bot.demo.cluster.handlers.guests:HANDLER",

@@ -79,12 +79,12 @@ def test_the_plan_runs_and_its_guards_hold(hosts: Hosts) -> None:
     before = seen(hosts)
     assert before.movable_services(NodeName("pve03")) == ("ct:302", "vm:300")
     for step in enter.plan(ARGS, before):
-        run_step(hosts.cluster, step)
+        run_step(hosts, step)
     after = seen(hosts, "maintenance leave pve03")
     assert after.returning_services(NodeName("pve03")) == ("ct:302", "vm:300")
     assert "nodes in maintenance of this name: 1; approved: 0" in guarded(hosts, enter.plan(ARGS, before)[0].guard)
     for step in leave.plan(ARGS, after):
-        run_step(hosts.cluster, step)
+        run_step(hosts, step)
     assert places(hosts) == {"vm:300": "pve03", "vm:301": "pve03", "ct:302": "pve03"}
 
 

@@ -12,6 +12,7 @@ from tests.lab import faults, pve_files
 from tests.lab.certs_cases import stub_tool
 from tests.lab.corosync_cases import without_corosync
 from tests.lab.lab import Lab
+from tests.lab.maintenance_cases import protected_container
 from tests.lab.matrix import Refusal, Scenario, StepFailure
 from tests.lab.remove_cases import READ_ONLY
 
@@ -163,6 +164,7 @@ BROKEN = stub_tool(
 
 # Keyed by finding code.
 REFUSALS: Mapping[str, Refusal] = {
+    "guests.protected-restart": Refusal(LINE, partial(protected_container, node=NODE)),
     "evacuate.unknown-node": Refusal("evacuate pve09"),
     "evacuate.node-offline": Refusal(LINE, lambda lab: without_corosync(lab, NODE)),
     "evacuate.no-quorum": Refusal(LINE, lambda lab: without_corosync(lab, OTHER, THIRD)),

@@ -111,12 +111,30 @@ def fenced(lab: Lab) -> Iterator[None]:
         yield
 
 
+@contextmanager
+def protected_container(lab: Lab, node: str = THIRD) -> Iterator[None]:
+    """Run container 900, which the lab's configuration protects."""
+    lab.exec(node, "sh", "-c", f"echo 'memory: 512' >/etc/pve/nodes/{node}/lxc/900.conf && pct start 900", check=True)
+    try:
+        yield
+    finally:
+        lab.exec(node, "sh", "-c", "rm -f /etc/pve/nodes/*/lxc/900.conf", check=True)
+
+
+@contextmanager
+def protected_service(lab: Lab) -> Iterator[None]:
+    with protected_container(lab), pve_file(lab, FIRST, RESOURCES, f"{SERVICES}ct: 900\n\n"):
+        lab.wait_for(FIRST, command=f"ha-manager status | grep -q '^service ct:900 ({THIRD}, started)'")
+        yield
+
+
 def silent_api(lab: Lab) -> AbstractContextManager[object]:
     return stub_tool(FIRST, "pvesh", "exit 9")(lab)
 
 
 # Keyed by finding code.
 ENTER_REFUSALS: Mapping[str, Refusal] = {
+    "guests.protected-restart": Refusal(ENTER, protected_service),
     "maintenance.no-corosync": Refusal(ENTER, all_stopped),
     "maintenance.unknown-node": Refusal("maintenance enter pve09"),
     "maintenance.quorum-required": Refusal(
@@ -133,6 +151,7 @@ ENTER_REFUSALS: Mapping[str, Refusal] = {
     "maintenance.no-target": Refusal(ENTER, lambda lab: _all(lab, lambda lab: entered(lab, SECOND), _without_first)),
 }
 LEAVE_REFUSALS: Mapping[str, Refusal] = {
+    "guests.protected-restart": Refusal(LEAVE, lambda lab: _all(lab, protected_service, in_maintenance())),
     "maintenance.no-corosync": Refusal(LEAVE, all_stopped),
     "maintenance.unknown-node": Refusal("maintenance leave pve09"),
     "maintenance.quorum-required": Refusal(LEAVE, in_maintenance(lambda lab: without_corosync(lab, SECOND, THIRD))),

@@ -107,6 +107,14 @@ def test_ha_moves_what_it_looks_after_and_is_waited_for(lab: Lab, bot: ChangeDri
     assert guest_locations(lab)[100] == THIRD
 
 
+def test_the_offered_return_brings_every_guest_back(lab: Lab, bot: ChangeDriver) -> None:
+    with in_ha(lab):
+        assert_state(bot.run(approved(bot)), State.SUCCEEDED)
+        offer = next(found for found in bot.reports[-1].findings if found.code == "evacuate.return-possible")
+        assert_state(bot.change(offer.ask), State.SUCCEEDED)
+    assert set(guest_locations(lab).values()) == {NODE}
+
+
 def test_what_ha_keeps_together_moves_in_one_step(lab: Lab, bot: ChangeDriver) -> None:
     with kept_together(lab):
         ended = bot.run(approved(bot))

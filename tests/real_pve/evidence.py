@@ -123,6 +123,7 @@ EVIDENCE = {
     "Mounts": DEBIAN,
     "MoveConditions": PveRecording("healthy", MoveConditions.argv(NODE)),
     "NftTables": DEBIAN,
+    "OnBoot": pve_manager("PVE/API2/Nodes.pm"),
     "NodeAcme": pve_manager("PVE/NodeConfig.pm"),
     "NodeFiles": CLUSTER_SETUP,
     "NodeFolders": HEALTHY,

@@ -13,18 +13,19 @@ from bot.actions.ha import add as ha_add
 from bot.actions.ha import arm, checks, disarm, messages, remove, set_state, steps
 from bot.actions.ha.args import AttemptCount, DisarmMode, RequestedState, ServiceId
 from bot.actions.ha.facts import AddArgs, DisarmArgs, Facts, RemoveArgs, SetArgs
-from bot.cluster.ha.config import HaResource, HaResources
+from bot.cluster.ha.config import HaResource, HaResources, HaRule, HaRules
 from bot.cluster.ha.package import HaPackage
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.pve.guest_config import GuestFile
 from bot.cluster.pve.writable import Writable
-from bot.core.action import CommandResult, Finding, NoArgs, PerNode, Severity
+from bot.core.action import CommandResult, Finding, NoArgs, PerNode, ProtectedGuests, Severity
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 from tests.actions.ha.helpers import (
     HA,
     OLD,
     PVE01,
+    PVE02,
     RULES,
     UNUSED,
     disarmed,
@@ -53,7 +54,20 @@ def adding_(word: str) -> list[Finding]:
     return add(AddArgs(ServiceId(word)))
 
 
+def protecting(**other: object) -> Facts:
+    return replace(facts(**other), protected=ProtectedGuests({100, 101}))
+
+
+ELSEWHERE = HaRules((HaRule("node-affinity", "far", {PVE02: ""}, ("vm:100", "ct:101")),))
 CASES: dict[str, list[list[Finding]]] = {
+    "guests.protected-shutdown": [
+        set_state.check(STOP, protecting()),
+        ha_add.check(AddArgs(ServiceId("101"), state=RequestedState("stopped")), protecting()),
+    ],
+    "guests.protected-restart": [
+        ha_add.check(AddArgs(ServiceId("101")), protecting(rules=ELSEWHERE)),
+        ha_add.check(AddArgs(ServiceId("101")), protecting(ha=replace(HA, asked=frozenset({"pve01"})))),
+    ],
     "ha.no-corosync": [
         ha_add.check(ADD, facts(without_corosync("pve01", "pve02", "pve03"))),
         arm.check(NoArgs(), facts(without_corosync("pve01", "pve02", "pve03"))),
@@ -97,6 +111,10 @@ CASES: dict[str, list[list[Finding]]] = {
     ],
     "ha.not-disarmed": [arm.check(NoArgs(), facts())],
 }
+
+
+def test_ha_may_manage_a_protected_container_that_stays_in_place() -> None:
+    assert not any(found.blocks for found in ha_add.check(AddArgs(ServiceId("101")), protecting()))
 
 
 def test_each_refusal_has_a_case() -> None:

@@ -18,6 +18,7 @@ from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.simulated import SimulatedCluster
 from tests.actions.evacuate.helpers import EvacuationNodes, FakeGuest
 from tests.actions.evacuate.test_checks import HA
+from tests.demo.hosts import Hosts
 from tests.demo.steps import run_step
 from tests.support.healthy_cluster import THREE, HealthyNodes
 
@@ -52,13 +53,13 @@ def with_versions(facts, *versions):
 
 def simulate(resources):
     layout = replace(THREE, guests_per_node=4, files=(*THREE.files, ("ha/resources.cfg", resources)))
-    return SimulatedCluster(ClusterState(layout), pace=0)
+    return Hosts(SimulatedCluster(ClusterState(layout), pace=0))
 
 
-def run(cluster, steps):
+def run(hosts, steps):
     for step in steps:
-        run_step(cluster, step)
-    return gather(HealthyNodes(cluster))
+        run_step(hosts, step)
+    return gather(HealthyNodes(hosts.cluster))
 
 
 def assert_restored(before, after):
@@ -69,15 +70,15 @@ def assert_restored(before, after):
 
 @pytest.mark.parametrize(("resources", "shutdown"), [("", ""), (MIXED, ""), (MIXED, "101,102,103")])
 def test_every_guest_ends_as_it_began(resources, shutdown):
-    cluster, guard = simulate(resources), build_guard(require_no_running_guests(NODE))
-    before = run(cluster, ())
+    hosts, guard = simulate(resources), build_guard(require_no_running_guests(NODE))
+    before = run(hosts, ())
     drain = drain_of(before, shutdown)
     restore = Restore(NODE, before, drain=drain)
     assert (blockers(drain), blockers(restore), drain.enters_maintenance) == (set(), set(), bool(resources))
-    assert cluster._run_guard(NODE, guard, 10).stderr == "guests are still running: 100 103 102\n"
-    assert run(cluster, drain.steps()).inventory.guests[101].node == NODE
-    assert cluster._run_guard(NODE, guard, 10).exit == 0
-    assert_restored(before, run(cluster, restore.steps()))
+    assert hosts.cluster._run_guard(NODE, guard, 10).stderr == "guests are still running: 100 103 102\n"
+    assert run(hosts, drain.steps()).inventory.guests[101].node == NODE
+    assert hosts.cluster._run_guard(NODE, guard, 10).exit == 0
+    assert_restored(before, run(hosts, restore.steps()))
 
 
 @pytest.mark.integration
@@ -85,23 +86,23 @@ def test_every_guest_ends_as_it_began(resources, shutdown):
 @pytest.mark.parametrize("done", [0, 1, 2, 4, 5, 8, 10])
 def test_an_interrupted_run_is_undone_or_finished_from_live_facts(done, repeats):
     """kubereboot/kured#63 and #955 left nodes drained."""
-    cluster = simulate(MIXED)
-    before = run(cluster, ())
+    hosts = simulate(MIXED)
+    before = run(hosts, ())
     first = drain_of(before, "102")
-    now = run(cluster, (*first.steps(), *Restore(NODE, before, drain=first).steps())[:done])
+    now = run(hosts, (*first.steps(), *Restore(NODE, before, drain=first).steps())[:done])
     again = drain_of(now, "102") if repeats else None
     restore = Restore(NODE, now, first.moved, first.stopped, leave=True, drain=again)
     parts = [again, restore] if again else [restore]
     assert not any(map(blockers, parts))
-    assert_restored(before, run(cluster, [step for part in parts for step in part.steps()]))
+    assert_restored(before, run(hosts, [step for part in parts for step in part.steps()]))
 
 
 def test_maintenance_set_by_someone_else_is_kept():
-    cluster = simulate(MIXED)
-    now = run(cluster, drain_of(run(cluster, ())).steps()[:1])
+    hosts = simulate(MIXED)
+    now = run(hosts, drain_of(run(hosts, ())).steps()[:1])
     assert blockers(Restore(NODE, now, moved=[100])) == {"evacuate.target-in-maintenance"}
     drain = drain_of(now)
-    after = run(cluster, (*drain.steps(), *Restore(NODE, now, drain=drain).steps()))
+    after = run(hosts, (*drain.steps(), *Restore(NODE, now, drain=drain).steps()))
     assert (after.ha_facts.maintenance_nodes, after.inventory.guests) == ((NODE,), now.inventory.guests)
 
 
