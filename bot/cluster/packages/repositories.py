@@ -136,7 +136,7 @@ class Subscription:
     ARGV: ClassVar[tuple[str, ...]] = build_read(
         "subscription-status",
         status="if test -e /etc/subscription; then pvesh get /nodes/localhost/subscription --output-format json "
-        """| grep -oE '"status": ?"[A-Za-z]+"' || exit; fi""",
+        "| grep -oE '.status.: ?.[A-Za-z]+.' || exit; fi",
     )
 
     status: str
