@@ -14,9 +14,11 @@ import bot.actions
 import bot.cluster
 from bot.cluster.certs.facts import ServedCertificate
 from bot.cluster.pve.migration import MoveConditions
+from bot.cluster.pveceph.shutdown import CephNode
 from bot.core.action import CommandResult, RemoteCommand
 from bot.core.names import NodeName
 from tests.real_pve.replay import DATA, ReplayedNodes
+from tests.support.recorded_ceph import run_recorded
 
 NODE = NodeName("pve01")
 
@@ -41,6 +43,16 @@ class DebianRecording:
         if hasattr(fact, "ARGV"):
             assert tuple(entry["argv"]) == fact.ARGV, "the read has changed since it was recorded"
         return CommandResult(NODE, entry["exit"], entry["stdout"], entry["stderr"])
+
+
+@dataclass(frozen=True)
+class CephRecording:
+    """The healthy cluster in tests/data/ceph-18.2. `argv` defaults to the fact's ARGV."""
+
+    argv: tuple[str, ...] = ()
+
+    def output(self, fact):
+        return run_recorded("healthy", self.argv or fact.ARGV)
 
 
 @dataclass(frozen=True)
@@ -86,7 +98,9 @@ EVIDENCE = {
     "Booted": HEALTHY,
     "BriefLogins": CLUSTER_SETUP,
     "Candidate": DEBIAN,
-    "Ceph": Source("ceph", "16.2.15", ("src/mon/MDSMonitor.cc",)),
+    "Ceph": CephRecording(),
+    "CephNode": CephRecording(CephNode.argv(NODE)),
+    "CephStatus": CephRecording(),
     "CertificateTexts": HEALTHY,
     "Certificates": HEALTHY,
     "Clock": HEALTHY,

@@ -20,6 +20,7 @@ from bot.actions.maintenance.impact import (
     suggest_evacuate,
 )
 from bot.actions.maintenance.reporting import STATE_UNKNOWN, build_report
+from bot.cluster.pve import protected
 from bot.core.action import Finding, ReminderSpec, Report, Severity, Step, blocker
 from bot.core.i18n import Text, UserError, verbatim
 
@@ -32,6 +33,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         *checks.check_ha_ready(args, facts),
         *facts.offerable(_check_node(args, facts)),
         *_check_targets(args, room),
+        *protected.check_migration(facts.protected, room.leaving),
     ]
     # The impact is irrelevant if the request is refused.
     return (

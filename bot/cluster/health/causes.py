@@ -80,6 +80,7 @@ RULES = (
     CauseRule(_NO_MASTER, {"service.not-running:pve-ha-crm", "service.not-running:watchdog-mux"}, on_any_node=True),
     CauseRule({"service.not-running:pve-ha-lrm"}, _STALE_LRM),
     CauseRule({"service.not-running:pveproxy"}, {"cert.not-served"}),
+    CauseRule({"ceph.error", "ceph.warning", "ceph.notice"}, {"ceph.warning", "ceph.notice"}),
 )
 _RESTATEMENTS = {"corosync.stopped", "conf.shared-copy-missing", "corosync.log-error-exit"}
 # Too important for the evidence: these extend the first line of the finding, and its fix.

@@ -17,7 +17,7 @@ ORDER = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.NOTE, Severi
 _IMPACT = (
     ("quorum.split-brain",),
     ("quorum.lost", "quorum.blocked", "qdevice.vote-denied"),
-    ("ha.master-", "ha.service-", "ha.recovery-"),
+    ("ha.master-", "ha.service-", "ha.recovery-", "ceph.unresponsive", "ceph.error"),
     ("quorum.no-margin",),
     (
         "node.offline",
