@@ -1,6 +1,8 @@
 """The waits after a reboot, run as real shell text against the demo's nodes."""
 
+import socket
 import time
+from contextlib import closing
 from dataclasses import replace
 
 import pytest
@@ -13,7 +15,9 @@ from bot.demo.cluster.handlers.reboot import DOWNTIME_S
 from bot.demo.cluster.model.reboot import RebootFault
 from bot.demo.cluster.model.state import Power
 from bot.demo.cluster.program import ProcessOutput
+from bot.demo.nodes import SimulatedNodes
 from tests.actions.reboot.node_harness import HA_STATUS, NODE, Cluster, with_fields
+from tests.connectors.ssh.sshd import until
 
 
 def arm_reboot(cluster):
@@ -123,3 +127,18 @@ def test_recovery_does_not_depend_on_a_peer_that_failed_meanwhile():
     step = boot.recovery_step(NODE, cluster.facts())
     cluster.power("pve03", "off")
     assert cluster.probe(step) == (0, "")
+
+
+def test_the_demo_refuses_ssh_connections_while_the_node_is_down(tmp_path):
+    cluster = Cluster()
+    with closing(SimulatedNodes.start(tmp_path, cluster)) as nodes:
+
+        def listens():
+            with socket.socket() as client:
+                return client.connect_ex(("127.0.0.1", nodes.endpoints[NODE].port)) == 0
+
+        arm_reboot(cluster)
+        cluster.now_s += boot.DELAY_S
+        until(lambda: not listens())
+        cluster.now_s += DOWNTIME_S
+        until(listens)
