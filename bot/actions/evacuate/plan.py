@@ -20,6 +20,7 @@ from bot.core.preconditions import precondition
 CONFIG_DIRS = {QEMU: "qemu-server", LXC: "lxc"}
 DONE_MARKER = "migration finished successfully"  # the last line of both commands (AbstractMigrate.pm)
 _MIN_TIMEOUT_S = 900
+_MAX_LISTED = 12
 
 
 def migration_steps(evac: Evacuation, group: GuestGroup, target: NodeName) -> tuple[Step, ...]:
@@ -166,8 +167,11 @@ def return_command(node: NodeName, ids: Iterable[int]) -> str:
     return f"return {node} --guests {','.join(map(str, sorted(ids)[:MAX_GUESTS]))}"
 
 
-def describe_undo(args: Args, _facts: Facts) -> Text:
-    return UNDO.format(node=args.node)
+def describe_undo(args: Args, facts: Facts) -> Text:
+    ids = place_guests(facts.of(args)).homes
+    if len(ids) > _MAX_LISTED:
+        return UNDO.format(node=args.node)
+    return verbatim(f"/pve-cluster {return_command(args.node, ids)}")
 
 
 def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:

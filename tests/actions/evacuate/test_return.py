@@ -11,6 +11,7 @@ from bot.slack.views.block_kit import VALUE_MAX
 from tests.actions.evacuate.helpers import (
     FakeGuest,
     args,
+    build_plan,
     check,
     default_facts,
     failure_report,
@@ -36,6 +37,10 @@ def test_the_guests_that_left_are_offered(takeover):
     failed = failure_report(partly if takeover else default_facts(), partly, 1)
     assert offers(failed) == ["return pve01 --guests 100"]
     assert failed.headline.values["moved"].startswith("100")
+
+
+def test_the_card_names_the_command_that_undoes_it():
+    assert build_plan(default_facts()).undo.render("en") == "/pve-cluster return pve01 --guests 100,101,102"
 
 
 def test_nothing_is_offered_if_nothing_moved():
