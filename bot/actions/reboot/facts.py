@@ -48,9 +48,8 @@ class Facts(gates.Facts, PackageFacts):
         return ceph.Facts(self.ceph_status, self.ceph_node)
 
     def records_for(self, node: NodeName) -> RunRecords | None:
-        """Return the records from a current copy of the /etc/pve that `node` uses, or None if there is none."""
-        views = self.views
-        readers = views.ring if views.ring and not views.is_unjoined(node) else {node}
+        """Return the records as the main partition has them, or as `node` does if corosync runs nowhere."""
+        readers = self.views.ring or {node}
         return next((answer for reader, answer in self.records.by_node.items() if reader in readers), None)
 
     def record_of(self, node: NodeName) -> RunRecord | None:
@@ -64,7 +63,7 @@ def followup_facts(node: NodeName, facts: Facts, *, drains: bool = True) -> Foll
     """Request the follow-ups of every part. Reports skip the slow ones that only a drain needs."""
     drains = drains and not facts.approved
     return {
-        **(gates.followup_facts(node, facts) if drains or not facts.views.ring else {}),
+        **(gates.followup_facts(node, facts) if drains else {}),
         **guests.followup_facts(node, facts.for_guests, drains=drains),
         "ceph_node": ceph.followup_facts(node, facts.for_ceph).get("node", {}),
     }

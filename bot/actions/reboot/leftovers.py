@@ -56,8 +56,7 @@ class Leftovers:
 
     @property
     def is_online(self) -> bool:
-        views = self.facts.views
-        return bool(self.boot_id) and (self.node in views.ring or views.is_unjoined(self.node))
+        return self.node in self.facts.views.ring
 
     def check_return(self) -> Iterator[Finding]:
         """Check that the node can go back into service as it is."""
@@ -101,6 +100,8 @@ def check_node(node: NodeName, facts: Facts) -> list[Finding]:
     """Refuse an unknown node, and any plan made without knowing what earlier runs left."""
     if node not in facts.nodes:
         return [blocker(NO_SUCH_NODE.format(node=node, known=", ".join(facts.nodes)))]
+    if facts.views.is_unjoined(node):
+        return [blocker(STANDALONE.format(node=node))]
     if facts.records_for(node) is None:
         return [blocker(RECORDS_UNKNOWN, facts.records.silent.get(node), ask="diagnose")]
     return []
@@ -123,14 +124,19 @@ NO_SUCH_NODE = Text(
     fr="Aucun nœud « {node} » n'est configuré pour ce cluster. Nœuds : {known}",
     code="reboot.no-such-node",
 )
+STANDALONE = Text(
+    en="{node} belongs to no cluster. Update or reboot it in Proxmox VE",
+    fr="{node} n'appartient à aucun cluster. Mettez-le à jour ou redémarrez-le depuis Proxmox VE",
+    code="reboot.standalone",
+)
 RECORDS_UNKNOWN = Text(
     en="Cannot check /etc/pve for unfinished updates and reboots",
     fr="Impossible de chercher dans /etc/pve les mises à jour et redémarrages inachevés",
     code="reboot.records-unknown",
 )
 OFFLINE = Text(
-    en="{node} is unreachable or has not rejoined the cluster",
-    fr="{node} est injoignable ou n'a pas rejoint le cluster",
+    en="{node} is unreachable or has dropped out of the cluster",
+    fr="{node} est injoignable ou coupé du cluster",
     code="reboot.not-back",
 )
 CHECK_CONSOLE = Text(

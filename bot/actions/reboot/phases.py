@@ -12,7 +12,7 @@ def in_phase(phase: Text, *steps: Step) -> tuple[Step, ...]:
     return tuple(replace(step, phase=phase) for step in steps)
 
 
-PREPARE = Text(en="Prepare", fr="Préparation")
+PREPARE = Text(en="Check and prepare", fr="Contrôle et préparation")
 DRAIN = Text(en="Drain", fr="Évacuation")
 INSTALL = Text(en="Install packages", fr="Installation")
 RECHECK = Text(en="Check again", fr="Nouveau contrôle")

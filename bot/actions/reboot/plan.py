@@ -109,19 +109,24 @@ class NodeRun:
             return [blocker(BAD_MINUTES.format(most=MAX_MINUTES))]
         if refused := check_node(node, facts):
             return refused
-        if self.only_finishes or not self.earlier.is_online:
+        if self.earlier.has_rebooted or not self.earlier.is_online:
             return [*self.earlier.check_return()]
         found = self.packages.findings() if self.packages else check_dpkg(facts.dpkg, node)
-        if self.drain is None:
-            return found if _blocks(found) else [blocker(NOTHING_TO_DO.format(node=node), ask="updates"), *found]
-        if refused := [*check_other_nodes(node, facts)]:
-            return refused
-        found = [*gates.check(node, facts, reboots=self.reboots), *found]
+        if self.drain:
+            return [*check_other_nodes(node, facts)] or self._check_outage(self.drain, found)
+        if _blocks(found):  # whether anything is left to install is unknown
+            return found
+        nothing = blocker(NOTHING_TO_DO.format(node=node), ask="updates")
+        return [*self.earlier.check_return()] if self.only_finishes else [nothing, *found]
+
+    def _check_outage(self, drain: guests.Drain, packages: list[Finding]) -> list[Finding]:
+        node, facts = self.node, self.facts
+        found = [*gates.check(node, facts, reboots=self.reboots), *packages]
         if self.reboots:
             found += ceph_checks.check(node, facts.for_ceph)
         if not _blocks(found):  # on an unhealthy cluster, the guests' obstacles would only repeat the cause
-            found += [*self.drain.check(), *self.restore.check()]
-        if facts.record_of(node):
+            found += [*drain.check(), *self.restore.check()]
+        if facts.record_of(node) and not _blocks(found):
             found.append(Finding(Severity.NOTE, CONTINUES.format(node=node)))
         return found
 

@@ -18,7 +18,7 @@ from bot.core.names import NodeName
 SETTLE_S = 30  # pvestatd publishes guest states every 10 s
 
 
-def result(left: Leftovers, before: Facts, packages: Sequence[Finding] = ()) -> Report:
+def result(left: Leftovers, before: Facts, packages: Sequence[Finding] = (), *, continues: bool = True) -> Report:
     """Report a run whose steps all succeeded. The next node is offered only if this one is fully back."""
     node, facts = left.node, left.facts
     problems = [*_check_online(left), *left.findings(), *_check_running(left, before)]
@@ -28,14 +28,17 @@ def result(left: Leftovers, before: Facts, packages: Sequence[Finding] = ()) -> 
         level, headline = Severity.WARNING, NEEDS_ATTENTION
     else:
         level, headline = Severity.GOOD, REBOOTED if left.has_rebooted else IN_SERVICE
-    upcoming = _next_request(node, facts) if level is Severity.GOOD else ""
+    notes = [*_note_maintenance(left)]
+    if notes and level is Severity.GOOD:
+        headline = DONE
+    upcoming = _next_request(node, facts) if continues and level is Severity.GOOD and not notes else ""
     advice = [NEXT.format(line=upcoming)] if upcoming else []
     if left.displaced.away:
         advice.append(BRING_BACK.format(node=node, ids=",".join(map(str, left.displaced.away))))
     return Report(
         level,
         headline.format(node=node),
-        findings=(*problems, *packages),
+        findings=(*problems, *packages, *notes),
         tables=(_progress_table(facts),),
         next=tuple(advice),
         data=_data(left) | {"next": upcoming or None},
@@ -87,6 +90,11 @@ def _finish_or_undo(left: Leftovers, repeat: str) -> tuple[Text, ...]:
 def _check_online(left: Leftovers) -> Iterator[Finding]:
     if not left.is_online:
         yield Finding(Severity.BAD, OFFLINE.format(node=left.node), CHECK_CONSOLE)
+
+
+def _note_maintenance(left: Leftovers) -> Iterator[Finding]:
+    if not left.record.maintenance and left.facts.for_guests.ha_facts.is_requested(left.node):
+        yield Finding(Severity.NOTE, OWN_MAINTENANCE.format(node=left.node), ask=f"maintenance leave {left.node}")
 
 
 def _describe_reboot(left: Leftovers) -> list[Finding]:
@@ -147,6 +155,12 @@ def _data(left: Leftovers) -> dict[str, Json]:
 
 REBOOTED = Text(en="{node} rebooted and is back in service", fr="{node} a redémarré et est de nouveau en service")
 IN_SERVICE = Text(en="{node} is back in service", fr="{node} est de nouveau en service")
+DONE = Text(en="The work on {node} is done", fr="L'intervention sur {node} est terminée")
+OWN_MAINTENANCE = Text(
+    en="{node} stays in HA maintenance mode, which was enabled separately",
+    fr="{node} reste en maintenance HA, activée séparément",
+    code="reboot.own-maintenance",
+)
 NEEDS_ATTENTION = Text(en="{node} is back, but needs attention", fr="{node} est de retour, mais reste à vérifier")
 UNCONFIRMED = Text(
     en="Cannot confirm that {node} is back in service", fr="Impossible de confirmer la remise en service de {node}"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
 from bot.actions.reboot import boot, gates, phases, record, report
@@ -47,11 +48,19 @@ def _check(args: Args, facts: Facts) -> list[Finding]:
     if args.guests and left.displaced.missing:
         return [blocker(NO_SUCH_GUESTS.format(guests=format_ids([*left.displaced.missing])))]
     if recorded is None:
-        return found if left.is_drained else [blocker(ALREADY_BACK.format(node=args.node))]
+        text = NONE_CAN_RETURN if left.is_drained else ALREADY_BACK
+        return found if left.displaced.steps() else [blocker(text.format(node=args.node)), *found]
     displaced = Leftovers(args.node, facts, recorded).displaced
     if omitted := {*displaced.away, *displaced.down} - {*left.record.moved, *left.record.stopped}:
         found.append(Finding(Severity.WARNING, OMITTED.format(guests=format_ids([*omitted]))))
-    return found + [finding for finding in check_health(facts.for_ceph.status) if finding.level is not Severity.NOTE]
+    return [*found, *_warn_ceph(left)]
+
+
+def _warn_ceph(left: Leftovers) -> Iterator[Finding]:
+    for finding in check_health(left.facts.ceph_status):
+        is_own_flag = bool(left.osds) and finding.text.values.get("check") == "OSD_FLAGS"
+        if finding.level is not Severity.NOTE and not is_own_flag:
+            yield finding
 
 
 def _plan(args: Args, facts: Facts) -> tuple[Step, ...]:
@@ -85,11 +94,12 @@ def _predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None
 
 
 def _result(args: Args, before: Facts, after: Facts) -> Report:
-    result = report.result(_leftovers(args, after, after.approved_record(args.node)), before)
+    """Offer no next node: whoever abandons a run should choose how to go on."""
+    result = report.result(_leftovers(args, after, after.approved_record(args.node)), before, continues=False)
     if after.approved.get(RECORD_KEY):
         return result
     if result.level is Severity.GOOD:  # after a plain `evacuate`, updates are beside the point
-        result = replace(result, headline=GUESTS_BACK.format(node=args.node), next=())
+        result = replace(result, headline=GUESTS_BACK.format(node=args.node))
     return replace(result, tables=())
 
 
@@ -132,6 +142,11 @@ NO_SUCH_GUESTS = Text(
 )
 ALREADY_BACK = Text(
     en="These guests are already on {node}", fr="Ces invités sont déjà sur {node}", code="return.already-back"
+)
+NONE_CAN_RETURN = Text(
+    en="None of these guests can return to {node} now",
+    fr="Aucun de ces invités ne peut revenir sur {node} pour l'instant",
+    code="return.none-can-return",
 )
 OMITTED = Text(
     en="Guests not named in --guests stay away or shut down: {guests}",

@@ -33,8 +33,11 @@ def _run(args: Args, facts: Facts) -> NodeRun:
 def _check(args: Args, facts: Facts) -> list[Finding]:
     if args.reboot and args.no_reboot:
         return [blocker(CONFLICT)]
-    found = _run(args, facts).check()
-    if args.no_reboot and NodeUpdate(facts, args.node).needs_reboot:
+    run, packages = _run(args, facts), NodeUpdate(facts, args.node)
+    found = run.check()
+    if run.earlier.has_rebooted and packages.count:
+        found.append(Finding(Severity.WARNING, POSTPONED.format(n=packages.count)))
+    if args.no_reboot and packages.needs_reboot:
         found.append(Finding(Severity.WARNING, REBOOT_SKIPPED.format(node=args.node)))
     return found
 
@@ -66,6 +69,11 @@ UPDATE = Subcommand(
 )
 CONFLICT = Text(
     en="Use either --reboot or --no-reboot", fr="Utilisez soit --reboot, soit --no-reboot", code="update.flag-conflict"
+)
+POSTPONED = Text(
+    en="This only finishes the earlier run. Request the {n} pending {n:update|updates} afterwards",
+    fr="Cette demande ne fait que terminer l'exécution précédente. Il restera {n} {n:mise|mises} à jour à demander",
+    code="update.postponed",
 )
 REBOOT_SKIPPED = Text(
     en="{node} will still need a reboot", fr="{node} devra encore être redémarré", code="update.reboot-skipped"
