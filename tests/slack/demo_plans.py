@@ -18,15 +18,20 @@ from bot.core.i18n import verbatim
 from bot.core.plan import Host
 from bot.demo.cluster.changes import resolve_program
 from bot.demo.cluster.model.defects import DEMO, NONE
+from bot.demo.cluster.model.packages import NodePackages
 from bot.demo.cluster.model.state import QNETD, ClusterState, Layout
-from bot.demo.cluster.simulated import SimulatedCluster, pve_new
+from bot.demo.cluster.simulated import SimulatedCluster, pve_new, pve_prod
 from tests.support.builders import ALICE, make_request
 from tests.support.simulated_nodes import SimulatedNodes
 
 KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI" + "A" * 43
 NODES_32 = tuple(f"pve{number:02}" for number in range(1, 33))
+OPENSSL = frozenset({"openssl"})
 STATES = {
     "prod": None,
+    "ceph": pve_prod(ceph=True),
+    "crowded": ClusterState(Layout(guests_per_node=15)),
+    "half-configured": replace(pve_prod(), packages=(("pve02", NodePackages(updated=OPENSSL, unfinished=OPENSSL)),)),
     "new": pve_new(),
     "32": ClusterState(Layout(nodes=NODES_32, has_qdevice=False)),
     "32-new": ClusterState(replace(pve_new().layout, nodes=NODES_32, empty=frozenset(NODES_32))),
@@ -102,6 +107,12 @@ SCENARIOS = [
     ("prod", ON, "links test 0 --node pve02"),
     ("prod", ON, "qdevice remove --server"),
     ("prod", ON, "qdevice remove --server", "qdevice setup 10.0.1.100 --prepare"),
+    ("prod", "evacuate pve03", "return pve03 --guests 300,301,302"),
+    ("prod", "updates refresh"),
+    ("half-configured", "updates repair pve02"),
+    ("ceph", ON, "ha add 200", "reboot pve02"),
+    ("ceph", ON, "ha add 300", "update pve03 --shutdown 302"),
+    ("crowded", "update pve02"),
     ("new", CREATE),
     ("new", CREATE, JOIN),
     ("new", CREATE, f"{JOIN} --use-ssh"),
@@ -116,7 +127,7 @@ SCENARIOS = [
 @cache
 def demo_request(scenario: tuple[str, ...]) -> Request:
     name, *earlier, line = scenario
-    cluster = SimulatedCluster(STATES[name], blemishes=DEMO if name == "prod" else NONE)
+    cluster = SimulatedCluster(STATES[name], blemishes=DEMO if name in {"prod", "ceph"} else NONE)
     cluster.bot_key, cluster.host_keys = KEY, dict.fromkeys(cluster.hosts, KEY)
     for event in earlier:
         _apply(cluster, event)
