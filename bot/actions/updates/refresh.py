@@ -2,11 +2,19 @@
 
 from __future__ import annotations
 
-from bot.actions.updates.status import Args, Facts, report
+from dataclasses import dataclass, replace
+
+from bot.actions.updates import status
+from bot.actions.updates.status import Args
 from bot.cluster.changes.guards import build_guard, require_hostname
 from bot.cluster.packages import scripts
-from bot.core.action import Change, Finding, Json, Severity, Step, blocker
+from bot.core.action import ApprovedPreconditions, Change, Finding, Json, Report, Severity, Step, blocker
 from bot.core.i18n import Text
+
+
+@dataclass(frozen=True, kw_only=True)
+class Facts(status.Facts):
+    approved: ApprovedPreconditions
 
 
 def summarize(_args: Args, facts: Facts) -> Text:
@@ -34,7 +42,20 @@ def plan(_args: Args, facts: Facts) -> tuple[Step, ...]:
 
 def preconditions(_args: Args, facts: Facts) -> dict[str, Json]:
     members = next(iter(facts.members.by_node.values()))
-    return {"cluster": members.cluster, "config_version": members.version}
+    return {"cluster": members.cluster, "config_version": members.version, "nodes": [*facts.members.by_node]}
+
+
+def report(args: Args, before: Facts, after: Facts) -> Report:
+    """Show the updates. Only a failed refresh fails the request, not a skipped node or what the new lists reveal."""
+    shown, planned = status.report(args, before, after), after.approved.get("nodes")
+    refreshed = [
+        node
+        for node, state in after.repositories.by_node.items()
+        if not (state.error or state.refresh_error or state.missed)
+    ]
+    if not isinstance(planned, list) or any(node not in refreshed for node in planned):
+        return replace(shown, level=Severity.UNKNOWN)
+    return replace(shown, level=Severity.GOOD if shown.level in {Severity.GOOD, Severity.NOTE} else Severity.WARNING)
 
 
 SUMMARY = Text(en="Refresh the package lists of {nodes}", fr="Actualiser les listes de paquets de {nodes}")

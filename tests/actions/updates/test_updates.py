@@ -5,7 +5,7 @@ from dataclasses import fields, replace
 import pytest
 
 from bot.actions.update.packages import NodeUpdate
-from bot.actions.updates import status
+from bot.actions.updates import refresh, status
 from bot.cluster.packages.overview import next_request
 from bot.cluster.packages.repositories import Repository
 from bot.cluster.packages.transaction import PackageChange
@@ -151,6 +151,19 @@ def test_refresh_skips_an_unreachable_node():
     assert [step.on for step in result.plan.steps] == ["pve01", "pve02", "pve03"]
     assert result.alarms == ["updates.node-skipped"]
     assert run(nodes, "updates refresh --node pve04").refused
+
+
+@pytest.mark.parametrize(
+    ("edits", "level"),
+    [
+        ({}, Severity.WARNING),
+        (pending("pve-manager 9.2.1 -> 10.0.1"), Severity.WARNING),
+        ({"repositories": {"refresh_error": "401"}}, Severity.UNKNOWN),
+    ],
+)
+def test_refresh_is_judged_by_the_planned_nodes_only(edits, level):
+    facts = refresh.Facts(**vars(facts_with(**edits)), approved={"nodes": [NODE]})
+    assert refresh.report(status.Args(), facts, facts).level is level
 
 
 def test_repair_is_never_killed_and_its_versions_are_in_the_audit_history():
