@@ -56,6 +56,20 @@ class CephRecording:
 
 
 @dataclass(frozen=True)
+class AptRecording:
+    """A state in tests/data/apt."""
+
+    state: str
+    version: str = "3.0.4"
+
+    def output(self, fact):
+        states = json.loads((DATA.parent / "apt" / f"{self.version}.json").read_text(encoding="utf-8"))
+        entry = states[self.state][fact.__name__]
+        assert tuple(entry["argv"]) == fact.ARGV, "the read has changed since it was recorded"
+        return CommandResult(NODE, entry["exit"], entry["stdout"], entry["stderr"])
+
+
+@dataclass(frozen=True)
 class Source:
     """`version` is a release or a commit."""
 
@@ -112,6 +126,7 @@ EVIDENCE = {
     "CorosyncUnit": DEBIAN,
     "CorosyncVersion": HEALTHY,
     "Daemons": HEALTHY,
+    "DpkgState": AptRecording("interrupted"),
     "GuestFile": qemu_server("src/PVE/QemuServer.pm"),
     "Guests": HEALTHY,
     "Ha": HEALTHY,
@@ -121,6 +136,7 @@ EVIDENCE = {
     "HaRules": ha_manager("src/PVE/HA/Groups.pm", "src/PVE/HA/Rules/NodeAffinity.pm"),
     "HostKeys": DEBIAN,
     "Identity": HEALTHY,
+    "Kernels": AptRecording("pinned"),
     "KeyLists": CLUSTER_SETUP,
     "KnownNames": DEBIAN,
     "LacpRates": BONDING,
@@ -144,8 +160,11 @@ EVIDENCE = {
     "NodeMetrics": HEALTHY,
     "OwnKey": CLUSTER_SETUP,
     "OwnName": HEALTHY,
+    "PackageSpace": AptRecording("current"),
     "Paths": DEBIAN,
     "PeerCertificate": CLUSTER_SETUP,
+    "PendingRepair": AptRecording("interrupted"),
+    "PendingUpgrade": AptRecording("pending"),
     "PinnedHostKeys": CLUSTER_SETUP,
     "PmxcfsLog": HEALTHY,
     "PveVersion": HEALTHY,
@@ -155,6 +174,7 @@ EVIDENCE = {
     "QnetdCertificates": DEBIAN,
     "Quorum": HEALTHY,
     "Replication": guest_common("src/PVE/ReplicationConfig.pm"),
+    "Repositories": AptRecording("unauthorized"),
     "Resources": HEALTHY,
     "RevertTimer": DEBIAN,
     "RootDisk": HEALTHY,
@@ -167,6 +187,7 @@ EVIDENCE = {
     "SshClient": Source("openssh", "9.2", ("ssh.1",)),
     "SshTrust": DEBIAN,
     "Storages": HEALTHY,
+    "Subscription": pve_manager("PVE/API2/Subscription.pm"),
     "Tasks": PveRecording("operations"),
     "Tfa": Source("pve-access-control", "9.1.1", ("src/PVE/API2/TFA.pm",)),
     "UdpSockets": DEBIAN,
