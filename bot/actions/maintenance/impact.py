@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import cached_property
 
 from bot.actions.maintenance.facts import Facts
@@ -240,9 +240,9 @@ def _check_quorum(room: MigrationForecast) -> Iterator[Finding]:
 def check_ceph(room: MigrationForecast) -> Iterator[Finding]:
     """Show whether Ceph can do without the node. Maintenance stops no daemon, so nothing blocks."""
     ceph = room.facts.ceph
-    if obstacles := shutdown.check(room.node, ceph):
+    if obstacles := shutdown.find_obstacles(room.node, ceph):
         level = Severity.WARNING if ceph.node.by_node or ceph.node.silent else Severity.NOTE
-        yield replace(obstacles[0], level=level, blocks=False)
+        yield Finding(level, *obstacles[0])
     elif ceph.daemons:
         yield Finding(Severity.NOTE, CEPH_OK_TO_STOP.format(node=room.node))
 

@@ -89,13 +89,18 @@ def followup_facts(node: NodeName, facts: Facts) -> FollowupReads:
 
 def check(node: NodeName, facts: Facts) -> list[Finding]:
     """Return the blockers of a shutdown of `node`. An unknown state blocks it."""
+    return [blocker(text, fix) for text, fix in find_obstacles(node, facts)]
+
+
+def find_obstacles(node: NodeName, facts: Facts) -> list[tuple[Text, Text | None]]:
+    """Return each reason not to stop `node` with its fix, the most serious first."""
     if facts.node.any is None:
         reason = next(iter(facts.node.silent.values()), None) or facts.status.silent.get(node)
-        return [blocker(NOT_CHECKED.format(node=node, why=reason))] if reason else []
-    found = []
+        return [(NOT_CHECKED.format(node=node, why=reason), None)] if reason else []
+    found: list[tuple[Text, Text | None]] = []
     for kind, detail in facts.node.any.obstacles:
         text, fix = _OBSTACLES[kind]
-        found.append(blocker(text.format(node=node, detail=truncate(detail, _MAX_DETAIL_CHARS)), fix))
+        found.append((text.format(node=node, detail=truncate(detail, _MAX_DETAIL_CHARS)), fix))
     return found
 
 
