@@ -68,6 +68,16 @@ NOT_APPLICABLE = {
     "links add": {"conf.edit-section-missing", "network.duplicate-address"},
     "links priority": {"conf.edit-section-missing"},
     "links remove": {"conf.edit-section-missing"},
+    # Maintenance stops no Ceph daemon, so these only warn.
+    "maintenance enter": {
+        "ceph.bulk-restart",
+        "ceph.not-ok-to-stop",
+        "ceph.pgs-not-clean",
+        "ceph.stop-errors",
+        "ceph.stop-not-checked",
+        "ceph.stop-unresponsive",
+        "ceph.stop-warnings",
+    },
 }
 
 
