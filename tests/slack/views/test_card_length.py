@@ -90,7 +90,7 @@ def test_guards_and_scripts_are_described(scenario):
         title = step.title.render("en")
         assert UNDESCRIBED.render("en") not in [item.words.render("en") for item in describe(step.guard)], title
         assert missing_commands(step) == [], title
-        assert main_commands(step) or changed_files(step), title
+        assert step.wait or main_commands(step) or changed_files(step), title
         assert "$" not in "".join(main_commands(step)), title
 
 
