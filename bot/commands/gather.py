@@ -250,8 +250,12 @@ def _parse_results(
 
 
 def _describe_source(kind: Any) -> str:
-    """Name a fact by its API path or command, or by its class if the command varies."""
-    return str(kind.PATH) if hasattr(kind, "PATH") else " ".join(getattr(kind, "ARGV", (kind.__name__,)))
+    """Name a fact by its API path, script name or command, or by its class if the command varies."""
+    argv = getattr(kind, "ARGV", (kind.__name__,))
+    match argv:
+        case ("sh", "-c", _, name, *_) if name != "sh":
+            return str(name)
+    return str(kind.PATH) if hasattr(kind, "PATH") else " ".join(argv)
 
 
 def _digest(call: RemoteCommand, output: CommandResult | NodeUnreachableError) -> OutputDigest:

@@ -146,7 +146,8 @@ def test_words_arrive_as_they_were_planned(alone: SimulatedCluster, word: str) -
         ("ip route", False),
         ("! ping -n -q -c 2 -i 0.3 -W 1 10.0.1.12", True),
         ("! ping -n -q -c 2 -i 0.3 -W 1 10.0.1.11", False),
-        ("qm list", False),
+        ("qm list", True),
+        ("qm destroy 100", False),
         ('[ -z "${HOME:-}" ]', True),
     ],
 )

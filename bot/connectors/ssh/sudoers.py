@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from bot.connectors.ssh.command_line import wrap_with_timeout
 from bot.core.action import READ_TIMEOUT_S
 
-_SPECIAL = re.compile(r'([\\,:=*?\[\]!"\s#])')  # must be escaped in sudoers(5) arguments
+_SPECIAL = re.compile(r"([\\,:=*?\[\]!\s#])")  # must be escaped in sudoers(5) arguments; an escaped " is a syntax error
 _RESOLVE_WARNING = "sudo: unable to resolve host "
 
 

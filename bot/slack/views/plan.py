@@ -6,11 +6,14 @@ from functools import partial
 
 from bot.commands.plan_format import describe_timeout, format_steps
 from bot.commands.plan_summary import describe_preconditions
+from bot.commands.planner import STEP
 from bot.core.action import Cell, CodeBlock, Step, Table, Votes
 from bot.core.i18n import Language, Text, verbatim
 from bot.core.plan import Plan
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block
+
+STYLED_STEPS_MAX = 100  # with more steps, the JSON of styled headings would take too much of a modal's size limit
 
 
 def plan_text(plan: Plan, language: Language) -> str:
@@ -21,6 +24,8 @@ def plan_text(plan: Plan, language: Language) -> str:
 def render_plan(plan: Plan, language: Language) -> list[Block]:
     """Render the full plan, with findings and consequences ahead of the long scripts."""
     blocks = _overview(plan, language)
+    if len(plan.steps) > STYLED_STEPS_MAX:
+        return block_kit.merge_rich_text([*blocks, *_render_compact_steps(plan, language)])
     for step, codes in zip(plan.steps, format_steps(plan.steps, partial(_step_title, plan)), strict=True):
         blocks += _render_step(step, codes, language)
     return block_kit.merge_rich_text(blocks)
@@ -50,6 +55,21 @@ def _overview(plan: Plan, language: Language) -> list[Block]:
     if plan.before and plan.after:
         blocks += block_kit.plain_table(_votes_table(plan.before, plan.after), language)
     return [*blocks, *block_kit.pairs(((UNDO, plan.undo),), language)]
+
+
+def _render_compact_steps(plan: Plan, language: Language) -> list[Block]:
+    """Render the steps as plain text, with each node's login and host key listed once."""
+
+    def title(number: int, step: Step) -> Text:
+        return describe_timeout(STEP.format(number=number, title=step.title, node=step.on), step)
+
+    lines = [
+        HOST.format(node=node, login=host.login, key=host.fingerprint).render(language)
+        for node, host in plan.hosts.items()
+    ]
+    for step, codes in zip(plan.steps, format_steps(plan.steps, title), strict=True):
+        lines += ["", *(block.text for block in _render_step(step, codes, language))]
+    return block_kit.preformatted(block_kit.clean("\n".join(lines)))
 
 
 def _step_title(plan: Plan, number: int, step: Step) -> Text:
@@ -89,6 +109,7 @@ def _cell(value: object) -> Cell:
 
 
 STEP_TITLE = Text("{number}. {title} · on {node} as {login}, host key {key}")
+HOST = Text(en="{node}: {login}, host key {key}", fr="{node} : {login}, clé d'hôte {key}")
 MARKER = Text("Output required for success")
 SECRET = Text("Secret passed on stdin")
 VOTES = Text("Quorum")

@@ -263,9 +263,9 @@ def _render_phased_body(request: Request, language: Language, room: int) -> list
     if any(step.progress is not Progress.TODO for step in request.steps):
         return [*effects, *render_phase_progress(request, language)]
     risks = render_risks(plan, language)
-    room -= length([*risks, *effects, *render_notes(plan, language, 0)])
-    phases = render_phases(plan, language, room)
-    notes = render_notes(plan, language, room - length(phases))
+    room -= length([*risks, *effects])
+    notes = render_notes(plan, language, room // 3)
+    phases = render_phases(plan, language, room - length(notes))
     return [*block_kit.merge_rich_text([*risks, *notes]), *effects, *phases]
 
 

@@ -1,0 +1,69 @@
+"""The cards and forms of an update with 100 guests and 300 packages. Run with -s to read the cards."""
+
+from dataclasses import replace
+from functools import cache
+from unittest.mock import patch
+
+import pytest
+
+from bot.approvals.request import Progress, State, StepRun
+from bot.cluster.packages.transaction import PackageChange
+from bot.demo.cluster.model import packages
+from bot.demo.cluster.model.defects import NONE
+from bot.demo.cluster.model.state import ClusterState, Layout
+from bot.demo.cluster.simulated import SimulatedCluster
+from bot.demo.slack.kit.lint import lint_blocks
+from bot.slack.views.modals import KINDS, fits_in_modal, render_request_modal
+from bot.slack.views.phases import find_phases
+from bot.slack.views.request_card import render_card
+from tests.demo.request_cards import blocks_text
+from tests.slack import demo_plans
+from tests.slack.request_strategies import LANGUAGES, all_text, missing_scripts, normalize
+from tests.support.builders import NOON_US
+
+pytestmark = pytest.mark.integration
+
+NODES = tuple(f"pve0{n}" for n in range(1, 8))
+LIBRARIES = tuple(PackageChange(f"libexample{n}-common", "3.5.4-1~deb13u1", "3.5.4-1~deb13u2") for n in range(292))
+
+
+@cache
+def large_update():
+    layout = Layout(nodes=NODES, has_qdevice=False, ceph=NODES, guests_per_node=100, empty=frozenset(NODES[1:]))
+    state = ClusterState(layout)
+    all_running = tuple((id_, True) for id_ in range(100, 200))
+    state = replace(state, pve=tuple((node, replace(state.pve_of(node), power=all_running)) for node in NODES))
+    with patch.object(packages, "_UPDATES", (*packages._UPDATES, *LIBRARIES)):
+        return demo_plans._request(SimulatedCluster(state, blemishes=NONE), "update pve01")
+
+
+@pytest.mark.parametrize("language", LANGUAGES)
+@pytest.mark.parametrize(
+    ("state", "progress"), [(State.PENDING, None), (State.RUNNING, Progress.STARTED), (State.FAILED, Progress.FAILED)]
+)
+def test_the_card_is_short_and_names_every_phase(state, progress, language):
+    request = large_update()
+    if progress:
+        ran = [
+            StepRun(n, Progress.DONE if n < 50 else progress, said="output\n" * 999, started_us=NOON_US)
+            for n in range(51)
+        ]
+        request = replace(request, state=state, steps=(*ran, *request.steps[51:]))
+    blocks = render_card(request, NOON_US, language).blocks
+    text = blocks_text(blocks)
+    print(f"\n--- {len(text)} characters\n{text}")  # noqa: T201
+    assert len(text) <= 1_800
+    assert lint_blocks(blocks, "message") == []
+    assert all(phase.title.render(language) in text for phase in find_phases(request.plan))
+
+
+def test_the_forms_hold_the_whole_plan():
+    request = large_update()
+    assert len(request.plan.steps) > 200
+    assert fits_in_modal(request)
+    for kind in KINDS:
+        assert lint_blocks(render_request_modal(kind, request, "C1", "fr")["blocks"], "modal") == []
+    shown = normalize(all_text(render_request_modal("plan", request, "C1", "en")["blocks"]))
+    assert missing_scripts(request.plan, shown) == []
+    for words in ("never killed", "check repeated for up to", "libexample291-common"):
+        assert normalize(words) in shown
