@@ -79,6 +79,7 @@ def config_file(lab: Lab, folder: Path) -> Path:
         f"[ssh]\nkey = {json.dumps(str(lab.key))}\nknown_hosts = {json.dumps(str(lab.known_hosts_file()))}\n"
         "connect_timeout_s = 2\nlogin_timeout_s = 2\n"
         f'[clusters.lab]\nchannels = ["C0OPS"]\nroot_password = "file:root_password"\nnodes = [{listed}]\n'
+        "protected_guests = [900]\n"
     )
     base.upgrade(load(path))
     return path

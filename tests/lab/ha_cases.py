@@ -17,6 +17,8 @@ from tests.lab.maintenance_cases import (
     disarmed,
     ha_fails,
     ha_package,
+    in_maintenance,
+    protected_container,
     read_only,
     silent_api,
 )
@@ -57,6 +59,8 @@ def a_template(lab: Lab) -> AbstractContextManager[object]:
 
 # Keyed by finding code.
 REFUSALS: Mapping[str, Refusal] = {
+    "guests.protected-shutdown": Refusal("ha add 900 --state stopped", protected_container),
+    "guests.protected-restart": Refusal("ha add 900", in_maintenance(protected_container)),
     "ha.no-corosync": Refusal(ADD, all_stopped),
     "ha.quorum-required": Refusal(SET, lambda lab: without_corosync(lab, SECOND, THIRD)),
     "ha.no-writable-node": Refusal(REMOVE, read_only),

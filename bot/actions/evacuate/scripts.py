@@ -10,7 +10,7 @@ POLL_INTERVAL_S = 2
 START_TIMEOUT_S = 90  # the CRM reads commands every 10 s
 
 NAME, PROBE_NAME = "move-by-ha", "arrived-by-ha"
-MIGRATE = 'ha-manager migrate "$sid" "$target"'
+MIGRATE = "ha-manager migrate"
 # Prints "pve01 started" for $sid, or nothing if it is no longer an HA resource.
 SERVICE_STATE = r"""state() { printf '%s\n' "$ha" | sed -n "s/^service $sid (\([^,]*\), \([^,)]*\).*/\1 \2/p"; }"""
 # This ends only once HA has begun, so that the probe can take a service at rest elsewhere for a failed migration.
@@ -22,7 +22,7 @@ ha=$(ha-manager status)
 pending= code=0
 for sid; do
   if begun; then continue; fi
-  if {MIGRATE}; then pending="$pending $sid"; else code=1; fi
+  if {MIGRATE} "$sid" "$target"; then pending="$pending $sid"; else code=1; fi
 done
 deadline=$(($(date +%s) + {START_TIMEOUT_S}))
 while [ -n "$pending" ]; do

@@ -15,6 +15,7 @@ from bot.slack.outbound import replies
 from bot.slack.views.modals import KINDS, fits_in_modal, render_request_modal
 from bot.slack.views.request_card import render_card
 from tests.actions.evacuate.helpers import FakeGuest, build_plan, failure_report, gather_facts, success_report
+from tests.actions.evacuate.test_checks import HA
 from tests.demo.request_cards import blocks_text
 from tests.slack.request_strategies import LANGUAGES, all_text
 from tests.support.builders import NOON_US, PVE01, make_request
@@ -35,6 +36,13 @@ def evacuation(done: int = 0, state: State = State.PENDING, last: Progress = Pro
         StepRun(number, of.get(number, Progress.TODO), said=PRINTED if number in of else "") for number in range(MANY)
     )
     return make_request(state=state, made=parse_plan(made.text), steps=steps)
+
+
+def test_a_form_can_show_two_steps_for_each_ha_guest() -> None:
+    services = "".join(f"{'vm' if guest.kind == 'qemu' else 'ct'}: {guest.id}\n\n" for guest in GUESTS)
+    plan = build_plan(gather_facts(*GUESTS, files={**HA, "services": services}))
+    assert len(plan.steps) == 2 * MANY
+    assert fits_in_modal(make_request(made=replace(plan, hosts=evacuation().plan.hosts)))
 
 
 def test_a_form_can_show_it_whole() -> None:
