@@ -15,7 +15,9 @@ from bot.demo.nodes import KEY, KNOWN_HOSTS, SimulatedNodes
 from bot.demo.sshd import LOOPBACK
 from bot.services.clock import now_us
 from tests.lab import qdevice
+from tests.lab.dummy_packages import kernel
 from tests.lab.lab import Lab
+from tests.lab.mirror import serve_mirror
 from tests.lab.network import connector
 
 GUESTS = ("vm:{0}00:running", "vm:{0}01:stopped", "ct:{0}02:running")  # as the simulated nodes have
@@ -64,6 +66,14 @@ def put_host_keys(lab: Lab) -> None:
         lab.exec(name, "sh", "-c", f"{{ {told}; }} >>/etc/pve/priv/known_hosts", check=True)
 
 
+def put_updates(lab: Lab) -> None:
+    """Leave a new kernel pending on every node."""
+    with serve_mirror(lab) as mirror:
+        mirror.publish(*kernel("6.17.4-2-pve"))
+        for name in lab.members:
+            mirror.refresh(name)
+
+
 def boot(lab: Lab, layout: Layout) -> None:
     """Boot a healthy lab with this layout and the same guests and files as the simulation."""
     lab.up(len(layout.nodes), layout.links, qnetd=layout.has_qdevice, token=layout.token_ms)
@@ -71,3 +81,4 @@ def boot(lab: Lab, layout: Layout) -> None:
         qdevice.set_up(lab)
     put_guests(lab)
     put_host_keys(lab)
+    put_updates(lab)

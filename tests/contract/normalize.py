@@ -24,15 +24,22 @@ from bot.cluster.ha.package import HaPackage
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.health.pinned_host_keys import PinnedHostKeys
 from bot.cluster.host.addresses import Addresses
+from bot.cluster.host.boot_state import BootState
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.identity import Identity
 from bot.cluster.host.mounts import Mounts
 from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import Daemons, Services
+from bot.cluster.host.ssh_client import SshClient
 from bot.cluster.host.ssh_keys import HostKeys, LoginKeys, OwnKey
 from bot.cluster.host.udp_sockets import UdpSockets
 from bot.cluster.host.versions import Booted, CorosyncVersion, PveVersion
 from bot.cluster.links.state import LinkStats
+from bot.cluster.packages.dpkg import DpkgState
+from bot.cluster.packages.kernels import Kernels
+from bot.cluster.packages.repositories import Repositories
+from bot.cluster.packages.space import PackageSpace
+from bot.cluster.packages.transaction import PendingUpgrade
 from bot.cluster.pve.key_lists import KeyLists
 from bot.cluster.pve.node_dirs import NodeFiles
 from bot.cluster.pve.node_metrics import NodeMetrics
@@ -238,6 +245,21 @@ def _conf_test(fact: ConfTest) -> Plain:
     return not fact.why
 
 
+def _kernels(fact: Kernels) -> Plain:
+    return {**to_plain(fact), "running": fact.running == fact.next_boot, "installed": len(fact.installed)}
+
+
+def _repositories(fact: Repositories) -> Plain:
+    """Keep Proxmox's components and any failure. Sites, suites and times differ."""
+    components = [one.component for one in fact.sources if one.suite == fact.codename and "pve" in one.component]
+    return {"components": components, "missed": fact.missed, "errors": [fact.error, fact.refresh_error]}
+
+
+def _upgrade(fact: PendingUpgrade) -> Plain:
+    """Reduce the changes to the number of new kernels."""
+    return {**to_plain(fact), "changes": sum(bool(one.kernel and not one.old) for one in fact.changes)}
+
+
 NORMALIZERS: Mapping[Any, Callable[[Any], Plain]] = {
     Quorum: _quorum,
     LinkStats: _links,
@@ -277,4 +299,11 @@ NORMALIZERS: Mapping[Any, Callable[[Any], Plain]] = {
     RootDisk: _answered,
     RootInodes: _answered,
     PinnedHostKeys: lambda fact: len(fact.blobs),
+    BootState: lambda fact: {**to_plain(fact), "boot_id": ""},
+    SshClient: _answered,
+    DpkgState: lambda fact: {**to_plain(fact), "installed": fact.has_package("pve-manager")},
+    Kernels: _kernels,
+    Repositories: _repositories,
+    PackageSpace: lambda fact: sorted({*fact.system_mib, *fact.boot_mib}),
+    PendingUpgrade: _upgrade,
 }

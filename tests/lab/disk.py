@@ -77,6 +77,7 @@ MASKED = (
     "postgresql.service",
 )
 PVE_FOLDERS = (
+    "boot/efi",
     "var/lib/pve-cluster/backup",
     "var/lib/pve-cluster/db",
     "var/log/pve/tasks",
