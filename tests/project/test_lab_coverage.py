@@ -16,6 +16,8 @@ WATCHDOGS = "test_ha.py::test_watchdogs_are_let_go_and_taken_up_again"
 MAINTENANCE = "test_maintenance.py::test_services_leave_the_node_come_back_and_the_rest_stays"
 QDEVICE = "test_qdevice_change.py::test_a_qdevice_comes_and_goes_on_two_nodes"
 SERVICE = "test_corosync_service.py::test_what_is_stopped_is_missed_by_the_others_and_joins_them_when_it_is_started"
+PATCH_DAY = "test_patch_day.py::test_three_nodes_are_updated_and_rebooted_in_turn"
+RECOVERY = "test_patch_recovery.py"
 GOOD_PATHS = {
     ("build", "build"): "test_build.py::test_three_empty_hosts_become_a_cluster_of_two_links",
     ("certs", "update"): "test_certs_change.py::test_update_runs_on_every_node_and_changes_no_certificate",
@@ -57,6 +59,14 @@ GOOD_PATHS = {
     ("qdevice", "remove"): QDEVICE,
     ("remove", "remove"): "test_remove.py::test_a_dead_node_is_removed_and_what_is_left_is_told",
     ("reset", "reset"): "test_reset.py::test_a_node_is_separated_and_joins_again_by_hand",
+    (
+        "reboot",
+        "reboot",
+    ): f"{RECOVERY}::test_a_node_boots_once_when_the_bot_is_killed_before_during_and_after_the_reboot",
+    ("return", "return"): f"{RECOVERY}::test_guests_return_after_an_evacuation",
+    ("update", "update"): PATCH_DAY,
+    ("updates", "refresh"): PATCH_DAY,
+    ("updates", "repair"): f"{RECOVERY}::test_a_failing_postinst_prevents_the_reboot_until_it_is_repaired",
 }
 
 

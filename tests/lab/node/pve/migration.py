@@ -5,7 +5,7 @@ import time
 from . import disks
 from .addresses import ip_of
 from .command import CommandError, echo, warn
-from .files import LAB, NODE, read
+from .files import LAB, NODE, PVE, read
 from .guests import SHORT, move, own_guest
 from .ha import queue, resources
 from .members import listed, require_quorum
@@ -36,6 +36,7 @@ def migrate(tool: str, kind: str, args: list[str]) -> int:
         return 255
     _take_time()
     move(int(vmid), kind, NODE, target)
+    _wait_until_unlisted(vmid)
     echo(f"{_now()} migration finished successfully (duration 00:00:01)")
     return 0
 
@@ -75,6 +76,13 @@ def _problem(guest, target: str, options) -> str | None:
     if kind == "qemu" and is_running and local and "with-local-disks" not in options:
         return "can't live migrate attached local disks without with-local-disks option"
     return None
+
+
+def _wait_until_unlisted(vmid: str) -> None:
+    """The real pmxcfs updates .vmlist as part of the rename; the stand-in polls."""
+    end = time.monotonic() + 10
+    while f'"{vmid}": {{ "node": "{NODE}"' in read(f"{PVE}/.vmlist") and time.monotonic() < end:
+        time.sleep(0.05)
 
 
 def _take_time() -> None:
