@@ -42,7 +42,8 @@ class DpkgState:
         packages=f"{join(LIST_ARGV)} || exit",
         journal="ls /var/lib/dpkg/updates",
         check="apt-get -qq -s check 2>&1 | grep ^E:",
-        running="pgrep -x dpkg",
+        # A process name is not enough: every apt simulation runs dpkg too, without the lock.
+        running="for pid in $(pgrep '^(dpkg|apt|unattended)'); do readlink /proc/$pid/fd/*; done | grep /dpkg/lock",
         configs="find /etc -path /etc/pve -prune -o -name '*.dpkg-dist' -print",
     )
 
@@ -110,7 +111,7 @@ UNREADABLE = Text(
     code="packages.unreadable",
 )
 RUNNING = Text(
-    en="dpkg is running on {node}", fr="dpkg est en cours d'exécution sur {node}", code="packages.dpkg-running"
+    en="apt or dpkg is running on {node}", fr="apt ou dpkg est en cours d'exécution sur {node}", code="packages.dpkg-running"
 )
 WAIT = Text(en="Let the installation finish, then try again", fr="Laissez l'installation se terminer, puis réessayez")
 UNFINISHED = Text(
