@@ -28,6 +28,7 @@ from tests.actions.expected import helpers as expected_helpers
 from tests.actions.ha import helpers as ha_helpers
 from tests.actions.join import helpers as join_helpers
 from tests.actions.maintenance import helpers as maintenance_helpers
+from tests.actions.patch_day.harness import example_facts
 from tests.actions.qdevice import helpers as qdevice_helpers
 from tests.actions.qdevice import outage_helpers, qnetd_helpers
 from tests.actions.remove import helpers
@@ -78,6 +79,13 @@ def stuck() -> ResetFacts:
 # Each option that becomes words of a command, too: tests/commands/test_plan_arguments.py types odd things there.
 IN_NETWORK = f"{qdevice_helpers.SETUP} --network 10.0.1.0/24"
 FOR_20_S = "links test 1 --node pve02 --seconds 20"
+PATCH_LINES = (
+    "reboot pve02 --to pve01 --shutdown 202 --minutes 40",
+    "update pve02 --to pve01 --shutdown 202 --minutes 40",
+    "return pve02 --guests 100",
+    "updates refresh",
+)
+REPAIR, OPENSSL = "updates repair pve02", frozenset({"openssl"})
 EXAMPLES = [
     Example("expected 2", expected_helpers.gather_facts()),
     Example("expected 2", half_stopped()),
@@ -120,6 +128,8 @@ EXAMPLES = [
     Example(FOR_20_S, healthy_cluster.gather_facts(FOR_20_S)),
     Example(maintenance_helpers.ENTER, maintenance_helpers.facts()),
     Example(maintenance_helpers.LEAVE, maintenance_helpers.in_maintenance("vm:300")),
+    *(Example(line, example_facts(line)) for line in PATCH_LINES),
+    Example(REPAIR, example_facts(REPAIR, updated=OPENSSL, unfinished=OPENSSL)),
     Example("ha add 101 --max_restart 2", ha_helpers.facts()),
     Example("ha remove vm:100", ha_helpers.facts(rules=ha_helpers.RULES)),
     Example("ha set 100 --state stopped", ha_helpers.facts()),
@@ -133,7 +143,7 @@ EXAMPLES = [
     ),
 ]
 # As long as the memory and the disks of a guest need over a slow network; 15 min and 1 s for every 20 MiB of them.
-LONGER = {"evacuate": 2 * 3600}
+LONGER = dict.fromkeys(("evacuate", "reboot", "return", "update", "updates"), 2 * 3600)  # installations are slow too
 # A step without a guard acts on whatever it finds; here stands why that is right.
 UNGUARDED: dict[tuple[str, ...], str] = {}
 
@@ -216,7 +226,7 @@ def test_an_approval_rests_on_the_cluster_and_the_version_of_its_file(example: E
 def test_every_step_is_guarded_by_a_script_that_knows_its_host(example: Example) -> None:
     assert example.plan.steps
     for step in example.plan.steps:
-        if step.argv in UNGUARDED:
+        if step.wait or step.argv in UNGUARDED:  # a wait only reads
             continue
         assert step.guard.startswith("set -eu\n"), step.argv
         if step.on == qdevice_helpers.QNETD:  # which is no node, and goes by any name

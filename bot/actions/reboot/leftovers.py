@@ -163,8 +163,8 @@ IN_MAINTENANCE = Text(
 )
 NOOUT = Text(en="noout is still set on {osds}", fr="noout est encore actif sur {osds}", code="reboot.left-noout")
 NOOUT_UNKNOWN = Text(
-    en="Ceph does not respond, so noout may still be set on {osds}",
-    fr="Ceph ne répond pas : noout est peut-être encore actif sur {osds}",
+    en="Cannot check whether noout is still set on {osds}",
+    fr="Impossible de vérifier si noout est encore actif sur {osds}",
     code="reboot.left-noout-unknown",
 )
 UNSET_NOOUT = Text(

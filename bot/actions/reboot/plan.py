@@ -83,10 +83,11 @@ class NodeRun:
     def changes(self) -> RunRecord:
         """What this run and earlier ones change. Flags and modes that an operator set are left out."""
         earlier, drain = self.earlier.record, self.drain
+        command = format_command(self.action, self.args).removeprefix("/pve-cluster ")
         if drain is None:
-            return earlier
+            return replace(earlier, command=command, reboots=self.earlier.has_rebooted, osds=self.earlier.osds)
         return RunRecord(
-            command=format_command(self.action, self.args).removeprefix("/pve-cluster "),
+            command=command,
             boot_id=self.earlier.boot_id,
             reboots=self.reboots,
             maintenance=earlier.maintenance or drain.enters_maintenance,
@@ -176,7 +177,7 @@ class NodeRun:
     def _recover(self) -> Iterator[Step]:
         node, storage = self.node, self.facts.for_ceph
         yield boot.recovery_step(node, self.facts, self.args.minutes)
-        unset = ceph.unset_noout(node, storage, self.changes.osds if self.drain else self.earlier.osds)
+        unset = ceph.unset_noout(node, storage, self.changes.osds)
         if not self.changes.reboots:
             yield from unset
             return

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from bot.actions.reboot import gates
 from bot.actions.reboot.facts import Facts
 from bot.actions.reboot.leftovers import CHECK_CONSOLE, OFFLINE, RECORDS_UNKNOWN, Leftovers, format_ids
 from bot.cluster.packages.overview import describe_node, is_reboot_due, next_request, pending_count
@@ -18,11 +17,12 @@ from bot.core.names import NodeName
 SETTLE_S = 30  # pvestatd publishes guest states every 10 s
 
 
-def result(left: Leftovers, before: Facts, packages: Sequence[Finding] = (), *, continues: bool = True) -> Report:
+def result(left: Leftovers, before: Facts, packages: Sequence[Finding] = (), *, is_undo: bool = False) -> Report:
     """Report a run whose steps all succeeded. The next node is offered only if this one is fully back."""
     node, facts = left.node, left.facts
     problems = [*_check_online(left), *left.findings(), *_check_running(left, before)]
-    if not left.is_online or any(problem.level is Severity.UNKNOWN for problem in problems):
+    is_done = bool(left.record.command) and left.has_rebooted == left.record.reboots
+    if not (left.is_online and (is_done or is_undo)) or any(problem.level is Severity.UNKNOWN for problem in problems):
         level, headline = Severity.UNKNOWN, UNCONFIRMED
     elif problems or any(finding.blocks for finding in packages):
         level, headline = Severity.WARNING, NEEDS_ATTENTION
@@ -31,7 +31,7 @@ def result(left: Leftovers, before: Facts, packages: Sequence[Finding] = (), *, 
     notes = [*_note_maintenance(left)]
     if notes and level is Severity.GOOD:
         headline = DONE
-    upcoming = _next_request(node, facts) if continues and level is Severity.GOOD and not notes else ""
+    upcoming = _next_request(node, facts) if level is Severity.GOOD and not (notes or is_undo) else ""
     advice = [NEXT.format(line=upcoming)] if upcoming else []
     if left.displaced.away:
         advice.append(BRING_BACK.format(node=node, ids=",".join(map(str, left.displaced.away))))
@@ -100,8 +100,10 @@ def _note_maintenance(left: Leftovers) -> Iterator[Finding]:
 def _describe_reboot(left: Leftovers) -> list[Finding]:
     if not (left.record.reboots and left.boot_id):
         return []
+    if left.facts.boots.by_node[left.node].is_rebooting:
+        return [Finding(Severity.WARNING, IMMINENT.format(node=left.node))]
     text = HAS_REBOOTED if left.has_rebooted else NOT_REBOOTED
-    return gates.check_not_rebooting(left.node, left.facts) or [Finding(Severity.NOTE, text.format(node=left.node))]
+    return [Finding(Severity.NOTE, text.format(node=left.node))]
 
 
 def _check_running(left: Leftovers, before: Facts) -> Iterator[Finding]:
@@ -172,6 +174,11 @@ REMINDER = Text(
     fr="L'intervention sur {node} reste inachevée. Il peut subsister le mode maintenance, noout ou des invités déplacés",
 )
 HAS_REBOOTED = Text(en="{node} has rebooted", fr="{node} a redémarré", code="reboot.happened")
+IMMINENT = Text(
+    en="{node} is about to reboot: its timer was already armed. Continue once it is back",
+    fr="{node} va redémarrer : son minuteur était déjà armé. Reprenez à son retour",
+    code="reboot.imminent",
+)
 NOT_REBOOTED = Text(en="{node} has not rebooted", fr="{node} n'a pas redémarré", code="reboot.not-happened")
 NOT_RUNNING = Text(
     en="Guests no longer running: {guests}", fr="Invités qui ne tournent plus : {guests}", code="reboot.guests-stopped"

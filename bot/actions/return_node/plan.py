@@ -95,7 +95,7 @@ def _predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None
 
 def _result(args: Args, before: Facts, after: Facts) -> Report:
     """Offer no next node: whoever abandons a run should choose how to go on."""
-    result = report.result(_leftovers(args, after, after.approved_record(args.node)), before, continues=False)
+    result = report.result(_leftovers(args, after, after.approved_record(args.node)), before, is_undo=True)
     if after.approved.get(RECORD_KEY):
         return result
     if result.level is Severity.GOOD:  # after a plain `evacuate`, updates are beside the point

@@ -37,6 +37,9 @@ def _check(args: Args, facts: Facts) -> list[Finding]:
     found = run.check()
     if run.earlier.has_rebooted and packages.count:
         found.append(Finding(Severity.WARNING, POSTPONED.format(n=packages.count)))
+    if run.installation and not any(finding.blocks for finding in found):
+        lines = "\n".join(change.line for change in facts.upgrade.by_node[args.node].changes)
+        found.append(Finding(Severity.NOTE, PACKAGES.format(lines=lines)))
     if args.no_reboot and packages.needs_reboot:
         found.append(Finding(Severity.WARNING, REBOOT_SKIPPED.format(node=args.node)))
     return found
@@ -70,6 +73,7 @@ UPDATE = Subcommand(
 CONFLICT = Text(
     en="Use either --reboot or --no-reboot", fr="Utilisez soit --reboot, soit --no-reboot", code="update.flag-conflict"
 )
+PACKAGES = Text(en="Packages:\n{lines}", fr="Paquets :\n{lines}", code="update.packages")
 POSTPONED = Text(
     en="This only finishes the earlier run. Request the {n} pending {n:update|updates} afterwards",
     fr="Cette demande ne fait que terminer l'exécution précédente. Il restera {n} {n:mise|mises} à jour à demander",

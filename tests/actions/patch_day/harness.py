@@ -9,6 +9,8 @@ from types import SimpleNamespace
 from uuid import uuid4
 
 from bot.actions import load_actions
+from bot.commands.gather import FactCollector
+from bot.commands.parser import parse
 from bot.commands.processor import CommandProcessor
 from bot.core.action import NOT_YET
 from bot.core.plan import Host
@@ -107,6 +109,15 @@ def _with_ha_and_ceph():
 
 def with_ha_and_ceph():
     return _with_ha_and_ceph().copy()
+
+
+def example_facts(line, **packages):
+    """Return the facts for a command on a cluster named pve-lab. `packages` describes pve02."""
+    day = PatchDay(replace(PLAIN, layout=replace(PLAIN.layout, cluster="pve-lab", ceph=NODES)))
+    day.change_packages("pve02", **packages)
+    command = parse(line, load_actions())
+    collector = FactCollector(SimulatedNodes(day.cluster))
+    return collector.gather(command.verb.facts, lambda facts: command.verb.further(command.args, facts))
 
 
 def stop_at(phase):

@@ -134,7 +134,7 @@ def test_a_stop_after_the_timer_was_armed_says_that_the_reboot_is_coming():
     assert day.run_step(recorded_run()[0].steps[number])
     armed_s = day.cluster._clock()
     day.cluster._clock = lambda: armed_s
-    assert "reboot.already-pending" in codes(stop(day, number + 1))
+    assert "reboot.imminent" in codes(stop(day, number + 1))
     assert "reboot.already-pending" in day.blockers(LINE)
     assert "reboot.already-pending" in day.blockers(UNDO)
 

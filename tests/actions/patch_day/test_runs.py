@@ -74,6 +74,13 @@ def test_a_node_that_only_needs_a_reboot_is_not_skipped():
     assert day.run("update pve01").asks == ("reboot pve02",)
 
 
+def test_a_node_that_never_rebooted_is_not_reported_as_back():
+    """PegaProx/project-pegaprox#715."""
+    day = PatchDay()
+    report = day.processor.final_report(day.plan("reboot pve02"), None)
+    assert (report.level, report.asks) == (Severity.UNKNOWN, ())
+
+
 def test_no_reboot():
     day = PatchDay()
     boot = day.boot_id("pve02")
