@@ -100,7 +100,8 @@ def recent_lrm_status(node: str) -> tuple[str, ...]:
     return ("find", f"{NODES_DIR}/{node}/{LRM_FILE}", "-mmin", "-1")
 
 
-_TIME_LIMITED = f"""code=0
+_TIME_LIMITED = f"""set -eu
+code=0
 timeout -k 2 {GUARD_S} sh /dev/fd/3 3<<'REBOOT_GUARD' || code=$?
 @GUARD@REBOOT_GUARD
 [ "$code" -ne 124 ] || echo "the checks took more than {GUARD_S} s" >&2
