@@ -61,6 +61,7 @@ done
 
 RETURN_COMMAND = '"$tool" migrate "$id" "$home"'
 # If someone moved the guest meanwhile, pvesh forwards the call to its node (pve-manager 9.2.11, CLI/pvesh.pm).
+# The guest list decides the outcome, and gets a few seconds to show the move.
 RETURN = f"""set -eu
 tool=$1 kind=$2 id=$3 here=$4 home=$5; shift 5
 {_LOCATE}
@@ -71,7 +72,11 @@ case $node in
   "$here") {RETURN_COMMAND} "$@" ;;
   *) pvesh create "/nodes/$node/$kind/$id/migrate" --target "$home" "$@" ;;
 esac
-node=$(locate)
+for _ in 1 2 3 4 5; do
+  node=$(locate)
+  [ "$node" != "$home" ] || break
+  sleep {POLL_INTERVAL_S}
+done
 echo "guest $id is on $node"
 [ "$node" = "$home" ]
 """
