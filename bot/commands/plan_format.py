@@ -6,8 +6,10 @@ import shlex
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
+from bot.cluster.packages.transaction import APPROVED_KEY
 from bot.core.action import CodeBlock, Step
 from bot.core.i18n import Text, per_language
+from bot.core.plan import Plan
 
 MIN_ABBREVIATED_LENGTH = 300  # characters; shorter scripts are always shown in full
 MIN_SCRIPT_TO_DIFF_RATIO = 3  # show a script in full if more than a third of it differs
@@ -33,6 +35,12 @@ def format_steps(steps: Sequence[Step], where: Callable[[int, Step], Text]) -> l
         (command, guard) if step.guard else (command,)
         for step, command, guard in zip(steps, commands, guards, strict=True)
     ]
+
+
+def format_packages(plan: Plan) -> tuple[CodeBlock, ...]:
+    """List the old and new version of each package, if the plan installs any."""
+    lines = plan.rests_on.get(APPROVED_KEY)
+    return (CodeBlock(PACKAGES, "\n".join(map(str, lines))),) if isinstance(lines, list) and lines else ()
 
 
 def describe_timeout(where: Text, step: Step) -> Text:
@@ -75,6 +83,7 @@ def _code_block(title: Text, script: str, diff: ScriptDiff | None) -> CodeBlock:
     )
 
 
+PACKAGES = Text(en="Package versions in the plan", fr="Versions des paquets dans le plan")
 GUARD = Text("Precondition script")
 SAME_AS_STEP = Text("{title}: the same as in step {step}")
 SAME_EXCEPT_LINES = Text("{title}: the same as in step {step}, except for these lines")

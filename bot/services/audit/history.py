@@ -8,8 +8,8 @@ from dataclasses import replace
 
 from bot.approvals.labels import STATE_LABELS
 from bot.approvals.repository import BOT
-from bot.cluster.packages.transaction import APPROVED_KEY
-from bot.core.action import Cell, CodeBlock, Finding, Json, Report, Severity
+from bot.commands.plan_format import format_packages
+from bot.core.action import Cell, Finding, Json, Report, Severity
 from bot.core.events import EventType
 from bot.core.i18n import Text, verbatim
 from bot.core.names import truncate
@@ -40,15 +40,10 @@ def history_report(request: str, story: Sequence[Entry], problems: Mapping[int, 
         HEADLINE.format(id=request, words=plan.words) if plan else OF.format(id=request),
         (*_summary_fields(story, plan, reader), *_timeline(story, reader)),
         findings=altered,
-        code=_package_versions(plan),
+        code=format_packages(plan) if plan else (),
         next=(EACH.format(id=request), *_output_hints(story)),
         data={"request": request, "events": _events(story), "problems": {str(k): v for k, v in problems.items()}},
     )
-
-
-def _package_versions(plan: Plan | None) -> tuple[CodeBlock, ...]:
-    lines = plan.rests_on.get(APPROVED_KEY) if plan else None
-    return (CodeBlock(PACKAGES, "\n".join(map(str, lines))),) if isinstance(lines, list) and lines else ()
 
 
 def _output_hints(history: Sequence[Entry]) -> list[Text]:
@@ -273,7 +268,6 @@ SENTENCES: Mapping[str, Callable[[Entry], Text]] = {
 }
 
 
-PACKAGES = Text(en="Package versions in the plan", fr="Versions des paquets dans le plan")
 HEADLINE = Text("History of request {id}: {words}")
 OF = Text("History of request {id}")
 PARTICIPANTS = Text("Participants")

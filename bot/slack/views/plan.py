@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 
-from bot.commands.plan_format import describe_timeout, format_steps
+from bot.commands.plan_format import describe_timeout, format_packages, format_steps
 from bot.commands.plan_summary import describe_preconditions
 from bot.commands.planner import STEP
 from bot.core.action import Cell, CodeBlock, Step, Table, Votes
@@ -24,6 +24,8 @@ def plan_text(plan: Plan, language: Language) -> str:
 def render_plan(plan: Plan, language: Language) -> list[Block]:
     """Render the full plan, with findings and consequences ahead of the long scripts."""
     blocks = _overview(plan, language)
+    for packages in format_packages(plan):
+        blocks += block_kit.code(packages, language)
     if len(plan.steps) > STYLED_STEPS_MAX:
         return block_kit.merge_rich_text([*blocks, *_render_compact_steps(plan, language)])
     for step, codes in zip(plan.steps, format_steps(plan.steps, partial(_step_title, plan)), strict=True):

@@ -19,6 +19,7 @@ from bot.demo.cluster.model.packages import NEW_KERNEL, OLD_KERNEL
 from bot.ledger.query import Entry
 from bot.services.audit.history import history_report
 from bot.services.audit.listing import DisplayContext
+from bot.slack.views.plan import plan_text
 from tests.support.in_process import run
 from tests.support.simulated_nodes import SimulatedNodes
 
@@ -166,12 +167,13 @@ def test_refresh_is_judged_by_the_planned_nodes_only(edits, level):
     assert refresh.report(status.Args(), facts, facts).level is level
 
 
-def test_repair_is_never_killed_and_its_versions_are_in_the_audit_history():
+def test_repair_is_never_killed_and_its_versions_are_in_the_plan_and_the_audit_history():
     nodes = SimulatedNodes(SimulatedCluster())
     assert run(nodes, "updates repair pve01").codes == ["updates.nothing-to-repair"]
     nodes.cluster.change(lambda state: set_packages(state, NODE, unfinished=frozenset({"qemu-server"})))
     plan = run(nodes, "updates repair pve01").plan
     assert [step.kill_on_timeout for step in plan.steps] == [False]
+    assert "qemu-server 9.1.3 -> 9.1.3" in plan_text(plan, "en")
 
     created = Entry(1, 0, EventType.REQUEST_CREATED, "U1", "lab", "updates", "r", None, "", "", "", {"plan": plan.text})
     history = history_report("r", [created], {}, DisplayContext(None, {}))
