@@ -39,6 +39,7 @@ nav:
   - Commands:
       - commands/index.md
       - commands/status.md
+      - commands/updates.md
       - commands/maintenance.md
       - commands/ha.md
       - commands/certs.md
@@ -50,6 +51,7 @@ nav:
       - commands/requests.md
       - commands/cli.md
   - Runbooks:
+      - runbooks/patch-day.md
       - runbooks/lost-quorum.md
       - runbooks/replace-node.md
       - runbooks/two-nodes.md
