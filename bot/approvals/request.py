@@ -17,9 +17,8 @@ from bot.core.i18n import Text
 from bot.core.identity import Account
 from bot.core.plan import Plan, parse_plan
 
-_parse_cached = lru_cache(maxsize=16)(
-    parse_plan
-)  # a run reads its plan, which may have hundreds of steps, on every poll
+# A run reads its plan, which may have hundreds of steps, on every poll.
+_parse_cached = lru_cache(maxsize=16)(parse_plan)
 
 
 class State(StrEnum):
