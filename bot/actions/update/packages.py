@@ -22,7 +22,6 @@ SYSTEM_MIB = (1024, 5000)
 BOOT_MIB = (100, 250)
 # Besides kernels, the packages whose old code stays in use until a reboot.
 _NEEDS_REBOOT = re.compile(r"(intel|amd64)-microcode|pve-firmware|libc6|systemd|dbus|ceph-(mds|mgr|mon|osd)")
-_MAIN = re.compile(r"ceph|corosync|proxmox-kernel-[\d.]+|pve-(cluster|manager|qemu-kvm)")
 
 
 @dataclass(frozen=True)
@@ -62,17 +61,11 @@ class NodeUpdate:
     def findings(self) -> list[Finding]:
         found = check_packages(self.facts, self.node)
         if self.count:
-            found += [*self._check_space(), self._summary()]
+            found += self._check_space()
         dpkg = self.facts.dpkg.by_node.get(self.node)
         if self._new_kernels and dpkg and dpkg.has_package("dkms"):
             found.append(Finding(Severity.WARNING, DKMS.format(node=self.node)))
         return found
-
-    def _summary(self) -> Finding:
-        """Name the main packages on the card. The full plan has all of them."""
-        changes = sorted(self._upgrade.changes, key=lambda change: not _MAIN.fullmatch(change.name))
-        names = [f"{change.name} {change.new}".strip() for change in changes]
-        return Finding(Severity.NOTE, SUMMARY.format(names=abbreviate(names, 4)))
 
     def _check_space(self) -> Iterator[Finding]:
         space = self.facts.package_space.by_node.get(self.node)
@@ -125,7 +118,6 @@ class NodeUpdate:
         return [*found, *check_new_configs(dpkg, self.node)]
 
 
-SUMMARY = Text(en="Packages: {names}", fr="Paquets : {names}", code="packages.summary")
 DOWNLOAD = Text(en="Download the packages", fr="Télécharger les paquets")
 INSTALL = Text(
     en="Install {n} approved {n:update|updates}", fr="Installer {n} {n:mise à jour approuvée|mises à jour approuvées}"

@@ -76,7 +76,7 @@ def report(facts):
 )
 def test_findings(code, blocks, edits):
     facts = facts_with(**edits)
-    (finding,) = (found for found in NodeUpdate(facts, NODE).findings() if found.code != "packages.summary")
+    (finding,) = NodeUpdate(facts, NODE).findings()
     assert (finding.code, finding.blocks) == (f"packages.{code}", blocks)
     assert NODE in finding.text.render("fr")
 
@@ -85,7 +85,7 @@ def test_subscribed_enterprise_repository_is_accepted():
     """adminsyspro/proxcenter-ui#853."""
     vendor = Repository("https://vendor.example", "stable", "main", NOW)
     facts = facts_with(**sources(ENTERPRISE, vendor), subscription={"status": "active"})
-    assert [finding.code for finding in NodeUpdate(facts, NODE).findings()] == ["packages.summary"]
+    assert NodeUpdate(facts, NODE).findings() == []
 
 
 @pytest.mark.parametrize(
