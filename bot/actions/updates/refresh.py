@@ -6,14 +6,17 @@ from dataclasses import dataclass, replace
 
 from bot.actions.updates import status
 from bot.actions.updates.status import Args
+from bot.actions.updates.votes import unchanged_votes
 from bot.cluster.changes.guards import build_guard, require_hostname
 from bot.cluster.packages import scripts
-from bot.core.action import ApprovedPreconditions, Change, Finding, Json, Report, Severity, Step, blocker
+from bot.cluster.quorum.quorumtool import Quorum
+from bot.core.action import ApprovedPreconditions, Change, Finding, Json, PerNode, Report, Severity, Step, blocker
 from bot.core.i18n import Text
 
 
 @dataclass(frozen=True, kw_only=True)
 class Facts(status.Facts):
+    quorum: PerNode[Quorum]
     approved: ApprovedPreconditions
 
 
@@ -71,5 +74,6 @@ CHANGE: Change[Args, Facts] = Change(
     plan=plan,
     rests_on=preconditions,
     undo=lambda _args, _facts: UNDO,
+    votes=lambda _args, facts: unchanged_votes(facts.quorum),
     left=lambda args, before, now, _step: report(args, before, now),
 )

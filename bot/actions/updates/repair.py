@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from bot.actions.updates.votes import unchanged_votes
 from bot.cluster.changes.guards import build_guard, require_hostname
 from bot.cluster.packages import scripts
 from bot.cluster.packages.checks import check_new_configs, check_transaction
@@ -12,6 +13,7 @@ from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.packages.transaction import APPROVED_KEY, PackageChange, PendingRepair
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.run_record import RunRecords
+from bot.cluster.quorum.quorumtool import Quorum
 from bot.core.action import Change, Finding, Json, PerNode, Report, Severity, Step, blocker
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
@@ -25,6 +27,7 @@ class Args:
 @dataclass(frozen=True)
 class Facts:
     members: PerNode[Members]
+    quorum: PerNode[Quorum]
     dpkg: PerNode[DpkgState]
     repair: PerNode[PendingRepair]
     records: PerNode[RunRecords]
@@ -119,5 +122,6 @@ CHANGE: Change[Args, Facts] = Change(
     rests_on=preconditions,
     undo=lambda _args, _facts: UNDO,
     confirm=lambda args, _facts: args.node,
+    votes=lambda _args, facts: unchanged_votes(facts.quorum),
     left=lambda args, before, now, _step: report(args, before, now),
 )

@@ -111,7 +111,9 @@ UNREADABLE = Text(
     code="packages.unreadable",
 )
 RUNNING = Text(
-    en="apt or dpkg is running on {node}", fr="apt ou dpkg est en cours d'exécution sur {node}", code="packages.dpkg-running"
+    en="apt or dpkg is running on {node}",
+    fr="apt ou dpkg est en cours d'exécution sur {node}",
+    code="packages.dpkg-running",
 )
 WAIT = Text(en="Let the installation finish, then try again", fr="Laissez l'installation se terminer, puis réessayez")
 UNFINISHED = Text(

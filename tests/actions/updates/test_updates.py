@@ -163,7 +163,7 @@ def test_refresh_skips_an_unreachable_node():
     ],
 )
 def test_refresh_is_judged_by_the_planned_nodes_only(edits, level):
-    facts = refresh.Facts(**vars(facts_with(**edits)), approved={"nodes": [NODE]})
+    facts = refresh.Facts(**vars(facts_with(**edits)), quorum=PerNode({}, {}), approved={"nodes": [NODE]})
     assert refresh.report(status.Args(), facts, facts).level is level
 
 
