@@ -24,6 +24,7 @@ from bot.services.monitoring.incidents import (
     update_incidents,
 )
 from bot.services.monitoring.repository import MonitorLease, SnapshotRepository
+from bot.services.monitoring.run_effects import active_steps
 from bot.services.monitoring.snapshot import QUORUM, HealthSnapshot
 
 log = structlog.get_logger()
@@ -100,18 +101,21 @@ class HealthMonitor:
         return snapshot.build_snapshot(FactCollector(self.clusters[name].nodes).gather(snapshot.Facts), at_us)
 
     def _evaluate(self, lease: MonitorLease, current: HealthSnapshot) -> MonitorLease:
-        """Update the incidents, ignoring snapshots taken during a run and issues that a plan predicted."""
-        if self.docket.find((State.RUNNING,), cluster=lease.cluster, limit=1):
-            return lease
+        """Update the incidents, excusing the effects of a run in progress and issues that a plan predicted."""
+        # In this order, so that a run that ends between the two queries is not missed.
+        running = self.docket.find((State.RUNNING,), cluster=lease.cluster, limit=1)
         ended = [
             request
             for request in self._finished_requests(lease.cluster)
-            if (request.ended_us or 0) > lease.memory.judged_us
+            if (request.ended_us or 0) >= lease.memory.judged_us
         ]
-        if any((request.ended_us or 0) >= current.at_us for request in ended):
-            return lease
+        just_ended = [request for request in ended if (request.ended_us or 0) >= current.at_us]
+        steps = [step for request in (*running, *just_ended) for step in active_steps(request, current)]
         expected = expected_issues([request.plan for request in ended if _is_done(request)])
-        return replace(lease, memory=update_incidents(lease.memory, current, expected))
+        memory = update_incidents(
+            lease.memory, current, expected, lambda issue: any(step.explains(issue) for step in steps)
+        )
+        return replace(lease, memory=memory)
 
     def _finished_requests(self, cluster: str) -> list[Request]:
         return self.docket.find(ENDED, cluster=cluster, limit=MAX_RECENT_REQUESTS)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
@@ -12,6 +12,7 @@ from bot.core.action import Json, Severity
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text
 from bot.core.plan import Plan
+from bot.services.monitoring.run_effects import predicts_no_margin
 from bot.services.monitoring.snapshot import MARGIN, OFF, STATUS, HealthIssue, HealthSnapshot, decode_issue
 
 _RANK = (Severity.BAD, Severity.WARNING)
@@ -91,16 +92,28 @@ def decode_state(text: str) -> MonitorState:
 def expected_issues(plans: Collection[Plan]) -> frozenset[str]:
     """Return the issues that these completed plans predicted, which need no alert."""
     stopped = {f"{OFF} {plan.rests_on['node']}" for plan in plans if (plan.action, plan.verb) == ("corosync", "stop")}
-    margins = {MARGIN for plan in plans if plan.after and plan.after.quorate and plan.after.survives == 0}
+    # A plan that disrupts a node predicts the votes during its absence, not afterwards.
+    lasting = [plan for plan in plans if not any(step.disrupts for step in plan.steps)]
+    margins = {MARGIN for plan in lasting if predicts_no_margin(plan)}
     return frozenset(stopped | margins)
 
 
-def update_incidents(memory: MonitorState, sight: HealthSnapshot, meant: Collection[str] = ()) -> MonitorState:
-    """Apply a snapshot. An issue opens when seen twice in a row and resolves when absent twice in a row."""
-    open_keys = [line.trouble.about for one in memory.incidents for line in one.lines if line.over_us is None]
-    new = [issue for issue in sight.troubles if issue.about not in {*open_keys, *memory.meant}]
-    unexpected = [issue for issue in new if issue.about not in meant]
-    missed = tuple(about for about in open_keys if not sight.may_still_have(about))
+def update_incidents(
+    memory: MonitorState,
+    sight: HealthSnapshot,
+    meant: Collection[str] = (),
+    is_excused: Callable[[HealthIssue], bool] = lambda _issue: False,
+) -> MonitorState:
+    """Apply a snapshot. An issue opens when seen twice in a row and resolves when absent twice in a row.
+
+    An excused issue does neither, because the run in progress may be causing or hiding it.
+    """
+    opened = {
+        line.trouble.about: line.trouble for one in memory.incidents for line in one.lines if line.over_us is None
+    }
+    new = [issue for issue in sight.troubles if issue.about not in {*opened, *memory.meant}]
+    unexpected = [issue for issue in new if issue.about not in meant and not is_excused(issue)]
+    missed = tuple(about for about, issue in opened.items() if not (sight.may_still_have(about) or is_excused(issue)))
     resolved = set(missed) & set(memory.missed)
     incidents = tuple(_resolve(one, resolved, sight) for one in memory.incidents)
     confirmed = [IncidentEntry(one, memory.suspected[one.about]) for one in unexpected if one.about in memory.suspected]

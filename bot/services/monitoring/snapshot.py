@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator, Mapping
-from dataclasses import asdict, dataclass, replace
+from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
 from bot.actions import status
@@ -31,6 +32,8 @@ from bot.cluster.links import state
 from bot.cluster.links.state import LinkStats
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
+from bot.cluster.pveceph import health as ceph_health
+from bot.cluster.pveceph.health import CephStatus
 from bot.cluster.quorum import checks as quorum_checks
 from bot.cluster.quorum import qdevice_votes, views
 from bot.cluster.quorum.quorumtool import Quorum
@@ -62,6 +65,7 @@ class Facts:
     addresses: PerNode[Addresses] = NO_ANSWERS
     host_keys: PerNode[HostKeys] = NO_ANSWERS
     pinned_keys: PerNode[PinnedHostKeys] = NO_ANSWERS
+    ceph: PerNode[CephStatus] = NO_ANSWERS
 
 
 @dataclass(frozen=True)
@@ -85,6 +89,14 @@ class HealthIssue:
     fix: Text | None = None
     by: str = STATUS
 
+    @property
+    def kind(self) -> str:
+        return _split(self.about)[0]
+
+    @property
+    def subjects(self) -> list[str]:
+        return _split(self.about)[1]
+
 
 @dataclass(frozen=True)
 class HealthSnapshot:
@@ -94,6 +106,7 @@ class HealthSnapshot:
         verdicts: The headline of each command.
         mute: The nodes that failed to answer a read.
         unchecked: The checks that could not run, such as `disk pve03`, or `ha` for the whole cluster.
+        ceph_restart_effects: The Ceph warnings that a reboot can cause, each with the number of daemons concerned.
     """
 
     at_us: int
@@ -101,6 +114,7 @@ class HealthSnapshot:
     troubles: tuple[HealthIssue, ...] = ()
     mute: tuple[str, ...] = ()
     unchecked: tuple[str, ...] = ()
+    ceph_restart_effects: Mapping[str, int] = field(default_factory=dict)
 
     def may_still_have(self, about: str) -> bool:
         """Return whether an issue persists, got worse or could not be checked. Missing data never resolves it."""
@@ -129,7 +143,12 @@ def decode_snapshot(text: str) -> HealthSnapshot:
     }
     issues = tuple(decode_issue(one) for one in document["troubles"])
     return HealthSnapshot(
-        document["at_us"], verdicts, issues, tuple(document["mute"]), tuple(document.get("unchecked", ()))
+        document["at_us"],
+        verdicts,
+        issues,
+        tuple(document["mute"]),
+        tuple(document.get("unchecked", ())),
+        document.get("ceph_restart_effects", {}),
     )
 
 
@@ -155,6 +174,7 @@ def build_snapshot(facts: Facts, at_us: int) -> HealthSnapshot:
         pmxcfs=facts.pmxcfs,
         clocks=facts.clocks,
         resources=facts.resources,
+        ceph=facts.ceph,
     )
     links_of = state.LinkFacts(facts.conf, facts.stats, NOT_QUERIED, facts.addresses)
     certs_of = certs.Facts(facts.certificates, members=facts.members)
@@ -169,8 +189,20 @@ def build_snapshot(facts: Facts, at_us: int) -> HealthSnapshot:
     findings[STATUS] += tuple(stale_keys(cluster, facts.pinned_keys, facts.host_keys))
     unchecked = tuple(_unchecked(facts, views_of.health, cluster))
     return HealthSnapshot(
-        at_us, verdicts, _distinct_issues(findings, cluster), _unresponsive_nodes(facts, cluster), unchecked
+        at_us,
+        verdicts,
+        _distinct_issues(findings, cluster),
+        _unresponsive_nodes(facts, cluster),
+        unchecked,
+        dict(_ceph_restart_effects(findings[STATUS])),
     )
+
+
+def _ceph_restart_effects(findings: tuple[Finding, ...]) -> Iterator[tuple[str, int]]:
+    """Take the count from Ceph's summary, as in "2 osds down". The OSD map also counts OSDs that are long out."""
+    for finding in filter(ceph_health.is_restart_effect, findings):
+        count = re.match(r"\d+", str(finding.text.values["message"]))
+        yield str(finding.text.values["check"]), int(count[0]) if count else 1
 
 
 def _unchecked(facts: Facts, health: NodeHealth, cluster: ClusterViews) -> Iterator[str]:
@@ -180,6 +212,10 @@ def _unchecked(facts: Facts, health: NodeHealth, cluster: ClusterViews) -> Itera
     readers = (cluster.ring.keys() & facts.ha.by_node.keys() & facts.lrm.by_node.keys()) - health.unavailable
     if not (readers and cluster.best and cluster.best.quorate):
         yield from ("ha", "host-keys")
+    ceph = ceph_health.cluster_status(facts.ceph)
+    may_have_ceph = ceph or any(node in cluster.ids or not cluster.ids for node in facts.ceph.silent)
+    if may_have_ceph and not (ceph and ceph.health):
+        yield CEPH
 
 
 def _unresponsive_nodes(facts: Facts, cluster: ClusterViews) -> tuple[str, ...]:
@@ -244,7 +280,7 @@ def _worse(kind: str, names: list[str]) -> str:
     return " ".join([WORSE.get(kind, ""), *names])
 
 
-OFF, MARGIN, QUORUM, ENDS = "off", "margin", "quorum", "ends"
+OFF, MARGIN, QUORUM, ENDS, CEPH = "off", "margin", "quorum", "ends", "ceph"
 WORSE = {
     "unheard": OFF,
     MARGIN: QUORUM,
@@ -254,11 +290,13 @@ WORSE = {
     "disk": "disk-full",
     "inodes": "inodes-full",
     "ha-fence": "ha-recovery",
+    CEPH: "ceph-error",
 }
 CHECK_OF = {
     "disk-full": "disk",
     "inodes-full": "inodes",
     **dict.fromkeys(("ha-master", "ha-fence", "ha-recovery", "ha-error", "ha-lrm"), "ha"),
+    **dict.fromkeys(("ceph-error", "ceph-unresponsive"), CEPH),
 }
 _NODE, _FILE = ("node",), ("node", "file")
 _LINK, _END, _PAIR, _SIDE = ("link",), ("link", "node"), ("link", "a", "b"), ("link", "nodes")
@@ -283,6 +321,9 @@ _ISSUE_FINDINGS: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (
     ("ha-recovery", _NODE, (ha_checks.IN_RECOVERY, ha_checks.RECOVERY_BLOCKED)),
     ("ha-error", ("sid",), (ha_checks.IN_ERROR,)),
     ("ha-lrm", _NODE, (ha_checks.LRM_STALE, ha_checks.STANDBY_STALE)),
+    (CEPH, ("check",), (ceph_health.WARNING,)),
+    ("ceph-error", ("check",), (ceph_health.ERROR,)),
+    ("ceph-unresponsive", (), (ceph_health.UNRESPONSIVE,)),
     ("qdevice", (), (quorum_checks.QDEVICE_NOT_VOTING, qdevice_votes.SUSPENDED, qdevice_votes.NOT_COUNTED)),
     ("link", _PAIR, (links_checks.DOWN, links_checks.ONE_SIDED)),
     ("link", _LINK, (links_checks.DOWN_EVERYWHERE,)),

@@ -134,16 +134,11 @@ def test_a_lost_quorum_is_told_at_once_also_in_quiet_hours(tower: Tower) -> None
     assert len(tower.told) == 2
 
 
-def test_nothing_is_said_while_a_change_of_ours_runs_and_afterwards_what_it_left(tower: Tower) -> None:
-    docket = SqlRequestRepository(tower.engine, tower.now_us)
+def test_an_unrelated_failure_is_reported_during_a_run(tower: Tower) -> None:
     store_request(tower.engine, "r1")
-    apply_triggers(docket, "r1", Trigger.APPROVE, Trigger.CLAIM)
+    apply_triggers(SqlRequestRepository(tower.engine, tower.now_us), "r1", Trigger.APPROVE, Trigger.CLAIM)
     tower.cluster.power("pve03", "off")
-    tower.looks(4)
-    assert len(tower.told) == 1
-    assert tower.bot().sights.last()[PROD].may_still_have("off pve03")
-    apply_triggers(docket, "r1", Trigger.SUCCEED)
-    tower.looks(2)
+    tower.looks()
     assert tower.told["2.0"] == ["off pve03"]
 
 

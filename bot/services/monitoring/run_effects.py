@@ -1,0 +1,146 @@
+"""Decide which health issues a running change is expected to cause. No I/O."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import dataclass
+from itertools import zip_longest
+
+from bot.actions.reboot import phases
+from bot.approvals.request import NEVER_RAN, Request
+from bot.cluster.ha import checks as ha_checks
+from bot.cluster.health.nodes import PMXCFS_ERROR
+from bot.core.action import Step
+from bot.core.plan import Plan
+from bot.core.units import SECOND_US
+from bot.services.monitoring.snapshot import CEPH, MARGIN, OFF, QUORUM, HealthIssue, HealthSnapshot
+
+SETTLE_S = 60  # pmxcfs, pvestatd and HA catch up after the step that disturbed them
+_MEMBERSHIP_KINDS = frozenset({OFF, "files", "metrics", "ha-lrm", "link", "cut"})
+
+
+def active_steps(request: Request, snapshot: HealthSnapshot) -> Iterator[StepEffects]:
+    """Yield the steps whose effects a snapshot may show: each from its start until shortly after the next starts."""
+    since_us = snapshot.at_us - SETTLE_S * SECOND_US
+    for run, following in zip_longest(request.steps, request.steps[1:]):
+        until_us = following.started_us if following else None
+        if run.progress not in NEVER_RAN and (until_us is None or until_us >= since_us):
+            yield StepEffects(request.plan, run.number, snapshot)
+
+
+def predicts_no_margin(plan: Plan) -> bool:
+    return plan.after is not None and plan.after.quorate and plan.after.survives == 0
+
+
+@dataclass(frozen=True)
+class StepEffects:
+    """The expected effects of one step. A change that is not listed here and has no `Step.disrupts` has none."""
+
+    plan: Plan
+    number: int
+    snapshot: HealthSnapshot
+
+    @property
+    def _step(self) -> Step:
+        return self.plan.steps[self.number]
+
+    def explains(self, issue: HealthIssue) -> bool:
+        if any(step.disrupts for step in self.plan.steps):
+            return self._by_ceph_restart(issue) if issue.kind == CEPH else self._by_disruption(issue)
+        return (issue.kind == MARGIN and predicts_no_margin(self.plan)) or self._by_command(issue)
+
+    def _by_command(self, issue: HealthIssue) -> bool:
+        node = self._step.on
+        match self.plan.action, self.plan.verb:
+            case "corosync", "restart" | "start" | "stop":
+                has_resources = issue.text.code == ha_checks.NODE_OFFLINE.code and node in issue.subjects
+                expected = has_resources or self._by_leaving(node, issue)
+            case "corosync", _:
+                expected = issue.kind == "mtu"
+            case "create" | "join" | "build", _:
+                expected = self._by_joining(issue)
+            case "remove", _:
+                expected = self._by_outage(str(self.plan.rests_on.get("node")), issue)
+            case ("reset", _) | ("updates", "repair"):
+                expected = self._by_outage(node, issue)
+            case "links", "add" | "remove" | "test":
+                expected = self._by_link_change(issue)
+            case "qdevice", _:
+                expected = issue.kind == "qdevice" or (issue.kind == MARGIN and self._has_lost_only("qdevice"))
+            case "certs", _:
+                expected = issue.about in {f"daemons {node} pveproxy", f"daemons {node} pvedaemon"}
+            case "ha", "add" | "arm":  # an idle CRM needs a few rounds to become master
+                expected = issue.text.code in {ha_checks.MASTER_MISSING.code, ha_checks.MASTER_STALE.code}
+            case _:
+                expected = False
+        return expected
+
+    def _by_disruption(self, issue: HealthIssue) -> bool:
+        """Once its Ceph daemons are back, the node must stay up, however long Ceph takes to recover."""
+        wait = self._ceph_daemons_wait()
+        if wait is not None and self.number > wait:
+            return False
+        return any(self._by_outage(node, issue) for node in self._step.disrupts)
+
+    def _by_outage(self, node: str, issue: HealthIssue) -> bool:
+        """Match a restart of the node or its services. SSH logins also fail while /etc/pve is unmounted."""
+        return (issue.kind in {"unheard", "daemons"} and issue.subjects[0] == node) or self._by_leaving(node, issue)
+
+    def _by_leaving(self, node: str, issue: HealthIssue) -> bool:
+        """Match the effects of the node leaving or entering the corosync membership."""
+        if issue.kind == MARGIN or issue.text.code == ha_checks.MASTER_OFFLINE.code:
+            return self._has_lost_only(f"{OFF} {node}")
+        if issue.kind == "mtu":  # discovery restarts with each connection, and the issue names no node
+            return True
+        return node in issue.subjects and (issue.kind in _MEMBERSHIP_KINDS or issue.text.code == PMXCFS_ERROR.code)
+
+    def _has_lost_only(self, voter: str) -> bool:
+        return all(issue.about == voter for issue in self.snapshot.troubles if issue.kind in {OFF, "qdevice"})
+
+    def _by_joining(self, issue: HealthIssue) -> bool:
+        listed = self.plan.rests_on.get("members")
+        members = [str(node) for node in listed] if isinstance(listed, list) else []
+        *others, newest = dict.fromkeys([*members, *(step.on for step in self.plan.steps[: self.number + 1])])
+        if newest in members:
+            return False
+        # A single node loses quorum from the moment a second one is listed until that one starts corosync.
+        if len(others) == 1 and (issue.kind == QUORUM or self._by_leaving(others[0], issue)):
+            return True
+        return issue.about == f"host-keys {newest}" or self._by_outage(newest, issue)
+
+    def _by_link_change(self, issue: HealthIssue) -> bool:
+        """Match the changed link being down while another one carries the traffic."""
+        if issue.kind not in {"link", "parted", "mtu"}:
+            return False
+        link, *nodes = issue.subjects
+        if self.plan.verb == "test":
+            return link == str(self.plan.rests_on.get("link")) and (issue.kind == "mtu" or self._step.on in nodes)
+        return re.search(rf"\blinks {self.plan.verb} {link}\b", self.plan.line) is not None
+
+    def _by_ceph_restart(self, issue: HealthIssue) -> bool:
+        """`ceph status` does not name the daemons that are down, so their number must fit the node."""
+        check, wait, phase = issue.subjects[0], self._ceph_daemons_wait(), self._step.phase
+        count = self.snapshot.ceph_restart_effects.get(check)
+        if count is None or wait is None or phase is None:
+            return False
+        if phase.render("en") not in {phases.REBOOT.render("en"), phases.RECOVER.render("en")}:
+            return False
+        daemons = Counter(name.partition(".")[0] for name in self.plan.steps[wait].argv[4:])
+        if check == "PG_DEGRADED":
+            return daemons["osd"] > 0
+        limits = {
+            "OSD_FLAGS": daemons["osd"],
+            "OSD_DOWN": daemons["osd"],
+            "OSD_HOST_DOWN": min(daemons["osd"], 1),
+            "MON_DOWN": daemons["mon"],
+            "FS_DEGRADED": daemons["mds"],
+            "MDS_INSUFFICIENT_STANDBY": daemons["mds"],
+        }
+        last = wait + 1 if check == "OSD_FLAGS" else wait  # the next step unsets noout
+        return self.number <= last and count <= limits.get(check, 0)
+
+    def _ceph_daemons_wait(self) -> int | None:
+        """Return the number of the step that waits for the node's Ceph daemons, which are its arguments."""
+        return next((n for n, step in enumerate(self.plan.steps) if step.argv[3:4] == ("ceph-daemons-up",)), None)

@@ -1,0 +1,205 @@
+"""During a run, the watch excuses what the run causes and reports everything else."""
+
+from dataclasses import replace
+from unittest.mock import patch
+
+import pytest
+
+from bot.approvals.repository import RequestUpdate
+from bot.approvals.request import Progress, StepRun, Trigger
+from bot.core.action import Severity
+from bot.core.i18n import verbatim
+from bot.demo.cluster.changes import resolve_program
+from bot.demo.cluster.handlers import ceph
+from bot.demo.cluster.model.defects import NONE
+from bot.demo.cluster.simulated import SimulatedCluster
+from bot.services.monitoring.health_monitor import HealthMonitor
+from bot.services.monitoring.run_effects import StepEffects
+from bot.services.monitoring.snapshot import HealthIssue, HealthSnapshot
+from bot.store import SqlRequestRepository
+from bot.store.db.engine import write_tx
+from bot.store.repositories.requests import insert_request
+from tests.actions.patch_day.harness import with_ha_and_ceph
+from tests.services.monitoring.test_health_monitor import PROD, Tower
+from tests.slack import demo_plans
+from tests.store.sample_requests import apply_triggers
+from tests.support.builders import make_request
+
+
+class WatchedRun:
+    """A stored request, and a monitor that is restarted for each poll."""
+
+    def __init__(self, engine, cluster, plan):
+        self.cluster, self.plan, self.tower = cluster, plan, Tower(engine, cluster)
+        self.requests = SqlRequestRepository(engine, self.tower.now_us)
+        self.started, self.seen = 0, set()
+        self.state = self.snapshot = None
+        with write_tx(engine) as connection:
+            insert_request(connection, make_request(made=plan, id="r1", cluster=PROD), (), self.tower.now_us())
+        apply_triggers(self.requests, "r1", Trigger.APPROVE, Trigger.CLAIM)
+
+    def start_next(self):
+        run = StepRun(self.started, Progress.STARTED, started_us=self.tower.now_us())
+        self.requests.change("r1", lambda *_: RequestUpdate(step=run))
+        self.started += 1
+        return self.plan.steps[run.number]
+
+    def skip_to(self, word):
+        while word not in self.start_next().argv:
+            pass
+
+    def end(self, trigger):
+        apply_triggers(self.requests, "r1", trigger)
+
+    def alerts(self):
+        """Poll twice and return the open issues that have been posted."""
+        if self.cluster.situation != self.state:  # reading the cluster is the slow part
+            self.state, self.snapshot = self.cluster.situation, self.tower.bot()._take_snapshot(PROD)
+        with patch.object(HealthMonitor, "_take_snapshot", lambda *_: replace(self.snapshot, at_us=self.tower.at_us)):
+            self.tower.looks()
+        self.seen |= {issue.about for issue in self.snapshot.troubles}
+        return {about for message in self.tower.told.values() for about in message}
+
+
+CEPH_OUTAGE = {"ceph MON_DOWN", "ceph OSD_DOWN", "ceph PG_DEGRADED"}
+OUTAGE = {"off pve03", "margin", *CEPH_OUTAGE}
+
+
+@pytest.fixture(scope="module")
+def update_plan():
+    return with_ha_and_ceph().plan("update pve03")
+
+
+@pytest.fixture
+def run(engine, update_plan):
+    return WatchedRun(engine, with_ha_and_ceph().cluster, update_plan)
+
+
+@pytest.mark.parametrize("line", ["reboot pve01", "update pve02"])
+def test_a_whole_run_raises_no_alert(engine, line):
+    day, node = with_ha_and_ceph(), line.split()[1]
+    run = WatchedRun(engine, day.cluster, day.plan(line))
+    for step in run.plan.steps:
+        run.start_next()
+        assert day.run_step(step), day.output
+        if "wait-boot" in step.argv:  # the simulated reboot takes no time
+            day.cluster.power(node, "off")
+            assert run.alerts() == set()
+            day.cluster.power(node, "on")
+        assert run.alerts() == set(), step.title
+    run.end(Trigger.SUCCEED)
+    assert run.alerts() == set()
+    assert run.seen >= {f"off {node}", "margin", "ceph OSD_FLAGS", *CEPH_OUTAGE}
+
+
+def test_a_second_node_and_lost_quorum_are_reported(run):
+    run.skip_to("wait-boot")
+    run.cluster.power("pve03", "off")
+    run.cluster.power("pve01", "off")
+    assert run.alerts() == {"off pve01", "quorum", "ceph-unresponsive"}
+
+
+@pytest.mark.parametrize(
+    ("step", "excused"), [("write-run-record", set()), ("ceph-clean", {"ceph PG_DEGRADED"}), ("wait-boot", OUTAGE)]
+)
+def test_the_node_is_excused_only_around_its_reboot(run, step, excused):
+    run.skip_to(step)
+    run.cluster.power("pve03", "off")
+    assert run.alerts() == OUTAGE - excused
+
+
+@pytest.mark.parametrize(
+    ("check", "message"), [("OSD_DOWN", "3 osds down"), ("PG_AVAILABILITY", "Reduced data availability: 1 pg inactive")]
+)
+def test_ceph_problems_beyond_the_node_are_reported(run, monkeypatch, check, message):
+    run.skip_to("wait-boot")
+    run.cluster.power("pve03", "off")
+    warnings = {**ceph._warnings(run.cluster.situation), check: message}
+    monkeypatch.setattr(ceph, "_warnings", lambda _state: warnings)
+    assert run.alerts() == {f"ceph {check}"}
+
+
+@pytest.mark.parametrize("trigger", [Trigger.SUCCEED, Trigger.FAIL, Trigger.ABORT, Trigger.LOSE])
+def test_a_problem_that_outlasts_the_run_is_reported(run, trigger):
+    run.skip_to("wait-boot")
+    run.cluster.power("pve03", "off")
+    assert run.alerts() == set()
+    run.end(trigger)
+    assert run.alerts() == OUTAGE
+
+
+def test_an_open_incident_stays_open_while_the_run_hides_it(run):
+    run.cluster.link("pve03", 1, up=False)
+    before = run.alerts()
+    assert before == {"link 1 pve01 pve03", "link 1 pve02 pve03"}
+    run.skip_to("wait-boot")
+    run.cluster.service("pve03", "corosync", runs=False)
+    assert run.alerts() == before
+
+
+def test_a_ceph_warning_is_not_resolved_while_ceph_is_unresponsive(run):
+    run.cluster.change(lambda state: replace(state, noout=frozenset({0})))
+    assert run.alerts() == {"ceph OSD_FLAGS"}
+    for node in ("pve01", "pve03"):
+        run.cluster.power(node, "off")
+    assert run.alerts() >= {"ceph OSD_FLAGS", "ceph-unresponsive"}
+    for node in ("pve01", "pve03"):
+        run.cluster.power(node, "on")
+    run.cluster.change(lambda state: replace(state, noout=frozenset()))
+    assert run.alerts() == set()
+
+
+def scenario_of(command):
+    return next(scenario for scenario in demo_plans.SCENARIOS if scenario[-1].startswith(command))
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "corosync restart",
+        "corosync stop",
+        "join",
+        "build",
+        "links test",
+        "links add",
+        "qdevice setup",
+        "qdevice remove",
+        "certs renew-ca",
+        "ha add",
+        "remove",
+    ],
+)
+def test_no_stage_of_another_change_raises_an_alert(engine, command):
+    name, *earlier, line = scenario_of(command)
+    cluster = SimulatedCluster(demo_plans.STATES[name], blemishes=NONE)
+    cluster.bot_key, cluster.host_keys = demo_plans.KEY, dict.fromkeys(cluster.hosts, demo_plans.KEY)
+    for event in earlier:
+        demo_plans._apply(cluster, event)
+    run = WatchedRun(engine, cluster, demo_plans._request(cluster, line).plan)
+    before = run.alerts()
+    for step in run.plan.steps:
+        run.start_next()
+        for stage in resolve_program(step.argv).stages:
+            cluster._run_stage(step.on, stage)
+            assert run.alerts() <= before, step.title
+
+
+@pytest.mark.parametrize(
+    ("command", "expected", "unexpected"),
+    [
+        ("corosync restart", "off pve04", ("off pve01", "daemons pve04 pveproxy", "ha-fence pve04", "quorum")),
+        ("links test", "link 0 pve01 pve02", ("link 1 pve01 pve02", "link 0 pve01 pve03", "cut 0 pve01 pve02")),
+        ("links add", "link 2", ("link 0", "cut 2")),
+        ("links remove", "link 1 pve01 pve02", ("link 0 pve01 pve02",)),
+        ("qdevice setup", "qdevice", ("off pve01", "quorum")),
+        ("certs renew ", "daemons pve03 pveproxy", ("daemons pve01 pveproxy", "off pve03")),
+        ("join", "quorum", ("unheard new01", "disk-full new02")),
+        ("build", "off new03", ("off new01", "off new02", "quorum")),
+        ("remove", "off pve04", ("off pve01", "quorum")),
+    ],
+)
+def test_expectations_of_the_last_step_are_narrow(command, expected, unexpected):
+    plan = demo_plans.demo_request(scenario_of(command)).plan
+    effects = StepEffects(plan, len(plan.steps) - 1, HealthSnapshot(0, {}))
+    issues = [HealthIssue(about, Severity.BAD, verbatim(about)) for about in (expected, *unexpected, "split")]
+    assert [issue.about for issue in issues if effects.explains(issue)] == [expected]
