@@ -83,7 +83,9 @@ class PatchDay:
         if "approve" in card.buttons:
             card.click(user, "approve")
         else:
-            assert card.approve(user, typed)["errors"] == {}
+            card.click(user, "form/approve")  # on a busy machine, a placeholder opens first
+            form = until(lambda: next((one for one in self.site.sim("state")["views"] if one.get("submit")), None))
+            assert card.send(form["id"], user, typed)["errors"] == {}
         return card
 
     def finish(self, card: Card, state: str = "done") -> None:
