@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import zip_longest
 
+from bot.actions import links
 from bot.actions.reboot import phases
 from bot.approvals.request import NEVER_RAN, Request
 from bot.cluster.ha import checks as ha_checks
 from bot.cluster.health.nodes import PMXCFS_ERROR
+from bot.commands.parser import parse
 from bot.core.action import Step
 from bot.core.plan import Plan
 from bot.core.units import SECOND_US
@@ -115,9 +116,9 @@ class StepEffects:
         if issue.kind not in {"link", "parted", "mtu"}:
             return False
         link, *nodes = issue.subjects
-        if self.plan.verb == "test":
-            return link == str(self.plan.rests_on.get("link")) and (issue.kind == "mtu" or self._step.on in nodes)
-        return re.search(rf"\blinks {self.plan.verb} {link}\b", self.plan.line) is not None
+        if link != str(parse(self.plan.line, {"links": links.ACTION}).args.link):
+            return False
+        return self.plan.verb != "test" or issue.kind == "mtu" or self._step.on in nodes
 
     def _by_ceph_restart(self, issue: HealthIssue) -> bool:
         """`ceph status` does not name the daemons that are down, so their number must fit the node."""

@@ -1,6 +1,9 @@
 """During a run, the watch excuses what the run causes and reports everything else."""
 
+import time
 from dataclasses import replace
+from itertools import count
+from types import SimpleNamespace
 from unittest.mock import patch
 
 import pytest
@@ -11,6 +14,7 @@ from bot.core.action import Severity
 from bot.core.i18n import verbatim
 from bot.demo.cluster.changes import resolve_program
 from bot.demo.cluster.handlers import ceph
+from bot.demo.cluster.handlers.join import ROOT_PASSWORD
 from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.services.monitoring.health_monitor import HealthMonitor
@@ -75,7 +79,7 @@ def run(engine, update_plan):
     return WatchedRun(engine, with_ha_and_ceph().cluster, update_plan)
 
 
-@pytest.mark.parametrize("line", ["reboot pve01", "update pve02"])
+@pytest.mark.parametrize("line", ["reboot pve01", pytest.param("update pve02", marks=pytest.mark.integration)])
 def test_a_whole_run_raises_no_alert(engine, line):
     day, node = with_ha_and_ceph(), line.split()[1]
     run = WatchedRun(engine, day.cluster, day.plan(line))
@@ -173,14 +177,18 @@ def test_no_stage_of_another_change_raises_an_alert(engine, command):
     name, *earlier, line = scenario_of(command)
     cluster = SimulatedCluster(demo_plans.STATES[name], blemishes=NONE)
     cluster.bot_key, cluster.host_keys = demo_plans.KEY, dict.fromkeys(cluster.hosts, demo_plans.KEY)
-    for event in earlier:
-        demo_plans._apply(cluster, event)
+    clock = count(time.time() - 3600, 20)  # each stage settles before the next
+    with patch.object(demo_plans, "time", SimpleNamespace(time=lambda: next(clock))):
+        for event in earlier:
+            demo_plans._apply(cluster, event)
     run = WatchedRun(engine, cluster, demo_plans._request(cluster, line).plan)
     before = run.alerts()
     for step in run.plan.steps:
         run.start_next()
-        for stage in resolve_program(step.argv).stages:
-            cluster._run_stage(step.on, stage)
+        for stage in resolve_program(step.argv, ROOT_PASSWORD).stages:
+            with patch.object(cluster, "_clock", lambda: next(clock)):
+                result = cluster._run_stage(step.on, stage)
+            assert result.goes_on, result.said
             assert run.alerts() <= before, step.title
 
 
@@ -203,3 +211,8 @@ def test_expectations_of_the_last_step_are_narrow(command, expected, unexpected)
     effects = StepEffects(plan, len(plan.steps) - 1, HealthSnapshot(0, {}))
     issues = [HealthIssue(about, Severity.BAD, verbatim(about)) for about in (expected, *unexpected, "split")]
     assert [issue.about for issue in issues if effects.explains(issue)] == [expected]
+
+
+def test_the_changed_link_is_found_however_the_command_was_typed():
+    plan = demo_plans.demo_request(("prod", demo_plans.ON, "links remove --cluster pve-prod 1")).plan
+    assert StepEffects(plan, 0, HealthSnapshot(0, {})).explains(HealthIssue("link 1", Severity.BAD, verbatim("down")))
