@@ -56,7 +56,9 @@ def _changes(node: NodeName, facts: Facts) -> list[PackageChange]:
 
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
-    missing = facts.repair.by_node[args.node].arguments
+    # `--fix-broken` ignores a half-unpacked package whose version is still in the repository (apt 3.0.4).
+    fixes, half_unpacked = facts.repair.by_node[args.node].changes, facts.dpkg.by_node[args.node].half_unpacked
+    missing = [item.argument for item in _changes(args.node, facts) if item in fixes or item.name in half_unpacked]
     step = Step(
         args.node,
         CONFIGURE,

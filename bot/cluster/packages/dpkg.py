@@ -35,6 +35,7 @@ class DpkgState:
         unfinished: Packages that are half installed, unconfigured or waiting for triggers.
         error: Why apt would refuse to run.
         new_configs: Maintainers' versions of locally modified configuration files.
+        half_unpacked: The unfinished packages that must be reinstalled.
     """
 
     ARGV: ClassVar[tuple[str, ...]] = build_read(
@@ -53,6 +54,7 @@ class DpkgState:
     error: str = ""
     is_running: bool = False
     new_configs: tuple[str, ...] = ()
+    half_unpacked: tuple[str, ...] = ()
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -71,6 +73,7 @@ class DpkgState:
             "dpkg was interrupted" if any(map(str.isdecimal, journal.split())) else first_error(check),
             bool(running),
             tuple(sorted(configs.splitlines())),
+            tuple(name for status, name, _ in entries if re.match("i(H|.R)", status)),
         )
 
     @property

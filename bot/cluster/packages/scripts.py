@@ -52,6 +52,7 @@ _INSTALL = f"""{_PREAMBLE}verify "$@"
 # apt refuses to run until dpkg has replayed its journal, and dpkg fails while dependencies are missing.
 _REPAIR = f"""{_PREAMBLE}{CONFIGURE_COMMAND} --force-confdef --force-confold || [ "$#" -gt 0 ]
 if [ "$#" -gt 0 ]; then
+    options="$options --reinstall"
     verify "$@"
     {INSTALL_COMMAND} $options "$@"
 fi
