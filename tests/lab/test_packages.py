@@ -129,7 +129,7 @@ def test_repair_finishes_a_failed_installation(mirror, node, bot):
     update = offer(mirror, node, Package("lab-failing", "2", on_upgrade=f"test ! -e {FAIL_FLAG}"))
     run(node, update.install_steps(), StepOutcome.FAILED)
     assert not may_reboot(node)
-    assert bot.ask("updates").report.asks == ("updates repair pve01",)
+    assert "updates repair pve01" in [finding.ask for finding in bot.ask("updates").report.findings]
     assert_state(bot.change("updates repair pve01"), State.FAILED)
 
     node.sh(f"rm {FAIL_FLAG}")

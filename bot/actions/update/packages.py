@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
@@ -20,8 +19,6 @@ from bot.core.names import NodeName
 # Free MiB below which an update is refused, and below which it gets a warning. pve8to9 also warns at 5 GB.
 SYSTEM_MIB = (1024, 5000)
 BOOT_MIB = (100, 250)
-# Besides kernels, the packages whose old code stays in use until a reboot.
-_NEEDS_REBOOT = re.compile(r"(intel|amd64)-microcode|pve-firmware|libc6|systemd|dbus|ceph-(mds|mgr|mon|osd)")
 
 
 @dataclass(frozen=True)
@@ -51,12 +48,8 @@ class NodeUpdate:
 
     @property
     def needs_reboot(self) -> bool:
-        kernels, changes = self.facts.kernels.by_node.get(self.node), self._upgrade.changes
-        return (
-            bool(kernels and kernels.after(changes).is_reboot_due)
-            or any(self.expected_kernel in {"", kernel} for kernel in self._new_kernels)
-            or any(_NEEDS_REBOOT.fullmatch(change.name) for change in changes)
-        )
+        kernels = self.facts.kernels.by_node.get(self.node)
+        return kernels is not None and kernels.needs_reboot_after(self._upgrade.changes)
 
     def findings(self) -> list[Finding]:
         found = check_packages(self.facts, self.node)
@@ -114,7 +107,8 @@ class NodeUpdate:
             return found
         changes = [PackageChange.from_line(str(line)) for line in lines]
         if missing := [change.name for change in changes if not dpkg.has_applied(change)]:
-            found.append(Finding(Severity.WARNING, NOT_APPLIED.format(node=self.node, names=abbreviate(missing))))
+            text = NONE_APPLIED if len(missing) == len(changes) and not found else NOT_APPLIED
+            found.append(Finding(Severity.WARNING, text.format(node=self.node, names=abbreviate(missing))))
         return [*found, *check_new_configs(dpkg, self.node)]
 
 
@@ -140,6 +134,11 @@ LOW_SPACE = Text(
 FREE_SPACE = Text(
     en="Aim for {mib} MiB. `apt autoremove` removes old kernels",
     fr="Visez {mib} Mio. `apt autoremove` supprime les anciens noyaux",
+)
+NONE_APPLIED = Text(
+    en="No packages were installed on {node}",
+    fr="Aucun paquet n'a été installé sur {node}",
+    code="packages.none-applied",
 )
 NOT_APPLIED = Text(
     en="Not at the approved version on {node}: {names}",

@@ -41,7 +41,11 @@ def report(args: Args, _before: Facts, facts: Facts) -> Report:
     unfinished = unfinished_runs(facts.records, nodes)
     found = (*unfinished, *(finding for node in nodes for finding in _check_node(facts, node)))
     level, headline = _verdict(facts, nodes, found)
-    asks = () if unfinished else tuple(filter(None, (next_request(facts, node) for node in nodes)))[:1]
+    # `update` and `reboot` refuse to run while a member is offline.
+    is_degraded = any(
+        not entry.online for members in facts.members.by_node.values() for entry in members.nodes.values()
+    )
+    asks = () if unfinished or is_degraded else tuple(filter(None, (next_request(facts, node) for node in nodes)))[:1]
     return Report(
         level,
         headline,
@@ -79,8 +83,10 @@ def _row(facts: Facts, node: NodeName) -> tuple[Cell, ...]:
     reboot: Cell = {True: DUE, False: NOT_DUE, None: UNKNOWN}[is_reboot_due(facts, node)]
     if kernels and kernels.next_boot not in {"", kernels.running}:
         reboot = DUE_FOR.format(kernel=kernels.next_boot)
+    elif kernels and reboot is NOT_DUE and pending_count(facts, node):
+        reboot = AFTER_UPDATE if kernels.needs_reboot_after(facts.upgrade.by_node[node].changes) else NOT_DUE
     age = _format_age(repositories.age_s if repositories else None)
-    return (node, describe_node(facts, node), age, kernels.running if kernels else UNKNOWN, reboot)
+    return (node, describe_node(facts, node), reboot, age, kernels.running if kernels else UNKNOWN)
 
 
 def _format_age(age_s: int | None) -> Cell:
@@ -129,6 +135,7 @@ NOTHING_TO_INSTALL = Text(
 )
 DUE = Text(en="due", fr="requis")
 DUE_FOR = Text(en="due: {kernel}", fr="requis : {kernel}")
+AFTER_UPDATE = Text(en="after update", fr="après mise à jour")
 NOT_DUE = Text(en="not due", fr="non requis")
 DAYS = Text(en="{n} {n:day|days}", fr="{n} {n:jour|jours}")
 PENDING_ON = Text(en="Pending on {nodes}", fr="En attente sur {nodes}")
@@ -138,7 +145,7 @@ MORE = Text(
 COLUMNS = (
     Text("Node"),
     Text("State"),
+    Text(en="Reboot", fr="Redémarrage"),
     Text(en="List age", fr="Âge des listes"),
     Text(en="Running kernel", fr="Noyau actif"),
-    Text(en="Reboot", fr="Redémarrage"),
 )

@@ -14,6 +14,8 @@ from bot.core.action import CommandResult
 _RELEASE = re.compile(r"\d[\w.+~-]*")
 # Backups and signatures are not kernels.
 _IMAGE = re.compile(rf"^vmlinuz-(?!.*(?:\.dpkg-.*|\.sig|\.old)$)({_RELEASE.pattern})$", re.MULTILINE)
+# Besides kernels, the packages whose old code stays in use until a reboot.
+_NEEDS_REBOOT = re.compile(r"(intel|amd64)-microcode|pve-firmware|libc6|systemd|dbus|ceph-(mds|mgr|mon|osd)")
 _GRUB_DEFAULT = re.compile(r"""GRUB_DEFAULT=["']?([^"'\s#]*)""")
 
 
@@ -68,6 +70,14 @@ class Kernels:
     @property
     def is_reboot_due(self) -> bool:
         return self.is_flagged or self.next_boot not in {"", self.running}
+
+    def needs_reboot_after(self, changes: Sequence[PackageChange]) -> bool:
+        after = self.after(changes)
+        return (
+            after.is_reboot_due
+            or any(after.next_boot in {"", change.kernel} for change in changes if change.kernel and change.new)
+            or any(_NEEDS_REBOOT.fullmatch(change.name) for change in changes)
+        )
 
     def after(self, changes: Sequence[PackageChange]) -> Self:
         """Predict the kernels once `changes` are applied."""

@@ -112,7 +112,7 @@ def test_current_node_gets_no_steps_and_no_button():
     facts = facts_with(**pending())
     update = NodeUpdate(facts, NODE)
     assert update.download_steps() == update.install_steps() == ()
-    assert (report(facts).level, report(facts).asks) == (Severity.GOOD, ())
+    assert (report(facts).level, next_request(facts, NODE)) == (Severity.GOOD, "")
 
 
 def test_node_that_only_needs_a_reboot_is_offered_one():
@@ -124,7 +124,18 @@ def test_node_that_only_needs_a_reboot_is_offered_one():
 def test_outcome_names_packages_that_were_not_installed():
     """PegaProx/project-pegaprox#183: an interrupted run showed as updated."""
     update = NodeUpdate(DEMO, NODE)
-    assert [finding.code for finding in update.outcome(update.preconditions())] == ["packages.not-applied"]
+    assert [finding.code for finding in update.outcome(update.preconditions())] == ["packages.none-applied"]
+    partial = NodeUpdate(facts_with(dpkg={"installed": {("qemu-server", "9.1.4")}}), NODE)
+    assert [finding.code for finding in partial.outcome(update.preconditions())] == ["packages.not-applied"]
+
+
+def test_update_is_offered_once_all_members_are_online():
+    nodes = SimulatedNodes(SimulatedCluster())
+    assert run(nodes, "updates").report.asks == ()
+    nodes.cluster.power("pve04", "on")
+    shown = run(nodes, "updates").report
+    assert shown.asks == ("update pve01",)
+    assert status.AFTER_UPDATE in shown.tables[0].rows[0]
 
 
 @pytest.mark.parametrize("doubt", [{"refresh_error": "401"}, {"attempted_s": NOW}, {"now_s": NOW * 2}, {"sources": ()}])
