@@ -171,7 +171,7 @@ def describe_undo(args: Args, facts: Facts) -> Text:
     ids = place_guests(facts.of(args)).homes
     if len(ids) > _MAX_LISTED:
         return UNDO.format(node=args.node)
-    return verbatim(f"/pve-cluster {return_command(args.node, ids)}")
+    return RUN.format(line=f"/pve-cluster {return_command(args.node, ids)}")
 
 
 def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
@@ -192,6 +192,7 @@ UNDO = Text(
     en="The result has a button that returns the guests to {node}",
     fr="Le résultat propose un bouton pour ramener les invités sur {node}",
 )
+RUN = Text("Run {line}")
 UNLOCKED = Text("guest {id} is on {node} and unlocked")
 ALL_UNLOCKED = Text("each guest is on {node} and unlocked")
 QUORATE = Text("the cluster is quorate")

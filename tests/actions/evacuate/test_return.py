@@ -40,7 +40,7 @@ def test_the_guests_that_left_are_offered(takeover):
 
 
 def test_the_card_names_the_command_that_undoes_it():
-    assert build_plan(default_facts()).undo.render("en") == "/pve-cluster return pve01 --guests 100,101,102"
+    assert build_plan(default_facts()).undo.render("en") == "Run /pve-cluster return pve01 --guests 100,101,102"
 
 
 def test_nothing_is_offered_if_nothing_moved():
