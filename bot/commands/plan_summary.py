@@ -48,12 +48,13 @@ class StepGroup:
 
 
 def group_steps(plan: Plan) -> list[StepGroup]:
-    """Fold the repeated steps of a long plan. Every distinct kind of command keeps a group of its own."""
+    """Fold the repeated steps of a long plan within each phase. Every kind of command keeps its own group."""
     size = sum(len(step.title.render("en")) + sum(map(len, main_commands(step))) for step in plan.steps)
     names = _node_names(plan)
     groups: dict[object, dict[int, Step]] = {}
     for number, step in enumerate(plan.steps, 1):
-        groups.setdefault(_shape(step, names) if size > UNFOLDED_MAX else number, {})[number] = step
+        phase = step.phase.render("en") if step.phase else None
+        groups.setdefault((phase, _shape(step, names)) if size > UNFOLDED_MAX else number, {})[number] = step
     return [StepGroup(tuple(group), tuple(group.values())) for group in groups.values()]
 
 

@@ -40,6 +40,11 @@ def test_shell_without_words_is_reported(guard):
     assert UNDESCRIBED.render("en") in describe_preconditions(stored.steps).render("en")
 
 
+def test_steps_are_not_folded_across_phases():
+    steps = tuple(replace(STEP, phase=verbatim(phase)) for phase in ("Check", "Check again") for _ in range(40))
+    assert [group.numbers[0] for group in group_steps(replace(make_plan(), steps=steps))] == [1, 41]
+
+
 def test_conditions_are_listed_once_and_generalized_if_they_vary():
     steps = [replace(STEP, guard=build_guard(*require_conf("lab", version))) for version in (7, 7, 8)]
     assert describe_preconditions(steps[:2]).render("en") == "cluster is lab, config version is 7"
