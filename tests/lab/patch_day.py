@@ -49,6 +49,9 @@ class PatchDay:
 
     # Slack
 
+    def ask(self, line: str) -> str:
+        return _texts(self.site.sim("slash", user=ALICE, channel=OPS, text=line, wait_s=60)["messages"])
+
     def request(self, line: str) -> Card:
         return self._new_card(self.site.sim("slash", user=ALICE, channel=OPS, text=line, wait_s=60))
 
