@@ -225,13 +225,16 @@ class Runner:
         return self.follower.wait(request, number, heard, check_stop, self._seconds_left(request, number))
 
     def _follow(self, request: Request, number: int) -> StepRun:
+        check_stop = partial(self._check_stop, request)
         if request.plan.absence_s(number):
             try:
-                self.follower.wait_out_absence(request, number, partial(self._check_stop, request))
+                is_back = self.follower.wait_out_absence(request, number, check_stop)
             except RunStoppedError:
                 return replace(request.steps[number], progress=Progress.UNKNOWN)
+            if not is_back:  # as if the following wait had timed out, which leaves the cluster unlocked
+                return replace(request.steps[number], progress=Progress.FAILED)
         if request.plan.steps[number].kill_on_timeout:
-            return self.follower.follow(request, number, partial(self._record_output, request, number))
+            return self.follower.follow(request, number, partial(self._record_output, request, number), check_stop)
         return self._follow_without_limit(request, number)
 
     def _follow_without_limit(self, request: Request, number: int) -> StepRun:
@@ -249,7 +252,7 @@ class Runner:
                     self._post(request, Report(Severity.WARNING, outcomes.overdue_message(request, number)))
                     has_warned = True
 
-        return self.follower.follow(request, number, heard)
+        return self.follower.follow(request, number, heard, partial(self._check_stop, request))
 
     def _seconds_left(self, request: Request, number: int) -> float:
         """Return the rest of a step's timeout, which counts from its stored start."""

@@ -105,19 +105,30 @@ class StepMonitor:
             node = request.plan.steps[number].on
             return NO_ANSWER.format(node=node).render(self.language)
 
-    def follow(self, request: Request, number: int, heard: Callable[[str], object]) -> StepRun:
+    def follow(
+        self, request: Request, number: int, heard: Callable[[str], object], check_stop: StopCheck = lambda: None
+    ) -> StepRun:
         """Poll a step until it ends, passing its output to `heard` whenever it grows.
 
         For a step that is never killed, `heard` is called on every poll, so that it can report the step as overdue.
+        `check_stop` is called only once the node has been unreachable for the grace period.
         """
         ticket, run = self._ticket(request, number), request.steps[number]
         until_us = self._deadline(ticket.timeout_s + self.pace.grace_s)
         # An upgrade can keep sshd or root's authorized keys away for much of its duration.
         grace_s = max(self.pace.grace_s, 0 if ticket.kill_on_timeout else ticket.timeout_s)
         printed, wait_s, failures = "", self.pace.look_s, 0
+        lost_at_us = self._deadline(self.pace.grace_s)
         while True:
             status = self._read_status(request, ticket)
             result = self._outcome(request, ticket, status, run.boot_id)
+            if status is not None:
+                lost_at_us = self._deadline(self.pace.grace_s)
+            elif self.now_us() >= lost_at_us:
+                try:
+                    check_stop()
+                except RunStoppedError:
+                    result = StepResult(StepOutcome.UNKNOWN)
             if result is None and self.now_us() >= until_us:
                 result = StepResult(StepOutcome.UNKNOWN)
             if result is not None and result.fate is not StepOutcome.ACTIVE:
@@ -154,8 +165,8 @@ class StepMonitor:
         except RunStoppedError:
             return replace(run, progress=Progress.FAILED)
 
-    def wait_out_absence(self, request: Request, number: int, check_stop: StopCheck) -> None:
-        """Wait until the result of a step that takes its node away can be read, or the node is overdue.
+    def wait_out_absence(self, request: Request, number: int, check_stop: StopCheck) -> bool:
+        """Wait until the result of a step that takes its node away can be read. Return False on a timeout.
 
         Raises:
             RunStoppedError: The run was stopped while the node was away.
@@ -170,7 +181,8 @@ class StepMonitor:
             elif status.is_active and not status.result:
                 self.sleep(self.pace.look_s)
             else:
-                return
+                return True
+        return self._read_status(request, ticket) is not None
 
     def is_unsent(self, request: Request, number: int) -> bool:
         """Return whether the node proves that a step recorded as started has not reached it."""

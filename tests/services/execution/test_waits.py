@@ -184,6 +184,26 @@ def test_a_takeover_waits_for_the_node_that_the_current_step_rebooted(world, is_
     assert (scenario.run(), scenario.seconds, world.nodes.sent()) == (state, seconds, ["a1-0"])
 
 
+def test_a_takeover_whose_node_never_returns_fails_on_time_without_a_lock(world):
+    scenario = Scenario(world, WORK, WAIT)
+    scenario.crash(afterwards=die)
+    scenario.away = lambda: True
+    assert (scenario.run(), scenario.seconds, told(world)) == (State.FAILED, WAIT.timeout_s, ["left at 0"])
+    assert_verifiable(world)
+
+
+@pytest.mark.parametrize("kill_on_timeout", [False, True])
+@pytest.mark.parametrize(("away_s", "progress"), [(90, Progress.DONE), (9000, Progress.UNKNOWN)])
+def test_stop_gives_up_a_long_step_only_if_its_node_is_lost(world, kill_on_timeout, away_s, progress):
+    scenario = Scenario(world, replace(INSTALL, kill_on_timeout=kill_on_timeout), WORK, WAIT)
+    scenario.crash(afterwards=die)
+    scenario.away = lambda: scenario.seconds < away_s
+    scenario.stop()
+    scenario.run()
+    assert (world.progress()[0], world.nodes.sent()) == (progress, ["a1-0"])
+    assert scenario.seconds <= 140
+
+
 @pytest.mark.parametrize(("away_s", "state"), [(20, State.SUCCEEDED), (60, State.ABORTED)])
 def test_a_node_may_refuse_logins_briefly_between_steps(world, away_s, state):
     scenario = Scenario(world, WORK, WORK)
