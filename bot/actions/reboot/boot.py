@@ -27,25 +27,36 @@ REBOOT_COMMAND = "systemctl reboot"
 DEFAULT_WAIT_MINUTES = 20
 DELAY_S = 5  # lets the bot read the step's result while the node is still up
 GUARD_S = 40
+ARM_S = 60
 WINDOW_S = 50  # shorter than any wait, so that the node cannot reboot after a timeout
 SHUTDOWN_S = 45  # inhibitor locks may delay the start of the shutdown
 ARMED, REQUESTED, REFUSED = "the reboot timer is armed", "systemd was asked to reboot", "a check failed"
-STORAGE_STATUS = ("pvesm", "status")
+STORAGE_STATUS = ("cat", "/etc/pve/.rrd")
 SYSTEM_STATE = ("systemctl", "is-system-running")
 
 
 def reboot_steps(
-    node: NodeName, facts: Facts, extra_guard: Iterable[str] = (), *, kernel: str = "", minutes: int | None = None
+    node: NodeName,
+    facts: Facts,
+    extra_guard: Iterable[str] = (),
+    *,
+    late_guard: Iterable[str] = (),
+    kernel: str = "",
+    minutes: int | None = None,
 ) -> tuple[Step, Step]:
-    """Return the step that arms the reboot, and the wait for a new boot ID and for `kernel`, if given."""
-    lines = guards.build_guard(*extra_guard, *_network_guard(node, facts), *gates.guard_lines(node, facts))
+    """Return the step that arms the reboot, and the wait for a new boot ID and for `kernel`, if given.
+
+    Slow checks belong in `extra_guard`, which runs first. `late_guard` follows the check for running tasks, so that
+    an arriving guest is seen either as a migration or as a running guest.
+    """
+    lines = guards.build_guard(*extra_guard, *_network_guard(node, facts), *gates.guard_lines(node, facts, *late_guard))
     minutes = minutes or DEFAULT_WAIT_MINUTES
     arm = Step(
         node,
         REBOOT.format(node=node),
         ("sh", "-c", _ARM, ARM_NAME),
         with_descriptions(_TIME_LIMITED.replace("@GUARD@", lines), describe(lines)),
-        timeout_s=minutes * 60,  # a bot that takes over may not get the result until the node is back
+        timeout_s=ARM_S,
         marker=ARMED,
         key_commands=(REBOOT_COMMAND,),
         disrupts=(node,),
@@ -89,7 +100,7 @@ def _recovery_lines(node: NodeName, facts: Facts) -> Iterator[str]:
         yield _DAEMONS_RUN.replace("@UNITS@", join(running))
     usage = facts.resources.any.rooms if facts.resources.any else {}
     if active := sorted(name for (owner, name), storage in usage.items() if owner == node and storage.is_there):
-        yield _STORAGES_ACTIVE.replace("@STORAGES@", join(active))
+        yield _STORAGES_ACTIVE.replace("@NODE@", node).replace("@STORAGES@", join(active))
     if node in facts.ids and facts.uses_ha:
         yield from (gates.READ_HA, gates.MASTER_ACTIVE)
         yield _LRM_RUNS.replace("@NODE@", node).replace("@RECENT@", join(recent_lrm_status(node)))
@@ -194,10 +205,11 @@ done"""
 _QDEVICE_VOTES = r"""printf '%s\n' "$quorum" | grep -q ' A,V,.*(local)' || fail 'the QDevice is not voting'"""
 _WRITABLE = f'[ -n "$({join(Writable.ARGV)})" ] || fail "/etc/pve is read-only"'
 _DAEMONS_RUN = 'for unit in @UNITS@; do systemctl is-active --quiet "$unit" || fail "$unit is not running"; done'
-# /cluster/resources may still show the state before the reboot. Columns: pve-storage 0e58fffc, CLI/pvesm.pm.
-_STORAGES_ACTIVE = rf"""storages=$({join(STORAGE_STATUS)})
+# `pvesm status` contacts every storage, even with --storage, so a dead one would outlast the probe. pvestatd publishes
+# only active storages (pve-manager 9.2.11, pvestatd.pm), and a node's own .rrd starts empty (pve-cluster, status.c).
+_STORAGES_ACTIVE = rf"""storages=$({join(STORAGE_STATUS)} | grep -aE '^pve[^/]*-storage[^/]*/') || :
 for id in @STORAGES@; do
-  printf '%s\n' "$storages" | grep -Eq "^$id +[^ ]+ +active " || fail "storage $id is not active"
+  case $storages in *"/@NODE@/$id:"*) ;; *) fail "storage $id is not active" ;; esac
 done"""
 # ha-manager shows maintenance and disarm mode even for a dead LRM (pve-ha-manager 5.2.0, API2/HA/Status.pm).
 _LRM_RUNS = r"""[ -n "$(@RECENT@)" ] &&

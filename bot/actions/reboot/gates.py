@@ -218,9 +218,9 @@ def _reboot_warnings(node: NodeName, facts: Facts) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, JUMP_HOST.format(node=node))
 
 
-def guard_lines(node: NodeName, facts: Facts) -> tuple[str, ...]:
+def guard_lines(node: NodeName, facts: Facts, *before_votes: str) -> tuple[str, ...]:
     """Return the guard for a step on the node, valid until it reboots."""
-    return (*_identity_lines(node, facts), *_transient_lines(node, facts))
+    return (*_identity_lines(node, facts), *_transient_lines(node, facts, *before_votes))
 
 
 def wait_step(node: NodeName, facts: Facts, minutes: int | None = None) -> Step:
@@ -235,9 +235,10 @@ def _identity_lines(node: NodeName, facts: Facts) -> tuple[str, ...]:
     return guards.require_hostname(node), precondition(NO_OTHER_REBOOT, same_boot, _NOT_SCHEDULED)
 
 
-def _transient_lines(node: NodeName, facts: Facts) -> Iterator[str]:
+def _transient_lines(node: NodeName, facts: Facts, *before_votes: str) -> Iterator[str]:
     """Yield the conditions that may clear by themselves. Votes come last, so that they are the freshest."""
     yield precondition(NO_TRANSFERS, _NO_TRANSFERS)
+    yield from before_votes
     if facts.views.is_unjoined(node):
         return
     peers = facts.peers(node)

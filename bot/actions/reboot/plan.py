@@ -166,12 +166,12 @@ class NodeRun:
 
     def _reboot(self) -> Iterator[Step]:
         node, storage = self.node, self.facts.for_ceph
-        guard = (guests.require_no_running_guests(node), require_dpkg_clean(), *ceph.guard_lines(node, storage))
+        slow, late = ceph.guard_lines(node, storage), (require_dpkg_clean(), guests.require_no_running_guests(node))
         yield from in_phase(phases.RECHECK, *self._wait_for_gates())
         yield from in_phase(
             phases.REBOOT,
             *ceph.set_noout(node, storage, storage.unflagged),
-            *boot.reboot_steps(node, self.facts, guard, kernel=self.kernel, minutes=self.args.minutes),
+            *boot.reboot_steps(node, self.facts, slow, late_guard=late, kernel=self.kernel, minutes=self.args.minutes),
         )
 
     def _recover(self) -> Iterator[Step]:

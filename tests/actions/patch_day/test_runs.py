@@ -156,3 +156,10 @@ def test_outages_are_refused(line, down):
     for node in down:
         day.cluster.power(node, "off")
     assert day.blockers(line)
+
+
+def test_the_reboot_guard_looks_for_guests_after_its_slow_checks():
+    """A migration that ended between `qm list` and the task list would be seen by neither."""
+    (guard,) = (step.guard for step in with_ha_and_ceph().plan("reboot pve02").steps if "arm-reboot" in step.argv)
+    checks = ["ok-to-stop", "/cluster/tasks", "dpkg-query", "qm list", "corosync-quorumtool"]
+    assert sorted(checks, key=guard.index) == checks

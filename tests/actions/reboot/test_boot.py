@@ -109,7 +109,8 @@ def test_a_hanging_guard_refuses(healthy):
         (("corosync-cfgtool", "-n"), "", "link 0 is down"),
         (Writable.ARGV, "", "/etc/pve is read-only"),
         (("systemctl", "is-active", "--quiet", "pveproxy"), ProcessOutput(exit=3), "pveproxy is not running"),
-        (boot.STORAGE_STATUS, "nfs nfs inactive 0 0 0 0.00%", "storage nfs is not active"),
+        (boot.STORAGE_STATUS, "", "storage nfs is not active"),
+        (boot.STORAGE_STATUS, "pve2-storage/pve02/nfs:1:2:3\npve2-storage/pve01/nfs2:1", "storage nfs is not active"),
         (HA_STATUS, "quorum OK", "HA has no active master"),
         (HA_STATUS, "master pve02 (active, Fri)\nlrm pve01 (restart mode, Fri)", "the HA LRM is not ready"),
         (boot.recent_lrm_status(NODE), "", "the HA LRM is not ready"),
@@ -119,6 +120,16 @@ def test_recovery_names_what_it_waits_for(healthy, argv, answer, progress):
     cluster, facts = healthy
     script = f"BOT_TIME={int(time.time())}\n{boot.recovery_step(NODE, facts).argv[2]}"
     assert cluster.shell(script, {argv: answer}) == (NOT_YET, progress)
+
+
+@pytest.mark.parametrize("key", ["pve2-storage", "pve-storage-9.0"])
+def test_recovery_reads_storages_without_contacting_them(healthy, tmp_path, key):
+    """Proxmox VE 8 and 9 use different keys, and pmxcfs ends the file with a NUL."""
+    cluster, facts = healthy
+    rrd = tmp_path / "rrd"
+    rrd.write_text(f"{key}/pve01/nfs:1798159594:12636766208:36421632\n\0")
+    script = boot.recovery_step(NODE, facts).argv[2].replace("/etc/pve/.rrd", f"<{rrd}")
+    assert cluster.shell(script, {("pvesm", "status"): ProcessOutput(exit=124)}) == (0, "")
 
 
 def test_recovery_does_not_depend_on_a_peer_that_failed_meanwhile():

@@ -16,10 +16,6 @@ from bot.demo.cluster.model.state import ClusterState, Power
 from bot.demo.cluster.program import ProcessOutput, Scripts, single_stage
 
 DOWNTIME_S = 4
-STORAGES = (
-    "Name         Type     Status           Total            Used       Available        %\n"
-    "nfs           nfs     active      2147483648       536870912      1610612736   25.00%\n"
-)
 
 
 def _arm(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
@@ -62,13 +58,12 @@ def _tasks(host: HostContext) -> Iterator[dict[str, object]]:
 
 
 def _guard_commands(host: HostContext) -> tuple[Argv, ...]:
-    return Tasks.ARGV, boot.SYSTEM_STATE, boot.STORAGE_STATUS, boot.recent_lrm_status(host.node)
+    return Tasks.ARGV, boot.SYSTEM_STATE, boot.recent_lrm_status(host.node)
 
 
 _FIXED: dict[Argv, ProcessOutput] = {
     BackupJobs.ARGV: ProcessOutput("[]\n"),
     SshClient.ARGV: ProcessOutput("127.0.0.1 50022 127.0.0.1 22\n"),
-    boot.STORAGE_STATUS: ProcessOutput(STORAGES),
 }
 SCRIPTS: Scripts = {boot.ARM_NAME: lambda _invocation: single_stage(_arm)}
 HANDLER = ReadHandler(_answer, _files, _guard_commands)

@@ -97,7 +97,7 @@ def node_metrics(now: ClusterState, node: str, clock: float, offsets_s: Mapping[
     """Render the node and storage lines of /etc/pve/.rrd, each stamped by its node's clock."""
     return "".join(
         f"pve-node-9.0/{name}:86400::{int(clock + offsets_s.get(name, 0))}:0.2:8:0.02{':0' * 16}\n"
-        f"pve-storage-9.0/{name}/local:{int(clock + offsets_s.get(name, 0))}:{96 << 30}:{12 << 30}\n"
+        f"pve-storage-9.0/{name}/nfs:{int(clock + offsets_s.get(name, 0))}:{96 << 30}:{12 << 30}\n"
         for name in sorted({node, *now.last_seen(node)})
     )
 
