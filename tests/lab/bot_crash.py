@@ -27,11 +27,11 @@ class _CrashingMonitor:
     def __getattr__(self, name: str) -> object:
         return getattr(self.follower, name)
 
-    def follow(self, request: Request, number: int, heard: Callable[[str], object]) -> StepRun:
+    def follow(self, request: Request, number: int, heard: Callable[[str], object], *rest) -> StepRun:
         if number == self.number:
             self.sent()
             raise SimulatedCrash
-        return self.follower.follow(request, number, heard)
+        return self.follower.follow(request, number, heard, *rest)
 
 
 def run_until_crash(bot: ChangeDriver, request: Request, number: int, sent: Callable[[], object]) -> None:

@@ -24,10 +24,10 @@ class _MidStepMonitor:
     def __getattr__(self, name: str) -> object:
         return getattr(self.follower, name)
 
-    def follow(self, request: Request, number: int, heard: Callable[[str], object]) -> StepRun:
+    def follow(self, request: Request, number: int, heard: Callable[[str], object], *rest) -> StepRun:
         self.lab.wait_for(self.node, command=self.command)
         self.happens(request)
-        return self.follower.follow(request, number, heard)
+        return self.follower.follow(request, number, heard, *rest)
 
 
 def with_mid_step_hook(

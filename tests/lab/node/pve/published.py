@@ -4,6 +4,7 @@ import os
 import time
 
 from .addresses import ip_of
+from .api_resources import storages
 from .corosync_conf import nodes_of, parse
 from .files import CONF, LOCAL_CONF, NODE, PVE, RUN, read, write
 from .guests import FOLDER, all_guests, file_of, guest, names_in, status_file
@@ -71,7 +72,10 @@ class StatusFiles:
         text = "".join(self._guest_metrics(vmid, *where, now) for vmid, where in sorted(guests.items()))
         text += "".join(f"pve-node-9.0/{node}:100::{now - now % 10}:0.2:2:0.02{':0' * 16}\n" for node in sorted(nodes))
         text += "".join(
-            f"pve-storage-9.0/{node}/local:{now - now % 10}:{1 << 34}:{1 << 30}\n" for node in sorted(nodes)
+            f"pve-storage-9.0/{node}/{name}:{now - now % 10}:{1 << 34}:{1 << 30}\n"
+            for name, (_, only) in self.kept([f"{PVE}/storage.cfg"], storages).items()
+            for node in sorted(nodes)
+            if not only or node in only
         )
         if self._is_new("rrd", text):
             _write("rrd", f"{text}\0")
