@@ -149,8 +149,8 @@ class _HookedMonitor:
         self.after_step(number)
         return ended
 
-    def follow(self, request: Request, number: int, heard: Callable[[str], object]) -> StepRun:
-        ended = self.follower.follow(request, number, heard)
+    def follow(self, request: Request, number: int, *args) -> StepRun:
+        ended = self.follower.follow(request, number, *args)
         self.after_step(number)
         return ended
 
