@@ -8,9 +8,7 @@ from tests.demo.demo_process import Demo
 RUN_MS = 120_000
 
 
-def test_five_steps_lead_from_a_status_over_an_approved_change_to_a_broken_node(
-    spent_demo: Demo, windows: Windows
-) -> None:
+def test_tour_covers_status_removal_failure_and_update(spent_demo: Demo, windows: Windows) -> None:
     page = windows(spent_demo.about["page"], toured=False)
     tour, said, form = page.locator("#tour"), page.locator("#messages"), page.locator("#modal")
     tour.get_by_role("button", name="Show the status").click()
@@ -26,7 +24,15 @@ def test_five_steps_lead_from_a_status_over_an_approved_change_to_a_broken_node(
     expect(said).to_contain_text("— done", timeout=RUN_MS)
     tour.get_by_role("button", name="Power off pve03").click()
     expect(said).to_contain_text("3 of 4 votes")
+    tour.get_by_role("button", name="Power on and list updates").click()
+    expect(said).to_contain_text("proxmox-kernel")
+    tour.get_by_role("button", name="Request update of pve01").click()
+    expect(said).to_contain_text("waiting for approval")
+    tour.get_by_role("button", name="Review as carol").click()
+    form.get_by_label("pve01").fill("pve01")
+    form.get_by_role("button", name="Approve").click()
+    expect(said).to_contain_text("Nodes up to date: 1 of 3", timeout=RUN_MS)
     expect(tour).to_be_hidden()
     page.reload()
-    expect(said).to_contain_text("3 of 4 votes")
+    expect(said).to_contain_text("Nodes up to date: 1 of 3")
     expect(tour).to_be_hidden()

@@ -1,4 +1,4 @@
-// A five-step tour for the first visit. Each step explains an action and can perform it.
+// A tour for the first visit. Each step explains an action and can perform it.
 
 import { send } from "./composer.js";
 import { element } from "./dom.js";
@@ -32,10 +32,8 @@ const STEPS = [
     title: () => say("A second person approves", "Une deuxième personne approuve"),
     text: () => say("Switch to carol and review the plan. Type the node's name, state how you know it is powered off, and approve.", "Passez sur le compte de carol et relisez le plan. Saisissez le nom du nœud, indiquez comment vous savez qu'il est éteint, puis approuvez."),
     label: () => say("Review as carol", "Examiner en tant que carol"),
-    act: async () => {
-      await become(APPROVES);
-      press("form/approve");
-    },
+    user: APPROVES,
+    act: () => press("form/approve"),
   },
   {
     title: () => say("Now break something", "Provoquez une panne"),
@@ -45,6 +43,28 @@ const STEPS = [
       await doing("pve03 off", "/sim/node", { node: "pve03", power: "off" });
       await send("/pve-cluster status");
     },
+  },
+  {
+    title: () => say("Patch day", "Jour des mises à jour"),
+    text: () => say("Updating a node needs every member online. Power pve03 back on and see which packages are pending.", "Pour mettre un nœud à jour, tous les membres doivent être en ligne. Rallumez pve03 et consultez les paquets en attente."),
+    label: () => say("Power on and list updates", "Rallumer et lister les mises à jour"),
+    act: async () => {
+      await doing("pve03 on", "/sim/node", { node: "pve03", power: "on" });
+      await send("/pve-cluster updates");
+    },
+  },
+  {
+    title: () => say("Update one node", "Mettre un nœud à jour"),
+    text: () => say("One request drains pve01, installs the approved versions, reboots it and brings its guests back. If you did not remove pve04, first power it on under Nodes.", "Une seule demande vide pve01, installe les versions approuvées, le redémarre et rapatrie ses invités. Si vous n'avez pas retiré pve04, allumez-le d'abord dans Nœuds."),
+    label: () => say("Request update of pve01", "Demander la mise à jour de pve01"),
+    act: () => send("/pve-cluster update pve01"),
+  },
+  {
+    title: () => say("Approve and follow the run", "Approuver et suivre l'exécution"),
+    text: () => say("The card shows each phase, and the result has a button for the next node. Try Stop on that one: the bot lists what is left and offers to finish or undo it.", "La carte montre chaque phase et le résultat propose le nœud suivant. Essayez alors Arrêter : le bot indique ce qui reste et propose de terminer ou d'annuler."),
+    label: () => say("Review as carol", "Examiner en tant que carol"),
+    user: APPROVES,
+    act: () => press("form/approve"),
   },
 ];
 
@@ -75,7 +95,7 @@ function footer(step, at) {
 
 async function take(step, at) {
   panel.inert = true;
-  if (at < 3) await become(ASKS);
+  await become(step.user ?? ASKS);
   await go(OPS);
   await step.act();
   panel.inert = false;
