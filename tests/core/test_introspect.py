@@ -18,7 +18,7 @@ ACTIONS = load_actions()
         "create prod --node pve01 --link0 10.0.1.11,priority=20 --link3 fd00::11 --votes 2 --nodeid 7",
         "join pve01 --node pve04",
         f"join fd00::11 --node pve04 --link1 10.0.2.14 --fingerprint {':'.join(['AB'] * 32)} --nodeid 9",
-        "join 10.0.1.11 --node pve04 --use_ssh --votes 2",
+        "join 10.0.1.11 --node pve04 --use-ssh --votes 2",
         "remove pve05 --cleanup",
     ],
 )

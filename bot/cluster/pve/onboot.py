@@ -27,7 +27,9 @@ class OnBoot:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
         in_snapshots: set[str] = set()
         enabled: dict[str, set[int]] = {"onboot": set(), "template": set()}
-        for line in output.stdout.splitlines():
+        for number, line in enumerate(output.stdout.splitlines(), 1):
+            if not line.startswith("/"):
+                raise ParseError(f"line {number}: no file name in {line!r}")
             for id_, key, value in _LINE.findall(line):
                 if key == "[":
                     in_snapshots.add(id_)

@@ -74,7 +74,7 @@ def joined() -> dict[tuple[str, str], helpers.Answer]:
     return {**listed(ring), **begun(), **own}
 
 
-AGAIN = "join pve01 --node pve04 --link1 10.0.2.14 --use_ssh --votes 2 --nodeid 9"
+AGAIN = "join pve01 --node pve04 --link1 10.0.2.14 --use-ssh --votes 2 --nodeid 9"
 OFF, ON = "Power off pve04: a running node cannot be removed", "Power pve04 on again"
 NO_CERTIFICATE = failing("head: cannot open '/etc/pve/local/pve-ssl.pem' for reading: No such file or directory")
 STATES: dict[JoinProgress, Answers] = {
