@@ -323,10 +323,7 @@ CANCELLED = Text("Cancelled. The request will not run.")
 CANCELLED_BY = Text("Cancelled by {name} ({account}){because}")
 STOPPED = Text("Stopped. No step was started.")
 STOPPED_BY = Text("Stopped by {name} ({account}){because}")
-STOPPING_NOW = Text(
-    en="The bot stops waiting now. Earlier steps are not undone, and anything they started continues.",
-    fr="Le bot cesse d'attendre. Les étapes précédentes ne sont pas annulées, et ce qu'elles ont lancé continue.",
-)
+STOPPING_NOW = Text("The bot stops waiting now. Earlier steps are not undone, and anything they started continues.")
 STOPPING = Text("The request stops before its next step. The current step cannot be interrupted.")
 BREAK_GLASS_USED = Text("Break-glass used. The request runs now, and an alert was sent.")
 BREAK_GLASS_BY = Text("Break-glass by {name} ({account}){because}")

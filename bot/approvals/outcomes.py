@@ -106,19 +106,10 @@ CLUSTER_REMOVED_MID_STEP = Text(
 )
 CLUSTER_REMOVED = Text("{cluster} is no longer configured: {done} of {all} steps ran, and no other was started")
 NOT_CONFIRMED = Text("Marked as failed because the result could not be verified. {what}")
-WAIT_STOPPED = Text(
-    en="Stopped by {name} while waiting at step {number}", fr="Arrêtée par {name} pendant l'attente à l'étape {number}"
-)
-WAIT_TIMED_OUT = Text(
-    en="Step {number} timed out after {seconds} s: {title}. No later step was started.",
-    fr="L'étape {number} a expiré après {seconds} s : {title}. Aucune étape suivante n'a été lancée.",
-)
-CHECK_STOPPED = Text(
-    en="Stopped by {name} after the last step, before the result was verified",
-    fr="Arrêtée par {name} après la dernière étape, avant la vérification du résultat",
-)
+WAIT_STOPPED = Text("Stopped by {name} while waiting at step {number}")
+WAIT_TIMED_OUT = Text("Step {number} timed out after {seconds} s: {title}. No later step was started.")
+CHECK_STOPPED = Text("Stopped by {name} after the last step, before the result was verified")
 OVERDUE = Text(
-    en="Step {number} on {node} is still running after {seconds} s. The bot does not kill it. Check {file} on the node.",
-    fr="L'étape {number} sur {node} dure depuis plus de {seconds} s. Le bot ne l'interrompt pas. Consultez {file} sur le nœud.",
+    "Step {number} on {node} is still running after {seconds} s. The bot does not kill it. Check {file} on the node.",
     code="request.step-overdue",
 )

@@ -117,7 +117,7 @@ def _subcommand_data(action: Action, verb: AnySubcommand) -> dict[str, Json]:
 GROUPS = (
     (Text("Check health"), ("status", "nodes", "diagnose")),
     (Text("Maintain"), ("maintenance", "evacuate", "ha", "certs")),
-    (Text(en="Patch", fr="Mettre à jour"), ("updates", "update", "reboot", "return")),
+    (Text("Patch"), ("updates", "update", "reboot", "return")),
     (Text("Quorum and network"), ("corosync", "links", "qdevice", "expected")),
     (
         Text("Add or remove nodes"),

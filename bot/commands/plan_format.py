@@ -83,15 +83,11 @@ def _code_block(title: Text, script: str, diff: ScriptDiff | None) -> CodeBlock:
     )
 
 
-PACKAGES = Text(en="Package versions in the plan", fr="Versions des paquets dans le plan")
+PACKAGES = Text("Package versions in the plan")
 GUARD = Text("Precondition script")
 SAME_AS_STEP = Text("{title}: the same as in step {step}")
 SAME_EXCEPT_LINES = Text("{title}: the same as in step {step}, except for these lines")
 LINE = Text("line {number}: {line}")
 LIMIT = Text("{where}, timeout {seconds} s")
-WAIT_LIMIT = Text(
-    en="{where}, check repeated for up to {seconds} s", fr="{where}, vérification répétée pendant {seconds} s au plus"
-)
-NO_LIMIT = Text(
-    en="{where}, never killed, overdue after {seconds} s", fr="{where}, jamais interrompue, en retard après {seconds} s"
-)
+WAIT_LIMIT = Text("{where}, check repeated for up to {seconds} s")
+NO_LIMIT = Text("{where}, never killed, overdue after {seconds} s")

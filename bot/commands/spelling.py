@@ -46,10 +46,8 @@ def _changes_by_default(action: Action) -> bool:
 
 DID_YOU_MEAN = Text("Did you mean “{near}”?")
 NO_POWER = Text(
-    en="The bot does not power nodes on or off. To prepare a node, see /pve-cluster help maintenance. "
-    "For a reboot, see /pve-cluster help reboot.",
-    fr="Le bot n'allume ni n'éteint les nœuds. Pour préparer un nœud, voir /pve-cluster help maintenance. "
-    "Pour un redémarrage, voir /pve-cluster help reboot.",
+    "The bot does not power nodes on or off. To prepare a node, see /pve-cluster help maintenance. "
+    "For a reboot, see /pve-cluster help reboot."
 )
 NO_MIGRATION = Text(
     "To migrate a single guest, use Proxmox VE. To prepare a node for work, see /pve-cluster help maintenance."

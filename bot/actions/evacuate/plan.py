@@ -187,11 +187,8 @@ OFFLINE = Text("Migrate {guest} to {target} offline")
 BY_HA = Text("Migrate {guest} to {target} through HA")
 
 SUMMARY = Text("Migrate {guests} from {node} to {targets}")
-HA_ARRIVES = Text(en="Wait for HA's migration to {target}", fr="Attendre la migration HA vers {target}")
-UNDO = Text(
-    en="The result has a button that returns the guests to {node}",
-    fr="Le résultat propose un bouton pour ramener les invités sur {node}",
-)
+HA_ARRIVES = Text("Wait for HA's migration to {target}")
+UNDO = Text("The result has a button that returns the guests to {node}")
 RUN = Text("Run {line}")
 UNLOCKED = Text("guest {id} is on {node} and unlocked")
 ALL_UNLOCKED = Text("each guest is on {node} and unlocked")

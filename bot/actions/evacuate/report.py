@@ -220,8 +220,4 @@ HA_MAY_STILL_MOVE = Text(
     "HA may still migrate {guest}: a queued command is not cancelled", code="evacuate.ha-migration-pending"
 )
 SEE_HA_STATUS = Text("Check /pve-cluster ha status")
-CAN_RETURN = Text(
-    en="When {node} is ready, bring its guests back",
-    fr="Quand {node} sera prêt, ramenez ses invités",
-    code="evacuate.return-possible",
-)
+CAN_RETURN = Text("When {node} is ready, bring its guests back", code="evacuate.return-possible")

@@ -311,11 +311,7 @@ LOSES_QUORUM = Text(
     "If {node} is powered off, quorum is lost: {now} → {after} {after:vote|votes}, {needed} needed",
     code="maintenance.quorum-at-risk",
 )
-CEPH_OK_TO_STOP = Text(
-    en="Ceph stays available if {node} is powered off",
-    fr="Ceph reste disponible si {node} est éteint",
-    code="maintenance.ceph-ok-to-stop",
-)
+CEPH_OK_TO_STOP = Text("Ceph stays available if {node} is powered off", code="maintenance.ceph-ok-to-stop")
 RESTORE_NODES_FIRST = Text("Bring other nodes online first: /pve-cluster status")
 PERSISTS = Text(
     "{node} stays in maintenance across reboots until you end it. The bot sends reminders in this thread",

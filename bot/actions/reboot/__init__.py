@@ -24,7 +24,7 @@ def _failure(args: Args, _before: Facts, after: Facts, _step: int) -> Report:
     return report.failure(report.approved_changes(args.node, after), format_command("reboot", args))
 
 
-SUMMARY = Text(en="Drain and reboot a node", fr="Évacuer et redémarrer un nœud")
+SUMMARY = Text("Drain and reboot a node")
 ACTION = Action(
     name="reboot",
     summary=SUMMARY,
@@ -40,18 +40,11 @@ ACTION = Action(
         ),
     ),
     help=Text(
-        en="Checks quorum, HA, Ceph and running tasks, migrates the guests away, checks again, sets noout on the "
+        "Checks quorum, HA, Ceph and running tasks, migrates the guests away, checks again, sets noout on the "
         "node's OSDs and reboots once. When the node and Ceph have recovered, the guests return. Containers restart "
         "on each migration.\n"
         "A guest that cannot migrate blocks the request unless `--shutdown` names it; it is started again afterwards. "
         "Protected guests are never stopped. `--to` restricts the targets, and `--minutes` limits each wait.\n"
-        "After a failure or Stop, repeat the command to finish without a second reboot, or undo with `return NODE`.",
-        fr="Vérifie le quorum, la HA, Ceph et les tâches en cours, migre les invités, vérifie à nouveau, active noout "
-        "sur les OSD du nœud et redémarre une fois. Quand le nœud et Ceph sont rétablis, les invités reviennent. Les "
-        "conteneurs redémarrent à chaque migration.\n"
-        "Un invité qui ne peut pas migrer bloque la demande, sauf si `--shutdown` le nomme : il est relancé ensuite. "
-        "Les invités protégés ne sont jamais arrêtés. `--to` restreint les cibles et `--minutes` limite chaque attente.\n"
-        "Après un échec ou un arrêt, relancez la commande pour terminer sans second redémarrage, ou annulez avec "
-        "`return NODE`.",
+        "After a failure or Stop, repeat the command to finish without a second reboot, or undo with `return NODE`."
     ),
 )

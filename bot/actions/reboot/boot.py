@@ -215,12 +215,7 @@ done"""
 _LRM_RUNS = r"""[ -n "$(@RECENT@)" ] &&
   printf '%s\n' "$ha" | grep -Eq '^lrm @NODE@ \((active|idle|maintenance|disarm)' || fail 'the HA LRM is not ready'"""
 
-REBOOT = Text(en="Check again and reboot {node}", fr="Revérifier et redémarrer {node}")
-WAIT_BOOT = Text(
-    en="Wait up to {minutes} min for {node} to boot", fr="Attendre le démarrage de {node} ({minutes} min au plus)"
-)
-WAIT_READY = Text(
-    en="Wait for quorum, services and storages on {node}",
-    fr="Attendre le quorum, les services et les stockages sur {node}",
-)
-NO_NETWORK_CHANGE = Text(en="no network change is pending", fr="aucune modification réseau n’est en attente")
+REBOOT = Text("Check again and reboot {node}")
+WAIT_BOOT = Text("Wait up to {minutes} min for {node} to boot")
+WAIT_READY = Text("Wait for quorum, services and storages on {node}")
+NO_NETWORK_CHANGE = Text("no network change is pending")

@@ -265,105 +265,44 @@ _PEERS_IN_SERVICE = rf"""away=$(printf '%s\n' "$ha" |
 [ -z "$away" ] || {{ echo "$away" >&2; exit 1; }}"""
 
 NODES_OFFLINE = Text(
-    en="All nodes must be online before one is taken out of service. Offline: {nodes}",
-    fr="Tous les nœuds doivent être en ligne avant d’en mettre un hors service. Hors ligne : {nodes}",
-    code="reboot.nodes-offline",
+    "All nodes must be online before one is taken out of service. Offline: {nodes}", code="reboot.nodes-offline"
 )
-RESTORE_NODES = Text(
-    en="Bring the offline nodes back, or remove them from the cluster",
-    fr="Remettez ces nœuds en ligne ou retirez-les du cluster",
-)
-ADD_VOTE = Text(
-    en="Add a node or a QDevice first: /pve-cluster help qdevice",
-    fr="Ajoutez d’abord un nœud ou un QDevice : /pve-cluster help qdevice",
-)
-REPAIR_QDEVICE = Text(
-    en="Check that the QDevice votes: /pve-cluster qdevice status",
-    fr="Vérifiez que le QDevice vote : /pve-cluster qdevice status",
-)
-REBOOTING = Text(
-    en="{node} is about to reboot for an earlier request",
-    fr="{node} va redémarrer à la suite d’une demande précédente",
-    code="reboot.already-pending",
-)
-RETRY_WHEN_BACK = Text(en="Try again when the node is back", fr="Réessayez une fois le nœud revenu")
-SHUTDOWN_SCHEDULED = Text(
-    en="A shutdown or reboot is scheduled on {node}",
-    fr="Un arrêt ou un redémarrage est programmé sur {node}",
-    code="reboot.shutdown-scheduled",
-)
-CANCEL_SHUTDOWN = Text(
-    en="Wait for it, or cancel it on {node}: shutdown -c",
-    fr="Attendez qu’il ait lieu, ou annulez-le sur {node} : shutdown -c",
-)
+RESTORE_NODES = Text("Bring the offline nodes back, or remove them from the cluster")
+ADD_VOTE = Text("Add a node or a QDevice first: /pve-cluster help qdevice")
+REPAIR_QDEVICE = Text("Check that the QDevice votes: /pve-cluster qdevice status")
+REBOOTING = Text("{node} is about to reboot for an earlier request", code="reboot.already-pending")
+RETRY_WHEN_BACK = Text("Try again when the node is back")
+SHUTDOWN_SCHEDULED = Text("A shutdown or reboot is scheduled on {node}", code="reboot.shutdown-scheduled")
+CANCEL_SHUTDOWN = Text("Wait for it, or cancel it on {node}: shutdown -c")
 PEER_IN_MAINTENANCE = Text(
-    en="{node} is in maintenance, and only one node may be out of service at a time",
-    fr="{node} est en maintenance, et un seul nœud à la fois peut être hors service",
-    code="reboot.peer-in-maintenance",
+    "{node} is in maintenance, and only one node may be out of service at a time", code="reboot.peer-in-maintenance"
 )
 END_MAINTENANCE = Text(
-    en="Run /pve-cluster return {node} after an unfinished reboot or update, otherwise /pve-cluster maintenance "
-    "leave {node}",
-    fr="Lancez /pve-cluster return {node} après un redémarrage ou une mise à jour inachevés, sinon /pve-cluster "
-    "maintenance leave {node}",
+    "Run /pve-cluster return {node} after an unfinished reboot or update, otherwise /pve-cluster maintenance "
+    "leave {node}"
 )
-PEER_STOPPING = Text(
-    en="{node} is shutting down or restarting its HA services",
-    fr="{node} s’arrête ou redémarre ses services HA",
-    code="reboot.peer-stopping",
-)
-LINK_DOWN = Text(
-    en="Link {link} is down, which reduces redundancy: {pairs}",
-    fr="Le lien {link} est coupé, ce qui réduit la redondance : {pairs}",
-    code="reboot.link-down",
-)
-READ_FAILED = Text(
-    en="Cannot check whether {node} can be taken out of service: {why}",
-    fr="Impossible de vérifier si {node} peut être mis hors service : {why}",
-    code="reboot.read-failed",
-)
-BACKUPS_UNKNOWN = Text(
-    en="The backup schedule was not checked: {why}",
-    fr="La planification des sauvegardes n’a pas été vérifiée : {why}",
-    code="reboot.backup-schedule-unknown",
-)
-TASKS_RUNNING = Text(
-    en="Backups, restores, migrations or disk copies are running: {tasks}",
-    fr="Des sauvegardes, restaurations, migrations ou copies de disque sont en cours : {tasks}",
-    code="reboot.tasks-running",
-)
-AWAIT_TASKS = Text(en="Try again when these tasks have finished", fr="Réessayez une fois ces tâches terminées")
+PEER_STOPPING = Text("{node} is shutting down or restarting its HA services", code="reboot.peer-stopping")
+LINK_DOWN = Text("Link {link} is down, which reduces redundancy: {pairs}", code="reboot.link-down")
+READ_FAILED = Text("Cannot check whether {node} can be taken out of service: {why}", code="reboot.read-failed")
+BACKUPS_UNKNOWN = Text("The backup schedule was not checked: {why}", code="reboot.backup-schedule-unknown")
+TASKS_RUNNING = Text("Backups, restores, migrations or disk copies are running: {tasks}", code="reboot.tasks-running")
+AWAIT_TASKS = Text("Try again when these tasks have finished")
 BACKUP_SOON = Text(
-    en="A backup starts within an hour and may hold up this run or miss guests: {jobs}",
-    fr="Une sauvegarde démarre dans l’heure et peut bloquer l’opération ou omettre des invités : {jobs}",
-    code="reboot.backup-soon",
+    "A backup starts within an hour and may hold up this run or miss guests: {jobs}", code="reboot.backup-soon"
 )
-CLOCK_SKEW = Text(
-    en="The clock of {node} differs from the bot's by {seconds} s",
-    fr="L’horloge de {node} diffère de celle du bot de {seconds} s",
-    code="reboot.clock-skew",
-)
-SYNC_CLOCKS = Text(
-    en="Check time synchronization on both hosts", fr="Vérifiez la synchronisation de l’heure sur les deux hôtes"
-)
+CLOCK_SKEW = Text("The clock of {node} differs from the bot's by {seconds} s", code="reboot.clock-skew")
+SYNC_CLOCKS = Text("Check time synchronization on both hosts")
 NETWORK_PENDING = Text(
-    en="The reboot applies pending network changes ({path}), which may cut {node} off",
-    fr="Le redémarrage applique des modifications réseau en attente ({path}), qui peuvent isoler {node}",
+    "The reboot applies pending network changes ({path}), which may cut {node} off",
     code="reboot.network-changes-pending",
 )
-APPLY_NETWORK = Text(
-    en="Apply or revert them first, under System → Network",
-    fr="Appliquez-les ou annulez-les d’abord, dans Système → Réseau",
-)
+APPLY_NETWORK = Text("Apply or revert them first, under System → Network")
 JUMP_HOST = Text(
-    en="The bot connects to other nodes from or through {node}, and cannot reach them while it is down",
-    fr="Le bot se connecte aux autres nœuds depuis ou via {node} et ne pourra pas les joindre pendant son arrêt",
+    "The bot connects to other nodes from or through {node}, and cannot reach them while it is down",
     code="reboot.jump-host",
 )
-WAIT = Text(en="Wait until the cluster can spare {node}", fr="Attendre que le cluster puisse se passer de {node}")
-NO_OTHER_REBOOT = Text(en="no other reboot intervenes", fr="aucun autre redémarrage n’intervient")
-NO_TRANSFERS = Text(en="no backup or migration runs", fr="aucune sauvegarde ni migration n’est en cours")
-HA_READY = Text(en="HA is ready", fr="la HA est prête")
-COROSYNC_UNCHANGED = Text(
-    en="votes, links and corosync.conf are unchanged", fr="les votes, les liens et corosync.conf sont inchangés"
-)
+WAIT = Text("Wait until the cluster can spare {node}")
+NO_OTHER_REBOOT = Text("no other reboot intervenes")
+NO_TRANSFERS = Text("no backup or migration runs")
+HA_READY = Text("HA is ready")
+COROSYNC_UNCHANGED = Text("votes, links and corosync.conf are unchanged")

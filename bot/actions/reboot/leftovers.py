@@ -119,66 +119,18 @@ def format_ids(ids: list[int]) -> str:
     return format_list([str(vmid) for vmid in sorted(ids)])
 
 
-NO_SUCH_NODE = Text(
-    en="No node “{node}” is configured for this cluster. Nodes: {known}",
-    fr="Aucun nœud « {node} » n'est configuré pour ce cluster. Nœuds : {known}",
-    code="reboot.no-such-node",
-)
-STANDALONE = Text(
-    en="{node} belongs to no cluster. Update or reboot it in Proxmox VE",
-    fr="{node} n'appartient à aucun cluster. Mettez-le à jour ou redémarrez-le depuis Proxmox VE",
-    code="reboot.standalone",
-)
-RECORDS_UNKNOWN = Text(
-    en="Cannot check /etc/pve for unfinished updates and reboots",
-    fr="Impossible de chercher dans /etc/pve les mises à jour et redémarrages inachevés",
-    code="reboot.records-unknown",
-)
-OFFLINE = Text(
-    en="{node} is unreachable or has dropped out of the cluster",
-    fr="{node} est injoignable ou coupé du cluster",
-    code="reboot.not-back",
-)
-CHECK_CONSOLE = Text(
-    en="Check its console, then run /pve-cluster diagnose", fr="Vérifiez sa console, puis lancez /pve-cluster diagnose"
-)
-NO_QUORUM = Text(
-    en="Guests cannot migrate or start without quorum",
-    fr="Sans quorum, les invités ne peuvent ni migrer ni démarrer",
-    code="return.no-quorum",
-)
-OTHER_UNFINISHED = Text(
-    en="{node} is still drained for an update or reboot",
-    fr="{node} est encore évacué pour une mise à jour ou un redémarrage",
-    code="reboot.other-unfinished",
-)
-ONE_AT_A_TIME = Text(
-    en="Wait for that request, or return the node to service if it has ended:",
-    fr="Attendez cette demande ou, si elle est terminée, remettez le nœud en service :",
-)
-IN_MAINTENANCE = Text(
-    en="{node} is still in HA maintenance mode",
-    fr="{node} est encore en maintenance HA",
-    code="reboot.left-maintenance",
-)
-NOOUT = Text(en="noout is still set on {osds}", fr="noout est encore actif sur {osds}", code="reboot.left-noout")
-NOOUT_UNKNOWN = Text(
-    en="Cannot check whether noout is still set on {osds}",
-    fr="Impossible de vérifier si noout est encore actif sur {osds}",
-    code="reboot.left-noout-unknown",
-)
-UNSET_NOOUT = Text(
-    en="If {node} stays down, let Ceph rebuild its data: `ceph osd unset-group noout {osds}`",
-    fr="Si {node} reste en panne, laissez Ceph reconstruire ses données : `ceph osd unset-group noout {osds}`",
-)
-GUESTS_UNKNOWN = Text(
-    en="Cannot check these guests: {guests}",
-    fr="Impossible de vérifier ces invités : {guests}",
-    code="reboot.left-guests-unknown",
-)
-AWAY = Text(
-    en="Guests still on other nodes: {guests}",
-    fr="Invités encore sur d'autres nœuds : {guests}",
-    code="reboot.left-guests",
-)
-DOWN = Text(en="Guests still shut down: {guests}", fr="Invités encore arrêtés : {guests}", code="reboot.left-shut-down")
+NO_SUCH_NODE = Text("No node “{node}” is configured for this cluster. Nodes: {known}", code="reboot.no-such-node")
+STANDALONE = Text("{node} belongs to no cluster. Update or reboot it in Proxmox VE", code="reboot.standalone")
+RECORDS_UNKNOWN = Text("Cannot check /etc/pve for unfinished updates and reboots", code="reboot.records-unknown")
+OFFLINE = Text("{node} is unreachable or has dropped out of the cluster", code="reboot.not-back")
+CHECK_CONSOLE = Text("Check its console, then run /pve-cluster diagnose")
+NO_QUORUM = Text("Guests cannot migrate or start without quorum", code="return.no-quorum")
+OTHER_UNFINISHED = Text("{node} is still drained for an update or reboot", code="reboot.other-unfinished")
+ONE_AT_A_TIME = Text("Wait for that request, or return the node to service if it has ended:")
+IN_MAINTENANCE = Text("{node} is still in HA maintenance mode", code="reboot.left-maintenance")
+NOOUT = Text("noout is still set on {osds}", code="reboot.left-noout")
+NOOUT_UNKNOWN = Text("Cannot check whether noout is still set on {osds}", code="reboot.left-noout-unknown")
+UNSET_NOOUT = Text("If {node} stays down, let Ceph rebuild its data: `ceph osd unset-group noout {osds}`")
+GUESTS_UNKNOWN = Text("Cannot check these guests: {guests}", code="reboot.left-guests-unknown")
+AWAY = Text("Guests still on other nodes: {guests}", code="reboot.left-guests")
+DOWN = Text("Guests still shut down: {guests}", code="reboot.left-shut-down")

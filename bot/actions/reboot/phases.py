@@ -12,10 +12,10 @@ def in_phase(phase: Text, *steps: Step) -> tuple[Step, ...]:
     return tuple(replace(step, phase=phase) for step in steps)
 
 
-PREPARE = Text(en="Check and prepare", fr="Contrôle et préparation")
-DRAIN = Text(en="Drain", fr="Évacuation")
-INSTALL = Text(en="Install packages", fr="Installation")
-RECHECK = Text(en="Check again", fr="Nouveau contrôle")
-REBOOT = Text(en="Reboot once", fr="Redémarrage unique")
-RECOVER = Text(en="Wait for recovery", fr="Rétablissement")
-RETURN = Text(en="Return to service", fr="Remise en service")
+PREPARE = Text("Check and prepare")
+DRAIN = Text("Drain")
+INSTALL = Text("Install packages")
+RECHECK = Text("Check again")
+REBOOT = Text("Reboot once")
+RECOVER = Text("Wait for recovery")
+RETURN = Text("Return to service")

@@ -236,40 +236,15 @@ def _blocks(findings: list[Finding]) -> bool:
     return any(finding.blocks for finding in findings)
 
 
-BAD_MINUTES = Text(
-    en="--minutes must be from 1 to {most}", fr="--minutes doit aller de 1 à {most}", code="reboot.invalid-minutes"
-)
-NOTHING_TO_DO = Text(
-    en="The package lists of {node} have nothing to install",
-    fr="Les listes de paquets de {node} ne contiennent rien à installer",
-    code="update.nothing-to-install",
-)
-CONTINUES = Text(
-    en="This continues the unfinished run on {node}",
-    fr="Cette demande reprend l'exécution inachevée sur {node}",
-    code="reboot.continues",
-)
-REBOOT = Text(en="Reboot {node}{into}", fr="Redémarrer {node}{into}")
-INTO_KERNEL = Text(en=" into kernel {kernel}", fr=" sur le noyau {kernel}")
-UPDATE = Text(
-    en="Install {n} {n:update|updates} on {node} without a reboot",
-    fr="Installer {n} {n:mise|mises} à jour sur {node} sans redémarrer",
-)
-UPDATE_AND_REBOOT = Text(
-    en="Install {n} {n:update|updates} on {node} and reboot{into}",
-    fr="Installer {n} {n:mise|mises} à jour sur {node} et redémarrer{into}",
-)
-FINISH = Text(
-    en="Return {node} to service: nothing is left to install", fr="Remettre {node} en service : plus rien à installer"
-)
-FINISH_REBOOTED = Text(
-    en="Return {node} to service: it has already rebooted", fr="Remettre {node} en service : il a déjà redémarré"
-)
-UNDO_REBOOT = Text(
-    en="If interrupted: /pve-cluster return {node}", fr="En cas d'interruption : /pve-cluster return {node}"
-)
-UNDO_UPDATE = Text(
-    en="Packages are not rolled back. If interrupted: /pve-cluster return {node}",
-    fr="Les paquets restent installés. En cas d'interruption : /pve-cluster return {node}",
-)
-UNDO_RETURN = Text(en="Run /pve-cluster evacuate {node}", fr="Lancez /pve-cluster evacuate {node}")
+BAD_MINUTES = Text("--minutes must be from 1 to {most}", code="reboot.invalid-minutes")
+NOTHING_TO_DO = Text("The package lists of {node} have nothing to install", code="update.nothing-to-install")
+CONTINUES = Text("This continues the unfinished run on {node}", code="reboot.continues")
+REBOOT = Text("Reboot {node}{into}")
+INTO_KERNEL = Text(" into kernel {kernel}")
+UPDATE = Text("Install {n} {n:update|updates} on {node} without a reboot")
+UPDATE_AND_REBOOT = Text("Install {n} {n:update|updates} on {node} and reboot{into}")
+FINISH = Text("Return {node} to service: nothing is left to install")
+FINISH_REBOOTED = Text("Return {node} to service: it has already rebooted")
+UNDO_REBOOT = Text("If interrupted: /pve-cluster return {node}")
+UNDO_UPDATE = Text("Packages are not rolled back. If interrupted: /pve-cluster return {node}")
+UNDO_RETURN = Text("Run /pve-cluster evacuate {node}")

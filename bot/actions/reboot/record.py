@@ -25,5 +25,5 @@ def remove_step(node: NodeName) -> Step:
     return Step(node, REMOVE, argv, build_guard(require_hostname(node)), key_files=(path,))
 
 
-WRITE = Text(en="Record what this run changes", fr="Consigner ce que cette exécution modifie")
-REMOVE = Text(en="Mark the run as finished", fr="Marquer l'exécution comme terminée")
+WRITE = Text("Record what this run changes")
+REMOVE = Text("Mark the run as finished")

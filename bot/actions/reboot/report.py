@@ -155,52 +155,30 @@ def _data(left: Leftovers) -> dict[str, Json]:
     }
 
 
-REBOOTED = Text(en="{node} rebooted and is back in service", fr="{node} a redémarré et est de nouveau en service")
-IN_SERVICE = Text(en="{node} is back in service", fr="{node} est de nouveau en service")
-DONE = Text(en="The work on {node} is done", fr="L'intervention sur {node} est terminée")
+REBOOTED = Text("{node} rebooted and is back in service")
+IN_SERVICE = Text("{node} is back in service")
+DONE = Text("The work on {node} is done")
 OWN_MAINTENANCE = Text(
-    en="{node} stays in HA maintenance mode, which was enabled separately",
-    fr="{node} reste en maintenance HA, activée séparément",
-    code="reboot.own-maintenance",
+    "{node} stays in HA maintenance mode, which was enabled separately", code="reboot.own-maintenance"
 )
-NEEDS_ATTENTION = Text(en="{node} is back, but needs attention", fr="{node} est de retour, mais reste à vérifier")
-UNCONFIRMED = Text(
-    en="Cannot confirm that {node} is back in service", fr="Impossible de confirmer la remise en service de {node}"
-)
-UNFINISHED = Text(en="The work on {node} is unfinished", fr="L'intervention sur {node} est inachevée")
-NOTHING_LEFT = Text(en="There is nothing to undo on {node}", fr="Il n'y a rien à annuler sur {node}")
-REMINDER = Text(
-    en="The work on {node} is still unfinished. It may have left maintenance mode, noout or displaced guests",
-    fr="L'intervention sur {node} reste inachevée. Il peut subsister le mode maintenance, noout ou des invités déplacés",
-)
-HAS_REBOOTED = Text(en="{node} has rebooted", fr="{node} a redémarré", code="reboot.happened")
+NEEDS_ATTENTION = Text("{node} is back, but needs attention")
+UNCONFIRMED = Text("Cannot confirm that {node} is back in service")
+UNFINISHED = Text("The work on {node} is unfinished")
+NOTHING_LEFT = Text("There is nothing to undo on {node}")
+REMINDER = Text("The work on {node} is still unfinished. It may have left maintenance mode, noout or displaced guests")
+HAS_REBOOTED = Text("{node} has rebooted", code="reboot.happened")
 IMMINENT = Text(
-    en="{node} is about to reboot: its timer was already armed. Continue once it is back",
-    fr="{node} va redémarrer : son minuteur était déjà armé. Reprenez à son retour",
-    code="reboot.imminent",
+    "{node} is about to reboot: its timer was already armed. Continue once it is back", code="reboot.imminent"
 )
-NOT_REBOOTED = Text(en="{node} has not rebooted", fr="{node} n'a pas redémarré", code="reboot.not-happened")
-NOT_RUNNING = Text(
-    en="Guests no longer running: {guests}", fr="Invités qui ne tournent plus : {guests}", code="reboot.guests-stopped"
-)
-NEXT = Text(en="Continue with /pve-cluster {line}", fr="Continuez avec /pve-cluster {line}")
-BRING_BACK = Text(
-    en="To bring the guests back: /pve-cluster return {node} --guests {ids}",
-    fr="Pour rapatrier les invités : /pve-cluster return {node} --guests {ids}",
-)
-RETRY = Text(en="To try again: {command}", fr="Pour réessayer : {command}")
-FINISH = Text(en="To finish: {command}", fr="Pour terminer : {command}")
-FINISH_REBOOTED = Text(
-    en="To finish without another reboot: {command}", fr="Pour terminer sans nouveau redémarrage : {command}"
-)
-FINISH_LATER = Text(
-    en="To finish once the node is back (it never reboots twice): {command}",
-    fr="Pour terminer au retour du nœud (il ne redémarre jamais deux fois) : {command}",
-)
-UNDO = Text(
-    en="To skip the rest and put the node back in service: /pve-cluster return {node}",
-    fr="Pour abandonner la suite et remettre le nœud en service : /pve-cluster return {node}",
-)
-PROGRESS = Text(en="Nodes up to date: {done} of {total}", fr="Nœuds à jour : {done} sur {total}")
-INTERRUPTED = Text(en="unfinished", fr="inachevé")
+NOT_REBOOTED = Text("{node} has not rebooted", code="reboot.not-happened")
+NOT_RUNNING = Text("Guests no longer running: {guests}", code="reboot.guests-stopped")
+NEXT = Text("Continue with /pve-cluster {line}")
+BRING_BACK = Text("To bring the guests back: /pve-cluster return {node} --guests {ids}")
+RETRY = Text("To try again: {command}")
+FINISH = Text("To finish: {command}")
+FINISH_REBOOTED = Text("To finish without another reboot: {command}")
+FINISH_LATER = Text("To finish once the node is back (it never reboots twice): {command}")
+UNDO = Text("To skip the rest and put the node back in service: /pve-cluster return {node}")
+PROGRESS = Text("Nodes up to date: {done} of {total}")
+INTERRUPTED = Text("unfinished")
 COLUMNS = (Text("Node"), Text("Kernel"), Text("State"))

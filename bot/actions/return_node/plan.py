@@ -110,7 +110,7 @@ def _failure(args: Args, _before: Facts, after: Facts, _step: int) -> Report:
 
 RETURN = Subcommand(
     name="return",
-    summary=Text(en="Put a node back in service", fr="Remettre un nœud en service"),
+    summary=Text("Put a node back in service"),
     args=Args,
     facts=Facts,
     further=lambda args, facts: followup_facts(args.node, facts, drains=False),
@@ -126,33 +126,12 @@ RETURN = Subcommand(
         left=_failure,
     ),
 )
-NO_RUN = Text(
-    en="{node} has no unfinished update or reboot",
-    fr="{node} n'a ni mise à jour ni redémarrage inachevé",
-    code="return.no-run",
-)
-NAME_GUESTS = Text(
-    en="After `evacuate`, name the guests with --guests. To end maintenance mode, use `maintenance leave`",
-    fr="Après `evacuate`, nommez les invités avec --guests. Pour quitter la maintenance, utilisez `maintenance leave`",
-)
-NO_SUCH_GUESTS = Text(
-    en="No such guests in this cluster: {guests}",
-    fr="Invités introuvables dans ce cluster : {guests}",
-    code="return.no-such-guests",
-)
-ALREADY_BACK = Text(
-    en="These guests are already on {node}", fr="Ces invités sont déjà sur {node}", code="return.already-back"
-)
-NONE_CAN_RETURN = Text(
-    en="None of these guests can return to {node} now",
-    fr="Aucun de ces invités ne peut revenir sur {node} pour l'instant",
-    code="return.none-can-return",
-)
-OMITTED = Text(
-    en="Guests not named in --guests stay away or shut down: {guests}",
-    fr="Les invités absents de --guests restent déplacés ou arrêtés : {guests}",
-    code="return.guests-omitted",
-)
-RETURN_NODE = Text(en="Return {node} to service", fr="Remettre {node} en service")
-RETURN_GUESTS = Text(en="Migrate {n} {n:guest|guests} back to {node}", fr="Rapatrier {n} {n:invité|invités} sur {node}")
-GUESTS_BACK = Text(en="The guests are back on {node}", fr="Les invités sont de retour sur {node}")
+NO_RUN = Text("{node} has no unfinished update or reboot", code="return.no-run")
+NAME_GUESTS = Text("After `evacuate`, name the guests with --guests. To end maintenance mode, use `maintenance leave`")
+NO_SUCH_GUESTS = Text("No such guests in this cluster: {guests}", code="return.no-such-guests")
+ALREADY_BACK = Text("These guests are already on {node}", code="return.already-back")
+NONE_CAN_RETURN = Text("None of these guests can return to {node} now", code="return.none-can-return")
+OMITTED = Text("Guests not named in --guests stay away or shut down: {guests}", code="return.guests-omitted")
+RETURN_NODE = Text("Return {node} to service")
+RETURN_GUESTS = Text("Migrate {n} {n:guest|guests} back to {node}")
+GUESTS_BACK = Text("The guests are back on {node}")

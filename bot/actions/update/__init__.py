@@ -11,18 +11,11 @@ ACTION = Action(
     summary=UPDATE.summary,
     verbs=(UPDATE,),
     help=Text(
-        en="Works like `reboot` and takes the same options. While the node is drained, it installs exactly the "
+        "Works like `reboot` and takes the same options. While the node is drained, it installs exactly the "
         "approved package versions and keeps edited configuration files. Run `updates refresh` first.\n"
         "The node reboots if its kernel or the packages call for it; `--reboot` and `--no-reboot` override that. "
         "dpkg is never killed, and half-configured packages prevent the reboot. Major upgrades and the removal of "
         "proxmox-ve are refused.\n"
-        "After a failure or Stop, repeat the command to finish, or run `return NODE`. Packages are not rolled back.",
-        fr="Fonctionne comme `reboot`, avec les mêmes options. Une fois le nœud évacué, installe exactement les "
-        "versions approuvées et conserve les fichiers de configuration modifiés. Lancez d'abord `updates refresh`.\n"
-        "Le nœud redémarre si son noyau ou les paquets l'exigent ; `--reboot` et `--no-reboot` imposent le choix. "
-        "dpkg n'est jamais interrompu, et des paquets à moitié configurés empêchent le redémarrage. Les mises à niveau "
-        "majeures et la suppression de proxmox-ve sont refusées.\n"
-        "Après un échec ou un arrêt, relancez la commande pour terminer, ou lancez `return NODE`. Les paquets restent "
-        "installés.",
+        "After a failure or Stop, repeat the command to finish, or run `return NODE`. Packages are not rolled back."
     ),
 )

@@ -112,36 +112,11 @@ class NodeUpdate:
         return [*found, *check_new_configs(dpkg, self.node)]
 
 
-DOWNLOAD = Text(en="Download the packages", fr="Télécharger les paquets")
-INSTALL = Text(
-    en="Install {n} approved {n:update|updates}", fr="Installer {n} {n:mise à jour approuvée|mises à jour approuvées}"
-)
-DKMS = Text(
-    en="{node} uses DKMS; its modules may not build for the new kernel",
-    fr="{node} utilise DKMS : la compilation de ses modules peut échouer avec le nouveau noyau",
-    code="packages.dkms",
-)
-SPACE_UNKNOWN = Text(
-    en="Cannot read the free disk space of {node}",
-    fr="Impossible de lire l'espace disque libre de {node}",
-    code="packages.space-unknown",
-)
-LOW_SPACE = Text(
-    en="{node} has only {free} MiB free on {mount}",
-    fr="{node} n'a que {free} Mio libres sur {mount}",
-    code="packages.low-space",
-)
-FREE_SPACE = Text(
-    en="Aim for {mib} MiB. `apt autoremove` removes old kernels",
-    fr="Visez {mib} Mio. `apt autoremove` supprime les anciens noyaux",
-)
-NONE_APPLIED = Text(
-    en="No packages were installed on {node}",
-    fr="Aucun paquet n'a été installé sur {node}",
-    code="packages.none-applied",
-)
-NOT_APPLIED = Text(
-    en="Not at the approved version on {node}: {names}",
-    fr="Paquets de {node} qui ne sont pas à la version approuvée : {names}",
-    code="packages.not-applied",
-)
+DOWNLOAD = Text("Download the packages")
+INSTALL = Text("Install {n} approved {n:update|updates}")
+DKMS = Text("{node} uses DKMS; its modules may not build for the new kernel", code="packages.dkms")
+SPACE_UNKNOWN = Text("Cannot read the free disk space of {node}", code="packages.space-unknown")
+LOW_SPACE = Text("{node} has only {free} MiB free on {mount}", code="packages.low-space")
+FREE_SPACE = Text("Aim for {mib} MiB. `apt autoremove` removes old kernels")
+NONE_APPLIED = Text("No packages were installed on {node}", code="packages.none-applied")
+NOT_APPLIED = Text("Not at the approved version on {node}: {names}", code="packages.not-applied")

@@ -63,26 +63,17 @@ def _failure(args: Args, _before: Facts, after: Facts, _step: int) -> Report:
 
 UPDATE = Subcommand(
     name="update",
-    summary=Text(en="Drain and update a node", fr="Évacuer et mettre à jour un nœud"),
+    summary=Text("Drain and update a node"),
     args=Args,
     facts=Facts,
     further=lambda args, facts: followup_facts(args.node, facts),
     report=_result,
     change=replace(declare_change("update", _run, _failure), check=_check),
 )
-CONFLICT = Text(
-    en="Use either --reboot or --no-reboot", fr="Utilisez soit --reboot, soit --no-reboot", code="update.flag-conflict"
-)
-PACKAGES = Text(en="Packages:\n{lines}", fr="Paquets :\n{lines}", code="update.packages")
+CONFLICT = Text("Use either --reboot or --no-reboot", code="update.flag-conflict")
+PACKAGES = Text("Packages:\n{lines}", code="update.packages")
 POSTPONED = Text(
-    en="This only finishes the earlier run. Request the {n} pending {n:update|updates} afterwards",
-    fr="Cette demande ne fait que terminer l'exécution précédente. Il restera {n} {n:mise|mises} à jour à demander",
-    code="update.postponed",
+    "This only finishes the earlier run. Request the {n} pending {n:update|updates} afterwards", code="update.postponed"
 )
-REBOOT_SKIPPED = Text(
-    en="{node} will still need a reboot", fr="{node} devra encore être redémarré", code="update.reboot-skipped"
-)
-INSTALLED = Text(
-    en="Installed {n} {n:update|updates}. {result}",
-    fr="{n} {n:mise à jour installée|mises à jour installées}. {result}",
-)
+REBOOT_SKIPPED = Text("{node} will still need a reboot", code="update.reboot-skipped")
+INSTALLED = Text("Installed {n} {n:update|updates}. {result}")

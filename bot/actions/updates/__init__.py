@@ -8,11 +8,11 @@ from bot.core.i18n import Text
 
 ACTION = Action(
     name="updates",
-    summary=Text(en="Pending updates and reboots", fr="Mises à jour et redémarrages en attente"),
+    summary=Text("Pending updates and reboots"),
     verbs=(
         Subcommand(
             name="updates",
-            summary=Text(en="Show what each node needs", fr="Afficher ce qui est en attente sur chaque nœud"),
+            summary=Text("Show what each node needs"),
             args=status.Args,
             facts=status.Facts,
             report=status.report,
@@ -29,7 +29,7 @@ ACTION = Action(
         ),
         Subcommand(
             name="repair",
-            summary=Text(en="Finish an interrupted installation", fr="Terminer une installation interrompue"),
+            summary=Text("Finish an interrupted installation"),
             args=repair.Args,
             facts=repair.Facts,
             report=repair.report,
@@ -38,11 +38,8 @@ ACTION = Action(
         ),
     ),
     help=Text(
-        en="Simulates `apt-get dist-upgrade` on each node and compares the running kernel with the one that boots "
+        "Simulates `apt-get dist-upgrade` on each node and compares the running kernel with the one that boots "
         "next. After a failed refresh, including the node's own daily one, its updates are unknown.\n\n"
-        "To install the updates, use `update NODE`.",
-        fr="Simule `apt-get dist-upgrade` sur chaque nœud et compare le noyau actif à celui du prochain démarrage. "
-        "Après l'échec d'une actualisation, même quotidienne, les mises à jour du nœud sont inconnues.\n\n"
-        "Pour installer les mises à jour, utilisez `update NODE`.",
+        "To install the updates, use `update NODE`."
     ),
 )

@@ -61,12 +61,10 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
     return replace(shown, level=Severity.GOOD if shown.level in {Severity.GOOD, Severity.NOTE} else Severity.WARNING)
 
 
-SUMMARY = Text(en="Refresh the package lists of {nodes}", fr="Actualiser les listes de paquets de {nodes}")
-SKIPPED = Text(
-    en="Cannot refresh {node}: {why}", fr="Impossible d'actualiser {node} : {why}", code="updates.node-skipped"
-)
-REFRESH = Text(en="Refresh the package lists", fr="Actualiser les listes de paquets")
-UNDO = Text(en="Nothing to undo: no package is installed", fr="Rien à annuler : aucun paquet n'est installé")
+SUMMARY = Text("Refresh the package lists of {nodes}")
+SKIPPED = Text("Cannot refresh {node}: {why}", code="updates.node-skipped")
+REFRESH = Text("Refresh the package lists")
+UNDO = Text("Nothing to undo: no package is installed")
 
 CHANGE: Change[Args, Facts] = Change(
     words=summarize,

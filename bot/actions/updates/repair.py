@@ -97,25 +97,17 @@ def report(args: Args, _before: Facts, facts: Facts) -> Report:
     )
 
 
-SUMMARY = Text(en="Finish the interrupted installation on {node}", fr="Terminer l'installation interrompue sur {node}")
-CONFIGURE = Text(en="Configure the unfinished packages", fr="Configurer les paquets en attente")
-UNDO = Text(en="The bot cannot downgrade packages", fr="Le bot ne peut pas rétablir les anciennes versions des paquets")
-NOTHING_TO_REPAIR = Text(
-    en="{node} has no unfinished installation",
-    fr="{node} n'a aucune installation inachevée",
-    code="updates.nothing-to-repair",
-)
+SUMMARY = Text("Finish the interrupted installation on {node}")
+CONFIGURE = Text("Configure the unfinished packages")
+UNDO = Text("The bot cannot downgrade packages")
+NOTHING_TO_REPAIR = Text("{node} has no unfinished installation", code="updates.nothing-to-repair")
 RESTARTS = Text(
-    en="Packages may restart corosync and HA services, so {node} may briefly lose its vote. No guest is migrated",
-    fr="Des paquets peuvent redémarrer corosync et les services HA : {node} peut perdre brièvement sa voix. Aucun invité n'est migré",
+    "Packages may restart corosync and HA services, so {node} may briefly lose its vote. No guest is migrated",
     code="updates.repair-restarts",
 )
-AFFECTED = Text(en="Affected packages: {names}", fr="Paquets concernés : {names}", code="updates.repair-packages")
-REPAIRED = Text(en="All packages on {node} are configured", fr="Tous les paquets de {node} sont configurés")
-NOT_REPAIRED = Text(
-    en="The installation on {node} is still unfinished. Fix the error in the step's output first",
-    fr="L'installation sur {node} reste inachevée. Corrigez d'abord l'erreur affichée par l'étape",
-)
+AFFECTED = Text("Affected packages: {names}", code="updates.repair-packages")
+REPAIRED = Text("All packages on {node} are configured")
+NOT_REPAIRED = Text("The installation on {node} is still unfinished. Fix the error in the step's output first")
 
 CHANGE: Change[Args, Facts] = Change(
     words=lambda args, _facts: SUMMARY.format(node=args.node),

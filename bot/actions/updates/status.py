@@ -125,27 +125,22 @@ def _data(facts: Facts, node: NodeName) -> dict[str, Json]:
     }
 
 
-SOME_PENDING = Text(en="{n} {n:node has|nodes have} updates", fr="{n} {n:nœud a|nœuds ont} des mises à jour")
-SOME_REBOOTS = Text(en="{n} {n:node needs|nodes need} a reboot", fr="{n} {n:nœud doit|nœuds doivent} redémarrer")
-SOME_UNKNOWN = Text(en="Updates unknown on {n} {n:node|nodes}", fr="Mises à jour inconnues sur {n} {n:nœud|nœuds}")
-ALL_CURRENT = Text(en="{n:The node is|All nodes are} up to date", fr="{n:Le nœud est|Tous les nœuds sont} à jour")
-NOTHING_TO_INSTALL = Text(
-    en="No updates to install, but some checks need attention",
-    fr="Aucune mise à jour à installer, mais certains points sont à vérifier",
-)
-DUE = Text(en="due", fr="requis")
-DUE_FOR = Text(en="due: {kernel}", fr="requis : {kernel}")
-AFTER_UPDATE = Text(en="after update", fr="après mise à jour")
-NOT_DUE = Text(en="not due", fr="non requis")
-DAYS = Text(en="{n} {n:day|days}", fr="{n} {n:jour|jours}")
-PENDING_ON = Text(en="Pending on {nodes}", fr="En attente sur {nodes}")
-MORE = Text(
-    en="… and {n} more: /pve-cluster updates --node {node}", fr="… et {n} de plus : /pve-cluster updates --node {node}"
-)
+SOME_PENDING = Text("{n} {n:node has|nodes have} updates")
+SOME_REBOOTS = Text("{n} {n:node needs|nodes need} a reboot")
+SOME_UNKNOWN = Text("Updates unknown on {n} {n:node|nodes}")
+ALL_CURRENT = Text("{n:The node is|All nodes are} up to date")
+NOTHING_TO_INSTALL = Text("No updates to install, but some checks need attention")
+DUE = Text("due")
+DUE_FOR = Text("due: {kernel}")
+AFTER_UPDATE = Text("after update")
+NOT_DUE = Text("not due")
+DAYS = Text("{n} {n:day|days}")
+PENDING_ON = Text("Pending on {nodes}")
+MORE = Text("… and {n} more: /pve-cluster updates --node {node}")
 COLUMNS = (
     Text("Node"),
     Text("State"),
-    Text(en="Reboot", fr="Redémarrage"),
-    Text(en="List age", fr="Âge des listes"),
-    Text(en="Running kernel", fr="Noyau actif"),
+    Text("Reboot"),
+    Text("List age"),
+    Text("Running kernel"),
 )

@@ -107,95 +107,37 @@ def _check_next_kernel(kernels: Kernels, node: NodeName) -> Iterator[Finding]:
         yield Finding(Severity.NOTE, PINNED.format(node=node, pinned=kernels.pinned, newest=kernels.newest))
 
 
-EDIT_SOURCES = Text(
-    en="Check {node} > Updates > Repositories in the web interface",
-    fr="Vérifiez {node} > Mises à jour > Dépôts dans l'interface web",
-)
-NO_PROXMOX = Text(
-    en="{node} has no Proxmox VE repository enabled",
-    fr="Aucun dépôt Proxmox VE n'est activé sur {node}",
-    code="packages.no-proxmox-repository",
-)
-MIXED_SUITES = Text(
-    en="{node} runs Debian {codename} but has repositories for {suites}",
-    fr="{node} utilise Debian {codename} mais a des dépôts pour {suites}",
-    code="packages.mixed-suites",
-)
+EDIT_SOURCES = Text("Check {node} > Updates > Repositories in the web interface")
+NO_PROXMOX = Text("{node} has no Proxmox VE repository enabled", code="packages.no-proxmox-repository")
+MIXED_SUITES = Text("{node} runs Debian {codename} but has repositories for {suites}", code="packages.mixed-suites")
 NO_SUBSCRIPTION = Text(
-    en="{node} uses an enterprise repository without an active subscription (status: {status})",
-    fr="{node} utilise un dépôt enterprise sans abonnement actif (état : {status})",
+    "{node} uses an enterprise repository without an active subscription (status: {status})",
     code="packages.no-subscription",
 )
 REFRESH_FAILED = Text(
-    en="The last refresh failed on {node}, so its updates are unknown: {why}",
-    fr="La dernière actualisation a échoué sur {node}, ses mises à jour sont donc inconnues : {why}",
-    code="packages.refresh-failed",
+    "The last refresh failed on {node}, so its updates are unknown: {why}", code="packages.refresh-failed"
 )
 NOT_FETCHED = Text(
-    en="The updates of {node} are unknown: there is no sign that its last refresh reached {sources}",
-    fr="Les mises à jour de {node} sont inconnues : rien n'indique que sa dernière actualisation ait atteint {sources}",
+    "The updates of {node} are unknown: there is no sign that its last refresh reached {sources}",
     code="packages.not-fetched",
 )
-STALE = Text(
-    en="The package lists of {node} are {days} days old",
-    fr="Les listes de paquets de {node} datent de {days} jours",
-    code="packages.lists-stale",
-)
-RETRY = Text(
-    en="Fix the cause, then run: /pve-cluster updates refresh",
-    fr="Corrigez la cause, puis lancez : /pve-cluster updates refresh",
-)
-RUN_REFRESH = Text(
-    en="To refresh the lists: /pve-cluster updates refresh",
-    fr="Pour actualiser les listes : /pve-cluster updates refresh",
-)
-MAJOR = Text(
-    en="A major upgrade is pending on {node}: {product} {old} to {new}",
-    fr="Une mise à niveau majeure est en attente sur {node} : {product} {old} vers {new}",
-    code="packages.major-upgrade",
-)
+STALE = Text("The package lists of {node} are {days} days old", code="packages.lists-stale")
+RETRY = Text("Fix the cause, then run: /pve-cluster updates refresh")
+RUN_REFRESH = Text("To refresh the lists: /pve-cluster updates refresh")
+MAJOR = Text("A major upgrade is pending on {node}: {product} {old} to {new}", code="packages.major-upgrade")
 UPGRADE_GUIDE = Text(
-    en="The bot does not run major upgrades. Follow Proxmox's upgrade guide, or restore the previous repositories",
-    fr="Le bot n'effectue pas de mise à niveau majeure. Suivez le guide de Proxmox ou rétablissez les dépôts précédents",
+    "The bot does not run major upgrades. Follow Proxmox's upgrade guide, or restore the previous repositories"
 )
 REMOVES_PROXMOX = Text(
-    en="apt would uninstall Proxmox VE from {node} by removing {names}",
-    fr="apt désinstallerait Proxmox VE de {node} en supprimant {names}",
-    code="packages.removes-proxmox",
+    "apt would uninstall Proxmox VE from {node} by removing {names}", code="packages.removes-proxmox"
 )
-REMOVES = Text(
-    en="Updating {node} removes {names}", fr="La mise à jour de {node} supprime {names}", code="packages.removals"
-)
-HELD = Text(
-    en="On hold on {node}, so not updated: {names}",
-    fr="Paquets figés sur {node}, donc non mis à jour : {names}",
-    code="packages.held",
-)
-KEPT_BACK = Text(
-    en="Kept back by apt on {node}, so not updated: {names}",
-    fr="Paquets retenus par apt sur {node}, donc non mis à jour : {names}",
-    code="packages.kept-back",
-)
-KERNEL_UNKNOWN = Text(
-    en="Cannot tell which kernel {node} boots next",
-    fr="Impossible de savoir sur quel noyau {node} redémarrera",
-    code="packages.next-kernel-unknown",
-)
-CHECK_BOOT = Text(
-    en="Check GRUB_DEFAULT and `proxmox-boot-tool kernel list`",
-    fr="Vérifiez GRUB_DEFAULT et `proxmox-boot-tool kernel list`",
-)
-PINNED = Text(
-    en="{node} is pinned to kernel {pinned} and will not boot {newest}",
-    fr="{node} est épinglé sur le noyau {pinned} et ne démarrera pas sur {newest}",
-    code="packages.kernel-pinned",
-)
+REMOVES = Text("Updating {node} removes {names}", code="packages.removals")
+HELD = Text("On hold on {node}, so not updated: {names}", code="packages.held")
+KEPT_BACK = Text("Kept back by apt on {node}, so not updated: {names}", code="packages.kept-back")
+KERNEL_UNKNOWN = Text("Cannot tell which kernel {node} boots next", code="packages.next-kernel-unknown")
+CHECK_BOOT = Text("Check GRUB_DEFAULT and `proxmox-boot-tool kernel list`")
+PINNED = Text("{node} is pinned to kernel {pinned} and will not boot {newest}", code="packages.kernel-pinned")
 NEW_CONFIGS = Text(
-    en="{node} kept its modified configuration files. The packaged versions are in {files}",
-    fr="{node} a conservé ses fichiers de configuration modifiés. Les versions des paquets sont dans {files}",
-    code="packages.new-configs",
+    "{node} kept its modified configuration files. The packaged versions are in {files}", code="packages.new-configs"
 )
-MERGE = Text(
-    en="Merge the changes you need, then delete the .dpkg-dist files",
-    fr="Reportez les changements utiles, puis supprimez les fichiers .dpkg-dist",
-)
+MERGE = Text("Merge the changes you need, then delete the .dpkg-dist files")

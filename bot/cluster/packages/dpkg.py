@@ -107,25 +107,10 @@ def check_dpkg(states: PerNode[DpkgState], node: NodeName) -> list[Finding]:
     return [blocker(APT_FAILS.format(node=node, why=state.error))] if state.error else []
 
 
-CLEAN = Text(en="no package is half configured", fr="aucun paquet n'est à moitié configuré")
-UNREADABLE = Text(
-    en="Cannot read the package state of {node}",
-    fr="Impossible de lire l'état des paquets de {node}",
-    code="packages.unreadable",
-)
-RUNNING = Text(
-    en="apt or dpkg is running on {node}",
-    fr="apt ou dpkg est en cours d'exécution sur {node}",
-    code="packages.dpkg-running",
-)
-WAIT = Text(en="Let the installation finish, then try again", fr="Laissez l'installation se terminer, puis réessayez")
-UNFINISHED = Text(
-    en="{node} has an unfinished installation and must not reboot: {what}",
-    fr="{node} a une installation inachevée et ne doit pas redémarrer : {what}",
-    code="packages.unfinished",
-)
-REPAIR = Text(
-    en="To finish the installation: /pve-cluster updates repair {node}",
-    fr="Pour terminer l'installation : /pve-cluster updates repair {node}",
-)
-APT_FAILS = Text(en="apt fails on {node}: {why}", fr="apt échoue sur {node} : {why}", code="packages.apt-error")
+CLEAN = Text("no package is half configured")
+UNREADABLE = Text("Cannot read the package state of {node}", code="packages.unreadable")
+RUNNING = Text("apt or dpkg is running on {node}", code="packages.dpkg-running")
+WAIT = Text("Let the installation finish, then try again")
+UNFINISHED = Text("{node} has an unfinished installation and must not reboot: {what}", code="packages.unfinished")
+REPAIR = Text("To finish the installation: /pve-cluster updates repair {node}")
+APT_FAILS = Text("apt fails on {node}: {why}", code="packages.apt-error")

@@ -53,10 +53,10 @@ def describe_node(facts: BootFacts, node: NodeName) -> Text:
 
 
 UNKNOWN = Text("unknown")
-INSTALLING = Text(en="installing", fr="installation en cours")
-UNFINISHED = Text(en="half configured", fr="à moitié configuré")
-PENDING = Text(en="{n} {n:update|updates}", fr="{n} {n:mise|mises} à jour")
-KEPT_BACK = Text(en="{n} kept back", fr="{n} {n:paquet retenu|paquets retenus}")
-REBOOT_DUE = Text(en="reboot due", fr="redémarrage requis")
-NO_REBOOT_DUE = Text(en="no reboot due", fr="aucun redémarrage requis")
-UP_TO_DATE = Text(en="up to date", fr="à jour")
+INSTALLING = Text("installing")
+UNFINISHED = Text("half configured")
+PENDING = Text("{n} {n:update|updates}")
+KEPT_BACK = Text("{n} kept back")
+REBOOT_DUE = Text("reboot due")
+NO_REBOOT_DUE = Text("no reboot due")
+UP_TO_DATE = Text("up to date")

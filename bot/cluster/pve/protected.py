@@ -19,17 +19,6 @@ def check_migration(protected: frozenset[int], sids: Iterable[str]) -> Iterator[
         yield blocker(RESTART.format(guests=", ".join(found)), UNPROTECT)
 
 
-SHUTDOWN = Text(
-    en="Protected guests cannot be shut down: {guests}",
-    fr="Les invités protégés ne peuvent pas être arrêtés : {guests}",
-    code="guests.protected-shutdown",
-)
-RESTART = Text(
-    en="Migration would restart these protected containers: {guests}",
-    fr="La migration redémarrerait ces conteneurs protégés : {guests}",
-    code="guests.protected-restart",
-)
-UNPROTECT = Text(
-    en="Handle these guests in Proxmox VE, or remove them from protected_guests in the bot's configuration",
-    fr="Traitez ces invités dans Proxmox VE, ou retirez-les de protected_guests dans la configuration du bot",
-)
+SHUTDOWN = Text("Protected guests cannot be shut down: {guests}", code="guests.protected-shutdown")
+RESTART = Text("Migration would restart these protected containers: {guests}", code="guests.protected-restart")
+UNPROTECT = Text("Handle these guests in Proxmox VE, or remove them from protected_guests in the bot's configuration")

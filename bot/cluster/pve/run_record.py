@@ -108,12 +108,5 @@ def unfinished_runs(records: PerNode[RunRecords], nodes: Iterable[NodeName]) -> 
     ]
 
 
-UNFINISHED = Text(
-    en="An update or reboot of {node} is running or unfinished",
-    fr="Une mise à jour ou un redémarrage de {node} est en cours ou inachevé",
-    code="reboot.unfinished",
-)
-IF_ENDED = Text(
-    en="If that request has ended, repeat it or return the node to service:",
-    fr="Si cette demande est terminée, relancez-la ou remettez le nœud en service :",
-)
+UNFINISHED = Text("An update or reboot of {node} is running or unfinished", code="reboot.unfinished")
+IF_ENDED = Text("If that request has ended, repeat it or return the node to service:")

@@ -140,21 +140,13 @@ def status_to_json(status: CephStatus) -> Json:
 
 
 UNRESPONSIVE = Text(
-    en="Ceph did not respond within {seconds} s. If its monitors have lost quorum, guests on Ceph storage can hang",
-    fr="Ceph n'a pas répondu en {seconds} s. Si ses moniteurs ont perdu le quorum, les invités stockés sur Ceph "
-    "peuvent se bloquer",
+    "Ceph did not respond within {seconds} s. If its monitors have lost quorum, guests on Ceph storage can hang",
     code="ceph.unresponsive",
 )
-CHECK_MONITORS = Text(
-    en="On the Ceph nodes, check `ceph status` and `systemctl status 'ceph-mon@*' 'ceph-mgr@*'`",
-    fr="Sur les nœuds Ceph, vérifiez `ceph status` et `systemctl status 'ceph-mon@*' 'ceph-mgr@*'`",
-)
-ERROR = Text(en="Ceph error {check}: {message}", fr="Erreur Ceph {check} : {message}", code="ceph.error")
-WARNING = Text(en="Ceph warning {check}: {message}", fr="Avertissement Ceph {check} : {message}", code="ceph.warning")
-NOTICE = Text(en="Ceph reports {check}: {message}", fr="Ceph signale {check} : {message}", code="ceph.notice")
-SEE_DETAIL = Text(en="Run `ceph health detail` on a Ceph node", fr="Lancez `ceph health detail` sur un nœud Ceph")
-SUMMARY = Text(
-    en="{health}: {osds_up}/{osds} OSDs up, {monitors_up}/{monitors} monitors in quorum",
-    fr="{health} : {osds_up}/{osds} OSD actifs, {monitors_up}/{monitors} moniteurs dans le quorum",
-)
-NOT_RESPONDING = Text(en="Not responding", fr="Ne répond pas")
+CHECK_MONITORS = Text("On the Ceph nodes, check `ceph status` and `systemctl status 'ceph-mon@*' 'ceph-mgr@*'`")
+ERROR = Text("Ceph error {check}: {message}", code="ceph.error")
+WARNING = Text("Ceph warning {check}: {message}", code="ceph.warning")
+NOTICE = Text("Ceph reports {check}: {message}", code="ceph.notice")
+SEE_DETAIL = Text("Run `ceph health detail` on a Ceph node")
+SUMMARY = Text("{health}: {osds_up}/{osds} OSDs up, {monitors_up}/{monitors} monitors in quorum")
+NOT_RESPONDING = Text("Not responding")

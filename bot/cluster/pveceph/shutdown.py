@@ -104,54 +104,19 @@ def find_obstacles(node: NodeName, facts: Facts) -> list[tuple[Text, Text | None
     return found
 
 
-NOT_CHECKED = Text(
-    en="Cannot check whether Ceph depends on {node}: {why}",
-    fr="Impossible de vérifier si Ceph dépend de {node} : {why}",
-    code="ceph.stop-not-checked",
-)
+NOT_CHECKED = Text("Cannot check whether Ceph depends on {node}: {why}", code="ceph.stop-not-checked")
 NO_RESPONSE = Text(
-    en="Ceph does not respond (`{detail}`), so stopping {node} may be unsafe",
-    fr="Ceph ne répond pas (`{detail}`) : arrêter {node} peut être dangereux",
-    code="ceph.stop-unresponsive",
+    "Ceph does not respond (`{detail}`), so stopping {node} may be unsafe", code="ceph.stop-unresponsive"
 )
-ERRORS = Text(
-    en="Ceph errors make it unsafe to stop {node}: {detail}",
-    fr="Des erreurs Ceph rendent l'arrêt de {node} dangereux : {detail}",
-    code="ceph.stop-errors",
-)
-WARNINGS = Text(
-    en="Ceph warnings may make it unsafe to stop {node}: {detail}",
-    fr="Des avertissements Ceph peuvent rendre l'arrêt de {node} dangereux : {detail}",
-    code="ceph.stop-warnings",
-)
-FIX_OR_MUTE = Text(
-    en="See `ceph health detail`. To accept a warning: `ceph health mute CODE 4h`",
-    fr="Voir `ceph health detail`. Pour accepter un avertissement : `ceph health mute CODE 4h`",
-)
-NOT_OK_TO_STOP = Text(
-    en="Ceph needs the daemons on {node}: {detail}",
-    fr="Ceph a besoin des démons de {node} : {detail}",
-    code="ceph.not-ok-to-stop",
-)
-ADD_REDUNDANCY = Text(
-    en="Start or add daemons on other nodes first. Each pool must keep min_size replicas",
-    fr="Démarrez ou ajoutez d'abord des démons sur d'autres nœuds. Chaque pool doit garder min_size répliques",
-)
-NOT_CLEAN = Text(
-    en="Ceph placement groups are not clean: {detail}",
-    fr="Des groupes de placement Ceph ne sont pas sains : {detail}",
-    code="ceph.pgs-not-clean",
-)
-AWAIT_RECOVERY = Text(en="Wait for recovery: `ceph status`", fr="Attendez la fin de la récupération : `ceph status`")
-BULK_RESTART = Text(
-    en="Proxmox VE is restarting Ceph daemons (config-key {detail})",
-    fr="Proxmox VE redémarre des démons Ceph (config-key {detail})",
-    code="ceph.bulk-restart",
-)
-AWAIT_TASK = Text(
-    en="Wait for that task. An abandoned lock expires after 4 hours",
-    fr="Attendez la fin de cette tâche. Un verrou abandonné expire après 4 heures",
-)
+ERRORS = Text("Ceph errors make it unsafe to stop {node}: {detail}", code="ceph.stop-errors")
+WARNINGS = Text("Ceph warnings may make it unsafe to stop {node}: {detail}", code="ceph.stop-warnings")
+FIX_OR_MUTE = Text("See `ceph health detail`. To accept a warning: `ceph health mute CODE 4h`")
+NOT_OK_TO_STOP = Text("Ceph needs the daemons on {node}: {detail}", code="ceph.not-ok-to-stop")
+ADD_REDUNDANCY = Text("Start or add daemons on other nodes first. Each pool must keep min_size replicas")
+NOT_CLEAN = Text("Ceph placement groups are not clean: {detail}", code="ceph.pgs-not-clean")
+AWAIT_RECOVERY = Text("Wait for recovery: `ceph status`")
+BULK_RESTART = Text("Proxmox VE is restarting Ceph daemons (config-key {detail})", code="ceph.bulk-restart")
+AWAIT_TASK = Text("Wait for that task. An abandoned lock expires after 4 hours")
 _OBSTACLES = {
     "no response": (NO_RESPONSE, CHECK_MONITORS),
     "error": (ERRORS, SEE_DETAIL),

@@ -55,9 +55,9 @@ def _change_flag(on: NodeName, title: Text, verb: str, osds: Collection[int]) ->
     return (Step(on, title, argv, build_guard(require_hostname(on))),) if osds else ()
 
 
-GATE = Text(en="Wait until Ceph can do without {node}", fr="Attendre que Ceph puisse se passer de {node}")
-OK_TO_STOP = Text(en="Ceph is ok to stop", fr="Ceph autorise l'arrêt")
-SET_NOOUT = Text(en="Set noout on the OSDs of {node}", fr="Activer noout sur les OSD de {node}")
-UNSET_NOOUT = Text(en="Unset noout on the OSDs of {node}", fr="Retirer noout des OSD de {node}")
-DAEMONS_UP = Text(en="Wait for the Ceph daemons on {node}", fr="Attendre les démons Ceph de {node}")
-CLEAN = Text(en="Wait for Ceph to recover", fr="Attendre la récupération de Ceph")
+GATE = Text("Wait until Ceph can do without {node}")
+OK_TO_STOP = Text("Ceph is ok to stop")
+SET_NOOUT = Text("Set noout on the OSDs of {node}")
+UNSET_NOOUT = Text("Unset noout on the OSDs of {node}")
+DAEMONS_UP = Text("Wait for the Ceph daemons on {node}")
+CLEAN = Text("Wait for Ceph to recover")

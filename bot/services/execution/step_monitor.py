@@ -293,4 +293,4 @@ def _combined_output(status: StepStatus | None) -> str:
 
 NO_ANSWER = Text("{node} did not acknowledge this step. The bot reads the outcome from the node.")
 NOT_READ = Text("The output is hidden because a secret passed to the step can no longer be redacted: {why}")
-AWAY = Text(en="{why}\nWaiting for {node} to respond", fr="{why}\nEn attente d'une réponse de {node}")
+AWAY = Text("{why}\nWaiting for {node} to respond")

@@ -77,8 +77,5 @@ def _commands(plan: Plan, phase: Phase) -> list[str]:
     ]
 
 
-DETAILS = Text(
-    en="The full plan has all {n} steps and their preconditions",
-    fr="Le plan complet détaille les {n} étapes et leurs préconditions",
-)
-DONE = Text(en="steps done: {done} of {n}", fr="étapes terminées : {done} sur {n}")
+DETAILS = Text("The full plan has all {n} steps and their preconditions")
+DONE = Text("steps done: {done} of {n}")

@@ -111,7 +111,7 @@ def _cell(value: object) -> Cell:
 
 
 STEP_TITLE = Text("{number}. {title} · on {node} as {login}, host key {key}")
-HOST = Text(en="{node}: {login}, host key {key}", fr="{node} : {login}, clé d'hôte {key}")
+HOST = Text("{node}: {login}, host key {key}")
 MARKER = Text("Output required for success")
 SECRET = Text("Secret passed on stdin")
 VOTES = Text("Quorum")

@@ -49,8 +49,8 @@ STEPS = Text("Progress")
 OUTPUT_OMITTED = Text("… {count} characters omitted")
 EARLIER = Text("{last} of {of} steps completed earlier")
 STEP = Text("Step {number}: {progress}")
-WAITING = Text(en="waiting", fr="en attente")
-WAIT_ENDED = Text(en="stopped waiting", fr="attente interrompue")
+WAITING = Text("waiting")
+WAIT_ENDED = Text("stopped waiting")
 PROGRESS: Mapping[Progress, Text] = {
     Progress.STARTED: Text("started"),
     Progress.DONE: Text("done"),

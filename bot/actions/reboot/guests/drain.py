@@ -228,50 +228,24 @@ class Drain:
             yield replace(wait, title=HA_DRAINS.format(node=self.node), timeout_s=limit_s)
 
 
-NOT_HERE = Text(
-    en="--shutdown lists guests that are not on {node}: {guests}",
-    fr="--shutdown cite des invités absents de {node} : {guests}",
-    code="guests.unknown-guest",
-)
+NOT_HERE = Text("--shutdown lists guests that are not on {node}: {guests}", code="guests.unknown-guest")
 CANNOT_SHUT_DOWN = Text(
-    en="These guests cannot shut down cleanly in their current state: {guests}",
-    fr="Ces invités ne peuvent pas s'arrêter proprement dans leur état actuel : {guests}",
-    code="guests.cannot-shut-down",
+    "These guests cannot shut down cleanly in their current state: {guests}", code="guests.cannot-shut-down"
 )
-TOO_MANY = Text(
-    en="{count} guests would migrate, but a request can move only {most}",
-    fr="{count} invités seraient migrés, mais une demande ne peut en déplacer que {most}",
-    code="guests.too-many",
-)
-EVACUATE = Text(en="First: /pve-cluster evacuate {node}", fr="D'abord : /pve-cluster evacuate {node}")
-FREE_MEMORY = Text(
-    en="Add targets with --to, or shut guests down with --shutdown",
-    fr="Ajoutez des cibles avec --to, ou arrêtez des invités avec --shutdown",
-)
+TOO_MANY = Text("{count} guests would migrate, but a request can move only {most}", code="guests.too-many")
+EVACUATE = Text("First: /pve-cluster evacuate {node}")
+FREE_MEMORY = Text("Add targets with --to, or shut guests down with --shutdown")
 CAN_SHUT_DOWN = Text(
-    en="Guests that cannot migrate can be shut down and started again afterwards",
-    fr="Les invités qui ne peuvent pas migrer peuvent être arrêtés, puis redémarrés ensuite",
-    code="guests.shutdown-possible",
+    "Guests that cannot migrate can be shut down and started again afterwards", code="guests.shutdown-possible"
 )
-SHUT_DOWN = Text(
-    en="These guests are shut down, and started again afterwards: {guests}",
-    fr="Ces invités sont arrêtés, puis redémarrés ensuite : {guests}",
-    code="guests.shutdown",
-)
+SHUT_DOWN = Text("These guests are shut down, and started again afterwards: {guests}", code="guests.shutdown")
 HA_CHOOSES = Text(
-    en="HA may choose a node that is excluded by --to or lacks the guest's storage or replica: {guests}",
-    fr="La HA peut choisir un nœud exclu par --to, ou sans le stockage ou la réplique de l'invité : {guests}",
+    "HA may choose a node that is excluded by --to or lacks the guest's storage or replica: {guests}",
     code="guests.ha-chooses-target",
 )
-ADD_RULE = Text(en="Restrict the nodes with an HA rule", fr="Limitez les nœuds avec une règle HA")
+ADD_RULE = Text("Restrict the nodes with an HA rule")
 ONBOOT = Text(
-    en="These stopped guests have onboot set and will start with the node: {guests}",
-    fr="Ces invités arrêtés ont l'option onboot et démarreront avec le nœud : {guests}",
-    code="guests.start-at-boot",
+    "These stopped guests have onboot set and will start with the node: {guests}", code="guests.start-at-boot"
 )
-ONBOOT_UNKNOWN = Text(
-    en="Not checked: whether stopped guests start at boot",
-    fr="Non vérifié : le démarrage automatique des invités arrêtés",
-    code="guests.onboot-not-checked",
-)
-HA_DRAINS = Text(en="Wait for HA to drain {node}", fr="Attendre que la HA vide {node}")
+ONBOOT_UNKNOWN = Text("Not checked: whether stopped guests start at boot", code="guests.onboot-not-checked")
+HA_DRAINS = Text("Wait for HA to drain {node}")

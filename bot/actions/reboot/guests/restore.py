@@ -250,19 +250,13 @@ class Restore:
         return (steps.replication_wait(one, self.node, self._limit_s([one])) for one in guests if one.id in replicated)
 
 
-STRANDED = Text(
-    en="These guests cannot be restored now and are skipped: {guests}",
-    fr="Ces invités ne peuvent pas être rétablis pour l'instant et sont ignorés : {guests}",
-    code="guests.return-skipped",
-)
-LATER = Text(en="Once that is fixed: /pve-cluster {line}", fr="Une fois la cause corrigée : /pve-cluster {line}")
-UNREACHABLE = Text(en="no status from {node}", fr="aucun état reçu de {node}")
-IN_ERROR = Text(en="HA error state", fr="en erreur dans la HA")
-BARRED = Text(en="HA rules place it elsewhere", fr="des règles HA le placent ailleurs")
+STRANDED = Text("These guests cannot be restored now and are skipped: {guests}", code="guests.return-skipped")
+LATER = Text("Once that is fixed: /pve-cluster {line}")
+UNREACHABLE = Text("no status from {node}")
+IN_ERROR = Text("HA error state")
+BARRED = Text("HA rules place it elsewhere")
 OLDER = Text(
-    en="{node} runs an older Proxmox VE than {others}, so live migration back may fail: {guests}",
-    fr="{node} utilise un Proxmox VE plus ancien que {others} ; le retour à chaud peut échouer : {guests}",
-    code="guests.older-home",
+    "{node} runs an older Proxmox VE than {others}, so live migration back may fail: {guests}", code="guests.older-home"
 )
-HA_READY = Text(en="Wait until HA can use {node}", fr="Attendre que la HA puisse utiliser {node}")
-HA_RETURNS = Text(en="Migrate HA guests back to {node}", fr="Ramener les invités HA sur {node}")
+HA_READY = Text("Wait until HA can use {node}")
+HA_RETURNS = Text("Migrate HA guests back to {node}")

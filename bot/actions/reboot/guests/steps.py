@@ -86,9 +86,9 @@ def return_step(guest: Resource, home: NodeName, facts: Facts, limit_s: int) -> 
     )
 
 
-NONE_RUNNING = Text(en="no guest runs on {node}", fr="aucun invité ne tourne sur {node}")
-SHUT_DOWN = Text(en="Shut down {guest}", fr="Arrêter {guest}")
-START = Text(en="Start {guest}", fr="Démarrer {guest}")
-HA_STARTS = Text(en="Wait for HA to start the guests", fr="Attendre que la HA démarre les invités")
-REPLICATES = Text(en="Wait for the replication of {guest}", fr="Attendre la réplication de {guest}")
-RETURN = Text(en="Migrate {guest} back to {node}", fr="Ramener {guest} sur {node}")
+NONE_RUNNING = Text("no guest runs on {node}")
+SHUT_DOWN = Text("Shut down {guest}")
+START = Text("Start {guest}")
+HA_STARTS = Text("Wait for HA to start the guests")
+REPLICATES = Text("Wait for the replication of {guest}")
+RETURN = Text("Migrate {guest} back to {node}")
