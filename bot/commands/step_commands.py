@@ -63,4 +63,4 @@ def _expand(command: str, values: dict[str, str]) -> str:
         found = values.get(match[1] or match[2] or "", match[0])
         return match[0] if "\n" in found else found
 
-    return _NEEDLESS_QUOTES.sub(r"\1", _VARIABLE.sub(value, command))
+    return _NEEDLESS_QUOTES.sub(r"\1", _VARIABLE.sub(value, command)).rstrip()

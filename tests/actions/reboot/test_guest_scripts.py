@@ -100,11 +100,11 @@ def test_a_guest_returns_from_wherever_it_is(run, node, ends_on, result):
 def test_a_guest_list_that_lags_is_not_a_failed_return(run):
     """PegaProx/project-pegaprox#647 reported completed migrations as failed."""
     tools = {"cat": VMLIST, "qm": ":", "sleep": "echo pve01 >node"}
-    assert run(scripts.RETURN, "qm qemu 100 pve02 pve01", node="pve02", **tools)[0] == 0
+    assert run(scripts.RETURN, "qm qemu 100 pve02 pve01 --online", node="pve02", **tools)[0] == 0
 
 
 def test_an_unreadable_guest_list_is_not_a_deleted_guest(run):
-    assert run(scripts.RETURN, "qm qemu 100 pve02 pve01", cat="exit 1") == (1, [])
+    assert run(scripts.RETURN, "qm qemu 100 pve02 pve01 --online", cat="exit 1") == (1, [])
 
 
 @pytest.mark.parametrize(

@@ -59,18 +59,18 @@ for sid; do
 done
 """
 
-RETURN_COMMAND = '"$tool" migrate "$id" "$home"'
+RETURN_COMMAND = '"$tool" migrate "$id" "$home" $options'
 # If someone moved the guest meanwhile, pvesh forwards the call to its node (pve-manager 9.2.11, CLI/pvesh.pm).
 # The guest list decides the outcome, and gets a few seconds to show the move.
 RETURN = f"""set -eu
-tool=$1 kind=$2 id=$3 here=$4 home=$5; shift 5
+tool=$1 kind=$2 id=$3 here=$4 home=$5 options=$6
 {_LOCATE}
 node=$(locate)
 case $node in
   "") echo "guest $id no longer exists"; exit 0 ;;
   "$home") ;;
-  "$here") {RETURN_COMMAND} "$@" ;;
-  *) pvesh create "/nodes/$node/$kind/$id/migrate" --target "$home" "$@" ;;
+  "$here") {RETURN_COMMAND} ;;
+  *) pvesh create "/nodes/$node/$kind/$id/migrate" --target "$home" $options ;;
 esac
 for _ in 1 2 3 4 5; do
   node=$(locate)

@@ -73,8 +73,8 @@ def return_step(guest: Resource, home: NodeName, facts: Facts, limit_s: int) -> 
 
     Its disks may be unknown, so the time limit only marks the step as overdue.
     """
-    options = ("--online", "--with-local-disks") if guest.kind == QEMU else ("--restart",)
-    words = (TOOLS[guest.kind], guest.kind, str(guest.id), guest.node, home, *(options if guest.is_running else ()))
+    options = "--online --with-local-disks" if guest.kind == QEMU else "--restart"
+    words = (TOOLS[guest.kind], guest.kind, str(guest.id), guest.node, home, options if guest.is_running else "")
     return Step(
         guest.node,
         RETURN.format(guest=label(guest), node=home),
