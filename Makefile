@@ -7,8 +7,8 @@ UV_VERSION := 0.13.9
 PYTHON ?= # interpreter for the virtual environment; defaults to the distribution's, if it is new enough
 export NO_MKDOCS_2_WARNING := 1
 BIN := .venv/bin
-# Lab nodes mostly wait, so more files run at once than in the other tiers.
-LAB_WORKERS = $${WORKERS:-$$(($$(nproc) < 4 ? 2 * $$(nproc) + 1 : 8))}
+# Integration and lab tests often wait, so more files run at once than in the fast tier.
+SLOW_WORKERS = $${WORKERS:-$$(($$(nproc) < 4 ? 2 * $$(nproc) + 1 : 8))}
 
 .PHONY: help setup demo docs test ci test-lab test-all check static image bench chaos pictures translations clean
 
@@ -36,14 +36,14 @@ check: static test ## run the static checks and the fast tests
 ci: setup ## run the CI suite: `check`, integration tests and smoke tests
 	$(MAKE) --no-print-directory -j2 static .venv/.test-packages .venv/.docs
 	$(MAKE) --no-print-directory test
-	scripts/test --tier ci
+	WORKERS=$(SLOW_WORKERS) scripts/test --tier ci
 
 test-lab: setup .venv/.test-packages ## run the lab tests; K=remove selects by name, like pytest -k
 	@$(BIN)/python -c 'from tests.lab.requirements import unavailable_reason; raise SystemExit((why := unavailable_reason()) and f"Cannot run the lab: {why}")'
-	WORKERS=$(LAB_WORKERS) scripts/test -m lab -k '$(K)' tests/lab tests/contract tests/chaos
+	WORKERS=$(SLOW_WORKERS) scripts/test -m lab -k '$(K)' tests/lab tests/contract tests/chaos
 
 test-all: ci .venv/.peers ## run every test this machine supports
-	WORKERS=$(LAB_WORKERS) scripts/test --tier full
+	WORKERS=$(SLOW_WORKERS) scripts/test --tier full
 
 image: setup .venv/.test-packages ## build the container image on Debian and test it read-only
 	$(BIN)/pytest tests/lab/test_image.py
