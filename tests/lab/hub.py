@@ -46,7 +46,9 @@ def main(base: Path) -> None:
     running: dict[int, Node] = {}  # by the PID of systemd-nspawn
     while True:
         if select.select([server], [], [], _POLL_S)[0]:
-            running |= _boot_for(server.accept()[0], base, spec)
+            started = _boot_for(server.accept()[0], base, spec)
+            # The node's previous systemd-nspawn may exit later, and must not boot it a second time.
+            running = {pid: node for pid, node in running.items() if node not in started.values()} | started
         for pid, exit_code in _reap():
             node = running.pop(pid, None)
             if node and exit_code == _REBOOT_EXIT and not hold_file(base, node.name).exists():

@@ -59,7 +59,8 @@ def test_three_nodes_are_updated_and_rebooted_in_turn(
     record_property("quorum_samples", len(quorate))
     assert set(quorate) == {2, 3}
     assert max(delays_s) < NOTICE_S
-    assert [len(day.lab.boots(node)) for node in day.lab.members] == [2, 2, 2]
+    boots = [day.lab.boots(node) for node in day.lab.members]
+    assert [*map(len, boots)] == [2, 2, 2], boots
     assert [day.run(node, f"cat {CONFFILE}") for node in day.lab.members] == ["patch = 1", "edited", "patch = 1"]
     second.tells(f"{CONFFILE}.dpkg-dist")
     assert day.site.types("updates").count("up to date") >= 3
