@@ -27,6 +27,15 @@ case "$*" in *--types*) echo /mnt/pve/nas ;; *) /usr/bin/findmnt "$@"; echo nfs4
 STARTALL = (
     "until [ -s /etc/pve/.members -a -w /etc/pve/priv ]; do :; done; ls /etc/pve/nodes/pve03/qemu-server >/run/started"
 )
+REPLACE_STARTALL = f"""mkdir -p /run/systemd/system/pve-guests.service.d
+cat >/run/systemd/system/pve-guests.service.d/test.conf <<'END'
+[Service]
+Type=simple
+ExecStop=
+ExecStart=
+ExecStart=/bin/sh -c '{STARTALL}'
+END
+systemctl daemon-reload && systemctl restart pve-guests"""
 
 
 class NodeLoss(Story):
@@ -46,7 +55,7 @@ class NodeLoss(Story):
         removal.run(lab, "pve03", "mkdir -p /mnt/pve/nas && mount -t tmpfs nas /mnt/pve/nas")
         with stub_tool("pve03", "findmnt", FINDMNT)(lab):
             until(lambda: "100 (pve01)" in self.site.types("reset pve03 --dry-run") or None)
-            lab.exec("pve03", "systemd-run", "--unit=pve-guests", "sh", "-c", STARTALL, check=True)
+            removal.run(lab, "pve03", REPLACE_STARTALL)
             self._run_request("reset pve03", "pve03")
         assert removal.run(lab, "pve03", "cat /run/started") == ""
         assert "disable 1" in removal.run(lab, "pve03", "cat /etc/pve/storage.cfg")
