@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import sqlite3
 from collections.abc import Iterator
+from contextlib import closing
 
 import pytest
 
@@ -48,7 +50,11 @@ def test_three_empty_hosts_become_a_cluster(demo: Demo) -> None:
 
 def test_what_broke_off_in_the_middle_is_finished_by_the_same_line(demo: Demo) -> None:
     card = approved(demo)
-    until(lambda: "Step 1: " in card.text or None, lambda: card.text)
+    with closing(sqlite3.connect(demo.folder / "bot.db")) as database:  # the card can lag by several steps
+        until(
+            lambda: database.execute("SELECT 1 FROM request_step WHERE started_us > 0").fetchall() or None,
+            lambda: card.text,
+        )
     demo.sim("node", node="new03", power="off")
     left = card.tells("2 of 3 nodes are in cluster pve-new: new01, new02. ")
     assert f"/pve-cluster {LINE}" in left
