@@ -1,4 +1,4 @@
-"""Everything that release b9b4cf0 offered still exists. Additions are allowed."""
+"""Everything that the releases offered still exists. Additions are allowed."""
 
 import json
 import os
@@ -39,14 +39,16 @@ def test_running_bot_keeps_its_interfaces(kind, observed):
 
 
 @pytest.mark.filterwarnings("ignore::DeprecationWarning")  # an alias may warn
-def test_python_api_accepts_released_calls():
-    assert_unbroken("python", python_api.find_breaks(read_lines("python")))
+@pytest.mark.parametrize("kind", ["python", "python-5407db70"])
+def test_python_api_accepts_released_calls(kind):
+    assert_unbroken(kind, python_api.find_breaks(read_lines(kind)))
 
 
-def test_released_sudoers_lines_still_match_the_commands_sent():
+@pytest.mark.parametrize("kind", ["sudoers", "sudoers-5407db70"])
+def test_released_sudoers_lines_still_match_the_commands_sent(kind):
     """sudo compares every argument, so a node with the released list rejects a modified command."""
     current = {sudoers_line("pvebot", command.argv) for command in list_node_reads(load_actions())}
-    assert_unbroken("sudoers", (line for line in read_lines("sudoers") if line not in current))
+    assert_unbroken(kind, (line for line in read_lines(kind) if line not in current))
 
 
 @pytest.mark.parametrize(

@@ -90,6 +90,8 @@ def _members(cls: type) -> Iterator[str]:
         if name.startswith("_") and name != "__call__":
             continue
         member = inspect.getattr_static(cls, name)
+        if type(member).__module__ == "bot._compat":  # an earlier release's name, which its own description lists
+            continue
         if isinstance(member, property | cached_property):
             yield name
         elif name not in getattr(cls, "__dataclass_fields__", ()) and inspect.isroutine(member):
