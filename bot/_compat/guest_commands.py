@@ -6,10 +6,10 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby
 from shlex import join
 
-from bot.actions.evacuate.facts import Evacuation, Guest
-from bot.actions.evacuate.plan import _command, _migrate_options
-from bot.actions.evacuate.scripts import arrival_probe, request_migration
-from bot.actions.maintenance.scripts import NAME, probe
+from bot.cluster.operations.evacuate.facts import Evacuation, Guest
+from bot.cluster.operations.evacuate.plan import _command, _migrate_options
+from bot.cluster.operations.evacuate.scripts import arrival_probe, request_migration
+from bot.cluster.operations.maintenance.scripts import NAME, probe
 from bot.core.action import NOT_YET
 from bot.core.names import NodeName
 

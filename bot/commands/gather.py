@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, fields, replace
+from functools import reduce
 from hashlib import sha256
 from typing import Any, Protocol, get_args, get_origin
 
@@ -15,6 +16,7 @@ from bot.core.action import (
     CommandResult,
     ExternalHosts,
     Fact,
+    FactGroup,
     FollowupReads,
     Json,
     NodeUnreachableError,
@@ -137,35 +139,35 @@ class FactCollector:
             UserError: A selected node is not in the cluster.
             NodeUnreachableError: No node could provide a single-node fact.
         """
-        deferred = {field.name for field in fields(facts) if field.default is NOT_QUERIED}
-        initial = {name: kind for name, kind in field_types(facts).items() if name not in deferred}
-        per_node = {name: get_args(kind)[0] for name, kind in initial.items() if get_origin(kind) is PerNode}
-        found: dict[str, Any] = self._read_per_node(per_node)
+        initial = [kind for _, kind, is_followup in declared_fields(facts) if not is_followup]
+        per_node = {kind: get_args(kind)[0] for kind in initial if get_origin(kind) is PerNode}
+        found: dict[Any, Any] = self._read_per_node(per_node)
         order = self._responsive_first(found)
-        plain = {name: self._read_single(kind, order) for name, kind in initial.items() if name not in per_node}
-        return self._gather_followups(facts(**found, **plain), further)
+        found |= {kind: self._read_single(kind, order) for kind in dict.fromkeys(initial) if kind not in per_node}
+        return self._gather_followups(_build(facts, found), further)
 
     def _gather_followups(self, facts: Any, further: FollowupSelector) -> Any:
         """Run follow-up reads, on configured hosts only. Batched facts come last; the rest run in parallel."""
-        kinds = field_types(type(facts))
+        kinds = {path: get_args(kind)[0] for path, kind, _ in declared_fields(type(facts)) if get_args(kind)}
         wanted = [
-            (name, node, argv)
-            for name, by_node in further(facts).items()
+            (path, RemoteCommand(node, argv))
+            for path, by_node in further(facts).items()
             for node, argv in by_node.items()
             if node in {*self.nodes.names, *self.beside}
         ]
-        batched = {name: kind for name, _, _ in wanted if hasattr(kind := get_args(kinds[name])[0], "batches")}
+        batched = {path: kinds[path] for path, _ in wanted if hasattr(kinds[path], "batches")}
         parallel = [read for read in wanted if read[0] not in batched]
-        outputs = self._run([RemoteCommand(node, argv) for _, node, argv in parallel])
+        calls = list(dict.fromkeys(call for _, call in parallel))
+        outputs = dict(zip(calls, self._run(calls), strict=True))
         answers: dict[str, list[tuple[NodeName, CommandResult | NodeUnreachableError]]] = {}
-        for (name, node, _), output in zip(parallel, outputs, strict=True):
-            answers.setdefault(name, []).append((node, output))
-        facts = replace(
-            facts, **{name: _parse_results(get_args(kinds[name])[0], results) for name, results in answers.items()}
-        )
-        for name, kind in batched.items():
-            nodes = [node for of_field, node, _ in wanted if of_field == name]
-            facts = replace(facts, **{name: self._read_in_batches(kind, facts, nodes)})
+        for path, call in parallel:
+            answers.setdefault(path, []).append((call.node, outputs[call]))
+        for path, results in answers.items():
+            facts = _with_field(facts, path, _parse_results(kinds[path], results))
+        for path, kind in batched.items():
+            nodes = [call.node for of_field, call in wanted if of_field == path]
+            owner = reduce(getattr, path.split(".")[:-1], facts)
+            facts = _with_field(facts, path, self._read_in_batches(kind, owner, nodes))
         return facts
 
     def _read_in_batches(self, kind: BatchedFact, facts: Any, nodes: Sequence[NodeName]) -> PerNode[Any]:
@@ -192,7 +194,7 @@ class FactCollector:
             raise UserError(NO_SUCH_NODE.format(node=unknown[0], known=", ".join(self.nodes.names)))
         return self.on or self.nodes.names
 
-    def _read_per_node(self, kinds: Mapping[str, Any]) -> dict[str, PerNode[Any]]:
+    def _read_per_node(self, kinds: Mapping[Any, Any]) -> dict[Any, PerNode[Any]]:
         nodes = self._target_nodes()
         over_ssh = {name: kind for name, kind in kinds.items() if not hasattr(kind, "PATH")}
         outputs = iter(self._run([RemoteCommand(node, kind.ARGV) for kind in over_ssh.values() for node in nodes]))
@@ -207,7 +209,7 @@ class FactCollector:
         answers = zip(nodes, self.api.get_all(nodes, kind.PATH), strict=True)
         return _parse_results(kind, list(answers))
 
-    def _responsive_first(self, found: Mapping[str, PerNode[Any]]) -> list[NodeName]:
+    def _responsive_first(self, found: Mapping[Any, PerNode[Any]]) -> list[NodeName]:
         unresponsive = {node for each in found.values() for node in each.silent}
         return sorted(self._target_nodes(), key=lambda node: node in unresponsive)
 
@@ -231,6 +233,31 @@ class FactCollector:
         outputs = self.nodes.ask(calls)
         self.seen += [_digest(call, output) for call, output in zip(calls, outputs, strict=True)]
         return outputs
+
+
+def declared_fields(facts: type[Any]) -> Iterator[tuple[str, Any, bool]]:
+    """Yield each field's dotted path, its type and whether it is a follow-up, including those of fact groups."""
+    for each in fields(facts):
+        kind = field_types(facts)[each.name]
+        if _is_group(kind):
+            yield from ((f"{each.name}.{path}", inner, later) for path, inner, later in declared_fields(kind))
+        else:
+            yield each.name, kind, each.default is NOT_QUERIED
+
+
+def _is_group(kind: Any) -> bool:
+    return isinstance(kind, type) and issubclass(kind, FactGroup)
+
+
+def _build(facts: type[Any], found: Mapping[Any, Any]) -> Any:
+    """Construct the facts from the results of the first round, which are keyed by field type."""
+    kinds = {each.name: field_types(facts)[each.name] for each in fields(facts) if each.default is not NOT_QUERIED}
+    return facts(**{name: _build(kind, found) if _is_group(kind) else found[kind] for name, kind in kinds.items()})
+
+
+def _with_field(facts: Any, path: str, value: object) -> Any:
+    name, _, rest = path.partition(".")
+    return replace(facts, **{name: _with_field(getattr(facts, name), rest, value) if rest else value})
 
 
 def _parse_results(

@@ -6,8 +6,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, get_args, get_origin
 
+from bot.commands.gather import declared_fields
 from bot.core.action import Action, CommandResult, Fact, ParseError, PerNode
-from bot.core.introspect import field_types
 
 # One fact for each line of the sudoers list of 0.1.0. Nodes may still have that list, so every later read is optional.
 _REQUIRED_FACTS = """
@@ -56,7 +56,7 @@ def list_node_reads(actions: Mapping[str, Action]) -> tuple[NodeRead, ...]:
 def _declared_facts(actions: Mapping[str, Action]) -> Iterator[tuple[str, type[Fact]]]:
     for name, action in actions.items():
         for subcommand in action.verbs:
-            for kind in field_types(subcommand.facts).values():
+            for _, kind, _ in declared_fields(subcommand.facts):
                 fact = get_args(kind)[0] if get_origin(kind) is PerNode else kind
                 if hasattr(fact, "ARGV"):  # the others are API or follow-up reads
                     yield name, fact

@@ -116,6 +116,7 @@ def field_label(name: str) -> Text:
 
 NUMBERED = Text("{label} {number}")
 FIELD_LABELS: Mapping[str, Text] = {
+    "accept": Text("Risks to accept, as named by a refusal"),
     "account": Text("ACME account"),
     "address": Text("QDevice host address"),
     "addresses": Text("Address of each node on this link"),

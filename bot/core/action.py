@@ -125,6 +125,34 @@ NOT_QUERIED: PerNode[Any] = PerNode({}, {})
 """The default of a facts field that only `Subcommand.further` fills in."""
 
 
+class FactGroup:
+    """The base of a facts dataclass that can be a field of another, so that shared code declares its own reads.
+
+    A fact that several fields declare is read once. `followups_in` addresses the group's follow-up reads.
+    """
+
+
+def followups_in(group: str, reads: FollowupReads) -> FollowupReads:
+    """Return `reads` as follow-ups for the `FactGroup` in the field named `group`."""
+    return {f"{group}.{name}": by_node for name, by_node in reads.items()}
+
+
+@dataclass(frozen=True)
+class Subject:
+    """What a finding is about. A storage or guest on one node has both set; the default is the whole cluster.
+
+    Attributes:
+        nodes: The nodes concerned. For a link, its ends.
+        guests: VMIDs.
+        link: The corosync link number.
+    """
+
+    nodes: tuple[NodeName, ...] = ()
+    guests: tuple[int, ...] = ()
+    storage: str = ""
+    link: int | None = None
+
+
 @dataclass(frozen=True)
 class Finding:
     """One result of a check.
@@ -133,6 +161,8 @@ class Finding:
         fix: What the user should do about it.
         blocks: Whether it prevents the change.
         ask: A suggested command that fixes it, without the leading /pve-cluster.
+        subject: What a health check's finding is about. Plans do not store it.
+        override: The word with which `--accept` turns this blocker into a warning, if any.
     """
 
     level: Severity
@@ -140,6 +170,8 @@ class Finding:
     fix: Text | None = None
     blocks: bool = False
     ask: str = ""
+    subject: Subject = field(default=Subject(), kw_only=True, compare=False)
+    override: str = field(default="", kw_only=True, compare=False)
 
     @property
     def code(self) -> str:
@@ -147,9 +179,9 @@ class Finding:
         return self.text.code
 
 
-def blocker(text: Text, fix: Text | None = None, ask: str = "") -> Finding:
-    """Build a finding that prevents the change."""
-    return Finding(Severity.BAD, text, fix, blocks=True, ask=ask)
+def blocker(text: Text, fix: Text | None = None, ask: str = "", *, override: str = "") -> Finding:
+    """Build a finding that prevents the change, unless the requester accepts the risk named `override`."""
+    return Finding(Severity.BAD, text, fix, blocks=True, ask=ask, override=override)
 
 
 @dataclass(frozen=True)

@@ -8,9 +8,9 @@ from dataclasses import replace
 import pytest
 
 from bot.actions.maintenance import enter, leave
-from bot.actions.maintenance.facts import Args, Facts
 from bot.cluster.ha.log import HaLog
 from bot.cluster.ha.status import Ha, Lrms
+from bot.cluster.operations.maintenance.facts import Args, Facts
 from bot.core.action import NOT_YET
 from bot.core.names import NodeName
 from bot.core.step_ticket import PROBE_PREFIX

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from bot.actions.evacuate.scripts import request_migration
+from bot.cluster.operations.evacuate.scripts import request_migration
 from bot.demo.cluster.changes import resolve_program
 from bot.demo.cluster.model.state import ClusterState, Power
 from bot.demo.cluster.output.files import guests

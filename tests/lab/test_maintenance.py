@@ -7,9 +7,10 @@ from contextlib import contextmanager
 
 import pytest
 
-from bot.actions.maintenance import enter, impact, leave, scripts
+from bot.actions.maintenance import enter, leave
 from bot.approvals.request import Request, State
 from bot.approvals.requirements import REQUESTER
+from bot.cluster.operations.maintenance import impact, scripts
 from bot.config.loader import Config, load
 from bot.core.action import Severity
 from bot.core.events import EventType

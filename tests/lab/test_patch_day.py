@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from bot.actions.reboot.boot import WAIT_NAME
+from bot.cluster.operations.reboot.boot import WAIT_NAME
 from tests.demo.request_cards import Card
 from tests.lab.dummy_packages import CONFFILE, INSTALLED, kernel, userland
 from tests.lab.lab import Lab

@@ -4,8 +4,8 @@ import time
 
 import pytest
 
-from bot.actions.reboot import boot, gates
 from bot.app.factories import base
+from bot.cluster.operations.reboot import boot, gates
 from bot.commands.gather import FactCollector
 from bot.core.action import NOT_YET, NodeUnreachableError
 from tests.lab.network import connector

@@ -179,7 +179,7 @@ EVIDENCE = {
     "RevertTimer": DEBIAN,
     "RootDisk": HEALTHY,
     "RootInodes": DEBIAN,
-    "RunRecords": OwnFormat("bot.actions.reboot.record"),
+    "RunRecords": OwnFormat("bot.cluster.operations.reboot.record"),
     "RunningConfig": HEALTHY,
     "ServedCertificate": PveRecording("healthy", ServedCertificate.argv("10.77.0.11")),
     "Services": HEALTHY,

@@ -6,9 +6,6 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
 from bot.actions.corosync.conf_change import SHOW, node_table, warn_stale_timers
-from bot.actions.corosync.service import checks
-from bot.actions.corosync.service.checks import INCOMPATIBLE_SETTING, difference_values
-from bot.actions.corosync.service.messages import LINT, RESTORE_SETTING, RETRY
 from bot.cluster.changes import conf_update, guards
 from bot.cluster.changes.conf_lock import HELD_MIN, LOCK
 from bot.cluster.changes.conf_outcome import STATE_UNKNOWN, UpdateOutcome
@@ -24,6 +21,9 @@ from bot.cluster.conf.parser import parse, render, with_version_bumped
 from bot.cluster.corosync.conf_test import ConfTest
 from bot.cluster.corosync.loaded_conf import incompatible_settings
 from bot.cluster.host.identity import CONF
+from bot.cluster.operations.corosync_service import checks
+from bot.cluster.operations.corosync_service.checks import INCOMPATIBLE_SETTING, difference_values
+from bot.cluster.operations.corosync_service.messages import LINT, RESTORE_SETTING, RETRY
 from bot.cluster.quorum.votes import as_votes, predict_reload
 from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text, verbatim

@@ -6,8 +6,8 @@ Each topic has a module of checks. `report` selects, ranks and presents their fi
 from __future__ import annotations
 
 from bot.actions.diagnose import join, report
-from bot.actions.diagnose.facts import Facts, NodeArgs, followup_facts
 from bot.cluster.changes.join.facts import Facts as JoinFacts
+from bot.cluster.health.facts import Facts, NodeArgs, followup_facts
 from bot.core.action import Action, NoArgs, Subcommand
 from bot.core.i18n import Text
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from bot.actions.diagnose.facts import NodeArgs
 from bot.actions.diagnose.report import build_report
 from bot.cluster.changes.join import checks, messages
 from bot.cluster.changes.join.checks import check_prerequisites, check_requirements
 from bot.cluster.changes.join.facts import Args, Facts, Peer
 from bot.cluster.changes.join.state import JoinState
 from bot.cluster.health.evidence import rank_findings
+from bot.cluster.health.facts import NodeArgs
 from bot.core.action import Finding, FollowupReads, Report, Severity
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName

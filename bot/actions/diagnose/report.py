@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 
-from bot.actions.diagnose import certs, corosync, general, network, quorum
-from bot.actions.diagnose.facts import Facts, NodeArgs
 from bot.cluster.changes.join.messages import CONFIGURE, NOT_LISTED
+from bot.cluster.health import certs, corosync, general, network, quorum
 from bot.cluster.health.causes import group_by_cause
 from bot.cluster.health.coverage import Reads, check_names, not_checked
 from bot.cluster.health.evidence import ORDER, is_about, symptom_codes, without_evidence
+from bot.cluster.health.facts import Facts, NodeArgs
 from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.pveceph.health import check_health
 from bot.cluster.quorum import views

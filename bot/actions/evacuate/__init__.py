@@ -1,15 +1,12 @@
-"""The `evacuate NODE [--to NODE,NODE…] [--keep ID,ID…]` command: migrate a node's guests one at a time.
-
-`obstacles` and `transfer` model Proxmox VE's migration rules, and `placement` chooses the targets. The checks, plan
-and report are built from that placement.
-"""
+"""The `evacuate NODE [--to NODE,NODE…] [--keep ID,ID…]` command: migrate a node's guests one at a time."""
 
 from __future__ import annotations
 
-from bot.actions.evacuate import plan, report
-from bot.actions.evacuate.checks import check
-from bot.actions.evacuate.facts import Args, Facts, followup_facts
+from bot.actions.evacuate import report
 from bot.actions.evacuate.report import failure_report
+from bot.cluster.operations.evacuate import plan as migrations
+from bot.cluster.operations.evacuate.checks import check
+from bot.cluster.operations.evacuate.facts import Args, Facts, followup_facts
 from bot.core.action import Action, Change, Subcommand
 from bot.core.i18n import Text
 
@@ -26,12 +23,12 @@ ACTION = Action(
             further=followup_facts,
             report=report.report,
             change=Change(
-                words=plan.summarize,
+                words=migrations.summarize,
                 check=check,
-                plan=plan.plan,
-                rests_on=plan.preconditions,
-                undo=plan.describe_undo,
-                votes=plan.predict_votes,
+                plan=migrations.plan,
+                rests_on=migrations.preconditions,
+                undo=migrations.describe_undo,
+                votes=migrations.predict_votes,
                 settle_s=report.SETTLE_S,
                 left=failure_report,
             ),

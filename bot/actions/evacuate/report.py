@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.actions.evacuate.checks import COMMAND, KEPT_GUESTS, suggest_maintenance
-from bot.actions.evacuate.facts import Args, Evacuation, Facts, Guest
-from bot.actions.evacuate.messages import format_guests, guest_count
-from bot.actions.evacuate.placement import Placement, place_guests
-from bot.actions.evacuate.plan import approved_guests, migration_steps, return_command
+from bot.cluster.operations.evacuate.checks import COMMAND, KEPT_GUESTS, suggest_maintenance
+from bot.cluster.operations.evacuate.facts import Args, Evacuation, Facts, Guest
+from bot.cluster.operations.evacuate.messages import format_guests, guest_count
+from bot.cluster.operations.evacuate.placement import Placement, place_guests
+from bot.cluster.operations.evacuate.plan import approved_guests, migration_steps, return_command
 from bot.cluster.pve.resources import Resource
 from bot.core.action import Finding, Json, Report, Severity, Table
 from bot.core.i18n import Text, verbatim

@@ -5,9 +5,10 @@ Each subcommand has its own module. `impact` and `failback` predict which servic
 
 from __future__ import annotations
 
-from bot.actions.maintenance import enter, leave, reporting, status, steps
-from bot.actions.maintenance.facts import Args, Facts, followup_facts
+from bot.actions.maintenance import enter, leave, reporting, status
 from bot.cluster.ha.facts import followup_guests
+from bot.cluster.operations.maintenance import steps as ha_steps
+from bot.cluster.operations.maintenance.facts import Args, Facts, followup_facts
 from bot.core.action import Action, Change, NoArgs, Subcommand
 from bot.core.i18n import Text
 
@@ -30,9 +31,9 @@ ENTER = Subcommand(
         words=enter.summarize,
         check=enter.check,
         plan=enter.plan,
-        rests_on=steps.preconditions,
+        rests_on=ha_steps.preconditions,
         undo=enter.describe_undo,
-        votes=steps.predict_votes,
+        votes=ha_steps.predict_votes,
         settle_s=reporting.SETTLE_S,
         left=lambda args, before, after, _number: enter.failure_report(args, before, after),
         lasts=enter.REMINDER,
@@ -51,7 +52,7 @@ LEAVE = Subcommand(
         plan=leave.plan,
         rests_on=leave.preconditions,
         undo=leave.describe_undo,
-        votes=steps.predict_votes,
+        votes=ha_steps.predict_votes,
         settle_s=reporting.SETTLE_S,
         left=lambda args, before, after, _number: leave.failure_report(args, before, after),
     ),

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.actions.maintenance import checks, impact, messages, steps
-from bot.actions.maintenance.checks import (
+from bot.actions.maintenance.reporting import STATE_UNKNOWN, build_report
+from bot.cluster.operations.maintenance import checks, impact, messages, steps
+from bot.cluster.operations.maintenance.checks import (
     DISARMED,
 )
-from bot.actions.maintenance.facts import MAINTENANCE, ONLINE, Args, Facts
-from bot.actions.maintenance.impact import (
+from bot.cluster.operations.maintenance.facts import MAINTENANCE, ONLINE, Args, Facts
+from bot.cluster.operations.maintenance.impact import (
     UNMANAGED_GUESTS,
     MigrationForecast,
     evacuate_args,
@@ -19,7 +20,6 @@ from bot.actions.maintenance.impact import (
     pinned_warning,
     suggest_evacuate,
 )
-from bot.actions.maintenance.reporting import STATE_UNKNOWN, build_report
 from bot.cluster.pve import protected
 from bot.core.action import Finding, ReminderSpec, Report, Severity, Step, blocker
 from bot.core.i18n import Text, UserError, verbatim
@@ -90,7 +90,9 @@ def summarize(args: Args, facts: Facts) -> Text:
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     """Request maintenance and wait for the services to leave, except those pinned by HA rules."""
     sids = MigrationForecast(args.node, facts).leaving
-    return steps.request_step(args, facts, steps.ENTER, REQUEST_TITLE), steps.wait_step(args, facts, steps.ENTER, sids)
+    return steps.request_step(args, facts, steps.ENTER, steps.ENTER_TITLE), steps.wait_step(
+        args, facts, steps.ENTER, sids
+    )
 
 
 def describe_undo(args: Args, _facts: Facts) -> Text:
@@ -205,7 +207,6 @@ OTHERS_IN_MAINTENANCE = Text(
 ONE_BY_ONE = Text("Work on one node at a time. Check /pve-cluster maintenance")
 
 SUMMARY = Text("Put {node} ({cluster}) into HA maintenance mode")
-REQUEST_TITLE = Text("Enable maintenance and migrate HA resources off {node}")
 MAINTENANCE_UNKNOWN = Text("Cannot check whether {node} is still in maintenance")
 STILL_IN_MAINTENANCE = Text("{node} ({cluster}) is still in maintenance: HA places no guests on it")
 DISPLACED = Text("These HA resources return to {node} after maintenance: {services}", code="maintenance.services-away")

@@ -4,15 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.actions.maintenance import checks, messages, steps
-from bot.actions.maintenance.facts import Args, Facts
-from bot.actions.maintenance.impact import format_list, no_failback_note
 from bot.actions.maintenance.reporting import STATE_UNKNOWN, build_report
-from bot.cluster.ha.relocation import would_relocate
+from bot.cluster.operations.maintenance import checks, messages, steps
+from bot.cluster.operations.maintenance.facts import Args, Facts
+from bot.cluster.operations.maintenance.impact import arriving_services, format_list, no_failback_note
 from bot.cluster.pve import protected
 from bot.core.action import Finding, Json, Report, Severity, Step, blocker
 from bot.core.i18n import Text
-from bot.core.names import NodeName
 
 
 def check(args: Args, facts: Facts) -> list[Finding]:
@@ -28,13 +26,6 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         if any(finding.blocks for finding in found)
         else [*found, *checks.manager_notes(facts), *_impact(args, facts)]
     )
-
-
-def arriving_services(node: NodeName, facts: Facts) -> set[str]:
-    """Return the services that HA moves once `node` leaves maintenance, including those whose rules prefer it."""
-    running = ((sid, place) for place in facts.nodes if place != node for sid in facts.movable_services(place))
-    drawn = {sid for sid, place in running if would_relocate(facts, sid, place, returning=node)}
-    return drawn.union(facts.returning_services(node))
 
 
 def _check_requested(args: Args, facts: Facts) -> Iterator[Finding]:
@@ -66,7 +57,7 @@ def summarize(args: Args, facts: Facts) -> Text:
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     """End maintenance. Skip the wait if the node is offline or HA is disarmed, as HA then acts later."""
-    request = steps.request_step(args, facts, steps.LEAVE, REQUEST_TITLE)
+    request = steps.request_step(args, facts, steps.LEAVE, steps.LEAVE_TITLE)
     if not facts.views.online(args.node) or (facts.state and facts.state.disarm):
         return (request,)
     return request, steps.wait_step(args, facts, steps.LEAVE, facts.returning_services(args.node))
@@ -145,7 +136,6 @@ DOWNTIME = Text(
 )
 
 SUMMARY = Text("Take {node} ({cluster}) out of HA maintenance mode")
-REQUEST_TITLE = Text("Disable maintenance on {node}")
 LEAVE_NOT_REQUESTED = Text(
     "HA did not receive the command: {node} is still in maintenance. You can try again",
     code="maintenance.still-enabled",

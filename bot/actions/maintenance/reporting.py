@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from bot.actions.maintenance import messages
-from bot.actions.maintenance.facts import Args, Facts
-from bot.actions.maintenance.impact import (
+from bot.cluster.operations.maintenance import messages
+from bot.cluster.operations.maintenance.facts import Args, Facts
+from bot.cluster.operations.maintenance.impact import (
     format_list,
 )
 from bot.core.action import Cell, Finding, Json, Report, Severity, Table

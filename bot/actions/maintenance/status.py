@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from bot.actions.maintenance import checks, messages
-from bot.actions.maintenance.facts import Facts as MaintenanceFacts
-from bot.actions.maintenance.impact import format_list, no_failback_note
 from bot.actions.maintenance.reporting import node_table, report_data
 from bot.cluster.ha.log import HaLog
+from bot.cluster.operations.maintenance import checks, messages
+from bot.cluster.operations.maintenance.facts import Facts as MaintenanceFacts
+from bot.cluster.operations.maintenance.impact import format_list, no_failback_note
 from bot.cluster.parsing.results import no_answer_finding
 from bot.core.action import Finding, NoArgs, PerNode, Report, Severity
 from bot.core.i18n import Text

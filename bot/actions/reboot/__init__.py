@@ -1,27 +1,24 @@
-"""The `reboot NODE` command: drain a node, reboot it once and put it back in service.
-
-`plan` orders the steps of `gates`, `guests`, `boot` and Ceph. `update` and `return` reuse these modules.
-"""
+"""The `reboot NODE` command: drain a node, reboot it once and put it back in service."""
 
 from __future__ import annotations
 
 from functools import partial
 
-from bot.actions.reboot import report
-from bot.actions.reboot.args import Args
-from bot.actions.reboot.facts import Facts, followup_facts
-from bot.actions.reboot.plan import NodeRun, declare_change
+from bot.cluster.operations.reboot import report as reports
+from bot.cluster.operations.reboot.args import Args
+from bot.cluster.operations.reboot.facts import Facts, followup_facts
+from bot.cluster.operations.reboot.plan import NodeRun, declare_change
 from bot.core.action import Action, Report, Subcommand
 from bot.core.i18n import Text
 from bot.core.introspect import format_command
 
 
 def _result(args: Args, before: Facts, after: Facts) -> Report:
-    return report.result(report.approved_changes(args.node, after), before)
+    return reports.result(reports.approved_changes(args.node, after), before)
 
 
 def _failure(args: Args, _before: Facts, after: Facts, _step: int) -> Report:
-    return report.failure(report.approved_changes(args.node, after), format_command("reboot", args))
+    return reports.failure(reports.approved_changes(args.node, after), format_command("reboot", args))
 
 
 SUMMARY = Text("Drain and reboot a node")

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
-from bot.actions.reboot import boot, gates, phases, record, report
-from bot.actions.reboot.facts import RECORD_KEY, Facts, followup_facts
-from bot.actions.reboot.leftovers import Leftovers, check_node, format_ids
-from bot.actions.reboot.phases import in_phase
-from bot.actions.reboot.plan import UNDO_RETURN
+from bot.cluster.operations.overrides import AcceptedRisks
+from bot.cluster.operations.reboot import boot, gates, phases, record, report
+from bot.cluster.operations.reboot.facts import RECORD_KEY, Facts, followup_facts
+from bot.cluster.operations.reboot.leftovers import Leftovers, check_node, format_ids
+from bot.cluster.operations.reboot.phases import in_phase
+from bot.cluster.operations.reboot.plan import UNDO_RETURN
 from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.run_record import RunRecord
 from bot.cluster.pveceph.health import check_health
@@ -26,6 +27,7 @@ class Args:
 
     node: NodeName
     guests: GuestIds | None = field(default=None, kw_only=True)
+    accept: AcceptedRisks | None = field(default=None, kw_only=True)
 
 
 def _leftovers(args: Args, facts: Facts, changes: RunRecord | None = None) -> Leftovers:

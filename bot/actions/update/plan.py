@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
 
-from bot.actions.reboot import report
-from bot.actions.reboot.args import Args as RebootArgs
-from bot.actions.reboot.facts import Facts, followup_facts
-from bot.actions.reboot.plan import NodeRun, declare_change
 from bot.actions.update.packages import NodeUpdate
+from bot.cluster.operations.reboot import report
+from bot.cluster.operations.reboot.args import Args as RebootArgs
+from bot.cluster.operations.reboot.facts import Facts, followup_facts
+from bot.cluster.operations.reboot.plan import NodeRun, declare_change
 from bot.cluster.packages.transaction import APPROVED_KEY
 from bot.core.action import Finding, Report, Severity, Subcommand, blocker
 from bot.core.i18n import Text

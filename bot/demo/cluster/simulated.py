@@ -9,7 +9,7 @@ from pathlib import Path
 from threading import RLock
 from uuid import uuid4
 
-from bot.actions.reboot import boot
+from bot.cluster.operations.reboot import boot
 from bot.core.step_ticket import PROBE_PREFIX
 from bot.demo.cluster import guard, persistence, probes, reads, tickets
 from bot.demo.cluster.changes import resolve_program

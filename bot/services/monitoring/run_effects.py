@@ -8,10 +8,10 @@ from dataclasses import dataclass
 from itertools import zip_longest
 
 from bot.actions import links
-from bot.actions.reboot import phases
 from bot.approvals.request import NEVER_RAN, Request
 from bot.cluster.ha import checks as ha_checks
 from bot.cluster.health.nodes import PMXCFS_ERROR
+from bot.cluster.operations.reboot import phases
 from bot.commands.parser import parse
 from bot.core.action import Step
 from bot.core.plan import Plan

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from bot.actions.corosync.service.facts import Args, Facts, RestartArgs
 from bot.cluster.ha.status import Ha, Lrm, Lrms
+from bot.cluster.operations.corosync_service.facts import Args, Facts, RestartArgs
 from bot.core.names import NodeName
 from bot.demo.cluster.model.state import Power
 from bot.demo.cluster.model.votes import force

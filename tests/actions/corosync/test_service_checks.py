@@ -7,10 +7,9 @@ from dataclasses import replace
 
 import pytest
 
-from bot.actions.corosync.service import checks, stop
 from bot.actions.corosync.service import restart as service_restart
 from bot.actions.corosync.service import start as service_start
-from bot.actions.corosync.service.facts import Args, Facts, RestartArgs
+from bot.actions.corosync.service import stop
 from bot.cluster.changes.conf_lock import ConfChange
 from bot.cluster.conf.files import LocalConf, SharedConf
 from bot.cluster.conf.lint.totem import CONSENSUS
@@ -20,6 +19,8 @@ from bot.cluster.corosync.service import CorosyncUnit
 from bot.cluster.ha.status import Ha
 from bot.cluster.host.identity import Identity
 from bot.cluster.host.udp_sockets import UdpSockets
+from bot.cluster.operations.corosync_service import checks
+from bot.cluster.operations.corosync_service.facts import Args, Facts, RestartArgs
 from bot.cluster.pve.writable import Writable
 from bot.core.action import Finding, PerNode, Severity
 from bot.core.names import NodeName

@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from bot.actions.corosync.service import restart, stop
-from bot.actions.corosync.service.facts import Args, Facts, RestartArgs
+from bot.cluster.operations.corosync_service.facts import Args, Facts, RestartArgs
 from bot.cluster.quorum.quorumtool import Member, QdeviceVotes, Quorum, QuorumView
 from bot.core.action import PerNode
 from bot.core.i18n import verbatim

@@ -6,11 +6,12 @@ from dataclasses import replace
 
 import pytest
 
-from bot.actions.corosync.service import messages, restart, start, stop
-from bot.actions.corosync.service.facts import Facts
+from bot.actions.corosync.service import restart, start, stop
 from bot.cluster.conf.model import Device
 from bot.cluster.corosync.service import CorosyncUnit
 from bot.cluster.ha.package import HaPackage
+from bot.cluster.operations.corosync_service import messages
+from bot.cluster.operations.corosync_service.facts import Facts
 from bot.cluster.pve.writable import Writable
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.core.action import CommandResult, ParseError, PerNode, Severity

@@ -12,7 +12,8 @@ from pathlib import Path
 
 import pytest
 
-from bot.actions.corosync.service import guards, scripts
+from bot.actions.corosync.service import scripts
+from bot.cluster.operations.corosync_service import guards
 
 TOOLS = {
     "systemctl": 'echo "$*" >>units; case "$*" in is-enabled*) [ ! -e disabled ] ;; esac',

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from bot.actions.diagnose import corosync
 from bot.cli.check import check_reads
+from bot.cluster.health import corosync
 from bot.cluster.health.evidence import symptom_codes
 from bot.cluster.host.services import Daemons
 from bot.commands.gather import FactCollector

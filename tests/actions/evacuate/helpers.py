@@ -9,7 +9,7 @@ from functools import partial
 from typing import Any
 
 from bot.actions import load_actions
-from bot.actions.evacuate.facts import Args, Facts
+from bot.cluster.operations.evacuate.facts import Args, Facts
 from bot.cluster.pve.resources import Resources
 from bot.commands import planner
 from bot.commands.gather import FactCollector

@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 from hypothesis import settings
 
-from bot.actions.evacuate import checks, refusals
-from bot.actions.evacuate.checks import OTHERS_CAN_MOVE
+from bot.cluster.operations.evacuate import checks, refusals
+from bot.cluster.operations.evacuate.checks import OTHERS_CAN_MOVE
 from bot.core.action import Severity
 from bot.core.i18n import Text
 from bot.demo.cluster.model.state import ClusterState, Power

@@ -9,7 +9,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from bot.actions import load_actions
-from bot.actions.evacuate import plan, scripts
+from bot.cluster.operations.evacuate import plan, scripts
 from bot.commands.parser import parse
 from bot.core.i18n import UserError
 from tests.actions.create.test_fuzz import odd

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from bot.actions.evacuate.plan import preconditions, return_command
+from bot.cluster.operations.evacuate.plan import preconditions, return_command
 from bot.commands.tokenizer import MAX_LINE_LENGTH
 from bot.core.action import ApprovedPreconditions, ProtectedGuests
 from bot.slack.views.block_kit import VALUE_MAX

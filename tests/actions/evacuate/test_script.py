@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from bot.actions.evacuate.scripts import arrival_probe, request_migration
+from bot.cluster.operations.evacuate.scripts import arrival_probe, request_migration
 from bot.core.action import NOT_YET
 
 # Each status is the next line of `states`, the last one for ever.

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from bot.actions.evacuate import checks
+from bot.cluster.operations.evacuate import checks
 from bot.core.action import Severity
 from bot.demo.cluster.model.defects import Defects
 from bot.demo.cluster.model.state import ClusterState

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from bot.actions.maintenance.facts import Args, Facts
 from bot.cluster.ha.config import HaResource, HaResources, HaRules
 from bot.cluster.ha.package import HaPackage
 from bot.cluster.ha.status import Ha, Lrm, Lrms
+from bot.cluster.operations.maintenance.facts import Args, Facts
 from bot.cluster.pve.migration import GuestConditions, MoveConditions
 from bot.cluster.pve.resources import LXC, QEMU, Capacity, Resource, Resources
 from bot.core.action import PerNode

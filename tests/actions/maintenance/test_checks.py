@@ -7,11 +7,12 @@ from typing import Any
 
 import pytest
 
-from bot.actions.maintenance import checks, enter, impact, leave, messages
-from bot.actions.maintenance.facts import Args, Facts
+from bot.actions.maintenance import enter, leave
 from bot.cluster.ha.config import Affinity, HaResource, HaResources, HaRule, HaRules
 from bot.cluster.ha.package import HaPackage
 from bot.cluster.host.identity import Identity
+from bot.cluster.operations.maintenance import checks, impact, messages
+from bot.cluster.operations.maintenance.facts import Args, Facts
 from bot.cluster.pve.migration import Disk, MoveConditions
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.writable import Writable

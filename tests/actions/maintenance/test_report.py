@@ -10,10 +10,11 @@ from typing import Any
 
 import pytest
 
-from bot.actions.maintenance import enter, impact, leave, status, steps
-from bot.actions.maintenance.facts import Args, Facts
+from bot.actions.maintenance import enter, leave, status
 from bot.cluster.ha.config import HaRule, HaRules
 from bot.cluster.ha.log import HaLog, NodeStateChange
+from bot.cluster.operations.maintenance import impact, steps
+from bot.cluster.operations.maintenance.facts import Args, Facts
 from bot.core.action import Finding, NoArgs, PerNode, Report, Severity
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.names import Number

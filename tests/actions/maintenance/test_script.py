@@ -12,8 +12,8 @@ from pathlib import Path
 
 import pytest
 
-from bot.actions.maintenance import scripts
-from bot.actions.maintenance.scripts import IN, OUT, SETTLED
+from bot.cluster.operations.maintenance import scripts
+from bot.cluster.operations.maintenance.scripts import IN, OUT, SETTLED
 from bot.core.action import NOT_YET
 
 HEAD = "quorum OK\nmaster pve01 (active, Thu Nov 26 10:00:00 2026)\n"

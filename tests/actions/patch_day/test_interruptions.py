@@ -4,7 +4,7 @@ from functools import cache
 
 import pytest
 
-from bot.actions.reboot import phases
+from bot.cluster.operations.reboot import phases
 from bot.core.action import Severity
 from bot.core.i18n import UserError
 from bot.demo.cluster.model.packages import NEW_KERNEL, PVE, published_updates

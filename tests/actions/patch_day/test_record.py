@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from bot.actions.reboot.record import remove_step, write_step
+from bot.cluster.operations.reboot.record import remove_step, write_step
 from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.run_record import RunRecord, RunRecords
 from bot.core.action import CommandResult, ParseError

@@ -5,7 +5,7 @@ from itertools import groupby
 
 import pytest
 
-from bot.actions.reboot import phases
+from bot.cluster.operations.reboot import phases
 from bot.commands.planner import stale_reason
 from bot.core.action import Severity
 from bot.demo.cluster.model.packages import NEW_KERNEL, PVE, published_updates

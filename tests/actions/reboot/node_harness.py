@@ -4,7 +4,7 @@ import io
 import time
 from dataclasses import replace
 
-from bot.actions.reboot import gates
+from bot.cluster.operations.reboot import gates
 from bot.commands.gather import FactCollector
 from bot.connectors.ssh import step_unit
 from bot.core.action import CommandResult, PerNode

@@ -7,8 +7,8 @@ from dataclasses import replace
 
 import pytest
 
-from bot.actions.reboot import boot, gates
 from bot.cluster.host.boot_state import NEW_INTERFACES, REBOOT_STATUS
+from bot.cluster.operations.reboot import boot, gates
 from bot.cluster.pve.writable import Writable
 from bot.core.action import NOT_YET
 from bot.demo.cluster.handlers.reboot import DOWNTIME_S

@@ -5,9 +5,9 @@ from dataclasses import replace
 
 import pytest
 
-from bot.actions.reboot import boot, gates
 from bot.cluster.changes.guards import build_guard
 from bot.cluster.host.boot_state import BOOT_ID, SCHEDULED_SHUTDOWN
+from bot.cluster.operations.reboot import boot, gates
 from bot.cluster.pve.tasks import BackupJob, BackupJobs, Task, Tasks
 from bot.core.action import NOT_YET, PerNode
 from bot.core.i18n import verbatim

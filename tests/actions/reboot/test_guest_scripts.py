@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from bot.actions.reboot.guests import scripts
+from bot.cluster.operations.reboot.guests import scripts
 from bot.cluster.pve.onboot import OnBoot
 from bot.core.action import NOT_YET, CommandResult
 

@@ -5,10 +5,10 @@ from functools import partial
 
 import pytest
 
-from bot.actions.reboot.args import Args
-from bot.actions.reboot.guests import Drain, Facts, Restore, followup_facts, require_no_running_guests
 from bot.cluster.changes.guards import build_guard
 from bot.cluster.host.versions import PveVersion
+from bot.cluster.operations.reboot.args import Args
+from bot.cluster.operations.reboot.guests import Drain, Facts, Restore, followup_facts, require_no_running_guests
 from bot.cluster.pve.args import GuestIds, NodeNames
 from bot.cluster.pve.onboot import OnBoot
 from bot.commands.gather import FactCollector

@@ -6,8 +6,8 @@ import subprocess
 
 import pytest
 
-from bot.actions.reboot import boot
 from bot.cluster.host.boot_state import BOOT_ID, NEW_INTERFACES, SCHEDULED_SHUTDOWN, UPTIME, BootState
+from bot.cluster.operations.reboot import boot
 from bot.core.action import NOT_YET, CommandResult
 from bot.core.step_ticket import NODE_STATE_DIR
 from tests.actions.reboot.node_harness import NODE, Cluster, summarize

@@ -31,7 +31,7 @@ def describe() -> Iterator[str]:
                 yield f" {name}{_signature(value)}"
                 if inspect.isclass(value):
                     yield from (f" {name}.{member}" for member in _members(value))
-            elif name in getattr(module, "__all__", ()):
+            elif name in vars(module).get("__all__", ()):
                 yield f" {name}"
 
 

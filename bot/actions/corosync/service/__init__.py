@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bot.actions.corosync.service import restart, start, stop
-from bot.actions.corosync.service.facts import Args, Facts, RestartArgs
+from bot.cluster.operations.corosync_service.facts import Args, Facts, RestartArgs
 from bot.core.action import Change, Subcommand
 from bot.core.i18n import Text
 

@@ -7,11 +7,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.actions.corosync.service import checks, messages, scripts, start
-from bot.actions.corosync.service.facts import Facts, RestartArgs
-from bot.actions.corosync.service.guards import before_restart
+from bot.actions.corosync.service import scripts, start
 from bot.actions.corosync.service.table import node_table, report_data
 from bot.cluster.ha.watchdog import check_left_disarmed
+from bot.cluster.operations.corosync_service import checks, messages
+from bot.cluster.operations.corosync_service.facts import Facts, RestartArgs
+from bot.cluster.operations.corosync_service.guards import before_restart
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
@@ -83,7 +84,7 @@ def attestation(_args: RestartArgs, facts: Facts) -> Text | None:
 def check(args: RestartArgs, facts: Facts) -> list[Finding]:
     best = facts.views.best
     if best is None:
-        return [blocker(NO_VIEW, messages.STATUS)]
+        return [blocker(messages.NO_VIEW, messages.STATUS)]
     if unknown := list(checks.check_member(args.node, facts)) if args.node else []:
         return unknown
     nodes = targets(args, facts)
@@ -105,7 +106,7 @@ def _check_membership(best: QuorumView, facts: Facts) -> Iterator[Finding]:
     if missing := [node for node in facts.ids if not facts.in_ring(node) and node not in stopped]:
         yield blocker(NODES_OFFLINE.format(nodes=", ".join(missing)), FIND_CAUSE)
     if not best.quorate:
-        yield blocker(NO_QUORUM.format(present=best.total, needed=best.needed), messages.STATUS)
+        yield blocker(messages.NO_QUORUM.format(present=best.total, needed=best.needed), messages.STATUS)
 
 
 def _check_node(node: NodeName, best: QuorumView, facts: Facts) -> Iterator[Finding]:
@@ -122,7 +123,7 @@ def _check_node(node: NodeName, best: QuorumView, facts: Facts) -> Iterator[Find
         yield blocker(LOSES_QUORUM.format(node=node, left=left, needed=best.needed), MANUAL_FIX.format(node=node))
     view = facts.view(node)
     if view is not None and view.quorate and node in facts.writable.by_node and not facts.is_writable(node):
-        yield blocker(READ_ONLY.format(node=node), RESTART_PMXCFS.format(node=node))
+        yield blocker(messages.READ_ONLY.format(node=node), messages.RESTART_PMXCFS.format(node=node))
 
 
 def _notes(nodes: tuple[NodeName, ...], best: QuorumView, facts: Facts) -> Iterator[Finding]:
@@ -232,21 +233,13 @@ def _quorum_finding(facts: Facts) -> Iterator[Finding]:
         )
 
 
-NO_VIEW = Text("corosync is not running on any reachable node", code="corosync.restart-no-membership")
 NOT_RUNNING = Text("corosync is not running on {node}", code="corosync.restart-not-running")
 NODES_OFFLINE = Text(
     "A restart requires all nodes to be online. Offline: {nodes}", code="corosync.restart-node-offline"
 )
-NO_QUORUM = Text(
-    "The cluster has no quorum: {present} {present:vote|votes} present, {needed} needed",
-    code="corosync.restart-no-quorum",
-)
 LOSES_QUORUM = Text(
     "Restarting corosync on {node} would lose quorum: {left} {left:vote|votes} left, {needed} needed",
     code="corosync.restart-loses-quorum",
-)
-READ_ONLY = Text(
-    "/etc/pve is read-only on {node}, although corosync is quorate", code="corosync.restart-pmxcfs-read-only"
 )
 
 SUMMARY_ALL = Text("Restart corosync on every node of {cluster}, one at a time")
@@ -261,9 +254,6 @@ FIND_CAUSE = Text(
 MANUAL_FIX = Text(
     "A QDevice would preserve quorum: /pve-cluster help qdevice. Otherwise, make sure that there are no HA "
     "resources and nothing is writing to /etc/pve, then run on {node}: systemctl restart corosync"
-)
-RESTART_PMXCFS = Text(
-    "This is normal for about 10 s after startup. If it persists, run on {node}: systemctl restart pve-cluster"
 )
 MARGIN = Text(
     "During each restart, at least {least} of {present} votes {least:remains|remain}, {needed} needed",

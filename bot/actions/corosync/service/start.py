@@ -4,14 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.actions.corosync.service import checks, messages, scripts
-from bot.actions.corosync.service.checks import LINT_ERROR
-from bot.actions.corosync.service.facts import Args, Facts
-from bot.actions.corosync.service.guards import before_start
+from bot.actions.corosync.service import scripts
 from bot.actions.corosync.service.table import node_table, report_data
 from bot.cluster.conf.files import config_version
 from bot.cluster.conf.lint.engine import lint
 from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.operations.corosync_service import checks, messages
+from bot.cluster.operations.corosync_service.checks import LINT_ERROR
+from bot.cluster.operations.corosync_service.facts import Args, Facts
+from bot.cluster.operations.corosync_service.guards import before_start
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.votes import as_votes, count_tolerated_failures, node_votes, voters, votes_needed
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker

@@ -8,11 +8,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from bot.actions.corosync.service import checks, messages, start
-from bot.actions.corosync.service.facts import Args, Facts
-from bot.actions.corosync.service.guards import before_stop
+from bot.actions.corosync.service import start
 from bot.actions.corosync.service.table import node_table, report_data
 from bot.cluster.ha.status import Ha
+from bot.cluster.operations.corosync_service import checks, messages
+from bot.cluster.operations.corosync_service.facts import Args, Facts
+from bot.cluster.operations.corosync_service.guards import before_stop
 from bot.cluster.quorum.votes import as_votes, votes_without
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text

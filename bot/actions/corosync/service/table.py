@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from bot.actions.corosync.service import messages
-from bot.actions.corosync.service.facts import Facts
+from bot.cluster.operations.corosync_service import messages
+from bot.cluster.operations.corosync_service.facts import Facts
 from bot.core.action import Cell, Json, Table
 from bot.core.names import NodeName
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 
-from bot.actions.reboot.guests import scripts
+from bot.cluster.operations.reboot.guests import scripts
 from bot.cluster.pve.onboot import OnBoot
 from bot.demo.cluster.handlers import ha_manager
 from bot.demo.cluster.handlers.guests import MEMORY, MOVE_S, TOOLS, move

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import partial
 
-from bot.actions.evacuate import scripts
 from bot.cluster.ha.status import Ha
+from bot.cluster.operations.evacuate import scripts
 from bot.cluster.pve import migration_settings
 from bot.cluster.pve.resources import LXC, QEMU, Resources
 from bot.demo.cluster.handlers import ha

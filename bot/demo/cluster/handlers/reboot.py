@@ -5,9 +5,9 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator
 
-from bot.actions.reboot import boot
 from bot.cluster.host.boot_state import REBOOT_STATUS
 from bot.cluster.host.ssh_client import SshClient
+from bot.cluster.operations.reboot import boot
 from bot.cluster.pve.tasks import BackupJobs, Tasks
 from bot.demo.cluster.handlers.machine import uptime_s
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler

@@ -1,0 +1,84 @@
+"""Check for certificates that expire, are not served, have the wrong names or are not yet valid."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bot.cluster.certs.checks import check_certificates
+from bot.cluster.certs.facts import NODE, Certificates
+from bot.cluster.health.evidence import with_evidence
+from bot.cluster.health.facts import Facts
+from bot.core.action import Finding, Severity
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+
+def check(facts: Facts) -> Iterator[Finding]:
+    by_node = facts.certificates.by_node
+    yield from check_certificates(by_node, facts.acme, members=facts.members)
+    for node, found in by_node.items():
+        yield from _check_served(facts, node, found)
+        yield from _check_not_before(node, found)
+        yield from _check_names(facts, node, found)
+
+
+def _check_served(facts: Facts, node: NodeName, found: Certificates) -> Iterator[Finding]:
+    """Compare the certificate served on port 8006 with the node's files."""
+    served = facts.served.by_node.get(node)
+    if served is None or found.served is None:
+        return
+    if not served.fingerprint:
+        yield with_evidence(
+            Finding(Severity.BAD, NOT_SERVED.format(node=node), START.format(node=node)),
+            ERROR_EVIDENCE.format(node=node, why=served.why),
+        )
+    elif served.fingerprint != found.served.fingerprint:
+        values = {"node": node, "shown": served.fingerprint, "file": found.served.file, "own": found.served.fingerprint}
+        yield with_evidence(
+            Finding(Severity.WARNING, STALE_SERVED.format(node=node), RELOAD.format(node=node)),
+            FINGERPRINTS.format(**values),
+        )
+
+
+def _check_not_before(node: NodeName, found: Certificates) -> Iterator[Finding]:
+    for certificate in found.by_file.values():
+        ahead_us = certificate.not_before_us - found.asked_at_us
+        if ahead_us > 0:
+            values = {"node": node, "file": certificate.file, "minutes": -(-ahead_us // 60_000_000)}
+            yield Finding(Severity.BAD, NOT_YET_VALID.format(**values), CLOCKS.format(node=node))
+
+
+def _check_names(facts: Facts, node: NodeName, found: Certificates) -> Iterator[Finding]:
+    """Check the names in pve-ssl.pem. Those in a custom certificate are the administrator's choice."""
+    own, address = found.by_file.get(NODE), facts.own_name.by_node.get(node)
+    if own is None or address is None or address.address is None or found.served is not own:
+        return
+    missing = [name for name in (node, address.address) if name not in own.names]
+    if missing and own.names:
+        values = {"node": node, "missing": ", ".join(missing)}
+        finding = Finding(Severity.WARNING, NAME_MISSING.format(**values), RENEW, ask=f"certs renew --node {node}")
+        yield with_evidence(finding, NAMES.format(node=node, names=", ".join(own.names)))
+
+
+NOT_SERVED = Text(
+    "{node} serves no certificate on port 8006: the web interface and the API are down", code="cert.not-served"
+)
+START = Text("On {node}: systemctl status pveproxy; systemctl restart pveproxy")
+ERROR_EVIDENCE = Text("{node}, at its own address: {why}")
+STALE_SERVED = Text(
+    "{node} serves an outdated certificate: pveproxy was not reloaded after the last renewal",
+    code="cert.served-differs",
+)
+RELOAD = Text("On {node}: systemctl reload-or-restart pveproxy")
+FINGERPRINTS = Text("{node}: serves {shown}; {file} is {own}")
+NOT_YET_VALID = Text(
+    "{node}: {file} is not valid for another {minutes} min by the bot's clock: the issuer's clock was ahead",
+    code="cert.not-yet-valid",
+)
+CLOCKS = Text("Compare the clocks: on {node}, timedatectl and chronyc tracking")
+NAME_MISSING = Text(
+    "{node}: pve-ssl.pem does not cover {missing}: the name or address changed after it was issued",
+    code="cert.name-missing",
+)
+NAMES = Text("{node}: the certificate covers {names}")
+RENEW = Text("Renew the certificate; its fingerprint will change")

@@ -1,0 +1,177 @@
+"""General health checks: name resolution, clock skew, HA, leftovers of removed nodes and versions."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from ipaddress import ip_address
+
+from bot.cluster.changes.join import messages
+from bot.cluster.ha import checks, watchdog
+from bot.cluster.ha.status import Ha, Lrms
+from bot.cluster.health.evidence import with_evidence
+from bot.cluster.health.facts import Facts
+from bot.cluster.health.pinned_host_keys import stale_keys
+from bot.cluster.health.pmxcfs import hosts_fix
+from bot.cluster.host.addresses import Addresses
+from bot.cluster.host.resolver import OwnName
+from bot.core.action import Finding, Severity
+from bot.core.i18n import Text, UserError
+from bot.core.names import NodeName
+from bot.core.units import SECOND_US
+
+MAX_CLOCK_SKEW_US = 1_000_000  # pvecm.adoc requires synchronized clocks; Proxmox VE's notes say within 1 s
+
+
+def check(facts: Facts) -> Iterator[Finding]:
+    for node in facts.nodes:
+        yield from _check_hostname(facts, node)
+        yield from _check_clock(facts, node)
+    yield from facts.health.findings(facts.resources)
+    yield from stale_keys(facts.views, facts.pinned_keys, facts.host_keys)
+    yield from _check_single_link(facts)
+    yield from _check_ha(facts)
+    yield from _check_stale_node_dirs(facts)
+    yield from _check_orphaned_jobs(facts)
+    yield from _check_corosync_version(facts)
+
+
+def _check_hostname(facts: Facts, node: NodeName) -> Iterator[Finding]:
+    """Check that the hostname resolves to a local address. A running pmxcfs is unaffected until it restarts."""
+    own, here = facts.own_name.by_node.get(node), facts.addresses.by_node.get(node)
+    if own is None:
+        return
+    fix = hosts_fix(facts, node)
+    for text, address in _resolution_errors(own, here):
+        level = Severity.BAD if own.address is None else Severity.WARNING
+        yield with_evidence(Finding(level, text.format(node=node, address=address), fix), HOSTNAME_EVIDENCE)
+
+
+def _resolution_errors(own: OwnName, here: Addresses | None) -> Iterator[tuple[Text, str]]:
+    if not own.addresses:
+        yield messages.NAME_UNKNOWN, ""
+    for address in own.addresses:
+        if ip_address(address).is_loopback:
+            yield messages.NAME_LOOPBACK, address
+        elif here is not None and not here.has(address):
+            yield messages.NAME_NOT_LOCAL, address
+
+
+def _check_clock(facts: Facts, node: NodeName) -> Iterator[Finding]:
+    clock = facts.clocks.by_node.get(node)
+    if clock and clock.is_off_by_more_than(MAX_CLOCK_SKEW_US):
+        text = (AHEAD if clock.offset_us > 0 else BEHIND).format(node=node, seconds=abs(clock.offset_us) / SECOND_US)
+        yield Finding(Severity.WARNING, text, CLOCK_FIX.format(node=node))
+
+
+def _check_single_link(facts: Facts) -> Iterator[Finding]:
+    """Warn about HA with a single link, the usual cause of a whole cluster rebooting at once."""
+    conf = facts.views.file
+    armed = sorted(watchdog.armed_nodes(facts.ha, facts.lrm, facts.clocks))
+    if conf and armed and len(conf.nodes) > 1 and len(conf.links) == 1:
+        values = {"nodes": ", ".join(armed), "seconds": Ha.WATCHDOG_S}
+        yield Finding(Severity.WARNING, ONE_LINK.format(**values), ONE_LINK_FIX)
+
+
+def _check_ha(facts: Facts) -> Iterator[Finding]:
+    """Report HA failures, disarmed HA and maintenance, as read in the main partition; other copies are stale."""
+    views, mounted = facts.views, facts.health.from_mounted
+    states, resources = mounted(facts.ha), mounted(facts.resources)
+    ha = next((ha for node, ha in states.by_node.items() if node in views.ring), None)
+    if ha is None:
+        return
+    for found in checks.check_ha(
+        views, states, facts.lrm, facts.clocks, resources=resources, rules=mounted(facts.rules)
+    ):
+        lrms = facts.lrm.any if found.code == checks.LRM_STALE.code else None
+        yield _with_lrm_age(found, ha, lrms.with_clocks(facts.clocks)) if lrms else found
+    no_master = checks.master_problem(views, states, facts.lrm, facts.clocks, resources=resources)
+    takes_commands = views.best is not None and views.best.quorate and no_master is None
+    if ha.disarm:
+        yield Finding(Severity.WARNING, DISARMED.format(state=ha.disarm), ask="ha arm" if takes_commands else "")
+    for node in sorted(ha.asked & views.ids.keys()):
+        can_leave = takes_commands and not ha.disarm and views.online(NodeName(node))
+        yield Finding(
+            Severity.NOTE, IN_MAINTENANCE.format(node=node), ask=f"maintenance leave {node}" if can_leave else ""
+        )
+
+
+def _with_lrm_age(found: Finding, ha: Ha, lrms: Lrms) -> Finding:
+    node = str(found.text.values["node"])
+    written = WRITTEN.format(ago=lrms.age_s(node)) if node in lrms.by_node else NO_LRM_STATUS
+    return with_evidence(found, LRM_EVIDENCE.format(node=node, written=written, sids=", ".join(ha.active_on(node))))
+
+
+def _check_stale_node_dirs(facts: Facts) -> Iterator[Finding]:
+    """Report the directories of removed nodes, which the web interface keeps showing."""
+    conf, ring = facts.views.file, facts.views.ring
+    dirs = next((found for node, found in facts.folders.by_node.items() if node in ring), None)
+    for name in sorted(dirs.by_node.keys() - conf.nodes.keys()) if dirs and conf else ():
+        yield Finding(Severity.WARNING, STALE_NODE_DIR.format(name=name), ask=_cleanup_command(facts, name))
+
+
+def _check_orphaned_jobs(facts: Facts) -> Iterator[Finding]:
+    """Report replication jobs to removed nodes. They remain after the node's directory is deleted by hand."""
+    conf, ring = facts.views.file, facts.views.ring
+    replication = next((found for node, found in facts.replication.by_node.items() if node in ring), None)
+    jobs = [job for job in replication.jobs if job.target not in conf.nodes] if replication and conf else []
+    for name in sorted({job.target for job in jobs}):
+        ids = ", ".join(job.id for job in jobs if job.target == name)
+        yield Finding(Severity.WARNING, ORPHANED_JOBS.format(name=name, jobs=ids), ask=_cleanup_command(facts, name))
+
+
+def _cleanup_command(facts: Facts, name: str) -> str:
+    best = facts.views.best
+    return f"remove {name} --cleanup" if best and best.quorate and _is_node_name(name) else ""
+
+
+def _is_node_name(name: str) -> bool:
+    try:
+        NodeName(name)
+    except UserError:
+        return False
+    return True
+
+
+def _check_corosync_version(facts: Facts) -> Iterator[Finding]:
+    """Report corosync versions with which one node can hang all the others and make HA fence them."""
+    armed = watchdog.armed_nodes(facts.ha, facts.lrm, facts.clocks)
+    old = {node: package.version for node, package in facts.packages.by_node.items() if package.has_stale_rejoin_bug}
+    if armed and old:
+        shown = ", ".join(f"{node} {version}" for node, version in sorted(old.items()))
+        yield Finding(Severity.NOTE, OLD_COROSYNC.format(shown=shown), UPGRADE)
+
+
+HOSTNAME_EVIDENCE = Text("pmxcfs and joins resolve the host name to find the node's address")
+AHEAD = Text(
+    "The clock of {node} is {seconds} s ahead of the bot's: certificate checks, logins and joins may fail",
+    code="node.clock-ahead",
+)
+BEHIND = Text(
+    "The clock of {node} is {seconds} s behind the bot's: certificate checks, logins and joins may fail",
+    code="node.clock-behind",
+)
+CLOCK_FIX = Text("On {node}: chronyc tracking; systemctl restart chrony")
+ONE_LINK = Text(
+    "HA is armed on {nodes} and corosync has only one link: a network outage of {seconds} s fences all these nodes",
+    code="ha.single-link",
+)
+ONE_LINK_FIX = Text("Add a second link on a separate network: /pve-cluster help links")
+DISARMED = Text("HA is {state}: no recovery, migration or fencing until it is armed again", code="diagnose.ha-disarmed")
+IN_MAINTENANCE = Text("{node} is in maintenance mode: HA places no guests on it", code="ha.left-in-maintenance")
+LRM_EVIDENCE = Text("{node}: {written}; HA resources: {sids}")
+WRITTEN = Text("lrm_status written {ago} s ago")
+NO_LRM_STATUS = Text("lrm_status is missing")
+STALE_NODE_DIR = Text(
+    "/etc/pve/nodes/{name} is left over from a removed node, which still appears in the web interface",
+    code="node.leftover-directory",
+)
+ORPHANED_JOBS = Text(
+    "Replication jobs target {name}, which is not a cluster member: {jobs}. The web interface cannot remove them",
+    code="node.leftover-replication",
+)
+OLD_COROSYNC = Text(
+    "HA is armed, and this corosync version can hang /etc/pve on all nodes when one returns with an old "
+    "corosync.conf: {shown}",
+    code="corosync.outdated-with-ha",
+)
+UPGRADE = Text("Fixed in 3.1.10-pve3. Upgrade one node at a time: apt update && apt full-upgrade")

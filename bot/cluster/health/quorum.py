@@ -1,0 +1,132 @@
+"""Explain which votes are missing and how to restore them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from bot.cluster.ha import watchdog
+from bot.cluster.ha.status import Ha
+from bot.cluster.health.corosync import STARTING
+from bot.cluster.health.evidence import with_evidence
+from bot.cluster.health.facts import Facts
+from bot.cluster.quorum import qdevice_checks, qdevice_votes, views
+from bot.cluster.quorum.checks import (
+    FIND_OUT,
+    check_margin,
+    check_offline_nodes,
+    check_qdevice_vote,
+    check_wait_for_all,
+    describe_sides,
+)
+from bot.cluster.quorum.quorumtool import QuorumView
+from bot.cluster.quorum.views import ClusterViews
+from bot.cluster.quorum.votes import suggest_expected
+from bot.core.action import Finding, Severity
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+from bot.core.units import SECOND_US
+
+RECONNECT_S = 30
+
+
+def check(facts: Facts) -> Iterator[Finding]:
+    best = facts.views.best
+    if best and not best.quorate:
+        yield from explain_lost_quorum(facts, best)
+    yield from _check_views(facts)
+    if best:
+        yield from _check_margin(facts, best)
+        yield from check_offline_nodes(facts.views)
+        yield from _check_qdevice(facts, best)
+
+
+def partition_evidence(found: ClusterViews) -> Text:
+    """List the votes and members that each running corosync sees."""
+    names = {id_: node for node, id_ in found.ids.items()}
+    partitions = (
+        f"{node}: {view.total}/{view.expected} ({', '.join(names.get(i, f'id {i}') for i in sorted(view.member_ids))})"
+        for node, view in sorted(found.by_node.items())
+    )
+    return PARTITIONS.format(rings=" · ".join(partitions))
+
+
+def explain_lost_quorum(facts: Facts, best: QuorumView) -> Iterator[Finding]:
+    """Report the loss of quorum and its effect on HA."""
+    votes = {"votes": best.total, "expected": best.expected, "needed": best.needed}
+    text = NO_QUORUM.format(nodes=", ".join(facts.views.known_nodes), **votes)
+    fix, ask = _suggest_fix(facts, best)
+    yield with_evidence(Finding(Severity.BAD, text, fix, ask=ask), partition_evidence(facts.views))
+    yield from check_wait_for_all(best)
+    yield from qdevice_votes.blocking_findings(facts.views, facts.daemon)
+    yield from (replace(finding, blocks=False) for finding in qdevice_votes.vote_denied(facts.views, facts.daemon))
+    armed = sorted(watchdog.armed_nodes(facts.ha, facts.lrm, facts.clocks))
+    if armed:
+        yield Finding(Severity.BAD, ARMED.format(nodes=", ".join(armed), seconds=Ha.WATCHDOG_S), ARMED_FIX)
+
+
+def _suggest_fix(facts: Facts, best: QuorumView) -> tuple[Text, str]:
+    """Return (fix, command). Suggest `expected`, which runs its own checks, only if no missing node is reachable."""
+    missing = facts.views.missing()
+    alive = [node for node in missing if node in facts.quorum.by_node]
+    if alive:
+        return REPAIR.format(nodes=", ".join(alive)), ""
+    wanted = suggest_expected(facts.views.with_configured_qdevice(best))
+    unreachable = describe_sides(facts.views)["unheard"] or ", ".join(missing)
+    find_out = FIND_OUT.format(unheard=unreachable)
+    if qdevice_votes.vote_denied(facts.views, facts.daemon):
+        return find_out, ""
+    if blocked := qdevice_votes.blocking_findings(facts.views, facts.daemon):
+        return find_out, blocked[0].ask
+    return (ONLY_IF_OFF.format(find_out=find_out, n=wanted), f"expected {wanted}") if wanted else (find_out, "")
+
+
+def _check_views(facts: Facts) -> Iterator[Finding]:
+    for found in views.check_views(facts.views):
+        if found.code in {views.OTHER_PARTITION.code, views.SPLIT_BRAIN.code}:
+            yield with_evidence(found, partition_evidence(facts.views))
+        elif found.code == views.READ_ONLY.code and _just_started(facts, NodeName(str(found.text.values["node"]))):
+            yield replace(found, level=Severity.NOTE)
+        elif found.code != views.NO_PMXCFS.code:  # pmxcfs.py reports it with its cause
+            yield found
+
+
+def _just_started(facts: Facts, node: NodeName) -> bool:
+    """Return whether pmxcfs may still be connecting to corosync (5 to 6 s in recordings of Proxmox VE 9.2)."""
+    log, clock = facts.log.by_node.get(node), facts.clocks.by_node.get(node)
+    if log is None or clock is None:
+        return False
+    since_us = log.asked_at_us + clock.offset_us - RECONNECT_S * SECOND_US
+    return any(line.at_us > since_us and STARTING.search(line.text) for line in log.lines)
+
+
+def _check_margin(facts: Facts, best: QuorumView) -> Iterator[Finding]:
+    if best.quorate:
+        for found in check_margin(facts.views, best):
+            yield with_evidence(found, partition_evidence(facts.views))
+
+
+def _check_qdevice(facts: Facts, best: QuorumView) -> Iterator[Finding]:
+    file = facts.views.file
+    if file and file.device:
+        yield from check_qdevice_vote(facts.views, best)
+        yield from qdevice_checks.check_qdevice(facts.views, facts.daemon, file.device)
+
+
+PARTITIONS = Text("votes (and membership) on {rings}")
+NO_QUORUM = Text(
+    "No quorum on {nodes}: {votes} of {expected} votes, {needed} needed. /etc/pve is read-only there, so "
+    "guests cannot be started or changed",
+    code="quorum.lost",
+)
+REPAIR = Text(
+    "Still reachable: {nodes}. Restore corosync there as described below. Do not use `expected` while they "
+    "are running. If two partitions cannot be reconnected, power one off"
+)
+ONLY_IF_OFF = Text("{find_out}. Bring them back online. Only if they will stay powered off: /pve-cluster expected {n}")
+ARMED = Text(
+    "HA is armed on {nodes}: nodes are fenced after {seconds} s without quorum", code="ha.armed-without-quorum"
+)
+ARMED_FIX = Text(
+    "Restore quorum first. If a node keeps rebooting, disable HA for its guests once the cluster is quorate"
+)

@@ -1,0 +1,1 @@
+"""The checks and steps that several actions share: migrating guests, HA maintenance and rebooting a node."""

@@ -1,0 +1,389 @@
+"""Checks for `evacuate`: reasons to refuse it, and the impact shown to approvers."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from bot.cluster.operations.evacuate import refusals
+from bot.cluster.operations.evacuate.facts import Args, Evacuation, Facts, Guest
+from bot.cluster.operations.evacuate.messages import format_gib, format_guests, guest_count
+from bot.cluster.operations.evacuate.obstacles import affinity_group, guest_obstacles, would_fail_back
+from bot.cluster.operations.evacuate.placement import MAX_GUESTS, Placement, place_guests
+from bot.cluster.operations.evacuate.transfer import UNKNOWN_SIZE_H, copied_disks, has_replica, unsized_disks
+from bot.cluster.pve import protected
+from bot.cluster.pve.args import GuestIds
+from bot.cluster.pve.resources import LXC
+from bot.core.action import Finding, Severity, blocker
+from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.names import NodeName
+
+_BlockedGuest = tuple[Text, Guest, str | Text]
+
+
+def check_memory(plan: Placement) -> Iterator[Finding]:
+    """Refuse if a target's free memory is below the configured memory of the running guests it receives."""
+    for target in plan.evac.targets:
+        if plan.free_bytes(target) < 0:
+            room = plan.evac.resources.nodes[target]
+            needed, free = format_gib(plan.needed_bytes(target)), format_gib(max(0, room.memory - room.used))
+            yield blocker(refusals.TOO_LITTLE_MEMORY.format(target=target, needed=needed, free=free), FREE_MEMORY)
+
+
+def headroom_findings(plan: Placement) -> Iterator[Finding]:
+    """Describe the guests that each target receives and its remaining capacity."""
+    for target in plan.evac.targets:
+        if coming := plan.arriving(target):
+            yield _headroom(plan, target, len(coming))
+
+
+def _headroom(plan: Placement, target: NodeName, count: int) -> Finding:
+    room, residents = (
+        plan.evac.resources.nodes[target],
+        [resident for resident in plan.evac.resources.on(target) if resident.is_running],
+    )
+    coming = [guest for guest in plan.arriving(target) if guest.runs]
+    promised = sum(resident.memory for resident in residents) + sum(guest.memory for guest in coming)
+    cpus = sum(resident.cpus for resident in residents) + sum(guest.resource.cpus for guest in coming if guest.resource)
+    text = OVERCOMMITTED if promised > room.memory else HEADROOM
+    filled = text.format(
+        target=target,
+        guests=guest_count(count),
+        left=format_gib(plan.free_bytes(target)),
+        memory=format_gib(room.memory),
+        promised=format_gib(promised),
+        given=cpus,
+        cpus=room.cpus,
+    )
+    return Finding(Severity.WARNING if promised > room.memory else Severity.NOTE, filled)
+
+
+def describe_impact(plan: Placement) -> Iterator[Finding]:
+    evac = plan.evac
+    moving = [guest for guest, _ in plan.moves]
+    if evac.kept:
+        yield Finding(Severity.WARNING, KEPT_GUESTS.format(node=evac.node, guests=format_guests(evac.kept)))
+    if len(evac.leaving) > MAX_GUESTS:
+        yield Finding(Severity.WARNING, TOO_MANY_GUESTS.format(count=len(evac.leaving), most=len(moving)))
+    if restarting := [guest for guest in moving if guest.kind == LXC and guest.runs]:
+        yield Finding(Severity.WARNING, DOWNTIME.format(guests=format_guests(restarting)))
+    if wanting := [guest for guest in moving if guest.conditions.wants]:
+        found = [f"{guest.label} ({', '.join(guest.conditions.wants)})" for guest in wanting]
+        yield Finding(Severity.WARNING, NEEDS_DEVICE.format(guests=", ".join(found)))
+    if stopped := [guest for guest in moving if not guest.runs]:
+        yield Finding(Severity.NOTE, STOPPED.format(guests=format_guests(stopped)))
+    yield from _disk_copy_warnings(plan)
+    yield from _unverified_warnings(plan)
+    yield from _warn_older_target(plan)
+    if turned := [guest for guest in moving if any(job.guest == guest.id for job in evac.replication.jobs)]:
+        yield Finding(Severity.NOTE, REPLICATION_REVERSES.format(guests=format_guests(turned), node=evac.node))
+    if by_ha := [guest for guest in moving if guest.is_ha]:
+        yield Finding(Severity.NOTE, BY_HA.format(guests=format_guests(by_ha)))
+
+
+def _disk_copy_warnings(plan: Placement) -> Iterator[Finding]:
+    evac = plan.evac
+    sizes = {guest.id: sum(disk.size for disk in copied_disks(evac, guest, target)) for guest, target in plan.moves}
+    if copied := [guest for guest, _ in plan.moves if sizes[guest.id]]:
+        yield Finding(
+            Severity.WARNING, DISKS_COPIED.format(guests=format_guests(copied), size=format_gib(sum(sizes.values())))
+        )
+    for target in evac.targets:
+        for storage, size in plan.overfilled(target, count_thin=True).items():
+            free = format_gib(evac.resources.rooms[target, storage].free)
+            text = THIN_OVERCOMMITTED.format(storage=storage, target=target, free=free, size=format_gib(size))
+            yield Finding(Severity.WARNING, text, CHECK_USAGE)
+
+
+def _unverified_warnings(plan: Placement) -> Iterator[Finding]:
+    evac = plan.evac
+    if unsized := [disk.volume for guest, _ in plan.moves for disk in unsized_disks(evac, guest)]:
+        yield Finding(Severity.WARNING, UNKNOWN_SIZE.format(disks=", ".join(unsized), hours=UNKNOWN_SIZE_H))
+    replicated = [guest for guest, target in plan.moves if has_replica(evac, guest, target)]
+    if replicated and evac.settings.synced is None:
+        text = REPLICA_UNVERIFIED.format(guests=format_guests(replicated))
+        yield Finding(Severity.WARNING, text, CHECK_REPLICATION.format(node=evac.node))
+    if reason := evac.facts.settings.silent.get(evac.node):
+        yield Finding(Severity.NOTE, SETTINGS_UNREAD.format(why=reason))
+
+
+def _warn_older_target(plan: Placement) -> Iterator[Finding]:
+    found = [(guest, target) for guest, target in plan.moves if guest.migrates_live and plan.evac.is_older(target)]
+    if older := [f"{guest.label} ({target})" for guest, target in found]:
+        yield Finding(Severity.WARNING, OLDER_TARGET.format(node=plan.evac.node, guests=", ".join(older)), UPGRADE)
+
+
+def suggest_maintenance(evac: Evacuation) -> Iterator[Finding]:
+    """Suggest maintenance mode, without which guests may be placed on the node again."""
+    is_requested = evac.in_maintenance(evac.node) or evac.node in evac.ha.asked
+    if not is_requested and evac.ha_takes_commands and evac.targets:
+        ask = f"maintenance enter {evac.node}"
+        yield Finding(Severity.NOTE, NOT_IN_MAINTENANCE.format(node=evac.node), RUN_FIRST.format(line=ask), ask=ask)
+
+
+def check(args: Args, facts: Facts) -> list[Finding]:
+    evac = facts.of(args)
+    return check_source(evac) or [
+        *check_args(evac),
+        *check_targets(evac),
+        *(_check_guests(evac) if evac.leaving else [_nothing_to_move(evac)]),
+    ]
+
+
+def check_source(evac: Evacuation) -> list[Finding]:
+    """Check that the node is a quorate member and gave all facts. The other checks depend on this."""
+    if evac.node not in evac.views.ids and evac.views.ids:
+        known = ", ".join(evac.views.ids)
+        return [
+            blocker(refusals.NO_SUCH_NODE.format(cluster=evac.views.name, node=evac.node, known=known)),
+            *check_args(evac),
+        ]
+    if evac.node not in evac.views.ring:
+        return [
+            blocker(refusals.NODE_OFFLINE.format(node=evac.node), DIAGNOSE.format(node=evac.node)),
+            *check_args(evac),
+        ]
+    cluster = [*_check_writable(evac), *_require_facts(evac)]
+    return [*cluster, *check_args(evac)] if cluster else []
+
+
+def _check_writable(evac: Evacuation) -> Iterator[Finding]:
+    own = evac.facts.members.by_node.get(evac.node)
+    if not evac.view.quorate:
+        yield blocker(refusals.NO_QUORUM.format(votes=evac.view.total, needed=evac.view.needed), STATUS)
+    elif own is None or not own.quorate:
+        yield blocker(refusals.READ_ONLY.format(node=evac.node), WAIT)
+
+
+def _require_facts(evac: Evacuation) -> Iterator[Finding]:
+    """Refuse the evacuation if a required fact could not be read from the node."""
+    facts = evac.facts
+    required = (
+        (facts.resources, WHICH_GUESTS),
+        (facts.conditions, WHICH_OBSTACLES),
+        (facts.conf, WHICH_NODES),
+        (facts.ha, WHERE_SERVICES),
+        (facts.services, WHICH_SERVICES),
+        (facts.rules, WHICH_RULES),
+        (facts.storages, WHICH_STORAGES),
+        (facts.replication, WHICH_JOBS),
+    )
+    for each, what in required:
+        if evac.node in each.silent:
+            yield blocker(refusals.NOT_KNOWN.format(node=evac.node, what=what, why=each.silent[evac.node]))
+
+
+def check_args(evac: Evacuation) -> Iterator[Finding]:
+    """Check that `--to` and `--keep` name existing nodes and guests, even if migration is blocked."""
+    for target in evac.args.to.names if evac.args.to else ():
+        if not _is_other_member(evac, target):
+            yield blocker(refusals.NO_SUCH_TARGET.format(target=target, cluster=evac.views.name))
+    own = {guest.id for guest in evac.guests}
+    unknown = [str(id_) for id_ in (evac.args.keep.ids if evac.args.keep else ()) if id_ not in own]
+    if unknown and evac.node in evac.facts.conditions.by_node:
+        yield blocker(refusals.NO_SUCH_GUEST.format(node=evac.node, guests=", ".join(unknown)))
+
+
+def check_targets(evac: Evacuation) -> Iterator[Finding]:
+    for target in evac.args.to.names if evac.args.to else ():
+        if _is_other_member(evac, target):
+            yield from _check_target(evac, target)
+    if not evac.targets and not evac.args.to:
+        yield blocker(refusals.NO_TARGETS.format(node=evac.node), START_ONE)
+
+
+def _is_other_member(evac: Evacuation, target: NodeName) -> bool:
+    return target in evac.views.ids and target != evac.node
+
+
+def _check_target(evac: Evacuation, target: NodeName) -> Iterator[Finding]:
+    if evac.in_maintenance(target):
+        yield blocker(refusals.TARGET_IN_MAINTENANCE.format(target=target), LEAVE.format(target=target))
+    if not evac.is_online(target):
+        yield blocker(refusals.TARGET_NOT_ONLINE.format(target=target), STATUS)
+
+
+def _nothing_to_move(evac: Evacuation) -> Finding:
+    return blocker(refusals.NO_GUESTS.format(node=evac.node))
+
+
+def _check_guests(evac: Evacuation) -> list[Finding]:
+    plan = place_guests(evac)
+    stuck = [*blocked_guests(plan), *_failing_back_guests(plan)]
+    blockers = blocked_findings(evac, stuck)
+    staying = [guest for _, guest, _ in stuck]
+    if evac.ha_master_problem and (managed := [guest for guest in evac.leaving if guest.is_ha]):
+        blockers.append(replace(evac.ha_master_problem, blocks=True))
+        staying += managed
+    return [
+        *blockers,
+        *check_memory(plan),
+        *_suggest_keep(evac, staying),
+        *describe_impact(plan),
+        *headroom_findings(plan),
+        *suggest_maintenance(evac),
+    ]
+
+
+def blocked_guests(plan: Placement) -> list[_BlockedGuest]:
+    """Return (refusal, guest, detail) for the guests that cannot migrate or have no target."""
+    return [*_immovable_guests(plan.evac), *(_unplaced_guests(plan) if plan.evac.targets else ())]
+
+
+def blocked_findings(evac: Evacuation, stuck: list[_BlockedGuest]) -> list[Finding]:
+    return [_blocked_finding(evac, text, found) for text, found in _group_by_reason(stuck)]
+
+
+def _immovable_guests(evac: Evacuation) -> Iterator[_BlockedGuest]:
+    for guest in evac.leaving:
+        yield from ((text, guest, what) for text, what in guest_obstacles(evac, guest))
+
+
+def _failing_back_guests(plan: Placement) -> Iterator[_BlockedGuest]:
+    for guest, target in plan.moves:
+        if plan.evac.ha_takes_commands and would_fail_back(plan.evac, guest, target):
+            yield refusals.HA_FAILS_BACK, guest, ""
+
+
+def _unplaced_guests(plan: Placement) -> Iterator[_BlockedGuest]:
+    for guest in plan.evac.leaving:
+        if guest.id in plan.without:
+            yield refusals.NO_ELIGIBLE_TARGET, guest, join_texts(plan.without[guest.id], "; ")
+
+
+def _group_by_reason(stuck: list[_BlockedGuest]) -> Iterator[tuple[Text, list[_BlockedGuest]]]:
+    """Group blocked guests by refusal, so that a hundred guests produce only a few findings."""
+    for code in dict.fromkeys(entry[0].code for entry in stuck):
+        found = [entry for entry in stuck if entry[0].code == code]
+        yield found[0][0], found
+
+
+def _blocked_finding(evac: Evacuation, text: Text, found: list[_BlockedGuest]) -> Finding:
+    named = [
+        DETAIL.format(guest=verbatim(guest.label), why=reason) if reason else verbatim(guest.label)
+        for _, guest, reason in found
+    ]
+    return blocker(text.format(node=evac.node, guests=join_texts(named, ", ")), FIXES[text.code].format(node=evac.node))
+
+
+def _suggest_keep(evac: Evacuation, stuck: list[Guest]) -> Iterator[Finding]:
+    """Suggest a command that migrates the other guests and shows approvers which ones stay."""
+    stay = {partner.id for guest in (*evac.kept, *stuck) for partner in affinity_group(evac, guest)}
+    if stuck and len(stay) < len(evac.guests):
+        ids = ",".join(map(str, sorted(stay)))
+        to = f" --to {evac.args.to}" if evac.args.to else ""
+        line = f"evacuate {evac.node}{to} --keep {ids}"
+        rest = evac.facts.of(replace(evac.args, keep=GuestIds(ids)))
+        if any(check_targets(rest)) or any(check_memory(place_guests(rest))):
+            return  # that command would be refused too
+        yield Finding(Severity.NOTE, OTHERS_CAN_MOVE.format(node=evac.node), COMMAND.format(line=line), ask=line)
+
+
+FREE_MEMORY = Text("Stop some guests, add targets with --to, or exclude guests with --keep")
+HEADROOM = Text(
+    "{target} gets {guests} and has {left} of {memory} left (allocated: {promised}, {given} of {cpus} CPUs)",
+    code="evacuate.target-capacity",
+)
+OVERCOMMITTED = Text(
+    "{target} gets {guests} and is overcommitted: {promised} of {memory} allocated ({left} free at current "
+    "usage; {given} of {cpus} CPUs)",
+    code="evacuate.memory-overcommitted",
+)
+
+KEPT_GUESTS = Text("These guests stay on {node} and stop if it shuts down: {guests}", code="evacuate.guests-remain")
+TOO_MANY_GUESTS = Text(
+    "This request migrates only {most} of {count} guests. Run it again for the rest", code="evacuate.guest-limit"
+)
+DOWNTIME = Text("Containers restart and are down while they migrate: {guests}", code="evacuate.container-restart")
+NEEDS_DEVICE = Text(
+    "These guests start only if the target has the same device: {guests}", code="evacuate.device-required"
+)
+STOPPED = Text("Stopped guests migrate offline: {guests}", code="evacuate.offline-migration")
+DISKS_COPIED = Text("Local disks ({size}) are copied over the network: {guests}", code="evacuate.disks-copied")
+UNKNOWN_SIZE = Text(
+    "These local disks of unknown size also migrate: {disks}. Free space for them was not checked; each such guest is allowed {hours} h more",
+    code="evacuate.disk-size-unknown",
+)
+THIN_OVERCOMMITTED = Text(
+    "Storage {storage} on {target} has {free} free and receives disks of up to {size}. It fills up if the thin volumes hold too much data",
+    code="evacuate.storage-overcommitted",
+)
+CHECK_USAGE = Text("Check their actual usage before approving")
+REPLICA_UNVERIFIED = Text(
+    "The replication state is unavailable. Without a replica on the target, these guests' disks are copied in full: {guests}",
+    code="evacuate.replica-not-checked",
+)
+CHECK_REPLICATION = Text("On {node}: pvesr status")
+SETTINGS_UNREAD = Text(
+    "Not checked: bandwidth limits, replication state and containers' unused volumes. {why}",
+    code="evacuate.settings-not-checked",
+)
+OLDER_TARGET = Text(
+    "Live migration from {node} to an older Proxmox VE may fail and stop the evacuation: {guests}",
+    code="evacuate.older-target",
+)
+UPGRADE = Text("Upgrade the targets first, or stop the guests to migrate them offline")
+REPLICATION_REVERSES = Text(
+    "These guests migrate to their replication target, then replicate back to {node}: {guests}",
+    code="evacuate.replication-reversed",
+)
+BY_HA = Text("HA migrates these guests, and each step waits for it: {guests}", code="evacuate.ha-managed")
+NOT_IN_MAINTENANCE = Text(
+    "{node} is not in maintenance: HA or an admin may start guests on it again", code="evacuate.not-in-maintenance"
+)
+RUN_FIRST = Text("First: /pve-cluster {line}")
+
+STATUS = Text("Check /pve-cluster status")
+DIAGNOSE = Text(
+    "Find the cause with /pve-cluster diagnose. If {node} is dead, HA recovers its services; start the other guests elsewhere "
+    "by hand once it is known to be off"
+)
+WAIT = Text("This is normal for about 10 s after startup")
+LEAVE = Text("/pve-cluster maintenance leave {target}")
+START_ONE = Text("Bring another node online first")
+OTHERS_CAN_MOVE = Text("The other guests can migrate if these stay on {node}", code="evacuate.partial-possible")
+COMMAND = Text("/pve-cluster {line}")
+DETAIL = Text("{guest} ({why})")
+WHICH_GUESTS = Text("the guest list")
+WHICH_OBSTACLES = Text("the migration preconditions")
+WHICH_NODES = Text("the node list")
+WHERE_SERVICES = Text("the HA status")
+WHICH_SERVICES = Text("the HA resources")
+WHICH_RULES = Text("the HA rules")
+WHICH_STORAGES = Text("the storage config")
+WHICH_JOBS = Text("the replication jobs")
+FIXES = {
+    protected.RESTART.code: protected.UNPROTECT,
+    refusals.HIBERNATED.code: Text("Resume the VM with qm start ID, or leave it on {node} with --keep"),
+    refusals.CDROM_IN_SNAPSHOT.code: Text(
+        "Delete the snapshot with qm delsnapshot ID NAME, or leave the VM on {node} with --keep"
+    ),
+    refusals.HA_PINNED.code: Text("Change the rule to allow another node, or leave the guest on {node} with --keep"),
+    refusals.LOCKED.code: Text(
+        "Wait for the task to finish. If no task is running, clear the stale lock on the node with qm unlock ID "
+        "or pct unlock ID"
+    ),
+    refusals.PRECONDITIONS_UNKNOWN.code: Text("On the node: pvesh get /nodes/NODE/qemu/ID/migrate (containers: lxc)"),
+    refusals.STATE_UNKNOWN.code: Text("On the node: systemctl status pvestatd"),
+    refusals.DEVICES.code: Text(
+        "Remove the devices, use resource mappings, or stop the guest and exclude it with --keep"
+    ),
+    refusals.MOUNTS.code: Text("Remove the mount points, or mark them shared=1 if every node has them"),
+    refusals.LOCAL_CDROM.code: Text("Eject the image: qm set ID --ide2 none,media=cdrom (adjust the drive name)"),
+    refusals.SNAPSHOTS.code: Text(
+        "Stop the guest if its storage migrates snapshots offline (ZFS, Btrfs, qcow2 without volume chains), move "
+        "the disks to shared storage, or delete the snapshots"
+    ),
+    refusals.CLONES.code: Text("Make a full clone, or move the disks to shared storage"),
+    refusals.HA_DISARMED.code: Text("Rearm HA: /pve-cluster ha arm"),
+    refusals.HA_ERROR.code: Text("Check /pve-cluster ha status"),
+    refusals.HA_MOVES.code: Text("Try again when the migration has finished"),
+    refusals.KEPT_TOGETHER.code: Text(
+        "Keep all of these guests or none, or disable the rule temporarily: ha-manager rules set "
+        "resource-affinity RULE --disable 1"
+    ),
+    refusals.HA_FAILS_BACK.code: Text(
+        "Have HA migrate them and keep them off the node: /pve-cluster maintenance enter {node}"
+    ),
+    refusals.NO_ELIGIBLE_TARGET.code: Text("Choose other targets with --to, or exclude the guests with --keep"),
+}

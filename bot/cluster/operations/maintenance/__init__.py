@@ -1,0 +1,1 @@
+"""Check and plan HA node maintenance, for `maintenance` and for a drain."""

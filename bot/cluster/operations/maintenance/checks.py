@@ -1,0 +1,91 @@
+"""Checks and refusals shared by `maintenance enter` and `leave`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from bot.cluster.ha import checks
+from bot.cluster.operations.maintenance import messages
+from bot.cluster.operations.maintenance.facts import Args, Facts
+from bot.cluster.parsing.results import no_answer_finding
+from bot.core.action import Finding, PerNode, Severity, blocker
+from bot.core.i18n import Text
+
+
+def check_prerequisites(args: Args, facts: Facts) -> list[Finding]:
+    """Check that corosync runs and the node is a member. All other checks depend on this."""
+    best = facts.views.best
+    if best is None:
+        return [blocker(NO_VIEW, facts.start_advice)]
+    if args.node not in facts.views.ids:
+        return [blocker(NO_SUCH_NODE.format(node=args.node, known=", ".join(facts.nodes)))]
+    return []
+
+
+def check_ha_ready(args: Args, facts: Facts) -> Iterator[Finding]:
+    """Check for quorum, a node to run the command and an HA manager that will process it."""
+    best = facts.views.best
+    if best is not None and not best.quorate:
+        yield blocker(NO_QUORUM.format(present=best.total, needed=best.needed), checks.RESTORE_QUORUM)
+    elif facts.executor(args.node) is None:
+        yield blocker(NO_WRITABLE_NODE, checks.READ_ONLY_FIX)
+    yield from facts.require_master()
+    yield from _require_facts(facts)
+    yield from _check_versions(facts)
+    yield from (
+        no_answer_finding(node, reason) for node, reason in facts.identity.silent.items() if facts.views.online(node)
+    )
+
+
+def _require_facts(facts: Facts) -> Iterator[Finding]:
+    required: tuple[tuple[PerNode[Any], Text], ...] = (
+        (facts.ha, checks.STATE_LABEL),
+        (facts.lrm, messages.FACT_MANAGERS),
+        (facts.services, checks.SERVICES_LABEL),
+        (facts.resources, checks.GUESTS_LABEL),
+        (facts.ha_package, checks.PACKAGE_LABEL),
+    )
+    yield from (blocker(NOT_KNOWN.format(what=what), checks.RETRY_LATER) for each, what in required if each.any is None)
+
+
+def _check_versions(facts: Facts) -> Iterator[Finding]:
+    """Check pve-ha-manager on every online node, since any may become master or have to move services."""
+    packages = {node: package for node, package in facts.ha_package.by_node.items() if facts.views.online(node)}
+    if old := [node for node, package in packages.items() if not package.has_maintenance]:
+        yield blocker(TOO_OLD.format(nodes=", ".join(old)), messages.UPGRADE)
+        return
+    sleepers = [node for node, package in packages.items() if not package.accepts_commands_when_idle]
+    if sleepers and facts.resource_config is not None and not facts.resource_config.by_sid:
+        yield blocker(MANAGER_IDLE.format(nodes=", ".join(sleepers)), messages.UPGRADE)
+
+
+def manager_notes(facts: Facts) -> Iterator[Finding]:
+    """Name the HA master and warn about LRMs whose status is stale."""
+    state, managers = facts.state, facts.lrm_statuses
+    if state is None or managers is None or not (facts.resource_config and facts.resource_config.by_sid):
+        return
+    if state.master and facts.master_problem is None:
+        yield Finding(Severity.NOTE, messages.MASTER.format(node=state.master))
+    stale = [node for node in facts.nodes if facts.views.online(node) and managers.is_stale(node)]
+    if stale:
+        yield Finding(Severity.WARNING, messages.LRM_STALE.format(nodes=", ".join(stale)), messages.CHECK_LRM)
+
+
+NO_VIEW = Text(
+    "The cluster state is unknown: corosync is not running on any reachable node", code="maintenance.no-corosync"
+)
+NO_SUCH_NODE = Text("This cluster has no node “{node}”. Nodes: {known}", code="maintenance.unknown-node")
+NO_QUORUM = Text(
+    "HA accepts no commands without quorum ({present} of {needed} required votes)", code="maintenance.quorum-required"
+)
+NO_WRITABLE_NODE = Text("/etc/pve is not writable on any reachable member", code="maintenance.no-writable-node")
+NOT_KNOWN = Text("Cannot read {what} from any node", code="maintenance.facts-missing")
+DISARMED = Text("HA is {state} and ignores this command until it is rearmed", code="maintenance.armed-ha-required")
+TOO_OLD = Text(
+    "{nodes}: maintenance mode requires pve-ha-manager 3.6.0 (Proxmox VE 7.4) or later", code="maintenance.unsupported"
+)
+MANAGER_IDLE = Text(
+    "{nodes}: pve-ha-manager before 4.0.6 ignores commands while there are no HA resources",
+    code="maintenance.manager-idle",
+)

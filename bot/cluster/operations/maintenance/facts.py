@@ -1,0 +1,156 @@
+"""Arguments and facts for `maintenance`: membership, HA state, guests and node capacity."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from functools import cached_property
+
+from bot.cluster.ha.config import HaResources
+from bot.cluster.ha.facts import HaFacts, followup_guests, service_id
+from bot.cluster.ha.status import Ha
+from bot.cluster.health.coverage import NO_ANSWERS
+from bot.cluster.operations.maintenance import failback
+from bot.cluster.pve.migration import GuestConditions, MoveConditions
+from bot.cluster.pve.resources import Resource
+from bot.cluster.pveceph import shutdown
+from bot.cluster.pveceph.health import CephStatus
+from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
+from bot.core.names import NodeName, Number
+
+ONLINE, MAINTENANCE = "online", "maintenance"
+# HA only moves services in these states (Manager.pm, next_state_started).
+_MOVABLE_STATES = frozenset({"started", "request_start", "request_start_balance", "migrate", "relocate", "recovery"})
+
+
+@dataclass(frozen=True)
+class Args:
+    """Arguments of `maintenance enter` and `leave`.
+
+    Attributes:
+        minutes: How long to wait for the services to move, or None for the default.
+    """
+
+    node: NodeName
+    minutes: Number | None = field(default=None, kw_only=True)
+
+
+@dataclass(frozen=True)
+class Facts(HaFacts):
+    conditions: PerNode[MoveConditions] = NOT_QUERIED
+    ceph_status: PerNode[CephStatus] = NO_ANSWERS
+    ceph_node: PerNode[shutdown.CephNode] = NOT_QUERIED
+
+    @property
+    def ceph(self) -> shutdown.Facts:
+        return shutdown.Facts(self.ceph_status, self.ceph_node)
+
+    def executor(self, node: NodeName) -> NodeName | None:
+        """Choose the eligible node with the lowest ID to run the command, avoiding `node`, which may shut down."""
+        return next(
+            (candidate for candidate in self.command_nodes if candidate != node), next(iter(self.command_nodes), None)
+        )
+
+    def guest(self, sid: str) -> Resource | None:
+        """Return the guest behind a service ID."""
+        found = self.resources.any.guests.get(_vmid(sid)) if self.resources.any else None
+        return found if found and service_id(found) == sid else None
+
+    def condition(self, sid: str) -> GuestConditions | None:
+        """Return the migration preconditions that the guest's node reported."""
+        return self.conditions.any.by_id.get(_vmid(sid)) if self.conditions.any else None
+
+    def is_requested(self, node: NodeName) -> bool:
+        """Return whether HA has recorded a maintenance request for the node."""
+        return self.state is not None and node in self.state.asked
+
+    def is_in_maintenance(self, node: NodeName) -> bool:
+        """Return whether the node's LRM reports maintenance mode."""
+        return self.lrm_statuses is not None and self.lrm_statuses.in_maintenance(node)
+
+    @property
+    def maintenance_nodes(self) -> tuple[str, ...]:
+        """The members in or entering maintenance. Requests that HA keeps for removed nodes are ignored."""
+        return tuple(sorted(node for node in self.nodes if self.is_requested(node) or self.is_in_maintenance(node)))
+
+    def services_on(self, node: NodeName) -> tuple[str, ...]:
+        """Return the services that `ha-manager status` shows on the node, including newly added ones."""
+        return tuple(sorted(sid for sid, where in self.service_nodes.items() if where == node))
+
+    @cached_property
+    def service_nodes(self) -> Mapping[str, str]:
+        status = self.state.services if self.state else {}
+        found = {sid: where for sid, (where, _) in status.items()}
+        for sid in self.resource_config.by_sid if self.resource_config else ():
+            if guest := self.guest(sid):
+                found.setdefault(sid, guest.node)
+        return found
+
+    def movable_services(self, node: NodeName) -> tuple[str, ...]:
+        """Return the node's services that HA will try to move: those running or about to start."""
+        return tuple(sid for sid in self.services_on(node) if self._state(sid) in _MOVABLE_STATES)
+
+    def _state(self, sid: str) -> str:
+        status = self.state.services.get(sid) if self.state else None
+        if status is not None:
+            return status[1]
+        return (
+            self.resource_config.by_sid[sid].state
+            if self.resource_config and sid in self.resource_config.by_sid
+            else ""
+        )
+
+    def state_label(self, sid: str) -> str:
+        return self._state(sid) or "–"
+
+    def returning_services(self, node: NodeName) -> tuple[str, ...]:
+        """Return the services that maintenance moved off the node and HA will move back."""
+        staying = self.staying_away(node)
+        return tuple(sid for sid in self._displaced(node) if sid not in staying)
+
+    def staying_away(self, node: NodeName) -> dict[str, str]:
+        """Return the displaced services that HA will not move back, each with the reason."""
+        return self.not_returning(node, self._displaced(node))
+
+    def not_returning(self, node: NodeName, sids: Iterable[str]) -> dict[str, str]:
+        targets = self.targets
+        return {sid: reason for sid in sids if (reason := failback.find_obstacle(self, sid, node, targets))}
+
+    def _displaced(self, node: NodeName) -> list[str]:
+        """Return the services moved off the node. HA also marks those that it could not move."""
+        ha = self.state or Ha()
+        unmoved = {
+            sid for sid, (at, state) in ha.services.items() if at == node and state not in {"migrate", "relocate"}
+        }
+        return sorted(sid for sid, home in ha.homes.items() if home == node and sid not in unmoved)
+
+    def node_of(self, sid: str) -> str:
+        return self.service_nodes.get(sid, "")
+
+    @property
+    def targets(self) -> tuple[NodeName, ...]:
+        """The nodes that accept services: online for both corosync and HA, and not in maintenance."""
+        known, others = self.state.nodes if self.state else {}, self.maintenance_nodes
+        online = (node for node in self.nodes if self.views.online(node) and node not in others)
+        return tuple(node for node in online if known.get(node, ONLINE) == ONLINE)
+
+
+def followup_facts(args: Args, facts: Facts) -> FollowupReads:
+    """Request what the forecast needs. Ceph is only asked until maintenance has been requested."""
+    ceph = {} if facts.is_requested(args.node) else shutdown.followup_facts(args.node, facts.ceph)
+    return {**_followup_migration(args, facts), **({"ceph_node": ceph["node"]} if ceph else {})}
+
+
+def _followup_migration(args: Args, facts: Facts) -> FollowupReads:
+    """Request the guest list and the migration preconditions, which only the guests' own node knows."""
+    configured, known = facts.resource_config or HaResources(), facts.state or Ha()
+    is_unplaced = any(configured.manages(sid) and sid not in known.services for sid in configured.by_sid)
+    if not facts.movable_services(args.node) and not is_unplaced:  # each guest costs a pvesh start
+        return followup_guests(args, facts)
+    here = {"conditions": {args.node: MoveConditions.argv(args.node)}} if args.node in facts.views.ring else {}
+    return {**followup_guests(args, facts), **here}
+
+
+def _vmid(sid: str) -> int:
+    number = sid.partition(":")[2]
+    return int(number) if number.isascii() and number.isdecimal() and len(number) <= 9 else 0

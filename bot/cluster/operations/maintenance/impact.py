@@ -1,0 +1,337 @@
+"""Predict the impact of maintenance: which guests move or stay, memory on the targets, quorum and Ceph."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from functools import cached_property
+
+from bot.cluster.ha.config import HaRules
+from bot.cluster.ha.facts import service_id
+from bot.cluster.ha.relocation import would_relocate
+from bot.cluster.operations.maintenance.facts import Facts
+from bot.cluster.pve.migration import GuestConditions
+from bot.cluster.pve.resources import Resource
+from bot.cluster.pveceph import shutdown
+from bot.cluster.quorum.votes import as_votes, votes_without
+from bot.core.action import Finding, Severity
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+_GIB = 1024**3
+_MAX_LISTED = 12  # longer lists are truncated
+
+
+@dataclass(frozen=True)
+class MigrationForecast:
+    """A prediction of where HA can move a node's services. Memory sizes are in bytes."""
+
+    node: NodeName
+    facts: Facts
+
+    @property
+    def moving(self) -> tuple[str, ...]:
+        return self.facts.movable_services(self.node)
+
+    @property
+    def others(self) -> tuple[NodeName, ...]:
+        return self._others
+
+    def allowed_targets(self, sid: str) -> tuple[NodeName, ...]:
+        """Return the nodes that HA rules allow. Negative affinity uses the other services' current nodes."""
+        return tuple(node for node, rules in self._excluding_rules(sid).items() if not rules)
+
+    def pinned_by(self, sid: str) -> tuple[str, ...]:
+        """Return the rules and groups that keep the service off other nodes."""
+        return tuple(sorted({name for rules in self._excluding_rules(sid).values() for name in rules}))
+
+    def _excluding_rules(self, sid: str) -> dict[NodeName, tuple[str, ...]]:
+        bound, wanted = self.facts.rule_config or HaRules(), self.facts.resource_config
+        group = wanted.group(sid) if wanted else ""
+        return {node: bound.excluding(sid, node, self.facts.service_nodes, group) for node in self._others}
+
+    @cached_property
+    def _others(self) -> tuple[NodeName, ...]:
+        return tuple(node for node in self.facts.targets if node != self.node)
+
+    @cached_property
+    def leaving(self) -> tuple[str, ...]:
+        """The services that have an allowed target."""
+        return tuple(sid for sid in self.moving if self.allowed_targets(sid))
+
+    def pinned_services(self) -> tuple[str, ...]:
+        """Return the services that have no allowed target."""
+        return tuple(sid for sid in self.moving if not self.allowed_targets(sid))
+
+    def local_resources(self) -> Mapping[str, tuple[str, ...]]:
+        """Return the node-local devices and mounts of each leaving service that has any."""
+        found = {
+            sid: (*conditions.devices, *conditions.mounts, *conditions.wants)
+            for sid, conditions in self._conditions.items()
+        }
+        return {sid: what for sid, what in found.items() if what}
+
+    def local_disks(self) -> Mapping[str, tuple[str, ...]]:
+        """Return the local storages of each leaving VM that has disks on them."""
+        vms = {sid: conditions.disks for sid, conditions in self._conditions.items() if sid.startswith("vm:")}
+        found = {sid: sorted({disk.storage for disk in disks if not disk.is_cdrom}) for sid, disks in vms.items()}
+        return {sid: tuple(storages) for sid, storages in found.items() if storages}
+
+    @property
+    def _conditions(self) -> Mapping[str, GuestConditions]:
+        found = {sid: self.facts.condition(sid) for sid in self.leaving}
+        return {sid: conditions for sid, conditions in found.items() if conditions is not None}
+
+    def unchecked_services(self) -> Mapping[str, str]:
+        """Return the services whose migration preconditions are unknown, each with the reason."""
+        known = self._conditions
+        return {
+            sid: known[sid].said if sid in known else "" for sid in self.leaving if sid not in known or known[sid].said
+        }
+
+    @property
+    def needed_bytes(self) -> int:
+        return sum(map(self._size, self.leaving))
+
+    @property
+    def free_bytes(self) -> int:
+        return sum(map(self._free, self.others))
+
+    def _size(self, sid: str) -> int:
+        guest = self.facts.guest(sid)
+        return guest.memory if guest else 0
+
+    def _free(self, node: NodeName) -> int:
+        known = self.facts.resources.any.nodes.get(node) if self.facts.resources.any else None
+        return max(0, known.memory - known.used) if known else 0
+
+    def nodes_without_metrics(self) -> tuple[NodeName, ...]:
+        """Return the target nodes whose memory usage is unknown."""
+        known = self.facts.resources.any.nodes if self.facts.resources.any else {}
+        return tuple(node for node in self.others if node not in known)
+
+    def too_large(self) -> tuple[str, ...]:
+        """Return the services for which no allowed target has enough free memory."""
+        return tuple(sid for sid in self.moving if self.allowed_targets(sid) and self._max_free(sid) < self._size(sid))
+
+    def _max_free(self, sid: str) -> int:
+        return max(map(self._free, self.allowed_targets(sid)))
+
+    def staying(self) -> tuple[Resource, ...]:
+        """Return the guests that HA does not try to move, including templates."""
+        guests = self.facts.resources.any.on(self.node) if self.facts.resources.any else ()
+        moving = self.moving
+        return tuple(guest for guest in guests if service_id(guest) not in moving)
+
+
+def arriving_services(node: NodeName, facts: Facts) -> set[str]:
+    """Return the services that HA moves once `node` leaves maintenance, including those whose rules prefer it."""
+    running = ((sid, place) for place in facts.nodes if place != node for sid in facts.movable_services(place))
+    drawn = {sid for sid, place in running if would_relocate(facts, sid, place, returning=node)}
+    return drawn.union(facts.returning_services(node))
+
+
+def may_run(guest: Resource) -> bool:
+    """Return whether the guest may be running. An unknown state counts as running; templates are stopped."""
+    return guest.status != "stopped"
+
+
+def describe_impact(room: MigrationForecast) -> Iterator[Finding]:
+    yield from _migration_findings(room)
+    yield from _unmanaged_findings(room)
+    yield from _constraint_findings(room)
+    yield from _check_memory(room)
+    yield from _check_quorum(room)
+    yield Finding(Severity.NOTE, PERSISTS.format(node=room.node))
+
+
+def _migration_findings(room: MigrationForecast) -> Iterator[Finding]:
+    facts = room.facts
+    if facts.resource_config is not None and not facts.resource_config.by_sid:
+        fix, ask = (suggest_evacuate(room), f"evacuate {room.node}") if room.staying() else (None, "")
+        yield Finding(Severity.WARNING, NO_SERVICES, fix, ask=ask)
+        return
+    if not room.leaving:
+        yield Finding(Severity.NOTE, NOTHING_MOVES.format(node=room.node))
+        return
+    one_way = facts.not_returning(room.node, room.leaving)
+    allowed = {node for sid in room.leaving for node in room.allowed_targets(sid)}
+    others = ", ".join(node for node in room.others if node in allowed)
+    if returning := [sid for sid in room.leaving if sid not in one_way]:
+        yield Finding(Severity.NOTE, MOVES.format(services=format_list(returning), others=others))
+    if one_way:
+        yield Finding(Severity.NOTE, ONE_WAY.format(services=format_reasons(one_way), others=others))
+    if containers := [sid for sid in room.leaving if sid.startswith("ct:")]:
+        yield Finding(Severity.WARNING, DOWNTIME.format(services=format_list(containers)))
+
+
+def _unmanaged_findings(room: MigrationForecast) -> Iterator[Finding]:
+    """Report the guests that HA does not move. Running ones go down with the node, so they get a warning."""
+    guests = room.staying()
+    running = [format_guest(guest) for guest in guests if may_run(guest)]
+    if running:
+        fix = suggest_evacuate(room)
+        yield Finding(
+            Severity.WARNING,
+            UNMANAGED_GUESTS.format(node=room.node, guests=format_list(running)),
+            fix,
+            ask=f"evacuate {evacuate_args(room)}",
+        )
+    if idle := len(guests) - len(running):
+        yield Finding(Severity.NOTE, STOPPED_GUESTS.format(guests=GUEST_COUNT.format(n=idle), node=room.node))
+
+
+def _constraint_findings(room: MigrationForecast) -> Iterator[Finding]:
+    if stuck := room.pinned_services():
+        yield pinned_warning(room, stuck)
+    if tied := room.local_resources():
+        yield Finding(Severity.WARNING, DEVICES.format(services=_format_details(tied)), MANUAL_FIX)
+    if disks := room.local_disks():
+        yield Finding(Severity.WARNING, LOCAL_DISKS.format(services=_format_details(disks)))
+    if unchecked := room.unchecked_services():
+        yield Finding(
+            Severity.UNKNOWN,
+            CONSTRAINTS_UNKNOWN.format(services=format_list([*unchecked]), why=next(iter(unchecked.values())) or "–"),
+        )
+
+
+def pinned_warning(room: MigrationForecast, sids: tuple[str, ...]) -> Finding:
+    rules = sorted({name for sid in sids for name in room.pinned_by(sid)})
+    return Finding(
+        Severity.WARNING,
+        PINNED.format(services=format_list(sids), node=room.node, rules=format_list(rules)),
+        WIDEN_RULES,
+    )
+
+
+def no_failback_note(reasons: Mapping[str, str], node: str) -> Iterator[Finding]:
+    if reasons:
+        yield Finding(Severity.NOTE, NO_FAILBACK.format(services=format_reasons(reasons), node=node))
+
+
+def format_reasons(reasons: Mapping[str, str]) -> str:
+    return format_list([f"{sid} ({reason})" for sid, reason in reasons.items()])
+
+
+def _format_details(found: Mapping[str, tuple[str, ...]]) -> str:
+    return format_list([f"{sid} ({', '.join(what)})" for sid, what in found.items()])
+
+
+def _check_memory(room: MigrationForecast) -> Iterator[Finding]:
+    if not room.leaving:
+        return
+    if unknown := room.nodes_without_metrics():
+        yield Finding(Severity.UNKNOWN, MEMORY_UNKNOWN.format(nodes=", ".join(unknown)))
+        return
+    amounts = {"needed": room.needed_bytes / _GIB, "free": room.free_bytes / _GIB, "others": ", ".join(room.others)}
+    if large := room.too_large():
+        yield Finding(Severity.WARNING, TOO_LARGE.format(services=format_list(large)), MAKE_ROOM)
+    if room.needed_bytes > room.free_bytes:
+        yield Finding(Severity.WARNING, TOO_LITTLE_MEMORY.format(**amounts), MAKE_ROOM)
+    elif not large:
+        yield Finding(Severity.NOTE, ENOUGH_MEMORY.format(**amounts))
+
+
+def _check_quorum(room: MigrationForecast) -> Iterator[Finding]:
+    """Show the quorum without the node, which keeps its vote but is likely to be powered off."""
+    best, after = room.facts.views.best, votes_without(room.facts.views, room.node)
+    if best is None or after is None:
+        return
+    now = as_votes(best)
+    numbers = {"node": room.node, "now": now.present, "after": after.present, "needed": after.needed}
+    if after.quorate:
+        yield Finding(Severity.NOTE, KEEPS_QUORUM.format(failures=FAILURE_COUNT.format(n=after.survives), **numbers))
+    else:
+        yield Finding(Severity.WARNING, LOSES_QUORUM.format(**numbers), RESTORE_NODES_FIRST)
+
+
+def check_ceph(room: MigrationForecast) -> Iterator[Finding]:
+    """Show whether Ceph can do without the node. Maintenance stops no daemon, so nothing blocks."""
+    ceph = room.facts.ceph
+    if obstacles := shutdown.find_obstacles(room.node, ceph):
+        level = Severity.WARNING if ceph.node.by_node or ceph.node.silent else Severity.NOTE
+        yield Finding(level, *obstacles[0])
+    elif ceph.daemons:
+        yield Finding(Severity.NOTE, CEPH_OK_TO_STOP.format(node=room.node))
+
+
+def suggest_evacuate(room: MigrationForecast) -> Text:
+    return EVACUATE.format(node=evacuate_args(room))
+
+
+def evacuate_args(room: MigrationForecast) -> str:
+    """Return the arguments for `evacuate`, which is refused unless pinned services are kept."""
+    keep = ",".join(sid.partition(":")[2] for sid in room.pinned_services())
+    return f"{room.node} --keep {keep}" if keep else room.node
+
+
+def format_list(what: tuple[str, ...] | list[str]) -> str:
+    more = f" … (+{len(what) - _MAX_LISTED})" if len(what) > _MAX_LISTED else ""
+    return ", ".join(what[:_MAX_LISTED]) + more
+
+
+def format_guest(guest: Resource) -> str:
+    return f"{service_id(guest)} {guest.name}".rstrip()
+
+
+NO_SERVICES = Text("The cluster has no HA resources, so maintenance migrates nothing", code="maintenance.no-services")
+NOTHING_MOVES = Text("{node} has no HA resources to migrate", code="maintenance.nothing-moves")
+MOVES = Text("HA migrates {services} to {others}, and back after maintenance", code="maintenance.services-move")
+DOWNTIME = Text(
+    "Containers restart and are down while they migrate, both ways: {services}", code="maintenance.restarts-containers"
+)
+UNMANAGED_GUESTS = Text(
+    "HA does not migrate these guests running on {node}: {guests}", code="maintenance.running-guests-stay"
+)
+STOPPED_GUESTS = Text("Stopped guests and templates stay on {node}: {guests}", code="maintenance.stopped-guests-stay")
+EVACUATE = Text("Before powering off, shut the guests down or migrate them: /pve-cluster evacuate {node}")
+PINNED = Text(
+    "HA rules ({rules}) allow no other node, so these resources keep running on {node}: {services}",
+    code="maintenance.services-pinned",
+)
+WIDEN_RULES = Text(
+    "Allow another node or shut the guests down. See ha-manager rules list (groupconfig before Proxmox VE 9)"
+)
+DEVICES = Text("Local devices or mount points may prevent migration: {services}", code="maintenance.local-devices")
+MANUAL_FIX = Text("If migration fails, the guests stay on the node. Shut them down or map the device on other nodes")
+LOCAL_DISKS = Text(
+    "Local disks are copied over the network, which can be slow: {services}", code="maintenance.local-disks"
+)
+CONSTRAINTS_UNKNOWN = Text(
+    "Cannot check for local disks or devices: {services} ({why})", code="maintenance.preconditions-unknown"
+)
+MEMORY_UNKNOWN = Text("Free memory is unknown on {nodes}", code="maintenance.memory-unknown")
+TOO_LARGE = Text("No eligible node has enough free memory for {services}", code="maintenance.guest-too-large")
+TOO_LITTLE_MEMORY = Text(
+    "The guests need up to {needed} GiB of memory, but only {free} GiB is free on {others}. HA does not check this",
+    code="maintenance.memory-insufficient",
+)
+MAKE_ROOM = Text("Shut down nonessential guests on this node or the targets")
+ENOUGH_MEMORY = Text(
+    "The guests need up to {needed} GiB of memory; {free} GiB is free on {others}", code="maintenance.memory-sufficient"
+)
+KEEPS_QUORUM = Text(
+    "{node} keeps its vote. If it is powered off: {now} → {after} {after:vote|votes}, {needed} needed, "
+    "tolerates {failures}",
+    code="maintenance.quorum-kept",
+)
+LOSES_QUORUM = Text(
+    "If {node} is powered off, quorum is lost: {now} → {after} {after:vote|votes}, {needed} needed",
+    code="maintenance.quorum-at-risk",
+)
+CEPH_OK_TO_STOP = Text("Ceph stays available if {node} is powered off", code="maintenance.ceph-ok-to-stop")
+RESTORE_NODES_FIRST = Text("Bring other nodes online first: /pve-cluster status")
+PERSISTS = Text(
+    "{node} stays in maintenance across reboots until you end it. The bot sends reminders in this thread",
+    code="maintenance.persists",
+)
+ONE_WAY = Text(
+    "HA moves these services to {others}. Their options or rules keep them there after the maintenance: {services}",
+    code="maintenance.services-move-one-way",
+)
+NO_FAILBACK = Text(
+    "These services stay where they are. Their state, options or rules keep HA from moving them back to {node}: {services}",
+    code="maintenance.services-stay-away",
+)
+GUEST_COUNT = Text("{n} {n:guest|guests}")
+FAILURE_COUNT = Text("{n} more {n:failure|failures}")

@@ -1,0 +1,68 @@
+"""`--accept`: let a requester overrule a refusal that rests on an estimate, in view of the approver."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+from typing import Any, ClassVar, Self
+
+from bot.core.action import Finding, Severity
+from bot.core.i18n import Text, UserError
+from bot.core.introspect import format_command
+from bot.core.names import truncate
+
+MEMORY = "memory"  # the guests' estimated memory use exceeds what a node has free
+SPACE = "space"  # copied disks, counted at their full size, exceed what a storage has free
+DKMS = "dkms"  # the next kernel lacks a DKMS module
+BOOT = "boot"  # the boot loader or an ESP may not start the next kernel
+RISKS = (MEMORY, SPACE, DKMS, BOOT)
+
+
+class AcceptedRisks(str):
+    """Comma-separated words from `RISKS`. Raises `UserError` if invalid."""
+
+    SHOWN: ClassVar = "RISK,RISK…"
+    risks: tuple[str, ...]
+
+    def __new__(cls, word: str) -> Self:
+        self = super().__new__(cls, word.lower())
+        self.risks = tuple(dict.fromkeys(self.split(",")))
+        if unknown := [risk for risk in self.risks if risk not in RISKS]:
+            raise UserError(UNKNOWN_RISK.format(word=truncate(unknown[0]), risks=", ".join(RISKS)))
+        return self
+
+
+def accepts(accepted: AcceptedRisks | None, risk: str) -> bool:
+    return accepted is not None and risk in accepted.risks
+
+
+def apply(findings: Iterable[Finding], accepted: AcceptedRisks | None) -> Iterator[Finding]:
+    """Turn each blocker whose risk was accepted into a warning with the same code, which the card shows."""
+    for finding in findings:
+        if finding.blocks and accepts(accepted, finding.override):
+            text = ACCEPTED.format(finding=finding.text, risk=finding.override).with_code(finding.code)
+            yield replace(finding, level=Severity.WARNING, text=text, fix=None, ask="", blocks=False)
+        else:
+            yield finding
+
+
+def with_offer(findings: Iterable[Finding], action: str, args: Any) -> list[Finding]:
+    """Apply `args.accept`. If only risks that can be accepted still block, add the command that accepts them.
+
+    The command is not a button: accepting a risk should take more than one tap.
+    """
+    found = [*apply(findings, args.accept)]
+    risks = [finding.override for finding in found if finding.blocks]
+    if risks and all(risks):
+        words = dict.fromkeys((*(args.accept.risks if args.accept else ()), *risks))
+        command = format_command(action, replace(args, accept=AcceptedRisks(",".join(words))))
+        found.append(Finding(Severity.NOTE, CAN_ACCEPT, ACCEPT_WITH.format(command=command)))
+    return found
+
+
+UNKNOWN_RISK = Text("“{word}” is not a risk that --accept knows: {risks}")
+ACCEPTED = Text("Overridden with --accept {risk}: {finding}")
+CAN_ACCEPT = Text(
+    "If you know that it is safe, you can override this. Approvers see the override", code="risk.can-accept"
+)
+ACCEPT_WITH = Text("To override: {command}")

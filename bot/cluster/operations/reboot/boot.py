@@ -1,0 +1,221 @@
+"""Reboot a node once, and wait until it is back in service.
+
+A step that rebooted the node itself could not record its result. The step therefore arms a timer and ends, and the
+following wait reads the timer's status. Deadlines use the uptime, which setting the clock does not affect.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from shlex import join
+
+from bot.cluster.changes import guards
+from bot.cluster.ha.status import LRM_FILE
+from bot.cluster.host.boot_state import BOOT_ID, NEW_INTERFACES, REBOOT_STATUS, UPTIME
+from bot.cluster.operations.reboot import gates
+from bot.cluster.operations.reboot.gates import Facts
+from bot.cluster.pve.guest_config import NODES_DIR
+from bot.cluster.pve.writable import Writable
+from bot.core.action import NOT_YET, Step
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+from bot.core.preconditions import describe, precondition, with_descriptions
+from bot.core.step_ticket import NODE_STATE_DIR, unit_name
+
+ARM_NAME, WAIT_NAME = "arm-reboot", "wait-boot"
+REBOOT_COMMAND = "systemctl reboot"
+DEFAULT_WAIT_MINUTES = 20
+DELAY_S = 5  # lets the bot read the step's result while the node is still up
+GUARD_S = 40
+ARM_S = 60
+WINDOW_S = 50  # shorter than any wait, so that the node cannot reboot after a timeout
+SHUTDOWN_S = 45  # inhibitor locks may delay the start of the shutdown
+ARMED, REQUESTED, REFUSED = "the reboot timer is armed", "systemd was asked to reboot", "a check failed"
+STORAGE_STATUS = ("cat", "/etc/pve/.rrd")
+SYSTEM_STATE = ("systemctl", "is-system-running")
+
+
+def reboot_steps(
+    node: NodeName,
+    facts: Facts,
+    extra_guard: Iterable[str] = (),
+    *,
+    late_guard: Iterable[str] = (),
+    kernel: str = "",
+    minutes: int | None = None,
+) -> tuple[Step, Step]:
+    """Return the step that arms the reboot, and the wait for a new boot ID and for `kernel`, if given.
+
+    Slow checks belong in `extra_guard`, which runs first. `late_guard` follows the check for running tasks, so that
+    an arriving guest is seen either as a migration or as a running guest.
+    """
+    lines = guards.build_guard(*extra_guard, *_network_guard(node, facts), *gates.guard_lines(node, facts, *late_guard))
+    minutes = minutes or DEFAULT_WAIT_MINUTES
+    arm = Step(
+        node,
+        REBOOT.format(node=node),
+        ("sh", "-c", _ARM, ARM_NAME),
+        with_descriptions(_TIME_LIMITED.replace("@GUARD@", lines), describe(lines)),
+        timeout_s=ARM_S,
+        marker=ARMED,
+        key_commands=(REBOOT_COMMAND,),
+        disrupts=(node,),
+    )
+    probe = ("sh", "-c", _WAIT_BOOT, WAIT_NAME, node, gates.boot_id(node, facts), kernel)
+    title = WAIT_BOOT.format(node=node, minutes=minutes)
+    return arm, Step(node, title, probe, timeout_s=minutes * 60, wait=True, disrupts=(node,))
+
+
+def _network_guard(node: NodeName, facts: Facts) -> Iterator[str]:
+    """Refuse network changes that the approvers were not warned of."""
+    if not facts.boots.by_node[node].has_new_interfaces:
+        yield precondition(NO_NETWORK_CHANGE, _NO_NEW_INTERFACES)
+
+
+def recovery_step(node: NodeName, facts: Facts, minutes: int | None = None) -> Step:
+    """Return a wait until the node is a quorate member and everything that works in `facts` works again."""
+    script = guards.build_guard(guards.require_hostname(node), gates.RETRY_ON_FAILURE, *_recovery_lines(node, facts))
+    return Step(
+        node,
+        WAIT_READY.format(node=node),
+        ("sh", "-c", str(script), "wait-ready"),
+        timeout_s=(minutes or gates.DEFAULT_WAIT_MINUTES) * 60,
+        wait=True,
+        disrupts=(node,),
+    )
+
+
+def _recovery_lines(node: NodeName, facts: Facts) -> Iterator[str]:
+    yield _STAYS_UP
+    if node in facts.ids:
+        yield _QUORATE
+        if links := facts.working_links(node):
+            yield _LINKS_UP.replace("@LINKS@", join(map(str, links)))
+        if (facts.views.qdevice_flags(node) or "").startswith("A,V,"):
+            yield _QDEVICE_VOTES
+    yield _WRITABLE
+    # pvescheduler starts after pve-guests, so this also waits for the guests that start at boot.
+    units = facts.daemons.by_node[node].by_name if node in facts.daemons.by_node else {}
+    if running := sorted(name for name, unit in units.items() if unit.is_running):
+        yield _DAEMONS_RUN.replace("@UNITS@", join(running))
+    usage = facts.resources.any.rooms if facts.resources.any else {}
+    if active := sorted(name for (owner, name), storage in usage.items() if owner == node and storage.is_there):
+        yield _STORAGES_ACTIVE.replace("@NODE@", node).replace("@STORAGES@", join(active))
+    if node in facts.ids and facts.uses_ha:
+        yield from (gates.READ_HA, gates.MASTER_ACTIVE)
+        yield _LRM_RUNS.replace("@NODE@", node).replace("@RECENT@", join(recent_lrm_status(node)))
+
+
+def recent_lrm_status(node: str) -> tuple[str, ...]:
+    """Return a command that prints the LRM's status file if it was written within a minute."""
+    return ("find", f"{NODES_DIR}/{node}/{LRM_FILE}", "-mmin", "-1")
+
+
+_TIME_LIMITED = f"""set -eu
+code=0
+timeout -k 2 {GUARD_S} sh /dev/fd/3 3<<'REBOOT_GUARD' || code=$?
+@GUARD@REBOOT_GUARD
+[ "$code" -ne 124 ] || echo "the checks took more than {GUARD_S} s" >&2
+exit "$code"
+"""
+_NO_NEW_INTERFACES = (
+    f'! cat {NEW_INTERFACES} >/dev/null 2>&1 || {{ echo "{NEW_INTERFACES} appeared after the request" >&2; exit 1; }}'
+)
+_NOW = f"now() {{ cat {UPTIME} | cut -d. -f1; }}"
+_REPORT = f"""report() {{ printf '%s\\n' "$*" >{REBOOT_STATUS}.$$ && mv -f {REBOOT_STATUS}.$$ {REBOOT_STATUS}; }}"""
+# The uptime is read first: if it is past the deadline that is read next, the timer can no longer reboot.
+_IS_PENDING = f"""{_NOW}
+is_pending() {{
+  at=$(now)
+  status=$(cat {REBOOT_STATUS} 2>/dev/null) || status="0 no reboot timer was armed"
+  [ "$at" -lt "${{status%% *}}" ]
+}}"""
+
+# $1: the path of the arming step's files, without the suffix. $2: the deadline.
+# A timer that starts late reports nothing, because the status may by then belong to a newer one.
+# Without the two variables, newer systemd may turn the reboot into a kexec or a soft reboot (systemctl(1)).
+_FIRE = f"""set -eu
+{_NOW}
+{_REPORT}
+refuse() {{ report 0 "$*"; exit 1; }}
+mkdir "$1.fired"
+[ "$(now)" -lt "$2" ] || exit 1
+while [ ! -s "$1.result" ] && [ "$(now)" -lt "$2" ]; do sleep 1; done
+grep -qs '^success' "$1.result" || refuse "the step that armed the timer did not succeed"
+sync "$1.result" {NODE_STATE_DIR}
+output=$(sh "$1.guard" 2>&1) || refuse "{REFUSED}: $(printf '%s\\n' "$output" | tail -n 1)"
+report "$(($(now) + {SHUTDOWN_S}))" "{REQUESTED}"
+[ "$(now)" -lt "$2" ] || refuse "the timer missed its {WINDOW_S} s deadline"
+export SYSTEMCTL_SKIP_AUTO_KEXEC=1 SYSTEMCTL_SKIP_AUTO_SOFT_REBOOT=1
+output=$({REBOOT_COMMAND} 2>&1) || refuse "systemd refused:" $output
+"""
+_ARM = f"""set -eu
+{_IS_PENDING}
+{_REPORT}
+! is_pending || {{ echo "a reboot is already pending" >&2; exit 1; }}
+ticket=$(sed -n 's|.*/{unit_name("")}\\(.*\\)\\.service$|\\1|p' /proc/self/cgroup | head -n 1)
+step={NODE_STATE_DIR}/$ticket
+[ -s "$step.guard" ] || {{ echo "cannot find the guard of this step" >&2; exit 1; }}
+cat >"$step.reboot" <<'END'
+{_FIRE}END
+deadline=$(($(now) + {WINDOW_S}))
+systemd-run --quiet --collect --unit="{unit_name("$ticket")}-reboot" --on-active={DELAY_S} \\
+  --timer-property=AccuracySec=100ms -p RuntimeMaxSec={WINDOW_S + SHUTDOWN_S} -E HOME=/root -E LC_ALL=C \\
+  /bin/sh "$step.reboot" "$step" "$deadline"
+report "$deadline" "{ARMED}"
+echo "{ARMED}"
+"""
+# A shutdown may kill any command of this probe, so only a complete answer counts as a failure.
+_WAIT_BOOT = f"""set -u
+node=$1 old=$2 kernel=$3
+{_IS_PENDING}
+not_yet() {{ echo "$*"; exit {NOT_YET}; }}
+trap 'not_yet "$node is shutting down"' HUP TERM
+boot=$(cat {BOOT_ID}) && running=$(cat /proc/sys/kernel/osrelease) || not_yet "cannot read the boot ID"
+if [ "$boot" != "$old" ]; then
+  [ "${{kernel:-$running}}" = "$running" ] || {{ echo "$node booted kernel $running instead of $kernel"; exit 1; }}
+  echo "$node booted kernel $running"
+  exit 0
+fi
+! is_pending || not_yet "${{status#* }}"
+case $({join(SYSTEM_STATE)} 2>/dev/null) in
+  running|degraded|starting|maintenance) ;;
+  *) not_yet "$node is shutting down" ;;
+esac
+case ${{status#* }} in
+  "{ARMED}") why="the timer missed its {WINDOW_S} s deadline" ;;
+  "{REQUESTED}") why="systemd did not begin the shutdown within {SHUTDOWN_S} s" ;;
+  *) why=${{status#* }} ;;
+esac
+echo "$node did not reboot: $why"
+exit 1
+"""
+
+# The bot passes its own time to each probe. A node whose clock is ahead would reject the next ticket as expired.
+_STAYS_UP = f"""fail() {{ echo "$*"; exit 1; }}
+{_IS_PENDING}
+skew=$(($(date +%s) - ${{BOT_TIME:-$(date +%s)}}))
+[ "${{skew#-}}" -le {gates.MAX_CLOCK_SKEW_S} ] || fail "the clock is off by more than {gates.MAX_CLOCK_SKEW_S} s"
+! is_pending && [ "$({join(SYSTEM_STATE)})" != stopping ] || fail 'the node is about to reboot'"""
+_QUORATE = r"""quorum=$(corosync-quorumtool -siH) || fail "the node has not joined a quorate cluster"
+members=$(printf '%s\n' "$quorum" | sed -n 's/^Nodes: *//p')"""
+_LINKS_UP = """for link in @LINKS@; do
+  [ "$(corosync-cfgtool -n | grep -c "LINK: $link .* connected ")" -ge $((members - 1)) ] || fail "link $link is down"
+done"""
+_QDEVICE_VOTES = r"""printf '%s\n' "$quorum" | grep -q ' A,V,.*(local)' || fail 'the QDevice is not voting'"""
+_WRITABLE = f'[ -n "$({join(Writable.ARGV)})" ] || fail "/etc/pve is read-only"'
+_DAEMONS_RUN = 'for unit in @UNITS@; do systemctl is-active --quiet "$unit" || fail "$unit is not running"; done'
+# `pvesm status` contacts every storage, even with --storage, so a dead one would outlast the probe. pvestatd publishes
+# only active storages (pve-manager 9.2.11, pvestatd.pm), and a node's own .rrd starts empty (pve-cluster, status.c).
+_STORAGES_ACTIVE = rf"""storages=$({join(STORAGE_STATUS)} | grep -aE '^pve[^/]*-storage[^/]*/') || :
+for id in @STORAGES@; do
+  case $storages in *"/@NODE@/$id:"*) ;; *) fail "storage $id is not active" ;; esac
+done"""
+# ha-manager shows maintenance and disarm mode even for a dead LRM (pve-ha-manager 5.2.0, API2/HA/Status.pm).
+_LRM_RUNS = r"""[ -n "$(@RECENT@)" ] &&
+  printf '%s\n' "$ha" | grep -Eq '^lrm @NODE@ \((active|idle|maintenance|disarm)' || fail 'the HA LRM is not ready'"""
+
+REBOOT = Text("Check again and reboot {node}")
+WAIT_BOOT = Text("Wait up to {minutes} min for {node} to boot")
+WAIT_READY = Text("Wait for quorum, services and storages on {node}")
+NO_NETWORK_CHANGE = Text("no network change is pending")

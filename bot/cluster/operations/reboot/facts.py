@@ -1,0 +1,69 @@
+"""The facts that `reboot`, `update` and `return` read. All three report the cluster's pending updates."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, fields
+from functools import cached_property
+
+from bot.cluster.ha.config import HaRules
+from bot.cluster.host.versions import PveVersion
+from bot.cluster.operations.reboot import gates, guests
+from bot.cluster.packages.facts import PackageFacts
+from bot.cluster.pve.migration import MoveConditions
+from bot.cluster.pve.migration_settings import MigrationSettings
+from bot.cluster.pve.onboot import OnBoot
+from bot.cluster.pve.replication import Replication
+from bot.cluster.pve.run_record import RunRecord, RunRecords
+from bot.cluster.pve.storages import Storages
+from bot.cluster.pveceph import shutdown as ceph
+from bot.cluster.pveceph.health import CephStatus
+from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, PerNode, ProtectedGuests
+from bot.core.names import NodeName
+
+RECORD_KEY = "run_record"
+
+
+@dataclass(frozen=True, kw_only=True)
+class Facts(gates.Facts, PackageFacts):
+    records: PerNode[RunRecords]
+    rules: PerNode[HaRules]
+    storages: PerNode[Storages]
+    replication: PerNode[Replication]
+    versions: PerNode[PveVersion]
+    ceph_status: PerNode[CephStatus]
+    protected: ProtectedGuests
+    approved: ApprovedPreconditions
+    conditions: PerNode[MoveConditions] = NOT_QUERIED
+    settings: PerNode[MigrationSettings] = NOT_QUERIED
+    onboot: PerNode[OnBoot] = NOT_QUERIED
+    ceph_node: PerNode[ceph.CephNode] = NOT_QUERIED
+
+    @cached_property
+    def for_guests(self) -> guests.Facts:
+        names = {field.name for field in fields(guests.Facts)} - {"ha_packages"}
+        return guests.Facts(**{name: getattr(self, name) for name in names}, ha_packages=self.ha_package)
+
+    @cached_property
+    def for_ceph(self) -> ceph.Facts:
+        return ceph.Facts(self.ceph_status, self.ceph_node)
+
+    def records_for(self, node: NodeName) -> RunRecords | None:
+        """Return the records as the main partition has them, or as `node` does if corosync runs nowhere."""
+        readers = self.views.ring or {node}
+        return next((answer for reader, answer in self.records.by_node.items() if reader in readers), None)
+
+    def record_of(self, node: NodeName) -> RunRecord | None:
+        return (self.records_for(node) or RunRecords()).by_node.get(node)
+
+    def approved_record(self, node: NodeName) -> RunRecord:
+        return RunRecord.from_json(node, str(self.approved.get(RECORD_KEY)))
+
+
+def followup_facts(node: NodeName, facts: Facts, *, drains: bool = True) -> FollowupReads:
+    """Request the follow-ups of every part. Reports skip the slow ones that only a drain needs."""
+    drains = drains and not facts.approved
+    return {
+        **(gates.followup_facts(node, facts) if drains else {}),
+        **guests.followup_facts(node, facts.for_guests, drains=drains),
+        "ceph_node": ceph.followup_facts(node, facts.for_ceph).get("node", {}),
+    }

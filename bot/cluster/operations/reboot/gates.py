@@ -1,0 +1,307 @@
+"""Whether the cluster can spare a node: checked when planning, and again by a wait and a guard during the run."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from shlex import join
+from typing import Any
+
+from bot.cluster.changes import guards
+from bot.cluster.ha.checks import master_problem
+from bot.cluster.ha.config import HaResources
+from bot.cluster.host.addresses import Addresses
+from bot.cluster.host.boot_state import BOOT_ID, NEW_INTERFACES, SCHEDULED_SHUTDOWN, BootState
+from bot.cluster.host.services import Daemons
+from bot.cluster.host.ssh_client import SshClient
+from bot.cluster.links.state import LinkFacts, LinkPair, LinkStats, link_pairs
+from bot.cluster.operations.corosync_service import checks as corosync
+from bot.cluster.operations.corosync_service import messages
+from bot.cluster.operations.corosync_service.facts import Facts as CorosyncFacts
+from bot.cluster.operations.corosync_service.guards import before_restart
+from bot.cluster.operations.maintenance.impact import LOSES_QUORUM, format_list
+from bot.cluster.pve.resources import Resources
+from bot.cluster.pve.tasks import TRANSFER_TYPES, BackupJobs, Tasks
+from bot.cluster.quorum.quorumtool import QuorumView
+from bot.cluster.quorum.votes import as_votes, votes_without
+from bot.core.action import NOT_QUERIED, NOT_YET, Finding, FollowupReads, Json, PerNode, Severity, Step, Votes, blocker
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+from bot.core.preconditions import precondition
+from bot.core.step_ticket import START_WITHIN_S
+from bot.core.units import SECOND_US
+
+DEFAULT_WAIT_MINUTES = 10
+BACKUP_SOON_S = 3600
+MAX_CLOCK_SKEW_S = START_WITHIN_S // 2
+STOPPING_MODES = ("shutdown", "restart")  # an LRM's modes while it or its node stops (pve-ha-manager 5.2.0, LRM.pm)
+RETRY_ON_FAILURE = f"""exec 2>&1; trap '[ "$?" -eq 0 ] || exit {NOT_YET}' EXIT"""
+"""Turns the guard lines that follow into a probe."""
+
+
+@dataclass(frozen=True)
+class Facts(CorosyncFacts):
+    services: PerNode[HaResources]
+    boots: PerNode[BootState]
+    links: PerNode[LinkStats]
+    daemons: PerNode[Daemons]
+    addresses: PerNode[Addresses]
+    clients: PerNode[SshClient]
+    resources: PerNode[Resources] = NOT_QUERIED
+    tasks: PerNode[Tasks] = NOT_QUERIED
+    backups: PerNode[BackupJobs] = NOT_QUERIED
+
+    def peers(self, node: NodeName) -> tuple[NodeName, ...]:
+        return tuple(peer for peer in self.ids if peer != node) if node in self.ids else ()
+
+    @property
+    def uses_ha(self) -> bool:
+        return any(config.by_sid for node, config in self.services.by_node.items() if node in self.ids)
+
+    @property
+    def link_pairs(self) -> tuple[LinkPair, ...]:
+        """The links between online nodes."""
+        file, online = self.views.file, set(filter(self.in_ring, self.ids))
+        pairs = link_pairs(LinkFacts(self.conf, self.links, NOT_QUERIED), file) if file else ()
+        return tuple(pair for pair in pairs if {pair.a, pair.b} <= online)
+
+    def working_links(self, node: NodeName) -> list[int]:
+        """Return the links on which the node reaches all online peers."""
+        own = [pair for pair in self.link_pairs if node in (pair.a, pair.b)]
+        return sorted({pair.link for pair in own} - {pair.link for pair in own if not pair.connected})
+
+
+def followup_facts(node: NodeName, facts: Facts) -> FollowupReads:
+    if node not in facts.identity.by_node:
+        return {}
+    return {"resources": {node: Resources.ARGV}, "tasks": {node: Tasks.ARGV}, "backups": {node: BackupJobs.ARGV}}
+
+
+def boot_id(node: NodeName, facts: Facts) -> str:
+    """Return the node's boot ID, or "" if it is unknown."""
+    boot = facts.boots.by_node.get(node)
+    return boot.boot_id if boot else ""
+
+
+def preconditions(node: NodeName, facts: Facts) -> dict[str, Json]:
+    view, file = facts.view(node), facts.views.file
+    return {
+        "cluster": facts.views.name,
+        "config_version": file.version if file else None,
+        "node": node,
+        "boot_id": boot_id(node, facts),
+        "ring": [*sorted(view.member_ids)] if view else None,
+        "votes": view.total if view else None,
+    }
+
+
+def predict_votes(node: NodeName, facts: Facts) -> tuple[Votes | None, Votes | None]:
+    """Return the votes now and while the node is down, unless it has no peers."""
+    best = facts.views.best
+    return (as_votes(best), votes_without(facts.views, node)) if best and facts.peers(node) else (None, None)
+
+
+def check(node: NodeName, facts: Facts, *, reboots: bool = True) -> list[Finding]:
+    """Check that the node may go down. An update needs this even without a reboot, as it may restart corosync."""
+    is_member = not facts.views.is_unjoined(node)
+    if is_member and (unknown := [*corosync.check_member(node, facts)]):
+        return unknown
+    if unreachable := [*corosync.check_host(node, facts)]:
+        return unreachable
+    return [
+        *(_check_cluster(node, facts) if is_member else ()),
+        *(finding for name in (node, *facts.peers(node)) for finding in check_not_rebooting(name, facts)),
+        *_check_reads(node, facts),
+        *_check_tasks(facts),
+        *_check_clock(node, facts),
+        *(_reboot_warnings(node, facts) if reboots else ()),
+    ]
+
+
+def check_not_rebooting(node: NodeName, facts: Facts) -> list[Finding]:
+    boot = facts.boots.by_node.get(node)
+    if boot and boot.is_rebooting:
+        return [blocker(REBOOTING.format(node=node), RETRY_WHEN_BACK)]
+    if boot and boot.has_scheduled_shutdown:
+        return [blocker(SHUTDOWN_SCHEDULED.format(node=node), CANCEL_SHUTDOWN.format(node=node))]
+    return []
+
+
+def _check_cluster(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    best = facts.views.best
+    if best is None:
+        yield blocker(messages.NO_VIEW, messages.STATUS)
+        return
+    yield from _check_quorum(node, best, facts)
+    yield from _check_ha(node, facts)
+    yield from _check_links(facts)
+    yield from corosync.check_can_start(node, facts)
+    yield from corosync.require_fact(node, facts.quorum, messages.FACT_RING)
+    yield from corosync.require_fact(node, facts.writable, messages.FACT_WRITES)
+    yield from corosync.require_conf_facts(node, facts.shared, facts.local, facts.conf, facts.change)
+    yield from corosync.check_conf(facts)
+    yield from corosync.check_loaded_conf(filter(facts.in_ring, facts.ids), facts)
+    yield from corosync.check_no_pending_change(facts)
+    yield from corosync.pending_setting_notes((node,), facts)
+
+
+def _check_quorum(node: NodeName, best: QuorumView, facts: Facts) -> Iterator[Finding]:
+    _, after = predict_votes(node, facts)
+    stopped = {name for name, quorum in facts.quorum.by_node.items() if quorum.view is None}
+    if offline := [name for name in facts.ids if name in stopped or not facts.in_ring(name)]:
+        yield blocker(NODES_OFFLINE.format(nodes=format_list([*offline])), RESTORE_NODES, ask="diagnose")
+    elif not best.quorate:
+        yield blocker(messages.NO_QUORUM.format(present=best.total, needed=best.needed), messages.STATUS)
+    elif after and not after.quorate:
+        text = LOSES_QUORUM.format(node=node, now=best.total, after=after.present, needed=after.needed)
+        yield blocker(text, REPAIR_QDEVICE if facts.views.file and facts.views.file.device else ADD_VOTE)
+    elif node in facts.writable.by_node and not facts.is_writable(node):
+        yield blocker(messages.READ_ONLY.format(node=node), messages.RESTART_PMXCFS.format(node=node))
+
+
+def _check_ha(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    if problem := master_problem(facts.views, facts.ha, facts.lrm, facts.clocks, resources=facts.services):
+        yield replace(problem, blocks=True)
+    ha, lrms = facts.ha.by_node.get(node), facts.lrm.by_node.get(node)
+    if ha is None or lrms is None:
+        return
+    lrms = lrms.with_clocks(facts.clocks)
+    for peer in facts.peers(node):
+        if peer in ha.asked or lrms.in_maintenance(peer):
+            yield blocker(PEER_IN_MAINTENANCE.format(node=peer), END_MAINTENANCE.format(node=peer))
+        elif not lrms.is_stale(peer) and lrms.by_node[peer].mode in STOPPING_MODES:
+            yield blocker(PEER_STOPPING.format(node=peer), RETRY_WHEN_BACK)
+
+
+def _check_links(facts: Facts) -> Iterator[Finding]:
+    """Warn of lost redundancy. The nodes are members, so another link connects them."""
+    down = [pair for pair in facts.link_pairs if pair.connected is False]
+    for link in sorted({pair.link for pair in down}):
+        pairs = format_list([f"{pair.a}–{pair.b}" for pair in down if pair.link == link])
+        yield Finding(Severity.WARNING, LINK_DOWN.format(link=link, pairs=pairs), messages.LINKS)
+
+
+def _check_reads(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    """Refuse if a gate, or the state that the node must return to, is unknown."""
+    required: tuple[PerNode[Any], ...] = (
+        *(facts.boots, facts.tasks, facts.daemons, facts.resources),
+        *((facts.ha, facts.lrm, facts.services, facts.links) if node in facts.ids else ()),
+    )
+    if why := next((fact.silent[node] for fact in required if node in fact.silent), None):
+        yield blocker(READ_FAILED.format(node=node, why=why), messages.RETRY)
+    if node in facts.backups.silent:
+        yield Finding(Severity.UNKNOWN, BACKUPS_UNKNOWN.format(why=facts.backups.silent[node]))
+
+
+def _check_tasks(facts: Facts) -> Iterator[Finding]:
+    if transfers := (facts.tasks.any or Tasks()).transfers:
+        names = [f"{task.type} {task.id}".rstrip() + f" ({task.node})" for task in transfers]
+        yield blocker(TASKS_RUNNING.format(tasks=format_list(names)), AWAIT_TASKS)
+    jobs = (facts.backups.any or BackupJobs()).jobs
+    if soon := [f"{job.id} ({job.schedule})" for job in jobs if job.starts_in_s <= BACKUP_SOON_S]:
+        yield Finding(Severity.WARNING, BACKUP_SOON.format(jobs=format_list(soon)))
+
+
+def _check_clock(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    clock = facts.clocks.by_node.get(node)
+    if clock and clock.is_off_by_more_than(MAX_CLOCK_SKEW_S * SECOND_US):
+        yield blocker(CLOCK_SKEW.format(node=node, seconds=abs(clock.offset_us) // SECOND_US), SYNC_CLOCKS)
+
+
+def _reboot_warnings(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    boot, own = facts.boots.by_node.get(node), facts.addresses.by_node.get(node)
+    if boot and boot.has_new_interfaces:
+        yield Finding(Severity.WARNING, NETWORK_PENDING.format(node=node, path=NEW_INTERFACES), APPLY_NETWORK)
+    sources = (client.address for name, client in facts.clients.by_node.items() if name != node and client.address)
+    if own and any(map(own.has, sources)):
+        yield Finding(Severity.WARNING, JUMP_HOST.format(node=node))
+
+
+def guard_lines(node: NodeName, facts: Facts, *before_votes: str) -> tuple[str, ...]:
+    """Return the guard for a step on the node, valid until it reboots."""
+    return (*_identity_lines(node, facts), *_transient_lines(node, facts, *before_votes))
+
+
+def wait_step(node: NodeName, facts: Facts, minutes: int | None = None) -> Step:
+    """Return a wait until `guard_lines` hold. It fails at once if the node has rebooted."""
+    script = guards.build_guard(*_identity_lines(node, facts), RETRY_ON_FAILURE, *_transient_lines(node, facts))
+    timeout_s = (minutes or DEFAULT_WAIT_MINUTES) * 60
+    return Step(node, WAIT.format(node=node), ("sh", "-c", str(script), "wait-gates"), timeout_s=timeout_s, wait=True)
+
+
+def _identity_lines(node: NodeName, facts: Facts) -> tuple[str, ...]:
+    same_boot = guards.require_output("boot ID", f"cat {BOOT_ID}", boot_id(node, facts))
+    return guards.require_hostname(node), precondition(NO_OTHER_REBOOT, same_boot, _NOT_SCHEDULED)
+
+
+def _transient_lines(node: NodeName, facts: Facts, *before_votes: str) -> Iterator[str]:
+    """Yield the conditions that may clear by themselves. Votes come last, so that they are the freshest."""
+    yield precondition(NO_TRANSFERS, _NO_TRANSFERS)
+    yield from before_votes
+    if facts.views.is_unjoined(node):
+        return
+    peers = facts.peers(node)
+    peers_in_service = _PEERS_IN_SERVICE.replace("@PEERS@", "|".join(peers))
+    yield precondition(HA_READY, READ_HA, *([MASTER_ACTIVE] if facts.uses_ha else ()), peers_in_service)
+    links = (guards.require_link_peers(link, len(peers)) for link in facts.working_links(node))
+    yield precondition(COROSYNC_UNCHANGED, before_restart(node, facts, facts.views.by_node[node]), *links)
+
+
+_NOT_SCHEDULED = f'! cat {SCHEDULED_SHUTDOWN} >/dev/null 2>&1 || {{ echo "a shutdown is scheduled" >&2; exit 1; }}'
+# A UPID is UPID:node:pid:pstart:starttime:type:id:user:.
+_NO_TRANSFERS = rf"""tasks=$({join(Tasks.ARGV)})
+case $tasks in '['*']') ;; *) echo "cannot read the task list" >&2; exit 1 ;; esac
+tasks=$(printf '%s\n' "$tasks" | sed 's/}}, *{{"/\n"/g' | grep -v '"endtime":' |
+  sed -nE 's/.*"UPID:([^:]*)(:[^:]*){{3}}:({"|".join(TRANSFER_TYPES)}):([^:]*):.*/\3 \4 (\1)/p')
+[ -z "$tasks" ] || {{ echo "tasks are running:" $tasks >&2; exit 1; }}"""
+# The lines of `ha-manager status` follow API2/HA/Status.pm (pve-ha-manager 5.2.0).
+READ_HA = "ha=$(ha-manager status)"
+MASTER_ACTIVE = (
+    r"""printf '%s\n' "$ha" | grep -q '^master [^ ]* (active' || { echo "HA has no active master" >&2; exit 1; }"""
+)
+_PEERS_IN_SERVICE = rf"""away=$(printf '%s\n' "$ha" |
+  sed -nE 's/^lrm (@PEERS@) \((maintenance|{"|".join(STOPPING_MODES)}) mode.*/\1 is in HA \2 mode/p')
+[ -z "$away" ] || {{ echo "$away" >&2; exit 1; }}"""
+
+NODES_OFFLINE = Text(
+    "All nodes must be online before one is taken out of service. Offline: {nodes}", code="reboot.nodes-offline"
+)
+RESTORE_NODES = Text("Bring the offline nodes back, or remove them from the cluster")
+ADD_VOTE = Text("Add a node or a QDevice first: /pve-cluster help qdevice")
+REPAIR_QDEVICE = Text("Check that the QDevice votes: /pve-cluster qdevice status")
+REBOOTING = Text("{node} is about to reboot for an earlier request", code="reboot.already-pending")
+RETRY_WHEN_BACK = Text("Try again when the node is back")
+SHUTDOWN_SCHEDULED = Text("A shutdown or reboot is scheduled on {node}", code="reboot.shutdown-scheduled")
+CANCEL_SHUTDOWN = Text("Wait for it, or cancel it on {node}: shutdown -c")
+PEER_IN_MAINTENANCE = Text(
+    "{node} is in maintenance, and only one node may be out of service at a time", code="reboot.peer-in-maintenance"
+)
+END_MAINTENANCE = Text(
+    "Run /pve-cluster return {node} after an unfinished reboot or update, otherwise /pve-cluster maintenance "
+    "leave {node}"
+)
+PEER_STOPPING = Text("{node} is shutting down or restarting its HA services", code="reboot.peer-stopping")
+LINK_DOWN = Text("Link {link} is down, which reduces redundancy: {pairs}", code="reboot.link-down")
+READ_FAILED = Text("Cannot check whether {node} can be taken out of service: {why}", code="reboot.read-failed")
+BACKUPS_UNKNOWN = Text("The backup schedule was not checked: {why}", code="reboot.backup-schedule-unknown")
+TASKS_RUNNING = Text("Backups, restores, migrations or disk copies are running: {tasks}", code="reboot.tasks-running")
+AWAIT_TASKS = Text("Try again when these tasks have finished")
+BACKUP_SOON = Text(
+    "A backup starts within an hour and may hold up this run or miss guests: {jobs}", code="reboot.backup-soon"
+)
+CLOCK_SKEW = Text("The clock of {node} differs from the bot's by {seconds} s", code="reboot.clock-skew")
+SYNC_CLOCKS = Text("Check time synchronization on both hosts")
+NETWORK_PENDING = Text(
+    "The reboot applies pending network changes ({path}), which may cut {node} off",
+    code="reboot.network-changes-pending",
+)
+APPLY_NETWORK = Text("Apply or revert them first, under System → Network")
+JUMP_HOST = Text(
+    "The bot connects to other nodes from or through {node}, and cannot reach them while it is down",
+    code="reboot.jump-host",
+)
+WAIT = Text("Wait until the cluster can spare {node}")
+NO_OTHER_REBOOT = Text("no other reboot intervenes")
+NO_TRANSFERS = Text("no backup or migration runs")
+HA_READY = Text("HA is ready")
+COROSYNC_UNCHANGED = Text("votes, links and corosync.conf are unchanged")

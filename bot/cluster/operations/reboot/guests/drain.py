@@ -1,0 +1,251 @@
+"""Drain a node: HA maintenance moves HA guests, other running guests migrate or shut down, and stopped guests stay."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from functools import cached_property
+
+from bot.cluster.operations.evacuate import checks, plan, refusals
+from bot.cluster.operations.evacuate import facts as evacuate
+from bot.cluster.operations.evacuate.facts import Evacuation, Guest
+from bot.cluster.operations.evacuate.messages import format_guests
+from bot.cluster.operations.evacuate.obstacles import target_obstacle
+from bot.cluster.operations.evacuate.placement import MAX_GUESTS, Placement, place_guests
+from bot.cluster.operations.maintenance import checks as ha_checks
+from bot.cluster.operations.maintenance import facts as maintenance
+from bot.cluster.operations.maintenance import impact, messages
+from bot.cluster.operations.maintenance import steps as ha_steps
+from bot.cluster.operations.reboot.args import Args
+from bot.cluster.operations.reboot.guests import steps
+from bot.cluster.operations.reboot.guests.facts import Facts
+from bot.cluster.pve import protected
+from bot.cluster.pve.args import GuestIds
+from bot.cluster.pve.migration import MoveConditions
+from bot.cluster.pve.resources import LXC
+from bot.core.action import Finding, Json, PerNode, Severity, Step, blocker
+from bot.core.i18n import Text
+from bot.core.introspect import format_command
+from bot.core.names import NodeName
+
+# Obstacles to a migration that also prevent a clean shutdown.
+_PREVENT_SHUTDOWN = frozenset(
+    text.code
+    for text in (refusals.LOCKED, refusals.STATE_UNKNOWN, refusals.HA_DISARMED, refusals.HA_ERROR, refusals.HA_MOVES)
+)
+# The fixes that `evacuate` gives for these do not mention its --keep.
+_SHARED_FIXES = _PREVENT_SHUTDOWN | {
+    text.code
+    for text in (
+        refusals.PRECONDITIONS_UNKNOWN,
+        refusals.MOUNTS,
+        refusals.LOCAL_CDROM,
+        refusals.CLONES,
+        protected.RESTART,
+    )
+}
+
+
+@dataclass(frozen=True)
+class Drain:
+    """The plan that leaves no guest running on `args.node`.
+
+    Attributes:
+        command: The command to suggest again with --shutdown.
+        updates: Whether the node's packages are upgraded before its guests return.
+    """
+
+    args: Args
+    facts: Facts
+    command: str = "reboot"
+    updates: bool = False
+    reboots: bool = True
+
+    @property
+    def node(self) -> NodeName:
+        return self.args.node
+
+    @property
+    def moved(self) -> dict[int, str]:
+        """The target of each guest that migrates, or "" if HA chooses it."""
+        return {guest.id: "" if guest.is_ha else target for guest, target in self._placement.moves}
+
+    @property
+    def stopped(self) -> tuple[int, ...]:
+        return tuple(guest.id for guest in self._stopping)
+
+    @cached_property
+    def enters_maintenance(self) -> bool:
+        config, ha = self.facts.ha_config, self.facts.ha_facts
+        return any(map(config.manages, config.by_sid)) and len(ha.nodes) > 1 and not ha.is_requested(self.node)
+
+    @property
+    def _named(self) -> tuple[int, ...]:
+        return self.args.shutdown.ids if self.args.shutdown else ()
+
+    @cached_property
+    def _whole(self) -> Evacuation:
+        return self.facts.of(evacuate.Args(self.node, to=self.args.to))
+
+    @cached_property
+    def _active(self) -> tuple[Guest, ...]:
+        """The guests that run, may run, or that HA is about to start."""
+        by_ha = self.facts.ha_facts.movable_services(self.node)
+        return tuple(
+            guest
+            for guest in self._whole.guests
+            if guest.runs or guest.sid in by_ha or guest.resource is None or impact.may_run(guest.resource)
+        )
+
+    @cached_property
+    def _stopping(self) -> tuple[Guest, ...]:
+        return tuple(guest for guest in self._active if guest.id in self._named)
+
+    @cached_property
+    def _placement(self) -> Placement:
+        """Place the guests that migrate. HA guests are included to check that they can move and would fit."""
+        moving = {guest.id: guest.conditions for guest in self._active if guest.id not in self._named}
+        facts = replace(self.facts, conditions=PerNode({self.node: MoveConditions(moving)}, {}))
+        return place_guests(Evacuation(self._whole.args, facts, preferred=self._preferred_targets()))
+
+    def _preferred_targets(self) -> frozenset[NodeName]:
+        """Prefer the version that the node will have, since live migration to an older one may fail (qm(1))."""
+        versions = {target: self.facts.version_of(target) for target in self._whole.targets}
+        wanted = max(versions.values(), default=()) if self.updates else self.facts.version_of(self.node)
+        return frozenset(target for target, version in versions.items() if version == wanted)
+
+    def check(self) -> list[Finding]:
+        if found := checks.check_source(self._whole):
+            return found
+        found = [*self._check_cluster(), *self._check_shutdown(), *self._check_migrations()]
+        return found if any(finding.blocks for finding in found) else [*found, *self._describe_impact()]
+
+    def _check_cluster(self) -> Iterator[Finding]:
+        yield from checks.check_args(self._whole)
+        if self.args.to or self._placement.evac.guests:
+            yield from checks.check_targets(self._whole)
+        if self.enters_maintenance or any(guest.is_ha for guest in self._active):
+            yield from ha_checks.check_ha_ready(maintenance.Args(self.node), self.facts.ha_facts)
+            if self._whole.ha.disarm:
+                yield blocker(ha_checks.DISARMED.format(state=self._whole.ha.disarm), messages.ARM)
+
+    def _check_shutdown(self) -> Iterator[Finding]:
+        if unknown := sorted(set(self._named) - {guest.id for guest in self._whole.guests}):
+            yield blocker(NOT_HERE.format(node=self.node, guests=", ".join(map(str, unknown))))
+        yield from protected.check_shutdown(self.facts.protected, self.stopped)
+        if busy := [f"{guest.label} ({why})" for guest in self._stopping if (why := self._shutdown_obstacle(guest))]:
+            yield blocker(CANNOT_SHUT_DOWN.format(guests=impact.format_list(busy)))
+
+    def _shutdown_obstacle(self, guest: Guest) -> str:
+        """Name the lock or state that prevents it. A paused VM refuses (qemu-server 9.2.6, API2/Qemu.pm)."""
+        status = guest.resource.status if guest.resource else "unknown"
+        ha_state = self.facts.ha_facts.state_label(guest.sid) if guest.is_ha else "started"
+        states = (state for state in (status, ha_state) if state not in {"running", "stopped", "started"})
+        return guest.conditions.lock or next(states, "")
+
+    def _check_migrations(self) -> Iterator[Finding]:
+        evac = self._placement.evac
+        if len(evac.guests) > MAX_GUESTS:
+            yield blocker(TOO_MANY.format(count=len(evac.guests), most=MAX_GUESTS), EVACUATE.format(node=self.node))
+            return
+        stuck = checks.blocked_guests(self._placement)
+        for finding in checks.blocked_findings(evac, stuck):
+            yield finding if finding.code in _SHARED_FIXES else replace(finding, fix=None)
+        yield from (replace(finding, fix=FREE_MEMORY) for finding in checks.check_memory(self._placement))
+        if not any(text.code in _PREVENT_SHUTDOWN for text, _, _ in stuck):
+            yield from self._suggest_shutdown([guest for _, guest, _ in stuck] if evac.targets else [*evac.guests])
+
+    def _suggest_shutdown(self, stuck: list[Guest]) -> Iterator[Finding]:
+        ids = sorted({*self._named, *(guest.id for guest in stuck)})
+        if not stuck:
+            return
+        args = replace(self.args, shutdown=GuestIds(",".join(map(str, ids))))
+        if not any(replace(self, args=args)._check_shutdown()):
+            line = format_command(self.command, args).partition(" ")[2]
+            yield Finding(Severity.NOTE, CAN_SHUT_DOWN, checks.COMMAND.format(line=line), ask=line)
+
+    def _describe_impact(self) -> Iterator[Finding]:
+        placement = self._placement
+        if self._stopping:
+            yield Finding(Severity.WARNING, SHUT_DOWN.format(guests=format_guests(self._stopping)))
+        if containers := [guest.label for guest, _ in placement.moves if guest.kind == LXC]:
+            yield Finding(Severity.WARNING, impact.DOWNTIME.format(services=impact.format_list(containers)))
+        for finding in (*checks.describe_impact(placement), *checks.headroom_findings(placement)):
+            if finding.level is not Severity.NOTE and finding.code != checks.DOWNTIME.code:
+                yield finding
+        yield from self._warn_ha_choice()
+        if self.reboots:
+            yield from self._warn_onboot()
+
+    def _warn_ha_choice(self) -> Iterator[Finding]:
+        """HA follows its own rules only: it knows nothing of --to, storages or replicas."""
+        evac, forecast = self._placement.evac, impact.MigrationForecast(self.node, self.facts.ha_facts)
+        found = [
+            f"{guest.sid} ({target})"
+            for guest in evac.guests
+            for target in (forecast.allowed_targets(guest.sid) if guest.is_ha else ())
+            if target not in evac.targets or target_obstacle(evac, guest, target)
+        ]
+        if found:
+            yield Finding(Severity.WARNING, HA_CHOOSES.format(guests=impact.format_list(found)), ADD_RULE)
+
+    def _warn_onboot(self) -> Iterator[Finding]:
+        active, onboot = {guest.id for guest in self._active}, self.facts.onboot.any
+        idle = [guest for guest in self._whole.guests if guest.id not in active and not guest.is_ha]
+        if idle and onboot is None:
+            yield Finding(Severity.UNKNOWN, ONBOOT_UNKNOWN)
+        elif starting := [guest.label for guest in idle if onboot and guest.id in onboot.ids]:
+            yield Finding(Severity.WARNING, ONBOOT.format(guests=impact.format_list(starting)))
+
+    def preconditions(self) -> dict[str, Json]:
+        guests = {f"guest {guest.id}": plan.guest_state(guest) for guest in self._whole.guests}
+        return {"in_maintenance": [*self.facts.ha_facts.maintenance_nodes], **guests}
+
+    def steps(self) -> tuple[Step, ...]:
+        """HA guests shut down first, or maintenance would move them. The others shut down last, to limit downtime."""
+        migrations = (
+            replace(step, timeout_s=max(step.timeout_s, (self.args.minutes or 0) * 60))
+            for group, target in self._placement.steps
+            if not group[0].is_ha
+            for step in plan.migration_steps(self._placement.evac, group, target)
+        )
+        return (*self._shutdowns(by_ha=True), *self._maintenance_steps(), *migrations, *self._shutdowns(by_ha=False))
+
+    def _shutdowns(self, *, by_ha: bool) -> Iterator[Step]:
+        wait_s = (self.args.minutes or ha_steps.DEFAULT_WAIT_MINUTES) * 60
+        for guest in self._stopping:
+            if guest.resource and guest.is_ha == by_ha:
+                yield steps.shutdown_step(guest.resource, self.facts, wait_s)
+
+    def _maintenance_steps(self) -> Iterator[Step]:
+        args, ha = maintenance.Args(self.node), self.facts.ha_facts
+        if self.enters_maintenance:
+            yield ha_steps.request_step(args, ha, ha_steps.ENTER, ha_steps.ENTER_TITLE)
+        if self.enters_maintenance or ha.is_requested(self.node):
+            leaving = tuple(guest for guest, _ in self._placement.moves if guest.is_ha)
+            wait = ha_steps.wait_step(args, ha, ha_steps.ENTER, tuple(guest.sid for guest in leaving))
+            limit_s = self.args.minutes * 60 if self.args.minutes else plan.timeout_s(self._whole, leaving)
+            yield replace(wait, title=HA_DRAINS.format(node=self.node), timeout_s=limit_s)
+
+
+NOT_HERE = Text("--shutdown lists guests that are not on {node}: {guests}", code="guests.unknown-guest")
+CANNOT_SHUT_DOWN = Text(
+    "These guests cannot shut down cleanly in their current state: {guests}", code="guests.cannot-shut-down"
+)
+TOO_MANY = Text("{count} guests would migrate, but a request can move only {most}", code="guests.too-many")
+EVACUATE = Text("First: /pve-cluster evacuate {node}")
+FREE_MEMORY = Text("Add targets with --to, or shut guests down with --shutdown")
+CAN_SHUT_DOWN = Text(
+    "Guests that cannot migrate can be shut down and started again afterwards", code="guests.shutdown-possible"
+)
+SHUT_DOWN = Text("These guests are shut down, and started again afterwards: {guests}", code="guests.shutdown")
+HA_CHOOSES = Text(
+    "HA may choose a node that is excluded by --to or lacks the guest's storage or replica: {guests}",
+    code="guests.ha-chooses-target",
+)
+ADD_RULE = Text("Restrict the nodes with an HA rule")
+ONBOOT = Text(
+    "These stopped guests have onboot set and will start with the node: {guests}", code="guests.start-at-boot"
+)
+ONBOOT_UNKNOWN = Text("Not checked: whether stopped guests start at boot", code="guests.onboot-not-checked")
+HA_DRAINS = Text("Wait for HA to drain {node}")

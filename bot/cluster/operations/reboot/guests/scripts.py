@@ -1,0 +1,100 @@
+"""Shell scripts that shut down, start and return guests. Each accepts a guest that is already as wanted."""
+
+from __future__ import annotations
+
+from bot.cluster.operations.evacuate.scripts import POLL_INTERVAL_S, SERVICE_STATE, START_TIMEOUT_S
+from bot.core.action import NOT_YET
+
+SHUTDOWN_NAME, HA_SHUTDOWN_NAME, START_NAME = "shut-down-guest", "shut-down-ha-guest", "start-guest"
+RETURN_NAME, STARTED_NAME, REPLICATION_NAME = "return-guest", "started-by-ha", "replication-idle"
+
+_STATUS = """is() { [ "$("$tool" status "$id")" = "status: $1" ]; }"""
+_LOCATE = r"""locate() {
+  list=$(cat /etc/pve/.vmlist) && printf '%s\n' "$list" | sed -n "s/^\"$id\": *{ *\"node\": *\"\([^\"]*\)\".*/\1/p"
+}"""
+
+SHUTDOWN_COMMAND = '"$tool" shutdown "$id" --timeout "$wait_s" --forceStop 0'
+_SHUT_DOWN = f"""{_STATUS}
+is stopped || {SHUTDOWN_COMMAND}
+is stopped || {{ echo "guest $id is still running" >&2; exit 1; }}"""
+SHUTDOWN = f"""set -eu
+tool=$1 id=$2 wait_s=$3
+{_SHUT_DOWN}
+"""
+# HA's own shutdown always ends in a hard stop (pve-ha-manager 5.2.0, Resources/PVEVM.pm: forceStop). So HA ignores
+# the guest while it shuts down, and takes it back as stopped, or as started if the shutdown fails.
+HA_SHUTDOWN = f"""set -eu
+tool=$1 id=$2 wait_s=$3 sid=$4 state=started
+trap 'ha-manager set "$sid" --state "$state" || exit 1' EXIT
+trap 'exit 1' TERM
+ha-manager set "$sid" --state ignored
+deadline=$(($(date +%s) + {START_TIMEOUT_S}))
+while :; do
+  manager=$(cat /etc/pve/ha/manager_status)
+  case $manager in *"\\"$sid\\""*) ;; *) break ;; esac
+  [ "$(date +%s)" -lt "$deadline" ] || {{ echo "HA has not released $sid" >&2; exit 1; }}
+  sleep {POLL_INTERVAL_S}
+done
+{_SHUT_DOWN}
+state=stopped
+"""
+
+START_COMMAND = '"$tool" start "$id"'
+# With onboot, the node may be starting the guest at this moment, which makes a second start fail.
+START = f"""set -eu
+tool=$1 id=$2
+{_STATUS}
+is running || {START_COMMAND} || {{ sleep 10; is running; }}
+"""
+
+STARTED = f"""set -eu
+{SERVICE_STATE}
+ha=$(ha-manager status) || exit {NOT_YET}
+for sid; do
+  case $(state) in
+    "" | *" started") ;;
+    *" error") echo "HA cannot start $sid" >&2; exit 1 ;;
+    *) echo "$sid: $(state)"; exit {NOT_YET} ;;
+  esac
+done
+"""
+
+RETURN_COMMAND = '"$tool" migrate "$id" "$home" $options'
+# If someone moved the guest meanwhile, pvesh forwards the call to its node (pve-manager 9.2.11, CLI/pvesh.pm).
+# The guest list decides the outcome, and gets a few seconds to show the move.
+RETURN = f"""set -eu
+tool=$1 kind=$2 id=$3 here=$4 home=$5 options=$6
+{_LOCATE}
+node=$(locate)
+case $node in
+  "") echo "guest $id no longer exists"; exit 0 ;;
+  "$home") ;;
+  "$here") {RETURN_COMMAND} ;;
+  *) pvesh create "/nodes/$node/$kind/$id/migrate" --target "$home" $options ;;
+esac
+for _ in 1 2 3 4 5; do
+  node=$(locate)
+  [ "$node" != "$home" ] || break
+  sleep {POLL_INTERVAL_S}
+done
+echo "guest $id is on $node"
+[ "$node" = "$home" ]
+"""
+
+# A migration replicates the last changes itself (qemu-server 9.2.6, QemuMigrate.pm: handle_replication), but needs
+# the lock that a running job holds. Only a running job has a pid (pve-manager 9.2.11, API2/Replication.pm).
+REPLICATION_IDLE = f"""set -eu
+id=$1 home=$2
+{_LOCATE}
+node=$(locate) || exit {NOT_YET}
+case $node in "" | "$home") exit 0 ;; esac
+jobs=$(pvesh get "/nodes/$node/replication" --guest "$id" --output-format json) || exit {NOT_YET}
+case $jobs in *'"pid"'*) echo "guest $id is replicating"; exit {NOT_YET} ;; esac
+"""
+
+# An unnamed VM is listed as "VM 100", so its status is found from the end (qemu-server 9.2.6, CLI/qm.pm).
+NONE_RUNNING = r"""vms=$(qm list)
+cts=$(pct list)
+running=$(printf '%s\n' "$vms" | awk 'NR > 1 && $(NF - 3) != "stopped" { printf " %s", $1 }')
+running=$running$(printf '%s\n' "$cts" | awk 'NR > 1 && $2 != "stopped" { printf " %s", $1 }')
+[ -z "$running" ] || { echo "guests are still running:$running" >&2; exit 1; }"""

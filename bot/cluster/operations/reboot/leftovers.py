@@ -1,0 +1,136 @@
+"""What a run has left on a node: its record, checked against live facts."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from functools import cached_property
+
+from bot.cluster.operations.maintenance.impact import format_list
+from bot.cluster.operations.reboot import gates, guests
+from bot.cluster.operations.reboot.facts import Facts
+from bot.cluster.packages.dpkg import check_dpkg
+from bot.cluster.pve.run_record import RunRecord
+from bot.core.action import Finding, Json, Severity, blocker
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+
+@dataclass(frozen=True)
+class Leftovers:
+    """The changes in `record` that are still in effect."""
+
+    node: NodeName
+    facts: Facts
+    record: RunRecord
+
+    def restore(self, drain: guests.Drain | None = None, minutes: int | None = None) -> guests.Restore:
+        """Plan the guests' way back, including those that `drain` is about to move or stop."""
+        record = self.record
+        return guests.Restore(
+            self.node, self.facts.for_guests, record.moved, record.stopped, record.maintenance, drain, minutes
+        )
+
+    @cached_property
+    def displaced(self) -> guests.Restore:
+        return self.restore()
+
+    @property
+    def is_drained(self) -> bool:
+        return bool(self.displaced.in_maintenance or self.displaced.away or self.displaced.down)
+
+    @property
+    def osds(self) -> tuple[int, ...]:
+        """The recorded OSDs that have noout, or may have it. Valid only for the node that the facts were read for."""
+        ceph = self.facts.for_ceph
+        return tuple(osd for osd in self.record.osds if ceph.is_unknown or osd in ceph.flagged)
+
+    @property
+    def boot_id(self) -> str:
+        return gates.boot_id(self.node, self.facts)
+
+    @property
+    def has_rebooted(self) -> bool:
+        """Whether the reboot that the run planned is known to have happened."""
+        return self.record.reboots and self.boot_id not in {"", self.record.boot_id}
+
+    @property
+    def is_online(self) -> bool:
+        return self.node in self.facts.views.ring
+
+    def check_return(self) -> Iterator[Finding]:
+        """Check that the node can go back into service as it is."""
+        node, view = self.node, self.facts.views.ring.get(self.node)
+        if not self.is_online:
+            yield blocker(OFFLINE.format(node=node), CHECK_CONSOLE)
+        elif view and not view.quorate:
+            yield blocker(NO_QUORUM, ask="diagnose quorum")
+        else:
+            yield from gates.check_not_rebooting(node, self.facts)
+            yield from self.displaced.check()
+            # An administrator may prefer running guests to waiting for a repair.
+            for finding in check_dpkg(self.facts.dpkg, node):
+                yield replace(finding, level=Severity.WARNING, blocks=False)
+
+    def findings(self) -> Iterator[Finding]:
+        node, displaced = self.node, self.displaced
+        if displaced.in_maintenance:
+            yield Finding(Severity.WARNING, IN_MAINTENANCE.format(node=node))
+        if osds := " ".join(f"osd.{osd}" for osd in self.osds):
+            text = NOOUT_UNKNOWN if self.facts.for_ceph.is_unknown else NOOUT
+            fix = None if self.is_online else UNSET_NOOUT.format(node=node, osds=osds)
+            yield Finding(Severity.WARNING, text.format(osds=osds), fix)
+        if not displaced.is_known and (ids := [*self.record.moved, *self.record.stopped]):
+            yield Finding(Severity.UNKNOWN, GUESTS_UNKNOWN.format(guests=format_ids(ids)))
+        if away := [f"{vmid} ({host})" for vmid, host in displaced.away.items()]:
+            yield Finding(Severity.WARNING, AWAY.format(guests=format_list(away)))
+        if displaced.down:
+            yield Finding(Severity.WARNING, DOWN.format(guests=format_ids([*displaced.down])))
+
+    def data(self) -> dict[str, Json]:
+        return {
+            "maintenance": self.displaced.in_maintenance,
+            "noout": [*self.osds],
+            "away": {str(vmid): host for vmid, host in self.displaced.away.items()},
+            "shut_down": [*self.displaced.down],
+        }
+
+
+def check_node(node: NodeName, facts: Facts) -> list[Finding]:
+    """Refuse an unknown node, and any plan made without knowing what earlier runs left."""
+    if node not in facts.nodes:
+        return [blocker(NO_SUCH_NODE.format(node=node, known=", ".join(facts.nodes)))]
+    if facts.views.is_unjoined(node):
+        return [blocker(STANDALONE.format(node=node))]
+    if facts.records_for(node) is None:
+        return [blocker(RECORDS_UNKNOWN, facts.records.silent.get(node), ask="diagnose")]
+    return []
+
+
+def check_other_nodes(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    """Refuse to drain a second node. A record whose changes are gone, or whose node was removed, does not count."""
+    for other in facts.views.ids:
+        record = facts.record_of(other)
+        if other != node and record and Leftovers(other, facts, record).is_drained:
+            yield blocker(OTHER_UNFINISHED.format(node=other), ONE_AT_A_TIME, ask=f"return {other}")
+
+
+def format_ids(ids: list[int]) -> str:
+    return format_list([str(vmid) for vmid in sorted(ids)])
+
+
+NO_SUCH_NODE = Text("No node “{node}” is configured for this cluster. Nodes: {known}", code="reboot.no-such-node")
+STANDALONE = Text("{node} belongs to no cluster. Update or reboot it in Proxmox VE", code="reboot.standalone")
+RECORDS_UNKNOWN = Text("Cannot check /etc/pve for unfinished updates and reboots", code="reboot.records-unknown")
+OFFLINE = Text("{node} is unreachable or has dropped out of the cluster", code="reboot.not-back")
+CHECK_CONSOLE = Text("Check its console, then run /pve-cluster diagnose")
+NO_QUORUM = Text("Guests cannot migrate or start without quorum", code="return.no-quorum")
+OTHER_UNFINISHED = Text("{node} is still drained for an update or reboot", code="reboot.other-unfinished")
+ONE_AT_A_TIME = Text("Wait for that request, or return the node to service if it has ended:")
+IN_MAINTENANCE = Text("{node} is still in HA maintenance mode", code="reboot.left-maintenance")
+NOOUT = Text("noout is still set on {osds}", code="reboot.left-noout")
+NOOUT_UNKNOWN = Text("Cannot check whether noout is still set on {osds}", code="reboot.left-noout-unknown")
+UNSET_NOOUT = Text("If {node} stays down, let Ceph rebuild its data: `ceph osd unset-group noout {osds}`")
+GUESTS_UNKNOWN = Text("Cannot check these guests: {guests}", code="reboot.left-guests-unknown")
+AWAY = Text("Guests still on other nodes: {guests}", code="reboot.left-guests")
+DOWN = Text("Guests still shut down: {guests}", code="reboot.left-shut-down")

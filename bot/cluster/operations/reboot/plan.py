@@ -1,0 +1,250 @@
+"""The plan that takes one node out of service, updates or reboots it, and puts it back."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import Protocol, TypeVar
+
+from bot.cluster.operations.reboot import boot, gates, guests, phases, record, report
+from bot.cluster.operations.reboot.args import MAX_MINUTES, Args
+from bot.cluster.operations.reboot.facts import RECORD_KEY, Facts
+from bot.cluster.operations.reboot.leftovers import Leftovers, check_node, check_other_nodes
+from bot.cluster.operations.reboot.phases import in_phase
+from bot.cluster.packages.dpkg import check_dpkg, require_dpkg_clean
+from bot.cluster.pve.run_record import RunRecord
+from bot.cluster.pveceph import shutdown as ceph_checks
+from bot.cluster.pveceph import steps as ceph
+from bot.core.action import Change, Finding, Json, ReminderSpec, Report, Severity, Step, Votes, blocker
+from bot.core.i18n import Text
+from bot.core.introspect import format_command
+from bot.core.names import NodeName
+
+A = TypeVar("A", bound=Args)
+
+
+class Installation(Protocol):
+    """Packages to install while the node is drained."""
+
+    @property
+    def count(self) -> int: ...
+    @property
+    def expected_kernel(self) -> str: ...
+    def findings(self) -> list[Finding]: ...
+    def preconditions(self) -> dict[str, Json]: ...
+    def download_steps(self) -> tuple[Step, ...]: ...
+    def install_steps(self, *guard_lines: str) -> tuple[Step, ...]: ...
+
+
+@dataclass(frozen=True)
+class NodeRun:
+    """One request for one node. It takes over whatever an unfinished run has left there."""
+
+    action: str
+    args: Args
+    facts: Facts
+    wants_reboot: bool = True
+    packages: Installation | None = None
+
+    @property
+    def node(self) -> NodeName:
+        return self.args.node
+
+    @cached_property
+    def earlier(self) -> Leftovers:
+        return Leftovers(self.node, self.facts, self.facts.record_of(self.node) or RunRecord())
+
+    @property
+    def reboots(self) -> bool:
+        return self.wants_reboot and not self.earlier.has_rebooted
+
+    @property
+    def installation(self) -> Installation | None:
+        return self.packages if self.packages and self.packages.count and not self.earlier.has_rebooted else None
+
+    @property
+    def only_finishes(self) -> bool:
+        """Whether an earlier run has done the work, and only the way back remains."""
+        return self.drain is None and self.facts.record_of(self.node) is not None
+
+    @cached_property
+    def drain(self) -> guests.Drain | None:
+        updates = self.installation is not None
+        if not (updates or self.reboots):
+            return None
+        return guests.Drain(self.args, self.facts.for_guests, self.action, updates=updates, reboots=self.reboots)
+
+    @cached_property
+    def restore(self) -> guests.Restore:
+        return self.earlier.restore(self.drain, self.args.minutes)
+
+    @cached_property
+    def changes(self) -> RunRecord:
+        """What this run and earlier ones change. Flags and modes that an operator set are left out."""
+        earlier, drain = self.earlier.record, self.drain
+        command = format_command(self.action, self.args).removeprefix("/pve-cluster ")
+        if drain is None:
+            return replace(earlier, command=command, reboots=self.earlier.has_rebooted, osds=self.earlier.osds)
+        return RunRecord(
+            command=command,
+            boot_id=self.earlier.boot_id,
+            reboots=self.reboots,
+            maintenance=earlier.maintenance or drain.enters_maintenance,
+            moved=tuple(sorted({*earlier.moved, *drain.moved})),
+            stopped=tuple(sorted({*earlier.stopped, *drain.stopped})),
+            osds=tuple(sorted({*self.earlier.osds, *(self.facts.for_ceph.unflagged if self.reboots else ())})),
+        )
+
+    @property
+    def kernel(self) -> str:
+        """The kernel that should boot, or an empty string if that is unknown."""
+        if self.installation:
+            return self.installation.expected_kernel
+        kernels = self.facts.kernels.by_node.get(self.node)
+        return kernels.next_boot if kernels else ""
+
+    def check(self) -> list[Finding]:
+        node, facts = self.node, self.facts
+        if self.args.minutes is not None and not 1 <= self.args.minutes <= MAX_MINUTES:
+            return [blocker(BAD_MINUTES.format(most=MAX_MINUTES))]
+        if refused := check_node(node, facts):
+            return refused
+        if self.earlier.has_rebooted or not self.earlier.is_online:
+            return [*self.earlier.check_return()]
+        found = self.packages.findings() if self.packages else check_dpkg(facts.dpkg, node)
+        if self.drain:
+            return [*check_other_nodes(node, facts)] or self._check_outage(self.drain, found)
+        if _blocks(found):  # whether anything is left to install is unknown
+            return found
+        nothing = blocker(NOTHING_TO_DO.format(node=node), ask="updates")
+        return [*self.earlier.check_return()] if self.only_finishes else [nothing, *found]
+
+    def _check_outage(self, drain: guests.Drain, packages: list[Finding]) -> list[Finding]:
+        node, facts = self.node, self.facts
+        found = [*gates.check(node, facts, reboots=self.reboots), *packages]
+        if self.reboots:
+            found += ceph_checks.check(node, facts.for_ceph)
+        if not _blocks(found):  # on an unhealthy cluster, the guests' obstacles would only repeat the cause
+            found += [*drain.check(), *self.restore.check()]
+        if facts.record_of(node) and not _blocks(found):
+            found.append(Finding(Severity.NOTE, CONTINUES.format(node=node)))
+        return found
+
+    def steps(self) -> Iterator[Step]:
+        if self.drain:
+            yield from self._take_out(self.drain)
+        if self.installation:
+            yield from self._install(self.installation)
+        if self.reboots:
+            yield from self._reboot()
+        yield from in_phase(phases.RECOVER, *self._recover())
+        yield from in_phase(phases.RETURN, *self.restore.steps(), record.remove_step(self.node))
+
+    @property
+    def _limit(self) -> dict[str, int]:
+        return {"minutes": self.args.minutes} if self.args.minutes else {}
+
+    def _wait_for_gates(self) -> Iterator[Step]:
+        """Wait before a guarded step, because a guard refuses at once."""
+        if self.reboots:
+            yield from ceph.gate(self.node, self.facts.for_ceph, **self._limit)
+        yield gates.wait_step(self.node, self.facts, self.args.minutes)
+
+    def _take_out(self, drain: guests.Drain) -> Iterator[Step]:
+        download = self.installation.download_steps() if self.installation else ()
+        write = record.write_step(self.node, self.changes, *gates.guard_lines(self.node, self.facts))
+        yield from in_phase(phases.PREPARE, *download, *self._wait_for_gates(), write)
+        yield from in_phase(phases.DRAIN, *drain.steps())
+
+    def _install(self, installation: Installation) -> tuple[Step, ...]:
+        """Install behind the gates of a reboot: the packages may restart corosync and pve-cluster."""
+        node, facts = self.node, self.facts
+        steps = installation.install_steps(*gates.guard_lines(node, facts), guests.require_no_running_guests(node))
+        wait = gates.wait_step(node, facts, self.args.minutes)
+        return in_phase(phases.INSTALL, wait, *(replace(step, disrupts=(node,)) for step in steps))
+
+    def _reboot(self) -> Iterator[Step]:
+        node, storage = self.node, self.facts.for_ceph
+        slow, late = ceph.guard_lines(node, storage), (require_dpkg_clean(), guests.require_no_running_guests(node))
+        yield from in_phase(phases.RECHECK, *self._wait_for_gates())
+        yield from in_phase(
+            phases.REBOOT,
+            *ceph.set_noout(node, storage, storage.unflagged),
+            *boot.reboot_steps(node, self.facts, slow, late_guard=late, kernel=self.kernel, minutes=self.args.minutes),
+        )
+
+    def _recover(self) -> Iterator[Step]:
+        node, storage = self.node, self.facts.for_ceph
+        yield boot.recovery_step(node, self.facts, self.args.minutes)
+        unset = ceph.unset_noout(node, storage, self.changes.osds)
+        if not self.changes.reboots:
+            yield from unset
+            return
+        daemons = ceph.wait_for_daemons(node, storage, **self._limit)
+        for step in (*daemons, *unset, *ceph.wait_for_clean(node, storage, **self._limit)):
+            yield replace(step, disrupts=(node,))
+
+    def preconditions(self) -> dict[str, Json]:
+        return {
+            **self.restore.preconditions(),
+            **(self.drain.preconditions() if self.drain else {}),
+            **(self.installation.preconditions() if self.installation else {}),
+            **gates.preconditions(self.node, self.facts),
+            RECORD_KEY: self.changes.to_json(),
+        }
+
+    def summarize(self) -> Text:
+        if self.only_finishes:
+            return (FINISH_REBOOTED if self.earlier.has_rebooted else FINISH).format(node=self.node)
+        into = INTO_KERNEL.format(kernel=self.kernel) if self.kernel else ""
+        if self.installation is None:
+            return REBOOT.format(node=self.node, into=into)
+        text = UPDATE_AND_REBOOT.format(into=into) if self.reboots else UPDATE
+        return text.format(node=self.node, n=self.installation.count)
+
+    def describe_undo(self) -> Text:
+        text = UNDO_RETURN if self.only_finishes else UNDO_UPDATE if self.installation else UNDO_REBOOT
+        return text.format(node=self.node)
+
+    def predict_votes(self) -> tuple[Votes | None, Votes | None]:
+        """Return the votes now and while the node is away."""
+        now, without = gates.predict_votes(self.node, self.facts)
+        return now, without if self.drain else now
+
+
+def declare_change(
+    action: str, run: Callable[[A, Facts], NodeRun], left: Callable[[A, Facts, Facts, int], Report]
+) -> Change[A, Facts]:
+    return Change(
+        words=lambda args, facts: run(args, facts).summarize(),
+        check=lambda args, facts: run(args, facts).check(),
+        plan=lambda args, facts: tuple(run(args, facts).steps()),
+        rests_on=lambda args, facts: run(args, facts).preconditions(),
+        undo=lambda args, facts: run(args, facts).describe_undo(),
+        votes=lambda args, facts: run(args, facts).predict_votes(),
+        confirm=lambda args, _facts: args.node,
+        settle_s=report.SETTLE_S,
+        left=left,
+        lasts=ReminderSpec(
+            of=lambda args: args.node, remind=lambda args, facts: report.remind(action, args.node, facts)
+        ),
+    )
+
+
+def _blocks(findings: list[Finding]) -> bool:
+    return any(finding.blocks for finding in findings)
+
+
+BAD_MINUTES = Text("--minutes must be from 1 to {most}", code="reboot.invalid-minutes")
+NOTHING_TO_DO = Text("The package lists of {node} have nothing to install", code="update.nothing-to-install")
+CONTINUES = Text("This continues the unfinished run on {node}", code="reboot.continues")
+REBOOT = Text("Reboot {node}{into}")
+INTO_KERNEL = Text(" into kernel {kernel}")
+UPDATE = Text("Install {n} {n:update|updates} on {node} without a reboot")
+UPDATE_AND_REBOOT = Text("Install {n} {n:update|updates} on {node} and reboot{into}")
+FINISH = Text("Return {node} to service: nothing is left to install")
+FINISH_REBOOTED = Text("Return {node} to service: it has already rebooted")
+UNDO_REBOOT = Text("If interrupted: /pve-cluster return {node}")
+UNDO_UPDATE = Text("Packages are not rolled back. If interrupted: /pve-cluster return {node}")
+UNDO_RETURN = Text("Run /pve-cluster evacuate {node}")

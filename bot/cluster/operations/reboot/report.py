@@ -1,0 +1,184 @@
+"""Results, failure reports and reminders of `reboot`, `update` and `return`.
+
+They rely on the approved preconditions and on live facts, so they also work after the bot was restarted.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from bot.cluster.operations.reboot.facts import Facts
+from bot.cluster.operations.reboot.leftovers import CHECK_CONSOLE, OFFLINE, RECORDS_UNKNOWN, Leftovers, format_ids
+from bot.cluster.packages.overview import describe_node, is_reboot_due, next_request, pending_count
+from bot.core.action import Finding, Json, Report, Severity, Table
+from bot.core.i18n import Text, UserError
+from bot.core.names import NodeName
+
+SETTLE_S = 30  # pvestatd publishes guest states every 10 s
+
+
+def result(left: Leftovers, before: Facts, packages: Sequence[Finding] = (), *, is_undo: bool = False) -> Report:
+    """Report a run whose steps all succeeded. The next node is offered only if this one is fully back."""
+    node, facts = left.node, left.facts
+    problems = [*_check_online(left), *left.findings(), *_check_running(left, before)]
+    is_done = bool(left.record.command) and left.has_rebooted == left.record.reboots
+    if not (left.is_online and (is_done or is_undo)) or any(problem.level is Severity.UNKNOWN for problem in problems):
+        level, headline = Severity.UNKNOWN, UNCONFIRMED
+    elif problems or any(finding.blocks for finding in packages):
+        level, headline = Severity.WARNING, NEEDS_ATTENTION
+    else:
+        level, headline = Severity.GOOD, REBOOTED if left.has_rebooted else IN_SERVICE
+    notes = [*_note_maintenance(left)]
+    if notes and level is Severity.GOOD:
+        headline = DONE
+    upcoming = _next_request(node, facts) if level is Severity.GOOD and not (notes or is_undo) else ""
+    advice = [NEXT.format(line=upcoming)] if upcoming else []
+    if left.displaced.away:
+        advice.append(BRING_BACK.format(node=node, ids=",".join(map(str, left.displaced.away))))
+    return Report(
+        level,
+        headline.format(node=node),
+        findings=(*problems, *packages, *notes),
+        tables=(_progress_table(facts),),
+        next=tuple(advice),
+        data=_data(left) | {"next": upcoming or None},
+    )
+
+
+def failure(left: Leftovers, repeat: str, packages: Sequence[Finding] = (), *, can_undo: bool = True) -> Report:
+    """List what a failed or stopped run has left. `repeat` is its slash command."""
+    node, facts = left.node, left.facts
+    remaining = [*left.findings()]
+    found = (*_check_online(left), *_describe_reboot(left), *packages, *remaining)
+    if not remaining and facts.records_for(node) is not None and facts.record_of(node) is None:
+        retry = () if left.has_rebooted else (RETRY.format(command=repeat),)
+        return Report(Severity.WARNING, NOTHING_LEFT.format(node=node), findings=found, next=retry, data=_data(left))
+    return Report(
+        Severity.WARNING if left.is_online else Severity.BAD,
+        UNFINISHED.format(node=node),
+        findings=found,
+        next=_finish_or_undo(left, repeat) if can_undo else (RETRY.format(command=repeat),),
+        data=_data(left),
+    )
+
+
+def approved_changes(node: NodeName, facts: Facts) -> Leftovers:
+    return Leftovers(node, facts, facts.approved_record(node))
+
+
+def remind(action: str, node: NodeName, facts: Facts) -> Report | None:
+    """Remind until the record is gone or another action has taken it over."""
+    if facts.records_for(node) is None:
+        raise UserError(RECORDS_UNKNOWN)
+    record, members = facts.record_of(node), facts.views.ids
+    if record is None or not record.command.startswith(action) or (members and node not in members):
+        return None
+    left = Leftovers(node, facts, record)
+    return Report(
+        Severity.WARNING,
+        REMINDER.format(node=node),
+        findings=(*_check_online(left), *_describe_reboot(left)),
+        next=_finish_or_undo(left, f"/pve-cluster {record.command}"),
+    )
+
+
+def _finish_or_undo(left: Leftovers, repeat: str) -> tuple[Text, ...]:
+    finish = FINISH_LATER if not left.is_online else FINISH_REBOOTED if left.has_rebooted else FINISH
+    return finish.format(command=repeat), UNDO.format(node=left.node)
+
+
+def _check_online(left: Leftovers) -> Iterator[Finding]:
+    if not left.is_online:
+        yield Finding(Severity.BAD, OFFLINE.format(node=left.node), CHECK_CONSOLE)
+
+
+def _note_maintenance(left: Leftovers) -> Iterator[Finding]:
+    if not left.record.maintenance and left.facts.for_guests.ha_facts.is_requested(left.node):
+        yield Finding(Severity.NOTE, OWN_MAINTENANCE.format(node=left.node), ask=f"maintenance leave {left.node}")
+
+
+def _describe_reboot(left: Leftovers) -> list[Finding]:
+    if not (left.record.reboots and left.boot_id):
+        return []
+    if left.facts.boots.by_node[left.node].is_rebooting:
+        return [Finding(Severity.WARNING, IMMINENT.format(node=left.node))]
+    text = HAS_REBOOTED if left.has_rebooted else NOT_REBOOTED
+    return [Finding(Severity.NOTE, text.format(node=left.node))]
+
+
+def _check_running(left: Leftovers, before: Facts) -> Iterator[Finding]:
+    """Report migrated guests that ran before and no longer do."""
+    then, now = before.resources.any, left.facts.resources.any
+    if then is None or now is None:
+        return
+    known = then.guests.keys() & now.guests.keys() & set(left.record.moved)
+    if stopped := [vmid for vmid in known if then.guests[vmid].is_running and not now.guests[vmid].is_running]:
+        yield Finding(Severity.WARNING, NOT_RUNNING.format(guests=format_ids(stopped)))
+
+
+def _nodes(facts: Facts) -> list[NodeName]:
+    return sorted(facts.views.ids or facts.nodes)
+
+
+def _next_request(node: NodeName, facts: Facts) -> str:
+    """Suggest an unfinished node first, then the following nodes in name order, and this node last."""
+    in_turn = sorted(_nodes(facts), key=lambda other: other <= node)
+    unfinished = [f"return {other}" for other in in_turn if facts.record_of(other)]
+    return next(filter(None, (*unfinished, *(next_request(facts, other) for other in in_turn))), "")
+
+
+def _finished_nodes(facts: Facts) -> list[NodeName]:
+    return [
+        node
+        for node in _nodes(facts)
+        if pending_count(facts, node) == 0
+        and is_reboot_due(facts, node) is False
+        and not (facts.record_of(node) or next_request(facts, node))
+    ]
+
+
+def _progress_table(facts: Facts) -> Table:
+    kernels = {node: kernels.running for node, kernels in facts.kernels.by_node.items()}
+    rows = tuple(
+        (node, kernels.get(node, "–"), INTERRUPTED if facts.record_of(node) else describe_node(facts, node))
+        for node in _nodes(facts)
+    )
+    return Table(COLUMNS, rows, PROGRESS.format(done=len(_finished_nodes(facts)), total=len(rows)))
+
+
+def _data(left: Leftovers) -> dict[str, Json]:
+    return {
+        "node": left.node,
+        "rebooted": left.has_rebooted if left.boot_id else None,
+        "left": left.data(),
+        "nodes_done": [*_finished_nodes(left.facts)],
+    }
+
+
+REBOOTED = Text("{node} rebooted and is back in service")
+IN_SERVICE = Text("{node} is back in service")
+DONE = Text("The work on {node} is done")
+OWN_MAINTENANCE = Text(
+    "{node} stays in HA maintenance mode, which was enabled separately", code="reboot.own-maintenance"
+)
+NEEDS_ATTENTION = Text("{node} is back, but needs attention")
+UNCONFIRMED = Text("Cannot confirm that {node} is back in service")
+UNFINISHED = Text("The work on {node} is unfinished")
+NOTHING_LEFT = Text("There is nothing to undo on {node}")
+REMINDER = Text("The work on {node} is still unfinished. It may have left maintenance mode, noout or displaced guests")
+HAS_REBOOTED = Text("{node} has rebooted", code="reboot.happened")
+IMMINENT = Text(
+    "{node} is about to reboot: its timer was already armed. Continue once it is back", code="reboot.imminent"
+)
+NOT_REBOOTED = Text("{node} has not rebooted", code="reboot.not-happened")
+NOT_RUNNING = Text("Guests no longer running: {guests}", code="reboot.guests-stopped")
+NEXT = Text("Continue with /pve-cluster {line}")
+BRING_BACK = Text("To bring the guests back: /pve-cluster return {node} --guests {ids}")
+RETRY = Text("To try again: {command}")
+FINISH = Text("To finish: {command}")
+FINISH_REBOOTED = Text("To finish without another reboot: {command}")
+FINISH_LATER = Text("To finish once the node is back (it never reboots twice): {command}")
+UNDO = Text("To skip the rest and put the node back in service: /pve-cluster return {node}")
+PROGRESS = Text("Nodes up to date: {done} of {total}")
+INTERRUPTED = Text("unfinished")
+COLUMNS = (Text("Node"), Text("Kernel"), Text("State"))
