@@ -1,0 +1,44 @@
+"""`--accept` lifts only the refusals that name the accepted risk."""
+
+import pytest
+
+from bot.cluster.operations.overrides import AcceptedRisks, with_offer
+from bot.cluster.operations.reboot.args import Args
+from bot.core.action import Severity, blocker
+from bot.core.i18n import Text, UserError
+
+MEMORY = blocker(Text("no memory", "", code="sample.memory"), override="memory")
+SPACE = blocker(Text("no space", "", code="sample.space"), override="space")
+QUORUM = blocker(Text("no quorum", "", code="sample.quorum"))
+
+
+def check(findings, accept=""):
+    return with_offer(findings, "reboot", Args("pve01", accept=AcceptedRisks(accept) if accept else None))
+
+
+def test_an_accepted_risk_stays_as_a_warning_that_names_the_override():
+    (finding,) = check([MEMORY], "memory")
+    assert (finding.code, finding.level, finding.blocks) == ("sample.memory", Severity.WARNING, False)
+    assert finding.text.render("en") == "Overridden with --accept memory: no memory"
+
+
+def test_the_offer_keeps_what_was_already_accepted_and_is_no_button():
+    _, space, offer = check([MEMORY, SPACE], "memory")
+    assert space.blocks
+    assert offer.fix.render("en").endswith("/pve-cluster reboot pve01 --accept memory,space")
+    assert not offer.ask
+
+
+def test_other_refusals_stay_and_no_override_is_offered_beside_them():
+    assert check([MEMORY, QUORUM]) == [MEMORY, QUORUM]
+    assert check([QUORUM], "memory,space,dkms,boot") == [QUORUM]
+
+
+def test_nothing_is_offered_without_a_refusal():
+    assert check([]) == []
+
+
+@pytest.mark.parametrize("word", ["quorum", "", "memory,", "memory;id"])
+def test_an_unknown_risk_lists_the_known_ones(word):
+    with pytest.raises(UserError, match="memory, space, dkms, boot"):
+        AcceptedRisks(word)

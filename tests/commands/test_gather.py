@@ -1,0 +1,62 @@
+"""Fact groups: facts that shared code declares, nested in a subcommand's own."""
+
+from dataclasses import dataclass, field
+
+from bot.commands.gather import FactCollector, declared_fields
+from bot.core.action import NOT_QUERIED, CommandResult, FactGroup, PerNode, ProtectedGuests, followups_in
+
+
+class Echo(str):
+    __slots__ = ()
+    ARGV = ("hostname",)
+
+    @classmethod
+    def parse(cls, output):
+        return cls(output.stdout)
+
+
+@dataclass(frozen=True)
+class Shared(FactGroup):
+    names: PerNode[Echo] = field(default_factory=lambda: PerNode({}, {}))
+    protected: ProtectedGuests = field(default_factory=ProtectedGuests)
+    later: PerNode[Echo] = NOT_QUERIED
+
+
+@dataclass(frozen=True)
+class Facts:
+    names: PerNode[Echo]
+    later: PerNode[Echo] = NOT_QUERIED
+    shared: Shared = field(default_factory=Shared)
+
+
+class Nodes:
+    names = ("pve01", "pve02")
+
+    def __init__(self):
+        self.rounds = []
+
+    def ask(self, calls):
+        self.rounds.append([(call.node, *call.argv) for call in calls])
+        return [CommandResult(call.node, 0, f"{call.argv[0]} of {call.node}") for call in calls]
+
+
+def test_a_group_is_read_in_the_same_round_and_equal_facts_once():
+    nodes = Nodes()
+    facts = FactCollector(nodes, protected=frozenset({900})).gather(Facts)
+    assert nodes.rounds[0] == [("pve01", "hostname"), ("pve02", "hostname")]
+    assert facts.shared.names.by_node == facts.names.by_node == {node: f"hostname of {node}" for node in nodes.names}
+    assert facts.shared.protected == {900}
+    assert facts.shared.later is NOT_QUERIED
+
+
+def test_followups_reach_a_group_and_equal_ones_run_once():
+    nodes = Nodes()
+    own, shared = {"later": {"pve01": ("id",)}}, {"later": {"pve01": ("id",), "pve02": ("date",)}}
+    facts = FactCollector(nodes).gather(Facts, lambda _facts: {**own, **followups_in("shared", shared)})
+    assert nodes.rounds[1:] == [[("pve01", "id"), ("pve02", "date")]]
+    assert facts.later.by_node == {"pve01": "id of pve01"}
+    assert facts.shared.later.by_node == {"pve01": "id of pve01", "pve02": "date of pve02"}
+
+
+def test_declared_fields_include_those_of_groups():
+    assert [path for path, _, is_followup in declared_fields(Facts) if is_followup] == ["later", "shared.later"]
