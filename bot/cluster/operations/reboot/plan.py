@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Protocol, TypeVar
 
+from bot.cluster.operations import overrides
 from bot.cluster.operations.reboot import boot, gates, guests, phases, record, report
 from bot.cluster.operations.reboot.args import MAX_MINUTES, Args
 from bot.cluster.operations.reboot.facts import RECORD_KEY, Facts
@@ -105,6 +106,12 @@ class NodeRun:
         return kernels.next_boot if kernels else ""
 
     def check(self) -> list[Finding]:
+        return overrides.with_offer(self._check(), self.action, self.args)
+
+    def _blocks(self, findings: list[Finding]) -> bool:
+        return any(finding.blocks for finding in overrides.apply(findings, self.args.accept))
+
+    def _check(self) -> list[Finding]:
         node, facts = self.node, self.facts
         if self.args.minutes is not None and not 1 <= self.args.minutes <= MAX_MINUTES:
             return [blocker(BAD_MINUTES.format(most=MAX_MINUTES))]
@@ -115,7 +122,7 @@ class NodeRun:
         found = self.packages.findings() if self.packages else check_dpkg(facts.dpkg, node)
         if self.drain:
             return [*check_other_nodes(node, facts)] or self._check_outage(self.drain, found)
-        if _blocks(found):  # whether anything is left to install is unknown
+        if self._blocks(found):  # whether anything is left to install is unknown
             return found
         nothing = blocker(NOTHING_TO_DO.format(node=node), ask="updates")
         return [*self.earlier.check_return()] if self.only_finishes else [nothing, *found]
@@ -125,9 +132,9 @@ class NodeRun:
         found = [*gates.check(node, facts, reboots=self.reboots), *packages]
         if self.reboots:
             found += ceph_checks.check(node, facts.for_ceph)
-        if not _blocks(found):  # on an unhealthy cluster, the guests' obstacles would only repeat the cause
+        if not self._blocks(found):  # on an unhealthy cluster, the guests' obstacles would only repeat the cause
             found += [*drain.check(), *self.restore.check()]
-        if facts.record_of(node) and not _blocks(found):
+        if facts.record_of(node) and not self._blocks(found):
             found.append(Finding(Severity.NOTE, CONTINUES.format(node=node)))
         return found
 
@@ -230,10 +237,6 @@ def declare_change(
             of=lambda args: args.node, remind=lambda args, facts: report.remind(action, args.node, facts)
         ),
     )
-
-
-def _blocks(findings: list[Finding]) -> bool:
-    return any(finding.blocks for finding in findings)
 
 
 BAD_MINUTES = Text("--minutes must be from 1 to {most}", code="reboot.invalid-minutes")
