@@ -8,7 +8,7 @@ from dataclasses import replace
 from bot.cluster.certs.acme import NodeAcme
 from bot.cluster.certs.facts import CA, CUSTOM, NODE, Certificate, Certificates
 from bot.cluster.pve.members import Members
-from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity
+from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -55,9 +55,17 @@ def _check_node(node: NodeName, found: Certificates, acme: PerNode[NodeAcme]) ->
             yield from check_expiry(node, certificate, found, is_ordered=is_ordered)
     ask = f"certs renew --node {node}"
     if found.signed is False:
-        yield Finding(Severity.BAD, UNSIGNED.format(node=node), UNSIGNED_FIX.format(node=node), ask=ask)
+        yield Finding(
+            Severity.BAD, UNSIGNED.format(node=node), UNSIGNED_FIX.format(node=node), ask=ask, subject=Subject((node,))
+        )
     if found.served is None:
-        yield Finding(Severity.BAD, NONE_SERVED.format(node=node), NONE_SERVED_FIX.format(node=node), ask=ask)
+        yield Finding(
+            Severity.BAD,
+            NONE_SERVED.format(node=node),
+            NONE_SERVED_FIX.format(node=node),
+            ask=ask,
+            subject=Subject((node,)),
+        )
 
 
 def _with_usable_fix(finding: Finding, node: NodeName, found: Certificates, state: Members | None) -> Finding:
@@ -80,7 +88,7 @@ def _with_usable_fix(finding: Finding, node: NodeName, found: Certificates, stat
 def _check_standalone_ca(node: NodeName, found: Certificates) -> Iterator[Finding]:
     for each in _check_cas({node: found}, is_one_cluster=False):
         text = ON_NODE.format(**{**each.text.values, "node": node, "problem": each.text}).with_code(each.code)
-        yield replace(each, text=text, fix=STANDALONE_CA_FIX.format(node=node))
+        yield replace(each, text=text, fix=STANDALONE_CA_FIX.format(node=node), subject=Subject((node,)))
 
 
 def acme_queries(by_node: Mapping[NodeName, Certificates]) -> dict[NodeName, tuple[str, ...]]:
@@ -104,7 +112,8 @@ def check_expiry(
         )
         ask = f"certs renew --node {node}" if certificate.file == NODE else ""
         fix = ACME_FIX if certificate.file == CUSTOM and is_ordered else FIXES[certificate.file]
-        yield Finding(level, text, fix.format(node=node), ask=ask)
+        subject = Subject() if certificate.file == CA else Subject((node,))
+        yield Finding(level, text, fix.format(node=node), ask=ask, subject=subject)
 
 
 def _check_cas(by_node: Mapping[NodeName, Certificates], *, is_one_cluster: bool) -> Iterator[Finding]:
@@ -114,7 +123,12 @@ def _check_cas(by_node: Mapping[NodeName, Certificates], *, is_one_cluster: bool
         yield Finding(Severity.BAD, CA_BROKEN.format(why=broken), CA_FIX)
     missing = [node for node, found in by_node.items() if CA not in found.by_file and not found.broken_ca]
     if missing:
-        yield Finding(Severity.BAD, CA_MISSING.format(file=CA, nodes=", ".join(missing)), CA_MISSING_FIX)
+        yield Finding(
+            Severity.BAD,
+            CA_MISSING.format(file=CA, nodes=", ".join(missing)),
+            CA_MISSING_FIX,
+            subject=Subject(tuple(missing)),
+        )
     seen = {found.by_file[CA].fingerprint for found in by_node.values() if CA in found.by_file}
     if is_one_cluster and len(seen) > 1:
         yield Finding(Severity.BAD, DIFFERENT_CA, DIFFERENT_CA_FIX)

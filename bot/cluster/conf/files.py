@@ -8,7 +8,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.conf.model import digest
 from bot.cluster.conf.parser import ConfSyntaxError, parse
-from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity
+from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity, Subject
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 
@@ -85,13 +85,20 @@ def _check_node(node: NodeName, copies: ConfCopies) -> Iterator[Finding]:
     if shared is None or local is None or (shared.text is None and local.text is None):
         return
     if shared.text is None:
-        yield Finding(Severity.BAD, NO_SHARED.format(node=node), START_PMXCFS.format(node=node))
+        yield Finding(
+            Severity.BAD, NO_SHARED.format(node=node), START_PMXCFS.format(node=node), subject=Subject((node,))
+        )
     elif local.text is None:
-        yield Finding(Severity.BAD, NO_LOCAL.format(node=node), NO_LOCAL_FIX.format(node=node))
+        yield Finding(
+            Severity.BAD, NO_LOCAL.format(node=node), NO_LOCAL_FIX.format(node=node), subject=Subject((node,))
+        )
     elif shared.text != local.text:
         versions = {"shared": _format_version(shared.text), "local": _format_version(local.text)}
         yield Finding(
-            Severity.BAD, DIFFERENT_COPIES.format(node=node, **versions), DIFFERENT_COPIES_FIX.format(node=node)
+            Severity.BAD,
+            DIFFERENT_COPIES.format(node=node, **versions),
+            DIFFERENT_COPIES_FIX.format(node=node),
+            subject=Subject((node,)),
         )
 
 

@@ -10,7 +10,7 @@ from bot.cluster.conf.model import digest
 from bot.cluster.conf.parser import mask_secret_key
 from bot.cluster.corosync.cmap import LoadedTotem, RunningConfig
 from bot.cluster.parsing.results import no_answer_finding
-from bot.core.action import Cell, CodeBlock, Finding, Json, NoArgs, PerNode, Report, Severity, Table
+from bot.core.action import Cell, CodeBlock, Finding, Json, NoArgs, PerNode, Report, Severity, Subject, Table
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 
@@ -65,7 +65,9 @@ def _findings(copies: ConfCopies, facts: Facts) -> Iterator[Finding]:
     yield from check_copies(copies)
     for node, loaded in facts.loaded.by_node.items():
         if loaded.version is None and _version_on_disk(facts.local, node) is not None:
-            yield Finding(Severity.BAD, STOPPED.format(node=node), STOPPED_FIX.format(node=node))
+            yield Finding(
+                Severity.BAD, STOPPED.format(node=node), STOPPED_FIX.format(node=node), subject=Subject((node,))
+            )
     for found in check_conf_loaded(
         facts.loaded, facts.local
     ):  # whether a reload can help depends on the log and the ring
@@ -86,7 +88,7 @@ def check_conf_loaded(loaded: PerNode[LoadedTotem], local: PerNode[LocalConf]) -
         on_disk = _version_on_disk(local, node)
         if running.version is not None and on_disk is not None and running.version != on_disk:
             values = {"node": node, "loaded": running.version, "disk": on_disk}
-            yield Finding(Severity.BAD, NOT_LOADED.format(**values), NOT_LOADED_FIX)
+            yield Finding(Severity.BAD, NOT_LOADED.format(**values), NOT_LOADED_FIX, subject=Subject((node,)))
 
 
 def _version_on_disk(local: PerNode[LocalConf], node: NodeName) -> int | None:

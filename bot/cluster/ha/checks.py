@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import TypeVar
 
 from bot.cluster.ha.clock import NO_CLOCKS, offset_s
@@ -10,8 +10,9 @@ from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.status import ERROR, FENCE, MAINTENANCE, RECOVERY, Ha, Lrms
 from bot.cluster.host.clock import Clock
 from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity
-from bot.core.i18n import Text
+from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
+from bot.core.i18n import Text, UserError
+from bot.core.names import NodeName
 
 T = TypeVar("T")
 STALE_S = 30  # pve-ha-manager 5.2.0, API2/HA/Status.pm
@@ -69,7 +70,10 @@ def master_problem(
         return None
     if age_s <= _TAKEOVER_S and state.master not in _online(views):
         return Finding(
-            Severity.BAD, MASTER_OFFLINE.format(node=state.master, age=_format_duration(age_s)), AWAIT_TAKEOVER
+            Severity.BAD,
+            MASTER_OFFLINE.format(node=state.master, age=_format_duration(age_s)),
+            AWAIT_TAKEOVER,
+            subject=_subject(state.master),
         )
     return Finding(Severity.BAD, MASTER_STALE.format(node=state.master, age=_format_duration(age_s)), CHECK_CRM)
 
@@ -111,7 +115,12 @@ def _check_recovery(views: ClusterViews, ha: Ha, configured: HaResources, rules:
             groups.setdefault((node, ", ".join(names)), []).append(sid)
     for (node, blocking), sids in groups.items():
         text, fix = (RECOVERY_BLOCKED.format(rules=blocking), WIDEN_RULE) if blocking else (IN_RECOVERY, CHECK_RECOVERY)
-        yield Finding(Severity.BAD, text.format(node=node, services=_format_services(sids)), fix.format(node=node))
+        yield Finding(
+            Severity.BAD,
+            text.format(node=node, services=_format_services(sids)),
+            fix.format(node=node),
+            subject=_subject(node, sids),
+        )
 
 
 def _check_lost_nodes(views: ClusterViews, ha: Ha, *, has_master: bool) -> Iterator[Finding]:
@@ -129,7 +138,12 @@ def _check_lost_nodes(views: ClusterViews, ha: Ha, *, has_master: bool) -> Itera
             fix = FROZEN
         else:
             fix = AWAIT_FENCING
-        yield Finding(Severity.BAD, text.format(node=node, services=_format_services([*states])), fix.format(node=node))
+        yield Finding(
+            Severity.BAD,
+            text.format(node=node, services=_format_services([*states])),
+            fix.format(node=node),
+            subject=_subject(node, states),
+        )
 
 
 def _check_standby_lrms(views: ClusterViews, ha: Ha, lrms: Lrms) -> Iterator[Finding]:
@@ -137,7 +151,17 @@ def _check_standby_lrms(views: ClusterViews, ha: Ha, lrms: Lrms) -> Iterator[Fin
     for node in sorted((_online(views) - ha.armed) & lrms.by_node.keys()):
         if lrms.is_stale(node) and not lrms.in_maintenance(node):
             text = STANDBY_STALE.format(node=node, age=_format_duration(lrms.age_s(node)))
-            yield Finding(Severity.WARNING, text, CHECK_LRM.format(node=node))
+            yield Finding(Severity.WARNING, text, CHECK_LRM.format(node=node), subject=_subject(node))
+
+
+def _subject(node: str, sids: Iterable[str] = ()) -> Subject:
+    """Convert the names in manager_status, skipping any that is not a node or a guest."""
+    vmids = (sid.rpartition(":")[2] for sid in sids)
+    guests = tuple(sorted(int(vmid) for vmid in vmids if vmid.isdecimal()))
+    try:
+        return Subject((NodeName(node),), guests)
+    except UserError:
+        return Subject(guests=guests)
 
 
 def _format_services(sids: Sequence[str]) -> str:
@@ -154,7 +178,12 @@ def _format_duration(seconds: int) -> str:
 def check_service_errors(ha: Ha) -> Iterator[Finding]:
     for sid, (node, state) in sorted(ha.services.items()):
         if state == ERROR:
-            yield Finding(Severity.BAD, IN_ERROR.format(sid=sid, node=node), CLEAR_ERROR.format(sid=sid, node=node))
+            yield Finding(
+                Severity.BAD,
+                IN_ERROR.format(sid=sid, node=node),
+                CLEAR_ERROR.format(sid=sid, node=node),
+                subject=_subject(node, [sid]),
+            )
 
 
 def check_active_lrms(views: ClusterViews, ha: Ha, lrms: Lrms) -> Iterator[Finding]:
@@ -166,7 +195,9 @@ def check_active_lrms(views: ClusterViews, ha: Ha, lrms: Lrms) -> Iterator[Findi
         return
     for node in sorted(node for node in views.ids if node in ha.armed and views.online(node)):
         if lrms.is_stale(node) and not lrms.in_maintenance(node):
-            yield Finding(Severity.WARNING, LRM_STALE.format(node=node), CHECK_LRM.format(node=node))
+            yield Finding(
+                Severity.WARNING, LRM_STALE.format(node=node), CHECK_LRM.format(node=node), subject=Subject((node,))
+            )
 
 
 IN_ERROR = Text("{sid} on {node} is in error state: HA has stopped trying to recover it", code="ha.service-error")

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts, link_interfaces
-from bot.core.action import Finding, Severity
+from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -23,11 +23,17 @@ def check(facts: Facts) -> Iterator[Finding]:
         if found:
             evidence = ", ".join(f"{node} {name} {mode}" for node, own in found.items() for name, mode in own.items())
             text = BALANCING_BOND.format(link=link, nodes=", ".join(found))
-            yield with_evidence(Finding(Severity.WARNING, text, BOND_FIX), MODES.format(modes=evidence))
+            yield with_evidence(
+                Finding(Severity.WARNING, text, BOND_FIX, subject=Subject(tuple(found), link=link)),
+                MODES.format(modes=evidence),
+            )
         if slow := {node: names for node in facts.nodes if (names := _slow_lacp(facts, node, link))}:
             evidence = ", ".join(f"{node} {name} slow" for node, names in slow.items() for name in names)
             text = SLOW_LACP.format(link=link, nodes=", ".join(slow))
-            yield with_evidence(Finding(Severity.WARNING, text, LACP_FIX), RATES.format(rates=evidence))
+            yield with_evidence(
+                Finding(Severity.WARNING, text, LACP_FIX, subject=Subject(tuple(slow), link=link)),
+                RATES.format(rates=evidence),
+            )
 
 
 def _slow_lacp(facts: Facts, node: NodeName, link: int) -> list[str]:

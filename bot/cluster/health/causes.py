@@ -7,7 +7,7 @@ from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, field, replace
 
 from bot.cluster.health.evidence import ORDER, evidence_of, rank_findings, with_evidence, without_evidence
-from bot.core.action import Finding, Severity
+from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, join_texts
 
 
@@ -128,9 +128,19 @@ def _matches(finding: Finding, codes: AbstractSet[str]) -> bool:
 
 
 def _subjects(finding: Finding) -> set[str]:
-    values = without_evidence(finding.text).values
-    keys = ("node", "nodes", "a", "b", "others")
-    return {node for key in keys if key in values for node in str(values[key]).split(", ")}
+    """Return the nodes at fault. The nodes that logged a corosync message may only be its witnesses."""
+    return set() if finding.code.startswith("corosync.log-") else set(finding.subject.nodes)
+
+
+def _merged_subject(cause: Finding, symptoms: list[Finding]) -> Subject:
+    """Widen the cause's subject by the same fault elsewhere, and by the guests that suffer from it."""
+    alike = [finding.subject for finding in (cause, *symptoms) if finding.code == cause.code]
+    return replace(
+        cause.subject,
+        nodes=tuple(dict.fromkeys(node for subject in alike for node in subject.nodes)),
+        guests=tuple(sorted({vmid for finding in (cause, *symptoms) for vmid in finding.subject.guests})),
+        link=cause.subject.link if len({subject.link for subject in alike}) == 1 else None,
+    )
 
 
 def _merge(cause: Finding, symptoms: list[Finding]) -> Finding:
@@ -154,7 +164,13 @@ def _merge(cause: Finding, symptoms: list[Finding]) -> Finding:
         if symptom.code not in _LOSS_LOG | _EXIT_LOG:
             evidence += evidence_of(symptom.text)
     level = min((finding.level for finding in (cause, *symptoms)), key=ORDER.index)
-    merged = replace(cause, level=level, text=summary, fix=join_texts(fixes, ". ") if fixes else None)
+    merged = replace(
+        cause,
+        level=level,
+        text=summary,
+        fix=join_texts(fixes, ". ") if fixes else None,
+        subject=_merged_subject(cause, symptoms),
+    )
     return with_evidence(merged, *_unique(evidence))
 
 

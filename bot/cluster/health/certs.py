@@ -8,7 +8,7 @@ from bot.cluster.certs.checks import check_certificates
 from bot.cluster.certs.facts import NODE, Certificates
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
-from bot.core.action import Finding, Severity
+from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -29,13 +29,15 @@ def _check_served(facts: Facts, node: NodeName, found: Certificates) -> Iterator
         return
     if not served.fingerprint:
         yield with_evidence(
-            Finding(Severity.BAD, NOT_SERVED.format(node=node), START.format(node=node)),
+            Finding(Severity.BAD, NOT_SERVED.format(node=node), START.format(node=node), subject=Subject((node,))),
             ERROR_EVIDENCE.format(node=node, why=served.why),
         )
     elif served.fingerprint != found.served.fingerprint:
         values = {"node": node, "shown": served.fingerprint, "file": found.served.file, "own": found.served.fingerprint}
         yield with_evidence(
-            Finding(Severity.WARNING, STALE_SERVED.format(node=node), RELOAD.format(node=node)),
+            Finding(
+                Severity.WARNING, STALE_SERVED.format(node=node), RELOAD.format(node=node), subject=Subject((node,))
+            ),
             FINGERPRINTS.format(**values),
         )
 
@@ -45,7 +47,9 @@ def _check_not_before(node: NodeName, found: Certificates) -> Iterator[Finding]:
         ahead_us = certificate.not_before_us - found.asked_at_us
         if ahead_us > 0:
             values = {"node": node, "file": certificate.file, "minutes": -(-ahead_us // 60_000_000)}
-            yield Finding(Severity.BAD, NOT_YET_VALID.format(**values), CLOCKS.format(node=node))
+            yield Finding(
+                Severity.BAD, NOT_YET_VALID.format(**values), CLOCKS.format(node=node), subject=Subject((node,))
+            )
 
 
 def _check_names(facts: Facts, node: NodeName, found: Certificates) -> Iterator[Finding]:
@@ -56,7 +60,13 @@ def _check_names(facts: Facts, node: NodeName, found: Certificates) -> Iterator[
     missing = [name for name in (node, address.address) if name not in own.names]
     if missing and own.names:
         values = {"node": node, "missing": ", ".join(missing)}
-        finding = Finding(Severity.WARNING, NAME_MISSING.format(**values), RENEW, ask=f"certs renew --node {node}")
+        finding = Finding(
+            Severity.WARNING,
+            NAME_MISSING.format(**values),
+            RENEW,
+            ask=f"certs renew --node {node}",
+            subject=Subject((node,)),
+        )
         yield with_evidence(finding, NAMES.format(node=node, names=", ".join(own.names)))
 
 

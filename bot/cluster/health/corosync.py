@@ -14,7 +14,7 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.health.pmxcfs import explain_outage
 from bot.cluster.host.services import COROSYNC, Service
 from bot.cluster.parsing.journal import LogLine, lines_after
-from bot.core.action import Finding, Severity
+from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -58,7 +58,10 @@ def _explain_stopped(facts: Facts, node: NodeName) -> Iterator[Finding]:
     if line:
         message = match_corosync_message(line.text)
         evidence.append(log_evidence(node, line, message.meaning if message else None))
-    yield with_evidence(Finding(Severity.BAD, STOPPED.format(node=node), fix.format(node=node), ask=ask), *evidence)
+    yield with_evidence(
+        Finding(Severity.BAD, STOPPED.format(node=node), fix.format(node=node), ask=ask, subject=Subject((node,))),
+        *evidence,
+    )
 
 
 def _start_obstacle(facts: Facts, node: NodeName, service: Service | None) -> Text | None:
@@ -97,11 +100,11 @@ def _lint_findings(facts: Facts) -> Iterator[Finding]:
         for issue in lint(file.text, node) if file.text else ():
             if issue.level in {Severity.BAD, Severity.WARNING}:
                 nodes = [n for n, other in facts.local.by_node.items() if other.text == file.text]
-                where = ", ".join(nodes) if issue.rule != "local-node" else node
-                text = LINT_ISSUE.format(nodes=where, line=issue.line or "–", what=issue.what).with_code(
+                where = tuple(nodes) if issue.rule != "local-node" else (node,)
+                text = LINT_ISSUE.format(nodes=", ".join(where), line=issue.line or "–", what=issue.what).with_code(
                     issue.what.code
                 )
-                yield Finding(issue.level, text, issue.fix, ask=_fix_command(facts, file.text))
+                yield Finding(issue.level, text, issue.fix, ask=_fix_command(facts, file.text), subject=Subject(where))
 
 
 def _fix_command(facts: Facts, text: str | None) -> str:

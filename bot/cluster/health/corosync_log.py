@@ -11,7 +11,7 @@ from bot.cluster.corosync.log_messages import COROSYNC_MESSAGES, match_corosync_
 from bot.cluster.links.failover_log import mark_link_tests
 from bot.cluster.parsing.journal import LogLine
 from bot.cluster.parsing.results import no_answer_finding, worst_severity
-from bot.core.action import CodeBlock, Finding, Json, PerNode, Report, Severity, Table
+from bot.core.action import CodeBlock, Finding, Json, PerNode, Report, Severity, Subject, Table
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.names import NodeName
 from bot.core.timeparse import format_timestamp
@@ -85,7 +85,10 @@ def check_logs(by_node: Mapping[NodeName, CorosyncLog]) -> Iterator[Finding]:
                     node=node, times=times, last=format_timestamp(max(at_us)), meaning=each.meaning
                 )
                 yield Finding(
-                    each.level if _is_recent(log, at_us) else Severity.NOTE, text.with_code(each.meaning.code), each.fix
+                    each.level if _is_recent(log, at_us) else Severity.NOTE,
+                    text.with_code(each.meaning.code),
+                    each.fix,
+                    subject=Subject((node,)),
                 )
 
 

@@ -14,7 +14,7 @@ from bot.cluster.health.pinned_host_keys import stale_keys
 from bot.cluster.health.pmxcfs import hosts_fix
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.resolver import OwnName
-from bot.core.action import Finding, Severity
+from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US
@@ -43,7 +43,9 @@ def _check_hostname(facts: Facts, node: NodeName) -> Iterator[Finding]:
     fix = hosts_fix(facts, node)
     for text, address in _resolution_errors(own, here):
         level = Severity.BAD if own.address is None else Severity.WARNING
-        yield with_evidence(Finding(level, text.format(node=node, address=address), fix), HOSTNAME_EVIDENCE)
+        yield with_evidence(
+            Finding(level, text.format(node=node, address=address), fix, subject=Subject((node,))), HOSTNAME_EVIDENCE
+        )
 
 
 def _resolution_errors(own: OwnName, here: Addresses | None) -> Iterator[tuple[Text, str]]:
@@ -60,7 +62,7 @@ def _check_clock(facts: Facts, node: NodeName) -> Iterator[Finding]:
     clock = facts.clocks.by_node.get(node)
     if clock and clock.is_off_by_more_than(MAX_CLOCK_SKEW_US):
         text = (AHEAD if clock.offset_us > 0 else BEHIND).format(node=node, seconds=abs(clock.offset_us) / SECOND_US)
-        yield Finding(Severity.WARNING, text, CLOCK_FIX.format(node=node))
+        yield Finding(Severity.WARNING, text, CLOCK_FIX.format(node=node), subject=Subject((node,)))
 
 
 def _check_single_link(facts: Facts) -> Iterator[Finding]:
@@ -69,7 +71,7 @@ def _check_single_link(facts: Facts) -> Iterator[Finding]:
     armed = sorted(watchdog.armed_nodes(facts.ha, facts.lrm, facts.clocks))
     if conf and armed and len(conf.nodes) > 1 and len(conf.links) == 1:
         values = {"nodes": ", ".join(armed), "seconds": Ha.WATCHDOG_S}
-        yield Finding(Severity.WARNING, ONE_LINK.format(**values), ONE_LINK_FIX)
+        yield Finding(Severity.WARNING, ONE_LINK.format(**values), ONE_LINK_FIX, subject=Subject(link=conf.links[0]))
 
 
 def _check_ha(facts: Facts) -> Iterator[Finding]:
@@ -88,15 +90,18 @@ def _check_ha(facts: Facts) -> Iterator[Finding]:
     takes_commands = views.best is not None and views.best.quorate and no_master is None
     if ha.disarm:
         yield Finding(Severity.WARNING, DISARMED.format(state=ha.disarm), ask="ha arm" if takes_commands else "")
-    for node in sorted(ha.asked & views.ids.keys()):
-        can_leave = takes_commands and not ha.disarm and views.online(NodeName(node))
+    for node in sorted(node for node in views.ids if node in ha.asked):
+        can_leave = takes_commands and not ha.disarm and views.online(node)
         yield Finding(
-            Severity.NOTE, IN_MAINTENANCE.format(node=node), ask=f"maintenance leave {node}" if can_leave else ""
+            Severity.NOTE,
+            IN_MAINTENANCE.format(node=node),
+            ask=f"maintenance leave {node}" if can_leave else "",
+            subject=Subject((node,)),
         )
 
 
 def _with_lrm_age(found: Finding, ha: Ha, lrms: Lrms) -> Finding:
-    node = str(found.text.values["node"])
+    (node,) = found.subject.nodes
     written = WRITTEN.format(ago=lrms.age_s(node)) if node in lrms.by_node else NO_LRM_STATUS
     return with_evidence(found, LRM_EVIDENCE.format(node=node, written=written, sids=", ".join(ha.active_on(node))))
 
@@ -138,7 +143,7 @@ def _check_corosync_version(facts: Facts) -> Iterator[Finding]:
     old = {node: package.version for node, package in facts.packages.by_node.items() if package.has_stale_rejoin_bug}
     if armed and old:
         shown = ", ".join(f"{node} {version}" for node, version in sorted(old.items()))
-        yield Finding(Severity.NOTE, OLD_COROSYNC.format(shown=shown), UPGRADE)
+        yield Finding(Severity.NOTE, OLD_COROSYNC.format(shown=shown), UPGRADE, subject=Subject(tuple(sorted(old))))
 
 
 HOSTNAME_EVIDENCE = Text("pmxcfs and joins resolve the host name to find the node's address")

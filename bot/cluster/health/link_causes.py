@@ -9,9 +9,9 @@ from dataclasses import dataclass
 from bot.cluster.conf.model import CorosyncConf, is_ip, link_port, normalize_address
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts, failed_pairs
-from bot.cluster.links.state import LinkPair
+from bot.cluster.links.state import LinkPair, common_subject
 from bot.cluster.parsing.journal import LogLine
-from bot.core.action import Finding, Severity
+from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 
@@ -78,7 +78,8 @@ def _missing_addresses(facts: Facts, conf: CorosyncConf) -> Iterator[Cause]:
             text = ADDRESS_MISSING.format(
                 node=node, address=", ".join(missing.values()), links=", ".join(map(str, missing))
             )
-            found = Finding(_severity(facts, pairs), text, ADDRESS_FIX.format(**text.values))
+            subject = Subject((node,), link=min(missing) if len(missing) == 1 else None)
+            found = Finding(_severity(facts, pairs), text, ADDRESS_FIX.format(**text.values), subject=subject)
             yield Cause(with_evidence(found, verbatim(f"{node}, ip addr: {', '.join(own.reachable) or '–'}")), pairs)
 
 
@@ -94,7 +95,16 @@ def _refused_reload(facts: Facts, conf: CorosyncConf, drops: list[_Drop]) -> Ite
         cut_off = {name for pair in pairs for name in (pair.a, pair.b)} - lines.keys()
         text = RELOAD_REFUSED.format(nodes=", ".join(lines), node=min(cut_off or lines))
         yield Cause(
-            with_evidence(Finding(Severity.BAD, text, RESTART_FIX.format(**text.values)), *_quotes(lines)), pairs
+            with_evidence(
+                Finding(
+                    Severity.BAD,
+                    text,
+                    RESTART_FIX.format(**text.values),
+                    subject=Subject(tuple(sorted({*lines, *cut_off}))),
+                ),
+                *_quotes(lines),
+            ),
+            pairs,
         )
 
 
@@ -128,7 +138,7 @@ def _crypto_mismatch(facts: Facts, conf: CorosyncConf) -> Iterator[Cause]:
 
 def _cause(facts: Facts, drops: list[_Drop], text: Text, fix: Text) -> Cause:
     pairs = frozenset(drop.pair for drop in drops)
-    found = Finding(_severity(facts, pairs), text, fix.format(**text.values))
+    found = Finding(_severity(facts, pairs), text, fix.format(**text.values), subject=common_subject(pairs))
     return Cause(with_evidence(found, *_quotes({drop.receiver: drop.line for drop in drops})), pairs)
 
 

@@ -13,9 +13,9 @@ from bot.cluster.health.facts import Facts, failed_pairs
 from bot.cluster.host.reachability import Ping, PingResult
 from bot.cluster.links import checks
 from bot.cluster.links.failover_log import mark_link_tests
-from bot.cluster.links.state import LinkPair
+from bot.cluster.links.state import LinkPair, common_subject
 from bot.cluster.parsing import results
-from bot.core.action import Finding, Severity
+from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
@@ -60,7 +60,7 @@ def check_loaded_conf(facts: Facts) -> Iterator[Finding]:
     stuck = link_causes.needing_restart(facts, conf) if conf else {}
     all_online = all(facts.views.online(node) for node in facts.views.ids)
     for found in show.check_conf_loaded(facts.loaded, facts.local):
-        if found.text.values["node"] not in stuck:
+        if stuck.keys().isdisjoint(found.subject.nodes):
             yield found if all_online else replace(found, fix=RELOAD_LATER)
 
 
@@ -80,9 +80,11 @@ def check_log(facts: Facts) -> Iterator[Finding]:
     for code, several in kinds.items():
         if code not in quoted:
             worst = min(several, key=lambda found: ORDER.index(found.level))
+            nodes = tuple(sorted(node for found in several for node in found.subject.nodes))
             text = LOGGED.format(meaning=worst.text.values["meaning"]).with_code(code)
             yield with_evidence(
-                replace(worst, text=text), *(TIMES.format(**finding.text.values) for finding in several)
+                replace(worst, text=text, subject=Subject(nodes)),
+                *(TIMES.format(**finding.text.values) for finding in several),
             )
 
 
@@ -124,7 +126,12 @@ def _firewall_finding(facts: Facts, pairs: list[LinkPair], node: NodeName, port:
     link, ends = pairs[0].link, {(pair.a, pair.b) for pair in pairs}
     values = {"link": link, "node": node, "others": ", ".join(others), "port": port}
     alone = all(not other.connected for other in facts.pairs if (other.a, other.b) in ends)
-    found = Finding(Severity.BAD if alone else Severity.WARNING, UDP_BLOCKED.format(**values), UDP_FIX.format(**values))
+    found = Finding(
+        Severity.BAD if alone else Severity.WARNING,
+        UDP_BLOCKED.format(**values),
+        UDP_FIX.format(**values),
+        subject=common_subject(pairs),
+    )
     return _with_ping_evidence(facts, found, pairs)
 
 

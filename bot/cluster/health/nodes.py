@@ -14,7 +14,7 @@ from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import HA_UNITS, Daemons
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
-from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity
+from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US
@@ -79,14 +79,17 @@ class NodeHealth:
             text = DISK_FULL.format(**usage)
             if failure:
                 text = WITH_LOG.format(node=node, finding=text, line=failure.text[:200]).with_code(text.code)
-            yield Finding(Severity.BAD, text, FREE_AND_RESTART.format(node=node))
+            yield Finding(Severity.BAD, text, FREE_AND_RESTART.format(node=node), subject=Subject((node,)))
             return
         if failure:
             yield Finding(
-                Severity.BAD, WRITE_FAILED.format(node=node, line=failure.text[:200]), CHECK_DISK.format(node=node)
+                Severity.BAD,
+                WRITE_FAILED.format(node=node, line=failure.text[:200]),
+                CHECK_DISK.format(node=node),
+                subject=Subject((node,)),
             )
         if disk and disk.used_percent >= LOW_PERCENT and disk.available_kib < LOW_KIB:
-            yield Finding(Severity.WARNING, DISK_LOW.format(**usage), FREE.format(node=node))
+            yield Finding(Severity.WARNING, DISK_LOW.format(**usage), FREE.format(node=node), subject=Subject((node,)))
         yield from self._check_inodes(node)
 
     def _check_inodes(self, node: NodeName) -> Iterator[Finding]:
@@ -95,9 +98,9 @@ class NodeHealth:
             return
         usage, fix = {"node": node, "free": inodes.available, "total": inodes.total}, FREE_INODES.format(node=node)
         if inodes.available < FULL_INODES:
-            yield Finding(Severity.BAD, INODES_FULL.format(**usage), fix)
+            yield Finding(Severity.BAD, INODES_FULL.format(**usage), fix, subject=Subject((node,)))
         elif 100 * (inodes.total - inodes.available) >= LOW_PERCENT * inodes.total:
-            yield Finding(Severity.WARNING, INODES_LOW.format(**usage), fix)
+            yield Finding(Severity.WARNING, INODES_LOW.format(**usage), fix, subject=Subject((node,)))
 
     def _check_daemons(self, node: NodeName, *, uses_ha: bool) -> Iterator[tuple[str, Finding]]:
         daemons = self.daemons.by_node.get(node)
@@ -108,7 +111,7 @@ class NodeHealth:
             state = f"{service.active}, {service.result} {service.status}" if service.failed else service.active
             text = DAEMON_DOWN.format(node=node, unit=unit, state=state, impact=impact)
             fix = UNMASK if service.load == "masked" else RESTART_PVESTATD if unit == "pvestatd" else START
-            yield unit, Finding(level, text, fix.format(node=node, unit=unit))
+            yield unit, Finding(level, text, fix.format(node=node, unit=unit), subject=Subject((node,)))
 
     def _check_metrics(self, node: NodeName) -> Iterator[Finding]:
         metrics, clock, log = (
@@ -124,9 +127,16 @@ class NodeHealth:
         if updated_s is None:
             # .rrd is kept in memory, so it is empty after a boot, a join or a restart of pmxcfs.
             if not (log and now_us - log.started_us < STARTUP_S * SECOND_US):
-                yield Finding(Severity.WARNING, METRICS_MISSING.format(node=node, impact=NO_STATUS), fix)
+                yield Finding(
+                    Severity.WARNING, METRICS_MISSING.format(node=node, impact=NO_STATUS), fix, subject=Subject((node,))
+                )
         elif (age_s := now_us // SECOND_US - updated_s) > STALE_S:
-            yield Finding(Severity.WARNING, METRICS_STALE.format(node=node, seconds=age_s, impact=NO_STATUS), fix)
+            yield Finding(
+                Severity.WARNING,
+                METRICS_STALE.format(node=node, seconds=age_s, impact=NO_STATUS),
+                fix,
+                subject=Subject((node,)),
+            )
 
     def _check_log(self, node: NodeName) -> Iterator[Finding]:
         log, clock, members = self.logs.by_node.get(node), self.clocks.by_node.get(node), self.members.by_node[node]
@@ -135,7 +145,10 @@ class NodeHealth:
             return
         if line := log.unresolved_error(log.asked_at_us + (clock.offset_us if clock else 0)):
             yield Finding(
-                Severity.WARNING, PMXCFS_ERROR.format(node=node, line=line.text[:200]), READ_LOG.format(node=node)
+                Severity.WARNING,
+                PMXCFS_ERROR.format(node=node, line=line.text[:200]),
+                READ_LOG.format(node=node),
+                subject=Subject((node,)),
             )
 
 

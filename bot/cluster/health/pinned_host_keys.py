@@ -8,7 +8,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.host.ssh_keys import HostKeys, parse_key
 from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity
+from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity, Subject
 from bot.core.i18n import Text
 
 
@@ -36,7 +36,7 @@ def stale_keys(views: ClusterViews, pinned: PerNode[PinnedHostKeys], actual: Per
     for node, view in views.ring.items():
         pin, own = pinned.by_node.get(node), actual.by_node.get(node)
         if view.quorate and pin and pin.exists and own and own.keys and pin.blobs.isdisjoint(k.blob for k in own.keys):
-            yield Finding(Severity.WARNING, STALE.format(node=node), UPDATE.format(node=node))
+            yield Finding(Severity.WARNING, STALE.format(node=node), UPDATE.format(node=node), subject=Subject((node,)))
 
 
 STALE = Text(

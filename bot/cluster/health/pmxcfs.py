@@ -10,7 +10,7 @@ from bot.cluster.health.evidence import log_evidence, unit_evidence, with_eviden
 from bot.cluster.health.facts import Facts
 from bot.cluster.host.services import PMXCFS
 from bot.cluster.quorum.views import NO_PMXCFS, START_PMXCFS
-from bot.core.action import Finding, Severity
+from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
@@ -34,7 +34,7 @@ def explain_outage(facts: Facts, node: NodeName) -> Iterator[Finding]:
     name = facts.own_name.by_node.get(node)
     if name and name.address is None:  # pmxcfs resolves the name before it does anything else
         fix = join_texts((hosts_fix(facts, node), THEN_START), ". ")
-    yield with_evidence(Finding(Severity.BAD, NO_PMXCFS.format(node=node), fix), *evidence)
+    yield with_evidence(Finding(Severity.BAD, NO_PMXCFS.format(node=node), fix, subject=Subject((node,))), *evidence)
 
 
 def hosts_fix(facts: Facts, node: NodeName) -> Text:

@@ -85,7 +85,7 @@ def _check_views(facts: Facts) -> Iterator[Finding]:
     for found in views.check_views(facts.views):
         if found.code in {views.OTHER_PARTITION.code, views.SPLIT_BRAIN.code}:
             yield with_evidence(found, partition_evidence(facts.views))
-        elif found.code == views.READ_ONLY.code and _just_started(facts, NodeName(str(found.text.values["node"]))):
+        elif found.code == views.READ_ONLY.code and _just_started(facts, found.subject.nodes[0]):
             yield replace(found, level=Severity.NOTE)
         elif found.code != views.NO_PMXCFS.code:  # pmxcfs.py reports it with its cause
             yield found

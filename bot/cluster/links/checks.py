@@ -13,12 +13,13 @@ from bot.cluster.links.state import (
     TOO_SLOW_US,
     LinkFacts,
     LinkPair,
+    common_subject,
     isolated_nodes,
     most_common_mtus,
     stopped_nodes,
 )
 from bot.cluster.parsing.results import no_answer_finding
-from bot.core.action import Finding, Severity
+from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -62,7 +63,11 @@ def outage_finding(outage: Outage, carried: Collection[tuple[NodeName, NodeName]
     """Describe an outage. `carried` holds the node pairs that some link still connects."""
     is_carried = all((pair.a, pair.b) in carried for pair in outage.pairs)
     text, fix = _outage_texts(outage, is_carried=is_carried)
-    return Finding(Severity.WARNING if is_carried else Severity.BAD, text.format(link=outage.link), fix)
+    nodes = outage.nodes if len(outage.nodes) == 1 else outage.nodes | outage.others
+    subject = Subject(tuple(sorted(nodes)), link=outage.link)
+    return Finding(
+        Severity.WARNING if is_carried else Severity.BAD, text.format(link=outage.link), fix, subject=subject
+    )
 
 
 def _outage_texts(outage: Outage, *, is_carried: bool) -> tuple[Text, Text]:
@@ -118,7 +123,9 @@ def check_quality(found: tuple[LinkPair, ...]) -> Iterator[Finding]:
             continue
         worst = max(group, key=lambda issue: issue.size).finding
         yield replace(
-            worst, text=MORE_AFFECTED.format(link=link, worst=worst.text, more=len(group) - 1).with_code(worst.code)
+            worst,
+            text=MORE_AFFECTED.format(link=link, worst=worst.text, more=len(group) - 1).with_code(worst.code),
+            subject=common_subject([issue.pair for issue in group]),
         )
 
 
@@ -126,14 +133,18 @@ def _check_pair(pair: LinkPair, usual_mtu: int) -> Iterator[QualityIssue]:
     if pair.connected and pair.latency_us is not None and pair.latency_us >= SLOW_US:
         level = Severity.BAD if pair.latency_us >= TOO_SLOW_US else Severity.WARNING
         yield QualityIssue(
-            pair, pair.latency_us, Finding(level, _format_pair(pair, SLOW).format(ms=pair.latency_us / 1000), SLOW_FIX)
+            pair,
+            pair.latency_us,
+            Finding(level, _format_pair(pair, SLOW).format(ms=pair.latency_us / 1000), SLOW_FIX, subject=pair.subject),
         )
     yield from _check_mtu(pair, usual_mtu)
     failures = pair.downs - pair.orderly_downs
     if failures > (0 if pair.connected else 1):
         times = Text("{n} {n:time|times}").format(n=failures)
         yield QualityIssue(
-            pair, failures, Finding(Severity.WARNING, _format_pair(pair, FLAPS).format(times=times), FLAPS_FIX)
+            pair,
+            failures,
+            Finding(Severity.WARNING, _format_pair(pair, FLAPS).format(times=times), FLAPS_FIX, subject=pair.subject),
         )
 
 
@@ -155,7 +166,9 @@ def _check_mtu(pair: LinkPair, usual_mtu: int) -> Iterator[QualityIssue]:
     fix = MTU_FIX
     if interface and is_narrow:
         fix = PROBE_FIX.format(interface=interface, payload=interface - (48 if pair.is_ipv6 else 28))
-    yield QualityIssue(pair, -mtu, Finding(Severity.WARNING, _format_pair(pair, text).format(mtu=mtu), fix))
+    yield QualityIssue(
+        pair, -mtu, Finding(Severity.WARNING, _format_pair(pair, text).format(mtu=mtu), fix, subject=pair.subject)
+    )
 
 
 def check_links(found: tuple[LinkPair, ...], conf: CorosyncConf, facts: LinkFacts) -> tuple[Finding, ...]:
@@ -197,9 +210,16 @@ def _check_lost_nodes(lost: tuple[NodeName, ...], facts: LinkFacts) -> Iterator[
     """Report each isolated node once instead of per link. `_check_nodes` reports stopped ones."""
     for node in lost:
         if reason := facts.stats.silent.get(node):
-            yield Finding(Severity.BAD, NODE_UNREACHABLE.format(node=node, why=reason), LOST_FIX.format(node=node))
+            yield Finding(
+                Severity.BAD,
+                NODE_UNREACHABLE.format(node=node, why=reason),
+                LOST_FIX.format(node=node),
+                subject=Subject((node,)),
+            )
         elif node not in stopped_nodes(facts):
-            yield Finding(Severity.BAD, ISOLATED.format(node=node), LOST_FIX.format(node=node))
+            yield Finding(
+                Severity.BAD, ISOLATED.format(node=node), LOST_FIX.format(node=node), subject=Subject((node,))
+            )
 
 
 def _check_down_links(found: tuple[LinkPair, ...], outages: tuple[Outage, ...]) -> Iterator[Finding]:
@@ -208,16 +228,16 @@ def _check_down_links(found: tuple[LinkPair, ...], outages: tuple[Outage, ...]) 
     reported = _outage_pairs(outages)
     for pair in found:
         if pair.one_sided:
-            yield Finding(Severity.BAD, _format_pair(pair, ONE_SIDED), ONE_SIDED_FIX)
+            yield Finding(Severity.BAD, _format_pair(pair, ONE_SIDED), ONE_SIDED_FIX, subject=pair.subject)
         elif pair.connected is False and pair not in reported:
             is_carried = (pair.a, pair.b) in carried
             text = _format_pair(pair, DOWN if is_carried else CUT_OFF)
-            yield Finding(Severity.WARNING if is_carried else Severity.BAD, text, DOWN_FIX)
+            yield Finding(Severity.WARNING if is_carried else Severity.BAD, text, DOWN_FIX, subject=pair.subject)
 
 
 def _check_nodes(facts: LinkFacts, lost: tuple[NodeName, ...]) -> Iterator[Finding]:
     for node in stopped_nodes(facts):
-        yield Finding(Severity.BAD, STOPPED.format(node=node), STOPPED_FIX.format(node=node))
+        yield Finding(Severity.BAD, STOPPED.format(node=node), STOPPED_FIX.format(node=node), subject=Subject((node,)))
     for node, reason in {**facts.log.silent, **facts.conf.silent, **facts.stats.silent}.items():
         if node in lost and node in facts.stats.silent:
             continue

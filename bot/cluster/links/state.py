@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 from typing import ClassVar, Self
 
@@ -12,7 +12,7 @@ from bot.cluster.corosync.cmap import parse_cmap
 from bot.cluster.corosync.log import CorosyncLog
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.links.failover_log import mark_link_tests
-from bot.core.action import NOT_QUERIED, CommandResult, ParseError, PerNode
+from bot.core.action import NOT_QUERIED, CommandResult, ParseError, PerNode, Subject
 from bot.core.names import NodeName
 
 _KEY = re.compile(r"stats\.knet\.node(\d{1,10})\.link(\d{1,9})\.(\w+)")
@@ -111,6 +111,10 @@ class LinkPair:
     is_ipv6: bool = False
 
     @property
+    def subject(self) -> Subject:
+        return Subject((self.a, self.b), link=self.link)
+
+    @property
     def ends(self) -> tuple[LinkStat, ...]:
         return tuple(end for end in (self.from_a, self.from_b) if end)
 
@@ -149,6 +153,13 @@ class LinkPair:
     @property
     def errors(self) -> int:
         return sum(end.tx_errors for end in self.ends)
+
+
+def common_subject(pairs: Collection[LinkPair]) -> Subject:
+    """Return the ends of all `pairs`, and their link if they share one."""
+    links = {pair.link for pair in pairs}
+    nodes = sorted({node for pair in pairs for node in (pair.a, pair.b)})
+    return Subject(tuple(nodes), link=links.pop() if len(links) == 1 else None)
 
 
 def link_pairs(facts: LinkFacts, conf: CorosyncConf) -> tuple[LinkPair, ...]:

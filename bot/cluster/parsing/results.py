@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable
 from typing import TypeVar
 
-from bot.core.action import Finding, PerNode, Severity
+from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -28,7 +28,7 @@ def _filter_nodes(each: PerNode[T], keep: Callable[[NodeName], bool]) -> PerNode
 
 
 def no_answer_finding(node: NodeName, why: Text) -> Finding:
-    return Finding(Severity.WARNING, NO_ANSWER.format(node=node, why=why))
+    return Finding(Severity.WARNING, NO_ANSWER.format(node=node, why=why), subject=Subject((node,)))
 
 
 def worst_severity(levels: Iterable[Severity], *, answered: bool = True) -> Severity:

@@ -6,7 +6,7 @@ from bot.cluster.quorum import qdevice_votes
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import failure_tolerance, min_expected_votes, suggest_expected, votes_needed
-from bot.core.action import Finding, Severity
+from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
 
 
@@ -45,7 +45,10 @@ def _margin_fix(views: ClusterViews) -> Text:
 def check_offline_nodes(views: ClusterViews) -> list[Finding]:
     # A node that responded is stopped or in another partition, which is reported separately.
     unreachable = [node for node in views.offline_nodes() if node not in views.quorum.by_node]
-    return [Finding(Severity.WARNING, OFFLINE.format(node=node), POWER.format(node=node)) for node in unreachable]
+    return [
+        Finding(Severity.WARNING, OFFLINE.format(node=node), POWER.format(node=node), subject=Subject((node,)))
+        for node in unreachable
+    ]
 
 
 def check_qdevice_vote(views: ClusterViews, view: QuorumView) -> list[Finding]:

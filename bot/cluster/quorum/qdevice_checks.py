@@ -8,7 +8,7 @@ from bot.cluster.conf.model import Device
 from bot.cluster.quorum import qdevice_votes
 from bot.cluster.quorum.qdevice import QdeviceDaemon
 from bot.cluster.quorum.views import ClusterViews, errors_by_node
-from bot.core.action import Finding, PerNode, Severity
+from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -17,7 +17,7 @@ def check_qdevice(views: ClusterViews, daemons: PerNode[QdeviceDaemon], device: 
     found = daemon_findings(views, daemons)
     known = errors_by_node(views.quorum, views.members)
     found += [
-        Finding(Severity.WARNING, DAEMON_UNKNOWN.format(node=node, why=reason))
+        Finding(Severity.WARNING, DAEMON_UNKNOWN.format(node=node, why=reason), subject=Subject((node,)))
         for node, reasons in errors_by_node(daemons).items()
         if node not in known
         for reason in reasons
@@ -27,7 +27,10 @@ def check_qdevice(views: ClusterViews, daemons: PerNode[QdeviceDaemon], device: 
         if views.file
         else []
     )
-    found += [Finding(Severity.BAD, HOST_IN_CLUSTER.format(host=device.host, node=node), MOVE_OUT) for node in inside]
+    found += [
+        Finding(Severity.BAD, HOST_IN_CLUSTER.format(host=device.host, node=node), MOVE_OUT, subject=Subject((node,)))
+        for node in inside
+    ]
     if len(views.ids) % 2:
         fix = REMOVE_IT if views.best and views.best.quorate and not views.missing() else None
         found.append(
@@ -62,18 +65,32 @@ def _group_nodes(found: list[Finding]) -> list[Finding]:
 
 
 def _merge(group: list[Finding]) -> Finding:
-    first, nodes = group[0], ", ".join(str(finding.text.values["node"]) for finding in group)
-    return replace(first, text=first.text.format(node=nodes), fix=first.fix and first.fix.format(node=nodes))
+    first, subject = group[0], Subject(tuple(node for finding in group for node in finding.subject.nodes))
+    nodes = ", ".join(subject.nodes)
+    return replace(
+        first, text=first.text.format(node=nodes), fix=first.fix and first.fix.format(node=nodes), subject=subject
+    )
 
 
 def _check_daemon(node: NodeName, daemon: QdeviceDaemon | None) -> list[Finding]:
     if daemon is None or daemon.connected:
         return []
     if not daemon.installed:
-        return [Finding(Severity.WARNING, NO_PACKAGE.format(node=node), INSTALL.format(node=node))]
+        return [
+            Finding(Severity.WARNING, NO_PACKAGE.format(node=node), INSTALL.format(node=node), subject=Subject((node,)))
+        ]
     if not daemon.running:
-        return [Finding(Severity.WARNING, DAEMON_OFF.format(node=node), START.format(node=node))]
-    return [Finding(Severity.WARNING, UNCONNECTED.format(node=node, host=daemon.host, state=daemon.state), CHECK_QNETD)]
+        return [
+            Finding(Severity.WARNING, DAEMON_OFF.format(node=node), START.format(node=node), subject=Subject((node,)))
+        ]
+    return [
+        Finding(
+            Severity.WARNING,
+            UNCONNECTED.format(node=node, host=daemon.host, state=daemon.state),
+            CHECK_QNETD,
+            subject=Subject((node,)),
+        )
+    ]
 
 
 def format_device_votes(device: Device) -> Text:

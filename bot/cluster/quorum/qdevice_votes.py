@@ -18,7 +18,7 @@ from bot.cluster.quorum.qdevice import QdeviceDaemon
 from bot.cluster.quorum.quorumtool import QdeviceVotes, QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import min_expected_votes, suggest_expected, votes_needed
-from bot.core.action import Finding, PerNode, Severity, blocker
+from bot.core.action import Finding, PerNode, Severity, Subject, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -149,9 +149,10 @@ def restore_findings(views: ClusterViews) -> list[Finding]:
     if not zeroed and not dead:
         return []
     text = (SUSPENDED if zeroed else NOT_COUNTED).format(nodes=", ".join(zeroed or dead))
+    subject = Subject(tuple(zeroed or dead))
     if refusals := restore_refusals(views):
-        return [Finding(Severity.WARNING, text, refusals[0].fix)]
-    return [Finding(Severity.WARNING, text, RESTORE, ask=RESTORE_COMMAND)]
+        return [Finding(Severity.WARNING, text, refusals[0].fix, subject=subject)]
+    return [Finding(Severity.WARNING, text, RESTORE, ask=RESTORE_COMMAND, subject=subject)]
 
 
 def _own_flags(view: QuorumView) -> str:

@@ -9,7 +9,7 @@ from typing import Any
 from bot.cluster.conf.model import CorosyncConf, newest_conf
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum.quorumtool import QdeviceVotes, Quorum, QuorumView
-from bot.core.action import Finding, PerNode, Severity
+from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -161,7 +161,9 @@ def pmxcfs_outages(views: ClusterViews) -> dict[NodeName, Finding]:
     """Find the nodes where pmxcfs is stopped or hangs, including those that reject the bot's login as a result."""
     lists = views.members.by_node
     found = {
-        node: Finding(Severity.BAD, NO_PMXCFS.format(node=node), START_PMXCFS.format(node=node))
+        node: Finding(
+            Severity.BAD, NO_PMXCFS.format(node=node), START_PMXCFS.format(node=node), subject=Subject((node,))
+        )
         for node, members in lists.items()
         if not members.mounted
     }
@@ -170,11 +172,16 @@ def pmxcfs_outages(views: ClusterViews) -> dict[NodeName, Finding]:
         # `online` follows the process group of pmxcfs, not corosync's membership (pve-cluster 9.1.6, status.c).
         online = [peer.nodes[node].online for peer in peers if node in peer.nodes]
         if why.code == "ssh.command-timeout" and node in views.quorum.by_node:
-            found[node] = Finding(Severity.BAD, PMXCFS_HANGS.format(node=node), RESTART_PMXCFS.format(node=node))
+            found[node] = Finding(
+                Severity.BAD, PMXCFS_HANGS.format(node=node), RESTART_PMXCFS.format(node=node), subject=Subject((node,))
+            )
         elif views.online(node) and online and not any(online):
             reason = KEYS_GONE if why.code == "ssh.login-refused" and why.values.get("user") == "root" else why
             found[node] = Finding(
-                Severity.BAD, PMXCFS_OFFLINE.format(node=node, why=reason), USE_CONSOLE.format(node=node)
+                Severity.BAD,
+                PMXCFS_OFFLINE.format(node=node, why=reason),
+                USE_CONSOLE.format(node=node),
+                subject=Subject((node,)),
             )
     return found
 
@@ -189,7 +196,10 @@ def _unreachable_finding(views: ClusterViews, node: NodeName, reason: Text) -> F
     known_from_peers = is_member is not None and node not in views.quorum.by_node
     text = MEMBER_UNREACHABLE if is_member and known_from_peers else UNREACHABLE
     return Finding(
-        Severity.WARNING, text.format(node=node, why=reason), REPORTED_BY_PEERS if known_from_peers else None
+        Severity.WARNING,
+        text.format(node=node, why=reason),
+        REPORTED_BY_PEERS if known_from_peers else None,
+        subject=Subject((node,)),
     )
 
 
@@ -197,7 +207,10 @@ def _check_stopped(views: ClusterViews) -> list[Finding]:
     if views.standalone:
         return []
     off = [node for node, quorum in views.quorum.by_node.items() if quorum.view is None and not views.is_unjoined(node)]
-    return [Finding(Severity.BAD, COROSYNC_STOPPED.format(node=node), READ_LOG.format(node=node)) for node in off]
+    return [
+        Finding(Severity.BAD, COROSYNC_STOPPED.format(node=node), READ_LOG.format(node=node), subject=Subject((node,)))
+        for node in off
+    ]
 
 
 def _check_partitions(views: ClusterViews) -> list[Finding]:
@@ -205,7 +218,10 @@ def _check_partitions(views: ClusterViews) -> list[Finding]:
     if best is None:
         return []
     apart = {node: view for node, view in views.by_node.items() if view.node_id not in best.member_ids}
-    sides = [Finding(Severity.BAD, OTHER_PARTITION.format(node=node), CHECK_LINKS) for node in apart]
+    sides = [
+        Finding(Severity.BAD, OTHER_PARTITION.format(node=node), CHECK_LINKS, subject=Subject((node,)))
+        for node in apart
+    ]
     if best.quorate and any(view.quorate for view in apart.values()):
         sides.insert(0, Finding(Severity.BAD, SPLIT_BRAIN, STOP_GUESTS))
     return sides
@@ -219,7 +235,12 @@ def _check_pmxcfs(views: ClusterViews) -> list[Finding]:
     return [
         *pmxcfs_outages(views).values(),
         *(
-            Finding(Severity.WARNING, READ_ONLY.format(node=node), WAIT_FOR_PMXCFS.format(node=node))
+            Finding(
+                Severity.WARNING,
+                READ_ONLY.format(node=node),
+                WAIT_FOR_PMXCFS.format(node=node),
+                subject=Subject((node,)),
+            )
             for node in read_only
         ),
     ]
@@ -260,12 +281,27 @@ def _check_inventory(views: ClusterViews) -> list[Finding]:
     unjoined = filter(views.is_unjoined, sorted(asked))
     return [
         *(
-            Finding(Severity.NOTE, UNJOINED.format(node=node, cluster=views.name), JOIN.format(node=node))
+            Finding(
+                Severity.NOTE,
+                UNJOINED.format(node=node, cluster=views.name),
+                JOIN.format(node=node),
+                subject=Subject((node,)),
+            )
             for node in unjoined
         ),
-        *(Finding(Severity.NOTE, NOT_CONFIGURED.format(node=node), CONFIGURE.format(node=node)) for node in unknown),
         *(
-            Finding(Severity.WARNING, NOT_IN_CLUSTER.format(node=node, cluster=views.name), UNCONFIGURE)
+            Finding(
+                Severity.NOTE, NOT_CONFIGURED.format(node=node), CONFIGURE.format(node=node), subject=Subject((node,))
+            )
+            for node in unknown
+        ),
+        *(
+            Finding(
+                Severity.WARNING,
+                NOT_IN_CLUSTER.format(node=node, cluster=views.name),
+                UNCONFIGURE,
+                subject=Subject((node,)),
+            )
             for node in foreign
         ),
     ]
