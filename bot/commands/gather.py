@@ -10,6 +10,7 @@ from typing import Any, Protocol, get_args, get_origin
 
 from bot.core import progress
 from bot.core.action import (
+    MAX_OUTPUT_BYTES,
     NOT_QUERIED,
     ApiFact,
     ApprovedPreconditions,
@@ -150,7 +151,7 @@ class FactCollector:
         """Run follow-up reads, on configured hosts only. Batched facts come last; the rest run in parallel."""
         kinds = {path: get_args(kind)[0] for path, kind, _ in declared_fields(type(facts)) if get_args(kind)}
         wanted = [
-            (path, RemoteCommand(node, argv))
+            (path, _call(kinds[path], node, argv))
             for path, by_node in further(facts).items()
             for node, argv in by_node.items()
             if node in {*self.nodes.names, *self.beside}
@@ -197,7 +198,7 @@ class FactCollector:
     def _read_per_node(self, kinds: Mapping[Any, Any]) -> dict[Any, PerNode[Any]]:
         nodes = self._target_nodes()
         over_ssh = {name: kind for name, kind in kinds.items() if not hasattr(kind, "PATH")}
-        outputs = iter(self._run([RemoteCommand(node, kind.ARGV) for kind in over_ssh.values() for node in nodes]))
+        outputs = iter(self._run([_call(kind, node, kind.ARGV) for kind in over_ssh.values() for node in nodes]))
         found = {
             name: _parse_results(kind, [(node, next(outputs)) for node in nodes]) for name, kind in over_ssh.items()
         }
@@ -224,7 +225,7 @@ class FactCollector:
 
     def _read_from_any(self, kind: type[Fact], order: Sequence[NodeName]) -> Any:
         for node in order:
-            each = _parse_results(kind, [(node, self._run([RemoteCommand(node, kind.ARGV)])[0])])
+            each = _parse_results(kind, [(node, self._run([_call(kind, node, kind.ARGV)])[0])])
             if each.by_node:
                 return each.any
         raise NodeUnreachableError(NO_NODE_RESPONDED.format(reason=next(iter(each.silent.values()))))
@@ -260,6 +261,10 @@ def _with_field(facts: Any, path: str, value: object) -> Any:
     return replace(facts, **{name: _with_field(getattr(facts, name), rest, value) if rest else value})
 
 
+def _call(kind: Any, node: NodeName, argv: tuple[str, ...]) -> RemoteCommand:
+    return RemoteCommand(node, argv, max_bytes=getattr(kind, "MAX_BYTES", MAX_OUTPUT_BYTES))
+
+
 def _parse_results(
     kind: type[Fact | ApiFact] | BatchedFact, answers: Sequence[tuple[NodeName, CommandResult | NodeUnreachableError]]
 ) -> PerNode[Any]:
@@ -272,7 +277,8 @@ def _parse_results(
         try:
             parsed[node] = kind.parse(output)
         except (ParseError, ValueError, ArithmeticError, RecursionError) as error:
-            errors[node] = UNPARSABLE_OUTPUT.format(command=_describe_source(kind), error=error)
+            text = OUTPUT_TOO_LARGE if output.truncated else UNPARSABLE_OUTPUT.format(error=error)
+            errors[node] = text.format(command=_describe_source(kind))
     return PerNode(parsed, errors)
 
 
@@ -295,4 +301,5 @@ def _digest(call: RemoteCommand, output: CommandResult | NodeUnreachableError) -
 NO_SUCH_NODE = Text("This cluster has no node “{node}”. Nodes: {known}")
 NO_NODE_RESPONDED = Text("No node responded. {reason}")
 UNPARSABLE_OUTPUT = Text("cannot parse the output of `{command}`: {error}")
+OUTPUT_TOO_LARGE = Text("the output of `{command}` is too large for the bot to read", code="ssh.output-too-large")
 NO_API = Text("No API token is configured for this cluster")

@@ -22,6 +22,7 @@ F_contra = TypeVar("F_contra", contravariant=True)
 
 
 READ_TIMEOUT_S = 20
+MAX_OUTPUT_BYTES = 1 << 20
 NOT_YET = 75  # a probe's exit code for "keep waiting"; EX_TEMPFAIL in sysexits.h
 Json: TypeAlias = "str | int | bool | list[Json] | dict[str, Json] | None"
 
@@ -65,11 +66,12 @@ class CommandResult:
 
 @dataclass(frozen=True)
 class RemoteCommand:
-    """A read-only command for one node. The timeout is also enforced on the node."""
+    """A read-only command for one node. The timeout is also enforced there. Each stream is cut at `max_bytes`."""
 
     node: NodeName
     argv: tuple[str, ...]
     timeout_s: int = READ_TIMEOUT_S
+    max_bytes: int = field(default=MAX_OUTPUT_BYTES, compare=False)
 
 
 class NodeUnreachableError(UserError):
@@ -84,7 +86,10 @@ class ParseError(BotError, ValueError):
 
 
 class Fact(Protocol):
-    """Information read from a node: `ARGV` is the command, and `parse` reads its output or raises `ParseError`."""
+    """Information read from a node: `ARGV` is the command, and `parse` reads its output or raises `ParseError`.
+
+    An optional `MAX_BYTES` raises the cap on its output.
+    """
 
     ARGV: ClassVar[tuple[str, ...]]
 
