@@ -23,6 +23,7 @@ class Storage:
         nodes: The nodes that may use it; empty for all.
         has_snapshot_chains: Whether snapshots are separate volumes (`snapshot-as-volume-chain`).
         bwlimit: The migration limit in bytes per second; 0 for none.
+        options: All settings, as in the file.
     """
 
     type: str
@@ -32,6 +33,7 @@ class Storage:
     bwlimit: int = 0
     is_shared: bool = False
     is_disabled: bool = False
+    options: Mapping[str, str] = field(default_factory=dict, compare=False)
 
 
 @dataclass(frozen=True)
@@ -63,6 +65,7 @@ def _parse_storage(entry: ConfigSection) -> Storage:
         bwlimit,
         is_shared=entry.type in _SHARED_TYPES or entry.get_bool("shared"),
         is_disabled=entry.get_bool("disable"),
+        options=entry.keys,
     )
 
 
