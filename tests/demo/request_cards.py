@@ -62,8 +62,14 @@ class Card:
         """Open the form and send it."""
         return self.send(self.open_form(user), user, typed, statement)
 
-    def open_form(self, user: str) -> str:
-        return str(self.click(user, "form/approve")["views"][-1]["id"])
+    def open_form(self, user: str, action: str = "form/approve") -> str:
+        """Click and wait for the new form. The click itself returns at any change, such as an update of the card."""
+        before = set(self._forms(user))
+        self.click(user, action)
+        return until(lambda: next((view for view in self._forms(user) if view not in before), None), lambda: self.text)
+
+    def _forms(self, user: str) -> list[str]:
+        return [one["id"] for one in self.demo.sim("state")["views"] if (one["user"], one["type"]) == (user, "modal")]
 
     def send(self, view_id: str, user: str, typed: str = "pve-prod", statement: str = "Plugs") -> dict[str, Any]:
         values = {"typed": typed, "statement": statement}

@@ -123,9 +123,9 @@ def test_those_who_can_approve_are_told_directly_and_nobody_else(card: Card) -> 
 
 
 def test_a_denial_stands_at_once_and_its_reason_follows(card: Card) -> None:
-    form = card.click("U0BOB", "deny")["views"][-1]
+    form = card.open_form("U0BOB", "deny")
     card.becomes("denied")
-    card.demo.sim("submit", user="U0BOB", view_id=form["id"], values={"reason": "pve02 still blinks"})
+    card.demo.sim("submit", user="U0BOB", view_id=form, values={"reason": "pve02 still blinks"})
     until(lambda: "pve02 still blinks" in card.text or None, lambda: card.text)
     assert "form/approve" not in card.buttons
 
