@@ -14,12 +14,13 @@ from typing import Any, ClassVar, Self
 from bot.cluster.parsing.json_output import read_json
 from bot.cluster.pve.guest_config import NODES_DIR
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity
-from bot.core.i18n import Text
+from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
 
 FILE_NAME = "pve-cluster-bot.json"
 _LINE = re.compile(rf"{NODES_DIR}/([^:]+)/{re.escape(FILE_NAME)}:(.*)")
-_OPTIONS = r"(?: --(?:to|shutdown|minutes) [A-Za-z0-9,-]+| --(?:no-)?reboot)*"
+_OPTIONAL_KEYS = ("kept", "targets")
+_OPTIONS = r"(?: --(?:to|shutdown|minutes|accept) [A-Za-z0-9,-]+| --(?:no-)?reboot| --drain)*"
 
 
 @dataclass(frozen=True)
@@ -30,9 +31,11 @@ class RunRecord:
         command: The command that finishes the run, without /pve-cluster. Empty if the record is damaged.
         boot_id: The node's boot ID when the run started.
         maintenance: Whether a run, and not an operator, enabled maintenance mode.
-        moved: The guests migrated away.
+        moved: The running guests migrated away.
         stopped: The guests shut down.
         osds: The OSDs on which a run set noout.
+        kept: The guests that ran on the node during an update without a drain.
+        targets: The VMID and target of each migration that HA does not place.
     """
 
     command: str = ""
@@ -42,9 +45,12 @@ class RunRecord:
     moved: tuple[int, ...] = ()
     stopped: tuple[int, ...] = ()
     osds: tuple[int, ...] = ()
+    kept: tuple[int, ...] = ()
+    targets: tuple[tuple[int, NodeName], ...] = ()
 
     def to_json(self) -> str:
-        return json.dumps(asdict(self), separators=(",", ":"))
+        data = {key: value for key, value in asdict(self).items() if value or key not in _OPTIONAL_KEYS}
+        return json.dumps(data, separators=(",", ":"))
 
     @classmethod
     def from_json(cls, node: str, text: str) -> Self:
@@ -61,8 +67,10 @@ class RunRecord:
                 moved=_ids(data["moved"]),
                 stopped=_ids(data["stopped"]),
                 osds=_ids(data["osds"]),
+                kept=_ids(data.get("kept", ())),
+                targets=tuple((_ids([vmid])[0], NodeName(name)) for vmid, name in data.get("targets", ())),
             )
-        except (ParseError, KeyError, TypeError):
+        except (KeyError, TypeError, ValueError, AttributeError, UserError):
             return cls()
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import partial
 
 from bot.cluster.operations.reboot.guests import scripts
-from bot.cluster.pve.onboot import OnBoot
+from bot.cluster.pve.onboot import OnBoot, Startup
 from bot.demo.cluster.handlers import ha_manager
 from bot.demo.cluster.handlers.guests import MEMORY, MOVE_S, TOOLS, move
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
@@ -19,8 +19,8 @@ LISTS = (("qm", "list"), ("pct", "list"))
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
-    if argv == OnBoot.ARGV:
-        return ProcessOutput(exit=1)  # no guest starts at boot
+    if argv in {OnBoot.ARGV, Startup.ARGV}:
+        return ProcessOutput(exit=1)  # no guest starts at boot or has a start order
     return _list(host, argv[0]) if argv in LISTS else None
 
 
