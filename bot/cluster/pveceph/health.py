@@ -2,17 +2,19 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any, ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
-from bot.core.action import CommandResult, Finding, Json, ParseError, PerNode, Severity
+from bot.core.action import CommandResult, Finding, Json, ParseError, PerNode, Severity, Subject
 from bot.core.i18n import Text
 
 TIMEOUT_S = 2
 NO_RESPONSE = 69  # EX_UNAVAILABLE
 
+CLOCK_SKEW = "MON_CLOCK_SKEW"
 HARMLESS_CHECKS = (
     # Tolerated by Proxmox's rolling restart (pve-manager 9.2.11, PVE/Ceph/Services.pm, check_health_acceptable).
     "AUTH_INSECURE_GLOBAL_ID_RECLAIM",
@@ -20,15 +22,24 @@ HARMLESS_CHECKS = (
     "BLUESTORE_DISK_SIZE_MISMATCH",
     "BLUESTORE_SLOW_OP_ALERT",
     "LARGE_OMAP_OBJECTS",
-    "MON_CLOCK_SKEW",
+    CLOCK_SKEW,
     "PG_NOT_DEEP_SCRUBBED",
     "PG_NOT_SCRUBBED",
     "RECENT_CRASH",
     "TELEMETRY_CHANGED",
+    # Added after 9.2.11 (classify_health_checks). Ceph 19.2.6 and 20.2.4 raise the AUTH checks, two of them as errors,
+    # until the keys are migrated, which needs restarted daemons first.
+    "AUTH_INSECURE_CLIENT_KEY_TYPE",
+    "AUTH_INSECURE_KEYS_ALLOWED",
+    "AUTH_INSECURE_KEYS_CREATABLE",
+    "AUTH_INSECURE_ROTATING_SERVICE_KEY_TYPE",
+    "AUTH_INSECURE_SERVICE_KEY_TYPE",
+    "AUTH_INSECURE_SERVICE_TICKETS",
+    "BLUESTORE_BLUEFS_OVERSIZED",
     # Raised by a partly updated cluster, and cleared only by restarting the remaining daemons.
     "DAEMON_OLD_VERSION",
 )
-"""Warnings that do not make it less safe to stop a node."""
+"""Health checks that do not make it less safe to stop a node, whatever their severity."""
 _RESTART_EFFECTS = frozenset(
     {"MON_DOWN", "OSD_DOWN", "OSD_HOST_DOWN", "OSD_FLAGS", "PG_DEGRADED", "FS_DEGRADED", "MDS_INSUFFICIENT_STANDBY"}
 )
@@ -116,12 +127,23 @@ def check_health(each: PerNode[CephStatus]) -> Iterator[Finding]:
         yield Finding(Severity.BAD, UNRESPONSIVE.format(seconds=TIMEOUT_S), CHECK_MONITORS)
     for check in status.checks:
         values = {"check": check.code, "message": check.message}
-        if check.is_error:
-            yield Finding(Severity.BAD, ERROR.format(**values), SEE_DETAIL)
+        if check.code == CLOCK_SKEW:
+            yield _clock_skew_finding(check, each)
         elif check.code in HARMLESS_CHECKS:
             yield Finding(Severity.NOTE, NOTICE.format(**values), SEE_DETAIL)
+        elif check.is_error:
+            yield Finding(Severity.BAD, ERROR.format(**values), SEE_DETAIL)
         else:
             yield Finding(Severity.WARNING, WARNING.format(**values), SEE_DETAIL)
+
+
+def _clock_skew_finding(check: HealthCheck, each: PerNode[CephStatus]) -> Finding:
+    """Ceph names the monitors that differ from the leader. Proxmox VE names each monitor after its node."""
+    named = re.findall(r"\bmon\.([\w-]+)", check.message)
+    nodes = tuple(node for node in (*each.by_node, *each.silent) if node in named)
+    fix = SYNC_CLOCK.format(nodes=", ".join(nodes)) if nodes else SYNC_MONITOR_CLOCKS
+    text = WARNING.format(check=check.code, message=check.message)
+    return Finding(Severity.WARNING, text, fix, subject=Subject(nodes=nodes))
 
 
 def is_restart_effect(finding: Finding) -> bool:
@@ -148,5 +170,7 @@ ERROR = Text("Ceph error {check}: {message}", code="ceph.error")
 WARNING = Text("Ceph warning {check}: {message}", code="ceph.warning")
 NOTICE = Text("Ceph reports {check}: {message}", code="ceph.notice")
 SEE_DETAIL = Text("Run `ceph health detail` on a Ceph node")
+SYNC_CLOCK = Text("Check time synchronization on {nodes}, then on the other monitors: `timedatectl`")
+SYNC_MONITOR_CLOCKS = Text("Check time synchronization on the monitors' nodes: `timedatectl`")
 SUMMARY = Text("{health}: {osds_up}/{osds} OSDs up, {monitors_up}/{monitors} monitors in quorum")
 NOT_RESPONDING = Text("Not responding")

@@ -12,7 +12,8 @@ from bot.core.action import NOT_YET
 # From pve-manager 9.2.11, PVE/Ceph/Services.pm.
 LOCK_PREFIX = "pve/ceph-bulk-restart/lock/"
 _LOCK_EXPIRY_S = 4 * 3600
-_HARMLESS_FLAGS = "noout|noscrub|nodeep-scrub|notieragent"
+_HARMLESS_FLAGS = "noout|noscrub|nodeep-scrub|nosnaptrim|noautoscale|notieragent"
+_FORMAT_FLAGS = "sortbitwise|recovery_deletes|purged_snapdirs|pglog_hardlimit"  # always set
 _MONITOR_SETTLE_S = 5
 
 # The client waits for minutes without monitor quorum, and indefinitely for a manager.
@@ -21,36 +22,70 @@ result=0
 refuse() {{ printf '%s\n' "$*"; result={NOT_YET}; }}
 run() {{ timeout -k 1 8 ceph "$@" </dev/null; }}
 query() {{ out=$(run "$@" 2>/dev/null) || {{ refuse "no response: ceph $*"; exit $result; }}; }}
+note() {{ :; }}
 lines() {{ printf '%s\n' "$out"; }}
 query_json() {{ query "$@" --format json; out=$(lines | tr -d ' \n"'); }}
 """
 
-# Placement group states come from the manager and are stale without one.
+_READ_PLACEMENT = r"""query_json node ls
+placement=$out
+ids() {
+  printf '%s\n' "$placement" | grep -o "[{,]$1:{[^}]*" | grep -Eo "[{,]$2(\.[^:]*)?:\[[^]]*" |
+    sed 's/.*\[//; s/,/ /g' | xargs
+}
+daemons_on() { for host; do for kind in mon mgr mds osd; do for id in $(ids $kind $host); do
+  echo "$kind.$id"
+done; done; done; }
+query osd dump
+"""
+
+# The arguments are the offline nodes. They explain missing replicas only if every missing OSD is theirs.
+_EXCUSE_OFFLINE = r"""absent=$(daemons_on "$@" | xargs)
+are_absent() { for daemon; do case " $absent " in *" $daemon "*) ;; *) return 1 ;; esac; done; }
+case $absent in *osd.*)
+  are_absent $(lines | grep -E '^osd\.[0-9]+ +down +in ' | cut -d' ' -f1) && excused='OSD_([A-Z]+_)?DOWN|PG_DEGRADED'
+esac
+"""
+
+# Placement group states come from the manager and are stale without one. A recovery in progress is never excused.
 _REQUIRE_CLEAN = r"""query_json status
 lines | grep -q 'mgrmap:{available:true' || { refuse 'no response: ceph-mgr'; exit $result; }
-unclean=$(lines | grep -o 'state_name:[^}]*' | grep -Ev ':active\+clean(\+(scrubbing|deep|snaptrim|snaptrim_wait))*,' |
+case $excused in *PG_DEGRADED*) settled='(clean|undersized)(\+degraded)?(\+remapped)?' ;; *) settled=clean ;; esac
+unclean=$(lines | grep -o 'state_name:[^}]*' | grep -Ev ":active\+$settled(\+(scrubbing|deep|snaptrim|snaptrim_wait))*," |
   sed 's/state_name:\(.*\),count:\(.*\)/\2 \1/' | paste -sd, - | sed 's/,/, /g')
 [ -z "$unclean" ] || refuse "PGs not clean: $unclean"
 """
 
-_FIND_DAEMONS = r"""node=$1
-query_json node ls
-ids() { lines | grep -o "[{,]$1:{[^}]*" | grep -Eo "[{,]$node(\.[^:]*)?:\[[^]]*" | sed 's/.*\[//; s/,/ /g' | xargs; }
-osd=$(ids osd) mon=$(ids mon) mgr=$(ids mgr) mds=$(ids mds)
+_FIND_DAEMONS = rf"""node=$1 excused=
+shift
+{_READ_PLACEMENT}osd=$(ids osd $node) mon=$(ids mon $node) mgr=$(ids mgr $node) mds=$(ids mds $node)
 """
 
-_LIST_DAEMONS = r"""for kind in mon mgr mds osd; do for id in $(ids $kind); do echo "daemon: $kind.$id"; done; done
-query osd dump
+_LIST_DAEMONS = r"""daemons_on $node | sed 's/^/daemon: /'
 for id in $osd; do lines | grep -q "^osd\.$id .*[ ,]noout[ ,]" && echo "noout: $id"; done
 echo "inspected: $node"
+note() { for check in $2; do echo "$1: $check"; done; }
 """
 
-# Muted checks start with "(MUTED". The summary of OSD_FLAGS does not name the flags, but its detail lines do.
-_JUDGE = rf"""[ -n "$osd$mon$mgr$mds" ] || exit 0
+# Flags are judged even if their check is muted: under nodown, for example, I/O hangs on a stopped OSD. They affect
+# only OSDs. The text of `osd dump` lacks the flags of CRUSH nodes, which the details of OSD_FLAGS name.
+_JUDGE_FLAGS = rf"""flags=$(lines | sed -n 's/^flags //p' | tr , '\n' | grep -Evx '{_HARMLESS_FLAGS}|{_FORMAT_FLAGS}' | paste -sd, -)
+own_flags=$(lines | sed -nE 's/^(osd\.[0-9]+) .*[ ,](noup|nodown|noin)[ ,].*/\1 has flags \2/p')
 query health detail
-harmless='{"|".join(HARMLESS_CHECKS)}'
-lines | grep ' has flags ' | grep -qv ' has flags noout$' || harmless="$harmless|OSD_FLAGS"
-checks=$(lines | grep -Ev "^\[WRN\] (($harmless):|OSDMAP_FLAGS: (({_HARMLESS_FLAGS}),?)+ flag)" |
+own_flags=$({{ lines | grep ' has flags ' | grep -v ' has flags noout$' || echo "$own_flags"; }} | xargs)
+[ -z "$osd" ] || [ -z "$flags" ] || refuse "warning: OSDMAP_FLAGS: $flags flag(s) set"
+[ -z "$osd" ] || [ -z "$own_flags" ] || refuse "warning: OSD_FLAGS: $own_flags"
+"""
+
+# Muted checks start with "(MUTED".
+_JUDGE = rf"""[ -n "$osd$mon$mgr$mds" ] || exit 0
+{_EXCUSE_OFFLINE}{_JUDGE_FLAGS}harmless='{"|".join(HARMLESS_CHECKS)}'
+monitors=$(lines | sed -n 's/^ *\(mon\.[^ ]*\) .* is down (out of quorum)$/\1/p')
+[ -n "$monitors" ] && are_absent $monitors && excused="MON_DOWN|$excused"
+[ -z "$absent" ] || excused="MDS_INSUFFICIENT_STANDBY|$excused"
+note tolerated "$(lines | sed -nE "s/^\[(WRN|ERR)\] ($harmless):.*/\2/p")"
+note offline "$(lines | sed -nE "s/^\[WRN\] ($excused):.*/\1/p")"
+checks=$(lines | grep -Ev "^\[(WRN|ERR)\] ($harmless|OSDMAP_FLAGS|OSD_FLAGS):|^\[WRN\] ($excused):" |
   sed -n 's/^\[ERR\]/error:/p; s/^\[WRN\]/warning:/p')
 [ -z "$checks" ] || refuse "$checks"
 {_REQUIRE_CLEAN}standbys=$(lines | sed -n 's/.*num_standbys:\([0-9]*\).*/\1/p')
@@ -72,10 +107,10 @@ exit $result
 """
 
 MAY_STOP = _COMMON + _FIND_DAEMONS + _JUDGE
-"""Takes the node's name."""
+"""Takes the node's name, then those of the offline nodes, whose missing daemons `ok-to-stop` alone judges."""
 
 INSPECT = _COMMON + _FIND_DAEMONS + _LIST_DAEMONS + _JUDGE
-"""`MAY_STOP`, preceded by the node's daemons and noout flags."""
+"""`MAY_STOP`, with the node's daemons, their noout flags and the health checks that it lets pass."""
 
 # An OSD that is down and out holds no data, and may have failed long ago. noout keeps the others in.
 DAEMONS_UP = rf"""{_COMMON}
@@ -93,4 +128,9 @@ exit $result
 """
 """Takes daemon names such as `osd.3`."""
 
-CLEAN = f"{_COMMON}{_REQUIRE_CLEAN}exit $result\n"
+CLEAN = f"""{_COMMON}excused=
+if [ $# -gt 0 ]; then
+{_READ_PLACEMENT}{_EXCUSE_OFFLINE}fi
+{_REQUIRE_CLEAN}exit $result
+"""
+"""Takes the names of the offline nodes."""

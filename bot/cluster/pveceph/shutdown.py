@@ -2,16 +2,33 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass
 from typing import Self
 
 from bot.cluster.pveceph import scripts
 from bot.cluster.pveceph.health import CHECK_MONITORS, SEE_DETAIL, CephStatus, cluster_status
-from bot.core.action import NOT_QUERIED, NOT_YET, CommandResult, Finding, FollowupReads, ParseError, PerNode, blocker
+from bot.core.action import (
+    NOT_QUERIED,
+    NOT_YET,
+    CommandResult,
+    Finding,
+    FollowupReads,
+    ParseError,
+    PerNode,
+    Severity,
+    blocker,
+)
 from bot.core.i18n import Text
 from bot.core.names import NodeName, truncate
 
 _MAX_DETAIL_CHARS = 300
+# Advice on tuning and housekeeping. Muting is suggested only for these, since it also hides a check from the watch.
+_ADVISORY_CHECK = re.compile(
+    r"BLUEFS_SPILLOVER|BLUESTORE_(FRAGMENTATION|FREE_FRAGMENTATION|LEGACY_STATFS|NO_PER_\w+)|MANY_OBJECTS_PER_PG"
+    r"|MGR_MODULE_DEPENDENCY|MON_MSGR2_NOT_ENABLED|OSD_UPGRADE_FINISHED|RECENT_MGR_MODULE_CRASH|(POOL_)?TOO_(FEW|MANY)_PGS"
+    r"|POOL_(APP_NOT_ENABLED|HAS_TARGET_SIZE_BYTES_AND_RATIO|PG_NUM_NOT_POWER_OF_TWO|TARGET_SIZE_BYTES_OVERCOMMITTED)"
+)
 
 
 @dataclass(frozen=True)
@@ -22,20 +39,25 @@ class CephNode:
         flagged: Its OSDs that have their own noout flag.
         obstacles: The reasons not to stop it, as (kind, detail).
         is_listed: Whether `daemons` and `flagged` are complete.
+        tolerated: The failing health checks that are harmless.
+        excused: The failing health checks that offline nodes explain.
     """
 
     daemons: tuple[str, ...] = ()
     flagged: tuple[int, ...] = ()
     obstacles: tuple[tuple[str, str], ...] = ()
     is_listed: bool = False
+    tolerated: tuple[str, ...] = ()
+    excused: tuple[str, ...] = ()
 
     @staticmethod
-    def argv(node: NodeName) -> tuple[str, ...]:
-        return ("sh", "-c", scripts.INSPECT, "ceph-node", node)
+    def argv(node: NodeName, offline: tuple[NodeName, ...] = ()) -> tuple[str, ...]:
+        return ("sh", "-c", scripts.INSPECT, "ceph-node", node, *offline)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        found: dict[str, list[str]] = {kind: [] for kind in ("daemon", "noout", "inspected", *_OBSTACLES)}
+        kinds = ("daemon", "noout", "inspected", "tolerated", "offline", *_OBSTACLES)
+        found: dict[str, list[str]] = {kind: [] for kind in kinds}
         for number, line in enumerate(output.stdout.splitlines(), 1):
             kind, _, detail = line.partition(": ")
             if kind not in found or (kind == "noout" and not detail.isdecimal()):
@@ -44,15 +66,19 @@ class CephNode:
         obstacles = tuple((kind, "; ".join(found[kind])) for kind in _OBSTACLES if found[kind])
         if output.truncated or output.exit != (NOT_YET if obstacles else 0) or not (obstacles or found["inspected"]):
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        return cls(tuple(found["daemon"]), tuple(map(int, found["noout"])), obstacles, bool(found["inspected"]))
+        daemons, flagged = tuple(found["daemon"]), tuple(map(int, found["noout"]))
+        return cls(
+            daemons, flagged, obstacles, bool(found["inspected"]), tuple(found["tolerated"]), tuple(found["offline"])
+        )
 
 
 @dataclass(frozen=True)
 class Facts:
-    """`node` describes the node to stop, and is keyed by the node that was asked."""
+    """`node` describes the node to stop, and is keyed by the node that was asked. `offline` lists other nodes."""
 
     status: PerNode[CephStatus]
     node: PerNode[CephNode] = NOT_QUERIED
+    offline: tuple[NodeName, ...] = ()
 
     @property
     def is_unknown(self) -> bool:
@@ -84,12 +110,20 @@ class Facts:
 
 
 def followup_facts(node: NodeName, facts: Facts) -> FollowupReads:
-    return {"node": {facts.executor(node): CephNode.argv(node)}} if cluster_status(facts.status) else {}
+    return {"node": {facts.executor(node): CephNode.argv(node, facts.offline)}} if cluster_status(facts.status) else {}
 
 
 def check(node: NodeName, facts: Facts) -> list[Finding]:
-    """Return the blockers of a shutdown of `node`. An unknown state blocks it."""
-    return [blocker(text, fix) for text, fix in find_obstacles(node, facts)]
+    """Return the blockers of a shutdown of `node`, or else the checks that it disregards. An unknown state blocks."""
+    found, own = [blocker(text, fix) for text, fix in find_obstacles(node, facts)], facts.node.any
+    if found or own is None:
+        return found
+    if own.excused:
+        text = DEGRADED.format(node=node, offline=", ".join(facts.offline), checks=", ".join(own.excused))
+        found.append(Finding(Severity.WARNING, text))
+    if own.tolerated:
+        found.append(Finding(Severity.WARNING, TOLERATED.format(checks=", ".join(own.tolerated))))
+    return found
 
 
 def find_obstacles(node: NodeName, facts: Facts) -> list[tuple[Text, Text | None]]:
@@ -100,8 +134,20 @@ def find_obstacles(node: NodeName, facts: Facts) -> list[tuple[Text, Text | None
     found: list[tuple[Text, Text | None]] = []
     for kind, detail in facts.node.any.obstacles:
         text, fix = _OBSTACLES[kind]
+        if kind == "warning":
+            fix = _advise_on_warnings(detail)
         found.append((text.format(node=node, detail=truncate(detail, _MAX_DETAIL_CHARS)), fix))
     return found
+
+
+def _advise_on_warnings(detail: str) -> Text:
+    if flags := re.match(r"OSDMAP_FLAGS: ([\w,-]+)", detail):
+        names = dict.fromkeys(re.sub("^pause(rd|wr)$", "pause", flag) for flag in flags[1].split(","))
+        return UNSET_FLAGS.format(command="; ".join(f"ceph osd unset {name}" for name in names))
+    checks = re.findall(r"(?:^|; )([A-Z][A-Z0-9_]+): ", detail)
+    if checks and all(map(_ADVISORY_CHECK.fullmatch, checks)):
+        return FIX_OR_MUTE.format(command="; ".join(f"ceph health mute {check} 4h" for check in checks))
+    return SEE_DETAIL
 
 
 NOT_CHECKED = Text("Cannot check whether Ceph depends on {node}: {why}", code="ceph.stop-not-checked")
@@ -110,7 +156,13 @@ NO_RESPONSE = Text(
 )
 ERRORS = Text("Ceph errors make it unsafe to stop {node}: {detail}", code="ceph.stop-errors")
 WARNINGS = Text("Ceph warnings may make it unsafe to stop {node}: {detail}", code="ceph.stop-warnings")
-FIX_OR_MUTE = Text("See `ceph health detail`. To accept a warning: `ceph health mute CODE 4h`")
+FIX_OR_MUTE = Text("See `ceph health detail`. To accept this for 4 hours: `{command}`")
+UNSET_FLAGS = Text("Find out why these flags were set. Once that work is finished: `{command}`")
+DEGRADED = Text(
+    "Ceph has less redundancy without {offline} ({checks}), but stays available without {node} too",
+    code="ceph.stop-degraded",
+)
+TOLERATED = Text("Ceph reports health checks that do not make a restart unsafe: {checks}", code="ceph.stop-tolerated")
 NOT_OK_TO_STOP = Text("Ceph needs the daemons on {node}: {detail}", code="ceph.not-ok-to-stop")
 ADD_REDUNDANCY = Text("Start or add daemons on other nodes first. Each pool must keep min_size replicas")
 NOT_CLEAN = Text("Ceph placement groups are not clean: {detail}", code="ceph.pgs-not-clean")
@@ -121,7 +173,7 @@ _OBSTACLES = {
     "no response": (NO_RESPONSE, CHECK_MONITORS),
     "error": (ERRORS, SEE_DETAIL),
     "not ok to stop": (NOT_OK_TO_STOP, ADD_REDUNDANCY),
-    "warning": (WARNINGS, FIX_OR_MUTE),
+    "warning": (WARNINGS, SEE_DETAIL),
     "PGs not clean": (NOT_CLEAN, AWAIT_RECOVERY),
     "bulk restart": (BULK_RESTART, AWAIT_TASK),
 }

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from shlex import quote
+from shlex import join
 
 from bot.cluster.changes.guards import build_guard, require_hostname
 from bot.cluster.pveceph import scripts
@@ -16,12 +16,13 @@ from bot.core.preconditions import precondition
 
 def gate(node: NodeName, facts: Facts, minutes: int = 10) -> tuple[Step, ...]:
     """Wait until `guard_lines` would pass."""
-    return _wait(node, facts, GATE.format(node=node), (scripts.MAY_STOP, "ceph-may-stop", node), minutes)
+    probe = (scripts.MAY_STOP, "ceph-may-stop", node, *facts.offline)
+    return _wait(node, facts, GATE.format(node=node), probe, minutes)
 
 
 def guard_lines(node: NodeName, facts: Facts) -> tuple[str, ...]:
     """Require that Ceph can do without the node."""
-    shell = f"(set -- {quote(node)}\n{scripts.MAY_STOP}) >&2 || exit 1"
+    shell = f"(set -- {join((node, *facts.offline))}\n{scripts.MAY_STOP}) >&2 || exit 1"
     return (precondition(OK_TO_STOP, shell),) if facts.daemons else ()
 
 
@@ -42,7 +43,7 @@ def wait_for_daemons(node: NodeName, facts: Facts, minutes: int = 10) -> tuple[S
 
 def wait_for_clean(node: NodeName, facts: Facts, minutes: int = 30) -> tuple[Step, ...]:
     """Wait for the placement groups, not for HEALTH_OK, which any flag or harmless warning prevents."""
-    return _wait(node, facts, CLEAN, (scripts.CLEAN, "ceph-clean"), minutes) if facts.osds else ()
+    return _wait(node, facts, CLEAN, (scripts.CLEAN, "ceph-clean", *facts.offline), minutes) if facts.osds else ()
 
 
 def _wait(node: NodeName, facts: Facts, title: Text, probe: tuple[str, ...], minutes: int) -> tuple[Step, ...]:

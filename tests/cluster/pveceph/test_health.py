@@ -40,6 +40,26 @@ def test_outages_are_problems_that_no_reboot_excuses(state, code):
     assert not health.is_restart_effect(finding)
 
 
+def reported(code, message, *, is_error=False):
+    own = CephStatus(is_set_up=True, health="HEALTH_WARN", checks=(health.HealthCheck(code, message, is_error),))
+    [finding] = health.check_health(PerNode(dict.fromkeys(("pve01", "pve02"), own), {}))
+    return finding
+
+
+@pytest.mark.parametrize(
+    ("code", "level"), [("AUTH_INSECURE_SERVICE_TICKETS", Severity.NOTE), ("AUTH_BAD_CAPS", Severity.BAD)]
+)
+def test_errors_are_judged_by_code(code, level):
+    assert reported(code, "text", is_error=True).level is level
+
+
+@pytest.mark.parametrize(("monitor", "nodes"), [("pve02", ("pve02",)), ("a", ())])
+def test_clock_skew_is_a_warning_about_the_monitors_node(monitor, nodes):
+    finding = reported("MON_CLOCK_SKEW", f"clock skew detected on mon.{monitor}")
+    assert (finding.level, finding.subject.nodes) == (Severity.WARNING, nodes)
+    assert finding.fix.values.get("nodes", "") == "".join(nodes)
+
+
 def test_a_missing_manager_is_not_excused():
     unexpected = [finding for finding in findings("no-manager") if not health.is_restart_effect(finding)]
     assert [finding.text.values["check"] for finding in unexpected] == ["MGR_DOWN"]

@@ -17,7 +17,7 @@ from tests.support.recorded_ceph import NODE, recorded, run_recorded
 DAEMONS = ("mon.pve01", "mgr.pve01", "mds.pve01", "osd.0", "osd.1")
 SET_UP = PerNode({NODE: CephStatus(is_set_up=True)}, {})
 PLANNED = Facts(SET_UP, PerNode({NODE: CephNode(DAEMONS, is_listed=True)}, {}))
-STATUS = "ceph status --format json"
+STATUS, DETAIL, DUMP = "ceph status --format json", "ceph health detail", "ceph osd dump"
 
 
 def inspect(state, node=NODE, changes=None):
@@ -70,11 +70,123 @@ def test_other_flags_block_both_on_an_osd_and_on_the_cluster():
 
 @pytest.mark.parametrize(
     ("line", "expected"),
-    [("[WRN] RECENT_CRASH", []), ("[WRN] RECENT_CRASH_2", ["stop-warnings"]), ("[ERR] RECENT_CRASH", ["stop-errors"])],
+    [
+        ("[WRN] RECENT_CRASH", []),
+        ("[WRN] RECENT_CRASH_2", ["stop-warnings"]),
+        ("[WRN] BLUESTORE_BLUEFS_OVERSIZED", []),
+        ("[WRN] MON_CLOCK_SKEW", []),
+        ("[ERR] AUTH_INSECURE_SERVICE_TICKETS", []),
+        ("[ERR] AUTH_BAD_CAPS", ["stop-errors"]),
+        ("[WRN] AUTH_EMERGENCY_CIPHERS_SET", ["stop-warnings"]),
+    ],
 )
 def test_warnings_are_judged_by_code(line, expected):
     """PegaProx/project-pegaprox#747 was held up by a harmless warning."""
     assert blockers(inspect("healthy", changes={"ceph health detail": ProcessOutput(f"{line}: text\n")})) == expected
+
+
+def verdicts(state, changes=None, node=NODE, offline=()):
+    """Return the findings, after checking that the wait and the guard come to the same verdict."""
+    own = CephNode.parse(run_recorded(state, CephNode.argv(node, offline), changes))
+    facts = Facts(SET_UP, PerNode({NODE: own}, {}), offline)
+    found = shutdown.check(node, facts)
+    blocks = any(finding.blocks for finding in found)
+    guard = ("sh", "-c", build_guard(*steps.guard_lines(node, facts)))
+    assert run_recorded(state, steps.gate(node, facts)[0].argv, changes).exit == (NOT_YET if blocks else 0)
+    assert run_recorded(state, guard, changes).exit == blocks
+    return {finding.code.removeprefix("ceph."): finding for finding in found}
+
+
+def test_unmigrated_keys_are_tolerated_and_shown():
+    errors = ["AUTH_INSECURE_SERVICE_KEY_TYPE", "AUTH_INSECURE_SERVICE_TICKETS"]
+    kinds = ("CLIENT_KEY_TYPE", "KEYS_ALLOWED", "KEYS_CREATABLE", "ROTATING_SERVICE_KEY_TYPE")
+    warnings = [f"AUTH_INSECURE_{kind}" for kind in kinds]
+    detail = "".join(f"[{'ERR' if code in errors else 'WRN'}] {code}: text\n" for code in errors + warnings)
+    [(code, finding)] = verdicts("healthy", {DETAIL: ProcessOutput(detail)}).items()
+    assert (code, finding.blocks) == ("stop-tolerated", False)
+    assert finding.text.values["checks"].split(", ") == errors + warnings
+    assert verdicts("healthy") == {}
+
+
+@pytest.mark.parametrize("muted", ["", "(MUTED, ttl 4h) "])
+@pytest.mark.parametrize(
+    ("flags", "fix"),
+    [
+        ("nodown,noout,norebalance", "ceph osd unset nodown; ceph osd unset norebalance"),
+        ("pauserd,pausewr", "ceph osd unset pause"),
+        ("noout,nosnaptrim,noautoscale", None),
+    ],
+)
+def test_flags_are_judged_whatever_is_muted(muted, flags, fix):
+    changes = edited(DUMP, "\nflags ", f"\nflags {flags},")
+    found = verdicts("healthy", changes | {DETAIL: ProcessOutput(f"{muted}[WRN] OSDMAP_FLAGS: {flags} flag(s) set\n")})
+    assert [finding.fix.values["command"] for finding in found.values()] == ([fix] if fix else [])
+
+
+@pytest.mark.parametrize(
+    "changes",
+    [
+        edited(DUMP, "exists,up", "exists,nodown,up"),
+        {DETAIL: ProcessOutput("(MUTED) [WRN] OSD_FLAGS: 1 OSDs or CRUSH nodes\n    host pve01 has flags nodown\n")},
+    ],
+    ids=["osd", "host"],
+)
+def test_muting_does_not_hide_the_flags_of_an_osd_or_host(changes):
+    assert verdicts("healthy", changes)["stop-warnings"].blocks
+
+
+@pytest.mark.parametrize(
+    ("checks", "command"),
+    [
+        (["POOL_APP_NOT_ENABLED"], "ceph health mute POOL_APP_NOT_ENABLED 4h"),
+        (["POOL_APP_NOT_ENABLED", "OSD_NEARFULL"], None),
+        (["PG_DEGRADED"], None),
+        (["MON_DOWN"], None),
+    ],
+)
+def test_muting_is_suggested_only_for_advisory_warnings(checks, command):
+    detail = ProcessOutput("".join(f"[WRN] {check}: text\n" for check in checks))
+    assert verdicts("healthy", {DETAIL: detail})["stop-warnings"].fix.values.get("command") == command
+
+
+def with_margin():
+    """The recording of pve01's outage, as if there were enough replicas and daemons to stop pve02 too."""
+    down = recorded("node-down")
+    status = replace(down[STATUS], stdout=down[STATUS].stdout.replace('"num_standbys":0', '"num_standbys":1'))
+    return {STATUS: status} | {line: ProcessOutput() for line in down if "ok-to-stop" in line}
+
+
+@pytest.mark.parametrize(
+    ("offline", "changes", "expected"),
+    [
+        (("pve01",), with_margin(), {"stop-degraded": False}),
+        (("pve01",), {}, {"not-ok-to-stop": True}),
+        (("pve03",), with_margin(), {"stop-warnings": True, "pgs-not-clean": True}),
+        (("pve09",), with_margin(), {"stop-warnings": True, "pgs-not-clean": True}),
+        ((), with_margin(), {"stop-warnings": True, "pgs-not-clean": True}),
+    ],
+)
+def test_an_offline_node_excuses_only_its_own_daemons(offline, changes, expected):
+    found = verdicts("node-down", changes, "pve02", offline)
+    assert {code: finding.blocks for code, finding in found.items()} == expected
+
+
+@pytest.mark.parametrize(
+    ("line", "old", "new", "code"),
+    [
+        (STATUS, "+degraded", "+degraded", 0),
+        (STATUS, "+degraded", "+degraded+remapped+backfilling", NOT_YET),
+        (STATUS, "active+undersized+degraded", "undersized+degraded+peered", NOT_YET),
+        (DUMP, "osd.3 up  ", "osd.3 down", NOT_YET),
+    ],
+)
+def test_with_an_offline_node_recovery_must_still_finish(line, old, new, code):
+    changes = with_margin()
+    output = (recorded("node-down") | changes)[line]
+    changes[line] = replace(output, stdout=output.stdout.replace(old, new))
+    [wait] = steps.wait_for_clean("pve02", replace(PLANNED, offline=("pve01",)))
+    assert run_recorded("node-down", wait.argv, changes).exit == code
+    assert ("pgs-not-clean" in verdicts("node-down", changes, "pve02", ("pve01",))) == bool(code)
 
 
 @pytest.mark.parametrize(("age_s", "expected"), [(4 * 3600 - 1, ["bulk-restart"]), (4 * 3600, [])])

@@ -25,8 +25,8 @@ UNMASK = Text(
 )
 RELOAD = verbatim("/pve-cluster corosync reload")
 RESTORE_SETTING = Text(
-    "Manually restore the running value in corosync.conf and raise config_version. Or, if a brief loss of "
-    "quorum is acceptable, run on all nodes at once: systemctl restart corosync"
+    "Manually restore the running value in corosync.conf and raise config_version. Or, if a loss of quorum is "
+    "acceptable, disarm HA, then run on all nodes at once: systemctl restart corosync"
 )
 LINT = Text("For details: /pve-cluster corosync lint")
 RETRY = Text("Try again when the node responds")

@@ -45,7 +45,7 @@ class Facts(gates.Facts, PackageFacts):
 
     @cached_property
     def for_ceph(self) -> ceph.Facts:
-        return ceph.Facts(self.ceph_status, self.ceph_node)
+        return ceph.Facts(self.ceph_status, self.ceph_node, self.views.offline_nodes())
 
     def records_for(self, node: NodeName) -> RunRecords | None:
         """Return the records as the main partition has them, or as `node` does if corosync runs nowhere."""

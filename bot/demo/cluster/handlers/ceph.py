@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import shlex
+from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
@@ -48,6 +49,14 @@ def _warnings(state: ClusterState) -> dict[str, str]:
     return found
 
 
+def _health_lines(state: ClusterState) -> Iterator[str]:
+    for code, text in _warnings(state).items():
+        yield f"[WRN] {code}: {text}"
+        for rank, node in enumerate(state.layout.ceph):
+            if code == "MON_DOWN" and node not in _running(state):
+                yield f"    mon.{node} (rank {rank}) addr v2:{node}:3300/0 is down (out of quorum)"
+
+
 def _status(state: ClusterState) -> dict[str, Any]:
     up, total = _running(state), len(state.layout.ceph)
     checks = {
@@ -81,7 +90,7 @@ def _answers(state: ClusterState) -> dict[str, ProcessOutput]:
         STATUS: json.dumps(_status(state)),
         NODES: json.dumps(placement),
         "mgr dump --format json": json.dumps({"active_name": up[0], "standbys": standbys}),
-        "health detail": "\n".join(f"[WRN] {code}: {text}" for code, text in _warnings(state).items()) or "HEALTH_OK",
+        "health detail": "\n".join(_health_lines(state)) or "HEALTH_OK",
         "osd dump": "\n".join(_osd_line(state, osd, is_up=node in up) for node in nodes for osd in _osds(state, node)),
         f"config-key dump {LOCK_PREFIX}": "{}",
     }
@@ -119,7 +128,7 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
             return _answers(host.now)[STATUS] if _has_quorum(host.now) else ProcessOutput(exit=NO_RESPONSE)
         case Ceph.ARGV:
             return _commands(host)["ceph", *NODES.split()]
-        case ("sh", "-c", _, "ceph-node", _):
+        case ("sh", "-c", _, "ceph-node", *_):
             return run_guard(shlex.join(argv), _commands(host), READ_TIMEOUT_S)
         case ("ceph", *_):
             return _commands(host).get(argv)
