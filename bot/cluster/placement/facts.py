@@ -1,0 +1,44 @@
+"""The reads that only placement needs. None of them starts a Proxmox VE program."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from bot.cluster.ha.balancer import LoadBalancer
+from bot.cluster.host.hardware import Interfaces, Processor
+from bot.cluster.pve.guest_needs import GuestConfigs
+from bot.cluster.pve.mappings import Mappings
+from bot.cluster.quorum.views import ClusterViews
+from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode, followups_in
+from bot.core.names import NodeName
+
+FIELD = "placement"
+"""The name of the facts field that holds `PlacementFacts`."""
+
+
+@dataclass(frozen=True)
+class PlacementFacts(FactGroup):
+    configs: PerNode[GuestConfigs] = NOT_QUERIED
+    processors: PerNode[Processor] = NOT_QUERIED
+    interfaces: PerNode[Interfaces] = NOT_QUERIED
+    mappings: PerNode[Mappings] = NOT_QUERIED
+    balancer: PerNode[LoadBalancer] = NOT_QUERIED
+
+
+def followup_facts(views: ClusterViews, *, guests_of: NodeName | None = None) -> FollowupReads:
+    """Request the guests of one node or of all. Each member reads its own, and one also those of absent nodes."""
+    ring = views.ring
+    if not ring:
+        return {}
+    first = views.lowest_node
+    folders: dict[NodeName, list[NodeName]] = {}
+    for node in (guests_of,) if guests_of else views.ids:
+        folders.setdefault(node if node in ring else first, []).append(node)
+    reads = {
+        "configs": {reader: GuestConfigs.argv(*nodes) for reader, nodes in folders.items()},
+        "processors": dict.fromkeys(ring, Processor.ARGV),
+        "interfaces": dict.fromkeys(ring, Interfaces.ARGV),
+        "mappings": {first: Mappings.ARGV},
+        "balancer": {first: LoadBalancer.ARGV},
+    }
+    return followups_in(FIELD, reads)

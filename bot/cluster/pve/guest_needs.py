@@ -1,0 +1,263 @@
+"""What each guest needs from its node, according to its configuration file in /etc/pve/nodes."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import ClassVar, Self
+
+from bot.cluster.pve.guest_config import NODES_DIR
+from bot.cluster.pve.resources import LXC, QEMU
+from bot.core.action import CommandResult, ParseError
+from bot.core.names import NodeName
+
+_VOLUME_KEYS = "rootfs|vmstate|(mp|ide|sata|scsi|virtio|efidisk|tpmstate|unused)[0-9]+"
+_DEVICE_KEYS = "ivshmem|amd-sev|intel-tdx|(hostpci|usb|virtiofs|serial|parallel|dev)[0-9]+"
+# Nothing else: a guest's file may hold passwords.
+_PATTERN = rf"^(\[|(lock|memory|hugepages|cpu|cores|sockets|net[0-9]+|{_VOLUME_KEYS}|{_DEVICE_KEYS}):)"
+_LINE = re.compile(rf"{NODES_DIR}/[^/]+/(qemu-server|lxc)/(\d{{1,9}})\.conf:(.*)")
+_VOLUME_KEY, _DEVICE_KEY = re.compile(_VOLUME_KEYS), re.compile(_DEVICE_KEYS)
+_MAPPING_TYPES = {"hostpci": "pci", "usb": "usb", "virtiofs": "directory"}
+_LIVE_ONLY = frozenset({"amd-sev", "intel-tdx"})
+# Made at each boot, whatever the hardware (kmod static-nodes).
+_UNIVERSAL_DEVICES = frozenset({"/dev/net/tun", "/dev/fuse"})
+# local-lvm:base-9-disk-0/vm-100-disk-0, local:9/base-9-disk-0.qcow2/100/vm-100-disk-0.qcow2 (Storage, parse_volname)
+_BASE = re.compile(r"([^:]+:(?:\d+/)?base-\d+-[^/]+)/(?:\d+/)?[^/]+")
+_CLOUDINIT = re.compile(r"vm-\d+-cloudinit")
+_SIZE = re.compile(r"(\d{1,15}(?:\.\d+)?)([KMGT]?)")
+_UNALLOCATED = re.compile(r"[^:]+:[\d.]+")  # a pending mount point such as local-lvm:8
+_FACTORS = {"": 1, "K": 1024, "M": 1024**2, "G": 1024**3, "T": 1024**4}
+_TRUE = frozenset({"1", "on", "yes", "true"})
+_PENDING = frozenset({"pending", "pve:pending"})
+
+
+@dataclass(frozen=True)
+class Disk:
+    """One guest volume.
+
+    Attributes:
+        volume: A volume ID such as `local-lvm:vm-101-disk-0`.
+        size: In bytes; 0 if unknown.
+        cdrom_snapshots: For a CD image, the snapshots in which it is inserted.
+        is_shared: Whether the drive itself is marked as available on every node.
+        discards: Whether the drive has `discard=on`.
+    """
+
+    volume: str
+    size: int = 0
+    is_cdrom: bool = False
+    in_snapshot: bool = False
+    replicate: bool = True
+    is_attached: bool = True
+    cdrom_snapshots: tuple[str, ...] = ()
+    is_shared: bool = False
+    discards: bool = False
+
+    @property
+    def storage(self) -> str:
+        """The storage ID, or "" for a host path or the host's CD drive."""
+        return "" if self.volume.startswith("/") or ":" not in self.volume else self.volume.partition(":")[0]
+
+    @property
+    def is_cloudinit(self) -> bool:
+        return _CLOUDINIT.search(self.volume) is not None
+
+    @property
+    def is_linked(self) -> bool:
+        """Whether it is a linked clone (`base-…/vm-…`)."""
+        return _BASE.fullmatch(self.volume) is not None
+
+    @property
+    def base(self) -> str:
+        """The base volume of a linked clone. Other volumes raise `ValueError`."""
+        match = _BASE.fullmatch(self.volume)
+        if match is None:
+            raise ValueError(f"{self.volume} is not a linked clone")
+        return match[1]
+
+
+@dataclass(frozen=True)
+class GuestNeeds:
+    """One guest's configuration. Devices follow qemu-server 9.2.6, QemuMigrate/Helpers.pm: check_local_resources.
+
+    Attributes:
+        disks: All volumes, including those of snapshots and pending changes, which migrate too.
+        devices: The host devices that tie a VM to its node.
+        live_devices: The features that tie a VM to its node only while it runs.
+        mappings: The type and name of each mapped device, by its key.
+        mounts: A container's bind and device mounts that are not shared.
+        wants: Passed-through devices that a container needs to start.
+        bridges: Bridges and SDN VNets.
+        has_firewall: Whether the firewall is enabled on a network device.
+        cpu: A VM's CPU type, or "" for the default.
+        vcpus: A VM's sockets times cores; 0 for a container, whose count is only a limit.
+        memory: The configured memory in bytes; 0 if unset.
+        pins_memory: Whether huge pages or a PCI device make the VM allocate all of it.
+    """
+
+    lock: str = ""
+    disks: tuple[Disk, ...] = ()
+    devices: tuple[str, ...] = ()
+    live_devices: tuple[str, ...] = ()
+    mappings: Mapping[str, tuple[str, str]] = field(default_factory=dict)
+    mounts: tuple[str, ...] = ()
+    wants: tuple[str, ...] = ()
+    bridges: tuple[str, ...] = ()
+    has_firewall: bool = False
+    cpu: str = ""
+    vcpus: int = 0
+    memory: int = 0
+    pins_memory: bool = False
+
+
+@dataclass(frozen=True)
+class GuestConfigs:
+    """The needs of the guests of some nodes. Any member can read them, also for a node that is dead."""
+
+    MAX_BYTES: ClassVar[int] = 8 << 20
+
+    by_id: Mapping[int, GuestNeeds] = field(default_factory=dict)
+
+    @staticmethod
+    def argv(*nodes: NodeName) -> tuple[str, ...]:
+        return ("grep", "-rE", "--include=*.conf", _PATTERN, *(f"{NODES_DIR}/{node}" for node in nodes))
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        require_grep_output(output)
+        files: dict[tuple[int, str], list[str]] = {}
+        for number, line in enumerate(output.stdout.splitlines(), 1):
+            if match := _LINE.fullmatch(line):
+                files.setdefault((int(match[2]), LXC if match[1] == LXC else QEMU), []).append(match[3])
+            elif not line.startswith(f"{NODES_DIR}/"):
+                raise ParseError(f"line {number}: {line[:80]!r}")
+        return cls({id_: parse_needs(kind, lines) for (id_, kind), lines in files.items()})
+
+
+def require_grep_output(output: CommandResult) -> None:
+    """Raise `ParseError` unless grep read everything that exists. A guest's file vanishes when it migrates."""
+    errors = output.stderr.splitlines()
+    is_complete = output.exit in {0, 1} or (output.exit == 2 and bool(errors))
+    if not is_complete or output.truncated or not all("No such file or directory" in line for line in errors):
+        raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+
+
+def parse_needs(kind: str, lines: Sequence[str]) -> GuestNeeds:
+    """Parse the lines of a configuration file. Unknown keys are ignored."""
+    entries = [*_entries(lines)]
+    now = {key: value for section, key, value in entries if not section}
+    nics = [_options(value) for key, value in now.items() if re.fullmatch(r"net\d+", key)]
+    needs = GuestNeeds(
+        lock=now.get("lock", ""),
+        disks=_disks(kind, entries),
+        bridges=tuple(sorted({nic["bridge"] for nic in nics if nic.get("bridge")})),
+        has_firewall=any(nic.get("firewall") in _TRUE for nic in nics),
+        memory=_number(_main(now.get("memory", ""), "current"), 0) * 1024**2,
+    )
+    return _with_container_paths(needs, now) if kind == LXC else _with_vm_hardware(needs, now)
+
+
+def _entries(lines: Sequence[str]) -> Iterator[tuple[str, str, str]]:
+    """Yield (section, key, value). Special sections, such as the cloud-init state, are skipped."""
+    section = ""
+    for line in lines:
+        key, colon, value = line.partition(":")
+        if line.startswith("["):
+            section = line.strip().strip("[]") or "?"
+        elif colon and not section.startswith("special:"):
+            yield section, key, value.strip()
+
+
+def _disks(kind: str, entries: Sequence[tuple[str, str, str]]) -> tuple[Disk, ...]:
+    """Collect the volumes (qemu-server 9.2.6, QemuServer.pm: foreach_volid; pve-container 6.1.10, LXC/Migrate.pm)."""
+    disks: dict[str, Disk] = {}
+    for section, key, value in entries:
+        if not _VOLUME_KEY.fullmatch(key):
+            continue
+        new = _disk(value, is_attached=not section and not key.startswith("unused"))
+        if not (new.storage or (kind == QEMU and new.is_cdrom and new.volume != "none")):
+            continue
+        disk = disks.setdefault(new.volume, new)
+        if section and section.lower() not in _PENDING:
+            # Cloud-init images and saved states migrate despite snapshots (QemuMigrate.pm).
+            held = (*disk.cdrom_snapshots, section) if disk.is_cdrom else ()
+            disks[new.volume] = replace(
+                disk, in_snapshot=key != "vmstate" and not disk.is_cloudinit, cdrom_snapshots=held
+            )
+    return tuple(disk for disk in disks.values() if not _UNALLOCATED.fullmatch(disk.volume))
+
+
+def _disk(value: str, *, is_attached: bool) -> Disk:
+    options, volume = _options(value), _volume(value)
+    size = _SIZE.fullmatch(options.get("size", ""))
+    return Disk(
+        volume,
+        int(float(size[1]) * _FACTORS[size[2]]) if size else 0,
+        is_cdrom=(options.get("media") == "cdrom" or volume == "cdrom") and not _CLOUDINIT.search(volume),
+        replicate=options.get("replicate", "1") in _TRUE,
+        is_attached=is_attached,
+        is_shared=options.get("shared") in _TRUE,
+        discards=options.get("discard") == "on",
+    )
+
+
+def _local_paths(now: Mapping[str, str]) -> tuple[str, ...]:
+    """Name the disks and mount points that are host paths and not marked as shared."""
+    disks = {key: _disk(value, is_attached=True) for key, value in now.items() if _VOLUME_KEY.fullmatch(key)}
+    return tuple(
+        f"{key} ({disk.volume})"
+        for key, disk in disks.items()
+        if disk.volume.startswith("/") and not disk.is_shared and not disk.is_cdrom
+    )
+
+
+def _with_container_paths(needs: GuestNeeds, now: Mapping[str, str]) -> GuestNeeds:
+    paths = (_main(value, "path") for key, value in now.items() if re.fullmatch(r"dev\d+", key))
+    wants = tuple(path for path in paths if path not in _UNIVERSAL_DEVICES)
+    # `shared` has no effect on a container's storage volumes (pve-container 6.1.10, LXC/Migrate.pm).
+    disks = tuple(replace(disk, is_shared=False) for disk in needs.disks)
+    return replace(needs, disks=disks, mounts=_local_paths(now), wants=wants)
+
+
+def _with_vm_hardware(needs: GuestNeeds, now: Mapping[str, str]) -> GuestNeeds:
+    devices = {key: value for key, value in now.items() if _DEVICE_KEY.fullmatch(key) and not _is_emulated(key, value)}
+    mappings = {key: mapping for key, value in devices.items() if (mapping := _mapping(key, value))}
+    return replace(
+        needs,
+        devices=(*sorted(devices.keys() - mappings.keys() - _LIVE_ONLY), *_local_paths(now)),
+        live_devices=tuple(sorted(_LIVE_ONLY.intersection(devices))),
+        mappings=mappings,
+        cpu=_main(now.get("cpu", ""), "cputype"),
+        vcpus=_number(now.get("sockets", ""), 1) * _number(now.get("cores", ""), 1),
+        pins_memory="hugepages" in now or any(key.startswith("hostpci") for key in devices),
+    )
+
+
+def _is_emulated(key: str, value: str) -> bool:
+    return value == "socket" or (key.startswith("usb") and _main(value, "host").lower() == "spice")
+
+
+def _mapping(key: str, value: str) -> tuple[str, str] | None:
+    type_ = _MAPPING_TYPES.get(key.rstrip("0123456789"), "")
+    name = _main(value, "dirid") if type_ == "directory" else _options(value).get("mapping")
+    return (type_, name) if type_ and name else None
+
+
+def _options(value: str) -> dict[str, str]:
+    """Parse a property string. The value without a key is stored under ""."""
+    parts = (part.partition("=") for part in value.split(","))
+    return {key if equals else "": option if equals else key for key, equals, option in parts if key}
+
+
+def _main(value: str, *default_keys: str) -> str:
+    options = _options(value)
+    return next((options[key] for key in ("", *default_keys) if key in options), "")
+
+
+def _volume(value: str) -> str:
+    return _main(value, "file", "volume")
+
+
+def _number(value: str, default: int) -> int:
+    return int(value) if re.fullmatch(r"[0-9]{1,12}", value) else default
