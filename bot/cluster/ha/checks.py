@@ -30,20 +30,20 @@ def check_ha(
     rules: PerNode[HaRules] = NOT_QUERIED,
 ) -> list[Finding]:
     """Return HA's problems, worst first. Without quorum no daemon can write, so only services in error are reported."""
-    state = _from_main_partition(views, ha)
+    state = from_main_partition(views, ha)
     if state is None:
         return []
     if views.best is None or not views.best.quorate:
         return [*check_service_errors(state)]
-    configured = _from_main_partition(views, resources)
+    configured = from_main_partition(views, resources)
     master = master_problem(views, ha, lrm, clocks, resources=resources)
     found = [
         *([master] if master else []),
-        *_check_recovery(views, state, configured or HaResources(), _from_main_partition(views, rules) or HaRules()),
+        *_check_recovery(views, state, configured or HaResources(), from_main_partition(views, rules) or HaRules()),
         *_check_lost_nodes(views, state, has_master=master is None or master.code == MASTER_OFFLINE.code),
         *check_service_errors(state),
     ]
-    if (lrms := _from_main_partition(views, lrm)) and _is_in_use(state, configured):
+    if (lrms := from_main_partition(views, lrm)) and _is_in_use(state, configured):
         lrms = lrms.with_clocks(clocks)
         found += [*check_active_lrms(views, state, lrms), *_check_standby_lrms(views, state, lrms)]
     return found
@@ -58,14 +58,14 @@ def master_problem(
     resources: PerNode[HaResources] = NOT_QUERIED,
 ) -> Finding | None:
     """Return a finding if a quorate cluster uses HA and no master would carry out a command."""
-    state = _from_main_partition(views, ha)
+    state = from_main_partition(views, ha)
     if state is None or views.best is None or not views.best.quorate:
         return None
-    if not _is_in_use(state, _from_main_partition(views, resources)):
+    if not _is_in_use(state, from_main_partition(views, resources)):
         return None
     if state == Ha():
         return Finding(Severity.BAD, MASTER_MISSING, CHECK_CRM)
-    age_s = master_age_s(state, _from_main_partition(views, lrm), clocks)
+    age_s = master_age_s(state, from_main_partition(views, lrm), clocks)
     if age_s is None or age_s <= STALE_S:
         return None
     if age_s <= _TAKEOVER_S and state.master not in _online(views):
@@ -88,7 +88,7 @@ def master_age_s(ha: Ha, lrms: Lrms | None, clocks: PerNode[Clock]) -> int | Non
     return max(0, now_s - ha.timestamp_s)
 
 
-def _from_main_partition(views: ClusterViews, each: PerNode[T]) -> T | None:
+def from_main_partition(views: ClusterViews, each: PerNode[T]) -> T | None:
     """Return an answer from the main partition. Other nodes have an outdated /etc/pve."""
     ring = views.ring
     return next((answer for node, answer in each.by_node.items() if node in ring), None)

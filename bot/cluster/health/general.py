@@ -23,16 +23,37 @@ MAX_CLOCK_SKEW_US = 1_000_000  # pvecm.adoc requires synchronized clocks; Proxmo
 
 
 def check(facts: Facts) -> Iterator[Finding]:
+    for each in (check_names, check_clocks, check_nodes, check_host_keys, check_ha, check_leftovers):
+        yield from each(facts)
+
+
+def check_names(facts: Facts) -> Iterator[Finding]:
     for node in facts.nodes:
         yield from _check_hostname(facts, node)
+
+
+def check_clocks(facts: Facts) -> Iterator[Finding]:
+    for node in facts.nodes:
         yield from _check_clock(facts, node)
-    yield from facts.health.findings(facts.resources)
-    yield from stale_keys(facts.views, facts.pinned_keys, facts.host_keys)
+
+
+def check_nodes(facts: Facts) -> Iterator[Finding]:
+    return facts.health.findings(facts.resources)
+
+
+def check_host_keys(facts: Facts) -> Iterator[Finding]:
+    return stale_keys(facts.views, facts.pinned_keys, facts.host_keys)
+
+
+def check_ha(facts: Facts) -> Iterator[Finding]:
     yield from _check_single_link(facts)
     yield from _check_ha(facts)
+    yield from _check_corosync_version(facts)
+
+
+def check_leftovers(facts: Facts) -> Iterator[Finding]:
     yield from _check_stale_node_dirs(facts)
     yield from _check_orphaned_jobs(facts)
-    yield from _check_corosync_version(facts)
 
 
 def _check_hostname(facts: Facts, node: NodeName) -> Iterator[Finding]:

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import TypeVar
 
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.ha.config import HaResources
+from bot.cluster.health.cause_facts import CauseFacts
 from bot.cluster.health.coverage import Reads
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.root_disk import RootDisk, RootInodes
@@ -37,6 +38,7 @@ class NodeHealth:
     logs: PerNode[PmxcfsLog]
     clocks: PerNode[Clock]
     inodes: PerNode[RootInodes]
+    causes: CauseFacts = field(default_factory=CauseFacts)
 
     @property
     def reads(self) -> Reads:

@@ -9,7 +9,8 @@ from typing import ClassVar, Self
 from bot.core.action import CommandResult, ParseError
 
 COROSYNC, PMXCFS = "corosync", "pve-cluster"
-HA_UNITS = ("pve-ha-crm", "pve-ha-lrm", "watchdog-mux")
+CRM, WATCHDOG_MUX = "pve-ha-crm", "watchdog-mux"
+HA_UNITS = (CRM, "pve-ha-lrm", WATCHDOG_MUX)
 DAEMONS = ("pvestatd", "pvedaemon", "pveproxy", "pvescheduler", *HA_UNITS)
 _KEYS = ("Id", "LoadState", "ActiveState", "Result", "ExecMainStatus")
 _SUFFIX = ".service"
@@ -96,10 +97,43 @@ class Daemons:
             raise ParseError("no Proxmox VE unit is listed")
         return cls(found)
 
+    @property
+    def first_failed(self) -> str:
+        """A daemon that exited with an error, or "". watchdog-mux comes first, because the HA daemons need it."""
+        failed = [name for name, unit in self.by_name.items() if unit.failed and unit.result == "exit-code"]
+        return WATCHDOG_MUX if WATCHDOG_MUX in failed else next(iter(failed), "")
+
+
+@dataclass(frozen=True)
+class DisabledUnits:
+    """The units of `Services` and `Daemons` that do not start at boot."""
+
+    ARGV: ClassVar[tuple[str, ...]] = (
+        "systemctl",
+        "show",
+        "--property=Id,UnitFileState",
+        *(f"{unit}{_SUFFIX}" for unit in (COROSYNC, PMXCFS, *DAEMONS)),
+    )
+
+    names: frozenset[str] = frozenset()
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        units = [_parse_properties(paragraph) for paragraph in output.stdout.strip().split("\n\n")]
+        if output.exit != 0 or output.truncated or not all("Id" in unit for unit in units):
+            raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
+        return cls(
+            frozenset(unit["Id"].removesuffix(_SUFFIX) for unit in units if unit.get("UnitFileState") == "disabled")
+        )
+
+
+def _parse_properties(paragraph: str) -> dict[str, str]:
+    return dict(line.partition("=")[::2] for line in paragraph.splitlines())
+
 
 def _parse_units(text: str) -> Iterator[tuple[str, Service]]:
     for paragraph in text.strip().split("\n\n"):
-        properties = dict(line.partition("=")[::2] for line in paragraph.splitlines())
+        properties = _parse_properties(paragraph)
         try:
             load, active, result, status = (properties[key] for key in _KEYS[1:])
             yield (

@@ -2,14 +2,20 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass
 from typing import ClassVar, Self
 
-from bot.core.action import CommandResult, ParseError
+from bot.cluster.parsing.journal import parse_journal
+from bot.core.action import CommandResult, ParseError, PerNode
 from bot.core.i18n import Text
+from bot.core.names import NodeName
 
 _NOT_RUNNING = "Can't connect to QDevice socket"
 _NOT_INSTALLED = 127
+# corosync-qdevice 3.0.3. The first message was recorded after the certificate database of qnetd had been recreated.
+_DROPPED = re.compile(r"Unhandled error when reading from server|Server certificate")
+_NOT_CONNECTED = re.compile(r"Can't connect to qnetd host|Connect timeout")
 
 NSS_DB = "/etc/corosync/qdevice/net/nssdb"
 # Setup distributes these files through /etc/pve and leaves them behind if it aborts.
@@ -56,6 +62,40 @@ class QdeviceDaemon:
     @property
     def connected(self) -> bool:
         return self.state == "Connected"
+
+
+@dataclass(frozen=True)
+class QdeviceLog:
+    """`dropped` is the daemon's error if its latest attempts reached qnetd and then lost the connection, or ""."""
+
+    ARGV: ClassVar[tuple[str, ...]] = (
+        "journalctl",
+        "--unit=corosync-qdevice",
+        "--no-pager",
+        "--quiet",
+        "--output=json",
+        "--output-fields=MESSAGE",
+        "--lines=20",
+    )
+
+    dropped: str = ""
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit != 0 or output.truncated:
+            raise ParseError(output.stderr.strip() or f"exit code {output.exit}, incomplete log")
+        lines = [line.text for line in parse_journal(output.stdout)]
+        errors = [text for text in lines if _DROPPED.search(text) or _NOT_CONNECTED.search(text)]
+        # A restart of qnetd or of its host can drop one connection.
+        is_repeated = len(errors) > 1 and all(_DROPPED.search(text) for text in errors[-2:])
+        return cls(errors[-1][:200] if is_repeated else "")
+
+
+def qdevice_log_queries(daemons: PerNode[QdeviceDaemon]) -> dict[NodeName, tuple[str, ...]]:
+    """Return the commands that read the journal of the daemons that run without a connection."""
+    return {
+        node: QdeviceLog.ARGV for node, daemon in daemons.by_node.items() if daemon.running and not daemon.connected
+    }
 
 
 def _parse_fields(text: str) -> dict[str, str]:

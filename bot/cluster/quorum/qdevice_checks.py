@@ -6,15 +6,17 @@ from dataclasses import replace
 
 from bot.cluster.conf.model import Device
 from bot.cluster.quorum import qdevice_votes
-from bot.cluster.quorum.qdevice import QdeviceDaemon
+from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceLog
 from bot.cluster.quorum.views import ClusterViews, errors_by_node
-from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 
-def check_qdevice(views: ClusterViews, daemons: PerNode[QdeviceDaemon], device: Device) -> list[Finding]:
-    found = daemon_findings(views, daemons)
+def check_qdevice(
+    views: ClusterViews, daemons: PerNode[QdeviceDaemon], device: Device, logs: PerNode[QdeviceLog] = NOT_QUERIED
+) -> list[Finding]:
+    found = daemon_findings(views, daemons, logs)
     known = errors_by_node(views.quorum, views.members)
     found += [
         Finding(Severity.WARNING, DAEMON_UNKNOWN.format(node=node, why=reason), subject=Subject((node,)))
@@ -41,13 +43,15 @@ def check_qdevice(views: ClusterViews, daemons: PerNode[QdeviceDaemon], device: 
     return found
 
 
-def daemon_findings(views: ClusterViews, daemons: PerNode[QdeviceDaemon]) -> list[Finding]:
+def daemon_findings(
+    views: ClusterViews, daemons: PerNode[QdeviceDaemon], logs: PerNode[QdeviceLog] = NOT_QUERIED
+) -> list[Finding]:
     """Report each daemon's state. Starting a stopped daemon is not enough while its votes are suspended."""
     summary, pending = qdevice_votes.restore_findings(views), qdevice_votes.nodes_to_restore(views)
     can_restore = not qdevice_votes.restore_refusals(views) and all(item.installed for item in daemons.by_node.values())
     found = list(summary)
     for node in views.ids:
-        for finding in _check_daemon(node, daemons.by_node.get(node)):
+        for finding in _check_daemon(views, node, daemons.by_node.get(node), logs.by_node.get(node)):
             if finding.code != DAEMON_OFF.code or node not in pending:
                 found.append(finding)
             elif not summary:
@@ -56,10 +60,10 @@ def daemon_findings(views: ClusterViews, daemons: PerNode[QdeviceDaemon]) -> lis
 
 
 def _group_nodes(found: list[Finding]) -> list[Finding]:
-    """Merge the findings about a stopped or missing daemon that differ only in their node."""
+    """Merge the findings about a stopped, missing or rejected daemon that differ only in their node."""
     groups: dict[object, list[Finding]] = {}
     for index, finding in enumerate(found):
-        key = (finding.code, finding.ask) if finding.code in {DAEMON_OFF.code, NO_PACKAGE.code} else index
+        key = (finding.code, finding.ask) if finding.code in {DAEMON_OFF.code, NO_PACKAGE.code, DROPPED.code} else index
         groups.setdefault(key, []).append(finding)
     return [_merge(group) if len(group) > 1 else group[0] for group in groups.values()]
 
@@ -72,7 +76,9 @@ def _merge(group: list[Finding]) -> Finding:
     )
 
 
-def _check_daemon(node: NodeName, daemon: QdeviceDaemon | None) -> list[Finding]:
+def _check_daemon(
+    views: ClusterViews, node: NodeName, daemon: QdeviceDaemon | None, log: QdeviceLog | None
+) -> list[Finding]:
     if daemon is None or daemon.connected:
         return []
     if not daemon.installed:
@@ -83,6 +89,10 @@ def _check_daemon(node: NodeName, daemon: QdeviceDaemon | None) -> list[Finding]
         return [
             Finding(Severity.WARNING, DAEMON_OFF.format(node=node), START.format(node=node), subject=Subject((node,)))
         ]
+    if log and log.dropped:
+        text = DROPPED.format(node=node, host=daemon.host, line=log.dropped)
+        fix = SET_UP_LATER if views.missing() else SET_UP_AGAIN
+        return [Finding(Severity.WARNING, text, fix, subject=Subject((node,)))]
     return [
         Finding(
             Severity.WARNING,
@@ -114,4 +124,17 @@ DAEMON_OFF = Text(
 )
 START = Text("On {node}: systemctl enable --now corosync-qdevice")
 UNCONNECTED = Text("{node} has no connection to qnetd on {host} ({state})", code="qdevice.disconnected")
+DROPPED = Text(
+    "qnetd on {host} accepts the connection from {node} and then drops it, probably because their certificates no longer "
+    "match: “{line}”",
+    code="qdevice.connection-dropped",
+)
+SET_UP_AGAIN = Text(
+    "Confirm it with journalctl -u corosync-qnetd on that host. To issue new certificates, run /pve-cluster qdevice remove, "
+    "then set the QDevice up again"
+)
+SET_UP_LATER = Text(
+    "Confirm it with journalctl -u corosync-qnetd on that host. To issue new certificates, bring all nodes online, then "
+    "remove the QDevice and set it up again"
+)
 CHECK_QNETD = Text("Check that the host is up, corosync-qnetd is running, and TCP 5403 is open from the nodes")

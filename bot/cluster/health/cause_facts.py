@@ -1,0 +1,70 @@
+"""Reads that find the cause of a fault. Most are made only on the nodes that show the fault."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import dataclass
+
+from bot.cluster.corosync.service import CorosyncPackage
+from bot.cluster.ha.commands import CrmCommands
+from bot.cluster.ha.package import HaPackage
+from bot.cluster.health.coverage import NO_ANSWERS
+from bot.cluster.host.candidates import Candidates
+from bot.cluster.host.daemon_log import DaemonLog
+from bot.cluster.host.interfaces_file import ConfiguredPorts
+from bot.cluster.host.services import Daemons, DisabledUnits, Services
+from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceLog, qdevice_log_queries
+from bot.cluster.quorum.views import ClusterViews
+from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode
+from bot.core.names import NodeName
+
+
+@dataclass(frozen=True)
+class CauseFacts(FactGroup):
+    """A finding is still reported if one of the follow-up reads fails, only with less evidence.
+
+    Attributes:
+        daemon_log: The journal of each node's `Daemons.first_failed`.
+    """
+
+    commands: PerNode[CrmCommands] = NO_ANSWERS
+    disabled: PerNode[DisabledUnits] = NOT_QUERIED
+    daemon_log: PerNode[DaemonLog] = NOT_QUERIED
+    ports: PerNode[ConfiguredPorts] = NOT_QUERIED
+    qdevice_log: PerNode[QdeviceLog] = NOT_QUERIED
+    ha_package: PerNode[HaPackage] = NOT_QUERIED
+    candidates: PerNode[Candidates] = NOT_QUERIED
+
+    def is_disabled(self, node: NodeName, unit: str) -> bool:
+        return node in self.disabled.by_node and unit in self.disabled.by_node[node].names
+
+
+def cause_followups(
+    views: ClusterViews,
+    *,
+    daemons: PerNode[Daemons],
+    services: PerNode[Services],
+    qdevices: PerNode[QdeviceDaemon],
+    packages: PerNode[CorosyncPackage],
+    cut_off: Collection[NodeName],
+) -> FollowupReads:
+    """Request the follow-ups of `CauseFacts`. `cut_off` holds the ends of failed connections."""
+    stopped = [
+        node
+        for node, units in (*daemons.by_node.items(), *services.by_node.items())
+        if not all(service.is_running for service in units.by_name.values())
+    ]
+    outdated = [
+        node for node, package in packages.by_node.items() if package.has_stale_rejoin_bug and node in views.ids
+    ]
+    return {
+        "disabled": dict.fromkeys(stopped, DisabledUnits.ARGV),
+        "daemon_log": {
+            node: DaemonLog.argv(own.first_failed) for node, own in daemons.by_node.items() if own.first_failed
+        },
+        "ports": dict.fromkeys(sorted(cut_off), ConfiguredPorts.ARGV),
+        "qdevice_log": qdevice_log_queries(qdevices),
+        "ha_package": dict.fromkeys(outdated, HaPackage.ARGV),
+        # apt-cache can take a second, and all nodes normally use the same repositories.
+        "candidates": dict.fromkeys(outdated[:1], Candidates.ARGV),
+    }

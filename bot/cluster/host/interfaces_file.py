@@ -1,0 +1,33 @@
+"""The ports that /etc/network/interfaces assigns to bridges and bonds."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import ClassVar, Self
+
+from bot.core.action import CommandResult, ParseError
+
+_PORT_KEYS = frozenset({"bridge-ports", "bond-slaves", "slaves"})
+
+
+@dataclass(frozen=True)
+class ConfiguredPorts:
+    """Port names by Linux bridge or bond. Files that `source` includes are not read."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/network/interfaces")
+
+    by_interface: Mapping[str, tuple[str, ...]]
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit != 0 or output.truncated:
+            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        found: dict[str, tuple[str, ...]] = {}
+        name = ""
+        for key, *values in filter(None, map(str.split, output.stdout.splitlines())):
+            if key == "iface" and values:
+                name = values[0]
+            elif name and key.replace("_", "-") in _PORT_KEYS:
+                found[name] = tuple(port for port in values if port != "none")
+        return cls(found)
