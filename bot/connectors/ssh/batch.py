@@ -51,9 +51,9 @@ def unanswered(reads: Sequence[PendingRead]) -> list[PendingRead]:
 class _FrameStream(OutputBuffer):
     """An output buffer that passes each complete frame to `deliver` instead of keeping the bytes."""
 
-    def __init__(self, deliver: Callable[[Frame], None]) -> None:
+    def __init__(self, deliver: Callable[[Frame], None], max_bytes: int) -> None:
         super().__init__()
-        self._parser, self._deliver = FrameParser(), deliver
+        self._parser, self._deliver = FrameParser(max_bytes), deliver
 
     def add(self, chunk: bytes) -> None:
         for frame in self._parser.feed(chunk):
@@ -74,7 +74,7 @@ class BatchSession(Session):
         channel = self._open_channel(transport, max(self.login.connect_timeout_s, self.call.timeout_s if is_new else 0))
         limit_s = len(self._reads) / SLOTS * SLOT_S + self.call.timeout_s + KILL_AFTER_S + NETWORK_MARGIN_S
         self._key, self._sent_at_us, self._start = _login_key(transport), self.now_us(), time.monotonic()
-        self.stdout: OutputBuffer = _FrameStream(self._deliver)
+        self.stdout: OutputBuffer = _FrameStream(self._deliver, max(read.call.max_bytes for read in self._reads))
         try:
             self._send(channel, limit_s)
             self._read(channel, self._start + limit_s)
@@ -106,6 +106,7 @@ class BatchSession(Session):
             return single._timeout_error()
         if frame.status == SIGNALLED:
             return unreachable_error(messages.SIGNALLED, self.login, command=single._command)
+        single._reset(call.max_bytes)
         single.stdout.add(frame.stdout)
         single.stderr.add(frame.stderr)
         # Clock checks need an interval that contains the read, so the time in the queue is rounded down.

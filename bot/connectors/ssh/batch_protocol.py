@@ -14,8 +14,7 @@ from dataclasses import dataclass
 from itertools import islice
 
 from bot.connectors.ssh.command_line import KILL_AFTER_S, NO_STDIN, SUDO, wrap_with_timeout
-from bot.connectors.ssh.session import MAX_OUTPUT_BYTES
-from bot.core.action import RemoteCommand
+from bot.core.action import MAX_OUTPUT_BYTES, RemoteCommand
 from bot.core.errors import BotError
 
 GREETING = b"pve-cluster-bot batch 1\n"
@@ -26,13 +25,13 @@ MAX_READS = 64
 MAX_LINE_BYTES = 32_000  # every server accepts a payload of 32,768 bytes (RFC 4253, 6.1)
 CLOCK_TICK_MS = 10  # resolution of /proc/uptime
 
-_STREAM_BYTES = MAX_OUTPUT_BYTES + 1  # the extra byte shows that the output was cut
+_CAP_CHARACTERS = 12  # room for the cap in the line
 _MAX_HEADER_BYTES = 64
 _HEADER = re.compile(rb"(\d+) (-[12]|\d{1,3}) (\d+) (\d+) (\d+)")
 
 # Loads no module: perl-base lacks Time::HiRes, and the others cost more start-up time than a read takes.
 _SUPERVISOR = r"""
-my ($cap, $slots, $slot_s, $grace_s) = splice @ARGV, 0, 4;
+my ($slots, $slot_s, $grace_s, $max_bytes) = splice @ARGV, 0, 4;
 my (@queue, @running, @dying);
 while (@ARGV) {
     my ($limit, $count) = splice @ARGV, 0, 2;
@@ -83,7 +82,8 @@ while (@queue or @running or @dying or length $out) {
         for my $n (0, 1) {
             next unless $pipes->[$n] and vec $readable, fileno $pipes->[$n], 1;
             (sysread($pipes->[$n], my $chunk, 65536) // next) or undef $pipes->[$n];
-            $text->[$n] .= substr $chunk, 0, $cap - length $text->[$n];
+            # The extra byte shows that the output was cut.
+            $text->[$n] .= substr $chunk, 0, $max_bytes + 1 - length $text->[$n];
         }
         # WNOHANG: never wait for a process, which may be stuck in the kernel.
         if (not $pipes->[0] and not $pipes->[1] and waitpid($job->{pid}, 1) > 0) {
@@ -110,7 +110,7 @@ while (@queue or @running or @dying or length $out) {
 _ONE_LINE = " ".join(re.sub(r"(?m)^ *#.*", "", _SUPERVISOR).split())
 # These variables would make Perl count characters instead of bytes (perlrun).
 _PERL = "env -u PERL_UNICODE -u PERLIO -u PERL5OPT LC_ALL=C perl"
-_PREFIX = f"exec {_PERL} -e {shlex.quote(_ONE_LINE)} {_STREAM_BYTES} {SLOTS} {SLOT_S} {KILL_AFTER_S}"
+_PREFIX = f"exec {_PERL} -e {shlex.quote(_ONE_LINE)} {SLOTS} {SLOT_S} {KILL_AFTER_S}"
 
 
 class FramingError(BotError):
@@ -127,15 +127,16 @@ class Frame:
     stdout: bytes
     stderr: bytes
 
-    def encode(self) -> bytes:
-        stdout, stderr = self.stdout[:_STREAM_BYTES], self.stderr[:_STREAM_BYTES]
+    def encode(self, max_bytes: int = MAX_OUTPUT_BYTES) -> bytes:
+        stdout, stderr = self.stdout[: max_bytes + 1], self.stderr[: max_bytes + 1]
         return f"{self.index} {self.status} {self.started_ms} {len(stdout)} {len(stderr)}\n".encode() + stdout + stderr
 
 
 class FrameParser:
     """Parses the supervisor's output, skipping whatever the login shell printed before the greeting."""
 
-    def __init__(self) -> None:
+    def __init__(self, max_bytes: int = MAX_OUTPUT_BYTES) -> None:
+        self._max_bytes = max_bytes
         self._buffer = bytearray()
         self._is_greeted = False
 
@@ -156,7 +157,7 @@ class FrameParser:
         if not newline or not (match := _HEADER.fullmatch(header)):
             raise FramingError
         index, status, started_ms, stdout_bytes, stderr_bytes = map(int, match.groups())
-        if max(stdout_bytes, stderr_bytes) > _STREAM_BYTES:
+        if max(stdout_bytes, stderr_bytes) > self._max_bytes + 1:
             raise FramingError
         start = len(header) + 1
         end = start + stdout_bytes + stderr_bytes
@@ -169,20 +170,26 @@ class FrameParser:
 
 def batch_line(calls: Sequence[RemoteCommand], *, sudo: bool) -> str:
     """Return the line for the login shell. The supervisor runs as the login user; only the reads run under sudo."""
-    return _PREFIX + "".join(_arguments(call, sudo=sudo) for call in calls) + NO_STDIN
+    max_bytes = max((call.max_bytes for call in calls), default=MAX_OUTPUT_BYTES)
+    return f"{_PREFIX} {max_bytes}" + "".join(_arguments(call, sudo=sudo) for call in calls) + NO_STDIN
 
 
 def parse_batch_line(line: str) -> list[tuple[str, ...]] | None:
     """Return the commands of a `batch_line`, or None for any other line. For simulated nodes."""
     if not line.startswith(_PREFIX):
         return None
-    words = iter(shlex.split(line.removeprefix(_PREFIX).removesuffix(NO_STDIN)))
+    words = iter(shlex.split(line.removeprefix(_PREFIX).removesuffix(NO_STDIN))[1:])
     return [tuple(islice(words, int(next(words)))) for _timeout in words]
+
+
+def parse_batch_cap(line: str) -> int:
+    """Return the size at which the supervisor of a `batch_line` cuts each stream. For simulated nodes."""
+    return int(line.removeprefix(_PREFIX).split(maxsplit=1)[0])
 
 
 def split_batches(calls: Sequence[RemoteCommand], *, sudo: bool) -> Iterator[slice]:
     """Split `calls` into runs that fit one exec each."""
-    room = MAX_LINE_BYTES - len(_PREFIX) - len(NO_STDIN)
+    room = MAX_LINE_BYTES - len(_PREFIX) - _CAP_CHARACTERS - len(NO_STDIN)
     start = used = 0
     for index, call in enumerate(calls):
         size = len(_arguments(call, sudo=sudo).encode())

@@ -149,6 +149,9 @@ class SshNodes:
     def trace(self, ticket: StepTicket) -> StepStatus:
         return self._client(ticket.node).once.trace(ticket)
 
+    def check_status(self, ticket: StepTicket) -> None:
+        self._client(ticket.node).once.check_status(ticket)
+
     def burn(self, ticket: StepTicket) -> bool:
         return self._client(ticket.node).once.burn(ticket)
 

@@ -1,4 +1,4 @@
-"""What a node needs to run changes: systemd-run, a writable state directory and an accurate clock."""
+"""What a node needs to run changes: a POSIX shell, systemd-run, a writable state directory and an accurate clock."""
 
 from __future__ import annotations
 
@@ -10,7 +10,11 @@ from bot.core.i18n import Text
 from bot.core.step_ticket import NODE_STATE_DIR
 
 MAX_CLOCK_SKEW_S = 30  # half of a ticket's start deadline (docs/adr/0004)
-_SCRIPT = f"""command -v systemd-run >/dev/null || echo systemd-run
+_QUOTING = "quoting"
+# Within single quotes, fish turns two backslashes into one, and tcsh rejects a newline.
+_SCRIPT = rf"""pair='\\'
+[ ${{#pair}} -eq 2 ] || echo {_QUOTING}
+command -v systemd-run >/dev/null || echo systemd-run
 kept={NODE_STATE_DIR}
 [ -e "$kept" ] || kept=${{kept%/*}}
 [ -w "$kept" ] || echo "$kept"
@@ -22,6 +26,9 @@ PREREQUISITES_COMMAND = ("sh", "-c", _SCRIPT)
 def check_prerequisites(login: Login, output: CommandResult) -> Iterator[Text]:
     """Yield a message for each unmet prerequisite in the output of `PREREQUISITES_COMMAND`."""
     *missing, clock = output.stdout.splitlines() or [""]
+    if _QUOTING in missing or "Unmatched" in output.stderr:
+        yield NOT_POSIX.format(user=login.user, host=login.host)
+        return
     if output.exit != 0 or not clock.isdecimal():
         yield CHECK_FAILED.format(host=login.host, said=(output.stderr or output.stdout).strip()[:200])
         return
@@ -32,6 +39,10 @@ def check_prerequisites(login: Login, output: CommandResult) -> Iterator[Text]:
 
 
 CHECK_FAILED = Text("Cannot check whether {host} can run changes: “{said}”", code="ssh.capability-unknown")
+NOT_POSIX = Text(
+    "The login shell of {user} on {host} alters quoted commands: use a POSIX shell, such as bash",
+    code="ssh.shell-not-posix",
+)
 NO_PROGRAM = Text("{host} has no {what}", code="ssh.program-missing")
 NOT_WRITABLE = Text("{what} on {host} cannot be written", code="ssh.directory-not-writable")
 CLOCK_AHEAD = Text(

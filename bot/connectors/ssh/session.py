@@ -7,21 +7,21 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from weakref import WeakSet
 
 import paramiko
 
 from bot.connectors.ssh import messages
-from bot.connectors.ssh.command_line import KILL_AFTER_S, build_command_line
+from bot.connectors.ssh.command_line import KILL_AFTER_S, build_command_line, output_marks
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.messages import unreachable_error
 from bot.connectors.ssh.sudoers import is_sudo_refusal, strip_sudo_warnings
 from bot.connectors.ssh.transport import open_channels
-from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
+from bot.core.action import MAX_OUTPUT_BYTES, CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.errors import BotError
 from bot.core.names import truncate
 from bot.core.redact import redact
 
-MAX_OUTPUT_BYTES = 1 << 20
 NETWORK_MARGIN_S = 1.0  # added to the timeout that the node enforces
 STDERR_POLL_S = 0.2
 SESSION_RETRY_S = 0.02
@@ -29,6 +29,9 @@ QUEUE_RETRY_S = 1.0  # sshd logs every refused session
 QUEUE_LIMIT_S = 120
 CHUNK = 1 << 16
 TIMED_OUT, KILLED = 124, 137  # timeout(1); 137 also after its KILL
+_BY_SIGNAL = range(129, 160)  # how the shell that prints the marks reports a command's death
+_LOGIN_OUTPUT_BYTES = 1 << 20  # room for what the login prints around a command's output
+_REFUSING_MARKS: WeakSet[paramiko.Transport] = WeakSet()  # connections whose forced command takes only bare commands
 
 
 class ConnectionLostError(BotError):
@@ -45,13 +48,14 @@ class SessionTimeoutError(BotError):
 
 @dataclass
 class OutputBuffer:
-    """The first `MAX_OUTPUT_BYTES` of one stream."""
+    """The first `max_bytes` of one stream."""
 
     kept: bytearray = field(default_factory=bytearray)
     truncated: bool = False
+    max_bytes: int = MAX_OUTPUT_BYTES
 
     def add(self, chunk: bytes) -> None:
-        room = MAX_OUTPUT_BYTES - len(self.kept)
+        room = self.max_bytes - len(self.kept)
         self.kept += chunk[:room]
         self.truncated = self.truncated or len(chunk) > room
 
@@ -59,6 +63,16 @@ class OutputBuffer:
     def text(self) -> str:
         """The decoded output. `encode(errors="surrogateescape")` restores the exact bytes."""
         return self.kept.decode(errors="surrogateescape")
+
+
+def _between_marks(received: OutputBuffer, stream: str, max_bytes: int) -> OutputBuffer:
+    """Return the command's own output. The outermost marks count, so the command cannot forge one."""
+    begin, end = output_marks(stream)
+    before, is_begun, rest = bytes(received.kept).partition(begin)
+    own, is_ended, _ = rest.rpartition(end)
+    output = OutputBuffer(truncated=received.truncated, max_bytes=max_bytes)
+    output.add(own if is_ended else rest if is_begun else before)
+    return output
 
 
 @dataclass
@@ -71,6 +85,7 @@ class Session:
     stdin: bytes = b""
     stdout: OutputBuffer = field(default_factory=OutputBuffer)
     stderr: OutputBuffer = field(default_factory=OutputBuffer)
+    _is_marked: bool = field(default=False, init=False)
 
     def run(self, transport: paramiko.Transport, *, is_new: bool = True) -> CommandResult:
         """Run the command and return its result.
@@ -80,6 +95,33 @@ class Session:
             SessionTimeoutError: The node stopped responding.
             NodeUnreachableError: The command gave no result, but the connection is still usable.
         """
+        if transport not in _REFUSING_MARKS and (output := self._run_marked(transport, is_new=is_new)):
+            return output
+        self._is_marked = False
+        self._reset(self.call.max_bytes)
+        output = self._build_result(*self._execute(transport, is_new=is_new))
+        if output.exit == 0:
+            _REFUSING_MARKS.add(transport)
+        return replace(output, key=_login_key(transport))
+
+    def _run_marked(self, transport: paramiko.Transport, *, is_new: bool) -> CommandResult | None:
+        """Run the command between marks. Return None if the node refused that line, so that nothing ran."""
+        self._is_marked = True
+        self._reset(self.call.max_bytes + _LOGIN_OUTPUT_BYTES)
+        exit_, sent_at_us, took_s = self._execute(transport, is_new=is_new)
+        has_begun = self.stdout.truncated or output_marks("stdout")[0] in self.stdout.kept
+        self.stdout = _between_marks(self.stdout, "stdout", self.call.max_bytes)
+        self.stderr = _between_marks(self.stderr, "stderr", self.call.max_bytes)
+        output = self._build_result(exit_, sent_at_us, took_s)
+        if exit_ in _BY_SIGNAL:
+            raise unreachable_error(messages.SIGNALLED, self.login, command=self._command)
+        return replace(output, key=_login_key(transport)) if has_begun else None
+
+    def _reset(self, max_bytes: int) -> None:
+        self.stdout, self.stderr = OutputBuffer(max_bytes=max_bytes), OutputBuffer(max_bytes=max_bytes)
+
+    def _execute(self, transport: paramiko.Transport, *, is_new: bool) -> tuple[int, int, float]:
+        """Fill the buffers. Return the exit code, the time of sending and the duration in seconds."""
         # After a fresh login, a slow node is merely busy. On an older connection it may be gone, so wait less.
         channel = self._open_channel(transport, max(self.login.connect_timeout_s, self.call.timeout_s if is_new else 0))
         try:
@@ -87,9 +129,7 @@ class Session:
             deadline = start + self.call.timeout_s + KILL_AFTER_S + NETWORK_MARGIN_S
             self._send(channel, deadline - start)
             self._read(channel, deadline)
-            exit_ = self._wait_for_exit(channel, transport, deadline)
-            output = self._build_result(exit_, sent_at_us, time.monotonic() - start)
-            return replace(output, key=_login_key(transport))
+            return self._wait_for_exit(channel, transport, deadline), sent_at_us, time.monotonic() - start
         except (paramiko.SSHException, EOFError, OSError) as error:  # reading also sends window adjustments
             raise ConnectionLostError from error
         finally:
@@ -119,7 +159,9 @@ class Session:
             time.sleep(SESSION_RETRY_S)
 
     def _line(self) -> str:
-        return build_command_line(self.call.argv, self.call.timeout_s, sudo=self.login.sudo, reads=bool(self.stdin))
+        return build_command_line(
+            self.call.argv, self.call.timeout_s, sudo=self.login.sudo, reads=bool(self.stdin), marked=self._is_marked
+        )
 
     def _send(self, channel: paramiko.Channel, limit_s: float) -> None:
         line = self._line()

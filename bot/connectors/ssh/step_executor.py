@@ -56,6 +56,10 @@ class NodeStepExecutor:
         except ParseError as error:
             raise unreachable_error(INCONCLUSIVE_OUTPUT, self.login, error=error) from error
 
+    def check_status(self, ticket: StepTicket) -> None:
+        """Raise `ParseError` if the node answers, but not with a step status."""
+        step_unit.parse_status(self._read(step_unit.status_command(ticket)))
+
     def burn(self, ticket: StepTicket) -> bool:
         """Revoke the ticket so that the step can never start. Return False if it was already spent."""
         output = self.connection.send(

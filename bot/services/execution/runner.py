@@ -31,7 +31,7 @@ from bot.core.identity import check_membership
 from bot.core.time_windows import is_within
 from bot.core.units import SECOND_US
 from bot.services.approval_service import LookupFactory, UserDirectory, requester_error
-from bot.services.execution.step_monitor import StepMonitor
+from bot.services.execution.step_monitor import StepMonitor, UnreadableStatusError
 from bot.services.execution.stopping import RunStoppedError, finish_or_detach, read_unless_stopped
 from bot.services.periodic import ShutdownRequestedError
 
@@ -481,7 +481,8 @@ def _holds_claim(current: Request, claimed: Request) -> bool:
 
 
 def _never_started(request: Request, number: int, reason: UserError) -> Text:
-    text = NEVER_STARTED if isinstance(reason, NodeUnreachableError) else CANNOT_START
+    is_silent = isinstance(reason, NodeUnreachableError) and not isinstance(reason, UnreadableStatusError)
+    text = NEVER_STARTED if is_silent else CANNOT_START
     return text.format(node=request.plan.steps[number].on, why=reason.text)
 
 

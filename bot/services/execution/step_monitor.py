@@ -6,11 +6,11 @@ import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import TypeVar, cast
+from typing import Protocol, TypeVar, cast, runtime_checkable
 
 from bot.approvals.request import Progress, Request, StepRun
 from bot.commands.gather import Prober, StepExecutor
-from bot.core.action import NOT_YET, NodeUnreachableError
+from bot.core.action import NOT_YET, NodeUnreachableError, ParseError
 from bot.core.backoff import backoff_s
 from bot.core.i18n import Language, Text, UserError, replace_surrogates
 from bot.core.names import ClusterName, Secret
@@ -32,6 +32,7 @@ T = TypeVar("T")
 _NO_TEXT = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]")
 # Exit codes that say nothing about a probe's condition: timeout(1), and the HUP, KILL and TERM of a shutdown.
 _INTERRUPTED = frozenset({124, 129, 137, 143})
+_ROUTINE_FAILURES = 2  # polls that may fail without comment, for example while sshd restarts
 PROBE_OUTPUT_MAX = 4_000  # characters
 PROGRESS: Mapping[StepOutcome, Progress] = {
     StepOutcome.SUCCEEDED: Progress.DONE,
@@ -41,6 +42,18 @@ PROGRESS: Mapping[StepOutcome, Progress] = {
     StepOutcome.NEVER: Progress.NEVER,
     StepOutcome.UNKNOWN: Progress.UNKNOWN,
 }
+
+
+@runtime_checkable
+class _StatusChecker(Protocol):
+    """A `StepExecutor` that can tell in advance whether a step could be followed."""
+
+    def check_status(self, ticket: StepTicket) -> None:
+        """Raise `NodeUnreachableError` or `ParseError` if the step's status cannot be read."""
+
+
+class UnreadableStatusError(NodeUnreachableError):
+    """The node responds, but the result of a step would be lost."""
 
 
 @dataclass(frozen=True)
@@ -88,9 +101,16 @@ class StepMonitor:
     language: Language = "en"
 
     def boot_id(self, request: Request, number: int) -> str:
-        """Return the boot ID of the step's node. Raise `UserError` if the node or the step's secret is unavailable."""
+        """Return the boot ID of the step's node. Raise `UserError` if the step could not be started or followed."""
         self._secret(request, number)
-        return self._executor(request).boot_id(request.plan.steps[number].on)
+        executor = self._executor(request)
+        boot_id = executor.boot_id(request.plan.steps[number].on)
+        if isinstance(executor, _StatusChecker):
+            try:
+                executor.check_status(self._ticket(request, number))
+            except ParseError as error:
+                raise UnreadableStatusError(STATUS_UNREADABLE.format(error=error)) from error
+        return boot_id
 
     def can_execute(self, request: Request) -> bool:
         """Return whether the request needs no cluster, or one that the configuration lets the bot change."""
@@ -111,19 +131,20 @@ class StepMonitor:
         """Poll a step until it ends, passing its output to `heard` whenever it grows.
 
         For a step that is never killed, `heard` is called on every poll, so that it can report the step as overdue.
+        While polls keep failing, the output ends with the last error.
         `check_stop` is called only once the node has been unreachable for the grace period.
         """
         ticket, run = self._ticket(request, number), request.steps[number]
         until_us = self._deadline(ticket.timeout_s + self.pace.grace_s)
         # An upgrade can keep sshd or root's authorized keys away for much of its duration.
         grace_s = max(self.pace.grace_s, 0 if ticket.kill_on_timeout else ticket.timeout_s)
-        printed, wait_s, failures = "", self.pace.look_s, 0
+        printed, shown, wait_s, failures = "", "", self.pace.look_s, 0
         lost_at_us = self._deadline(self.pace.grace_s)
         while True:
-            status = self._read_status(request, ticket)
+            status, error = self._poll(request, ticket)
             result = self._outcome(request, ticket, status, run.boot_id)
             if status is not None:
-                lost_at_us = self._deadline(self.pace.grace_s)
+                printed, lost_at_us = _combined_output(status), self._deadline(self.pace.grace_s)
             elif self.now_us() >= lost_at_us:
                 try:
                     check_stop()
@@ -131,14 +152,16 @@ class StepMonitor:
                     result = StepResult(StepOutcome.UNKNOWN)
             if result is None and self.now_us() >= until_us:
                 result = StepResult(StepOutcome.UNKNOWN)
+            is_lasting = error and (result is not None or failures >= _ROUTINE_FAILURES)
+            latest = f"{(printed or run.said).rstrip()}\n{error}".lstrip() if is_lasting else printed
             if result is not None and result.fate is not StepOutcome.ACTIVE:
-                output = self._sanitize(request, _combined_output(status)) or run.said
+                output = self._sanitize(request, latest) or run.said
                 return _finished_run(replace(run, said=output), result, status, request.plan.steps[number].marker)
             if result is not None:
                 until_us = max(until_us, self._deadline(grace_s))
-            if status is not None and (_combined_output(status) != printed or not ticket.kill_on_timeout):
-                printed = _combined_output(status)
-                heard(self._sanitize(request, printed))
+            if latest != shown or (status is not None and not ticket.kill_on_timeout):
+                shown = latest
+                heard(self._sanitize(request, shown))
             retry_s = backoff_s(failures, first_s=self.pace.silent_s, max_s=self.pace.silent_max_s)
             self.sleep(min(retry_s if status is None else wait_s, self._seconds_until(until_us)))
             wait_s = min(wait_s * 1.5, self.pace.look_max_s)
@@ -240,10 +263,14 @@ class StepMonitor:
         return self.now_us() + round(seconds * SECOND_US)
 
     def _read_status(self, request: Request, ticket: StepTicket) -> StepStatus | None:
+        return self._poll(request, ticket)[0]
+
+    def _poll(self, request: Request, ticket: StepTicket) -> tuple[StepStatus | None, str]:
+        """Return the step's status, or the reason why there is none."""
         try:
-            return self._executor(request).trace(ticket)
-        except NodeUnreachableError:
-            return None
+            return self._executor(request).trace(ticket), ""
+        except NodeUnreachableError as reason:
+            return None, POLL_FAILED.format(why=reason.text).render(self.language)
 
     def _executor(self, request: Request) -> StepExecutor:
         return self.hands[ClusterName(request.cluster)]
@@ -294,3 +321,8 @@ def _combined_output(status: StepStatus | None) -> str:
 NO_ANSWER = Text("{node} did not acknowledge this step. The bot reads the outcome from the node.")
 NOT_READ = Text("The output is hidden because a secret passed to the step can no longer be redacted: {why}")
 AWAY = Text("{why}\nWaiting for {node} to respond")
+POLL_FAILED = Text("Cannot read the status of this step: {why}")
+STATUS_UNREADABLE = Text(
+    "the node does not report step statuses in the expected form, so the result would be lost ({error}). "
+    "Check systemd and the login shell on the node"
+)

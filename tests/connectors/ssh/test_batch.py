@@ -103,6 +103,14 @@ def test_each_stream_of_each_read_has_its_own_cap(server):
     assert server.execs == 1
 
 
+@pytest.mark.parametrize("count", [1, 2], ids=["single", "batched"])
+def test_a_read_can_raise_its_own_cap(server, count):
+    flood = sh("head -c 3000000 /dev/zero")
+    with server.nodes() as nodes:
+        answers = nodes.ask([replace(flood, max_bytes=3_000_000), flood][:count])
+    assert [(len(a.stdout), a.truncated) for a in answers] == [(3_000_000, False), (MAX_OUTPUT_BYTES, True)][:count]
+
+
 def test_outputs_are_freed_without_a_garbage_collection(server):
     gc.disable()
     try:

@@ -207,6 +207,18 @@ def test_a_burnt_ticket_without_a_result_is_unknown_at_once_and_not_burnt_again(
     assert (node.passed_us, node.burnt) == (0, [])
 
 
+def test_a_lasting_poll_error_is_shown_until_a_poll_succeeds() -> None:
+    one = replace(ACTIVE, out="one\n")
+    run, heard = followed(FakeNode({0: one, 1: None, 40: one, 60: DONE}))
+    assert heard == ["one\n", "one\nCannot read the status of this step: no route", "one\n"]
+    assert run.said == DONE.out
+
+
+def test_an_unknown_outcome_keeps_the_output_and_the_last_poll_error() -> None:
+    run, _ = followed(FakeNode({0: replace(ACTIVE, out="one\n"), 1: None}))
+    assert (run.progress, run.said) == (Progress.UNKNOWN, "one\nCannot read the status of this step: no route")
+
+
 def test_each_thing_that_is_printed_is_told_once() -> None:
     one, two = replace(ACTIVE, out="one\n"), replace(ACTIVE, out="one\ntwo\n", err="why\n")
     run, heard = followed(
