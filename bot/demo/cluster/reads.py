@@ -1,9 +1,12 @@
-"""Dispatch reads, other than corosync's tools, to their handlers. Register new handlers in `HANDLERS`."""
+"""Dispatch reads, other than corosync's tools, to their handlers. A module in `handlers` exports `HANDLER`."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
+from importlib import import_module
+from pkgutil import iter_modules
 
+from bot.demo.cluster import handlers
 from bot.demo.cluster.handlers import (
     acme,
     ceph,
@@ -29,10 +32,10 @@ from bot.demo.cluster.handlers import (
     sockets,
     ssh_trust,
 )
-from bot.demo.cluster.host import Argv, Files, HostContext
+from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.program import ProcessOutput
 
-HANDLERS = (
+_FIRST = (
     machine.HANDLER,
     etc_pve.HANDLER,
     disk.HANDLER,
@@ -56,6 +59,11 @@ HANDLERS = (
     packages.HANDLER,
     run_record.HANDLER,
     reboot.HANDLER,
+)
+_MODULES = (import_module(f"{handlers.__name__}.{each.name}") for each in iter_modules(handlers.__path__))
+HANDLERS: tuple[ReadHandler, ...] = (
+    *_FIRST,
+    *(each.HANDLER for each in _MODULES if hasattr(each, "HANDLER") and each.HANDLER not in _FIRST),
 )
 
 
