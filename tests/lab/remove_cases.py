@@ -142,7 +142,9 @@ REFUSALS: Mapping[str, Refusal] = {
     "remove.conf-change-in-progress": Refusal(REMOVE, lambda lab: faults.lock_held(lab, EXECUTOR)),
     "remove.has-guests": Refusal(REMOVE, a_guest),
     "remove.has-ha-services": Refusal(REMOVE, SERVICES),
-    "remove.only-node-of-rule": Refusal(REMOVE, lambda lab: ha_rule(lab, EXECUTOR, "lonely", (f"{NODE}:1",), "vm:100")),
+    "remove.only-node-of-rule": Refusal(
+        REMOVE, lambda lab: ha_rule(lab, EXECUTOR, "lonely", (f"{NODE}:1",), "vm:100", strict=True)
+    ),
     "remove.has-replication-jobs": Refusal(REMOVE, lambda lab: replication(lab, EXECUTOR, 100, NODE)),
     "remove.has-ceph-daemons": Refusal(REMOVE, stub_tool(EXECUTOR, "ceph", f"echo '{CEPH}'")),
     "remove.read-failed": Refusal(REMOVE, with_pve_file("replication.cfg", "garbage\n")),

@@ -248,8 +248,13 @@ def _notes(removal: Removal) -> list[Finding]:
     return [
         *found,
         *resources.obsolete_rules(removal),
+        *resources.backup_job_notes(removal),
         *(
-            Finding(Severity.WARNING, RULE_KEPT.format(node=removal.node, rule=r.name), resources.suggest_rule_fix(r))
+            Finding(
+                Severity.WARNING,
+                RULE_KEPT.format(node=removal.node, rule=r.name),
+                resources.exclusive_rule_fix(r, removal),
+            )
             for r in exclusive_rules
         ),
         *([Finding(Severity.NOTE, HA_FORGETS.format(node=removal.node))] if _is_in_ha(removal) else []),

@@ -9,12 +9,13 @@ from functools import cached_property
 from bot.cluster.changes.conf_lock import ConfChange
 from bot.cluster.conf.model import CorosyncConf, is_ip
 from bot.cluster.ha.clock import NO_CLOCKS
-from bot.cluster.ha.config import HaRules
+from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.reachability import Paths
 from bot.cluster.parsing.results import exclude_nodes
 from bot.cluster.pve.api_status import ApiStatus
+from bot.cluster.pve.backup_jobs import BackupJobs
 from bot.cluster.pve.ceph import Ceph
 from bot.cluster.pve.guest_config import LocalGuests
 from bot.cluster.pve.guests import Guests
@@ -56,6 +57,8 @@ class Facts:
     api: PerNode[ApiStatus]
     paths: PerNode[Paths] = NOT_QUERIED
     clocks: PerNode[Clock] = NO_CLOCKS
+    services: PerNode[HaResources] = field(default_factory=lambda: PerNode({}, {}))
+    backups: PerNode[BackupJobs] = field(default_factory=lambda: PerNode({}, {}))
 
     def for_node(self, node: NodeName) -> Removal:
         return Removal(node, self)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from bot.actions.remove import quorum, refusals
 from bot.actions.remove.facts import Removal
 from bot.cluster.host.reachability import Paths, PortState
+from bot.cluster.quorum.votes import votes_without
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -34,7 +35,7 @@ def _check_membership(removal: Removal) -> list[Finding]:
         if id_ in view.member_ids
         or (member in listed and node in listed[member].nodes and listed[member].nodes[node].online)
     ]
-    return [blocker(refusals.ONLINE.format(node=node, nodes=", ".join(seeing)), _power_off(node))] if seeing else []
+    return [blocker(refusals.ONLINE.format(node=node, nodes=", ".join(seeing)), _power_off(removal))] if seeing else []
 
 
 def _check_bot_probes(removal: Removal) -> list[Finding]:
@@ -46,9 +47,9 @@ def _check_bot_probes(removal: Removal) -> list[Finding]:
         if name not in queried
     ]
     over_ssh = (
-        [blocker(refusals.ANSWERS_SSH.format(node=node), _power_off(node))] if removal.answers_over_ssh(node) else []
+        [blocker(refusals.ANSWERS_SSH.format(node=node), _power_off(removal))] if removal.answers_over_ssh(node) else []
     )
-    by_api = [blocker(refusals.ANSWERS_API.format(node=node), _power_off(node))] if node in facts.api.by_node else []
+    by_api = [blocker(refusals.ANSWERS_API.format(node=node), _power_off(removal))] if node in facts.api.by_node else []
     return [*unconfigured, *over_ssh, *by_api]
 
 
@@ -56,7 +57,7 @@ def _check_member_probes(removal: Removal) -> list[Finding]:
     node = removal.node
     responses = [
         blocker(
-            refusals.ANSWERS_MEMBER.format(node=node, address=at, ways=", ".join(ways), member=by), _power_off(node)
+            refusals.ANSWERS_MEMBER.format(node=node, address=at, ways=", ".join(ways), member=by), _power_off(removal)
         )
         for at, (by, ways) in _responding_addresses(removal).items()
     ]
@@ -108,11 +109,22 @@ def is_reachable(removal: Removal) -> bool:
     )
 
 
-def _power_off(node: NodeName) -> Text:
+def _power_off(removal: Removal) -> Text:
+    """Advise powering the node off, unless the cluster or Ceph still depends on it."""
+    node, left = removal.node, votes_without(removal.views, removal.node)
+    if removal.is_online and any(ceph.on(node) for ceph in removal.facts.ceph.by_node.values()):
+        return CEPH_FIRST.format(node=node)
+    if removal.is_online and left is not None and not left.quorate:
+        return POWER_OFF_LOSES_QUORUM.format(node=node)
     return POWER_OFF.format(node=node)
 
 
 POWER_OFF = Text("Migrate its guests, then power off {node}; stopping corosync is not enough")
+CEPH_FIRST = Text("Keep {node} running until its guests and Ceph daemons are gone, then try again")
+POWER_OFF_LOSES_QUORUM = Text(
+    "Without {node} the others lose quorum, and HA fences them. Bring any missing votes back first. Otherwise migrate "
+    "its guests, disarm HA, power off {node} and restore quorum with `expected`"
+)
 CONFIGURE = Text("Add {node} to the nodes of this cluster in config.toml")
 NO_PING = Text("ping is not installed")
 UNRESOLVED = Text("cannot resolve {names}; add it to /etc/hosts or DNS")

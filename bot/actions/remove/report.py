@@ -22,7 +22,9 @@ STATUS = "/pve-cluster status"
 
 
 def leftover_findings(removal: Removal) -> tuple[Finding, ...]:
-    """List the node's leftovers, each with the command that deletes it."""
+    """List the node's leftovers, each with the command that deletes it. A node that is still listed has none."""
+    if removal.is_listed:
+        return ()
     return (
         *_directory_findings(removal),
         *_key_findings(removal),
@@ -35,6 +37,7 @@ def _directory_findings(removal: Removal) -> Iterator[Finding]:
     folder = cleanup.find_leftovers(removal).folder
     if folder is not None:
         own = removal.facts.files.by_node.get(removal.executor)
+        is_empty = own is not None and own.mounted and not own.on(removal.node)
         guests = len(own.on(removal.node)) if own else 0
         message = LEFTOVER_DIRECTORY.format(
             folder=f"{NODES_DIR}/{removal.node}", guests=_format_guest_files(guests), entries=", ".join(folder) or "—"
@@ -42,17 +45,18 @@ def _directory_findings(removal: Removal) -> Iterator[Finding]:
         yield Finding(
             Severity.WARNING if guests else Severity.NOTE,
             message,
-            DROP_DIRECTORY.format(folder=f"{NODES_DIR}/{removal.node}"),
+            DROP_DIRECTORY.format(folder=f"{NODES_DIR}/{removal.node}") if is_empty else None,
         )
 
 
 def _key_findings(removal: Removal) -> Iterator[Finding]:
     found = cleanup.find_leftovers(removal)
     if found.logins:
+        has_bot_key = removal.facts.keys.by_node[removal.executor].bot in found.logins
         yield Finding(
             Severity.NOTE,
             LEFTOVER_KEY.format(node=removal.node, count=len(found.logins), file=LOGINS),
-            DROP_KEY.format(node=removal.node, file=LOGINS),
+            cleanup.RENAME if has_bot_key else DROP_KEY.format(node=removal.node, file=LOGINS),
         )
     if found.hosts:
         yield Finding(

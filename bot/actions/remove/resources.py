@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any, TypeAlias
 
-from bot.actions.remove import refusals
+from bot.actions.remove import recovery, refusals
 from bot.actions.remove.facts import Facts, Removal
 from bot.cluster.ha.config import GROUP, HaRule
 from bot.cluster.pve.replication import ReplicationJob
@@ -32,16 +33,18 @@ def check(removal: Removal) -> list[Finding]:
 
 def check_guests(removal: Removal, text: Text) -> list[Finding]:
     """Refuse if any member's config files or guest list place a guest on the node."""
-    found = _describe_guests(removal)
-    fix = EVACUATE if removal.is_online and removal.view.quorate else MOVE_GUESTS
-    return [blocker(text.format(node=removal.node, guests=found), fix.format(node=removal.node))] if found else []
+    ids = _guest_ids(removal)
+    found = _describe_guests(removal, ids)
+    return [blocker(text.format(node=removal.node, guests=found), recovery.guests_fix(removal, ids))] if found else []
 
 
-def _describe_guests(removal: Removal) -> Text | None:
+def _guest_ids(removal: Removal) -> list[int]:
+    copies = (files for name, files in removal.facts.files.by_node.items() if name in removal.ring)
+    return sorted({id_ for files in copies for id_ in files.on(removal.node)})
+
+
+def _describe_guests(removal: Removal, ids: list[int]) -> Text | None:
     node, members = removal.node, removal.ring
-    ids = sorted(
-        {id_ for name, files in removal.facts.files.by_node.items() if name in members for id_ in files.on(node)}
-    )
     if ids:
         return verbatim(", ".join(map(str, ids)))
     counts = [listed.on(node) for name, listed in removal.facts.guests.by_node.items() if name in members]
@@ -50,9 +53,14 @@ def _describe_guests(removal: Removal) -> Text | None:
 
 
 def check_ha_services(removal: Removal, text: Text) -> list[Finding]:
+    """Refuse if HA places services on the node. Those that need the same fix share a finding."""
     states = [ha for name, ha in removal.facts.ha.by_node.items() if name in removal.ring]
-    placed = sorted({sid for ha in states for sid, (on, _) in ha.services.items() if on == removal.node})
-    return [blocker(text.format(node=removal.node, services=", ".join(placed)), MOVE_SERVICES)] if placed else []
+    placed = {sid: ha for ha in states for sid, (on, _) in ha.services.items() if on == removal.node}
+    groups: dict[str, tuple[Text, list[str]]] = {}
+    for sid in sorted(placed):
+        fix = recovery.service_fix(removal, placed[sid], sid)
+        groups.setdefault(fix.render("en"), (fix, []))[1].append(sid)
+    return [blocker(text.format(node=removal.node, services=", ".join(sids)), fix) for fix, sids in groups.values()]
 
 
 def referencing_rules(removal: Removal) -> tuple[HaRule, ...]:
@@ -62,12 +70,34 @@ def referencing_rules(removal: Removal) -> tuple[HaRule, ...]:
 
 
 def _check_rules(removal: Removal) -> list[Finding]:
-    own = removal.facts.rules.by_node.get(removal.executor)
-    exclusive = [rule for rule in own.rules if _selected_nodes(rule, removal) == {removal.node}] if own else []
     return [
-        blocker(refusals.ONLY_NODE_OF_RULE.format(node=removal.node, rule=rule.name), suggest_rule_fix(rule))
-        for rule in exclusive
+        blocker(refusals.ONLY_NODE_OF_RULE.format(node=removal.node, rule=rule.name), exclusive_rule_fix(rule, removal))
+        for rule in _exclusive_rules(removal)
+        if _confines_guests(rule, removal)
     ]
+
+
+def _exclusive_rules(removal: Removal) -> list[HaRule]:
+    own = removal.facts.rules.by_node.get(removal.executor)
+    return [rule for rule in own.rules if _selected_nodes(rule, removal) == {removal.node}] if own else []
+
+
+def _confines_guests(rule: HaRule, removal: Removal) -> bool:
+    return rule.is_on and rule.strict and not _is_unused_group(rule, removal)
+
+
+def _is_unused_group(rule: HaRule, removal: Removal) -> bool:
+    config = removal.facts.services.by_node.get(removal.executor)
+    return rule.kind == GROUP and config is not None and rule.name not in map(config.group, config.by_sid)
+
+
+def exclusive_rule_fix(rule: HaRule, removal: Removal) -> Text:
+    """Advise on a rule that selects no other node. `groupremove` refuses a group in use (API2/HA/Groups.pm)."""
+    if _is_unused_group(rule, removal):
+        return REMOVE_UNUSED.format(command=_remove_rule_command(rule))
+    if rule.kind == GROUP:
+        return ADD_GROUP_NODE.format(command=" ".join(_set_rule_nodes(rule, "…")))
+    return suggest_rule_fix(rule)
 
 
 def _selected_nodes(rule: HaRule, removal: Removal) -> set[NodeName]:
@@ -109,7 +139,10 @@ def replication_jobs(removal: Removal) -> tuple[ReplicationJob, ...]:
 def _check_replication(removal: Removal) -> list[Finding]:
     found = replication_jobs(removal)
     named = ", ".join(job.id for job in found)
-    fix = DELETE_JOBS.format(commands="; ".join(f"pvesr delete {job.id} --force" for job in found))
+    text, force = (DELETE_JOBS_ONLINE, "") if removal.is_online else (DELETE_JOBS, " --force")
+    fix = text.format(commands="; ".join(f"pvesr delete {job.id}{force}" for job in found))
+    if _guest_ids(removal):
+        fix = KEEP_JOBS.format(node=removal.node)
     return [blocker(refusals.REPLICATION.format(node=removal.node, jobs=named), fix)] if found else []
 
 
@@ -117,9 +150,9 @@ def _check_ceph(removal: Removal) -> list[Finding]:
     daemons = sorted(
         {d for name, ceph in removal.facts.ceph.by_node.items() if name in removal.ring for d in ceph.on(removal.node)}
     )
-    return (
-        [blocker(refusals.CEPH.format(node=removal.node, daemons=", ".join(daemons)), TAKE_OUT_OSDS)] if daemons else []
-    )
+    # pveceph destroys only the daemons of the node that it runs on (pve-manager 9.2, API2/Ceph/OSD.pm and MON.pm).
+    fix = (TAKE_OUT_OSDS if removal.is_online else PURGE_OSDS).format(node=removal.node)
+    return [blocker(refusals.CEPH.format(node=removal.node, daemons=", ".join(daemons)), fix)] if daemons else []
 
 
 def required_facts(facts: Facts) -> tuple[RequiredFact, ...]:
@@ -155,7 +188,30 @@ def reference_notes(removal: Removal) -> list[Finding]:
         if rule.nodes_without(removal.node)
     ]
     in_storages = (_storage_note(removal, id_, remaining) for id_, remaining in referencing_storages(removal).items())
-    return [*in_rules, *obsolete_rules(removal), *in_storages]
+    preferences = [
+        Finding(
+            Severity.NOTE,
+            RULE_WITHOUT_EFFECT.format(node=removal.node, rule=rule.name),
+            exclusive_rule_fix(rule, removal),
+        )
+        for rule in _exclusive_rules(removal)
+        if not _confines_guests(rule, removal)
+    ]
+    found = [*in_rules, *preferences, *obsolete_rules(removal), *in_storages]
+    if removal.is_online or _guest_ids(removal):
+        # Editing these entries now would take the storage away from the node's guests, or make HA move them.
+        found = [replace(each, fix=None) for each in found]
+    return [*found, *backup_job_notes(removal)]
+
+
+def backup_job_notes(removal: Removal) -> list[Finding]:
+    """Warn of backup jobs that are restricted to the node, and so stop protecting its former guests."""
+    jobs, executor = removal.facts.backups, removal.executor
+    if executor in jobs.silent:
+        return [Finding(Severity.NOTE, BACKUPS_NOT_CHECKED.format(why=jobs.silent[executor]))]
+    pinned = jobs.by_node[executor].pinned_to(removal.node) if executor in jobs.by_node else ()
+    text = PINNED_BACKUPS.format(node=removal.node, jobs=", ".join(pinned))
+    return [Finding(Severity.WARNING, text, REASSIGN_BACKUPS)] if pinned else []
 
 
 def referencing_storages(removal: Removal) -> dict[str, tuple[str, ...]]:
@@ -194,23 +250,34 @@ def _remove_rule_command(rule: HaRule) -> str:
     return f"ha-manager groupremove {rule.name}" if rule.kind == GROUP else f"ha-manager rules remove {rule.name}"
 
 
-EVACUATE = Text("Migrate them first: /pve-cluster evacuate {node}")
-MOVE_GUESTS = Text(
-    "If {node} is dead, check the guests' disks, then move their configs from another node: mv "
-    "/etc/pve/nodes/{node}/qemu-server/ID.conf /etc/pve/nodes/OTHER/qemu-server/ (containers: lxc)"
+REMOVE_UNUSED = Text("No HA resource uses this group. To delete it: {command}")
+ADD_GROUP_NODE = Text("Add a node to the group: {command}")
+RULE_WITHOUT_EFFECT = Text(
+    "HA rule {rule} selects only {node}, but confines no guest to it", code="remove.rule-without-effect"
 )
-MOVE_SERVICES = Text(
-    "Let HA recover or migrate them first: /pve-cluster ha status; `ha remove` would drop them from HA and its rules"
+PINNED_BACKUPS = Text(
+    "These backup jobs run only on {node}, so they back up nothing without it: {jobs}", code="remove.pinned-backup-jobs"
 )
+REASSIGN_BACKUPS = Text("Select another node, or all, in Datacenter → Backup")
+BACKUPS_NOT_CHECKED = Text("Backup jobs were not checked: {why}", code="remove.backup-jobs-not-checked")
 ADD_RULE_NODE = Text("Add a node to the rule: {command}; or remove it: {remove}")
 AVOID_FEWER = Text("The rule avoids every other node. Shorten its list: {command}; or remove it: {remove}")
 OBSOLETE_RULE = Text(
     "The HA rule {rule} avoids only {node}, so it has no effect without that node", code="remove.obsolete-rule"
 )
 DELETE_JOBS = Text("On a member: {commands} (--force is required because the node cannot clean up)")
+DELETE_JOBS_ONLINE = Text(
+    "On a member: {commands}. This deletes the replicas too; keep both nodes online until it is done"
+)
+KEEP_JOBS = Text("Keep the jobs until {node} has no guests: migration and recovery use the replicas")
 TAKE_OUT_OSDS = Text(
-    "Mark the OSDs out, wait until Ceph is healthy, then run `pveceph osd destroy` and `pveceph mon destroy` "
-    "(likewise mgr, mds). Finally, `ceph osd crush remove` the host"
+    "Mark the OSDs out. Once `ceph osd safe-to-destroy ID` agrees, stop them and run `pveceph osd destroy ID` on {node}, "
+    "likewise for mon, mgr and mds; keep three monitors. Finally: `ceph osd crush remove {node}`"
+)
+PURGE_OSDS = Text(
+    "If {node} will not return, mark its OSDs out. Once `ceph osd safe-to-destroy ID` agrees, which can take a replacement "
+    "host, run `ceph osd purge ID`. Remove its monitor with `ceph mon remove NAME` and from /etc/pve/ceph.conf. "
+    "Finally: `ceph osd crush remove {node}`"
 )
 FACT_GUESTS = Text("the guest list")
 FACT_SERVICES = Text("the HA resources")

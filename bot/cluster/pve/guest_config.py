@@ -27,12 +27,16 @@ _DEVICE = re.compile(r"(hostpci|usb|dev)\d+")
 
 @dataclass(frozen=True)
 class LocalGuests:
-    """Guest IDs by node. If `mounted` is False, /etc/pve is unavailable and the guests are unknown."""
+    """Guest IDs by node. `containers` holds those that are not VMs.
+
+    If `mounted` is False, /etc/pve/nodes is missing: /etc/pve is unavailable or, after a failed join, still empty.
+    """
 
     ARGV: ClassVar[tuple[str, ...]] = ("find", NODES_DIR, "-mindepth", "3", "-maxdepth", "3", "-name", "*.conf")
 
     mounted: bool
     by_node: Mapping[str, tuple[int, ...]] = field(default_factory=dict)
+    containers: frozenset[int] = field(default=frozenset(), compare=False)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -41,16 +45,22 @@ class LocalGuests:
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
         found: dict[str, tuple[int, ...]] = {}
+        containers: set[int] = set()
         for number, line in enumerate(output.stdout.splitlines(), 1):
             if not line.startswith(f"{NODES_DIR}/"):
                 raise ParseError(f"line {number}: {line[:200]!r}")
             if match := _FILE.fullmatch(line):
-                node, _, id_ = match.groups()
+                node, folder, id_ = match.groups()
                 found[node] = tuple(sorted((*found.get(node, ()), int(id_))))
-        return cls(mounted=True, by_node=found)
+                if folder == "lxc":
+                    containers.add(int(id_))
+        return cls(mounted=True, by_node=found, containers=frozenset(containers))
 
     def on(self, node: str) -> tuple[int, ...]:
         return self.by_node.get(node, ())
+
+    def owner(self, id_: int) -> str | None:
+        return next((node for node, ids in self.by_node.items() if id_ in ids), None)
 
 
 @dataclass(frozen=True)

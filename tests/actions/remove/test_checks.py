@@ -104,7 +104,7 @@ SERVICE = json.dumps({"service_status": {"vm:1": {"node": "pve05", "state": "sto
         ),
         ({("pve02", HA): SERVICE}, "pve05 has HA resources: vm:1"),
         (
-            {("pve01", RULES): head_output(RULES, "node-affinity: own\n\tnodes pve05:1\n", "")},
+            {("pve01", RULES): head_output(RULES, "node-affinity: own\n\tnodes pve05:1\n\tstrict 1\n", "")},
             "pve05 is the only node of the HA rule own: its guests would have nowhere to run",
         ),
         ({("pve01", JOBS): "local: 100-0\n\ttarget pve05\n"}, "Replication jobs still use pve05: 100-0"),

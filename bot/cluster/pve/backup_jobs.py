@@ -1,0 +1,26 @@
+"""The scheduled backup jobs in /etc/pve/jobs.cfg."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import ClassVar, Self
+
+from bot.cluster.parsing.section_config import parse_config_output
+from bot.core.action import CommandResult
+
+
+@dataclass(frozen=True)
+class BackupJobs:
+    """The node that each backup job is restricted to, by job ID; "" for a job that runs on all nodes."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/jobs.cfg")
+
+    nodes: Mapping[str, str] = field(default_factory=dict)
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        return cls({job.id: job.keys.get("node", "") for job in parse_config_output(output) if job.type == "vzdump"})
+
+    def pinned_to(self, node: str) -> tuple[str, ...]:
+        return tuple(id_ for id_, only in self.nodes.items() if only == node)
