@@ -1,4 +1,4 @@
-"""The `update NODE` command: drain a node, install the approved package versions and reboot it if needed."""
+"""The `update NODE` command: install the approved package versions, with a drain and a reboot if needed."""
 
 from __future__ import annotations
 
@@ -11,8 +11,9 @@ ACTION = Action(
     summary=UPDATE.summary,
     verbs=(UPDATE,),
     help=Text(
-        "Works like `reboot` and takes the same options. While the node is drained, it installs exactly the "
+        "Works like `reboot` and takes the same options. It installs exactly the "
         "approved package versions and keeps edited configuration files. Run `updates refresh` first.\n"
+        "Updates that cannot affect guests, such as tzdata, need no drain; `--drain` forces one. "
         "The node reboots if its kernel or the packages call for it; `--reboot` and `--no-reboot` override that. "
         "dpkg is never killed, and half-configured packages prevent the reboot. Major upgrades and the removal of "
         "proxmox-ve are refused.\n"

@@ -2,32 +2,39 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
 from bot.actions.update.packages import NodeUpdate
-from bot.cluster.operations.reboot import report
+from bot.cluster.operations.maintenance.impact import LOSES_QUORUM
+from bot.cluster.operations.reboot import gates, report
 from bot.cluster.operations.reboot.args import Args as RebootArgs
 from bot.cluster.operations.reboot.facts import Facts, followup_facts
 from bot.cluster.operations.reboot.plan import NodeRun, declare_change
+from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.packages.transaction import APPROVED_KEY
 from bot.core.action import Finding, Report, Severity, Subcommand, blocker
 from bot.core.i18n import Text
 from bot.core.introspect import format_command
 
+_NO_MARGIN = (LOSES_QUORUM.code, gates.NODES_OFFLINE.code)
+
 
 @dataclass(frozen=True)
 class Args(RebootArgs):
-    """Arguments of `update`. Without either flag, the node reboots if its packages or kernel call for it."""
+    """Arguments of `update`. Without these flags, the packages and kernel decide whether the node drains and reboots."""
 
     reboot: bool = field(default=False, kw_only=True)
     no_reboot: bool = field(default=False, kw_only=True)
+    drain: bool = field(default=False, kw_only=True)
 
 
 def _run(args: Args, facts: Facts) -> NodeRun:
     packages, earlier = NodeUpdate(facts, args.node), facts.record_of(args.node)
     # Once microcode, for example, is installed, only the record shows that its reboot is outstanding.
     is_due = packages.needs_reboot or bool(earlier and earlier.reboots)
-    return NodeRun("update", args, facts, args.reboot or (is_due and not args.no_reboot), packages)
+    wants_drain = args.drain or bool(args.to or args.shutdown)
+    return NodeRun("update", args, facts, args.reboot or (is_due and not args.no_reboot), packages, wants_drain)
 
 
 def _check(args: Args, facts: Facts) -> list[Finding]:
@@ -38,11 +45,20 @@ def _check(args: Args, facts: Facts) -> list[Finding]:
     if run.earlier.has_rebooted and packages.count:
         found.append(Finding(Severity.WARNING, POSTPONED.format(n=packages.count)))
     if run.installation and not any(finding.blocks for finding in found):
-        lines = "\n".join(change.line for change in facts.upgrade.by_node[args.node].changes)
-        found.append(Finding(Severity.NOTE, PACKAGES.format(lines=lines)))
+        names = abbreviate([change.name for change in facts.upgrade.by_node[args.node].changes])
+        found.append(Finding(Severity.NOTE, PACKAGES.format(n=packages.count, names=names)))
+    if any(finding.code in _NO_MARGIN for finding in found):
+        found += _offer_no_reboot(args, facts)
     if args.no_reboot and packages.needs_reboot:
         found.append(Finding(Severity.WARNING, REBOOT_SKIPPED.format(node=args.node)))
     return found
+
+
+def _offer_no_reboot(args: Args, facts: Facts) -> Iterator[Finding]:
+    run = _run(replace(args, reboot=False, no_reboot=True), facts)
+    if run.installation and not any(finding.blocks for finding in run.check()):
+        line = format_command("update", run.args).removeprefix("/pve-cluster ")
+        yield Finding(Severity.NOTE, WITHOUT_REBOOT, ask=line)
 
 
 def _result(args: Args, before: Facts, after: Facts) -> Report:
@@ -63,15 +79,19 @@ def _failure(args: Args, _before: Facts, after: Facts, _step: int) -> Report:
 
 UPDATE = Subcommand(
     name="update",
-    summary=Text("Drain and update a node"),
+    summary=Text("Update a node, draining it if needed"),
     args=Args,
     facts=Facts,
-    further=lambda args, facts: followup_facts(args.node, facts),
+    further=lambda args, facts: followup_facts(args.node, facts, drains=_run(args, facts).drains),
     report=_result,
     change=replace(declare_change("update", _run, _failure), check=_check),
 )
 CONFLICT = Text("Use either --reboot or --no-reboot", code="update.flag-conflict")
-PACKAGES = Text("Packages:\n{lines}", code="update.packages")
+PACKAGES = Text("{n} {n:package|packages}: {names}. The full plan lists all versions", code="update.packages")
+WITHOUT_REBOOT = Text(
+    "These packages leave corosync alone, so they can be installed without a reboot",
+    code="update.possible-without-reboot",
+)
 POSTPONED = Text(
     "This only finishes the earlier run. Request the {n} pending {n:update|updates} afterwards", code="update.postponed"
 )

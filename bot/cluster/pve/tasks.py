@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import dataclass
 from typing import Any, ClassVar, Self
 
@@ -15,6 +16,8 @@ TRANSFER_TYPES = (
     *("qmmove", "move_volume", "qmclone", "vzclone"),
 )
 """The tasks that copy guest data, possibly to or from another node."""
+HARMLESS_TYPES = ("vncshell", "vncproxy", "spiceshell", "spiceproxy", "termproxy", "aptupdate")
+"""Consoles, and the refresh of the package lists. A reboot may interrupt these."""
 
 
 @dataclass(frozen=True)
@@ -45,6 +48,15 @@ class Tasks:
     @property
     def transfers(self) -> tuple[Task, ...]:
         return tuple(task for task in self.running if task.type in TRANSFER_TYPES)
+
+    def holding_up(self, node: str, offline: Collection[str] = ()) -> tuple[Task, ...]:
+        """Return the tasks to wait for before `node` stops. Those of an offline node stay listed, but never end."""
+        return tuple(
+            task
+            for task in self.running
+            if task.node not in offline
+            and (task.type not in HARMLESS_TYPES if task.node == node else task.type in TRANSFER_TYPES)
+        )
 
 
 @dataclass(frozen=True)

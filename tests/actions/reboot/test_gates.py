@@ -56,9 +56,11 @@ def test_two_nodes_need_a_qdevice():
 @pytest.mark.parametrize(
     ("shape", "fault", "code", "cause"),
     [
-        ({"count": 5}, lambda c: c.power("pve05", "off"), "reboot.nodes-offline", "votes present: 4"),
+        ({"count": 4}, lambda c: c.power("pve04", "off"), "reboot.nodes-offline", "votes present: 3"),
         ({}, lambda c: enter_maintenance(c, "pve03"), "reboot.peer-in-maintenance", "pve03 is in HA maintenance"),
         ({}, lambda c: c.set(tasks=(("pve03", "vzdump", ""),)), "reboot.tasks-running", "vzdump (pve03)"),
+        ({}, lambda c: c.set(tasks=((NODE, "qmcreate", "150"),)), "reboot.tasks-running", "qmcreate 150 (pve01)"),
+        ({}, lambda c: c.set(tasks=((NODE, "download", "a.iso"),)), "reboot.tasks-running", "download a.iso (pve01)"),
         (
             {"count": 2, "qdevice": True},
             lambda c: c.service("pve02", "corosync-qdevice", runs=False),
@@ -81,10 +83,51 @@ def test_a_fault_blocks_the_request_the_wait_and_the_guard(shape, fault, code, c
 def test_consoles_and_the_nodes_own_maintenance_do_not_change_the_plan():
     cluster = Cluster()
     wait = gates.wait_step(NODE, cluster.facts())
-    cluster.set(tasks=((NODE, "vncshell", ""), ("pve02", "vncproxy", "200")))
+    cluster.set(tasks=((NODE, "vncshell", ""), (NODE, "vncproxy", "100"), ("pve02", "qmdelsnapshot", "200")))
     enter_maintenance(cluster, NODE)
     after = cluster.facts()
     assert (verdict(after), gates.wait_step(NODE, after), cluster.probe(wait)) == ({}, wait, (0, ""))
+
+
+def test_two_nodes_suffice_if_the_node_stays_a_member():
+    assert verdict(Cluster(2).facts(), reboots=False, goes_down=False) == {}
+
+
+@pytest.mark.parametrize("shape", [{"count": 7}, {"count": 5}, {"count": 4, "qdevice": True}], ids=str)
+def test_an_offline_member_is_tolerated_and_may_return(shape):
+    cluster = Cluster(**shape)
+    enter_maintenance(cluster, "pve04")
+    cluster.set(tasks=(("pve04", "vzdump", ""),))
+    cluster.power("pve04", "off")
+    facts = cluster.facts()
+    wait, guard = gates.wait_step(NODE, facts), build_guard(*gates.guard_lines(NODE, facts))
+    assert verdict(facts) == {"reboot.offline-tolerated": False}
+    assert cluster.probe(wait) == cluster.shell(guard) == (0, "")
+    assert UNDESCRIBED not in [item.words for item in describe(guard)]
+    cluster.power("pve04", "on")
+    assert cluster.probe(wait) == (0, "")
+    cluster.power("pve03", "off")
+    assert (cluster.probe(wait)[0], cluster.shell(guard)[0]) == (NOT_YET, 1)
+
+
+def test_lowered_expected_votes_are_no_margin():
+    cluster = Cluster(6)
+    for node in ("pve04", "pve05", "pve06"):
+        cluster.power(node, "off")
+    cluster.execute(("pvecm", "expected", "3"))
+    facts = cluster.facts()
+    assert facts.views.best.quorate
+    assert verdict(facts) == {"reboot.nodes-offline": True}
+
+
+@pytest.mark.parametrize(
+    ("state", "blocks"), [("started", True), ("fence", True), ("stopped", False), ("recovery", False)]
+)
+def test_fencing_of_an_offline_member_must_finish(state, blocks):
+    cluster = Cluster(5)
+    cluster.power("pve05", "off")
+    facts = with_fields(cluster.facts(), "ha", services={"vm:500": ("pve05", state)})
+    assert verdict(facts).get("reboot.fencing-pending", False) == blocks
 
 
 def test_a_dead_link_holds_the_run_unless_the_approvers_were_warned():
@@ -152,6 +195,7 @@ def test_the_wait_against_recorded_and_broken_answers():
         (Tasks.ARGV, "", (NOT_YET, "cannot read the task list")),
         (Tasks.ARGV, ProcessOutput("", "ipcc failed", 255), (NOT_YET, "ipcc failed")),
         (HA_STATUS, "master pve02 (old timestamp - dead?, Fri)", (NOT_YET, "HA has no active master")),
+        (HA_STATUS, "master pve02 (active, Fri)\nservice vm:1 (pve05, fence)", (NOT_YET, "HA is fencing pve05")),
         (("cat", SCHEDULED_SHUTDOWN), "MODE=reboot", (1, "a shutdown is scheduled")),
     ]:
         assert cluster.shell(script, {argv: answer}) == expected

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from shlex import join
 
 from bot.cluster.changes import guards
@@ -17,16 +18,29 @@ from bot.core.names import NodeName
 from bot.core.preconditions import precondition
 
 
-def before_restart(node: NodeName, facts: Facts, view: QuorumView) -> str:
-    """Require the approved membership and votes, a writable /etc/pve and a file that corosync can start with."""
+def before_restart(node: NodeName, facts: Facts, view: QuorumView, *, may_rejoin: Collection[NodeName] = ()) -> str:
+    """Require the approved membership and votes, a writable /etc/pve and a file that corosync can start with.
+
+    `may_rejoin` names offline members whose return is no obstacle.
+    """
+    ids = [facts.ids[name] for name in may_rejoin]
     return guards.build_guard(
         *_identity_guards(node, facts),
-        *guards.require_ring(view),
+        *(_require_ring_without(view, ids) if ids else guards.require_ring(view)),
         guards.require_qdevice_flags(view),
         *_loaded_version_guard(facts),
         precondition(WRITABLE, _WRITABLE),
         precondition(CONF_ACCEPTED, _WOULD_START),
     )
+
+
+def _require_ring_without(view: QuorumView, ids: list[int]) -> tuple[str, ...]:
+    """Hide these members from the comparisons. The others, with their QDevice flags, imply the votes present."""
+    read, *same_members = guards.require_membership(view)
+    rows = "|".join(f"0x{id_:08x}" for id_ in ids)
+    hide = precondition(guards.MEMBERS, rf"""said=$(printf '%s\n' "$said" | grep -Ev '^ *({rows}) ')""")
+    expected = r"""printf '%s\n' "$said" | sed -n 's/^Expected votes: *//p'"""
+    return read, hide, *same_members, guards.require_output("votes expected", expected, view.expected, guards.VOTES)
 
 
 def before_stop(node: NodeName, facts: Facts, view: QuorumView) -> str:

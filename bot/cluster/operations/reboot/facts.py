@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, fields
+from dataclasses import dataclass, field, fields
 from functools import cached_property
 
 from bot.cluster.ha.config import HaRules
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations.reboot import gates, guests
 from bot.cluster.packages.facts import PackageFacts
+from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.pve.migration import MoveConditions
 from bot.cluster.pve.migration_settings import MigrationSettings
-from bot.cluster.pve.onboot import OnBoot
+from bot.cluster.pve.onboot import OnBoot, Startup
 from bot.cluster.pve.replication import Replication
 from bot.cluster.pve.run_record import RunRecord, RunRecords
 from bot.cluster.pve.storages import Storages
@@ -36,11 +37,13 @@ class Facts(gates.Facts, PackageFacts):
     conditions: PerNode[MoveConditions] = NOT_QUERIED
     settings: PerNode[MigrationSettings] = NOT_QUERIED
     onboot: PerNode[OnBoot] = NOT_QUERIED
+    startup: PerNode[Startup] = NOT_QUERIED
     ceph_node: PerNode[ceph.CephNode] = NOT_QUERIED
+    placement: PlacementFacts = field(default_factory=PlacementFacts)
 
     @cached_property
     def for_guests(self) -> guests.Facts:
-        names = {field.name for field in fields(guests.Facts)} - {"ha_packages"}
+        names = {each.name for each in fields(guests.Facts)} & {each.name for each in fields(self)}
         return guests.Facts(**{name: getattr(self, name) for name in names}, ha_packages=self.ha_package)
 
     @cached_property
@@ -49,7 +52,7 @@ class Facts(gates.Facts, PackageFacts):
 
     def records_for(self, node: NodeName) -> RunRecords | None:
         """Return the records as the main partition has them, or as `node` does if corosync runs nowhere."""
-        readers = self.views.ring or {node}
+        readers = {node} if self.views.is_unjoined(node) else self.views.ring or {node}
         return next((answer for reader, answer in self.records.by_node.items() if reader in readers), None)
 
     def record_of(self, node: NodeName) -> RunRecord | None:

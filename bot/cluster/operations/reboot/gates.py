@@ -10,6 +10,7 @@ from typing import Any
 from bot.cluster.changes import guards
 from bot.cluster.ha.checks import master_problem
 from bot.cluster.ha.config import HaResources
+from bot.cluster.ha.status import ERROR, FENCE, RECOVERY, Ha
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.boot_state import BOOT_ID, NEW_INTERFACES, SCHEDULED_SHUTDOWN, BootState
 from bot.cluster.host.services import Daemons
@@ -21,9 +22,9 @@ from bot.cluster.operations.corosync_service.facts import Facts as CorosyncFacts
 from bot.cluster.operations.corosync_service.guards import before_restart
 from bot.cluster.operations.maintenance.impact import LOSES_QUORUM, format_list
 from bot.cluster.pve.resources import Resources
-from bot.cluster.pve.tasks import TRANSFER_TYPES, BackupJobs, Tasks
+from bot.cluster.pve.tasks import HARMLESS_TYPES, TRANSFER_TYPES, BackupJobs, Tasks
 from bot.cluster.quorum.quorumtool import QuorumView
-from bot.cluster.quorum.votes import as_votes, votes_without
+from bot.cluster.quorum.votes import as_votes, predict_reload, votes_without
 from bot.core.action import NOT_QUERIED, NOT_YET, Finding, FollowupReads, Json, PerNode, Severity, Step, Votes, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -35,6 +36,7 @@ DEFAULT_WAIT_MINUTES = 10
 BACKUP_SOON_S = 3600
 MAX_CLOCK_SKEW_S = START_WITHIN_S // 2
 STOPPING_MODES = ("shutdown", "restart")  # an LRM's modes while it or its node stops (pve-ha-manager 5.2.0, LRM.pm)
+_NEEDS_NO_FENCING = Ha.AT_REST | {"freeze", ERROR, RECOVERY}  # service states on an offline node
 RETRY_ON_FAILURE = f"""exec 2>&1; trap '[ "$?" -eq 0 ] || exit {NOT_YET}' EXIT"""
 """Turns the guard lines that follow into a probe."""
 
@@ -53,6 +55,12 @@ class Facts(CorosyncFacts):
 
     def peers(self, node: NodeName) -> tuple[NodeName, ...]:
         return tuple(peer for peer in self.ids if peer != node) if node in self.ids else ()
+
+    def online_peers(self, node: NodeName) -> tuple[NodeName, ...]:
+        return tuple(filter(self.in_ring, self.peers(node)))
+
+    def offline_peers(self, node: NodeName) -> tuple[NodeName, ...]:
+        return tuple(peer for peer in self.peers(node) if not self.in_ring(peer))
 
     @property
     def uses_ha(self) -> bool:
@@ -101,21 +109,34 @@ def predict_votes(node: NodeName, facts: Facts) -> tuple[Votes | None, Votes | N
     return (as_votes(best), votes_without(facts.views, node)) if best and facts.peers(node) else (None, None)
 
 
-def check(node: NodeName, facts: Facts, *, reboots: bool = True) -> list[Finding]:
-    """Check that the node may go down. An update needs this even without a reboot, as it may restart corosync."""
-    is_member = not facts.views.is_unjoined(node)
-    if is_member and (unknown := [*corosync.check_member(node, facts)]):
-        return unknown
-    if unreachable := [*corosync.check_host(node, facts)]:
-        return unreachable
-    return [
-        *(_check_cluster(node, facts) if is_member else ()),
+def check(node: NodeName, facts: Facts, *, reboots: bool = True, goes_down: bool = True) -> list[Finding]:
+    """Check that the node may be taken out of service.
+
+    `goes_down` means that it may leave the cluster for a while, so that the others need quorum without it.
+    """
+    return _check_reachable(node, facts) or [
+        *(() if facts.views.is_unjoined(node) else _check_cluster(node, facts, goes_down=goes_down)),
         *(finding for name in (node, *facts.peers(node)) for finding in check_not_rebooting(name, facts)),
         *_check_reads(node, facts),
-        *_check_tasks(facts),
+        *_check_tasks(node, facts),
         *_check_clock(node, facts),
         *(_reboot_warnings(node, facts) if reboots else ()),
     ]
+
+
+def check_in_place(node: NodeName, facts: Facts) -> list[Finding]:
+    """Check for an installation that leaves the node in service. It needs quorum only for the run's record."""
+    return _check_reachable(node, facts) or [
+        *(() if facts.views.is_unjoined(node) else _check_quorum(node, facts, goes_down=False)),
+        *check_not_rebooting(node, facts),
+        *_require_reads(node, facts.boots, facts.resources),
+        *_check_clock(node, facts),
+    ]
+
+
+def _check_reachable(node: NodeName, facts: Facts) -> list[Finding]:
+    unknown = [] if facts.views.is_unjoined(node) else [*corosync.check_member(node, facts)]
+    return unknown or [*corosync.check_host(node, facts)]
 
 
 def check_not_rebooting(node: NodeName, facts: Facts) -> list[Finding]:
@@ -127,12 +148,10 @@ def check_not_rebooting(node: NodeName, facts: Facts) -> list[Finding]:
     return []
 
 
-def _check_cluster(node: NodeName, facts: Facts) -> Iterator[Finding]:
-    best = facts.views.best
-    if best is None:
-        yield blocker(messages.NO_VIEW, messages.STATUS)
+def _check_cluster(node: NodeName, facts: Facts, *, goes_down: bool) -> Iterator[Finding]:
+    yield from _check_quorum(node, facts, goes_down=goes_down)
+    if facts.views.best is None:
         return
-    yield from _check_quorum(node, best, facts)
     yield from _check_ha(node, facts)
     yield from _check_links(facts)
     yield from corosync.check_can_start(node, facts)
@@ -145,18 +164,38 @@ def _check_cluster(node: NodeName, facts: Facts) -> Iterator[Finding]:
     yield from corosync.pending_setting_notes((node,), facts)
 
 
-def _check_quorum(node: NodeName, best: QuorumView, facts: Facts) -> Iterator[Finding]:
-    _, after = predict_votes(node, facts)
+def _check_quorum(node: NodeName, facts: Facts, *, goes_down: bool) -> Iterator[Finding]:
+    best = facts.views.best
     stopped = {name for name, quorum in facts.quorum.by_node.items() if quorum.view is None}
-    if offline := [name for name in facts.ids if name in stopped or not facts.in_ring(name)]:
-        yield blocker(NODES_OFFLINE.format(nodes=format_list([*offline])), RESTORE_NODES, ask="diagnose")
+    # A stopped corosync that the others still list means that their votes are about to change.
+    leaving = [name for name in facts.ids if name in stopped and facts.in_ring(name)]
+    if best is None:
+        yield blocker(messages.NO_VIEW, messages.STATUS)
+    elif leaving or not facts.in_ring(node):
+        yield blocker(NODES_OFFLINE.format(nodes=format_list([*leaving] or [node])), RESTORE_NODES, ask="diagnose")
     elif not best.quorate:
         yield blocker(messages.NO_QUORUM.format(present=best.total, needed=best.needed), messages.STATUS)
-    elif after and not after.quorate:
-        text = LOSES_QUORUM.format(node=node, now=best.total, after=after.present, needed=after.needed)
-        yield blocker(text, REPAIR_QDEVICE if facts.views.file and facts.views.file.device else ADD_VOTE)
     elif node in facts.writable.by_node and not facts.is_writable(node):
         yield blocker(messages.READ_ONLY.format(node=node), messages.RESTART_PMXCFS.format(node=node))
+    elif goes_down:
+        yield from _check_margin(node, best, facts)
+
+
+def _check_margin(node: NodeName, best: QuorumView, facts: Facts) -> Iterator[Finding]:
+    """Require quorum without the node. Lowered expected votes are no margin: a reload of corosync.conf undoes them."""
+    (_, after), file = predict_votes(node, facts), facts.views.file
+    if after is None:
+        return
+    if offline := format_list([*facts.offline_peers(node)]):
+        needed = max(after.needed, predict_reload(best, file).needed if file else 0)
+        if after.quorate and after.present >= needed:
+            text = OFFLINE_TOLERATED.format(nodes=offline, node=node, after=after.present, needed=needed)
+            yield Finding(Severity.WARNING, text)
+        else:
+            yield blocker(NODES_OFFLINE.format(nodes=offline), RESTORE_NODES, ask="diagnose")
+    elif not after.quorate:
+        text = LOSES_QUORUM.format(node=node, now=best.total, after=after.present, needed=after.needed)
+        yield blocker(text, REPAIR_QDEVICE if file and file.device else ADD_VOTE)
 
 
 def _check_ha(node: NodeName, facts: Facts) -> Iterator[Finding]:
@@ -167,10 +206,17 @@ def _check_ha(node: NodeName, facts: Facts) -> Iterator[Finding]:
         return
     lrms = lrms.with_clocks(facts.clocks)
     for peer in facts.peers(node):
-        if peer in ha.asked or lrms.in_maintenance(peer):
+        if not facts.in_ring(peer) and _awaits_fencing(peer, ha):
+            yield blocker(FENCING.format(node=peer), AWAIT_FENCING, ask="ha")
+        elif facts.in_ring(peer) and (peer in ha.asked or lrms.in_maintenance(peer)):
             yield blocker(PEER_IN_MAINTENANCE.format(node=peer), END_MAINTENANCE.format(node=peer))
         elif not lrms.is_stale(peer) and lrms.by_node[peer].mode in STOPPING_MODES:
             yield blocker(PEER_STOPPING.format(node=peer), RETRY_WHEN_BACK)
+
+
+def _awaits_fencing(offline: NodeName, ha: Ha) -> bool:
+    states = {state for node, state in ha.services.values() if node == offline}
+    return not ha.disarm and (ha.nodes.get(offline) == FENCE or not states <= _NEEDS_NO_FENCING)
 
 
 def _check_links(facts: Facts) -> Iterator[Finding]:
@@ -187,15 +233,19 @@ def _check_reads(node: NodeName, facts: Facts) -> Iterator[Finding]:
         *(facts.boots, facts.tasks, facts.daemons, facts.resources),
         *((facts.ha, facts.lrm, facts.services, facts.links) if node in facts.ids else ()),
     )
-    if why := next((fact.silent[node] for fact in required if node in fact.silent), None):
-        yield blocker(READ_FAILED.format(node=node, why=why), messages.RETRY)
+    yield from _require_reads(node, *required)
     if node in facts.backups.silent:
         yield Finding(Severity.UNKNOWN, BACKUPS_UNKNOWN.format(why=facts.backups.silent[node]))
 
 
-def _check_tasks(facts: Facts) -> Iterator[Finding]:
-    if transfers := (facts.tasks.any or Tasks()).transfers:
-        names = [f"{task.type} {task.id}".rstrip() + f" ({task.node})" for task in transfers]
+def _require_reads(node: NodeName, *required: PerNode[Any]) -> Iterator[Finding]:
+    if why := next((fact.silent[node] for fact in required if node in fact.silent), None):
+        yield blocker(READ_FAILED.format(node=node, why=why), messages.RETRY)
+
+
+def _check_tasks(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    if running := (facts.tasks.any or Tasks()).holding_up(node, facts.offline_peers(node)):
+        names = [f"{task.type} {task.id}".rstrip() + f" ({task.node})" for task in running]
         yield blocker(TASKS_RUNNING.format(tasks=format_list(names)), AWAIT_TASKS)
     jobs = (facts.backups.any or BackupJobs()).jobs
     if soon := [f"{job.id} ({job.schedule})" for job in jobs if job.starts_in_s <= BACKUP_SOON_S]:
@@ -219,40 +269,50 @@ def _reboot_warnings(node: NodeName, facts: Facts) -> Iterator[Finding]:
 
 def guard_lines(node: NodeName, facts: Facts, *before_votes: str) -> tuple[str, ...]:
     """Return the guard for a step on the node, valid until it reboots."""
-    return (*_identity_lines(node, facts), *_transient_lines(node, facts, *before_votes))
+    return (*identity_lines(node, facts), *_transient_lines(node, facts, *before_votes))
 
 
 def wait_step(node: NodeName, facts: Facts, minutes: int | None = None) -> Step:
     """Return a wait until `guard_lines` hold. It fails at once if the node has rebooted."""
-    script = guards.build_guard(*_identity_lines(node, facts), RETRY_ON_FAILURE, *_transient_lines(node, facts))
+    script = guards.build_guard(*identity_lines(node, facts), RETRY_ON_FAILURE, *_transient_lines(node, facts))
     timeout_s = (minutes or DEFAULT_WAIT_MINUTES) * 60
     return Step(node, WAIT.format(node=node), ("sh", "-c", str(script), "wait-gates"), timeout_s=timeout_s, wait=True)
 
 
-def _identity_lines(node: NodeName, facts: Facts) -> tuple[str, ...]:
+def identity_lines(node: NodeName, facts: Facts) -> tuple[str, ...]:
+    """Require the same host and boot, and that no shutdown is scheduled."""
     same_boot = guards.require_output("boot ID", f"cat {BOOT_ID}", boot_id(node, facts))
     return guards.require_hostname(node), precondition(NO_OTHER_REBOOT, same_boot, _NOT_SCHEDULED)
 
 
 def _transient_lines(node: NodeName, facts: Facts, *before_votes: str) -> Iterator[str]:
     """Yield the conditions that may clear by themselves. Votes come last, so that they are the freshest."""
-    yield precondition(NO_TRANSFERS, _NO_TRANSFERS)
+    peers, offline = facts.online_peers(node), facts.offline_peers(node)
+    yield precondition(NO_TRANSFERS, _NO_TASKS.replace("@NODE@", node).replace("@OFFLINE@", "|".join(offline)))
     yield from before_votes
     if facts.views.is_unjoined(node):
         return
-    peers = facts.peers(node)
     peers_in_service = _PEERS_IN_SERVICE.replace("@PEERS@", "|".join(peers))
     yield precondition(HA_READY, READ_HA, *([MASTER_ACTIVE] if facts.uses_ha else ()), peers_in_service)
-    links = (guards.require_link_peers(link, len(peers)) for link in facts.working_links(node))
-    yield precondition(COROSYNC_UNCHANGED, before_restart(node, facts, facts.views.by_node[node]), *links)
+    links = (_require_link(link, len(peers), may_grow=bool(offline)) for link in facts.working_links(node))
+    ring = before_restart(node, facts, facts.views.by_node[node], may_rejoin=offline)
+    yield precondition(COROSYNC_UNCHANGED, ring, *links)
+
+
+def _require_link(link: int, peers: int, *, may_grow: bool) -> str:
+    if not may_grow:
+        return guards.require_link_peers(link, peers)
+    count = f"corosync-cfgtool -n | grep 'LINK: {link} .* connected ' | head -n {peers} | grep -c ."
+    return guards.require_output(f"peers connected on link {link}", count, peers)
 
 
 _NOT_SCHEDULED = f'! cat {SCHEDULED_SHUTDOWN} >/dev/null 2>&1 || {{ echo "a shutdown is scheduled" >&2; exit 1; }}'
 # A UPID is UPID:node:pid:pstart:starttime:type:id:user:.
-_NO_TRANSFERS = rf"""tasks=$({join(Tasks.ARGV)})
+_NO_TASKS = rf"""tasks=$({join(Tasks.ARGV)})
 case $tasks in '['*']') ;; *) echo "cannot read the task list" >&2; exit 1 ;; esac
 tasks=$(printf '%s\n' "$tasks" | sed 's/}}, *{{"/\n"/g' | grep -v '"endtime":' |
-  sed -nE 's/.*"UPID:([^:]*)(:[^:]*){{3}}:({"|".join(TRANSFER_TYPES)}):([^:]*):.*/\3 \4 (\1)/p')
+  sed -nE 's/.*"UPID:([^:]*)(:[^:]*){{3}}:([^:]*):([^:]*):.*/\3 \4 (\1)/p' |
+  sed -nE '/^({"|".join(HARMLESS_TYPES)}) | \((@OFFLINE@)\)$/d; /^({"|".join(TRANSFER_TYPES)}) | \(@NODE@\)$/p')
 [ -z "$tasks" ] || {{ echo "tasks are running:" $tasks >&2; exit 1; }}"""
 # The lines of `ha-manager status` follow API2/HA/Status.pm (pve-ha-manager 5.2.0).
 READ_HA = "ha=$(ha-manager status)"
@@ -260,13 +320,18 @@ MASTER_ACTIVE = (
     r"""printf '%s\n' "$ha" | grep -q '^master [^ ]* (active' || { echo "HA has no active master" >&2; exit 1; }"""
 )
 _PEERS_IN_SERVICE = rf"""away=$(printf '%s\n' "$ha" |
-  sed -nE 's/^lrm (@PEERS@) \((maintenance|{"|".join(STOPPING_MODES)}) mode.*/\1 is in HA \2 mode/p')
+  sed -nE 's/^lrm (@PEERS@) \((maintenance|{"|".join(STOPPING_MODES)}) mode.*/\1 is in HA \2 mode/p
+    s/^service [^ ]* \(([^,]*), {FENCE}\).*/HA is fencing \1/p' | sort -u)
 [ -z "$away" ] || {{ echo "$away" >&2; exit 1; }}"""
 
-NODES_OFFLINE = Text(
-    "All nodes must be online before one is taken out of service. Offline: {nodes}", code="reboot.nodes-offline"
-)
+NODES_OFFLINE = Text("The cluster cannot spare a node while these are offline: {nodes}", code="reboot.nodes-offline")
 RESTORE_NODES = Text("Bring the offline nodes back, or remove them from the cluster")
+OFFLINE_TOLERATED = Text(
+    "Offline: {nodes}. Quorum holds without {node} too, with {after} {after:vote|votes} and {needed} needed",
+    code="reboot.offline-tolerated",
+)
+FENCING = Text("HA has not finished fencing {node} and recovering its guests", code="reboot.fencing-pending")
+AWAIT_FENCING = Text("Try again in a few minutes")
 ADD_VOTE = Text("Add a node or a QDevice first: /pve-cluster help qdevice")
 REPAIR_QDEVICE = Text("Check that the QDevice votes: /pve-cluster qdevice status")
 REBOOTING = Text("{node} is about to reboot for an earlier request", code="reboot.already-pending")
@@ -284,7 +349,7 @@ PEER_STOPPING = Text("{node} is shutting down or restarting its HA services", co
 LINK_DOWN = Text("Link {link} is down, which reduces redundancy: {pairs}", code="reboot.link-down")
 READ_FAILED = Text("Cannot check whether {node} can be taken out of service: {why}", code="reboot.read-failed")
 BACKUPS_UNKNOWN = Text("The backup schedule was not checked: {why}", code="reboot.backup-schedule-unknown")
-TASKS_RUNNING = Text("Backups, restores, migrations or disk copies are running: {tasks}", code="reboot.tasks-running")
+TASKS_RUNNING = Text("Tasks are running that must not be interrupted: {tasks}", code="reboot.tasks-running")
 AWAIT_TASKS = Text("Try again when these tasks have finished")
 BACKUP_SOON = Text(
     "A backup starts within an hour and may hold up this run or miss guests: {jobs}", code="reboot.backup-soon"
@@ -302,6 +367,6 @@ JUMP_HOST = Text(
 )
 WAIT = Text("Wait until the cluster can spare {node}")
 NO_OTHER_REBOOT = Text("no other reboot intervenes")
-NO_TRANSFERS = Text("no backup or migration runs")
+NO_TRANSFERS = Text("no backup, migration or other task interferes")
 HA_READY = Text("HA is ready")
 COROSYNC_UNCHANGED = Text("votes, links and corosync.conf are unchanged")

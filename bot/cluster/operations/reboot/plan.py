@@ -8,12 +8,13 @@ from functools import cached_property
 from typing import Protocol, TypeVar
 
 from bot.cluster.operations import overrides
-from bot.cluster.operations.reboot import boot, gates, guests, phases, record, report
+from bot.cluster.operations.reboot import boot, gates, guests, phases, record, report, restarts
 from bot.cluster.operations.reboot.args import MAX_MINUTES, Args
 from bot.cluster.operations.reboot.facts import RECORD_KEY, Facts
 from bot.cluster.operations.reboot.leftovers import Leftovers, check_node, check_other_nodes
 from bot.cluster.operations.reboot.phases import in_phase
 from bot.cluster.packages.dpkg import check_dpkg, require_dpkg_clean
+from bot.cluster.packages.transaction import PackageChange
 from bot.cluster.pve.run_record import RunRecord
 from bot.cluster.pveceph import shutdown as ceph_checks
 from bot.cluster.pveceph import steps as ceph
@@ -26,7 +27,7 @@ A = TypeVar("A", bound=Args)
 
 
 class Installation(Protocol):
-    """Packages to install while the node is drained."""
+    """Packages to install."""
 
     @property
     def count(self) -> int: ...
@@ -47,6 +48,7 @@ class NodeRun:
     facts: Facts
     wants_reboot: bool = True
     packages: Installation | None = None
+    wants_drain: bool = False
 
     @property
     def node(self) -> NodeName:
@@ -67,13 +69,35 @@ class NodeRun:
     @property
     def only_finishes(self) -> bool:
         """Whether an earlier run has done the work, and only the way back remains."""
-        return self.drain is None and self.facts.record_of(self.node) is not None
+        return not (self.installation or self.reboots) and self.facts.record_of(self.node) is not None
+
+    @property
+    def _package_changes(self) -> tuple[PackageChange, ...]:
+        return self.facts.upgrade.by_node[self.node].changes if self.installation else ()
+
+    @property
+    def _restarts_network(self) -> bool:
+        return restarts.restarts_network(self._package_changes)
+
+    @property
+    def _interrupts_ceph(self) -> bool:
+        return self.reboots or self._restarts_network
+
+    @property
+    def goes_down(self) -> bool:
+        """Whether the node may leave the cluster for a while."""
+        return self._interrupts_ceph or restarts.restarts_cluster(self._package_changes)
+
+    @property
+    def drains(self) -> bool:
+        is_wanted = self.wants_drain or restarts.needs_drain(self._package_changes)
+        return self.reboots or (self.installation is not None and is_wanted)
 
     @cached_property
     def drain(self) -> guests.Drain | None:
-        updates = self.installation is not None
-        if not (updates or self.reboots):
+        if not self.drains:
             return None
+        updates = self.installation is not None
         return guests.Drain(self.args, self.facts.for_guests, self.action, updates=updates, reboots=self.reboots)
 
     @cached_property
@@ -85,8 +109,10 @@ class NodeRun:
         """What this run and earlier ones change. Flags and modes that an operator set are left out."""
         earlier, drain = self.earlier.record, self.drain
         command = format_command(self.action, self.args).removeprefix("/pve-cluster ")
-        if drain is None:
+        if not (drain or self.installation):
             return replace(earlier, command=command, reboots=self.earlier.has_rebooted, osds=self.earlier.osds)
+        if drain is None:
+            return replace(earlier, command=command, boot_id=self.earlier.boot_id, reboots=False)
         return RunRecord(
             command=command,
             boot_id=self.earlier.boot_id,
@@ -122,15 +148,18 @@ class NodeRun:
         found = self.packages.findings() if self.packages else check_dpkg(facts.dpkg, node)
         if self.drain:
             return [*check_other_nodes(node, facts)] or self._check_outage(self.drain, found)
-        if self._blocks(found):  # whether anything is left to install is unknown
-            return found
-        nothing = blocker(NOTHING_TO_DO.format(node=node), ask="updates")
-        return [*self.earlier.check_return()] if self.only_finishes else [nothing, *found]
+        return self._check_in_place(found) if self.installation else self._check_idle(found)
+
+    def _check_idle(self, packages: list[Finding]) -> list[Finding]:
+        if self._blocks(packages):  # whether anything is left to install is unknown
+            return packages
+        nothing = blocker(NOTHING_TO_DO.format(node=self.node), ask="updates")
+        return [*self.earlier.check_return()] if self.only_finishes else [nothing, *packages]
 
     def _check_outage(self, drain: guests.Drain, packages: list[Finding]) -> list[Finding]:
         node, facts = self.node, self.facts
-        found = [*gates.check(node, facts, reboots=self.reboots), *packages]
-        if self.reboots:
+        found = [*gates.check(node, facts, reboots=self.reboots, goes_down=self.goes_down), *packages]
+        if self._interrupts_ceph:
             found += ceph_checks.check(node, facts.for_ceph)
         if not self._blocks(found):  # on an unhealthy cluster, the guests' obstacles would only repeat the cause
             found += [*drain.check(), *self.restore.check()]
@@ -138,43 +167,59 @@ class NodeRun:
             found.append(Finding(Severity.NOTE, CONTINUES.format(node=node)))
         return found
 
+    def _check_in_place(self, packages: list[Finding]) -> list[Finding]:
+        found = [*gates.check_in_place(self.node, self.facts), *packages]
+        if not self._blocks(found):
+            found += [*self.restore.check(), Finding(Severity.NOTE, IN_PLACE.format(node=self.node), FORCE_DRAIN)]
+        return found
+
     def steps(self) -> Iterator[Step]:
         if self.drain:
             yield from self._take_out(self.drain)
         if self.installation:
-            yield from self._install(self.installation)
+            yield from (self._install if self.drain else self._install_in_place)(self.installation)
         if self.reboots:
             yield from self._reboot()
-        yield from in_phase(phases.RECOVER, *self._recover())
+        if self.drain or self.facts.record_of(self.node):
+            yield from in_phase(phases.RECOVER, *self._recover())
         yield from in_phase(phases.RETURN, *self.restore.steps(), record.remove_step(self.node))
 
     @property
     def _limit(self) -> dict[str, int]:
         return {"minutes": self.args.minutes} if self.args.minutes else {}
 
-    def _wait_for_gates(self) -> Iterator[Step]:
+    def _wait_for_gates(self, *, with_ceph: bool) -> Iterator[Step]:
         """Wait before a guarded step, because a guard refuses at once."""
-        if self.reboots:
+        if with_ceph:
             yield from ceph.gate(self.node, self.facts.for_ceph, **self._limit)
         yield gates.wait_step(self.node, self.facts, self.args.minutes)
 
     def _take_out(self, drain: guests.Drain) -> Iterator[Step]:
         download = self.installation.download_steps() if self.installation else ()
         write = record.write_step(self.node, self.changes, *gates.guard_lines(self.node, self.facts))
-        yield from in_phase(phases.PREPARE, *download, *self._wait_for_gates(), write)
+        yield from in_phase(phases.PREPARE, *download, *self._wait_for_gates(with_ceph=self._interrupts_ceph), write)
         yield from in_phase(phases.DRAIN, *drain.steps())
 
     def _install(self, installation: Installation) -> tuple[Step, ...]:
-        """Install behind the gates of a reboot: the packages may restart corosync and pve-cluster."""
+        """Install behind the gates of a reboot: the packages may restart corosync, pmxcfs or the network."""
         node, facts = self.node, self.facts
-        steps = installation.install_steps(*gates.guard_lines(node, facts), guests.require_no_running_guests(node))
-        wait = gates.wait_step(node, facts, self.args.minutes)
-        return in_phase(phases.INSTALL, wait, *(replace(step, disrupts=(node,)) for step in steps))
+        slow = ceph.guard_lines(node, facts.for_ceph) if self._restarts_network else ()
+        steps = installation.install_steps(
+            *slow, *gates.guard_lines(node, facts), guests.require_no_running_guests(node)
+        )
+        waits = self._wait_for_gates(with_ceph=self._restarts_network)
+        return in_phase(phases.INSTALL, *waits, *(replace(step, disrupts=(node,)) for step in steps))
+
+    def _install_in_place(self, installation: Installation) -> Iterator[Step]:
+        same_boot = gates.identity_lines(self.node, self.facts)
+        write = record.write_step(self.node, self.changes, *same_boot)
+        yield from in_phase(phases.PREPARE, *installation.download_steps(), write)
+        yield from in_phase(phases.INSTALL, *installation.install_steps(*same_boot))
 
     def _reboot(self) -> Iterator[Step]:
         node, storage = self.node, self.facts.for_ceph
         slow, late = ceph.guard_lines(node, storage), (require_dpkg_clean(), guests.require_no_running_guests(node))
-        yield from in_phase(phases.RECHECK, *self._wait_for_gates())
+        yield from in_phase(phases.RECHECK, *self._wait_for_gates(with_ceph=True))
         yield from in_phase(
             phases.REBOOT,
             *ceph.set_noout(node, storage, storage.unflagged),
@@ -185,7 +230,7 @@ class NodeRun:
         node, storage = self.node, self.facts.for_ceph
         yield boot.recovery_step(node, self.facts, self.args.minutes)
         unset = ceph.unset_noout(node, storage, self.changes.osds)
-        if not self.changes.reboots:
+        if not (self.changes.reboots or self._restarts_network):
             yield from unset
             return
         daemons = ceph.wait_for_daemons(node, storage, **self._limit)
@@ -207,7 +252,7 @@ class NodeRun:
         into = INTO_KERNEL.format(kernel=self.kernel) if self.kernel else ""
         if self.installation is None:
             return REBOOT.format(node=self.node, into=into)
-        text = UPDATE_AND_REBOOT.format(into=into) if self.reboots else UPDATE
+        text = UPDATE_AND_REBOOT.format(into=into) if self.reboots else UPDATE if self.drains else UPDATE_IN_PLACE
         return text.format(node=self.node, n=self.installation.count)
 
     def describe_undo(self) -> Text:
@@ -217,7 +262,7 @@ class NodeRun:
     def predict_votes(self) -> tuple[Votes | None, Votes | None]:
         """Return the votes now and while the node is away."""
         now, without = gates.predict_votes(self.node, self.facts)
-        return now, without if self.drain else now
+        return now, without if self.goes_down else now
 
 
 def declare_change(
@@ -245,6 +290,11 @@ CONTINUES = Text("This continues the unfinished run on {node}", code="reboot.con
 REBOOT = Text("Reboot {node}{into}")
 INTO_KERNEL = Text(" into kernel {kernel}")
 UPDATE = Text("Install {n} {n:update|updates} on {node} without a reboot")
+UPDATE_IN_PLACE = Text("Install {n} {n:update|updates} on {node} without a drain or reboot")
+IN_PLACE = Text(
+    "The guests keep running on {node}: these packages restart nothing that they need", code="update.in-place"
+)
+FORCE_DRAIN = Text("To drain the node anyway, add --drain")
 UPDATE_AND_REBOOT = Text("Install {n} {n:update|updates} on {node} and reboot{into}")
 FINISH = Text("Return {node} to service: nothing is left to install")
 FINISH_REBOOTED = Text("Return {node} to service: it has already rebooted")
