@@ -159,6 +159,7 @@ FIELD_LABELS: Mapping[str, Text] = {
     "server": Text("Also clean up the QDevice host"),
     "settings": Text("Settings"),
     "shutdown": Text("Guests to shut down and start again"),
+    "skip": Text("Guests to leave as they are"),
     "sid": Text("Guest"),
     "since": Text("Since"),
     "state": Text("State"),

@@ -186,6 +186,7 @@ EVIDENCE = {
     "SharedConf": HEALTHY,
     "SshClient": Source("openssh", "9.2", ("ssh.1",)),
     "SshTrust": DEBIAN,
+    "Startup": pve_manager("PVE/API2/Nodes.pm"),
     "Storages": HEALTHY,
     "Subscription": pve_manager("PVE/API2/Subscription.pm"),
     "Tasks": PveRecording("operations"),

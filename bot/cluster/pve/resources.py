@@ -32,6 +32,7 @@ class Resource:
     status: str
     memory: int
     cpus: float = 0
+    lock: str = ""
 
     @property
     def is_running(self) -> bool:
@@ -101,6 +102,7 @@ def _parse_guest(row: Mapping[str, Any]) -> Resource:
         status=str(row.get("status", "unknown")),
         memory=int(row.get("maxmem", 0)),
         cpus=float(row.get("maxcpu", 0)),
+        lock=str(row.get("lock", "")),
     )
 
 

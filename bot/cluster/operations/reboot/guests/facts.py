@@ -12,7 +12,7 @@ from bot.cluster.ha.status import Lrms
 from bot.cluster.host.identity import Identity
 from bot.cluster.operations.evacuate import facts as evacuate
 from bot.cluster.operations.maintenance import facts as maintenance
-from bot.cluster.pve.onboot import OnBoot
+from bot.cluster.pve.onboot import OnBoot, Startup
 from bot.cluster.pve.resources import Resource, Resources
 from bot.cluster.pve.writable import Writable
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
@@ -25,6 +25,7 @@ class Facts(evacuate.Facts):
     writable: PerNode[Writable]
     lrm: PerNode[Lrms]
     onboot: PerNode[OnBoot] = NOT_QUERIED
+    startup: PerNode[Startup] = NOT_QUERIED
 
     @cached_property
     def ha_facts(self) -> maintenance.Facts:
