@@ -11,6 +11,7 @@ from bot.approvals.requirements import ApprovalRequirements
 from bot.commands.parser import Command
 from bot.commands.plan_format import describe_timeout, format_packages, format_steps
 from bot.commands.policy import risk_of
+from bot.commands.stale_preconditions import describe_changes
 from bot.commands.usage import positionals
 from bot.core.action import Change, Finding, Json, Report, Severity, Step
 from bot.core.i18n import Text
@@ -64,7 +65,7 @@ def stale_reason(approved: Plan, now: Plan) -> Text | None:
         return FORBIDDEN.format(finding=blocking.text)
     differing = _changed_keys(approved.rests_on, now.rests_on)
     if differing:
-        return CHANGED.format(what=", ".join(differing))
+        return CHANGED.format(what=describe_changes(differing, approved.rests_on, now.rests_on))
     if approved.hosts != now.hosts:
         return HOST_CHANGED.format(nodes=", ".join(_changed_keys(_logins(approved.hosts), _logins(now.hosts))))
     return STEPS_CHANGED if _untitled_steps(approved) != _untitled_steps(now) else None
@@ -73,6 +74,15 @@ def stale_reason(approved: Plan, now: Plan) -> Text | None:
 def _untitled_steps(plan: Plan) -> list[Step]:
     """Return the steps without their wording, which may differ between versions of the bot."""
     return [replace(step, title=NODE, key_commands=(), key_files=(), phase=None) for step in plan.steps]
+
+
+def with_last_step(report: Report, plan: Plan, number: int) -> Report:
+    """Name the step at which a plan in phases ended: among its many steps, a number does not tell which guest."""
+    step = plan.steps[number] if number < len(plan.steps) else None
+    if step is None or step.phase is None:
+        return report
+    text = ENDED_AT.format(number=number + 1, title=step.title, node=step.on)
+    return replace(report, findings=(Finding(Severity.NOTE, text), *report.findings))
 
 
 def blocked_report(command: Command, found: tuple[Finding, ...]) -> Report:
@@ -109,6 +119,7 @@ def _changed_keys(first: Mapping[str, Json], second: Mapping[str, Json]) -> list
 
 
 OPTION_RENAMED = Text("Using {meant} instead of {typed}, which pvecm no longer accepts", code="request.option-renamed")
+ENDED_AT = Text("The run ended at step {number}, on {node}: {title}", code="request.ended-at-step")
 BLOCKED = Text("Cannot run {action}. No request was created.")
 DRY_RUN = Text("Dry run, no request created: {words}")
 NODE = Text("Node")

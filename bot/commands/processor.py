@@ -250,7 +250,8 @@ class CommandProcessor:
         if left is None:
             return None
         after = _gather(self._collector(cluster, command, approved), command)
-        return add_suggestions(left(command.args, after if before is None else before, after, number), self.actions)
+        report = left(command.args, after if before is None else before, after, number)
+        return add_suggestions(planner.with_last_step(report, approved, number), self.actions)
 
     def watch_s(self, approved: Plan) -> int:
         """Return how long to check for drift after the run; 0 if the command or cluster no longer exists."""
