@@ -148,6 +148,7 @@ def _encode_finding(finding: Finding) -> Json:
         "fix": fix,
         "blocks": finding.blocks,
         **code,
+        **({"override": finding.override} if finding.override else {}),
     }
 
 
@@ -187,4 +188,4 @@ def _decode_description(description: dict[str, Any]) -> Description:
 def _decode_finding(finding: dict[str, Any]) -> Finding:
     fix = literal(**finding["fix"]) if finding["fix"] else None
     text = literal(**finding["text"]).with_code(finding.get("code", ""))
-    return Finding(Severity(finding["level"]), text, fix, finding["blocks"])
+    return Finding(Severity(finding["level"]), text, fix, finding["blocks"], override=finding.get("override", ""))
