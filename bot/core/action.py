@@ -157,6 +157,9 @@ class Subject:
     storage: str = ""
     link: int | None = None
 
+    def to_json(self) -> Json:
+        return {"nodes": [*self.nodes], "guests": [*self.guests], "storage": self.storage or None, "link": self.link}
+
 
 @dataclass(frozen=True)
 class Finding:
