@@ -12,8 +12,9 @@ ACTION = Action(
     verbs=(RETURN,),
     help=Text(
         "Undoes what an unfinished `reboot` or `update` has left: unsets noout, leaves maintenance mode, starts "
-        "the guests that were shut down and migrates the others back. Flags and modes that you set yourself stay. "
+        "every guest that ran before and migrates the moved ones back. Flags and modes that you set yourself stay. "
         "It installs nothing, never reboots and does not wait for Ceph to recover.\n"
-        "`--guests` brings back exactly the named guests, for example after `evacuate`."
+        "`--guests` brings back exactly the named guests, for example after `evacuate`. "
+        "`--skip` leaves the named guests where and as they are."
     ),
 )

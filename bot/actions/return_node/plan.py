@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
+from bot.cluster.operations import overrides
 from bot.cluster.operations.overrides import AcceptedRisks
-from bot.cluster.operations.reboot import boot, gates, phases, record, report
+from bot.cluster.operations.reboot import gates, phases, record, report
 from bot.cluster.operations.reboot.facts import RECORD_KEY, Facts, followup_facts
 from bot.cluster.operations.reboot.leftovers import Leftovers, check_node, format_ids
 from bot.cluster.operations.reboot.phases import in_phase
@@ -20,42 +21,75 @@ from bot.core.i18n import Text
 from bot.core.introspect import format_command
 from bot.core.names import NodeName
 
+_RUNNING_KEY = "guests_running"
+
 
 @dataclass(frozen=True)
 class Args:
-    """Arguments of `return`. `guests` replaces the guests that an unfinished run recorded."""
+    """Arguments of `return`.
+
+    Attributes:
+        guests: Replaces the guests that an unfinished run recorded.
+        skip: The guests to leave where and as they are.
+    """
 
     node: NodeName
     guests: GuestIds | None = field(default=None, kw_only=True)
     accept: AcceptedRisks | None = field(default=None, kw_only=True)
+    skip: GuestIds | None = field(default=None, kw_only=True)
 
 
-def _leftovers(args: Args, facts: Facts, changes: RunRecord | None = None) -> Leftovers:
-    changes = changes or facts.record_of(args.node) or RunRecord()
-    if args.guests:
-        ids = tuple(sorted(args.guests.ids))
-        changes = replace(changes, moved=ids, stopped=tuple(vmid for vmid in ids if vmid in changes.stopped))
-    return Leftovers(args.node, facts, changes)
+def _recorded_guests(changes: RunRecord) -> set[int]:
+    return {*changes.moved, *changes.stopped, *changes.kept}
+
+
+def _leftovers(args: Args, facts: Facts, recorded: RunRecord | None) -> Leftovers:
+    changes = recorded or RunRecord()
+    ids = set(args.guests.ids if args.guests else _recorded_guests(changes)) - set(args.skip.ids if args.skip else ())
+    moved = ids if args.guests else ids.intersection(changes.moved)
+    narrowed = replace(changes, moved=tuple(sorted(moved)), stopped=tuple(sorted(ids.intersection(changes.stopped))))
+    ran = tuple(sorted(ids & {*changes.moved, *changes.kept}))
+    return Leftovers(args.node, facts, narrowed, ran, is_recorded=recorded is not None)
+
+
+def _planned(args: Args, facts: Facts) -> Leftovers:
+    return _leftovers(args, facts, facts.record_of(args.node))
+
+
+def _approved(args: Args, facts: Facts) -> Leftovers:
+    """Return what the approved plan was to undo. Every guest that ran before counts, even if it was left out."""
+    recorded = facts.approved_record(args.node) if facts.approved.get(RECORD_KEY) else None
+    running = facts.approved.get(_RUNNING_KEY)
+    named = [vmid for vmid in running if isinstance(vmid, int)] if isinstance(running, list) else []
+    return replace(_leftovers(args, facts, recorded), ran=(*_recorded_guests(recorded or RunRecord()), *named))
 
 
 def _check(args: Args, facts: Facts) -> list[Finding]:
     if refused := check_node(args.node, facts):
         return refused
-    left, recorded = _leftovers(args, facts), facts.record_of(args.node)
+    left, recorded = _planned(args, facts), facts.record_of(args.node)
     if recorded is None and args.guests is None:
-        return [blocker(NO_RUN.format(node=args.node), NAME_GUESTS)]
-    found = [*left.check_return()]
-    if any(finding.blocks for finding in found):
+        return [blocker(NO_RUN.format(node=args.node), None if facts.views.is_unjoined(args.node) else NAME_GUESTS)]
+    found = [*overrides.apply(left.check_return(), args.accept)]
+    if any(finding.blocks and not finding.override for finding in found):
         return found
-    if args.guests and left.displaced.missing:
-        return [blocker(NO_SUCH_GUESTS.format(guests=format_ids([*left.displaced.missing])))]
+    if refused := [*_check_ids(args, left, recorded)]:
+        return refused
     if recorded is None:
         text = NONE_CAN_RETURN if left.is_drained else ALREADY_BACK
         return found if left.displaced.steps() else [blocker(text.format(node=args.node)), *found]
     displaced = Leftovers(args.node, facts, recorded).displaced
-    if omitted := {*displaced.away, *displaced.down} - {*left.record.moved, *left.record.stopped}:
-        found.append(Finding(Severity.WARNING, OMITTED.format(guests=format_ids([*omitted]))))
-    return [*found, *_warn_ceph(left)]
+    if omitted := {*displaced.away, *displaced.down} - {*left.record.moved, *left.record.stopped, *left.displaced.ran}:
+        found.append(Finding(Severity.WARNING, OMITTED.format(guests=displaced.describe(omitted))))
+    return [*found, *(() if facts.views.is_unjoined(args.node) else _warn_ceph(left))]
+
+
+def _check_ids(args: Args, left: Leftovers, recorded: RunRecord | None) -> Iterator[Finding]:
+    if args.guests and left.displaced.missing:
+        yield blocker(NO_SUCH_GUESTS.format(guests=format_ids([*left.displaced.missing])))
+    listed = args.guests.ids if args.guests else _recorded_guests(recorded or RunRecord())
+    if args.skip and (unknown := set(args.skip.ids).difference(listed)):
+        yield blocker(NOT_LISTED.format(guests=format_ids([*unknown])))
 
 
 def _warn_ceph(left: Leftovers) -> Iterator[Finding]:
@@ -67,19 +101,22 @@ def _warn_ceph(left: Leftovers) -> Iterator[Finding]:
 
 def _plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     """Undo without waiting for Ceph: one failed disk must not keep the node out of service for good."""
-    node, left = args.node, _leftovers(args, facts)
-    if facts.record_of(node) is None:
+    node, left = args.node, _planned(args, facts)
+    if not left.is_recorded:
         return left.displaced.steps()
-    recovery = (boot.recovery_step(node, facts),) if left.is_drained else ()
-    steps = (*unset_noout(node, facts.for_ceph, left.osds), *left.displaced.steps(), record.remove_step(node))
-    return (*in_phase(phases.RECOVER, *recovery), *in_phase(phases.RETURN, *steps))
+    guests = left.displaced.steps()
+    steps = (*unset_noout(node, facts.for_ceph, left.record.osds), *guests, record.remove_step(node))
+    return (*in_phase(phases.RECOVER, *(left.recovery_steps() if guests else ())), *in_phase(phases.RETURN, *steps))
 
 
 def _preconditions(args: Args, facts: Facts) -> dict[str, Json]:
-    recorded = facts.record_of(args.node)
+    left, recorded = _planned(args, facts), facts.record_of(args.node)
+    known = left.displaced.facts.inventory.guests
+    unrecorded = (vmid for vmid in left.record.moved if vmid not in left.displaced.ran and vmid in known)
     return {
-        **_leftovers(args, facts).displaced.preconditions(),
-        **gates.preconditions(args.node, facts),
+        **left.displaced.preconditions(),
+        **left.preconditions(),
+        _RUNNING_KEY: [vmid for vmid in unrecorded if known[vmid].is_running and vmid not in left.record.stopped],
         RECORD_KEY: recorded.to_json() if recorded else None,
     }
 
@@ -87,7 +124,11 @@ def _preconditions(args: Args, facts: Facts) -> dict[str, Json]:
 def _summarize(args: Args, facts: Facts) -> Text:
     if facts.record_of(args.node):
         return RETURN_NODE.format(node=args.node)
-    return RETURN_GUESTS.format(node=args.node, n=len(_leftovers(args, facts).displaced.away))
+    return RETURN_GUESTS.format(node=args.node, n=len(_planned(args, facts).displaced.away))
+
+
+def _describe_undo(args: Args, facts: Facts) -> Text:
+    return UNDO_STANDALONE if facts.views.is_unjoined(args.node) else UNDO_RETURN.format(node=args.node)
 
 
 def _predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
@@ -97,7 +138,7 @@ def _predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None
 
 def _result(args: Args, before: Facts, after: Facts) -> Report:
     """Offer no next node: whoever abandons a run should choose how to go on."""
-    result = report.result(_leftovers(args, after, after.approved_record(args.node)), before, is_undo=True)
+    result = report.result(_approved(args, after), before, is_undo=True)
     if after.approved.get(RECORD_KEY):
         return result
     if result.level is Severity.GOOD:  # after a plain `evacuate`, updates are beside the point
@@ -106,8 +147,7 @@ def _result(args: Args, before: Facts, after: Facts) -> Report:
 
 
 def _failure(args: Args, _before: Facts, after: Facts, _step: int) -> Report:
-    left = _leftovers(args, after, after.approved_record(args.node))
-    return report.failure(left, format_command("return", args), can_undo=False)
+    return report.failure(_approved(args, after), format_command("return", args), can_undo=False)
 
 
 RETURN = Subcommand(
@@ -119,10 +159,10 @@ RETURN = Subcommand(
     report=_result,
     change=Change(
         words=_summarize,
-        check=_check,
+        check=lambda args, facts: overrides.with_offer(_check(args, facts), "return", args),
         plan=_plan,
         rests_on=_preconditions,
-        undo=lambda args, _facts: UNDO_RETURN.format(node=args.node),
+        undo=_describe_undo,
         votes=_predict_votes,
         settle_s=report.SETTLE_S,
         left=_failure,
@@ -131,9 +171,11 @@ RETURN = Subcommand(
 NO_RUN = Text("{node} has no unfinished update or reboot", code="return.no-run")
 NAME_GUESTS = Text("After `evacuate`, name the guests with --guests. To end maintenance mode, use `maintenance leave`")
 NO_SUCH_GUESTS = Text("No such guests in this cluster: {guests}", code="return.no-such-guests")
+NOT_LISTED = Text("--skip lists guests that this request would not restore: {guests}", code="return.skip-unknown")
+UNDO_STANDALONE = Text("Shut the guests down in Proxmox VE")
 ALREADY_BACK = Text("These guests are already on {node}", code="return.already-back")
 NONE_CAN_RETURN = Text("None of these guests can return to {node} now", code="return.none-can-return")
-OMITTED = Text("Guests not named in --guests stay away or shut down: {guests}", code="return.guests-omitted")
+OMITTED = Text("These guests are left out, and stay away or stopped: {guests}", code="return.guests-omitted")
 RETURN_NODE = Text("Return {node} to service")
 RETURN_GUESTS = Text("Migrate {n} {n:guest|guests} back to {node}")
 GUESTS_BACK = Text("The guests are back on {node}")

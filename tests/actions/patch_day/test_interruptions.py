@@ -68,7 +68,7 @@ def assert_buttons_work(interrupted, report):
         (phases.RECHECK, 0, DRAINED),
         (phases.REBOOT, 1, FLAGGED),
         (phases.RECOVER, 0, FLAGGED),
-        (phases.RETURN, -2, {"reboot.left-guests"}),
+        (phases.RETURN, -4, {"reboot.left-guests"}),
         (phases.RETURN, -1, set()),
     ],
 )

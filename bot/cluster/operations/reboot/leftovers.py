@@ -2,34 +2,79 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
 
 from bot.cluster.operations.maintenance.impact import format_list
-from bot.cluster.operations.reboot import gates, guests
+from bot.cluster.operations.reboot import boot, gates, guests
 from bot.cluster.operations.reboot.facts import Facts
 from bot.cluster.packages.dpkg import check_dpkg
 from bot.cluster.pve.run_record import RunRecord
-from bot.core.action import Finding, Json, Severity, blocker
+from bot.core.action import Finding, Json, Severity, Step, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 
 @dataclass(frozen=True)
 class Leftovers:
-    """The changes in `record` that are still in effect."""
+    """The changes in `record` that are still in effect.
+
+    Attributes:
+        ran: The guests that ran before, if they are not those of `record`.
+        is_recorded: False if `record` only holds guests that the requester named.
+    """
 
     node: NodeName
     facts: Facts
     record: RunRecord
+    ran: tuple[int, ...] | None = None
+    is_recorded: bool = True
 
-    def restore(self, drain: guests.Drain | None = None, minutes: int | None = None) -> guests.Restore:
-        """Plan the guests' way back, including those that `drain` is about to move or stop."""
+    def restore(
+        self, drain: guests.Drain | None = None, minutes: int | None = None, *, kept: Collection[int] = ()
+    ) -> guests.Restore:
+        """Plan the guests' way back, including those that `drain` is about to move or stop, or that are `kept`."""
         record = self.record
         return guests.Restore(
-            self.node, self.facts.for_guests, record.moved, record.stopped, record.maintenance, drain, minutes
+            self.node,
+            self.facts.for_guests,
+            record.moved,
+            record.stopped,
+            record.maintenance,
+            drain,
+            minutes,
+            ran=(*record.moved, *record.kept) if self.ran is None else self.ran,
+            kept=kept,
+            targets=dict(record.targets),
+            is_recorded=self.is_recorded,
         )
+
+    def with_guests(self, drain: guests.Drain | None = None, kept: Collection[int] = ()) -> RunRecord:
+        """Return the record with the changes of `drain`, and with the guests that keep running on the node."""
+        record, moved = self.record, drain.moved if drain else {}
+        targets = {**dict(record.targets), **{vmid: NodeName(target) for vmid, target in moved.items() if target}}
+        return replace(
+            record,
+            maintenance=record.maintenance or bool(drain and drain.enters_maintenance),
+            moved=tuple(sorted({*record.moved, *moved})),
+            stopped=tuple(sorted({*record.stopped, *(drain.stopped if drain else ())})),
+            kept=tuple(sorted({*record.kept, *kept})),
+            targets=tuple(sorted(targets.items())),
+        )
+
+    @property
+    def running_here(self) -> tuple[int, ...]:
+        return tuple(guest.id for guest in self.displaced.facts.inventory.on(self.node) if guest.is_running)
+
+    def recovery_steps(self, minutes: int | None = None) -> tuple[Step, ...]:
+        """Return the waits of a resumed run, which are the same however far the node has recovered."""
+        return (boot.recovery_step(self.node, self.facts, minutes),)
+
+    def preconditions(self) -> dict[str, Json]:
+        """Return the preconditions of a resumed run. Members and votes may come back: only quorum is needed."""
+        found = gates.preconditions(self.node, self.facts)
+        return {key: value for key, value in found.items() if key not in {"ring", "votes"}}
 
     @cached_property
     def displaced(self) -> guests.Restore:
@@ -38,6 +83,12 @@ class Leftovers:
     @property
     def is_drained(self) -> bool:
         return bool(self.displaced.in_maintenance or self.displaced.away or self.displaced.down)
+
+    @property
+    def failed(self) -> list[int]:
+        """The guests that should run and are known to be stopped."""
+        known = self.displaced.facts.inventory.guests
+        return [vmid for vmid in self.displaced.down if known[vmid].status == "stopped"]
 
     @property
     def osds(self) -> tuple[int, ...]:
@@ -56,7 +107,7 @@ class Leftovers:
 
     @property
     def is_online(self) -> bool:
-        return self.node in self.facts.views.ring
+        return self.node in self.facts.views.ring or self.facts.views.is_unjoined(self.node)
 
     def check_return(self) -> Iterator[Finding]:
         """Check that the node can go back into service as it is."""
@@ -72,7 +123,8 @@ class Leftovers:
             for finding in check_dpkg(self.facts.dpkg, node):
                 yield replace(finding, level=Severity.WARNING, blocks=False)
 
-    def findings(self) -> Iterator[Finding]:
+    def findings(self, accepted: Collection[int] = ()) -> Iterator[Finding]:
+        """List what is left. The `accepted` guests may stay where they are."""
         node, displaced = self.node, self.displaced
         if displaced.in_maintenance:
             yield Finding(Severity.WARNING, IN_MAINTENANCE.format(node=node))
@@ -80,12 +132,17 @@ class Leftovers:
             text = NOOUT_UNKNOWN if self.facts.for_ceph.is_unknown else NOOUT
             fix = None if self.is_online else UNSET_NOOUT.format(node=node, osds=osds)
             yield Finding(Severity.WARNING, text.format(osds=osds), fix)
-        if not displaced.is_known and (ids := [*self.record.moved, *self.record.stopped]):
-            yield Finding(Severity.UNKNOWN, GUESTS_UNKNOWN.format(guests=format_ids(ids)))
-        if away := [f"{vmid} ({host})" for vmid, host in displaced.away.items()]:
-            yield Finding(Severity.WARNING, AWAY.format(guests=format_list(away)))
-        if displaced.down:
-            yield Finding(Severity.WARNING, DOWN.format(guests=format_ids([*displaced.down])))
+        if not displaced.is_known and (ids := {*self.record.moved, *self.record.stopped, *displaced.ran}):
+            yield Finding(Severity.UNKNOWN, GUESTS_UNKNOWN.format(guests=format_ids([*ids])))
+        if away := displaced.away.keys() - set(accepted):
+            yield Finding(Severity.WARNING, AWAY.format(guests=displaced.describe(away)))
+        if shut_down := set(displaced.down).intersection(self.record.stopped):
+            yield Finding(Severity.WARNING, DOWN.format(guests=displaced.describe(shut_down)))
+        others = [displaced.facts.inventory.guests[vmid] for vmid in displaced.down if vmid not in shut_down]
+        if stopped := [guest.id for guest in others if guest.status != "unknown"]:
+            yield Finding(Severity.BAD, NOT_RUNNING.format(guests=displaced.describe(stopped)))
+        if unknown := [guest.id for guest in others if guest.status == "unknown"]:
+            yield Finding(Severity.UNKNOWN, GUESTS_UNKNOWN.format(guests=displaced.describe(unknown)))
 
     def data(self) -> dict[str, Json]:
         return {
@@ -100,8 +157,6 @@ def check_node(node: NodeName, facts: Facts) -> list[Finding]:
     """Refuse an unknown node, and any plan made without knowing what earlier runs left."""
     if node not in facts.nodes:
         return [blocker(NO_SUCH_NODE.format(node=node, known=", ".join(facts.nodes)))]
-    if facts.views.is_unjoined(node):
-        return [blocker(STANDALONE.format(node=node))]
     if facts.records_for(node) is None:
         return [blocker(RECORDS_UNKNOWN, facts.records.silent.get(node), ask="diagnose")]
     return []
@@ -109,10 +164,11 @@ def check_node(node: NodeName, facts: Facts) -> list[Finding]:
 
 def check_other_nodes(node: NodeName, facts: Facts) -> Iterator[Finding]:
     """Refuse to drain a second node. A record whose changes are gone, or whose node was removed, does not count."""
-    for other in facts.views.ids:
+    for other in facts.views.ids if node in facts.views.ids else ():
         record = facts.record_of(other)
-        if other != node and record and Leftovers(other, facts, record).is_drained:
-            yield blocker(OTHER_UNFINISHED.format(node=other), ONE_AT_A_TIME, ask=f"return {other}")
+        if other != node and record and (left := Leftovers(other, facts, record)).is_drained:
+            fix, ask = (ONE_AT_A_TIME, f"return {other}") if left.is_online else (CHECK_CONSOLE, "")
+            yield blocker(OTHER_UNFINISHED.format(node=other), fix, ask)
 
 
 def format_ids(ids: list[int]) -> str:
@@ -120,7 +176,6 @@ def format_ids(ids: list[int]) -> str:
 
 
 NO_SUCH_NODE = Text("No node “{node}” is configured for this cluster. Nodes: {known}", code="reboot.no-such-node")
-STANDALONE = Text("{node} belongs to no cluster. Update or reboot it in Proxmox VE", code="reboot.standalone")
 RECORDS_UNKNOWN = Text("Cannot check /etc/pve for unfinished updates and reboots", code="reboot.records-unknown")
 OFFLINE = Text("{node} is unreachable or has dropped out of the cluster", code="reboot.not-back")
 CHECK_CONSOLE = Text("Check its console, then run /pve-cluster diagnose")
@@ -130,7 +185,10 @@ ONE_AT_A_TIME = Text("Wait for that request, or return the node to service if it
 IN_MAINTENANCE = Text("{node} is still in HA maintenance mode", code="reboot.left-maintenance")
 NOOUT = Text("noout is still set on {osds}", code="reboot.left-noout")
 NOOUT_UNKNOWN = Text("Cannot check whether noout is still set on {osds}", code="reboot.left-noout-unknown")
-UNSET_NOOUT = Text("If {node} stays down, let Ceph rebuild its data: `ceph osd unset-group noout {osds}`")
+UNSET_NOOUT = Text(
+    "If {node} stays down, let Ceph rebuild its data. On another node: `ceph osd unset-group noout {osds}`"
+)
 GUESTS_UNKNOWN = Text("Cannot check these guests: {guests}", code="reboot.left-guests-unknown")
 AWAY = Text("Guests still on other nodes: {guests}", code="reboot.left-guests")
+NOT_RUNNING = Text("Guests no longer running: {guests}", code="reboot.guests-stopped")
 DOWN = Text("Guests still shut down: {guests}", code="reboot.left-shut-down")

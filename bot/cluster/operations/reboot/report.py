@@ -7,20 +7,26 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.reboot.facts import Facts
-from bot.cluster.operations.reboot.leftovers import CHECK_CONSOLE, OFFLINE, RECORDS_UNKNOWN, Leftovers, format_ids
+from bot.cluster.operations.reboot.guests.steps import label
+from bot.cluster.operations.reboot.leftovers import CHECK_CONSOLE, NOT_RUNNING, OFFLINE, RECORDS_UNKNOWN, Leftovers
 from bot.cluster.packages.overview import describe_node, is_reboot_due, next_request, pending_count
+from bot.cluster.pve.run_record import RunRecord
 from bot.core.action import Finding, Json, Report, Severity, Table
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
 
 SETTLE_S = 30  # pvestatd publishes guest states every 10 s
+_PAUSED = frozenset({"paused", "suspended"})
 
 
 def result(left: Leftovers, before: Facts, packages: Sequence[Finding] = (), *, is_undo: bool = False) -> Report:
     """Report a run whose steps all succeeded. The next node is offered only if this one is fully back."""
     node, facts = left.node, left.facts
-    problems = [*_check_online(left), *left.findings(), *_check_running(left, before)]
+    placed = left.displaced.placed_by_ha if left.is_recorded else {}
+    problems = [*_check_online(left), *left.findings(placed), *_check_running(left, before)]
+    problems += left.displaced.warn_stranded(placed)
     is_done = bool(left.record.command) and left.has_rebooted == left.record.reboots
     if not (left.is_online and (is_done or is_undo)) or any(problem.level is Severity.UNKNOWN for problem in problems):
         level, headline = Severity.UNKNOWN, UNCONFIRMED
@@ -33,8 +39,10 @@ def result(left: Leftovers, before: Facts, packages: Sequence[Finding] = (), *, 
         headline = DONE
     upcoming = _next_request(node, facts) if level is Severity.GOOD and not (notes or is_undo) else ""
     advice = [NEXT.format(line=upcoming)] if upcoming else []
-    if left.displaced.away:
-        advice.append(BRING_BACK.format(node=node, ids=",".join(map(str, left.displaced.away))))
+    if away := sorted(left.displaced.away.keys() - {*placed, *left.displaced.stranded}):
+        advice.append(BRING_BACK.format(node=node, ids=",".join(map(str, away))))
+    if placed:
+        notes.append(Finding(Severity.NOTE, PLACED_BY_HA.format(guests=left.displaced.describe(placed))))
     return Report(
         level,
         headline.format(node=node),
@@ -49,7 +57,7 @@ def failure(left: Leftovers, repeat: str, packages: Sequence[Finding] = (), *, c
     """List what a failed or stopped run has left. `repeat` is its slash command."""
     node, facts = left.node, left.facts
     remaining = [*left.findings()]
-    found = (*_check_online(left), *_describe_reboot(left), *packages, *remaining)
+    found = (*_check_online(left), *_describe_reboot(left), *packages, *remaining, *_warn_locked(left))
     if not remaining and facts.records_for(node) is not None and facts.record_of(node) is None:
         retry = () if left.has_rebooted else (RETRY.format(command=repeat),)
         return Report(Severity.WARNING, NOTHING_LEFT.format(node=node), findings=found, next=retry, data=_data(left))
@@ -57,7 +65,7 @@ def failure(left: Leftovers, repeat: str, packages: Sequence[Finding] = (), *, c
         Severity.WARNING if left.is_online else Severity.BAD,
         UNFINISHED.format(node=node),
         findings=found,
-        next=_finish_or_undo(left, repeat) if can_undo else (RETRY.format(command=repeat),),
+        next=(*(_finish_or_undo(left, repeat) if can_undo else (RETRY.format(command=repeat),)), *_offer_skip(left)),
         data=_data(left),
     )
 
@@ -84,7 +92,20 @@ def remind(action: str, node: NodeName, facts: Facts) -> Report | None:
 
 def _finish_or_undo(left: Leftovers, repeat: str) -> tuple[Text, ...]:
     finish = FINISH_LATER if not left.is_online else FINISH_REBOOTED if left.has_rebooted else FINISH
-    return finish.format(command=repeat), UNDO.format(node=left.node)
+    return finish.format(command=repeat), (UNDO if left.is_online else UNDO_LATER).format(node=left.node)
+
+
+def _offer_skip(left: Leftovers) -> Iterator[Text]:
+    """Offer a way out for a guest that cannot start."""
+    if left.is_online and left.is_recorded and (failed := left.failed):
+        yield SKIP.format(ids=",".join(map(str, failed)), node=left.node)
+
+
+def _warn_locked(left: Leftovers) -> Iterator[Finding]:
+    known = left.displaced.facts.inventory.guests
+    locked = (known[vmid] for vmid in left.record.moved if vmid in known and known[vmid].lock)
+    if found := [f"{label(guest)} ({guest.lock})" for guest in locked]:
+        yield Finding(Severity.WARNING, LOCKED.format(guests=format_list(found)), UNLOCK)
 
 
 def _check_online(left: Leftovers) -> Iterator[Finding]:
@@ -107,13 +128,17 @@ def _describe_reboot(left: Leftovers) -> list[Finding]:
 
 
 def _check_running(left: Leftovers, before: Facts) -> Iterator[Finding]:
-    """Report migrated guests that ran before and no longer do."""
-    then, now = before.resources.any, left.facts.resources.any
-    if then is None or now is None:
-        return
-    known = then.guests.keys() & now.guests.keys() & set(left.record.moved)
-    if stopped := [vmid for vmid in known if then.guests[vmid].is_running and not now.guests[vmid].is_running]:
-        yield Finding(Severity.WARNING, NOT_RUNNING.format(guests=format_ids(stopped)))
+    """Report guests that have a process but do not run, such as after an I/O error. A paused one may stay paused."""
+    then, now = before.for_guests.inventory.guests, left.displaced.facts.inventory.guests
+    guests = (now[vmid] for vmid in sorted({*left.displaced.ran, *left.record.stopped}) if vmid in now)
+    halted = [
+        f"{label(guest)} ({guest.status})"
+        for guest in guests
+        if guest.is_running and guest.status != "running"
+        if not (guest.status in _PAUSED and then.get(guest.id, guest).status == guest.status)
+    ]
+    if halted:
+        yield Finding(Severity.BAD, NOT_RUNNING.format(guests=format_list(halted)))
 
 
 def _nodes(facts: Facts) -> list[NodeName]:
@@ -122,7 +147,8 @@ def _nodes(facts: Facts) -> list[NodeName]:
 
 def _next_request(node: NodeName, facts: Facts) -> str:
     """Suggest an unfinished node first, then the following nodes in name order, and this node last."""
-    in_turn = sorted(_nodes(facts), key=lambda other: other <= node)
+    online = (other for other in _nodes(facts) if Leftovers(other, facts, RunRecord()).is_online)
+    in_turn = sorted(online, key=lambda other: other <= node)
     unfinished = [f"return {other}" for other in in_turn if facts.record_of(other)]
     return next(filter(None, (*unfinished, *(next_request(facts, other) for other in in_turn))), "")
 
@@ -171,7 +197,9 @@ IMMINENT = Text(
     "{node} is about to reboot: its timer was already armed. Continue once it is back", code="reboot.imminent"
 )
 NOT_REBOOTED = Text("{node} has not rebooted", code="reboot.not-happened")
-NOT_RUNNING = Text("Guests no longer running: {guests}", code="reboot.guests-stopped")
+PLACED_BY_HA = Text("HA has placed these guests on other nodes: {guests}", code="reboot.placed-by-ha")
+LOCKED = Text("These guests are locked: {guests}", code="reboot.guests-locked")
+UNLOCK = Text("Wait for their tasks. If none is running, on the guest's node: qm unlock ID or pct unlock ID")
 NEXT = Text("Continue with /pve-cluster {line}")
 BRING_BACK = Text("To bring the guests back: /pve-cluster return {node} --guests {ids}")
 RETRY = Text("To try again: {command}")
@@ -179,6 +207,8 @@ FINISH = Text("To finish: {command}")
 FINISH_REBOOTED = Text("To finish without another reboot: {command}")
 FINISH_LATER = Text("To finish once the node is back (it never reboots twice): {command}")
 UNDO = Text("To skip the rest and put the node back in service: /pve-cluster return {node}")
+UNDO_LATER = Text("To skip the rest once the node is back: /pve-cluster return {node}")
+SKIP = Text("If a guest cannot start or should stay stopped, add `--skip {ids}` to `return {node}`")
 PROGRESS = Text("Nodes up to date: {done} of {total}")
 INTERRUPTED = Text("unfinished")
 COLUMNS = (Text("Node"), Text("Kernel"), Text("State"))

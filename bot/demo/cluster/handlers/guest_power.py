@@ -51,6 +51,21 @@ def _power(invocation: Invocation, *, runs: bool) -> Program:
     return single_stage(effect, POWER_S)
 
 
+def _start_all(invocation: Invocation) -> Program:
+    ids = {int(word.split(":")[1]) for word in invocation.words}
+
+    def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        stopped = {id_: True for id_, home, _, runs in guests(state, node) if id_ in ids and home == node and not runs}
+        return ProcessOutput(), pmxcfs.write(state, node, power=state.pve_of(node).power_with(stopped))
+
+    return single_stage(effect)
+
+
+def _start_by_ha(invocation: Invocation) -> Program:
+    programs = (ha_manager.ha_manager(("set", sid, "--state", "started")) for sid in invocation.words)
+    return Program(tuple(stage for program in programs for stage in program.stages))
+
+
 def _return(invocation: Invocation) -> Program:
     _tool, _kind, id_, _here, home, *_options = invocation.words
     return single_stage(lambda state, node, clock: move(state, node, clock, int(id_), home), MOVE_S)
@@ -60,6 +75,8 @@ SCRIPTS: Scripts = {
     scripts.SHUTDOWN_NAME: partial(_power, runs=False),
     scripts.HA_SHUTDOWN_NAME: lambda call: ha_manager.ha_manager(("set", call.words[-1], "--state", "stopped")),
     scripts.START_NAME: partial(_power, runs=True),
+    scripts.START_ALL_NAME: _start_all,
+    scripts.HA_START_NAME: _start_by_ha,
     scripts.RETURN_NAME: _return,
 }
 HANDLER = ReadHandler(_answer, guarded=lambda _host: LISTS)

@@ -19,10 +19,11 @@ from bot.cluster.operations.maintenance import steps as ha_steps
 from bot.cluster.operations.reboot.args import Args
 from bot.cluster.operations.reboot.guests import steps
 from bot.cluster.operations.reboot.guests.facts import Facts
+from bot.cluster.operations.reboot.guests.status import seen_from
 from bot.cluster.pve import protected
 from bot.cluster.pve.args import GuestIds
-from bot.cluster.pve.migration import MoveConditions
-from bot.cluster.pve.resources import LXC
+from bot.cluster.pve.migration import GuestConditions, MoveConditions
+from bot.cluster.pve.resources import LXC, Resource
 from bot.core.action import Finding, Json, PerNode, Severity, Step, blocker
 from bot.core.i18n import Text
 from bot.core.introspect import format_command
@@ -61,6 +62,9 @@ class Drain:
     updates: bool = False
     reboots: bool = True
 
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "facts", seen_from(self.node, self.facts))
+
     @property
     def node(self) -> NodeName:
         return self.args.node
@@ -85,7 +89,15 @@ class Drain:
 
     @cached_property
     def _whole(self) -> Evacuation:
-        return self.facts.of(evacuate.Args(self.node, to=self.args.to))
+        facts = self.facts
+        if self._is_standalone:  # nothing migrates, so the guest list says enough
+            listed = {one.id: GuestConditions(one.id, one.kind, lock=one.lock) for one in facts.inventory.on(self.node)}
+            facts = replace(facts, conditions=PerNode({self.node: MoveConditions(listed)}, {}))
+        return facts.of(evacuate.Args(self.node, to=self.args.to))
+
+    @property
+    def _is_standalone(self) -> bool:
+        return self.facts.ha_facts.views.is_unjoined(self.node)
 
     @cached_property
     def _active(self) -> tuple[Guest, ...]:
@@ -115,10 +127,28 @@ class Drain:
         return frozenset(target for target, version in versions.items() if version == wanted)
 
     def check(self) -> list[Finding]:
-        if found := checks.check_source(self._whole):
+        if self._is_standalone:
+            found = [*self._check_standalone()]
+        elif found := checks.check_source(self._whole):
             return found
-        found = [*self._check_cluster(), *self._check_shutdown(), *self._check_migrations()]
+        else:
+            found = [*self._check_cluster(), *self._check_shutdown(), *self._check_migrations()]
         return found if any(finding.blocks for finding in found) else [*found, *self._describe_impact()]
+
+    def _check_standalone(self) -> Iterator[Finding]:
+        required = ((self.facts.resources, checks.WHICH_GUESTS), (self.facts.services, checks.WHICH_SERVICES))
+        for fact, what in required:
+            if why := fact.silent.get(self.node):
+                yield blocker(refusals.NOT_KNOWN.format(node=self.node, what=what, why=why))
+                return
+        if self.args.to:
+            yield blocker(NO_OTHER_NODE.format(node=self.node))
+            return
+        running = [guest for guest in self._active if guest.id not in self._named]
+        if running:
+            yield blocker(STANDALONE.format(node=self.node, guests=format_guests(running)))
+        yield from self._shutting_down(running)._check_shutdown() if running else self._check_shutdown()
+        yield from self._suggest_shutdown(running)
 
     def _check_cluster(self) -> Iterator[Finding]:
         yield from checks.check_args(self._whole)
@@ -155,19 +185,21 @@ class Drain:
         if not any(text.code in _PREVENT_SHUTDOWN for text, _, _ in stuck):
             yield from self._suggest_shutdown([guest for _, guest, _ in stuck] if evac.targets else [*evac.guests])
 
+    def _shutting_down(self, guests: list[Guest]) -> Drain:
+        ids = sorted({*self._named, *(guest.id for guest in guests)})
+        return replace(self, args=replace(self.args, shutdown=GuestIds(",".join(map(str, ids)))))
+
     def _suggest_shutdown(self, stuck: list[Guest]) -> Iterator[Finding]:
-        ids = sorted({*self._named, *(guest.id for guest in stuck)})
-        if not stuck:
-            return
-        args = replace(self.args, shutdown=GuestIds(",".join(map(str, ids))))
-        if not any(replace(self, args=args)._check_shutdown()):
-            line = format_command(self.command, args).partition(" ")[2]
+        if stuck and not any((other := self._shutting_down(stuck))._check_shutdown()):
+            line = format_command(self.command, other.args).partition(" ")[2]
             yield Finding(Severity.NOTE, CAN_SHUT_DOWN, checks.COMMAND.format(line=line), ask=line)
 
     def _describe_impact(self) -> Iterator[Finding]:
         placement = self._placement
         if self._stopping:
             yield Finding(Severity.WARNING, SHUT_DOWN.format(guests=format_guests(self._stopping)))
+            if why := next(iter(self.facts.startup.silent.values()), None):
+                yield Finding(Severity.UNKNOWN, ORDER_UNKNOWN.format(why=why))
         if containers := [guest.label for guest, _ in placement.moves if guest.kind == LXC]:
             yield Finding(Severity.WARNING, impact.DOWNTIME.format(services=impact.format_list(containers)))
         for finding in (*checks.describe_impact(placement), *checks.headroom_findings(placement)):
@@ -209,13 +241,12 @@ class Drain:
             if not group[0].is_ha
             for step in plan.migration_steps(self._placement.evac, group, target)
         )
-        return (*self._shutdowns(by_ha=True), *self._maintenance_steps(), *migrations, *self._shutdowns(by_ha=False))
+        last, first = steps.split_at_ha((guest.resource for guest in self._stopping if guest.resource), self.facts)
+        return (*self._shutdowns(first), *self._maintenance_steps(), *migrations, *self._shutdowns(last))
 
-    def _shutdowns(self, *, by_ha: bool) -> Iterator[Step]:
+    def _shutdowns(self, in_start_order: list[Resource]) -> Iterator[Step]:
         wait_s = (self.args.minutes or ha_steps.DEFAULT_WAIT_MINUTES) * 60
-        for guest in self._stopping:
-            if guest.resource and guest.is_ha == by_ha:
-                yield steps.shutdown_step(guest.resource, self.facts, wait_s)
+        return (steps.shutdown_step(guest, self.facts, wait_s) for guest in reversed(in_start_order))
 
     def _maintenance_steps(self) -> Iterator[Step]:
         args, ha = maintenance.Args(self.node), self.facts.ha_facts
@@ -229,6 +260,13 @@ class Drain:
 
 
 NOT_HERE = Text("--shutdown lists guests that are not on {node}: {guests}", code="guests.unknown-guest")
+STANDALONE = Text(
+    "{node} is a standalone host, so its running guests must be shut down: {guests}", code="reboot.standalone"
+)
+NO_OTHER_NODE = Text("--to does not apply: {node} is a standalone host", code="guests.no-other-node")
+ORDER_UNKNOWN = Text(
+    "Not checked: the start and shutdown order, so the guests go by VMID. {why}", code="guests.order-not-checked"
+)
 CANNOT_SHUT_DOWN = Text(
     "These guests cannot shut down cleanly in their current state: {guests}", code="guests.cannot-shut-down"
 )

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 from bot.cluster.ha import checks as ha_labels
@@ -22,6 +22,7 @@ from bot.cluster.operations.maintenance.impact import arriving_services, format_
 from bot.cluster.operations.reboot.guests import steps
 from bot.cluster.operations.reboot.guests.drain import Drain
 from bot.cluster.operations.reboot.guests.facts import Facts
+from bot.cluster.operations.reboot.guests.status import seen_from
 from bot.cluster.pve import protected
 from bot.cluster.pve.migration import GuestConditions
 from bot.cluster.pve.resources import LXC, QEMU, Resource
@@ -29,16 +30,26 @@ from bot.core.action import Finding, Json, Severity, Step, blocker
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
+_WAIT_S = 900
+_RESUMED_MOVES_S = 4 * 3600
+
 
 @dataclass(frozen=True)
 class Restore:
     """The plan that puts the guests of `node` back as they were. Its steps can be repeated.
+
+    For recorded guests the steps follow the record, not the guests' status: each does nothing where nothing is left
+    to do. So the plan stays valid while the cluster recovers by itself.
 
     Attributes:
         moved: The guests that an earlier run migrated, or meant to.
         stopped: The guests that an earlier run shut down, or meant to.
         leave: Whether an earlier run enabled maintenance.
         drain: A drain earlier in the same plan, which is undone too.
+        ran: Guests that ran before, besides those in `stopped` and those of `drain`.
+        kept: The guests that stay on the node and keep running during this plan.
+        targets: Where an earlier run meant to migrate each guest.
+        is_recorded: Whether the guests come from a run record, and not from the requester.
     """
 
     node: NodeName
@@ -48,6 +59,13 @@ class Restore:
     leave: bool = False
     drain: Drain | None = None
     minutes: int | None = None
+    ran: Collection[int] = ()
+    kept: Collection[int] = ()
+    targets: Mapping[int, NodeName] = field(default_factory=dict)
+    is_recorded: bool = False
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "facts", seen_from(self.node, self.facts))
 
     @property
     def is_known(self) -> bool:
@@ -69,11 +87,30 @@ class Restore:
 
     @property
     def down(self) -> tuple[int, ...]:
+        """The guests that should run, and are stopped or have no status."""
         return tuple(
             guest.id
-            for guest in self._find(self.stopped)
+            for guest in self._find({*self.stopped, *self.ran})
             if not guest.is_running or self._ha_state(guest) in {"request_stop", "stopped"}
         )
+
+    @property
+    def stranded(self) -> tuple[int, ...]:
+        """The guests that are away or down, and that the steps skip."""
+        return tuple(sorted(self._stranded.keys() & {*self.away, *self.down}))
+
+    @property
+    def placed_by_ha(self) -> dict[int, NodeName]:
+        """The guests that HA runs on another node by its own choice."""
+        return {
+            guest.id: guest.node
+            for guest in self._find(self.away)
+            if guest.is_running and self._ha_state(guest) == "started" and self._stranded.get(guest.id) is BARRED
+        }
+
+    def describe(self, ids: Collection[int]) -> str:
+        """List guests with their names and current nodes."""
+        return format_list([f"{steps.label(guest)} ({guest.node})" for guest in self._find(ids)])
 
     @property
     def in_maintenance(self) -> bool:
@@ -92,76 +129,107 @@ class Restore:
 
     @property
     def _leaves(self) -> bool:
-        return self.in_maintenance or bool(self.drain and self.drain.enters_maintenance)
+        is_due = self.leave if self.is_recorded else self.in_maintenance
+        return is_due or bool(self.drain and self.drain.enters_maintenance)
 
     @cached_property
     def _stranded(self) -> dict[int, Text]:
         """The guests that cannot be restored now. They are skipped, so that the node can still return to service."""
-        return {guest.id: why for guest in self._find({*self.away, *self.down}) if (why := self._obstacle(guest))}
+        ids = {*self.moved, *self.stopped, *self.ran} if self.is_recorded else {*self.away, *self.down}
+        return {guest.id: why for guest in self._find(ids) if (why := self._obstacle(guest))}
 
     def _obstacle(self, guest: Resource) -> Text | None:
         ha = self.facts.ha_facts
-        if guest.node != self.node and (guest.node not in ha.views.ring or guest.status == "unknown"):
+        is_silent = guest.status == "unknown" and not self.is_recorded
+        if guest.node != self.node and (guest.node not in ha.views.ring or is_silent):
             return UNREACHABLE.format(node=guest.node)
         if not self.facts.is_ha(guest):
             return None
         if self._ha_state(guest) == "error":
             return IN_ERROR
-        is_barred = guest.is_running and would_relocate(ha, service_id(guest), self.node, returning=self.node)
-        return BARRED if is_barred and guest.id in self.away else None
+        is_due = guest.id in self.moved if self.is_recorded else guest.is_running and guest.id in self.away
+        return BARRED if is_due and would_relocate(ha, service_id(guest), self.node, returning=self.node) else None
 
     @cached_property
     def _returning(self) -> list[Resource]:
         """The guests to migrate back, as they will be after the drain. HA's choice of node is unknown."""
         drained = self.drain.moved if self.drain else {}
-        # HA may move more guests until it has left maintenance.
-        at_risk = [guest.id for guest in self._find(self.moved) if self.in_maintenance and self.facts.is_ha(guest)]
+        sources = {**self._earlier_sources(), **{vmid: NodeName(to) for vmid, to in drained.items() if to}}
         return [
-            replace(guest, node=NodeName(drained[guest.id]), status="running") if drained.get(guest.id) else guest
-            for guest in self._find({*self.away, *drained, *at_risk}.difference(self._stranded))
+            replace(guest, node=sources.get(guest.id, guest.node), status=self._planned_status(guest))
+            for guest in self._find({*sources, *drained}.difference(self._stranded))
         ]
+
+    def _earlier_sources(self) -> dict[int, NodeName]:
+        """Return where the guests of earlier runs come from. Those that are home may have a step that does nothing."""
+        sources, online = dict(self.away), self.facts.ha_facts.views.ring
+        for guest in self._find(set(self.moved) - sources.keys()):
+            if self.facts.is_ha(guest):
+                if self.is_recorded or self.in_maintenance:  # HA may move more guests until it has left maintenance
+                    sources[guest.id] = guest.node
+            elif self.drain is None and self.targets.get(guest.id) in online:
+                sources[guest.id] = self.targets[guest.id]
+        return sources
+
+    def _planned_status(self, guest: Resource) -> str:
+        return "running" if guest.id in self.ran or (self.drain and guest.id in self.drain.moved) else guest.status
 
     @cached_property
     def _starting(self) -> list[Resource]:
-        return self._find({*self.down, *(self.drain.stopped if self.drain else ())}.difference(self._stranded))
+        """The guests that this or an earlier run shuts down."""
+        earlier = self.stopped if self.is_recorded else set(self.stopped).intersection(self.down)
+        return self._find({*earlier, *(self.drain.stopped if self.drain else ())}.difference(self._stranded))
+
+    @cached_property
+    def _restarting(self) -> list[Resource]:
+        """The guests that an earlier run meant to keep running, and that are started if they have stopped."""
+        skipped = {vmid for vmid, why in self._stranded.items() if why is not BARRED}
+        return self._find(set(self.ran).difference(skipped, self.stopped)) if self.is_recorded else []
 
     def check(self) -> list[Finding]:
         """Check what earlier runs left. The drain checks its own guests."""
-        if (self.moved or self.stopped) and not (self.is_known and self.facts.services.by_node):
+        if (self.moved or self.stopped or self.ran) and not (self.is_known and self.facts.services.by_node):
             what = ha_labels.SERVICES_LABEL if self.is_known else ha_labels.GUESTS_LABEL
             return [blocker(ha_checks.NOT_KNOWN.format(what=what), ha_labels.RETRY_LATER)]
         away = self._find(self.away.keys() - self._stranded)
         found = [
             *self._check_ha(away),
             *self._check_protected(away),
-            *self._warn_stranded(),
+            *self.warn_stranded(),
             *self._warn_memory(away),
             *self._warn_older(),
         ]
-        if containers := steps.labels(guest for guest in away if guest.kind == LXC and guest.is_running):
+        if containers := steps.labels(guest for guest in away if guest.kind == LXC and may_run(guest)):
             found.append(Finding(Severity.WARNING, checks.DOWNTIME.format(guests=format_list(containers))))
+        if stopped := [guest.id for guest in self._restarting if guest.id in self.down and not may_run(guest)]:
+            found.append(Finding(Severity.WARNING, RESTARTS.format(guests=self.describe(stopped))))
         return found
 
     def _check_ha(self, away: Sequence[Resource]) -> Iterator[Finding]:
         ha = self.facts.ha_facts
-        managed = [*filter(self.facts.is_ha, away)]
-        if self.in_maintenance or managed or any(map(self.facts.is_ha, self._find(self.down))):
+        involved = (*self._returning, *self._starting, *self._restarting) if self.drain is None else away
+        is_involved = self.in_maintenance or any(map(self.facts.is_ha, (*involved, *self._find(self.down))))
+        if is_involved and not ha.views.is_unjoined(self.node):
             yield from ha_checks.check_ha_ready(maintenance.Args(self.node), ha)
             if ha.state and ha.state.disarm:
                 yield blocker(ha_checks.DISARMED.format(state=ha.state.disarm), messages.ARM)
-        if ha.is_requested(self.node) and not self.leave and any(map(self.facts.is_ha, self._returning)):
+        if ha.is_requested(self.node) and not self.leave and any(map(self.facts.is_ha, (*away, *self._drained))):
             yield blocker(
                 refusals.TARGET_IN_MAINTENANCE.format(target=self.node), checks.LEAVE.format(target=self.node)
             )
 
-    def _warn_stranded(self) -> Iterator[Finding]:
-        found = [
-            checks.DETAIL.format(guest=steps.label(guest), why=self._stranded[guest.id])
-            for guest in self._find(self._stranded)
-        ]
-        if found:
-            later = LATER.format(line=plan.return_command(self.node, self._stranded))
-            yield Finding(Severity.WARNING, STRANDED.format(guests=join_texts(found, ", ")), later)
+    @property
+    def _drained(self) -> list[Resource]:
+        return self._find(self.drain.moved if self.drain else ())
+
+    def warn_stranded(self, without: Collection[int] = ()) -> Iterator[Finding]:
+        guests = self._find(set(self.stranded).difference(without))
+        if not guests:
+            return
+        found = [checks.DETAIL.format(guest=steps.label(guest), why=self._stranded[guest.id]) for guest in guests]
+        away = [guest.id for guest in guests if guest.id in self.away]
+        fix = LATER.format(line=plan.return_command(self.node, away)) if away else SEE_HA
+        yield Finding(Severity.WARNING, STRANDED.format(guests=join_texts(found, ", ")), fix)
 
     def _warn_memory(self, away: Sequence[Resource]) -> Iterator[Finding]:
         room = self.facts.inventory.nodes.get(self.node)
@@ -185,7 +253,8 @@ class Restore:
         if not own or (self.drain and self.drain.updates):
             return
         newer = {node for node in self.facts.versions.by_node if self.facts.version_of(node) > own}
-        live = (guest for guest in self._returning if guest.kind == QEMU and guest.is_running)
+        moving = {*self.away, *(guest.id for guest in self._drained)}
+        live = (guest for guest in self._returning if guest.id in moving and guest.kind == QEMU and guest.is_running)
         # A guest still on the node goes wherever HA chooses.
         if newer and (found := steps.labels(guest for guest in live if guest.node in {*newer, self.node})):
             text = OLDER.format(node=self.node, others=", ".join(sorted(newer)), guests=format_list(found))
@@ -199,29 +268,79 @@ class Restore:
         }
 
     def steps(self) -> tuple[Step, ...]:
-        """Start guests early to limit downtime. HA guests wait until their affinity partners are back."""
+        return (*self.early_steps(), *self.late_steps())
+
+    def early_steps(self) -> tuple[Step, ...]:
+        """Start guests before the node's storages are awaited: it limits downtime, and a guest may serve a storage."""
+        early, _ = steps.split_at_ha(self._starting, self.facts)
+        return tuple(
+            steps.start_step(guest, self.facts, self._wait_s, is_retried=self.is_recorded and guest.node == self.node)
+            for guest in early
+        )
+
+    def late_steps(self) -> tuple[Step, ...]:
+        """Start first: a guest that fails on this node keeps the others off it. HA guests await their partners."""
         managed = [*filter(self.facts.is_ha, self._returning)]
+        early, late = steps.split_at_ha(self._starting, self.facts)
         return (
-            *self._start_steps(by_ha=False),
+            *self._start_all([*early, *self._restarting] if self.is_recorded else []),
             *self._leave_steps(managed),
             *self._ha_return_steps(managed),
-            *self._start_steps(by_ha=True),
+            *self._ordered_starts(late),
             *self._return_steps(),
+            *self._restart_steps(),
+            *self._final_checks(),
         )
+
+    @property
+    def _wait_s(self) -> int:
+        return self.minutes * 60 if self.minutes else _WAIT_S
 
     def _limit_s(self, guests: Sequence[Resource]) -> int:
         """Return --minutes, or a limit that grows with the guests' memory and known disks."""
-        if self.minutes:
-            return self.minutes * 60
+        if self.minutes or not guests:
+            return self._wait_s
+        if self.is_recorded and self.drain is None:  # a node reports no sizes just after its boot
+            return _RESUMED_MOVES_S
         known = {guest.id: guest for guest in self._evacuation.guests}
         group = tuple(known.get(one.id) or evacuate.Guest(GuestConditions(one.id, one.kind), one) for one in guests)
         return plan.timeout_s(self._evacuation, group)
 
-    def _start_steps(self, *, by_ha: bool) -> Iterator[Step]:
-        guests = [guest for guest in self._starting if self.facts.is_ha(guest) == by_ha]
-        yield from (steps.start_step(guest, self.facts, self._limit_s(())) for guest in guests)
-        if by_ha and guests:
-            yield steps.ha_start_wait(self.node, [*map(service_id, guests)], self._limit_s(()))
+    def _start_all(self, guests: Sequence[Resource]) -> Iterator[Step]:
+        if unmanaged := [guest for guest in guests if not self.facts.is_ha(guest)]:
+            yield steps.start_all_step(self.node, unmanaged, self.facts, self._wait_s)
+
+    def _ordered_starts(self, guests: Sequence[Resource]) -> Iterator[Step]:
+        startup, pending = steps.startup_of(self.facts), []
+        for guest in guests:
+            yield steps.start_step(guest, self.facts, self._wait_s)
+            if not self.facts.is_ha(guest):
+                continue
+            option = startup.of(guest.id)
+            pending.append(service_id(guest))
+            if option.order is not None or option.up_s:
+                yield steps.ha_start_wait(self.node, pending, self._wait_s)
+                pending = []
+            if option.up_s:
+                yield steps.delay_step(self.node, guest, option.up_s)
+        if pending:
+            yield steps.ha_start_wait(self.node, pending, self._wait_s)
+
+    def _restart_steps(self) -> Iterator[Step]:
+        returning = {guest.id for guest in self._returning}
+        yield from self._start_all([guest for guest in self._restarting if guest.id in returning])
+        if managed := [*filter(self.facts.is_ha, self._restarting)]:
+            yield steps.ha_start_all_step(self.node, managed, self.facts, self._wait_s)
+
+    def _final_checks(self) -> Iterator[Step]:
+        """Fail the run, and so keep its record, if a guest that ran before is stopped."""
+        if not self.is_recorded:
+            return
+        guests = self._find({*self.kept, *(one.id for one in (*self._returning, *self._starting, *self._restarting))})
+        if managed := [*filter(self.facts.is_ha, guests)]:
+            yield steps.ha_start_wait(self.node, [*map(service_id, managed)], self._wait_s)
+        if unmanaged := [guest for guest in guests if guest not in managed]:
+            yield steps.running_check(self.node, unmanaged, self._wait_s)
 
     def _leave_steps(self, managed: Sequence[Resource]) -> Iterator[Step]:
         if self._leaves:
@@ -243,7 +362,10 @@ class Restore:
         for guest in self._returning:
             if not self.facts.is_ha(guest):
                 yield from self._replication_waits([guest])
-                yield steps.return_step(guest, self.node, self.facts, self._limit_s([guest]))
+                step = steps.return_step(guest, self.node, self.facts, self._limit_s([guest]))
+                is_home = self.drain is None and guest.id not in self.away
+                title = steps.STAYS_HOME.format(guest=steps.label(guest), node=self.node)
+                yield replace(step, title=title) if is_home else step
 
     def _replication_waits(self, guests: Sequence[Resource]) -> Iterator[Step]:
         replicated = {job.guest for job in self._evacuation.replication.jobs}
@@ -251,6 +373,8 @@ class Restore:
 
 
 STRANDED = Text("These guests cannot be restored now and are skipped: {guests}", code="guests.return-skipped")
+RESTARTS = Text("These guests ran before and are stopped now. They are started again: {guests}", code="guests.restart")
+SEE_HA = Text("Check /pve-cluster ha status")
 LATER = Text("Once that is fixed: /pve-cluster {line}")
 UNREACHABLE = Text("no status from {node}")
 IN_ERROR = Text("HA error state")

@@ -7,6 +7,7 @@ from bot.core.action import NOT_YET
 
 SHUTDOWN_NAME, HA_SHUTDOWN_NAME, START_NAME = "shut-down-guest", "shut-down-ha-guest", "start-guest"
 RETURN_NAME, STARTED_NAME, REPLICATION_NAME = "return-guest", "started-by-ha", "replication-idle"
+START_ALL_NAME, RUNNING_NAME = "start-stopped-guests", "guests-running"
 
 _STATUS = """is() { [ "$("$tool" status "$id")" = "status: $1" ]; }"""
 _LOCATE = r"""locate() {
@@ -41,10 +42,53 @@ state=stopped
 
 START_COMMAND = '"$tool" start "$id"'
 # With onboot, the node may be starting the guest at this moment, which makes a second start fail.
+_START = f"""{_STATUS}
+start() {{
+  ! is running || return 0
+  {START_COMMAND} || {{ sleep 10; is running; }} || return 1
+  sleep "$up_s"
+}}"""
+# $4 is set if a later step tries again: the guest's storage may be served by a guest that has not started yet.
 START = f"""set -eu
-tool=$1 id=$2
-{_STATUS}
-is running || {START_COMMAND} || {{ sleep 10; is running; }}
+tool=$1 id=$2 up_s=${{3:-0}} is_retried=${{4:-}}
+{_START}
+start || {{ echo "guest $id did not start" >&2; [ -n "$is_retried" ]; }}
+"""
+
+# An unnamed VM is listed as "VM 100", so its status is found from the end (qemu-server 9.2.6, CLI/qm.pm).
+_STOPPED = r"""stopped=$(printf '%s\n' "$vms" | awk 'NR > 1 && $(NF - 3) == "stopped" { printf " %s ", $1 }')
+stopped=$stopped$(printf '%s\n' "$cts" | awk 'NR > 1 && $2 == "stopped" { printf " %s ", $1 }')
+failed="""
+# Each argument is TOOL:VMID:DELAY. Guests on other nodes are left alone, and a failure does not hold up the others.
+START_ALL = f"""set -eu
+{_START}
+vms=$(qm list)
+cts=$(pct list)
+{_STOPPED}
+for guest; do
+  tool=${{guest%%:*}} id=${{guest#*:}} up_s=${{guest##*:}}
+  id=${{id%:*}}
+  case $stopped in *" $id "*) start || failed="$failed $id" ;; esac
+done
+[ -z "$failed" ] || {{ echo "guests did not start:$failed" >&2; exit 1; }}
+"""
+# The cluster's guest list can be ten seconds old, so the node itself is asked.
+RUNNING = f"""set -eu
+vms=$(qm list) && cts=$(pct list) || exit {NOT_YET}
+{_STOPPED}
+for id; do
+  case $stopped in *" $id "*) failed="$failed $id" ;; esac
+done
+[ -z "$failed" ] || {{ echo "guests are not running:$failed" >&2; exit 1; }}
+"""
+
+HA_START_NAME, HA_START_COMMAND = "start-stopped-ha-guests", 'ha-manager set "$sid" --state started'
+HA_START = f"""set -eu
+{SERVICE_STATE}
+ha=$(ha-manager status)
+for sid; do
+  case $(state) in *" stopped" | *" stopping" | *" request_stop" | *" disabled") {HA_START_COMMAND} ;; esac
+done
 """
 
 STARTED = f"""set -eu
@@ -92,7 +136,6 @@ jobs=$(pvesh get "/nodes/$node/replication" --guest "$id" --output-format json) 
 case $jobs in *'"pid"'*) echo "guest $id is replicating"; exit {NOT_YET} ;; esac
 """
 
-# An unnamed VM is listed as "VM 100", so its status is found from the end (qemu-server 9.2.6, CLI/qm.pm).
 NONE_RUNNING = r"""vms=$(qm list)
 cts=$(pct list)
 running=$(printf '%s\n' "$vms" | awk 'NR > 1 && $(NF - 3) != "stopped" { printf " %s", $1 }')

@@ -7,8 +7,10 @@ from collections.abc import Iterable, Sequence
 from bot.cluster.changes import guards
 from bot.cluster.ha.facts import service_id
 from bot.cluster.operations.evacuate.plan import ha_unchanged_guard
+from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.reboot.guests import scripts
 from bot.cluster.operations.reboot.guests.facts import Facts
+from bot.cluster.pve.onboot import Startup
 from bot.cluster.pve.resources import LXC, QEMU, Resource
 from bot.core.action import Step
 from bot.core.i18n import Text
@@ -25,9 +27,28 @@ def require_no_running_guests(node: NodeName) -> str:
 
 
 def host_guard(node: NodeName, facts: Facts, *lines: str) -> str:
-    return guards.build_guard(
-        guards.require_hostname(node), guards.require_cluster_name(facts.ha_facts.views.name), *lines
-    )
+    views = facts.ha_facts.views
+    cluster = () if views.is_unjoined(node) else (guards.require_cluster_name(views.name),)
+    return guards.build_guard(guards.require_hostname(node), *cluster, *lines)
+
+
+def startup_of(facts: Facts) -> Startup:
+    return facts.startup.any or Startup()
+
+
+def in_start_order(guests: Iterable[Resource], facts: Facts) -> list[Resource]:
+    return sorted(guests, key=lambda guest: startup_of(facts).position(guest.id))
+
+
+def split_at_ha(guests: Iterable[Resource], facts: Facts) -> tuple[list[Resource], list[Resource]]:
+    """Split the guests, in start order, into those that may run while HA's guests are stopped, and the rest.
+
+    HA's guests stop before maintenance and start after it. So does any guest ordered after one of them.
+    """
+    ordered, startup = in_start_order(guests, facts), startup_of(facts)
+    firsts = (at for at, guest in enumerate(ordered) if facts.is_ha(guest) and startup.of(guest.id).order is not None)
+    early = [guest for guest in ordered[: next(firsts, None)] if not facts.is_ha(guest)]
+    return early, [guest for guest in ordered if guest not in early]
 
 
 def label(guest: Resource) -> str:
@@ -39,6 +60,7 @@ def labels(guests: Iterable[Resource]) -> list[str]:
 
 
 def shutdown_step(guest: Resource, facts: Facts, wait_s: int) -> Step:
+    wait_s = max(wait_s, startup_of(facts).of(guest.id).down_s)
     sid, words = service_id(guest), (TOOLS[guest.kind], str(guest.id), str(wait_s))
     by_ha = ("sh", "-c", scripts.HA_SHUTDOWN, scripts.HA_SHUTDOWN_NAME, *words, sid)
     return Step(
@@ -51,12 +73,52 @@ def shutdown_step(guest: Resource, facts: Facts, wait_s: int) -> Step:
     )
 
 
-def start_step(guest: Resource, facts: Facts, wait_s: int) -> Step:
+def start_step(guest: Resource, facts: Facts, wait_s: int, *, is_retried: bool = False) -> Step:
+    """Start a guest. With `is_retried`, a failure is left for a later `start_all_step` to report."""
     title, guard = START.format(guest=label(guest)), host_guard(guest.node, facts)
     if facts.is_ha(guest):
         return Step(guest.node, title, ("ha-manager", "set", service_id(guest), "--state", "started"), guard)
-    argv = ("sh", "-c", scripts.START, scripts.START_NAME, TOOLS[guest.kind], str(guest.id))
-    return Step(guest.node, title, argv, guard, timeout_s=wait_s, key_commands=(scripts.START_COMMAND,))
+    if up_s := startup_of(facts).of(guest.id).up_s:
+        title = START_AND_WAIT.format(guest=label(guest), seconds=up_s)
+    words = (TOOLS[guest.kind], str(guest.id), str(up_s), *(["retried"] if is_retried else ()))
+    argv = ("sh", "-c", scripts.START, scripts.START_NAME, *words)
+    return Step(guest.node, title, argv, guard, timeout_s=wait_s + up_s, key_commands=(scripts.START_COMMAND,))
+
+
+def start_all_step(node: NodeName, guests: Sequence[Resource], facts: Facts, wait_s: int) -> Step:
+    """Start those of the guests that are stopped on the node by then. HA must not manage them."""
+    delays = {guest: startup_of(facts).of(guest.id).up_s for guest in in_start_order(guests, facts)}
+    words = (f"{TOOLS[guest.kind]}:{guest.id}:{up_s}" for guest, up_s in delays.items())
+    return Step(
+        node,
+        START_STOPPED.format(guests=format_list(labels(delays))),
+        ("sh", "-c", scripts.START_ALL, scripts.START_ALL_NAME, *words),
+        host_guard(node, facts),
+        timeout_s=wait_s + sum(delays.values()),
+        key_commands=(scripts.START_COMMAND,),
+        kill_on_timeout=False,
+    )
+
+
+def ha_start_all_step(node: NodeName, guests: Sequence[Resource], facts: Facts, wait_s: int) -> Step:
+    return Step(
+        node,
+        START_STOPPED.format(guests=format_list(labels(guests))),
+        ("sh", "-c", scripts.HA_START, scripts.HA_START_NAME, *map(service_id, guests)),
+        host_guard(node, facts),
+        timeout_s=wait_s,
+        key_commands=(scripts.HA_START_COMMAND,),
+    )
+
+
+def delay_step(node: NodeName, guest: Resource, up_s: int) -> Step:
+    title = DELAY.format(guest=label(guest), seconds=up_s)
+    return Step(node, title, ("sleep", str(up_s)), timeout_s=up_s + _SHUTDOWN_MARGIN_S)
+
+
+def running_check(node: NodeName, guests: Sequence[Resource], wait_s: int) -> Step:
+    argv = ("sh", "-c", scripts.RUNNING, scripts.RUNNING_NAME, *(str(guest.id) for guest in guests))
+    return Step(node, CHECK_RUNNING, argv, timeout_s=wait_s, wait=True)
 
 
 def ha_start_wait(on: NodeName, sids: Sequence[str], wait_s: int) -> Step:
@@ -69,7 +131,7 @@ def replication_wait(guest: Resource, home: NodeName, wait_s: int) -> Step:
 
 
 def return_step(guest: Resource, home: NodeName, facts: Facts, limit_s: int) -> Step:
-    """Migrate a guest home from `guest.node`, or from wherever it is by then.
+    """Migrate a guest home from `guest.node`, or from wherever it is by then. A stopped guest ignores the options.
 
     Its disks may be unknown, so the time limit only marks the step as overdue.
     """
@@ -89,6 +151,11 @@ def return_step(guest: Resource, home: NodeName, facts: Facts, limit_s: int) -> 
 NONE_RUNNING = Text("no guest runs on {node}")
 SHUT_DOWN = Text("Shut down {guest}")
 START = Text("Start {guest}")
+START_AND_WAIT = Text("Start {guest}, then wait {seconds} s")
+START_STOPPED = Text("Start if stopped: {guests}")
+DELAY = Text("Wait {seconds} s after the start of {guest}")
+CHECK_RUNNING = Text("Check that the guests run")
 HA_STARTS = Text("Wait for HA to start the guests")
 REPLICATES = Text("Wait for the replication of {guest}")
 RETURN = Text("Migrate {guest} back to {node}")
+STAYS_HOME = Text("Check that {guest} is on {node}")
