@@ -101,9 +101,13 @@ def test_an_operators_maintenance_and_noout_stay():
     assert report.asks == ()
 
 
-def test_a_standalone_host_is_refused():
+def test_a_standalone_host_is_updated_once_its_guests_may_shut_down():
     day = PatchDay(replace(PLAIN, layout=replace(PLAIN.layout, standalone=True)))
+    initial, boot = day.service_state(), day.boot_id("pve01")
     assert day.blockers("update pve01") == ["reboot.standalone"]
+    [ask] = [finding.ask for finding in day.ask("update pve01").report.findings if finding.ask]
+    assert day.run(ask).level is Severity.GOOD, day.output
+    assert (day.service_state(), day.boot_id("pve01") == boot) == (initial, False)
 
 
 def test_the_button_after_evacuate_brings_the_guests_back():
@@ -129,7 +133,7 @@ def test_only_relevant_changes_supersede_a_request():
     assert why() is None
     for power in ("off", "on"):
         day.cluster.power("pve02", power)
-    assert "boot_id" in why().values["what"]
+    assert "the node has rebooted" in why().render("en")
 
 
 @pytest.mark.parametrize(

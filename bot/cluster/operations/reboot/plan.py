@@ -102,24 +102,24 @@ class NodeRun:
 
     @cached_property
     def restore(self) -> guests.Restore:
-        return self.earlier.restore(self.drain, self.args.minutes)
+        return self.earlier.restore(self.drain, self.args.minutes, kept=self._kept)
+
+    @property
+    def _kept(self) -> tuple[int, ...]:
+        """The guests that keep running on the node during the installation."""
+        return self.earlier.running_here if self.installation and not self.drains else ()
 
     @cached_property
     def changes(self) -> RunRecord:
         """What this run and earlier ones change. Flags and modes that an operator set are left out."""
-        earlier, drain = self.earlier.record, self.drain
         command = format_command(self.action, self.args).removeprefix("/pve-cluster ")
-        if not (drain or self.installation):
-            return replace(earlier, command=command, reboots=self.earlier.has_rebooted, osds=self.earlier.osds)
-        if drain is None:
-            return replace(earlier, command=command, boot_id=self.earlier.boot_id, reboots=False)
-        return RunRecord(
+        if self.only_finishes:
+            return replace(self.earlier.record, command=command, reboots=self.earlier.has_rebooted)
+        return replace(
+            self.earlier.with_guests(self.drain, self._kept),
             command=command,
             boot_id=self.earlier.boot_id,
             reboots=self.reboots,
-            maintenance=earlier.maintenance or drain.enters_maintenance,
-            moved=tuple(sorted({*earlier.moved, *drain.moved})),
-            stopped=tuple(sorted({*earlier.stopped, *drain.stopped})),
             osds=tuple(sorted({*self.earlier.osds, *(self.facts.for_ceph.unflagged if self.reboots else ())})),
         )
 
@@ -182,7 +182,7 @@ class NodeRun:
             yield from self._reboot()
         if self.drain or self.facts.record_of(self.node):
             yield from in_phase(phases.RECOVER, *self._recover())
-        yield from in_phase(phases.RETURN, *self.restore.steps(), record.remove_step(self.node))
+        yield from in_phase(phases.RETURN, *self.restore.late_steps(), record.remove_step(self.node))
 
     @property
     def _limit(self) -> dict[str, int]:
@@ -228,21 +228,22 @@ class NodeRun:
 
     def _recover(self) -> Iterator[Step]:
         node, storage = self.node, self.facts.for_ceph
-        yield boot.recovery_step(node, self.facts, self.args.minutes)
-        unset = ceph.unset_noout(node, storage, self.changes.osds)
-        if not (self.changes.reboots or self._restarts_network):
-            yield from unset
-            return
-        daemons = ceph.wait_for_daemons(node, storage, **self._limit)
-        for step in (*daemons, *unset, *ceph.wait_for_clean(node, storage, **self._limit)):
-            yield replace(step, disrupts=(node,))
+        if self.drain:
+            yield boot.recovery_step(node, self.facts, self.args.minutes)
+        else:
+            yield from self.earlier.recovery_steps(self.args.minutes)
+        was_down = self.changes.reboots or self._restarts_network
+        daemons = ceph.wait_for_daemons(node, storage, **self._limit) if was_down else ()
+        clean = ceph.wait_for_clean(node, storage, **self._limit) if was_down else ()
+        steps = (*daemons, *ceph.unset_noout(node, storage, self.changes.osds), *self.restore.early_steps(), *clean)
+        yield from (replace(step, disrupts=(node,)) if was_down else step for step in steps)
 
     def preconditions(self) -> dict[str, Json]:
         return {
             **self.restore.preconditions(),
             **(self.drain.preconditions() if self.drain else {}),
             **(self.installation.preconditions() if self.installation else {}),
-            **gates.preconditions(self.node, self.facts),
+            **(gates.preconditions(self.node, self.facts) if self.drain else self.earlier.preconditions()),
             RECORD_KEY: self.changes.to_json(),
         }
 
@@ -256,6 +257,8 @@ class NodeRun:
         return text.format(node=self.node, n=self.installation.count)
 
     def describe_undo(self) -> Text:
+        if self.only_finishes and not self.facts.peers(self.node):
+            return UNDO_SINGLE_NODE
         text = UNDO_RETURN if self.only_finishes else UNDO_UPDATE if self.installation else UNDO_REBOOT
         return text.format(node=self.node)
 
@@ -300,4 +303,5 @@ FINISH = Text("Return {node} to service: nothing is left to install")
 FINISH_REBOOTED = Text("Return {node} to service: it has already rebooted")
 UNDO_REBOOT = Text("If interrupted: /pve-cluster return {node}")
 UNDO_UPDATE = Text("Packages are not rolled back. If interrupted: /pve-cluster return {node}")
+UNDO_SINGLE_NODE = Text("Shut the guests down in Proxmox VE")
 UNDO_RETURN = Text("Run /pve-cluster evacuate {node}")
