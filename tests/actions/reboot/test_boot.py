@@ -132,6 +132,22 @@ def test_recovery_reads_storages_without_contacting_them(healthy, tmp_path, key)
     assert cluster.shell(script, {("pvesm", "status"): ProcessOutput(exit=124)}) == (0, "")
 
 
+def test_storages_can_be_awaited_separately(healthy):
+    cluster, facts = healthy
+    inactive, storages = {boot.STORAGE_STATUS: ""}, boot.storage_step(NODE, boot.active_storages(NODE, facts))
+    assert cluster.shell(boot.recovery_step(NODE, facts, storages=False).argv[2], inactive) == (0, "")
+    assert cluster.shell(storages.argv[2], inactive) == (NOT_YET, "storage nfs is not active")
+    assert cluster.probe(storages) == (0, "")
+
+
+def test_a_resumed_recovery_does_not_depend_on_its_progress(healthy):
+    cluster, facts = healthy
+    early = with_fields(with_fields(facts, "daemons", by_name={}), "resources", rooms={})
+    step = boot.recovery_step(NODE, facts, resumed=True)
+    assert step == boot.recovery_step(NODE, early, resumed=True)
+    assert cluster.probe(step) == (0, "")
+
+
 def test_recovery_does_not_depend_on_a_peer_that_failed_meanwhile():
     """The node must not stay drained: kubereboot/kured#63."""
     cluster = Cluster()

@@ -6,7 +6,7 @@ following wait reads the timer's status. Deadlines use the uptime, which setting
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from shlex import join
 
 from bot.cluster.changes import guards
@@ -33,6 +33,7 @@ SHUTDOWN_S = 45  # inhibitor locks may delay the start of the shutdown
 ARMED, REQUESTED, REFUSED = "the reboot timer is armed", "systemd was asked to reboot", "a check failed"
 STORAGE_STATUS = ("cat", "/etc/pve/.rrd")
 SYSTEM_STATE = ("systemctl", "is-system-running")
+_CORE_UNITS = ("pve-cluster", "pvedaemon", "pvestatd")
 
 
 def reboot_steps(
@@ -72,23 +73,42 @@ def _network_guard(node: NodeName, facts: Facts) -> Iterator[str]:
         yield precondition(NO_NETWORK_CHANGE, _NO_NEW_INTERFACES)
 
 
-def recovery_step(node: NodeName, facts: Facts, minutes: int | None = None) -> Step:
-    """Return a wait until the node is a quorate member and everything that works in `facts` works again."""
-    script = guards.build_guard(guards.require_hostname(node), gates.RETRY_ON_FAILURE, *_recovery_lines(node, facts))
-    return Step(
-        node,
-        WAIT_READY.format(node=node),
-        ("sh", "-c", str(script), "wait-ready"),
-        timeout_s=(minutes or gates.DEFAULT_WAIT_MINUTES) * 60,
-        wait=True,
-        disrupts=(node,),
-    )
+def recovery_step(
+    node: NodeName, facts: Facts, minutes: int | None = None, *, storages: bool = True, resumed: bool = False
+) -> Step:
+    """Return a wait until the node is a quorate member and everything that works in `facts` works again.
+
+    Without `storages`, those are left to `storage_step`. `resumed` means that `facts` were read during the recovery:
+    the wait then does not depend on its progress.
+    """
+    awaited = active_storages(node, facts) if storages and not resumed else []
+    lines = (*_recovery_lines(node, facts, resumed=resumed), *_storage_lines(node, awaited))
+    title = WAIT_READY if storages and not resumed else WAIT_SERVICES
+    return _wait_step(node, title.format(node=node), "wait-ready", lines, minutes)
 
 
-def _recovery_lines(node: NodeName, facts: Facts) -> Iterator[str]:
+def storage_step(node: NodeName, storages: Sequence[str], minutes: int | None = None) -> Step:
+    """Return a wait until `storages` are active on the node."""
+    return _wait_step(node, WAIT_STORAGES.format(node=node), "wait-storages", _storage_lines(node, storages), minutes)
+
+
+def active_storages(node: NodeName, facts: Facts) -> list[str]:
+    resources = facts.resources.by_node.get(node) or facts.resources.any
+    usage = resources.rooms if resources else {}
+    return sorted(name for (owner, name), storage in usage.items() if owner == node and storage.is_there)
+
+
+def _wait_step(node: NodeName, title: Text, name: str, lines: Iterable[str], minutes: int | None) -> Step:
+    script = guards.build_guard(guards.require_hostname(node), gates.RETRY_ON_FAILURE, _FAIL, *lines)
+    timeout_s = (minutes or gates.DEFAULT_WAIT_MINUTES) * 60
+    return Step(node, title, ("sh", "-c", str(script), name), timeout_s=timeout_s, wait=True, disrupts=(node,))
+
+
+def _recovery_lines(node: NodeName, facts: Facts, *, resumed: bool) -> Iterator[str]:
     yield _STAYS_UP
     if node in facts.ids:
         yield _QUORATE
+    if node in facts.ids and not resumed:
         if links := facts.working_links(node):
             yield _LINKS_UP.replace("@LINKS@", join(map(str, links)))
         if (facts.views.qdevice_flags(node) or "").startswith("A,V,"):
@@ -96,14 +116,16 @@ def _recovery_lines(node: NodeName, facts: Facts) -> Iterator[str]:
     yield _WRITABLE
     # pvescheduler starts after pve-guests, so this also waits for the guests that start at boot.
     units = facts.daemons.by_node[node].by_name if node in facts.daemons.by_node else {}
-    if running := sorted(name for name, unit in units.items() if unit.is_running):
+    if running := _CORE_UNITS if resumed else sorted(name for name, unit in units.items() if unit.is_running):
         yield _DAEMONS_RUN.replace("@UNITS@", join(running))
-    usage = facts.resources.any.rooms if facts.resources.any else {}
-    if active := sorted(name for (owner, name), storage in usage.items() if owner == node and storage.is_there):
-        yield _STORAGES_ACTIVE.replace("@NODE@", node).replace("@STORAGES@", join(active))
     if node in facts.ids and facts.uses_ha:
         yield from (gates.READ_HA, gates.MASTER_ACTIVE)
         yield _LRM_RUNS.replace("@NODE@", node).replace("@RECENT@", join(recent_lrm_status(node)))
+
+
+def _storage_lines(node: NodeName, storages: Sequence[str]) -> Iterator[str]:
+    if storages:
+        yield _STORAGES_ACTIVE.replace("@NODE@", node).replace("@STORAGES@", join(storages))
 
 
 def recent_lrm_status(node: str) -> tuple[str, ...]:
@@ -191,9 +213,9 @@ echo "$node did not reboot: $why"
 exit 1
 """
 
+_FAIL = 'fail() { echo "$*"; exit 1; }'
 # The bot passes its own time to each probe. A node whose clock is ahead would reject the next ticket as expired.
-_STAYS_UP = f"""fail() {{ echo "$*"; exit 1; }}
-{_IS_PENDING}
+_STAYS_UP = f"""{_IS_PENDING}
 skew=$(($(date +%s) - ${{BOT_TIME:-$(date +%s)}}))
 [ "${{skew#-}}" -le {gates.MAX_CLOCK_SKEW_S} ] || fail "the clock is off by more than {gates.MAX_CLOCK_SKEW_S} s"
 ! is_pending && [ "$({join(SYSTEM_STATE)})" != stopping ] || fail 'the node is about to reboot'"""
@@ -218,4 +240,6 @@ _LRM_RUNS = r"""[ -n "$(@RECENT@)" ] &&
 REBOOT = Text("Check again and reboot {node}")
 WAIT_BOOT = Text("Wait up to {minutes} min for {node} to boot")
 WAIT_READY = Text("Wait for quorum, services and storages on {node}")
+WAIT_SERVICES = Text("Wait for quorum and services on {node}")
+WAIT_STORAGES = Text("Wait for the storages on {node}")
 NO_NETWORK_CHANGE = Text("no network change is pending")
