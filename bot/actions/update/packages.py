@@ -2,23 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass
 
 from bot.cluster.changes.guards import build_guard, require_hostname
 from bot.cluster.packages import scripts
-from bot.cluster.packages.checks import check_new_configs, check_packages
+from bot.cluster.packages.checks import check_boot_warnings, check_new_configs, check_packages, check_space
 from bot.cluster.packages.dpkg import check_dpkg, require_dpkg_clean
 from bot.cluster.packages.facts import PackageFacts
+from bot.cluster.packages.next_boot import NextBoot
+from bot.cluster.packages.overview import next_boot
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.packages.transaction import APPROVED_KEY, PackageChange, PendingUpgrade
-from bot.core.action import Finding, Json, Severity, Step, blocker
+from bot.core.action import Finding, Json, Severity, Step
 from bot.core.i18n import Text
 from bot.core.names import NodeName
-
-# Free MiB below which an update is refused, and below which it gets a warning. pve8to9 also warns at 5 GB.
-SYSTEM_MIB = (1024, 5000)
-BOOT_MIB = (100, 250)
 
 
 @dataclass(frozen=True)
@@ -33,8 +31,8 @@ class NodeUpdate:
         return self.facts.upgrade.by_node.get(self.node, PendingUpgrade())
 
     @property
-    def _new_kernels(self) -> set[str]:
-        return {change.kernel for change in self._upgrade.changes if change.kernel and change.new}
+    def changes(self) -> tuple[PackageChange, ...]:
+        return self._upgrade.changes
 
     @property
     def count(self) -> int:
@@ -48,29 +46,11 @@ class NodeUpdate:
 
     @property
     def needs_reboot(self) -> bool:
-        kernels = self.facts.kernels.by_node.get(self.node)
-        return kernels is not None and kernels.needs_reboot_after(self._upgrade.changes)
+        return next_boot(self.facts, self.node).reboots
 
     def findings(self) -> list[Finding]:
-        found = check_packages(self.facts, self.node)
-        if self.count:
-            found += self._check_space()
-        dpkg = self.facts.dpkg.by_node.get(self.node)
-        if self._new_kernels and dpkg and dpkg.has_package("dkms"):
-            found.append(Finding(Severity.WARNING, DKMS.format(node=self.node)))
-        return found
-
-    def _check_space(self) -> Iterator[Finding]:
-        space = self.facts.package_space.by_node.get(self.node)
-        if space is None:
-            yield blocker(SPACE_UNKNOWN.format(node=self.node), self.facts.package_space.silent.get(self.node))
-            return
-        boot_mib = space.boot_mib if self._new_kernels else {}
-        for mounts, (required, advised) in ((space.system_mib, SYSTEM_MIB), (boot_mib, BOOT_MIB)):
-            for mount, free in mounts.items():
-                text, fix = LOW_SPACE.format(node=self.node, mount=mount, free=free), FREE_SPACE.format(mib=advised)
-                if free < advised:
-                    yield blocker(text, fix) if free < required else Finding(Severity.WARNING, text, fix)
+        """Return the findings about the packages. `NextBoot` has those about the boot path."""
+        return [*check_packages(self.facts, self.node), *check_space(self.facts, self.node)]
 
     def preconditions(self) -> dict[str, Json]:
         return self._upgrade.preconditions()
@@ -101,22 +81,21 @@ class NodeUpdate:
 
     def outcome(self, approved: Mapping[str, Json]) -> list[Finding]:
         """Compare the installed packages with the approved preconditions, after a run."""
-        found = check_dpkg(self.facts.dpkg, self.node)
+        found = check_dpkg(self.facts.dpkg, self.node, self.facts.last_install)
+        boot = [] if found else NextBoot(self.facts, self.node).outcome()
         dpkg, lines = self.facts.dpkg.by_node.get(self.node), approved.get(APPROVED_KEY)
         if dpkg is None or not isinstance(lines, list):
-            return found
+            return [*found, *boot]
         changes = [PackageChange.from_line(str(line)) for line in lines]
         if missing := [change.name for change in changes if not dpkg.has_applied(change)]:
             text = NONE_APPLIED if len(missing) == len(changes) and not found else NOT_APPLIED
             found.append(Finding(Severity.WARNING, text.format(node=self.node, names=abbreviate(missing))))
-        return [*found, *check_new_configs(dpkg, self.node)]
+        last = self.facts.last_install.by_node.get(self.node)
+        warnings = check_boot_warnings(last, self.node) if len(missing) < len(changes) else ()
+        return [*found, *boot, *warnings, *check_new_configs(dpkg, self.node, last)]
 
 
 DOWNLOAD = Text("Download the packages")
 INSTALL = Text("Install {n} approved {n:update|updates}")
-DKMS = Text("{node} uses DKMS; its modules may not build for the new kernel", code="packages.dkms")
-SPACE_UNKNOWN = Text("Cannot read the free disk space of {node}", code="packages.space-unknown")
-LOW_SPACE = Text("{node} has only {free} MiB free on {mount}", code="packages.low-space")
-FREE_SPACE = Text("Aim for {mib} MiB. `apt autoremove` removes old kernels")
 NONE_APPLIED = Text("No packages were installed on {node}", code="packages.none-applied")
 NOT_APPLIED = Text("Not at the approved version on {node}: {names}", code="packages.not-applied")

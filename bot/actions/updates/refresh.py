@@ -9,6 +9,8 @@ from bot.actions.updates.status import Args
 from bot.actions.updates.votes import unchanged_votes
 from bot.cluster.changes.guards import build_guard, require_hostname
 from bot.cluster.packages import scripts
+from bot.cluster.packages.checks import without_vendors
+from bot.cluster.packages.repositories import REFRESH_S
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.core.action import ApprovedPreconditions, Change, Finding, Json, PerNode, Report, Severity, Step, blocker
 from bot.core.i18n import Text
@@ -36,7 +38,7 @@ def plan(_args: Args, facts: Facts) -> tuple[Step, ...]:
             REFRESH,
             scripts.REFRESH_ARGV,
             build_guard(require_hostname(node)),
-            timeout_s=scripts.REFRESH_S + 30,
+            timeout_s=REFRESH_S + 30,
             key_commands=(scripts.REFRESH_COMMAND,),
         )
         for node in facts.members.by_node
@@ -49,13 +51,13 @@ def preconditions(_args: Args, facts: Facts) -> dict[str, Json]:
 
 
 def report(args: Args, before: Facts, after: Facts) -> Report:
-    """Show the updates. Only a failed refresh fails the request, not a skipped node or what the new lists reveal."""
+    """Show the updates. A skipped node, a vendor's repository or what the new lists reveal do not fail the request."""
     shown, planned = status.report(args, before, after), after.approved.get("nodes")
-    refreshed = [
-        node
+    states = {
+        node: without_vendors(state, after.origins.by_node.get(node))
         for node, state in after.repositories.by_node.items()
-        if not (state.error or state.refresh_error or state.missed)
-    ]
+    }
+    refreshed = [node for node, state in states.items() if not (state.error or state.refresh_error or state.missed)]
     if not isinstance(planned, list) or any(node not in refreshed for node in planned):
         return replace(shown, level=Severity.UNKNOWN)
     return replace(shown, level=Severity.GOOD if shown.level in {Severity.GOOD, Severity.NOTE} else Severity.WARNING)

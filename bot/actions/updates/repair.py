@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Iterator
+from dataclasses import dataclass, field
 
 from bot.actions.updates.votes import unchanged_votes
 from bot.cluster.changes.guards import build_guard, require_hostname
 from bot.cluster.packages import scripts
-from bot.cluster.packages.checks import check_new_configs, check_transaction
-from bot.cluster.packages.dpkg import UNREADABLE, DpkgState, check_dpkg
+from bot.cluster.packages.boot_path import BootPath
+from bot.cluster.packages.checks import check_boot_warnings, check_new_configs, check_transaction
+from bot.cluster.packages.dpkg import FIX_GRUB, UNREADABLE, DpkgState, check_dpkg, describe_fix
+from bot.cluster.packages.last_install import LastInstall
+from bot.cluster.packages.next_boot import describe_grub_devices
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.packages.transaction import APPROVED_KEY, PackageChange, PendingRepair
 from bot.cluster.pve.members import Members
@@ -31,6 +35,8 @@ class Facts:
     dpkg: PerNode[DpkgState]
     repair: PerNode[PendingRepair]
     records: PerNode[RunRecords]
+    last_install: PerNode[LastInstall] = field(default_factory=lambda: PerNode({}, {}))
+    boot_path: PerNode[BootPath] = field(default_factory=lambda: PerNode({}, {}))
 
 
 def check(args: Args, facts: Facts) -> list[Finding]:
@@ -43,11 +49,21 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         return check_dpkg(facts.dpkg, node) or [blocker(NOTHING_TO_REPAIR.format(node=node))]
     found = [
         *check_transaction(facts.repair.by_node[node], node),
+        *_check_cause(node, facts),
         Finding(Severity.WARNING, RESTARTS.format(node=node)),
     ]
     if names := [change.name for change in _changes(node, facts)]:
         found.append(Finding(Severity.NOTE, AFFECTED.format(names=abbreviate(names, 8))))
     return found
+
+
+def _check_cause(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    """Refuse a repair that is certain to fail. For other causes, the bot cannot see whether they were fixed."""
+    path, last = facts.boot_path.by_node.get(node), facts.last_install.by_node.get(node)
+    if path and path.grub_pc_fails and any(change.name == "grub-pc" for change in _changes(node, facts)):
+        yield blocker(describe_grub_devices(path, node), FIX_GRUB)
+    elif last and last.error:
+        yield Finding(Severity.WARNING, MAY_FAIL_AGAIN.format(error=last.error), describe_fix(last))
 
 
 def _changes(node: NodeName, facts: Facts) -> list[PackageChange]:
@@ -82,16 +98,17 @@ def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
 
 def report(args: Args, _before: Facts, facts: Facts) -> Report:
     node = args.node
-    if found := check_dpkg(facts.dpkg, node):
+    if found := check_dpkg(facts.dpkg, node, facts.last_install):
         if node not in facts.dpkg.by_node:
             return Report(Severity.UNKNOWN, found[0].text, findings=tuple(found))
         return Report(Severity.BAD, NOT_REPAIRED.format(node=node), findings=tuple(found))
     record = (facts.records.any or RunRecords()).by_node.get(node)
     ask = record.command if record and record.command else "updates"
+    last = facts.last_install.by_node.get(node)
     return Report(
         Severity.GOOD,
         REPAIRED.format(node=node),
-        findings=tuple(check_new_configs(facts.dpkg.by_node[node], node)),
+        findings=(*check_boot_warnings(last, node), *check_new_configs(facts.dpkg.by_node[node], node, last)),
         next=(verbatim(f"/pve-cluster {ask}"),),
         asks=(ask,),
     )
@@ -104,6 +121,9 @@ NOTHING_TO_REPAIR = Text("{node} has no unfinished installation", code="updates.
 RESTARTS = Text(
     "Packages may restart corosync and HA services, so {node} may briefly lose its vote. No guest is migrated",
     code="updates.repair-restarts",
+)
+MAY_FAIL_AGAIN = Text(
+    "The repair fails again unless this error has been fixed: {error}", code="updates.repair-may-fail"
 )
 AFFECTED = Text("Affected packages: {names}", code="updates.repair-packages")
 REPAIRED = Text("All packages on {node} are configured")

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 
-from bot.cluster.packages.checks import check_new_configs, check_packages
+from bot.cluster.packages.checks import check_new_configs, check_packages, check_space, without_vendors
 from bot.cluster.packages.facts import PackageFacts
-from bot.cluster.packages.overview import UNKNOWN, describe_node, is_reboot_due, next_request, pending_count
+from bot.cluster.packages.overview import UNKNOWN, describe_node, is_reboot_due, next_boot, next_request, pending_count
 from bot.cluster.packages.transaction import PackageChange
 from bot.cluster.parsing.results import worst_severity
 from bot.cluster.pve.members import Members
@@ -17,6 +17,7 @@ from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName
 
 MAX_LISTED = 15  # per group of nodes; `--node` lists all
+_NOTABLE = {Severity.BAD, Severity.WARNING}
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -59,9 +60,14 @@ def report(args: Args, _before: Facts, facts: Facts) -> Report:
 
 
 def _check_node(facts: Facts, node: NodeName) -> Iterator[Finding]:
-    yield from check_packages(facts, node)
+    found = check_packages(facts, node)
+    yield from found
+    if not any(finding.blocks for finding in found):
+        obstacles = (*check_space(facts, node), *next_boot(facts, node).findings())
+        # They concern a later request: nothing is broken yet.
+        yield from (replace(one, level=Severity.WARNING) for one in obstacles if one.level in _NOTABLE)
     if dpkg := facts.dpkg.by_node.get(node):
-        yield from check_new_configs(dpkg, node)
+        yield from check_new_configs(dpkg, node, facts.last_install.by_node.get(node))
 
 
 def _verdict(facts: Facts, nodes: list[NodeName], found: tuple[Finding, ...]) -> tuple[Severity, Text]:
@@ -79,14 +85,19 @@ def _verdict(facts: Facts, nodes: list[NodeName], found: tuple[Finding, ...]) ->
 
 
 def _row(facts: Facts, node: NodeName) -> tuple[Cell, ...]:
-    kernels, repositories = facts.kernels.by_node.get(node), facts.repositories.by_node.get(node)
+    kernels = facts.kernels.by_node.get(node)
     reboot: Cell = {True: DUE, False: NOT_DUE, None: UNKNOWN}[is_reboot_due(facts, node)]
     if kernels and kernels.next_boot not in {"", kernels.running}:
         reboot = DUE_FOR.format(kernel=kernels.next_boot)
     elif kernels and reboot is NOT_DUE and pending_count(facts, node):
-        reboot = AFTER_UPDATE if kernels.needs_reboot_after(facts.upgrade.by_node[node].changes) else NOT_DUE
-    age = _format_age(repositories.age_s if repositories else None)
+        reboot = AFTER_UPDATE if next_boot(facts, node).reboots else NOT_DUE
+    age = _format_age(_lists_age_s(facts, node))
     return (node, describe_node(facts, node), reboot, age, kernels.running if kernels else UNKNOWN)
+
+
+def _lists_age_s(facts: Facts, node: NodeName) -> int | None:
+    repositories = facts.repositories.by_node.get(node)
+    return without_vendors(repositories, facts.origins.by_node.get(node)).age_s if repositories else None
 
 
 def _format_age(age_s: int | None) -> Cell:
@@ -112,13 +123,12 @@ def _package_lists(facts: Facts, nodes: list[NodeName]) -> Iterator[CodeBlock]:
 
 
 def _data(facts: Facts, node: NodeName) -> dict[str, Json]:
-    kernels, repositories = facts.kernels.by_node.get(node), facts.repositories.by_node.get(node)
-    count = pending_count(facts, node)
+    kernels, count = facts.kernels.by_node.get(node), pending_count(facts, node)
     return {
         "name": node,
         "pending": count,
         "packages": None if count is None else [asdict(change) for change in facts.upgrade.by_node[node].changes],
-        "lists_age_s": repositories.age_s if repositories else None,
+        "lists_age_s": _lists_age_s(facts, node),
         "kernel": kernels.running if kernels else None,
         "next_kernel": (kernels.next_boot or None) if kernels else None,
         "reboot_due": is_reboot_due(facts, node),

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from shlex import join
 from typing import ClassVar, Self
 
+from bot.cluster.packages.last_install import Cause, LastInstall
 from bot.cluster.packages.sections import build_read, match_line, split_sections
 from bot.cluster.packages.summaries import abbreviate, first_error
 from bot.cluster.packages.transaction import PackageChange
@@ -94,8 +95,8 @@ def require_dpkg_clean() -> str:
     return precondition(CLEAN, _CLEAN)
 
 
-def check_dpkg(states: PerNode[DpkgState], node: NodeName) -> list[Finding]:
-    """Block unless dpkg is known to be idle and consistent on `node`."""
+def check_dpkg(states: PerNode[DpkgState], node: NodeName, last: PerNode[LastInstall] | None = None) -> list[Finding]:
+    """Block unless dpkg is known to be idle and consistent on `node`. `last` explains an unfinished installation."""
     state = states.by_node.get(node)
     if state is None:
         return [blocker(UNREADABLE.format(node=node), states.silent.get(node))]
@@ -103,8 +104,21 @@ def check_dpkg(states: PerNode[DpkgState], node: NodeName) -> list[Finding]:
         return [blocker(RUNNING.format(node=node), WAIT)]
     if state.needs_repair:
         what = abbreviate([package.name for package in state.unfinished]) or state.error
-        return [blocker(UNFINISHED.format(node=node, what=what), REPAIR.format(node=node), f"updates repair {node}")]
+        text, failure = UNFINISHED.format(node=node, what=what), last.by_node.get(node) if last else None
+        if failure is None or not failure.error:
+            return [blocker(text, REPAIR.format(node=node), f"updates repair {node}")]
+        text = FIRST_ERROR.format(finding=text, error=failure.error).with_code(text.code)
+        fix = REPAIR_AFTER.format(fix=describe_fix(failure), node=node)
+        # No button for a repair that is certain to fail again.
+        return [blocker(text, fix, f"updates repair {node}" if failure.cause is Cause.OTHER else "")]
     return [blocker(APT_FAILS.format(node=node, why=state.error))] if state.error else []
+
+
+def describe_fix(failure: LastInstall) -> Text:
+    """Say what has to be fixed before a repair can succeed."""
+    if failure.module:
+        return FIX_MODULE.format(module=failure.module, log=failure.make_log)
+    return {Cause.SPACE: FIX_SPACE, Cause.GRUB: FIX_GRUB}.get(failure.cause, FIX_ERROR)
 
 
 CLEAN = Text("no package is half configured")
@@ -113,4 +127,12 @@ RUNNING = Text("apt or dpkg is running on {node}", code="packages.dpkg-running")
 WAIT = Text("Let the installation finish, then try again")
 UNFINISHED = Text("{node} has an unfinished installation and must not reboot: {what}", code="packages.unfinished")
 REPAIR = Text("To finish the installation: /pve-cluster updates repair {node}")
+FIRST_ERROR = Text("{finding}. First error: {error}")
+REPAIR_AFTER = Text("{fix}. Then finish the installation: /pve-cluster updates repair {node}")
+FIX_ERROR = Text("Fix that error first")
+FIX_MODULE = Text(
+    "The DKMS module {module} does not build: see {log}. First install a version that supports the kernel"
+)
+FIX_SPACE = Text("First free space on that file system. If it is /boot or an ESP, uninstall an unused kernel")
+FIX_GRUB = Text("First select the boot disks in a terminal: `DEBIAN_FRONTEND=dialog dpkg --configure grub-pc`")
 APT_FAILS = Text("apt fails on {node}: {why}", code="packages.apt-error")

@@ -2,22 +2,31 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from typing import Any
 
+from bot.cluster.packages.boot_path import BootPath
 from bot.cluster.packages.dpkg import DpkgState
 from bot.cluster.packages.kernels import Kernels
-from bot.cluster.packages.repositories import Repositories, Subscription
-from bot.cluster.packages.space import PackageSpace
+from bot.cluster.packages.last_install import LastInstall
+from bot.cluster.packages.repositories import Repositories, SourceOrigins, Subscription
+from bot.cluster.packages.space import PackageSpace, UpgradeSize
 from bot.cluster.packages.transaction import PendingUpgrade
 from bot.core.action import PerNode
 
 
+def _unread() -> PerNode[Any]:
+    return PerNode({}, {})
+
+
 @dataclass(frozen=True, kw_only=True)
 class BootFacts:
-    """Whether a reboot is due, and whether dpkg allows one."""
+    """Whether a reboot is due, and whether dpkg and the boot path allow one."""
 
     kernels: PerNode[Kernels]
     dpkg: PerNode[DpkgState]
+    boot_path: PerNode[BootPath] = field(default_factory=_unread)
+    last_install: PerNode[LastInstall] = field(default_factory=_unread)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -28,3 +37,5 @@ class PackageFacts(BootFacts):
     repositories: PerNode[Repositories]
     subscription: PerNode[Subscription]
     package_space: PerNode[PackageSpace]
+    origins: PerNode[SourceOrigins] = field(default_factory=_unread)
+    upgrade_size: PerNode[UpgradeSize] = field(default_factory=_unread)

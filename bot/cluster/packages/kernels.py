@@ -11,11 +11,11 @@ from bot.cluster.packages.sections import build_read, match_line, split_sections
 from bot.cluster.packages.transaction import PackageChange
 from bot.core.action import CommandResult
 
-_RELEASE = re.compile(r"\d[\w.+~-]*")
+_RELEASE = re.compile(r"\d[\w.+~-]{0,63}", re.ASCII)  # uname(2) has 64 characters for it
 # Backups and signatures are not kernels.
 _IMAGE = re.compile(rf"^vmlinuz-(?!.*(?:\.dpkg-.*|\.sig|\.old)$)({_RELEASE.pattern})$", re.MULTILINE)
 # Besides kernels, the packages whose old code stays in use until a reboot.
-_NEEDS_REBOOT = re.compile(r"(intel|amd64)-microcode|pve-firmware|libc6|systemd|dbus|ceph-(mds|mgr|mon|osd)")
+NEEDS_REBOOT = re.compile(r"(intel|amd64)-microcode|pve-firmware|libc6|systemd|dbus|ceph-(mds|mgr|mon|osd)")
 _GRUB_DEFAULT = re.compile(r"""GRUB_DEFAULT=["']?([^"'\s#]*)""")
 
 
@@ -58,7 +58,7 @@ class Kernels:
 
     @property
     def newest(self) -> str:
-        return max(sorted(self.installed), key=lambda release: [*map(int, re.findall(r"\d+", release))], default="")
+        return max(sorted(self.installed), key=_version_key, default="")
 
     @property
     def next_boot(self) -> str:
@@ -76,7 +76,7 @@ class Kernels:
         return (
             after.is_reboot_due
             or any(after.next_boot in {"", change.kernel} for change in changes if change.kernel and change.new)
-            or any(_NEEDS_REBOOT.fullmatch(change.name) for change in changes)
+            or any(NEEDS_REBOOT.fullmatch(change.name) for change in changes)
         )
 
     def after(self, changes: Sequence[PackageChange]) -> Self:
@@ -84,3 +84,8 @@ class Kernels:
         added = {change.kernel for change in changes if change.kernel and change.new}
         removed = {change.kernel for change in changes if not change.new}
         return replace(self, installed=self.installed - removed | added)
+
+
+def _version_key(release: str) -> list[tuple[int, str]]:
+    """Order numbers by length, then as text, because `int` refuses very long ones."""
+    return [(len(digits), digits) for digits in re.findall(r"0*(\d+)", release)]

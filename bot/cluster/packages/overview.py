@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
-from bot.cluster.packages.checks import check_packages, check_repositories
+from collections.abc import Iterable
+
+from bot.cluster.packages.checks import check_packages, check_repositories, check_space
 from bot.cluster.packages.dpkg import check_dpkg
 from bot.cluster.packages.facts import BootFacts, PackageFacts
+from bot.cluster.packages.next_boot import NextBoot
+from bot.core.action import Finding
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -14,27 +18,40 @@ def pending_count(facts: PackageFacts, node: NodeName) -> int | None:
     upgrade, repositories = facts.upgrade.by_node.get(node), facts.repositories.by_node.get(node)
     if upgrade is None or repositories is None or upgrade.error:
         return None
-    doubts = check_repositories(repositories, facts.subscription.by_node.get(node), node)
+    subscription, origins = facts.subscription.by_node.get(node), facts.origins.by_node.get(node)
+    doubts = check_repositories(repositories, subscription, node, origins)
     return None if any(doubt.blocks or not upgrade.changes for doubt in doubts) else len(upgrade.changes)
 
 
 def is_reboot_due(facts: BootFacts, node: NodeName) -> bool | None:
     """Return None if unknown."""
-    kernels = facts.kernels.by_node.get(node)
+    kernels, last = facts.kernels.by_node.get(node), facts.last_install.by_node.get(node)
+    if last and last.needs_reboot:
+        return True
     return kernels.is_reboot_due if kernels and (kernels.next_boot or kernels.is_flagged) else None
 
 
 def next_request(facts: BootFacts, node: NodeName) -> str:
     """Return the command that the node needs next, or an empty string if none is known to be due and possible."""
-    if blockers := check_dpkg(facts.dpkg, node):
+    if blockers := check_dpkg(facts.dpkg, node, facts.last_install):
         return blockers[0].ask
-    if (
-        isinstance(facts, PackageFacts)
-        and pending_count(facts, node)
-        and not any(finding.blocks for finding in check_packages(facts, node))
-    ):
-        return f"update {node}"
-    return f"reboot {node}" if is_reboot_due(facts, node) else ""
+    if isinstance(facts, PackageFacts) and pending_count(facts, node) and not _blocks(check_packages(facts, node)):
+        obstacles = (*check_space(facts, node), *next_boot(facts, node).findings())
+        return "" if _blocks(obstacles) else f"update {node}"
+    return f"reboot {node}" if is_reboot_due(facts, node) and not _blocks(NextBoot(facts, node).findings()) else ""
+
+
+def next_boot(facts: PackageFacts, node: NodeName) -> NextBoot:
+    """Return the boot that follows the pending update. Its `reboots` tells whether anything calls for it."""
+    kernels, upgrade = facts.kernels.by_node.get(node), facts.upgrade.by_node.get(node)
+    changes = upgrade.changes if upgrade else ()
+    last = facts.last_install.by_node.get(node)
+    reboots = bool((last and last.needs_reboot) or (kernels and kernels.needs_reboot_after(changes)))
+    return NextBoot(facts, node, changes, reboots=reboots)
+
+
+def _blocks(findings: Iterable[Finding]) -> bool:
+    return any(finding.blocks for finding in findings)
 
 
 def describe_node(facts: BootFacts, node: NodeName) -> Text:

@@ -9,13 +9,13 @@ unsigned, unchanged repository leaves no such trace, so only the bot's own refre
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from typing import ClassVar, Self
 
 from bot.cluster.packages.sections import build_read, match_line, split_sections
 from bot.cluster.packages.summaries import first_error
-from bot.core.action import CommandResult
+from bot.core.action import CommandResult, ParseError
 from bot.core.redact import redact
 
 LISTS = "/var/lib/apt/lists"
@@ -23,6 +23,7 @@ LISTS = "/var/lib/apt/lists"
 REFRESH_FAILED = "/var/lib/apt/pve-cluster-bot.failed"
 REFRESH_OK = "/var/lib/apt/pve-cluster-bot.ok"
 MAX_REFRESH_S = 900
+REFRESH_S = 150  # the time limit of the bot's refresh
 
 _SECONDS = re.compile(r"\d{1,12}")
 _STAT = re.compile(r"(\d{1,12}\.\d+) (\d{1,12}) (/.*)")
@@ -30,6 +31,10 @@ _RELEASE = re.compile(r"(.*_)(?:InRelease|Release|Release\.gpg)")
 _TARGET = re.compile(r"(/.*)\|(.*)\|(.*)\|(.*)")
 # The start, end and status of a finished task (pve-manager 9.2.11, PVE/API2/Tasks.pm).
 _TASK = re.compile(r":([0-9A-F]{8}):aptupdate:\S* ([0-9A-F]{8}) (.+)")
+_ORIGIN = re.compile(r"(.*?)\|(.*?)\|(.*)\|(.*)")
+_SYSTEM_ORIGINS = ("Debian", "Debian Backports", "Proxmox")
+_SYSTEM_SITE = re.compile(r"[/.@](?:debian\.org|proxmox\.com)(?:[:/]|$)")
+_SUMMARY_ERROR = "E: Some index files failed to download"
 _STATUS = re.compile(r'"status": ?"(\w+)"')
 
 
@@ -46,6 +51,11 @@ class Repository:
     def label(self) -> str:
         return f"{self.site} {self.suite}"
 
+    def is_named_in(self, error: str) -> bool:
+        """Whether an error of `apt-get update` is about this source."""
+        folder = f"{self.site}/dists/{self.suite}/" if self.component else f"{self.site}/{self.suite}"
+        return folder in error or f"'{self.label} " in error
+
 
 @dataclass(frozen=True)
 class Repositories:
@@ -56,6 +66,7 @@ class Repositories:
         attempted_s: When the latest refresh started.
         error: Why apt cannot read the sources.
         refresh_error: Why the latest refresh failed, if it reported a failure.
+        failed: The labels of the sources that caused `refresh_error`. Empty if it may concern all of them.
     """
 
     ARGV: ClassVar[tuple[str, ...]] = build_read(
@@ -75,6 +86,7 @@ class Repositories:
     attempted_s: float = 0
     error: str = ""
     refresh_error: str = ""
+    failed: tuple[str, ...] = ()
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -86,21 +98,27 @@ class Repositories:
         sources = _parse_sources(targets, ctimes)
         # A refresh from a shell leaves no start time, but writes to the download directory until it ends.
         attempts = [int(stat[2]) - MAX_REFRESH_S for stat in stats if stat[3] == f"{LISTS}/partial"]
-        failures: list[tuple[float, str]] = []
-        if REFRESH_FAILED in ctimes:
-            failures.append((ctimes[REFRESH_FAILED], first_error(failure) or "apt-get update did not finish"))
+        failures: list[tuple[float, str, list[Repository]]] = []
+        if ended_s := ctimes.get(REFRESH_FAILED):
+            culprits = _blame(sources, failure) if failure else _not_since(sources, ended_s - REFRESH_S - 10)
+            failures.append((ended_s, first_error(failure) or "apt-get update did not finish", culprits))
+            if failure and culprits:  # apt reached the others, even if they left no trace
+                sources = tuple(one if one in culprits else _refreshed_at(one, ended_s) for one in sources)
         if task := _TASK.search(task_line):
             attempts.append(int(task[1], 16))
             if not task[3].startswith(("OK", "WARNINGS")):
-                failures.append((int(task[2], 16) + 1, first_error(task[3])))  # the end time is rounded down
-        failed_s, reason = max(failures, default=(0, ""))
+                # The end time is rounded down.
+                failures.append((int(task[2], 16) + 1, first_error(task[3]), _not_since(sources, int(task[1], 16))))
+        failed_s, reason, culprits = max(failures, key=lambda failure: failure[0], default=(0, "", []))
+        unresolved = {source.label for source in culprits or sources if source.refreshed_s <= failed_s}
         return cls(
             int(match_line(_SECONDS, now)[0]),
             release.partition("=")[2].strip('"'),
             sources,
             max(attempts, default=0),
             first_error(targets) if re.search("^E: ", targets, re.MULTILINE) else "",
-            reason if any(source.refreshed_s <= failed_s for source in sources) else "",
+            reason if unresolved else "",
+            tuple(sorted(unresolved)) if culprits else (),
         )
 
     @property
@@ -115,6 +133,21 @@ class Repositories:
         return sorted({source.label for source in self.sources if source.refreshed_s < max(1, self.attempted_s)})
 
 
+def _blame(sources: Sequence[Repository], errors: str) -> list[Repository]:
+    """Return the sources that apt's errors name, or none if any error is about something else."""
+    lines = [redact(line) for line in errors.splitlines() if not line.startswith(_SUMMARY_ERROR)]
+    named = [[source for source in sources if source.is_named_in(line)] for line in lines]
+    return [source for group in named for source in group] if all(named) else []
+
+
+def _not_since(sources: Sequence[Repository], time_s: float) -> list[Repository]:
+    return [source for source in sources if source.refreshed_s < time_s]
+
+
+def _refreshed_at(source: Repository, time_s: float) -> Repository:
+    return replace(source, refreshed_s=max(source.refreshed_s, time_s)) if source.refreshed_s else source
+
+
 def _parse_sources(targets: str, ctimes: Mapping[str, float]) -> tuple[Repository, ...]:
     releases = [(match[1], time) for path, time in ctimes.items() if (match := _RELEASE.fullmatch(path))]
     refreshed: dict[tuple[str, str, str], float] = {}
@@ -127,6 +160,40 @@ def _parse_sources(targets: str, ctimes: Mapping[str, float]) -> tuple[Repositor
             latest = max(*times, ctimes.get(REFRESH_OK, 0)) if times else 0
             refreshed[key] = max(latest, refreshed.get(key, 0))
     return tuple(Repository(*key, time) for key, time in refreshed.items())
+
+
+@dataclass(frozen=True)
+class SourceOrigins:
+    """The origin and codename in the Release file of each source that has been fetched, by `Repository.label`."""
+
+    ARGV: ClassVar[tuple[str, ...]] = (
+        *("apt-get", "indextargets", "--format", "$(SITE)|$(RELEASE)|$(ORIGIN)|$(CODENAME)"),
+        "Created-By: Packages",
+    )
+
+    by_label: Mapping[str, tuple[str, str]] = field(default_factory=dict)
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        rows = [_ORIGIN.fullmatch(line) for line in output.stdout.splitlines() if line]
+        if output.exit != 0 or output.truncated or not all(rows):
+            raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
+        # apt leaves the placeholder of a field that the Release file lacks.
+        values = [[re.sub(r"^\$\(\w+\)$", "", value) for value in row.groups()] for row in rows if row]
+        return cls({f"{redact(site)} {suite}": (origin, codename) for site, suite, origin, codename in values})
+
+    def is_vendor(self, source: Repository) -> bool:
+        """Whether the source is neither Debian's nor Proxmox's. Without an origin, its address has to tell."""
+        origin, _ = self.by_label.get(source.label, ("", ""))
+        if origin:
+            return origin not in _SYSTEM_ORIGINS
+        is_debian_suite = source.suite.endswith(("-security", "-updates"))
+        return not (_SYSTEM_SITE.search(source.site) or source.component.startswith("pve") or is_debian_suite)
+
+    def release_of(self, source: Repository) -> str:
+        """Return the codename without a suffix such as -security. Without one, return the suite as typed."""
+        _, codename = self.by_label.get(source.label, ("", ""))
+        return re.split("[-/]", codename or source.suite)[0]
 
 
 @dataclass(frozen=True)

@@ -1,6 +1,6 @@
 """`updates` and the package half of `update`, starting from the demo's facts."""
 
-from dataclasses import fields, replace
+from dataclasses import replace
 
 import pytest
 
@@ -52,7 +52,8 @@ def report(facts):
     [
         ("major-upgrade", True, pending("pve-manager 9.2.1 -> 10.0.1", "proxmox-ve 9.2.0 -> 10.0.0")),
         ("major-upgrade", True, pending("base-files 12.4+deb12u11 -> 13.8")),
-        ("major-upgrade", True, pending("ceph-common 1:19.2.3-pve1 -> 1:20.2.0-pve1")),
+        ("major-upgrade", True, pending("ceph-common 1:19.2.3 -> 1:20.2.0", "ceph-osd 1:19.2.3 -> 1:20.2.0")),
+        ("ceph-client-upgrade", False, pending("ceph-common 17.2.8-pve2 -> 19.2.3-pve1")),
         ("removes-proxmox", True, pending("proxmox-ve 9.2.0 -> (none)")),
         ("removals", False, pending("libfoo1 1 -> (none)")),
         ("apt-error", True, {"upgrade": {"error": "Malformed"}, "repositories": {"error": "Malformed"}}),
@@ -65,7 +66,6 @@ def report(facts):
         ("low-space", True, {"package_space": {"system_mib": {"/": 900}}}),
         ("low-space", False, {"package_space": {"system_mib": {"/": 4000}}}),
         ("low-space", True, {"package_space": {"boot_mib": {"/boot": 60}}}),
-        ("dkms", False, {"dpkg": {"installed": {("dkms", "3.2.2-1")}}}),
         ("held", False, {"dpkg": {"held": ("corosync",)}, "upgrade": {"kept_back": ("corosync",)}}),
         ("kept-back", False, {"upgrade": {"kept_back": ("corosync",)}}),
         ("unfinished", True, {"dpkg": {"error": "dpkg was interrupted"}}),
@@ -144,7 +144,7 @@ def test_doubtful_lists_are_never_up_to_date(doubt):
     assert (shown.level, shown.data["nodes"][0]["pending"]) == (Severity.UNKNOWN, None)
 
 
-@pytest.mark.parametrize("name", [field.name for field in fields(status.PackageFacts) if field.name != "subscription"])
+@pytest.mark.parametrize("name", ["kernels", "dpkg", "upgrade", "repositories", "package_space"])
 def test_failed_read_blocks_the_update(name):
     facts = replace(DEMO, **{name: PerNode({}, {NODE: verbatim("timeout")})})
     assert any(finding.blocks for finding in NodeUpdate(facts, NODE).findings())

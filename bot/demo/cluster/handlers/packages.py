@@ -6,13 +6,16 @@ from dataclasses import replace
 from typing import Any
 
 from bot.cluster.packages import dpkg, scripts
-from bot.cluster.packages.kernels import Kernels
-from bot.cluster.packages.repositories import LISTS, REFRESH_FAILED, Repositories, Subscription
-from bot.cluster.packages.space import PackageSpace
+from bot.cluster.packages.boot_path import DKMS_TREE, LIST_BOOT, LIST_DKMS, BootPath
+from bot.cluster.packages.kernels import NEEDS_REBOOT, Kernels
+from bot.cluster.packages.last_install import REBOOT_MARKER, LastInstall
+from bot.cluster.packages.next_boot import ESP_CHECK_NAME
+from bot.cluster.packages.repositories import LISTS, REFRESH_FAILED, Repositories, SourceOrigins, Subscription
+from bot.cluster.packages.space import PackageSpace, UpgradeSize
 from bot.cluster.packages.transaction import APT_ERROR, PackageChange, PendingRepair, PendingUpgrade
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model.defects import DAY_S
-from bot.demo.cluster.model.packages import PVE, published_updates
+from bot.demo.cluster.model.packages import KERNEL_PACKAGE, PVE, NodePackages, published_updates
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.program import Invocation, ProcessOutput, Program, Scripts, Stage, print_effect, single_stage
 
@@ -22,6 +25,10 @@ MIRROR_DOWN = (
     "E: Failed to fetch http://download.proxmox.com/debian/pve/dists/trixie/InRelease  "
     "Temporary failure resolving 'download.proxmox.com'\n"
 )
+ORIGINS = (
+    "http://deb.debian.org/debian|trixie|Debian|trixie\nhttp://download.proxmox.com/debian/pve|trixie|Proxmox|trixie\n"
+)
+DKMS_MODULE, DKMS_VERSION = "realtek-r8125", "9.009.01"
 SPACE = " Avail File           Mounted on\n73007M /              /\n73007M /var/cache/apt /\n73007M /boot          /\n"
 
 
@@ -33,7 +40,7 @@ def set_packages(state: ClusterState, node: str, **values: Any) -> ClusterState:
 
 def boot(state: ClusterState, node: str) -> ClusterState:
     """Switch the node to its newest kernel."""
-    return set_packages(state, node, running=state.packages_of(node).kernels[-1])
+    return set_packages(state, node, running=state.packages_of(node).kernels[-1], needs_reboot=False)
 
 
 def installed_versions(host: HostContext) -> dict[str, str]:
@@ -48,9 +55,12 @@ def _updates(host: HostContext) -> tuple[PackageChange, ...]:
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     own, text = host.now.packages_of(host.node), None
+    pending = [change for change in _updates(host) if change.name not in own.updated]
     match argv:
         case PendingUpgrade.ARGV:
-            text = _simulation([change for change in _updates(host) if change.name not in own.updated])
+            text = _simulation(pending)
+        case UpgradeSize.ARGV:
+            text = _sections(sizes=_sizes(pending))
         case PendingRepair.ARGV:
             text = _simulation([])
         case Kernels.ARGV:
@@ -63,8 +73,35 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
         case Repositories.ARGV:
             text = _repositories(host)
         case _:
-            text = {dpkg.CHECK_ARGV: "", Subscription.ARGV: _sections(status=""), PackageSpace.ARGV: SPACE}.get(argv)
+            text = (_FIXED | _boot_answers(own)).get(argv)
     return None if text is None else ProcessOutput(text)
+
+
+def _boot_answers(own: NodePackages) -> dict[Argv, str]:
+    files = "".join(f"/boot/{image}-{kernel}\n" for kernel in own.kernels for image in ("initrd.img", "vmlinuz"))
+    parts = ("", f"/{DKMS_VERSION}/{{}}", "/kernel-{}-x86_64")
+    tree = "".join(f"{DKMS_TREE}/{DKMS_MODULE}{part.format(kernel)}\n" for kernel in own.dkms_kernels for part in parts)
+    headers = "\n".join(f"/lib/modules/{kernel}/build/include" for kernel in own.dkms_kernels)
+    esps = "\n".join(f"present {uuid}" for uuid in own.esps)
+    return {
+        LIST_BOOT: files,
+        LIST_DKMS: tree,
+        BootPath.ARGV: _sections(
+            dkms=tree, headers=headers, files=files, menu="", esps=esps, core="", devices="", empty=""
+        ),
+        LastInstall.ARGV: _sections(errors="", hook="", configs="", marker=REBOOT_MARKER if own.needs_reboot else ""),
+    }
+
+
+def _sizes(changes: list[PackageChange]) -> str:
+    totals = _simulation(changes).partition("\n")[0]
+    download, added = (
+        ("161 MB", "582 MB") if KERNEL_PACKAGE in (one.name for one in changes) else ("38.2 MB", "41.0 kB")
+    )
+    sizes = (
+        f"\nNeed to get {download} of archives.\nAfter this operation, {added} of additional disk space will be used."
+    )
+    return totals + sizes if changes else totals
 
 
 def _sections(**sections: str) -> str:
@@ -125,7 +162,9 @@ def _install(invocation: Invocation) -> Program:
 
     def configure(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
         own = state.packages_of(node)
-        state = set_packages(state, node, updated=own.updated.union(versions), install_fails=False)
+        needs_reboot = own.needs_reboot or any(map(NEEDS_REBOOT.fullmatch, versions))
+        updated = own.updated.union(versions)
+        state = set_packages(state, node, updated=updated, needs_reboot=needs_reboot, install_fails=False)
         if own.install_fails:
             error = ProcessOutput("", "E: Sub-process /usr/bin/dpkg returned an error code (1)\n", APT_ERROR)
             return error, set_packages(state, node, unfinished=frozenset({max(versions)}))
@@ -139,8 +178,26 @@ def _repair(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutpu
     return ProcessOutput(log), set_packages(state, node, unfinished=frozenset())
 
 
-HANDLER = ReadHandler(_answer, guarded=lambda _host: (dpkg.LIST_ARGV, dpkg.CHECK_ARGV))
+def _check_esps(invocation: Invocation) -> Program:
+    def check(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        own = state.packages_of(node)
+        if own.is_esp_full and invocation.words[1] != "0":
+            error = f"ERROR: ESP {own.esps[0]} has 31 MiB free, and the update needs about 84 MiB\n"
+            return ProcessOutput("", error, 1), state
+        return ProcessOutput("".join(f"ESP {uuid} is usable, with 790 MiB free\n" for uuid in own.esps)), state
+
+    return single_stage(check)
+
+
+_FIXED = {
+    dpkg.CHECK_ARGV: "",
+    Subscription.ARGV: _sections(status=""),
+    PackageSpace.ARGV: SPACE,
+    SourceOrigins.ARGV: ORIGINS,
+}
+HANDLER = ReadHandler(_answer, guarded=lambda _host: (dpkg.LIST_ARGV, dpkg.CHECK_ARGV, LIST_BOOT, LIST_DKMS))
 SCRIPTS: Scripts = {
+    ESP_CHECK_NAME: _check_esps,
     scripts.REFRESH_ARGV[-1]: lambda _invocation: single_stage(_refresh, 0.3),
     scripts.DOWNLOAD_ARGV[-1]: lambda _invocation: single_stage(_download, 0.5),
     scripts.INSTALL_ARGV[-1]: _install,

@@ -35,6 +35,10 @@ class NodePackages:
         unfinished: Those of them that are not configured.
         is_mirror_down: A fault: refreshes and downloads fail.
         install_fails: A fault: the next installation leaves a package half configured.
+        needs_reboot: Whether an installation since the last boot calls for a reboot.
+        dkms_kernels: The kernels for which a DKMS module is installed. The node has no other kernel's headers.
+        esps: The UUIDs of the ESPs that proxmox-boot-tool keeps.
+        is_esp_full: A fault: they have no room for another kernel.
     """
 
     running: str = OLD_KERNEL
@@ -44,6 +48,10 @@ class NodePackages:
     refresh_failed_s: float = 0
     is_mirror_down: bool = False
     install_fails: bool = False
+    needs_reboot: bool = False
+    dkms_kernels: tuple[str, ...] = ()
+    esps: tuple[str, ...] = ()
+    is_esp_full: bool = False
 
     @property
     def kernels(self) -> tuple[str, ...]:

@@ -1,0 +1,98 @@
+"""What the latest installation on a node left behind: its first error, its warnings and a postponed reboot."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from enum import StrEnum
+from typing import ClassVar, Self
+
+from bot.cluster.packages.sections import build_read, split_sections
+from bot.cluster.packages.summaries import first_error
+from bot.core.action import CommandResult
+
+INSTALL_LOG = "/var/lib/apt/pve-cluster-bot.log"
+"""The error output of the bot's latest installation or repair."""
+REBOOT_MARKER = "/run/pve-cluster-bot/reboot-required"
+"""Not /run/reboot-required, on which unattended-upgrades may reboot the node without a drain."""
+
+_TERM_LOG, _SESSION = "/var/log/apt/term.log", "Log started"  # apt's record of installations from a shell
+_DPKG_ERROR, _NO_SPACE = "dpkg: error", "No space left on device"
+_CONTEXT = 8  # how many lines before dpkg's own error may explain it
+_ERROR = re.compile(r"^E: |(?<![\w-])(?:error|failed|fatal|cannot)(?![\w-])", re.IGNORECASE)
+_NOISE = re.compile(r"W: |WARN|run-parts: |.*\bwarning\b", re.IGNORECASE)
+_PROGRESS = ("Setting up ", "Unpacking ", "Preparing to unpack ", "Processing triggers ")
+_DKMS_LOG = re.compile(r"/var/lib/dkms/([\w.+~:-]{1,100})/[\w.+~:-]{1,100}/build/make\.log")
+_GRUB_DEVICES = ("cannot grub-install to it", "must correct your GRUB install devices")
+# The warnings of proxmox-kernel-helper 9.2.0, src/proxmox-boot/zz-proxmox-boot.
+_HOOK_WARNING = "- (skipping|failure)$|^System booted in EFI-mode|^Removable bootloader found"
+
+
+class Cause(StrEnum):
+    """The failures that recur until someone fixes them on the node."""
+
+    OTHER = ""
+    DKMS = "dkms"
+    SPACE = "space"
+    GRUB = "grub"
+
+
+@dataclass(frozen=True)
+class LastInstall:
+    """The traces of the latest installation.
+
+    Attributes:
+        error: The first real error. Those that follow, such as "dependency problems", are its consequences.
+        module: The DKMS module that failed to build, if `make_log` is its log.
+        boot_warnings: The warnings of Proxmox's kernel hook during the bot's latest installation.
+        new_configs: Maintainers' versions of locally modified files that ucf manages.
+        needs_reboot: Whether the bot has installed packages since the last boot that call for a reboot.
+    """
+
+    ARGV: ClassVar[tuple[str, ...]] = build_read(
+        "last-install",
+        errors=f"ls -t {INSTALL_LOG} {_TERM_LOG} 2>/dev/null | head -n 1 | "
+        f"xargs -r grep -aE -B {_CONTEXT} -A 2 '^({_DPKG_ERROR}|{_SESSION}|Error!)|{_NO_SPACE}' | tail -c 60000",
+        hook=f"grep -asE -m 50 -e '{_HOOK_WARNING}' {INSTALL_LOG}",
+        configs="find /etc -path /etc/pve -prune -o -name '*.ucf-dist' -print",
+        marker=f"ls {REBOOT_MARKER} 2>/dev/null",
+    )
+
+    error: str = ""
+    cause: Cause = Cause.OTHER
+    module: str = ""
+    make_log: str = ""
+    boot_warnings: tuple[str, ...] = ()
+    new_configs: tuple[str, ...] = ()
+    needs_reboot: bool = False
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        errors, hook, configs, marker = split_sections(output, "errors", "hook", "configs", "marker")
+        log = errors.rpartition(_SESSION)[2]
+        cause, error = _find_error([line.strip() for line in log.splitlines()])
+        build = _DKMS_LOG.search(log) if cause is Cause.DKMS else None
+        return cls(
+            first_error(error),
+            cause,
+            build[1] if build else "",
+            build[0] if build else "",
+            tuple(dict.fromkeys(map(first_error, hook.splitlines()))),
+            tuple(sorted(configs.splitlines())),
+            bool(marker),
+        )
+
+
+def _find_error(lines: list[str]) -> tuple[Cause, str]:
+    """Find the reason for dpkg's first error, in the output of the script that failed or in the error itself."""
+    end = next((number for number, line in enumerate(lines) if line.startswith(_DPKG_ERROR)), None)
+    if end is None:
+        return Cause.OTHER, ""
+    start = max((number for number in range(end) if lines[number].startswith(_PROGRESS)), default=-1) + 1
+    own = " ".join(lines[end : end + 2])
+    for cause, signs in ((Cause.SPACE, (_NO_SPACE,)), (Cause.DKMS, ("Error! ",)), (Cause.GRUB, _GRUB_DEVICES)):
+        for line in lines[start : end + 2]:
+            if any(sign in line for sign in signs):
+                return cause, line
+    before = lines[max(start, end - _CONTEXT) : end]
+    return Cause.OTHER, next((line for line in before if _ERROR.search(line) and not _NOISE.match(line)), own)
