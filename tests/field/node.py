@@ -54,7 +54,7 @@ class Node:
         return handler(args) if handler else None
 
     def do_timeout(self, args):
-        return self.run(args[1:])
+        return self.run(args[3:] if args[0] == "-k" else args[1:])
 
     def do_date(self, args):
         return _ok(f"{NOW}.000000000\n" if "%N" in args[0] else f"{NOW}\n")
@@ -94,6 +94,9 @@ class Node:
         return status, "".join(f"{sha256(text.encode()).hexdigest()}  {path}\n" for path, text in texts.items()), stderr
 
     def do_grep(self, args):
+        if "/var/lib/dpkg/status" in args:
+            is_found = re.search(args[3], self.files.get("/var/lib/dpkg/status", ""), re.MULTILINE)
+            return _ok("/var/lib/dpkg/status\n") if is_found else (1, "", "")
         if "." not in args:
             return None
         names, paths = tuple(split_option(args, "--include")[0]), _paths(args)
@@ -112,6 +115,9 @@ class Node:
         if "-writable" not in args:
             return None
         return _ok(f"{args[0]}\n" if '"quorate": 1' in self.files["/etc/pve/.members"] else "")
+
+    def do_lvs(self, args):
+        return _ok(self.state.get("lvs", ""))
 
     def do_findmnt(self, args):
         return _ok("ext4 /\n" + "fuse /etc/pve\n" * self.mounted)

@@ -39,6 +39,15 @@ DIAGNOSES = {
     "f-two-rings": (BAD, ["corosync.not-running"]),
     "f-udpu": (WARNING, ["conf.secauth-off", "conf.legacy-transport"]),
     "f-waits-for-all": (BAD, ["quorum.lost", "conf.two-node"]),
+    "daemon-disabled": (WARNING, ["service.not-running"]),
+    "fenced-and-back": (WARNING, ["ha.node-fenced", "ha.single-link"]),
+    "link-congested": (BAD, ["link.congested"]),
+    "pool-not-imported": (BAD, ["storage.inactive"]),
+    "replication-fails": (BAD, ["replication.failing"]),
+    "same-version-differs": (BAD, ["conf.copies-differ"]),
+    "shared-storage-inactive": (BAD, ["storage.inactive"]),
+    "thin-pool-full": (BAD, ["storage.full"]),
+    "watchdog-mux-failed": (BAD, ["service.not-running"]),
 }
 
 # case: values in the first finding, values in its remedy, and misleading advice that must not appear anywhere
@@ -61,6 +70,11 @@ DETAILS = {
     "d-stray-files": (["pve03", "mountpoint is not empty"], ["ls -A /etc/pve"], ["umount", "certs renew"]),
     "f-two-rings": (["pve03"], ["corosync start --node pve03"], ["crypto_model"]),
     "f-waits-for-all": (["wait_for_all"], ["expected 1"], []),
+    "fenced-and-back": (["pve02", "07:40:50", "vm:100 → pve03"], ["journalctl -b -1"], []),
+    "pool-not-imported": (["tank", "pve02", "no such pool available"], ["pvesm status", "zpool import"], []),
+    "replication-fails": (["192-0", "9 days", "'zfs send' failed"], ["pvesr schedule-now 192-0"], []),
+    "shared-storage-inactive": (["nas", "pve02, pve03"], ["pvesm status", "server"], ["zpool"]),
+    "thin-pool-full": (["vm-data", "pve02", "120, 121", "io-error"], ["thin pool", "qm resume"], []),
 }
 
 
@@ -114,7 +128,7 @@ def test_the_remedy_is_offered_and_can_be_planned(case, line):
     assert play(case, line).plan.steps
 
 
-@pytest.mark.parametrize("case", [case for case in CASES if case[0] in "bcd" or "quorum.lost" in DIAGNOSES[case][1]])
+@pytest.mark.parametrize("case", [case for case in CASES if case[:2] in {"b-", "c-", "d-"} or "quorum.lost" in DIAGNOSES[case][1]])
 def test_status_gives_one_finding_for_one_cause(case):
     assert len(play(case, "status").alarms) == 1
 

@@ -1,6 +1,7 @@
 """Healthy answers to the node checks, to complete recordings that cover corosync only."""
 
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
+from bot.cluster.ha.commands import CrmCommands
 from bot.cluster.ha.status import Lrms
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.root_disk import RootDisk, RootInodes
@@ -11,6 +12,7 @@ from bot.cluster.pveceph.health import CephStatus
 NODES = [f"pve0{number}" for number in range(1, 6)]
 METRICS = "".join(f"pve-node-9.0/{node}:600::0:0.2\n" for node in NODES)
 ANSWERS = {
+    CrmCommands: "",
     CephStatus: "",
     Clock: "0.000000000\n",
     Lrms: "",

@@ -1,6 +1,6 @@
 """The read-only `diagnose` command: find problems and report them with evidence and fixes.
 
-Each topic has a module of checks. `report` selects, ranks and presents their findings.
+`report` selects checks from `bot.cluster.health.registry`, and ranks and presents their findings.
 """
 
 from __future__ import annotations

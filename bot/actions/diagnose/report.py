@@ -6,43 +6,37 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 
 from bot.cluster.changes.join.messages import CONFIGURE, NOT_LISTED
-from bot.cluster.health import certs, corosync, general, network, quorum
+from bot.cluster.health import quorum, registry
 from bot.cluster.health.causes import group_by_cause
 from bot.cluster.health.coverage import Reads, check_names, not_checked
-from bot.cluster.health.evidence import ORDER, is_about, symptom_codes, without_evidence
+from bot.cluster.health.evidence import ORDER, symptom_codes, without_evidence
 from bot.cluster.health.facts import Facts, NodeArgs
 from bot.cluster.parsing.results import no_answer_finding
-from bot.cluster.pveceph.health import check_health
 from bot.cluster.quorum import views
 from bot.cluster.quorum.views import pmxcfs_outages
 from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity
 from bot.core.i18n import Text, verbatim
 
 Diagnostic = Callable[[Facts], Iterable[Finding]]
-# Causes come before symptoms, because findings of equal severity keep this order.
-ALL_CHECKS: tuple[Diagnostic, ...] = (
-    corosync.check,
-    network.check,
-    quorum.check,
-    certs.check,
-    general.check,
-    lambda facts: check_health(facts.ceph),
-    corosync.check_log,
-)
+ALL_CHECKS: tuple[Diagnostic, ...] = tuple(check.run for check in registry.DIAGNOSE)
+_SCOPES = {
+    "all": registry.DIAGNOSE,
+    "quorum": registry.select("corosync", "links", "quorum", "corosync-log"),
+    "corosync": registry.select("corosync", "links", "names", "clocks", "nodes", "host-keys", "ha", "corosync-log"),
+    "certs": registry.select("certificates"),
+}
 
 
 def report_all(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
-    return _report("all", facts, _run_checks(facts, ALL_CHECKS))
+    return _report("all", facts, _run_checks(facts, "all"))
 
 
 def report_quorum(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
-    return _report(
-        "quorum", facts, _run_checks(facts, (corosync.check, network.check, quorum.check, corosync.check_log))
-    )
+    return _report("quorum", facts, _run_checks(facts, "quorum"))
 
 
 def report_certs(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
-    return _report("certs", facts, [*certs.check(facts), *_inaccessible(facts)])
+    return _report("certs", facts, [*registry.run(_SCOPES["certs"], facts), *_inaccessible(facts)])
 
 
 def report_corosync(args: NodeArgs, facts: Facts, _after: Facts) -> Report:
@@ -53,14 +47,9 @@ def report_corosync(args: NodeArgs, facts: Facts, _after: Facts) -> Report:
             Severity.BAD, NOT_LISTED.format(node=args.node, known=known), CONFIGURE.format(node=args.node)
         )
         return build_report("corosync", (unknown,), GOOD)
-    found = [*corosync.check(facts), *network.check(facts), *general.check(facts), *corosync.check_log(facts)]
+    found = registry.run(_SCOPES["corosync"], facts)
     found += [finding for finding in _inaccessible(facts) if finding.code != views.NO_PMXCFS.code]
-    others = [node for node in facts.nodes if node != args.node]
-    about = [
-        finding
-        for finding in found
-        if is_about(finding, args.node) or not any(is_about(finding, other) for other in others)
-    ]
+    about = [finding for finding in found if args.node in (finding.subject.nodes or (args.node,))]
     return _report("corosync", facts, about, only=args)
 
 
@@ -83,9 +72,9 @@ def build_report(chapter: str, found: tuple[Finding, ...], nothing: Text) -> Rep
 
 
 def _report(chapter: str, facts: Facts, found: Iterable[Finding], only: NodeArgs | None = None) -> Report:
-    reads = {check: each for check, each in facts.reads.items() if check in SCOPE.get(chapter, facts.reads)}
+    reads = registry.reads_of(_SCOPES[chapter], facts)
     failed_reads = [
-        finding for finding in _failed_read_findings(facts, reads) if only is None or is_about(finding, only.node)
+        finding for finding in _failed_read_findings(facts, reads) if only is None or only.node in finding.subject.nodes
     ]
     findings = group_by_cause([*found, *failed_reads])
     if not facts.services.by_node and not facts.quorum.by_node:
@@ -108,6 +97,8 @@ def _with_coverage(report: Report, facts: Facts, reads: Reads) -> Report:
         and any(finding.code == "link.no-statistics" for finding in report.findings)
     ):
         incomplete.append("links")
+    if "storage" in reads and "storage" not in incomplete and {*facts.readers} - facts.active_storages.keys():
+        incomplete.append("storage")
     done = [check for check, each in reads.items() if check not in incomplete and any(fact.by_node for fact in each)]
     is_clear = report.level in {Severity.GOOD, Severity.NOTE}
     return replace(
@@ -128,13 +119,12 @@ def _report_no_answer(chapter: str, found: tuple[Finding, ...]) -> Report:
     return Report(Severity.UNKNOWN, NO_NODE_ANSWERED, findings=found, data=data)
 
 
-def _run_checks(facts: Facts, chapters: Iterable[Diagnostic]) -> Iterator[Finding]:
+def _run_checks(facts: Facts, chapter: str) -> Iterator[Finding]:
     """Run the checks, yielding lost quorum first: it is the main concern, and its fix warns of unsafe remedies."""
     best = facts.views.best
     if best is not None and not best.quorate:
         yield from quorum.explain_lost_quorum(facts, best)
-    for look in chapters:
-        yield from look(facts)
+    yield from registry.run(_SCOPES[chapter], facts)
 
 
 def _unreachable_findings(facts: Facts) -> Iterator[Finding]:
@@ -152,8 +142,10 @@ def _inaccessible(facts: Facts) -> list[Finding]:
 
 def _failed_read_findings(facts: Facts, reads: Reads) -> Iterator[Finding]:
     """Report failed reads that no other finding covers. The quorum checks report their own."""
-    others = {check: each for check, each in reads.items() if check not in {"quorum", "qdevice"}}
-    return not_checked(others, facts.health.unavailable, Severity.UNKNOWN)
+    others = {check: each for check, each in reads.items() if check not in {"quorum", "qdevice", "packages"}}
+    yield from not_checked(others, facts.health.unavailable, Severity.UNKNOWN)
+    if "packages" in reads:  # `updates` is the authority on these
+        yield from not_checked({"packages": reads["packages"]}, facts.health.unavailable)
 
 
 def _headline(wrong: list[Finding]) -> Text:
@@ -176,26 +168,11 @@ def _data(found: Finding) -> Json:
         "fix": fix,
         "ask": found.ask,
         "symptoms": [*symptom_codes(found)],
+        "subject": found.subject.to_json(),
     }
 
 
-SCOPE = {
-    "quorum": ("quorum", "corosync", "links", "network", "qdevice"),
-    "corosync": (
-        "corosync",
-        "links",
-        "network",
-        "pmxcfs",
-        "daemons",
-        "metrics",
-        "disk",
-        "inodes",
-        "ha",
-        "names",
-        "clocks",
-    ),
-    "certs": ("certificates", "web"),
-}
+SCOPE = {chapter: registry.topics_of(checks) for chapter, checks in _SCOPES.items()}
 NEXT = {
     "all": ("status", "links status"),
     "quorum": ("status", "expected"),

@@ -1,11 +1,11 @@
-"""Names of the health checks, and findings for those that could not run."""
+"""Names of the topics that the health checks cover, and findings for those that could not be checked."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
-from bot.core.action import Finding, PerNode, Severity
+from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName
 
@@ -13,26 +13,27 @@ Reads = Mapping[str, Sequence[PerNode[Any]]]
 """The facts that each check needs, by its key in `CHECKS`."""
 
 NO_ANSWERS: PerNode[Any] = PerNode({}, {})
-"""The default of an optional facts field. Unlike with `NOT_ASKED`, the fact is still read from every node."""
+"""The default of an optional facts field. Unlike with `NOT_QUERIED`, the fact is still read from every node."""
 
 SUDO_REFUSED = "ssh.sudo-refused"
 
 
 def not_checked(reads: Reads, skip: Collection[NodeName] = (), level: Severity = Severity.NOTE) -> Iterator[Finding]:
     """Report failed reads at `level`, except on the nodes in `skip`. Reads that sudo refuses are grouped into notes."""
-    refused: dict[str, list[str]] = {}
+    refused: dict[tuple[NodeName, ...], list[str]] = {}
     failed: dict[tuple[NodeName, str], Finding] = {}
     for check, facts in reads.items():
         errors = [(node, reason) for fact in facts for node, reason in fact.silent.items() if node not in skip]
         if nodes := sorted({node for node, reason in errors if reason.code == SUDO_REFUSED}):
-            refused.setdefault(", ".join(nodes), []).append(check)
+            refused.setdefault(tuple(nodes), []).append(check)
         for node, reason in errors:
             if reason.code != SUDO_REFUSED:
                 text = FAILED.format(node=node, check=CHECKS[check], why=reason)
-                failed.setdefault((node, reason.render("en")), Finding(level, text))
+                failed.setdefault((node, reason.render("en")), Finding(level, text, subject=Subject((node,))))
     yield from failed.values()
     for where, checks in refused.items():
-        yield Finding(Severity.NOTE, REFUSED.format(nodes=where, checks=check_names(checks)), ALLOW)
+        text = REFUSED.format(nodes=", ".join(where), checks=check_names(checks))
+        yield Finding(Severity.NOTE, text, ALLOW, subject=Subject(where))
 
 
 def check_names(checks: Collection[str]) -> Text:
@@ -58,6 +59,13 @@ CHECKS = {
     "names": Text("host name resolution"),
     "clocks": Text("clocks"),
     "leftovers": Text("leftovers of removed nodes"),
+    "storage": Text("storage state and space"),
+    "pools": Text("ZFS and thin pools"),
+    "guests": Text("guest states"),
+    "replication": Text("replication jobs"),
+    "fencing": Text("recent fencing"),
+    "versions": Text("Proxmox VE versions"),
+    "packages": Text("unfinished installations"),
 }
 FAILED = Text("{node}: {check} not checked: {why}", code="node.check-failed")
 REFUSED = Text("{nodes}: not checked, because sudo does not allow the commands: {checks}", code="node.not-checked")

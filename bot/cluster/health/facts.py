@@ -1,10 +1,11 @@
-"""Facts for every `diagnose` subcommand except `join`."""
+"""The facts that the health checks read, and their follow-ups."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from functools import cached_property
+from typing import TypeVar
 
 from bot.cluster.certs.acme import NodeAcme
 from bot.cluster.certs.checks import acme_queries
@@ -16,8 +17,11 @@ from bot.cluster.corosync.log import CorosyncLog
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.corosync.service import CorosyncPackage
 from bot.cluster.ha.config import HaResources, HaRules
+from bot.cluster.ha.log import FenceLog
 from bot.cluster.ha.status import Ha, Lrms
+from bot.cluster.health.cause_facts import CauseFacts, cause_followups
 from bot.cluster.health.coverage import NO_ANSWERS, Reads
+from bot.cluster.health.dpkg_status import DpkgStatus
 from bot.cluster.health.nodes import NodeHealth
 from bot.cluster.health.pinned_host_keys import PinnedHostKeys
 from bot.cluster.host.addresses import Addresses
@@ -28,19 +32,26 @@ from bot.cluster.host.resolver import OwnName
 from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import Daemons, Services
 from bot.cluster.host.ssh_keys import HostKeys
+from bot.cluster.host.versions import PveVersion
 from bot.cluster.links import state
 from bot.cluster.links.state import LinkPair, LinkStats, link_pairs
+from bot.cluster.packages.dpkg import DpkgState
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_dirs import NodeFolders
 from bot.cluster.pve.node_metrics import NodeMetrics
-from bot.cluster.pve.replication import Replication
+from bot.cluster.pve.pools import StorageLog, ThinPools, ZfsPools
+from bot.cluster.pve.replication import Replication, ReplicationStates
+from bot.cluster.pve.storages import Storage, Storages
+from bot.cluster.pve.usage import ClusterUsage, StorageUsage
 from bot.cluster.pveceph.health import CephStatus, cluster_status
 from bot.cluster.quorum.qdevice import QdeviceDaemon
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
+from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode, followups_in
 from bot.core.names import NodeName
+from bot.core.units import SECOND_US
 
+T = TypeVar("T")
 LOOPBACK = "127.0.0.1"
 
 
@@ -50,8 +61,8 @@ class NodeArgs:
 
 
 @dataclass(frozen=True)
-class Facts:
-    """The state of each node.
+class Facts(FactGroup):
+    """The state of each node. A subclass skips a read by giving its field the default `NOT_QUERIED`.
 
     Attributes:
         served: The certificate served on port 8006.
@@ -59,27 +70,28 @@ class Facts:
         lrm: The LRM status of all nodes, read from /etc/pve on one member.
         bonds: The bonds that carry corosync links.
         acme: The ACME settings of nodes with a custom certificate.
+        dpkg: The package state of the nodes where `dpkg_status` is not settled.
     """
 
-    quorum: PerNode[Quorum]
-    members: PerNode[Members]
-    conf: PerNode[CorosyncConf]
-    shared: PerNode[SharedConf]
-    local: PerNode[LocalConf]
-    loaded: PerNode[LoadedTotem]
-    services: PerNode[Services]
-    log: PerNode[CorosyncLog]
-    pmxcfs: PerNode[PmxcfsLog]
-    stats: PerNode[LinkStats]
-    ha: PerNode[Ha]
-    daemon: PerNode[QdeviceDaemon]
-    certificates: PerNode[Certificates]
-    own_name: PerNode[OwnName]
-    addresses: PerNode[Addresses]
-    clocks: PerNode[Clock]
-    folders: PerNode[NodeFolders]
-    packages: PerNode[CorosyncPackage]
-    replication: PerNode[Replication]
+    quorum: PerNode[Quorum] = NO_ANSWERS
+    members: PerNode[Members] = NO_ANSWERS
+    conf: PerNode[CorosyncConf] = NO_ANSWERS
+    shared: PerNode[SharedConf] = NO_ANSWERS
+    local: PerNode[LocalConf] = NO_ANSWERS
+    loaded: PerNode[LoadedTotem] = NO_ANSWERS
+    services: PerNode[Services] = NO_ANSWERS
+    log: PerNode[CorosyncLog] = NO_ANSWERS
+    pmxcfs: PerNode[PmxcfsLog] = NO_ANSWERS
+    stats: PerNode[LinkStats] = NO_ANSWERS
+    ha: PerNode[Ha] = NO_ANSWERS
+    daemon: PerNode[QdeviceDaemon] = NO_ANSWERS
+    certificates: PerNode[Certificates] = NO_ANSWERS
+    own_name: PerNode[OwnName] = NO_ANSWERS
+    addresses: PerNode[Addresses] = NO_ANSWERS
+    clocks: PerNode[Clock] = NO_ANSWERS
+    folders: PerNode[NodeFolders] = NO_ANSWERS
+    packages: PerNode[CorosyncPackage] = NO_ANSWERS
+    replication: PerNode[Replication] = NO_ANSWERS
     served: PerNode[ServedCertificate] = NOT_QUERIED
     paths: PerNode[Paths] = NOT_QUERIED
     lrm: PerNode[Lrms] = NOT_QUERIED
@@ -95,13 +107,33 @@ class Facts:
     host_keys: PerNode[HostKeys] = NO_ANSWERS
     pinned_keys: PerNode[PinnedHostKeys] = NO_ANSWERS
     ceph: PerNode[CephStatus] = NO_ANSWERS
+    storages: PerNode[Storages] = NO_ANSWERS
+    zfs_pools: PerNode[ZfsPools] = NO_ANSWERS
+    thin_pools: PerNode[ThinPools] = NOT_QUERIED
+    storage_logs: PerNode[StorageLog] = NOT_QUERIED
+    replication_states: PerNode[ReplicationStates] = NO_ANSWERS
+    fence_logs: PerNode[FenceLog] = NO_ANSWERS
+    versions: PerNode[PveVersion] = NO_ANSWERS
+    dpkg_status: PerNode[DpkgStatus] = NO_ANSWERS
+    dpkg: PerNode[DpkgState] = NOT_QUERIED
+    causes: CauseFacts = field(default_factory=CauseFacts)
 
     @property
     def health(self) -> NodeHealth:
-        return NodeHealth(self.members, self.daemons, self.metrics, self.disks, self.pmxcfs, self.clocks, self.inodes)
+        return NodeHealth(
+            self.members,
+            self.daemons,
+            self.metrics,
+            self.disks,
+            self.pmxcfs,
+            self.clocks,
+            self.inodes,
+            causes=self.causes,
+        )
 
     @property
     def reads(self) -> Reads:
+        """The facts of each topic. A check in the registry names the topics that it needs."""
         return {
             "quorum": (self.quorum, self.members, self.conf),
             "corosync": (self.services, self.shared, self.local, self.loaded, self.log, self.packages),
@@ -109,7 +141,7 @@ class Facts:
             "network": (self.paths, self.bonds, self.lacp),
             "qdevice": (self.daemon,) if self.views.file and self.views.file.device else (),
             **self.health.reads,
-            "ha": (self.ha, self.lrm, self.resources, self.rules),
+            "ha": (self.ha, self.lrm, self.resources, self.rules, self.causes.commands),
             "ceph": (self.ceph,) if cluster_status(self.ceph) or not self.ceph.by_node else (),
             "certificates": (self.certificates, self.acme),
             "web": (self.served,),
@@ -117,6 +149,13 @@ class Facts:
             "names": (self.own_name,),
             "clocks": (self.clocks,),
             "leftovers": (self.folders, self.replication),
+            "storage": (self.storages, self.metrics),
+            "pools": (self.zfs_pools, self.thin_pools),
+            "guests": (self.metrics,),
+            "replication": (self.replication, self.replication_states, self.metrics),
+            "fencing": (self.fence_logs,),
+            "versions": (self.versions,),
+            "packages": (self.dpkg_status, self.dpkg),
         }
 
     @property
@@ -124,7 +163,7 @@ class Facts:
         """All queried nodes, reachable or not."""
         return tuple(sorted({*self.services.by_node, *self.services.silent}))
 
-    @property
+    @cached_property
     def views(self) -> ClusterViews:
         return ClusterViews(self.quorum, self.members, self.conf)
 
@@ -140,6 +179,49 @@ class Facts:
     def pairs(self) -> tuple[LinkPair, ...]:
         conf = self.views.file
         return link_pairs(self.links, conf) if conf else ()
+
+    @cached_property
+    def readers(self) -> tuple[NodeName, ...]:
+        """The nodes with an up-to-date /etc/pve: the main partition, or any host if corosync runs nowhere."""
+        return tuple(sorted((self.views.ring or self.members.by_node).keys() - self.health.unavailable))
+
+    def from_member(self, fact: PerNode[T]) -> T | None:
+        """Return one reader's copy of a cluster-wide file."""
+        return next((fact.by_node[node] for node in self.readers if node in fact.by_node), None)
+
+    def node_time_s(self, node: NodeName, bot_time_us: int) -> int:
+        clock = self.clocks.by_node.get(node)
+        return (bot_time_us + (clock.offset_us if clock else 0)) // SECOND_US
+
+    @cached_property
+    def cluster_usage(self) -> ClusterUsage:
+        """The published guests and storages. Nodes outside the main partition are never current."""
+        copies = (self.metrics.by_node[node].usage for node in self.readers if node in self.metrics.by_node)
+        usage = next(filter(None, copies), ClusterUsage())
+        offline = self.views.missing() if self.views.best else ()
+        return replace(
+            usage,
+            updated_s={node: at_s for node, at_s in usage.updated_s.items() if node not in offline},
+            offsets_s={node: clock.offset_us // SECOND_US for node, clock in self.clocks.by_node.items()},
+        )
+
+    def enabled_storages(self, node: NodeName) -> dict[str, Storage]:
+        config = self.from_member(self.storages) or Storages()
+        return {id_: one for id_, one in config.by_id.items() if not one.is_disabled and node in (one.nodes or (node,))}
+
+    @cached_property
+    def active_storages(self) -> dict[NodeName, dict[str, StorageUsage]]:
+        """The active storages of each node for which they are known."""
+        usage, nodes = self.cluster_usage, sorted(self.views.ids or self.readers)
+        return {node: active for node in nodes if (active := usage.active_storages(node)) is not None}
+
+    @property
+    def inactive_storages(self) -> dict[NodeName, dict[str, Storage]]:
+        return {
+            node: inactive
+            for node, active in self.active_storages.items()
+            if (inactive := {id_: one for id_, one in self.enabled_storages(node).items() if id_ not in active})
+        }
 
     def runs(self, node: NodeName) -> bool:
         """Return whether corosync on the node answered the statistics query."""
@@ -174,12 +256,37 @@ def failed_directions(facts: Facts) -> Iterator[FailedDirection]:
                 yield FailedDirection(pair, source, to)
 
 
+def quick_followups(facts: Facts) -> FollowupReads:
+    """Request the follow-ups that are fast, or needed only where something is already wrong."""
+    responding = facts.members.by_node.keys()
+    thin = [node for node in responding if any(one.type == "lvmthin" for one in facts.enabled_storages(node).values())]
+    unsettled = [node for node, status in facts.dpkg_status.by_node.items() if not status.is_settled]
+    is_slow = any((pair.latency_us or 0) >= state.SLOW_US for pair in facts.pairs)
+    causes = cause_followups(
+        facts.views,
+        daemons=facts.daemons,
+        services=facts.services,
+        qdevices=facts.daemon,
+        packages=facts.packages,
+        cut_off={node for pair in failed_pairs(facts) for node in (pair.a, pair.b)},
+    )
+    return {
+        "lrm": dict.fromkeys(sorted(facts.views.ring.keys() & facts.readers)[:1], Lrms.ARGV)
+        if facts.lrm is NOT_QUERIED
+        else {},
+        "log": dict.fromkeys(responding, CorosyncLog.ARGV) if facts.log is NOT_QUERIED and is_slow else {},
+        "thin_pools": dict.fromkeys(thin, ThinPools.ARGV),
+        "storage_logs": dict.fromkeys(sorted(facts.inactive_storages.keys() & responding), StorageLog.ARGV),
+        "dpkg": dict.fromkeys(unsettled, DpkgState.ARGV),
+        **followups_in("causes", causes),
+    }
+
+
 def followup_facts(_args: object, facts: Facts) -> FollowupReads:
-    """Request served certificates, pings over failed links, bond settings, ACME settings and LRM status."""
+    """Request all follow-ups: also served certificates, pings over failed links, bond settings and ACME settings."""
     pings: dict[NodeName, list[Ping]] = {}
     for way in failed_directions(facts):
         pings.setdefault(way.source, []).append(Ping(way.to))
-    readers = sorted(facts.views.ring.keys() - facts.health.unavailable)
     return {
         "served": {node: ServedCertificate.argv(_node_address(facts, node)) for node in facts.certificates.by_node},
         "paths": {node: Paths.argv(targets) for node, targets in pings.items()},
@@ -192,7 +299,7 @@ def followup_facts(_args: object, facts: Facts) -> FollowupReads:
             if (names := _all_link_interfaces(facts, node))
         },
         "acme": acme_queries(facts.certificates.by_node),
-        "lrm": dict.fromkeys(readers[:1], Lrms.ARGV),
+        **quick_followups(facts),
     }
 
 

@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from functools import cached_property
 from typing import ClassVar, Self
 
 from bot.cluster.pve.guests import Guests
+from bot.cluster.pve.usage import ClusterUsage, parse_node_times
 from bot.core.action import CommandResult, ParseError
-
-# Uptime, subscription level, timestamp. Both keys were recorded side by side on Proxmox VE 9.2.
-_NODE = re.compile(r"^(?:pve2-node|pve-node-[\d.]+)/([^:\n]+):[^:\n]*:[^:\n]*:(\d{1,15}):", re.MULTILINE)
 
 
 @dataclass(frozen=True)
@@ -22,6 +20,7 @@ class NodeMetrics:
 
     updated_s: Mapping[str, int]
     asked_at_us: int = 0
+    output: CommandResult | None = field(default=None, compare=False, repr=False)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -30,4 +29,12 @@ class NodeMetrics:
             raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
         if output.truncated or len(rrd) >= int(cls.ARGV[cls.ARGV.index("-c") + 1]):
             raise ParseError("truncated output")
-        return cls(dict(sorted((node, int(at_s)) for node, at_s in _NODE.findall(rrd))), output.sent_at_us)
+        return cls(parse_node_times(rrd), output.sent_at_us, output)
+
+    @cached_property
+    def usage(self) -> ClusterUsage | None:
+        """The guests and storages, or None if they are unreadable. Parsed on demand, since one member's copy is enough."""
+        try:
+            return ClusterUsage.parse(self.output) if self.output else None
+        except ParseError:
+            return None

@@ -1,16 +1,23 @@
-"""The replication jobs of the cluster: `/etc/pve/replication.cfg`."""
+"""The replication jobs of the cluster, from `/etc/pve/replication.cfg`, and their state on each node."""
 
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass
+from collections.abc import Mapping
+from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
+from bot.cluster.parsing.json_output import read_json
 from bot.cluster.parsing.section_config import ConfigSection, parse_config_output, parse_node_name
 from bot.core.action import CommandResult, ParseError
 from bot.core.names import NodeName
 
 _ID = re.compile(r"(\d{1,9})-\d{1,9}")
+# A calendar event without a date: [WEEKDAYS] [[HOURS:]MINUTES[:SECONDS]] (pve-docs, calendar-events.adoc).
+_EVENT = re.compile(r"(?P<days>(?:(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*[.,]*)+)? *(?P<time>[\d*/.,:]*)(?: utc)?")
+_MINUTE_S, _HOUR_S, _DAY_S = 60, 3600, 86_400
+_KEYWORDS = {"minutely": _MINUTE_S, "hourly": _HOUR_S, "daily": _DAY_S, "weekly": 7 * _DAY_S, "monthly": 31 * _DAY_S}
+DEFAULT_SCHEDULE = "*/15"
 
 
 @dataclass(frozen=True)
@@ -23,6 +30,25 @@ class ReplicationJob:
     source: str = ""
     is_enabled: bool = True
     is_being_removed: bool = False
+    schedule: str = DEFAULT_SCHEDULE
+
+    @property
+    def max_interval_s(self) -> int | None:
+        """An upper bound of the time between two scheduled runs, or None if the schedule names dates."""
+        event = _EVENT.fullmatch(self.schedule.lower())
+        if event is None:
+            return _KEYWORDS.get(self.schedule.lower())
+        if event["days"]:
+            return 7 * _DAY_S
+        hours, _, minutes = event["time"].partition(":") if ":" in event["time"] else ("*", "", event["time"])
+        if hours != "*":
+            return _step(hours, 24) * _HOUR_S
+        return _step(minutes, 60) * _MINUTE_S
+
+
+def _step(values: str, cycle: int) -> int:
+    match = re.fullmatch(r"(?:\*|0+)/(\d{1,2})", values)
+    return min(int(match[1]), cycle) if match else cycle
 
 
 @dataclass(frozen=True)
@@ -50,4 +76,52 @@ def _parse_job(entry: ConfigSection) -> ReplicationJob:
         entry.keys.get("source", ""),
         is_enabled=not entry.get_bool("disable"),
         is_being_removed="remove_job" in entry.keys,
+        schedule=entry.keys.get("schedule", DEFAULT_SCHEDULE),
     )
+
+
+@dataclass(frozen=True)
+class JobState:
+    """A job's last runs. `last_sync_s` is the start of the last success, or 0. A success resets `fail_count`."""
+
+    last_sync_s: int = 0
+    duration_s: int = 0
+    fail_count: int = 0
+    error: str = ""
+    is_running: bool = False
+
+
+@dataclass(frozen=True)
+class ReplicationStates:
+    """The jobs that one node runs, by guest and target (pve-guest-common 6.0.2, ReplicationState.pm)."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("cat", "/var/lib/pve-manager/pve-replication-state.json")
+
+    by_job: Mapping[tuple[int, str], JobState] = field(default_factory=dict)
+    asked_at_us: int = 0
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit == 1 and "No such file or directory" in output.stderr:
+            return cls()
+        if output.exit != 0 or output.truncated:
+            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        try:
+            states = {
+                (int(guest), target.removeprefix("local/")): JobState(
+                    int(state.get("last_sync", 0)),
+                    int(float(state.get("duration", 0))),
+                    int(state.get("fail_count", 0)),
+                    str(state.get("error", "")),
+                    "pid" in state,
+                )
+                for guest, jobs in read_json(output.stdout.strip() or "{}").items()
+                for target, state in jobs.items()
+            }
+        except (AttributeError, TypeError, ValueError, OverflowError) as error:
+            raise ParseError(f"line 1: not a replication state: {error}") from error
+        return cls(states, output.sent_at_us)
+
+    @property
+    def is_busy(self) -> bool:
+        return any(state.is_running for state in self.by_job.values())

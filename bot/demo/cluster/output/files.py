@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator, Mapping, Sequence
 
 from bot.cluster.links.failover_test import MARKER
@@ -95,11 +96,14 @@ def rrd(now: ClusterState, node: str, clock: float) -> str:
 
 def node_metrics(now: ClusterState, node: str, clock: float, offsets_s: Mapping[str, float]) -> str:
     """Render the node and storage lines of /etc/pve/.rrd, each stamped by its node's clock."""
-    return "".join(
-        f"pve-node-9.0/{name}:86400::{int(clock + offsets_s.get(name, 0))}:0.2:8:0.02{':0' * 16}\n"
-        f"pve-storage-9.0/{name}/nfs:{int(clock + offsets_s.get(name, 0))}:{96 << 30}:{12 << 30}\n"
-        for name in sorted({node, *now.last_seen(node)})
-    )
+    config = dict(now.pve_of(node).files).get("storage.cfg", "")
+    storages = dict.fromkeys([*re.findall(r"^\w+: (\S+)$", config, re.MULTILINE), "nfs"])
+    lines = []
+    for name in sorted({node, *now.last_seen(node)}):
+        at_s = int(clock + offsets_s.get(name, 0))
+        lines.append(f"pve-node-9.0/{name}:86400::{at_s}:0.2:8:0.02{':0' * 16}\n")
+        lines += [f"pve-storage-9.0/{name}/{id_}:{at_s}:{96 << 30}:{12 << 30}\n" for id_ in storages]
+    return "".join(lines)
 
 
 def guests(now: ClusterState, seen_from: str) -> Iterator[tuple[int, str, str, bool]]:

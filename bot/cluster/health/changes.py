@@ -1,0 +1,136 @@
+"""Select the health findings that belong on the card of a change, by what its plan depends on."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass, replace
+
+from bot.cluster.certs.facts import Certificates
+from bot.cluster.ha.log import FenceLog
+from bot.cluster.ha.watchdog import armed_nodes
+from bot.cluster.health import registry
+from bot.cluster.health.causes import group_by_cause
+from bot.cluster.health.coverage import check_names
+from bot.cluster.health.dpkg_status import DpkgStatus
+from bot.cluster.health.evidence import symptom_codes, without_evidence
+from bot.cluster.health.facts import Facts, quick_followups
+from bot.cluster.pve.node_dirs import NodeFolders
+from bot.cluster.pve.storages import Storages
+from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Severity
+from bot.core.i18n import Text, join_texts
+from bot.core.names import NodeName
+
+_CHECKS = registry.select(
+    "corosync", "links", "quorum", "names", "nodes", "host-keys", "ha", "storage", "guests", "replication", "ceph"
+)
+_UNSTABLE = frozenset({"link.congested", "link.token-timeouts"})
+# Code prefixes of the warnings that can make a migration or a membership change fail.
+_WARNINGS = (
+    *(*_UNSTABLE, "link.high-latency", "link.retransmitting", "link.mtu-discovery-stalled"),
+    *("ssh.pinned-host-key-stale", "storage.", "replication."),
+)
+# A refusal for a missing node or lost quorum needs no second finding about the membership.
+_MEMBERSHIP = ("quorum.", "node.", "corosync.", "pmxcfs.")
+_MEMBERSHIP_REFUSALS = ("offline", "quorum")
+
+
+@dataclass(frozen=True)
+class ChangeFacts(Facts):
+    """The health facts, without those that no plan depends on or that it checks itself."""
+
+    certificates: PerNode[Certificates] = NOT_QUERIED
+    folders: PerNode[NodeFolders] = NOT_QUERIED
+    fence_logs: PerNode[FenceLog] = NOT_QUERIED
+    dpkg_status: PerNode[DpkgStatus] = NOT_QUERIED
+
+
+@dataclass(frozen=True)
+class Dependencies:
+    """What a plan for `node` relies on.
+
+    Attributes:
+        goes_down: Whether the node leaves the membership, so that quorum rests on the other nodes.
+        guests: The VMIDs that are moved or shut down.
+        storages: The storages of their disks.
+        targets: The nodes that receive guests; empty if any may.
+    """
+
+    node: NodeName
+    goes_down: bool = False
+    guests: tuple[int, ...] = ()
+    storages: tuple[str, ...] = ()
+    targets: tuple[NodeName, ...] = ()
+
+
+def followup_facts(facts: ChangeFacts) -> FollowupReads:
+    return quick_followups(facts)
+
+
+def check_dependencies(facts: ChangeFacts, needs: Dependencies, said: Iterable[Finding] = ()) -> list[Finding]:
+    """Return the findings about `needs` that the change's own, `said`, lack. Only an unstable network blocks."""
+    own = tuple(said)
+    facts = _with_storages(facts, needs.storages)
+    relevant = [finding for finding in registry.run(_CHECKS, facts) if _concerns(finding, needs)]
+    is_armed = bool(armed_nodes(facts.ha, facts.lrm, facts.clocks))
+    refusals = [
+        replace(finding, level=Severity.BAD, fix=join_texts(filter(None, (MAY_FENCE, finding.fix)), ". "), blocks=True)
+        for finding in relevant
+        if is_armed and needs.goes_down and _endangers_quorum(finding, needs.node)
+    ]
+    refused = {finding.code for finding in refusals}
+    warnings = [
+        replace(finding, level=Severity.WARNING, text=without_evidence(finding.text), blocks=False)
+        for finding in group_by_cause(finding for finding in relevant if finding.code not in refused)
+        if _is_serious(finding) and not _is_said(finding, own)
+    ]
+    return [*refusals, *warnings, *_not_checked(facts, needs)]
+
+
+def _with_storages(facts: ChangeFacts, ids: tuple[str, ...]) -> ChangeFacts:
+    used = {
+        node: Storages({id_: one for id_, one in config.by_id.items() if id_ in ids})
+        for node, config in facts.storages.by_node.items()
+    }
+    return replace(facts, storages=PerNode(used, facts.storages.silent))
+
+
+def _concerns(finding: Finding, needs: Dependencies) -> bool:
+    subject = finding.subject
+    if subject.guests and not finding.code.startswith("ha."):
+        return not {*subject.guests}.isdisjoint(needs.guests)
+    # Without the node, quorum depends on all the others. Their storage matters only where guests arrive.
+    if not subject.nodes or not needs.targets or (needs.goes_down and not finding.code.startswith("storage.")):
+        return True
+    return not {*subject.nodes}.isdisjoint((needs.node, *needs.targets))
+
+
+def _endangers_quorum(finding: Finding, node: NodeName) -> bool:
+    """Return whether the network is unstable now, other than on the connections of `node` alone."""
+    ends = finding.subject.nodes
+    leaves_with_node = node in ends and len(ends) <= (1 if finding.subject.link is None else 2)
+    return finding.code in _UNSTABLE and not leaves_with_node
+
+
+def _is_serious(finding: Finding) -> bool:
+    is_listed = any(code.startswith(_WARNINGS) for code in (finding.code, *symptom_codes(finding)))
+    return finding.level is Severity.BAD or (finding.level is Severity.WARNING and is_listed)
+
+
+def _is_said(finding: Finding, own: tuple[Finding, ...]) -> bool:
+    if finding.code.startswith("ceph."):
+        return any(other.code.startswith("ceph.") and other.level is not Severity.NOTE for other in own)
+    refusals = [other.code for other in own if other.blocks]
+    is_refused = any(code.startswith(_MEMBERSHIP) or code.endswith(_MEMBERSHIP_REFUSALS) for code in refusals)
+    return any(other.code == finding.code for other in own) or (is_refused and finding.code.startswith(_MEMBERSHIP))
+
+
+def _not_checked(facts: ChangeFacts, needs: Dependencies) -> list[Finding]:
+    """Name the topics that could not be read in one note, to keep the card short."""
+    topics = ["links", *(("storage", "pools", "replication") if needs.guests else ())]
+    reads, skipped = facts.reads, facts.health.unavailable
+    unread = [topic for topic in topics if any(fact.silent.keys() - skipped for fact in reads[topic])]
+    return [Finding(Severity.NOTE, NOT_CHECKED.format(topics=check_names(unread)))] if unread else []
+
+
+MAY_FENCE = Text("HA is armed, and a membership change on an unstable network can fence the remaining nodes")
+NOT_CHECKED = Text("Not checked on every node: {topics}. See /pve-cluster diagnose", code="health.not-checked")

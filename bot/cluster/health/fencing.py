@@ -1,0 +1,47 @@
+"""Report nodes that HA fenced recently. The master's journal has it, whereas the node's last lines are often lost."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bot.cluster.ha.log import FenceLog
+from bot.cluster.health.facts import Facts
+from bot.cluster.packages.summaries import abbreviate
+from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.i18n import Text, join_texts
+from bot.core.timeparse import format_timestamp
+from bot.core.units import SECOND_US
+
+WARN_US, NOTE_US = (days * 86_400 * SECOND_US for days in (2, FenceLog.DAYS))
+
+
+def check(facts: Facts) -> Iterator[Finding]:
+    return check_fence_logs(facts.fence_logs)
+
+
+def check_fence_logs(logs: PerNode[FenceLog]) -> Iterator[Finding]:
+    """Report each node's last fencing. Every node's journal is needed, because the master may have changed since."""
+    now_us = max((log.asked_at_us for log in logs.by_node.values()), default=0)
+    fences = sorted(one for log in logs.by_node.values() for one in log.fences if now_us - one[0] < NOTE_US)
+    recoveries = sorted((one for log in logs.by_node.values() for one in log.recoveries), key=lambda one: one.at_us)
+    for node, at_us in {node: at_us for at_us, node in fences}.items():
+        moved = [one for one in recoveries if one.source == node and one.at_us >= at_us]
+        parts = [FENCED.format(node=node, at=format_timestamp(at_us))]
+        if moved:
+            parts.append(RECOVERED.format(moves=abbreviate([f"{one.sid} → {one.target}" for one in moved], 10)))
+        if (times := sum(name == node for _, name in fences)) > 1:
+            parts.append(REPEATED.format(node=node, times=times, days=FenceLog.DAYS))
+        yield Finding(
+            Severity.WARNING if now_us - at_us < WARN_US else Severity.NOTE,
+            join_texts(parts, ". ").with_code(FENCED.code),
+            FIND_CAUSE.format(node=node),
+            subject=Subject((node,), tuple(sorted({one.vmid for one in moved}))),
+        )
+
+
+FENCED = Text("{node} was fenced at {at}", code="ha.node-fenced")
+RECOVERED = Text("HA recovered its guests: {moves}")
+REPEATED = Text("{node} was fenced {times} times in {days} days")
+FIND_CAUSE = Text(
+    "Find out why {node} lost quorum or stopped: /pve-cluster corosync log, and once it is back, journalctl -b -1 -e there"
+)

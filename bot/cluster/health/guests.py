@@ -1,0 +1,35 @@
+"""Check for VMs that QEMU has stopped because of a fault."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bot.cluster.health.facts import Facts
+from bot.cluster.packages.summaries import abbreviate
+from bot.core.action import Finding, Severity, Subject
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+
+def check(facts: Facts) -> Iterator[Finding]:
+    """Yield one finding per node and state. A node that publishes no status is reported by other checks."""
+    usage = facts.cluster_usage
+    groups: dict[tuple[str, str], list[int]] = {}
+    for vmid, guest in sorted(usage.guests.items()):
+        if guest.has_failed and usage.is_current(guest.node):
+            groups.setdefault((guest.node, guest.state), []).append(vmid)
+    for (node, state), vmids in groups.items():
+        values = {"node": node, "state": state, "n": len(vmids), "guests": abbreviate([*map(str, vmids)], 10)}
+        text, fix = (IO_ERROR, RESUME) if state == "io-error" else (FAILED, RESTART)
+        yield Finding(
+            Severity.BAD,
+            text.format(**values),
+            fix.format(node=node, vmid=vmids[0]),
+            subject=Subject((NodeName(node),), tuple(vmids)),
+        )
+
+
+IO_ERROR = Text("{n:VM|VMs} {guests} on {node} {n:is|are} paused by a disk error (io-error)", code="guest.io-error")
+RESUME = Text("Once the storage has space and works again, resume each VM on {node}: qm resume {vmid}")
+FAILED = Text("{n:VM|VMs} {guests} on {node} stopped working ({state})", code="guest.failed")
+RESTART = Text("Look for the cause in the VM's console and in journalctl -e on {node}, then reset the VM")

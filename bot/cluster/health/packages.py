@@ -1,0 +1,39 @@
+"""Check for unfinished installations, and for nodes on different major versions of Proxmox VE."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from bot.cluster.health.facts import Facts
+from bot.cluster.host.versions import PveVersion
+from bot.cluster.packages.dpkg import check_dpkg
+from bot.cluster.quorum.views import format_by_value
+from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.i18n import Text
+
+
+def check_installations(facts: Facts) -> Iterator[Finding]:
+    for node, state in facts.dpkg.by_node.items():
+        if state.needs_repair:
+            yield from (replace(one, blocks=False, subject=Subject((node,))) for one in check_dpkg(facts.dpkg, node))
+
+
+def check_versions(facts: Facts) -> Iterator[Finding]:
+    members = {node: version for node, version in facts.versions.by_node.items() if node in facts.views.ids}
+    return check_major_versions(PerNode(members, {}))
+
+
+def check_major_versions(versions: PerNode[PveVersion]) -> Iterator[Finding]:
+    majors = {node: version.release[0] for node, version in versions.by_node.items()}
+    if len(set(majors.values())) > 1:
+        older = tuple(node for node, major in majors.items() if major < max(majors.values()))
+        text = MIXED_MAJORS.format(versions=format_by_value(majors))
+        yield Finding(Severity.WARNING, text, FINISH_UPGRADE.format(nodes=", ".join(older)), subject=Subject(older))
+
+
+MIXED_MAJORS = Text(
+    "The nodes run different major versions of Proxmox VE ({versions}): migration to an older version can fail",
+    code="node.mixed-major-versions",
+)
+FINISH_UPGRADE = Text("Finish the upgrade on {nodes}, following Proxmox's upgrade guide")

@@ -1,0 +1,96 @@
+"""Check for replication jobs that fail or do not run."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from bot.cluster.health.facts import Facts
+from bot.cluster.packages.summaries import abbreviate
+from bot.cluster.pve.replication import JobState, ReplicationJob
+from bot.core.action import Finding, Severity, Subject
+from bot.core.i18n import Text
+from bot.core.names import NodeName, truncate
+from bot.core.redact import redact
+
+_HOUR_S, _DAY_S = 3600, 86_400
+
+
+@dataclass(frozen=True)
+class _Lag:
+    """A job in trouble. `age_s` is the age of its replica, or None if it has none."""
+
+    job: ReplicationJob
+    state: JobState
+    age_s: int | None
+
+
+def check(facts: Facts) -> Iterator[Finding]:
+    """Yield one finding per source, target and kind of trouble, with the details of its oldest replica."""
+    groups: dict[tuple[NodeName, NodeName, bool], list[_Lag]] = {}
+    for source, lag in _lagging_jobs(facts):
+        groups.setdefault((source, lag.job.target, bool(lag.state.fail_count)), []).append(lag)
+    for (source, target, _), lags in groups.items():
+        yield _finding(source, target, sorted(lags, key=lambda lag: lag.state.last_sync_s))
+
+
+def _lagging_jobs(facts: Facts) -> Iterator[tuple[NodeName, _Lag]]:
+    """Judge each job by the state on its guest's node, where it runs. Other nodes may hold an outdated one."""
+    config, guests = facts.from_member(facts.replication), facts.cluster_usage.guests
+    for job in config.jobs if config else ():
+        if not job.is_enabled or job.is_being_removed or job.guest not in guests:
+            continue
+        source = NodeName(guests[job.guest].node)
+        states = facts.replication_states.by_node.get(source)
+        if states is None or (state := states.by_job.get((job.guest, job.target))) is None:
+            continue
+        age_s = facts.node_time_s(source, states.asked_at_us) - state.last_sync_s if state.last_sync_s else None
+        # A node runs its jobs one after another, so a long transfer delays them all.
+        grace_s = state.duration_s + (_DAY_S if states.is_busy else _HOUR_S)
+        is_overdue = age_s is not None and job.max_interval_s is not None and age_s > job.max_interval_s + grace_s
+        if state.fail_count or is_overdue:
+            yield source, _Lag(job, state, age_s)
+
+
+def _finding(source: NodeName, target: NodeName, lags: list[_Lag]) -> Finding:
+    oldest = lags[0]
+    values = {
+        "n": len(lags),
+        "jobs": abbreviate([lag.job.id for lag in lags]),
+        "job": oldest.job.id,
+        "node": source,
+        "target": target,
+        "last": NEVER if oldest.age_s is None else _format_age(oldest.age_s),
+        "error": truncate(redact(" ".join(oldest.state.error.split())), 200),
+        "failures": max(lag.state.fail_count for lag in lags),
+    }
+    is_far_behind = oldest.age_s is not None and oldest.age_s > (oldest.job.max_interval_s or 366 * _DAY_S) + _DAY_S
+    text, fix = (FAILING, READ_LOG) if oldest.state.fail_count else (OVERDUE, CHECK_SCHEDULER)
+    return Finding(
+        Severity.BAD if is_far_behind else Severity.WARNING,
+        text.format(**values),
+        fix.format(**values),
+        subject=Subject((source, target), tuple(sorted(lag.job.guest for lag in lags))),
+    )
+
+
+def _format_age(age_s: int) -> Text:
+    if age_s >= 2 * _DAY_S:
+        return DAYS_AGO.format(n=age_s // _DAY_S)
+    return HOURS_AGO.format(n=age_s // _HOUR_S) if age_s >= 2 * _HOUR_S else MINUTES_AGO.format(n=max(0, age_s) // 60)
+
+
+FAILING = Text(
+    "Replication {n:job|jobs} {jobs} from {node} to {target} {n:fails|fail}. Last success: {last}. Error: “{error}”",
+    code="replication.failing",
+)
+READ_LOG = Text("Read the job's log under {node} → Replication. To retry, on {node}: pvesr schedule-now {job}")
+OVERDUE = Text(
+    "Replication {n:job|jobs} {jobs} from {node} to {target} {n:is|are} overdue. Last success: {last}",
+    code="replication.overdue",
+)
+CHECK_SCHEDULER = Text("On {node}: pvesr status; systemctl status pvescheduler")
+NEVER = Text("never")
+DAYS_AGO = Text("{n} days ago")
+HOURS_AGO = Text("{n} h ago")
+MINUTES_AGO = Text("{n} min ago")

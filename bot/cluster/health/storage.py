@@ -1,0 +1,180 @@
+"""Check for storages that are inactive or run out of space, and for unhealthy ZFS and thin pools."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+
+from bot.cluster.health.evidence import log_evidence, with_evidence
+from bot.cluster.health.facts import Facts
+from bot.cluster.health.nodes import LOW_KIB, LOW_PERCENT
+from bot.cluster.pve.pools import ThinPool
+from bot.cluster.pve.storages import Storage
+from bot.cluster.pve.usage import StorageUsage
+from bot.core.action import Finding, Severity, Subject
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+FULL_PERCENT = 99
+METADATA_LOW_PERCENT, METADATA_FULL_PERCENT = 80, 95
+_GIB = 1024**3
+
+
+@dataclass
+class _Pool:
+    """The storages that share their free space, and the nodes that see it."""
+
+    storages: dict[str, Storage] = field(default_factory=dict)
+    nodes: dict[NodeName, StorageUsage] = field(default_factory=dict)
+
+
+def check(facts: Facts) -> Iterator[Finding]:
+    yield from _check_zfs(facts)
+    yield from _check_inactive(facts)
+    yield from _check_space(facts)
+    for node, pools in facts.thin_pools.by_node.items():
+        for name, pool in pools.by_name.items():
+            if storage := _first_on_pool(facts, node, name):
+                yield from _check_thin_pool(name, pool, Subject((node,), storage=storage))
+
+
+def _pool_name(storage: Storage) -> str:
+    """Return the ZFS pool or thin pool behind a storage, or ""."""
+    if storage.type == "lvmthin":
+        return f"{storage.options.get('vgname')}/{storage.options.get('thinpool')}"
+    return storage.options.get("pool", "").partition("/")[0] if storage.type == "zfspool" else ""
+
+
+def _first_on_pool(facts: Facts, node: NodeName, pool: str) -> str:
+    return next((id_ for id_, storage in facts.enabled_storages(node).items() if _pool_name(storage) == pool), "")
+
+
+def _holds_guests(storages: Mapping[str, Storage]) -> bool:
+    """Return whether guests can have disks there. Without `content`, most types default to disk images."""
+    contents = (
+        one.options.get("content", "" if one.type in {"pbs", "cephfs"} else "images") for one in storages.values()
+    )
+    return any("images" in content or "rootdir" in content for content in contents)
+
+
+def _check_zfs(facts: Facts) -> Iterator[Finding]:
+    for node, pools in facts.zfs_pools.by_node.items():
+        for pool, state in pools.states.items():
+            if state not in {"ONLINE", "TRANSITIONING"}:
+                values = {"node": node, "pool": pool, "state": state}
+                yield Finding(
+                    Severity.BAD,
+                    (ZFS_DEGRADED if state == "DEGRADED" else ZFS_FAILED).format(**values),
+                    ZFS_FIX.format(**values),
+                    subject=Subject((node,), storage=_first_on_pool(facts, node, pool)),
+                )
+
+
+def _check_inactive(facts: Facts) -> Iterator[Finding]:
+    """Report each storage or pool once, with all the nodes on which it is inactive."""
+    groups: dict[str, tuple[dict[str, Storage], dict[NodeName, None]]] = {}
+    for node, inactive in facts.inactive_storages.items():
+        for id_, storage in inactive.items():
+            storages, nodes = groups.setdefault(_pool_name(storage) or f"storage {id_}", ({}, {}))
+            storages[id_], nodes[node] = storage, None
+    for storages, nodes in groups.values():
+        (id_, first), has_guests = next(iter(storages.items())), _holds_guests(storages)
+        values = {"storage": ", ".join(storages), "nodes": ", ".join(nodes), "node": next(iter(nodes))}
+        finding = Finding(
+            Severity.BAD if has_guests else Severity.WARNING,
+            INACTIVE.format(**values, impact=NO_GUESTS if has_guests else NO_BACKUPS),
+            ACTIVATE.format(**values, hint=_HINTS.get(first.type, CHECK_SERVER if first.is_shared else CHECK_MOUNT)),
+            subject=Subject(tuple(nodes), storage=id_),
+        )
+        logs = facts.storage_logs.by_node
+        errors = [log_evidence(node, line) for node in nodes if node in logs and (line := logs[node].last_error(id_))]
+        yield with_evidence(finding, *errors[:1])
+
+
+def _check_space(facts: Facts) -> Iterator[Finding]:
+    pools: dict[tuple[str, object], _Pool] = {}
+    for node, active in facts.active_storages.items():
+        for id_, storage in facts.enabled_storages(node).items():
+            usage = active.get(id_)
+            if usage and usage.percent >= LOW_PERCENT and not _is_low_root_disk(facts, node, storage):
+                # Directories on one file system report the same size.
+                name = _pool_name(storage) or (usage.total if storage.type == "dir" else f"storage {id_}")
+                pool = pools.setdefault(("" if storage.is_shared else node, name), _Pool())
+                pool.storages[id_] = storage
+                pool.nodes[node] = max(usage, pool.nodes.get(node, usage), key=lambda one: one.percent)
+    yield from map(_space_finding, pools.values())
+
+
+def _is_low_root_disk(facts: Facts, node: NodeName, storage: Storage) -> bool:
+    """Return whether the check of the root disk reports this already."""
+    disk = facts.disks.by_node.get(node)
+    is_low = disk is not None and disk.used_percent >= LOW_PERCENT and disk.available_kib < LOW_KIB
+    return is_low and storage.options.get("path") == "/var/lib/vz"
+
+
+def _space_finding(pool: _Pool) -> Finding:
+    usage, (id_, first) = max(pool.nodes.values(), key=lambda one: one.percent), next(iter(pool.storages.items()))
+    values = {
+        "storage": ", ".join(pool.storages),
+        "nodes": ", ".join(pool.nodes),
+        "percent": int(usage.percent),
+        "free": max(0, usage.total - usage.used) / _GIB,
+    }
+    subject = Subject(tuple(pool.nodes), storage=id_)
+    if first.type == "lvm":  # volumes are allocated in full, so guests can still write
+        return Finding(Severity.NOTE, ALLOCATED.format(**values), subject=subject)
+    fix = FREE_THIN if first.type == "lvmthin" else FREE
+    if usage.percent < FULL_PERCENT:
+        return Finding(Severity.WARNING, NEARLY_FULL.format(**values), fix, subject=subject)
+    level = Severity.BAD if _holds_guests(pool.storages) else Severity.WARNING
+    return Finding(level, FULL.format(**values), fix, subject=subject)
+
+
+def _check_thin_pool(name: str, pool: ThinPool, subject: Subject) -> Iterator[Finding]:
+    values = {"pool": name, "node": subject.nodes[0], "percent": int(pool.metadata_percent)}
+    if pool.metadata_percent >= METADATA_FULL_PERCENT:
+        yield Finding(Severity.BAD, METADATA_FULL.format(**values), GROW_METADATA.format(**values), subject=subject)
+    elif pool.health in "FM":
+        yield Finding(Severity.BAD, THIN_FAILED.format(**values), INSPECT_THIN.format(**values), subject=subject)
+    elif pool.metadata_percent >= METADATA_LOW_PERCENT:
+        yield Finding(Severity.WARNING, METADATA_LOW.format(**values), GROW_METADATA.format(**values), subject=subject)
+
+
+INACTIVE = Text("Storage {storage} is inactive on {nodes}: {impact}", code="storage.inactive")
+NO_GUESTS = Text("guests with disks on it cannot run there")
+NO_BACKUPS = Text("its backups, images and templates are unavailable there")
+ACTIVATE = Text(
+    "On {node}, pvesm status shows the error. {hint}. If a node is not meant to have this storage, restrict its nodes "
+    "under Datacenter → Storage"
+)
+CHECK_SERVER = Text("Check the storage server and the network to it")
+CHECK_MOUNT = Text("Check that its disk is present and mounted")
+_HINTS = {
+    "zfspool": Text("zpool import lists the pools that can be imported"),
+    **dict.fromkeys(("lvm", "lvmthin"), Text("vgs and lvs show whether its volume group is present")),
+}
+FULL = Text(
+    "Storage {storage} is full on {nodes} ({percent}% used, {free} GiB free): writes to it can fail",
+    code="storage.full",
+)
+NEARLY_FULL = Text(
+    "Storage {storage} is nearly full on {nodes} ({percent}% used, {free} GiB free)", code="storage.nearly-full"
+)
+ALLOCATED = Text(
+    "Storage {storage} on {nodes} has {free} GiB left for new disks ({percent}% allocated)", code="storage.allocated"
+)
+FREE = Text("Delete unneeded snapshots, backups or disks, or enlarge the storage")
+FREE_THIN = Text("Delete unneeded snapshots or disks, or extend the thin pool if vgs shows free space")
+METADATA_FULL = Text(
+    "The metadata of thin pool {pool} on {node} is {percent}% full: at 100%, its guests can no longer write",
+    code="storage.thin-metadata-full",
+)
+METADATA_LOW = Text(
+    "The metadata of thin pool {pool} on {node} is {percent}% full", code="storage.thin-metadata-nearly-full"
+)
+GROW_METADATA = Text("On {node}, if vgs shows free space: lvextend --poolmetadatasize +1G {pool}")
+THIN_FAILED = Text("Thin pool {pool} on {node} has failed or is read-only", code="storage.thin-pool-failed")
+INSPECT_THIN = Text("On {node}, see lvs -a and journalctl -k. Back up its guests before a repair or a reboot")
+ZFS_DEGRADED = Text("ZFS pool {pool} on {node} is DEGRADED: it has lost redundancy", code="storage.zfs-degraded")
+ZFS_FAILED = Text("ZFS pool {pool} on {node} is {state}: its data is unavailable", code="storage.zfs-failed")
+ZFS_FIX = Text("On {node}, zpool status -v {pool} names the failed devices")

@@ -1,0 +1,134 @@
+"""The state of every guest and storage, as each node's pvestatd publishes it in /etc/pve/.rrd.
+
+The fields follow pve-manager 9.2.11, PVE/Service/pvestatd.pm. Proxmox VE 8 uses other keys with the same leading fields.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import ClassVar, Self
+
+from bot.cluster.parsing.json_output import read_json
+from bot.cluster.parsing.section_config import split_head_output
+from bot.cluster.pve.guests import Guests
+from bot.core.action import CommandResult, ParseError
+
+# QEMU's run states in which a VM is stopped by a fault (qapi/run-state.json). pvestatd publishes the QMP status.
+FAILED_STATES = frozenset({"io-error", "internal-error", "guest-panicked", "watchdog"})
+STALE_S = 60  # pvestatd publishes every 10 s
+_ROUNDS_S = 30
+_FILES = ("/etc/pve/.vmlist", "/etc/pve/.rrd")
+_ANY, _TIME = r"[^:\n]*", r"(\d{1,15})"
+_NODE = re.compile(rf"^(?:pve2-node|pve-node-[\d.]+)/([^:\n]+):{_ANY}:{_ANY}:{_TIME}:", re.MULTILINE)
+_STORAGE = re.compile(
+    rf"^(?:pve2-storage|pve-storage-[\d.]+)/([^/\n]+)/([^:\n]+):{_TIME}:({_ANY}):({_ANY})", re.MULTILINE
+)
+_GUEST = re.compile(
+    rf"^(?:pve2\.3-vm|pve-vm-[\d.]+)/(\d{{1,10}}):{_ANY}:({_ANY}):({_ANY}):(\d*):{_TIME}"
+    rf"(?::{_ANY}:{_ANY}:({_ANY}):({_ANY}))?",
+    re.MULTILINE,
+)
+
+
+@dataclass(frozen=True)
+class GuestStatus:
+    """One guest. `kind` is "qemu" or "lxc", memory is in bytes, and `state` is "" if none was published."""
+
+    node: str
+    kind: str
+    name: str = ""
+    state: str = ""
+    is_template: bool = False
+    memory: int = 0
+    memory_used: int = 0
+
+    @property
+    def has_failed(self) -> bool:
+        return self.state in FAILED_STATES
+
+
+@dataclass(frozen=True)
+class StorageUsage:
+    """One storage on one node, in bytes. `total` is 0 where the type has no size, as with iSCSI."""
+
+    at_s: int
+    total: int
+    used: int
+
+    @property
+    def percent(self) -> float:
+        return 100 * self.used / self.total if self.total else 0.0
+
+
+@dataclass(frozen=True)
+class ClusterUsage:
+    """One member's copy. An entry stays for 5 minutes after its last update (pve-cluster 9.1.6, status.c).
+
+    Attributes:
+        updated_s: When each node last published, by its own clock.
+        storages: By node and storage ID. Only active storages are published.
+        offsets_s: Each node's clock minus the bot's, where known.
+    """
+
+    ARGV: ClassVar[tuple[str, ...]] = Guests.ARGV
+
+    updated_s: Mapping[str, int] = field(default_factory=dict)
+    guests: Mapping[int, GuestStatus] = field(default_factory=dict)
+    storages: Mapping[tuple[str, str], StorageUsage] = field(default_factory=dict)
+    asked_at_s: int = 0
+    offsets_s: Mapping[str, int] = field(default_factory=dict)
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        vmlist, rrd = split_head_output(output, _FILES).values()
+        # After an upgrade, the old and the new key exist side by side. The newest entry wins.
+        storages = {
+            (node, id_): StorageUsage(int(at_s), _to_bytes(total), _to_bytes(used))
+            for node, id_, at_s, total, used in sorted(_STORAGE.findall(rrd), key=lambda row: int(row[2]))
+        }
+        return cls(parse_node_times(rrd), _parse_guests(vmlist, rrd), storages, output.sent_at_us // 1_000_000)
+
+    def is_current(self, node: str) -> bool:
+        """Return whether the node's pvestatd is publishing, so that its entries can be trusted."""
+        now_s = self.asked_at_s + self.offsets_s.get(node, 0)
+        return node in self.updated_s and now_s - self.updated_s[node] <= STALE_S
+
+    def active_storages(self, node: str) -> dict[str, StorageUsage] | None:
+        """Return the storages in the node's latest round, which share one timestamp; None if that is unknown."""
+        own = {id_: usage for (name, id_), usage in self.storages.items() if name == node}
+        if not own or not self.is_current(node):
+            return None
+        latest_s = max(usage.at_s for usage in own.values())
+        if self.updated_s[node] - latest_s > STALE_S:
+            return {}
+        return {id_: usage for id_, usage in own.items() if latest_s - usage.at_s <= _ROUNDS_S}
+
+    def is_active(self, node: str, storage: str) -> bool | None:
+        active = self.active_storages(node)
+        return None if active is None else storage in active
+
+
+def parse_node_times(rrd: str) -> dict[str, int]:
+    """Return the newest timestamp of each node."""
+    return dict(sorted((node, int(at_s)) for node, at_s in _NODE.findall(rrd)))
+
+
+def _parse_guests(vmlist: str, rrd: str) -> dict[int, GuestStatus]:
+    published = {
+        int(id_): (name, state, template == "1", _to_bytes(memory), _to_bytes(used))
+        for id_, name, state, template, _, memory, used in sorted(_GUEST.findall(rrd), key=lambda row: int(row[4]))
+    }
+    try:
+        return {
+            int(id_): GuestStatus(str(guest["node"]), str(guest["type"]), *published.get(int(id_), ()))
+            for id_, guest in read_json(vmlist, ".vmlist").get("ids", {}).items()
+        }
+    except (KeyError, TypeError, AttributeError, ValueError) as error:
+        raise ParseError(f".vmlist is not a list of guests: {error}") from error
+
+
+def _to_bytes(word: str) -> int:
+    """Convert a value, which is "U" if undefined. Perl prints very large numbers with an exponent."""
+    return int(float(word)) if re.fullmatch(r"\d{1,20}(\.\d+)?(e\+\d\d)?", word) else 0

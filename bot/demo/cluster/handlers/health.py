@@ -1,0 +1,25 @@
+"""Answer the health checks' reads of pools, dpkg's database and the journals of pvestatd and the HA manager."""
+
+from __future__ import annotations
+
+from bot.cluster.ha.log import FenceLog
+from bot.cluster.health.dpkg_status import DpkgStatus
+from bot.cluster.pve.pools import StorageLog, ThinPools, ZfsPools
+from bot.demo.cluster.host import Argv, HostContext, ReadHandler
+from bot.demo.cluster.program import ProcessOutput
+
+
+def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
+    match argv:
+        case DpkgStatus.ARGV if host.now.packages_of(host.node).unfinished:
+            return ProcessOutput("/var/lib/dpkg/status\n")
+        case DpkgStatus.ARGV | ZfsPools.ARGV | FenceLog.ARGV:
+            return ProcessOutput(exit=1)  # nothing matches
+        case ThinPools.ARGV:
+            return ProcessOutput("  pve:data:twi-aotz--:12.50:1.20\n")
+        case StorageLog.ARGV:
+            return ProcessOutput()
+    return None
+
+
+HANDLER = ReadHandler(_answer)
