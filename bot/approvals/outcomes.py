@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bot.approvals.request import Progress, Request, State, StepRun, Transition, Trigger
+from bot.approvals.step_output import first_error, last_message
 from bot.approvals.timers import NOT_RUN
 from bot.core.action import Report, Severity
 from bot.core.i18n import Text
@@ -22,7 +23,7 @@ def transition_for_step(request: Request, ended: StepRun) -> Transition | None:
     if ended.progress is Progress.UNKNOWN and request.stop_by and plan.absence_s(ended.number):
         # The node is away as planned, which is the same situation as a Stop during the wait that follows.
         return Transition(Trigger.ABORT, WAIT_STOPPED.format(name=request.stop_by, number=ended.number + 1))
-    values = {"number": ended.number + 1, "node": step.on, "exit": ended.exit}
+    values = {"number": ended.number + 1, "node": step.on, "exit": ended.exit, "title": step.title}
     moves = {
         Progress.FAILED: (Trigger.FAIL, _failure_message(ended)),
         Progress.REFUSED: (Trigger.ABORT, STEP_REFUSED),
@@ -33,6 +34,21 @@ def transition_for_step(request: Request, ended: StepRun) -> Transition | None:
         return None
     move, text = moves[ended.progress]
     return Transition(move, text.format(**values))
+
+
+def describe_outcome(request: Request) -> Text | None:
+    """Return why the request ended, with the error of the step that ended it.
+
+    The error is not part of `why`, because the ledger records that, and keeps only a hash of node output.
+    """
+    run = request.current_step
+    if request.why is None or run is None or run.progress in {Progress.TODO, Progress.STARTED}:
+        return request.why
+    is_command = run.progress is Progress.FAILED and not request.plan.steps[run.number].wait
+    if is_command and (error := first_error(run.said)):
+        return FIRST_ERROR.format(why=request.why, line=error)
+    last = last_message(run.said)
+    return LAST_OUTPUT.format(why=request.why, line=last) if last else request.why
 
 
 def _failure_message(ended: StepRun) -> Text:
@@ -87,13 +103,15 @@ def transition_for_removed_cluster(request: Request) -> Transition:
     return Transition(Trigger.ABORT, CLUSTER_REMOVED.format(cluster=request.cluster, done=done, all=len(request.steps)))
 
 
-STEP_FAILED = Text("Step {number} on {node} failed with exit code {exit}. No later step was started.")
+FIRST_ERROR = Text("{why}\nFirst error: {line}")
+LAST_OUTPUT = Text("{why}\nLast output: {line}")
+STEP_FAILED = Text("{title}: step {number} on {node} failed with exit code {exit}. No later step was started.")
 STEP_MARKER_MISSING = Text(
-    "Step {number} on {node} exited with code {exit} but did not report success. No later step was started."
+    "{title}: step {number} on {node} exited with code {exit} but did not report success. No later step was started."
 )
-STEP_TOO_SLOW = Text("Step {number} on {node} was killed or timed out. No later step was started.")
+STEP_TOO_SLOW = Text("{title}: step {number} on {node} was killed or timed out. No later step was started.")
 STEP_REFUSED = Text(
-    "{node} refused step {number}, so it never ran: a precondition failed, or the node's clock is wrong"
+    "{title}: {node} refused step {number}, so it never ran. A precondition failed, or the node's clock is wrong."
 )
 STEP_NOT_STARTED = Text("Step {number} was not started on {node} and can no longer run. Submit the request again.")
 STEP_UNKNOWN = Text(

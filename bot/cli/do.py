@@ -21,6 +21,7 @@ from bot.app.factories import base
 from bot.app.factories.base import SHELL_TEAM
 from bot.approvals.labels import STATE_LABELS
 from bot.approvals.messages import InboundCommand
+from bot.approvals.outcomes import describe_outcome
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Progress, Request, State
 from bot.cli.options import AsJson, ConfigFile
@@ -148,9 +149,8 @@ def describe_stage(request: Request, now_us: int, spoken: Language) -> tuple[str
     """Return a request's current stage and live status."""
     begun = [run for run in request.steps if run.progress is not Progress.TODO]
     if request.state is not State.RUNNING or not begun:
-        doing = BECAME.format(
-            id=request.id, state=STATE_LABELS[request.state], why=WHY.format(why=request.why) if request.why else ""
-        )
+        why = WHY.format(why=describe_outcome(request)) if request.why else ""
+        doing = BECAME.format(id=request.id, state=STATE_LABELS[request.state], why=why)
         return doing.render(spoken), _seconds(request.approved_us or request.created_us, now_us)
     run = begun[-1]
     step, last = request.plan.steps[run.number], (run.said.strip().splitlines() or [""])[-1]
@@ -220,6 +220,7 @@ def _finding(finding: Finding, lang: Language) -> dict[str, Json]:
         "fix": fix,
         "suggested_command": finding.ask,
         "ask": finding.ask,
+        "subject": finding.subject.to_json(),
     }
 
 

@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
-from bot.cluster.packages.transaction import APPROVED_KEY
+from bot.cluster.packages.transaction import APPROVED_KEY, PackageChange
 from bot.core.action import CodeBlock, Step
 from bot.core.i18n import Text, per_language
 from bot.core.plan import Plan
 
 MIN_ABBREVIATED_LENGTH = 300  # characters; shorter scripts are always shown in full
+FEW_PACKAGES = 20  # up to this many are spelled out wherever they occur
 MIN_SCRIPT_TO_DIFF_RATIO = 3  # show a script in full if more than a third of it differs
 
 
@@ -41,6 +42,23 @@ def format_packages(plan: Plan) -> tuple[CodeBlock, ...]:
     """List the old and new version of each package, if the plan installs any."""
     lines = plan.rests_on.get(APPROVED_KEY)
     return (CodeBlock(PACKAGES, "\n".join(map(str, lines))),) if isinstance(lines, list) and lines else ()
+
+
+def package_changes(plan: Plan) -> list[PackageChange]:
+    lines = plan.rests_on.get(APPROVED_KEY)
+    return [PackageChange.from_line(str(line)) for line in lines] if isinstance(lines, list) else []
+
+
+def abridge_packages(plan: Plan) -> tuple[Step, ...]:
+    """Return the steps for display. Arguments that exactly repeat a long `format_packages` list become one word."""
+    arguments = tuple(change.argument for change in package_changes(plan))
+    count = len(arguments)
+    return tuple(
+        replace(step, argv=(*step.argv[:-count], "PACKAGES"), title=WITH_PACKAGES.format(title=step.title, n=count))
+        if count > FEW_PACKAGES and step.argv[-count:] == arguments
+        else step
+        for step in plan.steps
+    )
 
 
 def describe_timeout(where: Text, step: Step) -> Text:
@@ -84,6 +102,7 @@ def _code_block(title: Text, script: str, diff: ScriptDiff | None) -> CodeBlock:
 
 
 PACKAGES = Text("Package versions in the plan")
+WITH_PACKAGES = Text("{title} (PACKAGES stands for the {n} listed packages)")
 GUARD = Text("Precondition script")
 SAME_AS_STEP = Text("{title}: the same as in step {step}")
 SAME_EXCEPT_LINES = Text("{title}: the same as in step {step}, except for these lines")

@@ -65,7 +65,10 @@ def _node_names(plan: Plan) -> set[str]:
 
 
 def fold_findings(plan: Plan, level: Severity, language: Language) -> list[Finding]:
-    """Return the findings of one severity in one language, merging those that differ only in nodes and numbers."""
+    """Return the findings of one severity in one language, merging those that differ only in nodes and numbers.
+
+    Problems and overrides are merged only if nothing is lost.
+    """
     names = _node_names(plan)
     groups: dict[object, list[Finding]] = {}
     for finding in plan.findings:
@@ -74,7 +77,7 @@ def fold_findings(plan: Plan, level: Severity, language: Language) -> list[Findi
             shape = tuple(
                 tuple(None if word in names else re.sub(r"\d+", "0", word) for word in words) for words in parts
             )
-            groups.setdefault((finding.code, shape), []).append(finding)
+            groups.setdefault((finding.code, finding.override, shape), []).append(finding)
     return [finding for group in groups.values() for finding in _merge(group, language)]
 
 
@@ -83,6 +86,10 @@ def _merge(group: list[Finding], language: Language) -> list[Finding]:
     fix = _columns([finding.fix for finding in group if finding.fix], language)
     is_many = len(group) > LISTED_MAX
     varying = {column for column in (*text, *fix) if len(column) > 1}
+    if is_many and (group[0].level is Severity.BAD or group[0].override):
+        text, fix = ([("/".join(column),) for column in columns] for columns in (text, fix))
+        merged = _join_columns(text).with_code(group[0].code)
+        return [replace(group[0], text=merged, fix=_join_columns(fix) if fix else None)] if len(varying) <= 1 else group
     # A few findings that differ in several values stay apart, unless they are long and the values pair up in order.
     is_paired = {len(column) for column in varying} == {len(group)}
     is_long = len(group[0].text.render(language)) > SHORT_FINDING

@@ -22,6 +22,7 @@ from bot.approvals.requirements import (
     missing_approvals,
 )
 from bot.commands.gather import OutputDigest
+from bot.commands.plan_format import package_changes
 from bot.commands.processor import CollectorHook, CommandProcessor
 from bot.commands.result import Proposal, Response
 from bot.commands.submission import Submission, build_request
@@ -36,6 +37,7 @@ from bot.services.approval_service import ApprovalService
 from bot.services.interim_messages import InterimMessages
 
 log = structlog.get_logger()
+_MANY_PACKAGES = 1_500  # their list then takes about half of a form
 MAX_DIRECT_MESSAGES = 10
 
 
@@ -186,7 +188,8 @@ class CommandHandler:
         if self.judge.glass_group not in who.groups:
             _require_approvable(request, present)
         if not self.can_be_shown(request):
-            raise UserError(TOO_LONG)
+            packages = len(package_changes(proposal.plan))
+            raise UserError(TOO_MANY_PACKAGES.format(n=packages) if packages > _MANY_PACKAGES else TOO_LONG)
         return Submission(request, (channel, *_direct_recipients(request, present)))
 
 
@@ -303,5 +306,10 @@ SUBMITTED = Text("Request {id} is awaiting approval: {words}. Needed: {needs}")
 NO_APPROVERS = Text("There are not enough eligible approvers. Missing: {missing}")
 TOO_LONG = Text(
     "This plan is too long to show for approval. Split it into smaller requests.", code="request.plan-too-long"
+)
+TOO_MANY_PACKAGES = Text(
+    "This plan changes {n} packages, and Slack's forms hold about 3,000. "
+    "Evacuate the node, run `apt full-upgrade` on its console, then request `reboot`.",
+    code="request.too-many-packages",
 )
 FAILED = Text("The command failed because of an internal error. See the bot's log under number {number}")

@@ -13,6 +13,7 @@ from hypothesis import strategies as st
 
 from bot.approvals.request import Progress, Request, State, StepRun, Verdict, Vote
 from bot.approvals.requirements import ANYONE, ApprovalRequirements, ApproverQuota
+from bot.commands.plan_format import abridge_packages, package_changes
 from bot.core.action import Finding, Severity, Step, Votes
 from bot.core.i18n import Language, verbatim
 from bot.core.identity import Account
@@ -146,8 +147,10 @@ def normalize(words: str) -> str:
 
 def missing_scripts(made: Plan, shown: str) -> list[str]:
     """Return the commands and guards that are not fully present in the normalized text `shown`."""
-    commands, guards = [shlex.join(step.argv) for step in made.steps], [step.guard.strip("\n") for step in made.steps]
-    return [*_missing(commands, shown), *_missing(guards, shown)]
+    steps = abridge_packages(made)
+    commands, guards = [shlex.join(step.argv) for step in steps], [step.guard.strip("\n") for step in steps]
+    unlisted = [change.line for change in package_changes(made) if normalize(change.line) not in shown]
+    return [*unlisted, *_missing(commands, shown), *_missing(guards, shown)]
 
 
 def _missing(scripts: list[str], shown: str) -> Iterator[str]:

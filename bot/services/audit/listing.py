@@ -8,6 +8,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from datetime import tzinfo
 
+from bot.approvals.step_output import tail
 from bot.core.action import Cell, CodeBlock, Finding, Json, Report, Severity, Table
 from bot.core.attachments import NavButton
 from bot.core.i18n import Text, verbatim
@@ -107,11 +108,10 @@ def has_output(entry: Entry) -> bool:
 
 
 def _output_tail(printed: str, seq: int) -> Iterable[CodeBlock]:
-    before = len(printed) - MAX_OUTPUT_LENGTH
+    shown = tail(printed, MAX_OUTPUT_LENGTH)
+    before = len(printed) - len(shown)
     if printed:
-        yield CodeBlock(
-            OUTPUT_TRUNCATED.format(count=before, seq=seq) if before > 0 else OUTPUT, printed[-MAX_OUTPUT_LENGTH:]
-        )
+        yield CodeBlock(OUTPUT_TRUNCATED.format(count=before, seq=seq) if before else OUTPUT, shown)
 
 
 def format_actor(actor: str, reader: DisplayContext) -> str:

@@ -9,6 +9,7 @@ from functools import partial
 from typing import Protocol, TypeVar, cast, runtime_checkable
 
 from bot.approvals.request import Progress, Request, StepRun
+from bot.approvals.step_output import tail, with_first_error_last
 from bot.commands.gather import Prober, StepExecutor
 from bot.core.action import NOT_YET, NodeUnreachableError, ParseError
 from bot.core.backoff import backoff_s
@@ -221,7 +222,7 @@ class StepMonitor:
         else:
             exit_ = NOT_YET if result.exit in _INTERRUPTED else result.exit
             output = f"{result.stderr.rstrip()}\n{result.stdout}".strip()
-        return exit_, self._sanitize(request, output)[-PROBE_OUTPUT_MAX:]
+        return exit_, tail(self._sanitize(request, output), PROBE_OUTPUT_MAX)
 
     def _pause(self, check_stop: StopCheck) -> None:
         self.sleep(self.pace.probe_s / 2)
@@ -311,7 +312,9 @@ class StepMonitor:
 def _finished_run(run: StepRun, result: StepResult, status: StepStatus | None, marker: str) -> StepRun:
     if result.fate is StepOutcome.SUCCEEDED and status is not None and marker not in status.out:
         result = replace(result, fate=StepOutcome.FAILED)
-    return replace(run, progress=PROGRESS[result.fate], exit=result.exit)
+    progress = PROGRESS[result.fate]
+    output = with_first_error_last(run.said) if progress is Progress.FAILED else run.said
+    return replace(run, progress=progress, exit=result.exit, said=output)
 
 
 def _combined_output(status: StepStatus | None) -> str:

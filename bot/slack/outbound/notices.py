@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 
 from bot.approvals.labels import STATE_LABELS
 from bot.approvals.messages import OutboundMessage
+from bot.approvals.outcomes import describe_outcome
 from bot.approvals.request import Progress, Request, State
 from bot.approvals.timers import TimerType
 from bot.core.action import Finding, Report, Severity
@@ -125,7 +126,7 @@ def _user_ids(places: Sequence[str]) -> list[str]:
 
 
 def _describe_outcome(request: Request) -> Text:
-    why = WHY.format(why=request.why) if request.why else Text("")
+    why = WHY.format(why=describe_outcome(request)) if request.why else Text("")
     locked = CLUSTER_LOCKED.format(cluster=request.cluster) if request.state is State.INDETERMINATE else Text("")
     return OUTCOME.format(
         id=request.id, words=request.plan.words, state=STATE_LABELS[request.state], why=why, locked=locked

@@ -22,6 +22,7 @@ from bot.slack.views.request_summary import (
     render_diff,
     render_effects,
     render_notes,
+    render_packages,
     render_reference,
     render_risks,
     render_steps,
@@ -157,14 +158,15 @@ def _content(kind: str, request: Request, language: Language) -> list[Json]:
 
 
 def _approval_blocks(request: Request, language: Language) -> list[Json]:
-    """Render the card's summary with all its notes, and a button for the full plan."""
+    """Render the card's summary and then all its notes, its packages and a button for the full plan."""
     plan = request.plan
     button = request_button(request, f"form/{PLAN}", TITLES[PLAN].render(language))
     sections = (
         [*block_kit.title(plan.words, language), *block_kit.pairs(tuple(requester_rows(request)), language)],
-        [*render_risks(plan, language), *render_notes(plan, language)],
+        render_risks(plan, language),
         [*render_diff(plan, language), *render_effects(plan, language)],
         render_steps(plan, language),
+        [*render_notes(plan, language), *render_packages(plan, language)],
         [Block({"type": "actions", "elements": [button]}, ""), render_reference(request, language)],
     )
     blocks = [part for section in sections for part in block_kit.merge_rich_text(section)]

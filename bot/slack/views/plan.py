@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import partial
 
-from bot.commands.plan_format import describe_timeout, format_packages, format_steps
+from bot.commands.plan_format import abridge_packages, describe_timeout, format_packages, format_steps
 from bot.commands.plan_summary import describe_preconditions
 from bot.commands.planner import STEP
 from bot.core.action import Cell, CodeBlock, Step, Table, Votes
@@ -22,15 +23,15 @@ def plan_text(plan: Plan, language: Language) -> str:
 
 
 def render_plan(plan: Plan, language: Language) -> list[Block]:
-    """Render the full plan, with findings and consequences ahead of the long scripts."""
+    """Render the full plan, with findings and consequences ahead of the long scripts and the packages."""
+    plan = replace(plan, steps=abridge_packages(plan))
     blocks = _overview(plan, language)
-    for packages in format_packages(plan):
-        blocks += block_kit.code(packages, language)
+    packages = [block for listed in format_packages(plan) for block in block_kit.code(listed, language)]
     if len(plan.steps) > STYLED_STEPS_MAX:
-        return block_kit.merge_rich_text([*blocks, *_render_compact_steps(plan, language)])
+        return block_kit.merge_rich_text([*blocks, *_render_compact_steps(plan, language), *packages])
     for step, codes in zip(plan.steps, format_steps(plan.steps, partial(_step_title, plan)), strict=True):
         blocks += _render_step(step, codes, language)
-    return block_kit.merge_rich_text(blocks)
+    return block_kit.merge_rich_text([*blocks, *packages])
 
 
 def render_outline(plan: Plan, language: Language) -> list[Block]:

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from bot.approvals.request import Progress, Request, StepRun
+from bot.approvals.step_output import tail
 from bot.core.action import CodeBlock, Step
 from bot.core.i18n import Language, Text
 from bot.services.audit.history import format_elapsed
@@ -40,9 +41,10 @@ def _describe_step(step: StepRun, planned: Step, limit: int, language: Language)
     title += f" · {planned.on} · {block_kit.clean(planned.title.render(language))}"
     if step.started_us and step.finished_us:
         title += f" · {format_elapsed(step.finished_us - step.started_us).render(language)}"
-    before = len(step.said) - limit
+    output = tail(step.said, limit)
+    before = len(step.said) - len(output)
     cut = [OUTPUT_OMITTED.format(count=before).render(language)] if before > 0 else []
-    return "\n".join([title, *cut, *([step.said[-limit:].rstrip("\n")] if step.said else [])])
+    return "\n".join([title, *cut, *([output.rstrip("\n")] if output else [])])
 
 
 STEPS = Text("Progress")

@@ -8,6 +8,7 @@ from html import unescape
 
 from bot.approvals.labels import STATE_ICONS, STATE_LABELS
 from bot.approvals.messages import InteractionType
+from bot.approvals.outcomes import describe_outcome
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import REVIEW_WAIVED, Progress, Request, State, StepRun, Verdict
 from bot.approvals.requirements import describe_approvers, missing_approvals
@@ -32,9 +33,11 @@ from bot.slack.views.request_summary import (
     render_diff,
     render_effects,
     render_notes,
+    render_overrides,
     render_reference,
     render_risks,
     render_steps,
+    render_undo,
     request_button,
     requester_rows,
 )
@@ -43,13 +46,14 @@ TARGET_LENGTH = 1_100  # characters, without the buttons; notes are shown only w
 PHASED_LENGTH = 1_650  # the card of a plan with phases shows commands only while it stays below this
 CROWDED_EXCESS = 400  # this far above the target, optional advice is omitted too
 CARD_OUTPUT_MAX, CARD_STEPS_MAX = 400, 2  # the full plan shows more
+_AFTER_RUN = frozenset({State.SUCCEEDED, State.FAILED, State.ABORTED, State.INDETERMINATE, State.RECONCILED})
 
 
 def render_header(request: Request, now_us: int, language: Language, ahead: QueueEntry | None = None) -> list[Block]:
     """Render the rows above the plan. `ahead` is the request that an approved one is queued behind."""
     title = TITLE.format(mark=STATE_ICONS[request.state], state=STATE_LABELS[request.state], words=request.plan.words)
     rows = requester_rows(request)
-    rows += [(OUTCOME, request.why)] if request.why else []
+    rows += [(OUTCOME, outcome)] if (outcome := describe_outcome(request)) else []
     rows += [
         *_running_rows(request),
         *_timeout_rows(request, now_us),
@@ -231,16 +235,19 @@ def render_card(
     top, bottom = render_header(request, now_us, language, ahead), render_footer(request, language)
     top += [] if fits_in_modal(request) else block_kit.finding(Finding(Severity.BAD, TOO_LONG), language)
     used, has_phases = length([*top, *bottom]), bool(find_phases(plan))
-    body = (
-        _render_phased_body(request, language, PHASED_LENGTH - used)
-        if has_phases
-        else _render_body(request, language, TARGET_LENGTH - used)
-    )
+    if request.state in _AFTER_RUN:
+        body = _render_finished_body(request, language)
+    elif has_phases:
+        body = _render_phased_body(request, language, PHASED_LENGTH - used)
+    else:
+        body = _render_body(request, language, TARGET_LENGTH - used)
     # Depends only on the plan, so the card stays consistent with its attached file in every state.
     is_short = _fits(render_plan(plan, language))
     is_complete = is_short and _fits(body) and not any(group.is_abridged for group in group_steps(plan))
     buttons = render_buttons(request, language, is_short=is_complete and not has_phases, has_glass=has_glass)
-    shown = [*top, *(body if _fits(body) else _render_oversized(plan, language)), *bottom]
+    if not _fits(body):
+        body = [] if request.state in _AFTER_RUN else _render_oversized(plan, language)
+    shown = [*top, *body, *bottom]
     return _assemble(summary(request, language), shown, buttons, "" if is_short else plan_text(plan, language))
 
 
@@ -256,12 +263,26 @@ def _render_body(request: Request, language: Language, room: int) -> list[Block]
     return [*block_kit.merge_rich_text([*risks, *notes]), *block_kit.merge_rich_text(effects), *steps]
 
 
+def _render_finished_body(request: Request, language: Language) -> list[Block]:
+    """Render what was done. The plan's votes and warnings were predictions, so they are left to the full plan."""
+    plan, has_phases = request.plan, bool(find_phases(request.plan))
+    # The undo of a plan with phases explains how to recover from an interruption.
+    undo = [] if has_phases and request.state is State.SUCCEEDED else render_undo(plan, language)
+    record = [*render_overrides(plan, language), *render_diff(plan, language, is_abridged=True, is_over=True), *undo]
+    steps = (
+        render_phase_progress(request, language)
+        if has_phases
+        else render_steps(plan, language, with_preconditions=False)
+    )
+    return [*block_kit.merge_rich_text(record), *steps]
+
+
 def _render_phased_body(request: Request, language: Language, room: int) -> list[Block]:
     """Render risks, effects and phases. Once the run starts, its progress takes the place of the risks."""
     plan = request.plan
     effects = block_kit.merge_rich_text(render_effects(plan, language))
     if any(step.progress is not Progress.TODO for step in request.steps):
-        return [*effects, *render_phase_progress(request, language)]
+        return [*render_overrides(plan, language), *effects, *render_phase_progress(request, language)]
     risks = render_risks(plan, language)
     room -= length([*risks, *effects])
     notes = render_notes(plan, language, room // 3)

@@ -7,6 +7,8 @@ from dataclasses import replace
 
 from bot.approvals.request import Request
 from bot.cluster.changes.conf_update import DIFF
+from bot.cluster.packages.summaries import abbreviate
+from bot.commands.plan_format import FEW_PACKAGES, format_packages, package_changes
 from bot.commands.plan_summary import StepGroup, describe_quorum, fold_findings, group_steps
 from bot.commands.step_commands import changed_files
 from bot.core.action import Cell, CodeBlock, Finding, Severity
@@ -69,11 +71,18 @@ def requester_rows(request: Request) -> list[tuple[Text, Cell]]:
 
 
 def render_risks(plan: Plan, language: Language, *, is_crowded: bool = False) -> list[Block]:
-    """Render every risk, worst first, then the cautions."""
+    """Render every risk, then the cautions. Overrides come first, then the worst."""
     risks = [finding for level in RISKS for finding in fold_findings(plan, level, language)]
+    risks.sort(key=lambda risk: not risk.override)
     risks += [note for note in fold_findings(plan, Severity.NOTE, language) if note.code in CAUTIONS]
     shown = (replace(risk, fix=None) if is_crowded and risk.code in OPTIONAL_ADVICE else risk for risk in risks)
     return [block for risk in shown for block in _render_risk(risk, language)]
+
+
+def render_overrides(plan: Plan, language: Language) -> list[Block]:
+    """Render the refusals that the requester overrode with --accept."""
+    overrides = (found for found in fold_findings(plan, Severity.WARNING, language) if found.override)
+    return block_kit.merge_rich_text([block for found in overrides for block in block_kit.finding(found, language)])
 
 
 def _render_risk(risk: Finding, language: Language) -> list[Block]:
@@ -84,10 +93,10 @@ def _render_risk(risk: Finding, language: Language) -> list[Block]:
     return [*block_kit.finding(heading, language), *block_kit.preformatted(block_kit.clean(lines))]
 
 
-def render_diff(plan: Plan, language: Language, *, is_abridged: bool = False) -> list[Block]:
+def render_diff(plan: Plan, language: Language, *, is_abridged: bool = False, is_over: bool = False) -> list[Block]:
     """Render the change to corosync.conf, if any. Abridged, it has only the first changed lines, without context."""
     diff = next((finding for finding in plan.findings if finding.code == DIFF.code), None)
-    if diff is None or diff.level in RISKS:  # a manual edit is shown in full among the risks
+    if diff is None or (diff.level in RISKS and not is_over):  # until it has run, a manual edit is among the risks
         return []
     title, *lines = diff.text.render(language).rstrip().split("\n")
     if is_abridged:
@@ -98,11 +107,28 @@ def render_diff(plan: Plan, language: Language, *, is_abridged: bool = False) ->
 
 
 def render_effects(plan: Plan, language: Language) -> list[Block]:
-    """Render the effect on quorum, and how to undo the change. Undo lines after the first are left to the full plan."""
-    summary, _, commands = plan.undo.render(language).partition("\n")
-    undo = SEE_FULL_PLAN.format(summary=summary) if commands else plan.undo
+    """Render the effect on quorum, and how to undo the change."""
     quorum = _line(describe_quorum(plan.before, plan.after), language) if plan.before and plan.after else []
-    return [*quorum, *block_kit.pairs(((UNDO, undo),), language)]
+    return [*quorum, *render_undo(plan, language)]
+
+
+def render_undo(plan: Plan, language: Language) -> list[Block]:
+    """Render how to undo the change. Lines after the first are left to the full plan."""
+    summary, _, commands = plan.undo.render(language).partition("\n")
+    return block_kit.pairs(((UNDO, SEE_FULL_PLAN.format(summary=summary) if commands else plan.undo),), language)
+
+
+def render_packages(plan: Plan, language: Language) -> list[Block]:
+    """List a few packages. Of many, name only the kernels and the removals."""
+    changes = package_changes(plan)
+    if len(changes) <= FEW_PACKAGES:
+        return [block for packages in format_packages(plan) for block in block_kit.code(packages, language)]
+    rows: tuple[tuple[Text, Cell], ...] = (
+        (PACKAGES, PACKAGE_COUNT.format(n=len(changes))),
+        (NEW_KERNEL, ", ".join(dict.fromkeys(change.kernel for change in changes if change.kernel and change.new))),
+        (REMOVED, abbreviate([change.name for change in changes if not change.new], FEW_PACKAGES)),
+    )
+    return block_kit.pairs(tuple(row for row in rows if row[1]), language)
 
 
 def render_notes(plan: Plan, language: Language, room: int | None = None) -> list[Block]:
@@ -173,3 +199,7 @@ SEE_FULL_PLAN = Text("{summary} (see the full plan)")
 MORE_NOTES = Text("💬 {n} {n:note|notes} in the full plan")
 REFERENCE = Text("Request {id} · plan {hash}")
 MORE_LINES = Text("… {n} more {n:line|lines} in the full plan")
+PACKAGES = Text("Packages")
+PACKAGE_COUNT = Text("{n} {n:change|changes}, listed in the full plan")
+NEW_KERNEL = Text("New kernel")
+REMOVED = Text("Removed packages")

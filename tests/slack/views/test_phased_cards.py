@@ -8,6 +8,7 @@ import pytest
 
 from bot.approvals.request import Progress, State, StepRun
 from bot.cluster.packages.transaction import PackageChange
+from bot.commands.plan_format import abridge_packages
 from bot.demo.cluster.model import packages
 from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.model.state import ClusterState, Layout
@@ -19,12 +20,25 @@ from bot.slack.views.request_card import render_card
 from tests.demo.request_cards import blocks_text
 from tests.slack import demo_plans
 from tests.slack.request_strategies import LANGUAGES, all_text, missing_scripts, normalize
-from tests.support.builders import NOON_US
+from tests.support.builders import NOON_US, make_request
 
 pytestmark = pytest.mark.integration
 
 NODES = tuple(f"pve0{n}" for n in range(1, 8))
-LIBRARIES = tuple(PackageChange(f"libexample{n}-common", "3.5.4-1~deb13u1", "3.5.4-1~deb13u2") for n in range(292))
+
+
+def libraries(count):
+    return tuple(PackageChange(f"libexample{n}-common", "3.5.4-1~deb13u1", "3.5.4-1~deb13u2") for n in range(count))
+
+
+def update_with(changes):
+    state = ClusterState(Layout(nodes=NODES[:3], has_qdevice=False))
+    with patch.object(packages, "_UPDATES", (*packages._UPDATES, *changes)):
+        return demo_plans._request(SimulatedCluster(state, blemishes=NONE), "update pve01")
+
+
+def form_text(kind, request):
+    return blocks_text(render_request_modal(kind, request, "C1", "en")["blocks"])
 
 
 @cache
@@ -33,7 +47,7 @@ def large_update():
     state = ClusterState(layout)
     all_running = tuple((id_, True) for id_ in range(100, 200))
     state = replace(state, pve=tuple((node, replace(state.pve_of(node), power=all_running)) for node in NODES))
-    with patch.object(packages, "_UPDATES", (*packages._UPDATES, *LIBRARIES)):
+    with patch.object(packages, "_UPDATES", (*packages._UPDATES, *libraries(292))):
         return demo_plans._request(SimulatedCluster(state, blemishes=NONE), "update pve01")
 
 
@@ -67,3 +81,36 @@ def test_the_forms_hold_the_whole_plan():
     assert missing_scripts(request.plan, shown) == []
     for words in ("never killed", "check repeated for up to", "libexample291-common"):
         assert normalize(words) in shown
+
+
+def test_the_approval_form_leads_with_the_effects_and_summarizes_many_packages():
+    plan = update_with(libraries(291)).plan
+    listed = [*plan.rests_on["packages"], PackageChange("libold1", "1.0-1").line]
+    text = form_text("approve", make_request(made=replace(plan, rests_on={**plan.rests_on, "packages": listed})))
+    print(f"\n--- {len(text)} characters\n{text}")  # noqa: T201
+    places = [text.index(words) for words in ("Quorum is kept", "Undo:", "Download the packages", "300 changes")]
+    assert places == sorted(places)
+    assert (places[0] < 1_500, len(text) < 5_000) == (True, True)
+    assert "New kernel: 6.14.11-5-pve" in text
+    assert "Removed packages: libold1" in text
+    assert "libexample290" not in text
+
+
+def test_the_approval_form_lists_a_few_packages():
+    assert "libexample0-common 3.5.4-1~deb13u1 -> 3.5.4-1~deb13u2" in form_text("approve", update_with(libraries(1)))
+
+
+def test_the_full_plan_lists_each_package_once():
+    assert form_text("plan", large_update()).count("libexample291-common") == 1
+
+
+def test_arguments_that_differ_from_the_package_list_are_shown():
+    plan = large_update().plan
+    steps = tuple(replace(step, argv=(*step.argv, "extra=1")) for step in plan.steps)
+    assert abridge_packages(replace(plan, steps=steps)) == steps
+
+
+def test_three_thousand_packages_can_be_approved():
+    request = update_with(libraries(3_000))
+    assert fits_in_modal(request)
+    assert lint_blocks(render_request_modal("plan", request, "C1", "fr")["blocks"], "modal") == []
