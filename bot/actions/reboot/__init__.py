@@ -8,6 +8,7 @@ from bot.cluster.operations.reboot import report as reports
 from bot.cluster.operations.reboot.args import Args
 from bot.cluster.operations.reboot.facts import Facts, followup_facts
 from bot.cluster.operations.reboot.plan import NodeRun, declare_change
+from bot.cluster.packages.next_boot import NextBoot
 from bot.core.action import Action, Report, Subcommand
 from bot.core.i18n import Text
 from bot.core.introspect import format_command
@@ -18,7 +19,8 @@ def _result(args: Args, before: Facts, after: Facts) -> Report:
 
 
 def _failure(args: Args, _before: Facts, after: Facts, _step: int) -> Report:
-    return reports.failure(reports.approved_changes(args.node, after), format_command("reboot", args))
+    left, obstacles = reports.approved_changes(args.node, after), NextBoot(after, args.node).outcome()
+    return reports.failure(left, format_command("reboot", args), obstacles)
 
 
 SUMMARY = Text("Drain and reboot a node")

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field, fields
 from functools import cached_property
 
 from bot.cluster.ha.config import HaRules
+from bot.cluster.host.pending_sdn import PendingSdn
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations.reboot import gates, guests
 from bot.cluster.packages.facts import PackageFacts
@@ -39,6 +40,7 @@ class Facts(gates.Facts, PackageFacts):
     onboot: PerNode[OnBoot] = NOT_QUERIED
     startup: PerNode[Startup] = NOT_QUERIED
     ceph_node: PerNode[ceph.CephNode] = NOT_QUERIED
+    sdn: PerNode[PendingSdn] = field(default_factory=lambda: PerNode({}, {}))
     placement: PlacementFacts = field(default_factory=PlacementFacts)
 
     @cached_property

@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Protocol, TypeVar
 
+from bot.cluster.host.pending_sdn import check_pending_sdn
 from bot.cluster.operations import overrides
 from bot.cluster.operations.reboot import boot, gates, guests, phases, record, report, restarts
 from bot.cluster.operations.reboot.args import MAX_MINUTES, Args
@@ -14,6 +15,7 @@ from bot.cluster.operations.reboot.facts import RECORD_KEY, Facts
 from bot.cluster.operations.reboot.leftovers import Leftovers, check_node, check_other_nodes
 from bot.cluster.operations.reboot.phases import in_phase
 from bot.cluster.packages.dpkg import check_dpkg, require_dpkg_clean
+from bot.cluster.packages.next_boot import NextBoot
 from bot.cluster.packages.transaction import PackageChange
 from bot.cluster.pve.run_record import RunRecord
 from bot.cluster.pveceph import shutdown as ceph_checks
@@ -131,6 +133,10 @@ class NodeRun:
         kernels = self.facts.kernels.by_node.get(self.node)
         return kernels.next_boot if kernels else ""
 
+    @cached_property
+    def _next_boot(self) -> NextBoot:
+        return NextBoot(self.facts, self.node, self._package_changes, self.args.accept, self.reboots)
+
     def check(self) -> list[Finding]:
         return overrides.with_offer(self._check(), self.action, self.args)
 
@@ -145,7 +151,7 @@ class NodeRun:
             return refused
         if self.earlier.has_rebooted or not self.earlier.is_online:
             return [*self.earlier.check_return()]
-        found = self.packages.findings() if self.packages else check_dpkg(facts.dpkg, node)
+        found = self.packages.findings() if self.packages else check_dpkg(facts.dpkg, node, facts.last_install)
         if self.drain:
             return [*check_other_nodes(node, facts)] or self._check_outage(self.drain, found)
         return self._check_in_place(found) if self.installation else self._check_idle(found)
@@ -159,6 +165,9 @@ class NodeRun:
     def _check_outage(self, drain: guests.Drain, packages: list[Finding]) -> list[Finding]:
         node, facts = self.node, self.facts
         found = [*gates.check(node, facts, reboots=self.reboots, goes_down=self.goes_down), *packages]
+        found += self._next_boot.findings()
+        if self.reboots:
+            found += check_pending_sdn(facts.sdn, node)
         if self._interrupts_ceph:
             found += ceph_checks.check(node, facts.for_ceph)
         if not self._blocks(found):  # on an unhealthy cluster, the guests' obstacles would only repeat the cause
@@ -196,8 +205,9 @@ class NodeRun:
 
     def _take_out(self, drain: guests.Drain) -> Iterator[Step]:
         download = self.installation.download_steps() if self.installation else ()
+        waits = self._wait_for_gates(with_ceph=self._interrupts_ceph)
         write = record.write_step(self.node, self.changes, *gates.guard_lines(self.node, self.facts))
-        yield from in_phase(phases.PREPARE, *download, *self._wait_for_gates(with_ceph=self._interrupts_ceph), write)
+        yield from in_phase(phases.PREPARE, *self._next_boot.prepare_steps(), *download, *waits, write)
         yield from in_phase(phases.DRAIN, *drain.steps())
 
     def _install(self, installation: Installation) -> tuple[Step, ...]:
@@ -218,8 +228,9 @@ class NodeRun:
 
     def _reboot(self) -> Iterator[Step]:
         node, storage = self.node, self.facts.for_ceph
-        slow, late = ceph.guard_lines(node, storage), (require_dpkg_clean(), guests.require_no_running_guests(node))
-        yield from in_phase(phases.RECHECK, *self._wait_for_gates(with_ceph=True))
+        slow = (*self._next_boot.guard_lines(), *ceph.guard_lines(node, storage))
+        late = (require_dpkg_clean(), guests.require_no_running_guests(node))
+        yield from in_phase(phases.RECHECK, *self._next_boot.verify_steps(), *self._wait_for_gates(with_ceph=True))
         yield from in_phase(
             phases.REBOOT,
             *ceph.set_noout(node, storage, storage.unflagged),
@@ -227,15 +238,21 @@ class NodeRun:
         )
 
     def _recover(self) -> Iterator[Step]:
-        node, storage = self.node, self.facts.for_ceph
-        if self.drain:
-            yield boot.recovery_step(node, self.facts, self.args.minutes)
-        else:
-            yield from self.earlier.recovery_steps(self.args.minutes)
+        """Guests start before the storages are awaited, because one of them may serve a storage."""
+        node, storage, minutes = self.node, self.facts.for_ceph, self.args.minutes
         was_down = self.changes.reboots or self._restarts_network
-        daemons = ceph.wait_for_daemons(node, storage, **self._limit) if was_down else ()
-        clean = ceph.wait_for_clean(node, storage, **self._limit) if was_down else ()
-        steps = (*daemons, *ceph.unset_noout(node, storage, self.changes.osds), *self.restore.early_steps(), *clean)
+        awaited = boot.active_storages(node, self.facts) if self.drain else []
+        if self.drain:
+            yield boot.recovery_step(node, self.facts, minutes, storages=False)
+        else:
+            yield from self.earlier.recovery_steps(minutes)
+        steps = (
+            *(ceph.wait_for_daemons(node, storage, **self._limit) if was_down else ()),
+            *ceph.unset_noout(node, storage, self.changes.osds),
+            *self.restore.early_steps(),
+            *((boot.storage_step(node, awaited, minutes),) if awaited else ()),
+            *(ceph.wait_for_clean(node, storage, **self._limit) if was_down else ()),
+        )
         yield from (replace(step, disrupts=(node,)) if was_down else step for step in steps)
 
     def preconditions(self) -> dict[str, Json]:
