@@ -9,7 +9,7 @@ from typing import Any
 
 from bot.approvals.requirements import ApprovalRequirements
 from bot.commands.parser import Command
-from bot.commands.plan_format import describe_timeout, format_packages, format_steps
+from bot.commands.plan_format import abridge_packages, describe_timeout, format_packages, format_steps
 from bot.commands.policy import risk_of
 from bot.commands.stale_preconditions import describe_changes
 from bot.commands.usage import positionals
@@ -97,7 +97,7 @@ def blocked_report(command: Command, found: tuple[Finding, ...]) -> Report:
 
 def dry_run_report(made: Plan, needs: Text) -> Report:
     """Show the plan, its findings and the approvals it would need."""
-    steps = tuple(chain(format_packages(made), *format_steps(made.steps, _step_title)))
+    steps = tuple(chain(format_packages(made), *format_steps(abridge_packages(made), _step_title)))
     data: dict[str, Json] = {"steps": [{"on": s.on, "argv": list(s.argv)} for s in made.steps]}
     pairs = ((UNDO, made.undo), (NEEDS, needs))
     return Report(Severity.NOTE, DRY_RUN.format(words=made.words), pairs, made.findings, code=steps, data=data)

@@ -6,7 +6,7 @@ import subprocess
 import pytest
 
 from bot.cluster.operations.reboot.guests import scripts
-from bot.cluster.pve.onboot import OnBoot
+from bot.cluster.pve.onboot import OnBoot, Startup, StartupOption
 from bot.core.action import NOT_YET, CommandResult
 
 QM = """case $1 in
@@ -137,3 +137,62 @@ def test_onboot_ignores_snapshots_and_templates(tmp_path):
         (tmp_path / "lxc" / f"{id_}.conf").write_text(text)
     output = subprocess.check_output([*OnBoot.ARGV[:-1], tmp_path], text=True)
     assert OnBoot.parse(CommandResult("pve01", 0, output)).ids == {100}
+
+
+LISTED = """case $1 in
+  list) echo VMID; echo 100 a stopped 512 1.00 0; echo 101 VM 101 stopped 512 1.00 0; echo 102 b running 512 1.00 7 ;;
+  status) [ -e "up-$2" ] && echo "status: running" ;;
+  start) echo "start $2" >>calls; [ "$2" != {broken} ] && : >"up-$2" ;;
+esac"""
+SLEEP = 'echo "sleep $1" >>calls'
+
+
+@pytest.mark.parametrize(
+    ("words", "broken", "result"),
+    [
+        ("qm 100 120", 0, (0, ["start 100", "sleep 120"])),
+        ("qm 100 120", 100, (1, ["start 100", "sleep 10"])),
+        ("qm 100 120 retried", 100, (0, ["start 100", "sleep 10"])),
+    ],
+)
+def test_a_start_waits_for_its_delay_and_may_leave_a_failure_to_the_retry(run, words, broken, result):
+    assert run(scripts.START, words, qm=LISTED.format(broken=broken), sleep=SLEEP) == result
+
+
+@pytest.mark.parametrize(("broken", "code", "delay_s"), [(0, 0, 30), (101, 1, 10)])
+def test_only_stopped_local_guests_are_started_and_one_failure_spares_the_rest(run, broken, code, delay_s):
+    tools = {"qm": LISTED.format(broken=broken), "pct": ":", "sleep": SLEEP}
+    calls = ["start 101", f"sleep {delay_s}", "start 100", "sleep 0"]
+    assert run(scripts.START_ALL, "qm:101:30 qm:102:60 qm:10:5 qm:100:0", **tools) == (code, calls)
+
+
+@pytest.mark.parametrize(
+    ("ids", "pct", "code"),
+    [
+        ("102 10", ":", 0),
+        ("102 101", ":", 1),
+        ("103", "echo VMID; echo 103 stopped dns", 1),
+        ("102", "exit 2", NOT_YET),
+    ],
+)
+def test_the_final_check_fails_for_a_stopped_guest(run, ids, pct, code):
+    assert run(scripts.RUNNING, ids, qm=LISTED.format(broken=0), pct=pct)[0] == code
+
+
+@pytest.mark.parametrize(
+    ("state", "is_set"), [("stopped", True), ("disabled", True), ("started", False), ("error", False)]
+)
+def test_only_a_stopped_ha_guest_is_started(run, state, is_set):
+    manager = f"""[ "$1" = status ] && echo 'service vm:100 (pve01, {state})' || echo "$*" >>calls"""
+    assert run(scripts.HA_START, "vm:100", ha_manager=manager) == (0, ["set vm:100 --state started"] * is_set)
+
+
+def test_the_start_order_ignores_snapshots(tmp_path):
+    (tmp_path / "lxc").mkdir()
+    configs = ("[old]\nstartup: order=1", "startup: order=10,up=30,down=60\n[old]\nstartup: 1", "startup: 2", "")
+    for id_, text in enumerate(configs, 100):
+        (tmp_path / "lxc" / f"{id_}.conf").write_text(text)
+    output = subprocess.check_output([*Startup.ARGV[:-1], tmp_path], text=True)
+    startup = Startup.parse(CommandResult("pve01", 0, output))
+    assert sorted(range(100, 104), key=startup.position) == [102, 101, 100, 103]
+    assert startup.of(101) == StartupOption(10, up_s=30, down_s=60)

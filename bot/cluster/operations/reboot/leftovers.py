@@ -69,7 +69,7 @@ class Leftovers:
 
     def recovery_steps(self, minutes: int | None = None) -> tuple[Step, ...]:
         """Return the waits of a resumed run, which are the same however far the node has recovered."""
-        return (boot.recovery_step(self.node, self.facts, minutes),)
+        return (boot.recovery_step(self.node, self.facts, minutes, resumed=True),)
 
     def preconditions(self) -> dict[str, Json]:
         """Return the preconditions of a resumed run. Members and votes may come back: only quorum is needed."""
@@ -120,7 +120,7 @@ class Leftovers:
             yield from gates.check_not_rebooting(node, self.facts)
             yield from self.displaced.check()
             # An administrator may prefer running guests to waiting for a repair.
-            for finding in check_dpkg(self.facts.dpkg, node):
+            for finding in check_dpkg(self.facts.dpkg, node, self.facts.last_install):
                 yield replace(finding, level=Severity.WARNING, blocks=False)
 
     def findings(self, accepted: Collection[int] = ()) -> Iterator[Finding]:

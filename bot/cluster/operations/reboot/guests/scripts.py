@@ -43,16 +43,22 @@ state=stopped
 START_COMMAND = '"$tool" start "$id"'
 # With onboot, the node may be starting the guest at this moment, which makes a second start fail.
 _START = f"""{_STATUS}
+log=$(mktemp)
+trap 'rm -f "$log"' EXIT
 start() {{
   ! is running || return 0
-  {START_COMMAND} || {{ sleep 10; is running; }} || return 1
+  @START@ >"$log" 2>&1 || {{ sleep 10; is running; }} || {{
+    echo "ERROR: guest $id did not start: $(grep . "$log" | tail -n 3 | tr '\\n' ' ')" >&2
+    return 1
+  }}
+  cat "$log"
   sleep "$up_s"
 }}"""
 # $4 is set if a later step tries again: the guest's storage may be served by a guest that has not started yet.
 START = f"""set -eu
 tool=$1 id=$2 up_s=${{3:-0}} is_retried=${{4:-}}
-{_START}
-start || {{ echo "guest $id did not start" >&2; [ -n "$is_retried" ]; }}
+{_START.replace("@START@", START_COMMAND)}
+start || [ -n "$is_retried" ]
 """
 
 # An unnamed VM is listed as "VM 100", so its status is found from the end (qemu-server 9.2.6, CLI/qm.pm).
@@ -61,7 +67,7 @@ stopped=$stopped$(printf '%s\n' "$cts" | awk 'NR > 1 && $2 == "stopped" { printf
 failed="""
 # Each argument is TOOL:VMID:DELAY. Guests on other nodes are left alone, and a failure does not hold up the others.
 START_ALL = f"""set -eu
-{_START}
+{_START.replace("@START@", 'case $tool in qm) qm start "$id" ;; *) pct start "$id" ;; esac')}
 vms=$(qm list)
 cts=$(pct list)
 {_STOPPED}
@@ -70,7 +76,7 @@ for guest; do
   id=${{id%:*}}
   case $stopped in *" $id "*) start || failed="$failed $id" ;; esac
 done
-[ -z "$failed" ] || {{ echo "guests did not start:$failed" >&2; exit 1; }}
+[ -z "$failed" ]
 """
 # The cluster's guest list can be ten seconds old, so the node itself is asked.
 RUNNING = f"""set -eu
@@ -82,12 +88,12 @@ done
 [ -z "$failed" ] || {{ echo "guests are not running:$failed" >&2; exit 1; }}
 """
 
-HA_START_NAME, HA_START_COMMAND = "start-stopped-ha-guests", 'ha-manager set "$sid" --state started'
+HA_START_NAME, HA_START_COMMAND = "start-stopped-ha-guests", "ha-manager set"
 HA_START = f"""set -eu
 {SERVICE_STATE}
 ha=$(ha-manager status)
 for sid; do
-  case $(state) in *" stopped" | *" stopping" | *" request_stop" | *" disabled") {HA_START_COMMAND} ;; esac
+  case $(state) in *" stopped" | *" stopping" | *" request_stop" | *" disabled") {HA_START_COMMAND} "$sid" --state started ;; esac
 done
 """
 

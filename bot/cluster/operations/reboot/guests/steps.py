@@ -95,7 +95,7 @@ def start_all_step(node: NodeName, guests: Sequence[Resource], facts: Facts, wai
         ("sh", "-c", scripts.START_ALL, scripts.START_ALL_NAME, *words),
         host_guard(node, facts),
         timeout_s=wait_s + sum(delays.values()),
-        key_commands=(scripts.START_COMMAND,),
+        key_commands=tuple(dict.fromkeys(f"{TOOLS[guest.kind]} start" for guest in delays)),
         kill_on_timeout=False,
     )
 
