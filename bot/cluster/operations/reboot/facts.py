@@ -6,6 +6,7 @@ from dataclasses import dataclass, field, fields
 from functools import cached_property
 
 from bot.cluster.ha.config import HaRules
+from bot.cluster.health import changes as health_checks
 from bot.cluster.host.pending_sdn import PendingSdn
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations.reboot import gates, guests
@@ -19,7 +20,7 @@ from bot.cluster.pve.run_record import RunRecord, RunRecords
 from bot.cluster.pve.storages import Storages
 from bot.cluster.pveceph import shutdown as ceph
 from bot.cluster.pveceph.health import CephStatus
-from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, PerNode, ProtectedGuests
+from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, PerNode, ProtectedGuests, followups_in
 from bot.core.names import NodeName
 
 RECORD_KEY = "run_record"
@@ -41,6 +42,7 @@ class Facts(gates.Facts, PackageFacts):
     startup: PerNode[Startup] = NOT_QUERIED
     ceph_node: PerNode[ceph.CephNode] = NOT_QUERIED
     sdn: PerNode[PendingSdn] = field(default_factory=lambda: PerNode({}, {}))
+    health: health_checks.ChangeFacts = field(default_factory=health_checks.ChangeFacts)
     placement: PlacementFacts = field(default_factory=PlacementFacts)
 
     @cached_property
@@ -69,6 +71,7 @@ def followup_facts(node: NodeName, facts: Facts, *, drains: bool = True) -> Foll
     drains = drains and not facts.approved
     return {
         **(gates.followup_facts(node, facts) if drains else {}),
+        **({} if facts.approved else followups_in("health", health_checks.followup_facts(facts.health))),
         **guests.followup_facts(node, facts.for_guests, drains=drains),
         "ceph_node": ceph.followup_facts(node, facts.for_ceph).get("node", {}),
     }

@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Protocol, TypeVar
 
+from bot.cluster.health.changes import Dependencies, check_dependencies
 from bot.cluster.host.pending_sdn import check_pending_sdn
 from bot.cluster.operations import overrides
 from bot.cluster.operations.reboot import boot, gates, guests, phases, record, report, restarts
@@ -138,7 +139,21 @@ class NodeRun:
         return NextBoot(self.facts, self.node, self._package_changes, self.args.accept, self.reboots)
 
     def check(self) -> list[Finding]:
-        return overrides.with_offer(self._check(), self.action, self.args)
+        found = self._check()
+        if self.node in self.facts.nodes and (self.installation or self.reboots or self.only_finishes):
+            found += check_dependencies(self.facts.health, self._dependencies, said=found)
+        return overrides.with_offer(found, self.action, self.args)
+
+    @property
+    def _dependencies(self) -> Dependencies:
+        """Include the guests that cannot be placed, since a health finding may give the reason."""
+        here = self.facts.for_guests.inventory.on(self.node) if self.drains else ()
+        ids = {*(guest.id for guest in here if guest.status != "stopped"), *self.restore.away, *self.restore.down}
+        configs = self.facts.placement.configs.by_node.values()
+        disks = (disk for own in configs for vmid in ids & own.by_id.keys() for disk in own.by_id[vmid].disks)
+        targets = (self.args.to.names if self.args.to else ()) if self.drains else (self.node,)
+        storages = tuple(sorted({disk.storage for disk in disks}))
+        return Dependencies(self.node, self.goes_down, tuple(sorted(ids)), storages, targets)
 
     def _blocks(self, findings: list[Finding]) -> bool:
         return any(finding.blocks for finding in overrides.apply(findings, self.args.accept))
