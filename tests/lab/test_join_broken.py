@@ -212,7 +212,10 @@ def test_a_full_disk_stops_it_before_anything_is_half_written(joining: JoinLab) 
     assert joining.told.data["state"] == "nothing changed"
 
 
-def test_a_join_that_waits_for_quorum_is_ended_and_explained_and_can_be_begun_anew(joining: JoinLab) -> None:
+@pytest.mark.parametrize("uses_console", [False, True])
+def test_a_join_that_waits_for_quorum_is_ended_and_explained_and_can_be_begun_anew(
+    joining: JoinLab, *, uses_console: bool
+) -> None:
     """UDP does not pass. (It would wait for two minutes here, and for ever by itself.)"""
     lab, hurried = joining.lab, with_step_timeout(joining.bot, 20)
     request = hurried.file(OVER_API)
@@ -231,8 +234,16 @@ def test_a_join_that_waits_for_quorum_is_ended_and_explained_and_can_be_begun_an
         assert "lab is quorate: 2 of 3 votes, 2 members" in texts(told)
         assert f"{NEW} has no quorum: 1 of 3 votes, 2 needed, 1 member" in texts(told)
         assert f"/pve-cluster reset {NEW}" in [each.render("en") for each in told.next]
+        assert lab.exec(NEW, "test", "-e", "/etc/pve/nodes").returncode != 0
+        assert lab.exec(NEW, "test", "-e", KEYS).returncode != 0
+        (locked_out,) = (found for found in told.findings if found.code == "join.locked-out")
+        if uses_console:
+            lab.exec(NEW, "sh", "-c", locked_out.fix.values["command"], check=True)
+            assert lab.ssh(NEW, "true").returncode == 0, "a new login before the reset"
         assert_state(joining.bot.change(f"reset {NEW}"), State.SUCCEEDED)
+        assert joining.told.level is Severity.GOOD, joining.told
     assert lab.ssh(NEW, "true").returncode == 0, "a new login"
+    lab.exec(NEW, "sh", "-c", f"test -L {KEYS} && test -s /etc/pve/local/pve-ssl.pem", check=True)
     lab.exec("pve01", "pvecm", "delnode", NEW, check=True)
     assert_state(joining.bot.change(OVER_API), State.SUCCEEDED)
 

@@ -18,7 +18,8 @@ FINISH = Text("If no one is editing the file, remove it: rm {path}")
 REPAIR_SSH = Text("On {executor}: ssh root@{address}. If the host key is unknown: pvecm updatecerts, on both nodes")
 NO_ADDRESS = Text("/etc/pve/.members lists no address for the node")
 GIVE_ADDRESS = Text(
-    "On {node}, make the hostname resolve to the node's address in /etc/hosts, then run: systemctl restart pve-cluster"
+    "On {node}, make the hostname resolve to the node's address in /etc/hosts. Check it with hostname --ip-address, "
+    "or pve-cluster will not start again and HA fences the node. Then: systemctl restart pve-cluster"
 )
 REMOVE_FIRST = Text("To move the QDevice, remove it first: /pve-cluster qdevice remove")
 UNDO_HALF = Text(

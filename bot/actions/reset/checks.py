@@ -6,6 +6,7 @@ from typing import Any
 
 from bot.actions.reset import stale
 from bot.actions.reset.facts import Args, Facts
+from bot.cluster.changes.join import lockout
 from bot.cluster.host.identity import Identity
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import votes_needed
@@ -19,9 +20,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
     if node not in facts.nodes:
         return [blocker(NO_SUCH_NODE.format(node=node, known=", ".join(facts.nodes)))]
     if node not in facts.identity.by_node:
-        return [
-            blocker(UNREACHABLE.format(node=node, why=facts.identity.silent[node]), REPAIR_ACCESS.format(node=node))
-        ]
+        return [_unreachable(node, facts)]
     if facts.is_standalone(node):
         return [blocker(ALREADY_STANDALONE.format(node=node))]
     return [
@@ -32,6 +31,13 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         *_check_membership(node, facts),
         *_describe_impact(node, facts),
     ]
+
+
+def _unreachable(node: NodeName, facts: Facts) -> Finding:
+    why = facts.identity.silent[node]
+    may_be_locked_out = why.code == "ssh.login-refused" and not facts.other_views(node).online(node)
+    fix = lockout.restore_login(node, facts.keys) if may_be_locked_out else None
+    return blocker(UNREACHABLE.format(node=node, why=why), fix or REPAIR_ACCESS.format(node=node))
 
 
 def _check_identity(node: NodeName, identity: Identity, rest: ClusterViews) -> list[Finding]:
@@ -62,13 +68,27 @@ def _check_guests(node: NodeName, facts: Facts) -> list[Finding]:
     own, moved, sources = facts.guests.by_node.get(node), stale.guests(node, facts), _authoritative_nodes(node, facts)
     placed = {id_ for name, each in facts.guests.by_node.items() if name in sources for id_ in each.on(node)}
     ids = ", ".join(map(str, sorted(placed - moved.keys())))
-    fix = MOVE_AWAY if _is_quorate_member(node, facts) else RECOVER_GUESTS
-    found = [blocker(GUESTS.format(node=node, ids=ids), fix.format(node=node))] if ids else []
+    found = [blocker(GUESTS.format(node=node, ids=ids), _guests_fix(node, facts).format(node=node))] if ids else []
     if moved:
         found.append(_moved_guests(node, facts, moved))
-    if own is not None and not own.mounted:
+    if own is not None and not own.mounted and not facts.is_empty(node):
         found.append(blocker(NO_PMXCFS.format(node=node), START_PMXCFS.format(node=node)))
     return found + _require_fact(node, facts.guests, FACT_GUESTS)
+
+
+def _is_rest_quorate(node: NodeName, facts: Facts) -> bool:
+    best = facts.other_views(node).best
+    return best is not None and best.quorate
+
+
+def _guests_fix(node: NodeName, facts: Facts) -> Text:
+    if _is_quorate_member(node, facts):
+        return MOVE_AWAY
+    if _is_only_node(node, facts):
+        return BACK_UP_GUESTS
+    if not _is_rest_quorate(node, facts):
+        return KEEP_RUNNING
+    return RECOVER_GUESTS if node in facts.other_views(node).ids else RESTORE_GUESTS
 
 
 def _moved_guests(node: NodeName, facts: Facts, moved: dict[int, str]) -> Finding:
@@ -76,7 +96,10 @@ def _moved_guests(node: NodeName, facts: Facts, moved: dict[int, str]) -> Findin
     states = facts.guest_states.by_node.get(node)
     guests = ", ".join(f"{id_} ({owner})" for id_, owner in moved.items())
     if states and (count := states.on(node).running):
-        return blocker(RUNNING.format(node=node, count=count, guests=guests), STOP_GUESTS.format(node=node))
+        containers = facts.guests.by_node[node].containers
+        commands = "; ".join(f"{'pct' if id_ in containers else 'qm'} stop {id_}" for id_ in moved)
+        fix = STOP_GUESTS.format(node=node, commands=commands)
+        return blocker(RUNNING.format(node=node, count=count, guests=guests), fix)
     return Finding(Severity.WARNING, STALE_GUESTS.format(node=node, guests=guests))
 
 
@@ -95,6 +118,8 @@ def _check_ha_services(node: NodeName, facts: Facts) -> list[Finding]:
         sorted(stale.services_on(node, facts, *_authoritative_nodes(node, facts)) - stale.services(node, facts))
     )
     fix = MOVE_SERVICES.format(node=node) if _is_quorate_member(node, facts) else AWAIT_RECOVERY
+    if not _is_quorate_member(node, facts) and not _is_rest_quorate(node, facts):
+        fix = KEEP_RUNNING.format(node=node)
     found = [blocker(SERVICES.format(node=node, services=placed), fix)] if placed else []
     return found + _require_fact(node, facts.ha, FACT_SERVICES)
 
@@ -107,7 +132,7 @@ def _check_membership(node: NodeName, facts: Facts) -> list[Finding]:
     if _is_only_node(node, facts):
         found = [Finding(Severity.WARNING, LAST_NODE.format(node=node, cluster=facts.identity_of(node).cluster))]
     elif (view and view.quorate) or (best and best.quorate and is_member):
-        found = [blocker(HEALTHY.format(node=node), USE_REMOVE.format(node=node))]
+        found = [blocker(HEALTHY.format(node=node), _member_fix(node, facts, is_member=is_member).format(node=node))]
     elif view and len(view.members) > 1:
         found = [blocker(IN_RING.format(node=node, count=len(view.members) - 1), RESTORE)]
     else:
@@ -118,6 +143,13 @@ def _check_membership(node: NodeName, facts: Facts) -> list[Finding]:
             votes = Text("{n} {n:vote|votes}").format(n=left)
             found.append(blocker(LOSES_QUORUM.format(node=node, left=votes, needed=votes_needed(best.expected))))
     return found + _require_fact(node, facts.quorum, FACT_RING)
+
+
+def _member_fix(node: NodeName, facts: Facts, *, is_member: bool) -> Text:
+    """Advise on a node that has quorum or belongs to a quorate partition."""
+    if not is_member and _is_rest_quorate(node, facts):
+        return SECOND_QUORUM
+    return USE_REMOVE if is_member or _is_quorate_member(node, facts) else KEEP_RUNNING
 
 
 def _is_only_node(node: NodeName, facts: Facts) -> bool:
@@ -149,12 +181,23 @@ def _kept_storages(node: NodeName, facts: Facts) -> Finding:
     )
 
 
+def _describe_contents(node: NodeName, facts: Facts) -> list[Finding]:
+    """Say what the node's /etc/pve holds afterwards."""
+    if facts.is_empty(node):
+        return [Finding(Severity.NOTE, EMPTY.format(node=node))]
+    secrets = Finding(Severity.WARNING, SECRETS_KEPT.format(node=node), DISABLE_JOBS.format(node=node))
+    return [
+        Finding(Severity.WARNING, CLUSTER_DATA_DELETED),
+        _kept_storages(node, facts),
+        *([] if _is_only_node(node, facts) else [secrets]),
+    ]
+
+
 def _describe_impact(node: NodeName, facts: Facts) -> list[Finding]:
     rest = facts.other_views(node)
     found = [
         Finding(Severity.NOTE, BACKUP),
-        Finding(Severity.WARNING, CLUSTER_DATA_DELETED),
-        _kept_storages(node, facts),
+        *_describe_contents(node, facts),
         Finding(Severity.NOTE, PAUSED.format(node=node)),
     ]
     if not rest.by_node:
@@ -181,8 +224,21 @@ OTHER_CLUSTER = Text("{node} belongs to the cluster {own}, the others to {rest}"
 GUESTS = Text("{node} has guests: {ids}", code="reset.has-guests")
 MOVE_AWAY = Text("Migrate them first: /pve-cluster evacuate {node}")
 RECOVER_GUESTS = Text(
-    "No quorate member reports them on another node. Stop them on {node}, then restore them or move their configuration "
-    "files to another node of the quorate cluster. If they are no longer needed, reinstall {node}"
+    "No quorate member reports them on another node. Reconnect {node} and migrate them. Or power it off, and "
+    "`remove {node} --dry-run` says how to recover each guest"
+)
+RESTORE_GUESTS = Text(
+    "No quorate member reports them on another node. If the cluster still has their configs, power off {node}, and "
+    "`remove {node} --cleanup --dry-run` says how to recover them. Otherwise save the data that you need and reinstall {node}"
+)
+BACK_UP_GUESTS = Text("Back the guests up and remove them first, or keep {node} as a cluster of one")
+KEEP_RUNNING = Text(
+    "No other node reports quorum, so {node} may hold the only live copy of the cluster's /etc/pve and guests. "
+    "Keep it running, and bring the other nodes back or `remove` them"
+)
+SECOND_QUORUM = Text(
+    "{node} has a quorum of its own beside the cluster's, so guests can run twice. Cut its power. "
+    "It boots without quorum and can then be reset"
 )
 STALE_GUESTS = Text(
     "{node} has outdated configuration files for guests that are now on other nodes: {guests}. The files are backed up and "
@@ -194,7 +250,11 @@ RUNNING = Text(
     "{node} reports {count} running {count:guest|guests}. These are on other nodes now and may be running twice: {guests}",
     code="reset.guests-running",
 )
-STOP_GUESTS = Text("Stop the guests on {node} or reboot it, then try again")
+# A clean shutdown writes to the disks that the other copy uses. `qm stop` hands an HA guest to HA, which needs quorum.
+STOP_GUESTS = Text(
+    "Stop them at once, without a shutdown, and only on {node}: {commands}. If that fails, as it does for HA guests, "
+    "cut the power of {node} and boot it again: without quorum it starts no guest. Then try again"
+)
 STALE_STORAGES = Text(
     "{node} still mounts the cluster's shared storage: {storages}. The plan disables and unmounts it on {node} only",
     code="reset.storage-detached",
@@ -215,7 +275,7 @@ MOVE_SERVICES = Text(
 LAST_NODE = Text("{node} is the last node: cluster {cluster} will cease to exist", code="reset.last-node")
 HEALTHY = Text("{node} is a healthy member of a quorate cluster", code="reset.quorate-member")
 USE_REMOVE = Text(
-    "To remove it permanently, power it off, then run `remove {node}`. Only stuck or removed nodes can be reset"
+    "Only stuck or removed nodes can be reset. To remove it permanently, run `remove {node}`, which says what to do first"
 )
 IN_RING = Text(
     "{node} is in an inquorate partition with {count} other {count:node|nodes}: its vote helps restore quorum",
@@ -239,6 +299,17 @@ CLUSTER_DATA_DELETED = Text(
     "start those guests",
     code="reset.cluster-data-deleted",
 )
+EMPTY = Text(
+    "A failed join has emptied /etc/pve on {node}. The reset creates new certificates and restores the bot's login. "
+    "Its former users, storages and SSH keys remain only in /var/lib/pve-cluster/backup",
+    code="reset.empty-after-join",
+)
+SECRETS_KEPT = Text(
+    "{node} keeps the cluster's CA key, ticket key, users, API tokens, storage passwords and backup jobs. "
+    "Root on {node} can still log in to the cluster",
+    code="reset.secrets-kept",
+)
+DISABLE_JOBS = Text("Unless {node} joins again, disable its backup jobs, and reinstall it before giving it away")
 STORAGES = Text(
     "{node} keeps its storage.cfg: remove shared storages before creating guests there",
     code="reset.storage-config-kept",

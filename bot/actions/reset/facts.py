@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
+from bot.cluster.certs.facts import Certificates
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.ha.status import Ha
 from bot.cluster.host.identity import Identity
@@ -39,6 +40,7 @@ class Facts:
     keys: PerNode[LoginKeys]
     guest_states: PerNode[Guests] = field(default_factory=lambda: PerNode({}, {}))
     storages: PerNode[Storages] = field(default_factory=lambda: PerNode({}, {}))
+    certificates: PerNode[Certificates] = field(default_factory=lambda: PerNode({}, {}))
 
     @property
     def nodes(self) -> tuple[NodeName, ...]:
@@ -62,6 +64,11 @@ class Facts:
         """Return the node's ID from its own corosync.conf, falling back to the other nodes' copy."""
         own = self.identity_of(node).node_id
         return own if own is not None else self.other_views(node).ids.get(node)
+
+    def is_empty(self, node: NodeName) -> bool:
+        """Return whether the node's /etc/pve is mounted but has no node directories, as a failed join leaves it."""
+        members, guests = self.members.by_node.get(node), self.guests.by_node.get(node)
+        return members is not None and members.mounted and guests is not None and not guests.mounted
 
     def is_standalone(self, node: NodeName) -> bool:
         """Return whether the node has no corosync.conf, no running corosync and a standalone /etc/pve."""

@@ -8,7 +8,9 @@ from shlex import quote
 from bot.actions.reset import stale
 from bot.actions.reset.facts import Args, Facts
 from bot.actions.reset.scripts import BACKUPS, KEY_COMMANDS, separation_argv
+from bot.cluster.certs.facts import NODE
 from bot.cluster.changes import guards
+from bot.cluster.changes.join import lockout
 from bot.cluster.host.identity import CONF
 from bot.cluster.host.mounts import SHARED
 from bot.cluster.quorum.votes import as_votes
@@ -25,10 +27,13 @@ _NODE_ID = (
     '$1 == "}" && name == me { print id; exit }'
     "'"
 )
-# If /etc/pve is not mounted, `find` fails and so does the guard. findmnt(8) exits with 1 if nothing matches.
+# `find` may fail only because a failed join has left no node directory in a mounted /etc/pve.
+# findmnt(8) exits with 1 if nothing matches.
 _FIND_GUESTS = """\
-vms=$(find /etc/pve/nodes/%s -mindepth 2 -maxdepth 2 -name '*.conf' -path '*/qemu-server/*')
-cts=$(find /etc/pve/nodes/%s -mindepth 2 -maxdepth 2 -name '*.conf' -path '*/lxc/*')
+dir=/etc/pve/nodes/%s
+no_dir() { cat /etc/pve/.members | grep -q nodename && [ ! -e "$dir" ] || exit 1; }
+vms=$(find "$dir" -mindepth 2 -maxdepth 2 -name '*.conf' -path '*/qemu-server/*') || no_dir
+cts=$(find "$dir" -mindepth 2 -maxdepth 2 -name '*.conf' -path '*/lxc/*') || no_dir
 found=$(printf '%%s\\n' $vms $cts)"""
 _NO_GUESTS = """\
 [ -z "$found" ] || { echo "guests: $found" >&2; exit 1; }
@@ -57,9 +62,11 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
 
 
 def _bot_key(node: NodeName, facts: Facts) -> tuple[str, ...]:
-    """Return the key that the bot is logged in with, if known."""
+    """Return the key that the bot is logged in with, if known. A lost one regains its restrictions."""
     logins = facts.keys.by_node.get(node)
-    return (logins.bot,) if logins and logins.bot else ()
+    if logins is None or not logins.bot:
+        return ()
+    return (logins.bot if logins.has_bot else lockout.bot_key_line(facts.keys) or logins.bot,)
 
 
 def _guard(node: NodeName, facts: Facts) -> str:
@@ -73,7 +80,7 @@ def _guard(node: NodeName, facts: Facts) -> str:
         *(guards.require_ring(view) if view else (guards.require_corosync_stopped(),)),
         precondition(
             NO_OTHER_GUESTS if moved else NO_GUESTS.format(node=node),
-            _FIND_GUESTS % (node, node),
+            _FIND_GUESTS % node,
             *_ignore(f".*/{id_}[.]conf" for id_ in moved),
             _NO_GUESTS,
         ),
@@ -139,6 +146,10 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
         if _key_count(node, after) >= _key_count(node, before)
         else (Severity.WARNING, FEWER_KEYS)
     )
+    certificates = after.certificates.by_node.get(node)
+    has_certificate = NODE in certificates.by_file if certificates else not before.is_empty(node)
+    if not has_certificate:
+        level, text = Severity.WARNING, NO_CERTIFICATE
     mounts = after.mounts.by_node.get(node)
     if mounts and mounts.shared:
         level, text = Severity.WARNING, STILL_MOUNTED.format(mounts=", ".join(mount.target for mount in mounts.shared))
@@ -180,6 +191,10 @@ NOT_STANDALONE = Text("{node} is not standalone: see the step's output")
 STANDALONE = Text("{node} is standalone, with {keys} authorized SSH {keys:key|keys}")
 STILL_MOUNTED = Text(
     "{node} is standalone, but shared storage is still mounted: {mounts}. Unmount it before creating guests there"
+)
+NO_CERTIFICATE = Text(
+    "{node} is standalone, but no certificate was found. On {node}: pvecm updatecerts; "
+    "systemctl reload-or-restart pvedaemon pveproxy"
 )
 FEWER_KEYS = Text("{node} is standalone, but kept only {keys} of {before} authorized SSH keys")
 LISTED = Text("The cluster still lists {node} and expects its vote", code="reset.removal-pending")

@@ -26,6 +26,7 @@ LOGIN_VERIFIED = "may log in again, and one did"
 # guests    and HA's files before corosync.conf, so that a failure never leaves a standalone node that starts them
 # umount    late, so that pvestatd has seen the storage disabled and does not mount it again
 # $@        a join that failed before quorum leaves authorized_keys empty, without even the bot's key
+# pvecm     that join also leaves no node directory, CA or certificate (pve-cluster 9.1.6, Setup.pm, finish_join)
 # ssh       the node's key is in the same file as the bot's, so its login shows that the bot's works too
 SCRIPT = """set -eu
 umask 077
@@ -135,6 +136,12 @@ fi
 for id in $storages; do
   timeout 30 umount "/mnt/pve/$id" || say "could not unmount /mnt/pve/$id" >&2
 done
+if [ ! -s "/etc/pve/nodes/$node/pve-ssl.pem" ]; then
+  at="creating its certificates"
+  todo="it stands alone; run: pvecm updatecerts; systemctl reload-or-restart pvedaemon pveproxy" touched=""
+  pvecm updatecerts
+  systemctl reload-or-restart pvedaemon pveproxy
+fi
 count=$(grep -c . "$keys" || true)
 port=$(sshd -T 2>/dev/null | sed -n 's/^port //p' | head -n 1)
 if ssh -F none -i /root/.ssh/id_rsa -p "${port:-22}" -o BatchMode=yes -o ConnectTimeout=5 -o LogLevel=ERROR \

@@ -191,6 +191,11 @@ def test_waiting_for_quorum_is_explained_by_both_sides_and_the_ports() -> None:
     assert any("UDP 5405, UDP 5406 is blocked between pve04 and the members" in text for text in found)
 
 
+def test_finishing_a_join_by_hand_reloads_the_api() -> None:
+    (found,) = (each for each in told(STATES[JoinProgress.WAITING]).findings if each.code == "join.check-firewall")
+    assert "systemctl reload-or-restart pvedaemon pveproxy" in found.fix.render("en")
+
+
 def test_a_cluster_that_lost_its_quorum_by_the_new_vote_is_restored_first() -> None:
     """Two of three members, and a fourth that is expected."""
     lost = {**listed(range(1, 3)), ("pve03", "*"): verbatim("off")}
@@ -203,7 +208,7 @@ def test_a_cluster_that_lost_its_quorum_by_the_new_vote_is_restored_first() -> N
 def test_a_member_without_certificate_is_mended_by_a_command_to_copy() -> None:
     made = told(STATES[JoinProgress.BARE])
     assert [(code.title.render("en"), code.lines) for code in made.code] == [
-        ("Run on pve04", "pvecm updatecerts -f && systemctl restart pveproxy pvedaemon")
+        ("Run on pve04", "pvecm updatecerts -f && systemctl reload-or-restart pvedaemon pveproxy")
     ]
 
 

@@ -74,7 +74,10 @@ def test_a_stuck_node_with_nothing_on_it_may_be_separated() -> None:
         ),
         ({("pve01", GUESTS): "/etc/pve/nodes/pve05/lxc/9.conf\n"}, "pve05 has guests: 9"),
         (
-            {("pve05", GUESTS): CommandResult(PVE05, 1, "", "find: '/etc/pve/nodes': No such file or directory")},
+            {
+                ("pve05", read): CommandResult(PVE05, 1, "", "No such file or directory")
+                for read in (GUESTS, "cat /etc/pve/.members")
+            },
             "/etc/pve is not mounted on pve05, so its guests cannot be listed",
         ),
         ({("pve05", GUESTS): verbatim("timed out")}, "Cannot read the guest list on pve05: timed out"),

@@ -65,7 +65,12 @@ def recovered(more: Answers) -> Facts:
 def test_the_plan_names_the_outdated_guests_and_storages() -> None:
     facts = recovered(NAS)
     warnings = [found.code for found in check(Args(PVE05), facts) if found.level is not Severity.NOTE]
-    assert warnings == ["reset.stale-guests", "reset.storage-detached", "reset.cluster-data-deleted"]
+    assert warnings == [
+        "reset.stale-guests",
+        "reset.storage-detached",
+        "reset.cluster-data-deleted",
+        "reset.secrets-kept",
+    ]
     assert planned(facts).steps[0].argv[4:] == ("pve05", "--stale-guests", "100", "--detach-storages", "nas")
 
 

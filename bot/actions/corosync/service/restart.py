@@ -252,8 +252,8 @@ FIND_CAUSE = Text(
     "corosync and then start it: /pve-cluster corosync stop --node NODE"
 )
 MANUAL_FIX = Text(
-    "A QDevice would preserve quorum: /pve-cluster help qdevice. Otherwise, make sure that there are no HA "
-    "resources and nothing is writing to /etc/pve, then run on {node}: systemctl restart corosync"
+    "A QDevice would preserve quorum: /pve-cluster help qdevice. Otherwise disarm HA, make sure that nothing "
+    "is writing to /etc/pve, then run on {node}: systemctl restart corosync"
 )
 MARGIN = Text(
     "During each restart, at least {least} of {present} votes {least:remains|remain}, {needed} needed",

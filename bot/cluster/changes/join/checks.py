@@ -216,7 +216,9 @@ def _check_guests(joining: JoinState) -> Iterator[Finding]:
     node, guests = joining.new_node, joining.facts.guests
     yield from require_fact(node, guests, messages.FACT_GUESTS)
     here = guests.by_node.get(node)
-    if here is not None and not here.mounted:
+    members = joining.facts.members.by_node.get(node)
+    is_half_joined = members is not None and bool(members.cluster)  # mounted but empty; refused for its leftovers
+    if here is not None and not here.mounted and not is_half_joined:
         yield blocker(messages.NO_PMXCFS.format(node=node), messages.START_PMXCFS.format(node=node))
     ids = sorted({id_ for each in here.by_node.values() for id_ in each}) if here else []
     if ids:

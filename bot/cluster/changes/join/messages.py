@@ -162,13 +162,16 @@ ONLINE_FIRST = Text(
 )
 ALREADY_MEMBER = Text("{node} is already a member of this cluster: /pve-cluster status")
 OTHER_ID = Text("Omit --nodeid to use a free ID")
-SET_CLOCK = Text("On both: chronyc tracking; systemctl restart chrony")
+SET_CLOCK = Text(
+    "Compare both with chronyc tracking, and repair the time source. On a member with HA resources, disarm HA before "
+    "systemctl restart chrony: a clock that jumps forward triggers the watchdog"
+)
 ADD_KEY = Text("On {member}, append this line to /root/.ssh/authorized_keys: {key}")
 USE_SSH = Text("Join over SSH instead: add --use_ssh")
-UPDATECERTS = Text("On {member}: pvecm updatecerts -f; systemctl restart pveproxy")
+UPDATECERTS = Text("On {member}: pvecm updatecerts -f; systemctl reload-or-restart pveproxy")
 OMIT_FINGERPRINT = Text("Omit --fingerprint to read it from the cluster, or use the node certificate's, not the CA's")
 CHECK_PVEPROXY = Text(
-    "Either pveproxy serves an old certificate (on {member}: systemctl restart pveproxy), or another host has "
+    "Either pveproxy serves an old certificate (on {member}: systemctl reload-or-restart pveproxy), or another host has "
     "that address"
 )
 OWN_BOT_KEY = Text("Give the bot a dedicated key (`key` in config.toml), restricted with from=")

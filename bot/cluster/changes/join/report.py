@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from enum import StrEnum
 
 from bot.cluster.certs.facts import NODE
+from bot.cluster.changes.join import lockout
 from bot.cluster.changes.join.facts import Args, Facts
 from bot.cluster.changes.join.state import JoinState
 from bot.cluster.changes.join.trust import key_comment
@@ -16,6 +17,8 @@ from bot.core.action import CodeBlock, Finding, Json, PerNode, Report, Severity
 from bot.core.i18n import Text, verbatim
 from bot.core.introspect import format_command
 
+# The last steps of a join (pve-cluster 9.1.6, Setup.pm, finish_join). Without the reload, proxied API calls return 596.
+_FINISH_JOIN = "pvecm updatecerts -f && systemctl reload-or-restart pvedaemon pveproxy"
 # Back up outside /etc/pve, which the join replaces.
 BACKUP_PATHS = {SHARED_CONF: "/root/corosync.conf.old"}
 
@@ -108,21 +111,34 @@ def _advice(now: JoinState, state: JoinProgress) -> Iterator[Finding]:
         ports = ", ".join(f"UDP {5405 + link}" for link in now.links)
         networks = ", ".join(str(link.network) for link in now.links.values() if link.network)
         yield Finding(
-            Severity.WARNING, BLOCKED.format(node=new, ports=ports), CHECK_NETWORK.format(networks=networks or "?")
+            Severity.WARNING,
+            BLOCKED.format(node=new, ports=ports),
+            CHECK_NETWORK.format(networks=networks or "?", command=_FINISH_JOIN),
         )
     if state in {JoinProgress.WAITING, JoinProgress.STRANGER}:
         yield Finding(Severity.WARNING, INCOMPLETE.format(node=new), RESET.format(node=new))
     if state is JoinProgress.UNSEEN:
         yield Finding(Severity.WARNING, LOGINS_FAIL.format(node=new), ON_CONSOLE.format(node=new))
+    yield from _warn_locked_out(now, state)
     if (
         state in {JoinProgress.LISTED, JoinProgress.WAITING, JoinProgress.UNSEEN}
         and new in now.views.ids
         and rest
         and not rest.quorate
     ):
-        yield Finding(Severity.BAD, QUORUM_LOST.format(node=new), EXPECTED.format(n=rest.total))
+        fix = RESET_THEN_EXPECTED if state is JoinProgress.WAITING else EXPECTED
+        yield Finding(Severity.BAD, QUORUM_LOST.format(node=new), fix.format(node=new, n=rest.total))
     if state in {JoinProgress.LISTED, JoinProgress.WAITING}:
         yield Finding(Severity.NOTE, LOCK)
+
+
+def _warn_locked_out(now: JoinState, state: JoinProgress) -> Iterator[Finding]:
+    new, logins = now.new_node, now.facts.logins
+    is_refused = new in logins.silent and logins.silent[new].code == "ssh.login-refused"
+    has_no_keys = new in logins.by_node and not logins.by_node[new].keys
+    is_stuck = state in {JoinProgress.WAITING, JoinProgress.STRANGER, JoinProgress.UNSEEN}
+    if is_stuck and (is_refused or has_no_keys) and (fix := lockout.restore_login(new, logins)):
+        yield Finding(Severity.WARNING, LOCKED_OUT.format(node=new), fix)
 
 
 def _leftover_trust(now: JoinState, number: int) -> Iterator[Finding]:
@@ -145,9 +161,7 @@ def _has_temporary_login(now: JoinState, number: int) -> bool:
 def _manual_commands(now: JoinState, state: JoinProgress) -> Iterator[CodeBlock]:
     """Offer commands for repairs that no action performs."""
     if state is JoinProgress.BARE:
-        yield CodeBlock(
-            RUN_ON.format(node=now.new_node), "pvecm updatecerts -f && systemctl restart pveproxy pvedaemon"
-        )
+        yield CodeBlock(RUN_ON.format(node=now.new_node), _FINISH_JOIN)
     if state is JoinProgress.KEY:
         files = now.facts.leftovers.by_node[now.new_node].files
         yield CodeBlock(
@@ -265,7 +279,9 @@ def _verify_usable(now: JoinState) -> Iterator[Finding]:
     if logins is None or not logins.has_bot:
         yield Finding(Severity.WARNING, NO_LOGIN.format(node=new))
     if own is None or NODE not in own.by_file:
-        yield Finding(Severity.WARNING, NO_CERTIFICATE.format(node=new), UPDATECERTS.format(node=new))
+        yield Finding(
+            Severity.WARNING, NO_CERTIFICATE.format(node=new), UPDATECERTS.format(node=new, command=_FINISH_JOIN)
+        )
 
 
 HEADLINES = {
@@ -298,13 +314,14 @@ BLOCKED = Text(
 )
 CHECK_NETWORK = Text(
     "Check firewalls and cabling on {networks}. Once fixed, corosync reconnects within seconds; then, on the "
-    "new node: pvecm updatecerts -f"
+    "new node: {command}"
 )
 QUORUM_LOST = Text(
     "The cluster lost quorum because it expects the vote of {node}: /etc/pve is read-only everywhere",
     code="join.quorum-lost",
 )
 EXPECTED = Text("Restore quorum with /pve-cluster expected {n}, then remove the node")
+RESET_THEN_EXPECTED = Text("Open the ports. Or reset {node} first, then restore quorum with `expected {n}`")
 LOCK = Text(
     "The next change may fail with “got lock request timeout”: a failed join's lock expires after 120 s",
     code="join.lock-held",
@@ -316,6 +333,11 @@ RESET = Text("Make it standalone before joining again: /pve-cluster reset {node}
 LOGINS_FAIL = Text(
     "SSH logins to {node} fail during a join until it is quorate, because authorized_keys is in /etc/pve",
     code="join.login-unavailable",
+)
+LOCKED_OUT = Text(
+    "Root has no authorized SSH keys on {node} until it is quorate or reset. The bot can reach it only over an open "
+    "connection, which ends after 10 idle minutes or a restart",
+    code="join.locked-out",
 )
 ON_CONSOLE = Text("Wait a minute before retrying, because sshd penalizes failed logins. Or use the console of {node}")
 TRUST_LEFT = Text(
@@ -346,12 +368,12 @@ MAY_BE_BEHIND = Text(
     code="join.result-peer-unreachable",
 )
 COPY_CONF = Text(
-    "Before it reconnects, or if it stays isolated, copy /etc/corosync/corosync.conf from {other}, then on "
-    "{node}: systemctl restart corosync pve-cluster"
+    "Only while {node} is outside the cluster: copy /etc/corosync/corosync.conf from {other} to it, then run there: "
+    "systemctl restart corosync pve-cluster"
 )
 READ_ONLY = Text("/etc/pve cannot be written on {node} yet", code="join.result-pmxcfs-read-only")
 NO_LOGIN = Text(
     "The bot's key is not in authorized_keys on {node}: new logins will fail", code="join.result-bot-key-missing"
 )
 NO_CERTIFICATE = Text("{node} has no certificate yet", code="join.result-certificate-missing")
-UPDATECERTS = Text("If it persists, on {node}: pvecm updatecerts -f")
+UPDATECERTS = Text("If it persists, on {node}: {command}")

@@ -36,7 +36,8 @@ def link_too_high(root: Section) -> Iterator[LintIssue]:
 def one_link(root: Section) -> Iterator[LintIssue]:
     nodes = list(root.sections("nodelist", "node"))
     if len(nodes) > 1 and len(_links(root)) == 1:
-        yield LintIssue("one-link", nodes[0].line, Severity.NOTE, ONE_LINK, ONE_LINK_FIX)
+        free = 0 if _links(root) == [1] else 1
+        yield LintIssue("one-link", nodes[0].line, Severity.NOTE, ONE_LINK, ONE_LINK_FIX.format(link=free))
 
 
 def mixed_families(root: Section) -> Iterator[LintIssue]:
@@ -134,7 +135,7 @@ ONE_LINK = Text(
     "only one link is configured: if it fails, quorum is lost and HA nodes are fenced", code="conf.single-link"
 )
 ONE_LINK_FIX = Text(
-    "Add `ring1_addr` to every node and `interface {{ linknumber: 1 }}` to totem; it is applied live, without a restart"
+    "Add `ring{link}_addr` to every node and `interface {{ linknumber: {link} }}` to totem; it is applied live, without a restart"
 )
 MIXED = Text("link {link} mixes IPv4 and IPv6: corosync refuses the file", code="conf.mixed-address-families")
 MIXED_FIX = Text("Use one address family per link")

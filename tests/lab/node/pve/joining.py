@@ -8,6 +8,7 @@ import time
 from collections.abc import Iterator
 
 from .addresses import ip_of, own_ip
+from .base_files import EMPTY
 from .command import CommandError, echo
 from .files import AUTHKEY, CONF, DB, LOCAL_CONF, NODE, STATE, read, write
 from .guests import all_guests
@@ -89,6 +90,7 @@ def _enter() -> None:
     write(backup, b"\x1f\x8b")
     shutil.rmtree(DB, ignore_errors=True)
     write(f"{DB}/corosync.conf", read(LOCAL_CONF))
+    write(f"{DB}/{EMPTY}", "")
     if run_visible("systemctl", "start", "corosync", "pve-cluster"):
         raise CommandError("starting pve-cluster failed")
     echo("waiting for quorum...", end="")

@@ -3,6 +3,7 @@
 import os
 import time
 
+from .base_files import fill_if_empty
 from .certificates import OWN, make_own, make_root_ca
 from .command import CommandError, echo
 from .locks import lab_lock
@@ -36,6 +37,7 @@ def _becomes_quorate() -> bool:
 def update(*, is_forced: bool = False, is_silent: bool = False) -> None:
     """Create the CA and node certificate and merge SSH keys. `is_forced` replaces an existing certificate."""
     lock = lab_lock("certs")
+    fill_if_empty()
     shows = is_forced and not is_silent
     if shows:
         echo("(re)generate node files")
