@@ -126,6 +126,7 @@ FIELD_LABELS: Mapping[str, Text] = {
     "cluster": Text("Cluster"),
     "directory": Text("ACME directory"),
     "domain": Text("Domains"),
+    "drain": Text("Drain the node in any case"),
     "dry_run": Text("Dry run: only show the plan"),
     "fingerprint": Text("Fingerprint of the member's certificate"),
     "force": Text("Force"),
