@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
+from functools import cached_property
 from typing import TypeVar
 
 from bot.cluster.conf.model import CorosyncConf
@@ -11,6 +12,7 @@ from bot.cluster.ha import checks
 from bot.cluster.ha.clock import NO_CLOCKS
 from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.package import HaPackage
+from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.identity import Identity
@@ -115,6 +117,11 @@ class HaFacts:
     @property
     def rule_config(self) -> HaRules | None:
         return self._prefer_main_partition(self.rules)
+
+    @cached_property
+    def scheduler(self) -> HaScheduler:
+        config, rules = self.resource_config or HaResources(), self.rule_config or HaRules()
+        return HaScheduler(self.nodes, config, rules, self.state or Ha())
 
     def _prefer_main_partition(self, each: PerNode[T]) -> T | None:
         """Return an answer from the main partition, whose /etc/pve is current, or else any answer."""

@@ -67,7 +67,7 @@ def _split_files(output: CommandResult) -> tuple[str, str]:
         raise ParseError(f"line 1: {output.stdout[:80]!r}")
     listed, rrd = parts[1::2]
     if output.truncated or max(len(listed), len(rrd)) >= _LIMIT:
-        raise ParseError("truncated output")
+        raise ParseError(f"the output is too large (over {_LIMIT // 1000} kB)")
     return listed, rrd
 
 

@@ -23,6 +23,7 @@ class Resource:
         status: For example "running", "stopped" or "paused"; "unknown" if its node reports nothing.
         memory: The configured maximum, in bytes.
         cpus: The number of assigned CPUs.
+        used: The memory that it occupies, in bytes; 0 if unknown.
     """
 
     id: int
@@ -33,6 +34,7 @@ class Resource:
     memory: int
     cpus: float = 0
     lock: str = ""
+    used: int = field(default=0, kw_only=True, compare=False)
 
     @property
     def is_running(self) -> bool:
@@ -68,6 +70,7 @@ class Resources:
     """The guests, the online nodes, and in `rooms` the storage usage by node and storage ID."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("pvesh", "get", "/cluster/resources", "--output-format", "json")
+    MAX_BYTES: ClassVar[int] = 8 << 20
 
     guests: Mapping[int, Resource] = field(default_factory=dict)
     nodes: Mapping[NodeName, Capacity] = field(default_factory=dict)
@@ -102,6 +105,8 @@ def _parse_guest(row: Mapping[str, Any]) -> Resource:
         status=str(row.get("status", "unknown")),
         memory=int(row.get("maxmem", 0)),
         cpus=float(row.get("maxcpu", 0)),
+        # With a balloon driver, `mem` is the guest's own figure. Proxmox VE 9 adds the host's (qemu-server, vmstatus).
+        used=max(int(row.get("mem") or 0), int(row.get("memhost") or 0)),
         lock=str(row.get("lock", "")),
     )
 

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping, Sequence
+import re
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
 from bot.actions import load_actions
 from bot.cluster.operations.evacuate.facts import Args, Facts
+from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.resources import Resources
 from bot.commands import planner
 from bot.commands.gather import FactCollector
@@ -41,7 +43,10 @@ SHARED = ("nas",)
 
 @dataclass(frozen=True)
 class FakeGuest:
-    """A guest's API entry and configuration file. `answer` overrides its migration preconditions."""
+    """A guest's API entry and configuration file. `answer` overrides its migration preconditions.
+
+    The API is not asked about a guest with `config`, which is the whole of its configuration file.
+    """
 
     id: int
     kind: str = "qemu"
@@ -53,16 +58,31 @@ class FakeGuest:
     answer: Mapping[str, Any] = field(default_factory=dict)
     refuses: str = ""
     file: str = ""
+    config: str = ""
+    used_gib: float = 0
 
     @property
     def row(self) -> dict[str, Any]:
         status = self.status or ("running" if self.runs else "stopped")
-        size = {"maxmem": int(self.gib * GIB), "maxcpu": 2, "template": int(self.template)}
+        size = {
+            "maxmem": int(self.gib * GIB),
+            "mem": int(self.used_gib * GIB),
+            "maxcpu": 2,
+            "template": int(self.template),
+        }
         named = {"name": f"g{self.id}", "node": self.node, "status": status}
         return {"id": f"{self.kind}/{self.id}", "type": self.kind, "vmid": self.id, **named, **size}
 
     @property
+    def grepped(self) -> str:
+        path = f"/etc/pve/nodes/{self.node}/{'lxc' if self.kind == 'lxc' else 'qemu-server'}/{self.id}.conf"
+        lines = (self.config or self.file).splitlines()
+        return "".join(f"{path}:{line}\n" for line in lines if re.match(GuestConfigs.argv()[-1], line))
+
+    @property
     def told(self) -> str:
+        if self.config:
+            return f"guest {self.kind} {self.id} -\n"
         others = {node: {} for node in THREE.nodes if node != self.node}
         of_vm = {"running": int(self.runs), "not_allowed_nodes": others, "local_disks": [], "local_resources": []}
         own = of_vm if self.kind == "qemu" else {}
@@ -79,8 +99,10 @@ class EvacuationNodes:
         memory_gib: The (total, used) memory of each node.
         files: File contents, keyed as in `HA_FILES`.
         rules: The content of rules.cfg.
-        free_gib: The free space of every storage.
+        free_gib: The free space of every storage, and `used_gib` the rest.
         silent: The unreachable nodes.
+        answers: Other output, by node and command.
+        inactive: The (node, storage) pairs that pvestatd does not publish.
         mute: Commands that contain this text get no answer.
     """
 
@@ -94,6 +116,9 @@ class EvacuationNodes:
     free_gib: float = 500
     silent: frozenset[str] = frozenset()
     mute: str = ""
+    answers: Mapping[tuple[str, tuple[str, ...]], str] = field(default_factory=dict)
+    inactive: Collection[tuple[str, str]] = ()
+    used_gib: float = 0
     cluster: SimulatedCluster = field(
         default_factory=lambda: SimulatedCluster(ClusterState(THREE), blemishes=Defects())
     )
@@ -106,7 +131,7 @@ class EvacuationNodes:
         words = " ".join(call.argv)
         if call.node in self.silent or (self.mute and self.mute in words):
             return NodeUnreachableError(verbatim("no route"))
-        own = self._own(words)
+        own = self.answers.get((call.node, call.argv), self._own(words))
         if own is not None:
             return CommandResult(call.node, 0, own)
         said = self.cluster.run(str(call.node), call.argv)
@@ -120,6 +145,8 @@ class EvacuationNodes:
             own = [guest for guest in self.guests if guest.node == node]
             own = [guest for guest in own if not bounds or guest.id in range(*map(int, bounds))]
             return "".join(guest.told for guest in own) + f"all {len(own)}\n"
+        if words.startswith(" ".join(GuestConfigs.argv())):
+            return "".join(guest.grepped for guest in self.guests if f"/etc/pve/nodes/{guest.node}" in words.split())
         if "migration-settings" in words:
             return self.settings
         if "rules.cfg" in words:
@@ -141,9 +168,14 @@ class EvacuationNodes:
         ]
 
     def _storages(self) -> list[dict[str, Any]]:
-        size = {"status": "available", "maxdisk": int(self.free_gib * GIB), "disk": 0}
+        size = {
+            "status": "available",
+            "maxdisk": int((self.free_gib + self.used_gib) * GIB),
+            "disk": int(self.used_gib * GIB),
+        }
         return [
-            {"type": "storage", "storage": name, "node": node, "shared": int(name in SHARED), **size}
+            {"type": "storage", "storage": name, "node": node, "shared": int(name in SHARED)}
+            | ({"status": "unknown"} if (node, name) in self.inactive else size)
             for name in ("local", "local-lvm", "tank", "pool", "nas", "fast")
             for node in self.memory_gib
             if name != "fast" or node != "pve03"

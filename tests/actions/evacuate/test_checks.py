@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 from hypothesis import settings
 
-from bot.cluster.operations.evacuate import checks, refusals
+from bot.cluster.operations.evacuate import checks, refusals, scripts
 from bot.cluster.operations.evacuate.checks import OTHERS_CAN_MOVE
 from bot.core.action import Severity
 from bot.core.i18n import Text
@@ -40,8 +40,12 @@ def homes(*guests: FakeGuest, line: str = "evacuate pve01", **more: Any) -> dict
     """The target of each guest, by its steps."""
     found: dict[int, str] = {}
     for step in build_plan(gather_facts(*guests, **more), line).steps:
-        target, *names = step.argv[4:] if step.argv[0] == "sh" else (step.argv[3], step.argv[2])
-        found |= {int(word.rpartition(":")[2]): target for word in names}
+        if step.argv[0] != "sh":
+            found[int(step.argv[2])] = step.argv[3]
+        elif step.argv[3] == scripts.RETRY_NAME:
+            found[int(step.argv[5])] = step.argv[6]
+        elif step.argv[3] == scripts.PROBE_NAME:
+            found |= {int(sid.partition(":")[2]): step.argv[4] for sid in step.argv[5:]}
     return found
 
 

@@ -33,7 +33,7 @@ def refusals(facts):
 def test_a_replica_needs_no_second_copy(guest):
     facts = gather_facts(guest, files={"jobs": JOB}, settings=SYNCED, free_gib=400)
     assert alarms(facts) == {}
-    assert build_plan(facts).steps[0].argv[1:4] == ("migrate", "100", "pve02")
+    assert build_plan(facts).steps[-1].argv[5:7] == ("100", "pve02")
 
 
 @pytest.mark.parametrize(

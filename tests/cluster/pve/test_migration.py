@@ -83,7 +83,7 @@ def test_a_virtual_machine_is_told_as_proxmox_answers() -> None:
         lock="backup",
         runs=True,
         allowed=frozenset({PVE02}),
-        forbidden={NodeName("pve03"): "fast, vm:7"},
+        forbidden={NodeName("pve03"): "fast"},
         disks=(
             Disk("local-lvm:vm-100-disk-0", 7, in_snapshot=True),
             Disk("local-lvm:vm-100-state-a", 2),
@@ -99,7 +99,10 @@ def test_of_a_container_its_file_says_the_rest() -> None:
         f"guest lxc 7 0\n{text}\n|mp0: /srv,mp=/srv\n|mp1: /net,mp=/net,shared=1\n|dev0: /dev/kvm\n|[old]\n|rootfs: tank:x"
     )
     assert (found.runs, found.allowed) == (True, frozenset({PVE02}))
-    assert found.disks == (Disk("local-lvm:vm-7-disk-0", 8 * 1024**3), Disk("tank:x", in_snapshot=True))
+    assert found.disks == (
+        Disk("local-lvm:vm-7-disk-0", 8 * 1024**3),
+        Disk("tank:x", in_snapshot=True, is_attached=False),
+    )
     assert (found.mounts, found.wants) == (("mp0 (/srv)",), ("/dev/kvm",))
 
 

@@ -5,12 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from bot.cluster.operations import overrides
 from bot.cluster.operations.evacuate import refusals
 from bot.cluster.operations.evacuate.facts import Args, Evacuation, Facts, Guest
 from bot.cluster.operations.evacuate.messages import format_gib, format_guests, guest_count
 from bot.cluster.operations.evacuate.obstacles import affinity_group, guest_obstacles, would_fail_back
 from bot.cluster.operations.evacuate.placement import MAX_GUESTS, Placement, place_guests
-from bot.cluster.operations.evacuate.transfer import UNKNOWN_SIZE_H, copied_disks, has_replica, unsized_disks
+from bot.cluster.placement import checks as fit
+from bot.cluster.placement import risks
+from bot.cluster.placement.messages import DETAIL as DETAIL  # noqa: PLC0414
+from bot.cluster.placement.transfer import UNKNOWN_SIZE_H, copied_disks, has_replica, unsized_disks
 from bot.cluster.pve import protected
 from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.resources import LXC
@@ -22,25 +26,24 @@ _BlockedGuest = tuple[Text, Guest, str | Text]
 
 
 def check_memory(plan: Placement) -> Iterator[Finding]:
-    """Refuse if a target's free memory is below the configured memory of the running guests it receives."""
-    for target in plan.evac.targets:
-        if plan.free_bytes(target) < 0:
-            room = plan.evac.resources.nodes[target]
-            needed, free = format_gib(plan.needed_bytes(target)), format_gib(max(0, room.memory - room.used))
-            yield blocker(refusals.TOO_LITTLE_MEMORY.format(target=target, needed=needed, free=free), FREE_MEMORY)
+    """Refuse if a target has less memory free than the running guests that it receives are expected to use."""
+    for target in plan.receivers:
+        yield from (replace(finding, fix=FREE_MEMORY) for finding in fit.check_memory(plan.intake(target)))
 
 
 def headroom_findings(plan: Placement) -> Iterator[Finding]:
     """Describe the guests that each target receives and its remaining capacity."""
-    for target in plan.evac.targets:
-        if coming := plan.arriving(target):
-            yield _headroom(plan, target, len(coming))
+    for target in plan.receivers:
+        headroom = _headroom(plan, target, len(plan.arriving(target)))
+        yield headroom
+        if headroom.level is Severity.NOTE:
+            yield from fit.check_memory_limits(plan.intake(target))
 
 
 def _headroom(plan: Placement, target: NodeName, count: int) -> Finding:
     room, residents = (
         plan.evac.resources.nodes[target],
-        [resident for resident in plan.evac.resources.on(target) if resident.is_running],
+        [resident for resident in plan.evac.model.residents(target) if resident.is_running],
     )
     coming = [guest for guest in plan.arriving(target) if guest.runs]
     promised = sum(resident.memory for resident in residents) + sum(guest.memory for guest in coming)
@@ -49,7 +52,7 @@ def _headroom(plan: Placement, target: NodeName, count: int) -> Finding:
     filled = text.format(
         target=target,
         guests=guest_count(count),
-        left=format_gib(plan.free_bytes(target)),
+        left=format_gib(max(0, plan.free_bytes(target))),
         memory=format_gib(room.memory),
         promised=format_gib(promised),
         given=cpus,
@@ -74,7 +77,7 @@ def describe_impact(plan: Placement) -> Iterator[Finding]:
         yield Finding(Severity.NOTE, STOPPED.format(guests=format_guests(stopped)))
     yield from _disk_copy_warnings(plan)
     yield from _unverified_warnings(plan)
-    yield from _warn_older_target(plan)
+    yield from _risk_warnings(plan)
     if turned := [guest for guest in moving if any(job.guest == guest.id for job in evac.replication.jobs)]:
         yield Finding(Severity.NOTE, REPLICATION_REVERSES.format(guests=format_guests(turned), node=evac.node))
     if by_ha := [guest for guest in moving if guest.is_ha]:
@@ -83,23 +86,22 @@ def describe_impact(plan: Placement) -> Iterator[Finding]:
 
 def _disk_copy_warnings(plan: Placement) -> Iterator[Finding]:
     evac = plan.evac
-    sizes = {guest.id: sum(disk.size for disk in copied_disks(evac, guest, target)) for guest, target in plan.moves}
+    sizes = {
+        guest.id: sum(disk.size for disk in copied_disks(evac.model, guest, target)) for guest, target in plan.moves
+    }
     if copied := [guest for guest, _ in plan.moves if sizes[guest.id]]:
         yield Finding(
             Severity.WARNING, DISKS_COPIED.format(guests=format_guests(copied), size=format_gib(sum(sizes.values())))
         )
-    for target in evac.targets:
-        for storage, size in plan.overfilled(target, count_thin=True).items():
-            free = format_gib(evac.resources.rooms[target, storage].free)
-            text = THIN_OVERCOMMITTED.format(storage=storage, target=target, free=free, size=format_gib(size))
-            yield Finding(Severity.WARNING, text, CHECK_USAGE)
+    for target in plan.receivers:
+        yield from fit.check_thin_space(plan.intake(target))
 
 
 def _unverified_warnings(plan: Placement) -> Iterator[Finding]:
     evac = plan.evac
-    if unsized := [disk.volume for guest, _ in plan.moves for disk in unsized_disks(evac, guest)]:
+    if unsized := [disk.volume for guest, _ in plan.moves for disk in unsized_disks(evac.model, guest)]:
         yield Finding(Severity.WARNING, UNKNOWN_SIZE.format(disks=", ".join(unsized), hours=UNKNOWN_SIZE_H))
-    replicated = [guest for guest, target in plan.moves if has_replica(evac, guest, target)]
+    replicated = [guest for guest, target in plan.moves if has_replica(evac.model, guest, target)]
     if replicated and evac.settings.synced is None:
         text = REPLICA_UNVERIFIED.format(guests=format_guests(replicated))
         yield Finding(Severity.WARNING, text, CHECK_REPLICATION.format(node=evac.node))
@@ -107,10 +109,11 @@ def _unverified_warnings(plan: Placement) -> Iterator[Finding]:
         yield Finding(Severity.NOTE, SETTINGS_UNREAD.format(why=reason))
 
 
-def _warn_older_target(plan: Placement) -> Iterator[Finding]:
-    found = [(guest, target) for guest, target in plan.moves if guest.migrates_live and plan.evac.is_older(target)]
-    if older := [f"{guest.label} ({target})" for guest, target in found]:
-        yield Finding(Severity.WARNING, OLDER_TARGET.format(node=plan.evac.node, guests=", ".join(older)), UPGRADE)
+def _risk_warnings(plan: Placement) -> Iterator[Finding]:
+    evac = plan.evac
+    moves = [(guest, evac.node, target) for guest, _ in plan.moves for target in plan.destinations[guest.id]]
+    yield from fit.check_moves(evac.model, moves)
+    yield from fit.check_balancer(evac.model)
 
 
 def suggest_maintenance(evac: Evacuation) -> Iterator[Finding]:
@@ -123,11 +126,12 @@ def suggest_maintenance(evac: Evacuation) -> Iterator[Finding]:
 
 def check(args: Args, facts: Facts) -> list[Finding]:
     evac = facts.of(args)
-    return check_source(evac) or [
+    found = check_source(evac) or [
         *check_args(evac),
         *check_targets(evac),
         *(_check_guests(evac) if evac.leaving else [_nothing_to_move(evac)]),
     ]
+    return overrides.with_offer(found, "evacuate", args)
 
 
 def check_source(evac: Evacuation) -> list[Finding]:
@@ -211,7 +215,8 @@ def _check_guests(evac: Evacuation) -> list[Finding]:
     plan = place_guests(evac)
     stuck = [*blocked_guests(plan), *_failing_back_guests(plan)]
     blockers = blocked_findings(evac, stuck)
-    staying = [guest for _, guest, _ in stuck]
+    accepted = plan.cramped if overrides.accepts(evac.args.accept, overrides.SPACE) else {}
+    staying = [guest for _, guest, _ in stuck if guest.id not in accepted]
     if evac.ha_master_problem and (managed := [guest for guest in evac.leaving if guest.is_ha]):
         blockers.append(replace(evac.ha_master_problem, blocks=True))
         staying += managed
@@ -231,7 +236,17 @@ def blocked_guests(plan: Placement) -> list[_BlockedGuest]:
 
 
 def blocked_findings(evac: Evacuation, stuck: list[_BlockedGuest]) -> list[Finding]:
-    return [_blocked_finding(evac, text, found) for text, found in _group_by_reason(stuck)]
+    """Return one refusal for each reason. One for lack of space rests on an estimate, so it can be overridden."""
+    unplaced = [entry for entry in stuck if entry[0].code == refusals.NO_ELIGIBLE_TARGET.code]
+    cramped = place_guests(evac).cramped if unplaced else {}
+    lacks_only_space = all(guest.id in cramped for _, guest, _ in unplaced)
+    found = (_blocked_finding(evac, text, entries) for text, entries in _group_by_reason(stuck))
+    return [
+        replace(finding, override=overrides.SPACE)
+        if lacks_only_space and finding.code == refusals.NO_ELIGIBLE_TARGET.code
+        else finding
+        for finding in found
+    ]
 
 
 def _immovable_guests(evac: Evacuation) -> Iterator[_BlockedGuest]:
@@ -247,8 +262,8 @@ def _failing_back_guests(plan: Placement) -> Iterator[_BlockedGuest]:
 
 def _unplaced_guests(plan: Placement) -> Iterator[_BlockedGuest]:
     for guest in plan.evac.leaving:
-        if guest.id in plan.without:
-            yield refusals.NO_ELIGIBLE_TARGET, guest, join_texts(plan.without[guest.id], "; ")
+        if reasons := plan.without.get(guest.id) or plan.cramped.get(guest.id):
+            yield refusals.NO_ELIGIBLE_TARGET, guest, join_texts(reasons, "; ")
 
 
 def _group_by_reason(stuck: list[_BlockedGuest]) -> Iterator[tuple[Text, list[_BlockedGuest]]]:
@@ -304,11 +319,7 @@ UNKNOWN_SIZE = Text(
     "These local disks of unknown size also migrate: {disks}. Free space for them was not checked; each such guest is allowed {hours} h more",
     code="evacuate.disk-size-unknown",
 )
-THIN_OVERCOMMITTED = Text(
-    "Storage {storage} on {target} has {free} free and receives disks of up to {size}. It fills up if the thin volumes hold too much data",
-    code="evacuate.storage-overcommitted",
-)
-CHECK_USAGE = Text("Check their actual usage before approving")
+THIN_OVERCOMMITTED, CHECK_USAGE = fit.THIN_OVERCOMMITTED, fit.CHECK_USAGE
 REPLICA_UNVERIFIED = Text(
     "The replication state is unavailable. Without a replica on the target, these guests' disks are copied in full: {guests}",
     code="evacuate.replica-not-checked",
@@ -318,11 +329,7 @@ SETTINGS_UNREAD = Text(
     "Not checked: bandwidth limits, replication state and containers' unused volumes. {why}",
     code="evacuate.settings-not-checked",
 )
-OLDER_TARGET = Text(
-    "Live migration from {node} to an older Proxmox VE may fail and stop the evacuation: {guests}",
-    code="evacuate.older-target",
-)
-UPGRADE = Text("Upgrade the targets first, or stop the guests to migrate them offline")
+OLDER_TARGET, UPGRADE = risks.OLDER_TARGET, risks.FIXES[risks.OLDER_TARGET.code]
 REPLICATION_REVERSES = Text(
     "These guests migrate to their replication target, then replicate back to {node}: {guests}",
     code="evacuate.replication-reversed",
@@ -343,7 +350,6 @@ LEAVE = Text("/pve-cluster maintenance leave {target}")
 START_ONE = Text("Bring another node online first")
 OTHERS_CAN_MOVE = Text("The other guests can migrate if these stay on {node}", code="evacuate.partial-possible")
 COMMAND = Text("/pve-cluster {line}")
-DETAIL = Text("{guest} ({why})")
 WHICH_GUESTS = Text("the guest list")
 WHICH_OBSTACLES = Text("the migration preconditions")
 WHICH_NODES = Text("the node list")
@@ -364,6 +370,9 @@ FIXES = {
         "or pct unlock ID"
     ),
     refusals.PRECONDITIONS_UNKNOWN.code: Text("On the node: pvesh get /nodes/NODE/qemu/ID/migrate (containers: lxc)"),
+    refusals.FAILED.code: Text(
+        "Fix the cause first, which for io-error is often a full storage: /pve-cluster diagnose"
+    ),
     refusals.STATE_UNKNOWN.code: Text("On the node: systemctl status pvestatd"),
     refusals.DEVICES.code: Text(
         "Remove the devices, use resource mappings, or stop the guest and exclude it with --keep"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from functools import cached_property
 
 from bot.cluster.conf.model import CorosyncConf
@@ -10,21 +10,29 @@ from bot.cluster.ha.checks import master_problem
 from bot.cluster.ha.clock import NO_CLOCKS
 from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.package import HaPackage
+from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.ha.status import Ha
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations.overrides import AcceptedRisks
+from bot.cluster.placement import facts as placement
+from bot.cluster.placement.facts import PlacementFacts
+from bot.cluster.placement.guest import Guest
+from bot.cluster.placement.model import ClusterModel
 from bot.cluster.pve.args import GuestIds, NodeNames
+from bot.cluster.pve.guest_needs import Disk
 from bot.cluster.pve.members import Members
-from bot.cluster.pve.migration import Disk, GuestConditions, MoveConditions
+from bot.cluster.pve.migration import MoveConditions
 from bot.cluster.pve.migration_settings import MigrationSettings
 from bot.cluster.pve.replication import Replication
-from bot.cluster.pve.resources import QEMU, Resource, Resources
+from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.storages import Storage, Storages
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, ApprovedPreconditions, Finding, FollowupReads, PerNode, ProtectedGuests
 from bot.core.names import NodeName
+
+__all__ = ["Args", "Evacuation", "Facts", "Guest", "followup_facts"]
 
 
 @dataclass(frozen=True)
@@ -53,6 +61,7 @@ class Facts:
     ha_packages: PerNode[HaPackage] = field(default_factory=lambda: PerNode({}, {}))
     protected: ProtectedGuests = field(default_factory=ProtectedGuests)
     approved: ApprovedPreconditions = field(default_factory=ApprovedPreconditions)
+    placement: PlacementFacts = field(default_factory=PlacementFacts)
 
     def of(self, args: Args) -> Evacuation:
         return Evacuation(args, self)
@@ -60,9 +69,11 @@ class Facts:
 
 def followup_facts(args: Args, facts: Facts) -> FollowupReads:
     """Request guest details from the source node if it is online. Only it knows which guests are running."""
-    if args.node not in facts.of(args).views.ring:
+    views = facts.of(args).views
+    if args.node not in views.ring:
         return {}
     return {
+        **placement.followup_facts(views, guests_of=args.node),
         "resources": {args.node: Resources.ARGV},
         "conditions": {args.node: MoveConditions.argv(args.node)},
         "settings": {args.node: MigrationSettings.argv(args.node)},
@@ -70,60 +81,18 @@ def followup_facts(args: Args, facts: Facts) -> FollowupReads:
 
 
 @dataclass(frozen=True)
-class Guest:
-    """A guest on the source node.
+class Evacuation:
+    """The facts as seen from the source node, `args.node`.
 
     Attributes:
-        resource: The API's entry, or None if only the configuration file exists.
-        is_in_ha: Whether the guest is listed in the HA resources.
-        is_ha: Whether HA also manages the guest, so that only HA may migrate it.
+        preferred: Of equally safe targets, these are used first.
+        by_maintenance: Whether HA guests leave because the node enters maintenance, so that HA chooses their targets.
     """
-
-    conditions: GuestConditions
-    resource: Resource | None
-    is_in_ha: bool = False
-    is_ha: bool = False
-
-    @property
-    def id(self) -> int:
-        return self.conditions.id
-
-    @property
-    def kind(self) -> str:
-        return self.conditions.kind
-
-    @property
-    def sid(self) -> str:
-        """The HA service ID."""
-        return f"{'vm' if self.kind == QEMU else 'ct'}:{self.id}"
-
-    @property
-    def runs(self) -> bool:
-        return self.conditions.runs or (self.resource is not None and self.resource.is_running)
-
-    @property
-    def migrates_live(self) -> bool:
-        """Whether the guest keeps running during migration. Containers restart instead."""
-        return self.kind == QEMU and self.runs
-
-    @property
-    def memory(self) -> int:
-        """The configured memory in bytes."""
-        return self.resource.memory if self.resource else 0
-
-    @property
-    def label(self) -> str:
-        name = self.resource.name if self.resource else ""
-        return f"{self.id} {name}".strip()
-
-
-@dataclass(frozen=True)
-class Evacuation:
-    """The facts as seen from the source node, `args.node`. Of equally safe targets, `preferred` ones are used first."""
 
     args: Args
     facts: Facts
     preferred: frozenset[NodeName] = frozenset()
+    by_maintenance: bool = False
 
     @property
     def node(self) -> NodeName:
@@ -166,15 +135,31 @@ class Evacuation:
         return self.facts.services.by_node.get(self.node) or HaResources()
 
     @cached_property
+    def model(self) -> ClusterModel:
+        facts = self.facts
+        ha = HaScheduler(tuple(self.views.ids), self.services, facts.rules.by_node.get(self.node) or HaRules(), self.ha)
+        return ClusterModel(
+            self.resources,
+            self.storages,
+            self.replication,
+            ha,
+            facts.placement,
+            facts.versions,
+            facts.conditions,
+            facts.settings,
+        )
+
+    @property
     def rules(self) -> HaRules:
-        return self.facts.rules.by_node.get(self.node) or HaRules()
+        """The HA rules in effect."""
+        return self.model.ha.rules
 
     @cached_property
     def storages(self) -> Storages:
         return self.facts.storages.by_node.get(self.node) or Storages()
 
     def storage_of(self, disk: Disk) -> Storage:
-        return self.storages.by_id.get(disk.storage, Storage(""))
+        return self.model.storage_of(disk)
 
     @cached_property
     def settings(self) -> MigrationSettings:
@@ -187,17 +172,7 @@ class Evacuation:
     @cached_property
     def guests(self) -> tuple[Guest, ...]:
         """All guests on the source node, in VMID order."""
-        known = self.facts.conditions.by_node.get(self.node) or MoveConditions()
-        return tuple(self._guest(known.by_id[id_]) for id_ in sorted(known.by_id))
-
-    def _guest(self, conditions: GuestConditions) -> Guest:
-        if conditions.kind != QEMU:  # the API lists a VM's detached disks itself
-            known = {disk.volume for disk in conditions.disks}
-            unused = (Disk(volume) for volume in self.settings.unused.get(conditions.id, ()) if volume not in known)
-            conditions = replace(conditions, disks=(*conditions.disks, *unused))
-        guest = Guest(conditions, self.resources.guests.get(conditions.id))
-        sid = guest.sid
-        return replace(guest, is_in_ha=sid in self.services.by_sid, is_ha=self.services.manages(sid))
+        return self.model.reported_guests(self.node)
 
     @cached_property
     def base_volumes(self) -> frozenset[str]:
@@ -222,18 +197,17 @@ class Evacuation:
         return self.ha.nodes.get(node) == "maintenance"
 
     def is_older(self, node: NodeName) -> bool:
-        """Return whether the node is known to run an older Proxmox VE than the source.
+        return self.model.is_older(node, than=self.node)
 
-        Live migration to an older version may fail (qm(1), Live Migration).
-        """
-        known = self.facts.versions.by_node
-        return node in known and self.node in known and known[node].release < known[self.node].release
+    @cached_property
+    def others(self) -> tuple[NodeName, ...]:
+        """The other nodes that are online, report their memory and are not in maintenance."""
+        return tuple(sorted(name for name in self.views.ids if name != self.node and self.accepts_guests(name)))
 
     @cached_property
     def targets(self) -> tuple[NodeName, ...]:
-        """The nodes allowed by `--to` that are online, report their memory and are not in maintenance."""
-        wanted = self.args.to.names if self.args.to else tuple(self.views.ids)
-        return tuple(sorted(name for name in wanted if name != self.node and self.accepts_guests(name)))
+        """Those of `others` that `--to` allows."""
+        return tuple(name for name in self.others if not self.args.to or name in self.args.to.names)
 
     def is_online(self, node: NodeName) -> bool:
         return bool(self.views.online(node)) and node in self.resources.nodes

@@ -1,26 +1,5 @@
 """Formatting of sizes and guest lists for evacuation messages."""
 
-from __future__ import annotations
+from bot.cluster.placement.messages import GIB, GUEST_COUNT, format_gib, format_guests, guest_count
 
-from collections.abc import Iterable
-
-from bot.cluster.operations.evacuate.facts import Guest
-from bot.core.i18n import Text
-
-_GIB = 1024**3
-
-
-def format_gib(size: float) -> Text:
-    return GIB.format(size=size / _GIB)
-
-
-def format_guests(guests: Iterable[Guest]) -> str:
-    return ", ".join(guest.label for guest in guests)
-
-
-def guest_count(count: int) -> Text:
-    return GUEST_COUNT.format(n=count)
-
-
-GIB = Text("{size} GiB")
-GUEST_COUNT = Text("{n} {n:guest|guests}")
+__all__ = ["GIB", "GUEST_COUNT", "format_gib", "format_guests", "guest_count"]

@@ -6,16 +6,22 @@ matters where it would get the plan refused.
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
-from functools import reduce
+from functools import cached_property, reduce
 from itertools import accumulate
 
-from bot.cluster.ha.config import Affinity
 from bot.cluster.operations.evacuate.facts import Evacuation, Guest
-from bot.cluster.operations.evacuate.obstacles import affinity_group, guest_obstacles, ha_priority, target_obstacle
-from bot.cluster.operations.evacuate.transfer import copied_disks, is_thin
+from bot.cluster.operations.evacuate.obstacles import (
+    BY_RULE,
+    affinity_group,
+    guest_obstacles,
+    ha_priority,
+    target_obstacle,
+)
+from bot.cluster.placement.capacity import Intake
+from bot.cluster.placement.risks import OLDER_TARGET, find_risks
+from bot.cluster.placement.transfer import copied_disks
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -31,13 +37,15 @@ class Placement:
     Attributes:
         homes: The target of each placed guest, by VMID.
         without: For each unplaced guest, the reason why each target rejects it.
+        cramped: Likewise for each guest that was placed although its disks fit nowhere, which `--accept` can allow.
     """
 
     evac: Evacuation
     homes: Mapping[int, NodeName] = field(default_factory=dict)
     without: Mapping[int, tuple[Text, ...]] = field(default_factory=dict)
+    cramped: Mapping[int, tuple[Text, ...]] = field(default_factory=dict)
 
-    @property
+    @cached_property
     def moves(self) -> tuple[tuple[Guest, NodeName], ...]:
         return tuple((guest, self.homes[guest.id]) for guest in self.evac.leaving if guest.id in self.homes)
 
@@ -47,107 +55,119 @@ class Placement:
         groups = (group for group in _groups(self.evac) if group[0].id in self.homes)
         return tuple((group, self.homes[group[0].id]) for group in groups)
 
+    @property
+    def receivers(self) -> tuple[NodeName, ...]:
+        return tuple(sorted(set(self.homes.values())))
+
+    @property
+    def storages(self) -> tuple[str, ...]:
+        """The storages that the leaving guests use, whether or not they can migrate."""
+        return tuple(sorted({storage for guest in self.evac.leaving for storage in guest.storages}))
+
+    @cached_property
+    def destinations(self) -> dict[int, tuple[NodeName, ...]]:
+        """The nodes on which each placed guest may end up: its target, or all that HA may choose."""
+        ha, others = self.evac.model.ha, self.evac.others
+        return {
+            guest.id: ha.candidates(guest.sid, others) if self._ha_chooses(guest) else (target,)
+            for guest, target in self.moves
+        }
+
     def arriving(self, target: NodeName) -> tuple[Guest, ...]:
         return tuple(guest for guest, home in self.moves if home == target)
 
+    def intake(self, target: NodeName) -> Intake:
+        return Intake(self.evac.model, target, self.arriving(target))
+
     def needed_bytes(self, target: NodeName) -> int:
-        """Return the configured memory of the running guests assigned to the target."""
-        return sum(guest.memory for guest in self.arriving(target) if guest.runs)
+        """Return the memory that the running guests assigned to the target are expected to use."""
+        return self.intake(target).expected_memory
 
     def free_bytes(self, target: NodeName) -> int:
         """Return the target's free memory after the migrations. A negative value gets the plan refused."""
-        room = self.evac.resources.nodes[target]
-        return room.memory - room.used - self.needed_bytes(target)
-
-    def place(self, group: GuestGroup) -> Placement:
-        reasons = {target: self._obstacle(group, target) for target in self.evac.targets}
-        eligible = [target for target, reason in reasons.items() if reason is None]
-        if not eligible:
-            found = tuple(reason for reason in reasons.values() if reason)
-            return replace(self, without={**self.without, **dict.fromkeys((guest.id for guest in group), found)})
-        return self._assign(group, min(eligible, key=lambda target: self._sort_key(group, target)))
-
-    def _assign(self, group: GuestGroup, target: NodeName) -> Placement:
-        return replace(self, homes={**self.homes, **dict.fromkeys((guest.id for guest in group), target)})
-
-    def _sort_key(self, group: GuestGroup, target: NodeName) -> tuple[int, bool, bool, bool, bool, int, NodeName]:
-        """Rank a target for a group; the lowest key wins.
-
-        The criteria are, in order: HA priority, enough free memory now, enough storage, no overcommit or live
-        migration to an older version, a preferred target, and the most uncommitted memory. Stopped guests are placed
-        as if all guests were running.
-        """
-        wanted = sum(ha_priority(self.evac, guest, target) for guest in group)
-        left = self._uncommitted_bytes(target, stopped_too=not _any_running(group))
-        is_risky = self.evac.is_older(target) and any(guest.migrates_live for guest in group)
-        is_worse = is_risky or left < sum(guest.memory for guest in group)
-        placed = self._assign(group, target)
-        may_not_fit = any(placed._overfilled_by(guest, target, count_thin=True) for guest in group)
-        return (
-            -wanted,
-            placed.free_bytes(target) < 0,
-            may_not_fit,
-            is_worse,
-            target not in self.evac.preferred,
-            -left,
-            target,
-        )
-
-    def _uncommitted_bytes(self, target: NodeName, *, stopped_too: bool) -> int:
-        resident = [guest.memory for guest in self.evac.resources.on(target) if guest.is_running or stopped_too]
-        coming = [guest.memory for guest in self.arriving(target) if guest.runs or stopped_too]
-        return self.evac.resources.nodes[target].memory - sum(resident) - sum(coming)
-
-    def _obstacle(self, group: GuestGroup, target: NodeName) -> Text | None:
-        """Return the first obstacle for any guest in the group, assuming the earlier ones are on the target."""
-        if not group:
-            return None
-        guest, *others = group
-        own = (
-            target_obstacle(self.evac, guest, target)
-            or self._storage_obstacle(guest, target)
-            or self._affinity_obstacle(guest, target)
-        )
-        return own or self._assign((guest,), target)._obstacle(tuple(others), target)
-
-    def _storage_obstacle(self, guest: Guest, target: NodeName) -> Text | None:
-        """Return an obstacle if the guest's disks do not fit next to those already assigned to the target."""
-        full = self._assign((guest,), target)._overfilled_by(guest, target, count_thin=False)
-        return STORAGE_FULL.format(target=target, storage=full[0]) if full else None
-
-    def _overfilled_by(self, guest: Guest, target: NodeName, *, count_thin: bool) -> list[str]:
-        own = {disk.storage for disk in copied_disks(self.evac, guest, target)}
-        return sorted(own.intersection(self.overfilled(target, count_thin=count_thin))) if own else []
+        return self.intake(target).free_memory - self.needed_bytes(target)
 
     def overfilled(self, target: NodeName, *, count_thin: bool) -> dict[str, int]:
         """Return the bytes needed on each storage of `target` that has fewer free."""
-        needed = Counter[str]()
-        for guest in self.arriving(target):
-            for disk in copied_disks(self.evac, guest, target):
-                if count_thin or not is_thin(self.evac, guest, disk):
-                    needed[disk.storage] += disk.size
-        rooms = self.evac.resources.rooms
-        return {storage: size for storage, size in sorted(needed.items()) if size > rooms[target, storage].free}
+        return {item.storage: item.needed for item in self.intake(target).shortages(worst_case=count_thin)}
 
-    def _affinity_obstacle(self, guest: Guest, target: NodeName) -> Text | None:
-        """Return an obstacle if the placement violates an HA resource affinity rule."""
-        for rule in self.evac.rules.affinities if guest.is_ha else ():
-            if guest.sid not in rule.resources:
-                continue
-            partner_nodes = self._partner_nodes(rule, guest)
-            if (target in partner_nodes) if rule.apart else (partner_nodes - {target}):
-                return BY_AFFINITY.format(target=target, rule=rule.name)
+    def place(self, group: GuestGroup) -> Placement:
+        ids = [guest.id for guest in group]
+        obstacles = self._obstacles(group)
+        possible = [target for target, obstacle in obstacles.items() if obstacle is None]
+        reasons = {target: obstacle or self._lack_of_space(group, target) for target, obstacle in obstacles.items()}
+        why = dict.fromkeys(ids, tuple(filter(None, reasons.values())))
+        if not possible:
+            return replace(self, without={**self.without, **why})
+        roomy = [target for target in possible if reasons[target] is None]
+        best = min(roomy or possible, key=lambda target: self._sort_key(group, target))
+        homes = {**self.homes, **dict.fromkeys(ids, best)}
+        return replace(self, homes=homes, cramped=self.cramped if roomy else {**self.cramped, **why})
+
+    def _ha_chooses(self, guest: Guest) -> bool:
+        return guest.is_ha and self.evac.by_maintenance
+
+    def _obstacles(self, group: GuestGroup) -> dict[NodeName, Text | None]:
+        """Return each node's first obstacle for any guest in the group. HA knows nothing of `--to`."""
+        evac, first = self.evac, group[0]
+        if self._ha_chooses(first):
+            planned = {guest.sid: target for guest, target in self.moves}
+            rules = evac.model.ha.vetoes(first.sid, evac.others, planned)
+        else:
+            rules = {target: self._manual_veto(group, target) for target in evac.targets}
+        return {
+            target: BY_RULE.format(target=target, rule=rule)
+            if rule
+            else next(filter(None, (target_obstacle(evac, guest, target) for guest in group)), None)
+            for target, rule in rules.items()
+        }
+
+    def _manual_veto(self, group: GuestGroup, target: NodeName) -> str:
+        """Name the resource affinity rule that forbids a manual migration, for which stopped guests count too."""
+        if not group[0].is_ha:
+            return ""
+        ha, sid = self.evac.model.ha, group[0].sid
+        apart = (rule for other, rule in ha.separated(sid).items() if self._final_node(other) == target)
+        is_split = any(self._final_node(other) not in {None, target} for other in ha.colocated(sid) - {sid})
+        return next(apart, ha.together_rule(sid) if is_split else "")
+
+    def _final_node(self, sid: str) -> NodeName | None:
+        """Return the node that a service stays on or is assigned to, or None if it has yet to be placed."""
+        number = sid.partition(":")[2]
+        guest = self.evac.resources.guests.get(int(number)) if number.isdecimal() else None
+        if guest is None or not self.evac.services.manages(sid):
+            return None
+        return self.homes.get(guest.id) if guest.node == self.evac.node else guest.node
+
+    def _lack_of_space(self, group: GuestGroup, target: NodeName, *, worst_case: bool = False) -> Text | None:
+        """Return an obstacle if the group's disks do not fit next to those already assigned to the target."""
+        ids = {guest.id for guest in group if copied_disks(self.evac.model, guest, target)}
+        for shortage in self.intake(target).plus(group).shortages(worst_case=worst_case) if ids else ():
+            if any(guest.id in ids for guest in shortage.guests):
+                return STORAGE_FULL.format(target=target, storage=shortage.storage)
         return None
 
-    def _partner_nodes(self, rule: Affinity, guest: Guest) -> set[NodeName]:
-        """Return the current or planned nodes of the rule's other guests, skipping those not yet placed."""
-        ids = {int(sid.partition(":")[2]) for sid in rule.resources} - {guest.id}
-        stay = {
-            partner.node
-            for id_ in ids
-            if (partner := self.evac.resources.guests.get(id_)) and partner.node != self.evac.node
-        }
-        return stay | {self.homes[id_] for id_ in ids if id_ in self.homes}
+    def _sort_key(self, group: GuestGroup, target: NodeName) -> tuple[tuple[int, ...], NodeName]:
+        """Rank a target for a group; the lowest key wins. Stopped guests are placed as if all guests were running."""
+        evac, intake = self.evac, self.intake(target).plus(group)
+        left = self._uncommitted_bytes(target, stopped_too=not _any_running(group))
+        risks = {text.code for guest in group for text, _ in find_risks(evac.model, guest, evac.node, target)}
+        return (
+            -sum(ha_priority(evac, guest, target) for guest in group),
+            intake.expected_memory > intake.free_memory,
+            len(risks - {OLDER_TARGET.code}),
+            self._lack_of_space(group, target, worst_case=True) is not None,
+            intake.memory_limits > intake.free_memory,
+            bool(risks) or left < sum(guest.memory for guest in group),
+            target not in evac.targets,
+            target not in evac.preferred,
+            -left,
+        ), target
+
+    def _uncommitted_bytes(self, target: NodeName, *, stopped_too: bool) -> int:
+        resident = [guest.memory for guest in self.evac.model.residents(target) if guest.is_running or stopped_too]
+        coming = [guest.memory for guest in self.arriving(target) if guest.runs or stopped_too]
+        return self.evac.resources.nodes[target].memory - sum(resident) - sum(coming)
 
 
 def place_guests(evac: Evacuation) -> Placement:
@@ -172,4 +192,3 @@ def _any_running(group: GuestGroup) -> bool:
 
 
 STORAGE_FULL = Text("{target}: not enough space on {storage}")
-BY_AFFINITY = Text("{target}: excluded by HA rule {rule}")

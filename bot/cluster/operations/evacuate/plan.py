@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 
 from bot.cluster.changes import guards
-from bot.cluster.operations.evacuate import scripts, transfer
+from bot.cluster.operations.evacuate import scripts
 from bot.cluster.operations.evacuate.facts import Args, Evacuation, Facts, Guest
 from bot.cluster.operations.evacuate.messages import format_guests, guest_count
-from bot.cluster.operations.evacuate.obstacles import local_disks
 from bot.cluster.operations.evacuate.placement import MAX_GUESTS, GuestGroup, place_guests
+from bot.cluster.placement import transfer
 from bot.cluster.pve.resources import LXC, QEMU
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Json, Step, Votes
@@ -19,15 +20,24 @@ from bot.core.preconditions import precondition
 
 CONFIG_DIRS = {QEMU: "qemu-server", LXC: "lxc"}
 DONE_MARKER = "migration finished successfully"  # the last line of both commands (AbstractMigrate.pm)
+CONNTRACK_OPTION = ("--with-conntrack-state", "1")
 _MIN_TIMEOUT_S = 900
 _MAX_LISTED = 12
 
 
 def migration_steps(evac: Evacuation, group: GuestGroup, target: NodeName) -> tuple[Step, ...]:
-    step = migration_step(evac, group, target)
+    step, limit_s = migration_step(evac, group, target), timeout_s(evac, group)
+    replicated = (guest for guest in group if evac.model.replication_targets(guest))
+    waits = [replication_wait(evac.node, guest.id, guest.label, target, limit_s) for guest in replicated]
     if not group[0].is_ha:
-        return (step,)
-    return step, ha_arrival_step(evac.node, [guest.sid for guest in group], target, timeout_s(evac, group))
+        return (*waits, step)
+    return (*waits, step, ha_arrival_step(evac.node, [guest.sid for guest in group], target, limit_s))
+
+
+def replication_wait(on: NodeName, vmid: int, label: str, target: NodeName, wait_s: int) -> Step:
+    """Wait until no replication job of the guest runs, unless the guest is on `target` already."""
+    argv = ("sh", "-c", scripts.REPLICATION_IDLE, scripts.REPLICATION_NAME, str(vmid), target)
+    return Step(on, REPLICATES.format(guest=label), argv, timeout_s=wait_s, wait=True)
 
 
 def migration_step(evac: Evacuation, group: GuestGroup, target: NodeName) -> Step:
@@ -35,8 +45,14 @@ def migration_step(evac: Evacuation, group: GuestGroup, target: NodeName) -> Ste
     first, title, guard = group[0], step_title(group, target), guards.build_guard(*_guard_lines(evac, group, target))
     if first.is_ha:
         return ha_request_step(evac.node, title, [first.sid], target, guard)
-    argv = (*_command(first), str(target), *_migrate_options(evac, first))
-    return Step(evac.node, title, argv, guard, timeout_s=timeout_s(evac, group), marker=DONE_MARKER)
+    command, options = _command(first), _migrate_options(evac, first)
+    if evac.model.keeps_connections(first, evac.node, target):
+        options += CONNTRACK_OPTION
+    step = Step(evac.node, title, (*command, str(target), *options), guard, timeout_s(evac, group), marker=DONE_MARKER)
+    if not evac.model.replication_targets(first):
+        return step
+    argv = scripts.migrate_with_retries(command[0], first.id, target, options)
+    return replace(step, argv=argv, key_commands=(scripts.MIGRATE_COMMAND,))
 
 
 def ha_request_step(on: NodeName, title: Text, sids: Sequence[str], target: NodeName, guard: str) -> Step:
@@ -65,11 +81,11 @@ def _migrate_options(evac: Evacuation, guest: Guest) -> tuple[str, ...]:
         return ()
     if guest.kind == LXC:
         return ("--restart",)
-    return ("--online", *(["--with-local-disks"] if local_disks(evac, guest) else []))
+    return ("--online", *(["--with-local-disks"] if evac.model.local_disks(guest) else []))
 
 
 def timeout_s(evac: Evacuation, group: GuestGroup) -> int:
-    return _MIN_TIMEOUT_S + sum(transfer.duration_s(evac, guest) for guest in group)
+    return _MIN_TIMEOUT_S + sum(transfer.duration_s(evac.model, guest) for guest in group)
 
 
 def step_title(group: GuestGroup, target: NodeName) -> Text:
@@ -187,6 +203,7 @@ OFFLINE = Text("Migrate {guest} to {target} offline")
 BY_HA = Text("Migrate {guest} to {target} through HA")
 
 SUMMARY = Text("Migrate {guests} from {node} to {targets}")
+REPLICATES = Text("Wait for the replication of {guest}")
 HA_ARRIVES = Text("Wait for HA's migration to {target}")
 UNDO = Text("The result has a button that returns the guests to {node}")
 RUN = Text("Run {line}")

@@ -1,7 +1,8 @@
-"""The refusal messages of `evacuate`, used by both `obstacles` and `checks`."""
+"""The refusal messages of `evacuate` and the drain, including those of the placement model."""
 
 from __future__ import annotations
 
+from bot.cluster.placement import refusals as shared
 from bot.core.i18n import Text
 
 NO_SUCH_NODE = Text("Cluster {cluster} has no node “{node}”. Nodes: {known}", code="evacuate.unknown-node")
@@ -22,24 +23,6 @@ NO_SUCH_GUEST = Text("--keep lists guests that are not on {node}: {guests}", cod
 NO_GUESTS = Text("{node} has no guests to migrate", code="evacuate.no-guests")
 
 # Refusals about guests: {guests} lists each guest with its details.
-STATE_UNKNOWN = Text("Guest status is unknown: {guests}", code="evacuate.guest-status-unknown")
-LOCKED = Text("Locked guests cannot migrate: {guests}", code="evacuate.guest-locked")
-HIBERNATED = Text("Hibernated VMs cannot migrate: {guests}", code="evacuate.guest-hibernated")
-PRECONDITIONS_UNKNOWN = Text(
-    "Cannot check the migration preconditions of {guests}", code="evacuate.preconditions-unknown"
-)
-DEVICES = Text("These guests use local devices on {node}: {guests}", code="evacuate.local-devices")
-MOUNTS = Text("These guests have local mount points on {node}: {guests}", code="evacuate.local-mounts")
-LOCAL_CDROM = Text("These guests use a CD image that is local to {node}: {guests}", code="evacuate.local-cdrom")
-CDROM_IN_SNAPSHOT = Text(
-    "Snapshots refer to a CD image that is local to {node}: {guests}", code="evacuate.cdrom-in-snapshot"
-)
-SNAPSHOTS = Text(
-    "These guests have local snapshots on {node} that cannot migrate: {guests}", code="evacuate.local-snapshots"
-)
-CLONES = Text(
-    "Linked clones and their templates cannot leave local storage on {node}: {guests}", code="evacuate.linked-clones"
-)
 HA_DISARMED = Text("HA is disarmed and cannot migrate {guests}", code="evacuate.ha-disarmed")
 HA_ERROR = Text("HA cannot migrate these guests in their current state: {guests}", code="evacuate.ha-service-state")
 HA_MOVES = Text("HA is already migrating {guests}", code="evacuate.ha-migrating")
@@ -52,7 +35,16 @@ KEPT_TOGETHER = Text(
 )
 HA_FAILS_BACK = Text("HA rules prefer {node}, so these guests would fail back: {guests}", code="evacuate.ha-failback")
 NO_ELIGIBLE_TARGET = Text("No eligible target for {guests}", code="evacuate.no-eligible-target")
-TOO_LITTLE_MEMORY = Text(
-    "{target} has too little memory: the running guests need {needed}, and {free} is free",
-    code="evacuate.insufficient-memory",
-)
+
+CDROM_IN_SNAPSHOT = shared.CDROM_IN_SNAPSHOT
+CLONES = shared.CLONES
+DEVICES = shared.DEVICES
+FAILED = shared.FAILED
+HIBERNATED = shared.HIBERNATED
+LOCAL_CDROM = shared.LOCAL_CDROM
+LOCKED = shared.LOCKED
+MOUNTS = shared.MOUNTS
+PRECONDITIONS_UNKNOWN = shared.PRECONDITIONS_UNKNOWN
+SNAPSHOTS = shared.SNAPSHOTS
+STATE_UNKNOWN = shared.STATE_UNKNOWN
+TOO_LITTLE_MEMORY = shared.TOO_LITTLE_MEMORY

@@ -1,4 +1,4 @@
-"""Shell scripts for HA migrations: `ha-manager migrate` only queues a request, so a probe follows its progress."""
+"""Shell scripts for migrations. `ha-manager migrate` only queues a request, so a probe follows its progress."""
 
 from __future__ import annotations
 
@@ -52,6 +52,47 @@ done
 [ -z "$failed" ] || {{ echo "HA migration to $target failed:$failed" >&2; exit 1; }}
 echo "arrived on $target"
 """
+
+REPLICATION_NAME, RETRY_NAME = "replication-idle", "migrate-replicated"
+LOCATE_GUEST = r"""locate() {
+  list=$(cat /etc/pve/.vmlist) && printf '%s\n' "$list" | sed -n "s/^\"$id\": *{ *\"node\": *\"\([^\"]*\)\".*/\1/p"
+}"""
+# A migration replicates the last changes itself (qemu-server 9.2.6, QemuMigrate.pm: handle_replication), but needs
+# the lock that a running job holds. Only a running job has a pid (pve-manager 9.2.11, API2/Replication.pm).
+REPLICATION_IDLE = f"""set -eu
+id=$1 home=$2
+{LOCATE_GUEST}
+node=$(locate) || exit {NOT_YET}
+case $node in "" | "$home") exit 0 ;; esac
+jobs=$(pvesh get "/nodes/$node/replication" --guest "$id" --output-format json) || exit {NOT_YET}
+case $jobs in *'"pid"'*) echo "guest $id is replicating"; exit {NOT_YET} ;; esac
+"""
+LOCK_ATTEMPTS = 30
+# A job can start after the wait. The migration then gives up on the lock after 10 s, before it has done anything
+# (pve-guest-common, GuestHelpers.pm: guest_migration_lock).
+RETRY_LOCKED = f"""retry_locked() {{
+  attempt=1 log=$(mktemp)
+  while :; do
+    {{ code=0; "$@" 2>&1 || code=$?; echo "$code" >"$log.code"; }} | tee "$log"
+    code=$(cat "$log.code")
+    [ "$code" -ne 0 ] && [ "$attempt" -lt {LOCK_ATTEMPTS} ] || break
+    grep -q "can't lock file '[^']*/pve-migrate-[0-9]*'" "$log" || break
+    attempt=$((attempt + 1))
+  done
+  rm -f "$log" "$log.code"
+  return "$code"
+}}"""
+MIGRATE_COMMAND = '"$tool" migrate "$id" "$target" "$@"'
+_MIGRATE_WITH_RETRIES = f"""set -eu
+tool=$1 id=$2 target=$3; shift 3
+{RETRY_LOCKED}
+retry_locked {MIGRATE_COMMAND}
+"""
+
+
+def migrate_with_retries(tool: str, vmid: int, target: str, options: Sequence[str]) -> tuple[str, ...]:
+    """Return a migration that is repeated for as long as a replication job holds the guest's migration lock."""
+    return ("sh", "-c", _MIGRATE_WITH_RETRIES, RETRY_NAME, tool, str(vmid), target, *options)
 
 
 def request_migration(target: str, sids: Sequence[str]) -> tuple[str, ...]:

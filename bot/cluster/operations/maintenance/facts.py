@@ -10,9 +10,16 @@ from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.facts import HaFacts, followup_guests, service_id
 from bot.cluster.ha.status import Ha
 from bot.cluster.health.coverage import NO_ANSWERS
+from bot.cluster.host.services import Daemons
+from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations.maintenance import failback
+from bot.cluster.placement.facts import PlacementFacts
+from bot.cluster.placement.model import ClusterModel
 from bot.cluster.pve.migration import GuestConditions, MoveConditions
-from bot.cluster.pve.resources import Resource
+from bot.cluster.pve.migration_settings import MigrationSettings
+from bot.cluster.pve.replication import Replication
+from bot.cluster.pve.resources import Resource, Resources
+from bot.cluster.pve.storages import Storages
 from bot.cluster.pveceph import shutdown
 from bot.cluster.pveceph.health import CephStatus
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
@@ -40,10 +47,29 @@ class Facts(HaFacts):
     conditions: PerNode[MoveConditions] = NOT_QUERIED
     ceph_status: PerNode[CephStatus] = NO_ANSWERS
     ceph_node: PerNode[shutdown.CephNode] = NOT_QUERIED
+    storages: PerNode[Storages] = NO_ANSWERS
+    replication: PerNode[Replication] = NO_ANSWERS
+    versions: PerNode[PveVersion] = NO_ANSWERS
+    daemons: PerNode[Daemons] = NO_ANSWERS
+    settings: PerNode[MigrationSettings] = NOT_QUERIED
+    placement: PlacementFacts = field(default_factory=PlacementFacts)
+
+    @cached_property
+    def model(self) -> ClusterModel:
+        return ClusterModel(
+            self.resources.any or Resources(),
+            self._prefer_main_partition(self.storages) or Storages(),
+            self._prefer_main_partition(self.replication) or Replication(),
+            self.scheduler,
+            self.placement,
+            self.versions,
+            self.conditions,
+            self.settings,
+        )
 
     @property
     def ceph(self) -> shutdown.Facts:
-        return shutdown.Facts(self.ceph_status, self.ceph_node)
+        return shutdown.Facts(self.ceph_status, self.ceph_node, self.views.offline_nodes())
 
     def executor(self, node: NodeName) -> NodeName | None:
         """Choose the eligible node with the lowest ID to run the command, avoiding `node`, which may shut down."""

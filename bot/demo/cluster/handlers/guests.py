@@ -10,6 +10,7 @@ from functools import partial
 from bot.cluster.ha.status import Ha
 from bot.cluster.operations.evacuate import scripts
 from bot.cluster.pve import migration_settings
+from bot.cluster.pve.migration import NOT_ASKED
 from bot.cluster.pve.resources import LXC, QEMU, Resources
 from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.handlers.disk import FOLDERS, NODES
@@ -60,7 +61,7 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
         case ("sh", "-c", _, "move-conditions", node, *bounds):
             own = sorted((g for g in _guests(host.now, host.node) if g.node == node), key=lambda g: g.id)
             own = [guest for guest in own if not bounds or guest.id in range(*map(int, bounds))]
-            return ProcessOutput("".join(_conditions(host, guest) for guest in own) + f"all {len(own)}\n")
+            return ProcessOutput("".join(f"guest {g.kind} {g.id} {NOT_ASKED}\n" for g in own) + f"all {len(own)}\n")
         case ("sh", "-c", _, migration_settings.NAME, _):
             return ProcessOutput("")  # no bandwidth limits, unused volumes or replication
     return None
@@ -102,23 +103,6 @@ def _row(guest: _Guest, *, is_known: bool) -> dict[str, object]:
         **dict.fromkeys(("mem", "memhost"), MEMORY[guest.kind] // 2 * guest.runs),
         **dict.fromkeys(("cpu", "disk", "diskread", "diskwrite", "netin", "netout"), 0),
     }
-
-
-def _conditions(host: HostContext, guest: _Guest) -> str:
-    conf = host.now.conf_of(host.node)
-    others = [node for node in conf.names if node != guest.node] if conf else []  # offline members are listed too
-    of_vm = {
-        "allowed_nodes": others,
-        "not_allowed_nodes": {node: {} for node in others},
-        "local_disks": [],
-        "local_resources": [],
-        "mapped-resource-info": {},
-        "mapped-resources": [],
-        "has-dbus-vmstate": 1,
-    }
-    of_container = {"allowed-nodes": others, "not-allowed-nodes": {}}
-    answer = {"running": int(guest.runs), **(of_vm if guest.kind == QEMU else of_container)}
-    return f"guest {guest.kind} {guest.id} 0\n+{json.dumps(answer)}\n"
 
 
 def migrate(tool: str, words: tuple[str, ...]) -> Program:
@@ -166,5 +150,8 @@ def _files(host: HostContext) -> Files:
     return {guest.file: lambda: "memory: 4096\n" for guest in _guests(host.now, host.node)}
 
 
-SCRIPTS: Scripts = {scripts.NAME: _migrate_by_ha}
+SCRIPTS: Scripts = {
+    scripts.NAME: _migrate_by_ha,
+    scripts.RETRY_NAME: lambda invocation: migrate(invocation.words[0], ("migrate", *invocation.words[1:])),
+}
 HANDLER = ReadHandler(_answer, _files)

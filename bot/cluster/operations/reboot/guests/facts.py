@@ -12,6 +12,8 @@ from bot.cluster.ha.status import Lrms
 from bot.cluster.host.identity import Identity
 from bot.cluster.operations.evacuate import facts as evacuate
 from bot.cluster.operations.maintenance import facts as maintenance
+from bot.cluster.placement import facts as placement
+from bot.cluster.placement.model import ClusterModel
 from bot.cluster.pve.onboot import OnBoot, Startup
 from bot.cluster.pve.resources import Resource, Resources
 from bot.cluster.pve.writable import Writable
@@ -44,7 +46,16 @@ class Facts(evacuate.Facts):
             clocks=self.clocks,
             conditions=self.conditions,
             protected=self.protected,
+            storages=self.storages,
+            replication=self.replication,
+            versions=self.versions,
+            settings=self.settings,
+            placement=self.placement,
         )
+
+    @property
+    def model(self) -> ClusterModel:
+        return self.ha_facts.model
 
     @cached_property
     def ha_config(self) -> HaResources:
@@ -65,6 +76,7 @@ class Facts(evacuate.Facts):
 
 def followup_facts(node: NodeName, facts: Facts, *, drains: bool = True) -> FollowupReads:
     """Request the guest list, also while `node` is down, and for a drain the details of its guests."""
+    everywhere = {} if facts.approved else placement.followup_facts(facts.ha_facts.views)  # guests may return
     if drains and (details := evacuate.followup_facts(evacuate.Args(node), facts)):
-        return {**details, "onboot": {node: OnBoot.ARGV}}
-    return followup_guests(node, facts.ha_facts)
+        return {**details, **everywhere, "onboot": {node: OnBoot.ARGV}}
+    return {**followup_guests(node, facts.ha_facts), **everywhere}

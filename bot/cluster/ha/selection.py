@@ -1,0 +1,182 @@
+"""Where the HA manager may put a service (pve-ha-manager 4.0.7 and 5.2.0, Manager.pm: select_service_node).
+
+Among the candidates, the manager chooses by load, which is not predicted. It checks neither storage nor memory.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+
+from bot.cluster.ha.config import GROUP, HaResources, HaRule, HaRules
+from bot.cluster.ha.status import Ha
+from bot.core.names import NodeName
+
+_UNLISTED = -1  # the priority of the nodes that a rule omits, unless it is strict
+# Services in these states do not count for resource affinity (Usage.pm: get_used_service_nodes).
+_NO_NODE = Ha.AT_REST | {"request_start"}
+_NOT_RUNNING = Ha.AT_REST | {"request_stop", "error"}
+
+
+@dataclass(frozen=True)
+class HaScheduler:
+    """The HA configuration as the manager applies it.
+
+    Attributes:
+        nodes: All members of the cluster, online or not.
+    """
+
+    nodes: Sequence[NodeName] = ()
+    config: HaResources = field(default_factory=HaResources)
+    configured_rules: HaRules = field(default_factory=HaRules)
+    status: Ha = field(default_factory=Ha)
+
+    @cached_property
+    def rules(self) -> HaRules:
+        """The rules in effect, with each group as the rule of its resources. The manager drops conflicting ones."""
+        members = {sid: resource.group for sid, resource in self.config.by_sid.items()}
+        node_rules = (
+            replace(rule, resources=tuple(sid for sid, group in members.items() if group == rule.name))
+            if rule.kind == GROUP
+            else rule
+            for rule in self.configured_rules.rules
+            if rule.is_on
+        )
+        enabled = HaRules(tuple(node_rules), self.configured_rules.affinities)
+        dropped = {id(rule) for rule in _conflicting_rules(enabled, self.nodes)}
+        return HaRules(
+            tuple(rule for rule in enabled.rules if id(rule) not in dropped),
+            tuple(rule for rule in enabled.affinities if id(rule) not in dropped),
+        )
+
+    def colocated(self, *sids: str) -> frozenset[str]:
+        return self.rules.colocated(*sids)
+
+    def node_rule(self, sid: str) -> HaRule | None:
+        """Return the service's node rule, which those kept together share."""
+        return next((self._node_rules[item] for item in sorted(self.colocated(sid)) if item in self._node_rules), None)
+
+    @cached_property
+    def _node_rules(self) -> dict[str, HaRule]:
+        return {sid: rule for rule in self.rules.rules for sid in rule.resources}
+
+    def priority(self, sid: str, node: NodeName) -> int:
+        return _priority(self.node_rule(sid), node)
+
+    def fails_back(self, sid: str) -> bool:
+        """Return whether HA moves the service to a node of higher priority by itself."""
+        resource, rule = self.config.by_sid.get(sid), self.node_rule(sid)
+        return (resource is None or resource.failback) and (rule is None or rule.failback)
+
+    def separated(self, sid: str) -> dict[str, str]:
+        """Return the services that must run apart from `sid`, each with the rule."""
+        bundle = self.colocated(sid)
+        rules = (rule for rule in self.rules.affinities if rule.apart and not bundle.isdisjoint(rule.resources))
+        return {
+            item: rule.name
+            for rule in rules
+            for other in rule.resources
+            if other not in bundle
+            for item in self.colocated(other)
+        }
+
+    @cached_property
+    def _active(self) -> dict[str, str]:
+        return {sid: node for sid, (node, state) in self.status.services.items() if state not in _NO_NODE}
+
+    def vetoes(
+        self, sid: str, available: Collection[NodeName], planned: Mapping[str, str] | None = None
+    ) -> dict[NodeName, str]:
+        """Name the rule that excludes each available node, or "" for a candidate.
+
+        Only the available nodes of the highest priority count, even if resource affinity then excludes them all.
+        `planned` replaces the present nodes of other services.
+        """
+        places = {**self._active, **planned} if planned else self._active
+        found = self._own_vetoes(sid, available, places)
+        partners = Counter(places[item] for item in self.colocated(sid) - {sid} if item in places)
+        counts = {node: partners[node] for node, veto in found.items() if not veto}
+        most = max(counts.values(), default=0)
+        return found | {node: self.together_rule(sid) for node, count in counts.items() if count < most}
+
+    def _own_vetoes(self, sid: str, available: Collection[NodeName], places: Mapping[str, str]) -> dict[NodeName, str]:
+        """Apply the node rule and negative affinity, which do not depend on where the service's partners are."""
+        rule = self.node_rule(sid)
+        best = max((_priority(rule, node) for node in available), default=0)
+        taken = {places[item]: name for item, name in self.separated(sid).items() if item in places}
+        return {
+            node: rule.name if rule and (not rule.allows(node) or _priority(rule, node) < best) else taken.get(node, "")
+            for node in available
+        }
+
+    def together_rule(self, sid: str) -> str:
+        """Name a rule that keeps the service together with others, or ""."""
+        return next((rule.name for rule in self.rules.affinities if not rule.apart and sid in rule.resources), "")
+
+    def candidates(self, sid: str, available: Collection[NodeName]) -> tuple[NodeName, ...]:
+        """Return the nodes among which HA chooses when the service's node fails or enters maintenance."""
+        return tuple(node for node, veto in self.vetoes(sid, available).items() if not veto)
+
+    def pinning_rules(self, sid: str, available: Collection[NodeName]) -> tuple[str, ...]:
+        """Name the rules that leave the service no candidate; () if it has one."""
+        names = set(self.vetoes(sid, available).values())
+        return () if "" in names else tuple(sorted(names))
+
+    def would_relocate(self, sid: str, node: NodeName, available: Collection[NodeName]) -> bool:
+        """Return whether HA would move the service, started on `node` with its partners, by itself."""
+        vetoes, rule = self._own_vetoes(sid, available, self._active), self.node_rule(sid)
+        is_taken = any(self._active.get(item) == node for item in self.separated(sid))
+        if node in available and not self.fails_back(sid) and (rule is None or rule.allows(node)) and not is_taken:
+            return False
+        return vetoes.get(node) != "" and "" in vetoes.values()
+
+    def return_obstacle(self, sid: str, home: NodeName, others: Collection[NodeName]) -> str:
+        """Name the state, option or rule that keeps the service from returning after maintenance, or "".
+
+        The `maintenance_node` mark stays in manager_status either way, so it proves no return.
+        """
+        resource, rule = self.config.by_sid.get(sid), self.node_rule(sid)
+        for state in (self.status.services.get(sid, ("", ""))[1], resource.state if resource else ""):
+            if state in _NOT_RUNNING:
+                return state
+        if not self.fails_back(sid):
+            return "failback 0" if resource and not resource.failback else "nofailback 1"
+        if veto := self._own_vetoes(sid, {home, *others}, self._active)[home]:
+            return veto
+        # At equal priority, services that are kept together hold each other where they are.
+        has_partner = not (self.colocated(sid) - {sid}).isdisjoint(self._active)
+        has_equal = any(_priority(rule, node) == _priority(rule, home) for node in others if node != home)
+        return self.together_rule(sid) if has_partner and has_equal else ""
+
+
+def _priority(rule: HaRule | None, node: NodeName) -> int:
+    priority = rule.priority(node) if rule else 0
+    return _UNLISTED if priority is None else priority
+
+
+def _conflicting_rules(enabled: HaRules, nodes: Sequence[NodeName]) -> Iterator[object]:
+    """Yield the rules that fail a feasibility check (Rules.pm and Rules/*.pm: register_check)."""
+
+    def node_rules(sids: Collection[str]) -> list[HaRule]:
+        return [rule for rule in enabled.rules if not set(sids).isdisjoint(rule.resources)]
+
+    uses = Counter(sid for rule in enabled.rules for sid in set(rule.resources))
+    yield from node_rules([sid for sid, count in uses.items() if count > 1])
+    for affinity in enabled.affinities:
+        sids, paired = set(affinity.resources), node_rules(affinity.resources)
+        if len(sids) < 2 or (affinity.apart and len(sids) > len(nodes)):
+            yield affinity
+        if any(len({rule.priority(node) for node in rule.nodes}) > 1 for rule in paired):
+            yield from (affinity, *paired)
+        if affinity.apart:
+            selected = {node for rule in paired for node in (*nodes, *rule.nodes) if rule.priority(node) is not None}
+            if len(selected) < len(sids.intersection(uses)):
+                yield from (affinity, *paired)
+            continue
+        bundle = enabled.colocated(*sids)
+        if len(shared := node_rules(bundle)) > 1:
+            yield from (affinity, *shared)
+        if opposed := [rule for rule in enabled.affinities if rule.apart and len(bundle & {*rule.resources}) > 1]:
+            yield from (affinity, *opposed)

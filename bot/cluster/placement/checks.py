@@ -1,0 +1,167 @@
+"""The findings that every command which moves guests shares."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+
+from bot.cluster.placement import refusals, risks
+from bot.cluster.placement.capacity import Intake, Shortage
+from bot.cluster.placement.guest import Guest
+from bot.cluster.placement.messages import DETAIL, format_gib, format_guests
+from bot.cluster.placement.model import ClusterModel
+from bot.cluster.placement.obstacles import host_obstacle, migration_obstacle
+from bot.core.action import Finding, Severity, Subject, blocker
+from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.names import NodeName
+
+Move = tuple[Guest, NodeName, NodeName]
+"""A guest, the node that it leaves and a node that it may go to."""
+
+MEMORY, SPACE = "memory", "space"  # the words of `--accept`
+_MAX_DETAILS = 3
+
+
+def check_moves(model: ClusterModel, moves: Sequence[Move], *, skip: Sequence[Text] = ()) -> Iterator[Finding]:
+    """Warn of each kind of risk once, except those in `skip`, and say what could not be checked."""
+    found: dict[str, dict[int, list[str]]] = {}
+    texts: dict[str, Text] = {}
+    for guest, source, target in moves:
+        for text, detail in risks.find_risks(model, guest, source, target):
+            if text not in skip:
+                texts.setdefault(text.code, text.format(node=source))
+                found.setdefault(text.code, {}).setdefault(guest.id, []).append(detail)
+    labels = {guest.id: guest.label for guest, _, _ in moves}
+    for code, by_guest in found.items():
+        named = ", ".join(f"{labels[id_]} ({_some(details)})" for id_, details in by_guest.items())
+        text = texts[code].format(guests=named)
+        yield Finding(Severity.WARNING, text, risks.FIXES[code], subject=Subject(guests=tuple(by_guest)))
+    yield from _unchecked(model, moves)
+
+
+def _some(details: Iterable[str]) -> str:
+    distinct = [*dict.fromkeys(details)]
+    return "; ".join([*distinct[:_MAX_DETAILS], *("…" for _ in distinct[_MAX_DETAILS : _MAX_DETAILS + 1])])
+
+
+def _unchecked(model: ClusterModel, moves: Sequence[Move]) -> Iterator[Finding]:
+    """Name the guests for which a read failed that would have mattered."""
+    facts = model.facts
+    unchecked = {
+        guest.id: guest
+        for guest, source, target in moves
+        if (not guest.is_known and facts.configs.silent)
+        or (guest.needs.bridges and target in facts.interfaces.silent)
+        or (guest.needs.cpu and not {source, target}.isdisjoint(facts.processors.silent))
+        or (guest.needs.mappings and facts.mappings.silent)
+    }
+    if unchecked:
+        reads = (facts.configs.silent, facts.interfaces.silent, facts.processors.silent, facts.mappings.silent)
+        why = next(reason for silent in reads for reason in silent.values())
+        yield Finding(Severity.UNKNOWN, NOT_CHECKED.format(guests=format_guests(unchecked.values()), why=why))
+
+
+def unfit_candidates(model: ClusterModel, guest: Guest, candidates: Iterable[NodeName]) -> list[Text]:
+    """Return the obstacle on each node that HA may choose although the guest cannot migrate there."""
+    return [obstacle for node in candidates if (obstacle := migration_obstacle(model, guest, node))]
+
+
+def describe_obstacles(found: Iterable[tuple[Guest, Sequence[Text]]]) -> Text:
+    named = (
+        DETAIL.format(guest=verbatim(guest.label), why=join_texts(why[:_MAX_DETAILS], "; ")) for guest, why in found
+    )
+    return join_texts(named, ", ")
+
+
+def check_balancer(model: ClusterModel) -> Iterator[Finding]:
+    if model.rebalances and model.ha.config.by_sid:
+        yield Finding(Severity.WARNING, REBALANCES, PAUSE_BALANCER)
+
+
+def check_memory(intake: Intake) -> Iterator[Finding]:
+    """Refuse if the node has less free than the guests are expected to use."""
+    if intake.expected_memory > intake.free_memory:
+        needed, free = format_gib(intake.expected_memory), format_gib(intake.free_memory)
+        text = refusals.TOO_LITTLE_MEMORY.format(target=intake.node, needed=needed, free=free)
+        yield blocker(text, override=MEMORY)
+
+
+def check_memory_limits(intake: Intake) -> Iterator[Finding]:
+    """Warn if the guests fit only as long as they do not use all their memory."""
+    if intake.expected_memory <= intake.free_memory < intake.memory_limits:
+        sizes = {"needed": intake.expected_memory, "limits": intake.memory_limits, "free": intake.free_memory}
+        text = MEMORY_LIMITS.format(target=intake.node, **{name: format_gib(size) for name, size in sizes.items()})
+        yield Finding(Severity.WARNING, text)
+
+
+def check_thin_space(intake: Intake) -> Iterator[Finding]:
+    """Warn of the storages that fill up only if thin disks hold much data."""
+    certain = {shortage.storage for shortage in intake.shortages(worst_case=False)}
+    for shortage in intake.shortages(worst_case=True):
+        if shortage.storage not in certain:
+            yield Finding(Severity.WARNING, describe_shortage(THIN_OVERCOMMITTED, intake, shortage), CHECK_USAGE)
+
+
+def describe_shortage(text: Text, intake: Intake, shortage: Shortage) -> Text:
+    sizes = {"free": format_gib(shortage.free), "size": format_gib(shortage.needed)}
+    return text.format(storage=shortage.storage, target=intake.node, guests=format_guests(shortage.guests), **sizes)
+
+
+def check_return(
+    model: ClusterModel, node: NodeName, vmids: Iterable[int], via: Mapping[int, Sequence[NodeName]] | None = None
+) -> list[Finding]:
+    """Check that guests fit on `node`. One that is there now is taken to leave first, for the nodes in `via`.
+
+    Only a storage that would fill up blocks, since that stops every guest on it. The rest warns: the guests ran here
+    before. Versions are left to the caller, which may be about to update `node`.
+    """
+    guests = tuple(filter(None, map(model.guest, sorted(set(vmids)))))
+    if node not in model.resources.nodes:  # it reports neither storages nor memory
+        return []
+    intake, away = Intake(model, node, guests), [guest for guest in guests if guest.node != node]
+    found = [
+        replace(
+            blocker(describe_shortage(NO_SPACE_BACK, intake, shortage), FREE_SPACE, override=SPACE),
+            subject=Subject((node,), tuple(guest.id for guest in shortage.guests), shortage.storage),
+        )
+        for shortage in intake.shortages(worst_case=False)
+    ]
+    found += (Finding(Severity.WARNING, finding.text) for finding in check_memory(intake))
+    if unfit := [(guest, [why]) for guest in away if (why := host_obstacle(model, guest, node))]:
+        found.append(Finding(Severity.WARNING, CANNOT_RETURN.format(guests=describe_obstacles(unfit))))
+    # A round trip has the same risks both ways, and the way out has named them.
+    moves = [(guest, source, node) for guest in away for source in (via or {}).get(guest.id, (NodeName(guest.node),))]
+    return [
+        *found,
+        *check_memory_limits(intake),
+        *check_thin_space(intake),
+        *check_moves(model, moves, skip=(risks.OLDER_TARGET,)),
+    ]
+
+
+NOT_CHECKED = Text(
+    "Not checked: whether the targets have the storages, bridges, processor and devices for {guests}. {why}",
+    code="placement.not-checked",
+)
+REBALANCES = Text(
+    "HA rebalances automatically, so it may move guests during and after the run. A move before the first step stops the run",
+    code="placement.ha-rebalances",
+)
+PAUSE_BALANCER = Text(
+    "To prevent this, turn off ha-auto-rebalance in Datacenter > Options > Cluster Resource Scheduling"
+)
+MEMORY_LIMITS = Text(
+    "{target} has {free} of memory free. The arriving guests need about {needed} now, but may use up to {limits}",
+    code="placement.memory-limits",
+)
+THIN_OVERCOMMITTED = Text(
+    "Storage {storage} on {target} has {free} free and receives disks of up to {size}. It fills up if the thin volumes hold too much data",
+    code="evacuate.storage-overcommitted",
+)
+CHECK_USAGE = Text("Check their actual usage before approving")
+NO_SPACE_BACK = Text(
+    "Storage {storage} on {target} would fill up when these guests return: {guests}. Their disks come back at their full size, {size}, and {free} is free for them",
+    code="placement.return-no-space",
+)
+FREE_SPACE = Text("Free space there first. With discard=on, a thin disk stays thin in a live migration")
+CANNOT_RETURN = Text("As things stand, these guests cannot migrate back: {guests}", code="placement.cannot-return")

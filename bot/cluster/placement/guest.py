@@ -1,0 +1,81 @@
+"""One guest, with everything that is known about it."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from bot.cluster.pve.guest_needs import GuestNeeds
+from bot.cluster.pve.migration import GuestConditions
+from bot.cluster.pve.resources import QEMU, Resource
+
+MEMORY_MARGIN = 1.2
+# QEMU's run states after an error, which pvestatd publishes as the status (qapi/run-state.json).
+_FAILED = frozenset({"io-error", "internal-error", "guest-panicked"})
+
+
+@dataclass(frozen=True)
+class Guest:
+    """A guest or template.
+
+    Attributes:
+        conditions: What its configuration and, if it was asked, Proxmox VE say about a migration.
+        resource: The API's entry, or None if only the configuration file exists.
+        is_in_ha: Whether the guest is listed in the HA resources.
+        is_ha: Whether HA also manages the guest, so that only HA may migrate it.
+        node: The node that holds its configuration.
+        is_known: Whether its configuration could be read. If not, `needs` is empty.
+    """
+
+    conditions: GuestConditions
+    resource: Resource | None
+    is_in_ha: bool = False
+    is_ha: bool = False
+    node: str = ""
+    needs: GuestNeeds = field(default_factory=GuestNeeds)
+    is_known: bool = True
+
+    @property
+    def id(self) -> int:
+        return self.conditions.id
+
+    @property
+    def kind(self) -> str:
+        return self.conditions.kind
+
+    @property
+    def sid(self) -> str:
+        """The HA service ID."""
+        return f"{'vm' if self.kind == QEMU else 'ct'}:{self.id}"
+
+    @property
+    def runs(self) -> bool:
+        return self.conditions.runs or (self.resource is not None and self.resource.is_running)
+
+    @property
+    def has_failed(self) -> bool:
+        return self.resource is not None and self.resource.status in _FAILED
+
+    @property
+    def migrates_live(self) -> bool:
+        """Whether the guest keeps running during migration. Containers restart instead."""
+        return self.kind == QEMU and self.runs
+
+    @property
+    def memory(self) -> int:
+        """The configured memory in bytes."""
+        return (self.resource.memory if self.resource else 0) or self.needs.memory
+
+    @property
+    def expected_memory(self) -> int:
+        """The bytes that it is likely to occupy on another node: its present use plus a margin, if that is known."""
+        used = self.resource.used if self.resource and not self.needs.pins_memory else 0
+        return min(self.memory, int(used * MEMORY_MARGIN)) if used else self.memory
+
+    @property
+    def storages(self) -> tuple[str, ...]:
+        return tuple(sorted({disk.storage for disk in self.conditions.disks if disk.storage}))
+
+    @property
+    def label(self) -> str:
+        name = self.resource.name if self.resource else ""
+        return f"{self.id} {name}".strip()

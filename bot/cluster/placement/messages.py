@@ -1,0 +1,27 @@
+"""Formatting of sizes and guest lists for messages about placement."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from bot.cluster.placement.guest import Guest
+from bot.core.i18n import Text
+
+_GIB = 1024**3
+
+
+def format_gib(size: float) -> Text:
+    return GIB.format(size=size / _GIB)
+
+
+def format_guests(guests: Iterable[Guest]) -> str:
+    return ", ".join(guest.label for guest in guests)
+
+
+def guest_count(count: int) -> Text:
+    return GUEST_COUNT.format(n=count)
+
+
+GIB = Text("{size} GiB")
+GUEST_COUNT = Text("{n} {n:guest|guests}")
+DETAIL = Text("{guest} ({why})")

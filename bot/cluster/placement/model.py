@@ -1,0 +1,141 @@
+"""The cluster as placement sees it: guests, nodes, storages and HA rules, joined from the facts."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+
+from bot.cluster.ha.selection import HaScheduler
+from bot.cluster.host.versions import PveVersion
+from bot.cluster.placement.facts import PlacementFacts
+from bot.cluster.placement.guest import Guest
+from bot.cluster.pve.guest_needs import Disk, GuestNeeds
+from bot.cluster.pve.migration import GuestConditions, MoveConditions
+from bot.cluster.pve.migration_settings import MigrationSettings
+from bot.cluster.pve.replication import Replication
+from bot.cluster.pve.resources import QEMU, Resource, Resources
+from bot.cluster.pve.storages import Storage, Storages
+from bot.core.action import NOT_QUERIED, PerNode
+from bot.core.names import NodeName
+
+_CONNTRACK_SINCE = (9, 0)  # qemu-server 9.0.10, which the first release of Proxmox VE 9 includes
+
+
+@dataclass(frozen=True)
+class ClusterModel:
+    """The facts that decide where guests can run.
+
+    Attributes:
+        conditions: What the guests' own nodes reported, if they were asked. It adds to the configurations.
+        settings: Likewise for bandwidth limits and the replication state.
+    """
+
+    resources: Resources = field(default_factory=Resources)
+    storages: Storages = field(default_factory=Storages)
+    replication: Replication = field(default_factory=Replication)
+    ha: HaScheduler = field(default_factory=HaScheduler)
+    facts: PlacementFacts = field(default_factory=PlacementFacts)
+    versions: PerNode[PveVersion] = NOT_QUERIED
+    conditions: PerNode[MoveConditions] = NOT_QUERIED
+    settings: PerNode[MigrationSettings] = NOT_QUERIED
+
+    def guest(self, vmid: int) -> Guest | None:
+        """Return a guest on any node, or None if there is none with this ID."""
+        for node, reported in self.conditions.by_node.items():
+            if vmid in reported.by_id:
+                return self._guest(node, reported.by_id[vmid])
+        resource = self.resources.guests.get(vmid)
+        return self._guest(resource.node, GuestConditions(vmid, resource.kind, is_asked=False)) if resource else None
+
+    def reported_guests(self, node: NodeName) -> tuple[Guest, ...]:
+        """Return the guests that `node` itself listed, in VMID order."""
+        known = (self.conditions.by_node.get(node) or MoveConditions()).by_id
+        return tuple(self._guest(node, known[id_]) for id_ in sorted(known))
+
+    def _guest(self, node: NodeName, reported: GuestConditions) -> Guest:
+        needs = self._needs.get(reported.id, GuestNeeds())
+        is_known = reported.id in self._needs or node in self.facts.configs.by_node
+        guest = Guest(reported, self.resources.guests.get(reported.id), node=node, needs=needs, is_known=is_known)
+        conditions = replace(
+            reported,
+            lock=reported.lock or needs.lock,
+            disks=self._disks(guest),
+            devices=reported.devices if reported.is_asked else self._devices(guest),
+            mounts=reported.mounts or needs.mounts,
+            wants=reported.wants or needs.wants,
+        )
+        config = self.ha.config
+        return replace(
+            guest, conditions=conditions, is_in_ha=guest.sid in config.by_sid, is_ha=config.manages(guest.sid)
+        )
+
+    @cached_property
+    def _needs(self) -> dict[int, GuestNeeds]:
+        return {id_: needs for part in self.facts.configs.by_node.values() for id_, needs in part.by_id.items()}
+
+    def _disks(self, guest: Guest) -> tuple[Disk, ...]:
+        """Prefer the configuration: the API lists only local disks, and without their options."""
+        unused = (Disk(volume, is_attached=False) for volume in self.settings_of(guest).unused.get(guest.id, ()))
+        found: dict[str, Disk] = {}
+        for disk in (*guest.needs.disks, *guest.conditions.disks, *unused):
+            found.setdefault(disk.volume, disk)
+        return tuple(found.values())
+
+    def _devices(self, guest: Guest) -> tuple[str, ...]:
+        """Return the local devices, and for a running VM the mapped ones that cannot migrate live."""
+        needs, mappings = guest.needs, self.facts.mappings.any
+        mapped = (key for key, mapping in needs.mappings.items() if mappings is None or mapping not in mappings.live)
+        return (*needs.devices, *((*needs.live_devices, *mapped) if guest.runs else ()))
+
+    def residents(self, node: str) -> tuple[Resource, ...]:
+        return self._residents.get(node, ())
+
+    @cached_property
+    def _residents(self) -> Mapping[str, tuple[Resource, ...]]:
+        return {node: self.resources.on(node) for node in {guest.node for guest in self.resources.guests.values()}}
+
+    def settings_of(self, guest: Guest) -> MigrationSettings:
+        by_name: dict[str, MigrationSettings] = {**self.settings.by_node}
+        return by_name.get(guest.node) or MigrationSettings()
+
+    def storage_of(self, disk: Disk) -> Storage:
+        return self.storages.by_id.get(disk.storage, Storage(""))
+
+    def is_shared(self, disk: Disk) -> bool:
+        return disk.is_shared or self.storage_of(disk).is_shared or disk.storage in self._shared_storages
+
+    @cached_property
+    def _shared_storages(self) -> frozenset[str]:
+        return frozenset(storage for (_, storage), room in self.resources.rooms.items() if room.is_shared)
+
+    def local_disks(self, guest: Guest) -> tuple[Disk, ...]:
+        """Return the guest's disks that are not on shared storage."""
+        return tuple(disk for disk in guest.conditions.disks if not disk.is_cdrom and not self.is_shared(disk))
+
+    def replication_targets(self, guest: Guest) -> frozenset[NodeName]:
+        """Return the nodes that the guest replicates to. Only ZFS supports replication."""
+        return self._replication_targets.get(guest.id, frozenset())
+
+    @cached_property
+    def _replication_targets(self) -> Mapping[int, frozenset[NodeName]]:
+        found: dict[int, frozenset[NodeName]] = {}
+        for job in self.replication.jobs:
+            found[job.guest] = found.get(job.guest, frozenset()) | {job.target}
+        return found
+
+    def is_older(self, node: NodeName, *, than: NodeName) -> bool:
+        """Return whether `node` is known to run an older Proxmox VE, to which live migration may fail (qm(1))."""
+        known = self.versions.by_node
+        return node in known and than in known and known[node].release < known[than].release
+
+    def keeps_connections(self, guest: Guest, source: NodeName, target: NodeName) -> bool:
+        """Return whether a live migration should take the firewall's connection tracking state along."""
+        versions = (self.versions.by_node.get(node) for node in (source, target))
+        is_supported = all(version and version.release >= _CONNTRACK_SINCE for version in versions)
+        return guest.kind == QEMU and guest.runs and guest.needs.has_firewall and is_supported
+
+    @property
+    def rebalances(self) -> bool:
+        """Whether HA may migrate its guests at any time to balance the load."""
+        return any(balancer.is_on for balancer in self.facts.balancer.by_node.values())

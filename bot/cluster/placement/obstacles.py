@@ -1,0 +1,117 @@
+"""What rules a move out: why a guest cannot leave its node at all, or cannot run on a given one."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+
+from bot.cluster.placement import refusals
+from bot.cluster.placement.guest import Guest
+from bot.cluster.placement.model import ClusterModel
+from bot.cluster.placement.transfer import ZFS
+from bot.cluster.pve.guest_needs import Disk
+from bot.cluster.pve.resources import LXC
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+# Storage types whose snapshots survive an offline migration (QemuMigrate.pm, LXC/Migrate.pm).
+_WITH_SNAPSHOTS = frozenset({ZFS, "btrfs"})
+
+
+def departure_obstacles(
+    model: ClusterModel, guest: Guest, base_volumes: Collection[str] = ()
+) -> Iterator[tuple[Text, str]]:
+    """Yield (refusal, detail) for each reason why the guest cannot migrate to any node.
+
+    `base_volumes`: the volumes that linked clones on its node depend on.
+    """
+    conditions = guest.conditions
+    if conditions.lock == "suspended":  # held until the VM resumes (qemu-server 9.2.6, API2/Qemu.pm)
+        yield refusals.HIBERNATED, ""
+    elif conditions.lock:
+        yield refusals.LOCKED, conditions.lock
+    elif conditions.said or not (conditions.is_asked or guest.is_known):  # an error would only repeat a lock
+        yield refusals.PRECONDITIONS_UNKNOWN, conditions.said
+    if guest.resource is None or guest.resource.status == "unknown":
+        yield refusals.STATE_UNKNOWN, ""
+    elif guest.has_failed:
+        yield refusals.FAILED, guest.resource.status
+    if conditions.devices:
+        yield refusals.DEVICES, ", ".join(conditions.devices)
+    if conditions.mounts:
+        yield refusals.MOUNTS, ", ".join(conditions.mounts)
+    yield from _disk_obstacles(model, guest, base_volumes)
+
+
+def _disk_obstacles(model: ClusterModel, guest: Guest, base_volumes: Collection[str]) -> Iterator[tuple[Text, str]]:
+    local = model.local_disks(guest)
+    cdroms = [disk for disk in guest.conditions.disks if disk.is_cdrom and not model.is_shared(disk)]
+    if inserted := [disk.volume for disk in cdroms if disk.is_attached or not disk.cdrom_snapshots]:
+        yield refusals.LOCAL_CDROM, ", ".join(inserted)
+    if held := [f"{snapshot}: {disk.volume}" for disk in cdroms for snapshot in disk.cdrom_snapshots]:
+        yield refusals.CDROM_IN_SNAPSHOT, ", ".join(held)
+    if linked := [disk.volume for disk in local if disk.is_linked or disk.volume in base_volumes]:
+        yield refusals.CLONES, ", ".join(linked)
+    if stuck := [disk.volume for disk in local if disk.in_snapshot and not _can_migrate_snapshots(model, guest, disk)]:
+        yield refusals.SNAPSHOTS, ", ".join(stuck)
+
+
+def _can_migrate_snapshots(model: ClusterModel, guest: Guest, disk: Disk) -> bool:
+    """Return whether the disk's snapshots can migrate. Containers move offline; running VMs need replication."""
+    storage = model.storage_of(disk)
+    if guest.kind == LXC:
+        return storage.type in _WITH_SNAPSHOTS
+    if guest.runs:
+        return storage.type == ZFS and disk.replicate and bool(model.replication_targets(guest))
+    return storage.type in _WITH_SNAPSHOTS or (disk.volume.endswith(".qcow2") and not storage.has_snapshot_chains)
+
+
+def host_obstacle(model: ClusterModel, guest: Guest, node: NodeName) -> Text | None:
+    """Return why `node` cannot run the guest, however it gets there. HA rules and capacity are judged separately."""
+    for disk in guest.conditions.disks:
+        if disk.storage and not _has_storage(model, disk, node):
+            return NO_STORAGE.format(target=node, storage=disk.storage)
+    mappings = model.facts.mappings.any
+    for mapping in guest.needs.mappings.values():
+        if mappings is not None and node not in mappings.nodes.get(mapping, ()):
+            return NO_MAPPING.format(target=node, mapping=mapping[1])
+    return too_few_cpus(model, guest, node) if guest.runs else None
+
+
+def _has_storage(model: ClusterModel, disk: Disk, node: NodeName) -> bool:
+    """Return whether the storage is active there. For a shared volume that is not in use, enabled is enough."""
+    storage, room = model.storage_of(disk), model.resources.rooms.get((node, disk.storage))
+    if room is None or storage.is_disabled or (storage.nodes and node not in storage.nodes):
+        return False
+    return room.is_there or (model.is_shared(disk) and not disk.is_attached)
+
+
+def too_few_cpus(model: ClusterModel, guest: Guest, node: NodeName) -> Text | None:
+    """Return an obstacle if the VM has more vCPUs than the node, so that it cannot start (QemuServer.pm)."""
+    room = model.resources.nodes.get(node)
+    if room is None or not 0 < room.cpus < guest.needs.vcpus:
+        return None
+    return TOO_FEW_CPUS.format(target=node, cpus=int(room.cpus), vcpus=guest.needs.vcpus)
+
+
+def migration_obstacle(model: ClusterModel, guest: Guest, target: NodeName) -> Text | None:
+    """Return why the guest cannot migrate to `target` or run there, or None."""
+    conditions = guest.conditions
+    if target in conditions.forbidden or (conditions.allowed is not None and target not in conditions.allowed):
+        return FORBIDDEN.format(target=target, why=conditions.forbidden.get(target, "?"))
+    if obstacle := host_obstacle(model, guest, target):
+        return obstacle
+    copies = model.replication_targets(guest)
+    if copies and target not in copies:
+        return NOT_REPLICATED.format(target=target, copies=", ".join(sorted(copies)))
+    job = model.replication.find(guest.id, target) if copies else None
+    if job and job.is_being_removed and guest.kind != LXC:  # qemu-server 9.2.6, QemuMigrate.pm: prepare
+        return JOB_BEING_REMOVED.format(target=target, job=job.id)
+    return None
+
+
+FORBIDDEN = Text("{target}: not allowed by Proxmox VE ({why})")
+NO_STORAGE = Text("{target}: storage {storage} is unavailable")
+NO_MAPPING = Text("{target}: mapping {mapping} has no entry for this node")
+TOO_FEW_CPUS = Text("{target}: {cpus} CPUs are too few for {vcpus} vCPUs")
+NOT_REPLICATED = Text("{target}: the guest is replicated to {copies} only")
+JOB_BEING_REMOVED = Text("{target}: replication job {job} is marked for removal, wait until it is gone")

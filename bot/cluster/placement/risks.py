@@ -1,0 +1,68 @@
+"""What may make a move fail although Proxmox VE allows it. Such targets are avoided, and otherwise warned of."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bot.cluster.host.hardware import Processor
+from bot.cluster.placement.guest import Guest
+from bot.cluster.placement.model import ClusterModel
+from bot.cluster.placement.obstacles import too_few_cpus
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+_HOST_TYPES = frozenset({"host", "max"})
+_GENERIC_TYPES = ("kvm", "qemu", "x86-64-")  # these work on both vendors' processors (qm(1), QEMU CPU Types)
+# The flag that sets each generic type apart from the one below it.
+_TYPE_FLAGS = {"x86-64-v2": "sse4_2", "x86-64-v2-AES": "aes", "x86-64-v3": "avx2", "x86-64-v4": "avx512f"}
+
+
+def find_risks(model: ClusterModel, guest: Guest, source: NodeName, target: NodeName) -> Iterator[tuple[Text, str]]:
+    """Yield (warning, detail) for each risk of moving the guest from `source` to `target`."""
+    if missing := _missing_bridges(model, guest, target):
+        yield NO_BRIDGE, f"{target}: {', '.join(missing)}"
+    here, there = (model.facts.processors.by_node.get(node) for node in (source, target))
+    if there and there.flags and _TYPE_FLAGS.get(guest.needs.cpu, "") not in {"", *there.flags}:
+        yield CANNOT_START, f"{target}: {guest.needs.cpu}"
+    elif not guest.runs and too_few_cpus(model, guest, target):
+        yield CANNOT_START, f"{target}: {guest.needs.vcpus} vCPUs"
+    elif guest.migrates_live and here and there and _depends_on_difference(guest.needs.cpu, here, there):
+        yield OTHER_CPU, f"{target}: cpu {guest.needs.cpu}"
+    if guest.migrates_live and model.is_older(target, than=source):
+        yield OLDER_TARGET, target
+
+
+def _missing_bridges(model: ClusterModel, guest: Guest, target: NodeName) -> list[str]:
+    """Return the bridges that the target lacks, except those that the guest's present node lacks too."""
+    known = model.facts.interfaces.by_node
+    if target not in known:
+        return []
+    own = next((interfaces.names for node, interfaces in known.items() if node == guest.node), guest.needs.bridges)
+    return [bridge for bridge in guest.needs.bridges if bridge in own and bridge not in known[target].names]
+
+
+def _depends_on_difference(cpu: str, here: Processor, there: Processor) -> bool:
+    if cpu in _HOST_TYPES:
+        return not here.matches(there)
+    return bool(cpu) and not cpu.startswith(_GENERIC_TYPES) and here.vendor != there.vendor
+
+
+NO_BRIDGE = Text(
+    "The target lacks a bridge or VNet, so these guests cannot start there: {guests}", code="placement.bridge-missing"
+)
+CANNOT_START = Text(
+    "The target's processor is insufficient, so these VMs cannot start there: {guests}",
+    code="placement.cpu-insufficient",
+)
+OTHER_CPU = Text(
+    "Live migration to a different processor may fail or crash these VMs: {guests}", code="placement.cpu-differs"
+)
+OLDER_TARGET = Text(
+    "Live migration from {node} to an older Proxmox VE may fail: {guests}", code="evacuate.older-target"
+)
+FIXES = {
+    NO_BRIDGE.code: Text("Create the bridge on the target first, or apply the SDN configuration there"),
+    CANNOT_START.code: Text("Choose a CPU type and count that every node supports"),
+    OTHER_CPU.code: Text("Shut the VMs down first, or give them a CPU type that every node supports"),
+    OLDER_TARGET.code: Text("Upgrade the targets first, or stop the guests to migrate them offline"),
+}
