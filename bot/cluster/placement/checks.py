@@ -58,7 +58,7 @@ def _unchecked(model: ClusterModel, moves: Sequence[Move]) -> Iterator[Finding]:
     if unchecked:
         reads = (facts.configs.silent, facts.interfaces.silent, facts.processors.silent, facts.mappings.silent)
         why = next(reason for silent in reads for reason in silent.values())
-        yield Finding(Severity.UNKNOWN, NOT_CHECKED.format(guests=format_guests(unchecked.values()), why=why))
+        yield Finding(Severity.NOTE, NOT_CHECKED.format(guests=format_guests(unchecked.values()), why=why))
 
 
 def unfit_candidates(model: ClusterModel, guest: Guest, candidates: Iterable[NodeName]) -> list[Text]:

@@ -96,8 +96,7 @@ class ClusterModel:
         return {node: self.resources.on(node) for node in {guest.node for guest in self.resources.guests.values()}}
 
     def settings_of(self, guest: Guest) -> MigrationSettings:
-        by_name: dict[str, MigrationSettings] = {**self.settings.by_node}
-        return by_name.get(guest.node) or MigrationSettings()
+        return next((own for node, own in self.settings.by_node.items() if node == guest.node), MigrationSettings())
 
     def storage_of(self, disk: Disk) -> Storage:
         return self.storages.by_id.get(disk.storage, Storage(""))

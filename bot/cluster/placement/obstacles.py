@@ -29,7 +29,7 @@ def departure_obstacles(
         yield refusals.HIBERNATED, ""
     elif conditions.lock:
         yield refusals.LOCKED, conditions.lock
-    elif conditions.said or not (conditions.is_asked or guest.is_known):  # an error would only repeat a lock
+    elif conditions.said:  # for a locked guest, this error would only repeat the lock
         yield refusals.PRECONDITIONS_UNKNOWN, conditions.said
     if guest.resource is None or guest.resource.status == "unknown":
         yield refusals.STATE_UNKNOWN, ""

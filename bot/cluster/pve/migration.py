@@ -1,4 +1,4 @@
-"""A node's own list of its guests, with Proxmox VE's migration preconditions for the VMs that have devices."""
+"""A node's own list of its guests, with Proxmox VE's migration preconditions where the configurations leave doubt."""
 
 from __future__ import annotations
 
@@ -9,30 +9,25 @@ from itertools import pairwise
 from typing import Any, Protocol, Self
 
 from bot.cluster.parsing.json_output import read_json
-from bot.cluster.pve.guest_needs import Disk, parse_needs
+from bot.cluster.pve.guest_needs import Disk, GuestConfigs, parse_needs
 from bot.cluster.pve.resources import LXC, QEMU, Resources
 from bot.core.action import READ_TIMEOUT_S, CommandResult, ParseError, PerNode, RemoteCommand
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
 
 CONCURRENCY = 8
-BATCH_SIZE = 500  # keeps each answer far below the output limit
+BATCH_SIZE = 2 * CONCURRENCY
 PER_GUEST_S = 5  # a pvesh start costs about 1.4 s of CPU, and the node may have less than one core to spare
-NOT_ASKED, RUNS = "-", "runs"
 _END_OF_IDS = 10**9
 _KEYS = "^(\\[|lock:|rootfs:|mp[0-9]+:|dev[0-9]+:)"  # nothing else: a guest's file may hold passwords
-_HAS_DEVICES = "^((hostpci|usb|virtiofs)[0-9]+:|vga:.*clipboard=vnc)"
-# The API derives nearly all of its answer from files that the placement model reads too. So it is asked only about
-# VMs with devices, where the rules change between versions, and only about as many as can be asked at once.
-# A VM's PID file shows a start that pvestatd has not published yet.
+# Each pvesh call takes about a second, so several run in parallel, each writing to its own file.
 SCRIPT = f"""\
 set -eu
 node=$1
 cd "/etc/pve/nodes/$node"
 all=$(mktemp -d)
 trap 'rm -rf "$all"' EXIT
-keys() {{ grep -E '{_KEYS}' "$1" | sed 's/^/|/' || true; }}
-ask() {{
+one() {{
   code=0
   pvesh get "/nodes/$node/$1/$2/migrate" --output-format json >"$all/$1-$2.said" 2>"$all/$1-$2.why" || code=$?
   [ "$code" -eq 0 ] || mv "$all/$1-$2.why" "$all/$1-$2.said"
@@ -40,9 +35,35 @@ ask() {{
     echo "guest $1 $2 $code"
     sed 's/^/+/' "$all/$1-$2.said"
     [ -z "$(tail -c 1 "$all/$1-$2.said")" ] || echo
-    keys "$3"
+    grep -E '{_KEYS}' "$3" | sed 's/^/|/' || true
   }} >"$all/$1-$2.told"
 }}
+count=0
+for file in qemu-server/*.conf lxc/*.conf; do
+  [ -e "$file" ] || continue
+  id=${{file##*/}}
+  kind={LXC}
+  [ "${{file%%/*}}" = {LXC} ] || kind={QEMU}
+  one "$kind" "${{id%.conf}}" "$file" &
+  count=$((count + 1))
+  [ $((count % {CONCURRENCY})) -ne 0 ] || wait
+done
+wait
+[ "$count" -eq 0 ] || cat "$all"/*.told
+echo "all $count"
+"""
+_ID_LINE = "  id=${file##*/}\n"
+# The same read for the IDs from $2 up to, but not including, $3.
+_RANGE_SCRIPT = SCRIPT.replace(
+    _ID_LINE, _ID_LINE + '  [ "${id%.conf}" -ge "$2" ] && [ "${id%.conf}" -lt "$3" ] || continue\n'
+)
+NOT_ASKED, RUNS = "-", "runs"
+_HAS_DEVICES = "^((hostpci|usb|virtiofs)[0-9]+:|vga:.*clipboard=vnc)"
+# The API derives nearly all of its answer from files that the placement model reads too. So this variant asks only
+# about VMs with devices, where the rules change between versions, and only about as many as can be asked at once.
+# A VM's PID file shows a start that pvestatd has not published yet.
+_QUICK_SCRIPT = f"""\
+{SCRIPT.partition("count=0")[0]}\
 runs() {{ read -r pid <"/run/qemu-server/$1.pid" && grep -qzx "$1" "/proc/$pid/cmdline"; }} 2>/dev/null
 count=0 asked=0
 for file in qemu-server/*.conf lxc/*.conf; do
@@ -52,9 +73,8 @@ for file in qemu-server/*.conf lxc/*.conf; do
   count=$((count + 1))
   if [ "${{file%%/*}}" = {LXC} ]; then
     echo "guest {LXC} $id {NOT_ASKED}"
-    keys "$file"
   elif [ "$asked" -lt {CONCURRENCY} ] && grep -qE '{_HAS_DEVICES}' "$file"; then
-    ask {QEMU} "$id" "$file" &
+    one {QEMU} "$id" "$file" &
     asked=$((asked + 1))
   elif runs "$id"; then
     echo "guest {QEMU} $id {RUNS}"
@@ -66,9 +86,6 @@ wait
 [ "$asked" -eq 0 ] || cat "$all"/*.told
 echo "all $count"
 """
-_ID_LINE = "  id=${id%.conf}\n"
-# The same read for the IDs from $2 up to, but not including, $3.
-_RANGE_SCRIPT = SCRIPT.replace(_ID_LINE, _ID_LINE + '  [ "$id" -ge "$2" ] && [ "$id" -lt "$3" ] || continue\n')
 _HEAD = re.compile(rf"guest (qemu|lxc) (\d{{1,9}}) (\d{{1,3}}|{NOT_ASKED}|{RUNS})")
 _HA_OBJECTIONS = "blocking-ha-resources"
 _NO_ENDPOINT = "No 'get' handler defined"  # containers have this endpoint only since Proxmox VE 9
@@ -105,7 +122,14 @@ class GuestConditions:
     is_asked: bool = True
 
 
+class _HasConfigs(Protocol):
+    @property
+    def configs(self) -> PerNode[GuestConfigs]: ...
+
+
 class _HasResources(Protocol):
+    @property
+    def placement(self) -> _HasConfigs: ...
     @property
     def resources(self) -> PerNode[Resources]: ...
 
@@ -121,11 +145,17 @@ class MoveConditions:
 
     @classmethod
     def batches(cls, facts: _HasResources, node: NodeName) -> list[tuple[RemoteCommand, Text]]:
-        """Split the read into ID ranges. They cover all IDs, so guests that the API omits are found too."""
+        """Return one quick read or, if the guests' configurations are unknown, ask the API about every guest.
+
+        That is split into ID ranges. They cover all IDs, so guests that the API omits are found too.
+        """
         ids = [guest.id for guest in (facts.resources.any or Resources()).on(node)]
+        if node in facts.placement.configs.by_node:
+            quick = RemoteCommand(node, ("sh", "-c", _QUICK_SCRIPT, "move-conditions", node), PER_GUEST_S * CONCURRENCY)
+            return [(quick, CHECKING.format(node=node, done=0, total=len(ids)))]
         bounds = [0, *ids[BATCH_SIZE::BATCH_SIZE], _END_OF_IDS]
         ranges = [("sh", "-c", _RANGE_SCRIPT, "move-conditions", node, *map(str, pair)) for pair in pairwise(bounds)]
-        timeout_s = max(READ_TIMEOUT_S, PER_GUEST_S * min(len(ids), CONCURRENCY))
+        timeout_s = max(READ_TIMEOUT_S, PER_GUEST_S * min(len(ids), BATCH_SIZE))
         return [
             (RemoteCommand(node, argv, timeout_s), CHECKING.format(node=node, done=number * BATCH_SIZE, total=len(ids)))
             for number, argv in enumerate(ranges if len(ranges) > 1 else [cls.argv(node)])

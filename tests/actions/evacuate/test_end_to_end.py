@@ -11,6 +11,7 @@ import pytest
 
 from bot.approvals.messages import InboundCommand, Interaction, InteractionType
 from bot.approvals.request import State
+from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.migration import MoveConditions
 from bot.cluster.pve.resources import Resources
 from bot.commands.processor import Cluster, CommandProcessor
@@ -93,18 +94,15 @@ class CrowdedCluster(RecordedCluster):
     def _current(self, call, answer):
         if call.argv == Resources.ARGV:
             return replace(answer, stdout=json.dumps(json.loads(answer.stdout) + [one.row for one in self.guests]))
+        if call.argv[:4] == GuestConfigs.argv():
+            return NodeUnreachableError(verbatim("refused"))
         if "move-conditions" not in call.argv:
             return answer
         ids = range(*map(int, call.argv[5:] or [10**9]))
         batch = [guest for guest in self.guests if guest.id in ids]
-        if any(guest.id == self.hangs_at for guest in batch):
+        if 1.4 * len(batch) > call.timeout_s or any(guest.id == self.hangs_at for guest in batch):
             return NodeUnreachableError(verbatim("timed out"))
         return CommandResult(call.node, 0, "".join(guest.told for guest in batch) + f"all {len(batch)}\n")
-
-
-@pytest.fixture(autouse=True)
-def small_batches(monkeypatch):
-    monkeypatch.setattr("bot.cluster.pve.migration.BATCH_SIZE", 16)
 
 
 class Bot:
@@ -231,7 +229,7 @@ def test_the_batch_script_reads_every_guest_once_even_if_the_api_omits_it(tmp_pa
     (tmp_path / "pvesh").write_text("#!/bin/sh\necho '{}'\n")
     (tmp_path / "pvesh").chmod(0o755)
     read = []
-    for call, _ in MoveConditions.batches(gather_facts(*map(FakeGuest, listed)), "pve01"):
+    for call, _ in MoveConditions.batches(gather_facts(*map(FakeGuest, listed), mute="*.conf ^("), "pve01"):
         argv = [word.replace("/etc/pve", str(tmp_path)) for word in call.argv]
         stdout = subprocess.check_output(argv, text=True, env={"PATH": f"{tmp_path}:{os.environ['PATH']}"})
         read.append(sorted(MoveConditions.parse(CommandResult(call.node, 0, stdout)).by_id))

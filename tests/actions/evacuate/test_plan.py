@@ -78,7 +78,7 @@ def test_a_guest_that_ha_was_given_or_a_target_that_went_overtakes_the_request()
     before = build_plan(gather_facts(FakeGuest(100)))
     assert "guest 100" in str(stale_reason(before, build_plan(gather_facts(FakeGuest(100), files=HA))).render("en"))  # type: ignore[union-attr]  # it is not None
     gone = {"pve01": (64, 8), "pve02": (64, 8)}
-    assert "targets" in str(
+    assert "target nodes" in str(
         stale_reason(before, build_plan(gather_facts(FakeGuest(100), memory_gib=gone))).render("en")
     )  # type: ignore[union-attr]  # it is not None
 
