@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 
 from bot.actions.update.packages import NodeUpdate
 from bot.cluster.operations.maintenance.impact import LOSES_QUORUM
-from bot.cluster.operations.reboot import gates, report
+from bot.cluster.operations.reboot import gates, report, restarts
 from bot.cluster.operations.reboot.args import Args as RebootArgs
 from bot.cluster.operations.reboot.facts import Facts, followup_facts
 from bot.cluster.operations.reboot.plan import NodeRun, declare_change
@@ -47,6 +47,10 @@ def _check(args: Args, facts: Facts) -> list[Finding]:
     if run.installation and not any(finding.blocks for finding in found):
         names = abbreviate([change.name for change in facts.upgrade.by_node[args.node].changes])
         found.append(Finding(Severity.NOTE, PACKAGES.format(n=packages.count, names=names)))
+    if run.installation and run.goes_down and not run.reboots:
+        changes = facts.upgrade.by_node[args.node].changes
+        risky = [one.name for one in changes if restarts.restarts_cluster([one]) or restarts.restarts_network([one])]
+        found.append(Finding(Severity.NOTE, MAY_INTERRUPT.format(node=args.node, names=abbreviate(risky))))
     if any(finding.code in _NO_MARGIN for finding in found):
         found += _offer_no_reboot(args, facts)
     if args.no_reboot and packages.needs_reboot:
@@ -88,6 +92,9 @@ UPDATE = Subcommand(
 )
 CONFLICT = Text("Use either --reboot or --no-reboot", code="update.flag-conflict")
 PACKAGES = Text("{n} {n:package|packages}: {names}. The full plan lists all versions", code="update.packages")
+MAY_INTERRUPT = Text(
+    "These packages may briefly disconnect {node} from the cluster: {names}", code="update.may-disconnect"
+)
 WITHOUT_REBOOT = Text(
     "These packages leave corosync alone, so they can be installed without a reboot",
     code="update.possible-without-reboot",

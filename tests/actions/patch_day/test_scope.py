@@ -5,9 +5,12 @@ from dataclasses import replace
 import pytest
 
 from bot.cluster.operations.reboot import phases, restarts
+from bot.cluster.operations.reboot.facts import RECORD_KEY
 from bot.cluster.packages.transaction import PackageChange
+from bot.cluster.pve.run_record import RunRecord
 from bot.core.action import Severity
 from bot.demo.cluster.model import packages
+from bot.demo.cluster.simulated import pve_prod
 from tests.actions.patch_day.harness import NODES, PLAIN, PatchDay, codes, stop_at, with_ha_and_ceph
 
 FIVE = (*NODES, "pve04", "pve05")
@@ -70,6 +73,13 @@ def test_tzdata_is_installed_under_running_guests(publish):
     assert "tzdata" in day.cluster.situation.packages_of("pve02").updated
 
 
+@pytest.mark.parametrize("layout", [{}, {"nodes": NODES[:2]}, {"standalone": True}], ids=str)
+def test_an_update_in_place_records_the_guests_that_must_still_run(publish, layout):
+    day = publish(cluster(**layout), "tzdata")
+    assert RunRecord.from_json("pve01", day.plan("update pve01").rests_on[RECORD_KEY]).kept
+    assert day.run("update pve01").level is Severity.GOOD
+
+
 @pytest.mark.parametrize("option", ["--drain", "--reboot", "--to pve03", "--shutdown 201"])
 def test_a_drain_can_be_requested(publish, option):
     plan = publish(with_ha_and_ceph(), "tzdata").plan(f"update pve02 {option}")
@@ -98,7 +108,8 @@ def test_two_nodes_install_without_the_reboot():
 def test_two_nodes_cannot_risk_the_membership(publish, name):
     day = publish(cluster(nodes=NODES[:2]), name)
     assert day.blockers("update pve01 --no-reboot") == ["maintenance.quorum-at-risk"]
-    assert "update.possible-without-reboot" not in codes(day.ask("update pve01").report)
+    found = codes(day.ask("update pve01").report)
+    assert ("update.may-disconnect" in found, "update.possible-without-reboot" in found) == (True, False)
 
 
 @pytest.mark.parametrize(("name", "is_gated"), [("openvswitch-switch", True), ("qemu-server", False)])
@@ -119,6 +130,10 @@ def test_a_node_is_updated_while_another_is_off(ceph):
     assert ("ceph.stop-degraded" in found) == bool(ceph)
     report = day.run("update pve01")
     assert (report.level, report.asks) == (Severity.GOOD, ("update pve02",)), day.output
+
+
+def test_the_demo_can_be_updated_as_it_starts():
+    assert "reboot.offline-tolerated" in codes(PatchDay(pve_prod(ceph=True)).plan("update pve01"))
 
 
 def test_ceph_may_lack_the_margin_that_quorum_has():
