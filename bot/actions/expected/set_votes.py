@@ -340,7 +340,7 @@ ONLY_API = Text(
     "{node} responds on its API but not over SSH, so the bot cannot keep it from rejoining during the change",
     code="expected.node-api-only",
 )
-POWER_OFF = Text("Power off {node}, or restore SSH access and stop corosync there")
+POWER_OFF = Text("Power off {node}, or restore SSH access so that the bot can check it")
 STOPPED = Text(
     "{node} is up with corosync stopped; running guests: {running} of {total}", code="expected.corosync-stopped"
 )

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum import qdevice_votes
+from bot.cluster.quorum.checks import check_forced_quorum
 from bot.cluster.quorum.qdevice import QdeviceDaemon
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
 from bot.cluster.quorum.views import ClusterViews, check_views
@@ -35,11 +36,13 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     is_suspended = qdevice_votes.is_suspended(views, views.best)
     view = qdevice_votes.suspended(views.best) if is_suspended else views.with_configured_qdevice(views.best)
     device = (*qdevice_votes.blocking_findings(views, facts.daemon), *qdevice_votes.restore_findings(views))
+    forced = check_forced_quorum(views, view)
+    level = Severity.BAD if not view.quorate else Severity.WARNING if forced else Severity.GOOD
     return Report(
-        level=Severity.UNKNOWN if views.unknown_nodes else Severity.GOOD if view.quorate else Severity.BAD,
+        level=Severity.UNKNOWN if views.unknown_nodes else level,
         headline=_headline(views, view),
         pairs=_summary_fields(views, view),
-        findings=(*device, *_risk_findings(views, view), *found),
+        findings=(*forced, *device, *_risk_findings(views, view), *found),
         tables=(_table(view),),
         next=tuple(verbatim(f"/pve-cluster {command}") for command in ("status", "nodes")),
         data=_data(views, view),
@@ -52,6 +55,8 @@ def _headline(views: ClusterViews, view: QuorumView) -> Text:
         return (ONE_SIDE if n else ONLY_ONE_SIDE).format(
             heard=", ".join(views.known_nodes), unheard=", ".join(views.unknown_nodes), n=n
         )
+    if view.quorate and views.file and check_forced_quorum(views, view):
+        return FORCED.format(votes=view.total, expected=view.expected, configured=views.file.votes)
     if n is None:
         return (NOTHING_TO_DO if view.quorate else NOTHING_HELPS).format(votes=view.total, expected=view.expected)
     votes = Text("{n} {n:vote|votes}").format(n=view.total)
@@ -108,6 +113,7 @@ def _data(views: ClusterViews, view: QuorumView) -> dict[str, Json]:
 
 
 NOTHING_TO_DO = Text("Quorate with {votes} of {expected} votes: no change needed")
+FORCED = Text("Quorate with {votes} of {expected} votes, but the expected votes are lowered from {configured}")
 PROPOSED = Text("No quorum: {votes} of {needed} needed. As a last resort, expected {n} would restore it")
 ONE_SIDE = Text(
     "No quorum on {heard}; the state of {unheard} is unknown. As a last resort, only if they are all powered "

@@ -9,8 +9,16 @@ from collections.abc import Callable
 from typing import TypeAlias, TypeVar
 
 from bot.actions.ha import add, arm, disarm, remove, reporting, set_state, status, steps
-from bot.actions.ha.facts import AddArgs, DisarmArgs, Facts, RemoveArgs, SetArgs, followup_facts
-from bot.cluster.ha.facts import followup_guests
+from bot.actions.ha.facts import (
+    AddArgs,
+    DisarmArgs,
+    Facts,
+    RemoveArgs,
+    SetArgs,
+    followup_candidates,
+    followup_facts,
+    followup_status,
+)
 from bot.core.action import Action, Change, NoArgs, Report, Subcommand
 from bot.core.i18n import Text
 
@@ -28,7 +36,7 @@ STATUS = Subcommand(
     summary=Text("Show HA resources, watchdogs and problems"),
     args=NoArgs,
     facts=Facts,
-    further=followup_guests,
+    further=followup_status,
     report=status.report,
 )
 ADD = Subcommand(
@@ -90,6 +98,7 @@ DISARM = Subcommand(
     summary=Text("Suspend HA fencing and recovery"),
     args=DisarmArgs,
     facts=Facts,
+    further=followup_candidates,
     report=disarm.report,
     change=Change(
         words=disarm.summarize,

@@ -11,6 +11,7 @@ from bot.actions.ha.args import ServiceId
 from bot.actions.ha.facts import Facts
 from bot.actions.ha.steps import ResourceArgs
 from bot.cluster.ha import checks
+from bot.cluster.ha.package import DISARM_SINCE
 from bot.cluster.ha.relocation import would_relocate
 from bot.cluster.ha.status import Ha
 from bot.cluster.pve import protected
@@ -108,9 +109,16 @@ def check_managed(args: ResourceArgs, facts: Facts) -> Iterator[Finding]:
 
 def check_disarm_supported(facts: Facts) -> Iterator[Finding]:
     """Require disarm support on every online node: each has a watchdog, and any may become master."""
-    online = {node: package for node, package in facts.ha_package.by_node.items() if facts.views.online(node)}
-    if old := [node for node, package in online.items() if not package.can_disarm]:
-        yield blocker(TOO_OLD.format(nodes=", ".join(old)), messages.UPGRADE)
+    if old := facts.cannot_disarm:
+        offered = facts.candidates.by_node
+        stuck = [
+            node
+            for node, package in old.items()
+            if package.is_before_pve_9
+            and not (node in offered and offered[node].numbers("pve-ha-manager") >= DISARM_SINCE)
+        ]
+        fix = messages.NEEDS_PVE_9.format(nodes=", ".join(stuck)) if stuck else messages.UPGRADE
+        yield blocker(TOO_OLD.format(nodes=", ".join(old)), fix)
 
 
 NO_VIEW = Text("The cluster state is unknown: corosync is not running on any reachable node", code="ha.no-corosync")

@@ -5,11 +5,18 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from bot.actions.ha.args import AttemptCount, DisarmMode, RequestedState, ServiceId
+from bot.cluster.ha.commands import CrmCommands, check_commands
 from bot.cluster.ha.config import HaResource
-from bot.cluster.ha.facts import HaFacts, service_id
+from bot.cluster.ha.facts import HaFacts, followup_guests, service_id
+from bot.cluster.ha.log import FenceLog
+from bot.cluster.ha.package import HaPackage
+from bot.cluster.health.causes import fold
+from bot.cluster.health.coverage import NO_ANSWERS
+from bot.cluster.host.candidates import Candidates
+from bot.cluster.host.services import Daemons
 from bot.cluster.pve.guest_config import GuestFile
 from bot.cluster.pve.resources import Resource, Resources
-from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
+from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode
 from bot.core.names import NodeName
 
 
@@ -40,6 +47,23 @@ class DisarmArgs:
 @dataclass(frozen=True)
 class Facts(HaFacts):
     file: PerNode[GuestFile] = NOT_QUERIED
+    crm_commands: PerNode[CrmCommands] = field(default=NO_ANSWERS, kw_only=True)
+    daemons: PerNode[Daemons] = field(default=NO_ANSWERS, kw_only=True)
+    fence_logs: PerNode[FenceLog] = field(default=NOT_QUERIED, kw_only=True)
+    candidates: PerNode[Candidates] = field(default=NOT_QUERIED, kw_only=True)
+
+    @property
+    def waiting_commands(self) -> list[Finding]:
+        found = check_commands(
+            self.views, self.ha, self.crm_commands, self.clocks, resources=self.services, daemons=self.daemons
+        )
+        return fold(found)
+
+    @property
+    def cannot_disarm(self) -> dict[NodeName, HaPackage]:
+        """The online nodes whose pve-ha-manager is too old to disarm."""
+        packages = self.ha_package.by_node.items()
+        return {node: package for node, package in packages if self.views.online(node) and not package.can_disarm}
 
     @property
     def executor(self) -> NodeName | None:
@@ -81,6 +105,16 @@ class Facts(HaFacts):
     def rules_of(self, sid: ServiceId) -> tuple[str, ...]:
         """Return the names of the HA rules that refer to the service."""
         return self.rule_config.names_for_service(self.full_sid(sid)) if self.rule_config else ()
+
+
+def followup_status(args: object, facts: Facts) -> FollowupReads:
+    """Request the guest list, and the fencing history from every node that may have been master."""
+    return {**followup_guests(args, facts), "fence_logs": dict.fromkeys(facts.ha.by_node, FenceLog.ARGV)}
+
+
+def followup_candidates(_args: DisarmArgs, facts: Facts) -> FollowupReads:
+    """Ask the nodes that cannot disarm whether their repositories offer a version that can."""
+    return {"candidates": dict.fromkeys(facts.cannot_disarm, Candidates.ARGV)}
 
 
 def followup_facts(args: RemoveArgs | AddArgs | SetArgs, facts: Facts) -> FollowupReads:

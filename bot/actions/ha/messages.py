@@ -9,7 +9,12 @@ def slash_command(line: str) -> Text:
 
 STATUS = slash_command("ha status")
 UPGRADE = Text(
-    "On each of these nodes: apt update && apt full-upgrade. Until then, use maintenance enter NODE, one node at a time"
+    "Update these nodes one at a time: /pve-cluster help update. Until then, use maintenance enter NODE, one node at a time"
+)
+NEEDS_PVE_9 = Text(
+    "That version needs Proxmox VE 9, so an ordinary update of {nodes} does not bring it. To work on one node, use "
+    "maintenance enter NODE. To release all watchdogs, while the cluster is quorate, stop pve-ha-lrm on each node in turn, "
+    "then pve-ha-crm; start both again afterwards"
 )
 FACT_RULES = Text("the HA rules")
 FACT_FILE = Text("the guest config")

@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 
 from bot.actions.ha import messages
 from bot.actions.ha.checks import warn_disarmed
 from bot.actions.ha.facts import Facts
 from bot.actions.ha.reporting import node_table, report_data, service_ids, service_table
 from bot.cluster.ha.status import ERROR, Ha
-from bot.cluster.parsing.results import no_answer_finding, worst_severity
+from bot.cluster.health.evidence import ORDER
+from bot.cluster.health.fencing import check_fence_logs
+from bot.cluster.parsing.results import no_answer_finding
 from bot.core.action import Finding, NoArgs, Report, Severity
 from bot.core.i18n import Text
 
@@ -29,17 +31,19 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     found = (
         *_check_quorum(facts),
         *facts.health,
+        *facts.waiting_commands,
+        *check_fence_logs(facts.fence_logs),
         *warn_disarmed(facts),
         *facts.offerable((*_check_services(facts), *_check_nodes(facts))),
     )
     guests = GUEST_COUNT.format(n=len(service_ids(facts)))
     armed = ", ".join(sorted(facts.armed)) or "–"
-    text = HEALTHY
+    text = HEALTHY if facts.lrm_statuses else LRM_NOT_READ
     if any(item.level is Severity.BAD for item in found):
         text = NO_MASTER if facts.master_problem else DEGRADED
     headline = text.format(guests=guests, master=facts.state.master or "?", armed=armed)
     return Report(
-        worst_severity(item.level for item in found),
+        _level(found, Severity.GOOD),
         headline,
         findings=found,
         tables=(service_table(facts), node_table(facts)),
@@ -47,20 +51,26 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     )
 
 
+def _level(found: Collection[Finding], otherwise: Severity) -> Severity:
+    """Return the worst level. What was not checked may hide a warning, so it ranks above a note."""
+    return min((otherwise, *(finding.level for finding in found)), key=ORDER.index)
+
+
 def _report_unused(facts: Facts) -> Report:
     """Report on a cluster without HA services.
 
     An LRM keeps its watchdog for 60 idle rounds after its last service (pve-ha-manager 5.2.0, LRM.pm, work).
     """
-    found = [*facts.health, *warn_disarmed(facts)]
+    found = [*facts.health, *facts.waiting_commands, *warn_disarmed(facts)]
     if facts.armed:
         text = STILL_ARMED.format(nodes=", ".join(sorted(facts.armed)), seconds=Ha.WATCHDOG_S)
         found = [*_check_quorum(facts), *found, Finding(Severity.NOTE, text)]
     elif facts.lrm_statuses is None:
         found.append(Finding(Severity.UNKNOWN, LRM_UNKNOWN))
     headline = NO_GUESTS if facts.armed or facts.lrm_statuses is None else UNUSED
-    level = Severity.BAD if any(finding.level is Severity.BAD for finding in found) else Severity.NOTE
-    return Report(level, headline, findings=tuple(found), next=(SEE_HELP,), data=report_data(facts))
+    return Report(
+        _level(found, Severity.NOTE), headline, findings=tuple(found), next=(SEE_HELP,), data=report_data(facts)
+    )
 
 
 def _check_quorum(facts: Facts) -> Iterator[Finding]:
@@ -99,6 +109,7 @@ def _check_nodes(facts: Facts) -> Iterator[Finding]:
 UNUSED = Text("HA is not in use: guests are not recovered if their node fails, and no watchdog is armed")
 SEE_HELP = messages.slash_command("help ha")
 HEALTHY = Text("HA manages {guests}. Master: {master}. Watchdogs armed on {armed}")
+LRM_NOT_READ = Text("HA manages {guests}. Master: {master}. The state of the nodes' LRMs is unknown")
 NO_QUORUM = Text(
     "There is no quorum: HA cannot act, and {nodes} will self-fence (reset) {seconds} s after losing it",
     code="ha.no-quorum",

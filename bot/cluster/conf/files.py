@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import ClassVar, Self
 
+from bot.cluster.conf.diff import changed_keys
 from bot.cluster.conf.model import digest
 from bot.cluster.conf.parser import ConfSyntaxError, parse
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity, Subject
@@ -92,6 +93,16 @@ def _check_node(node: NodeName, copies: ConfCopies) -> Iterator[Finding]:
         yield Finding(
             Severity.BAD, NO_LOCAL.format(node=node), NO_LOCAL_FIX.format(node=node), subject=Subject((node,))
         )
+    elif shared.text != local.text and config_version(shared.text) == config_version(local.text) is not None:
+        text = SAME_VERSION.format(
+            node=node, version=config_version(local.text), keys=_format_keys(shared.text, local.text)
+        )
+        yield Finding(
+            Severity.BAD,
+            text.with_code(DIFFERENT_COPIES.code),
+            SAME_VERSION_FIX.format(node=node),
+            subject=Subject((node,)),
+        )
     elif shared.text != local.text:
         versions = {"shared": _format_version(shared.text), "local": _format_version(local.text)}
         yield Finding(
@@ -100,6 +111,12 @@ def _check_node(node: NodeName, copies: ConfCopies) -> Iterator[Finding]:
             DIFFERENT_COPIES_FIX.format(node=node),
             subject=Subject((node,)),
         )
+
+
+def _format_keys(old: str, new: str) -> Text:
+    """Name the keys that differ, but not their values: one of them may be the secret key."""
+    keys = [".".join(path) for path in changed_keys(parse(old), parse(new))]
+    return verbatim(", ".join(keys)) if keys else NO_KEYS
 
 
 def _format_version(text: str) -> Text:
@@ -122,6 +139,14 @@ NO_LOCAL = Text(
 )
 NO_LOCAL_FIX = Text("Restart pve-cluster on {node} to recreate the file")
 DIFFERENT_COPIES = Text("{node}: /etc/pve has {shared}, /etc/corosync has {local}", code="conf.copies-differ")
+SAME_VERSION = Text(
+    "{node}: /etc/corosync/corosync.conf differs from the copy in /etc/pve although both are version {version}: {keys}"
+)
+NO_KEYS = Text("only comments, order or spacing")
+SAME_VERSION_FIX = Text(
+    "The local file was edited without raising config_version. Restore it on {node}: cp /etc/pve/corosync.conf "
+    "/etc/corosync/corosync.conf. If the change is wanted, make it for all nodes afterwards with `corosync edit`"
+)
 DIFFERENT_COPIES_FIX = Text(
     "Compare both files on {node}; pmxcfs ignores a file whose config_version is lower than the local one"
 )

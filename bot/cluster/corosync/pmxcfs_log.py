@@ -95,8 +95,9 @@ PMXCFS_MESSAGES: tuple[KnownMessage, ...] = (
         Severity.BAD,
         Text("its database /var/lib/pve-cluster/config.db cannot be read"),
         Text(
-            "Back up /var/lib/pve-cluster first. If the other members have quorum, move config.db* out of that directory "
-            "and run systemctl restart pve-cluster: pmxcfs resynchronizes from them. Otherwise restore config.db from a backup"
+            "Back up /var/lib/pve-cluster first. If the other members have quorum and /etc/corosync/corosync.conf exists, "
+            "move config.db* out of that directory and run systemctl restart pve-cluster: pmxcfs resynchronizes from them. "
+            "Otherwise restore config.db from a backup"
         ),
     ),
     define_message(

@@ -11,7 +11,7 @@ from bot.core.action import CommandResult, ParseError
 _VERSION = re.compile(
     r"^Version: ((?:\d{1,4}:)?(\d{1,6})\.(\d{1,6})\.(\d{1,6})(?:-pve(\d{1,6}))?[\w.:~+-]*)$", re.MULTILINE
 )
-_REJOIN_FIXED_IN = (3, 1, 10, 3)  # corosync-pve, changelog of 3.1.10-pve3
+REJOIN_FIXED_IN = (3, 1, 10, 3)  # corosync-pve, changelog of 3.1.10-pve3
 _TIMERS_FIXED_IN = (3, 1, 10, 1)  # corosync-pve, patch 0003
 
 _KEYS = ("LoadState", "ActiveState", "InvocationID")
@@ -42,7 +42,7 @@ class CorosyncPackage:
     @property
     def has_stale_rejoin_bug(self) -> bool:
         """Whether a node that rejoins with an outdated corosync.conf can hang /etc/pve on all nodes."""
-        return self.numbers < _REJOIN_FIXED_IN
+        return self.numbers < REJOIN_FIXED_IN
 
     @property
     def keeps_old_timers(self) -> bool:

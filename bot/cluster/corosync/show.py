@@ -182,7 +182,9 @@ NOT_LOADED_FIX = Text(
     "Reload the config: /pve-cluster corosync reload. Before any restart, run /pve-cluster corosync lint"
 )
 TIMEOUTS_DIFFER = Text("{key} is not the same on all nodes: {shown}", code="corosync.timeouts-differ")
-TIMEOUTS_DIFFER_FIX = Text("Restart corosync on the differing node once all nodes are members")
+TIMEOUTS_DIFFER_FIX = Text(
+    "Once all nodes are members, disarm HA if it is armed, then restart corosync on the differing node"
+)
 KEY = Text("Setting")
 IN_FORCE = Text("Runtime values")
 COPIES = Text("Copies of the file: version (digest)")

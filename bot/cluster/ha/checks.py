@@ -73,9 +73,11 @@ def master_problem(
             Severity.BAD,
             MASTER_OFFLINE.format(node=state.master, age=_format_duration(age_s)),
             AWAIT_TAKEOVER,
-            subject=_subject(state.master),
+            subject=ha_subject(state.master),
         )
-    return Finding(Severity.BAD, MASTER_STALE.format(node=state.master, age=_format_duration(age_s)), CHECK_CRM)
+    is_recovering = any(service_state in {FENCE, RECOVERY} for _, service_state in state.services.values())
+    fix = READ_CRM_LOG.format(node=state.master) if is_recovering and state.master in _online(views) else CHECK_CRM
+    return Finding(Severity.BAD, MASTER_STALE.format(node=state.master, age=_format_duration(age_s)), fix)
 
 
 def master_age_s(ha: Ha, lrms: Lrms | None, clocks: PerNode[Clock]) -> int | None:
@@ -119,7 +121,7 @@ def _check_recovery(views: ClusterViews, ha: Ha, configured: HaResources, rules:
             Severity.BAD,
             text.format(node=node, services=_format_services(sids)),
             fix.format(node=node),
-            subject=_subject(node, sids),
+            subject=ha_subject(node, sids),
         )
 
 
@@ -142,7 +144,7 @@ def _check_lost_nodes(views: ClusterViews, ha: Ha, *, has_master: bool) -> Itera
             Severity.BAD,
             text.format(node=node, services=_format_services([*states])),
             fix.format(node=node),
-            subject=_subject(node, states),
+            subject=ha_subject(node, states),
         )
 
 
@@ -151,10 +153,10 @@ def _check_standby_lrms(views: ClusterViews, ha: Ha, lrms: Lrms) -> Iterator[Fin
     for node in sorted((_online(views) - ha.armed) & lrms.by_node.keys()):
         if lrms.is_stale(node) and not lrms.in_maintenance(node):
             text = STANDBY_STALE.format(node=node, age=_format_duration(lrms.age_s(node)))
-            yield Finding(Severity.WARNING, text, CHECK_LRM.format(node=node), subject=_subject(node))
+            yield Finding(Severity.WARNING, text, CHECK_LRM.format(node=node), subject=ha_subject(node))
 
 
-def _subject(node: str, sids: Iterable[str] = ()) -> Subject:
+def ha_subject(node: str, sids: Iterable[str] = ()) -> Subject:
     """Convert the names in manager_status, skipping any that is not a node or a guest."""
     vmids = (sid.rpartition(":")[2] for sid in sids)
     guests = tuple(sorted(int(vmid) for vmid in vmids if vmid.isdecimal()))
@@ -182,7 +184,7 @@ def check_service_errors(ha: Ha) -> Iterator[Finding]:
                 Severity.BAD,
                 IN_ERROR.format(sid=sid, node=node),
                 CLEAR_ERROR.format(sid=sid, node=node),
-                subject=_subject(node, [sid]),
+                subject=ha_subject(node, [sid]),
             )
 
 
@@ -202,8 +204,9 @@ def check_active_lrms(views: ClusterViews, ha: Ha, lrms: Lrms) -> Iterator[Findi
 
 IN_ERROR = Text("{sid} on {node} is in error state: HA has stopped trying to recover it", code="ha.service-error")
 CLEAR_ERROR = Text(
-    "Check journalctl -u pve-ha-crm -u pve-ha-lrm on {node}. After fixing the cause, run ha-manager set {sid} "
-    "--state disabled; then ha-manager set {sid} --state started"
+    "Check journalctl -u pve-ha-crm -u pve-ha-lrm on {node} and fix the cause. Then, on a quorate node, run "
+    "`ha-manager set {sid} --state disabled`, which stops the guest if it still runs. Once HA shows it as disabled, "
+    "restore its state: `ha-manager set {sid} --state started`"
 )
 LRM_STALE = Text(
     "pve-ha-lrm on {node} has not updated its status for over a minute, and its watchdog is armed", code="ha.lrm-stale"
@@ -221,6 +224,7 @@ MASTER_MISSING = Text(
     code="ha.master-missing",
 )
 CHECK_CRM = Text("On each node, check systemctl status pve-ha-crm watchdog-mux, and start them if they are stopped")
+READ_CRM_LOG = Text("Look for the error that stops its rounds: journalctl -u pve-ha-crm on {node}")
 MASTER_OFFLINE = Text(
     "The HA master {node} is offline (last update {age} ago). HA does nothing until another node takes over",
     code="ha.master-offline",
@@ -231,10 +235,12 @@ NODE_OFFLINE = Text(
 )
 IN_FENCE = Text("HA is waiting to fence {node} before it can recover {services}", code="ha.service-fence")
 AWAIT_FENCING = Text(
-    "Fencing {node} and recovery normally take two to three minutes. Do not start the guests by hand. "
+    "Fencing {node} and recovery normally take two to three minutes. Do not start or move the guests by hand. "
     "Follow it with /pve-cluster ha status"
 )
-NEEDS_MASTER = Text("Recovery needs an HA master. Start pve-ha-crm, or bring {node} back")
+NEEDS_MASTER = Text(
+    "Recovery needs a working HA master, so repair that first. Do not move the guests off {node} by hand"
+)
 FROZEN = Text("HA does not recover services while they are frozen or it is disarmed. Bring {node} back")
 IN_RECOVERY = Text("{node} was fenced, and HA has not found a recovery node for {services}", code="ha.service-recovery")
 CHECK_RECOVERY = Text(

@@ -11,7 +11,7 @@ from bot.core.action import CommandResult, ParseError
 _VERSION = re.compile(r"^Version: ((?:\d{1,4}:)?(\d{1,6})\.(\d{1,6})\.(\d{1,6})[\w.:~+-]*)$", re.MULTILINE)
 _ABSENT = "is not installed"
 # From the pve-ha-manager changelog. Before 4.0.6, a manager without services ignores commands.
-_DISARM_SINCE, _MAINTENANCE_SINCE, _IDLE_COMMANDS_SINCE = (5, 1, 3), (3, 6, 0), (4, 0, 6)
+DISARM_SINCE, _MAINTENANCE_SINCE, _IDLE_COMMANDS_SINCE = (5, 1, 3), (3, 6, 0), (4, 0, 6)
 _PURGE_SINCE = (5, 0, 7)
 
 
@@ -35,8 +35,13 @@ class HaPackage:
         return cls(version, (int(major), int(minor), int(patch)))
 
     @property
+    def is_before_pve_9(self) -> bool:
+        """Proxmox VE 8 has the 4.x versions, and Proxmox VE 9 starts at 5.0."""
+        return bool(self.version) and self.numbers < (5, 0, 0)
+
+    @property
     def can_disarm(self) -> bool:
-        return self.numbers >= _DISARM_SINCE
+        return self.numbers >= DISARM_SINCE
 
     @property
     def has_maintenance(self) -> bool:

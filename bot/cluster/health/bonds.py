@@ -60,8 +60,9 @@ BALANCING_BOND = Text(
     code="network.bond-load-balancing",
 )
 BOND_FIX = Text(
-    "Use a dedicated NIC: /pve-cluster help links. Or set bond-mode active-backup in /etc/network/interfaces "
-    "and run ifreload -a, one node at a time. 802.3ad needs bond-lacp-rate fast, on the switch too"
+    "Use a dedicated NIC: /pve-cluster help links. To change the bond instead, disarm HA. Then, one node at a time and "
+    "from its console: set bond-mode active-backup (or 802.3ad with bond-lacp-rate fast) in /etc/network/interfaces, change "
+    "the switch ports to match, and run ifreload -a"
 )
 MODES = Text("/sys/class/net/*/bonding/mode: {modes}")
 # pve-docs 9.1.3, pvecm.adoc, "Corosync Over Bonds".
@@ -71,6 +72,7 @@ SLOW_LACP = Text(
     code="network.bond-lacp-slow",
 )
 LACP_FIX = Text(
-    "Set bond-lacp-rate fast in /etc/network/interfaces and run ifreload -a, one node at a time. Set the fast rate on the switch too"
+    "Disarm HA if it is armed. Then, one node at a time and from its console: set bond-lacp-rate fast in "
+    "/etc/network/interfaces and on the switch, and run ifreload -a"
 )
 RATES = Text("/sys/class/net/*/bonding/lacp_rate: {rates}")

@@ -41,19 +41,47 @@ _LINK_CUT = {"link.node-isolated", *(f"{code}-no-fallback" for code in _LINK_DOW
 _NETWORK = {
     "network.udp-blocked",
     "network.address-missing",
+    "network.bridge-without-port",
+    "network.nic-down",
     "network.crypto-mismatch",
     "network.source-rejected",
     "network.reload-refused",
 }
 _NODE_OUT = {"node.offline", "corosync.not-running", "corosync.stopped", "quorum.other-partition"}
-_QDEVICE = {"qdevice.disconnected", "qdevice.daemon-stopped", "qdevice.package-missing"}
+_QDEVICE = {"qdevice.disconnected", "qdevice.connection-dropped", "qdevice.daemon-stopped", "qdevice.package-missing"}
+_STORAGE_FAILED = {
+    "storage.full",
+    "storage.thin-metadata-full",
+    "storage.thin-pool-failed",
+    "storage.zfs-failed",
+    "storage.inactive",
+}
+_DELAY_LOG = {"corosync.log-token-timeout", "corosync.log-retransmits"}
+_HA_DAEMONS = {"service.not-running:pve-ha-crm", "service.not-running:pve-ha-lrm"}
 
-# Applied in order. A finding that is folded takes its own symptoms along. `CODE:UNIT` matches one systemd unit.
+# Applied in order. A finding that is folded takes its own symptoms along. `CODE:UNIT` matches one systemd unit or Ceph check.
 RULES = (
+    CauseRule(
+        {"node.removed-returned"},
+        {
+            "guest.runs-twice",
+            "node.not-a-member",
+            "quorum.other-partition",
+            "quorum.split-brain",
+            "quorum.nodes-disagree",
+            "conf.nodes-differ",
+            "corosync.not-running",
+            "corosync.stopped",
+            "corosync.log-packet-rejected",
+            *_EXIT_LOG,
+        },
+    ),
+    CauseRule({"ha.config-moved"}, {"ha.master-stale", "ha.commands-unprocessed", *_HA_WAITING, "ha.service-recovery"}),
     CauseRule({"corosync.not-running"}, {"corosync.stopped", *_EXIT_LOG, *_QDEVICE}),
     CauseRule({"node.offline"}, {"node.unreachable", "qdevice.daemon-unknown", "link.node-isolated"}),
     CauseRule({"node.unreachable", "node.member-unreachable", "pmxcfs.offline"}, {"qdevice.daemon-unknown"}),
-    CauseRule(_NODE_OUT, {"quorum.no-margin", *_HA_WAITING, *_STALE}),
+    CauseRule(_NODE_OUT, {"quorum.no-margin", *_HA_WAITING, *_STALE, "ha.node-fenced"}),
+    CauseRule({"node.offline"}, {"replication.failing"}),
     CauseRule(_NODE_OUT, _LOSS_LOG, on_any_node=True),
     CauseRule(_NETWORK, {"quorum.other-partition", *_LINK_CUT}, level=Severity.BAD),
     CauseRule(_LINK_CUT, {"quorum.other-partition"}),
@@ -63,7 +91,10 @@ RULES = (
         on_any_node=True,
     ),
     CauseRule({*_NETWORK, *_LINK_DOWN, *_LINK_CUT, "link.one-way", "link.flapping"}, _LINK_LOG, on_any_node=True),
+    CauseRule({"link.congested"}, {"link.high-latency"}),
+    CauseRule({"link.congested", "link.token-timeouts", "link.retransmitting"}, _DELAY_LOG),
     CauseRule({"link.flapping"}, {"link.flapping", *_LOSS_LOG}),
+    CauseRule({"ha.node-fenced"}, {"link.flapping"}),
     CauseRule({"corosync.log-member-lost"}, _LOSS_LOG),
     CauseRule({"qdevice.odd-node-count"}, {"conf.qdevice-odd-nodes"}, on_any_node=True),
     CauseRule({"quorum.qdevice-vote-missing"}, {"quorum.no-margin"}),
@@ -77,20 +108,41 @@ RULES = (
     CauseRule(_PMXCFS_DOWN, {"conf.shared-copy-missing", "cert.not-served", *_STALE}),
     CauseRule({*_DISK_FULL, "pmxcfs.write-failed"}, {"pmxcfs.read-only", *_STALE}),
     CauseRule(_DISK_FULL, {"pmxcfs.not-mounted", "pmxcfs.write-failed"}),
+    CauseRule({"service.not-running:watchdog-mux"}, {*_HA_DAEMONS, *_STALE_LRM}),
+    CauseRule({"service.not-running:watchdog-mux"}, {f"{code}:watchdog-mux" for code in _NO_MASTER}),
     CauseRule(_NO_MASTER, {"service.not-running:pve-ha-crm", "service.not-running:watchdog-mux"}, on_any_node=True),
+    CauseRule({*_NO_MASTER, "ha.idle-master-stopped", "ha.idle-master-offline"}, {"ha.commands-unprocessed"}),
     CauseRule({"service.not-running:pve-ha-lrm"}, _STALE_LRM),
     CauseRule({"service.not-running:pveproxy"}, {"cert.not-served"}),
+    CauseRule({"service.not-running:pvescheduler"}, {"replication.overdue"}),
+    CauseRule({"storage.zfs-failed"}, {"storage.inactive"}),
+    CauseRule({*_STORAGE_FAILED, *_DISK_FULL}, {"guest.io-error"}, level=Severity.BAD),
+    CauseRule({"node.clock-ahead", "node.clock-behind"}, {"ceph.warning:MON_CLOCK_SKEW"}),
     CauseRule({"ceph.error", "ceph.warning", "ceph.notice"}, {"ceph.warning", "ceph.notice"}),
 )
-_RESTATEMENTS = {"corosync.stopped", "conf.shared-copy-missing", "corosync.log-error-exit"}
+_RESTATEMENTS = {"node.not-a-member", "corosync.stopped", "conf.shared-copy-missing", "corosync.log-error-exit"}
 # Too important for the evidence: these extend the first line of the finding, and its fix.
 CONSEQUENCES = {
     "quorum.no-margin",
     "quorum.waiting-for-all",
     "ha.armed-without-quorum",
     *_HA_WAITING,
+    "ha.master-missing",
+    "ha.commands-unprocessed",
+    "guest.runs-twice",
+    "guest.io-error",
 }
-_EXTENDS_FIX = {*CONSEQUENCES, "qdevice.blocks-quorum"}
+_EXTENDS_FIX = {*CONSEQUENCES, "qdevice.blocks-quorum"} - {"ha.commands-unprocessed"}
+# Reported per node, with a message and a fix that also read well for a list of nodes. Their value `only` is the
+# optional node argument of a suggested command.
+_SHAREABLE = {
+    "service.not-running",
+    "pmxcfs.not-mounted",
+    "pmxcfs.write-failed",
+    "pmxcfs.critical-error",
+    "corosync.not-running",
+    "ha.standby-lrm-stale",
+}
 
 
 @dataclass(eq=False)
@@ -120,11 +172,46 @@ def fold(findings: Iterable[Finding]) -> list[Finding]:
                 owner.symptoms += [symptom.cause, *symptom.symptoms]
                 groups.remove(symptom)
                 causes = [group for group in causes if group is not symptom]
+    groups = _join_nodes(groups)
     return [_merge(group.cause, group.symptoms) if group.symptoms else group.cause for group in groups]
 
 
+def _join_nodes(groups: list[_Group]) -> list[_Group]:
+    """Combine the findings that differ only in their node, such as the same error in the log of each."""
+    alike: dict[object, list[_Group]] = {}
+    for group in groups:
+        alike.setdefault(_fault(group.cause) or group, []).append(group)
+    return [_join(same) for same in alike.values()]
+
+
+def _fault(finding: Finding) -> tuple[object, ...] | None:
+    """Return what identifies a fault apart from its node and time, or None if the finding must stay by itself."""
+    if finding.code not in _SHAREABLE or finding.ask or len(finding.subject.nodes) != 1:
+        return None
+    texts = (without_evidence(finding.text), *evidence_of(finding.text), *filter(None, [finding.fix]))
+    return finding.code, finding.level, *(_rebind(text, node="", only="", at="", age="").render("en") for text in texts)
+
+
+def _join(groups: list[_Group]) -> _Group:
+    cause, symptoms = groups[0].cause, [symptom for group in groups for symptom in group.symptoms]
+    if len(groups) > 1:
+        nodes = tuple(sorted({node for group in groups for node in group.cause.subject.nodes}))
+        text, fix = (
+            _rebind(each, node=", ".join(nodes), only="") if each else None for each in (cause.text, cause.fix)
+        )
+        cause = replace(cause, text=text or cause.text, fix=fix, subject=replace(cause.subject, nodes=nodes))
+    return _Group(cause, [group.cause for group in _join_nodes([_Group(symptom) for symptom in symptoms])])
+
+
+def _rebind(text: Text, **values: str) -> Text:
+    """Replace these values wherever `text` or a text within it has them."""
+    nested = {key: _rebind(value, **values) for key, value in text.values.items() if isinstance(value, Text)}
+    return text.format(**nested | {key: value for key, value in values.items() if key in text.values})
+
+
 def _matches(finding: Finding, codes: AbstractSet[str]) -> bool:
-    return finding.code in codes or f"{finding.code}:{without_evidence(finding.text).values.get('unit')}" in codes
+    values = without_evidence(finding.text).values
+    return finding.code in codes or f"{finding.code}:{values.get('unit') or values.get('check')}" in codes
 
 
 def _subjects(finding: Finding) -> set[str]:
@@ -145,7 +232,9 @@ def _merged_subject(cause: Finding, symptoms: list[Finding]) -> Subject:
 
 def _merge(cause: Finding, symptoms: list[Finding]) -> Finding:
     codes = tuple(dict.fromkeys(symptom.code for symptom in symptoms))
-    consequences = [symptom for symptom in symptoms if symptom.code in CONSEQUENCES]
+    # The advice to wait for fencing or for a master does not apply while the manager is stuck.
+    prominent = CONSEQUENCES - _HA_WAITING if cause.code == "ha.config-moved" else CONSEQUENCES
+    consequences = [symptom for symptom in symptoms if symptom.code in prominent]
     is_restated = cause.code == "node.offline" and "ha.service-node-offline" in codes
     summary = join_texts(
         (without_evidence(finding.text) for finding in (consequences if is_restated else [cause, *consequences])), ". "
@@ -154,12 +243,12 @@ def _merge(cause: Finding, symptoms: list[Finding]) -> Finding:
         cause.code
     )
     # "Stop no node" would contradict the network fixes that restart corosync.
-    advising = _EXTENDS_FIX - {"quorum.no-margin"} if cause.code in _NETWORK else _EXTENDS_FIX
+    advising = _EXTENDS_FIX - (CONSEQUENCES - prominent) - ({"quorum.no-margin"} if cause.code in _NETWORK else set())
     advice = [finding for finding in symptoms if finding.code in advising]
     fixes = _unique(finding.fix for finding in (cause, *advice) if finding.fix)
     evidence = [*evidence_of(cause.text)]
     for symptom in symptoms:
-        if symptom.code not in CONSEQUENCES | _RESTATEMENTS:
+        if symptom.code not in prominent | _RESTATEMENTS:
             evidence.append(without_evidence(symptom.text))
         if symptom.code not in _LOSS_LOG | _EXIT_LOG:
             evidence += evidence_of(symptom.text)

@@ -11,11 +11,11 @@ from bot.cluster.corosync.log_messages import match_corosync_message
 from bot.cluster.health import network
 from bot.cluster.health.evidence import log_evidence, unit_evidence, with_evidence
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.pmxcfs import explain_outage
+from bot.cluster.health.pmxcfs import ALSO_ENABLE, explain_outage
 from bot.cluster.host.services import COROSYNC, Service
 from bot.cluster.parsing.journal import LogLine, lines_after
 from bot.core.action import Finding, Severity, Subject
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
 STARTING = re.compile(r"Starting [Cc]orosync|Corosync Cluster Engine .*starting up")
@@ -54,12 +54,16 @@ def _explain_stopped(facts: Facts, node: NodeName) -> Iterator[Finding]:
     is_clean = service is not None and not service.is_running and not service.failed
     ask = f"corosync start --node {node}" if fix is None and (has_crashed or is_clean) else ""
     fix = fix or (CRASHED if has_crashed else START if is_clean else INSPECT)
+    if facts.causes.is_disabled(node, COROSYNC):
+        fix = join_texts((fix.format(node=node, only=node), ALSO_ENABLE.format(node=node, unit=COROSYNC)), ". ")
     evidence = unit_evidence(node, COROSYNC, service)
     if line:
         message = match_corosync_message(line.text)
         evidence.append(log_evidence(node, line, message.meaning if message else None))
     yield with_evidence(
-        Finding(Severity.BAD, STOPPED.format(node=node), fix.format(node=node), ask=ask, subject=Subject((node,))),
+        Finding(
+            Severity.BAD, STOPPED.format(node=node), fix.format(node=node, only=node), ask=ask, subject=Subject((node,))
+        ),
         *evidence,
     )
 
@@ -119,7 +123,7 @@ STOPPED = Text(
 START = Text("corosync was stopped cleanly. Start it with `corosync start --node {node}` (systemctl start corosync)")
 UNMASK = Text(
     "corosync is masked, possibly by `expected`. On {node}: systemctl unmask --runtime corosync; systemctl "
-    "start corosync"
+    "start corosync. If it was masked permanently, omit --runtime"
 )
 FIX_CONF_FIRST = Text("Correct /etc/corosync/corosync.conf on {node} first, line {line}: {what}")
 CRASHED = Text(
@@ -131,6 +135,6 @@ COPY_KEY = Text(
 )
 INSPECT = Text(
     "Fix the error that systemctl status corosync shows on {node}, then start corosync. Full log: "
-    "/pve-cluster corosync log {node}"
+    "/pve-cluster corosync log {only}"
 )
 LINT_ISSUE = Text("corosync.conf on {nodes}, line {line}: {what}")

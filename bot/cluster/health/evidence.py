@@ -15,9 +15,18 @@ from bot.core.timeparse import format_timestamp
 ORDER = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.NOTE, Severity.GOOD)
 # Code prefixes, from the whole cluster to guests, one node, and redundancy.
 _IMPACT = (
-    ("quorum.split-brain",),
+    ("quorum.split-brain", "node.removed-returned", "guest.runs-twice"),
     ("quorum.lost", "quorum.blocked", "qdevice.vote-denied"),
-    ("ha.master-", "ha.service-", "ha.recovery-", "ceph.unresponsive", "ceph.error"),
+    (
+        "ha.config-moved",
+        "ha.master-",
+        "ha.service-",
+        "ha.recovery-",
+        "ceph.unresponsive",
+        "ceph.error",
+        "guest.",
+        "storage.",
+    ),
     ("quorum.no-margin",),
     (
         "node.offline",
@@ -28,7 +37,19 @@ _IMPACT = (
         "disk.root-full",
         "disk.inodes-full",
     ),
-    ("quorum.", "qdevice.", "conf.", "link.", "network.", "service.", "disk.", "ha.lrm-", "node.member-unreachable"),
+    (
+        "quorum.",
+        "qdevice.",
+        "conf.",
+        "link.",
+        "network.",
+        "service.",
+        "disk.",
+        "ha.lrm-",
+        "node.member-unreachable",
+        "replication.",
+        "ha.node-fenced",
+    ),
 )
 _PAST = ("link.flapping", "corosync.log-")
 _NOT_BROKEN_YET = frozenset({"cert.expiring", "cert.ca-expiring"})
@@ -98,17 +119,8 @@ def symptom_codes(finding: Finding) -> tuple[str, ...]:
 
 
 def is_about(finding: Finding, node: NodeName) -> bool:
-    """Return whether `finding` mentions `node`, alone or in a list."""
-    return node in _mentioned_names(finding.text)
-
-
-def _mentioned_names(text: Text) -> set[str]:
-    found: set[str] = set()
-    for value in text.values.values():
-        found |= (
-            _mentioned_names(value) if isinstance(value, Text) else {word.strip(",:;·") for word in str(value).split()}
-        )
-    return found
+    """Return whether `node` is among the subject's nodes."""
+    return node in finding.subject.nodes
 
 
 WITH_EVIDENCE = Text("{what}\nSeen: {seen}")

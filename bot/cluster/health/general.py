@@ -3,17 +3,22 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from ipaddress import ip_address
 
 from bot.cluster.changes.join import messages
+from bot.cluster.corosync.service import REJOIN_FIXED_IN
 from bot.cluster.ha import checks, watchdog
+from bot.cluster.ha.commands import check_commands
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.ha_recovery import check_moved_configs
 from bot.cluster.health.pinned_host_keys import stale_keys
 from bot.cluster.health.pmxcfs import hosts_fix
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.resolver import OwnName
+from bot.cluster.host.services import CRM, WATCHDOG_MUX
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
@@ -33,8 +38,15 @@ def check_names(facts: Facts) -> Iterator[Finding]:
 
 
 def check_clocks(facts: Facts) -> Iterator[Finding]:
-    for node in facts.nodes:
-        yield from _check_clock(facts, node)
+    """Compare each clock with the bot's. If all nodes are off by the same amount, that is one fault."""
+    clocks = facts.clocks.by_node
+    off = {
+        node: clocks[node].offset_us for node in sorted(clocks) if clocks[node].is_off_by_more_than(MAX_CLOCK_SKEW_US)
+    }
+    if len(off) == len(clocks) > 1 and max(off.values()) - min(off.values()) <= MAX_CLOCK_SKEW_US:
+        yield _clock_finding(tuple(off), min(off.values(), key=abs), BOT_CLOCK_FIX)
+    else:
+        yield from (_clock_finding((node,), offset_us, CLOCK_FIX) for node, offset_us in off.items())
 
 
 def check_nodes(facts: Facts) -> Iterator[Finding]:
@@ -79,11 +91,10 @@ def _resolution_errors(own: OwnName, here: Addresses | None) -> Iterator[tuple[T
             yield messages.NAME_NOT_LOCAL, address
 
 
-def _check_clock(facts: Facts, node: NodeName) -> Iterator[Finding]:
-    clock = facts.clocks.by_node.get(node)
-    if clock and clock.is_off_by_more_than(MAX_CLOCK_SKEW_US):
-        text = (AHEAD if clock.offset_us > 0 else BEHIND).format(node=node, seconds=abs(clock.offset_us) / SECOND_US)
-        yield Finding(Severity.WARNING, text, CLOCK_FIX.format(node=node), subject=Subject((node,)))
+def _clock_finding(nodes: tuple[NodeName, ...], offset_us: int, fix: Text) -> Finding:
+    values = {"node": ", ".join(nodes), "seconds": abs(offset_us) / SECOND_US}
+    text = (AHEAD if offset_us > 0 else BEHIND).format(**values)
+    return Finding(Severity.WARNING, text, fix.format(**values), subject=Subject(nodes))
 
 
 def _check_single_link(facts: Facts) -> Iterator[Finding]:
@@ -102,11 +113,18 @@ def _check_ha(facts: Facts) -> Iterator[Finding]:
     ha = next((ha for node, ha in states.by_node.items() if node in views.ring), None)
     if ha is None:
         return
+    yield from check_moved_configs(facts, ha)
+    yield from check_commands(
+        views, states, mounted(facts.causes.commands), facts.clocks, resources=resources, daemons=facts.daemons
+    )
     for found in checks.check_ha(
         views, states, facts.lrm, facts.clocks, resources=resources, rules=mounted(facts.rules)
     ):
         lrms = facts.lrm.any if found.code == checks.LRM_STALE.code else None
-        yield _with_lrm_age(found, ha, lrms.with_clocks(facts.clocks)) if lrms else found
+        if found.code in {checks.MASTER_STALE.code, checks.MASTER_MISSING.code}:
+            yield _with_master_cause(facts, found, ha)
+        else:
+            yield _with_lrm_age(found, ha, lrms.with_clocks(facts.clocks)) if lrms else found
     no_master = checks.master_problem(views, states, facts.lrm, facts.clocks, resources=resources)
     takes_commands = views.best is not None and views.best.quorate and no_master is None
     if ha.disarm:
@@ -119,6 +137,18 @@ def _check_ha(facts: Facts) -> Iterator[Finding]:
             ask=f"maintenance leave {node}" if can_leave else "",
             subject=Subject((node,)),
         )
+
+
+def _with_master_cause(facts: Facts, found: Finding, ha: Ha) -> Finding:
+    """Use the state of the daemons to replace the advice to check and start them."""
+    units = {node: each.by_name for node, each in facts.daemons.by_node.items() if node in facts.views.ring}
+    if units and all(WATCHDOG_MUX in own and own[WATCHDOG_MUX].failed for own in units.values()):
+        return replace(found, text=found.text.format(unit=WATCHDOG_MUX), fix=None)  # `causes.fold` matches on the unit
+    running = [node for node, own in units.items() if CRM in own and own[CRM].is_running]
+    if ha.master in running or (running and len(running) == len(units)):
+        nodes = ha.master if ha.master in running else ", ".join(running)
+        return replace(found, fix=checks.READ_CRM_LOG.format(node=nodes))
+    return found
 
 
 def _with_lrm_age(found: Finding, ha: Ha, lrms: Lrms) -> Finding:
@@ -164,7 +194,11 @@ def _check_corosync_version(facts: Facts) -> Iterator[Finding]:
     old = {node: package.version for node, package in facts.packages.by_node.items() if package.has_stale_rejoin_bug}
     if armed and old:
         shown = ", ".join(f"{node} {version}" for node, version in sorted(old.items()))
-        yield Finding(Severity.NOTE, OLD_COROSYNC.format(shown=shown), UPGRADE, subject=Subject(tuple(sorted(old))))
+        offered = facts.causes.candidates.any
+        is_offered = offered is not None and offered.numbers("corosync") >= REJOIN_FIXED_IN
+        needs_pve_9 = any(package.is_before_pve_9 for package in facts.causes.ha_package.by_node.values())
+        fix = NEEDS_PVE_9 if needs_pve_9 and not is_offered else UPGRADE
+        yield Finding(Severity.NOTE, OLD_COROSYNC.format(shown=shown), fix, subject=Subject(tuple(sorted(old))))
 
 
 HOSTNAME_EVIDENCE = Text("pmxcfs and joins resolve the host name to find the node's address")
@@ -176,7 +210,11 @@ BEHIND = Text(
     "The clock of {node} is {seconds} s behind the bot's: certificate checks, logins and joins may fail",
     code="node.clock-behind",
 )
-CLOCK_FIX = Text("On {node}: chronyc tracking; systemctl restart chrony")
+CLOCK_FIX = Text(
+    "On {node}: chronyc tracking, then repair the time source. If the node has HA resources, disarm HA before systemctl "
+    "restart chrony: a clock that jumps forward by a minute triggers the watchdog"
+)
+BOT_CLOCK_FIX = Text("The nodes agree with each other, so check the clock of the bot's host first: timedatectl")
 ONE_LINK = Text(
     "HA is armed on {nodes} and corosync has only one link: a network outage of {seconds} s fences all these nodes",
     code="ha.single-link",
@@ -200,4 +238,7 @@ OLD_COROSYNC = Text(
     "corosync.conf: {shown}",
     code="corosync.outdated-with-ha",
 )
-UPGRADE = Text("Fixed in 3.1.10-pve3. Upgrade one node at a time: apt update && apt full-upgrade")
+UPGRADE = Text("Fixed in 3.1.10-pve3. Update one node at a time: /pve-cluster help update")
+NEEDS_PVE_9 = Text(
+    "Fixed in 3.1.10-pve3, which needs Proxmox VE 9. Until then, change corosync.conf only while all nodes are online"
+)

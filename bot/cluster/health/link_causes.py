@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 
 from bot.cluster.conf.model import CorosyncConf, is_ip, link_port, normalize_address
+from bot.cluster.health import link_ports
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts, failed_pairs
 from bot.cluster.links.state import LinkPair, common_subject
@@ -46,6 +47,7 @@ def find(facts: Facts, conf: CorosyncConf) -> list[Cause]:
     rejected = list(_drops(facts, conf, _REJECTED))
     return [
         *_missing_addresses(facts, conf),
+        *_dead_interfaces(facts),
         *_refused_reload(facts, conf, [drop for drop in rejected if _is_listed(drop, conf)]),
         *_wrong_sources(facts, conf, [drop for drop in rejected if not _is_listed(drop, conf)]),
         *_crypto_mismatch(facts, conf),
@@ -81,6 +83,16 @@ def _missing_addresses(facts: Facts, conf: CorosyncConf) -> Iterator[Cause]:
             subject = Subject((node,), link=min(missing) if len(missing) == 1 else None)
             found = Finding(_severity(facts, pairs), text, ADDRESS_FIX.format(**text.values), subject=subject)
             yield Cause(with_evidence(found, verbatim(f"{node}, ip addr: {', '.join(own.reachable) or '–'}")), pairs)
+
+
+def _dead_interfaces(facts: Facts) -> Iterator[Cause]:
+    """Look at the interfaces of each node that has lost all its connections on a link."""
+    connected = {(node, pair.link) for pair in facts.pairs if pair.connected for node in (pair.a, pair.b)}
+    failed = {(node, pair.link) for pair in failed_pairs(facts) for node in (pair.a, pair.b)}
+    for node, link in sorted(failed - connected):
+        pairs = frozenset(pair for pair in failed_pairs(facts) if pair.link == link and node in (pair.a, pair.b))
+        if found := link_ports.explain(facts, node, link, _severity(facts, pairs)):
+            yield Cause(found, pairs)
 
 
 def _refused_reload(facts: Facts, conf: CorosyncConf, drops: list[_Drop]) -> Iterator[Cause]:
@@ -186,34 +198,34 @@ ADDRESS_MISSING = Text(
     "{node} does not have {address}, which corosync.conf assigns to it on link {links}", code="network.address-missing"
 )
 ADDRESS_FIX = Text(
-    "Restore {address} in /etc/network/interfaces on {node} and run ifreload -a. To keep a new address instead, put it in "
-    "corosync.conf, disarm HA and restart corosync on every node"
+    "If HA is armed, disarm HA first. Restore {address} in /etc/network/interfaces on {node} and run ifreload -a from its "
+    "console. To keep a new address instead, put it in corosync.conf and restart corosync on every node"
 )
 RELOAD_REFUSED = Text(
     "corosync on {nodes} still uses the old link settings: a reload cannot change a link's address or transport",
     code="network.reload-refused",
 )
 RESTART_FIX = Text(
-    "Run systemctl restart corosync on {nodes}, one node at a time. Quorum may be lost meanwhile, so disarm HA first "
-    "(stop pve-ha-lrm on all nodes, then pve-ha-crm) and start both again afterwards"
+    "Quorum may be lost, so disarm HA first, while the cluster is quorate (`ha disarm`; on Proxmox VE 8, stop pve-ha-lrm on "
+    "all nodes, then pve-ha-crm). Then run systemctl restart corosync on {nodes}, one node at a time, and arm HA again"
 )
 SOURCE_REJECTED = Text(
     "{node} sends corosync traffic from {address}, which is rejected by {others}. corosync.conf lists it as {listed}",
     code="network.source-rejected",
 )
 HOSTS_FIX = Text(
-    "{listed} must resolve to the same address on every node. Compare /etc/hosts on {node} with {others}, correct it, and "
-    "restart corosync where it was wrong"
+    "{listed} must resolve to the same address on every node. Compare /etc/hosts on {node} with {others} and correct it. "
+    "Disarm HA if it is armed, then restart corosync where it was wrong"
 )
 SOURCE_FIX = Text(
-    "Compare /etc/corosync/corosync.conf on {node} with {others} and check for NAT rules. Restart corosync where it runs "
-    "with an outdated file"
+    "Compare /etc/corosync/corosync.conf on {node} with {others} and check for NAT rules. Disarm HA if it is armed, "
+    "then restart corosync where it runs with an outdated file"
 )
 CRYPTO_MISMATCH = Text(
     "Packets between {node} and {others} arrive but cannot be decrypted: the corosync key or crypto settings differ",
     code="network.crypto-mismatch",
 )
 CRYPTO_FIX = Text(
-    "Copy /etc/corosync/authkey from another member to {node}, compare secauth and crypto_* in /etc/corosync/corosync.conf, "
-    "then run systemctl restart corosync on {node}"
+    "Copy /etc/corosync/authkey from {others} to {node}, and compare secauth and crypto_* in /etc/corosync/corosync.conf. "
+    "If {node} is still quorate, disarm HA. Then run systemctl restart corosync on {node}"
 )

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from bot.cluster.conf.model import link_port
 from bot.cluster.corosync import show
-from bot.cluster.health import bonds, corosync_log, link_causes
+from bot.cluster.health import bonds, congestion, corosync_log, link_causes
 from bot.cluster.health.evidence import ORDER, with_evidence
 from bot.cluster.health.facts import Facts, failed_pairs
 from bot.cluster.host.reachability import Ping, PingResult
@@ -51,6 +51,7 @@ def check(facts: Facts) -> Iterator[Finding]:
         own = [] if found.code in _WHILE_UP else [pair for pair in all_down if _concerns_pair(found, pair)]
         if found.code not in elsewhere and not (own and set(own) <= explained):
             yield _with_ping_evidence(facts, found, own)
+    yield from congestion.check(facts, conf)
     yield from bonds.check(facts)
 
 

@@ -12,7 +12,7 @@ from bot.cluster.health.cause_facts import CauseFacts
 from bot.cluster.health.coverage import Reads
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.root_disk import RootDisk, RootInodes
-from bot.cluster.host.services import HA_UNITS, Daemons
+from bot.cluster.host.services import HA_UNITS, WATCHDOG_MUX, Daemons, Service
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
@@ -112,8 +112,20 @@ class NodeHealth:
             level, impact = IMPACT[unit]
             state = f"{service.active}, {service.result} {service.status}" if service.failed else service.active
             text = DAEMON_DOWN.format(node=node, unit=unit, state=state, impact=impact)
-            fix = UNMASK if service.load == "masked" else RESTART_PVESTATD if unit == "pvestatd" else START
+            log = self.causes.daemon_log.by_node.get(node)
+            if daemons and unit == daemons.first_failed and log and log.error:
+                text = DAEMON_FAILED.format(**text.values, line=log.error)
+            fix = self._daemon_fix(node, unit, service)
             yield unit, Finding(level, text, fix.format(node=node, unit=unit), subject=Subject((node,)))
+
+    def _daemon_fix(self, node: NodeName, unit: str, service: Service) -> Text:
+        if service.load == "masked":
+            return UNMASK
+        if self.causes.is_disabled(node, unit):
+            return ENABLE
+        if unit == WATCHDOG_MUX and service.failed:
+            return REPAIR_WATCHDOG
+        return RESTART_PVESTATD if unit == "pvestatd" else START
 
     def _check_metrics(self, node: NodeName) -> Iterator[Finding]:
         metrics, clock, log = (
@@ -181,17 +193,23 @@ PMXCFS_ERROR = Text(
 )
 READ_LOG = Text("On {node}: journalctl -u pve-cluster. If the error persists: systemctl restart pve-cluster")
 DAEMON_DOWN = Text("{unit} is not running on {node} ({state}): {impact}", code="service.not-running")
+DAEMON_FAILED = Text("{unit} failed on {node} with “{line}”: {impact}").with_code(DAEMON_DOWN.code)
 METRICS_STALE = Text(
     "pvestatd on {node} has published no status for {seconds} s: {impact}", code="service.pvestatd-stale"
 )
 METRICS_MISSING = Text("pvestatd on {node} has published no recent status: {impact}", code="service.pvestatd-no-status")
 START = Text("On {node}: journalctl -u {unit}; systemctl start {unit}")
-UNMASK = Text("On {node}: systemctl unmask {unit}; systemctl start {unit}")
+UNMASK = Text("On {node}: systemctl unmask {unit}; systemctl enable --now {unit}")
+ENABLE = Text("{unit} is disabled, so it does not start at boot. On {node}: systemctl enable --now {unit}")
+REPAIR_WATCHDOG = Text(
+    "On {node}: journalctl -u watchdog-mux. Check that no other program holds the device (fuser -v /dev/watchdog), and "
+    "WATCHDOG_MODULE in /etc/default/pve-ha-manager. Then: systemctl start watchdog-mux pve-ha-crm pve-ha-lrm"
+)
 RESTART_PVESTATD = Text(
     "On {node}: systemctl restart pvestatd. If it stalls again, look for a storage that hangs: pvesm status"
 )
 NO_STATUS = Text("the web interface shows old values, then a grey question mark. Guests keep running")
-NO_HA = Text("HA cannot manage guests on this node")
+NO_HA = Text("HA cannot manage guests there")
 IMPACT = {
     "pvestatd": (Severity.WARNING, NO_STATUS),
     "pvedaemon": (

@@ -34,6 +34,8 @@ def explain_outage(facts: Facts, node: NodeName) -> Iterator[Finding]:
     name = facts.own_name.by_node.get(node)
     if name and name.address is None:  # pmxcfs resolves the name before it does anything else
         fix = join_texts((hosts_fix(facts, node), THEN_START), ". ")
+    if facts.causes.is_disabled(node, PMXCFS):
+        fix = join_texts((fix, ALSO_ENABLE.format(node=node, unit=PMXCFS)), ". ")
     yield with_evidence(Finding(Severity.BAD, NO_PMXCFS.format(node=node), fix, subject=Subject((node,))), *evidence)
 
 
@@ -45,4 +47,5 @@ def hosts_fix(facts: Facts, node: NodeName) -> Text:
     return ETC_HOSTS.format(node=node, line=f"{address} {node}")
 
 
+ALSO_ENABLE = Text("{unit} is also disabled, so it does not start at boot. On {node}: systemctl enable {unit}")
 THEN_START = Text("Then run systemctl restart pve-cluster")

@@ -7,12 +7,14 @@ from dataclasses import replace
 
 from bot.cluster.ha import watchdog
 from bot.cluster.ha.status import Ha
+from bot.cluster.health import outsiders
 from bot.cluster.health.corosync import STARTING
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.quorum import qdevice_checks, qdevice_votes, views
 from bot.cluster.quorum.checks import (
     FIND_OUT,
+    check_forced_quorum,
     check_margin,
     check_offline_nodes,
     check_qdevice_vote,
@@ -32,10 +34,12 @@ RECONNECT_S = 30
 
 def check(facts: Facts) -> Iterator[Finding]:
     best = facts.views.best
+    yield from outsiders.check(facts)
     if best and not best.quorate:
         yield from explain_lost_quorum(facts, best)
     yield from _check_views(facts)
     if best:
+        yield from check_forced_quorum(facts.views, best)
         yield from _check_margin(facts, best)
         yield from check_offline_nodes(facts.views)
         yield from _check_qdevice(facts, best)
@@ -110,7 +114,7 @@ def _check_qdevice(facts: Facts, best: QuorumView) -> Iterator[Finding]:
     file = facts.views.file
     if file and file.device:
         yield from check_qdevice_vote(facts.views, best)
-        yield from qdevice_checks.check_qdevice(facts.views, facts.daemon, file.device)
+        yield from qdevice_checks.check_qdevice(facts.views, facts.daemon, file.device, facts.causes.qdevice_log)
 
 
 PARTITIONS = Text("votes (and membership) on {rings}")
@@ -128,5 +132,5 @@ ARMED = Text(
     "HA is armed on {nodes}: nodes are fenced after {seconds} s without quorum", code="ha.armed-without-quorum"
 )
 ARMED_FIX = Text(
-    "Restore quorum first. If a node keeps rebooting, disable HA for its guests once the cluster is quorate"
+    "Restore quorum first. If a node keeps rebooting, set its HA resources to `ignored` once the cluster is quorate"
 )

@@ -217,9 +217,8 @@ def _check_lost_nodes(lost: tuple[NodeName, ...], facts: LinkFacts) -> Iterator[
                 subject=Subject((node,)),
             )
         elif node not in stopped_nodes(facts):
-            yield Finding(
-                Severity.BAD, ISOLATED.format(node=node), LOST_FIX.format(node=node), subject=Subject((node,))
-            )
+            fix = ISOLATED_FIX if node in facts.stats.by_node else LOST_FIX
+            yield Finding(Severity.BAD, ISOLATED.format(node=node), fix.format(node=node), subject=Subject((node,)))
 
 
 def _check_down_links(found: tuple[LinkPair, ...], outages: tuple[Outage, ...]) -> Iterator[Finding]:
@@ -325,6 +324,9 @@ NODE_UNREACHABLE = Text("No link reaches {node}, and it does not respond: {why}"
 ISOLATED = Text("No link connects {node} to any other node", code="link.node-isolated")
 LOST_FIX = Text(
     "Check that {node} is powered on, then its cables, the switch and the firewall (UDP 5405 + link number)"
+)
+ISOLATED_FIX = Text(
+    "{node} is up. Check its interfaces and cables, the switch and the firewall (UDP 5405 + link number)"
 )
 ONE_SIDED = Text("Link {link} between {a} and {b} is up for one side only", code="link.one-way")
 ONE_SIDED_FIX = Text("Try again in a few seconds. If it persists, check the firewall in both directions")

@@ -37,9 +37,17 @@ def check_wait_for_all(view: QuorumView) -> list[Finding]:
 
 def _margin_fix(views: ClusterViews) -> Text:
     """Suggest how to gain a margin. If all nodes are online, only an extra vote helps."""
-    is_even = len(views.ids) % 2 == 0
-    is_alone = views.file is not None and views.file.device is None
-    return ONE_MORE_VOTE if is_alone and is_even and not views.missing() else BRING_BACK
+    if views.missing() or views.file is None:
+        return BRING_BACK
+    return ONE_MORE_VOTE if views.file.device is None and len(views.ids) % 2 == 0 else STOP_NO_NODE
+
+
+def check_forced_quorum(views: ClusterViews, view: QuorumView) -> list[Finding]:
+    """Report expected votes below the configured ones, as `pvecm expected` leaves them."""
+    if views.file is None or view.expected >= views.file.votes or not views.missing():
+        return []
+    text = FORCED.format(expected=view.expected, configured=views.file.votes, nodes=", ".join(views.missing()))
+    return [Finding(Severity.WARNING, text, END_FORCED)]
 
 
 def check_offline_nodes(views: ClusterViews) -> list[Finding]:
@@ -90,6 +98,16 @@ FIND_OUT = Text("First check {unheard} at the console: unreachable nodes may sti
 SEE_EXPECTED = Text("Bring missing nodes back first. For vote counts: /pve-cluster expected")
 NO_MARGIN = Text("One more failure would lose quorum", code="quorum.no-margin")
 BRING_BACK = Text("Do not stop any node. Bring the missing nodes back online")
+STOP_NO_NODE = Text("Do not stop any node")
+FORCED = Text(
+    "Quorum is forced: corosync expects {expected} of the {configured} configured votes. If the missing nodes ({nodes}) "
+    "run without reaching this side, they can form a second quorum and start guests twice (split brain)",
+    code="quorum.forced",
+)
+END_FORCED = Text(
+    "The expected votes rise again as the missing nodes rejoin: start them one at a time, connected to the cluster network, "
+    "and remove those that are gone for good. Reloading corosync.conf also resets the value, which can lose quorum"
+)
 ONE_MORE_VOTE = Text("All nodes are online. Add a QDevice or a node to tolerate a failure: /pve-cluster help qdevice")
 OFFLINE = Text("{node} is offline: it is not in the corosync membership", code="node.offline")
 POWER = Text("Check power and network on {node}")

@@ -14,7 +14,7 @@ from bot.core.names import NodeName
 _NOT_RUNNING = "Can't connect to QDevice socket"
 _NOT_INSTALLED = 127
 # corosync-qdevice 3.0.3. The first message was recorded after the certificate database of qnetd had been recreated.
-_DROPPED = re.compile(r"Unhandled error when reading from server|Server certificate")
+_DROPPED = re.compile(r"Unhandled error when reading from server|Server certificate verification failure")
 _NOT_CONNECTED = re.compile(r"Can't connect to qnetd host|Connect timeout")
 
 NSS_DB = "/etc/corosync/qdevice/net/nssdb"

@@ -36,7 +36,21 @@ class ClusterViews:
     def ring(self) -> dict[NodeName, QuorumView]:
         """The views of the responding nodes in the main partition; empty if no node has a view."""
         best = self.best
-        return {node: view for node, view in self.by_node.items() if view.node_id in best.member_ids} if best else {}
+        if best is None:
+            return {}
+        removed = self.removed_nodes  # a replacement node may have been given the ID of one
+        return {n: view for n, view in self.by_node.items() if view.node_id in best.member_ids and n not in removed}
+
+    @property
+    def removed_nodes(self) -> tuple[NodeName, ...]:
+        """The responding nodes that the newest corosync.conf no longer lists, but that still have one of this cluster."""
+        file, lists = self.file, self.members.by_node
+        return tuple(
+            node
+            for node, own in self.conf.by_node.items()
+            if file and node not in file.nodes and own.name == file.name and own.nodes.keys() & file.nodes.keys()
+            if node in lists and lists[node].me == node  # else config.toml has a member under a wrong name
+        )
 
     @property
     def lowest_node(self) -> NodeName:
