@@ -49,11 +49,9 @@ def cause_followups(
     cut_off: Collection[NodeName],
 ) -> FollowupReads:
     """Request the follow-ups of `CauseFacts`. `cut_off` holds the ends of failed connections."""
-    stopped = [
-        node
-        for node, units in (*daemons.by_node.items(), *services.by_node.items())
-        if not all(service.is_running for service in units.by_name.values())
-    ]
+    units = [(node, own.by_name) for node, own in daemons.by_node.items()]
+    units += [(node, own.by_name) for node, own in services.by_node.items()]
+    stopped = [node for node, by_name in units if not all(service.is_running for service in by_name.values())]
     outdated = [
         node for node, package in packages.by_node.items() if package.has_stale_rejoin_bug and node in views.ids
     ]

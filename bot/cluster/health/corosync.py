@@ -136,5 +136,5 @@ COPY_KEY = Text(
 INSPECT = Text(
     "Fix the error that systemctl status corosync shows on {node}, then start corosync. Full log: "
     "/pve-cluster corosync log {only}"
-)
+).format(only="")
 LINT_ISSUE = Text("corosync.conf on {nodes}, line {line}: {what}")

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
+from functools import cached_property
 from typing import ClassVar, Self
 
 from bot.cluster.conf.model import CorosyncConf, is_ip
@@ -15,7 +16,11 @@ from bot.cluster.links.failover_log import mark_link_tests
 from bot.core.action import NOT_QUERIED, CommandResult, ParseError, PerNode, Subject
 from bot.core.names import NodeName
 
-_KEY = re.compile(r"stats\.knet\.node(\d{1,10})\.link(\d{1,9})\.(\w+)")
+_STAT = re.compile(
+    r"^stats\.knet\.node(\d{1,10})\.link(\d{1,9})\."
+    r"(connected|enabled|latency_ave|latency_max|latency_samples|mtu|down_count|tx_total_errors) \(\w+\) = (\d{1,20})$",
+    re.MULTILINE,
+)
 
 SLOW_US = 5000  # pvecm.adoc: below 5 ms between all nodes; above 10 ms it hardly works with more than three
 TOO_SLOW_US = 10_000
@@ -54,14 +59,15 @@ class LinkStats:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit == 1 and not (output.stdout or output.stderr or output.truncated):
             return cls({})  # no key matched: corosync runs without knet (recorded from 3.1.7 with udpu)
-        keys = parse_cmap(output)
-        if keys is None:
+        # A large cluster prints thousands of keys, so check them one by one only if the output looks wrong.
+        is_regular = (
+            output.exit == 0 and not output.truncated and 0 < output.stdout.count("\n") == output.stdout.count(") = ")
+        )
+        if not is_regular and parse_cmap(output) is None:
             return cls(None)
         found: dict[tuple[int, int], dict[str, int]] = {}
-        for key, value in keys.items():
-            match = _KEY.fullmatch(key)
-            if match and isinstance(value, int):
-                found.setdefault((int(match[1]), int(match[2])), {})[match[3]] = value
+        for peer, link, key, value in _STAT.findall(output.stdout):
+            found.setdefault((int(peer), int(link)), {})[key] = int(value)
         return cls({at: _parse_stat(at, values) for at, values in sorted(found.items())})
 
 
@@ -114,11 +120,11 @@ class LinkPair:
     def subject(self) -> Subject:
         return Subject((self.a, self.b), link=self.link)
 
-    @property
+    @cached_property
     def ends(self) -> tuple[LinkStat, ...]:
         return tuple(end for end in (self.from_a, self.from_b) if end)
 
-    @property
+    @cached_property
     def connected(self) -> bool | None:
         """Whether all responding ends report a connection; None if neither responded."""
         return all(end.connected for end in self.ends) if self.ends else None
