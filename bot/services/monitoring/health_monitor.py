@@ -9,6 +9,7 @@ import structlog
 
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Request, State
+from bot.cluster.health.facts import quick_followups
 from bot.commands.gather import FactCollector
 from bot.commands.processor import Cluster
 from bot.core.i18n import Text, UserError
@@ -98,7 +99,8 @@ class HealthMonitor:
 
     def _take_snapshot(self, name: ClusterName) -> HealthSnapshot:
         at_us = self.now_us()
-        return snapshot.build_snapshot(FactCollector(self.clusters[name].nodes).gather(snapshot.Facts), at_us)
+        facts = FactCollector(self.clusters[name].nodes).gather(snapshot.Facts, quick_followups)
+        return snapshot.build_snapshot(facts, at_us)
 
     def _evaluate(self, lease: MonitorLease, current: HealthSnapshot) -> MonitorLease:
         """Update the incidents, excusing the effects of a run in progress and issues that a plan predicted."""

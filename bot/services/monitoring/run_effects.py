@@ -20,6 +20,7 @@ from bot.services.monitoring.snapshot import CEPH, MARGIN, OFF, QUORUM, HealthIs
 
 SETTLE_S = 60  # pmxcfs, pvestatd and HA catch up after the step that disturbed them
 _MEMBERSHIP_KINDS = frozenset({OFF, "files", "metrics", "ha-lrm", "link", "cut"})
+_RESTART_KINDS = frozenset({"unheard", "daemons", "storage", "packages"})
 
 
 def active_steps(request: Request, snapshot: HealthSnapshot) -> Iterator[StepEffects]:
@@ -87,7 +88,7 @@ class StepEffects:
 
     def _by_outage(self, node: str, issue: HealthIssue) -> bool:
         """Match a restart of the node or its services. SSH logins also fail while /etc/pve is unmounted."""
-        return (issue.kind in {"unheard", "daemons"} and issue.subjects[0] == node) or self._by_leaving(node, issue)
+        return (issue.kind in _RESTART_KINDS and issue.subjects[0] == node) or self._by_leaving(node, issue)
 
     def _by_leaving(self, node: str, issue: HealthIssue) -> bool:
         """Match the effects of the node leaving or entering the corosync membership."""

@@ -4,39 +4,27 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
+from itertools import product
 from typing import Any
 
 from bot.actions import status
 from bot.actions.certs import status as certs
 from bot.actions.links import status as links
 from bot.cluster.certs import checks
-from bot.cluster.certs.facts import Certificates
-from bot.cluster.conf.model import CorosyncConf
-from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.ha import checks as ha_checks
-from bot.cluster.ha.config import HaResources
-from bot.cluster.ha.status import Ha, Lrms
-from bot.cluster.health import nodes, pinned_host_keys
+from bot.cluster.ha.status import Lrms
+from bot.cluster.health import guests, nodes, pinned_host_keys, registry, replication, storage
 from bot.cluster.health.coverage import NO_ANSWERS
-from bot.cluster.health.nodes import NodeHealth
-from bot.cluster.health.pinned_host_keys import PinnedHostKeys, stale_keys
-from bot.cluster.host.addresses import Addresses
-from bot.cluster.host.clock import Clock
-from bot.cluster.host.root_disk import RootDisk, RootInodes
-from bot.cluster.host.services import Daemons
-from bot.cluster.host.ssh_keys import HostKeys
+from bot.cluster.health.evidence import without_evidence
+from bot.cluster.health.overview import OverviewFacts
 from bot.cluster.links import checks as links_checks
 from bot.cluster.links import state
-from bot.cluster.links.state import LinkStats
-from bot.cluster.pve.members import Members
-from bot.cluster.pve.node_metrics import NodeMetrics
+from bot.cluster.packages import dpkg
 from bot.cluster.pveceph import health as ceph_health
-from bot.cluster.pveceph.health import CephStatus
 from bot.cluster.quorum import checks as quorum_checks
 from bot.cluster.quorum import qdevice_votes, views
-from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, Finding, NoArgs, PerNode, Severity
 from bot.core.i18n import Text, literal
@@ -45,27 +33,34 @@ STATUS, LINKS, CERTS = "status", "links status", "certs status"
 
 
 @dataclass(frozen=True)
-class Facts:
-    """The facts behind the three verdicts, kept to a minimum because they are read every minute."""
+class _ArgumentOrder:
+    """The order of the positional arguments of `Facts`."""
 
-    quorum: PerNode[Quorum]
-    members: PerNode[Members]
-    conf: PerNode[CorosyncConf]
-    stats: PerNode[LinkStats]
-    certificates: PerNode[Certificates]
-    ha: PerNode[Ha] = NO_ANSWERS
+    quorum: Any
+    members: Any
+    conf: Any
+    stats: Any
+    certificates: Any
+    ha: Any
+    lrm: Any
+    resources: Any
+    daemons: Any
+    metrics: Any
+    disks: Any
+    inodes: Any
+    pmxcfs: Any
+    clocks: Any
+    addresses: Any
+    host_keys: Any
+    pinned_keys: Any
+    ceph: Any
+
+
+@dataclass(frozen=True)
+class Facts(OverviewFacts, _ArgumentOrder):
+    """The facts of `status`, and the SSH host keys."""
+
     lrm: PerNode[Lrms] = NO_ANSWERS
-    resources: PerNode[HaResources] = NO_ANSWERS
-    daemons: PerNode[Daemons] = NO_ANSWERS
-    metrics: PerNode[NodeMetrics] = NO_ANSWERS
-    disks: PerNode[RootDisk] = NO_ANSWERS
-    inodes: PerNode[RootInodes] = NO_ANSWERS
-    pmxcfs: PerNode[PmxcfsLog] = NO_ANSWERS
-    clocks: PerNode[Clock] = NO_ANSWERS
-    addresses: PerNode[Addresses] = NO_ANSWERS
-    host_keys: PerNode[HostKeys] = NO_ANSWERS
-    pinned_keys: PerNode[PinnedHostKeys] = NO_ANSWERS
-    ceph: PerNode[CephStatus] = NO_ANSWERS
 
 
 @dataclass(frozen=True)
@@ -161,33 +156,18 @@ def decode_issue(document: dict[str, Any]) -> HealthIssue:
 
 def build_snapshot(facts: Facts, at_us: int) -> HealthSnapshot:
     """Build a snapshot from the same reports that the three commands show."""
-    views_of = status.Facts(
-        facts.quorum,
-        facts.members,
-        facts.conf,
-        facts.ha,
-        facts.lrm,
-        daemons=facts.daemons,
-        metrics=facts.metrics,
-        disks=facts.disks,
-        inodes=facts.inodes,
-        pmxcfs=facts.pmxcfs,
-        clocks=facts.clocks,
-        resources=facts.resources,
-        ceph=facts.ceph,
-    )
     links_of = state.LinkFacts(facts.conf, facts.stats, NOT_QUERIED, facts.addresses)
     certs_of = certs.Facts(facts.certificates, members=facts.members)
     reports = {
-        STATUS: status.ungrouped_report(status.StatusArgs(), views_of),
+        STATUS: status.ungrouped_report(status.StatusArgs(), facts),
         LINKS: links.report(NoArgs(), links_of, links_of),
         CERTS: certs.report(NoArgs(), certs_of, certs_of),
     }
-    cluster = ClusterViews(facts.quorum, facts.members, facts.conf)
+    cluster = facts.views
     verdicts = {line: Verdict(report.level, freeze_text(report.headline)) for line, report in reports.items()}
     findings = {line: report.findings for line, report in reports.items()}
-    findings[STATUS] += tuple(stale_keys(cluster, facts.pinned_keys, facts.host_keys))
-    unchecked = tuple(_unchecked(facts, views_of.health, cluster))
+    findings[STATUS] += tuple(registry.run(registry.select("host-keys"), facts))
+    unchecked = tuple(_unchecked(facts))
     return HealthSnapshot(
         at_us,
         verdicts,
@@ -205,10 +185,24 @@ def _ceph_restart_effects(findings: tuple[Finding, ...]) -> Iterator[tuple[str, 
         yield str(finding.text.values["check"]), int(count[0]) if count else 1
 
 
-def _unchecked(facts: Facts, health: NodeHealth, cluster: ClusterViews) -> Iterator[str]:
-    for check, reads in {**health.reads, "host-keys": (facts.host_keys, facts.pinned_keys)}.items():
-        nodes = health.unavailable.union(*(fact.silent for fact in reads))
-        yield from (f"{check} {node}" for node in sorted(nodes) if node in cluster.ids or not cluster.ids)
+def _unchecked(facts: Facts) -> Iterator[str]:
+    health, cluster = facts.health, facts.views
+    ours = {*(cluster.ids or facts.nodes)}
+    failed = {topic: {node for fact in reads for node in fact.silent} for topic, reads in facts.reads.items()}
+    no_status = {node for node in ours if not facts.cluster_usage.is_current(node)}
+    has_config = facts.from_member(facts.storages) is not None
+    blind = {topic: failed[topic] for topic in (*health.reads, "host-keys", "packages")} | {
+        "pools": failed["pools"] if has_config else ours,
+        "storage": ours - facts.active_storages.keys() if has_config else ours,
+        "guests": no_status,
+        "replication": ours if facts.from_member(facts.replication) is None else failed["replication"] | no_status,
+    }
+    for topic, nodes in blind.items():
+        yield from (
+            f"{topic} {node}" for node in sorted(nodes | health.unavailable) if node in cluster.ids or not cluster.ids
+        )
+    if facts.log.silent or facts.stats.silent:
+        yield "congested"
     readers = (cluster.ring.keys() & facts.ha.by_node.keys() & facts.lrm.by_node.keys()) - health.unavailable
     if not (readers and cluster.best and cluster.best.quorate):
         yield from ("ha", "host-keys")
@@ -246,6 +240,10 @@ def _explanations(about: str) -> Iterator[str]:
         yield "ha-master"
     if kind in {"metrics", "ha-lrm"}:
         yield from (f"{cause} {names[0]}" for cause in (OFF, "files", "disk-full", "inodes-full"))
+    if kind in {"space", "space-full"}:
+        yield " ".join(["storage", *names])
+    if kind == "replication":
+        yield from (f"{OFF} {names[1]}", f"daemons {names[0]} pvescheduler")
     if kind == "ha-lrm":
         yield f"daemons {names[0]} pve-ha-lrm"
 
@@ -253,16 +251,30 @@ def _explanations(about: str) -> Iterator[str]:
 def _issues_from(findings: tuple[Finding, ...], cluster: ClusterViews) -> Iterator[HealthIssue]:
     for finding in findings:
         kind, names = WATCHED.get(finding.code, ("", ()))
-        values = [str(finding.text.values[name]).replace(",", "") for name in names]
-        is_ours = "node" not in names or not cluster.ids or finding.text.values["node"] in cluster.ids
-        if (
-            kind
-            and is_ours
-            and finding.level is not Severity.NOTE
-            and not (kind == ENDS and finding.level is not Severity.BAD)
-        ):
-            fix = freeze_text(finding.fix) if finding.fix else None
-            yield HealthIssue(" ".join([kind, *values]), finding.level, freeze_text(finding.text), fix)
+        is_early = kind == ENDS and finding.level is not Severity.BAD
+        text = without_evidence(finding.text)
+        # A job fails once whenever its target reboots, and is retried five minutes later.
+        is_first_failure = finding.code == replication.FAILING.code and text.values["failures"] == 1
+        if not kind or finding.level is Severity.NOTE or is_early or is_first_failure:
+            continue
+        fix = freeze_text(finding.fix) if finding.fix else None
+        for words in _key_words(finding, names, cluster):
+            yield HealthIssue(" ".join([kind, *words]), finding.level, freeze_text(text), fix)
+
+
+def _key_words(finding: Finding, names: tuple[str, ...], cluster: ClusterViews) -> Iterator[tuple[str, ...]]:
+    """Return the subjects of each key. A finding about several members gives one key for each."""
+    subject = finding.subject
+    nodes = [node for node in subject.nodes if node in cluster.ids or not cluster.ids]
+    known: dict[str, Sequence[str]] = {
+        "node": nodes,
+        "a": subject.nodes[:1],
+        "b": subject.nodes[1:2],
+        "link": [str(subject.link)],
+        "storage": [subject.storage],
+    }
+    details = without_evidence(finding.text).values
+    return product(*(known[name] if name in known else [str(details[name]).replace(",", "")] for name in names))
 
 
 def _split(about: str) -> tuple[str, list[str]]:
@@ -291,14 +303,19 @@ WORSE = {
     "inodes": "inodes-full",
     "ha-fence": "ha-recovery",
     CEPH: "ceph-error",
+    "space": "space-full",
+    "metadata": "metadata-full",
+    "zfs": "zfs-failed",
 }
 CHECK_OF = {
     "disk-full": "disk",
     "inodes-full": "inodes",
     **dict.fromkeys(("ha-master", "ha-fence", "ha-recovery", "ha-error", "ha-lrm"), "ha"),
     **dict.fromkeys(("ceph-error", "ceph-unresponsive"), CEPH),
+    **dict.fromkeys(("space", "space-full"), "storage"),
+    **dict.fromkeys(("metadata", "metadata-full", "thin-pool", "zfs", "zfs-failed"), "pools"),
 }
-_NODE, _FILE = ("node",), ("node", "file")
+_NODE, _FILE, _STORAGE, _POOL = ("node",), ("node", "file"), ("node", "storage"), ("node", "pool")
 _LINK, _END, _PAIR, _SIDE = ("link",), ("link", "node"), ("link", "a", "b"), ("link", "nodes")
 _ISSUE_FINDINGS: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (
     (QUORUM, (), (quorum_checks.BLOCKED, quorum_checks.BLOCKED_ON_REACHABLE)),
@@ -337,7 +354,18 @@ _ISSUE_FINDINGS: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (
     ("expired", _FILE, (checks.EXPIRED,)),
     (ENDS, ("file",), (checks.CA_EXPIRING,)),
     ("expired", ("file",), (checks.CA_EXPIRED,)),
+    ("storage", _STORAGE, (storage.INACTIVE,)),
+    ("space", _STORAGE, (storage.NEARLY_FULL,)),
+    ("space-full", _STORAGE, (storage.FULL,)),
+    ("metadata", _POOL, (storage.METADATA_LOW,)),
+    ("metadata-full", _POOL, (storage.METADATA_FULL,)),
+    ("thin-pool", _POOL, (storage.THIN_FAILED,)),
+    ("zfs", _POOL, (storage.ZFS_DEGRADED,)),
+    ("zfs-failed", _POOL, (storage.ZFS_FAILED,)),
+    ("guests", ("node", "state"), (guests.IO_ERROR, guests.FAILED)),
+    ("replication", ("a", "b"), (replication.FAILING, replication.OVERDUE)),
+    ("packages", _NODE, (dpkg.UNFINISHED,)),
 )
-# The monitored findings by code, each with its issue kind and the values that identify its subject.
+# The monitored findings by code, each with its issue kind and the parts of its subject or text that identify it.
 # Other findings fluctuate with measurements or do not appear suddenly.
 WATCHED = {text.code: (kind, names) for kind, names, texts in _ISSUE_FINDINGS for text in texts}

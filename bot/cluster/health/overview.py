@@ -1,0 +1,63 @@
+"""Select the health findings that `status` and the health watch show: every Problem, and the warnings about faults.
+
+Advice on the configuration, history from logs and slow probes are left to `diagnose`.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+
+from bot.cluster.corosync.log import CorosyncLog
+from bot.cluster.corosync.service import CorosyncPackage
+from bot.cluster.health import registry
+from bot.cluster.health.causes import fold
+from bot.cluster.health.coverage import not_checked
+from bot.cluster.health.evidence import symptom_codes, without_evidence
+from bot.cluster.health.facts import Facts
+from bot.cluster.host.versions import PveVersion
+from bot.cluster.pve.node_dirs import NodeFolders
+from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity
+
+_IN_FULL = registry.select("membership", "nodes", "ha", "fencing", "storage", "guests", "replication", "ceph")
+_PROBLEMS_ONLY = registry.select("corosync", "links", "quorum", "certificates", "names", "packages")
+CHECKS = (*_IN_FULL, *_PROBLEMS_ONLY)
+
+_ADVICE = frozenset({"ha.single-link", "diagnose.ha-disarmed", "ha.left-in-maintenance", "storage.allocated"})
+_AS_PROBLEMS = frozenset({"quorum.forced"})
+# The headline of `status` and the `membership` check state these in their own words.
+_RESTATED = frozenset({"quorum.lost", "corosync.not-running", "ha.armed-without-quorum"})
+
+
+@dataclass(frozen=True)
+class OverviewFacts(Facts):
+    """The health facts, without those that give no Problem. The corosync log is a follow-up."""
+
+    log: PerNode[CorosyncLog] = NOT_QUERIED
+    folders: PerNode[NodeFolders] = NOT_QUERIED
+    packages: PerNode[CorosyncPackage] = NOT_QUERIED
+    versions: PerNode[PveVersion] = NOT_QUERIED
+
+
+def check_overview(facts: Facts) -> list[Finding]:
+    """Return each symptom as its own finding, and the checks that could not run."""
+    found = [finding for finding in registry.run(_IN_FULL, facts) if finding.code not in _ADVICE]
+    # The membership check reports its own failed reads.
+    reads = {topic: each for topic, each in registry.reads_of(_IN_FULL, facts).items() if topic != "quorum"}
+    return [*found, *_further_problems(facts, found), *not_checked(reads, facts.health.unavailable)]
+
+
+def _further_problems(facts: Facts, known: list[Finding]) -> list[Finding]:
+    """Return the Problems that neither restate, explain nor follow from a `known` one."""
+    codes = {finding.code for finding in known}
+    problems = {finding.code for finding in known if finding.level is Severity.BAD}
+    others = [
+        replace(finding, text=without_evidence(finding.text))
+        for finding in registry.run(_PROBLEMS_ONLY, facts)
+        if (finding.level is Severity.BAD or finding.code in _AS_PROBLEMS) and finding.code not in codes
+    ]
+    causes = {
+        finding.code
+        for finding in fold([*known, *others])
+        if finding.code not in _RESTATED and problems.isdisjoint(symptom_codes(finding))
+    }
+    return [finding for finding in others if finding.code in causes]
