@@ -67,6 +67,8 @@ class RecordedNodes:
         for output in answers(self.situation, command) if self.situation in SITUATIONS else []:
             if output.node == call.node:
                 return output
+        if command == "cat /etc/corosync/corosync.conf":  # only the shared copy was recorded
+            return self._answer(RemoteCommand(call.node, ("cat", "/etc/pve/corosync.conf")))
         if command == "cat /etc/pve/.members":
             return CommandResult(call.node, 0, self._members(call.node))
         if command.startswith("cat "):

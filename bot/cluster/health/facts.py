@@ -16,6 +16,7 @@ from bot.cluster.corosync.cmap import LoadedTotem
 from bot.cluster.corosync.log import CorosyncLog
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.corosync.service import CorosyncPackage
+from bot.cluster.corosync.show import check_conf_loaded
 from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.ha.status import Ha, Lrms
@@ -109,7 +110,7 @@ class Facts(FactGroup):
     ceph: PerNode[CephStatus] = NO_ANSWERS
     storages: PerNode[Storages] = NO_ANSWERS
     zfs_pools: PerNode[ZfsPools] = NO_ANSWERS
-    thin_pools: PerNode[ThinPools] = NOT_QUERIED
+    thin_pools: PerNode[ThinPools] = NO_ANSWERS
     storage_logs: PerNode[StorageLog] = NOT_QUERIED
     replication_states: PerNode[ReplicationStates] = NO_ANSWERS
     fence_logs: PerNode[FenceLog] = NO_ANSWERS
@@ -181,6 +182,10 @@ class Facts(FactGroup):
         return link_pairs(self.links, conf) if conf else ()
 
     @cached_property
+    def down_pairs(self) -> tuple[LinkPair, ...]:
+        return tuple(pair for pair in self.pairs if pair.connected is False)
+
+    @cached_property
     def readers(self) -> tuple[NodeName, ...]:
         """The nodes with an up-to-date /etc/pve: the main partition, or any host if corosync runs nowhere."""
         return tuple(sorted((self.views.ring or self.members.by_node).keys() - self.health.unavailable))
@@ -244,8 +249,8 @@ class FailedDirection:
 
 def failed_pairs(facts: Facts) -> Iterator[LinkPair]:
     """Yield the connections that are down although corosync runs at both ends, so neither node is just off."""
-    for pair in facts.pairs:
-        if pair.connected is False and facts.runs(pair.a) and facts.runs(pair.b):
+    for pair in facts.down_pairs:
+        if facts.runs(pair.a) and facts.runs(pair.b):
             yield pair
 
 
@@ -259,9 +264,12 @@ def failed_directions(facts: Facts) -> Iterator[FailedDirection]:
 def quick_followups(facts: Facts) -> FollowupReads:
     """Request the follow-ups that are fast, or needed only where something is already wrong."""
     responding = facts.members.by_node.keys()
-    thin = [node for node in responding if any(one.type == "lvmthin" for one in facts.enabled_storages(node).values())]
     unsettled = [node for node, status in facts.dpkg_status.by_node.items() if not status.is_settled]
-    is_slow = any((pair.latency_us or 0) >= state.SLOW_US for pair in facts.pairs)
+    needs_log = facts.log is NOT_QUERIED and (
+        any((pair.latency_us or 0) >= state.SLOW_US for pair in facts.pairs)
+        or any(failed_pairs(facts))
+        or any(check_conf_loaded(facts.loaded, facts.local))
+    )
     causes = cause_followups(
         facts.views,
         daemons=facts.daemons,
@@ -274,8 +282,7 @@ def quick_followups(facts: Facts) -> FollowupReads:
         "lrm": dict.fromkeys(sorted(facts.views.ring.keys() & facts.readers)[:1], Lrms.ARGV)
         if facts.lrm is NOT_QUERIED
         else {},
-        "log": dict.fromkeys(responding, CorosyncLog.ARGV) if facts.log is NOT_QUERIED and is_slow else {},
-        "thin_pools": dict.fromkeys(thin, ThinPools.ARGV),
+        "log": dict.fromkeys(responding, CorosyncLog.ARGV) if needs_log else {},
         "storage_logs": dict.fromkeys(sorted(facts.inactive_storages.keys() & responding), StorageLog.ARGV),
         "dpkg": dict.fromkeys(unsettled, DpkgState.ARGV),
         **followups_in("causes", causes),

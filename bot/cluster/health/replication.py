@@ -58,7 +58,7 @@ def _finding(source: NodeName, target: NodeName, lags: list[_Lag]) -> Finding:
         "n": len(lags),
         "jobs": abbreviate([lag.job.id for lag in lags]),
         "job": oldest.job.id,
-        "node": source,
+        "source": source,
         "target": target,
         "last": NEVER if oldest.age_s is None else _format_age(oldest.age_s),
         "error": truncate(redact(" ".join(oldest.state.error.split())), 200),
@@ -81,15 +81,15 @@ def _format_age(age_s: int) -> Text:
 
 
 FAILING = Text(
-    "Replication {n:job|jobs} {jobs} from {node} to {target} {n:fails|fail}. Last success: {last}. Error: “{error}”",
+    "Replication {n:job|jobs} {jobs} from {source} to {target} {n:fails|fail}. Last success: {last}. Error: “{error}”",
     code="replication.failing",
 )
-READ_LOG = Text("Read the job's log under {node} → Replication. To retry, on {node}: pvesr schedule-now {job}")
+READ_LOG = Text("Read the job's log under {source} → Replication. To retry, on {source}: pvesr schedule-now {job}")
 OVERDUE = Text(
-    "Replication {n:job|jobs} {jobs} from {node} to {target} {n:is|are} overdue. Last success: {last}",
+    "Replication {n:job|jobs} {jobs} from {source} to {target} {n:is|are} overdue. Last success: {last}",
     code="replication.overdue",
 )
-CHECK_SCHEDULER = Text("On {node}: pvesr status; systemctl status pvescheduler")
+CHECK_SCHEDULER = Text("On {source}: pvesr status; systemctl status pvescheduler")
 NEVER = Text("never")
 DAYS_AGO = Text("{n} days ago")
 HOURS_AGO = Text("{n} h ago")

@@ -79,11 +79,11 @@ def _check_inactive(facts: Facts) -> Iterator[Finding]:
             storages[id_], nodes[node] = storage, None
     for storages, nodes in groups.values():
         (id_, first), has_guests = next(iter(storages.items())), _holds_guests(storages)
-        values = {"storage": ", ".join(storages), "nodes": ", ".join(nodes), "node": next(iter(nodes))}
+        values = {"storage": ", ".join(storages), "node": ", ".join(nodes)}
         finding = Finding(
             Severity.BAD if has_guests else Severity.WARNING,
             INACTIVE.format(**values, impact=NO_GUESTS if has_guests else NO_BACKUPS),
-            ACTIVATE.format(**values, hint=_HINTS.get(first.type, CHECK_SERVER if first.is_shared else CHECK_MOUNT)),
+            ACTIVATE.format(node=next(iter(nodes)), hint=_HINTS.get(first.type, CHECK_SERVER if first.is_shared else CHECK_MOUNT)),
             subject=Subject(tuple(nodes), storage=id_),
         )
         logs = facts.storage_logs.by_node
@@ -116,7 +116,7 @@ def _space_finding(pool: _Pool) -> Finding:
     usage, (id_, first) = max(pool.nodes.values(), key=lambda one: one.percent), next(iter(pool.storages.items()))
     values = {
         "storage": ", ".join(pool.storages),
-        "nodes": ", ".join(pool.nodes),
+        "node": ", ".join(pool.nodes),
         "percent": int(usage.percent),
         "free": max(0, usage.total - usage.used) / _GIB,
     }
@@ -140,7 +140,7 @@ def _check_thin_pool(name: str, pool: ThinPool, subject: Subject) -> Iterator[Fi
         yield Finding(Severity.WARNING, METADATA_LOW.format(**values), GROW_METADATA.format(**values), subject=subject)
 
 
-INACTIVE = Text("Storage {storage} is inactive on {nodes}: {impact}", code="storage.inactive")
+INACTIVE = Text("Storage {storage} is inactive on {node}: {impact}", code="storage.inactive")
 NO_GUESTS = Text("guests with disks on it cannot run there")
 NO_BACKUPS = Text("its backups, images and templates are unavailable there")
 ACTIVATE = Text(
@@ -154,14 +154,14 @@ _HINTS = {
     **dict.fromkeys(("lvm", "lvmthin"), Text("vgs and lvs show whether its volume group is present")),
 }
 FULL = Text(
-    "Storage {storage} is full on {nodes} ({percent}% used, {free} GiB free): writes to it can fail",
+    "Storage {storage} is full on {node} ({percent}% used, {free} GiB free): writes to it can fail",
     code="storage.full",
 )
 NEARLY_FULL = Text(
-    "Storage {storage} is nearly full on {nodes} ({percent}% used, {free} GiB free)", code="storage.nearly-full"
+    "Storage {storage} is nearly full on {node} ({percent}% used, {free} GiB free)", code="storage.nearly-full"
 )
 ALLOCATED = Text(
-    "Storage {storage} on {nodes} has {free} GiB left for new disks ({percent}% allocated)", code="storage.allocated"
+    "Storage {storage} on {node} has {free} GiB left for new disks ({percent}% allocated)", code="storage.allocated"
 )
 FREE = Text("Delete unneeded snapshots, backups or disks, or enlarge the storage")
 FREE_THIN = Text("Delete unneeded snapshots or disks, or extend the thin pool if vgs shows free space")

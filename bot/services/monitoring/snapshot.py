@@ -197,9 +197,9 @@ def _unchecked(facts: Facts) -> Iterator[str]:
         "guests": no_status,
         "replication": ours if facts.from_member(facts.replication) is None else failed["replication"] | no_status,
     }
-    for topic, nodes in blind.items():
+    for topic, unread in blind.items():
         yield from (
-            f"{topic} {node}" for node in sorted(nodes | health.unavailable) if node in cluster.ids or not cluster.ids
+            f"{topic} {node}" for node in sorted(unread | health.unavailable) if node in cluster.ids or not cluster.ids
         )
     if facts.log.silent or facts.stats.silent:
         yield "congested"
@@ -363,7 +363,7 @@ _ISSUE_FINDINGS: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (
     ("zfs", _POOL, (storage.ZFS_DEGRADED,)),
     ("zfs-failed", _POOL, (storage.ZFS_FAILED,)),
     ("guests", ("node", "state"), (guests.IO_ERROR, guests.FAILED)),
-    ("replication", ("a", "b"), (replication.FAILING, replication.OVERDUE)),
+    ("replication", ("source", "target"), (replication.FAILING, replication.OVERDUE)),
     ("packages", _NODE, (dpkg.UNFINISHED,)),
 )
 # The monitored findings by code, each with its issue kind and the parts of its subject or text that identify it.
