@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.health.coverage import NO_ANSWERS, not_checked
 from bot.cluster.health.nodes import NodeHealth
+from bot.cluster.health.packages import check_major_versions
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import Daemons
@@ -18,7 +19,19 @@ from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews, errors_by_node, format_by_value, pmxcfs_outages
-from bot.core.action import NOT_QUERIED, Action, Cell, Finding, Json, PerNode, Report, Severity, Subcommand, Table
+from bot.core.action import (
+    NOT_QUERIED,
+    Action,
+    Cell,
+    Finding,
+    FollowupReads,
+    Json,
+    PerNode,
+    Report,
+    Severity,
+    Subcommand,
+    Table,
+)
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 
@@ -46,10 +59,18 @@ class Facts:
     disks: PerNode[RootDisk] = NO_ANSWERS
     inodes: PerNode[RootInodes] = NO_ANSWERS
     pmxcfs: PerNode[PmxcfsLog] = NO_ANSWERS
+    peer_versions: PerNode[PveVersion] = NOT_QUERIED
 
 
 def nodes_to_query(args: Args) -> tuple[NodeName, ...] | None:
     return (args.node,) if args.node else None
+
+
+def _followup_facts(args: Args, facts: Facts) -> FollowupReads:
+    """Read the versions of a named node's peers, which are otherwise not queried."""
+    members = facts.members.by_node.get(args.node) if args.node else None
+    peers = [node for node, peer in members.nodes.items() if peer.online and node != args.node] if members else []
+    return {"peer_versions": dict.fromkeys(peers, PveVersion.ARGV)}
 
 
 def report(args: Args, facts: Facts, _after: Facts) -> Report:
@@ -103,12 +124,14 @@ def _level(answered: list[NodeName], found: tuple[Finding, ...]) -> Severity:
 
 
 def _check_versions(facts: Facts) -> list[Finding]:
+    pve = dict(sorted({**facts.peer_versions.by_node, **facts.pve.by_node}.items()))
+    mixed = [*check_major_versions(PerNode(pve, {}))]
     compared: list[tuple[Text, Mapping[NodeName, object], Text]] = [
-        (PVE, {node: pve.version for node, pve in facts.pve.by_node.items()}, UPGRADE),
+        (PVE, {} if mixed else {node: own.version for node, own in pve.items()}, UPGRADE),
         (COROSYNC, {node: corosync.version for node, corosync in facts.corosync.by_node.items()}, NO_RELOAD),
         (CONFIG, {node: m.version for node, m in facts.members.by_node.items() if m.cluster}, SEE_STATUS),
     ]
-    return [
+    return mixed + [
         Finding(Severity.WARNING, DIFFERENT.format(what=what, views=format_by_value(versions)), fix)
         for what, versions, fix in compared
         if len(set(versions.values())) > 1
@@ -164,9 +187,18 @@ def _row(node: NodeName, facts: Facts) -> tuple[Cell, ...]:
 
 
 def _guest_count(node: NodeName, facts: Facts) -> GuestCount | None:
-    """Return the node's own guest count, falling back to another node's count for it."""
-    guests = facts.guests.by_node.get(node) or facts.guests.any
-    return guests.on(node) if guests else None
+    """Return the node's own guest count, falling back to another node's count for it.
+
+    The last status of an offline node's guests stays in .rrd for five minutes, and says nothing about them now.
+    """
+    if own := facts.guests.by_node.get(node):
+        return own.on(node)
+    reader, guests = next(iter(facts.guests.by_node.items()), (None, None))
+    if reader is None or guests is None:
+        return None
+    members, count = facts.members.by_node.get(reader), guests.on(node)
+    is_online = members is not None and node in members.nodes and members.nodes[node].online
+    return count if is_online else replace(count, running=0, unknown=count.total)
 
 
 def _format_guests(count: GuestCount | None) -> Cell:
@@ -248,6 +280,7 @@ ACTION = Action(
             facts=Facts,
             report=report,
             on=nodes_to_query,
+            further=_followup_facts,
         ),
     ),
     help=Text(

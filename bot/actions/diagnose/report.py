@@ -142,10 +142,8 @@ def _inaccessible(facts: Facts) -> list[Finding]:
 
 def _failed_read_findings(facts: Facts, reads: Reads) -> Iterator[Finding]:
     """Report failed reads that no other finding covers. The quorum checks report their own."""
-    others = {check: each for check, each in reads.items() if check not in {"quorum", "qdevice", "packages"}}
-    yield from not_checked(others, facts.health.unavailable, Severity.UNKNOWN)
-    if "packages" in reads:  # `updates` is the authority on these
-        yield from not_checked({"packages": reads["packages"]}, facts.health.unavailable)
+    others = {check: each for check, each in reads.items() if check not in {"quorum", "qdevice"}}
+    return not_checked(others, facts.health.unavailable, Severity.UNKNOWN)
 
 
 def _headline(wrong: list[Finding]) -> Text:

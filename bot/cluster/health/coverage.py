@@ -16,6 +16,7 @@ NO_ANSWERS: PerNode[Any] = PerNode({}, {})
 """The default of an optional facts field. Unlike with `NOT_QUERIED`, the fact is still read from every node."""
 
 SUDO_REFUSED = "ssh.sudo-refused"
+_MINOR = frozenset({"packages"})  # `updates` and every reboot check these again
 
 
 def not_checked(reads: Reads, skip: Collection[NodeName] = (), level: Severity = Severity.NOTE) -> Iterator[Finding]:
@@ -29,7 +30,8 @@ def not_checked(reads: Reads, skip: Collection[NodeName] = (), level: Severity =
         for node, reason in errors:
             if reason.code != SUDO_REFUSED:
                 text = FAILED.format(node=node, check=CHECKS[check], why=reason)
-                failed.setdefault((node, reason.render("en")), Finding(level, text, subject=Subject((node,))))
+                finding = Finding(Severity.NOTE if check in _MINOR else level, text, subject=Subject((node,)))
+                failed.setdefault((node, reason.render("en")), finding)
     yield from failed.values()
     for where, checks in refused.items():
         text = REFUSED.format(nodes=", ".join(where), checks=check_names(checks))

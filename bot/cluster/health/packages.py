@@ -28,7 +28,9 @@ def check_major_versions(versions: PerNode[PveVersion]) -> Iterator[Finding]:
     majors = {node: version.release[0] for node, version in versions.by_node.items()}
     if len(set(majors.values())) > 1:
         older = tuple(node for node, major in majors.items() if major < max(majors.values()))
-        text = MIXED_MAJORS.format(versions=format_by_value(majors))
+        text = MIXED_MAJORS.format(
+            versions=format_by_value({node: own.version for node, own in versions.by_node.items()})
+        )
         yield Finding(Severity.WARNING, text, FINISH_UPGRADE.format(nodes=", ".join(older)), subject=Subject(older))
 
 

@@ -313,6 +313,7 @@ CHECK_OF = {
     **dict.fromkeys(("ha-master", "ha-fence", "ha-recovery", "ha-error", "ha-lrm"), "ha"),
     **dict.fromkeys(("ceph-error", "ceph-unresponsive"), CEPH),
     **dict.fromkeys(("space", "space-full"), "storage"),
+    "io-error": "guests",
     **dict.fromkeys(("metadata", "metadata-full", "thin-pool", "zfs", "zfs-failed"), "pools"),
 }
 _NODE, _FILE, _STORAGE, _POOL = ("node",), ("node", "file"), ("node", "storage"), ("node", "pool")
@@ -362,7 +363,8 @@ _ISSUE_FINDINGS: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (
     ("thin-pool", _POOL, (storage.THIN_FAILED,)),
     ("zfs", _POOL, (storage.ZFS_DEGRADED,)),
     ("zfs-failed", _POOL, (storage.ZFS_FAILED,)),
-    ("guests", ("node", "state"), (guests.IO_ERROR, guests.FAILED)),
+    ("io-error", _NODE, (guests.IO_ERROR,)),
+    ("guests", _NODE, (guests.FAILED,)),
     ("replication", ("source", "target"), (replication.FAILING, replication.OVERDUE)),
     ("packages", _NODE, (dpkg.UNFINISHED,)),
 )
