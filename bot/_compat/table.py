@@ -3947,4 +3947,6 @@ RENAMED: dict[str, str] = {
     "bot.actions.maintenance.enter:REQUEST_TITLE": "bot.cluster.operations.maintenance.steps:ENTER_TITLE",
     "bot.actions.maintenance.leave:REQUEST_TITLE": "bot.cluster.operations.maintenance.steps:LEAVE_TITLE",
     "bot.actions.maintenance.leave:arriving_services": "bot.cluster.operations.maintenance.impact:arriving_services",
+    "bot.actions.evacuate.obstacles:local_disks": "bot.cluster.operations.evacuate.transfer:local_disks",
+    "bot.actions.evacuate.obstacles:rules_of": "bot.cluster.operations.evacuate.transfer:rules_of",
 }

@@ -73,6 +73,7 @@ NOT_APPLICABLE = {
         "ceph.bulk-restart",
         "ceph.not-ok-to-stop",
         "ceph.pgs-not-clean",
+        "ceph.stop-degraded",
         "ceph.stop-errors",
         "ceph.stop-not-checked",
         "ceph.stop-unresponsive",

@@ -55,7 +55,7 @@ const STEPS = [
   },
   {
     title: () => say("Update one node", "Mettre un nœud à jour"),
-    text: () => say("One request drains pve01, installs the approved versions, reboots it and brings its guests back. If you did not remove pve04, first power it on under Nodes.", "Une seule demande vide pve01, installe les versions approuvées, le redémarre et rapatrie ses invités. Si vous n'avez pas retiré pve04, allumez-le d'abord dans Nœuds."),
+    text: () => say("One request drains pve01, installs the approved versions, reboots it and brings its guests back.", "Une seule demande vide pve01, installe les versions approuvées, le redémarre et rapatrie ses invités."),
     label: () => say("Request update of pve01", "Demander la mise à jour de pve01"),
     act: () => send("/pve-cluster update pve01"),
   },
