@@ -12,11 +12,15 @@ from tests.lab.network import connector
 from tests.lab.one_step import PVE01, REFUSED, SUCCEEDED
 
 
-@pytest.fixture
-def facts(bench):
+def read_facts(bench):
     with base.open_clusters(bench.config, connector(bench.lab)) as clusters:
         [cluster] = clusters.values()
-        facts = FactCollector(cluster.nodes).gather(gates.Facts, lambda found: gates.followup_facts(PVE01, found))
+        return FactCollector(cluster.nodes).gather(gates.Facts, lambda found: gates.followup_facts(PVE01, found))
+
+
+@pytest.fixture
+def facts(bench):
+    facts = read_facts(bench)
     assert [finding.text.render("en") for finding in gates.check(PVE01, facts) if finding.blocks] == []
     return facts
 
@@ -62,3 +66,22 @@ def test_the_node_reboots_once_and_keeps_the_result_of_the_step(node, facts):
     result, status = run(node, arm)
     assert (result.fate, status.err.partition(":")[0]) == (REFUSED, "boot ID")
     assert len(node.lab.boots(PVE01)) == boots + 1
+
+
+def test_the_gates_let_an_offline_member_return_and_no_other_leave(node, bench):
+    lab = node.lab
+    lab.kill("pve03")
+    lab.wait_members(2)
+    facts = read_facts(bench)
+    assert [finding.code for finding in gates.check(PVE01, facts) if finding.blocks] == ["reboot.nodes-offline"]
+    wait = gates.wait_step(PVE01, facts)
+    assert wait_for(node, wait) == (0, "")
+    lab.start("pve03")
+    lab.wait_members(3)
+    assert wait_for(node, wait) == (0, "")
+    lab.kill("pve02")
+    lab.wait_members(2)
+    output = node.nodes.probe(PVE01, wait.argv, node.nodes.host(PVE01).fingerprint)
+    assert (output.exit, output.stdout.partition(":")[0]) == (NOT_YET, "ring")
+    lab.start("pve02")
+    lab.wait_members(3)
