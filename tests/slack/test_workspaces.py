@@ -58,9 +58,11 @@ def file(office: SlackHarness, user: str) -> tuple[str, ...]:
     return done.filing.places
 
 
-@pytest.mark.parametrize(("group", "cards", "users", "groups"), [("g0", 11, 11, 2), ("g1", 1, 13, 1)])
+@pytest.mark.parametrize(
+    ("group", "cards", "users", "method"), [("g0", 11, 11, "usergroups.list"), ("g1", 1, 13, "usergroups.users.list")]
+)
 async def test_filing_and_voting_stay_within_the_rate_tiers(
-    office: SlackHarness, group: str, cards: int, users: int, groups: int
+    office: SlackHarness, group: str, cards: int, users: int, method: str
 ) -> None:
     office = large(office, ApproverQuota(group))
     office.slack.web_api.tiers = True
@@ -71,13 +73,43 @@ async def test_filing_and_voting_stay_within_the_rate_tiers(
         office.later_us += CACHE_TTL_US
         take_calls(office)
         assert len(file(office, STAFF[119])) == cards
-        filing = {"auth.test": 1, "users.info": users, "usergroups.users.list": 8, "conversations.info": 1}
-        assert take_calls(office) == filing
+        filing = {"auth.test": 1, "users.info": users, "usergroups.list": 1, "conversations.info": 1}
+        assert take_calls(office) == filing | {"usergroups.users.list": 1}
         await office.clicks(STAFF[0], "approve")
         await office.work()
     assert office.request().state is State.APPROVED
-    assert take_calls(office) == {"users.info": 2, "usergroups.users.list": groups, "conversations.info": 1}
+    assert take_calls(office) == {"users.info": 2, method: 1, "conversations.info": 1}
     assert office.slack.web_api.throttled == []
+
+
+async def test_an_approving_group_of_eight_user_groups_stays_within_the_rate_tiers(office: SlackHarness) -> None:
+    office = large(office, ApproverQuota("g0"))
+    everyone = Group(usergroups=frozenset(f"S{number}" for number in range(8)))
+    office.directory.settings = replace(office.directory.settings, groups={"g0": everyone, "g1": everyone})
+    office.slack.web_api.tiers = True
+    async with office.open():
+        await office.asks(user=STAFF[99])
+        await office.told(STAFF[50], "approve")
+    assert office.request().state is State.APPROVED
+    calls = take_calls(office)
+    assert (calls["usergroups.list"] <= 2, calls["usergroups.users.list"]) == (True, 0)
+
+
+def test_user_groups_are_read_singly_if_the_list_lacks_them_or_fails(office: SlackHarness) -> None:
+    office = large(office)
+    del office.slack.workspace.groups["S2"]
+    assert office.directory.who_now(Account(TEAM, STAFF[50])).unknown_groups == {"g2": "no_such_subteam"}
+    office.slack.web_api.errors["usergroups.list"] = "missing_argument"
+    assert office.directory.who_now(Account(TEAM, STAFF[50])).groups == {"g1"}
+
+
+async def test_one_server_error_does_not_cost_a_vote(office: SlackHarness) -> None:
+    async with office.open():
+        await office.asks()
+        await office.clicks("U0BOB", "approve")
+        office.fault("web_api_down", times=2)
+        await office.work()
+    assert office.request().state is State.APPROVED
 
 
 def test_the_search_for_approvers_continues_until_every_seat_can_be_filled(office: SlackHarness) -> None:
@@ -91,7 +123,7 @@ def test_escalation_to_a_large_group_reads_its_members_in_bulk(office: SlackHarn
     office.knows(STAFF[0], locale="fr-FR")
     assert len(office.directory.called("g1").people) == 120
     assert office.directory.language_of(STAFF[0]) == "fr"
-    assert take_calls(office) == {"auth.test": 1, "usergroups.users.list": 8, "users.list": 1}
+    assert take_calls(office) == {"auth.test": 1, "usergroups.list": 1, "users.list": 1}
 
 
 @pytest.mark.parametrize("change", ["voter leaves", "voter is deactivated", "requester leaves"])

@@ -10,7 +10,7 @@ from slack_sdk.errors import SlackApiError, SlackClientError
 
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
-from bot.slack.api.errors import parse_failure
+from bot.slack.api.errors import ERROR_CODE, UnreadableResponseError, parse_failure
 from bot.slack.api.manifest import BOT_SCOPES
 from bot.slack.api.settings import SlackSettings
 
@@ -87,6 +87,9 @@ def _bad(text: Text, fix: Text) -> Finding:
 def _failure_finding(error: Exception, text: Text, fix: Text, client: WebClient) -> Finding:
     """Describe a failed call. Slack rejects with HTTP 200, so another status does not point to a wrong token or ID."""
     failure = parse_failure(error)
+    has_no_error_code = failure.status == 200 and not ERROR_CODE.fullmatch(failure.reason)
+    if has_no_error_code or isinstance(error, UnreadableResponseError):
+        return _bad(NO_ANSWER.format(url=client.base_url, reason=NOT_SLACK), NO_ANSWER_FIX)
     if failure.status != 200:
         return _bad(NO_ANSWER.format(url=client.base_url, reason=failure.reason), NO_ANSWER_FIX)
     return _bad(text.format(reason=failure.reason), NO_SCOPES_FIX if failure.reason == "missing_scope" else fix)
@@ -94,6 +97,7 @@ def _failure_finding(error: Exception, text: Text, fix: Text, client: WebClient)
 
 FAILURES = (SlackApiError, SlackClientError, OSError)
 NO_ANSWER = Text("Cannot reach Slack at {url}: {reason}", code="slack.unreachable")
+NOT_SLACK = Text("the answer is not from Slack. It may be a proxy's login or error page")
 NO_ANSWER_FIX = Text("Allow outbound HTTPS to Slack (firewall, HTTPS_PROXY) and try again")
 TOKEN = Text("Authenticated as {bot} in {team}", code="slack.token-valid")
 NO_TOKEN = Text("Slack rejected the bot token: {reason}", code="slack.token-rejected")

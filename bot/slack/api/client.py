@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import os
+from json import JSONDecodeError
+from typing import Any
 from urllib.parse import urlsplit
 from urllib.request import getproxies, proxy_bypass
 
@@ -11,8 +13,10 @@ from slack_bolt.authorization import AuthorizeResult
 from slack_sdk import WebClient
 from slack_sdk.http_retry import RetryHandler
 from slack_sdk.http_retry.builtin_handlers import RateLimitErrorRetryHandler
+from slack_sdk.web import SlackResponse
 from slack_sdk.web.async_client import AsyncWebClient
 
+from bot.slack.api.errors import UnreadableResponseError
 from bot.slack.api.settings import SlackSettings
 
 TIMEOUT_S = 8
@@ -27,6 +31,16 @@ IGNORED_ENV_VARS = (
 LOOPBACK = {"127.0.0.1", "::1", "localhost"}
 
 
+class _WebClient(WebClient):
+    """The SDK decodes every response as UTF-8 JSON, and lets errors through that no caller expects."""
+
+    def api_call(self, api_method: str, **options: Any) -> SlackResponse:
+        try:
+            return super().api_call(api_method, **options)
+        except (UnicodeDecodeError, JSONDecodeError) as error:
+            raise UnreadableResponseError(api_method) from error
+
+
 def async_client(settings: SlackSettings) -> AsyncWebClient:
     """Create a client without retries: the SDK's default posts a message again if only the response was lost."""
     client = AsyncWebClient(
@@ -39,7 +53,9 @@ def async_client(settings: SlackSettings) -> AsyncWebClient:
 def sync_client(settings: SlackSettings) -> WebClient:
     """Create a client for worker threads. It retries once after Retry-After, which is harmless for lookups."""
     retry: list[RetryHandler] = [RateLimitErrorRetryHandler(max_retry_count=1)]
-    client = WebClient(settings.bot_token.reveal(), base_url=settings.base_url, timeout=TIMEOUT_S, retry_handlers=retry)
+    client = _WebClient(
+        settings.bot_token.reveal(), base_url=settings.base_url, timeout=TIMEOUT_S, retry_handlers=retry
+    )
     client.proxy = proxy_for(settings.base_url)
     return client
 

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import Future
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
+from http import HTTPStatus
 from http.client import HTTPException
 from itertools import islice
 from typing import Any
@@ -32,6 +34,7 @@ ENOUGH_APPROVERS = 12  # the requester, plus one more approver than the limit fo
 SINGLE_LOOKUPS = 2 * ENOUGH_APPROVERS  # users.info allows 100 a minute; beyond this, users.list is read instead
 USER_PAGES = 10  # users.list allows 20 a minute
 PAGE_SIZE = 200
+RETRY_PAUSES_S = (0.2, 0.5)
 GUEST_FLAGS = ("is_restricted", "is_ultra_restricted")
 
 
@@ -157,9 +160,14 @@ class DirectorySnapshot:
             if account.user not in self._listed:
                 self._start("users.info", user=account.user, include_locale=1)
         self._start("auth.test")
-        for name in self.groups:
-            for usergroup in self._group(name).usergroups:
-                self._start("usergroups.users.list", usergroup=usergroup)
+        if len(self._usergroups) > 1:
+            self._start("usergroups.list", include_users=1)
+        elif self._usergroups:
+            self._start("usergroups.users.list", usergroup=min(self._usergroups))
+
+    @property
+    def _usergroups(self) -> set[str]:
+        return {usergroup for name in self.groups for usergroup in self._group(name).usergroups}
 
     def who(self, account: Account) -> User:
         self.prefetch([account])
@@ -199,6 +207,12 @@ class DirectorySnapshot:
         return str(self._read("auth.test")["team_id"])
 
     def members(self, usergroup: str) -> list[str]:
+        """Return a user group's members. Several groups share one call, because each method allows 20 a minute."""
+        if len(self._usergroups) > 1:
+            with suppress(SlackLookupError):  # the single read may still work, or gives the group's own error
+                for listed in self._read("usergroups.list", include_users=1)["usergroups"]:
+                    if listed["id"] == usergroup and "users" in listed and not listed.get("date_delete"):
+                        return list(listed["users"])
         return list(self._read("usergroups.users.list", usergroup=usergroup)["users"])
 
     def channel(self, id_: str) -> Object:
@@ -301,8 +315,20 @@ class DirectorySnapshot:
         if key not in self._calls:
             call = partial(self.directory.client.api_call, method, params=params)
             fresh = self.fresh and method != "auth.test"  # a token's workspace does not change
-            self._calls[key] = self.directory.cache.start(key, call, fresh=fresh)
+            self._calls[key] = self.directory.cache.start(key, partial(_retry, call) if fresh else call, fresh=fresh)
         return self._calls[key]
+
+
+def _retry(call: Callable[[], Any]) -> Any:
+    """Repeat a lookup after a server error, so that a single one does not cost a vote."""
+    for pause_s in RETRY_PAUSES_S:
+        try:
+            return call()
+        except SlackApiError as error:
+            if parse_failure(error).status < HTTPStatus.INTERNAL_SERVER_ERROR:
+                raise
+        time.sleep(pause_s)
+    return call()
 
 
 def _is_shared(channel: Object) -> bool:

@@ -16,6 +16,10 @@ from bot.core.errors import BotError
 ERROR_CODE = re.compile(r"[a-z][a-z0-9_]*")  # the synchronous client gives a proxy's whole page as the error
 
 
+class UnreadableResponseError(SlackClientError):
+    """A response that cannot be decoded, such as a proxy's error page in Latin-1."""
+
+
 @dataclass(frozen=True)
 class CallFailure:
     """A failed call. `reason` is Slack's error code or the kind of failure; `status` is 0 without an HTTP response."""

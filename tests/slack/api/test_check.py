@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from threading import Thread
 from typing import Any
 
 import pytest
@@ -153,6 +155,26 @@ def test_a_slack_that_is_down_is_no_reason_to_change_a_token(local_slack: LocalS
 def test_a_network_without_slack_is_told(local_slack: LocalSlack) -> None:
     found = wrong(local_slack, base_url="http://127.0.0.1:9/api/")
     assert found == [("Cannot reach Slack at http://127.0.0.1:9/api/: URLError", NETWORK_FIX)] * 2
+
+
+@pytest.mark.parametrize(
+    ("status", "page"), [(200, b"<html>Sign in</html>"), (200, b"{portal}"), (403, "Accès refusé".encode("latin-1"))]
+)
+def test_a_proxys_page_is_not_taken_for_slacks_answer(local_slack: LocalSlack, status: int, page: bytes) -> None:
+    class Proxy(BaseHTTPRequestHandler):
+        def do_POST(self) -> None:
+            self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            self.send_response(status)
+            self.end_headers()
+            self.wfile.write(page)
+
+    with HTTPServer(("127.0.0.1", 0), Proxy) as server:
+        Thread(target=server.serve_forever, args=(0.01,)).start()
+        try:
+            found = wrong(local_slack, base_url=f"http://127.0.0.1:{server.server_port}/api/")
+        finally:
+            server.shutdown()
+    assert [("not from Slack" in text, fix) for text, fix in found] == [(True, NETWORK_FIX)] * 2
 
 
 def test_no_line_holds_a_token(local_slack: LocalSlack) -> None:
