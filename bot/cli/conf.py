@@ -26,6 +26,7 @@ app = typer.Typer(help="Check or change a corosync.conf file.", no_args_is_help=
 ConfFile = Annotated[Path, typer.Argument(metavar="FILE", help="Path to a corosync.conf file.")]
 Settings = Annotated[list[str], typer.Argument(metavar="KEY=VALUE…", help="Settings, such as totem.token=5000.")]
 PMXCFS_ROOT = Path("/etc/pve")
+MAX_FILE_BYTES = 1 << 20
 
 
 @app.command()
@@ -78,9 +79,12 @@ def _resolve(file: Path) -> Path:
 
 def _read(file: Path) -> str:
     try:
-        content = file.read_bytes()
+        with file.open("rb") as opened:
+            content = opened.read(MAX_FILE_BYTES + 1)
     except OSError as error:
         raise UserError(NOT_READ.format(file=file, why=error)) from None
+    if len(content) > MAX_FILE_BYTES:
+        raise UserError(TOO_LARGE.format(file=file))
     if is_utf16(content):
         raise UserError(UTF16.format(file=file))
     # corosync allows any bytes in comments, so preserve invalid UTF-8.
@@ -114,6 +118,7 @@ def _temporary_sibling(file: Path) -> Iterator[IO[bytes]]:
 
 LIVE_FILE = Text("{file} is the live cluster config: writing it changes every node at once. Work on a copy.")
 NOT_READ = Text("{file}: {why}")
+TOO_LARGE = Text("{file} is larger than 1 MiB, too large for a corosync.conf. Check the path")
 NOT_A_CONF = Text("{file} is not a corosync.conf: {why}")
 NOT_WRITTEN = Text("Nothing was written: the change would break {file}")
 UTF16 = Text("{file} is encoded as UTF-16, which corosync cannot read. Save it as UTF-8 without a byte-order mark")

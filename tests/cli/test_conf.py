@@ -35,6 +35,13 @@ def test_a_symlink_to_the_clusters_own_file_hides_nothing(tmp_path: Path, capsys
         assert "/etc/pve/corosync.conf is the live cluster config" in capsys.readouterr().err
 
 
+def test_a_huge_file_is_refused(file: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    os.truncate(file, 30_000_000)
+    with pytest.raises(SystemExit, match="1"):
+        main(["conf", "lint", str(file)])
+    assert "larger than 1 MiB" in capsys.readouterr().err
+
+
 def test_a_symlink_stays_one(tmp_path: Path, file: Path) -> None:
     link = tmp_path / "link"
     link.symlink_to(file)
