@@ -14,6 +14,7 @@ from pathlib import Path
 
 from bot.app.factories import base
 from bot.cluster.host.clock import Clock
+from bot.commands.processor import CommandProcessor
 from bot.commands.result import Response
 from bot.config.loader import parse
 from bot.core.identity import Account, MembershipStatus, User
@@ -42,18 +43,23 @@ class Cluster:
     situation: ClusterState
 
     @contextmanager
-    def command(self, line: str) -> Iterator[Callable[[], Response]]:
-        """Yield a function that runs `line` on kept connections, and raises unless every running node answered."""
+    def processor(self) -> Iterator[CommandProcessor]:
+        """Yield a command processor that keeps its connections."""
         listed = [{"name": node, "host": LOOPBACK, "port": port} for node, port in self.ports.items()]
         slack = {"bot_token": "env:NONE", "app_token": "env:NONE"}
         config = parse({"slack": slack, "clusters": {"pve-prod": {"nodes": listed}}}, self.folder)
         with base.open_clusters(config) as clusters:
-            flow = base.build_processor(config, clusters)
+            yield base.build_processor(config, clusters)
+
+    @contextmanager
+    def command(self, line: str) -> Iterator[Callable[[], Response]]:
+        """Yield a function that runs `line` on kept connections, and raises unless every running node answered."""
+        with self.processor() as flow:
 
             def run() -> Response:
                 answer = flow.process(line, ALICE)
                 silent = {seen.node for seen in answer.outputs if seen.exit is None}.intersection(self.running)
-                if answer.blocked or answer.report is None or silent:
+                if answer.blocked or not (answer.report or answer.proposal) or silent:
                     raise RuntimeError(f"`{line}` failed; silent nodes: {sorted(silent)}")
                 return answer
 
