@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
-from bot.cluster.operations import overrides
-from bot.cluster.operations.overrides import AcceptedRisks
 from bot.cluster.operations.reboot import gates, phases, record, report
 from bot.cluster.operations.reboot.facts import RECORD_KEY, Facts, followup_facts
 from bot.cluster.operations.reboot.leftovers import Leftovers, check_node, format_ids
@@ -16,10 +14,12 @@ from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.run_record import RunRecord
 from bot.cluster.pveceph.health import check_health
 from bot.cluster.pveceph.steps import unset_noout
+from bot.core import overrides
 from bot.core.action import Change, Finding, Json, Report, Severity, Step, Subcommand, Votes, blocker
 from bot.core.i18n import Text
 from bot.core.introspect import format_command
 from bot.core.names import NodeName
+from bot.core.overrides import AcceptedRisks
 
 _RUNNING_KEY = "guests_running"
 

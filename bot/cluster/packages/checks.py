@@ -6,7 +6,6 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from bot.cluster.operations.overrides import SPACE
 from bot.cluster.packages.dpkg import APT_FAILS, UNREADABLE, DpkgState, check_dpkg
 from bot.cluster.packages.facts import PackageFacts
 from bot.cluster.packages.kernels import Kernels
@@ -17,6 +16,7 @@ from bot.cluster.packages.transaction import PendingUpgrade
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.overrides import SPACE
 
 DAY_S = 86_400
 STALE_S = 3 * DAY_S  # nodes refresh daily; pveupgrade has the same limit (pve-manager 9.2.11)

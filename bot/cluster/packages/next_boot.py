@@ -9,7 +9,6 @@ from functools import cached_property
 from shlex import join, quote
 
 from bot.cluster.changes.guards import build_guard, require_hostname
-from bot.cluster.operations.overrides import BOOT, DKMS, AcceptedRisks, accepts
 from bot.cluster.packages.boot_path import DKMS_TREE, ESP_LIST, GRUB_CFG, LIST_BOOT, LIST_DKMS, BootPath, DkmsModule
 from bot.cluster.packages.facts import BootFacts
 from bot.cluster.packages.summaries import abbreviate
@@ -17,6 +16,7 @@ from bot.cluster.packages.transaction import PackageChange
 from bot.core.action import Finding, Severity, Step, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.overrides import BOOT, DKMS, AcceptedRisks, accepts
 from bot.core.preconditions import precondition
 
 ESP_CHECK_NAME = "check-esps"

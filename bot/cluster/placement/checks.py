@@ -14,11 +14,11 @@ from bot.cluster.placement.obstacles import host_obstacle, migration_obstacle
 from bot.core.action import Finding, Severity, Subject, blocker
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName
+from bot.core.overrides import MEMORY, SPACE
 
 Move = tuple[Guest, NodeName, NodeName]
 """A guest, the node that it leaves and a node that it may go to."""
 
-MEMORY, SPACE = "memory", "space"  # the words of `--accept`
 _MAX_DETAILS = 3
 
 

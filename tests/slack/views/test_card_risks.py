@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from bot.approvals.request import Progress, State, StepRun
-from bot.cluster.operations import overrides
+from bot.core import overrides
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import verbatim
 from bot.slack.views.modals import render_request_modal

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from bot.cluster.operations import overrides
 from bot.cluster.operations.evacuate import refusals
 from bot.cluster.operations.evacuate.facts import Args, Evacuation, Facts, Guest
 from bot.cluster.operations.evacuate.messages import format_gib, format_guests, guest_count
@@ -18,6 +17,7 @@ from bot.cluster.placement.transfer import UNKNOWN_SIZE_H, copied_disks, has_rep
 from bot.cluster.pve import protected
 from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.resources import LXC
+from bot.core import overrides
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName

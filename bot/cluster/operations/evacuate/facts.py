@@ -14,7 +14,6 @@ from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.ha.status import Ha
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.versions import PveVersion
-from bot.cluster.operations.overrides import AcceptedRisks
 from bot.cluster.placement import facts as placement
 from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.placement.guest import Guest
@@ -31,6 +30,7 @@ from bot.cluster.quorum.quorumtool import Quorum, QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, ApprovedPreconditions, Finding, FollowupReads, PerNode, ProtectedGuests
 from bot.core.names import NodeName
+from bot.core.overrides import AcceptedRisks
 
 __all__ = ["Args", "Evacuation", "Facts", "Guest", "followup_facts"]
 

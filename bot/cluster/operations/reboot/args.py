@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from bot.cluster.operations.overrides import AcceptedRisks
 from bot.cluster.pve.args import GuestIds, NodeNames
 from bot.core.names import NodeName, Number
+from bot.core.overrides import AcceptedRisks
 
 MAX_MINUTES = 720
 

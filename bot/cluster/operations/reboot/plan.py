@@ -9,7 +9,6 @@ from typing import Protocol, TypeVar
 
 from bot.cluster.health.changes import Dependencies, check_dependencies
 from bot.cluster.host.pending_sdn import check_pending_sdn
-from bot.cluster.operations import overrides
 from bot.cluster.operations.reboot import boot, gates, guests, phases, record, report, restarts
 from bot.cluster.operations.reboot.args import MAX_MINUTES, Args
 from bot.cluster.operations.reboot.facts import RECORD_KEY, Facts
@@ -21,6 +20,7 @@ from bot.cluster.packages.transaction import PackageChange
 from bot.cluster.pve.run_record import RunRecord
 from bot.cluster.pveceph import shutdown as ceph_checks
 from bot.cluster.pveceph import steps as ceph
+from bot.core import overrides
 from bot.core.action import Change, Finding, Json, ReminderSpec, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text
 from bot.core.introspect import format_command

@@ -6,12 +6,13 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Any, ClassVar, Self
 
-from bot.cluster.placement.checks import MEMORY, SPACE
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text, UserError
 from bot.core.introspect import format_command
 from bot.core.names import truncate
 
+MEMORY = "memory"  # the guests' estimated memory use exceeds what a node has free
+SPACE = "space"  # the estimated size of copied disks or of an update exceeds the free space
 DKMS = "dkms"  # the next kernel lacks a DKMS module
 BOOT = "boot"  # the boot loader or an ESP may not start the next kernel
 RISKS = (MEMORY, SPACE, DKMS, BOOT)

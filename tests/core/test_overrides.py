@@ -2,10 +2,10 @@
 
 import pytest
 
-from bot.cluster.operations.overrides import AcceptedRisks, with_offer
 from bot.cluster.operations.reboot.args import Args
 from bot.core.action import Severity, blocker
 from bot.core.i18n import Text, UserError
+from bot.core.overrides import AcceptedRisks, with_offer
 
 MEMORY = blocker(Text("no memory", "", code="sample.memory"), override="memory")
 SPACE = blocker(Text("no space", "", code="sample.space"), override="space")
