@@ -63,6 +63,7 @@ def test_a_stuck_crm_that_runs_is_not_to_be_started(line):
         ("8.4-healthy", healthy, ["ha.single-link"]),
         ("8.4-maintenance", healthy, ["ha.single-link"]),
         ("8.4-idle", healthy, []),
+        ("8.4-with-9.2-master", healthy, ["ha.single-link"]),
         ("8.4-node-off", pve03_off, ["node.offline", "ha.single-link"]),
     ],
 )
@@ -144,6 +145,11 @@ def test_a_failed_watchdog_on_every_node_is_one_finding_with_its_error(line):
     assert (cause.level, cause.subject.nodes) == (Severity.BAD, ("pve01", "pve02", "pve03"))
     assert said(cause).count("watchdog open: Device or resource busy") == 1
     assert "/dev/watchdog" in advice(cause)
+
+
+def test_a_crm_that_is_disabled_on_every_node_is_to_be_enabled():
+    state = State("a-ha-manager-dead").set("units", {"pve-ha-crm": STOPPED | {"UnitFileState": "disabled"}})
+    assert "systemctl enable --now pve-ha-crm" in advice(state.run().finding("ha.master-stale"))
 
 
 def test_a_failed_watchdog_on_one_node_explains_only_that_node():

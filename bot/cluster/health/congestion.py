@@ -82,7 +82,7 @@ def _congested(pairs: list[LinkPair]) -> Finding:
 
 
 CONGESTED = Text(
-    "Link {link} is congested at {nodes}: {ms} ms latency, with retransmits or token timeouts right now. A membership "
+    "Link {link} is congested at {nodes}: {ms} ms latency, with retransmits or token timeouts in the last minutes. A membership "
     "change can fail, and HA then fences nodes",
     code="link.congested",
 )

@@ -14,6 +14,7 @@ from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.ha_recovery import check_moved_configs
+from bot.cluster.health.nodes import ENABLE
 from bot.cluster.health.pinned_host_keys import stale_keys
 from bot.cluster.health.pmxcfs import hosts_fix
 from bot.cluster.host.addresses import Addresses
@@ -148,6 +149,8 @@ def _with_master_cause(facts: Facts, found: Finding, ha: Ha) -> Finding:
     if ha.master in running or (running and len(running) == len(units)):
         nodes = ha.master if ha.master in running else ", ".join(running)
         return replace(found, fix=checks.READ_CRM_LOG.format(node=nodes))
+    if disabled := [node for node in units if facts.causes.is_disabled(node, CRM)]:
+        return replace(found, fix=ENABLE.format(node=", ".join(disabled), unit=CRM))
     return found
 
 

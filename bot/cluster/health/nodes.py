@@ -123,8 +123,8 @@ class NodeHealth:
             return UNMASK
         if self.causes.is_disabled(node, unit):
             return ENABLE
-        if unit == WATCHDOG_MUX and service.failed:
-            return REPAIR_WATCHDOG
+        if unit == WATCHDOG_MUX:
+            return REPAIR_WATCHDOG if service.failed else START_HA
         return RESTART_PVESTATD if unit == "pvestatd" else START
 
     def _check_metrics(self, node: NodeName) -> Iterator[Finding]:
@@ -191,7 +191,10 @@ CHECK_DISK = Text(
 PMXCFS_ERROR = Text(
     "pmxcfs on {node} logged a critical error and no recovery since: “{line}”", code="pmxcfs.critical-error"
 )
-READ_LOG = Text("On {node}: journalctl -u pve-cluster. If the error persists: systemctl restart pve-cluster")
+READ_LOG = Text(
+    "On {node}: journalctl -u pve-cluster. If the error persists: systemctl restart pve-cluster, one node at a time. "
+    "With HA armed, the node is fenced if pmxcfs does not come back within a minute"
+)
 DAEMON_DOWN = Text("{unit} is not running on {node} ({state}): {impact}", code="service.not-running")
 DAEMON_FAILED = Text("{unit} failed on {node} with “{line}”: {impact}").with_code(DAEMON_DOWN.code)
 METRICS_STALE = Text(
@@ -201,6 +204,7 @@ METRICS_MISSING = Text("pvestatd on {node} has published no recent status: {impa
 START = Text("On {node}: journalctl -u {unit}; systemctl start {unit}")
 UNMASK = Text("On {node}: systemctl unmask {unit}; systemctl enable --now {unit}")
 ENABLE = Text("{unit} is disabled, so it does not start at boot. On {node}: systemctl enable --now {unit}")
+START_HA = Text("On {node}: systemctl start watchdog-mux; systemctl enable --now pve-ha-crm pve-ha-lrm")
 REPAIR_WATCHDOG = Text(
     "On {node}: journalctl -u watchdog-mux. Check that no other program holds the device (fuser -v /dev/watchdog), and "
     "WATCHDOG_MODULE in /etc/default/pve-ha-manager. Then: systemctl start watchdog-mux pve-ha-crm pve-ha-lrm"
