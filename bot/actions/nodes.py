@@ -125,13 +125,13 @@ def _level(answered: list[NodeName], found: tuple[Finding, ...]) -> Severity:
 
 def _check_versions(facts: Facts) -> list[Finding]:
     pve = dict(sorted({**facts.peer_versions.by_node, **facts.pve.by_node}.items()))
-    mixed = [*check_major_versions(PerNode(pve, {}))]
-    compared: list[tuple[Text, Mapping[NodeName, object], Text]] = [
-        (PVE, {} if mixed else {node: own.version for node, own in pve.items()}, UPGRADE),
+    mixed = next(check_major_versions(PerNode(pve, {})), None)
+    compared: list[tuple[Text, Mapping[NodeName, object], Text | None]] = [
+        (PVE, {node: own.version for node, own in pve.items()}, mixed.fix if mixed else UPGRADE),
         (COROSYNC, {node: corosync.version for node, corosync in facts.corosync.by_node.items()}, NO_RELOAD),
         (CONFIG, {node: m.version for node, m in facts.members.by_node.items() if m.cluster}, SEE_STATUS),
     ]
-    return mixed + [
+    return [
         Finding(Severity.WARNING, DIFFERENT.format(what=what, views=format_by_value(versions)), fix)
         for what, versions, fix in compared
         if len(set(versions.values())) > 1

@@ -38,4 +38,6 @@ MIXED_MAJORS = Text(
     "The nodes run different major versions of Proxmox VE ({versions}): migration to an older version can fail",
     code="node.mixed-major-versions",
 )
-FINISH_UPGRADE = Text("Finish the upgrade on {nodes}, following Proxmox's upgrade guide")
+FINISH_UPGRADE = Text(
+    "Major versions should differ only during an upgrade. Finish it on {nodes}, following Proxmox's upgrade guide"
+)
