@@ -29,6 +29,7 @@ _WARNINGS = (
     *(*_UNSTABLE, "link.high-latency", "link.retransmitting", "link.mtu-discovery-stalled"),
     *("ssh.pinned-host-key-stale", "storage.", "replication."),
 )
+_ABOUT_GUESTS = ("guest.io-error", "guest.failed", "replication.", "ha.service-error")
 # A refusal for a missing node or lost quorum needs no second finding about the membership.
 _MEMBERSHIP = ("quorum.", "node.", "corosync.", "pmxcfs.")
 _MEMBERSHIP_REFUSALS = ("offline", "quorum")
@@ -70,20 +71,15 @@ def check_dependencies(facts: ChangeFacts, needs: Dependencies, said: Iterable[F
     """Return the findings about `needs` that the change's own, `said`, lack. Only an unstable network blocks."""
     own = tuple(said)
     facts = _with_storages(facts, needs.storages)
-    relevant = [finding for finding in registry.run(_CHECKS, facts) if _concerns(finding, needs)]
-    is_armed = bool(armed_nodes(facts.ha, facts.lrm, facts.clocks))
-    refusals = [
-        replace(finding, level=Severity.BAD, fix=join_texts(filter(None, (MAY_FENCE, finding.fix)), ". "), blocks=True)
-        for finding in relevant
-        if is_armed and needs.goes_down and _endangers_quorum(finding, needs.node)
-    ]
-    refused = {finding.code for finding in refusals}
-    warnings = [
-        replace(finding, level=Severity.WARNING, text=without_evidence(finding.text), blocks=False)
-        for finding in group_by_cause(finding for finding in relevant if finding.code not in refused)
-        if _is_serious(finding) and not _is_said(finding, own)
-    ]
-    return [*refusals, *warnings, *_not_checked(facts, needs)]
+    may_fence = needs.goes_down and bool(armed_nodes(facts.ha, facts.lrm, facts.clocks))
+    found = []
+    for finding in group_by_cause(one for one in registry.run(_CHECKS, facts) if _concerns(one, needs)):
+        if may_fence and _endangers_quorum(finding, needs.node):
+            fix = join_texts(filter(None, (MAY_FENCE, finding.fix)), ". ")
+            found.append(replace(finding, level=Severity.BAD, fix=fix, blocks=True))
+        elif _is_serious(finding) and not _is_said(finding, own):
+            found.append(replace(finding, level=Severity.WARNING, text=without_evidence(finding.text), blocks=False))
+    return [*found, *_not_checked(facts, needs)]
 
 
 def _with_storages(facts: ChangeFacts, ids: tuple[str, ...]) -> ChangeFacts:
@@ -96,7 +92,7 @@ def _with_storages(facts: ChangeFacts, ids: tuple[str, ...]) -> ChangeFacts:
 
 def _concerns(finding: Finding, needs: Dependencies) -> bool:
     subject = finding.subject
-    if subject.guests and not finding.code.startswith("ha."):
+    if finding.code.startswith(_ABOUT_GUESTS):
         return not {*subject.guests}.isdisjoint(needs.guests)
     # Without the node, quorum depends on all the others. Their storage matters only where guests arrive.
     if not subject.nodes or not needs.targets or (needs.goes_down and not finding.code.startswith("storage.")):
@@ -132,5 +128,5 @@ def _not_checked(facts: ChangeFacts, needs: Dependencies) -> list[Finding]:
     return [Finding(Severity.NOTE, NOT_CHECKED.format(topics=check_names(unread)))] if unread else []
 
 
-MAY_FENCE = Text("HA is armed, and a membership change on an unstable network can fence the remaining nodes")
+MAY_FENCE = Text("HA is armed, so no node can be taken down until the network is stable")
 NOT_CHECKED = Text("Not checked on every node: {topics}. See /pve-cluster diagnose", code="health.not-checked")

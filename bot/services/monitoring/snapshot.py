@@ -366,6 +366,8 @@ _ISSUE_FINDINGS: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (
     ("io-error", _NODE, (guests.IO_ERROR,)),
     ("guests", _NODE, (guests.FAILED,)),
     ("replication", ("source", "target"), (replication.FAILING, replication.OVERDUE)),
+    ("congested", _LINK, (congestion.CONGESTED,)),
+    ("forced", (), (quorum.FORCED,)),
     ("packages", _NODE, (dpkg.UNFINISHED,)),
 )
 # The monitored findings by code, each with its issue kind and the parts of its subject or text that identify it.
