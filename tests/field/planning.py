@@ -19,7 +19,10 @@ class PlanningNodes(FieldNodes):
         super().__init__(case, changes)
         self._demo = HealthyNodes()
         for state in filter(None, self.states.values()):
-            state["files"] = {"/proc/sys/kernel/random/boot_id": f"{'1' * 8}{'-1111' * 3}-{'1' * 12}\n", **state["files"]}
+            state["files"] = {
+                "/proc/sys/kernel/random/boot_id": f"{'1' * 8}{'-1111' * 3}-{'1' * 12}\n",
+                **state["files"],
+            }
 
     def _answer(self, call):
         answer = super()._answer(call)
@@ -46,7 +49,8 @@ class PlanningNodes(FieldNodes):
 
     def _published(self, node):
         """Yield the guests and storages of /cluster/resources, which the API derives from .vmlist and .rrd."""
-        usage = ClusterUsage.parse(super()._answer(RemoteCommand(node, ClusterUsage.ARGV)))
+        output = super()._answer(RemoteCommand(node, ClusterUsage.ARGV))
+        usage = ClusterUsage.parse(output) if isinstance(output, CommandResult) else ClusterUsage()
         for vmid, guest in usage.guests.items():
             row = {"type": guest.kind, "vmid": vmid, "node": guest.node, "name": guest.name, "status": guest.state}
             yield row | {"maxmem": guest.memory, "mem": guest.memory_used}

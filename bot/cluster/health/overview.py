@@ -16,6 +16,7 @@ from bot.cluster.health.evidence import symptom_codes, without_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.pve.node_dirs import NodeFolders
+from bot.cluster.quorum.views import OTHER_PARTITION
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity
 
 _IN_FULL = registry.select("membership", "nodes", "ha", "fencing", "storage", "guests", "replication", "ceph")
@@ -23,7 +24,6 @@ _PROBLEMS_ONLY = registry.select("corosync", "links", "quorum", "certificates", 
 CHECKS = (*_IN_FULL, *_PROBLEMS_ONLY)
 
 _ADVICE = frozenset({"ha.single-link", "diagnose.ha-disarmed", "ha.left-in-maintenance", "storage.allocated"})
-_AS_PROBLEMS = frozenset({"quorum.forced"})
 # The headline of `status` and the `membership` check state these in their own words.
 _RESTATED = frozenset({"quorum.lost", "corosync.not-running", "ha.armed-without-quorum"})
 
@@ -47,17 +47,22 @@ def check_overview(facts: Facts) -> list[Finding]:
 
 
 def _further_problems(facts: Facts, known: list[Finding]) -> list[Finding]:
-    """Return the Problems that neither restate, explain nor follow from a `known` one."""
+    """Return the Problems that do not restate or follow from a `known` one."""
     codes = {finding.code for finding in known}
-    problems = {finding.code for finding in known if finding.level is Severity.BAD}
     others = [
         replace(finding, text=without_evidence(finding.text))
         for finding in registry.run(_PROBLEMS_ONLY, facts)
-        if (finding.level is Severity.BAD or finding.code in _AS_PROBLEMS) and finding.code not in codes
+        if finding.level is Severity.BAD and finding.code not in codes
     ]
-    causes = {
-        finding.code
+    # Telling the causes of a partition apart takes the probes of `diagnose`.
+    new = [
+        finding
         for finding in fold([*known, *others])
-        if finding.code not in _RESTATED and problems.isdisjoint(symptom_codes(finding))
-    }
-    return [finding for finding in others if finding.code in causes]
+        if finding.code not in codes | _RESTATED and OTHER_PARTITION.code not in _network_symptoms(finding)
+    ]
+    wanted = {code for finding in new for code in (finding.code, *symptom_codes(finding))} - _RESTATED
+    return [finding for finding in others if finding.code in wanted]
+
+
+def _network_symptoms(finding: Finding) -> tuple[str, ...]:
+    return symptom_codes(finding) if finding.code.startswith(("link.", "network.")) else ()

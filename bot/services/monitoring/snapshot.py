@@ -14,8 +14,19 @@ from bot.actions.certs import status as certs
 from bot.actions.links import status as links
 from bot.cluster.certs import checks
 from bot.cluster.ha import checks as ha_checks
+from bot.cluster.ha import commands as ha_commands
 from bot.cluster.ha.status import Lrms
-from bot.cluster.health import guests, nodes, pinned_host_keys, registry, replication, storage
+from bot.cluster.health import (
+    congestion,
+    guests,
+    ha_recovery,
+    nodes,
+    outsiders,
+    pinned_host_keys,
+    registry,
+    replication,
+    storage,
+)
 from bot.cluster.health.coverage import NO_ANSWERS
 from bot.cluster.health.evidence import without_evidence
 from bot.cluster.health.overview import OverviewFacts
@@ -201,11 +212,12 @@ def _unchecked(facts: Facts) -> Iterator[str]:
         yield from (
             f"{topic} {node}" for node in sorted(unread | health.unavailable) if node in cluster.ids or not cluster.ids
         )
-    if facts.log.silent or facts.stats.silent:
-        yield "congested"
+    for kind, nodes_unread in (("congested", failed["links"] | facts.log.silent.keys()), ("twice", failed["guests"])):
+        if nodes_unread & ours:
+            yield kind
     readers = (cluster.ring.keys() & facts.ha.by_node.keys() & facts.lrm.by_node.keys()) - health.unavailable
     if not (readers and cluster.best and cluster.best.quorate):
-        yield from ("ha", "host-keys")
+        yield from ("ha", "host-keys", "forced", "twice")
     ceph = ceph_health.cluster_status(facts.ceph)
     may_have_ceph = ceph or any(node in cluster.ids or not cluster.ids for node in facts.ceph.silent)
     if may_have_ceph and not (ceph and ceph.health):
@@ -310,7 +322,7 @@ WORSE = {
 CHECK_OF = {
     "disk-full": "disk",
     "inodes-full": "inodes",
-    **dict.fromkeys(("ha-master", "ha-fence", "ha-recovery", "ha-error", "ha-lrm"), "ha"),
+    **dict.fromkeys(("ha-master", "ha-fence", "ha-recovery", "ha-error", "ha-lrm", "ha-stuck", "ha-commands"), "ha"),
     **dict.fromkeys(("ceph-error", "ceph-unresponsive"), CEPH),
     **dict.fromkeys(("space", "space-full"), "storage"),
     "io-error": "guests",
@@ -367,7 +379,11 @@ _ISSUE_FINDINGS: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (
     ("guests", _NODE, (guests.FAILED,)),
     ("replication", ("source", "target"), (replication.FAILING, replication.OVERDUE)),
     ("congested", _LINK, (congestion.CONGESTED,)),
-    ("forced", (), (quorum.FORCED,)),
+    ("forced", (), (quorum_checks.FORCED,)),
+    ("removed", (), (outsiders.RETURNED,)),
+    ("twice", (), (outsiders.RUNS_TWICE,)),
+    ("ha-stuck", (), (ha_recovery.STUCK,)),
+    ("ha-commands", (), (ha_commands.UNPROCESSED,)),
     ("packages", _NODE, (dpkg.UNFINISHED,)),
 )
 # The monitored findings by code, each with its issue kind and the parts of its subject or text that identify it.
