@@ -20,6 +20,7 @@ ACTION = Action(
             args=NoArgs,
             facts=status.Facts,
             report=status.report,
+            further=status.followup_facts,
         ),
         Subcommand(
             name="setup",

@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from bot.cluster.conf.model import CorosyncConf, Device
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum import qdevice_checks
-from bot.cluster.quorum.qdevice import QdeviceDaemon, describe_qdevice_flags
+from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceLog, describe_qdevice_flags, qdevice_log_queries
 from bot.cluster.quorum.qdevice_checks import format_device_votes
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews, check_views
-from bot.core.action import Cell, Finding, Json, NoArgs, PerNode, Report, Severity, Table
+from bot.core.action import NOT_QUERIED, Cell, Finding, FollowupReads, Json, NoArgs, PerNode, Report, Severity, Table
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 
@@ -22,6 +22,11 @@ class Facts:
     members: PerNode[Members]
     conf: PerNode[CorosyncConf]
     daemon: PerNode[QdeviceDaemon]
+    logs: PerNode[QdeviceLog] = field(default=NOT_QUERIED, kw_only=True)
+
+
+def followup_facts(_args: NoArgs, facts: Facts) -> FollowupReads:
+    return {"logs": qdevice_log_queries(facts.daemon)}
 
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
@@ -34,7 +39,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     device = views.file.device
     if device is None:
         return _not_configured(len(views.ids), check_views(views))
-    found = (*qdevice_checks.check_qdevice(views, facts.daemon, device), *check_views(views))
+    found = (*qdevice_checks.check_qdevice(views, facts.daemon, device, facts.logs), *check_views(views))
     cast = _votes_cast(views)
     return Report(
         level=_level(cast, found),

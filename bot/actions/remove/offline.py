@@ -122,7 +122,7 @@ def _power_off(removal: Removal) -> Text:
 POWER_OFF = Text("Migrate its guests, then power off {node}; stopping corosync is not enough")
 CEPH_FIRST = Text("Keep {node} running until its guests and Ceph daemons are gone, then try again")
 POWER_OFF_LOSES_QUORUM = Text(
-    "Without {node} the others lose quorum, and HA fences them. Bring any missing votes back first. Otherwise migrate "
+    "Without {node} the others lose quorum, and armed HA fences them. Bring any missing votes back first. Otherwise migrate "
     "its guests, disarm HA, power off {node} and restore quorum with `expected`"
 )
 CONFIGURE = Text("Add {node} to the nodes of this cluster in config.toml")
