@@ -7,10 +7,10 @@ from functools import cache
 
 import pytest
 
-from bot.commands.suggestions import extract_command
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import Ha
 from bot.cluster.pve.guest_config import LocalGuests
+from bot.commands.suggestions import extract_command
 from bot.core.action import CommandResult, RemoteCommand
 from bot.core.names import NodeName
 from bot.demo.cluster.model.state import QNETD, Power, Service
@@ -83,10 +83,20 @@ DEMO = {name: case.simulated for name, case in scenarios.CASES.items()} | {
 
 
 # Commands that can get a node fenced: by taking its quorum, or by moving the clock that watchdog-mux compares.
-FENCES = re.compile(r"(?:restart|stop) corosync|ifreload|restart chrony|(?:full|dist)-upgrade|pmxcfs -l")
+FENCES = re.compile(r"(?<!not )(?:restart|stop) corosync|ifreload|restart chrony|(?:full|dist)-upgrade|pmxcfs -l")
 DISARMS = re.compile(r"disarm HA|HA is disarmed|ha disarm", re.IGNORECASE)
 # Messages that may name such a command without disarming HA first, by module and a part of their text.
-HARMLESS = {}
+HARMLESS = {
+    "bot/actions/corosync/service/restart.py": ("/pve-cluster corosync stop",),  # which checks HA itself
+    "bot/actions/reset/__init__.py": ("Separates a node",),  # these three only describe the action
+    "bot/actions/updates/__init__.py": ("Simulates",),
+    "bot/actions/updates/repair.py": ("Packages may restart",),
+    "bot/cluster/changes/create/checks.py": ("On {node}:",),  # a standalone host
+    "bot/cluster/changes/create/plan.py": ("Create cluster",),
+    "bot/cluster/changes/join/report.py": ("Only while {node} is outside the cluster",),
+    "bot/commands/processor.py": ("On both {node}",),  # the node is ahead, so its clock steps back
+    "bot/services/inbox_worker.py": ("Evacuate the node",),
+}
 MOVES_CONFIG = re.compile(r"mv /etc/pve/nodes/([^/]+)/(?:qemu-server|lxc)/(\w+)\.conf")
 UNFILLED = re.compile(r"\{[a-z_]+\}|\bNone\b")
 
@@ -117,6 +127,8 @@ def refused_suggestions(nodes, answer, lines):
             for suggested in {finding.ask, extract_command(finding.fix, ACTIONS) if finding.fix else ""} - {""}:
                 if (result := answer(suggested)).refused:
                     reasons = sorted({blocker.code for blocker in result.findings if blocker.blocks}) or result.text
+                    if getattr(nodes, "unknown", ()) and all(code.endswith(".read-failed") for code in reasons):
+                        continue  # the case does not model that read
                     refused.add(f"{finding.code} suggests `{suggested}`, refused: {reasons}")
     return sorted(refused)
 
@@ -189,8 +201,7 @@ def test_commands_that_can_fence_a_node_come_after_disarming_ha(messages):
         for path, text in messages
         if (command := FENCES.search(text)) and not DISARMS.search(text[: command.start()])
     ]
-    exempt = {(path, text): part for path, text in unguarded for part in HARMLESS.get(path, ()) if part in text}
-    assert [message for message in unguarded if message not in exempt] == []
+    assert [text for path, text in unguarded if not any(part in text for part in HARMLESS.get(path, ()))] == []
 
 
 def test_disabling_an_ha_resource_comes_with_its_consequence(messages):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from bot.actions.remove import cleanup, quorum, scripts
+from bot.actions.remove import cleanup, quorum, recovery, scripts
 from bot.actions.remove.facts import Args, Facts, Removal
 from bot.actions.remove.scripts import ARCHIVES
 from bot.cluster.changes import guards
@@ -17,9 +17,10 @@ TIMEOUT_S = 120  # 10 s for the lock, 60 s of work under it (Cluster.pm, cfs_loc
 
 
 def followup_facts(args: Args, facts: Facts) -> FollowupReads:
-    """Probe the node's addresses from every member."""
+    """Probe the node's addresses from every member, and read what its guests need."""
     removal = facts.for_node(args.node)
-    return {} if args.cleanup else _address_probes(removal, removal.addresses)
+    probes = {} if args.cleanup else _address_probes(removal, removal.addresses)
+    return {**probes, **recovery.followup_facts(removal)}
 
 
 def watch_followup_facts(args: Args, facts: Facts, rests_on: Mapping[str, Json]) -> FollowupReads:
