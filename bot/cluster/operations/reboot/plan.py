@@ -155,9 +155,6 @@ class NodeRun:
         storages = tuple(sorted({disk.storage for disk in disks}))
         return Dependencies(self.node, self.goes_down, tuple(sorted(ids)), storages, targets)
 
-    def _blocks(self, findings: list[Finding]) -> bool:
-        return any(finding.blocks for finding in overrides.apply(findings, self.args.accept))
-
     def _check(self) -> list[Finding]:
         node, facts = self.node, self.facts
         if self.args.minutes is not None and not 1 <= self.args.minutes <= MAX_MINUTES:
@@ -172,7 +169,7 @@ class NodeRun:
         return self._check_in_place(found) if self.installation else self._check_idle(found)
 
     def _check_idle(self, packages: list[Finding]) -> list[Finding]:
-        if self._blocks(packages):  # whether anything is left to install is unknown
+        if _is_refused(packages):  # whether anything is left to install is unknown
             return packages
         nothing = blocker(NOTHING_TO_DO.format(node=self.node), ask="updates")
         return [*self.earlier.check_return()] if self.only_finishes else [nothing, *packages]
@@ -185,15 +182,15 @@ class NodeRun:
             found += check_pending_sdn(facts.sdn, node)
         if self._interrupts_ceph:
             found += ceph_checks.check(node, facts.for_ceph)
-        if not self._blocks(found):  # on an unhealthy cluster, the guests' obstacles would only repeat the cause
+        if not _is_refused(found):  # on an unhealthy cluster, the guests' obstacles would only repeat the cause
             found += [*drain.check(), *self.restore.check()]
-        if facts.record_of(node) and not self._blocks(found):
+        if facts.record_of(node) and not _is_refused(found):
             found.append(Finding(Severity.NOTE, CONTINUES.format(node=node)))
         return found
 
     def _check_in_place(self, packages: list[Finding]) -> list[Finding]:
         found = [*gates.check_in_place(self.node, self.facts), *packages]
-        if not self._blocks(found):
+        if not _is_refused(found):
             found += [*self.restore.check(), Finding(Severity.NOTE, IN_PLACE.format(node=self.node), FORCE_DRAIN)]
         return found
 
@@ -317,6 +314,11 @@ def declare_change(
             of=lambda args: args.node, remind=lambda args, facts: report.remind(action, args.node, facts)
         ),
     )
+
+
+def _is_refused(findings: list[Finding]) -> bool:
+    """Checks go on after a risk that can be accepted, so that `--accept` is offered only if it would work."""
+    return any(finding.blocks and not finding.override for finding in findings)
 
 
 BAD_MINUTES = Text("--minutes must be from 1 to {most}", code="reboot.invalid-minutes")
