@@ -16,7 +16,7 @@ from bot.cluster.pveceph.health import check_health
 from bot.cluster.pveceph.steps import unset_noout
 from bot.core import overrides
 from bot.core.action import Change, Finding, Json, Report, Severity, Step, Subcommand, Votes, blocker
-from bot.core.i18n import Text
+from bot.core.i18n import Text, verbatim
 from bot.core.introspect import format_command
 from bot.core.names import NodeName
 from bot.core.overrides import AcceptedRisks
@@ -81,7 +81,11 @@ def _check(args: Args, facts: Facts) -> list[Finding]:
     displaced = Leftovers(args.node, facts, recorded).displaced
     if omitted := {*displaced.away, *displaced.down} - {*left.record.moved, *left.record.stopped, *left.displaced.ran}:
         found.append(Finding(Severity.WARNING, OMITTED.format(guests=displaced.describe(omitted))))
-    return [*found, *(() if facts.views.is_unjoined(args.node) else _warn_ceph(left))]
+    return [
+        *found,
+        *_suggest_skip(args, left, found),
+        *(() if facts.views.is_unjoined(args.node) else _warn_ceph(left)),
+    ]
 
 
 def _check_ids(args: Args, left: Leftovers, recorded: RunRecord | None) -> Iterator[Finding]:
@@ -90,6 +94,15 @@ def _check_ids(args: Args, left: Leftovers, recorded: RunRecord | None) -> Itera
     listed = args.guests.ids if args.guests else _recorded_guests(recorded or RunRecord())
     if args.skip and (unknown := set(args.skip.ids).difference(listed)):
         yield blocker(NOT_LISTED.format(guests=format_ids([*unknown])))
+
+
+def _suggest_skip(args: Args, left: Leftovers, found: list[Finding]) -> Iterator[Finding]:
+    """Offer to leave away the guests that do not fit. HA would bring its own back all the same."""
+    ids = {vmid for finding in found if finding.blocks for vmid in finding.subject.guests}
+    known = left.displaced.facts
+    if ids and not any(known.is_ha(known.inventory.guests[vmid]) for vmid in ids):
+        skip = GuestIds(",".join(map(str, sorted(ids.union(args.skip.ids if args.skip else ())))))
+        yield Finding(Severity.NOTE, CAN_SKIP, verbatim(format_command("return", replace(args, skip=skip))))
 
 
 def _warn_ceph(left: Leftovers) -> Iterator[Finding]:
@@ -172,10 +185,13 @@ NO_RUN = Text("{node} has no unfinished update or reboot", code="return.no-run")
 NAME_GUESTS = Text("After `evacuate`, name the guests with --guests. To end maintenance mode, use `maintenance leave`")
 NO_SUCH_GUESTS = Text("No such guests in this cluster: {guests}", code="return.no-such-guests")
 NOT_LISTED = Text("--skip lists guests that this request would not restore: {guests}", code="return.skip-unknown")
+CAN_SKIP = Text("The node can return to service without these guests", code="return.skip-possible")
 UNDO_STANDALONE = Text("Shut the guests down in Proxmox VE")
 ALREADY_BACK = Text("These guests are already on {node}", code="return.already-back")
 NONE_CAN_RETURN = Text("None of these guests can return to {node} now", code="return.none-can-return")
-OMITTED = Text("These guests are left out, and stay away or stopped: {guests}", code="return.guests-omitted")
+OMITTED = Text(
+    "These guests are left out, and stay away or stopped unless HA moves them: {guests}", code="return.guests-omitted"
+)
 RETURN_NODE = Text("Return {node} to service")
 RETURN_GUESTS = Text("Migrate {n} {n:guest|guests} back to {node}")
 GUESTS_BACK = Text("The guests are back on {node}")

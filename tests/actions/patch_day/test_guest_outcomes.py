@@ -5,12 +5,15 @@ from dataclasses import replace
 
 import pytest
 
+from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.operations.reboot import phases
 from bot.cluster.operations.reboot.guests import scripts
 from bot.cluster.operations.reboot.record import write_step
+from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.onboot import Startup
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.run_record import RunRecord
+from bot.cluster.pve.storages import Storages
 from bot.commands.planner import stale_reason
 from bot.core.action import Severity
 from bot.demo.cluster.model import pmxcfs
@@ -253,6 +256,49 @@ def test_guests_start_before_the_storages_are_awaited():
         for word in (scripts.START_NAME, "is not active", scripts.START_ALL_NAME)
     )
     assert start < storages < retry
+
+
+def test_an_ha_guest_on_its_preferred_node_leaves_and_returns():
+    rule = "node-affinity: home\n\tnodes pve01:2,pve02:1,pve03:1\n\tresources vm:100\n"
+    ha_files = (("ha/resources.cfg", "vm: 100\n\tstate started\n"), ("ha/rules.cfg", rule))
+    day = PatchDay(replace(PLAIN, layout=replace(PLAIN.layout, files=(*PLAIN.layout.files, *ha_files))))
+    seen = set()
+    assert day.run("update pve01", lambda _step: seen.add(guest(day, 100))).level is Severity.GOOD, day.output
+    assert (len(seen), guest(day, 100)) == (2, ("pve01", True))
+
+
+@pytest.mark.parametrize(
+    ("crs", "level", "code"),
+    [
+        ("crs: ha=dynamic,ha-auto-rebalance=1\n", Severity.GOOD, "reboot.placed-by-ha"),
+        ("crs: ha=static\n", Severity.WARNING, "reboot.left-guests"),
+    ],
+)
+def test_the_placement_of_the_load_balancer_is_accepted(crs, level, code):
+    day = PatchDay()
+    day.run("ha add 100")
+    rewrite(day, LoadBalancer.ARGV, lambda _node, _text: crs)
+    plan = day.plan(REBOOT)
+    assert all(map(day.run_step, plan.steps))
+    day.cluster.change(lambda state: pmxcfs.write(state, "pve01", homes=((100, "pve03"),)))
+    report = rendered(day.processor.final_report(plan, None))
+    assert (report.level, codes(report)) == (level, {code})
+
+
+def test_a_return_that_would_fill_a_storage_offers_both_ways_out():
+    day = PatchDay()
+    day.run(f"{REBOOT} --to pve02", stop_at(phases.RETURN))
+    disk = "/etc/pve/nodes/pve02/qemu-server/100.conf:scsi0: nfs:100/vm-100-disk-0.raw,size=9000G\n"
+    rewrite(day, GuestConfigs.argv("pve02"), lambda _node, _text: disk)
+    rewrite(day, Storages.ARGV, lambda _node, _text: "lvmthin: nfs\n\tthinpool data\n")
+    edit_rows(day, lambda _node, row: row | {"shared": 0})
+    assert day.blockers(UNDO) == ["placement.return-no-space"]
+    notes = (finding for finding in rendered(day.ask(UNDO).report).findings if finding.level is Severity.NOTE)
+    offers = [note.fix.render("en").partition("/pve-cluster ")[2] for note in notes]
+    assert offers == [f"{UNDO} --skip 100", f"{UNDO} --accept space"]
+    assert "placement.return-no-space" in codes(day.plan(offers[1]))
+    assert day.run(offers[0]).level is Severity.GOOD, day.output
+    assert (guest(day, 100), guest(day, 102)) == (("pve02", True), ("pve01", True))
 
 
 def standalone():

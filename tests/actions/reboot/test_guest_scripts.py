@@ -5,6 +5,7 @@ import subprocess
 
 import pytest
 
+from bot.cluster.operations.evacuate.scripts import REPLICATION_IDLE
 from bot.cluster.operations.reboot.guests import scripts
 from bot.cluster.pve.onboot import OnBoot, Startup, StartupOption
 from bot.core.action import NOT_YET, CommandResult
@@ -111,7 +112,7 @@ def test_an_unreadable_guest_list_is_not_a_deleted_guest(run):
     ("pvesh", "code"), [("""echo '[{"pid":7}]'""", NOT_YET), ("exit 2", NOT_YET), ("""echo '[{"fail_count":1}]'""", 0)]
 )
 def test_only_a_running_replication_is_awaited(run, pvesh, code):
-    assert run(scripts.REPLICATION_IDLE, "100 pve01", node="pve02", cat=VMLIST, pvesh=pvesh)[0] == code
+    assert run(REPLICATION_IDLE, "100 pve01", node="pve02", cat=VMLIST, pvesh=pvesh)[0] == code
 
 
 @pytest.mark.parametrize(

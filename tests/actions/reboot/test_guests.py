@@ -7,6 +7,7 @@ import pytest
 
 from bot.cluster.changes.guards import build_guard
 from bot.cluster.host.versions import PveVersion
+from bot.cluster.operations.evacuate.scripts import RETRY_LOCKED
 from bot.cluster.operations.reboot.args import Args
 from bot.cluster.operations.reboot.guests import Drain, Facts, Restore, followup_facts, require_no_running_guests
 from bot.cluster.pve.args import GuestIds, NodeNames
@@ -14,6 +15,7 @@ from bot.cluster.pve.onboot import OnBoot
 from bot.commands.gather import FactCollector
 from bot.core.action import PerNode
 from bot.core.names import NodeName
+from bot.core.overrides import AcceptedRisks
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.simulated import SimulatedCluster
 from tests.actions.evacuate.helpers import EvacuationNodes, FakeGuest
@@ -194,7 +196,63 @@ def test_a_return_never_restarts_a_protected_container():
     assert "--restart" not in step.argv
 
 
-def test_a_replicated_guest_goes_to_its_replica_and_waits_before_returning():
+def test_a_replicated_guest_goes_to_its_replica_and_waits_both_ways():
     facts = facts_of(FakeGuest(100), files={"jobs": "local: 100-0\n\ttarget pve03\n"})
     wait, back = Restore(NODE, facts, drain=drain_of(facts)).steps()
     assert (wait.wait, wait.argv[3], back.on) == (True, "replication-idle", "pve03")
+    wait, out = drain_of(facts).steps()
+    assert wait.argv[3] == "replication-idle"
+    assert all(RETRY_LOCKED in step.argv[2] for step in (out, back))
+
+
+def test_the_replication_of_an_ha_guest_is_awaited_before_maintenance():
+    facts = facts_of(FakeGuest(100), files={**HA, "jobs": "local: 100-0\n\ttarget pve03\n"})
+    wait, enter, _ = drain_of(facts).steps()
+    assert (wait.argv[3], enter.argv[3]) == ("replication-idle", "enable")
+
+
+def thin(vmid, gib, options="", **more):
+    return FakeGuest(vmid, config=f"scsi0: local-lvm:vm-{vmid}-disk-0,size={gib}G{options}", **more)
+
+
+def test_a_thin_pool_that_the_way_back_would_fill_blocks_the_drain():
+    facts = facts_of(thin(100, 500), thin(101, 600), free_gib=650, used_gib=150)
+    drain = drain_of(facts)
+    assert blockers(drain) == {"placement.return-no-space"}
+    assert drain.check()[-1].ask == "reboot pve01 --shutdown 101"
+    assert blockers(drain_of(facts, "101")) == set()
+    accepted = codes(drain_of(facts, accept=AcceptedRisks("space")))
+    assert ("guests.shutdown-possible" in accepted, "evacuate.disks-copied" in accepted) == (False, True)
+    assert drain_of(replace(facts, protected=frozenset({101}))).check()[-1].ask == "reboot pve01 --shutdown 100"
+
+
+@pytest.mark.parametrize("guests", [(thin(100, 300), thin(101, 300)), (thin(100, 500, ",discard=on"), thin(101, 500))])
+def test_disks_that_fit_again_do_not_block(guests):
+    assert blockers(drain_of(facts_of(*guests, free_gib=650, used_gib=150))) == set()
+
+
+@pytest.mark.parametrize(("gib", "refused"), [(900, {"placement.return-no-space"}), (500, set())])
+def test_a_return_checks_the_space_on_the_node(gib, refused):
+    facts = facts_of(thin(100, gib, node="pve02"), free_gib=650, used_gib=150)
+    assert blockers(Restore(NODE, facts, moved=[100])) == refused
+
+
+def test_a_repeated_drain_counts_the_guests_that_are_already_away():
+    facts = facts_of(thin(100, 500, node="pve02"), thin(101, 500), free_gib=650, used_gib=150)
+    assert blockers(drain_of(facts)) == set()
+    assert blockers(Restore(NODE, facts, moved=[100], drain=drain_of(facts))) == {"placement.return-no-space"}
+
+
+def test_an_ha_guest_on_its_preferred_node_is_drained():
+    veto = {"blocking-ha-resources": [{"sid": "vm:100", "cause": "node-affinity"}]}
+    guest = FakeGuest(100, answer={"allowed_nodes": [], "not_allowed_nodes": {"pve02": veto, "pve03": veto}})
+    rule = "node-affinity: home\n\tnodes pve01:2,pve02:1,pve03:1\n\tresources vm:100\n"
+    drain = drain_of(facts_of(guest, files=HA, rules=rule))
+    assert (codes(drain), drain.moved, drain.enters_maintenance) == (set(), {100: ""}, True)
+
+
+def test_a_guest_that_ha_keeps_off_newer_nodes_needs_no_version_warning():
+    rule = "node-affinity: old\n\tnodes pve01,pve02\n\tresources vm:100\n\tstrict 1\n"
+    for rules, warned in ((rule, set()), ("", {"guests.older-home"})):
+        facts = with_versions(facts_of(FakeGuest(100), files=HA, rules=rules), "8.4.21", "8.4.21", "9.2.11")
+        assert codes(Restore(NODE, facts, drain=drain_of(facts))) == warned

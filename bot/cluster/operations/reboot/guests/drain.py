@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
 
@@ -10,7 +10,6 @@ from bot.cluster.operations.evacuate import checks, plan, refusals
 from bot.cluster.operations.evacuate import facts as evacuate
 from bot.cluster.operations.evacuate.facts import Evacuation, Guest
 from bot.cluster.operations.evacuate.messages import format_guests
-from bot.cluster.operations.evacuate.obstacles import target_obstacle
 from bot.cluster.operations.evacuate.placement import MAX_GUESTS, Placement, place_guests
 from bot.cluster.operations.maintenance import checks as ha_checks
 from bot.cluster.operations.maintenance import facts as maintenance
@@ -20,10 +19,13 @@ from bot.cluster.operations.reboot.args import Args
 from bot.cluster.operations.reboot.guests import steps
 from bot.cluster.operations.reboot.guests.facts import Facts
 from bot.cluster.operations.reboot.guests.status import seen_from
+from bot.cluster.placement.checks import NOT_CHECKED, check_return
+from bot.cluster.placement.obstacles import migration_obstacle
 from bot.cluster.pve import protected
 from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.migration import GuestConditions, MoveConditions
 from bot.cluster.pve.resources import LXC, Resource
+from bot.core import overrides
 from bot.core.action import Finding, Json, PerNode, Severity, Step, blocker
 from bot.core.i18n import Text
 from bot.core.introspect import format_command
@@ -32,7 +34,14 @@ from bot.core.names import NodeName
 # Obstacles to a migration that also prevent a clean shutdown.
 _PREVENT_SHUTDOWN = frozenset(
     text.code
-    for text in (refusals.LOCKED, refusals.STATE_UNKNOWN, refusals.HA_DISARMED, refusals.HA_ERROR, refusals.HA_MOVES)
+    for text in (
+        refusals.LOCKED,
+        refusals.FAILED,
+        refusals.STATE_UNKNOWN,
+        refusals.HA_DISARMED,
+        refusals.HA_ERROR,
+        refusals.HA_MOVES,
+    )
 )
 # The fixes that `evacuate` gives for these do not mention its --keep.
 _SHARED_FIXES = _PREVENT_SHUTDOWN | {
@@ -73,6 +82,11 @@ class Drain:
     def moved(self) -> dict[int, str]:
         """The target of each guest that migrates, or "" if HA chooses it."""
         return {guest.id: "" if guest.is_ha else target for guest, target in self._placement.moves}
+
+    @property
+    def destinations(self) -> dict[int, tuple[NodeName, ...]]:
+        """The nodes on which each guest that migrates may end up."""
+        return self._placement.destinations
 
     @property
     def stopped(self) -> tuple[int, ...]:
@@ -118,7 +132,7 @@ class Drain:
         """Place the guests that migrate. HA guests are included to check that they can move and would fit."""
         moving = {guest.id: guest.conditions for guest in self._active if guest.id not in self._named}
         facts = replace(self.facts, conditions=PerNode({self.node: MoveConditions(moving)}, {}))
-        return place_guests(Evacuation(self._whole.args, facts, preferred=self._preferred_targets()))
+        return place_guests(Evacuation(self._whole.args, facts, self._preferred_targets(), by_maintenance=True))
 
     def _preferred_targets(self) -> frozenset[NodeName]:
         """Prefer the version that the node will have, since live migration to an older one may fail (qm(1))."""
@@ -133,7 +147,10 @@ class Drain:
             return found
         else:
             found = [*self._check_cluster(), *self._check_shutdown(), *self._check_migrations()]
-        return found if any(finding.blocks for finding in found) else [*found, *self._describe_impact()]
+        return found if self._blocks(found) else [*found, *self._describe_impact()]
+
+    def _blocks(self, findings: Iterable[Finding]) -> bool:
+        return any(finding.blocks for finding in overrides.apply(findings, self.args.accept))
 
     def _check_standalone(self) -> Iterator[Finding]:
         required = ((self.facts.resources, checks.WHICH_GUESTS), (self.facts.services, checks.WHICH_SERVICES))
@@ -179,11 +196,30 @@ class Drain:
             yield blocker(TOO_MANY.format(count=len(evac.guests), most=MAX_GUESTS), EVACUATE.format(node=self.node))
             return
         stuck = checks.blocked_guests(self._placement)
-        for finding in checks.blocked_findings(evac, stuck):
-            yield finding if finding.code in _SHARED_FIXES else replace(finding, fix=None)
+        refused = checks.blocked_findings(evac, stuck)
+        yield from (finding if finding.code in _SHARED_FIXES else replace(finding, fix=None) for finding in refused)
         yield from (replace(finding, fix=FREE_MEMORY) for finding in checks.check_memory(self._placement))
+        way_back = self.check_way_back()
+        yield from (finding for finding in way_back if finding.blocks or not self._blocks(refused))
         if not any(text.code in _PREVENT_SHUTDOWN for text, _, _ in stuck):
-            yield from self._suggest_shutdown([guest for _, guest, _ in stuck] if evac.targets else [*evac.guests])
+            staying = [guest for _, guest, _ in stuck if self._blocks(refused)] if evac.targets else [*evac.guests]
+            yield from self._suggest_shutdown(self._with_unreturnable(staying))
+
+    def check_way_back(self, guests: Iterable[int] | None = None) -> list[Finding]:
+        """Check that the guests, by default those that this drain moves, will fit on the node again."""
+        return check_return(self.facts.model, self.node, self.moved if guests is None else guests, self.destinations)
+
+    def _with_unreturnable(self, staying: list[Guest]) -> list[Guest]:
+        """Add guests, those with the largest local disks first, until the others fit on the node again."""
+        model, staying = self.facts.model, [*staying]
+        while True:
+            leaving = {guest.id: guest for guest, _ in self._placement.moves if guest not in staying}
+            refused = (found for found in self.check_way_back(leaving) if self._blocks([found]))
+            ids = {vmid for found in refused for vmid in found.subject.guests} & leaving.keys()
+            if not ids:
+                return staying
+            guests = (leaving[vmid] for vmid in sorted(ids - self.facts.protected or ids))
+            staying.append(max(guests, key=lambda guest: sum(disk.size for disk in model.local_disks(guest))))
 
     def _shutting_down(self, guests: list[Guest]) -> Drain:
         ids = sorted({*self._named, *(guest.id for guest in guests)})
@@ -203,7 +239,8 @@ class Drain:
         if containers := [guest.label for guest, _ in placement.moves if guest.kind == LXC]:
             yield Finding(Severity.WARNING, impact.DOWNTIME.format(services=impact.format_list(containers)))
         for finding in (*checks.describe_impact(placement), *checks.headroom_findings(placement)):
-            if finding.level is not Severity.NOTE and finding.code != checks.DOWNTIME.code:
+            is_shown = finding.level is not Severity.NOTE or finding.code == NOT_CHECKED.code
+            if is_shown and finding.code != checks.DOWNTIME.code:
                 yield finding
         yield from self._warn_ha_choice()
         if self.reboots:
@@ -211,12 +248,12 @@ class Drain:
 
     def _warn_ha_choice(self) -> Iterator[Finding]:
         """HA follows its own rules only: it knows nothing of --to, storages or replicas."""
-        evac, forecast = self._placement.evac, impact.MigrationForecast(self.node, self.facts.ha_facts)
+        evac = self._placement.evac
         found = [
             f"{guest.sid} ({target})"
-            for guest in evac.guests
-            for target in (forecast.allowed_targets(guest.sid) if guest.is_ha else ())
-            if target not in evac.targets or target_obstacle(evac, guest, target)
+            for guest, _ in self._placement.moves
+            for target in (self.destinations[guest.id] if guest.is_ha else ())
+            if target not in evac.targets or migration_obstacle(evac.model, guest, target)
         ]
         if found:
             yield Finding(Severity.WARNING, HA_CHOOSES.format(guests=impact.format_list(found)), ADD_RULE)
@@ -251,6 +288,10 @@ class Drain:
     def _maintenance_steps(self) -> Iterator[Step]:
         args, ha = maintenance.Args(self.node), self.facts.ha_facts
         if self.enters_maintenance:
+            for guest, target in self._placement.moves:
+                if guest.is_ha and self.facts.model.replication_targets(guest):
+                    limit_s = self.args.minutes * 60 if self.args.minutes else plan.timeout_s(self._whole, (guest,))
+                    yield plan.replication_wait(self.node, guest.id, guest.label, target, limit_s)
             yield ha_steps.request_step(args, ha, ha_steps.ENTER, ha_steps.ENTER_TITLE)
         if self.enters_maintenance or ha.is_requested(self.node):
             leaving = tuple(guest for guest, _ in self._placement.moves if guest.is_ha)

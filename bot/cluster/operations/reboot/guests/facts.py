@@ -6,18 +6,20 @@ import re
 from dataclasses import dataclass
 from functools import cached_property
 
+from bot.cluster.ha.balancer import LoadBalancer
 from bot.cluster.ha.config import HaResources
-from bot.cluster.ha.facts import followup_guests, service_id
+from bot.cluster.ha.facts import service_id
 from bot.cluster.ha.status import Lrms
 from bot.cluster.host.identity import Identity
 from bot.cluster.operations.evacuate import facts as evacuate
 from bot.cluster.operations.maintenance import facts as maintenance
 from bot.cluster.placement import facts as placement
 from bot.cluster.placement.model import ClusterModel
+from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.onboot import OnBoot, Startup
 from bot.cluster.pve.resources import Resource, Resources
 from bot.cluster.pve.writable import Writable
-from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
+from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, followups_in
 from bot.core.names import NodeName
 
 
@@ -75,8 +77,20 @@ class Facts(evacuate.Facts):
 
 
 def followup_facts(node: NodeName, facts: Facts, *, drains: bool = True) -> FollowupReads:
-    """Request the guest list, also while `node` is down, and for a drain the details of its guests."""
-    everywhere = {} if facts.approved else placement.followup_facts(facts.ha_facts.views)  # guests may return
-    if drains and (details := evacuate.followup_facts(evacuate.Args(node), facts)):
-        return {**details, **everywhere, "onboot": {node: OnBoot.ARGV}}
-    return {**followup_guests(node, facts.ha_facts), **everywhere}
+    """Request the guest list from `node` and a peer, what the way back needs, and for a drain the guests' details."""
+    views = facts.ha_facts.views
+    if views.is_unjoined(node):
+        own = {"resources": {node: Resources.ARGV}, "startup": {node: Startup.ARGV}, "onboot": {node: OnBoot.ARGV}}
+        return {**own, **followups_in(placement.FIELD, {"configs": {node: GuestConfigs.argv(node)}})}
+    readers = [*([node] if node in views.ring else ()), *[peer for peer in views.ring if peer != node][:1]]
+    lists = {"resources": dict.fromkeys(readers, Resources.ARGV)}
+    if facts.approved:
+        return {**lists, **followups_in(placement.FIELD, {"balancer": dict.fromkeys(readers[:1], LoadBalancer.ARGV)})}
+    details = evacuate.followup_facts(evacuate.Args(node), facts) if drains else {}
+    return {
+        **details,
+        **({"onboot": {node: OnBoot.ARGV}} if details else {}),
+        **placement.followup_facts(views),
+        **lists,
+        "startup": dict.fromkeys(readers[:1], Startup.ARGV),
+    }

@@ -12,19 +12,19 @@ from bot.cluster.ha.facts import service_id
 from bot.cluster.ha.relocation import would_relocate
 from bot.cluster.operations.evacuate import checks, plan, refusals
 from bot.cluster.operations.evacuate import facts as evacuate
-from bot.cluster.operations.evacuate.messages import format_gib
 from bot.cluster.operations.maintenance import checks as ha_checks
 from bot.cluster.operations.maintenance import facts as maintenance
 from bot.cluster.operations.maintenance import messages
 from bot.cluster.operations.maintenance import scripts as ha_scripts
 from bot.cluster.operations.maintenance import steps as ha_steps
 from bot.cluster.operations.maintenance.impact import arriving_services, format_list, may_run
+from bot.cluster.operations.reboot.boot import storage_step
 from bot.cluster.operations.reboot.guests import steps
 from bot.cluster.operations.reboot.guests.drain import Drain
 from bot.cluster.operations.reboot.guests.facts import Facts
 from bot.cluster.operations.reboot.guests.status import seen_from
+from bot.cluster.placement.checks import check_return
 from bot.cluster.pve import protected
-from bot.cluster.pve.migration import GuestConditions
 from bot.cluster.pve.resources import LXC, QEMU, Resource
 from bot.core.action import Finding, Json, Severity, Step, blocker
 from bot.core.i18n import Text, join_texts
@@ -105,7 +105,9 @@ class Restore:
         return {
             guest.id: guest.node
             for guest in self._find(self.away)
-            if guest.is_running and self._ha_state(guest) == "started" and self._stranded.get(guest.id) is BARRED
+            if guest.is_running
+            and self._ha_state(guest) == "started"
+            and (self.facts.model.rebalances or self._stranded.get(guest.id) is BARRED)
         }
 
     def describe(self, ids: Collection[int]) -> str:
@@ -196,7 +198,7 @@ class Restore:
             *self._check_ha(away),
             *self._check_protected(away),
             *self.warn_stranded(),
-            *self._warn_memory(away),
+            *self._check_fit(away),
             *self._warn_older(),
         ]
         if containers := steps.labels(guest for guest in away if guest.kind == LXC and may_run(guest)):
@@ -231,13 +233,12 @@ class Restore:
         fix = LATER.format(line=plan.return_command(self.node, away)) if away else SEE_HA
         yield Finding(Severity.WARNING, STRANDED.format(guests=join_texts(found, ", ")), fix)
 
-    def _warn_memory(self, away: Sequence[Resource]) -> Iterator[Finding]:
-        room = self.facts.inventory.nodes.get(self.node)
-        needed = sum(guest.memory for guest in away if guest.is_running)
-        # Not a refusal: the guests ran here before, and most do not use all their memory.
-        if room and needed > (free := max(0, room.memory - room.used)):
-            text = refusals.TOO_LITTLE_MEMORY.format(target=self.node, needed=format_gib(needed), free=format_gib(free))
-            yield Finding(Severity.WARNING, text)
+    def _check_fit(self, away: Sequence[Resource]) -> list[Finding]:
+        ids = [guest.id for guest in away]
+        if self.drain is None or not ids:
+            return check_return(self.facts.model, self.node, ids) if ids else []
+        reported = self.drain.check_way_back()
+        return [found for found in self.drain.check_way_back({*ids, *self.drain.moved}) if found not in reported]
 
     def _check_protected(self, away: Sequence[Resource]) -> Iterator[Finding]:
         """Include the guests that HA takes along or fails back by itself."""
@@ -253,10 +254,12 @@ class Restore:
         if not own or (self.drain and self.drain.updates):
             return
         newer = {node for node in self.facts.versions.by_node if self.facts.version_of(node) > own}
-        moving = {*self.away, *(guest.id for guest in self._drained)}
-        live = (guest for guest in self._returning if guest.id in moving and guest.kind == QEMU and guest.is_running)
-        # A guest still on the node goes wherever HA chooses.
-        if newer and (found := steps.labels(guest for guest in live if guest.node in {*newer, self.node})):
+        sources = {
+            **{vmid: (node,) for vmid, node in self.away.items()},
+            **(self.drain.destinations if self.drain else {}),
+        }
+        live = (guest for guest in self._returning if guest.kind == QEMU and guest.is_running)
+        if found := steps.labels(guest for guest in live if newer.intersection(sources.get(guest.id, ()))):
             text = OLDER.format(node=self.node, others=", ".join(sorted(newer)), guests=format_list(found))
             yield Finding(Severity.WARNING, text)
 
@@ -283,6 +286,7 @@ class Restore:
         managed = [*filter(self.facts.is_ha, self._returning)]
         early, late = steps.split_at_ha(self._starting, self.facts)
         return (
+            *self._storage_wait(),
             *self._start_all([*early, *self._restarting] if self.is_recorded else []),
             *self._leave_steps(managed),
             *self._ha_return_steps(managed),
@@ -302,9 +306,16 @@ class Restore:
             return self._wait_s
         if self.is_recorded and self.drain is None:  # a node reports no sizes just after its boot
             return _RESUMED_MOVES_S
-        known = {guest.id: guest for guest in self._evacuation.guests}
-        group = tuple(known.get(one.id) or evacuate.Guest(GuestConditions(one.id, one.kind), one) for one in guests)
-        return plan.timeout_s(self._evacuation, group)
+        return plan.timeout_s(self._evacuation, tuple(filter(None, (self.facts.model.guest(one.id) for one in guests))))
+
+    def _storage_wait(self) -> Iterator[Step]:
+        """Await the storages that the guests need. Which ones were active before an earlier run is not known."""
+        model = self.facts.model
+        guests = filter(None, (model.guest(guest.id) for guest in (*self._returning, *self._starting)))
+        disks = (disk for guest in guests for disk in guest.conditions.disks if disk.is_attached and not disk.is_cdrom)
+        storages = sorted({disk.storage for disk in disks} & model.storages.by_id.keys())
+        if storages and self.is_recorded and self.drain is None:
+            yield storage_step(self.node, storages, self.minutes)
 
     def _start_all(self, guests: Sequence[Resource]) -> Iterator[Step]:
         if unmanaged := [guest for guest in guests if not self.facts.is_ha(guest)]:
@@ -356,7 +367,10 @@ class Restore:
             sids, guard = [*map(service_id, managed)], steps.host_guard(self.node, self.facts)
             yield from self._replication_waits(managed)
             yield plan.ha_request_step(self.node, HA_RETURNS.format(node=self.node), sids, self.node, guard)
-            yield plan.ha_arrival_step(self.node, sids, self.node, self._limit_s(managed))
+            arrival = plan.ha_arrival_step(self.node, sids, self.node, self._limit_s(managed))
+            if self.is_recorded and self.facts.model.rebalances:  # HA may move a guest on as soon as it has arrived
+                arrival = replace(arrival, argv=ha_scripts.probe(self.node, ha_scripts.SETTLED, sids))
+            yield arrival
 
     def _return_steps(self) -> Iterator[Step]:
         for guest in self._returning:

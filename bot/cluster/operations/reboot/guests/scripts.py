@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
-from bot.cluster.operations.evacuate.scripts import POLL_INTERVAL_S, SERVICE_STATE, START_TIMEOUT_S
+from bot.cluster.operations.evacuate.scripts import (
+    LOCATE_GUEST,
+    POLL_INTERVAL_S,
+    RETRY_LOCKED,
+    SERVICE_STATE,
+    START_TIMEOUT_S,
+)
 from bot.core.action import NOT_YET
 
 SHUTDOWN_NAME, HA_SHUTDOWN_NAME, START_NAME = "shut-down-guest", "shut-down-ha-guest", "start-guest"
-RETURN_NAME, STARTED_NAME, REPLICATION_NAME = "return-guest", "started-by-ha", "replication-idle"
+RETURN_NAME, STARTED_NAME = "return-guest", "started-by-ha"
 START_ALL_NAME, RUNNING_NAME = "start-stopped-guests", "guests-running"
 
 _STATUS = """is() { [ "$("$tool" status "$id")" = "status: $1" ]; }"""
-_LOCATE = r"""locate() {
-  list=$(cat /etc/pve/.vmlist) && printf '%s\n' "$list" | sed -n "s/^\"$id\": *{ *\"node\": *\"\([^\"]*\)\".*/\1/p"
-}"""
 
 SHUTDOWN_COMMAND = '"$tool" shutdown "$id" --timeout "$wait_s" --forceStop 0'
 _SHUT_DOWN = f"""{_STATUS}
@@ -112,15 +115,13 @@ done
 RETURN_COMMAND = '"$tool" migrate "$id" "$home" $options'
 # If someone moved the guest meanwhile, pvesh forwards the call to its node (pve-manager 9.2.11, CLI/pvesh.pm).
 # The guest list decides the outcome, and gets a few seconds to show the move.
-RETURN = f"""set -eu
-tool=$1 kind=$2 id=$3 here=$4 home=$5 options=$6
-{_LOCATE}
+_RETURN = f"""{LOCATE_GUEST}
 node=$(locate)
 case $node in
   "") echo "guest $id no longer exists"; exit 0 ;;
   "$home") ;;
-  "$here") {RETURN_COMMAND} ;;
-  *) pvesh create "/nodes/$node/$kind/$id/migrate" --target "$home" $options ;;
+  "$here") @RETRY@{RETURN_COMMAND} ;;
+  *) @RETRY@pvesh create "/nodes/$node/$kind/$id/migrate" --target "$home" $options ;;
 esac
 for _ in 1 2 3 4 5; do
   node=$(locate)
@@ -130,17 +131,9 @@ done
 echo "guest $id is on $node"
 [ "$node" = "$home" ]
 """
-
-# A migration replicates the last changes itself (qemu-server 9.2.6, QemuMigrate.pm: handle_replication), but needs
-# the lock that a running job holds. Only a running job has a pid (pve-manager 9.2.11, API2/Replication.pm).
-REPLICATION_IDLE = f"""set -eu
-id=$1 home=$2
-{_LOCATE}
-node=$(locate) || exit {NOT_YET}
-case $node in "" | "$home") exit 0 ;; esac
-jobs=$(pvesh get "/nodes/$node/replication" --guest "$id" --output-format json) || exit {NOT_YET}
-case $jobs in *'"pid"'*) echo "guest $id is replicating"; exit {NOT_YET} ;; esac
-"""
+_RETURN_ARGUMENTS = "set -eu\ntool=$1 kind=$2 id=$3 here=$4 home=$5 options=$6\n"
+RETURN = _RETURN_ARGUMENTS + _RETURN.replace("@RETRY@", "")
+RETURN_REPLICATED = f"{_RETURN_ARGUMENTS}{RETRY_LOCKED}\n{_RETURN.replace('@RETRY@', 'retry_locked ')}"
 
 NONE_RUNNING = r"""vms=$(qm list)
 cts=$(pct list)

@@ -1,4 +1,4 @@
-"""Where to read the status of a node's guests, and how to combine the answers.
+"""Combine the guest lists that a node and its peer report.
 
 A node's status cache starts empty at boot, while its peers keep their entries for five minutes (pve-cluster 9.1.6,
 status.c). So the node answers for itself, and a peer for the rest of the cluster.
@@ -10,28 +10,12 @@ from collections.abc import Callable, Mapping
 from dataclasses import fields, replace
 from typing import Any, TypeVar
 
-from bot.cluster.operations.reboot.guests import facts as guest_facts
 from bot.cluster.operations.reboot.guests.facts import Facts
-from bot.cluster.pve.onboot import OnBoot, Startup
-from bot.cluster.pve.resources import Resources
-from bot.core.action import FactGroup, FollowupReads, PerNode
+from bot.core.action import FactGroup, PerNode
 from bot.core.names import NodeName
 
 K = TypeVar("K")
 T = TypeVar("T")
-
-
-def followup_facts(node: NodeName, facts: Facts, *, drains: bool = True) -> FollowupReads:
-    """Request the guest list from `node` and a peer, the start order, and for a drain the details of the guests."""
-    views = facts.ha_facts.views
-    if views.is_unjoined(node):
-        return {"resources": {node: Resources.ARGV}, "startup": {node: Startup.ARGV}, "onboot": {node: OnBoot.ARGV}}
-    readers = [*([node] if node in views.ring else ()), *[peer for peer in views.ring if peer != node][:1]]
-    return {
-        **guest_facts.followup_facts(node, facts, drains=drains),
-        "resources": dict.fromkeys(readers, Resources.ARGV),
-        "startup": dict.fromkeys(readers[:1], Startup.ARGV),
-    }
 
 
 def seen_from(node: NodeName, facts: Facts) -> Facts:

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 
 from bot.cluster.changes import guards
 from bot.cluster.ha.facts import service_id
-from bot.cluster.operations.evacuate.plan import ha_unchanged_guard
+from bot.cluster.operations.evacuate import plan
 from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.reboot.guests import scripts
 from bot.cluster.operations.reboot.guests.facts import Facts
@@ -67,7 +68,7 @@ def shutdown_step(guest: Resource, facts: Facts, wait_s: int) -> Step:
         guest.node,
         SHUT_DOWN.format(guest=label(guest)),
         by_ha if facts.is_ha(guest) else ("sh", "-c", scripts.SHUTDOWN, scripts.SHUTDOWN_NAME, *words),
-        host_guard(guest.node, facts, ha_unchanged_guard(sid, is_in_ha=sid in facts.ha_config.by_sid)),
+        host_guard(guest.node, facts, plan.ha_unchanged_guard(sid, is_in_ha=sid in facts.ha_config.by_sid)),
         timeout_s=wait_s + _SHUTDOWN_MARGIN_S,
         key_commands=(scripts.SHUTDOWN_COMMAND,),
     )
@@ -126,8 +127,7 @@ def ha_start_wait(on: NodeName, sids: Sequence[str], wait_s: int) -> Step:
 
 
 def replication_wait(guest: Resource, home: NodeName, wait_s: int) -> Step:
-    argv = ("sh", "-c", scripts.REPLICATION_IDLE, scripts.REPLICATION_NAME, str(guest.id), home)
-    return Step(home, REPLICATES.format(guest=label(guest)), argv, timeout_s=wait_s, wait=True)
+    return plan.replication_wait(home, guest.id, label(guest), home, wait_s)
 
 
 def return_step(guest: Resource, home: NodeName, facts: Facts, limit_s: int) -> Step:
@@ -135,12 +135,23 @@ def return_step(guest: Resource, home: NodeName, facts: Facts, limit_s: int) -> 
 
     Its disks may be unknown, so the time limit only marks the step as overdue.
     """
-    options = "--online --with-local-disks" if guest.kind == QEMU else "--restart"
-    words = (TOOLS[guest.kind], guest.kind, str(guest.id), guest.node, home, options if guest.is_running else "")
+    options = ["--online", "--with-local-disks"] if guest.kind == QEMU else ["--restart"]
+    model, known = facts.model, facts.model.guest(guest.id)
+    if known and model.keeps_connections(replace(known, resource=guest), guest.node, home):
+        options += plan.CONNTRACK_OPTION
+    script = scripts.RETURN_REPLICATED if known and model.replication_targets(known) else scripts.RETURN
+    words = (
+        TOOLS[guest.kind],
+        guest.kind,
+        str(guest.id),
+        guest.node,
+        home,
+        " ".join(options if guest.is_running else ()),
+    )
     return Step(
         guest.node,
         RETURN.format(guest=label(guest), node=home),
-        ("sh", "-c", scripts.RETURN, scripts.RETURN_NAME, *words),
+        ("sh", "-c", script, scripts.RETURN_NAME, *words),
         host_guard(guest.node, facts),
         timeout_s=limit_s,
         key_commands=(scripts.RETURN_COMMAND,),
@@ -156,6 +167,5 @@ START_STOPPED = Text("Start if stopped: {guests}")
 DELAY = Text("Wait {seconds} s after the start of {guest}")
 CHECK_RUNNING = Text("Check that the guests run")
 HA_STARTS = Text("Wait for HA to start the guests")
-REPLICATES = Text("Wait for the replication of {guest}")
 RETURN = Text("Migrate {guest} back to {node}")
 STAYS_HOME = Text("Check that {guest} is on {node}")
