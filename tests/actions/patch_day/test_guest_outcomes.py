@@ -119,10 +119,23 @@ def test_a_guest_that_stops_before_the_end_fails_the_run_and_keeps_its_record(li
     assert day.blockers("update pve02") == ["reboot.other-unfinished"]
 
 
-def test_a_guest_that_stops_during_an_update_without_a_drain_is_started():
+def needs_only_openssl():
     day = PatchDay()
     updated = frozenset(change.name for change in published_updates(PVE)) - {"openssl"}
     day.change_packages("pve01", updated=updated, running=NEW_KERNEL)
+    return day
+
+
+def test_an_update_without_a_drain_is_not_green_without_guest_status():
+    day = needs_only_openssl()
+    plan = day.plan("update pve01")
+    assert all(map(day.run_step, plan.steps))
+    edit_rows(day, lambda _node, row: row | {"status": "unknown"} if row.get("vmid") == 101 else row)
+    assert codes(rendered(day.processor.final_report(plan, None))) == {"reboot.guest-status-unknown"}
+
+
+def test_a_guest_that_stops_during_an_update_without_a_drain_is_started():
+    day = needs_only_openssl()
     assert phases.DRAIN not in [step.phase for step in day.plan("update pve01").steps]
     assert day.copy().run("update pve01").level is Severity.GOOD
     report = day.run("update pve01", lambda step: set_running(day, 100, False) if step.phase == phases.INSTALL else 0)

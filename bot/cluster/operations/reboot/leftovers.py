@@ -136,12 +136,14 @@ class Leftovers:
             yield Finding(Severity.UNKNOWN, GUESTS_UNKNOWN.format(guests=format_ids([*ids])))
         if away := displaced.away.keys() - set(accepted):
             yield Finding(Severity.WARNING, AWAY.format(guests=displaced.describe(away)))
-        if shut_down := set(displaced.down).intersection(self.record.stopped):
+        known, down = displaced.facts.inventory.guests, set(displaced.down)
+        unknown = {vmid for vmid in down if known[vmid].status == "unknown"}
+        shut_down = (down - unknown if self.is_online else down).intersection(self.record.stopped)
+        if shut_down:
             yield Finding(Severity.WARNING, DOWN.format(guests=displaced.describe(shut_down)))
-        others = [displaced.facts.inventory.guests[vmid] for vmid in displaced.down if vmid not in shut_down]
-        if stopped := [guest.id for guest in others if guest.status != "unknown"]:
+        if stopped := down - shut_down - unknown:
             yield Finding(Severity.BAD, NOT_RUNNING.format(guests=displaced.describe(stopped)))
-        if unknown := [guest.id for guest in others if guest.status == "unknown"]:
+        if unknown := unknown - shut_down:
             yield Finding(Severity.UNKNOWN, GUESTS_UNKNOWN.format(guests=displaced.describe(unknown)))
 
     def data(self) -> dict[str, Json]:

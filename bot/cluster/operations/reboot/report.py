@@ -27,6 +27,7 @@ def result(left: Leftovers, before: Facts, packages: Sequence[Finding] = (), *, 
     placed = left.displaced.placed_by_ha if left.is_recorded else {}
     problems = [*_check_online(left), *left.findings(placed), *_check_running(left, before)]
     problems += left.displaced.warn_stranded(placed)
+    problems = problems or [*_check_reporting(left)]
     is_done = bool(left.record.command) and left.has_rebooted == left.record.reboots
     if not (left.is_online and (is_done or is_undo)) or any(problem.level is Severity.UNKNOWN for problem in problems):
         level, headline = Severity.UNKNOWN, UNCONFIRMED
@@ -96,8 +97,10 @@ def _finish_or_undo(left: Leftovers, repeat: str) -> tuple[Text, ...]:
 
 
 def _offer_skip(left: Leftovers) -> Iterator[Text]:
-    """Offer a way out for a guest that cannot start."""
-    if left.is_online and left.is_recorded and (failed := left.failed):
+    """Offer a way out for a guest that cannot start. Before the reboot, those shut down have not been tried."""
+    is_early = left.record.reboots and not left.has_rebooted
+    failed = [vmid for vmid in left.failed if not (is_early and vmid in left.record.stopped)]
+    if failed and left.is_online and left.is_recorded:
         yield SKIP.format(ids=",".join(map(str, failed)), node=left.node)
 
 
@@ -139,6 +142,13 @@ def _check_running(left: Leftovers, before: Facts) -> Iterator[Finding]:
     ]
     if halted:
         yield Finding(Severity.BAD, NOT_RUNNING.format(guests=format_list(halted)))
+
+
+def _check_reporting(left: Leftovers) -> Iterator[Finding]:
+    """A node that reports no guest status may have reported none before the run, so the record proves nothing."""
+    displaced = left.displaced
+    if not displaced.is_known or any(guest.status == "unknown" for guest in displaced.facts.inventory.on(left.node)):
+        yield Finding(Severity.UNKNOWN, NO_STATUS.format(node=left.node), CHECK_PVESTATD.format(node=left.node))
 
 
 def _nodes(facts: Facts) -> list[NodeName]:
@@ -197,6 +207,8 @@ IMMINENT = Text(
     "{node} is about to reboot: its timer was already armed. Continue once it is back", code="reboot.imminent"
 )
 NOT_REBOOTED = Text("{node} has not rebooted", code="reboot.not-happened")
+NO_STATUS = Text("Cannot check which guests run on {node}", code="reboot.guest-status-unknown")
+CHECK_PVESTATD = Text("On {node}: systemctl status pvestatd")
 PLACED_BY_HA = Text("HA has placed these guests on other nodes: {guests}", code="reboot.placed-by-ha")
 LOCKED = Text("These guests are locked: {guests}", code="reboot.guests-locked")
 UNLOCK = Text("Wait for their tasks. If none is running, on the guest's node: qm unlock ID or pct unlock ID")

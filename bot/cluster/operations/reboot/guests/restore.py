@@ -186,6 +186,10 @@ class Restore:
     def _restarting(self) -> list[Resource]:
         """The guests that an earlier run meant to keep running, and that are started if they have stopped."""
         skipped = {vmid for vmid, why in self._stranded.items() if why is not BARRED}
+        if (
+            self._evacuation.ha.disarm
+        ):  # HA would start none of its guests, so only those that moved are worth a refusal
+            skipped.update(guest.id for guest in self._find(set(self.ran) - set(self.moved)) if self.facts.is_ha(guest))
         return self._find(set(self.ran).difference(skipped, self.stopped)) if self.is_recorded else []
 
     def check(self) -> list[Finding]:
@@ -347,11 +351,11 @@ class Restore:
         """Fail the run, and so keep its record, if a guest that ran before is stopped."""
         if not self.is_recorded:
             return
-        guests = self._find({*self.kept, *(one.id for one in (*self._returning, *self._starting, *self._restarting))})
+        guests = self._find({guest.id for guest in (*self._returning, *self._starting, *self._restarting)})
         if managed := [*filter(self.facts.is_ha, guests)]:
             yield steps.ha_start_wait(self.node, [*map(service_id, managed)], self._wait_s)
-        if unmanaged := [guest for guest in guests if guest not in managed]:
-            yield steps.running_check(self.node, unmanaged, self._wait_s)
+        if local := self._find({*self.kept, *(guest.id for guest in guests if guest not in managed)}):
+            yield steps.running_check(self.node, local, self._wait_s)
 
     def _leave_steps(self, managed: Sequence[Resource]) -> Iterator[Step]:
         if self._leaves:
