@@ -305,8 +305,7 @@ EMPTY = Text(
     code="reset.empty-after-join",
 )
 SECRETS_KEPT = Text(
-    "{node} keeps the cluster's CA key, ticket key, users, API tokens, storage passwords and backup jobs. "
-    "Root on {node} can still log in to the cluster",
+    "{node} keeps the cluster's CA key, ticket key, users, API tokens, storage passwords and backup jobs",
     code="reset.secrets-kept",
 )
 DISABLE_JOBS = Text("Unless {node} joins again, disable its backup jobs, and reinstall it before giving it away")
