@@ -17,7 +17,6 @@ from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName
 
 MAX_LISTED = 15  # per group of nodes; `--node` lists all
-_NOTABLE = {Severity.BAD, Severity.WARNING}
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -63,9 +62,9 @@ def _check_node(facts: Facts, node: NodeName) -> Iterator[Finding]:
     found = check_packages(facts, node)
     yield from found
     if not any(finding.blocks for finding in found):
+        # These would refuse the next request, but nothing is broken yet.
         obstacles = (*check_space(facts, node), *next_boot(facts, node).findings())
-        # They concern a later request: nothing is broken yet.
-        yield from (replace(one, level=Severity.WARNING) for one in obstacles if one.level in _NOTABLE)
+        yield from (replace(finding, level=Severity.WARNING, blocks=False) for finding in obstacles if finding.blocks)
     if dpkg := facts.dpkg.by_node.get(node):
         yield from check_new_configs(dpkg, node, facts.last_install.by_node.get(node))
 

@@ -67,8 +67,7 @@ def check_repositories(
         yield blocker(NO_PROXMOX.format(node=node), fix)
     if foreign := _foreign_sources(state.sources, state.codename, origins or SourceOrigins()):
         yield blocker(MIXED_SUITES.format(node=node, codename=state.codename, suites=foreign), fix)
-    is_enterprise = any("//enterprise.proxmox.com/" in source.site for source in state.sources)
-    if is_enterprise and subscription and subscription.status != "active":
+    if state.uses_enterprise and subscription and subscription.status != "active":
         yield blocker(NO_SUBSCRIPTION.format(node=node, status=subscription.status), fix)
     if state.refresh_error:
         yield blocker(REFRESH_FAILED.format(node=node, why=state.refresh_error), RETRY, REFRESH)

@@ -133,6 +133,8 @@ FIX_ERROR = Text("Fix that error first")
 FIX_MODULE = Text(
     "The DKMS module {module} does not build: see {log}. First install a version that supports the kernel"
 )
-FIX_SPACE = Text("First free space on that file system. If it is /boot or an ESP, uninstall an unused kernel")
+FIX_SPACE = Text(
+    "First free space on that file system. If it is an ESP, mount it and delete the files of an unused kernel"
+)
 FIX_GRUB = Text("First select the boot disks in a terminal: `DEBIAN_FRONTEND=dialog dpkg --configure grub-pc`")
 APT_FAILS = Text("apt fails on {node}: {why}", code="packages.apt-error")

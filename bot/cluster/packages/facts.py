@@ -12,7 +12,7 @@ from bot.cluster.packages.last_install import LastInstall
 from bot.cluster.packages.repositories import Repositories, SourceOrigins, Subscription
 from bot.cluster.packages.space import PackageSpace, UpgradeSize
 from bot.cluster.packages.transaction import PendingUpgrade
-from bot.core.action import PerNode
+from bot.core.action import FollowupReads, PerNode
 
 
 def _unread() -> PerNode[Any]:
@@ -39,3 +39,9 @@ class PackageFacts(BootFacts):
     package_space: PerNode[PackageSpace]
     origins: PerNode[SourceOrigins] = field(default_factory=_unread)
     upgrade_size: PerNode[UpgradeSize] = field(default_factory=_unread)
+
+
+def subscription_reads(facts: PackageFacts) -> FollowupReads:
+    """Request the subscription where it matters, for facts that defer it so that its pvesh overlaps with others."""
+    nodes = [node for node, state in facts.repositories.by_node.items() if state.uses_enterprise]
+    return {"subscription": dict.fromkeys(nodes, Subscription.ARGV)}

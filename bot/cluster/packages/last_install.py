@@ -16,12 +16,13 @@ INSTALL_LOG = "/var/lib/apt/pve-cluster-bot.log"
 REBOOT_MARKER = "/run/pve-cluster-bot/reboot-required"
 """Not /run/reboot-required, on which unattended-upgrades may reboot the node without a drain."""
 
-_TERM_LOG, _SESSION = "/var/log/apt/term.log", "Log started"  # apt's record of installations from a shell
+_TERM_LOG = "/var/log/apt/term.log"  # apt's record of installations from a shell
 _DPKG_ERROR, _NO_SPACE = "dpkg: error", "No space left on device"
 _CONTEXT = 8  # how many lines before dpkg's own error may explain it
 _ERROR = re.compile(r"^E: |(?<![\w-])(?:error|failed|fatal|cannot)(?![\w-])", re.IGNORECASE)
 _NOISE = re.compile(r"W: |WARN|run-parts: |.*\bwarning\b", re.IGNORECASE)
-_PROGRESS = ("Setting up ", "Unpacking ", "Preparing to unpack ", "Processing triggers ")
+# Where another package's output ends. grep prints the dashes for lines that it omits.
+_BOUNDARY = re.compile(r"--$|Setting up |Unpacking |Preparing to unpack |Processing triggers ")
 _DKMS_LOG = re.compile(r"/var/lib/dkms/([\w.+~:-]{1,100})/[\w.+~:-]{1,100}/build/make\.log")
 _GRUB_DEVICES = ("cannot grub-install to it", "must correct your GRUB install devices")
 # The warnings of proxmox-kernel-helper 9.2.0, src/proxmox-boot/zz-proxmox-boot.
@@ -52,7 +53,8 @@ class LastInstall:
     ARGV: ClassVar[tuple[str, ...]] = build_read(
         "last-install",
         errors=f"ls -t {INSTALL_LOG} {_TERM_LOG} 2>/dev/null | head -n 1 | "
-        f"xargs -r grep -aE -B {_CONTEXT} -A 2 '^({_DPKG_ERROR}|{_SESSION}|Error!)|{_NO_SPACE}' | tail -c 60000",
+        "xargs -r tac | sed '/^Log started/q' | tac | "
+        f"grep -aE -m 200 -B {_CONTEXT} -A 2 '^({_DPKG_ERROR}|Error!)|{_NO_SPACE}' | cut -c -500",
         hook=f"grep -asE -m 50 -e '{_HOOK_WARNING}' {INSTALL_LOG}",
         configs="find /etc -path /etc/pve -prune -o -name '*.ucf-dist' -print",
         marker=f"ls {REBOOT_MARKER} 2>/dev/null",
@@ -69,9 +71,8 @@ class LastInstall:
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
         errors, hook, configs, marker = split_sections(output, "errors", "hook", "configs", "marker")
-        log = errors.rpartition(_SESSION)[2]
-        cause, error = _find_error([line.strip() for line in log.splitlines()])
-        build = _DKMS_LOG.search(log) if cause is Cause.DKMS else None
+        cause, error = _find_error([line.strip() for line in errors.splitlines()])
+        build = _DKMS_LOG.search(errors, errors.find(error)) if cause is Cause.DKMS else None
         return cls(
             first_error(error),
             cause,
@@ -88,7 +89,7 @@ def _find_error(lines: list[str]) -> tuple[Cause, str]:
     end = next((number for number, line in enumerate(lines) if line.startswith(_DPKG_ERROR)), None)
     if end is None:
         return Cause.OTHER, ""
-    start = max((number for number in range(end) if lines[number].startswith(_PROGRESS)), default=-1) + 1
+    start = max((number for number in range(end) if _BOUNDARY.match(lines[number])), default=-1) + 1
     own = " ".join(lines[end : end + 2])
     for cause, signs in ((Cause.SPACE, (_NO_SPACE,)), (Cause.DKMS, ("Error! ",)), (Cause.GRUB, _GRUB_DEVICES)):
         for line in lines[start : end + 2]:

@@ -215,7 +215,7 @@ for uuid in $(grep -s . {ESP_LIST}); do
   free=$(($(df -k --output=avail "$esp" | tail -n 1) / 1024))
   needed=$((new * ($(largest /boot/vmlinuz-*) + $(largest /boot/initrd.img-*)) * 11 / 10 / 1024))
   [ "$free" -ge "$needed" ] || fail "has $free MiB free, and the update needs about $needed MiB" \\
-    "Uninstall an unused kernel that proxmox-boot-tool kernel list shows"
+    "Uninstall unused kernels and delete their files from the ESP"
   echo "ESP $uuid is usable, with $free MiB free"
   umount /mnt 2>/dev/null || :
 done

@@ -128,6 +128,10 @@ class Repositories:
         return max(0, int(self.now_s - min(times))) if times else None
 
     @property
+    def uses_enterprise(self) -> bool:
+        return any("//enterprise.proxmox.com/" in source.site for source in self.sources)
+
+    @property
     def missed(self) -> list[str]:
         """The repositories that the latest refresh is not known to have reached."""
         return sorted({source.label for source in self.sources if source.refreshed_s < max(1, self.attempted_s)})

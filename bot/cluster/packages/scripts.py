@@ -22,7 +22,7 @@ if timeout -k 5 {REFRESH_S} {REFRESH_COMMAND} -q 2>{REFRESH_FAILED}; then
 else
     touch {REFRESH_FAILED}
     cat {REFRESH_FAILED} >&2
-    echo "The refresh failed: the updates of this node are unknown" >&2
+    echo "The refresh failed for at least one repository" >&2
 fi
 exit 0
 """

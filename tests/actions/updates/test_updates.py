@@ -5,7 +5,9 @@ from dataclasses import replace
 import pytest
 
 from bot.actions.update.packages import NodeUpdate
-from bot.actions.updates import refresh, status
+from bot.actions.updates import refresh, repair, status
+from bot.cluster.packages.boot_path import DkmsModule
+from bot.cluster.packages.facts import subscription_reads
 from bot.cluster.packages.overview import next_request
 from bot.cluster.packages.repositories import Repository
 from bot.cluster.packages.transaction import PackageChange
@@ -43,6 +45,14 @@ def sources(*repositories):
     return {"repositories": {"sources": repositories}}
 
 
+def with_source(suite, origin, codename, refreshed_s=NOW):
+    source = Repository("http://mirror.example/debian", suite, "main", refreshed_s)
+    return {**sources(PROXMOX, source), "origins": {"by_label": {source.label: (origin, codename)}}}
+
+
+TZDATA = {**pending("tzdata 2025a-1 -> 2025b-1"), "upgrade_size": {"download_mib": 1, "added_mib": 0}}
+
+
 def report(facts):
     return status.report(status.Args(node=NODE), facts, facts)
 
@@ -59,11 +69,19 @@ def report(facts):
         ("apt-error", True, {"upgrade": {"error": "Malformed"}, "repositories": {"error": "Malformed"}}),
         ("no-proxmox-repository", True, sources(replace(PROXMOX, component="main"))),
         ("mixed-suites", True, sources(PROXMOX, replace(PROXMOX, suite="bookworm-security"))),
+        ("mixed-suites", True, with_source("stable-security", "Debian", "forky-security")),
+        ("mixed-suites", True, with_source("bookworm", "Proxmox", "bookworm")),
+        ("vendor-suite", False, with_source("bookworm", "Vendor", "bookworm")),
+        ("vendor-not-fetched", False, with_source("stable", "Vendor", "stable", refreshed_s=0)),
+        ("not-fetched", True, with_source("trixie", "Debian", "trixie", refreshed_s=0)),
         ("no-subscription", True, sources(ENTERPRISE)),
         ("refresh-failed", True, {"repositories": {"refresh_error": "401"}}),
         ("not-fetched", True, sources(replace(PROXMOX, refreshed_s=0))),
         ("lists-stale", False, sources(replace(PROXMOX, refreshed_s=NOW - 4 * 86_400))),
         ("low-space", True, {"package_space": {"system_mib": {"/": 900}}}),
+        ("low-space", True, {"package_space": {"system_mib": {"/": 1100}}, "upgrade_size": {"added_mib": 1200}}),
+        ("low-space", True, {"package_space": {"system_mib": {"/": 9000, "/var": 400}}}),
+        ("low-space", False, {"package_space": {"system_mib": {"/": 900}}, **TZDATA}),
         ("low-space", False, {"package_space": {"system_mib": {"/": 4000}}}),
         ("low-space", True, {"package_space": {"boot_mib": {"/boot": 60}}}),
         ("held", False, {"dpkg": {"held": ("corosync",)}, "upgrade": {"kept_back": ("corosync",)}}),
@@ -86,6 +104,48 @@ def test_subscribed_enterprise_repository_is_accepted():
     vendor = Repository("https://vendor.example", "stable", "main", NOW)
     facts = facts_with(**sources(ENTERPRISE, vendor), subscription={"status": "active"})
     assert NodeUpdate(facts, NODE).findings() == []
+    assert [[*subscription_reads(one)["subscription"]] for one in (facts, DEMO)] == [[NODE], []]
+
+
+def test_a_vendor_source_is_named_and_leaves_the_updates_known():
+    shown = report(facts_with(**with_source("bookworm", "Vendor", "bookworm", refreshed_s=0)))
+    assert (shown.level, shown.data["nodes"][0]["pending"]) == (Severity.WARNING, 8)
+    assert [one.text.values["sources"] for one in shown.findings] == ["http://mirror.example/debian bookworm"] * 2
+
+
+def test_an_unknown_size_is_reported_and_needs_the_fixed_minimum():
+    facts = replace(facts_with(package_space={"system_mib": {"/": 900}}), upgrade_size=PerNode({}, {}))
+    found = [(finding.code, finding.blocks) for finding in NodeUpdate(facts, NODE).findings()]
+    assert found == [("packages.size-unknown", False), ("packages.low-space", True)]
+
+
+def test_a_request_that_would_be_refused_is_explained_instead_of_offered():
+    facts = facts_with(boot_path={"modules": (DkmsModule("drbd", OLD_KERNEL),)})
+    assert [(one.code, one.level) for one in report(facts).findings] == [("packages.dkms", Severity.WARNING)]
+    assert next_request(facts, NODE) == ""
+
+
+def test_a_postponed_reboot_stays_due():
+    facts = facts_with(**pending(), last_install={"needs_reboot": True})
+    assert (report(facts).data["nodes"][0]["reboot_due"], next_request(facts, NODE)) == (True, "reboot pve01")
+
+
+@pytest.mark.parametrize(
+    ("edits", "code", "blocks"),
+    [
+        ({"boot_path": {"grub_pc_fails": True, "missing_grub_devices": ("/dev/sdx",)}}, "grub-device-missing", True),
+        ({"last_install": {"error": "No space left on device"}}, "repair-may-fail", False),
+    ],
+)
+def test_repair_says_what_to_fix_first(edits, code, blocks):
+    shared = facts_with(dpkg={"unfinished": (PackageChange("grub-pc", "2", "2"),)}, **edits)
+    facts = repair.Facts(
+        *(shared.members, PerNode({}, {}), shared.dpkg, shared.upgrade, shared.records),
+        last_install=shared.last_install,
+        boot_path=shared.boot_path,
+    )
+    finding = repair.check(repair.Args(NODE), facts)[0]
+    assert (finding.code.partition(".")[2], finding.blocks) == (code, blocks)
 
 
 @pytest.mark.parametrize(

@@ -6,14 +6,17 @@ import shutil
 import subprocess
 import threading
 import time
+from dataclasses import replace
 from email.utils import formatdate
 from functools import partial
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 
-from bot.cluster.packages.repositories import Repositories
+from bot.cluster.packages.checks import check_repositories
+from bot.cluster.packages.repositories import Repositories, SourceOrigins
 from bot.cluster.packages.scripts import REFRESH_ARGV
+from bot.cluster.packages.space import UpgradeSize
 from bot.core.action import CommandResult
 
 pytestmark = [
@@ -47,6 +50,22 @@ class Apt:
 
     def state(self):
         return Repositories.parse(self.run(*Repositories.ARGV))
+
+    def codes(self):
+        """Return the findings about Debian's and Proxmox's sources, on a node that runs trixie."""
+        state, origins = replace(self.state(), codename="trixie"), SourceOrigins.parse(self.run(*SourceOrigins.ARGV))
+        return [finding.code for finding in check_repositories(state, None, "pve01", origins)]
+
+    def add_source(self, suite, release="", index=INDEX):
+        """Add an unsigned source. Without the fields of a Release file, the server does not have it."""
+        with self.sources.open("a") as sources:
+            sources.write(f"deb [trusted=yes] http://127.0.0.1:{self.server.server_port} {suite} main\n")
+        if release:
+            dist, path = self.root / "dists" / suite, "main/binary-amd64/Packages"
+            (dist / path).parent.mkdir(parents=True)
+            (dist / path).write_text(index)
+            digest = f"SHA256:\n {hashlib.sha256(index.encode()).hexdigest()} {len(index)} {path}\n"
+            (dist / "Release").write_text(f"{release}\nSuite: {suite}\nDate: {formatdate(usegmt=True)}\n{digest}")
 
     def daily_refresh(self):
         """Refresh as Proxmox's task does, whose times are whole seconds."""
@@ -136,6 +155,50 @@ def test_only_our_refresh_confirms_an_unchanged_unsigned_repository(apt):
     assert apt.state().missed
     apt.run(*REFRESH_ARGV)
     assert not apt.state().missed
+
+
+@pytest.mark.parametrize(
+    ("suite", "release", "codes"),
+    [
+        ("stable-security", "Origin: Debian\nCodename: forky-security", ["packages.mixed-suites"]),
+        ("stable-security", "Origin: Debian\nCodename: trixie-security", []),
+        ("bookworm", "Origin: Vendor\nCodename: bookworm", []),
+        ("bookworm", "Codename: bookworm", []),
+    ],
+)
+def test_sources_are_judged_by_their_release_file(apt, suite, release, codes):
+    apt.add_source(suite, release)
+    apt.run(*REFRESH_ARGV)
+    assert apt.codes() == codes
+
+
+@pytest.mark.parametrize(("apt", "is_daily"), [("", True), ("", False), ("unsigned", False)], indirect=["apt"])
+def test_a_failed_refresh_blocks_only_if_it_missed_debian_or_proxmox(apt, is_daily):
+    refresh = apt.daily_refresh if is_daily else lambda: apt.run(*REFRESH_ARGV)
+    apt.add_source("vendor")
+    refresh()
+    assert apt.state().failed == (f"http://127.0.0.1:{apt.server.server_port} vendor",)
+    assert apt.codes() == []
+
+    apt.server.failure = 401
+    refresh()
+    assert apt.codes() == ["packages.refresh-failed"]
+
+
+def test_the_size_of_an_upgrade_is_read_without_changing_anything(apt):
+    status = apt.root / "var/lib/dpkg/status"
+    status.parent.mkdir()
+    status.write_text(
+        "Package: big\nStatus: install ok installed\nVersion: 1\nArchitecture: all\nInstalled-Size: 1024\n"
+    )
+    with (apt.root / "apt.conf").open("a") as conf:
+        conf.write(f'Dir::State::status "{status}";\n')
+    assert UpgradeSize.parse(apt.run(*UpgradeSize.ARGV)) == UpgradeSize()
+    sizes = f"Size: {300 * 10**6}\nInstalled-Size: {1201 * 1024}\nSHA256: {'0' * 64}"
+    apt.add_source("big", "Origin: Big", f"Package: big\nVersion: 2\nArchitecture: all\nFilename: big.deb\n{sizes}\n")
+    apt.run("apt-get", "update")
+    assert UpgradeSize.parse(apt.run(*UpgradeSize.ARGV)) == UpgradeSize(download_mib=287, added_mib=1200)
+    assert [*status.parent.iterdir()] == [status]
 
 
 def test_malformed_source(apt):
