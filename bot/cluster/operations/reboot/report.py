@@ -59,8 +59,9 @@ def failure(left: Leftovers, repeat: str, packages: Sequence[Finding] = (), *, c
     node, facts = left.node, left.facts
     remaining = [*left.findings()]
     found = (*_check_online(left), *_describe_reboot(left), *packages, *remaining, *_warn_locked(left))
-    if not remaining and facts.records_for(node) is not None and facts.record_of(node) is None:
-        retry = () if left.has_rebooted else (RETRY.format(command=repeat),)
+    is_undone = all(finding.code == NOT_RUNNING.code for finding in remaining)  # as when no step changed anything
+    if is_undone and facts.records_for(node) is not None and facts.record_of(node) is None:
+        retry = () if left.has_rebooted or (remaining and not can_undo) else (RETRY.format(command=repeat),)
         return Report(Severity.WARNING, NOTHING_LEFT.format(node=node), findings=found, next=retry, data=_data(left))
     return Report(
         Severity.WARNING if left.is_online else Severity.BAD,
@@ -145,7 +146,7 @@ def _check_running(left: Leftovers, before: Facts) -> Iterator[Finding]:
 
 
 def _check_reporting(left: Leftovers) -> Iterator[Finding]:
-    """A node that reports no guest status may have reported none before the run, so the record proves nothing."""
+    """Require a status for every guest on the node: one that had none before the run is not in the record."""
     displaced = left.displaced
     if not displaced.is_known or any(guest.status == "unknown" for guest in displaced.facts.inventory.on(left.node)):
         yield Finding(Severity.UNKNOWN, NO_STATUS.format(node=left.node), CHECK_PVESTATD.format(node=left.node))

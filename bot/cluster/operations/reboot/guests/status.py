@@ -21,7 +21,8 @@ T = TypeVar("T")
 def seen_from(node: NodeName, facts: Facts) -> Facts:
     """Return the facts with one combined guest list. A standalone host shares nothing with other configured hosts."""
     if facts.ha_facts.views.is_unjoined(node):
-        return _only(node, facts)
+        alone: Facts = _only(node, facts)
+        return alone
     own, answers = facts.resources.by_node.get(node), facts.resources.by_node
     peer = next((answer for name, answer in answers.items() if name != node), None)
     if own is None or peer is None:
