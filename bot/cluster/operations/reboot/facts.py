@@ -10,7 +10,8 @@ from bot.cluster.health import changes as health_checks
 from bot.cluster.host.pending_sdn import PendingSdn
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations.reboot import gates, guests
-from bot.cluster.packages.facts import PackageFacts
+from bot.cluster.packages.facts import PackageFacts, subscription_reads
+from bot.cluster.packages.repositories import Subscription
 from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.pve.migration import MoveConditions
 from bot.cluster.pve.migration_settings import MigrationSettings
@@ -36,6 +37,7 @@ class Facts(gates.Facts, PackageFacts):
     ceph_status: PerNode[CephStatus]
     protected: ProtectedGuests
     approved: ApprovedPreconditions
+    subscription: PerNode[Subscription] = NOT_QUERIED
     conditions: PerNode[MoveConditions] = NOT_QUERIED
     settings: PerNode[MigrationSettings] = NOT_QUERIED
     onboot: PerNode[OnBoot] = NOT_QUERIED
@@ -72,6 +74,7 @@ def followup_facts(node: NodeName, facts: Facts, *, drains: bool = True) -> Foll
     return {
         **(gates.followup_facts(node, facts) if drains else {}),
         **({} if facts.approved else followups_in("health", health_checks.followup_facts(facts.health))),
+        **subscription_reads(facts),
         **guests.followup_facts(node, facts.for_guests, drains=drains),
         "ceph_node": ceph.followup_facts(node, facts.for_ceph).get("node", {}),
     }

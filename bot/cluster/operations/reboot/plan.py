@@ -317,7 +317,7 @@ def declare_change(
 
 
 def _is_refused(findings: list[Finding]) -> bool:
-    """Checks go on after a risk that can be accepted, so that `--accept` is offered only if it would work."""
+    """Disregard risks that can be accepted: `--accept` should be offered only after all checks have run."""
     return any(finding.blocks and not finding.override for finding in findings)
 
 
