@@ -16,7 +16,7 @@ from bot.cluster.host.reachability import Paths
 from bot.cluster.parsing.results import exclude_nodes
 from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.pve.api_status import ApiStatus
-from bot.cluster.pve.backup_jobs import BackupJobs
+from bot.cluster.pve.backup_jobs import BackupJobConfig
 from bot.cluster.pve.ceph import Ceph
 from bot.cluster.pve.guest_config import LocalGuests
 from bot.cluster.pve.guests import Guests
@@ -60,7 +60,7 @@ class Facts:
     paths: PerNode[Paths] = NOT_QUERIED
     clocks: PerNode[Clock] = NO_CLOCKS
     services: PerNode[HaResources] = field(default_factory=lambda: PerNode({}, {}))
-    backups: PerNode[BackupJobs] = field(default_factory=lambda: PerNode({}, {}))
+    backups: PerNode[BackupJobConfig] = field(default_factory=lambda: PerNode({}, {}))
     resources: PerNode[Resources] = NOT_QUERIED
     placement: PlacementFacts = field(default_factory=PlacementFacts)
 

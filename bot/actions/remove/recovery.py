@@ -56,7 +56,8 @@ def service_fix(removal: Removal, ha: Ha, sid: str) -> Text:
 
 def _service_advice(removal: Removal, ha: Ha, sid: str) -> Text:
     _, state = ha.services[sid]
-    config, files = (each.by_node.get(removal.executor) for each in (removal.facts.services, removal.facts.files))
+    config = removal.facts.services.by_node.get(removal.executor)
+    files = removal.facts.files.by_node.get(removal.executor)
     requested = config.by_sid[sid].state if config and sid in config.by_sid else ""
     owner = files.owner(_guest_id(sid)) if files else None
     is_idle = state == "stopped"

@@ -11,7 +11,7 @@ from bot.core.action import CommandResult
 
 
 @dataclass(frozen=True)
-class BackupJobs:
+class BackupJobConfig:
     """The node that each backup job is restricted to, by job ID; "" for a job that runs on all nodes."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/jobs.cfg")

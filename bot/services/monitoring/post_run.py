@@ -80,7 +80,12 @@ class DriftCheck(_PostRunCheck):
     sleep: Callable[[float], object] = lambda _s: None
 
     def _candidates(self) -> Iterator[Request]:
+        """Yield the newest request for each change. Repeating one, as after a rejoin, ends the earlier one's watch."""
+        seen: set[tuple[str, str]] = set()
         for request in self.docket.find(ENDED, limit=MAX_WATCHED):
+            if (change := (request.cluster, request.plan.words.render("en"))) in seen:
+                continue
+            seen.add(change)
             passed_us = self.now_us() - (request.ended_us or 0)
             if _is_check_due(passed_us) and passed_us < self.workflow.watch_s(request.plan) * SECOND_US:
                 yield request

@@ -184,6 +184,15 @@ def test_what_is_asked_for_it_goes_by_what_was_approved(watched: RunnerHarness) 
     assert asked == [{"number": NUMBER}]
 
 
+def test_a_repeated_change_raises_one_alarm_for_the_newest_request(watched: RunnerHarness) -> None:
+    assert watched.runner().run(watched.approved("a2"))
+    watched.told.clear()
+    for _ in range(2):
+        watch(watched, then=NUMBER + 1)
+    assert told(watched) == ["it came back"]
+    assert EventType.RUN_UNDONE not in kinds(watched)
+
+
 def test_it_is_watched_only_for_so_long(watched: RunnerHarness) -> None:
     watch(watched, lambda: now_us() + 60 * SECOND_US, then=NUMBER + 1)
     assert told(watched) == []
