@@ -6,7 +6,7 @@ from bot.actions.evacuate import report
 from bot.actions.evacuate.report import failure_report
 from bot.cluster.operations.evacuate import plan as migrations
 from bot.cluster.operations.evacuate.checks import check
-from bot.cluster.operations.evacuate.facts import Args, Facts, followup_facts
+from bot.cluster.operations.evacuate.facts import Args, Facts, all_followup_facts
 from bot.core.action import Action, Change, Subcommand
 from bot.core.i18n import Text
 
@@ -20,7 +20,7 @@ ACTION = Action(
             summary=SUMMARY,
             args=Args,
             facts=Facts,
-            further=followup_facts,
+            further=all_followup_facts,
             report=report.report,
             change=Change(
                 words=migrations.summarize,

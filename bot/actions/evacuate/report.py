@@ -9,6 +9,7 @@ from bot.cluster.operations.evacuate.facts import Args, Evacuation, Facts, Guest
 from bot.cluster.operations.evacuate.messages import format_guests, guest_count
 from bot.cluster.operations.evacuate.placement import Placement, place_guests
 from bot.cluster.operations.evacuate.plan import approved_guests, migration_steps, return_command
+from bot.cluster.placement.guest import is_seen_running
 from bot.cluster.pve.resources import Resource
 from bot.core.action import Finding, Json, Report, Severity, Table
 from bot.core.i18n import Text, verbatim
@@ -29,13 +30,13 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
             next=(verbatim("/pve-cluster nodes"),),
         )
     moves = place_guests(before.of(args)).moves
-    level, headline = _outcome(evac, moves)
+    level, headline = _outcome(before.of(args), evac, moves)
     return Report(
         level,
         headline.format(
             node=args.node,
             moved=guest_count(len(moves)),
-            stopped=format_guests(_stopped_guests(evac, moves)),
+            stopped=", ".join(_stopped_guests(before.of(args), evac)),
             left=format_guests(_unmoved_guests(evac, moves)),
         ),
         findings=(*_warn_remaining(evac, moves), *suggest_maintenance(evac), *_offer_return(evac, moves)),
@@ -57,10 +58,10 @@ def _offer_return(evac: Evacuation, moves: Moves) -> tuple[Finding, ...]:
     return (Finding(Severity.NOTE, CAN_RETURN.format(node=evac.node), COMMAND.format(line=line), ask=line),)
 
 
-def _outcome(evac: Evacuation, moves: Moves) -> tuple[Severity, Text]:
+def _outcome(before: Evacuation, evac: Evacuation, moves: Moves) -> tuple[Severity, Text]:
     if _unmoved_guests(evac, moves):
         return Severity.BAD, NOT_MOVED
-    if _stopped_guests(evac, moves):
+    if _stopped_guests(before, evac):
         return Severity.WARNING, NOT_RUNNING
     if not moves:  # the earlier facts were lost in a bot restart, so judge by the current state
         return (Severity.WARNING, GUESTS_REMAIN) if evac.guests else (Severity.GOOD, NO_GUESTS)
@@ -72,13 +73,16 @@ def _unmoved_guests(evac: Evacuation, moves: Moves) -> list[Guest]:
     return [guest for guest, _ in moves if guest.id in here]
 
 
-def _stopped_guests(evac: Evacuation, moves: Moves) -> list[Guest]:
-    """Return the guests that were running before and are not reported as running now."""
-    return [guest for guest, _ in moves if guest.runs and not _is_running(evac.resources.guests.get(guest.id))]
-
-
-def _is_running(now: Resource | None) -> bool:
-    return now is not None and now.is_running
+def _stopped_guests(before: Evacuation, after: Evacuation) -> list[str]:
+    """Name the guests that ran at approval and are not seen running. `before` lacks some after a bot restart."""
+    ran = {id_: str(id_) for id_ in approved_guests(after.facts, running=True)}
+    ran |= {guest.id: guest.label for guest in before.guests if guest.runs}
+    now = {id_: after.model.guest(id_) for id_ in sorted(ran)}
+    return [
+        guest.label if guest and guest.resource and guest.resource.name else ran[id_]
+        for id_, guest in now.items()
+        if guest is None or not is_seen_running(guest, before.ha, after.ha)
+    ]
 
 
 def _warn_remaining(evac: Evacuation, moves: Moves) -> list[Finding]:
@@ -151,7 +155,7 @@ def _guest_findings(evac: Evacuation, guest: Guest, target: NodeName) -> list[Fi
             Finding(
                 Severity.BAD,
                 DOWN.format(guest=guest.label, node=evac.node),
-                START.format(command=_start_command(guest)),
+                _start_advice(guest),
             )
         )
     if guest.is_ha or now.is_ha:  # `qm migrate` of an HA guest only queues a request
@@ -168,11 +172,7 @@ def _moved_guest_findings(evac: Evacuation, guest: Guest, target: NodeName) -> l
         )
     ]
     if guest.runs and now is not None and now.status == "stopped":
-        found.append(
-            Finding(
-                Severity.BAD, DOWN.format(guest=guest.label, node=now.node), START.format(command=_start_command(guest))
-            )
-        )
+        found.append(Finding(Severity.BAD, DOWN.format(guest=guest.label, node=now.node), _start_advice(guest)))
     return found
 
 
@@ -180,7 +180,7 @@ def _lock_warning(now: Guest) -> Finding:
     return Finding(
         Severity.WARNING,
         LOCKED.format(guest=now.label, lock=now.conditions.lock),
-        UNLOCK.format(tool=_tool(now), id=now.id),
+        UNLOCK.format(tool=_tool(now), id=now.id) if now.conditions.lock == "migrate" else SEE_OUTPUT,
     )
 
 
@@ -188,8 +188,9 @@ def _tool(guest: Guest) -> str:
     return "qm" if guest.sid.startswith("vm:") else "pct"
 
 
-def _start_command(guest: Guest) -> str:
-    return f"{_tool(guest)} start {guest.id}"
+def _start_advice(guest: Guest) -> Text:
+    """Leave an HA guest to HA, which retries by itself and rejects a start in the error state."""
+    return SEE_HA_STATUS if guest.is_ha else START.format(command=f"{_tool(guest)} start {guest.id}")
 
 
 STATE_UNKNOWN = Text("Cannot read the guest list on {node}")

@@ -8,7 +8,7 @@ from __future__ import annotations
 from bot.actions.maintenance import enter, leave, reporting, status
 from bot.cluster.ha.facts import followup_guests
 from bot.cluster.operations.maintenance import steps as ha_steps
-from bot.cluster.operations.maintenance.facts import Args, Facts, followup_facts
+from bot.cluster.operations.maintenance.facts import Args, Facts, followup_return
 from bot.core.action import Action, Change, NoArgs, Subcommand
 from bot.core.i18n import Text
 
@@ -24,12 +24,12 @@ ENTER = Subcommand(
     name="enter",
     summary=Text("Start maintenance and migrate HA resources away"),
     args=Args,
-    facts=Facts,
-    further=followup_facts,
+    facts=enter.EnterFacts,
+    further=enter.followup_with_health,
     report=enter.report,
     change=Change(
         words=enter.summarize,
-        check=enter.check,
+        check=enter.check_with_health,
         plan=enter.plan,
         rests_on=ha_steps.preconditions,
         undo=enter.describe_undo,
@@ -44,7 +44,7 @@ LEAVE = Subcommand(
     summary=Text("End maintenance and migrate HA resources back"),
     args=Args,
     facts=Facts,
-    further=followup_guests,
+    further=followup_return,
     report=leave.report,
     change=Change(
         words=leave.summarize,

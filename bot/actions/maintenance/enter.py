@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import dataclass, field
 
 from bot.actions.maintenance.reporting import STATE_UNKNOWN, build_report
+from bot.cluster.health import changes
+from bot.cluster.health.changes import ChangeFacts
 from bot.cluster.operations.maintenance import checks, impact, messages, steps
 from bot.cluster.operations.maintenance.checks import (
     DISARMED,
 )
-from bot.cluster.operations.maintenance.facts import MAINTENANCE, ONLINE, Args, Facts
+from bot.cluster.operations.maintenance.facts import MAINTENANCE, ONLINE, Args, Facts, followup_facts
 from bot.cluster.operations.maintenance.impact import (
     UNMANAGED_GUESTS,
     MigrationForecast,
@@ -21,7 +24,7 @@ from bot.cluster.operations.maintenance.impact import (
     suggest_evacuate,
 )
 from bot.cluster.pve import protected
-from bot.core.action import Finding, ReminderSpec, Report, Severity, Step, blocker
+from bot.core.action import Finding, FollowupReads, ReminderSpec, Report, Severity, Step, blocker, followups_in
 from bot.core.i18n import Text, UserError, verbatim
 
 
@@ -41,6 +44,32 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         if any(finding.blocks for finding in found)
         else [*found, *checks.manager_notes(facts), *impact.describe_impact(room), *impact.check_ceph(room)]
     )
+
+
+@dataclass(frozen=True)
+class EnterFacts(Facts):
+    dependencies: ChangeFacts = field(default_factory=ChangeFacts)
+
+
+def followup_with_health(args: Args, facts: EnterFacts) -> FollowupReads:
+    is_planning = not facts.approved and not facts.is_requested(args.node)
+    health = changes.followup_facts(facts.dependencies) if is_planning else {}
+    return {**followup_facts(args, facts), **followups_in("dependencies", health)}
+
+
+def check_with_health(args: Args, facts: EnterFacts) -> list[Finding]:
+    """Add the health findings on the guests that move, their storages and the nodes that may receive them."""
+    found = check(args, facts)
+    if checks.check_prerequisites(args, facts):
+        return found
+    room = MigrationForecast(args.node, facts)
+    needs = changes.Dependencies(
+        args.node,
+        guests=tuple(guest.id for guest in room.guests),
+        storages=tuple(sorted({storage for guest in room.guests for storage in guest.storages})),
+        targets=tuple(sorted({node for sid in room.leaving for node in room.allowed_targets(sid)})),
+    )
+    return [*found, *changes.check_dependencies(facts.dependencies, needs, said=found)]
 
 
 def _check_node(args: Args, facts: Facts) -> Iterator[Finding]:
@@ -129,6 +158,8 @@ REMINDER = ReminderSpec(of=lambda args: args.node, remind=remind)
 def report(args: Args, before: Facts, after: Facts) -> Report:
     """Report which services moved and which guests remain on the node."""
     level, text = _enter_outcome(args, after)
+    if level is Severity.GOOD and _down_services(args, before, after):
+        level, text = Severity.WARNING, ENTERED_WITH_GUESTS_DOWN
     return build_report(
         args, after, level, text, (*_moved_findings(args, before, after), *_remaining_findings(args, after))
     )
@@ -145,12 +176,19 @@ def _enter_outcome(args: Args, after: Facts) -> tuple[Severity, Text]:
     return (Severity.WARNING, NOT_EMPTY) if after.movable_services(args.node) else (Severity.GOOD, ENTERED)
 
 
+def _down_services(args: Args, before: Facts, after: Facts) -> list[str]:
+    sids = (*before.movable_services(args.node), *after.approved_services("services"))
+    return impact.down_services(before, after, (sid for sid in sids if after.node_of(sid) != args.node))
+
+
 def _moved_findings(args: Args, before: Facts, after: Facts) -> Iterator[Finding]:
     moved = [
         f"{sid} → {after.node_of(sid)}" for sid in before.movable_services(args.node) if after.node_of(sid) != args.node
     ]
     if moved:
         yield Finding(Severity.GOOD, MOVED.format(services=format_list(moved)))
+    if down := _down_services(args, before, after):
+        yield Finding(Severity.WARNING, impact.NOT_RUNNING.format(services=format_list(down)), impact.SEE_HA_STATUS)
 
 
 def _remaining_findings(args: Args, after: Facts) -> Iterator[Finding]:
@@ -212,6 +250,7 @@ STILL_IN_MAINTENANCE = Text("{node} ({cluster}) is still in maintenance: HA plac
 DISPLACED = Text("These HA resources return to {node} after maintenance: {services}", code="maintenance.services-away")
 END_MAINTENANCE = Text("If the work is done, end maintenance:", code="maintenance.reminder")
 ENTERED = Text("{node} is in maintenance, with no HA resources left to migrate")
+ENTERED_WITH_GUESTS_DOWN = Text("{node} is in maintenance, but some migrated HA resources are not running")
 NOT_EMPTY = Text("{node} is in maintenance, but some HA resources have not migrated yet")
 ENTER_PENDING = Text("Maintenance was requested, but {node} is not in maintenance yet")
 NOT_ENTERED = Text("{node} is not in maintenance")

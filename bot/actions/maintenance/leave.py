@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bot.actions.maintenance.reporting import STATE_UNKNOWN, build_report
-from bot.cluster.operations.maintenance import checks, messages, steps
+from bot.cluster.operations.maintenance import checks, impact, messages, steps
 from bot.cluster.operations.maintenance.facts import Args, Facts
 from bot.cluster.operations.maintenance.impact import arriving_services, format_list, no_failback_note
 from bot.cluster.pve import protected
@@ -49,6 +49,7 @@ def _impact(args: Args, facts: Facts) -> Iterator[Finding]:
         yield Finding(Severity.NOTE, NOTHING_RETURNS)
     if containers := [sid for sid in back if sid.startswith("ct:")]:
         yield Finding(Severity.WARNING, DOWNTIME.format(services=format_list(containers)))
+    yield from impact.return_warnings(node, facts, arriving_services(node, facts))
 
 
 def summarize(args: Args, facts: Facts) -> Text:
@@ -97,7 +98,14 @@ def _leave_outcome(args: Args, before: Facts, after: Facts) -> tuple[Severity, T
         return Severity.WARNING, LEAVES_AT_BOOT if not after.views.online(args.node) else LEAVE_PENDING
     if _not_returned(args, before, after):
         return Severity.WARNING, FAILBACK_INCOMPLETE
+    if _down_services(args, before, after):
+        return Severity.WARNING, LEFT_WITH_GUESTS_DOWN
     return Severity.GOOD, ENDED if after.staying_away(args.node) else LEFT
+
+
+def _down_services(args: Args, before: Facts, after: Facts) -> list[str]:
+    sids = (*before.returning_services(args.node), *after.approved_services("back"))
+    return impact.down_services(before, after, sids)
 
 
 def _not_returned(args: Args, before: Facts, after: Facts) -> list[str]:
@@ -114,6 +122,8 @@ def _failback_findings(args: Args, before: Facts, after: Facts) -> Iterator[Find
     yield from no_failback_note(
         {sid: reason for sid, reason in after.staying_away(args.node).items() if sid not in missing}, args.node
     )
+    if down := _down_services(args, before, after):
+        yield Finding(Severity.WARNING, impact.NOT_RUNNING.format(services=format_list(down)), impact.SEE_HA_STATUS)
     if missing:
         locations = [f"{sid} ({after.node_of(sid)}, {after.state_label(sid)})" for sid in missing]
         yield Finding(Severity.WARNING, NOT_RETURNED.format(services=format_list(locations), node=args.node), SEE_RULES)
@@ -141,6 +151,7 @@ LEAVE_NOT_REQUESTED = Text(
     code="maintenance.still-enabled",
 )
 LEFT = Text("{node} is out of maintenance, and its HA resources are back")
+LEFT_WITH_GUESTS_DOWN = Text("{node} is out of maintenance, but some of its HA resources are not running")
 NOT_LEFT = Text("{node} is still in maintenance")
 LEAVE_PENDING = Text("{node} is still leaving maintenance")
 LEAVES_AT_BOOT = Text("{node} is offline and leaves maintenance when it is back online")

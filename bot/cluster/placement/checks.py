@@ -26,15 +26,17 @@ def check_moves(model: ClusterModel, moves: Sequence[Move], *, skip: Sequence[Te
     """Warn of each kind of risk once, except those in `skip`, and say what could not be checked."""
     found: dict[str, dict[int, list[str]]] = {}
     texts: dict[str, Text] = {}
+    sources: dict[str, set[NodeName]] = {}
     for guest, source, target in moves:
         for text, detail in risks.find_risks(model, guest, source, target):
             if text not in skip:
-                texts.setdefault(text.code, text.format(node=source))
+                texts[text.code] = text
+                sources.setdefault(text.code, set()).add(source)
                 found.setdefault(text.code, {}).setdefault(guest.id, []).append(detail)
     labels = {guest.id: guest.label for guest, _, _ in moves}
     for code, by_guest in found.items():
         named = ", ".join(f"{labels[id_]} ({_some(details)})" for id_, details in by_guest.items())
-        text = texts[code].format(guests=named)
+        text = texts[code].format(node=", ".join(sorted(sources[code])), guests=named)
         yield Finding(Severity.WARNING, text, risks.FIXES[code], subject=Subject(guests=tuple(by_guest)))
     yield from _unchecked(model, moves)
 
@@ -63,7 +65,19 @@ def _unchecked(model: ClusterModel, moves: Sequence[Move]) -> Iterator[Finding]:
 
 def unfit_candidates(model: ClusterModel, guest: Guest, candidates: Iterable[NodeName]) -> list[Text]:
     """Return the obstacle on each node that HA may choose although the guest cannot migrate there."""
-    return [obstacle for node in candidates if (obstacle := migration_obstacle(model, guest, node))]
+    found = (
+        migration_obstacle(model, guest, node) or lack_of_space(Intake(model, node), [guest]) for node in candidates
+    )
+    return [*filter(None, found)]
+
+
+def lack_of_space(intake: Intake, guests: Sequence[Guest], *, worst_case: bool = False) -> Text | None:
+    """Return an obstacle if the disks of `guests` do not fit next to those that the node receives already."""
+    ids = {guest.id for guest in guests if intake.model.local_disks(guest)}
+    for shortage in intake.plus(guests).shortages(worst_case=worst_case) if ids else ():
+        if any(guest.id in ids for guest in shortage.guests):
+            return STORAGE_FULL.format(target=intake.node, storage=shortage.storage)
+    return None
 
 
 def describe_obstacles(found: Iterable[tuple[Guest, Sequence[Text]]]) -> Text:
@@ -108,12 +122,17 @@ def describe_shortage(text: Text, intake: Intake, shortage: Shortage) -> Text:
 
 
 def check_return(
-    model: ClusterModel, node: NodeName, vmids: Iterable[int], via: Mapping[int, Sequence[NodeName]] | None = None
+    model: ClusterModel,
+    node: NodeName,
+    vmids: Iterable[int],
+    via: Mapping[int, Sequence[NodeName]] | None = None,
+    *,
+    versions: bool = False,
 ) -> list[Finding]:
     """Check that guests fit on `node`. One that is there now is taken to leave first, for the nodes in `via`.
 
     Only a storage that would fill up blocks, since that stops every guest on it. The rest warns: the guests ran here
-    before. Versions are left to the caller, which may be about to update `node`.
+    before. Versions are compared only if `versions` is set, since the caller may be about to update `node`.
     """
     guests = tuple(filter(None, map(model.guest, sorted(set(vmids)))))
     if node not in model.resources.nodes:  # it reports neither storages nor memory
@@ -135,7 +154,7 @@ def check_return(
         *found,
         *check_memory_limits(intake),
         *check_thin_space(intake),
-        *check_moves(model, moves, skip=(risks.OLDER_TARGET,)),
+        *check_moves(model, moves, skip=() if versions else (risks.OLDER_TARGET,)),
     ]
 
 
@@ -150,6 +169,7 @@ REBALANCES = Text(
 PAUSE_BALANCER = Text(
     "To prevent this, turn off ha-auto-rebalance in Datacenter > Options > Cluster Resource Scheduling"
 )
+STORAGE_FULL = Text("{target}: not enough space on {storage}")
 MEMORY_LIMITS = Text(
     "{target} has {free} of memory free. The arriving guests need about {needed} now, but may use up to {limits}",
     code="placement.memory-limits",

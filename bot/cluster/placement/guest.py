@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
+from bot.cluster.ha.status import ERROR, Ha
 from bot.cluster.pve.guest_needs import GuestNeeds
 from bot.cluster.pve.migration import GuestConditions
 from bot.cluster.pve.resources import QEMU, Resource
@@ -79,3 +80,10 @@ class Guest:
     def label(self) -> str:
         name = self.resource.name if self.resource else ""
         return f"{self.id} {name}".strip()
+
+
+def is_seen_running(guest: Guest, before: Ha, now: Ha) -> bool:
+    """Return whether a guest runs after a move. Its published status can be 10 s old, so HA must not disagree."""
+    state = now.services.get(guest.sid, ("", ""))[1]
+    is_restarting = state == "started" and guest.sid in before.running and guest.sid not in now.running
+    return guest.runs and not guest.has_failed and state != ERROR and not is_restarting

@@ -135,7 +135,17 @@ class EvacuationNodes:
         if own is not None:
             return CommandResult(call.node, 0, own)
         said = self.cluster.run(str(call.node), call.argv)
-        return CommandResult(call.node, said.exit, said.stdout, said.stderr)
+        return CommandResult(call.node, said.exit, said.stdout + self._published(said.stdout), said.stderr)
+
+    def _published(self, stdout: str) -> str:
+        """Return the lines that .rrd, if this is that file, has for the storages besides `local`."""
+        lines = re.findall(r"^(pve-storage-9.0/(\w+)/)local(:.*\n)", stdout, re.MULTILINE)
+        return "".join(
+            f"{key}{name}{usage}"
+            for key, node, usage in lines
+            for name in ("local-lvm", "tank", "pool", "nas", "fast")
+            if (node, name) not in self.inactive
+        )
 
     def _own(self, words: str) -> str | None:
         if words == " ".join(Resources.ARGV):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from bot.cluster.health.changes import Dependencies, check_dependencies
 from bot.cluster.operations.evacuate import refusals
 from bot.cluster.operations.evacuate.facts import Args, Evacuation, Facts, Guest
 from bot.cluster.operations.evacuate.messages import format_gib, format_guests, guest_count
@@ -126,11 +127,17 @@ def suggest_maintenance(evac: Evacuation) -> Iterator[Finding]:
 
 def check(args: Args, facts: Facts) -> list[Finding]:
     evac = facts.of(args)
-    found = check_source(evac) or [
+    if found := check_source(evac):
+        return found
+    plan = place_guests(evac)
+    found = [
         *check_args(evac),
         *check_targets(evac),
-        *(_check_guests(evac) if evac.leaving else [_nothing_to_move(evac)]),
+        *(_check_guests(plan) if evac.leaving else [_nothing_to_move(evac)]),
     ]
+    leaving = tuple(guest.id for guest in evac.leaving)
+    needs = Dependencies(evac.node, guests=leaving, storages=plan.storages, targets=plan.receivers)
+    found += check_dependencies(facts.health, needs, said=found)
     return overrides.with_offer(found, "evacuate", args)
 
 
@@ -211,8 +218,8 @@ def _nothing_to_move(evac: Evacuation) -> Finding:
     return blocker(refusals.NO_GUESTS.format(node=evac.node))
 
 
-def _check_guests(evac: Evacuation) -> list[Finding]:
-    plan = place_guests(evac)
+def _check_guests(plan: Placement) -> list[Finding]:
+    evac = plan.evac
     stuck = [*blocked_guests(plan), *_failing_back_guests(plan)]
     blockers = blocked_findings(evac, stuck)
     accepted = plan.cramped if overrides.accepts(evac.args.accept, overrides.SPACE) else {}
@@ -278,7 +285,13 @@ def _blocked_finding(evac: Evacuation, text: Text, found: list[_BlockedGuest]) -
         DETAIL.format(guest=verbatim(guest.label), why=reason) if reason else verbatim(guest.label)
         for _, guest, reason in found
     ]
-    return blocker(text.format(node=evac.node, guests=join_texts(named, ", ")), FIXES[text.code].format(node=evac.node))
+    guests = [guest for _, guest, _ in found]
+    fix = FIXES[text.code].format(
+        node=evac.node,
+        id=str(guests[0].id) if len(guests) == 1 else "ID",
+        kind=guests[0].kind if len(guests) == 1 else "TYPE",
+    )
+    return blocker(text.format(node=evac.node, guests=join_texts(named, ", ")), fix)
 
 
 def _suggest_keep(evac: Evacuation, stuck: list[Guest]) -> Iterator[Finding]:
@@ -294,7 +307,7 @@ def _suggest_keep(evac: Evacuation, stuck: list[Guest]) -> Iterator[Finding]:
         yield Finding(Severity.NOTE, OTHERS_CAN_MOVE.format(node=evac.node), COMMAND.format(line=line), ask=line)
 
 
-FREE_MEMORY = Text("Stop some guests, add targets with --to, or exclude guests with --keep")
+FREE_MEMORY = Text("Stop some guests, or exclude them with --keep. If you gave --to, name more targets")
 HEADROOM = Text(
     "{target} gets {guests} and has {left} of {memory} left (allocated: {promised}, {given} of {cpus} CPUs)",
     code="evacuate.target-capacity",
@@ -360,16 +373,16 @@ WHICH_STORAGES = Text("the storage config")
 WHICH_JOBS = Text("the replication jobs")
 FIXES = {
     protected.RESTART.code: protected.UNPROTECT,
-    refusals.HIBERNATED.code: Text("Resume the VM with qm start ID, or leave it on {node} with --keep"),
+    refusals.HIBERNATED.code: Text("Resume the VM with qm start {id}, or leave it on {node} with --keep"),
     refusals.CDROM_IN_SNAPSHOT.code: Text(
-        "Delete the snapshot with qm delsnapshot ID NAME, or leave the VM on {node} with --keep"
+        "Delete the snapshot with qm delsnapshot {id} NAME, or leave the VM on {node} with --keep"
     ),
     refusals.HA_PINNED.code: Text("Change the rule to allow another node, or leave the guest on {node} with --keep"),
     refusals.LOCKED.code: Text(
-        "Wait for the task to finish. If no task is running, clear the stale lock on the node with qm unlock ID "
-        "or pct unlock ID"
+        "Wait for the task to finish. Only if no task or backup job is running on any node, clear the lock on {node}: "
+        "qm unlock {id} (containers: pct unlock {id})"
     ),
-    refusals.PRECONDITIONS_UNKNOWN.code: Text("On the node: pvesh get /nodes/NODE/qemu/ID/migrate (containers: lxc)"),
+    refusals.PRECONDITIONS_UNKNOWN.code: Text("On {node}: pvesh get /nodes/{node}/{kind}/{id}/migrate"),
     refusals.FAILED.code: Text(
         "Fix the cause first, which for io-error is often a full storage: /pve-cluster diagnose"
     ),
@@ -378,7 +391,7 @@ FIXES = {
         "Remove the devices, use resource mappings, or stop the guest and exclude it with --keep"
     ),
     refusals.MOUNTS.code: Text("Remove the mount points, or mark them shared=1 if every node has them"),
-    refusals.LOCAL_CDROM.code: Text("Eject the image: qm set ID --ide2 none,media=cdrom (adjust the drive name)"),
+    refusals.LOCAL_CDROM.code: Text("Eject the image in the VM's Hardware panel"),
     refusals.SNAPSHOTS.code: Text(
         "Stop the guest if its storage migrates snapshots offline (ZFS, Btrfs, qcow2 without volume chains), move "
         "the disks to shared storage, or delete the snapshots"
@@ -388,11 +401,12 @@ FIXES = {
     refusals.HA_ERROR.code: Text("Check /pve-cluster ha status"),
     refusals.HA_MOVES.code: Text("Try again when the migration has finished"),
     refusals.KEPT_TOGETHER.code: Text(
-        "Keep all of these guests or none, or disable the rule temporarily: ha-manager rules set "
-        "resource-affinity RULE --disable 1"
+        "Keep all of these guests or none, or disable the rule temporarily in Datacenter > HA > Affinity Rules"
     ),
     refusals.HA_FAILS_BACK.code: Text(
         "Have HA migrate them and keep them off the node: /pve-cluster maintenance enter {node}"
     ),
-    refusals.NO_ELIGIBLE_TARGET.code: Text("Choose other targets with --to, or exclude the guests with --keep"),
+    refusals.NO_ELIGIBLE_TARGET.code: Text(
+        "Fix this on one node, or exclude the guests with --keep. If you gave --to, name more targets"
+    ),
 }

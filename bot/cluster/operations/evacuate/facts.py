@@ -8,10 +8,13 @@ from functools import cached_property
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.ha.checks import master_problem
 from bot.cluster.ha.clock import NO_CLOCKS
+from bot.cluster.ha.commands import idle_master_problem
 from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.package import HaPackage
 from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.ha.status import Ha
+from bot.cluster.health import changes
+from bot.cluster.health.changes import ChangeFacts
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.placement import facts as placement
@@ -28,11 +31,19 @@ from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.storages import Storage, Storages
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
 from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import NOT_QUERIED, ApprovedPreconditions, Finding, FollowupReads, PerNode, ProtectedGuests
+from bot.core.action import (
+    NOT_QUERIED,
+    ApprovedPreconditions,
+    Finding,
+    FollowupReads,
+    PerNode,
+    ProtectedGuests,
+    followups_in,
+)
 from bot.core.names import NodeName
 from bot.core.overrides import AcceptedRisks
 
-__all__ = ["Args", "Evacuation", "Facts", "Guest", "followup_facts"]
+__all__ = ["Args", "Evacuation", "Facts", "Guest", "all_followup_facts", "followup_facts"]
 
 
 @dataclass(frozen=True)
@@ -62,6 +73,7 @@ class Facts:
     protected: ProtectedGuests = field(default_factory=ProtectedGuests)
     approved: ApprovedPreconditions = field(default_factory=ApprovedPreconditions)
     placement: PlacementFacts = field(default_factory=PlacementFacts)
+    health: ChangeFacts = field(default_factory=ChangeFacts)
 
     def of(self, args: Args) -> Evacuation:
         return Evacuation(args, self)
@@ -78,6 +90,12 @@ def followup_facts(args: Args, facts: Facts) -> FollowupReads:
         "conditions": {args.node: MoveConditions.argv(args.node)},
         "settings": {args.node: MigrationSettings.argv(args.node)},
     }
+
+
+def all_followup_facts(args: Args, facts: Facts) -> FollowupReads:
+    """Add the reads of the health checks, which a drain makes by itself."""
+    health = {} if facts.approved else changes.followup_facts(facts.health)
+    return {**followup_facts(args, facts), **followups_in("health", health)}
 
 
 @dataclass(frozen=True)
@@ -128,7 +146,8 @@ class Evacuation:
         is_awake = bool(self.services.by_sid) or all(
             package.accepts_commands_when_idle for package in self.facts.ha_packages.by_node.values()
         )
-        return is_awake and not self.ha.disarm and self.ha_master_problem is None
+        idle = idle_master_problem(self.views, self.facts.ha, self.facts.services, self.facts.health.daemons)
+        return is_awake and not self.ha.disarm and self.ha_master_problem is None and idle is None
 
     @cached_property
     def services(self) -> HaResources:

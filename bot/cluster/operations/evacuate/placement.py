@@ -1,7 +1,7 @@
 """Assign guests to targets: largest first, each to the node with the most uncommitted memory.
 
 Configured memory decides, because actual usage changes constantly and the plan must stay as approved. Usage only
-matters where it would get the plan refused.
+matters where it would get the plan refused or warned of.
 """
 
 from __future__ import annotations
@@ -20,8 +20,8 @@ from bot.cluster.operations.evacuate.obstacles import (
     target_obstacle,
 )
 from bot.cluster.placement.capacity import Intake
+from bot.cluster.placement.checks import lack_of_space
 from bot.cluster.placement.risks import OLDER_TARGET, find_risks
-from bot.cluster.placement.transfer import copied_disks
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -95,7 +95,9 @@ class Placement:
         ids = [guest.id for guest in group]
         obstacles = self._obstacles(group)
         possible = [target for target, obstacle in obstacles.items() if obstacle is None]
-        reasons = {target: obstacle or self._lack_of_space(group, target) for target, obstacle in obstacles.items()}
+        reasons = {
+            target: obstacle or lack_of_space(self.intake(target), group) for target, obstacle in obstacles.items()
+        }
         why = dict.fromkeys(ids, tuple(filter(None, reasons.values())))
         if not possible:
             return replace(self, without={**self.without, **why})
@@ -139,14 +141,6 @@ class Placement:
             return None
         return self.homes.get(guest.id) if guest.node == self.evac.node else guest.node
 
-    def _lack_of_space(self, group: GuestGroup, target: NodeName, *, worst_case: bool = False) -> Text | None:
-        """Return an obstacle if the group's disks do not fit next to those already assigned to the target."""
-        ids = {guest.id for guest in group if copied_disks(self.evac.model, guest, target)}
-        for shortage in self.intake(target).plus(group).shortages(worst_case=worst_case) if ids else ():
-            if any(guest.id in ids for guest in shortage.guests):
-                return STORAGE_FULL.format(target=target, storage=shortage.storage)
-        return None
-
     def _sort_key(self, group: GuestGroup, target: NodeName) -> tuple[tuple[int, ...], NodeName]:
         """Rank a target for a group; the lowest key wins. Stopped guests are placed as if all guests were running."""
         evac, intake = self.evac, self.intake(target).plus(group)
@@ -156,7 +150,7 @@ class Placement:
             -sum(ha_priority(evac, guest, target) for guest in group),
             intake.expected_memory > intake.free_memory,
             len(risks - {OLDER_TARGET.code}),
-            self._lack_of_space(group, target, worst_case=True) is not None,
+            lack_of_space(self.intake(target), group, worst_case=True) is not None,
             intake.memory_limits > intake.free_memory,
             bool(risks) or left < sum(guest.memory for guest in group),
             target not in evac.targets,
@@ -189,6 +183,3 @@ def _groups(evac: Evacuation) -> Iterable[GuestGroup]:
 
 def _any_running(group: GuestGroup) -> bool:
     return any(guest.runs for guest in group)
-
-
-STORAGE_FULL = Text("{target}: not enough space on {storage}")

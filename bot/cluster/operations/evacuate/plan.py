@@ -173,9 +173,12 @@ def guest_state(guest: Guest) -> Json:
     return {"kind": guest.kind, "runs": guest.runs, "by_ha": guest.is_ha, "memory": guest.memory}
 
 
-def approved_guests(facts: Facts) -> list[int]:
+def approved_guests(facts: Facts, *, running: bool = False) -> list[int]:
     """Return the guests that were on the node at approval. Unlike the earlier facts, these survive a bot restart."""
-    return [int(key.removeprefix("guest ")) for key in facts.approved if key.startswith("guest ")]
+    states = {
+        int(key.removeprefix("guest ")): state for key, state in facts.approved.items() if key.startswith("guest ")
+    }
+    return [id_ for id_, state in states.items() if not running or (isinstance(state, dict) and state.get("runs"))]
 
 
 def return_command(node: NodeName, ids: Iterable[int]) -> str:

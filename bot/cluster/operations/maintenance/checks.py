@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Any
 
 from bot.cluster.ha import checks
+from bot.cluster.ha.commands import idle_master_problem
 from bot.cluster.operations.maintenance import messages
 from bot.cluster.operations.maintenance.facts import Args, Facts
 from bot.cluster.parsing.results import no_answer_finding
@@ -31,6 +33,8 @@ def check_ha_ready(args: Args, facts: Facts) -> Iterator[Finding]:
     elif facts.executor(args.node) is None:
         yield blocker(NO_WRITABLE_NODE, checks.READ_ONLY_FIX)
     yield from facts.require_master()
+    if idle := idle_master_problem(facts.views, facts.ha, facts.services, facts.daemons):
+        yield replace(idle, blocks=True)
     yield from _require_facts(facts)
     yield from _check_versions(facts)
     yield from (
@@ -46,7 +50,9 @@ def _require_facts(facts: Facts) -> Iterator[Finding]:
         (facts.resources, checks.GUESTS_LABEL),
         (facts.ha_package, checks.PACKAGE_LABEL),
     )
-    yield from (blocker(NOT_KNOWN.format(what=what), checks.RETRY_LATER) for each, what in required if each.any is None)
+    for each, what in required:
+        if each.any is None:  # trying again does not help if, for example, the output was too large
+            yield blocker(NOT_KNOWN.format(what=what), next(iter(each.silent.values()), checks.RETRY_LATER))
 
 
 def _check_versions(facts: Facts) -> Iterator[Finding]:

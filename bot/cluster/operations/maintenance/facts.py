@@ -13,7 +13,9 @@ from bot.cluster.health.coverage import NO_ANSWERS
 from bot.cluster.host.services import Daemons
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations.maintenance import failback
+from bot.cluster.placement import facts as placement
 from bot.cluster.placement.facts import PlacementFacts
+from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.pve.migration import GuestConditions, MoveConditions
 from bot.cluster.pve.migration_settings import MigrationSettings
@@ -22,7 +24,7 @@ from bot.cluster.pve.resources import Resource, Resources
 from bot.cluster.pve.storages import Storages
 from bot.cluster.pveceph import shutdown
 from bot.cluster.pveceph.health import CephStatus
-from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
+from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, PerNode
 from bot.core.names import NodeName, Number
 
 ONLINE, MAINTENANCE = "online", "maintenance"
@@ -53,6 +55,7 @@ class Facts(HaFacts):
     daemons: PerNode[Daemons] = NO_ANSWERS
     settings: PerNode[MigrationSettings] = NOT_QUERIED
     placement: PlacementFacts = field(default_factory=PlacementFacts)
+    approved: ApprovedPreconditions = field(default_factory=ApprovedPreconditions)
 
     @cached_property
     def model(self) -> ClusterModel:
@@ -83,8 +86,19 @@ class Facts(HaFacts):
         return found if found and service_id(found) == sid else None
 
     def condition(self, sid: str) -> GuestConditions | None:
-        """Return the migration preconditions that the guest's node reported."""
-        return self.conditions.any.by_id.get(_vmid(sid)) if self.conditions.any else None
+        """Return the guest's migration preconditions, unless neither its node nor its configuration gave them."""
+        guest = self.guest_of(sid)
+        return guest.conditions if guest and (guest.is_known or guest.conditions.is_asked) else None
+
+    def guest_of(self, sid: str) -> Guest | None:
+        """Return the guest behind a service ID, as the placement model knows it."""
+        found = self.model.guest(_vmid(sid))
+        return found if found and found.sid == sid else None
+
+    def approved_services(self, key: str) -> tuple[str, ...]:
+        """Return a list of services from the approved preconditions, which survive a bot restart."""
+        listed = self.approved.get(key)
+        return tuple(map(str, listed)) if isinstance(listed, list) else ()
 
     def is_requested(self, node: NodeName) -> bool:
         """Return whether HA has recorded a maintenance request for the node."""
@@ -168,13 +182,18 @@ def followup_facts(args: Args, facts: Facts) -> FollowupReads:
 
 
 def _followup_migration(args: Args, facts: Facts) -> FollowupReads:
-    """Request the guest list and the migration preconditions, which only the guests' own node knows."""
+    """Request the guest list and, while planning, what the placement model needs."""
     configured, known = facts.resource_config or HaResources(), facts.state or Ha()
     is_unplaced = any(configured.manages(sid) and sid not in known.services for sid in configured.by_sid)
-    if not facts.movable_services(args.node) and not is_unplaced:  # each guest costs a pvesh start
+    if facts.approved or not (facts.movable_services(args.node) or is_unplaced):
         return followup_guests(args, facts)
     here = {"conditions": {args.node: MoveConditions.argv(args.node)}} if args.node in facts.views.ring else {}
-    return {**followup_guests(args, facts), **here}
+    return {**followup_guests(args, facts), **here, **placement.followup_facts(facts.views, guests_of=args.node)}
+
+
+def followup_return(args: Args, facts: Facts) -> FollowupReads:
+    """Request the guest list and, while planning, the configurations of the guests that may return."""
+    return {**followup_guests(args, facts), **({} if facts.approved else placement.followup_facts(facts.views))}
 
 
 def _vmid(sid: str) -> int:

@@ -2,16 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from functools import cached_property
 
-from bot.cluster.ha.config import HaRules
 from bot.cluster.ha.facts import service_id
 from bot.cluster.ha.relocation import would_relocate
+from bot.cluster.ha.status import ERROR, Ha
 from bot.cluster.operations.maintenance.facts import Facts
+from bot.cluster.placement import checks as fit
+from bot.cluster.placement import refusals
+from bot.cluster.placement.capacity import Intake
+from bot.cluster.placement.guest import Guest, is_seen_running
+from bot.cluster.placement.obstacles import departure_obstacles
 from bot.cluster.pve.migration import GuestConditions
-from bot.cluster.pve.resources import Resource
+from bot.cluster.pve.resources import QEMU, Resource
 from bot.cluster.pveceph import shutdown
 from bot.cluster.quorum.votes import as_votes, votes_without
 from bot.core.action import Finding, Severity
@@ -20,6 +25,9 @@ from bot.core.names import NodeName
 
 _GIB = 1024**3
 _MAX_LISTED = 12  # longer lists are truncated
+_SAID_ELSEWHERE = frozenset(
+    text.code for text in (refusals.DEVICES, refusals.MOUNTS, refusals.PRECONDITIONS_UNKNOWN, refusals.STATE_UNKNOWN)
+)
 
 
 @dataclass(frozen=True)
@@ -38,17 +46,12 @@ class MigrationForecast:
         return self._others
 
     def allowed_targets(self, sid: str) -> tuple[NodeName, ...]:
-        """Return the nodes that HA rules allow. Negative affinity uses the other services' current nodes."""
-        return tuple(node for node, rules in self._excluding_rules(sid).items() if not rules)
+        """Return the nodes among which HA chooses."""
+        return self.facts.scheduler.candidates(sid, self._others)
 
     def pinned_by(self, sid: str) -> tuple[str, ...]:
         """Return the rules and groups that keep the service off other nodes."""
-        return tuple(sorted({name for rules in self._excluding_rules(sid).values() for name in rules}))
-
-    def _excluding_rules(self, sid: str) -> dict[NodeName, tuple[str, ...]]:
-        bound, wanted = self.facts.rule_config or HaRules(), self.facts.resource_config
-        group = wanted.group(sid) if wanted else ""
-        return {node: bound.excluding(sid, node, self.facts.service_nodes, group) for node in self._others}
+        return tuple(sorted(set(self.facts.scheduler.vetoes(sid, self._others).values()) - {""}))
 
     @cached_property
     def _others(self) -> tuple[NodeName, ...]:
@@ -58,6 +61,11 @@ class MigrationForecast:
     def leaving(self) -> tuple[str, ...]:
         """The services that have an allowed target."""
         return tuple(sid for sid in self.moving if self.allowed_targets(sid))
+
+    @cached_property
+    def guests(self) -> tuple[Guest, ...]:
+        """The guests behind `leaving`."""
+        return tuple(filter(None, map(self.facts.guest_of, self.leaving)))
 
     def pinned_services(self) -> tuple[str, ...]:
         """Return the services that have no allowed target."""
@@ -73,8 +81,8 @@ class MigrationForecast:
 
     def local_disks(self) -> Mapping[str, tuple[str, ...]]:
         """Return the local storages of each leaving VM that has disks on them."""
-        vms = {sid: conditions.disks for sid, conditions in self._conditions.items() if sid.startswith("vm:")}
-        found = {sid: sorted({disk.storage for disk in disks if not disk.is_cdrom}) for sid, disks in vms.items()}
+        vms = {guest.sid: self.facts.model.local_disks(guest) for guest in self.guests if guest.kind == QEMU}
+        found = {sid: sorted({disk.storage for disk in disks}) for sid, disks in vms.items()}
         return {sid: tuple(storages) for sid, storages in found.items() if storages}
 
     @property
@@ -102,8 +110,7 @@ class MigrationForecast:
         return guest.memory if guest else 0
 
     def _free(self, node: NodeName) -> int:
-        known = self.facts.resources.any.nodes.get(node) if self.facts.resources.any else None
-        return max(0, known.memory - known.used) if known else 0
+        return Intake(self.facts.model, node).free_memory
 
     def nodes_without_metrics(self) -> tuple[NodeName, ...]:
         """Return the target nodes whose memory usage is unknown."""
@@ -140,6 +147,7 @@ def describe_impact(room: MigrationForecast) -> Iterator[Finding]:
     yield from _migration_findings(room)
     yield from _unmanaged_findings(room)
     yield from _constraint_findings(room)
+    yield from _placement_findings(room)
     yield from _check_memory(room)
     yield from _check_quorum(room)
     yield Finding(Severity.NOTE, PERSISTS.format(node=room.node))
@@ -193,6 +201,48 @@ def _constraint_findings(room: MigrationForecast) -> Iterator[Finding]:
             Severity.UNKNOWN,
             CONSTRAINTS_UNKNOWN.format(services=format_list([*unchecked]), why=next(iter(unchecked.values())) or "–"),
         )
+
+
+def _placement_findings(room: MigrationForecast) -> Iterator[Finding]:
+    """Warn of what the placement model finds on any node that HA may choose. HA checks none of it."""
+    model, via = room.facts.model, {guest.id: room.allowed_targets(guest.sid) for guest in room.guests}
+    stuck = [
+        f"{guest.sid} ({detail})" if detail else guest.sid
+        for guest in room.guests
+        for text, detail in departure_obstacles(model, guest)
+        if text.code not in _SAID_ELSEWHERE
+    ]
+    if stuck:
+        yield Finding(
+            Severity.WARNING,
+            CANNOT_MIGRATE.format(node=room.node, services=format_list(stuck)),
+            SEE_EVACUATE.format(node=room.node),
+        )
+    if unfit := [(guest, why) for guest in room.guests if (why := fit.unfit_candidates(model, guest, via[guest.id]))]:
+        yield Finding(
+            Severity.WARNING, UNFIT_TARGET.format(guests=fit.describe_obstacles(unfit[:_MAX_LISTED])), RESTRICT_TARGETS
+        )
+    yield from fit.check_moves(model, [(guest, room.node, node) for guest in room.guests for node in via[guest.id]])
+    one_way = room.facts.not_returning(room.node, room.leaving)
+    yield from return_warnings(room.node, room.facts, (sid for sid in room.leaving if sid not in one_way))
+
+
+def return_warnings(node: NodeName, facts: Facts, sids: Iterable[str]) -> Iterator[Finding]:
+    """Warn of services that may not fit on `node`. A refusal would leave no way out of maintenance."""
+    ids = [guest.id for sid in sids if (guest := facts.guest_of(sid))]
+    for finding in (*fit.check_return(facts.model, node, ids, versions=True), *fit.check_balancer(facts.model)):
+        yield Finding(Severity.WARNING, finding.text, finding.fix) if finding.blocks else finding
+
+
+def down_services(before: Facts, after: Facts, sids: Iterable[str]) -> list[str]:
+    """Describe the services that HA should be running after their move, but that are not seen running."""
+    earlier, now = before.state or Ha(), after.state or Ha()
+    at_rest = (sid for sid in sorted(set(sids)) if after.state_label(sid) in {"started", ERROR})
+    return [
+        f"{sid} ({after.node_of(sid)})"
+        for sid in at_rest
+        if (guest := after.guest_of(sid)) is None or not is_seen_running(guest, earlier, now)
+    ]
 
 
 def pinned_warning(room: MigrationForecast, sids: tuple[str, ...]) -> Finding:
@@ -300,6 +350,14 @@ LOCAL_DISKS = Text(
 CONSTRAINTS_UNKNOWN = Text(
     "Cannot check for local disks or devices: {services} ({why})", code="maintenance.preconditions-unknown"
 )
+CANNOT_MIGRATE = Text(
+    "HA may fail to migrate these guests, which then stay on {node}: {services}", code="maintenance.migration-obstacle"
+)
+SEE_EVACUATE = Text("For the reasons and fixes: /pve-cluster evacuate {node} --dry-run")
+UNFIT_TARGET = Text("HA may choose a node that cannot take the guest: {guests}", code="maintenance.unfit-target")
+RESTRICT_TARGETS = Text("Fix this first, or restrict the guest's nodes with an HA rule or group")
+NOT_RUNNING = Text("These HA resources are not running: {services}", code="maintenance.services-down")
+SEE_HA_STATUS = Text("Check /pve-cluster ha status")
 MEMORY_UNKNOWN = Text("Free memory is unknown on {nodes}", code="maintenance.memory-unknown")
 TOO_LARGE = Text("No eligible node has enough free memory for {services}", code="maintenance.guest-too-large")
 TOO_LITTLE_MEMORY = Text(

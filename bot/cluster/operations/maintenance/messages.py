@@ -17,7 +17,9 @@ def slash_command(line: str) -> Text:
 
 
 STATUS = verbatim("/pve-cluster maintenance")
-UPGRADE = Text("Run apt update && apt full-upgrade on these nodes, or migrate the guests manually")
+UPGRADE = Text(
+    "Migrate the guests with /pve-cluster evacuate, or update these nodes one at a time: /pve-cluster help update"
+)
 ARM = Text("If HA no longer needs to be disarmed: /pve-cluster ha arm")
 FACT_MANAGERS = Text("the LRM status")
 MASTER = Text(
