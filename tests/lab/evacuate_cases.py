@@ -156,11 +156,20 @@ def with_ha_state(state: str) -> Scenario:
 
 DISARMED = partial(fake_manager_status, sed='s/^{/{"disarm": {"state": "disarmed", "mode": "freeze"}, /')
 UNCLEAR = stub_tool(NODE, "pvesh", f"""{REAL} pvesh "$@" | sed 's/"status":"running"/"status":"unknown"/g'""")
+FAILED = stub_tool(NODE, "pvesh", f"""{REAL} pvesh "$@" | sed 's/"status":"running"/"status":"io-error"/g'""")
 BROKEN = stub_tool(
     NODE,
     "pvesh",
     f'case "$*" in *qemu/100/migrate*) echo "something broke" >&2; exit 255 ;; esac\nexec {REAL} pvesh "$@"',
 )
+
+
+@contextmanager
+def unanswered(lab: Lab) -> Iterator[None]:
+    """Make the API fail for a VM that it is asked about because of its device."""
+    with vm("usb0: spice")(lab), BROKEN(lab):
+        yield
+
 
 # Keyed by finding code.
 REFUSALS: Mapping[str, Refusal] = {
@@ -183,7 +192,8 @@ REFUSALS: Mapping[str, Refusal] = {
         LINE, vm("ide2: none,media=cdrom", "[before]", "ide2: local:iso/a.iso,media=cdrom")
     ),
     "evacuate.ha-pinned": Refusal(LINE, pinned_in_maintenance),
-    "evacuate.preconditions-unknown": Refusal(LINE, BROKEN),
+    "evacuate.preconditions-unknown": Refusal(LINE, unanswered),
+    "evacuate.guest-failed": Refusal(LINE, FAILED),
     "evacuate.local-devices": Refusal(LINE, vm("hostpci0: 0000:01:00.0")),
     "evacuate.local-mounts": Refusal(LINE, container("mp0: /srv/data,mp=/data")),
     "evacuate.local-cdrom": Refusal(LINE, vm("ide2: local:iso/debian.iso,media=cdrom")),
@@ -197,7 +207,7 @@ REFUSALS: Mapping[str, Refusal] = {
     "evacuate.ha-affinity": Refusal(f"{LINE} --keep 102", kept_together),
     "evacuate.ha-failback": Refusal(LINE, partial(in_ha, rules=rule(f"{NODE}:2,{OTHER}:1"))),
     "evacuate.no-eligible-target": Refusal(LINE, vm("scsi0: local-own:100/vm-100-disk-0.raw,size=1G")),
-    "evacuate.insufficient-memory": Refusal(LINE, vm("memory: 8192")),
+    "evacuate.insufficient-memory": Refusal(LINE, vm("memory: 8192", "hugepages: 2")),
 }
 
 

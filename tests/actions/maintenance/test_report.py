@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import subprocess
-from dataclasses import replace
+from dataclasses import fields, replace
 from pathlib import Path
 from typing import Any
 
@@ -187,7 +187,8 @@ def test_what_ha_no_longer_has_is_not_missed() -> None:
 
 def reading(seen: Facts, *turns: NodeStateChange) -> Report:
     log = everywhere(HaLog(turns))
-    return status.report(NoArgs(), status.Facts(**vars(seen), log=log), status.Facts(**vars(seen), log=log))
+    known = status.Facts(**{item.name: getattr(seen, item.name) for item in fields(Facts)}, log=log)
+    return status.report(NoArgs(), known, known)
 
 
 SINCE_US = 1_767_268_800_000_000
