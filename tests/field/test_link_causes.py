@@ -112,6 +112,10 @@ def test_a_dropped_qdevice_connection_points_to_certificates():
     assert [words for words in ("host is up", "missing nodes") if words in result.text] == []
 
 
+def test_a_qdevice_that_drops_the_connection_can_be_removed():
+    assert disconnected(DROPPED, DROPPED).run("qdevice remove").plan.steps
+
+
 @pytest.mark.parametrize("log", [(), (DROPPED,), (DROPPED, DROPPED, "Can't connect to qnetd host. (-5986)")])
 def test_a_qnetd_that_is_down_does_not_point_to_certificates(log):
     result = disconnected(*log).run()

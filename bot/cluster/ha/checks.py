@@ -7,6 +7,7 @@ from typing import TypeVar
 
 from bot.cluster.ha.clock import NO_CLOCKS, offset_s
 from bot.cluster.ha.config import HaResources, HaRules
+from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.ha.status import ERROR, FENCE, MAINTENANCE, RECOVERY, Ha, Lrms
 from bot.cluster.host.clock import Clock
 from bot.cluster.quorum.views import ClusterViews
@@ -107,13 +108,12 @@ def _is_in_use(ha: Ha, configured: HaResources | None) -> bool:
 
 def _check_recovery(views: ClusterViews, ha: Ha, configured: HaResources, rules: HaRules) -> Iterator[Finding]:
     """Report services that wait for a recovery node (pve-ha-manager 5.2.0, Manager.pm, next_state_recovery)."""
-    targets = [node for node in _online(views) if ha.nodes.get(node) != MAINTENANCE]
-    places = {sid: node for sid, (node, _) in ha.services.items()}
+    targets = [node for node in views.ids if views.online(node) and ha.nodes.get(node) != MAINTENANCE]
+    scheduler = HaScheduler(tuple(views.ids), configured, rules, ha)
     groups: dict[tuple[str, str], list[str]] = {}
     for sid, (node, state) in sorted(ha.services.items()):
         if state == RECOVERY:
-            vetoes = [rules.excluding(sid, target, places, configured.group(sid)) for target in targets]
-            names = sorted({name for veto in vetoes for name in veto}) if all(vetoes) else []
+            names = scheduler.pinning_rules(sid, targets)
             groups.setdefault((node, ", ".join(names)), []).append(sid)
     for (node, blocking), sids in groups.items():
         text, fix = (RECOVERY_BLOCKED.format(rules=blocking), WIDEN_RULE) if blocking else (IN_RECOVERY, CHECK_RECOVERY)
