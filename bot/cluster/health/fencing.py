@@ -25,7 +25,8 @@ def check_fence_logs(logs: PerNode[FenceLog]) -> Iterator[Finding]:
     fences = sorted(one for log in logs.by_node.values() for one in log.fences if now_us - one[0] < NOTE_US)
     recoveries = sorted((one for log in logs.by_node.values() for one in log.recoveries), key=lambda one: one.at_us)
     for node, at_us in {node: at_us for at_us, node in fences}.items():
-        moved = [one for one in recoveries if one.source == node and one.at_us >= at_us]
+        # The manager logs each attempt, and repeats one that fails.
+        moved = {one.sid: one for one in recoveries if one.source == node and one.at_us >= at_us}.values()
         parts = [FENCED.format(node=node, at=format_timestamp(at_us))]
         if moved:
             parts.append(RECOVERED.format(moves=abbreviate([f"{one.sid} → {one.target}" for one in moved], 10)))
@@ -40,7 +41,7 @@ def check_fence_logs(logs: PerNode[FenceLog]) -> Iterator[Finding]:
 
 
 FENCED = Text("{node} was fenced at {at}", code="ha.node-fenced")
-RECOVERED = Text("HA recovered its guests: {moves}")
+RECOVERED = Text("Recovery of its guests: {moves}")
 REPEATED = Text("{node} was fenced {times} times in {days} days")
 FIND_CAUSE = Text(
     "Find out why {node} lost quorum or stopped: /pve-cluster corosync log, and once it is back, journalctl -b -1 -e there"

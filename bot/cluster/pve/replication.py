@@ -36,7 +36,7 @@ class ReplicationJob:
     def max_interval_s(self) -> int | None:
         """An upper bound of the time between two scheduled runs, or None if the schedule names dates."""
         event = _EVENT.fullmatch(self.schedule.lower())
-        if event is None:
+        if event is None or self.schedule.lower() in _KEYWORDS:
             return _KEYWORDS.get(self.schedule.lower())
         if event["days"]:
             return 7 * _DAY_S

@@ -209,11 +209,21 @@ def test_fencing_is_found_on_a_former_master(days, levels):
         assert [(one.level, one.subject) for one in found] == [(level, Subject(("pve02",), (100,))) for level in levels]
 
 
+def test_a_repeated_recovery_is_listed_once():
+    """The lines were recorded from pve-ha-manager 5.2.0."""
+    recover = "recover service 'vm:112' from fenced node 'pve02' to node 'pve03'"
+    lines = [[50, "fencing: acknowledged - got agent lock for node 'pve02'"], *([age_s, recover] for age_s in (50, 40))]
+    finding = play("0-control", "status", {"pve03": {"journal": {"pve-ha-crm": lines}}}).finding("ha.node-fenced")
+    assert finding.text.render("en").count("vm:112 → pve03") == 1
+
+
 @pytest.mark.parametrize("line", ["diagnose", "status"])
 def test_a_half_configured_package_is_a_problem(line):
     nodes, broken = HealthyNodes(), frozenset({"openssl"})
     assert "packages.unfinished" not in run(nodes, line).codes
-    nodes.cluster.change(lambda now: now.with_packages("pve02", NodePackages(updated=broken, unfinished=broken)))
+    nodes.cluster.change(
+        lambda now: replace(now, packages=(("pve02", NodePackages(updated=broken, unfinished=broken)),))
+    )
     finding = run(nodes, line).finding("packages.unfinished")
     assert (finding.level, finding.blocks, finding.ask) == (BAD, False, "updates repair pve02")
 
