@@ -57,9 +57,23 @@ OPS = "C0OPS"
 JsonObject = dict[str, Any]
 
 
+class RunningListeners:
+    """The tasks of an app's listeners. They go on after their acknowledgement, for example to open a form."""
+
+    def __init__(self) -> None:
+        self._tasks: set[asyncio.Task[Any] | None] = set()
+
+    async def handle(self, **_request: object) -> None:
+        """Bolt calls this in a listener's task, before the listener runs."""
+        self._tasks.add(asyncio.current_task())
+
+    async def finished(self) -> None:
+        await until(lambda: all(task is None or task.done() for task in self._tasks))
+
+
 @dataclass
 class SlackHarness:
-    """Drives the bot as Slack users would.
+    """Drives the bot as Slack users would. Each action waits until its listener has finished.
 
     Attributes:
         clock_us: Advances by one microsecond per reading, however long the test takes.
@@ -85,6 +99,7 @@ class SlackHarness:
 
     def __post_init__(self) -> None:
         slack, engine, now = self.slack, self.engine, self.now_us
+        self.listeners = RunningListeners()
         groups = {"ops": Group(usergroups=frozenset({"S0PVEOPS"})), "glass": Group(frozenset({"T0LOCAL/U0ALICE"}))}
         self.settings: SlackSettings = replace(settings_of(slack), groups=groups, channels=self.channels)
         self.directory = SlackDirectory(sync_client(self.settings), self.settings, now)
@@ -122,9 +137,13 @@ class SlackHarness:
     ) -> AsyncIterator[AsyncApp]:
         """Connect the listeners to Slack. `plant` may register a listener ahead of the others."""
         app = app_on(self.slack, transport)
+        app.listener_runner.listener_start_handler = self.listeners  # type: ignore[assignment]  # same method
         plant(app)
         reception = CommandReceiver(
-            InboxRecorder(self.inbox, lambda: None, self.pool), self.now_us, language_of=self.directory.language_of
+            InboxRecorder(self.inbox, lambda: None, self.pool),
+            self.now_us,
+            record_s=60,
+            language_of=self.directory.language_of,
         )
         wizard = Wizard(app, reception, self.made.clerk.workflow.actions, self.made.ask, self.made.drafts)
         editor = ConfEditor(app, reception, self.made.clerk.workflow, self.directory.who)
@@ -139,7 +158,8 @@ class SlackHarness:
             yield app
 
     async def settle(self) -> None:
-        """Process the inbox, sync the cards and drain the outbox."""
+        """Let the listeners finish, process the inbox, sync the cards and drain the outbox."""
+        await self.listeners.finished()
         await self.work()
         self.later_us += MIN_UPDATE_INTERVAL_US
         await self.hanging.sync_due()
@@ -177,7 +197,9 @@ class SlackHarness:
     async def clicks(self, user: str, action: str, card: JsonObject | None = None, **more: Any) -> JsonObject:
         card = card or self.card()
         asked = {"user": user, "channel": card["channel"], "ts": card["ts"], "action_id": action, "wait_s": 0, **more}
-        return dict(await asyncio.to_thread(sim, self.slack, "click", asked))
+        answer = dict(await asyncio.to_thread(sim, self.slack, "click", asked))
+        await self.listeners.finished()
+        return answer
 
     async def told(self, user: str, action: str, card: JsonObject | None = None) -> str:
         """Click a button and return the private reply."""

@@ -32,6 +32,7 @@ from bot.slack.views.block_kit import COMMAND_ACTION_ID
 from bot.store import SqlInbox
 from tests.demo.slack.helpers import BUTTON, Person, call, sim, until
 from tests.slack.bot_helpers import app_on, attached, delivered, running_bot
+from tests.slack.harness import RunningListeners
 from tests.support.healthy_cluster import HealthyNodes
 
 ACTIONS = with_help(load_actions())
@@ -56,8 +57,10 @@ class Desk:
         editor = ConfEditor(app, reception, workflow, self.who)
         register_editor_handlers(editor)
         register_command_handlers(app, reception, editor.on_command)
+        app.listener_runner.listener_start_handler = listeners = RunningListeners()
         async with attached(self.slack, app, "socket"):
             yield
+            await listeners.finished()
 
     def who(self, account: Account) -> User:
         return User(account, account.user, account.user, self.standing, "en")
