@@ -31,7 +31,9 @@ def first_error(output: str) -> str:
     at = next((at for at, line in enumerate(lines) if _ERROR.search(line) and not _WARNING.search(line)), None)
     if at is None:
         return ""
-    cause = " ".join(lines[at : at + 2]) if lines[at].endswith(":") else lines[at]
+    # dpkg gives the reason on the next line, and DKMS the module's build log.
+    is_continued = lines[at].endswith(":") or "".join(lines[at + 1 : at + 2]).startswith("Consult ")
+    cause = " ".join(lines[at : at + 2]) if is_continued else lines[at]
     task_error = next(filter(_TASK_ERROR.match, lines[at:]), lines[at])
     return _join([cause] if task_error == lines[at] else [cause, task_error])
 

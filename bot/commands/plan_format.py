@@ -45,8 +45,12 @@ def format_packages(plan: Plan) -> tuple[CodeBlock, ...]:
 
 
 def package_changes(plan: Plan) -> list[PackageChange]:
+    """Return the packages that the plan changes, if any."""
     lines = plan.rests_on.get(APPROVED_KEY)
-    return [PackageChange.from_line(str(line)) for line in lines] if isinstance(lines, list) else []
+    try:
+        return [PackageChange.from_line(str(line)) for line in lines] if isinstance(lines, list) else []
+    except ValueError:  # another action's precondition of the same name
+        return []
 
 
 def abridge_packages(plan: Plan) -> tuple[Step, ...]:

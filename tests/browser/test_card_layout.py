@@ -1,15 +1,21 @@
 """Real requests fit a phone and a desktop. Screenshots are saved."""
 
+from dataclasses import replace
+
 import pytest
 from playwright.sync_api import expect
 
+from bot.approvals.outcomes import transition_for_step
+from bot.approvals.request import Progress, State, StepRun
 from bot.demo.slack import modals
 from bot.slack.views.modals import render_request_modal
 from bot.slack.views.request_card import render_card
+from tests.approvals.test_step_output import DKMS, KERNEL_HOOK
 from tests.browser.conftest import post
 from tests.browser.test_gallery import flaws
 from tests.browser.test_page import type_line
 from tests.slack.demo_plans import ON, demo_request
+from tests.slack.views.test_phased_cards import libraries, update_with
 from tests.support.builders import NOON_US
 
 SCENARIOS = (("prod", "remove pve04"), ("prod", ON, "corosync set totem.token=5000"), ("32", "corosync restart"))
@@ -36,6 +42,27 @@ def test_cards_and_approval_form_do_not_overflow(slack, windows, picture, width)
     expect(form).to_contain_text(requests[0].plan_hash)
     assert flaws(form) == []
     picture(form, f"request-{width}-plan")
+
+
+def test_a_large_update_and_its_failure_fit_a_phone(slack, windows, picture):
+    page = windows(slack.page_url, viewport={"width": 390, "height": 1700})
+    request = update_with(libraries(292))
+    at = next(number for number, step in enumerate(request.plan.steps) if step.title.render("en").startswith("Install"))
+    run = StepRun(at, Progress.FAILED, exit=100, said=KERNEL_HOOK)
+    steps = (*(StepRun(number, Progress.DONE) for number in range(at)), run, *request.steps[at + 1 :])
+    failed = replace(request, state=State.FAILED, steps=steps, why=transition_for_step(request, run).why)
+    post(slack, *render_card(failed, NOON_US, "en").blocks)
+    card = page.locator("#messages > li").last
+    expect(card).to_contain_text(f"First error: {DKMS}")
+    assert flaws(card) == []
+    picture(card, "request-390-update-failed")
+    slack.on_loop(
+        lambda: modals.open_(slack.workspace, "U0ALICE", render_request_modal("approve", request, "C1", "en"))
+    )
+    form = page.locator("#modal")
+    expect(form.get_by_text("Quorum is kept")).to_be_in_viewport()
+    assert flaws(form) == []
+    picture(form, "request-390-update-form")
 
 
 @pytest.mark.parametrize("width", [390, 1180])
