@@ -80,6 +80,17 @@ def test_stopped_pvestatd(bench: LabReader) -> None:
             assert (found.text.values["node"], found.text.values["unit"]) == ("pve02", "pvestatd")
 
 
+def test_the_advice_for_a_disabled_daemon_repairs_it(bench: LabReader) -> None:
+    command = "systemctl enable --now pvestatd"
+    bench.lab.exec("pve02", "systemctl", "disable", "--now", "pvestatd", check=True)
+    try:
+        [found] = [one for one in diagnosed(bench).findings if one.code == "service.not-running"]
+    finally:
+        bench.lab.exec("pve02", *command.split(), check=True)
+    assert command in said(found)
+    assert "service.not-running" not in [one.code for one in diagnosed(bench).findings]
+
+
 def test_a_minority(bench: LabReader) -> None:
     bench.lab.kill("pve02", "pve03")
     bench.lab.wait_members(1, ["pve01"], quorate=False)
