@@ -46,6 +46,12 @@ def test_a_lost_node_whose_configs_stay_is_not_a_moved_config():
     assert "ha.config-moved" not in lost_node("9.2-node-lost").run().codes
 
 
+def test_guests_may_be_moved_by_hand_while_ha_is_disarmed():
+    state = lost_node("9.2-node-lost").with_guests({112: ("pve02", "qemu", "running")})
+    state.substitute("files", MANAGER, r"^\{", '{"disarm":{"state":"disarmed","mode":"ignore"},')
+    assert "ha.config-moved" not in state.run().codes
+
+
 def test_a_recovery_in_progress_is_not_a_moved_config():
     state = lost_node("9.2-config-moved").substitute("files", MANAGER, r"@NOW-\d+@", "@NOW-9@")
     assert "ha.config-moved" not in state.run().codes

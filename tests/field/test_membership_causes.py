@@ -47,6 +47,13 @@ def test_reset_is_offered_and_planned_once_the_removed_node_runs_no_guest():
     assert state.run(cause.ask).plan.steps
 
 
+def test_a_node_that_dropped_the_others_from_its_own_file_has_not_removed_them():
+    state = pve03_cut_off()
+    state.substitute("files", "/etc/pve/corosync.conf", r"  node \{\n    name: pve0[12][^}]*\}\n", "", ["pve03"])
+    state.substitute("files", "/etc/pve/corosync.conf", "config_version: 3", "config_version: 5", ["pve03"])
+    assert "node.removed-returned" not in state.run().codes
+
+
 def test_a_node_of_another_cluster_was_not_removed():
     state = removed_and_back().substitute("files", "/etc/pve/corosync.conf", "name: lab", "name: other", ["pve03"])
     assert "node.removed-returned" not in state.run().codes

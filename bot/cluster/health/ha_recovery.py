@@ -20,7 +20,7 @@ def check_moved_configs(facts: Facts, ha: Ha) -> Iterator[Finding]:
     it writes its status (pve-ha-manager 5.2.0, Manager.pm, next_state_recovery; Config.pm, steal_service).
     """
     views = facts.views
-    if not (views.best and views.best.quorate):
+    if ha.disarm or not (views.best and views.best.quorate):
         return
     online = {node for node in views.ids if views.online(node)}
     is_stale = (checks.master_age_s(ha, None, facts.clocks) or 0) > checks.STALE_S

@@ -45,12 +45,18 @@ class ClusterViews:
     def removed_nodes(self) -> tuple[NodeName, ...]:
         """The responding nodes that the newest corosync.conf no longer lists, but that still have one of this cluster."""
         file, lists = self.file, self.members.by_node
-        return tuple(
+        unlisted = tuple(
             node
             for node, own in self.conf.by_node.items()
             if file and node not in file.nodes and own.name == file.name and own.nodes.keys() & file.nodes.keys()
             if node in lists and lists[node].me == node  # else config.toml has a member under a wrong name
         )
+        if not (file and unlisted and (best := self.best)):
+            return ()
+        # A node that was cut off may have removed the others from its own copy. Only the main partition's file counts.
+        main = {node for node, view in self.by_node.items() if view.member_ids == best.member_ids}
+        is_current = any(own.version == file.version for node, own in self.conf.by_node.items() if node in main)
+        return tuple(node for node in unlisted if node not in main) if is_current else ()
 
     @property
     def lowest_node(self) -> NodeName:
