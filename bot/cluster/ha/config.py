@@ -143,15 +143,22 @@ class HaRules:
         return tuple(rule for rule in enabled if (rule.name == group if rule.kind == GROUP else sid in rule.resources))
 
     def excluding(self, sid: str, node: str, places: Mapping[str, str], group: str = "") -> tuple[str, ...]:
-        """Name the rules that keep a service off `node`. `places`: the current node of every service."""
-        # Services that are kept together share their node rules (pve-ha-manager 5.2.0, HA/Rules.pm).
+        """Name the configured rules that forbid `node`. `HaScheduler` tells where HA really puts a service."""
+        rules = (rule for item in self.colocated(sid) for rule in self.for_service(item, group))
+        taken = (name for item, name in self.separated(sid).items() if places.get(item) == node)
+        return tuple(sorted({*taken, *(rule.name for rule in rules if not rule.allows(node))}))
+
+    def separated(self, sid: str) -> dict[str, str]:
+        """Return the services that must run apart from `sid`, each with the rule."""
         bundle = self.colocated(sid)
-        strict = {rule.name for item in bundle for rule in self.for_service(item, group) if not rule.allows(node)}
-        apart = (rule for rule in self.affinities if rule.apart and not bundle.isdisjoint(rule.resources))
-        taken = {
-            rule.name for rule in apart for item in rule.resources if item not in bundle and places.get(item) == node
+        rules = (rule for rule in self.affinities if rule.apart and not bundle.isdisjoint(rule.resources))
+        return {
+            item: rule.name
+            for rule in rules
+            for other in rule.resources
+            if other not in bundle
+            for item in self.colocated(other)
         }
-        return tuple(sorted(strict | taken))
 
     def colocated(self, *sids: str) -> frozenset[str]:
         """Return `sids` and the services that move with them. Overlapping rules merge (Rules/ResourceAffinity.pm)."""

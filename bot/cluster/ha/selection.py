@@ -70,18 +70,6 @@ class HaScheduler:
         resource, rule = self.config.by_sid.get(sid), self.node_rule(sid)
         return (resource is None or resource.failback) and (rule is None or rule.failback)
 
-    def separated(self, sid: str) -> dict[str, str]:
-        """Return the services that must run apart from `sid`, each with the rule."""
-        bundle = self.colocated(sid)
-        rules = (rule for rule in self.rules.affinities if rule.apart and not bundle.isdisjoint(rule.resources))
-        return {
-            item: rule.name
-            for rule in rules
-            for other in rule.resources
-            if other not in bundle
-            for item in self.colocated(other)
-        }
-
     @cached_property
     def _active(self) -> dict[str, str]:
         return {sid: node for sid, (node, state) in self.status.services.items() if state not in _NO_NODE}
@@ -105,7 +93,7 @@ class HaScheduler:
         """Apply the node rule and negative affinity, which do not depend on where the service's partners are."""
         rule = self.node_rule(sid)
         best = max((_priority(rule, node) for node in available), default=0)
-        taken = {places[item]: name for item, name in self.separated(sid).items() if item in places}
+        taken = {places[item]: name for item, name in self.rules.separated(sid).items() if item in places}
         return {
             node: rule.name if rule and (not rule.allows(node) or _priority(rule, node) < best) else taken.get(node, "")
             for node in available
@@ -127,7 +115,7 @@ class HaScheduler:
     def would_relocate(self, sid: str, node: NodeName, available: Collection[NodeName]) -> bool:
         """Return whether HA would move the service, started on `node` with its partners, by itself."""
         vetoes, rule = self._own_vetoes(sid, available, self._active), self.node_rule(sid)
-        is_taken = any(self._active.get(item) == node for item in self.separated(sid))
+        is_taken = any(self._active.get(item) == node for item in self.rules.separated(sid))
         if node in available and not self.fails_back(sid) and (rule is None or rule.allows(node)) and not is_taken:
             return False
         return vetoes.get(node) != "" and "" in vetoes.values()

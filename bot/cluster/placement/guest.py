@@ -86,4 +86,5 @@ def is_seen_running(guest: Guest, before: Ha, now: Ha) -> bool:
     """Return whether a guest runs after a move. Its published status can be 10 s old, so HA must not disagree."""
     state = now.services.get(guest.sid, ("", ""))[1]
     is_restarting = state == "started" and guest.sid in before.running and guest.sid not in now.running
-    return guest.runs and not guest.has_failed and state != ERROR and not is_restarting
+    is_published = guest.resource is not None and guest.resource.is_running and not guest.has_failed
+    return is_published and state != ERROR and not is_restarting

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+import time
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
@@ -135,7 +136,13 @@ class EvacuationNodes:
         if own is not None:
             return CommandResult(call.node, 0, own)
         said = self.cluster.run(str(call.node), call.argv)
-        return CommandResult(call.node, said.exit, said.stdout + self._published(said.stdout), said.stderr)
+        return CommandResult(
+            call.node,
+            said.exit,
+            said.stdout + self._published(said.stdout),
+            said.stderr,
+            sent_at_us=time.time_ns() // 1000,
+        )
 
     def _published(self, stdout: str) -> str:
         """Return the lines that .rrd, if this is that file, has for the storages besides `local`."""

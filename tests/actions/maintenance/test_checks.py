@@ -13,7 +13,6 @@ from bot.cluster.ha.package import HaPackage
 from bot.cluster.host.identity import Identity
 from bot.cluster.operations.maintenance import checks, impact, messages
 from bot.cluster.operations.maintenance.facts import Args, Facts
-from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.pve.migration import Disk, MoveConditions
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.writable import Writable
@@ -198,9 +197,7 @@ def test_what_ties_a_service_to_its_node_is_named() -> None:
     found = entering(facts(conditions=MoveConditions(tied)))
     assert worded(found, impact.DEVICES).endswith("ct:302 (mp0 (/srv), /dev/kvm), vm:300 (hostpci0)")
     assert worded(found, impact.LOCAL_DISKS).endswith("vm:300 (local-lvm)")
-    by_config = facts(conditions=PerNode({}, {PVE03: verbatim("no route")}))
-    assert said(entering(by_config), impact.CONSTRAINTS_UNKNOWN) is None
-    unsaid = worded(entering(replace(by_config, placement=PlacementFacts())), impact.CONSTRAINTS_UNKNOWN)
+    unsaid = worded(entering(facts(conditions=PerNode({}, {PVE03: verbatim("no route")}))), impact.CONSTRAINTS_UNKNOWN)
     assert "ct:302, vm:300" in unsaid
 
 

@@ -18,7 +18,7 @@ from bot.cluster.operations.maintenance.facts import Args, Facts
 from bot.core.action import Finding, NoArgs, PerNode, Report, Severity
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.names import Number
-from tests.actions.maintenance.helpers import ARGS, HA, PVE01, PVE03, facts, in_maintenance, lrms
+from tests.actions.maintenance.helpers import ARGS, GUESTS, HA, PVE01, PVE03, RESOURCES, facts, in_maintenance, lrms
 from tests.support.healthy_cluster import everywhere, powered_off, without_corosync
 
 STATUS = """quorum OK
@@ -247,3 +247,28 @@ def test_people_are_reminded_while_the_cluster_says_that_it_is_asked_for() -> No
 def test_where_nobody_can_say_nothing_is_concluded(seen: Facts) -> None:
     with pytest.raises(UserError):
         enter.remind(ARGS, seen)
+
+
+@pytest.mark.parametrize(
+    ("state", "guest_status", "running", "is_good"),
+    [
+        ("started", "running", {"ct:302"}, True),
+        ("started", "running", set(), False),
+        ("started", "stopped", {"ct:302"}, False),
+        ("error", "stopped", set(), False),
+    ],
+)
+def test_a_result_is_good_only_if_the_moved_guests_run(state, guest_status, running, is_good) -> None:
+    def ran(seen: Facts) -> Facts:
+        return replace(seen, ha=everywhere(replace(seen.state, running=frozenset({"ct:302"}))))
+
+    def now(seen: Facts) -> Facts:
+        services = {**seen.state.services, "ct:302": (seen.node_of("ct:302"), state)}
+        guests = {**GUESTS, 302: replace(GUESTS[302], status=guest_status)}
+        ha = replace(seen.state, services=services, running=frozenset(running))
+        return replace(seen, ha=everywhere(ha), resources=everywhere(replace(RESOURCES, guests=guests)))
+
+    home, away = facts(), in_maintenance("vm:300", "ct:302")
+    for report in (enter.report(ARGS, ran(home), now(away)), leave.report(ARGS, ran(away), now(home))):
+        assert (report.level is Severity.GOOD) == is_good
+        assert (impact.NOT_RUNNING.code in [finding.code for finding in report.findings]) != is_good

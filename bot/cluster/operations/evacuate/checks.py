@@ -136,7 +136,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         *(_check_guests(plan) if evac.leaving else [_nothing_to_move(evac)]),
     ]
     leaving = tuple(guest.id for guest in evac.leaving)
-    needs = Dependencies(evac.node, guests=leaving, storages=plan.storages, targets=plan.receivers)
+    needs = Dependencies(evac.node, guests=leaving, storages=plan.storages, targets=args.to.names if args.to else ())
     found += check_dependencies(facts.health, needs, said=found)
     return overrides.with_offer(found, "evacuate", args)
 
