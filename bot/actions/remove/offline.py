@@ -21,6 +21,8 @@ def probe_warnings(removal: Removal) -> list[Finding]:
     node, facts = removal.node, removal.facts
     if removal.answers_over_ssh(node) or node in facts.api.by_node or node not in facts.quorum.silent:
         return []
+    if _check_member_probes(removal):  # a probe was answered or could not run
+        return []
     addresses = ", ".join(removal.addresses) or "—"
     message = UNREACHABLE.format(node=node, why=facts.quorum.silent[node], addresses=addresses)
     return [Finding(Severity.WARNING, message), Finding(Severity.WARNING, MUST_STAY_OFF.format(node=node))]

@@ -210,8 +210,11 @@ def backup_job_notes(removal: Removal) -> list[Finding]:
     if executor in jobs.silent:
         return [Finding(Severity.NOTE, BACKUPS_NOT_CHECKED.format(why=jobs.silent[executor]))]
     pinned = jobs.by_node[executor].pinned_to(removal.node) if executor in jobs.by_node else ()
-    text = PINNED_BACKUPS.format(node=removal.node, jobs=", ".join(pinned))
-    return [Finding(Severity.WARNING, text, REASSIGN_BACKUPS)] if pinned else []
+    if not pinned:
+        return []
+    return [
+        Finding(Severity.WARNING, PINNED_BACKUPS.format(node=removal.node, jobs=", ".join(pinned)), REASSIGN_BACKUPS)
+    ]
 
 
 def referencing_storages(removal: Removal) -> dict[str, tuple[str, ...]]:
