@@ -146,6 +146,8 @@ def test_a_resumed_recovery_does_not_depend_on_its_progress(healthy):
     step = boot.recovery_step(NODE, facts, resumed=True)
     assert step == boot.recovery_step(NODE, early, resumed=True)
     assert cluster.probe(step) == (0, "")
+    starting = {boot.GUEST_STARTUP: "112 pve-guests.service start running"}
+    assert cluster.shell(step.argv[2], starting) == (NOT_YET, "guests are starting at boot")
 
 
 def test_recovery_does_not_depend_on_a_peer_that_failed_meanwhile():

@@ -33,6 +33,7 @@ SHUTDOWN_S = 45  # inhibitor locks may delay the start of the shutdown
 ARMED, REQUESTED, REFUSED = "the reboot timer is armed", "systemd was asked to reboot", "a check failed"
 STORAGE_STATUS = ("cat", "/etc/pve/.rrd")
 SYSTEM_STATE = ("systemctl", "is-system-running")
+GUEST_STARTUP = ("systemctl", "list-jobs", "--no-legend", "pve-guests.service")
 _CORE_UNITS = ("pve-cluster", "pvedaemon", "pvestatd")
 
 
@@ -118,6 +119,8 @@ def _recovery_lines(node: NodeName, facts: Facts, *, resumed: bool) -> Iterator[
     units = facts.daemons.by_node[node].by_name if node in facts.daemons.by_node else {}
     if running := _CORE_UNITS if resumed else sorted(name for name, unit in units.items() if unit.is_running):
         yield _DAEMONS_RUN.replace("@UNITS@", join(running))
+    if resumed:
+        yield _GUESTS_STARTED
     if node in facts.ids and facts.uses_ha:
         yield from (gates.READ_HA, gates.MASTER_ACTIVE)
         yield _LRM_RUNS.replace("@NODE@", node).replace("@RECENT@", join(recent_lrm_status(node)))
@@ -227,6 +230,8 @@ done"""
 _QDEVICE_VOTES = r"""printf '%s\n' "$quorum" | grep -q ' A,V,.*(local)' || fail 'the QDevice is not voting'"""
 _WRITABLE = f'[ -n "$({join(Writable.ARGV)})" ] || fail "/etc/pve is read-only"'
 _DAEMONS_RUN = 'for unit in @UNITS@; do systemctl is-active --quiet "$unit" || fail "$unit is not running"; done'
+# The job of this oneshot unit exists while it waits for other units, and until the last guest has started.
+_GUESTS_STARTED = f'! {join(GUEST_STARTUP)} 2>/dev/null | grep -q pve-guests || fail "guests are starting at boot"'
 # `pvesm status` contacts every storage, even with --storage, so a dead one would outlast the probe. pvestatd publishes
 # only active storages (pve-manager 9.2.11, pvestatd.pm), and a node's own .rrd starts empty (pve-cluster, status.c).
 _STORAGES_ACTIVE = rf"""storages=$({join(STORAGE_STATUS)} | grep -aE '^pve[^/]*-storage[^/]*/') || :
