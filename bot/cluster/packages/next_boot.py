@@ -193,7 +193,7 @@ _MOUNT = "mount -o ro"
 # The layout and the reasons to skip an ESP follow proxmox-kernel-helper 9.2.0, src/proxmox-boot/zz-proxmox-boot, which
 # copies new kernels before it removes old ones. The mounts vanish with the private namespace.
 _CHECK_ESPS = f"""exec unshare --mount --propagation private sh -eus -- "$@" <<'END'
-kernel=$1 new=$2
+kernel=$1 new=$2 uuid= esp=
 fail() {{ echo "ERROR: ESP $uuid $1. $2, or repeat the request with --accept {BOOT}" >&2; exit 1; }}
 largest() {{ du -k --apparent-size "$@" | sort -n | tail -n 1 | cut -f 1; }}
 for uuid in $(grep -s . {ESP_LIST}); do
@@ -219,6 +219,7 @@ for uuid in $(grep -s . {ESP_LIST}); do
   echo "ESP $uuid is usable, with $free MiB free"
   umount /mnt 2>/dev/null || :
 done
+[ -z "$uuid" ] || [ -n "$esp" ] || fail "does not exist, nor does any other" "See proxmox-boot-tool status"
 END
 """
 

@@ -162,6 +162,7 @@ def test_the_guard_checks_the_images_again():
         ("cp boot/* esp", "has no grub"),
         (f"mkdir esp/grub; cp boot/* esp; truncate -s 1 esp/initrd.img-{NEXT}", "has no current copy of initrd"),
         ("rmdir esp", "cannot be mounted"),
+        (f"rm {UUID}", "does not exist"),
     ],
 )
 def test_the_esp_check_follows_the_layouts_of_the_kernel_hook(tmp_path, script, error):
