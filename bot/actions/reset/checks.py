@@ -147,9 +147,13 @@ def _check_membership(node: NodeName, facts: Facts) -> list[Finding]:
 
 def _member_fix(node: NodeName, facts: Facts, *, is_member: bool) -> Text:
     """Advise on a node that has quorum or belongs to a quorate partition."""
-    if not is_member and _is_rest_quorate(node, facts):
-        return SECOND_QUORUM
-    return USE_REMOVE if is_member or _is_quorate_member(node, facts) else KEEP_RUNNING
+    if is_member or _is_quorate_member(node, facts):
+        return USE_REMOVE
+    if not _is_rest_quorate(node, facts):
+        return KEEP_RUNNING
+    own, theirs = facts.identity_of(node).conf, facts.other_views(node).file
+    is_offshoot = own and theirs and own.name == theirs.name and own.version <= theirs.version
+    return SECOND_QUORUM if is_offshoot else COMPARE
 
 
 def _is_only_node(node: NodeName, facts: Facts) -> bool:
@@ -236,6 +240,7 @@ KEEP_RUNNING = Text(
     "No other node reports quorum, so {node} may hold the only live copy of the cluster's /etc/pve and guests. "
     "Keep it running, and bring the other nodes back or `remove` them"
 )
+COMPARE = Text("Find out which side is current first: /pve-cluster status")
 SECOND_QUORUM = Text(
     "{node} has a quorum of its own beside the cluster's, so guests can run twice. Cut its power. "
     "It boots without quorum and can then be reset"

@@ -23,6 +23,7 @@ from tests.actions.reset.helpers import (
     PVE05,
     STANDALONE,
     gather_facts,
+    identity,
     stuck_answers,
 )
 from tests.actions.reset.test_reset import judge, planned
@@ -92,6 +93,14 @@ def test_a_second_quorum_is_not_called_the_only_copy():
     forced = lone_survivor(1)["pve01", QUORUM]
     found = blockers(recovered({("pve05", QUORUM): forced}))
     assert found["reset.quorate-member"] == checks.SECOND_QUORUM.format(node="pve05")
+
+
+@pytest.mark.parametrize(
+    "conf", [CONF.replace("pve-lab", "other"), CONF.replace("config_version: 1", "config_version: 9")]
+)
+def test_a_quorate_node_that_may_be_the_current_one_is_not_to_be_powered_off(conf):
+    own = {("pve05", QUORUM): lone_survivor(1)["pve01", QUORUM], ("pve05", IDENTITY): identity("pve05", conf)}
+    assert blockers(recovered(own))["reset.quorate-member"] == checks.COMPARE.format(node="pve05")
 
 
 def test_guests_of_a_stuck_node_are_recovered_with_the_advice_of_remove():
