@@ -35,8 +35,9 @@ def departure_obstacles(
         yield refusals.STATE_UNKNOWN, ""
     elif guest.has_failed:
         yield refusals.FAILED, guest.resource.status
-    if conditions.devices:
-        yield refusals.DEVICES, ", ".join(conditions.devices)
+    # The API lists a passed-through disk among the local disks.
+    if devices := (*conditions.devices, *(disk.volume for disk in model.local_disks(guest) if not disk.storage)):
+        yield refusals.DEVICES, ", ".join(devices)
     if conditions.mounts:
         yield refusals.MOUNTS, ", ".join(conditions.mounts)
     yield from _disk_obstacles(model, guest, base_volumes)
@@ -68,7 +69,7 @@ def _can_migrate_snapshots(model: ClusterModel, guest: Guest, disk: Disk) -> boo
 def host_obstacle(model: ClusterModel, guest: Guest, node: NodeName) -> Text | None:
     """Return why `node` cannot run the guest, however it gets there. HA rules and capacity are judged separately."""
     for disk in guest.conditions.disks:
-        if disk.storage and not _has_storage(model, disk, node):
+        if disk.storage and not _has_storage(model, guest, disk, node):
             return NO_STORAGE.format(target=node, storage=disk.storage)
     mappings = model.facts.mappings.any
     for mapping in guest.needs.mappings.values():
@@ -77,12 +78,15 @@ def host_obstacle(model: ClusterModel, guest: Guest, node: NodeName) -> Text | N
     return too_few_cpus(model, guest, node) if guest.runs else None
 
 
-def _has_storage(model: ClusterModel, disk: Disk, node: NodeName) -> bool:
-    """Return whether the storage is active there. For a shared volume that is not in use, enabled is enough."""
+def _has_storage(model: ClusterModel, guest: Guest, disk: Disk, node: NodeName) -> bool:
+    """Return whether the storage is active there. Enabled is enough for a shared volume that is of no use now either."""
     storage, room = model.storage_of(disk), model.resources.rooms.get((node, disk.storage))
     if room is None or storage.is_disabled or (storage.nodes and node not in storage.nodes):
         return False
-    return room.is_there or (model.is_shared(disk) and not disk.is_attached)
+    own = next((node for node in model.resources.nodes if node == guest.node), None)
+    here = model.resources.rooms.get((own, disk.storage)) if own else None
+    is_idle = not disk.is_attached or (not guest.runs and here is not None and not here.is_there)
+    return room.is_there or (model.is_shared(disk) and is_idle)
 
 
 def too_few_cpus(model: ClusterModel, guest: Guest, node: NodeName) -> Text | None:

@@ -277,3 +277,17 @@ def test_after_a_bot_restart_an_evacuation_is_good_only_if_its_guests_run(status
     after = gather_facts(vm(node="pve02", status=status), vm(vmid=101, node="pve02", runs=False))
     report = success_report(after, replace(after, approved=approved))
     assert (report.level is Severity.GOOD) == (status == "running")
+
+
+def test_a_stopped_guest_may_leave_although_its_shared_storage_is_down_everywhere():
+    guest = vm("scsi0: nas:100/a.raw", runs=False)
+    assert refusals(gather_facts(guest, inactive=[(node, "nas") for node in THREE.nodes])) == []
+    assert refusals(gather_facts(guest, inactive=[(node, "nas") for node in PEERS])) == ["evacuate.no-eligible-target"]
+
+
+@pytest.mark.parametrize(
+    "guest",
+    [vm("scsi1: /dev/sdb,size=1T"), FakeGuest(100, answer={"local_disks": [{"volid": "/dev/sdb", "size": 1}]})],
+)
+def test_a_passed_through_disk_ties_a_vm_to_its_node(guest):
+    assert refusals(gather_facts(guest)) == ["evacuate.local-devices"]

@@ -74,7 +74,14 @@ class Placement:
         }
 
     def arriving(self, target: NodeName) -> tuple[Guest, ...]:
-        return tuple(guest for guest, home in self.moves if home == target)
+        return tuple(self._by_target.get(target, ()))
+
+    @cached_property
+    def _by_target(self) -> dict[NodeName, list[Guest]]:
+        found: dict[NodeName, list[Guest]] = {}
+        for guest, target in self.moves:
+            found.setdefault(target, []).append(guest)
+        return found
 
     def intake(self, target: NodeName) -> Intake:
         return Intake(self.evac.model, target, self.arriving(target))
@@ -95,14 +102,16 @@ class Placement:
         ids = [guest.id for guest in group]
         obstacles = self._obstacles(group)
         possible = [target for target, obstacle in obstacles.items() if obstacle is None]
-        reasons = {
-            target: obstacle or lack_of_space(self.intake(target), group) for target, obstacle in obstacles.items()
-        }
+        intakes = {target: self.intake(target) for target in possible}
+        tight = {target for target, intake in intakes.items() if lack_of_space(intake, group, worst_case=True)}
+        reasons = obstacles | {target: lack_of_space(intakes[target], group) for target in tight}
         why = dict.fromkeys(ids, tuple(filter(None, reasons.values())))
         if not possible:
             return replace(self, without={**self.without, **why})
         roomy = [target for target in possible if reasons[target] is None]
-        best = min(roomy or possible, key=lambda target: self._sort_key(group, target))
+        best = min(
+            roomy or possible, key=lambda target: self._sort_key(group, intakes[target], is_tight=target in tight)
+        )
         homes = {**self.homes, **dict.fromkeys(ids, best)}
         return replace(self, homes=homes, cramped=self.cramped if roomy else {**self.cramped, **why})
 
@@ -141,16 +150,16 @@ class Placement:
             return None
         return self.homes.get(guest.id) if guest.node == self.evac.node else guest.node
 
-    def _sort_key(self, group: GuestGroup, target: NodeName) -> tuple[tuple[int, ...], NodeName]:
+    def _sort_key(self, group: GuestGroup, before: Intake, *, is_tight: bool) -> tuple[tuple[int, ...], NodeName]:
         """Rank a target for a group; the lowest key wins. Stopped guests are placed as if all guests were running."""
-        evac, intake = self.evac, self.intake(target).plus(group)
+        evac, target, intake = self.evac, before.node, before.plus(group)
         left = self._uncommitted_bytes(target, stopped_too=not _any_running(group))
         risks = {text.code for guest in group for text, _ in find_risks(evac.model, guest, evac.node, target)}
         return (
             -sum(ha_priority(evac, guest, target) for guest in group),
             intake.expected_memory > intake.free_memory,
             len(risks - {OLDER_TARGET.code}),
-            lack_of_space(self.intake(target), group, worst_case=True) is not None,
+            is_tight,
             intake.memory_limits > intake.free_memory,
             bool(risks) or left < sum(guest.memory for guest in group),
             target not in evac.targets,

@@ -17,9 +17,7 @@ def slash_command(line: str) -> Text:
 
 
 STATUS = verbatim("/pve-cluster maintenance")
-UPGRADE = Text(
-    "Migrate the guests with /pve-cluster evacuate, or update these nodes one at a time: /pve-cluster help update"
-)
+UPGRADE = Text("Migrate the guests manually, or update these nodes one at a time: /pve-cluster help update")
 ARM = Text("If HA no longer needs to be disarmed: /pve-cluster ha arm")
 FACT_MANAGERS = Text("the LRM status")
 MASTER = Text(
