@@ -94,10 +94,9 @@ def _concerns(finding: Finding, needs: Dependencies) -> bool:
     subject = finding.subject
     if finding.code.startswith(_ABOUT_GUESTS):
         return not {*subject.guests}.isdisjoint(needs.guests)
-    # Without the node, quorum depends on all the others. Their storage matters only where guests arrive.
-    if not subject.nodes or not needs.targets or (needs.goes_down and not finding.code.startswith("storage.")):
-        return True
-    return not {*subject.nodes}.isdisjoint((needs.node, *needs.targets))
+    if finding.code.startswith(("storage.", "ssh.")) and needs.targets:
+        return not {*subject.nodes}.isdisjoint((needs.node, *needs.targets))
+    return True  # every change writes to /etc/pve, which depends on all members and their links
 
 
 def _endangers_quorum(finding: Finding, node: NodeName) -> bool:

@@ -37,6 +37,7 @@ from bot.cluster.host.versions import PveVersion
 from bot.cluster.links import state
 from bot.cluster.links.state import LinkPair, LinkStats, link_pairs
 from bot.cluster.packages.dpkg import DpkgState
+from bot.cluster.packages.last_install import LastInstall
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_dirs import NodeFolders
 from bot.cluster.pve.node_metrics import NodeMetrics
@@ -117,6 +118,7 @@ class Facts(FactGroup):
     versions: PerNode[PveVersion] = NO_ANSWERS
     dpkg_status: PerNode[DpkgStatus] = NO_ANSWERS
     dpkg: PerNode[DpkgState] = NOT_QUERIED
+    last_install: PerNode[LastInstall] = NOT_QUERIED
     causes: CauseFacts = field(default_factory=CauseFacts)
 
     @property
@@ -285,6 +287,7 @@ def quick_followups(facts: Facts) -> FollowupReads:
         "log": dict.fromkeys(responding, CorosyncLog.ARGV) if needs_log else {},
         "storage_logs": dict.fromkeys(sorted(facts.inactive_storages.keys() & responding), StorageLog.ARGV),
         "dpkg": dict.fromkeys(unsettled, DpkgState.ARGV),
+        "last_install": dict.fromkeys(unsettled, LastInstall.ARGV),
         **followups_in("causes", causes),
     }
 

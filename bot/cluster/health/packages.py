@@ -16,7 +16,8 @@ from bot.core.i18n import Text
 def check_installations(facts: Facts) -> Iterator[Finding]:
     for node, state in facts.dpkg.by_node.items():
         if state.needs_repair:
-            yield from (replace(one, blocks=False, subject=Subject((node,))) for one in check_dpkg(facts.dpkg, node))
+            found = check_dpkg(facts.dpkg, node, facts.last_install)
+            yield from (replace(one, blocks=False, subject=Subject((node,))) for one in found)
 
 
 def check_versions(facts: Facts) -> Iterator[Finding]:
