@@ -12,6 +12,7 @@ from dataclasses import replace
 from bot.commands.parser import SLASH, parse
 from bot.core.action import Action, Finding, Report
 from bot.core.i18n import Text, UserError
+from bot.core.overrides import CAN_ACCEPT
 
 _COMMAND = re.compile(rf"{SLASH} ((?:[^,;:()!?“”\n]|[,:](?=\S))*)")
 _PLACEHOLDER = re.compile(r"[A-Z…{]")  # NODE, KEY=VALUE…: for the user to fill in
@@ -26,7 +27,7 @@ def add_suggestions(report: Report, actions: Mapping[str, Action]) -> Report:
 
 
 def _with_suggestion(found: Finding, actions: Mapping[str, Action]) -> Finding:
-    if found.ask or found.fix is None:
+    if found.ask or found.fix is None or found.code == CAN_ACCEPT.code:  # an override has to be typed
         return found
     return replace(found, ask=extract_command(found.fix, actions))
 

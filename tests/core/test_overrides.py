@@ -1,9 +1,11 @@
 """`--accept` lifts only the refusals that name the accepted risk."""
 
 import pytest
+from bot.actions import load_actions
+from bot.commands.suggestions import add_suggestions
 
 from bot.cluster.operations.reboot.args import Args
-from bot.core.action import Severity, blocker
+from bot.core.action import Report, Severity, blocker
 from bot.core.i18n import Text, UserError
 from bot.core.overrides import AcceptedRisks, with_offer
 
@@ -26,7 +28,7 @@ def test_the_offer_keeps_what_was_already_accepted_and_is_no_button():
     _, space, offer = check([MEMORY, SPACE], "memory")
     assert space.blocks
     assert offer.fix.render("en").endswith("/pve-cluster reboot pve01 --accept memory,space")
-    assert not offer.ask
+    assert not add_suggestions(Report(Severity.BAD, offer.text, findings=(offer,)), load_actions()).findings[0].ask
 
 
 def test_other_refusals_stay_and_no_override_is_offered_beside_them():
