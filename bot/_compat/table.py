@@ -3917,7 +3917,7 @@ RENAMED: dict[str, str] = {
     "bot.actions.evacuate.plan": "bot.cluster.operations.evacuate.plan",
     "bot.actions.evacuate.refusals": "bot.cluster.operations.evacuate.refusals",
     "bot.actions.evacuate.scripts": "bot.cluster.operations.evacuate.scripts",
-    "bot.actions.evacuate.transfer": "bot.cluster.operations.evacuate.transfer",
+    "bot.actions.evacuate.transfer": "bot._compat.evacuate_transfer",
     "bot.actions.maintenance.checks": "bot.cluster.operations.maintenance.checks",
     "bot.actions.maintenance.facts": "bot.cluster.operations.maintenance.facts",
     "bot.actions.maintenance.failback": "bot.cluster.operations.maintenance.failback",
@@ -3947,6 +3947,6 @@ RENAMED: dict[str, str] = {
     "bot.actions.maintenance.enter:REQUEST_TITLE": "bot.cluster.operations.maintenance.steps:ENTER_TITLE",
     "bot.actions.maintenance.leave:REQUEST_TITLE": "bot.cluster.operations.maintenance.steps:LEAVE_TITLE",
     "bot.actions.maintenance.leave:arriving_services": "bot.cluster.operations.maintenance.impact:arriving_services",
-    "bot.actions.evacuate.obstacles:local_disks": "bot.cluster.operations.evacuate.transfer:local_disks",
-    "bot.actions.evacuate.obstacles:rules_of": "bot.cluster.operations.evacuate.transfer:rules_of",
+    "bot.actions.evacuate.obstacles:local_disks": "bot._compat.evacuate_transfer:local_disks",
+    "bot.actions.evacuate.obstacles:rules_of": "bot._compat.evacuate_transfer:rules_of",
 }

@@ -25,7 +25,9 @@ from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.health.pinned_host_keys import PinnedHostKeys
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.boot_state import BootState
+from bot.cluster.host.candidates import Candidates
 from bot.cluster.host.clock import Clock
+from bot.cluster.host.hardware import Interfaces, Processor
 from bot.cluster.host.identity import Identity
 from bot.cluster.host.mounts import Mounts
 from bot.cluster.host.root_disk import RootDisk, RootInodes
@@ -35,16 +37,19 @@ from bot.cluster.host.ssh_keys import HostKeys, LoginKeys, OwnKey
 from bot.cluster.host.udp_sockets import UdpSockets
 from bot.cluster.host.versions import Booted, CorosyncVersion, PveVersion
 from bot.cluster.links.state import LinkStats
+from bot.cluster.packages.boot_path import BootPath
 from bot.cluster.packages.dpkg import DpkgState
 from bot.cluster.packages.kernels import Kernels
-from bot.cluster.packages.repositories import Repositories
-from bot.cluster.packages.space import PackageSpace
+from bot.cluster.packages.repositories import Repositories, SourceOrigins
+from bot.cluster.packages.space import PackageSpace, UpgradeSize
 from bot.cluster.packages.transaction import PendingUpgrade
 from bot.cluster.pve.key_lists import KeyLists
 from bot.cluster.pve.node_dirs import NodeFiles
 from bot.cluster.pve.node_metrics import NodeMetrics
+from bot.cluster.pve.pools import StorageLog
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.usage import ClusterUsage
 from bot.cluster.quorum.qdevice import QdeviceDaemon
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.commands.gather import NodeReader
@@ -306,4 +311,12 @@ NORMALIZERS: Mapping[Any, Callable[[Any], Plain]] = {
     Repositories: _repositories,
     PackageSpace: lambda fact: sorted({*fact.system_mib, *fact.boot_mib}),
     PendingUpgrade: _upgrade,
+    BootPath: lambda fact: {**to_plain(fact), "files": bool(fact.files), "headers": None},
+    SourceOrigins: _answered,
+    UpgradeSize: _answered,
+    Candidates: _answered,
+    Processor: _answered,
+    Interfaces: lambda fact: "lo" in fact.names,
+    ClusterUsage: _answered,
+    StorageLog: _answered,
 }

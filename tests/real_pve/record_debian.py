@@ -6,16 +6,19 @@ from pathlib import Path
 from bot.cluster.corosync.conf_test import Candidate, ConfTest
 from bot.cluster.corosync.service import CorosyncUnit
 from bot.cluster.host.apt import AptTrial
+from bot.cluster.host.candidates import Candidates
+from bot.cluster.host.hardware import Interfaces, Processor
 from bot.cluster.host.mounts import Mounts
 from bot.cluster.host.reachability import Paths, Ping, Port
 from bot.cluster.host.resolver import KnownNames
 from bot.cluster.host.root_disk import RootInodes
+from bot.cluster.host.services import DisabledUnits
 from bot.cluster.host.ssh_keys import HostKeys
 from bot.cluster.host.ssh_trust import SshTrust
 from bot.cluster.host.udp_sockets import UdpSockets
 from bot.cluster.links import failover_test
 from bot.cluster.links.failover_test import NftTables, RevertTimer
-from bot.cluster.quorum.qdevice import QdeviceDaemon
+from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceLog
 from bot.cluster.quorum.qnetd import Qnetd, QnetdCertificates
 from tests.contract import backends
 from tests.contract.scenarios import PAIR
@@ -29,6 +32,7 @@ def record(lab):
     lab.exec("pve01", "systemd-run", f"--unit={failover_test.UNIT}", "--on-active=1h", "true", check=True)
     peer = lab.address("pve02")
     fixed = (ConfTest, CorosyncUnit, HostKeys, Mounts, NftTables, QdeviceDaemon, RevertTimer, RootInodes, UdpSockets)
+    fixed += (Candidates, DisabledUnits, Interfaces, Processor, QdeviceLog)
     reads = {fact: fact.ARGV for fact in fixed} | {
         AptTrial: AptTrial.argv("remove", "corosync-qdevice"),
         Candidate: Candidate.argv(lab.exec("pve01", "cat", "/etc/corosync/corosync.conf", check=True).stdout),

@@ -8,7 +8,7 @@ from functools import cached_property
 from typing import Protocol, TypeVar
 
 from bot.cluster.health.changes import Dependencies, check_dependencies
-from bot.cluster.host.pending_sdn import check_pending_sdn
+from bot.cluster.operations.reboot.pending_sdn import check_pending_sdn
 from bot.cluster.operations.reboot import boot, gates, guests, phases, record, report, restarts
 from bot.cluster.operations.reboot.args import MAX_MINUTES, Args
 from bot.cluster.operations.reboot.facts import RECORD_KEY, Facts

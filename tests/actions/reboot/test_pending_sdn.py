@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from bot.cluster.host.pending_sdn import PendingSdn, check_pending_sdn
+from bot.cluster.operations.reboot.pending_sdn import PendingSdn, check_pending_sdn
 from bot.core.action import CommandResult, ParseError, PerNode, Severity
 from bot.core.i18n import verbatim
 
