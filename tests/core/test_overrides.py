@@ -1,10 +1,10 @@
 """`--accept` lifts only the refusals that name the accepted risk."""
 
 import pytest
-from bot.actions import load_actions
-from bot.commands.suggestions import add_suggestions
 
+from bot.actions import load_actions
 from bot.cluster.operations.reboot.args import Args
+from bot.commands.suggestions import add_suggestions
 from bot.core.action import Report, Severity, blocker
 from bot.core.i18n import Text, UserError
 from bot.core.overrides import AcceptedRisks, with_offer

@@ -7,9 +7,9 @@ from functools import cached_property
 
 from bot.cluster.ha.config import HaRules
 from bot.cluster.health import changes as health_checks
-from bot.cluster.operations.reboot.pending_sdn import PendingSdn
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.operations.reboot import gates, guests
+from bot.cluster.operations.reboot.pending_sdn import PendingSdn
 from bot.cluster.packages.facts import PackageFacts, subscription_reads
 from bot.cluster.packages.repositories import Subscription
 from bot.cluster.placement.facts import PlacementFacts

@@ -8,11 +8,11 @@ from functools import cached_property
 from typing import Protocol, TypeVar
 
 from bot.cluster.health.changes import Dependencies, check_dependencies
-from bot.cluster.operations.reboot.pending_sdn import check_pending_sdn
 from bot.cluster.operations.reboot import boot, gates, guests, phases, record, report, restarts
 from bot.cluster.operations.reboot.args import MAX_MINUTES, Args
 from bot.cluster.operations.reboot.facts import RECORD_KEY, Facts
 from bot.cluster.operations.reboot.leftovers import Leftovers, check_node, check_other_nodes
+from bot.cluster.operations.reboot.pending_sdn import check_pending_sdn
 from bot.cluster.operations.reboot.phases import in_phase
 from bot.cluster.packages.dpkg import check_dpkg, require_dpkg_clean
 from bot.cluster.packages.next_boot import NextBoot
