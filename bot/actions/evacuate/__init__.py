@@ -1,4 +1,4 @@
-"""The `evacuate NODE [--to NODE,NODE…] [--keep ID,ID…]` command: migrate a node's guests one at a time."""
+"""The `evacuate NODE` command: migrate a node's guests one at a time."""
 
 from __future__ import annotations
 

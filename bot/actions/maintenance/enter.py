@@ -152,7 +152,7 @@ def remind(args: Args, facts: Facts) -> Report | None:
     )
 
 
-REMINDER = ReminderSpec(of=lambda args: args.node, remind=remind)
+REMINDER: ReminderSpec[Args, EnterFacts] = ReminderSpec(of=lambda args: args.node, remind=remind)
 
 
 def report(args: Args, before: Facts, after: Facts) -> Report:

@@ -10,7 +10,7 @@ from functools import partial
 from bot.cluster.ha.status import Ha
 from bot.cluster.operations.evacuate import scripts
 from bot.cluster.pve import migration_settings
-from bot.cluster.pve.migration import NOT_ASKED
+from bot.cluster.pve.migration import NOT_ASKED, SCRIPT
 from bot.cluster.pve.resources import LXC, QEMU, Resources
 from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.handlers.disk import FOLDERS, NODES
@@ -58,10 +58,12 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     match argv:
         case Resources.ARGV:
             return ProcessOutput(json.dumps([*_rows(host)]) + "\n")
-        case ("sh", "-c", _, "move-conditions", node, *bounds):
+        case ("sh", "-c", script, "move-conditions", node, *bounds):
             own = sorted((g for g in _guests(host.now, host.node) if g.node == node), key=lambda g: g.id)
             own = [guest for guest in own if not bounds or guest.id in range(*map(int, bounds))]
-            return ProcessOutput("".join(f"guest {g.kind} {g.id} {NOT_ASKED}\n" for g in own) + f"all {len(own)}\n")
+            asks = script == SCRIPT or bounds  # the quick variant asks only about VMs with devices
+            told = (_conditions(host, g) if asks else f"guest {g.kind} {g.id} {NOT_ASKED}\n" for g in own)
+            return ProcessOutput("".join(told) + f"all {len(own)}\n")
         case ("sh", "-c", _, migration_settings.NAME, _):
             return ProcessOutput("")  # no bandwidth limits, unused volumes or replication
     return None
@@ -103,6 +105,23 @@ def _row(guest: _Guest, *, is_known: bool) -> dict[str, object]:
         **dict.fromkeys(("mem", "memhost"), MEMORY[guest.kind] // 2 * guest.runs),
         **dict.fromkeys(("cpu", "disk", "diskread", "diskwrite", "netin", "netout"), 0),
     }
+
+
+def _conditions(host: HostContext, guest: _Guest) -> str:
+    conf = host.now.conf_of(host.node)
+    others = [node for node in conf.names if node != guest.node] if conf else []  # offline members are listed too
+    of_vm = {
+        "allowed_nodes": others,
+        "not_allowed_nodes": {node: {} for node in others},
+        "local_disks": [],
+        "local_resources": [],
+        "mapped-resource-info": {},
+        "mapped-resources": [],
+        "has-dbus-vmstate": 1,
+    }
+    of_container = {"allowed-nodes": others, "not-allowed-nodes": {}}
+    answer = {"running": int(guest.runs), **(of_vm if guest.kind == QEMU else of_container)}
+    return f"guest {guest.kind} {guest.id} 0\n+{json.dumps(answer)}\n"
 
 
 def migrate(tool: str, words: tuple[str, ...]) -> Program:
