@@ -256,3 +256,14 @@ def test_a_guest_that_ha_keeps_off_newer_nodes_needs_no_version_warning():
     for rules, warned in ((rule, set()), ("", {"guests.older-home"})):
         facts = with_versions(facts_of(FakeGuest(100), files=HA, rules=rules), "8.4.21", "8.4.21", "9.2.11")
         assert codes(Restore(NODE, facts, drain=drain_of(facts))) == warned
+
+
+def test_a_resumed_run_waits_only_for_the_storages_of_its_guests():
+    config = "scsi0: nas:100/vm-100-disk-0.raw,size=8G\nide2: pool:iso/a.iso,media=cdrom"
+    guest = FakeGuest(100, node="pve02", config=config)
+    plans = [
+        Restore(NODE, facts_of(guest, inactive=inactive), moved=[100], ran=[100], is_recorded=True).steps()
+        for inactive in ([("pve01", "nas")], [])
+    ]
+    assert plans[0] == plans[1]
+    assert "for id in nas;" in plans[0][0].argv[2]

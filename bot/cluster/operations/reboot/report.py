@@ -81,7 +81,8 @@ def remind(action: str, node: NodeName, facts: Facts) -> Report | None:
     if facts.records_for(node) is None:
         raise UserError(RECORDS_UNKNOWN)
     record, members = facts.record_of(node), facts.views.ids
-    if record is None or not record.command.startswith(action) or (members and node not in members):
+    was_removed = bool(members) and node not in members and not facts.views.is_unjoined(node)
+    if record is None or not record.command.startswith(action) or was_removed:
         return None
     left = Leftovers(node, facts, record)
     return Report(
