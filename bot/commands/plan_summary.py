@@ -86,10 +86,12 @@ def _merge(group: list[Finding], language: Language) -> list[Finding]:
     fix = _columns([finding.fix for finding in group if finding.fix], language)
     is_many = len(group) > LISTED_MAX
     varying = {column for column in (*text, *fix) if len(column) > 1}
-    if is_many and (group[0].level is Severity.BAD or group[0].override):
-        text, fix = ([("/".join(column),) for column in columns] for columns in (text, fix))
-        merged = _join_columns(text).with_code(group[0].code)
-        return [replace(group[0], text=merged, fix=_join_columns(fix) if fix else None)] if len(varying) <= 1 else group
+    must_be_whole = group[0].level is Severity.BAD or group[0].override
+    if is_many and must_be_whole:
+        if len(varying) > 1:
+            return group
+        whole_text, whole_fix = (verbatim("".join(map("/".join, columns))) for columns in (text, fix))
+        return [replace(group[0], text=whole_text.with_code(group[0].code), fix=whole_fix if fix else None)]
     # A few findings that differ in several values stay apart, unless they are long and the values pair up in order.
     is_paired = {len(column) for column in varying} == {len(group)}
     is_long = len(group[0].text.render(language)) > SHORT_FINDING

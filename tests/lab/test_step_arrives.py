@@ -117,6 +117,21 @@ def test_a_sudo_login_runs_it_as_root(node: Node) -> None:
         assert not nodes.burn(ticket)
 
 
+def test_a_step_is_followed_although_the_login_shell_prints(node: Node) -> None:
+    node.sh(
+        "useradd -m -s /bin/bash -p '*' chatty; install -d -o chatty -m 700 /home/chatty/.ssh; "
+        "install -o chatty -m 600 /root/.ssh/authorized_keys /home/chatty/.ssh/authorized_keys; "
+        "echo 'chatty ALL=(root) NOPASSWD: ALL' >/etc/sudoers.d/chatty; "
+        "echo 'printf Welcome; echo Oops >&2' >/home/chatty/.bashrc"
+    )
+    with connect_node(node.lab, user="chatty", sudo=True) as nodes:
+        ticket = node.ticket("echo", "ran")
+        nodes.check_status(ticket)
+        assert nodes.boot_id(PVE01) == node.boot_id
+        outcome, status = replace(node, nodes=nodes).ran(ticket)
+    assert (outcome, status.out) == (SUCCEEDED, "ran\n")
+
+
 def test_a_node_that_shows_another_key_than_the_approved_one_is_sent_nothing(node: Node) -> None:
     ticket = replace(node.ticket("true"), fingerprint="SHA256:approved")
     with pytest.raises(NodeUnreachableError, match="nothing was sent"):
