@@ -235,7 +235,7 @@ def render_card(
     top, bottom = render_header(request, now_us, language, ahead), render_footer(request, language)
     top += [] if fits_in_modal(request) else block_kit.finding(Finding(Severity.BAD, TOO_LONG), language)
     used, has_phases = length([*top, *bottom]), bool(find_phases(plan))
-    if request.state in _AFTER_RUN:
+    if request.state in _AFTER_RUN and plan.steps:  # the warnings of an audit export, which has none, remain true
         body = _render_finished_body(request, language)
     elif has_phases:
         body = _render_phased_body(request, language, PHASED_LENGTH - used)
