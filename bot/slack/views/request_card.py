@@ -32,8 +32,8 @@ from bot.slack.views.request_summary import (
     length,
     render_diff,
     render_effects,
+    render_lasting_risks,
     render_notes,
-    render_overrides,
     render_reference,
     render_risks,
     render_steps,
@@ -268,7 +268,11 @@ def _render_finished_body(request: Request, language: Language) -> list[Block]:
     plan, has_phases = request.plan, bool(find_phases(request.plan))
     # The undo of a plan with phases explains how to recover from an interruption.
     undo = [] if has_phases and request.state is State.SUCCEEDED else render_undo(plan, language)
-    record = [*render_overrides(plan, language), *render_diff(plan, language, is_abridged=True, is_over=True), *undo]
+    record = [
+        *render_lasting_risks(plan, language),
+        *render_diff(plan, language, is_abridged=True, is_over=True),
+        *undo,
+    ]
     steps = (
         render_phase_progress(request, language)
         if has_phases
@@ -282,7 +286,7 @@ def _render_phased_body(request: Request, language: Language, room: int) -> list
     plan = request.plan
     effects = block_kit.merge_rich_text(render_effects(plan, language))
     if any(step.progress is not Progress.TODO for step in request.steps):
-        return [*render_overrides(plan, language), *effects, *render_phase_progress(request, language)]
+        return [*render_lasting_risks(plan, language), *effects, *render_phase_progress(request, language)]
     risks = render_risks(plan, language)
     room -= length([*risks, *effects])
     notes = render_notes(plan, language, room // 3)

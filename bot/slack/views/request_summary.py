@@ -52,6 +52,7 @@ CAUTIONS = frozenset(
         "reset.storage-config-kept",
     }
 )
+_LASTING_HAZARDS = frozenset({"remove.node-must-stay-off"})
 # Findings whose fix is only advice, which a crowded card leaves to the full plan. Other fixes may state a risk.
 OPTIONAL_ADVICE = frozenset(
     {"build.even-votes", "create.corosync-outdated", "join.config-replaced", "join.token-timeout-high"}
@@ -79,10 +80,11 @@ def render_risks(plan: Plan, language: Language, *, is_crowded: bool = False) ->
     return [block for risk in shown for block in _render_risk(risk, language)]
 
 
-def render_overrides(plan: Plan, language: Language) -> list[Block]:
-    """Render the refusals that the requester overrode with --accept."""
-    overrides = (found for found in fold_findings(plan, Severity.WARNING, language) if found.override)
-    return block_kit.merge_rich_text([block for found in overrides for block in block_kit.finding(found, language)])
+def render_lasting_risks(plan: Plan, language: Language) -> list[Block]:
+    """Render what still matters once a run has started: overrides by --accept, and hazards that outlive the run."""
+    risks = (risk for level in RISKS for risk in fold_findings(plan, level, language))
+    lasting = (risk for risk in risks if risk.override or risk.code in _LASTING_HAZARDS)
+    return block_kit.merge_rich_text([block for risk in lasting for block in block_kit.finding(risk, language)])
 
 
 def _render_risk(risk: Finding, language: Language) -> list[Block]:

@@ -11,6 +11,7 @@ from bot.core.i18n import verbatim
 from bot.slack.views.modals import render_request_modal
 from bot.slack.views.request_card import render_card
 from tests.demo.request_cards import blocks_text
+from tests.slack.demo_plans import demo_request
 from tests.support.builders import NOON_US, make_plan, make_request
 
 PHASES = pytest.mark.parametrize("phase", [None, verbatim("Drain")], ids=["plain", "phased"])
@@ -63,3 +64,8 @@ def test_a_finished_card_shows_the_outcome_and_overrides_but_no_prediction(state
         assert (prediction in card_text(pending), prediction in card_text(finished)) == (True, False)
     assert "Outcome: as observed" in card_text(finished)
     assert "too little memory" in card_text(finished)
+
+
+def test_a_finished_removal_still_warns_that_the_node_must_stay_off():
+    done = replace(demo_request(("prod", "remove pve04")), state=State.SUCCEEDED)
+    assert "pve04 must not boot on this network again" in card_text(done)
