@@ -20,6 +20,7 @@ from bot.cluster.corosync.conf_test import ConfTest
 from bot.cluster.corosync.log import CorosyncLog
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.corosync.service import CorosyncPackage, CorosyncUnit
+from bot.cluster.ha.log import FenceLog
 from bot.cluster.ha.package import HaPackage
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.health.pinned_host_keys import PinnedHostKeys
@@ -47,10 +48,11 @@ from bot.cluster.pve.key_lists import KeyLists
 from bot.cluster.pve.node_dirs import NodeFiles
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.pools import StorageLog
+from bot.cluster.pve.replication import ReplicationStates
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.storages import Storages
 from bot.cluster.pve.usage import ClusterUsage
-from bot.cluster.quorum.qdevice import QdeviceDaemon
+from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceLog
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.commands.gather import NodeReader
 from bot.core.action import CommandResult, Fact, NodeUnreachableError, ParseError, RemoteCommand
@@ -319,4 +321,7 @@ NORMALIZERS: Mapping[Any, Callable[[Any], Plain]] = {
     Interfaces: lambda fact: "lo" in fact.names,
     ClusterUsage: _answered,
     StorageLog: _answered,
+    FenceLog: lambda fact: to_plain(fact.fences),
+    ReplicationStates: lambda fact: sorted(fact.by_job),
+    QdeviceLog: _answered,
 }

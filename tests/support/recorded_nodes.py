@@ -60,10 +60,9 @@ class RecordedNodes:
     def _answer(self, call: RemoteCommand) -> CommandResult | NodeUnreachableError:
         command = " ".join(call.argv)
         given = self.said.get((call.node, command), self.said.get((call.node, "*")))
-        if isinstance(given, Text):
-            return NodeUnreachableError(given)
         if given is not None:
-            return given if isinstance(given, CommandResult) else CommandResult(call.node, 0, given)
+            given = NodeUnreachableError(given) if isinstance(given, Text) else given
+            return CommandResult(call.node, 0, given) if isinstance(given, str) else given
         for output in answers(self.situation, command) if self.situation in SITUATIONS else []:
             if output.node == call.node:
                 return output
