@@ -3969,4 +3969,5 @@ RENAMED: dict[str, str] = {
     "bot.actions.remove.resources:EVACUATE": "bot.actions.remove.recovery:EVACUATE",
     "bot.actions.remove.resources:MOVE_GUESTS": "bot.actions.remove.recovery:MOVE_UNCHECKED",
     "bot.actions.remove.resources:MOVE_SERVICES": "bot.actions.remove.recovery:WAIT",
+    "bot.actions.evacuate.spread:BY_AFFINITY": "bot.cluster.operations.evacuate.obstacles:BY_RULE",
 }
