@@ -33,7 +33,10 @@ _TARGET = re.compile(r"(/.*)\|(.*)\|(.*)\|(.*)")
 _TASK = re.compile(r":([0-9A-F]{8}):aptupdate:\S* ([0-9A-F]{8}) (.+)")
 _ORIGIN = re.compile(r"(.*?)\|(.*?)\|(.*)\|(.*)")
 _SYSTEM_ORIGINS = ("Debian", "Debian Backports", "Proxmox")
+# A mirror that signs its own Release file also sets its own origin, but keeps the components.
+_PROXMOX_COMPONENTS = ("pve-enterprise", "pve-no-subscription", "pve-test", "pvetest")
 _SYSTEM_SITE = re.compile(r"[/.@](?:debian\.org|proxmox\.com)(?:[:/]|$)")
+_CREDENTIALS = re.compile(r"(?<=://)[^\s/]*@")  # apt prints them in errors, but not in the site of a source
 _SUMMARY_ERROR = "E: Some index files failed to download"
 _STATUS = re.compile(r'"status": ?"(\w+)"')
 
@@ -100,6 +103,7 @@ class Repositories:
         attempts = [int(stat[2]) - MAX_REFRESH_S for stat in stats if stat[3] == f"{LISTS}/partial"]
         failures: list[tuple[float, str, list[Repository]]] = []
         if ended_s := ctimes.get(REFRESH_FAILED):
+            failure = _CREDENTIALS.sub("", failure)
             culprits = _blame(sources, failure) if failure else _not_since(sources, ended_s - REFRESH_S - 10)
             failures.append((ended_s, first_error(failure) or "apt-get update did not finish", culprits))
             if failure and culprits:  # apt reached the others, even if they left no trace
@@ -190,7 +194,7 @@ class SourceOrigins:
         """Whether the source is neither Debian's nor Proxmox's. Without an origin, its address has to tell."""
         origin, _ = self.by_label.get(source.label, ("", ""))
         if origin:
-            return origin not in _SYSTEM_ORIGINS
+            return origin not in _SYSTEM_ORIGINS and source.component not in _PROXMOX_COMPONENTS
         is_debian_suite = source.suite.endswith(("-security", "-updates"))
         return not (_SYSTEM_SITE.search(source.site) or source.component.startswith("pve") or is_debian_suite)
 

@@ -56,12 +56,12 @@ class Apt:
         state, origins = replace(self.state(), codename="trixie"), SourceOrigins.parse(self.run(*SourceOrigins.ARGV))
         return [finding.code for finding in check_repositories(state, None, "pve01", origins)]
 
-    def add_source(self, suite, release="", index=INDEX):
+    def add_source(self, suite, release="", index=INDEX, component="main"):
         """Add an unsigned source. Without the fields of a Release file, the server does not have it."""
         with self.sources.open("a") as sources:
-            sources.write(f"deb [trusted=yes] http://127.0.0.1:{self.server.server_port} {suite} main\n")
+            sources.write(f"deb [trusted=yes] http://127.0.0.1:{self.server.server_port} {suite} {component}\n")
         if release:
-            dist, path = self.root / "dists" / suite, "main/binary-amd64/Packages"
+            dist, path = self.root / "dists" / suite, f"{component}/binary-amd64/Packages"
             (dist / path).parent.mkdir(parents=True)
             (dist / path).write_text(index)
             digest = f"SHA256:\n {hashlib.sha256(index.encode()).hexdigest()} {len(index)} {path}\n"
@@ -170,6 +170,32 @@ def test_sources_are_judged_by_their_release_file(apt, suite, release, codes):
     apt.add_source(suite, release)
     apt.run(*REFRESH_ARGV)
     assert apt.codes() == codes
+
+
+@pytest.mark.parametrize(("codename", "codes"), [("trixie", []), ("bookworm", ["packages.mixed-suites"])])
+def test_a_mirror_with_its_own_origin_is_a_proxmox_repository(apt, codename, codes):
+    apt.sources.write_text("")
+    apt.add_source("production", f"Origin: Our mirror\nCodename: {codename}", component="pve-no-subscription")
+    apt.run(*REFRESH_ARGV)
+    assert apt.codes() == codes
+    apt.server.failure = 401
+    apt.run(*REFRESH_ARGV)
+    assert apt.codes() == [*codes, "packages.refresh-failed"]
+
+
+@pytest.mark.parametrize("failure", [404, 401])
+@pytest.mark.parametrize("path", ["vendor ./", "vendor/ /", "vendor deb/amd64/", "~my_vendor/ stable main"])
+def test_a_vendor_that_is_gone_does_not_block(apt, path, failure):
+    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as vendor:
+        vendor.failure = failure
+        threading.Thread(target=vendor.serve_forever, args=(0.01,), daemon=True).start()
+        with apt.sources.open("a") as sources:
+            sources.write(f"deb http://t0ken:@127.0.0.1:{vendor.server_port}/{path}\n")
+        apt.run(*REFRESH_ARGV)
+        vendor.shutdown()
+    assert apt.state().refresh_error
+    assert "t0ken" not in apt.state().refresh_error
+    assert apt.codes() == []
 
 
 @pytest.mark.parametrize(("apt", "is_daily"), [("", True), ("", False), ("unsigned", False)], indirect=["apt"])
