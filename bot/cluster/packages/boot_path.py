@@ -18,7 +18,8 @@ LIST_BOOT = ("find", "-L", "/boot", "-maxdepth", "1", "-type", "f", "-size", "+0
 
 _WORD = r"[\w.+~:-]{1,100}"
 _INSTALLED = re.compile(rf"^{DKMS_TREE}/({_WORD})/kernel-({_WORD})-\w+$", re.MULTILINE)
-_BUILT = re.compile(rf"^{DKMS_TREE}/({_WORD})/({_WORD})/(\d{_WORD})$", re.MULTILINE)
+# original_module holds the kernel's own driver that a module replaces (dkms 3.2.2, do_install).
+_BUILT = re.compile(rf"^{DKMS_TREE}/({_WORD})/(?!original_module/)({_WORD})/(\d{_WORD})$", re.MULTILINE)
 _HEADERS = re.compile(r"^/lib/modules/([^/]+)/build/include$", re.MULTILINE)
 _DEBCONF = "/var/cache/debconf/config.dat"
 
@@ -33,7 +34,7 @@ def _presence(words: str, folder: str = "") -> str:
 
 @dataclass(frozen=True, order=True)
 class DkmsModule:
-    """A module that DKMS has installed for `kernel`. `version` is empty if it is unknown."""
+    """A module that DKMS has installed for `kernel`. `version` is empty unless exactly one is built for it."""
 
     name: str
     kernel: str
@@ -80,10 +81,13 @@ class BootPath:
         dkms, headers, files, menu, esps, core, devices, empty = split_sections(
             output, "dkms", "headers", "files", "menu", "esps", "core", "devices", "empty"
         )
-        versions = {(name, kernel): version for name, version, kernel in sorted(_BUILT.findall(dkms))}
+        versions: dict[tuple[str, str], str] = {}
+        for name, version, kernel in _BUILT.findall(dkms):
+            versions[name, kernel] = "" if (name, kernel) in versions else version
+        installed = sorted(set(_INSTALLED.findall(dkms)))
         missing_devices = _select("missing", devices)
         return cls(
-            tuple(sorted(DkmsModule(*key, versions.get(key, "")) for key in set(_INSTALLED.findall(dkms)))),
+            tuple(DkmsModule(name, kernel, versions.get((name, kernel), "")) for name, kernel in installed),
             frozenset(_HEADERS.findall(headers)),
             frozenset(path.removeprefix("/boot/") for path in files.splitlines()),
             frozenset(image.removeprefix("vmlinuz-") for image in menu.split()),

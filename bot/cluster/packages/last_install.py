@@ -27,6 +27,10 @@ _DKMS_LOG = re.compile(r"/var/lib/dkms/([\w.+~:-]{1,100})/[\w.+~:-]{1,100}/build
 _GRUB_DEVICES = ("cannot grub-install to it", "must correct your GRUB install devices")
 # The warnings of proxmox-kernel-helper 9.2.0, src/proxmox-boot/zz-proxmox-boot.
 _HOOK_WARNING = "- (skipping|failure)$|^System booted in EFI-mode|^Removable bootloader found"
+# The hook also runs while a new kernel is only unpacked. The images of the next kernel have their own check.
+_NO_IMAGE_YET = ("No initrd-image ", "No linux-image ")
+# dkms reports a module whose source is gone, and carries on (dkms 3.2.2, autoinstall).
+_STALE_MODULE = " is broken! Missing the source directory"
 
 
 class Cause(StrEnum):
@@ -71,14 +75,14 @@ class LastInstall:
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
         errors, hook, configs, marker = split_sections(output, "errors", "hook", "configs", "marker")
-        cause, error = _find_error([line.strip() for line in errors.splitlines()])
+        cause, error = _find_error([line.strip() for line in errors.splitlines() if _STALE_MODULE not in line])
         build = _DKMS_LOG.search(errors, errors.find(error)) if cause is Cause.DKMS else None
         return cls(
             first_error(error),
             cause,
             build[1] if build else "",
             build[0] if build else "",
-            tuple(dict.fromkeys(map(first_error, hook.splitlines()))),
+            tuple(dict.fromkeys(first_error(line) for line in hook.splitlines() if not line.startswith(_NO_IMAGE_YET))),
             tuple(sorted(configs.splitlines())),
             bool(marker),
         )

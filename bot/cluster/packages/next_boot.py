@@ -252,7 +252,10 @@ GRUB_DEVICE_GONE = Text(
 NO_GRUB_DEVICE = Text(
     "grub-pc cannot be configured on {node}, because it has no install device", code="packages.grub-device-unset"
 )
-SELECT_DEVICES = Text("Select the boot disks in a terminal on {node}: `dpkg-reconfigure grub-pc`")
+SELECT_DEVICES = Text(
+    "Select the boot disks in a terminal on {node}: `dpkg-reconfigure grub-pc`. "
+    "If the node boots by UEFI, replace grub-pc instead: `apt install grub-efi-amd64`"
+)
 ESPS_CHECKED_LATER = Text(
     "The ESPs of {node} are not checked yet. The run mounts them read-only and checks them first",
     code="packages.esps-checked-later",

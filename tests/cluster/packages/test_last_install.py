@@ -15,6 +15,7 @@ HOOK_FAILS = (Path(__file__).parents[2] / "data/apt/kernel-hook-fails.txt").read
 CONSEQUENCES = HOOK_FAILS[HOOK_FAILS.index("dpkg: error") :]
 ESP_FULL = "cp: error writing '/var/tmp/espmounts/AB12-CD34/initrd.img-6.17.9-1-pve': No space left on device"
 GRUB = "/dev/disk/by-id/ata-OLD does not exist, so cannot grub-install to it!"
+STALE = "Error! old/1.0 is broken! Missing the source directory or the symbolic link pointing to it."
 UNPACKING = "dpkg: error processing archive /var/cache/apt/archives/a_2_all.deb (--unpack):"
 DISK_FULL = "cannot copy extracted data for './usr/a' to '/usr/a.dpkg-new': failed to write (No space left on device)"
 
@@ -43,8 +44,10 @@ def read(tmp_path):
             Cause.OTHER,
             "dpkg: error processing package proxmox-kernel",
         ),
+        (f"{STALE}\n{HOOK_FAILS}", Cause.DKMS, "Error! Bad return status"),
+        (f"{STALE}\nE: mkinitramfs failure\n{CONSEQUENCES}", Cause.OTHER, "mkinitramfs failure"),
     ],
-    ids=["dkms", "esp", "disk", "grub", "service", "earlier"],
+    ids=["dkms", "esp", "disk", "grub", "service", "earlier", "stale-then-dkms", "stale-then-other"],
 )
 def test_first_error(read, log, cause, error):
     last = read(log)
@@ -55,6 +58,10 @@ def test_a_successful_installation_has_only_its_warnings(read):
     skipped = "mount of /dev/disk/by-uuid/AB12-CD34 failed - skipping"
     no_list = "No /etc/kernel/proxmox-boot-uuids found, skipping ESP sync."
     assert read(f"{no_list}\nError! Harmless\n{skipped}\n{skipped}\n") == LastInstall(boot_warnings=(skipped,))
+
+
+def test_a_kernel_that_is_only_unpacked_is_no_warning(read):
+    assert read("No initrd-image /boot/initrd.img-6.17.9-1-pve found - skipping\n") == LastInstall()
 
 
 @pytest.mark.parametrize("version", ["2.6.1", "3.0.4"])

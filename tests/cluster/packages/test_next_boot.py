@@ -122,6 +122,23 @@ def test_grub_install_devices(tmp_path, devices, empty, core, fails):
     assert path.missing_grub_devices == (("/dev/disk/by-id/ata-OLD",) if "OLD" in devices else ())
 
 
+@pytest.mark.parametrize(
+    ("folder", "command"),
+    [
+        (f"original_module/{RUNNING}", f"dkms install lab-nic/1.0 -k {NEXT}"),
+        ("2.0", f"dkms install lab-nic/1.0 -k {NEXT}"),
+        (f"0.9/{RUNNING}", f"dkms autoinstall -k {NEXT}"),
+    ],
+    ids=["replaced-driver", "only-added", "two-versions"],
+)
+def test_the_build_command_names_only_a_certain_version(folder, command):
+    output = AptRecording("build-fails").output(BootPath)
+    stdout = output.stdout.replace("@dkms\n", f"@dkms\n/var/lib/dkms/lab-nic/{folder}\n")
+    modules = BootPath.parse(replace(output, stdout=stdout)).modules
+    (finding,) = next_boot("build-fails", modules=modules).findings()
+    assert finding.fix.values["command"] == command
+
+
 def guard(boot, state, without="\0", menu=""):
     """Run the guard on a node in `state`, whose listings lack the lines that contain `without`. Return its error."""
     listings = split_sections(AptRecording(state).output(BootPath), "dkms", "files")
