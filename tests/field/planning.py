@@ -52,8 +52,10 @@ class PlanningNodes(FieldNodes):
         output = super()._answer(RemoteCommand(node, ClusterUsage.ARGV))
         usage = ClusterUsage.parse(output) if isinstance(output, CommandResult) else ClusterUsage()
         for vmid, guest in usage.guests.items():
-            row = {"type": guest.kind, "vmid": vmid, "node": guest.node, "name": guest.name, "status": guest.state}
-            yield row | {"maxmem": guest.memory, "mem": guest.memory_used}
+            row = {"type": guest.kind, "vmid": vmid, "node": guest.node, "status": guest.state}
+            if found := re.search(rf"-vm[^/]*/{vmid}:\d*:([^:]*)(?::[^:]*){{5}}:(\d+):(\d*)", output.stdout):
+                row |= {"name": found[1], "maxmem": int(found[2]), "mem": int(found[3] or 0)}
+            yield row
         for (name, id_), storage in usage.storages.items():
             row = {"type": "storage", "storage": id_, "node": name, "status": "available"}
             yield row | {"maxdisk": storage.total, "disk": storage.used}

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
+from functools import lru_cache
 from hashlib import sha1
 from ipaddress import ip_address
 from typing import ClassVar, Self
@@ -74,7 +75,12 @@ class CorosyncConf:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit != 0 or output.truncated:
             raise ParseError(output.stderr.strip() or "the file did not arrive whole")
-        return cls.from_tree(parse(output.stdout))
+        return cls._from_text(output.stdout)
+
+    @classmethod
+    @lru_cache(maxsize=4)  # every node sends the same file
+    def _from_text(cls, text: str) -> Self:
+        return cls.from_tree(parse(text))
 
     @classmethod
     def from_tree(cls, root: Section) -> Self:

@@ -73,7 +73,8 @@ def check_dependencies(facts: ChangeFacts, needs: Dependencies, said: Iterable[F
     facts = _with_storages(facts, needs.storages)
     may_fence = needs.goes_down and bool(armed_nodes(facts.ha, facts.lrm, facts.clocks))
     found = []
-    for finding in group_by_cause(one for one in registry.run(_CHECKS, facts) if _concerns(one, needs)):
+    related = (one for one in registry.run(_CHECKS, facts) if not _is_elsewhere(one, facts, needs.node))
+    for finding in group_by_cause(one for one in related if _concerns(one, needs)):
         if may_fence and _endangers_quorum(finding, needs.node):
             fix = join_texts(filter(None, (MAY_FENCE, finding.fix)), ". ")
             found.append(replace(finding, level=Severity.BAD, fix=fix, blocks=True))
@@ -88,6 +89,12 @@ def _with_storages(facts: ChangeFacts, ids: tuple[str, ...]) -> ChangeFacts:
         for node, config in facts.storages.by_node.items()
     }
     return replace(facts, storages=PerNode(used, facts.storages.silent))
+
+
+def _is_elsewhere(finding: Finding, facts: ChangeFacts, node: NodeName) -> bool:
+    """Return whether the finding is only about hosts that share no cluster with `node`."""
+    nodes, standalone = {*finding.subject.nodes}, {*facts.standalone_hosts}
+    return bool(nodes) and node not in nodes and (node in standalone or nodes <= standalone)
 
 
 def _concerns(finding: Finding, needs: Dependencies) -> bool:

@@ -192,9 +192,20 @@ class Facts(FactGroup):
         """The nodes with an up-to-date /etc/pve: the main partition, or any host if corosync runs nowhere."""
         return tuple(sorted((self.views.ring or self.members.by_node).keys() - self.health.unavailable))
 
-    def from_member(self, fact: PerNode[T]) -> T | None:
-        """Return one reader's copy of a cluster-wide file."""
-        return next((fact.by_node[node] for node in self.readers if node in fact.by_node), None)
+    @cached_property
+    def standalone_hosts(self) -> tuple[NodeName, ...]:
+        """The hosts outside any cluster. Each has its own /etc/pve, so their storage IDs and VMIDs are unrelated."""
+        return tuple(filter(self.views.is_unjoined, sorted(self.members.by_node)))
+
+    def from_member(self, fact: PerNode[T], node: NodeName | None = None) -> T | None:
+        """Return one reader's copy of a cluster-wide file, or that of `node` if it is a standalone host."""
+        readers = (node,) if node is not None and node in self.standalone_hosts else self.readers
+        return next((fact.by_node[reader] for reader in readers if reader in fact.by_node), None)
+
+    def started_within(self, node: NodeName, seconds: int) -> bool:
+        """Return whether pmxcfs started that recently on the node, as it does at boot."""
+        log = self.pmxcfs.by_node.get(node)
+        return log is not None and self.node_time_s(node, log.asked_at_us) - log.started_us // SECOND_US < seconds
 
     def node_time_s(self, node: NodeName, bot_time_us: int) -> int:
         clock = self.clocks.by_node.get(node)
@@ -203,7 +214,16 @@ class Facts(FactGroup):
     @cached_property
     def cluster_usage(self) -> ClusterUsage:
         """The published guests and storages. Nodes outside the main partition are never current."""
-        copies = (self.metrics.by_node[node].usage for node in self.readers if node in self.metrics.by_node)
+        return self._usage_from(self.readers)
+
+    @cached_property
+    def usage_by_node(self) -> dict[NodeName, ClusterUsage]:
+        """The copy that has each node's guests and storages."""
+        shared = dict.fromkeys(sorted(self.views.ids or self.readers), self.cluster_usage)
+        return shared | {host: self._usage_from((host,)) for host in self.standalone_hosts}
+
+    def _usage_from(self, readers: tuple[NodeName, ...]) -> ClusterUsage:
+        copies = (self.metrics.by_node[node].usage for node in readers if node in self.metrics.by_node)
         usage = next(filter(None, copies), ClusterUsage())
         offline = self.views.missing() if self.views.best else ()
         return replace(
@@ -213,16 +233,16 @@ class Facts(FactGroup):
         )
 
     def enabled_storages(self, node: NodeName) -> dict[str, Storage]:
-        config = self.from_member(self.storages) or Storages()
+        config = self.from_member(self.storages, node) or Storages()
         return {id_: one for id_, one in config.by_id.items() if not one.is_disabled and node in (one.nodes or (node,))}
 
     @cached_property
     def active_storages(self) -> dict[NodeName, dict[str, StorageUsage]]:
         """The active storages of each node for which they are known."""
-        usage, nodes = self.cluster_usage, sorted(self.views.ids or self.readers)
-        return {node: active for node in nodes if (active := usage.active_storages(node)) is not None}
+        usages = self.usage_by_node.items()
+        return {node: active for node, usage in usages if (active := usage.active_storages(node)) is not None}
 
-    @property
+    @cached_property
     def inactive_storages(self) -> dict[NodeName, dict[str, Storage]]:
         return {
             node: inactive

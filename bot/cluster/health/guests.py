@@ -13,19 +13,20 @@ from bot.core.names import NodeName
 
 def check(facts: Facts) -> Iterator[Finding]:
     """Yield one finding per node and state. A node that publishes no status is reported by other checks."""
-    usage = facts.cluster_usage
-    groups: dict[tuple[str, str], list[int]] = {}
-    for vmid, guest in sorted(usage.guests.items()):
-        if guest.has_failed and usage.is_current(guest.node):
-            groups.setdefault((guest.node, guest.state), []).append(vmid)
+    groups: dict[tuple[NodeName, str], list[int]] = {}
+    for node, usage in facts.usage_by_node.items():
+        for vmid, guest in usage.guests.items() if usage.is_current(node) else ():
+            if guest.node == node and guest.has_failed:
+                groups.setdefault((node, guest.state), []).append(vmid)
     for (node, state), vmids in groups.items():
+        vmids.sort()
         values = {"node": node, "state": state, "n": len(vmids), "guests": abbreviate([*map(str, vmids)], 10)}
         text, fix = (IO_ERROR, RESUME) if state == "io-error" else (FAILED, RESTART)
         yield Finding(
             Severity.BAD,
             text.format(**values),
             fix.format(node=node, vmid=vmids[0]),
-            subject=Subject((NodeName(node),), tuple(vmids)),
+            subject=Subject((node,), tuple(vmids)),
         )
 
 

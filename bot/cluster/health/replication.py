@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from bot.cluster.health.facts import Facts
 from bot.cluster.packages.summaries import abbreviate
@@ -14,6 +14,7 @@ from bot.core.names import NodeName, truncate
 from bot.core.redact import redact
 
 _HOUR_S, _DAY_S = 3600, 86_400
+CATCH_UP_S = 600  # a failed job is retried 5 minutes later, once its target is online (ReplicationState.pm, job_status)
 
 
 @dataclass(frozen=True)
@@ -31,7 +32,11 @@ def check(facts: Facts) -> Iterator[Finding]:
     for source, lag in _lagging_jobs(facts):
         groups.setdefault((source, lag.job.target, bool(lag.state.fail_count)), []).append(lag)
     for (source, target, _), lags in groups.items():
-        yield _finding(source, target, sorted(lags, key=lambda lag: lag.state.last_sync_s))
+        finding = _finding(source, target, sorted(lags, key=lambda lag: lag.state.last_sync_s))
+        has_restarted = any(facts.started_within(node, CATCH_UP_S) for node in (source, target))
+        if has_restarted and finding.level is Severity.WARNING and all(lag.state.fail_count <= 1 for lag in lags):
+            finding = replace(finding, level=Severity.NOTE, fix=CATCHING_UP)
+        yield finding
 
 
 def _lagging_jobs(facts: Facts) -> Iterator[tuple[NodeName, _Lag]]:
@@ -90,6 +95,7 @@ OVERDUE = Text(
     code="replication.overdue",
 )
 CHECK_SCHEDULER = Text("On {source}: pvesr status; systemctl status pvescheduler")
+CATCHING_UP = Text("This is normal after a node restarts: replication should catch up within minutes")
 NEVER = Text("never")
 DAYS_AGO = Text("{n} days ago")
 HOURS_AGO = Text("{n} h ago")

@@ -7,12 +7,12 @@ from dataclasses import dataclass, field
 
 from bot.cluster.health.evidence import log_evidence, with_evidence
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.nodes import LOW_KIB, LOW_PERCENT
+from bot.cluster.health.nodes import LOW_KIB, LOW_PERCENT, STARTUP_S
 from bot.cluster.pve.pools import ThinPool
 from bot.cluster.pve.storages import Storage
 from bot.cluster.pve.usage import StorageUsage
 from bot.core.action import Finding, Severity, Subject
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
 FULL_PERCENT = 99
@@ -72,19 +72,26 @@ def _check_zfs(facts: Facts) -> Iterator[Finding]:
 
 def _check_inactive(facts: Facts) -> Iterator[Finding]:
     """Report each storage or pool once, with all the nodes on which it is inactive."""
-    groups: dict[str, tuple[dict[str, Storage], dict[NodeName, None]]] = {}
+    groups: dict[tuple[str, bool], tuple[dict[str, Storage], dict[NodeName, None]]] = {}
     for node, inactive in facts.inactive_storages.items():
         for id_, storage in inactive.items():
-            storages, nodes = groups.setdefault(_pool_name(storage) or f"storage {id_}", ({}, {}))
+            key = _pool_name(storage) or f"storage {id_}", storage.is_shared and facts.started_within(node, STARTUP_S)
+            storages, nodes = groups.setdefault(key, ({}, {}))
             storages[id_], nodes[node] = storage, None
-    for storages, nodes in groups.values():
+    for (_, is_starting), (storages, nodes) in groups.items():
         (id_, first), has_guests = next(iter(storages.items())), _holds_guests(storages)
         values = {"storage": ", ".join(storages), "node": ", ".join(nodes)}
+        subject = Subject(tuple(nodes), storage=id_)
+        if is_starting:  # the network, Ceph or a guest that serves the storage may still be starting
+            yield Finding(Severity.NOTE, STARTING.format(**values), subject=subject)
+            continue
+        hint = _HINTS.get(first.type, CHECK_SERVER if first.is_shared else CHECK_MOUNT)
+        fix = ACTIVATE.format(node=next(iter(nodes)), hint=hint)
         finding = Finding(
             Severity.BAD if has_guests else Severity.WARNING,
             INACTIVE.format(**values, impact=NO_GUESTS if has_guests else NO_BACKUPS),
-            ACTIVATE.format(node=next(iter(nodes)), hint=_HINTS.get(first.type, CHECK_SERVER if first.is_shared else CHECK_MOUNT)),
-            subject=Subject(tuple(nodes), storage=id_),
+            fix if has_guests else join_texts((fix, DISABLE.format(storage=id_)), ". "),
+            subject=subject,
         )
         logs = facts.storage_logs.by_node
         errors = [log_evidence(node, line) for node in nodes if node in logs and (line := logs[node].last_error(id_))]
@@ -99,7 +106,8 @@ def _check_space(facts: Facts) -> Iterator[Finding]:
             if usage and usage.percent >= LOW_PERCENT and not _is_low_root_disk(facts, node, storage):
                 # Directories on one file system report the same size.
                 name = _pool_name(storage) or (usage.total if storage.type == "dir" else f"storage {id_}")
-                pool = pools.setdefault(("" if storage.is_shared else node, name), _Pool())
+                is_common = storage.is_shared and node not in facts.standalone_hosts
+                pool = pools.setdefault(("" if is_common else node, name), _Pool())
                 pool.storages[id_] = storage
                 pool.nodes[node] = max(usage, pool.nodes.get(node, usage), key=lambda one: one.percent)
     yield from map(_space_finding, pools.values())
@@ -147,6 +155,8 @@ ACTIVATE = Text(
     "On {node}, pvesm status shows the error. {hint}. If a node is not meant to have this storage, restrict its nodes "
     "under Datacenter → Storage"
 )
+DISABLE = Text("If it is switched off on purpose, disable it meanwhile: pvesm set {storage} --disable 1")
+STARTING = Text("Storage {storage} is not active yet on {node}, just after a restart", code="storage.starting")
 CHECK_SERVER = Text("Check the storage server and the network to it")
 CHECK_MOUNT = Text("Check that its disk is present and mounted")
 _HINTS = {

@@ -7,7 +7,6 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import ClassVar, Self
 
-from bot.cluster.pve.guests import Guests
 from bot.cluster.pve.usage import ClusterUsage, parse_node_times
 from bot.core.action import CommandResult, ParseError
 
@@ -16,7 +15,7 @@ from bot.core.action import CommandResult, ParseError
 class NodeMetrics:
     """`updated_s` uses each node's own clock. An entry expires after 5 minutes (pve-cluster 9.1.6, status.c)."""
 
-    ARGV: ClassVar[tuple[str, ...]] = Guests.ARGV
+    ARGV: ClassVar[tuple[str, ...]] = ClusterUsage.ARGV
 
     updated_s: Mapping[str, int]
     asked_at_us: int = 0

@@ -11,38 +11,30 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
-from bot.cluster.parsing.section_config import split_head_output
-from bot.cluster.pve.guests import Guests
+from bot.cluster.parsing.section_config import MAX_FILE_BYTES, split_head_output
 from bot.core.action import CommandResult, ParseError
 
 # QEMU's run states in which a VM is stopped by a fault (qapi/run-state.json). pvestatd publishes the QMP status.
 FAILED_STATES = frozenset({"io-error", "internal-error", "guest-panicked", "watchdog"})
 STALE_S = 60  # pvestatd publishes every 10 s
 _ROUNDS_S = 30
-_FILES = ("/etc/pve/.vmlist", "/etc/pve/.rrd")
+FILES = ("/etc/pve/.vmlist", "/etc/pve/.rrd")
 _ANY, _TIME = r"[^:\n]*", r"(\d{1,15})"
 _NODE = re.compile(rf"^(?:pve2-node|pve-node-[\d.]+)/([^:\n]+):{_ANY}:{_ANY}:{_TIME}:", re.MULTILINE)
 _STORAGE = re.compile(
     rf"^(?:pve2-storage|pve-storage-[\d.]+)/([^/\n]+)/([^:\n]+):{_TIME}:({_ANY}):({_ANY})", re.MULTILINE
 )
-_GUEST = re.compile(
-    rf"^(?:pve2\.3-vm|pve-vm-[\d.]+)/(\d{{1,10}}):{_ANY}:({_ANY}):({_ANY}):(\d*):{_TIME}"
-    rf"(?::{_ANY}:{_ANY}:({_ANY}):({_ANY}))?",
-    re.MULTILINE,
-)
+_GUEST = re.compile(rf"^(?:pve2\.3-vm|pve-vm-[\d.]+)/(\d{{1,10}}):{_ANY}:{_ANY}:({_ANY}):(\d*):{_TIME}", re.MULTILINE)
 
 
 @dataclass(frozen=True)
 class GuestStatus:
-    """One guest. `kind` is "qemu" or "lxc", memory is in bytes, and `state` is "" if none was published."""
+    """One guest. `kind` is "qemu" or "lxc", and `state` is "" if none was published."""
 
     node: str
     kind: str
-    name: str = ""
     state: str = ""
     is_template: bool = False
-    memory: int = 0
-    memory_used: int = 0
 
     @property
     def has_failed(self) -> bool:
@@ -72,7 +64,8 @@ class ClusterUsage:
         offsets_s: Each node's clock minus the bot's, where known.
     """
 
-    ARGV: ClassVar[tuple[str, ...]] = Guests.ARGV
+    # Unlike cat, `head -v` labels each file.
+    ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", str(MAX_FILE_BYTES), *FILES)
 
     updated_s: Mapping[str, int] = field(default_factory=dict)
     guests: Mapping[int, GuestStatus] = field(default_factory=dict)
@@ -82,13 +75,13 @@ class ClusterUsage:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        vmlist, rrd = split_head_output(output, _FILES).values()
+        vmlist, rrd = split_head_output(output, FILES).values()
         # After an upgrade, the old and the new key exist side by side. The newest entry wins.
         storages = {
             (node, id_): StorageUsage(int(at_s), _to_bytes(total), _to_bytes(used))
             for node, id_, at_s, total, used in sorted(_STORAGE.findall(rrd), key=lambda row: int(row[2]))
         }
-        return cls(parse_node_times(rrd), _parse_guests(vmlist, rrd), storages, output.sent_at_us // 1_000_000)
+        return cls(parse_node_times(rrd), parse_guests(vmlist, rrd), storages, output.sent_at_us // 1_000_000)
 
     def is_current(self, node: str) -> bool:
         """Return whether the node's pvestatd is publishing, so that its entries can be trusted."""
@@ -101,13 +94,10 @@ class ClusterUsage:
         if not own or not self.is_current(node):
             return None
         latest_s = max(usage.at_s for usage in own.values())
+        # The node's entry opens a round and the storages close it, so this is a slow round or the first after a pause.
         if self.updated_s[node] - latest_s > STALE_S:
-            return {}
+            return None
         return {id_: usage for id_, usage in own.items() if latest_s - usage.at_s <= _ROUNDS_S}
-
-    def is_active(self, node: str, storage: str) -> bool | None:
-        active = self.active_storages(node)
-        return None if active is None else storage in active
 
 
 def parse_node_times(rrd: str) -> dict[str, int]:
@@ -115,14 +105,15 @@ def parse_node_times(rrd: str) -> dict[str, int]:
     return dict(sorted((node, int(at_s)) for node, at_s in _NODE.findall(rrd)))
 
 
-def _parse_guests(vmlist: str, rrd: str) -> dict[int, GuestStatus]:
+def parse_guests(vmlist: str, rrd: str) -> dict[int, GuestStatus]:
+    """Return every listed guest with its newest status."""
     published = {
-        int(id_): (name, state, template == "1", _to_bytes(memory), _to_bytes(used))
-        for id_, name, state, template, _, memory, used in sorted(_GUEST.findall(rrd), key=lambda row: int(row[4]))
+        int(id_): (state, template == "1")
+        for id_, state, template, _ in sorted(_GUEST.findall(rrd), key=lambda row: int(row[3]))
     }
     try:
         return {
-            int(id_): GuestStatus(str(guest["node"]), str(guest["type"]), *published.get(int(id_), ()))
+            int(id_): GuestStatus(str(guest["node"]), str(guest.get("type", "")), *published.get(int(id_), ()))
             for id_, guest in read_json(vmlist, ".vmlist").get("ids", {}).items()
         }
     except (KeyError, TypeError, AttributeError, ValueError) as error:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
+from functools import cached_property
 from typing import Any
 
 from bot.cluster.conf.model import CorosyncConf, newest_conf
@@ -27,7 +28,7 @@ class ClusterViews:
         """The view of each node whose corosync runs."""
         return {node: quorum.view for node, quorum in self.quorum.by_node.items() if quorum.view}
 
-    @property
+    @cached_property
     def best(self) -> QuorumView | None:
         """The view of the main partition: the quorate one, or else the one with the most votes."""
         return max(self.by_node.values(), key=lambda v: (v.quorate, v.total, len(v.members)), default=None)
@@ -41,7 +42,7 @@ class ClusterViews:
         removed = self.removed_nodes  # a replacement node may have been given the ID of one
         return {n: view for n, view in self.by_node.items() if view.node_id in best.member_ids and n not in removed}
 
-    @property
+    @cached_property
     def removed_nodes(self) -> tuple[NodeName, ...]:
         """The responding nodes that the newest corosync.conf no longer lists, but that still have one of this cluster."""
         file, lists = self.file, self.members.by_node
@@ -64,7 +65,7 @@ class ClusterViews:
         ring = self.ring
         return min(ring, key=lambda node: ring[node].node_id)
 
-    @property
+    @cached_property
     def file(self) -> CorosyncConf | None:
         """The newest corosync.conf that was seen."""
         return newest_conf(self.conf)

@@ -80,9 +80,9 @@ class StepEffects:
         return expected
 
     def _by_disruption(self, issue: HealthIssue) -> bool:
-        """Once its Ceph daemons are back, the node must stay up, however long Ceph takes to recover."""
+        """Once its Ceph daemons are back, the node must stay up, however long Ceph and its storages take."""
         wait = self._ceph_daemons_wait()
-        if wait is not None and self.number > wait:
+        if wait is not None and self.number > wait and issue.kind != "storage":
             return False
         return any(self._by_outage(node, issue) for node in self._step.disrupts)
 

@@ -200,13 +200,16 @@ def _unchecked(facts: Facts) -> Iterator[str]:
     health, cluster = facts.health, facts.views
     ours = {*(cluster.ids or facts.nodes)}
     failed = {topic: {node for fact in reads for node in fact.silent} for topic, reads in facts.reads.items()}
-    no_status = {node for node in ours if not facts.cluster_usage.is_current(node)}
-    has_config = facts.from_member(facts.storages) is not None
+    no_status = ours - {node for node, usage in facts.usage_by_node.items() if usage.is_current(node)}
+    no_config = {node for node in ours if facts.from_member(facts.storages, node) is None}
+    starting = {node for node in ours if facts.started_within(node, nodes.STARTUP_S)}
+    catching_up = {node for node in ours if facts.started_within(node, replication.CATCH_UP_S)}
+    no_jobs = ours if facts.from_member(facts.replication) is None else set()
     blind = {topic: failed[topic] for topic in (*health.reads, "host-keys", "packages")} | {
-        "pools": failed["pools"] if has_config else ours,
-        "storage": ours - facts.active_storages.keys() if has_config else ours,
+        "pools": failed["pools"] | no_config,
+        "storage": (ours - facts.active_storages.keys()) | no_config | starting,
         "guests": no_status,
-        "replication": ours if facts.from_member(facts.replication) is None else failed["replication"] | no_status,
+        "replication": failed["replication"] | no_jobs | no_status | catching_up,
     }
     for topic, unread in blind.items():
         yield from (
@@ -240,7 +243,10 @@ def _distinct_issues(findings: Mapping[str, tuple[Finding, ...]], cluster: Clust
     by_key: dict[str, HealthIssue] = {}
     for line, reported in findings.items():
         for issue in _issues_from(reported, cluster):
-            by_key.setdefault(issue.about, replace(issue, by=line))
+            known = by_key.get(issue.about)
+            # `status` repeats the Problems of the other commands, and `by` decides who may see an issue.
+            if known is None or (known.by == STATUS and known.text.code == issue.text.code):
+                by_key[issue.about] = replace(issue, by=line)
     return tuple(one for one in by_key.values() if by_key.keys().isdisjoint(_explanations(one.about)))
 
 
@@ -267,7 +273,8 @@ def _issues_from(findings: tuple[Finding, ...], cluster: ClusterViews) -> Iterat
         text = without_evidence(finding.text)
         # A job fails once whenever its target reboots, and is retried five minutes later.
         is_first_failure = finding.code == replication.FAILING.code and text.values["failures"] == 1
-        if not kind or finding.level is Severity.NOTE or is_early or is_first_failure:
+        is_minor = finding.level is Severity.NOTE or (is_first_failure and finding.level is not Severity.BAD)
+        if not kind or is_minor or is_early:
             continue
         fix = freeze_text(finding.fix) if finding.fix else None
         for words in _key_words(finding, names, cluster):

@@ -294,8 +294,5 @@ def test_recorded_usage(name, now_s):
     usage = ClusterUsage.parse(CommandResult("pve01", 0, stdout, sent_at_us=now_s * 1_000_000))
     assert [sorted(usage.active_storages(node)) for node in NODES] == [["local", "san"]] * 3
     assert int(usage.storages["pve03", "san"].percent) == 10
-    assert [(guest.state, guest.memory) for guest in usage.guests.values()] == [
-        ("running", 128 << 20),
-        ("stopped", 64 << 20),
-    ]
-    assert replace(usage, asked_at_s=now_s + 100).is_active("pve01", "san") is None
+    assert [guest.state for guest in usage.guests.values()] == ["running", "stopped"]
+    assert replace(usage, asked_at_s=now_s + 100).active_storages("pve01") is None

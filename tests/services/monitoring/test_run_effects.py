@@ -96,6 +96,13 @@ def test_a_whole_run_raises_no_alert(engine, line):
     assert run.seen >= {f"off {node}", "margin", "ceph OSD_FLAGS", *CEPH_OUTAGE}
 
 
+@pytest.mark.parametrize(("about", "is_excused"), [("storage pve03 rbd", True), ("storage pve02 rbd", False)])
+def test_the_storages_of_the_node_are_excused_while_the_run_waits_for_them(update_plan, about, is_excused):
+    number = next(n for n, step in enumerate(update_plan.steps) if "wait-storages" in step.argv)
+    issue = HealthIssue(about, Severity.BAD, verbatim(about))
+    assert StepEffects(update_plan, number, HealthSnapshot(0, {}, (issue,))).explains(issue) is is_excused
+
+
 def test_a_second_node_and_lost_quorum_are_reported(run):
     run.skip_to("wait-boot")
     run.cluster.power("pve03", "off")
