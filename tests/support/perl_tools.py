@@ -31,7 +31,9 @@ def count_starts(call: RemoteCommand, answer: CommandResult | NodeUnreachableErr
     """Count every start in the command's text, even one behind a condition. Raise `ValueError` for an unknown loop."""
     match call.argv:
         case ("sh" | "bash", "-c", _, "move-conditions", *_):
-            guests = len(re.findall("(?m)^guest ", answer.stdout)) if isinstance(answer, CommandResult) else 0
+            # Only a guest for which pvesh ran has an exit code.
+            output = answer.stdout if isinstance(answer, CommandResult) else ""
+            guests = len(re.findall(r"(?m)^guest \w+ \d+ \d+$", output))
             return Starts(guests, ceil(guests / _GUESTS_AT_ONCE))
         case ("sh" | "bash", "-c", script, *_):
             code = re.sub(r"(?m)^\s*#.*", "", script)
