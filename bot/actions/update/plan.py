@@ -49,7 +49,7 @@ def _check(args: Args, facts: Facts) -> list[Finding]:
         found.append(Finding(Severity.NOTE, PACKAGES.format(n=packages.count, names=names)))
     if run.installation and run.goes_down and not run.reboots:
         changes = facts.upgrade.by_node[args.node].changes
-        risky = [one.name for one in changes if restarts.restarts_cluster([one]) or restarts.restarts_network([one])]
+        risky = [one.name for one in changes if restarts.may_disconnect([one])]
         found.append(Finding(Severity.NOTE, MAY_INTERRUPT.format(node=args.node, names=abbreviate(risky))))
     if any(finding.code in _NO_MARGIN for finding in found):
         found += _offer_no_reboot(args, facts)

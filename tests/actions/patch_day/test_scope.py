@@ -8,6 +8,7 @@ from bot.cluster.operations.reboot import phases, restarts
 from bot.cluster.operations.reboot.facts import RECORD_KEY
 from bot.cluster.packages.transaction import PackageChange
 from bot.cluster.pve.run_record import RunRecord
+from bot.commands.plan_summary import describe_quorum
 from bot.core.action import Severity
 from bot.demo.cluster.model import packages
 from bot.demo.cluster.simulated import pve_prod
@@ -45,9 +46,10 @@ def drains(plan):
     ("names", "expected"),
     [
         ("tzdata ca-certificates libssl3t64 libcurl3t64-gnutls vim-tiny pve-docs zlib1g:i386", (False, False, False)),
+        ("libnss3 samba-libs libsmbclient0 libunbound8 python3-cryptography", (False, False, False)),
         ("pve-qemu-kvm pve-manager lxc-pve lxcfs zfsutils-linux open-iscsi libc6 vendor-agent", (True, False, False)),
         ("corosync corosync-qdevice libknet1t64 libqb100 pve-cluster", (True, True, False)),
-        ("openvswitch-switch ifupdown2 frr", (True, False, True)),
+        ("openvswitch-switch ifupdown2 frr wireguard-tools bird2 tinc libreswan", (True, False, True)),
     ],
 )
 def test_classification(names, expected):
@@ -68,7 +70,9 @@ def test_tzdata_is_installed_under_running_guests(publish):
     assert "update.in-place" in codes(plan)
     assert not drains(plan)
     assert not any(step.disrupts for step in plan.steps)
-    assert day.run("update pve02").level is Severity.GOOD
+    report = day.run("update pve02")
+    assert (report.level, report.asks) == (Severity.GOOD, ("update pve03",))
+    assert "back in service" not in report.headline.render("en")
     assert day.service_state() == initial
     assert "tzdata" in day.cluster.situation.packages_of("pve02").updated
 
@@ -101,7 +105,28 @@ def test_two_nodes_install_without_the_reboot():
     assert day.blockers("update pve01") == ["maintenance.quorum-at-risk"]
     [ask] = [finding.ask for finding in day.ask("update pve01").report.findings if finding.ask]
     assert ask == "update pve01 --no-reboot"
-    assert day.run(ask).level is Severity.GOOD
+    first = day.run(ask)
+    assert (first.level, first.asks) == (Severity.GOOD, ("update pve02 --no-reboot",))
+    last = day.run(first.asks[0])
+    assert (last.level, last.asks, last.data["nodes_done"]) == (Severity.GOOD, (), [])
+
+
+@pytest.mark.parametrize(("name", "asks"), [("qemu-server", ("update pve02",)), ("corosync", ())])
+def test_two_nodes_are_offered_only_what_quorum_allows(publish, name, asks):
+    day = publish(cluster(nodes=NODES[:2]), "tzdata", name)
+    day.change_packages("pve01", updated=frozenset({"pve-manager", name}))
+    report = day.run("update pve01")
+    assert (report.level, report.asks) == (Severity.GOOD, asks)
+
+
+def test_a_stopped_update_in_place_is_finished_or_undone(publish):
+    day = publish(PatchDay(), "tzdata")
+    initial, report = day.service_state(), day.run("update pve02", stop_at(phases.INSTALL))
+    assert report.asks == ("update pve02", "return pve02")
+    for ask in report.asks:
+        other = day.copy()
+        assert other.run(ask).level is Severity.GOOD, other.output
+        assert other.service_state() == initial
 
 
 @pytest.mark.parametrize("name", ["corosync", "pve-cluster", "ifupdown2"])
@@ -130,6 +155,20 @@ def test_a_node_is_updated_while_another_is_off(ceph):
     assert ("ceph.stop-degraded" in found) == bool(ceph)
     report = day.run("update pve01")
     assert (report.level, report.asks) == (Severity.GOOD, ("update pve02",)), day.output
+
+
+def test_a_stopped_run_with_ha_is_finished_or_undone_while_a_member_is_off():
+    day = cluster(nodes=FIVE)
+    day.run("ha add 100")
+    day.cluster.power("pve05", "off")
+    initial, plan = day.service_state(), day.plan("reboot pve01")
+    assert "Tolerates no more failures" in describe_quorum(plan.before, plan.after).render("en")
+    report = day.run("reboot pve01", stop_at(phases.RECOVER))
+    assert report.asks == ("reboot pve01", "return pve01")
+    for ask in report.asks:
+        other = day.copy()
+        assert other.run(ask).level is Severity.GOOD, other.output
+        assert other.service_state() == initial
 
 
 def test_the_demo_can_be_updated_as_it_starts():

@@ -109,6 +109,12 @@ def predict_votes(node: NodeName, facts: Facts) -> tuple[Votes | None, Votes | N
     return (as_votes(best), votes_without(facts.views, node)) if best and facts.peers(node) else (None, None)
 
 
+def has_margin(node: NodeName, facts: Facts) -> bool:
+    """Return whether the votes allow the node to go down."""
+    best = facts.views.best
+    return best is None or not any(finding.blocks for finding in _check_margin(node, best, facts))
+
+
 def check(node: NodeName, facts: Facts, *, reboots: bool = True, goes_down: bool = True) -> list[Finding]:
     """Check that the node may be taken out of service.
 

@@ -89,7 +89,7 @@ class NodeRun:
     @property
     def goes_down(self) -> bool:
         """Whether the node may leave the cluster for a while."""
-        return self._interrupts_ceph or restarts.restarts_cluster(self._package_changes)
+        return self.reboots or restarts.may_disconnect(self._package_changes)
 
     @property
     def drains(self) -> bool:

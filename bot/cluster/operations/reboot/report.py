@@ -8,10 +8,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from bot.cluster.operations.maintenance.impact import format_list
+from bot.cluster.operations.reboot import gates, restarts
 from bot.cluster.operations.reboot.facts import Facts
 from bot.cluster.operations.reboot.guests.steps import label
 from bot.cluster.operations.reboot.leftovers import CHECK_CONSOLE, NOT_RUNNING, OFFLINE, RECORDS_UNKNOWN, Leftovers
-from bot.cluster.packages.overview import describe_node, is_reboot_due, next_request, pending_count
+from bot.cluster.packages.overview import describe_node, is_reboot_due, next_boot, next_request, pending_count
 from bot.cluster.pve.run_record import RunRecord
 from bot.core.action import Finding, Json, Report, Severity, Table
 from bot.core.i18n import Text, UserError
@@ -36,7 +37,8 @@ def result(left: Leftovers, before: Facts, packages: Sequence[Finding] = (), *, 
     else:
         level, headline = Severity.GOOD, REBOOTED if left.has_rebooted else IN_SERVICE
     notes = [*_note_maintenance(left)]
-    if notes and level is Severity.GOOD:
+    stayed_in_service = left.record.kept and not (left.record.moved or left.record.stopped or left.record.reboots)
+    if (notes or stayed_in_service) and level is Severity.GOOD:
         headline = DONE
     upcoming = _next_request(node, facts) if level is Severity.GOOD and not (notes or is_undo) else ""
     advice = [NEXT.format(line=upcoming)] if upcoming else []
@@ -162,7 +164,17 @@ def _next_request(node: NodeName, facts: Facts) -> str:
     online = (other for other in _nodes(facts) if Leftovers(other, facts, RunRecord()).is_online)
     in_turn = sorted(online, key=lambda other: other <= node)
     unfinished = [f"return {other}" for other in in_turn if facts.record_of(other)]
-    return next(filter(None, (*unfinished, *(next_request(facts, other) for other in in_turn))), "")
+    return next(filter(None, (*unfinished, *(_possible_request(other, facts) for other in in_turn))), "")
+
+
+def _possible_request(node: NodeName, facts: Facts) -> str:
+    """Return what the node needs next. If quorum depends on it, that excludes anything that takes it down."""
+    request = next_request(facts, node)
+    if request not in {f"update {node}", f"reboot {node}"} or gates.has_margin(node, facts):
+        return request
+    if request == f"reboot {node}" or restarts.may_disconnect(facts.upgrade.by_node[node].changes):
+        return ""
+    return f"{request} --no-reboot" if next_boot(facts, node).reboots else request
 
 
 def _finished_nodes(facts: Facts) -> list[NodeName]:

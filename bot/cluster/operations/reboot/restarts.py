@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 from bot.cluster.packages.transaction import PackageChange
 
@@ -17,9 +17,10 @@ def _pattern(names: str) -> re.Pattern[str]:
 _CLUSTER = _pattern(r"""
     corosync(-qdevice)? pve-cluster libcorosync-.* lib(cfg|cmap|cpg|knet|nozzle|qb|quorum|votequorum)\d.*
 """)
-# Cluster and Ceph traffic may also be routed by FRR or pass through a tunnel.
+# Cluster and Ceph traffic may also be routed dynamically or pass through a tunnel.
 _NETWORK = _pattern(r"""
-    ifupdown.* openvswitch-.* frr(-.*)? network-manager netplan\.io openvpn strongswan.* tailscale zerotier-one
+    ifupdown.* openvswitch-.* frr(-.*)? bird\d? network-manager netplan\.io
+    wireguard-tools openvpn strongswan.* libreswan tinc netbird tailscale zerotier-one
 """)
 # Data, tools and general-purpose libraries. None restarts a service that guests, storage or the cluster depend on.
 _UNDER_GUESTS = _pattern(r"""
@@ -33,6 +34,8 @@ _UNDER_GUESTS = _pattern(r"""
     gnupg(-.*)? gpg(v|sm|conf|-.*)? dirmngr krb5-locales lib(gssapi-krb5-|krb5-|krb5support|k5crypto)\d+ libtasn1-\d+
     libexpat1 libxml2 libxslt1\.1 libsqlite3-0 sqlite3 libicu\d+ libpng\d.* libtiff\d+ libfreetype6 libglib2\.0-.*
     libnghttp2-\d+ libpcre2-.* (lib)?python3(\.\d+)?(-minimal|-stdlib)? python3-(requests|urllib3|idna|jinja2)
+    python3-cryptography libnss3 libgcrypt20 libunbound8 libcap2 libcups2.* libjpeg62-turbo libwebp\d+ libgdk-pixbuf.*
+    libgstreamer.* smbclient samba-(common|libs) libsmbclient0? libwbclient0 libldb2 linux-libc-dev iputils-ping net-tools
     postfix rsyslog logrotate smartmontools
 """)
 
@@ -44,6 +47,11 @@ def restarts_network(changes: Iterable[PackageChange]) -> bool:
 def restarts_cluster(changes: Iterable[PackageChange]) -> bool:
     """Return whether corosync or pmxcfs may restart."""
     return any(_CLUSTER.fullmatch(change.name) for change in changes)
+
+
+def may_disconnect(changes: Sequence[PackageChange]) -> bool:
+    """Return whether the node may leave the cluster for a while."""
+    return restarts_cluster(changes) or restarts_network(changes)
 
 
 def needs_drain(changes: Iterable[PackageChange]) -> bool:
