@@ -9,7 +9,7 @@ from bot.cluster.operations.reboot import gates, phases, record, report
 from bot.cluster.operations.reboot.facts import RECORD_KEY, Facts, followup_facts
 from bot.cluster.operations.reboot.leftovers import Leftovers, check_node, format_ids
 from bot.cluster.operations.reboot.phases import in_phase
-from bot.cluster.operations.reboot.plan import UNDO_RETURN
+from bot.cluster.operations.reboot.plan import UNDO_RETURN, UNDO_SINGLE_NODE
 from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.run_record import RunRecord
 from bot.cluster.pveceph.health import check_health
@@ -141,7 +141,7 @@ def _summarize(args: Args, facts: Facts) -> Text:
 
 
 def _describe_undo(args: Args, facts: Facts) -> Text:
-    return UNDO_STANDALONE if facts.views.is_unjoined(args.node) else UNDO_RETURN.format(node=args.node)
+    return UNDO_RETURN.format(node=args.node) if facts.peers(args.node) else UNDO_SINGLE_NODE
 
 
 def _predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
@@ -186,7 +186,6 @@ NAME_GUESTS = Text("After `evacuate`, name the guests with --guests. To end main
 NO_SUCH_GUESTS = Text("No such guests in this cluster: {guests}", code="return.no-such-guests")
 NOT_LISTED = Text("--skip lists guests that this request would not restore: {guests}", code="return.skip-unknown")
 CAN_SKIP = Text("The node can return to service without these guests", code="return.skip-possible")
-UNDO_STANDALONE = Text("Shut the guests down in Proxmox VE")
 ALREADY_BACK = Text("These guests are already on {node}", code="return.already-back")
 NONE_CAN_RETURN = Text("None of these guests can return to {node} now", code="return.none-can-return")
 OMITTED = Text(

@@ -28,12 +28,12 @@ def guard_lines(node: NodeName, facts: Facts) -> tuple[str, ...]:
 
 def set_noout(node: NodeName, facts: Facts, osds: Collection[int]) -> tuple[Step, ...]:
     """Flag single OSDs, which leaves the cluster-wide flag and other nodes alone."""
-    return _change_flag(facts.executor(node), SET_NOOUT.format(node=node), "set-group", osds)
+    return _change_flag(_host(node, facts), SET_NOOUT.format(node=node), "set-group", osds)
 
 
 def unset_noout(node: NodeName, facts: Facts, osds: Collection[int]) -> tuple[Step, ...]:
     """Clear the flag. This also succeeds for OSDs that do not have it."""
-    return _change_flag(facts.executor(node), UNSET_NOOUT.format(node=node), "unset-group", osds)
+    return _change_flag(_host(node, facts), UNSET_NOOUT.format(node=node), "unset-group", osds)
 
 
 def wait_for_daemons(node: NodeName, facts: Facts, minutes: int = 10) -> tuple[Step, ...]:
@@ -46,8 +46,13 @@ def wait_for_clean(node: NodeName, facts: Facts, minutes: int = 30) -> tuple[Ste
     return _wait(node, facts, CLEAN, (scripts.CLEAN, "ceph-clean", *facts.offline), minutes) if facts.osds else ()
 
 
+def _host(node: NodeName, facts: Facts) -> NodeName:
+    """Return where a step runs. A failed read, as just after a boot, does not change that, so the plan stays valid."""
+    return facts.executor(node) if node in facts.status.by_node else node
+
+
 def _wait(node: NodeName, facts: Facts, title: Text, probe: tuple[str, ...], minutes: int) -> tuple[Step, ...]:
-    step = Step(facts.executor(node), title, ("sh", "-c", *probe), timeout_s=minutes * 60, wait=True)
+    step = Step(_host(node, facts), title, ("sh", "-c", *probe), timeout_s=minutes * 60, wait=True)
     return (step,) if facts.daemons else ()
 
 

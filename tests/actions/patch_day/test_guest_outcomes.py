@@ -6,6 +6,7 @@ from dataclasses import replace
 import pytest
 
 from bot.cluster.ha.balancer import LoadBalancer
+from bot.cluster.ha.status import Ha
 from bot.cluster.operations.reboot import phases
 from bot.cluster.operations.reboot.guests import scripts
 from bot.cluster.operations.reboot.record import write_step
@@ -14,6 +15,7 @@ from bot.cluster.pve.onboot import Startup
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.run_record import RunRecord
 from bot.cluster.pve.storages import Storages
+from bot.cluster.pveceph.health import CephStatus
 from bot.commands.planner import stale_reason
 from bot.core.action import Severity
 from bot.demo.cluster.model import pmxcfs
@@ -221,6 +223,44 @@ def test_a_resumed_run_is_not_superseded_by_recovery(line):
     for power in ("off", "on"):
         day.cluster.power("pve02", power)
     assert "the node has rebooted" in why().render("en")
+
+
+@pytest.mark.parametrize("line", ["reboot pve02", "return pve02"])
+def test_a_ceph_read_that_works_again_does_not_supersede_a_resumed_run(line):
+    day = with_ha_and_ceph()
+    day.run("reboot pve02", stop_at(phases.RECOVER))
+    recover = rewrite(day, CephStatus.ARGV, lambda node, text: "{" if node == "pve02" else text)
+    why = staleness(day, line)
+    recover()
+    assert why() is None
+
+
+def test_an_update_in_place_never_starts_a_vm_that_only_a_backup_had_started():
+    day = needs_only_openssl()
+    end_backup = edit_rows(day, lambda _node, row: row | {"status": "prelaunch"} if row.get("vmid") == 101 else row)
+    why, plan = staleness(day, "update pve01"), day.plan("update pve01")
+    end_backup()
+    assert RunRecord.from_json("pve01", plan.rests_on["run_record"]).kept == (100, 102)
+    assert why() is None
+
+
+@pytest.mark.parametrize("line", [REBOOT, UNDO])
+def test_a_guest_in_ha_error_keeps_the_run_unfinished_unless_it_is_skipped(line):
+    day = PatchDay()
+    day.run("ha add 100")
+    day.run(REBOOT, stop_at(phases.RETURN))
+    day.run("ha set 100 stopped")
+    clear_error = rewrite(day, Ha.ARGV, lambda _node, text: text.replace('"stopped"', '"error"'))
+    plan, skipping = day.plan(line), day.plan(f"{UNDO} --skip 100")
+    assert "guests.ha-error" in codes(plan) - codes(skipping)
+    assert plan.steps[-2].argv[3:] == (scripts.STARTED_NAME, "vm:100")
+    assert not any("vm:100" in step.argv for step in (*plan.steps[:-2], *skipping.steps))
+    report = day.run(line, lambda step: "stop" if step == plan.steps[-2] else None)
+    assert (guest(day, 102), report.data["left"]["shut_down"]) == (("pve01", True), [100])
+    assert day.blockers("update pve02") == ["reboot.other-unfinished"]
+    clear_error()
+    assert day.run(line).level is Severity.GOOD, day.output
+    assert guest(day, 100) == ("pve01", True)
 
 
 def test_a_member_that_comes_back_does_not_supersede_a_return():

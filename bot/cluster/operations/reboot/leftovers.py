@@ -65,7 +65,9 @@ class Leftovers:
 
     @property
     def running_here(self) -> tuple[int, ...]:
-        return tuple(guest.id for guest in self.displaced.facts.inventory.on(self.node) if guest.is_running)
+        """Leave out a stopped VM that a backup has started in `prelaunch` (qemu-server 9.2.6, VZDump/QemuServer.pm)."""
+        here = self.displaced.facts.inventory.on(self.node)
+        return tuple(guest.id for guest in here if guest.is_running and guest.status != "prelaunch")
 
     def recovery_steps(self, minutes: int | None = None) -> tuple[Step, ...]:
         """Return the waits of a resumed run, which are the same however far the node has recovered."""

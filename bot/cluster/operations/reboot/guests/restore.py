@@ -186,11 +186,15 @@ class Restore:
     def _restarting(self) -> list[Resource]:
         """The guests that an earlier run meant to keep running, and that are started if they have stopped."""
         skipped = {vmid for vmid, why in self._stranded.items() if why is not BARRED}
-        if (
-            self._evacuation.ha.disarm
-        ):  # HA would start none of its guests, so only those that moved are worth a refusal
+        # A disarmed HA would start none of its guests, so only those that moved are worth a refusal.
+        if self._evacuation.ha.disarm:
             skipped.update(guest.id for guest in self._find(set(self.ran) - set(self.moved)) if self.facts.is_ha(guest))
         return self._find(set(self.ran).difference(skipped, self.stopped)) if self.is_recorded else []
+
+    @property
+    def _in_error(self) -> list[Resource]:
+        """The recorded guests that are down and that HA has given up on. They keep the run unfinished."""
+        return self._find([vmid for vmid in self.down if self.is_recorded and self._stranded.get(vmid) is IN_ERROR])
 
     def check(self) -> list[Finding]:
         """Check what earlier runs left. The drain checks its own guests."""
@@ -201,7 +205,8 @@ class Restore:
         found = [
             *self._check_ha(away),
             *self._check_protected(away),
-            *self.warn_stranded(),
+            *self.warn_stranded(without=[guest.id for guest in self._in_error]),
+            *self._warn_in_error(),
             *self._check_fit(away),
             *self._warn_older(),
         ]
@@ -236,6 +241,12 @@ class Restore:
         away = [guest.id for guest in guests if guest.id in self.away]
         fix = LATER.format(line=plan.return_command(self.node, away)) if away else SEE_HA
         yield Finding(Severity.WARNING, STRANDED.format(guests=join_texts(found, ", ")), fix)
+
+    def _warn_in_error(self) -> Iterator[Finding]:
+        if guests := self._in_error:
+            ids = ",".join(str(guest.id) for guest in guests)
+            fix = CLEAR_ERROR.format(sid=service_id(guests[0]), ids=ids, node=self.node)
+            yield Finding(Severity.WARNING, STAYS_UNFINISHED.format(guests=format_list(steps.labels(guests))), fix)
 
     def _check_fit(self, away: Sequence[Resource]) -> list[Finding]:
         ids = [guest.id for guest in away]
@@ -356,6 +367,8 @@ class Restore:
             yield steps.ha_start_wait(self.node, [*map(service_id, managed)], self._wait_s)
         if local := self._find({*self.kept, *(guest.id for guest in guests if guest not in managed)}):
             yield steps.running_check(self.node, local, self._wait_s)
+        if self._in_error:
+            yield steps.ha_start_wait(self.node, [*map(service_id, self._in_error)], self._wait_s)
 
     def _leave_steps(self, managed: Sequence[Resource]) -> Iterator[Step]:
         if self._leaves:
@@ -392,6 +405,14 @@ class Restore:
 
 STRANDED = Text("These guests cannot be restored now and are skipped: {guests}", code="guests.return-skipped")
 RESTARTS = Text("These guests ran before and are stopped now. They are started again: {guests}", code="guests.restart")
+STAYS_UNFINISHED = Text(
+    "These guests are down in HA's error state. The rest is restored, but the run stays unfinished: {guests}",
+    code="guests.ha-error",
+)
+CLEAR_ERROR = Text(
+    "Fix the cause, clear each error on a node as in `ha-manager set {sid} --state disabled`, and repeat. "
+    "To go on without them, add `--skip {ids}` to `return {node}`"
+)
 SEE_HA = Text("Check /pve-cluster ha status")
 LATER = Text("Once that is fixed: /pve-cluster {line}")
 UNREACHABLE = Text("no status from {node}")
