@@ -33,7 +33,7 @@ class ZfsPools:
         errors = [line for line in output.stderr.splitlines() if "No such file or directory" not in line]
         if output.exit > 2 or errors or output.truncated:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        return cls(dict(_match(_STATE, line).group(1, 2) for line in output.stdout.splitlines()))
+        return cls({row[1]: row[2] for row in (_match(_STATE, line) for line in output.stdout.splitlines())})
 
 
 @dataclass(frozen=True)

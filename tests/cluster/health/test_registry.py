@@ -10,6 +10,7 @@ from bot.actions import status
 from bot.cluster.health import overview, registry
 from bot.cluster.health.coverage import CHECKS as TOPICS
 from bot.cluster.health.facts import Facts, quick_followups
+from bot.cluster.packages.last_install import LastInstall
 from bot.cluster.pve.replication import ReplicationJob
 from bot.cluster.pve.usage import ClusterUsage
 from bot.commands.gather import FactCollector
@@ -226,6 +227,23 @@ def test_a_half_configured_package_is_a_problem(line):
     )
     finding = run(nodes, line).finding("packages.unfinished")
     assert (finding.level, finding.blocks, finding.ask) == (BAD, False, "updates repair pve02")
+
+
+def test_a_failed_installation_is_shown_with_its_cause():
+    log = (Path(__file__).parents[2] / "data" / "apt" / "kernel-hook-fails.txt").read_text(encoding="utf-8")
+
+    class Nodes(HealthyNodes):
+        def _answer(self, call):
+            if call.argv == LastInstall.ARGV:
+                return CommandResult(call.node, 0, f"@errors\n{log}\n@hook\n@configs\n@marker\n@end\n")
+            return super()._answer(call)
+
+    nodes, broken = Nodes(), frozenset({"openssl"})
+    nodes.cluster.change(
+        lambda now: replace(now, packages=(("pve02", NodePackages(updated=broken, unfinished=broken)),))
+    )
+    finding = run(nodes, "diagnose").finding("packages.unfinished")
+    assert "module build" in finding.text.render("en")
 
 
 @pytest.mark.parametrize(("version", "is_mixed"), [("8.4.21", True), ("9.2.11", False)])
