@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import ClassVar, Self
 
@@ -23,7 +23,7 @@ _LIVE_ONLY = frozenset({"amd-sev", "intel-tdx"})
 # Made at each boot, whatever the hardware (kmod static-nodes).
 _UNIVERSAL_DEVICES = frozenset({"/dev/net/tun", "/dev/fuse"})
 # local-lvm:base-9-disk-0/vm-100-disk-0, local:9/base-9-disk-0.qcow2/100/vm-100-disk-0.qcow2 (Storage, parse_volname)
-_BASE = re.compile(r"([^:]+:(?:\d+/)?base-\d+-[^/]+)/(?:\d+/)?[^/]+")
+_BASE = re.compile(r"([^:]+:(?:\d+/)?base(?:vol)?-\d+-[^/]+)/(?:\d+/)?[^/]+")
 _CLOUDINIT = re.compile(r"vm-\d+-cloudinit")
 _SIZE = re.compile(r"(\d{1,15}(?:\.\d+)?)([KMGT]?)")
 _UNALLOCATED = re.compile(r"[^:]+:[\d.]+")  # a pending mount point such as local-lvm:8
@@ -40,7 +40,8 @@ class Disk:
         volume: A volume ID such as `local-lvm:vm-101-disk-0`.
         size: In bytes; 0 if unknown.
         cdrom_snapshots: For a CD image, the snapshots in which it is inserted.
-        is_shared: Whether the drive itself is marked as available on every node.
+        is_shared: Whether it is a host path marked as available on every node. A migration ignores that mark on
+            the volumes of a storage (QemuMigrate.pm: scan_local_volumes; LXC/Migrate.pm).
         discards: Whether the drive has `discard=on`.
     """
 
@@ -155,7 +156,9 @@ def parse_needs(kind: str, lines: Sequence[str]) -> GuestNeeds:
         has_firewall=any(nic.get("firewall") in _TRUE for nic in nics),
         memory=_number(_main(now.get("memory", ""), "current"), 0) * 1024**2,
     )
-    return _with_container_paths(needs, now) if kind == LXC else _with_vm_hardware(needs, now)
+    if kind == LXC:
+        return _with_container_paths(needs, now)
+    return _with_vm_hardware(needs, now, _local_paths((key, value) for _, key, value in entries))
 
 
 def _entries(lines: Sequence[str]) -> Iterator[tuple[str, str, str]]:
@@ -197,35 +200,36 @@ def _disk(value: str, *, is_attached: bool) -> Disk:
         is_cdrom=(options.get("media") == "cdrom" or volume == "cdrom") and not _CLOUDINIT.search(volume),
         replicate=options.get("replicate", "1") in _TRUE,
         is_attached=is_attached,
-        is_shared=options.get("shared") in _TRUE,
+        is_shared=volume.startswith("/") and options.get("shared") in _TRUE,
         discards=options.get("discard") == "on",
     )
 
 
-def _local_paths(now: Mapping[str, str]) -> tuple[str, ...]:
+def _local_paths(entries: Iterable[tuple[str, str]]) -> tuple[str, ...]:
     """Name the disks and mount points that are host paths and not marked as shared."""
-    disks = {key: _disk(value, is_attached=True) for key, value in now.items() if _VOLUME_KEY.fullmatch(key)}
-    return tuple(
+    paths = ((key, value) for key, value in entries if "/" in value and _VOLUME_KEY.fullmatch(key))
+    disks = [(key, _disk(value, is_attached=True)) for key, value in paths]
+    shared = {disk.volume for _, disk in disks if disk.is_shared}
+    local = (
         f"{key} ({disk.volume})"
-        for key, disk in disks.items()
-        if disk.volume.startswith("/") and not disk.is_shared and not disk.is_cdrom
+        for key, disk in disks
+        if disk.volume.startswith("/") and disk.volume not in shared and not disk.is_cdrom
     )
+    return tuple(dict.fromkeys(local))
 
 
 def _with_container_paths(needs: GuestNeeds, now: Mapping[str, str]) -> GuestNeeds:
     paths = (_main(value, "path") for key, value in now.items() if re.fullmatch(r"dev\d+", key))
     wants = tuple(path for path in paths if path not in _UNIVERSAL_DEVICES)
-    # `shared` has no effect on a container's storage volumes (pve-container 6.1.10, LXC/Migrate.pm).
-    disks = tuple(replace(disk, is_shared=False) for disk in needs.disks)
-    return replace(needs, disks=disks, mounts=_local_paths(now), wants=wants)
+    return replace(needs, mounts=_local_paths(now.items()), wants=wants)
 
 
-def _with_vm_hardware(needs: GuestNeeds, now: Mapping[str, str]) -> GuestNeeds:
+def _with_vm_hardware(needs: GuestNeeds, now: Mapping[str, str], paths: Sequence[str]) -> GuestNeeds:
     devices = {key: value for key, value in now.items() if _DEVICE_KEY.fullmatch(key) and not _is_emulated(key, value)}
     mappings = {key: mapping for key, value in devices.items() if (mapping := _mapping(key, value))}
     return replace(
         needs,
-        devices=(*sorted(devices.keys() - mappings.keys() - _LIVE_ONLY), *_local_paths(now)),
+        devices=(*sorted(devices.keys() - mappings.keys() - _LIVE_ONLY), *paths),
         live_devices=tuple(sorted(_LIVE_ONLY.intersection(devices))),
         mappings=mappings,
         cpu=_main(now.get("cpu", ""), "cputype"),

@@ -58,14 +58,16 @@ _RANGE_SCRIPT = SCRIPT.replace(
     _ID_LINE, _ID_LINE + '  [ "${id%.conf}" -ge "$2" ] && [ "${id%.conf}" -lt "$3" ] || continue\n'
 )
 NOT_ASKED, RUNS = "-", "runs"
-_HAS_DEVICES = "^((hostpci|usb|virtiofs)[0-9]+:|vga:.*clipboard=vnc)"
+_HAS_DEVICES = "^(hostpci|usb|virtiofs)[0-9]+:"
+_HAS_CLIPBOARD = "^vga:.*clipboard=vnc"
 # The API derives nearly all of its answer from files that the placement model reads too. So this variant asks only
 # about VMs with devices, where the rules change between versions, and only about as many as can be asked at once.
+# The VNC clipboard is always asked about: it depends on the machine version of the running VM, which no file shows.
 # A VM's PID file shows a start that pvestatd has not published yet.
 _QUICK_SCRIPT = f"""\
 {SCRIPT.partition("count=0")[0]}\
 runs() {{ read -r pid <"/run/qemu-server/$1.pid" && grep -qzx "$1" "/proc/$pid/cmdline"; }} 2>/dev/null
-count=0 asked=0
+count=0 asked=0 doubt='{_HAS_DEVICES}|{_HAS_CLIPBOARD}'
 for file in qemu-server/*.conf lxc/*.conf; do
   [ -e "$file" ] || continue
   id=${{file##*/}}
@@ -73,9 +75,11 @@ for file in qemu-server/*.conf lxc/*.conf; do
   count=$((count + 1))
   if [ "${{file%%/*}}" = {LXC} ]; then
     echo "guest {LXC} $id {NOT_ASKED}"
-  elif [ "$asked" -lt {CONCURRENCY} ] && grep -qE '{_HAS_DEVICES}' "$file"; then
+  elif grep -qE "$doubt" "$file"; then
+    [ $((asked % {CONCURRENCY})) -ne 0 ] || wait
     one {QEMU} "$id" "$file" &
     asked=$((asked + 1))
+    [ "$asked" -lt {CONCURRENCY} ] || doubt='{_HAS_CLIPBOARD}'
   elif runs "$id"; then
     echo "guest {QEMU} $id {RUNS}"
   else
@@ -151,7 +155,7 @@ class MoveConditions:
         """
         ids = [guest.id for guest in (facts.resources.any or Resources()).on(node)]
         if node in facts.placement.configs.by_node:
-            quick = RemoteCommand(node, ("sh", "-c", _QUICK_SCRIPT, "move-conditions", node), PER_GUEST_S * CONCURRENCY)
+            quick = RemoteCommand(node, ("sh", "-c", _QUICK_SCRIPT, "move-conditions", node), PER_GUEST_S * BATCH_SIZE)
             return [(quick, CHECKING.format(node=node, done=0, total=len(ids)))]
         bounds = [0, *ids[BATCH_SIZE::BATCH_SIZE], _END_OF_IDS]
         ranges = [("sh", "-c", _RANGE_SCRIPT, "move-conditions", node, *map(str, pair)) for pair in pairwise(bounds)]
