@@ -1,7 +1,7 @@
 """Assign guests to targets: largest first, each to the node with the most uncommitted memory.
 
 Configured memory decides, because actual usage changes constantly and the plan must stay as approved. Usage only
-matters where it would get the plan refused or warned of.
+matters where it would get the plan refused.
 """
 
 from __future__ import annotations
@@ -160,7 +160,6 @@ class Placement:
             intake.expected_memory > intake.free_memory,
             len(risks - {OLDER_TARGET.code}),
             is_tight,
-            intake.memory_limits > intake.free_memory,
             bool(risks) or left < sum(guest.memory for guest in group),
             target not in evac.targets,
             target not in evac.preferred,

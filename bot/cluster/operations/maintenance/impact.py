@@ -99,15 +99,22 @@ class MigrationForecast:
 
     @property
     def needed_bytes(self) -> int:
-        return sum(map(self._size, self.leaving))
+        return sum(guest.memory for guest in self.guests)
 
     @property
     def free_bytes(self) -> int:
         return sum(map(self._free, self.others))
 
-    def _size(self, sid: str) -> int:
-        guest = self.facts.guest(sid)
-        return guest.memory if guest else 0
+    def tightest_targets(self) -> tuple[int, int, tuple[NodeName, ...]]:
+        """Return (memory limits, free memory, nodes) for the nodes with the least to spare for the guests bound to them."""
+        bound = [(set(self.allowed_targets(guest.sid)), guest.memory) for guest in self.guests]
+        anywhere = {node for sid in self.leaving for node in self.allowed_targets(sid)}
+        pools = {tuple(sorted(nodes)) for nodes in (anywhere, *(own for own, _ in bound))}
+        loads = (
+            (sum(size for own, size in bound if own.issubset(pool)), sum(map(self._free, pool)), pool)
+            for pool in sorted(pools)
+        )
+        return min(loads, key=lambda load: load[1] - load[0])
 
     def _free(self, node: NodeName) -> int:
         return Intake(self.facts.model, node).free_memory
@@ -119,10 +126,11 @@ class MigrationForecast:
 
     def too_large(self) -> tuple[str, ...]:
         """Return the services for which no allowed target has enough free memory."""
-        return tuple(sid for sid in self.moving if self.allowed_targets(sid) and self._max_free(sid) < self._size(sid))
+        return tuple(guest.sid for guest in self.guests if self.best_intake(guest).free_memory < guest.expected_memory)
 
-    def _max_free(self, sid: str) -> int:
-        return max(map(self._free, self.allowed_targets(sid)))
+    def best_intake(self, guest: Guest) -> Intake:
+        """Return the guest's arrival on the allowed target with the most free memory."""
+        return Intake(self.facts.model, max(self.allowed_targets(guest.sid), key=self._free), (guest,))
 
     def staying(self) -> tuple[Resource, ...]:
         """Return the guests that HA does not try to move, including templates."""
@@ -273,13 +281,15 @@ def _check_memory(room: MigrationForecast) -> Iterator[Finding]:
     if unknown := room.nodes_without_metrics():
         yield Finding(Severity.UNKNOWN, MEMORY_UNKNOWN.format(nodes=", ".join(unknown)))
         return
-    amounts = {"needed": room.needed_bytes / _GIB, "free": room.free_bytes / _GIB, "others": ", ".join(room.others)}
+    needed, free, nodes = room.tightest_targets()
+    amounts = {"needed": needed / _GIB, "free": free / _GIB, "others": ", ".join(nodes)}
     if large := room.too_large():
         yield Finding(Severity.WARNING, TOO_LARGE.format(services=format_list(large)), MAKE_ROOM)
-    if room.needed_bytes > room.free_bytes:
+    if needed > free:
         yield Finding(Severity.WARNING, TOO_LITTLE_MEMORY.format(**amounts), MAKE_ROOM)
     elif not large:
-        yield Finding(Severity.NOTE, ENOUGH_MEMORY.format(**amounts))
+        tight = (finding for guest in room.guests for finding in fit.check_memory_limits(room.best_intake(guest)))
+        yield next(tight, Finding(Severity.NOTE, ENOUGH_MEMORY.format(**amounts)))
 
 
 def _check_quorum(room: MigrationForecast) -> Iterator[Finding]:
