@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass
+from functools import cached_property
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
@@ -50,7 +51,7 @@ class QuorumView:
     members: tuple[Member, ...]
     qdevice: QdeviceVotes | None = None
 
-    @property
+    @cached_property
     def member_ids(self) -> frozenset[int]:
         return frozenset(member.id for member in self.members)
 
