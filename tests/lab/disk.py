@@ -146,6 +146,7 @@ def _hide(upper: Path) -> None:
 def _identity(upper: Path, spec: Spec, node: Node) -> None:
     hosts = [f"{other.address()} {other.name}.{DOMAIN} {other.name}" for other in spec.nodes.values()]
     write_file(upper / "etc/hostname", node.name + "\n")
+    write_file(upper / "etc/network/interfaces", "auto lo\niface lo inet loopback\n")
     write_file(upper / "etc/hosts", "\n".join(["127.0.0.1 localhost", *hosts]) + "\n")
     write_file(upper / "etc/machine-id", hashlib.md5(f"{spec.id}{node.name}".encode()).hexdigest() + "\n", 0o444)
     for path, text in FILES.items():

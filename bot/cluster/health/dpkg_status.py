@@ -23,6 +23,8 @@ class DpkgStatus:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit == 1 and not output.stderr:
             return cls()
+        if not output.stdout:
+            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
         if not output.stdout.startswith("/var/lib/dpkg/"):
-            raise ParseError(f"exit {output.exit}: {(output.stderr or output.stdout).strip()[:200]!r}")
+            raise ParseError(f"line 1: {output.stdout[:200]!r}")
         return cls(is_settled=False)

@@ -21,6 +21,7 @@ _STAT = re.compile(
     r"(connected|enabled|latency_ave|latency_max|latency_samples|mtu|down_count|tx_total_errors) \(\w+\) = (\d{1,20})$",
     re.MULTILINE,
 )
+_NOT_A_NUMBER = re.compile(r"\) = (?<=\d\) = )[^\d-]")  # the value of an integer type such as (u64)
 
 SLOW_US = 5000  # pvecm.adoc: below 5 ms between all nodes; above 10 ms it hardly works with more than three
 TOO_SLOW_US = 10_000
@@ -63,7 +64,7 @@ class LinkStats:
         is_regular = (
             output.exit == 0 and not output.truncated and 0 < output.stdout.count("\n") == output.stdout.count(") = ")
         )
-        if not is_regular and parse_cmap(output) is None:
+        if (not is_regular or _NOT_A_NUMBER.search(output.stdout)) and parse_cmap(output) is None:
             return cls(None)
         found: dict[tuple[int, int], dict[str, int]] = {}
         for peer, link, key, value in _STAT.findall(output.stdout):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
@@ -33,7 +33,7 @@ class ZfsPools:
         errors = [line for line in output.stderr.splitlines() if "No such file or directory" not in line]
         if output.exit > 2 or errors or output.truncated:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        return cls({row[1]: row[2] for row in (_match(_STATE, line) for line in output.stdout.splitlines())})
+        return cls({row[1]: row[2] for row in _match_lines(_STATE, output.stdout)})
 
 
 @dataclass(frozen=True)
@@ -62,7 +62,7 @@ class ThinPools:
             return cls()
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        rows = (_match(_THIN, line).groups() for line in output.stdout.splitlines())
+        rows = (row.groups() for row in _match_lines(_THIN, output.stdout))
         return cls(
             {
                 f"{group}/{name}": ThinPool(flags[8], float(data or 0), float(metadata or 0))
@@ -95,7 +95,8 @@ class StorageLog:
         )
 
 
-def _match(pattern: re.Pattern[str], line: str) -> re.Match[str]:
-    if match := pattern.fullmatch(line):
-        return match
-    raise ParseError(f"unexpected line: {line[:200]!r}")
+def _match_lines(pattern: re.Pattern[str], text: str) -> Iterator[re.Match[str]]:
+    for number, line in enumerate(text.splitlines(), 1):
+        if not (match := pattern.fullmatch(line)):
+            raise ParseError(f"line {number}: {line[:200]!r}")
+        yield match

@@ -73,7 +73,13 @@ def test_lrm_age_does_not_depend_on_the_bots_clock(skew_s):
 def test_an_old_timestamp_without_resources_means_idle():
     idle = {"resources": "", "manager": {"service_status": {}}}
     assert ask("crm-stopped", **idle).alarms == []
-    assert not ask("crm-stopped", "maintenance enter pve01", **idle).refused
+    assert not ask("healthy", "maintenance enter pve01", older_s=600, **idle).refused
+
+
+def test_without_resources_maintenance_needs_the_crm_of_the_last_master():
+    result = ask("crm-stopped", "maintenance enter pve01", resources="", manager={"service_status": {}})
+    assert result.refused
+    assert "ha.idle-master-stopped" in result.alarms
 
 
 def test_resources_without_any_master():

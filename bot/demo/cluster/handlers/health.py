@@ -13,8 +13,10 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     match argv:
         case DpkgStatus.ARGV if host.now.packages_of(host.node).unfinished:
             return ProcessOutput("/var/lib/dpkg/status\n")
-        case DpkgStatus.ARGV | ZfsPools.ARGV | FenceLog.ARGV:
+        case DpkgStatus.ARGV | FenceLog.ARGV:
             return ProcessOutput(exit=1)  # nothing matches
+        case ZfsPools.ARGV:
+            return ProcessOutput("", f"grep: {argv[-1]}: No such file or directory\n", 2)
         case ThinPools.ARGV:
             return ProcessOutput("  pve:data:twi-aotz--:12.50:1.20\n")
         case StorageLog.ARGV:

@@ -36,7 +36,7 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
         case Interfaces.ARGV:
             return ProcessOutput("eno1\nlo\nvmbr0\n")
         case LoadBalancer.ARGV:
-            return ProcessOutput("", "", 1)
+            return ProcessOutput("", f"grep: {argv[-1]}: No such file or directory\n", 2)
     return None
 
 
