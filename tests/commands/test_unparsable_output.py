@@ -9,18 +9,23 @@ from hypothesis import strategies as st
 
 from bot.actions import load_actions
 from bot.cluster.conf.files import LocalConf, SharedConf
+from bot.cluster.ha.commands import CrmCommands
+from bot.cluster.host.interfaces_file import ConfiguredPorts
 from bot.commands.node_reads import list_node_reads
 from bot.commands.processor import Cluster, CommandProcessor
 from bot.core.action import CommandResult, Fact, NodeUnreachableError, ParseError, RemoteCommand
-from bot.cluster.ha.commands import CrmCommands
-from bot.cluster.host.interfaces_file import ConfiguredPorts
 from bot.core.identity import Account, MembershipStatus, User
 from bot.core.names import ClusterName, NodeName
 from bot.demo.cluster.simulated import SimulatedCluster
 
 ACTIONS = load_actions()
 FACTS = tuple(dict.fromkeys(fact for one in list_node_reads(ACTIONS) for fact in one.facts))
-KEPT_AS_THEY_ARE: set[object] = {SharedConf, LocalConf, CrmCommands, ConfiguredPorts}  # files in which any line is valid
+KEPT_AS_THEY_ARE: set[object] = {
+    SharedConf,
+    LocalConf,
+    CrmCommands,
+    ConfiguredPorts,
+}  # files in which any line is valid
 STRICT = [fact for fact in FACTS if fact not in KEPT_AS_THEY_ARE]
 VERBS = [(action.name, verb.name) for action in ACTIONS.values() for verb in action.verbs]
 NODES = (NodeName("pve01"), NodeName("pve02"))
