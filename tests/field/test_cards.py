@@ -110,6 +110,11 @@ def test_repeated_token_timeouts_block_while_ha_is_armed(ages_s, blocks):
     assert run(nodes, "reboot pve02").refused is blocks
 
 
+def test_a_reboot_names_the_inactive_pool_of_a_guest_that_starts_at_boot():
+    result = run(PlanningNodes("pool-not-imported"), "reboot pve02")
+    assert result.finding("storage.inactive").subject.storage == "tank"
+
+
 def test_a_refusal_names_the_full_pool_and_the_paused_guests():
     result = run(PlanningNodes("thin-pool-full"), "reboot pve02")
     assert result.refused

@@ -51,7 +51,7 @@ class Dependencies:
 
     Attributes:
         goes_down: Whether the node leaves the membership, so that quorum rests on the other nodes.
-        guests: The VMIDs that are moved or shut down.
+        guests: The VMIDs that are moved, shut down or started.
         storages: The storages of their disks.
         targets: The nodes that receive guests; empty if any may.
     """

@@ -128,7 +128,7 @@ WAIT = Text("Let the installation finish, then try again")
 UNFINISHED = Text("{node} has an unfinished installation and must not reboot: {what}", code="packages.unfinished")
 REPAIR = Text("To finish the installation: /pve-cluster updates repair {node}")
 FIRST_ERROR = Text("{finding}. First error: {error}")
-REPAIR_AFTER = Text("{fix}. Then finish the installation: /pve-cluster updates repair {node}")
+REPAIR_AFTER = Text("{fix}. Then finish the installation with `updates repair {node}`")
 FIX_ERROR = Text("Fix that error first")
 FIX_MODULE = Text(
     "The DKMS module {module} does not build: see {log}. First install a version that supports the kernel"

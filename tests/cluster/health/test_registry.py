@@ -244,6 +244,7 @@ def test_a_failed_installation_is_shown_with_its_cause():
     )
     finding = run(nodes, "diagnose").finding("packages.unfinished")
     assert "module build" in finding.text.render("en")
+    assert finding.ask == ""
 
 
 @pytest.mark.parametrize(("version", "is_mixed"), [("8.4.21", True), ("9.2.11", False)])

@@ -149,6 +149,8 @@ class NodeRun:
         """Include the guests that cannot be placed, since a health finding may give the reason."""
         here = self.facts.for_guests.inventory.on(self.node) if self.drains else ()
         ids = {*(guest.id for guest in here if guest.status != "stopped"), *self.restore.away, *self.restore.down}
+        if self.reboots and (onboot := self.facts.onboot.any):  # these start with the node
+            ids |= {guest.id for guest in here if guest.id in onboot.ids}
         configs = self.facts.placement.configs.by_node.values()
         disks = (disk for own in configs for vmid in ids & own.by_id.keys() for disk in own.by_id[vmid].disks)
         targets = (self.args.to.names if self.args.to else ()) if self.drains else (self.node,)
