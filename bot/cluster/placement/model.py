@@ -95,6 +95,18 @@ class ClusterModel:
     def _residents(self) -> Mapping[str, tuple[Resource, ...]]:
         return {node: self.resources.on(node) for node in {guest.node for guest in self.resources.guests.values()}}
 
+    def allocated_memory(self, node: str, *, stopped_too: bool = False) -> int:
+        """Return the configured memory of the node's running guests, or of all, in bytes."""
+        return self._allocated_memory.get((node, stopped_too), 0)
+
+    @cached_property
+    def _allocated_memory(self) -> Mapping[tuple[str, bool], int]:
+        return {
+            (node, stopped_too): sum(guest.memory for guest in guests if guest.is_running or stopped_too)
+            for node, guests in self._residents.items()
+            for stopped_too in (False, True)
+        }
+
     def settings_of(self, guest: Guest) -> MigrationSettings:
         return next((own for node, own in self.settings.by_node.items() if node == guest.node), MigrationSettings())
 

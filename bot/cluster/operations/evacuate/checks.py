@@ -47,7 +47,7 @@ def _headroom(plan: Placement, target: NodeName, count: int) -> Finding:
         [resident for resident in plan.evac.model.residents(target) if resident.is_running],
     )
     coming = [guest for guest in plan.arriving(target) if guest.runs]
-    promised = sum(resident.memory for resident in residents) + sum(guest.memory for guest in coming)
+    promised = plan.evac.model.allocated_memory(target) + sum(guest.memory for guest in coming)
     cpus = sum(resident.cpus for resident in residents) + sum(guest.resource.cpus for guest in coming if guest.resource)
     text = OVERCOMMITTED if promised > room.memory else HEADROOM
     filled = text.format(

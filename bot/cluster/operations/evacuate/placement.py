@@ -167,9 +167,9 @@ class Placement:
         ), target
 
     def _uncommitted_bytes(self, target: NodeName, *, stopped_too: bool) -> int:
-        resident = [guest.memory for guest in self.evac.model.residents(target) if guest.is_running or stopped_too]
+        resident = self.evac.model.allocated_memory(target, stopped_too=stopped_too)
         coming = [guest.memory for guest in self.arriving(target) if guest.runs or stopped_too]
-        return self.evac.resources.nodes[target].memory - sum(resident) - sum(coming)
+        return self.evac.resources.nodes[target].memory - resident - sum(coming)
 
 
 def place_guests(evac: Evacuation) -> Placement:
