@@ -3942,7 +3942,7 @@ RENAMED: dict[str, str] = {
     "bot.actions.reboot.report": "bot.cluster.operations.reboot.report",
     "bot.actions.corosync.service.restart:NO_VIEW": "bot.cluster.operations.corosync_service.messages:NO_VIEW",
     "bot.actions.corosync.service.restart:NO_QUORUM": "bot.cluster.operations.corosync_service.messages:NO_QUORUM",
-    "bot.actions.corosync.service.restart:READ_ONLY": "bot.cluster.operations.corosync_service.messages:READ_ONLY",
+    "bot.actions.corosync.service.restart:READ_ONLY": "bot.cluster.operations.corosync_service.messages:PMXCFS_READ_ONLY",
     "bot.actions.corosync.service.restart:RESTART_PMXCFS": "bot.cluster.operations.corosync_service.messages:RESTART_PMXCFS",
     "bot.actions.maintenance.enter:REQUEST_TITLE": "bot.cluster.operations.maintenance.steps:ENTER_TITLE",
     "bot.actions.maintenance.leave:REQUEST_TITLE": "bot.cluster.operations.maintenance.steps:LEAVE_TITLE",

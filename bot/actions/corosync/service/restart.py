@@ -123,7 +123,7 @@ def _check_node(node: NodeName, best: QuorumView, facts: Facts) -> Iterator[Find
         yield blocker(LOSES_QUORUM.format(node=node, left=left, needed=best.needed), MANUAL_FIX.format(node=node))
     view = facts.view(node)
     if view is not None and view.quorate and node in facts.writable.by_node and not facts.is_writable(node):
-        yield blocker(messages.READ_ONLY.format(node=node), messages.RESTART_PMXCFS.format(node=node))
+        yield blocker(messages.PMXCFS_READ_ONLY.format(node=node), messages.RESTART_PMXCFS.format(node=node))
 
 
 def _notes(nodes: tuple[NodeName, ...], best: QuorumView, facts: Facts) -> Iterator[Finding]:

@@ -55,7 +55,7 @@ NO_QUORUM = Text(
     "The cluster has no quorum: {present} {present:vote|votes} present, {needed} needed",
     code="corosync.restart-no-quorum",
 )
-READ_ONLY = Text(
+PMXCFS_READ_ONLY = Text(
     "/etc/pve is read-only on {node}, although corosync is quorate", code="corosync.restart-pmxcfs-read-only"
 )
 RESTART_PMXCFS = Text(

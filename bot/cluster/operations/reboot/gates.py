@@ -182,7 +182,7 @@ def _check_quorum(node: NodeName, facts: Facts, *, goes_down: bool) -> Iterator[
     elif not best.quorate:
         yield blocker(messages.NO_QUORUM.format(present=best.total, needed=best.needed), messages.STATUS)
     elif node in facts.writable.by_node and not facts.is_writable(node):
-        yield blocker(messages.READ_ONLY.format(node=node), messages.RESTART_PMXCFS.format(node=node))
+        yield blocker(messages.PMXCFS_READ_ONLY.format(node=node), messages.RESTART_PMXCFS.format(node=node))
     elif goes_down:
         yield from _check_margin(node, best, facts)
 
