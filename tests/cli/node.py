@@ -82,13 +82,18 @@ def _programs(folder: Path) -> None:
     (folder / "bin").mkdir()
     by_program: dict[str, list[NodeRead]] = {}
     for one in NEEDED:
-        by_program.setdefault(one.argv[0], []).append(one)
+        by_program.setdefault(_without_timeout(one.argv)[0], []).append(one)
     for program, all_ in by_program.items():
         cases = "".join(_case(folder, simulated, one) for one in all_)
         path = folder / "bin" / program
         path.write_text(f'#!/bin/sh\ncase "$*" in\n{cases}esac\nexec /usr/bin/{program} "$@"\n')
         path.chmod(0o755)
     _system(folder / "system", hidden=set(by_program))
+
+
+def _without_timeout(argv: tuple[str, ...]) -> tuple[str, ...]:
+    """Skip a read's own `timeout -k N N`. The real timeout has to stay, because the sudoers lines name its path."""
+    return argv[4:] if argv[0] == "timeout" else argv
 
 
 def _system(folder: Path, hidden: set[str]) -> None:
@@ -104,5 +109,5 @@ def _case(folder: Path, simulated: SimulatedCluster, one: NodeRead) -> str:
     out, err = folder / f"{NEEDED.index(one)}.out", folder / f"{NEEDED.index(one)}.err"
     out.write_text(said.stdout)
     err.write_text(said.stderr)
-    rest = shlex.quote(" ".join(one.argv[1:]))
+    rest = shlex.quote(" ".join(_without_timeout(one.argv)[1:]))
     return f"{rest}) /bin/cat {out}; /bin/cat {err} >&2; exit {said.exit};;\n"
