@@ -29,8 +29,20 @@ def run_checks(command: Command, facts: Any) -> tuple[Finding, ...]:
     return (*found, *taken)
 
 
-def build_plan(command: Command, cluster: str, line: str, facts: Any, demand: ApprovalRequirements) -> Plan:
-    """Build the plan, without its hosts. `cluster` is empty for a change that involves no cluster."""
+def build_plan(
+    command: Command,
+    cluster: str,
+    line: str,
+    facts: Any,
+    demand: ApprovalRequirements,
+    findings: tuple[Finding, ...] | None = None,
+) -> Plan:
+    """Build the plan, without its hosts.
+
+    Args:
+        cluster: Empty for a change that involves no cluster.
+        findings: The result of `run_checks`, if the caller has it.
+    """
     change, args = change_of(command), command.args
     before, after = change.votes(args, facts)
     return Plan(
@@ -43,7 +55,7 @@ def build_plan(command: Command, cluster: str, line: str, facts: Any, demand: Ap
         steps=change.plan(args, facts),
         undo=change.undo(args, facts),
         rests_on=change.rests_on(args, facts),
-        findings=run_checks(command, facts),
+        findings=run_checks(command, facts) if findings is None else findings,
         before=before,
         after=after,
         confirm=change.confirm(args, facts) or ((cluster or command.action.name) if demand.typed else ""),

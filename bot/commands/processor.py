@@ -63,7 +63,7 @@ class _Observation:
     facts: Any
 
 
-PlanFactory = Callable[[ApprovalRequirements], Plan]
+PlanFactory = Callable[[ApprovalRequirements, tuple[Finding, ...]], Plan]
 LocalHandler = Callable[[Command, User, str | None], Report | Text | LocalChange]
 """Answer from the bot's own data, given the user and channel. A `Text` is the reply to an interaction."""
 LocalExecutor = Callable[[Plan], Report]
@@ -182,7 +182,7 @@ class CommandProcessor:
         findings = planner.run_checks(command, facts)
         if _has_blocker(findings):
             return replace(base, report=planner.blocked_report(command, findings), blocked=True)
-        plan = make_plan(requirements)
+        plan = make_plan(requirements, findings)
         if _has_blocker(plan.findings):
             return replace(base, report=planner.blocked_report(command, plan.findings), blocked=True)
         if command.dry_run:
@@ -199,7 +199,12 @@ class CommandProcessor:
             return None
 
     def _build_plan(
-        self, command: Command, observation: _Observation, line: str, requirements: ApprovalRequirements
+        self,
+        command: Command,
+        observation: _Observation,
+        line: str,
+        requirements: ApprovalRequirements,
+        findings: tuple[Finding, ...],
     ) -> Plan:
         """Build the plan, and add secret references, host keys from live connections and clock checks.
 
@@ -209,7 +214,7 @@ class CommandProcessor:
         cluster = observation.cluster
         if cluster.hands is None:
             raise UserError(READ_ONLY_CLUSTER.format(cluster=cluster.name))
-        plan = planner.build_plan(command, cluster.name, line, observation.facts, requirements)
+        plan = planner.build_plan(command, cluster.name, line, observation.facts, requirements, findings)
         steps = tuple(_with_secret(step, cluster) for step in plan.steps)
         hosts = {node: cluster.hands.host(node) for node in sorted({step.on for step in steps})}
         return replace(
@@ -227,7 +232,7 @@ class CommandProcessor:
         if _has_blocker(findings):
             return ReplanResult(facts, replace(approved, findings=findings))
         return ReplanResult(
-            facts, self._build_plan(command, _Observation(cluster, collector, facts), approved.line, demand)
+            facts, self._build_plan(command, _Observation(cluster, collector, facts), approved.line, demand, findings)
         )
 
     def final_report(self, approved: Plan, before: Any) -> Report:
