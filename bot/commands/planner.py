@@ -39,9 +39,7 @@ def build_plan(
 ) -> Plan:
     """Build the plan, without its hosts.
 
-    Args:
-        cluster: Empty for a change that involves no cluster.
-        findings: The result of `run_checks`, if the caller has it.
+    `cluster` is empty for a change that involves no cluster. `findings` saves running the checks again.
     """
     change, args = change_of(command), command.args
     before, after = change.votes(args, facts)
