@@ -158,8 +158,7 @@ class FactCollector:
         ]
         batched = {path: kinds[path] for path, _ in wanted if hasattr(kinds[path], "batches")}
         parallel = [read for read in wanted if read[0] not in batched]
-        calls = list(dict.fromkeys(call for _, call in parallel))
-        outputs = dict(zip(calls, self._run(calls), strict=True))
+        outputs = self._run_each_once([call for _, call in parallel])
         answers: dict[str, list[tuple[NodeName, CommandResult | NodeUnreachableError]]] = {}
         for path, call in parallel:
             answers.setdefault(path, []).append((call.node, outputs[call]))
@@ -198,9 +197,11 @@ class FactCollector:
     def _read_per_node(self, kinds: Mapping[Any, Any]) -> dict[Any, PerNode[Any]]:
         nodes = self._target_nodes()
         over_ssh = {name: kind for name, kind in kinds.items() if not hasattr(kind, "PATH")}
-        outputs = iter(self._run([_call(kind, node, kind.ARGV) for kind in over_ssh.values() for node in nodes]))
+        calls = {name: [_call(kind, node, kind.ARGV) for node in nodes] for name, kind in over_ssh.items()}
+        outputs = self._run_each_once([call for own in calls.values() for call in own])
         found = {
-            name: _parse_results(kind, [(node, next(outputs)) for node in nodes]) for name, kind in over_ssh.items()
+            name: _parse_results(over_ssh[name], [(call.node, outputs[call]) for call in own])
+            for name, own in calls.items()
         }
         return found | {name: self._read_over_api(kind, nodes) for name, kind in kinds.items() if name not in over_ssh}
 
@@ -229,6 +230,13 @@ class FactCollector:
             if each.by_node:
                 return each.any
         raise NodeUnreachableError(NO_NODE_RESPONDED.format(reason=next(iter(each.silent.values()))))
+
+    def _run_each_once(
+        self, calls: Sequence[RemoteCommand]
+    ) -> dict[RemoteCommand, CommandResult | NodeUnreachableError]:
+        """Run the distinct commands. Facts that parse the same command share its output."""
+        distinct = list(dict.fromkeys(calls))
+        return dict(zip(distinct, self._run(distinct), strict=True))
 
     def _run(self, calls: Sequence[RemoteCommand]) -> list[CommandResult | NodeUnreachableError]:
         outputs = self.nodes.ask(calls)

@@ -75,11 +75,11 @@ class CorosyncConf:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit != 0 or output.truncated:
             raise ParseError(output.stderr.strip() or "the file did not arrive whole")
-        return cls._from_text(output.stdout)
+        return cls.from_text(output.stdout)
 
     @classmethod
     @lru_cache(maxsize=4)  # every node sends the same file
-    def _from_text(cls, text: str) -> Self:
+    def from_text(cls, text: str) -> Self:
         return cls.from_tree(parse(text))
 
     @classmethod

@@ -80,7 +80,9 @@ RENAME_PORT = Text(
     "The NIC was probably renamed at boot. Put its new name in /etc/network/interfaces on {node}, and pin the name with a "
     "systemd .link file. If the node has HA resources, disarm HA. Then run ifreload -a from its console"
 )
-FIND_NIC = Text("Find out why the NIC is missing on {node}, with `lspci -k` and `journalctl -k -b`. Its driver may not be loaded")
+FIND_NIC = Text(
+    "Find out why the NIC is missing on {node}, with `lspci -k` and `journalctl -k -b`. Its driver may not be loaded"
+)
 ADD_PORT = Text(
     "Check bridge-ports and bond-slaves in /etc/network/interfaces on {node}. If the node has HA resources, disarm HA. "
     "Then run ifreload -a from its console"

@@ -7,7 +7,6 @@ from dataclasses import dataclass
 from typing import ClassVar, Self
 
 from bot.cluster.conf.model import CorosyncConf
-from bot.cluster.conf.parser import parse
 from bot.core.action import CommandResult, ParseError
 
 CONF = "/etc/corosync/corosync.conf"
@@ -37,7 +36,7 @@ class Identity:
         if CONF not in files and "No such file or directory" not in output.stderr:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
         host = files[_HOST].strip().partition(".")[0]
-        return cls(host, CorosyncConf.from_tree(parse(files[CONF])) if CONF in files else None)
+        return cls(host, CorosyncConf.from_text(files[CONF]) if CONF in files else None)
 
     @property
     def cluster(self) -> str:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
+from functools import cached_property
 from shlex import join
 from typing import Any
 
@@ -66,7 +67,7 @@ class Facts(CorosyncFacts):
     def uses_ha(self) -> bool:
         return any(config.by_sid for node, config in self.services.by_node.items() if node in self.ids)
 
-    @property
+    @cached_property
     def link_pairs(self) -> tuple[LinkPair, ...]:
         """The links between online nodes."""
         file, online = self.views.file, set(filter(self.in_ring, self.ids))
