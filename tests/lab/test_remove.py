@@ -118,7 +118,7 @@ def test_another_version_of_corosync_conf_after_the_approval_supersedes_it(dead:
     faults.bump_conf(dead.lab, EXECUTOR)
     ended = dead.bot.run(request)
     assert_state(ended, State.SUPERSEDED)
-    assert "config_version" in describe_run(ended)
+    assert "the version of corosync.conf" in describe_run(ended)
 
 
 def test_another_version_of_corosync_conf_in_the_last_moment_stops_it_on_the_node(dead: RemovalLab) -> None:
