@@ -128,7 +128,9 @@ def test_the_remedy_is_offered_and_can_be_planned(case, line):
     assert play(case, line).plan.steps
 
 
-@pytest.mark.parametrize("case", [case for case in CASES if case[:2] in {"b-", "c-", "d-"} or "quorum.lost" in DIAGNOSES[case][1]])
+@pytest.mark.parametrize(
+    "case", [case for case in CASES if case[:2] in {"b-", "c-", "d-"} or "quorum.lost" in DIAGNOSES[case][1]]
+)
 def test_status_gives_one_finding_for_one_cause(case):
     assert len(play(case, "status").alarms) == 1
 
