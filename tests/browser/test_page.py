@@ -11,9 +11,8 @@ from tests.demo.demo_process import Demo
 DRAWN_MS = 120_000  # by a process of its own, on a busy machine
 DAY, NIGHT = "rgb(255, 255, 255)", "rgb(23, 25, 28)"
 NAME = re.compile(r"alice|carol|# .*|✉ .*|pve-(prod|new|cluster-bot)|(pve|new)0\d|qnetd|L\d")
-# Mark all that a hand could reach, and count it.
-MARK = """[...document.querySelectorAll("a[href], button, input, select, summary")]
-  .filter(one => one.checkVisibility()).map(one => (one.dataset.missed = "")).length"""
+CONTROLS = """[...document.querySelectorAll("a[href], button, input, select, summary")]
+  .filter(one => one.checkVisibility())"""
 SCROLLED = 10  # parts of the page that the keyboard can scroll are on its way too
 
 
@@ -75,7 +74,10 @@ def test_day_turns_into_night_and_stays_until_it_is_turned_back(page: Page) -> N
 def test_the_tab_key_alone_reaches_all_that_can_be_pressed_or_filled_in(page: Page) -> None:
     for panel in ("Faults", "Traffic", "Nodes"):
         page.locator("summary", has_text=panel).click()
-        for _ in range(page.evaluate(MARK) + SCROLLED):
+        page.evaluate(f"{CONTROLS}.forEach(one => (one.dataset.missed = ''))")
+        presses = 0
+        while presses < page.evaluate(f"{CONTROLS}.length") + SCROLLED:  # messages and traffic may still arrive
+            presses += 1
             page.keyboard.press("Tab")
             page.evaluate("delete document.activeElement.dataset.missed")
         expect(page.locator("[data-missed]")).to_have_count(0)
