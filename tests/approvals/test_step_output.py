@@ -12,7 +12,7 @@ from bot.core.i18n import verbatim
 from bot.store.ledger.outputs import TAIL_CHARS
 from tests.support.builders import make_plan, make_request
 
-KERNEL_HOOK = (Path(__file__).parents[1] / "data/steps/kernel-hook-fails.txt").read_text()
+KERNEL_HOOK = (Path(__file__).parents[1] / "data/apt/kernel-hook-fails.txt").read_text()
 DKMS = (
     "Error! Bad return status for module build on kernel: 6.17.9-1-pve (x86_64) "
     "Consult /var/lib/dkms/drbd/9.2.8-2/build/make.log for more information."
