@@ -74,7 +74,8 @@ def test_a_member_that_freezes_meanwhile_does_not_keep_the_others_from_it(joinin
     assert told.level is Severity.WARNING, told
     assert told.headline.render("en").startswith(f"{NEW} is a member of lab"), told
     fixes = [found.fix.render("en") for found in told.findings if found.fix]
-    assert any(f"copy /etc/corosync/corosync.conf from {MEMBER}, then on {OTHER}: " in fix for fix in fixes), told
+    advice = f"Only while {OTHER} is outside the cluster: copy /etc/corosync/corosync.conf from {MEMBER} to it"
+    assert any(advice in fix for fix in fixes), told
     lab.wait_members(1, [OTHER], quorate=False)
     conf = lab.exec(MEMBER, "cat", "/etc/corosync/corosync.conf", check=True).stdout
     script = "cat >/etc/corosync/corosync.conf; systemctl restart corosync pve-cluster"
