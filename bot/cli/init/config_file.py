@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+import codecs
 import json
 import os
 import re
 import tomllib
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager
 from pathlib import Path
+
+import tomlkit
 
 from bot.app.factories import base
 from bot.cli.init import files
@@ -78,6 +82,33 @@ def validate(path: Path, text: str) -> Config:
     return parse(tomllib.loads(text), path.absolute().parent)
 
 
+@contextmanager
+def edit(path: Path) -> Iterator[tomlkit.TOMLDocument]:
+    """Yield the document to change, then save it with its comments, encoding and line endings.
+
+    Raises:
+        ConfigError: The file is invalid before or after the change. It is left as it was.
+    """
+    base.load_config(path)
+    content, before = path.read_bytes(), read_text(path)
+    document = tomlkit.parse(before)
+    yield document
+    text = document.as_string()
+    if text != before:
+        validate(path, text)
+        if path.read_bytes() != content:
+            raise UserError(CHANGED_MEANWHILE.format(path=path))
+        files.update_bytes(path, _encode_like(content, text))
+
+
+def _encode_like(original: bytes, text: str) -> bytes:
+    marks = {codecs.BOM_UTF8: "utf-8", codecs.BOM_UTF16_LE: "utf-16-le", codecs.BOM_UTF16_BE: "utf-16-be"}
+    mark = next((mark for mark in marks if original.startswith(mark)), b"")
+    encoding = marks.get(mark, "utf-8")
+    newline = "\r\n" if "\r\n" in original.decode(encoding) else "\n"
+    return mark + text.replace("\n", newline).encode(encoding)
+
+
 def fill_list(path: Path, table: str, key: str, comments: Mapping[str, str]) -> None:
     """Fill an empty list with the keys of `comments`."""
     lines = "".join(f"  {_quote(value)},  # {comment}\n" for value, comment in comments.items())
@@ -109,6 +140,7 @@ def _quote(value: str) -> str:
 FOREIGN = Text(
     "{path} already exists and was not created by init. Nothing was changed. Use --config with another directory."
 )
+CHANGED_MEANWHILE = Text("{path} was changed by someone else meanwhile. Run the same command again.")
 FILLED = Text("Set {key} in {path}: {value}")
 ALREADY_SET = Text(
     "init does not replace existing settings. To change this one, edit [{table}] in {path}:\n{key} = {value}"

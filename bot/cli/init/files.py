@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import secrets
+import stat
 import tempfile
 from base64 import b64encode
 from collections.abc import Iterator
@@ -20,7 +21,7 @@ from bot.core.i18n import Text, UserError
 
 
 def create(path: Path, text: str, *, is_secret: bool = False) -> None:
-    """Create a file with mode 0600, or keep the existing one. Report which."""
+    """Create a private file, or keep the existing one. Report which."""
     if path.is_relative_to(Path.cwd()):
         path = path.relative_to(Path.cwd())
     if os.path.lexists(path):
@@ -29,28 +30,50 @@ def create(path: Path, text: str, *, is_secret: bool = False) -> None:
             warn(WORLD_READABLE.format(path=path))
         return
     path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-    with _staged(path, text) as staged:
+    with _staged(path, _encode(text)) as staged:
+        _share_like_folder(staged)
         path.hardlink_to(staged)  # unlike a rename, this fails if the file has appeared meanwhile
     tell(CREATED.format(path=path))
 
 
+def _share_like_folder(path: Path) -> None:
+    """Let the account that the directory belongs to, as its owner or its group, read a file that root creates."""
+    folder = path.parent.stat()
+    if os.geteuid() != 0 or folder.st_mode & stat.S_IWOTH:
+        return
+    if folder.st_uid != 0:
+        os.chown(path, folder.st_uid, folder.st_gid)
+    elif folder.st_gid != 0 and folder.st_mode & stat.S_IXGRP:
+        os.chown(path, 0, folder.st_gid)
+        path.chmod(0o640)
+
+
 def update(path: Path, text: str) -> None:
+    """Replace a file's content with UTF-8 text, as `update_bytes` does."""
+    update_bytes(path, _encode(text))
+
+
+def update_bytes(path: Path, content: bytes) -> None:
     """Replace a file's content, keeping its mode, its owner and any symlink to it."""
     path = path.resolve()
     before = path.stat()
-    with _staged(path, text) as staged:
+    with _staged(path, content) as staged:
         with suppress(PermissionError):
             os.chown(staged, before.st_uid, before.st_gid)
         staged.chmod(before.st_mode)
         staged.replace(path)
 
 
+def _encode(text: str) -> bytes:
+    return text.encode("utf-8", errors="surrogateescape")
+
+
 @contextmanager
-def _staged(path: Path, text: str) -> Iterator[Path]:
+def _staged(path: Path, content: bytes) -> Iterator[Path]:
     descriptor, name = tempfile.mkstemp(dir=path.parent, prefix=f".{path.name}.")
     try:
-        with os.fdopen(descriptor, "w", encoding="utf-8", errors="surrogateescape") as file:
-            file.write(text)
+        with os.fdopen(descriptor, "wb") as file:
+            file.write(content)
             file.flush()
             os.fsync(file)
         yield Path(name)
