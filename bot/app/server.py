@@ -17,6 +17,7 @@ from bot.app.container import SharedResources
 from bot.app.factories import base
 from bot.app.factories.base import Connect
 from bot.app.instance import Instance
+from bot.app.setup_changes import last_setup_change, watch_setup_changes
 from bot.app.signals import ProcessSignals, wait_for_any
 from bot.app.web.app import build_server
 from bot.app.web.reloadable import ReloadableApp
@@ -42,19 +43,23 @@ async def serve(
     *,
     warn_if_open: bool = True,
 ) -> None:
-    """Run until SIGINT or SIGTERM. `ready` receives the HTTP port; `again` loads the configuration on SIGHUP.
+    """Run until SIGINT or SIGTERM. `ready` receives the HTTP port; `again` loads the configuration anew.
 
+    The bot reloads on SIGHUP and after `init` records a change.
     `warn_if_open` logs at startup if any workspace member can request or approve changes.
 
     Raises:
         UserError: The port or the database is unavailable.
     """
-    signals = ProcessSignals.install()
+    signals, read = ProcessSignals.install(), again or (lambda: config)
     asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(EXECUTOR_THREADS, "beside"))
     with ExitStack() as stack:
         stack.callback(asyncio.create_task(heap.keep_trimmed()).cancel)
         listening = stack.enter_context(_listen(config))
         engine = stack.enter_context(_open_database(config))
+        ledger = store.SqlLedger(engine, now_us)
+        watch = watch_setup_changes(ledger, last_setup_change(ledger), lambda: read() != config, signals.change.set)
+        stack.callback(asyncio.create_task(watch).cancel)
         bot = Instance.build(
             config, SharedResources(engine, store.SqlInbox(engine, now_us), ReloadableApp(), connect), signals.stop.set
         )
@@ -69,7 +74,7 @@ async def serve(
                     if not signals.consume_reload():
                         ready(listening.getsockname()[1])
                         is_announced = True
-                    elif new := await _try_reload(bot, again or (lambda: config)):
+                    elif new := await _try_reload(bot, read):
                         old, bot = bot, new
                         _warn_about_open_changes(new.config)
                         await _replace(old, new, signals.stop)

@@ -29,6 +29,7 @@ class EventType(StrEnum):
     COMMAND_REFUSED = "command.refused"
     COMMAND_FAILED = "command.failed"
     CONFIG_CHANGED = "config.changed"
+    CONFIG_EDITED = "config.edited"  # init changed the config or a host key; running bots reload
     CONFIG_REFUSED = "config.refused"  # a reload was rejected
     POLICY_CHANGED = "policy.changed"
     PERSON_LINKED = "person.linked"  # a person's accounts or logins changed

@@ -1,0 +1,36 @@
+"""Record what `init` changed in the audit log, where every running bot notices it and reloads."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+
+from bot.app.factories import base
+from bot.cli.do import shell_account
+from bot.core.action import Json
+from bot.core.events import Event, EventType
+
+
+def record_setup_change(
+    path: Path,
+    *,
+    cluster: str | None = None,
+    hosts: Mapping[str, Mapping[str, str]] | None = None,
+    settings: Sequence[str] = (),
+) -> None:
+    """Record a change once it is written to the config at `path` or its known_hosts file.
+
+    Args:
+        path: The config file.
+        cluster: The cluster concerned, if only one is.
+        hosts: By host name, what changed, with the address and host key fingerprints.
+        settings: The config keys that were set. Their values are in the bot's `config.changed` event.
+
+    Raises:
+        UserError: The config is invalid or the database is unavailable.
+    """
+    detail: dict[str, Json] = {"hosts": {name: {**host} for name, host in (hosts or {}).items()}}
+    detail["settings"] = [*settings]
+    event = Event(EventType.CONFIG_EDITED, str(shell_account()), cluster, "init", outcome="changed", detail=detail)
+    with base.LedgerSession.open(base.load_config(path)) as session:
+        session.ledger.record(event)

@@ -1,0 +1,46 @@
+"""The text of a new config.toml."""
+
+from __future__ import annotations
+
+HEADER = "# Created by pve-cluster-bot init."
+SLACK_URL = "https://slack.com/api/"
+CHECKPOINTS = "checkpoints.jsonl"
+TEMPLATE = """\
+{header} You can edit this file; config.example.toml lists all settings.
+
+[slack]
+bot_token = "file:bot_token"
+app_token = "file:app_token"
+base_url = "{slack_url}"
+
+[ssh]
+key = "id_ed25519"
+known_hosts = "known_hosts"
+
+[database]
+url = "sqlite:///pve-cluster-bot.db"
+
+[audit]
+key = "file:audit.key"
+file = "checkpoints.jsonl"  # reveals a restored or truncated database
+
+# Operators, as WORKSPACE_ID/MEMBER_ID or a name in [people]. While this list is empty, nobody can request a change.
+[groups.operators]
+people = []
+
+# Only operators can request a change, and a second operator must approve it.
+[[policy]]
+risks = ["change", "destructive"]
+groups = ["operators"]
+approvals = [{{ group = "operators" }}]
+
+[clusters.{cluster}]
+channels = []
+nodes = [
+{nodes}
+]
+"""
+
+
+def render(cluster: str, node_lines: str) -> str:
+    return TEMPLATE.format(header=HEADER, slack_url=SLACK_URL, cluster=cluster, nodes=node_lines)
