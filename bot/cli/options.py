@@ -10,11 +10,12 @@ from typing import Annotated
 import typer
 
 from bot.cli.output import language
+from bot.cli.service import layout
 from bot.core.i18n import Text, UserError
 from bot.services.audit.args import Filter
 
 CONFIG_VARIABLE = "PVE_CLUSTER_BOT_CONFIG"
-CONFIG_HELP = f"Config file. Default: ${CONFIG_VARIABLE}, then ./config.toml."
+CONFIG_HELP = f"Config file. Default: ${CONFIG_VARIABLE}, then ./config.toml, then the service's."
 MAX_SEQ = 2**63 - 1  # the largest database integer
 REQUEST = re.compile(r"(?=.*[a-z])[a-z0-9-]{2,60}")
 
@@ -27,17 +28,46 @@ def _number_or_name(word: str) -> str:
     return word
 
 
+def locate_config(named: Path | None = None) -> Path:
+    """Return the config file to use, which may not exist yet. `named` is the value of `--config`.
+
+    Raises:
+        UserError: It is the service's config, which this user cannot read or an interrupted installation is moving.
+    """
+    path = named or Path(os.environ.get(CONFIG_VARIABLE) or "config.toml")
+    is_default = not named and not os.environ.get(CONFIG_VARIABLE)
+    if not layout.is_installed_config(path) and not (is_default and not os.path.lexists(path) and layout.is_in_use()):
+        return path
+    if layout.is_closed():
+        raise UserError(NEEDS_SUDO.format(path=layout.config_file(), command=layout.sudo_command()))
+    if layout.journal().exists() and not layout.config_file().exists():
+        raise UserError(HALF_INSTALLED.format(command=layout.sudo_command()))
+    return layout.config_file()
+
+
 def default_config() -> Path:
     """Return the config file to use without `--config`, or raise a usage error."""
-    if named := os.environ.get(CONFIG_VARIABLE):
-        return Path(named)
-    if not os.path.lexists("config.toml"):
+    path = locate_config()
+    if not os.environ.get(CONFIG_VARIABLE) and not os.path.lexists(path):
         raise typer.BadParameter(NO_CONFIG.format(variable=CONFIG_VARIABLE).render(language()), param_hint="--config")
-    return Path("config.toml")
+    return path
+
+
+def _follow_moved_config(path: Path) -> Path:
+    return locate_config(path)
 
 
 ConfigFile = Annotated[
-    Path, typer.Option("--config", metavar="FILE", default_factory=default_config, show_default=False, help=CONFIG_HELP)
+    Path,
+    typer.Option(
+        "--config",
+        metavar="FILE",
+        default_factory=default_config,
+        callback=_follow_moved_config,
+        readable=False,  # the loader and `locate_config` explain an unreadable file
+        show_default=False,
+        help=CONFIG_HELP,
+    ),
 ]
 AsJson = Annotated[bool, typer.Option("--json", help="Print the result as one JSON object.")]
 EventOrRequest = Annotated[
@@ -46,6 +76,8 @@ EventOrRequest = Annotated[
 ReasonOption = Annotated[str, typer.Option("--reason", help="Reason to record in the audit log.")]
 
 NO_CONFIG = Text("no config.toml in this directory. Pass --config FILE or set {variable}.")
+NEEDS_SUDO = Text("The service's config, {path}, is not readable by this user. Run the command as: {command} …")
+HALF_INSTALLED = Text("The installation of the service was interrupted. Finish it with: {command} service install")
 NEITHER = Text("expected an event number or a request ID")
 
 

@@ -1,0 +1,1 @@
+"""`pve-cluster-bot service`: install the bot as a systemd service."""

@@ -1,0 +1,66 @@
+"""Where the service keeps its files, and where the program is installed."""
+
+from __future__ import annotations
+
+import os
+import shlex
+import sys
+from pathlib import Path
+
+NAME = "pve-cluster-bot"  # of the program, the unit, and the service's user and group
+ROOT = Path("/")
+HIDDEN = ("home", "root", "run/user", "tmp", "var/tmp")  # by the unit's ProtectHome= and PrivateTmp=
+
+
+def config_dir() -> Path:
+    return ROOT / "etc" / NAME
+
+
+def config_file() -> Path:
+    return config_dir() / "config.toml"
+
+
+def state_dir() -> Path:
+    return ROOT / "var/lib" / NAME
+
+
+def journal() -> Path:
+    """Return the file that exists while `service install` moves a setup."""
+    return config_dir() / ".moving.json"
+
+
+def program_link() -> Path:
+    """Return the path under which the unit and sudo expect the program."""
+    return ROOT / "usr/local/bin" / NAME
+
+
+def program() -> Path:
+    """Return the executable of the running installation."""
+    started = Path(sys.argv[0])
+    return (started if started.name == NAME else Path(sys.executable).with_name(NAME)).resolve()
+
+
+def sudo_command() -> str:
+    """Return how to run this program with sudo, which ignores the user's PATH."""
+    is_on_path = os.path.realpath(program_link()) == str(program())
+    return f"sudo {NAME if is_on_path else shlex.quote(str(program()))}"
+
+
+def is_hidden(path: Path) -> bool:
+    """Return whether the service's sandbox hides a path or the target of its symlink."""
+    return any(one.is_relative_to(ROOT / hidden) for one in (path.absolute(), path.resolve()) for hidden in HIDDEN)
+
+
+def is_closed() -> bool:
+    """Return whether the service's config directory exists, but not for this user."""
+    return os.path.isdir(config_dir()) and not os.access(config_dir(), os.X_OK)  # noqa: PTH112 - never raises
+
+
+def is_in_use() -> bool:
+    """Return whether the service has a config, as far as this user can tell."""
+    return is_closed() or os.path.lexists(config_file()) or os.path.lexists(journal())
+
+
+def is_installed_config(path: Path) -> bool:
+    """Return whether a path names the service's config, as does the symlink that `service install` leaves behind."""
+    return os.path.realpath(path) == os.path.realpath(config_file())
