@@ -20,6 +20,7 @@ from bot.core.action import (
     FactGroup,
     FollowupReads,
     Json,
+    MissingSecrets,
     NodeUnreachableError,
     OtherClusters,
     ParseError,
@@ -122,6 +123,7 @@ class FactCollector:
         seen: A digest of each read so far, for the ledger.
         approved: The preconditions of the plan being reported on.
         protected: The VMIDs of guests that must never be stopped.
+        missing_secrets: The optional secrets that are not configured.
     """
 
     nodes: NodeReader
@@ -132,6 +134,7 @@ class FactCollector:
     seen: list[OutputDigest] = field(default_factory=list)
     approved: Mapping[str, Json] = field(default_factory=dict)
     protected: frozenset[int] = frozenset()
+    missing_secrets: frozenset[str] = frozenset()
 
     def gather(self, facts: type[Any], further: FollowupSelector = lambda _facts: {}) -> Any:
         """Read `PerNode` fields from all nodes, other fields from one node, then the follow-ups from `further`.
@@ -216,13 +219,14 @@ class FactCollector:
         return sorted(self._target_nodes(), key=lambda node: node in unresponsive)
 
     def _read_single(self, kind: Any, order: Sequence[NodeName]) -> Any:
-        if kind is ApprovedPreconditions:
-            return ApprovedPreconditions(self.approved)
-        if kind is ProtectedGuests:
-            return ProtectedGuests(self.protected)
-        if kind is OtherClusters:
-            return OtherClusters(self.elsewhere)
-        return ExternalHosts(self.beside) if kind is ExternalHosts else self._read_from_any(kind, order)
+        known: dict[Any, Any] = {
+            ApprovedPreconditions: self.approved,
+            ProtectedGuests: self.protected,
+            OtherClusters: self.elsewhere,
+            ExternalHosts: self.beside,
+            MissingSecrets: self.missing_secrets,
+        }
+        return kind(known[kind]) if kind in known else self._read_from_any(kind, order)
 
     def _read_from_any(self, kind: type[Fact], order: Sequence[NodeName]) -> Any:
         for node in order:

@@ -15,7 +15,17 @@ from bot.commands.parser import Command
 from bot.commands.resolver import KnownNames, UnresolvedNodeError, resolve
 from bot.commands.result import LocalChange, Proposal, ReplanResult, Response
 from bot.commands.suggestions import add_suggestions
-from bot.core.action import NOT_QUERIED, Action, Finding, NodeUnreachableError, PerNode, Report, Step, blocker
+from bot.core.action import (
+    NOT_QUERIED,
+    ROOT_PASSWORD,
+    Action,
+    Finding,
+    NodeUnreachableError,
+    PerNode,
+    Report,
+    Step,
+    blocker,
+)
 from bot.core.i18n import Text, UserError
 from bot.core.identity import User
 from bot.core.introspect import field_types
@@ -335,6 +345,7 @@ class CommandProcessor:
             others,
             approved=preconditions,
             protected=cluster.protected_guests,
+            missing_secrets=frozenset({ROOT_PASSWORD}).difference(cluster.secrets),
         )
 
     def cluster_for(self, name: ClusterName | None, channel: str | None) -> Cluster:

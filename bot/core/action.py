@@ -23,6 +23,7 @@ F_contra = TypeVar("F_contra", contravariant=True)
 
 READ_TIMEOUT_S = 20
 MAX_OUTPUT_BYTES = 1 << 20
+ROOT_PASSWORD = "root_password"  # noqa: S105 - the name of a secret
 NOT_YET = 75  # a probe's exit code for "keep waiting"; EX_TEMPFAIL in sysexits.h
 Json: TypeAlias = "str | int | bool | list[Json] | dict[str, Json] | None"
 
@@ -443,5 +444,11 @@ class ApprovedPreconditions(dict[str, Json]):
 
 class ProtectedGuests(frozenset[int]):
     """A facts field with the VMIDs that the cluster's configuration forbids stopping. It causes no read."""
+
+    __slots__ = ()
+
+
+class MissingSecrets(frozenset[str]):
+    """A facts field with the optional secrets, such as `ROOT_PASSWORD`, that the cluster lacks. It causes no read."""
 
     __slots__ = ()

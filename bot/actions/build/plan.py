@@ -104,7 +104,8 @@ def summarize(args: Args, facts: Facts) -> Text:
     coming = ", ".join(each.node for each in building.pending)
     nodes = NODE_COUNT.format(n=len(building.pending)) if len(building.pending) > _MAX_NAMED_NODES else coming
     text = RESUME if building.existing else BUILD if coming else CREATE
-    return text.format(name=args.name, first=building.first.node, nodes=nodes)
+    summary = text.format(name=args.name, first=building.first.node, nodes=nodes)
+    return OVER_SSH.format(summary=summary) if any(join.use_ssh for join in building.joins) else summary
 
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
@@ -141,6 +142,7 @@ WAIT_TITLE = Text("Wait until {cluster} is ready for {node}")
 
 BUILD = Text("Create cluster {name} on {first}, then join {nodes}")
 RESUME = Text("Join {nodes} to cluster {name} through {first}")
+OVER_SSH = Text("{summary}, over SSH")
 CREATE = Text("Create cluster {name} on {first}")
 UNDO = Text(
     "Remove and reset each node\n"

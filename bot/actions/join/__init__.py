@@ -37,11 +37,11 @@ ACTION = Action(
         ),
     ),
     help=Text(
-        "Runs `pvecm add` on the new node, which must be in config.toml. Its entire /etc/pve is replaced. MEMBER "
-        "is the name or address of an existing member.\n"
+        "Runs `pvecm add` on the new node, whose entire /etc/pve is replaced. MEMBER is the name or address of an "
+        "existing member. Enroll the new node first, on the bot's host: pve-cluster-bot init root@ADDRESS\n"
         "\n"
-        "Links default to the cluster's networks. The fingerprint is read from the cluster itself. Joining over "
-        "the API needs root_password in config.toml; --use_ssh sets up temporary SSH trust instead.\n"
+        "Links default to the cluster's networks. The fingerprint is read from the cluster itself. The node joins "
+        "over SSH with temporary trust, or over the API if root_password is configured and --use-ssh is not given.\n"
         "\n"
         "The bot never passes --force. It verifies the result, because `pvecm add` can exit with 0 on failure."
     ),

@@ -14,7 +14,7 @@ SETTLE_S = 40
 
 def summarize(args: Args, facts: Facts) -> Text:
     joining = JoinState(args, facts)
-    text = SUMMARY_SSH if args.use_ssh else SUMMARY_API
+    text = SUMMARY_SSH if joining.use_ssh else SUMMARY_API
     return text.format(node=args.node, cluster=joining.views.name, member=joining.member)
 
 

@@ -128,7 +128,7 @@ def check_reachability(joining: JoinState) -> Iterator[Finding]:
     """Require the port that `pvecm add` connects to. Other failed probes are left to the approvers."""
     new, paths = joining.new_node, joining.facts.paths
     yield from require_fact(new, paths, messages.FACT_REACHABILITY)
-    port = SSH if joining.args.use_ssh else API
+    port = SSH if joining.use_ssh else API
     port_state = paths.by_node[new].port_state(joining.address, port) if new in paths.by_node else None
     if port_state in {PortState.REFUSED, PortState.SILENT}:
         values = {"node": new, "member": joining.member, "port": port}
@@ -286,12 +286,12 @@ def check_trust(joining: JoinState) -> Iterator[Finding]:
         return
     yield from _check_bot_key(joining, member)
     yield from _check_ca(joining, member)
-    if joining.args.use_ssh:
+    if joining.use_ssh:
         yield from _check_ssh_keys(joining, member)
     else:
         yield from _check_tfa(joining, member)
     # An SSH join needs no fingerprint, but one that was given is still verified.
-    if not joining.args.use_ssh or joining.args.fingerprint:
+    if not joining.use_ssh or joining.args.fingerprint:
         yield from _check_certificate(joining, member)
 
 
@@ -436,9 +436,9 @@ def followup_facts(args: Args, facts: Facts) -> Mapping[str, NodeCommands]:
         return {}
     return {
         "served": {}
-        if args.use_ssh or not joining.address
+        if joining.use_ssh or not joining.address
         else {joining.new_node: ServedCertificate.argv(joining.address)},
-        "copies": {} if args.use_ssh else _certificate_copy_read(joining, member),
+        "copies": {} if joining.use_ssh else _certificate_copy_read(joining, member),
         "paths": reachability_probes(joining),
     }
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from dataclasses import KW_ONLY, dataclass
+from dataclasses import KW_ONLY, dataclass, field
 from ipaddress import ip_address
 from typing import Self
 
@@ -23,7 +23,7 @@ from bot.cluster.pve.guest_config import LocalGuests
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.tfa import Tfa
 from bot.cluster.quorum.quorumtool import Quorum
-from bot.core.action import NOT_QUERIED, PerNode
+from bot.core.action import NOT_QUERIED, MissingSecrets, PerNode
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, Number, truncate
 
@@ -92,6 +92,7 @@ class Facts:
     copies: PerNode[PeerCertificate] = NOT_QUERIED
     names: PerNode[KnownNames] = NOT_QUERIED
     paths: PerNode[Paths] = NOT_QUERIED
+    missing_secrets: MissingSecrets = field(default_factory=MissingSecrets, kw_only=True)
 
     @property
     def nodes(self) -> tuple[NodeName, ...]:

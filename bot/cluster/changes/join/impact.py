@@ -17,6 +17,8 @@ from bot.core.i18n import Text
 
 def describe_impact(joining: JoinState) -> Iterator[Finding]:
     yield Finding(Severity.WARNING, REPLACED.format(node=joining.new_node), BACKUP)
+    if joining.use_ssh and not joining.args.use_ssh:
+        yield Finding(Severity.NOTE, NO_PASSWORD)
     yield from _quorum_findings(joining)
     yield from _warn_lost_keys(joining)
     yield from _warn_unchecked_members(joining)
@@ -109,6 +111,7 @@ REPLACED = Text(
     code="join.config-replaced",
 )
 BACKUP = Text("pvecm saves /var/lib/pve-cluster/backup/config-….sql.gz first; restoring is manual")
+NO_PASSWORD = Text("Joining over SSH with temporary trust, since no root_password is configured", code="join.over-ssh")
 QUORUM_GAP = Text(
     "Quorum is lost while {node} joins ({present} of {needed} votes needed), and stays lost if the join fails",
     code="join.temporary-quorum-loss",

@@ -8,7 +8,7 @@ from bot.cluster.changes.join import trust
 from bot.cluster.changes.join.state import JoinState, routable_addresses
 from bot.cluster.host.leftovers import FILES
 from bot.cluster.host.ssh_keys import LoginKey
-from bot.core.action import Step
+from bot.core.action import ROOT_PASSWORD, Step
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
@@ -33,7 +33,7 @@ _NOT_LISTED = """! cat /etc/pve/corosync.conf | grep -qE '^[[:space:]]*name:[[:s
 def join_steps(joining: JoinState) -> tuple[Step, ...]:
     member_guard = _member_guard(joining)
     return (
-        *(() if joining.args.use_ssh else (_verify_member_step(joining, member_guard),)),
+        *(() if joining.use_ssh else (_verify_member_step(joining, member_guard),)),
         *add_node_steps(joining, member_guard),
     )
 
@@ -43,7 +43,7 @@ def add_node_steps(joining: JoinState, takes_in: str) -> tuple[Step, ...]:
 
     `takes_in` is the guard for the member. An API join has no step there, so the caller must check the member first.
     """
-    return _ssh_steps(joining, takes_in) if joining.args.use_ssh else (_pvecm_add_step(joining),)
+    return _ssh_steps(joining, takes_in) if joining.use_ssh else (_pvecm_add_step(joining),)
 
 
 def _verify_member_step(joining: JoinState, member_guard: str) -> Step:
@@ -59,7 +59,7 @@ def _pvecm_add_step(joining: JoinState) -> Step:
         _argv(joining),
         _new_node_guard(joining),
         timeout_s=ADD_TIMEOUT_S,
-        secret="" if joining.args.use_ssh else "root_password",
+        secret="" if joining.use_ssh else ROOT_PASSWORD,
         marker=MARKER.format(node=joining.new_node),
     )
 
@@ -67,7 +67,7 @@ def _pvecm_add_step(joining: JoinState) -> Step:
 def _argv(joining: JoinState) -> tuple[str, ...]:
     """Return the `pvecm add` command. It never has `--force`, which would join a node with guests."""
     args = joining.args
-    how = ("--use_ssh", "1") if args.use_ssh else ("--fingerprint", joining.fingerprint)
+    how = ("--use_ssh", "1") if joining.use_ssh else ("--fingerprint", joining.fingerprint)
     links = (word for number, link in joining.links.items() for word in (f"--link{number}", link.address))
     numbers = (("--nodeid", args.nodeid), ("--votes", args.votes))
     more = (word for option, number in numbers if number is not None for word in (option, str(int(number))))

@@ -143,7 +143,7 @@ def _warn_locked_out(now: JoinState, state: JoinProgress) -> Iterator[Finding]:
 
 def _leftover_trust(now: JoinState, number: int) -> Iterator[Finding]:
     """Report temporary SSH trust that was not revoked."""
-    if not now.args.use_ssh:
+    if not now.use_ssh:
         return
     member = now.member or now.args.member
     if _has_temporary_login(now, number):

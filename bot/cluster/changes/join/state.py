@@ -15,7 +15,7 @@ from bot.cluster.parsing.results import exclude_nodes
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import count_tolerated_failures, voters, votes_needed
-from bot.core.action import Votes
+from bot.core.action import ROOT_PASSWORD, Votes
 from bot.core.names import NodeName
 
 
@@ -51,6 +51,11 @@ class JoinState:
     @property
     def new_node(self) -> NodeName:
         return self.args.node
+
+    @property
+    def use_ssh(self) -> bool:
+        """Whether to join over SSH: on request, or because the API would need a password that is not configured."""
+        return self.args.use_ssh or ROOT_PASSWORD in self.facts.missing_secrets
 
     @cached_property
     def views(self) -> ClusterViews:
