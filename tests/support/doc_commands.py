@@ -1,0 +1,36 @@
+"""The shell commands of the documentation, for tests that run them as written."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+from textwrap import dedent
+
+ROOT = Path(__file__).parents[2]
+SHELLS = {"sh", "bash", "shell", "console", ""}
+# A code block is matched whole, so that a comment inside it is not taken for a heading.
+_PART = re.compile(
+    r"^#+ (?P<heading>[^\n]+)$|^( *)```(?P<language>\w*)\n(?P<code>.*?)^\2```$", re.MULTILINE | re.DOTALL
+)
+
+
+def shell_blocks(text: str) -> dict[str, list[str]]:
+    """Return a page's shell blocks by the heading above them."""
+    blocks: dict[str, list[str]] = {}
+    heading = ""
+    for part in _PART.finditer(text):
+        if part["heading"]:
+            heading = part["heading"]
+        elif part["language"] in SHELLS:
+            blocks.setdefault(heading, []).append(dedent(part["code"]))
+    return blocks
+
+
+def sections(page: str) -> dict[str, list[str]]:
+    """Return the shell blocks of `page`, a path from the repository's root."""
+    return shell_blocks((ROOT / page).read_text(encoding="utf-8"))
+
+
+def commands(page: str, heading: str) -> str:
+    """Return the shell blocks under a heading as one script."""
+    return "".join(sections(page)[heading])
