@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from importlib.util import find_spec
@@ -18,6 +17,7 @@ from sqlalchemy.pool import ConnectionPoolEntry
 from bot.core.i18n import Text, UserError
 from bot.store.db import postgres
 from bot.store.db.errors import BUSY, CANNOT_OPEN, StorageError, display_url, translate_errors
+from bot.store.db.ownership import create_private
 
 ACK_BUSY_MS = 1_000
 BUSY_MS = 10_000
@@ -76,6 +76,16 @@ def parse_url(url: str) -> URL:
     if parsed.drivername == "sqlite" and parsed.database and parsed.database != ":memory:":
         return parsed
     raise UserError(NOT_A_URL)
+
+
+def sqlite_url(path: Path) -> str:
+    return URL.create("sqlite", database=str(path)).render_as_string()
+
+
+def sqlite_path(url: str) -> Path | None:
+    """Return the file of a SQLite URL with symbolic links resolved, or None for PostgreSQL."""
+    parsed = parse_url(url)
+    return Path((parsed.database or "").removeprefix("file:")).resolve() if parsed.drivername == "sqlite" else None
 
 
 def driver_arguments(engine: Engine) -> tuple[Sequence[Any], dict[str, Any]]:
@@ -157,7 +167,7 @@ def _create_private_file(url: URL) -> None:
     if url.query.get("uri") or path.exists():
         return
     try:
-        os.close(os.open(path, os.O_CREAT | os.O_RDWR, 0o600))
+        create_private(path.resolve())
     except OSError as error:
         raise StorageError(CANNOT_OPEN.format(database=display_url(url), reason=error.strerror)) from None
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import fcntl
 import os
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -13,6 +13,7 @@ from sqlalchemy import Engine
 
 from bot.core.i18n import Text, UserError
 from bot.store.db.errors import CANNOT_OPEN, StorageError, display_url
+from bot.store.db.ownership import create_private
 
 
 class DatabaseInUseError(UserError):
@@ -45,12 +46,12 @@ class ProcessLock:
     @contextmanager
     def held(self) -> Iterator[None]:
         """Hold the lock, or raise `DatabaseInUseError`. The file stays: deleting it would allow two holders."""
-        with self._lock_pid_file(), self._lock_inode():
+        with self._lock_pid_file(), self._lock_inode() if self.file.exists() else nullcontext():
             yield
 
     @contextmanager
     def _lock_pid_file(self) -> Iterator[None]:
-        descriptor = _open(self.path)
+        descriptor = _open(self.path, self.file)
         try:
             if not _try_lock(descriptor):
                 holder = os.read(descriptor, 20).decode(errors="replace").strip() or "?"
@@ -74,9 +75,10 @@ class ProcessLock:
             fcntl.flock(descriptor, fcntl.LOCK_UN)
 
 
-def _open(path: Path) -> int:
+def _open(path: Path, *like: Path) -> int:
     try:
-        return os.open(path, os.O_CREAT | os.O_RDWR, 0o600)
+        create_private(path, *like)
+        return os.open(path, os.O_RDWR)
     except OSError as error:
         raise StorageError(CANNOT_OPEN.format(database=path, reason=error.strerror)) from None
 
