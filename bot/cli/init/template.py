@@ -4,9 +4,10 @@ from __future__ import annotations
 
 HEADER = "# Created by pve-cluster-bot init."
 SLACK_URL = "https://slack.com/api/"
-CHECKPOINTS = "checkpoints.jsonl"
-TEMPLATE = """\
+TOPICS = "# init will not ask again about:"
+_TEMPLATE = """\
 {header} You can edit this file; config.example.toml lists all settings.
+{topics} audit.file
 
 [slack]
 bot_token = "file:bot_token"
@@ -43,4 +44,4 @@ nodes = [
 
 
 def render(cluster: str, node_lines: str) -> str:
-    return TEMPLATE.format(header=HEADER, slack_url=SLACK_URL, cluster=cluster, nodes=node_lines)
+    return _TEMPLATE.format(header=HEADER, topics=TOPICS, slack_url=SLACK_URL, cluster=cluster, nodes=node_lines)

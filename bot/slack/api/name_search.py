@@ -26,6 +26,7 @@ class Match:
     id: str
     label: str
     needs_invite: bool = False
+    username: str = ""
 
 
 @dataclass
@@ -67,7 +68,9 @@ class NameSearch:
         if len(members) > 1:
             candidates = ", ".join(f"{user['id']} {_label(user)}" for user in members)
             raise UserError(AMBIGUOUS.format(name=typed, candidates=candidates))
-        return Match(f"{self.identity['team_id']}/{members[0]['id']}", _label(members[0]))
+        [user] = members
+        username = "".join(filter(str.isprintable, user.get("name", "")))
+        return Match(f"{self.identity['team_id']}/{user['id']}", _label(user), username=username)
 
     @cached_property
     def _users(self) -> list[Object]:

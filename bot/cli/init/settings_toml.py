@@ -1,0 +1,51 @@
+"""Add settings to config.toml, and keep the comment that lists the topics that `init` has dealt with.
+
+Without that comment, a setting that was declined or removed would look like one that was never offered.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+import tomlkit
+from tomlkit.items import Comment, InlineTable, Table
+
+from bot.cli.init.template import HEADER, TOPICS
+
+
+def is_from_init(text: str) -> bool:
+    return HEADER in text
+
+
+def read_topics(text: str) -> list[str] | None:
+    """Return the topics, or None if the config has no such comment."""
+    return next((line.removeprefix(TOPICS).split() for line in text.splitlines() if line.startswith(TOPICS)), None)
+
+
+def add_topic(document: tomlkit.TOMLDocument, topic: str) -> None:
+    """Add a topic to the comment, which follows init's header. A hand-written config has neither."""
+    comments = [item.trivia for _, item in document.body if isinstance(item, Comment)]
+    if known := next((one for one in comments if one.comment.startswith(TOPICS)), None):
+        if topic not in known.comment.removeprefix(TOPICS).split():
+            known.comment += f" {topic}"
+    elif header := next((one for one in comments if HEADER in one.comment), None):
+        header.comment += f"\n{TOPICS} {topic}"
+
+
+def set_value(document: tomlkit.TOMLDocument, key: Sequence[str], value: Any) -> None:
+    """Add a value or a table, creating the tables above it. A list extends an existing one."""
+    parent: Any = document
+    *tables, name = key
+    for table in tables:
+        if table not in parent:
+            parent[table] = tomlkit.table(is_super_table=isinstance(value, dict))
+        parent = parent[table]
+    if isinstance(value, list) and name in parent:
+        parent[name].extend(value)
+    elif isinstance(value, dict):
+        new: Table | InlineTable = tomlkit.inline_table() if isinstance(parent, InlineTable) else tomlkit.table()
+        new.update(value)
+        parent[name] = new
+    else:
+        parent[name] = value
