@@ -1,5 +1,5 @@
 # Runtime image, without test dependencies. Build: docker build -t pve-cluster-bot .
-# Run: docker run --read-only --tmpfs /tmp -v pve-cluster-bot:/data pve-cluster-bot   (config.toml, keys, known_hosts in /data)
+# To run it on the files that `init` wrote, see docs/operating.md.
 # A Debian base image with python3-venv also works: --build-arg BASE=…
 ARG BASE=python:3.11-slim
 FROM ${BASE} AS build
@@ -11,6 +11,8 @@ COPY pyproject.toml uv.lock README.md ./
 RUN /uv/bin/uv sync --locked --no-dev --extra postgres --extra pictures --no-install-project --compile-bytecode
 COPY bot ./bot
 COPY migrations ./migrations
+COPY config.example.toml ./
+COPY deploy ./deploy
 RUN /uv/bin/uv sync --locked --no-dev --extra postgres --extra pictures --no-editable --compile-bytecode
 
 FROM ${BASE}

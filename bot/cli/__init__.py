@@ -31,6 +31,7 @@ from bot.cli.init.command import init as init_command
 from bot.cli.output import language, message_keys, print_json, print_stderr
 from bot.cli.progress import notice_if_slow
 from bot.cli.root_group import RootGroup
+from bot.cli.service.command import app as service_app
 from bot.config.loader import ConfigError
 from bot.core.action import NodeUnreachableError
 from bot.core.i18n import Text, UserError
@@ -45,6 +46,7 @@ app = typer.Typer(
 )
 app.add_typer(db.app, name="db")
 app.add_typer(conf.app, name="conf")
+app.add_typer(service_app, name="service")
 audit.app.command()(notice_if_slow()(audit_checkpoint.checkpoint))
 audit.app.command()(notice_if_slow()(audit_chart.chart))
 audit.app.command()(notice_if_slow()(audit_export.export))

@@ -1,43 +1,28 @@
-"""The bot runs under real systemd with all the restrictions of the unit in deploy/."""
+"""`service install` under real systemd, and the bot under all the restrictions of its unit."""
 
 from __future__ import annotations
 
 import json
 import os
-import re
 import shlex
-import shutil
-import subprocess
-import sysconfig
-import tempfile
 from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
 
+from tests.lab.bot_host import HOST, UNIT, BotHost, bot_host, wheel_folder
 from tests.lab.lab import Lab
-from tests.lab.topology import QNETD
-from tests.support.wheel import ROOT, install
+from tests.support.doc_commands import commands
 
-DEPLOY, PYTHON = ROOT / "deploy", "/usr/bin/python3"
-UNIT, CONFIG = "pve-cluster-bot", "/etc/pve-cluster-bot/config.toml"
+PYTHON, ETC, STATE = "/usr/bin/python3", f"/etc/{UNIT}", f"/var/lib/{UNIT}"
+INSTALL = f"sudo {UNIT} service install"
 EXPOSED = "20"  # in tenths, of 100: systemd calls up to 20 "OK" and 96 "UNSAFE"
-# What its top says to type and to write, block by block.
-SAID = [
-    re.findall(r"^#   (.+)$", part, re.MULTILINE) for part in (DEPLOY / f"{UNIT}.service").read_text().split("\n#\n")
-]
-[_PIPX, *INSTALL], [LET_IN], [UPGRADE, CHECK, START], OVERRIDE = [lines for lines in SAID if lines]
-ELSEWHERE = "/mnt/other-host"
-FILES = {
-    "bot_token": "xoxb-1",
-    "signing_secret": "signed",
-    "audit.key": "A" * 43 + "=",
-    "config.toml": f"""[slack]
-transport = "http"
-bot_token = "file:bot_token"
-signing_secret = "file:signing_secret"
+ELSEWHERE = "/mnt/other host"
+CONFIG = f"""[slack]
+bot_token = "env:BOT_TOKEN"
+app_token = "file:app_token"
+base_url = "URL/api/"
 [database]
-url = "sqlite:////var/lib/pve-cluster-bot/bot.db"
+url = "sqlite:///bot.db"
 [audit]
 key = "file:audit.key"
 file = "{ELSEWHERE}/checkpoints.jsonl"
@@ -45,14 +30,6 @@ file = "{ELSEWHERE}/checkpoints.jsonl"
 logins = ["alice"]
 [clusters.pve-prod]
 nodes = [{{ name = "pve01", host = "127.0.0.1" }}]
-""",
-}
-# In the place of pipx: what this machine has of the bot.
-PREPARE = f"""mkdir /opt/{UNIT} && mount --bind "$1" /opt/{UNIT}
-ln -sf /opt/{UNIT}/venv/bin/{UNIT} /usr/local/bin/
-useradd alice
-echo 'alice ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/alice
-cd /opt/{UNIT}
 """
 # The demo has all that the bot ever does: sockets, SSH, SQLite, processes, a picture.
 DEMO = f"""[Service]
@@ -71,76 +48,90 @@ TYPED = json.dumps({"user": "U0ALICE", "channel": "C0OPS", "text": "status --pic
 
 
 @pytest.fixture(scope="module")
-def host() -> Iterator[Lab]:
-    """Provide a host outside the cluster. Its overlay disk exposes this machine's /var/tmp."""
-    with (
-        tempfile.TemporaryDirectory(prefix="pve-cluster-bot-", dir="/var/tmp") as name,
-        Lab(f"unit-{os.getpid()}") as lab,
-    ):
-        folder = Path(name)
-        folder.chmod(0o755)
-        _copy(Path(sysconfig.get_path("purelib")), folder / "dependencies")
-        install(folder / "venv", PYTHON, "../../../../dependencies")
-        _copy(DEPLOY, folder / "deploy")
+def host() -> Iterator[BotHost]:
+    """Provide a host whose service was installed from a hand-written config, after `serve` was killed."""
+    with wheel_folder() as wheel, Lab(f"unit-{os.getpid()}") as lab:
         lab.up(0, qnetd=True, standalone=True)
-        _type(lab, PREPARE, *INSTALL, name=name)
-        for file, text in FILES.items():
-            _write(lab, f"/etc/{UNIT}/{file}", text)
-        _write(lab, f"/etc/systemd/system/{UNIT}.service.d/override.conf", "\n".join(OVERRIDE))
-        _type(lab, f"install -d -o {UNIT} {ELSEWHERE}", LET_IN, UPGRADE)
-        yield lab
+        with bot_host(lab, wheel) as host:
+            host.run(commands("docs/operating.md", "Install the package"))
+            output = host.run(f"""
+                printf %s {shlex.quote(CONFIG.replace("URL", host.slack.url))} >config.toml
+                echo {host.slack.app_token} >app_token; echo {"A" * 43}= >audit.key; cp .ssh/id_ed25519 .
+                sudo install -d -o alice '{ELSEWHERE}'
+                export BOT_TOKEN={host.slack.bot_token}
+                {UNIT} db upgrade
+                {UNIT} serve 2>serve.log &
+                until grep -q Ready serve.log; do kill -0 $!; sleep 0.2; done
+                sudo --preserve-env=BOT_TOKEN {UNIT} service install && exit 1
+                kill -KILL $!
+                test -s bot.db-wal
+                sudo --preserve-env=BOT_TOKEN {UNIT} service install
+            """)
+            assert "If the bot is running in a terminal" in output
+            yield host
 
 
-def _copy(source: Path, target: Path) -> None:
-    """Copy with hard links where both paths are on one filesystem."""
-    if subprocess.run(["cp", "-al", source, target], capture_output=True, check=False).returncode:
-        shutil.rmtree(target, ignore_errors=True)
-        shutil.copytree(source, target)
+def root(host: BotHost, script: str) -> str:
+    return host.lab.exec(HOST, "sh", "-ec", script, check=True).stdout
 
 
-def _type(lab: Lab, *lines: str, name: str = "") -> None:
-    lab.exec(QNETD, "sh", "-ec", "\n".join(lines), "sh", name, check=True)
+def query(host: BotHost, sql: str) -> str:
+    program = f"import sqlite3; print(*sqlite3.connect('{STATE}/bot.db').execute({sql!r}).fetchone())"
+    return root(host, shlex.join([PYTHON, "-c", program])).strip()
 
 
-def _write(lab: Lab, path: str, text: str) -> None:
-    lab.exec(QNETD, "sh", "-c", 'mkdir -p "$(dirname "$0")" && cat >"$0"', path, input=text, check=True)
+def test_the_service_continues_the_audit_log(host: BotHost) -> None:
+    assert query(host, "SELECT count(*) FROM audit_event WHERE kind = 'bot.started'") == "2"
+    host.wait_for_bot()
+    host.run(f"test ! -e bot.db; sudo {UNIT} audit verify; cd /; sudo {UNIT} audit checkpoint")
+    assert f"sudo {UNIT}" in host.run(f"{UNIT} db upgrade", code=1)
+    root(host, f"systemd-analyze security --threshold={EXPOSED} {UNIT}")
+    assert "anchors: ok" in root(
+        host, HEALTHY.replace("u.urlopen(", "print(u.urlopen(").replace('healthz")', 'readyz").read())')
+    )
 
 
-def test_what_is_typed_beside_the_service_works_before_it_ever_ran(host: Lab) -> None:
-    said = host.exec(QNETD, "sh", "-c", f"{CHECK} --json").stdout
-    bad = {one["part"] for one in json.loads(said)["findings"] if one["level"] == "bad"}
-    assert bad == {"slack", "pve-prod"}  # neither is there
+def test_an_owner_is_known_by_sudo_and_keeps_nothing_from_the_service(host: BotHost) -> None:
+    root(host, f"systemctl stop {UNIT}")
+    assert root(host, f"systemctl show -P Result {UNIT}") == "success\n"
+    host.run(f"sudo {UNIT} audit recover")
+    host.run(f"sudo -u {UNIT} {UNIT} audit recover", code=1)
+    root(host, f"systemctl start {UNIT}")
+    host.wait_for_bot()
 
 
-def test_the_unit_starts_the_bot_which_writes_only_where_it_was_let(host: Lab) -> None:
-    _type(host, START)
-    host.wait_for(QNETD, command=HEALTHY)
-    host.wait_for(QNETD, command=f"test -s {ELSEWHERE}/checkpoints.jsonl")
-    host.exec(QNETD, "systemd-analyze", "security", f"--threshold={EXPOSED}", UNIT, check=True)
-    host.exec(QNETD, "systemctl", "stop", UNIT, check=True)
-    assert host.exec(QNETD, "systemctl", "show", "-P", "Result", UNIT).stdout == "success\n"
+def test_a_wrong_token_and_a_crash_are_explained(host: BotHost) -> None:
+    root(host, f"cp -p {ETC}/app_token /root/; echo xapp-wrong >{ETC}/app_token")
+    assert "invalid_auth" in host.run(INSTALL, code=1)
+    root(host, f": >{ETC}/app_token")
+    assert "file:app_token is missing" in host.run(INSTALL, code=1)
+    root(host, f"mv /root/app_token {ETC}/; chown root: {ETC}/app_token {STATE}/bot.db")
+    assert "The bot is ready" in host.run(INSTALL)
 
 
-def test_an_owner_is_known_by_sudo_and_keeps_nothing_from_the_service(host: Lab) -> None:
-    recover = f"{UNIT} audit recover --config {CONFIG}"
-    _type(host, f"runuser -u alice -- sudo {recover}")
-    assert host.exec(QNETD, "sh", "-c", f"runuser -u alice -- sudo -u {UNIT} {recover}").returncode == 1
-    _type(host, f"systemctl start {UNIT}")
-    host.wait_for(QNETD, command=HEALTHY)
-    host.exec(QNETD, "systemctl", "stop", UNIT, check=True)
+def test_an_upgrade_backs_up_once_and_the_service_survives_a_reboot(host: BotHost) -> None:
+    host.run(f"{commands('docs/operating.md', 'Install the package')}{INSTALL}; {INSTALL}")
+    assert root(host, f"stat -c %U {STATE}/backups/*") == f"{UNIT}\n"
+    host.reboot()
+    host.wait_for_bot()
 
 
-def test_a_reload_before_the_bot_can_hear_it_starts_it_again(host: Lab) -> None:
-    host.exec(QNETD, "sh", "-c", f"systemctl start {UNIT} && systemctl reload {UNIT}", check=True)
-    host.wait_for(QNETD, command=HEALTHY)
-    assert host.exec(QNETD, "systemctl", "show", "-P", "NRestarts", UNIT).stdout == "1\n"
-    host.exec(QNETD, "systemctl", "stop", UNIT, check=True)
+def test_a_reload_before_the_bot_can_hear_it_starts_it_again(host: BotHost) -> None:
+    root(host, f"systemctl stop {UNIT}; systemctl start {UNIT}; systemctl reload {UNIT}")
+    host.lab.wait_for(HOST, command=HEALTHY)
+    assert root(host, f"systemctl show -P NRestarts {UNIT}") == "1\n"
 
 
-def test_all_that_the_bot_does_is_allowed_there(host: Lab) -> None:
-    _write(host, f"/etc/systemd/system/{UNIT}.service.d/demo.conf", DEMO)
-    host.exec(QNETD, "sh", "-c", f"systemctl daemon-reload && systemctl start {UNIT}", check=True)
-    host.wait_for(QNETD, command=f"test -s /var/lib/{UNIT}/demo/demo.json", timeout=120)
-    said = json.loads(host.exec(QNETD, PYTHON, "-c", SIM, "slash", TYPED, check=True).stdout)
+def test_uninstalling_keeps_the_audit_log(host: BotHost) -> None:
+    first = query(host, "SELECT hash FROM audit_event WHERE seq = 1")
+    assert STATE in host.run(f"sudo {UNIT} service uninstall; systemctl is-active {UNIT} && exit 1; {INSTALL}")
+    assert query(host, "SELECT hash FROM audit_event WHERE seq = 1") == first
+
+
+def test_all_that_the_bot_does_is_allowed_there(host: BotHost) -> None:
+    drop_in = f"/etc/systemd/system/{UNIT}.service.d/demo.conf"
+    root(host, f"printf %s {shlex.quote(DEMO)} >{drop_in}; systemctl daemon-reload; systemctl restart {UNIT}")
+    host.lab.wait_for(HOST, command=f"test -s {STATE}/demo/demo.json", timeout=120)
+    said = json.loads(root(host, shlex.join([PYTHON, "-c", SIM, "slash", TYPED])))
     assert "4 of 5 votes" in said["messages"][0]["text"]
-    host.wait_for(QNETD, command=shlex.join([PYTHON, "-c", SIM, "state"]) + " | grep -q cluster.png")
+    host.lab.wait_for(HOST, command=shlex.join([PYTHON, "-c", SIM, "state"]) + " | grep -q cluster.png")
