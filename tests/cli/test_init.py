@@ -9,7 +9,7 @@ from urllib.parse import parse_qs, urlsplit
 
 import pytest
 
-from bot.cli.init.config_file import HEADER
+from bot.cli.init.template import HEADER
 from bot.cli.options import CONFIG_VARIABLE
 from bot.commands.policy import RISKS
 from bot.config.loader import load
@@ -124,7 +124,7 @@ def test_reruns_finish_the_setup_and_replace_nothing(init, cluster, slack, shell
         ((), [""], "not confirmed"),
         ((), [], "needs --host-key"),
         (("--yes",), ["y"], "needs --host-key"),
-        (("--host-key", "SHA256:" + "A" * 43), None, "does not match --host-key"),
+        (("--yes", "--host-key", "SHA256:" + "A" * 43), [], "does not match --host-key"),
         (("--node", "pve09=127.0.0.19"), None, "pve09 is not in this cluster"),
         (("--name", "no spaces"), None, "--name"),
     ],
@@ -161,7 +161,7 @@ def test_the_admins_known_hosts_is_honored(init, cluster, tmp_path):
     assert known.read_text().count("\n") == 1
 
 
-@pytest.mark.parametrize("name", ["config.toml", "id_ed25519", "audit.key", "pve-cluster-bot.db"])
+@pytest.mark.parametrize("name", ["id_ed25519", "audit.key", "pve-cluster-bot.db"])
 def test_an_unrelated_file_stops_the_setup(init, cluster, shell, name):
     shell.folder.mkdir()
     (shell.folder / name).write_text(SLACK + NODES)
@@ -204,7 +204,7 @@ def test_another_cluster_with_the_same_names_does_not_get_the_key(init, cluster,
     shell.folder.mkdir()
     shell.configure(HEADER, SLACK, NODES)
     (shell.folder / "known_hosts").write_text(f"[127.0.0.1]:9 {(cluster.folder / 'admin.pub').read_text()}")
-    assert "has a different host key for pve01" in init().stderr
+    assert "choose another name with --name" in init().stderr
     assert "restrict" not in cluster.authorized_keys.read_text()
 
 

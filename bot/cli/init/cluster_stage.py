@@ -2,28 +2,36 @@
 
 from __future__ import annotations
 
-from base64 import b64encode
-from collections.abc import Iterator, Mapping, Sequence
-from contextlib import closing
-from dataclasses import dataclass, replace
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from contextlib import ExitStack, contextmanager
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from bot.app.factories import base, signing
-from bot.cli.init import config_file, files
+from bot.cli.init import bot_key, config_file, files, inventory, known_hosts
+from bot.cli.init.audit_trail import record_setup_change
+from bot.cli.init.host_changes import HostChanges
 from bot.cli.init.prompts import Prompts, tell, warn
 from bot.cli.output import print_stderr
+from bot.commands.policy import RISKS
 from bot.config.loader import Config, database_url
-from bot.connectors.ssh import enrollment
+from bot.config.open_changes import check_open_changes
+from bot.connectors.ssh import enrollment, key_restrictions
 from bot.connectors.ssh.admin import AdminSsh
-from bot.connectors.ssh.enrollment import DiscoveredNode, Discovery
-from bot.connectors.ssh.host_keys import HostKey, read_known_hosts
+from bot.connectors.ssh.enrollment import Discovery
+from bot.connectors.ssh.host_keys import HostKey, TrustedHostKeys, host_pattern
 from bot.connectors.ssh.login import Login
-from bot.connectors.ssh.nodes import SshNodes
+from bot.connectors.ssh.sudo_user import SudoUser
 from bot.core.i18n import Text, UserError
-from bot.core.names import ClusterName, NodeName
-from bot.services.clock import system_time_us
+from bot.core.names import NodeName
 
-MAX_CLUSTER_NAME = 15
+
+@dataclass(frozen=True)
+class Destination:
+    """A host as `[USER@]HOST`, with the administrator's options for ssh."""
+
+    name: str
+    ssh_arguments: Sequence[str]
 
 
 @dataclass(frozen=True)
@@ -32,150 +40,242 @@ class ClusterStage:
 
     Attributes:
         path: The config file.
-        fingerprint: The expected host key, which replaces the confirmation.
+        fingerprint: The expected host keys, which replace the confirmation.
         sources: The addresses that may use the bot's key. Detected if empty.
         endpoints: Hosts and ports that replace the discovered ones, by node name.
         name: The cluster's name in the config. Discovered if None.
+        is_qdevice: Whether the host is the cluster's QDevice host.
+        may_replace_keys: Whether an expected host key replaces a changed one without a question.
+        local_user: The user who runs ssh, if not the current one.
     """
 
     path: Path
     prompts: Prompts
-    fingerprint: str | None
+    fingerprint: str | Sequence[str] | None
     sources: Sequence[str]
     endpoints: Mapping[str, tuple[str, int | None]]
     name: str | None
+    is_qdevice: bool = False
+    may_replace_keys: bool = False
+    local_user: SudoUser | None = None
 
     def run(self, destination: str, ssh_arguments: Sequence[str]) -> str:
-        """Set up access to the cluster, and return its name in the config."""
-        existing = config_file.load_existing(self.path)
-        with AdminSsh.open(destination, ssh_arguments) as ssh:
-            found = self._with_endpoints(enrollment.discover(ssh, self._confirm_host_key(ssh)))
-            _print_nodes(found)
-            name = self._cluster_name(found, existing)
-            text = config_file.render(name, found.nodes)
-            config = existing or config_file.validate(self.path, text)
-            logins = base.node_logins(config, config.clusters[name])
-            found = replace(found, nodes=tuple(self._configured_nodes(found, logins)))
-            login = logins[found.entry]
-            if ssh.is_proxied and not login.jump:
-                warn(PROXIED.format(host=ssh.host))
-            _ensure_audit_key(config)
-            if login.known_hosts:
-                _save_host_keys(login.known_hosts, found)
-            if login.user == "root" and not login.agent:  # any other login was set up manually
-                self._authorize(ssh, found, files.ensure_ssh_key(login.key))
-        files.create(self.path, text)
-        base.upgrade(config)
-        tell(DATABASE_READY)
-        with closing(SshNodes({found.entry: login}, now_us=system_time_us)) as nodes:
-            (probe,) = nodes.probes()
-        if probe.problem:
-            raise UserError(BOT_LOGIN_FAILED.format(node=found.entry, why=probe.problem, path=self.path))
-        return name
+        """Set up access to one host's cluster, and return its name in the config."""
+        return self.enroll([Destination(destination, ssh_arguments)])[0]
 
-    def _confirm_host_key(self, ssh: AdminSsh) -> HostKey:
-        admins = ssh.known_keys()
-        bots = read_known_hosts(_read(self.path.parent / "known_hosts"), ssh.host, ssh.port)
-        expected = (self.fingerprint,) if self.fingerprint else bots.fingerprints or admins.fingerprints
-        key = ssh.fetch_host_key(expected)
-        tell(HOST_KEY.format(host=ssh.host, fingerprint=key.fingerprint, type=key.type))
-        if admins.is_revoked(key) or bots.is_revoked(key):
-            raise UserError(KEY_REVOKED)
-        if expected and key.fingerprint not in expected:
-            source = "--host-key" if self.fingerprint else "known_hosts"
-            raise UserError(KEY_DIFFERS.format(source=source, expected=", ".join(expected)))
-        if self.fingerprint or bots.accepts(key):
-            return key
-        kind = key.type.removeprefix("ssh-").partition("-")[0]
-        tell(KEY_KNOWN if expected else COMPARE_KEY.format(kind=kind))
-        if (expected and self.prompts.is_unattended) or self.prompts.confirm(TRUST_KEY, "--host-key"):
-            return key
-        raise UserError(KEY_DECLINED)
+    def configured_cluster(self) -> str:
+        """Return the cluster that a run without hosts applies to: the named one, else the default or first."""
+        clusters = base.load_config(self.path).clusters
+        if self.name and self.name not in clusters:
+            raise UserError(UNKNOWN_CLUSTER.format(name=self.name, clusters=", ".join(clusters)))
+        return self.name or max(clusters, key=lambda name: clusters[name].default)
+
+    def enroll(self, destinations: Sequence[Destination]) -> list[str]:
+        """Set up access to the hosts, and return the names of their clusters in the config.
+
+        Raises:
+            UserError: A host failed. The others are set up.
+        """
+        given = [self.fingerprint] if isinstance(self.fingerprint, str) else [*(self.fingerprint or ())]
+        check = known_hosts.HostKeyCheck(self.prompts, given, len(given) >= len(destinations), self.may_replace_keys)
+        with ExitStack() as connections:
+            run = _Enrollment(self, check, bot_key.KeyInstaller(self.prompts, self.sources), connections)
+            return run.enroll(destinations)
+
+
+@dataclass(frozen=True)
+class _Visit:
+    """A host whose key is confirmed, and what it reports."""
+
+    destination: Destination
+    ssh: AdminSsh
+    key: HostKey
+    found: Discovery
+
+
+@dataclass
+class _Enrollment:
+    """One run: it reads all hosts first, then saves them one at a time."""
+
+    stage: ClusterStage
+    check: known_hosts.HostKeyCheck
+    installer: bot_key.KeyInstaller
+    connections: ExitStack
+    visits: list[_Visit] = field(default_factory=list)
+    failures: list[str] = field(default_factory=list)
+    clusters: dict[str, set[str]] = field(default_factory=dict)  # the bot's addresses, by enrolled cluster
+    is_database_ready: bool = False
+
+    def enroll(self, destinations: Sequence[Destination]) -> list[str]:
+        config = config_file.load_existing(self.stage.path)
+        if self.stage.is_qdevice and (config is None or self.stage.name):
+            self._qdevice_cluster(config)  # fail before connecting
+        for destination in destinations:
+            with self._attempt(destination, is_alone=len(destinations) == 1):
+                self.visits.append(self._visit(destination, config, self.check))
+        self._check_node_options()
+        # An empty host goes to the cluster of the members and configured hosts that are named with it.
+        self.visits.sort(key=lambda one: (not one.found.cluster, inventory.cluster_of(config, one.found) is None))
+        for visit in self.visits:
+            with self._attempt(visit.destination, is_alone=len(destinations) == 1):
+                self._save(visit)
+        for cluster in [*self.clusters]:
+            self._extend_access(cluster)
+        if self.failures:
+            raise UserError(SOME_FAILED.format(n=len(self.failures), hosts=", ".join(self.failures)))
+        return [*self.clusters]
+
+    @contextmanager
+    def _attempt(self, destination: Destination, *, is_alone: bool = False) -> Iterator[None]:
+        try:
+            yield
+        except UserError as error:
+            if is_alone:
+                raise
+            warn(HOST_FAILED.format(host=destination.name, why=error.text))
+            self.failures.append(destination.name)
+
+    def _visit(self, destination: Destination, config: Config | None, check: known_hosts.HostKeyCheck) -> _Visit:
+        opened = AdminSsh.open(destination.name, destination.ssh_arguments, self.stage.local_user)
+        ssh = self.connections.enter_context(opened)
+        listed = inventory.find_at(inventory.configured_hosts(config), ssh.host, ssh.port)
+        key = check.confirm(ssh, known_hosts.trusted_keys(listed.login) if listed else self._unlisted(ssh, config))
+        if self.stage.is_qdevice or (listed and listed.is_qdevice):
+            found = enrollment.discover_external(ssh, key)
+        else:
+            found = self._with_endpoints(enrollment.discover(ssh, key))
+            _print_nodes(found)
+        return _Visit(destination, ssh, key, found)
+
+    def _unlisted(self, ssh: AdminSsh, config: Config | None) -> TrustedHostKeys:
+        """Return the keys that known_hosts has for an address that is not in the config."""
+        table = config.clusters.get(self.stage.name or next(iter(config.clusters))) if config else None
+        default = config.ssh.known_hosts if config else self.stage.path.parent / "known_hosts"
+        path = (table and table.ssh.known_hosts) or default
+        return known_hosts.trusted_keys(Login(ssh.host, ssh.port, ssh.user, Path(), path))
 
     def _with_endpoints(self, found: Discovery) -> Discovery:
-        nodes: dict[str, DiscoveredNode] = {node.name: node for node in found.nodes}
-        for name, (host, port) in self.endpoints.items():
-            if name not in nodes:
-                raise UserError(UNKNOWN_NODE.format(name=name, nodes=", ".join(nodes)))
-            nodes[name] = replace(nodes[name], host=host, port=port or nodes[name].port)
-        return replace(found, nodes=tuple(nodes.values()))
-
-    def _cluster_name(self, found: Discovery, existing: Config | None) -> str:
-        if existing is None:
-            try:
-                return ClusterName(self.name or found.cluster or found.entry[:MAX_CLUSTER_NAME].rstrip("-"))
-            except UserError as error:
-                raise UserError(BAD_NAME.format(why=error.text)) from None
-        # Node names can repeat across clusters. `_save_host_keys` catches that before a key is installed.
-        names = [name for name, table in existing.clusters.items() if found.entry in {n.name for n in table.nodes}]
-        if (wanted := self.name or found.cluster) in names:
-            return wanted
-        if self.name or len(names) != 1:
-            raise UserError(OTHER_CLUSTER.format(path=self.path, clusters=", ".join(existing.clusters)))
-        return names[0]
-
-    def _configured_nodes(self, found: Discovery, logins: Mapping[NodeName, Login]) -> Iterator[DiscoveredNode]:
-        """Yield the nodes at their configured addresses, and report what an existing config lacks."""
+        nodes = []
         for node in found.nodes:
-            login = logins.get(node.name)
-            if login is None or (node.name in self.endpoints and (login.host, login.port) != (node.host, node.port)):
-                warn(NODE_NOT_CONFIGURED.format(path=self.path, entry=config_file.render_node(node)))
-            if login:
-                yield replace(node, host=login.host, port=login.port)
+            host, port = self.stage.endpoints.get(node.name, (node.host, None))
+            nodes.append(replace(node, host=host, port=port or node.port))
+        return replace(found, nodes=tuple(nodes))
 
-    def _authorize(self, ssh: AdminSsh, found: Discovery, public_key: str) -> None:
-        sources = ",".join(self.sources or enrollment.source_addresses(found.client_address, found.nodes))
-        line = f'from="{sources}",restrict {public_key} pve-cluster-bot'
-        path = enrollment.AUTHORIZED_KEYS[0]
-        if installed := enrollment.authorized_line(ssh, public_key):
-            tell(ALREADY_INSTALLED)
-            if installed.split()[:3] != line.split()[:3]:
-                warn(OTHER_OPTIONS.format(path=path, installed=installed, line=line))
+    def _check_node_options(self) -> None:
+        names = dict.fromkeys(node.name for visit in self.visits for node in visit.found.nodes)
+        for name in () if self.failures else self.stage.endpoints:
+            if name not in names:
+                raise UserError(UNKNOWN_NODE.format(name=name, nodes=", ".join(names)))
+
+    def _qdevice_cluster(self, config: Config | None) -> str:
+        if config is None:
+            raise UserError(NO_CLUSTER_YET)
+        return self.stage.configured_cluster() if self.stage.name else inventory.only_cluster(config.clusters)
+
+    def _cluster(self, visit: _Visit, config: Config | None) -> str:
+        hosts = inventory.configured_hosts(config)
+        if not visit.found.is_node:
+            listed = inventory.find_at(hosts, visit.ssh.host, visit.ssh.port)
+            if listed and listed.is_qdevice and not self.stage.name:
+                return listed.cluster
+            return self._qdevice_cluster(config)
+        standalone = [one.found.entry_node for one in self.visits if not one.found.cluster]
+        nodes = [one for one in hosts if not one.is_qdevice]
+        others = {one.cluster for one in nodes if not any(map(one.is_same, standalone))}
+        empty = {one.cluster for one in nodes} - others
+        return inventory.choose_cluster(config, visit.found, self.stage.name, companions=self.clusters, empty=empty)
+
+    def _save(self, visit: _Visit) -> None:
+        path = self.stage.path
+        config = config_file.load_existing(path)
+        changes = HostChanges(path, config, self._cluster(visit, config), visit.found, visit.key, self.stage.endpoints)
+        changes.plan(self.check.confirm_replacement)
+        if config and changes.cluster not in config.clusters:
+            _announce_cluster(changes)
+        if not self.is_database_ready:
+            _ensure_audit_key(changes.after)
+        if config:  # a change that cannot be recorded is not made
+            self._prepare_database(config)
+        sources = self._sources(visit, changes)
+        login = changes.logins[changes.entry]
+        confirmed = replace(login, fingerprints=frozenset({visit.key.fingerprint}))
+        if line := self.installer.install(visit.ssh, visit.found, confirmed, sources):
+            changes.note(changes.entry, "bot key installed", authorized_key=line)
+        try:
+            changes.save()
+        finally:
+            if changes.log and path.exists():
+                self._prepare_database(changes.after)
+                record_setup_change(path, cluster=changes.cluster, hosts=changes.log)
+        self.clusters.setdefault(changes.cluster, set()).update(sources if visit.found.is_node else ())
+        if problem := bot_key.login_problem(changes.entry, login):
+            raise UserError(BOT_LOGIN_FAILED.format(node=changes.entry, why=problem, path=path))
+
+    def _prepare_database(self, config: Config) -> None:
+        if not self.is_database_ready:
+            base.upgrade(config)
+            self.is_database_ready = True
+            tell(DATABASE_READY)
+
+    def _sources(self, visit: _Visit, changes: HostChanges) -> list[str]:
+        seen, logins = set(), changes.logins
+        if visit.found.is_node:
+            seen = {access.source for access in self._survey(changes.before, changes.cluster).values()}
+            seen |= self.clusters.get(changes.cluster, set())
+        return self.installer.sources(visit.ssh, visit.found, logins.values(), seen)
+
+    def _survey(
+        self, config: Config | None, cluster: str, skip: Collection[str] = ()
+    ) -> dict[NodeName, bot_key.Access]:
+        if config is None or cluster not in config.clusters:
+            return {}
+        # sshd penalizes failed logins, so leave out the hosts that may still lack the key.
+        skip = skip or {visit.found.entry for visit in self.visits}
+        logins = base.node_logins(config, config.clusters[cluster])
+        return bot_key.survey({name: login for name, login in logins.items() if name not in skip})
+
+    def _extend_access(self, cluster: str) -> None:
+        """Authorize the key for the new hosts' routes on the other hosts too. A join would lock the bot out."""
+        config, sources, done = base.load_config(self.stage.path), self.clusters[cluster], {""}
+        logins = base.node_logins(config, config.clusters[cluster])
+        if len(sources) < 2 and not self.stage.sources:
             return
-        if not found.is_writable:
-            raise UserError(NO_QUORUM.format(node=found.entry))
-        tell(WILL_INSTALL.format(path=path, sources=sources, line=line))
-        if not self.prompts.is_unattended and not self.prompts.confirm(INSTALL, "--yes"):
-            raise UserError(INSTALL_DECLINED)
-        enrollment.authorize(ssh, public_key, line)
-        tell(INSTALLED)
+        while lacking := [
+            name
+            for name, access in self._survey(config, cluster, done).items()
+            if logins[name].user == "root"
+            and access.lines
+            and not all(key_restrictions.allows(access.lines, source) for source in sources)
+        ]:
+            name = lacking[0]
+            done.add(name)
+            visit = next((one for one in self.visits if one.found.entry == name), None)
+            options = [word for word in self.visits[0].destination.ssh_arguments if not word.startswith("-p")]
+            destination = Destination(
+                f"{self.visits[0].ssh.user}@{logins[name].host}", [f"-p{logins[name].port}", *options]
+            )
+            with self._attempt(destination):
+                self._save(visit or self._visit(destination, config, known_hosts.HostKeyCheck(self.stage.prompts)))
 
 
 def _print_nodes(found: Discovery) -> None:
     tell(FOUND_CLUSTER.format(name=found.cluster, n=len(found.nodes)) if found.cluster else FOUND_STANDALONE)
     for node in found.nodes:
         fingerprints = " ".join(sorted(key.fingerprint for key in node.keys))
-        print_stderr(f"  {node.name}  {_host_pattern(node)}  {fingerprints}")
+        print_stderr(f"  {node.name}  {host_pattern(node.host, node.port)}  {fingerprints}")
     for node in found.nodes:
         if not node.is_online:
             warn(OFFLINE.format(node=node.name))
 
 
-def _host_pattern(node: DiscoveredNode) -> str:
-    return node.host if node.port == 22 else f"[{node.host}]:{node.port}"
-
-
-def _read(path: Path) -> str:
-    return path.read_text("utf-8", errors="surrogateescape") if path.exists() else ""
-
-
-def _save_host_keys(path: Path, found: Discovery) -> None:
-    """Add the keys of the nodes that known_hosts does not list yet."""
-    text, lines = _read(path), []
-    for node in found.nodes:
-        known = read_known_hosts(text, node.host, node.port).keys
-        if not known and not node.keys:
-            warn(NO_HOST_KEY.format(node=node.name))
-        elif not known:
-            lines += sorted(f"{_host_pattern(node)} {key.type} {b64encode(key.blob).decode()}" for key in node.keys)
-        elif node.name == found.entry and not known & node.keys:
-            raise UserError(OTHER_HOST.format(path=path, node=node.name, host=node.host))
-    text = "\n".join([*text.splitlines(), *lines, ""])
-    if lines and path.exists():
-        files.update(path, text)
-        tell(KEYS_ADDED.format(n=len(lines), path=path))
-    else:
-        files.create(path, text)
+def _announce_cluster(changes: HostChanges) -> None:
+    """Warn before the key is installed if the existing policies do not cover a new cluster."""
+    tell(NEW_CLUSTER.format(cluster=changes.cluster))
+    alone = changes.after.model_copy(update={"clusters": {changes.cluster: changes.after.clusters[changes.cluster]}})
+    for finding in check_open_changes(alone, RISKS):
+        warn(finding.text)
+        if finding.fix:
+            tell(finding.fix)
 
 
 def _ensure_audit_key(config: Config) -> None:
@@ -185,55 +285,24 @@ def _ensure_audit_key(config: Config) -> None:
         if not path.exists() and database.exists():
             raise UserError(AUDIT_KEY_MISSING.format(database=database, path=path))
         files.ensure_audit_key(path)
-    signing.load_signer(config)
+        signing.load_signer(config)
 
 
-HOST_KEY = Text("Host key of {host}: {fingerprint} ({type})")
-KEY_KNOWN = Text("The key matches your own known_hosts")
-COMPARE_KEY = Text("Compare it on the node's console: ssh-keygen -lf /etc/ssh/ssh_host_{kind}_key.pub")
-TRUST_KEY = Text("Trust this host key?")
-KEY_DECLINED = Text("The host key was not confirmed. Nothing was changed.")
-KEY_REVOKED = Text("This host key is revoked in known_hosts. No login was attempted.")
-KEY_DIFFERS = Text(
-    "The host key does not match {source} ({expected}). No login was attempted. Check the key on the node's console."
-)
 FOUND_CLUSTER = Text("Found cluster {name} with {n} {n:node|nodes}:")
 FOUND_STANDALONE = Text("Found a standalone node:")
 OFFLINE = Text("{node} is offline. Check its address above. It receives the bot's key when it rejoins the cluster.")
-NO_HOST_KEY = Text(
-    "The cluster has no host key for {node}, so the bot will not connect to it. Run `pvecm updatecerts` on {node}, "
-    "then init again."
-)
 UNKNOWN_NODE = Text("--node: {name} is not in this cluster. Nodes: {nodes}")
-BAD_NAME = Text("{why}\nChoose a name with --name.")
-OTHER_CLUSTER = Text(
-    "{path} is for another cluster ({clusters}). Nothing was changed. Use --config with another directory."
+UNKNOWN_CLUSTER = Text("--name: the config has no cluster {name}. Clusters: {clusters}")
+NO_CLUSTER_YET = Text("--qdevice needs a configured cluster. Run init with one of its nodes first.")
+NEW_CLUSTER = Text("The config gets a new cluster, {cluster}. Select it in commands with --cluster {cluster}.")
+HOST_FAILED = Text("{host}: {why}")
+SOME_FAILED = Text(
+    "\nCould not set up {n} {n:host|hosts}: {hosts}. Any other hosts are saved. Fix the problems above and run the "
+    "same command again."
 )
-OTHER_HOST = Text(
-    "{path} has a different host key for {node} ({host}). If the node was reinstalled, remove its lines. For "
-    "another cluster, use --config with another directory."
-)
-NODE_NOT_CONFIGURED = Text("{path} does not list {entry}. Edit `nodes` there and run init again.")
-PROXIED = Text(
-    "Your ssh config reaches {host} through a proxy, but the bot does not read that config. Add a jump host to "
-    "the bot's config afterwards (docs/ssh.md), or pass --from if the bot can connect directly."
-)
-KEYS_ADDED = Text("Added {n} host {n:key|keys} to {path}")
 AUDIT_KEY_MISSING = Text(
     "{database} already exists, but its audit key {path} is missing. Restore the key, or use --config with "
     "another directory."
-)
-WILL_INSTALL = Text("\nThis line in {path} gives the bot root access to every node, from {sources} only:\n  {line}")
-INSTALL = Text("Install the bot's key?")
-INSTALLED = Text("Installed the bot's key")
-ALREADY_INSTALLED = Text("The bot's key is already installed")
-OTHER_OPTIONS = Text(
-    "The key has different restrictions in {path}. To change them, replace\n  {installed}\nwith\n  {line}"
-)
-INSTALL_DECLINED = Text("The cluster was not changed. You can add the line yourself and run init again.")
-NO_QUORUM = Text(
-    "Cannot install the bot's key: {node} is not quorate, so /etc/pve is read-only. Restore quorum, or run init "
-    "with a quorate node."
 )
 DATABASE_READY = Text("The database is ready\n")
 BOT_LOGIN_FAILED = Text(

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import re
 import shlex
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from ipaddress import ip_network
 from pathlib import Path
@@ -17,8 +17,16 @@ from bot.app.factories import base
 from bot.cli.check import run_checks
 from bot.cli.do import do
 from bot.cli.init.prompts import Prompts, tell
-from bot.cli.options import CONFIG_HELP, CONFIG_VARIABLE
+from bot.cli.init.settings_options import (
+    BreakGlassOption,
+    LanguageOption,
+    SettingsOptions,
+    ShellUserOption,
+    WatchOption,
+)
+from bot.cli.options import CONFIG_HELP, locate_config
 from bot.cli.output import language
+from bot.cli.service import layout
 from bot.cluster.conf.model import is_ip
 from bot.core.i18n import Text, UserError
 
@@ -61,9 +69,12 @@ def _parse_slack_url(word: str) -> str:
 
 
 def init(
-    host: Annotated[str, typer.Argument(metavar="HOST", help="Any node, as [USER@]ADDRESS or an ssh config alias.")],
+    host: Annotated[
+        list[str] | None,
+        typer.Argument(metavar="[HOST]...", help="A node or empty host, as [USER@]ADDRESS or an ssh config alias."),
+    ] = None,
     *,
-    config: Annotated[Path | None, typer.Option(metavar="FILE", help=CONFIG_HELP)] = None,
+    config: Annotated[Path | None, typer.Option(metavar="FILE", readable=False, help=CONFIG_HELP)] = None,
     port: Annotated[
         int | None, typer.Option("--port", "-p", metavar="PORT", min=1, max=65535, help="SSH port of HOST.")
     ] = None,
@@ -74,8 +85,13 @@ def init(
         Path | None, typer.Option("--ssh-config", "-F", exists=True, dir_okay=False, help="Your ssh config file.")
     ] = None,
     host_key: Annotated[
-        str | None, typer.Option(metavar="SHA256:…", parser=_parse_fingerprint, help="Expected fingerprint of HOST.")
+        list[str] | None,
+        typer.Option(metavar="SHA256:…", parser=_parse_fingerprint, help="Expected fingerprint of a HOST. Repeatable."),
     ] = None,
+    replace_host_key: Annotated[
+        bool, typer.Option("--replace-host-key", help="Replace a changed host key that matches --host-key.")
+    ] = False,
+    qdevice: Annotated[bool, typer.Option("--qdevice", help="HOST is the cluster's QDevice host.")] = False,
     sources: Annotated[
         list[str] | None,
         typer.Option(
@@ -89,7 +105,7 @@ def init(
         list[str] | None, typer.Option(metavar="NAME=HOST", help="Use this HOST or HOST:PORT for a node. Repeatable.")
     ] = None,
     name: Annotated[
-        str | None, typer.Option("--name", metavar="NAME", help="Cluster name in the config. Default: discovered.")
+        str | None, typer.Option("--name", metavar="NAME", help="Cluster to add to, or a name for a new one.")
     ] = None,
     yes: Annotated[
         bool,
@@ -104,34 +120,88 @@ def init(
     slack_url: Annotated[
         str | None, typer.Option(metavar="URL", parser=_parse_slack_url, help="Base URL of the Slack Web API.")
     ] = None,
+    language_code: LanguageOption = None,
+    break_glass: BreakGlassOption = None,
+    shell_user: ShellUserOption = None,
+    watch: WatchOption = None,
 ) -> None:
-    """Set up the bot from one node's address, using your own SSH access.
+    """Set up the bot or add hosts to it, using your own SSH access.
 
+    One node is enough for an existing cluster; without HOST, only Slack and the settings are set up.
     Safe to run again. Slack tokens come from a prompt, or from SLACK_BOT_TOKEN and SLACK_APP_TOKEN.
     """
-    from bot.cli.init import cluster_stage, config_file, slack_stage  # deferred for faster startup
+    from bot.cli.init import cluster_stage, settings_stage, slack_stage  # deferred for faster startup
+    from bot.connectors.ssh.sudo_user import find_sudo_user
 
+    hosts = dict.fromkeys([host] if isinstance(host, str) else host or ())
     if no_slack and (channel or operator):
         raise typer.BadParameter(CONFLICT.render(language()), param_hint="--no-slack")
-    path, prompts = config or Path(os.environ.get(CONFIG_VARIABLE) or "config.toml"), Prompts(is_unattended=yes)
-    user, at, endpoint = host.removeprefix("ssh://").rpartition("@")
-    address, host_port = _parse_endpoint(endpoint, "HOST")
+    if replace_host_key and not host_key:
+        raise typer.BadParameter(NEEDS_HOST_KEY.render(language()), param_hint="--replace-host-key")
+    if qdevice and len(hosts) != 1:
+        raise typer.BadParameter(ONE_HOST.render(language()), param_hint="--qdevice")
     endpoints = {word.partition("=")[0]: _parse_endpoint(word.partition("=")[2], "--node") for word in node or ()}
-    ssh_options = {"-p": port or host_port, "-i": identity, "-F": ssh_config, "-o": "BatchMode=yes" if yes else None}
-    config_option = f" --config {shlex.quote(str(config))}" if config else ""
+    ssh_options = {"-i": identity, "-F": ssh_config, "-o": "BatchMode=yes" if yes else None}
+    destinations = [cluster_stage.Destination(*_parse_host(word, port, ssh_options)) for word in hosts]
+    path, prompts = locate_config(config), Prompts(is_unattended=yes)
+    if not hosts and (host_key or sources or node or not os.path.lexists(path)):
+        raise typer.BadParameter(NEEDS_HOST.render(language()), param_hint="HOST")
+    settings = SettingsOptions(language_code, break_glass, shell_user or (), watch)
+    option = f" --config {shlex.quote(str(config))}" if config and not layout.is_installed_config(path) else ""
     with _resumable():
-        stage = cluster_stage.ClusterStage(path, prompts, host_key, sources or (), endpoints, name)
-        cluster = stage.run(user + at + address, [f"{flag}{value}" for flag, value in ssh_options.items() if value])
-        if slack_url and slack_url != base.load_config(path).slack.base_url:
-            config_file.fill_slack_url(path, slack_url)
-        with suppress(SystemExit):  # an unhealthy cluster does not stop the setup
-            do(path, ["status"], cluster)
-        if no_slack or not slack_stage.SlackStage(path, prompts, cluster, channel, operator or ()).run():
-            tell(SLACK_SKIPPED.format(option=config_option))
-        elif run_checks(path):
-            tell(DONE.format(option=config_option))
-        else:
-            raise UserError(CHECK_FAILED.format(option=config_option))
+        user = find_sudo_user(filter(None, (identity, ssh_config)))
+        stage = cluster_stage.ClusterStage(
+            path, prompts, host_key, sources or (), endpoints, name, qdevice, replace_host_key, user
+        )
+        clusters = stage.enroll(destinations) if hosts else [stage.configured_cluster()]
+        _set_slack_url(path, slack_url)
+        for cluster in clusters if hosts else ():
+            with suppress(SystemExit):  # an unhealthy cluster does not stop the setup
+                do(path, ["status"], cluster)
+        needs_slack = bool(channel or operator) or not (no_slack or _is_slack_left_alone(path, hosts, settings))
+        is_connected = needs_slack and slack_stage.SlackStage(path, prompts, clusters[0], channel, operator or ()).run()
+        for cluster in clusters:
+            settings_stage.SettingsStage(path, prompts, cluster, settings, may_ask=is_connected).run()
+        _conclude(path, option, is_connected=is_connected)
+
+
+def _parse_host(word: str, port: int | None, ssh_options: Mapping[str, object]) -> tuple[str, list[str]]:
+    """Return the destination and the arguments for ssh."""
+    user, at, endpoint = word.removeprefix("ssh://").rpartition("@")
+    address, own_port = _parse_endpoint(endpoint, "HOST")
+    options = {"-p": own_port or port, **ssh_options}
+    return user + at + address, [f"{flag}{value}" for flag, value in options.items() if value]
+
+
+def _set_slack_url(path: Path, url: str | None) -> None:
+    from bot.cli.init import audit_trail, config_file  # deferred for faster startup
+
+    if url and url != base.load_config(path).slack.base_url:
+        config_file.fill_slack_url(path, url)
+        audit_trail.record_setup_change(path, settings=["slack.base_url"])
+
+
+def _is_slack_left_alone(path: Path, hosts: Collection[str], settings: SettingsOptions) -> bool:
+    """Return whether the command only adds hosts to a hand-written config, or only sets options."""
+    from bot.cli.init import config_file  # deferred for faster startup
+
+    return config_file.is_hand_written(path) if hosts else settings != SettingsOptions()
+
+
+def _conclude(path: Path, option: str, *, is_connected: bool) -> None:
+    """Check a setup that includes Slack, and name the next step."""
+    from bot.cli.init import config_file  # deferred for faster startup
+
+    is_installed = layout.is_installed_config(path)
+    command = layout.sudo_command() if is_installed else "pve-cluster-bot"
+    if is_connected:
+        if not run_checks(path):
+            raise UserError(CHECK_FAILED.format(command=command, option=option))
+        tell(SAVED if is_installed else DONE.format(sudo=layout.sudo_command(), option=option))
+    elif config_file.is_hand_written(path) or any(one.channels for one in base.load_config(path).clusters.values()):
+        tell(SAVED)
+    else:
+        tell(SLACK_SKIPPED.format(command=command, option=option))
 
 
 @contextmanager
@@ -151,16 +221,20 @@ def _resumable() -> Iterator[None]:
 
 EXPECTED = Text("expected format: {form}")
 CONFLICT = Text("cannot be combined with --channel or --operator")
+NEEDS_HOST_KEY = Text("needs --host-key with the new fingerprint")
+NEEDS_HOST = Text("name at least one host, such as root@10.0.1.11")
+ONE_HOST = Text("takes exactly one HOST")
 SLACK_SKIPPED = Text(
     "\nSkipped the Slack setup; run init again to finish it. Read-only commands already work:\n"
-    "  pve-cluster-bot do{option} diagnose"
+    "  {command} do{option} diagnose"
 )
+SAVED = Text("\nThe setup is saved. A running bot picks it up within seconds.")
 DONE = Text(
-    "\nSetup is complete. Start the bot, then type /pve-cluster status in Slack:\n  pve-cluster-bot serve{option}"
+    "\nSetup is complete. Unless the bot is already running, start it as a service:\n  {sudo} service install{option}\n"
+    "or in this terminal:\n  pve-cluster-bot serve{option}\nThen type /pve-cluster status in Slack."
 )
 CHECK_FAILED = Text(
-    "\nThe setup is saved, but some checks failed. Fix the problems above, then run:\n"
-    "  pve-cluster-bot check{option}\n  pve-cluster-bot serve{option}"
+    "\nThe setup is saved, but some checks failed. Fix the problems above, then run:\n  {command} check{option}"
 )
 INTERRUPTED = Text("\nInterrupted. Run the same command again to continue.")
 FILE_ERROR = Text("Setup stopped: {why}. Fix this and run init again.")

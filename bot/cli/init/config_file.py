@@ -5,72 +5,38 @@ from __future__ import annotations
 import codecs
 import json
 import os
-import re
 import tomllib
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
+from typing import Any
 
 import tomlkit
+from tomlkit.items import AoT, InlineTable
 
 from bot.app.factories import base
-from bot.cli.init import files
+from bot.cli.init import files, template
 from bot.cli.init.prompts import tell
 from bot.config.loader import Config, parse
 from bot.config.user_files import read_text
 from bot.connectors.ssh.enrollment import DiscoveredNode
 from bot.core.i18n import Text, UserError
 
-HEADER = "# Created by pve-cluster-bot init."
-SLACK_URL = "https://slack.com/api/"
-TEMPLATE = """\
-{header} You can edit this file; config.example.toml lists all settings.
-
-[slack]
-bot_token = "file:bot_token"
-app_token = "file:app_token"
-base_url = "{slack_url}"
-
-[ssh]
-key = "id_ed25519"
-known_hosts = "known_hosts"
-
-[database]
-url = "sqlite:///pve-cluster-bot.db"
-
-[audit]
-key = "file:audit.key"
-
-# Operators, as WORKSPACE_ID/MEMBER_ID. While this list is empty, nobody can request a change.
-[groups.operators]
-people = []
-
-# Only operators can request a change, and a second operator must approve it.
-[[policy]]
-risks = ["change", "destructive"]
-groups = ["operators"]
-approvals = [{{ group = "operators" }}]
-
-[clusters.{cluster}]
-channels = []
-nodes = [
-{nodes}
-]
-"""
+QDEVICE_KEY = "id_qnetd"
 
 
 def load_existing(path: Path) -> Config | None:
-    """Load the config of an earlier run. Raise `UserError` for a file that init did not create."""
-    if not os.path.lexists(path):
-        return None
-    if HEADER not in read_text(path, errors="replace"):
-        raise UserError(FOREIGN.format(path=path))
-    return base.load_config(path)
+    """Load the config, or return None if there is none yet."""
+    return base.load_config(path) if os.path.lexists(path) else None
+
+
+def is_hand_written(path: Path) -> bool:
+    return template.HEADER not in read_text(path, errors="replace")
 
 
 def render(cluster: str, nodes: Iterable[DiscoveredNode]) -> str:
     lines = "\n".join(f"  {render_node(node)}," for node in nodes)
-    return TEMPLATE.format(header=HEADER, slack_url=SLACK_URL, cluster=cluster, nodes=lines)
+    return template.render(cluster, lines)
 
 
 def render_node(node: DiscoveredNode) -> str:
@@ -109,37 +75,81 @@ def _encode_like(original: bytes, text: str) -> bytes:
     return mark + text.replace("\n", newline).encode(encoding)
 
 
+def add_node(document: tomlkit.TOMLDocument, cluster: str, node: DiscoveredNode) -> None:
+    """Append a node in the style of the existing ones. Create its cluster if necessary."""
+    clusters = _table(document, "clusters")
+    if cluster not in clusters:
+        if len(clusters) == 1:  # commands without --cluster keep their meaning
+            next(iter(clusters.values()))["default"] = True
+        nodes = tomlkit.array(f"[\n  {render_node(node)},\n]")
+        _add_table(_table(document, "clusters"), cluster, {"channels": [], "nodes": nodes})
+    elif isinstance(nodes := clusters[cluster]["nodes"], AoT):
+        nodes.append(tomlkit.item(_host_values(node)))
+    else:
+        nodes.append(tomlkit.value(render_node(node)))
+
+
+def add_qdevice_host(document: tomlkit.TOMLDocument, cluster: str, host: DiscoveredNode) -> None:
+    """Add the qnetd table, with a key of its own unless the cluster's login uses an agent."""
+    table = _table(document, "clusters", cluster)
+    has_agent = table.get("ssh", {}).get("agent", document.get("ssh", {}).get("agent"))
+    _add_table(table, "qnetd", _host_values(host) | ({} if has_agent else {"key": QDEVICE_KEY}))
+
+
+def update_host(document: tomlkit.TOMLDocument, cluster: str, node: str | None, values: Mapping[str, object]) -> None:
+    """Set keys of a node, or of the QDevice host if `node` is None."""
+    table = _table(document, "clusters", cluster)
+    host = table["qnetd"] if node is None else next(one for one in table["nodes"] if one["name"] == node)
+    for key, value in values.items():
+        if key in host or (key, value) != ("port", 22):
+            host[key] = value
+
+
+def _host_values(node: DiscoveredNode) -> dict[str, object]:
+    return {"name": str(node.name), "host": node.host} | ({} if node.port == 22 else {"port": node.port})
+
+
+def _table(document: tomlkit.TOMLDocument, *keys: str) -> Any:
+    found: Any = document
+    for key in keys:
+        found = found[key]
+    return found
+
+
+def _add_table(parent: Any, name: str, values: Mapping[str, object]) -> None:
+    table = tomlkit.inline_table() if isinstance(parent, InlineTable) else tomlkit.table()
+    table.update(values)
+    parent[name] = table
+
+
 def fill_list(path: Path, table: str, key: str, comments: Mapping[str, str]) -> None:
     """Fill an empty list with the keys of `comments`."""
     lines = "".join(f"  {_quote(value)},  # {comment}\n" for value, comment in comments.items())
-    _fill(path, table, key, "[]", f"[\n{lines}]")
+    _fill(path, table, key, [], f"[\n{lines}]")
     tell(FILLED.format(key=f"{table}.{key}", path=path, value=", ".join(comments.values())))
 
 
 def fill_slack_url(path: Path, url: str) -> None:
-    _fill(path, "slack", "base_url", _quote(SLACK_URL), _quote(url))
+    _fill(path, "slack", "base_url", template.SLACK_URL, _quote(url))
     tell(FILLED.format(key="slack.base_url", path=path, value=url))
 
 
-def _fill(path: Path, table: str, key: str, blank: str, value: str) -> None:
-    """Replace the template's `blank` value. Raise `UserError` if the key has any other."""
-    text = read_text(path)
-    pattern = rf"^\[{re.escape(table)}\].*\n(?:(?![ \t]*\[).*\n)*?{key} *= *({re.escape(blank)})"
-    found = re.search(pattern, text, re.MULTILINE)
-    if found is None:
-        raise UserError(ALREADY_SET.format(path=path, table=table, key=key, value=value))
-    text = text[: found.start(1)] + value + text[found.end(1) :]
-    validate(path, text)
-    files.update(path, text)
+def _fill(path: Path, table: str, key: str, blank: object, value: str) -> None:
+    """Set a key that is absent or `blank`. Raise `UserError` if it has any other value."""
+    with edit(path) as document:
+        try:
+            parent = _table(document, *table.split(".", 1))
+        except KeyError:
+            parent = None
+        if parent is None or parent.get(key, blank) != blank:
+            raise UserError(ALREADY_SET.format(path=path, table=table, key=key, value=value))
+        parent[key] = tomlkit.value(value)
 
 
 def _quote(value: str) -> str:
     return json.dumps(value, ensure_ascii=False)
 
 
-FOREIGN = Text(
-    "{path} already exists and was not created by init. Nothing was changed. Use --config with another directory."
-)
 CHANGED_MEANWHILE = Text("{path} was changed by someone else meanwhile. Run the same command again.")
 FILLED = Text("Set {key} in {path}: {value}")
 ALREADY_SET = Text(

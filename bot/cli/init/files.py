@@ -86,7 +86,9 @@ def ensure_ssh_key(path: Path) -> str:
     new = Ed25519PrivateKey.generate().private_bytes(Encoding.PEM, PrivateFormat.OpenSSH, NoEncryption())
     create(path, new.decode(), is_secret=True)
     try:
-        key = serialization.load_ssh_private_key(path.read_bytes(), None)
+        content = path.read_bytes()
+        is_openssh = b"OPENSSH PRIVATE KEY" in content
+        key = (serialization.load_ssh_private_key if is_openssh else serialization.load_pem_private_key)(content, None)
     except (ValueError, TypeError, UnsupportedAlgorithm):
         raise UserError(BAD_KEY.format(path=path)) from None
     public = key.public_key().public_bytes(Encoding.OpenSSH, PublicFormat.OpenSSH).decode()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import shlex
 import subprocess
 import tempfile
@@ -10,6 +11,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from bot.connectors.ssh.host_keys import HostKey, TrustedHostKeys, read_known_hosts
+from bot.connectors.ssh.sudo_user import SudoUser
 from bot.core.action import CommandResult
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
@@ -49,10 +51,17 @@ class AdminSsh:
         is_proxied: Whether the ssh config reaches the host through a jump host or proxy command.
     """
 
-    def __init__(self, destination: str, arguments: Sequence[str], scratch: Path) -> None:
+    def __init__(
+        self, destination: str, arguments: Sequence[str], scratch: Path, local_user: SudoUser | None = None
+    ) -> None:
         self._destination, self._arguments = destination, arguments
         self._pinned, socket = scratch / "known_hosts", scratch / "socket"
         self._control = f'ControlPath="{socket}"' if len(bytes(socket)) <= MAX_SOCKET_PATH else "ControlPath=none"
+        self._local_user = local_user
+        self._process_options = local_user.process_options() if local_user else {}
+        self._pinned.touch(0o600)
+        for path in (self._pinned, scratch) if local_user else ():
+            os.chown(path, self._process_options["user"], self._process_options["group"])
         result = self._ssh("-G")
         if result.exit:
             raise UserError(CANNOT_CONNECT.format(host=destination, why=_last_line(result)))
@@ -63,10 +72,10 @@ class AdminSsh:
 
     @classmethod
     @contextmanager
-    def open(cls, destination: str, arguments: Sequence[str]) -> Iterator[AdminSsh]:
-        """Yield a connection to `[USER@]HOST`. `arguments` are options for ssh."""
+    def open(cls, destination: str, arguments: Sequence[str], local_user: SudoUser | None = None) -> Iterator[AdminSsh]:
+        """Yield a connection to `[USER@]HOST`. `arguments` are options for ssh, which runs as `local_user`."""
         with tempfile.TemporaryDirectory(prefix="pve-init-") as scratch:
-            ssh = cls(destination, arguments, Path(scratch))
+            ssh = cls(destination, arguments, Path(scratch), local_user)
             try:
                 yield ssh
             finally:
@@ -77,11 +86,13 @@ class AdminSsh:
 
     def known_keys(self) -> TrustedHostKeys:
         """Return the host's entries in the administrator's known_hosts files."""
-        texts = []
+        texts, home = [], self._local_user.account.pw_dir if self._local_user else str(Path.home())
         for option in ("userknownhostsfile", "globalknownhostsfile"):
             for name in self._settings.get(option, "").split():
                 with suppress(OSError):
-                    texts.append(Path(name).expanduser().read_text("utf-8", errors="replace"))
+                    texts.append(
+                        Path(home + name[1:] if name.startswith("~/") else name).read_text("utf-8", errors="replace")
+                    )
         return self._entries("\n".join(texts))
 
     def fetch_host_key(self, expected: Sequence[str]) -> HostKey:
@@ -124,7 +135,10 @@ class AdminSsh:
             raise UserError(TIMED_OUT.format(host=self.host, seconds=TIMEOUT_S))
         if result.exit == EXIT_SSH or not started:
             text = LOGIN_FAILED if result.exit == EXIT_SSH else NOT_ROOT
-            raise UserError(text.format(user=self.user, host=self.host, why=_last_line(result)))
+            text = text.format(user=self.user, host=self.host, why=_last_line(result))
+            if result.exit == EXIT_SSH and self._local_user:
+                text = UNDER_SUDO.format(problem=text, user=self._local_user.account.pw_name)
+            raise UserError(text)
         return CommandResult(result.node, result.exit, output, result.stderr)
 
     def _entries(self, known_hosts: str) -> TrustedHostKeys:
@@ -142,7 +156,14 @@ class AdminSsh:
         # A proxy command outlives this call and would keep a stderr pipe open.
         with tempfile.TemporaryFile() as errors:
             try:
-                done = subprocess.run(argv, input=stdin.encode(), stdout=subprocess.PIPE, stderr=errors, check=False)
+                done = subprocess.run(
+                    argv,
+                    input=stdin.encode(),
+                    stdout=subprocess.PIPE,
+                    stderr=errors,
+                    check=False,
+                    **self._process_options,
+                )
             except FileNotFoundError:
                 raise UserError(NO_CLIENT) from None
             errors.seek(0)
@@ -157,6 +178,7 @@ def _last_line(result: CommandResult) -> str:
 NO_CLIENT = Text("init needs the ssh command. Install openssh-client and try again.")
 CANNOT_CONNECT = Text("Cannot connect to {host}: {why}")
 LOGIN_FAILED = Text("SSH to {user}@{host} failed: {why}. Choose the user with USER@HOST, or a key with --identity.")
+UNDER_SUDO = Text("{problem} ssh ran as {user}, who called sudo. To use a key of root's, name it with --identity.")
 NOT_ROOT = Text(
     "{user} cannot run commands as root on {host}: {why}. Log in as root or as a user with passwordless sudo."
 )

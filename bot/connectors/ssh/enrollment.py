@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import socket
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from shlex import join, quote
@@ -21,6 +21,13 @@ AUTHORIZED_KEYS = ("/etc/pve/priv/authorized_keys", "/root/.ssh/authorized_keys"
 # Each node publishes its RSA host key under its name. The shared file is the fallback for older nodes
 # (pve-cluster 9.1.6: ssh_create_node_known_hosts in Cluster/Setup.pm, ssh_info_to_ssh_opts in SSHInfo.pm).
 KNOWN_HOSTS = ("/etc/pve/nodes/*/ssh_known_hosts", "/etc/pve/priv/known_hosts")
+_APPEND = """\
+grep -sqxF -e "$2" "$1" && exit
+umask 077
+[ -d "${1%/*}" ] || mkdir "${1%/*}" || exit
+[ -z "$(tail -c 1 "$1" 2>/dev/null)" ] || echo >>"$1" || exit
+printf '%s\\n' "$2" >>"$1"
+"""
 
 
 @dataclass(frozen=True)
@@ -40,6 +47,7 @@ class Discovery:
         cluster: The cluster name; "" for a standalone node.
         entry: The node that was queried.
         client_address: The address from which that node saw the connection.
+        is_node: False for a host outside the cluster, which is then the only one in `nodes`.
     """
 
     cluster: str
@@ -47,6 +55,11 @@ class Discovery:
     nodes: tuple[DiscoveredNode, ...]
     is_writable: bool
     client_address: str
+    is_node: bool = True
+
+    @property
+    def entry_node(self) -> DiscoveredNode:
+        return next(node for node in self.nodes if node.name == self.entry)
 
 
 def discover(ssh: AdminSsh, host_key: HostKey) -> Discovery:
@@ -70,6 +83,17 @@ def discover(ssh: AdminSsh, host_key: HostKey) -> Discovery:
             address = member.address or _offline_address(ssh, name)
             nodes.append(DiscoveredNode(name, address, int(port), member.online, current or legacy))
     return Discovery(members.cluster, entry, tuple(nodes), members.quorate or not members.cluster, client)
+
+
+def discover_external(ssh: AdminSsh, host_key: HostKey) -> Discovery:
+    """Describe a host that needs no Proxmox VE, such as the QDevice's."""
+    try:
+        name = NodeName(ssh.run("uname -n").stdout.strip().partition(".")[0])
+    except UserError:
+        name = NodeName("qnetd")
+    host = DiscoveredNode(name, ssh.host, ssh.port, is_online=True, keys=frozenset({host_key}))
+    client = ssh.run('echo "$1"').stdout.strip().partition(" ")[0]
+    return Discovery("", name, (host,), is_writable=True, client_address=client, is_node=False)
 
 
 def _offline_address(ssh: AdminSsh, name: NodeName) -> str:
@@ -98,20 +122,38 @@ def source_addresses(seen: str, nodes: Iterable[DiscoveredNode]) -> list[str]:
     return sorted(local) if seen in local else [seen]
 
 
+def key_files(ssh: AdminSsh, user: str, *, is_node: bool) -> tuple[str, ...]:
+    """Return the authorized_keys files that need the bot's key. Raise `UserError` if the account does not exist."""
+    if user == "root":
+        return AUTHORIZED_KEYS if is_node else AUTHORIZED_KEYS[1:]
+    fields = ssh.run(f"getent passwd {quote(user)}").stdout.split(":")
+    if len(fields) < 7:
+        raise UserError(NO_ACCOUNT.format(user=user, host=ssh.host))
+    return (f"{fields[5]}/.ssh/authorized_keys",)
+
+
+def authorized_lines(ssh: AdminSsh, public_key: str, paths: Sequence[str]) -> list[list[str]]:
+    """Return the key's lines in each file."""
+    return [ssh.run(_find_key(public_key, quote(path))).stdout.splitlines() for path in paths]
+
+
 def authorized_line(ssh: AdminSsh, public_key: str) -> str | None:
     """Return the key's line, or None unless both the cluster and this node authorize it."""
-    result = ssh.run(" && ".join(_find_key(public_key, path) for path in AUTHORIZED_KEYS))
-    return None if result.exit else result.stdout.splitlines()[0]
+    listed = authorized_lines(ssh, public_key, AUTHORIZED_KEYS)
+    return listed[0][0] if all(listed) else None
 
 
 def authorize(ssh: AdminSsh, public_key: str, line: str) -> None:
-    """Append `line` wherever the key is missing. Appending keeps the symlink and all other keys."""
-    for path in AUTHORIZED_KEYS:
-        result = ssh.run(
-            f"{_find_key(public_key, path)} && exit\n"
-            f'umask 077; [ -z "$(tail -c 1 {path} 2>/dev/null)" ] || echo >>{path} || exit\n'
-            f"printf '%s\\n' {quote(line)} >>{path}"
-        )
+    """Append `line` to those of root's files that lack the key."""
+    listed = authorized_lines(ssh, public_key, AUTHORIZED_KEYS)
+    append_line(ssh, line, [path for path, lines in zip(AUTHORIZED_KEYS, listed, strict=True) if not lines], "root")
+
+
+def append_line(ssh: AdminSsh, line: str, paths: Sequence[str], user: str) -> None:
+    """Append `line` as `user` to the files that lack it. Appending keeps the symlink and all other keys."""
+    become = () if user == "root" else ("runuser", "-u", user, "--")
+    for path in paths:
+        result = ssh.run(f'PATH="$PATH:/usr/sbin:/sbin" {join((*become, "sh", "-c", _APPEND, "sh", path, line))}')
         if result.exit:
             raise UserError(NOT_WRITTEN.format(path=path, host=ssh.host, why=result.stderr.strip()))
 
@@ -121,7 +163,12 @@ def _find_key(public_key: str, path: str) -> str:
 
 
 NOT_PROXMOX = Text(
-    "/etc/pve is not mounted on {host}. Check that it is a Proxmox VE node and that pve-cluster is running."
+    "/etc/pve is not mounted on {host}. Check that it is a Proxmox VE node and that pve-cluster is running. "
+    "For the QDevice's host, add --qdevice."
+)
+NO_ACCOUNT = Text(
+    "The config logs in as {user}, but {host} has no such user. Create it with its sudo rules (docs/ssh.md, "
+    "Non-root user), then run init again."
 )
 UNREADABLE = Text("Cannot read /etc/pve/.members on {host}: {why}")
 NO_SOURCE = Text("The node did not report this machine's address. Pass it with --from.")

@@ -100,7 +100,7 @@ def load_trusted_keys(login: Login) -> TrustedHostKeys:
 
 def read_known_hosts(text: str, host: str, port: int, pinned: frozenset[str] = frozenset()) -> TrustedHostKeys:
     """Return a host's keys, skipping malformed lines as ssh does (sshd(8), SSH_KNOWN_HOSTS FILE FORMAT)."""
-    name = host.lower() if port == 22 else f"[{host.lower()}]:{port}"
+    name = host_pattern(host.lower(), port)
     found: dict[str, set[HostKey]] = {"": set(), "@revoked": set(), "@cert-authority": set()}
     for line in text.splitlines():
         marker, patterns, key = _parse_line(line)
@@ -112,6 +112,24 @@ def read_known_hosts(text: str, host: str, port: int, pinned: frozenset[str] = f
     return TrustedHostKeys(
         frozenset(found[""]), pinned, frozenset(found["@revoked"]), frozenset(found["@cert-authority"]), host
     )
+
+
+def host_pattern(host: str, port: int) -> str:
+    return host if port == 22 else f"[{host}]:{port}"
+
+
+def without_host(text: str, host: str, port: int) -> str:
+    """Remove a host's keys from known_hosts. A line that also covers other hosts stays valid for them."""
+    name, kept = host_pattern(host.lower(), port), []
+    for line in text.splitlines(keepends=True):
+        marker, patterns, key = _parse_line(line)
+        if key is None or marker or not _matches(patterns, name):
+            kept.append(line)
+        elif not patterns.startswith("|1|"):
+            others = ",".join(word for word in patterns.split(",") if word.lower() != name)
+            if others:
+                kept.append(line.replace(patterns, f"{others},!{name}" if _matches(others, name) else others, 1))
+    return "".join(kept)
 
 
 def check_host_key(login: Login, known: TrustedHostKeys, offered: HostKey) -> NodeUnreachableError | None:
