@@ -4,19 +4,22 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TypeVar
 
 from bot.app.factories import base
 from bot.cli.init import config_file, files
+from bot.cli.init.audit_trail import record_setup_change
 from bot.cli.init.prompts import Prompts, tell, warn
-from bot.config.loader import Config, resolve_token
+from bot.cli.init.settings_toml import is_from_init
+from bot.config.loader import Config, ConfigError, resolve_token
 from bot.config.schema import GroupTable
+from bot.config.user_files import read_text
 from bot.core.i18n import Text, UserError
 from bot.core.names import Secret
-from bot.slack.api.check import check_tokens
+from bot.slack.api.check import NO_ANSWER, check_tokens
 from bot.slack.api.client import sync_client
 from bot.slack.api.manifest import create_app_url
 from bot.slack.api.name_search import Match, NameSearch
@@ -34,52 +37,113 @@ class SlackStage:
     cluster: str
     channel: str | None
     operators: Sequence[str]
+    _changed: list[str] = field(default_factory=list, init=False)
 
     def run(self) -> bool:
-        """Connect the bot to Slack. Return False if the administrator has no tokens yet."""
-        config = base.load_config(self.path)
-        bot_token = self._token(config, config.slack.bot_token)
-        app_reference = config.slack.app_token if config.slack.transport == "socket" else None
+        """Connect the bot to Slack. Return False if the tokens are not available."""
+        try:
+            return self._connect(base.load_config(self.path))
+        finally:
+            if self._changed:
+                record_setup_change(self.path, settings=self._changed)
+
+    def _connect(self, config: Config) -> bool:
+        slack = config.slack
+        bot_token = self._token(config, slack.bot_token)
+        app_reference = slack.app_token if slack.transport == "socket" else None
         if bot_token is None or (app_reference and self._token(config, app_reference, bot_token) is None):
             if self.channel or self.operators:
                 raise UserError(TOKENS_NEEDED)
             return False
-        search = NameSearch(sync_client(base.slack_settings(config)))
+        search = NameSearch(sync_client(SlackSettings(bot_token, None, base_url=slack.base_url)))
         tell(CONNECTED.format(team=search.identity["team"], bot=search.identity["user"]))
-        self._choose_channel(search, config.clusters[self.cluster].channels)
+        self._choose_channel(search, config)
         self._choose_operators(search, config.groups.get("operators"))
         return True
 
     def _token(self, config: Config, reference: str, bot_token: Secret | None = None) -> Secret | None:
-        """Get the bot token or, given that, the app token. A new token is saved only after Slack accepts it."""
-        variable, question = ("SLACK_APP_TOKEN", APP_TOKEN) if bot_token else ("SLACK_BOT_TOKEN", BOT_TOKEN)
-        given = os.environ.get(variable, "").strip()
+        """Get the bot token or, given that, the app token. A token is replaced only if Slack rejects it."""
+        variable = "SLACK_APP_TOKEN" if bot_token else "SLACK_BOT_TOKEN"
+        given, is_file = os.environ.get(variable, "").strip(), reference.startswith("file:")
         path = config.folder / reference.removeprefix("file:")
-        if not reference.startswith("file:") or path.exists():
+        if is_file and not (path.exists() and path.read_bytes().strip()):
+            if not given:
+                tell(CREATE_APP_TOKEN if bot_token else CREATE_APP.format(url=create_app_url()))
+            return self._new_token(config, path, variable, bot_token)
+        try:
             saved = resolve_token(reference, config.folder)
+        except ConfigError:
+            if is_file:
+                raise
+            warn(NOT_IN_THIS_SHELL.format(reference=reference))  # it may be set for the service only
+            return None
+        problem = _rejection(saved, bot_token, config.slack.base_url)
+        if problem is None:
             if given and given != saved.reveal():
                 warn(TOKEN_KEPT.format(variable=variable, reference=reference))
             return saved
-        if not given:
-            tell(CREATE_APP_TOKEN if bot_token else CREATE_APP.format(url=create_app_url()))
-        while typed := given or self.prompts.read(question, is_secret=True):
+        if is_file:
+            warn(BAD_VARIABLE.format(variable=reference, why=problem))
+            if new := self._new_token(config, path, variable, bot_token):
+                return new
+        raise UserError(NEEDS_VALID_TOKEN.format(where=variable if is_file else reference, why=problem))
+
+    def _new_token(self, config: Config, path: Path, variable: str, bot_token: Secret | None) -> Secret | None:
+        """Take a token from the environment or a prompt, and save it once Slack accepts it."""
+        given = os.environ.get(variable, "").strip()
+        while typed := given or self.prompts.read(APP_TOKEN if bot_token else BOT_TOKEN, is_secret=True):
             problem = _token_problem(Secret(typed), bot_token, config.slack.base_url)
             if problem is None:
-                files.create(path, f"{typed}\n", is_secret=True)
+                if path.exists():
+                    files.update(path, f"{typed}\n")
+                    tell(TOKEN_REPLACED.format(path=path))
+                else:
+                    files.create(path, f"{typed}\n", is_secret=True)
+                self._changed.append("slack.app_token" if bot_token else "slack.bot_token")
                 return Secret(typed)
             if given:
-                raise UserError(BAD_VARIABLE.format(variable=variable, why=problem))
+                why = BAD_VARIABLE.format(variable=variable, why=problem)
+                raise UserError(NEEDS_VALID_TOKEN.format(where=variable, why=why))
             warn(problem)
         return None
 
-    def _choose_channel(self, search: NameSearch, configured: frozenset[str]) -> None:
-        if configured and not self.channel:
+    def _choose_channel(self, search: NameSearch, config: Config) -> None:
+        table = config.clusters[self.cluster]
+
+        def find(name: str) -> Match:
+            channel = search.channel(name)
+            for other, theirs in config.clusters.items():
+                if other != self.cluster and channel.id in theirs.channels:
+                    raise UserError(CHANNEL_TAKEN.format(channel=channel.label, other=other, cluster=self.cluster))
+            return channel
+
+        if self.channel:
+            channel = find(self.channel)
+        elif table.channels or "channels" not in table.model_fields_set:
             return
-        channel = search.channel(self.channel) if self.channel else self._ask(CHANNEL, "--channel", search.channel)
-        if channel.id not in configured:
-            config_file.fill_list(self.path, f"clusters.{self.cluster}", "channels", {channel.id: channel.label})
+        elif not any(other.channels for other in config.clusters.values()) and is_from_init(read_text(self.path)):
+            channel = self._ask(CHANNEL, "--channel", find)
+        elif chosen := self._ask_optional(CLUSTER_CHANNEL.format(cluster=self.cluster), find):
+            channel = chosen
+        else:
+            warn(WITHOUT_CHANNEL.format(cluster=self.cluster))
+            return
+        if channel.id not in table.channels:
+            self._fill(f"clusters.{self.cluster}", "channels", {channel.id: channel.label})
         if channel.needs_invite:  # `check` reports it if the bot is still not invited
             self.prompts.read(INVITE.format(bot=search.identity["user"], channel=channel.label))
+
+    def _fill(self, table: str, key: str, comments: Mapping[str, str]) -> None:
+        config_file.fill_list(self.path, table, key, comments)
+        self._changed.append(f"{table}.{key}")
+
+    def _ask_optional(self, question: Text, find: Callable[[str], T]) -> T | None:
+        while answer := self.prompts.read(question):
+            try:
+                return find(answer)
+            except UserError as error:
+                warn(error.text)
+        return None
 
     def _choose_operators(self, search: NameSearch, group: GroupTable | None) -> None:
         if not self.operators and (group is None or group.people or group.usergroups):
@@ -91,7 +155,7 @@ class SlackStage:
         members = find(",".join(self.operators)) if self.operators else self._ask(OPERATORS, "--operator", find)
         labels = {member.id: member.label for member in members}
         if group is None or group.people != set(labels):
-            config_file.fill_list(self.path, "groups.operators", "people", labels)
+            self._fill("groups.operators", "people", labels)
         if len(labels) == 1:
             warn(ONE_OPERATOR.format(path=self.path))
 
@@ -108,8 +172,17 @@ def _token_problem(token: Secret, bot_token: Secret | None, base_url: str) -> Te
     prefix = "xapp-" if bot_token else "xoxb-"
     if not re.fullmatch(rf"{prefix}[!-~]+", token.reveal()):
         return WRONG_TOKEN.format(prefix=prefix)
+    return _rejection(token, bot_token, base_url)
+
+
+def _rejection(token: Secret, bot_token: Secret | None, base_url: str) -> Text | None:
+    """Return why Slack rejects a token, or None. Raise `UserError` if Slack cannot be asked."""
     settings = SlackSettings(bot_token or token, token if bot_token else None, base_url=base_url)
-    return next((finding.text for finding in check_tokens(sync_client(settings), settings)), None)
+    for finding in check_tokens(sync_client(settings), settings):
+        if finding.code == NO_ANSWER.code:
+            raise UserError(UNREACHABLE.format(why=finding.text))
+        return finding.text
+    return None
 
 
 CREATE_APP = Text(
@@ -132,3 +205,12 @@ CHANNEL = Text("Channel for approval requests:")
 INVITE = Text("Type /invite @{bot} in {channel}, then press Enter here.")
 OPERATORS = Text("Operators who may request and approve changes (two or more names, separated by commas):")
 ONE_OPERATOR = Text("No change can be approved until you add a second operator to [groups.operators] in {path}")
+NEEDS_VALID_TOKEN = Text("{why}\nPut a valid token in {where} and run the same command again.")
+UNREACHABLE = Text("{why}\nAllow outbound HTTPS to Slack (firewall, HTTPS_PROXY) and run the same command again.")
+TOKEN_REPLACED = Text("Replaced the token in {path}")
+NOT_IN_THIS_SHELL = Text("{reference} is not available in this shell, so Slack was not checked")
+CLUSTER_CHANNEL = Text("Channel for approval requests on {cluster} (Enter to choose later):")
+CHANNEL_TAKEN = Text("{channel} belongs to {other}. Each cluster needs its own channel; choose another for {cluster}.")
+WITHOUT_CHANNEL = Text(
+    "{cluster} has no channel, so nobody can request a change on it. Run init again with --channel NAME."
+)
