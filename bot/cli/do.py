@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import pwd
 import shlex
 import sys
 import time
@@ -30,6 +29,7 @@ from bot.cli.progress import notice_if_slow, status_line
 from bot.commands.result import Response
 from bot.commands.tokenizer import truncate_line
 from bot.commands.usage import common_options, options
+from bot.config.logins import login_of
 from bot.core import progress
 from bot.core.action import Finding, Json, Severity
 from bot.core.i18n import Language, Text
@@ -166,14 +166,7 @@ def _seconds(since_us: int, now_us: int) -> str:
 def shell_account() -> Account:
     """Return the invoking user's account. SUDO_UID is trusted only when running as root."""
     invoker = os.environ.get("SUDO_UID", "") if os.getuid() == os.geteuid() == 0 else ""
-    return Account(SHELL_TEAM, _login(int(invoker) if invoker.isascii() and invoker.isdecimal() else os.getuid()))
-
-
-def _login(uid: int) -> str:
-    try:
-        return pwd.getpwuid(uid).pw_name
-    except (KeyError, OverflowError):
-        return f"uid:{uid}"  # e.g. in a container; cannot clash with a login name (passwd(5))
+    return Account(SHELL_TEAM, login_of(int(invoker) if invoker.isascii() and invoker.isdecimal() else os.getuid()))
 
 
 def _exit_code(done: HandledCommand) -> int:
