@@ -30,8 +30,9 @@ def export(
     to: Annotated[Path, typer.Option("--to", metavar="FILE", help="File to create. Must not exist.")],
     filters: Filters = None,
     as_format: Annotated[
-        Format, typer.Option("--format", help="Only jsonl can be verified without the bot.")
-    ] = Format.JSONL,
+        Format | None,
+        typer.Option("--format", help="Default: from FILE's extension, or jsonl. Only jsonl can be verified."),
+    ] = None,
     *,
     mine: Annotated[bool, typer.Option("--mine", help="Include only your own events.")] = False,
     output: Annotated[bool, typer.Option("--output", help="Include step output (jsonl only).")] = False,
@@ -41,6 +42,7 @@ def export(
     from bot import store  # deferred for faster startup
     from bot.store.ledger.export import VERIFIER
 
+    as_format = as_format or {f".{one}": one for one in Format}.get(to.suffix.lower(), Format.JSONL)
     which = ListArgs(tuple(filters or ()), mine=mine)
     with base.LedgerSession.open(base.load_config(config)) as session:
         query = build_query(session, store.SqlRecords(session.ledger.engine), which)
