@@ -27,11 +27,12 @@ from bot.config.open_changes import check_open_changes
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError
 from bot.services.clock import advance_to, now_us
-from bot.slack.api.check import check_tokens
+from bot.slack.api.check import NO_ANSWER, check_tokens
 from bot.slack.api.client import sync_client
 from bot.store.db.engine import parse_url
 
 log = structlog.get_logger()
+RETRY_RELOAD_S = 60.0
 EXECUTOR_THREADS = 32  # default executor size; forms waiting on a hung node must not starve replies
 
 
@@ -74,7 +75,7 @@ async def serve(
                     if not signals.consume_reload():
                         ready(listening.getsockname()[1])
                         is_announced = True
-                    elif new := await _try_reload(bot, read):
+                    elif new := await _try_reload(bot, read, lambda: signals.reload_later(RETRY_RELOAD_S)):
                         old, bot = bot, new
                         _warn_about_open_changes(new.config)
                         await _replace(old, new, signals.stop)
@@ -100,14 +101,19 @@ async def _serve_http(front: ReloadableApp, listening: socket.socket, signals: P
         await serving
 
 
-async def _try_reload(bot: Instance, read: Callable[[], Config]) -> Instance | None:
-    """Return an unstarted instance for the new configuration, or record why it was rejected and return None."""
+async def _try_reload(bot: Instance, read: Callable[[], Config], retry: Callable[[], None]) -> Instance | None:
+    """Return an unstarted instance for the new configuration, or record why it was rejected and return None.
+
+    If only an outage of Slack is in the way, it calls `retry`.
+    """
     try:
         return await _build_instance(bot, read)
     except ConfigError as bad:
         reasons = bad.mistakes
     except UserError as refused:
         reasons = (refused.text,)
+        if refused.text.code == NO_ANSWER.code:
+            retry()
     except Exception:
         log.exception("unexpected error while reloading the config")
         reasons = (INTERNAL_ERROR,)

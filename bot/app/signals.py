@@ -21,6 +21,7 @@ class ProcessSignals:
     stop: asyncio.Event = field(default_factory=asyncio.Event)
     change: asyncio.Event = field(default_factory=asyncio.Event)
     ends_within_s: float = SHUTDOWN_TIMEOUT_S
+    _timers: list[asyncio.TimerHandle] = field(default_factory=list, init=False)
 
     @classmethod
     def install(cls, ends_within_s: float = SHUTDOWN_TIMEOUT_S) -> ProcessSignals:
@@ -42,10 +43,16 @@ class ProcessSignals:
         await wait_for_any(self.stop, self.change, *news)
         return not self.stop.is_set()
 
+    def reload_later(self, delay_s: float) -> None:
+        """Request a reload, unless another one comes first."""
+        self._timers.append(asyncio.get_running_loop().call_later(delay_s, self.change.set))
+
     def consume_reload(self) -> bool:
         """Return and clear the reload flag. A later signal triggers another reload."""
         is_requested = self.change.is_set()
         self.change.clear()
+        while is_requested and self._timers:
+            self._timers.pop().cancel()
         return is_requested
 
 
