@@ -74,9 +74,14 @@ def decide(request: Request, act: Interaction, who: User, at_us: int, glass: Bre
     return _HANDLERS[act.deed](request, act, who, at_us, glass)
 
 
+def _is_requester(request: Request, user: User) -> bool:
+    """Return whether the user may withdraw the request, which may be older than their entry in `[people]`."""
+    return user.person == request.person or str(user.account) == str(request.requester)
+
+
 def _is_own_cli_cancel(request: Request, interaction: Interaction, user: User) -> bool:
     """Return whether a CLI user is cancelling their own request, which needs no Slack identity."""
-    is_own = user.standing is MembershipStatus.OPERATOR and user.person == request.person
+    is_own = user.standing is MembershipStatus.OPERATOR and _is_requester(request, user)
     return is_own and interaction.deed is InteractionType.CANCEL
 
 
@@ -142,7 +147,7 @@ def _explain(request: Request, interaction: Interaction, user: User, _at_us: int
 
 
 def _cancel(request: Request, interaction: Interaction, user: User, _at_us: int, _glass: BreakGlassPolicy) -> Decision:
-    if user.person != request.person:
+    if not _is_requester(request, user):
         raise UserError(NOT_YOURS)
     if request.state not in {State.PENDING, State.APPROVED}:
         raise UserError(_too_late_message(request))
@@ -150,7 +155,7 @@ def _cancel(request: Request, interaction: Interaction, user: User, _at_us: int,
 
 
 def _stop(request: Request, interaction: Interaction, user: User, _at_us: int, _glass: BreakGlassPolicy) -> Decision:
-    if user.person != request.person:
+    if not _is_requester(request, user):
         _require_eligible(request, user)
     if request.state is State.APPROVED:
         return Decision(STOPPED, moved=_final_transition(Trigger.STOP, STOPPED_BY, user, interaction))

@@ -56,12 +56,16 @@ class RequestArgs:
 
 @dataclass(frozen=True)
 class RequestsHandler:
-    """The `requests` subcommands. A request is visible to users whom `rules` allow to read its cluster."""
+    """The `requests` subcommands. A request is visible to users whom `rules` allow to read its cluster.
+
+    `people` holds the accounts of each person in `[people]`.
+    """
 
     docket: RequestRepository
     judge: ApprovalService
     put_up: CardPoster
     rules: Sequence[Rule] = ()
+    people: Mapping[str, Collection[str]] = field(default_factory=dict)
 
     def answer(self, command: Command, who: User, channel: str | None) -> Report | Text:
         """Run a subcommand. Raise `UserError` if it is forbidden or the request does not exist."""
@@ -77,7 +81,7 @@ class RequestsHandler:
     def _find(self, which: str | None, who: User, closed: Collection[str]) -> list[Request]:
         """Fetch one more request than is shown, to detect truncation."""
         if which == MINE:
-            return self.docket.find(frozenset(State), person=who.person, but=closed, limit=MAX_LISTED + 1)
+            return find_own(self.docket, who, self.people, but=closed, limit=MAX_LISTED + 1)
         return self.docket.find({State.PENDING} if which == PENDING else OPEN, but=closed, limit=MAX_LISTED + 1)
 
     def _show(self, command: Command, who: User, channel: str | None) -> Report:
@@ -90,6 +94,17 @@ class RequestsHandler:
         is_here = channel == request.channel or not PERSON.fullmatch(who.account.user)
         self.put_up(id_, request.channel if is_here else who.account.user)
         return request_report(request, IN_ITS_CHANNEL if is_here else TO_YOU)
+
+
+def find_own(
+    docket: RequestRepository, who: User, people: Mapping[str, Collection[str]], *, but: Collection[str], limit: int
+) -> list[Request]:
+    """Return a user's newest requests, including those made before their accounts were listed in `[people]`."""
+    names = {who.person, str(who.account), *people.get(who.person, ())}
+    if who.account.enterprise:
+        names.add(f"{who.account.enterprise}/{who.account.user}")
+    found = [one for name in names for one in docket.find(frozenset(State), person=name, but=but, limit=limit)]
+    return sorted(found, key=lambda request: (-request.created_us, request.id))[:limit]
 
 
 def list_report(found: list[Request], which: str | None, closed: Mapping[ClusterName, Text] | None = None) -> Report:

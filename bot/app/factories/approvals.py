@@ -162,7 +162,7 @@ def build_approval_services(
     exports = attachments.build_export_service(config, engine, audit, people.who_now, gate.require_now)
     workflow = with_local_handlers(
         workflow,
-        RequestsHandler(repository, approval_service, card_poster(cards, clock), workflow.rules),
+        RequestsHandler(repository, approval_service, card_poster(cards, clock), workflow.rules, audit.setting.people),
         exports.answer,
     )
     workflow = replace(workflow, carried_out={AUDIT: exports.execute})
@@ -278,7 +278,11 @@ def run_shell_command(
             build_verifier(config, engine),
         )
         requests = RequestsHandler(
-            repository, approval_service, card_poster(store.SqlCards(engine), now_us), processor.rules
+            repository,
+            approval_service,
+            card_poster(store.SqlCards(engine), now_us),
+            processor.rules,
+            audit.setting.people,
         )
         processor = with_local_handlers(processor, requests, audit.answer)
         done = CommandHandler(

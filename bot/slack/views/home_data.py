@@ -20,6 +20,7 @@ from bot.services.approval_service import CurrentPolicyView
 from bot.services.audit.service import AuditService, RecentEvents
 from bot.services.monitoring.repository import SnapshotRepository
 from bot.services.monitoring.snapshot import CERTS, LINKS, STATUS, HealthSnapshot
+from bot.services.requests_command import find_own
 
 DIAGNOSE = "diagnose"
 WIZARD = "wizard"
@@ -145,7 +146,7 @@ class HomeLoader:
         found = self._with_interactions([*self.docket.find(OPEN, but=closed), *others], who, at_us, glass)
         waiting = [one for one in found if one.deeds & AWAITED_INTERACTIONS][:WAITING_MAX]
         known = {one.request.id for one in waiting}
-        own = self.docket.find(frozenset(State), person=who.person, but=closed, limit=OWN_REQUESTS_MAX + len(known))
+        own = find_own(self.docket, who, self.audit.setting.people, but=closed, limit=OWN_REQUESTS_MAX + len(known))
         mine = [one for one in own if one.id not in known][:OWN_REQUESTS_MAX]
         return tuple(waiting), tuple(self._with_interactions(mine, who, at_us, glass))
 
