@@ -5,6 +5,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
+from dataclasses import replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Annotated
@@ -14,8 +15,9 @@ import typer
 from bot import store
 from bot.app.factories import base, signing
 from bot.app.verify_ledger import EXIT_BROKEN, EXIT_INTACT, EXIT_UNKNOWN, Verification, verify_database
+from bot.cli.database_findings import check_anchors
 from bot.cli.do import shell_account
-from bot.cli.options import CONFIG_HELP, AsJson, default_config
+from bot.cli.options import CONFIG_HELP, AsJson, default_config, locate_config
 from bot.cli.output import language, message_keys, print_json, print_stderr
 from bot.cli.progress import progress_bar
 from bot.config.loader import Config, database_url
@@ -41,7 +43,7 @@ def verify(
 ) -> None:
     """Verify the whole audit log. Exit code 0: intact; 1: altered; 3: could not be verified."""
     if db is None and jsonl is None:
-        config = config or default_config()
+        config = locate_config(config) if config else default_config()
     if sum(one is not None for one in (config, db, jsonl)) != 1:
         raise typer.BadParameter(ONE_OF.render(language()), param_hint="--config, --db, --jsonl")
     try:
@@ -74,7 +76,7 @@ def _verify_source(
     if db is not None:
         return _verify_database(db, store.TrustSources(Keyring.of(keys) if keys else None, kept))
     assert config is not None  # noqa: S101 - one of the three is there
-    return _verify_configured(base.load_config(config), keys, kept)
+    return _with_recovery_hint(config, _verify_configured(base.load_config(config), keys, kept))
 
 
 def _verify_configured(config: Config, keys: list[bytes], kept: list[SignedCheckpoint]) -> Verification:
@@ -88,6 +90,15 @@ def _verify_configured(config: Config, keys: list[bytes], kept: list[SignedCheck
         outcome = "answered" if found.code == EXIT_INTACT else "broken"
         detail = {"what": "verify", "problem": found.problem or None}
         session.ledger.record(Event(EventType.AUDIT_READ, str(shell_account()), outcome=outcome, detail=detail))
+    return found
+
+
+def _with_recovery_hint(path: Path, found: Verification) -> Verification:
+    """Add the way forward if the log fails against its anchors, as it does after a restore."""
+    if found.code == EXIT_BROKEN and "anchor" in found.problem:
+        for finding in check_anchors(base.load_config(path), path):
+            if finding.fix:
+                return replace(found, said=WITH_HINT.format(said=found.said, why=finding.text, fix=finding.fix))
     return found
 
 
@@ -127,6 +138,7 @@ def _is_url(anchor: str) -> bool:
     return anchor.startswith(("http://", "https://"))
 
 
+WITH_HINT = Text("{said}.\n{why}.\n{fix}")
 READING = Text("Verifying the audit log")
 ONE_OF = Text("use exactly one of these options")
 CANNOT_TELL = Text("Cannot verify: {why}")

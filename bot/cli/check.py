@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from pathlib import Path
 from typing import Annotated
 
@@ -12,6 +13,7 @@ import typer
 from bot.app.factories import base
 from bot.approvals.repository import CorruptRequestError
 from bot.approvals.request import OPEN, State
+from bot.cli.database_findings import check_anchor_settings, check_anchors, check_other_logs, check_owners
 from bot.cli.options import AsJson, ConfigFile
 from bot.cli.output import format_finding, language, print_json
 from bot.commands.node_reads import NodeRead
@@ -53,7 +55,7 @@ def run_checks(config: Path, *, slack: bool = False, ssh: bool = False, as_json:
         read = base.load_config(config)
         lines += [("config", Finding(Severity.GOOD, READ.format(path=config)))]
         lines += [("policy", finding) for finding in check_open_changes(read, RISKS)]
-        lines += [*_check_secrets(read), *_check_database(read)]
+        lines += [*_check_secrets(read), *_check_database(read, config)]
         lines += _check_slack(read) if slack or not ssh else ()
         lines += _check_nodes(read) if ssh or not slack else ()
         lines += _check_sinks(read) if not ssh and not slack else ()
@@ -98,11 +100,13 @@ def _check_secrets(config: Config) -> Iterator[Section]:
             yield "secrets", Finding(Severity.GOOD, SECRET_THERE.format(key=key, reference=reference))
 
 
-def _check_database(config: Config) -> Iterator[Section]:
+def _check_database(config: Config, path: Path) -> Iterator[Section]:
     try:
         with base.LedgerSession.open(config) as session:
             yield "database", Finding(Severity.GOOD, DATABASE)
             yield "ledger", _check_ledger(session.ledger.verify())
+            yield from (("database", one) for one in check_other_logs(config, path, session.ledger))
+            yield from (("database", one) for one in (*check_anchors(config, path), *check_anchor_settings(config)))
             yield from (
                 ("requests", _corrupt_request(*corrupt)) for corrupt in find_corrupt_requests(session.ledger.engine)
             )
@@ -111,6 +115,10 @@ def _check_database(config: Config) -> Iterator[Section]:
             )
     except UserError as refused:
         yield "database", Finding(Severity.BAD, refused.text.with_code("check.database-unavailable"))
+        with suppress(UserError):  # an invalid database.url
+            yield from (("database", one) for one in check_other_logs(config, path))
+    with suppress(UserError):
+        yield from (("database", one) for one in check_owners(config))
 
 
 def _check_ledger(verdict: VerificationResult) -> Finding:

@@ -1,35 +1,54 @@
-"""`pve-cluster-bot db`: upgrade, check and move the database."""
+"""`pve-cluster-bot db`: upgrade, check, back up, restore and move the database."""
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import Annotated
 
 import typer
 
 from bot import store
 from bot.app.factories import base
+from bot.cli import db_backup
+from bot.cli.database_findings import check_anchors, check_other_logs
 from bot.cli.do import shell_account
 from bot.cli.options import AsJson, ConfigFile
-from bot.cli.output import language, print_json, print_stderr
+from bot.cli.output import format_finding, language, print_json, print_stderr
 from bot.cli.permissions import require_owner
 from bot.cli.progress import notice_if_slow
-from bot.config.loader import database_url, resolve_database_url
+from bot.config.loader import Config, database_url, resolve_database_url
 from bot.core.action import Json
 from bot.core.i18n import Text
 from bot.services.clock import now_us
+from bot.store.db.engine import parse_url, sqlite_path
+from bot.store.db.errors import display_url
 
 app = typer.Typer(
-    help="Upgrade, check or move the database.",
+    help="Upgrade, check, back up, restore or move the database.",
     no_args_is_help=True,
 )
+app.command()(notice_if_slow()(db_backup.backup))
+app.command()(notice_if_slow()(db_backup.restore))
 
 
 @app.command()
 @notice_if_slow()
 def upgrade(config: ConfigFile) -> None:
     """Create the schema or upgrade it to this version."""
-    base.upgrade(base.load_config(config))
-    print_stderr(AT_HEAD.render(language()))
+    upgrade_and_report(base.load_config(config), config)
+
+
+def upgrade_and_report(config: Config, path: Path | None = None) -> None:
+    """Create or upgrade the database. Say so if that starts a new audit log, and name any other log nearby."""
+    url, path = database_url(config), path or config.folder / "config.toml"
+    is_new = isinstance(store.inspect_schema(url), store.EmptySchema)
+    base.upgrade(config)
+    if not is_new:
+        print_stderr(AT_HEAD.render(language()))
+        return
+    print_stderr(CREATED.format(database=sqlite_path(url) or display_url(parse_url(url))).render(language()))
+    for finding in (*check_other_logs(config, path), *check_anchors(config, path)):
+        print_stderr(format_finding(finding, language()))
 
 
 @app.command()
@@ -85,6 +104,7 @@ def reopen(config: ConfigFile) -> None:
     print_stderr(REOPENED.format(to=to).render(language()))
 
 
+CREATED = Text("Created the database {database} with a new, empty audit log")
 AT_HEAD = Text("The database is up to date")
 COPIED = Text(
     "Copied and verified {rows} rows, including all {events} audit events, in {to}. Set database.url to that "

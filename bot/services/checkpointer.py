@@ -103,6 +103,7 @@ class Checkpointer:
     Attributes:
         every_us: The interval between checkpoints, even without new events.
         is_open: Returns whether the database is trusted enough to sign.
+        has_unsigned_events: Returns whether there are events that `file` should cover without delay.
         why: The current delivery error of each target.
     """
 
@@ -116,6 +117,7 @@ class Checkpointer:
     file: CheckpointFile | None = None
     webhook: CheckpointWebhook | None = None
     is_open: Callable[[], bool] = lambda: True
+    has_unsigned_events: Callable[[], bool] = lambda: False
     why: dict[str, Text] = field(default_factory=dict, init=False, repr=False, compare=False)
     _reported: set[str] = field(default_factory=set, init=False, repr=False, compare=False)
     _unposted: set[int] = field(default_factory=set, init=False, repr=False, compare=False)
@@ -128,6 +130,18 @@ class Checkpointer:
     def sign_when_due(self) -> None:
         """Sign at the interval, or as soon as a request ends, to expose a backup in which it is still approved."""
         self.sign(0 if self.anchoring.has_unsigned_outcome() else self.every_us)
+        if self.file and self.has_unsigned_events():
+            self.sign_new_events()
+
+    def sign_new_events(self) -> None:
+        """Sign for the file, which exposes a restore. Only the first checkpoint of each interval is announced."""
+
+        def announce(signed: SignedCheckpoint) -> tuple[OutboundMessage, ...]:
+            is_first = last is None or last.checkpoint.at_us // self.every_us < signed.checkpoint.at_us // self.every_us
+            return self.words.anchored(signed) if is_first or has_outcome else ()
+
+        last, has_outcome = self.file.last() if self.file else None, self.anchoring.has_unsigned_outcome()
+        self._sign(announce, 0)
 
     def sign(self, every_us: int = 0) -> SignedCheckpoint | None:
         """Sign the ledger. Return None if signing is blocked or not yet due.
@@ -135,10 +149,15 @@ class Checkpointer:
         Raises:
             LedgerIntegrityError: The ledger was altered. Each problem is recorded and announced once.
         """
+        return self._sign(self.words.anchored, every_us)
+
+    def _sign(
+        self, announce: Callable[[SignedCheckpoint], Sequence[OutboundMessage]], every_us: int
+    ) -> SignedCheckpoint | None:
         if not self.is_open():
             return None
         try:
-            signed = self.checkpoints.sign(self.signer, self.words.anchored, every_us)
+            signed = self.checkpoints.sign(self.signer, announce, every_us)
         except LedgerIntegrityError as broken:
             self._report_broken(broken)
             raise

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import os
 import socket
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
+
+from sqlalchemy import Engine
 
 from bot import store
 from bot.actions import load_actions
@@ -30,7 +33,7 @@ from bot.config.schema import (
 from bot.connectors.ssh.nodes import Login, SshNodes, SshProbe
 from bot.core.action import Action, CommandResult, Json, NodeUnreachableError, RemoteCommand
 from bot.core.events import Event, EventType
-from bot.core.i18n import Language
+from bot.core.i18n import Language, UserError
 from bot.core.identity import Account, MembershipStatus, User
 from bot.core.names import ClusterName, NodeName
 from bot.ledger.config_events import FlatConfig, flatten
@@ -323,6 +326,19 @@ def upgrade(config: Config) -> None:
     store.upgrade(database_url(config), now_us)
 
 
+def anchor_new_events(config: Config, engine: Engine, *, reads_too: bool = False) -> None:
+    """Cover the newest events in `audit.file` before this process ends, so that their loss would be noticed.
+
+    This is best effort: `check` and the running bot report a file or a key that cannot be used.
+    """
+    file = config.audit.file
+    if config.audit.key and file and (os.access(file, os.W_OK) or os.access(file.parent, os.W_OK)):
+        from bot.app.factories import checkpoints  # deferred for faster startup
+
+        with suppress(UserError):
+            checkpoints.anchor_new_events(config, engine, reads_too=reads_too)
+
+
 def require_head(config: Config) -> None:
     """Raise `UserError` unless the database has this version's tables and triggers."""
     store.require_current_schema(database_url(config))
@@ -341,8 +357,14 @@ class LedgerSession:
         """Open the ledger. Raise `UserError` unless the database is up to date and writable."""
         engine = store.open_checked_engine(database_url(config))
         try:
-            advance_to(store.last_event_us(engine))
-            yield cls(config, store.SqlLedger(engine, now_us))
+            before_us = store.last_event_us(engine)
+            advance_to(before_us)
+            try:
+                yield cls(config, store.SqlLedger(engine, now_us))
+            finally:
+                with suppress(UserError):
+                    if config.audit.file and store.last_event_us(engine) != before_us:
+                        anchor_new_events(config, engine)
         finally:
             engine.dispose()
 

@@ -33,9 +33,10 @@ def build_checkpointer(
     if signer is None:
         return None
     notices = CheckpointNotices(now_us, config.slack.language, table.channel or "")
+    anchoring = store.SqlAnchoring(engine, now_us)
     return Checkpointer(
         checkpoints=store.SqlCheckpoints(engine, now_us),
-        anchoring=store.SqlAnchoring(engine, now_us),
+        anchoring=anchoring,
         docket=docket,
         signer=signer,
         every_us=table.every_min * MINUTE_US,
@@ -44,7 +45,17 @@ def build_checkpointer(
         file=signing.file_anchor(config),
         webhook=WebhookAnchor(resolve_token(table.webhook, config.folder)) if table.webhook else None,
         is_open=is_open or signing.build_restore_gate(config, engine).is_open,
+        has_unsigned_events=anchoring.has_unsigned_events,
     )
+
+
+def anchor_new_events(config: Config, engine: Engine, *, reads_too: bool = False) -> None:
+    """Sign the newest events and write them to `audit.file`. Raise `UserError` if that fails."""
+    store.require_not_moved(engine)  # the file belongs to the copy
+    if made := build_checkpointer(config, engine, store.SqlRequestRepository(engine, now_us)):
+        if store.SqlAnchoring(engine, now_us).has_unsigned_events(reads_too=reads_too):
+            made.sign_new_events()
+        made.write_file()
 
 
 def build_task(made: Checkpointer | None) -> PeriodicTask:

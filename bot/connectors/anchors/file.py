@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import fcntl
 import os
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -55,8 +57,10 @@ class FileAnchor:
         """Append and sync all checkpoints, or append none and raise `UserError`."""
         text = "".join(f"{entry.line}\n" for entry in signed).encode()
         try:
-            is_new = not self.path.exists()
+            is_new = _create(self.path)
             with self.path.open("a+b") as file:
+                with suppress(OSError):  # not every network file system has locks
+                    fcntl.flock(file, fcntl.LOCK_EX)  # the bot and shell commands both append
                 complete = _end_of_lines(file.fileno())
                 try:
                     os.ftruncate(file.fileno(), complete)
@@ -70,6 +74,19 @@ class FileAnchor:
                 _sync_directory(self.path.parent)
         except OSError as error:
             raise UserError(WRITE_FAILED.format(path=self.path, why=error.strerror)) from None
+
+
+def _create(path: Path) -> bool:
+    """Create a missing file, and return whether it was. Root gives it to its directory's owner, the bot's user."""
+    try:
+        descriptor = os.open(path, os.O_CREAT | os.O_EXCL | os.O_WRONLY, 0o644)
+    except FileExistsError:
+        return False
+    with suppress(OSError):  # NFS with root_squash
+        if os.geteuid() == 0 and (directory := path.parent.stat()).st_uid:
+            os.fchown(descriptor, directory.st_uid, directory.st_gid)
+    os.close(descriptor)
+    return True
 
 
 def _end_of_lines(descriptor: int) -> int:
@@ -89,7 +106,7 @@ def _sync_directory(folder: Path) -> None:
 
 MISSING = Text(
     "audit.file: {path} is missing, so the bot cannot check whether the database is older than its "
-    "checkpoints. Mount its disk, or if the file is new, create it: touch {path}"
+    "checkpoints. Mount its disk, or if the file is new, create it as the bot's user: touch {path}"
 )
 READ_FAILED = Text("audit.file: {path} cannot be read ({why}). Give the bot's user read and write access")
 INVALID_LINE = Text(

@@ -10,6 +10,8 @@ from contextlib import closing, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
+from bot.core.events import EventType
+from bot.store.admin.relocation import RELOCATION_EVENTS
 from bot.store.db.engine import BUSY_MS
 
 _MAGIC = b"SQLite format 3\0"
@@ -24,6 +26,7 @@ class LogSummary:
         hash: The hash of the last event.
         at_us: The time of the last event.
         checkpoint: The number of the last checkpoint, or 0.
+        is_moved: `db copy` continued the log in another database.
     """
 
     deployment: str
@@ -31,15 +34,14 @@ class LogSummary:
     hash: str
     at_us: int
     checkpoint: int
+    is_moved: bool = False
 
 
 def connect(path: Path, *, is_live: bool = False) -> sqlite3.Connection:
     """Open an existing file for reading. Unless a bot may be writing to it, nothing is created beside it."""
     path = path.resolve()
-    if Path(f"{path}-wal").exists():
-        mode = "mode=ro"
-    else:  # a read-only connection would leave a new WAL behind
-        mode = "mode=rw" if is_live else "immutable=1"
+    without_wal = "mode=rw" if is_live else "immutable=1"  # mode=ro would leave a new WAL behind
+    mode = "mode=ro" if Path(f"{path}-wal").exists() else without_wal
     return sqlite3.connect(f"{path.as_uri()}?{mode}", uri=True, timeout=BUSY_MS / 1000, isolation_level=None)
 
 
@@ -51,7 +53,9 @@ def read_summary(path: Path) -> LogSummary | None:
         with closing(connect(path)) as connection:
             events, hash_, at_us = connection.execute("SELECT seq, hash, at_us FROM audit_head").fetchone()
             deployment, checkpoint = _last_checkpoint(connection) or (_first_deployment(connection), 0)
-            return LogSummary(str(deployment), int(events), str(hash_), int(at_us), int(checkpoint))
+            return LogSummary(
+                str(deployment), int(events), str(hash_), int(at_us), int(checkpoint), _is_moved(connection)
+            )
     return None
 
 
@@ -86,6 +90,11 @@ def _last_checkpoint(connection: sqlite3.Connection) -> tuple[str, int] | None:
         return None
     row = connection.execute("SELECT deployment, number FROM audit_checkpoint ORDER BY number DESC LIMIT 1").fetchone()
     return (row[0], row[1]) if row else None
+
+
+def _is_moved(connection: sqlite3.Connection) -> bool:
+    query = "SELECT kind FROM audit_event WHERE kind IN (?, ?) ORDER BY seq DESC LIMIT 1"
+    return bool(connection.execute(query, RELOCATION_EVENTS).fetchone() == (EventType.LEDGER_MOVED,))
 
 
 def _first_deployment(connection: sqlite3.Connection) -> str:

@@ -10,7 +10,7 @@ from sqlalchemy import Engine
 from bot.approvals.repository import RequestUpdate
 from bot.approvals.request import OPEN, Request, State, Transition, Trigger
 from bot.core.action import Json
-from bot.core.events import Event, EventType
+from bot.core.events import MAX_INT, Event, EventType
 from bot.core.i18n import Text
 from bot.ledger.checkpoint import SignedCheckpoint, Signer
 from bot.ledger.trust import require_trusted_anchor
@@ -41,9 +41,7 @@ class Recovery:
         """
         last = max(self.anchors, key=lambda entry: entry.checkpoint.number)
         require_trusted_anchor(last, signer.keyring)
-        for request in self.docket.find(tuple(OPEN), limit=MAX_ROWS):
-            if request.state in CLOSING_TRIGGERS:
-                self.docket.change(request.id, lambda now, _at_us: _close_request(now, actor))
+        close_open_requests(self.docket, actor)
         lost = last.checkpoint
         detail: dict[str, Json] = {
             "kept_number": self._last_common_checkpoint(),
@@ -61,10 +59,18 @@ class Recovery:
     def _last_common_checkpoint(self) -> int:
         """Return the number of the last checkpoint that both the database and the anchors have."""
         stored = {
-            entry.checkpoint.number: entry for entry in SqlCheckpoints(self.engine, self.now_us).since(0, MAX_ROWS)
+            entry.checkpoint.number: entry for entry in SqlCheckpoints(self.engine, self.now_us).since(0, MAX_INT)
         }
         both = [entry.checkpoint.number for entry in self.anchors if stored.get(entry.checkpoint.number) == entry]
         return max(both, default=0)
+
+
+def close_open_requests(requests: SqlRequestRepository, actor: str) -> tuple[str, ...]:
+    """Close the requests that may have been decided or run after a backup, and return their IDs."""
+    ids = tuple(one.id for one in requests.find(tuple(OPEN), limit=MAX_ROWS) if one.state in CLOSING_TRIGGERS)
+    for id_ in ids:
+        requests.change(id_, lambda now, _at_us: _close_request(now, actor))
+    return ids
 
 
 def _close_request(request: Request, actor: str) -> RequestUpdate | None:

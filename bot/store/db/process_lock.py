@@ -6,7 +6,7 @@ import fcntl
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from sqlalchemy import Engine
@@ -41,7 +41,12 @@ class ProcessLock:
             return None
         name = (engine.url.database or "").removeprefix("file:")
         file = Path(name).resolve()
-        return cls(Path(f"{file}.lock"), file, display_url(engine.url))
+        return replace(cls.of_file(file), database=display_url(engine.url))
+
+    @classmethod
+    def of_file(cls, file: Path) -> ProcessLock:
+        """Return the lock of a database file, which may be missing or damaged."""
+        return cls(Path(f"{file}.lock"), file, str(file))
 
     @contextmanager
     def held(self) -> Iterator[None]:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
 import structlog
-from sqlalchemy import Engine, ScalarSelect, func, insert, select, update
+from sqlalchemy import ColumnElement, Engine, ScalarSelect, func, insert, select, true, update
 
 from bot.approvals.messages import OutboundMessage
 from bot.core.backoff import backoff_s
@@ -109,14 +109,16 @@ class SqlAnchoring:
 
     def has_unsigned_outcome(self) -> bool:
         """Return whether any request ended after the last checkpoint."""
+        return self._has_unsigned(audit_event.c.kind.in_(REQUEST_END_EVENTS))
+
+    def has_unsigned_events(self, *, reads_too: bool = False) -> bool:
+        """Return whether any event follows the last checkpoint. By default, reads of the log do not count."""
+        return self._has_unsigned(true() if reads_too else audit_event.c.kind != EventType.AUDIT_READ)
+
+    def _has_unsigned(self, kind: ColumnElement[bool]) -> bool:
         sizes = select(audit_checkpoint.c.size).order_by(audit_checkpoint.c.number.desc()).limit(1)
         condition = (audit_event.c.chain == CHAIN) & (audit_event.c.seq > func.coalesce(sizes.scalar_subquery(), 0))
-        query = (
-            select(audit_event.c.seq)
-            .where(condition, audit_event.c.kind.in_(REQUEST_END_EVENTS))
-            .order_by(audit_event.c.seq)
-            .limit(1)
-        )
+        query = select(audit_event.c.seq).where(condition, kind).order_by(audit_event.c.seq).limit(1)
         with read_tx(self.engine) as connection:
             return connection.execute(query).one_or_none() is not None
 

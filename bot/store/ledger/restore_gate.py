@@ -34,6 +34,11 @@ class RestoreGate:
         """Check again, for use before signing: a database can be restored or rewritten while in use."""
         return self._check() is None
 
+    def is_behind(self) -> bool:
+        """Return whether the database lacks the newest anchor. Raise `UserError` if that is unknown."""
+        anchor = self._trusted_anchor()
+        return bool(anchor and self._compare_anchor(anchor))
+
     def require(self) -> None:
         """Raise `UserError` if the gate is closed."""
         if reason := self.reason():
@@ -77,5 +82,5 @@ class RestoreGate:
 READ_ONLY = Text("Changes are disabled: {why}")
 DATABASE_BEHIND_ANCHOR = Text(
     "the database does not have external checkpoint {number} of {size} events: it was restored from a backup "
-    "or truncated. Find the cause, then have an owner run pve-cluster-bot audit recover --config F"
+    "or truncated. Find the cause, then have an owner run pve-cluster-bot audit recover"
 )
