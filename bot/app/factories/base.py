@@ -20,6 +20,7 @@ from bot.commands.node_reads import NodeRead, list_node_reads
 from bot.commands.policy import Rule
 from bot.commands.processor import Cluster, CommandProcessor
 from bot.config.loader import Config, database_url, load, resolve_token
+from bot.config.logins import resolve_login
 from bot.config.schema import (
     ClusterSshTable,
     ClusterTable,
@@ -55,7 +56,8 @@ class ShellDirectory:
     language: Language = "en"
 
     def who(self, account: Account) -> User:
-        name = next((name for name, one in self.config.people.items() if account.user in one.logins), None)
+        people = {login: name for name, one in self.config.people.items() for login in one.logins}
+        name = ({resolve_login(login): name for login, name in people.items()} | people).get(account.user)
         if name is None:
             return User(account, str(account), account.user, MembershipStatus.UNMAPPED, self.language)
         groups = frozenset(group for group in self.config.groups if self._is_in(name, group))
@@ -244,7 +246,8 @@ def _json(value: object) -> Json:
 
 def _accounts(person: PersonTable) -> frozenset[str]:
     """Return every actor name under which a person can appear in the ledger."""
-    return frozenset(map(_short, person.accounts)) | {f"os/{login}" for login in person.logins}
+    logins = {*person.logins, *map(resolve_login, person.logins)}
+    return frozenset(map(_short, person.accounts)) | {f"os/{login}" for login in logins}
 
 
 def _rule(table: PolicyTable) -> Rule:
