@@ -5,11 +5,12 @@ Without that comment, a setting that was declined or removed would look like one
 
 from __future__ import annotations
 
+import tomllib
 from collections.abc import Sequence
 from typing import Any
 
 import tomlkit
-from tomlkit.items import Comment, InlineTable, Table
+from tomlkit.items import Comment, InlineTable
 
 from bot.cli.init.template import HEADER, TOPICS
 
@@ -35,6 +36,17 @@ def add_topic(document: tomlkit.TOMLDocument, topic: str) -> None:
 
 def set_value(document: tomlkit.TOMLDocument, key: Sequence[str], value: Any) -> None:
     """Add a value or a table, creating the tables above it. A list extends an existing one."""
+    # Among dotted keys, a table header would capture the lines below it.
+    trial = tomlkit.parse(document.as_string())
+    _set(trial, key, value, is_inline=False)
+    try:
+        is_inline = tomllib.loads(trial.as_string()) != trial.unwrap()
+    except tomllib.TOMLDecodeError:
+        is_inline = True
+    _set(document, key, value, is_inline=is_inline)
+
+
+def _set(document: tomlkit.TOMLDocument, key: Sequence[str], value: Any, *, is_inline: bool) -> None:
     parent: Any = document
     *tables, name = key
     for table in tables:
@@ -44,7 +56,7 @@ def set_value(document: tomlkit.TOMLDocument, key: Sequence[str], value: Any) ->
     if isinstance(value, list) and name in parent:
         parent[name].extend(value)
     elif isinstance(value, dict):
-        new: Table | InlineTable = tomlkit.inline_table() if isinstance(parent, InlineTable) else tomlkit.table()
+        new = tomlkit.inline_table() if is_inline or isinstance(parent, InlineTable) else tomlkit.table()
         new.update(value)
         parent[name] = new
     else:
