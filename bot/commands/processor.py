@@ -9,7 +9,7 @@ from typing import Any
 
 from bot.approvals.requirements import ApprovalRequirements, describe_approvers, require_reason_and_ticket
 from bot.cluster.host.clock import Clock
-from bot.commands import parser, planner, policy
+from bot.commands import link_owner, parser, planner, policy
 from bot.commands.gather import ApiReader, FactCollector, NodeReader, StepExecutor
 from bot.commands.parser import Command
 from bot.commands.resolver import KnownNames, UnresolvedNodeError, resolve
@@ -26,7 +26,8 @@ from bot.core.action import (
     Step,
     blocker,
 )
-from bot.core.i18n import Text, UserError
+from bot.core.enrollment import enroll_new_host, for_cluster
+from bot.core.i18n import Text, UserError, join_texts
 from bot.core.identity import User
 from bot.core.introspect import field_types
 from bot.core.names import ClusterName, NodeName
@@ -35,6 +36,7 @@ from bot.core.step_ticket import START_WITHIN_S
 from bot.core.units import SECOND_US
 
 TRANSIT_MARGIN_S = 10  # a ticket must still be valid after this long in transit
+_TAKE_NEW_HOSTS = frozenset({"build", "create", "join"})
 
 
 @dataclass(frozen=True)
@@ -100,7 +102,7 @@ class CommandProcessor:
     def process(self, line: str, who: User, channel: str | None = None, track: CollectorHook | None = None) -> Response:
         """Process a command line. Refusals are returned as responses; any exception is a bug."""
         try:
-            resolved = resolve(line, self.actions, self._known_names(channel))
+            resolved = self._with_node(resolve(line, self.actions, self._known_names(channel)), who, channel)
             command = parser.parse(resolved, self.actions)
         except UnresolvedNodeError as unresolved:
             return Response(line, refusal=self._node_candidates(unresolved, who, channel))
@@ -117,7 +119,37 @@ class CommandProcessor:
             response = self._dispatch(base, command, who, channel, track)
         except UserError as refused:
             return _refusal(base, refused)
-        return replace(response, report=add_suggestions(response.report, self.actions)) if response.report else response
+        if response.report is None:
+            return response
+        report = replace(response.report, findings=self._name_cluster_in_fixes(response.report.findings, where))
+        return replace(response, report=add_suggestions(report, self.actions))
+
+    def _with_node(self, line: str, user: User, channel: str | None) -> str:
+        """Add `--node` if link addresses identify it. The line is stored, so an approved request keeps its target."""
+        try:
+            parser.parse(line, self.actions)
+        except parser.IncompleteCommandError as incomplete:
+            if not link_owner.lacks_only_node(incomplete.begun):
+                raise
+            cluster = self._authorized_cluster(incomplete.begun, user, channel)
+            try:
+                return f"{line} --node {link_owner.find_owner(incomplete.begun, FactCollector(cluster.nodes))}"
+            except UserError as error:
+                raise UserError(self._name_cluster(error.text, cluster.name)) from error
+        return line
+
+    def _authorized_cluster(self, command: Command, user: User, channel: str | None) -> Cluster:
+        policy.authorize(user, command, None, self.rules)
+        cluster = self.cluster_for(command.cluster, channel)
+        policy.authorize(user, command, cluster.name, self.rules)
+        return cluster
+
+    def _name_cluster(self, text: Text, cluster: ClusterName | None) -> Text:
+        """Complete the text's `init` commands, which need the cluster's name if there are several."""
+        return for_cluster(text, cluster) if cluster and len(self.clusters) > 1 else text
+
+    def _name_cluster_in_fixes(self, findings: Iterable[Finding], cluster: ClusterName | None) -> tuple[Finding, ...]:
+        return tuple(replace(each, fix=each.fix and self._name_cluster(each.fix, cluster)) for each in findings)
 
     def resolve_line(self, line: str, channel: str | None) -> str:
         """Return the line as `process` reads it, or an empty line, which opens no form, if it is refused."""
@@ -138,12 +170,13 @@ class CommandProcessor:
 
     def _node_candidates(self, error: UnresolvedNodeError, user: User, channel: str | None) -> Text:
         try:
-            policy.authorize(user, error.command, None, self.rules)
-            cluster = self.cluster_for(error.command.cluster, channel)
-            policy.authorize(user, error.command, cluster.name, self.rules)
+            cluster = self._authorized_cluster(error.command, user, channel)
         except UserError as refused:
             return refused.text
-        return NODE_CANDIDATES.format(problem=error.text, cluster=cluster.name, known=", ".join(cluster.nodes.names))
+        text = NODE_CANDIDATES.format(problem=error.text, cluster=cluster.name, known=", ".join(cluster.nodes.names))
+        if error.command.action.name not in _TAKE_NEW_HOSTS:
+            return text
+        return join_texts((text, self._name_cluster(enroll_new_host(error.word), cluster.name)), ". ")
 
     def _dispatch(
         self, base: Response, command: Command, user: User, channel: str | None, track: CollectorHook | None
@@ -189,7 +222,7 @@ class CommandProcessor:
     ) -> Response:
         requirements = policy.requirements_for(command, cluster, self.rules)
         require_reason_and_ticket(requirements, command.reason, command.ticket)
-        findings = planner.run_checks(command, facts)
+        findings = self._name_cluster_in_fixes(planner.run_checks(command, facts), cluster)
         if _has_blocker(findings):
             return replace(base, report=planner.blocked_report(command, findings), blocked=True)
         plan = make_plan(requirements, findings)

@@ -72,7 +72,7 @@ class UnresolvedNodeError(UserError):
 
     def __init__(self, word: str, command: parser.Command) -> None:
         super().__init__(UNRESOLVED_NODE.format(word=truncate(word)))
-        self.command = command
+        self.word, self.command = truncate(word), command
 
 
 def resolve(line: str, actions: Mapping[str, Action], known: KnownNames) -> str:

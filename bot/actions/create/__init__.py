@@ -44,7 +44,7 @@ ACTION = Action(
         "help says the opposite). On a tie the lowest link number wins, so put the dedicated network first. By "
         "default, link 0 uses the hostname's address.\n"
         "\n"
-        "The other nodes in config.toml are checked as future members: MTU, latency (5 ms at most), TCP 22 and "
+        "Without --node, the node is the one that has the link address. The other enrolled nodes are checked as future members: MTU, latency (5 ms at most), TCP 22 and "
         "8006. UDP 5405-5412 cannot be tested in advance. The bot verifies the result, because pvecm does not "
         "validate addresses and can exit with 0 on failure."
     ),

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 
-from bot.cluster.changes.join.messages import CONFIGURE, NOT_LISTED
+from bot.cluster.changes.join.messages import NOT_LISTED
 from bot.cluster.health import quorum, registry
 from bot.cluster.health.causes import group_by_cause
 from bot.cluster.health.coverage import Reads, check_names, not_checked
@@ -15,6 +15,7 @@ from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.quorum import views
 from bot.cluster.quorum.views import pmxcfs_outages
 from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity
+from bot.core.enrollment import enroll_new_host
 from bot.core.i18n import Text, verbatim
 
 Diagnostic = Callable[[Facts], Iterable[Finding]]
@@ -43,9 +44,7 @@ def report_corosync(args: NodeArgs, facts: Facts, _after: Facts) -> Report:
     """Report the findings about one node and those that name no node."""
     if args.node not in facts.nodes:
         known = ", ".join(facts.nodes)
-        unknown = Finding(
-            Severity.BAD, NOT_LISTED.format(node=args.node, known=known), CONFIGURE.format(node=args.node)
-        )
+        unknown = Finding(Severity.BAD, NOT_LISTED.format(node=args.node, known=known), enroll_new_host(args.node))
         return build_report("corosync", (unknown,), GOOD)
     found = registry.run(_SCOPES["corosync"], facts)
     found += [finding for finding in _inaccessible(facts) if finding.code != views.NO_PMXCFS.code]

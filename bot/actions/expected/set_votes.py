@@ -73,7 +73,7 @@ def _check_membership_known(facts: Facts) -> list[Finding]:
     if file is None or own is None:
         return [blocker(CONF_UNREADABLE.format(node=facts.survivor), START_PMXCFS.format(node=facts.survivor))]
     found = [
-        blocker(NOT_CONFIGURED.format(node=node), CONFIGURE.format(node=node))
+        blocker(NOT_CONFIGURED.format(node=node), facts.views.enrollment_fix(node))
         for node in facts.absent
         if not facts.is_configured(node)
     ]
@@ -312,7 +312,6 @@ START_PMXCFS = Text("On {node}: systemctl start pve-cluster, then try again")
 NOT_CONFIGURED = Text(
     "{node} is not in config.toml, so the bot cannot check that it is powered off", code="expected.node-not-configured"
 )
-CONFIGURE = Text("Add {node} to the nodes of this cluster in config.toml")
 OTHER_CLUSTER = Text(
     "{node} is in cluster {own}, but another configured node is in {other}", code="expected.cluster-name-mismatch"
 )

@@ -35,7 +35,7 @@ from bot.cluster.links.failover_test import (
 from bot.cluster.links.state import LinkStats
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
-from bot.cluster.quorum.views import CONFIGURE, ClusterViews, errors_by_node
+from bot.cluster.quorum.views import ClusterViews, errors_by_node
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Cell, CodeBlock, Finding, Json, PerNode, Report, Severity, Step, Table, Votes, blocker
 from bot.core.i18n import Text, UserError, verbatim
@@ -229,7 +229,7 @@ def _check_node(args: Args, test: Failover) -> Iterator[Finding]:
         yield blocker(UNREACHABLE.format(node=args.node, why=reason))
     known = facts.quorum.by_node.get(args.node)
     if known is None and args.node not in facts.quorum.silent:
-        yield blocker(NOT_CONFIGURED.format(node=args.node), CONFIGURE.format(node=args.node))
+        yield blocker(NOT_CONFIGURED.format(node=args.node), facts.views.enrollment_fix(args.node))
     if known is not None and known.view is None:
         yield blocker(NOT_RUNNING.format(node=args.node), START.format(node=args.node))
 

@@ -97,7 +97,7 @@ def _check_configured(standing: QdeviceState) -> Iterator[Finding]:
     quorum, lists = standing.facts.quorum, standing.facts.members.by_node
     for node in standing.nodes:
         if node not in quorum.by_node and node not in quorum.silent:
-            yield blocker(NOT_CONFIGURED.format(node=node), messages.CONFIGURE.format(node=node))
+            yield blocker(NOT_CONFIGURED.format(node=node), standing.views.enrollment_fix(node))
         if node in lists and lists[node].me and lists[node].me != node:
             yield blocker(HOSTNAME_MISMATCH.format(node=node, host=lists[node].me), messages.CHECK_CONFIG)
 

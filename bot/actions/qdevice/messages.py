@@ -5,7 +5,6 @@ from __future__ import annotations
 from bot.core.i18n import Text
 
 START_COROSYNC = Text("Start corosync on a node first. See /pve-cluster status")
-CONFIGURE = Text("Add {node} to the nodes of this cluster in config.toml")
 CHECK_CONFIG = Text("Check the nodes in config.toml")
 BRING_ONLINE = Text(
     "Bring {node} back first. If it is gone for good, `remove {node}` works with a QDevice, given quorum and no guests on {node}"
@@ -36,9 +35,11 @@ OPEN_PORT = Text(
 )
 MAKE_KEY = Text("On {node}: ssh-keygen -t rsa -b 4096 -N '' -f /root/.ssh/id_rsa")
 COPY_KEY = Text("Run once, interactively, on {executor}: ssh-copy-id -i /root/.ssh/id_rsa root@{address}")
-ADD_LOGIN = Text("Add [clusters.<name>.qnetd] to config.toml and the host key to known_hosts, or omit the option")
+ADD_LOGIN = Text("Omit the option, or enroll the QDevice's host first. On the bot's host: {command}")
 REPAIR_LOGIN = Text("Check the bot's connection to {host}: pve-cluster-bot check")
-OR_PREPARE = Text("{fix}. Or use --prepare, which needs [clusters.<name>.qnetd] in config.toml")
+OR_PREPARE = Text("{fix}. Or use --prepare")
+OR_ENROLL = Text("{fix}. Or use --prepare, after running this on the bot's host: {command}")
+OTHER_QNETD = Text("Check the address. To enroll another QDevice host, run on the bot's host: {command}")
 REPAIR_DPKG = Text("On {host}: dpkg --configure -a; then apt-get -f install")
 TRY_APT = Text("For details, run on {host}: apt-get check")
 ADD_REPOSITORY = Text(

@@ -11,6 +11,7 @@ from bot.actions.qdevice.facts import QdeviceState
 from bot.cluster.changes import guards
 from bot.cluster.host.apt import LOCK_S, AptObstacle, AptTrial
 from bot.core.action import Finding, PerNode, Severity, blocker
+from bot.core.enrollment import init_command
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
@@ -59,15 +60,16 @@ def check_qnetd_login(standing: QdeviceState, address: str, *asked: tuple[PerNod
         *asked: The facts required from the host, each with its description.
     """
     host, outside = standing.qnetd_host, standing.facts.outside
+    enroll = init_command(address, qdevice=True)
     if host is None:
-        yield blocker(NO_LOGIN, messages.ADD_LOGIN)
+        yield blocker(NO_LOGIN, messages.ADD_LOGIN.format(command=enroll))
         return
     for each, what in ((outside, messages.FACT_ADDRESSES), *asked):
         if host in each.silent:
             message = HOST_READ_FAILED.format(host=host, what=what, why=each.silent[host])
             yield blocker(message, messages.REPAIR_LOGIN.format(host=host))
     if address and host in outside.by_node and not standing.is_qnetd_address(address):
-        yield blocker(ADDRESS_MISMATCH.format(host=host, address=address), messages.CHECK_CONFIG)
+        yield blocker(ADDRESS_MISMATCH.format(host=host, address=address), messages.OTHER_QNETD.format(command=enroll))
 
 
 def check_apt(host: NodeName, package: str, trial: AptTrial) -> Iterator[Finding]:

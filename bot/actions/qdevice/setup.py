@@ -18,6 +18,7 @@ from bot.cluster.host.ssh_trust import LOGIN, LoginStatus
 from bot.cluster.links.preflight import PORT_STATE_LABELS
 from bot.cluster.quorum.qdevice import NSS_DB
 from bot.core.action import CodeBlock, Finding, Json, Report, Severity, Step, Votes, blocker
+from bot.core.enrollment import init_command
 from bot.core.i18n import Text, verbatim
 from bot.core.preconditions import precondition
 
@@ -109,7 +110,8 @@ def _suggest_prepare(args: SetupArgs, standing: QdeviceState, found: Finding) ->
     """Mention `--prepare` in the fix, and offer a button if the bot has a login on the qnetd host."""
     if args.prepare:
         return found
-    fix = messages.OR_PREPARE.format(fix=found.fix)
+    enroll = messages.OR_ENROLL.format(command=init_command(args.address, qdevice=True))
+    fix = (messages.OR_PREPARE if standing.qnetd_host else enroll).format(fix=found.fix)
     return replace(
         found, fix=fix, ask=args.command_line(prepare=True) if standing.is_qnetd_address(args.address) else ""
     )

@@ -202,10 +202,9 @@ def _looks_removable(removal: Removal) -> bool:
 
 
 def _check_members_answer(removal: Removal) -> list[Finding]:
-    fix = quorum.REPAIR_ACCESS
     text = MEMBER_UNREACHABLE.format(node=removal.node)
     return [
-        blocker(text.format(member=m, why=reason), fix.format(member=m))
+        blocker(text.format(member=m, why=reason), quorum.access_fix(removal, m))
         for m, reason in quorum.member_errors(removal).items()
     ]
 

@@ -44,7 +44,7 @@ def _check_bot_probes(removal: Removal) -> list[Finding]:
     node, facts = removal.node, removal.facts
     queried = {*facts.quorum.by_node, *facts.quorum.silent}
     unconfigured = [
-        blocker(refusals.NOT_CONFIGURED.format(node=name), CONFIGURE.format(node=name))
+        blocker(refusals.NOT_CONFIGURED.format(node=name), removal.views.enrollment_fix(name))
         for name in quorum.required_offline(removal)
         if name not in queried
     ]
@@ -127,7 +127,6 @@ POWER_OFF_LOSES_QUORUM = Text(
     "Without {node} the others lose quorum, and armed HA fences them. Bring any missing votes back first. Otherwise migrate "
     "its guests, disarm HA, power off {node} and restore quorum with `expected`"
 )
-CONFIGURE = Text("Add {node} to the nodes of this cluster in config.toml")
 NO_PING = Text("ping is not installed")
 UNRESOLVED = Text("cannot resolve {names}; add it to /etc/hosts or DNS")
 NO_ADDRESS = Text("no known address")

@@ -150,10 +150,17 @@ def _check_members_answer(removal: Removal) -> list[Finding]:
     return [
         blocker(
             refusals.MEMBER_UNREACHABLE.format(member=member, node=removal.node, why=reason),
-            REPAIR_ACCESS.format(member=member),
+            access_fix(removal, member),
         )
         for member, reason in member_errors(removal).items()
     ]
+
+
+def access_fix(removal: Removal, member: NodeName) -> Text:
+    """Advise on a member that `member_errors` lists."""
+    quorum = removal.facts.quorum
+    is_configured = member in quorum.by_node or member in quorum.silent
+    return REPAIR_ACCESS.format(member=member) if is_configured else removal.views.enrollment_fix(member)
 
 
 def member_errors(removal: Removal) -> dict[NodeName, Text]:
@@ -266,7 +273,7 @@ RESTORE_QUORUM = Text("Restore quorum first: /pve-cluster expected")
 WAIT = Text("This is normal just after startup. Try again in a few seconds")
 BRING_BACK = Text("Bring another node online first: reloading corosync.conf resets lowered expected votes")
 UNCONFIGURED = Text("it is not in config.toml")
-REPAIR_ACCESS = Text("Restore the bot's access to {member}, or add it to config.toml")
+REPAIR_ACCESS = Text("Restore the bot's access to {member}")
 CLUSTER = Text("the cluster name")
 MEMBERSHIP = Text("the membership (node IDs)")
 EXPECTED_VOTES = Text("the expected votes")

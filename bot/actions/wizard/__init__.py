@@ -13,7 +13,8 @@ from bot.cluster.host.identity import Identity
 from bot.cluster.host.resolver import OwnName
 from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.pve.members import Members
-from bot.core.action import Action, Json, NoArgs, PerNode, Report, Severity, Subcommand, Table
+from bot.core.action import Action, Finding, Json, NoArgs, PerNode, Report, Severity, Subcommand, Table
+from bot.core.enrollment import ONE_HOST, RUN_INIT
 from bot.core.i18n import Text
 
 HOSTS, NETWORKS, UNREACHABLE = "hosts", "networks", "silent"
@@ -41,11 +42,16 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     return Report(
         Severity.NOTE,
         OPENS,
-        findings=unreachable,
+        findings=(*unreachable, *_warn_one_host(facts)),
         tables=(_table(found),),
         next=(_build_command(found[:DEFAULT_LINK_COUNT]),),
         data=data,
     )
+
+
+def _warn_one_host(facts: Facts) -> tuple[Finding, ...]:
+    hosts = [*facts.identity.by_node, *facts.identity.silent]
+    return (Finding(Severity.WARNING, ONE_HOST.format(host=hosts[0]), RUN_INIT),) if len(hosts) == 1 else ()
 
 
 def _host_clusters(facts: Facts) -> dict[str, Json]:

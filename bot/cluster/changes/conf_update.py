@@ -245,7 +245,7 @@ class ConfUpdate:
         for node in self.conf.nodes:
             yield from (blocker(NODE_UNREACHABLE.format(node=node, why=reason)) for reason in errors.get(node, ()))
             if node not in facts.quorum.by_node and node not in errors:
-                yield blocker(NOT_CONFIGURED.format(node=node))
+                yield blocker(NOT_CONFIGURED.format(node=node), facts.views.enrollment_fix(node))
         offline = [node for node, listed in self.conf.nodes.items() if listed.id not in view.member_ids]
         if offline:
             yield blocker(NODE_OFFLINE.format(nodes=", ".join(offline)))

@@ -59,6 +59,11 @@ def links_from_args(args: Any) -> Mapping[int, LinkAddress]:
     return {number: link for number, link in named.items() if link is not None}
 
 
+def host_to_enroll(args: NodeLinkArgs) -> str:
+    """Return the best guess at an unknown node's SSH host: its last link, since the dedicated network comes first."""
+    return next((link.address for link in reversed([*links_from_args(args).values()])), args.node)
+
+
 def _parse_ip(word: str) -> IpAddress:
     try:
         found = ip_address(word)

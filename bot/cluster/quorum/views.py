@@ -11,6 +11,7 @@ from bot.cluster.conf.model import CorosyncConf, newest_conf
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum.quorumtool import QdeviceVotes, Quorum, QuorumView
 from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.enrollment import ENROLL_MEMBER, init_command
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -112,6 +113,13 @@ class ClusterViews:
         if self.best is None or node in self.unknown_nodes:
             return None
         return self.ids.get(node) in self.best.member_ids
+
+    def enrollment_fix(self, node: NodeName) -> Text:
+        """Advise on a member that is missing from the config. If it is offline, `init` finds it through another."""
+        entries = (each for members in self.members.by_node.values() for each in members.nodes.items())
+        online = {name: entry.address for name, entry in entries if entry.online and entry.address}
+        address = online.get(node) or next(iter(online.values()), "")
+        return ENROLL_MEMBER.format(node=node, command=init_command(address))
 
     @property
     def unknown_nodes(self) -> tuple[NodeName, ...]:
@@ -312,7 +320,7 @@ def _check_inventory(views: ClusterViews) -> list[Finding]:
         ),
         *(
             Finding(
-                Severity.NOTE, NOT_CONFIGURED.format(node=node), CONFIGURE.format(node=node), subject=Subject((node,))
+                Severity.NOTE, NOT_CONFIGURED.format(node=node), views.enrollment_fix(node), subject=Subject((node,))
             )
             for node in unknown
         ),
@@ -359,7 +367,6 @@ VERSION = Text("the version of corosync.conf")
 ASK_AGAIN = Text("Try again in a few seconds. If it persists: /pve-cluster links status")
 OLD_VERSION = Text("Do not restart corosync on a node until its corosync.conf is up to date")
 NOT_CONFIGURED = Text("{node} belongs to the cluster, but is missing from the bot's config", code="node.not-configured")
-CONFIGURE = Text("Add {node} to the nodes of this cluster in config.toml")
 NOT_IN_CLUSTER = Text("{node} is configured here, but is not a node of {cluster}", code="node.not-a-member")
 UNCONFIGURE = Text("Check the name in config.toml")
 UNJOINED = Text("{node} is a standalone host and has not joined {cluster}", code="node.standalone")

@@ -10,7 +10,7 @@ import structlog
 from slack_bolt.async_app import AsyncAck, AsyncApp, AsyncRespond
 
 from bot.cluster.host.addresses import Addresses
-from bot.commands import parser, policy
+from bot.commands import link_owner, parser, policy
 from bot.commands.gather import FactCollector
 from bot.commands.parser import Command, IncompleteCommandError
 from bot.commands.processor import CommandProcessor
@@ -90,7 +90,9 @@ class CommandFormHandler:
             if choices.nodes and any(word.kind in ADDRESS_TYPES for word in form_arguments(command)):
                 await modal.show(render_loading(command, who.language))
                 choices = await modal.load(partial(self._with_addresses, choices))
-            render = partial(render_command_form, command, choices, channel=channel, language=who.language)
+            render = partial(
+                render_command_form, _with_link_owner(command, choices), choices, channel=channel, language=who.language
+            )
             await modal.show(await modal.load(render))
         except UserError as error:
             return error.text
@@ -110,9 +112,11 @@ class CommandFormHandler:
         return replace(command, args={name: given for name, given in vars(command.args).items() if given})
 
     def parse_error(self, typed: str) -> Text | None:
-        """Return why a command line does not parse, or None."""
+        """Return why a command line does not parse, or None. The processor takes a missing node from its links."""
         try:
             parser.parse(typed, self.workflow.actions)
+        except IncompleteCommandError as incomplete:
+            return None if link_owner.lacks_only_node(incomplete.begun) else incomplete.text
         except UserError as error:
             return error.text
         return None
@@ -140,6 +144,12 @@ class CommandFormHandler:
             return FormChoices(tuple(self.workflow.clusters))
         policy.authorize(who, command, cluster.name, self.workflow.rules)
         return FormChoices((cluster.name,), cluster.nodes.names)
+
+
+def _with_link_owner(begun: Command, choices: FormChoices) -> Command:
+    """Preselect the node whose link addresses were typed."""
+    found = link_owner.owners(link_owner.typed_links(begun), choices.addresses)
+    return replace(begun, args={**begun.args, "node": found[0]}) if len(found) == 1 else begun
 
 
 def _reachable_addresses(addresses: PerNode[Addresses]) -> dict[str, tuple[str, ...]]:
@@ -173,6 +183,10 @@ async def _handle_submission(handler: CommandFormHandler, body: Body, view: Body
         return replace_modal(render_error_modal(OUTDATED_FORM, language))
     if errors := validate_inputs(command, values, language):
         return {"response_action": "errors", "errors": errors}
+    if link_owner.takes_node_from_links(command) and not any(
+        name == "node" or name.startswith("link") for name in values
+    ):
+        return {"response_action": "errors", "errors": {"node": NODE_OR_LINK.render(language)}}
     typed = build_command_line(metadata, command, values)
     problem = handler.parse_error(typed) or await receiver.receive(
         command_from_form(body, view, typed, receiver.now_us(), metadata.channel)
@@ -185,4 +199,5 @@ def _first_input_id(view: Body) -> str:
     return next(str(block["block_id"]) for block in view["blocks"] if block["type"] == "input")
 
 
+NODE_OR_LINK = Text("Choose the node or one of its link addresses")
 OUTDATED_FORM = Text("This form is from another version of the bot, so nothing was done. Run the command again.")

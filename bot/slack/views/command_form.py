@@ -12,6 +12,7 @@ from bot.cluster.links.args import LinkAddress
 from bot.cluster.links.node_args import NodeAddress, NodeLinks
 from bot.cluster.pve.args import NodeNames
 from bot.cluster.quorum.qdevice_args import DeviceAddress
+from bot.commands.link_owner import takes_node_from_links
 from bot.commands.parser import Command
 from bot.commands.usage import Parameter, common_options, field_label, options, positionals
 from bot.core.i18n import Language, Text, UserError
@@ -191,9 +192,11 @@ def render_command_form(begun: Command, where: FormChoices, channel: str, langua
     cluster = begun.cluster or (where.clusters[0] if len(where.clusters) == 1 else "")
     metadata = CommandMetadata(command_name(begun), cluster, channel)
     blocks = [] if cluster or not where.clusters else [_cluster_field(where.clusters, language)]
-    blocks += [
-        one for word in form_arguments(begun) for one in render_fields(word, begun.args.get(word.name), where, language)
-    ]
+    for word in form_arguments(begun):
+        fields = render_fields(word, begun.args.get(word.name), where, language)
+        if word.kind is NodeName and takes_node_from_links(begun):
+            fields = (one | {"optional": True, "hint": plain(NODE_HINT.render(language))} for one in fields)
+        blocks += fields
     sent: Object = {
         "callback_id": CALLBACK_ID,
         "private_metadata": metadata.text,
@@ -290,6 +293,7 @@ def _value(state: Mapping[str, Any]) -> str:
     return str(typed_in or ",".join(str(one.get("value") or "") for one in chosen))
 
 
+NODE_HINT = Text("Leave empty to use the node that has the link addresses")
 LOADING = Text("Reading the nodes' addresses…")
 SEND = Text("Continue")
 CLOSE = Text("Close")

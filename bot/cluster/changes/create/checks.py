@@ -8,9 +8,10 @@ from typing import Any
 from bot.cluster.changes.create.facts import Args, Facts, link_addresses, planned_links
 from bot.cluster.host.leftovers import KEY
 from bot.cluster.links import preflight
-from bot.cluster.links.args import links_from_args
+from bot.cluster.links.args import host_to_enroll, links_from_args
 from bot.cluster.quorum.views import format_by_value
 from bot.core.action import Finding, PerNode, Severity, blocker
+from bot.core.enrollment import enroll_new_host
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -23,7 +24,9 @@ _US = 1_000_000
 def check(args: Args, facts: Facts) -> list[Finding]:
     node = args.node
     if node not in facts.nodes:
-        return [blocker(NO_SUCH_NODE.format(node=node, known=", ".join(facts.nodes)), CHECK_CONFIG)]
+        return [
+            blocker(NO_SUCH_NODE.format(node=node, known=", ".join(facts.nodes)), enroll_new_host(host_to_enroll(args)))
+        ]
     if node not in facts.identity.by_node:
         reason = facts.identity.silent[node]
         return [blocker(UNREACHABLE.format(node=node, why=reason), REPAIR_ACCESS.format(node=node))]

@@ -15,9 +15,11 @@ from bot.cluster.changes.join.state import DerivedLink, JoinState, routable_addr
 from bot.cluster.host.leftovers import KEY
 from bot.cluster.host.reachability import PortState
 from bot.cluster.links import preflight
+from bot.cluster.links.args import host_to_enroll
 from bot.cluster.links.planned import API, SSH, probe_commands
 from bot.cluster.quorum.views import format_by_value
 from bot.core.action import Finding, blocker
+from bot.core.enrollment import enroll_new_host
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -386,9 +388,8 @@ def check_new_node_answers(joining: JoinState) -> list[Finding]:
     """Require that the new node is configured, reachable and has the expected hostname."""
     node, nodes, identity = joining.new_node, joining.facts.nodes, joining.facts.identity
     if node not in nodes:
-        return [
-            blocker(messages.NOT_LISTED.format(node=node, known=", ".join(nodes)), messages.CONFIGURE.format(node=node))
-        ]
+        fix = enroll_new_host(host_to_enroll(joining.args))
+        return [blocker(messages.NOT_LISTED.format(node=node, known=", ".join(nodes)), fix)]
     if node not in identity.by_node:
         reason = identity.silent[node]
         return [blocker(messages.NODE_UNREACHABLE.format(node=node, why=reason), messages.REPAIR.format(node=node))]
@@ -401,7 +402,9 @@ def _check_member(joining: JoinState) -> list[Finding]:
         return [blocker(messages.NO_CLUSTER, messages.CREATE_FIRST)]
     if joining.member is None:
         known = ", ".join(joining.members)
-        return [blocker(messages.NOT_A_MEMBER.format(member=joining.args.member, known=known))]
+        typed = joining.args.member
+        fix = views.enrollment_fix(NodeName(typed)) if str(typed) in views.ids.keys() - {*joining.facts.nodes} else None
+        return [blocker(messages.NOT_A_MEMBER.format(member=typed, known=known), fix)]
     if joining.member in views.quorum.silent or joining.member not in views.members.by_node:
         silent = {**views.members.silent, **views.quorum.silent}
         found = messages.MEMBER_UNREACHABLE.format(node=joining.member, why=silent[joining.member])

@@ -64,7 +64,7 @@ def _warn_unchecked_members(joining: JoinState) -> Iterator[Finding]:
     for node in joining.views.ids:
         fix = None if joining.views.online(node) else OFFLINE_NODE_OUTDATED.format(other=node, version=version)
         if node not in joining.facts.nodes:
-            yield Finding(Severity.WARNING, NOT_CONFIGURED.format(node=node), fix)
+            yield Finding(Severity.WARNING, NOT_CONFIGURED.format(node=node), fix or joining.views.enrollment_fix(node))
         elif node in joining.views.quorum.silent:
             yield Finding(Severity.WARNING, UNREACHABLE.format(node=node, why=joining.views.quorum.silent[node]), fix)
 

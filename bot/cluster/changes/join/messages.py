@@ -110,7 +110,6 @@ NO_ROOT_KEY = Text("root on {node} has no SSH key of its own (/root/.ssh/id_rsa)
 NO_HOST_KEY = Text("{member} has no SSH host key", code="join.host-key-missing")
 READ_FAILED = Text("Cannot read {what} on {node}: {why}", code="join.read-failed")
 
-CONFIGURE = Text("Add the new node to this cluster in config.toml, and its host key to known_hosts")
 CHECK_NODE = Text("Try again. If it persists, check {node}")
 MAKE_HOST_KEYS = Text("On {host}: ssh-keygen -A")
 REPAIR = Text("Restore the bot's access to {node} first")

@@ -37,7 +37,7 @@ def check_host(node: NodeName, facts: Facts) -> Iterator[Finding]:
     if node in facts.identity.silent:
         yield blocker(UNREACHABLE.format(node=node, why=facts.identity.silent[node]), messages.FIX_CONNECTION)
     elif node not in facts.identity.by_node:
-        yield blocker(NOT_CONFIGURED.format(node=node), messages.CONFIGURE.format(node=node))
+        yield blocker(NOT_CONFIGURED.format(node=node), facts.views.enrollment_fix(node))
     elif (own := facts.identity.by_node[node]).host != node:
         yield blocker(OTHER_HOST.format(node=node, host=own.host), messages.CHECK_CONFIG)
 

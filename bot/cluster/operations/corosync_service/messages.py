@@ -19,7 +19,6 @@ def restart_command(node: NodeName) -> Text:
 STATUS, LINKS = verbatim("/pve-cluster status"), verbatim("/pve-cluster links status")
 FIX_CONNECTION = Text("Restore the bot's connection to the node first")
 CHECK_CONFIG = Text("Check the nodes in config.toml")
-CONFIGURE = Text("Add {node} to the nodes of this cluster in config.toml")
 UNMASK = Text(
     "If the mask is no longer needed, run on {node}: systemctl unmask --runtime corosync; systemctl unmask corosync"
 )

@@ -16,6 +16,7 @@ from bot.approvals.messages import InboundCommand
 from bot.commands import parser
 from bot.commands.result import Response
 from bot.core.action import Action
+from bot.core.enrollment import for_cluster, init_command
 from bot.core.i18n import Language, Text, UserError
 from bot.core.identity import Account
 from bot.slack.api.errors import CALL_ERRORS
@@ -132,5 +133,7 @@ class Wizard:
         return view | {"private_metadata": draft.cluster}
 
 
-NO_HOST_AVAILABLE = Text("Every reachable host is already in another cluster")
+NO_HOST_AVAILABLE = Text(
+    "Every reachable host is already in another cluster. To enroll hosts for a new one, run on the bot's host: {command}"
+).format(command=for_cluster(init_command(), "NAME"))
 FAILED = Text("The wizard stopped because of an internal error. See the bot's log.")

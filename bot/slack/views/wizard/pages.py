@@ -8,6 +8,7 @@ from dataclasses import replace
 from bot.commands.parser import SLASH
 from bot.commands.result import Response
 from bot.core.action import CodeBlock, Finding, Json, Report, Severity
+from bot.core.enrollment import ONE_HOST, RUN_INIT, for_cluster
 from bot.core.i18n import Language, Text
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block, Object, plain
@@ -32,8 +33,12 @@ def render_hosts(draft: Draft, language: Language) -> Object:
     options = [option(host, draft.offer.hosts[host]) for host in free]
     chosen = tuple(host for host in draft.hosts if host in free) or free
     taken = {host: cluster for host, cluster in draft.offer.hosts.items() if host not in free}
+    is_alone = len(draft.offer.hosts) + len(draft.offer.silent) == 1
+    level, problem = (Severity.WARNING, ONE_HOST.format(host=free[0])) if is_alone else (Severity.NOTE, HOST_MISSING)
+    enroll = _blocks(block_kit.finding(Finding(level, problem, for_cluster(RUN_INIT, draft.cluster)), language))
     blocks: list[Json] = [
         *_blocks(block_kit.title(HOSTS_STEP, language)),
+        *(enroll if is_alone else ()),
         text_input(NAME, NAMED.render(language), draft.name, NAME_MAX),
         multi_select(HOSTS, WHICH.render(language), options, chosen),
         menu(FIRST, WHICH_FIRST.render(language), options, chosen[0]),
@@ -43,6 +48,7 @@ def render_hosts(draft: Draft, language: Language) -> Object:
             for block in _notice(TAKEN.format(host=host, cluster=cluster), language)
         ),
         *(block for host in draft.offer.silent for block in _notice(UNREACHABLE.format(host=host), language)),
+        *(() if is_alone else enroll),
     ]
     return _page(Page.HOSTS, blocks, NEXT, language)
 
@@ -202,6 +208,7 @@ TAKEN = Text("{host} is in the cluster {cluster}")
 UNREACHABLE = Text(
     "{host} does not respond. Your choices are saved: come back when it is online, or continue without it."
 )
+HOST_MISSING = Text("A new or reinstalled host must be enrolled first", code="wizard.host-missing")
 WHERE = Text("Networks shared by all hosts")
 MANAGEMENT = Text("management")
 FREE = Text("free for corosync")
