@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.wheel import install
+from tests.support.wheel import ROOT, install
 
 pytestmark = pytest.mark.integration
 
@@ -17,9 +17,12 @@ PAGE = re.compile(r"http://127\.0\.0\.1:\S+")
 
 
 def test_the_demo_runs_from_the_wheel_in_an_empty_folder(tmp_path: Path) -> None:
-    """Its page, its texts and the migrations are in there."""
+    """Its page, its texts, the migrations and the service's files are in there."""
     bot, empty = install(tmp_path / "venv", sys.executable, sysconfig.get_path("purelib")), tmp_path / "empty"
     empty.mkdir()
+    (data,) = tmp_path.glob("venv/lib/*/site-packages/bot/cli/service/data")
+    for name in ("deploy/pve-cluster-bot.service", "deploy/sysusers.conf", "config.example.toml"):
+        assert (data / Path(name).name).read_bytes() == (ROOT / name).read_bytes()
     with subprocess.Popen([bot, "demo", "--no-browser"], cwd=empty, stderr=subprocess.PIPE, text=True) as demo:
         assert demo.stderr is not None
         try:

@@ -101,7 +101,7 @@ def _find_source(named: Path | None) -> Path:
     base.load_config(path)
     if installed.exists():
         raise UserError(TWO_CONFIGS.format(own=path, installed=installed, command=layout.sudo_command()))
-    return path
+    return path.parent.resolve() / path.name
 
 
 @contextmanager
@@ -215,8 +215,10 @@ def _package_id() -> bytes:
 def _back_up(config: Config, file: Path, system: System) -> None:
     moment = datetime.fromtimestamp(system_time_us() / SECOND_US, UTC)
     target = layout.state_dir() / "backups" / f"before-upgrade-{moment:%Y%m%dT%H%M%S.%fZ}.db"
-    try:
+    trust = store.TrustSources(None)
+    with suppress(UserError):  # a systemd credential is gone once the service has stopped
         trust = store.TrustSources(signing.load_trust(config).keyring)
+    try:
         with system.as_service():
             target.parent.mkdir(mode=0o700, exist_ok=True)
             copy_verified(file, target, trust)

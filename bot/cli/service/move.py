@@ -25,10 +25,11 @@ from bot import store
 from bot.cli.init import config_file
 from bot.cli.init.prompts import tell
 from bot.cli.service import layout
-from bot.cli.service.plan import Plan, state_path
+from bot.cli.service.plan import IN_THE_WAY, Plan, state_path
 from bot.cli.service.system import System, sync, write
 from bot.core.i18n import Text, UserError
 from bot.store.admin.backup import side_files
+from bot.store.admin.log_files import read_summary
 
 STAGED = ".incoming"
 BUSY_TIMEOUT_S = 5.0
@@ -43,6 +44,7 @@ class _Journal:
     moved: list[str]
     database: str | None
     checkpoints: str | None
+    deployment: str | None
     is_committed: bool = False
 
     def save(self) -> None:
@@ -56,7 +58,9 @@ class _Journal:
 def move(plan: Plan, system: System) -> None:
     """Carry out a plan. Raise `UserError`, with nothing changed, if the database is in use."""
     database, checkpoints = (str(path) if path else None for path in (plan.database, plan.checkpoints))
-    journal = _Journal(str(plan.source), [*plan.files], [*map(str, plan.moved)], database, checkpoints)
+    journal = _Journal(
+        str(plan.source), [*plan.files], [*map(str, plan.moved)], database, checkpoints, _deployment(database)
+    )
     try:
         with _stage_state(journal, system):
             _stage_config(plan, system)
@@ -74,10 +78,22 @@ def resume(system: System) -> None:
         journal = _Journal(**json.loads(layout.journal().read_bytes()))
         is_committed = journal.is_committed or layout.is_installed_config(Path(journal.source))
         if is_committed and _staged(layout.config_file()).exists() and not layout.config_file().exists():
+            if (
+                journal.database
+                and Path(journal.database).exists()
+                and _deployment(journal.database) != journal.deployment
+            ):
+                raise UserError(IN_THE_WAY.format(path=journal.database))
             tell(RESUMING.format(source=journal.source))
             with _stage_state(journal, system):
                 _finish(journal)
     _discard()
+
+
+def _deployment(database: str | None) -> str | None:
+    """Return the ID of the audit log in a SQLite file, if it has one."""
+    summary = read_summary(Path(database)) if database else None
+    return summary.deployment if summary else None
 
 
 def _staged(target: Path) -> Path:
@@ -124,8 +140,7 @@ def _stage_state(journal: _Journal, system: System) -> Iterator[None]:
 
 @contextmanager
 def _copy_database(source: Path, target: Path) -> Iterator[None]:
-    file, owner = source.resolve(), source.stat()
-    lock = store.ProcessLock(Path(f"{file}.lock"), file, str(source))
+    lock, owner = store.ProcessLock(Path(f"{source}.lock"), source, str(source)), source.stat()
     with ExitStack() as stack:
         try:
             stack.enter_context(lock.held())
@@ -167,10 +182,9 @@ def _finish(journal: _Journal) -> None:
     sync(layout.config_dir())
     sync(layout.state_dir())
     for source in filter(Path.exists, journal.state):
-        file = source.resolve()
-        for path in (file, *side_files(file), Path(f"{file}.lock"), source):
+        for path in (*side_files(source), Path(f"{source}.lock"), source):
             path.unlink(missing_ok=True)
-        sync(file.parent)
+        sync(source.parent)
         tell(MOVED.format(source=source, target=state_path(source)))
     for name in journal.moved:
         Path(name).unlink(missing_ok=True)

@@ -85,7 +85,7 @@ def file_of(value: Path | str, folder: Path) -> Path | None:
 
 
 def _plan_state(plan: Plan, config: Config) -> None:
-    folder, state = plan.source.parent, layout.state_dir()
+    folder, state = plan.source.parent, layout.state_dir().resolve()
     database = sqlite_path(database_url(config))
     if database and not database.is_relative_to(state):
         if not plan.is_in_place or _is_out_of_reach(database, folder):
@@ -96,19 +96,19 @@ def _plan_state(plan: Plan, config: Config) -> None:
                 raise UserError(OTHER_DATABASE.format(other=other, own=database, folder=state))
     elif database and not plan.is_in_place:
         plan.settings["database", "url"] = sqlite_url(database)
-    checkpoints = config.audit.file and _in_owners_home(config.audit.file, plan.source)
+    checkpoints = config.audit.file and _in_owners_home(config.audit.file, plan.source).resolve()
     if checkpoints and not checkpoints.is_relative_to(state) and _is_out_of_reach(checkpoints, folder):
         if state_path(checkpoints).exists():
             raise UserError(IN_THE_WAY.format(path=state_path(checkpoints)))
         plan.checkpoints = checkpoints
         plan.settings["audit", "file"] = str(state_path(checkpoints))
     elif checkpoints and not plan.is_in_place:
-        plan.settings["audit", "file"] = str(checkpoints.resolve())
+        plan.settings["audit", "file"] = str(checkpoints)
 
 
 def _is_out_of_reach(path: Path, folder: Path) -> bool:
     """Return whether the sandbox hides a path, or it lies among the config's files."""
-    return layout.is_hidden(path) or path.resolve().is_relative_to(folder.resolve())
+    return layout.is_hidden(path) or path.is_relative_to(folder.resolve())
 
 
 def _require_secrets(config: Config, environment: Mapping[str, str]) -> None:
@@ -132,13 +132,13 @@ def _plan_setting(plan: Plan, key: Key, value: Path | str, system: System, envir
         if kind == "env" and variable in os.environ and variable not in environment:
             plan.settings[key] = prefix + _add_file(plan, variable.lower(), os.environb[variable.encode()] + b"\n")
         return
-    path = _in_owners_home(path, plan.source)
-    is_beside = path.is_relative_to(folder) and ".." not in path.parts
+    path = _in_owners_home(path.parent.resolve() / path.name if ".." in path.parts else path, plan.source)
+    is_beside = path.is_relative_to(folder)
     if not path.is_file() or (plan.is_in_place and is_beside and not layout.is_hidden(path)):
         return
     if not is_beside and not layout.is_hidden(path) and system.may(path, os.R_OK):
         if not plan.is_in_place:
-            plan.settings[key] = prefix + os.path.normpath(path)
+            plan.settings[key] = prefix + str(path)
         return
     name = _add_file(plan, path.name, path.read_bytes())
     plan.settings[key] = prefix + name

@@ -1,0 +1,372 @@
+"""`service install` and `uninstall` below a temporary root, with a stand-in for systemd."""
+
+import os
+import shutil
+import sqlite3
+import subprocess
+import sys
+from contextlib import closing, nullcontext
+from pathlib import Path
+from unittest.mock import Mock
+
+import pytest
+
+from bot import store
+from bot.app.factories import base
+from bot.cli.options import CONFIG_VARIABLE, locate_config
+from bot.cli.service import installer, layout, move, unit
+from bot.cli.service.system import System
+from bot.config.loader import database_url, load, resolve_secret
+from bot.core.i18n import UserError
+from bot.store.db.engine import sqlite_path
+
+pytestmark = pytest.mark.integration
+
+CONFIG = """# My notes
+[slack]
+bot_token = "file:bot_token"
+app_token = "file:app_token"
+[http]
+port = 0
+[database]
+url = "sqlite:///pve-cluster-bot.db"  # the audit log
+[audit]
+key = "file:audit.key"
+file = "checkpoints.jsonl"
+[clusters.pve-prod]
+nodes = [{ name = "pve01", host = "127.0.0.1" }]
+"""
+FILES = {
+    "bot_token": "xoxb-1",
+    "app_token": "xapp-1",
+    "audit.key": "A" * 43 + "=",
+    "id_ed25519": "private",
+    "id_ed25519.pub": "public",
+    "known_hosts": "hosts",
+    "checkpoints.jsonl": "\n",
+}
+
+
+class FakeSystem(System):
+    def __init__(self):
+        self.calls, self.properties = [], {"ActiveState": "inactive"}
+
+    def is_root(self):
+        return True
+
+    def run(self, *argv):
+        self.calls.append(argv[1])
+        if state := {"start": "active", "stop": "inactive", "disable": "inactive"}.get(argv[1]):
+            self.properties["ActiveState"] = state
+        return ""
+
+    def show(self, name):
+        return self.properties.get(name, "")
+
+    def ids(self):
+        return os.getuid(), os.getgid()
+
+    def as_service(self):
+        return nullcontext()
+
+
+class Killed(BaseException):
+    pass
+
+
+@pytest.fixture
+def system():
+    return FakeSystem()
+
+
+@pytest.fixture(scope="module")
+def template(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("setup")
+    for name, text in {**FILES, "config.toml": CONFIG}.items():
+        (folder / name).write_text(text)
+    base.upgrade(load(folder / "config.toml"))
+    return folder
+
+
+@pytest.fixture
+def home(tmp_path, template, monkeypatch):
+    """The working directory, with a setup like that of `init`."""
+    for name in ("etc", "var/lib", "run/systemd/system", "opt"):
+        (tmp_path / name).mkdir(parents=True)
+    (tmp_path / "opt/pve-cluster-bot").touch()
+    monkeypatch.setattr(layout, "ROOT", tmp_path)
+    monkeypatch.setattr(sys, "argv", [str(tmp_path / "opt/pve-cluster-bot")])
+    monkeypatch.setattr(unit, "_probe", lambda _http: (True, []))
+    monkeypatch.delenv(CONFIG_VARIABLE, raising=False)
+    monkeypatch.chdir(shutil.copytree(template, tmp_path / "home/alice"))
+    return Path.cwd()
+
+
+def edit(path, old, new):
+    assert old in path.read_text()
+    path.write_text(path.read_text().replace(old, new))
+
+
+def hashes(database):
+    with closing(sqlite3.connect(f"file:{database}?mode=rw", uri=True)) as connection:
+        return connection.execute("SELECT hash FROM audit_event ORDER BY seq").fetchall()
+
+
+def live_database():
+    return sqlite_path(database_url(load(locate_config())))
+
+
+def names(folder):
+    return {path.name for path in folder.iterdir()}
+
+
+def install_by_hand(home):
+    """Follow the instructions of the released unit."""
+    layout.state_dir().mkdir()
+    (home / "pve-cluster-bot.db").rename(layout.state_dir() / "bot.db")
+    edit(home / "config.toml", "///pve-cluster-bot.db", f"///{layout.state_dir()}/bot.db")
+    edit(home / "config.toml", 'file = "checkpoints.jsonl"\n', "")
+    shutil.copytree(home, layout.config_dir())
+    (home / "config.toml").unlink()
+
+
+def test_install_moves_the_setup(home, system):
+    before = hashes(live_database())
+    installer.install(None, system)
+    assert names(home) == {"config.toml"}
+    assert locate_config() == locate_config(home / "config.toml") == layout.config_file()
+    assert live_database() == layout.state_dir() / "pve-cluster-bot.db"
+    assert hashes(live_database()) == before
+    assert load(layout.config_file()).audit.file.read_text() == "\n"
+    assert layout.config_file().read_text().count("#") == CONFIG.count("#")
+    assert names(layout.config_dir()) == {*FILES, "config.toml", "config.example.toml"} - {"checkpoints.jsonl"}
+    assert (layout.config_dir() / "id_ed25519").stat().st_mode & 0o777 == 0o640
+    assert layout.program_link().resolve() == layout.program()
+    assert system.calls[-3:] == ["enable", "reset-failed", "start"]
+    os.chdir(layout.ROOT)
+    assert locate_config() == layout.config_file()
+
+
+def test_committed_content_of_the_wal_is_kept(home, system):
+    crash = (
+        "import os, sqlite3; c = sqlite3.connect('pve-cluster-bot.db'); c.execute('PRAGMA user_version=7'); os._exit(0)"
+    )
+    subprocess.run([sys.executable, "-c", crash], check=True)
+    assert (home / "pve-cluster-bot.db-wal").stat().st_size
+    installer.install(None, system)
+    with closing(sqlite3.connect(live_database())) as connection:
+        assert connection.execute("PRAGMA user_version").fetchone() == (7,)
+    assert names(home) == {"config.toml"}
+
+
+@pytest.mark.parametrize("is_in_place", [False, True])
+def test_a_kill_before_any_file_operation_leaves_one_audit_log(home, template, system, monkeypatch, is_in_place):
+    expected, remaining, finished = hashes(live_database()), 0, False
+    folder = layout.config_dir() if is_in_place else home
+
+    def dying(operation):
+        def call(*args, **options):
+            nonlocal remaining
+            remaining -= 1
+            if remaining < 0:  # from then on, cleanup fails too
+                raise Killed
+            return operation(*args, **options)
+
+        return call
+
+    os.chdir(layout.ROOT)
+    monkeypatch.setattr(os, "fsync", lambda _file: None)
+    monkeypatch.setattr(installer, "_migrate", lambda *_args, **_options: None)
+    for step in range(200):
+        for path in (home, layout.config_dir(), layout.state_dir()):
+            shutil.rmtree(path, ignore_errors=True)
+        shutil.copytree(template, folder)
+        remaining, config = step, folder / "config.toml"
+        with monkeypatch.context() as patched:
+            for name in ("replace", "unlink"):
+                patched.setattr(os, name, dying(getattr(os, name)))
+            try:
+                installer.install(config, system)
+                finished = True
+            except Killed:
+                pass
+        usable = {
+            sqlite_path(database_url(load(one.resolve()))) for one in (config, layout.config_file()) if one.exists()
+        }
+        assert [hashes(database) for database in usable] in ([], [expected]), step
+        if not usable:
+            with pytest.raises(UserError, match="interrupted"):
+                locate_config(config)
+        installer.install(config, system)
+        assert hashes(live_database()) == expected
+        assert [*layout.ROOT.rglob("*.db*")] == [live_database()], step
+        assert (layout.config_dir() / "audit.key").read_text() == FILES["audit.key"]
+        if finished:
+            break
+    assert finished
+    assert step > 10
+
+
+def test_a_new_database_in_the_old_place_does_not_replace_the_moved_one(home, system, monkeypatch):
+    old = load(home / "config.toml")
+    expected = hashes(live_database())
+    with monkeypatch.context() as patched:
+        patched.setattr(move, "tell", Mock(side_effect=Killed))  # just after the original is deleted
+        with pytest.raises(Killed):
+            installer.install(None, system)
+    base.upgrade(old)
+    with pytest.raises(UserError, match="another audit log"):
+        installer.install(None, system)
+    (home / "pve-cluster-bot.db").rename(home / "aside")
+    installer.install(None, system)
+    assert hashes(live_database()) == expected
+
+
+@pytest.mark.parametrize("holder", ["serve", "command"])
+def test_a_database_in_use_stays(home, system, monkeypatch, holder):
+    monkeypatch.setattr(move, "BUSY_TIMEOUT_S", 0)
+    database = live_database()
+    with closing(sqlite3.connect(database)) as connection:
+        lock = store.ProcessLock(home / "pve-cluster-bot.db.lock", database, "").held()
+        if holder == "command":
+            lock = nullcontext(connection.execute("SELECT * FROM audit_head").fetchall())
+        with lock, pytest.raises(UserError, match="is in use"):
+            installer.install(None, system)
+    assert live_database() == database
+    assert not layout.is_in_use()
+    assert not names(layout.state_dir())
+    installer.install(None, system)
+
+
+@pytest.mark.parametrize("name", ["pve-cluster-bot.db", "bot.db", "checkpoints.jsonl"])
+def test_another_audit_log_at_the_target_is_never_replaced(home, system, name):
+    layout.state_dir().mkdir()
+    (layout.state_dir() / name).write_text("other")
+    with pytest.raises(UserError, match=f"{name}.* Nothing was moved"):
+        installer.install(None, system)
+    assert (layout.state_dir() / name).read_text() == "other"
+    assert live_database().parent == home
+
+
+def test_a_service_installed_by_hand_is_backed_up_once_and_restarted(home, system):
+    install_by_hand(home)
+    unit.unit_file().parent.mkdir(parents=True)
+    unit.unit_file().write_text("[Service]\nNice=5\n")
+    text, system.properties["ActiveState"] = layout.config_file().read_text(), "active"
+    installer.install(None, system)
+    installer.install(None, system)
+    assert layout.config_file().read_text() == text
+    (backup,) = (layout.state_dir() / "backups").iterdir()
+    assert hashes(backup) == hashes(layout.state_dir() / "bot.db")
+    assert system.calls.count("stop") == system.calls.count("start") == 2
+    assert "Nice=5" in (layout.config_dir() / "pve-cluster-bot.service.old").read_text()
+
+
+def test_a_second_config_is_refused_with_a_command_that_works(home, system):
+    install_by_hand(home)
+    (home / "config.toml").write_text(CONFIG)
+    with pytest.raises(UserError, match=f"service install --config {layout.config_file()}"):
+        installer.install(None, system)
+    installer.install(layout.config_file(), system)
+
+
+def test_a_failed_backup_stops_the_upgrade_and_restarts_the_bot(home, system):
+    install_by_hand(home)
+    with closing(sqlite3.connect(live_database())) as connection:
+        connection.executescript("CREATE TRIGGER other AFTER INSERT ON audit_event BEGIN SELECT 1; END")
+    system.properties["ActiveState"] = "active"
+    with pytest.raises(UserError, match="backup before the upgrade failed"):
+        installer.install(None, system)
+    assert system.properties["ActiveState"] == "active"
+
+
+def test_environment_secrets_become_files(home, system, monkeypatch):
+    edit(home / "config.toml", "file:bot_token", "env:BOT_TOKEN")
+    edit(home / "config.toml", "file:app_token", "env:APP_TOKEN")
+    system.properties["Environment"] = "APP_TOKEN=xapp-1"
+    with pytest.raises(UserError, match="sudo --preserve-env=BOT_TOKEN "):
+        installer.install(None, system)
+    monkeypatch.setenv("BOT_TOKEN", "xoxb-2")
+    installer.install(None, system)
+    config = load(layout.config_file())
+    assert (config.slack.bot_token, config.slack.app_token) == ("file:bot_token", "env:APP_TOKEN")
+    assert resolve_secret(config.slack.bot_token, config.folder).reveal() == "xoxb-2"
+
+
+def test_environment_files_of_the_service_are_read(system, tmp_path):
+    (tmp_path / "a b").write_text('# A=0\nA = "it\'s"\nB=x=y\n')
+    system.properties["EnvironmentFiles"] = f"{tmp_path}/a b (ignore_errors=no)\n{tmp_path}/gone (ignore_errors=yes)"
+    assert system.environment() == {"A": "it's", "B": "x=y"}
+
+
+def test_files_in_other_directories_stay(home, system):
+    for name in ("home/alice/.ssh/id_ed25519", "etc/known_hosts", "opt/checkpoints.jsonl"):
+        (layout.ROOT / name).parent.mkdir(exist_ok=True)
+        (layout.ROOT / name).write_text("\n")
+    (home / "checkpoints.jsonl").unlink()
+    (home / "checkpoints.jsonl").symlink_to(layout.ROOT / "opt/checkpoints.jsonl")
+    own = '[ssh]\nknown_hosts = "../../etc/known_hosts"\n[clusters.pve-prod.ssh]\nkey = ".ssh/id_ed25519"\n'
+    (home / "config.toml").write_text(CONFIG + own)
+    installer.install(None, system)
+    config = load(layout.config_file())
+    assert config.ssh.key.read_text() == "private"
+    assert config.clusters["pve-prod"].ssh.key.read_text() == (home / ".ssh/id_ed25519").read_text() == "\n"
+    assert config.ssh.known_hosts == layout.ROOT / "etc/known_hosts"
+    assert config.audit.file == layout.ROOT / "opt/checkpoints.jsonl"
+    assert f'ReadWritePaths="-{layout.ROOT}/opt"' in next(layout.ROOT.rglob("10-install.conf")).read_text()
+
+
+@pytest.mark.parametrize("backup", [True, False])
+def test_postgresql_is_migrated_only_with_no_backup(home, system, monkeypatch, backup):
+    edit(home / "config.toml", "sqlite:///pve-cluster-bot.db", "postgresql://bot@127.0.0.1/bot")
+    migrated = []
+    monkeypatch.setattr(store, "inspect_schema", lambda _url: store.OutdatedSchema("0001"))
+    monkeypatch.setattr(store, "upgrade", lambda url, _clock: migrated.append(url))
+    monkeypatch.setattr(store, "require_current_schema", lambda _url: None)
+    with pytest.raises(UserError, match="pg_dump") if backup else nullcontext():
+        installer.install(None, system, backup=backup)
+    assert migrated == ([] if backup else ["postgresql://bot@127.0.0.1/bot"])
+
+
+@pytest.mark.parametrize(
+    ("prepare", "message"),
+    [
+        (lambda root: (root / "etc/pve/local").mkdir(parents=True), "Proxmox VE node"),
+        (lambda root: (root / "run/systemd/system").rmdir(), "does not run systemd"),
+        (lambda root: sys.argv.insert(0, f"{root}/home/alice/.venv/bin/pve-cluster-bot"), "pipx install"),
+        (lambda root: (root / "home/alice/config.toml").unlink(), "init HOST"),
+        (lambda root: (root / "home/alice/bot_token").unlink(), "run init again"),
+    ],
+)
+def test_a_refusal_moves_nothing(home, system, prepare, message):
+    prepare(layout.ROOT)
+    before = names(home)
+    with pytest.raises(UserError, match=message):
+        installer.install(None, system)
+    assert names(home) == before
+    assert not layout.is_in_use()
+
+
+def test_without_root_the_command_names_a_program_that_sudo_finds(home, system):
+    system.is_root = lambda: False
+    with pytest.raises(UserError, match=f"sudo {layout.ROOT}/opt/pve-cluster-bot service install"):
+        installer.install(None, system)
+
+
+def test_a_bot_that_is_not_ready_gives_its_reason(home, system, monkeypatch):
+    monkeypatch.setattr(unit, "_probe", lambda _http: (False, ["slack: invalid_auth"]))
+    monkeypatch.setattr(unit, "READY_TIMEOUT_S", 0)
+    with pytest.raises(UserError, match="slack: invalid_auth"):
+        installer.install(None, system)
+
+
+def test_uninstall_keeps_the_data_and_can_be_repeated(home, system, capsys):
+    installer.install(None, system)
+    before = hashes(live_database())
+    capsys.readouterr()
+    installer.uninstall(system)
+    assert str(layout.state_dir()) in capsys.readouterr().err
+    installer.uninstall(system)
+    assert not unit.unit_file().exists()
+    assert system.calls.count("disable") == 1
+    assert hashes(live_database()) == before
