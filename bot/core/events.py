@@ -22,6 +22,7 @@ class EventType(StrEnum):
     LEDGER_COPIED = "ledger.copied"  # all earlier events were copied from another database
     LEDGER_MOVED = "ledger.moved"  # continues in another database; the bot refuses to start on this one
     LEDGER_REOPENED = "ledger.reopened"  # a moved database is in use again
+    LEDGER_RESTORED = "ledger.restored"  # all earlier events come from a backup
     BOT_STARTED = "bot.started"
     BOT_STOPPED = "bot.stopped"
     COMMAND_RECEIVED = "command.received"

@@ -13,6 +13,7 @@ EVENT_DESCRIPTIONS: Mapping[str, Text] = {
     EventType.LEDGER_MOVED: Text("audit log moved to another database"),
     EventType.LEDGER_COPIED: Text("audit log copied from another database"),
     EventType.LEDGER_REOPENED: Text("moved database reopened"),
+    EventType.LEDGER_RESTORED: Text("database restored from a backup"),
     EventType.BOT_STARTED: Text("bot started"),
     EventType.BOT_STOPPED: Text("bot shut down cleanly"),
     EventType.COMMAND_RECEIVED: Text("command, click or form recorded before processing"),
