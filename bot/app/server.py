@@ -57,7 +57,7 @@ async def serve(
     with ExitStack() as stack:
         stack.callback(asyncio.create_task(heap.keep_trimmed()).cancel)
         listening = stack.enter_context(_listen(config))
-        engine = stack.enter_context(_open_database(config))
+        engine = stack.enter_context(_open_database(config, lambda: config))
         ledger = store.SqlLedger(engine, now_us)
         watch = watch_setup_changes(ledger, last_setup_change(ledger), lambda: read() != config, signals.change.set)
         stack.callback(asyncio.create_task(watch).cancel)
@@ -76,7 +76,7 @@ async def serve(
                         ready(listening.getsockname()[1])
                         is_announced = True
                     elif new := await _try_reload(bot, read, lambda: signals.reload_later(RETRY_RELOAD_S)):
-                        old, bot = bot, new
+                        old, bot, config = bot, new, new.config
                         _warn_about_open_changes(new.config)
                         await _replace(old, new, signals.stop)
         finally:
@@ -185,8 +185,8 @@ async def start_when_database_ready(
 
 
 @contextmanager
-def _open_database(config: Config) -> Iterator[Engine]:
-    """Open the database and record the bot's start and stop in the ledger."""
+def _open_database(config: Config, current: Callable[[], Config] | None = None) -> Iterator[Engine]:
+    """Open the database and record the bot's start and stop in the ledger. `current` follows reloads."""
     engine = store.open_checked_engine(database_url(config))
     advance_to(store.last_event_us(engine))
     ledger = store.SqlLedger(engine, now_us)
@@ -197,6 +197,7 @@ def _open_database(config: Config) -> Iterator[Engine]:
             ledger.record(Event(EventType.BOT_STARTED, "bot", detail={"clusters": [*sorted(config.clusters)]}))
             yield engine
             ledger.record(Event(EventType.BOT_STOPPED, "bot"))
+            base.anchor_new_events(current() if current else config, engine)
     finally:
         engine.dispose()
 

@@ -86,6 +86,7 @@ def test_options_set_everything_once(finish, path, slack):
     assert config.people["alice"].logins == {"al", "uid:10001"}
     require_owner(config, Account("os", "al"))
     text, events = path.read_text(), recorded(path)
+    assert 'owners = "operators"\n\n# Operators, as' in text
     assert {event.actor for event in events} == {str(shell_account())}
     assert "break_glass" in events[-1].detail["settings"]
     assert slack.bot_token not in str(events)

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from typing import Any
 
 import tomlkit
-from tomlkit.items import Comment, InlineTable
+from tomlkit.items import Comment, InlineTable, Item, Table, Whitespace
 
 from bot.cli.init.template import HEADER, TOPICS
 
@@ -55,9 +55,32 @@ def _set(document: tomlkit.TOMLDocument, key: Sequence[str], value: Any, *, is_i
         parent = parent[table]
     if isinstance(value, list) and name in parent:
         parent[name].extend(value)
-    elif isinstance(value, dict):
+        return
+    if isinstance(value, dict):
         new = tomlkit.inline_table() if is_inline or isinstance(parent, InlineTable) else tomlkit.table()
         new.update(value)
-        parent[name] = new
-    else:
-        parent[name] = value
+        value = new
+    tail = _detach_tail(parent, is_nested=isinstance(value, Table))
+    parent[name] = value
+    for item in tail:
+        (value if isinstance(value, Table) else parent).value.body.append((None, item))
+
+
+def _detach_tail(table: object, *, is_nested: bool) -> list[Item]:
+    """Remove a table's last blank line and the comments after it, which belong to the next table.
+
+    With `is_nested`, look in its last subtable.
+    """
+    if not isinstance(table, Table):
+        return []
+    body = table.value.body
+    if is_nested and body and isinstance(body[-1][1], Table):
+        return _detach_tail(body[-1][1], is_nested=True)
+    for start, (key, item) in reversed(list(enumerate(body))):
+        if key is not None:
+            break
+        if isinstance(item, Whitespace):
+            tail = [item for _, item in body[start:]]
+            del body[start:]
+            return tail
+    return []

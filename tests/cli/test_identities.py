@@ -1,0 +1,49 @@
+"""Logins by user ID, and requests from before a person was listed in [people]."""
+
+import pytest
+
+from bot.app.factories.base import ShellDirectory, audit_settings, build_processor
+from bot.cli.do import shell_account
+from bot.config.loader import load
+from bot.config.logins import login_of
+from bot.core.identity import Account, MembershipStatus
+from tests.cli.server import local_environment, serving
+from tests.cli.shell import NODES, SLACK, Shell
+
+UNNAMED = 2_000_000_123
+
+
+@pytest.mark.parametrize(("uid", "person"), [(0, "alice"), (UNNAMED, "alice"), (UNNAMED + 1, f"os/uid:{UNNAMED + 1}")])
+def test_a_user_id_matches_with_or_without_a_name(tmp_path, uid, person):
+    people = f'[people.alice]\nlogins = ["uid:0", "uid:{UNNAMED}"]\n'
+    config = load(Shell(tmp_path).configure(SLACK, NODES, people).config)
+    who = ShellDirectory(config).who(Account("os", login_of(uid)))
+    assert who.person == person
+    is_own = str(who.account) in audit_settings(config, build_processor(config, {})).people["alice"]
+    assert is_own == (who.standing is MembershipStatus.OPERATOR) == (person == "alice")
+
+
+def test_a_name_takes_precedence_over_its_user_id(tmp_path):
+    people = '[people.bob]\nlogins = ["root"]\n[people.alice]\nlogins = ["uid:0"]\n'
+    config = load(Shell(tmp_path).configure(SLACK, NODES, people).config)
+    assert ShellDirectory(config).who(Account("os", "root")).person == "bob"
+
+
+@pytest.mark.integration
+def test_earlier_requests_stay_the_persons_own(tmp_path):
+    with local_environment(tmp_path) as outside:
+        shell = Shell(tmp_path, outside.secrets).configure(outside.slack_table(), outside.tables)
+        assert shell.run("db upgrade").code == 0
+        with serving(shell):
+            outside.types("ha add 100")
+            outside.types("ha add 101", "U0CAROL")
+        people = f'[people.alice]\naccounts = ["T0LOCAL/U0ALICE"]\nlogins = ["{shell_account().user}"]\n'
+        shell.configure(shell.config.read_text(), people)
+        [request] = shell.run("do", "--json", "requests mine").json["data"]["requests"]
+        events = shell.run("audit list", "--mine", "--json").json["events"]
+        assert "T0LOCAL/U0ALICE" in {event["actor"] for event in events}
+        with serving(shell):
+            assert "Your requests: 1" in outside.types("requests mine")
+            assert "Only the requester" in outside.types(f"requests cancel {request['id']}", "U0CAROL")
+            outside.types(f"requests cancel {request['id']}")
+            assert "cancelled" in outside.types("requests mine")
