@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 from sqlalchemy import Engine
 
 from bot.app.logs import log_to_stderr
+from bot.cli.service import layout
 from bot.store import open_engine, upgrade
 from tests.support.finding_codes import record_uncoded
 
@@ -25,6 +26,12 @@ NOON_US = 1_767_268_800_000_000  # 2026-01-01 12:00 UTC
 
 def noon_us() -> int:
     return NOON_US
+
+
+def pytest_configure() -> None:
+    """Refuse to run beside a real service: commands without --config would reach its database and clusters."""
+    if layout.is_in_use():
+        raise pytest.UsageError(f"{layout.config_dir()} exists. Run the tests on another machine or in a container.")
 
 
 def pytest_collection_finish() -> None:
