@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.cluster.changes.join.messages import ETC_HOSTS
 from bot.cluster.corosync import pmxcfs_log
 from bot.cluster.health.evidence import log_evidence, unit_evidence, with_evidence
 from bot.cluster.health.facts import Facts
+from bot.cluster.host.name_repair import fix_hosts
 from bot.cluster.host.services import PMXCFS
 from bot.cluster.quorum.views import NO_PMXCFS, START_PMXCFS
 from bot.core.action import Finding, Severity, Subject
@@ -41,10 +41,8 @@ def explain_outage(facts: Facts, node: NodeName) -> Iterator[Finding]:
 
 def hosts_fix(facts: Facts, node: NodeName) -> Text:
     """Advise the address that the members know. A corosync link's would move migration traffic to that network."""
-    own = facts.addresses.by_node.get(node)
     listed = (members.nodes[node].address for members in facts.members.by_node.values() if node in members.nodes)
-    address = next((ip for ip in listed if ip and (own is None or own.has(ip))), "MANAGEMENT_IP")
-    return ETC_HOSTS.format(node=node, line=f"{address} {node}")
+    return fix_hosts(node, facts.own_name.by_node.get(node), facts.addresses.by_node.get(node), filter(None, listed))
 
 
 ALSO_ENABLE = Text("{unit} is also disabled, so it does not start at boot. On {node}: systemctl enable {unit}")
