@@ -175,7 +175,7 @@ CONSENSUS = Text(
     "consensus is {ms} ms, below {least} = 1.2 × the effective token of {token} ms; corosync does not check it",
     code="conf.consensus-too-short",
 )
-CONSENSUS_FIX = Text("Remove `consensus` to use the default of {least} ms")
+CONSENSUS_FIX = Text("Set `consensus` to at least {least}, or leave it out: that is its default")
 BELOW_JOIN = Text(
     "join ({join} ms) is longer than consensus ({consensus} ms): corosync refuses to start",
     code="conf.consensus-below-join",
