@@ -14,6 +14,7 @@ from bot.cluster.ha.status import Ha
 from bot.cluster.operations.corosync_service import checks, messages
 from bot.cluster.operations.corosync_service.facts import Args, Facts
 from bot.cluster.operations.corosync_service.guards import before_stop
+from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.votes import as_votes, votes_without
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text
@@ -35,8 +36,9 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
 
 def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
     view = facts.view(args.node)
-    best = facts.views.best
+    best, rival = facts.views.best, _rival(facts)
     return {
+        **({"other_partition": [*sorted(rival.member_ids)]} if rival else {}),
         "cluster": facts.views.name,
         "config_version": facts.views.file.version if facts.views.file else None,
         "node": args.node,
@@ -47,6 +49,13 @@ def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
         "quorate": best.quorate if best else None,
         "services": [*ha_services(args, facts)],
     }
+
+
+def _rival(facts: Facts) -> QuorumView | None:
+    """Return a second quorate partition of the cluster's members. In a split brain, either side may be given up."""
+    best, removed = facts.views.best, facts.views.removed_nodes
+    views = (view for node, view in facts.views.by_node.items() if node in facts.ids and node not in removed)
+    return next((view for view in views if best and view.quorate and view.node_id not in best.member_ids), None)
 
 
 def ha_services(args: Args, facts: Facts) -> tuple[str, ...]:
@@ -91,7 +100,10 @@ def _check_quorum(args: Args, facts: Facts) -> Iterator[Finding]:
     if best is None or not facts.in_ring(args.node):
         return
     left = facts.remaining_votes(args.node)
-    if best.quorate and left < best.needed:
+    if rival := _rival(facts):
+        others = ", ".join(node for node, id_ in facts.ids.items() if id_ in rival.member_ids)
+        yield Finding(Severity.WARNING, _SPLIT_BRAIN.format(node=args.node, others=others))
+    elif best.quorate and left < best.needed:
         yield blocker(LOSES_QUORUM.format(node=args.node, left=left, needed=best.needed), BRING_BACK)
     elif best.quorate:
         yield Finding(Severity.NOTE, KEEPS_QUORUM.format(left=left, needed=best.needed))
@@ -188,6 +200,10 @@ RELEASE_WATCHDOG = Text(
 )
 KEEPS_QUORUM = Text(
     "The other nodes keep quorum: {left} {left:vote|votes} left, {needed} needed", code="corosync.stop-keeps-quorum"
+)
+_SPLIT_BRAIN = Text(
+    "Split brain: the partition of {others} is quorate too. Continue only to give up the side of {node}",
+    code="corosync.stop-split-brain",
 )
 ALREADY_NO_QUORUM = Text(
     "The cluster already has no quorum: {present} {present:vote|votes} present, {needed} needed",
