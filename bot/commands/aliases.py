@@ -117,6 +117,7 @@ ALIASES: Mapping[tuple[str, ...], tuple[str, ...]] = {
     ("pvecm", "delnode"): ("remove",),
     ("pvecm", "qdevice"): ("qdevice",),
     ("pvecm", "updatecerts"): ("certs", "update"),
+    **{("pvecm", "updatecerts", flag): ("certs", "renew") for flag in ("--force", "-force", "-f")},
     ("pvecm",): ("help",),
     ("corosync-quorumtool",): ("status",),
     ("corosync-quorumtool", "-s"): ("status",),
@@ -137,6 +138,8 @@ ALIASES: Mapping[tuple[str, ...], tuple[str, ...]] = {
     ("journalctl", "-u", "corosync"): ("corosync", "log"),
     ("journalctl", "-u", "corosync", "-f"): ("corosync", "log"),
     ("systemctl", "restart", "corosync"): ("corosync", "restart"),
+    ("systemctl", "start", "corosync"): ("corosync", "start"),
+    ("systemctl", "stop", "corosync"): ("corosync", "stop"),
     ("pvenode", "cert", "info"): ("certs", "status"),
     ("pvenode", "acme", "cert", "list"): ("certs", "status"),  # not a real command, but the intent is clear
     ("pvenode", "acme", "cert", "order"): ("certs", "acme", "order"),

@@ -213,6 +213,8 @@ def _find_option(
 ) -> tuple[Parameter, str]:
     name, _, value = word.partition("=")
     option = OLD_OPTIONS.get(normalize_option(word), normalize_option(word))
+    if (action.name, subcommand.name) == ("certs", "update") and option in {"--force", "--f"}:
+        raise UserError(_USE_RENEW)
     if option not in known:
         raise UserError(_unknown_word_message(name, known, _usage(action, subcommand), NO_SUCH_OPTION))
     return known[option], value
@@ -264,3 +266,4 @@ NO_VALUE = Text("{option} needs a value. Usage: {usage}")
 TOO_MANY = Text("Unexpected argument “{word}”. Usage: {usage}")
 MISSING = Text("{name} is missing. Usage: {usage}")
 BAD_VALUE = Text("“{word}” is not a valid {name}. Usage: {usage}")
+_USE_RENEW = Text("`certs update` keeps certificates. To force a new one, run /pve-cluster certs renew --node NODE")

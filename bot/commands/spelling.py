@@ -34,6 +34,8 @@ def action_hint(word: str, actions: Mapping[str, Action], topics: Iterable[str] 
     for words, hint in ((POWER_WORDS, NO_POWER), (MIGRATION_WORDS, NO_MIGRATION), (RESTORE_WORDS, NO_RESTORE)):
         if word.lower() in words:
             return hint
+    if word.lower() in _SHELL_HINTS:
+        return _SHELL_HINTS[word.lower()]
     french = {alias: actions[name] for alias, name in FRENCH_ACTIONS.items() if name in actions}
     changes = {name for name, action in {**french, **actions}.items() if _changes_by_default(action)}
     near = closest(word, [*actions, *topics], changes) or closest(word, french, changes)
@@ -53,3 +55,22 @@ NO_MIGRATION = Text(
     "To migrate a single guest, use Proxmox VE. To prepare a node for work, see /pve-cluster help maintenance."
 )
 NO_RESTORE = Text("The bot does not restore backups. To troubleshoot a cluster, run /pve-cluster diagnose.")
+_NO_GUEST_COMMANDS = Text(
+    "The bot does not run qm or pct. To migrate or manage a single guest, use Proxmox VE. To move all guests off a "
+    "node, see /pve-cluster help evacuate."
+)
+_SHELL_HINTS: Mapping[str, Text] = {
+    **dict.fromkeys(("qm", "pct"), _NO_GUEST_COMMANDS),
+    **dict.fromkeys(
+        ("cp", "tar", "backup", "sauvegarde", "sauvegarder"),
+        Text("To back up /etc/pve, run /pve-cluster pmxcfs backup."),
+    ),
+    "systemctl": Text(
+        "To start or stop corosync, see /pve-cluster help corosync. In a split brain, leave pve-cluster running: "
+        "without corosync, /etc/pve is read-only."
+    ),
+    **dict.fromkeys(
+        ("hostname", "hostnamectl"),
+        Text("To check a hostname and get the commands that repair it, run /pve-cluster diagnose join NODE."),
+    ),
+}
