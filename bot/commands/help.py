@@ -116,7 +116,7 @@ def _subcommand_data(action: Action, verb: AnySubcommand) -> dict[str, Json]:
 
 GROUPS = (
     (Text("Check health"), ("status", "nodes", "diagnose")),
-    (Text("Maintain"), ("maintenance", "evacuate", "ha", "certs")),
+    (Text("Maintain"), ("maintenance", "evacuate", "ha", "certs", "pmxcfs")),
     (Text("Patch"), ("updates", "update", "reboot", "return")),
     (Text("Quorum and network"), ("corosync", "links", "qdevice", "expected")),
     (

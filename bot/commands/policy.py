@@ -66,6 +66,8 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("certs", "acme plugin add"): Risk.CHANGE,
     ("certs", "acme domain"): Risk.CHANGE,
     ("certs", "acme order"): Risk.CHANGE,
+    ("pmxcfs", "list"): Risk.READ,
+    ("pmxcfs", "backup"): Risk.CHANGE,
     ("corosync", "show"): Risk.READ,
     ("corosync", "lint"): Risk.READ,
     ("corosync", "log"): Risk.READ,

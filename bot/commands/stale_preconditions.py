@@ -56,8 +56,10 @@ GUEST_STOPPED = Text("guest {id} has stopped")
 GUEST_CHANGED = Text("the memory or HA settings of guest {id} have changed")
 
 EVENTS: Mapping[str, Text] = {
+    "archives": Text("the backups of /etc/pve have changed"),
     "boot_id": Text("the node has rebooted"),
     "digest": Text("corosync.conf was edited"),
+    "other_partition": Text("the other quorate partition has changed"),
     "packages": Text("the pending packages are different"),
     "run_record": Text("the work to do or undo on the node is different"),
     "settings": Text("the node's ACME settings were edited"),

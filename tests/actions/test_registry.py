@@ -84,6 +84,7 @@ PATCH_LINES = (
     "update pve02 --to pve01 --shutdown 202 --minutes 40",
     "return pve02 --guests 100",
     "updates refresh",
+    "pmxcfs backup",
 )
 REPAIR, OPENSSL = "updates repair pve02", frozenset({"openssl"})
 EXAMPLES = [

@@ -21,8 +21,9 @@ TOOLS = (
     "openssl",
     "killall",
     "nft",
+    "sqlite3",
 )
-PACKAGES = "systemd-container corosync corosync-qdevice corosync-qnetd openssh-server openssl libnss3-tools iproute2 iputils-ping procps psmisc nftables"
+PACKAGES = "systemd-container corosync corosync-qdevice corosync-qnetd openssh-server openssl libnss3-tools iproute2 iputils-ping procps psmisc nftables sqlite3"
 _PROBE = (
     "ip link add br9 type bridge && ip link add a9 type veth peer name b9 && mount -t tmpfs t /mnt && "
     "mkdir /mnt/u /mnt/w /mnt/m && mount -t overlay o -o lowerdir=/,upperdir=/mnt/u,workdir=/mnt/w /mnt/m"

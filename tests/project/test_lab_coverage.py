@@ -54,6 +54,7 @@ GOOD_PATHS = {
     ("links", "test"): "test_links_failover.py::test_another_link_carries_and_no_node_loses_a_member",
     ("maintenance", "enter"): MAINTENANCE,
     ("maintenance", "leave"): MAINTENANCE,
+    ("pmxcfs", "backup"): "test_pmxcfs_backup.py::test_the_archive_is_private_and_restores_a_file",
     ("qdevice", "setup"): QDEVICE,
     ("qdevice", "restore"): "test_expected_qdevice.py::test_ffsplit_survivor_regains_quorum_and_recovers",
     ("qdevice", "remove"): QDEVICE,

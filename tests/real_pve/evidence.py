@@ -183,6 +183,7 @@ EVIDENCE = {
     "PendingSdn": pve_network("src/PVE/Network/SDN.pm"),
     "PendingUpgrade": AptRecording("pending"),
     "PinnedHostKeys": CLUSTER_SETUP,
+    "PmxcfsArchives": OwnFormat("bot.actions.pmxcfs.script"),
     "PmxcfsLog": HEALTHY,
     "Processor": DEBIAN,
     "PveVersion": HEALTHY,

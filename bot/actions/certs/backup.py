@@ -33,7 +33,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         findings=(
             *_unreachable_findings(facts),
             Finding(Severity.NOTE, NO_KEYS.format(key=KEY)),
-            Finding(Severity.NOTE, AVOID_FULL_COPY),
+            Finding(Severity.NOTE, AVOID_FULL_COPY, _FULL_BACKUP),
         ),
         tables=(_table(facts),),
         code=(*_pem_blocks(facts), CodeBlock(MANUAL_FIX, _backup_commands())),
@@ -84,6 +84,7 @@ NO_KEYS = Text(
 AVOID_FULL_COPY = Text(
     "Avoid `cp -a /etc/pve /root/…`: it leaves a copy of every cluster secret", code="cert.backup-copy-unsafe"
 )
+_FULL_BACKUP = Text("For a verified archive of all of /etc/pve that only root can read: /pve-cluster pmxcfs backup")
 CLUSTER_FILE = Text("{file} of the cluster")
 NODE_FILE = Text("{file} of {node}")
 MANUAL_FIX = Text("Run on one node, download the archive with scp, then delete it from the node")

@@ -18,6 +18,7 @@ from bot.demo.cluster.handlers import (
     join,
     link_test,
     packages,
+    pmxcfs_archives,
     qdevice,
     qnetd,
     reboot,
@@ -54,6 +55,7 @@ SCRIPTS: Scripts = {
     **packages.SCRIPTS,
     **run_record.SCRIPTS,
     **reboot.SCRIPTS,
+    **pmxcfs_archives.SCRIPTS,
 }
 
 

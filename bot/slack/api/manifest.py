@@ -88,7 +88,7 @@ def _settings(request: dict[str, Json], *, over_socket: bool) -> dict[str, Json]
 # Slack truncates this hint, so the most common commands come first.
 HINT = (
     "status | diagnose | nodes | links | certs | requests | help | updates | update NODE | reboot NODE | "
-    "evacuate NODE | return NODE | maintenance | ha | expected | qdevice | corosync | join | remove NODE | "
+    "evacuate NODE | return NODE | maintenance | ha | pmxcfs | expected | qdevice | corosync | join | remove NODE | "
     "reset NODE | wizard | build | create | audit"
 )
 ABOUT = (

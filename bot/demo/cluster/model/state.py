@@ -90,6 +90,7 @@ class ClusterState:
         reboots: The latest reboot that the bot armed on each node.
         tasks: The node, type and ID of each running task.
         noout: Ceph OSDs with the noout flag.
+        archives: The node and file name of each backup of /etc/pve.
     """
 
     layout: Layout = field(default_factory=Layout)
@@ -115,6 +116,7 @@ class ClusterState:
     tasks: tuple[tuple[str, str, str], ...] = ()
     noout: frozenset[int] = frozenset()
     packages: tuple[tuple[str, NodePackages], ...] = ()
+    archives: tuple[tuple[str, str], ...] = ()
 
     def packages_of(self, node: str) -> NodePackages:
         return dict(self.packages).get(node, NodePackages())

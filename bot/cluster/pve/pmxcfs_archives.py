@@ -1,0 +1,56 @@
+"""Archives of /etc/pve and its database. They hold every secret of the cluster, so only names and sizes are read."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from typing import ClassVar, Self
+
+from bot.core.action import CommandResult, ParseError
+
+DIRECTORY = "/var/backups/pmxcfs"
+FILES_ONLY, DATABASE_ONLY = ".files-only", ".database-only"
+_LINE = re.compile(r"(\d{1,18}) (.+)")
+_NAME = re.compile(rf"pmxcfs-[\w-]+-\d{{8}}T\d{{6}}Z(\{FILES_ONLY}|\{DATABASE_ONLY})?\.tar\.gz", re.ASCII)
+
+
+@dataclass(frozen=True)
+class Archive:
+    name: str
+    size_bytes: int
+
+    @property
+    def path(self) -> str:
+        return f"{DIRECTORY}/{self.name}"
+
+    @property
+    def has_database(self) -> bool:
+        return FILES_ONLY not in self.name
+
+    @property
+    def has_files(self) -> bool:
+        return DATABASE_ONLY not in self.name
+
+
+@dataclass(frozen=True)
+class PmxcfsArchives:
+    """A node's archives, sorted by name. An archive gets its name only once it is verified."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("find", DIRECTORY, "-maxdepth", "1", "-type", "f", "-printf", r"%s %f\n")
+
+    archives: tuple[Archive, ...] = ()
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit == 1 and not output.stdout and "No such file or directory" in output.stderr:
+            return cls()
+        if output.exit != 0 or output.truncated:
+            raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
+        found = []
+        for number, line in enumerate(output.stdout.splitlines(), 1):
+            row = _LINE.fullmatch(line)
+            if row is None:
+                raise ParseError(f"line {number}: {line[:200]!r}")
+            if _NAME.fullmatch(row[2]):
+                found.append(Archive(row[2], int(row[1])))
+        return cls(tuple(sorted(found, key=lambda archive: archive.name)))
