@@ -12,7 +12,7 @@ from tests.lab.bot_server import serve_bot
 from tests.lab.conftest import TOKEN_MS
 from tests.lab.lab import Lab
 from tests.lab.requirements import unavailable_reason
-from tests.lab.story import NODES, CompletedRequest, Story, qnetd_table
+from tests.lab.story import NODES, CompletedRequest, Story
 
 NAME = "full lab scenario: 14 requests through Slack"
 
@@ -29,7 +29,7 @@ def run() -> list[Figure]:
 
 
 async def _run_scenario(lab: Lab, folder: Path) -> list[CompletedRequest]:
-    async with serve_bot(lab, folder, tables=qnetd_table(lab)) as site:
+    async with serve_bot(lab, folder, root_password=True) as site:
         story = Story(lab, site)
         await asyncio.to_thread(story.tell)
         return story.chapters

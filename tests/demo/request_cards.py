@@ -44,8 +44,7 @@ class Card:
 
     @property
     def buttons(self) -> list[str]:
-        rows = [block["elements"] for block in self._message["blocks"] if block["type"] == "actions"]
-        return [button["action_id"] for row in rows for button in row]
+        return _buttons(self._message)
 
     @property
     def thread(self) -> list[str]:
@@ -110,13 +109,23 @@ def lose_quorum(demo: Site) -> None:
 def submit_request(demo: Site, line: str = "expected 2", user: str = "U0ALICE", channel: str = OPS) -> Card:
     before = {one["ts"] for one in cards(demo, channel)}
     told = demo.types(line, user=user, channel=channel)
-    new = lambda: next((c["ts"] for c in cards(demo, channel) if c["ts"] not in before), None)  # noqa: E731 - one use
+    new = lambda: next((c["ts"] for c in request_cards(demo, channel) if c["ts"] not in before), None)  # noqa: E731
     return Card(demo, until(new, lambda: told), channel)
 
 
 def cards(demo: Site, channel: str = OPS) -> list[dict[str, Any]]:
     """Return the channel's public top-level messages."""
     return [one for one in messages(demo) if one["channel"] == channel and not one.get("thread_ts") and is_public(one)]
+
+
+def request_cards(demo: Site, channel: str = OPS) -> list[dict[str, Any]]:
+    """Return the channel's cards without the alerts of the health watch."""
+    return [one for one in cards(demo, channel) if {"form/plan", "deny"} & {*_buttons(one)}]
+
+
+def _buttons(message: dict[str, Any]) -> list[str]:
+    rows = [block["elements"] for block in message["blocks"] if block["type"] == "actions"]
+    return [button["action_id"] for row in rows for button in row]
 
 
 def is_public(message: dict[str, Any]) -> bool:

@@ -12,24 +12,41 @@ from multiprocessing import forkserver
 from pathlib import Path
 
 from bot.app import server
+from bot.cli.init.config_file import edit
 from bot.config.loader import load
 from bot.demo.slack.server import LocalSlack
+from tests.cli.shell import Shell
 from tests.demo.demo_process import ENGLISH, Site
 from tests.demo.request_cards import OPS, until
 from tests.lab.conftest import config_file
 from tests.lab.lab import Lab
-from tests.lab.network import connector, inside
+from tests.lab.network import inside
+from tests.lab.topology import CLUSTER, PASSWORD, QNETD
 
 READY_S = 20
 
 
 @asynccontextmanager
-async def serve_bot(lab: Lab, folder: Path, *, transport: str = "socket", tables: str = "") -> AsyncIterator[Site]:
-    """Serve the bot with `tables` added to its configuration. It runs on this loop; use the site from threads."""
-    with LocalSlack() as slack:
-        path = _config(lab, folder, slack, transport, tables)
+async def serve_bot(
+    lab: Lab, folder: Path, *, transport: str = "socket", root_password: bool = False
+) -> AsyncIterator[Site]:
+    """Run `init`, then serve the bot with its files. It runs on this loop; use the site from threads.
+
+    The HTTP transport and the root password are edits that a user makes afterwards.
+    """
+    forkserver.ensure_running()  # `Site.shell` would start it in the lab's network, and later tests share it
+    with inside(lab), LocalSlack() as slack:
+        path = init_bot(lab, folder, slack)
+        with edit(path) as config:
+            if transport == "http":
+                (folder / "signing_secret").write_text(slack.signing_secret)
+                config["slack"].update(transport=transport, signing_secret="file:signing_secret")
+            if root_password:
+                (folder / "root_password").write_text(PASSWORD)
+                config["clusters"][CLUSTER]["root_password"] = "file:root_password"
+        _describe(folder, slack)
         port: asyncio.Future[int] = asyncio.get_running_loop().create_future()
-        bot = asyncio.create_task(server.serve(load(path), port.set_result, connector(lab)))
+        bot = asyncio.create_task(server.serve(load(path), port.set_result))
         try:
             async with asyncio.timeout(READY_S):
                 http = await port
@@ -39,6 +56,23 @@ async def serve_bot(lab: Lab, folder: Path, *, transport: str = "socket", tables
         finally:
             bot.cancel()
             await asyncio.gather(bot, return_exceptions=True)
+
+
+def init_bot(lab: Lab, folder: Path, slack: LocalSlack) -> Path:
+    """Enrol every host of the lab with `init`, and return the config. Call this in the lab's network."""
+    (folder / "ssh_config").write_text(lab.ssh_config() + "  IdentityAgent none\n")
+    tokens = {"SLACK_BOT_TOKEN": slack.bot_token, "SLACK_APP_TOKEN": slack.app_token}
+    shell = Shell(folder, {"HOME": str(folder), **tokens}, inside=("nsenter", f"--net={lab.network}"))
+    common = ("--yes", "--ssh-config", str(folder / "ssh_config"), "--name", CLUSTER)
+    people = ("--channel", "ops", "--operator", "alice", "--operator", "bob")
+    hosts = lab.members[:1] if lab.spec.conf else lab.members
+    runs = [(*hosts, "--slack-url", f"{slack.url}/api/", *people)]
+    if QNETD in lab.nodes:
+        runs.append((QNETD, "--qdevice"))
+    for words in runs:
+        result = shell.run("init", *words, *common)
+        assert result.code == 0, result
+    return shell.config
 
 
 class BotProcess:
@@ -62,11 +96,16 @@ class BotProcess:
 
 
 @contextmanager
-def serve_process(lab: Lab, folder: Path, tables: str = "") -> Iterator[BotProcess]:
-    """Run the bot, the local Slack and the calling thread in the lab's network."""
+def serve_process(lab: Lab, folder: Path) -> Iterator[BotProcess]:
+    """Run the bot with a hand-written config. It, the local Slack and the calling thread are in the lab's network."""
     forkserver.ensure_running()  # `Site.shell` would start it in this network, and later tests share it
     with inside(lab), LocalSlack() as slack:
-        _config(lab, folder, slack, "socket", tables)
+        path = config_file(lab, folder)
+        for name in ("bot_token", "app_token"):
+            (folder / name).write_text(getattr(slack, name))
+        text = path.read_text().replace("[slack]\n", f'[slack]\nbase_url = "{slack.url}/api/"\n')
+        path.write_text(f"{text}[http]\nport = 0\n")
+        _describe(folder, slack)
         bot = BotProcess(Site(folder))
         try:
             bot.start()
@@ -75,11 +114,6 @@ def serve_process(lab: Lab, folder: Path, tables: str = "") -> Iterator[BotProce
             bot.kill()
 
 
-def _config(lab: Lab, folder: Path, slack: LocalSlack, transport: str, tables: str) -> Path:
-    path = config_file(lab, folder)
-    for name in ("bot_token", "app_token", "signing_secret"):
-        (folder / name).write_text(getattr(slack, name))
-    text = path.read_text().replace("[slack]\n", f'[slack]\ntransport = "{transport}"\nbase_url = "{slack.url}/api/"\n')
-    path.write_text(f"{text}[http]\nport = 0\n{tables}")
+def _describe(folder: Path, slack: LocalSlack) -> None:
+    """Write the file through which `Site` finds Slack."""
     (folder / "demo.json").write_text(json.dumps({"url": slack.url, "token": slack.sim_token}))
-    return path

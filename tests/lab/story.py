@@ -51,14 +51,14 @@ class Story:
 
     def _build(self) -> None:
         qdevice_cases.install_known_hosts(self.lab)  # normally done at installation
-        self._run_request(f"create {CLUSTER} --node {FIRST} --link0 {self._link_address(FIRST, 0)}")
+        self.run_request(f"create {CLUSTER} --node {FIRST} --link0 {self._link_address(FIRST, 0)}")
         for node, more in ((SECOND, ""), (THIRD, " --use_ssh"), (LOST, "")):
             self._join(node, f"--link0 {self._link_address(node, 0)}{more}")
-        self._run_request(
+        self.run_request(
             f"links add 1 {' '.join(f'{node}={self._link_address(node, 1)}' for node in self.lab.members)}"
         )
-        self._run_request(self._setup)
-        self._run_request("corosync set totem.token=1500")
+        self.run_request(self._setup)
+        self.run_request("corosync set totem.token=1500")
 
     def _lose_the_quorum(self) -> None:
         """Power off two nodes and the QDevice host, leaving two of five votes."""
@@ -68,7 +68,7 @@ class Story:
         self.lab.wait_members(2, [FIRST, SECOND], quorate=False)
 
     def _force_quorum(self) -> None:
-        self._run_request("expected 2", CLUSTER)
+        self.run_request("expected 2", CLUSTER)
         self.lab.wait_for(FIRST, SECOND, command="test -w /etc/pve/priv", timeout=1)
 
     def _come_back(self) -> None:
@@ -80,16 +80,16 @@ class Story:
 
     def _replace(self) -> None:
         """Remove the fourth node, boot it with its old configuration, reset it and join it again."""
-        self._run_request(f"remove {LOST}", LOST)
+        self.run_request(f"remove {LOST}", LOST)
         removal.plug_in(self.lab, LOST)
         self.lab.start(LOST)
         self.lab.wait_members(1, [LOST], quorate=False)
         until(lambda: "does not respond" not in self.site.types(f"reset {LOST} --dry-run") or None)
-        self._run_request(f"reset {LOST}", LOST)
-        self._run_request(f"remove {LOST} --cleanup", LOST)
-        self._run_request("qdevice remove")
+        self.run_request(f"reset {LOST}", LOST)
+        self.run_request(f"remove {LOST} --cleanup", LOST)
+        self.run_request("qdevice remove")
         self._join(LOST, f"--link0 {self._link_address(LOST, 0)} --link1 {self._link_address(LOST, 1)}")
-        self._run_request(self._setup)
+        self.run_request(self._setup)
 
     @property
     def _setup(self) -> str:
@@ -99,9 +99,9 @@ class Story:
         return self.lab.address(node, f"link{link}")
 
     def _join(self, node: str, words: str) -> None:
-        self._run_request(f"join {self.lab.address(FIRST)} --node {node} {words}")
+        self.run_request(f"join {self.lab.address(FIRST)} --node {node} {words}")
 
-    def _run_request(self, line: str, typed: str = "") -> None:
+    def run_request(self, line: str, typed: str = "") -> None:
         """Request, approve and run a command, and require a good report. `typed` is the confirmation word."""
         started = time.monotonic()
         card = submit_request(self.site, line)
@@ -118,8 +118,3 @@ class Story:
 def request_id_of(card: Card) -> str:
     """Return the request ID shown on the card."""
     return card.request_id
-
-
-def qnetd_table(lab: Lab) -> str:
-    """Return the configuration table that gives the bot a login on the qnetd host."""
-    return f'[clusters.{CLUSTER}.qnetd]\nname = "{QNETD}"\nhost = "{lab.address(QNETD)}"\n'

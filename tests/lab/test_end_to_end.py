@@ -1,4 +1,4 @@
-"""The whole bot against lab nodes, through both Slack transports and the CLI."""
+"""The whole bot with the files of `init` against lab nodes, through both Slack transports and the CLI."""
 
 import asyncio
 import json
@@ -10,9 +10,16 @@ from typing import Any
 
 import pytest
 
-from tests.lab.bot_server import serve_bot
-from tests.lab.conftest import config_file
+from bot.demo.slack.server import LocalSlack
+from tests.lab.bot_server import init_bot, serve_bot
 from tests.lab.lab import Lab
+from tests.lab.network import inside
+
+
+@pytest.fixture
+def config(booted: Lab, tmp_path: Path) -> Path:
+    with inside(booted), LocalSlack() as slack:
+        return init_bot(booted, tmp_path, slack)
 
 
 @pytest.mark.parametrize("transport", ["socket", "http"])
@@ -22,19 +29,19 @@ async def test_status_travels_from_slack_to_real_corosync_and_back(booted: Lab, 
     assert "3 of 3 votes" in said
 
 
-def test_do_asks_real_corosync_and_the_ledger_has_it(booted: Lab, tmp_path: Path) -> None:
-    config = config_file(booted, tmp_path)
+def test_do_asks_real_corosync_and_the_ledger_has_it(booted: Lab, config: Path) -> None:
     answer = json.loads(_cli(booted, "do", "--config", str(config), "--json", "--", "status").stdout)
     assert answer["ok"]
     assert "3 of 3 votes" in answer["said"]
     events = json.loads(_cli(booted, "audit", "list", "--config", str(config), "--json").stdout)["events"]
-    assert [event["kind"] for event in events] == ["ledger.started", "command.received", "command.answered"]
+    assert events[0]["kind"] == "ledger.started"
+    assert [event["kind"] for event in events[-2:]] == ["command.received", "command.answered"]
     outputs: list[dict[str, Any]] = events[-1]["detail"]["outputs"]
     assert {output["node"] for output in outputs} == {"pve01", "pve02", "pve03"}
 
 
-def test_check_finds_the_nodes_in_order(booted: Lab, tmp_path: Path) -> None:
-    checked = _cli(booted, "check", "--config", str(config_file(booted, tmp_path)), "--ssh")
+def test_check_finds_the_nodes_in_order(booted: Lab, config: Path) -> None:
+    checked = _cli(booted, "check", "--config", str(config), "--ssh")
     assert checked.returncode == 0, checked.stdout
 
 

@@ -48,7 +48,7 @@ class NodeLoss(Story):
         removal.power_off(lab)
         lab.wait_for("pve01", command="ha-manager status | grep -q 'vm:100 (pve01, started)'")
         lab.wait_for(*removal.MEMBERS, command="! grep -q pve03 /etc/pve/.vmlist")
-        self._run_request("remove pve03", "pve03")
+        self.run_request("remove pve03", "pve03")
 
         removal.power_on_as_it_was(lab)
         assert lab.exec("pve03", "test", "-f", f"/etc/pve/{OLD_CONFIG}").returncode == 0
@@ -56,7 +56,7 @@ class NodeLoss(Story):
         with stub_tool("pve03", "findmnt", FINDMNT)(lab):
             until(lambda: "100 (pve01)" in self.site.types("reset pve03 --dry-run") or None)
             removal.run(lab, "pve03", REPLACE_STARTALL)
-            self._run_request("reset pve03", "pve03")
+            self.run_request("reset pve03", "pve03")
         assert removal.run(lab, "pve03", "cat /run/started") == ""
         assert "disable 1" in removal.run(lab, "pve03", "cat /etc/pve/storage.cfg")
         assert "/mnt/pve/nas" not in removal.run(lab, "pve03", "cat /proc/mounts")
@@ -78,9 +78,9 @@ class NodeLoss(Story):
         for node in ("pve02", "pve03"):
             removal.unplug(lab, node)
         lab.wait_members(1, ["pve01"], quorate=False)
-        self._run_request("expected 1", CLUSTER)
-        self._run_request("remove pve03", "pve03")
-        self._run_request("remove pve02", "pve02")
+        self.run_request("expected 1", CLUSTER)
+        self.run_request("remove pve03", "pve03")
+        self.run_request("remove pve02", "pve02")
         assert "\npve-cluster-bot: released the lock" in removal.run(lab, "pve01", f"cat {NODE_STATE_DIR}/*.out")
         lab.wait_for("pve01", command=f"{removal.QUORATE} && ! test -d {LOCK} && ! {requested}")
 

@@ -42,7 +42,7 @@ TOLD = (
 async def test_four_empty_hosts_become_a_cluster_that_loses_a_node_and_its_quorum_and_gets_both_back(
     booted: Lab, tmp_path: Path
 ) -> None:
-    async with serve_bot(booted, tmp_path, tables=story.qnetd_table(booted)) as site:
+    async with serve_bot(booted, tmp_path, root_password=True) as site:
         told = Story(booted, site)
         await asyncio.to_thread(told.tell)
         await asyncio.to_thread(is_healthy, site)

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from tests.demo.demo_process import Site
-from tests.demo.request_cards import Card, cards, until
+from tests.demo.request_cards import Card, request_cards, until
 from tests.demo.test_wizard import ASK, HOSTS, NETWORKS, page, sends
 from tests.lab.create_cases import run
 from tests.lab.lab import Lab
@@ -33,7 +33,7 @@ def run_wizard(site: CountingSite) -> None:
     site.types("wizard")
     for callback in (HOSTS, NETWORKS, ASK):
         assert sends(site, page(site, callback)) == {}
-    card = Card(site, until(lambda: cards(site) or None)[-1]["ts"])
+    card = Card(site, until(lambda: request_cards(site) or None)[-1]["ts"])
     assert card.send(card.open_form("U0BOB"), "U0BOB", "", "")["errors"] == {}
     card.becomes("done", within_s=300)
     until(lambda: "3 of 3 votes" in site.types("status") or None)
