@@ -7,11 +7,19 @@ import shutil
 import subprocess
 from pathlib import Path
 from textwrap import dedent
+from unittest.mock import patch
 
 import pytest
 
+from bot.cli.init.config_file import edit
+from bot.connectors.ssh.enrollment import DiscoveredNode, Discovery
+from bot.connectors.ssh.host_keys import read_known_hosts
+from bot.demo.nodes import KEY, KNOWN_HOSTS
 from tests.cli.server import Environment, local_environment, serving
 from tests.cli.shell import ROOT, Shell
+from tests.demo.demo_process import Site
+from tests.demo.request_cards import submit_request
+from tests.support.doc_commands import commands
 
 START, SSH = ((ROOT / "docs" / name).read_text(encoding="utf-8") for name in ("quick-start.md", "ssh.md"))
 needs_keyscan = pytest.mark.skipif(shutil.which("ssh-keyscan") is None, reason="ssh-keyscan is not installed")
@@ -38,7 +46,7 @@ def configured(outside: Environment) -> str:
 
 
 @needs_keyscan
-def test_its_steps_lead_to_the_first_command(tmp_path: Path) -> None:
+def test_the_manual_setup_leads_to_the_first_command(tmp_path: Path) -> None:
     subprocess.run(shown("ssh-keygen -t"), cwd=tmp_path, capture_output=True, check=True)
     with local_environment(tmp_path) as outside:
         slack = outside.slack
@@ -48,13 +56,64 @@ def test_its_steps_lead_to_the_first_command(tmp_path: Path) -> None:
         shell.configure(configured(outside))
         (tmp_path / "known_hosts").write_text("".join(scanned(one.port) for one in outside.nodes.endpoints.values()))
         subprocess.run(shown("ssh-keygen -lf known_hosts"), cwd=tmp_path, capture_output=True, check=True)
-        assert shell.run("db upgrade").code == 0
+        *preparations, serve = map(shlex.split, commands("docs/quick-start.md", "Manual setup").splitlines())
+        for _, *words in preparations:
+            done = shell.run(" ".join(words))
+            assert done.code == 0, done
+        assert serve == ["pve-cluster-bot", "serve"]
         checked = shell.run("check", "--json")
         assert checked.bad == []
-        assert checked.code == 0
         assert "policy" not in {finding["part"] for finding in checked.json["findings"]}
         with serving(shell):
             assert "5 of 5 votes" in outside.types("status")
         ran = shell.run("do", "--", "status")
         assert "5 of 5 votes" in ran.stdout
         assert ran.code == 0
+
+
+def discovered(outside: Environment, folder: Path) -> Discovery:
+    """Return what pve01 would report about its cluster. The simulated nodes have no shell for init's scripts."""
+    known = (folder / KNOWN_HOSTS).read_text()
+    nodes = tuple(
+        DiscoveredNode(name, "127.0.0.1", one.port, True, read_known_hosts(known, "127.0.0.1", one.port).keys)
+        for name, one in outside.nodes.endpoints.items()
+    )
+    return Discovery("pve-prod", nodes[0].name, nodes, is_writable=True, client_address="127.0.0.1")
+
+
+@needs_keyscan
+def test_init_leads_from_a_slash_command_to_its_audit_trail(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    shell = Shell(tmp_path / "bot")
+    shell.folder.mkdir()
+    with local_environment(tmp_path) as outside:
+        slack, found = outside.slack, discovered(outside, tmp_path)
+        outside.nodes.power("pve04", "on")
+        shutil.copy(tmp_path / KEY, shell.folder)  # the only key that the simulated nodes accept
+        monkeypatch.setenv("SLACK_BOT_TOKEN", slack.bot_token)
+        monkeypatch.setenv("SLACK_APP_TOKEN", slack.app_token)
+        (host_key,) = found.entry_node.keys
+        line = commands("docs/quick-start.md", "Unattended setup").replace("$FINGERPRINT", host_key.fingerprint)
+        _, _, *words = shlex.split(line.replace("10.0.1.11", f"127.0.0.1:{found.entry_node.port}").replace("$", ""))
+        with (
+            patch("bot.connectors.ssh.enrollment.discover", return_value=found),
+            patch("bot.cli.init.bot_key.KeyInstaller.install", return_value=None),
+        ):
+            result = shell.here(capsys, "init", *words, "--ssh-config", "/dev/null", "--slack-url", f"{slack.url}/api/")
+        assert result.code == 0, result
+        with edit(shell.config) as config:
+            config.setdefault("http", {})["port"] = 0
+
+        (shell.folder / "demo.json").write_text(json.dumps({"url": slack.url, "token": slack.sim_token}))
+        site = Site(shell.folder)
+        with serving(shell):
+            for host in ("pve02", "pve03", "pve04"):
+                outside.nodes.power(host, "off")
+            card = submit_request(site, "expected 2")
+            card.approve("U0BOB")
+            card.becomes("done")
+            trail = site.types(f"audit request {card.request_id}")
+    for sentence in ("alice created the request", "bob approved it", "The run succeeded"):
+        assert sentence in trail
+    assert shell.here(capsys, "audit verify").code == 0

@@ -1,7 +1,7 @@
 """The bot's host: a lab machine outside the cluster, where an administrator with sudo types the documented commands.
 
 Typed commands differ from the documentation in two ways: addresses are the lab's, and `init` gets `--slack-url`.
-The lab has no package index, so `pipx` is a stand-in that installs the wheel of this checkout.
+The lab has no package index, so `pipx` is a stand-in that installs the wheel of this checkout, and `git` does nothing.
 """
 
 from __future__ import annotations
@@ -40,7 +40,8 @@ echo '{ADMIN} ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/{ADMIN}
 install -d -m 700 -o {ADMIN} /home/{ADMIN}/.ssh
 install -m 600 -o {ADMIN} /dev/stdin /home/{ADMIN}/.ssh/id_ed25519
 rm /root/.ssh/id_rsa /root/.ssh/id_rsa.pub
-ln -s "$0/pipx" /usr/bin/pipx
+ln -sf "$0/pipx" /usr/bin/pipx
+ln -sf /bin/true /usr/bin/git
 """
 # Like pipx, it installs below the caller's home unless the variables say otherwise.
 _PIPX = f"""#!/bin/sh -e
@@ -70,11 +71,13 @@ class BotHost:
     def answers(self) -> dict[str, str]:
         """The administrator's answers to `init`, by a pattern of the question."""
         return {
-            r"Trust this host key|Install the bot's key": "y",
+            r"\[y/N\]": "y",
             r"Bot token": self.slack.bot_token,
             r"App-level token": self.slack.app_token,
             r"Channel for": "ops",
             r"Operators who": "alice, bob",
+            r"Language of": "en",
+            r"Slack name of": "alice",
         }
 
     def run(self, script: str, answers: Mapping[str, str] | None = None, *, code: int = 0) -> str:

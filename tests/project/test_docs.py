@@ -46,7 +46,7 @@ def test_every_command_and_option_that_is_shown_exists(page: str, typed: str) ->
 
 def test_the_quick_start_says_how_to_get_the_command_before_it_uses_it() -> None:
     steps = (ROOT / "docs" / "quick-start.md").read_text(encoding="utf-8")
-    assert 0 <= steps.find('export PATH="$PWD/.venv/bin:$PATH"') < steps.find("pve-cluster-bot db upgrade")
+    assert 0 <= steps.find("pipx install") < steps.find("pve-cluster-bot init")
 
 
 def test_the_table_of_actions_names_each_of_them() -> None:

@@ -12,16 +12,17 @@ SHELLS = {"sh", "bash", "shell", "console", ""}
 _PART = re.compile(
     r"^#+ (?P<heading>[^\n]+)$|^( *)```(?P<language>\w*)\n(?P<code>.*?)^\2```$", re.MULTILINE | re.DOTALL
 )
+_MAKE_ONLY = re.compile(r"(?: *make (?:demo|test|docs) *(?:#.*)?\n)+")
 
 
 def shell_blocks(text: str) -> dict[str, list[str]]:
-    """Return a page's shell blocks by the heading above them."""
+    """Return a page's shell blocks by the heading above them, except those that only run development tasks."""
     blocks: dict[str, list[str]] = {}
     heading = ""
     for part in _PART.finditer(text):
         if part["heading"]:
             heading = part["heading"]
-        elif part["language"] in SHELLS:
+        elif part["language"] in SHELLS and not _MAKE_ONLY.fullmatch(part["code"]):
             blocks.setdefault(heading, []).append(dedent(part["code"]))
     return blocks
 

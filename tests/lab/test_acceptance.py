@@ -1,0 +1,160 @@
+"""From empty hosts to a cluster and a running service, with the wheel and the documented commands only."""
+
+from __future__ import annotations
+
+import json
+import os
+import shlex
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from tests.demo.request_cards import until
+from tests.lab import removal
+from tests.lab.bot_host import ADMIN, HOST, UNIT, BotHost, bot_host, wheel_folder
+from tests.lab.conftest import TOKEN_MS
+from tests.lab.lab import Lab
+from tests.lab.reinstall import reinstall
+from tests.lab.story import Story
+from tests.lab.wizard_driver import CountingSite, run_wizard
+from tests.support.doc_commands import commands
+
+MEMBERS = ("pve01", "pve02", "pve03")
+REINSTALLED, SPARE, OTHER_CLUSTER = "pve03", "pve04", "pve05"
+
+
+@pytest.fixture(scope="module")
+def wheel() -> Iterator[Path]:
+    with wheel_folder() as folder:
+        yield folder
+
+
+@pytest.fixture
+def host(request: pytest.FixtureRequest, wheel: Path) -> Iterator[BotHost]:
+    """Boot a lab with `request.param` as arguments to `Lab.up`. The default is a cluster of three."""
+    with Lab(f"acceptance-{os.getpid()}") as lab:
+        lab.up(token=TOKEN_MS, qnetd=True, **getattr(request, "param", {"count": 3}))
+        with bot_host(lab, wheel) as prepared:
+            yield prepared
+
+
+@pytest.mark.parametrize("host", [{"count": 3, "links": 2, "standalone": True}], indirect=True)
+def test_empty_hosts_become_a_cluster_and_the_audit_log_survives_a_reboot_and_a_restore(host: BotHost) -> None:
+    story = Story(host.lab, host.site)
+    host.run(commands("README.md", "Install"))
+    assert_one_log(host)
+    first = events(host)[0]
+
+    run_wizard(CountingSite(host.site.folder))
+    host.lab.wait_members(3)
+
+    replace_node(host, story)
+
+    host.reboot()
+    host.wait_for_bot()
+    assert "3 of 3 votes" in host.site.types("status")
+
+    backed_up = events(host)
+    host.run(commands("docs/backup.md", "Back up"))
+    story.run_request("corosync set totem.token=1500")
+    lost = story.chapters.pop().id
+    host.run(commands("docs/backup.md", "Restore"))
+    host.wait_for_bot()
+    story.run_request("corosync set totem.token=2000")
+
+    restored = events(host)
+    assert (restored[0], first["seq"], first["kind"]) == (first, 1, "ledger.started")
+    assert restored[: len(backed_up)] == backed_up
+    succeeded = [event["request_id"] for event in restored if event["kind"] == "run.succeeded"]
+    assert succeeded[1:] == [request.id for request in story.chapters]  # after the wizard's
+    assert lost not in succeeded
+    assert "audit.recovered" in {event["kind"] for event in restored}
+    assert_one_log(host)
+
+
+def replace_node(host: BotHost, story: Story) -> None:
+    """Lose a node, remove it, reinstall it and join it again, without restarting the bot."""
+    lab, process = host.lab, main_pid(host)
+    removal.power_off(lab)
+    story.run_request(f"remove {REINSTALLED}", REINSTALLED)
+    story.run_request(f"remove {REINSTALLED} --cleanup", REINSTALLED)
+    removal.plug_in(lab)
+    reinstall(lab, REINSTALLED)
+
+    enrol = commands("docs/quick-start.md", "A reinstalled node")
+    pinned = host.run(f"sudo cat /etc/{UNIT}/known_hosts")
+    host.run(enrol, {r"\[y/N\]": "n"}, code=1)
+    assert host.run(f"sudo cat /etc/{UNIT}/known_hosts") == pinned
+    host.run(enrol)
+    wait_for_reply(host, "nodes", "3 of 3 nodes responded")
+    story.run_request(f"join pve01 --node {REINSTALLED}")
+    lab.wait_members(3)
+    assert main_pid(host) == process
+
+
+@pytest.mark.parametrize("host", [{"count": 5, "standalone": True}], indirect=True)
+def test_the_running_service_picks_up_more_hosts(host: BotHost) -> None:
+    host.run(commands("docs/quick-start.md", "Set up"))
+    process = main_pid(host)
+
+    host.run(commands("docs/quick-start.md", "An empty host"))
+    wait_for_reply(host, "nodes", "4 of 4 nodes responded")
+    host.run(commands("docs/quick-start.md", "The QDevice's host"))
+    host.run(commands("docs/quick-start.md", "A second cluster"))
+    wait_for_reply(host, "nodes --cluster pve-test", OTHER_CLUSTER)
+
+    assert main_pid(host) == process
+    host.run(f"sudo {UNIT} check")
+    assert_one_log(host)
+
+
+def test_an_unattended_setup_keeps_its_audit_log_through_an_upgrade_and_a_reinstallation(host: BotHost) -> None:
+    key = host.lab.exec("pve01", "ssh-keygen", "-lf", "/etc/ssh/ssh_host_ed25519_key.pub", check=True).stdout
+    variables = {
+        "SLACK_BOT_TOKEN": host.slack.bot_token,
+        "SLACK_APP_TOKEN": host.slack.app_token,
+        "FINGERPRINT": key.split()[1],
+    }
+    exports = shlex.join(["export", *(f"{name}={value}" for name, value in variables.items())])
+    host.run(commands("docs/operating.md", "Install the package"))
+    host.run(f"{exports}\nexec </dev/null\n{commands('docs/quick-start.md', 'Unattended setup')}")
+    host.run(commands("docs/operating.md", "systemd"))
+    assert "3 of 3 votes" in host.site.types("status")
+    before, process = events(host), main_pid(host)
+
+    host.run(commands("docs/operating.md", "Upgrade"))
+    assert main_pid(host) != process
+    assert "3 of 3 votes" in host.site.types("status")
+
+    host.run(commands("docs/operating.md", "Uninstall"))
+    assert main_pid(host) == 0
+    host.run(f"! command -v {UNIT}")
+
+    host.run(commands("docs/operating.md", "Install the package"))
+    host.run(commands("docs/operating.md", "systemd"))
+    assert "3 of 3 votes" in host.site.types("status")
+    assert events(host)[: len(before)] == before
+    assert_one_log(host)
+
+
+def wait_for_reply(host: BotHost, line: str, words: str) -> None:
+    until(lambda: words in host.site.types(line) or None, lambda: host.site.types(line), 60)
+
+
+def main_pid(host: BotHost) -> int:
+    return int(host.lab.exec(HOST, "systemctl", "show", "--value", "--property=MainPID", UNIT, check=True).stdout)
+
+
+def events(host: BotHost) -> list[dict[str, Any]]:
+    listed = host.lab.exec(HOST, UNIT, "audit", "list", "--json", "--limit", "10000", check=True)
+    return json.loads(listed.stdout)["events"]
+
+
+def assert_one_log(host: BotHost) -> None:
+    """Assert that the service runs, that its audit log verifies, and that `init`'s directory holds no second one."""
+    assert main_pid(host)
+    assert "intact" in host.run(f"sudo {UNIT} audit verify")
+    found = host.lab.exec(HOST, "find", f"/home/{ADMIN}", f"/etc/{UNIT}", f"/var/lib/{UNIT}", "-name", f"{UNIT}.db")
+    assert found.stdout.split() == [f"/var/lib/{UNIT}/{UNIT}.db"]
