@@ -10,6 +10,7 @@ from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
+from alembic import command
 
 from bot import store
 from bot.app.factories import base
@@ -17,8 +18,12 @@ from bot.cli.options import CONFIG_VARIABLE, locate_config
 from bot.cli.service import installer, layout, move, unit
 from bot.cli.service.system import System
 from bot.config.loader import database_url, load, resolve_secret
+from bot.core.events import Event, EventType
 from bot.core.i18n import UserError
-from bot.store.db.engine import sqlite_path
+from bot.store.admin.revisions import _config
+from bot.store.db.engine import sqlite_path, write_tx
+from bot.store.ledger.chain import append_event
+from tests.store.conftest import empty_url, postgres_server  # noqa: F401 - fixtures
 
 pytestmark = pytest.mark.integration
 
@@ -97,6 +102,7 @@ def home(tmp_path, template, monkeypatch):
     monkeypatch.setattr(layout, "ROOT", tmp_path)
     monkeypatch.setattr(sys, "argv", [str(tmp_path / "opt/pve-cluster-bot")])
     monkeypatch.setattr(unit, "_probe", lambda _http: (True, []))
+    monkeypatch.setattr(unit, "SETTLE_S", 0)
     monkeypatch.delenv(CONFIG_VARIABLE, raising=False)
     monkeypatch.chdir(shutil.copytree(template, tmp_path / "home/alice"))
     return Path.cwd()
@@ -316,16 +322,37 @@ def test_files_in_other_directories_stay(home, system):
     assert f'ReadWritePaths="-{layout.ROOT}/opt"' in next(layout.ROOT.rglob("10-install.conf")).read_text()
 
 
-@pytest.mark.parametrize("backup", [True, False])
-def test_postgresql_is_migrated_only_with_no_backup(home, system, monkeypatch, backup):
-    edit(home / "config.toml", "sqlite:///pve-cluster-bot.db", "postgresql://bot@127.0.0.1/bot")
-    migrated = []
-    monkeypatch.setattr(store, "inspect_schema", lambda _url: store.OutdatedSchema("0001"))
-    monkeypatch.setattr(store, "upgrade", lambda url, _clock: migrated.append(url))
-    monkeypatch.setattr(store, "require_current_schema", lambda _url: None)
-    with pytest.raises(UserError, match="pg_dump") if backup else nullcontext():
-        installer.install(None, system, backup=backup)
-    assert migrated == ([] if backup else ["postgresql://bot@127.0.0.1/bot"])
+def create_old_schema(url):
+    engine = store.open_engine(url)
+    with write_tx(engine) as connection:
+        command.upgrade(_config(connection), "0010")
+        append_event(connection, Event(EventType.LEDGER_STARTED, "bot", detail={"deployment": "old"}), 1)
+    engine.dispose()
+
+
+def test_an_older_database_is_backed_up_and_migrated(home, system):
+    url = database_url(load(home / "config.toml"))
+    live_database().unlink()
+    create_old_schema(url)
+    installer.install(None, system)
+    (backup,) = (layout.state_dir() / "backups").iterdir()
+    assert hashes(live_database())[:-1] == hashes(backup)
+    assert store.inspect_schema(f"sqlite:///{backup}") == store.OutdatedSchema("0010")
+    base.require_head(load(layout.config_file()))
+
+
+@pytest.mark.postgres
+@pytest.mark.parametrize("empty_url", ["postgres"], indirect=True)
+def test_postgresql_is_migrated_only_with_no_backup(home, system, empty_url):  # noqa: F811
+    (home / "database_url").write_text(empty_url)
+    edit(home / "config.toml", "sqlite:///pve-cluster-bot.db", "file:database_url")
+    create_old_schema(empty_url)
+    with pytest.raises(UserError, match="pg_dump"):
+        installer.install(None, system)
+    assert not layout.is_in_use()
+    installer.install(None, system, backup=False)
+    base.require_head(load(layout.config_file()))
+    installer.install(None, system)
 
 
 @pytest.mark.parametrize(
@@ -353,10 +380,12 @@ def test_without_root_the_command_names_a_program_that_sudo_finds(home, system):
         installer.install(None, system)
 
 
-def test_a_bot_that_is_not_ready_gives_its_reason(home, system, monkeypatch):
-    monkeypatch.setattr(unit, "_probe", lambda _http: (False, ["slack: invalid_auth"]))
-    monkeypatch.setattr(unit, "READY_TIMEOUT_S", 0)
-    with pytest.raises(UserError, match="slack: invalid_auth"):
+@pytest.mark.parametrize(("problem", "timeout_s"), [("slack: invalid_auth", 600), ("database: locked", 0)])
+def test_a_bot_that_is_not_ready_gives_its_reason(home, system, monkeypatch, problem, timeout_s):
+    monkeypatch.setattr(unit, "_probe", Mock(side_effect=[(True, []), (False, [problem])]))
+    monkeypatch.setattr(unit, "SETTLE_S", 600)
+    monkeypatch.setattr(unit, "READY_TIMEOUT_S", timeout_s)
+    with pytest.raises(UserError, match=problem):
         installer.install(None, system)
 
 

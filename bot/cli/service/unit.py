@@ -16,9 +16,11 @@ from bot.cli.service.layout import NAME
 from bot.cli.service.system import System, write
 from bot.config.schema import HttpTable
 from bot.core.i18n import Text, UserError
+from bot.slack.api.errors import TOKEN_ERRORS
 
 DATA = Path(__file__).with_name("data")
 READY_TIMEOUT_S = 60.0
+SETTLE_S = 2.0  # Slack's verdict on the bot token can arrive after the first answer of /readyz
 POLL_S = 0.25
 
 
@@ -100,14 +102,17 @@ def start(system: System, http: HttpTable) -> None:
     system.run("systemctl", "start", NAME)
     invocation, deadline = system.show("InvocationID"), time.monotonic() + READY_TIMEOUT_S
     tell(WAITING)
+    ready_since = None
     while True:
         is_ready, problems = _probe(http)
         is_running = system.show("ActiveState") == "active" and system.show("InvocationID") == invocation
-        if is_ready and is_running:
+        ready_since = (ready_since or time.monotonic()) if is_ready and is_running else None
+        if ready_since and time.monotonic() - ready_since >= SETTLE_S:
             for problem in problems:
                 warn(UNHEALTHY.format(problem=problem))
             return
-        if not is_running or time.monotonic() > deadline:
+        is_rejected = any(line.startswith("slack:") and code in line for line in problems for code in TOKEN_ERRORS)
+        if not is_running or is_rejected or (not is_ready and time.monotonic() > deadline):
             why = "\n".join(f"  {line}" for line in (*problems, *_log(system, invocation)))
             raise UserError((NOT_READY if is_running else EXITED).format(why=why, command=layout.sudo_command()))
         time.sleep(POLL_S)
