@@ -1,8 +1,8 @@
-"""The documented backup and restore commands leave an intact ledger."""
+"""The commands of docs/backup.md restore a backup and leave an audit log that verifies."""
 
 from __future__ import annotations
 
-import re
+import getpass
 import shlex
 import subprocess
 from pathlib import Path
@@ -11,42 +11,42 @@ from urllib.parse import urlsplit
 import pytest
 
 from bot.cli import main
+from tests.cli.test_audit_export import KEY
+from tests.support.doc_commands import commands
 
-PAGE = Path(__file__).parents[3] / "docs" / "operating.md"
-CONFIG = """
-slack = { bot_token = "env:BOT", app_token = "env:APP" }
+CONFIG = f"""
+slack = {{ bot_token = "env:BOT", app_token = "env:APP" }}
 database.url = "env:DATABASE_URL"
-clusters.pve-prod.nodes = [{ name = "pve01", host = "127.0.0.1" }]
+audit = {{ key = "file:audit.key", file = "checkpoints.jsonl" }}
+people.me.logins = ["{getpass.getuser()}"]
+clusters.pve-prod.nodes = [{{ name = "pve01", host = "127.0.0.1" }}]
 """
 
 
-def blocks(title: str) -> list[str]:
-    """What a shell is told in that part of the page."""
-    _, _, part = PAGE.read_text(encoding="utf-8").partition(f"\n## {title}\n")
-    return re.findall(r"^```sh\n(.*?)^```", part.partition("\n## ")[0], re.MULTILINE | re.DOTALL)
-
-
-def tell(block: str) -> None:
-    """As a shell would; our own command in this process, where it starts at once."""
-    for line in block.splitlines():
+def run(script: str, code: int = 0) -> None:
+    """Run the bot's commands in this process and the others in a shell. There is no service to stop or start."""
+    for line in script.replace("sudo ", "").splitlines():
         if line.startswith("pve-cluster-bot "):
-            with pytest.raises(SystemExit, match=r"^0$"):
+            with pytest.raises(SystemExit, match=rf"^{code}$"):
                 main(shlex.split(line)[1:])
-        else:
+        elif not line.startswith("systemctl "):
             subprocess.run(["sh", "-c", line], check=True)
 
 
-def test_what_was_backed_up_can_be_put_back(url: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The folder and the environment are the real part here."""
-    server, is_file = urlsplit(url), url.startswith("sqlite")
+def test_documented_restore_records_the_loss(
+    url: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    server, suffix = urlsplit(url), "" if url.startswith("sqlite") else " PostgreSQL"
     login = {"PGHOST": server.hostname or "", "PGPORT": str(server.port), "PGUSER": server.username or ""}
-    for name, value in {**login, "DATABASE_URL": url, "BOT": "xoxb-1", "APP": "xapp-1"}.items():
+    for name, value in {**login, "DATABASE_URL": url, "BOT": "xoxb-1", "APP": "xapp-1", "LC_ALL": "C.UTF-8"}.items():
         monkeypatch.setenv(name, value)
+    monkeypatch.delenv("SUDO_UID", raising=False)
     monkeypatch.chdir(tmp_path)
     Path("config.toml").write_text(CONFIG)
-    here, name = ("pve-cluster-bot.db", "bot.db") if is_file else ("pve_cluster_bot", server.path[1:])
-    backup, (file, dump, verify) = blocks("Backup")[0 if is_file else 1], blocks("Restore")
-    tell(backup.replace(here, name))
-    tell(f"echo broken > {name}" if is_file else f"dropdb {name}")
-    tell((file if is_file else dump).replace(here, name))
-    tell(verify)
+    Path("audit.key").write_text(KEY)
+
+    run(commands("docs/backup.md", f"Back up{suffix}").replace("pve_cluster_bot", server.path[1:]))
+    run("pve-cluster-bot do nonsense", code=1)
+    run(commands("docs/backup.md", f"Restore{suffix}").replace("pve_cluster_bot", server.path[1:]))
+
+    assert "lost in a restore from backup" in capsys.readouterr().err

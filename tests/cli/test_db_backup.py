@@ -1,0 +1,354 @@
+"""`db backup` and `db restore`, and the ways in which a lost audit log is noticed."""
+
+from __future__ import annotations
+
+import errno
+import getpass
+import os
+import shlex
+import shutil
+import sqlite3
+import subprocess
+import sys
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+from threading import Event as Flag
+from threading import Thread
+
+import pytest
+from sqlalchemy import Engine
+
+from bot import store
+from bot.approvals.request import State, Trigger
+from bot.core.events import Event, EventType
+from bot.services.clock import now_us
+from bot.store.admin.log_files import read_summary
+from tests.cli.shell import NODES, SLACK, TOKENS, Shell, ShellResult
+from tests.cli.test_audit_export import AUDIT, KEY
+from tests.cli.test_audit_verify import PEOPLE
+from tests.store.ledger.test_chain import without_guards
+from tests.store.sample_requests import apply_triggers, store_request
+
+pytestmark = pytest.mark.integration
+as_root = pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+SERVICE = (64001, 64002)
+
+
+@dataclass(frozen=True)
+class Bot:
+    shell: Shell
+    capsys: pytest.CaptureFixture[str]
+
+    @property
+    def database(self) -> Path:
+        return self.shell.folder / "pve-cluster-bot.db"
+
+    def __call__(self, line: str) -> ShellResult:
+        words = shlex.split(line)
+        length = 2 if words[0] in {"db", "audit"} else 1
+        return self.shell.here(self.capsys, " ".join(words[:length]), *words[length:])
+
+    def findings(self) -> dict[str, dict[str, str]]:
+        return {one["code"]: one for one in self("check --ssh --json").json["findings"]}
+
+    def files(self) -> dict[str, bytes | None]:
+        paths = (path for path in self.shell.folder.iterdir() if path.suffix != ".lock")
+        return {path.name: path.read_bytes() if path.is_file() else None for path in paths}
+
+    def refuses(self, line: str, why: str) -> None:
+        before, ran = self.files(), self(f"{line} --json")
+        assert (ran.code, ran.json["ok"]) == (1, False)
+        assert why in ran.json["message"]
+        assert self.files() == before
+
+    @contextmanager
+    def engine(self, path: Path | None = None) -> Iterator[Engine]:
+        engine = store.open_engine(f"sqlite:///{path or self.database}")
+        yield engine
+        engine.dispose()
+
+    def record(self, path: Path | None = None) -> None:
+        """Add an event that no checkpoint covers, as a bot does just before it is killed."""
+        with self.engine(path) as engine:
+            store.SqlLedger(engine, now_us).record(Event(EventType.BOT_STARTED, "bot"))
+
+
+@pytest.fixture
+def bot(
+    tmp_path: Path, sqlite_at_head: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> Bot:
+    for name, value in {**TOKENS, "LC_ALL": "C.UTF-8"}.items():
+        monkeypatch.setenv(name, value)
+    monkeypatch.delenv("SUDO_UID", raising=False)
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "audit.key").write_text(KEY)
+    made = Bot(Shell(tmp_path).configure(SLACK, NODES, AUDIT, PEOPLE), capsys)
+    shutil.copy(sqlite_at_head, made.database)
+    return made
+
+
+@pytest.fixture
+def saved(bot: Bot) -> Bot:
+    """A bot with three events, the key's event, a checkpoint, and all of that in backup.db."""
+    bot("do nonsense")
+    assert bot("db backup --to backup.db --json").json["events"] == 4
+    return bot
+
+
+def other_log(path: str) -> None:
+    store.upgrade(f"sqlite:///{path}", now_us)
+
+
+def test_backup_is_consistent_while_events_are_written(bot: Bot) -> None:
+    stop = Flag()
+    with bot.engine() as engine:
+
+        def write() -> None:
+            while not stop.wait(0.002):
+                store.SqlLedger(engine, now_us).record(Event(EventType.BOT_STARTED, "bot"))
+
+        store.SqlLedger(engine, now_us).record(Event(EventType.BOT_STARTED, "bot"))  # only in the WAL
+        Path("out").mkdir()
+        writer = Thread(target=write)
+        writer.start()
+        made = [bot("db backup --to out --json").json for _ in range(2)]
+        stop.set()
+        writer.join()
+    assert 2 <= made[0]["events"] < made[1]["events"]
+    assert {str(path.absolute()) for path in Path("out").iterdir()} == {one["to"] for one in made}
+    assert {path.stat().st_mode & 0o777 for path in Path("out").iterdir()} == {0o600}
+
+
+@pytest.mark.parametrize(
+    ("to", "why"),
+    [
+        ("backup.db", "already exists"),
+        ("pve-cluster-bot.db", "already exists"),
+        ("pve-cluster-bot.db-wal", "Choose a file name"),
+        ("''", "Choose a file name"),
+        ("absent/", "No such file or directory"),
+        ("absent/x.db", "No such file or directory"),
+    ],
+)
+def test_backup_refuses_bad_target(saved: Bot, to: str, why: str) -> None:
+    saved.refuses(f"db backup --to {to}", why)
+
+
+def test_backup_refuses_missing_or_empty_database(bot: Bot) -> None:
+    bot.database.unlink()
+    bot.refuses("db backup --to x.db", "No such file")
+    bot.database.touch()
+    bot.refuses("db backup --to x.db", "is empty")
+
+
+def test_postgresql_is_pointed_to_its_own_tools(bot: Bot) -> None:
+    bot.shell.configure(SLACK, NODES, '[database]\nurl = "postgresql://bot@127.0.0.1:9/bot"')
+    bot.refuses("db backup --to x.db", "pg_dump")
+    bot.refuses("db restore x.db", "pg_restore")
+
+
+def test_restore_without_loss_needs_no_recovery(saved: Bot) -> None:
+    done = saved("db restore backup.db --json").json
+    assert (done["dropped_events"], done["needs_recovery"]) == (0, False)
+    assert saved("audit verify").code == 0
+    assert not {"check.other-audit-log", "check.database-restored", "check.audit-file-unset"} & saved.findings().keys()
+
+
+def test_restore_notices_unsigned_events_and_its_commands_recover(saved: Bot) -> None:
+    saved.record()
+    before = Path("backup.db").read_bytes()
+    done = saved("db restore backup.db --json").json
+    assert (done["dropped_events"], done["needs_recovery"]) == (1, True)
+    assert read_summary(Path(done["kept"])).events == 5
+    assert Path("backup.db").read_bytes() == before
+    assert saved.findings()["check.database-restored"]["level"] == "bad"
+    *commands, start = (line.removeprefix("pve-cluster-bot ") for line in done["next_commands"])
+    assert [saved(line).code for line in commands] == [0, 0]
+    assert start.startswith("serve")
+    assert "check.database-restored" not in saved.findings()
+
+
+def test_restore_without_an_owner_says_how_to_become_one(saved: Bot) -> None:
+    saved.shell.configure(SLACK, NODES, AUDIT)
+    saved.record()
+    first = saved("db restore backup.db --json").json["next_commands"][0]
+    assert first.startswith(f"pve-cluster-bot init --shell-user {getpass.getuser()}=")
+
+
+def test_replaced_database_can_be_restored_after_a_recovery(saved: Bot) -> None:
+    for _ in range(3):
+        saved("do nonsense")
+    kept = saved("db restore backup.db --json").json["kept"]
+    assert [saved(line).code for line in ("audit recover", f"db restore {kept}", "audit recover")] == [0, 0, 0]
+    assert saved("audit verify").code == 0
+    assert read_summary(saved.database).events > 10
+
+
+def test_cp_restore_is_noticed(saved: Bot) -> None:
+    saved("do nonsense")
+    shutil.copy("backup.db", saved.database)
+    verified = saved("audit verify")
+    assert (verified.code, "audit recover" in verified.stderr) == (1, True)
+
+
+@pytest.mark.parametrize("audit", [AUDIT, ""])
+@pytest.mark.parametrize(("is_stale", "state"), [(True, State.SUPERSEDED), (False, State.APPROVED)])
+def test_approved_request_survives_only_a_restore_without_loss(
+    bot: Bot, audit: str, state: State, *, is_stale: bool
+) -> None:
+    bot.shell.configure(SLACK, NODES, audit)
+    with bot.engine() as engine:
+        store_request(engine, "r1")
+        apply_triggers(store.SqlRequestRepository(engine, now_us), "r1", Trigger.APPROVE)
+        assert bot("db backup --to backup.db").code == 0
+        if is_stale:
+            apply_triggers(store.SqlRequestRepository(engine, now_us), "r1", Trigger.CLAIM)
+    assert bot("db restore backup.db --json").json["closed_requests"] == ["r1"] * is_stale
+    with bot.engine() as engine:
+        assert store.SqlRequestRepository(engine, now_us).get("r1").state is state
+
+
+def test_restore_refuses_unusable_backups(saved: Bot) -> None:
+    whole = Path("backup.db").read_bytes()
+    for name, content in {"empty": b"", "text": b"text" * 999, "cut": whole[: len(whole) // 2]}.items():
+        Path(name).write_bytes(content)
+    with closing(sqlite3.connect("app.db")) as connection:
+        connection.execute("CREATE TABLE t (x)")
+    for name, statement in {
+        "altered": "UPDATE audit_event SET actor = 'x' WHERE seq = 2",
+        "newer": "UPDATE alembic_version SET version_num = '9999'",
+    }.items():
+        with saved.engine(Path(shutil.copy("backup.db", name))) as engine:
+            without_guards(engine, statement)
+    other_log("foreign")
+    for name, why in {
+        "absent": "No such file",
+        ".": "not a database of this bot",
+        "empty": "is empty",
+        "text": "damaged",
+        "cut": "damaged",
+        "app.db": "not a database of this bot",
+        "altered": "fails verification",
+        "newer": "newer version",
+        "foreign": "another installation",
+        "pve-cluster-bot.db": "database itself",
+    }.items():
+        saved.refuses(f"db restore {name}", why)
+
+
+def test_restore_refuses_events_forged_after_the_last_checkpoint(saved: Bot) -> None:
+    saved("do nonsense")
+    for _ in range(3):
+        saved.record(Path("backup.db"))
+    saved.refuses("db restore backup.db", "may have been altered")
+
+
+def test_other_log_is_restored_on_request(saved: Bot) -> None:
+    other_log("foreign")
+    checkpoints = Path("checkpoints.jsonl").read_bytes()
+    done = saved("db restore foreign --other-log --json").json
+    assert Path(done["kept_checkpoints"]).read_bytes() == checkpoints
+    assert (done["needs_recovery"], saved("audit verify").code) == (False, 0)
+
+
+def test_restore_refuses_while_the_bot_runs(saved: Bot) -> None:
+    with store.ProcessLock.of_file(saved.database).held():
+        saved.refuses("db restore backup.db", "systemctl stop pve-cluster-bot")
+
+
+def test_restore_refuses_while_another_command_has_the_database_open(saved: Bot) -> None:
+    script = "import sqlite3; c = sqlite3.connect('pve-cluster-bot.db'); c.execute('PRAGMA schema_version'); input('x')"
+    with subprocess.Popen([sys.executable, "-c", script], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as reader:
+        reader.stdout.read(1)
+        saved.refuses("db restore backup.db", "fuser")
+        reader.communicate(b"\n")
+
+
+@pytest.mark.parametrize("content", [b"", b"garbage" * 999, None])
+def test_damaged_database_is_kept_with_its_wal(saved: Bot, content: bytes | None) -> None:
+    with saved.engine() as engine:
+        store.SqlLedger(engine, now_us).record(Event(EventType.BOT_STARTED, "bot"))
+        wal = Path(f"{saved.database}-wal").read_bytes()
+    whole = saved.database.read_bytes()
+    content = whole[:8192] + b"\xff" * (len(whole) - 8192) if content is None else content
+    saved.database.write_bytes(content)
+    Path(f"{saved.database}-wal").write_bytes(wal)
+    kept = saved("db restore backup.db --json").json["kept"]
+    assert (Path(kept).read_bytes(), Path(f"{kept}-wal").read_bytes()) == (content, wal)
+    assert saved("audit verify").code == 0
+
+
+@pytest.mark.parametrize("then", ["nothing", "db upgrade", "checkpoints lost"])
+def test_lost_database_is_restored(saved: Bot, then: str) -> None:
+    saved.database.unlink()
+    if then == "db upgrade":
+        said = saved(then).stderr
+        assert all(words in said for words in ("new, empty audit log", "backup.db holds", "checkpoints.jsonl"))
+    elif then == "checkpoints lost":
+        Path("checkpoints.jsonl").unlink()
+    assert saved("db restore backup.db --json").json["dropped_events"] is None
+    assert saved("audit verify").code == 0
+
+
+def test_older_schema_is_backed_up_as_it_is_and_restored_upgraded(bot: Bot) -> None:
+    from alembic import command
+
+    from bot.store.admin import revisions
+
+    bot.database.unlink()
+    with bot.engine() as engine, store.db.engine.write_tx(engine) as connection:
+        command.upgrade(revisions._config(connection), "head-1")
+        store.admin.migrate._record_upgrade(connection, None, now_us())
+    assert bot("db backup --to old.db").code == 0
+    assert isinstance(store.inspect_schema("sqlite:///old.db"), store.OutdatedSchema)
+    assert bot("db restore old.db --json").json["upgraded"]
+    assert bot("audit verify").code == 0
+
+
+@pytest.mark.parametrize("error", [KeyboardInterrupt(), OSError(errno.ENOSPC, "No space left on device")])
+def test_failure_while_swapping_changes_nothing(saved: Bot, monkeypatch: pytest.MonkeyPatch, error: Exception) -> None:
+    rename = Path.rename
+
+    def fail(path: Path, to: Path) -> Path:
+        if path.name == "copy.db":
+            raise error
+        return rename(path, to)
+
+    monkeypatch.setattr(Path, "rename", fail)
+    saved.refuses("db restore backup.db", "No space" if isinstance(error, OSError) else "Interrupted")
+
+
+def test_new_database_names_logs_in_both_directories(bot: Bot) -> None:
+    Path("state").mkdir()
+    other_log("state/earlier")
+    bot.shell.configure(SLACK, NODES, '[database]\nurl = "sqlite:///state/bot.db"')
+    assert "check.other-audit-log" in bot.findings()
+    said = bot("db upgrade").stderr
+    assert all(words in said for words in ("Created the database", "pve-cluster-bot.db holds", "state/earlier holds"))
+    assert "Created" not in bot("db upgrade").stderr
+    assert {"check.other-audit-log", "check.audit-file-unset"} <= bot.findings().keys()
+
+
+@as_root
+def test_root_leaves_every_file_to_the_service(bot: Bot) -> None:
+    bot.database.unlink()
+    os.chown(bot.shell.folder, *SERVICE)
+    for line in ("db upgrade", "do nonsense", "db backup --to backup.db", "do nonsense", "db restore backup.db"):
+        bot(line)
+    with bot.engine() as engine:
+        store.last_event_us(engine)
+        owners = {path.name: (path.stat().st_uid, path.stat().st_gid) for path in Path().iterdir()}
+    assert {"pve-cluster-bot.db-wal", "pve-cluster-bot.db.lock", "checkpoints.jsonl"} < owners.keys()
+    assert {name for name, owner in owners.items() if owner != SERVICE} == {"config.toml", "audit.key"}
+    assert "check.file-owned-by-root" not in bot.findings()
+
+
+@as_root
+def test_database_copied_by_root_is_reported_and_repaired(saved: Bot) -> None:
+    for path in (saved.shell.folder, "checkpoints.jsonl"):
+        os.chown(path, *SERVICE)
+    assert "chown 64001:64002" in saved.findings()["check.file-owned-by-root"]["fix"]
+    assert saved("db restore backup.db").code == 0
+    assert saved.database.stat().st_uid == SERVICE[0]
