@@ -163,10 +163,14 @@ def test_a_hand_written_config_changes_only_by_options(finish, path, capsys):
 @pytest.mark.parametrize(
     "text",
     [
-        'slack.bot_token = "env:A"\nslack.app_token = "env:B"\npeople.bob.logins = ["b"]\n'
-        f'clusters.pve-prod.channels = ["C0OPS"]\nclusters.pve-prod.nodes = [{NODE}]\ngroups.operators.people = []\n',
-        'slack = { bot_token = "env:A", app_token = "env:B" }\npeople = { bob = { logins = ["b"] } }\n'
-        f'groups = {{ operators = {{}} }}\n[clusters]\npve-prod = {{ channels = ["C0OPS"], nodes = [{NODE}] }}',
+        (
+            'slack.bot_token = "env:A"\nslack.app_token = "env:B"\npeople.bob.logins = ["b"]\n'
+            f'clusters.pve-prod.channels = ["C0OPS"]\nclusters.pve-prod.nodes = [{NODE}]\ngroups.operators.people = []\n'
+        ),
+        (
+            'slack = { bot_token = "env:A", app_token = "env:B" }\npeople = { bob = { logins = ["b"] } }\n'
+            f'groups = {{ operators = {{}} }}\n[clusters]\npve-prod = {{ channels = ["C0OPS"], nodes = [{NODE}] }}'
+        ),
         f'{NODES}channels = ["C0OPS"]\n[people.bob]\n{SLACK}[clusters.pve-prod.ssh]\n[groups.operators]\n{SECOND}',
     ],
     ids=["dotted", "inline", "scattered"],
