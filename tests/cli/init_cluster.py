@@ -41,11 +41,11 @@ class Cluster:
         (self.folder / "pve/priv/known_hosts").write_text(f"pve03 {self.sshd.public('rsa')}\n")
         self.set_members()
 
-    def set_members(self, *, quorate=1, standalone=False, **other_nodes):
+    def set_members(self, *, quorate=1, standalone=False, me="pve01", **other_nodes):
         nodes = {name: {"id": int(name[-1]), "online": 1, "ip": ip} for name, ip in ADDRESSES.items()} | other_nodes
         cluster = {"cluster": {"name": "pve-prod", "version": 14, "quorate": quorate}, "nodelist": nodes}
         number = [read.argv for read in NEEDED].index(Members.ARGV)
-        (self.folder / f"{number}.out").write_text(json.dumps({"nodename": "pve01"} | ({} if standalone else cluster)))
+        (self.folder / f"{number}.out").write_text(json.dumps({"nodename": me} | ({} if standalone else cluster)))
 
     def ssh_config(self, known_hosts):
         return (

@@ -20,7 +20,7 @@ from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
 from bot.services.clock import system_time_us
 
-SURVEY = ("sh", "-c", f'echo "$SSH_CONNECTION"; cat {AUTHORIZED_KEYS}')
+SURVEY = ("sh", "-c", f'echo "$SSH_CONNECTION"; grep -s . {AUTHORIZED_KEYS}')
 
 
 @dataclass(frozen=True)

@@ -90,6 +90,7 @@ class _Visit:
     destination: Destination
     ssh: AdminSsh
     key: HostKey
+    replaced: frozenset[str]  # the fingerprints that the administrator agreed to replace
     found: Discovery
 
 
@@ -139,13 +140,14 @@ class _Enrollment:
         opened = AdminSsh.open(destination.name, destination.ssh_arguments, self.stage.local_user)
         ssh = self.connections.enter_context(opened)
         listed = inventory.find_at(inventory.configured_hosts(config), ssh.host, ssh.port)
-        key = check.confirm(ssh, known_hosts.trusted_keys(listed.login) if listed else self._unlisted(ssh, config))
+        trusted = known_hosts.trusted_keys(listed.login) if listed else self._unlisted(ssh, config)
+        key = check.confirm(ssh, trusted)
         if self.stage.is_qdevice or (listed and listed.is_qdevice):
             found = enrollment.discover_external(ssh, key)
         else:
             found = self._with_endpoints(enrollment.discover(ssh, key))
             _print_nodes(found)
-        return _Visit(destination, ssh, key, found)
+        return _Visit(destination, ssh, key, frozenset(() if trusted.accepts(key) else trusted.fingerprints), found)
 
     def _unlisted(self, ssh: AdminSsh, config: Config | None) -> TrustedHostKeys:
         """Return the keys that known_hosts has for an address that is not in the config."""
@@ -188,7 +190,8 @@ class _Enrollment:
     def _save(self, visit: _Visit) -> None:
         path = self.stage.path
         config = config_file.load_existing(path)
-        changes = HostChanges(path, config, self._cluster(visit, config), visit.found, visit.key, self.stage.endpoints)
+        cluster = self._cluster(visit, config)
+        changes = HostChanges(path, config, cluster, visit.found, visit.key, visit.replaced, self.stage.endpoints)
         changes.plan(self.check.confirm_replacement)
         if config and changes.cluster not in config.clusters:
             _announce_cluster(changes)
@@ -197,18 +200,21 @@ class _Enrollment:
         if config:  # a change that cannot be recorded is not made
             self._prepare_database(config)
         sources = self._sources(visit, changes)
-        login = changes.logins[changes.entry]
-        confirmed = replace(login, fingerprints=frozenset({visit.key.fingerprint}))
+        confirmed = replace(changes.logins[changes.entry], fingerprints=frozenset({visit.key.fingerprint}))
         if line := self.installer.install(visit.ssh, visit.found, confirmed, sources):
             changes.note(changes.entry, "bot key installed", authorized_key=line)
         try:
             changes.save()
+        except BaseException:
+            changes.note(changes.entry, "saving was interrupted")
+            raise
         finally:
             if changes.log and path.exists():
                 self._prepare_database(changes.after)
                 record_setup_change(path, cluster=changes.cluster, hosts=changes.log)
         self.clusters.setdefault(changes.cluster, set()).update(sources if visit.found.is_node else ())
-        if problem := bot_key.login_problem(changes.entry, login):
+        (saved,) = (one for one in inventory.configured_hosts(base.load_config(path)) if (one.cluster, one.name) == (cluster, changes.entry))
+        if problem := bot_key.login_problem(changes.entry, saved.login):
             raise UserError(BOT_LOGIN_FAILED.format(node=changes.entry, why=problem, path=path))
 
     def _prepare_database(self, config: Config) -> None:

@@ -16,7 +16,7 @@ import typer
 from bot.app.factories import base
 from bot.cli.check import run_checks
 from bot.cli.do import do
-from bot.cli.init.prompts import Prompts, tell
+from bot.cli.init.prompts import Prompts, tell, warn
 from bot.cli.init.settings_options import (
     BreakGlassOption,
     LanguageOption,
@@ -156,8 +156,7 @@ def init(
         clusters = stage.enroll(destinations) if hosts else [stage.configured_cluster()]
         _set_slack_url(path, slack_url)
         for cluster in clusters if hosts else ():
-            with suppress(SystemExit):  # an unhealthy cluster does not stop the setup
-                do(path, ["status"], cluster)
+            _print_status(path, cluster)
         needs_slack = bool(channel or operator) or not (no_slack or _is_slack_left_alone(path, hosts, settings))
         is_connected = needs_slack and slack_stage.SlackStage(path, prompts, clusters[0], channel, operator or ()).run()
         for cluster in clusters:
@@ -171,6 +170,15 @@ def _parse_host(word: str, port: int | None, ssh_options: Mapping[str, object]) 
     address, own_port = _parse_endpoint(endpoint, "HOST")
     options = {"-p": own_port or port, **ssh_options}
     return user + at + address, [f"{flag}{value}" for flag, value in options.items() if value]
+
+
+def _print_status(path: Path, cluster: str) -> None:
+    """Neither an unhealthy cluster nor a secret that only the service can read stops the setup."""
+    try:
+        with suppress(SystemExit):
+            do(path, ["status"], cluster)
+    except UserError as error:
+        warn(NO_STATUS.format(why=error.text))
 
 
 def _set_slack_url(path: Path, url: str | None) -> None:
@@ -223,6 +231,7 @@ EXPECTED = Text("expected format: {form}")
 CONFLICT = Text("cannot be combined with --channel or --operator")
 NEEDS_HOST_KEY = Text("needs --host-key with the new fingerprint")
 NEEDS_HOST = Text("name at least one host, such as root@10.0.1.11")
+NO_STATUS = Text("Cannot show the status: {why}")
 ONE_HOST = Text("takes exactly one HOST")
 SLACK_SKIPPED = Text(
     "\nSkipped the Slack setup; run init again to finish it. Read-only commands already work:\n"

@@ -5,14 +5,15 @@ from __future__ import annotations
 import codecs
 import json
 import os
+import re
 import tomllib
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
 import tomlkit
-from tomlkit.items import AoT, InlineTable
+from tomlkit.items import AoT, Array, InlineTable
 
 from bot.app.factories import base
 from bot.cli.init import files, template
@@ -82,18 +83,25 @@ def add_node(document: tomlkit.TOMLDocument, cluster: str, node: DiscoveredNode)
         if len(clusters) == 1:  # commands without --cluster keep their meaning
             next(iter(clusters.values()))["default"] = True
         nodes = tomlkit.array(f"[\n  {render_node(node)},\n]")
-        _add_table(_table(document, "clusters"), cluster, {"channels": [], "nodes": nodes})
+        _add_table(document, ("clusters", cluster), {"channels": [], "nodes": nodes})
     elif isinstance(nodes := clusters[cluster]["nodes"], AoT):
         nodes.append(tomlkit.item(_host_values(node)))
     else:
+        nodes = clusters[cluster]["nodes"] = _with_final_comma(nodes)
         nodes.append(tomlkit.value(render_node(node)))
+
+
+def _with_final_comma(array: Array) -> Array:
+    """tomlkit does not add the comma when a comment follows the last item."""
+    start, last, end = array.as_string().partition(array[-1].as_string())
+    return tomlkit.array(f"{start}{last},{end}") if re.fullmatch(r"\s*(#.*\n\s*)+\]", end) else array
 
 
 def add_qdevice_host(document: tomlkit.TOMLDocument, cluster: str, host: DiscoveredNode) -> None:
     """Add the qnetd table, with a key of its own unless the cluster's login uses an agent."""
     table = _table(document, "clusters", cluster)
     has_agent = table.get("ssh", {}).get("agent", document.get("ssh", {}).get("agent"))
-    _add_table(table, "qnetd", _host_values(host) | ({} if has_agent else {"key": QDEVICE_KEY}))
+    _add_table(document, ("clusters", cluster, "qnetd"), _host_values(host) | ({} if has_agent else {"key": QDEVICE_KEY}))
 
 
 def update_host(document: tomlkit.TOMLDocument, cluster: str, node: str | None, values: Mapping[str, object]) -> None:
@@ -116,10 +124,18 @@ def _table(document: tomlkit.TOMLDocument, *keys: str) -> Any:
     return found
 
 
-def _add_table(parent: Any, name: str, values: Mapping[str, object]) -> None:
-    table = tomlkit.inline_table() if isinstance(parent, InlineTable) else tomlkit.table()
+def _add_table(document: tomlkit.TOMLDocument, keys: Sequence[str], values: Mapping[str, object]) -> None:
+    """Add a table at the end of the file, or inside its parent if that is an inline table."""
+    parent = _table(document, *keys[:-1])
+    is_inline = isinstance(parent, InlineTable)
+    table = tomlkit.inline_table() if is_inline else tomlkit.table()
     table.update(values)
-    parent[name] = table
+    if is_inline:
+        parent[keys[-1]] = table
+        return
+    for key in reversed(keys[1:]):
+        table = tomlkit.table(is_super_table=True).add(key, table)
+    document.append(keys[0], table)
 
 
 def fill_list(path: Path, table: str, key: str, comments: Mapping[str, str]) -> None:

@@ -30,7 +30,9 @@ class HostChanges:
         before: Its content, if it exists.
         found: What the host reports.
         key: Its confirmed host key.
+        replaced: The fingerprints that the administrator has already agreed to replace with it.
         moved: The nodes whose address `--node` sets.
+        after: Its content with the changes, except for new pinned fingerprints.
         entry: The host's name in the config.
         log: The changes by host name, for the audit log.
     """
@@ -40,6 +42,7 @@ class HostChanges:
     cluster: str
     found: Discovery
     key: HostKey
+    replaced: frozenset[str]
     moved: Collection[str]
     entry: NodeName = field(init=False)
     after: Config = field(init=False)
@@ -61,8 +64,7 @@ class HostChanges:
             edit(document)
         self.after = config_file.validate(self.path, document.as_string())
         logins = self.logins
-        if not known_hosts.trusted_keys(logins[self.entry]).fingerprints and not logins[self.entry].fingerprints:
-            self._trust(self.entry, self.found.entry_node.keys)
+        self._plan_entry_keys(logins[self.entry], confirm_replacement)
         for node in others:
             if node.name in logins:
                 self._plan_member_keys(node, logins[node.name])
@@ -103,31 +105,40 @@ class HostChanges:
         if old is None:
             self._add(node)
             return
-        trusted = known_hosts.trusted_keys(old.login).fingerprints
-        is_in_place = old.is_at(node.host, node.port)
-        # A reinstalled node may still publish its old key, so at its own address only the confirmed key counts.
-        offered = {self.key} if is_in_place else node.keys
-        is_trusted = any(key.fingerprint in trusted for key in offered)
         if old.is_qdevice:
             self.entry = old.name
         elif old.name != node.name:
             self._set(old.name, RENAMED.format(old=old.name, node=node.name), name=str(node.name))
             self.note(node.name, "renamed", previous_name=str(old.name))
-        if not is_in_place and not is_trusted:
-            was, now = (host_pattern(one.host, one.port) for one in (old.login, node))
+        is_elsewhere = not old.is_at(node.host, node.port)
+        was, now = (host_pattern(one.host, one.port) for one in (old.login, node))
+        if is_elsewhere and not self._is_trusted(old.login):
             confirm_replacement(OTHER_HOST.format(node=old.name, old=was, new=now), self.key)
-        if (not is_in_place and not is_trusted) or node.name in self.moved:
+            self.replaced |= old.login.fingerprints
             self._move(self.entry, node, old.login)
-        if trusted and not is_trusted:
-            self._replace_keys(old, trusted)
+        elif node.name in self.moved:
+            self._move(self.entry, node, old.login)
+        elif is_elsewhere and not old.is_qdevice:
+            tell(ADDRESS_KEPT.format(node=node.name, old=was, new=node.host))
 
-    def _replace_keys(self, old: ConfiguredHost, trusted: Collection[str]) -> None:
-        self._keys[self.entry] = frozenset(key for key in self.found.entry_node.keys if key.fingerprint not in trusted)
-        if old.login.fingerprints:
-            self._set(self.entry, None, fingerprints=[self.key.fingerprint])
-        self._notices.append(KEY_REPLACED.format(node=self.entry))
-        self.note(self.entry, "host key replaced", fingerprint=self.key.fingerprint, previous=" ".join(trusted))
-        self._remind_of_api(self.entry)
+    def _is_trusted(self, login: Login) -> bool:
+        """A reinstalled node may still publish its old key, so a replaced key does not count."""
+        offered = {key.fingerprint for key in self.found.entry_node.keys} - self.replaced
+        return not offered.isdisjoint(known_hosts.trusted_keys(login).fingerprints)
+
+    def _plan_entry_keys(self, login: Login, confirm_replacement: Callable[[Text, HostKey], None]) -> None:
+        trusted, keys = known_hosts.trusted_keys(login).fingerprints, self.found.entry_node.keys
+        if not trusted:
+            self._trust(self.entry, keys)
+        elif not self._is_trusted(login):
+            if not self.replaced.issuperset(trusted):
+                confirm_replacement(known_hosts.KEY_CHANGED.format(host=login.host, old=", ".join(trusted)), self.key)
+            self._keys[self.entry] = frozenset(key for key in keys if key.fingerprint not in trusted)
+            if login.fingerprints:
+                self._set(self.entry, None, fingerprints=[self.key.fingerprint])
+            self._notices.append(KEY_REPLACED.format(node=self.entry))
+            self.note(self.entry, "host key replaced", fingerprint=self.key.fingerprint, previous=" ".join(trusted))
+            self._remind_of_api(self.entry)
 
     def _plan_member(self, node: DiscoveredNode, listed: list[ConfiguredHost]) -> None:
         if old := next((one for one in listed if one.name == node.name), None):
@@ -185,6 +196,7 @@ ADDED = Text("Added {node} to the cluster {cluster} in {path}")
 QDEVICE_ADDED = Text("Added {node} as the QDevice host of {cluster} in {path}")
 RENAMED = Text("Renamed {old} to {node} in the config")
 MOVED = Text("Changed the address of {node} to {address} in the config")
+ADDRESS_KEPT = Text("The bot keeps reaching {node} at {old}. If the node has moved, add --node {node}={new}.")
 KEY_REPLACED = Text("Replaced the host key of {node}")
 OTHER_HOST = Text(
     "The config lists {node} at {old}, with another host key. If you continue, the host at {new} takes its place. "

@@ -91,8 +91,10 @@ class Handshake:
             return unreachable_error(messages.USER_CERTIFICATE_INVALID, self.login, problem=problems[0])
         if self.login.agent and self.login.any_agent_key:
             keys = messages.FROM_AGENT.format(tried=tried, count=len(identities))
-            return unreachable_error(messages.LOGIN_REFUSED, self.login, key=keys)
-        return unreachable_error(messages.LOGIN_REFUSED, self.login)
+            return unreachable_error(messages.LOGIN_REFUSED, self.login, key=keys, hint="")
+        command = messages.init_command(self.login)
+        hint = messages.REINSTALL_KEY.format(command=command) if command else ""
+        return unreachable_error(messages.LOGIN_REFUSED, self.login, hint=hint)
 
 
 def open_connection(login: Login, connect: Connect) -> paramiko.Transport:

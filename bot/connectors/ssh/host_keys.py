@@ -12,10 +12,10 @@ from hashlib import sha256
 from bot.config.user_files import read_text
 from bot.connectors.ssh.certificates import UNSUPPORTED, UNTRUSTED, SshCertificate, key_type, matches_pattern, plain_key
 from bot.connectors.ssh.login import Login
-from bot.connectors.ssh.messages import KNOWN_HOSTS_UNREADABLE, unreachable_error
+from bot.connectors.ssh.messages import KNOWN_HOSTS_UNREADABLE, init_command, unreachable_error
 from bot.connectors.ssh.transport import CERTIFICATE_SUFFIX
 from bot.core.action import NodeUnreachableError
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import Text
 from bot.core.units import SECOND_US
 from bot.services.clock import system_time_us
 
@@ -153,10 +153,12 @@ def _host_key(blob: bytes) -> HostKey:
 
 
 def _trust_instruction(login: Login, offered: HostKey) -> Text:
+    if login.known_hosts and (command := init_command(login)):
+        return RUN_INIT.format(command=command)
     if login.known_hosts is None or login.fingerprints or login.jump:  # ssh-keyscan cannot use a jump host
-        return verbatim(f'fingerprints = ["{offered.fingerprint}"]')
+        return PIN.format(fingerprint=offered.fingerprint)
     scan = f"ssh-keyscan -t {_keyscan_type(offered.type)} -p {login.port} {login.host} >> {login.known_hosts}"
-    return verbatim(scan)
+    return SCAN.format(command=scan)
 
 
 def _keyscan_type(type_: str) -> str:
@@ -192,20 +194,23 @@ def _hash_matches(pattern: str, name: str) -> bool:
         return False
 
 
+RUN_INIT = Text("run on the bot's host: `{command}`")
+PIN = Text('pin that key in the config: `fingerprints = ["{fingerprint}"]`')
+SCAN = Text("remove any old key and accept the new one with: `{command}`")
 UNKNOWN = Text(
     "The host key of {host} port {port} is unknown, so nothing was sent. It offers {offered} ({type}). "
-    "Compare it on the node's console (`ssh-keygen -lf /etc/ssh/…pub`), then accept it with: `{accept}`",
+    "Compare it on the node's console (`ssh-keygen -lf /etc/ssh/…pub`), then {accept}",
     code="ssh.host-key-unknown",
 )
 CHANGED = Text(
     "The host key of {host} port {port} has changed, so nothing was sent. Expected {expected}, offered "
     "{offered} ({type}). This could be a man-in-the-middle attack. Check the key on the node's console. Only "
-    "if it matches, remove the old key and accept the new one with: `{accept}`",
+    "if it matches, {accept}",
     code="ssh.host-key-changed",
 )
 REVOKED = Text(
     "The host key {offered} ({type}) of {host} port {port} is marked @revoked in {known_hosts}, so nothing was sent. "
-    "Give the node a new host key, then accept that one, for example with: `{accept}`",
+    "Give the node a new host key, then {accept}",
     code="ssh.host-key-revoked",
 )
 AUTHORITY_REVOKED = Text(

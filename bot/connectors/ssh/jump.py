@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import socket
 from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 
 import paramiko
@@ -32,7 +33,7 @@ class Router:
         if jump is None:
             return self._connect
         if jump not in self._jump_hosts:
-            self._jump_hosts[jump] = PersistentConnection(jump, self.route(jump), self._now_us)
+            self._jump_hosts[jump] = PersistentConnection(replace(jump, is_jump_host=True), self.route(jump), self._now_us)
         return partial(_connect_through, jump, self._jump_hosts[jump])
 
     def close_if_idle(self) -> None:

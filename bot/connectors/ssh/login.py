@@ -26,3 +26,4 @@ class Login:
     agent: bool = False  # sign with ssh-agent; `key` then only selects one of its keys
     agent_socket: Path | None = None  # default: SSH_AUTH_SOCK
     any_agent_key: bool = False  # no key is configured: try those of the agent in turn
+    is_jump_host: bool = False

@@ -5,6 +5,7 @@ from __future__ import annotations
 import errno
 import socket
 
+from shlex import quote
 from bot.connectors.ssh.login import Login
 from bot.core.action import NodeUnreachableError
 from bot.core.i18n import Text, verbatim
@@ -21,6 +22,15 @@ def unreachable_error(text: Text, login: Login, **values: object) -> NodeUnreach
         "known_hosts": known_hosts,
     }
     return NodeUnreachableError(text.format(**(defaults | values)))
+
+
+def init_command(login: Login) -> str | None:
+    """Return the command that enrolls the host again, or None for a jump host, which is set up manually."""
+    if login.is_jump_host:
+        return None
+    host = f"[{login.host}]" if ":" in login.host and login.port != 22 else login.host
+    target = ("root@" if login.user == "root" else "") + host + ("" if login.port == 22 else f":{login.port}")
+    return f"pve-cluster-bot init {quote(target)}"
 
 
 def connect_error(error: OSError, login: Login) -> NodeUnreachableError:
@@ -57,9 +67,10 @@ NOT_SSH = Text(
 )
 LOGIN_REFUSED = Text(
     "{host} refuses the login of {user} with the key {key}: check {user}'s authorized_keys there. For root, that file "
-    "is only available while pmxcfs runs (systemctl status pve-cluster)",
+    "is only available while pmxcfs runs (systemctl status pve-cluster){hint}",
     code="ssh.login-refused",
 )
+REINSTALL_KEY = Text(". To install the key, run on the bot's host: `{command}`")
 LOGIN_TIMEOUT = Text(
     "Authentication of {user} on {host} timed out after {limit} s: check sshd and PAM on the node",
     code="ssh.login-timeout",

@@ -26,13 +26,14 @@ def test_an_unknown_host_key_is_refused_with_its_fingerprint_and_the_remedy(sshd
     (tmp_path / "known").write_text("")
     said = reason(answer_of(sshd, known_hosts=tmp_path / "known"))
     assert fingerprint(sshd.folder / "host_ed25519.pub") in said
-    assert f"ssh-keyscan -t ed25519 -p {sshd.port} 127.0.0.1 >> {tmp_path / 'known'}" in said
+    assert "`pve-cluster-bot init " in said
+    assert f"127.0.0.1:{sshd.port}`" in said
     assert (tmp_path / "known").read_text() == ""
 
 
-def test_the_remedy_for_an_unknown_host_key_works(sshd: Sshd, tmp_path: Path):
+def test_the_remedy_for_a_jump_hosts_unknown_key_works(sshd: Sshd, tmp_path: Path):
     (tmp_path / "known").write_text("")
-    said = reason(answer_of(sshd, known_hosts=tmp_path / "known"))
+    said = reason(answer_of(sshd, known_hosts=tmp_path / "known", is_jump_host=True))
     subprocess.run(["sh", "-c", said.split("with: `")[1].rstrip("`")], check=True, capture_output=True)
     assert not isinstance(answer_of(sshd, known_hosts=tmp_path / "known"), Exception)
 
