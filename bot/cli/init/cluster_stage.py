@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from bot.app.factories import base, signing
+from bot.cli.db import upgrade_and_report
 from bot.cli.init import bot_key, config_file, files, inventory, known_hosts
 from bot.cli.init.audit_trail import record_setup_change
 from bot.cli.init.host_changes import HostChanges
@@ -213,15 +214,18 @@ class _Enrollment:
                 self._prepare_database(changes.after)
                 record_setup_change(path, cluster=changes.cluster, hosts=changes.log)
         self.clusters.setdefault(changes.cluster, set()).update(sources if visit.found.is_node else ())
-        (saved,) = (one for one in inventory.configured_hosts(base.load_config(path)) if (one.cluster, one.name) == (cluster, changes.entry))
+        (saved,) = (
+            one
+            for one in inventory.configured_hosts(base.load_config(path))
+            if (one.cluster, one.name) == (cluster, changes.entry)
+        )
         if problem := bot_key.login_problem(changes.entry, saved.login):
             raise UserError(BOT_LOGIN_FAILED.format(node=changes.entry, why=problem, path=path))
 
     def _prepare_database(self, config: Config) -> None:
         if not self.is_database_ready:
-            base.upgrade(config)
+            upgrade_and_report(config, self.stage.path)
             self.is_database_ready = True
-            tell(DATABASE_READY)
 
     def _sources(self, visit: _Visit, changes: HostChanges) -> list[str]:
         seen, logins = set(), changes.logins
@@ -310,7 +314,6 @@ AUDIT_KEY_MISSING = Text(
     "{database} already exists, but its audit key {path} is missing. Restore the key, or use --config with "
     "another directory."
 )
-DATABASE_READY = Text("The database is ready\n")
 BOT_LOGIN_FAILED = Text(
     "The bot cannot log in to {node} with its own key. {why}\nFix the node's SSH settings or {path} "
     "(docs/ssh.md), then run init again."

@@ -92,7 +92,7 @@ def add_node(document: tomlkit.TOMLDocument, cluster: str, node: DiscoveredNode)
 
 
 def _with_final_comma(array: Array) -> Array:
-    """tomlkit does not add the comma when a comment follows the last item."""
+    """Tomlkit does not add the comma when a comment follows the last item."""
     start, last, end = array.as_string().partition(array[-1].as_string())
     return tomlkit.array(f"{start}{last},{end}") if re.fullmatch(r"\s*(#.*\n\s*)+\]", end) else array
 
@@ -101,7 +101,9 @@ def add_qdevice_host(document: tomlkit.TOMLDocument, cluster: str, host: Discove
     """Add the qnetd table, with a key of its own unless the cluster's login uses an agent."""
     table = _table(document, "clusters", cluster)
     has_agent = table.get("ssh", {}).get("agent", document.get("ssh", {}).get("agent"))
-    _add_table(document, ("clusters", cluster, "qnetd"), _host_values(host) | ({} if has_agent else {"key": QDEVICE_KEY}))
+    _add_table(
+        document, ("clusters", cluster, "qnetd"), _host_values(host) | ({} if has_agent else {"key": QDEVICE_KEY})
+    )
 
 
 def update_host(document: tomlkit.TOMLDocument, cluster: str, node: str | None, values: Mapping[str, object]) -> None:

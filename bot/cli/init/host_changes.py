@@ -122,7 +122,7 @@ class HostChanges:
             tell(ADDRESS_KEPT.format(node=node.name, old=was, new=node.host))
 
     def _is_trusted(self, login: Login) -> bool:
-        """A reinstalled node may still publish its old key, so a replaced key does not count."""
+        """Return whether the host has a trusted key. A replaced one does not count: it may still be published."""
         offered = {key.fingerprint for key in self.found.entry_node.keys} - self.replaced
         return not offered.isdisjoint(known_hosts.trusted_keys(login).fingerprints)
 

@@ -33,7 +33,9 @@ class Router:
         if jump is None:
             return self._connect
         if jump not in self._jump_hosts:
-            self._jump_hosts[jump] = PersistentConnection(replace(jump, is_jump_host=True), self.route(jump), self._now_us)
+            self._jump_hosts[jump] = PersistentConnection(
+                replace(jump, is_jump_host=True), self.route(jump), self._now_us
+            )
         return partial(_connect_through, jump, self._jump_hosts[jump])
 
     def close_if_idle(self) -> None:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import errno
 import socket
-
 from shlex import quote
+
 from bot.connectors.ssh.login import Login
 from bot.core.action import NodeUnreachableError
 from bot.core.i18n import Text, verbatim
