@@ -23,7 +23,11 @@ REBOOT_POLL_S = 0.1
 
 @dataclass(frozen=True)
 class SimulatedNodes:
-    """The running simulated hosts. Names are unique across `clusters`; `outside` holds the QDevice host."""
+    """The running simulated hosts. Node names are unique across `clusters`.
+
+    `outside` holds the QDevice host. Each cluster simulates that host for itself, so it has an endpoint per cluster;
+    they share a host key and a power switch.
+    """
 
     clusters: tuple[SimulatedCluster, ...]
     endpoints: Mapping[str, Endpoint]
@@ -40,18 +44,27 @@ class SimulatedNodes:
         client_key = parse_private_key(_load_or_create_key(folder / KEY))
         owners = {host: cluster for cluster in clusters for host in cluster.hosts}
         keys = {node: parse_private_key(text) for node, text in _host_keys(folder / HOST_KEYS, owners).items()}
+        served = {host: (cluster, host) for host, cluster in owners.items()}
+        if QNETD in owners:
+            served |= {_qnetd_name(cluster): (cluster, QNETD) for cluster in clusters if cluster is not owners[QNETD]}
         ports = _load_ports(folder / PORTS)
-        endpoints = {n: _endpoint(partial(c.run, n), keys[n], client_key, ports.get(n, 0)) for n, c in owners.items()}
+        endpoints = {
+            name: _endpoint(partial(cluster.run, host), keys[host], client_key, ports.get(name, 0))
+            for name, (cluster, host) in served.items()
+        }
         (folder / PORTS).write_text(json.dumps({node: endpoint.port for node, endpoint in endpoints.items()}))
-        (folder / KNOWN_HOSTS).write_text(known_hosts((endpoints[node], keys[node]) for node in owners))
+        (folder / KNOWN_HOSTS).write_text(known_hosts((endpoints[name], keys[served[name][1]]) for name in served))
         for cluster in clusters:
             cluster.bot_key, cluster.host_keys = (
                 public_key_line(client_key),
                 {node: public_key_line(keys[node]) for node in owners},
             )
-        for node, endpoint in endpoints.items():
-            endpoint.power(owners[node].situation.power_of(node))
-        outside = {host: endpoints.pop(host) for host in (QNETD,) if host in endpoints}
+        for name, (cluster, host) in served.items():
+            power = owners[host].situation.power_of(host)
+            if cluster is not owners[host]:
+                cluster.power(host, power)
+            endpoints[name].power(power)
+        outside = {name: endpoints.pop(name) for name, (_, host) in served.items() if host == QNETD}
         nodes = cls(clusters, endpoints, outside)
         threading.Thread(target=nodes._follow_reboots, name="reboots", daemon=True).start()
         return nodes
@@ -78,10 +91,16 @@ class SimulatedNodes:
         """Set a host's power state; "slow" means on, with SSH lag. Raise `ValueError` for an unknown host or state."""
         meant = Power.ON if power == SLOW else Power(power)
         with self._power_lock:
-            self._cluster_of(host).power(host, meant)
-            endpoint = self._sshd(host)
-            endpoint.power(meant)
-        endpoint.lag_s = LAG_S if power == SLOW else 0.0
+            owner = self._cluster_of(host)
+            for cluster in self.clusters if host == QNETD else (owner,):
+                cluster.power(host, meant)
+                endpoint = self.qnetd_endpoint(cluster) if host == QNETD else self.endpoints[host]
+                endpoint.power(meant)
+                endpoint.lag_s = LAG_S if power == SLOW else 0.0
+
+    def qnetd_endpoint(self, cluster: SimulatedCluster) -> Endpoint:
+        """Return the endpoint at which the QDevice host answers for `cluster`."""
+        return self.outside.get(_qnetd_name(cluster)) or self.outside[QNETD]
 
     def link(self, node: str, number: int, up: bool) -> None:  # noqa: FBT001 - as the local Slack calls it
         """Bring a node's link up or down. Raise `ValueError` if there is no such link."""
@@ -107,6 +126,10 @@ class SimulatedNodes:
         if found is None:
             raise ValueError(f"no host {host!r}")
         return found
+
+
+def _qnetd_name(cluster: SimulatedCluster) -> str:
+    return f"{QNETD}@{cluster.situation.layout.cluster}"
 
 
 def _endpoint(run: CommandRunner, host_key: paramiko.PKey, client_key: paramiko.PKey, port: int) -> Endpoint:

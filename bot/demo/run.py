@@ -6,7 +6,6 @@ import json
 import os
 import secrets
 import tempfile
-import tomllib
 import webbrowser
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
@@ -17,8 +16,8 @@ from bot.app.factories import base
 from bot.config.loader import load
 from bot.core.i18n import Text
 from bot.demo.bot_process import BotProcess
-from bot.demo.cluster.handlers.join import ROOT_PASSWORD
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new, pve_prod
+from bot.demo.config_file import render_config
 from bot.demo.nodes import SimulatedNodes
 from bot.demo.slack.control_api import NodeControls
 from bot.demo.slack.server import LocalSlack
@@ -51,13 +50,19 @@ class DemoEnvironment:
         _write(self.folder / "config.toml", self._config())
         for name in ("bot_token", "app_token", "signing_secret"):
             _write(self.folder / name, getattr(self.slack, name))
-        _write(self.folder / "root_password", ROOT_PASSWORD)
         if not (self.folder / "audit.key").exists():
             _write(self.folder / "audit.key", secrets.token_hex(32))
 
     def _config(self) -> str:
         policy = _policy(self.folder / "policy.toml")
-        return _config(self.wanted, self.slack, self.nodes) + _shell_person(self.wanted.login, policy) + policy
+        wanted = self.wanted
+        slack = {
+            "base_url": f"{self.slack.url}/api/",
+            "language": wanted.language,
+            "transport": "http" if wanted.http else "socket",
+            "signing_secret": "file:signing_secret",
+        }
+        return render_config(slack, self.nodes, wanted.login, policy)
 
     def connect(self, port: int) -> None:
         """Point the local Slack at the bot's HTTP `port`, and write all addresses to demo.json."""
@@ -121,56 +126,6 @@ def _folder(requested: Path | None) -> Iterator[Path]:
         yield requested.absolute()
 
 
-def _config(requested: DemoOptions, slack: LocalSlack, nodes: SimulatedNodes) -> str:
-    """Build config.toml. The tokens work only with the local Slack, but the configuration never holds secrets inline."""
-    return f"""# Overwritten each time the demo starts. Put your own settings in policy.toml, which is appended.
-[slack]
-transport = "{"http" if requested.http else "socket"}"
-bot_token = "file:bot_token"
-app_token = "file:app_token"
-signing_secret = "file:signing_secret"
-language = "{requested.language}"
-base_url = "{slack.url}/api/"
-
-[http]
-port = 0
-
-[database]
-url = "sqlite:///bot.db"
-
-[audit]
-key = "file:audit.key"
-
-{_cluster_tables(nodes)}"""
-
-
-def _cluster_tables(nodes: SimulatedNodes) -> str:
-    """Build a TOML table per cluster. The first cluster is the default."""
-    text = ""
-    for cluster, more in zip(nodes.clusters, CLUSTER_SETTINGS, strict=True):
-        layout = cluster.situation.layout
-        listed = "".join(
-            f'  {{ name = "{node}", host = "127.0.0.1", port = {nodes.endpoints[node].port} }},\n'
-            for node in layout.nodes
-        )
-        text += f'[clusters.{layout.cluster}]\n{more}root_password = "file:root_password"\nnodes = [\n{listed}]\n\n'
-        for host in cluster.hosts:
-            if host in nodes.outside:
-                place = f'host = "127.0.0.1"\nport = {nodes.outside[host].port}'
-                text += f'[clusters.{layout.cluster}.qnetd]\nname = "{host}"\n{place}\n\n'
-    return text
-
-
-def _shell_person(login: str, policy: str) -> str:
-    """Map the shell user to alice, so that `do` can request changes, unless policy.toml defines the people."""
-    try:
-        if not login or "people" in tomllib.loads(policy):
-            return ""
-    except tomllib.TOMLDecodeError:  # reported when the config is loaded
-        return ""
-    return f'[people.alice]\naccounts = ["T0LOCAL/U0ALICE"]\nlogins = [{json.dumps(login)}]\n'
-
-
 def _policy(path: Path) -> str:
     """Read the user's extra configuration, such as [[policy]], from a file that the demo never overwrites."""
     return f"\n{path.read_text()}" if path.exists() else ""
@@ -182,7 +137,6 @@ def _write(path: Path, text: str) -> None:
     path.write_text(text)
 
 
-CLUSTER_SETTINGS = ('channels = ["C0OPS"]\ndefault = true\n', 'channels = ["C0NEW"]\n')
 READY = Text(
     "The local Slack: {page}\n"
     "To try the CLI, in another terminal:\n"

@@ -1,0 +1,61 @@
+"""The demo's config.toml: the one that `init` writes, filled in for the simulators."""
+
+from __future__ import annotations
+
+import tomllib
+from collections.abc import Mapping
+from typing import Any
+
+import tomlkit
+
+from bot.cli.init import template
+from bot.demo.cluster.model.state import QNETD
+from bot.demo.cluster.simulated import SimulatedCluster
+from bot.demo.nodes import SimulatedNodes
+
+_HEADER = "# Overwritten each time the demo starts. Put your own settings in policy.toml, which is appended.\n"
+_HOST = "127.0.0.1"
+_CHANNELS = ("C0OPS", "C0NEW")
+_ALICE = "T0LOCAL/U0ALICE"
+_OPERATORS = (_ALICE, "T0LOCAL/U0BOB", "T0LOCAL/U0CAROL")
+
+
+def render_config(slack: Mapping[str, str], nodes: SimulatedNodes, login: str, policy: str) -> str:
+    """Return the file's text. The shell user `login` acts as alice, and `policy` is the user's own TOML."""
+    text = template.render(nodes.clusters[0].situation.layout.cluster, "")
+    config: Any = tomlkit.parse(text[text.index("[slack]") :])
+    config["slack"].update(slack)
+    config["database"]["url"] = "sqlite:///bot.db"
+    config["groups"]["operators"]["people"] = [*_OPERATORS]
+    config["clusters"] = {
+        cluster.situation.layout.cluster: _cluster_table(cluster, channel, nodes)
+        for cluster, channel in zip(nodes.clusters, _CHANNELS, strict=True)
+    }
+    config["http"] = {"port": 0}
+    own = _top_level_keys(policy)
+    if own & {"groups", "policy"}:
+        del config["groups"], config["policy"]
+    if login and "people" not in own:
+        config["people"] = {"alice": {"accounts": [_ALICE], "logins": [login]}}
+    return _HEADER + tomlkit.dumps(config) + policy
+
+
+def _cluster_table(cluster: SimulatedCluster, channel: str, nodes: SimulatedNodes) -> dict[str, object]:
+    listed = tomlkit.array().multiline(multiline=True)
+    for node in cluster.situation.layout.nodes:
+        entry = tomlkit.inline_table()
+        entry.update(name=node, host=_HOST, port=nodes.endpoints[node].port)
+        listed.append(entry)
+    return {
+        "channels": [channel],
+        **({"default": True} if cluster is nodes.clusters[0] else {}),
+        "nodes": listed,
+        "qnetd": {"name": QNETD, "host": _HOST, "port": nodes.qnetd_endpoint(cluster).port},
+    }
+
+
+def _top_level_keys(text: str) -> set[str]:
+    try:
+        return set(tomllib.loads(text))
+    except tomllib.TOMLDecodeError:  # reported when the config is loaded
+        return set()
