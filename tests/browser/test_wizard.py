@@ -7,6 +7,7 @@ from tests.browser.test_page import type_line
 from tests.demo.demo_process import Demo
 
 RUN_MS = 120_000
+SHOWN = {"1 of 3": "pve-cluster-bot init root@ADDRESS --name pve-new", "2 of 3": "10.20.1.11", "3 of 3": "over SSH"}
 
 
 def test_the_wizard_leads_to_a_healthy_cluster(spent_demo: Demo, windows: Windows) -> None:
@@ -16,6 +17,7 @@ def test_the_wizard_leads_to_a_healthy_cluster(spent_demo: Demo, windows: Window
     type_line(alice, "/pve-cluster wizard")
     for step, button in (("1 of 3", "Next"), ("2 of 3", "Next"), ("3 of 3", "Request approval")):
         expect(alice.locator("#modal")).to_contain_text(step)
+        expect(alice.locator("#modal")).to_contain_text(SHOWN[step])
         alice.locator("#modal").get_by_role("button", name=button).click()
     expect(alice.locator("#modal")).to_be_hidden()
     carol.get_by_role("button", name="Review and approve").last.click()

@@ -139,3 +139,18 @@ def test_a_whole_cluster_is_told_so_and_leads_no_further() -> None:
     )
     assert "The cluster is complete" in blocks_text(view["blocks"])
     assert "submit" not in view
+
+
+@pytest.mark.parametrize("count", [1, 3])
+def test_hosts_page_shows_how_to_enroll_more(count: int) -> None:
+    text = blocks_text(render_hosts(draft(count), "en")["blocks"])
+    assert text.count("pve-cluster-bot init root@ADDRESS --name pve-new") == 1
+    assert ("is enrolled" in text) == (count == 1)
+
+
+@pytest.mark.parametrize(
+    ("configured", "existing", "proposed"),
+    [("pve01", "pve-prod", "pve-prod"), ("pve01", "", "pve01"), ("pve-new", "pve-prod", "pve-new")],
+)
+def test_a_config_named_after_a_host_proposes_its_cluster(configured: str, existing: str, proposed: str) -> None:
+    assert Inventory({"pve01": existing, "pve02": ""}, ()).default_name(configured) == proposed

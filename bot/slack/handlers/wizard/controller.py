@@ -105,7 +105,7 @@ class Wizard:
         if report is None or answer.cluster is None or not report.data.get("networks"):
             return render_error_modal(report.headline if report else answer.refusal or FAILED, language)
         offer, saved = Inventory.of(report.data), self.load_draft(command.account, answer.cluster)
-        new = Draft(answer.cluster, command.channel or "", offer, name=answer.cluster)
+        new = Draft(answer.cluster, command.channel or "", offer, name=offer.default_name(answer.cluster))
         draft = replace(saved.with_inventory(offer), channel=new.channel) if saved else new
         self.save_draft(command.account, draft)
         return self.render_page(draft, command.account, language)

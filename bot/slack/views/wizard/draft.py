@@ -50,6 +50,11 @@ class Inventory:
         """Return the hosts that are standalone or already in the cluster `name`."""
         return tuple(host for host, cluster in self.hosts.items() if cluster in {"", name})
 
+    def default_name(self, configured: str) -> str:
+        """Return the name to propose. A config that `init` named after an empty host may since have got a cluster."""
+        existing = {*self.hosts.values()} - {""}
+        return existing.pop() if len(existing) == 1 and configured in {*self.hosts, *self.silent} else configured
+
     def shared_networks(self, hosts: tuple[str, ...]) -> tuple[Network, ...]:
         """Return the networks in which all `hosts` have an address, the best for corosync first."""
         return tuple(each for each in self.networks if all(host in each.addresses for host in hosts))
