@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bot.core.enrollment import init_command
 from bot.core.i18n import Text
 
 
@@ -10,7 +11,9 @@ def node_count(n: int) -> Text:
 
 
 CHECK_CONFIG = Text("Check the nodes in config.toml")
-CONFIGURE = Text("Add the node to config.toml, or select one node at a time with --node")
+CONFIGURE = Text("Select one node at a time with --node, or enroll all members. On the bot's host: {command}").format(
+    command=init_command()
+)
 FIX_CONNECTION = Text("Restore the bot's connection to the node first")
 ONE_BY_ONE = Text("Restore the bot's connection to the node, or select the others one at a time with --node")
 MANUAL_FIX = Text("On {node}: pvecm updatecerts --force; systemctl reload-or-restart pveproxy")
