@@ -14,7 +14,7 @@ from bot.cluster.changes.conf_refusals import (
 )
 from bot.cluster.changes.conf_reload import RELOAD_COMMAND, TIMEOUT_S, ReloadScript
 from bot.cluster.changes.conf_swap import IN_FORCE
-from bot.cluster.changes.conf_update import UNREADABLE, ConfUpdate
+from bot.cluster.changes.conf_update import ConfUpdate
 from bot.cluster.conf.files import config_version
 from bot.cluster.conf.lint.engine import lint
 from bot.cluster.conf.parser import parse, render, with_version_bumped
@@ -91,7 +91,7 @@ def check(_args: NoArgs, facts: Facts) -> list[Finding]:
         return [blocker(NO_CLUSTER)]
     issues = [*checks.lint_findings(lint(facts.text), LINT_ERROR, is_new=_is_new_version(update, facts))]
     if update.parse_error:
-        unreadable = blocker(LINT_ERROR.format(rule=UNREADABLE, what=update.parse_error), LINT)
+        unreadable = blocker(LINT_ERROR.format(what=update.parse_error), LINT)
         return issues if any(found.blocks for found in issues) else [*issues, unreadable]
     return [
         *update.check_cluster(),
@@ -181,7 +181,7 @@ def _build_report(outcome: UpdateOutcome, level: Severity, headline: Text) -> Re
     return Report(worst, headline, findings=found, tables=(node_table(outcome),), next=(SHOW,), data=outcome.data)
 
 
-LINT_ERROR = Text("Every node would load an invalid corosync.conf: {rule}, {what}", code="corosync.reload-conf-invalid")
+LINT_ERROR = Text("Every node would load an invalid corosync.conf: {what}", code="corosync.reload-conf-invalid")
 CONF_REJECTED = Text(
     "corosync on {node} rejects the current corosync.conf: {why}", code="corosync.reload-conf-rejected"
 )

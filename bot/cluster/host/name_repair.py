@@ -12,6 +12,7 @@ from bot.cluster.host.resolver import OwnName
 from bot.cluster.pve.guest_config import LocalGuests
 from bot.core.i18n import Text
 
+ADDRESS_PLACEHOLDER = "MANAGEMENT_IP"
 _LOCALHOST = frozenset({"127.0.0.1", "::1"})
 _SED = "sed -E -i.$(date +%s)"
 _MANAGEMENT_BRIDGE = "vmbr0"  # as the installer names it
@@ -35,9 +36,9 @@ def _management_address(candidates: Iterable[str], here: Addresses | None) -> st
     """Never guess between networks: a corosync link's address would move migration traffic there."""
     usable = [ip for ip in candidates if not ip_address(ip).is_loopback and (here is None or here.has(ip))]
     if usable or here is None:
-        return next(iter(usable), "MANAGEMENT_IP")
+        return next(iter(usable), ADDRESS_PLACEHOLDER)
     bridged = [ip for ip in here.reachable if (nic := here.interface_of(ip)) and nic.name == _MANAGEMENT_BRIDGE]
-    return next(iter(bridged or (here.reachable if len(here.reachable) == 1 else ())), "MANAGEMENT_IP")
+    return next(iter(bridged or (here.reachable if len(here.reachable) == 1 else ())), ADDRESS_PLACEHOLDER)
 
 
 def rename_command(old: str, new: str | None, own: OwnName | None) -> str:
