@@ -2014,7 +2014,7 @@ RENAMED: dict[str, str] = {
     "bot.cluster.joining.words:ITS_VERSION": "bot.cluster.changes.join.messages:FACT_VERSION",
     "bot.cluster.joining.words:ITS_WAY": "bot.cluster.changes.join.messages:FACT_REACHABILITY",
     "bot.cluster.joining.words:LEAVE_OUT": "bot.cluster.changes.join.messages:OMIT_FINGERPRINT",
-    "bot.cluster.joining.words:LIST_IT": "bot.cluster.changes.join.messages:CONFIGURE",
+    "bot.cluster.joining.words:LIST_IT": "bot.core.enrollment:ENROLL_MEMBER",
     "bot.cluster.joining.words:LOOK_THERE": "bot.cluster.changes.join.messages:CHECK_NODE",
     "bot.cluster.joining.words:ONE_FOR_EACH": "bot.cluster.changes.join.messages:FIX_INTERFACES",
     "bot.cluster.joining.words:SECOND_FACTORS": "bot.cluster.changes.join.messages:FACT_TFA",
@@ -3970,4 +3970,5 @@ RENAMED: dict[str, str] = {
     "bot.actions.remove.resources:MOVE_GUESTS": "bot.actions.remove.recovery:MOVE_UNCHECKED",
     "bot.actions.remove.resources:MOVE_SERVICES": "bot.actions.remove.recovery:WAIT",
     "bot.actions.evacuate.spread:BY_AFFINITY": "bot.cluster.operations.evacuate.obstacles:BY_RULE",
+    "bot.cluster.changes.join.messages:CONFIGURE": "bot.core.enrollment:ENROLL_MEMBER",
 }
