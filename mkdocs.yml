@@ -43,6 +43,7 @@ nav:
       - commands/maintenance.md
       - commands/ha.md
       - commands/certs.md
+      - commands/pmxcfs.md
       - commands/corosync.md
       - commands/links.md
       - commands/quorum.md
@@ -61,6 +62,7 @@ nav:
       - watch.md
   - Operate:
       - operating.md
+      - backup.md
       - monitoring.md
       - configuration.md
       - audit.md

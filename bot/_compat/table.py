@@ -1829,7 +1829,7 @@ RENAMED: dict[str, str] = {
     "bot.cluster.creating.texts:ASK_AGAIN": "bot.cluster.changes.create.checks:RETRY",
     "bot.cluster.creating.texts:CONSOLE": "bot.cluster.changes.create.checks:REPAIR_ACCESS",
     "bot.cluster.creating.texts:FOR_EVER": "bot.cluster.changes.create.checks:NAME_PERMANENT",
-    "bot.cluster.creating.texts:ITS_ADDRESS": "bot.cluster.changes.create.checks:ADDRESS_PLACEHOLDER",
+    "bot.cluster.creating.texts:ITS_ADDRESS": "bot.cluster.host.name_repair:ADDRESS_PLACEHOLDER",
     "bot.cluster.creating.texts:ITS_ADDRESSES": "bot.cluster.changes.create.checks:FACT_ADDRESSES",
     "bot.cluster.creating.texts:ITS_CLOCK": "bot.cluster.changes.create.checks:FACT_CLOCK",
     "bot.cluster.creating.texts:ITS_HOST_NAME": "bot.cluster.changes.create.checks:FACT_HOST_NAME",
@@ -3971,4 +3971,5 @@ RENAMED: dict[str, str] = {
     "bot.actions.remove.resources:MOVE_SERVICES": "bot.actions.remove.recovery:WAIT",
     "bot.actions.evacuate.spread:BY_AFFINITY": "bot.cluster.operations.evacuate.obstacles:BY_RULE",
     "bot.cluster.changes.join.messages:CONFIGURE": "bot.core.enrollment:ENROLL_MEMBER",
+    "bot.cluster.changes.create.checks:ADDRESS_PLACEHOLDER": "bot.cluster.host.name_repair:ADDRESS_PLACEHOLDER",
 }
