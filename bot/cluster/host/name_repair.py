@@ -3,19 +3,27 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from ipaddress import ip_address
+from typing import Protocol
 
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.identity import Identity
 from bot.cluster.host.resolver import OwnName
-from bot.cluster.pve.guest_config import LocalGuests
 from bot.core.i18n import Text
+from bot.core.names import NodeName
 
 ADDRESS_PLACEHOLDER = "MANAGEMENT_IP"
 _LOCALHOST = frozenset({"127.0.0.1", "::1"})
 _SED = "sed -E -i.$(date +%s)"
 _MANAGEMENT_BRIDGE = "vmbr0"  # as the installer names it
+
+
+class _Guests(Protocol):
+    """`LocalGuests`, which belongs to a higher layer."""
+
+    @property
+    def by_node(self) -> Mapping[NodeName, tuple[int, ...]]: ...
 
 
 def fix_hosts(node: str, own: OwnName | None, here: Addresses | None, known: Iterable[str] = ()) -> Text:
@@ -54,7 +62,7 @@ def rename_command(old: str, new: str | None, own: OwnName | None) -> str:
     return f"{choose} && {_SED} {options} /etc/hosts && echo $new >/etc/hostname && reboot"
 
 
-def fix_hostname(node: str, identity: Identity, guests: LocalGuests | None, own: OwnName | None) -> Text | None:
+def fix_hostname(node: str, identity: Identity, guests: _Guests | None, own: OwnName | None) -> Text | None:
     """Offer to give a host its configured name, unless that would orphan guests or break its cluster."""
     if identity.conf or guests is None or any(guests.by_node.values()) or not re.fullmatch(r"[\w-]+", identity.host):
         return None
