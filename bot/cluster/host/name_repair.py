@@ -11,7 +11,6 @@ from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.identity import Identity
 from bot.cluster.host.resolver import OwnName
 from bot.core.i18n import Text
-from bot.core.names import NodeName
 
 ADDRESS_PLACEHOLDER = "MANAGEMENT_IP"
 _LOCALHOST = frozenset({"127.0.0.1", "::1"})
@@ -23,7 +22,7 @@ class _Guests(Protocol):
     """`LocalGuests`, which belongs to a higher layer."""
 
     @property
-    def by_node(self) -> Mapping[NodeName, tuple[int, ...]]: ...
+    def by_node(self) -> Mapping[str, tuple[int, ...]]: ...
 
 
 def fix_hosts(node: str, own: OwnName | None, here: Addresses | None, known: Iterable[str] = ()) -> Text:
