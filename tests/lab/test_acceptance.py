@@ -49,6 +49,7 @@ def test_empty_hosts_become_a_cluster_and_the_audit_log_survives_a_reboot_and_a_
 
     run_wizard(CountingSite(host.site.folder))
     host.lab.wait_members(3)
+    assert "incident.began" not in {event["kind"] for event in events(host)}
 
     replace_node(host, story)
 
