@@ -118,7 +118,7 @@ def test_a_name_that_is_debians_loopback(bench: LabReader) -> None:
     with faults.name_resolves_to(bench.lab, "pve02", "127.0.1.1"):
         told = said(first(bench))
     assert "pve02 resolves its own name to 127.0.1.1" in told
-    assert "/etc/hosts on pve02" in told
+    assert "in /etc/hosts. On pve02" in told
 
 
 def expired(node: str) -> str:

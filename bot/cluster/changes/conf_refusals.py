@@ -25,7 +25,7 @@ MIXED_COROSYNC = Text(
     "The nodes run different versions of corosync ({versions}), so a reload is not supported",
     code="conf.edit-corosync-version-mismatch",
 )
-INVALID = Text("The new corosync.conf would be invalid: {rule}, {what}", code="conf.edit-invalid")
+INVALID = Text("The new corosync.conf would be invalid: {what}", code="conf.edit-invalid")
 REJECTED = Text("corosync on {node} rejects the new file: {why}", code="conf.edit-rejected")
 UNTESTED = Text("Cannot test the new corosync.conf on {node}: {why}", code="conf.edit-untested")
 NOTHING_CHANGES = Text("corosync.conf already has these settings", code="conf.edit-no-change")

@@ -49,8 +49,6 @@ from bot.core.action import NOT_QUERIED, Finding, Json, ParseError, PerNode, Sev
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
 
-UNREADABLE = "unreadable"
-
 
 @dataclass(frozen=True)
 class ConfUpdateFacts:
@@ -206,7 +204,7 @@ class ConfUpdate:
         if not self.old or not self.ring:
             return [blocker(NO_CLUSTER)]
         if self.parse_error:
-            return [blocker(INVALID.format(rule=UNREADABLE, what=self.parse_error)), *general_blockers(self.facts)]
+            return [blocker(INVALID.format(what=self.parse_error)), *general_blockers(self.facts)]
         if any(mask_secret_key(text) != text for text in (self.old, self.new)):
             return [blocker(HAS_KEY), *general_blockers(self.facts)]
         return [*self.check_cluster(), *self.check_loaded_versions(), *self._check_candidate(), *self.ha.findings()]
@@ -270,7 +268,7 @@ class ConfUpdate:
         known = {(issue.rule, issue.what.render("en")) for issue in lint(self.old)}
         for issue in (issue for issue in lint(self.new) if (issue.rule, issue.what.render("en")) not in known):
             if issue.level is Severity.BAD:
-                yield blocker(INVALID.format(rule=issue.rule, what=issue.what), issue.fix)
+                yield blocker(INVALID.format(what=issue.what), issue.fix)
             else:
                 yield Finding(issue.level, issue.what, issue.fix)
 
@@ -288,7 +286,7 @@ def failed_edit_blockers(facts: ConfUpdateFacts, why: UserError | ConfSyntaxErro
     if isinstance(why, UserError):
         return [blocker(why.text), *general_blockers(facts)]
     return [
-        blocker(INVALID.format(rule=UNREADABLE, what=LINE.format(line=why.line, why=why.why))),
+        blocker(INVALID.format(what=LINE.format(line=why.line, why=why.why))),
         *general_blockers(facts),
     ]
 

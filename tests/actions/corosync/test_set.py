@@ -148,7 +148,7 @@ def test_a_file_that_cannot_be_hides_nothing_of_the_cluster(args: ConfChangeArgs
 
 def test_a_file_whose_braces_do_not_match_is_refused_with_its_line() -> None:
     [found] = check(conf_change.ReplaceArgs(UNCLOSED, since=SINCE), NOW)
-    assert found.text.render("en").startswith("The new corosync.conf would be invalid: unreadable, line ")
+    assert found.text.render("en").startswith("The new corosync.conf would be invalid: line ")
     assert "totem" in found.text.render("fr")
 
 

@@ -233,7 +233,7 @@ def test_the_bots_own_key_is_not_let_in_without_its_restrictions(line: str) -> N
 @pytest.mark.parametrize(
     ("more", "advice"),
     [
-        ({}, "hostnamectl set-hostname NAME"),
+        ({}, "echo $new >/etc/hostname"),
         (
             {(NEW, helpers.GUESTS): "/etc/pve/nodes/pve04/lxc/7.conf\n"},
             "A host with guests or in a cluster cannot be renamed",
@@ -255,7 +255,7 @@ def test_only_an_empty_host_in_no_cluster_is_told_to_take_another_name(more: Ans
         if each.fix and "already has a node named pve04" in each.text.render("en")
     ]
     assert advice in fix
-    assert ("hostnamectl" in fix) == (more == {})
+    assert ("/etc/hostname" in fix) == (more == {})
 
 
 def of_members(conf: str) -> Answers:

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from bot.cluster.changes.create.facts import Args, Facts, link_addresses, planned_links
+from bot.cluster.host import name_repair
 from bot.cluster.host.leftovers import KEY
 from bot.cluster.links import preflight
 from bot.cluster.links.args import host_to_enroll, links_from_args
@@ -50,9 +51,10 @@ def _require_fact(node: NodeName, queried: PerNode[Any], what: Text) -> Iterator
 
 
 def _check_identity(node: NodeName, facts: Facts) -> Iterator[Finding]:
-    host = facts.identity.by_node[node].host
-    if host != node:
-        yield blocker(HOSTNAME_MISMATCH.format(node=node, host=host), CHECK_CONFIG)
+    identity = facts.identity.by_node[node]
+    if identity.host != node:
+        fix = name_repair.fix_hostname(node, identity, facts.guests.by_node.get(node), facts.own_name.by_node.get(node))
+        yield blocker(HOSTNAME_MISMATCH.format(node=node, host=identity.host), fix or CHECK_CONFIG)
 
 
 def _check_standalone(node: NodeName, facts: Facts) -> Iterator[Finding]:
@@ -84,7 +86,7 @@ def _check_leftovers(node: NodeName, facts: Facts) -> Iterator[Finding]:
 def _check_hostname(node: NodeName, facts: Facts) -> Iterator[Finding]:
     """Require a hostname that resolves to a local address. pvecm (Cluster.pm) and the certificates need it."""
     own, addresses = facts.own_name.by_node.get(node), facts.addresses.by_node.get(node)
-    fix = HOSTS.format(node=node, address=ADDRESS_PLACEHOLDER)
+    fix = name_repair.fix_hosts(node, own, addresses)
     if own is not None and not own.addresses:
         yield blocker(UNRESOLVED.format(node=node), fix)
     elif own is not None and (own.address is None or (addresses is not None and not addresses.has(own.address))):
@@ -207,8 +209,6 @@ MOVE_KEY = Text("On {node}, if no cluster needs it any more: mv {key} {key}.old"
 STOP_COROSYNC = Text("On {node}: systemctl stop corosync")
 START_PMXCFS = Text("On {node}: systemctl start pve-cluster, then try again")
 SEE_PMXCFS = Text("Check on {node}: journalctl -u pve-cluster; df /var/lib/pve-cluster")
-HOSTS = Text("In /etc/hosts on {node}, remove any 127.0.1.1 line and add: {address} {node}.example.com {node}")
-ADDRESS_PLACEHOLDER = Text("ADDRESS")
 BEGIN_WITH_0 = Text("Use --link0 for the first link")
 SET_CLOCK = Text(
     "Above {limit} s, tickets and new certificates can be rejected, so no node could join. On {node}: "

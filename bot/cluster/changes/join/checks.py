@@ -11,7 +11,8 @@ from bot.cluster.changes.join import messages
 from bot.cluster.changes.join.facts import Args, Facts
 from bot.cluster.changes.join.impact import describe_impact
 from bot.cluster.changes.join.messages import require_fact
-from bot.cluster.changes.join.state import DerivedLink, JoinState, routable_addresses, votes_after_join
+from bot.cluster.changes.join.state import DerivedLink, JoinState, votes_after_join
+from bot.cluster.host import name_repair
 from bot.cluster.host.leftovers import KEY
 from bot.cluster.host.reachability import PortState
 from bot.cluster.links import preflight
@@ -100,7 +101,9 @@ def _name_conflict_fix(joining: JoinState) -> Text:
     if facts.identity.by_node[new].cluster == joining.views.name:
         return messages.ALREADY_HAS_CONF
     is_free = facts.identity.by_node[new].conf is None and guests is not None and not any(guests.by_node.values())
-    return messages.OTHER_NAME if is_free else messages.REMOVE_OLD
+    if not is_free:
+        return messages.REMOVE_OLD
+    return messages.OTHER_NAME.format(command=name_repair.rename_command(new, None, facts.own_name.by_node.get(new)))
 
 
 def _check_interfaces(joining: JoinState) -> Iterator[Finding]:
@@ -203,7 +206,7 @@ def _check_hostname(joining: JoinState) -> Iterator[Finding]:
     if node not in facts.own_name.by_node or node not in facts.addresses.by_node:
         return
     found, here = facts.own_name.by_node[node].addresses, facts.addresses.by_node[node]
-    fix = messages.ETC_HOSTS.format(node=node, line=f"{next(iter(routable_addresses(here)), 'IP')} {node}")
+    fix = name_repair.fix_hosts(node, facts.own_name.by_node[node], here)
     if not found:
         yield blocker(messages.NAME_UNKNOWN.format(node=node), fix)
     for address in found:
@@ -423,7 +426,9 @@ def _check_identity(joining: JoinState, node: NodeName) -> list[Finding]:
     identity = joining.facts.identity.by_node.get(node)
     if identity is None or identity.host == node:
         return []
-    return [blocker(messages.HOSTNAME_MISMATCH.format(node=node, host=identity.host), messages.CHECK_CONFIG)]
+    guests, own = joining.facts.guests.by_node.get(node), joining.facts.own_name.by_node.get(node)
+    fix = name_repair.fix_hostname(node, identity, guests, own) or messages.CHECK_CONFIG
+    return [blocker(messages.HOSTNAME_MISMATCH.format(node=node, host=identity.host), fix)]
 
 
 def check(args: Args, facts: Facts) -> list[Finding]:

@@ -134,10 +134,7 @@ ALREADY_HAS_CONF = Text(
 )
 OTHER_NAME = Text(
     "To replace an old node of that name, run /pve-cluster remove {node} first. Otherwise rename the new "
-    "host: hostnamectl set-hostname NAME, and update /etc/hosts"
-)
-ETC_HOSTS = Text(
-    "In /etc/hosts on {node}, remove the hostname from all loopback lines (such as 127.0.1.1 or ::1) and add: {line}"
+    "host, there and in config.toml. This command renames and reboots it: `{command}`"
 )
 MOVE_GUESTS = Text(
     "A node must be empty to join: back up the guests elsewhere, remove them, and restore them afterwards"

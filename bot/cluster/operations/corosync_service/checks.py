@@ -69,7 +69,7 @@ def lint_findings(found: Iterable[LintIssue], refusal: Text, *, is_new: bool = F
     """
     for issue in (issue for issue in found if issue.level is Severity.BAD):
         if issue.prevents_start or is_new:
-            yield blocker(refusal.format(rule=issue.rule, what=issue.what), issue.fix)
+            yield blocker(refusal.format(what=issue.what), issue.fix)
         else:
             yield Finding(Severity.WARNING, issue.what, issue.fix)
 
@@ -160,7 +160,7 @@ CONF_REJECTED = Text(
     "corosync would not start on {node} with its current config: {why}", code="corosync.service-conf-rejected"
 )
 LINT_ERROR = Text(
-    "corosync would read an invalid corosync.conf at startup: {rule}, {what}", code="corosync.service-conf-invalid"
+    "corosync would read an invalid corosync.conf at startup: {what}", code="corosync.service-conf-invalid"
 )
 COPIES_DIFFER = Text(
     "The copies of corosync.conf differ, and each node starts with its own: {finding}",
