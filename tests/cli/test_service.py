@@ -268,12 +268,16 @@ def test_a_service_installed_by_hand_is_backed_up_once_and_restarted(home, syste
     assert "Nice=5" in (layout.config_dir() / "pve-cluster-bot.service.old").read_text()
 
 
-def test_a_second_config_is_refused_with_a_command_that_works(home, system):
+def test_a_second_config_is_refused_with_advice_that_works(home, system):
     install_by_hand(home)
     (home / "config.toml").write_text(CONFIG)
     with pytest.raises(UserError, match=f"service install --config {layout.config_file()}"):
         installer.install(None, system)
     installer.install(layout.config_file(), system)
+    installer.uninstall(system)
+    for folder in (layout.config_dir(), layout.state_dir()):
+        folder.rename(f"{folder}.old")
+    installer.install(None, system)
 
 
 def test_a_failed_backup_stops_the_upgrade_and_restarts_the_bot(home, system):

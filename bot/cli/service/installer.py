@@ -100,7 +100,8 @@ def _find_source(named: Path | None) -> Path:
         return installed
     base.load_config(path)
     if installed.exists():
-        raise UserError(TWO_CONFIGS.format(own=path, installed=installed, command=layout.sudo_command()))
+        folders = {"config": layout.config_dir(), "state": layout.state_dir()}
+        raise UserError(TWO_CONFIGS.format(own=path, installed=installed, command=layout.sudo_command(), **folders))
     return path.parent.resolve() / path.name
 
 
@@ -246,7 +247,9 @@ UNREADABLE = Text(
 NO_CONFIG = Text("There is no config.toml in this directory. Run `pve-cluster-bot init HOST` first, or pass --config.")
 TWO_CONFIGS = Text(
     "The service already has a config, {installed}, and {own} is a different one. Nothing was changed. To upgrade or "
-    "restart the service with its own config, run:\n  {command} service install --config {installed}"
+    "restart the service with its own config, run:\n  {command} service install --config {installed}\n"
+    "To use this setup instead, run `{command} service uninstall`, rename the directories {config} and {state}, "
+    "and run this command again."
 )
 RUNNING = Text("Another `service install` is running. Wait for it to finish.")
 CHECKPOINTS_CLOSED = Text(

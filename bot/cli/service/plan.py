@@ -175,8 +175,8 @@ def _add_file(plan: Plan, name: str, content: bytes) -> str:
 
 
 OTHER_DATABASE = Text(
-    "The service already has another database, {other}. Nothing was moved. To use it instead of {own}, set "
-    "database.url to it. Otherwise, move its files out of {folder}. Then run this command again."
+    "The service already has another database, {other}. Nothing was moved. To continue the audit log in {own}, "
+    "rename the directory {folder} and run this command again."
 )
 IN_THE_WAY = Text("{path} belongs to another audit log. Nothing was moved. Move it aside and run this command again.")
 NO_VARIABLES = Text(
