@@ -24,8 +24,9 @@ pytestmark = pytest.mark.integration
 
 def test_a_recorded_change_reloads_the_config_and_known_hosts(tmp_path, empty_url):
     with local_environment(tmp_path) as outside:
-        shell = Shell(tmp_path, outside.secrets | {"DATABASE": empty_url})
-        shell.configure(outside.slack_table(), '[database]\nurl = "env:DATABASE"', outside.tables)
+        shell = Shell(tmp_path, outside.secrets)
+        (tmp_path / "database").write_text(empty_url)
+        shell.configure(outside.slack_table(), '[database]\nurl = "file:database"', outside.tables)
         assert shell.run("db upgrade").code == 0
         known_hosts, log = tmp_path / "known_hosts", tmp_path / "serve.log"
         keys = known_hosts.read_text()

@@ -212,5 +212,6 @@ NOT_IN_THIS_SHELL = Text("{reference} is not available in this shell, so Slack w
 CLUSTER_CHANNEL = Text("Channel for approval requests on {cluster} (Enter to choose later):")
 CHANNEL_TAKEN = Text("{channel} belongs to {other}. Each cluster needs its own channel; choose another for {cluster}.")
 WITHOUT_CHANNEL = Text(
-    "{cluster} has no channel, so nobody can request a change on it. Run init again with --channel NAME."
+    "{cluster} has no channel, so nobody can request a change on it. Run init again with --name {cluster} "
+    "--channel NAME."
 )
