@@ -94,7 +94,8 @@ class KeyInstaller:
             missing = [source for source in sources if not all(key_restrictions.allows(x, source) for x in listed)]
             if not missing:
                 tell(ALREADY_INSTALLED)
-                return self._compare(paths[0], listed[0], public_key)
+                self._compare(paths[0], listed[0], public_key)
+                return None
             if not found.is_writable or not all(map(key_restrictions.is_generated, listed[0])):
                 line = key_restrictions.key_line(public_key, sources)
                 warn(OTHER_OPTIONS.format(path=paths[0], installed=listed[0][0], line=line))
