@@ -1,5 +1,9 @@
 """Logins by user ID, and requests from before a person was listed in [people]."""
 
+import os
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
 import pytest
 
 from bot.app.factories.base import ShellDirectory, audit_settings, build_processor
@@ -47,3 +51,17 @@ def test_earlier_requests_stay_the_persons_own(tmp_path):
             assert "Only the requester" in outside.types(f"requests cancel {request['id']}", "U0CAROL")
             outside.types(f"requests cancel {request['id']}")
             assert "cancelled" in outside.types("requests mine")
+
+
+@pytest.mark.integration
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+def test_a_user_id_without_a_name_or_a_home():
+    user = ("setpriv", f"--reuid={UNNAMED}", f"--regid={UNNAMED}", "--clear-groups", "env", "-u", "HOME")
+    with TemporaryDirectory() as folder:
+        shell = Shell(Path(folder), inside=user).configure(SLACK, NODES)
+        for path in (folder, shell.config):
+            os.chown(path, UNNAMED, UNNAMED)
+        if "Permission denied" in (created := shell.run("db upgrade")).stderr or "No module" in created.stderr:
+            pytest.skip("other users cannot read this checkout")
+        assert shell.run("init", "--shell-user", f"uid:{UNNAMED}=alice").code == 0
+        assert "Your requests: 0" in shell.run("do", "requests mine").stdout
