@@ -296,6 +296,7 @@ class AuditTable(Table):
     Attributes:
         key: The signing key, 32 bytes in base64 on one line. Without it nothing is signed.
         former_keys: The public keys of earlier signing keys.
+        sign_promptly: Sign new events into `file` within seconds, instead of at the next interval.
         owners: The group that may run `audit recover`.
     """
 
@@ -307,6 +308,7 @@ class AuditTable(Table):
     webhook: SecretRef | None = None
     owners: str | None = None
     reading: ReadingTable = ReadingTable()
+    sign_promptly: bool = False
 
 
 FeedFormat = Literal["jsonl", "ocsf", "cef"]

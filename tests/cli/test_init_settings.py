@@ -67,7 +67,9 @@ def recorded(path):
 
 def as_earlier_release(path):
     lines = path.read_text().splitlines(keepends=True)
-    path.write_text("".join(line for line in lines if not line.startswith((template.TOPICS, "file ="))))
+    path.write_text(
+        "".join(line for line in lines if not line.startswith((template.TOPICS, "file =", "sign_promptly")))
+    )
 
 
 def test_unattended_defaults_watch_around_the_clock_and_grant_nothing(finish, path):
@@ -131,6 +133,7 @@ def test_a_config_of_an_earlier_release_is_offered_the_new_settings(finish, path
     as_earlier_release(path)
     for config in (finish(answers=["en", "n", "", answer, answer]), finish()):
         assert bool(config.clusters["pve-prod"].watch) == bool(config.audit.file) == (not answer)
+        assert config.audit.sign_promptly == (not answer)
 
 
 def test_checkpoints_go_beside_the_database(finish, path, tmp_path):
@@ -188,6 +191,12 @@ def test_a_login_added_before_slack_gets_its_account_later(finish, path):
     options = SettingsOptions(shell_users=["al=alice"])
     SettingsStage(path, Prompts(is_unattended=True), "pve-prod", options, may_ask=False).run()
     assert finish(options).people["alice"].accounts == {f"{TEAM}/U0ALICE"}
+
+
+def test_a_login_may_stand_for_itself_and_be_linked_later(finish):
+    config = finish(SettingsOptions(shell_users=["root=root"]))
+    require_owner(config, Account("os", "root"))
+    assert finish(SettingsOptions(shell_users=["root=bob"])).people["root"].accounts == {f"{TEAM}/U0BOB"}
 
 
 def test_an_unknown_shell_user_is_refused(finish, path):

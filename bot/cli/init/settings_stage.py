@@ -123,7 +123,13 @@ class SettingsStage:
         """Make a login and a Slack account one person, who then cannot approve in Slack what they ask in a shell."""
         config = self._config
         owner = next((name for name, person in config.people.items() if login in person.logins), None)
-        name, account = self._find_person(config, typed, owner)
+        try:
+            name, account = self._find_person(config, typed, owner)
+        except UserError as error:
+            if typed != login:  # LOGIN=LOGIN may be a person who is not in Slack, such as root
+                raise
+            warn(error.text)
+            name, account = typed, None
         if owner not in {None, name}:
             warn(LOGIN_TAKEN.format(login=login, name=owner, path=self.path))
             return
@@ -152,7 +158,9 @@ class SettingsStage:
         for name, person in config.people.items():
             if any(account.endswith(member.id) for account in person.accounts):
                 return name, None
-        if typed in config.people and owner in {None, typed}:
+        if owner and not config.people[owner].accounts:
+            return owner, member.id
+        if typed in config.people:
             return typed, member.id
         is_free = member.username and member.username not in config.people
         return member.username if is_free else member.id.partition("/")[2], member.id
@@ -201,7 +209,12 @@ class SettingsStage:
             self._save("audit.file", {})
             return
         files.create(file, "")
-        self._save("audit.file", {("audit", "file"): CHECKPOINTS if file.parent == config.folder else str(file)})
+        values: dict[tuple[str, ...], Any] = {
+            ("audit", "file"): CHECKPOINTS if file.parent == config.folder else str(file)
+        }
+        if "sign_promptly" not in config.audit.model_fields_set:
+            values["audit", "sign_promptly"] = True
+        self._save("audit.file", values)
 
     def _offer(self, question: Text) -> bool:
         return self._ask(question, lambda answer: _parse_yes_or_no(answer, default=True)) is not False
@@ -289,6 +302,6 @@ GLASS_NEEDS_SLACK = Text(
 )
 WATCH_NEEDS_SLACK = Text("--watch needs a Slack channel. Run init again with the Slack tokens and --channel.")
 NO_ACCOUNT = Text(
-    "Without the Slack tokens, {name} is not linked to a Slack account and counts as a separate person. Repeat "
-    "--shell-user once Slack is set up."
+    "{name} is not linked to a Slack account and counts as a separate person. If they use Slack, repeat "
+    "--shell-user with their Slack name once the bot is connected."
 )

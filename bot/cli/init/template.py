@@ -24,6 +24,7 @@ url = "sqlite:///pve-cluster-bot.db"
 [audit]
 key = "file:audit.key"
 file = "checkpoints.jsonl"  # reveals a restored or truncated database
+sign_promptly = true
 
 # Operators, as WORKSPACE_ID/MEMBER_ID or a name in [people]. While this list is empty, nobody can request a change.
 [groups.operators]
