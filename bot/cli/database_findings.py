@@ -102,10 +102,12 @@ NO_FILE = Text(
     "audit.file is not set, so the bot cannot notice that its database was replaced by an older copy",
     code="check.audit-file-unset",
 )
-SET_FILE = Text('Create the empty file {path} as the bot\'s user, and set file = "{path}" in [audit]')
+SET_FILE = Text(
+    'Create the empty file {path} as the bot\'s user, and set file = "{path}" and sign_promptly = true in [audit]'
+)
 SET_KEY_AND_FILE = Text(
-    "Create a signing key (docs/audit-admin.md) and, as the bot's user, the empty file {path}. Set key and file in "
-    "[audit]."
+    "Create a signing key (docs/audit-admin.md) and, as the bot's user, the empty file {path}. Set key, file and "
+    "sign_promptly = true in [audit]."
 )
 ROOT_OWNED = Text(
     "{path} belongs to root, so a bot that runs as its directory's owner cannot write to it",

@@ -47,7 +47,9 @@ def stop_command(lock: Path) -> str | None:
     """Return the command that stops the lock's holder, or None if it is not a bot that this process can see."""
     with suppress(OSError, ValueError):
         process = Path("/proc", str(int(lock.read_text(encoding="ascii"))))
-        if b"serve" in (process / "cmdline").read_bytes().split(b"\0") and process.name != "1":
+        # A bot in a container writes a number that belongs to another process here.
+        is_holder = str(lock) in map(os.path.realpath, (process / "fd").iterdir())
+        if is_holder and b"db" not in (process / "cmdline").read_bytes().split(b"\0"):
             is_service = f"/{layout.NAME}.service" in (process / "cgroup").read_text(encoding="utf-8")
             return f"{_sudo()}systemctl stop {layout.NAME}" if is_service else f"{_sudo()}kill {process.name}"
     return None

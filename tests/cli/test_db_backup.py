@@ -22,17 +22,21 @@ from sqlalchemy import Engine
 
 from bot import store
 from bot.approvals.request import State, Trigger
+from bot.connectors.anchors import FileAnchor
 from bot.core.events import Event, EventType
 from bot.services.clock import now_us
 from bot.store.admin.log_files import read_summary
+from tests.cli.server import local_environment, serving, start_server
 from tests.cli.shell import NODES, SLACK, TOKENS, Shell, ShellResult
-from tests.cli.test_audit_export import AUDIT, KEY
+from tests.cli.test_audit_export import KEY
 from tests.cli.test_audit_verify import PEOPLE
+from tests.connectors.ssh.sshd import until
 from tests.store.ledger.test_chain import without_guards
 from tests.store.sample_requests import apply_triggers, store_request
 
 pytestmark = pytest.mark.integration
 as_root = pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+AUDIT = '[audit]\nkey = "file:audit.key"\nfile = "checkpoints.jsonl"\nsign_promptly = true\n'
 SERVICE = (64001, 64002)
 
 
@@ -191,6 +195,24 @@ def test_cp_restore_is_noticed(saved: Bot) -> None:
     shutil.copy("backup.db", saved.database)
     verified = saved("audit verify")
     assert (verified.code, "audit recover" in verified.stderr) == (1, True)
+
+
+def test_running_bot_anchors_its_events_and_is_named_by_restore(bot: Bot) -> None:
+    anchor = FileAnchor(Path("checkpoints.jsonl"))
+    with local_environment(bot.shell.folder) as outside:
+        shell = Shell(bot.shell.folder, outside.secrets).configure(outside.slack_table(), outside.tables, AUDIT, PEOPLE)
+        with start_server(shell) as server:
+            until(anchor.last, 30)
+            events = shell.run("db backup", "--to", "backup.db", "--json").json["events"]
+            assert f"kill {server.process.pid}" in shell.run("db restore", "backup.db").stderr
+            outside.types("status")
+            until(lambda: anchor.last().checkpoint.size > events, 30)
+        assert shell.run("db restore", "backup.db", "--json").json["needs_recovery"]  # the bot was killed
+        assert bot("audit recover").code == 0
+        with serving(shell):
+            assert "Changes are disabled" not in outside.types("remove pve04")
+    assert anchor.last().checkpoint.size == read_summary(bot.database).events
+    assert bot("audit verify").code == 0
 
 
 @pytest.mark.parametrize("audit", [AUDIT, ""])

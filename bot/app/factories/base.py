@@ -366,7 +366,7 @@ class LedgerSession:
                 yield cls(config, store.SqlLedger(engine, now_us))
             finally:
                 with suppress(UserError):
-                    if config.audit.file and store.last_event_us(engine) != before_us:
+                    if config.audit.sign_promptly and store.last_event_us(engine) != before_us:
                         anchor_new_events(config, engine)
         finally:
             engine.dispose()

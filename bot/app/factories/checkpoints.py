@@ -45,7 +45,7 @@ def build_checkpointer(
         file=signing.file_anchor(config),
         webhook=WebhookAnchor(resolve_token(table.webhook, config.folder)) if table.webhook else None,
         is_open=is_open or signing.build_restore_gate(config, engine).is_open,
-        has_unsigned_events=anchoring.has_unsigned_events,
+        has_unsigned_events=lambda: table.sign_promptly and anchoring.has_unsigned_events(),
     )
 
 

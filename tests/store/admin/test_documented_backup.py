@@ -14,10 +14,12 @@ from bot.cli import main
 from tests.cli.test_audit_export import KEY
 from tests.support.doc_commands import commands
 
+SQLITE = commands("docs/backup.md", "Back up"), commands("docs/backup.md", "Restore")
+POSTGRESQL = commands("docs/backup.md", "Back up PostgreSQL"), commands("docs/backup.md", "Restore PostgreSQL")
 CONFIG = f"""
 slack = {{ bot_token = "env:BOT", app_token = "env:APP" }}
 database.url = "env:DATABASE_URL"
-audit = {{ key = "file:audit.key", file = "checkpoints.jsonl" }}
+audit = {{ key = "file:audit.key", file = "checkpoints.jsonl", sign_promptly = true }}
 people.me.logins = ["{getpass.getuser()}"]
 clusters.pve-prod.nodes = [{{ name = "pve01", host = "127.0.0.1" }}]
 """
@@ -36,7 +38,8 @@ def run(script: str, code: int = 0) -> None:
 def test_documented_restore_records_the_loss(
     url: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    server, suffix = urlsplit(url), "" if url.startswith("sqlite") else " PostgreSQL"
+    server = urlsplit(url)
+    backup, restore = SQLITE if url.startswith("sqlite") else POSTGRESQL
     login = {"PGHOST": server.hostname or "", "PGPORT": str(server.port), "PGUSER": server.username or ""}
     for name, value in {**login, "DATABASE_URL": url, "BOT": "xoxb-1", "APP": "xapp-1", "LC_ALL": "C.UTF-8"}.items():
         monkeypatch.setenv(name, value)
@@ -45,8 +48,8 @@ def test_documented_restore_records_the_loss(
     Path("config.toml").write_text(CONFIG)
     Path("audit.key").write_text(KEY)
 
-    run(commands("docs/backup.md", f"Back up{suffix}").replace("pve_cluster_bot", server.path[1:]))
+    run(backup.replace("pve_cluster_bot", server.path[1:]))
     run("pve-cluster-bot do nonsense", code=1)
-    run(commands("docs/backup.md", f"Restore{suffix}").replace("pve_cluster_bot", server.path[1:]))
+    run(restore.replace("pve_cluster_bot", server.path[1:]))
 
     assert "lost in a restore from backup" in capsys.readouterr().err
