@@ -44,7 +44,7 @@ def backup(
         target = unused_name(target, f"{database.stem}-", now_us(), ".db")
     if not to or target.parent.resolve() / target.name in _reserved(conf, database):
         raise UserError(RESERVED.format(path=to))
-    with _interruptible():
+    with _interruptible(database):
         copy = copy_verified(database, target, store.TrustSources(signing.load_trust(conf).keyring))
     lines = [BACKED_UP.format(events=copy.log.events, path=target)]
     lines += [finding.text for finding in check_anchors(conf, config)]
@@ -67,7 +67,7 @@ def restore(
     database = _database_file(conf, USE_PG_RESTORE)
     had_anchors = bool(signing.load_trust(conf).anchors)
     try:
-        with _interruptible():
+        with _interruptible(database):
             done = restore_database(conf, database, file, str(shell_account()), other_log=other_log)
     except store.DatabaseInUseError:
         command = next_steps.stop_command(store.ProcessLock.of_file(database).path)
@@ -127,7 +127,7 @@ def _show(lines: list[Text], payload: dict[str, Json], *, as_json: bool) -> None
 
 
 @contextmanager
-def _interruptible() -> Iterator[None]:
+def _interruptible(database: Path) -> Iterator[None]:
     """Remove temporary files after SIGTERM or SIGHUP too, and say how to continue."""
     is_main = threading.current_thread() is threading.main_thread()
     numbers = [one for one in (signal.SIGTERM, signal.SIGHUP) if is_main and signal.getsignal(one) is signal.SIG_DFL]
@@ -138,7 +138,7 @@ def _interruptible() -> Iterator[None]:
     except KeyboardInterrupt:
         raise UserError(INTERRUPTED) from None
     except OSError as error:
-        raise UserError(FILE_ERROR.format(path=error.filename, why=error.strerror)) from None
+        raise UserError(FILE_ERROR.format(path=error.filename or database.parent, why=error.strerror)) from None
     finally:
         for number in numbers:
             signal.signal(number, signal.SIG_DFL)
