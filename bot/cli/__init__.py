@@ -5,6 +5,7 @@ Exit codes: 0 success, 1 refused or failed, 2 usage error, 3 outcome unknown.
 
 from __future__ import annotations
 
+import os
 import sys
 from typing import Annotated, NoReturn
 
@@ -84,6 +85,8 @@ def _global_options(
 
 def main(argv: list[str] | None = None) -> None:
     """Run one command and exit with its code. `argv` excludes the program name."""
+    if os.path.expanduser("~") == "~":  # noqa: PTH111 - Path raises for a user ID without a passwd entry
+        os.environ["HOME"] = "/"  # slack_sdk needs one on import
     log_to_stderr()
     words = sys.argv[1:] if argv is None else argv
     try:
