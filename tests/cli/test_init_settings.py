@@ -14,6 +14,7 @@ from bot.cli.init.settings_options import SettingsOptions
 from bot.cli.init.settings_stage import SettingsStage
 from bot.cli.init.slack_stage import SlackStage
 from bot.cli.permissions import require_owner
+from bot.connectors.anchors import FileAnchor
 from bot.core.events import EventType
 from bot.core.i18n import UserError
 from bot.core.identity import Account
@@ -77,7 +78,7 @@ def test_unattended_defaults_watch_around_the_clock_and_grant_nothing(finish, pa
     watch = config.clusters["pve-prod"].watch
     assert (watch.every_s, watch.hours) == (60, "")
     assert (config.break_glass, config.people, config.slack.language) == (None, {}, "en")
-    assert config.audit.file.read_text() == ""
+    assert FileAnchor(config.audit.file).last().checkpoint.size >= recorded(path)[-1].seq
 
 
 def test_options_set_everything_once(finish, path, slack):

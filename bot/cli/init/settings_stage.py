@@ -11,7 +11,6 @@ from typing import Any, TypeVar
 
 import tomlkit
 
-from bot import store
 from bot.app.factories import base
 from bot.cli.do import shell_account
 from bot.cli.init import config_file, files
@@ -24,7 +23,6 @@ from bot.config.loader import Config, ConfigError, database_url
 from bot.config.user_files import read_text
 from bot.core.i18n import Text, UserError
 from bot.core.identity import Account
-from bot.services.clock import now_us
 from bot.slack.api.client import sync_client
 from bot.slack.api.name_search import NameSearch
 from bot.store.db.engine import parse_url
@@ -192,11 +190,7 @@ class SettingsStage:
 
     def _choose_checkpoint_file(self, *, must_offer: bool) -> None:
         config = self._config
-        if config.audit.file:
-            if config.audit.file == config.folder / CHECKPOINTS and _is_unused(config, config.audit.file):
-                files.create(config.audit.file, "")
-            return
-        if not (config.audit.key and self._is_open("audit.file")):
+        if config.audit.file or not (config.audit.key and self._is_open("audit.file")):
             return
         # The database's directory is the only one that the bot is known to be able to write to.
         url = parse_url(database_url(config))
@@ -254,14 +248,6 @@ def _alert_channel(config: Config, cluster: str) -> str | None:
         if channel := (table.watch and table.watch.channel) or min(table.channels, default=None):
             return channel
     return None
-
-
-def _is_unused(config: Config, file: Path) -> bool:
-    """Return whether the file is missing only because nothing is signed yet. Any other loss must stay visible."""
-    if file.exists():
-        return False
-    with base.LedgerSession.open(config) as session:
-        return store.SqlCheckpoints(session.ledger.engine, now_us).last() is None
 
 
 def _parse_language(answer: str) -> str:
