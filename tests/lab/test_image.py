@@ -1,9 +1,14 @@
-"""The documented containers run under Podman on the bot's host, on the files of `init` and of the service."""
+"""The documented containers run under Podman, on the files of `init` and of the service on the bot's host."""
 
 import json
 import os
+import re
+import shlex
 import shutil
 import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
@@ -18,46 +23,86 @@ ROOT = Path(__file__).parents[2]
 TOOLS = ("buildah", "podman", "runc", "mmdebstrap")
 MISSING = [tool for tool in TOOLS if not shutil.which(tool, path=SYSTEM_PATH)]
 ALONE = ("unshare", "--mount", "--pid", "--fork", "--mount-proc", "--kill-child")
-# Podman would set higher limits than root may have in a virtual machine.
-DOCKER = """#!/bin/sh
-verb=$1; shift
-test "$verb" != run || set -- --cgroups disabled --ulimit nofile=1024:1024 --ulimit nproc=1024:1024 "$@"
-exec sudo env DISABLE_HC_SYSTEMD=true TMPDIR=/mnt podman --root /mnt/store --storage-driver overlay --runtime runc \\
-  --cgroup-manager cgroupfs --events-backend none "$verb" "$@"
-"""
-PREPARE = """mount -t tmpfs images /mnt
-rm -f /usr/local/bin/docker
-install /dev/stdin /usr/local/bin/docker
-docker load --quiet --input "$0"
-"""
-INSIDE = 'test ! -w /app && test ! -w /etc && test ! -w /usr && ! python -c "import pytest"'
+PRINT_DOCKER = 'docker() { echo "DOCKER ${*@Q}"; }\n'
+LIST_EVENTS = f"sudo {UNIT} audit list --json --limit 1000"
+LOCKED_DOWN = "test ! -w /app && test ! -w /etc && test ! -w /usr && ! python -c 'import pytest'"
+
+pytestmark = pytest.mark.skipif(bool(MISSING), reason=f"not installed: {', '.join(MISSING)}")
 
 
-@pytest.mark.skipif(bool(MISSING), reason=f"not installed: {', '.join(MISSING)}")
-def test_containers_and_the_service_continue_one_audit_log() -> None:
-    build, _, run = commands("docs/operating.md", "Container").partition("\n")
+@dataclass(frozen=True)
+class Engine:
+    """Podman cannot run inside a lab machine, so it runs beside the bot's host, with that host's network and disk."""
+
+    host: BotHost
+    process: subprocess.Popen[str]
+
+    def type(self, script: str) -> str:
+        """Type a script on the host, then run its `docker` commands as the host's shell expanded them."""
+        output, disk = self.host.run(PRINT_DOCKER + script), f"{self.host.lab.dir}/fs/{HOST}/root"
+        for line in re.findall(r"^DOCKER (.*)$", output, re.MULTILINE):
+            output += self.run(*shlex.split(line.replace("'-v' '/", f"'-v' '{disk}/")))
+        return output
+
+    def run(self, *words: str) -> str:
+        print(shlex.join(words), file=self.process.stdin, flush=True)
+        output = ""
+        while not re.fullmatch(r"(exit \d+\n)?", line := self.process.stdout.readline()):
+            output += line
+        assert line == "exit 0\n", f"{words}: {line}{output}"
+        return output
+
+    def remove_container(self) -> None:
+        self.run("stop", UNIT)
+        assert self.run("inspect", "--format={{.State.ExitCode}}", UNIT).strip() == "0"
+        self.run("rm", UNIT)
+
+
+@contextmanager
+def running_engine(host: BotHost, archive: Path) -> Iterator[Engine]:
+    argv = [
+        "nsenter",
+        f"--target={host.lab.hub()}",
+        "--mount",
+        "--pid",
+        *ALONE,
+        ROOT / "tests/lab/node/engine",
+        archive,
+    ]
+    with subprocess.Popen(argv, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
+        yield Engine(host, process)
+
+
+@pytest.fixture
+def archive(tmp_path: Path) -> Iterator[Path]:
+    build, path = commands("docs/operating.md", "Container").partition("\n")[0], tmp_path / "image.tar"
+    argv = [*ALONE, ROOT / "tests/lab/node/image", ROOT, path]
+    built = subprocess.run(argv, input=build, capture_output=True, text=True, check=False)
+    assert built.returncode == 0, built.stderr
+    yield path
+    path.unlink()
+
+
+def test_containers_and_the_service_continue_one_audit_log(archive: Path) -> None:
     with wheel_folder() as wheel, Lab(f"image-{os.getpid()}") as lab:
-        argv = [*ALONE, ROOT / "tests/lab/node/image", ROOT, wheel / "image.tar"]
-        built = subprocess.run(argv, input=build, capture_output=True, text=True, check=False)
-        assert built.returncode == 0, built.stderr
         lab.up(2, qnetd=True)
-        with bot_host(lab, wheel) as host:
-            lab.exec(HOST, "sh", "-ec", PREPARE, str(wheel / "image.tar"), input=DOCKER, check=True)
+        with bot_host(lab, wheel) as host, running_engine(host, archive) as engine:
             host.run(commands("docs/operating.md", "Install the package"))
             flags = "--language en --no-break-glass --shell-user alice=alice"
             host.run(f"{UNIT} init root@{lab.address('pve01')} {flags}")
             first = _events(host)[0]
 
-            assert "2 of 2 votes" in host.run(run)
+            assert "2 of 2 votes" in engine.type(commands("docs/operating.md", "Container").partition("\n")[2])
             _approve_a_change(host, 4000)
-            host.run(f"docker healthcheck run {UNIT}; docker exec {UNIT} sh -c '{INSIDE}'")
+            engine.run("exec", UNIT, "sh", "-c", LOCKED_DOWN)
+            engine.run("healthcheck", "run", UNIT)
             host.run(f"sudo {UNIT} service install", code=1)
-            _remove_container(host)
+            engine.remove_container()
 
-            host.run(commands("docs/operating.md", "systemd"))
-            assert "2 of 2 votes" in host.run(commands("docs/operating.md", "From systemd to a container"))
+            host.run(f"sudo {UNIT} service install")
+            assert "2 of 2 votes" in engine.type(commands("docs/operating.md", "From systemd to a container"))
             _approve_a_change(host, 5000)
-            _remove_container(host)
+            engine.remove_container()
 
             host.run(f"sudo {UNIT} audit verify")
             events = _events(host)
@@ -75,9 +120,5 @@ def _approve_a_change(host: BotHost, token_ms: int) -> None:
     assert f"token: {token_ms}" in host.lab.exec("pve02", "cat", "/etc/pve/corosync.conf").stdout
 
 
-def _remove_container(host: BotHost) -> None:
-    host.run(f'docker stop {UNIT}; test "$(docker inspect -f {{{{.State.ExitCode}}}} {UNIT})" = 0; docker rm {UNIT}')
-
-
 def _events(host: BotHost) -> list[dict]:
-    return json.loads(host.run(f"sudo {UNIT} audit list --json --limit 1000 2>/dev/null"))["events"]
+    return json.loads(host.lab.exec(HOST, "runuser", "-l", "alice", "-c", LIST_EVENTS, check=True).stdout)["events"]
