@@ -85,14 +85,14 @@ def archive(tmp_path: Path) -> Iterator[Path]:
 
 def test_containers_and_the_service_continue_one_audit_log(archive: Path) -> None:
     with wheel_folder() as wheel, Lab(f"image-{os.getpid()}") as lab:
-        lab.up(2, qnetd=True)
+        lab.up(3, qnetd=True)
         with bot_host(lab, wheel) as host, running_engine(host, archive) as engine:
             host.run(commands("docs/operating.md", "Install the package"))
             flags = "--language en --no-break-glass --shell-user alice=alice"
             host.run(f"{UNIT} init root@{lab.address('pve01')} {flags}")
             first = _events(host)[0]
 
-            assert "2 of 2 votes" in engine.type(commands("docs/operating.md", "Container").partition("\n")[2])
+            assert "3 of 3 votes" in engine.type(commands("docs/operating.md", "Container").partition("\n")[2])
             _approve_a_change(host, 4000)
             engine.run("exec", UNIT, "sh", "-c", LOCKED_DOWN)
             engine.run("healthcheck", "run", UNIT)
@@ -100,7 +100,7 @@ def test_containers_and_the_service_continue_one_audit_log(archive: Path) -> Non
             engine.remove_container()
 
             host.run(f"sudo {UNIT} service install")
-            assert "2 of 2 votes" in engine.type(commands("docs/operating.md", "From systemd to a container"))
+            assert "3 of 3 votes" in engine.type(commands("docs/operating.md", "From systemd to a container"))
             _approve_a_change(host, 5000)
             engine.remove_container()
 
@@ -113,9 +113,12 @@ def test_containers_and_the_service_continue_one_audit_log(archive: Path) -> Non
 
 def _approve_a_change(host: BotHost, token_ms: int) -> None:
     host.wait_for_bot()
-    assert "2 of 2 votes" in host.site.types("status")
+    assert "3 of 3 votes" in host.site.types("status")
     card = submit_request(host.site, f"corosync set totem.token={token_ms}")
-    card.approve("U0BOB", typed="lab")
+    if "approve" in card.buttons:
+        card.click("U0BOB", "approve")
+    else:
+        assert card.approve("U0BOB", typed="lab")["errors"] == {}
     card.becomes("done")
     assert f"token: {token_ms}" in host.lab.exec("pve02", "cat", "/etc/pve/corosync.conf").stdout
 
