@@ -74,7 +74,7 @@ def test_an_unreadable_list_is_not_an_empty_one():
 
 
 def test_other_files_are_ignored_and_garbage_is_rejected():
-    parsed = PmxcfsArchives.parse(CommandResult("pve01", 0, f"5 my notes\n7 {OLD}.tar.gz\n"))
+    parsed = PmxcfsArchives.parse(CommandResult("pve01", 0, f"5 my\nnotes/7 {OLD}.tar.gz/"))
     assert [archive.size_bytes for archive in parsed.archives] == [7]
     with pytest.raises(ParseError, match="line 1"):
         PmxcfsArchives.parse(CommandResult("pve01", 0, "garbage"))

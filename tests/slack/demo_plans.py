@@ -109,6 +109,7 @@ SCENARIOS = [
     ("prod", ON, "qdevice remove --server", "qdevice setup 10.0.1.100 --prepare"),
     ("prod", "evacuate pve03", "return pve03 --guests 300,301,302"),
     ("prod", "updates refresh"),
+    ("prod", "pmxcfs backup"),
     ("half-configured", "updates repair pve02"),
     ("ceph", ON, "ha add 200", "reboot pve02"),
     ("ceph", ON, "ha add 300", "update pve03 --shutdown 302"),

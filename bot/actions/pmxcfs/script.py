@@ -7,7 +7,7 @@ from bot.cluster.pve.pmxcfs_archives import DATABASE_ONLY, DIRECTORY, FILES_ONLY
 RESERVE_MIB = 128  # pmxcfs stops accepting writes once its disk is full
 DATABASE = "/var/lib/pve-cluster/config.db"
 NODE_FILES = ("etc/corosync", "etc/hostname", "etc/hosts", "etc/network/interfaces", "etc/network/interfaces.d")
-KEY_COMMANDS = ("VACUUM INTO 'config.db'", "cp -a /etc/pve/* etc/pve", 'tar -czf archive.tar.gz "$@"')
+KEY_COMMANDS = ("VACUUM INTO 'config.db'", "cp -a /etc/pve/* etc/pve", "tar -czf archive.tar.gz")
 
 # The script is shown on the request card, so its comments are kept here:
 # needed       the database's copy, the files and the archive exist at the same time

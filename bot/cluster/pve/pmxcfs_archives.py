@@ -10,7 +10,7 @@ from bot.core.action import CommandResult, ParseError
 
 DIRECTORY = "/var/backups/pmxcfs"
 FILES_ONLY, DATABASE_ONLY = ".files-only", ".database-only"
-_LINE = re.compile(r"(\d{1,18}) (.+)")
+_ENTRY = re.compile(r"(\d{1,18}) (.+)", re.DOTALL)
 _NAME = re.compile(rf"pmxcfs-[\w-]+-\d{{8}}T\d{{6}}Z(\{FILES_ONLY}|\{DATABASE_ONLY})?\.tar\.gz", re.ASCII)
 
 
@@ -36,7 +36,8 @@ class Archive:
 class PmxcfsArchives:
     """A node's archives, sorted by name. An archive gets its name only once it is verified."""
 
-    ARGV: ClassVar[tuple[str, ...]] = ("find", DIRECTORY, "-maxdepth", "1", "-type", "f", "-printf", r"%s %f\n")
+    # A slash ends each entry: no name contains one, and sudo does not match the backslash of a newline escape.
+    ARGV: ClassVar[tuple[str, ...]] = ("find", DIRECTORY, "-maxdepth", "1", "-type", "f", "-printf", "%s %f/")
 
     archives: tuple[Archive, ...] = ()
 
@@ -47,10 +48,10 @@ class PmxcfsArchives:
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
         found = []
-        for number, line in enumerate(output.stdout.splitlines(), 1):
-            row = _LINE.fullmatch(line)
+        for entry in filter(None, output.stdout.split("/")):
+            row = _ENTRY.fullmatch(entry)
             if row is None:
-                raise ParseError(f"line {number}: {line[:200]!r}")
+                raise ParseError(f"line 1: {entry[:200]!r}")
             if _NAME.fullmatch(row[2]):
                 found.append(Archive(row[2], int(row[1])))
         return cls(tuple(sorted(found, key=lambda archive: archive.name)))

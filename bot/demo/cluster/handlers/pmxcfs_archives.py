@@ -24,7 +24,7 @@ def _back_up(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutpu
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     if argv != PmxcfsArchives.ARGV:
         return None
-    listed = "".join(f"{SIZE_BYTES} {name}\n" for node, name in host.now.archives if node == host.node)
+    listed = "".join(f"{SIZE_BYTES} {name}/" for node, name in host.now.archives if node == host.node)
     return (
         ProcessOutput(listed) if listed else ProcessOutput("", f"find: ‘{DIRECTORY}’: No such file or directory\n", 1)
     )
