@@ -1,4 +1,4 @@
-"""The demo's config.toml: the one that `init` writes, filled in for the simulators."""
+"""The demo's config.toml: the one that `init` writes, filled in for the simulators and without its operators."""
 
 from __future__ import annotations
 
@@ -17,7 +17,6 @@ _HEADER = "# Overwritten each time the demo starts. Put your own settings in pol
 _HOST = "127.0.0.1"
 _CHANNELS = ("C0OPS", "C0NEW")
 _ALICE = "T0LOCAL/U0ALICE"
-_OPERATORS = (_ALICE, "T0LOCAL/U0BOB", "T0LOCAL/U0CAROL")
 
 
 def render_config(slack: Mapping[str, str], nodes: SimulatedNodes, login: str, policy: str) -> str:
@@ -26,16 +25,13 @@ def render_config(slack: Mapping[str, str], nodes: SimulatedNodes, login: str, p
     config: Any = tomlkit.parse(text[text.index("[slack]") :])
     config["slack"].update(slack)
     config["database"]["url"] = "sqlite:///bot.db"
-    config["groups"]["operators"]["people"] = [*_OPERATORS]
+    del config["groups"], config["policy"]  # the default policy applies, and policy.toml may define both
     config["clusters"] = {
         cluster.situation.layout.cluster: _cluster_table(cluster, channel, nodes)
         for cluster, channel in zip(nodes.clusters, _CHANNELS, strict=True)
     }
     config["http"] = {"port": 0}
-    own = _top_level_keys(policy)
-    if own & {"groups", "policy"}:
-        del config["groups"], config["policy"]
-    if login and "people" not in own:
+    if login and "people" not in _top_level_keys(policy):
         config["people"] = {"alice": {"accounts": [_ALICE], "logins": [login]}}
     return _HEADER + tomlkit.dumps(config) + policy
 

@@ -41,7 +41,8 @@ def await_status(demo: Demo, words: str) -> None:
 def test_config_is_the_one_of_init(demo: Demo) -> None:
     text = (demo.folder / "config.toml").read_text()
     config, written = tomllib.loads(text), tomllib.loads(template.render("pve-prod", ""))
-    assert all(config[table] == written[table] for table in ("ssh", "audit", "policy"))
+    assert all(config[table] == written[table] for table in ("ssh", "audit"))
+    assert config.keys().isdisjoint({"groups", "policy"})
     assert "root_password" not in text
 
 
