@@ -23,7 +23,7 @@ from pathlib import Path
 from bot.demo.slack.server import LocalSlack
 from tests.demo.demo_process import Site
 from tests.demo.request_cards import OPS, until
-from tests.lab.kernel import enter_network
+from tests.lab.kernel import enter_network, sh
 from tests.lab.lab import ENVIRONMENT, Lab
 from tests.lab.network import inside
 from tests.lab.topology import PREFIX, QNETD
@@ -54,7 +54,7 @@ case "$1 $2" in
 *) echo "the lab's pipx does not know: $*" >&2; exit 2 ;;
 esac
 mkdir -p "$(dirname "$venv")" "$bin"
-cp -r "$wheel/venv" "$venv"
+cp -a "$wheel/venv" "$venv"
 ln -sf "$venv/bin/{UNIT}" "$bin/"
 """
 
@@ -74,7 +74,7 @@ class BotHost:
             r"\[y/N\]": "y",
             r"Bot token": self.slack.bot_token,
             r"App-level token": self.slack.app_token,
-            r"Channel for": "ops",
+            r"Channel for approval requests:": "ops",
             r"Operators who": "alice, bob",
             r"Language of": "en",
             r"Slack name of": "alice",
@@ -157,6 +157,7 @@ def wheel_folder() -> Iterator[Path]:
             shutil.rmtree(dependencies, ignore_errors=True)  # on another filesystem
             shutil.copytree(packages, dependencies)
         install(folder / "venv", "/usr/bin/python3", str(dependencies))
+        sh("/usr/bin/python3", "-m", "compileall", "-q", str(folder / "venv/lib"))  # as pip does
         (folder / "pipx").write_text(_PIPX)
         (folder / "pipx").chmod(0o755)
         yield folder

@@ -6,12 +6,13 @@ import json
 import os
 import shlex
 from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from tests.demo.request_cards import until
+from tests.demo.request_cards import OPS, until
 from tests.lab import removal
 from tests.lab.bot_host import ADMIN, HOST, UNIT, BotHost, bot_host, wheel_folder
 from tests.lab.conftest import TOKEN_MS
@@ -21,8 +22,7 @@ from tests.lab.story import Story
 from tests.lab.wizard_driver import CountingSite, run_wizard
 from tests.support.doc_commands import commands
 
-MEMBERS = ("pve01", "pve02", "pve03")
-REINSTALLED, SPARE, OTHER_CLUSTER = "pve03", "pve04", "pve05"
+REINSTALLED, OTHER_CLUSTER = "pve03", "pve05"
 
 
 @pytest.fixture(scope="module")
@@ -103,8 +103,8 @@ def test_the_running_service_picks_up_more_hosts(host: BotHost) -> None:
     host.run(commands("docs/quick-start.md", "An empty host"))
     wait_for_reply(host, "nodes", "4 of 4 nodes responded")
     host.run(commands("docs/quick-start.md", "The QDevice's host"))
-    host.run(commands("docs/quick-start.md", "A second cluster"))
-    wait_for_reply(host, "nodes --cluster pve-test", OTHER_CLUSTER)
+    host.run(commands("docs/quick-start.md", "A second cluster"), {"Channel for": "pve-new"})
+    wait_for_reply(host, "nodes", OTHER_CLUSTER, channel="C0NEW")
 
     assert main_pid(host) == process
     host.run(f"sudo {UNIT} check")
@@ -140,8 +140,9 @@ def test_an_unattended_setup_keeps_its_audit_log_through_an_upgrade_and_a_reinst
     assert_one_log(host)
 
 
-def wait_for_reply(host: BotHost, line: str, words: str) -> None:
-    until(lambda: words in host.site.types(line) or None, lambda: host.site.types(line), 60)
+def wait_for_reply(host: BotHost, line: str, words: str, channel: str = OPS) -> None:
+    ask = partial(host.site.types, line, channel=channel)
+    until(lambda: words in ask() or None, ask, 60)
 
 
 def main_pid(host: BotHost) -> int:
