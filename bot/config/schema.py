@@ -240,7 +240,7 @@ class ClusterTable(Table):
     Attributes:
         channels: The Slack channels in which this cluster is the default.
         default: Whether it is the default in all other channels.
-        root_password: The nodes' root password, for `join` without `--use_ssh`.
+        root_password: The nodes' root password, to join over the API instead of SSH.
         qnetd: The QDevice host, for `qdevice setup --prepare` and `qdevice remove --server`.
         watch: Enables health monitoring.
         acme: Credentials of ACME DNS plugins, by plugin ID and variable name.

@@ -6,13 +6,12 @@ from dataclasses import replace
 
 from bot.core.i18n import Text
 
-_COMMAND = "pve-cluster-bot init root@{host}{options}{name_option}"
+_COMMAND = Text("pve-cluster-bot init root@{host}{options}{name_option}")
 
 
 def init_command(host: str = "", *, qdevice: bool = False) -> Text:
     """Return the command that enrolls `host`, or shows where its address goes."""
-    values = {"host": host or "ADDRESS", "options": " --qdevice" if qdevice else "", "name_option": ""}
-    return Text(_COMMAND, _COMMAND, values)
+    return _COMMAND.format(host=host or "ADDRESS", options=" --qdevice" if qdevice else "", name_option="")
 
 
 def enroll_new_host(host: str) -> Text:
@@ -22,7 +21,7 @@ def enroll_new_host(host: str) -> Text:
 
 def for_cluster(text: Text, cluster: str) -> Text:
     """Add `--name` to every `init` command in the text. Checks do not know their cluster's name in the config."""
-    if text.en == _COMMAND:
+    if text.en == _COMMAND.en:
         return text.format(name_option=f" --name {cluster}")
     nested = {name: for_cluster(value, cluster) for name, value in text.values.items() if isinstance(value, Text)}
     return replace(text, values={**text.values, **nested}) if nested else text
