@@ -121,6 +121,13 @@ def test_the_same_command_resumes_after_a_failure_and_an_interruption(init, firs
     assert clusters(shell) == {"pve-new": ["pve04", "pve01"]}
 
 
+def test_several_empty_hosts_need_a_cluster_name(init, first, shell):
+    first.set_members(standalone=True)
+    assert "needs --name" in init("node", "second").stderr
+    assert init("node", "second", answers=["y", "y", "no spaces", "pve-new", "y", "y"]).code == 0
+    assert clusters(shell) == {"pve-new": ["pve01", "pve04"]}
+
+
 def test_a_changed_key_is_replaced_only_on_request(init, second, shell, tmp_path):
     assert init("second").code == 0
     old = f"[127.0.0.1]:{second.sshd.port} {new_key(tmp_path / 'old').with_suffix('.pub').read_text()}"

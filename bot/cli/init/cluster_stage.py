@@ -24,7 +24,7 @@ from bot.connectors.ssh.host_keys import HostKey, TrustedHostKeys, host_pattern
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.sudo_user import SudoUser
 from bot.core.i18n import Text, UserError
-from bot.core.names import NodeName
+from bot.core.names import ClusterName, NodeName
 
 
 @dataclass(frozen=True)
@@ -116,6 +116,9 @@ class _Enrollment:
             with self._attempt(destination, is_alone=len(destinations) == 1):
                 self.visits.append(self._visit(destination, config, self.check))
         self._check_node_options()
+        are_all_empty = self.visits and not any(visit.found.cluster for visit in self.visits)
+        if config is None and len(destinations) > 1 and are_all_empty and not self.stage.name:
+            self.stage = replace(self.stage, name=_ask_cluster_name(self.stage.prompts))
         # An empty host goes to the cluster of the members and configured hosts that are named with it.
         self.visits.sort(key=lambda one: (not one.found.cluster, inventory.cluster_of(config, one.found) is None))
         for visit in self.visits:
@@ -268,6 +271,15 @@ class _Enrollment:
                 self._save(visit or self._visit(destination, config, known_hosts.HostKeyCheck(self.stage.prompts)))
 
 
+def _ask_cluster_name(prompts: Prompts) -> str:
+    while True:
+        answer = prompts.ask(CLUSTER_NAME, "--name")
+        try:
+            return str(ClusterName(answer))
+        except UserError as error:
+            warn(error.text)
+
+
 def _print_nodes(found: Discovery) -> None:
     tell(FOUND_CLUSTER.format(name=found.cluster, n=len(found.nodes)) if found.cluster else FOUND_STANDALONE)
     for node in found.nodes:
@@ -303,6 +315,7 @@ FOUND_STANDALONE = Text("Found a standalone node:")
 OFFLINE = Text("{node} is offline. Check its address above. It receives the bot's key when it rejoins the cluster.")
 UNKNOWN_NODE = Text("--node: {name} is not in this cluster. Nodes: {nodes}")
 UNKNOWN_CLUSTER = Text("--name: the config has no cluster {name}. Clusters: {clusters}")
+CLUSTER_NAME = Text("Name of the cluster that these hosts will form, such as pve-prod:")
 NO_CLUSTER_YET = Text("--qdevice needs a configured cluster. Run init with one of its nodes first.")
 NEW_CLUSTER = Text("The config gets a new cluster, {cluster}. Select it in commands with --cluster {cluster}.")
 HOST_FAILED = Text("{host}: {why}")
