@@ -69,7 +69,11 @@ def init(cluster, slack, shell, tmp_path, monkeypatch, capsys):
 
 
 def contents(shell):
-    return {path.name: path.read_bytes() for path in shell.folder.iterdir() if ".db" not in path.name}
+    return {
+        path.name: path.read_bytes()
+        for path in shell.folder.iterdir()
+        if ".db" not in path.name and path.suffix != ".jsonl"
+    }
 
 
 def nodes(shell, name="pve-prod"):
