@@ -153,7 +153,7 @@ def append_line(ssh: AdminSsh, line: str, paths: Sequence[str], user: str) -> No
     """Append `line` as `user` to the files that lack it. Appending keeps the symlink and all other keys."""
     become = () if user == "root" else ("runuser", "-u", user, "--")
     for path in paths:
-        result = ssh.run(f'PATH="$PATH:/usr/sbin:/sbin" {join((*become, "sh", "-c", _APPEND, "sh", path, line))}')
+        result = ssh.run(f"PATH=/usr/sbin:/usr/bin:/sbin:/bin {join((*become, 'sh', '-c', _APPEND, 'sh', path, line))}")
         if result.exit:
             raise UserError(NOT_WRITTEN.format(path=path, host=ssh.host, why=result.stderr.strip()))
 
