@@ -44,8 +44,9 @@ def backup(
         target = unused_name(target, f"{database.stem}-", now_us(), ".db")
     if not to or target.parent.resolve() / target.name in _reserved(conf, database):
         raise UserError(RESERVED.format(path=to))
+    keyring = signing.load_keyring(conf)  # not the anchors: an unusable audit.file must not prevent a backup
     with _interruptible(database):
-        copy = copy_verified(database, target, store.TrustSources(signing.load_trust(conf).keyring))
+        copy = copy_verified(database, target, store.TrustSources(keyring if keyring.keys else None))
     lines = [BACKED_UP.format(events=copy.log.events, path=target)]
     lines += [finding.text for finding in check_anchors(conf, config)]
     _show(lines, {"to": str(target), "events": copy.log.events, "hash": copy.log.hash}, as_json=as_json)

@@ -190,6 +190,29 @@ def test_replaced_database_can_be_restored_after_a_recovery(saved: Bot) -> None:
     assert read_summary(saved.database).events > 10
 
 
+def test_replaced_database_as_long_as_the_recovered_one_is_not_taken_for_altered(saved: Bot) -> None:
+    for _ in range(2):
+        saved.record()
+    kept = saved("db restore backup.db --json").json["kept"]
+    saved("audit recover")
+    assert read_summary(saved.database).events == read_summary(Path(kept)).events
+    assert [saved(line).code for line in (f"db restore {kept}", "audit recover", "audit verify")] == [0, 0, 0]
+
+
+def test_backup_is_made_despite_a_damaged_checkpoint_file(saved: Bot) -> None:
+    with Path("checkpoints.jsonl").open("a") as file:
+        file.write("garbage\n")
+    done = saved("db backup --to second.db --json").json
+    assert (done["events"], "is not a checkpoint" in done["message"]) == (4, True)
+
+
+def test_new_host_is_restored_from_the_backup_and_the_other_files(saved: Bot) -> None:
+    for path in saved.shell.folder.glob("pve-cluster-bot.db*"):
+        path.unlink()
+    Path("checkpoints.jsonl").unlink()
+    assert [saved(line).code for line in ("db restore backup.db", "audit recover", "audit verify")] == [0, 0, 0]
+
+
 def test_cp_restore_is_noticed(saved: Bot) -> None:
     saved("do nonsense")
     shutil.copy("backup.db", saved.database)

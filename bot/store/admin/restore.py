@@ -48,7 +48,7 @@ def contradicts(copy: VerifiedCopy, anchors: Sequence[Checkpoint]) -> bool:
     for anchor in anchors:
         if anchor.deployment != copy.log.deployment or anchor.number < copy.log.checkpoint:
             continue
-        if not size <= anchor.size <= copy.log.events:  # the copy's end, or an earlier restore
+        if size == copy.log.events or not size <= anchor.size <= copy.log.events:  # its end, or an earlier restore
             break
         if read_hash(copy.path, anchor.size) not in {anchor.head_hash, None}:  # None: pruned
             return True
