@@ -48,7 +48,8 @@ def _headline(copies: ConfCopies, level: Severity) -> Text:
         return NO_FILE
     version = config_version(next(iter(copies.texts.values())))
     shown = "?" if version is None else version
-    return (SAME if level is Severity.GOOD else NOT_SAME).format(version=shown, nodes=len(copies.shared.by_node))
+    members = sum(bool(copy.text) for copy in copies.shared.by_node.values())  # a spare host has no copy
+    return (SAME if level is Severity.GOOD else NOT_SAME).format(version=shown, nodes=members)
 
 
 def _level(copies: ConfCopies, found: tuple[Finding, ...]) -> Severity:

@@ -16,6 +16,7 @@ from bot.cluster.links.state import (
     common_subject,
     isolated_nodes,
     most_common_mtus,
+    spare_hosts,
     stopped_nodes,
 )
 from bot.cluster.parsing.results import no_answer_finding
@@ -237,8 +238,9 @@ def _check_down_links(found: tuple[LinkPair, ...], outages: tuple[Outage, ...]) 
 def _check_nodes(facts: LinkFacts, lost: tuple[NodeName, ...]) -> Iterator[Finding]:
     for node in stopped_nodes(facts):
         yield Finding(Severity.BAD, STOPPED.format(node=node), STOPPED_FIX.format(node=node), subject=Subject((node,)))
+    spare = spare_hosts(facts)
     for node, reason in {**facts.log.silent, **facts.conf.silent, **facts.stats.silent}.items():
-        if node in lost and node in facts.stats.silent:
+        if node in spare or (node in lost and node in facts.stats.silent):
             continue
         yield no_answer_finding(node, reason)
     seen = {tuple(sorted(c.priorities.items())) for c in facts.conf.by_node.values()}

@@ -214,7 +214,15 @@ def isolated_nodes(found: tuple[LinkPair, ...], facts: LinkFacts) -> tuple[NodeN
 
 
 def stopped_nodes(facts: LinkFacts) -> tuple[NodeName, ...]:
-    return tuple(node for node, stats in facts.stats.by_node.items() if stats.links is None)
+    spare = spare_hosts(facts)
+    return tuple(node for node, stats in facts.stats.by_node.items() if stats.links is None and node not in spare)
+
+
+def spare_hosts(facts: LinkFacts) -> set[NodeName]:
+    """Return the enrolled hosts that have yet to join: no corosync.conf lists them, and they run no corosync."""
+    listed = {node for conf in facts.conf.by_node.values() for node in conf.nodes}
+    idle = {node for node, stats in facts.stats.by_node.items() if stats.links is None and node in facts.conf.silent}
+    return idle - listed if listed else set()
 
 
 def most_common_mtus(found: tuple[LinkPair, ...]) -> Mapping[int, int]:
