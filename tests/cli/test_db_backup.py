@@ -300,6 +300,8 @@ def test_other_log_is_restored_on_request(saved: Bot) -> None:
 
 def test_restore_refuses_while_the_bot_runs(saved: Bot) -> None:
     with store.ProcessLock.of_file(saved.database).held():
+        saved.refuses("db restore backup.db", f"kill {os.getpid()}")
+        Path(f"{saved.database}.lock").write_text(f"{os.getppid()}\n")  # as in a container: another process here
         saved.refuses("db restore backup.db", "systemctl stop pve-cluster-bot")
 
 
