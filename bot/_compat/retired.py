@@ -20,3 +20,4 @@ WHAT_IT_DOES = Text("Details")
 ASKED_BY = Text("Requested by")
 
 MAINTENANCE_SCRIPTS: dict[str, object] = {}  # the demo now runs the real probe
+DEMO_CLUSTER_SETTINGS = ('channels = ["C0OPS"]\ndefault = true\n', 'channels = ["C0NEW"]\n')

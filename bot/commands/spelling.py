@@ -66,7 +66,7 @@ _SHELL_HINTS: Mapping[str, Text] = {
         Text("To back up /etc/pve, run /pve-cluster pmxcfs backup."),
     ),
     "systemctl": Text(
-        "To start or stop corosync, see /pve-cluster help corosync. In a split brain, leave pve-cluster running: "
+        "To control the corosync service, see /pve-cluster help corosync. In a split brain, leave pve-cluster running: "
         "without corosync, /etc/pve is read-only."
     ),
     **dict.fromkeys(

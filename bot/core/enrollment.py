@@ -6,12 +6,13 @@ from dataclasses import replace
 
 from bot.core.i18n import Text
 
-_COMMAND = Text("pve-cluster-bot init root@{host}{options}{name_option}")
+_COMMAND = Text("{init_command}{name_option}")
 
 
 def init_command(host: str = "", *, qdevice: bool = False) -> Text:
-    """Return the command that enrolls `host`, or shows where its address goes."""
-    return _COMMAND.format(host=host or "ADDRESS", options=" --qdevice" if qdevice else "", name_option="")
+    """Return the command that enrolls `host`, or shows where its address goes. The service's config needs sudo."""
+    command = f"sudo pve-cluster-bot init root@{host or 'ADDRESS'}{' --qdevice' if qdevice else ''}"
+    return _COMMAND.format(init_command=command, name_option="")
 
 
 def enroll_new_host(host: str) -> Text:

@@ -25,7 +25,8 @@ def render_config(slack: Mapping[str, str], nodes: SimulatedNodes, login: str, p
     config: Any = tomlkit.parse(text[text.index("[slack]") :])
     config["slack"].update(slack)
     config["database"]["url"] = "sqlite:///bot.db"
-    del config["groups"], config["policy"]  # the default policy applies, and policy.toml may define both
+    del config["groups"], config["policy"], config["ssh"]  # the defaults apply, and policy.toml may define these
+    del config["audit"]["file"], config["audit"]["sign_promptly"]  # deleting bot.db resets the demo
     config["clusters"] = {
         cluster.situation.layout.cluster: _cluster_table(cluster, channel, nodes)
         for cluster, channel in zip(nodes.clusters, _CHANNELS, strict=True)

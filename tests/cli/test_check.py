@@ -164,7 +164,7 @@ def test_an_unknown_host_key_is_told_with_its_fingerprint_and_the_command(
     told = unreachable(shell, sshd, capsys, "", sshd.port)
     assert told.startswith("pve01: ")
     assert "SHA256:" in told
-    assert "`pve-cluster-bot init " in told
+    assert "`sudo pve-cluster-bot init " in told
     assert f"127.0.0.1:{sshd.port}`" in told
 
 

@@ -56,6 +56,21 @@ def test_an_edit_keeps_the_encoding_and_line_endings(tmp_path, mark, encoding):
     assert path.read_bytes() == mark + text.replace("port = 1", "port = 2").encode(encoding)
 
 
+def test_a_node_is_added_to_node_tables_that_are_apart(tmp_path):
+    path, node = tmp_path / "config.toml", '[[clusters.a.nodes]]\nname = "pve0{0}"\nhost = "10.0.1.1{0}"\n'
+    path.write_text(node.format(1) + SLACK + node.format(2))
+    with config_file.edit(path) as document:
+        config_file.add_node(document, "a", host("pve03", "10.0.1.13"))
+        config_file.add_node(document, "a", host("pve04", "10.0.1.14"))
+        config_file.update_host(document, "a", "pve02", {"port": 2222})
+    assert [(one.name, one.port) for one in load(path).clusters["a"].nodes] == [
+        ("pve01", 22),
+        ("pve02", 2222),
+        ("pve03", 22),
+        ("pve04", 22),
+    ]
+
+
 def test_an_invalid_edit_is_not_saved(tmp_path):
     path = tmp_path / "config.toml"
     path.write_text(LAYOUTS["one line"])

@@ -85,7 +85,11 @@ def add_node(document: tomlkit.TOMLDocument, cluster: str, node: DiscoveredNode)
         nodes = tomlkit.array(f"[\n  {render_node(node)},\n]")
         _add_table(document, ("clusters", cluster), {"channels": [], "nodes": nodes})
     elif isinstance(nodes := clusters[cluster]["nodes"], AoT):
+        count = len(nodes)
         nodes.append(tomlkit.item(_host_values(node)))
+        if len(document.unwrap()["clusters"][cluster]["nodes"]) == count:  # tomlkit gave a copy: the tables are apart
+            added = tomlkit.parse(tomlkit.dumps({"clusters": {cluster: {"nodes": [_host_values(node)]}}}))
+            document.append("clusters", added["clusters"])
     else:
         nodes = clusters[cluster]["nodes"] = _with_final_comma(nodes)
         nodes.append(tomlkit.value(render_node(node)))

@@ -91,7 +91,7 @@ class Handshake:
             return unreachable_error(messages.USER_CERTIFICATE_INVALID, self.login, problem=problems[0])
         if self.login.agent and self.login.any_agent_key:
             keys = messages.FROM_AGENT.format(tried=tried, count=len(identities))
-            return unreachable_error(messages.LOGIN_REFUSED, self.login, key=keys, hint="")
+            return unreachable_error(messages.LOGIN_REFUSED, self.login, key=keys)
         command = messages.init_command(self.login)
         hint = messages.REINSTALL_KEY.format(command=command) if command else ""
         return unreachable_error(messages.LOGIN_REFUSED, self.login, hint=hint)

@@ -30,7 +30,7 @@ def init_command(login: Login) -> str | None:
         return None
     host = f"[{login.host}]" if ":" in login.host and login.port != 22 else login.host
     target = ("root@" if login.user == "root" else "") + host + ("" if login.port == 22 else f":{login.port}")
-    return f"pve-cluster-bot init {quote(target)}"
+    return f"sudo pve-cluster-bot init {quote(target)}"
 
 
 def connect_error(error: OSError, login: Login) -> NodeUnreachableError:
@@ -69,7 +69,7 @@ LOGIN_REFUSED = Text(
     "{host} refuses the login of {user} with the key {key}: check {user}'s authorized_keys there. For root, that file "
     "is only available while pmxcfs runs (systemctl status pve-cluster){hint}",
     code="ssh.login-refused",
-)
+).format(hint="")
 REINSTALL_KEY = Text(". To install the key, run on the bot's host: `{command}`")
 LOGIN_TIMEOUT = Text(
     "Authentication of {user} on {host} timed out after {limit} s: check sshd and PAM on the node",

@@ -26,7 +26,7 @@ def test_an_unknown_host_key_is_refused_with_its_fingerprint_and_the_remedy(sshd
     (tmp_path / "known").write_text("")
     said = reason(answer_of(sshd, known_hosts=tmp_path / "known"))
     assert fingerprint(sshd.folder / "host_ed25519.pub") in said
-    assert "`pve-cluster-bot init " in said
+    assert "`sudo pve-cluster-bot init " in said
     assert f"127.0.0.1:{sshd.port}`" in said
     assert (tmp_path / "known").read_text() == ""
 
