@@ -210,7 +210,7 @@ def _migrate(config: Config, url: str, system: System, *, backup: bool, was_inst
 def _package_id() -> bytes:
     """Return a value that changes whenever the package is installed, since the version may stay the same."""
     files = distribution(NAME).read_text("RECORD")
-    return hashlib.sha256(f"{Path(__file__).stat().st_mtime_ns} {files}".encode()).hexdigest().encode()
+    return hashlib.sha256(f"{Path(__file__).stat().st_ctime_ns} {files}".encode()).hexdigest().encode()
 
 
 def _back_up(config: Config, file: Path, system: System) -> None:

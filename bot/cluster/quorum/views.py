@@ -368,7 +368,7 @@ ASK_AGAIN = Text("Try again in a few seconds. If it persists: /pve-cluster links
 OLD_VERSION = Text("Do not restart corosync on a node until its corosync.conf is up to date")
 NOT_CONFIGURED = Text("{node} belongs to the cluster, but is missing from the bot's config", code="node.not-configured")
 NOT_IN_CLUSTER = Text("{node} is configured here, but is not a node of {cluster}", code="node.not-a-member")
-UNCONFIGURE = Text("Check the name in config.toml")
+UNCONFIGURE = Text("This is expected for a spare host that is off. Otherwise, check the name in config.toml")
 UNJOINED = Text("{node} is a standalone host and has not joined {cluster}", code="node.standalone")
 JOIN = Text("Add it with `join`. To check the prerequisites: /pve-cluster diagnose join {node}")
 PMXCFS_HANGS = Text(
