@@ -75,11 +75,18 @@ def _add_old_methods(owner: Any, renamed: dict[str, str]) -> None:
     owner.__init_subclass__ = classmethod(honor_overrides)
 
 
+class _MovedModule(ModuleType):
+    def __setattr__(self, name: str, value: object) -> None:
+        # Importing a submodule must not hide the released function of the same name.
+        if not (isinstance(value, ModuleType) and f"{self.__name__}:{name}" in RENAMED):
+            super().__setattr__(name, value)
+
+
 class _MovedModuleLoader:
     """Load a module that no longer exists, as a view of its successor."""
 
-    def create_module(self, spec: ModuleSpec) -> None:
-        return None
+    def create_module(self, spec: ModuleSpec) -> ModuleType:
+        return _MovedModule(spec.name)
 
     def exec_module(self, module: ModuleType) -> None:
         _warn(module.__name__, RENAMED[module.__name__])

@@ -1,5 +1,13 @@
 """Released constants that the bot no longer uses and that have no successor."""
 
+from typing import TypeVar
+
+import aiohttp
+from slack_sdk.errors import SlackClientError
+
+from bot.approvals.request import State
+from bot.cluster.quorum import views
+from bot.core.action import Report
 from bot.core.i18n import Text
 
 ODD_EN = ("more unhealthy connection", "more unhealthy connections")
@@ -18,6 +26,95 @@ ANYWHERE = Text("Common options")
 CLUSTER_OPTION = Text("--cluster NAME selects the cluster. Default: the channel's cluster, or the only one")
 WHAT_IT_DOES = Text("Details")
 ASKED_BY = Text("Requested by")
+NO_PMXCFS = Text(
+    "The cluster file system (pmxcfs) does not run on {node}: /etc/pve is empty there, and so are guests and keys"
+)
+BY_SYSTEMD = Text("{node}: systemd says of {unit} {load}, {active} (result {result}, last exit {status})")
+LOG_LINE = Text("{node}, {at}: “{line}”: {meaning}")
+UNSAID = Text("Unknown of {node}: {why}")
+UNKNOWN_NAMES = Text("{node} does not know these names: {names}")
+WHICH_NAMES = Text("which of the others' names it knows")
+NAMES_FIX = Text("Put all nodes into /etc/hosts of all nodes, or into the DNS")
+STUCK = Text(
+    "No number of expected votes brings the quorum back: the QDevice's are expected too, though it gives none."
+    " {needed} needed, {votes} present"
+)
+WITHOUT_DEVICE = Text(
+    "Bring a node or the QDevice's host back. Only if all missing nodes are off, by hand: on each node that is"
+    " left `corosync-cmapctl -s quorum.device.votes u32 0`, then on one `pvecm expected {votes}`. A reload of "
+    "corosync.conf undoes that: before any `pvecm delnode` take the device out of the file, then set `pvecm "
+    "expected {votes}` again"
+)
+STEP_LIMIT = Text("{where}, {seconds} s at most")
+TIME_LEFT = Text("{moment}, {minutes} min left")
+NONE_LEFT = Text("{moment}, less than 1 min left")
+OTHER_CLUSTER = Text(
+    "{path} is for another cluster ({clusters}). Nothing was changed. Use --config with another directory."
+)
+OTHER_HOST = Text(
+    "{path} has a different host key for {node} ({host}). If the node was reinstalled, remove its lines. For "
+    "another cluster, use --config with another directory."
+)
+NODE_NOT_CONFIGURED = Text("{path} does not list {entry}. Edit `nodes` there and run init again.")
+DATABASE_READY = Text("The database is ready\n")
+FOREIGN_CONFIG = Text(
+    "{path} already exists and was not created by init. Nothing was changed. Use --config with another directory."
+)
+CREATE_HOSTS_FIX = Text(
+    "In /etc/hosts on {node}, remove any 127.0.1.1 line and add: {address} {node}.example.com {node}"
+)
+JOIN_HOSTS_FIX = Text(
+    "In /etc/hosts on {node}, remove the hostname from all loopback lines (such as 127.0.1.1 or ::1) and add: {line}"
+)
+CONFIGURE_NODE = Text("Add {node} to the nodes of this cluster in config.toml")
 
 MAINTENANCE_SCRIPTS: dict[str, object] = {}  # the demo now runs the real probe
 DEMO_CLUSTER_SETTINGS = ('channels = ["C0OPS"]\ndefault = true\n', 'channels = ["C0NEW"]\n')
+ELSEWHERE = (views.COROSYNC_STOPPED, views.NO_PMXCFS)
+DEMO_KERNEL = "6.14.11-4-pve"
+BACKOFF_MAX_S = 300
+COUNTDOWN_US = 60_000_000
+COUNTING = frozenset({State.PENDING, State.APPROVED, State.INDETERMINATE})
+TRIES_MAX = 50
+TOO_MANY = 429
+NOT_REACHED = (SlackClientError, aiohttp.ClientError, OSError, TimeoutError)
+LATER = frozenset(
+    {"internal_error", "service_unavailable", "ratelimited", "request_timeout", "fatal_error", "team_added_to_org"}
+)
+TEXT_MAX = 3800
+CONFIG_TEMPLATE = (
+    "{header} You can edit this file; config.example.toml lists all settings.\n"
+    "\n"
+    "[slack]\n"
+    'bot_token = "file:bot_token"\n'
+    'app_token = "file:app_token"\n'
+    'base_url = "{slack_url}"\n'
+    "\n"
+    "[ssh]\n"
+    'key = "id_ed25519"\n'
+    'known_hosts = "known_hosts"\n'
+    "\n"
+    "[database]\n"
+    'url = "sqlite:///pve-cluster-bot.db"\n'
+    "\n"
+    "[audit]\n"
+    'key = "file:audit.key"\n'
+    "\n"
+    "# Operators, as WORKSPACE_ID/MEMBER_ID. While this list is empty, nobody can request a change.\n"
+    "[groups.operators]\n"
+    "people = []\n"
+    "\n"
+    "# Only operators can request a change, and a second operator must approve it.\n"
+    "[[policy]]\n"
+    'risks = ["change", "destructive"]\n'
+    'groups = ["operators"]\n'
+    'approvals = [{{ group = "operators" }}]\n'
+    "\n"
+    "[clusters.{cluster}]\n"
+    "channels = []\n"
+    "nodes = [\n"
+    "{nodes}\n"
+    "]\n"
+)
+UNREADABLE = "unreadable"
+R = TypeVar("R", Report, Report | None)

@@ -1,4 +1,4 @@
-"""Python names of release b9b4cf0 still work, and warn."""
+"""Python names of earlier releases still work, and warn."""
 
 import subprocess
 import sys
@@ -90,6 +90,11 @@ def test_an_unknown_name_is_still_an_error():
         resolve("bot.text:missing")
     with pytest.raises(ModuleNotFoundError):
         import_module("bot.feeds.missing")
+
+
+def test_importing_a_submodule_does_not_hide_the_function_of_its_name():
+    import_module("bot.feeds.cef")
+    assert callable(resolve("bot.feeds:cef"))
 
 
 def test_overriding_an_old_method_overrides_the_new_one():

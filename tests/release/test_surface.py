@@ -44,6 +44,12 @@ def test_python_api_accepts_released_calls(kind):
     assert_unbroken(kind, python_api.find_breaks(read_lines(kind)))
 
 
+@pytest.mark.filterwarnings("ignore::DeprecationWarning")
+@pytest.mark.parametrize("kind", ["constants", "constants-5407db70"])
+def test_released_constants_still_resolve(kind):
+    assert_unbroken(kind, python_api.find_missing_constants(read_lines(kind)))
+
+
 @pytest.mark.parametrize("kind", ["sudoers", "sudoers-5407db70"])
 def test_released_sudoers_lines_still_match_the_commands_sent(kind):
     """sudo compares every argument, so a node with the released list rejects a modified command."""

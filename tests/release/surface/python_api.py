@@ -49,6 +49,14 @@ def find_breaks(lines: list[str]) -> Iterator[str]:
             yield from (f"{module_name}.{problem}" for problem in _entry_breaks(module, line.strip()))
 
 
+def find_missing_constants(lines: list[str]) -> Iterator[str]:
+    """Yield each name of the `module: NAME NAME ...` lines that does not resolve."""
+    for line in lines:
+        module_name, _, names = line.partition(": ")
+        module = import_module(module_name)
+        yield from (f"{module_name}.{name}" for name in names.split() if not hasattr(module, name))
+
+
 def _entry_breaks(module: object, entry: str) -> Iterator[str]:
     name, has_signature, parameters = entry.removesuffix(")").partition("(")
     try:
