@@ -28,10 +28,13 @@ def made(engine: Engine, tmp_path: Path) -> ExportFixture:
 
 def test_a_bare_python_finds_an_export_whole(made: ExportFixture) -> None:
     made.write()
-    assert made.verify("--pubkey", KEY, "--anchor", str(made.anchors)) == (
-        0,
-        f"intact: events 1 to 11 of the 11 in checkpoint 5, signed by key {SIGNER.key_id}",
-    )
+    details = f"events 1 to 11 of the 11 in checkpoint 5, signed by key {SIGNER.key_id}"
+    assert made.verify("--pubkey", KEY, "--anchor", str(made.anchors)) == (0, f"intact: {details}\nwhole: {details}")
+
+
+def test_a_broken_export_gets_neither_word_for_intact(made: ExportFixture) -> None:
+    made.put(made.write()[:-1])
+    assert made.verify("--pubkey", KEY) == (1, "broken: the end record is missing: truncated after event 11")
 
 
 def test_without_a_key_the_reader_is_told_to_compare_it(made: ExportFixture) -> None:

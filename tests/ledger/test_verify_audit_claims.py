@@ -216,5 +216,5 @@ def test_an_anchor_that_is_none_cannot_be_read(made: ExportFixture, name: str) -
 def test_a_name_that_cannot_be_printed_is_no_traceback(made: ExportFixture) -> None:
     assert made.verify("--anchor", os.fsdecode(b"/none/\xff")) == (
         3,
-        r"inconclusive: /none/\udcff: No such file or directory",
+        "inconclusive: /none/\\udcff: No such file or directory\ncannot tell: /none/\\udcff: No such file or directory",
     )
