@@ -28,6 +28,7 @@ from tests.support.program import Program
 
 # A plan records the port and host key of each node it runs on. These ports are below Linux's ephemeral range.
 PORTS = {"pve01": 29411, "new01": 29412}
+UPDATE_PORTS = PORTS | {"pve02": 29413, "pve03": 29414, "pve04": 29415}
 # The audit log records these paths in absolute form. Going through /proc keeps temporary directory names out of it.
 SETTINGS = """
 [ssh]
@@ -77,23 +78,28 @@ class Deployment(Site):
 
 
 @contextmanager
-def deploy(folder: Path, url: str, *, cooldown: bool = True) -> Iterator[Deployment]:
-    """Start fresh clusters and a Slack, and write a configuration for the database at *url*. The bot is not started."""
+def deploy(folder: Path, url: str, *, cooldown: bool = True, updating: bool = False) -> Iterator[Deployment]:
+    """Start the clusters and a Slack, and write a configuration for the database at *url*. The bot is not started.
+
+    The clusters are fresh, except that with *updating*, pve-prod keeps its state in `nodes.json`.
+    """
+    ports = UPDATE_PORTS if updating else PORTS
+    production = SimulatedCluster(file=folder / "nodes.json", pace=0.05) if updating else SimulatedCluster()
     for name, secret in {"audit.key": _seed("audit").hex(), "database_url": url}.items():
         (folder / name).touch(mode=0o600)
         (folder / name).write_text(secret)
-    (folder / "host_keys.json").write_text(json.dumps({node: _host_key(node) for node in PORTS}))
-    (folder / "node_ports.json").write_text(json.dumps(PORTS))
+    (folder / "host_keys.json").write_text(json.dumps({node: _host_key(node) for node in ports}))
+    (folder / "node_ports.json").write_text(json.dumps(ports))
     people = f'[people.operator]\naccounts = ["T0LOCAL/U0CAROL"]\nlogins = ["{shell_account().user}"]\n'
     policy = '[[policy]]\nclusters = ["pve-prod"]\nactions = ["ha"]\ncooldown_min = 1\n' if cooldown else ""
     (folder / "policy.toml").write_text(SETTINGS + people + policy)
     with (
         chdir(folder),
         _port_lock(),
-        closing(SimulatedNodes.start(folder, SimulatedCluster(), SimulatedCluster(pve_new()))) as nodes,
+        closing(SimulatedNodes.start(folder, production, SimulatedCluster(pve_new()))) as nodes,
         LocalSlack() as slack,
     ):
-        assert {node: nodes.endpoints[node].port for node in PORTS} == PORTS, "A port that the fixture needs is in use"
+        assert {node: nodes.endpoints[node].port for node in ports} == ports, "A port that the fixture needs is in use"
         around = DemoEnvironment(DemoOptions(), folder, slack, nodes)
         around.write()
         around.connect(0)

@@ -20,7 +20,7 @@ from bot.services.clock import advance_to
 from tests.demo.request_cards import submit_request, until
 from tests.demo.test_wizard import HOSTS, NETWORKS, NEW, opened, page, sends
 from tests.release.upgrade_fixture.deployment import Deployment, deploy
-from tests.store.postgres import running_postgres
+from tests.store.postgres import Server, running_postgres
 
 START_US = 4_102_488_000_000_000  # 2100-01-01 12:00 UTC
 OUTBOX_EMPTY = "NOT EXISTS (SELECT 1 FROM outbox WHERE done_us IS NULL)"
@@ -99,6 +99,13 @@ def generate(url: str, target: Path) -> None:
             shutil.copyfile(path, target / path.name)
 
 
+def dump_postgres(server: Server, url: str) -> str:
+    dump = subprocess.check_output([server.bin / "pg_dump", "--inserts", "--no-owner", url], text=True)
+    # Drop psql meta-commands and object headers, so that the driver can load the dump.
+    dump = re.sub(r"^\\(un)?restrict .*\n|^\n*--\n-- .*\n--\n\n", "", dump, flags=re.MULTILINE)
+    return dump.strip() + "\n"
+
+
 def main(target: Path) -> None:
     assert Path(store.__file__).is_relative_to(Path.cwd()), "bot must be imported from the exported release"
     with TemporaryDirectory() as name:
@@ -108,10 +115,7 @@ def main(target: Path) -> None:
     with running_postgres() as server:
         url = server.new("fixture")
         generate(url, target / "postgresql")
-        dump = subprocess.check_output([server.bin / "pg_dump", "--inserts", "--no-owner", url], text=True)
-        # Drop psql meta-commands and object headers, so that the driver can load the dump.
-        dump = re.sub(r"^\\(un)?restrict .*\n|^\n*--\n-- .*\n--\n\n", "", dump, flags=re.MULTILINE)
-        (target / "postgresql/dump.sql").write_text(dump.strip() + "\n")
+        (target / "postgresql/dump.sql").write_text(dump_postgres(server, url))
 
 
 if __name__ == "__main__":
