@@ -6,6 +6,8 @@ import importlib
 import sys
 from pkgutil import iter_modules
 
+import pytest
+
 import benchmarks
 from benchmarks.figure import Figure
 
@@ -16,9 +18,12 @@ def main() -> int:
     wanted = sys.argv[1:] or sorted(m.name for m in iter_modules(benchmarks.__path__) if m.name not in SUPPORT_MODULES)
     is_over = False
     for name in wanted:
-        for figure in importlib.import_module(f"benchmarks.{name}").run():
-            print(_line(figure), flush=True)
-            is_over |= _is_over(figure)
+        try:
+            for figure in importlib.import_module(f"benchmarks.{name}").run():
+                print(_line(figure), flush=True)
+                is_over |= _is_over(figure)
+        except pytest.skip.Exception as missing:  # how the tests' servers report a missing program
+            print(f"skipped: {name}: {missing.msg}", flush=True)
     return int(is_over)
 
 

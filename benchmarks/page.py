@@ -24,6 +24,7 @@ SEEN = """words => new Promise(done => {
 
 def run() -> list[Figure]:
     if CHROMIUM is None:
+        print("skipped: page: Chromium is not installed (apt-get install chromium)")
         return []
     with LocalSlack(tiers=False) as slack, sync_playwright() as play, _browser(play) as browser:
         paints = [_paint(browser, slack.page_url) for _ in range(LOADS)]

@@ -17,6 +17,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 import paramiko
+import pytest
 from paramiko import common
 
 from bot.connectors.ssh.connection import Connect
@@ -84,6 +85,8 @@ def new_key(path: Path, type_: str = "ed25519") -> Path:
 @contextmanager
 def running_sshd(folder: Path, *more: str, inside: Sequence[str] = (), path: str = "") -> Iterator[Sshd]:
     """Run sshd with `more` configuration lines, under the command prefix `inside`, with `path` as the login's PATH."""
+    if SSHD is None:
+        pytest.skip("no sshd (apt-get install openssh-server), or no login shell")
     for type_ in ("ed25519", "rsa"):
         new_key(folder / f"host_{type_}", type_)
     new_key(folder / "user")
