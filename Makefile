@@ -9,6 +9,9 @@ export NO_MKDOCS_2_WARNING := 1
 BIN := .venv/bin
 # Integration and lab tests often wait, so more files run at once than in the fast tier.
 SLOW_WORKERS = $${WORKERS:-$$(($$(nproc) < 4 ? 2 * $$(nproc) + 1 : 8))}
+# As root, CI fails unless these suites ran. Ubuntu has no usable Chromium package.
+SUITES = lab postgres shellcheck $(shell grep -qs '^ID=ubuntu' /etc/os-release || echo browser)
+REQUIRED_SUITES = $(if $(filter 0,$(shell id -u)),$(SUITES:%=--require-suite=%))
 
 .PHONY: help setup demo docs test ci test-lab test-all check static image bench chaos pictures translations clean
 
@@ -36,7 +39,7 @@ check: static test ## run the static checks and the fast tests
 ci: setup ## run the CI suite: `check`, integration tests and smoke tests
 	$(MAKE) --no-print-directory -j2 static .venv/.test-packages .venv/.docs
 	$(MAKE) --no-print-directory test
-	WORKERS=$(SLOW_WORKERS) scripts/test --tier ci
+	WORKERS=$(SLOW_WORKERS) scripts/test --tier ci $(REQUIRED_SUITES)
 
 test-lab: setup .venv/.test-packages ## run the lab tests; K=remove selects by name, like pytest -k
 	@$(BIN)/python -c 'from tests.lab.requirements import unavailable_reason; raise SystemExit((why := unavailable_reason()) and f"Cannot run the lab: {why}")'
@@ -90,8 +93,7 @@ static: setup ## run ruff, mypy and the import contracts
 	touch $@
 
 .venv/.test-packages: scripts/install-test-packages .venv/.synced
-	scripts/install-test-packages
-	touch $@
+	scripts/install-test-packages $@
 
 .venv/.peers: .venv/.test-packages $(wildcard tests/peers/package-lock.json)
 	if test -f tests/peers/package.json && command -v npm >/dev/null; then npm ci --prefix tests/peers --no-audit --no-fund; fi

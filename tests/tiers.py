@@ -3,6 +3,8 @@
 fast  needs only Python; `make test`
 ci    marked `integration`, `postgres` or `smoke`; `make ci`
 full  marked `lab`, `browser` or `peer`, unless also marked `smoke`; `make test-all`
+
+`--require-suite MARKER` fails the run if no test with that marker ran.
 """
 
 from pathlib import Path
@@ -17,6 +19,7 @@ NEVER_RETRIED = {"chaos", "model"}
 def pytest_addoption(parser):
     parser.addoption("--tier", choices=("fast", "ci", "full"), help="run only the tests of this tier")
     parser.addoption("--retry-list", type=Path, help="write the failed tests here, if all of them may be retried")
+    parser.addoption("--require-suite", action="append", default=[], help="fail if no test with this marker ran")
 
 
 def tier_of(markers):
@@ -39,12 +42,40 @@ def pytest_collection_modifyitems(config, items):
         markers = {marker.name for marker in item.iter_markers()}
         if markers & {"lab", "browser"} and item.path.parent.name not in NEVER_RETRIED:
             item.user_properties.append(("may_retry", True))
+        item.user_properties += [("suite", name) for name in config.getoption("require_suite") if name in markers]
         (selected if wanted in {None, tier_of(markers)} else deselected).append(item)
     config.hook.pytest_deselected(items=deselected)
     items[:] = selected
 
 
+def _suites_not_run(config):
+    """Map each required suite that did not run to the reasons for which its tests were skipped."""
+    if hasattr(config, "workerinput"):  # an xdist worker sees only its share
+        return {}
+    reporter = config.pluginmanager.get_plugin("terminalreporter")
+
+    def reports(suite, *outcomes):
+        found = (report for outcome in outcomes for report in reporter.getreports(outcome))
+        return [report for report in found if ("suite", suite) in getattr(report, "user_properties", ())]
+
+    return {
+        suite: sorted({report.longrepr[2].removeprefix("Skipped: ") for report in reports(suite, "skipped")})
+        for suite in config.getoption("require_suite")
+        if not reports(suite, "passed", "failed", "error")
+    }
+
+
+def pytest_sessionfinish(session, exitstatus):
+    if exitstatus == pytest.ExitCode.OK and _suites_not_run(session.config):
+        session.exitstatus = pytest.ExitCode.TESTS_FAILED
+
+
 def pytest_terminal_summary(terminalreporter, exitstatus, config):
+    if not_run := _suites_not_run(config):
+        for suite, reasons in not_run.items():
+            why = "; ".join(reasons) or "no test was selected"
+            terminalreporter.write_line(f"FAILED: the {suite} suite did not run: {why}", red=True)
+        return  # a successful retry would hide this
     failed = [*terminalreporter.getreports("failed"), *terminalreporter.getreports("error")]
     may_retry = all(("may_retry", True) in getattr(report, "user_properties", ()) for report in failed)
     if (path := config.getoption("retry_list")) and exitstatus == pytest.ExitCode.TESTS_FAILED and may_retry:

@@ -55,6 +55,30 @@ def test_every_test_is_in_exactly_one_tier(project):
     assert run(project, "--tier", "full")[1] == fast | ci | {"test_lab": 1}
 
 
+def add_skipped(project, name, *markers):
+    add(project, name, *markers)
+    with (project / "tests" / f"{name}.py").open("a") as file:
+        file.write("pytestmark.append(pytest.mark.skip(reason='no server'))\n")
+
+
+@pytest.mark.parametrize("workers", [0, 1])
+def test_a_required_suite_must_run(project, workers):
+    add(project, "test_good", "lab")
+    add_skipped(project, "test_partly", "lab")
+    add_skipped(project, "test_database", "postgres")
+    assert run(project, "--require-suite=lab", workers=workers)[0].returncode == 0
+    result, _ = run(project, "--require-suite=postgres", workers=workers)
+    assert result.returncode == 1
+    assert "FAILED: the postgres suite did not run: no server\n" in result.stdout
+
+
+def test_a_retry_does_not_hide_a_suite_that_did_not_run(project):
+    add(project, "test_late", "lab", failures=1)
+    result, runs = run(project, "--require-suite=browser")
+    assert (result.returncode, runs) == (1, {"test_late": 1})
+    assert "the browser suite did not run: no test was selected" in result.stdout
+
+
 def test_a_retry_is_reported(project):
     add(project, "test_late", "lab", failures=1)
     add(project, "test_good", "lab")
