@@ -1,12 +1,12 @@
-"""Data written by the released version stays usable. Fix failures in the code, never in upgrade_fixture/'s data."""
+"""Data written by the released versions stays usable. Fix failures in the code, never in upgrade_fixture/'s data."""
 
 from __future__ import annotations
 
 import json
 import shutil
 import sqlite3
-from collections.abc import Iterator
-from contextlib import closing
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager
 from hashlib import sha256
 from pathlib import Path
 from typing import Any
@@ -24,7 +24,9 @@ from tests.release.upgrade_fixture.deployment import Deployment, deploy
 from tests.store.postgres import Server, running_postgres
 
 FIXTURE = Path(__file__).with_name("upgrade_fixture")
+RUN_RECORD = "nodes/pve02/pve-cluster-bot.json"
 WAIT_S = 60
+DIALECTS = ["sqlite", pytest.param("postgresql", marks=pytest.mark.postgres)]
 
 
 @pytest.fixture(scope="module")
@@ -33,21 +35,35 @@ def server() -> Iterator[Server]:
         yield started
 
 
-@pytest.fixture(params=["sqlite", pytest.param("postgresql", marks=pytest.mark.postgres)])
-def site(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Deployment]:
-    """The released database after `db upgrade`."""
-    shutil.copytree(FIXTURE / request.param, tmp_path, dirs_exist_ok=True)
-    dump = (tmp_path / "dump.sql").read_text("utf-8")
+@contextmanager
+def upgraded(request: pytest.FixtureRequest, source: Path, folder: Path, *, updating: bool) -> Iterator[Deployment]:
+    """Load a released database and run `db upgrade`."""
+    shutil.copytree(source / request.param, folder, dirs_exist_ok=True)
+    dump = (folder / "dump.sql").read_text("utf-8")
     if request.param == "sqlite":
-        url = f"sqlite:///{tmp_path}/bot.db"
-        with closing(sqlite3.connect(tmp_path / "bot.db")) as database:
+        url = f"sqlite:///{folder}/bot.db"
+        with closing(sqlite3.connect(folder / "bot.db")) as database:
             database.executescript(dump)
     else:
         url = request.getfixturevalue("server").new(f"t{uuid4().hex}")
         with psycopg.connect(url) as database:
             database.execute(dump)
-    with deploy(tmp_path, url) as deployment:
+    with deploy(folder, url, updating=updating) as deployment:
         deployment.cli("db", "upgrade")
+        yield deployment
+
+
+@pytest.fixture(params=DIALECTS)
+def site(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Deployment]:
+    """The database of 0.1.0."""
+    with upgraded(request, FIXTURE, tmp_path, updating=False) as deployment:
+        yield deployment
+
+
+@pytest.fixture(params=DIALECTS)
+def mid_update(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Deployment]:
+    """The database and cluster that 0.2.0 left when it was killed while pve02 rebooted."""
+    with upgraded(request, FIXTURE / "5407db70", tmp_path, updating=True) as deployment:
         yield deployment
 
 
@@ -74,6 +90,20 @@ def wait_for_reason(site: Deployment, row: Any) -> str:
     assert reason
     until(lambda: any(reason in blocks_text(one["blocks"]) for one in messages(site)) or None, lambda: reason, WAIT_S)
     return reason
+
+
+def approve_unless_ended(site: Deployment, request_id: str, typed: str) -> None:
+    """Repost the card and approve it. The bot may supersede the request at any point on the way."""
+
+    def first(look: Callable[[], list[Any]]) -> list[Any]:
+        return until(lambda: None if load_request(site, request_id).state == "pending" and not look() else look()[:1])
+
+    site.types(f"requests {request_id}")
+    for message in first(lambda: [one for one in cards(site) if "form/approve" in str(one["blocks"])]):
+        card = Card(site, message["ts"])
+        card.click("U0BOB", "form/approve")
+        for form in first(lambda: [one for one in site.sim("state")["views"] if one["type"] == "modal"]):
+            card.send(form["id"], "U0BOB", typed)
 
 
 def assert_ran_only_as_approved(site: Deployment, *rows: Any) -> None:
@@ -150,3 +180,34 @@ def test_approved_request_is_superseded_if_its_script_changed(site: Deployment, 
         assert row.state == "superseded", row.why
         assert wait_for_reason(site, row) == planner.STEPS_CHANGED.render("en")
     assert_ran_only_as_approved(site, row)
+
+
+@pytest.mark.integration
+def test_interrupted_update_finishes_and_pending_update_is_superseded(mid_update: Deployment) -> None:
+    site = mid_update
+    expected = json.loads((site.folder / "expected.json").read_text())
+    ids = expected["requests"]
+    before = json.loads((site.folder / "nodes.json").read_text())
+    site.cli("audit", "verify", "--pubkey", expected["checkpoint"]["public_key"])
+    assert dict(site.query("SELECT state, id FROM request")) == ids
+
+    # A new request would continue from the released run record.
+    plan = site.cli("do", "--", "update", "pve02", "--dry-run")
+    assert "it has already rebooted" in " ".join(plan.split())
+
+    with site.serving():
+        interrupted = wait_for_end(site, ids["running"])
+        assert interrupted.state == "succeeded", interrupted.why
+        approve_unless_ended(site, ids["pending"], typed="pve03")
+        pending = wait_for_end(site, ids["pending"])
+        assert pending.state == "superseded", pending.why
+        wait_for_reason(site, pending)
+
+    assert expected["events"].items() <= {(event["event_id"], event["kind"]) for event in site.events()}
+    assert_ran_only_as_approved(site, interrupted, pending)
+    after = json.loads((site.folder / "nodes.json").read_text())
+    assert after["boots"] == before["boots"], "No node may reboot again"
+    was, now = (dict(state["situation"]["pve"])["pve01"] for state in (before, after))
+    assert (RUN_RECORD in dict(was["files"]), RUN_RECORD in dict(now["files"])) == (True, False)
+    assert dict(was["homes"]) == {200: "pve04", 202: "pve04"}
+    assert dict(now["homes"]) == {200: "pve02", 202: "pve02"}

@@ -27,7 +27,7 @@ def interrupt_update(site: Deployment) -> dict[str, str]:
     """Leave one update pending, and kill the bot while another waits for its node to boot."""
     site.nodes.power("pve04", "on")
     cluster = site.nodes.clusters[0]
-    cluster.change(lambda state: replace(state, reboot_faults=frozenset({("pve02", RebootFault.NEVER_RETURNS)})))
+    cluster.change(lambda state: replace(state, reboot_faults=(("pve02", RebootFault.NEVER_RETURNS),)))
     log = site.folder / "serve.log"
     log.touch()
     with Program("bot", "serve", "--config", str(site.folder / "config.toml"), env=ENGLISH, out=log, err=log) as bot:
@@ -41,7 +41,7 @@ def interrupt_update(site: Deployment) -> dict[str, str]:
             until(lambda: "for pve02 to boot" in running.text or None, lambda: running.text, 10)
         finally:
             bot.kill()
-    cluster.change(lambda state: replace(state, reboot_faults=frozenset()))
+    cluster.change(lambda state: replace(state, reboot_faults=()))
     until(lambda: cluster.situation.power_of("pve02") == "on" or None)
     # Record a command after the dead bot's lease has ended, so that the next bot takes over at once.
     advance_to(site.events()[-1]["at_us"] + 120_000_000)
