@@ -28,14 +28,19 @@ def observed() -> dict[str, list[str]]:
     return json.loads(result.stdout)
 
 
+def assert_still_offered(kind: str, current: list[str]) -> None:
+    for name in (kind, f"{kind}-5407db70"):
+        assert_unbroken(name, find_missing(read_lines(name), current))
+
+
 @pytest.mark.parametrize("kind", declared.COLLECTORS)
 def test_declared_names_still_exist(kind):
-    assert_unbroken(kind, find_missing(read_lines(kind), format_entries(declared.COLLECTORS[kind]())))
+    assert_still_offered(kind, format_entries(declared.COLLECTORS[kind]()))
 
 
 @pytest.mark.parametrize("kind", ["exit_codes", "json_keys", "readyz", "http_routes", "metrics", "slack_ids"])
 def test_running_bot_keeps_its_interfaces(kind, observed):
-    assert_unbroken(kind, find_missing(read_lines(kind), observed[kind]))
+    assert_still_offered(kind, observed[kind])
 
 
 @pytest.mark.filterwarnings("ignore::DeprecationWarning")  # an alias may warn

@@ -1,8 +1,10 @@
-"""The public surface of release b9b4cf0, and collectors that read the same surface from the current code.
+"""The public surface of the releases, and collectors that read the same surface from the current code.
+
+KIND.txt describes b9b4cf0 (0.1.0), and KIND-5407db70.txt that commit (0.2.0).
 
 The files in data/ are frozen. When a test fails, restore the name or add an alias instead of editing them.
 The collectors may change with the code. To freeze a release, copy this package into a checkout of that
-release and run `python -m tests.release.surface freeze` there.
+release and run `python -m tests.release.surface freeze` there. Copy the files back under names that end in its commit.
 """
 
 from collections.abc import Iterable, Iterator

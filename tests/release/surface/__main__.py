@@ -26,6 +26,7 @@ def main() -> None:
         return
     surface["sudoers"] = [sudoers_line("pvebot", read.argv) for read in list_node_reads(load_actions())]
     surface["python"] = list(python_api.describe())
+    surface["constants"] = list(python_api.describe_constants())
     for kind, lines in surface.items():
         (DATA / f"{kind}.txt").write_text("\n".join([HEADER, *lines, ""]), encoding="utf-8")
 

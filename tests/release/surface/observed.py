@@ -120,6 +120,9 @@ def _run_cluster_commands(cli: Cli, demo: Demo) -> None:
     cli.run("check --slack")
     cli.run("do no-such-action")
     cli.run("do --no-such-flag")
+    demo.sim("node", node="pve04", power="on")  # 0.2.0 refuses to reboot while a member is off
+    for read in ("updates", "update pve02 --dry-run", "reboot pve02 --dry-run", "return pve02 --dry-run"):
+        cli.run(f"do {read}")
     for node in demo.sim("state")["cluster"]["nodes"]:
         demo.sim("node", node=node["name"], power="off")
     cli.run("do status", "nodes off")

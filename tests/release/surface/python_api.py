@@ -4,6 +4,7 @@ A description has one line per module, followed by an indented line per function
 In a parameter list, `name=` has a default value.
 """
 
+import ast
 import inspect
 import pkgutil
 from collections.abc import Iterator
@@ -11,6 +12,7 @@ from enum import Enum
 from functools import cached_property, reduce
 from importlib import import_module
 from inspect import Parameter
+from pathlib import Path
 
 import bot
 
@@ -33,6 +35,20 @@ def describe() -> Iterator[str]:
                     yield from (f" {name}.{member}" for member in _members(value))
             elif name in vars(module).get("__all__", ()):
                 yield f" {name}"
+
+
+def describe_constants() -> Iterator[str]:
+    """Yield a `module: NAME NAME ...` line with the public names that each module assigns."""
+    package = Path(bot.__file__).parent
+    for path in sorted(package.rglob("*.py")):
+        module = ".".join(path.relative_to(package.parent).with_suffix("").parts).removesuffix(".__init__")
+        body = ast.parse(path.read_text(encoding="utf-8")).body
+        targets = [target for node in body if isinstance(node, ast.Assign) for target in node.targets]
+        targets += [node.target for node in body if isinstance(node, ast.AnnAssign) and node.value]
+        nodes = [node for target in targets for node in ast.walk(target) if isinstance(node, ast.Name)]
+        names = {node.id for node in nodes if isinstance(node.ctx, ast.Store) and not node.id.startswith("_")}
+        if names and "._" not in module:
+            yield " ".join([f"{module}:", *sorted(names)])
 
 
 def find_breaks(lines: list[str]) -> Iterator[str]:
