@@ -8,6 +8,7 @@ from collections.abc import Iterator
 import pytest
 
 from bot.cli.init import template
+from bot.config.loader import load
 from tests.demo.demo_process import Demo, running_demo
 from tests.demo.request_cards import submit_request, until
 
@@ -41,8 +42,10 @@ def await_status(demo: Demo, words: str) -> None:
 def test_config_is_the_one_of_init(demo: Demo) -> None:
     text = (demo.folder / "config.toml").read_text()
     config, written = tomllib.loads(text), tomllib.loads(template.render("pve-prod", ""))
-    assert all(config[table] == written[table] for table in ("ssh", "audit"))
-    assert config.keys().isdisjoint({"groups", "policy"})
+    ssh = load(demo.folder / "config.toml").ssh
+    assert {"key": ssh.key.name, "known_hosts": ssh.known_hosts.name} == written["ssh"]
+    assert config["audit"] == {"key": written["audit"]["key"]}
+    assert config.keys().isdisjoint({"groups", "policy", "ssh"})  # policy.toml may define them
     assert "root_password" not in text
 
 
