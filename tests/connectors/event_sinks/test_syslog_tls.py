@@ -74,8 +74,11 @@ def test_rsyslog_killed_in_the_middle_gets_everything(tmp_path: Path, ours: TlsF
             yield found.process
 
     send_through_crashes(to(port, ours), books, start, lambda: out.read_bytes().count(b"\n") if out.exists() else 0)
-    whole = [line for line in out.read_bytes().splitlines() if line.endswith(b"}") and line.startswith(b'{"severity')]
-    assert {json.loads(json.loads(line)["said"])["seq"] for line in whole} == set(range(1, EVENT_COUNT + 1))
+    # A killed rsyslog can leave part of a record, to which the next one appends.
+    whole = [record for record in out.read_bytes().split(b'{"severity') if record.endswith(b"}\n")]
+    assert {json.loads(json.loads(b'{"severity' + record)["said"])["seq"] for record in whole} == set(
+        range(1, EVENT_COUNT + 1)
+    )
 
 
 @needs_rsyslog
