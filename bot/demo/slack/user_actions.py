@@ -39,8 +39,8 @@ class UserActions:
         payload = payloads.slash(person, where, (self.app.command, text), url, trigger)
         ack = await self.post.send(Delivery("slash_commands", payload))
         ack = self._take_command_ack(person, where, ack)
-        if not ack.error:
-            await self._wait_for_reply(person, where, before, wait_s)
+        if not ack.error and await self._wait_for_new(person, where, before, wait_s):
+            await self._wait_for_reply(person, where, self._screen(person, where), SETTLE_S)
         return {"ack": ack_json(ack)} | self._screen_changes(person, where, before)
 
     async def click(self, user: str, where: Object, action_id: str, value: Any, wait_s: float = WAIT_S) -> Object:
@@ -130,6 +130,15 @@ class UserActions:
         now, patience_s = before, wait_s
         while await self._wait_for_change(person, channel, now, patience_s):
             now, patience_s = self._screen(person, channel), SETTLE_S
+
+    async def _wait_for_new(self, person: Person, channel: Channel, before: Object, wait_s: float) -> bool:
+        """Wait for a new message or view. An older card that is edited meanwhile does not answer a slash command."""
+
+        def has_new() -> bool:
+            interim = {one.ts for one in self.workspace.messages if is_interim(one.blocks)}
+            return bool(self._screen(person, channel).keys() - before.keys() - interim)
+
+        return await self.workspace.changes.until(has_new, wait_s)
 
     async def _wait_for_change(self, person: Person, channel: Channel, from_: Object, wait_s: float) -> bool:
         def differs() -> bool:

@@ -6,6 +6,7 @@ import asyncio
 
 import pytest
 
+from bot.demo.slack.user_actions import SETTLE_S
 from tests.demo.slack.helpers import BUTTON, SECTION, Person, app_of, connected, sim
 
 pytestmark = pytest.mark.integration
@@ -35,9 +36,25 @@ async def test_a_command_is_answered_through_its_response_url(local_slack, trans
         await respond(f"you said {command['text']} in {command['channel_id']}")
 
     async with connected(local_slack, app, transport):
-        seen = await asyncio.to_thread(Person(local_slack).types, "status")
+        seen = await asyncio.to_thread(Person(local_slack).send_command, "status")
     assert seen["ack"]["ok"]
     assert [(one["text"], one["ephemeral_to"]) for one in seen["messages"]] == [("you said status in C0OPS", "U0ALICE")]
+
+
+async def test_editing_an_older_message_does_not_answer_a_command(local_slack):
+    app = app_of(local_slack)
+    card = await app.client.chat_postMessage(channel="C0OPS", text="card")
+
+    @app.command("/pve-cluster")
+    async def typed(ack, respond):
+        await ack()
+        await app.client.chat_update(channel="C0OPS", ts=card["ts"], text="edited card")
+        await asyncio.sleep(3 * SETTLE_S)
+        await respond("the reply")
+
+    async with connected(local_slack, app, "socket"):
+        seen = await asyncio.to_thread(Person(local_slack).send_command, "status")
+    assert [one["text"] for one in seen["messages"]] == ["edited card", "the reply"]
 
 
 @BOTH
@@ -49,20 +66,20 @@ async def test_an_ack_may_be_the_answer(local_slack, transport):
         await ack(text="for all", response_type="in_channel")
 
     async with connected(local_slack, app, transport):
-        seen = await asyncio.to_thread(Person(local_slack).types, "status")
+        seen = await asyncio.to_thread(Person(local_slack).send_command, "status")
     assert [(one["text"], one.get("ephemeral_to")) for one in seen["messages"]] == [("for all", None)]
 
 
 @BOTH
 async def test_nobody_taking_a_command_is_seen_by_the_person(local_slack, transport):
     async with connected(local_slack, app_of(local_slack), transport):
-        seen = await asyncio.to_thread(Person(local_slack).types, "status")
+        seen = await asyncio.to_thread(Person(local_slack).send_command, "status")
     assert seen["ack"]["error"] == {"socket": "operation_timeout", "http": "dispatch_failed"}[transport]
     assert seen["ack"]["error"] in sim(local_slack, "state")["messages"][-1]["text"]
 
 
 def test_a_bot_that_is_not_connected_is_seen_by_the_person(local_slack):
-    assert Person(local_slack).types("status")["ack"]["error"] == "dispatch_failed"
+    assert Person(local_slack).send_command("status")["ack"]["error"] == "dispatch_failed"
 
 
 @BOTH
@@ -129,7 +146,7 @@ async def test_a_submitted_modal_becomes_what_the_ack_says(local_slack, transpor
 
     async with connected(local_slack, app, transport):
         alice = Person(local_slack)
-        view = (await asyncio.to_thread(alice.types, "x"))["views"][0]
+        view = (await asyncio.to_thread(alice.send_command, "x"))["views"][0]
         seen = await asyncio.to_thread(alice.submits, view["id"], {"why": {"text": "because"}})
     assert seen["ack"]["ok"]
     assert [one["title"]["text"] for one in seen["views"]] == titles
@@ -149,7 +166,7 @@ async def test_slack_itself_refuses_a_modal_that_is_not_filled_in(local_slack, t
 
     async with connected(local_slack, app):
         alice = Person(local_slack)
-        view = (await asyncio.to_thread(alice.types, "x"))["views"][0]
+        view = (await asyncio.to_thread(alice.send_command, "x"))["views"][0]
         seen = await asyncio.to_thread(alice.submits, view["id"], {"why": {"text": text}})
     assert word in seen["errors"]["why"]
 
