@@ -25,7 +25,7 @@ def run() -> list[Figure]:
 def _measure(name: str, line: str, power: str, expected: str, limit_s: float) -> Figure:
     """Each case starts its own demo, because the bot remembers a node that timed out."""
     with tempfile.TemporaryDirectory() as folder, running_demo(Path(folder)) as demo:
-        demo.types("status", user="U0BOB")  # opens the connections
+        demo.send_command("status", user="U0BOB")  # opens the connections
         demo.sim("node", node="pve01", power=power)
         started = time.monotonic()
         demo.sim("slash", user="U0ALICE", channel="C0OPS", text=line, wait_s=0)

@@ -128,19 +128,19 @@ class Slow(AsyncWebClient):
 
 async def test_a_card_that_is_put_up_at_the_end_hangs_once(tmp_path: Path, slack: LocalSlack, engine: Engine) -> None:
     with ThreadPoolExecutor(8) as pool:
-        office, client = SlackHarness(slack, engine, pool), Slow(slack)
-        office.hanging = NoCardSync()  # type: ignore[assignment]
-        async with office.open():
-            await office.asks()
+        harness, client = SlackHarness(slack, engine, pool), Slow(slack)
+        harness.hanging = NoCardSync()  # type: ignore[assignment]
+        async with harness.open():
+            await harness.asks()
         work = work_on(tmp_path, slack, engine)
-        work.parts = replace(work.parts, hanging=replace(office.new_card_sync(), client=client))
+        work.parts = replace(work.parts, hanging=replace(harness.new_card_sync(), client=client))
         work.open()
         await asyncio.wait_for(client.brought.wait(), 60)
         asyncio.get_running_loop().call_later(0.2, client.answered.set)
         await work.shut_down()
-        office.later_us += LEASE_US
-        await office.new_card_sync().sync_due()
-    assert len([one for one in office.messages() if not one.get("ephemeral_to")]) == 1
+        harness.later_us += LEASE_US
+        await harness.new_card_sync().sync_due()
+    assert len([one for one in harness.messages() if not one.get("ephemeral_to")]) == 1
 
 
 @dataclass(frozen=True)

@@ -125,7 +125,7 @@ def test_another_configuration_takes_effect_and_nothing_that_was_asked_is_lost(
         bot.process.send_signal(signal.SIGHUP)
         answers: list[Future[str]] = []
         while "config reloaded" not in said(shell):
-            answers += [people.submit(outside.types, "help") for _ in range(3)]
+            answers += [people.submit(outside.send_command, "help") for _ in range(3)]
             wait(answers)
         assert all("'ok': True" in one.result() and "--cluster NAME" in one.result() for one in answers)
         waiting.click("U0BOB", "approve")
@@ -210,7 +210,7 @@ def test_a_configuration_that_is_no_good_changes_nothing_and_the_ledger_says_why
             until(lambda log=log: "config reload failed" in said(shell)[len(log) :])  # type: ignore[misc]
             assert why in said(shell)[len(log) :]
             file.write_text(before)
-        assert "--cluster NAME" in outside.types("help")
+        assert "--cluster NAME" in outside.send_command("help")
         with urllib.request.urlopen(f"http://127.0.0.1:{bot.port}/metrics") as answer:
             assert "pve_cluster_bot_config_taken 0.0" in answer.read().decode()
     refused = [event for event in events(shell) if event["kind"] == EventType.CONFIG_REFUSED]

@@ -38,12 +38,12 @@ def test_a_recorded_change_reloads_the_config_and_known_hosts(tmp_path, empty_ur
 
         record_setup_change(shell.config)  # before the start, so it causes no reload
         with serving(shell):
-            assert "host key" not in outside.types("status")
+            assert "host key" not in outside.send_command("status")
             pick_up("", 1)
-            assert "host key" in outside.types("status"), "the open connections were dropped"
+            assert "host key" in outside.send_command("status"), "the open connections were dropped"
             shell.configure(shell.config.read_text().replace("pve-prod", "renamed"))
             pick_up(keys, 2)
-            assert "votes" in outside.types("status --cluster renamed")
+            assert "votes" in outside.send_command("status --cluster renamed")
         assert log.read_text().count("config reloaded") == 2
 
 

@@ -43,7 +43,7 @@ class TortureSettings:
 @dataclass
 class Torture:
     plan: TortureSettings
-    office: DispatchHarness
+    harness: DispatchHarness
     chance: random.Random
     asked: list[str] = field(default_factory=list)
     late: list[tuple[float, str]] = field(default_factory=list)
@@ -52,7 +52,7 @@ class Torture:
     next_s: float = 0.0
 
     def run(self) -> None:
-        bots = [self.office.starts() for _ in range(self.plan.replicas)]
+        bots = [self.harness.starts() for _ in range(self.plan.replicas)]
         end_s = time.monotonic() + self.plan.for_s
         crash_s = end_s - self.plan.for_s / 2
         while time.monotonic() < end_s:
@@ -70,7 +70,7 @@ class Torture:
     def _simulate_users(self) -> None:
         """Submit a request and approve it, sometimes repeatedly or too late."""
         cluster = self.chance.choice(CLUSTERS)
-        id_ = self.office.asked(cluster)
+        id_ = self.harness.asked(cluster)
         self.asked.append(id_)
         if cluster == "short" and self.chance.random() < 0.5:
             self.late.append((time.monotonic() + 1.2, id_))
@@ -81,19 +81,19 @@ class Torture:
                 self.late.remove((due_s, one))
                 self._click(one, 1)
         if self.chance.random() < 0.05:
-            self.office.clicks(self.chance.choice(self.asked), InteractionType.STOP)
+            self.harness.clicks(self.chance.choice(self.asked), InteractionType.STOP)
         self.settle()
 
     def _click(self, id_: str, times: int) -> None:
         for number in range(times):
-            self.office.clicks(id_, who=CAROL if number == 2 else BOB)
+            self.harness.clicks(id_, who=CAROL if number == 2 else BOB)
 
     def settle(self) -> None:
         """Reconcile indeterminate requests, as users would."""
-        self.office.minute_passes()
-        for request in self.office.docket.find((State.INDETERMINATE,)):
+        self.harness.minute_passes()
+        for request in self.harness.docket.find((State.INDETERMINATE,)):
             self.done["people said"] += 1
-            self.office.clicks(request.id, InteractionType.DID_NOT)
+            self.harness.clicks(request.id, InteractionType.DID_NOT)
 
     def _inject_fault(self, bots: list[Worker]) -> None:
         for due_s, bot in list(self.waking):
@@ -108,7 +108,7 @@ class Torture:
         if len(bots) > 1 and self.chance.random() < 0.3 and bots[number] not in asleep:
             self._stop(bots[number])
         elif self.chance.random() < 0.15:
-            self.office.task.nodes(self.chance.choice(CLUSTERS)).boots()
+            self.harness.task.nodes(self.chance.choice(CLUSTERS)).boots()
             self.done["boots"] += 1
         else:
             self._kill(bots, number)
@@ -116,14 +116,14 @@ class Torture:
     def _stop(self, bot: Worker) -> None:
         """Freeze a worker for long enough to count as dead."""
         bot.send(signal.SIGSTOP)
-        self.waking.append((time.monotonic() + 2 * self.office.task.dead_s, bot))
+        self.waking.append((time.monotonic() + 2 * self.harness.task.dead_s, bot))
         self.done["stops"] += 1
 
     def _kill(self, bots: list[Worker], number: int) -> None:
         bots[number].process.kill()
         bots[number].ends()
         self.waking = [(due_s, bot) for due_s, bot in self.waking if bot is not bots[number]]
-        bots[number] = self.office.starts()
+        bots[number] = self.harness.starts()
         self.done["kills"] += 1
 
 
@@ -149,8 +149,8 @@ def _drain(torture: Torture) -> None:
     def is_drained() -> bool:
         with suppress(UserError):
             torture.settle()
-            pending = {id_ for id_ in torture.asked if torture.office.request(id_).state in OPEN - {State.PENDING}}
-            return not pending and torture.office.waiting() == 0
+            pending = {id_ for id_ in torture.asked if torture.harness.request(id_).state in OPEN - {State.PENDING}}
+            return not pending and torture.harness.waiting() == 0
         return False
 
     until(is_drained, DRAIN_S)

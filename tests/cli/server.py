@@ -38,7 +38,7 @@ class Environment:
     def slack_table(self, transport: str = "socket") -> str:
         return slack_table(self.slack, transport)
 
-    def types(self, text: str, user: str = "U0ALICE") -> str:
+    def send_command(self, text: str, user: str = "U0ALICE") -> str:
         """Send a slash command as `user` and return the response."""
         return str(self.slack.run(self.slack.acts.slash(user, "C0OPS", text)))
 

@@ -23,5 +23,5 @@ def test_slack_is_heard_and_no_node_is_said_to_have_a_wrong_clock(tmp_path: Path
         engine.dispose()
         with serving(shell) as port:
             outside.slack.connect_http(f"http://127.0.0.1:{port}/slack/events")
-            assert "pve01" in outside.types("nodes")
+            assert "pve01" in outside.send_command("nodes")
         assert "clock of" not in shell.run("check").stdout

@@ -228,12 +228,12 @@ def test_running_bot_anchors_its_events_and_is_named_by_restore(bot: Bot) -> Non
             until(anchor.last, 30)
             events = shell.run("db backup", "--to", "backup.db", "--json").json["events"]
             assert f"kill {server.process.pid}" in shell.run("db restore", "backup.db").stderr
-            outside.types("status")
+            outside.send_command("status")
             until(lambda: anchor.last().checkpoint.size > events, 30)
         assert shell.run("db restore", "backup.db", "--json").json["needs_recovery"]  # the bot was killed
         assert bot("audit recover").code == 0
         with serving(shell):
-            assert "Changes are disabled" not in outside.types("remove pve04")
+            assert "Changes are disabled" not in outside.send_command("remove pve04")
     assert anchor.last().checkpoint.size == read_summary(bot.database).events
     assert bot("audit verify").code == 0
 

@@ -39,18 +39,18 @@ def test_earlier_requests_stay_the_persons_own(tmp_path):
         shell = Shell(tmp_path, outside.secrets).configure(outside.slack_table(), outside.tables)
         assert shell.run("db upgrade").code == 0
         with serving(shell):
-            outside.types("ha add 100")
-            outside.types("ha add 101", "U0CAROL")
+            outside.send_command("ha add 100")
+            outside.send_command("ha add 101", "U0CAROL")
         people = f'[people.alice]\naccounts = ["T0LOCAL/U0ALICE"]\nlogins = ["{shell_account().user}"]\n'
         shell.configure(shell.config.read_text(), people)
         [request] = shell.run("do", "--json", "requests mine").json["data"]["requests"]
         events = shell.run("audit list", "--mine", "--json").json["events"]
         assert "T0LOCAL/U0ALICE" in {event["actor"] for event in events}
         with serving(shell):
-            assert "Your requests: 1" in outside.types("requests mine")
-            assert "Only the requester" in outside.types(f"requests cancel {request['id']}", "U0CAROL")
-            outside.types(f"requests cancel {request['id']}")
-            assert "cancelled" in outside.types("requests mine")
+            assert "Your requests: 1" in outside.send_command("requests mine")
+            assert "Only the requester" in outside.send_command(f"requests cancel {request['id']}", "U0CAROL")
+            outside.send_command(f"requests cancel {request['id']}")
+            assert "cancelled" in outside.send_command("requests mine")
 
 
 @pytest.mark.integration

@@ -65,7 +65,7 @@ def test_the_manual_setup_leads_to_the_first_command(tmp_path: Path) -> None:
         assert checked.bad == []
         assert "policy" not in {finding["part"] for finding in checked.json["findings"]}
         with serving(shell):
-            assert "5 of 5 votes" in outside.types("status")
+            assert "5 of 5 votes" in outside.send_command("status")
         ran = shell.run("do", "--", "status")
         assert "5 of 5 votes" in ran.stdout
         assert ran.code == 0
@@ -113,7 +113,7 @@ def test_init_leads_from_a_slash_command_to_its_audit_trail(
             card = submit_request(site, "expected 2")
             card.approve("U0BOB")
             card.becomes("done")
-            trail = site.types(f"audit request {card.request_id}")
+            trail = site.send_command(f"audit request {card.request_id}")
     for sentence in ("alice created the request", "bob approved it", "The run succeeded"):
         assert sentence in trail
     assert shell.here(capsys, "audit verify").code == 0

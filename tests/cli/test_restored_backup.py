@@ -31,7 +31,7 @@ def test_it_reads_and_changes_nothing(tmp_path: Path) -> None:
         assert shell.run("db upgrade").code == 0
         put_back(shell)
         with serving(shell):
-            assert "has quorum" in outside.types("status")
-            assert "Changes are disabled" in outside.types(CHANGE)
+            assert "has quorum" in outside.send_command("status")
+            assert "Changes are disabled" in outside.send_command(CHANGE)
             assert "was restored from a backup" in shell.run("do", "--", *CHANGE.split()).stderr
             assert "audit.found_broken" in shell.run("audit list", "--json").stdout

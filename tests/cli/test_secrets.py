@@ -83,12 +83,16 @@ def test_a_bot_in_trouble_repeats_no_secret(tmp_path: Path, outside: Environment
     with serving(shell) as port:
         if transport == "http":
             outside.slack.connect_http(f"http://127.0.0.1:{port}/slack/events")
-        said += outside.types("status") + outside.types("stauts") + outside.types("status", user="U0DAVE")
+        said += (
+            outside.send_command("status")
+            + outside.send_command("stauts")
+            + outside.send_command("status", user="U0DAVE")
+        )
         outside.nodes.power("pve02", "off")
         outside.slack.faults.switch("rate_limited", on=True, times=1)
-        said += outside.types("nodes")
+        said += outside.send_command("nodes")
         outside.slack.faults.switch("web_api_down", on=True, times=2)
-        said += outside.types("certs")
+        said += outside.send_command("certs")
         said += served(port)
         said += "".join(shell.run(*words).stdout for words in COMMANDS[:-1])
         said += str(outside.slack.on_loop(outside.slack.sim.state))

@@ -16,7 +16,7 @@ def test_neither_of_a_line_nor_of_a_reason(tmp_path: Path) -> None:
         assert shell.run("db upgrade").code == 0
         with serving(shell):
             for line in LINES:
-                said = outside.types(line)
+                said = outside.send_command(line)
             assert "in the audit log permanently" in said
             shell.run("do", "--", *LINES[0].split())
             told = shell.run("audit list", "--json").stdout

@@ -51,7 +51,7 @@ class Site:
         ) as output:
             return str(output.read().decode())
 
-    def types(self, text: str, user: str = "U0ALICE", channel: str = "C0OPS") -> str:
+    def send_command(self, text: str, user: str = "U0ALICE", channel: str = "C0OPS") -> str:
         """Send a slash command and return the replies."""
         answer = self.sim("slash", user=user, channel=channel, text=text, wait_s=60)
         assert answer["ack"]["ok"], answer
@@ -103,7 +103,7 @@ def running_demo(folder: Path, *options: str) -> Iterator[Demo]:
 def status(folder: str) -> None:
     """Start a demo in `folder` and print the reply to `/pve-cluster status`."""
     with running_demo(Path(folder)) as demo:
-        sys.stdout.write(demo.types("status"))
+        sys.stdout.write(demo.send_command("status"))
 
 
 def _wait_for(path: Path, process: Program, output: Path) -> None:

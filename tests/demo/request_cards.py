@@ -108,7 +108,7 @@ def lose_quorum(demo: Site) -> None:
 
 def submit_request(demo: Site, line: str = "expected 2", user: str = "U0ALICE", channel: str = OPS) -> Card:
     before = {one["ts"] for one in cards(demo, channel)}
-    told = demo.types(line, user=user, channel=channel)
+    told = demo.send_command(line, user=user, channel=channel)
     new = lambda: next((c["ts"] for c in request_cards(demo, channel) if c["ts"] not in before), None)  # noqa: E731
     return Card(demo, until(new, lambda: told), channel)
 

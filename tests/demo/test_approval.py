@@ -83,7 +83,7 @@ def cooled_down(demo: Demo) -> None:
 
 
 def test_on_the_first_screen_a_number_below_the_votes_is_refused_and_nobody_is_asked(any_demo: Demo) -> None:
-    said = any_demo.types("expected 3")
+    said = any_demo.send_command("expected 3")
     assert "corosync rejects 3: it is below the 4 votes present" in said
     assert not [one for one in messages(any_demo) if is_public(one)]
     assert "request.refused" in event_kinds(any_demo)
@@ -92,7 +92,7 @@ def test_on_the_first_screen_a_number_below_the_votes_is_refused_and_nobody_is_a
 
 def test_alice_asks_bob_approves_and_the_cluster_has_quorum(any_demo: Demo) -> None:
     lose_quorum(any_demo)
-    assert "expected 2" in any_demo.types("expected").splitlines()[0]
+    assert "expected 2" in any_demo.send_command("expected").splitlines()[0]
     card = submit_request(any_demo)
     assert "waiting for approval" in card.text
     card.click("U0ALICE", "form/approve")
@@ -104,7 +104,7 @@ def test_alice_asks_bob_approves_and_the_cluster_has_quorum(any_demo: Demo) -> N
     assert "bob" in done
     assert "Pulled\nall the plugs" in done
     assert card.buttons == ["form/plan"]
-    assert "has quorum: 2 of 2 votes." in any_demo.types("status")
+    assert "has quorum: 2 of 2 votes." in any_demo.send_command("status")
     assert [kind for kind in event_kinds(any_demo) if kind in STORY] == STORY
 
 
@@ -168,7 +168,7 @@ def test_what_is_approved_can_be_stopped_and_then_never_runs(tmp_path: Path) -> 
         until(lambda: "request.denied" in event_kinds(demo) or None, lambda: card.text)
         until(lambda: None if "stop" in card.buttons else True, lambda: card.text)
         cooled_down(demo)
-        assert "has no quorum" in demo.types("status")
+        assert "has no quorum" in demo.send_command("status")
         assert tickets(demo) == {}
 
 

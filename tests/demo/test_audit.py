@@ -43,14 +43,14 @@ def done(demo: Demo) -> str:
 
 
 def test_it_says_who_did_what(demo: Demo, done: str) -> None:
-    told = demo.types("audit what:vote")
+    told = demo.send_command("audit what:vote")
     assert "bob" in told
     assert "vote.recorded" in told
 
 
 @pytest.mark.parametrize(("user", "sentences"), [("U0ALICE", ENGLISH), ("U0BOB", FRENCH)])
 def test_its_story_reads_like_minutes(demo: Demo, done: str, user: str, sentences: tuple[str, ...]) -> None:
-    told = demo.types(f"audit request {done}", user=user)
+    told = demo.send_command(f"audit request {done}", user=user)
     for sentence in sentences:
         assert sentence in told
     assert "run." not in told
@@ -77,5 +77,5 @@ def test_one_changed_byte_is_named(demo: Demo, done: str) -> None:
     engine = open_engine(f"sqlite:///{database}")
     without_guards(engine, f"UPDATE audit_event SET body = replace(body, 'approve', 'approvf') WHERE seq = {seq}")
     engine.dispose()
-    told = until(lambda: demo.types("audit verify") or None)
+    told = until(lambda: demo.send_command("audit verify") or None)
     assert f"body altered at {seq}" in told

@@ -35,7 +35,7 @@ def approved(demo: Demo) -> Card:
 
 def says(demo: Demo, line: str, words: str) -> None:
     """Return the reply, ignoring unrelated messages in the channel."""
-    until(lambda: words in demo.types(line, channel=NEW) or None)
+    until(lambda: words in demo.send_command(line, channel=NEW) or None)
 
 
 def test_three_empty_hosts_become_a_cluster(demo: Demo) -> None:
@@ -59,7 +59,7 @@ def test_what_broke_off_in_the_middle_is_finished_by_the_same_line(demo: Demo) -
     left = card.tells("2 of 3 nodes are in cluster pve-new: new01, new02. ")
     assert f"/pve-cluster {LINE}" in left
     demo.sim("node", node="new03", power="on")
-    until(lambda: "new03 does not respond" not in demo.types(f"{LINE} --dry-run", channel=NEW) or None)
+    until(lambda: "new03 does not respond" not in demo.send_command(f"{LINE} --dry-run", channel=NEW) or None)
     again = approved(demo)
     assert "Join new03 to cluster pve-new through new01" in again.text
     again.becomes("done")

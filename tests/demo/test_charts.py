@@ -30,7 +30,7 @@ def picture(demo: Demo, name: str, thread: str | None = None) -> dict[str, Any]:
 
 
 def test_status_is_answered_at_once_and_its_picture_follows(demo: Demo) -> None:
-    told = demo.types("status --picture")
+    told = demo.send_command("status --picture")
     assert "has quorum" in told
     assert "The chart will be sent to you in a direct message" in told
     alt = picture(demo, "cluster.png")["alt_txt"]

@@ -36,4 +36,4 @@ def test_the_file_is_edited_in_a_form_and_put_in_place_once_somebody_else_approv
     assert "slow links" in card.text
     card.click("U0BOB", "approve") if "approve" in card.buttons else card.send(card.open_form("U0BOB"), "U0BOB")
     card.becomes("done")
-    assert "token: 6000" in demo.types("corosync show")
+    assert "token: 6000" in demo.send_command("corosync show")

@@ -24,7 +24,7 @@ def approved(demo: Demo, line: str) -> Card:
 
 
 def test_while_a_node_is_off_no_other_restarts(demo: Demo) -> None:
-    said = demo.types("corosync restart")
+    said = demo.send_command("corosync restart")
     assert "Offline: pve04" in said
     assert "pve04 does not respond" in said
 

@@ -17,7 +17,7 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
 
 
 def test_while_a_node_is_off_nothing_is_changed(demo: Demo) -> None:
-    said = demo.types("corosync set totem.token=5000")
+    said = demo.send_command("corosync set totem.token=5000")
     assert "Offline: pve04" in said
     assert "Cannot check corosync or its config on pve04" in said
 
@@ -29,7 +29,7 @@ def test_the_token_is_changed_on_all_nodes(demo: Demo) -> None:
     assert "token 3250 → 5250 ms" in card.text
     card.click("U0BOB", "approve") if "approve" in card.buttons else card.send(card.open_form("U0BOB"), "U0BOB")
     card.becomes("done")
-    shown = demo.types("corosync show")
+    shown = demo.send_command("corosync show")
     assert "5250" in shown
     assert "corosync.conf is loaded on all nodes" in card.text
 

@@ -36,7 +36,7 @@ def all_on(demo: Demo) -> Iterator[Demo]:
 
 
 def test_the_first_screen_is_the_one_of_the_reference(demo: Demo) -> None:
-    told = demo.types("status")
+    told = demo.send_command("status")
     assert "4 of 5 votes" in told
     assert "pve04" in told
     assert "🟡 offline" in told
@@ -46,12 +46,12 @@ def test_the_first_screen_is_the_one_of_the_reference(demo: Demo) -> None:
 @pytest.mark.parametrize("channel", ["C0OPS", "C0GENERAL", "D0ALICE"])
 def test_the_first_cluster_is_meant_wherever_no_channel_says_another(demo: Demo, channel: str) -> None:
     demo.sim("open_home", user="U0ALICE")
-    assert "4 of 5 votes" in demo.types("status", channel=channel)
+    assert "4 of 5 votes" in demo.send_command("status", channel=channel)
 
 
 @pytest.mark.parametrize(("line", "channel"), [("status", "C0NEW"), ("status --cluster pve-new", "C0OPS")])
 def test_the_hosts_of_the_second_cluster_are_in_none_yet(demo: Demo, line: str, channel: str) -> None:
-    told = demo.types(line, channel=channel)
+    told = demo.send_command(line, channel=channel)
     assert "all responding nodes are standalone" in told
     assert "pve-new" in told
 
@@ -71,7 +71,7 @@ def test_the_hosts_of_the_second_cluster_can_be_switched_too(demo: Demo) -> None
     state = demo.sim("link", node="new02", link=1, up=False)["cluster"]["nodes"]
     shown = {one["name"]: (one["power"], one["links"].get("1")) for one in state}
     assert (shown["new03"], shown["new02"]) == (("off", True), ("on", False))
-    assert "new03 does not respond" in demo.types("status", channel="C0NEW")
+    assert "new03 does not respond" in demo.send_command("status", channel="C0NEW")
     demo.sim("node", node="new03", power="on")
     demo.sim("link", node="new02", link=1, up=True)
 
@@ -80,7 +80,7 @@ def test_a_slow_node_is_waited_for(all_on: Demo) -> None:
     shown = all_on.sim("node", node="pve02", power="slow")["cluster"]["nodes"]
     assert [one["name"] for one in shown if one["power"] == "slow"] == ["pve02"]
     begun = time.monotonic()
-    assert "pve02 does not respond" not in all_on.types("status")
+    assert "pve02 does not respond" not in all_on.send_command("status")
     assert time.monotonic() - begun > LAG_S
 
 
@@ -91,20 +91,20 @@ def test_a_host_of_no_cluster_cannot_be_switched(demo: Demo) -> None:
 
 def test_the_same_over_signed_http(tmp_path: Path) -> None:
     with running_demo(tmp_path, "--http") as other:
-        assert "4 of 5 votes" in other.types("status")
+        assert "4 of 5 votes" in other.send_command("status")
 
 
 def test_requests_are_listed_though_no_node_knows_of_them(demo: Demo) -> None:
-    assert "Open requests: 0" in demo.types("requests")
+    assert "Open requests: 0" in demo.send_command("requests")
 
 
 def test_losing_the_quorum_is_told_and_so_is_its_return(all_on: Demo) -> None:
     for host in ("pve02", "pve03", "qnetd"):
         all_on.sim("node", node=host, power="off")
-    assert "no quorum" in all_on.types("status").lower()
+    assert "no quorum" in all_on.send_command("status").lower()
     for host in ("pve02", "pve03", "qnetd"):
         all_on.sim("node", node=host, power="on")
-    assert "4 of 5 votes" in all_on.types("status")
+    assert "4 of 5 votes" in all_on.send_command("status")
 
 
 def test_a_node_that_hangs_does_not_keep_the_others_from_answering(all_on: Demo) -> None:
@@ -117,8 +117,8 @@ def test_a_node_that_hangs_does_not_keep_the_others_from_answering(all_on: Demo)
 
 def test_a_cut_link_shows_in_links(all_on: Demo) -> None:
     all_on.sim("link", node="pve01", link=0, up=False)
-    assert "disconnected" in all_on.types("links")
-    assert "4 of 5 votes" in all_on.types("status")
+    assert "disconnected" in all_on.send_command("links")
+    assert "4 of 5 votes" in all_on.send_command("status")
 
 
 READS = (
@@ -137,7 +137,7 @@ READS = (
 
 @pytest.mark.parametrize("action", READS)
 def test_every_reading_action_answers_in_both_languages(demo: Demo, action: str) -> None:
-    english, french = demo.types(action), demo.types(action, user="U0BOB")
+    english, french = demo.send_command(action), demo.send_command(action, user="U0BOB")
     last = demo.ask("audit", "list", "--json", "what:command.answered", "--limit", "1")["events"][0]
     assert last["action"] == action.split(maxsplit=1)[0]
     assert english != french
@@ -148,7 +148,7 @@ def test_every_reading_action_answers_in_both_languages(demo: Demo, action: str)
     [("U0DAVE", "guest"), ("U0SAM", "guest"), ("U0ERIN", "another organization"), ("U0FRANK", "deactivated")],
 )
 def test_who_may_not_use_it_is_told_why(demo: Demo, user: str, word: str) -> None:
-    assert word in demo.types("status", user=user)
+    assert word in demo.send_command("status", user=user)
 
 
 @pytest.mark.parametrize(
@@ -166,7 +166,7 @@ def test_who_may_not_use_it_is_told_why(demo: Demo, user: str, word: str) -> Non
     ],
 )
 def test_nonsense_gets_a_short_answer_and_reaches_no_node(demo: Demo, line: str) -> None:
-    told = demo.types(line)
+    told = demo.send_command(line)
     assert 0 < len(told) < 1500
     assert "Traceback" not in told
     last = json.loads(demo.shell("audit", "list", "--json", "what:command.refused", "--limit", "1").stdout)
@@ -174,7 +174,7 @@ def test_nonsense_gets_a_short_answer_and_reaches_no_node(demo: Demo, line: str)
 
 
 def test_what_a_phone_makes_of_a_command_is_understood(demo: Demo) -> None:
-    assert "4 of 5 votes" in demo.types("status —cluster “pve-prod”")
+    assert "4 of 5 votes" in demo.send_command("status —cluster “pve-prod”")
 
 
 def test_do_answers_through_the_same_door(demo: Demo) -> None:
@@ -194,7 +194,7 @@ def test_do_says_by_its_exit_code_how_it_ended(demo: Demo) -> None:
 
 
 def test_the_ledger_has_every_command_with_who_and_how_long(demo: Demo) -> None:
-    demo.types("status", user="U0CAROL")
+    demo.send_command("status", user="U0CAROL")
     events = demo.ask("audit", "list", "--json", "who:T0LOCAL/U0CAROL")["events"]
     assert [event["kind"] for event in events][-2:] == ["command.received", "command.answered"]
     detail = events[-1]["detail"]
@@ -260,9 +260,9 @@ def test_a_demo_that_ended_leaves_no_page_address_behind(tmp_path: Path) -> None
 
 def test_a_second_demo_in_the_same_directory_is_the_same_cluster(tmp_path: Path) -> None:
     with running_demo(tmp_path) as first:
-        first.types("status")
+        first.send_command("status")
     with running_demo(tmp_path) as second:
-        assert "4 of 5 votes" in second.types("status")
+        assert "4 of 5 votes" in second.send_command("status")
         kinds = [event["kind"] for event in second.ask("audit", "list", "--json", "--limit", "1000")["events"]]
     assert kinds.count("bot.started") == 2
     assert kinds.count("bot.stopped") == 1
@@ -281,14 +281,14 @@ def test_a_directory_of_an_earlier_version_is_taken_over(tmp_path: Path) -> None
     nodes = {"boots": {}, "tickets": {}, **nodes, "situation": {**old, "separated": ["pve04"]}}
     (tmp_path / "nodes.json").write_text(json.dumps(nodes))
     with running_demo(tmp_path) as demo:
-        assert "pve04 responds, but corosync is not running" in demo.types("status")
-        assert "are standalone" in demo.types("status", channel="C0NEW")
+        assert "pve04 responds, but corosync is not running" in demo.send_command("status")
+        assert "are standalone" in demo.send_command("status", channel="C0NEW")
 
 
 def test_a_signal_that_another_thread_gets_ends_it_as_well(tmp_path: Path) -> None:
     """The kernel gives it to any: the one that waits for news of the bot would not wake for it."""
     with running_demo(tmp_path) as demo:
-        assert "4 of 5 votes" in demo.types("status")  # it rests now
+        assert "4 of 5 votes" in demo.send_command("status")  # it rests now
         pid = demo.process.pid
         another = next(int(task.name) for task in Path(f"/proc/{pid}/task").iterdir() if int(task.name) != pid)
         ctypes.CDLL(None).tgkill(pid, another, signal.SIGTERM)

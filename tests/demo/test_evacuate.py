@@ -23,8 +23,8 @@ def approved(demo: Demo, line: str) -> Card:
 
 
 def test_what_is_not_there_is_refused(demo: Demo) -> None:
-    assert "Target pve04 is offline" in demo.types("evacuate pve03 --to pve04")
-    assert "pve04 is offline or does not respond" in demo.types("evacuate pve04")
+    assert "Target pve04 is offline" in demo.send_command("evacuate pve03 --to pve04")
+    assert "pve04 is offline or does not respond" in demo.send_command("evacuate pve04")
 
 
 def test_stop_ends_it_between_two_guests(demo: Demo) -> None:
@@ -43,4 +43,4 @@ def test_the_same_command_moves_the_rest(demo: Demo) -> None:
     card.click("U0BOB", "approve") if "approve" in card.buttons else card.send(card.open_form("U0BOB"), "U0BOB")
     card.becomes("done")
     card.tells("Migrated 2 guests off pve03, which is now empty")
-    assert demo.types("evacuate pve03").count("pve03 has no guests to migrate") == 1
+    assert demo.send_command("evacuate pve03").count("pve03 has no guests to migrate") == 1

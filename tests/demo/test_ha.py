@@ -122,20 +122,20 @@ def approved(demo: Demo, line: str) -> Card:
 
 
 def test_a_second_person_has_a_guest_kept_and_let_go_again(demo: Demo) -> None:
-    assert "HA is not in use" in demo.types("ha")
+    assert "HA is not in use" in demo.send_command("ha")
     card = submit_request(demo, "ha add 100")
     assert "This arms the first HA watchdog" in card.text
     card.click("U0ALICE", "approve")
     assert "done" not in card.text
     card.click("U0BOB", "approve")
     card.becomes("done")
-    assert "Watchdogs armed on pve01" in demo.types("ha status")
-    assert "stops the guest" in demo.types("ha set 100 --state disabled")
+    assert "Watchdogs armed on pve01" in demo.send_command("ha status")
+    assert "stops the guest" in demo.send_command("ha set 100 --state disabled")
     approved(demo, "ha disarm")
-    assert "HA is disarmed: no guest is recovered" in demo.types("ha-manager status")
+    assert "HA is disarmed: no guest is recovered" in demo.send_command("ha-manager status")
     approved(demo, "ha arm")
     approved(demo, "ha-manager remove vm:100")
-    assert "HA is not in use" in demo.types("ha")
+    assert "HA is not in use" in demo.send_command("ha")
 
 
 def test_the_disks_of_its_guests_are_on_shared_storage() -> None:

@@ -29,14 +29,14 @@ def test_a_link_is_added_ranked_and_removed(demo: Demo) -> None:
     assert "+    ring2_addr: 10.0.0.11" in card.full_plan()
     done(card)
     assert "is loaded on all nodes" in card.text
-    assert "Link 2" in demo.types("links")
+    assert "Link 2" in demo.send_command("links")
     done(submit_request(demo, "links priority 2=10"), "U0ALICE")
-    assert "priority 10" in demo.types("links")
+    assert "priority 10" in demo.send_command("links")
     done(submit_request(demo, "links remove 2"))
-    assert "Link 2" not in demo.types("links")
+    assert "Link 2" not in demo.send_command("links")
 
 
 def test_a_link_without_which_two_nodes_are_apart_stays(demo: Demo) -> None:
     demo.sim("link", node="pve03", link=0, up=False)
-    assert "is the only working link between these nodes" in demo.types("links remove 1")
+    assert "is the only working link between these nodes" in demo.send_command("links remove 1")
     demo.sim("link", node="pve03", link=0, up=True)

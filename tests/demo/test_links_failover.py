@@ -23,10 +23,10 @@ def test_the_failover_is_proved_and_the_link_is_back(demo: Demo) -> None:
     card.click("U0BOB", "approve") if "approve" in card.buttons else card.send(card.open_form("U0BOB"), "U0BOB")
     card.becomes("done")
     assert "Failover works: another link took over 0.6 s after link 0 of pve02 was blocked" in card.text
-    assert "All connected" in demo.types("links")
-    assert "not in this version" not in demo.types("links test")
+    assert "All connected" in demo.send_command("links")
+    assert "not in this version" not in demo.send_command("links test")
 
 
 def test_a_link_whose_spare_is_down_is_not_cut(demo: Demo) -> None:
     demo.sim("link", node="pve03", link=1, up=False)
-    assert "No other link connects pve02 and pve03" in demo.types("links test 0 --node pve02")
+    assert "No other link connects pve02 and pve03" in demo.send_command("links test 0 --node pve02")

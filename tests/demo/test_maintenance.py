@@ -106,16 +106,16 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
 
 
 def test_who_asks_confirms_and_the_read_tells_it_and_leave_ends_it(demo: Demo) -> None:
-    assert "No node is in maintenance" in demo.types("maintenance")
+    assert "No node is in maintenance" in demo.send_command("maintenance")
     card = submit_request(demo, "maintenance enter pve03")
     assert "The cluster has no HA resources" in card.full_plan()
     assert "pve03 keeps its vote. If it is powered off" in card.full_plan()
     card.click("U0ALICE", "approve")
     card.becomes("done")
-    said = demo.types("maintenance status")
+    said = demo.send_command("maintenance status")
     assert "pve03 has been in maintenance since" in said
-    assert "already in maintenance" in demo.types("maintenance enter pve03")
+    assert "already in maintenance" in demo.send_command("maintenance enter pve03")
     end = submit_request(demo, "maintenance leave pve03")
     end.click("U0ALICE", "approve")
     end.becomes("done")
-    assert "No node is in maintenance" in demo.types("maintenance")
+    assert "No node is in maintenance" in demo.send_command("maintenance")

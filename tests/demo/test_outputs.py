@@ -23,8 +23,8 @@ def test_what_a_step_printed_is_read_and_erased_where_people_are(tmp_path: Path)
         events = demo.ask("audit", "list", "what:run.finished", "--json")["events"]
         seq, id_ = str(events[-1]["seq"]), events[-1]["request_id"]
 
-        assert PRINTED in demo.types(f"audit show {seq}")
-        assert f"audit show NUMBER, with one of these numbers: {seq}" in demo.types(f"audit request {id_}")
+        assert PRINTED in demo.send_command(f"audit show {seq}")
+        assert f"audit show NUMBER, with one of these numbers: {seq}" in demo.send_command(f"audit request {id_}")
         whole = demo.shell("audit", "show", seq, "--output")
         assert (whole.returncode, PRINTED in whole.stdout) == (0, True)
         assert demo.shell("audit", "show", id_, "--output").stdout == f"==> {seq} <==\n{whole.stdout}"
@@ -32,8 +32,8 @@ def test_what_a_step_printed_is_read_and_erased_where_people_are(tmp_path: Path)
         erased = demo.shell("audit", "erase", id_, "--reason", "a password")
         assert (erased.returncode, "Copies remain" in erased.stderr) == (0, True), erased.stderr
         until(lambda: PRINTED not in card.text or None, lambda: card.text)
-        assert "was erased" in demo.types(f"audit show {seq}")
-        assert "erased the step output: “a password”" in demo.types(f"audit request {id_}")
+        assert "was erased" in demo.send_command(f"audit show {seq}")
+        assert "erased the step output: “a password”" in demo.send_command(f"audit request {id_}")
         assert demo.shell("audit", "show", seq, "--output").returncode == 1
         assert demo.shell("audit", "verify").returncode == 0
         assert all(PRINTED.encode() not in path.read_bytes() for path in tmp_path.glob("bot.db*"))
@@ -41,7 +41,7 @@ def test_what_a_step_printed_is_read_and_erased_where_people_are(tmp_path: Path)
 
 def test_the_shell_user_can_request_a_change(tmp_path: Path) -> None:
     with running_demo(tmp_path) as demo:
-        assert "Understood as: /pve-cluster nodes pve01" in demo.types("nodes PVE01")
+        assert "Understood as: /pve-cluster nodes pve01" in demo.send_command("nodes PVE01")
         answer = demo.ask("do", "--json", "remove", "PVE04")
         assert answer["resolved_command"] == "remove pve04"
-        assert answer["request"] in demo.types("requests")
+        assert answer["request"] in demo.send_command("requests")

@@ -29,17 +29,17 @@ def test_qnetd_goes_with_the_device_and_comes_back(demo: Demo) -> None:
     assert "Remove corosync-qnetd from qnetd" in card.text
     done(card)
     assert "The QDevice was removed from" in card.text
-    assert "4 of 4 votes" in demo.types("status")
-    refused = demo.types("qdevice setup 10.0.1.100")
+    assert "4 of 4 votes" in demo.send_command("status")
+    refused = demo.send_command("qdevice setup 10.0.1.100")
     assert "cannot reach TCP port 5403" in refused
     assert "--prepare" in refused
     card = submit_request(demo, "qdevice setup 10.0.1.100 --prepare")
     assert "Install corosync-qnetd on qnetd" in card.text
     done(card)
-    assert "5 of 5 votes" in demo.types("status")
+    assert "5 of 5 votes" in demo.send_command("status")
 
 
 def test_a_host_that_is_off_is_no_host_to_prepare(demo: Demo) -> None:
     demo.sim("node", node="qnetd", power="off")
-    assert "Cannot check the qnetd service on the qnetd host qnetd" in demo.types("qdevice remove --server")
+    assert "Cannot check the qnetd service on the qnetd host qnetd" in demo.send_command("qdevice remove --server")
     demo.sim("node", node="qnetd", power="on")

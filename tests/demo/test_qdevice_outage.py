@@ -20,7 +20,7 @@ def test_expected_1_and_restore_complete_under_approval(tmp_path: Path) -> None:
         card.approve("U0BOB", statement="The other rack has no power")
         card.becomes("done")
         card.tells("Quorum: 1 vote of 1 expected")
-        assert "votes are suspended on pve01" in demo.types("qdevice status")
+        assert "votes are suspended on pve01" in demo.send_command("qdevice status")
 
         for host in ("qnetd", "pve02", "pve03", "pve04"):
             demo.sim("node", node=host, power="on")

@@ -22,7 +22,7 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
 
 
 def test_a_node_with_guests_is_not_separated(demo: Demo) -> None:
-    assert "guests" in demo.types("reset pve02")
+    assert "guests" in demo.send_command("reset pve02")
 
 
 def test_a_stuck_node_is_separated_after_its_name_was_typed(demo: Demo) -> None:
@@ -33,7 +33,7 @@ def test_a_stuck_node_is_separated_after_its_name_was_typed(demo: Demo) -> None:
     done = card.becomes("done")
     assert "stands alone; 5 keys may log in again" in done
     card.tells("/pve-cluster remove pve04")
-    assert "pve04 responds, but corosync is not running" in demo.types("status")
+    assert "pve04 responds, but corosync is not running" in demo.send_command("status")
 
 
 def test_a_plan_too_long_for_a_message_is_whole_in_a_file_of_its_thread(demo: Demo) -> None:

@@ -34,7 +34,7 @@ def done(demo: Demo, line: str, typed: str = "") -> Card:
 
 
 def status(demo: Demo) -> str:
-    return demo.types("status", channel=NEW)
+    return demo.send_command("status", channel=NEW)
 
 
 def test_a_cluster_is_built_loses_a_node_and_gets_it_back(demo: Demo) -> None:
@@ -43,7 +43,7 @@ def test_a_cluster_is_built_loses_a_node_and_gets_it_back(demo: Demo) -> None:
     done(demo, f"join {MEMBER} --node new03 --use_ssh --ring0_addr 10.20.1.13 --ring1_addr 10.20.2.13")
     until(lambda: "has quorum: 3 of 3 votes" in status(demo) or None, lambda: status(demo))
 
-    assert "new03 is online" in demo.types("remove new03", channel=NEW)
+    assert "new03 is online" in demo.send_command("remove new03", channel=NEW)
     demo.sim("node", node="new03", power="off")
     removed = done(demo, "remove new03", typed="new03")
     assert "has quorum: 2 of 2 votes" in status(demo)

@@ -36,7 +36,10 @@ def run(demo: Demo, line: str) -> str:
 
 
 def await_status(demo: Demo, words: str) -> None:
-    until(lambda: words in demo.types("status", channel=NEW) or None, lambda: demo.types("status", channel=NEW))
+    until(
+        lambda: words in demo.send_command("status", channel=NEW) or None,
+        lambda: demo.send_command("status", channel=NEW),
+    )
 
 
 def test_config_is_the_one_of_init(demo: Demo) -> None:

@@ -19,7 +19,7 @@ def test_stop_and_finish(tmp_path):
         card.becomes("aborted")
         assert "Guests still on other nodes" in card.tells("The work on pve02 is unfinished")
 
-        until(lambda: "it has already rebooted" in demo.types("update pve02 --dry-run") or None)
+        until(lambda: "it has already rebooted" in demo.send_command("update pve02 --dry-run") or None)
         card = submit_request(demo, "update pve02")
         card.approve("U0BOB", typed="pve02")
         card.becomes("done")

@@ -24,7 +24,7 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
 
 
 def opened(demo: Site, callback: str, line: str = "wizard") -> View:
-    demo.types(line, channel=NEW)
+    demo.send_command(line, channel=NEW)
     return page(demo, callback)
 
 
@@ -60,8 +60,8 @@ def test_three_clicks_ask_for_a_cluster_of_three(demo: Demo) -> None:
     assert "Joining nodes have no guests: yes" in blocks_text(last["blocks"])
     assert sends(demo, last) == {}
     approved(demo).becomes("done")
-    until(lambda: "has quorum: 3 of 3 votes" in demo.types("status", channel=NEW) or None)
-    demo.types("wizard", channel=NEW)
+    until(lambda: "has quorum: 3 of 3 votes" in demo.send_command("status", channel=NEW) or None)
+    demo.send_command("wizard", channel=NEW)
     until(lambda: "The cluster is complete" in str(windows(demo)) or None)
 
 

@@ -84,7 +84,7 @@ class Story:
         removal.plug_in(self.lab, LOST)
         self.lab.start(LOST)
         self.lab.wait_members(1, [LOST], quorate=False)
-        until(lambda: "does not respond" not in self.site.types(f"reset {LOST} --dry-run") or None)
+        until(lambda: "does not respond" not in self.site.send_command(f"reset {LOST} --dry-run") or None)
         self.run_request(f"reset {LOST}", LOST)
         self.run_request(f"remove {LOST} --cleanup", LOST)
         self.run_request("qdevice remove")

@@ -55,7 +55,7 @@ def test_empty_hosts_become_a_cluster_and_the_audit_log_survives_a_reboot_and_a_
 
     host.reboot()
     host.wait_for_bot()
-    assert "3 of 3 votes" in host.site.types("status")
+    assert "3 of 3 votes" in host.site.send_command("status")
 
     backed_up = events(host)
     host.run(commands("docs/backup.md", "Back up"))
@@ -122,12 +122,12 @@ def test_an_unattended_setup_keeps_its_audit_log_through_an_upgrade_and_a_reinst
     host.run(commands("docs/operating.md", "Install the package"))
     host.run(f"{exports}\nexec </dev/null\n{commands('docs/quick-start.md', 'Unattended setup')}")
     host.run(commands("docs/operating.md", "systemd"))
-    assert "3 of 3 votes" in host.site.types("status")
+    assert "3 of 3 votes" in host.site.send_command("status")
     before, process = events(host), main_pid(host)
 
     host.run(commands("docs/operating.md", "Upgrade"))
     assert main_pid(host) != process
-    assert "3 of 3 votes" in host.site.types("status")
+    assert "3 of 3 votes" in host.site.send_command("status")
 
     host.run(commands("docs/operating.md", "Uninstall"))
     assert main_pid(host) == 0
@@ -135,13 +135,13 @@ def test_an_unattended_setup_keeps_its_audit_log_through_an_upgrade_and_a_reinst
 
     host.run(commands("docs/operating.md", "Install the package"))
     host.run(commands("docs/operating.md", "systemd"))
-    assert "3 of 3 votes" in host.site.types("status")
+    assert "3 of 3 votes" in host.site.send_command("status")
     assert events(host)[: len(before)] == before
     assert_one_log(host)
 
 
 def wait_for_reply(host: BotHost, line: str, words: str, channel: str = OPS) -> None:
-    ask = partial(host.site.types, line, channel=channel)
+    ask = partial(host.site.send_command, line, channel=channel)
     until(lambda: words in ask() or None, ask, 60)
 
 

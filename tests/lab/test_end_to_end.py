@@ -25,7 +25,7 @@ def config(booted: Lab, tmp_path: Path) -> Path:
 @pytest.mark.parametrize("transport", ["socket", "http"])
 async def test_status_travels_from_slack_to_real_corosync_and_back(booted: Lab, tmp_path: Path, transport: str) -> None:
     async with serve_bot(booted, tmp_path, transport=transport) as site:
-        said = await asyncio.to_thread(site.types, "status")
+        said = await asyncio.to_thread(site.send_command, "status")
     assert "3 of 3 votes" in said
 
 

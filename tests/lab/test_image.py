@@ -113,7 +113,7 @@ def test_containers_and_the_service_continue_one_audit_log(archive: Path) -> Non
 
 def _approve_a_change(host: BotHost, token_ms: int) -> None:
     host.wait_for_bot()
-    assert "3 of 3 votes" in host.site.types("status")
+    assert "3 of 3 votes" in host.site.send_command("status")
     card = submit_request(host.site, f"corosync set totem.token={token_ms}")
     if "approve" in card.buttons:
         card.click("U0BOB", "approve")

@@ -17,13 +17,13 @@ DRAWN = [point for point in POINTS if str(point) in {"after-start-1", "after-tra
 
 
 @pytest.fixture
-def office(booted: Lab, tmp_path: Path) -> Iterator[DispatchHarness]:
+def harness(booted: Lab, tmp_path: Path) -> Iterator[DispatchHarness]:
     with lab_deployment(booted, tmp_path) as one:
         yield one
 
 
 @pytest.mark.parametrize("point", DRAWN, ids=str)
 def test_whatever_point_a_bot_is_killed_at_each_command_runs_once(
-    office: DispatchHarness, booted: Lab, point: CrashPoint
+    harness: DispatchHarness, booted: Lab, point: CrashPoint
 ) -> None:
-    check_lab_crash(office, booted, point)
+    check_lab_crash(harness, booted, point)

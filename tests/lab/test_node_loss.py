@@ -54,7 +54,7 @@ class NodeLoss(Story):
         assert lab.exec("pve03", "test", "-f", f"/etc/pve/{OLD_CONFIG}").returncode == 0
         removal.run(lab, "pve03", "mkdir -p /mnt/pve/nas && mount -t tmpfs nas /mnt/pve/nas")
         with stub_tool("pve03", "findmnt", FINDMNT)(lab):
-            until(lambda: "100 (pve01)" in self.site.types("reset pve03 --dry-run") or None)
+            until(lambda: "100 (pve01)" in self.site.send_command("reset pve03 --dry-run") or None)
             removal.run(lab, "pve03", REPLACE_STARTALL)
             self.run_request("reset pve03", "pve03")
         assert removal.run(lab, "pve03", "cat /run/started") == ""

@@ -63,7 +63,7 @@ def test_three_nodes_are_updated_and_rebooted_in_turn(
     assert [*map(len, boots)] == [2, 2, 2], boots
     assert [day.run(node, f"cat {CONFFILE}") for node in day.lab.members] == ["patch = 1", "edited", "patch = 1"]
     second.tells(f"{CONFFILE}.dpkg-dist")
-    assert day.site.types("updates").count("up to date") >= 3
+    assert day.site.send_command("updates").count("up to date") >= 3
     for card in (first, second, third):
         assert_audited(day, card)
     assert day.site.shell("audit", "verify").returncode == 0

@@ -29,7 +29,7 @@ def test_updates_are_unknown_until_a_broken_repository_is_removed(day: PatchDay,
     try:
         card = day.approve(day.request("updates refresh"), user=ALICE)
         assert url in card.tells("Updates unknown on 1 node")
-        assert "up to date" not in day.site.types(f"updates --node {SECOND}")
+        assert "up to date" not in day.site.send_command(f"updates --node {SECOND}")
     finally:
         day.mirror.remove_source(SECOND, "broken")
     card = day.approve(day.request("updates refresh"), user=ALICE)
@@ -77,7 +77,7 @@ def test_stop_ends_the_wait_for_a_node_that_stays_down_and_return_undoes_the_res
     day.lab.wait_members(3)
     day.lab.wait_for(FIRST, command=READY)
     assert day.ha_states()[FIRST] == "maintenance"
-    until(lambda: "⛔" not in day.site.types(f"return {FIRST} --dry-run") or None)
+    until(lambda: "⛔" not in day.site.send_command(f"return {FIRST} --dry-run") or None)
     day.finish(day.approve(day.request_by_button(f"return {FIRST}", card), FIRST))
     assert day.lab.boots(FIRST)[:-1] == boots
     day.assert_in_service()
@@ -91,7 +91,7 @@ def test_a_failing_postinst_prevents_the_reboot_until_it_is_repaired(day: PatchD
     card = day.approve(day.request(f"update {FIRST}"), FIRST)
     day.finish(card, "failed")
     assert "lab-failing" in card.tells("must not reboot")
-    assert "must not reboot" in day.site.types(f"reboot {FIRST}")
+    assert "must not reboot" in day.site.send_command(f"reboot {FIRST}")
     assert day.noout() == set()
     assert day.guests()[HA_VM][0] != FIRST
 

@@ -56,12 +56,12 @@ def is_healthy(site: Site) -> None:
         ("nodes", "4 of 4 nodes responded"),
         ("certs status", "All certificates are valid"),
     ):
-        said = site.types(line)
+        said = site.send_command(line)
         assert said.startswith(GOOD), said
         assert says in said
-    assert "All connected: 12 connections over 2 links" in site.types("links status")
+    assert "All connected: 12 connections over 2 links" in site.send_command("links status")
     for line in ("diagnose", "diagnose quorum"):  # what went down is told as long as corosync runs, and is no fault
-        assert not {"⛔", "❔"} & {*site.types(line)}
+        assert not {"⛔", "❔"} & {*site.send_command(line)}
 
 
 def is_in_the_ledger(site: Site, chapters: list[CompletedRequest]) -> None:

@@ -30,10 +30,10 @@ def prepare_hosts(lab: Lab) -> None:
 
 
 def run_wizard(site: CountingSite) -> None:
-    site.types("wizard")
+    site.send_command("wizard")
     for callback in (HOSTS, NETWORKS, ASK):
         assert sends(site, page(site, callback)) == {}
     card = Card(site, until(lambda: request_cards(site) or None)[-1]["ts"])
     assert card.send(card.open_form("U0BOB"), "U0BOB", "", "")["errors"] == {}
     card.becomes("done", within_s=300)
-    until(lambda: "3 of 3 votes" in site.types("status") or None)
+    until(lambda: "3 of 3 votes" in site.send_command("status") or None)

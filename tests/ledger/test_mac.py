@@ -120,7 +120,7 @@ def test_serve_does_what_slack_brings_and_refuses_what_was_written_into_its_inbo
             SqlInbox(engine, now_us).put(
                 InboundCommand("forged", "help", Account("T0LOCAL", "U0ALICE"), "slack", now_us())
             )
-            assert "--cluster NAME" in outside.types("help")
+            assert "--cluster NAME" in outside.send_command("help")
             until(lambda: len(ledger.page(kind=EventType.COMMAND_REFUSED)) == 1)
         assert (
             len(ledger.page(kind=EventType.COMMAND_RECEIVED)) == len(ledger.page(kind=EventType.COMMAND_ANSWERED)) == 1

@@ -40,7 +40,7 @@ async def test_a_command_is_answered_in_a_channel_of_emulate(local_slack, emulat
         await respond("done")
 
     async with connected(local_slack, app, "http"):
-        seen = await asyncio.to_thread(Person(local_slack, alice).types, "status")
+        seen = await asyncio.to_thread(Person(local_slack, alice).send_command, "status")
     assert [one["text"] for one in seen["messages"]] == ["done"]
     posted = (await client.conversations_history(channel=ops))["messages"]
     assert "alice typed status" in [one["text"] for one in posted]

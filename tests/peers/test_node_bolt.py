@@ -27,11 +27,11 @@ def _bolt(slack, transport):
 def test_node_bolt_takes_a_command_a_click_and_a_modal(transport):
     with running_slack(clock=SlowClock()) as slack, _bolt(slack, transport):
         alice = Person(slack)
-        message = alice.types("status")["messages"][0]
+        message = alice.send_command("status")["messages"][0]
         assert message["text"] == "node heard status"
         seen = alice.clicks("go", ts=message["ts"])["messages"]
         assert [(one["text"], one["ts"]) for one in seen] == [("node saw 7", message["ts"])]
-        view = alice.types("modal")["views"][0]
+        view = alice.send_command("modal")["views"][0]
         assert alice.submits(view["id"], {"why": {"text": "bad"}})["errors"] == {"why": "say more"}
         assert alice.submits(view["id"], {"why": {"text": "because"}})["views"] == []
 
@@ -41,4 +41,4 @@ def test_node_bolt_comes_back_after_a_disconnect(fault):
     with running_slack(clock=SlowClock()) as slack, _bolt(slack, "socket"):
         sim(slack, "fault", {"name": fault, "on": True})
         assert slack.run(slack.workspace.changes.until(lambda: slack.socket_mode.greeted == 2, 60))
-        assert Person(slack).types("again")["messages"][0]["text"] == "node heard again"
+        assert Person(slack).send_command("again")["messages"][0]["text"] == "node heard again"

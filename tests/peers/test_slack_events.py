@@ -70,11 +70,11 @@ EXPECTED = {
 
 def _act(slack):
     alice = Person(slack)
-    seen = alice.types("x")
+    seen = alice.send_command("x")
     view, message = seen["views"][0], seen["messages"][0]
     assert alice.clicks("go", view_id=view["id"], wait_s=0)["ack"]["ok"]
     assert alice.clicks("go", ts=message["ts"], wait_s=0)["ack"]["ok"]
     assert alice.submits(view["id"])["ack"]["ok"]
-    again = next(one for one in alice.types("x")["views"] if one["type"] == "modal")
+    again = next(one for one in alice.send_command("x")["views"] if one["type"] == "modal")
     assert sim(slack, "close", {"user": "U0ALICE", "view_id": again["id"]})["ack"]["ok"]
     assert alice.opens_home()["view"]["type"] == "home"

@@ -98,7 +98,7 @@ def approve_unless_ended(site: Deployment, request_id: str, typed: str) -> None:
     def first(look: Callable[[], list[Any]]) -> list[Any]:
         return until(lambda: None if load_request(site, request_id).state == "pending" and not look() else look()[:1])
 
-    site.types(f"requests {request_id}")
+    site.send_command(f"requests {request_id}")
     for message in first(lambda: [one for one in cards(site) if "form/approve" in str(one["blocks"])]):
         card = Card(site, message["ts"])
         card.click("U0BOB", "form/approve")
@@ -152,7 +152,7 @@ def test_draft_resumes_and_open_requests_run_or_are_superseded(site: Deployment,
     ids = expected["requests"]
     with site.serving():
         assert "new03" in json.dumps(opened(site, NETWORKS))
-        site.types(f"requests {ids['pending']}", channel=NEW)
+        site.send_command(f"requests {ids['pending']}", channel=NEW)
         card = Card(site, until(lambda: cards(site, NEW) or None)[-1]["ts"], NEW)
         if load_request(site, ids["pending"]).state == "pending":
             card.click("U0BOB", "approve")

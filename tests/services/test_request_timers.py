@@ -30,7 +30,7 @@ KEPT = replace(ESCALATING, seen_by=(("storage",),))
 
 
 @dataclass
-class Office:
+class TimerHarness:
     engine: Engine
     at_us: int = NOON_US
     rules: FakePolicy = field(default_factory=lambda: FakePolicy(DEMAND))
@@ -77,50 +77,50 @@ class Office:
 
 
 @pytest.fixture
-def office(sqlite_url: str) -> Iterator[Office]:
+def harness(sqlite_url: str) -> Iterator[TimerHarness]:
     engine = open_engine(sqlite_url)
-    yield Office(engine)
+    yield TimerHarness(engine)
     engine.dispose()
 
 
-def test_a_request_is_reminded_of_twice_and_then_expires(office: Office) -> None:
-    store_request(office.engine, "r1")
+def test_a_request_is_reminded_of_twice_and_then_expires(harness: TimerHarness) -> None:
+    store_request(harness.engine, "r1")
     for minutes in (29, 30, 31, 48, 49, 59.9, 60, 61):
-        office.after(minutes)
-    assert office.reminded == [("r1", TimerType.REMIND), ("r1", TimerType.REMIND)]
-    kinds = office.kinds("r1")
+        harness.after(minutes)
+    assert harness.reminded == [("r1", TimerType.REMIND), ("r1", TimerType.REMIND)]
+    kinds = harness.kinds("r1")
     assert kinds == [
         EventType.REQUEST_CREATED,
         EventType.REQUEST_REMINDED,
         EventType.REQUEST_REMINDED,
         EventType.REQUEST_EXPIRED,
     ]
-    assert office.state("r1") is State.EXPIRED
+    assert harness.state("r1") is State.EXPIRED
 
 
-def test_the_last_reminder_goes_to_those_it_escalates_to(office: Office) -> None:
-    store_request(office.engine, "r1", demand=ESCALATING)
-    office.after(48)
-    assert office.reminded == [("r1", TimerType.ESCALATE)]
-    assert EventType.REQUEST_ESCALATED in office.kinds("r1")
-    assert office.reached[-1] == Reminder(TimerType.ESCALATE, ("C-r1",), ("UCHIEF",))
+def test_the_last_reminder_goes_to_those_it_escalates_to(harness: TimerHarness) -> None:
+    store_request(harness.engine, "r1", demand=ESCALATING)
+    harness.after(48)
+    assert harness.reminded == [("r1", TimerType.ESCALATE)]
+    assert EventType.REQUEST_ESCALATED in harness.kinds("r1")
+    assert harness.reached[-1] == Reminder(TimerType.ESCALATE, ("C-r1",), ("UCHIEF",))
 
 
-def test_a_reminder_knows_when_nobody_of_its_group_was_reached(office: Office) -> None:
-    office.chiefs = GroupMembers()
-    store_request(office.engine, "r1", demand=ESCALATING)
-    office.after(48)
-    assert office.reached[-1] == Reminder(TimerType.ESCALATE, ("C-r1",), ())
+def test_a_reminder_knows_when_nobody_of_its_group_was_reached(harness: TimerHarness) -> None:
+    harness.chiefs = GroupMembers()
+    store_request(harness.engine, "r1", demand=ESCALATING)
+    harness.after(48)
+    assert harness.reached[-1] == Reminder(TimerType.ESCALATE, ("C-r1",), ())
 
 
 @pytest.mark.parametrize(
     "other", [make_user("dan", "net"), make_user("gus", "storage", standing=MembershipStatus.GUEST)]
 )
-def test_it_escalates_to_nobody_who_may_not_see_the_request(office: Office, other: User) -> None:
-    office.chiefs = GroupMembers((CHIEF, other))
-    store_request(office.engine, "r1", demand=KEPT)
-    office.after(48)
-    assert office.reached[-1] == Reminder(TimerType.ESCALATE, ("C-r1",), ("UCHIEF",), left_out=True)
+def test_it_escalates_to_nobody_who_may_not_see_the_request(harness: TimerHarness, other: User) -> None:
+    harness.chiefs = GroupMembers((CHIEF, other))
+    store_request(harness.engine, "r1", demand=KEPT)
+    harness.after(48)
+    assert harness.reached[-1] == Reminder(TimerType.ESCALATE, ("C-r1",), ("UCHIEF",), left_out=True)
 
 
 UNSAID = replace(make_user("eve"), unknown_groups={"storage": "timeout"})
@@ -128,71 +128,71 @@ UNSAID = replace(make_user("eve"), unknown_groups={"storage": "timeout"})
 
 @pytest.mark.parametrize("silent", [GroupMembers((CHIEF,), is_all=False), GroupMembers((CHIEF, UNSAID))])
 def test_while_slack_does_not_say_who_they_are_the_escalation_waits_and_asks_each_minute(
-    office: Office, silent: GroupMembers
+    harness: TimerHarness, silent: GroupMembers
 ) -> None:
-    was, office.chiefs = office.chiefs, silent
-    store_request(office.engine, "r1", demand=KEPT)
+    was, harness.chiefs = harness.chiefs, silent
+    store_request(harness.engine, "r1", demand=KEPT)
     for minutes in (48, 48.1, 48.9, 49):
-        office.after(minutes)
-    assert (office.reached, office.asked) == ([], ["chiefs"] * 2)
-    office.chiefs = was
-    office.after(50)
-    assert office.reached == [Reminder(TimerType.ESCALATE, ("C-r1",), ("UCHIEF",))]
+        harness.after(minutes)
+    assert (harness.reached, harness.asked) == ([], ["chiefs"] * 2)
+    harness.chiefs = was
+    harness.after(50)
+    assert harness.reached == [Reminder(TimerType.ESCALATE, ("C-r1",), ("UCHIEF",))]
 
 
-def test_an_escalation_that_can_wait_no_longer_goes_to_those_who_are_known(office: Office) -> None:
-    office.chiefs = GroupMembers((CHIEF,), is_all=False)
-    store_request(office.engine, "r1", demand=KEPT)
+def test_an_escalation_that_can_wait_no_longer_goes_to_those_who_are_known(harness: TimerHarness) -> None:
+    harness.chiefs = GroupMembers((CHIEF,), is_all=False)
+    store_request(harness.engine, "r1", demand=KEPT)
     for minutes in (48, 53.9, 54):
-        office.after(minutes)
-    assert office.reached == [Reminder(TimerType.ESCALATE, ("C-r1",), ("UCHIEF",))]
+        harness.after(minutes)
+    assert harness.reached == [Reminder(TimerType.ESCALATE, ("C-r1",), ("UCHIEF",))]
 
 
-def test_an_approved_request_that_is_not_run_in_time_expires(office: Office) -> None:
-    store_request(office.engine, "r1")
-    apply_triggers(office.docket, "r1", Trigger.APPROVE)
-    office.at_us = 1 << 52
-    office.sweep.fire_due_timers()
-    assert office.state("r1") is State.EXPIRED
+def test_an_approved_request_that_is_not_run_in_time_expires(harness: TimerHarness) -> None:
+    store_request(harness.engine, "r1")
+    apply_triggers(harness.docket, "r1", Trigger.APPROVE)
+    harness.at_us = 1 << 52
+    harness.sweep.fire_due_timers()
+    assert harness.state("r1") is State.EXPIRED
 
 
-def test_two_sweeps_at_once_do_it_once(office: Office) -> None:
-    store_request(office.engine, "r1")
-    office.at_us = NOON_US + 30 * MINUTE_US
-    (request,) = office.docket.due(office.at_us)
+def test_two_sweeps_at_once_do_it_once(harness: TimerHarness) -> None:
+    store_request(harness.engine, "r1")
+    harness.at_us = NOON_US + 30 * MINUTE_US
+    (request,) = harness.docket.due(harness.at_us)
     for _ in range(2):
-        office.sweep._on_time(office.at_us, request)
-    assert office.kinds("r1").count(EventType.REQUEST_REMINDED) == 1
+        harness.sweep._on_time(harness.at_us, request)
+    assert harness.kinds("r1").count(EventType.REQUEST_REMINDED) == 1
 
 
-def test_a_request_that_cannot_be_looked_at_keeps_no_other_from_it(office: Office) -> None:
+def test_a_request_that_cannot_be_looked_at_keeps_no_other_from_it(harness: TimerHarness) -> None:
     for number in range(3):
-        store_request(office.engine, f"r{number}")
-    office.bad = "r1"
-    office.after(30)
-    assert [id_ for id_, _ in office.reminded] == ["r0", "r2"]
+        store_request(harness.engine, f"r{number}")
+    harness.bad = "r1"
+    harness.after(30)
+    assert [id_ for id_, _ in harness.reminded] == ["r0", "r2"]
 
 
-def test_a_request_that_cannot_be_read_keeps_no_other_from_its_reminder_or_its_end(office: Office) -> None:
+def test_a_request_that_cannot_be_read_keeps_no_other_from_its_reminder_or_its_end(harness: TimerHarness) -> None:
     for number in range(3):
-        store_request(office.engine, f"r{number}")
-    corrupt_request(office.engine, "r0", demand="[]")
-    office.after(30)
-    office.after(60)
-    office.sweep.supersede_on_policy_change()
-    assert office.reminded == [("r1", TimerType.REMIND), ("r2", TimerType.REMIND)]
-    assert [office.state(id_) for id_ in ("r1", "r2")] == [State.EXPIRED] * 2
+        store_request(harness.engine, f"r{number}")
+    corrupt_request(harness.engine, "r0", demand="[]")
+    harness.after(30)
+    harness.after(60)
+    harness.sweep.supersede_on_policy_change()
+    assert harness.reminded == [("r1", TimerType.REMIND), ("r2", TimerType.REMIND)]
+    assert [harness.state(id_) for id_ in ("r1", "r2")] == [State.EXPIRED] * 2
 
 
 @pytest.mark.parametrize("demand", [OTHER, None])
 def test_what_was_asked_for_under_other_rules_is_superseded(
-    office: Office, demand: ApprovalRequirements | None
+    harness: TimerHarness, demand: ApprovalRequirements | None
 ) -> None:
     for id_, moves in {"r1": (), "r2": (Trigger.APPROVE,), "r3": (Trigger.APPROVE, Trigger.CLAIM)}.items():
-        store_request(office.engine, id_, cluster=id_)
-        apply_triggers(office.docket, id_, *moves)
-    office.sweep.supersede_on_policy_change()
-    assert [office.state(id_) for id_ in ("r1", "r2", "r3")] == [State.PENDING, State.APPROVED, State.RUNNING]
-    office.rules.demand = demand
-    office.sweep.supersede_on_policy_change()
-    assert [office.state(id_) for id_ in ("r1", "r2", "r3")] == [State.SUPERSEDED, State.SUPERSEDED, State.RUNNING]
+        store_request(harness.engine, id_, cluster=id_)
+        apply_triggers(harness.docket, id_, *moves)
+    harness.sweep.supersede_on_policy_change()
+    assert [harness.state(id_) for id_ in ("r1", "r2", "r3")] == [State.PENDING, State.APPROVED, State.RUNNING]
+    harness.rules.demand = demand
+    harness.sweep.supersede_on_policy_change()
+    assert [harness.state(id_) for id_ in ("r1", "r2", "r3")] == [State.SUPERSEDED, State.SUPERSEDED, State.RUNNING]

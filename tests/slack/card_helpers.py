@@ -8,8 +8,8 @@ from tests.slack.harness import OPS, JsonObject, SlackHarness
 MINUTE_US = 60_000_000
 
 
-def card_blocks(office: SlackHarness, channel: str = OPS) -> str:
-    return str(office.card(channel)["blocks"])
+def card_blocks(slack: SlackHarness, channel: str = OPS) -> str:
+    return str(slack.card(channel)["blocks"])
 
 
 def card_text(card: JsonObject) -> str:
@@ -21,12 +21,12 @@ class NoCardSync:
         return False
 
 
-def delete(office: SlackHarness, card: JsonObject) -> None:
-    workspace = office.slack.workspace
+def delete(slack: SlackHarness, card: JsonObject) -> None:
+    workspace = slack.server.workspace
 
     def gone() -> None:
         found = workspace.find(card["channel"], card["ts"])
         assert found is not None
         workspace.remove(found)
 
-    office.slack.on_loop(gone)
+    slack.server.on_loop(gone)

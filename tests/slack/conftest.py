@@ -31,10 +31,10 @@ def transport(request: pytest.FixtureRequest) -> str:
 
 
 @pytest.fixture
-def office(local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor) -> SlackHarness:
+def slack(local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor) -> SlackHarness:
     return SlackHarness(local_slack, engine, threads)
 
 
 @pytest.fixture
-def glass_office(local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor) -> SlackHarness:
+def break_glass_slack(local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor) -> SlackHarness:
     return SlackHarness(local_slack, engine, threads, glass="glass")

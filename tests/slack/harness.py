@@ -81,7 +81,7 @@ class SlackHarness:
         glass: The group allowed to use break-glass.
     """
 
-    slack: LocalSlack
+    server: LocalSlack
     engine: Engine
     pool: ThreadPoolExecutor
     later_us: int = 0
@@ -98,7 +98,7 @@ class SlackHarness:
     clock_us: count[int] = field(default_factory=lambda: count(now_us()))
 
     def __post_init__(self) -> None:
-        slack, engine, now = self.slack, self.engine, self.now_us
+        slack, engine, now = self.server, self.engine, self.now_us
         self.listeners = RunningListeners()
         groups = {"ops": Group(usergroups=frozenset({"S0PVEOPS"})), "glass": Group(frozenset({"T0LOCAL/U0ALICE"}))}
         self.settings: SlackSettings = replace(settings_of(slack), groups=groups, channels=self.channels)
@@ -136,7 +136,7 @@ class SlackHarness:
         self, transport: str = "socket", plant: Callable[[AsyncApp], object] = id
     ) -> AsyncIterator[AsyncApp]:
         """Connect the listeners to Slack. `plant` may register a listener ahead of the others."""
-        app = app_on(self.slack, transport)
+        app = app_on(self.server, transport)
         app.listener_runner.listener_start_handler = self.listeners  # type: ignore[assignment]  # same method
         plant(app)
         reception = CommandReceiver(
@@ -154,7 +154,7 @@ class SlackHarness:
         register_form_handlers(filler)
         register_wizard_handlers(wizard)
         register_command_handlers(app, reception, editor.on_command, filler.on_command, wizard.on_command)
-        async with attached(self.slack, app, transport):
+        async with attached(self.server, app, transport):
             yield app
 
     async def settle(self) -> None:
@@ -183,21 +183,21 @@ class SlackHarness:
 
     async def asks(self, line: str = "gear turn", user: str = "U0ALICE", channel: str = OPS) -> str:
         """Type a command and return the ID of a pending request, or ""."""
-        await self.types(line, user, channel)
+        await self.send_command(line, user, channel)
         return next((one.id for one in self.docket.find({State.PENDING})), "")
 
-    async def types(self, line: str, user: str = "U0ALICE", channel: str = OPS) -> str:
+    async def send_command(self, line: str, user: str = "U0ALICE", channel: str = OPS) -> str:
         """Type a command and return the private reply."""
         before = len(self.private_messages(user))
         asked = {"user": user, "channel": channel, "text": line, "wait_s": 0}
-        await asyncio.to_thread(sim, self.slack, "slash", asked)
+        await asyncio.to_thread(sim, self.server, "slash", asked)
         await self.settle()
         return "\n".join(self.private_messages(user)[before:])
 
     async def clicks(self, user: str, action: str, card: JsonObject | None = None, **more: Any) -> JsonObject:
         card = card or self.card()
         asked = {"user": user, "channel": card["channel"], "ts": card["ts"], "action_id": action, "wait_s": 0, **more}
-        answer = dict(await asyncio.to_thread(sim, self.slack, "click", asked))
+        answer = dict(await asyncio.to_thread(sim, self.server, "click", asked))
         await self.listeners.finished()
         return answer
 
@@ -219,26 +219,26 @@ class SlackHarness:
         view = view or await self.view(user)
         named = {name: {name: value} for name, value in values.items()}
         asked = {"user": user, "view_id": view["id"], "values": named}
-        answer = dict(await asyncio.to_thread(sim, self.slack, "submit", asked))
+        answer = dict(await asyncio.to_thread(sim, self.server, "submit", asked))
         await self.settle()
         return answer
 
     async def view(self, user: str) -> JsonObject:
         """Wait for the user's topmost modal and return it."""
-        changes = self.slack.workspace.changes
+        changes = self.server.workspace.changes
 
         def open_for() -> list[JsonObject]:
-            views = self.slack.sim.state()["views"]
+            views = self.server.sim.state()["views"]
             return [one for one in views if one["user"] == user and one.get("callback_id") != PLACEHOLDER]
 
-        await asyncio.to_thread(self.slack.run, changes.until(lambda: bool(open_for()), 60))
-        return self.slack.on_loop(open_for)[-1]
+        await asyncio.to_thread(self.server.run, changes.until(lambda: bool(open_for()), 60))
+        return self.server.on_loop(open_for)[-1]
 
     def views(self, user: str) -> list[JsonObject]:
         return [one for one in self.state()["views"] if one["user"] == user]
 
     def state(self) -> JsonObject:
-        return self.slack.on_loop(self.slack.sim.state)
+        return self.server.on_loop(self.server.sim.state)
 
     def messages(self, channel: str = OPS) -> list[JsonObject]:
         return [one for one in self.state()["messages"] if one["channel"] == channel]
@@ -253,7 +253,7 @@ class SlackHarness:
 
     def ephemerals_on_loop(self, user: str) -> list[str]:
         """Return the user's ephemeral messages. Call this on the local Slack's loop."""
-        return [one.text for one in self.slack.workspace.messages if one.ephemeral_to == user]
+        return [one.text for one in self.server.workspace.messages if one.ephemeral_to == user]
 
     def private_messages(self, user: str) -> list[str]:
         direct = f"D0{user[2:]}"
@@ -272,15 +272,15 @@ class SlackHarness:
 
     def knows(self, user: str, **about: Any) -> None:
         """Change a user's attributes in Slack."""
-        people = self.slack.workspace.people
-        self.slack.on_loop(lambda: people.update({user: replace(people[user], **about)}))
+        people = self.server.workspace.people
+        self.server.on_loop(lambda: people.update({user: replace(people[user], **about)}))
 
     def channel(self, id_: str, **about: Any) -> None:
-        channels = self.slack.workspace.channels
-        self.slack.on_loop(lambda: channels.update({id_: replace(channels[id_], **about)}))
+        channels = self.server.workspace.channels
+        self.server.on_loop(lambda: channels.update({id_: replace(channels[id_], **about)}))
 
     def fault(self, name: str, *, on: bool = True, times: int = -1) -> None:
-        self.slack.on_loop(lambda: self.slack.faults.switch(name, on=on, times=times))
+        self.server.on_loop(lambda: self.server.faults.switch(name, on=on, times=times))
 
     def end(self, state: str, id_: str = "req1") -> None:
         """Expire or supersede a request."""

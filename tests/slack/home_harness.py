@@ -39,46 +39,46 @@ class CountingHomePublisher(HomePublisher):
 
 @dataclass
 class HomeHarness:
-    office: SlackHarness
+    slack: SlackHarness
     cluster: SimulatedCluster
     homes: CountingHomePublisher
 
     @classmethod
-    def of(cls, office: SlackHarness, *names: str) -> HomeHarness:
+    def of(cls, slack: SlackHarness, *names: str) -> HomeHarness:
         cluster = SimulatedCluster()
         clusters = {ClusterName(name): SimulatedNodes(cluster).as_cluster(name) for name in names or ("pve-prod",)}
-        made, now = office.made, office.now_us
-        sights = SqlSnapshotRepository(office.engine, now)
+        made, now = slack.made, slack.now_us
+        sights = SqlSnapshotRepository(slack.engine, now)
         lookout = HealthMonitor(clusters, {}, sights, made.docket, lambda *_told: "", now)
         actions = {**made.clerk.workflow.actions, **load_actions()}
         workflow = replace(made.clerk.workflow, clusters=clusters, actions=actions)
         glass = lambda: BreakGlassPolicy(made.judge.glass_group, made.docket.unreviewed())  # noqa: E731 - one use
-        steward = HomeLoader(workflow, made.docket, sights, made.audit, office.directory.who, glass)
-        client = async_client(office.settings)
+        steward = HomeLoader(workflow, made.docket, sights, made.audit, slack.directory.who, glass)
+        client = async_client(slack.settings)
         return cls(
-            office, cluster, CountingHomePublisher(client, steward, sights.changed, lookout.refresh, office.pool, now)
+            slack, cluster, CountingHomePublisher(client, steward, sights.changed, lookout.refresh, slack.pool, now)
         )
 
     @asynccontextmanager
     async def open(self, transport: str = "socket") -> AsyncIterator[AsyncApp]:
-        async with self.office.open(transport, lambda app: register_home_handler(app, self.homes)) as app:
+        async with self.slack.open(transport, lambda app: register_home_handler(app, self.homes)) as app:
             yield app
 
     async def comes(self, user: str) -> str:
         """Open the user's Home tab and return its text."""
         before = self.homes.came
-        await asyncio.to_thread(sim, self.office.slack, "open_home", {"user": user})
+        await asyncio.to_thread(sim, self.slack.server, "open_home", {"user": user})
         await until(lambda: self.homes.came > before)
         return self.sees(user)
 
     async def happens(self) -> None:
         """Wait for running health checks, then republish stale tabs."""
         await asyncio.to_thread(wait, list(self.homes._looking.values()))
-        self.office.later_us += REFRESH_INTERVAL_US
+        self.slack.later_us += REFRESH_INTERVAL_US
         await self.homes.catch_up()
 
     def view(self, user: str) -> dict[str, Any]:
-        (view,) = [one for one in self.office.views(user) if one["type"] == "home"]
+        (view,) = [one for one in self.slack.views(user) if one["type"] == "home"]
         return view
 
     def sees(self, user: str) -> str:
@@ -89,12 +89,12 @@ class HomeHarness:
 
         def open_for() -> list[dict[str, Any]]:
             return [
-                one for one in self.office.slack.sim.state()["views"] if one["user"] == user and one["type"] == "modal"
+                one for one in self.slack.server.sim.state()["views"] if one["user"] == user and one["type"] == "modal"
             ]
 
-        changes = self.office.slack.workspace.changes
-        await asyncio.to_thread(self.office.slack.run, changes.until(lambda: bool(open_for()), 60))
-        return self.office.slack.on_loop(open_for)[-1]
+        changes = self.slack.server.workspace.changes
+        await asyncio.to_thread(self.slack.server.run, changes.until(lambda: bool(open_for()), 60))
+        return self.slack.server.on_loop(open_for)[-1]
 
     def buttons(self, user: str) -> list[str]:
         rows = [block["elements"] for block in self.view(user)["blocks"] if block["type"] == "actions"]
@@ -103,7 +103,7 @@ class HomeHarness:
     async def presses(self, user: str, action: str) -> dict[str, Any]:
         """Click the first Home tab button with this action ID."""
         asked = {"user": user, "view_id": self.view(user)["id"], "action_id": action, "wait_s": 0}
-        return dict(await asyncio.to_thread(sim, self.office.slack, "click", asked))
+        return dict(await asyncio.to_thread(sim, self.slack.server, "click", asked))
 
 
 def _words(value: Any) -> str:

@@ -88,16 +88,16 @@ class WatchedJudge(ApprovalService):
 
 @dataclass
 class Door:
-    """An office under watch. Each payload is about a request of its own, in the same state."""
+    """A watched harness. Each payload is about a request of its own, in the same state."""
 
-    office: SlackHarness
+    slack: SlackHarness
     watch: Watch
     template: Request | None = None
 
     async def tries(self, app: AsyncApp, state: State) -> int:
         """Send everything to the listeners; how many acts were decided. Raise `AssertionError` for a change by another door."""
-        await self.office.asks()
-        self.template, decided = self.office.request(), self.watch.decided
+        await self.slack.asks()
+        self.template, decided = self.slack.request(), self.watch.decided
         silent = set(app._async_listeners)
         for user in ("U0ALICE", "U0CAROL"):
             for make in _payloads(user):
@@ -105,7 +105,7 @@ class Door:
                 silent -= await _listening(app, silent, body)
                 before = (self.watch.decided, self.watch.changed)
                 await heard(app, body)
-                await self.office.work()
+                await self.slack.work()
                 came = (self.watch.decided - before[0], self.watch.changed - before[1])
                 assert came[0] == came[1], f"changed by another door: {body}"
         assert silent == set(), "a listener that nothing here reaches"
@@ -113,26 +113,26 @@ class Door:
 
     async def recorded(self, app: AsyncApp) -> set[str]:
         """The listeners after which the ledger has it that something was received."""
-        await self.office.asks()
-        self.template, names = self.office.request(), set()
+        await self.slack.asks()
+        self.template, names = self.slack.request(), set()
         for make in _payloads("U0ALICE"):
             body = make(self.filed(State.PENDING))
             listener, before = await _first(app, body), self._received()
             await heard(app, body)
-            await self.office.work()
+            await self.slack.work()
             names |= {listener} if self._received() > before else set()
         return names
 
     def _received(self) -> int:
         query = select(func.count()).where(audit_event.c.kind == EventType.COMMAND_RECEIVED)
-        with self.office.engine.connect() as connection:
+        with self.slack.engine.connect() as connection:
             return int(connection.execute(query).scalar_one())
 
     def filed(self, state: State) -> Request:
         assert self.template is not None
         id_ = f"w{next(numbers)}"
         made = replace(self.template, id=id_, cluster=id_, state=state, ended_by="T0LOCAL/U0CAROL", execute_by_us=2**50)
-        self.office.docket.file(Submission(made, ()), Event(EventType.COMMAND_ANSWERED, "T0LOCAL/U0ALICE"))
+        self.slack.docket.file(Submission(made, ()), Event(EventType.COMMAND_ANSWERED, "T0LOCAL/U0ALICE"))
         return made
 
 
@@ -241,8 +241,8 @@ def a_door(local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor)
     def made(**more: Any) -> Door:
         watch = Watch()
         docket, judge = partial(WatchedDocket, watch=watch), partial(WatchedJudge, watch=watch)
-        office = SlackHarness(local_slack, engine, threads, glass="glass", new_docket=docket, new_judge=judge, **more)
-        return Door(office, watch)
+        slack = SlackHarness(local_slack, engine, threads, glass="glass", new_docket=docket, new_judge=judge, **more)
+        return Door(slack, watch)
 
     return made
 
@@ -250,19 +250,19 @@ def a_door(local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor)
 @pytest.mark.parametrize("state", STATES)
 async def test_no_listener_and_no_verb_changes_a_request_but_by_the_one_decision(door: Made, state: State) -> None:
     made = door()
-    async with made.office.open() as app:
+    async with made.slack.open() as app:
         decided = await made.tries(app, state)
     assert decided > 0
 
 
 async def test_what_each_listener_hears_is_in_the_ledger_or_is_known_to_change_nothing(door: Made) -> None:
     made = door()
-    async with made.office.open() as app:
+    async with made.slack.open() as app:
         assert await made.recorded(app) == RECORDED
 
 
-def _by_itself(office: SlackHarness, id_: str) -> None:
-    office.docket.change(id_, lambda _now, _at: RequestUpdate(fields={"stop_by": "by itself"}))
+def _by_itself(slack: SlackHarness, id_: str) -> None:
+    slack.docket.change(id_, lambda _now, _at: RequestUpdate(fields={"stop_by": "by itself"}))
 
 
 @pytest.mark.parametrize("kind", ["button", "form", "event"])
@@ -276,14 +276,14 @@ async def test_a_planted_listener_that_changes_a_request_by_itself_is_found(door
             "form": lambda: body["view"]["id"],
             "event": lambda: body["event"]["text"],
         }[kind]()
-        await asyncio.to_thread(_by_itself, made.office, id_)
+        await asyncio.to_thread(_by_itself, made.slack, id_)
 
     def plant(app: AsyncApp) -> None:
         {"button": app.action("planted"), "form": app.view("form/planted"), "event": app.event("message")}[kind](
             planted
         )
 
-    async with made.office.open(plant=plant) as app:
+    async with made.slack.open(plant=plant) as app:
         with pytest.raises(AssertionError, match="by another door"):
             await made.tries(app, State.PENDING)
 
@@ -294,7 +294,7 @@ async def test_a_planted_listener_that_nothing_reaches_is_found(door: Made) -> N
     async def planted(ack: AsyncAck) -> None:
         await ack()
 
-    async with made.office.open(plant=lambda app: app.action("unheard of")(planted)) as app:
+    async with made.slack.open(plant=lambda app: app.action("unheard of")(planted)) as app:
         with pytest.raises(AssertionError, match="nothing here reaches"):
             await made.tries(app, State.PENDING)
 
@@ -302,10 +302,10 @@ async def test_a_planted_listener_that_nothing_reaches_is_found(door: Made) -> N
 async def test_a_planted_verb_that_changes_a_request_by_itself_is_found(door: Made) -> None:
     def planted(command: Any, _who: Any, _channel: Any) -> Any:
         if command.verb.name == "stop":
-            _by_itself(made.office, command.args.id)
+            _by_itself(made.slack, command.args.id)
         return verbatim("done")
 
     made = door(planted={NAME: planted})
-    async with made.office.open() as app:
+    async with made.slack.open() as app:
         with pytest.raises(AssertionError, match="by another door"):
             await made.tries(app, State.PENDING)

@@ -23,7 +23,7 @@ async def home_of(slack: LocalSlack, user: str) -> str:
 
 
 async def told(slack: LocalSlack, user: str, **more: str) -> str:
-    seen = await asyncio.to_thread(Person(slack, user).types, "help", **more)
+    seen = await asyncio.to_thread(Person(slack, user).send_command, "help", **more)
     return str(seen["messages"][0]["text"])
 
 

@@ -60,14 +60,14 @@ CHANNELS = {"public": OPS, "private": "C0SECRET", "direct": f"D{ANN[1:]}", "shar
 
 @pytest.mark.parametrize("where", CHANNELS)
 async def test_who_may_approve_there_does_and_the_others_hear_why_and_it_is_recorded(
-    office: SlackHarness, where: str
+    slack: SlackHarness, where: str
 ) -> None:
-    async with office.open():
-        await office.asks()
-        card = office.card() | {"channel": CHANNELS[where]}
+    async with slack.open():
+        await slack.asks()
+        card = slack.card() | {"channel": CHANNELS[where]}
         for number, (kind, (about, team, their_own)) in enumerate(KINDS.items()):
             why = their_own or ("is shared with another organization" if where == "shared" else "")
-            told, events, is_open = await _pressed(office, f"U0ANN{number}", about, team, card)
+            told, events, is_open = await _pressed(slack, f"U0ANN{number}", about, team, card)
             assert (kind, is_open) == (kind, bool(why))
             if why:
                 assert why in events[-1]["detail"]["why"], kind
@@ -78,59 +78,61 @@ async def test_who_may_approve_there_does_and_the_others_hear_why_and_it_is_reco
                 assert why in told, kind
             else:
                 assert "Your decision is recorded" in told, kind
-                await _again(office)
+                await _again(slack)
 
 
 async def _pressed(
-    office: SlackHarness, user: str, about: dict[str, Any], team: str, card: dict[str, Any]
+    slack: SlackHarness, user: str, about: dict[str, Any], team: str, card: dict[str, Any]
 ) -> tuple[str, list[dict[str, Any]], bool]:
     person = Odd(user, "ann", "Ann", **about)
-    url = office.slack.on_loop(lambda: _arrive(office, person, card["channel"]))
-    id_ = office.docket.find({State.PENDING})[0].id
-    payload = press(card, user=user, value=f"{id_} {office.request(id_).plan_hash}", action_ts=user)
+    url = slack.server.on_loop(lambda: _arrive(slack, person, card["channel"]))
+    id_ = slack.docket.find({State.PENDING})[0].id
+    payload = press(card, user=user, value=f"{id_} {slack.request(id_).plan_hash}", action_ts=user)
     payload["user"] = {"id": user, "team_id": team}
-    await delivered(office.slack, "interactive", payload | {"response_url": url})
-    await office.settle()
-    told = [one["text"] for one in office.state()["messages"] if one.get("ephemeral_to") == user]
-    return told[-1], office.events(EventType.VOTE_REFUSED), office.request(id_).state is State.PENDING
+    await delivered(slack.server, "interactive", payload | {"response_url": url})
+    await slack.settle()
+    told = [one["text"] for one in slack.state()["messages"] if one.get("ephemeral_to") == user]
+    return told[-1], slack.events(EventType.VOTE_REFUSED), slack.request(id_).state is State.PENDING
 
 
-def _arrive(office: SlackHarness, person: Person, channel: str) -> str:
-    office.slack.workspace.people[person.id] = person
-    return office.slack.response_urls.new(person.id, channel)
+def _arrive(slack: SlackHarness, person: Person, channel: str) -> str:
+    slack.server.workspace.people[person.id] = person
+    return slack.server.response_urls.new(person.id, channel)
 
 
-async def _again(office: SlackHarness) -> None:
-    await office.asks(user="U0BOB")
+async def _again(slack: SlackHarness) -> None:
+    await slack.asks(user="U0BOB")
 
 
-async def test_a_vote_is_never_judged_by_what_slack_said_before(office: SlackHarness) -> None:
-    async with office.open():
-        await office.asks()
-        assert "Your requests: 0" in await office.types("requests mine", "U0CAROL")  # so that Slack was just asked
-        office.knows("U0CAROL", deleted=True)
-        assert "is deactivated" in await office.told("U0CAROL", "approve")
-        office.knows("U0CAROL", deleted=False)
-        assert "Your decision is recorded" in await office.told("U0CAROL", "approve")
+async def test_a_vote_is_never_judged_by_what_slack_said_before(slack: SlackHarness) -> None:
+    async with slack.open():
+        await slack.asks()
+        assert "Your requests: 0" in await slack.send_command(
+            "requests mine", "U0CAROL"
+        )  # so that Slack was just asked
+        slack.knows("U0CAROL", deleted=True)
+        assert "is deactivated" in await slack.told("U0CAROL", "approve")
+        slack.knows("U0CAROL", deleted=False)
+        assert "Your decision is recorded" in await slack.told("U0CAROL", "approve")
 
 
-async def test_a_slack_that_does_not_say_who_votes_counts_no_vote(office: SlackHarness) -> None:
-    async with office.open():
-        await office.asks()
-        await office.clicks("U0CAROL", "approve")
-        office.fault("web_api_down")
-        await office.settle()
-        office.fault("web_api_down", on=False)
-    assert office.request().state is State.PENDING
-    assert "users.info" in office.events(EventType.VOTE_REFUSED)[-1]["detail"]["why"]
+async def test_a_slack_that_does_not_say_who_votes_counts_no_vote(slack: SlackHarness) -> None:
+    async with slack.open():
+        await slack.asks()
+        await slack.clicks("U0CAROL", "approve")
+        slack.fault("web_api_down")
+        await slack.settle()
+        slack.fault("web_api_down", on=False)
+    assert slack.request().state is State.PENDING
+    assert "users.info" in slack.events(EventType.VOTE_REFUSED)[-1]["detail"]["why"]
 
 
-def nobody_else(office: SlackHarness) -> None:
-    office.channel(OPS, members=frozenset({"U0ALICE", BOT_USER, "U0DAVE", "U0FRANK", "U0CIBOT"}))
+def nobody_else(slack: SlackHarness) -> None:
+    slack.channel(OPS, members=frozenset({"U0ALICE", BOT_USER, "U0DAVE", "U0FRANK", "U0CIBOT"}))
 
 
-def shared(office: SlackHarness) -> None:
-    office.channel(OPS, is_ext_shared=True)
+def shared(slack: SlackHarness) -> None:
+    slack.channel(OPS, is_ext_shared=True)
 
 
 @pytest.mark.parametrize(
@@ -138,41 +140,41 @@ def shared(office: SlackHarness) -> None:
     [(nobody_else, "Missing: any full member but the requester"), (shared, "is shared with another organization")],
 )
 async def test_what_nobody_could_approve_or_see_is_refused_at_once(
-    office: SlackHarness, change: Callable[[SlackHarness], None], why: str
+    slack: SlackHarness, change: Callable[[SlackHarness], None], why: str
 ) -> None:
-    change(office)
-    async with office.open():
-        assert why in await office.types("gear turn")
-    assert office.docket.get("req1") is None
-    assert why in office.events(EventType.REQUEST_REFUSED)[-1]["detail"]["said"]
-    assert office.messages() == [one for one in office.messages() if one.get("ephemeral_to")]
+    change(slack)
+    async with slack.open():
+        assert why in await slack.send_command("gear turn")
+    assert slack.docket.get("req1") is None
+    assert why in slack.events(EventType.REQUEST_REFUSED)[-1]["detail"]["said"]
+    assert slack.messages() == [one for one in slack.messages() if one.get("ephemeral_to")]
 
 
 async def test_who_is_missing_is_named_by_group(
-    office: SlackHarness,
+    slack: SlackHarness,
 ) -> None:
     rules = (Rule(approvals=(ApproverQuota("ops", 2),)),)
-    crowded = SlackHarness(office.slack, office.engine, office.pool, rules=rules)
+    crowded = SlackHarness(slack.server, slack.engine, slack.pool, rules=rules)
     async with crowded.open():
-        assert "Missing: ops" in await crowded.types("gear turn", "U0ALICE")
-        assert "is awaiting approval" in await crowded.types("gear turn", "U0CAROL")
+        assert "Missing: ops" in await crowded.send_command("gear turn", "U0ALICE")
+        assert "is awaiting approval" in await crowded.send_command("gear turn", "U0CAROL")
     assert "2 of: ops" in card_text(crowded.card())
 
 
-async def test_somebody_whom_slack_does_not_know_any_more_is_in_nobody_s_way(office: SlackHarness) -> None:
+async def test_somebody_whom_slack_does_not_know_any_more_is_in_nobody_s_way(slack: SlackHarness) -> None:
     rules = (Rule(approvals=(ApproverQuota("mixed"),)),)
-    mixed = SlackHarness(office.slack, office.engine, office.pool, rules=rules)
+    mixed = SlackHarness(slack.server, slack.engine, slack.pool, rules=rules)
     group = Group(frozenset({"T0LOCAL/U0GONE", "T0LOCAL/U0BOB"}))
     mixed.directory.settings = replace(mixed.settings, groups={"mixed": group})
     async with mixed.open():
-        assert "is awaiting approval" in await mixed.types("gear turn")
+        assert "is awaiting approval" in await mixed.send_command("gear turn")
 
 
-async def test_of_a_crowded_channel_no_more_are_asked_for_than_are_needed(office: SlackHarness) -> None:
+async def test_of_a_crowded_channel_no_more_are_asked_for_than_are_needed(slack: SlackHarness) -> None:
     crowd = {f"U0C{n:03}": Person(f"U0C{n:03}", f"c{n}", f"C {n}") for n in range(150)}
-    office.slack.on_loop(lambda: office.slack.workspace.people.update(crowd))
-    office.channel(OPS, members=frozenset(crowd) | {"U0ALICE", BOT_USER})
-    async with office.open():
-        assert "is awaiting approval" in await office.types("gear turn")
-    calls = office.slack.on_loop(lambda: [name for name, _ in office.slack.web_api.calls])
+    slack.server.on_loop(lambda: slack.server.workspace.people.update(crowd))
+    slack.channel(OPS, members=frozenset(crowd) | {"U0ALICE", BOT_USER})
+    async with slack.open():
+        assert "is awaiting approval" in await slack.send_command("gear turn")
+    calls = slack.server.on_loop(lambda: [name for name, _ in slack.server.web_api.calls])
     assert calls.count("users.info") < 25

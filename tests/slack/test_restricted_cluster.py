@@ -21,9 +21,9 @@ OWNERS = Rule(clusters=frozenset({"pve-prod"}), groups=frozenset({"ops"}))  # Al
 @pytest.fixture(name="owned")
 def an_owned_cluster(local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor) -> SlackHarness:
     """Bob, the other owner, is not in its channel; Carol, who is none, is."""
-    office = SlackHarness(local_slack, engine, threads, rules=(OWNERS,))
-    office.channel(OPS, members=frozenset({"U0ALICE", "U0CAROL", BOT_USER}))
-    return office
+    slack = SlackHarness(local_slack, engine, threads, rules=(OWNERS,))
+    slack.channel(OPS, members=frozenset({"U0ALICE", "U0CAROL", BOT_USER}))
+    return slack
 
 
 async def test_an_open_place_is_for_owners_alone(owned: SlackHarness) -> None:
@@ -31,13 +31,13 @@ async def test_an_open_place_is_for_owners_alone(owned: SlackHarness) -> None:
         await owned.asks()
         for button in ("approve", "deny"):
             assert "restricted to members of ops" in await owned.told("U0CAROL", button)
-        assert "restricted to members" in await owned.types("requests deny req1", "U0CAROL")
+        assert "restricted to members" in await owned.send_command("requests deny req1", "U0CAROL")
         assert owned.views("U0CAROL") == []  # nor is she asked why
         assert owned.request().state is State.PENDING
         await owned.told("U0BOB", "approve", owned.card("D0BOB"))
         assert owned.request().state is State.APPROVED
         assert "restricted to members" in await owned.told("U0CAROL", "stop")
-        assert "restricted to members" in await owned.types("requests stop req1", "U0CAROL")
+        assert "restricted to members" in await owned.send_command("requests stop req1", "U0CAROL")
     assert owned.request().state is State.APPROVED
     assert len(owned.events(EventType.VOTE_REFUSED)) == 5
 
@@ -69,6 +69,6 @@ async def test_where_only_who_asks_may_see_it_nobody_is_asked(
 ) -> None:
     alone = SlackHarness(local_slack, engine, threads, rules=(Rule(groups=frozenset({"glass"})),))
     async with alone.open():
-        said = await alone.types("gear turn")
+        said = await alone.send_command("gear turn")
     assert "Missing: any full member but the requester (only members of: glass)" in said
     assert alone.docket.get("req1") is None

@@ -20,8 +20,8 @@ async def test_what_nobody_may_approve_in_time_is_for_who_breaks_the_glass(
 ) -> None:
     in_three_days = DAYS[(datetime.now(UTC).weekday() + 3) % 7]
     rule = Rule(hours=f"{in_three_days} 00:00-24:00 UTC")
-    office = SlackHarness(local_slack, engine, threads, rules=(rule,), glass=glass)
-    async with office.open():
-        said = await office.types("gear turn")
-    assert (office.docket.get("req1") is not None) == bool(glass)
+    slack = SlackHarness(local_slack, engine, threads, rules=(rule,), glass=glass)
+    async with slack.open():
+        said = await slack.send_command("gear turn")
+    assert (slack.docket.get("req1") is not None) == bool(glass)
     assert ("would expire" in said) == (not glass)

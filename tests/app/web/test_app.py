@@ -135,7 +135,7 @@ def test_slacks_own_check_of_the_address_is_answered(demo: Demo) -> None:
 
 
 def test_health_readiness_and_numbers(demo: Demo) -> None:
-    demo.types("status")
+    demo.send_command("status")
     assert request(demo, "/healthz") == (200, "ok")
     status, parts = request(demo, "/readyz")
     assert (status, parts.splitlines()) == (200, ["ready", *(f"{part}: ok" for part in COMPONENTS)])

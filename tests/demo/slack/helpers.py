@@ -56,7 +56,7 @@ class Person:
     def __init__(self, slack: LocalSlack, user: str = "U0ALICE", channel: str = "C0OPS") -> None:
         self.slack, self.user, self.channel = slack, user, channel
 
-    def types(self, text: str, **more: object) -> Any:
+    def send_command(self, text: str, **more: object) -> Any:
         return sim(self.slack, "slash", {"user": self.user, "channel": self.channel, "text": text, **more})
 
     def clicks(self, action_id: str, value: object = None, **where: object) -> Any:

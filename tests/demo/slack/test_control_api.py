@@ -62,7 +62,7 @@ def test_no_word_of_the_page_can_become_markup_or_code():
 def test_a_change_is_announced(local_slack):
     with urllib.request.urlopen(f"{local_slack.url}/sim/events?token={local_slack.sim_token}") as events:
         assert events.readline() == b"retry: 1000\n"
-        Person(local_slack).types("nobody listens")
+        Person(local_slack).send_command("nobody listens")
         assert any(line.startswith(b"data: ") for line in (events.readline() for _ in range(3)))
 
 
@@ -70,7 +70,7 @@ async def test_what_goes_over_the_wire_is_told_from_where_one_asks(local_slack):
     await call(local_slack, "chat.postMessage", channel="C0OPS", text="hello")
     first = sim(local_slack, "wire")["wire"]
     assert [(one["to"], one["what"], one["answer"]["ok"]) for one in first] == [("slack", "chat.postMessage", True)]
-    Person(local_slack).types("status")
+    Person(local_slack).send_command("status")
     [second] = sim(local_slack, f"wire?since={first[-1]['number']}")["wire"]
     assert (second["to"], second["what"], second["answer"]) == ("bot", "/pve-cluster status", "dispatch_failed")
 

@@ -32,9 +32,9 @@ async def test_a_lost_ack_looks_like_a_timeout_though_the_bot_did_it(local_slack
     app, heard = echo(local_slack)
     switch(local_slack, "lost_ack", times=1)
     async with connected(local_slack, app):
-        seen = await asyncio.to_thread(Person(local_slack).types, "x")
+        seen = await asyncio.to_thread(Person(local_slack).send_command, "x")
         assert seen["ack"]["error"] == "operation_timeout"
-        assert (await asyncio.to_thread(Person(local_slack).types, "x"))["ack"]["ok"]
+        assert (await asyncio.to_thread(Person(local_slack).send_command, "x"))["ack"]["ok"]
     assert len(heard) == 2
 
 
@@ -43,7 +43,7 @@ async def test_a_duplicate_delivery_is_the_same_command_twice(local_slack, trans
     app, heard = echo(local_slack)
     switch(local_slack, "duplicate_delivery")
     async with connected(local_slack, app, transport):
-        await asyncio.to_thread(Person(local_slack).types, "x")
+        await asyncio.to_thread(Person(local_slack).send_command, "x")
         await until(lambda: len(heard) == 2)
     assert len(set(heard)) == 1
 
@@ -120,7 +120,7 @@ async def test_a_bot_comes_back_after_its_socket_was_cut(local_slack):
     async with connected(local_slack, app):
         await asyncio.to_thread(switch, local_slack, "cut_sockets")
         await until(lambda: local_slack.socket_mode.greeted == 2, 60)
-        assert (await asyncio.to_thread(Person(local_slack).types, "x"))["ack"]["ok"]
+        assert (await asyncio.to_thread(Person(local_slack).send_command, "x"))["ack"]["ok"]
 
 
 def test_an_unknown_fault_is_not_understood(local_slack):

@@ -103,7 +103,7 @@ async def test_an_ack_after_three_seconds_is_too_late(slack, clock, transport):
         await ack()
 
     async with connected(slack, app, transport):
-        asked = asyncio.create_task(asyncio.to_thread(Person(slack).types, "status"))
+        asked = asyncio.create_task(asyncio.to_thread(Person(slack).send_command, "status"))
         await until(lambda: len(clock.waits_s) == 1)
         clock.advance(3)
         assert (await asked)["ack"]["error"] == "operation_timeout"

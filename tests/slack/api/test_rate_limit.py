@@ -20,54 +20,54 @@ def because(number: int) -> Callable[[Request, int], RequestUpdate]:
     return lambda _now, _at: RequestUpdate(fields={"why": verbatim(f"part {number}")})
 
 
-async def progresses(office: SlackHarness, number: int) -> None:
-    office.docket.change("req1", because(number))
-    office.later_us += MIN_UPDATE_INTERVAL_US
-    await office.hanging.sync_due()
+async def progresses(slack: SlackHarness, number: int) -> None:
+    slack.docket.change("req1", because(number))
+    slack.later_us += MIN_UPDATE_INTERVAL_US
+    await slack.hanging.sync_due()
 
 
-async def runs(office: SlackHarness) -> None:
-    await office.asks()
+async def runs(slack: SlackHarness) -> None:
+    await slack.asks()
     for move in (Trigger.APPROVE, Trigger.CLAIM):
-        office.moves(move)
+        slack.moves(move)
 
 
-async def test_a_minute_of_progress_leaves_room_for_the_end_on_every_card(office: SlackHarness) -> None:
-    async with office.open():
-        await runs(office)
-        before = updates(office)
+async def test_a_minute_of_progress_leaves_room_for_the_end_on_every_card(slack: SlackHarness) -> None:
+    async with slack.open():
+        await runs(slack)
+        before = updates(slack)
         for number in range(MINUTE_US // MIN_UPDATE_INTERVAL_US - 1):
-            await progresses(office, number)
-        assert updates(office) - before == PROGRESS_MAX
-        office.moves(Trigger.SUCCEED)
-        office.later_us += MIN_UPDATE_INTERVAL_US
-        await office.hanging.sync_due()
-        assert updates(office) - before == PROGRESS_MAX + len(PLACES) < TAKEN
-    assert all("✅" in card_blocks(office, place) for place in PLACES)
+            await progresses(slack, number)
+        assert updates(slack) - before == PROGRESS_MAX
+        slack.moves(Trigger.SUCCEED)
+        slack.later_us += MIN_UPDATE_INTERVAL_US
+        await slack.hanging.sync_due()
+        assert updates(slack) - before == PROGRESS_MAX + len(PLACES) < TAKEN
+    assert all("✅" in card_blocks(slack, place) for place in PLACES)
 
 
-async def test_progress_is_shown_again_when_there_is_room(office: SlackHarness) -> None:
-    async with office.open():
-        await runs(office)
+async def test_progress_is_shown_again_when_there_is_room(slack: SlackHarness) -> None:
+    async with slack.open():
+        await runs(slack)
         for number in range(MINUTE_US // MIN_UPDATE_INTERVAL_US - 1):
-            await progresses(office, number)
-        before = updates(office)
-        office.later_us += MINUTE_US
-        await office.hanging.sync_due()
-    assert updates(office) - before == len(PLACES)
+            await progresses(slack, number)
+        before = updates(slack)
+        slack.later_us += MINUTE_US
+        await slack.hanging.sync_due()
+    assert updates(slack) - before == len(PLACES)
 
 
-async def test_who_was_refused_asks_nothing_before_slack_has_said_to(office: SlackHarness) -> None:
-    async with office.open():
-        await runs(office)
-        office.fault("rate_limited", times=len(PLACES))
-        await progresses(office, 0)
-        office.fault("rate_limited", on=False)  # the first 429 may have paused the other cards before their calls
-        refused = updates(office)
+async def test_who_was_refused_asks_nothing_before_slack_has_said_to(slack: SlackHarness) -> None:
+    async with slack.open():
+        await runs(slack)
+        slack.fault("rate_limited", times=len(PLACES))
+        await progresses(slack, 0)
+        slack.fault("rate_limited", on=False)  # the first 429 may have paused the other cards before their calls
+        refused = updates(slack)
         for number in range(5):
-            office.docket.change("req1", because(number))
-            await office.hanging.sync_due()
-        assert updates(office) == refused
-        office.later_us += MIN_UPDATE_INTERVAL_US
-        await office.hanging.sync_due()
-    assert updates(office) == refused + len(PLACES)
+            slack.docket.change("req1", because(number))
+            await slack.hanging.sync_due()
+        assert updates(slack) == refused
+        slack.later_us += MIN_UPDATE_INTERVAL_US
+        await slack.hanging.sync_due()
+    assert updates(slack) == refused + len(PLACES)

@@ -57,19 +57,19 @@ def pressing(line: str, user: str = "U0ALICE", at: str = "7.1") -> dict[str, Any
     return press(card, COMMAND_ACTION_ID, user, action_ts=at)
 
 
-async def test_a_press_asks_for_it_in_the_name_of_who_pressed_and_twice_is_once(office: SlackHarness) -> None:
-    async with office.open() as app:
+async def test_a_press_asks_for_it_in_the_name_of_who_pressed_and_twice_is_once(slack: SlackHarness) -> None:
+    async with slack.open() as app:
         for _ in range(2):
             await heard(app, pressing("gear turn --cluster pve-prod"))
-        await office.work()
-    (request,) = office.docket.find({State.PENDING})
+        await slack.work()
+    (request,) = slack.docket.find({State.PENDING})
     assert (request.requester.user, request.plan.line) == ("U0ALICE", "gear turn --cluster pve-prod")
-    lines = [one["detail"]["line"] for one in office.events(EventType.COMMAND_RECEIVED)]
+    lines = [one["detail"]["line"] for one in slack.events(EventType.COMMAND_RECEIVED)]
     assert lines == ["gear turn --cluster pve-prod"]
 
 
-async def test_a_forged_button_can_no_more_than_a_typed_line(office: SlackHarness) -> None:
-    async with office.open() as app:
+async def test_a_forged_button_can_no_more_than_a_typed_line(slack: SlackHarness) -> None:
+    async with slack.open() as app:
         await asyncio.gather(*(heard(app, pressing(line)) for line in ("gear turn; reboot", "x" * 5000, "")))
-        await office.work()
-    assert office.docket.find({State.PENDING}) == []
+        await slack.work()
+    assert slack.docket.find({State.PENDING}) == []

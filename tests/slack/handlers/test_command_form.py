@@ -174,65 +174,65 @@ def test_what_is_wrong_is_said_beside_its_field() -> None:
     assert set(validate_inputs(begun("join"), values, "fr")) == {"member", "votes"}
 
 
-def views(office: SlackHarness) -> list[JsonObject]:
-    return [dict(view) for view in sim(office.slack, "state")["views"]]
+def views(slack: SlackHarness) -> list[JsonObject]:
+    return [dict(view) for view in sim(slack.server, "state")["views"]]
 
 
-async def submitted(office: SlackHarness, user: str, **values: str) -> JsonObject:
-    (view,) = await asyncio.to_thread(views, office)
+async def submitted(slack: SlackHarness, user: str, **values: str) -> JsonObject:
+    (view,) = await asyncio.to_thread(views, slack)
     given = {name: {name: value} for name, value in values.items()}
     asked = {"user": user, "view_id": view["id"], "values": given}
-    return dict(await asyncio.to_thread(sim, office.slack, "submit", asked))
+    return dict(await asyncio.to_thread(sim, slack.server, "submit", asked))
 
 
-async def test_a_form_opens_and_what_is_sent_is_answered(office: SlackHarness, transport: str) -> None:
-    async with office.open(transport):
-        assert "manque des arguments" in await office.types("audit show", "U0BOB")
-        refused = await submitted(office, "U0BOB", which="no such!")
+async def test_a_form_opens_and_what_is_sent_is_answered(slack: SlackHarness, transport: str) -> None:
+    async with slack.open(transport):
+        assert "manque des arguments" in await slack.send_command("audit show", "U0BOB")
+        refused = await submitted(slack, "U0BOB", which="no such!")
         assert "n'est ni un numéro d'événement" in str(refused)
-        await submitted(office, "U0BOB", which="2")
-        await office.settle()
-        assert "command.received" in office.private_messages("U0BOB")[-1]
+        await submitted(slack, "U0BOB", which="2")
+        await slack.settle()
+        assert "command.received" in slack.private_messages("U0BOB")[-1]
 
 
-async def test_the_nodes_are_asked_which_addresses_there_are(office: SlackHarness) -> None:
+async def test_the_nodes_are_asked_which_addresses_there_are(slack: SlackHarness) -> None:
     """One is off, and its address is typed."""
-    flow, cluster = office.made.clerk.workflow, SimulatedNodes(SimulatedCluster()).as_cluster()
+    flow, cluster = slack.made.clerk.workflow, SimulatedNodes(SimulatedCluster()).as_cluster()
     object.__setattr__(flow, "clusters", {cluster.name: cluster})
     object.__setattr__(flow, "actions", ACTIONS)
-    async with office.open():
-        await office.types("links add 2")
-        await until(lambda: any("submit" in one for one in office.views("U0ALICE")))
-        fields = elements((await asyncio.to_thread(views, office))[-1])
+    async with slack.open():
+        await slack.send_command("links add 2")
+        await until(lambda: any("submit" in one for one in slack.views("U0ALICE")))
+        fields = elements((await asyncio.to_thread(views, slack))[-1])
     assert "10.0.1.11" in values_of(fields["addresses/pve01"])
     assert fields["addresses/pve04"]["type"] == "plain_text_input"
 
 
-async def test_the_button_opens_it_again(office: SlackHarness) -> None:
-    async with office.open():
-        await office.types("audit show")
-        (first,) = await asyncio.to_thread(views, office)
-        await asyncio.to_thread(sim, office.slack, "close", {"user": "U0ALICE", "view_id": first["id"]})
-        message = [one for one in office.messages() if one.get("ephemeral_to") == "U0ALICE"][-1]
-        await office.clicks("U0ALICE", FORM_ACTION_ID, message)
-        assert [one["callback_id"] for one in await asyncio.to_thread(views, office)][-1:] == ["filled"]
+async def test_the_button_opens_it_again(slack: SlackHarness) -> None:
+    async with slack.open():
+        await slack.send_command("audit show")
+        (first,) = await asyncio.to_thread(views, slack)
+        await asyncio.to_thread(sim, slack.server, "close", {"user": "U0ALICE", "view_id": first["id"]})
+        message = [one for one in slack.messages() if one.get("ephemeral_to") == "U0ALICE"][-1]
+        await slack.clicks("U0ALICE", FORM_ACTION_ID, message)
+        assert [one["callback_id"] for one in await asyncio.to_thread(views, slack)][-1:] == ["filled"]
 
 
-async def test_who_may_not_ask_is_shown_no_form(office: SlackHarness) -> None:
-    async with office.open():
-        await office.types("audit show", "U0DAVE")
-        assert await asyncio.to_thread(views, office) == []
+async def test_who_may_not_ask_is_shown_no_form(slack: SlackHarness) -> None:
+    async with slack.open():
+        await slack.send_command("audit show", "U0DAVE")
+        assert await asyncio.to_thread(views, slack) == []
 
 
-async def test_a_failed_address_lookup_replaces_the_loading_view(office: SlackHarness, monkeypatch) -> None:
+async def test_a_failed_address_lookup_replaces_the_loading_view(slack: SlackHarness, monkeypatch) -> None:
     def fail(*_args):
         raise RuntimeError("lookup failed")
 
     monkeypatch.setattr("bot.slack.handlers.command_form.FactCollector", fail)
-    flow, cluster = office.made.clerk.workflow, SimulatedNodes(SimulatedCluster()).as_cluster()
+    flow, cluster = slack.made.clerk.workflow, SimulatedNodes(SimulatedCluster()).as_cluster()
     object.__setattr__(flow, "clusters", {cluster.name: cluster})
     object.__setattr__(flow, "actions", ACTIONS)
-    async with office.open():
-        await office.types("links add 2")
-        await until(lambda: "An internal error prevented" in str(office.views("U0ALICE")))
-        assert len(office.views("U0ALICE")) == 1
+    async with slack.open():
+        await slack.send_command("links add 2")
+        await until(lambda: "An internal error prevented" in str(slack.views("U0ALICE")))
+        assert len(slack.views("U0ALICE")) == 1

@@ -118,7 +118,7 @@ async def test_a_mistake_in_the_bot_while_recording_says_that_nothing_was_done(
     local_slack: LocalSlack, threads: ThreadPoolExecutor, transport: str
 ) -> None:
     async with receiving(local_slack, make_receiver(BrokenInbox(), threads), transport):
-        seen = await asyncio.to_thread(Person(local_slack).types, "help")
+        seen = await asyncio.to_thread(Person(local_slack).send_command, "help")
     assert "internal error, so nothing was done" in seen["messages"][0]["text"]
 
 
@@ -127,7 +127,7 @@ async def test_a_command_is_acknowledged_though_the_web_api_is_down(
 ) -> None:
     async with receiving(local_slack, reception, transport):
         sim(local_slack, "fault", {"name": "web_api_down", "on": True})
-        seen = await asyncio.to_thread(Person(local_slack).types, "help", wait_s=0)
+        seen = await asyncio.to_thread(Person(local_slack).send_command, "help", wait_s=0)
     assert seen["ack"]["ok"]
     assert seen["messages"] == []
 

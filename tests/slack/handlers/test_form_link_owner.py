@@ -18,30 +18,30 @@ def use_empty_hosts(slack: SlackHarness) -> None:
 
 
 async def open_form(slack: SlackHarness, line: str) -> JsonObject:
-    await slack.types(line)
+    await slack.send_command(line)
     await until(lambda: any("submit" in one for one in slack.views("U0ALICE")))
     return (await asyncio.to_thread(views, slack))[-1]
 
 
-async def test_form_preselects_the_node_of_a_typed_link(office: SlackHarness) -> None:
-    use_empty_hosts(office)
-    async with office.open():
-        form = await open_form(office, "create --link0 10.20.1.12")
+async def test_form_preselects_the_node_of_a_typed_link(slack: SlackHarness) -> None:
+    use_empty_hosts(slack)
+    async with slack.open():
+        form = await open_form(slack, "create --link0 10.20.1.12")
     assert elements(form)["node"]["initial_option"]["value"] == "new02"
 
 
-async def test_form_needs_the_node_or_a_link(office: SlackHarness) -> None:
-    use_empty_hosts(office)
-    async with office.open():
-        await open_form(office, "create pve-new")
-        assert (await submitted(office, "U0ALICE"))["errors"].keys() == {"node"}
-        assert (await submitted(office, "U0ALICE", link0="10.20.1.12"))["errors"] == {}
-        await office.settle()
-        assert "--node new02" in office.private_messages("U0ALICE")[-1]
+async def test_form_needs_the_node_or_a_link(slack: SlackHarness) -> None:
+    use_empty_hosts(slack)
+    async with slack.open():
+        await open_form(slack, "create pve-new")
+        assert (await submitted(slack, "U0ALICE"))["errors"].keys() == {"node"}
+        assert (await submitted(slack, "U0ALICE", link0="10.20.1.12"))["errors"] == {}
+        await slack.settle()
+        assert "--node new02" in slack.private_messages("U0ALICE")[-1]
 
 
-async def test_no_form_opens_if_only_the_node_is_missing(office: SlackHarness) -> None:
-    use_empty_hosts(office)
-    async with office.open():
-        assert "--node new02" in await office.types("create pve-new --link0 10.20.1.12")
-        assert await asyncio.to_thread(views, office) == []
+async def test_no_form_opens_if_only_the_node_is_missing(slack: SlackHarness) -> None:
+    use_empty_hosts(slack)
+    async with slack.open():
+        assert "--node new02" in await slack.send_command("create pve-new --link0 10.20.1.12")
+        assert await asyncio.to_thread(views, slack) == []

@@ -38,15 +38,15 @@ class Failing(SqlInbox):
         return super().put(*asked)
 
 
-def failing(office: SlackHarness) -> list[Exception]:
+def failing(slack: SlackHarness) -> list[Exception]:
     """The errors that stand in the way of what is written from now on."""
-    office.inbox = inbox = Failing(office.engine, office.now_us)
+    slack.inbox = inbox = Failing(slack.engine, slack.now_us)
     return inbox.errors
 
 
-def sent(office: SlackHarness, kind: str, values: dict[str, str], user: str = "U0CAROL") -> dict[str, Any]:
+def sent(slack: SlackHarness, kind: str, values: dict[str, str], user: str = "U0CAROL") -> dict[str, Any]:
     """A form as Slack would bring it, whatever its inputs allow."""
-    request = office.request()
+    request = slack.request()
     return {
         "type": "view_submission",
         "team": {"id": "T0LOCAL"},
@@ -73,79 +73,79 @@ def sent(office: SlackHarness, kind: str, values: dict[str, str], user: str = "U
     ],
 )
 async def test_more_than_is_kept_is_said_in_the_form_and_stored_nowhere(
-    glass_office: SlackHarness, transport: str, kind: str, values: dict[str, str], about: str
+    break_glass_slack: SlackHarness, transport: str, kind: str, values: dict[str, str], about: str
 ) -> None:
-    office = glass_office
-    async with office.open(transport):
-        await office.asks("gear typed")
-        ack = await delivered(office.slack, "interactive", sent(office, kind, values))
-        await office.settle()
+    slack = break_glass_slack
+    async with slack.open(transport):
+        await slack.asks("gear typed")
+        ack = await delivered(slack.server, "interactive", sent(slack, kind, values))
+        await slack.settle()
     assert ack.body is not None
     assert ack.body["errors"].keys() == {about}
     assert TOO_MUCH in ack.body["errors"][about]
-    assert "zzz" not in json.dumps(office.events(), ensure_ascii=False)
-    assert office.request().votes == ()
+    assert "zzz" not in json.dumps(slack.events(), ensure_ascii=False)
+    assert slack.request().votes == ()
 
 
 async def test_a_vote_that_is_refused_after_the_form_closed_is_told_to_who_sent_it(
-    office: SlackHarness, transport: str
+    slack: SlackHarness, transport: str
 ) -> None:
-    async with office.open(transport):
-        await office.asks("gear typed")
-        for user, card in (("U0CAROL", office.card("D0CAROL")), ("U0BOB", office.card())):
-            await office.clicks(user, "form/approve", card)
-            await office.view(user)
-        await office.types("requests cancel req1")
+    async with slack.open(transport):
+        await slack.asks("gear typed")
+        for user, card in (("U0CAROL", slack.card("D0CAROL")), ("U0BOB", slack.card())):
+            await slack.clicks(user, "form/approve", card)
+            await slack.view(user)
+        await slack.send_command("requests cancel req1")
         for user in ("U0CAROL", "U0BOB"):
-            before = len(office.private_messages(user))
-            await office.submits(user, FILLED)
-            assert "req1" in office.events(EventType.VOTE_REFUSED)[-1]["request_id"]
-            (told,) = office.private_messages(user)[before:]
+            before = len(slack.private_messages(user))
+            await slack.submits(user, FILLED)
+            assert "req1" in slack.events(EventType.VOTE_REFUSED)[-1]["request_id"]
+            (told,) = slack.private_messages(user)[before:]
             assert ("Too late" in told) or ("Trop tard" in told)
-    assert office.request().state is State.CANCELLED
+    assert slack.request().state is State.CANCELLED
 
 
 async def test_a_database_that_is_busy_is_said_in_the_form_in_their_language_and_it_can_be_sent_again(
-    office: SlackHarness, transport: str
+    slack: SlackHarness, transport: str
 ) -> None:
-    errors = failing(office)
-    async with office.open(transport):
-        await office.asks("gear typed")
-        await office.clicks("U0BOB", "form/approve")
-        await office.view("U0BOB")
+    errors = failing(slack)
+    async with slack.open(transport):
+        await slack.asks("gear typed")
+        await slack.clicks("U0BOB", "form/approve")
+        await slack.view("U0BOB")
         errors.append(StorageError(BUSY.format(database="bot.db", reason="locked")))
-        refused = await office.submits("U0BOB", FILLED)
+        refused = await slack.submits("U0BOB", FILLED)
         assert "rien n'a été fait" in refused["errors"]["typed"]
-        assert len(office.views("U0BOB")) == 1
-        assert office.request().votes == ()
+        assert len(slack.views("U0BOB")) == 1
+        assert slack.request().votes == ()
         errors.clear()
-        assert (await office.submits("U0BOB", FILLED))["errors"] == {}
-    assert (office.request().state, office.views("U0BOB")) == (State.APPROVED, [])
+        assert (await slack.submits("U0BOB", FILLED))["errors"] == {}
+    assert (slack.request().state, slack.views("U0BOB")) == (State.APPROVED, [])
 
 
-async def test_a_mistake_in_the_bot_takes_the_place_of_the_form(office: SlackHarness, transport: str) -> None:
-    errors = failing(office)
-    async with office.open(transport):
-        await office.asks("gear typed")
-        await office.clicks("U0CAROL", "form/approve")
-        await office.view("U0CAROL")
+async def test_a_mistake_in_the_bot_takes_the_place_of_the_form(slack: SlackHarness, transport: str) -> None:
+    errors = failing(slack)
+    async with slack.open(transport):
+        await slack.asks("gear typed")
+        await slack.clicks("U0CAROL", "form/approve")
+        await slack.view("U0CAROL")
         errors.append(KeyError("x"))
         with capture_logs():  # structlog's own default draws all variables, which takes its time
-            await office.submits("U0CAROL", FILLED)
-    (view,) = office.views("U0CAROL")
+            await slack.submits("U0CAROL", FILLED)
+    (view,) = slack.views("U0CAROL")
     assert view["title"]["text"] == "Nothing was done"
     assert "internal error" in json.dumps(view["blocks"])
-    assert office.request().votes == ()
+    assert slack.request().votes == ()
 
 
 @pytest.mark.parametrize("kind", ["plan", "deny", "from another version"])
 async def test_a_form_that_is_sent_to_nobody_is_refused_in_its_place(
-    office: SlackHarness, transport: str, kind: str
+    slack: SlackHarness, transport: str, kind: str
 ) -> None:
-    async with office.open(transport):
-        await office.asks()
-        ack = await delivered(office.slack, "interactive", sent(office, kind, {}))
-        await office.settle()
+    async with slack.open(transport):
+        await slack.asks()
+        ack = await delivered(slack.server, "interactive", sent(slack, kind, {}))
+        await slack.settle()
     assert ack.body is not None
     assert (ack.body["response_action"], ack.body["view"]["title"]["text"]) == ("update", "Nothing was done")
-    assert office.request().state is State.PENDING
+    assert slack.request().state is State.PENDING

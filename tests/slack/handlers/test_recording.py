@@ -47,9 +47,9 @@ def said(slack: LocalSlack) -> list[str]:
     return [message["text"] for message in sim(slack, "state")["messages"] if not is_interim(message["blocks"])]
 
 
-async def types(slack: LocalSlack, line: str = "help", **more: Any) -> str:
+async def send_command(slack: LocalSlack, line: str = "help", **more: Any) -> str:
     """What Alice reads then."""
-    seen = await asyncio.to_thread(Person(slack).types, line, **more)
+    seen = await asyncio.to_thread(Person(slack).send_command, line, **more)
     assert seen["ack"]["ok"], seen
     return "\n".join(message["text"] for message in seen["messages"])
 
@@ -59,8 +59,8 @@ async def test_a_command_delivered_twice_is_recorded_and_answered_once(
 ) -> None:
     async with running_bot(tmp_path, local_slack, transport):
         sim(local_slack, "fault", {"name": "duplicate_delivery", "on": True, "times": 1})
-        await types(local_slack)
-        await types(local_slack)  # by when the first one's twin was taken, had it been recorded
+        await send_command(local_slack)
+        await send_command(local_slack)  # by when the first one's twin was taken, had it been recorded
         await until(lambda: events(tmp_path, EventType.COMMAND_ANSWERED) == 2)
         await until(lambda: len(said(local_slack)) == 2)
     assert events(tmp_path, EventType.COMMAND_RECEIVED) == 2
@@ -70,7 +70,7 @@ async def test_a_line_too_long_to_be_kept_is_refused_with_its_true_length(
     local_slack: LocalSlack, tmp_path: Path, transport: str
 ) -> None:
     async with running_bot(tmp_path, local_slack, transport):
-        assert "The command is 100000 characters long" in await types(local_slack, "x" * 100_000)
+        assert "The command is 100000 characters long" in await send_command(local_slack, "x" * 100_000)
 
 
 async def test_a_command_whose_acknowledgement_was_lost_is_answered_all_the_same(
@@ -78,7 +78,7 @@ async def test_a_command_whose_acknowledgement_was_lost_is_answered_all_the_same
 ) -> None:
     async with running_bot(tmp_path, local_slack, transport):
         sim(local_slack, "fault", {"name": "lost_ack", "on": True, "times": 1})
-        seen = await asyncio.to_thread(Person(local_slack).types, "help")
+        seen = await asyncio.to_thread(Person(local_slack).send_command, "help")
         assert not seen["ack"]["ok"]
         await until(lambda: any("/pve-cluster status" in text for text in said(local_slack)))
     assert events(tmp_path, EventType.COMMAND_ANSWERED) == 1
@@ -90,10 +90,10 @@ async def test_while_the_database_is_locked_a_person_is_told_that_nothing_was_do
     async with running_bot(tmp_path, local_slack, transport):
         with closing(sqlite3.connect(tmp_path / "pve-cluster-bot.db", isolation_level=None)) as other:
             other.execute("BEGIN IMMEDIATE")
-            told = await types(local_slack)
+            told = await send_command(local_slack)
         assert "Not recorded, so nothing was done" in told
         assert "busy" in told
-        assert "/pve-cluster status" in await types(local_slack)
+        assert "/pve-cluster status" in await send_command(local_slack)
     assert events(tmp_path, EventType.COMMAND_RECEIVED) == 1
 
 
@@ -102,7 +102,7 @@ async def test_a_database_that_cannot_be_written_is_named_to_the_person(
 ) -> None:
     engine = open_engine(f"sqlite:///file:{tmp_path}/bot.db?mode=ro&uri=true")
     async with receiving(local_slack, make_receiver(SqlInbox(engine, now_us), threads), transport):
-        assert "is read-only" in await types(local_slack)
+        assert "is read-only" in await send_command(local_slack)
     engine.dispose()
 
 
@@ -114,7 +114,7 @@ async def test_a_full_disk_is_named_to_the_person(
         connection.exec_driver_sql(f"PRAGMA max_page_count = {pages}")
     inbox = SqlInbox(engine, now_us)
     async with receiving(local_slack, make_receiver(inbox, threads), transport):
-        told: Sequence[str] = [await types(local_slack, "x" * 2000, wait_s=0) for _ in range(10)]
+        told: Sequence[str] = [await send_command(local_slack, "x" * 2000, wait_s=0) for _ in range(10)]
     assert "no space left" in told[-1]
     assert len(inbox.take(20, now_us=now_us())) == told.count("")
 
@@ -135,7 +135,7 @@ async def test_a_command_recorded_too_late_says_so_and_is_answered(
         held = BlockingInbox(desk.inbox)
         reception = make_receiver(held, threads, wake=desk.wake, record_s=0.05)
         async with receiving(local_slack, reception, transport):
-            assert "Not recorded in time" in await types(local_slack)
+            assert "Not recorded in time" in await send_command(local_slack)
             assert answered == []
             held.gate.set()
             await until(lambda: len(answered) == 1)

@@ -23,28 +23,28 @@ ALICE = Account("T0LOCAL", "U0ALICE")
 
 
 @pytest.mark.parametrize(("began", "told"), [("C0OPS", "C0OPS"), ("", "D0ALICE"), ("C0GONE", "D0ALICE")])
-async def test_a_closed_window_leaves_a_button_that_opens_it_again(office: SlackHarness, began: str, told: str) -> None:
+async def test_a_closed_window_leaves_a_button_that_opens_it_again(slack: SlackHarness, began: str, told: str) -> None:
     made = replace(draft(), channel=began)
-    office.made.drafts.put(ALICE, made.cluster, made.text)
+    slack.made.drafts.put(ALICE, made.cluster, made.text)
     view = render_hosts(made, "en") | {"id": "V1", "hash": "1", "private_metadata": made.cluster}
     assert view["notify_on_close"]
     user = {"id": ALICE.user, "team_id": ALICE.team}
     closed: dict[str, Any] = {"type": "view_closed", "user": user, "team": {"id": ALICE.team}, "view": view}
-    async with office.open():
-        await delivered(office.slack, "interactive", closed | {"is_cleared": False})
-        await until(lambda: any(one.channel == told for one in office.slack.workspace.messages))
-    (message,) = office.messages(told)
+    async with slack.open():
+        await delivered(slack.server, "interactive", closed | {"is_cleared": False})
+        await until(lambda: any(one.channel == told for one in slack.server.workspace.messages))
+    (message,) = slack.messages(told)
     assert message.get("ephemeral_to") in {None, ALICE.user}
     (button,) = message["blocks"][-1]["elements"]
     assert (button["action_id"], button["value"]) == (COMMAND_ACTION_ID, f"wizard --cluster {made.cluster}")
 
 
-async def test_a_trigger_that_expired_opens_nothing_and_loses_nothing(office: SlackHarness) -> None:
+async def test_a_trigger_that_expired_opens_nothing_and_loses_nothing(slack: SlackHarness) -> None:
     kept = draft()
-    office.made.drafts.put(ALICE, kept.cluster, kept.text)
-    async with office.open() as app:
-        reception = CommandReceiver(InboxRecorder(office.inbox, lambda: None, office.pool), office.now_us)
-        wizard = Wizard(app, reception, all_actions(), office.made.ask, office.made.drafts)
+    slack.made.drafts.put(ALICE, kept.cluster, kept.text)
+    async with slack.open() as app:
+        reception = CommandReceiver(InboxRecorder(slack.inbox, lambda: None, slack.pool), slack.now_us)
+        wizard = Wizard(app, reception, all_actions(), slack.made.ask, slack.made.drafts)
         await wizard.open("1.2.3", "wizard", ALICE, OPS)
-    assert office.views(ALICE.user) == []
+    assert slack.views(ALICE.user) == []
     assert wizard.load_draft(ALICE, kept.cluster) == kept

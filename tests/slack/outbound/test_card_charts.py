@@ -13,16 +13,16 @@ from tests.slack.harness import OPS, SlackHarness
 VOTES = picture_attachment(verbatim("{}"), verbatim("Now: 3 of 4 votes"), verbatim("Remove pve04"))
 
 
-async def hung(office: SlackHarness) -> Card:
-    await office.asks()
-    return Card("req1", OPS, OPS, office.card()["ts"], 0, 0)
+async def hung(slack: SlackHarness) -> Card:
+    await slack.asks()
+    return Card("req1", OPS, OPS, slack.card()["ts"], 0, 0)
 
 
-def alts(office: SlackHarness) -> list[str]:
-    return [file["alt_txt"] for one in office.messages() for file in one.get("files", [])]
+def alts(slack: SlackHarness) -> list[str]:
+    return [file["alt_txt"] for one in slack.messages() for file in one.get("files", [])]
 
 
-async def test_however_many_cards_hang_at_once_one_picture_is_drawn_at_a_time(office: SlackHarness) -> None:
+async def test_however_many_cards_hang_at_once_one_picture_is_drawn_at_a_time(slack: SlackHarness) -> None:
     """Each is a process of its own, and holds a thread that the cards need too."""
     under_way, most = [0], [0]
 
@@ -33,17 +33,17 @@ async def test_however_many_cards_hang_at_once_one_picture_is_drawn_at_a_time(of
         under_way[0] -= 1
         return b"png"
 
-    async with office.open():
-        card = await hung(office)
-        await asyncio.gather(*(office.hanging._upload_chart(card, VOTES, png) for _ in range(4)))
+    async with slack.open():
+        card = await hung(slack)
+        await asyncio.gather(*(slack.hanging._upload_chart(card, VOTES, png) for _ in range(4)))
     assert most == [1]
-    assert alts(office) == ["Now: 3 of 4 votes"] * 4
+    assert alts(slack) == ["Now: 3 of 4 votes"] * 4
 
 
-async def test_one_that_cannot_be_drawn_is_left_out(office: SlackHarness) -> None:
+async def test_one_that_cannot_be_drawn_is_left_out(slack: SlackHarness) -> None:
     def png(_value: str) -> bytes:
         raise UserError(verbatim("no library"))
 
-    async with office.open():
-        await office.hanging._upload_chart(await hung(office), VOTES, png)
-    assert alts(office) == []
+    async with slack.open():
+        await slack.hanging._upload_chart(await hung(slack), VOTES, png)
+    assert alts(slack) == []

@@ -27,140 +27,140 @@ from tests.slack.outbound.test_card_sync import updates
 pytestmark = pytest.mark.integration
 
 
-async def file_without_cards(office):
-    office.hanging = NoCardSync()
-    async with office.open():
-        await office.asks()
-    office.hanging = office.new_card_sync()
+async def file_without_cards(slack):
+    slack.hanging = NoCardSync()
+    async with slack.open():
+        await slack.asks()
+    slack.hanging = slack.new_card_sync()
 
 
-async def wait(office, minutes=1, times=1):
+async def wait(slack, minutes=1, times=1):
     for _ in range(times):
-        office.later_us += minutes * MINUTE_US
-        await office.settle()
+        slack.later_us += minutes * MINUTE_US
+        await slack.settle()
 
 
-def public(office, channel=OPS):
-    return [one["text"] for one in office.messages(channel) if not one.get("ephemeral_to")]
+def public(slack, channel=OPS):
+    return [one["text"] for one in slack.messages(channel) if not one.get("ephemeral_to")]
 
 
-def explanations(office):
-    return [one for one in office.private_messages("U0ALICE") if "could not be sent" in one]
+def explanations(slack):
+    return [one for one in slack.private_messages("U0ALICE") if "could not be sent" in one]
 
 
-async def test_card_and_alarms_arrive_once_after_a_day_of_outage(glass_office):
-    office = glass_office
-    await file_without_cards(office)
-    office.docket.change("req1", lambda now, _at: RequestUpdate(letters=office.notices.alarm(now, verbatim("alone"))))
-    office.fault("web_api_down")
-    await wait(office, minutes=24, times=60)
-    office.fault("web_api_down", on=False)
-    await wait(office)
-    card, alarm = public(office)
+async def test_card_and_alarms_arrive_once_after_a_day_of_outage(break_glass_slack):
+    slack = break_glass_slack
+    await file_without_cards(slack)
+    slack.docket.change("req1", lambda now, _at: RequestUpdate(letters=slack.notices.alarm(now, verbatim("alone"))))
+    slack.fault("web_api_down")
+    await wait(slack, minutes=24, times=60)
+    slack.fault("web_api_down", on=False)
+    await wait(slack)
+    card, alarm = public(slack)
     assert "Turn the gear" in card
     assert "BREAK-GLASS" in alarm
-    assert public(office, "C0GENERAL") == [alarm]
+    assert public(slack, "C0GENERAL") == [alarm]
 
 
 @pytest.mark.parametrize("error", ["rate_limited", "org_login_required", "token_expired"])
-async def test_transient_error_is_reported_and_retried(office, error):
-    await file_without_cards(office)
-    office.slack.web_api.errors["chat.postMessage"] = error
-    await wait(office, times=7)
-    (explanation,) = explanations(office)
+async def test_transient_error_is_reported_and_retried(slack, error):
+    await file_without_cards(slack)
+    slack.server.web_api.errors["chat.postMessage"] = error
+    await wait(slack, times=7)
+    (explanation,) = explanations(slack)
     assert error in explanation
-    office.slack.web_api.errors.clear()
-    await wait(office)
-    assert len(public(office)) == len(public(office, "D0BOB")) == 1
+    slack.server.web_api.errors.clear()
+    await wait(slack)
+    assert len(public(slack)) == len(public(slack, "D0BOB")) == 1
 
 
-async def test_requester_is_told_once_and_the_card_follows_the_invitation(office):
-    await file_without_cards(office)
-    members = office.slack.workspace.channels[OPS].members
-    office.channel(OPS, members=frozenset({"U0ALICE"}))
-    await wait(office, times=2)
-    office.hanging = office.new_card_sync()
-    await wait(office)
-    assert explanations(office) == [
+async def test_requester_is_told_once_and_the_card_follows_the_invitation(slack):
+    await file_without_cards(slack)
+    members = slack.server.workspace.channels[OPS].members
+    slack.channel(OPS, members=frozenset({"U0ALICE"}))
+    await wait(slack, times=2)
+    slack.hanging = slack.new_card_sync()
+    await wait(slack)
+    assert explanations(slack) == [
         (
             "The card of request req1 could not be sent to <#C0OPS> (not_in_channel). "
             "Add the bot to that channel with /invite, and the card will follow"
         )
     ]
-    office.channel(OPS, members=members)
-    await wait(office)
-    assert "approve" in office.buttons()
+    slack.channel(OPS, members=members)
+    await wait(slack)
+    assert "approve" in slack.buttons()
 
 
-async def test_rate_limit_on_updates_does_not_delay_a_new_card(office):
-    await file_without_cards(office)
-    await office.settle()
-    office.moves(Trigger.CANCEL)
-    office.later_us += MINUTE_US // 2
-    office.fault("rate_limited", times=3)
-    await office.hanging.sync_due()
-    office.fault("rate_limited", on=False)
-    assert set(office.slack.web_api.throttled) == {"chat.update"}
-    office.cards.put_up("req1", "U0ALICE", now_us=office.now_us())
-    await office.hanging.sync_due()
-    assert "cancelled" in card_blocks(office, "D0ALICE")
-    assert updates(office) == 0
+async def test_rate_limit_on_updates_does_not_delay_a_new_card(slack):
+    await file_without_cards(slack)
+    await slack.settle()
+    slack.moves(Trigger.CANCEL)
+    slack.later_us += MINUTE_US // 2
+    slack.fault("rate_limited", times=3)
+    await slack.hanging.sync_due()
+    slack.fault("rate_limited", on=False)
+    assert set(slack.server.web_api.throttled) == {"chat.update"}
+    slack.cards.put_up("req1", "U0ALICE", now_us=slack.now_us())
+    await slack.hanging.sync_due()
+    assert "cancelled" in card_blocks(slack, "D0ALICE")
+    assert updates(slack) == 0
 
 
-async def test_channel_card_shows_new_states_while_copies_wait(office):
-    await file_without_cards(office)
-    await office.settle()
+async def test_channel_card_shows_new_states_while_copies_wait(slack):
+    await file_without_cards(slack)
+    await slack.settle()
     for _ in range(COPY_MAX):
-        office.hanging._budget.record_call()
+        slack.hanging._budget.record_call()
     for move, state in ((Trigger.APPROVE, "approved"), (Trigger.CLAIM, "running"), (Trigger.SUCCEED, "done")):
-        office.moves(move)
-        await office.settle()
-        assert f"— {state}" in office.card()["text"]
-    assert updates(office) == 3
-    await wait(office)
-    assert "— done" in office.card("D0CAROL")["text"]
+        slack.moves(move)
+        await slack.settle()
+        assert f"— {state}" in slack.card()["text"]
+    assert updates(slack) == 3
+    await wait(slack)
+    assert "— done" in slack.card("D0CAROL")["text"]
 
 
-async def test_card_with_rejected_blocks_is_approved_only_through_the_form(office, monkeypatch):
-    await file_without_cards(office)
+async def test_card_with_rejected_blocks_is_approved_only_through_the_form(slack, monkeypatch):
+    await file_without_cards(slack)
     monkeypatch.setattr(card_sync, "render_card", lambda *_, **__: RenderedCard("text", [{"type": "unknown"}]))
-    await office.settle()
-    assert "Turn the gear" in card_blocks(office)
-    assert office.buttons() == ["form/approve", "deny", "cancel", "form/plan"]
+    await slack.settle()
+    assert "Turn the gear" in card_blocks(slack)
+    assert slack.buttons() == ["form/approve", "deny", "cancel", "form/plan"]
 
 
-async def test_card_with_multibyte_text_is_still_updated(office):
-    await file_without_cards(office)
-    await office.settle()
-    office.docket.change("req1", lambda _now, _at: RequestUpdate(fields={"why": verbatim("障" * 1500)}))
-    await office.settle()
-    assert "障" * 1500 in card_blocks(office)
+async def test_card_with_multibyte_text_is_still_updated(slack):
+    await file_without_cards(slack)
+    await slack.settle()
+    slack.docket.change("req1", lambda _now, _at: RequestUpdate(fields={"why": verbatim("障" * 1500)}))
+    await slack.settle()
+    assert "障" * 1500 in card_blocks(slack)
 
 
-async def test_disabled_uploads_are_explained_in_the_thread(office):
-    office.slack.workspace.takes_files = False
-    async with office.open():
-        await office.asks("gear long")
-        await office.told("U0ALICE", "cancel")
-    (reply,) = [one["text"] for one in office.messages() if "file_uploads_disabled" in one["text"] and one["thread_ts"]]
+async def test_disabled_uploads_are_explained_in_the_thread(slack):
+    slack.server.workspace.takes_files = False
+    async with slack.open():
+        await slack.asks("gear long")
+        await slack.told("U0ALICE", "cancel")
+    (reply,) = [one["text"] for one in slack.messages() if "file_uploads_disabled" in one["text"] and one["thread_ts"]]
     assert "Full plan" in reply
-    assert "cancelled" in card_blocks(office)
+    assert "cancelled" in card_blocks(slack)
 
 
-async def test_token_probe_follows_slack_and_ignores_outages(office):
-    probe = TokenProbe(sync_client(office.settings), office.now_us)
+async def test_token_probe_follows_slack_and_ignores_outages(slack):
+    probe = TokenProbe(sync_client(slack.settings), slack.now_us)
 
     async def verdict():
-        office.later_us += INTERVAL_US
+        slack.later_us += INTERVAL_US
         probe.problem()
         await until(lambda: not probe._thread.is_alive())
         return probe.problem()
 
-    office.fault("web_api_down", times=1)
+    slack.fault("web_api_down", times=1)
     assert await verdict() is None
-    office.slack.web_api.errors["auth.test"] = "token_revoked"
+    slack.server.web_api.errors["auth.test"] = "token_revoked"
     assert "token_revoked" in await verdict()
-    office.slack.web_api.errors.clear()
+    slack.server.web_api.errors.clear()
     assert await verdict() is None
 
 
@@ -184,18 +184,16 @@ async def test_revoked_token_makes_the_bot_not_ready(tmp_path, local_slack):
 
 
 @pytest.mark.parametrize(("channel", "is_private"), [("C0GENERAL", False), ("C0GENERAL", True), (OPS, False)])
-async def test_alarms_follow_the_invitation(office, channel, is_private):
-    await file_without_cards(office)
-    members, outbox = office.slack.workspace.channels[channel].members, office.delivery.outbox
-    office.channel(channel, members=frozenset({"U0ALICE"}), is_private=is_private)
-    outbox.put(replace(office.notices, alarm_channel=channel).alarm(office.request(), verbatim("alone")))
-    outbox.put(
-        CheckpointNotices(office.now_us, channel=channel).broken(verbatim("tampered").with_code("test.tampered"))
-    )
-    await wait(office, times=4)
+async def test_alarms_follow_the_invitation(slack, channel, is_private):
+    await file_without_cards(slack)
+    members, outbox = slack.server.workspace.channels[channel].members, slack.delivery.outbox
+    slack.channel(channel, members=frozenset({"U0ALICE"}), is_private=is_private)
+    outbox.put(replace(slack.notices, alarm_channel=channel).alarm(slack.request(), verbatim("alone")))
+    outbox.put(CheckpointNotices(slack.now_us, channel=channel).broken(verbatim("tampered").with_code("test.tampered")))
+    await wait(slack, times=4)
     assert outbox.delivery_error(channel) == ("channel_not_found" if is_private else "not_in_channel")
-    office.channel(channel, members=members)
-    await wait(office, times=2)
-    assert [sum(word in text for text in public(office, channel)) for word in ("BREAK-GLASS", "tampered")] == [1, 1]
+    slack.channel(channel, members=members)
+    await wait(slack, times=2)
+    assert [sum(word in text for text in public(slack, channel)) for word in ("BREAK-GLASS", "tampered")] == [1, 1]
     assert outbox.delivery_error(channel) is None
-    assert not any("is_alarm" in args for _, args in office.slack.web_api.calls)
+    assert not any("is_alarm" in args for _, args in slack.server.web_api.calls)

@@ -20,32 +20,32 @@ from tests.slack.harness import OPS, SlackHarness
 pytestmark = pytest.mark.integration
 
 
-async def test_a_bot_removed_from_the_channel_still_reaches_who_can_approve_and_who_asked(office: SlackHarness) -> None:
-    async with office.open():
-        await office.asks()
-        office.channel(OPS, members=frozenset({"U0ALICE", "U0BOB"}))
-        delete(office, office.card())
-        await office.told("U0CAROL", "approve", office.card("D0CAROL"))
-        _tell(office)
-        await office.settle()
-    assert "approuvée" in card_blocks(office, "D0BOB")
-    assert "turned" in office.card("D0ALICE")["text"]
+async def test_a_bot_removed_from_the_channel_still_reaches_who_can_approve_and_who_asked(slack: SlackHarness) -> None:
+    async with slack.open():
+        await slack.asks()
+        slack.channel(OPS, members=frozenset({"U0ALICE", "U0BOB"}))
+        delete(slack, slack.card())
+        await slack.told("U0CAROL", "approve", slack.card("D0CAROL"))
+        _tell(slack)
+        await slack.settle()
+    assert "approuvée" in card_blocks(slack, "D0BOB")
+    assert "turned" in slack.card("D0ALICE")["text"]
 
 
-def _tell(office: SlackHarness) -> None:
+def _tell(slack: SlackHarness) -> None:
     report = Report(Severity.GOOD, verbatim("the gear is turned"))
-    office.docket.change("req1", lambda now, _at: RequestUpdate(letters=office.notices.tell(now, report)))
+    slack.docket.change("req1", lambda now, _at: RequestUpdate(letters=slack.notices.tell(now, report)))
 
 
 def _remind(due: TimerType) -> Callable[[SlackHarness], None]:
-    def tell(office: SlackHarness) -> None:
-        office.docket.change("req1", lambda now, _at: RequestUpdate(letters=office.notices.remind(now, Reminder(due))))
+    def tell(slack: SlackHarness) -> None:
+        slack.docket.change("req1", lambda now, _at: RequestUpdate(letters=slack.notices.remind(now, Reminder(due))))
 
     return tell
 
 
-def _alarm(office: SlackHarness) -> None:
-    office.docket.change("req1", lambda now, _at: RequestUpdate(letters=office.notices.alarm(now, verbatim("alone"))))
+def _alarm(slack: SlackHarness) -> None:
+    slack.docket.change("req1", lambda now, _at: RequestUpdate(letters=slack.notices.alarm(now, verbatim("alone"))))
 
 
 SAID = {
@@ -57,67 +57,67 @@ SAID = {
 
 
 @pytest.mark.parametrize("name", SAID)
-async def test_what_is_said_of_a_request_is_said_in_the_thread_of_its_card(office: SlackHarness, name: str) -> None:
+async def test_what_is_said_of_a_request_is_said_in_the_thread_of_its_card(slack: SlackHarness, name: str) -> None:
     tell, words = SAID[name]
-    async with office.open():
-        await office.asks()
-        tell(office)
-        await office.settle()
-    (said,) = [one for one in office.messages() if words in one["text"]]
-    assert said["thread_ts"] == office.card()["ts"]
+    async with slack.open():
+        await slack.asks()
+        tell(slack)
+        await slack.settle()
+    (said,) = [one for one in slack.messages() if words in one["text"]]
+    assert said["thread_ts"] == slack.card()["ts"]
 
 
 async def test_an_alarm_that_does_not_get_into_its_channel_does_not_go_to_who_broke_the_glass(
-    glass_office: SlackHarness,
+    break_glass_slack: SlackHarness,
 ) -> None:
     """They know; /readyz says it."""
-    glass_office.channel("C0GENERAL", members=frozenset({"U0BOB"}))
-    async with glass_office.open():
-        await glass_office.asks()
-        _alarm(glass_office)
-        await glass_office.settle()
-    assert [one for one in glass_office.messages("D0ALICE") if "BREAK-GLASS" in one["text"]] == []
-    assert any("BREAK-GLASS" in one["text"] for one in glass_office.messages())
-    told = delivery_error(SqlOutbox(glass_office.engine), ["C0OPS", "C0GENERAL"])
+    break_glass_slack.channel("C0GENERAL", members=frozenset({"U0BOB"}))
+    async with break_glass_slack.open():
+        await break_glass_slack.asks()
+        _alarm(break_glass_slack)
+        await break_glass_slack.settle()
+    assert [one for one in break_glass_slack.messages("D0ALICE") if "BREAK-GLASS" in one["text"]] == []
+    assert any("BREAK-GLASS" in one["text"] for one in break_glass_slack.messages())
+    told = delivery_error(SqlOutbox(break_glass_slack.engine), ["C0OPS", "C0GENERAL"])
     assert told == "The last message to C0GENERAL was not delivered: not_in_channel"
 
 
 @pytest.mark.parametrize("name", SAID)
 async def test_nothing_is_said_where_another_organisation_reads_but_to_who_asked(
-    office: SlackHarness, name: str
+    slack: SlackHarness, name: str
 ) -> None:
     tell, words = SAID[name]
-    async with office.open():
-        await office.asks()
-        office.channel(OPS, is_ext_shared=True)
-        tell(office)
-        await office.settle()
-    assert [one for one in office.messages() if words in one["text"]] == []
-    assert words in office.card("D0ALICE")["text"]
+    async with slack.open():
+        await slack.asks()
+        slack.channel(OPS, is_ext_shared=True)
+        tell(slack)
+        await slack.settle()
+    assert [one for one in slack.messages() if words in one["text"]] == []
+    assert words in slack.card("D0ALICE")["text"]
 
 
-async def test_a_card_is_never_put_up_where_another_organisation_reads(office: SlackHarness) -> None:
-    async with office.open():
-        office.hanging = NoCardSync()  # type: ignore[assignment]
-        await office.asks()
-        office.channel(OPS, is_ext_shared=True)
-        office.hanging = office.new_card_sync()
-        await office.settle()
-        await office.types("requests req1")
-    assert [one for one in office.messages() if not one.get("ephemeral_to")] == []
-    assert "Turn the gear" in card_blocks(office, "D0CAROL")
+async def test_a_card_is_never_put_up_where_another_organisation_reads(slack: SlackHarness) -> None:
+    async with slack.open():
+        slack.hanging = NoCardSync()  # type: ignore[assignment]
+        await slack.asks()
+        slack.channel(OPS, is_ext_shared=True)
+        slack.hanging = slack.new_card_sync()
+        await slack.settle()
+        await slack.send_command("requests req1")
+    assert [one for one in slack.messages() if not one.get("ephemeral_to")] == []
+    assert "Turn the gear" in card_blocks(slack, "D0CAROL")
 
 
-async def test_a_card_is_withdrawn_when_its_channel_becomes_shared(office: SlackHarness) -> None:
-    async with office.open():
-        await office.asks()
-        office.channel(OPS, is_ext_shared=True)
-        office.later_us += RECHECK_US
-        await office.settle()
-        assert "Turn the gear" not in card_blocks(office)
-        assert "no longer shown here" in office.card()["text"]
-        assert office.buttons() == []
-        assert "Your decision is recorded" in await office.told("U0CAROL", "approve", office.card("D0CAROL"))
-        await office.settle()
-    assert "Turn the gear" not in card_blocks(office)
-    assert "approuvée" in card_blocks(office, "D0BOB")
+async def test_a_card_is_withdrawn_when_its_channel_becomes_shared(slack: SlackHarness) -> None:
+    async with slack.open():
+        await slack.asks()
+        slack.channel(OPS, is_ext_shared=True)
+        slack.later_us += RECHECK_US
+        await slack.settle()
+        assert "Turn the gear" not in card_blocks(slack)
+        assert "no longer shown here" in slack.card()["text"]
+        assert slack.buttons() == []
+        assert "Your decision is recorded" in await slack.told("U0CAROL", "approve", slack.card("D0CAROL"))
+        await slack.settle()
+    assert "Turn the gear" not in card_blocks(slack)
+    assert "approuvée" in card_blocks(slack, "D0BOB")

@@ -21,99 +21,99 @@ from tests.store.sample_requests import corrupt_request
 pytestmark = pytest.mark.integration
 
 
-def updates(office: SlackHarness, method: str = "chat.update") -> int:
-    return office.slack.on_loop(lambda: [name for name, _ in office.slack.web_api.calls].count(method))
+def updates(slack: SlackHarness, method: str = "chat.update") -> int:
+    return slack.server.on_loop(lambda: [name for name, _ in slack.server.web_api.calls].count(method))
 
 
-async def test_a_card_hangs_in_the_channel_and_goes_to_each_who_can_approve(office: SlackHarness) -> None:
-    async with office.open():
-        await office.asks()
+async def test_a_card_hangs_in_the_channel_and_goes_to_each_who_can_approve(slack: SlackHarness) -> None:
+    async with slack.open():
+        await slack.asks()
     for channel in (OPS, "D0BOB", "D0CAROL"):
-        assert {"D0BOB": "Tourner l'engrenage"}.get(channel, "Turn the gear") in office.card(channel)["text"]
-    assert office.messages("D0ALICE") == []
+        assert {"D0BOB": "Tourner l'engrenage"}.get(channel, "Turn the gear") in slack.card(channel)["text"]
+    assert slack.messages("D0ALICE") == []
 
 
-async def test_a_vote_is_seen_on_every_card(office: SlackHarness) -> None:
-    async with office.open():
-        await office.asks()
-        await office.told("U0CAROL", "approve", office.card("D0CAROL"))
+async def test_a_vote_is_seen_on_every_card(slack: SlackHarness) -> None:
+    async with slack.open():
+        await slack.asks()
+        await slack.told("U0CAROL", "approve", slack.card("D0CAROL"))
     for channel in (OPS, "D0BOB", "D0CAROL"):
-        assert {"D0BOB": "approuvée, en file d'attente"}.get(channel, "approved and queued") in office.card(channel)[
+        assert {"D0BOB": "approuvée, en file d'attente"}.get(channel, "approved and queued") in slack.card(channel)[
             "text"
         ]
-        assert "stop" in office.buttons(office.card(channel))
+        assert "stop" in slack.buttons(slack.card(channel))
 
 
-async def test_a_card_is_redrawn_every_two_seconds_at_most(office: SlackHarness) -> None:
-    async with office.open():
-        await office.asks()
-        before = updates(office)
+async def test_a_card_is_redrawn_every_two_seconds_at_most(slack: SlackHarness) -> None:
+    async with slack.open():
+        await slack.asks()
+        before = updates(slack)
         for number in range(50):
-            office.docket.change("req1", _because(f"T-{number}"))
-            await office.hanging.sync_due()
-        assert updates(office) == before
-        office.later_us += MIN_UPDATE_INTERVAL_US
-        await office.hanging.sync_due()
-    assert updates(office) - before == 3  # one for each place
-    assert "T-49" in card_blocks(office)
+            slack.docket.change("req1", _because(f"T-{number}"))
+            await slack.hanging.sync_due()
+        assert updates(slack) == before
+        slack.later_us += MIN_UPDATE_INTERVAL_US
+        await slack.hanging.sync_due()
+    assert updates(slack) - before == 3  # one for each place
+    assert "T-49" in card_blocks(slack)
 
 
 def _because(why: str) -> Callable[[Request, int], RequestUpdate]:
     return lambda _now, _at: RequestUpdate(fields={"why": verbatim(why)})
 
 
-async def test_time_alone_redraws_no_card(office: SlackHarness) -> None:
-    async with office.open():
-        await office.asks()
+async def test_time_alone_redraws_no_card(slack: SlackHarness) -> None:
+    async with slack.open():
+        await slack.asks()
         for _ in range(3):
-            office.later_us += RECHECK_US
-            await office.hanging.sync_due()
-    assert updates(office) == 0
+            slack.later_us += RECHECK_US
+            await slack.hanging.sync_due()
+    assert updates(slack) == 0
 
 
 @pytest.mark.parametrize("fault", ["rate_limited", "web_api_down"])
-async def test_an_outage_delays_a_card_and_loses_none(office: SlackHarness, fault: str) -> None:
-    async with office.open():
-        office.hanging = NoCardSync()  # type: ignore[assignment]
-        await office.asks()
-        office.hanging = office.new_card_sync()
-        office.fault(fault)
+async def test_an_outage_delays_a_card_and_loses_none(slack: SlackHarness, fault: str) -> None:
+    async with slack.open():
+        slack.hanging = NoCardSync()  # type: ignore[assignment]
+        await slack.asks()
+        slack.hanging = slack.new_card_sync()
+        slack.fault(fault)
         for _ in range(5):
-            await office.hanging.sync_due()
-            office.later_us += MINUTE_US * 2
-        office.fault(fault, on=False)
-        await office.hanging.sync_due()
-    assert [one["text"].count("Turn the gear") for one in office.messages()][-1] == 1
-    assert len([one for one in office.messages() if not one.get("ephemeral_to")]) == 1
+            await slack.hanging.sync_due()
+            slack.later_us += MINUTE_US * 2
+        slack.fault(fault, on=False)
+        await slack.hanging.sync_due()
+    assert [one["text"].count("Turn the gear") for one in slack.messages()][-1] == 1
+    assert len([one for one in slack.messages() if not one.get("ephemeral_to")]) == 1
 
 
-async def test_another_process_takes_over_the_cards(office: SlackHarness) -> None:
-    async with office.open():
-        await office.asks()
-        office.docket.change(
+async def test_another_process_takes_over_the_cards(slack: SlackHarness) -> None:
+    async with slack.open():
+        await slack.asks()
+        slack.docket.change(
             "req1", lambda _now, _at: RequestUpdate(moved=Transition(Trigger.SUPERSEDE, verbatim("changed")))
         )
-        office.later_us += MIN_UPDATE_INTERVAL_US
-        office.cards.due(20, now_us=office.now_us())  # lent to a process that dies now
-        await office.new_card_sync().sync_due()
-        assert "waiting for approval" in card_blocks(office)
-        office.later_us += LEASE_US
-        await office.new_card_sync().sync_due()
-    assert "superseded" in card_blocks(office)
+        slack.later_us += MIN_UPDATE_INTERVAL_US
+        slack.cards.due(20, now_us=slack.now_us())  # lent to a process that dies now
+        await slack.new_card_sync().sync_due()
+        assert "waiting for approval" in card_blocks(slack)
+        slack.later_us += LEASE_US
+        await slack.new_card_sync().sync_due()
+    assert "superseded" in card_blocks(slack)
 
 
-async def test_what_changes_while_a_card_is_drawn_is_drawn_next(office: SlackHarness) -> None:
-    async with office.open():
-        await office.asks()
-    office.later_us += RECHECK_US
-    (card, *_) = [one for one in office.cards.due(20, now_us=office.now_us()) if one.place == OPS]
-    before = office.request()
-    office.docket.change("req1", lambda _now, _at: RequestUpdate(moved=Transition(Trigger.CANCEL, verbatim("gone"))))
+async def test_what_changes_while_a_card_is_drawn_is_drawn_next(slack: SlackHarness) -> None:
+    async with slack.open():
+        await slack.asks()
+    slack.later_us += RECHECK_US
+    (card, *_) = [one for one in slack.cards.due(20, now_us=slack.now_us()) if one.place == OPS]
+    before = slack.request()
+    slack.docket.change("req1", lambda _now, _at: RequestUpdate(moved=Transition(Trigger.CANCEL, verbatim("gone"))))
     drawn = replace(card, drawn=before.version)
-    office.cards.drawn(drawn, now_us=office.now_us(), again_us=None)
-    office.later_us += MIN_UPDATE_INTERVAL_US
-    await office.hanging.sync_due()
-    assert "cancelled by the requester" in card_blocks(office)
+    slack.cards.drawn(drawn, now_us=slack.now_us(), again_us=None)
+    slack.later_us += MIN_UPDATE_INTERVAL_US
+    await slack.hanging.sync_due()
+    assert "cancelled by the requester" in card_blocks(slack)
 
 
 @dataclass(frozen=True)
@@ -126,71 +126,69 @@ class Unreadable(SqlRequestRepository):
         return super().get(id_)
 
 
-async def test_a_card_that_cannot_be_drawn_is_not_in_the_way_of_the_others(office: SlackHarness) -> None:
-    async with office.open():
-        await office.asks()
-        await office.asks("gear typed")
-        office.hanging.docket = Unreadable(office.engine, office.now_us)
-        office.docket.change(
-            "req2", lambda _now, _at: RequestUpdate(moved=Transition(Trigger.CANCEL, verbatim("gone")))
-        )
-        office.later_us += MIN_UPDATE_INTERVAL_US
-        await office.hanging.sync_due()
-    assert "cancelled" in card_blocks(office)
+async def test_a_card_that_cannot_be_drawn_is_not_in_the_way_of_the_others(slack: SlackHarness) -> None:
+    async with slack.open():
+        await slack.asks()
+        await slack.asks("gear typed")
+        slack.hanging.docket = Unreadable(slack.engine, slack.now_us)
+        slack.docket.change("req2", lambda _now, _at: RequestUpdate(moved=Transition(Trigger.CANCEL, verbatim("gone"))))
+        slack.later_us += MIN_UPDATE_INTERVAL_US
+        await slack.hanging.sync_due()
+    assert "cancelled" in card_blocks(slack)
 
 
 async def test_the_card_of_what_cannot_be_read_stays_as_it_is_and_a_press_on_it_is_answered(
-    office: SlackHarness,
+    slack: SlackHarness,
 ) -> None:
-    async with office.open():
-        await office.asks()
-        corrupt_request(office.engine, "req1", demand="[]")
-        assert "Request req1 cannot be read" in await office.told("U0CAROL", "approve")
-        assert "Request req1 cannot be read" in await office.types("requests req1")
-        office.later_us += RECHECK_US
-        await office.settle()
-        assert office.cards.due(9, now_us=1 << 60) == []
-    assert "Turn the gear" in card_blocks(office)
+    async with slack.open():
+        await slack.asks()
+        corrupt_request(slack.engine, "req1", demand="[]")
+        assert "Request req1 cannot be read" in await slack.told("U0CAROL", "approve")
+        assert "Request req1 cannot be read" in await slack.send_command("requests req1")
+        slack.later_us += RECHECK_US
+        await slack.settle()
+        assert slack.cards.due(9, now_us=1 << 60) == []
+    assert "Turn the gear" in card_blocks(slack)
 
 
-async def test_a_change_is_drawn_soon_while_it_runs(office: SlackHarness) -> None:
+async def test_a_change_is_drawn_soon_while_it_runs(slack: SlackHarness) -> None:
     """The loop wakes by itself."""
-    async with office.open():
-        running = asyncio.create_task(office.hanging.run())
+    async with slack.open():
+        running = asyncio.create_task(slack.hanging.run())
         try:
-            await office.asks()
-            office.docket.change(
+            await slack.asks()
+            slack.docket.change(
                 "req1", lambda _now, _at: RequestUpdate(moved=Transition(Trigger.CANCEL, verbatim("gone")))
             )
-            office.later_us += MIN_UPDATE_INTERVAL_US
-            office.hanging.news.set()
-            await _until(office, lambda: "cancelled" in card_blocks(office))
+            slack.later_us += MIN_UPDATE_INTERVAL_US
+            slack.hanging.news.set()
+            await _until(slack, lambda: "cancelled" in card_blocks(slack))
         finally:
             running.cancel()
             await asyncio.gather(running, return_exceptions=True)
 
 
-async def _until(office: SlackHarness, true: Callable[[], bool]) -> None:
+async def _until(slack: SlackHarness, true: Callable[[], bool]) -> None:
     async with asyncio.timeout(10):
         while not true():
-            await asyncio.to_thread(office.slack.run, office.slack.workspace.changes.until(lambda: False, 0.05))
+            await asyncio.to_thread(slack.server.run, slack.server.workspace.changes.until(lambda: False, 0.05))
 
 
 async def test_a_card_that_comes_to_somebody_directly_is_in_their_language_and_the_channel_s_in_the_bot_s(
-    office: SlackHarness,
+    slack: SlackHarness,
 ) -> None:
-    async with office.open():
-        await office.asks()
-    assert "en attente d'approbation" in office.card("D0BOB")["text"]
-    assert "waiting for approval" in office.card("D0CAROL")["text"]
-    assert "waiting for approval" in office.card()["text"]
+    async with slack.open():
+        await slack.asks()
+    assert "en attente d'approbation" in slack.card("D0BOB")["text"]
+    assert "waiting for approval" in slack.card("D0CAROL")["text"]
+    assert "waiting for approval" in slack.card()["text"]
 
 
-async def test_a_card_that_is_in_line_names_what_it_waits_for(office: SlackHarness) -> None:
-    async with office.open():
-        await office.asks()
-        office.lose()
-        await office.asks("gear typed", "U0CAROL")
-        office.moves(Trigger.APPROVE, "req2", execute_by_us=1 << 52)
-        await office.settle()
-    assert "request req1, in an unknown state. Resolve it first" in card_text(office.card())
+async def test_a_card_that_is_in_line_names_what_it_waits_for(slack: SlackHarness) -> None:
+    async with slack.open():
+        await slack.asks()
+        slack.lose()
+        await slack.asks("gear typed", "U0CAROL")
+        slack.moves(Trigger.APPROVE, "req2", execute_by_us=1 << 52)
+        await slack.settle()
+    assert "request req1, in an unknown state. Resolve it first" in card_text(slack.card())

@@ -80,39 +80,37 @@ def test_a_group_has_been_told_only_if_somebody_of_it_was() -> None:
     assert "escalated to" not in unreached
 
 
-async def test_a_denial_comes_to_who_asked_and_into_the_thread(office: SlackHarness) -> None:
-    async with office.open():
-        await office.asks()
-        await office.types('requests deny req1 --reason "too hot"', "U0CAROL")
-    direct, thread = (_said(office, channel) for channel in ("D0ALICE", OPS))
+async def test_a_denial_comes_to_who_asked_and_into_the_thread(slack: SlackHarness) -> None:
+    async with slack.open():
+        await slack.asks()
+        await slack.send_command('requests deny req1 --reason "too hot"', "U0CAROL")
+    direct, thread = (_said(slack, channel) for channel in ("D0ALICE", OPS))
     assert "req1" in direct
     assert "Denied by carol" in direct
     assert "too hot" in thread
 
 
-async def test_who_is_to_settle_it_hears_so_directly(office: SlackHarness) -> None:
-    async with office.open():
-        await office.asks()
-        office.lose()
-        await office.settle()
-    assert "est verrouillé" in _said(office, "D0BOB")
-    assert "is locked until the outcome is confirmed" in _said(office, "D0CAROL")
+async def test_who_is_to_settle_it_hears_so_directly(slack: SlackHarness) -> None:
+    async with slack.open():
+        await slack.asks()
+        slack.lose()
+        await slack.settle()
+    assert "est verrouillé" in _said(slack, "D0BOB")
+    assert "is locked until the outcome is confirmed" in _said(slack, "D0CAROL")
 
 
-async def test_an_end_is_told_in_the_transaction_of_its_move_and_once(office: SlackHarness) -> None:
-    async with office.open():
-        await office.asks()
-        office.moves(Trigger.EXPIRE)
+async def test_an_end_is_told_in_the_transaction_of_its_move_and_once(slack: SlackHarness) -> None:
+    async with slack.open():
+        await slack.asks()
+        slack.moves(Trigger.EXPIRE)
         for _ in range(2):
-            await office.settle()
-    assert _said(office, "D0ALICE").count("expired") == 1
+            await slack.settle()
+    assert _said(slack, "D0ALICE").count("expired") == 1
 
 
-def _said(office: SlackHarness, channel: str) -> str:
+def _said(slack: SlackHarness, channel: str) -> str:
     """All but cards."""
-    said: list[Any] = [
-        one for one in office.messages(channel) if not any(b["type"] == "actions" for b in one["blocks"])
-    ]
+    said: list[Any] = [one for one in slack.messages(channel) if not any(b["type"] == "actions" for b in one["blocks"])]
     return "\n".join(one["text"] for one in said if not one.get("ephemeral_to"))
 
 

@@ -32,49 +32,47 @@ ALICE = "D0ALICE"
 PNG = b"\x89PNG\r\n"
 
 
-def happened(office: SlackHarness, *clusters: str | None) -> None:
+def happened(slack: SlackHarness, *clusters: str | None) -> None:
     for number, cluster in enumerate(clusters):
         detail = {"line": f"deed {number}", "name": "bob"}
-        office.ledger.record(
+        slack.ledger.record(
             Event(EventType.COMMAND_ANSWERED, "T0LOCAL/U0BOB", cluster, "status", outcome="good", detail=detail)
         )
 
 
-def files(office: SlackHarness, channel: str) -> list[JsonObject]:
+def files(slack: SlackHarness, channel: str) -> list[JsonObject]:
     """What was shared there, the newest message last."""
-    return [file for message in office.messages(channel) for file in message.get("files", [])]
+    return [file for message in slack.messages(channel) for file in message.get("files", [])]
 
 
-def content(office: SlackHarness, file: JsonObject) -> bytes:
-    return office.slack.on_loop(lambda: office.slack.workspace.files[file["id"]].content) or b""
+def content(slack: SlackHarness, file: JsonObject) -> bytes:
+    return slack.server.on_loop(lambda: slack.server.workspace.files[file["id"]].content) or b""
 
 
-async def confirmed(office: SlackHarness, line: str, user: str = "U0ALICE") -> JsonObject:
+async def confirmed(slack: SlackHarness, line: str, user: str = "U0ALICE") -> JsonObject:
     """Asked for, confirmed by who asked, and run; the card as it hangs then."""
-    await office.types(line, user)
+    await slack.send_command(line, user)
     direct = f"D0{user[2:]}"
-    card = office.card(direct)
-    await office.told(user, "approve", card)
-    await office.runs()
-    return next(one for one in office.messages(direct) if one["ts"] == card["ts"])
+    card = slack.card(direct)
+    await slack.told(user, "approve", card)
+    await slack.runs()
+    return next(one for one in slack.messages(direct) if one["ts"] == card["ts"])
 
 
-async def test_a_chart_comes_to_who_asked_as_a_picture_and_in_words(office: SlackHarness, transport: str) -> None:
-    happened(office, "pve-prod", "pve-prod", None)
-    async with office.open(transport):
-        told = await office.types("audit chart who:bob")
+async def test_a_chart_comes_to_who_asked_as_a_picture_and_in_words(slack: SlackHarness, transport: str) -> None:
+    happened(slack, "pve-prod", "pve-prod", None)
+    async with slack.open(transport):
+        told = await slack.send_command("audit chart who:bob")
     assert "2 events, 1 person" in told
     assert "Who: bob 2" in told
-    (picture,) = files(office, ALICE)
-    assert content(office, picture).startswith(PNG)
+    (picture,) = files(slack, ALICE)
+    assert content(slack, picture).startswith(PNG)
     assert "Who: bob 2" in picture["alt_txt"]
-    assert files(office, OPS) == []
+    assert files(slack, OPS) == []
 
 
 @pytest.fixture(name="signing")
-def a_signing_office(
-    local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor, tmp_path: Path
-) -> SlackHarness:
+def signing_slack(local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor, tmp_path: Path) -> SlackHarness:
     (tmp_path / "audit.key").write_text("AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE=")
     return SlackHarness(local_slack, engine, threads, key=f"file:{tmp_path}/audit.key")
 
@@ -84,7 +82,7 @@ async def test_events_come_as_a_file_that_anybody_verifies_once_who_asked_confir
 ) -> None:
     happened(signing, "pve-prod", "pve-prod", None)
     async with signing.open(transport):
-        told = await signing.types("audit export who:bob")
+        told = await signing.send_command("audit export who:bob")
         assert "Needed: the requester" in told
         assert files(signing, ALICE) == []
         card = signing.card(ALICE)
@@ -103,68 +101,68 @@ async def test_events_come_as_a_file_that_anybody_verifies_once_who_asked_confir
     assert signing.messages(OPS) == [one for one in signing.messages(OPS) if one.get("ephemeral_to") == "U0ALICE"]
 
 
-async def test_with_public_all_in_the_channel_see_the_chart(office: SlackHarness) -> None:
-    happened(office, "pve-prod")
-    async with office.open():
-        await office.types("audit chart --public")
-    assert [file["mimetype"] for file in files(office, OPS)] == ["image/png"]
-    assert files(office, ALICE) == []
+async def test_with_public_all_in_the_channel_see_the_chart(slack: SlackHarness) -> None:
+    happened(slack, "pve-prod")
+    async with slack.open():
+        await slack.send_command("audit chart --public")
+    assert [file["mimetype"] for file in files(slack, OPS)] == ["image/png"]
+    assert files(slack, ALICE) == []
 
 
 @pytest.mark.parametrize("about", [{"is_ext_shared": True}, {"members": frozenset({"U0ALICE", "U0BOB"})}])
 async def test_what_was_for_a_channel_goes_to_the_person_where_it_is_shared_since_or_the_bot_is_not(
-    office: SlackHarness, about: JsonObject
+    slack: SlackHarness, about: JsonObject
 ) -> None:
-    happened(office, "pve-prod")
-    async with office.open():
+    happened(slack, "pve-prod")
+    async with slack.open():
         asked = {"user": "U0ALICE", "channel": OPS, "text": "audit chart --public", "wait_s": 0}
-        await asyncio.to_thread(sim, office.slack, "slash", asked)
-        await office.work()
-        office.channel(OPS, **about)
-        await office.settle()
-    assert files(office, OPS) == []
-    assert len(files(office, ALICE)) == 1
+        await asyncio.to_thread(sim, slack.server, "slash", asked)
+        await slack.work()
+        slack.channel(OPS, **about)
+        await slack.settle()
+    assert files(slack, OPS) == []
+    assert len(files(slack, ALICE)) == 1
 
 
-async def test_where_slack_takes_no_files_the_person_is_told_so(office: SlackHarness) -> None:
-    happened(office, "pve-prod")
-    office.slack.on_loop(lambda: setattr(office.slack.workspace, "takes_files", False))
-    async with office.open():
-        told = await office.types("audit chart")
+async def test_where_slack_takes_no_files_the_person_is_told_so(slack: SlackHarness) -> None:
+    happened(slack, "pve-prod")
+    slack.server.on_loop(lambda: setattr(slack.server.workspace, "takes_files", False))
+    async with slack.open():
+        told = await slack.send_command("audit chart")
     assert "Cannot create the image: Slack returned file_uploads_disabled" in told
 
 
 async def test_a_table_needs_no_key_and_goes_to_the_channel_only_if_it_was_asked_and_confirmed_so(
-    office: SlackHarness,
+    slack: SlackHarness,
 ) -> None:
-    happened(office, "pve-prod", "pve-prod")
-    async with office.open():
-        assert "no key" in await office.types("audit export who:bob")
-        card = await confirmed(office, "audit export who:bob --format csv --public")
+    happened(slack, "pve-prod", "pve-prod")
+    async with slack.open():
+        assert "no key" in await slack.send_command("audit export who:bob")
+        card = await confirmed(slack, "audit export who:bob --format csv --public")
     assert "All current and future members of the requesting channel" in card_text(card)
-    (table,) = files(office, OPS)
-    assert content(office, table).count(b"command.answered") == 2
-    assert files(office, ALICE) == []
+    (table,) = files(slack, OPS)
+    assert content(slack, table).count(b"command.answered") == 2
+    assert files(slack, ALICE) == []
 
 
-async def test_the_file_has_what_was_confirmed_and_nothing_that_came_since(office: SlackHarness) -> None:
-    happened(office, "pve-prod", "pve-prod")
-    async with office.open():
-        card = await confirmed(office, "audit export --format csv")
-    (table,) = files(office, ALICE)
-    count = content(office, table).count(b"\r\n") - 1
+async def test_the_file_has_what_was_confirmed_and_nothing_that_came_since(slack: SlackHarness) -> None:
+    happened(slack, "pve-prod", "pve-prod")
+    async with slack.open():
+        card = await confirmed(slack, "audit export --format csv")
+    (table,) = files(slack, ALICE)
+    count = content(slack, table).count(b"\r\n") - 1
     assert f"Export {count} events from the audit log" in card["text"]
 
 
-async def test_nothing_is_taken_out_before_it_is_confirmed_nor_by_anybody_else(office: SlackHarness) -> None:
-    happened(office, "pve-prod")
-    async with office.open():
-        await office.types("audit export --format csv")
-        await office.types("requests req1", "U0CAROL")
-        assert "the requester" in await office.told("U0CAROL", "approve", office.card("D0CAROL"))
-        await office.runs()
-    assert files(office, ALICE) == []
-    assert office.events(EventType.AUDIT_EXPORTED) == []
+async def test_nothing_is_taken_out_before_it_is_confirmed_nor_by_anybody_else(slack: SlackHarness) -> None:
+    happened(slack, "pve-prod")
+    async with slack.open():
+        await slack.send_command("audit export --format csv")
+        await slack.send_command("requests req1", "U0CAROL")
+        assert "the requester" in await slack.told("U0CAROL", "approve", slack.card("D0CAROL"))
+        await slack.runs()
+    assert files(slack, ALICE) == []
+    assert slack.events(EventType.AUDIT_EXPORTED) == []
 
 
 async def test_the_policy_can_ask_somebody_else_as_well(
@@ -173,30 +171,30 @@ async def test_the_policy_can_ask_somebody_else_as_well(
     """One for a cluster holds too: its events may be among them."""
     of_prod = frozenset({"pve-prod"})
     rule = Rule(frozenset({"audit"}), of_prod, frozenset({Risk.CHANGE}), approvals=(ApproverQuota("ops"),))
-    office = SlackHarness(local_slack, engine, threads, rules=(rule,))
-    happened(office, "pve-prod")
-    async with office.open():
-        await office.types("audit export --format csv", "U0BOB")
-        assert "deed 0" in await office.types("audit", "U0BOB")
-        await office.told("U0BOB", "approve", office.card())
-        assert office.request().state is State.PENDING
-        await office.told("U0ALICE", "approve", office.card())
-        await office.runs()
-    assert len(files(office, "D0BOB")) == 1
+    slack = SlackHarness(local_slack, engine, threads, rules=(rule,))
+    happened(slack, "pve-prod")
+    async with slack.open():
+        await slack.send_command("audit export --format csv", "U0BOB")
+        assert "deed 0" in await slack.send_command("audit", "U0BOB")
+        await slack.told("U0BOB", "approve", slack.card())
+        assert slack.request().state is State.PENDING
+        await slack.told("U0ALICE", "approve", slack.card())
+        await slack.runs()
+    assert len(files(slack, "D0BOB")) == 1
 
 
 async def test_rights_are_asked_again_when_it_runs_and_when_the_file_is_made(
     local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor
 ) -> None:
     """First all clusters, then none but one's own: the file has what may be read when it is written."""
-    office = SlackHarness(local_slack, engine, threads)
-    happened(office, "pve-prod")
-    office.ledger.record(Event(EventType.COMMAND_ANSWERED, "T0LOCAL/U0ALICE", detail={"line": "her own"}))
-    async with office.open():
-        await office.types("audit export --format csv")
-        await office.told("U0ALICE", "approve", office.card(ALICE))
+    slack = SlackHarness(local_slack, engine, threads)
+    happened(slack, "pve-prod")
+    slack.ledger.record(Event(EventType.COMMAND_ANSWERED, "T0LOCAL/U0ALICE", detail={"line": "her own"}))
+    async with slack.open():
+        await slack.send_command("audit export --format csv")
+        await slack.told("U0ALICE", "approve", slack.card(ALICE))
     later = SlackHarness(local_slack, engine, threads, reading=ReadingTable(everybody=Scope.OWN))
-    later.later_us = office.later_us
+    later.later_us = slack.later_us
     await later.runs()
     (table,) = files(later, ALICE)
     assert b"her own" in content(later, table)
@@ -205,34 +203,34 @@ async def test_rights_are_asked_again_when_it_runs_and_when_the_file_is_made(
     assert exported["detail"]["events"] == content(later, table).count(b"\r\n") - 1
 
 
-async def test_who_is_no_member_any_more_gets_no_file(office: SlackHarness) -> None:
+async def test_who_is_no_member_any_more_gets_no_file(slack: SlackHarness) -> None:
     """Not even when all was approved and only the file was still to be sent."""
-    happened(office, "pve-prod")
-    async with office.open():
-        await office.types("audit export --format csv")
-        await office.told("U0ALICE", "approve", office.card(ALICE))
-        dispatcher = office.made.dispatcher
+    happened(slack, "pve-prod")
+    async with slack.open():
+        await slack.send_command("audit export --format csv")
+        await slack.told("U0ALICE", "approve", slack.card(ALICE))
+        dispatcher = slack.made.dispatcher
         await asyncio.to_thread(dispatcher.attempts.attempt, "req1")  # type: ignore[attr-defined] # that of SQLite
-        assert office.request().state is State.SUCCEEDED
-        office.knows("U0ALICE", is_restricted=True)
-        await office.settle()
-    assert files(office, ALICE) == []
-    assert "is a guest" in office.private_messages("U0ALICE")[-1]
+        assert slack.request().state is State.SUCCEEDED
+        slack.knows("U0ALICE", is_restricted=True)
+        await slack.settle()
+    assert files(slack, ALICE) == []
+    assert "is a guest" in slack.private_messages("U0ALICE")[-1]
 
 
 async def test_an_export_whose_bot_died_before_it_was_carried_out_is_not_carried_out_too_late(
-    office: SlackHarness,
+    slack: SlackHarness,
 ) -> None:
-    happened(office, "pve-prod")
-    async with office.open():
-        await office.types("audit export --format csv")
-        await office.told("U0ALICE", "approve", office.card(ALICE))
-        office.moves(Trigger.CLAIM, fence=1)
-        office.later_us += 86_400_000_000
-        await office.runs()
-    assert office.request().state is State.ABORTED
-    assert files(office, ALICE) == []
-    assert office.events(EventType.AUDIT_EXPORTED) == []
+    happened(slack, "pve-prod")
+    async with slack.open():
+        await slack.send_command("audit export --format csv")
+        await slack.told("U0ALICE", "approve", slack.card(ALICE))
+        slack.moves(Trigger.CLAIM, fence=1)
+        slack.later_us += 86_400_000_000
+        await slack.runs()
+    assert slack.request().state is State.ABORTED
+    assert files(slack, ALICE) == []
+    assert slack.events(EventType.AUDIT_EXPORTED) == []
 
 
 async def test_a_file_that_was_not_sent_when_the_bot_died_is_sent_by_the_next(
@@ -241,7 +239,7 @@ async def test_a_file_that_was_not_sent_when_the_bot_died_is_sent_by_the_next(
     """While Slack was away, too: it is the same file, taken out once."""
     happened(signing, "pve-prod")
     async with signing.open():
-        await signing.types("audit export")
+        await signing.send_command("audit export")
         await signing.told("U0ALICE", "approve", signing.card(ALICE))
         dispatcher = signing.made.dispatcher
         await asyncio.to_thread(dispatcher.attempts.attempt, "req1")  # type: ignore[attr-defined] # that of SQLite
@@ -258,14 +256,14 @@ async def test_a_file_that_was_not_sent_when_the_bot_died_is_sent_by_the_next(
 
 
 async def test_too_many_events_for_a_chat_are_refused_with_the_command_for_the_shell(
-    office: SlackHarness, monkeypatch: pytest.MonkeyPatch
+    slack: SlackHarness, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A limit of ten thousand would take as many events; here it is two."""
     for module in (export_plan, export_service):
         monkeypatch.setattr(module, "MAX_EVENTS", 2)
-    happened(office, *["pve-prod"] * 3)
-    async with office.open():
-        told = await office.types("audit export who:bob since:yesterday --format csv")
+    happened(slack, *["pve-prod"] * 3)
+    async with slack.open():
+        told = await slack.send_command("audit export who:bob since:yesterday --format csv")
     assert "more than 2 events" in told
     assert "pve-cluster-bot audit export --config F --to FILE --format csv who:bob since:20" in told
-    assert office.docket.find(frozenset(State)) == []
+    assert slack.docket.find(frozenset(State)) == []

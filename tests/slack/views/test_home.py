@@ -39,33 +39,33 @@ pytestmark = pytest.mark.integration
 
 
 @pytest.fixture
-def visits(office: SlackHarness) -> HomeHarness:
-    return HomeHarness.of(office)
+def visits(slack: SlackHarness) -> HomeHarness:
+    return HomeHarness.of(slack)
 
 
 async def test_a_request_is_approved_from_the_home_of_who_can(visits: HomeHarness, transport: str) -> None:
-    office = visits.office
+    slack = visits.slack
     async with visits.open(transport):
-        await office.asks("gear typed")
+        await slack.asks("gear typed")
         assert "À traiter" in await visits.comes("U0BOB")
         assert "Turn the gear" in await visits.comes("U0CAROL")
         await visits.presses("U0CAROL", "form/approve")
-        await office.submits("U0CAROL", {"typed": "pve-prod", "statement": "I looked"}, await visits.form("U0CAROL"))
-        assert office.request().state is State.APPROVED
+        await slack.submits("U0CAROL", {"typed": "pve-prod", "statement": "I looked"}, await visits.form("U0CAROL"))
+        assert slack.request().state is State.APPROVED
         await visits.happens()
         assert "No requests need your attention" in visits.sees("U0CAROL")
 
 
 async def test_who_asked_sees_it_as_theirs_and_can_only_take_it_back(visits: HomeHarness) -> None:
     async with visits.open():
-        await visits.office.asks()
+        await visits.slack.asks()
         told = await visits.comes("U0ALICE")
         assert "No requests need your attention" in told
         assert "Your latest requests" in told
         assert [one for one in visits.buttons("U0ALICE") if "turn" not in one] == ["cancel", "form/plan"]
         await visits.presses("U0ALICE", "cancel")
-        await visits.office.settle()
-    assert visits.office.request().state is State.CANCELLED
+        await visits.slack.settle()
+    assert visits.slack.request().state is State.CANCELLED
 
 
 @pytest.mark.parametrize(("then", "now"), [("glass", "ops"), ("ops", "glass")])
@@ -93,12 +93,12 @@ async def test_an_unknown_outcome_waits_for_those_who_settle_it_today(
 
 async def test_a_refusal_reaches_who_pressed_directly(visits: HomeHarness) -> None:
     async with visits.open():
-        await visits.office.asks()
+        await visits.slack.asks()
         await visits.comes("U0CAROL")
-        visits.office.end("expired")
+        visits.slack.end("expired")
         await visits.presses("U0CAROL", "deny")
-        await visits.office.settle()
-    direct = [one["text"] for one in visits.office.messages("D0CAROL")]
+        await visits.slack.settle()
+    direct = [one["text"] for one in visits.slack.messages("D0CAROL")]
     assert any("expired" in text for text in direct), direct
 
 
@@ -111,7 +111,7 @@ async def test_a_cluster_is_looked_at_because_somebody_came_and_then_shown(visit
         assert "4 of 5 votes" in await visits.comes("U0ALICE")
         await visits.happens()
         assert "4 of 5 votes" in visits.sees("U0ALICE")  # seen a moment ago: not old
-        visits.office.later_us += 180_000_000
+        visits.slack.later_us += 180_000_000
         await visits.comes("U0ALICE")
         await visits.happens()
         assert "3 of 5 votes" in visits.sees("U0ALICE")
@@ -120,7 +120,7 @@ async def test_a_cluster_is_looked_at_because_somebody_came_and_then_shown(visit
 @pytest.mark.parametrize(("user", "why"), [("U0DAVE", "guest"), ("U0ERIN", "another organization")])
 async def test_who_is_not_one_of_us_sees_only_why(visits: HomeHarness, user: str, why: str) -> None:
     async with visits.open():
-        await visits.office.asks()
+        await visits.slack.asks()
         told = await visits.comes(user)
     assert why in told
     assert "pve-prod" not in told
@@ -165,13 +165,13 @@ def test_each_cluster_shows_its_links_and_what_last_changed_it() -> None:
 
 
 async def test_what_a_rule_closes_to_somebody_is_not_on_their_home(visits: HomeHarness) -> None:
-    office = visits.office
+    slack = visits.slack
     closing = (Rule(clusters=frozenset({"pve-prod"}), groups=frozenset({"glass"})),)  # alice alone is in it
     workflow = visits.homes.steward.workflow  # type: ignore[attr-defined]  # of the real one
     object.__setattr__(workflow, "rules", closing)
-    object.__setattr__(office.made.audit.setting, "rules", closing)
+    object.__setattr__(slack.made.audit.setting, "rules", closing)
     async with visits.open():
-        await office.asks()
+        await slack.asks()
         assert "pve-prod" in await visits.comes("U0ALICE")
         told = await visits.comes("U0CAROL")
     assert "pve-prod" not in told
@@ -192,11 +192,11 @@ async def test_of_a_cluster_is_shown_what_they_may_ask_for(visits: HomeHarness) 
     assert "Certificates" not in told
 
 
-async def test_what_happened_is_shown_as_far_as_they_may_read_it(office: SlackHarness) -> None:
-    object.__setattr__(office.made.audit.setting.rights, "everybody", Scope.OWN)
-    visits = HomeHarness.of(office)
+async def test_what_happened_is_shown_as_far_as_they_may_read_it(slack: SlackHarness) -> None:
+    object.__setattr__(slack.made.audit.setting.rights, "everybody", Scope.OWN)
+    visits = HomeHarness.of(slack)
     async with visits.open():
-        await office.asks()
+        await slack.asks()
         assert "change requested" in await visits.comes("U0ALICE")
         assert "change requested" not in await visits.comes("U0CAROL")
     assert ReadingTable().everybody is Scope.CLUSTERS
@@ -205,10 +205,10 @@ async def test_what_happened_is_shown_as_far_as_they_may_read_it(office: SlackHa
 async def test_that_somebody_came_is_recorded_and_that_it_is_drawn_anew_is_not(visits: HomeHarness) -> None:
     async with visits.open():
         await visits.comes("U0ALICE")
-        await visits.office.asks()
+        await visits.slack.asks()
         await visits.happens()
         await visits.happens()
-    assert [one["detail"]["what"] for one in visits.office.events(EventType.AUDIT_READ)] == ["home"]
+    assert [one["detail"]["what"] for one in visits.slack.events(EventType.AUDIT_READ)] == ["home"]
 
 
 async def test_nothing_is_published_while_nothing_happens(visits: HomeHarness) -> None:
@@ -219,7 +219,7 @@ async def test_nothing_is_published_while_nothing_happens(visits: HomeHarness) -
         before = visits.view("U0ALICE")["hash"]
         await visits.happens()
         assert visits.view("U0ALICE")["hash"] == before
-        await visits.office.asks()
+        await visits.slack.asks()
         await visits.happens()
         assert visits.view("U0ALICE")["hash"] != before
 
@@ -228,11 +228,11 @@ async def test_who_slack_told_to_wait_is_shown_it_later(visits: HomeHarness) -> 
     async with visits.open():
         await visits.comes("U0ALICE")
         await visits.happens()
-        await visits.office.asks()
-        visits.office.fault("rate_limited", times=1)
+        await visits.slack.asks()
+        visits.slack.fault("rate_limited", times=1)
         await visits.happens()
         assert "Turn the gear" not in visits.sees("U0ALICE")
-        visits.office.later_us += 60_000_000
+        visits.slack.later_us += 60_000_000
         await visits.happens()
     assert "Turn the gear" in visits.sees("U0ALICE")
 
@@ -241,26 +241,26 @@ async def test_a_home_that_cannot_be_published_fails_quietly_and_is_shown_later(
     unhandled: list[dict[str, Any]] = []
     asyncio.get_running_loop().set_exception_handler(lambda _loop, about: unhandled.append(about))
     async with visits.open():
-        visits.office.fault("web_api_down")
+        visits.slack.fault("web_api_down")
         opened = {"team_id": "T0LOCAL", "event": {"type": "app_home_opened", "user": "U0ALICE", "tab": "home"}}
         ack = await delivered(
-            visits.office.slack, "events_api", {**opened, "type": "event_callback", "event_id": "Ev1"}
+            visits.slack.server, "events_api", {**opened, "type": "event_callback", "event_id": "Ev1"}
         )
         await until(lambda: visits.homes.came == 1)
-        visits.office.fault("web_api_down", on=False)
-        visits.office.later_us += 60_000_000
+        visits.slack.fault("web_api_down", on=False)
+        visits.slack.later_us += 60_000_000
         await visits.happens()
     assert ack.error is None
     assert unhandled == []
     assert "pve-prod" in visits.sees("U0ALICE")
 
 
-async def test_it_fits_whatever_there_is(office: SlackHarness) -> None:
+async def test_it_fits_whatever_there_is(slack: SlackHarness) -> None:
     """More clusters and requests than a view has blocks for."""
-    visits = HomeHarness.of(office, *(f"cluster-{number:02}" for number in range(30)))
+    visits = HomeHarness.of(slack, *(f"cluster-{number:02}" for number in range(30)))
     async with visits.open():
         for _ in range(12):
-            await office.types("gear long")
+            await slack.send_command("gear long")
         await visits.comes("U0CAROL")
         await visits.happens()
         blocks = visits.view("U0CAROL")["blocks"]

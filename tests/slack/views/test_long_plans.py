@@ -14,30 +14,30 @@ from tests.slack.gear_action import LONG
 from tests.slack.harness import OPS, SlackHarness
 
 
-async def test_a_plan_longer_than_a_message_is_whole_in_a_file_in_the_thread(office: SlackHarness) -> None:
-    async with office.open():
-        await office.asks("gear long")
-    files = [one for one in office.messages() if one.get("files")]
+async def test_a_plan_longer_than_a_message_is_whole_in_a_file_in_the_thread(slack: SlackHarness) -> None:
+    async with slack.open():
+        await slack.asks("gear long")
+    files = [one for one in slack.messages() if one.get("files")]
     (file,) = [one for one in files if one["channel"] == OPS]
-    assert file["thread_ts"] == office.card()["ts"]
-    content = office.slack.on_loop(lambda: [one.content for one in office.slack.workspace.files.values()])[0]
+    assert file["thread_ts"] == slack.card()["ts"]
+    content = slack.server.on_loop(lambda: [one.content for one in slack.server.workspace.files.values()])[0]
     assert content is not None
     for number in range(LONG):
         assert f"turn --by={number} 'a b'".encode() in content
-    assert "form/approve" in office.buttons()
-    assert "approve" not in office.buttons()
+    assert "form/approve" in slack.buttons()
+    assert "approve" not in slack.buttons()
 
 
-async def test_a_file_that_slack_did_not_take_is_sent_again_and_its_card_is_not(office: SlackHarness) -> None:
-    async with office.open():
-        office.hanging = NoFile(office.cards, office.docket, office.hanging.client, office.now_us)
-        await office.asks("gear long")
-        assert [one for one in office.messages() if one.get("files")] == []
-        office.hanging = office.new_card_sync()
-        office.later_us += MINUTE_US
-        await office.settle()
-        await office.settle()
-    said = [one for one in office.messages() if not one.get("ephemeral_to")]
+async def test_a_file_that_slack_did_not_take_is_sent_again_and_its_card_is_not(slack: SlackHarness) -> None:
+    async with slack.open():
+        slack.hanging = NoFile(slack.cards, slack.docket, slack.hanging.client, slack.now_us)
+        await slack.asks("gear long")
+        assert [one for one in slack.messages() if one.get("files")] == []
+        slack.hanging = slack.new_card_sync()
+        slack.later_us += MINUTE_US
+        await slack.settle()
+        await slack.settle()
+    said = [one for one in slack.messages() if not one.get("ephemeral_to")]
     assert len([one for one in said if one.get("files")]) == 1
     assert len([one for one in said if not one.get("thread_ts")]) == 1
 
@@ -49,25 +49,25 @@ class NoFile(CardSync):
         raise TimeoutError
 
 
-async def test_full_plan_opens_on_top_of_the_approval_form(office: SlackHarness, transport: str) -> None:
-    async with office.open(transport):
-        await office.asks("gear long")
-        await office.clicks("U0CAROL", "form/approve")
-        view = await office.view("U0CAROL")
+async def test_full_plan_opens_on_top_of_the_approval_form(slack: SlackHarness, transport: str) -> None:
+    async with slack.open(transport):
+        await slack.asks("gear long")
+        await slack.clicks("U0CAROL", "form/approve")
+        view = await slack.view("U0CAROL")
         assert f"+ {LONG - 1} similar steps" in str(view["blocks"])
         click = {"user": "U0CAROL", "view_id": view["id"], "action_id": "form/plan", "wait_s": 0}
-        await asyncio.to_thread(sim, office.slack, "click", click)
+        await asyncio.to_thread(sim, slack.server, "click", click)
         (full,) = await asyncio.to_thread(
-            until, lambda: [one for one in office.views("U0CAROL") if one["callback_id"] == "form/plan"] or None
+            until, lambda: [one for one in slack.views("U0CAROL") if one["callback_id"] == "form/plan"] or None
         )
         for number in range(LONG):
             assert f"turn --by={number} 'a b'" in str(full["blocks"])
-        await asyncio.to_thread(sim, office.slack, "close", {"user": "U0CAROL", "view_id": full["id"], "wait_s": 0})
-        await office.submits("U0CAROL", {}, view)
-    assert office.request().state is State.APPROVED
+        await asyncio.to_thread(sim, slack.server, "close", {"user": "U0CAROL", "view_id": full["id"], "wait_s": 0})
+        await slack.submits("U0CAROL", {}, view)
+    assert slack.request().state is State.APPROVED
 
 
-async def test_a_plan_longer_than_any_form_is_refused_before_anybody_is_asked(office: SlackHarness) -> None:
-    async with office.open():
-        assert "too long to show for approval" in await office.types("gear huge")
-    assert office.docket.get("req1") is None
+async def test_a_plan_longer_than_any_form_is_refused_before_anybody_is_asked(slack: SlackHarness) -> None:
+    async with slack.open():
+        assert "too long to show for approval" in await slack.send_command("gear huge")
+    assert slack.docket.get("req1") is None
