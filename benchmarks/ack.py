@@ -58,10 +58,10 @@ class StubDirectory:
     def who(self, account: Account) -> User:
         return User(account, "alice", "alice", MembershipStatus.MEMBER, "en")
 
-    def who_now(self, account: Account) -> User:
+    def look_up_user(self, account: Account) -> User:
         return self.who(account)
 
-    def require_ours_now(self, channel: str) -> None:
+    def require_internal(self, channel: str) -> None:
         """Accept every channel."""
 
     def of(self, _demand: ApprovalRequirements, _channel: str) -> Sequence[User]:
@@ -97,26 +97,26 @@ def run() -> list[Figure]:
 
 
 def _command_handler(engine: Engine) -> tuple[CommandHandler, store.SqlRequestRepository]:
-    docket = store.SqlRequestRepository(engine, now_us)
+    requests = store.SqlRequestRepository(engine, now_us)
     flow = CommandProcessor({}, with_help(load_actions()), ())
     record, alarm = store.SqlLedger(engine, now_us).record, lambda _request, _said: ()
-    judge = ApprovalService(docket, StubDirectory(), record, alarm, rules=flow, channels=StubDirectory())
-    return CommandHandler(flow, StubDirectory(), StubDirectory(), judge, now_us, lambda: "unused"), docket
+    approvals = ApprovalService(requests, StubDirectory(), record, alarm, rules=flow, channels=StubDirectory())
+    return CommandHandler(flow, StubDirectory(), StubDirectory(), approvals, now_us, lambda: "unused"), requests
 
 
 def _bot_app(engine: Engine, workers: ThreadPoolExecutor, recorders: ThreadPoolExecutor) -> AsyncApp:
     """Build the app as `serve` does, so that commands and clicks are processed during the measurement."""
     inbox = store.SqlInbox(engine, now_us)
-    clerk, docket = _command_handler(engine)
+    handler, requests = _command_handler(engine)
 
     def answered(_event: Event) -> None:
-        recorders.submit(desk.wake)
+        recorders.submit(inbox_worker.wake)
 
-    desk = InboxWorker(clerk, inbox, build_replies, answered, workers, MAX_CLAIMED)
+    inbox_worker = InboxWorker(handler, inbox, build_replies, answered, workers, MAX_CLAIMED)
     app = new_app(SETTINGS, async_client(SETTINGS))
-    reception = CommandReceiver(InboxRecorder(inbox, desk.wake, recorders), now_us)
-    register_button_handlers(ButtonHandler(app, reception, docket, StubDirectory().who, clerk.judge))
-    register_command_handlers(app, reception)
+    receiver = CommandReceiver(InboxRecorder(inbox, inbox_worker.wake, recorders), now_us)
+    register_button_handlers(ButtonHandler(app, receiver, requests, StubDirectory().who, handler.approvals))
+    register_command_handlers(app, receiver)
     return app
 
 

@@ -58,7 +58,7 @@ def _query(name: str, records: store.SqlRecords, inquiry: AuditQuery) -> Figure:
 
 
 def _others(records: store.SqlRecords) -> Iterator[Figure]:
-    yield Figure("audit: request history", _ms(lambda: records.story("r2000", 500)), "ms", 5.0)
+    yield Figure("audit: request history", _ms(lambda: records.events("r2000", 500)), "ms", 5.0)
     yield Figure("audit: count, up to 1000+", _ms(lambda: records.count(AuditQuery(cluster="pve-3"), 1000)), "ms", 5.0)
 
 

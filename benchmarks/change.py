@@ -53,8 +53,8 @@ def run() -> list[Figure]:
 def _without_checks(workflow: CommandProcessor) -> CommandProcessor:
     """Allow `expected` on a healthy cluster, so that no read times out. Facts, guards and steps are unchanged."""
     action = workflow.actions["expected"]
-    verbs = (replace(verb, change=_unchecked(verb.change)) for verb in action.verbs)
-    return replace(workflow, actions={**workflow.actions, "expected": replace(action, verbs=tuple(verbs))})
+    subcommands = (replace(verb, change=_unchecked(verb.change)) for verb in action.subcommands)
+    return replace(workflow, actions={**workflow.actions, "expected": replace(action, subcommands=tuple(subcommands))})
 
 
 def _unchecked(change: Change[Any, Any] | None) -> Change[Any, Any] | None:
@@ -95,11 +95,13 @@ def _wait_for_end(bot: ChangeDriver, request: Request) -> None:
 @contextmanager
 def _dispatching(bot: ChangeDriver, watch: Stopwatch) -> Iterator[Callable[[], None]]:
     pause = InterruptibleSleep()
-    hands = {name: watch.over(one) for name, one in bot.follower.hands.items()}
-    follower = replace(bot.follower, hands=hands)
-    docket, workflow = watch.over(bot.docket), watch.over(bot.workflow)
-    runner = Runner(docket, workflow, StubDirectory(), lambda _request, _report: (), follower, pause.sleep, "bench")
-    dispatcher = LocalDispatcher(bot.docket, RetryScheduler(runner.run, now_us), lambda: None, pause)
+    executor = {name: watch.over(one) for name, one in bot.step_monitor.executors.items()}
+    step_monitor = replace(bot.step_monitor, executor=executor)
+    requests, workflow = watch.over(bot.requests), watch.over(bot.workflow)
+    runner = Runner(
+        requests, workflow, StubDirectory(), lambda _request, _report: (), step_monitor, pause.sleep, "bench"
+    )
+    dispatcher = LocalDispatcher(bot.requests, RetryScheduler(runner.run, now_us), lambda: None, pause)
     dispatcher.start()
     try:
         yield dispatcher.wake

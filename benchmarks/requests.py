@@ -71,7 +71,7 @@ def _request(number: int) -> Request:
         channel="C1",
         plan_text=TEXT,
         plan_hash=hash_plan(TEXT),
-        demand=ApprovalRequirements((ApproverQuota(ANYONE),)),
+        requirements=ApprovalRequirements((ApproverQuota(ANYONE),)),
         created_us=at_us + number,
         approve_by_us=at_us + 4 * HOUR_US,
         steps=(StepRun(0),),

@@ -1,13 +1,12 @@
 """Keep the Python names of earlier releases working, with a DeprecationWarning.
 
-`table.py` lists the names. An import hook applies them, so that no other module has to know about them.
+`table.py` and `member_table.py` list the names. An import hook applies them, so that no other module knows about them.
 """
 
 from __future__ import annotations
 
 import sys
-import warnings
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder
@@ -15,7 +14,10 @@ from importlib.util import find_spec
 from types import CodeType, ModuleType
 from typing import Any
 
+from bot._compat.member_table import MEMBERS, PARAMETERS, PROTOCOL_USERS
+from bot._compat.members import add_old_members, with_old_keywords, with_old_protocols
 from bot._compat.table import RENAMED
+from bot._compat.warning import warn
 
 
 def install() -> None:
@@ -23,19 +25,10 @@ def install() -> None:
     sys.meta_path.insert(0, _Finder())
 
 
-def _warn(old: str, new: str) -> None:
-    """Warn at the line of the caller that used the old name."""
-    frame, level = sys._getframe(), 1
-    while frame.f_back and frame.f_globals.get("__name__", "").startswith((__name__, "importlib")):
-        level += "_bootstrap" not in frame.f_code.co_filename  # `warnings` does not count these frames
-        frame = frame.f_back
-    warnings.warn(f"{old} is deprecated; use {new}".replace(":", "."), DeprecationWarning, stacklevel=level)
-
-
 def _old_attribute(module: str, name: str) -> object:
     """Look up a name that is not in the module's namespace."""
     if target := RENAMED.get(f"{module}:{name}"):
-        _warn(f"{module}:{name}", target)
+        warn(f"{module}:{name}", target)
         new_module, new_name = target.split(":")
         return getattr(import_module(new_module), new_name)
     if name == "__all__":  # for `import *`
@@ -47,32 +40,6 @@ def _old_attribute(module: str, name: str) -> object:
     if module in RENAMED and (name == "__file__" or not name.startswith("__")):
         return getattr(import_module(RENAMED[module]), name)
     raise AttributeError(f"module {module!r} has no attribute {name!r}")
-
-
-class _OldMethod:
-    """A descriptor that stands for a renamed method or property."""
-
-    def __init__(self, owner: type, old: str, new: str) -> None:
-        self._names = (f"{owner.__name__}.{old}", f"{owner.__name__}.{new}")
-        self._member = next(vars(base)[new] for base in owner.__mro__ if new in vars(base))
-
-    def __get__(self, instance: object, owner: type | None = None) -> object:
-        _warn(*self._names)
-        return self._member.__get__(instance, owner)
-
-
-def _add_old_methods(owner: Any, renamed: dict[str, str]) -> None:
-    def honor_overrides(subclass: Any, /, **options: object) -> None:
-        # The bot calls the new name, which must reach a subclass that overrides the old one.
-        super(owner, subclass).__init_subclass__(**options)
-        for old, new in renamed.items():
-            if old in vars(subclass) and new not in vars(subclass):
-                _warn(f"{owner.__name__}.{old}", f"{owner.__name__}.{new}")
-                setattr(subclass, new, vars(subclass)[old])
-
-    for old, new in renamed.items():
-        setattr(owner, old, _OldMethod(owner, old, new))
-    owner.__init_subclass__ = classmethod(honor_overrides)
 
 
 class _MovedModule(ModuleType):
@@ -89,13 +56,13 @@ class _MovedModuleLoader:
         return _MovedModule(spec.name)
 
     def exec_module(self, module: ModuleType) -> None:
-        _warn(module.__name__, RENAMED[module.__name__])
+        warn(module.__name__, RENAMED[module.__name__])
         import_module(RENAMED[module.__name__])
         vars(module)["__getattr__"] = partial(_old_attribute, module.__name__)
 
     def get_code(self, name: str) -> CodeType:
         """Return the successor's code, for `python -m`."""
-        _warn(name, RENAMED[name])
+        warn(name, RENAMED[name])
         spec: Any = find_spec(RENAMED[name])
         code: CodeType = spec.loader.get_code(spec.name)
         return code
@@ -113,8 +80,24 @@ class _AliasingLoader:
     def exec_module(self, module: ModuleType) -> None:
         self._loader.exec_module(module)
         vars(module)["__getattr__"] = partial(_old_attribute, module.__name__)
+        for table, wrap in ((PARAMETERS, with_old_keywords), (PROTOCOL_USERS, with_old_protocols)):
+            for key, renamed in table.items():
+                if key.startswith(f"{module.__name__}:"):
+                    _wrap_callable(module, key.partition(":")[2], wrap, renamed)
         for class_name, renamed in self._methods.items():
-            _add_old_methods(getattr(module, class_name), renamed)
+            add_old_members(getattr(module, class_name), renamed)
+
+
+def _wrap_callable(module: ModuleType, path: str, wrap: Callable[..., Any], renamed: dict[str, str]) -> None:
+    """Wrap the function, method or constructor at `path`."""
+    name, _, method = path.partition(".")
+    owner = getattr(module, name)
+    if not isinstance(owner, type):
+        setattr(module, name, wrap(owner, renamed))
+    elif isinstance(member := vars(owner)[method or "__init__"], classmethod):
+        setattr(owner, method, classmethod(wrap(member.__func__, renamed)))
+    else:
+        setattr(owner, method or "__init__", wrap(member, renamed))
 
 
 class _Finder:
@@ -130,6 +113,11 @@ class _Finder:
                 module, new_name = target.split(":")
                 class_name, method = new_name.split(".")
                 self._methods.setdefault(module, {}).setdefault(class_name, {})[old_name.partition(".")[2]] = method
+        for key in (*PARAMETERS, *PROTOCOL_USERS):
+            self._methods.setdefault(key.partition(":")[0], {})
+        for key, renamed in MEMBERS.items():
+            module, class_name = key.split(":")
+            self._methods.setdefault(module, {}).setdefault(class_name, {}).update(renamed)
 
     def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
         # The loaders do not inherit from importlib.abc.Loader, whose import would slow down every start.

@@ -103,7 +103,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
 
 def _node_names(args: Args, facts: Facts) -> list[NodeName]:
     """Return the queried nodes and, unless one was named, all that the cluster lists."""
-    queried = [*facts.booted.by_node, *facts.booted.silent]
+    queried = [*facts.booted.by_node, *facts.booted.errors]
     if args.node:
         return queried
     listed = {name for members in facts.members.by_node.values() for name in members.nodes}
@@ -272,7 +272,7 @@ COLUMNS = (
 ACTION = Action(
     name="nodes",
     summary=Text("Versions, uptime, guests, clock of each node"),
-    verbs=(
+    subcommands=(
         Subcommand(
             name="nodes",
             summary=Text("Show all nodes side by side, or one of them"),
@@ -280,7 +280,7 @@ ACTION = Action(
             facts=Facts,
             report=report,
             on=nodes_to_query,
-            further=_followup_facts,
+            followup_reads=_followup_facts,
         ),
     ),
     help=Text(

@@ -79,10 +79,10 @@ class ThreadPools:
 class Container:
     """The components of one configuration. `rounds` are the background threads."""
 
-    office: ApprovalServices
-    desk: InboxWorker
+    services: ApprovalServices
+    inbox_worker: InboxWorker
     delivery: OutboxSender
-    hanging: CardSync
+    card_sync: CardSync
     homes: HomePublisher
     slack: SocketConnection | None
     web: Starlette
@@ -91,24 +91,24 @@ class Container:
     rounds: tuple[Dispatcher, ...]
 
 
-def build_container(config: Config, ground: SharedResources, last: ExitStack) -> Container:
+def build_container(config: Config, resources: SharedResources, last: ExitStack) -> Container:
     """Build the components and register their cleanup on `last`. Raise `UserError` if a resource is missing."""
-    engine, metrics = ground.engine, Metrics()
-    ground = replace(ground, inbox=replace(ground.inbox, stamp=signing.build_row_mac(config)))
-    clusters = last.enter_context(base.open_clusters(config, ground.connect))
+    engine, metrics = resources.engine, Metrics()
+    resources = replace(resources, inbox=replace(resources.inbox, stamp=signing.build_row_mac(config)))
+    clusters = last.enter_context(base.open_clusters(config, resources.connect))
     threads = _thread_pools(last)
     settings = base.slack_settings(config)
     directory = SlackDirectory(sync_client(settings), settings, now_us)
-    dependencies = Dependencies(docket=partial(store.SqlRequestRepository, moved=metrics.record_transition))
+    dependencies = Dependencies(requests=partial(store.SqlRequestRepository, moved=metrics.record_transition))
     services = build_approval_services(
         config, engine, clusters, base.build_processor(config, clusters), directory, dependencies
     )
-    checkpointer = checkpoints.build_checkpointer(config, engine, services.docket, services.gate.is_open)
-    monitor = monitoring.build_health_monitor(config, engine, clusters, services.docket, directory)
+    checkpointer = checkpoints.build_checkpointer(config, engine, services.requests, services.gate.is_open)
+    monitor = monitoring.build_health_monitor(config, engine, clusters, services.requests, directory)
     background = BackgroundServices(
         feeds.build_forwarders(config, engine), monitor, checkpointer, base.oversight_channels(config)
     )
-    return _assemble(config, ground, services, threads, background, metrics)
+    return _assemble(config, resources, services, threads, background, metrics)
 
 
 def _thread_pools(stack: ExitStack) -> ThreadPools:
@@ -122,9 +122,9 @@ def _thread_pools(stack: ExitStack) -> ThreadPools:
 def _background_tasks(services: ApprovalServices, background: BackgroundServices) -> Iterator[Dispatcher]:
     yield services.dispatcher
     yield services.watch
-    yield from feeds.build_tasks(background.feeders)
-    yield from monitoring.build_tasks(background.lookout)
-    yield checkpoints.build_task(background.notary)
+    yield from feeds.build_tasks(background.forwarders)
+    yield from monitoring.build_tasks(background.health_monitor)
+    yield checkpoints.build_task(background.checkpointer)
 
 
 def _assemble(
@@ -141,7 +141,7 @@ def _assemble(
     delivery = OutboxSender(outbox, client, now_us, services.cards.hung, services.make)
     card_sync = _build_card_sync(config, services, client, settings.language)
     homes = _build_app_home(shared.engine, services, background, client, threads.looks)
-    background.lookout.seen = partial(loop.call_soon_threadsafe, homes.news.set)
+    background.health_monitor.seen = partial(loop.call_soon_threadsafe, homes.news.set)
 
     def answered(event: Event) -> None:
         metrics.record_command(event)
@@ -155,7 +155,7 @@ def _assemble(
         loop.call_soon_threadsafe(delivery.news.set)
 
     worker = InboxWorker(
-        services.clerk, inbox, build_replies, answered, threads.workers, MAX_CLAIMED, send_progress=send_progress
+        services.handler, inbox, build_replies, answered, threads.workers, MAX_CLAIMED, send_progress=send_progress
     )
     app = new_app(settings, client)
     register_home_handler(app, homes)
@@ -182,11 +182,11 @@ def _build_card_sync(
 ) -> CardSync:
     has_glass, today = (
         config.break_glass is not None,
-        CurrentPolicyView(services.people.who, services.clerk.workflow).of,
+        CurrentPolicyView(services.users.who, services.handler.workflow).of,
     )
     arguments = (
         services.cards,
-        services.docket,
+        services.requests,
         client,
         now_us,
         language,
@@ -204,22 +204,24 @@ def _build_app_home(
     client: AsyncWebClient,
     refresh_pool: Executor,
 ) -> HomePublisher:
-    repository, group, handler = services.docket, services.judge.glass_group, services.clerk
+    repository, group, handler = services.requests, services.approvals.glass_group, services.handler
     glass = lambda: BreakGlassPolicy(group, repository.unreviewed())  # noqa: E731 - one use
     snapshots = store.SqlSnapshotRepository(engine, now_us)
-    loader = HomeLoader(handler.workflow, repository, snapshots, services.audit, services.people.who, glass)
+    loader = HomeLoader(handler.workflow, repository, snapshots, services.audit, services.users.who, glass)
     return HomePublisher(
-        client, loader, snapshots.changed, background.lookout.refresh, refresh_pool, now_us, handler.language
+        client, loader, snapshots.changed, background.health_monitor.refresh, refresh_pool, now_us, handler.language
     )
 
 
 def _register_handlers(app: AsyncApp, services: ApprovalServices, receiver: CommandReceiver) -> None:
     """Register the Slack handlers for commands, buttons and forms."""
-    flow, who = services.clerk.workflow, services.people.who
+    flow, who = services.handler.workflow, services.users.who
     wizard = Wizard(app, receiver, flow.actions, services.ask, services.drafts, flow.resolve_line)
     editor, filler = ConfEditor(app, receiver, flow, who), CommandFormHandler(app, receiver, flow, who)
     register_button_handlers(
-        ButtonHandler(app, receiver, services.docket, who, services.judge, (wizard.open, editor.open, filler.open))
+        ButtonHandler(
+            app, receiver, services.requests, who, services.approvals, (wizard.open, editor.open, filler.open)
+        )
     )
     register_editor_handlers(editor)
     register_form_handlers(filler)

@@ -82,31 +82,31 @@ class BackgroundServices:
     """The services that run independently of commands.
 
     Attributes:
-        notary: The checkpointer, or None without a signing key.
+        checkpointer: The checkpointer, or None without a signing key.
         channels: The channels for which a failed delivery is a health error.
     """
 
-    feeders: Sequence[EventForwarder]
-    lookout: HealthMonitor
-    notary: Checkpointer | None
+    forwarders: Sequence[EventForwarder]
+    health_monitor: HealthMonitor
+    checkpointer: Checkpointer | None
     channels: tuple[str, ...] = ()
 
 
 def build_readiness(
     inbox: store.SqlInbox,
     slack: SocketConnection | None,
-    office: ApprovalServices,
+    services: ApprovalServices,
     beside: BackgroundServices,
     token: HealthCheck = lambda: None,
 ) -> Readiness:
     """Build the health checks. With HTTP, `slack` is None and only the bot token is checked."""
     others = {
         "slack": lambda: token() or (slack.health_error() if slack else None),
-        "changes": office.gate.reason,
-        "dispatcher": office.dispatcher.amiss,
-        "anchors": lambda: checkpoints.health_error(beside.notary),
-        "feeds": lambda: feeds.health_error(beside.feeders),
-        "watch": lambda: monitoring.health_error(beside.lookout),
+        "changes": services.gate.reason,
+        "dispatcher": services.dispatcher.health_error,
+        "anchors": lambda: checkpoints.health_error(beside.checkpointer),
+        "feeds": lambda: feeds.health_error(beside.forwarders),
+        "watch": lambda: monitoring.health_error(beside.health_monitor),
         "channels": lambda: delivery_error(store.SqlOutbox(inbox.engine), beside.channels),
     }
     return Readiness(inbox, system_time_us, others)
@@ -114,9 +114,10 @@ def build_readiness(
 
 def delivery_error(outbox: store.SqlOutbox, channels: Iterable[str]) -> str | None:
     """Describe the channels whose last message was not delivered."""
-    given_up = ((channel, outbox.delivery_error(channel)) for channel in channels)
+    mark_failed = ((channel, outbox.delivery_error(channel)) for channel in channels)
     return (
-        "; ".join(UNDELIVERED.format(channel=channel, why=why).render("en") for channel, why in given_up if why) or None
+        "; ".join(UNDELIVERED.format(channel=channel, why=why).render("en") for channel, why in mark_failed if why)
+        or None
     )
 
 
@@ -125,11 +126,11 @@ def register_gauges(metrics: Metrics, engine: Engine, ready: Readiness, beside: 
     for part in COMPONENTS:
         for gauge in (metrics.component_unhealthy, metrics.amiss):
             gauge.labels(part).set_function(partial(_is_unhealthy, ready, part))
-    for one in beside.feeders:
+    for one in beside.forwarders:
         for gauge in (metrics.feed_backlog, metrics.feed_behind):
             gauge.labels(one.name).set_function(partial(feeds.backlog, one))
-    for name in beside.lookout.watched:
-        metrics.watch_age.labels(name).set_function(partial(monitoring.age_s, beside.lookout, name))
+    for name in beside.health_monitor.watched:
+        metrics.watch_age.labels(name).set_function(partial(monitoring.age_s, beside.health_monitor, name))
     vitals = store.StoreMetrics(engine)
     for state in OPEN:
         metrics.requests.labels(state).set_function(_nan_on_error(partial(vitals.requests, state)))
@@ -138,14 +139,14 @@ def register_gauges(metrics: Metrics, engine: Engine, ready: Readiness, beside: 
     for gauge in (metrics.outbox_backlog, metrics.outbox_behind):
         gauge.set_function(_nan_on_error(vitals.outbox_backlog))
     metrics.verified_at.set_function(_nan_on_error(lambda: vitals.verified_us() / SECOND_US))
-    is_signed = beside.notary is not None
+    is_signed = beside.checkpointer is not None
     metrics.checkpoint_at.set_function(
         _nan_on_error(lambda: vitals.checkpoint_us() / SECOND_US if is_signed else math.nan)
     )
 
 
 def _is_unhealthy(ready: Readiness, part: str) -> float:
-    return float(part in ready().amiss)
+    return float(part in ready().errors)
 
 
 def _nan_on_error(ask: Callable[[], float]) -> Callable[[], float]:

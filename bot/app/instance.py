@@ -29,7 +29,7 @@ class Instance:
     """
 
     config: Config
-    ground: SharedResources
+    resources: SharedResources
     parts: Container
     last: ExitStack
     failed: Callable[[], None]
@@ -37,17 +37,17 @@ class Instance:
     _rounds: list[Dispatcher] = field(default_factory=list)
 
     @classmethod
-    def build(cls, config: Config, ground: SharedResources, failed: Callable[[], None]) -> Instance:
+    def build(cls, config: Config, resources: SharedResources, failed: Callable[[], None]) -> Instance:
         """Build an instance without starting it. Raise `UserError` if a configured resource is missing."""
         with ExitStack() as stack:
-            parts = build_container(config, ground, stack)
-            return cls(config, ground, parts, stack.pop_all(), failed)
+            parts = build_container(config, resources, stack)
+            return cls(config, resources, parts, stack.pop_all(), failed)
 
     def open(self) -> None:
         """Start accepting and answering commands."""
         parts = self.parts
-        self.ground.front.app = parts.web
-        work = {"delivery": parts.delivery.run(), "hanging": parts.hanging.run(), "homes": parts.homes.run()}
+        self.resources.front.app = parts.web
+        work = {"delivery": parts.delivery.run(), "hanging": parts.card_sync.run(), "homes": parts.homes.run()}
         work |= {"tick": self._tick()}
         work |= {"slack": parts.slack.run()} if parts.slack else {}
         self._tasks = {name: asyncio.create_task(job) for name, job in work.items()}
@@ -96,11 +96,11 @@ class Instance:
 
     async def _stop_accepting(self) -> None:
         """Stop accepting commands once the pending acknowledgements are sent."""
-        await self.ground.front.drain(self.parts.web, ACK_GRACE_S)
+        await self.resources.front.drain(self.parts.web, ACK_GRACE_S)
         if "slack" in self._tasks:
             self._tasks["slack"].cancel()
             await asyncio.wait([self._tasks["slack"]])
-        await asyncio.to_thread(self.parts.desk.close)  # may block on a busy database
+        await asyncio.to_thread(self.parts.inbox_worker.close)  # may block on a busy database
 
     async def _flush_messages(self) -> None:
         """Finish sending replies and cards, since an interrupted send would be duplicated.
@@ -108,7 +108,7 @@ class Instance:
         Messages not sent within the timeout stay in the database.
         """
         self.parts.delivery.close()
-        self.parts.hanging.close()
+        self.parts.card_sync.close()
         with suppress(TimeoutError):
             async with asyncio.timeout(FLUSH_TIMEOUT_S):
                 await asyncio.wait([self._tasks["delivery"]])
@@ -118,15 +118,15 @@ class Instance:
     async def _tick(self) -> None:
         while True:
             with suppress(UserError):  # a database that cannot be read or written now; /readyz says so
-                await asyncio.to_thread(self.ground.inbox.beat, now_us=now_us())
-                await asyncio.to_thread(self.parts.desk.wake)
+                await asyncio.to_thread(self.resources.inbox.beat, now_us=now_us())
+                await asyncio.to_thread(self.parts.inbox_worker.wake)
             await asyncio.sleep(TICK_S)
 
     def _start_tasks(self) -> None:
         """Start the background tasks, first reporting if an untrusted database blocks changes."""
-        services = self.parts.office
+        services = self.parts.services
         if reason := services.gate.reason():
-            checkpoints.report_untrusted_database(self.config, self.ground.engine, reason)
+            checkpoints.report_untrusted_database(self.config, self.resources.engine, reason)
         else:
             services.sweep.supersede_on_policy_change()
         for job in self.parts.rounds:

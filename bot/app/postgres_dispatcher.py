@@ -78,8 +78,8 @@ class PostgresDispatcher:
     def wake(self) -> None:
         self._task.wake()
 
-    def amiss(self) -> Text | None:
-        return self._task.amiss()
+    def health_error(self) -> Text | None:
+        return self._task.health_error()
 
     def end(self) -> None:
         self._task.end()

@@ -69,7 +69,7 @@ async def serve(
         try:
             await bot.run()
             bot.open()
-            async with _serve_http(bot.ground.front, listening, signals):
+            async with _serve_http(bot.resources.front, listening, signals):
                 is_announced = False
                 while await signals.wait_and_continue(*([] if is_announced else [bot.connected])):
                     if not signals.consume_reload():
@@ -118,7 +118,7 @@ async def _try_reload(bot: Instance, read: Callable[[], Config], retry: Callable
         log.exception("unexpected error while reloading the config")
         reasons = (INTERNAL_ERROR,)
     bot.parts.metrics.record_config_load(succeeded=False)
-    await asyncio.to_thread(_record_refused, bot.ground.engine, [reason.render("en") for reason in reasons])
+    await asyncio.to_thread(_record_refused, bot.resources.engine, [reason.render("en") for reason in reasons])
     return None
 
 
@@ -129,9 +129,9 @@ async def _build_instance(bot: Instance, read: Callable[[], Config]) -> Instance
     if await asyncio.to_thread(read) != config:
         raise UserError(UNFINISHED)
     with ExitStack() as unless_recorded:
-        new = Instance.build(config, bot.ground, bot.failed)
+        new = Instance.build(config, bot.resources, bot.failed)
         unless_recorded.callback(new.last.close)
-        await asyncio.to_thread(store.record_config_changes, bot.ground.engine, base.config_snapshot(config), now_us)
+        await asyncio.to_thread(store.record_config_changes, bot.resources.engine, base.config_snapshot(config), now_us)
         unless_recorded.pop_all()
     return new
 
@@ -139,7 +139,7 @@ async def _build_instance(bot: Instance, read: Callable[[], Config]) -> Instance
 def _require_usable(bot: Instance, new: Config) -> None:
     """Raise `UserError` for changes that need a restart and for tokens that Slack rejects."""
     # Compare with the engine's URL, since the file that the old configuration refers to may have changed.
-    if (bot.config.http, bot.ground.engine.url) != (new.http, parse_url(database_url(new))):
+    if (bot.config.http, bot.resources.engine.url) != (new.http, parse_url(database_url(new))):
         raise UserError(RESTART)
     settings = base.slack_settings(new)
     for finding in check_tokens(sync_client(settings), settings):

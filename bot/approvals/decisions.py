@@ -87,8 +87,8 @@ def _is_own_cli_cancel(request: Request, interaction: Interaction, user: User) -
 
 def require_visible(request: Request, user: User) -> None:
     """Raise `UserError` unless the user may see the request."""
-    if not check_membership(lambda candidate: can_view(candidate, request.demand), user):
-        raise UserError(ACCESS_DENIED.format(id=request.id, groups=describe_viewers(request.demand)))
+    if not check_membership(lambda candidate: can_view(candidate, request.requirements), user):
+        raise UserError(ACCESS_DENIED.format(id=request.id, groups=describe_viewers(request.requirements)))
 
 
 def _approve(request: Request, interaction: Interaction, user: User, at_us: int, _glass: BreakGlassPolicy) -> Decision:
@@ -96,12 +96,12 @@ def _approve(request: Request, interaction: Interaction, user: User, at_us: int,
     _require_plan_acknowledged(request, interaction)
     if user.person != request.person:  # the requester already typed the command
         _require_confirmation(request, interaction)
-    _require_time_window(request.demand, at_us)
+    _require_time_window(request.requirements, at_us)
     if not _is_eligible(request, user):
         raise UserError(
             SELF_APPROVAL
             if user.person == request.person
-            else NOT_ELIGIBLE.format(groups=describe_approvers(request.demand))
+            else NOT_ELIGIBLE.format(groups=describe_approvers(request.requirements))
         )
     if any(vote.person == user.person for vote in request.votes_for(Verdict.APPROVE)):
         raise UserError(ALREADY_VOTED)
@@ -119,12 +119,14 @@ def approval_transition(request: Request, voters: tuple[User, ...], at_us: int) 
     """
     if not has_enough_approvers(request, voters):
         return None
-    return Transition(Trigger.APPROVE, fields=_execution_window(request.demand, at_us))
+    return Transition(Trigger.APPROVE, fields=_execution_window(request.requirements, at_us))
 
 
 def has_enough_approvers(request: Request, voters: Iterable[User]) -> bool:
     """Return whether the voters fill every quota; raise `UserError` if that depends on an unreadable group."""
-    return check_membership(lambda *people: not missing_approvals(request.demand, people, request.person), *voters)
+    return check_membership(
+        lambda *people: not missing_approvals(request.requirements, people, request.person), *voters
+    )
 
 
 def _execution_window(requirements: ApprovalRequirements, at_us: int) -> dict[str, object]:
@@ -206,7 +208,7 @@ def _break_glass(
         raise UserError(UNREVIEWED.format(id=glass.unreviewed))
     if not interaction.reason.strip():
         raise UserError(BREAK_GLASS_NEEDS_REASON)
-    fields = {**_execution_window(replace(request.demand, cooldown_s=0), at_us), "by_glass": True}
+    fields = {**_execution_window(replace(request.requirements, cooldown_s=0), at_us), "by_glass": True}
     transition = Transition(Trigger.APPROVE, why=_with_reason(BREAK_GLASS_BY, user, interaction.reason), fields=fields)
     return Decision(
         BREAK_GLASS_USED, vote=_build_vote(Verdict.APPROVE, request, interaction, user, at_us), moved=transition
@@ -214,7 +216,7 @@ def _break_glass(
 
 
 def _review(request: Request, _interaction: Interaction, user: User, _at_us: int, _glass: BreakGlassPolicy) -> Decision:
-    if not request.by_glass or request.is_open or request.reviewed_by == REVIEW_WAIVED:
+    if not request.is_break_glass or request.is_open or request.reviewed_by == REVIEW_WAIVED:
         raise UserError(NOTHING_TO_REVIEW)
     if request.reviewed_by:
         raise UserError(REVIEWED_BY.format(name=request.reviewed_by))
@@ -257,11 +259,11 @@ def _require_time_window(requirements: ApprovalRequirements, at_us: int) -> None
 def _require_eligible(request: Request, user: User) -> None:
     """Require an eligible approver. The requester is not one if someone else's approval is needed."""
     if not _is_eligible(request, user):
-        raise UserError(NOT_ELIGIBLE.format(groups=describe_approvers(request.demand)))
+        raise UserError(NOT_ELIGIBLE.format(groups=describe_approvers(request.requirements)))
 
 
 def _is_eligible(request: Request, user: User) -> bool:
-    return check_membership(lambda candidate: can_approve(candidate, request.demand, request.person), user)
+    return check_membership(lambda candidate: can_approve(candidate, request.requirements, request.person), user)
 
 
 def _build_vote(verdict: Verdict, request: Request, interaction: Interaction, user: User, at_us: int) -> Vote:

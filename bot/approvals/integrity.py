@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from bot.approvals.request import STATE_EVENTS, Progress, Request, State, Verdict, Vote
+from bot.approvals.request import STATE_EVENTS, Progress, Request, State, Verdict, Vote, field_values
 from bot.core.events import EventType
 from bot.core.i18n import Text
 from bot.core.plan import hash_plan
@@ -27,26 +27,26 @@ class RequestEvent:
     is_own: bool = True
 
 
-def integrity_error(request: Request, story: Sequence[RequestEvent]) -> Text | None:
-    """Return how the request contradicts `story`, its complete ledger history, or None if they agree."""
-    if any(event.kind in AUTHENTICATED_EVENTS and not event.is_own for event in story):
+def integrity_error(request: Request, events: Sequence[RequestEvent]) -> Text | None:
+    """Return how the request contradicts `events`, its complete ledger history, or None if they agree."""
+    if any(event.kind in AUTHENTICATED_EVENTS and not event.is_own for event in events):
         return INVALID_MAC
-    created = [event for event in story if event.kind == EventType.REQUEST_CREATED]
+    created = [event for event in events if event.kind == EventType.REQUEST_CREATED]
     if len(created) != 1:
         return NEVER_CREATED
     first = created[0]
     if not (hash_plan(request.plan_text) == request.plan_hash == first.detail.get("plan_hash")):
         return PLAN_MISMATCH
-    expected = {"plan": request.plan_text, "demand": request.demand.text, "person": request.person}
+    expected = {"plan": request.plan_text, "demand": request.requirements.text, "person": request.person}
     is_mismatch = first.actor != str(request.requester) or request.plan.cluster != request.cluster
     if is_mismatch or any(first.detail.get(key) != value for key, value in expected.items()):
         return PLAN_MISMATCH
     unrecorded = [
-        vote.name for vote in request.votes_for(Verdict.APPROVE) if not _is_vote_recorded(request, vote, story)
+        vote.name for vote in request.votes_for(Verdict.APPROVE) if not _is_vote_recorded(request, vote, events)
     ]
     if unrecorded:
         return VOTE_NOT_RECORDED.format(names=", ".join(unrecorded))
-    return STATE_MISMATCH if request.state in RUNNABLE_STATES and not _is_state_recorded(request, story) else None
+    return STATE_MISMATCH if request.state in RUNNABLE_STATES and not _is_state_recorded(request, events) else None
 
 
 def _is_vote_recorded(request: Request, vote: Vote, history: Sequence[RequestEvent]) -> bool:
@@ -62,10 +62,16 @@ def _is_state_recorded(request: Request, history: Sequence[RequestEvent]) -> boo
     steps = {(event.detail.get("step"), event.outcome) for event in history if event.kind in STEP_EVENTS}
     return (
         len(approved) == 1
-        and all((approved[0].get(name) or None) == (getattr(request, name) or None) for name in APPROVAL_FIELDS)
+        and all(
+            (value or None) == (getattr(request, name) or None) for name, value in _approval_fields(approved[0]).items()
+        )
         and not any(event.kind in TERMINAL_EVENTS for event in history)
         and steps >= {(step.number, step.progress) for step in request.steps if step.progress is not Progress.TODO}
     )
+
+
+def _approval_fields(recorded: Mapping[str, Any]) -> dict[str, Any]:
+    return field_values({column: recorded.get(column) for column in APPROVAL_FIELDS})
 
 
 APPROVAL_FIELDS = ("approved_us", "not_before_us", "execute_by_us", "by_glass")  # set by the approval

@@ -30,9 +30,10 @@ def require_pending_capacity(waiting: Sequence[Request], asked: Plan) -> None:
 
 def require_approvable_in_time(request: Request) -> None:
     """Raise `UserError` if the time windows leave no chance to approve and run the request before it expires."""
-    hours, moments = request.demand.hours, range(request.created_us, request.approve_by_us, MINUTE_US)
+    hours, moments = request.requirements.hours, range(request.created_us, request.approve_by_us, MINUTE_US)
     if not any(
-        windows_open_between(hours, at_us, at_us + 1) and can_run_in_window(request.demand, at_us) for at_us in moments
+        windows_open_between(hours, at_us, at_us + 1) and can_run_in_window(request.requirements, at_us)
+        for at_us in moments
     ):
         raise UserError(OUTSIDE_WINDOW.format(hours=" · ".join(hours)))
 

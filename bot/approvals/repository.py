@@ -43,7 +43,7 @@ class RequestUpdate:
         fields: Request fields to set in addition to those of the transition.
         heard: A running step's number and its output so far. Produces no event.
         events: Events in addition to those for the transition, vote and step.
-        letters: Messages to queue.
+        messages: Messages to queue.
         places: Additional channels or users to post the card to.
     """
 
@@ -54,7 +54,7 @@ class RequestUpdate:
     step: StepRun | None = None
     heard: tuple[int, str] | None = None
     events: tuple[Event, ...] = ()
-    letters: tuple[OutboundMessage, ...] = ()
+    messages: tuple[OutboundMessage, ...] = ()
     places: tuple[str, ...] = ()
 
 
@@ -136,7 +136,7 @@ class RequestRepository(Protocol):
             CorruptRequestError: The request cannot be decoded.
         """
 
-    def story(self, id_: str) -> list[RequestEvent]:
+    def events(self, id_: str) -> list[RequestEvent]:
         """Return the request's ledger events, oldest first."""
 
     def unreviewed(self) -> str:
@@ -185,7 +185,7 @@ class CardRepository(Protocol):
     def notify_once(self, letter: OutboundMessage) -> None:
         """Queue a message about a card, unless the same one was queued recently."""
 
-    def put_up(self, request_id: str, place: str, *, now_us: int) -> None:
+    def repost(self, request_id: str, place: str, *, now_us: int) -> None:
         """Schedule the card to be posted as a new message, even if one exists there."""
 
     def hung(self, request_id: str, channel: str) -> str:
@@ -194,7 +194,7 @@ class CardRepository(Protocol):
 
 def waive_review_if_unstarted(request: Request, edit: RequestUpdate) -> RequestUpdate:
     """Return the update, with the review waived if it ends a break-glass request that cannot have run."""
-    if edit.moved is None or not request.by_glass or next_state(request.state, edit.moved.move) not in ABANDONED:
+    if edit.moved is None or not request.is_break_glass or next_state(request.state, edit.moved.move) not in ABANDONED:
         return edit
     steps = tuple(edit.step if edit.step and edit.step.number == step.number else step for step in request.steps)
     if replace(request, steps=steps).may_have_begun:

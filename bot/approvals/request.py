@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from functools import lru_cache
+from typing import Any
 
 from bot.approvals.requirements import ApprovalRequirements
 from bot.core.errors import BotError
@@ -194,15 +195,25 @@ class StepRun:
         return replace(self, finished_us=at_us)
 
 
+# The fields whose column, and key in audit events and in `RequestUpdate.fields`, has another name.
+COLUMN_NAMES = {"requirements": "demand", "is_break_glass": "by_glass"}
+
+
+def field_values(stored: Mapping[str, Any]) -> dict[str, Any]:
+    """Convert values keyed by column to keyword arguments of `Request`."""
+    names = {column: name for name, column in COLUMN_NAMES.items()}
+    return {names.get(column, column): value for column, value in stored.items()}
+
+
 @dataclass(frozen=True)
 class Request:
     """A requested change with its votes and progress. Times are Unix microseconds by the database clock.
 
     Attributes:
         version: Incremented by every update.
-        demand: The approval requirements, fixed when the request is created.
+        requirements: The approval requirements, fixed when the request is created.
         fence: The fencing token of the current claim.
-        by_glass: Whether it was approved by break-glass.
+        is_break_glass: Whether it was approved by break-glass.
         reviewed_by: Who reviewed the use of break-glass, or `REVIEW_WAIVED`.
         why: The user-facing reason for the last transition.
         reminded: The number of approval reminders so far.
@@ -218,7 +229,7 @@ class Request:
     channel: str
     plan_text: str
     plan_hash: str
-    demand: ApprovalRequirements
+    requirements: ApprovalRequirements
     created_us: int
     approve_by_us: int
     reason: str = ""
@@ -230,7 +241,7 @@ class Request:
     fence: int = 0
     owner: str = ""
     stop_by: str = ""  # who pressed Stop while it runs
-    by_glass: bool = False
+    is_break_glass: bool = False
     reviewed_by: str = ""
     ended_by: str = ""  # the person who denied, cancelled or stopped it
     why: Text | None = None
@@ -249,7 +260,7 @@ class Request:
 
     @property
     def waits_for_review(self) -> bool:
-        return self.by_glass and not self.is_open and not self.reviewed_by
+        return self.is_break_glass and not self.is_open and not self.reviewed_by
 
     @property
     def may_have_begun(self) -> bool:

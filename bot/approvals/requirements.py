@@ -80,27 +80,27 @@ def parse_requirements(text: str) -> ApprovalRequirements:
     return ApprovalRequirements(**{**document, **decoded, "seen_by": seen_by})
 
 
-def can_run_in_window(demand: ApprovalRequirements, approved_us: int) -> bool:
+def can_run_in_window(requirements: ApprovalRequirements, approved_us: int) -> bool:
     """Return whether a request approved at `approved_us` could run within its time windows."""
-    from_us = approved_us + demand.cooldown_s * SECOND_US
-    return windows_open_between(demand.hours, from_us, from_us + demand.execute_within_s * SECOND_US)
+    from_us = approved_us + requirements.cooldown_s * SECOND_US
+    return windows_open_between(requirements.hours, from_us, from_us + requirements.execute_within_s * SECOND_US)
 
 
-def can_view(who: User, demand: ApprovalRequirements) -> bool:
+def can_view(who: User, requirements: ApprovalRequirements) -> bool:
     """Return whether the user may see a request with these requirements."""
-    return not any(who.groups.isdisjoint(groups) for groups in demand.seen_by)
+    return not any(who.groups.isdisjoint(groups) for groups in requirements.seen_by)
 
 
-def can_approve(who: User, demand: ApprovalRequirements, requester: str) -> bool:
+def can_approve(who: User, requirements: ApprovalRequirements, requester: str) -> bool:
     """Return whether the user may approve a request made by the person `requester`."""
-    return can_view(who, demand) and any(matches_quota(who, slot, requester) for slot in demand.slots)
+    return can_view(who, requirements) and any(matches_quota(who, slot, requester) for slot in requirements.slots)
 
 
 def missing_approvals(
-    demand: ApprovalRequirements, people: Iterable[User], requester: str
+    requirements: ApprovalRequirements, people: Iterable[User], requester: str
 ) -> tuple[ApproverQuota, ...]:
     """Return one quota per approval still missing, counting only people who may see the request."""
-    return unfilled_quotas(demand.slots, (user for user in people if can_view(user, demand)), requester)
+    return unfilled_quotas(requirements.slots, (user for user in people if can_view(user, requirements)), requester)
 
 
 def matches_quota(who: User, slot: ApproverQuota, requester: str) -> bool:
@@ -141,13 +141,13 @@ def _assign_seat(person: str, eligible_seats: Mapping[str, set[int]], taken: dic
     return False
 
 
-def require_reason_and_ticket(demand: ApprovalRequirements, reason: str, ticket: str) -> None:
+def require_reason_and_ticket(requirements: ApprovalRequirements, reason: str, ticket: str) -> None:
     """Raise `UserError` unless the reason and ticket satisfy the policy, are short enough and hold no secret."""
     require_short(reason, ticket)
     _require_no_secret(reason, ticket)
-    if demand.needs_reason and not reason.strip():
+    if requirements.needs_reason and not reason.strip():
         raise UserError(REASON_REQUIRED)
-    for pattern in demand.tickets:
+    for pattern in requirements.tickets:
         if len(ticket) > TICKET_MAX or not re.fullmatch(pattern, ticket.strip()):
             raise UserError(TICKET_REQUIRED.format(pattern=pattern))
 
@@ -158,20 +158,20 @@ def _require_no_secret(*texts: str) -> None:
         raise UserError(CONTAINS_SECRET)
 
 
-def describe_approvers(demand: ApprovalRequirements) -> Text:
+def describe_approvers(requirements: ApprovalRequirements) -> Text:
     """Describe who must approve."""
     seats: Counter[str] = Counter()
-    for slot in demand.slots:
+    for slot in requirements.slots:
         seats[slot.group] += slot.count
     texts = [_describe_quota(SPECIAL_GROUP_LABELS.get(name, verbatim(name)), count) for name, count in seats.items()]
     needed = _join_with_and(texts)
-    is_restricted = demand.seen_by and seats.keys() != {REQUESTER}
-    return RESTRICTED_TO.format(needed=needed, groups=describe_viewers(demand)) if is_restricted else needed
+    is_restricted = requirements.seen_by and seats.keys() != {REQUESTER}
+    return RESTRICTED_TO.format(needed=needed, groups=describe_viewers(requirements)) if is_restricted else needed
 
 
-def describe_viewers(demand: ApprovalRequirements) -> Text:
+def describe_viewers(requirements: ApprovalRequirements) -> Text:
     """Describe the groups that may see the request. `seen_by` must not be empty."""
-    return _join_with_and([verbatim(" / ".join(groups)) for groups in demand.seen_by])
+    return _join_with_and([verbatim(" / ".join(groups)) for groups in requirements.seen_by])
 
 
 def _join_with_and(texts: Sequence[Text]) -> Text:

@@ -52,7 +52,9 @@ def _due_reminder(request: Request, at_us: int) -> Timer | None:
     if passed <= request.reminded:
         return None
     is_last = passed == len(REMIND_AT)
-    return Timer(TimerType.ESCALATE if is_last and request.demand.escalate_to else TimerType.REMIND, reminded=passed)
+    return Timer(
+        TimerType.ESCALATE if is_last and request.requirements.escalate_to else TimerType.REMIND, reminded=passed
+    )
 
 
 def reminder_us(request: Request, number: int) -> int:

@@ -51,16 +51,16 @@ def _show(entries: list[Entry], reader: DisplayContext, *, as_json: bool) -> Non
         )
 
 
-def select_events(books: base.LedgerSession, which: ListArgs, limit: int, verb: str) -> tuple[list[Entry], str]:
+def select_events(source: base.LedgerSession, which: ListArgs, limit: int, verb: str) -> tuple[list[Entry], str]:
     """Return the newest `limit` matches, oldest first, and the query as it is recorded in the ledger."""
-    records = store.SqlRecords(books.ledger.engine)
-    query = build_query(books, records, which)
+    records = store.SqlRecords(source.ledger.engine)
+    query = build_query(source, records, which)
     return _fetch(records, query, limit), format_command(which, None, query, verb)
 
 
-def build_query(books: base.LedgerSession, records: LedgerReader, which: ListArgs) -> AuditQuery:
+def build_query(source: base.LedgerSession, records: LedgerReader, which: ListArgs) -> AuditQuery:
     """Resolve filters for the shell user. Raise `UserError` for unknown values."""
-    config, own = books.config, shell_account()
+    config, own = source.config, shell_account()
     setting = base.audit_settings(config, base.build_processor(config, {}))
     person = ShellDirectory(config).who(own).person
     mine = setting.people.get(person, frozenset()) | {str(own)}

@@ -60,8 +60,8 @@ class DoCommand(TyperCommand):
         foreign = {word.partition("=")[0] for word in before if word.startswith("-")}
         foreign -= {name for parameter in self.get_params(ctx) for name in parameter.opts}
         if foreign:
-            verbs = (verb for action in base.all_actions().values() for verb in action.verbs)
-            known = {one.option for verb in verbs for one in (*options(verb), *common_options(verb))}
+            subcommands = (verb for action in base.all_actions().values() for verb in action.subcommands)
+            known = {one.option for verb in subcommands for one in (*options(verb), *common_options(verb))}
             ctx.ignore_unknown_options = foreign <= known
         return super().parse_args(ctx, args)
 
@@ -115,7 +115,7 @@ def _print(answer: Response) -> None:
         print_stderr(answer.understood.render(language()))
     if answer.report:
         print_report(answer.report, language())
-        if answer.report.enclosed:
+        if answer.report.attachment:
             print_stderr(IN_SLACK.render(language()))
     elif message := answer.refusal or answer.said:
         print_stderr(message.render(language()))
@@ -132,7 +132,7 @@ def _follow_with_progress(engine: Engine, asked: Request) -> Request:
 
 
 def follow_request(
-    docket: RequestRepository, asked: Request, tell: Callable[[Request], None], sleep: Callable[[float], object]
+    requests: RequestRepository, asked: Request, tell: Callable[[Request], None], sleep: Callable[[float], object]
 ) -> Request:
     """Poll a request until it ends or its outcome is unknown, passing each reading to `tell`."""
     request = asked
@@ -142,7 +142,7 @@ def follow_request(
             return request
         sleep(POLL_S)
         with suppress(StorageError):  # keep following through a database outage
-            request = docket.get(request.id) or request
+            request = requests.get(request.id) or request
 
 
 def describe_stage(request: Request, now_us: int, spoken: Language) -> tuple[str, str]:
@@ -211,8 +211,8 @@ def _finding(finding: Finding, lang: Language) -> dict[str, Json]:
         "message": finding.text.render(lang),
         "text": finding.text.render(lang),
         "fix": fix,
-        "suggested_command": finding.ask,
-        "ask": finding.ask,
+        "suggested_command": finding.command,
+        "ask": finding.command,
         "subject": finding.subject.to_json(),
     }
 

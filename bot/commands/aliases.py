@@ -103,8 +103,8 @@ def matches_keyword(typed: str, word: str) -> bool:
 
 def _fold(word: str) -> str:
     """Convert to lowercase and remove accents."""
-    letters = unicodedata.normalize("NFKD", word.lower().replace("œ", "oe"))
-    return "".join(letter for letter in letters if not unicodedata.combining(letter))
+    messages = unicodedata.normalize("NFKD", word.lower().replace("œ", "oe"))
+    return "".join(letter for letter in messages if not unicodedata.combining(letter))
 
 
 # Leading words → their replacement. The longest match wins, and the remaining words are kept.

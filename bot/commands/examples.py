@@ -37,7 +37,7 @@ EXAMPLES: Mapping[str, tuple[str, ...]] = {
 
 def examples_of(action: Action) -> tuple[str, ...]:
     """Return an action's examples. If it has none, show the shortest form of each subcommand."""
-    return action.examples or EXAMPLES.get(action.name) or tuple(_shortest(action, verb) for verb in action.verbs)
+    return action.examples or EXAMPLES.get(action.name) or tuple(_shortest(action, verb) for verb in action.subcommands)
 
 
 def _shortest(action: Action, verb: AnySubcommand) -> str:

@@ -136,8 +136,8 @@ class FactCollector:
     protected: frozenset[int] = frozenset()
     missing_secrets: frozenset[str] = frozenset()
 
-    def gather(self, facts: type[Any], further: FollowupSelector = lambda _facts: {}) -> Any:
-        """Read `PerNode` fields from all nodes, other fields from one node, then the follow-ups from `further`.
+    def gather(self, facts: type[Any], followup_reads: FollowupSelector = lambda _facts: {}) -> Any:
+        """Read `PerNode` fields from all nodes, other fields from one node, then the follow-ups from `followup_reads`.
 
         Raises:
             UserError: A selected node is not in the cluster.
@@ -148,14 +148,14 @@ class FactCollector:
         found: dict[Any, Any] = self._read_per_node(per_node)
         order = self._responsive_first(found)
         found |= {kind: self._read_single(kind, order) for kind in dict.fromkeys(initial) if kind not in per_node}
-        return self._gather_followups(_build(facts, found), further)
+        return self._gather_followups(_build(facts, found), followup_reads)
 
-    def _gather_followups(self, facts: Any, further: FollowupSelector) -> Any:
+    def _gather_followups(self, facts: Any, followup_reads: FollowupSelector) -> Any:
         """Run follow-up reads, on configured hosts only. Batched facts come last; the rest run in parallel."""
         kinds = {path: get_args(kind)[0] for path, kind, _ in declared_fields(type(facts)) if get_args(kind)}
         wanted = [
             (path, _call(kinds[path], node, argv))
-            for path, by_node in further(facts).items()
+            for path, by_node in followup_reads(facts).items()
             for node, argv in by_node.items()
             if node in {*self.nodes.names, *self.beside}
         ]
@@ -183,8 +183,8 @@ class FactCollector:
                 if len(batches) > 1:
                     progress.report(notice)
                 part = _parse_results(kind, [(node, self._run([call])[0])])
-                if part.silent:
-                    errors.update(part.silent)
+                if part.errors:
+                    errors.update(part.errors)
                     break
                 parts.append(part.any)
             else:
@@ -215,7 +215,7 @@ class FactCollector:
         return _parse_results(kind, list(answers))
 
     def _responsive_first(self, found: Mapping[Any, PerNode[Any]]) -> list[NodeName]:
-        unresponsive = {node for each in found.values() for node in each.silent}
+        unresponsive = {node for each in found.values() for node in each.errors}
         return sorted(self._target_nodes(), key=lambda node: node in unresponsive)
 
     def _read_single(self, kind: Any, order: Sequence[NodeName]) -> Any:
@@ -233,7 +233,7 @@ class FactCollector:
             each = _parse_results(kind, [(node, self._run([_call(kind, node, kind.ARGV)])[0])])
             if each.by_node:
                 return each.any
-        raise NodeUnreachableError(NO_NODE_RESPONDED.format(reason=next(iter(each.silent.values()))))
+        raise NodeUnreachableError(NO_NODE_RESPONDED.format(reason=next(iter(each.errors.values()))))
 
     def _run_each_once(
         self, calls: Sequence[RemoteCommand]

@@ -30,7 +30,9 @@ def help_action(actions: Mapping[str, Action]) -> Action:
         return help_report({**actions, "help": itself}, args.topic)
 
     verb = Subcommand(name="help", summary=HELP_SUMMARY, args=Args, facts=NoFacts, report=report)
-    itself = Action(name="help", summary=HELP_SUMMARY, verbs=(verb,), help=HELP_HELP.format(topics=", ".join(TOPICS)))
+    itself = Action(
+        name="help", summary=HELP_SUMMARY, subcommands=(verb,), help=HELP_HELP.format(topics=", ".join(TOPICS))
+    )
     return itself
 
 
@@ -82,13 +84,13 @@ def _action_help(action: Action) -> Report:
     examples = examples_of(action)
     pairs = [
         (EXAMPLES, _lines(verbatim(f"`{_SLASH} {line}`") for line in examples)),
-        (USAGE, _lines(_usage_line(action, verb) for verb in action.verbs)),
+        (USAGE, _lines(_usage_line(action, verb) for verb in action.subcommands)),
     ]
-    if any(verb.change for verb in action.verbs):
+    if any(verb.change for verb in action.subcommands):
         pairs.append((FOR_CHANGES, CHANGE_OPTIONS))
     if action.help:
         pairs.append((DETAILS, action.help))
-    subcommands: list[Json] = [_subcommand_data(action, verb) for verb in action.verbs]
+    subcommands: list[Json] = [_subcommand_data(action, verb) for verb in action.subcommands]
     return Report(
         level=Severity.NOTE,
         headline=ABOUT.format(action=action.name, summary=action.summary),

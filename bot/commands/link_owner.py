@@ -51,7 +51,7 @@ def find_owner(begun: Command, collector: FactCollector) -> NodeName:
         return NodeName(found[0])
     if found:
         raise UserError(SEVERAL.format(addresses=", ".join(links), nodes=", ".join(found)))
-    text = NO_RESPONDING_OWNER.format(nodes=", ".join(addresses.silent)) if addresses.silent else NO_OWNER
+    text = NO_RESPONDING_OWNER.format(nodes=", ".join(addresses.errors)) if addresses.errors else NO_OWNER
     raise UserError(text.format(address=links[0], fix=enroll_new_host(links[0])))
 
 

@@ -105,8 +105,8 @@ def _help_command(tokens: list[str], actions: Mapping[str, Action], cluster: Clu
     action = actions["help"]
     return Command(
         action,
-        action.verbs[0],
-        _build_args(action, action.verbs[0], topics if len(topics) < 2 else expand_alias(topics)[:1]),
+        action.subcommands[0],
+        _build_args(action, action.subcommands[0], topics if len(topics) < 2 else expand_alias(topics)[:1]),
         cluster,
     )
 
@@ -119,31 +119,31 @@ def find_subcommand(tokens: list[str], actions: Mapping[str, Action]) -> tuple[A
         hint = action_hint(name, actions)
         text = NO_SUCH_ACTION.format(hint=hint) if hint else UNKNOWN_ACTION
         raise UserError(text.format(word=truncate(name), usage=SLASH))
-    verbs = {subcommand.name: subcommand for subcommand in action.verbs}
-    found = longest_match(rest, verbs)
+    subcommands = {subcommand.name: subcommand for subcommand in action.subcommands}
+    found = longest_match(rest, subcommands)
     if found:
-        return action, verbs[found], rest[len(found.split()) :]
-    first = action.verbs[0]
-    bare = next((subcommand for subcommand in action.verbs if subcommand.is_bare), None)
+        return action, subcommands[found], rest[len(found.split()) :]
+    first = action.subcommands[0]
+    bare = next((subcommand for subcommand in action.subcommands if subcommand.is_bare), None)
     if bare is not None and any(not word.startswith("-") for word in rest):
         return action, bare, rest
     if rest and not rest[0].startswith("-") and not positionals(first) and first.name != action.name:
-        candidates = [subcommand for subcommand in verbs if subcommand.startswith(f"{rest[0].lower()} ")]
+        candidates = [subcommand for subcommand in subcommands if subcommand.startswith(f"{rest[0].lower()} ")]
         raise UserError(
             _unknown_word_message(
                 " ".join(rest[:2]) if candidates else rest[0],
-                candidates or verbs,
+                candidates or subcommands,
                 f"{SLASH} {action.name}",
                 NO_SUCH_SUBCOMMAND,
-                changes=[verb.name for verb in action.verbs if verb.change],
+                changes=[verb.name for verb in action.subcommands if verb.change],
             )
         )
     return action, first, rest
 
 
-def longest_match(tokens: list[str], verbs: Iterable[str]) -> str:
+def longest_match(tokens: list[str], subcommands: Iterable[str]) -> str:
     """Return the longest subcommand name that the tokens start with, or an empty string."""
-    begins = [subcommand for subcommand in verbs if _starts_with(tokens, subcommand.split())]
+    begins = [subcommand for subcommand in subcommands if _starts_with(tokens, subcommand.split())]
     return max(begins, key=len, default="")
 
 

@@ -40,13 +40,13 @@ def format_steps(steps: Sequence[Step], where: Callable[[int, Step], Text]) -> l
 
 def format_packages(plan: Plan) -> tuple[CodeBlock, ...]:
     """List the old and new version of each package, if the plan installs any."""
-    lines = plan.rests_on.get(APPROVED_KEY)
+    lines = plan.preconditions.get(APPROVED_KEY)
     return (CodeBlock(PACKAGES, "\n".join(map(str, lines))),) if isinstance(lines, list) and lines else ()
 
 
 def package_changes(plan: Plan) -> list[PackageChange]:
     """Return the packages that the plan changes, if any."""
-    lines = plan.rests_on.get(APPROVED_KEY)
+    lines = plan.preconditions.get(APPROVED_KEY)
     try:
         return [PackageChange.from_line(str(line)) for line in lines] if isinstance(lines, list) else []
     except ValueError:  # another action's precondition of the same name

@@ -60,7 +60,7 @@ def group_steps(plan: Plan) -> list[StepGroup]:
 
 def _node_names(plan: Plan) -> set[str]:
     # Nodes that only appear as arguments, such as migration targets, are listed among the approved facts.
-    listed = {str(item) for value in plan.rests_on.values() if isinstance(value, list) for item in value}
+    listed = {str(item) for value in plan.preconditions.values() if isinstance(value, list) for item in value}
     return listed | {step.on for step in plan.steps}
 
 

@@ -34,7 +34,7 @@ def build_plan(
     cluster: str,
     line: str,
     facts: Any,
-    demand: ApprovalRequirements,
+    requirements: ApprovalRequirements,
     findings: tuple[Finding, ...] | None = None,
 ) -> Plan:
     """Build the plan, without its hosts.
@@ -49,14 +49,14 @@ def build_plan(
         action=command.action.name,
         verb=command.verb.name,
         risk=risk_of(command),
-        words=change.words(args, facts),
+        summary=change.summary(args, facts),
         steps=change.plan(args, facts),
         undo=change.undo(args, facts),
-        rests_on=change.rests_on(args, facts),
+        preconditions=change.preconditions(args, facts),
         findings=run_checks(command, facts) if findings is None else findings,
         before=before,
         after=after,
-        confirm=change.confirm(args, facts) or ((cluster or command.action.name) if demand.typed else ""),
+        confirm=change.confirm(args, facts) or ((cluster or command.action.name) if requirements.typed else ""),
         statement=change.statement(args, facts),
     )
 
@@ -73,9 +73,9 @@ def stale_reason(approved: Plan, now: Plan) -> Text | None:
     blocking = next((found for found in now.findings if found.blocks), None)
     if blocking is not None:
         return FORBIDDEN.format(finding=blocking.text)
-    differing = _changed_keys(approved.rests_on, now.rests_on)
+    differing = _changed_keys(approved.preconditions, now.preconditions)
     if differing:
-        return CHANGED.format(what=describe_changes(differing, approved.rests_on, now.rests_on))
+        return CHANGED.format(what=describe_changes(differing, approved.preconditions, now.preconditions))
     if approved.hosts != now.hosts:
         return HOST_CHANGED.format(nodes=", ".join(_changed_keys(_logins(approved.hosts), _logins(now.hosts))))
     return STEPS_CHANGED if _untitled_steps(approved) != _untitled_steps(now) else None
@@ -110,7 +110,7 @@ def dry_run_report(made: Plan, needs: Text) -> Report:
     steps = tuple(chain(format_packages(made), *format_steps(abridge_packages(made), _step_title)))
     data: dict[str, Json] = {"steps": [{"on": s.on, "argv": list(s.argv)} for s in made.steps]}
     pairs = ((UNDO, made.undo), (NEEDS, needs))
-    return Report(Severity.NOTE, DRY_RUN.format(words=made.words), pairs, made.findings, code=steps, data=data)
+    return Report(Severity.NOTE, DRY_RUN.format(words=made.summary), pairs, made.findings, code=steps, data=data)
 
 
 def _step_title(number: int, step: Step) -> Text:

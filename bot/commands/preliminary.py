@@ -20,7 +20,7 @@ def preliminary(report: Report, pending: Sequence[NodeName]) -> Report:
         HEADLINE.format(nodes=", ".join(pending)),
         pairs=tuple(pair for pair in report.pairs if not undecided.search(pair[0].render("en"))),
         findings=tuple(
-            replace(finding, fix=None, ask="")
+            replace(finding, fix=None, command="")
             for finding in report.findings
             if finding.level in {Severity.WARNING, Severity.BAD} and not undecided.search(finding.text.render("en"))
         ),

@@ -46,7 +46,7 @@ class Cluster:
     Attributes:
         channels: The Slack channels in which this cluster is the default.
         api: An optional second way to check whether a node is alive.
-        hands: The step executor; None if the cluster is read-only.
+        executor: The step executor; None if the cluster is read-only.
         secrets: References, by name, to the secrets that steps may read from stdin.
         is_default: Whether it is the default in all other channels.
         beside: External hosts that `nodes` and `hands` can also reach.
@@ -58,7 +58,7 @@ class Cluster:
     nodes: NodeReader
     channels: frozenset[str] = frozenset()
     api: ApiReader | None = None
-    hands: StepExecutor | None = None
+    executor: StepExecutor | None = None
     secrets: Mapping[str, str] = field(default_factory=dict)
     is_default: bool = False
     beside: tuple[NodeName, ...] = ()
@@ -255,16 +255,16 @@ class CommandProcessor:
             NodeUnreachableError: A step's node cannot be reached.
         """
         cluster = observation.cluster
-        if cluster.hands is None:
+        if cluster.executor is None:
             raise UserError(READ_ONLY_CLUSTER.format(cluster=cluster.name))
         plan = planner.build_plan(command, cluster.name, line, observation.facts, requirements, findings)
         steps = tuple(_with_secret(step, cluster) for step in plan.steps)
-        hosts = {node: cluster.hands.host(node) for node in sorted({step.on for step in steps})}
+        hosts = {node: cluster.executor.host(node) for node in sorted({step.on for step in steps})}
         return replace(
             plan, steps=steps, hosts=hosts, findings=(*check_clocks(observation.look, hosts), *plan.findings)
         )
 
-    def replan(self, approved: Plan, demand: ApprovalRequirements) -> ReplanResult:
+    def replan(self, approved: Plan, requirements: ApprovalRequirements) -> ReplanResult:
         """Gather fresh facts and plan the command again. Raise `UserError` if the facts are unavailable."""
         if not approved.cluster:
             return ReplanResult(None, approved)
@@ -275,7 +275,8 @@ class CommandProcessor:
         if _has_blocker(findings):
             return ReplanResult(facts, replace(approved, findings=findings))
         return ReplanResult(
-            facts, self._build_plan(command, _Observation(cluster, collector, facts), approved.line, demand, findings)
+            facts,
+            self._build_plan(command, _Observation(cluster, collector, facts), approved.line, requirements, findings),
         )
 
     def final_report(self, approved: Plan, before: Any) -> Report:
@@ -294,7 +295,7 @@ class CommandProcessor:
     def failure_report(self, approved: Plan, before: Any, number: int) -> Report | None:
         """Describe the state left by unsuccessful step `number`; return None if the action has no such report."""
         command, cluster = self._parse(approved), self.clusters[ClusterName(approved.cluster)]
-        left = planner.change_of(command).left
+        left = planner.change_of(command).failure_report
         if left is None:
             return None
         after = _gather(self._collector(cluster, command, approved), command)
@@ -310,23 +311,25 @@ class CommandProcessor:
         """Report if the change no longer holds, else return None. Raise `UserError` if facts are unavailable."""
         command, cluster = self._parse(approved), self.clusters[ClusterName(approved.cluster)]
         change, args = planner.change_of(command), command.args
-        followups = change.watch_further or (lambda args, facts, _rests_on: command.verb.further(args, facts))
+        followups = change.watch_followup_reads or (
+            lambda args, facts, _rests_on: command.verb.followup_reads(args, facts)
+        )
         collector = self._collector(cluster, command, approved)
         result = change.watch(
-            args, collector.gather(command.verb.facts, lambda facts: followups(args, facts, approved.rests_on))
+            args, collector.gather(command.verb.facts, lambda facts: followups(args, facts, approved.preconditions))
         )
         return add_suggestions(result, self.actions) if result else None
 
     def reminder_key(self, approved: Plan) -> str | None:
         """Return the plan's reminder key; None if it has none, or its command or cluster no longer exists."""
         command = self._parse_if_valid(approved)
-        spec = planner.change_of(command).lasts if command else None
+        spec = planner.change_of(command).reminder if command else None
         return spec.of(command.args) if command and spec else None
 
     def reminder_report(self, approved: Plan) -> Report | None:
         """Return the reminder, or None if the condition has ended. Raise `UserError` if facts are unavailable."""
         command, cluster = self._parse(approved), self.clusters[ClusterName(approved.cluster)]
-        spec = planner.change_of(command).lasts
+        spec = planner.change_of(command).reminder
         result = (
             spec.remind(command.args, self._collector(cluster, command, approved).gather(command.verb.facts))
             if spec
@@ -334,7 +337,7 @@ class CommandProcessor:
         )
         return add_suggestions(result, self.actions) if result else None
 
-    def demand_now(self, approved: Plan) -> ApprovalRequirements | None:
+    def current_requirements(self, approved: Plan) -> ApprovalRequirements | None:
         """Return the requirements under the current policy; None if the command or cluster no longer exists."""
         command = self._parse_if_valid(approved)
         return policy.requirements_for(command, _cluster_of(approved), self.rules) if command else None
@@ -369,7 +372,7 @@ class CommandProcessor:
 
     def _collector(self, cluster: Cluster, command: Command, approved: Plan | None = None) -> FactCollector:
         others = tuple(name for name in self.clusters if name != cluster.name)
-        nodes, preconditions = command.verb.on(command.args), approved.rests_on if approved else {}
+        nodes, preconditions = command.verb.on(command.args), approved.preconditions if approved else {}
         return FactCollector(
             cluster.nodes,
             cluster.api,
@@ -416,7 +419,7 @@ def _has_blocker(findings: Sequence[Finding]) -> bool:
 
 
 def _gather(collector: FactCollector, command: Command) -> Any:
-    return collector.gather(command.verb.facts, partial(command.verb.further, command.args))
+    return collector.gather(command.verb.facts, partial(command.verb.followup_reads, command.args))
 
 
 def _refusal(base: Response, refused: UserError) -> Response:

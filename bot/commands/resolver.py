@@ -136,8 +136,13 @@ def _take_leading_clusters(
     if action is None:
         cluster = _cluster_word(name, known)
         return (rest, [cluster]) if cluster and rest else (tokens, [])
-    verbs = [verb.name for verb in action.verbs]
-    if len(verbs) > 1 and rest and not parser.longest_match(rest, verbs) and (cluster := _cluster_word(rest[0], known)):
+    subcommands = [verb.name for verb in action.subcommands]
+    if (
+        len(subcommands) > 1
+        and rest
+        and not parser.longest_match(rest, subcommands)
+        and (cluster := _cluster_word(rest[0], known))
+    ):
         return [name, *rest[1:]], [cluster]
     return tokens, []
 

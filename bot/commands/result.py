@@ -19,7 +19,7 @@ class Proposal:
     """A plan that passed its checks, with its approval requirements (`demand`)."""
 
     plan: Plan
-    demand: ApprovalRequirements
+    requirements: ApprovalRequirements
     reason: str = ""
     ticket: str = ""
 

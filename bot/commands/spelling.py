@@ -43,7 +43,7 @@ def action_hint(word: str, actions: Mapping[str, Action], topics: Iterable[str] 
 
 
 def _changes_by_default(action: Action) -> bool:
-    return any(verb.change for verb in action.verbs if verb is action.verbs[0] or verb.is_bare)
+    return any(verb.change for verb in action.subcommands if verb is action.subcommands[0] or verb.is_bare)
 
 
 DID_YOU_MEAN = Text("Did you mean “{near}”?")

@@ -19,17 +19,17 @@ _PLACEHOLDER = re.compile(r"[A-Z…{]")  # NODE, KEY=VALUE…: for the user to f
 
 
 def add_suggestions(report: Report, actions: Mapping[str, Action]) -> Report:
-    """Fill in `Report.asks`, and `Finding.ask` where it is empty."""
+    """Fill in `Report.asks`, and `Finding.command` where it is empty."""
     findings = tuple(_with_suggestion(found, actions) for found in report.findings)
     steps = dict.fromkeys(extract_command(step, actions) for step in report.next)
-    has_button = {"", *(found.ask for found in findings)}
-    return replace(report, findings=findings, asks=tuple(line for line in steps if line not in has_button))
+    has_button = {"", *(found.command for found in findings)}
+    return replace(report, findings=findings, commands=tuple(line for line in steps if line not in has_button))
 
 
 def _with_suggestion(found: Finding, actions: Mapping[str, Action]) -> Finding:
-    if found.ask or found.fix is None or found.code == CAN_ACCEPT.code:  # an override has to be typed
+    if found.command or found.fix is None or found.code == CAN_ACCEPT.code:  # an override has to be typed
         return found
-    return replace(found, ask=extract_command(found.fix, actions))
+    return replace(found, command=extract_command(found.fix, actions))
 
 
 def extract_command(fix: Text, actions: Mapping[str, Action]) -> str:
@@ -51,8 +51,8 @@ def _is_incomplete(tokens: list[str], after: list[str], actions: Mapping[str, Ac
     """Return whether the following tokens belong to the command and need the user to complete them."""
     if not after or tokens[-1].endswith("."):
         return False
-    verbs = {verb.name.split()[0] for verb in actions[tokens[0]].verbs} if len(tokens) == 1 else set()
-    return after[0].rstrip(".") in verbs or _PLACEHOLDER.search(after[0]) is not None
+    subcommands = {verb.name.split()[0] for verb in actions[tokens[0]].subcommands} if len(tokens) == 1 else set()
+    return after[0].rstrip(".") in subcommands or _PLACEHOLDER.search(after[0]) is not None
 
 
 def _is_command(line: str, actions: Mapping[str, Action]) -> bool:

@@ -71,7 +71,7 @@ def _subcommand_words(action: Action, subcommand: AnySubcommand) -> list[str]:
         return []
     return [
         f"[{subcommand.name}]"
-        if subcommand is action.verbs[0] and all(w.optional for w in positionals(subcommand))
+        if subcommand is action.subcommands[0] and all(w.optional for w in positionals(subcommand))
         else subcommand.name
     ]
 

@@ -113,11 +113,11 @@ class PerNode(Generic[T]):
 
     Attributes:
         by_node: The parsed results.
-        silent: The error for each node that gave no usable result.
+        errors: The error for each node that gave no usable result.
     """
 
     by_node: Mapping[NodeName, T]
-    silent: Mapping[NodeName, Text]
+    errors: Mapping[NodeName, Text]
 
     @property
     def any(self) -> T | None:
@@ -128,7 +128,7 @@ class PerNode(Generic[T]):
 FollowupReads: TypeAlias = Mapping[str, Mapping[NodeName, tuple[str, ...]]]
 """Commands to run once the first facts are known, by field name and node."""
 NOT_QUERIED: PerNode[Any] = PerNode({}, {})
-"""The default of a facts field that only `Subcommand.further` fills in."""
+"""The default of a facts field that only `Subcommand.followup_reads` fills in."""
 
 
 class FactGroup:
@@ -169,7 +169,7 @@ class Finding:
     Attributes:
         fix: What the user should do about it.
         blocks: Whether it prevents the change.
-        ask: A suggested command that fixes it, without the leading /pve-cluster.
+        command: A suggested command that fixes it, without the leading /pve-cluster.
         subject: What a health check's finding is about. Plans do not store it.
         override: The word with which `--accept` turns this blocker into a warning, if any.
     """
@@ -178,7 +178,7 @@ class Finding:
     text: Text
     fix: Text | None = None
     blocks: bool = False
-    ask: str = ""
+    command: str = ""
     subject: Subject = field(default=Subject(), kw_only=True, compare=False)
     override: str = field(default="", kw_only=True, compare=False)
 
@@ -188,9 +188,9 @@ class Finding:
         return self.text.code
 
 
-def blocker(text: Text, fix: Text | None = None, ask: str = "", *, override: str = "") -> Finding:
+def blocker(text: Text, fix: Text | None = None, command: str = "", *, override: str = "") -> Finding:
     """Build a finding that prevents the change, unless the requester accepts the risk named `override`."""
-    return Finding(Severity.BAD, text, fix, blocks=True, ask=ask, override=override)
+    return Finding(Severity.BAD, text, fix, blocks=True, command=command, override=override)
 
 
 @dataclass(frozen=True)
@@ -275,10 +275,10 @@ class Report:
         pairs: Labelled values.
         next: Suggested next steps.
         data: The machine-readable form, for `do --json`.
-        asks: The commands mentioned in `next`, in the format of `Finding.ask`.
-        turns: Buttons for paging and related reports.
+        commands: The commands mentioned in `next`, in the format of `Finding.command`.
+        buttons: Buttons for paging and related reports.
         is_public: Whether the whole channel sees it, not only the requester.
-        enclosed: The attached files.
+        attachment: The attached files.
     """
 
     level: Severity
@@ -289,10 +289,10 @@ class Report:
     code: tuple[CodeBlock, ...] = ()
     next: tuple[Text, ...] = ()
     data: Mapping[str, Json] = field(default_factory=dict)
-    asks: tuple[str, ...] = ()
-    turns: tuple[NavButton, ...] = ()
+    commands: tuple[str, ...] = ()
+    buttons: tuple[NavButton, ...] = ()
     is_public: bool = False
-    enclosed: Attachment | None = None
+    attachment: Attachment | None = None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -313,38 +313,38 @@ class Change(Generic[A, F]):
     """The declaration of a subcommand that changes a cluster. Its functions are pure and take (args, facts).
 
     Attributes:
-        words: Summarizes the change in one sentence.
+        summary: Summarizes the change in one sentence.
         check: Returns all findings. A blocking one refuses the request.
         plan: Returns the steps.
-        rests_on: Returns the preconditions, including at least `cluster` and `config_version`. If they change before
+        preconditions: Returns the preconditions, including at least `cluster` and `config_version`. If they change before
             the run, the request is superseded.
         undo: Describes how to revert the change.
         votes: Returns the quorum before and after.
         confirm: Returns the word that approvers must type, if any.
         statement: Returns a question that approvers must answer, if any.
         settle_s: How long to poll after the last step for the report to turn good.
-        left: Builds the failure report from (args, facts before, facts now, step index) when that step failed, or was
+        failure_report: Builds the failure report from (args, facts before, facts now, step index) when that step failed, or was
             not started after others ran. It is sent once two polls agree, or after `settle_s`.
         watch_s: How long to check for drift after the run, even if it is not known to have succeeded.
         watch: Returns a report if there is drift. Only the first is sent.
-        watch_further: Replaces `Subcommand.further` in drift checks, and also receives the approved preconditions.
-        lasts: The reminders to send, if any.
+        watch_followup_reads: Replaces `Subcommand.followup_reads` in drift checks, and also receives the approved preconditions.
+        reminder: The reminders to send, if any.
     """
 
-    words: Callable[[A, F], Text]
+    summary: Callable[[A, F], Text]
     check: Callable[[A, F], list[Finding]]
     plan: Callable[[A, F], tuple[Step, ...]]
-    rests_on: Callable[[A, F], dict[str, Json]]
+    preconditions: Callable[[A, F], dict[str, Json]]
     undo: Callable[[A, F], Text]
     votes: Callable[[A, F], tuple[Votes | None, Votes | None]] = lambda _args, _facts: (None, None)
     confirm: Callable[[A, F], str] = lambda _args, _facts: ""
     statement: Callable[[A, F], Text | None] = lambda _args, _facts: None
     settle_s: int = 0
-    left: Callable[[A, F, F, int], Report] | None = None
+    failure_report: Callable[[A, F, F, int], Report] | None = None
     watch_s: int = 0
     watch: Callable[[A, F], Report | None] = lambda _args, _facts: None
-    watch_further: Callable[[A, F, Mapping[str, Json]], FollowupReads] | None = None
-    lasts: ReminderSpec[A, F] | None = None
+    watch_followup_reads: Callable[[A, F, Mapping[str, Json]], FollowupReads] | None = None
+    reminder: ReminderSpec[A, F] | None = None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -356,7 +356,7 @@ class Subcommand(Generic[A, F]):
         facts: A dataclass of what to read: `PerNode[T]` from every node, plain `T` from the first that responds.
         report: Builds the report from (args, facts before, facts after). A read gets the same facts twice.
         on: Returns the nodes to read from, or None for all.
-        further: Returns follow-up reads that depend on the first facts. Their fields are `PerNode[T]` with the
+        followup_reads: Returns follow-up reads that depend on the first facts. Their fields are `PerNode[T]` with the
             default `NOT_QUERIED`, and `T` needs no `ARGV`.
         change: The change it makes; None for a read.
         is_bare: Whether it is selected by arguments without a subcommand name, as in `expected 3`.
@@ -368,7 +368,7 @@ class Subcommand(Generic[A, F]):
     facts: type[F]
     report: Callable[[A, F, F], Report]
     on: Callable[[A], tuple[NodeName, ...] | None] = lambda _args: None
-    further: Callable[[A, F], FollowupReads] = lambda _args, _facts: {}
+    followup_reads: Callable[[A, F], FollowupReads] = lambda _args, _facts: {}
     change: Change[A, F] | None = None
     is_bare: bool = False
 
@@ -381,14 +381,14 @@ class Action:
     """A top-level command of /pve-cluster.
 
     Attributes:
-        verbs: The subcommands. The first is the default.
+        subcommands: The subcommands. The first is the default.
         help: The text for `help NAME`: the purpose, the underlying commands and any caveats.
         examples: The command lines that `help NAME` starts with, without /pve-cluster.
     """
 
     name: str
     summary: Text
-    verbs: tuple[AnySubcommand, ...]
+    subcommands: tuple[AnySubcommand, ...]
     help: Text | None = None
     examples: tuple[str, ...] = ()
 
@@ -406,16 +406,18 @@ class NoFacts:
 class ChangeModule(Protocol[A_contra, F_contra]):
     """A module whose functions are named after the `Change` fields they fill."""
 
-    def words(self, args: A_contra, facts: F_contra, /) -> Text: ...
+    def summary(self, args: A_contra, facts: F_contra, /) -> Text: ...
     def plan(self, args: A_contra, facts: F_contra, /) -> tuple[Step, ...]: ...
-    def rests_on(self, args: A_contra, facts: F_contra, /) -> dict[str, Json]: ...
+    def preconditions(self, args: A_contra, facts: F_contra, /) -> dict[str, Json]: ...
     def undo(self, args: A_contra, facts: F_contra, /) -> Text: ...
     def votes(self, args: A_contra, facts: F_contra, /) -> tuple[Votes | None, Votes | None]: ...
 
 
 def change_from_module(by: ChangeModule[A, F], check: Callable[[A, F], list[Finding]]) -> Change[A, F]:
     """Build a `Change` from a module's functions. Set other fields with `dataclasses.replace`."""
-    return Change(words=by.words, check=check, plan=by.plan, rests_on=by.rests_on, undo=by.undo, votes=by.votes)
+    return Change(
+        summary=by.summary, check=check, plan=by.plan, preconditions=by.preconditions, undo=by.undo, votes=by.votes
+    )
 
 
 class ExternalHosts(tuple[NodeName, ...]):
@@ -434,7 +436,7 @@ class OtherClusters(tuple[str, ...]):
 
 
 class ApprovedPreconditions(dict[str, Json]):
-    """A facts field with the approved plan's `rests_on`. It is empty while planning, and causes no read.
+    """A facts field with the approved plan's `preconditions`. It is empty while planning, and causes no read.
 
     Unlike the facts from before the run, it is still available after another worker takes over.
     """

@@ -41,7 +41,7 @@ def apply(findings: Iterable[Finding], accepted: AcceptedRisks | None) -> Iterat
     for finding in findings:
         if finding.blocks and accepts(accepted, finding.override):
             text = ACCEPTED.format(finding=finding.text, risk=finding.override).with_code(finding.code)
-            yield replace(finding, level=Severity.WARNING, text=text, fix=None, ask="", blocks=False)
+            yield replace(finding, level=Severity.WARNING, text=text, fix=None, command="", blocks=False)
         else:
             yield finding
 

@@ -27,13 +27,13 @@ class Host:
 
 @dataclass(frozen=True)
 class Plan:
-    """A fully specified change. The field names are stored keys.
+    """A fully specified change. `_encode_plan` maps the fields to their stored keys.
 
     Attributes:
         line: The command line.
         verb: The subcommand's name.
-        words: A one-sentence summary.
-        rests_on: The preconditions that must still hold when it runs.
+        summary: A one-sentence summary.
+        preconditions: The preconditions that must still hold when it runs.
         confirm: The word that approvers must type, if any.
         statement: The question that approvers must answer, if any.
     """
@@ -43,10 +43,10 @@ class Plan:
     action: str
     verb: str
     risk: Risk
-    words: Text
+    summary: Text
     steps: tuple[Step, ...]
     undo: Text
-    rests_on: Mapping[str, Json]
+    preconditions: Mapping[str, Json]
     hosts: Mapping[NodeName, Host] = field(default_factory=dict)
     findings: tuple[Finding, ...] = ()
     before: Votes | None = None
@@ -91,10 +91,10 @@ def _encode_plan(plan: Plan) -> dict[str, Json]:
         "action": plan.action,
         "verb": plan.verb,
         "risk": str(plan.risk),
-        "words": _encode_text(plan.words),
+        "words": _encode_text(plan.summary),
         "steps": [_encode_step(step) for step in plan.steps],
         "undo": _encode_text(plan.undo),
-        "rests_on": dict(plan.rests_on),
+        "rests_on": dict(plan.preconditions),
         "hosts": {node: {"login": h.login, "fingerprint": h.fingerprint} for node, h in plan.hosts.items()},
         "findings": [_encode_finding(finding) for finding in plan.findings],
         "before": _encode_votes(plan.before),

@@ -14,12 +14,12 @@ from bot.demo.slack.people import Object
 def command_suggestions() -> Iterator[Object]:
     """Yield each action, followed by its subcommands."""
     for action in with_help(base.all_actions()).values():
-        if len(action.verbs) > 1:
+        if len(action.subcommands) > 1:
             yield _suggestion(action.name, action.summary)
-        for verb in action.verbs:
+        for verb in action.subcommands:
             yield _suggestion(
                 usage(action, verb),
-                marked_summary(action, verb) if verb.change or len(action.verbs) > 1 else action.summary,
+                marked_summary(action, verb) if verb.change or len(action.subcommands) > 1 else action.summary,
             )
 
 

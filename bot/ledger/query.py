@@ -133,7 +133,7 @@ class LedgerReader(Protocol):
 
     def entry(self, seq: int) -> Entry | None: ...
 
-    def story(self, request: str, limit: int) -> list[Entry]:
+    def events(self, request: str, limit: int) -> list[Entry]:
         """Return a request's events, oldest first."""
 
     def problem(self, entry: Entry) -> str | None:

@@ -47,7 +47,7 @@ Alert = Callable[[Request, Text], tuple[OutboundMessage, ...]]
 class UserDirectory(Protocol):
     """Uncached user lookup."""
 
-    def who_now(self, account: Account) -> User:
+    def look_up_user(self, account: Account) -> User:
         """Return the account's user. Raise `UserError` if the lookup fails."""
 
 
@@ -59,7 +59,7 @@ LookupFactory = Callable[[Request, Sequence[Account], str], UserLookup]
 class PolicySource(Protocol):
     """The current policy."""
 
-    def demand_now(self, approved: Plan) -> ApprovalRequirements | None:
+    def current_requirements(self, approved: Plan) -> ApprovalRequirements | None:
         """Return a plan's approval requirements, or None if its command or cluster no longer exists."""
 
     def may_ask(self, who: User, approved: Plan) -> bool:
@@ -69,7 +69,7 @@ class PolicySource(Protocol):
 class ChannelDirectory(Protocol):
     """Uncached channel lookup, since a channel can be shared after a card is posted."""
 
-    def require_ours_now(self, channel: str) -> None:
+    def require_internal(self, channel: str) -> None:
         """Raise `UserError` if the channel is shared with another organization or the lookup fails."""
 
 
@@ -92,15 +92,17 @@ class CurrentPolicyView:
         """Apply the current rules for reconciliation or review. Raise `UserError` if the requester lookup fails."""
         if request.state is not State.INDETERMINATE and not request.waits_for_review:
             return request
-        return _under_current_policy(request, self.who(request.requester), self.rules.demand_now(request.plan))
+        return _under_current_policy(
+            request, self.who(request.requester), self.rules.current_requirements(request.plan)
+        )
 
 
 @dataclass(frozen=True)
 class ApprovalService:
     """The entry point for approving, denying, cancelling, stopping and reconciling requests."""
 
-    docket: RequestRepository
-    people: UserDirectory
+    requests: RequestRepository
+    users: UserDirectory
     record: Callable[[Event], object]
     alert: Alert
     glass_group: str = ""
@@ -128,7 +130,7 @@ class ApprovalService:
         request = self._load_request(act, who.account)
         try:
             decide(
-                _under_current_policy(request, None, self.rules.demand_now(request.plan)),
+                _under_current_policy(request, None, self.rules.current_requirements(request.plan)),
                 act,
                 who,
                 at_us,
@@ -141,7 +143,7 @@ class ApprovalService:
     def _load_request(self, interaction: Interaction, account: Account) -> Request:
         """Load the request. Record a refusal and raise `UserError` if it is missing or corrupt."""
         try:
-            request = self.docket.get(interaction.request_id)
+            request = self.requests.get(interaction.request_id)
         except CorruptRequestError as illegible:
             detail = _refusal(interaction, illegible.text)
             why = Event(EventType.VOTE_REFUSED, str(account), request_id=illegible.id, outcome="refused", detail=detail)
@@ -158,7 +160,7 @@ class ApprovalService:
 
     def _break_glass_policy(self, interaction: Interaction) -> BreakGlassPolicy:
         return BreakGlassPolicy(
-            self.glass_group, self.docket.unreviewed() if interaction.deed is InteractionType.BREAK_GLASS else ""
+            self.glass_group, self.requests.unreviewed() if interaction.deed is InteractionType.BREAK_GLASS else ""
         )
 
     def _unknown_request(self, interaction: Interaction, account: Account) -> Text:
@@ -170,15 +172,15 @@ class ApprovalService:
 
     def _authorize_and_record(self, request: Request, interaction: Interaction, account: Account, channel: str) -> Text:
         involved = [request.requester, *(vote.account for vote in request.votes)] if interaction.deed in COUNTED else []
-        who_now = self._start_lookups(request, interaction, [account, *involved])
-        who = who_now(account)
-        requester = self._current_requester(request, interaction, who, channel, who_now)
+        look_up_user = self._start_lookups(request, interaction, [account, *involved])
+        who = look_up_user(account)
+        requester = self._current_requester(request, interaction, who, channel, look_up_user)
         glass = self._break_glass_policy(interaction)
         voters = {str(who.account): who}
         replies: list[Text] = []
 
         def edit(current: Request, at_us: int) -> RequestUpdate:
-            requirements = self.rules.demand_now(current.plan)
+            requirements = self.rules.current_requirements(current.plan)
             if _policy_changed(current, interaction, who, requirements):
                 replies.append(POLICY_CHANGED)
                 return _supersede_update(current, interaction, who)
@@ -192,23 +194,23 @@ class ApprovalService:
 
         while not replies:
             try:
-                self.docket.change(request.id, edit)
+                self.requests.change(request.id, edit)
             except RequestNotFoundError:
                 raise UserError(NO_SUCH_REQUEST.format(id=interaction.request_id)) from None
             except UnreviewedBreakGlassError:  # a concurrent break-glass won
-                raise UserError(UNREVIEWED.format(id=self.docket.unreviewed())) from None
+                raise UserError(UNREVIEWED.format(id=self.requests.unreviewed())) from None
             except UnknownVotersError as newcomers:
                 if not {*newcomers.accounts} <= {*involved}:  # they voted after the groups were read
-                    who_now = self._start_lookups(request, interaction, newcomers.accounts)
-                voters |= {str(one): who_now(one) for one in newcomers.accounts}
+                    look_up_user = self._start_lookups(request, interaction, newcomers.accounts)
+                voters |= {str(one): look_up_user(one) for one in newcomers.accounts}
         return replies[-1]
 
     def _start_lookups(self, request: Request, interaction: Interaction, accounts: Sequence[Account]) -> UserLookup:
         glass_group = self.glass_group if interaction.deed is InteractionType.BREAK_GLASS else ""
-        return self.look_up(request, accounts, glass_group) if self.look_up else self.people.who_now
+        return self.look_up(request, accounts, glass_group) if self.look_up else self.users.look_up_user
 
     def _current_requester(
-        self, request: Request, interaction: Interaction, who: User, channel: str, who_now: UserLookup
+        self, request: Request, interaction: Interaction, who: User, channel: str, look_up_user: UserLookup
     ) -> User | None:
         """Check the channel and the requester, raising `UserError` if the interaction must not count.
 
@@ -216,8 +218,8 @@ class ApprovalService:
         """
         if interaction.deed not in COUNTED or not who.is_member:  # `decide` refuses non-members
             return None
-        self.channels.require_ours_now(channel)
-        requester = who_now(request.requester)
+        self.channels.require_internal(channel)
+        requester = look_up_user(request.requester)
         if interaction.deed not in VOTES:
             return requester
         if why := requester_error(request, requester, self.rules):
@@ -241,7 +243,7 @@ class ApprovalService:
         transition = decision.moved or _transition_for(current, decision.vote, voters, at_us)
         messages = self.alert(current, decision.said) if interaction.deed is InteractionType.BREAK_GLASS else ()
         events = _extra_events(current, interaction, who)
-        return RequestUpdate(str(who.account), transition, fields, decision.vote, events=events, letters=messages)
+        return RequestUpdate(str(who.account), transition, fields, decision.vote, events=events, messages=messages)
 
 
 def requester_error(request: Request, asker: User, rules: PolicySource) -> Text | None:
@@ -258,7 +260,7 @@ def _policy_changed(
 ) -> bool:
     """Return whether a vote reveals a policy change. A user without access cannot supersede a request this way."""
     is_vote = interaction.deed in VOTES and current.state is State.PENDING and who.is_member
-    return is_vote and requirements != current.demand and (requirements is None or can_view(who, requirements))
+    return is_vote and requirements != current.requirements and (requirements is None or can_view(who, requirements))
 
 
 def _under_current_policy(
@@ -273,18 +275,18 @@ def _under_current_policy(
 
     The acting user `who` counts as the requester if they were or are the same person: accounts can be relinked.
     """
-    requirements = demand or current.demand
-    current = replace(current, demand=replace(current.demand, seen_by=requirements.seen_by))
+    requirements = demand or current.requirements
+    current = replace(current, requirements=replace(current.requirements, seen_by=requirements.seen_by))
     if requester is None:
         return current
     instead = ApproverQuota(MEMBER if current.state is State.INDETERMINATE else ANYONE)
     slots = (
         (instead,)
-        if current.by_glass
+        if current.is_break_glass
         else tuple(instead if one.group == REQUESTER else one for one in requirements.slots)
     )
     person = current.person if who and who.person == current.person else requester.person
-    return replace(current, person=person, demand=current.demand.with_quotas(slots))
+    return replace(current, person=person, requirements=current.requirements.with_quotas(slots))
 
 
 def _supersede_update(current: Request, interaction: Interaction, who: User) -> RequestUpdate:

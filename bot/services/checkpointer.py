@@ -57,7 +57,7 @@ class AnchorCursors(Protocol):
     def cursor_if_due(self, target: str, *, start: int = 0) -> int | None:
         """Return the last number delivered, `start` for a new target, or None during a backoff."""
 
-    def mark_delivered(self, target: str, number: int, letters: Sequence[OutboundMessage] = ()) -> None:
+    def mark_delivered(self, target: str, number: int, messages: Sequence[OutboundMessage] = ()) -> None:
         """Advance the cursor and queue `letters` in one transaction."""
 
     def back_off(self, target: str) -> None:
@@ -109,7 +109,7 @@ class Checkpointer:
 
     checkpoints: CheckpointRepository
     anchoring: AnchorCursors
-    docket: RequestRepository
+    requests: RequestRepository
     signer: Signer
     every_us: int
     words: CheckpointMessages
@@ -230,7 +230,7 @@ class Checkpointer:
 
     def _destructive(self, id_: str) -> Request | None:
         try:
-            request = self.docket.get(id_)
+            request = self.requests.get(id_)
         except CorruptRequestError:
             return None
         return request if request and request.plan.risk is Risk.DESTRUCTIVE else None

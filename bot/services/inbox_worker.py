@@ -54,7 +54,7 @@ class Inbox(Protocol):
         """Give up the claim on an unfinished command."""
 
     def finish(
-        self, asked: InboundCommand, event: Event, letters: Sequence[OutboundMessage], filing: Submission | None = None
+        self, asked: InboundCommand, event: Event, messages: Sequence[OutboundMessage], filing: Submission | None = None
     ) -> None:
         """Mark a command as done.
 
@@ -75,7 +75,7 @@ class Outbox(Protocol):
     def later(self, letter: OutboundMessage, *, due_us: int, why: str) -> None:
         """Schedule a retry."""
 
-    def given_up(self, letter: OutboundMessage, *, why: str, now_us: int) -> None:
+    def mark_failed(self, letter: OutboundMessage, *, why: str, now_us: int) -> None:
         """Mark a message as undeliverable."""
 
 
@@ -89,7 +89,7 @@ class Directory(Protocol):
 class ApproverDirectory(Protocol):
     """Lookup of potential approvers."""
 
-    def of(self, demand: ApprovalRequirements, channel: str) -> Sequence[User]:
+    def of(self, requirements: ApprovalRequirements, channel: str) -> Sequence[User]:
         """Return the potential approvers. Raise `UserError` if the lookup fails or the channel is shared externally."""
 
 
@@ -118,8 +118,8 @@ class CommandHandler:
 
     workflow: CommandProcessor
     directory: Directory
-    electorate: ApproverDirectory
-    judge: ApprovalService
+    approvers: ApproverDirectory
+    approvals: ApprovalService
     now_us: Callable[[], int]
     new_id: Callable[[], str]
     language: Language = "en"
@@ -145,8 +145,8 @@ class CommandHandler:
             return _internal_error(command), who, EventType.COMMAND_FAILED, None
         message = SUBMITTED.format(
             id=submission.request.id,
-            words=submission.request.plan.words,
-            needs=describe_approvers(submission.request.demand),
+            words=submission.request.plan.summary,
+            needs=describe_approvers(submission.request.requirements),
         )
         return replace(answer, said=message), who, kind, submission
 
@@ -171,21 +171,21 @@ class CommandHandler:
 
     def _handle_interaction(self, command: InboundCommand) -> Response:
         try:
-            message = self.judge.handle(command.act, command.account, command.channel) if command.act else None
+            message = self.approvals.handle(command.act, command.account, command.channel) if command.act else None
             return Response(command.line, said=message)
         except UserError as refused:
             return Response(command.line, refusal=refused.text)
 
     def _submit(self, proposal: Proposal, command: InboundCommand, who: User) -> Submission:
         """Build a request. Raise `UserError` if it lacks approvers or a channel, or too many are pending."""
-        self.judge.docket.require_open()
-        require_pending_capacity(self.judge.docket.find((State.PENDING,), person=who.person), proposal.plan)
-        is_own = not proposal.plan.cluster and {slot.group for slot in proposal.demand.slots} == {REQUESTER}
+        self.approvals.requests.require_open()
+        require_pending_capacity(self.approvals.requests.find((State.PENDING,), person=who.person), proposal.plan)
+        is_own = not proposal.plan.cluster and {slot.group for slot in proposal.requirements.slots} == {REQUESTER}
         # Keep a self-approved request about the bot's own records private.
         channel = command.account.user if is_own else self.workflow.channel_of(proposal.plan, command.channel)
-        present = [*self.electorate.of(proposal.demand, channel), who]
-        request = build_request(proposal, command, who, self.new_id(), channel, self.judge.docket.clock_us())
-        if self.judge.glass_group not in who.groups:
+        present = [*self.approvers.of(proposal.requirements, channel), who]
+        request = build_request(proposal, command, who, self.new_id(), channel, self.approvals.requests.clock_us())
+        if self.approvals.glass_group not in who.groups:
             _require_approvable(request, present)
         if not self.can_be_shown(request):
             packages = len(package_changes(proposal.plan))
@@ -195,8 +195,8 @@ class CommandHandler:
 
 def _require_approvable(request: Request, present: Sequence[User]) -> None:
     """Raise `UserError` if the available users cannot approve the request before it expires."""
-    if empty := missing_approvals(request.demand, present, request.person):
-        raise UserError(NO_APPROVERS.format(missing=describe_approvers(request.demand.with_quotas(empty))))
+    if empty := missing_approvals(request.requirements, present, request.person):
+        raise UserError(NO_APPROVERS.format(missing=describe_approvers(request.requirements.with_quotas(empty))))
     require_approvable_in_time(request)
 
 
@@ -207,7 +207,7 @@ def _internal_error(command: InboundCommand) -> Response:
 
 def _direct_recipients(request: Request, present: Sequence[User]) -> list[str]:
     """Return the approvers to message directly, or none if there are so many that it would be noise."""
-    approvers = [who for who in present if can_approve(who, request.demand, request.person)]
+    approvers = [who for who in present if can_approve(who, request.requirements, request.person)]
     users = dict.fromkeys(who.account.user for who in approvers)
     return [*users] if len(users) <= MAX_DIRECT_MESSAGES else []
 
@@ -222,7 +222,7 @@ def _event_type(answer: Response) -> EventType:
 class InboxWorker:
     """The concurrent consumer of the inbox. Call `wake` after adding a command; a missed call only delays it."""
 
-    clerk: CommandHandler
+    handler: CommandHandler
     inbox: Inbox
     write: ReplyRenderer
     answered: Callable[[Event], None]
@@ -241,7 +241,7 @@ class InboxWorker:
             self._next.release()
             self._under_way = {future for future in self._under_way if not future.done()}
             room = self.limit - len(self._under_way)
-            waiting = self.inbox.take(room, now_us=self.clerk.now_us()) if room > 0 else []
+            waiting = self.inbox.take(room, now_us=self.handler.now_us()) if room > 0 else []
             self._under_way |= {self._submit(command) for command in waiting}
 
     def close(self) -> None:
@@ -254,17 +254,17 @@ class InboxWorker:
         interim = InterimMessages(command, self._write_interim, self.send_progress)
         future = self.pool.submit(self._serve, command, interim)
         future.add_done_callback(lambda _future: interim.close())  # also if it is cancelled
-        interim.start((self.clerk.now_us() - command.at_us) / SECOND_US)
+        interim.start((self.handler.now_us() - command.at_us) / SECOND_US)
         return future
 
     def _write_interim(self, answer: Response, command: InboundCommand) -> Sequence[OutboundMessage]:
-        return self.write(answer, command, self.clerk.directory.who(command.account))
+        return self.write(answer, command, self.handler.directory.who(command.account))
 
     def _serve(self, command: InboundCommand, interim: InterimMessages) -> None:
         """Process a command and store its replies and event atomically. On failure it stays in the inbox."""
         try:
-            with closing(interim), progress.reporting_to(progress.throttled(interim.notify, self.clerk.now_us)):
-                handled = self.clerk.handle(command, interim.track)
+            with closing(interim), progress.reporting_to(progress.throttled(interim.notify, self.handler.now_us)):
+                handled = self.handler.handle(command, interim.track)
             messages = self.write(handled.answer, interim.reply_target(handled.answer), handled.who)
             self.inbox.finish(command, handled.event, messages, handled.filing)
         except Exception:

@@ -57,7 +57,7 @@ class PeriodicTask:
     def wake(self) -> None:
         self._wakeup.set()
 
-    def amiss(self) -> Text | None:
+    def health_error(self) -> Text | None:
         """Return why the task is unhealthy, or None."""
         if self._thread is None or not self._thread.is_alive():
             return ENDED

@@ -63,7 +63,7 @@ GroupLookup = Callable[[str], GroupMembers]
 
 @dataclass(frozen=True)
 class RequestTimers:
-    docket: RequestRepository
+    requests: RequestRepository
     workflow: CommandProcessor
     remind: ReminderRenderer
     members: GroupLookup
@@ -71,13 +71,13 @@ class RequestTimers:
     _again_us: dict[str, int] = field(default_factory=dict, init=False)
 
     def fire_due_timers(self) -> None:
-        at_us = self.docket.clock_us()
-        for request in self.docket.due(at_us):
+        at_us = self.requests.clock_us()
+        for request in self.requests.due(at_us):
             self._safely(partial(self._on_time, at_us), request)
 
     def supersede_on_policy_change(self) -> None:
         """Supersede the waiting requests whose approval requirements have changed."""
-        for request in self.docket.find(WAITING, limit=MAX_REQUESTS):
+        for request in self.requests.find(WAITING, limit=MAX_REQUESTS):
             self._safely(self._on_policy, request)
 
     def _safely(self, handle: Callable[[Request], None], request: Request) -> None:
@@ -92,18 +92,18 @@ class RequestTimers:
     def _on_time(self, at_us: int, request: Request) -> None:
         timer = timers.due_timer(request, at_us)
         if timer is None or timer.moved:
-            self.docket.change(request.id, partial(self._timer_update, Reminder(TimerType.EXPIRE)))
+            self.requests.change(request.id, partial(self._timer_update, Reminder(TimerType.EXPIRE)))
             return
         reminder = self._escalation(at_us, request) if timer.due is TimerType.ESCALATE else Reminder(timer.due)
         if reminder:
             reminder = replace(reminder, hangs=tuple(self.hangs(request.id)))
-            self.docket.change(request.id, partial(self._timer_update, reminder))
+            self.requests.change(request.id, partial(self._timer_update, reminder))
 
     def _escalation(self, at_us: int, request: Request) -> Reminder | None:
         """Escalate to the users who may see the request. Return None to retry an incomplete lookup in a minute."""
         if at_us < self._again_us.get(request.id, 0):
             return None
-        group = self.members(request.demand.escalate_to or "")
+        group = self.members(request.requirements.escalate_to or "")
         recipients = [who for who in group.people if _may_see(who, request)]
         is_all = group.is_all and len(recipients) == sum(
             _may_see(assume_unknown_groups(who), request) for who in group.people
@@ -116,8 +116,8 @@ class RequestTimers:
         return Reminder(TimerType.ESCALATE, added=added, left_out=len(recipients) < len(group.people))
 
     def _on_policy(self, request: Request) -> None:
-        if self.workflow.demand_now(request.plan) != request.demand:
-            self.docket.change(request.id, _supersede_update)
+        if self.workflow.current_requirements(request.plan) != request.requirements:
+            self.requests.change(request.id, _supersede_update)
 
     def _timer_update(self, reminder: Reminder, request: Request, at_us: int) -> RequestUpdate | None:
         """Evaluate the timer again under the request's lock, using the database's clock."""
@@ -131,12 +131,12 @@ class RequestTimers:
         events = (request_event(request, kind, "bot", timer.due, number=timer.reminded),)
         messages = self.remind(request, replace(reminder, due=timer.due))
         return RequestUpdate(
-            fields={"reminded": timer.reminded}, events=events, letters=messages, places=reminder.added
+            fields={"reminded": timer.reminded}, events=events, messages=messages, places=reminder.added
         )
 
 
 def _may_see(who: User, request: Request) -> bool:
-    return who.is_member and can_view(who, request.demand)
+    return who.is_member and can_view(who, request.requirements)
 
 
 def _supersede_update(request: Request, _at_us: int) -> RequestUpdate | None:

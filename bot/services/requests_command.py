@@ -61,9 +61,9 @@ class RequestsHandler:
     `people` holds the accounts of each person in `[people]`.
     """
 
-    docket: RequestRepository
-    judge: ApprovalService
-    put_up: CardPoster
+    requests: RequestRepository
+    approvals: ApprovalService
+    repost: CardPoster
     rules: Sequence[Rule] = ()
     people: Mapping[str, Collection[str]] = field(default_factory=dict)
 
@@ -71,7 +71,7 @@ class RequestsHandler:
         """Run a subcommand. Raise `UserError` if it is forbidden or the request does not exist."""
         if command.verb.name in INTERACTIONS:
             act = Interaction(INTERACTIONS[command.verb.name], command.args.id, "slash", reason=command.args.reason)
-            return self.judge.handle(act, who.account, channel)
+            return self.approvals.handle(act, who.account, channel)
         which = command.args.which
         if which in {None, PENDING, MINE}:
             closed = policy.forbidden_clusters(who, command, self.rules)
@@ -81,29 +81,29 @@ class RequestsHandler:
     def _find(self, which: str | None, who: User, closed: Collection[str]) -> list[Request]:
         """Fetch one more request than is shown, to detect truncation."""
         if which == MINE:
-            return find_own(self.docket, who, self.people, but=closed, limit=MAX_LISTED + 1)
-        return self.docket.find({State.PENDING} if which == PENDING else OPEN, but=closed, limit=MAX_LISTED + 1)
+            return find_own(self.requests, who, self.people, but=closed, limit=MAX_LISTED + 1)
+        return self.requests.find({State.PENDING} if which == PENDING else OPEN, but=closed, limit=MAX_LISTED + 1)
 
     def _show(self, command: Command, who: User, channel: str | None) -> Report:
         """Repost the card in the request's channel if the command came from there, otherwise as a direct message."""
         id_ = command.args.which
-        request = self.docket.get(id_)
+        request = self.requests.get(id_)
         if request is None:
             raise UserError(NO_SUCH.format(id=id_))
         policy.authorize(who, command, ClusterName(request.cluster) if request.cluster else None, self.rules)
         is_here = channel == request.channel or not PERSON.fullmatch(who.account.user)
-        self.put_up(id_, request.channel if is_here else who.account.user)
+        self.repost(id_, request.channel if is_here else who.account.user)
         return request_report(request, IN_ITS_CHANNEL if is_here else TO_YOU)
 
 
 def find_own(
-    docket: RequestRepository, who: User, people: Mapping[str, Collection[str]], *, but: Collection[str], limit: int
+    requests: RequestRepository, who: User, people: Mapping[str, Collection[str]], *, but: Collection[str], limit: int
 ) -> list[Request]:
     """Return a user's newest requests, including those made before their accounts were listed in `[people]`."""
     names = {who.person, str(who.account), *people.get(who.person, ())}
     if who.account.enterprise:
         names.add(f"{who.account.enterprise}/{who.account.user}")
-    found = [one for name in names for one in docket.find(frozenset(State), person=name, but=but, limit=limit)]
+    found = [one for name in names for one in requests.find(frozenset(State), person=name, but=but, limit=limit)]
     return sorted(found, key=lambda request: (-request.created_us, request.id))[:limit]
 
 
@@ -128,16 +128,16 @@ def request_report(request: Request, where: Text) -> Report:
         (REQUESTED_BY, f"{request.name} ({request.requester})"),
     ]
     pairs += [(label, value) for label, value in ((REASON, request.reason), (OUTCOME, request.why)) if value]
-    pairs += [(NEEDS, describe_approvers(request.demand))]
+    pairs += [(NEEDS, describe_approvers(request.requirements))]
     commands = tuple(
         code for code, *_ in format_steps(request.plan.steps, lambda number, step: verbatim(f"{number}. {step.on}"))
     )
-    headline = ONE.format(id=request.id, words=request.plan.words)
+    headline = ONE.format(id=request.id, words=request.plan.summary)
     return Report(Severity.NOTE, headline, tuple(pairs), code=commands, next=(where,), data=_data(request))
 
 
 def _row(request: Request) -> tuple[Cell, ...]:
-    return (request.id, _state(request), request.cluster, request.plan.words, request.name)
+    return (request.id, _state(request), request.cluster, request.plan.summary, request.name)
 
 
 def _state(request: Request) -> Text:
@@ -202,7 +202,7 @@ ACTION = Action(
     name=NAME,
     summary=SUMMARY,
     help=HELP,
-    verbs=(
+    subcommands=(
         Subcommand(name="list", summary=LIST, args=ListArgs, facts=NoFacts, report=_handled_by_service),
         Subcommand(name="cancel", summary=CANCEL, args=RequestArgs, facts=NoFacts, report=_handled_by_service),
         Subcommand(name="deny", summary=DENY, args=RequestArgs, facts=NoFacts, report=_handled_by_service),

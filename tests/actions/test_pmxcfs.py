@@ -81,4 +81,4 @@ def test_other_files_are_ignored_and_garbage_is_rejected():
 
 
 def test_certs_backup_offers_the_full_backup():
-    assert BACKUP in [finding.ask for finding in PatchDay().ask("certs backup").report.findings]
+    assert BACKUP in [finding.command for finding in PatchDay().ask("certs backup").report.findings]

@@ -37,7 +37,7 @@ from tests.support import healthy_cluster
 from tests.support.recorded_nodes import stopped
 
 ACTIONS = with_help(all_actions())
-VERBS = [(action, verb) for action in ACTIONS.values() for verb in action.verbs]
+VERBS = [(action, verb) for action in ACTIONS.values() for verb in action.subcommands]
 CHANGES = [(action, verb) for action, verb in VERBS if verb.change is not None]
 # In these no node takes part, so they have no steps to look at here, and tests of their own: tests/slack/outbound/test_uploads.py.
 WITHOUT_NODES = {("audit", "export")}
@@ -164,7 +164,8 @@ def test_the_table_of_risks_names_nothing_that_is_not_there() -> None:
 
 def test_a_verb_that_is_not_in_the_table_counts_as_destructive() -> None:
     command = parse(
-        "status", {"status": Action(name="new", summary=ACTIONS["status"].summary, verbs=ACTIONS["status"].verbs)}
+        "status",
+        {"status": Action(name="new", summary=ACTIONS["status"].summary, subcommands=ACTIONS["status"].subcommands)},
     )
     assert risk_of(command) is Risk.DESTRUCTIVE
 
@@ -205,7 +206,15 @@ def test_every_change_explains_itself_and_has_an_example_here(action: Action, ve
 def test_every_part_of_a_change_takes_the_arguments_and_the_facts(action: Action, verb: AnySubcommand) -> None:
     change = verb.change
     assert change is not None
-    for part in (change.words, change.check, change.plan, change.rests_on, change.undo, change.votes, change.confirm):
+    for part in (
+        change.summary,
+        change.check,
+        change.plan,
+        change.preconditions,
+        change.undo,
+        change.votes,
+        change.confirm,
+    ):
         assert len(inspect.signature(part).parameters) == 2
     assert set(get_type_hints(verb.facts))
 
@@ -217,10 +226,12 @@ def test_nothing_forbids_the_examples(example: Example) -> None:
 
 @every_example
 def test_an_approval_rests_on_the_cluster_and_the_version_of_its_file(example: Example) -> None:
-    rests_on = example.plan.rests_on
-    assert rests_on["cluster"] == ("" if example.plan.action in {"create", "build"} else "pve-lab"), "there is none yet"
-    assert isinstance(rests_on["config_version"], int)
-    assert len(rests_on) > 2
+    preconditions = example.plan.preconditions
+    assert preconditions["cluster"] == ("" if example.plan.action in {"create", "build"} else "pve-lab"), (
+        "there is none yet"
+    )
+    assert isinstance(preconditions["config_version"], int)
+    assert len(preconditions) > 2
 
 
 @every_example
@@ -278,7 +289,7 @@ def test_the_report_of_what_did_not_happen_is_not_good(example: Example) -> None
 
 
 def shown(made: Plan) -> Iterator[Text]:
-    yield made.words
+    yield made.summary
     yield made.undo
     yield from (step.title for step in made.steps)
     yield from (found.text for found in made.findings)

@@ -130,7 +130,7 @@ def test_a_stopped_corosync_is_told_from_a_missing_node() -> None:
 def test_a_host_in_no_cluster_says_so() -> None:
     seen = asked(RecordedNodes("standalone", healthy_reads()))
     assert (seen.level, seen.data["clustered"]) == (Severity.NOTE, False)
-    assert [found.ask for found in seen.findings] == ["wizard"]
+    assert [found.command for found in seen.findings] == ["wizard"]
 
 
 def test_nobody_answering_is_unknown_and_not_a_failure() -> None:

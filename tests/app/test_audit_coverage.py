@@ -24,7 +24,7 @@ from tests.cli.shell import NODES, SLACK, Shell
 from tests.support.command_handlers import read_only_handler
 
 ACTIONS = with_help(all_actions())
-VERBS = [(action, verb) for action in ACTIONS.values() for verb in action.verbs]
+VERBS = [(action, verb) for action in ACTIONS.values() for verb in action.subcommands]
 ALICE = User(Account("T1", "U1"), "alice", "alice", MembershipStatus.MEMBER, "en")
 
 # At the shell: how each command that is given a ledger is run here.
@@ -70,9 +70,9 @@ class Known:
 @pytest.mark.parametrize(("action", "verb"), VERBS, ids=lambda one: one.name)
 def test_every_verb_leaves_an_event_that_names_it(action: Action, verb: AnySubcommand) -> None:
     """Even commands that fail for lack of a cluster or arguments are recorded."""
-    clerk = read_only_handler(CommandProcessor({}, ACTIONS), Known(), lambda: 1)
+    handler = read_only_handler(CommandProcessor({}, ACTIONS), Known(), lambda: 1)
     line = action.name if verb.name == action.name else f"{action.name} {verb.name}"
-    event = clerk.handle(InboundCommand("key", line, ALICE.account, "slack", 1)).event
+    event = handler.handle(InboundCommand("key", line, ALICE.account, "slack", 1)).event
     assert event.kind in {EventType.COMMAND_ANSWERED, EventType.COMMAND_REFUSED, EventType.COMMAND_FAILED}
     assert (event.detail["line"], event.detail["name"], event.actor) == (line, "alice", "T1/U1")
 

@@ -42,9 +42,9 @@ def slack() -> Iterator[LocalSlack]:
 def work_on(folder: Path, slack: LocalSlack, engine: Engine) -> Instance:
     """Build an unstarted instance with a signing key."""
     (folder / "key").write_text(b64encode(bytes(32)).decode())
-    config, ground = config_file(folder, slack), SharedResources(engine, SqlInbox(engine, now_us), ReloadableApp())
+    config, resources = config_file(folder, slack), SharedResources(engine, SqlInbox(engine, now_us), ReloadableApp())
     config.write_text(f'{config.read_text()}[audit]\nkey = "file:key"\n')
-    return Instance.build(load(config), ground, lambda: None)
+    return Instance.build(load(config), resources, lambda: None)
 
 
 @dataclass(frozen=True)
@@ -62,7 +62,7 @@ class Sending:
 async def test_who_takes_over_waits_for_no_feed(tmp_path: Path, slack: LocalSlack, engine: Engine) -> None:
     """Nobody runs approved requests meanwhile."""
     work, slow = work_on(tmp_path, slack, engine), Sending()
-    feed, dispatcher = PeriodicTask((slow,), 0.01), work.parts.office.dispatcher
+    feed, dispatcher = PeriodicTask((slow,), 0.01), work.parts.services.dispatcher
     work.parts = replace(work.parts, rounds=(dispatcher, feed, PeriodicTask((), 0.01)))
     await work.run()
     assert await asyncio.to_thread(slow.begun.wait, 60)
@@ -70,19 +70,19 @@ async def test_who_takes_over_waits_for_no_feed(tmp_path: Path, slack: LocalSlac
     try:
         async with asyncio.timeout(20):
             await asyncio.shield(resting)
-        assert (dispatcher.amiss(), feed.amiss()) == (ENDED, None)
+        assert (dispatcher.health_error(), feed.health_error()) == (ENDED, None)
     finally:
         slow.gate.set()
         await resting
         await work.shut_down()
-    assert feed.amiss() == ENDED
+    assert feed.health_error() == ENDED
 
 
 async def test_who_takes_over_waits_for_who_signs(tmp_path: Path, slack: LocalSlack, engine: Engine) -> None:
     """After a key rotation, each instance would report the other's checkpoints as forged."""
     work, slow = work_on(tmp_path, slack, engine), Sending()
     first, *_, last = work.parts.rounds
-    assert first is work.parts.office.dispatcher
+    assert first is work.parts.services.dispatcher
     assert isinstance(last, PeriodicTask)
     assert Checkpointer.sign_when_due in [getattr(call, "__func__", None) for call in last.calls]
     work.parts = replace(work.parts, rounds=(first, PeriodicTask((slow,), 0.01)))
@@ -105,7 +105,7 @@ async def test_all_are_told_to_end_before_any_is_waited_for(tmp_path: Path, slac
     assert await asyncio.to_thread(slow.begun.wait, 60)
     ending = asyncio.create_task(work.shut_down())
     try:
-        await until(lambda: other.amiss() == ENDED, 20)
+        await until(lambda: other.health_error() == ENDED, 20)
     finally:
         slow.gate.set()
         await ending
@@ -129,11 +129,11 @@ class Slow(AsyncWebClient):
 async def test_a_card_that_is_put_up_at_the_end_hangs_once(tmp_path: Path, slack: LocalSlack, engine: Engine) -> None:
     with ThreadPoolExecutor(8) as pool:
         harness, client = SlackHarness(slack, engine, pool), Slow(slack)
-        harness.hanging = NoCardSync()  # type: ignore[assignment]
+        harness.card_sync = NoCardSync()  # type: ignore[assignment]
         async with harness.open():
             await harness.asks()
         work = work_on(tmp_path, slack, engine)
-        work.parts = replace(work.parts, hanging=replace(harness.new_card_sync(), client=client))
+        work.parts = replace(work.parts, card_sync=replace(harness.new_card_sync(), client=client))
         work.open()
         await asyncio.wait_for(client.brought.wait(), 60)
         asyncio.get_running_loop().call_later(0.2, client.answered.set)
@@ -160,9 +160,9 @@ async def test_a_busy_database_does_not_keep_others_from_working_while_this_one_
 ) -> None:
     """The successor needs the event loop to acknowledge commands and handle signals."""
     work, inbox = work_on(tmp_path, slack, engine), Busy()
-    work.parts = replace(work.parts, desk=replace(work.parts.desk, inbox=inbox))
+    work.parts = replace(work.parts, inbox_worker=replace(work.parts.inbox_worker, inbox=inbox))
     work.open()
-    await until(work.parts.desk._lock.locked)
+    await until(work.parts.inbox_worker._lock.locked)
     asyncio.get_running_loop().call_later(0.5, inbox.gate.set)
     await work.shut_down()
     assert inbox.in_time[0]

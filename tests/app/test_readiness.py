@@ -33,7 +33,7 @@ def health(engine: Engine) -> Health:
 
 def test_it_is_ready_and_leaves_nothing_behind(engine: Engine) -> None:
     found = health(engine)
-    assert (found.is_ready, dict(found.amiss)) == (True, {})
+    assert (found.is_ready, dict(found.errors)) == (True, {})
     assert SqlInbox(engine, now_us).take(5, now_us=now_us()) == []
     with read_tx(engine) as connection:
         assert connection.exec_driver_sql("SELECT count(*) FROM inbox").scalar_one() == 0
@@ -41,19 +41,19 @@ def test_it_is_ready_and_leaves_nothing_behind(engine: Engine) -> None:
 
 def test_a_database_that_can_only_be_read_is_not_ready(engine: Engine, tmp_path: Path) -> None:
     only_read = open_engine(f"sqlite:///file:{tmp_path}/bot.db?mode=ro&uri=true")
-    assert "is read-only" in health(only_read).amiss["database"]
+    assert "is read-only" in health(only_read).errors["database"]
     only_read.dispose()
 
 
 def test_a_full_disk_is_not_ready(engine: Engine) -> None:
     fill(engine)
-    assert "no space left" in health(engine).amiss["database"]
+    assert "no space left" in health(engine).errors["database"]
 
 
 def test_a_ledger_that_nothing_can_follow_is_not_ready(engine: Engine) -> None:
     without_guards(engine, "UPDATE audit_head SET seq = seq + 1")
     found = health(engine)
-    assert "audit verify" in found.amiss["ledger"]
+    assert "audit verify" in found.errors["ledger"]
     assert not found.is_ready
 
 
@@ -61,8 +61,8 @@ def test_a_clock_behind_the_ledger_is_ready_and_told(engine: Engine) -> None:
     last_us = SqlLedger(engine, now_us).page()[-1].at_us
     late, on_time = (Readiness(SqlInbox(engine, now_us), lambda us=us: last_us - us)() for us in (90_500_000, 9))  # type: ignore[misc]  # bound in the loop
     assert late.is_ready
-    assert late.amiss == {"clock": "The system clock is 90 s behind the last audit event"}
-    assert on_time.amiss == {}
+    assert late.errors == {"clock": "The system clock is 90 s behind the last audit event"}
+    assert on_time.errors == {}
 
 
 def test_who_asks_often_does_not_have_the_database_written_as_often(engine: Engine) -> None:
@@ -72,7 +72,7 @@ def test_who_asks_often_does_not_have_the_database_written_as_often(engine: Engi
     with engine.connect() as connection:
         connection.exec_driver_sql("PRAGMA query_only = ON")
     assert ready().is_ready
-    assert "is read-only" in ready().amiss["database"]
+    assert "is read-only" in ready().errors["database"]
 
 
 def test_a_part_says_why_also_by_refusing(engine: Engine) -> None:
@@ -81,7 +81,7 @@ def test_a_part_says_why_also_by_refusing(engine: Engine) -> None:
 
     others = {"slack": lambda: None, "changes": refuses, "dispatcher": lambda: verbatim("it has ended")}
     found = Readiness(SqlInbox(engine, now_us), now_us, others)()
-    assert found.amiss == {"changes": "no key", "dispatcher": "it has ended"}
+    assert found.errors == {"changes": "no key", "dispatcher": "it has ended"}
 
 
 @pytest.mark.parametrize("part", COMPONENTS)

@@ -154,13 +154,13 @@ def test_what_nobody_signed_is_not_taken_for_lost(old: Engine, anchor: FileAncho
 
 
 def test_while_it_is_in_doubt_no_request_is_changed_or_filed(old: Engine, anchor: FileAnchor) -> None:
-    docket = SqlRequestRepository(old, noon_us, require=gate(old, anchor).require)
+    requests = SqlRequestRepository(old, noon_us, require=gate(old, anchor).require)
     before = SqlLedger(old, noon_us).verify().rows
     with pytest.raises(UserError, match="Changes are disabled"):
-        docket.change("r1", lambda _now, _at_us: RequestUpdate())
+        requests.change("r1", lambda _now, _at_us: RequestUpdate())
     with pytest.raises(UserError, match="Changes are disabled"):
-        docket.require_open()
-    assert docket.get("r1")
+        requests.require_open()
+    assert requests.get("r1")
     assert SqlLedger(old, noon_us).verify().rows == before
 
 
@@ -174,21 +174,21 @@ def test_after_it_was_taken_on_no_old_approval_is_alive(old: Engine, anchor: Fil
     lasting = gate(old, anchor)
     assert not lasting.is_open()
     recovered(old, anchor)
-    docket = SqlRequestRepository(old, noon_us, require=lasting.require)
-    found = {f"r{number}": docket.get(f"r{number}") for number in range(3)}
+    requests = SqlRequestRepository(old, noon_us, require=lasting.require)
+    found = {f"r{number}": requests.get(f"r{number}") for number in range(3)}
     assert {id_: one.state for id_, one in found.items() if one} == {
         "r0": State.SUPERSEDED,
         "r1": State.SUPERSEDED,
         "r2": State.INDETERMINATE,
     }
-    docket.require_open()  # also in a bot that has run all the time
+    requests.require_open()  # also in a bot that has run all the time
 
 
 def test_a_break_glass_that_may_have_run_in_what_is_lost_is_to_be_reviewed(old: Engine, anchor: FileAnchor) -> None:
-    docket = SqlRequestRepository(old, noon_us)
-    docket.change("r1", lambda _now, _at_us: RequestUpdate(fields={"by_glass": True}))
+    requests = SqlRequestRepository(old, noon_us)
+    requests.change("r1", lambda _now, _at_us: RequestUpdate(fields={"by_glass": True}))
     recovered(old, anchor)
-    assert docket.unreviewed() == "r1"
+    assert requests.unreviewed() == "r1"
 
 
 def test_the_ledger_says_what_is_lost_and_is_whole_with_all_anchors(old: Engine, anchor: FileAnchor) -> None:

@@ -28,7 +28,7 @@ def test_nobody_approves_their_own_request_under_any_account(person: User) -> No
 
 
 def test_the_requester_confirms_where_that_is_what_it_takes_and_nobody_else_does() -> None:
-    own = make_request(demand=ApprovalRequirements((ApproverQuota(REQUESTER),)))
+    own = make_request(requirements=ApprovalRequirements((ApproverQuota(REQUESTER),)))
     assert decide_as(InteractionType.APPROVE, ALICE, own).vote is not None
     assert "the requester" in refusal(InteractionType.APPROVE, BOB, own)
 
@@ -48,14 +48,16 @@ def test_each_kind_of_stranger_hears_a_reason_of_their_own() -> None:
 
 def test_who_is_in_no_group_that_it_takes_hears_which_it_takes() -> None:
     assert (
-        refusal(InteractionType.APPROVE, make_user("dan"), make_request(demand=TWO))
+        refusal(InteractionType.APPROVE, make_user("dan"), make_request(requirements=TWO))
         == "You are not an approver of this request. It needs: ops and net"
     )
 
 
 @pytest.mark.parametrize("person", [BOB, replace(make_user("bob2", "net"), person="bob")])
 def test_a_second_vote_of_one_person_under_any_account_counts_nothing(person: User) -> None:
-    assert "counts once" in refusal(InteractionType.APPROVE, person, make_request(demand=TWO, votes=(make_vote(BOB),)))
+    assert "counts once" in refusal(
+        InteractionType.APPROVE, person, make_request(requirements=TWO, votes=(make_vote(BOB),))
+    )
 
 
 @pytest.mark.parametrize(("late_us", "counted"), [(-1, True), (0, False), (1, False)])
@@ -103,7 +105,7 @@ def test_what_was_typed_and_stated_is_kept_with_the_vote() -> None:
 @pytest.mark.parametrize(("hours", "within"), [("Fri 11:00-13:00 UTC", True), ("Fri 13:00-14:00 UTC", False)])
 def test_outside_of_its_hours_nobody_approves_and_anybody_may_deny(hours: str, *, within: bool) -> None:
     asked = make_request(
-        demand=ApprovalRequirements((ApproverQuota(ANYONE),), hours=("Mon-Sun 00:00-23:59 UTC", hours))
+        requirements=ApprovalRequirements((ApproverQuota(ANYONE),), hours=("Mon-Sun 00:00-23:59 UTC", hours))
     )
     assert decide_as(InteractionType.DENY, BOB, asked).moved is not None
     if within:
@@ -115,14 +117,16 @@ def test_outside_of_its_hours_nobody_approves_and_anybody_may_deny(hours: str, *
 def test_what_could_not_run_any_more_is_not_approved() -> None:
     """It would expire at once: its hours end while everybody may still stop it."""
     asked = make_request(
-        demand=ApprovalRequirements((ApproverQuota(ANYONE),), hours=("Fri 11:00-12:05 UTC",), cooldown_s=600)
+        requirements=ApprovalRequirements((ApproverQuota(ANYONE),), hours=("Fri 11:00-12:05 UTC",), cooldown_s=600)
     )
     assert "10 min after approval" in refusal(InteractionType.APPROVE, BOB, asked)
-    assert decide_as(InteractionType.APPROVE, BOB, replace(asked, demand=replace(asked.demand, cooldown_s=240)))
+    assert decide_as(
+        InteractionType.APPROVE, BOB, replace(asked, requirements=replace(asked.requirements, cooldown_s=240))
+    )
 
 
 def test_enough_votes_approve_it_and_set_when_it_may_run() -> None:
-    asked = make_request(demand=replace(TWO, cooldown_s=60, execute_within_s=900))
+    asked = make_request(requirements=replace(TWO, cooldown_s=60, execute_within_s=900))
     assert approval_transition(asked, (BOB,), NOON_US) is None
     moved = approval_transition(asked, (BOB, CAROL), NOON_US)
     assert moved is not None
@@ -145,5 +149,5 @@ def test_enough_votes_approve_it_and_set_when_it_may_run() -> None:
     ],
 )
 def test_who_no_longer_may_or_is_the_same_person_fills_no_place(voters: tuple[User, ...]) -> None:
-    assert approval_transition(make_request(demand=TWO), voters, NOON_US) is None
-    assert reconcile_transition(make_request(demand=TWO), Verdict.DID, voters) is None
+    assert approval_transition(make_request(requirements=TWO), voters, NOON_US) is None
+    assert reconcile_transition(make_request(requirements=TWO), Verdict.DID, voters) is None

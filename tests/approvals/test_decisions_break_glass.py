@@ -18,7 +18,7 @@ def test_break_glass_is_off_unless_it_is_configured() -> None:
 
 
 def test_break_glass_approves_ones_own_request_at_once_and_without_cooling_down() -> None:
-    asked = make_request(demand=replace(TWO, cooldown_s=600, hours=("Sun 00:00-01:00 UTC",)))
+    asked = make_request(requirements=replace(TWO, cooldown_s=600, hours=("Sun 00:00-01:00 UTC",)))
     said = decide_as(InteractionType.BREAK_GLASS, ALICE, asked, glass=GLASS, reason="fire")
     assert said.vote is not None
     assert said.moved is not None
@@ -54,9 +54,9 @@ def test_who_breaks_the_glass_types_the_word_that_another_would_have_to_type() -
 
 
 def test_a_break_glass_is_reviewed_once_by_another_and_after_its_end() -> None:
-    ended = make_request(state=State.SUCCEEDED, by_glass=True)
+    ended = make_request(state=State.SUCCEEDED, is_break_glass=True)
     assert decide_as(InteractionType.REVIEW, BOB, ended).fields == {"reviewed_by": "bob"}
     assert "Already" in refusal(InteractionType.REVIEW, CAROL, replace(ended, reviewed_by="bob"))
     refusal(InteractionType.REVIEW, ALICE, ended)
-    refusal(InteractionType.REVIEW, BOB, replace(ended, by_glass=False))
+    refusal(InteractionType.REVIEW, BOB, replace(ended, is_break_glass=False))
     refusal(InteractionType.REVIEW, BOB, replace(ended, state=State.RUNNING))

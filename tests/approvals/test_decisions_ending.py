@@ -43,7 +43,7 @@ def test_who_could_not_approve_it_neither_denies_nor_settles_it(deed: Interactio
     state = State.PENDING if deed is InteractionType.DENY else State.INDETERMINATE
     for person in (ALICE, ALICE2):
         refusal(deed, person, make_request(state=state))
-    refusal(deed, make_user("dan"), make_request(state=state, demand=TWO))
+    refusal(deed, make_user("dan"), make_request(state=state, requirements=TWO))
 
 
 @pytest.mark.parametrize("state", State)
@@ -67,7 +67,7 @@ def test_at_the_shell_one_takes_back_ones_own_request_and_does_nothing_else(deed
         assert moved.move is Trigger.CANCEL
     else:
         assert "The shell cannot" in refusal(
-            deed, login, make_request(demand=ApprovalRequirements((ApproverQuota(REQUESTER),))), glass=GLASS
+            deed, login, make_request(requirements=ApprovalRequirements((ApproverQuota(REQUESTER),))), glass=GLASS
         )
     assert "The shell cannot" in refusal(deed, replace(login, person="bob"))
 
@@ -89,14 +89,14 @@ def test_what_does_not_run_and_is_not_about_to_cannot_be_stopped(state: State) -
 
 
 def test_a_stranger_to_the_request_does_not_stop_it() -> None:
-    refusal(InteractionType.STOP, make_user("dan"), make_request(state=State.APPROVED, demand=TWO))
+    refusal(InteractionType.STOP, make_user("dan"), make_request(state=State.APPROVED, requirements=TWO))
 
 
 @pytest.mark.parametrize(("deed", "did"), [(InteractionType.DID, True), (InteractionType.DID_NOT, False)])
 def test_an_unknown_outcome_is_settled_by_as_many_people_as_an_approval_takes(
     deed: InteractionType, *, did: bool
 ) -> None:
-    unknown = make_request(state=State.INDETERMINATE, demand=TWO)
+    unknown = make_request(state=State.INDETERMINATE, requirements=TWO)
     said = decide_as(deed, BOB, unknown).vote
     assert said is not None
     assert reconcile_transition(unknown, said.verdict, (BOB,)) is None
@@ -114,7 +114,7 @@ def test_who_approved_it_still_says_once_whether_it_did() -> None:
 
 
 def test_who_thinks_better_of_whether_it_did_may_say_so_again_and_again() -> None:
-    unknown = make_request(state=State.INDETERMINATE, demand=TWO)
+    unknown = make_request(state=State.INDETERMINATE, requirements=TWO)
     for number, deed in enumerate(
         [InteractionType.DID, InteractionType.DID_NOT, InteractionType.DID, InteractionType.DID_NOT], 1
     ):

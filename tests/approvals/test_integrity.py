@@ -50,7 +50,9 @@ OTHER = make_plan(steps=2)
 FORGED: dict[str, Callable[[Request], Request]] = {
     "another plan under the old hash": lambda r: replace(r, plan_text=OTHER.text),
     "another plan with its own hash": lambda r: replace(r, plan_text=OTHER.text, plan_hash=hash_plan(OTHER.text)),
-    "an easier demand": lambda r: replace(r, demand=ApprovalRequirements((ApproverQuota(ANYONE),), approve_within_s=9)),
+    "an easier demand": lambda r: replace(
+        r, requirements=ApprovalRequirements((ApproverQuota(ANYONE),), approve_within_s=9)
+    ),
     "another person asked": lambda r: replace(r, person="nobody"),
     "another account asked": lambda r: replace(r, requester=CAROL.account),
     "a vote that nobody cast": lambda r: replace(r, votes=(*r.votes, vote(CAROL))),
@@ -58,7 +60,7 @@ FORGED: dict[str, Callable[[Request], Request]] = {
     "another cluster": lambda r: replace(r, cluster="other"),
     "no time to think it over": lambda r: replace(r, not_before_us=NOON_US),
     "more time to run it": lambda r: replace(r, execute_by_us=NOON_US + 10),
-    "a glass that nobody broke": lambda r: replace(r, by_glass=True),
+    "a glass that nobody broke": lambda r: replace(r, is_break_glass=True),
     "a step that was never begun": lambda r: replace(r, steps=(StepRun(0, Progress.DONE),)),
 }
 

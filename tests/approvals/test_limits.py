@@ -48,7 +48,9 @@ def test_what_nobody_may_approve_before_it_expires_is_not_asked_for(
     hours: str, cooldown_s: int, *, is_ever: bool
 ) -> None:
     """It is Friday noon, and it lives for an hour."""
-    asked = make_request(demand=ApprovalRequirements((ApproverQuota(ANYONE),), hours=(hours,), cooldown_s=cooldown_s))
+    asked = make_request(
+        requirements=ApprovalRequirements((ApproverQuota(ANYONE),), hours=(hours,), cooldown_s=cooldown_s)
+    )
     if is_ever:
         require_approvable_in_time(asked)
     else:

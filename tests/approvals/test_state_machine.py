@@ -18,6 +18,7 @@ from bot.approvals.request import (
     Trigger,
     Verdict,
     Vote,
+    field_values,
     next_state,
 )
 from bot.approvals.requirements import ApprovalRequirements, ApproverQuota
@@ -59,7 +60,7 @@ class OneRequest(RuleBasedStateMachine):
     def __init__(self) -> None:
         super().__init__()
         self.crowd = dict(CROWD)
-        self.request = make_request(demand=DEMAND)
+        self.request = make_request(requirements=DEMAND)
         self.now_us = NOON_US
         self.ended: Request | None = None
         self.approved_by: tuple[User, ...] = ()
@@ -72,7 +73,7 @@ class OneRequest(RuleBasedStateMachine):
         if moved is not None:
             fields = {**fields, **moved.fields, "state": next_state(self.request.state, moved.move), "why": moved.why}
         votes = (*self.request.votes, vote) if vote else self.request.votes
-        self.request = replace(self.request, votes=votes, **fields)  # type: ignore[arg-type]  # keyword arguments
+        self.request = replace(self.request, votes=votes, **field_values(fields))  # type: ignore[arg-type]  # keyword arguments
         if not self.request.is_open:
             self.ended = self.request
 

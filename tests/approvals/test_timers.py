@@ -46,7 +46,7 @@ def test_it_expires_at_its_deadline_and_not_a_microsecond_before() -> None:
 
 @pytest.mark.parametrize(("minutes", "found"), [(30, TimerType.REMIND), (48, TimerType.ESCALATE)])
 def test_the_last_reminder_goes_to_others_where_the_policy_names_them(minutes: int, found: TimerType) -> None:
-    timer = due_timer(make_request(demand=ESCALATING), NOON_US + minutes * MINUTE_US)
+    timer = due_timer(make_request(requirements=ESCALATING), NOON_US + minutes * MINUTE_US)
     assert timer is not None
     assert timer.due is found
 

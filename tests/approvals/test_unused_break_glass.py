@@ -27,21 +27,21 @@ __all__ = ["world"]
 def test_what_never_ran_lets_the_glass_be_broken_again(
     world: RunnerHarness, planned: int, then: int, state: State
 ) -> None:
-    world.approved(by_glass=True, number=planned)
+    world.approved(is_break_glass=True, number=planned)
     assert world.runner(number=then).run("a1")
-    assert (world.request().state, world.docket.unreviewed()) == (state, "")
+    assert (world.request().state, world.requests.unreviewed()) == (state, "")
     assert verify_database(world.engine).problem is None
     with pytest.raises(UserError, match="nothing to review"):
         decide(world.request(), Interaction(InteractionType.REVIEW, "a1", "button"), BOB, NOON_US, BreakGlassPolicy())
 
 
 def test_what_was_taken_back_does_too(world: RunnerHarness) -> None:
-    world.approved(by_glass=True)
-    world.docket.change("a1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CANCEL)))
-    assert world.docket.unreviewed() == ""
+    world.approved(is_break_glass=True)
+    world.requests.change("a1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CANCEL)))
+    assert world.requests.unreviewed() == ""
 
 
 def test_what_was_begun_is_to_be_reviewed_however_it_ended(world: RunnerHarness) -> None:
-    world.approved(by_glass=True)
+    world.approved(is_break_glass=True)
     assert world.runner(meanwhile=lambda: world.sets(stop_by="carol")).run("a1")
-    assert (world.request().state, world.docket.unreviewed()) == (State.ABORTED, "a1")
+    assert (world.request().state, world.requests.unreviewed()) == (State.ABORTED, "a1")

@@ -34,14 +34,14 @@ OWNED = ApprovalRequirements((ApproverQuota(ANYONE),), seen_by=(("storage",),))
 HERS = ApprovalRequirements((ApproverQuota(REQUESTER),), seen_by=(("storage",),))
 # Who could, and in which state, were it not closed to them.
 COULD: dict[InteractionType, tuple[User, Request]] = {
-    InteractionType.APPROVE: (BOB, make_request(demand=OWNED)),
-    InteractionType.DENY: (BOB, make_request(demand=OWNED)),
-    InteractionType.EXPLAIN: (BOB, make_request(demand=OWNED, state=State.DENIED, ended_by="bob")),
-    InteractionType.STOP: (BOB, make_request(demand=OWNED, state=State.RUNNING, made=make_plan(steps=2))),
-    InteractionType.DID: (BOB, make_request(demand=OWNED, state=State.INDETERMINATE)),
-    InteractionType.DID_NOT: (BOB, make_request(demand=OWNED, state=State.INDETERMINATE)),
-    InteractionType.BREAK_GLASS: (ALICE, make_request(demand=OWNED)),
-    InteractionType.REVIEW: (BOB, make_request(demand=OWNED, state=State.SUCCEEDED, by_glass=True)),
+    InteractionType.APPROVE: (BOB, make_request(requirements=OWNED)),
+    InteractionType.DENY: (BOB, make_request(requirements=OWNED)),
+    InteractionType.EXPLAIN: (BOB, make_request(requirements=OWNED, state=State.DENIED, ended_by="bob")),
+    InteractionType.STOP: (BOB, make_request(requirements=OWNED, state=State.RUNNING, made=make_plan(steps=2))),
+    InteractionType.DID: (BOB, make_request(requirements=OWNED, state=State.INDETERMINATE)),
+    InteractionType.DID_NOT: (BOB, make_request(requirements=OWNED, state=State.INDETERMINATE)),
+    InteractionType.BREAK_GLASS: (ALICE, make_request(requirements=OWNED)),
+    InteractionType.REVIEW: (BOB, make_request(requirements=OWNED, state=State.SUCCEEDED, is_break_glass=True)),
 }
 
 
@@ -58,7 +58,7 @@ def test_nobody_does_anything_to_a_request_that_is_closed_to_them(deed: Interact
     ("deed", "state"), [(InteractionType.APPROVE, State.PENDING), (InteractionType.STOP, State.APPROVED)]
 )
 def test_who_asked_and_sees_it_no_more_takes_it_back_and_does_nothing_else(deed: InteractionType, state: State) -> None:
-    asked = make_request(demand=HERS, state=state)
+    asked = make_request(requirements=HERS, state=state)
     assert "restricted to members" in refusal(deed, ALICE, asked)
     moved = decide_as(InteractionType.CANCEL, ALICE, asked).moved
     assert moved is not None
@@ -67,7 +67,7 @@ def test_who_asked_and_sees_it_no_more_takes_it_back_and_does_nothing_else(deed:
 
 def test_that_slack_does_not_say_who_is_in_the_group_is_said_as_such() -> None:
     person = replace(BOB, unknown_groups={"storage": "ratelimited", "net": "ratelimited"})
-    said = refusal(InteractionType.DENY, person, make_request(demand=OWNED))
+    said = refusal(InteractionType.DENY, person, make_request(requirements=OWNED))
     assert "the Slack group lookup failed (ratelimited)" in said
 
 

@@ -48,7 +48,7 @@ def _incident(over_us: int | None) -> list[Object]:
         IncidentEntry(off, began_us, over_us),
         IncidentEntry(HealthIssue("margin", Severity.WARNING, QUESTION), began_us, over_us),
     )
-    message: Any = incidents.render_incident("pve-prod", Incident(began_us, lines, PLAN.words), "en")
+    message: Any = incidents.render_incident("pve-prod", Incident(began_us, lines, PLAN.summary), "en")
     blocks: list[Object] = message["blocks"]
     return blocks
 
@@ -92,4 +92,4 @@ def _wizard() -> Iterator[tuple[str, Object]]:
 
 
 def _response(*findings: Finding) -> Response:
-    return Response("", report=Report(Severity.GOOD, PLAN.words, findings=findings))
+    return Response("", report=Report(Severity.GOOD, PLAN.summary, findings=findings))

@@ -35,8 +35,8 @@ class LabTask(WorkerSpec):
     def reached(self, cluster: str) -> Iterator[Cluster]:
         assert self.lab is not None
         login = Login(self.lab.address(PVE01), 22, "root", self.lab.key, known_hosts=self.lab.known_hosts_file())
-        with closing(SshNodes({PVE01: login}, now_us=now_us, connect=connector(self.lab))) as hands:
-            yield Cluster(ClusterName(cluster), self.nodes(cluster), frozenset({"CA"}), hands=hands)
+        with closing(SshNodes({PVE01: login}, now_us=now_us, connect=connector(self.lab))) as executor:
+            yield Cluster(ClusterName(cluster), self.nodes(cluster), frozenset({"CA"}), executor=executor)
 
 
 @contextmanager

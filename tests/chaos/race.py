@@ -16,13 +16,13 @@ def compete(task: WorkerSpec, said: Connection) -> None:
     """Run approved requests in random order until none is left, bypassing the dispatcher."""
     engine = open_checked_engine(task.url)
     with ExitStack() as last:
-        office = build_services(task, engine, [last.enter_context(task.reached(name)) for name in task.clusters])
+        services = build_services(task, engine, [last.enter_context(task.reached(name)) for name in task.clusters])
     # File-backed nodes remain usable after the context exits.
     said.send("")
-    while line := [one for one in office.docket.line() if one.state in {State.APPROVED, State.RUNNING}]:
+    while line := [one for one in services.requests.line() if one.state in {State.APPROVED, State.RUNNING}]:
         approved = [one.id for one in line if one.state is State.APPROVED]
         for id_ in random.sample(approved, len(approved)):
-            _try_run(office.dispatcher.attempts.run, id_)  # type: ignore[attr-defined]  # of both dispatchers
+            _try_run(services.dispatcher.attempts.run, id_)  # type: ignore[attr-defined]  # of both dispatchers
     engine.dispose()
 
 

@@ -32,7 +32,7 @@ def test_six_processes_that_want_the_same_requests_run_no_step_twice(tmp_path: P
     with dispatch_harness(tmp_path, url, CLUSTERS) as one:
         ids = [one.asked(CLUSTERS[number % len(CLUSTERS)]) for number in range(REQUESTS)]
         for id_ in ids:
-            one.docket.change(id_, approved)
+            one.requests.change(id_, approved)
         for racer in [one.starts(compete) for _ in range(PROCESSES)]:
             assert racer.ends(600) == 0
         ended = [one.request(id_) for id_ in ids]

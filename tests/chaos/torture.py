@@ -91,7 +91,7 @@ class Torture:
     def settle(self) -> None:
         """Reconcile indeterminate requests, as users would."""
         self.harness.minute_passes()
-        for request in self.harness.docket.find((State.INDETERMINATE,)):
+        for request in self.harness.requests.find((State.INDETERMINATE,)):
             self.done["people said"] += 1
             self.harness.clicks(request.id, InteractionType.DID_NOT)
 

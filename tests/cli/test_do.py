@@ -20,8 +20,8 @@ from tests.connectors.ssh.sshd import free_port
 pytestmark = pytest.mark.integration
 
 ACTIONS = with_help(load_actions())
-VERBS = [(name, verb.name) for name, action in ACTIONS.items() for verb in action.verbs]
-READS = [(name, verb.name) for name, action in ACTIONS.items() for verb in action.verbs if verb.change is None]
+VERBS = [(name, verb.name) for name, action in ACTIONS.items() for verb in action.subcommands]
+READS = [(name, verb.name) for name, action in ACTIONS.items() for verb in action.subcommands if verb.change is None]
 TELLS = ("diagnose", "join")  # that the node does not answer is why it cannot join
 OF_A_NODE = {("diagnose", "join"), ("diagnose", "corosync")}
 OWN_LOGIN = pwd.getpwuid(os.getuid()).pw_name

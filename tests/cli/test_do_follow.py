@@ -21,29 +21,29 @@ from tests.support.builders import NOON_US, make_request
 
 
 def steps(request: Request, *runs: StepRun) -> Callable[[SqlRequestRepository], object]:
-    def run(docket: SqlRequestRepository) -> None:
+    def run(requests: SqlRequestRepository) -> None:
         for one in runs:
-            docket.change(request.id, lambda _now, _at_us, one=one: RequestUpdate(step=one))  # type: ignore[misc]  # bound in the loop
+            requests.change(request.id, lambda _now, _at_us, one=one: RequestUpdate(step=one))  # type: ignore[misc]  # bound in the loop
 
     return run
 
 
 def test_it_is_followed_from_the_approval_over_its_steps_to_its_end(engine: Engine) -> None:
-    docket, asked = SqlRequestRepository(engine, now_us), store_request(engine)
+    requests, asked = SqlRequestRepository(engine, now_us), store_request(engine)
     first, second = (StepRun(number, Progress.STARTED, 1, "boot-1", started_us=7) for number in (0, 1))
     meanwhile = iter(
         [
-            lambda: apply_triggers(docket, asked.id, Trigger.APPROVE),
-            lambda: apply_triggers(docket, asked.id, Trigger.CLAIM),
-            lambda: steps(asked, first)(docket),
+            lambda: apply_triggers(requests, asked.id, Trigger.APPROVE),
+            lambda: apply_triggers(requests, asked.id, Trigger.CLAIM),
+            lambda: steps(asked, first)(requests),
             lambda: None,
-            lambda: steps(asked, second)(docket),
-            lambda: apply_triggers(docket, asked.id, Trigger.SUCCEED),
+            lambda: steps(asked, second)(requests),
+            lambda: apply_triggers(requests, asked.id, Trigger.SUCCEED),
         ]
     )
     with redirect_stderr(io.StringIO()) as said, status_line() as tell:
         ended = follow_request(
-            docket, asked, lambda now: tell(*describe_stage(now, now_us(), "en")), lambda _s: next(meanwhile)()
+            requests, asked, lambda now: tell(*describe_stage(now, now_us(), "en")), lambda _s: next(meanwhile)()
         )
     assert (ended.state, exit_code_of(ended)) == (State.SUCCEEDED, 0)
     assert [line.partition(":")[0] for line in said.getvalue().splitlines()] == [

@@ -46,7 +46,7 @@ def test_other_words_keep_their_accents_and_are_refused() -> None:
 
 
 def test_every_word_leads_somewhere() -> None:
-    names = {word for action in ACTIONS.values() for verb in action.verbs for word in verb.name.split()}
+    names = {word for action in ACTIONS.values() for verb in action.subcommands for word in verb.name.split()}
     assert set(FRENCH_SUBCOMMANDS) <= names
     assert set(FRENCH_ACTIONS.values()) <= set(ACTIONS)
 
@@ -54,8 +54,8 @@ def test_every_word_leads_somewhere() -> None:
 def test_no_french_word_is_an_english_one_or_two_verbs_of_an_action() -> None:
     assert not set(FRENCH_ACTIONS) & set(ACTIONS)
     for action in ACTIONS.values():
-        for verb in action.verbs:
-            others = [other.name for other in action.verbs if other is not verb and " " not in other.name]
+        for verb in action.subcommands:
+            others = [other.name for other in action.subcommands if other is not verb and " " not in other.name]
             for french in FRENCH_SUBCOMMANDS.get(verb.name, ()):
                 assert not [other for other in others if matches_keyword(french, other)], (action.name, french)
 

@@ -39,7 +39,7 @@ from bot.core.names import ClusterName, NodeName, Number
 from bot.demo.cluster.simulated import SimulatedCluster
 
 ACTIONS = with_help(load_actions())
-VERBS = [(action, verb) for action in ACTIONS.values() for verb in action.verbs]
+VERBS = [(action, verb) for action in ACTIONS.values() for verb in action.subcommands]
 ALICE = User(Account("T1", "U1"), "alice", "alice", MembershipStatus.MEMBER, "en", frozenset({"operators"}))
 LONGEST = 400
 
@@ -243,7 +243,7 @@ def test_an_unmapped_login_may_read_and_no_more() -> None:
     who = User(Account("os", "zoe"), "os/zoe", "zoe", MembershipStatus.UNMAPPED, "en")
     report = Report(Severity.GOOD, verbatim("done"))
     verb = Subcommand(name="shake", summary=verbatim("s"), args=NoArgs, facts=NoFacts, report=lambda _a, _f, _g: report)
-    changes = CommandProcessor({}, {"shake": Action(name="shake", summary=verbatim("s"), verbs=(verb,))})
+    changes = CommandProcessor({}, {"shake": Action(name="shake", summary=verbatim("s"), subcommands=(verb,))})
     refused = changes.process("shake --cluster x", who).refusal
     assert refused is not None
     assert refused.render("en") == "The login zoe is not in [people] in the config, so it has read-only access"

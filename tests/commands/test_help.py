@@ -14,7 +14,7 @@ from bot.core.i18n import Text, UserError
 from bot.slack.outbound.replies import render_report
 
 ACTIONS = with_help(all_actions())
-VERBS = [(action, verb) for action in ACTIONS.values() for verb in action.verbs]
+VERBS = [(action, verb) for action in ACTIONS.values() for verb in action.subcommands]
 
 
 def shown(report: Report, language) -> str:
@@ -42,7 +42,7 @@ def test_every_verb_says_what_it_is_in_both_languages(action, verb) -> None:
 @pytest.mark.parametrize("name", ACTIONS)
 def test_help_of_an_action_shows_how_every_verb_is_typed(name: str) -> None:
     text = shown(help_report(ACTIONS, name), "en")
-    for verb in ACTIONS[name].verbs:
+    for verb in ACTIONS[name].subcommands:
         assert f"`{usage(ACTIONS[name], verb, common=False)}`" in text
         assert verb.change is None or "--dry-run" in text
 
@@ -122,7 +122,7 @@ def test_help_needs_no_node() -> None:
 
 def test_numbered_options_are_named_by_their_first_and_last() -> None:
     action = ACTIONS["create"]
-    assert usage(action, action.verbs[0]) == (
+    assert usage(action, action.subcommands[0]) == (
         "create NAME --node NODE [--link0 LINK0] … [--link7 LINK7] [--votes VOTES] [--nodeid NODEID] "
         "[--reason REASON] [--ticket TICKET] [--dry-run]"
     )

@@ -215,7 +215,7 @@ def test_every_alias_leads_somewhere() -> None:
     """To a verb, or to the beginning of those whose names have several words."""
     actions = with_help(all_actions())
     for first, *rest in ALIASES.values():
-        names = [f"{verb.name} " for verb in actions[first].verbs] if first in actions else []
+        names = [f"{verb.name} " for verb in actions[first].subcommands] if first in actions else []
         known = not rest or any(name.startswith(f"{' '.join(rest)} ") for name in names)
         assert first in actions
         assert known

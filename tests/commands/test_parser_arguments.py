@@ -54,7 +54,7 @@ def test_the_last_place_may_take_all_words_that_are_left() -> None:
     assert parse("tie pve01 pve02 pve03", REST).args == RestArgs(
         NodeName("pve01"), (NodeName("pve02"), NodeName("pve03"))
     )
-    assert usage(REST["tie"], REST["tie"].verbs[0]) == "tie FIRST OTHERS… [--late]"
+    assert usage(REST["tie"], REST["tie"].subcommands[0]) == "tie FIRST OTHERS… [--late]"
 
 
 @dataclass(frozen=True)
@@ -64,7 +64,7 @@ class PairArgs:
 
 def test_a_kind_of_word_may_say_how_it_is_shown() -> None:
     known = {"tie": stub_action("tie", stub_subcommand("tie", PairArgs))}
-    assert usage(known["tie"], known["tie"].verbs[0]) == "tie KEY=VALUE…"
+    assert usage(known["tie"], known["tie"].subcommands[0]) == "tie KEY=VALUE…"
     with pytest.raises(UserError, match="KEY=VALUE is missing"):
         parse("tie", known)
 

@@ -40,10 +40,10 @@ def _steps(_args: NoArgs, _facts: Facts) -> tuple[Step, ...]:
 
 
 CHANGE = Change(
-    words=lambda _args, _facts: verbatim("turn it"),
+    summary=lambda _args, _facts: verbatim("turn it"),
     check=_found,
     plan=_steps,
-    rests_on=_rests_on,
+    preconditions=_rests_on,
     undo=lambda _args, _facts: verbatim("turn it back"),
     votes=lambda _args, _facts: (Votes(3, 5, 3, quorate=True, survives=0), None),
 )
@@ -54,20 +54,20 @@ def command(change: Change[NoArgs, Facts] | None = CHANGE) -> Command:
         return Report(Severity.GOOD, verbatim("turned"))
 
     verb = Subcommand(name="turn", summary=verbatim("turn"), args=NoArgs, facts=Facts, report=report, change=change)
-    return Command(Action(name="turn", summary=verbatim("turn"), verbs=(verb,)), verb, NoArgs())
+    return Command(Action(name="turn", summary=verbatim("turn"), subcommands=(verb,)), verb, NoArgs())
 
 
 def planned(
-    facts: Facts = Facts(), demand: ApprovalRequirements = DEMAND, change: Change[NoArgs, Facts] = CHANGE
+    facts: Facts = Facts(), requirements: ApprovalRequirements = DEMAND, change: Change[NoArgs, Facts] = CHANGE
 ) -> Plan:
-    return replace(build_plan(command(change), CLUSTER, "turn", facts, demand), hosts={PVE01: HOST})
+    return replace(build_plan(command(change), CLUSTER, "turn", facts, requirements), hosts={PVE01: HOST})
 
 
 def test_a_plan_says_all_that_people_must_see() -> None:
     made = planned()
     assert (made.cluster, made.line, made.action, made.verb) == ("pve-prod", "turn", "turn", "turn")
     assert made.risk is Risk.DESTRUCTIVE  # what no table lists
-    assert made.rests_on == {"cluster": "pve-prod", "number": 1}
+    assert made.preconditions == {"cluster": "pve-prod", "number": 1}
     assert made.before is not None
     assert made.after is None
 
@@ -84,7 +84,7 @@ def test_the_word_to_type_is_that_of_the_action_or_where_the_policy_wants_one_th
     own: str, confirm: str, *, typed: bool
 ) -> None:
     change = replace(CHANGE, confirm=lambda _args, _facts: own)
-    assert planned(demand=replace(DEMAND, typed=typed), change=change).confirm == confirm
+    assert planned(requirements=replace(DEMAND, typed=typed), change=change).confirm == confirm
 
 
 def test_a_verb_that_changes_nothing_has_no_plan() -> None:
@@ -106,8 +106,8 @@ STEP = planned().steps[0]
     [
         (planned(Facts(blocking=True)), "on fire"),
         (planned(Facts(number=2)), "number"),
-        (replace(planned(), rests_on={"cluster": "pve-prod"}), "number"),
-        (replace(planned(), rests_on={**planned().rests_on, "more": None, "most": 1}), "most"),
+        (replace(planned(), preconditions={"cluster": "pve-prod"}), "number"),
+        (replace(planned(), preconditions={**planned().preconditions, "more": None, "most": 1}), "most"),
         (replace(planned(), hosts={PVE01: replace(HOST, fingerprint="SHA256:two")}), "pve01"),
         (replace(planned(), hosts={PVE01: replace(HOST, login="bot@192.0.2.1:22")}), "pve01"),
         (replace(planned(), hosts={PVE01: HOST, PVE02: HOST}), "pve02"),
@@ -130,8 +130,8 @@ def test_whatever_it_rests_on_or_sends_overtakes_it_when_it_changes_and_the_reas
 
 
 def test_a_fact_that_was_nothing_and_is_gone_is_a_change() -> None:
-    before = replace(planned(), rests_on={"cluster": "pve-prod", "qdevice": None})
-    assert stale_reason(before, replace(planned(), rests_on={"cluster": "pve-prod"})) is not None
+    before = replace(planned(), preconditions={"cluster": "pve-prod", "qdevice": None})
+    assert stale_reason(before, replace(planned(), preconditions={"cluster": "pve-prod"})) is not None
 
 
 def test_a_refusal_shows_every_finding_and_says_that_nobody_was_asked() -> None:

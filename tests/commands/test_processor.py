@@ -80,7 +80,7 @@ def on(args: Args) -> tuple[NodeName, ...] | None:
 STATUS = Action(
     name="status",
     summary=verbatim("s"),
-    verbs=(Subcommand(name="status", summary=verbatim("s"), args=Args, facts=Facts, report=report, on=on),),
+    subcommands=(Subcommand(name="status", summary=verbatim("s"), args=Args, facts=Facts, report=report, on=on),),
 )
 
 
@@ -102,7 +102,7 @@ def test_every_node_is_asked_and_a_single_fact_comes_from_one_that_answers() -> 
 
 def test_a_node_that_answers_garbage_is_silent_and_the_reason_names_the_line() -> None:
     facts = FactCollector(FakeNodes(lambda call: "?" if call.node == PVE01 else "7")).gather(Facts)
-    assert "line 1: '?'" in facts.each.silent[PVE01].render("en")
+    assert "line 1: '?'" in facts.each.errors[PVE01].render("en")
     assert facts.one.value == 7
 
 
@@ -116,7 +116,7 @@ def test_a_mistake_of_a_parser_silences_one_node_and_not_the_whole_answer(mistak
             return super().parse(output)
 
     said = _parse_results(Clumsy, [(node, CommandResult(node, 0, "7")) for node in (PVE01, PVE02)])
-    assert str(mistake) in said.silent[PVE01].render("en")
+    assert str(mistake) in said.errors[PVE01].render("en")
     assert said.by_node[PVE02].value == 7
 
 
@@ -249,11 +249,11 @@ class WithBeside:
 
 def test_a_host_beside_the_cluster_is_asked_nothing_but_what_is_further() -> None:
     qnetd, nodes = NodeName("qnetd"), FakeNodes(lambda call: "7" if call.argv == ("number",) else call.argv[0])
-    further = lambda facts: {"more": dict.fromkeys(facts.beside, ("7",))}  # noqa: E731 - one use
-    facts = FactCollector(nodes, beside=(qnetd,)).gather(WithBeside, further)
+    followup_reads = lambda facts: {"more": dict.fromkeys(facts.beside, ("7",))}  # noqa: E731 - one use
+    facts = FactCollector(nodes, beside=(qnetd,)).gather(WithBeside, followup_reads)
     assert facts.more.by_node == {qnetd: Number(7)}
     assert [call.argv for call in nodes.asked if call.node == qnetd] == [("7",)]
-    assert qnetd not in {*facts.each.by_node, *facts.each.silent}
+    assert qnetd not in {*facts.each.by_node, *facts.each.errors}
 
 
 @dataclass(frozen=True)
@@ -271,7 +271,7 @@ def test_an_action_may_know_what_the_other_clusters_are_named() -> None:
 
     verb = Subcommand(name="status", summary=verbatim("s"), args=Args, facts=WithElsewhere, report=told)
     clusters = {name: replace(prod(FakeNodes(lambda _call: "7")), name=name) for name in map(ClusterName, "abc")}
-    CommandProcessor(clusters, {"status": replace(STATUS, verbs=(verb,))}).process("status --cluster b", ALICE)
+    CommandProcessor(clusters, {"status": replace(STATUS, subcommands=(verb,))}).process("status --cluster b", ALICE)
     assert seen == [("a", "c")]
 
 

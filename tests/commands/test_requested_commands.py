@@ -47,11 +47,11 @@ def ask(tmp_path):
         layout = state.layout
         nodes = "\n".join(f'{{ name = "{node}", host = "{layout.address(node)}" }},' for node in layout.nodes)
         config = config_file.validate(tmp_path / "config.toml", template.render("pve-prod", nodes))
-        reader = LoggedInNodes(SimulatedCluster(replace(state, busy_until=()), blemishes=NONE, pace=0))
+        reader = LoggedInNodes(SimulatedCluster(replace(state, busy_until=()), defects=NONE, pace=0))
         reader.cluster.bot_key = BOT_KEY
-        hands = SimpleNamespace(host=lambda node: Host(f"root@{node}:22", "SHA256:key"))
+        executor = SimpleNamespace(host=lambda node: Host(f"root@{node}:22", "SHA256:key"))
         with base.open_clusters(config) as clusters:
-            simulated = {name: replace(cluster, nodes=reader, hands=hands) for name, cluster in clusters.items()}
+            simulated = {name: replace(cluster, nodes=reader, executor=executor) for name, cluster in clusters.items()}
             return Result(base.build_processor(config, simulated).process(line, OPERATOR))
 
     return answer

@@ -29,8 +29,8 @@ KNOWN = KnownNames(
 
 @pytest.fixture
 def processor():
-    hands = SimpleNamespace(host=lambda node: Host(f"root@{node}:22", "SHA256:key"))
-    prod = replace(SimulatedNodes(SimulatedCluster()).as_cluster(), hands=hands)
+    executor = SimpleNamespace(host=lambda node: Host(f"root@{node}:22", "SHA256:key"))
+    prod = replace(SimulatedNodes(SimulatedCluster()).as_cluster(), executor=executor)
     new = replace(SimulatedNodes(SimulatedCluster(pve_new())).as_cluster("pve-new"), channels=frozenset({"C0NEW"}))
     return CommandProcessor({one.name: one for one in (prod, new)}, ACTIONS)
 
@@ -176,7 +176,7 @@ def test_the_plan_stores_the_resolved_line(processor):
     plan = response.proposal.plan
     assert plan.line == "remove pve04 --cluster pve-prod"
     assert plan.line in response.understood.render("fr")
-    assert processor.replan(plan, response.proposal.demand).plan.steps == plan.steps
+    assert processor.replan(plan, response.proposal.requirements).plan.steps == plan.steps
 
 
 @pytest.mark.parametrize("line", ["nodes PVE01 PVE-PROD", "nodes x.example.com cluster=pve-prod"])

@@ -44,8 +44,8 @@ class WithSpare(SimulatedNodes):
 def process(line: str, spare: str = "new01") -> Response:
     nodes = WithSpare(SimulatedCluster(CLUSTER))
     nodes.spare = NodeName(spare)
-    hands = SimpleNamespace(host=lambda node: Host(f"root@{node}:22", "SHA256:key"))
-    cluster = replace(nodes.as_cluster(), hands=hands)
+    executor = SimpleNamespace(host=lambda node: Host(f"root@{node}:22", "SHA256:key"))
+    cluster = replace(nodes.as_cluster(), executor=executor)
     return CommandProcessor({cluster.name: cluster}, load_actions()).process(line, ALICE)
 
 

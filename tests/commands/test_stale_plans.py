@@ -67,7 +67,7 @@ def nodes_of(line: str) -> Nodes:
 def seen(line: str, nodes: Nodes) -> tuple[Command, Any]:
     command = parse(line, load_actions())
     look = FactCollector(nodes, on=command.verb.on(command.args))
-    return command, look.gather(command.verb.facts, partial(command.verb.further, command.args))
+    return command, look.gather(command.verb.facts, partial(command.verb.followup_reads, command.args))
 
 
 def planned(line: str, nodes: Nodes) -> Plan | None:
@@ -83,7 +83,7 @@ def planned(line: str, nodes: Nodes) -> Plan | None:
 def vanished(nodes: Nodes) -> None:
     """The last member loses its power."""
     nodes.cluster.power(str(nodes.names[-1]), Power.OFF)
-    nodes.silent |= {str(nodes.names[-1])}
+    nodes.errors |= {str(nodes.names[-1])}
 
 
 def appeared(nodes: Nodes) -> None:
@@ -111,7 +111,7 @@ def moved(nodes: Nodes) -> None:
 
 def returned(nodes: Nodes) -> None:
     nodes.cluster.power(str(nodes.names[-1]), Power.ON)
-    nodes.silent -= {str(nodes.names[-1])}
+    nodes.errors -= {str(nodes.names[-1])}
 
 
 @pytest.mark.parametrize("line", LINES)
@@ -131,7 +131,7 @@ def test_a_node_of_its_steps_that_stops_answering_supersedes_it(line: str) -> No
     approved = planned(line, nodes)
     assert approved is not None
     for node in {step.on for step in approved.steps} & {*nodes.names}:
-        now = planned(line, replace(nodes, silent=frozenset({node})))
+        now = planned(line, replace(nodes, errors=frozenset({node})))
         assert now is None or stale_reason(approved, now) is not None, node
 
 
@@ -184,7 +184,7 @@ def test_no_verb_that_changes_these_is_left_out() -> None:
     ours = {
         (name, verb.name)
         for name in ("qdevice", "certs", "corosync", "links")
-        for verb in actions[name].verbs
+        for verb in actions[name].subcommands
         if verb.change is not None
     }
     assert ours - named == {("corosync", "replace")}, "which goes the way of set"

@@ -48,20 +48,20 @@ def test_the_first_command_of_a_fix_that_can_be_asked_as_it_stands_is_its_button
 
 
 def test_a_finding_that_has_a_command_keeps_it() -> None:
-    own = Finding(Severity.BAD, verbatim("x"), verbatim("See: /pve-cluster status"), ask="diagnose quorum")
+    own = Finding(Severity.BAD, verbatim("x"), verbatim("See: /pve-cluster status"), command="diagnose quorum")
     bare, without = (
         Finding(Severity.BAD, verbatim("y")),
         Finding(Severity.BAD, verbatim("z"), verbatim("See: /pve-cluster status")),
     )
     found = add_suggestions(Report(Severity.BAD, verbatim("x"), findings=(own, bare, without)), ACTIONS).findings
-    assert [one.ask for one in found] == ["diagnose quorum", "", "status"]
+    assert [one.command for one in found] == ["diagnose quorum", "", "status"]
     assert found[2].fix == without.fix
 
 
 def test_the_next_steps_have_buttons_each_command_once() -> None:
     found = Finding(Severity.BAD, verbatim("x"), verbatim("/pve-cluster ha arm"))
     steps = (verbatim("/pve-cluster ha arm"), verbatim("Power it off"), *[verbatim("Look: /pve-cluster status")] * 2)
-    assert add_suggestions(Report(Severity.BAD, verbatim("x"), findings=(found,), next=steps), ACTIONS).asks == (
+    assert add_suggestions(Report(Severity.BAD, verbatim("x"), findings=(found,), next=steps), ACTIONS).commands == (
         "status",
     )
 
@@ -76,4 +76,4 @@ def test_a_refusal_comes_with_the_button_that_mends_it() -> None:
     cluster = Cluster(ClusterName("prod"), HealthyNodes(), frozenset({"C1"}))
     told = CommandProcessor({cluster.name: cluster}, ACTIONS).process("remove pve03", ALICE, "C1").report
     assert told is not None
-    assert "evacuate pve03" in {one.ask for one in told.findings if one.blocks}
+    assert "evacuate pve03" in {one.command for one in told.findings if one.blocks}

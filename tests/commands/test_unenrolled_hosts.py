@@ -35,8 +35,8 @@ class Enrolled(SimulatedNodes):
 def processor(state: ClusterState, *missing: str, others: tuple[str, ...] = ()) -> CommandProcessor:
     nodes = Enrolled(SimulatedCluster(state))
     nodes.missing = missing
-    hands = SimpleNamespace(host=lambda node: Host(f"root@{node}:22", "SHA256:key"))
-    cluster = replace(nodes.as_cluster("site"), hands=hands, is_default=True)
+    executor = SimpleNamespace(host=lambda node: Host(f"root@{node}:22", "SHA256:key"))
+    cluster = replace(nodes.as_cluster("site"), executor=executor, is_default=True)
     rest = {name: nodes.as_cluster(name) for name in others}
     return CommandProcessor({cluster.name: cluster, **rest}, load_actions())
 

@@ -27,7 +27,7 @@ KEPT_AS_THEY_ARE: set[object] = {
     ConfiguredPorts,
 }  # files in which any line is valid
 STRICT = [fact for fact in FACTS if fact not in KEPT_AS_THEY_ARE]
-VERBS = [(action.name, verb.name) for action in ACTIONS.values() for verb in action.verbs]
+VERBS = [(action.name, verb.name) for action in ACTIONS.values() for verb in action.subcommands]
 NODES = (NodeName("pve01"), NodeName("pve02"))
 SIMULATED = SimulatedCluster()
 ALICE = User(Account("T1", "U1"), "alice", "alice", MembershipStatus.MEMBER, "en")

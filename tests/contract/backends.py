@@ -26,7 +26,7 @@ CONNECT_S = 2
 
 @contextmanager
 def simulated(situation: ClusterState, folder: Path) -> Iterator[SshNodes]:
-    nodes = SimulatedNodes.start(folder, SimulatedCluster(situation, blemishes=NONE))
+    nodes = SimulatedNodes.start(folder, SimulatedCluster(situation, defects=NONE))
     logins = {
         NodeName(name): Login(LOOPBACK, endpoint.port, "root", folder / KEY, folder / KNOWN_HOSTS)
         for name, endpoint in nodes.endpoints.items()

@@ -28,7 +28,7 @@ def test_the_offer_keeps_what_was_already_accepted_and_is_no_button():
     _, space, offer = check([MEMORY, SPACE], "memory")
     assert space.blocks
     assert offer.fix.render("en").endswith("/pve-cluster reboot pve01 --accept memory,space")
-    assert not add_suggestions(Report(Severity.BAD, offer.text, findings=(offer,)), load_actions()).findings[0].ask
+    assert not add_suggestions(Report(Severity.BAD, offer.text, findings=(offer,)), load_actions()).findings[0].command
 
 
 def test_other_refusals_stay_and_no_override_is_offered_beside_them():

@@ -30,10 +30,10 @@ plans = st.builds(
     action=words,
     verb=words,
     risk=st.sampled_from(Risk),
-    words=texts,
+    summary=texts,
     steps=st.lists(steps, max_size=3).map(tuple),
     undo=texts,
-    rests_on=st.dictionaries(words, json, max_size=4),
+    preconditions=st.dictionaries(words, json, max_size=4),
     hosts=st.dictionaries(nodes, st.builds(Host, words, words)),
     findings=st.lists(
         st.builds(Finding, st.sampled_from(Severity), texts, st.none() | texts, st.booleans()), max_size=2
@@ -62,9 +62,9 @@ def test_what_is_sent_to_nodes_is_read_back_as_it_was(made: Plan) -> None:
     assert [(s.on, s.argv, s.guard, s.timeout_s, s.secret, s.marker) for s in again.steps] == [
         (s.on, s.argv, s.guard, s.timeout_s, s.secret, s.marker) for s in made.steps
     ]
-    assert (again.hosts, again.rests_on, again.before, again.after) == (
+    assert (again.hosts, again.preconditions, again.before, again.after) == (
         made.hosts,
-        made.rests_on,
+        made.preconditions,
         made.before,
         made.after,
     )
@@ -74,7 +74,7 @@ def test_what_is_sent_to_nodes_is_read_back_as_it_was(made: Plan) -> None:
 def test_a_stored_plan_reads_alike_in_each_language(made: Plan) -> None:
     again = parse_plan(made.text)
     for language in ("en", "fr"):
-        assert again.words.render(language) == made.words.render(language)
+        assert again.words.render(language) == made.summary.render(language)
         assert again.undo.render(language) == made.undo.render(language)
 
 
@@ -94,12 +94,12 @@ STEP = make_plan().steps[0]
         replace(make_plan(), steps=(replace(STEP, on=NodeName("pve02")),)),
         replace(make_plan(), steps=(replace(STEP, secret="peer"),)),
         replace(make_plan(), hosts={PVE01: Host("root@192.0.2.1:22", "SHA256:two")}),
-        replace(make_plan(), rests_on={**make_plan().rests_on, "config_version": 8}),
+        replace(make_plan(), preconditions={**make_plan().preconditions, "config_version": 8}),
         replace(make_plan(), findings=()),
         replace(make_plan(), before=None),
         replace(make_plan(), confirm="pve01"),
         replace(make_plan(), statement=verbatim("How do you know?")),
-        replace(make_plan(), words=Text(en="Expect {n}", fr="Attendre {n}").format(n=2)),
+        replace(make_plan(), summary=Text(en="Expect {n}", fr="Attendre {n}").format(n=2)),
     ],
 )
 def test_whatever_differs_gives_another_hash(other: Plan) -> None:
@@ -112,7 +112,7 @@ def test_the_bytes_hold_both_languages_whoever_reads_them() -> None:
 
 
 def test_the_order_of_facts_and_hosts_does_not_count() -> None:
-    turned = replace(make_plan(), rests_on=dict(sorted(make_plan().rests_on.items(), reverse=True)))
+    turned = replace(make_plan(), preconditions=dict(sorted(make_plan().preconditions.items(), reverse=True)))
     assert turned.text == make_plan().text
 
 

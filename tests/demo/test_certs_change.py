@@ -33,7 +33,7 @@ def change(cluster: SimulatedCluster, line: str) -> Report:
     command = parse(line, load_actions())
     verb, args, nodes = command.verb, command.args, HealthyNodes(cluster)
     assert verb.change is not None
-    look = partial(FactCollector(nodes, on=verb.on(args)).gather, verb.facts, partial(verb.further, args))
+    look = partial(FactCollector(nodes, on=verb.on(args)).gather, verb.facts, partial(verb.followup_reads, args))
     before = look()
     assert [found.text.render("en") for found in verb.change.check(args, before) if found.blocks] == []
     for number, step in enumerate(verb.change.plan(args, before)):

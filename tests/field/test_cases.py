@@ -124,7 +124,7 @@ def test_other_reports_agree_with_diagnose(case, line, level, code):
     ],
 )
 def test_the_remedy_is_offered_and_can_be_planned(case, line):
-    assert play(case).findings[0].ask == line
+    assert play(case).findings[0].command == line
     assert play(case, line).plan.steps
 
 

@@ -33,7 +33,7 @@ def test_a_removed_node_and_the_guest_that_runs_twice_come_first(line):
     result = with_copies(removed_and_back()).run(line)
     assert result.alarms == ["node.removed-returned", "quorum.no-margin"]
     cause = result.findings[0]
-    assert (cause.ask, cause.subject.nodes, cause.subject.guests) == ("reset pve03", ("pve03",), (105, 200))
+    assert (cause.command, cause.subject.nodes, cause.subject.guests) == ("reset pve03", ("pve03",), (105, 200))
     assert "105 (pve02)" in said(cause).splitlines()[0]
     assert "qm stop 105; pct stop 200" in advice(cause)
     assert "config.toml" not in result.text
@@ -44,7 +44,7 @@ def test_reset_is_offered_and_planned_once_the_removed_node_runs_no_guest():
     cause = state.run().findings[0]
     assert "twice" not in said(cause)
     assert "stop" not in advice(cause)
-    assert state.run(cause.ask).plan.steps
+    assert state.run(cause.command).plan.steps
 
 
 def test_a_node_that_dropped_the_others_from_its_own_file_has_not_removed_them():

@@ -40,7 +40,7 @@ CLUSTER_CHANGES = (
 
 
 def changes(nodes):
-    verbs = (
+    subcommands = (
         "evacuate",
         "maintenance enter",
         "remove",
@@ -50,7 +50,7 @@ def changes(nodes):
         "corosync start --node",
         "certs update --node",
     )
-    per_node = (f"{verb} {node}" for verb in verbs for node in nodes.names[-2:])
+    per_node = (f"{verb} {node}" for verb in subcommands for node in nodes.names[-2:])
     return (*per_node, *CLUSTER_CHANGES)
 
 
@@ -124,7 +124,7 @@ def refused_suggestions(nodes, answer, lines):
         if answer(line).answer.proposal:
             continue  # a plan's advice is for the state after the change
         for finding in answer(line).findings:
-            for suggested in {finding.ask, extract_command(finding.fix, ACTIONS) if finding.fix else ""} - {""}:
+            for suggested in {finding.command, extract_command(finding.fix, ACTIONS) if finding.fix else ""} - {""}:
                 if (result := answer(suggested)).refused:
                     reasons = sorted({blocker.code for blocker in result.findings if blocker.blocks}) or result.text
                     if getattr(nodes, "unknown", ()) and all(code.endswith(".read-failed") for code in reasons):

@@ -20,23 +20,23 @@ class SimulatedCrash(BaseException):
 class _CrashingMonitor:
     """A step monitor that crashes once step `number` has been sent."""
 
-    follower: StepMonitor
+    step_monitor: StepMonitor
     number: int
     sent: Callable[[], object]
 
     def __getattr__(self, name: str) -> object:
-        return getattr(self.follower, name)
+        return getattr(self.step_monitor, name)
 
     def follow(self, request: Request, number: int, heard: Callable[[str], object], *rest) -> StepRun:
         if number == self.number:
             self.sent()
             raise SimulatedCrash
-        return self.follower.follow(request, number, heard, *rest)
+        return self.step_monitor.follow(request, number, heard, *rest)
 
 
 def run_until_crash(bot: ChangeDriver, request: Request, number: int, sent: Callable[[], object]) -> None:
     """Run the request until step `number` is sent and `sent` returns. Another runner can then resume it."""
-    dying = replace(bot, follower=_CrashingMonitor(bot.follower, number, sent))  # type: ignore[arg-type]  # a duck-typed StepMonitor
+    dying = replace(bot, step_monitor=_CrashingMonitor(bot.step_monitor, number, sent))  # type: ignore[arg-type]  # a duck-typed StepMonitor
     with pytest.raises(SimulatedCrash):
         dying.run(request)
     assert bot.now(request).state is State.RUNNING

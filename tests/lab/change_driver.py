@@ -43,10 +43,10 @@ def at_step(number: int, happens: Callable[[], object]) -> StepHook:
 class StubDirectory:
     """A directory that contains Alice and Bob."""
 
-    def who_now(self, account: Account) -> User:
+    def look_up_user(self, account: Account) -> User:
         return next(who for who in (ALICE, BOB) if who.account == account)
 
-    def require_ours_now(self, channel: str) -> None:
+    def require_internal(self, channel: str) -> None:
         assert channel == "C0OPS"
 
 
@@ -55,9 +55,9 @@ class ChangeDriver:
     """The bot's services for one lab. `reports` collects the reports of finished runs."""
 
     workflow: CommandProcessor
-    docket: SqlRequestRepository
+    requests: SqlRequestRepository
     ledger: SqlLedger
-    follower: StepMonitor
+    step_monitor: StepMonitor
     reports: list[Report] = field(default_factory=list)
 
     def ask(self, line: str) -> Response:
@@ -77,7 +77,7 @@ class ChangeDriver:
         id_ = f"t{time.monotonic_ns()}"
         asked = InboundCommand(id_, line, ALICE.account, "slack", now_us(), "C0OPS")
         request = build_request(answer.proposal, asked, ALICE, id_, "C0OPS", now_us())
-        self.docket.file(Submission(request, ()), Event(EventType.COMMAND_ANSWERED, str(ALICE.account)))
+        self.requests.file(Submission(request, ()), Event(EventType.COMMAND_ANSWERED, str(ALICE.account)))
         return request
 
     def approve(self, request: Request) -> None:
@@ -87,7 +87,7 @@ class ChangeDriver:
         act = Interaction(
             InteractionType.APPROVE, request.id, "button", request.plan_hash, typed=plan.confirm, statement=statement
         )
-        by_herself = any(slot.group == REQUESTER for slot in request.demand.slots)
+        by_herself = any(slot.group == REQUESTER for slot in request.requirements.slots)
         self._interact(act, ALICE if by_herself else BOB)
 
     def settle(self, request: Request, deed: InteractionType) -> None:
@@ -96,10 +96,10 @@ class ChangeDriver:
 
     def _interact(self, act: Interaction, who: User = BOB) -> None:
         alarm = lambda _request, _said: ()  # noqa: E731 - one use, one line
-        judge = ApprovalService(
-            self.docket, StubDirectory(), self.ledger.record, alarm, rules=self.workflow, channels=StubDirectory()
+        approvals = ApprovalService(
+            self.requests, StubDirectory(), self.ledger.record, alarm, rules=self.workflow, channels=StubDirectory()
         )
-        judge.handle(act, who.account)
+        approvals.handle(act, who.account)
 
     def run(self, request: Request, before_step: StepHook = no_hook, after_step: StepHook = no_hook) -> Request:
         """Run the request and return its final state.
@@ -107,8 +107,8 @@ class ChangeDriver:
         Both hooks receive the zero-based step number. `before_step` runs just before the step is sent, and after the
         bot's final recheck. `after_step` runs once the outcome is known.
         """
-        follower = _HookedMonitor(self.follower, before_step, after_step)
-        runner = Runner(self.docket, self.workflow, StubDirectory(), self.tell, follower, time.sleep, "lab")  # type: ignore[arg-type]  # a duck-typed StepMonitor
+        step_monitor = _HookedMonitor(self.step_monitor, before_step, after_step)
+        runner = Runner(self.requests, self.workflow, StubDirectory(), self.tell, step_monitor, time.sleep, "lab")  # type: ignore[arg-type]  # a duck-typed StepMonitor
         assert runner.run(request.id)
         return self.now(request)
 
@@ -119,7 +119,7 @@ class ChangeDriver:
         return self.run(request)
 
     def now(self, request: Request) -> Request:
-        found = self.docket.get(request.id)
+        found = self.requests.get(request.id)
         assert found is not None
         return found
 
@@ -132,25 +132,25 @@ class ChangeDriver:
 class _HookedMonitor:
     """A step monitor that calls hooks immediately before and after each step."""
 
-    follower: StepMonitor
+    step_monitor: StepMonitor
     before_step: StepHook
     after_step: StepHook
 
     def __getattr__(self, name: str) -> object:
-        return getattr(self.follower, name)
+        return getattr(self.step_monitor, name)
 
     def start(self, request: Request, number: int) -> str:
         self.before_step(number)
-        return self.follower.start(request, number)
+        return self.step_monitor.start(request, number)
 
     def wait(self, request: Request, number: int, *args) -> StepRun:
         self.before_step(number)
-        ended = self.follower.wait(request, number, *args)
+        ended = self.step_monitor.wait(request, number, *args)
         self.after_step(number)
         return ended
 
     def follow(self, request: Request, number: int, *args) -> StepRun:
-        ended = self.follower.follow(request, number, *args)
+        ended = self.step_monitor.follow(request, number, *args)
         self.after_step(number)
         return ended
 
@@ -160,12 +160,12 @@ def open_driver(config: Config, connect: Connect) -> Iterator[ChangeDriver]:
     """Yield a driver that uses the configured database and real SSH."""
     engine = open_engine(database_url(config))
     with base.open_clusters(config, connect) as clusters:
-        hands = {name: cluster.hands for name, cluster in clusters.items() if cluster.hands}
-        follower = StepMonitor(
+        hands = {name: cluster.executor for name, cluster in clusters.items() if cluster.executor}
+        step_monitor = StepMonitor(
             hands, now_us, time.sleep, partial(resolve_secret, folder=config.folder), PollTiming(grace_s=60)
         )
         workflow = base.build_processor(config, clusters)
-        yield ChangeDriver(workflow, SqlRequestRepository(engine, now_us), SqlLedger(engine, now_us), follower)
+        yield ChangeDriver(workflow, SqlRequestRepository(engine, now_us), SqlLedger(engine, now_us), step_monitor)
     engine.dispose()
 
 

@@ -62,7 +62,7 @@ def test_a_failed_installation_keeps_its_first_error(mirror, node):
     node.sh(f"rm {FAIL_FLAG}; dpkg --configure -a")
     assert "No space left on device" in status.err
     assert "No space left on device" in finding.text.render("en")
-    assert (finding.code, finding.ask) == ("packages.unfinished", "")
+    assert (finding.code, finding.command) == ("packages.unfinished", "")
 
 
 def test_a_downloaded_version_is_installed_after_the_mirror_drops_it(mirror, node):

@@ -96,7 +96,7 @@ def test_a_minority(bench: LabReader) -> None:
     bench.lab.wait_members(1, ["pve01"], quorate=False)
     found = first(bench, "diagnose quorum")
     assert "No quorum on pve01: 1 of 3 votes, 2 needed" in said(found)
-    assert found.ask == "expected 1"
+    assert found.command == "expected 1"
 
 
 def test_udp_of_corosync_that_a_firewall_drops(bench: LabReader) -> None:
@@ -137,4 +137,4 @@ def test_a_certificate_that_is_over(bench: LabReader) -> None:
     finally:
         bench.lab.exec("pve02", "sh", "-c", "cp /root/pve-ssl.before /etc/pve/local/pve-ssl.pem", check=True)
     assert "pve02: pve-ssl.pem expired" in said(found)
-    assert found.ask == "certs renew --node pve02"
+    assert found.command == "certs renew --node pve02"

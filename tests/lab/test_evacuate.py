@@ -111,7 +111,7 @@ def test_the_offered_return_brings_every_guest_back(lab: Lab, bot: ChangeDriver)
     with in_ha(lab):
         assert_state(bot.run(approved(bot)), State.SUCCEEDED)
         offer = next(found for found in bot.reports[-1].findings if found.code == "evacuate.return-possible")
-        assert_state(bot.change(offer.ask), State.SUCCEEDED)
+        assert_state(bot.change(offer.command), State.SUCCEEDED)
     assert set(guest_locations(lab).values()) == {NODE}
 
 

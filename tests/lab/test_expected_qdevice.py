@@ -45,7 +45,7 @@ def power_off(lab: Lab, *hosts: str) -> None:
 
 
 def offers(bot: ChangeDriver, line: str) -> dict[str, str]:
-    return {finding.code: finding.ask for finding in bot.ask(line).report.findings}
+    return {finding.code: finding.command for finding in bot.ask(line).report.findings}
 
 
 def succeed(bot: ChangeDriver, line: str) -> None:
@@ -124,6 +124,6 @@ def test_denied_vote_is_refused_and_interrupted_run_can_be_repeated(tmp_path: Pa
         ended = bot.run(request, at_step(1, lambda: lab.exec("pve02", "hostname", "other", check=True)))
         assert ended.state is not State.SUCCEEDED
         assert [finding.code for finding in bot.reports[-1].findings] == ["qdevice.votes-suspended"]
-        assert bot.reports[-1].asks == ("expected 1",)
+        assert bot.reports[-1].commands == ("expected 1",)
         lab.exec("pve02", "hostname", "pve02", check=True)
         succeed(bot, "expected 1")

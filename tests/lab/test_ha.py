@@ -85,7 +85,7 @@ def test_watchdogs_are_let_go_and_taken_up_again(lab: Lab, bot: ChangeDriver) ->
     assert bot.reports[-1].headline.en == disarm.IS_DISARMED.en
     answer = bot.ask("ha")
     assert answer.report is not None
-    assert "ha arm" in {finding.ask for finding in answer.report.findings}
+    assert "ha arm" in {finding.command for finding in answer.report.findings}
     assert_state(bot.change(ARM), State.SUCCEEDED)
     assert bot.reports[-1].headline.en == arm.IS_ARMED.en
 

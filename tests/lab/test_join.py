@@ -37,7 +37,7 @@ def test_who_asks_why_it_cannot_join_is_told_and_gets_the_button_that_helps(
     finally:
         case.leave(joining.lab)
     assert report is not None
-    assert [one.ask for one in report.findings if case.says in one.text.render("en")] == [ask], report
+    assert [one.command for one in report.findings if case.says in one.text.render("en")] == [ask], report
 
 
 def test_nothing_forbids_it_where_all_is_well(joining: JoinLab) -> None:

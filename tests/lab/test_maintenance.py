@@ -174,7 +174,7 @@ def test_what_a_rule_keeps_there_is_said_before_and_named_afterwards(lab: Lab, b
 
 def test_who_asks_must_confirm_it_and_what_changed_meanwhile_supersedes_it(lab: Lab, bot: ChangeDriver) -> None:
     request = bot.file(ENTER)
-    assert [slot.group for slot in request.demand.slots] == [REQUESTER]
+    assert [slot.group for slot in request.requirements.slots] == [REQUESTER]
     bot.approve(request)
     with without_corosync(lab, SECOND):
         assert_state(bot.run(request), State.SUPERSEDED)
@@ -219,14 +219,18 @@ def another_bot(lab: Lab, config: Config) -> Iterator[ChangeDriver]:
 def reminded(bot: ChangeDriver, hours: float) -> list[str]:
     bot.reports.clear()
     Reminders(
-        bot.docket, bot.workflow, bot.tell, lambda: now_us() + round(hours * HOUR_US), ReminderSchedule(8 * 3600, 86400)
+        bot.requests,
+        bot.workflow,
+        bot.tell,
+        lambda: now_us() + round(hours * HOUR_US),
+        ReminderSchedule(8 * 3600, 86400),
     ).check_all()
     return [report.headline.render("en") for report in bot.reports]
 
 
 def kinds(bot: ChangeDriver, request: Request) -> list[str]:
     return [
-        one.kind for one in bot.docket.story(request.id) if one.kind in {EventType.RUN_REMINDED, EventType.RUN_OVER}
+        one.kind for one in bot.requests.events(request.id) if one.kind in {EventType.RUN_REMINDED, EventType.RUN_OVER}
     ]
 
 

@@ -129,7 +129,7 @@ def test_repair_finishes_a_failed_installation(mirror, node, bot):
     update = offer(mirror, node, Package("lab-failing", "2", on_upgrade=f"test ! -e {FAIL_FLAG}"))
     run(node, update.install_steps(), StepOutcome.FAILED)
     assert not may_reboot(node)
-    assert "updates repair pve01" in [finding.ask for finding in bot.ask("updates").report.findings]
+    assert "updates repair pve01" in [finding.command for finding in bot.ask("updates").report.findings]
     assert_state(bot.change("updates repair pve01"), State.FAILED)
 
     node.sh(f"rm {FAIL_FLAG}")
@@ -146,7 +146,7 @@ def test_repair_after_dpkg_was_killed_before_a_dependency_was_unpacked(mirror, n
     request = bot.change("updates repair pve01")
 
     assert_state(request, State.SUCCEEDED)
-    assert "lab-late (none) -> 1" in request.plan.rests_on["packages"]
+    assert "lab-late (none) -> 1" in request.plan.preconditions["packages"]
     assert may_reboot(node)
 
 

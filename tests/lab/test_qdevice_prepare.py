@@ -83,7 +83,7 @@ def test_what_is_missing_is_told_with_a_button_for_what_brings_it(lab: Lab, bot:
         answer = bot.ask(SETUP)
     assert answer.report is not None
     (found,) = [one for one in answer.report.findings if one.blocks]
-    assert found.ask == PREPARE
+    assert found.command == PREPARE
 
 
 def test_all_that_is_missing_is_made_and_the_login_taken_back(lab: Lab, bot: ChangeDriver) -> None:

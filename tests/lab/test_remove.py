@@ -52,7 +52,7 @@ def test_a_dead_node_is_removed_and_what_is_left_is_told(dead: RemovalLab) -> No
     assert "Killing node 3" in describe_run(ended)
     assert "Could not kill node (error = CS_ERR_NOT_EXIST)" in describe_run(ended), "harmless"
     assert dead.told.level is Severity.GOOD
-    assert dead.told.data["config_version"] == int(str(plan.rests_on["config_version"])) + 1
+    assert dead.told.data["config_version"] == int(str(plan.preconditions["config_version"])) + 1
     assert [row[2] for row in dead.told.tables[0].rows] == ["pve01, pve02", "pve01, pve02"]
     assert dead.told.next[0].render("en") == f"/pve-cluster {CLEANUP}"
     assert any(f"{FOLDER} still exists" in found.text.render("en") for found in dead.told.findings)

@@ -225,8 +225,8 @@ def test_a_node_that_was_removed_while_it_ran_is_separated_and_joins_again(stuck
     lab.wait_members(1, [NODE], quorate=False)
     ended = stuck.bot.change(f"reset {NODE}")
     assert_state(ended, State.SUCCEEDED)
-    assert ended.plan.rests_on["rest_lists_it"] is False
-    assert ended.plan.rests_on["ring"] == [3]
+    assert ended.plan.preconditions["rest_lists_it"] is False
+    assert ended.plan.preconditions["ring"] == [3]
     assert stuck.bot.reports[-1].code == ()
     join(lab)
 

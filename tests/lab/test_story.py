@@ -51,7 +51,7 @@ class Site:
         return " ".join(f"--link{n} {self.lab.address(node, f'link{n}')}" for n in range(2))
 
     def watch(self) -> None:
-        DriftCheck(self.bot.docket, self.bot.workflow, self.bot.tell, now_us).check_all()
+        DriftCheck(self.bot.requests, self.bot.workflow, self.bot.tell, now_us).check_all()
 
     def story(self, request: Request) -> list[str]:
         """What `audit show` tells of it."""

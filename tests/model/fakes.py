@@ -25,7 +25,7 @@ class FakePeople:
 
     gone: bool = False
 
-    def who_now(self, account: Account) -> User:
+    def look_up_user(self, account: Account) -> User:
         name = account.user
         person, groups = PERSON[name], frozenset(GROUPS[PERSON[name]])
         is_gone = name == "m" and self.gone
@@ -38,7 +38,7 @@ class FakePeople:
         )
         return User(account, person, name, standing, "en", groups)
 
-    def require_ours_now(self, channel: str) -> None:
+    def require_internal(self, channel: str) -> None:
         assert channel == "C1"
 
 

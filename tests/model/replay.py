@@ -70,19 +70,19 @@ class Replay:
 
     def __post_init__(self) -> None:
         looking = cast("NodeReader", ReadOnlyNodes(self.node))
-        hands = cast("StepExecutor", looking)
-        cluster = Cluster(ClusterName(self.name), looking, frozenset({"C1"}), hands=hands)
+        executor = cast("StepExecutor", looking)
+        cluster = Cluster(ClusterName(self.name), looking, frozenset({"C1"}), executor=executor)
         self.workflow = CommandProcessor({cluster.name: cluster}, {"turn": TURN}, (RULE,))
-        self.docket = SqlRequestRepository(self.engine, self.now_us)
+        self.requests = SqlRequestRepository(self.engine, self.now_us)
         ledger = SqlLedger(self.engine, self.now_us)
         alarm = lambda _request, _said: ()  # noqa: E731 - one use, one line
-        self.judge = ApprovalService(
-            self.docket, self.people, ledger.record, alarm, rules=self.workflow, channels=self.people
+        self.approvals = ApprovalService(
+            self.requests, self.people, ledger.record, alarm, rules=self.workflow, channels=self.people
         )
         self.sweep = RequestTimers(
-            self.docket, self.workflow, lambda _request, _due: (), lambda _group: GroupMembers(), lambda _id: ()
+            self.requests, self.workflow, lambda _request, _due: (), lambda _group: GroupMembers(), lambda _id: ()
         )
-        self.hands = [SteppedWorker(partial(self._work, f"worker-{number}")) for number in (0, 1)]
+        self.executor = [SteppedWorker(partial(self._work, f"worker-{number}")) for number in (0, 1)]
         self._submit()
 
     def take(self, step: Step) -> UserError | None:
@@ -90,7 +90,7 @@ class Replay:
         if step.what in INTERACTIONS:
             return self._act(INTERACTIONS[step.what], step.who)
         if step.who.isdecimal():
-            hand = self.hands[int(step.who)]
+            hand = self.executor[int(step.who)]
             hand.kill() if step.what == "crashes" else hand.go()
         else:
             self._world(step)
@@ -103,12 +103,12 @@ class Replay:
         return [f"{key}: {is_[key]!r}, the model says {says[key]!r}" for key in is_ if is_[key] != says[key]]
 
     def close(self) -> None:
-        for hand in self.hands:
+        for hand in self.executor:
             hand.kill()
 
     @property
     def request(self) -> Request:
-        request = self.docket.get(self.name)
+        request = self.requests.get(self.name)
         assert request is not None
         return request
 
@@ -123,7 +123,7 @@ class Replay:
             "run by": request.execute_by_us and (request.execute_by_us - self.start_us) // TICK_US,
             "runs": len(self.node.runs),
             "node": True,
-            "workers": [hand.at for hand in self.hands],
+            "workers": [hand.at for hand in self.executor],
         }
 
     def _expected(self, flow: ModelState, request: Request) -> dict[str, object]:
@@ -144,7 +144,7 @@ class Replay:
 
     def _act(self, deed: InteractionType, name: str) -> UserError | None:
         try:
-            self.judge.handle(Interaction(deed, self.name, "button", self.request.plan_hash), account(name))
+            self.approvals.handle(Interaction(deed, self.name, "button", self.request.plan_hash), account(name))
         except UserError as refused:
             return refused
         return None
@@ -165,16 +165,16 @@ class Replay:
                 self.node.end(ENDS[step.what])
 
     def _work(self, owner: str, hand: SteppedWorker) -> None:
-        docket = cast("RequestRepository", SteppedRepository(self.docket, hand))
-        hands = cast("StepExecutor", SteppedNodes(self.node, hand))
-        follower = StepMonitor({ClusterName(self.name): hands}, self.now_us, lambda _s: None, Secret)
+        requests = cast("RequestRepository", SteppedRepository(self.requests, hand))
+        executor = cast("StepExecutor", SteppedNodes(self.node, hand))
+        step_monitor = StepMonitor({ClusterName(self.name): executor}, self.now_us, lambda _s: None, Secret)
         runner = Runner(
-            docket, self.workflow, self.people, lambda _request, _report: (), follower, lambda _s: None, owner
+            requests, self.workflow, self.people, lambda _request, _report: (), step_monitor, lambda _s: None, owner
         )
         runner.run(self.name)
 
     def _submit(self) -> None:
-        asker = self.people.who_now(account("r"))
+        asker = self.people.look_up_user(account("r"))
         answer = self.workflow.process("turn", asker, "C1")
         assert answer.proposal is not None, answer
         self.start_us = self.now_us()

@@ -68,12 +68,12 @@ class SteppedWorker:
 class SteppedRepository:
     """A request repository that pauses its worker before each update."""
 
-    docket: RequestRepository
+    requests: RequestRepository
     hand: SteppedWorker
 
     def __getattr__(self, name: str) -> Any:
-        return getattr(self.docket, name)
+        return getattr(self.requests, name)
 
     def change(self, id_: str, edit: Callable[[Request, int], RequestUpdate | None]) -> Request:
         self.hand.wait("change")
-        return self.docket.change(id_, edit)
+        return self.requests.change(id_, edit)

@@ -26,7 +26,7 @@ class Interrupted:
     meanwhile: Callable[[], object]
     asked: list[Account] = field(default_factory=list)
 
-    def who_now(self, account: Account) -> User:
+    def look_up_user(self, account: Account) -> User:
         self.asked.append(account)
         if len(self.asked) == 1:
             self.meanwhile()
@@ -46,8 +46,8 @@ def approval(replay: Replay) -> Interaction:
 
 def test_two_votes_at_the_same_moment_are_both_counted(replay: Replay) -> None:
     act = approval(replay)
-    other = Interrupted(replay.people.who_now, lambda: replay.judge.handle(act, account("a")))
-    replace(replay.judge, people=other).handle(act, account("b"))
+    other = Interrupted(replay.people.look_up_user, lambda: replay.approvals.handle(act, account("a")))
+    replace(replay.approvals, people=other).handle(act, account("b"))
     assert replay.request.state is State.APPROVED
     assert {vote.person for vote in replay.request.votes_for(Verdict.APPROVE)} == {"a", "b"}
 
@@ -56,27 +56,27 @@ def test_who_left_while_another_voted_is_not_counted(replay: Replay) -> None:
     act = approval(replay)
 
     def voted_and_left() -> None:
-        replay.judge.handle(act, account("m"))
+        replay.approvals.handle(act, account("m"))
         replay.people.gone = True
 
-    late = Interrupted(replay.people.who_now, voted_and_left)
-    replace(replay.judge, people=late).handle(act, account("b"))
+    late = Interrupted(replay.people.look_up_user, voted_and_left)
+    replace(replay.approvals, people=late).handle(act, account("b"))
     assert replay.request.state is State.PENDING
 
 
 def test_a_denial_needs_to_know_nobody_but_who_denies(replay: Replay) -> None:
-    replay.judge.handle(approval(replay), account("m"))
-    asked = Interrupted(replay.people.who_now, lambda: None)
-    replace(replay.judge, people=asked).handle(Interaction(InteractionType.DENY, "once", "button"), account("b"))
+    replay.approvals.handle(approval(replay), account("m"))
+    asked = Interrupted(replay.people.look_up_user, lambda: None)
+    replace(replay.approvals, people=asked).handle(Interaction(InteractionType.DENY, "once", "button"), account("b"))
     assert asked.asked == [account("b")]
     assert replay.request.state is State.DENIED
 
 
 def test_a_double_click_is_one_vote_and_one_clear_sentence(replay: Replay) -> None:
-    replay.judge.handle(approval(replay), account("a"))
+    replay.approvals.handle(approval(replay), account("a"))
     before = replay.request
     with pytest.raises(UserError, match="counts once"):
-        replay.judge.handle(approval(replay), account("a"))
+        replay.approvals.handle(approval(replay), account("a"))
     assert replay.request == before
 
 
@@ -85,6 +85,8 @@ def test_a_move_that_cannot_be_changes_nothing_and_leaves_no_event(replay: Repla
     ledger = SqlLedger(replay.engine, replay.now_us)
     before, events = replay.request, len(ledger.page())
     with pytest.raises(IllegalTransitionError):
-        replay.docket.change("once", lambda _now, _at_us: RequestUpdate(moved=Transition(move), fields={"owner": "me"}))
+        replay.requests.change(
+            "once", lambda _now, _at_us: RequestUpdate(moved=Transition(move), fields={"owner": "me"})
+        )
     assert replay.request == before
     assert len(ledger.page()) == events

@@ -72,7 +72,9 @@ GOOD_PATHS = {
 
 
 def test_every_verb_that_changes_a_cluster_has_a_good_path_on_real_nodes() -> None:
-    changes = {(name, verb.name) for name, action in load_actions().items() for verb in action.verbs if verb.change}
+    changes = {
+        (name, verb.name) for name, action in load_actions().items() for verb in action.subcommands if verb.change
+    }
     assert GOOD_PATHS.keys() == changes
 
 

@@ -44,5 +44,7 @@ def test_no_list_is_left_as_text(site: dict[str, str]) -> None:
 
 def test_every_subcommand_is_rendered_with_its_options(site: dict[str, str]) -> None:
     pages = "".join(page for name, page in site.items() if name.startswith("commands/"))
-    lines = [usage(action, verb, common=False) for action in with_help(all_actions()).values() for verb in action.verbs]
+    lines = [
+        usage(action, verb, common=False) for action in with_help(all_actions()).values() for verb in action.subcommands
+    ]
     assert [line for line in lines if f"<td><code>{line}</code></td>" not in pages] == []

@@ -17,7 +17,7 @@ from tests.support.simulated_nodes import SimulatedNodes
 def test_demo_answers_have_the_recorded_shape(power):
     layout = Layout(nodes=("pve01", "pve02", "pve03"), has_qdevice=False)
     layout = replace(layout, files=(*layout.files, ("ha/resources.cfg", "vm: 100\n")))
-    cluster = SimulatedCluster(ClusterState(layout), blemishes=NONE)
+    cluster = SimulatedCluster(ClusterState(layout), defects=NONE)
     cluster.power("pve03", power)
     assert compare(SimulatedNodes(cluster)) == []
 

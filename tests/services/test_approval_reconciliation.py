@@ -27,7 +27,7 @@ def a_court(engine: Engine) -> ApprovalHarness:
 def test_two_who_come_to_agree_on_what_happened_settle_it_however_often_they_changed_their_minds(
     court: ApprovalHarness,
 ) -> None:
-    docket = court.judge.docket
+    requests = court.approvals.requests
     court.lose()
     for who, deed in (
         (BOB, InteractionType.DID),
@@ -36,7 +36,7 @@ def test_two_who_come_to_agree_on_what_happened_settle_it_however_often_they_cha
         (BOB, InteractionType.DID),
     ):
         court.hear(who, deed)
-    found = docket.get("abc-1")
+    found = requests.get("abc-1")
     assert found is not None
     assert (found.state, found.did) == (State.RECONCILED, True)
     assert [vote.number for vote in found.votes if vote.person == "bob"] == [1, 2, 3]
@@ -70,18 +70,18 @@ def test_an_unknown_outcome_is_settled_by_those_who_would_be_asked_today(
     engine: Engine, court: ApprovalHarness, then: ApproverQuota, now: ApproverQuota, asker: User
 ) -> None:
     """Otherwise nobody could reconcile it, and its cluster would stay locked."""
-    docket = SqlRequestRepository(engine, lambda: NOON_US)
-    docket.file(
-        Submission(make_request(id="abc-2", demand=ApprovalRequirements((then,))), ()),
+    requests = SqlRequestRepository(engine, lambda: NOON_US)
+    requests.file(
+        Submission(make_request(id="abc-2", requirements=ApprovalRequirements((then,))), ()),
         Event(EventType.COMMAND_ANSWERED, "bot"),
     )
     court.lose("abc-2")
-    court.rules.demand = ApprovalRequirements((now,))
+    court.rules.requirements = ApprovalRequirements((now,))
     court.people.known |= {"UALICE": asker, "UBOB": replace(BOB, groups=frozenset({"ops"}))}
     with pytest.raises(UserError):
         court.hear(asker, InteractionType.DID_NOT, "abc-2")
     court.hear(BOB, InteractionType.DID_NOT, "abc-2")
-    found = docket.get("abc-2")
+    found = requests.get("abc-2")
     assert found is not None
     assert (found.state, found.did) == (State.RECONCILED, False)
 
@@ -92,13 +92,15 @@ def test_what_the_requester_alone_confirms_any_member_settles(
 ) -> None:
     """The requester may have only a shell login left, or be away while the cluster is locked."""
     login = replace(ALICE, account=Account("os", "alice"), standing=MembershipStatus.OPERATOR)
-    docket = SqlRequestRepository(engine, lambda: NOON_US)
-    asked = make_request(id="abc-2", demand=ApprovalRequirements((ApproverQuota(REQUESTER),)), requester=login.account)
-    docket.file(Submission(asked, ()), Event(EventType.COMMAND_ANSWERED, "bot"))
+    requests = SqlRequestRepository(engine, lambda: NOON_US)
+    asked = make_request(
+        id="abc-2", requirements=ApprovalRequirements((ApproverQuota(REQUESTER),)), requester=login.account
+    )
+    requests.file(Submission(asked, ()), Event(EventType.COMMAND_ANSWERED, "bot"))
     court.lose("abc-2")
-    court.rules.demand = asked.demand
+    court.rules.requirements = asked.requirements
     court.people.known["alice"] = login
     court.hear(who, InteractionType.DID, "abc-2")
-    found = docket.get("abc-2")
+    found = requests.get("abc-2")
     assert found is not None
     assert found.state is State.RECONCILED

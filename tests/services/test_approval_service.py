@@ -33,7 +33,7 @@ def test_a_vote_under_another_policy_ends_the_request_and_counts_nothing(
 ) -> None:
     """A vote cast before the policy changed does not combine with a later one."""
     court.hear(BOB)
-    court.rules.demand = demand
+    court.rules.requirements = demand
     who = CAROL if deed is InteractionType.APPROVE else ALICE
     assert "policy" in court.hear(who, deed, reason="nobody answers")
     found = court.request
@@ -47,7 +47,7 @@ def test_a_vote_under_another_policy_ends_the_request_and_counts_nothing(
 
 
 def test_who_is_no_member_ends_nothing_by_voting_under_another_policy(court: ApprovalHarness) -> None:
-    court.rules.demand = None
+    court.rules.requirements = None
     court.people.known["UBOB"] = replace(BOB, standing=MembershipStatus.GUEST)
     with pytest.raises(UserError, match="is a guest"):
         court.hear(BOB)
@@ -55,7 +55,7 @@ def test_who_is_no_member_ends_nothing_by_voting_under_another_policy(court: App
 
 
 def test_a_denial_ends_it_under_any_policy(court: ApprovalHarness) -> None:
-    court.rules.demand = None
+    court.rules.requirements = None
     court.hear(BOB, InteractionType.DENY)
     assert court.request.state is State.DENIED
 
@@ -84,7 +84,7 @@ def test_who_voted_before_is_asked_for_anew_with_each_vote(court: ApprovalHarnes
     court.hear(BOB)
     court.hear(CAROL)
     assert court.people.asked == ["UBOB", "UALICE", "UCAROL", "UALICE", "UBOB"]
-    found = court.judge.docket.get("abc-1")
+    found = court.approvals.requests.get("abc-1")
     assert found is not None
     assert found.state is State.APPROVED
 
@@ -93,13 +93,13 @@ def test_a_vote_of_somebody_who_left_since_makes_no_quorum(court: ApprovalHarnes
     court.hear(BOB)
     court.people.known["UBOB"] = User(BOB.account, "bob", "bob", MembershipStatus.DEACTIVATED, "en")
     court.hear(CAROL)
-    found = court.judge.docket.get("abc-1")
+    found = court.approvals.requests.get("abc-1")
     assert found is not None
     assert found.state is State.PENDING
 
 
 def test_each_refusal_is_recorded_with_who_what_and_why_and_changes_nothing(court: ApprovalHarness) -> None:
-    before = court.judge.docket.get("abc-1")
+    before = court.approvals.requests.get("abc-1")
     for who, id_ in (
         (ALICE, "abc-1"),
         (User(Account("T1", "UX"), "x", "x", MembershipStatus.GUEST, "en"), "abc-1"),
@@ -107,7 +107,7 @@ def test_each_refusal_is_recorded_with_who_what_and_why_and_changes_nothing(cour
     ):
         with pytest.raises(UserError):
             court.hear(who, id_=id_)
-    assert court.judge.docket.get("abc-1") == before
+    assert court.approvals.requests.get("abc-1") == before
     told = [(one.kind, one.actor, one.request_id, one.detail["deed"]) for one in court.recorded]
     kind = EventType.VOTE_REFUSED
     assert told == [
@@ -125,7 +125,7 @@ def test_who_asked_is_known_as_somebody_else_since_so_nobody_approves(court: App
     for who in (BOB, CAROL):
         with pytest.raises(UserError, match="identity of the requester"):
             court.hear(who)
-    found = court.judge.docket.get("abc-1")
+    found = court.approvals.requests.get("abc-1")
     assert found is not None
     assert (found.state, found.votes) == (State.PENDING, ())
 
@@ -144,8 +144,8 @@ def test_nobody_approves_for_who_could_not_ask_for_it_any_more(court: ApprovalHa
 
 
 def test_a_reason_that_follows_a_stop_is_told_as_just_that(engine: Engine, court: ApprovalHarness) -> None:
-    docket = court.judge.docket
-    docket.change(
+    requests = court.approvals.requests
+    requests.change(
         "abc-1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.APPROVE, fields={"approved_us": NOON_US}))
     )
     court.hear(BOB, InteractionType.STOP)
@@ -160,9 +160,9 @@ def test_a_reason_that_follows_a_stop_is_told_as_just_that(engine: Engine, court
 
 
 def test_a_stop_on_the_way_is_told_before_it_is_heeded(engine: Engine, court: ApprovalHarness) -> None:
-    docket = court.judge.docket
+    requests = court.approvals.requests
     for move in (Trigger.APPROVE, Trigger.CLAIM):
-        docket.change("abc-1", lambda _now, _at_us, move=move: RequestUpdate(moved=Transition(move)))  # type: ignore[misc]  # bound in the loop
+        requests.change("abc-1", lambda _now, _at_us, move=move: RequestUpdate(moved=Transition(move)))  # type: ignore[misc]  # bound in the loop
     court.hear(BOB, InteractionType.STOP)
     kinds = [row.kind for row in SqlLedger(engine, lambda: NOON_US).page(limit=100) if row.request_id == "abc-1"]
     assert kinds[-1] == EventType.RUN_STOPPING
@@ -171,12 +171,12 @@ def test_a_stop_on_the_way_is_told_before_it_is_heeded(engine: Engine, court: Ap
 def test_whoever_acts_on_a_request_that_cannot_be_read_hears_so_and_it_is_recorded(
     engine: Engine, court: ApprovalHarness
 ) -> None:
-    corrupt_request(engine, "abc-1", demand="[]")
+    corrupt_request(engine, "abc-1", requirements="[]")
     for deed in (InteractionType.APPROVE, InteractionType.CANCEL):
         with pytest.raises(UserError, match="Request abc-1 cannot be read"):
             court.hear(BOB, deed)
     with pytest.raises(UserError, match="cannot be read"):
-        court.judge.precheck(Interaction(InteractionType.APPROVE, "abc-1", "button"), BOB, NOON_US)
+        court.approvals.precheck(Interaction(InteractionType.APPROVE, "abc-1", "button"), BOB, NOON_US)
     assert [(one.kind, one.request_id) for one in court.recorded] == [(EventType.VOTE_REFUSED, "abc-1")] * 3
 
 
@@ -188,24 +188,24 @@ class Stale(SqlRequestRepository):
 
 
 def test_of_two_who_break_the_glass_at_one_moment_one_is_refused(engine: Engine) -> None:
-    docket = Stale(engine, lambda: NOON_US)
+    requests = Stale(engine, lambda: NOON_US)
     for number in (1, 2):
-        docket.file(
+        requests.file(
             Submission(make_request(id=f"abc-{number}"), ()), Event(EventType.COMMAND_ANSWERED, str(ALICE.account))
         )
     people = FakeDirectory({"UALICE": ALICE})
-    rules, record = FakePolicy(make_request().demand), lambda _event: None
-    judge = ApprovalService(
-        docket, people, record, lambda _request, _said: (), "ops", rules=rules, channels=FakeChannels()
+    rules, record = FakePolicy(make_request().requirements), lambda _event: None
+    approvals = ApprovalService(
+        requests, people, record, lambda _request, _said: (), "ops", rules=rules, channels=FakeChannels()
     )
 
     def broken(id_: str) -> str:
         act = Interaction(InteractionType.BREAK_GLASS, id_, "modal", make_request().plan_hash, reason="nobody answers")
-        return judge.handle(act, ALICE.account).render("en")
+        return approvals.handle(act, ALICE.account).render("en")
 
     broken("abc-1")
     with pytest.raises(UserError, match="has been reviewed"):
         broken("abc-2")
-    second = docket.get("abc-2")
+    second = requests.get("abc-2")
     assert second is not None
     assert (second.state, second.votes) == (State.PENDING, ())

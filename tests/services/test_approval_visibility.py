@@ -26,22 +26,22 @@ OPS = ApprovalRequirements((ApproverQuota(ANYONE, 2),), seen_by=(("ops",),))  # 
 def a_court(engine: Engine) -> ApprovalHarness:
     """The policy has closed the cluster since Alice asked."""
     court = make_harness(engine)
-    court.rules.demand = OPS
+    court.rules.requirements = OPS
     return court
 
 
 def approve(court: ApprovalHarness) -> None:
-    court.judge.docket.change("abc-1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.APPROVE)))
+    court.approvals.requests.change("abc-1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.APPROVE)))
 
 
 def run(court: ApprovalHarness) -> None:
     approve(court)
-    court.judge.docket.change("abc-1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CLAIM)))
+    court.approvals.requests.change("abc-1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CLAIM)))
 
 
 def break_glass(court: ApprovalHarness) -> None:
     run(court)
-    court.judge.docket.change(
+    court.approvals.requests.change(
         "abc-1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.SUCCEED), fields={"by_glass": True})
     )
 
@@ -77,7 +77,7 @@ def test_who_may_not_see_it_changes_nothing_and_that_is_recorded(
 
 def test_nor_are_they_asked_for_more(court: ApprovalHarness) -> None:
     with pytest.raises(UserError, match="restricted to members"):
-        court.judge.precheck(
+        court.approvals.precheck(
             Interaction(InteractionType.APPROVE, "abc-1", "modal", make_request().plan_hash), CAROL, NOON_US
         )
 
@@ -89,8 +89,8 @@ def test_an_owner_ends_it(court: ApprovalHarness) -> None:
 
 def asked_again(court: ApprovalHarness) -> None:
     """Apply the current policy."""
-    court.judge.docket.file(
-        Submission(make_request(id="abc-2", demand=OPS), ()), Event(EventType.COMMAND_ANSWERED, "bot")
+    court.approvals.requests.file(
+        Submission(make_request(id="abc-2", requirements=OPS), ()), Event(EventType.COMMAND_ANSWERED, "bot")
     )
 
 
@@ -107,7 +107,7 @@ def test_the_vote_of_who_sees_it_no_more_does_not_count_any_more(court: Approval
     court.hear(BOB, deed, "abc-2")
     knows(court, replace(BOB, groups=frozenset({"net"})), dan)
     court.hear(dan, deed, "abc-2")
-    found = court.judge.docket.get("abc-2")
+    found = court.approvals.requests.get("abc-2")
     assert found is not None
     assert found.state is (State.PENDING if deed is InteractionType.APPROVE else State.INDETERMINATE)
 
@@ -120,8 +120,8 @@ def test_who_asked_takes_back_what_they_see_no_more(court: ApprovalHarness) -> N
 
 def test_where_it_is_open_again_everybody_is_heard(court: ApprovalHarness) -> None:
     asked_again(court)
-    court.rules.demand = TWO
+    court.rules.requirements = TWO
     court.hear(CAROL, InteractionType.DENY, "abc-2")
-    found = court.judge.docket.get("abc-2")
+    found = court.approvals.requests.get("abc-2")
     assert found is not None
     assert found.state is State.DENIED

@@ -28,15 +28,17 @@ def a_court(engine: Engine) -> ApprovalHarness:
 SUCCESS = Transition(Trigger.SUCCEED)
 
 
-def broken(court: ApprovalHarness, demand: ApprovalRequirements, moved: Transition = SUCCESS) -> None:
+def broken(court: ApprovalHarness, requirements: ApprovalRequirements, moved: Transition = SUCCESS) -> None:
     """Create a request that Alice ran by break-glass."""
-    docket = court.judge.docket
-    docket.file(Submission(make_request(id="abc-2", demand=demand), ()), Event(EventType.COMMAND_ANSWERED, "bot"))  # type: ignore[attr-defined]  # of the store
-    court.rules.demand = demand
+    requests = court.approvals.requests
+    requests.file(
+        Submission(make_request(id="abc-2", requirements=requirements), ()), Event(EventType.COMMAND_ANSWERED, "bot")
+    )  # type: ignore[attr-defined]  # of the store
+    court.rules.requirements = requirements
     court.hear(ALICE, InteractionType.BREAK_GLASS, "abc-2", reason="nobody answers")
-    docket.change("abc-2", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CLAIM)))
+    requests.change("abc-2", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CLAIM)))
     done = StepRun(0, Progress.DONE, started_us=NOON_US, finished_us=NOON_US)
-    docket.change("abc-2", lambda _now, _at_us: RequestUpdate(moved=moved, step=done))
+    requests.change("abc-2", lambda _now, _at_us: RequestUpdate(moved=moved, step=done))
 
 
 @pytest.mark.parametrize(
@@ -51,21 +53,21 @@ def test_who_broke_the_glass_never_reviews_it_and_another_always_can(
     court: ApprovalHarness, then: ApproverQuota, now: ApproverQuota, asker: User
 ) -> None:
     broken(court, ApprovalRequirements((then,)))
-    court.rules.demand = ApprovalRequirements((now,))
+    court.rules.requirements = ApprovalRequirements((now,))
     court.people.known["UALICE"] = asker
     with pytest.raises(UserError, match="not an approver"):
         court.hear(asker, InteractionType.REVIEW, "abc-2")
     court.hear(BOB, InteractionType.REVIEW, "abc-2")
-    assert court.judge.docket.unreviewed() == ""
+    assert court.approvals.requests.unreviewed() == ""
 
 
 def test_it_is_shown_as_waiting_for_those_who_can(court: ApprovalHarness) -> None:
     """App Home and the card use this view."""
     broken(court, ApprovalRequirements((ApproverQuota(REQUESTER),)))
-    found = court.judge.docket.get("abc-2")
+    found = court.approvals.requests.get("abc-2")
     assert found is not None
-    today = CurrentPolicyView(court.people.who_now, court.rules)
-    assert today.of(found).demand.slots == (ApproverQuota(ANYONE),)
+    today = CurrentPolicyView(court.people.look_up_user, court.rules)
+    assert today.of(found).requirements.slots == (ApproverQuota(ANYONE),)
 
 
 @pytest.mark.parametrize("slot", [ApproverQuota("ops", 2), ApproverQuota("hers")])
@@ -74,14 +76,14 @@ def test_where_she_was_one_of_few_who_could_approve_any_other_member_reviews_it(
 ) -> None:
     broken(court, ApprovalRequirements((slot,)))
     court.hear(CAROL, InteractionType.REVIEW, "abc-2")
-    assert court.judge.docket.unreviewed() == ""
+    assert court.approvals.requests.unreviewed() == ""
 
 
 def test_what_became_of_it_any_member_says(court: ApprovalHarness) -> None:
     """It takes two of ops to approve, she is one of two, and its cluster is locked."""
     broken(court, ApprovalRequirements((ApproverQuota("ops", 2),)), Transition(Trigger.LOSE))
     court.hear(ALICE, InteractionType.DID_NOT, "abc-2")
-    found = court.judge.docket.get("abc-2")
+    found = court.approvals.requests.get("abc-2")
     assert found is not None
     assert found.state is State.RECONCILED
 

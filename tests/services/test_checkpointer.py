@@ -134,15 +134,15 @@ def test_one_is_signed_every_so_often_also_when_nothing_happens(engine: Engine, 
 @pytest.mark.parametrize("move", [Trigger.SUCCEED, Trigger.CANCEL])
 def test_one_is_signed_as_soon_as_a_request_is_over(engine: Engine, clock: Clock, move: Trigger) -> None:
     """This exposes a backup in which the request is still approved."""
-    own, docket = notary(engine, clock), SqlRequestRepository(engine, clock)
+    own, requests = notary(engine, clock), SqlRequestRepository(engine, clock)
     store_request(engine, "abc-1")
     own.sign_when_due()
     moves = (Trigger.APPROVE, Trigger.CLAIM) if move is Trigger.SUCCEED else (Trigger.APPROVE,)
     for one in moves:
-        docket.change("abc-1", lambda _now, _at_us, one=one: RequestUpdate(moved=Transition(one)))  # type: ignore[misc]  # bound in the loop
+        requests.change("abc-1", lambda _now, _at_us, one=one: RequestUpdate(moved=Transition(one)))  # type: ignore[misc]  # bound in the loop
     own.sign_when_due()
     assert len(own.checkpoints.since(0)) == 1
-    docket.change("abc-1", lambda _now, _at_us: RequestUpdate(moved=Transition(move)))
+    requests.change("abc-1", lambda _now, _at_us: RequestUpdate(moved=Transition(move)))
     for _ in range(3):
         own.sign_when_due()
     assert len(own.checkpoints.since(0)) == 2

@@ -35,15 +35,15 @@ def unsaid(person: User) -> User:
 def a_court(engine: Engine) -> ApprovalHarness:
     """Create a request by Alice that needs two approvals from ops."""
     court, two = make_harness(engine), ApprovalRequirements((ApproverQuota("ops", 2),))
-    court.rules.demand = two
-    court.judge.docket.file(
-        Submission(make_request(id="abc-2", demand=two), ()), Event(EventType.COMMAND_ANSWERED, "bot")
+    court.rules.requirements = two
+    court.approvals.requests.file(
+        Submission(make_request(id="abc-2", requirements=two), ()), Event(EventType.COMMAND_ANSWERED, "bot")
     )
     return court
 
 
 def state(court: ApprovalHarness) -> State:
-    found = court.judge.docket.get("abc-2")
+    found = court.approvals.requests.get("abc-2")
     assert found is not None
     return found.state
 
@@ -71,7 +71,7 @@ def test_a_vote_is_taken_where_it_would_not_be_the_last_in_any_case(court: Appro
 @pytest.mark.parametrize("deed", [InteractionType.APPROVE, InteractionType.DENY, InteractionType.BREAK_GLASS])
 def test_who_may_be_one_of_those_it_takes_is_not_told_that_they_are_not(deed: InteractionType) -> None:
     person = unsaid(ALICE if deed is InteractionType.BREAK_GLASS else BOB)
-    said = refusal(deed, person, make_request(demand=ApprovalRequirements((OPS,))), glass=GLASS, reason="fire")
+    said = refusal(deed, person, make_request(requirements=ApprovalRequirements((OPS,))), glass=GLASS, reason="fire")
     assert said == "This is for members of ops, but the Slack group lookup failed (timeout). Try again in a minute."
 
 
@@ -89,7 +89,7 @@ def test_an_approved_request_waits_until_it_is_said_who_may_have_it_run(
     world: RunnerHarness, rule: Rule, *, by_glass: bool
 ) -> None:
     world.rule = rule
-    world.approved(by_glass=by_glass)
+    world.approved(is_break_glass=by_glass)
     world.people.unknown = frozenset({"ops"})
     assert not world.runner().run("a1")
     assert (world.request().state, world.nodes.sent()) == (State.APPROVED, [])

@@ -46,11 +46,11 @@ def broken(_args: NoArgs, _facts: NoFacts, _after: NoFacts) -> Report:
 
 def actions() -> dict[str, Action]:
     said = {"status": fine, "nodes": broken}
-    verbs = {
+    subcommands = {
         name: Subcommand(name=name, summary=verbatim(name), args=NoArgs, facts=NoFacts, report=report)
         for name, report in said.items()
     }
-    return {name: Action(name=name, summary=verbatim(name), verbs=(verb,)) for name, verb in verbs.items()}
+    return {name: Action(name=name, summary=verbatim(name), subcommands=(verb,)) for name, verb in subcommands.items()}
 
 
 @pytest.fixture
@@ -61,8 +61,8 @@ def pool() -> Iterator[ThreadPoolExecutor]:
 
 @pytest.fixture
 def desk(engine: Engine, pool: ThreadPoolExecutor) -> InboxWorker:
-    clerk = read_only_handler(CommandProcessor({}, actions()), People(), noon_us)
-    return InboxWorker(clerk, SqlInbox(engine, noon_us), write, lambda _event: None, pool)
+    handler = read_only_handler(CommandProcessor({}, actions()), People(), noon_us)
+    return InboxWorker(handler, SqlInbox(engine, noon_us), write, lambda _event: None, pool)
 
 
 def ask(line: str, key: str = "1", account: Account = ALICE) -> InboundCommand:

@@ -49,16 +49,18 @@ class Bot:
     def __init__(self, engine):
         self.nodes, self.outbox, self.sent, self.pool = HungNodes(), SqlOutbox(engine), Queue(), ThreadPoolExecutor(1)
         self.workflow = CommandProcessor({"pve-prod": self.nodes.as_cluster()}, load_actions())
-        clerk, inbox = read_only_handler(self.workflow, People(), noon_us), SqlInbox(engine, noon_us)
-        self.desk = InboxWorker(clerk, inbox, build_replies, lambda _event: None, self.pool, send_progress=self.send)
+        handler, inbox = read_only_handler(self.workflow, People(), noon_us), SqlInbox(engine, noon_us)
+        self.inbox_worker = InboxWorker(
+            handler, inbox, build_replies, lambda _event: None, self.pool, send_progress=self.send
+        )
 
     def send(self, messages):
         self.outbox.put(messages)
         self.sent.put(*messages)
 
     def first_message(self, asked):
-        self.desk.inbox.put(asked)
-        self.desk.wake()
+        self.inbox_worker.inbox.put(asked)
+        self.inbox_worker.wake()
         return self.sent.get(timeout=WAIT_S)
 
     def finish(self):
@@ -186,7 +188,7 @@ def test_unchanged_outputs_are_evaluated_only_once(bot, monkeypatch):
     monkeypatch.setattr(read_tracker, "QUIET_S", 0)
     respond = Mock(return_value=Response("status", refusal=read_tracker.NOT_YET))
     tracker = read_tracker.ReadTracker(FactCollector(bot.nodes), respond)
-    bot.pool.submit(tracker.ask, [RemoteCommand(node, ("true",)) for node in ("pve01", "pve02")])
+    bot.pool.submit(tracker.command, [RemoteCommand(node, ("true",)) for node in ("pve01", "pve02")])
     until(lambda: tracker.preliminary_answer() is None and respond.called, WAIT_S)
     assert tracker.preliminary_answer() is None
     assert respond.call_count == 1

@@ -17,15 +17,15 @@ def test_a_failure_is_told_until_a_round_goes_well() -> None:
             raise ends[-1]
 
     rounds = PeriodicTask((call, lambda: None), 0.01)
-    assert rounds.amiss() == ENDED
+    assert rounds.health_error() == ENDED
     rounds.start()
-    until(lambda: rounds.amiss() == verbatim("no room"))
+    until(lambda: rounds.health_error() == verbatim("no room"))
     ends.pop()
-    until(lambda: rounds.amiss() == JOB_FAILED)
+    until(lambda: rounds.health_error() == JOB_FAILED)
     ends.pop()
-    until(lambda: rounds.amiss() is None)
+    until(lambda: rounds.health_error() is None)
     rounds.close()
-    assert rounds.amiss() == ENDED
+    assert rounds.health_error() == ENDED
 
 
 def test_what_stops_because_the_bot_ends_is_no_mistake() -> None:
@@ -34,7 +34,7 @@ def test_what_stops_because_the_bot_ends_is_no_mistake() -> None:
     rounds = PeriodicTask((lambda: made.append("round"), lambda: pause.sleep(0)), 0.01)
     rounds.start()
     until(lambda: len(made) > 1)
-    why = rounds.amiss()
+    why = rounds.health_error()
     rounds.close()
     assert why is None
 
@@ -49,9 +49,9 @@ def test_a_round_that_takes_too_long_is_told() -> None:
     rounds = PeriodicTask((hangs,), 1.0, lambda: at_s[0])
     rounds.start()
     assert begun.wait(60)
-    assert rounds.amiss() is None
+    assert rounds.health_error() is None
     at_s[0] = STUCK_S + 1.1
-    assert rounds.amiss() == STUCK
+    assert rounds.health_error() == STUCK
     gate.set()
     rounds.close()
 
@@ -68,7 +68,7 @@ def test_what_has_more_to_do_is_called_again_at_once_until_it_is_to_end() -> Non
 
     rounds = PeriodicTask((has_more, lambda: called.append("second")), 600.0)
     rounds.start()
-    until(lambda: rounds.amiss() == ENDED)
+    until(lambda: rounds.health_error() == ENDED)
     assert called == ["first"] * 3
 
 

@@ -28,9 +28,9 @@ def clock() -> Clock:
 def ended(engine: Engine, clock: Clock, id_: str, risk: Risk = Risk.DESTRUCTIVE, *by: Trigger) -> None:
     text = replace(make_plan(steps=2), risk=risk).text
     request = store_request(engine, id_, cluster=id_, plan_text=text, plan_hash=hash_plan(text))
-    docket = SqlRequestRepository(engine, clock)
+    requests = SqlRequestRepository(engine, clock)
     for move in (Trigger.APPROVE, Trigger.CLAIM, *(by or (Trigger.SUCCEED,))):
-        docket.change(request.id, lambda _now, _at_us, move=move: RequestUpdate(moved=Transition(move)))  # type: ignore[misc]  # bound in the loop
+        requests.change(request.id, lambda _now, _at_us, move=move: RequestUpdate(moved=Transition(move)))  # type: ignore[misc]  # bound in the loop
 
 
 def test_each_destructive_run_has_one_receipt_in_its_thread(engine: Engine, clock: Clock) -> None:

@@ -41,10 +41,10 @@ class TimerHarness:
     bad: str = ""
 
     def __post_init__(self) -> None:
-        self.docket = SqlRequestRepository(self.engine, lambda: self.at_us)
+        self.requests = SqlRequestRepository(self.engine, lambda: self.at_us)
         rules = cast("CommandProcessor", self.rules)
         self.sweep = RequestTimers(
-            self.docket,
+            self.requests,
             rules,
             self.remind,
             self.members,
@@ -67,7 +67,7 @@ class TimerHarness:
         self.sweep.fire_due_timers()
 
     def state(self, id_: str) -> State:
-        found = self.docket.get(id_)
+        found = self.requests.get(id_)
         assert found is not None
         return found.state
 
@@ -99,7 +99,7 @@ def test_a_request_is_reminded_of_twice_and_then_expires(harness: TimerHarness) 
 
 
 def test_the_last_reminder_goes_to_those_it_escalates_to(harness: TimerHarness) -> None:
-    store_request(harness.engine, "r1", demand=ESCALATING)
+    store_request(harness.engine, "r1", requirements=ESCALATING)
     harness.after(48)
     assert harness.reminded == [("r1", TimerType.ESCALATE)]
     assert EventType.REQUEST_ESCALATED in harness.kinds("r1")
@@ -108,7 +108,7 @@ def test_the_last_reminder_goes_to_those_it_escalates_to(harness: TimerHarness) 
 
 def test_a_reminder_knows_when_nobody_of_its_group_was_reached(harness: TimerHarness) -> None:
     harness.chiefs = GroupMembers()
-    store_request(harness.engine, "r1", demand=ESCALATING)
+    store_request(harness.engine, "r1", requirements=ESCALATING)
     harness.after(48)
     assert harness.reached[-1] == Reminder(TimerType.ESCALATE, ("C-r1",), ())
 
@@ -118,7 +118,7 @@ def test_a_reminder_knows_when_nobody_of_its_group_was_reached(harness: TimerHar
 )
 def test_it_escalates_to_nobody_who_may_not_see_the_request(harness: TimerHarness, other: User) -> None:
     harness.chiefs = GroupMembers((CHIEF, other))
-    store_request(harness.engine, "r1", demand=KEPT)
+    store_request(harness.engine, "r1", requirements=KEPT)
     harness.after(48)
     assert harness.reached[-1] == Reminder(TimerType.ESCALATE, ("C-r1",), ("UCHIEF",), left_out=True)
 
@@ -131,7 +131,7 @@ def test_while_slack_does_not_say_who_they_are_the_escalation_waits_and_asks_eac
     harness: TimerHarness, silent: GroupMembers
 ) -> None:
     was, harness.chiefs = harness.chiefs, silent
-    store_request(harness.engine, "r1", demand=KEPT)
+    store_request(harness.engine, "r1", requirements=KEPT)
     for minutes in (48, 48.1, 48.9, 49):
         harness.after(minutes)
     assert (harness.reached, harness.asked) == ([], ["chiefs"] * 2)
@@ -142,7 +142,7 @@ def test_while_slack_does_not_say_who_they_are_the_escalation_waits_and_asks_eac
 
 def test_an_escalation_that_can_wait_no_longer_goes_to_those_who_are_known(harness: TimerHarness) -> None:
     harness.chiefs = GroupMembers((CHIEF,), is_all=False)
-    store_request(harness.engine, "r1", demand=KEPT)
+    store_request(harness.engine, "r1", requirements=KEPT)
     for minutes in (48, 53.9, 54):
         harness.after(minutes)
     assert harness.reached == [Reminder(TimerType.ESCALATE, ("C-r1",), ("UCHIEF",))]
@@ -150,7 +150,7 @@ def test_an_escalation_that_can_wait_no_longer_goes_to_those_who_are_known(harne
 
 def test_an_approved_request_that_is_not_run_in_time_expires(harness: TimerHarness) -> None:
     store_request(harness.engine, "r1")
-    apply_triggers(harness.docket, "r1", Trigger.APPROVE)
+    apply_triggers(harness.requests, "r1", Trigger.APPROVE)
     harness.at_us = 1 << 52
     harness.sweep.fire_due_timers()
     assert harness.state("r1") is State.EXPIRED
@@ -159,7 +159,7 @@ def test_an_approved_request_that_is_not_run_in_time_expires(harness: TimerHarne
 def test_two_sweeps_at_once_do_it_once(harness: TimerHarness) -> None:
     store_request(harness.engine, "r1")
     harness.at_us = NOON_US + 30 * MINUTE_US
-    (request,) = harness.docket.due(harness.at_us)
+    (request,) = harness.requests.due(harness.at_us)
     for _ in range(2):
         harness.sweep._on_time(harness.at_us, request)
     assert harness.kinds("r1").count(EventType.REQUEST_REMINDED) == 1
@@ -176,7 +176,7 @@ def test_a_request_that_cannot_be_looked_at_keeps_no_other_from_it(harness: Time
 def test_a_request_that_cannot_be_read_keeps_no_other_from_its_reminder_or_its_end(harness: TimerHarness) -> None:
     for number in range(3):
         store_request(harness.engine, f"r{number}")
-    corrupt_request(harness.engine, "r0", demand="[]")
+    corrupt_request(harness.engine, "r0", requirements="[]")
     harness.after(30)
     harness.after(60)
     harness.sweep.supersede_on_policy_change()
@@ -190,9 +190,9 @@ def test_what_was_asked_for_under_other_rules_is_superseded(
 ) -> None:
     for id_, moves in {"r1": (), "r2": (Trigger.APPROVE,), "r3": (Trigger.APPROVE, Trigger.CLAIM)}.items():
         store_request(harness.engine, id_, cluster=id_)
-        apply_triggers(harness.docket, id_, *moves)
+        apply_triggers(harness.requests, id_, *moves)
     harness.sweep.supersede_on_policy_change()
     assert [harness.state(id_) for id_ in ("r1", "r2", "r3")] == [State.PENDING, State.APPROVED, State.RUNNING]
-    harness.rules.demand = demand
+    harness.rules.requirements = demand
     harness.sweep.supersede_on_policy_change()
     assert [harness.state(id_) for id_ in ("r1", "r2", "r3")] == [State.SUPERSEDED, State.SUPERSEDED, State.RUNNING]

@@ -137,7 +137,7 @@ class BrokenInbox:
         raise NotImplementedError
 
     def finish(
-        self, asked: InboundCommand, event: Event, letters: Sequence[OutboundMessage], filing: Submission | None = None
+        self, asked: InboundCommand, event: Event, messages: Sequence[OutboundMessage], filing: Submission | None = None
     ) -> None:
         raise NotImplementedError
 
@@ -162,9 +162,9 @@ class BlockingInbox:
         self.inbox.leave(asked)
 
     def finish(
-        self, asked: InboundCommand, event: Event, letters: Sequence[OutboundMessage], filing: Submission | None = None
+        self, asked: InboundCommand, event: Event, messages: Sequence[OutboundMessage], filing: Submission | None = None
     ) -> None:
-        self.inbox.finish(asked, event, letters, filing)
+        self.inbox.finish(asked, event, messages, filing)
 
 
 @dataclass(frozen=True)
@@ -183,8 +183,8 @@ def make_inbox_worker(
 ) -> InboxWorker:
     """Create a real inbox worker without clusters, which is enough for `help`."""
     flow = CommandProcessor({}, with_help(load_actions()), ())
-    clerk = read_only_handler(flow, directory or AliceDirectory(), now_us)
-    return InboxWorker(clerk, SqlInbox(engine, now_us), build_replies, answered, pool, 32)
+    handler = read_only_handler(flow, directory or AliceDirectory(), now_us)
+    return InboxWorker(handler, SqlInbox(engine, now_us), build_replies, answered, pool, 32)
 
 
 def make_receiver(inbox: Inbox, threads: ThreadPoolExecutor, **more: Any) -> CommandReceiver:

@@ -128,7 +128,7 @@ SCENARIOS = [
 @cache
 def demo_request(scenario: tuple[str, ...]) -> Request:
     name, *earlier, line = scenario
-    cluster = SimulatedCluster(STATES[name], blemishes=DEMO if name in {"prod", "ceph"} else NONE)
+    cluster = SimulatedCluster(STATES[name], defects=DEMO if name in {"prod", "ceph"} else NONE)
     cluster.bot_key, cluster.host_keys = KEY, dict.fromkeys(cluster.hosts, KEY)
     for event in earlier:
         _apply(cluster, event)
@@ -155,7 +155,10 @@ def _request(cluster: SimulatedCluster, line: str) -> Request:
     response = _process(cluster, line)
     assert response.proposal, response.refusal.render("en") if response.refusal else response.report.data
     return make_request(
-        made=response.proposal.plan, demand=response.proposal.demand, id="62w7tc2bxa", reason="planned maintenance"
+        made=response.proposal.plan,
+        requirements=response.proposal.requirements,
+        id="62w7tc2bxa",
+        reason="planned maintenance",
     )
 
 

@@ -67,10 +67,10 @@ def _verb(name: str, steps: int, confirm: str = "", statement: Text | None = Non
         facts=Facts,
         report=lambda _args, _before, _after: Report(Severity.GOOD, verbatim("turned")),
         change=Change(
-            words=lambda _args, _facts: Text(en="Turn the gear", fr="Tourner l'engrenage"),
+            summary=lambda _args, _facts: Text(en="Turn the gear", fr="Tourner l'engrenage"),
             check=lambda _args, _facts: [Finding(Severity.WARNING, verbatim("it is hot"))],
             plan=plan,
-            rests_on=lambda _args, facts: {"number": facts.number.value},
+            preconditions=lambda _args, facts: {"number": facts.number.value},
             undo=lambda _args, _facts: verbatim("turn it back"),
             confirm=lambda _args, _facts: confirm,
             statement=lambda _args, _facts: statement,
@@ -82,7 +82,7 @@ QUESTION = Text(en="How do you know?", fr="Comment le savez-vous ?")
 GEAR = Action(
     name="gear",
     summary=verbatim("gear"),
-    verbs=(
+    subcommands=(
         _verb("turn", 1),
         _verb("typed", 1, "pve-prod", QUESTION),
         _verb("long", LONG),

@@ -104,17 +104,17 @@ class SlackHarness:
         self.settings: SlackSettings = replace(settings_of(slack), groups=groups, channels=self.channels)
         self.directory = SlackDirectory(sync_client(self.settings), self.settings, now)
         actions = with_help({"gear": GEAR, NAME: ACTION, AUDIT.name: AUDIT})
-        cluster = Cluster(ClusterName("pve-prod"), self.nodes, self.channels, hands=self.nodes)
+        cluster = Cluster(ClusterName("pve-prod"), self.nodes, self.channels, executor=self.nodes)
         clusters = {cluster.name: cluster}
         flow = CommandProcessor(clusters, actions, self.rules, self.planted)
         origin = Dependencies(now, self._new_id, self.new_docket, self.new_judge)
         config = _config(self.glass, self.reading, self.key)
         self.inbox = store.SqlInbox(engine, now, stamp=signing.build_row_mac(config))
         self.made = build_approval_services(config, engine, clusters, flow, self.directory, origin)
-        self.docket, self.cards, clerk = self.made.docket, self.made.cards, self.made.clerk
+        self.requests, self.cards, handler = self.made.requests, self.made.cards, self.made.handler
         self.ledger, self.notices = store.SqlLedger(engine, now), self.made.notices
-        self.desk = InboxWorker(clerk, self.inbox, build_replies, lambda _event: None, self.pool)
-        self.hanging = self.new_card_sync()
+        self.inbox_worker = InboxWorker(handler, self.inbox, build_replies, lambda _event: None, self.pool)
+        self.card_sync = self.new_card_sync()
         client = async_client(self.settings)
         self.delivery = OutboxSender(store.SqlOutbox(engine), client, now, self.cards.hung, self.made.make)
 
@@ -122,8 +122,8 @@ class SlackHarness:
         """Create a `CardSync` with empty caches, as after a restart."""
         client = async_client(self.settings)
         glass, of = bool(self.glass), self.directory.language_of
-        today = CurrentPolicyView(self.made.people.who, self.made.clerk.workflow).of
-        return CardSync(self.cards, self.docket, client, self.now_us, has_glass=glass, language_of=of, today=today)
+        today = CurrentPolicyView(self.made.people.who, self.made.handler.workflow).of
+        return CardSync(self.cards, self.requests, client, self.now_us, has_glass=glass, language_of=of, today=today)
 
     def now_us(self) -> int:
         return next(self.clock_us) + self.later_us
@@ -139,21 +139,23 @@ class SlackHarness:
         app = app_on(self.server, transport)
         app.listener_runner.listener_start_handler = self.listeners  # type: ignore[assignment]  # same method
         plant(app)
-        reception = CommandReceiver(
+        receiver = CommandReceiver(
             InboxRecorder(self.inbox, lambda: None, self.pool),
             self.now_us,
             record_s=60,
             language_of=self.directory.language_of,
         )
-        wizard = Wizard(app, reception, self.made.clerk.workflow.actions, self.made.ask, self.made.drafts)
-        editor = ConfEditor(app, reception, self.made.clerk.workflow, self.directory.who)
-        filler = CommandFormHandler(app, reception, self.made.clerk.workflow, self.directory.who)
+        wizard = Wizard(app, receiver, self.made.handler.workflow.actions, self.made.command, self.made.drafts)
+        editor = ConfEditor(app, receiver, self.made.handler.workflow, self.directory.who)
+        filler = CommandFormHandler(app, receiver, self.made.handler.workflow, self.directory.who)
         opens = (wizard.open, editor.open, filler.open)
-        register_button_handlers(ButtonHandler(app, reception, self.docket, self.directory.who, self.made.judge, opens))
+        register_button_handlers(
+            ButtonHandler(app, receiver, self.requests, self.directory.who, self.made.approvals, opens)
+        )
         register_editor_handlers(editor)
         register_form_handlers(filler)
         register_wizard_handlers(wizard)
-        register_command_handlers(app, reception, editor.on_command, filler.on_command, wizard.on_command)
+        register_command_handlers(app, receiver, editor.on_command, filler.on_command, wizard.on_command)
         async with attached(self.server, app, transport):
             yield app
 
@@ -162,7 +164,7 @@ class SlackHarness:
         await self.listeners.finished()
         await self.work()
         self.later_us += MIN_UPDATE_INTERVAL_US
-        await self.hanging.sync_due()
+        await self.card_sync.sync_due()
         await self.delivery.send_due()
 
     async def runs(self, id_: str = "req1") -> None:
@@ -175,8 +177,8 @@ class SlackHarness:
     async def work(self) -> None:
         """Process every command in the inbox."""
         while True:
-            await asyncio.to_thread(self.desk.wake)
-            working = set(self.desk._under_way)
+            await asyncio.to_thread(self.inbox_worker.wake)
+            working = set(self.inbox_worker._under_way)
             if not working:
                 break
             await asyncio.to_thread(wait, working)
@@ -184,7 +186,7 @@ class SlackHarness:
     async def asks(self, line: str = "gear turn", user: str = "U0ALICE", channel: str = OPS) -> str:
         """Type a command and return the ID of a pending request, or ""."""
         await self.send_command(line, user, channel)
-        return next((one.id for one in self.docket.find({State.PENDING})), "")
+        return next((one.id for one in self.requests.find({State.PENDING})), "")
 
     async def send_command(self, line: str, user: str = "U0ALICE", channel: str = OPS) -> str:
         """Type a command and return the private reply."""
@@ -262,7 +264,7 @@ class SlackHarness:
         return [one["text"] for one in alone + [one for one in seen if one["channel"] == direct and not one["blocks"]]]
 
     def request(self, id_: str = "req1") -> Request:
-        found = self.docket.get(id_)
+        found = self.requests.get(id_)
         assert found is not None
         return found
 
@@ -292,7 +294,9 @@ class SlackHarness:
             self.moves(move, id_)
 
     def moves(self, move: Trigger, id_: str = "req1", **fields: object) -> None:
-        self.docket.change(id_, lambda _request, _at_us: RequestUpdate(moved=Transition(move, verbatim(move), fields)))
+        self.requests.change(
+            id_, lambda _request, _at_us: RequestUpdate(moved=Transition(move, verbatim(move), fields))
+        )
 
 
 def _config(glass: str, reading: ReadingTable, key: str | None) -> Config:

@@ -48,15 +48,17 @@ class HomeHarness:
         cluster = SimulatedCluster()
         clusters = {ClusterName(name): SimulatedNodes(cluster).as_cluster(name) for name in names or ("pve-prod",)}
         made, now = slack.made, slack.now_us
-        sights = SqlSnapshotRepository(slack.engine, now)
-        lookout = HealthMonitor(clusters, {}, sights, made.docket, lambda *_told: "", now)
-        actions = {**made.clerk.workflow.actions, **load_actions()}
-        workflow = replace(made.clerk.workflow, clusters=clusters, actions=actions)
-        glass = lambda: BreakGlassPolicy(made.judge.glass_group, made.docket.unreviewed())  # noqa: E731 - one use
-        steward = HomeLoader(workflow, made.docket, sights, made.audit, slack.directory.who, glass)
+        snapshots = SqlSnapshotRepository(slack.engine, now)
+        health_monitor = HealthMonitor(clusters, {}, snapshots, made.requests, lambda *_told: "", now)
+        actions = {**made.handler.workflow.actions, **load_actions()}
+        workflow = replace(made.handler.workflow, clusters=clusters, actions=actions)
+        glass = lambda: BreakGlassPolicy(made.approvals.glass_group, made.requests.unreviewed())  # noqa: E731 - one use
+        source = HomeLoader(workflow, made.requests, snapshots, made.audit, slack.directory.who, glass)
         client = async_client(slack.settings)
         return cls(
-            slack, cluster, CountingHomePublisher(client, steward, sights.changed, lookout.refresh, slack.pool, now)
+            slack,
+            cluster,
+            CountingHomePublisher(client, source, snapshots.changed, health_monitor.refresh, slack.pool, now),
         )
 
     @asynccontextmanager

@@ -40,7 +40,7 @@ def long_plan() -> Plan:
     """Build a plan with a long script on every node, like that of `corosync restart`."""
     return replace(
         make_plan(confirm="pve-prod", statement=verbatim("How do you know?")),
-        words=verbatim(f"Restart corosync on {', '.join(NODES)}"),
+        summary=verbatim(f"Restart corosync on {', '.join(NODES)}"),
         steps=tuple(
             Step(node, verbatim(f"restart {node}"), ("sh", "-c", SCRIPT, "x", node), f"is {node}\n{SCRIPT}")
             for node in NODES

@@ -42,9 +42,9 @@ class OutboxHarness:
         url = self.slack.on_loop(lambda: self.slack.response_urls.new(user, channel))
         return OutboundMessage("response", f"{to or url} {channel}/{user}", {"text": text}, self.now_us())
 
-    def put(self, *letters: OutboundMessage) -> None:
+    def put(self, *messages: OutboundMessage) -> None:
         with self.outbox.engine.begin() as connection:
-            connection.execute(insert(outbox), [encode_message(one) for one in letters])
+            connection.execute(insert(outbox), [encode_message(one) for one in messages])
 
     def passes(self, seconds: float) -> None:
         self.clock.advance(seconds)

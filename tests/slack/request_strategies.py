@@ -83,7 +83,7 @@ VOTES = st.builds(
 PLANS = st.builds(
     replace,
     st.just(make_plan()),
-    words=TEXTS,
+    summary=TEXTS,
     line=WORDS,
     steps=st.lists(STEPS, min_size=1, max_size=25).map(tuple),
     undo=TEXTS,
@@ -118,7 +118,7 @@ def requests(draws: st.DrawFn) -> Request:
     return make_request(
         made=made,
         state=draws(st.sampled_from(State)),
-        demand=ApprovalRequirements(
+        requirements=ApprovalRequirements(
             (ApproverQuota(ANYONE), ApproverQuota("ops", 2)), hours=("Mon-Fri 08:00-18:00 UTC",)
         ),
         reason=draws(WORDS),
@@ -128,7 +128,7 @@ def requests(draws: st.DrawFn) -> Request:
         steps=tuple(ran),
         why=draws(st.none() | TEXTS),
         execute_by_us=NOON_US + 900_000_000,
-        by_glass=draws(st.booleans()),
+        is_break_glass=draws(st.booleans()),
     )
 
 

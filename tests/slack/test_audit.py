@@ -139,7 +139,7 @@ async def test_rights_are_asked_again_at_each_turn(
     async with slack.open():
         await slack.send_command("audit who:bob", "U0CAROL")
         page = shown(slack, "U0CAROL")
-        object.__setattr__(slack.made.clerk.workflow, "rules", (rule,))
+        object.__setattr__(slack.made.handler.workflow, "rules", (rule,))
     closed = SlackHarness(local_slack, engine, threads, rules=(rule,))
     async with closed.open():
         await closed.clicks("U0CAROL", "turn/0", page)

@@ -132,7 +132,7 @@ class Door:
         assert self.template is not None
         id_ = f"w{next(numbers)}"
         made = replace(self.template, id=id_, cluster=id_, state=state, ended_by="T0LOCAL/U0CAROL", execute_by_us=2**50)
-        self.slack.docket.file(Submission(made, ()), Event(EventType.COMMAND_ANSWERED, "T0LOCAL/U0ALICE"))
+        self.slack.requests.file(Submission(made, ()), Event(EventType.COMMAND_ANSWERED, "T0LOCAL/U0ALICE"))
         return made
 
 
@@ -156,8 +156,8 @@ def _payloads(user: str) -> Iterator[Callable[[Request], dict[str, Any]]]:
 
 def _lines() -> list[str]:
     """Each verb of each action, with the number of a request."""
-    verbs = [f"{action.name} {verb.name} ID" for action in (ACTION, GEAR) for verb in action.verbs]
-    return [*verbs, "requests", "requests ID", "requests deny ID --reason no", "gear turn", "help"]
+    subcommands = [f"{action.name} {verb.name} ID" for action in (ACTION, GEAR) for verb in action.subcommands]
+    return [*subcommands, "requests", "requests ID", "requests deny ID --reason no", "gear turn", "help"]
 
 
 def _press(user: str, action: str, about: Request) -> dict[str, Any]:
@@ -240,8 +240,10 @@ Made = Callable[..., Door]
 def a_door(local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor) -> Made:
     def made(**more: Any) -> Door:
         watch = Watch()
-        docket, judge = partial(WatchedDocket, watch=watch), partial(WatchedJudge, watch=watch)
-        slack = SlackHarness(local_slack, engine, threads, glass="glass", new_docket=docket, new_judge=judge, **more)
+        requests, approvals = partial(WatchedDocket, watch=watch), partial(WatchedJudge, watch=watch)
+        slack = SlackHarness(
+            local_slack, engine, threads, glass="glass", new_docket=requests, new_judge=approvals, **more
+        )
         return Door(slack, watch)
 
     return made
@@ -262,7 +264,7 @@ async def test_what_each_listener_hears_is_in_the_ledger_or_is_known_to_change_n
 
 
 def _by_itself(slack: SlackHarness, id_: str) -> None:
-    slack.docket.change(id_, lambda _now, _at: RequestUpdate(fields={"stop_by": "by itself"}))
+    slack.requests.change(id_, lambda _now, _at: RequestUpdate(fields={"stop_by": "by itself"}))
 
 
 @pytest.mark.parametrize("kind", ["button", "form", "event"])

@@ -20,4 +20,4 @@ async def test_a_request_that_is_made_while_the_clock_is_behind_lives_its_full_t
         assert "Your decision is recorded" in await slack.told("U0CAROL", "approve")
     request = slack.request()
     assert request.approve_by_us - request.created_us == APPROVE_WITHIN_US
-    assert 0 <= slack.docket.clock_us() - request.created_us < MINUTE_US
+    assert 0 <= slack.requests.clock_us() - request.created_us < MINUTE_US

@@ -38,8 +38,8 @@ async def test_each_reads_the_home_in_their_own_language(
 async def test_who_is_told_that_nothing_was_recorded_is_told_in_their_language(
     local_slack: LocalSlack, threads: ThreadPoolExecutor, transport: str
 ) -> None:
-    reception = make_receiver(BrokenInbox(), threads, language_of=of_bob)
-    async with receiving(local_slack, reception, transport):
+    receiver = make_receiver(BrokenInbox(), threads, language_of=of_bob)
+    async with receiving(local_slack, receiver, transport):
         assert "internal error" in await told(local_slack, "U0ALICE")
         assert "erreur interne" in await told(local_slack, "U0BOB")
 

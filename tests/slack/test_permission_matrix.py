@@ -86,7 +86,7 @@ async def _pressed(
 ) -> tuple[str, list[dict[str, Any]], bool]:
     person = Odd(user, "ann", "Ann", **about)
     url = slack.server.on_loop(lambda: _arrive(slack, person, card["channel"]))
-    id_ = slack.docket.find({State.PENDING})[0].id
+    id_ = slack.requests.find({State.PENDING})[0].id
     payload = press(card, user=user, value=f"{id_} {slack.request(id_).plan_hash}", action_ts=user)
     payload["user"] = {"id": user, "team_id": team}
     await delivered(slack.server, "interactive", payload | {"response_url": url})
@@ -145,7 +145,7 @@ async def test_what_nobody_could_approve_or_see_is_refused_at_once(
     change(slack)
     async with slack.open():
         assert why in await slack.send_command("gear turn")
-    assert slack.docket.get("req1") is None
+    assert slack.requests.get("req1") is None
     assert why in slack.events(EventType.REQUEST_REFUSED)[-1]["detail"]["said"]
     assert slack.messages() == [one for one in slack.messages() if one.get("ephemeral_to")]
 

@@ -150,8 +150,8 @@ async def test_a_rule_for_everything_on_a_cluster_closes_its_requests_too(
 
 
 def test_every_verb_is_for_everybody_and_has_its_help_in_both_languages() -> None:
-    assert {(ACTION.name, verb.name) for verb in ACTION.verbs} <= RISKS.keys()
-    assert INTERACTIONS.keys() == {verb.name for verb in ACTION.verbs} - {"list"}
+    assert {(ACTION.name, verb.name) for verb in ACTION.subcommands} <= RISKS.keys()
+    assert INTERACTIONS.keys() == {verb.name for verb in ACTION.subcommands} - {"list"}
     actions = with_help({ACTION.name: ACTION})
     command = parse("requests --help", actions)
     report = command.verb.report(command.args, None, None)

@@ -71,4 +71,4 @@ async def test_where_only_who_asks_may_see_it_nobody_is_asked(
     async with alone.open():
         said = await alone.send_command("gear turn")
     assert "Missing: any full member but the requester (only members of: glass)" in said
-    assert alone.docket.get("req1") is None
+    assert alone.requests.get("req1") is None

@@ -23,5 +23,5 @@ async def test_what_nobody_may_approve_in_time_is_for_who_breaks_the_glass(
     slack = SlackHarness(local_slack, engine, threads, rules=(rule,), glass=glass)
     async with slack.open():
         said = await slack.send_command("gear turn")
-    assert (slack.docket.get("req1") is not None) == bool(glass)
+    assert (slack.requests.get("req1") is not None) == bool(glass)
     assert ("would expire" in said) == (not glass)

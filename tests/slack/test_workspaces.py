@@ -50,9 +50,11 @@ def take_calls(slack: SlackHarness) -> Counter[str]:
 
 def file(slack: SlackHarness, user: str) -> tuple[str, ...]:
     """File a request without drawing its cards, and return where they go."""
-    done = slack.made.clerk.handle(InboundCommand(user, "gear turn", Account(TEAM, user), "slack", slack.now_us(), OPS))
+    done = slack.made.handler.handle(
+        InboundCommand(user, "gear turn", Account(TEAM, user), "slack", slack.now_us(), OPS)
+    )
     assert done.filing, done.answer.refusal
-    slack.docket.file(done.filing, done.event)
+    slack.requests.file(done.filing, done.event)
     return done.filing.places
 
 
@@ -96,9 +98,9 @@ async def test_an_approving_group_of_eight_user_groups_stays_within_the_rate_tie
 def test_user_groups_are_read_singly_if_the_list_lacks_them_or_fails(slack: SlackHarness) -> None:
     slack = large(slack)
     del slack.server.workspace.groups["S2"]
-    assert slack.directory.who_now(Account(TEAM, STAFF[50])).unknown_groups == {"g2": "no_such_subteam"}
+    assert slack.directory.look_up_user(Account(TEAM, STAFF[50])).unknown_groups == {"g2": "no_such_subteam"}
     slack.server.web_api.errors["usergroups.list"] = "missing_argument"
-    assert slack.directory.who_now(Account(TEAM, STAFF[50])).groups == {"g1"}
+    assert slack.directory.look_up_user(Account(TEAM, STAFF[50])).groups == {"g1"}
 
 
 async def test_one_server_error_does_not_cost_a_vote(slack: SlackHarness) -> None:
@@ -166,7 +168,7 @@ async def test_a_vote_stored_under_another_workspace_counts_once(slack: SlackHar
         await slack.asks()
         account, plan_hash = Account("T0OTHER", "U0CAROL"), slack.request().plan_hash
         vote = Vote(Verdict.APPROVE, account, person, "carol", plan_hash, slack.now_us(), "button")
-        slack.docket.change("req1", lambda _request, _at_us: RequestUpdate(str(account), vote=vote))
+        slack.requests.change("req1", lambda _request, _at_us: RequestUpdate(str(account), vote=vote))
         assert "already" in await slack.told("U0CAROL", "approve")
         assert slack.request().state is State.PENDING
         await slack.told("U0BOB", "approve")
@@ -188,7 +190,7 @@ async def test_no_request_is_filed_until_the_bot_can_post_in_the_channel(slack: 
         assert "#ops is archived" in await slack.send_command("gear turn", channel="C0GENERAL")
         slack.channel(OPS, is_archived=False, members=members - {BOT_USER})
         assert "/invite @pve-cluster-bot" in await slack.send_command("gear turn")
-        assert slack.docket.find(frozenset(State)) == []
+        assert slack.requests.find(frozenset(State)) == []
         slack.channel(OPS, members=members)
         assert await slack.asks() == "req1"
 

@@ -44,15 +44,15 @@ def fill(url: str) -> None:
 
 def record_activity(engine: Engine) -> None:
     """Store an approved, a pending and a failed request, with commands, checkpoints and cursors."""
-    docket, ledger = SqlRequestRepository(engine, now_us), SqlLedger(engine, now_us)
+    requests, ledger = SqlRequestRepository(engine, now_us), SqlLedger(engine, now_us)
     inbox, checkpoints = SqlInbox(engine, now_us), SqlCheckpoints(engine, now_us)
     checkpoints.sign(SIGNER)
-    docket.change(store_request(engine, "r1").id, lambda now, _at_us: full_update(now))
+    requests.change(store_request(engine, "r1").id, lambda now, _at_us: full_update(now))
     store_request(engine, "r2", cluster="other")
-    apply_triggers(docket, store_request(engine, "r3", cluster="third").id, Trigger.APPROVE, Trigger.CLAIM)
+    apply_triggers(requests, store_request(engine, "r3", cluster="third").id, Trigger.APPROVE, Trigger.CLAIM)
     step = StepRun(0, Progress.FAILED, 1, "boot-2", exit=1, said="café \\ \t 🎉\n", started_us=8, finished_us=9)
-    docket.change("r3", lambda _now, _at_us: RequestUpdate("bot", step=step))
-    apply_triggers(docket, "r3", Trigger.FAIL)
+    requests.change("r3", lambda _now, _at_us: RequestUpdate("bot", step=step))
+    apply_triggers(requests, "r3", Trigger.FAIL)
     for key in ("k1", "k2"):
         inbox.put(InboundCommand(key, "status «é»", Account("T1", "U1"), "slack", 7))
     ledger.record(

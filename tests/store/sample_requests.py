@@ -41,7 +41,7 @@ def full_update(of: Request) -> RequestUpdate:
     begun = StepRun(0, Progress.STARTED, 1, "boot-1", started_us=7)
     move = Transition(Trigger.APPROVE, fields=APPROVED)
     return RequestUpdate(
-        "T1/UBOB", move, {"owner": "me"}, vote(of), begun, letters=(sample_message(),), places=("UBOB",)
+        "T1/UBOB", move, {"owner": "me"}, vote(of), begun, messages=(sample_message(),), places=("UBOB",)
     )
 
 

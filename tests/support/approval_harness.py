@@ -26,7 +26,7 @@ class FakeDirectory:
     known: dict[str, User]
     asked: list[str] = field(default_factory=list)
 
-    def who_now(self, account: Account) -> User:
+    def look_up_user(self, account: Account) -> User:
         self.asked.append(account.user)
         if account.user not in self.known:
             raise UserError(verbatim("Slack does not say"))
@@ -40,11 +40,11 @@ TWO = ApprovalRequirements((ApproverQuota(ANYONE, 2),))
 class FakePolicy:
     """The part of `CommandProcessor` that the approval service and request timers use."""
 
-    demand: ApprovalRequirements | None = TWO
+    requirements: ApprovalRequirements | None = TWO
     askers: frozenset[str] = frozenset()  # groups a requester must be in; empty for anyone
 
-    def demand_now(self, _plan: Plan) -> ApprovalRequirements | None:
-        return self.demand
+    def current_requirements(self, _plan: Plan) -> ApprovalRequirements | None:
+        return self.requirements
 
     def may_ask(self, who: User, _plan: Plan) -> bool:
         return self.askers <= who.groups
@@ -57,7 +57,7 @@ class FakeChannels:
     shared: set[str] = field(default_factory=set)
     asked: list[str] = field(default_factory=list)
 
-    def require_ours_now(self, channel: str) -> None:
+    def require_internal(self, channel: str) -> None:
         self.asked.append(channel)
         if channel in self.shared:
             raise UserError(verbatim(f"{channel} is shared"))
@@ -65,7 +65,7 @@ class FakeChannels:
 
 @dataclass
 class ApprovalHarness:
-    judge: ApprovalService
+    approvals: ApprovalService
     people: FakeDirectory
     recorded: list[Event]
     rules: FakePolicy
@@ -80,27 +80,27 @@ class ApprovalHarness:
         reason: str = "",
     ) -> str:
         act = Interaction(deed, id_, "button", make_request().plan_hash, reason=reason)
-        return self.judge.handle(act, who.account, channel).render("en")
+        return self.approvals.handle(act, who.account, channel).render("en")
 
     @property
     def request(self) -> Request:
-        found = self.judge.docket.get("abc-1")
+        found = self.approvals.requests.get("abc-1")
         assert found is not None
         return found
 
     def lose(self, id_: str = "abc-1") -> None:
         """Move the request to the INDETERMINATE state."""
         for move in (Trigger.APPROVE, Trigger.CLAIM, Trigger.LOSE):
-            self.judge.docket.change(id_, lambda _now, _at_us, move=move: RequestUpdate(moved=Transition(move)))  # type: ignore[misc]  # bound in the loop
+            self.approvals.requests.change(id_, lambda _now, _at_us, move=move: RequestUpdate(moved=Transition(move)))  # type: ignore[misc]  # bound in the loop
 
 
 def make_harness(engine: Engine) -> ApprovalHarness:
     """Build a harness with one request by Alice that needs two approvals."""
-    docket = SqlRequestRepository(engine, count(NOON_US).__next__)
-    docket.file(Submission(make_request(demand=TWO), ()), Event(EventType.COMMAND_ANSWERED, str(ALICE.account)))
+    requests = SqlRequestRepository(engine, count(NOON_US).__next__)
+    requests.file(Submission(make_request(requirements=TWO), ()), Event(EventType.COMMAND_ANSWERED, str(ALICE.account)))
     people = FakeDirectory({one.account.user: one for one in (ALICE, BOB, CAROL)})
     recorded: list[Event] = []
     rules, channels = FakePolicy(), FakeChannels()
     alarm = lambda _request, _said: ()  # noqa: E731 - one use, one line
-    judge = ApprovalService(docket, people, recorded.append, alarm, "ops", rules=rules, channels=channels)
-    return ApprovalHarness(judge, people, recorded, rules, channels)
+    approvals = ApprovalService(requests, people, recorded.append, alarm, "ops", rules=rules, channels=channels)
+    return ApprovalHarness(approvals, people, recorded, rules, channels)

@@ -37,10 +37,10 @@ def make_plan(*, confirm: str = "", statement: Text | None = None, steps: int = 
         action="expected",
         verb="set",
         risk=Risk.DESTRUCTIVE,
-        words=Text(en="Expect {n}", fr="Attendre {n}").format(n=1),
+        summary=Text(en="Expect {n}", fr="Attendre {n}").format(n=1),
         steps=tuple(Step(PVE01, verbatim(f"step {n}"), ("pvecm", "expected", "1"), "true\n") for n in range(steps)),
         undo=Text(en="Expect {n} {{again}}", fr="Attendre {n} {{encore}}").format(n=5),
-        rests_on={"cluster": "pve-prod", "config_version": 7, "present": ["pve01"]},
+        preconditions={"cluster": "pve-prod", "config_version": 7, "present": ["pve01"]},
         hosts={PVE01: Host("root@192.0.2.1:22", "SHA256:one")},
         findings=(Finding(Severity.WARNING, verbatim("four are away"), fix=verbatim("switch them on")),),
         before=Votes(1, 5, 3, quorate=False, survives=0),
@@ -53,7 +53,7 @@ def make_plan(*, confirm: str = "", statement: Text | None = None, steps: int = 
 def make_request(
     *,
     state: State = State.PENDING,
-    demand: ApprovalRequirements | None = None,
+    requirements: ApprovalRequirements | None = None,
     made: Plan | None = None,
     **fields: object,
 ) -> Request:
@@ -74,4 +74,4 @@ def make_request(
         "steps": tuple(StepRun(number) for number in range(len(made.steps))),
         **fields,
     }
-    return Request(state=state, demand=demand or ApprovalRequirements((ApproverQuota(ANYONE),)), **values)  # type: ignore[arg-type]  # keyword arguments
+    return Request(state=state, requirements=requirements or ApprovalRequirements((ApproverQuota(ANYONE),)), **values)  # type: ignore[arg-type]  # keyword arguments

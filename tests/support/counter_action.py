@@ -33,10 +33,10 @@ class Facts:
 def counter_action(name: str, done: str, undo: str, steps: Callable[[int], tuple[Step, ...]]) -> Action:
     """Build the action. `done` is its report's headline, and `steps` builds the plan from the number."""
     change = Change[NoArgs, Facts](
-        words=lambda _args, _facts: verbatim(f"{name} it"),
+        summary=lambda _args, _facts: verbatim(f"{name} it"),
         check=lambda _args, _facts: [],
         plan=lambda _args, facts: steps(facts.number.value),
-        rests_on=lambda _args, facts: {"number": facts.number.value},
+        preconditions=lambda _args, facts: {"number": facts.number.value},
         undo=lambda _args, _facts: verbatim(undo),
     )
     verb = Subcommand(
@@ -47,4 +47,4 @@ def counter_action(name: str, done: str, undo: str, steps: Callable[[int], tuple
         report=lambda _args, _before, _after: Report(Severity.GOOD, verbatim(done)),
         change=change,
     )
-    return Action(name=name, summary=verbatim(name), verbs=(verb,))
+    return Action(name=name, summary=verbatim(name), subcommands=(verb,))

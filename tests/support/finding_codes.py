@@ -3,13 +3,14 @@
 import inspect
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import wraps
 from typing import Any
 
 import pytest
 
 from bot.core.action import Finding
 
-HELPERS = {__name__, "dataclasses", "bot.core.action"}  # replace() and blocker() act for their caller
+HELPERS = {__name__, "dataclasses", "bot.core.action", "bot._compat.members"}  # they act for their caller
 LOADER = "bot.core.plan"  # plans stored by 0.1.0 have no codes
 
 
@@ -17,8 +18,9 @@ LOADER = "bot.core.plan"  # plans stored by 0.1.0 have no codes
 def record_uncoded() -> Iterator[set[str]]:
     """Collect the location and template of each such finding."""
     uncoded: set[str] = set()
-    original = inspect.unwrap(Finding.__init__)
+    original = inspect.unwrap(Finding.__init__, stop=lambda init: init.__globals__["__name__"] != __name__)
 
+    @wraps(original)
     def init(finding: Finding, *args: Any, **kwargs: Any) -> None:
         original(finding, *args, **kwargs)
         if finding.code:
@@ -31,7 +33,6 @@ def record_uncoded() -> Iterator[set[str]]:
         if module.startswith("bot.") and module != LOADER:
             uncoded.add(f"{module}:{frame.f_lineno}: {finding.text.en}")
 
-    init.__wrapped__ = original  # keeps the signature
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(Finding, "__init__", init)
         yield uncoded

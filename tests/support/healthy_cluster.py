@@ -68,7 +68,7 @@ def gather_facts(line: str, nodes: HealthyNodes | None = None) -> Any:
     """Gather the facts for a command line."""
     command = parse(line, load_actions())
     return FactCollector(nodes or HealthyNodes(), on=command.verb.on(command.args)).gather(
-        command.verb.facts, partial(command.verb.further, command.args)
+        command.verb.facts, partial(command.verb.followup_reads, command.args)
     )
 
 

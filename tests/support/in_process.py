@@ -60,7 +60,7 @@ class Result:
     def text(self):
         """The answer as the command line prints it; for a proposal, its summary."""
         if self.report is None:
-            return (self.answer.refusal or self.answer.proposal.plan.words).render("en")
+            return (self.answer.refusal or self.answer.proposal.plan.summary).render("en")
         with redirect_stdout(io.StringIO()) as printed:
             print_report(self.report, "en")
         return printed.getvalue()
@@ -73,7 +73,7 @@ class _PlanningExecutor:
 
 def run(nodes, line, **cluster_options):
     """Answer `line` from `nodes`. A change is planned but not executed."""
-    cluster = Cluster(ClusterName("lab"), nodes, hands=_PlanningExecutor(), **cluster_options)
+    cluster = Cluster(ClusterName("lab"), nodes, executor=_PlanningExecutor(), **cluster_options)
     return Result(CommandProcessor({cluster.name: cluster}, ACTIONS).process(line, ALICE))
 
 

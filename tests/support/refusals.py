@@ -110,7 +110,7 @@ NOT_APPLICABLE = {
 
 def refusal_codes(action: str, *subcommands: str) -> set[str]:
     """Return the codes that can block the given subcommands of an action; by default, all of its changes."""
-    changes = {verb.name: verb for verb in load_actions()[action].verbs if verb.change}
+    changes = {verb.name: verb for verb in load_actions()[action].subcommands if verb.change}
     codes = set()
     for name in subcommands or changes:
         verb = changes[name]

@@ -95,7 +95,7 @@ class FakeDirectory:
     groups: frozenset[str] = frozenset({"ops"})
     unknown: frozenset[str] = frozenset()
 
-    def who_now(self, account: Account) -> User:
+    def look_up_user(self, account: Account) -> User:
         if self.standing is None:
             raise UserError(verbatim("Slack does not answer"))
         unknown = dict.fromkeys(self.unknown, "timeout")
@@ -118,25 +118,25 @@ class RunnerHarness:
     stamp: RowMac = NO_MAC
 
     def __post_init__(self) -> None:
-        self.docket = SqlRequestRepository(self.engine, now_us, stamp=self.stamp)
+        self.requests = SqlRequestRepository(self.engine, now_us, stamp=self.stamp)
 
     def workflow(self, **nodes: object) -> CommandProcessor:
         with_them = replace(self.nodes, **nodes)  # type: ignore[arg-type]  # keyword arguments
-        cluster = Cluster(ClusterName("a"), with_them, frozenset({"C1"}), hands=with_them)
+        cluster = Cluster(ClusterName("a"), with_them, frozenset({"C1"}), executor=with_them)
         return CommandProcessor({cluster.name: cluster}, {WORK.name: self.action}, (self.rule,))
 
     def runner(self, **nodes: object) -> Runner:
         workflow = self.workflow(**nodes)
-        hands = {name: cluster.hands for name, cluster in workflow.clusters.items() if cluster.hands}
-        return self.runner_of(workflow, hands)
+        executor = {name: cluster.executor for name, cluster in workflow.clusters.items() if cluster.executor}
+        return self.runner_of(workflow, executor)
 
     def runner_without_cluster(self) -> Runner:
         """Build a runner whose configuration no longer has the cluster."""
         return self.runner_of(CommandProcessor({}, {WORK.name: WORK}, (self.rule,)), {})
 
-    def runner_of(self, workflow: CommandProcessor, hands: Mapping[ClusterName, StepExecutor]) -> Runner:
-        follower = StepMonitor(hands, now_us, lambda _s: None, Secret)
-        parts = (self.docket, workflow, self.people, self.tell, follower)
+    def runner_of(self, workflow: CommandProcessor, executor: Mapping[ClusterName, StepExecutor]) -> Runner:
+        step_monitor = StepMonitor(executor, now_us, lambda _s: None, Secret)
+        parts = (self.requests, workflow, self.people, self.tell, step_monitor)
         return Runner(*parts, self.sleep, "me", self.glass_group)
 
     def tell(self, _request: Request, report: Report) -> tuple[OutboundMessage, ...]:
@@ -158,7 +158,7 @@ class RunnerHarness:
         *,
         after_us: int = 0,
         within_us: int = HOUR_US,
-        by_glass: bool = False,
+        is_break_glass: bool = False,
         breaker: Account = ALICE,
         **nodes: object,
     ) -> str:
@@ -167,17 +167,17 @@ class RunnerHarness:
         def edit(now: Request, at_us: int) -> RequestUpdate:
             begin_us = at_us + after_us
             times = {"approved_us": at_us, "not_before_us": begin_us, "execute_by_us": begin_us + within_us}
-            who = (breaker, now.person, now.name) if by_glass else (BOB, "bob", "bob")
+            who = (breaker, now.person, now.name) if is_break_glass else (BOB, "bob", "bob")
             vote = Vote(Verdict.APPROVE, *who, now.plan_hash, at_us, "button")
             return RequestUpdate(
-                str(vote.account), Transition(Trigger.APPROVE, fields={**times, "by_glass": by_glass}), vote=vote
+                str(vote.account), Transition(Trigger.APPROVE, fields={**times, "by_glass": is_break_glass}), vote=vote
             )
 
-        self.docket.change(self.asked(id_, **nodes), edit)
+        self.requests.change(self.asked(id_, **nodes), edit)
         return id_
 
     def request(self, id_: str = "a1") -> Request:
-        found = self.docket.get(id_)
+        found = self.requests.get(id_)
         assert found is not None
         return found
 
@@ -188,7 +188,7 @@ class RunnerHarness:
         return why.render("en")
 
     def sets(self, **fields: object) -> None:
-        self.docket.change("a1", lambda _now, _at_us: RequestUpdate(fields=fields))
+        self.requests.change("a1", lambda _now, _at_us: RequestUpdate(fields=fields))
 
     def progress(self) -> list[Progress]:
         return [step.progress for step in self.request().steps]

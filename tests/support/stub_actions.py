@@ -13,5 +13,5 @@ def stub_subcommand(name: str, args: type[Any] = NoArgs) -> Subcommand[Any, Any]
     return Subcommand(name=name, summary=verbatim("s"), args=args, facts=NoFacts, report=lambda _a, _f, _g: report)
 
 
-def stub_action(name: str, *verbs: Subcommand[Any, Any]) -> Action:
-    return Action(name=name, summary=verbatim("s"), verbs=verbs)
+def stub_action(name: str, *subcommands: Subcommand[Any, Any]) -> Action:
+    return Action(name=name, summary=verbatim("s"), subcommands=subcommands)

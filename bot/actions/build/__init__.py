@@ -17,23 +17,23 @@ SUMMARY = Text("Build a cluster from empty hosts")
 ACTION = Action(
     name="build",
     summary=SUMMARY,
-    verbs=(
+    subcommands=(
         Subcommand(
             name="build",
             summary=SUMMARY,
             args=Args,
             facts=Facts,
-            further=followup_facts,
+            followup_reads=followup_facts,
             report=report,
             change=Change(
-                words=plan.summarize,
+                summary=plan.summarize,
                 check=check,
                 plan=plan.plan,
-                rests_on=plan.preconditions,
+                preconditions=plan.preconditions,
                 undo=plan.describe_undo,
                 votes=plan.predict_votes,
                 settle_s=plan.SETTLE_S,
-                left=failure_report,
+                failure_report=failure_report,
             ),
         ),
     ),

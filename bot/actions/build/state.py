@@ -95,7 +95,7 @@ def _hostname_address(facts: Facts, node: NodeName) -> str:
 
 def _override_answers(each: PerNode[T], overrides: Mapping[NodeName, T]) -> PerNode[T]:
     return PerNode(
-        {**each.by_node, **overrides}, {node: reason for node, reason in each.silent.items() if node not in overrides}
+        {**each.by_node, **overrides}, {node: reason for node, reason in each.errors.items() if node not in overrides}
     )
 
 

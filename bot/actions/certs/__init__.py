@@ -16,7 +16,7 @@ STATUS = Subcommand(
     summary=Text("Show each node's certificates and expiry dates"),
     args=NoArgs,
     facts=status.Facts,
-    further=status.followup_facts,
+    followup_reads=status.followup_facts,
     report=status.report,
 )
 UPDATE = Subcommand(
@@ -25,17 +25,17 @@ UPDATE = Subcommand(
     args=update.Args,
     facts=Facts,
     on=update.nodes_to_query,
-    further=followup_facts,
+    followup_reads=followup_facts,
     report=update.report,
     change=Change(
-        words=update.summarize,
+        summary=update.summarize,
         check=update.check,
         plan=update.plan,
-        rests_on=update.preconditions,
+        preconditions=update.preconditions,
         undo=update.describe_undo,
         votes=update.predict_votes,
         settle_s=update.SETTLE_S,
-        left=update.failure_report,
+        failure_report=update.failure_report,
     ),
 )
 RENEW = Subcommand(
@@ -44,17 +44,17 @@ RENEW = Subcommand(
     args=renew.Args,
     facts=Facts,
     on=renew.nodes_to_query,
-    further=followup_facts,
+    followup_reads=followup_facts,
     report=renew.report,
     change=Change(
-        words=renew.summarize,
+        summary=renew.summarize,
         check=renew.check,
         plan=renew.plan,
-        rests_on=renew.preconditions,
+        preconditions=renew.preconditions,
         undo=renew.describe_undo,
         votes=renew.predict_votes,
         settle_s=renew.SETTLE_S,
-        left=renew.failure_report,
+        failure_report=renew.failure_report,
     ),
 )
 RENEW_CA = Subcommand(
@@ -62,18 +62,18 @@ RENEW_CA = Subcommand(
     summary=Text("Replace the cluster CA and all node certificates"),
     args=NoArgs,
     facts=Facts,
-    further=followup_facts,
+    followup_reads=followup_facts,
     report=renew_ca.report,
     change=Change(
-        words=renew_ca.summarize,
+        summary=renew_ca.summarize,
         check=renew_ca.check,
         plan=renew_ca.plan,
-        rests_on=renew_ca.preconditions,
+        preconditions=renew_ca.preconditions,
         undo=renew_ca.describe_undo,
         votes=renew_ca.predict_votes,
         confirm=renew_ca.confirmation_word,
         settle_s=renew_ca.SETTLE_S,
-        left=renew_ca.failure_report,
+        failure_report=renew_ca.failure_report,
     ),
 )
 BACKUP = Subcommand(
@@ -99,6 +99,6 @@ HELP = Text(
 ACTION = Action(
     name="certs",
     summary=Text("Inspect and renew certificates"),
-    verbs=(STATUS, UPDATE, RENEW, RENEW_CA, BACKUP, *SUBCOMMANDS),
+    subcommands=(STATUS, UPDATE, RENEW, RENEW_CA, BACKUP, *SUBCOMMANDS),
     help=HELP,
 )

@@ -26,7 +26,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     if not by_node or not facts.texts.by_node:
         return Report(Severity.UNKNOWN, NO_NODE_ANSWERED, findings=tuple(_unreachable_findings(facts)))
     data: dict[str, Json] = {node: dict(found.by_file) for node, found in facts.texts.by_node.items()}
-    level = Severity.WARNING if facts.certificates.silent else Severity.GOOD
+    level = Severity.WARNING if facts.certificates.errors else Severity.GOOD
     return Report(
         level,
         HEADLINE,
@@ -43,7 +43,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
 
 
 def _unreachable_findings(facts: Facts) -> Iterator[Finding]:
-    yield from (no_answer_finding(node, reason) for node, reason in facts.certificates.silent.items())
+    yield from (no_answer_finding(node, reason) for node, reason in facts.certificates.errors.items())
 
 
 def _table(facts: Facts) -> Table:

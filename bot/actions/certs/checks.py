@@ -56,7 +56,7 @@ def check_ca_expiry(facts: Facts) -> Iterator[Finding]:
 
 def _check_node(node: NodeName, facts: Facts, reach: Text) -> Iterator[Finding]:
     if node not in facts.identity.by_node:
-        yield blocker(UNREACHABLE.format(node=node, why=facts.identity.silent[node]), reach)
+        yield blocker(UNREACHABLE.format(node=node, why=facts.identity.errors[node]), reach)
         return
     identity = facts.identity.by_node[node]
     if identity.host != node:
@@ -91,8 +91,8 @@ def _check_writable(node: NodeName, facts: Facts) -> Iterator[Finding]:
 
 def require_fact(node: NodeName, asked: PerNode[Any], what: Text) -> Iterator[Finding]:
     """Refuse the change if a required fact could not be read from the node."""
-    if node in asked.silent:
-        yield blocker(NOT_KNOWN.format(node=node, what=what, why=asked.silent[node]), messages.RETRY)
+    if node in asked.errors:
+        yield blocker(NOT_KNOWN.format(node=node, what=what, why=asked.errors[node]), messages.RETRY)
 
 
 UNREACHABLE = Text("{node} does not respond: {why}", code="cert.node-unreachable")

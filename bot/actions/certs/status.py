@@ -32,7 +32,7 @@ def followup_facts(_args: NoArgs, facts: Facts) -> FollowupReads:
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     by_node = facts.certificates.by_node
     unmounted = [node for node, state in facts.members.by_node.items() if not state.mounted]
-    unread = {**facts.members.silent, **facts.certificates.silent}
+    unread = {**facts.members.errors, **facts.certificates.errors}
     found = (
         *check_certificates(by_node, facts.acme, facts.members),
         *(
@@ -51,7 +51,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         next=(verbatim("/pve-cluster nodes"), verbatim("/pve-cluster help certs")),
         data={
             "nodes": {node: [_data(c, found) for c in found.by_file.values()] for node, found in by_node.items()},
-            "silent": {node: reason.render("en") for node, reason in facts.certificates.silent.items()},
+            "silent": {node: reason.render("en") for node, reason in facts.certificates.errors.items()},
         },
     )
 

@@ -39,22 +39,22 @@ LOG = Subcommand(
     on=corosync_log.target_nodes,
 )
 CHANGE = Change(
-    words=conf_change.summarize,
+    summary=conf_change.summarize,
     check=check,
     plan=conf_change.plan,
-    rests_on=conf_change.preconditions,
+    preconditions=conf_change.preconditions,
     undo=conf_change.describe_undo,
     votes=conf_change.predict_votes,
     statement=conf_change.attestation,
     settle_s=SETTLE_S,
-    left=conf_change.failure_report,
+    failure_report=conf_change.failure_report,
 )
 SET = Subcommand(
     name="set",
     summary=Text("Change settings on all nodes, with automatic rollback"),
     args=conf_change.SetArgs,
     facts=ConfUpdateFacts,
-    further=conf_change.followup_facts,
+    followup_reads=conf_change.followup_facts,
     report=conf_change.report,
     change=CHANGE,
 )
@@ -70,7 +70,7 @@ REPLACE = Subcommand(
     summary=Text("Replace corosync.conf (submitted by `edit`)"),
     args=conf_change.ReplaceArgs,
     facts=ConfUpdateFacts,
-    further=conf_change.followup_facts,
+    followup_reads=conf_change.followup_facts,
     report=conf_change.report,
     change=CHANGE,
 )
@@ -81,15 +81,15 @@ RELOAD = Subcommand(
     facts=reload.Facts,
     report=reload.report,
     change=Change(
-        words=reload.summarize,
+        summary=reload.summarize,
         check=reload.check,
         plan=reload.plan,
-        rests_on=reload.preconditions,
+        preconditions=reload.preconditions,
         undo=reload.describe_undo,
         votes=reload.predict_votes,
         statement=reload.attestation,
         settle_s=SETTLE_S,
-        left=reload.failure_report,
+        failure_report=reload.failure_report,
     ),
 )
 HELP = Text(
@@ -110,6 +110,6 @@ HELP = Text(
 ACTION = Action(
     name="corosync",
     summary=Text("corosync config, log and service"),
-    verbs=(SHOW, LINT, LOG, SET, EDIT, REPLACE, RELOAD, *service.SUBCOMMANDS),
+    subcommands=(SHOW, LINT, LOG, SET, EDIT, REPLACE, RELOAD, *service.SUBCOMMANDS),
     help=HELP,
 )

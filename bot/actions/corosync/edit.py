@@ -27,7 +27,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     copies = ConfCopies(facts.shared, facts.local)
     found = tuple(check_copies(copies))
     if not copies.texts:
-        unreachable = tuple(no_answer_finding(node, reason) for node, reason in facts.shared.silent.items())
+        unreachable = tuple(no_answer_finding(node, reason) for node, reason in facts.shared.errors.items())
         return Report(Severity.UNKNOWN, NO_CLUSTER, findings=unreachable)
     text = next(iter(copies.texts.values()))
     if objection := _form_error(text):

@@ -116,7 +116,7 @@ def _check_conf_test(facts: Facts) -> Iterator[Finding]:
         for node, result in facts.tried.by_node.items()
         if result.why
     )
-    for node, reason in facts.tried.silent.items():
+    for node, reason in facts.tried.errors.items():
         if node in facts.quorum.by_node:
             yield blocker(NOT_KNOWN.format(node=node, why=reason), RETRY)
 

@@ -13,14 +13,14 @@ from bot.core.i18n import Text
 
 SUMMARY = Text("Find problems, with evidence and fixes")
 DIAGNOSE = Subcommand(
-    name="diagnose", summary=SUMMARY, args=NoArgs, facts=Facts, further=followup_facts, report=report.report_all
+    name="diagnose", summary=SUMMARY, args=NoArgs, facts=Facts, followup_reads=followup_facts, report=report.report_all
 )
 JOIN = Subcommand(
     name="join",
     summary=Text("Why a node cannot join"),
     args=NodeArgs,
     facts=JoinFacts,
-    further=join.followup_facts,
+    followup_reads=join.followup_facts,
     report=join.report,
 )
 QUORUM = Subcommand(
@@ -28,7 +28,7 @@ QUORUM = Subcommand(
     summary=Text("Why votes are missing and how to restore them"),
     args=NoArgs,
     facts=Facts,
-    further=followup_facts,
+    followup_reads=followup_facts,
     report=report.report_quorum,
 )
 COROSYNC = Subcommand(
@@ -36,7 +36,7 @@ COROSYNC = Subcommand(
     summary=Text("Why corosync is down or unreachable on a node"),
     args=NodeArgs,
     facts=Facts,
-    further=followup_facts,
+    followup_reads=followup_facts,
     report=report.report_corosync,
 )
 CERTS = Subcommand(
@@ -44,13 +44,13 @@ CERTS = Subcommand(
     summary=Text("Which certificates are invalid, and why"),
     args=NoArgs,
     facts=Facts,
-    further=followup_facts,
+    followup_reads=followup_facts,
     report=report.report_certs,
 )
 ACTION = Action(
     name="diagnose",
     summary=SUMMARY,
-    verbs=(DIAGNOSE, JOIN, QUORUM, COROSYNC, CERTS),
+    subcommands=(DIAGNOSE, JOIN, QUORUM, COROSYNC, CERTS),
     help=Text(
         "Read-only. Lists findings by severity, with evidence and either a button that requests the fix or a "
         "command to copy. Checks that could not run are reported as unknown.\n"

@@ -47,7 +47,7 @@ def _check_existing_member(joining: JoinState) -> Iterator[Finding]:
     if own and own.view and own.view.quorate and joining.views.online(node):
         yield Finding(Severity.GOOD, MEMBER.format(**values))
         return
-    reason = quorum.silent.get(node, NO_VIEW)
+    reason = quorum.errors.get(node, NO_VIEW)
     yield Finding(
         Severity.BAD,
         HALF_JOINED.format(why=reason, **values),
@@ -67,7 +67,7 @@ def _simulate_join(node: NodeName, facts: Facts) -> JoinState:
 
 def _with_command(found: Finding, node: NodeName) -> Finding:
     ask = SUGGESTED_COMMANDS.get(found.fix.code, "").format(node=node) if found.fix else ""
-    return replace(found, ask=found.ask or ask)
+    return replace(found, command=found.command or ask)
 
 
 NO_OBSTACLES = Text("Found nothing that prevents {node} from joining")

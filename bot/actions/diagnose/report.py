@@ -89,7 +89,7 @@ def _report(chapter: str, facts: Facts, found: Iterable[Finding], only: NodeArgs
 
 def _with_coverage(report: Report, facts: Facts, reads: Reads) -> Report:
     """Add the list of completed checks: those for which every queried node gave a usable answer."""
-    incomplete = [check for check, each in reads.items() if any(_failures(facts, fact).silent for fact in each)]
+    incomplete = [check for check, each in reads.items() if any(_failures(facts, fact).errors for fact in each)]
     if (
         "links" in reads
         and "links" not in incomplete
@@ -109,7 +109,7 @@ def _with_coverage(report: Report, facts: Facts, reads: Reads) -> Report:
 
 def _failures(facts: Facts, fact: PerNode[object]) -> PerNode[object]:
     """Keep the failed reads, except that of corosync.conf on a standalone host."""
-    silent = {n: reason for n, reason in fact.silent.items() if not (fact is facts.conf and facts.views.is_unjoined(n))}
+    silent = {n: reason for n, reason in fact.errors.items() if not (fact is facts.conf and facts.views.is_unjoined(n))}
     return PerNode({}, silent)
 
 
@@ -127,12 +127,12 @@ def _run_checks(facts: Facts, chapter: str) -> Iterator[Finding]:
 
 
 def _unreachable_findings(facts: Facts) -> Iterator[Finding]:
-    return (no_answer_finding(node, reason) for node, reason in facts.quorum.silent.items())
+    return (no_answer_finding(node, reason) for node, reason in facts.quorum.errors.items())
 
 
 def _inaccessible(facts: Facts) -> list[Finding]:
     outages = pmxcfs_outages(facts.views)
-    failures = {**facts.members.silent, **facts.quorum.silent}
+    failures = {**facts.members.errors, **facts.quorum.errors}
     return [
         *outages.values(),
         *(no_answer_finding(node, reason) for node, reason in failures.items() if node not in outages),
@@ -163,7 +163,7 @@ def _data(found: Finding) -> Json:
         "level": found.level.value,
         "text": found.text.render("en"),
         "fix": fix,
-        "ask": found.ask,
+        "ask": found.command,
         "symptoms": [*symptom_codes(found)],
         "subject": found.subject.to_json(),
     }

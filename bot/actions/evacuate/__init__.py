@@ -14,23 +14,23 @@ SUMMARY = Text("Migrate all guests off a node")
 ACTION = Action(
     name="evacuate",
     summary=SUMMARY,
-    verbs=(
+    subcommands=(
         Subcommand(
             name="evacuate",
             summary=SUMMARY,
             args=Args,
             facts=Facts,
-            further=all_followup_facts,
+            followup_reads=all_followup_facts,
             report=report.report,
             change=Change(
-                words=migrations.summarize,
+                summary=migrations.summarize,
                 check=check,
                 plan=migrations.plan,
-                rests_on=migrations.preconditions,
+                preconditions=migrations.preconditions,
                 undo=migrations.describe_undo,
                 votes=migrations.predict_votes,
                 settle_s=report.SETTLE_S,
-                left=failure_report,
+                failure_report=failure_report,
             ),
         ),
     ),

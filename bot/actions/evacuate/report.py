@@ -55,7 +55,7 @@ def _offer_return(evac: Evacuation, moves: Moves) -> tuple[Finding, ...]:
     if not gone:
         return ()
     line = return_command(evac.node, gone)
-    return (Finding(Severity.NOTE, CAN_RETURN.format(node=evac.node), COMMAND.format(line=line), ask=line),)
+    return (Finding(Severity.NOTE, CAN_RETURN.format(node=evac.node), COMMAND.format(line=line), command=line),)
 
 
 def _outcome(before: Evacuation, evac: Evacuation, moves: Moves) -> tuple[Severity, Text]:

@@ -11,7 +11,7 @@ from bot.core.i18n import Text
 ACTION = Action(
     name="expected",
     summary=Text("Show or lower the expected votes"),
-    verbs=(
+    subcommands=(
         Subcommand(
             name="expected",
             summary=Text("Show the votes and the effect of each value"),
@@ -27,17 +27,17 @@ ACTION = Action(
             facts=Facts,
             report=set_votes.report,
             change=Change(
-                words=set_votes.summarize,
+                summary=set_votes.summarize,
                 check=check,
                 plan=set_votes.plan,
-                rests_on=set_votes.preconditions,
+                preconditions=set_votes.preconditions,
                 undo=set_votes.describe_undo,
                 votes=set_votes.predict_votes,
                 confirm=set_votes.confirmation_word,
                 statement=set_votes.attestation,
                 settle_s=set_votes.SETTLE_S,
-                left=set_votes.failure_report,
-                lasts=ReminderSpec(of=lambda _args: "qdevice votes", remind=set_votes.remind),
+                failure_report=set_votes.failure_report,
+                reminder=ReminderSpec(of=lambda _args: "qdevice votes", remind=set_votes.remind),
             ),
         ),
     ),

@@ -111,4 +111,4 @@ class Facts:
 
     def is_configured(self, node: NodeName) -> bool:
         """Return whether the node is in the bot's configuration."""
-        return node in self.quorum.by_node or node in self.quorum.silent
+        return node in self.quorum.by_node or node in self.quorum.errors

@@ -121,10 +121,10 @@ def _describe_stopped(facts: Facts, node: NodeName) -> Text:
 
 def _describe_unreachable(facts: Facts, node: NodeName) -> Text:
     """Describe the failed attempts to reach a node, for the approvers who attest that it is off."""
-    reason = facts.quorum.silent.get(node, verbatim("—"))
-    if node not in facts.api.silent:
+    reason = facts.quorum.errors.get(node, verbatim("—"))
+    if node not in facts.api.errors:
         return UNREACHABLE.format(node=node, why=reason)
-    return SSH_AND_API_UNREACHABLE.format(node=node, why=reason, api=facts.api.silent[node])
+    return SSH_AND_API_UNREACHABLE.format(node=node, why=reason, api=facts.api.errors[node])
 
 
 def _describe_impact(facts: Facts) -> list[Finding]:

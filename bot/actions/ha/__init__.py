@@ -36,7 +36,7 @@ STATUS = Subcommand(
     summary=Text("Show HA resources, watchdogs and problems"),
     args=NoArgs,
     facts=Facts,
-    further=followup_status,
+    followup_reads=followup_status,
     report=status.report,
 )
 ADD = Subcommand(
@@ -44,17 +44,17 @@ ADD = Subcommand(
     summary=Text("Add a guest to HA"),
     args=AddArgs,
     facts=Facts,
-    further=followup_facts,
+    followup_reads=followup_facts,
     report=add.report,
     change=Change(
-        words=add.summarize,
+        summary=add.summarize,
         check=add.check,
         plan=add.plan,
-        rests_on=steps.resource_preconditions,
+        preconditions=steps.resource_preconditions,
         undo=add.describe_undo,
         votes=steps.predict_votes,
         settle_s=reporting.SETTLE_S,
-        left=_failure_report(add.report),
+        failure_report=_failure_report(add.report),
     ),
 )
 REMOVE = Subcommand(
@@ -62,17 +62,17 @@ REMOVE = Subcommand(
     summary=Text("Remove a guest from HA without stopping it"),
     args=RemoveArgs,
     facts=Facts,
-    further=followup_facts,
+    followup_reads=followup_facts,
     report=remove.report,
     change=Change(
-        words=remove.summarize,
+        summary=remove.summarize,
         check=remove.check,
         plan=remove.plan,
-        rests_on=steps.resource_preconditions,
+        preconditions=steps.resource_preconditions,
         undo=remove.describe_undo,
         votes=steps.predict_votes,
         settle_s=reporting.SETTLE_S,
-        left=_failure_report(remove.report),
+        failure_report=_failure_report(remove.report),
     ),
 )
 SET = Subcommand(
@@ -80,17 +80,17 @@ SET = Subcommand(
     summary=Text("Set the requested state of an HA resource"),
     args=SetArgs,
     facts=Facts,
-    further=followup_facts,
+    followup_reads=followup_facts,
     report=set_state.report,
     change=Change(
-        words=set_state.summarize,
+        summary=set_state.summarize,
         check=set_state.check,
         plan=set_state.plan,
-        rests_on=steps.resource_preconditions,
+        preconditions=steps.resource_preconditions,
         undo=set_state.describe_undo,
         votes=steps.predict_votes,
         settle_s=reporting.SETTLE_S,
-        left=_failure_report(set_state.report),
+        failure_report=_failure_report(set_state.report),
     ),
 )
 DISARM = Subcommand(
@@ -98,18 +98,18 @@ DISARM = Subcommand(
     summary=Text("Suspend HA fencing and recovery"),
     args=DisarmArgs,
     facts=Facts,
-    further=followup_candidates,
+    followup_reads=followup_candidates,
     report=disarm.report,
     change=Change(
-        words=disarm.summarize,
+        summary=disarm.summarize,
         check=disarm.check,
         plan=disarm.plan,
-        rests_on=steps.crm_preconditions,
+        preconditions=steps.crm_preconditions,
         undo=disarm.describe_undo,
         votes=steps.predict_votes,
         settle_s=reporting.SETTLE_S,
-        left=_failure_report(disarm.report),
-        lasts=disarm.REMINDER,
+        failure_report=_failure_report(disarm.report),
+        reminder=disarm.REMINDER,
     ),
 )
 ARM = Subcommand(
@@ -119,14 +119,14 @@ ARM = Subcommand(
     facts=Facts,
     report=arm.report,
     change=Change(
-        words=arm.summarize,
+        summary=arm.summarize,
         check=arm.check,
         plan=arm.plan,
-        rests_on=steps.crm_preconditions,
+        preconditions=steps.crm_preconditions,
         undo=arm.describe_undo,
         votes=steps.predict_votes,
         settle_s=reporting.SETTLE_S,
-        left=_failure_report(arm.report),
+        failure_report=_failure_report(arm.report),
     ),
 )
 HELP = Text(
@@ -143,6 +143,6 @@ HELP = Text(
 ACTION = Action(
     name="ha",
     summary=Text("Manage high availability"),
-    verbs=(STATUS, ADD, REMOVE, SET, DISARM, ARM),
+    subcommands=(STATUS, ADD, REMOVE, SET, DISARM, ARM),
     help=HELP,
 )

@@ -102,7 +102,7 @@ def _check_guest(args: AddArgs, facts: Facts) -> Iterator[Finding]:
     sid = service_id(guest)
     others = [*_check_eligible(args, facts, ServiceId(sid))]
     if args.sid.kind and sid != args.sid:
-        yield blocker(WRONG_KIND.format(typed=args.sid, is_=sid), ask="" if others else f"ha add {sid}")
+        yield blocker(WRONG_KIND.format(typed=args.sid, is_=sid), command="" if others else f"ha add {sid}")
     yield from others
 
 
@@ -114,7 +114,8 @@ def _check_eligible(args: AddArgs, facts: Facts, sid: ServiceId) -> Iterator[Fin
         state, status = args.state or DEFAULT_STATE, facts.service_status(sid)
         can_set = state != config.state and not (status and status[1] == ERROR)
         yield blocker(
-            ALREADY_MANAGED.format(sid=sid, state=config.state), ask=f"ha set {sid} --state {state}" if can_set else ""
+            ALREADY_MANAGED.format(sid=sid, state=config.state),
+            command=f"ha set {sid} --state {state}" if can_set else "",
         )
 
 

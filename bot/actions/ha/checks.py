@@ -47,7 +47,7 @@ def warn_disarmed(facts: Facts) -> Iterator[Finding]:
         yield Finding(
             Severity.WARNING,
             DISARMED_WARNING.format(state=facts.state.disarm),
-            ask="ha arm" if facts.accepts_commands else "",
+            command="ha arm" if facts.accepts_commands else "",
         )
 
 

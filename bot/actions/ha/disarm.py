@@ -44,7 +44,7 @@ def remind(_args: DisarmArgs, facts: Facts) -> Report | None:
         raise UserError(messages.STATE_UNKNOWN)
     if not facts.state.disarm:
         return None
-    found = Finding(Severity.WARNING, NO_RECOVERY, ask="ha arm")
+    found = Finding(Severity.WARNING, NO_RECOVERY, command="ha arm")
     return Report(
         Severity.WARNING,
         STILL_DISARMED.format(state=facts.state.disarm),
@@ -67,7 +67,9 @@ def describe_impact(args: DisarmArgs, facts: Facts) -> Iterator[Finding]:
     ]:
         yield Finding(Severity.WARNING, DISARM_DEFERRED.format(services=", ".join(waiting)))
     if facts.state and args.mode == "ignore" and (armed := replace(facts.state, disarm=DISARMED).armed):
-        yield Finding(Severity.WARNING, WATCHDOG_STAYS_ARMED.format(nodes=", ".join(sorted(armed))), ask="ha disarm")
+        yield Finding(
+            Severity.WARNING, WATCHDOG_STAYS_ARMED.format(nodes=", ".join(sorted(armed))), command="ha disarm"
+        )
     yield Finding(Severity.NOTE, ARM_AGAIN)
 
 
@@ -81,7 +83,7 @@ def check(args: DisarmArgs, facts: Facts) -> list[Finding]:
 def _check_armed(facts: Facts) -> Iterator[Finding]:
     state = facts.state
     if state and state.disarm:
-        yield blocker(DISARMED_ALREADY.format(state=state.disarm), ask="ha arm")
+        yield blocker(DISARMED_ALREADY.format(state=state.disarm), command="ha arm")
     if not (state and state.services) and not facts.armed:
         yield blocker(NOT_USED)
 
@@ -92,7 +94,7 @@ def report(_args: DisarmArgs, _before: Facts, after: Facts) -> Report:
     if after.state.disarm == DISARMED:
         armed = ", ".join(sorted(after.armed))
         level, text = (Severity.WARNING, PARTLY_DISARMED.format(nodes=armed)) if armed else (Severity.GOOD, IS_DISARMED)
-        return build_report(after, level, text, Finding(Severity.WARNING, STAYS_DISARMED, ask="ha arm"))
+        return build_report(after, level, text, Finding(Severity.WARNING, STAYS_DISARMED, command="ha arm"))
     return build_report(after, Severity.WARNING, DISARM_PENDING if after.state.disarm else STILL_ARMED)
 
 

@@ -18,7 +18,7 @@ from bot.core.i18n import Text
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     if facts.views.best is None or facts.state is None or facts.resource_config is None:
-        unreachable = tuple(no_answer_finding(*item) for item in facts.quorum.silent.items())
+        unreachable = tuple(no_answer_finding(*item) for item in facts.quorum.errors.items())
         return Report(
             Severity.UNKNOWN,
             messages.STATE_UNKNOWN,
@@ -79,16 +79,16 @@ def _check_quorum(facts: Facts) -> Iterator[Finding]:
         yield Finding(
             Severity.BAD,
             NO_QUORUM.format(nodes=", ".join(sorted(facts.armed)) or "–", seconds=Ha.WATCHDOG_S),
-            ask="diagnose quorum",
+            command="diagnose quorum",
         )
 
 
 def _check_services(facts: Facts) -> Iterator[Finding]:
     for sid, config in (facts.resource_config.by_sid if facts.resource_config else {}).items():
         if config.state == "disabled" and not (facts.state and facts.state.display_state(sid) == ERROR):
-            yield Finding(Severity.WARNING, IS_DISABLED.format(sid=sid), ask=f"ha set {sid} --state started")
+            yield Finding(Severity.WARNING, IS_DISABLED.format(sid=sid), command=f"ha set {sid} --state started")
         if _has_no_guest(sid, facts):
-            yield Finding(Severity.WARNING, NO_GUEST.format(sid=sid), ask=f"ha remove {sid}")
+            yield Finding(Severity.WARNING, NO_GUEST.format(sid=sid), command=f"ha remove {sid}")
 
 
 def _has_no_guest(sid: str, facts: Facts) -> bool:
@@ -103,7 +103,7 @@ def _check_nodes(facts: Facts) -> Iterator[Finding]:
     for node in facts.nodes:
         if facts.lrm_statuses.in_maintenance(node):
             ask = f"maintenance leave {node}" if facts.state and node in facts.state.asked else ""
-            yield Finding(Severity.WARNING, IN_MAINTENANCE.format(node=node), ask=ask)
+            yield Finding(Severity.WARNING, IN_MAINTENANCE.format(node=node), command=ask)
 
 
 UNUSED = Text("HA is not in use: guests are not recovered if their node fails, and no watchdog is armed")

@@ -16,23 +16,23 @@ SUMMARY = Text("Join an empty node to the cluster")
 ACTION = Action(
     name="join",
     summary=SUMMARY,
-    verbs=(
+    subcommands=(
         Subcommand(
             name="join",
             summary=SUMMARY,
             args=Args,
             facts=Facts,
             report=report,
-            further=followup_facts,
+            followup_reads=followup_facts,
             change=Change(
-                words=plan.summarize,
+                summary=plan.summarize,
                 check=check,
                 plan=plan.plan,
-                rests_on=plan.preconditions,
+                preconditions=plan.preconditions,
                 undo=plan.describe_undo,
                 votes=plan.predict_votes,
                 settle_s=plan.SETTLE_S,
-                left=failure_report,
+                failure_report=failure_report,
             ),
         ),
     ),

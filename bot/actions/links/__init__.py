@@ -16,7 +16,7 @@ STATUS = Subcommand(
     summary=Text("Show each link between each pair of nodes"),
     args=NoArgs,
     facts=state.LinkFacts,
-    further=status.followup_facts,
+    followup_reads=status.followup_facts,
     report=status.report,
 )
 ADD = Subcommand(
@@ -24,7 +24,7 @@ ADD = Subcommand(
     summary=Text("Add a link, with rollback if it does not connect"),
     args=add.Args,
     facts=AddFacts,
-    further=add.followup_facts,
+    followup_reads=add.followup_facts,
     report=common.report,
     change=common.build_change(add.check),
 )
@@ -33,7 +33,7 @@ REMOVE = Subcommand(
     summary=Text("Remove a redundant link"),
     args=remove.Args,
     facts=Facts,
-    further=common.followup_facts,
+    followup_reads=common.followup_facts,
     report=common.report,
     change=common.build_change(remove.check),
 )
@@ -42,7 +42,7 @@ PRIORITY = Subcommand(
     summary=Text("Set link priorities; the highest carries the traffic"),
     args=priority.Args,
     facts=Facts,
-    further=common.followup_facts,
+    followup_reads=common.followup_facts,
     report=common.report,
     change=common.build_change(priority.check),
 )
@@ -53,14 +53,14 @@ TEST = Subcommand(
     facts=failover.Facts,
     report=failover.report,
     change=Change(
-        words=failover.summarize,
+        summary=failover.summarize,
         check=failover.check,
         plan=failover.plan,
-        rests_on=failover.preconditions,
+        preconditions=failover.preconditions,
         undo=failover.describe_undo,
         votes=failover.predict_votes,
         settle_s=failover.SETTLE_S,
-        left=failover.failure_report,
+        failure_report=failover.failure_report,
     ),
 )
 HELP = Text(
@@ -80,6 +80,6 @@ HELP = Text(
 ACTION = Action(
     name="links",
     summary=Text("corosync links between the nodes"),
-    verbs=(STATUS, ADD, REMOVE, PRIORITY, TEST),
+    subcommands=(STATUS, ADD, REMOVE, PRIORITY, TEST),
     help=HELP,
 )

@@ -116,8 +116,8 @@ def _check_nodes(args: Args, conf: CorosyncConf) -> Iterator[Finding]:
 
 def _check_addresses(args: Args, facts: AddFacts) -> Iterator[Finding]:
     for node, ip in args.ips.items():
-        if node in facts.addresses.silent:
-            yield blocker(ADDRESSES_UNKNOWN.format(node=node, why=facts.addresses.silent[node]))
+        if node in facts.addresses.errors:
+            yield blocker(ADDRESSES_UNKNOWN.format(node=node, why=facts.addresses.errors[node]))
         yield from preflight.check_link_addresses(PlannedLinks(node, {args.link: ip}), facts.addresses)
 
 

@@ -209,15 +209,15 @@ A = TypeVar("A", bound=LinkChangeArgs)
 
 def build_change(check: Callable[[A, F], list[Finding]]) -> Change[A, F]:
     return Change(
-        words=summarize,
+        summary=summarize,
         check=check,
         plan=plan,
-        rests_on=preconditions,
+        preconditions=preconditions,
         undo=describe_undo,
         votes=predict_votes,
         statement=attestation,
         settle_s=SETTLE_S,
-        left=failure_report,
+        failure_report=failure_report,
     )
 
 

@@ -228,7 +228,7 @@ def _check_node(args: Args, test: Failover) -> Iterator[Finding]:
     for reason in errors_by_node(*required).get(args.node, ()):
         yield blocker(UNREACHABLE.format(node=args.node, why=reason))
     known = facts.quorum.by_node.get(args.node)
-    if known is None and args.node not in facts.quorum.silent:
+    if known is None and args.node not in facts.quorum.errors:
         yield blocker(NOT_CONFIGURED.format(node=args.node), facts.views.enrollment_fix(args.node))
     if known is not None and known.view is None:
         yield blocker(NOT_RUNNING.format(node=args.node), START.format(node=args.node))

@@ -56,7 +56,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
 
 def _check_other_links(args: Args, facts: Facts) -> Iterator[Finding]:
     """Require another connected link for every pair. Both ends must answer, as a link can fail one way."""
-    for node, reason in facts.stats.silent.items():
+    for node, reason in facts.stats.errors.items():
         yield blocker(LINKS_UNKNOWN.format(node=node, why=reason))
     by_ends: dict[str, bool] = {}
     for pair in (each for each in facts.pairs if each.link != args.link):

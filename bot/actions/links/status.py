@@ -124,7 +124,7 @@ def _data(found: tuple[LinkPair, ...], conf: CorosyncConf, facts: LinkFacts) -> 
         "links": [{"link": link, "priority": conf.priorities[link]} for link in conf.links],
         "pairs": [_pair_data(pair) for pair in found],
         "stopped": list(stopped_nodes(facts)),
-        "silent": {node: reason.render("en") for node, reason in facts.stats.silent.items()},
+        "silent": {node: reason.render("en") for node, reason in facts.stats.errors.items()},
     }
 
 

@@ -17,7 +17,7 @@ STATUS = Subcommand(
     summary=Text("Show nodes in maintenance and their HA resources"),
     args=NoArgs,
     facts=status.Facts,
-    further=followup_guests,
+    followup_reads=followup_guests,
     report=status.report,
 )
 ENTER = Subcommand(
@@ -25,18 +25,18 @@ ENTER = Subcommand(
     summary=Text("Start maintenance and migrate HA resources away"),
     args=Args,
     facts=enter.EnterFacts,
-    further=enter.followup_with_health,
+    followup_reads=enter.followup_with_health,
     report=enter.report,
     change=Change(
-        words=enter.summarize,
+        summary=enter.summarize,
         check=enter.check_with_health,
         plan=enter.plan,
-        rests_on=ha_steps.preconditions,
+        preconditions=ha_steps.preconditions,
         undo=enter.describe_undo,
         votes=ha_steps.predict_votes,
         settle_s=reporting.SETTLE_S,
-        left=lambda args, before, after, _number: enter.failure_report(args, before, after),
-        lasts=enter.REMINDER,
+        failure_report=lambda args, before, after, _number: enter.failure_report(args, before, after),
+        reminder=enter.REMINDER,
     ),
 )
 LEAVE = Subcommand(
@@ -44,17 +44,17 @@ LEAVE = Subcommand(
     summary=Text("End maintenance and migrate HA resources back"),
     args=Args,
     facts=Facts,
-    further=followup_return,
+    followup_reads=followup_return,
     report=leave.report,
     change=Change(
-        words=leave.summarize,
+        summary=leave.summarize,
         check=leave.check,
         plan=leave.plan,
-        rests_on=leave.preconditions,
+        preconditions=leave.preconditions,
         undo=leave.describe_undo,
         votes=ha_steps.predict_votes,
         settle_s=reporting.SETTLE_S,
-        left=lambda args, before, after, _number: leave.failure_report(args, before, after),
+        failure_report=lambda args, before, after, _number: leave.failure_report(args, before, after),
     ),
 )
 HELP = Text(
@@ -70,6 +70,6 @@ HELP = Text(
 ACTION = Action(
     name="maintenance",
     summary=Text("Manage a node's HA maintenance mode"),
-    verbs=(STATUS, ENTER, LEAVE),
+    subcommands=(STATUS, ENTER, LEAVE),
     help=HELP,
 )

@@ -80,7 +80,7 @@ def _check_node(args: Args, facts: Facts) -> Iterator[Finding]:
         yield blocker(DISARMED.format(state=state.disarm), messages.ARM if facts.accepts_commands else None)
     known = state.nodes.get(node, ONLINE) if state else ONLINE
     if facts.is_requested(node):
-        yield blocker(ALREADY_IN_MAINTENANCE.format(node=node), LEAVE, ask=messages.leave_command(node))
+        yield blocker(ALREADY_IN_MAINTENANCE.format(node=node), LEAVE, command=messages.leave_command(node))
     elif facts.is_in_maintenance(node):
         yield blocker(ALREADY_IN_MAINTENANCE.format(node=node))
     elif facts.views.online(node) and known not in {ONLINE, MAINTENANCE}:
@@ -141,7 +141,7 @@ def remind(args: Args, facts: Facts) -> Report | None:
     away = [sid for sid in facts.returning_services(args.node) if facts.node_of(sid) != args.node]
     found = [Finding(Severity.WARNING, DISPLACED.format(services=format_list(away), node=args.node))] if away else []
     master = facts.master_problem
-    end = master or Finding(Severity.NOTE, END_MAINTENANCE, ask=messages.leave_command(args.node))
+    end = master or Finding(Severity.NOTE, END_MAINTENANCE, command=messages.leave_command(args.node))
     return Report(
         Severity.WARNING,
         STILL_IN_MAINTENANCE.format(node=args.node, cluster=facts.views.name),
@@ -203,7 +203,7 @@ def _remaining_findings(args: Args, after: Facts) -> Iterator[Finding]:
         )
     if running := [format_guest(guest) for guest in room.staying() if may_run(guest)]:
         text = UNMANAGED_GUESTS.format(node=args.node, guests=format_list(running))
-        yield Finding(Severity.WARNING, text, suggest_evacuate(room), ask=f"evacuate {evacuate_args(room)}")
+        yield Finding(Severity.WARNING, text, suggest_evacuate(room), command=f"evacuate {evacuate_args(room)}")
 
 
 def failure_report(args: Args, before: Facts, after: Facts) -> Report:
@@ -213,13 +213,15 @@ def failure_report(args: Args, before: Facts, after: Facts) -> Report:
     if after.is_requested(args.node) or after.is_in_maintenance(args.node):
         found = (
             Finding(
-                Severity.NOTE, HA_CONTINUES.format(node=args.node), BACK_OUT, ask=messages.leave_command(args.node)
+                Severity.NOTE, HA_CONTINUES.format(node=args.node), BACK_OUT, command=messages.leave_command(args.node)
             ),
             *found,
         )
     elif level is Severity.BAD:
         found = (
-            Finding(Severity.NOTE, ENTER_NOT_REQUESTED.format(node=args.node), ask=messages.enter_command(args.node)),
+            Finding(
+                Severity.NOTE, ENTER_NOT_REQUESTED.format(node=args.node), command=messages.enter_command(args.node)
+            ),
             *found,
         )
     return build_report(args, after, Severity.WARNING if level is Severity.GOOD else level, text, found)

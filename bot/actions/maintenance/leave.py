@@ -78,7 +78,9 @@ def failure_report(args: Args, before: Facts, after: Facts) -> Report:
     found = tuple(_failback_findings(args, before, after))
     if level is Severity.BAD:
         found = (
-            Finding(Severity.NOTE, LEAVE_NOT_REQUESTED.format(node=args.node), ask=messages.leave_command(args.node)),
+            Finding(
+                Severity.NOTE, LEAVE_NOT_REQUESTED.format(node=args.node), command=messages.leave_command(args.node)
+            ),
             *found,
         )
     return build_report(args, after, Severity.WARNING if level is Severity.GOOD else level, text, found)

@@ -29,7 +29,7 @@ class Facts(MaintenanceFacts):
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     if facts.views.best is None or facts.state is None or facts.lrm_statuses is None:
-        unreachable = tuple(no_answer_finding(*item) for item in facts.quorum.silent.items())
+        unreachable = tuple(no_answer_finding(*item) for item in facts.quorum.errors.items())
         return Report(
             Severity.UNKNOWN,
             STATE_UNKNOWN,
@@ -66,7 +66,7 @@ def _node_finding(node: NodeName, facts: Facts) -> Finding:
         Severity.WARNING,
         text.format(node=node, since=since, services=format_list(away)),
         TO_END,
-        ask=messages.leave_command(node),
+        command=messages.leave_command(node),
     )
 
 

@@ -9,7 +9,7 @@ from bot.core.i18n import Text
 ACTION = Action(
     name="pmxcfs",
     summary=Text("Back up /etc/pve"),
-    verbs=(
+    subcommands=(
         Subcommand(
             name="list",
             summary=Text("List the backups of /etc/pve on each node"),

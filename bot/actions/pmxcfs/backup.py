@@ -49,7 +49,7 @@ def _skipped(facts: Facts) -> dict[NodeName, Text]:
         if disk.available_kib < script.RESERVE_MIB * 1024
     }
     other = {node: OTHER_HOST.format(host=own.host) for node, own in facts.identity.by_node.items() if own.host != node}
-    return {**full, **other, **facts.archives.silent}
+    return {**full, **other, **facts.archives.errors}
 
 
 def _targets(facts: Facts) -> list[NodeName]:
@@ -122,7 +122,7 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
     }
     partial = [found for node, new in made.items() for found in _check_contents(node, new[-1])]
     missing = [node for node in nodes if node not in made]
-    unknown = [Finding(Severity.UNKNOWN, UNVERIFIED.format(node=n)) for n in missing if n in after.archives.silent]
+    unknown = [Finding(Severity.UNKNOWN, UNVERIFIED.format(node=n)) for n in missing if n in after.archives.errors]
     if missing:
         level = Severity.UNKNOWN if len(unknown) == len(missing) else Severity.BAD
         headline = NOT_DONE.format(nodes=", ".join(missing))
@@ -180,11 +180,11 @@ COPY_AWAY = Text(
 )
 
 CHANGE: Change[Args, Facts] = Change(
-    words=summarize,
+    summary=summarize,
     check=check,
     plan=plan,
-    rests_on=preconditions,
+    preconditions=preconditions,
     undo=lambda _args, _facts: UNDO,
     votes=predict_votes,
-    left=lambda args, before, now, _step: report(args, before, now),
+    failure_report=lambda args, before, now, _step: report(args, before, now),
 )

@@ -27,7 +27,7 @@ def nodes_to_query(args: Args) -> tuple[NodeName, ...] | None:
 
 
 def report(args: Args, facts: Facts, _after: Facts) -> Report:
-    unknown = tuple(no_answer_finding(node, why) for node, why in facts.archives.silent.items())
+    unknown = tuple(no_answer_finding(node, why) for node, why in facts.archives.errors.items())
     found = {node: own.archives for node, own in facts.archives.by_node.items()}
     if not found:
         return Report(Severity.UNKNOWN, UNREADABLE, findings=unknown)

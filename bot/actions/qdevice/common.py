@@ -38,7 +38,7 @@ def check_prerequisites(standing: QdeviceState) -> list[Finding]:
         return [blocker(QUORUM_UNKNOWN, messages.START_COROSYNC)]
     conf, node = standing.facts.conf, standing.executor
     if standing.conf is None:
-        return [blocker(CONF_UNREADABLE.format(node=node, why=conf.silent[node]), messages.RETRY)]
+        return [blocker(CONF_UNREADABLE.format(node=node, why=conf.errors[node]), messages.RETRY)]
     return []
 
 
@@ -63,7 +63,7 @@ def check_cluster(standing: QdeviceState) -> Iterator[Finding]:
 
 def require_fact(standing: QdeviceState, asked: PerNode[Any], what: Text) -> Iterator[Finding]:
     """Refuse if a fact could not be read. Offline and unconfigured nodes are reported separately."""
-    for node, reason in asked.silent.items():
+    for node, reason in asked.errors.items():
         if node in standing.nodes and node not in standing.offline:
             yield blocker(READ_FAILED.format(node=node, what=what, why=reason), messages.RETRY)
 
@@ -96,7 +96,7 @@ def _check_addresses_listed(standing: QdeviceState) -> Iterator[Finding]:
 def _check_configured(standing: QdeviceState) -> Iterator[Finding]:
     quorum, lists = standing.facts.quorum, standing.facts.members.by_node
     for node in standing.nodes:
-        if node not in quorum.by_node and node not in quorum.silent:
+        if node not in quorum.by_node and node not in quorum.errors:
             yield blocker(NOT_CONFIGURED.format(node=node), standing.views.enrollment_fix(node))
         if node in lists and lists[node].me and lists[node].me != node:
             yield blocker(HOSTNAME_MISMATCH.format(node=node, host=lists[node].me), messages.CHECK_CONFIG)

@@ -65,8 +65,8 @@ def check_qnetd_login(standing: QdeviceState, address: str, *asked: tuple[PerNod
         yield blocker(NO_LOGIN, messages.ADD_LOGIN.format(command=enroll))
         return
     for each, what in ((outside, messages.FACT_ADDRESSES), *asked):
-        if host in each.silent:
-            message = HOST_READ_FAILED.format(host=host, what=what, why=each.silent[host])
+        if host in each.errors:
+            message = HOST_READ_FAILED.format(host=host, what=what, why=each.errors[host])
             yield blocker(message, messages.REPAIR_LOGIN.format(host=host))
     if address and host in outside.by_node and not standing.is_qnetd_address(address):
         yield blocker(ADDRESS_MISMATCH.format(host=host, address=address), messages.OTHER_QNETD.format(command=enroll))

@@ -113,7 +113,7 @@ def _suggest_prepare(args: SetupArgs, standing: QdeviceState, found: Finding) ->
     enroll = messages.OR_ENROLL.format(command=init_command(args.address, qdevice=True))
     fix = (messages.OR_PREPARE if standing.qnetd_host else enroll).format(fix=found.fix)
     return replace(
-        found, fix=fix, ask=args.command_line(prepare=True) if standing.is_qnetd_address(args.address) else ""
+        found, fix=fix, command=args.command_line(prepare=True) if standing.is_qnetd_address(args.address) else ""
     )
 
 

@@ -27,13 +27,13 @@ SUMMARY = Text("Drain and reboot a node")
 ACTION = Action(
     name="reboot",
     summary=SUMMARY,
-    verbs=(
+    subcommands=(
         Subcommand(
             name="reboot",
             summary=SUMMARY,
             args=Args,
             facts=Facts,
-            further=lambda args, facts: followup_facts(args.node, facts),
+            followup_reads=lambda args, facts: followup_facts(args.node, facts),
             report=_result,
             change=declare_change("reboot", partial(NodeRun, "reboot"), _failure),
         ),

@@ -19,12 +19,12 @@ def check(removal: Removal) -> list[Finding]:
 def probe_warnings(removal: Removal) -> list[Finding]:
     """List the unanswered probes, for the approvers who attest that the node is off."""
     node, facts = removal.node, removal.facts
-    if removal.answers_over_ssh(node) or node in facts.api.by_node or node not in facts.quorum.silent:
+    if removal.answers_over_ssh(node) or node in facts.api.by_node or node not in facts.quorum.errors:
         return []
     if _check_member_probes(removal):  # a probe was answered or could not run
         return []
     addresses = ", ".join(removal.addresses) or "—"
-    message = UNREACHABLE.format(node=node, why=facts.quorum.silent[node], addresses=addresses)
+    message = UNREACHABLE.format(node=node, why=facts.quorum.errors[node], addresses=addresses)
     return [Finding(Severity.WARNING, message), Finding(Severity.WARNING, MUST_STAY_OFF.format(node=node))]
 
 
@@ -42,7 +42,7 @@ def _check_membership(removal: Removal) -> list[Finding]:
 
 def _check_bot_probes(removal: Removal) -> list[Finding]:
     node, facts = removal.node, removal.facts
-    queried = {*facts.quorum.by_node, *facts.quorum.silent}
+    queried = {*facts.quorum.by_node, *facts.quorum.errors}
     unconfigured = [
         blocker(refusals.NOT_CONFIGURED.format(node=name), removal.views.enrollment_fix(name))
         for name in quorum.required_offline(removal)
@@ -76,7 +76,7 @@ def _probe_error(removal: Removal, member: NodeName) -> Text | None:
             return UNRESOLVED.format(names=", ".join(sorted(nameless)))
         has_pinged = {ping.address for ping in paths.by_node[member].echoes}
         return None if has_pinged.issuperset(removal.addresses) else NO_PING
-    return paths.silent.get(member, NO_ADDRESS)
+    return paths.errors.get(member, NO_ADDRESS)
 
 
 def _responding_addresses(removal: Removal) -> dict[str, tuple[NodeName, tuple[str, ...]]]:

@@ -23,9 +23,9 @@ def followup_facts(args: Args, facts: Facts) -> FollowupReads:
     return {**probes, **recovery.followup_facts(removal)}
 
 
-def watch_followup_facts(args: Args, facts: Facts, rests_on: Mapping[str, Json]) -> FollowupReads:
+def watch_followup_facts(args: Args, facts: Facts, preconditions: Mapping[str, Json]) -> FollowupReads:
     """Probe the approved addresses, which the cluster no longer lists, unless another node now has them."""
-    removal, old = facts.for_node(args.node), rests_on.get("addresses")
+    removal, old = facts.for_node(args.node), preconditions.get("addresses")
     known = {*removal.addresses, *(map(str, old) if isinstance(old, list) else ())} - removal.other_addresses
     return {} if args.cleanup else _address_probes(removal, sorted(known))
 

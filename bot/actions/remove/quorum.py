@@ -159,15 +159,15 @@ def _check_members_answer(removal: Removal) -> list[Finding]:
 def access_fix(removal: Removal, member: NodeName) -> Text:
     """Advise on a member that `member_errors` lists."""
     quorum = removal.facts.quorum
-    is_configured = member in quorum.by_node or member in quorum.silent
+    is_configured = member in quorum.by_node or member in quorum.errors
     return REPAIR_ACCESS.format(member=member) if is_configured else removal.views.enrollment_fix(member)
 
 
 def member_errors(removal: Removal) -> dict[NodeName, Text]:
     facts = removal.facts
-    quorum_errors = {member: facts.quorum.silent.get(member, UNCONFIGURED) for member in removal.unreachable_members}
+    quorum_errors = {member: facts.quorum.errors.get(member, UNCONFIGURED) for member in removal.unreachable_members}
     queried = (facts.members, facts.conf)
-    return quorum_errors | {name: each.silent[name] for name in removal.ring for each in queried if name in each.silent}
+    return quorum_errors | {name: each.errors[name] for name in removal.ring for each in queried if name in each.errors}
 
 
 def _check_agreement(removal: Removal) -> list[Finding]:

@@ -138,7 +138,7 @@ def reload_command(before: Removal, after: Removal) -> CodeBlock:
 
 
 def _is_configured(after: Removal) -> bool:
-    return after.node in {*after.facts.quorum.by_node, *after.facts.quorum.silent}
+    return after.node in {*after.facts.quorum.by_node, *after.facts.quorum.errors}
 
 
 def _table(after: Removal) -> Table:

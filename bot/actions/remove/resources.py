@@ -170,9 +170,9 @@ def require_facts(removal: Removal, text: Text, asked: tuple[RequiredFact, ...])
     """Refuse if any of the facts could not be read on the executor."""
     executor = removal.executor
     return [
-        blocker(text.format(executor=executor, what=what, why=each.silent[executor]))
+        blocker(text.format(executor=executor, what=what, why=each.errors[executor]))
         for each, what in asked
-        if executor in each.silent
+        if executor in each.errors
     ]
 
 
@@ -207,8 +207,8 @@ def reference_notes(removal: Removal) -> list[Finding]:
 def backup_job_notes(removal: Removal) -> list[Finding]:
     """Warn of backup jobs that are restricted to the node, and so stop protecting its former guests."""
     jobs, executor = removal.facts.backups, removal.executor
-    if executor in jobs.silent:
-        return [Finding(Severity.NOTE, BACKUPS_NOT_CHECKED.format(why=jobs.silent[executor]))]
+    if executor in jobs.errors:
+        return [Finding(Severity.NOTE, BACKUPS_NOT_CHECKED.format(why=jobs.errors[executor]))]
     pinned = jobs.by_node[executor].pinned_to(removal.node) if executor in jobs.by_node else ()
     if not pinned:
         return []

@@ -34,7 +34,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
 
 
 def _unreachable(node: NodeName, facts: Facts) -> Finding:
-    why = facts.identity.silent[node]
+    why = facts.identity.errors[node]
     may_be_locked_out = why.code == "ssh.login-refused" and not facts.other_views(node).online(node)
     fix = lockout.restore_login(node, facts.keys) if may_be_locked_out else None
     return blocker(UNREACHABLE.format(node=node, why=why), fix or REPAIR_ACCESS.format(node=node))
@@ -165,7 +165,7 @@ def _is_only_node(node: NodeName, facts: Facts) -> bool:
 def _require_fact(node: NodeName, queried: PerNode[Any], what: Text) -> list[Finding]:
     """Refuse if the fact could not be read on the node."""
     return (
-        [blocker(READ_FAILED.format(node=node, what=what, why=queried.silent[node]))] if node in queried.silent else []
+        [blocker(READ_FAILED.format(node=node, what=what, why=queried.errors[node]))] if node in queried.errors else []
     )
 
 

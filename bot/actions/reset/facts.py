@@ -44,7 +44,7 @@ class Facts:
 
     @property
     def nodes(self) -> tuple[NodeName, ...]:
-        return tuple(sorted({*self.identity.by_node, *self.identity.silent}))
+        return tuple(sorted({*self.identity.by_node, *self.identity.errors}))
 
     def identity_of(self, node: NodeName) -> Identity:
         """Return the node's identity. `check` refuses if it could not be read."""

@@ -137,7 +137,7 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
     node = args.node
     if node not in after.identity.by_node:
         return Report(
-            Severity.UNKNOWN, NO_ANSWER.format(node=node, why=after.identity.silent[node]), data={"standalone": None}
+            Severity.UNKNOWN, NO_ANSWER.format(node=node, why=after.identity.errors[node]), data={"standalone": None}
         )
     if not after.is_standalone(node):
         return Report(Severity.BAD, NOT_STANDALONE.format(node=node), data={"standalone": False})

@@ -9,7 +9,7 @@ from bot.core.i18n import Text
 ACTION = Action(
     name="return",
     summary=RETURN.summary,
-    verbs=(RETURN,),
+    subcommands=(RETURN,),
     help=Text(
         "Undoes what an unfinished `reboot` or `update` has left: unsets noout, leaves maintenance mode, starts "
         "every guest that ran before and migrates the moved ones back. Flags and modes that you set yourself stay. "

@@ -168,17 +168,17 @@ RETURN = Subcommand(
     summary=Text("Put a node back in service"),
     args=Args,
     facts=Facts,
-    further=lambda args, facts: followup_facts(args.node, facts, drains=False),
+    followup_reads=lambda args, facts: followup_facts(args.node, facts, drains=False),
     report=_result,
     change=Change(
-        words=_summarize,
+        summary=_summarize,
         check=lambda args, facts: overrides.with_offer(_check(args, facts), "return", args),
         plan=_plan,
-        rests_on=_preconditions,
+        preconditions=_preconditions,
         undo=_describe_undo,
         votes=_predict_votes,
         settle_s=report.SETTLE_S,
-        left=_failure,
+        failure_report=_failure,
     ),
 )
 NO_RUN = Text("{node} has no unfinished update or reboot", code="return.no-run")

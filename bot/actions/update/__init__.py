@@ -9,7 +9,7 @@ from bot.core.i18n import Text
 ACTION = Action(
     name="update",
     summary=UPDATE.summary,
-    verbs=(UPDATE,),
+    subcommands=(UPDATE,),
     help=Text(
         "Works like `reboot` and takes the same options. It installs exactly the "
         "approved package versions and keeps edited configuration files. Run `updates refresh` first.\n"

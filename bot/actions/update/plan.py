@@ -62,7 +62,7 @@ def _offer_no_reboot(args: Args, facts: Facts) -> Iterator[Finding]:
     run = _run(replace(args, reboot=False, no_reboot=True), facts)
     if run.installation and not any(finding.blocks for finding in run.check()):
         line = format_command("update", run.args).removeprefix("/pve-cluster ")
-        yield Finding(Severity.NOTE, WITHOUT_REBOOT, ask=line)
+        yield Finding(Severity.NOTE, WITHOUT_REBOOT, command=line)
 
 
 def _result(args: Args, before: Facts, after: Facts) -> Report:
@@ -86,7 +86,7 @@ UPDATE = Subcommand(
     summary=Text("Update a node, draining it if needed"),
     args=Args,
     facts=Facts,
-    further=lambda args, facts: followup_facts(args.node, facts, drains=_run(args, facts).drains),
+    followup_reads=lambda args, facts: followup_facts(args.node, facts, drains=_run(args, facts).drains),
     report=_result,
     change=replace(declare_change("update", _run, _failure), check=_check),
 )

@@ -9,7 +9,7 @@ from bot.core.i18n import Text
 ACTION = Action(
     name="updates",
     summary=Text("Pending updates and reboots"),
-    verbs=(
+    subcommands=(
         Subcommand(
             name="updates",
             summary=Text("Show what each node needs"),

@@ -27,7 +27,7 @@ def summarize(_args: Args, facts: Facts) -> Text:
 
 
 def check(_args: Args, facts: Facts) -> list[Finding]:
-    skipped = [SKIPPED.format(node=node, why=why) for node, why in facts.members.silent.items()]
+    skipped = [SKIPPED.format(node=node, why=why) for node, why in facts.members.errors.items()]
     return [Finding(Severity.WARNING, text) if facts.members.by_node else blocker(text) for text in skipped]
 
 
@@ -69,11 +69,11 @@ REFRESH = Text("Refresh the package lists")
 UNDO = Text("Nothing to undo: no package is installed")
 
 CHANGE: Change[Args, Facts] = Change(
-    words=summarize,
+    summary=summarize,
     check=check,
     plan=plan,
-    rests_on=preconditions,
+    preconditions=preconditions,
     undo=lambda _args, _facts: UNDO,
     votes=lambda _args, facts: unchanged_votes(facts.quorum),
-    left=lambda args, before, now, _step: report(args, before, now),
+    failure_report=lambda args, before, now, _step: report(args, before, now),
 )

@@ -44,7 +44,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
     node = args.node
     for fact in (facts.members, facts.dpkg, facts.repair):
         if node not in fact.by_node:
-            return [blocker(UNREADABLE.format(node=node), fact.silent.get(node))]
+            return [blocker(UNREADABLE.format(node=node), fact.errors.get(node))]
     if not facts.dpkg.by_node[node].needs_repair:
         return check_dpkg(facts.dpkg, node) or [blocker(NOTHING_TO_REPAIR.format(node=node))]
     found = [
@@ -110,7 +110,7 @@ def report(args: Args, _before: Facts, facts: Facts) -> Report:
         REPAIRED.format(node=node),
         findings=(*check_boot_warnings(last, node), *check_new_configs(facts.dpkg.by_node[node], node, last)),
         next=(verbatim(f"/pve-cluster {ask}"),),
-        asks=(ask,),
+        commands=(ask,),
     )
 
 
@@ -130,12 +130,12 @@ REPAIRED = Text("All packages on {node} are configured")
 NOT_REPAIRED = Text("The installation on {node} is still unfinished. Fix the error in the step's output first")
 
 CHANGE: Change[Args, Facts] = Change(
-    words=lambda args, _facts: SUMMARY.format(node=args.node),
+    summary=lambda args, _facts: SUMMARY.format(node=args.node),
     check=check,
     plan=plan,
-    rests_on=preconditions,
+    preconditions=preconditions,
     undo=lambda _args, _facts: UNDO,
     confirm=lambda args, _facts: args.node,
     votes=lambda _args, facts: unchanged_votes(facts.quorum),
-    left=lambda args, before, now, _step: report(args, before, now),
+    failure_report=lambda args, before, now, _step: report(args, before, now),
 )

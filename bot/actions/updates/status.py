@@ -35,7 +35,7 @@ def nodes_to_query(args: Args) -> tuple[NodeName, ...] | None:
 
 
 def report(args: Args, _before: Facts, facts: Facts) -> Report:
-    queried = {*facts.upgrade.by_node, *facts.upgrade.silent}
+    queried = {*facts.upgrade.by_node, *facts.upgrade.errors}
     listed = {node for members in facts.members.by_node.values() for node in members.nodes}
     nodes = [args.node] if args.node else sorted(queried | listed)
     unfinished = unfinished_runs(facts.records, nodes)
@@ -53,7 +53,7 @@ def report(args: Args, _before: Facts, facts: Facts) -> Report:
         tables=(Table(COLUMNS, tuple(_row(facts, node) for node in nodes)),),
         code=tuple(_package_lists(facts, nodes)),
         next=tuple(verbatim(f"/pve-cluster {ask}") for ask in asks),
-        asks=asks,
+        commands=asks,
         data={"nodes": [_data(facts, node) for node in nodes]},
     )
 

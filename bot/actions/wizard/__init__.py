@@ -31,9 +31,9 @@ class Facts:
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     """List the shared networks. The report's `data` holds the choices for the form."""
     found = shared_networks(facts.addresses, facts.own_name)
-    unreachable = tuple(no_answer_finding(node, reason) for node, reason in sorted(facts.identity.silent.items()))
+    unreachable = tuple(no_answer_finding(node, reason) for node, reason in sorted(facts.identity.errors.items()))
     data: dict[str, Json] = {HOSTS: _host_clusters(facts), NETWORKS: [_network_data(each) for each in found]}
-    data[UNREACHABLE] = [*sorted(facts.identity.silent)]
+    data[UNREACHABLE] = [*sorted(facts.identity.errors)]
     if not found:
         level = Severity.BAD if facts.addresses.by_node else Severity.UNKNOWN
         return Report(
@@ -50,7 +50,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
 
 
 def _warn_one_host(facts: Facts) -> tuple[Finding, ...]:
-    hosts = [*facts.identity.by_node, *facts.identity.silent]
+    hosts = [*facts.identity.by_node, *facts.identity.errors]
     return (Finding(Severity.WARNING, ONE_HOST.format(host=hosts[0]), RUN_INIT),) if len(hosts) == 1 else ()
 
 
@@ -100,7 +100,7 @@ SUMMARY = Text("Set up a new cluster step by step")
 ACTION = Action(
     name="wizard",
     summary=SUMMARY,
-    verbs=(Subcommand(name="wizard", summary=SUMMARY, args=NoArgs, facts=Facts, report=report),),
+    subcommands=(Subcommand(name="wizard", summary=SUMMARY, args=NoArgs, facts=Facts, report=report),),
     help=Text(
         "Opens a form to choose hosts and networks, review the checks and submit a `build` request.\n"
         "\n"

@@ -64,8 +64,8 @@ class CombinedDirectory:
     def who(self, account: Account) -> User:
         return self.operators.who(account) if account.team == SHELL_TEAM else self.slack.who(account)
 
-    def who_now(self, account: Account) -> User:
-        return self.operators.who(account) if account.team == SHELL_TEAM else self.slack.who_now(account)
+    def look_up_user(self, account: Account) -> User:
+        return self.operators.who(account) if account.team == SHELL_TEAM else self.slack.look_up_user(account)
 
     def look_up(
         self, workflow: CommandProcessor, request: Request, accounts: Sequence[Account], glass_group: str
@@ -73,7 +73,11 @@ class CombinedDirectory:
         """Start uncached lookups of `accounts` and of the groups that a decision on `request` depends on."""
         plan = request.plan
         cluster = ClusterName(plan.cluster) if plan.cluster else None
-        groups = request.demand.groups | (workflow.demand_now(plan) or request.demand).groups | {glass_group}
+        groups = (
+            request.requirements.groups
+            | (workflow.current_requirements(plan) or request.requirements).groups
+            | {glass_group}
+        )
         groups |= policy.requester_groups(plan.action, plan.verb, cluster, workflow.rules)
         slack_user = self.slack.start_lookups((account for account in accounts if account.team != SHELL_TEAM), groups)
         return lambda account: self.operators.who(account) if account.team == SHELL_TEAM else slack_user(account)
@@ -87,7 +91,7 @@ class Dispatcher(Protocol):
     def wake(self) -> None:
         """Check for due work now."""
 
-    def amiss(self) -> Text | None:
+    def health_error(self) -> Text | None:
         """Return why the dispatcher is unhealthy, or None."""
 
     def end(self) -> None:
@@ -99,14 +103,14 @@ class Dispatcher(Protocol):
 
 @dataclass(frozen=True)
 class ApprovalServices:
-    docket: store.SqlRequestRepository
+    requests: store.SqlRequestRepository
     cards: store.SqlCards
-    judge: ApprovalService
-    clerk: CommandHandler
+    approvals: ApprovalService
+    handler: CommandHandler
     dispatcher: Dispatcher
     sweep: RequestTimers
     watch: PeriodicTask
-    people: CombinedDirectory
+    users: CombinedDirectory
     notices: RequestNotices
     gate: store.RestoreGate
     audit: AuditService
@@ -115,13 +119,13 @@ class ApprovalServices:
 
     def language_of(self, user: str) -> Language:
         """Return a Slack user's language, as far as it is known."""
-        return self.people.slack.language_of(user)
+        return self.users.slack.language_of(user)
 
     def ask(self, asked: InboundCommand) -> Response:
         """Run a read for a form, and record it like any other command."""
-        self.judge.record(Event(EventType.COMMAND_RECEIVED, str(asked.account), detail=_received_detail(asked)))
-        done = self.clerk.handle(asked)
-        self.judge.record(done.event)
+        self.approvals.record(Event(EventType.COMMAND_RECEIVED, str(asked.account), detail=_received_detail(asked)))
+        done = self.handler.handle(asked)
+        self.approvals.record(done.event)
         return done.answer
 
 
@@ -131,8 +135,8 @@ class Dependencies:
 
     now_us: Clock = now_us
     new_id: Callable[[], str] = field(default_factory=lambda: new_request_id)
-    docket: Callable[..., store.SqlRequestRepository] = store.SqlRequestRepository
-    judge: Callable[..., ApprovalService] = ApprovalService
+    requests: Callable[..., store.SqlRequestRepository] = store.SqlRequestRepository
+    approvals: Callable[..., ApprovalService] = ApprovalService
 
 
 def build_approval_services(
@@ -149,17 +153,17 @@ def build_approval_services(
     people = CombinedDirectory(slack, ShellDirectory(config, language))
     notices = RequestNotices(clock, language, glass.channel if glass else "", slack.remembered_language_of)
     gate = signing.build_restore_gate(config, engine)
-    repository = dependencies.docket(
+    repository = dependencies.requests(
         engine, clock, _approval_hook(engine), notices.ended, gate.require, stamp=signing.build_row_mac(config)
     )
     cards, pause = store.SqlCards(engine), InterruptibleSleep()
     glass_group, record = glass.group if glass else "", store.SqlLedger(engine, clock).record
     look_up = partial(people.look_up, workflow)
-    approval_service = dependencies.judge(
+    approval_service = dependencies.approvals(
         repository, people, record, notices.alarm, glass_group, rules=workflow, channels=slack, look_up=look_up
     )
     audit = _build_audit_service(config, engine, workflow, slack, clock)
-    exports = attachments.build_export_service(config, engine, audit, people.who_now, gate.require_now)
+    exports = attachments.build_export_service(config, engine, audit, people.look_up_user, gate.require_now)
     workflow = with_local_handlers(
         workflow,
         RequestsHandler(repository, approval_service, card_poster(cards, clock), workflow.rules, audit.setting.people),
@@ -199,7 +203,7 @@ def _build_audit_service(
 ) -> AuditService:
     setting, record = base.audit_settings(config, processor), store.SqlLedger(engine, clock).record
     return AuditService(
-        store.SqlRecords(engine), record, setting, clock, slack.require_ours_now, build_verifier(config, engine)
+        store.SqlRecords(engine), record, setting, clock, slack.require_internal, build_verifier(config, engine)
     )
 
 
@@ -211,7 +215,7 @@ def build_verifier(config: Config, engine: Engine) -> Callable[[], Report]:
 def _build_step_monitor(
     config: Config, clusters: Mapping[ClusterName, Cluster], pause: InterruptibleSleep
 ) -> StepMonitor:
-    executors = {name: cluster.hands for name, cluster in clusters.items() if cluster.hands}
+    executors = {name: cluster.executor for name, cluster in clusters.items() if cluster.executor}
     folder, language = config.folder, config.slack.language
     return StepMonitor(executors, monotonic_us, pause.sleep, lambda one: resolve_secret(one, folder), language=language)
 
@@ -274,7 +278,7 @@ def run_shell_command(
             ledger.record,
             setting,
             now_us,
-            approvers.require_ours_now,
+            approvers.require_internal,
             build_verifier(config, engine),
         )
         requests = RequestsHandler(
@@ -298,7 +302,7 @@ def run_shell_command(
 def build_shell_repository(config: Config, engine: Engine) -> store.SqlRequestRepository:
     """Build a repository for the CLI. The running bot delivers the Slack notices that it queues."""
     notify = RequestNotices(now_us, config.slack.language).ended
-    return store.SqlRequestRepository(engine, now_us, tidings=notify, stamp=signing.build_row_mac(config))
+    return store.SqlRequestRepository(engine, now_us, build_notices=notify, stamp=signing.build_row_mac(config))
 
 
 def with_local_handlers(workflow: CommandProcessor, requests: RequestsHandler, audit: LocalHandler) -> CommandProcessor:
@@ -308,7 +312,7 @@ def with_local_handlers(workflow: CommandProcessor, requests: RequestsHandler, a
 
 
 def card_poster(cards: store.SqlCards, clock: Clock) -> CardPoster:
-    return lambda id_, place: cards.put_up(id_, place, now_us=clock())
+    return lambda id_, place: cards.repost(id_, place, now_us=clock())
 
 
 @dataclass(frozen=True)
@@ -317,11 +321,11 @@ class LazyApproverDirectory:
 
     config: Config
 
-    def of(self, demand: ApprovalRequirements, channel: str) -> Sequence[User]:
-        return self._slack().of(demand, channel)
+    def of(self, requirements: ApprovalRequirements, channel: str) -> Sequence[User]:
+        return self._slack().of(requirements, channel)
 
-    def require_ours_now(self, channel: str) -> None:
-        self._slack().require_ours_now(channel)
+    def require_internal(self, channel: str) -> None:
+        self._slack().require_internal(channel)
 
     def _slack(self) -> SlackDirectory:
         settings = base.slack_settings(self.config)

@@ -42,7 +42,11 @@ class AttachmentBuilder:
 
 
 def build_export_service(
-    config: Config, engine: Engine, audit: AuditService, who_now: Callable[[Account], User], require: Callable[[], None]
+    config: Config,
+    engine: Engine,
+    audit: AuditService,
+    look_up_user: Callable[[Account], User],
+    require: Callable[[], None],
 ) -> ExportService:
     """Build the audit export service. `require` raises `UserError` while signing is blocked."""
     signer = signing.load_signer(config)
@@ -56,7 +60,7 @@ def build_export_service(
         assert signed is not None  # noqa: S101 - without an interval it always signs
         return signed.checkpoint.number
 
-    return ExportService(audit, who_now, writer.write, sign if signer else None)
+    return ExportService(audit, look_up_user, writer.write, sign if signer else None)
 
 
 @dataclass(frozen=True)

@@ -63,7 +63,7 @@ class ShellDirectory:
         groups = frozenset(group for group in self.config.groups if self._is_in(name, group))
         return User(account, name, name, MembershipStatus.OPERATOR, self.language, groups)
 
-    def who_now(self, account: Account) -> User:
+    def look_up_user(self, account: Account) -> User:
         return self.who(account)
 
     def _is_in(self, name: str, group: str) -> bool:

@@ -26,7 +26,7 @@ INTERVAL_S = 5.0  # the longest delay between a run and its receipt
 
 
 def build_checkpointer(
-    config: Config, engine: Engine, docket: RequestRepository, is_open: Callable[[], bool] | None = None
+    config: Config, engine: Engine, requests: RequestRepository, is_open: Callable[[], bool] | None = None
 ) -> Checkpointer | None:
     """Return the checkpointer, or None without a signing key. Pass `is_open` to reuse a restore gate."""
     signer, table = signing.load_signer(config), config.audit
@@ -37,7 +37,7 @@ def build_checkpointer(
     return Checkpointer(
         checkpoints=store.SqlCheckpoints(engine, now_us),
         anchoring=anchoring,
-        docket=docket,
+        requests=requests,
         signer=signer,
         every_us=table.every_min * MINUTE_US,
         words=CheckpointMessages(notices.anchored, notices.receipt, notices.broken),

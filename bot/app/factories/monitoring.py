@@ -30,16 +30,16 @@ def build_health_monitor(
     config: Config,
     engine: Engine,
     clusters: Mapping[ClusterName, Cluster],
-    docket: RequestRepository,
+    requests: RequestRepository,
     slack: SlackDirectory,
 ) -> HealthMonitor:
     settings = base.slack_settings(config)
-    publisher = IncidentPublisher(sync_client(settings), slack.require_ours_now, settings.language)
+    publisher = IncidentPublisher(sync_client(settings), slack.require_internal, settings.language)
     watched = {
         ClusterName(name): _watch_settings(table, table.watch) for name, table in config.clusters.items() if table.watch
     }
     return HealthMonitor(
-        clusters, watched, store.SqlSnapshotRepository(engine, now_us), docket, publisher.publish, now_us
+        clusters, watched, store.SqlSnapshotRepository(engine, now_us), requests, publisher.publish, now_us
     )
 
 
@@ -56,7 +56,7 @@ def _watch_settings(table: ClusterTable, watch: WatchTable) -> WatchSettings:
 def age_s(made: HealthMonitor, name: str) -> float:
     """Return the age of a cluster's latest snapshot from any replica, or NaN if it is unavailable."""
     try:
-        snapshot = made.sights.last().get(name)
+        snapshot = made.snapshots.last().get(name)
     except UserError:
         return float("nan")
     return (now_us() - snapshot.at_us) / SECOND_US if snapshot else float("nan")

@@ -13,13 +13,13 @@ COMPONENTS = (*REQUIRED_COMPONENTS, "changes", "dispatcher", "anchors", "feeds",
 class Health:
     """The errors of the unhealthy components (`amiss`), keyed by their names in `COMPONENTS`."""
 
-    amiss: Mapping[str, str]
+    errors: Mapping[str, str]
 
     @property
     def is_ready(self) -> bool:
         """Whether a command that arrived now would be recorded and answered."""
-        return not self.amiss.keys() & set(REQUIRED_COMPONENTS)
+        return not self.errors.keys() & set(REQUIRED_COMPONENTS)
 
     def __str__(self) -> str:
-        lines = (f"{part}: {self.amiss.get(part, 'ok')}" for part in COMPONENTS)
+        lines = (f"{part}: {self.errors.get(part, 'ok')}" for part in COMPONENTS)
         return "\n".join(["ready" if self.is_ready else "not ready", *lines, ""])

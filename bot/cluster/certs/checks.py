@@ -56,14 +56,18 @@ def _check_node(node: NodeName, found: Certificates, acme: PerNode[NodeAcme]) ->
     ask = f"certs renew --node {node}"
     if found.signed is False:
         yield Finding(
-            Severity.BAD, UNSIGNED.format(node=node), UNSIGNED_FIX.format(node=node), ask=ask, subject=Subject((node,))
+            Severity.BAD,
+            UNSIGNED.format(node=node),
+            UNSIGNED_FIX.format(node=node),
+            command=ask,
+            subject=Subject((node,)),
         )
     if found.served is None:
         yield Finding(
             Severity.BAD,
             NONE_SERVED.format(node=node),
             NONE_SERVED_FIX.format(node=node),
-            ask=ask,
+            command=ask,
             subject=Subject((node,)),
         )
 
@@ -82,7 +86,7 @@ def _with_usable_fix(finding: Finding, node: NodeName, found: Certificates, stat
         fix = STANDALONE_CUSTOM_FIX if is_custom else STANDALONE_FIX
     else:
         return finding
-    return replace(finding, fix=fix.format(node=node), ask="")
+    return replace(finding, fix=fix.format(node=node), command="")
 
 
 def _check_standalone_ca(node: NodeName, found: Certificates) -> Iterator[Finding]:
@@ -113,7 +117,7 @@ def check_expiry(
         ask = f"certs renew --node {node}" if certificate.file == NODE else ""
         fix = ACME_FIX if certificate.file == CUSTOM and is_ordered else FIXES[certificate.file]
         subject = Subject() if certificate.file == CA else Subject((node,))
-        yield Finding(level, text, fix.format(node=node), ask=ask, subject=subject)
+        yield Finding(level, text, fix.format(node=node), command=ask, subject=subject)
 
 
 def _check_cas(by_node: Mapping[NodeName, Certificates], *, is_one_cluster: bool) -> Iterator[Finding]:

@@ -261,7 +261,7 @@ class ConfUpdate:
             for node, result in results.by_node.items()
             if result.why
         )
-        yield from (blocker(UNTESTED.format(node=node, why=reason)) for node, reason in results.silent.items())
+        yield from (blocker(UNTESTED.format(node=node, why=reason)) for node, reason in results.errors.items())
 
     def _check_lint(self) -> Iterator[Finding]:
         """Report the lint issues that the candidate introduces."""

@@ -75,10 +75,10 @@ def _findings(copies: ConfCopies, facts: Facts) -> Iterator[Finding]:
         yield replace(found, fix=DIAGNOSE_FIX.format(**found.text.values))
     yield from _check_timeouts(facts)
     for node, reason in {
-        **facts.running.silent,
-        **facts.loaded.silent,
-        **facts.local.silent,
-        **facts.shared.silent,
+        **facts.running.errors,
+        **facts.loaded.errors,
+        **facts.local.errors,
+        **facts.shared.errors,
     }.items():
         yield no_answer_finding(node, reason)
 
@@ -113,7 +113,7 @@ def _timeouts_table(facts: Facts) -> Table:
 
 
 def _nodes_table(copies: ConfCopies, facts: Facts) -> Table:
-    rows = tuple(_row(node, facts) for node in dict.fromkeys([*copies.answering, *facts.shared.silent]))
+    rows = tuple(_row(node, facts) for node in dict.fromkeys([*copies.answering, *facts.shared.errors]))
     return Table((NODE, SHARED, LOCAL, LOADED), rows, COPIES)
 
 
@@ -143,7 +143,7 @@ def _data(copies: ConfCopies, facts: Facts) -> dict[str, Json]:
     return {
         "files": [_file_data(copies, name, text) for name, text in copies.texts.items()],
         "nodes": {node: _node_data(node, facts) for node in copies.answering},
-        "silent": {node: reason.render("en") for node, reason in facts.shared.silent.items()},
+        "silent": {node: reason.render("en") for node, reason in facts.shared.errors.items()},
     }
 
 

@@ -107,7 +107,7 @@ class HaFacts:
     def offerable(self, findings: Iterable[Finding]) -> tuple[Finding, ...]:
         """Drop the suggested HA commands from `findings` while they would be refused."""
         accepts = self.accepts_commands
-        return tuple(item if accepts or not item.ask else replace(item, ask="", fix=None) for item in findings)
+        return tuple(item if accepts or not item.command else replace(item, command="", fix=None) for item in findings)
 
     @property
     def resource_config(self) -> HaResources | None:

@@ -30,7 +30,7 @@ class WatchdogState:
     def will_disarm(self) -> bool:
         """Whether the step disarms HA: it is armed, all nodes support disarming, and nobody else has begun to."""
         in_progress = any(ha.disarm for ha in self.ha.by_node.values())
-        supported = not self.packages.silent and all(item.can_disarm for item in self.packages.by_node.values())
+        supported = not self.packages.errors and all(item.can_disarm for item in self.packages.by_node.values())
         return bool(self.armed) and supported and not in_progress and not self._is_master_stale
 
     @property

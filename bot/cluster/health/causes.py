@@ -186,7 +186,7 @@ def _join_nodes(groups: list[_Group]) -> list[_Group]:
 
 def _fault(finding: Finding) -> tuple[object, ...] | None:
     """Return what identifies a fault apart from its node and time, or None if the finding must stay by itself."""
-    if finding.code not in _SHAREABLE or finding.ask or len(finding.subject.nodes) != 1:
+    if finding.code not in _SHAREABLE or finding.command or len(finding.subject.nodes) != 1:
         return None
     texts = (without_evidence(finding.text), *evidence_of(finding.text), *filter(None, [finding.fix]))
     return finding.code, finding.level, *(_rebind(text, node="", only="", at="", age="").render("en") for text in texts)

@@ -64,7 +64,7 @@ def _check_names(facts: Facts, node: NodeName, found: Certificates) -> Iterator[
             Severity.WARNING,
             NAME_MISSING.format(**values),
             RENEW,
-            ask=f"certs renew --node {node}",
+            command=f"certs renew --node {node}",
             subject=Subject((node,)),
         )
         yield with_evidence(finding, NAMES.format(node=node, names=", ".join(own.names)))

@@ -88,7 +88,7 @@ def _with_storages(facts: ChangeFacts, ids: tuple[str, ...]) -> ChangeFacts:
         node: Storages({id_: one for id_, one in config.by_id.items() if id_ in ids})
         for node, config in facts.storages.by_node.items()
     }
-    return replace(facts, storages=PerNode(used, facts.storages.silent))
+    return replace(facts, storages=PerNode(used, facts.storages.errors))
 
 
 def _is_elsewhere(finding: Finding, facts: ChangeFacts, node: NodeName) -> bool:
@@ -130,7 +130,7 @@ def _not_checked(facts: ChangeFacts, needs: Dependencies) -> list[Finding]:
     """Name the topics that could not be read in one note, to keep the card short."""
     topics = ["links", *(("storage", "pools", "replication") if needs.guests else ())]
     reads, skipped = facts.reads, facts.health.unavailable
-    unread = [topic for topic in topics if any(fact.silent.keys() - skipped for fact in reads[topic])]
+    unread = [topic for topic in topics if any(fact.errors.keys() - skipped for fact in reads[topic])]
     return [Finding(Severity.NOTE, NOT_CHECKED.format(topics=check_names(unread)))] if unread else []
 
 

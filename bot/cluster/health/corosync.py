@@ -62,7 +62,11 @@ def _explain_stopped(facts: Facts, node: NodeName) -> Iterator[Finding]:
         evidence.append(log_evidence(node, line, message.meaning if message else None))
     yield with_evidence(
         Finding(
-            Severity.BAD, STOPPED.format(node=node), fix.format(node=node, only=node), ask=ask, subject=Subject((node,))
+            Severity.BAD,
+            STOPPED.format(node=node),
+            fix.format(node=node, only=node),
+            command=ask,
+            subject=Subject((node,)),
         ),
         *evidence,
     )
@@ -108,7 +112,9 @@ def _lint_findings(facts: Facts) -> Iterator[Finding]:
                 text = LINT_ISSUE.format(nodes=", ".join(where), line=issue.line or "–", what=issue.what).with_code(
                     issue.what.code
                 )
-                yield Finding(issue.level, text, issue.fix, ask=_fix_command(facts, file.text), subject=Subject(where))
+                yield Finding(
+                    issue.level, text, issue.fix, command=_fix_command(facts, file.text), subject=Subject(where)
+                )
 
 
 def _fix_command(facts: Facts, text: str | None) -> str:

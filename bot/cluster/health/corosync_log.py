@@ -43,7 +43,7 @@ class Facts:
 
 def report(args: Args, facts: Facts, _after: Facts) -> Report:
     by_node = mark_link_tests(facts.log.by_node)
-    found = (*check_logs(by_node), *(no_answer_finding(node, reason) for node, reason in facts.log.silent.items()))
+    found = (*check_logs(by_node), *(no_answer_finding(node, reason) for node, reason in facts.log.errors.items()))
     return Report(
         level=worst_severity((finding.level for finding in found), answered=bool(by_node)),
         headline=_headline(by_node),
@@ -55,7 +55,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
             "nodes": {
                 node: [_line_to_json(line, log) for line in log.lines[-args.lines :]] for node, log in by_node.items()
             },
-            "silent": {node: reason.render("en") for node, reason in facts.log.silent.items()},
+            "silent": {node: reason.render("en") for node, reason in facts.log.errors.items()},
         },
     )
 

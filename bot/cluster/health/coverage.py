@@ -24,7 +24,7 @@ def not_checked(reads: Reads, skip: Collection[NodeName] = (), level: Severity =
     refused: dict[tuple[NodeName, ...], list[str]] = {}
     failed: dict[tuple[NodeName, str], Finding] = {}
     for check, facts in reads.items():
-        errors = [(node, reason) for fact in facts for node, reason in fact.silent.items() if node not in skip]
+        errors = [(node, reason) for fact in facts for node, reason in fact.errors.items() if node not in skip]
         if nodes := sorted({node for node, reason in errors if reason.code == SUDO_REFUSED}):
             refused.setdefault(tuple(nodes), []).append(check)
         for node, reason in errors:

@@ -164,7 +164,7 @@ class Facts(FactGroup):
     @property
     def nodes(self) -> tuple[NodeName, ...]:
         """All queried nodes, reachable or not."""
-        return tuple(sorted({*self.services.by_node, *self.services.silent}))
+        return tuple(sorted({*self.services.by_node, *self.services.errors}))
 
     @cached_property
     def views(self) -> ClusterViews:

@@ -129,13 +129,13 @@ def _check_ha(facts: Facts) -> Iterator[Finding]:
     no_master = checks.master_problem(views, states, facts.lrm, facts.clocks, resources=resources)
     takes_commands = views.best is not None and views.best.quorate and no_master is None
     if ha.disarm:
-        yield Finding(Severity.WARNING, DISARMED.format(state=ha.disarm), ask="ha arm" if takes_commands else "")
+        yield Finding(Severity.WARNING, DISARMED.format(state=ha.disarm), command="ha arm" if takes_commands else "")
     for node in sorted(node for node in views.ids if node in ha.asked):
         can_leave = takes_commands and not ha.disarm and views.online(node)
         yield Finding(
             Severity.NOTE,
             IN_MAINTENANCE.format(node=node),
-            ask=f"maintenance leave {node}" if can_leave else "",
+            command=f"maintenance leave {node}" if can_leave else "",
             subject=Subject((node,)),
         )
 
@@ -165,7 +165,7 @@ def _check_stale_node_dirs(facts: Facts) -> Iterator[Finding]:
     conf, ring = facts.views.file, facts.views.ring
     dirs = next((found for node, found in facts.folders.by_node.items() if node in ring), None)
     for name in sorted(dirs.by_node.keys() - conf.nodes.keys()) if dirs and conf else ():
-        yield Finding(Severity.WARNING, STALE_NODE_DIR.format(name=name), ask=_cleanup_command(facts, name))
+        yield Finding(Severity.WARNING, STALE_NODE_DIR.format(name=name), command=_cleanup_command(facts, name))
 
 
 def _check_orphaned_jobs(facts: Facts) -> Iterator[Finding]:
@@ -175,7 +175,9 @@ def _check_orphaned_jobs(facts: Facts) -> Iterator[Finding]:
     jobs = [job for job in replication.jobs if job.target not in conf.nodes] if replication and conf else []
     for name in sorted({job.target for job in jobs}):
         ids = ", ".join(job.id for job in jobs if job.target == name)
-        yield Finding(Severity.WARNING, ORPHANED_JOBS.format(name=name, jobs=ids), ask=_cleanup_command(facts, name))
+        yield Finding(
+            Severity.WARNING, ORPHANED_JOBS.format(name=name, jobs=ids), command=_cleanup_command(facts, name)
+        )
 
 
 def _cleanup_command(facts: Facts, name: str) -> str:

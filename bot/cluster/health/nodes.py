@@ -53,16 +53,16 @@ class NodeHealth:
     @property
     def unavailable(self) -> frozenset[NodeName]:
         """Nodes whose /etc/pve cannot be read. That is reported separately, and explains their other failed reads."""
-        return frozenset({*self.members.silent, *(n for n, m in self.members.by_node.items() if not m.mounted)})
+        return frozenset({*self.members.errors, *(n for n, m in self.members.by_node.items() if not m.mounted)})
 
     def from_mounted(self, fact: PerNode[T]) -> PerNode[T]:
         """Drop answers read from an empty /etc/pve, where a missing file does not mean that nothing is configured."""
         unavailable = self.unavailable
-        return PerNode({node: value for node, value in fact.by_node.items() if node not in unavailable}, fact.silent)
+        return PerNode({node: value for node, value in fact.by_node.items() if node not in unavailable}, fact.errors)
 
     def findings(self, resources: PerNode[HaResources] = NOT_QUERIED) -> Iterator[Finding]:
         """Check each node. HA daemons are skipped without HA `resources`, when they are often disabled."""
-        for node in sorted({*self.members.by_node, *self.members.silent}):
+        for node in sorted({*self.members.by_node, *self.members.errors}):
             yield from self._check_storage(node)
             if node in self.unavailable:
                 continue

@@ -32,7 +32,7 @@ def _removed_finding(facts: Facts, node: NodeName) -> Finding:
         Severity.BAD,
         RETURNED.format(node=node, cluster=facts.views.name),
         fix.format(node=node),
-        ask=f"reset {node}",
+        command=f"reset {node}",
         subject=Subject((node,), tuple(running)),
     )
 

@@ -60,7 +60,7 @@ def explain_lost_quorum(facts: Facts, best: QuorumView) -> Iterator[Finding]:
     votes = {"votes": best.total, "expected": best.expected, "needed": best.needed}
     text = NO_QUORUM.format(nodes=", ".join(facts.views.known_nodes), **votes)
     fix, ask = _suggest_fix(facts, best)
-    yield with_evidence(Finding(Severity.BAD, text, fix, ask=ask), partition_evidence(facts.views))
+    yield with_evidence(Finding(Severity.BAD, text, fix, command=ask), partition_evidence(facts.views))
     yield from check_wait_for_all(best)
     yield from qdevice_votes.blocking_findings(facts.views, facts.daemon)
     yield from (replace(finding, blocks=False) for finding in qdevice_votes.vote_denied(facts.views, facts.daemon))
@@ -81,7 +81,7 @@ def _suggest_fix(facts: Facts, best: QuorumView) -> tuple[Text, str]:
     if qdevice_votes.vote_denied(facts.views, facts.daemon):
         return find_out, ""
     if blocked := qdevice_votes.blocking_findings(facts.views, facts.daemon):
-        return find_out, blocked[0].ask
+        return find_out, blocked[0].command
     return (ONLY_IF_OFF.format(find_out=find_out, n=wanted), f"expected {wanted}") if wanted else (find_out, "")
 
 

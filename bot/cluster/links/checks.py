@@ -204,13 +204,13 @@ def _outage_pairs(of: Iterable[Outage]) -> frozenset[LinkPair]:
 
 def no_answer_findings(facts: LinkFacts) -> tuple[Finding, ...]:
     """Report the failed reads when no node returned its link configuration."""
-    return tuple(no_answer_finding(node, reason) for node, reason in facts.conf.silent.items())
+    return tuple(no_answer_finding(node, reason) for node, reason in facts.conf.errors.items())
 
 
 def _check_lost_nodes(lost: tuple[NodeName, ...], facts: LinkFacts) -> Iterator[Finding]:
     """Report each isolated node once instead of per link. `_check_nodes` reports stopped ones."""
     for node in lost:
-        if reason := facts.stats.silent.get(node):
+        if reason := facts.stats.errors.get(node):
             yield Finding(
                 Severity.BAD,
                 NODE_UNREACHABLE.format(node=node, why=reason),
@@ -239,8 +239,8 @@ def _check_nodes(facts: LinkFacts, lost: tuple[NodeName, ...]) -> Iterator[Findi
     for node in stopped_nodes(facts):
         yield Finding(Severity.BAD, STOPPED.format(node=node), STOPPED_FIX.format(node=node), subject=Subject((node,)))
     spare = spare_hosts(facts)
-    for node, reason in {**facts.log.silent, **facts.conf.silent, **facts.stats.silent}.items():
-        if node in spare or (node in lost and node in facts.stats.silent):
+    for node, reason in {**facts.log.errors, **facts.conf.errors, **facts.stats.errors}.items():
+        if node in spare or (node in lost and node in facts.stats.errors):
             continue
         yield no_answer_finding(node, reason)
     seen = {tuple(sorted(c.priorities.items())) for c in facts.conf.by_node.values()}

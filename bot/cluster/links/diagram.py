@@ -112,10 +112,10 @@ def vote_change_chart(plan: Plan) -> Attachment | None:
     if plan.before is None or plan.after is None or plan.before == plan.after:
         return None
     drawn, alt = (
-        vote_change_json(plan.words, plan.before, plan.after),
-        describe_vote_change(plan.words, plan.before, plan.after),
+        vote_change_json(plan.summary, plan.before, plan.after),
+        describe_vote_change(plan.summary, plan.before, plan.after),
     )
-    return picture_attachment(drawn, alt, plan.words)
+    return picture_attachment(drawn, alt, plan.summary)
 
 
 def vote_change_json(title: Text, before: Votes, after: Votes) -> Text:

@@ -155,7 +155,7 @@ def check_routes(ways: Sequence[LinkRoute], addresses: PerNode[Addresses], paths
     without_ping = sorted(node for node, own in paths.by_node.items() if not own.echoes and node in sources)
     for node in without_ping:
         yield Finding(Severity.UNKNOWN, NO_PING.format(node=node), NO_PING_FIX.format(node=node))
-    for node, reason in sorted(paths.silent.items()):
+    for node, reason in sorted(paths.errors.items()):
         yield Finding(Severity.UNKNOWN, REACHABILITY_UNKNOWN.format(node=node, why=reason))
     for route in ways:
         if route.source in paths.by_node and route.source not in without_ping:

@@ -221,7 +221,7 @@ def stopped_nodes(facts: LinkFacts) -> tuple[NodeName, ...]:
 def spare_hosts(facts: LinkFacts) -> set[NodeName]:
     """Return the enrolled hosts that have yet to join: no corosync.conf lists them, and they run no corosync."""
     listed = {node for conf in facts.conf.by_node.values() for node in conf.nodes}
-    idle = {node for node, stats in facts.stats.by_node.items() if stats.links is None and node in facts.conf.silent}
+    idle = {node for node, stats in facts.stats.by_node.items() if stats.links is None and node in facts.conf.errors}
     return idle - listed if listed else set()
 
 

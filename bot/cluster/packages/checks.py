@@ -42,7 +42,7 @@ def check_packages(facts: PackageFacts, node: NodeName) -> list[Finding]:
     """Return the findings that `updates` and `update` share."""
     for fact in (facts.upgrade, facts.repositories, facts.dpkg, facts.kernels):
         if node not in fact.by_node:
-            return [blocker(UNREADABLE.format(node=node), fact.silent.get(node))]
+            return [blocker(UNREADABLE.format(node=node), fact.errors.get(node))]
     upgrade, repositories = facts.upgrade.by_node[node], facts.repositories.by_node[node]
     origins = facts.origins.by_node.get(node)
     found = [
@@ -74,7 +74,9 @@ def check_repositories(
     elif state.missed:
         yield blocker(NOT_FETCHED.format(node=node, sources=abbreviate(state.missed, 3)), RUN_REFRESH, REFRESH)
     elif state.age_s and state.age_s > STALE_S:
-        yield Finding(Severity.WARNING, STALE.format(node=node, days=state.age_s // DAY_S), RUN_REFRESH, ask=REFRESH)
+        yield Finding(
+            Severity.WARNING, STALE.format(node=node, days=state.age_s // DAY_S), RUN_REFRESH, command=REFRESH
+        )
 
 
 def without_vendors(state: Repositories, origins: SourceOrigins | None) -> Repositories:
@@ -127,7 +129,7 @@ def check_space(facts: PackageFacts, node: NodeName) -> Iterator[Finding]:
     if not changes:
         return
     if space is None:
-        yield blocker(SPACE_UNKNOWN.format(node=node), facts.package_space.silent.get(node))
+        yield blocker(SPACE_UNKNOWN.format(node=node), facts.package_space.errors.get(node))
         return
     kernels = len({change.kernel for change in changes if change.kernel and change.new})
     required = dict.fromkeys(space.system_mib, _MARGIN_MIB if size else SYSTEM_MIB[0])
@@ -135,7 +137,7 @@ def check_space(facts: PackageFacts, node: NodeName) -> Iterator[Finding]:
         required[next((mount for mount in required if mount != "/"), "/")] += size.download_mib
         required["/"] += size.added_mib + kernels * _INITRD_MIB
     else:
-        yield Finding(Severity.UNKNOWN, SIZE_UNKNOWN.format(node=node), facts.upgrade_size.silent.get(node))
+        yield Finding(Severity.UNKNOWN, SIZE_UNKNOWN.format(node=node), facts.upgrade_size.errors.get(node))
     limits = {mount: (mib, max(mib + SYSTEM_MIB[0], SYSTEM_MIB[1])) for mount, mib in required.items()}
     limits |= dict.fromkeys(space.boot_mib, (kernels * BOOT_MIB[0], kernels * BOOT_MIB[1]))
     for mount, free in (space.system_mib | space.boot_mib).items():

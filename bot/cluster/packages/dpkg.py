@@ -99,7 +99,7 @@ def check_dpkg(states: PerNode[DpkgState], node: NodeName, last: PerNode[LastIns
     """Block unless dpkg is known to be idle and consistent on `node`. `last` explains an unfinished installation."""
     state = states.by_node.get(node)
     if state is None:
-        return [blocker(UNREADABLE.format(node=node), states.silent.get(node))]
+        return [blocker(UNREADABLE.format(node=node), states.errors.get(node))]
     if state.is_running:
         return [blocker(RUNNING.format(node=node), WAIT)]
     if state.needs_repair:

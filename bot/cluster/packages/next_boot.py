@@ -63,7 +63,7 @@ class NextBoot:
     def findings(self) -> list[Finding]:
         node, path = self.node, self._path
         if path is None or node not in self.facts.kernels.by_node:
-            why = self.facts.boot_path.silent.get(node) or self.facts.kernels.silent.get(node)
+            why = self.facts.boot_path.errors.get(node) or self.facts.kernels.errors.get(node)
             return [Finding(Severity.UNKNOWN, NOT_CHECKED.format(node=node), why)]
         found = [*self._check_boot(path)]
         if not self.reboots:

@@ -34,7 +34,7 @@ def is_reboot_due(facts: BootFacts, node: NodeName) -> bool | None:
 def next_request(facts: BootFacts, node: NodeName) -> str:
     """Return the command that the node needs next, or an empty string if none is known to be due and possible."""
     if blockers := check_dpkg(facts.dpkg, node, facts.last_install):
-        return blockers[0].ask
+        return blockers[0].command
     if isinstance(facts, PackageFacts) and pending_count(facts, node) and not _blocks(check_packages(facts, node)):
         obstacles = (*check_space(facts, node), *next_boot(facts, node).findings())
         return "" if _blocks(obstacles) else f"update {node}"

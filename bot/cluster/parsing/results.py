@@ -24,7 +24,7 @@ def select_nodes(each: PerNode[T], nodes: Collection[NodeName]) -> PerNode[T]:
 
 def _filter_nodes(each: PerNode[T], keep: Callable[[NodeName], bool]) -> PerNode[T]:
     answers = {node: answer for node, answer in each.by_node.items() if keep(node)}
-    return PerNode(answers, {node: reason for node, reason in each.silent.items() if keep(node)})
+    return PerNode(answers, {node: reason for node, reason in each.errors.items() if keep(node)})
 
 
 def no_answer_finding(node: NodeName, why: Text) -> Finding:

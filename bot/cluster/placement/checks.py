@@ -52,13 +52,13 @@ def _unchecked(model: ClusterModel, moves: Sequence[Move]) -> Iterator[Finding]:
     unchecked = {
         guest.id: guest
         for guest, source, target in moves
-        if (not guest.is_known and facts.configs.silent)
-        or (guest.needs.bridges and target in facts.interfaces.silent)
-        or (guest.needs.cpu and not {source, target}.isdisjoint(facts.processors.silent))
-        or (guest.needs.mappings and facts.mappings.silent)
+        if (not guest.is_known and facts.configs.errors)
+        or (guest.needs.bridges and target in facts.interfaces.errors)
+        or (guest.needs.cpu and not {source, target}.isdisjoint(facts.processors.errors))
+        or (guest.needs.mappings and facts.mappings.errors)
     }
     if unchecked:
-        reads = (facts.configs.silent, facts.interfaces.silent, facts.processors.silent, facts.mappings.silent)
+        reads = (facts.configs.errors, facts.interfaces.errors, facts.processors.errors, facts.mappings.errors)
         why = next(reason for silent in reads for reason in silent.values())
         yield Finding(Severity.NOTE, NOT_CHECKED.format(guests=format_guests(unchecked.values()), why=why))
 

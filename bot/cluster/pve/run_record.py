@@ -110,7 +110,7 @@ def unfinished_runs(records: PerNode[RunRecords], nodes: Iterable[NodeName]) -> 
     """Warn about each of `nodes` that has a record."""
     recorded = {node for answer in records.by_node.values() for node in answer.by_node}
     return [
-        Finding(Severity.WARNING, UNFINISHED.format(node=node), IF_ENDED, ask=f"return {node}")
+        Finding(Severity.WARNING, UNFINISHED.format(node=node), IF_ENDED, command=f"return {node}")
         for node in nodes
         if node in recorded
     ]

@@ -140,7 +140,7 @@ def check_health(each: PerNode[CephStatus]) -> Iterator[Finding]:
 def _clock_skew_finding(check: HealthCheck, each: PerNode[CephStatus]) -> Finding:
     """Ceph names the monitors that differ from the leader. Proxmox VE names each monitor after its node."""
     named = re.findall(r"\bmon\.([\w-]+)", check.message)
-    nodes = tuple(node for node in (*each.by_node, *each.silent) if node in named)
+    nodes = tuple(node for node in (*each.by_node, *each.errors) if node in named)
     fix = SYNC_CLOCK.format(nodes=", ".join(nodes)) if nodes else SYNC_MONITOR_CLOCKS
     text = WARNING.format(check=check.code, message=check.message)
     return Finding(Severity.WARNING, text, fix, subject=Subject(nodes=nodes))

@@ -129,7 +129,7 @@ def check(node: NodeName, facts: Facts) -> list[Finding]:
 def find_obstacles(node: NodeName, facts: Facts) -> list[tuple[Text, Text | None]]:
     """Return each reason not to stop `node` with its fix, the most serious first."""
     if facts.node.any is None:
-        reason = next(iter(facts.node.silent.values()), None) or facts.status.silent.get(node)
+        reason = next(iter(facts.node.errors.values()), None) or facts.status.errors.get(node)
         return [(NOT_CHECKED.format(node=node, why=reason), None)] if reason else []
     found: list[tuple[Text, Text | None]] = []
     for kind, detail in facts.node.any.obstacles:

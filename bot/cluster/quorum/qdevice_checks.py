@@ -55,7 +55,7 @@ def daemon_findings(
             if finding.code != DAEMON_OFF.code or node not in pending:
                 found.append(finding)
             elif not summary:
-                found.append(replace(finding, ask=qdevice_votes.RESTORE_COMMAND) if can_restore else finding)
+                found.append(replace(finding, command=qdevice_votes.RESTORE_COMMAND) if can_restore else finding)
     return _group_nodes(found)
 
 
@@ -63,7 +63,11 @@ def _group_nodes(found: list[Finding]) -> list[Finding]:
     """Merge the findings about a stopped, missing or rejected daemon that differ only in their node."""
     groups: dict[object, list[Finding]] = {}
     for index, finding in enumerate(found):
-        key = (finding.code, finding.ask) if finding.code in {DAEMON_OFF.code, NO_PACKAGE.code, DROPPED.code} else index
+        key = (
+            (finding.code, finding.command)
+            if finding.code in {DAEMON_OFF.code, NO_PACKAGE.code, DROPPED.code}
+            else index
+        )
         groups.setdefault(key, []).append(finding)
     return [_merge(group) if len(group) > 1 else group[0] for group in groups.values()]
 

@@ -122,7 +122,7 @@ def blocking_findings(views: ClusterViews, daemons: PerNode[QdeviceDaemon]) -> l
     obstacles = [replace(found, blocks=False) for found in (*vote_denied(views, daemons), *unreachable_members(views))]
     if obstacles or any(node in views.quorum.by_node or node in views.members.by_node for node in views.missing()):
         return [Finding(Severity.BAD, text, BRING_BACK), *obstacles]
-    return [Finding(Severity.BAD, text, FORCE_QUORUM.format(n=view.total), ask=f"expected {view.total}")]
+    return [Finding(Severity.BAD, text, FORCE_QUORUM.format(n=view.total), command=f"expected {view.total}")]
 
 
 def restore_refusals(views: ClusterViews) -> list[Finding]:
@@ -152,7 +152,7 @@ def restore_findings(views: ClusterViews) -> list[Finding]:
     subject = Subject(tuple(zeroed or dead))
     if refusals := restore_refusals(views):
         return [Finding(Severity.WARNING, text, refusals[0].fix, subject=subject)]
-    return [Finding(Severity.WARNING, text, RESTORE, ask=RESTORE_COMMAND, subject=subject)]
+    return [Finding(Severity.WARNING, text, RESTORE, command=RESTORE_COMMAND, subject=subject)]
 
 
 def _own_flags(view: QuorumView) -> str:

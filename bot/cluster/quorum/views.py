@@ -128,7 +128,7 @@ class ClusterViews:
         if best is None or best.quorate:
             return ()
         nodes = {name: id_ for name, id_ in self.ids.items() if id_ not in best.member_ids}
-        return tuple(name for name in nodes or ({} if self.ids else self.quorum.silent) if self._has_no_answer(name))
+        return tuple(name for name in nodes or ({} if self.ids else self.quorum.errors) if self._has_no_answer(name))
 
     @property
     def known_nodes(self) -> tuple[NodeName, ...]:
@@ -168,7 +168,7 @@ def errors_by_node(*asked: PerNode[Any]) -> dict[NodeName, tuple[Text, ...]]:
     """Return the distinct read errors of each node."""
     found: dict[NodeName, dict[str, Text]] = {}
     for each in asked:
-        for node, reason in each.silent.items():
+        for node, reason in each.errors.items():
             found.setdefault(node, {})[reason.render("en")] = reason
     return {node: tuple(reasons.values()) for node, reasons in found.items()}
 
@@ -176,7 +176,7 @@ def errors_by_node(*asked: PerNode[Any]) -> dict[NodeName, tuple[Text, ...]]:
 def _check_unreachable(views: ClusterViews) -> list[Finding]:
     # A missing corosync.conf is expected on a standalone host or without pmxcfs.
     explained = {n for n, m in views.members.by_node.items() if not m.mounted or not m.cluster}
-    conf = PerNode(views.conf.by_node, {n: reason for n, reason in views.conf.silent.items() if n not in explained})
+    conf = PerNode(views.conf.by_node, {n: reason for n, reason in views.conf.errors.items() if n not in explained})
     outages = pmxcfs_outages(views)
     return [
         _unreachable_finding(views, node, reason)
@@ -197,7 +197,7 @@ def pmxcfs_outages(views: ClusterViews) -> dict[NodeName, Finding]:
         if not members.mounted
     }
     peers = [lists[peer] for peer in views.ring if peer in lists and _is_connected(peer, lists[peer])]
-    for node, why in views.members.silent.items():
+    for node, why in views.members.errors.items():
         # `online` follows the process group of pmxcfs, not corosync's membership (pve-cluster 9.1.6, status.c).
         online = [peer.nodes[node].online for peer in peers if node in peer.nodes]
         if why.code == "ssh.command-timeout" and node in views.quorum.by_node:
@@ -304,7 +304,7 @@ def format_by_value(said: Mapping[NodeName, object]) -> str:
 def _check_inventory(views: ClusterViews) -> list[Finding]:
     if not views.ids:
         return []
-    asked = {*views.quorum.by_node, *views.quorum.silent}
+    asked = {*views.quorum.by_node, *views.quorum.errors}
     unknown = [node for node in views.ids if node not in asked]
     foreign = [node for node in sorted(asked) if node not in views.ids and not views.is_unjoined(node)]
     unjoined = filter(views.is_unjoined, sorted(asked))

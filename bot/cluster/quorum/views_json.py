@@ -18,7 +18,7 @@ def views_to_json(views: ClusterViews, view: QuorumView) -> dict[str, Json]:
         **votes_to_json(views, view),
         "nodes": [_node_to_json(views, node) for node in views.ids],
         "qdevice": _qdevice_to_json(views, view),
-        "silent": {node: reason.render("en") for node, reason in views.quorum.silent.items()},
+        "silent": {node: reason.render("en") for node, reason in views.quorum.errors.items()},
         "views": {node: _view_to_json(seen) for node, seen in views.by_node.items()},
     }
 

@@ -55,7 +55,7 @@ class EventForwarder:
     """One configured feed from the source `books` to `receiver`. `why` holds its current error, if any."""
 
     name: str
-    books: FeedSource
+    source: FeedSource
     receiver: EventSink
     monotonic: Callable[[], float] = time.monotonic
     why: str = field(default="", init=False)
@@ -75,20 +75,20 @@ class EventForwarder:
 
     def behind(self) -> int:
         """Return the number of unsent events."""
-        return self.books.behind(self.books.place(self.name))
+        return self.source.behind(self.source.place(self.name))
 
     def _send_next_batch(self) -> bool:
         """Send a batch, and return whether there was one."""
-        cursor = self.books.place(self.name)
-        records = _limit_batch(self.books.after(cursor, MAX_BATCH_EVENTS))
+        cursor = self.source.place(self.name)
+        records = _limit_batch(self.source.after(cursor, MAX_BATCH_EVENTS))
         if not records:
             return False
         try:
             self.receiver.send(records)
         except SinkError:
-            self.books.move(self.name, cursor, cursor.rewound)
+            self.source.move(self.name, cursor, cursor.rewound)
             raise
-        self.books.move(self.name, cursor, cursor.advance(records[-1], is_kept=self.receiver.says_what_it_keeps))
+        self.source.move(self.name, cursor, cursor.advance(records[-1], is_kept=self.receiver.says_what_it_keeps))
         return True
 
     def _record_success(self) -> None:

@@ -30,7 +30,7 @@ class HostContext:
     node: str
     clock: float
     boot_id: str
-    blemishes: Defects
+    defects: Defects
     authorities: CaRegistry
     bot_key: str = ""
     host_keys: Mapping[str, str] = field(default_factory=dict)

@@ -51,14 +51,14 @@ class SimulatedCluster:
         self,
         situation: ClusterState | None = None,
         clock: Callable[[], float] = time.time,
-        blemishes: Defects = DEMO,
+        defects: Defects = DEMO,
         file: Path | None = None,
         pace: float = 1.0,
     ) -> None:
         begin = SavedState(situation or pve_prod())
         known = persistence.read(file, begin.situation) if file else begin
         self._now, self._file = known.situation, file
-        self._blemishes, self._clock, self._pace = blemishes, clock, pace
+        self._blemishes, self._clock, self._pace = defects, clock, pace
         self._lock, self._reboot_lock = RLock(), RLock()
         self.bot_key, self.host_keys = "", dict[str, str]()
         nodes = (*self._now.layout.nodes, QNETD)

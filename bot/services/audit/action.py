@@ -34,7 +34,7 @@ ACTION = Action(
     name=NAME,
     summary=SUMMARY,
     help=HELP,
-    verbs=(
+    subcommands=(
         Subcommand(name="list", summary=LIST, args=ListArgs, facts=NoFacts, report=_handled_by_service),
         Subcommand(name="show", summary=SHOW, args=ShowArgs, facts=NoFacts, report=_handled_by_service),
         Subcommand(name="request", summary=REQUEST, args=HistoryArgs, facts=NoFacts, report=_handled_by_service),

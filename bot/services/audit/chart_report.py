@@ -59,7 +59,7 @@ def with_picture(told: Report, chart: Chart, line: str, channel: str) -> Report:
     alt = per_language(lambda language: ". ".join(word.render(language) for word in words))
     spec = per_language(lambda language: picture_spec(chart, language))
     comment = COMMENT.format(headline=told.headline, line=line)
-    return replace(told, enclosed=picture_attachment(spec, alt, comment, channel))
+    return replace(told, attachment=picture_attachment(spec, alt, comment, channel))
 
 
 def picture_spec(chart: Chart, language: Language) -> str:

@@ -85,7 +85,7 @@ def describe_undo(_args: ExportArgs, _facts: ExportFacts) -> Text:
     return UNDO
 
 
-CHANGE = Change(words=summarize, check=check, plan=no_steps, rests_on=preconditions, undo=describe_undo)
+CHANGE = Change(summary=summarize, check=check, plan=no_steps, preconditions=preconditions, undo=describe_undo)
 SUMMARY = Text("Export {events} from the audit log")
 UNDO = Text("The file can be deleted in Slack, but downloaded copies cannot be recalled.")
 FOR_ALL = Text(

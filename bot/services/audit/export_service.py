@@ -41,13 +41,13 @@ class ExportService:
     """The `audit export` subcommand.
 
     Attributes:
-        who_now: Looks up a user in Slack, bypassing the cache.
+        look_up_user: Looks up a user in Slack, bypassing the cache.
         sign: Signs a checkpoint and returns its number, or raises `UserError` while signing is blocked. None without
             a signing key.
     """
 
     audit: AuditService
-    who_now: Callable[[Account], User]
+    look_up_user: Callable[[Account], User]
     write: ExportWriter
     sign: Callable[[], int] | None = None
 
@@ -78,7 +78,7 @@ class ExportService:
 
     def execute(self, plan: Plan) -> Report:
         """Record and sign the export if the requester still has access. The files are written on delivery."""
-        spec = plan.rests_on
+        spec = plan.preconditions
         try:
             who, query = self._reauthorize(spec)
             count = self._count(query)
@@ -90,7 +90,7 @@ class ExportService:
         encoded = verbatim(json.dumps({**spec, "checkpoint": number}))
         comment = VERIFY.format(told=headline) if number else headline
         attachment = Attachment("export", encoded, comment, NOT_SENT, channel=str(spec["channel"]))
-        return Report(Severity.GOOD, headline, enclosed=attachment)
+        return Report(Severity.GOOD, headline, attachment=attachment)
 
     def _count(self, query: AuditQuery) -> int:
         """Count the readable events. Raise `UserError` if there are none."""
@@ -108,13 +108,13 @@ class ExportService:
     def _reauthorize(self, spec: Mapping[str, Any]) -> tuple[User, AuditQuery]:
         """Return the requester and their query, limited to their current access."""
         team, _, user = spec["account"].partition("/")
-        who = self.who_now(Account(team, user))
+        who = self.look_up_user(Account(team, user))
         return who, _decode_query(spec["asked"], self.audit.access_for(who))
 
 
 def _export_event(plan: Plan, who: User, query: AuditQuery, count: int) -> Event:
     detail: dict[str, Json] = {"what": plan.line, "name": who.name, "via": "slack", "plan_hash": hash_plan(plan.text)}
-    detail |= {"events": count, "format": plan.rests_on["format"], "channel": plan.rests_on["channel"]}
+    detail |= {"events": count, "format": plan.preconditions["format"], "channel": plan.preconditions["channel"]}
     return Event(
         EventType.AUDIT_EXPORTED, str(who.account), query.cluster or None, "audit", outcome="exported", detail=detail
     )

@@ -28,21 +28,21 @@ from bot.services.audit.listing import (
 MAX_TEXT_LENGTH = 600  # per quotation; the event has the full text
 
 
-def history_report(request: str, story: Sequence[Entry], problems: Mapping[int, str], reader: DisplayContext) -> Report:
+def history_report(request: str, events: Sequence[Entry], problems: Mapping[int, str], reader: DisplayContext) -> Report:
     """Build the report from a request's ordered, non-empty events. `problems` describes the altered ones."""
-    reader = replace(reader, names={**reader.names, **_recorded_names(story)})
-    plan = _plan(story)
+    reader = replace(reader, names={**reader.names, **_recorded_names(events)})
+    plan = _plan(events)
     altered = tuple(
         Finding(Severity.BAD, ALTERED.format(seq=seq, problem=problem)) for seq, problem in problems.items()
     )
     return Report(
         Severity.BAD if altered else Severity.NOTE,
-        HEADLINE.format(id=request, words=plan.words) if plan else OF.format(id=request),
-        (*_summary_fields(story, plan, reader), *_timeline(story, reader)),
+        HEADLINE.format(id=request, words=plan.summary) if plan else OF.format(id=request),
+        (*_summary_fields(events, plan, reader), *_timeline(events, reader)),
         findings=altered,
         code=format_packages(plan) if plan else (),
-        next=(EACH.format(id=request), *_output_hints(story)),
-        data={"request": request, "events": _events(story), "problems": {str(k): v for k, v in problems.items()}},
+        next=(EACH.format(id=request), *_output_hints(events)),
+        data={"request": request, "events": _events(events), "problems": {str(k): v for k, v in problems.items()}},
     )
 
 

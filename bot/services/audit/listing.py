@@ -56,7 +56,7 @@ def page_report(page: Page, count: int | None, again: str, reader: DisplayContex
         findings=tuple(_search_limit_note(page, reader)),
         tables=(table,) if page.entries else (),
         next=(SEE_EVENT,) if page.entries else (),
-        turns=tuple(_nav_buttons(page, again)),
+        buttons=tuple(_nav_buttons(page, again)),
         data={"events": [event_data(entry) for entry in page.entries], "older": page.older, "newer": page.newer},
     )
 

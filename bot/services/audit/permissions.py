@@ -37,6 +37,6 @@ def resolve_access(
     return ReadAccess(accounts=frozenset(accounts), clusters=of_clusters, but=frozenset(closed))
 
 
-def may_read_history(how_far: ReadAccess, story: Collection[Entry]) -> bool:
+def may_read_history(how_far: ReadAccess, events: Collection[Entry]) -> bool:
     """Allow a request's whole history to anyone who may read one of its events, such as a participant."""
-    return any(how_far.permits(entry) for entry in story)
+    return any(how_far.permits(entry) for entry in events)

@@ -25,7 +25,7 @@ from bot.services.audit.history import history_report
 from bot.services.audit.listing import MAX_COUNT, DisplayContext, event_report, note_hidden_clusters, page_report
 from bot.services.audit.permissions import ReadPermissions, may_read_history, resolve_access
 
-READING = Command(ACTION, ACTION.verbs[0], ListArgs())
+READING = Command(ACTION, ACTION.subcommands[0], ListArgs())
 PAGE_SIZE = 10
 MAX_HISTORY_EVENTS = 500
 
@@ -215,10 +215,10 @@ class AuditService:
         """Return whether the event belongs to a request in which the caller took part."""
         if not entry.request_id or entry.cluster in access.but:
             return False
-        return may_read_history(access, self.records.story(entry.request_id, MAX_HISTORY_EVENTS))
+        return may_read_history(access, self.records.events(entry.request_id, MAX_HISTORY_EVENTS))
 
     def _history(self, id_: str, who: User, caller: Caller) -> Report:
-        history = self.records.story(id_, MAX_HISTORY_EVENTS)
+        history = self.records.events(id_, MAX_HISTORY_EVENTS)
         self.record_read(who, f"request {id_}", history[0].cluster if history else None)
         if not history:
             raise UserError(NO_SUCH_REQUEST.format(id=id_))

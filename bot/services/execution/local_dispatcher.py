@@ -20,7 +20,7 @@ from bot.services.periodic import InterruptibleSleep, PeriodicTask
 class LocalDispatcher:
     """A thread pool for runs. `sweep` fires due request timers; `pause` interrupts the runs on close."""
 
-    docket: RequestRepository
+    requests: RequestRepository
     attempts: RetryScheduler
     sweep: Callable[[], None]
     pause: InterruptibleSleep
@@ -38,8 +38,8 @@ class LocalDispatcher:
     def wake(self) -> None:
         self._task.wake()
 
-    def amiss(self) -> Text | None:
-        return self._task.amiss()
+    def health_error(self) -> Text | None:
+        return self._task.health_error()
 
     def end(self) -> None:
         self._task.end()
@@ -52,7 +52,9 @@ class LocalDispatcher:
 
     def _dispatch(self) -> None:
         live = set(self._live)
-        for request in find_runnable(self.docket.line(), self.docket.clock_us(), live, self.attempts.deferred_ids()):
+        for request in find_runnable(
+            self.requests.line(), self.requests.clock_us(), live, self.attempts.deferred_ids()
+        ):
             self._live.add(request.id)
             self._pool.submit(self._attempt, request.id)
 

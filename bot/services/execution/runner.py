@@ -59,11 +59,11 @@ class Runner:
         glass_group: The group allowed to use break-glass, or "" for none.
     """
 
-    docket: RequestRepository
+    requests: RequestRepository
     workflow: CommandProcessor
-    people: UserDirectory
-    tell: ResultRenderer
-    follower: StepMonitor
+    users: UserDirectory
+    render_result: ResultRenderer
+    step_monitor: StepMonitor
     sleep: Callable[[float], object]
     owner: str
     glass_group: str = ""
@@ -72,7 +72,7 @@ class Runner:
     def run(self, id_: str) -> bool:
         """Run a request to its end. Return False if it must wait for its turn or for an unavailable service."""
         try:
-            request = self.docket.get(id_)
+            request = self.requests.get(id_)
         except CorruptRequestError:
             return False  # the plan is unreadable; already logged
         if request is None or request.state not in {State.APPROVED, State.RUNNING}:
@@ -91,8 +91,8 @@ class Runner:
             return True
         before = None
         if request.is_unstarted:
-            with progress.reporting_to(progress.throttled(partial(self._notify, request), self.follower.now_us)):
-                replanned = self.workflow.replan(request.plan, request.demand)
+            with progress.reporting_to(progress.throttled(partial(self._notify, request), self.step_monitor.now_us)):
+                replanned = self.workflow.replan(request.plan, request.requirements)
             if stale := stale_reason(request.plan, replanned.plan):
                 self._transition(request, outcomes.transition_for_unstarted(request, stale))
                 return True
@@ -100,20 +100,22 @@ class Runner:
         claimed = self._claim(request)
         if claimed.state is State.RUNNING:
             self._run_steps(claimed, before)
-            self._after_run(request, partial(recheck_pending, self.docket, self.workflow, request.cluster, self.sleep))
+            self._after_run(
+                request, partial(recheck_pending, self.requests, self.workflow, request.cluster, self.sleep)
+            )
         return True
 
     def _after_run(self, request: Request, work: Callable[[], object]) -> None:
         """Do work that may read a dead node. On PostgreSQL, the cluster's next job waits until this one returns."""
         if request.plan.has_waits:
-            finish_or_detach(work, lambda: bool(self.docket.find({State.APPROVED}, cluster=request.cluster, limit=1)))
+            finish_or_detach(work, lambda: bool(self.requests.find({State.APPROVED}, cluster=request.cluster, limit=1)))
         else:
             work()
 
     def _report_after_stop(self, ended: Request, query: Callable[[], Report | None]) -> None:
         def post() -> None:
             if report := query():
-                self.follower.retry_write(partial(self._post, ended, report))
+                self.step_monitor.retry_write(partial(self._post, ended, report))
 
         self._after_run(ended, post)
 
@@ -126,42 +128,42 @@ class Runner:
 
         def edit(current: Request, _at_us: int) -> RequestUpdate | None:
             return (
-                RequestUpdate(letters=self.tell(current, report))
+                RequestUpdate(messages=self.render_result(current, report))
                 if _progress_key(current) == _progress_key(request)
                 else None
             )
 
-        self.docket.change(request.id, edit)
+        self.requests.change(request.id, edit)
 
     def _precheck(self, request: Request) -> Transition | None:
         """Return a transition that ends the request without querying nodes. Raise `UserError` if Slack fails."""
-        if tampered := integrity_error(request, self.docket.story(request.id)):
+        if tampered := integrity_error(request, self.requests.events(request.id)):
             return Transition(Trigger.SUPERSEDE if request.state is State.APPROVED else Trigger.LOSE, tampered)
-        if request.state is State.RUNNING and not self.follower.can_execute(request):
+        if request.state is State.RUNNING and not self.step_monitor.can_execute(request):
             return outcomes.transition_for_removed_cluster(request)
-        if ended := outcomes.transition_for_orphan(request, self.docket.clock_us()):
+        if ended := outcomes.transition_for_orphan(request, self.requests.clock_us()):
             return ended  # before any lookup, so that an outage cannot keep the cluster locked
         stale = self._approval_error(request) if request.is_unstarted else None
         return outcomes.transition_for_unstarted(request, stale) if stale else None
 
     def _approval_error(self, request: Request) -> Text | None:
         """Return why the approvals are no longer valid. Raise `UserError` if a Slack lookup fails."""
-        if self.workflow.demand_now(request.plan) != request.demand:
+        if self.workflow.current_requirements(request.plan) != request.requirements:
             return POLICY_CHANGED
         votes = request.votes_for(Verdict.APPROVE)
         accounts = [request.requester, *(vote.account for vote in votes)]
-        glass_group = self.glass_group if request.by_glass else ""
-        who_now = self.look_up(request, accounts, glass_group) if self.look_up else self.people.who_now
-        requester = who_now(request.requester)
+        glass_group = self.glass_group if request.is_break_glass else ""
+        look_up_user = self.look_up(request, accounts, glass_group) if self.look_up else self.users.look_up_user
+        requester = look_up_user(request.requester)
         if why := requester_error(request, requester, self.workflow):
             return why
-        voters = [who_now(vote.account) for vote in votes]
-        if request.by_glass:  # Check the Slack voter, since the request may come from the shell.
-            may = lambda who: who.is_member and self.glass_group in who.groups and can_view(who, request.demand)  # noqa: E731 - one use
+        voters = [look_up_user(vote.account) for vote in votes]
+        if request.is_break_glass:  # Check the Slack voter, since the request may come from the shell.
+            may = lambda who: who.is_member and self.glass_group in who.groups and can_view(who, request.requirements)  # noqa: E731 - one use
             return None if check_membership(may, voters[-1]) else NO_LONGER.format(name=voters[-1].name)
         if has_enough_approvers(request, voters):
             return None
-        gone = [who.name for who in voters if not (who.is_member and can_view(who, request.demand))]
+        gone = [who.name for who in voters if not (who.is_member and can_view(who, request.requirements))]
         if gone:
             return NO_LONGER.format(name=", ".join(gone))
         return NOT_ENOUGH.format(names=", ".join(vote.name for vote in votes))
@@ -180,7 +182,7 @@ class Runner:
                 moved=Transition(Trigger.CLAIM, fields={"fence": current.fence + 1, "owner": self.owner})
             )
 
-        claimed = self.docket.change(request.id, edit)
+        claimed = self.requests.change(request.id, edit)
         if claimed.state is State.RUNNING and (claimed.owner != self.owner or claimed.fence != request.fence + 1):
             raise ClaimLostError
         return claimed
@@ -200,10 +202,10 @@ class Runner:
             request = self._record_start(request, number, before)
             if request.state is not State.RUNNING:
                 return request
-        elif request.plan.has_waits and not is_wait and self.follower.is_unsent(request, number):
+        elif request.plan.has_waits and not is_wait and self.step_monitor.is_unsent(request, number):
             request = self._renew_start(request, number)
             must_send = not request.stop_by
-        if must_send and not is_wait and (start_error := self.follower.start(request, number)):
+        if must_send and not is_wait and (start_error := self.step_monitor.start(request, number)):
             request = self._record_output(request, number, start_error)
         ended = self._wait(request, number) if is_wait else self._follow(request, number)
         if ended.progress is Progress.DONE:
@@ -218,28 +220,28 @@ class Runner:
             renewed = replace(current.steps[number], fence=request.fence, started_us=at_us)
             return None if current.stop_by else RequestUpdate(step=renewed)
 
-        return self.docket.change(request.id, edit)
+        return self.requests.change(request.id, edit)
 
     def _wait(self, request: Request, number: int) -> StepRun:
         heard, check_stop = partial(self._record_output, request, number), partial(self._check_stop, request)
-        return self.follower.wait(request, number, heard, check_stop, self._seconds_left(request, number))
+        return self.step_monitor.wait(request, number, heard, check_stop, self._seconds_left(request, number))
 
     def _follow(self, request: Request, number: int) -> StepRun:
         check_stop = partial(self._check_stop, request)
         if request.plan.absence_s(number):
             try:
-                is_back = self.follower.wait_out_absence(request, number, check_stop)
+                is_back = self.step_monitor.wait_out_absence(request, number, check_stop)
             except RunStoppedError:
                 return replace(request.steps[number], progress=Progress.UNKNOWN)
             if not is_back:  # as if the following wait had timed out, which leaves the cluster unlocked
                 return replace(request.steps[number], progress=Progress.FAILED)
         if request.plan.steps[number].kill_on_timeout:
-            return self.follower.follow(request, number, partial(self._record_output, request, number), check_stop)
+            return self.step_monitor.follow(request, number, partial(self._record_output, request, number), check_stop)
         return self._follow_without_limit(request, number)
 
     def _follow_without_limit(self, request: Request, number: int) -> StepRun:
         """Follow a step that is never killed, and post one warning when it is overdue."""
-        due_us = self.follower.now_us() + self._seconds_left(request, number) * SECOND_US
+        due_us = self.step_monitor.now_us() + self._seconds_left(request, number) * SECOND_US
         recorded, has_warned = "", False
 
         def heard(output: str) -> None:
@@ -247,22 +249,22 @@ class Runner:
             if output != recorded:
                 recorded = output
                 self._record_output(request, number, output)
-            if not has_warned and self.follower.now_us() >= due_us:
+            if not has_warned and self.step_monitor.now_us() >= due_us:
                 with suppress(UserError):  # database outage; the next poll tries again
                     self._post(request, Report(Severity.WARNING, outcomes.overdue_message(request, number)))
                     has_warned = True
 
-        return self.follower.follow(request, number, heard, partial(self._check_stop, request))
+        return self.step_monitor.follow(request, number, heard, partial(self._check_stop, request))
 
     def _seconds_left(self, request: Request, number: int) -> float:
         """Return the rest of a step's timeout, which counts from its stored start."""
-        elapsed_us = self.docket.clock_us() - (request.steps[number].started_us or 0)
+        elapsed_us = self.requests.clock_us() - (request.steps[number].started_us or 0)
         return request.plan.steps[number].timeout_s - elapsed_us / SECOND_US
 
     def _check_stop(self, request: Request) -> None:
         """Raise `RunStoppedError` after a Stop, or `ClaimLostError` after a takeover."""
         with suppress(UserError):  # nobody can stop a run during a database outage
-            current = self.docket.get(request.id) or request
+            current = self.requests.get(request.id) or request
             self._require_claim(current, request)
             if current.stop_by:
                 raise RunStoppedError
@@ -276,13 +278,13 @@ class Runner:
 
         def attempt() -> str | NodeUnreachableError:
             try:
-                return self._read(request, partial(self.follower.boot_id, request, number))
+                return self._read(request, partial(self.step_monitor.boot_id, request, number))
             except NodeUnreachableError as error:
                 self._check_stop(request)
                 return error
 
-        limit_s = self.follower.pace.reconnect_s if number else 0
-        for result in _poll(attempt, limit_s, self.follower.sleep, self.follower.now_us):
+        limit_s = self.step_monitor.pace.reconnect_s if number else 0
+        for result in _poll(attempt, limit_s, self.step_monitor.sleep, self.step_monitor.now_us):
             if isinstance(result, str):
                 return result
             failure = result
@@ -307,7 +309,7 @@ class Runner:
                 )
             return RequestUpdate(step=StepRun(number, Progress.STARTED, request.fence, boot_id, started_us=at_us))
 
-        started = self.docket.change(request.id, edit)
+        started = self.requests.change(request.id, edit)
         if started.state is State.RUNNING and started.stop_by:
             return self._abort_before_step(started, number, before, outcomes.stopped_message(started, number))
         return started
@@ -320,9 +322,9 @@ class Runner:
     def _record_end(self, request: Request, transition: Transition, report: Report | None) -> Request:
         def edit(current: Request, _at_us: int) -> RequestUpdate:
             self._require_claim(current, request)
-            return RequestUpdate(moved=transition, letters=self.tell(current, report) if report else ())
+            return RequestUpdate(moved=transition, messages=self.render_result(current, report) if report else ())
 
-        return self.docket.change(request.id, edit)
+        return self.requests.change(request.id, edit)
 
     def _record_output(self, request: Request, number: int, output: str) -> Request:
         def edit(current: Request, _at_us: int) -> RequestUpdate:
@@ -330,7 +332,7 @@ class Runner:
             return RequestUpdate(heard=(number, output))
 
         try:
-            return self.docket.change(request.id, edit)
+            return self.requests.change(request.id, edit)
         except UserError:
             return request  # database outage; the output is stored when the step ends
 
@@ -344,7 +346,9 @@ class Runner:
         query = partial(self._query_failure_report, request, number, before)
         limit_s = self.workflow.settle_s(request.plan)
         try:
-            report = poll_until_stable(lambda: self._read(request, query), limit_s, self.sleep, self.follower.now_us)
+            report = poll_until_stable(
+                lambda: self._read(request, query), limit_s, self.sleep, self.step_monitor.now_us
+            )
         except RunStoppedError:
             ended = end(None)
             self._report_after_stop(ended, query)
@@ -362,24 +366,24 @@ class Runner:
 
         def edit(current: Request, at_us: int) -> RequestUpdate:
             self._require_claim(current, request)
-            messages = self.tell(current, report) if report else ()
+            messages = self.render_result(current, report) if report else ()
             return RequestUpdate(
-                step=ended.ended_at(at_us), moved=outcomes.transition_for_step(current, ended), letters=messages
+                step=ended.ended_at(at_us), moved=outcomes.transition_for_step(current, ended), messages=messages
             )
 
-        return self.follower.retry_write(lambda: self.docket.change(request.id, edit))
+        return self.step_monitor.retry_write(lambda: self.requests.change(request.id, edit))
 
     def _finish(self, request: Request, before: Any) -> None:
         limit_s = self.workflow.settle_s(request.plan)
         query = partial(self._report, request, before)
         try:
-            report = poll_until_good(lambda: self._read(request, query), limit_s, self.sleep, self.follower.now_us)
+            report = poll_until_good(lambda: self._read(request, query), limit_s, self.sleep, self.step_monitor.now_us)
         except RunStoppedError:
-            why = outcomes.stopped_message(self.docket.get(request.id) or request, len(request.steps))
+            why = outcomes.stopped_message(self.requests.get(request.id) or request, len(request.steps))
             ended = self._record_end(request, Transition(Trigger.ABORT, why), None)
             self._report_after_stop(ended, query)
         else:
-            self.follower.retry_write(
+            self.step_monitor.retry_write(
                 partial(self._record_end, request, outcomes.transition_for_report(report), report)
             )
 
@@ -393,7 +397,7 @@ class Runner:
         def edit(current: Request, _at_us: int) -> RequestUpdate | None:
             return RequestUpdate(moved=moved) if _progress_key(current) == _progress_key(request) else None
 
-        return self.docket.change(request.id, edit)
+        return self.requests.change(request.id, edit)
 
     def _require_claim(self, current: Request, claimed: Request) -> None:
         if current.state is not State.RUNNING or not _holds_claim(current, claimed):
@@ -401,7 +405,7 @@ class Runner:
 
 
 def recheck_pending(
-    docket: RequestRepository, workflow: CommandProcessor, cluster: str, sleep: Callable[[float], object]
+    requests: RequestRepository, workflow: CommandProcessor, cluster: str, sleep: Callable[[float], object]
 ) -> None:
     """Supersede the cluster's pending requests that a run has made stale.
 
@@ -409,9 +413,9 @@ def recheck_pending(
     it is checked again before it runs. `sleep` is used to detect shutdown.
     """
     with suppress(ShutdownRequestedError):
-        for request in docket.find({State.PENDING}, cluster=cluster, limit=MAX_RECHECKED):
+        for request in requests.find({State.PENDING}, cluster=cluster, limit=MAX_RECHECKED):
             sleep(0)
-            _try_recheck(docket, workflow, request)
+            _try_recheck(requests, workflow, request)
 
 
 def _try_recheck(repository: RequestRepository, processor: CommandProcessor, request: Request) -> None:
@@ -424,7 +428,7 @@ def _try_recheck(repository: RequestRepository, processor: CommandProcessor, req
 
 
 def _recheck(repository: RequestRepository, processor: CommandProcessor, request: Request) -> None:
-    replanned = processor.replan(request.plan, request.demand)
+    replanned = processor.replan(request.plan, request.requirements)
     if why := stale_reason(request.plan, replanned.plan):
         repository.change(request.id, lambda current, _at_us: _supersede_update(current, why))
 
@@ -488,7 +492,7 @@ def _never_started(request: Request, number: int, reason: UserError) -> Text:
 
 def _may_start(request: Request, at_us: int) -> bool:
     """Check the cooldown and the allowed hours. Break-glass ignores the hours."""
-    within = request.by_glass or all(is_within(hours, at_us) for hours in request.demand.hours)
+    within = request.is_break_glass or all(is_within(hours, at_us) for hours in request.requirements.hours)
     return within and at_us >= (request.not_before_us or 0)
 
 

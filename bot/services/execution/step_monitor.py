@@ -88,13 +88,13 @@ class StepMonitor:
     """The runner's interface to steps on nodes.
 
     Attributes:
-        hands: Each cluster's step executor.
+        executors: Each cluster's step executor.
         now_us: A monotonic clock, for timeouts.
         secret: Resolves a secret reference.
         language: The language of notes stored in place of a step's output.
     """
 
-    hands: Mapping[ClusterName, StepExecutor]
+    executors: Mapping[ClusterName, StepExecutor]
     now_us: Callable[[], int]
     sleep: Callable[[float], None]
     secret: Callable[[str], Secret]
@@ -115,7 +115,7 @@ class StepMonitor:
 
     def can_execute(self, request: Request) -> bool:
         """Return whether the request needs no cluster, or one that the configuration lets the bot change."""
-        return not request.cluster or request.cluster in self.hands
+        return not request.cluster or request.cluster in self.executors
 
     def start(self, request: Request, number: int) -> str:
         """Start a step and return the node's error, or "". After a lost reply, `follow` finds the outcome."""
@@ -274,7 +274,7 @@ class StepMonitor:
             return None, POLL_FAILED.format(why=reason.text).render(self.language)
 
     def _executor(self, request: Request) -> StepExecutor:
-        return self.hands[ClusterName(request.cluster)]
+        return self.executors[ClusterName(request.cluster)]
 
     def _ticket(self, request: Request, number: int) -> StepTicket:
         """Build a ticket from the stored plan, without the secret that only `start` needs."""

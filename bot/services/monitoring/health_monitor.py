@@ -58,27 +58,27 @@ class HealthMonitor:
 
     clusters: Mapping[ClusterName, Cluster]
     watched: Mapping[ClusterName, WatchSettings]
-    sights: SnapshotRepository
-    docket: RequestRepository
-    tell: IncidentNotifier
+    snapshots: SnapshotRepository
+    requests: RequestRepository
+    notify: IncidentNotifier
     now_us: Callable[[], int]
     seen: Callable[[], object] = lambda: None
     why: dict[str, Text] = field(default_factory=dict)
 
     def refresh(self, name: ClusterName) -> None:
         """Replace a stale snapshot. Incidents are not updated, because that needs consecutive polls."""
-        lease = self.sights.take(name, round(STALE_AFTER_S * SECOND_US))
+        lease = self.snapshots.take(name, round(STALE_AFTER_S * SECOND_US))
         if lease is not None:
             try:
-                self.sights.keep(lease, self._take_snapshot(name))
+                self.snapshots.keep(lease, self._take_snapshot(name))
             finally:
-                self.sights.give_back(lease)
+                self.snapshots.release(lease)
             self.seen()
 
     def watch(self, name: ClusterName) -> None:
         """Poll a cluster if it is due and no other replica is polling it. Record expected errors in `why`."""
         try:
-            lease = self.sights.take(name, round(self.watched[name].every_s * SECOND_US))
+            lease = self.snapshots.take(name, round(self.watched[name].every_s * SECOND_US))
             if lease is not None:
                 self._poll(lease, self.watched[name])
         except UserError as refused:
@@ -91,11 +91,11 @@ class HealthMonitor:
         try:
             now = self._take_snapshot(ClusterName(lease.cluster))
             lease, before = self._evaluate(lease, now), lease.memory
-            if self.sights.keep(lease, now, [*transition_events(lease.cluster, before, lease.memory)]):
+            if self.snapshots.keep(lease, now, [*transition_events(lease.cluster, before, lease.memory)]):
                 self.seen()
                 self._notify(lease, watched)
         finally:
-            self.sights.give_back(lease)
+            self.snapshots.release(lease)
 
     def _take_snapshot(self, name: ClusterName) -> HealthSnapshot:
         at_us = self.now_us()
@@ -105,7 +105,7 @@ class HealthMonitor:
     def _evaluate(self, lease: MonitorLease, current: HealthSnapshot) -> MonitorLease:
         """Update the incidents, excusing the effects of a run in progress and issues that a plan predicted."""
         # In this order, so that a run that ends between the two queries is not missed.
-        running = self.docket.find((State.RUNNING,), cluster=lease.cluster, limit=1)
+        running = self.requests.find((State.RUNNING,), cluster=lease.cluster, limit=1)
         ended = [
             request
             for request in self._finished_requests(lease.cluster)
@@ -120,7 +120,7 @@ class HealthMonitor:
         return replace(lease, memory=memory)
 
     def _finished_requests(self, cluster: str) -> list[Request]:
-        return self.docket.find(ENDED, cluster=cluster, limit=MAX_RECENT_REQUESTS)
+        return self.requests.find(ENDED, cluster=cluster, limit=MAX_RECENT_REQUESTS)
 
     def _notify(self, lease: MonitorLease, watched: WatchSettings) -> None:
         """Post or update incident messages.
@@ -131,12 +131,12 @@ class HealthMonitor:
         for incident in lease.memory.incidents:
             waits = incident.over_us is not None or (is_quiet and not incident.has_open_issue(QUORUM))
             if not incident.is_told and (incident.ts or not waits):
-                ts = self.tell(watched.channel, lease.cluster, incident)
+                ts = self.notify(watched.channel, lease.cluster, incident)
                 lease = replace(
                     lease, memory=_replace_incident(lease.memory, incident, replace(incident, ts=ts, is_told=True))
                 )
-                self.sights.keep(lease)
-        self.sights.keep(replace(lease, memory=_drop_resolved(lease.memory)))
+                self.snapshots.keep(lease)
+        self.snapshots.keep(replace(lease, memory=_drop_resolved(lease.memory)))
 
 
 def _is_done(request: Request) -> bool:

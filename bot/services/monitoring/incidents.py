@@ -91,7 +91,9 @@ def decode_state(text: str) -> MonitorState:
 
 def expected_issues(plans: Collection[Plan]) -> frozenset[str]:
     """Return the issues that these completed plans predicted, which need no alert."""
-    stopped = {f"{OFF} {plan.rests_on['node']}" for plan in plans if (plan.action, plan.verb) == ("corosync", "stop")}
+    stopped = {
+        f"{OFF} {plan.preconditions['node']}" for plan in plans if (plan.action, plan.verb) == ("corosync", "stop")
+    }
     # A plan that disrupts a node predicts the votes during its absence, not afterwards.
     lasting = [plan for plan in plans if not any(step.disrupts for step in plan.steps)]
     margins = {MARGIN for plan in lasting if predicts_no_margin(plan)}

@@ -37,7 +37,7 @@ class _PostRunCheck(ABC):
     """The loop that inspects finished requests and records each observation once."""
 
     _FAILURE_LOG: ClassVar[str]
-    docket: RequestRepository
+    requests: RequestRepository
     sleep: Callable[[float], object]
 
     def check_all(self) -> None:
@@ -46,7 +46,7 @@ class _PostRunCheck(ABC):
             self.sleep(0)  # Raises ShutdownRequestedError during shutdown.
             try:
                 if build_update := self._inspect(request):
-                    self.docket.change(request.id, partial(self._update_if_due, build_update))
+                    self.requests.change(request.id, partial(self._update_if_due, build_update))
             except UserError as error:
                 log.info(self._FAILURE_LOG, request=request.id, why=str(error))
 
@@ -73,17 +73,17 @@ class DriftCheck(_PostRunCheck):
 
     _FAILURE_LOG = "cannot run the follow-up check"
 
-    docket: RequestRepository
+    requests: RequestRepository
     workflow: CommandProcessor
-    tell: Callable[[Request, Report], tuple[OutboundMessage, ...]]
+    render_result: Callable[[Request, Report], tuple[OutboundMessage, ...]]
     now_us: Callable[[], int]
     sleep: Callable[[float], object] = lambda _s: None
 
     def _candidates(self) -> Iterator[Request]:
         """Yield the newest request for each change. Repeating one, as after a rejoin, ends the earlier one's watch."""
         seen: set[tuple[str, str]] = set()
-        for request in self.docket.find(ENDED, limit=MAX_WATCHED):
-            if (change := (request.cluster, request.plan.words.render("en"))) in seen:
+        for request in self.requests.find(ENDED, limit=MAX_WATCHED):
+            if (change := (request.cluster, request.plan.summary.render("en"))) in seen:
                 continue
             seen.add(change)
             passed_us = self.now_us() - (request.ended_us or 0)
@@ -91,7 +91,7 @@ class DriftCheck(_PostRunCheck):
                 yield request
 
     def _is_due(self, request: Request) -> bool:
-        return all(event.kind != EventType.RUN_UNDONE for event in self.docket.story(request.id))
+        return all(event.kind != EventType.RUN_UNDONE for event in self.requests.events(request.id))
 
     def _inspect(self, request: Request) -> _UpdateBuilder | None:
         report = self.workflow.drift_report(request.plan)
@@ -99,7 +99,7 @@ class DriftCheck(_PostRunCheck):
 
     def _build_update(self, report: Report, request: Request) -> RequestUpdate:
         event = request_event(request, EventType.RUN_UNDONE, BOT, str(report.level), seen=report.headline.render("en"))
-        return RequestUpdate(events=(event,), letters=self.tell(request, report))
+        return RequestUpdate(events=(event,), messages=self.render_result(request, report))
 
 
 def _is_check_due(passed_us: int) -> bool:
@@ -126,7 +126,7 @@ class Reminders(_PostRunCheck):
 
     _FAILURE_LOG = "cannot check whether the change is still active"
 
-    docket: RequestRepository
+    requests: RequestRepository
     workflow: CommandProcessor
     remind: Callable[[Request, Report], tuple[OutboundMessage, ...]]
     now_us: Callable[[], int]
@@ -136,14 +136,14 @@ class Reminders(_PostRunCheck):
     def _candidates(self) -> Iterator[Request]:
         """Yield the newest request for each cluster, action and reminder key."""
         seen: set[tuple[str, str, str]] = set()
-        for request in self.docket.find(REMINDED_STATES, limit=MAX_REMINDED):
+        for request in self.requests.find(REMINDED_STATES, limit=MAX_REMINDED):
             subject = self.workflow.reminder_key(request.plan) if request.may_have_begun else None
             if subject is not None and (key := (request.cluster, request.plan.action, subject)) not in seen:
                 seen.add(key)
                 yield request
 
     def _is_due(self, request: Request) -> bool:
-        events = self.docket.story(request.id)
+        events = self.requests.events(request.id)
         is_over = any(event.kind == EventType.RUN_OVER for event in events)
         numbers = [int(event.detail["number"]) for event in events if event.kind == EventType.RUN_REMINDED]
         return not is_over and self._number(request) > max(numbers, default=0)
@@ -159,4 +159,4 @@ class Reminders(_PostRunCheck):
             return RequestUpdate(events=(request_event(request, EventType.RUN_OVER, BOT, "over"),))
         number, headline = self._number(request), seen.headline.render("en")
         event = request_event(request, EventType.RUN_REMINDED, BOT, str(seen.level), number=number, seen=headline)
-        return RequestUpdate(events=(event,), letters=self.remind(request, seen))
+        return RequestUpdate(events=(event,), messages=self.remind(request, seen))

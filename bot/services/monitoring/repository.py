@@ -32,5 +32,5 @@ class SnapshotRepository(Protocol):
     def keep(self, turn: MonitorLease, sight: HealthSnapshot | None = None, events: Collection[Event] = ()) -> bool:
         """Store the lease's state, a snapshot and ledger events. Return False if the lease was lost."""
 
-    def give_back(self, turn: MonitorLease) -> None:
+    def release(self, turn: MonitorLease) -> None:
         """Release the lease."""

@@ -64,7 +64,7 @@ class StepEffects:
             case "create" | "join" | "build", _:
                 expected = self._by_joining(issue)
             case "remove", _:
-                expected = self._by_outage(str(self.plan.rests_on.get("node")), issue)
+                expected = self._by_outage(str(self.plan.preconditions.get("node")), issue)
             case ("reset", _) | ("updates", "repair"):
                 expected = self._by_outage(node, issue)
             case "links", "add" | "remove" | "test":
@@ -102,7 +102,7 @@ class StepEffects:
         return all(issue.about == voter for issue in self.snapshot.troubles if issue.kind in {OFF, "qdevice"})
 
     def _by_joining(self, issue: HealthIssue) -> bool:
-        listed = self.plan.rests_on.get("members")
+        listed = self.plan.preconditions.get("members")
         members = [str(node) for node in listed] if isinstance(listed, list) else []
         *others, newest = dict.fromkeys([*members, *(step.on for step in self.plan.steps[: self.number + 1])])
         if newest in members:

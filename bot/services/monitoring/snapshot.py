@@ -199,7 +199,7 @@ def _ceph_restart_effects(findings: tuple[Finding, ...]) -> Iterator[tuple[str, 
 def _unchecked(facts: Facts) -> Iterator[str]:
     health, cluster = facts.health, facts.views
     ours = {*(cluster.ids or facts.nodes)}
-    failed = {topic: {node for fact in reads for node in fact.silent} for topic, reads in facts.reads.items()}
+    failed = {topic: {node for fact in reads for node in fact.errors} for topic, reads in facts.reads.items()}
     no_status = ours - {node for node, usage in facts.usage_by_node.items() if usage.is_current(node)}
     no_config = {node for node in ours if facts.from_member(facts.storages, node) is None}
     starting = {node for node in ours if facts.started_within(node, nodes.STARTUP_S)}
@@ -215,21 +215,21 @@ def _unchecked(facts: Facts) -> Iterator[str]:
         yield from (
             f"{topic} {node}" for node in sorted(unread | health.unavailable) if node in cluster.ids or not cluster.ids
         )
-    for kind, nodes_unread in (("congested", failed["links"] | facts.log.silent.keys()), ("twice", failed["guests"])):
+    for kind, nodes_unread in (("congested", failed["links"] | facts.log.errors.keys()), ("twice", failed["guests"])):
         if nodes_unread & ours:
             yield kind
     readers = (cluster.ring.keys() & facts.ha.by_node.keys() & facts.lrm.by_node.keys()) - health.unavailable
     if not (readers and cluster.best and cluster.best.quorate):
         yield from ("ha", "host-keys", "forced", "twice")
     ceph = ceph_health.cluster_status(facts.ceph)
-    may_have_ceph = ceph or any(node in cluster.ids or not cluster.ids for node in facts.ceph.silent)
+    may_have_ceph = ceph or any(node in cluster.ids or not cluster.ids for node in facts.ceph.errors)
     if may_have_ceph and not (ceph and ceph.health):
         yield CEPH
 
 
 def _unresponsive_nodes(facts: Facts, cluster: ClusterViews) -> tuple[str, ...]:
     """Return the members that did not answer. Removed nodes are excluded, as they may never answer again."""
-    silent = {*facts.quorum.silent, *facts.stats.silent, *facts.certificates.silent}
+    silent = {*facts.quorum.errors, *facts.stats.errors, *facts.certificates.errors}
     return tuple(sorted(silent & cluster.ids.keys() if cluster.ids else silent))
 
 

@@ -75,7 +75,7 @@ class SlackDirectory:
         """Look up a user, using the cache. Raise `UserError` on failure."""
         return DirectorySnapshot(self, self._used_groups()).who(account)
 
-    def who_now(self, account: Account) -> User:
+    def look_up_user(self, account: Account) -> User:
         """Look up a user, bypassing the cache. Raise `UserError` on failure."""
         return DirectorySnapshot(self, self._used_groups(), fresh=True).who(account)
 
@@ -85,18 +85,18 @@ class SlackDirectory:
         snapshot.prefetch(accounts)
         return snapshot.who
 
-    def of(self, demand: ApprovalRequirements, channel: str) -> list[User]:
+    def of(self, requirements: ApprovalRequirements, channel: str) -> list[User]:
         """Return the possible approvers: all of them if there are few, otherwise enough to fill every slot.
 
         Raise `UserError` if they cannot be determined, or if a card must not or cannot be posted in `channel`.
         """
-        snapshot = DirectorySnapshot(self, demand.groups)
+        snapshot = DirectorySnapshot(self, requirements.groups)
         snapshot.prefetch(())
         if snapshot.posting_problem(channel):  # the bot may have been invited since the answer was cached
             problem = DirectorySnapshot(self, fresh=True).posting_problem(channel)
             if problem:
                 raise UserError(problem)
-        return snapshot.approvers(demand, channel)
+        return snapshot.approvers(requirements, channel)
 
     def called(self, group: str) -> GroupMembers:
         """Return a group's members for escalation. An unreadable Slack user group does not hide the other members."""
@@ -117,7 +117,7 @@ class SlackDirectory:
                 is_complete = False
         return GroupMembers(tuple({who.account: who for who in found}.values()), is_complete)
 
-    def require_ours_now(self, channel: str) -> None:
+    def require_internal(self, channel: str) -> None:
         """Raise `UserError` unless an uncached lookup shows that the channel is internal. Used for votes."""
         if not channel.startswith(DM_PREFIXES) and _is_shared(DirectorySnapshot(self, fresh=True).channel(channel)):
             raise UserError(SHARED_CHANNEL.format(channel=channel))
@@ -232,12 +232,12 @@ class DirectorySnapshot:
             return NOT_INVITED.format(channel=name, bot=self._read("auth.test")["user"])
         return None
 
-    def approvers(self, demand: ApprovalRequirements, channel: str) -> list[User]:
+    def approvers(self, requirements: ApprovalRequirements, channel: str) -> list[User]:
         """Look up candidates until each quota has more eligible people than the total number of approvals needed.
 
         Every quota can then be met, whoever the requester is and however the groups overlap.
         """
-        seats = sum(slot.count for slot in demand.slots)
+        seats = sum(slot.count for slot in requirements.slots)
         found: list[User] = []
         checked: set[Account] = set()
 
@@ -245,28 +245,28 @@ class DirectorySnapshot:
             eligible = {who.person for who in found if matches_quota(who, slot, "")}
             return len(eligible) > seats and len({who.person for who in found}) >= ENOUGH_APPROVERS
 
-        for slot in demand.slots:
-            candidates = iter(self._candidates(slot, demand, channel))
+        for slot in requirements.slots:
+            candidates = iter(self._candidates(slot, requirements, channel))
             size = None if slot.group == REQUESTER else ENOUGH_APPROVERS  # any configured person may be the requester
             while not has_enough(slot) and (batch := list(islice(candidates, size))):
                 checked.update(batch)
                 if len(checked) > SINGLE_LOOKUPS and size and not self._listed:
                     self.list_users()
                 self.prefetch(batch)
-                people = [who for who in map(self.who, batch) if who.is_member and can_view(who, demand)]
+                people = [who for who in map(self.who, batch) if who.is_member and can_view(who, requirements)]
                 found += [who for who in people if slot.group == REQUESTER or matches_quota(who, slot, "")]
         return list({who.account: who for who in found}.values())
 
-    def _candidates(self, slot: ApproverQuota, demand: ApprovalRequirements, channel: str) -> Iterable[Account]:
+    def _candidates(self, slot: ApproverQuota, requirements: ApprovalRequirements, channel: str) -> Iterable[Account]:
         """Return the accounts that might fill `slot`, without looking any of them up."""
         team = self.own_team()
         if slot.group == REQUESTER:  # includes requesters who used the CLI
             return [_account(name, team) for name in sorted(self.directory.settings.people)]
-        if slot.group == ANYONE and not demand.seen_by:
+        if slot.group == ANYONE and not requirements.seen_by:
             pages = self._pages("conversations.members", channel=channel)
             return (Account(team, user) for page in pages for user in page)
-        accounts = self._accounts_in(demand.seen_by[0] if slot.group == ANYONE else [slot.group])
-        for groups in demand.seen_by:
+        accounts = self._accounts_in(requirements.seen_by[0] if slot.group == ANYONE else [slot.group])
+        for groups in requirements.seen_by:
             with suppress(SlackLookupError):  # this only saves lookups: `sees` decides
                 viewers = {account.user for account in self._accounts_in(groups)}
                 accounts = [account for account in accounts if account.user in viewers]

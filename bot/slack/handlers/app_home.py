@@ -38,7 +38,7 @@ PAUSE_S = 30.0
 class HomeSource(Protocol):
     """The source of a user's Home tab data. It is called in worker threads."""
 
-    def household(self, account: Account, *, is_opened: bool = False) -> HomeData: ...
+    def load_home(self, account: Account, *, is_opened: bool = False) -> HomeData: ...
 
 
 @dataclass
@@ -64,7 +64,7 @@ class HomePublisher:
     """
 
     client: AsyncWebClient
-    steward: HomeSource
+    source: HomeSource
     changed: Callable[[], object]
     look: Callable[[ClusterName], None]
     looks: Executor
@@ -83,7 +83,7 @@ class HomePublisher:
         visitor = self._visitors[account.user] = Visitor(account, self.now_us())
         data = await self._refresh(visitor, is_opened=True)
         for health in data.healths:
-            if health.sight is None or self.now_us() - health.sight.at_us > SNAPSHOT_MAX_AGE_US:
+            if health.snapshot is None or self.now_us() - health.snapshot.at_us > SNAPSHOT_MAX_AGE_US:
                 self._start_health_check(health.cluster)
 
     async def run(self) -> None:
@@ -123,7 +123,7 @@ class HomePublisher:
         """Render and publish a tab. The lock keeps an older view from overwriting a newer one."""
         async with visitor.lock:
             visitor.is_behind = False
-            data = await asyncio.to_thread(self.steward.household, visitor.account, is_opened=is_opened)
+            data = await asyncio.to_thread(self.source.load_home, visitor.account, is_opened=is_opened)
             language = data.who.language if data.who else self.language
             view = render_home(data, calendar_of(data.who, self.now_us()), language)
             shown = json.dumps(view)

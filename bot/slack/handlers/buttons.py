@@ -69,10 +69,10 @@ class ButtonHandler:
     """
 
     app: AsyncApp
-    reception: CommandReceiver
-    docket: RequestRepository
+    receiver: CommandReceiver
+    requests: RequestRepository
     who: UserLookup
-    judge: ApprovalService
+    approvals: ApprovalService
     opens: tuple[ModalOpener, ...] = ()
 
     async def find(self, value: str) -> Request:
@@ -88,7 +88,7 @@ class ButtonHandler:
         account = account_of(body)
         is_stacked = (body.get("view") or {}).get("type") == "modal"
         modal = Modal(
-            self.app.client, body["trigger_id"], partial(self.reception.user_language, account.user), is_stacked
+            self.app.client, body["trigger_id"], partial(self.receiver.user_language, account.user), is_stacked
         )
         try:
             await modal.show(await modal.load(partial(self._build_modal, kind, value, account, channel_of(body))))
@@ -98,10 +98,10 @@ class ButtonHandler:
 
     async def reply(self, body: Body, respond: AsyncRespond, text: Text) -> None:
         """Reply privately to the user who clicked, leaving the card unchanged."""
-        await reply_privately(self.app, self.reception, body, respond, text)
+        await reply_privately(self.app, self.receiver, body, respond, text)
 
     def _load_request(self, value: str) -> Request:
-        request = self.docket.get(value.partition(" ")[0])
+        request = self.requests.get(value.partition(" ")[0])
         if request is None:
             raise UserError(NO_SUCH_REQUEST)
         return request
@@ -116,14 +116,14 @@ class ButtonHandler:
         if kind != modals.EXPLAIN and not fits_in_modal(request):
             raise UserError(TOO_LONG)
         if kind in modals.PREAUTHORIZED_KINDS and who:
-            self.judge.precheck(trial_interaction(kind, request), who, self.reception.now_us())
-        return render_request_modal(kind, request, channel, who.language if who else self.reception.language)
+            self.approvals.precheck(trial_interaction(kind, request), who, self.receiver.now_us())
+        return render_request_modal(kind, request, channel, who.language if who else self.receiver.language)
 
     def _require_visible(self, request: Request, account: Account) -> None:
         """Apply the cluster's current restrictions: a card can outlive its reader's access."""
-        requirements = self.judge.rules.demand_now(request.plan) or request.demand
+        requirements = self.approvals.rules.current_requirements(request.plan) or request.requirements
         if requirements.seen_by:
-            require_visible(replace(request, demand=requirements), self.who(account))
+            require_visible(replace(request, requirements=requirements), self.who(account))
 
     def _find_user(self, account: Account) -> User | None:
         try:
@@ -136,7 +136,7 @@ class ButtonHandler:
         for deed in (InteractionType.DENY, InteractionType.EXPLAIN):
             try:
                 decide(
-                    request, Interaction(deed, request.id, "button"), who, self.reception.now_us(), BreakGlassPolicy()
+                    request, Interaction(deed, request.id, "button"), who, self.receiver.now_us(), BreakGlassPolicy()
                 )
             except UserError:
                 continue
@@ -145,11 +145,11 @@ class ButtonHandler:
 
 
 async def reply_privately(
-    app: AsyncApp, reception: CommandReceiver, body: Body, respond: AsyncRespond, text: Text
+    app: AsyncApp, receiver: CommandReceiver, body: Body, respond: AsyncRespond, text: Text
 ) -> None:
     """Answer a button press so that only the user who pressed sees it."""
     user = account_of(body).user
-    message = escape(text.render(await reception.user_language(user, AFTER_ACK_TIMEOUT_S)))
+    message = escape(text.render(await receiver.user_language(user, AFTER_ACK_TIMEOUT_S)))
     try:
         if body.get("response_url"):
             await respond(text=message, response_type="ephemeral", replace_original=False)
@@ -167,7 +167,7 @@ def register_button_handlers(counter: ButtonHandler) -> None:
 
 
 def _register_card_buttons(app: AsyncApp, handler: ButtonHandler) -> None:
-    receiver = handler.reception
+    receiver = handler.receiver
 
     @app.action(INTERACTION_IDS)
     async def on_card_button(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
@@ -193,7 +193,7 @@ def _register_card_buttons(app: AsyncApp, handler: ButtonHandler) -> None:
 
 def _register_reply_buttons(app: AsyncApp, handler: ButtonHandler) -> None:
     """Register the buttons under a reply. Each runs a command as if the user had typed it."""
-    receiver = handler.reception
+    receiver = handler.receiver
 
     @app.action(PAGE_ACTION_IDS)
     async def on_page_button(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
@@ -225,7 +225,7 @@ def _register_modals(app: AsyncApp, handler: ButtonHandler) -> None:
 
     @app.view(MODAL_CALLBACK_IDS)
     async def on_submit(ack: AsyncAck, body: Body, view: Body) -> None:
-        await ack(**await _handle_submission(handler.reception, body, view))
+        await ack(**await _handle_submission(handler.receiver, body, view))
 
 
 async def _handle_submission(receiver: CommandReceiver, body: Body, view: Body) -> Body:

@@ -55,7 +55,7 @@ class AddressFacts:
 @dataclass(frozen=True)
 class CommandFormHandler:
     app: AsyncApp
-    reception: CommandReceiver
+    receiver: CommandReceiver
     workflow: CommandProcessor
     who: UserLookup
 
@@ -84,7 +84,7 @@ class CommandFormHandler:
             who = self.who(account)
             return who, self._authorized_choices(command, who, channel)
 
-        modal = Modal(self.app.client, trigger_id, partial(self.reception.user_language, account.user))
+        modal = Modal(self.app.client, trigger_id, partial(self.receiver.user_language, account.user))
         try:
             who, choices = await modal.load(authorize)
             if choices.nodes and any(word.kind in ADDRESS_TYPES for word in form_arguments(command)):
@@ -135,7 +135,7 @@ class CommandFormHandler:
         if not get_type_hints(command.verb.facts):
             closed = policy.forbidden_clusters(who, command, self.workflow.rules)
             told = tuple(name for name in self.workflow.clusters if name not in closed)
-            return FormChoices(told=told, calendar=calendar_of(who, self.reception.now_us()))
+            return FormChoices(told=told, calendar=calendar_of(who, self.receiver.now_us()))
         try:
             cluster = self.workflow.cluster_for(command.cluster, channel)
         except UserError:
@@ -167,12 +167,12 @@ def register_form_handlers(filler: CommandFormHandler) -> None:
     async def on_modal_button(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
         await ack()
         if problem := await filler.on_button(body, str(action.get("value") or "")):
-            await reply_privately(filler.app, filler.reception, body, respond, problem)
+            await reply_privately(filler.app, filler.receiver, body, respond, problem)
 
 
 async def _handle_submission(handler: CommandFormHandler, body: Body, view: Body) -> Body:
     """Record the command. Return the ack's arguments: empty on success, otherwise the errors to show."""
-    receiver, values = handler.reception, read_inputs(view)
+    receiver, values = handler.receiver, read_inputs(view)
     language = await receiver.user_language(account_of(body).user, LANGUAGE_TIMEOUT_S)
     try:
         metadata = CommandMetadata.read(view.get("private_metadata") or "")

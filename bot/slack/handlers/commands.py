@@ -93,7 +93,7 @@ class CommandReceiver:
         return BoltResponse(status=200, body="")
 
 
-def register_command_handlers(app: AsyncApp, reception: CommandReceiver, *then: AfterAck) -> None:
+def register_command_handlers(app: AsyncApp, receiver: CommandReceiver, *then: AfterAck) -> None:
     """Register the slash command and the catch-all listeners.
 
     Unexpected envelopes are acknowledged too, because Slack would otherwise show the user an error.
@@ -102,24 +102,24 @@ def register_command_handlers(app: AsyncApp, reception: CommandReceiver, *then: 
 
     @app.command(SLASH)
     async def on_command(ack: AsyncAck, body: dict[str, Any]) -> None:
-        problem = await reception.receive(_parse_command(body, reception.now_us()))
+        problem = await receiver.receive(_parse_command(body, receiver.now_us()))
         if problem is None:
             await ack()
             for callback in then:
                 await callback(body)
         else:
-            await ack(_render_escaped(problem, await reception.user_language(body["user_id"], LANGUAGE_TIMEOUT_S)))
+            await ack(_render_escaped(problem, await receiver.user_language(body["user_id"], LANGUAGE_TIMEOUT_S)))
 
     @app.command(ANYTHING)
     async def other_command(ack: AsyncAck, body: dict[str, Any]) -> None:
-        language = await reception.user_language(str(body.get("user_id")), LANGUAGE_TIMEOUT_S)
+        language = await receiver.user_language(str(body.get("user_id")), LANGUAGE_TIMEOUT_S)
         await ack(_render_escaped(OTHER_COMMAND.format(command=SLASH), language))
 
     for unexpected in (app.action(ANYTHING), app.view(ANYTHING), app.view_closed(ANYTHING), app.shortcut(ANYTHING)):
         unexpected(_ignore)
     app.options(ANYTHING)(_no_options)
     app.event(ANYTHING)(_ignore_event)
-    app.error(reception.handle_error)
+    app.error(receiver.handle_error)
 
 
 def _parse_command(body: dict[str, Any], now_us: int) -> InboundCommand:

@@ -61,7 +61,7 @@ class EditorMetadata(ModalMetadata):
 @dataclass(frozen=True)
 class ConfEditor:
     app: AsyncApp
-    reception: CommandReceiver
+    receiver: CommandReceiver
     workflow: CommandProcessor
     who: UserLookup
 
@@ -73,7 +73,7 @@ class ConfEditor:
         """Open the editor if `line` is `corosync edit`."""
         if not self._is_edit_command(self.workflow.resolve_line(line, channel)):
             return
-        language = await self.reception.user_language(account.user, LANGUAGE_TIMEOUT_S)
+        language = await self.receiver.user_language(account.user, LANGUAGE_TIMEOUT_S)
         try:
             shown = await self.app.client.views_open(trigger_id=trigger_id, view=_render_loading(language))
             view = await asyncio.to_thread(self._build_view, line, account, channel, language)
@@ -104,7 +104,7 @@ def register_editor_handlers(editor: ConfEditor) -> None:
 
     @editor.app.view(CALLBACK_ID)
     async def on_submit(ack: AsyncAck, body: Body, view: Body) -> None:
-        await ack(**await _handle_submission(editor.reception, body, view))
+        await ack(**await _handle_submission(editor.receiver, body, view))
 
 
 async def _handle_submission(receiver: CommandReceiver, body: Body, view: Body) -> Body:

@@ -76,7 +76,7 @@ class CardSync:
     """
 
     cards: CardRepository
-    docket: RequestRepository
+    requests: RequestRepository
     client: AsyncWebClient
     now_us: Callable[[], int]
     language: Language = "en"
@@ -142,7 +142,7 @@ class CardSync:
 
     async def _sync(self, card: Card) -> None:
         try:
-            request = await asyncio.to_thread(self.docket.get, card.request_id)
+            request = await asyncio.to_thread(self.requests.get, card.request_id)
         except CorruptRequestError as error:
             await self._schedule_retry(card, error.why, None)
             return
@@ -175,7 +175,7 @@ class CardSync:
         await self._schedule_retry(card, str(error), after_s)
 
     def _render(self, card: Card, request: Request) -> RenderedCard:
-        waits_for = find_predecessor(self.docket.line(), request.id) if request.state is State.APPROVED else None
+        waits_for = find_predecessor(self.requests.line(), request.id) if request.state is State.APPROVED else None
         with suppress(UserError):  # on failure, show the original approvers
             request = self.today(request)
         return render_card(

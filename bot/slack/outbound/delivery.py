@@ -155,7 +155,7 @@ class OutboxSender:
         if message.way == "file":
             with suppress(RetryableError, PermanentError):
                 await self._uploader.report_failure(message, SLACK_SAYS.format(why=why))
-        await asyncio.to_thread(self.outbox.given_up, message, why=why, now_us=self.now_us())
+        await asyncio.to_thread(self.outbox.mark_failed, message, why=why, now_us=self.now_us())
 
     async def _send_with_fallback(self, message: OutboundMessage, web: aiohttp.ClientSession) -> None:
         """If Slack rejects the blocks, send the text alone: in the outbox it holds the whole message."""

@@ -36,9 +36,9 @@ class RequestNotices:
 
     def tell(self, request: Request, told: Report) -> tuple[OutboundMessage, ...]:
         """Build the messages of a run's report. If it has an attachment, the attachment's comment is the report."""
-        if told.enclosed:
-            language = self.language if told.enclosed.channel else self._language_of(request.requester.user)
-            return (build_file_message(told.enclosed, request.requester.user, language, self.now_us()),)
+        if told.attachment:
+            language = self.language if told.attachment.channel else self._language_of(request.requester.user)
+            return (build_file_message(told.attachment, request.requester.user, language, self.now_us()),)
         blocks = render_report(told, self.language, request.cluster)
         return tuple(
             block_kit.build_message(_thread_address(request), one, self.now_us())
@@ -59,9 +59,9 @@ class RequestNotices:
             text = (ESCALATED_TO_SOME if reminder.left_out else ESCALATED) if reminder.added else UNREACHED
         reminder_text = text.format(
             id=request.id,
-            words=request.plan.words,
+            words=request.plan.summary,
             moment=format_timestamp(request.approve_by_us),
-            group=request.demand.escalate_to,
+            group=request.requirements.escalate_to,
         )
         notice = Finding(Severity.WARNING, reminder_text)
         return (
@@ -89,7 +89,7 @@ class RequestNotices:
     def alarm(self, request: Request, said: Text) -> tuple[OutboundMessage, ...]:
         """Announce a break-glass run in the card's thread and in the alarm channel."""
         text = ALARM.format(
-            name=request.name, words=request.plan.words, cluster=request.cluster, id=request.id, said=said
+            name=request.name, words=request.plan.summary, cluster=request.cluster, id=request.id, said=said
         )
         notice = block_kit.finding(Finding(Severity.BAD, text), self.language)
         here = block_kit.build_message(_thread_address(request), notice, self.now_us())
@@ -129,7 +129,7 @@ def _describe_outcome(request: Request) -> Text:
     why = WHY.format(why=describe_outcome(request)) if request.why else Text("")
     locked = CLUSTER_LOCKED.format(cluster=request.cluster) if request.state is State.INDETERMINATE else Text("")
     return OUTCOME.format(
-        id=request.id, words=request.plan.words, state=STATE_LABELS[request.state], why=why, locked=locked
+        id=request.id, words=request.plan.summary, state=STATE_LABELS[request.state], why=why, locked=locked
     )
 
 

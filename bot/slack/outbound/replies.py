@@ -24,10 +24,10 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
     """Build the reply, which is private unless the user asked otherwise. An attachment is a separate message."""
     if answer.is_interim:
         return [_build_interim(answer, asked, who.language)]
-    enclosed = answer.report.enclosed if answer.report else None
+    attachment = answer.report.attachment if answer.report else None
     follows = (
-        [block_kit.context((CHART_IN_CHANNEL if enclosed.channel else CHART_IN_DM).render(who.language))]
-        if enclosed
+        [block_kit.context((CHART_IN_CHANNEL if attachment.channel else CHART_IN_DM).render(who.language))]
+        if attachment
         else []
     )
     understood = [block_kit.context(answer.understood.render(who.language))] if answer.understood else []
@@ -45,7 +45,7 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
     ]
     return [
         *found,
-        *([build_file_message(enclosed, asked.account.user, who.language, asked.at_us)] if enclosed else []),
+        *([build_file_message(attachment, asked.account.user, who.language, asked.at_us)] if attachment else []),
     ]
 
 
@@ -94,9 +94,9 @@ def render_report(told: Report, language: Language, cluster: str) -> list[Block]
     for lines in told.code:
         blocks += block_kit.code(lines, language)
     blocks += block_kit.next_steps(told.next, language)
-    for ask in told.asks:
+    for ask in told.commands:
         blocks += block_kit.command_button(ask, cluster, language)
-    return blocks + block_kit.navigation_buttons(told.turns, language)
+    return blocks + block_kit.navigation_buttons(told.buttons, language)
 
 
 def render_refusal(why: Text | None, language: Language) -> list[Block]:

@@ -55,17 +55,17 @@ def no_files(_maker: str, _of: str, _folder: Path) -> Sequence[Path]:
     raise UserError(NO_GENERATOR)
 
 
-def build_file_message(enclosed: Attachment, user: str, language: Language, due_us: int) -> OutboundMessage:
+def build_file_message(attachment: Attachment, user: str, language: Language, due_us: int) -> OutboundMessage:
     """Build the outbox message for an attachment. Its files are generated at delivery time."""
     payload: dict[str, Json] = {
-        "maker": enclosed.maker,
-        "of": enclosed.of.render(language),
-        "comment": escape(enclosed.comment.render(language)),
-        "instead": escape(enclosed.instead.format(why=REASON_PLACEHOLDER).render(language)),
-        "alt": enclosed.alt.render(language) if enclosed.alt else "",
+        "maker": attachment.maker,
+        "of": attachment.of.render(language),
+        "comment": escape(attachment.comment.render(language)),
+        "instead": escape(attachment.instead.format(why=REASON_PLACEHOLDER).render(language)),
+        "alt": attachment.alt.render(language) if attachment.alt else "",
         "language": language,
     }
-    return OutboundMessage("file", f"{enclosed.channel}/{user}" if enclosed.channel else user, payload, due_us)
+    return OutboundMessage("file", f"{attachment.channel}/{user}" if attachment.channel else user, payload, due_us)
 
 
 @dataclass

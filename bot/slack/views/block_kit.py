@@ -127,7 +127,7 @@ def finding(found: Finding, language: Language) -> list[Block]:
 
 def suggestion_button(found: Finding, cluster: str, language: Language) -> list[Block]:
     """Render a button for the finding's suggested command, if it has one."""
-    return command_button(found.ask, cluster, language) if found.ask else []
+    return command_button(found.command, cluster, language) if found.command else []
 
 
 def command_button(ask: str, cluster: str, language: Language, named: Text = COMMAND_LABEL) -> list[Block]:

@@ -29,25 +29,25 @@ STANDALONE_0_1_0 = "Not in a cluster: the nodes that answered stand alone"  # st
 EVENT_MAX = 160
 
 
-def render_home(household: HomeData, calendar: Calendar, language: Language) -> dict[str, Json]:
+def render_home(data: HomeData, calendar: Calendar, language: Language) -> dict[str, Json]:
     """Render a view for views.publish, with times in the zone of `calendar`."""
     head = block_kit.headline(Severity.NOTE, TITLE, language)
-    if household.refused is not None:
+    if data.refused is not None:
         return _view(
             [
                 *head,
-                *block_kit.finding(Finding(Severity.BAD, household.refused.with_code("home.access-denied")), language),
+                *block_kit.finding(Finding(Severity.BAD, data.refused.with_code("home.access-denied")), language),
             ]
         )
-    shown = household.healths[:CLUSTERS_MAX]
+    shown = data.healths[:CLUSTERS_MAX]
     return _view(
         [
             *head,
-            *_render_requests(NEEDS_YOU if household.waiting else NOTHING_NEEDS_YOU, household.waiting, language),
+            *_render_requests(NEEDS_YOU if data.waiting else NOTHING_NEEDS_YOU, data.waiting, language),
             *chain.from_iterable(_render_cluster(one, calendar, language) for one in shown),
-            *_render_omitted(household.healths[CLUSTERS_MAX:], language),
-            *(_render_requests(YOURS, household.mine, language) if household.mine else []),
-            *_render_events(household.recent, language),
+            *_render_omitted(data.healths[CLUSTERS_MAX:], language),
+            *(_render_requests(YOURS, data.mine, language) if data.mine else []),
+            *_render_events(data.recent, language),
             *block_kit.next_steps((USAGE_HINT.format(slash=SLASH),), language),
         ]
     )
@@ -58,7 +58,7 @@ def _view(shown: list[Block]) -> dict[str, Json]:
 
 
 def _render_cluster(health: ClusterOverview, calendar: Calendar, language: Language) -> list[Block]:
-    snapshot = health.sight
+    snapshot = health.snapshot
     if snapshot is None:
         return block_kit.finding(Finding(Severity.UNKNOWN, NOT_SEEN.format(cluster=health.cluster)), language)
     verdict = snapshot.verdicts[STATUS]
@@ -76,7 +76,7 @@ def _render_cluster(health: ClusterOverview, calendar: Calendar, language: Langu
     ]
     if health.changed is not None:
         ended = _format_time(health.changed.ended_us or 0, calendar)
-        rows.append((CHANGED, CHANGE.format(words=_shorten(health.changed.plan.words), when=ended)))
+        rows.append((CHANGED, CHANGE.format(words=_shorten(health.changed.plan.summary), when=ended)))
     lines = [
         *block_kit.title(title, language),
         *_render_issues(snapshot, language),
@@ -93,7 +93,9 @@ def _wizard_button(health: ClusterOverview, snapshot: HealthSnapshot, language: 
     """Offer the wizard if the hosts are not in a cluster yet."""
     verdict = snapshot.verdicts[STATUS].text
     stands_alone = verdict.code == "status.standalone" if verdict.code else verdict.render("en") == STANDALONE_0_1_0
-    return block_kit.command_button(WIZARD, health.cluster, language) if stands_alone and WIZARD in health.asks else []
+    return (
+        block_kit.command_button(WIZARD, health.cluster, language) if stands_alone and WIZARD in health.commands else []
+    )
 
 
 def _render_issues(snapshot: HealthSnapshot, language: Language) -> Iterable[Block]:
@@ -107,7 +109,7 @@ def _command_buttons(health: ClusterOverview) -> tuple[NavButton, ...]:
     return tuple(
         NavButton(label, f"{line} --cluster {health.cluster}")
         for line, label in COMMAND_LABELS.items()
-        if line in health.asks
+        if line in health.commands
     )
 
 
@@ -123,7 +125,7 @@ def _render_requests(title: Text, offers: tuple[ActionableRequest, ...], languag
 def _render_request(offer: ActionableRequest, language: Language) -> list[Block]:
     """Render a request with the buttons the user may use now. There is no room for the plan, so it opens in a modal."""
     request = offer.request
-    title = REQUEST.format(mark=STATE_ICONS[request.state], words=_shorten(request.plan.words))
+    title = REQUEST.format(mark=STATE_ICONS[request.state], words=_shorten(request.plan.summary))
     where = " · ".join(filter(None, (request.cluster, request.name)))
     summary = ABOUT.format(state=STATE_LABELS[request.state], where=where, id=request.id)
     offered = render_buttons(request, language, is_short=False, has_glass=InteractionType.BREAK_GLASS in offer.deeds)

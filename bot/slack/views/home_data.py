@@ -54,14 +54,14 @@ class ClusterOverview:
     """A cluster as one user may see it.
 
     Attributes:
-        asks: The commands that the user may run on it.
-        sight: The latest snapshot, reduced to what those commands reveal. None if it was never checked.
+        commands: The commands that the user may run on it.
+        snapshot: The latest snapshot, reduced to what those commands reveal. None if it was never checked.
         changed: The request that last ran on it.
     """
 
     cluster: ClusterName
-    asks: frozenset[str]
-    sight: HealthSnapshot | None
+    commands: frozenset[str]
+    snapshot: HealthSnapshot | None
     changed: Request | None
 
 
@@ -97,13 +97,13 @@ class HomeLoader:
     """Loads `HomeData` in a worker thread. `who` may call Slack and raise `UserError`."""
 
     workflow: CommandProcessor
-    docket: RequestRepository
-    sights: SnapshotRepository
+    requests: RequestRepository
+    snapshots: SnapshotRepository
     audit: AuditService
     who: Callable[[Account], User]
     glass: Callable[[], BreakGlassPolicy]
 
-    def household(self, account: Account, *, is_opened: bool = False) -> HomeData:
+    def load_home(self, account: Account, *, is_opened: bool = False) -> HomeData:
         """Load a user's data. With `is_opened`, this is a new visit, so the ledger access is audited."""
         who: User | None = None
         try:
@@ -114,7 +114,7 @@ class HomeLoader:
             return HomeData(who, refused=error.text)
 
     def _load(self, who: User, *, is_opened: bool) -> HomeData:
-        snapshots = self.sights.last()
+        snapshots = self.snapshots.last()
         clusters = tuple(
             self._load_cluster(who, name, snapshots.get(name))
             for name in self.workflow.clusters
@@ -134,19 +134,19 @@ class HomeLoader:
             verdicts = {line: one for line, one in snapshot.verdicts.items() if line in commands}
             troubles = tuple(one for one in snapshot.troubles if one.by in commands)
             snapshot = replace(snapshot, verdicts=verdicts, troubles=troubles)
-        ran = self.docket.find(EXECUTED_STATES, cluster=name, limit=1) if self._may_run(who, "requests", name) else []
+        ran = self.requests.find(EXECUTED_STATES, cluster=name, limit=1) if self._may_run(who, "requests", name) else []
         return ClusterOverview(name, commands, snapshot, next(iter(ran), None))
 
     def _load_requests(self, who: User) -> tuple[tuple[ActionableRequest, ...], tuple[ActionableRequest, ...]]:
         """Return the requests awaiting the user's decision, and the user's other requests."""
         closed = policy.forbidden_clusters(who, parse("requests", self.workflow.actions), self.workflow.rules)
-        glass, at_us = self.glass(), self.docket.clock_us()
-        unreviewed = self.docket.get(glass.unreviewed) if glass.unreviewed else None
+        glass, at_us = self.glass(), self.requests.clock_us()
+        unreviewed = self.requests.get(glass.unreviewed) if glass.unreviewed else None
         others = [unreviewed] if unreviewed and unreviewed.cluster not in closed else []
-        found = self._with_interactions([*self.docket.find(OPEN, but=closed), *others], who, at_us, glass)
+        found = self._with_interactions([*self.requests.find(OPEN, but=closed), *others], who, at_us, glass)
         waiting = [one for one in found if one.deeds & AWAITED_INTERACTIONS][:WAITING_MAX]
         known = {one.request.id for one in waiting}
-        own = find_own(self.docket, who, self.audit.setting.people, but=closed, limit=OWN_REQUESTS_MAX + len(known))
+        own = find_own(self.requests, who, self.audit.setting.people, but=closed, limit=OWN_REQUESTS_MAX + len(known))
         mine = [one for one in own if one.id not in known][:OWN_REQUESTS_MAX]
         return tuple(waiting), tuple(self._with_interactions(mine, who, at_us, glass))
 

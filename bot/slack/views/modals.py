@@ -162,7 +162,7 @@ def _approval_blocks(request: Request, language: Language) -> list[Json]:
     plan = request.plan
     button = request_button(request, f"form/{PLAN}", TITLES[PLAN].render(language))
     sections = (
-        [*block_kit.title(plan.words, language), *block_kit.pairs(tuple(requester_rows(request)), language)],
+        [*block_kit.title(plan.summary, language), *block_kit.pairs(tuple(requester_rows(request)), language)],
         render_risks(plan, language),
         [*render_diff(plan, language), *render_effects(plan, language)],
         render_steps(plan, language),
@@ -179,11 +179,11 @@ def _full_plan_blocks(request: Request, language: Language) -> list[Json]:
         (REQUEST, f"{request.id} · /pve-cluster {plan.line}"),
         *requester_rows(request),
         (CREATED, f"{format_timestamp(request.created_us)} · {request.requester}"),
-        (EXECUTE, _within(request.demand.execute_within_s)),
+        (EXECUTE, _within(request.requirements.execute_within_s)),
         (HASH, request.plan_hash),
     )
     header = [
-        *block_kit.title(plan.words, language),
+        *block_kit.title(plan.summary, language),
         *block_kit.pairs(rows, language),
         *render_preconditions(plan, language),
     ]

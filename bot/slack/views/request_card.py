@@ -51,7 +51,7 @@ _AFTER_RUN = frozenset({State.SUCCEEDED, State.FAILED, State.ABORTED, State.INDE
 
 def render_header(request: Request, now_us: int, language: Language, ahead: QueueEntry | None = None) -> list[Block]:
     """Render the rows above the plan. `ahead` is the request that an approved one is queued behind."""
-    title = TITLE.format(mark=STATE_ICONS[request.state], state=STATE_LABELS[request.state], words=request.plan.words)
+    title = TITLE.format(mark=STATE_ICONS[request.state], state=STATE_LABELS[request.state], words=request.plan.summary)
     rows = requester_rows(request)
     rows += [(OUTCOME, outcome)] if (outcome := describe_outcome(request)) else []
     rows += [
@@ -67,7 +67,7 @@ def render_header(request: Request, now_us: int, language: Language, ahead: Queu
 
 def summary(request: Request, language: Language) -> str:
     """Return the escaped notification text: change, state, cluster, requester and deadline."""
-    words = shorten(block_kit.escape(request.plan.words.render(language)), 110)
+    words = shorten(block_kit.escape(request.plan.summary.render(language)), 110)
     title = TITLE.format(mark=STATE_ICONS[request.state], state=STATE_LABELS[request.state], words=words).render(
         language
     )
@@ -79,7 +79,7 @@ def summary(request: Request, language: Language) -> str:
 
 def render_footer(request: Request, language: Language) -> list[Block]:
     needs_votes = request.state in {State.PENDING, State.INDETERMINATE} or request.waits_for_review
-    rows: list[tuple[Text, Cell]] = [(NEEDS, describe_approvers(request.demand))] if needs_votes else []
+    rows: list[tuple[Text, Cell]] = [(NEEDS, describe_approvers(request.requirements))] if needs_votes else []
     rows += [(_VERDICTS[vote.verdict], _vote(vote.name, vote.at_us, vote.statement)) for vote in request.votes]
     is_begun = request.state is State.PENDING and request.votes_for(Verdict.APPROVE)
     if is_begun and (needed := still_needed(request)):
@@ -97,8 +97,8 @@ def still_needed(request: Request) -> Text | None:
         User(v.account, v.person, v.name, MembershipStatus.MEMBER, "en", v.groups)
         for v in request.votes_for(Verdict.APPROVE)
     ]
-    empty = missing_approvals(request.demand, voters, request.person)
-    return describe_approvers(request.demand.with_quotas(empty)) if empty else None
+    empty = missing_approvals(request.requirements, voters, request.person)
+    return describe_approvers(request.requirements.with_quotas(empty)) if empty else None
 
 
 def _deadlines(request: Request, now_us: int) -> list[tuple[Text, Cell]]:
@@ -164,11 +164,11 @@ def _evidence_location(request: Request, step: StepRun) -> Text:
 
 
 def _hours(request: Request) -> list[tuple[Text, Cell]]:
-    return [(HOURS, hours) for hours in request.demand.hours]
+    return [(HOURS, hours) for hours in request.requirements.hours]
 
 
 def _break_glass_rows(request: Request) -> list[tuple[Text, Cell]]:
-    if not request.by_glass:
+    if not request.is_break_glass:
         return []
     if request.reviewed_by == REVIEW_WAIVED:
         return [(BY_GLASS, NO_REVIEW)]

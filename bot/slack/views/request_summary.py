@@ -61,7 +61,7 @@ OPTIONAL_ADVICE = frozenset(
 
 def requester_rows(request: Request) -> list[tuple[Text, Cell]]:
     """Say where, who and why. The user ID is shown because anyone can change their display name."""
-    is_named = request.cluster in re.findall(r"[\w-]+", request.plan.words.render("en"))
+    is_named = request.cluster in re.findall(r"[\w-]+", request.plan.summary.render("en"))
     rows = (
         (CLUSTER, "" if is_named else request.cluster),
         (REQUESTED_BY, f"{request.name} ({request.requester.user})"),
@@ -161,7 +161,7 @@ def _render_group(group: StepGroup, plan: Plan, language: Language) -> list[Bloc
     step = group.steps[0]
     files = ", ".join(changed_files(step))
     commands = group.commands or ((FILE_SCRIPT.format(files=files) if files else SCRIPT).render(language),)
-    repeats_summary = len(plan.steps) == 1 and step.title.render(language) == plan.words.render(language)
+    repeats_summary = len(plan.steps) == 1 and step.title.render(language) == plan.summary.render(language)
     title = [] if repeats_summary else _line(STEP.format(number=group.numbers[0], title=step.title), language)
     # A step that runs `true` exists only for its guard, and a wait changes nothing.
     code = "" if step.argv == ("true",) or (step.wait and not group.commands) else f"{step.on}: " + "\n".join(commands)

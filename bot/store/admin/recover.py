@@ -28,7 +28,7 @@ class Recovery:
 
     engine: Engine
     now_us: Callable[[], int]
-    docket: SqlRequestRepository
+    requests: SqlRequestRepository
     anchors: Sequence[SignedCheckpoint]
 
     def recover(self, actor: str, signer: Signer) -> SignedCheckpoint:
@@ -41,7 +41,7 @@ class Recovery:
         """
         last = max(self.anchors, key=lambda entry: entry.checkpoint.number)
         require_trusted_anchor(last, signer.keyring)
-        close_open_requests(self.docket, actor)
+        close_open_requests(self.requests, actor)
         lost = last.checkpoint
         detail: dict[str, Json] = {
             "kept_number": self._last_common_checkpoint(),

@@ -24,10 +24,10 @@ class SqlOutbox:
 
     engine: Engine
 
-    def put(self, letters: Sequence[OutboundMessage]) -> None:
+    def put(self, messages: Sequence[OutboundMessage]) -> None:
         """Queue messages that belong to no state change."""
         with write_tx(self.engine) as connection:
-            for letter in letters:
+            for letter in messages:
                 connection.execute(insert(outbox), encode_message(letter))
 
     def due(self, limit: int, *, now_us: int) -> list[OutboundMessage]:
@@ -53,7 +53,7 @@ class SqlOutbox:
     def later(self, letter: OutboundMessage, *, due_us: int, why: str) -> None:
         self._update(letter, due_us=due_us, attempts=letter.attempts + 1, lent_us=None, why=why)
 
-    def given_up(self, letter: OutboundMessage, *, why: str, now_us: int) -> None:
+    def mark_failed(self, letter: OutboundMessage, *, why: str, now_us: int) -> None:
         self._update(letter, done_us=now_us, attempts=letter.attempts + 1, why=why)
 
     def delivery_error(self, channel: str) -> str | None:

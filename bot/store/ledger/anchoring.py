@@ -79,14 +79,14 @@ class SqlAnchoring:
         self._seen[target] = self._reset_cursor(target, row.number, row.last) if row.is_ahead else int(row.number)
         return self._seen[target]
 
-    def mark_delivered(self, target: str, number: int, letters: Sequence[OutboundMessage] = ()) -> None:
+    def mark_delivered(self, target: str, number: int, messages: Sequence[OutboundMessage] = ()) -> None:
         """Advance the cursor to `number`, and queue the messages in `letters` in the same transaction."""
         self._backoff.pop(target, None)
         condition = (audit_anchor.c.target == target) & (audit_anchor.c.number < number)
         with write_tx(self.engine) as connection:
             advanced = connection.execute(update(audit_anchor).where(condition).values(number=number)).rowcount
-            if advanced and letters:
-                connection.execute(insert(outbox), [encode_message(message) for message in letters])
+            if advanced and messages:
+                connection.execute(insert(outbox), [encode_message(message) for message in messages])
         if advanced:
             self._seen[target] = number
 

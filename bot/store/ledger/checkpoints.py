@@ -102,8 +102,8 @@ class SqlCheckpoints:
                 return None  # another bot was faster
             self._record_key_change(connection, last, signer)
             signed = self._insert_checkpoint(connection, signer, _verify_new_rows(connection, prefix), after)
-            if letters := announce(signed):
-                connection.execute(insert(outbox), [encode_message(message) for message in letters])
+            if messages := announce(signed):
+                connection.execute(insert(outbox), [encode_message(message) for message in messages])
             return signed
 
     def receipt(self, seq: int) -> Receipt | None:

@@ -154,7 +154,7 @@ class SqlRecords:
         row = SqlLedger(self.engine, _no_clock).row(seq)
         return _to_entry(row) if row else None
 
-    def story(self, request: str, limit: int) -> list[Entry]:
+    def events(self, request: str, limit: int) -> list[Entry]:
         query = select(*_COLUMNS).where(c.request_id == request).order_by(c.seq).limit(limit)
         with read_tx(self.engine) as connection:
             return [_to_entry(LedgerRow(**row._mapping)) for row in connection.execute(query)]

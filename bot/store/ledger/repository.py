@@ -29,11 +29,11 @@ class SqlLedger:
         """Append an event in the caller's transaction, and return its number."""
         return append_event(connection, event, self.now_us())
 
-    def record(self, event: Event, letters: Sequence[OutboundMessage] = ()) -> int:
+    def record(self, event: Event, messages: Sequence[OutboundMessage] = ()) -> int:
         """Commit an event with the messages in `letters`, and return its number. Raise `StorageError` on failure."""
         with write_tx(self.engine) as connection:
-            if letters:
-                connection.execute(insert(outbox), [encode_message(message) for message in letters])
+            if messages:
+                connection.execute(insert(outbox), [encode_message(message) for message in messages])
             return self.append(event, connection)
 
     def page(

@@ -71,7 +71,7 @@ class SqlCards:
             if connection.execute(same).first() is None:
                 connection.execute(insert(outbox), row)
 
-    def put_up(self, request_id: str, place: str, *, now_us: int) -> None:
+    def repost(self, request_id: str, place: str, *, now_us: int) -> None:
         """Schedule the card as a new message in `place`, even if it was posted there before."""
         with write_tx(self.engine) as connection:
             if _update_card(connection, request_id, place, drawn=-1, due_us=now_us, attempts=0) == 0:

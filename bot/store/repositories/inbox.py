@@ -103,7 +103,7 @@ class SqlInbox:
         self._under_way.discard(asked.id)
 
     def finish(
-        self, asked: InboundCommand, event: Event, letters: Sequence[OutboundMessage], filing: Submission | None = None
+        self, asked: InboundCommand, event: Event, messages: Sequence[OutboundMessage], filing: Submission | None = None
     ) -> None:
         """Complete a command and queue its reply. Raise `StorageError` if another worker has taken it over."""
         with write_tx(self.engine) as connection:
@@ -112,8 +112,8 @@ class SqlInbox:
             if filing is not None:
                 insert_request(connection, filing.request, filing.places, self.now_us(), self.stamp)
             _drop_interim(connection, asked)
-            if letters:
-                connection.execute(insert(outbox), [encode_message(message) for message in letters])
+            if messages:
+                connection.execute(insert(outbox), [encode_message(message) for message in messages])
         self.leave(asked)
 
     def _encode(self, asked: InboundCommand) -> dict[str, object]:

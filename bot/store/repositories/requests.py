@@ -25,7 +25,20 @@ from bot.approvals.repository import (
     events_for_update,
     waive_review_if_unstarted,
 )
-from bot.approvals.request import BUSY, OPEN, Progress, Request, State, StepRun, Trigger, Verdict, Vote, next_state
+from bot.approvals.request import (
+    BUSY,
+    COLUMN_NAMES,
+    OPEN,
+    Progress,
+    Request,
+    State,
+    StepRun,
+    Trigger,
+    Verdict,
+    Vote,
+    field_values,
+    next_state,
+)
 from bot.commands.submission import Submission, creation_event
 from bot.core import plan
 from bot.core.events import Event
@@ -66,7 +79,7 @@ class SqlRequestRepository:
     engine: Engine
     now_us: Callable[[], int]
     approved: ApprovalHook = lambda _connection, _request: None
-    tidings: NoticeBuilder = lambda _request, _places: ()
+    build_notices: NoticeBuilder = lambda _request, _places: ()
     require: Callable[[], None] = lambda: None
     moved: Callable[[Request], object] = lambda _request: None
     stamp: RowMac = NO_MAC
@@ -142,7 +155,7 @@ class SqlRequestRepository:
             append_event(connection, event, self.now_us())
             insert_request(connection, filing.request, filing.places, self.now_us(), self.stamp)
 
-    def story(self, id_: str) -> list[RequestEvent]:
+    def events(self, id_: str) -> list[RequestEvent]:
         """Return the request's ledger events in order."""
         condition = (audit_event.c.request_id == id_) & (audit_event.c.chain == CHAIN)
         query = select(audit_event.c.body).where(condition).order_by(audit_event.c.seq)
@@ -189,7 +202,7 @@ class SqlRequestRepository:
     def _after_transition(self, connection: Connection, request: Request, move: Trigger) -> None:
         if move is Trigger.APPROVE:
             self.approved(connection, request)
-        _enqueue_messages(connection, self.tidings(request, card_destinations(connection, request.id)))
+        _enqueue_messages(connection, self.build_notices(request, card_destinations(connection, request.id)))
 
     def _apply_update(self, connection: Connection, request: Request, change: RequestUpdate, at_us: int) -> Request:
         change = waive_review_if_unstarted(request, change)
@@ -204,7 +217,7 @@ class SqlRequestRepository:
         output = store_output(connection, request.id, change.step.said) if change.step and has_ended else None
         for event in events_for_update(request, change, output):
             append_event(connection, self.stamp.sign_event(event), at_us)
-        _enqueue_messages(connection, change.letters)
+        _enqueue_messages(connection, change.messages)
         # Card updates are scheduled by the local clock, even if it is behind.
         add_missing_cards(connection, request.id, change.places, self.now_us())
         mark_cards_stale(connection, request.id, self.now_us())
@@ -289,7 +302,7 @@ def _updated_fields(request: Request, change: RequestUpdate, at_us: int) -> dict
         state = next_state(request.state, change.moved.move)
         fields |= {"state": state, "why": change.moved.why, **change.moved.fields}
         fields |= {} if state in OPEN else {"ended_us": at_us}
-    return {**fields, "timer_us": timers.next_timer_us(replace(request, **fields))}
+    return {**fields, "timer_us": timers.next_timer_us(replace(request, **field_values(fields)))}
 
 
 def _compare_and_set(connection: Connection, request: Request, fields: dict[str, object]) -> None:
@@ -321,7 +334,7 @@ def encode_request(request: Request) -> dict[str, Any]:
 
 def encode_fields(values: Mapping[str, object]) -> dict[str, Any]:
     """Convert request fields to column values."""
-    return {name: _encode_value(value) for name, value in values.items()}
+    return {COLUMN_NAMES.get(name, name): _encode_value(value) for name, value in values.items()}
 
 
 def encode_vote(request_id: str, vote: Vote) -> dict[str, Any]:
@@ -346,7 +359,7 @@ def decode_request(row: Row[Any], votes: Iterable[Row[Any]], steps: Iterable[Row
         "votes": tuple(_decode_vote(vote) for vote in votes),
         "steps": tuple(_decode_step(step) for step in steps),
     }
-    return Request(**{**values, **converted})
+    return Request(**field_values({**values, **converted}))
 
 
 def _encode_value(value: object) -> Any:

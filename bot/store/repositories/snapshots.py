@@ -59,7 +59,7 @@ class SqlSnapshotRepository:
                 append_event(connection, event, self.now_us())
             return updated.rowcount == 1
 
-    def give_back(self, turn: MonitorLease) -> None:
+    def release(self, turn: MonitorLease) -> None:
         with write_tx(self.engine) as connection:
             connection.execute(update(table).where(_holds_lease(turn)).values(lent_us=0))
 

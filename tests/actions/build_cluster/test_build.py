@@ -147,8 +147,8 @@ def test_who_is_in_the_cluster_already_stays_as_it_is() -> None:
     there = cluster_answers("pve01", "pve02")
     assert steps(more=there) == ["pve01: stand", "pve03: pvecm add 10.0.0.11"]
     plan = make_plan(more=there)
-    assert plan.words.render("en").startswith("Join pve03 to cluster pve-prod through pve01")
-    assert (plan.rests_on["cluster"], plan.rests_on["config_version"]) == ("pve-prod", 2)
+    assert plan.summary.render("en").startswith("Join pve03 to cluster pve-prod through pve01")
+    assert (plan.preconditions["cluster"], plan.preconditions["config_version"]) == ("pve-prod", 2)
 
 
 def test_a_cluster_that_is_whole_or_has_other_addresses_is_not_built_again() -> None:
@@ -232,7 +232,7 @@ def test_an_even_cluster_is_told_what_comes_next() -> None:
     )
     assert found.level is Severity.GOOD
     assert "/pve-cluster qdevice setup IP" in [one.render("en") for one in found.next]
-    assert [one.ask for one in add_suggestions(found, load_actions()).findings] == ["wizard"], (
+    assert [one.command for one in add_suggestions(found, load_actions()).findings] == ["wizard"], (
         "a button that asks for the address"
     )
 

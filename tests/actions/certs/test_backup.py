@@ -17,7 +17,7 @@ from tests.support.healthy_cluster import THREE, HealthyNodes, gather_facts
 
 A, B, C = map(NodeName, THREE.nodes)
 NOW: Any = gather_facts("certs backup")
-VERB = next(verb for verb in load_actions()["certs"].verbs if verb.name == "backup")
+VERB = next(verb for verb in load_actions()["certs"].subcommands if verb.name == "backup")
 
 
 def shown(facts: Any = NOW) -> list[CodeBlock]:

@@ -52,7 +52,7 @@ def test_the_first_node_makes_the_ca_and_each_is_whole_before_the_next() -> None
 
 def test_a_host_of_config_toml_that_is_no_member_does_not_begin_it() -> None:
     """It may be silent, or a host of its own, which says no id."""
-    silent = replace(NOW.identity, silent={STRANGER: verbatim("no route")})
+    silent = replace(NOW.identity, errors={STRANGER: verbatim("no route")})
     alone = Identity(host=STRANGER, conf=None)
     there = replace(NOW.identity, by_node={**NOW.identity.by_node, STRANGER: alone})
     for identity in (silent, there):

@@ -164,5 +164,5 @@ def test_an_unmounted_etc_pve_is_not_a_missing_certificate() -> None:
 )
 def test_no_renewal_is_suggested_that_would_be_refused(certificates: Certificates, state: Members, code: str) -> None:
     finding = of_hosts((certificates, state)).findings[0]
-    assert (finding.code, finding.ask) == (code, "")
+    assert (finding.code, finding.command) == (code, "")
     assert "/pve-cluster" not in finding.fix.render("en")

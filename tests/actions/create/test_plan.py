@@ -50,7 +50,7 @@ def test_votes_and_number_are_passed_on_and_counted() -> None:
 
 
 def test_an_approval_rests_on_who_stands_alone_with_which_addresses() -> None:
-    assert planned().rests_on == {
+    assert planned().preconditions == {
         "cluster": "",
         "config_version": 0,
         "node": "pve01",

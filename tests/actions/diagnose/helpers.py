@@ -40,12 +40,10 @@ def run_diagnosis(
     *changes: Fault,
     said: dict[tuple[str, str], tuple[int, str]] | None = None,
     silent: tuple[str, ...] = (),
-    blemishes: Defects = NONE,
+    defects: Defects = NONE,
     layout: Layout = THREE,
 ) -> Report:
-    nodes = OverriddenNodes(
-        SimulatedCluster(ClusterState(layout), blemishes=blemishes), frozenset(silent), said=said or {}
-    )
+    nodes = OverriddenNodes(SimulatedCluster(ClusterState(layout), defects=defects), frozenset(silent), said=said or {})
     for change in changes:
         nodes.cluster.change(change)
     return validated_report(line, gather_facts(line, nodes))
@@ -59,7 +57,7 @@ def validated_report(line: str, facts: object) -> Report:
     assert all(text.render("en") and text.render("fr") and "{" not in text.render("en") for text in texts)
     assert json.loads(json.dumps(report.data)) == report.data
     for one in report.findings:
-        assert not one.ask or parse(one.ask, load_actions())
+        assert not one.command or parse(one.command, load_actions())
     return report
 
 

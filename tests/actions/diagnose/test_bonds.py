@@ -50,7 +50,7 @@ def told(*modes: str, rate: str = "slow 0") -> list[Finding]:
                 f"/sys/class/net/bond0/bonding/mode:{mode}\n/sys/class/net/bond9/bonding/mode:balance-rr 0\n",
             )
         }
-    report = run_diagnosis("diagnose", said=said, blemishes=NONE)
+    report = run_diagnosis("diagnose", said=said, defects=NONE)
     assert [one for one in report.findings if one.level is Severity.UNKNOWN] == []
     return [one for one in report.findings if one.code.startswith("network.bond-")]
 
@@ -91,5 +91,5 @@ def test_a_bond_in_the_way_of_one_node_is_told_in_the_chapter_of_that_node_only(
         ("pve02", ASKED): (0, "/sys/class/net/bond0/bonding/mode:balance-alb 6\n"),
     }
     for node, count in (("pve02", 1), ("pve01", 0)):
-        found = run_diagnosis(f"diagnose corosync {node}", said=said, blemishes=NONE).findings
+        found = run_diagnosis(f"diagnose corosync {node}", said=said, defects=NONE).findings
         assert sum(one.code.startswith("network.bond-") for one in found) == count

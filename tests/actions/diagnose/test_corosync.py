@@ -25,7 +25,7 @@ def test_a_stopped_corosync_is_told_with_what_systemd_says_of_it() -> None:
         assert "corosync is not running on pve03" in en(found.text)
         assert "corosync is loaded, inactive (result success, last exit 0)" in en(found.text)
         assert "systemctl start corosync" in en(found.fix)
-        assert found.ask == "corosync start --node pve03"
+        assert found.command == "corosync start --node pve03"
 
 
 def log(*lines: str) -> str:
@@ -51,7 +51,9 @@ def test_a_broken_file_is_the_reason_before_all_else() -> None:
     said = {("pve03", "cat /etc/corosync/corosync.conf"): (0, "totem {\n  version: 2\n")}
     report = run_diagnosis("diagnose corosync pve03", STOPPED, said=said)
     assert "Correct /etc/corosync/corosync.conf on pve03 first, line" in en(first_finding(report).fix)
-    assert {one.ask for one in report.findings if "corosync.conf on pve03, line" in en(one.text)} == {"corosync lint"}
+    assert {one.command for one in report.findings if "corosync.conf on pve03, line" in en(one.text)} == {
+        "corosync lint"
+    }
 
 
 def test_a_flaw_with_which_corosync_runs_does_not_keep_it_from_being_started() -> None:
@@ -59,14 +61,14 @@ def test_a_flaw_with_which_corosync_runs_does_not_keep_it_from_being_started() -
     found = first_finding(
         run_diagnosis("diagnose corosync pve03", STOPPED, said={("pve03", "cat /etc/corosync/"): (0, flawed)})
     )
-    assert found.ask == "corosync start --node pve03"
+    assert found.command == "corosync start --node pve03"
 
 
 def test_a_flaw_of_the_file_that_all_share_gets_the_button_that_opens_it() -> None:
     flawed = "totem {\n  version: 2\n  config_version: 1\n"
     said = {(node, f"cat /etc/{place}"): (0, flawed) for node in THREE.nodes for place in ("pve/corosync", "corosync/")}
     report = run_diagnosis("diagnose", said=said)
-    asked = {one.ask for one in report.findings if "corosync.conf on pve01, pve02, pve03, line" in en(one.text)}
+    asked = {one.command for one in report.findings if "corosync.conf on pve01, pve02, pve03, line" in en(one.text)}
     assert asked == {"corosync edit"}
 
 

@@ -28,7 +28,7 @@ FOLDERS = "\n".join(f"/etc/pve/nodes/{name}" for name in ("pve01", "pve02", "pve
 def told(command: str, answer: str, **also: str) -> Report:
     said = {(node, command): (0, answer) for node in ("pve01", "pve02", "pve03")}
     said |= {(node, "cat /etc/pve/ha/manager_status"): (0, also["ha"]) for node in ("pve01",) if "ha" in also}
-    return run_diagnosis("diagnose", blemishes=NONE, said=said)
+    return run_diagnosis("diagnose", defects=NONE, said=said)
 
 
 def ha(**more: Any) -> Report:
@@ -38,13 +38,13 @@ def ha(**more: Any) -> Report:
 @pytest.mark.parametrize("state", ["disarming", "disarmed"])
 def test_ha_that_is_disarmed_gets_the_button_that_arms_it(state: str) -> None:
     report = ha(disarm={"state": state, "mode": "freeze"})
-    found = next(one for one in report.findings if one.ask == "ha arm")
+    found = next(one for one in report.findings if one.command == "ha arm")
     assert (found.level, en(found.text).startswith(f"HA is {state}: ")) == (Severity.WARNING, True)
 
 
 def test_a_node_that_was_left_in_maintenance_gets_the_button_that_ends_it() -> None:
     report = ha(node_request={"pve02": {"maintenance": 1}, "pve09": {"maintenance": 1}})
-    assert [one.ask for one in report.findings if "in maintenance" in en(one.text)] == ["maintenance leave pve02"]
+    assert [one.command for one in report.findings if "in maintenance" in en(one.text)] == ["maintenance leave pve02"]
 
 
 def test_a_service_that_ha_gave_up_is_the_worst_and_told_how_to_clear() -> None:
@@ -68,7 +68,7 @@ def mute(lrms: str, *changes: Fault, **manager: Any) -> list[str]:
     }
     said |= {(node, "cat /etc/pve/ha/resources.cfg"): (0, "vm: 100\n") for node in ("pve01", "pve02", "pve03")}
     said |= {(node, "grep -r --include=lrm_status"): (0, lrms) for node in ("pve01", "pve02", "pve03")}
-    report = run_diagnosis("diagnose", *changes, blemishes=NONE, said=said)
+    report = run_diagnosis("diagnose", *changes, defects=NONE, said=said)
     return [en(one.text) for one in report.findings if one.code == checks.LRM_STALE.code]
 
 
@@ -87,14 +87,14 @@ def test_a_part_of_ha_that_writes_guards_nothing_or_cannot_write_is_no_fault_of_
 
 def test_the_folder_of_a_removed_node_gets_the_button_that_cleans_it_up() -> None:
     found = first_finding(told(STATUS[1], f"{FOLDERS}\n/etc/pve/nodes/pve07\n/etc/pve/nodes/pve07/qemu-server\n"))
-    assert (found.level, found.ask) == (Severity.WARNING, "remove pve07 --cleanup")
+    assert (found.level, found.command) == (Severity.WARNING, "remove pve07 --cleanup")
     assert "/etc/pve/nodes/pve07 is left over from a removed node" in en(found.text)
 
 
 def test_replication_to_a_removed_node_gets_that_button_also_where_its_folder_is_gone() -> None:
     jobs = "".join(f"local: {id_}\n\ttarget {target}\n\n" for id_, target in JOBS.items())
     found = first_finding(told("cat /etc/pve/replication.cfg", jobs))
-    assert (found.level, found.ask) == (Severity.WARNING, "remove pve07 --cleanup")
+    assert (found.level, found.command) == (Severity.WARNING, "remove pve07 --cleanup")
     assert "Replication jobs target pve07, which is not a cluster member: 100-0, 102-1." in en(found.text)
 
 
@@ -103,7 +103,7 @@ JOBS = {"100-0": "pve07", "101-0": "pve02", "102-1": "pve07"}
 
 def test_what_is_no_name_of_a_node_is_told_and_never_becomes_a_command() -> None:
     found = first_finding(told(STATUS[1], f"{FOLDERS}\n/etc/pve/nodes/--force x\n"))
-    assert (found.ask, "--force x" in en(found.text)) == ("", True)
+    assert (found.command, "--force x" in en(found.text)) == ("", True)
 
 
 def test_an_old_corosync_is_told_only_where_ha_is_armed() -> None:

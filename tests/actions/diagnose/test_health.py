@@ -150,7 +150,7 @@ def test_unknown_corosync_error_of_the_last_start_is_quoted():
     ]
     found = play("c-key-missing", changes={"pve03": {"journal": {"corosync": log}}}).finding("corosync.not-running")
     assert "Another Corosync instance" in found.text.render("en")
-    assert found.ask == "corosync log pve03"
+    assert found.command == "corosync log pve03"
 
 
 @pytest.mark.parametrize(
@@ -168,7 +168,7 @@ def test_only_a_clean_result_counts_as_a_manual_stop(result, fix):
 
 
 def test_powered_off_node_is_one_finding():
-    assert run(SimulatedNodes(SimulatedCluster(blemishes=NONE)), "diagnose").alarms == ["node.offline"]
+    assert run(SimulatedNodes(SimulatedCluster(defects=NONE)), "diagnose").alarms == ["node.offline"]
     result = replay("node-off-30s", "diagnose")
     assert result.alarms == ["node.offline"]
     assert {"node.unreachable", "ha.service-node-offline"} <= {*symptom_codes(result.findings[0])}
@@ -196,7 +196,7 @@ def test_headline_counts_the_problems_ranked_below_a_warning():
 
 
 def test_healthy_standalone_hosts_have_no_warning():
-    assert run(SimulatedNodes(SimulatedCluster(pve_new(), blemishes=NONE)), "diagnose").alarms == []
+    assert run(SimulatedNodes(SimulatedCluster(pve_new(), defects=NONE)), "diagnose").alarms == []
 
 
 def test_past_outage_is_one_finding_after_current_faults():
@@ -208,7 +208,7 @@ def test_past_outage_is_one_finding_after_current_faults():
 @pytest.mark.parametrize(("state", "ask"), [(outage, "expected 1"), (recovered, "qdevice restore")])
 def test_qdevice_outage_suggests_a_command_that_is_accepted(state, ask):
     nodes = state()
-    assert run(nodes, "diagnose").findings[0].ask == ask
+    assert run(nodes, "diagnose").findings[0].command == ask
     assert not run(nodes, ask).refused
 
 
@@ -227,7 +227,7 @@ def test_host_that_has_not_joined_is_a_note():
     for line in ("status", "diagnose"):
         result = run(nodes, line)
         assert result.alarms == []
-        assert result.finding("node.standalone").ask == "diagnose join pve04"
+        assert result.finding("node.standalone").command == "diagnose join pve04"
     assert run(nodes, "nodes").alarms == []
 
 

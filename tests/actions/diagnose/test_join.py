@@ -28,7 +28,7 @@ def test_what_keeps_a_node_from_joining_is_told_with_the_button_that_mends_it() 
     )
     (found,) = (one for one in report.findings if one.blocks)
     assert "pve04 already has a corosync.conf: " in en(found.text)
-    assert (found.ask, report.next) == ("reset pve04", ())
+    assert (found.command, report.next) == ("reset pve04", ())
 
 
 def test_a_loopback_name_keeps_a_node_from_joining() -> None:
@@ -44,4 +44,4 @@ def test_a_member_that_is_in_its_ring_has_joined() -> None:
 def test_a_member_that_is_not_in_its_ring_has_joined_half() -> None:
     found = first_finding(run_diagnosis("diagnose join pve03", STOPPED))
     assert "pve-lab lists pve03 as a member, but it is not in the quorate partition" in en(found.text)
-    assert found.ask == "diagnose corosync pve03"
+    assert found.command == "diagnose corosync pve03"

@@ -158,4 +158,4 @@ def test_udpu_still_reports_a_stopped_corosync():
 def test_no_reload_is_offered_while_a_node_is_cut_off(line):
     result = play("b-renumbered", line, without_log_lines("b-renumbered", "."))
     assert "corosync.config-not-loaded" in result.codes
-    assert "corosync reload" not in {one.ask for one in result.findings}
+    assert "corosync reload" not in {one.command for one in result.findings}

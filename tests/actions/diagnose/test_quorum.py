@@ -35,7 +35,7 @@ def test_a_minority_is_told_with_its_votes_and_offers_expected_only_once_the_oth
         assert "No quorum on pve01: 1 of 3 votes, 2 needed" in en(found.text)
         assert "pve01: 1/3 (pve01)" in en(found.text)
         assert "check pve02, pve03 at the console" in en(found.fix)
-        assert found.ask == "expected 1"
+        assert found.command == "expected 1"
 
 
 def test_where_the_missing_ones_answer_they_are_repaired_and_nobody_forces_the_quorum() -> None:
@@ -43,7 +43,7 @@ def test_where_the_missing_ones_answer_they_are_repaired_and_nobody_forces_the_q
     found = first_finding(run_diagnosis("diagnose quorum", two))
     assert "No quorum on pve01" in en(found.text)
     assert "Still reachable: pve02, pve03. Restore corosync" in en(found.fix)
-    assert found.ask == ""
+    assert found.command == ""
 
 
 def test_ha_that_is_armed_without_quorum_is_as_bad() -> None:
@@ -66,7 +66,7 @@ def test_expected_is_offered_when_the_qdevice_host_is_down_too() -> None:
     layout = Layout("pve-lab", ("pve01", "pve02"), links=1)
     off: Fault = lambda now: now.with_power("pve02", Power.OFF).with_power("qnetd", Power.OFF)  # noqa: E731 - a value
     report = run_diagnosis("diagnose quorum", off, layout=layout, silent=("pve02", "pve03"))
-    assert (first_finding(report).code, first_finding(report).ask) == ("quorum.lost", "expected 1")
+    assert (first_finding(report).code, first_finding(report).command) == ("quorum.lost", "expected 1")
     assert "qdevice.blocks-quorum" in report.data["findings"][0]["symptoms"]
 
 
@@ -78,7 +78,7 @@ ONE_VOTE_EACH: Fault = lambda now: force(force(now, "pve01", 1), "pve02", 1)  # 
 def of_two_sides(line: str, *changes: Fault) -> Report:
     """Both answer, and do not see each other. With the buttons that people get."""
     report = add_suggestions(run_diagnosis(line, APART, *changes, layout=TWO, silent=("pve03",)), load_actions())
-    assert not [one.ask for one in report.findings if one.ask.startswith("expected")]
+    assert not [one.command for one in report.findings if one.command.startswith("expected")]
     return report
 
 
@@ -94,7 +94,7 @@ def test_of_two_sides_that_live_without_quorum_one_is_kept_and_none_is_forced(li
 @pytest.mark.parametrize("line", ["diagnose", "diagnose quorum"])
 def test_of_two_sides_with_quorum_one_is_stopped_and_powered_off(line: str) -> None:
     split = next(one for one in of_two_sides(line, ONE_VOTE_EACH).findings if one.code == SPLIT_BRAIN.code)
-    assert (split.level, split.fix, split.ask) == (Severity.BAD, STOP_GUESTS, "")
+    assert (split.level, split.fix, split.command) == (Severity.BAD, STOP_GUESTS, "")
     assert "stop the guests on the other, then power it off" in en(split.fix)
 
 

@@ -46,7 +46,7 @@ def test_what_one_fact_does_not_say_is_unknown() -> None:
 
 
 def test_the_headline_is_the_first_finding_without_its_evidence() -> None:
-    report = run_diagnosis("diagnose", STOPPED, blemishes=MINOR_FAULTS)
+    report = run_diagnosis("diagnose", STOPPED, defects=MINOR_FAULTS)
     assert en(report.headline).startswith("corosync is not running on pve03: the node is out of the cluster")
     assert "Seen" not in en(report.headline)
     assert "more findings)" in en(report.headline)
@@ -54,7 +54,7 @@ def test_the_headline_is_the_first_finding_without_its_evidence() -> None:
 
 def test_the_worst_is_told_first() -> None:
     order = [Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.NOTE]
-    levels = [order.index(one.level) for one in run_diagnosis("diagnose", STOPPED, blemishes=MINOR_FAULTS).findings]
+    levels = [order.index(one.level) for one in run_diagnosis("diagnose", STOPPED, defects=MINOR_FAULTS).findings]
     assert levels == sorted(levels)
     assert len(set(levels)) > 1
 
@@ -63,9 +63,9 @@ def test_the_worst_is_told_first() -> None:
 
 
 def test_a_certificate_that_ends_is_told_first_of_its_chapter() -> None:
-    found = first_finding(run_diagnosis("diagnose certs", blemishes=MINOR_FAULTS))
+    found = first_finding(run_diagnosis("diagnose certs", defects=MINOR_FAULTS))
     assert "pve01: pveproxy-ssl.pem expires in 11 days" in en(found.text)
-    assert found.ask == ""
+    assert found.command == ""
 
 
 @pytest.mark.parametrize(
@@ -80,8 +80,8 @@ def test_a_certificate_that_acme_orders_gets_the_button_that_orders_the_next_one
     line: str, settings: str, ask: str
 ) -> None:
     said = {("pve01", "cat /etc/pve/local/config"): (0, settings)}
-    told = add_suggestions(run_diagnosis(line, blemishes=MINOR_FAULTS, said=said), load_actions())
-    assert [one.ask for one in told.findings if "pveproxy-ssl.pem expires in" in en(one.text)] == [ask]
+    told = add_suggestions(run_diagnosis(line, defects=MINOR_FAULTS, said=said), load_actions())
+    assert [one.command for one in told.findings if "pveproxy-ssl.pem expires in" in en(one.text)] == [ask]
 
 
 def test_a_node_that_shows_no_certificate_is_told_with_what_came_instead() -> None:
@@ -93,11 +93,11 @@ def test_a_node_that_shows_no_certificate_is_told_with_what_came_instead() -> No
 def test_a_certificate_that_names_neither_the_node_nor_its_address_gets_the_button_that_signs_another() -> None:
     found = first_finding(run_diagnosis("diagnose certs", said={("pve02", "hostname -i"): (0, "10.9.9.9")}))
     assert "pve02: pve-ssl.pem does not cover 10.9.9.9" in en(found.text)
-    assert found.ask == "certs renew --node pve02"
+    assert found.command == "certs renew --node pve02"
 
 
 def test_a_certificate_that_is_not_shown_needs_a_reload() -> None:
-    other = SimulatedCluster(ClusterState(THREE), blemishes=NONE)
+    other = SimulatedCluster(ClusterState(THREE), defects=NONE)
     shown = other.run("pve02", ("timeout", "8", "openssl", "s_client", "-connect", "10.0.0.12:8006")).stdout
     report = run_diagnosis("diagnose certs", said={("pve02", "timeout 8 openssl"): (0, shown)})
     assert "pve02 serves an outdated certificate" in en(first_finding(report).text)
@@ -112,7 +112,7 @@ def test_a_name_that_stands_for_a_loopback_address_is_told(address: str, level: 
 
 
 def test_a_clock_that_is_off_is_told_in_seconds() -> None:
-    found = next(one for one in run_diagnosis("diagnose", blemishes=MINOR_FAULTS).findings if "clock" in en(one.text))
+    found = next(one for one in run_diagnosis("diagnose", defects=MINOR_FAULTS).findings if "clock" in en(one.text))
     assert "The clock of pve02 is 3.5 s ahead of the bot's" in en(found.text)
 
 

@@ -120,9 +120,7 @@ class EvacuationNodes:
     answers: Mapping[tuple[str, tuple[str, ...]], str] = field(default_factory=dict)
     inactive: Collection[tuple[str, str]] = ()
     used_gib: float = 0
-    cluster: SimulatedCluster = field(
-        default_factory=lambda: SimulatedCluster(ClusterState(THREE), blemishes=Defects())
-    )
+    cluster: SimulatedCluster = field(default_factory=lambda: SimulatedCluster(ClusterState(THREE), defects=Defects()))
     names: tuple[NodeName, ...] = tuple(map(NodeName, THREE.nodes))
 
     def ask(self, calls: Sequence[RemoteCommand]) -> list[CommandResult | NodeUnreachableError]:
@@ -207,7 +205,7 @@ def args(line: str = LINE) -> Args:
 def gather_facts(*guests: FakeGuest, line: str = LINE, **more: Any) -> Facts:
     command = parse(line, load_actions())
     facts: Facts = FactCollector(EvacuationNodes(guests, **more)).gather(
-        command.verb.facts, partial(command.verb.further, command.args)
+        command.verb.facts, partial(command.verb.followup_reads, command.args)
     )
     return facts
 
@@ -242,5 +240,5 @@ def success_report(before: Facts, after: Facts, line: str = LINE) -> Report:
 
 def failure_report(before: Facts, after: Facts, number: int, line: str = LINE) -> Report:
     change = planner.change_of(parse(line, load_actions()))
-    assert change.left is not None
-    return change.left(args(line), before, after, number)
+    assert change.failure_report is not None
+    return change.failure_report(args(line), before, after, number)

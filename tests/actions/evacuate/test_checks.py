@@ -148,10 +148,10 @@ def test_a_guest_that_cannot_move_is_named_with_the_reason(text: Text, guest: Fa
 def test_with_it_kept_there_the_others_go(text: Text, guest: FakeGuest, named: str) -> None:
     facts = gather_facts(guest, FakeGuest(200))
     way_out = finding(facts, OTHERS_CAN_MOVE)
-    assert way_out.ask == "evacuate pve01 --keep 100"
-    assert blocking(facts, way_out.ask) == []
-    assert finding(facts, checks.KEPT_GUESTS, way_out.ask).text.render("en").endswith("100 g100")
-    assert [step.argv[2] for step in build_plan(facts, way_out.ask).steps] == ["200"]
+    assert way_out.command == "evacuate pve01 --keep 100"
+    assert blocking(facts, way_out.command) == []
+    assert finding(facts, checks.KEPT_GUESTS, way_out.command).text.render("en").endswith("100 g100")
+    assert [step.argv[2] for step in build_plan(facts, way_out.command).steps] == ["200"]
 
 
 def test_all_that_hinders_a_guest_is_said() -> None:
@@ -254,7 +254,7 @@ def test_what_is_copied_is_said_with_its_size() -> None:
 
 
 def test_maintenance_comes_first_unless_it_is_there() -> None:
-    assert finding(default_facts(), checks.NOT_IN_MAINTENANCE).ask == "maintenance enter pve01"
+    assert finding(default_facts(), checks.NOT_IN_MAINTENANCE).command == "maintenance enter pve01"
     entered = {"manager": manager(nodes={"pve01": "maintenance"})}
     assert checks.NOT_IN_MAINTENANCE.code not in [found.code for found in check(default_facts(files=entered))]
 

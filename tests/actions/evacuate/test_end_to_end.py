@@ -107,16 +107,16 @@ class CrowdedCluster(RecordedCluster):
 
 class Bot:
     def __init__(self, engine, nodes):
-        cluster, people = Cluster(ClusterName("lab"), nodes, frozenset({"C1"}), hands=nodes), OpenDirectory()
+        cluster, people = Cluster(ClusterName("lab"), nodes, frozenset({"C1"}), executor=nodes), OpenDirectory()
         workflow, notices = CommandProcessor({cluster.name: cluster}, ACTIONS), RequestNotices(now_us, "en", "")
         self.inbox, self.outbox = SqlInbox(engine, now_us), SqlOutbox(engine)
-        self.docket, self.ledger = SqlRequestRepository(engine, now_us), SqlLedger(engine, now_us)
-        judge = ApprovalService(
-            self.docket, people, self.ledger.record, notices.alarm, "", rules=workflow, channels=people
+        self.requests, self.ledger = SqlRequestRepository(engine, now_us), SqlLedger(engine, now_us)
+        approvals = ApprovalService(
+            self.requests, people, self.ledger.record, notices.alarm, "", rules=workflow, channels=people
         )
-        self.clerk = CommandHandler(workflow, people, people, judge, now_us, lambda: ID, "en", fits_in_modal)
-        follower = StepMonitor({cluster.name: nodes}, now_us, lambda _s: None, Secret)
-        self.runner = Runner(self.docket, workflow, people, notices.tell, follower, lambda _s: None, "test")
+        self.handler = CommandHandler(workflow, people, people, approvals, now_us, lambda: ID, "en", fits_in_modal)
+        step_monitor = StepMonitor({cluster.name: nodes}, now_us, lambda _s: None, Secret)
+        self.runner = Runner(self.requests, workflow, people, notices.tell, step_monitor, lambda _s: None, "test")
         self.interim = []
 
     def receive(self, line, account=ALICE, act=None):
@@ -125,16 +125,16 @@ class Bot:
         )
         with ThreadPoolExecutor(1) as pool:
             InboxWorker(
-                self.clerk, self.inbox, build_replies, lambda _event: None, pool, send_progress=self.interim.extend
+                self.handler, self.inbox, build_replies, lambda _event: None, pool, send_progress=self.interim.extend
             ).wake()
         return self.messages()
 
     def approve_and_run(self, account=BOB):
         self.receive(
-            "approve", account, Interaction(InteractionType.APPROVE, ID, "button", self.docket.get(ID).plan_hash)
+            "approve", account, Interaction(InteractionType.APPROVE, ID, "button", self.requests.get(ID).plan_hash)
         )
         self.runner.run(ID)
-        return self.docket.get(ID).state
+        return self.requests.get(ID).state
 
     def messages(self):
         sent = []
@@ -186,7 +186,7 @@ def test_ha_guests_need_a_running_master():
 
     result = replay("crm-stopped", "evacuate pve01", override=override)
     assert result.finding("ha.master-stale").blocks
-    (suggested,) = (finding.ask for finding in result.findings if finding.ask)
+    (suggested,) = (finding.command for finding in result.findings if finding.command)
     assert suggested == "evacuate pve01 --keep 101"
     assert not replay("crm-stopped", suggested, override=override).refused
     assert not replay("healthy", "evacuate pve02").refused

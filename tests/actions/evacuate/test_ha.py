@@ -127,7 +127,7 @@ def test_none_can_stay_that_ha_moves_along_with_another() -> None:
     assert blocking(facts, line) == [
         "HA affinity rules would migrate guests listed in --keep along with 100 g100 (101)"
     ]
-    way_out = finding(facts, OTHERS_CAN_MOVE, line).ask
+    way_out = finding(facts, OTHERS_CAN_MOVE, line).command
     assert way_out == "evacuate pve01 --keep 100,101"
     assert [step.argv[2] for step in build_plan(facts, way_out).steps] == ["102"]
 
@@ -135,7 +135,7 @@ def test_none_can_stay_that_ha_moves_along_with_another() -> None:
 def test_where_one_cannot_leave_all_that_ha_keeps_with_it_are_offered_to_stay() -> None:
     bound = FakeGuest(101, "lxc", file="mp0: /srv/data,mp=/data")
     facts = gather_facts(FakeGuest(100), bound, FakeGuest(102), files=PAIR, rules=TOGETHER)
-    assert finding(facts, OTHERS_CAN_MOVE).ask == "evacuate pve01 --keep 100,101"
+    assert finding(facts, OTHERS_CAN_MOVE).command == "evacuate pve01 --keep 100,101"
     assert OTHERS_CAN_MOVE.code not in [
         found.code for found in check(gather_facts(FakeGuest(100), bound, files=PAIR, rules=TOGETHER))
     ]

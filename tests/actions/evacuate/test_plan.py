@@ -159,7 +159,7 @@ def test_all_gone_is_good_and_says_where_each_is() -> None:
         ("101 g101", "pve01", "pve03", "stopped"),
         ("102 g102", "pve01", "pve03", "running"),
     )
-    assert report.findings[0].ask == "maintenance enter pve01"
+    assert report.findings[0].command == "maintenance enter pve01"
     assert report.data == {"moved": {"100": "pve02", "101": "pve03", "102": "pve03"}, "on_node": []}
 
 

@@ -27,7 +27,7 @@ def after_moving(*ids, **more):
 
 
 def offers(report):
-    return [found.ask for found in report.findings if found.code == "evacuate.return-possible"]
+    return [found.command for found in report.findings if found.code == "evacuate.return-possible"]
 
 
 @pytest.mark.parametrize("takeover", [False, True])
@@ -62,5 +62,5 @@ def test_only_a_running_protected_container_must_stay():
     facts = gather_facts(FakeGuest(100), FakeGuest(101, "lxc", runs=False), FakeGuest(102, "lxc"))
     facts = replace(facts, protected=ProtectedGuests({100, 101, 102}))
     assert [found.code for found in check(facts) if found.blocks] == ["guests.protected-restart"]
-    assert "evacuate pve01 --keep 102" in [found.ask for found in check(facts)]
+    assert "evacuate pve01 --keep 102" in [found.command for found in check(facts)]
     assert not any(found.blocks for found in check(facts, "evacuate pve01 --keep 102"))

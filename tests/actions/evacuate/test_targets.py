@@ -98,7 +98,7 @@ def test_a_replicated_guest_goes_where_its_copy_is() -> None:
 
 def upgraded(*nodes: str) -> SimulatedCluster:
     versions = {node: "9.1.4" if node in nodes else "8.4.14" for node in ("pve01", "pve02", "pve03")}
-    return SimulatedCluster(ClusterState(THREE), blemishes=Defects(pve=versions))
+    return SimulatedCluster(ClusterState(THREE), defects=Defects(pve=versions))
 
 
 def test_a_target_with_an_older_proxmox_is_taken_only_where_no_other_has_room() -> None:

@@ -48,17 +48,17 @@ def test_the_plan_is_one_command_under_a_guard_that_names_the_approved_facts() -
 
 def test_an_approval_rests_on_the_ring_the_votes_and_who_is_missing_how() -> None:
     made = make_plan("expected 2", gather_facts({**UNREACHABLE, **stopped("pve05")}))
-    assert made.rests_on == {
-        "cluster": made.rests_on["cluster"],
-        "config_version": made.rests_on["config_version"],
+    assert made.preconditions == {
+        "cluster": made.preconditions["cluster"],
+        "config_version": made.preconditions["config_version"],
         "ring": [1, 2],
         "votes": 2,
         "expected": 5,
         "quorate": False,
         "absent": {"pve03": "silent", "pve04": "silent", "pve05": "stopped"},
     }
-    assert made.rests_on["cluster"]
-    assert isinstance(made.rests_on["config_version"], int)
+    assert made.preconditions["cluster"]
+    assert isinstance(made.preconditions["config_version"], int)
 
 
 def test_the_votes_before_and_after_are_corosyncs_own() -> None:
@@ -71,7 +71,7 @@ def test_the_votes_before_and_after_are_corosyncs_own() -> None:
 
 def test_who_approves_types_the_cluster_and_says_how_they_know_of_the_silent_ones_only() -> None:
     made = make_plan("expected 2", gather_facts({**UNREACHABLE, **stopped("pve05")}))
-    assert made.confirm == made.rests_on["cluster"]
+    assert made.confirm == made.preconditions["cluster"]
     assert made.statement is not None
     assert (made.statement.render("en"), made.statement.render("fr")) == (
         "How do you know that these nodes are powered off: pve03, pve04?",

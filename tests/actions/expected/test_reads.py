@@ -71,7 +71,7 @@ def test_one_vote_is_no_plural() -> None:
 def test_suspending_the_qdevice_is_not_offered_while_the_missing_node_answers() -> None:
     seen = asked(expected, RecordedNodes("two-node-qdevice-node-and-qnetd-down", stopped("pve02"), ("pve02",)))
     assert (seen.data["proposal"], seen.level) == (None, Severity.BAD)
-    assert (seen.findings[0].code, seen.findings[0].ask) == ("qdevice.blocks-quorum", "")
+    assert (seen.findings[0].code, seen.findings[0].command) == ("qdevice.blocks-quorum", "")
 
 
 def test_the_table_says_what_corosync_would_answer() -> None:

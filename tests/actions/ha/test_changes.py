@@ -177,7 +177,7 @@ def test_what_binds_a_guest_to_its_node_is_said(file: GuestFile, text: Text) -> 
 
 def test_a_disarmed_ha_can_be_told_and_the_card_says_that_it_does_nothing_yet() -> None:
     found = add(**disarmed())
-    assert [one.ask for one in found if one.code == checks.DISARMED_WARNING.code] == ["ha arm"]
+    assert [one.command for one in found if one.code == checks.DISARMED_WARNING.code] == ["ha arm"]
 
 
 def test_remove_says_what_is_no_longer_recovered_and_which_rules_forget_it() -> None:

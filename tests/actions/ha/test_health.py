@@ -108,7 +108,7 @@ def test_a_guest_can_leave_ha_without_a_master(line):
 @pytest.mark.parametrize("line", ["ha", "maintenance", "maintenance enter pve02"])
 @pytest.mark.parametrize(("older_s", "offers"), [(0, ["maintenance leave pve02"]), (600, [])])
 def test_leave_is_offered_only_with_a_master(line, older_s, offers):
-    assert [one.ask for one in ask("ha-maintenance", line, older_s=older_s).findings if one.ask] == offers
+    assert [one.command for one in ask("ha-maintenance", line, older_s=older_s).findings if one.command] == offers
 
 
 @pytest.mark.parametrize(("state", "disarms"), [("healthy", True), ("crm-stopped", False)])
@@ -220,7 +220,7 @@ def test_managing_an_ignored_guest_arms_its_node(state):
 
 
 def test_a_service_in_error_offers_no_command():
-    assert ask("healthy", service={"state": "error"}).finding("ha.service-error").ask == ""
+    assert ask("healthy", service={"state": "error"}).finding("ha.service-error").command == ""
 
 
 @pytest.mark.parametrize("line", ["maintenance enter pve02", "ha disarm"])

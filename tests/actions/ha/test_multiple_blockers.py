@@ -26,4 +26,4 @@ TEMPLATE = GuestFile(exists=True, is_template=True)
 )
 def test_all_that_forbids_it_is_said_at_once(found: list[Finding], texts: tuple[Text, ...]) -> None:
     assert {one.code for one in found} == {text.code for text in texts}
-    assert not any(one.ask.startswith("ha add") for one in found), "which would be refused again"
+    assert not any(one.command.startswith("ha add") for one in found), "which would be refused again"

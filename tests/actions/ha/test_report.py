@@ -107,7 +107,7 @@ def test_what_is_left_is_never_good_and_says_that_ha_goes_on() -> None:
 def test_people_are_reminded_until_it_is_armed_again() -> None:
     report = disarm.remind(DisarmArgs(), facts(**disarmed()))
     assert report is not None
-    assert report.findings[0].ask == "ha arm"
+    assert report.findings[0].command == "ha arm"
     assert disarm.remind(DisarmArgs(), facts()) is None
     with pytest.raises(UserError):
         disarm.remind(DisarmArgs(), facts(ha=NOBODY))
@@ -165,13 +165,13 @@ def test_status_where_nobody_says() -> None:
 )
 def test_status_names_what_is_wrong_and_what_mends_it(other: dict[str, Any], text: Text | None, ask: str) -> None:
     [found] = shown(facts(**other)).findings
-    assert found.ask == ask
+    assert found.command == ask
     assert text is None or found.code == text.code
 
 
 def test_status_without_quorum_says_who_resets_itself() -> None:
     found = [one for one in shown(facts(powered_off("pve02", "pve03"))).findings if one.code == status.NO_QUORUM.code]
-    assert [(one.level, one.ask) for one in found] == [(Severity.BAD, "diagnose quorum")]
+    assert [(one.level, one.command) for one in found] == [(Severity.BAD, "diagnose quorum")]
 
 
 def test_status_reports_stale_lrms_with_and_without_services() -> None:

@@ -130,5 +130,5 @@ def test_a_dedicated_network_that_does_not_carry_the_traffic_is_told_with_what_c
         for one in add_suggestions(report, load_actions()).findings
         if "corosync would prefer link 0" in one.text.render("en")
     ]
-    assert found.ask == "links priority 1=2"
+    assert found.command == "links priority 1=2"
     assert not [text for text in advisory_texts() if "corosync would prefer" in text]

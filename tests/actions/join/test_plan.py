@@ -43,8 +43,8 @@ def test_success_is_the_last_line_and_never_an_exit_code() -> None:
 
 
 def test_an_approval_rests_on_both_sides() -> None:
-    rests_on = make_plan(gather_facts()).rests_on
-    assert rests_on == {
+    preconditions = make_plan(gather_facts()).preconditions
+    assert preconditions == {
         "cluster": "pve-lab",
         "config_version": 1,
         "members": ["pve01", "pve02", "pve03"],

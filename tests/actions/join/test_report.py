@@ -152,7 +152,7 @@ def test_the_next_commands_are_named_in_their_order(state: JoinProgress, followi
 
 @pytest.mark.parametrize("state", JoinProgress)
 def test_the_way_back_to_an_empty_node_is_a_button(state: JoinProgress) -> None:
-    asks = [found.ask for found in add_suggestions(told(STATES[state]), load_actions()).findings]
+    asks = [found.command for found in add_suggestions(told(STATES[state]), load_actions()).findings]
     assert ("reset pve04" in asks) is (state in {JoinProgress.WAITING, JoinProgress.STRANGER})
 
 

@@ -23,8 +23,8 @@ BOTH = pytest.mark.parametrize("line", [join.OVER_API, build.LINE], ids=["join",
 def processor(line: str, secrets: dict[str, str], more: join.Answers | None = None) -> CommandProcessor:
     is_build = line.startswith("build")
     nodes = build.Hosts() if is_build else join.OpenNetwork(join.SITUATION, join.default_answers(more), (join.NEW,))
-    hands = SimpleNamespace(host=lambda node: Host(f"root@{node}:22", "SHA256:key"))
-    cluster = Cluster(ClusterName("pve-prod"), nodes, hands=hands, secrets=secrets)
+    executor = SimpleNamespace(host=lambda node: Host(f"root@{node}:22", "SHA256:key"))
+    cluster = Cluster(ClusterName("pve-prod"), nodes, executor=executor, secrets=secrets)
     return CommandProcessor({cluster.name: cluster}, load_actions())
 
 
@@ -43,7 +43,7 @@ def test_no_password_joins_over_ssh_and_says_so(line: str) -> None:
     plan, explicit = plan_for(line, {}), plan_for(f"{line} --use-ssh", PASSWORD)
     assert plan.steps == explicit.steps
     assert not any(step.secret for step in plan.steps)
-    assert plan.words.render("en").endswith(", over SSH")
+    assert plan.summary.render("en").endswith(", over SSH")
     assert codes(plan).count("join.over-ssh") == 1
     assert "join.over-ssh" not in codes(explicit)
 
@@ -52,7 +52,7 @@ def test_no_password_joins_over_ssh_and_says_so(line: str) -> None:
 def test_configured_password_joins_over_the_api(line: str) -> None:
     plan = plan_for(line, PASSWORD)
     assert {step.secret for step in plan.steps if step.argv[:2] == ("pvecm", "add")} == {"file:pw"}
-    assert "SSH" not in plan.words.render("en")
+    assert "SSH" not in plan.summary.render("en")
     assert "join.over-ssh" not in codes(plan)
 
 

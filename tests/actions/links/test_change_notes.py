@@ -39,7 +39,9 @@ def test_approvers_see_how_many_networks_may_fail_before_and_after() -> None:
 
 
 def test_the_ways_along_the_new_link_are_looked_at_between_all_nodes() -> None:
-    asked: dict[NodeName, tuple[str, ...]] = dict(command(ADD).verb.further(command(ADD).args, ADD_FACTS)["paths"])
+    asked: dict[NodeName, tuple[str, ...]] = dict(
+        command(ADD).verb.followup_reads(command(ADD).args, ADD_FACTS)["paths"]
+    )
     pinged = {node: set(argv[4:][1::3]) for node, argv in asked.items()}
     assert pinged == {
         PVE01: {"10.0.0.12", "10.0.0.13"},

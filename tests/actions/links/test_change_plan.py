@@ -165,13 +165,13 @@ def test_what_was_not_done_is_not_good() -> None:
 def test_what_is_left_says_which_file_is_in_its_place() -> None:
     change = command(ADD).verb.change
     assert change is not None
-    assert change.left is not None
+    assert change.failure_report is not None
     before, after = done(ADD)
     args = command(ADD).args
-    assert change.left(args, before, replace(before), 0).headline.en == conf_outcome.UNCHANGED.en
-    assert change.left(args, before, after, 0).headline.en == conf_outcome.UNVERIFIED.en
+    assert change.failure_report(args, before, replace(before), 0).headline.en == conf_outcome.UNCHANGED.en
+    assert change.failure_report(args, before, after, 0).headline.en == conf_outcome.UNVERIFIED.en
     nobody = replace(before, shared=PerNode({}, {}))
-    assert change.left(args, before, nobody, 0).level is Severity.UNKNOWN
+    assert change.failure_report(args, before, nobody, 0).level is Severity.UNKNOWN
 
 
 def test_a_simulated_link_that_does_not_connect_goes_back() -> None:
@@ -184,6 +184,6 @@ def test_a_simulated_link_that_does_not_connect_goes_back() -> None:
     live.cluster._run_stage(step.on, second)
     change = command(ADD).verb.change
     assert change is not None
-    assert change.left is not None
-    report = change.left(command(ADD).args, before, gather_facts(ADD, live), 0)
+    assert change.failure_report is not None
+    report = change.failure_report(command(ADD).args, before, gather_facts(ADD, live), 0)
     assert report.headline.en == conf_outcome.ROLLED_BACK.en

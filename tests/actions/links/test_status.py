@@ -58,7 +58,7 @@ def with_link(facts: LinkFacts, on: NodeName, at: tuple[int, int], **changed: in
     assert stats.links is not None
     other: LinkStat = replace(stats.links[at], **changed)  # type: ignore[arg-type] # int and bool fields by name
     return replace(
-        facts, stats=PerNode({**facts.stats.by_node, on: LinkStats({**stats.links, at: other})}, facts.stats.silent)
+        facts, stats=PerNode({**facts.stats.by_node, on: LinkStats({**stats.links, at: other})}, facts.stats.errors)
     )
 
 

@@ -148,7 +148,7 @@ def test_what_ha_does_not_move_is_named_and_evacuate_offered() -> None:
     found = entering(facts())
     stays = said(found, impact.UNMANAGED_GUESTS)
     assert stays is not None
-    assert (stays.text.render("en"), stays.ask) == (
+    assert (stays.text.render("en"), stays.command) == (
         "HA does not migrate these guests running on pve03: vm:301 old",
         "evacuate pve03",
     )
@@ -173,7 +173,7 @@ def test_where_ha_has_no_services_nothing_would_move_and_evacuate_is_offered() -
     found = entering(facts(services=NOTHING, ha=replace(HA, services={})))
     offered = said(found, impact.NO_SERVICES)
     assert offered is not None
-    assert offered.ask == "evacuate pve03"
+    assert offered.command == "evacuate pve03"
 
 
 def test_a_strict_rule_or_group_and_services_kept_apart_hold_a_service_on_its_node() -> None:

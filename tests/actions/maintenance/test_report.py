@@ -125,7 +125,7 @@ def test_it_is_good_only_when_the_node_is_in_it_and_nothing_is_left_to_move() ->
     done = enter.report(ARGS, facts(), in_maintenance("vm:300", "ct:302"))
     assert headed(done) == (Severity.GOOD, "pve03 is in maintenance, with no HA resources left to migrate")
     assert finding(done, enter.MOVED).text.render("en") == "Migrated: ct:302 → pve01, vm:300 → pve01"
-    assert finding(done, impact.UNMANAGED_GUESTS).ask == "evacuate pve03"
+    assert finding(done, impact.UNMANAGED_GUESTS).command == "evacuate pve03"
     assert done.next[0].render("en") == "/pve-cluster maintenance leave pve03"
     part = enter.report(ARGS, facts(), in_maintenance("vm:300"))
     assert part.level is Severity.WARNING
@@ -142,12 +142,12 @@ def test_it_is_good_only_when_the_node_is_in_it_and_nothing_is_left_to_move() ->
 
 def test_what_is_left_says_whether_ha_was_told_and_what_is_the_way_back() -> None:
     nothing = enter.failure_report(ARGS, facts(), facts())
-    assert (nothing.level, finding(nothing, enter.ENTER_NOT_REQUESTED).ask) == (
+    assert (nothing.level, finding(nothing, enter.ENTER_NOT_REQUESTED).command) == (
         Severity.BAD,
         "maintenance enter pve03",
     )
     begun = enter.failure_report(ARGS, facts(), in_maintenance("vm:300"))
-    assert (begun.level, finding(begun, enter.HA_CONTINUES).ask) == (Severity.WARNING, "maintenance leave pve03")
+    assert (begun.level, finding(begun, enter.HA_CONTINUES).command) == (Severity.WARNING, "maintenance leave pve03")
     assert enter.failure_report(ARGS, facts(), in_maintenance("vm:300", "ct:302")).level is Severity.WARNING
 
 
@@ -172,7 +172,8 @@ def test_leaving_is_good_only_when_all_is_back() -> None:
 def test_what_a_leave_left_offers_it_again_only_where_it_is_still_to_be_told() -> None:
     before = in_maintenance("vm:300")
     assert (
-        finding(leave.failure_report(ARGS, before, before), leave.LEAVE_NOT_REQUESTED).ask == "maintenance leave pve03"
+        finding(leave.failure_report(ARGS, before, before), leave.LEAVE_NOT_REQUESTED).command
+        == "maintenance leave pve03"
     )
     assert leave.failure_report(ARGS, before, facts()).level is Severity.WARNING
 
@@ -205,7 +206,7 @@ def test_it_says_which_nodes_are_in_it_since_when_and_what_goes_back() -> None:
     assert report.findings[0].text.render("en") == (
         "pve03 has been in maintenance since 2026-01-01 12:00:00 UTC. Due to return afterwards: vm:300"
     )
-    assert report.findings[0].ask == "maintenance leave pve03"
+    assert report.findings[0].command == "maintenance leave pve03"
     assert report.data["since_us"] == {"pve03": SINCE_US}
     row = next(row for row in report.tables[0].rows if row[0] == "pve03")
     assert row[-2:] == ("ct:302", "vm:300")
@@ -231,7 +232,7 @@ def test_people_are_reminded_while_the_cluster_says_that_it_is_asked_for() -> No
     assert found is not None
     assert headed(found) == (Severity.WARNING, "pve03 (pve-lab) is still in maintenance: HA places no guests on it")
     assert "vm:300" in found.findings[0].text.render("en")
-    assert found.findings[-1].ask == "maintenance leave pve03"
+    assert found.findings[-1].command == "maintenance leave pve03"
     assert enter.remind(ARGS, facts()) is None
     assert enter.remind(ARGS, facts(lrm=lrms("pve03"))) is None, "it is on its way out"
 

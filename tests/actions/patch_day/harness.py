@@ -33,9 +33,9 @@ class PatchDay:
     """A cluster whose commands take no time. `output` is that of the latest step."""
 
     def __init__(self, state=PLAIN):
-        self.cluster = SimulatedCluster(state, blemishes=NONE, pace=0)
-        hands = SimpleNamespace(host=lambda node: Host(f"root@{node}:22", "SHA256:key"))
-        cluster = replace(SimulatedNodes(self.cluster).as_cluster(), hands=hands)
+        self.cluster = SimulatedCluster(state, defects=NONE, pace=0)
+        executor = SimpleNamespace(host=lambda node: Host(f"root@{node}:22", "SHA256:key"))
+        cluster = replace(SimulatedNodes(self.cluster).as_cluster(), executor=executor)
         self.processor = CommandProcessor({cluster.name: cluster}, load_actions())
         self.output = ""
 
@@ -117,7 +117,7 @@ def example_facts(line, **packages):
     day.change_packages("pve02", **packages)
     command = parse(line, load_actions())
     collector = FactCollector(SimulatedNodes(day.cluster))
-    return collector.gather(command.verb.facts, lambda facts: command.verb.further(command.args, facts))
+    return collector.gather(command.verb.facts, lambda facts: command.verb.followup_reads(command.args, facts))
 
 
 def stop_at(phase):

@@ -85,7 +85,7 @@ def power_steps(plan):
 def staleness(day, line):
     proposal = day.ask(line).proposal
     assert proposal, day.blockers(line)
-    return lambda: stale_reason(proposal.plan, day.processor.replan(proposal.plan, proposal.demand).plan)
+    return lambda: stale_reason(proposal.plan, day.processor.replan(proposal.plan, proposal.requirements).plan)
 
 
 @pytest.mark.parametrize("line", [REBOOT, UNDO])
@@ -95,7 +95,7 @@ def test_a_guest_that_stopped_in_a_migration_is_listed_and_started(phase, line):
     report = fail_after_migration(day, 102, phase)
     assert "102 lxc102" in text_of(report, "reboot.guests-stopped")
     assert "102 lxc102" in text_of(report, "request.ended-at-step")
-    assert (report.data["left"]["shut_down"], report.asks) == ([102], (REBOOT, UNDO))
+    assert (report.data["left"]["shut_down"], report.commands) == ([102], (REBOOT, UNDO))
     assert day.blockers("update pve02") == ["reboot.other-unfinished"]
     assert "guests.restart" in codes(day.plan(line))
     assert day.run(line).level is Severity.GOOD, day.output
@@ -116,7 +116,7 @@ def test_a_stopped_ha_guest_is_started():
 def test_a_guest_that_stops_before_the_end_fails_the_run_and_keeps_its_record(line):
     day = PatchDay()
     report = day.run(line, lambda step: set_running(day, 102, False) if scripts.RUNNING_NAME in step.argv else None)
-    assert (report.level, report.asks, report.data["left"]["shut_down"]) == (Severity.WARNING, (line, UNDO), [102])
+    assert (report.level, report.commands, report.data["left"]["shut_down"]) == (Severity.WARNING, (line, UNDO), [102])
     assert "guests are not running: 102" in day.output
     assert day.blockers("update pve02") == ["reboot.other-unfinished"]
 
@@ -142,7 +142,7 @@ def test_a_guest_that_stops_during_an_update_without_a_drain_is_started():
     assert day.copy().run("update pve01").level is Severity.GOOD
     report = day.run("update pve01", lambda step: set_running(day, 100, False) if step.phase == phases.INSTALL else 0)
     assert "100 qemu100" in text_of(report, "reboot.guests-stopped")
-    assert day.run(report.asks[0]).level is Severity.GOOD
+    assert day.run(report.commands[0]).level is Severity.GOOD
     assert guest(day, 100) == ("pve01", True)
 
 
@@ -161,7 +161,7 @@ def test_the_result_follows_the_observed_status_after_a_bot_restart(status, leve
     assert all(map(day.run_step, plan.steps))
     edit_rows(day, lambda _node, row: row | {"status": status} if row.get("vmid") == 100 else row)
     report = rendered(day.processor.final_report(plan, None))
-    assert (report.level, bool(report.asks)) == (level, level is Severity.GOOD)
+    assert (report.level, bool(report.commands)) == (level, level is Severity.GOOD)
 
 
 def test_a_guest_that_cannot_start_can_be_skipped_but_the_result_is_not_green():
@@ -171,7 +171,7 @@ def test_a_guest_that_cannot_start_can_be_skipped_but_the_result_is_not_green():
     assert day.blockers(f"{UNDO} --skip 200") == ["return.skip-unknown"]
     assert "return.guests-omitted" in codes(day.plan(f"{UNDO} --skip 102"))
     result = day.run(f"{UNDO} --skip 102")
-    assert (result.level, codes(result), result.asks) == (Severity.WARNING, {"reboot.guests-stopped"}, ())
+    assert (result.level, codes(result), result.commands) == (Severity.WARNING, {"reboot.guests-stopped"}, ())
     assert guest(day, 102) == ("pve01", False)
     assert day.plan("update pve02")
 
@@ -240,7 +240,7 @@ def test_an_update_in_place_never_starts_a_vm_that_only_a_backup_had_started():
     end_backup = edit_rows(day, lambda _node, row: row | {"status": "prelaunch"} if row.get("vmid") == 101 else row)
     why, plan = staleness(day, "update pve01"), day.plan("update pve01")
     end_backup()
-    assert RunRecord.from_json("pve01", plan.rests_on["run_record"]).kept == (100, 102)
+    assert RunRecord.from_json("pve01", plan.preconditions["run_record"]).kept == (100, 102)
     assert why() is None
 
 
@@ -363,7 +363,7 @@ def test_a_standalone_host_is_offered_the_exact_shutdown(action):
     day = standalone()
     initial = day.service_state()
     report = rendered(day.ask(f"{action} pve01").report)
-    (ask,) = (finding.ask for finding in report.findings if finding.ask)
+    (ask,) = (finding.command for finding in report.findings if finding.command)
     assert ask == f"{action} pve01 --shutdown 100,102"
     assert day.blockers(f"{ask} --to pve02") == ["guests.no-other-node"]
     assert day.run(ask).level is Severity.GOOD, day.output
@@ -375,8 +375,8 @@ def test_a_run_on_a_standalone_host_is_finished_or_undone(phase):
     day = standalone()
     initial = [*files.guests(day.cluster.situation, "pve02")]
     report = day.run("reboot pve02 --shutdown 200,202", stop_at(phase))
-    assert (report.data["left"]["shut_down"], len(report.asks)) == ([200, 202], 2)
-    for ask in report.asks:
+    assert (report.data["left"]["shut_down"], len(report.commands)) == ([200, 202], 2)
+    for ask in report.commands:
         other = day.copy()
         assert other.run(ask).level is Severity.GOOD, other.output
         assert [*files.guests(other.cluster.situation, "pve02")] == initial

@@ -51,8 +51,8 @@ def leftovers(report):
 def assert_buttons_work(interrupted, report):
     initial, boot = with_ha_and_ceph(), interrupted.boot_id("pve02")
     has_rebooted = boot != initial.boot_id("pve02")
-    assert report.asks == (LINE, UNDO)
-    for ask in report.asks:
+    assert report.commands == (LINE, UNDO)
+    for ask in report.commands:
         day = interrupted.copy()
         assert day.run(ask).level is Severity.GOOD, day.output
         assert day.service_state() == initial.service_state()
@@ -83,7 +83,7 @@ def test_a_failed_download_or_an_early_stop_leaves_nothing():
     day, number = reach(phases.PREPARE)
     day.change_packages("pve02", is_mirror_down=True)
     for report in (run_until_failure(day, number), stop(*reach(phases.PREPARE, -1))):
-        assert (leftovers(report), report.asks) == (set(), (LINE,))
+        assert (leftovers(report), report.commands) == (set(), (LINE,))
     assert day.service_state() == with_ha_and_ceph().service_state()
 
 
@@ -102,7 +102,7 @@ def test_a_failed_installation_is_repaired_before_any_reboot():
     report = run_until_failure(day, number)
     assert day.blockers(LINE)
     assert day.blockers("reboot pve02")
-    (repair,) = (finding.ask for finding in report.findings if finding.ask)
+    (repair,) = (finding.command for finding in report.findings if finding.command)
     day.run(repair)
     assert_buttons_work(day, report)
 
@@ -188,7 +188,7 @@ def test_guests_can_be_left_where_they_are():
 
 def test_reminders_last_until_the_node_is_back_in_service():
     (day, _), plan = reach(phases.RETURN), recorded_run()[0]
-    assert rendered(day.processor.reminder_report(plan)).asks == (LINE, UNDO)
+    assert rendered(day.processor.reminder_report(plan)).commands == (LINE, UNDO)
     day.run(UNDO)
     assert day.processor.reminder_report(plan) is None
     for node in NODES:

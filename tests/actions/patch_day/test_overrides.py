@@ -9,8 +9,8 @@ def test_an_accepted_risk_lasts_through_an_interrupted_run():
     day, line = PatchDay(), "update pve01 --accept dkms"
     day.change_packages("pve01", dkms_kernels=(OLD_KERNEL,))
     initial, plan = day.service_state(), day.plan(line)
-    assert day.run(line, stop_at(phases.RECHECK)).asks == (line, "return pve01")
-    assert day.processor.reminder_report(plan).asks == (line, "return pve01")
+    assert day.run(line, stop_at(phases.RECHECK)).commands == (line, "return pve01")
+    assert day.processor.reminder_report(plan).commands == (line, "return pve01")
     assert day.blockers("update pve01") == ["packages.dkms"]
     assert day.run(line).data["rebooted"]
     assert day.service_state() == initial

@@ -31,7 +31,7 @@ def test_three_nodes_in_turn_by_following_the_buttons():
         assert day.cluster.situation.packages_of(node).running == NEW_KERNEL
         assert day.service_state() == initial
         assert report.data["nodes_done"] == [*NODES[:done]]
-        asks = report.asks
+        asks = report.commands
     assert asks == ()
 
 
@@ -71,14 +71,14 @@ def test_a_node_that_only_needs_a_reboot_is_not_skipped():
     planned = phases_of(day.plan("update pve02"))
     assert phases.REBOOT in planned
     assert phases.INSTALL not in planned
-    assert day.run("update pve01").asks == ("reboot pve02",)
+    assert day.run("update pve01").commands == ("reboot pve02",)
 
 
 def test_a_node_that_never_rebooted_is_not_reported_as_back():
     """PegaProx/project-pegaprox#715."""
     day = PatchDay()
     report = day.processor.final_report(day.plan("reboot pve02"), None)
-    assert (report.level, report.asks) == (Severity.UNKNOWN, ())
+    assert (report.level, report.commands) == (Severity.UNKNOWN, ())
 
 
 def test_no_reboot():
@@ -97,15 +97,15 @@ def test_an_operators_maintenance_and_noout_stay():
     report = day.run("reboot pve02")
     assert day.service_state() == initial
     assert "reboot.own-maintenance" in codes(report)
-    assert [finding.ask for finding in report.findings] == ["maintenance leave pve02"]
-    assert report.asks == ()
+    assert [finding.command for finding in report.findings] == ["maintenance leave pve02"]
+    assert report.commands == ()
 
 
 def test_a_standalone_host_is_updated_once_its_guests_may_shut_down():
     day = PatchDay(replace(PLAIN, layout=replace(PLAIN.layout, standalone=True)))
     initial, boot = day.service_state(), day.boot_id("pve01")
     assert day.blockers("update pve01") == ["reboot.standalone"]
-    [ask] = [finding.ask for finding in day.ask("update pve01").report.findings if finding.ask]
+    [ask] = [finding.command for finding in day.ask("update pve01").report.findings if finding.command]
     assert day.run(ask).level is Severity.GOOD, day.output
     assert (day.service_state(), day.boot_id("pve01") == boot) == (initial, False)
 
@@ -114,7 +114,7 @@ def test_the_button_after_evacuate_brings_the_guests_back():
     day = PatchDay()
     initial = day.service_state()
     report = day.run("evacuate pve02")
-    (ask,) = (ask for ask in (*report.asks, *(one.ask for one in report.findings)) if ask.startswith("return"))
+    (ask,) = (ask for ask in (*report.commands, *(one.command for one in report.findings)) if ask.startswith("return"))
     assert day.run(ask).level is Severity.GOOD
     assert day.service_state() == initial
 
@@ -124,7 +124,7 @@ def test_only_relevant_changes_supersede_a_request():
     proposal = day.ask("update pve02").proposal
 
     def why():
-        return stale_reason(proposal.plan, day.processor.replan(proposal.plan, proposal.demand).plan)
+        return stale_reason(proposal.plan, day.processor.replan(proposal.plan, proposal.requirements).plan)
 
     day.run("updates refresh")
     day.change(tasks=(("pve02", "vncproxy", "200"),))

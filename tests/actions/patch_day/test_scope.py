@@ -56,7 +56,7 @@ def test_classification(names, expected):
     for name in names.split():
         changes = upgrades("tzdata", name)
         judged = (restarts.needs_drain, restarts.restarts_cluster, restarts.restarts_network)
-        assert tuple(judge(changes) for judge in judged) == expected, name
+        assert tuple(approvals(changes) for approvals in judged) == expected, name
 
 
 def test_a_removal_needs_a_drain():
@@ -71,7 +71,7 @@ def test_tzdata_is_installed_under_running_guests(publish):
     assert not drains(plan)
     assert not any(step.disrupts for step in plan.steps)
     report = day.run("update pve02")
-    assert (report.level, report.asks) == (Severity.GOOD, ("update pve03",))
+    assert (report.level, report.commands) == (Severity.GOOD, ("update pve03",))
     assert "back in service" not in report.headline.render("en")
     assert day.service_state() == initial
     assert "tzdata" in day.cluster.situation.packages_of("pve02").updated
@@ -80,7 +80,7 @@ def test_tzdata_is_installed_under_running_guests(publish):
 @pytest.mark.parametrize("layout", [{}, {"nodes": NODES[:2]}, {"standalone": True}], ids=str)
 def test_an_update_in_place_records_the_guests_that_must_still_run(publish, layout):
     day = publish(cluster(**layout), "tzdata")
-    assert RunRecord.from_json("pve01", day.plan("update pve01").rests_on[RECORD_KEY]).kept
+    assert RunRecord.from_json("pve01", day.plan("update pve01").preconditions[RECORD_KEY]).kept
     assert day.run("update pve01").level is Severity.GOOD
 
 
@@ -103,12 +103,12 @@ def test_an_update_in_place_brings_back_what_an_earlier_run_moved(publish):
 def test_two_nodes_install_without_the_reboot():
     day = cluster(nodes=NODES[:2])
     assert day.blockers("update pve01") == ["maintenance.quorum-at-risk"]
-    [ask] = [finding.ask for finding in day.ask("update pve01").report.findings if finding.ask]
+    [ask] = [finding.command for finding in day.ask("update pve01").report.findings if finding.command]
     assert ask == "update pve01 --no-reboot"
     first = day.run(ask)
-    assert (first.level, first.asks) == (Severity.GOOD, ("update pve02 --no-reboot",))
-    last = day.run(first.asks[0])
-    assert (last.level, last.asks, last.data["nodes_done"]) == (Severity.GOOD, (), [])
+    assert (first.level, first.commands) == (Severity.GOOD, ("update pve02 --no-reboot",))
+    last = day.run(first.commands[0])
+    assert (last.level, last.commands, last.data["nodes_done"]) == (Severity.GOOD, (), [])
 
 
 @pytest.mark.parametrize(("name", "asks"), [("qemu-server", ("update pve02",)), ("corosync", ())])
@@ -116,14 +116,14 @@ def test_two_nodes_are_offered_only_what_quorum_allows(publish, name, asks):
     day = publish(cluster(nodes=NODES[:2]), "tzdata", name)
     day.change_packages("pve01", updated=frozenset({"pve-manager", name}))
     report = day.run("update pve01")
-    assert (report.level, report.asks) == (Severity.GOOD, asks)
+    assert (report.level, report.commands) == (Severity.GOOD, asks)
 
 
 def test_a_stopped_update_in_place_is_finished_or_undone(publish):
     day = publish(PatchDay(), "tzdata")
     initial, report = day.service_state(), day.run("update pve02", stop_at(phases.INSTALL))
-    assert report.asks == ("update pve02", "return pve02")
-    for ask in report.asks:
+    assert report.commands == ("update pve02", "return pve02")
+    for ask in report.commands:
         other = day.copy()
         assert other.run(ask).level is Severity.GOOD, other.output
         assert other.service_state() == initial
@@ -154,7 +154,7 @@ def test_a_node_is_updated_while_another_is_off(ceph):
     assert "reboot.offline-tolerated" in found
     assert ("ceph.stop-degraded" in found) == bool(ceph)
     report = day.run("update pve01")
-    assert (report.level, report.asks) == (Severity.GOOD, ("update pve02",)), day.output
+    assert (report.level, report.commands) == (Severity.GOOD, ("update pve02",)), day.output
 
 
 def test_a_stopped_run_with_ha_is_finished_or_undone_while_a_member_is_off():
@@ -164,8 +164,8 @@ def test_a_stopped_run_with_ha_is_finished_or_undone_while_a_member_is_off():
     initial, plan = day.service_state(), day.plan("reboot pve01")
     assert "Tolerates no more failures" in describe_quorum(plan.before, plan.after).render("en")
     report = day.run("reboot pve01", stop_at(phases.RECOVER))
-    assert report.asks == ("reboot pve01", "return pve01")
-    for ask in report.asks:
+    assert report.commands == ("reboot pve01", "return pve01")
+    for ask in report.commands:
         other = day.copy()
         assert other.run(ask).level is Severity.GOOD, other.output
         assert other.service_state() == initial

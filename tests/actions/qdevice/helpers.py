@@ -52,7 +52,7 @@ def pair(layout: Layout = PAIR, change: StateChange = lambda now: now, **more: A
 def gather_facts(line: str, nodes: OverriddenNodes | None = None, *, beside: bool = False) -> Any:
     command = parse(line, load_actions())
     one = FactCollector(nodes or pair(), beside=(QNETD,) if beside else ())
-    return one.gather(command.verb.facts, partial(command.verb.further, command.args))
+    return one.gather(command.verb.facts, partial(command.verb.followup_reads, command.args))
 
 
 def findings(line: str, nodes: OverriddenNodes | None = None, *, beside: bool = False) -> list[Finding]:

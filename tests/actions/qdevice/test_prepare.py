@@ -191,7 +191,7 @@ def test_only_a_port_that_the_plan_opens_may_be_closed(door: str) -> None:
 def test_what_prepare_would_see_to_has_a_button_where_the_bot_can(beside: bool, wanted: str) -> None:  # noqa: FBT001 - parametrized
     found = [one for one in findings(SETUP, pair(instead=unprepared_answers()), beside=beside) if one.blocks]
     mended = [one for one in found if one.code in {"qdevice.setup-package-missing", "qdevice.root-key-rejected"}]
-    assert [one.ask for one in mended] == [wanted, wanted]
+    assert [one.command for one in mended] == [wanted, wanted]
     assert all(one.fix and "--prepare" in one.fix.render("en") for one in mended)
 
 
@@ -256,7 +256,7 @@ def test_an_approval_is_for_the_packages_that_were_shown() -> None:
     assert command.verb.change is not None
     more = COMES.replace("Conf", "Inst one-more (1 Debian)\nConf")
     first, second = (
-        command.verb.change.rests_on(
+        command.verb.change.preconditions(
             command.args, seen(PREPARE, {**unprepared_answers(), ("pve02", f"={NAME}"): (0, said, "")})
         )
         for said in (COMES, more)

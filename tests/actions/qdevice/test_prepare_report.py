@@ -36,8 +36,8 @@ from tests.cluster.host.test_apt import COMES, HALF, HEAD, HELD, INTERRUPTED
 def left(line: str, before: Any, after: Any, number: int) -> Any:
     command = parse(line, load_actions())
     assert command.verb.change is not None
-    assert command.verb.change.left is not None
-    return command.verb.change.left(command.args, before, after, number)
+    assert command.verb.change.failure_report is not None
+    return command.verb.change.failure_report(command.args, before, after, number)
 
 
 def codes(found: tuple[Finding, ...]) -> set[str]:

@@ -41,7 +41,7 @@ def refusals(args, facts):
 @pytest.mark.parametrize(("count", "survivors"), [(2, 1), (4, 1), (3, 1), (3, 2), (5, 3)])
 def test_offered_command_suspends_the_votes_on_every_survivor(count, survivors):
     nodes = outage(count, survivors)
-    plan = run(nodes, run(nodes, "expected").finding("qdevice.blocks-quorum").ask).plan
+    plan = run(nodes, run(nodes, "expected").finding("qdevice.blocks-quorum").command).plan
     assert [(step.on, step.argv) for step in plan.steps] == [
         *((node, qdevice_votes.SUSPEND_ARGV) for node in nodes.names[:survivors]),
         ("pve01", ("pvecm", "expected", str(survivors))),
@@ -66,7 +66,7 @@ def test_live_partition_is_refused_and_not_offered():
     for link in (0, 1):
         nodes.cluster.link("pve02", link, up=False)
     assert run(nodes, "expected 1").finding("expected.other-partition").blocks
-    assert run(nodes, "expected").finding("qdevice.blocks-quorum").ask == ""
+    assert run(nodes, "expected").finding("qdevice.blocks-quorum").command == ""
 
 
 @pytest.mark.parametrize(("count", "codes"), [(2, ["qdevice.vote-denied"]), (3, ["qdevice.vote-denied"]), (4, [])])
@@ -88,7 +88,7 @@ def test_guards_refuse_once_qnetd_is_reachable_again(state, exit_code):
 
 def test_unreachable_member_is_refused():
     facts = gather_facts("expected 2", outage(3, 2))
-    quorum = PerNode({"pve01": facts.quorum.by_node["pve01"]}, {**facts.quorum.silent, "pve02": verbatim("timed out")})
+    quorum = PerNode({"pve01": facts.quorum.by_node["pve01"]}, {**facts.quorum.errors, "pve02": verbatim("timed out")})
     assert refusals(Args(Number("2")), replace(facts, quorum=quorum)) == ["qdevice.member-unreachable"]
 
 
@@ -111,16 +111,16 @@ def test_interrupted_run_reports_suspended_votes_and_masked_nodes():
 @pytest.mark.parametrize("line", ["status", "diagnose", "qdevice status", "expected"])
 def test_restore_is_offered_only_when_it_keeps_quorum(line):
     nodes = forced(3)
-    assert run(nodes, line).finding("qdevice.votes-suspended").ask == ""
+    assert run(nodes, line).finding("qdevice.votes-suspended").command == ""
     assert run(nodes, "qdevice restore").finding("qdevice.restore-loses-quorum").blocks
     nodes.cluster.power("qnetd", "on")
-    assert run(nodes, run(nodes, line).finding("qdevice.votes-suspended").ask).plan.after.quorate
-    assert run(recovered(), line).finding("qdevice.votes-not-counted").ask == "qdevice restore"
+    assert run(nodes, run(nodes, line).finding("qdevice.votes-suspended").command).plan.after.quorate
+    assert run(recovered(), line).finding("qdevice.votes-not-counted").command == "qdevice restore"
 
 
 def test_reminders_last_until_the_restore():
     nodes = recovered()
-    assert set_votes.remind(ONE, gather_facts("expected 1", nodes)).findings[0].ask == "qdevice restore"
+    assert set_votes.remind(ONE, gather_facts("expected 1", nodes)).findings[0].command == "qdevice restore"
     assert run(nodes, "qdevice restore").plan.after == Votes(3, 3, 2, quorate=True, survives=1)
     before = gather_facts("qdevice restore", nodes)
     assert restore.failure_report(NoArgs(), before, before, 0).data == {

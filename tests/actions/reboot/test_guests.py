@@ -113,7 +113,7 @@ def test_a_guest_with_a_device_blocks_until_it_is_named():
     facts = facts_of(GPU, FakeGuest(101))
     refused, named = drain_of(facts, to=NodeNames("pve03")), drain_of(facts, "100")
     assert blockers(refused) == {"evacuate.local-devices"}
-    assert refused.check()[-1].ask == "reboot pve01 --to pve03 --shutdown 100"
+    assert refused.check()[-1].command == "reboot pve01 --to pve03 --shutdown 100"
     assert not any("--keep" in found.fix.en for found in refused.check() if found.fix)
     assert (codes(named), named.stopped, named.moved) == ({"guests.shutdown"}, (100,), {101: "pve02"})
 
@@ -219,11 +219,11 @@ def test_a_thin_pool_that_the_way_back_would_fill_blocks_the_drain():
     facts = facts_of(thin(100, 500), thin(101, 600), free_gib=650, used_gib=150)
     drain = drain_of(facts)
     assert blockers(drain) == {"placement.return-no-space"}
-    assert drain.check()[-1].ask == "reboot pve01 --shutdown 101"
+    assert drain.check()[-1].command == "reboot pve01 --shutdown 101"
     assert blockers(drain_of(facts, "101")) == set()
     accepted = codes(drain_of(facts, accept=AcceptedRisks("space")))
     assert ("guests.shutdown-possible" in accepted, "evacuate.disks-copied" in accepted) == (False, True)
-    assert drain_of(replace(facts, protected=frozenset({101}))).check()[-1].ask == "reboot pve01 --shutdown 100"
+    assert drain_of(replace(facts, protected=frozenset({101}))).check()[-1].command == "reboot pve01 --shutdown 100"
 
 
 @pytest.mark.parametrize("guests", [(thin(100, 300), thin(101, 300)), (thin(100, 500, ",discard=on"), thin(101, 500))])

@@ -224,7 +224,7 @@ def test_evacuate_is_not_suggested_for_a_dead_node() -> None:
 
 def test_a_node_that_the_bot_was_never_told_of_cannot_be_tried() -> None:
     facts = gather_facts()
-    quorum = replace(facts.quorum, silent={})
+    quorum = replace(facts.quorum, errors={})
     assert blocker_texts(replace(facts, quorum=quorum)) == [
         "pve05 is not in config.toml, so the bot cannot check that it is powered off"
     ]

@@ -208,7 +208,7 @@ def test_it_takes_the_nodes_name_no_statement_and_costs_no_vote() -> None:
     assert (made.confirm, made.statement) == ("pve05", None)
     assert made.before == made.after
     assert "tar -C /etc/pve/nodes -xf /var/lib/pve-cluster-bot/nodes-pve05" in made.undo.render("fr")
-    assert made.rests_on == {
+    assert made.preconditions == {
         "cluster": "pve-lab",
         "config_version": 1,
         "node": "pve05",

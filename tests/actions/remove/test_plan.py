@@ -78,7 +78,7 @@ def test_an_approval_rests_on_the_ring_the_votes_and_the_addresses_that_are_sile
         "expected": 5,
         "quorate": True,
     }
-    assert planned(gather_facts()).rests_on == wanted
+    assert planned(gather_facts()).preconditions == wanted
 
 
 def test_an_address_that_ping_would_take_for_an_option_is_not_tried() -> None:

@@ -77,8 +77,8 @@ def test_a_reload_to_copy_gives_the_last_ones_their_quorum_back() -> None:
 
 def test_a_missing_node_that_was_never_asked_is_not_taken_for_dead() -> None:
     facts = gather_facts(lone_survivor(1))
-    silent = {node: why for node, why in facts.quorum.silent.items() if node != "pve03"}
-    assert blocker_texts(replace(facts, quorum=replace(facts.quorum, silent=silent))) == [
+    silent = {node: why for node, why in facts.quorum.errors.items() if node != "pve03"}
+    assert blocker_texts(replace(facts, quorum=replace(facts.quorum, errors=silent))) == [
         "pve03 is not in config.toml, so the bot cannot check that it is powered off"
     ]
 

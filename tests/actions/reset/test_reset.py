@@ -208,7 +208,7 @@ def test_the_script_is_sound_shell() -> None:
 
 def test_an_approval_rests_on_who_the_node_is_and_how_the_rest_stands() -> None:
     made = planned(gather_facts())
-    assert made.rests_on == {
+    assert made.preconditions == {
         "cluster": "pve-lab",
         "config_version": 1,
         "node": "pve05",

@@ -191,10 +191,10 @@ def test_outcome_names_packages_that_were_not_installed():
 
 def test_update_is_offered_once_all_members_are_online():
     nodes = SimulatedNodes(SimulatedCluster())
-    assert run(nodes, "updates").report.asks == ()
+    assert run(nodes, "updates").report.commands == ()
     nodes.cluster.power("pve04", "on")
     shown = run(nodes, "updates").report
-    assert shown.asks == ("update pve01",)
+    assert shown.commands == ("update pve01",)
     assert status.AFTER_UPDATE in shown.tables[0].rows[0]
 
 

@@ -16,19 +16,19 @@ class OpenDirectory:
     def who(self, account: Account) -> User:
         return User(account, account.user, account.user, MembershipStatus.MEMBER, "en", frozenset({"ops"}))
 
-    def who_now(self, account: Account) -> User:
+    def look_up_user(self, account: Account) -> User:
         return self.who(account)
 
     def start_lookups(self, _accounts: Iterable[Account], _groups: frozenset[str]) -> Callable[[Account], User]:
         return self.who
 
-    def of(self, demand: ApprovalRequirements, channel: str) -> Sequence[User]:
+    def of(self, requirements: ApprovalRequirements, channel: str) -> Sequence[User]:
         return [self.who(Account("T1", "bob"))]
 
     def called(self, _group: str) -> GroupMembers:
         return GroupMembers()
 
-    def require_ours_now(self, _channel: str) -> None:
+    def require_internal(self, _channel: str) -> None:
         """No channel is shared."""
 
     def language_of(self, user: str) -> Language:

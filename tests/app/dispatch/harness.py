@@ -80,7 +80,7 @@ class DispatchHarness:
 
     def __post_init__(self) -> None:
         self._name = uuid4().hex[:6]  # a real node keeps the tickets of earlier tests
-        self.docket = SqlRequestRepository(self.engine, now_us)
+        self.requests = SqlRequestRepository(self.engine, now_us)
         self.inbox = SqlInbox(self.engine, now_us, owner="nobody")
 
     @property
@@ -143,7 +143,7 @@ class DispatchHarness:
         return key
 
     def request(self, id_: str) -> Request:
-        found = self.docket.get(id_)
+        found = self.requests.get(id_)
         assert found is not None
         return found
 

@@ -66,7 +66,7 @@ class WorkerSpec:
     @contextmanager
     def reached(self, cluster: str) -> Iterator[Cluster]:
         nodes = self.nodes(cluster)
-        yield Cluster(ClusterName(cluster), nodes, frozenset({f"C{cluster.upper()}"}), hands=nodes)
+        yield Cluster(ClusterName(cluster), nodes, frozenset({f"C{cluster.upper()}"}), executor=nodes)
 
 
 def main(task: WorkerSpec, said: Connection) -> None:
@@ -78,24 +78,26 @@ def main(task: WorkerSpec, said: Connection) -> None:
     with ExitStack() as last:
         engine = last.enter_context(server._open_database(task.config))
         pool = last.enter_context(ThreadPoolExecutor(4, "worker"))
-        office = build_services(task, engine, [last.enter_context(task.reached(name)) for name in task.clusters])
+        services = build_services(task, engine, [last.enter_context(task.reached(name)) for name in task.clusters])
         inbox = SqlInbox(engine, now_us)
-        desk = InboxWorker(office.clerk, inbox, build_replies, lambda _event: office.dispatcher.wake(), pool, 8)
-        office.dispatcher.start()
+        inbox_worker = InboxWorker(
+            services.handler, inbox, build_replies, lambda _event: services.dispatcher.wake(), pool, 8
+        )
+        services.dispatcher.start()
         said.send(inbox.owner)
         while not told:
             with suppress(UserError):
                 inbox.beat(now_us=now_us())
-                desk.wake()
+                inbox_worker.wake()
             time.sleep(LOOK_S)
-        office.dispatcher.close()
+        services.dispatcher.close()
 
 
 def build_services(task: WorkerSpec, engine: Engine, reached: Sequence[Cluster]) -> ApprovalServices:
     clusters = {cluster.name: cluster for cluster in reached}
     workflow = CommandProcessor(clusters, {WORK.name: WORK}, task.rules)
-    office = build_approval_services(task.config, engine, clusters, workflow, cast("SlackDirectory", OpenDirectory()))
-    return replace(office, dispatcher=_with_short_intervals(task, office.dispatcher))
+    services = build_approval_services(task.config, engine, clusters, workflow, cast("SlackDirectory", OpenDirectory()))
+    return replace(services, dispatcher=_with_short_intervals(task, services.dispatcher))
 
 
 def _with_short_intervals(task: WorkerSpec, dispatcher: object) -> LocalDispatcher | PostgresDispatcher:

@@ -24,12 +24,15 @@ def value(metrics: Metrics, name: str, **labels: str) -> float | None:
 
 def test_an_approval_counts_with_how_long_it_took_and_a_run_with_its_outcome(engine: Engine) -> None:
     metrics = Metrics()
-    docket, request = SqlRequestRepository(engine, now_us, moved=metrics.record_transition), store_request(engine, "r1")
+    requests, request = (
+        SqlRequestRepository(engine, now_us, moved=metrics.record_transition),
+        store_request(engine, "r1"),
+    )
     after_90_s = Transition(Trigger.APPROVE, fields={"approved_us": request.created_us + 90_000_000})
-    docket.change("r1", lambda _now, _at_us: RequestUpdate(moved=after_90_s))
+    requests.change("r1", lambda _now, _at_us: RequestUpdate(moved=after_90_s))
     assert value(metrics, "approval_seconds_sum") == 90
     assert value(metrics, "runs_total", outcome="failed") == 0
-    apply_triggers(docket, "r1", Trigger.CLAIM, Trigger.FAIL)
+    apply_triggers(requests, "r1", Trigger.CLAIM, Trigger.FAIL)
     assert value(metrics, "runs_total", outcome="failed") == 1
     assert value(metrics, "approval_seconds_count") == 1
 

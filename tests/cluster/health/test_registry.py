@@ -226,7 +226,7 @@ def test_a_half_configured_package_is_a_problem(line):
         lambda now: replace(now, packages=(("pve02", NodePackages(updated=broken, unfinished=broken)),))
     )
     finding = run(nodes, line).finding("packages.unfinished")
-    assert (finding.level, finding.blocks, finding.ask) == (BAD, False, "updates repair pve02")
+    assert (finding.level, finding.blocks, finding.command) == (BAD, False, "updates repair pve02")
 
 
 def test_a_failed_installation_is_shown_with_its_cause():
@@ -244,7 +244,7 @@ def test_a_failed_installation_is_shown_with_its_cause():
     )
     finding = run(nodes, "diagnose").finding("packages.unfinished")
     assert "module build" in finding.text.render("en")
-    assert finding.ask == ""
+    assert finding.command == ""
 
 
 @pytest.mark.parametrize(("version", "is_mixed"), [("8.4.21", True), ("9.2.11", False)])

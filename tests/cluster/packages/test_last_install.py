@@ -70,10 +70,10 @@ def test_a_repair_is_offered_only_after_the_fix_for_a_module(state, version):
     dpkg = PerNode({NODE: DpkgState.parse(AptRecording("build-fails", version).output(DpkgState))}, {})
     last = LastInstall.parse(AptRecording(state, version).output(LastInstall))
     (finding,) = check_dpkg(dpkg, NODE, PerNode({NODE: last}, {}))
-    assert (finding.code, finding.ask) == ("packages.unfinished", "")
+    assert (finding.code, finding.command) == ("packages.unfinished", "")
     assert "Bad return status for module build" in finding.text.render("en")
     assert finding.fix.render("en").startswith("The DKMS module lab-nic does not build")
-    assert check_dpkg(dpkg, NODE, PerNode({NODE: LastInstall()}, {}))[0].ask == "updates repair pve01"
+    assert check_dpkg(dpkg, NODE, PerNode({NODE: LastInstall()}, {}))[0].command == "updates repair pve01"
 
 
 @pytest.mark.parametrize("state", ["current", "built"])

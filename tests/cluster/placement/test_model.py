@@ -53,7 +53,7 @@ def on(nodes, fact, stdout):
 
 def running(version, *nodes):
     versions = {node: version if node in nodes else "8.4.21" for node in THREE.nodes}
-    return SimulatedCluster(ClusterState(THREE), blemishes=Defects(pve=versions))
+    return SimulatedCluster(ClusterState(THREE), defects=Defects(pve=versions))
 
 
 def plan_maintenance(verb, *guests, services="vm: 100\n", status=None, **more):

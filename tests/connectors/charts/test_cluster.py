@@ -60,13 +60,13 @@ def test_a_long_title_is_not_cut_but_takes_more_lines() -> None:
 def test_status_has_its_picture_in_words_too_wherever_somebody_sees_the_quorum(situation: str) -> None:
     facts = FactCollector(RecordedNodes(situation)).gather(Facts)
     told = report(StatusArgs(picture=True), facts, facts)
-    if told.enclosed is None:
+    if told.attachment is None:
         assert not told.tables, "there is nothing to draw"
         return
-    shown, alt = json.loads(told.enclosed.of.render("en")), told.enclosed.alt
+    shown, alt = json.loads(told.attachment.of.render("en")), told.attachment.alt
     assert alt is not None
     assert len(alt.render("fr")) <= MAX_ALT_LENGTH
     for node, votes in zip(shown["nodes"], shown["votes"]["voters"], strict=False):
         assert node["name"] in alt.render("en")
         assert votes["votes"] >= 0
-    assert report(StatusArgs(), facts, facts).enclosed is None
+    assert report(StatusArgs(), facts, facts).attachment is None

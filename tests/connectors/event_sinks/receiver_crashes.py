@@ -19,12 +19,12 @@ TIMEOUT_S = 60.0
 
 def send_through_crashes(
     receiver: EventSink,
-    books: MemorySource,
+    source: MemorySource,
     start: Callable[[], AbstractContextManager[subprocess.Popen[bytes]]],
     arrived: Callable[[], int],
 ) -> None:
     """Send all events while killing the receiver. `start` launches a new receiver process."""
-    feeder = EventForwarder("of.tests", books, receiver, lambda: time.monotonic() * 1000)  # back off for ms, not s
+    feeder = EventForwarder("of.tests", source, receiver, lambda: time.monotonic() * 1000)  # back off for ms, not s
     sending = PeriodicTask((feeder.round,), 0.01)
     sending.start()
     try:

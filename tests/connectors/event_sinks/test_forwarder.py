@@ -48,28 +48,28 @@ def all_sent(feeder: EventForwarder) -> None:
 
 
 def test_everything_new_is_sent_a_batch_after_the_other() -> None:
-    books, receiver = MemorySource.holding(MAX_BATCH_EVENTS * 2 + 3), Receiver()
-    feeder = EventForwarder(NAME, books, receiver)
+    source, receiver = MemorySource.holding(MAX_BATCH_EVENTS * 2 + 3), Receiver()
+    feeder = EventForwarder(NAME, source, receiver)
     all_sent(feeder)
     assert [len(one) for one in receiver.got] == [MAX_BATCH_EVENTS, MAX_BATCH_EVENTS, 3]
-    assert [*chain(*receiver.got)] == numbers(books.records)
+    assert [*chain(*receiver.got)] == numbers(source.records)
     assert (feeder.behind(), feeder.why) == (0, "")
     feeder.round()
     assert len(receiver.got) == 3
 
 
 def test_large_events_are_sent_a_few_at_a_time_but_one_at_least() -> None:
-    books, receiver = MemorySource.holding(5, size=MAX_BATCH_BYTES // 2), Receiver()
-    all_sent(EventForwarder(NAME, books, receiver))
+    source, receiver = MemorySource.holding(5, size=MAX_BATCH_BYTES // 2), Receiver()
+    all_sent(EventForwarder(NAME, source, receiver))
     assert [len(one) for one in receiver.got] == [1, 1, 1, 1, 1]
-    books, receiver = MemorySource.holding(2, size=MAX_BATCH_BYTES * 2), Receiver()
-    all_sent(EventForwarder(NAME, books, receiver))
+    source, receiver = MemorySource.holding(2, size=MAX_BATCH_BYTES * 2), Receiver()
+    all_sent(EventForwarder(NAME, source, receiver))
     assert receiver.got == [[1], [2]]
 
 
 def test_a_receiver_that_fails_for_an_hour_is_left_alone_longer_and_longer_and_gets_everything() -> None:
-    books, receiver, clock = MemorySource.holding(3), Receiver(moods=[0] * 20), Clock()
-    feeder = EventForwarder(NAME, books, receiver, clock)
+    source, receiver, clock = MemorySource.holding(3), Receiver(moods=[0] * 20), Clock()
+    feeder = EventForwarder(NAME, source, receiver, clock)
     asked = []
     while feeder.behind() and clock.at < 10_000:
         before = len(receiver.got)
@@ -85,12 +85,12 @@ def test_a_receiver_that_fails_for_an_hour_is_left_alone_longer_and_longer_and_g
 
 
 def test_after_a_success_it_does_not_rest() -> None:
-    books, receiver, clock = MemorySource.holding(1), Receiver(moods=[0]), Clock()
-    feeder = EventForwarder(NAME, books, receiver, clock)
+    source, receiver, clock = MemorySource.holding(1), Receiver(moods=[0]), Clock()
+    feeder = EventForwarder(NAME, source, receiver, clock)
     feeder.round()
     clock.at += 2
     feeder.round()
-    books.records += MemorySource.holding(2).records[1:]
+    source.records += MemorySource.holding(2).records[1:]
     feeder.round()
     assert receiver.got == [[], [1], [2]]
 
@@ -99,10 +99,10 @@ def test_after_a_success_it_does_not_rest() -> None:
 def test_a_receiver_that_does_not_say_what_it_keeps_gets_the_last_once_more_after_a_failure(
     *, says: bool, again: list[list[int]]
 ) -> None:
-    books, receiver, clock = MemorySource.holding(1), Receiver(says, moods=[None, 0]), Clock()
-    feeder = EventForwarder(NAME, books, receiver, clock)
+    source, receiver, clock = MemorySource.holding(1), Receiver(says, moods=[None, 0]), Clock()
+    feeder = EventForwarder(NAME, source, receiver, clock)
     feeder.round()
-    books.records += MemorySource.holding(2).records[1:]
+    source.records += MemorySource.holding(2).records[1:]
     feeder.round()
     clock.at += 10
     feeder.round()
@@ -114,8 +114,8 @@ def test_nothing_is_lost_and_nothing_overtakes_whatever_fails(
     *, many: int, moods: list[int | None], says: bool
 ) -> None:
     """`moods` that end in a failure after all arrived: that is a lost answer."""
-    books, receiver, clock = MemorySource(MemorySource.holding(many).records), Receiver(says, [*moods]), Clock()
-    feeder = EventForwarder(NAME, books, receiver, clock)
+    source, receiver, clock = MemorySource(MemorySource.holding(many).records), Receiver(says, [*moods]), Clock()
+    feeder = EventForwarder(NAME, source, receiver, clock)
     while feeder.behind():
         feeder.round()
         clock.at += MAX_BACKOFF_S

@@ -66,14 +66,14 @@ def test_each_form_arrives_as_it_is(rsyslog: Rsyslog, ours: TlsFiles, form: str)
 
 @needs_rsyslog
 def test_rsyslog_killed_in_the_middle_gets_everything(tmp_path: Path, ours: TlsFiles) -> None:
-    port, books, out = free_port(), MemorySource.holding(EVENT_COUNT, size=500), tmp_path / "told.jsonl"
+    port, source, out = free_port(), MemorySource.holding(EVENT_COUNT, size=500), tmp_path / "told.jsonl"
 
     @contextmanager
     def start() -> Iterator[subprocess.Popen[bytes]]:
         with running_rsyslog(tmp_path, ours, port=port) as found:
             yield found.process
 
-    send_through_crashes(to(port, ours), books, start, lambda: out.read_bytes().count(b"\n") if out.exists() else 0)
+    send_through_crashes(to(port, ours), source, start, lambda: out.read_bytes().count(b"\n") if out.exists() else 0)
     # A killed rsyslog can leave part of a record, to which the next one appends.
     whole = [record for record in out.read_bytes().split(b'{"severity') if record.endswith(b"}\n")]
     assert {json.loads(json.loads(b'{"severity' + record)["said"])["seq"] for record in whole} == set(

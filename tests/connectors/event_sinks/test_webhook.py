@@ -89,9 +89,9 @@ def taking(port: int, out: Path) -> Iterator[subprocess.Popen[bytes]]:
 
 def test_a_server_killed_in_the_middle_gets_everything(tmp_path: Path) -> None:
     port, out = free_port(), tmp_path / "got.jsonl"
-    books = MemorySource.holding(EVENT_COUNT, size=500)
+    source = MemorySource.holding(EVENT_COUNT, size=500)
     hook = WebhookSink(Secret(f"http://127.0.0.1:{port}/in"), FORMATTERS["jsonl"])
-    send_through_crashes(hook, books, lambda: taking(port, out), lambda: lines(out))
+    send_through_crashes(hook, source, lambda: taking(port, out), lambda: lines(out))
     whole = [line for line in out.read_bytes().splitlines(keepends=True) if line.endswith(b"}\n")]
     assert {json.loads(line)["seq"] for line in whole if line.startswith(b'{"body"')} == set(range(1, EVENT_COUNT + 1))
 

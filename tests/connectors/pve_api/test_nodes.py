@@ -172,4 +172,4 @@ class Facts:
 
 def test_without_a_token_every_node_is_silent_and_says_why() -> None:
     facts = FactCollector(RecordedNodes("healthy-3")).gather(Facts)
-    assert {why.render("en") for why in facts.api.silent.values()} == {NO_API.render("en")}
+    assert {why.render("en") for why in facts.api.errors.values()} == {NO_API.render("en")}

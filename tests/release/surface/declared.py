@@ -41,8 +41,8 @@ def _commands(path: str, command) -> Entries:
 
 def slash_commands() -> Entries:
     for name, action in with_help(all_actions()).items():
-        yield f"{SLASH} {name}", [f"default={action.verbs[0].name}"]
-        for verb in action.verbs:
+        yield f"{SLASH} {name}", [f"default={action.subcommands[0].name}"]
+        for verb in action.subcommands:
             path = f"{SLASH} {name}" if verb.name == name else f"{SLASH} {name} {verb.name}"
             arguments = {f"ARG{n}": word for n, word in enumerate(positionals(verb), 1)}
             arguments |= {w.option + ("" if w.is_flag else "="): w for w in (*options(verb), *common_options(verb))}

@@ -92,6 +92,9 @@ def parameter_breaks(released: str, function) -> Iterator[str]:
     variadic = {VARIADIC[p.kind] for p in parameters if p.kind in VARIADIC}
     positions = {p.name: index for index, p in enumerate(parameters) if p.kind in POSITIONAL}
     words = released.replace(",", " ").split()
+    # A renamed parameter must be accepted under its old name. test_old_members.py calls each that way.
+    accepted = getattr(function.__init__ if inspect.isclass(function) else function, "old_keywords", {})
+    words = [word.replace(name, accepted.get(name, name)) for word in words for name in [word.strip("*=")]]
     keyword_only = False
     for index, word in enumerate(words):
         name = word.strip("*=")

@@ -132,11 +132,11 @@ def test_a_picture_is_told_in_no_more_words_than_slack_takes() -> None:
     activity = Activity({ActivityKey(at("2026-12-18T09:00"), actor, "status"): 1 for actor in names})
     chart = chart_report.chart_activity(activity, AuditQuery(), reader, at("2026-12-18T12:00"))
     assert chart is not None
-    enclosed = chart_report.with_picture(
+    attachment = chart_report.with_picture(
         chart_report.build_report(chart, activity, reader), chart, "audit chart", ""
-    ).enclosed
-    assert enclosed is not None
-    assert enclosed.alt is not None
-    assert max(len(enclosed.alt.render("en")), len(enclosed.alt.render("fr"))) <= 1000
-    shown = json.loads(enclosed.of.render("fr"))
+    ).attachment
+    assert attachment is not None
+    assert attachment.alt is not None
+    assert max(len(attachment.alt.render("en")), len(attachment.alt.render("fr"))) <= 1000
+    shown = json.loads(attachment.of.render("fr"))
     assert {len(person["name"]) for person in shown["people"]} == {18}

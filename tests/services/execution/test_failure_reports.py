@@ -37,9 +37,9 @@ def _watch(_args: NoArgs, facts: Facts) -> Report | None:
 
 
 def with_change(**fields: object) -> Action:
-    verb = WORK.verbs[0]
+    verb = WORK.subcommands[0]
     assert verb.change is not None
-    return replace(WORK, verbs=(replace(verb, change=replace(verb.change, **fields)),))  # type: ignore[arg-type]  # keyword arguments
+    return replace(WORK, subcommands=(replace(verb, change=replace(verb.change, **fields)),))  # type: ignore[arg-type]  # keyword arguments
 
 
 def told(world: RunnerHarness) -> list[str]:
@@ -47,7 +47,7 @@ def told(world: RunnerHarness) -> list[str]:
 
 
 def test_a_step_that_was_refused_tells_what_is_left(world: RunnerHarness) -> None:
-    world.action = with_change(left=_left)
+    world.action = with_change(failure_report=_left)
     world.approved(number=NUMBER + 1)
     assert world.runner(number=NUMBER + 1, then=NUMBER + 2).run("a1")
     assert world.request().state is State.ABORTED
@@ -55,7 +55,7 @@ def test_a_step_that_was_refused_tells_what_is_left(world: RunnerHarness) -> Non
 
 
 def test_what_is_left_and_cannot_be_seen_is_said_to_be_unseen(world: RunnerHarness) -> None:
-    world.action = with_change(left=_left)
+    world.action = with_change(failure_report=_left)
     world.approved(number=NUMBER + 1)
     assert world.runner(number=NUMBER + 1, then=None).run("a1")
     assert world.request().state is State.ABORTED
@@ -64,19 +64,19 @@ def test_what_is_left_and_cannot_be_seen_is_said_to_be_unseen(world: RunnerHarne
 
 
 def test_a_run_that_is_stopped_between_two_steps_tells_what_the_first_left(world: RunnerHarness) -> None:
-    world.action = with_change(left=_left)
+    world.action = with_change(failure_report=_left)
     world.approved()
     assert world.runner(meanwhile=lambda: world.sets(stop_by="carol"), then=NUMBER + 2).run("a1")
     assert (world.request().state, told(world)) == (State.ABORTED, ["step 1 left 9, was 7"])
 
 
 def test_a_run_whose_next_node_is_away_tells_what_the_steps_before_left(world: RunnerHarness) -> None:
-    world.action = with_change(left=_left)
+    world.action = with_change(failure_report=_left)
     world.approved()
     goes = world.runner(meanwhile=lambda: world.sets(fence=7))
     assert goes.run("a1")
     world.sets(fence=1)
-    world.docket.change("a1", lambda now, _at: RequestUpdate(step=replace(now.steps[0], progress=Progress.DONE)))
+    world.requests.change("a1", lambda now, _at: RequestUpdate(step=replace(now.steps[0], progress=Progress.DONE)))
     assert world.runner(is_silent=True).run("a1")
     assert (world.request().state, told(world)) == (State.ABORTED, ["step 1 left 7, was 7"])
 
@@ -89,7 +89,7 @@ def test_what_is_left_is_told_when_it_holds_still(
     world: RunnerHarness, settle_s: int, numbers: list[int], wanted: int
 ) -> None:
     """The node reports one number per poll. If it never settles, the last is used."""
-    world.action = with_change(left=_left, settle_s=settle_s)
+    world.action = with_change(failure_report=_left, settle_s=settle_s)
     world.approved(number=NUMBER + 1)
     world.sleep = lambda _s: numbers.pop(0)
     assert world.runner(number=NUMBER + 1, then=lambda: numbers[0]).run("a1")
@@ -97,14 +97,14 @@ def test_what_is_left_is_told_when_it_holds_still(
 
 
 def test_a_run_that_never_began_left_nothing(world: RunnerHarness) -> None:
-    world.action = with_change(left=_left)
+    world.action = with_change(failure_report=_left)
     world.approved()
     assert world.runner(is_silent=True).run("a1")
     assert (world.request().state, told(world)) == (State.ABORTED, [])
 
 
 def test_a_step_of_which_nobody_can_tell_tells_what_is_seen(world: RunnerHarness) -> None:
-    world.action = with_change(left=_left)
+    world.action = with_change(failure_report=_left)
     world.approved()
     world.nodes.changes(NodeBehavior(lasts_s=(600.0,)))
     assert world.runner(afterwards=world.nodes.boots).run("a1")
@@ -112,7 +112,7 @@ def test_a_step_of_which_nobody_can_tell_tells_what_is_seen(world: RunnerHarness
 
 
 def test_a_run_that_went_well_tells_only_its_report(world: RunnerHarness) -> None:
-    world.action = with_change(left=_left)
+    world.action = with_change(failure_report=_left)
     world.approved()
     assert world.runner().run("a1")
     assert told(world) == ["worked"]
@@ -128,11 +128,11 @@ def watched(world: RunnerHarness) -> RunnerHarness:
 
 
 def watch(world: RunnerHarness, clock: Callable[[], int] = now_us, **nodes: object) -> None:
-    DriftCheck(world.docket, world.workflow(**nodes), world.tell, clock).check_all()
+    DriftCheck(world.requests, world.workflow(**nodes), world.tell, clock).check_all()
 
 
 def kinds(world: RunnerHarness) -> list[str]:
-    return [told.kind for told in world.docket.story("a1")]
+    return [told.kind for told in world.requests.events("a1")]
 
 
 def test_what_no_longer_holds_is_told_once_and_recorded(watched: RunnerHarness) -> None:
@@ -160,10 +160,12 @@ def test_it_is_watched_for_days_over_restarts_and_after_the_first_once_an_hour(
 
 
 def test_what_failed_is_watched_too_for_it_may_be_done_all_the_same(world: RunnerHarness) -> None:
-    verb = WORK.verbs[0]
+    verb = WORK.subcommands[0]
     failing = replace(verb, report=lambda _args, _before, _after: Report(Severity.BAD, verbatim("not seen")))
     assert failing.change is not None
-    world.action = replace(WORK, verbs=(replace(failing, change=replace(failing.change, watch_s=60, watch=_watch)),))
+    world.action = replace(
+        WORK, subcommands=(replace(failing, change=replace(failing.change, watch_s=60, watch=_watch)),)
+    )
     world.approved()
     assert world.runner().run("a1")
     assert world.request().state is State.FAILED
@@ -175,11 +177,11 @@ def test_what_failed_is_watched_too_for_it_may_be_done_all_the_same(world: Runne
 def test_what_is_asked_for_it_goes_by_what_was_approved(watched: RunnerHarness) -> None:
     asked: list[object] = []
 
-    def again(_args: NoArgs, _facts: Facts, rests_on: object) -> dict[str, dict[NodeName, tuple[str, ...]]]:
-        asked.append(rests_on)
+    def again(_args: NoArgs, _facts: Facts, preconditions: object) -> dict[str, dict[NodeName, tuple[str, ...]]]:
+        asked.append(preconditions)
         return {}
 
-    watched.action = with_change(watch_s=60, watch=_watch, watch_further=again)
+    watched.action = with_change(watch_s=60, watch=_watch, watch_followup_reads=again)
     watch(watched)
     assert asked == [{"number": NUMBER}]
 
@@ -210,11 +212,11 @@ def test_a_bot_that_ends_watches_nothing_more(watched: RunnerHarness) -> None:
     pause = InterruptibleSleep()
     pause.end()
     with pytest.raises(ShutdownRequestedError):
-        DriftCheck(watched.docket, watched.workflow(then=NUMBER + 1), watched.tell, now_us, pause.sleep).check_all()
+        DriftCheck(watched.requests, watched.workflow(then=NUMBER + 1), watched.tell, now_us, pause.sleep).check_all()
     assert told(watched) == []
 
 
 def test_what_is_configured_no_more_is_watched_no_more(watched: RunnerHarness) -> None:
     elsewhere = replace(watched.workflow(then=NUMBER + 1), clusters={})
-    DriftCheck(watched.docket, elsewhere, watched.tell, now_us).check_all()
+    DriftCheck(watched.requests, elsewhere, watched.tell, now_us).check_all()
     assert told(watched) == []

@@ -79,8 +79,8 @@ def start(runs: Runs) -> Iterator[Start]:
     with ExitStack() as ends:
 
         def started(run: Callable[[str], bool] = runs.run, sweep: Callable[[], None] = runs.sweep) -> LocalDispatcher:
-            docket = cast("RequestRepository", runs.line)
-            embedded = LocalDispatcher(docket, RetryScheduler(run, lambda: 0), sweep, runs.pause, look_s=0.01)
+            requests = cast("RequestRepository", runs.line)
+            embedded = LocalDispatcher(requests, RetryScheduler(run, lambda: 0), sweep, runs.pause, look_s=0.01)
             embedded.start()
             ends.callback(embedded.close)
             return embedded

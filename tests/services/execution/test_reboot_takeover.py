@@ -100,23 +100,23 @@ def test_every_takeover_continues(sqlite_url, request):
     """An update with a new kernel has every step of a plain reboot."""
     engine = open_engine(sqlite_url)
     request.addfinalizer(engine.dispose)
-    cluster = SimulatedCluster(ClusterState(Layout(nodes=NODES, has_qdevice=False, ceph=NODES)), blemishes=NONE, pace=0)
+    cluster = SimulatedCluster(ClusterState(Layout(nodes=NODES, has_qdevice=False, ceph=NODES)), defects=NONE, pace=0)
     nodes, guests = DeadlyNodes(cluster), sorted(files.guests(cluster.situation, "pve01"))
     bot = Bot(engine, nodes)
     replies = bot.receive("update pve02")
-    assert bot.docket.get(ID), replies
+    assert bot.requests.get(ID), replies
     bot.receive(
-        "approve", BOB, Interaction(InteractionType.APPROVE, ID, "form", bot.docket.get(ID).plan_hash, typed="pve02")
+        "approve", BOB, Interaction(InteractionType.APPROVE, ID, "form", bot.requests.get(ID).plan_hash, typed="pve02")
     )
-    nodes.current_step = lambda: getattr(bot.docket.get(ID).current_step, "number", None)
-    runner = replace(bot.runner, follower=replace(bot.runner.follower, sleep=lambda _s: time.sleep(0.02)))
+    nodes.current_step = lambda: getattr(bot.requests.get(ID).current_step, "number", None)
+    runner = replace(bot.runner, step_monitor=replace(bot.runner.step_monitor, sleep=lambda _s: time.sleep(0.02)))
 
     while True:
         with suppress(Killed):
             assert replace(runner, owner=f"worker-{len(nodes.deaths)}").run(ID)
             break
 
-    ended = bot.docket.get(ID)
+    ended = bot.requests.get(ID)
     assert ended.state is State.SUCCEEDED, (ended.why, ended.current_step)
     assert {number for number, *_ in nodes.deaths} == {*range(len(ended.steps)), None}
     assert nodes.sent == [ticket_id(ID, number) for number, step in enumerate(ended.plan.steps) if not step.wait]

@@ -87,7 +87,7 @@ def test_who_asked_must_still_be_one_who_may_ask(world: RunnerHarness, *, by_gla
     """The rule hides the request from nobody, and any other member may approve."""
     world.rule = Rule(risks=frozenset({Risk.DESTRUCTIVE}), groups=frozenset({"ops"}))
     world.glass_group = "net"
-    world.approved(by_glass=by_glass)
+    world.approved(is_break_glass=by_glass)
     world.people.groups = frozenset({"net"})
     require_given_up(world, "The requester, alice, is no longer authorized")
 
@@ -102,7 +102,7 @@ def test_nothing_is_run_while_nobody_says_who_the_approvers_are_now(world: Runne
 def test_it_waits_for_its_cluster(world: RunnerHarness) -> None:
     world.approved()
     world.approved(BUSY)
-    world.docket.change(BUSY, lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CLAIM)))
+    world.requests.change(BUSY, lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CLAIM)))
     assert not world.runner().run("a1")
     assert (world.request().state, world.nodes.sent()) == (State.APPROVED, [])
 
@@ -117,7 +117,7 @@ def test_it_waits_for_its_time(world: RunnerHarness) -> None:
 def test_outside_of_its_hours_only_a_break_glass_is_run(world: RunnerHarness, *, by_glass: bool) -> None:
     in_three_days = (datetime.now(UTC).weekday() + 3) % 7
     world.rule = replace(ONE_OTHER, hours=f"{DAYS[in_three_days]} 00:00-23:59 UTC")
-    world.approved(by_glass=by_glass)
+    world.approved(is_break_glass=by_glass)
     assert world.runner().run("a1") is by_glass
     assert world.request().state is (State.SUCCEEDED if by_glass else State.APPROVED)
 
@@ -125,7 +125,7 @@ def test_outside_of_its_hours_only_a_break_glass_is_run(world: RunnerHarness, *,
 def test_what_was_asked_for_at_the_shell_runs_by_a_glass_that_was_broken_in_slack(world: RunnerHarness) -> None:
     """It is the account in Slack that must be a member of the group."""
     world.people.asker = MembershipStatus.OPERATOR
-    world.approved(by_glass=True, breaker=BOB)
+    world.approved(is_break_glass=True, breaker=BOB)
     assert world.runner().run("a1")
     assert world.request().state is State.SUCCEEDED
 
@@ -133,7 +133,7 @@ def test_what_was_asked_for_at_the_shell_runs_by_a_glass_that_was_broken_in_slac
 @pytest.mark.parametrize("group", ["", "oncall"])
 def test_who_broke_the_glass_must_still_be_one_who_may(world: RunnerHarness, group: str) -> None:
     """Break-glass is now disabled or belongs to another group."""
-    world.approved(by_glass=True)
+    world.approved(is_break_glass=True)
     world.glass_group = group
     require_given_up(world, "no longer authorized")
 
@@ -145,7 +145,7 @@ def test_who_may_not_see_the_cluster_any_more_takes_their_approval_with_them(
     """The rule restricts the request to ops without naming approvers."""
     world.rule = Rule(clusters=frozenset({"a"}), groups=frozenset({"ops"}))
     world.glass_group = "net"
-    world.approved(by_glass=by_glass)
+    world.approved(is_break_glass=by_glass)
     world.people.groups = frozenset({"net"})
     require_given_up(world, "no longer authorized")
 
@@ -204,9 +204,11 @@ def test_a_run_of_a_cluster_that_is_configured_no_more_ends_by_what_is_known(
     world: RunnerHarness, step: int | None, state: State
 ) -> None:
     world.approved()
-    world.docket.change("a1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CLAIM, fields={"fence": 1})))
+    world.requests.change(
+        "a1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CLAIM, fields={"fence": 1}))
+    )
     if step is not None:
-        world.docket.change(
+        world.requests.change(
             "a1", lambda _now, at_us: RequestUpdate(step=StepRun(step, Progress.STARTED, 1, started_us=at_us))
         )
     assert world.runner_without_cluster().run("a1")
@@ -257,7 +259,9 @@ def test_a_run_that_was_left_before_its_first_step_may_begin_only_as_one_that_no
     world: RunnerHarness, within_us: int, since: dict[str, Any], now: dict[str, Any], why: str
 ) -> None:
     world.approved(within_us=within_us)
-    world.docket.change("a1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CLAIM, fields={"fence": 1})))
+    world.requests.change(
+        "a1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CLAIM, fields={"fence": 1}))
+    )
     assert replace(world, **now).runner(**since).run("a1")
     assert (world.request().state, world.nodes.sent()) == (State.ABORTED, [])
     assert why in world.why()
@@ -272,7 +276,9 @@ def test_a_run_that_was_left_before_its_first_step_ends_when_late_or_stopped_tho
     world: RunnerHarness, people: FakeDirectory, number: int | None, within_us: int, stop_by: str, why: str
 ) -> None:
     world.approved(within_us=within_us)
-    world.docket.change("a1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CLAIM, fields={"fence": 1})))
+    world.requests.change(
+        "a1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CLAIM, fields={"fence": 1}))
+    )
     world.sets(stop_by=stop_by)
     world.people = people
     assert world.runner(number=number).run("a1")

@@ -53,7 +53,7 @@ def test_no_further_step_begins_before_what_the_last_one_printed_is_kept(world: 
     runner = world.runner()
     with write_tx(world.engine) as connection:
         connection.exec_driver_sql(FULL)
-    hasty = replace(runner, follower=replace(runner.follower, pace=PollTiming(database_s=0)))
+    hasty = replace(runner, step_monitor=replace(runner.step_monitor, pace=PollTiming(database_s=0)))
     assert not hasty.run("a1")
     assert (world.request().state, world.progress()) == (State.RUNNING, [Progress.STARTED, Progress.TODO])
     assert world.nodes.sent() == ["a1-0"]

@@ -39,9 +39,9 @@ class Scenario:
     def __init__(self, world, *steps, exits=(0,)):
         self.world, self.seconds, self.epoch_us = world, 0.0, now_us()
         self.exits, self.away, self.on_sleep = chain(exits, repeat(exits[-1])), lambda: False, lambda: None
-        world.docket = SqlRequestRepository(world.engine, self.now_us)
+        world.requests = SqlRequestRepository(world.engine, self.now_us)
         left = lambda _args, _before, _after, number: Report(Severity.BAD, verbatim(f"left at {number}"))  # noqa: E731
-        world.action = with_change(plan=lambda *_: steps, left=left, settle_s=60)
+        world.action = with_change(plan=lambda *_: steps, failure_report=left, settle_s=60)
         world.approved()
 
     def __getattr__(self, name):
@@ -72,9 +72,9 @@ class Scenario:
 
     def run(self, **nodes):
         runner = self.world.runner(**nodes)
-        self.nodes = runner.follower.hands["a"]
-        monitor = replace(runner.follower, hands={"a": self}, now_us=self.now_us, sleep=self.sleep)
-        assert replace(runner, follower=monitor).run("a1")
+        self.nodes = runner.step_monitor.executors["a"]
+        monitor = replace(runner.step_monitor, executor={"a": self}, now_us=self.now_us, sleep=self.sleep)
+        assert replace(runner, step_monitor=monitor).run("a1")
         return self.world.request().state
 
     def crash(self, **nodes):

@@ -50,8 +50,11 @@ class Tower:
 
     def bot(self) -> HealthMonitor:
         clusters = {PROD: SimulatedNodes(self.cluster).as_cluster()}
-        sights, docket = SqlSnapshotRepository(self.engine, self.now_us), SqlRequestRepository(self.engine, self.now_us)
-        return HealthMonitor(clusters, {PROD: self.watched}, sights, docket, self.tell, self.now_us)
+        snapshots, requests = (
+            SqlSnapshotRepository(self.engine, self.now_us),
+            SqlRequestRepository(self.engine, self.now_us),
+        )
+        return HealthMonitor(clusters, {PROD: self.watched}, snapshots, requests, self.tell, self.now_us)
 
     def looks(self, times: int = 2) -> None:
         for _ in range(times):
@@ -151,9 +154,9 @@ def test_a_change_that_runs_on_another_cluster_keeps_it_from_nothing(tower: Towe
 
 
 def test_two_bots_look_once(tower: Tower) -> None:
-    before = tower.bot().sights.last()[PROD].at_us
+    before = tower.bot().snapshots.last()[PROD].at_us
     tower.bot().watch(PROD)
-    assert tower.bot().sights.last()[PROD].at_us == before
+    assert tower.bot().snapshots.last()[PROD].at_us == before
 
 
 def test_a_look_for_somebody_who_wants_to_see_it_judges_nothing(tower: Tower) -> None:
@@ -161,5 +164,5 @@ def test_a_look_for_somebody_who_wants_to_see_it_judges_nothing(tower: Tower) ->
     for _ in range(4):
         tower.at_us += 3 * 60 * SECOND_US
         tower.bot().refresh(PROD)
-    assert tower.bot().sights.last()[PROD].may_still_have("off pve03")
+    assert tower.bot().snapshots.last()[PROD].may_still_have("off pve03")
     assert len(tower.told) == 1

@@ -39,10 +39,10 @@ def _remind(_args: NoArgs, facts: Facts) -> Report | None:
 
 
 def lasting() -> Action:
-    verb = WORK.verbs[0]
+    verb = WORK.subcommands[0]
     assert verb.change is not None
-    change = replace(verb.change, lasts=ReminderSpec(of=lambda _args: "pve01", remind=_remind))
-    return replace(WORK, verbs=(replace(verb, change=change),))
+    change = replace(verb.change, reminder=ReminderSpec(of=lambda _args: "pve01", remind=_remind))
+    return replace(WORK, subcommands=(replace(verb, change=change),))
 
 
 @dataclass
@@ -53,14 +53,16 @@ class Later:
 
     def told(self, hours: float, **nodes: object) -> list[str]:
         self.world.told.clear()
-        docket = SqlRequestRepository(self.world.engine, now_us)  # as after a restart: nothing but the database is kept
+        requests = SqlRequestRepository(
+            self.world.engine, now_us
+        )  # as after a restart: nothing but the database is kept
         at_us = now_us() + round(hours * HOUR_US)
-        Reminders(docket, self.world.workflow(**nodes), self.world.tell, lambda: at_us, PACE).check_all()
+        Reminders(requests, self.world.workflow(**nodes), self.world.tell, lambda: at_us, PACE).check_all()
         return [report.headline.render("en") for report in self.world.told]
 
     def kinds(self, id_: str = "a1") -> list[str]:
         wanted = {EventType.RUN_REMINDED, EventType.RUN_OVER}
-        return [told.kind for told in self.world.docket.story(id_) if told.kind in wanted]
+        return [told.kind for told in self.world.requests.events(id_) if told.kind in wanted]
 
 
 @pytest.fixture
@@ -114,15 +116,15 @@ def test_while_nobody_can_say_it_is_looked_at_again_and_again(later: Later) -> N
 class Overtaken:
     """A repository that another replica updates first, after the cluster was queried."""
 
-    docket: SqlRequestRepository
+    requests: SqlRequestRepository
     first: Callable[[], object]
 
     def __getattr__(self, name: str) -> object:
-        return getattr(self.docket, name)
+        return getattr(self.requests, name)
 
     def change(self, id_: str, edit: Callable[[Request, int], RequestUpdate | None]) -> Request:
         self.first()
-        return self.docket.change(id_, edit)
+        return self.requests.change(id_, edit)
 
 
 def test_a_bot_that_ends_leaves_reminders_to_the_next(later: Later) -> None:
@@ -130,14 +132,14 @@ def test_a_bot_that_ends_leaves_reminders_to_the_next(later: Later) -> None:
     pause.end()
     with pytest.raises(ShutdownRequestedError):
         Reminders(
-            later.world.docket, later.world.workflow(), later.world.tell, lambda: at_us, PACE, pause.sleep
+            later.world.requests, later.world.workflow(), later.world.tell, lambda: at_us, PACE, pause.sleep
         ).check_all()
     assert later.told(FIRST_H + 0.1) == ["still there"]
 
 
 def test_two_bots_that_see_it_at_once_tell_it_once(later: Later) -> None:
     told: list[str] = []
-    slow = Overtaken(later.world.docket, lambda: told.extend(later.told(FIRST_H + 0.1)))
+    slow = Overtaken(later.world.requests, lambda: told.extend(later.told(FIRST_H + 0.1)))
     at_us = now_us() + round((FIRST_H + 0.1) * HOUR_US)
     Reminders(slow, later.world.workflow(), later.world.tell, lambda: at_us, PACE).check_all()  # type: ignore[arg-type]  # a repository except for `change`
     assert told == [report.headline.render("en") for report in later.world.told] == ["still there"]
@@ -166,7 +168,7 @@ def test_what_was_stopped_after_its_first_step_counts_and_what_never_ran_does_no
 
 def test_what_is_configured_no_more_is_not_reminded_of(later: Later) -> None:
     elsewhere = replace(later.world.workflow(), clusters={})
-    Reminders(later.world.docket, elsewhere, later.world.tell, lambda: now_us() + 99 * HOUR_US, PACE).check_all()
+    Reminders(later.world.requests, elsewhere, later.world.tell, lambda: now_us() + 99 * HOUR_US, PACE).check_all()
     assert later.kinds() == []
 
 
@@ -187,7 +189,7 @@ def test_a_reminder_is_due_after_the_first_time_and_then_each_time(passed_h: flo
 def test_a_reminder_goes_to_the_thread_and_to_who_asked(later: Later) -> None:
     request = replace(later.world.request(), requester=Account("T1", "U0ALICE"))
     report = Report(Severity.WARNING, verbatim("still there"), next=(verbatim("end it"),))
-    letters = RequestNotices(now_us).still(request, report)
-    assert [letter.to for letter in letters] == ["C1#a1/U0ALICE", "U0ALICE"]
-    assert all("still there" in str(letter.payload["text"]) for letter in letters)
-    assert "end it" in str(letters[-1].payload["text"])
+    messages = RequestNotices(now_us).still(request, report)
+    assert [letter.to for letter in messages] == ["C1#a1/U0ALICE", "U0ALICE"]
+    assert all("still there" in str(letter.payload["text"]) for letter in messages)
+    assert "end it" in str(messages[-1].payload["text"])

@@ -182,7 +182,7 @@ def scenario_of(command):
 )
 def test_no_stage_of_another_change_raises_an_alert(engine, command):
     name, *earlier, line = scenario_of(command)
-    cluster = SimulatedCluster(demo_plans.STATES[name], blemishes=NONE)
+    cluster = SimulatedCluster(demo_plans.STATES[name], defects=NONE)
     cluster.bot_key, cluster.host_keys = demo_plans.KEY, dict.fromkeys(cluster.hosts, demo_plans.KEY)
     clock = count(time.time() - 3600, 20)  # each stage settles before the next
     with patch.object(demo_plans, "time", SimpleNamespace(time=lambda: next(clock))):

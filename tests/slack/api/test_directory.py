@@ -52,10 +52,10 @@ class Door:
     at_us: int = NOON_US
 
     def asks(self, account: Account, *rules: Rule, line: str = "help") -> HandledCommand:
-        clerk = read_only_handler(
+        handler = read_only_handler(
             CommandProcessor({}, with_help(load_actions()), rules), self.directory, lambda: self.at_us
         )
-        return clerk.handle(InboundCommand("k", line, account, "slack", self.at_us, "C0OPS"))
+        return handler.handle(InboundCommand("k", line, account, "slack", self.at_us, "C0OPS"))
 
     def refusal(self, account: Account, *rules: Rule) -> str:
         """What the person is told, in their own language; nothing if they are let in."""
@@ -271,7 +271,7 @@ def test_a_slack_that_does_not_answer_refuses_and_is_asked_again(door: Door, fau
 
 def test_somebody_whom_slack_does_not_know_any_more_counts_as_deactivated(door: Door) -> None:
     """As one who voted once: were Slack taken for silent, nobody could ever settle that request."""
-    assert door.directory.who_now(Account(TEAM, "U0NOBODY")).standing is MembershipStatus.DEACTIVATED
+    assert door.directory.look_up_user(Account(TEAM, "U0NOBODY")).standing is MembershipStatus.DEACTIVATED
     assert door.refusal(Account(TEAM, "U0NOBODY")) == "U0NOBODY's account is deactivated"
 
 

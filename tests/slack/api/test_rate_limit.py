@@ -21,9 +21,9 @@ def because(number: int) -> Callable[[Request, int], RequestUpdate]:
 
 
 async def progresses(slack: SlackHarness, number: int) -> None:
-    slack.docket.change("req1", because(number))
+    slack.requests.change("req1", because(number))
     slack.later_us += MIN_UPDATE_INTERVAL_US
-    await slack.hanging.sync_due()
+    await slack.card_sync.sync_due()
 
 
 async def runs(slack: SlackHarness) -> None:
@@ -41,7 +41,7 @@ async def test_a_minute_of_progress_leaves_room_for_the_end_on_every_card(slack:
         assert updates(slack) - before == PROGRESS_MAX
         slack.moves(Trigger.SUCCEED)
         slack.later_us += MIN_UPDATE_INTERVAL_US
-        await slack.hanging.sync_due()
+        await slack.card_sync.sync_due()
         assert updates(slack) - before == PROGRESS_MAX + len(PLACES) < TAKEN
     assert all("✅" in card_blocks(slack, place) for place in PLACES)
 
@@ -53,7 +53,7 @@ async def test_progress_is_shown_again_when_there_is_room(slack: SlackHarness) -
             await progresses(slack, number)
         before = updates(slack)
         slack.later_us += MINUTE_US
-        await slack.hanging.sync_due()
+        await slack.card_sync.sync_due()
     assert updates(slack) - before == len(PLACES)
 
 
@@ -65,9 +65,9 @@ async def test_who_was_refused_asks_nothing_before_slack_has_said_to(slack: Slac
         slack.fault("rate_limited", on=False)  # the first 429 may have paused the other cards before their calls
         refused = updates(slack)
         for number in range(5):
-            slack.docket.change("req1", because(number))
-            await slack.hanging.sync_due()
+            slack.requests.change("req1", because(number))
+            await slack.card_sync.sync_due()
         assert updates(slack) == refused
         slack.later_us += MIN_UPDATE_INTERVAL_US
-        await slack.hanging.sync_due()
+        await slack.card_sync.sync_due()
     assert updates(slack) == refused + len(PLACES)

@@ -204,8 +204,8 @@ async def test_told_to_end_while_it_closes_a_silent_connection_it_leaves_none_op
     local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor
 ) -> None:
     held = BlockingInbox(SqlInbox(engine, now_us))
-    reception = make_receiver(held, threads, record_s=20.0)
-    async with open_socket(local_slack, reception, watch_s=NEVER_S, drain_s=20.0) as one:
+    receiver = make_receiver(held, threads, record_s=20.0)
+    async with open_socket(local_slack, receiver, watch_s=NEVER_S, drain_s=20.0) as one:
         await connected(one)
         typing = asyncio.create_task(send_concurrently(local_slack, 1))
         assert await asyncio.to_thread(held.reached.wait, 10)

@@ -32,7 +32,7 @@ class Busy:
         assert view
         self.published[user_id].append(self.at_us)
 
-    def household(self, _account: Account, *, is_opened: bool = False) -> HomeData:
+    def load_home(self, _account: Account, *, is_opened: bool = False) -> HomeData:
         return HomeData(refused=verbatim(f"{next(self.happened)} {is_opened}"))
 
 
@@ -66,7 +66,7 @@ class Slow(Busy):
         self.published[user_id].append(self.what)
         await self.lets[user_id].wait()
 
-    def household(self, _account: Account, *, is_opened: bool = False) -> HomeData:
+    def load_home(self, _account: Account, *, is_opened: bool = False) -> HomeData:
         return HomeData(refused=verbatim(f"{self.what}"))
 
 

@@ -121,7 +121,7 @@ async def test_glass_is_broken_in_a_form_tells_everybody_and_is_reviewed_by_anot
         await slack.clicks("U0ALICE", "form/break_glass")
         await slack.submits("U0ALICE", {"reason": "Everything burns"})
         assert slack.request().state is State.APPROVED
-        assert slack.request().by_glass
+        assert slack.request().is_break_glass
         assert "BREAK-GLASS: alice" in slack.card("C0GENERAL")["text"]
         assert any("BREAK-GLASS" in one["text"] for one in slack.messages() if one.get("thread_ts"))
         for move in (Trigger.CLAIM, Trigger.SUCCEED):
@@ -144,7 +144,7 @@ async def test_what_nobody_there_could_approve_is_filed_for_who_may_break_the_gl
         if await slack.asks():
             await slack.clicks("U0ALICE", "form/break_glass")
             await slack.submits("U0ALICE", {"reason": "Everything burns"})
-    assert [one.state for one in slack.docket.find(frozenset(State))] == ([state] if state else [])
+    assert [one.state for one in slack.requests.find(frozenset(State))] == ([state] if state else [])
 
 
 async def test_who_is_not_of_the_group_breaks_no_glass_and_fills_in_no_form(break_glass_slack: SlackHarness) -> None:
@@ -169,8 +169,8 @@ async def test_what_ran_out_of_time_is_asked_for_again_with_one_press_and_planne
         assert "Request req2 is awaiting approval" in answer
     new = slack.request("req2")
     assert (new.state, str(new.requester)) == (State.PENDING, "T0LOCAL/U0CAROL")
-    assert new.plan.rests_on == {"number": 8}
-    assert slack.request().plan.rests_on == {"number": 7}
+    assert new.plan.preconditions == {"number": 8}
+    assert slack.request().plan.preconditions == {"number": 7}
 
 
 @pytest.mark.parametrize(("deed", "did"), [("did", True), ("did_not", False)])

@@ -19,7 +19,7 @@ from tests.slack.report_strategies import blocks_of, replies_for
 from tests.slack.test_authorization_paths import heard
 from tests.support.builders import make_request
 
-FOUND = Finding(Severity.BAD, verbatim("it expired"), ask="certs renew --node pve02")
+FOUND = Finding(Severity.BAD, verbatim("it expired"), command="certs renew --node pve02")
 
 
 def buttons(report: Report, language: Language = "en") -> list[dict[str, Any]]:
@@ -42,12 +42,12 @@ def test_a_finding_without_a_command_has_none() -> None:
 
 def test_a_command_longer_than_a_button_may_hold_has_none_and_the_message_is_sent() -> None:
     ids = ",".join(str(id_) for id_ in range(100_000_000, 100_000_200))
-    found = Finding(Severity.NOTE, verbatim("the others"), ask=f"evacuate pve01 --keep {ids}")
+    found = Finding(Severity.NOTE, verbatim("the others"), command=f"evacuate pve01 --keep {ids}")
     assert buttons(Report(Severity.BAD, verbatim("bad"), findings=(found, FOUND)))[0]["value"].startswith("certs renew")
 
 
 def test_the_next_step_is_a_button_in_the_thread_of_what_ran() -> None:
-    told = Report(Severity.BAD, verbatim("half done"), asks=("certs renew --node pve02",))
+    told = Report(Severity.BAD, verbatim("half done"), commands=("certs renew --node pve02",))
     (letter,) = RequestNotices(lambda: 1).tell(make_request(), told)
     assert "'value': 'certs renew --node pve02 --cluster pve-prod'" in str(letter.payload["blocks"])
 
@@ -62,7 +62,7 @@ async def test_a_press_asks_for_it_in_the_name_of_who_pressed_and_twice_is_once(
         for _ in range(2):
             await heard(app, pressing("gear turn --cluster pve-prod"))
         await slack.work()
-    (request,) = slack.docket.find({State.PENDING})
+    (request,) = slack.requests.find({State.PENDING})
     assert (request.requester.user, request.plan.line) == ("U0ALICE", "gear turn --cluster pve-prod")
     lines = [one["detail"]["line"] for one in slack.events(EventType.COMMAND_RECEIVED)]
     assert lines == ["gear turn --cluster pve-prod"]
@@ -72,4 +72,4 @@ async def test_a_forged_button_can_no_more_than_a_typed_line(slack: SlackHarness
     async with slack.open() as app:
         await asyncio.gather(*(heard(app, pressing(line)) for line in ("gear turn; reboot", "x" * 5000, "")))
         await slack.work()
-    assert slack.docket.find({State.PENDING}) == []
+    assert slack.requests.find({State.PENDING}) == []

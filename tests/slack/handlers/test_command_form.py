@@ -47,7 +47,7 @@ def elements(view: Object) -> dict[str, Any]:
 def every_incomplete() -> list[str]:
     found = []
     for name, action in ACTIONS.items():
-        for verb in action.verbs:
+        for verb in action.subcommands:
             typed = name if verb.name == name else f"{name} {verb.name}"
             try:
                 parse(typed, ACTIONS)
@@ -197,7 +197,7 @@ async def test_a_form_opens_and_what_is_sent_is_answered(slack: SlackHarness, tr
 
 async def test_the_nodes_are_asked_which_addresses_there_are(slack: SlackHarness) -> None:
     """One is off, and its address is typed."""
-    flow, cluster = slack.made.clerk.workflow, SimulatedNodes(SimulatedCluster()).as_cluster()
+    flow, cluster = slack.made.handler.workflow, SimulatedNodes(SimulatedCluster()).as_cluster()
     object.__setattr__(flow, "clusters", {cluster.name: cluster})
     object.__setattr__(flow, "actions", ACTIONS)
     async with slack.open():
@@ -229,7 +229,7 @@ async def test_a_failed_address_lookup_replaces_the_loading_view(slack: SlackHar
         raise RuntimeError("lookup failed")
 
     monkeypatch.setattr("bot.slack.handlers.command_form.FactCollector", fail)
-    flow, cluster = slack.made.clerk.workflow, SimulatedNodes(SimulatedCluster()).as_cluster()
+    flow, cluster = slack.made.handler.workflow, SimulatedNodes(SimulatedCluster()).as_cluster()
     object.__setattr__(flow, "clusters", {cluster.name: cluster})
     object.__setattr__(flow, "actions", ACTIONS)
     async with slack.open():

@@ -62,8 +62,10 @@ async def test_the_101st_command_is_acknowledged_while_100_are_under_way(
 ) -> None:
     gate = threading.Event()
     with ThreadPoolExecutor(16) as workers:
-        desk = make_inbox_worker(engine, workers, lambda _event: None, AliceDirectory(gate))
-        async with receiving(local_slack, make_receiver(desk.inbox, threads, wake=desk.wake), transport):
+        inbox_worker = make_inbox_worker(engine, workers, lambda _event: None, AliceDirectory(gate))
+        async with receiving(
+            local_slack, make_receiver(inbox_worker.inbox, threads, wake=inbox_worker.wake), transport
+        ):
             assert all(ack["ok"] for ack in await send_concurrently(local_slack, 100))
             (last,) = await send_concurrently(local_slack, 1)
             gate.set()

@@ -52,11 +52,11 @@ class Desk:
     @asynccontextmanager
     async def open(self) -> AsyncIterator[None]:
         app = app_on(self.slack)
-        reception = CommandReceiver(InboxRecorder(self.inbox, lambda: None, self.threads), now_us)
+        receiver = CommandReceiver(InboxRecorder(self.inbox, lambda: None, self.threads), now_us)
         workflow = CommandProcessor({NAME: Cluster(NAME, self.nodes, frozenset({"C0OPS"}))}, ACTIONS)
-        editor = ConfEditor(app, reception, workflow, self.who)
+        editor = ConfEditor(app, receiver, workflow, self.who)
         register_editor_handlers(editor)
-        register_command_handlers(app, reception, editor.on_command)
+        register_command_handlers(app, receiver, editor.on_command)
         app.listener_runner.listener_start_handler = listeners = RunningListeners()
         async with attached(self.slack, app, "socket"):
             yield

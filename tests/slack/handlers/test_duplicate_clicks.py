@@ -207,7 +207,7 @@ async def test_a_forged_value_opens_no_form_and_asks_for_nothing(slack: SlackHar
         await slack.settle()
     assert slack.views("U0CAROL") == []
     assert "There is no such request" in slack.private_messages("U0CAROL")[-1]
-    assert slack.docket.get("req2") is None
+    assert slack.requests.get("req2") is None
 
 
 METADATA = ["", "{}", "[]", "null", "7", '{"request_id": 7}', "x" * 3000, '{"request_id": "req1", "evil": "x"}']
@@ -252,5 +252,5 @@ async def test_asking_again_with_a_double_click_asks_once(slack: SlackHarness) -
         for ts in ("1700000001.1", "1700000001.4"):
             await delivered(slack.server, "interactive", press(slack.card(), "again", action_ts=ts))
         await slack.settle()
-    assert slack.docket.get("req2") is not None
-    assert slack.docket.get("req3") is None
+    assert slack.requests.get("req2") is not None
+    assert slack.requests.get("req3") is None

@@ -12,7 +12,7 @@ from tests.support.simulated_nodes import SimulatedNodes
 
 
 def use_empty_hosts(slack: SlackHarness) -> None:
-    processor, cluster = slack.made.clerk.workflow, SimulatedNodes(SimulatedCluster(pve_new())).as_cluster()
+    processor, cluster = slack.made.handler.workflow, SimulatedNodes(SimulatedCluster(pve_new())).as_cluster()
     object.__setattr__(processor, "clusters", {cluster.name: cluster})
     object.__setattr__(processor, "actions", ACTIONS)
 

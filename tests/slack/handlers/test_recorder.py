@@ -40,7 +40,7 @@ class Slow:
         raise NotImplementedError
 
     def finish(
-        self, asked: InboundCommand, event: Event, letters: Sequence[OutboundMessage], filing: Submission | None = None
+        self, asked: InboundCommand, event: Event, messages: Sequence[OutboundMessage], filing: Submission | None = None
     ) -> None:
         raise NotImplementedError
 

@@ -131,10 +131,10 @@ async def test_a_command_recorded_too_late_says_so_and_is_answered(
 ) -> None:
     answered: list[Event] = []
     with ThreadPoolExecutor(4) as workers:
-        desk = make_inbox_worker(engine, workers, answered.append)
-        held = BlockingInbox(desk.inbox)
-        reception = make_receiver(held, threads, wake=desk.wake, record_s=0.05)
-        async with receiving(local_slack, reception, transport):
+        inbox_worker = make_inbox_worker(engine, workers, answered.append)
+        held = BlockingInbox(inbox_worker.inbox)
+        receiver = make_receiver(held, threads, wake=inbox_worker.wake, record_s=0.05)
+        async with receiving(local_slack, receiver, transport):
             assert "Not recorded in time" in await send_command(local_slack)
             assert answered == []
             held.gate.set()
@@ -147,8 +147,8 @@ async def test_a_command_that_could_not_be_recorded_late_either_is_not_answered(
 ) -> None:
     engine, woken = open_engine(f"sqlite:///file:{tmp_path}/bot.db?mode=ro&uri=true"), []
     held = BlockingInbox(SqlInbox(engine, now_us))
-    reception = make_receiver(held, threads, wake=lambda: woken.append(1), record_s=0.05)
-    async with receiving(local_slack, reception):
+    receiver = make_receiver(held, threads, wake=lambda: woken.append(1), record_s=0.05)
+    async with receiving(local_slack, receiver):
         assert (await delivered(local_slack, "slash_commands", SLASH)).body is not None
         held.gate.set()
         threads.shutdown()

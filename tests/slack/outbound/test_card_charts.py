@@ -35,7 +35,7 @@ async def test_however_many_cards_hang_at_once_one_picture_is_drawn_at_a_time(sl
 
     async with slack.open():
         card = await hung(slack)
-        await asyncio.gather(*(slack.hanging._upload_chart(card, VOTES, png) for _ in range(4)))
+        await asyncio.gather(*(slack.card_sync._upload_chart(card, VOTES, png) for _ in range(4)))
     assert most == [1]
     assert alts(slack) == ["Now: 3 of 4 votes"] * 4
 
@@ -45,5 +45,5 @@ async def test_one_that_cannot_be_drawn_is_left_out(slack: SlackHarness) -> None
         raise UserError(verbatim("no library"))
 
     async with slack.open():
-        await slack.hanging._upload_chart(await hung(slack), VOTES, png)
+        await slack.card_sync._upload_chart(await hung(slack), VOTES, png)
     assert alts(slack) == []

@@ -28,10 +28,10 @@ pytestmark = pytest.mark.integration
 
 
 async def file_without_cards(slack):
-    slack.hanging = NoCardSync()
+    slack.card_sync = NoCardSync()
     async with slack.open():
         await slack.asks()
-    slack.hanging = slack.new_card_sync()
+    slack.card_sync = slack.new_card_sync()
 
 
 async def wait(slack, minutes=1, times=1):
@@ -51,7 +51,7 @@ def explanations(slack):
 async def test_card_and_alarms_arrive_once_after_a_day_of_outage(break_glass_slack):
     slack = break_glass_slack
     await file_without_cards(slack)
-    slack.docket.change("req1", lambda now, _at: RequestUpdate(letters=slack.notices.alarm(now, verbatim("alone"))))
+    slack.requests.change("req1", lambda now, _at: RequestUpdate(messages=slack.notices.alarm(now, verbatim("alone"))))
     slack.fault("web_api_down")
     await wait(slack, minutes=24, times=60)
     slack.fault("web_api_down", on=False)
@@ -79,7 +79,7 @@ async def test_requester_is_told_once_and_the_card_follows_the_invitation(slack)
     members = slack.server.workspace.channels[OPS].members
     slack.channel(OPS, members=frozenset({"U0ALICE"}))
     await wait(slack, times=2)
-    slack.hanging = slack.new_card_sync()
+    slack.card_sync = slack.new_card_sync()
     await wait(slack)
     assert explanations(slack) == [
         (
@@ -98,11 +98,11 @@ async def test_rate_limit_on_updates_does_not_delay_a_new_card(slack):
     slack.moves(Trigger.CANCEL)
     slack.later_us += MINUTE_US // 2
     slack.fault("rate_limited", times=3)
-    await slack.hanging.sync_due()
+    await slack.card_sync.sync_due()
     slack.fault("rate_limited", on=False)
     assert set(slack.server.web_api.throttled) == {"chat.update"}
-    slack.cards.put_up("req1", "U0ALICE", now_us=slack.now_us())
-    await slack.hanging.sync_due()
+    slack.cards.repost("req1", "U0ALICE", now_us=slack.now_us())
+    await slack.card_sync.sync_due()
     assert "cancelled" in card_blocks(slack, "D0ALICE")
     assert updates(slack) == 0
 
@@ -111,7 +111,7 @@ async def test_channel_card_shows_new_states_while_copies_wait(slack):
     await file_without_cards(slack)
     await slack.settle()
     for _ in range(COPY_MAX):
-        slack.hanging._budget.record_call()
+        slack.card_sync._budget.record_call()
     for move, state in ((Trigger.APPROVE, "approved"), (Trigger.CLAIM, "running"), (Trigger.SUCCEED, "done")):
         slack.moves(move)
         await slack.settle()
@@ -132,7 +132,7 @@ async def test_card_with_rejected_blocks_is_approved_only_through_the_form(slack
 async def test_card_with_multibyte_text_is_still_updated(slack):
     await file_without_cards(slack)
     await slack.settle()
-    slack.docket.change("req1", lambda _now, _at: RequestUpdate(fields={"why": verbatim("障" * 1500)}))
+    slack.requests.change("req1", lambda _now, _at: RequestUpdate(fields={"why": verbatim("障" * 1500)}))
     await slack.settle()
     assert "障" * 1500 in card_blocks(slack)
 

@@ -34,18 +34,18 @@ async def test_a_bot_removed_from_the_channel_still_reaches_who_can_approve_and_
 
 def _tell(slack: SlackHarness) -> None:
     report = Report(Severity.GOOD, verbatim("the gear is turned"))
-    slack.docket.change("req1", lambda now, _at: RequestUpdate(letters=slack.notices.tell(now, report)))
+    slack.requests.change("req1", lambda now, _at: RequestUpdate(messages=slack.notices.tell(now, report)))
 
 
 def _remind(due: TimerType) -> Callable[[SlackHarness], None]:
     def tell(slack: SlackHarness) -> None:
-        slack.docket.change("req1", lambda now, _at: RequestUpdate(letters=slack.notices.remind(now, Reminder(due))))
+        slack.requests.change("req1", lambda now, _at: RequestUpdate(messages=slack.notices.remind(now, Reminder(due))))
 
     return tell
 
 
 def _alarm(slack: SlackHarness) -> None:
-    slack.docket.change("req1", lambda now, _at: RequestUpdate(letters=slack.notices.alarm(now, verbatim("alone"))))
+    slack.requests.change("req1", lambda now, _at: RequestUpdate(messages=slack.notices.alarm(now, verbatim("alone"))))
 
 
 SAID = {
@@ -98,10 +98,10 @@ async def test_nothing_is_said_where_another_organisation_reads_but_to_who_asked
 
 async def test_a_card_is_never_put_up_where_another_organisation_reads(slack: SlackHarness) -> None:
     async with slack.open():
-        slack.hanging = NoCardSync()  # type: ignore[assignment]
+        slack.card_sync = NoCardSync()  # type: ignore[assignment]
         await slack.asks()
         slack.channel(OPS, is_ext_shared=True)
-        slack.hanging = slack.new_card_sync()
+        slack.card_sync = slack.new_card_sync()
         await slack.settle()
         await slack.send_command("requests req1")
     assert [one for one in slack.messages() if not one.get("ephemeral_to")] == []

@@ -37,7 +37,7 @@ async def test_a_card_asked_for_while_the_old_one_is_drawn_still_comes(slack: Sl
         await slack.asks()
     old, slack.later_us = slack.card(), slack.later_us + RECHECK_US
     (card,) = [one for one in slack.cards.due(20, now_us=slack.now_us()) if one.place == OPS]
-    slack.cards.put_up("req1", OPS, now_us=slack.now_us())
+    slack.cards.repost("req1", OPS, now_us=slack.now_us())
     slack.cards.drawn(replace(card, drawn=1), now_us=slack.now_us(), again_us=None)
     await slack.settle()
     assert slack.card()["ts"] != old["ts"]

@@ -49,11 +49,11 @@ async def test_a_card_is_redrawn_every_two_seconds_at_most(slack: SlackHarness) 
         await slack.asks()
         before = updates(slack)
         for number in range(50):
-            slack.docket.change("req1", _because(f"T-{number}"))
-            await slack.hanging.sync_due()
+            slack.requests.change("req1", _because(f"T-{number}"))
+            await slack.card_sync.sync_due()
         assert updates(slack) == before
         slack.later_us += MIN_UPDATE_INTERVAL_US
-        await slack.hanging.sync_due()
+        await slack.card_sync.sync_due()
     assert updates(slack) - before == 3  # one for each place
     assert "T-49" in card_blocks(slack)
 
@@ -67,22 +67,22 @@ async def test_time_alone_redraws_no_card(slack: SlackHarness) -> None:
         await slack.asks()
         for _ in range(3):
             slack.later_us += RECHECK_US
-            await slack.hanging.sync_due()
+            await slack.card_sync.sync_due()
     assert updates(slack) == 0
 
 
 @pytest.mark.parametrize("fault", ["rate_limited", "web_api_down"])
 async def test_an_outage_delays_a_card_and_loses_none(slack: SlackHarness, fault: str) -> None:
     async with slack.open():
-        slack.hanging = NoCardSync()  # type: ignore[assignment]
+        slack.card_sync = NoCardSync()  # type: ignore[assignment]
         await slack.asks()
-        slack.hanging = slack.new_card_sync()
+        slack.card_sync = slack.new_card_sync()
         slack.fault(fault)
         for _ in range(5):
-            await slack.hanging.sync_due()
+            await slack.card_sync.sync_due()
             slack.later_us += MINUTE_US * 2
         slack.fault(fault, on=False)
-        await slack.hanging.sync_due()
+        await slack.card_sync.sync_due()
     assert [one["text"].count("Turn the gear") for one in slack.messages()][-1] == 1
     assert len([one for one in slack.messages() if not one.get("ephemeral_to")]) == 1
 
@@ -90,7 +90,7 @@ async def test_an_outage_delays_a_card_and_loses_none(slack: SlackHarness, fault
 async def test_another_process_takes_over_the_cards(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks()
-        slack.docket.change(
+        slack.requests.change(
             "req1", lambda _now, _at: RequestUpdate(moved=Transition(Trigger.SUPERSEDE, verbatim("changed")))
         )
         slack.later_us += MIN_UPDATE_INTERVAL_US
@@ -108,11 +108,11 @@ async def test_what_changes_while_a_card_is_drawn_is_drawn_next(slack: SlackHarn
     slack.later_us += RECHECK_US
     (card, *_) = [one for one in slack.cards.due(20, now_us=slack.now_us()) if one.place == OPS]
     before = slack.request()
-    slack.docket.change("req1", lambda _now, _at: RequestUpdate(moved=Transition(Trigger.CANCEL, verbatim("gone"))))
+    slack.requests.change("req1", lambda _now, _at: RequestUpdate(moved=Transition(Trigger.CANCEL, verbatim("gone"))))
     drawn = replace(card, drawn=before.version)
     slack.cards.drawn(drawn, now_us=slack.now_us(), again_us=None)
     slack.later_us += MIN_UPDATE_INTERVAL_US
-    await slack.hanging.sync_due()
+    await slack.card_sync.sync_due()
     assert "cancelled by the requester" in card_blocks(slack)
 
 
@@ -130,10 +130,12 @@ async def test_a_card_that_cannot_be_drawn_is_not_in_the_way_of_the_others(slack
     async with slack.open():
         await slack.asks()
         await slack.asks("gear typed")
-        slack.hanging.docket = Unreadable(slack.engine, slack.now_us)
-        slack.docket.change("req2", lambda _now, _at: RequestUpdate(moved=Transition(Trigger.CANCEL, verbatim("gone"))))
+        slack.card_sync.requests = Unreadable(slack.engine, slack.now_us)
+        slack.requests.change(
+            "req2", lambda _now, _at: RequestUpdate(moved=Transition(Trigger.CANCEL, verbatim("gone")))
+        )
         slack.later_us += MIN_UPDATE_INTERVAL_US
-        await slack.hanging.sync_due()
+        await slack.card_sync.sync_due()
     assert "cancelled" in card_blocks(slack)
 
 
@@ -142,7 +144,7 @@ async def test_the_card_of_what_cannot_be_read_stays_as_it_is_and_a_press_on_it_
 ) -> None:
     async with slack.open():
         await slack.asks()
-        corrupt_request(slack.engine, "req1", demand="[]")
+        corrupt_request(slack.engine, "req1", requirements="[]")
         assert "Request req1 cannot be read" in await slack.told("U0CAROL", "approve")
         assert "Request req1 cannot be read" in await slack.send_command("requests req1")
         slack.later_us += RECHECK_US
@@ -154,14 +156,14 @@ async def test_the_card_of_what_cannot_be_read_stays_as_it_is_and_a_press_on_it_
 async def test_a_change_is_drawn_soon_while_it_runs(slack: SlackHarness) -> None:
     """The loop wakes by itself."""
     async with slack.open():
-        running = asyncio.create_task(slack.hanging.run())
+        running = asyncio.create_task(slack.card_sync.run())
         try:
             await slack.asks()
-            slack.docket.change(
+            slack.requests.change(
                 "req1", lambda _now, _at: RequestUpdate(moved=Transition(Trigger.CANCEL, verbatim("gone")))
             )
             slack.later_us += MIN_UPDATE_INTERVAL_US
-            slack.hanging.news.set()
+            slack.card_sync.news.set()
             await _until(slack, lambda: "cancelled" in card_blocks(slack))
         finally:
             running.cancel()

@@ -60,7 +60,7 @@ def test_who_asked_at_the_shell_is_no_one_in_slack() -> None:
 
 
 def reminded(reminder: Reminder) -> dict[str, str]:
-    asked = make_request(demand=ApprovalRequirements((ApproverQuota(ANYONE),), escalate_to="chiefs"))
+    asked = make_request(requirements=ApprovalRequirements((ApproverQuota(ANYONE),), escalate_to="chiefs"))
     return {one.to: str(one.payload["text"]) for one in notices.remind(asked, reminder)}
 
 
@@ -122,5 +122,5 @@ def test_an_alarm_calls_the_channel_also_where_the_card_hangs_in_it(
     alarm_channel: str, told_in: list[tuple[str, bool]]
 ) -> None:
     """What is only said in a thread notifies nobody else."""
-    letters = RequestNotices(lambda: NOON_US, alarm_channel=alarm_channel).alarm(make_request(), verbatim("alone"))
-    assert [(one.to.partition("#")[0], bool(one.payload.get("reply_broadcast"))) for one in letters] == told_in
+    messages = RequestNotices(lambda: NOON_US, alarm_channel=alarm_channel).alarm(make_request(), verbatim("alone"))
+    assert [(one.to.partition("#")[0], bool(one.payload.get("reply_broadcast"))) for one in messages] == told_in

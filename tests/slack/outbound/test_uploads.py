@@ -266,4 +266,4 @@ async def test_too_many_events_for_a_chat_are_refused_with_the_command_for_the_s
         told = await slack.send_command("audit export who:bob since:yesterday --format csv")
     assert "more than 2 events" in told
     assert "pve-cluster-bot audit export --config F --to FILE --format csv who:bob since:20" in told
-    assert slack.docket.find(frozenset(State)) == []
+    assert slack.requests.find(frozenset(State)) == []

@@ -57,13 +57,13 @@ def test_no_two_states_look_alike() -> None:
 
 def test_glass_is_broken_and_reviewed_only_where_it_may_be() -> None:
     assert buttons(make_request(), glass=True)[-1] == "form/break_glass"
-    broken = make_request(state=State.SUCCEEDED, by_glass=True)
+    broken = make_request(state=State.SUCCEEDED, is_break_glass=True)
     assert buttons(broken) == ["review", "form/plan"]
     assert buttons(replace(broken, reviewed_by="bob")) == ["form/plan"]
     unused = replace(broken, state=State.EXPIRED, reviewed_by=REVIEW_WAIVED)
     assert buttons(unused) == ["again", "form/plan"]
     assert "Break-glass: nothing ran, so it needs no review" in blocks_text(render_card(unused, NOON_US, "en").blocks)
-    assert buttons(make_request(state=State.RUNNING, by_glass=True)) == ["stop", "form/plan"]
+    assert buttons(make_request(state=State.RUNNING, is_break_glass=True)) == ["stop", "form/plan"]
 
 
 def test_a_plan_that_no_form_can_show_has_no_button_that_approves_it_and_says_so() -> None:
@@ -81,7 +81,7 @@ def test_who_has_voted_and_who_is_still_needed_are_named() -> None:
         Verdict.APPROVE, Account("T1", "UBOB"), "bob", "bob", "0" * 64, NOON_US, "button", groups=frozenset({"ops"})
     )
     drawn = render_card(
-        make_request(demand=ApprovalRequirements((ApproverQuota("ops", 2), ApproverQuota("net"))), votes=(vote,)),
+        make_request(requirements=ApprovalRequirements((ApproverQuota("ops", 2), ApproverQuota("net"))), votes=(vote,)),
         NOON_US,
         "en",
     )
@@ -162,7 +162,7 @@ def test_findings_and_quorum_stand_before_commands_and_guards() -> None:
 
 def test_what_is_needed_is_said_once_while_nobody_has_voted() -> None:
     text = blocks_text(
-        render_card(make_request(demand=ApprovalRequirements((ApproverQuota("ops", 2),))), NOON_US, "en").blocks
+        render_card(make_request(requirements=ApprovalRequirements((ApproverQuota("ops", 2),))), NOON_US, "en").blocks
     )
     assert text.count("2 of: ops") == 1
 
@@ -170,7 +170,7 @@ def test_what_is_needed_is_said_once_while_nobody_has_voted() -> None:
 def test_notification_says_who_what_where_and_until_when() -> None:
     asked = make_request()
     text = render_card(asked, NOON_US, "en").text
-    for fact in (asked.name, asked.plan.words.render("en"), asked.cluster, format_timestamp(asked.approve_by_us)):
+    for fact in (asked.name, asked.plan.summary.render("en"), asked.cluster, format_timestamp(asked.approve_by_us)):
         assert fact in text
 
 

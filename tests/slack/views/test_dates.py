@@ -30,8 +30,8 @@ def test_a_time_within_a_sentence_is_drawn_by_slack() -> None:
         {"type": "text", "text": words}
         for words in (f"{block_kit.SEVERITY_ICONS[Severity.NOTE]} since ", ", ", " until ")
     ]
-    lasts = DRAWN | {"format": "{date_num} {time_secs} ({ago})"}
-    spans = [pieces[0], lasts, pieces[1], code, pieces[2], DRAWN]
+    reminder = DRAWN | {"format": "{date_num} {time_secs} ({ago})"}
+    spans = [pieces[0], reminder, pieces[1], code, pieces[2], DRAWN]
     assert part.block["elements"] == [{"type": "rich_text_section", "elements": spans}]
     assert f"since {NOON}" in part.text
 

@@ -140,16 +140,16 @@ async def test_who_is_not_one_of_us_sees_only_why(visits: HomeHarness, user: str
 )
 def test_hosts_that_stand_alone_have_the_wizard(asks: set[str], buttons: int, verdict: Text, are_alone: int) -> None:
     sight = HealthSnapshot(1, {STATUS: Verdict(Severity.NOTE, verdict)})
-    household = HomeData(healths=(ClusterOverview(ClusterName("pve-new"), frozenset(asks), sight, None),))
-    drawn = str(render_home(household, Calendar.at(NOON_US, UTC), "en")["blocks"])
+    load_home = HomeData(healths=(ClusterOverview(ClusterName("pve-new"), frozenset(asks), sight, None),))
+    drawn = str(render_home(load_home, Calendar.at(NOON_US, UTC), "en")["blocks"])
     assert drawn.count("'value': 'wizard --cluster pve-new'") == buttons * are_alone
 
 
 @pytest.mark.parametrize("asks", [{"diagnose", "status"}, set()])
 def test_each_cluster_has_the_buttons_of_what_they_may_ask_of_it(asks: set[str]) -> None:
     sight = HealthSnapshot(1, {STATUS: Verdict(Severity.GOOD, verbatim("fine"))})
-    household = HomeData(healths=(ClusterOverview(ClusterName("pve-new"), frozenset(asks), sight, None),))
-    drawn = str(render_home(household, Calendar.at(NOON_US, UTC), "en")["blocks"])
+    load_home = HomeData(healths=(ClusterOverview(ClusterName("pve-new"), frozenset(asks), sight, None),))
+    drawn = str(render_home(load_home, Calendar.at(NOON_US, UTC), "en")["blocks"])
     assert {line for line in COMMAND_LABELS if f"'{line} --cluster pve-new'" in drawn} == asks
 
 
@@ -158,16 +158,16 @@ def test_each_cluster_shows_its_links_and_what_last_changed_it() -> None:
         1, {STATUS: Verdict(Severity.GOOD, verbatim("fine")), LINKS: Verdict(Severity.BAD, verbatim("link 1 is down"))}
     )
     ran = make_request(state=State.SUCCEEDED, ended_us=NOON_US)
-    household = HomeData(healths=(ClusterOverview(ClusterName("pve-new"), frozenset({LINKS}), sight, ran),))
-    drawn = str(render_home(household, Calendar.at(NOON_US, UTC), "en")["blocks"])
+    load_home = HomeData(healths=(ClusterOverview(ClusterName("pve-new"), frozenset({LINKS}), sight, ran),))
+    drawn = str(render_home(load_home, Calendar.at(NOON_US, UTC), "en")["blocks"])
     assert "⛔ Problem · link 1 is down" in drawn
-    assert f"{ran.plan.words.render('en')} ({Calendar.at(NOON_US, UTC).now:%Y-%m-%d %H:%M:%S})" in drawn
+    assert f"{ran.plan.summary.render('en')} ({Calendar.at(NOON_US, UTC).now:%Y-%m-%d %H:%M:%S})" in drawn
 
 
 async def test_what_a_rule_closes_to_somebody_is_not_on_their_home(visits: HomeHarness) -> None:
     slack = visits.slack
     closing = (Rule(clusters=frozenset({"pve-prod"}), groups=frozenset({"glass"})),)  # alice alone is in it
-    workflow = visits.homes.steward.workflow  # type: ignore[attr-defined]  # of the real one
+    workflow = visits.homes.source.workflow  # type: ignore[attr-defined]  # of the real one
     object.__setattr__(workflow, "rules", closing)
     object.__setattr__(slack.made.audit.setting, "rules", closing)
     async with visits.open():
@@ -179,7 +179,7 @@ async def test_what_a_rule_closes_to_somebody_is_not_on_their_home(visits: HomeH
 
 
 async def test_of_a_cluster_is_shown_what_they_may_ask_for(visits: HomeHarness) -> None:
-    workflow = visits.homes.steward.workflow  # type: ignore[attr-defined]  # of the real one
+    workflow = visits.homes.source.workflow  # type: ignore[attr-defined]  # of the real one
     object.__setattr__(workflow, "rules", (Rule(actions=frozenset({"certs"}), groups=frozenset({"glass"})),))
     async with visits.open():
         for user in ("U0ALICE", "U0CAROL"):

@@ -30,10 +30,10 @@ async def test_a_plan_longer_than_a_message_is_whole_in_a_file_in_the_thread(sla
 
 async def test_a_file_that_slack_did_not_take_is_sent_again_and_its_card_is_not(slack: SlackHarness) -> None:
     async with slack.open():
-        slack.hanging = NoFile(slack.cards, slack.docket, slack.hanging.client, slack.now_us)
+        slack.card_sync = NoFile(slack.cards, slack.requests, slack.card_sync.client, slack.now_us)
         await slack.asks("gear long")
         assert [one for one in slack.messages() if one.get("files")] == []
-        slack.hanging = slack.new_card_sync()
+        slack.card_sync = slack.new_card_sync()
         slack.later_us += MINUTE_US
         await slack.settle()
         await slack.settle()
@@ -70,4 +70,4 @@ async def test_full_plan_opens_on_top_of_the_approval_form(slack: SlackHarness, 
 async def test_a_plan_longer_than_any_form_is_refused_before_anybody_is_asked(slack: SlackHarness) -> None:
     async with slack.open():
         assert "too long to show for approval" in await slack.send_command("gear huge")
-    assert slack.docket.get("req1") is None
+    assert slack.requests.get("req1") is None

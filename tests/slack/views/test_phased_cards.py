@@ -34,7 +34,7 @@ def libraries(count):
 def update_with(changes):
     state = ClusterState(Layout(nodes=NODES[:3], has_qdevice=False))
     with patch.object(packages, "_UPDATES", (*packages._UPDATES, *changes)):
-        return demo_plans._request(SimulatedCluster(state, blemishes=NONE), "update pve01")
+        return demo_plans._request(SimulatedCluster(state, defects=NONE), "update pve01")
 
 
 def form_text(kind, request):
@@ -48,7 +48,7 @@ def large_update():
     all_running = tuple((id_, True) for id_ in range(100, 200))
     state = replace(state, pve=tuple((node, replace(state.pve_of(node), power=all_running)) for node in NODES))
     with patch.object(packages, "_UPDATES", (*packages._UPDATES, *libraries(292))):
-        return demo_plans._request(SimulatedCluster(state, blemishes=NONE), "update pve01")
+        return demo_plans._request(SimulatedCluster(state, defects=NONE), "update pve01")
 
 
 @pytest.mark.parametrize("language", LANGUAGES)
@@ -85,8 +85,10 @@ def test_the_forms_hold_the_whole_plan():
 
 def test_the_approval_form_leads_with_the_effects_and_summarizes_many_packages():
     plan = update_with(libraries(291)).plan
-    listed = [*plan.rests_on["packages"], PackageChange("libold1", "1.0-1").line]
-    text = form_text("approve", make_request(made=replace(plan, rests_on={**plan.rests_on, "packages": listed})))
+    listed = [*plan.preconditions["packages"], PackageChange("libold1", "1.0-1").line]
+    text = form_text(
+        "approve", make_request(made=replace(plan, preconditions={**plan.preconditions, "packages": listed}))
+    )
     print(f"\n--- {len(text)} characters\n{text}")  # noqa: T201
     places = [text.index(words) for words in ("Quorum is kept", "Undo:", "Download the packages", "300 changes")]
     assert places == sorted(places)

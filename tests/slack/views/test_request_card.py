@@ -42,7 +42,7 @@ def test_card_and_full_plan_are_complete_in_any_state_and_either_language(
 def _must_be_there(asked: Request, language: Language) -> list[str]:
     made = asked.plan
     wanted = [asked.id, asked.plan_hash, asked.name, str(asked.requester), asked.cluster, asked.reason, asked.ticket]
-    wanted += [made.words.render(language), made.undo.render(language), made.line]
+    wanted += [made.summary.render(language), made.undo.render(language), made.line]
     for step in made.steps:
         host = made.hosts[step.on]
         wanted += [

@@ -109,8 +109,8 @@ def test_data_of_each_earlier_version_comes_along(empty_url: str, revision: str)
     verdict = verify_database(engine, TrustSources(Keyring.of([SIGNER.public])))
     assert (verdict.problem, verdict.rows) == (None, len(written["audit_event"]) + 1)
     if "request" in written:
-        docket = SqlRequestRepository(engine, now_us)
-        states = {one.id: one.state for one in docket.find(tuple(State))}
+        requests = SqlRequestRepository(engine, now_us)
+        states = {one.id: one.state for one in requests.find(tuple(State))}
         assert states == {"r1": State.APPROVED, "r2": State.PENDING, "r3": State.FAILED}
     engine.dispose()
 

@@ -59,5 +59,5 @@ def test_how_far_it_is_behind_is_known_and_nothing_where_it_is_not(engine: Engin
 
 
 def test_a_request_is_made_by_the_clock_by_which_it_is_voted_on(engine: Engine) -> None:
-    docket = SqlRequestRepository(engine, lambda: NOON_US - HOUR_US)
-    assert NOON_US <= docket.clock_us() <= docket.clock_us()
+    requests = SqlRequestRepository(engine, lambda: NOON_US - HOUR_US)
+    assert NOON_US <= requests.clock_us() <= requests.clock_us()

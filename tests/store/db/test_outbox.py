@@ -21,9 +21,9 @@ def outbox(engine: Engine) -> SqlOutbox:
 
 
 def put(engine: Engine, *tos: str, due_us: int = NOON_US) -> None:
-    letters = [OutboundMessage("message", to, {"n": number}, due_us) for number, to in enumerate(tos)]
+    messages = [OutboundMessage("message", to, {"n": number}, due_us) for number, to in enumerate(tos)]
     with engine.begin() as connection:
-        connection.execute(insert(table), [encode_message(letter) for letter in letters])
+        connection.execute(insert(table), [encode_message(letter) for letter in messages])
 
 
 def due(outbox: SqlOutbox, at_us: int = NOON_US, limit: int = 9) -> list[tuple[str, object]]:
@@ -49,7 +49,7 @@ def test_a_letter_put_off_is_not_overtaken_by_a_later_one(engine: Engine, outbox
 def test_a_letter_given_up_makes_way_for_the_next(engine: Engine, outbox: SqlOutbox) -> None:
     put(engine, "A", "A")
     (first,) = outbox.due(9, now_us=NOON_US)
-    outbox.given_up(first, why="channel_not_found", now_us=NOON_US)
+    outbox.mark_failed(first, why="channel_not_found", now_us=NOON_US)
     assert due(outbox) == [("A", 1)]
 
 
@@ -60,7 +60,7 @@ def test_of_a_channel_it_is_known_why_it_did_not_get_the_last_until_it_gets_one(
     first, thread, other = outbox.due(9, now_us=NOON_US)
     assert outbox.delivery_error("C1") is None
     outbox.sent(first, now_us=NOON_US)
-    outbox.given_up(thread, why="not_in_channel", now_us=NOON_US)
+    outbox.mark_failed(thread, why="not_in_channel", now_us=NOON_US)
     outbox.sent(other, now_us=NOON_US)
     assert outbox.delivery_error("C1") == "not_in_channel"
     put(engine, "C1")

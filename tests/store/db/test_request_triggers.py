@@ -50,12 +50,12 @@ ON_POSTGRES = {
 @pytest.mark.parametrize("recursive", ["ON", "OFF"])
 def test_the_database_refuses_every_change_of_what_was_shown_or_said(engine: Engine, recursive: str) -> None:
     own = ON_SQLITE if engine.dialect.name == "sqlite" else ON_POSTGRES
-    docket, new = SqlRequestRepository(engine, now_us), store_request(engine)
-    before = docket.change(new.id, lambda _now, _at_us: RequestUpdate(vote=vote(new)))
+    requests, new = SqlRequestRepository(engine, now_us), store_request(engine)
+    before = requests.change(new.id, lambda _now, _at_us: RequestUpdate(vote=vote(new)))
     pragma = f"PRAGMA recursive_triggers={recursive}"
     attacks = (ATTACKS | own).items()
     assert [name for name, attack in attacks if not is_refused(engine, pragma, *attack.split("; "))] == []
-    assert docket.get(new.id) == before
+    assert requests.get(new.id) == before
 
 
 def is_refused(engine: Engine, *statements: str) -> bool:

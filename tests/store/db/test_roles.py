@@ -77,12 +77,12 @@ def app(urls: dict[str, str]) -> Iterator[Engine]:
 
 
 def test_the_bot_can_do_all_its_work(app: Engine) -> None:
-    docket = SqlRequestRepository(app, now_us, JobQueue().on_approved)
+    requests = SqlRequestRepository(app, now_us, JobQueue().on_approved)
     one = store_request(app, "r1")
-    docket.change("r1", lambda now, _at_us: full_update(now))
+    requests.change("r1", lambda now, _at_us: full_update(now))
     for move in (Trigger.CLAIM, Trigger.SUCCEED):
-        docket.change("r1", lambda _now, _at_us, move=move: RequestUpdate(moved=Transition(move)))  # type: ignore[misc]  # bound in the loop
-    assert docket.get(one.id)
+        requests.change("r1", lambda _now, _at_us, move=move: RequestUpdate(moved=Transition(move)))  # type: ignore[misc]  # bound in the loop
+    assert requests.get(one.id)
     inbox = SqlInbox(app, now_us, stamp=RowMac(b"ours"))
     inbox.put(InboundCommand("k", "status", Account("T1", "U1"), "slack", 7))
     [asked] = inbox.take(1, now_us=now_us())

@@ -39,13 +39,13 @@ WORDS = "hunter2 was here"
 
 def ended(engine: Engine, said: str = WORDS, id_: str = "abc-1", *, steps: int = 1) -> SqlRequestRepository:
     """A request whose every step printed `said`."""
-    docket = SqlRequestRepository(engine, now_us)
-    apply_triggers(docket, store_request(engine, id_, cluster=id_, steps=steps).id, Trigger.APPROVE, Trigger.CLAIM)
+    requests = SqlRequestRepository(engine, now_us)
+    apply_triggers(requests, store_request(engine, id_, cluster=id_, steps=steps).id, Trigger.APPROVE, Trigger.CLAIM)
     for number in range(steps):
         step = StepRun(number, Progress.DONE, 1, "boot-1", 0, said, 7, 9)
-        docket.change(id_, lambda _now, _at_us, step=step: RequestUpdate(step=step))  # type: ignore[misc]  # bound in the loop
-    apply_triggers(docket, id_, Trigger.SUCCEED)
-    return docket
+        requests.change(id_, lambda _now, _at_us, step=step: RequestUpdate(step=step))  # type: ignore[misc]  # bound in the loop
+    apply_triggers(requests, id_, Trigger.SUCCEED)
+    return requests
 
 
 def finished(engine: Engine, id_: str = "abc-1") -> list[int]:
@@ -86,14 +86,14 @@ def test_a_card_has_the_end_of_what_is_long_and_the_blob_all_of_it(engine: Engin
 
 
 def test_what_is_erased_is_nowhere_in_the_files_and_the_ledger_is_whole(engine: Engine, tmp_path: Path) -> None:
-    docket = ended(engine, WORDS * 1000, steps=3)
-    docket.change(
+    requests = ended(engine, WORDS * 1000, steps=3)
+    requests.change(
         "abc-1", lambda _now, _at_us: RequestUpdate(heard=(1, WORDS))
     )  # as while it ran; what it is is put back
-    docket.change("abc-1", lambda now, _at_us: RequestUpdate(heard=(1, now.steps[0].said)))
+    requests.change("abc-1", lambda now, _at_us: RequestUpdate(heard=(1, now.steps[0].said)))
     assert erase_output(engine, "abc-1", "a password", "os/root", now_us)
     assert all(WORDS.encode() not in path.read_bytes() for path in tmp_path.iterdir())
-    request = docket.get("abc-1")
+    request = requests.get("abc-1")
     assert request is not None
     assert [step.said for step in request.steps] == [""] * 3
     assert [one[1:] for one in blobs(engine)] == [(None, None)] * 3
@@ -107,9 +107,9 @@ def test_what_is_erased_is_nowhere_in_the_files_and_the_ledger_is_whole(engine: 
 
 
 def test_of_one_step_alone_the_rest_stays(engine: Engine) -> None:
-    docket = ended(engine, steps=3)
+    requests = ended(engine, steps=3)
     erase_output(engine, str(finished(engine)[1]), "a password", "os/root", now_us)
-    request = docket.get("abc-1")
+    request = requests.get("abc-1")
     assert request is not None
     assert [step.said for step in request.steps] == [WORDS, "", WORDS]
     assert sorted(str(one[2]) for one in blobs(engine)) == ["None", str(WORDS.encode()), str(WORDS.encode())]

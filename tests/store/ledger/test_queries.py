@@ -213,7 +213,7 @@ def test_one_event_and_one_story_are_read_and_checked(records: store.SqlRecords)
     assert entry is not None
     assert (entry.detail["line"], records.problem(entry)) == ("Deed 3 déjà", None)
     assert records.entry(99) is None
-    assert [one.seq for one in records.story("r1", 100)] == [12, 17]
+    assert [one.seq for one in records.events("r1", 100)] == [12, 17]
 
 
 INDEXED = [

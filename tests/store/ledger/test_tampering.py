@@ -56,23 +56,23 @@ class Case:
 @pytest.fixture
 def case(engine: Engine) -> Case:
     """A request that was approved and ran, one that waits, and three checkpoints in between."""
-    checkpoints, docket = SqlCheckpoints(engine, now_us), SqlRequestRepository(engine, now_us)
+    checkpoints, requests = SqlCheckpoints(engine, now_us), SqlRequestRepository(engine, now_us)
     made = [checkpoints.sign(SIGNER)]
     one = store_request(engine, "r1", steps=3, reason="why", ticket="OPS-1")
     store_request(engine, "r2", cluster="other")
     store_request(engine, "r3", cluster="third", steps=1)
     ballot = vote(one)
-    docket.change(
+    requests.change(
         "r1", lambda _now, _us: RequestUpdate("T1/UBOB", Transition(Trigger.APPROVE, fields=APPROVED), vote=ballot)
     )
     made.append(checkpoints.sign(SIGNER))
-    docket.change(
+    requests.change(
         "r1", lambda _now, _us: RequestUpdate(moved=Transition(Trigger.CLAIM, fields={"fence": 1, "owner": "me"}))
     )
     for progress, more in ((Progress.STARTED, {}), (Progress.DONE, {"exit": 0, "said": "done", "finished_us": 9})):
         step = StepRun(1, progress, 1, "boot-1", started_us=7, **more)  # type: ignore[arg-type]  # by name
-        docket.change("r1", lambda _now, _us, step=step: RequestUpdate(step=step))  # type: ignore[misc]  # bound in the loop
-    docket.change("r1", lambda _now, _us: RequestUpdate(moved=Transition(Trigger.SUCCEED)))
+        requests.change("r1", lambda _now, _us, step=step: RequestUpdate(step=step))  # type: ignore[misc]  # bound in the loop
+    requests.change("r1", lambda _now, _us: RequestUpdate(moved=Transition(Trigger.SUCCEED)))
     made.append(checkpoints.sign(SIGNER))
     return Case(engine, tuple(one for one in made if one))
 

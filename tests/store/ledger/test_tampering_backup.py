@@ -53,8 +53,8 @@ class Lost:
     anchors: tuple[SignedCheckpoint, ...]
 
     def recover(self) -> None:
-        docket = SqlRequestRepository(self.old.engine, now_us)
-        Recovery(self.old.engine, now_us, docket, [*self.old.anchors, *self.anchors]).recover("os/root", SIGNER)
+        requests = SqlRequestRepository(self.old.engine, now_us)
+        Recovery(self.old.engine, now_us, requests, [*self.old.anchors, *self.anchors]).recover("os/root", SIGNER)
 
 
 @pytest.fixture

@@ -113,14 +113,14 @@ def test_one_that_could_not_be_drawn_is_tried_later_and_counted_or_never_again(c
 
 def test_one_put_up_anew_is_due_now_and_hangs_where_it_did_until_then(cards: SqlCards) -> None:
     drawn(cards, T0_US)
-    cards.put_up("abc-1", "C1", now_us=T0_US + 1)
+    cards.repost("abc-1", "C1", now_us=T0_US + 1)
     (one,) = cards.due(9, now_us=T0_US + 1)
     assert one.needs_repost
     assert cards.hung("abc-1", "C1") == "1.5"
 
 
 def test_it_can_be_put_up_where_it_never_hung(cards: SqlCards) -> None:
-    cards.put_up("abc-1", "UBOB", now_us=T0_US)
+    cards.repost("abc-1", "UBOB", now_us=T0_US)
     assert {one.place for one in cards.due(9, now_us=T0_US)} == {"C1", "UBOB"}
 
 

@@ -52,7 +52,7 @@ def test_behind_many_of_them_the_order_stays_as_it_is(engine: Engine, docket: Sq
         store_request(engine, id_, cluster=id_, created_us=NOON_US + number, approve_by_us=end_us)
     apply_triggers(docket, "denied", Trigger.DENY)
     for id_ in ("r4", "r5"):
-        corrupt_request(engine, id_, demand="[]")
+        corrupt_request(engine, id_, requirements="[]")
     assert [one.id for one in docket.find(tuple(State), limit=1)] == ["r3"]
     assert [one.id for one in docket.find(tuple(State), limit=2)] == ["r3", "r2"]
     assert [one.id for one in docket.due(1 << 60, limit=1)] == ["r3"]
@@ -91,5 +91,5 @@ def test_an_approved_one_is_in_nobodys_line_and_a_running_one_keeps_its_cluster(
         store_request(engine, id_, cluster=id_)
         apply_triggers(docket, id_, *moves)
     for id_ in ("r1", "r2"):
-        corrupt_request(engine, id_, demand="[]")
+        corrupt_request(engine, id_, requirements="[]")
     assert {one.id for one in docket.line()} == {"r2", "r3"}

@@ -183,6 +183,6 @@ def test_a_letter_given_up_is_not_tried_again(inbox: SqlInbox, outbox: SqlOutbox
     inbox.put(ASKED)
     inbox.finish(take_one(inbox), ANSWERED, [LETTER])
     (letter,) = outbox.due(5, now_us=100)
-    outbox.given_up(letter, why="channel_not_found", now_us=101)
+    outbox.mark_failed(letter, why="channel_not_found", now_us=101)
     outbox.later(letter, due_us=102, why="too late")
     assert outbox.due(5, now_us=MINUTE * 99) == []

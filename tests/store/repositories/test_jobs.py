@@ -51,11 +51,11 @@ def test_an_approval_that_is_not_written_leaves_no_job(engine: Engine) -> None:
         raise KeyError(request.id)
 
     store_request(engine, "r1")
-    docket = SqlRequestRepository(engine, now_us, hand_over)
+    requests = SqlRequestRepository(engine, now_us, hand_over)
     with pytest.raises(KeyError):
-        apply_triggers(docket, "r1", Trigger.APPROVE)
+        apply_triggers(requests, "r1", Trigger.APPROVE)
     assert live(engine) == set()
-    assert [one.id for one in docket.find([State.PENDING])] == ["r1"]
+    assert [one.id for one in requests.find([State.PENDING])] == ["r1"]
 
 
 def test_a_second_job_of_a_request_that_waits_is_none_and_spoils_nothing(engine: Engine) -> None:

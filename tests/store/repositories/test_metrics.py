@@ -20,10 +20,10 @@ BROKEN = Event(
 
 
 def test_requests_that_are_not_over_are_counted_by_state(engine: Engine) -> None:
-    vitals, docket = StoreMetrics(engine), SqlRequestRepository(engine, now_us)
+    vitals, requests = StoreMetrics(engine), SqlRequestRepository(engine, now_us)
     store_request(engine, "r1")
     store_request(engine, "r2", cluster="other")
-    apply_triggers(docket, "r2", Trigger.APPROVE, Trigger.CLAIM, Trigger.LOSE)
+    apply_triggers(requests, "r2", Trigger.APPROVE, Trigger.CLAIM, Trigger.LOSE)
     found = {state: vitals.requests(state) for state in State}
     assert {state: count for state, count in found.items() if count} == {State.PENDING: 1, State.INDETERMINATE: 1}
 

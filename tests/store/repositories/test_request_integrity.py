@@ -32,7 +32,7 @@ def test_an_untouched_request_is_sound(engine: Engine, docket: SqlRequestReposit
     store_request(engine, "r1")
     request = docket.get("r1")
     assert request is not None
-    assert integrity_error(request, docket.story("r1")) is None
+    assert integrity_error(request, docket.events("r1")) is None
 
 
 def test_a_plan_changed_behind_the_triggers_is_noticed(engine: Engine, docket: SqlRequestRepository) -> None:
@@ -41,7 +41,7 @@ def test_a_plan_changed_behind_the_triggers_is_noticed(engine: Engine, docket: S
     unguarded(engine, "UPDATE request SET plan_text = :p, plan_hash = :h WHERE id = 'r1'", p=other, h=hash_plan(other))
     request = docket.get("r1")
     assert request is not None
-    assert integrity_error(request, docket.story("r1")) is not None
+    assert integrity_error(request, docket.events("r1")) is not None
 
 
 def test_a_state_set_by_hand_brings_no_vote(engine: Engine, docket: SqlRequestRepository) -> None:
@@ -53,4 +53,4 @@ def test_a_state_set_by_hand_brings_no_vote(engine: Engine, docket: SqlRequestRe
     with write_tx(engine) as connection:
         connection.execute(insert(request_vote).values(encode_vote("r1", forged)))
     request = docket.change("r1", lambda _now, _at_us: RequestUpdate())
-    assert "bob" in str(integrity_error(request, docket.story("r1")))
+    assert "bob" in str(integrity_error(request, docket.events("r1")))

@@ -75,7 +75,7 @@ def test_a_break_glass_that_nobody_reviewed_is_found_and_is_the_only_one(
         docket.change("r2", lambda _now, _at_us: broken)
     second = docket.get("r2")
     assert second is not None
-    assert not second.by_glass
+    assert not second.is_break_glass
     docket.change("r1", lambda _now, _at_us: RequestUpdate(fields={"reviewed_by": "bob"}))
     docket.change("r2", lambda _now, _at_us: broken)
     assert docket.unreviewed() == "r2"

@@ -74,10 +74,10 @@ def test_an_error_after_all_else_is_written_takes_it_back(engine: Engine) -> Non
     def hand_over(_connection: Connection, _request: Request) -> None:
         raise InjectedError
 
-    docket = SqlRequestRepository(engine, now_us, hand_over)
+    requests = SqlRequestRepository(engine, now_us, hand_over)
     with pytest.raises(InjectedError):
-        docket.change("abc-1", lambda now, _at_us: full_update(now))
-    assert docket.get("abc-1") == new
+        requests.change("abc-1", lambda now, _at_us: full_update(now))
+    assert requests.get("abc-1") == new
     assert counts(engine) == before
 
 
@@ -87,7 +87,7 @@ def test_a_second_vote_of_one_person_takes_back_all_that_came_with_it(
     new = store_request(engine)
     docket.change("abc-1", lambda _now, _at_us: RequestUpdate(vote=vote(new)))
     before, after = docket.get("abc-1"), counts(engine)
-    again = RequestUpdate(vote=replace(vote(new), account=CAROL.account), letters=(sample_message(),))
+    again = RequestUpdate(vote=replace(vote(new), account=CAROL.account), messages=(sample_message(),))
     with pytest.raises(StorageError):
         docket.change("abc-1", lambda _now, _at_us: again)
     assert docket.get("abc-1") == before
@@ -112,9 +112,9 @@ def test_only_an_approval_is_handed_over_and_in_its_own_transaction(engine: Engi
         assert connection.in_transaction()
         handed.append((request.id, request.state))
 
-    docket = SqlRequestRepository(engine, now_us, hand_over)
+    requests = SqlRequestRepository(engine, now_us, hand_over)
     store_request(engine)
-    apply_triggers(docket, "abc-1", Trigger.APPROVE, Trigger.CLAIM, Trigger.SUCCEED)
+    apply_triggers(requests, "abc-1", Trigger.APPROVE, Trigger.CLAIM, Trigger.SUCCEED)
     assert handed == [("abc-1", State.APPROVED)]
 
 

@@ -43,7 +43,7 @@ def test_a_turn_is_one_bots_until_it_gives_it_back(sights: SqlSnapshotRepository
     assert turn is not None
     assert sights.take("a", 5) is None
     assert sights.take("b", 5) is not None
-    sights.give_back(turn)
+    sights.release(turn)
     assert sights.take("a", 5) is not None
 
 
@@ -51,7 +51,7 @@ def test_nobody_looks_again_before_its_time(sights: SqlSnapshotRepository, clock
     turn = sights.take("a", 5)
     assert turn is not None
     assert sights.keep(turn, replace(SIGHT, at_us=clock.at_us))
-    sights.give_back(turn)
+    sights.release(turn)
     clock.at_us += 4
     assert sights.take("a", 5) is None
     clock.at_us += 1
@@ -65,7 +65,7 @@ def test_who_comes_back_too_late_writes_nothing(sights: SqlSnapshotRepository, c
     next_ = sights.take("a", 5)
     assert next_ is not None
     assert not sights.keep(late, SIGHT, [BEGAN])
-    sights.give_back(late)
+    sights.release(late)
     assert sights.take("a", 5) is None
     assert sights.last() == {}
     assert SqlLedger(engine, clock).page(kind=EventType.INCIDENT_BEGAN) == []
@@ -76,7 +76,7 @@ def test_what_is_kept_is_there_for_the_next(sights: SqlSnapshotRepository, clock
     assert turn is not None
     memory = MonitorState(7, {"off a": 3}, ("margin",))
     assert sights.keep(replace(turn, memory=memory), SIGHT, [BEGAN])
-    sights.give_back(turn)
+    sights.release(turn)
     again = SqlSnapshotRepository(sights.engine, clock).take("a", 5)
     assert again is not None
     assert (again.memory, sights.last()) == (memory, {"a": SIGHT})

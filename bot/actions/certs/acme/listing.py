@@ -46,7 +46,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
 
 
 def _unreachable_findings(facts: Facts) -> Iterator[Finding]:
-    yield from (no_answer_finding(node, reason) for node, reason in facts.acme.silent.items())
+    yield from (no_answer_finding(node, reason) for node, reason in facts.acme.errors.items())
 
 
 def _check_references(facts: Facts, accounts: AcmeAccounts, plugins: AcmePlugins) -> Iterator[Finding]:

@@ -14,15 +14,15 @@ RESTART = Subcommand(
     facts=Facts,
     report=restart.report,
     change=Change(
-        words=restart.summarize,
+        summary=restart.summarize,
         check=restart.check,
         plan=restart.plan,
-        rests_on=restart.preconditions,
+        preconditions=restart.preconditions,
         undo=restart.describe_undo,
         votes=restart.predict_votes,
         statement=restart.attestation,
         settle_s=restart.SETTLE_S,
-        left=restart.failure_report,
+        failure_report=restart.failure_report,
     ),
 )
 START = Subcommand(
@@ -32,14 +32,14 @@ START = Subcommand(
     facts=Facts,
     report=start.report,
     change=Change(
-        words=start.summarize,
+        summary=start.summarize,
         check=start.check,
         plan=start.plan,
-        rests_on=start.preconditions,
+        preconditions=start.preconditions,
         undo=start.describe_undo,
         votes=start.predict_votes,
         settle_s=start.SETTLE_S,
-        left=start.failure_report,
+        failure_report=start.failure_report,
     ),
 )
 STOP = Subcommand(
@@ -49,14 +49,14 @@ STOP = Subcommand(
     facts=Facts,
     report=stop.report,
     change=Change(
-        words=stop.summarize,
+        summary=stop.summarize,
         check=stop.check,
         plan=stop.plan,
-        rests_on=stop.preconditions,
+        preconditions=stop.preconditions,
         undo=stop.describe_undo,
         votes=stop.predict_votes,
         settle_s=stop.SETTLE_S,
-        left=stop.failure_report,
+        failure_report=stop.failure_report,
     ),
 )
 SUBCOMMANDS = (RESTART, START, STOP)

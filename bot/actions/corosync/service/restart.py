@@ -110,7 +110,7 @@ def _check_membership(best: QuorumView, facts: Facts) -> Iterator[Finding]:
 
 
 def _check_node(node: NodeName, best: QuorumView, facts: Facts) -> Iterator[Finding]:
-    if node in facts.identity.silent or node not in facts.identity.by_node:
+    if node in facts.identity.errors or node not in facts.identity.by_node:
         yield from checks.check_host(node, facts)
         return
     yield from checks.check_host(node, facts)
@@ -160,7 +160,7 @@ def _outcome(nodes: tuple[NodeName, ...], before: Facts, after: Facts) -> tuple[
 def _has_rejoined(node: NodeName, facts: Facts) -> bool:
     """Return whether the node sees all members and can write /etc/pve. If it is unreachable, trust its peers."""
     view = facts.view(node)
-    if node in facts.quorum.silent or node not in facts.quorum.by_node:
+    if node in facts.quorum.errors or node not in facts.quorum.by_node:
         return facts.in_ring(node)
     return view is not None and view.member_ids >= {*facts.ids.values()} and facts.is_writable(node)
 

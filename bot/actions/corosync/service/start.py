@@ -118,7 +118,7 @@ def _possibly_running_peers(args: Args, facts: Facts) -> Iterator[NodeName]:
     Unreachable peers only cause a warning: they may be powered off, as in a cold start of the cluster.
     """
     for node in facts.ids:
-        if node != args.node and node not in facts.identity.silent and facts.runs(node) is not False:
+        if node != args.node and node not in facts.identity.errors and facts.runs(node) is not False:
             yield node
 
 

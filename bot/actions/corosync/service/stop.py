@@ -116,10 +116,10 @@ def _check_ha(args: Args, facts: Facts) -> Iterator[Finding]:
     yield from checks.require_fact(args.node, facts.lrm, messages.FACT_WATCHDOG)
     if found := ha_services(args, facts):
         text = SERVICES.format(node=args.node, services=", ".join(found), seconds=Ha.WATCHDOG_S)
-        yield replace(blocker(text, MOVE_AWAY), ask=f"maintenance enter {args.node}")
+        yield replace(blocker(text, MOVE_AWAY), command=f"maintenance enter {args.node}")
     elif args.node in facts.watchdogs.armed:
         text = WATCHDOG.format(node=args.node, seconds=Ha.WATCHDOG_S)
-        yield replace(blocker(text, RELEASE_WATCHDOG), ask=f"maintenance enter {args.node}")
+        yield replace(blocker(text, RELEASE_WATCHDOG), command=f"maintenance enter {args.node}")
 
 
 def _notes(args: Args, facts: Facts) -> Iterator[Finding]:

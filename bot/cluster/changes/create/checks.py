@@ -29,7 +29,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
             blocker(NO_SUCH_NODE.format(node=node, known=", ".join(facts.nodes)), enroll_new_host(host_to_enroll(args)))
         ]
     if node not in facts.identity.by_node:
-        reason = facts.identity.silent[node]
+        reason = facts.identity.errors[node]
         return [blocker(UNREACHABLE.format(node=node, why=reason), REPAIR_ACCESS.format(node=node))]
     return [
         *_check_identity(node, facts),
@@ -46,8 +46,8 @@ def check(args: Args, facts: Facts) -> list[Finding]:
 
 def _require_fact(node: NodeName, queried: PerNode[Any], what: Text) -> Iterator[Finding]:
     """Refuse if the fact could not be read on the node."""
-    if node in queried.silent:
-        yield blocker(READ_FAILED.format(node=node, what=what, why=queried.silent[node]), RETRY)
+    if node in queried.errors:
+        yield blocker(READ_FAILED.format(node=node, what=what, why=queried.errors[node]), RETRY)
 
 
 def _check_identity(node: NodeName, facts: Facts) -> Iterator[Finding]:
@@ -108,8 +108,8 @@ def _check_peers(args: Args, facts: Facts) -> Iterator[Finding]:
             yield blocker(NAME_TAKEN.format(cluster=cluster, other=other), fix)
         elif cluster:
             yield blocker(PEER_IN_CLUSTER.format(cluster=cluster, other=other, node=args.node), fix)
-        elif other in facts.identity.silent:
-            reason = facts.identity.silent[other]
+        elif other in facts.identity.errors:
+            reason = facts.identity.errors[other]
             yield Finding(Severity.WARNING, PEER_UNREACHABLE.format(node=other, why=reason))
 
 

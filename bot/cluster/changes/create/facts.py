@@ -53,7 +53,7 @@ class Facts:
 
     @property
     def nodes(self) -> tuple[NodeName, ...]:
-        return tuple(sorted({*self.identity.by_node, *self.identity.silent}))
+        return tuple(sorted({*self.identity.by_node, *self.identity.errors}))
 
     def others(self, node: NodeName) -> tuple[NodeName, ...]:
         return tuple(other for other in self.nodes if other != node)

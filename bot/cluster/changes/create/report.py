@@ -49,7 +49,7 @@ def describe_failure(args: Args, after: Facts, anew: Text) -> Report:
     """Describe the node's state and how to recover. `anew` is the command that retries."""
     node = args.node
     if node not in after.members.by_node or node not in after.leftovers.by_node:
-        reason = {**after.leftovers.silent, **after.members.silent}.get(node, verbatim("—"))
+        reason = {**after.leftovers.errors, **after.members.errors}.get(node, verbatim("—"))
         return Report(
             Severity.UNKNOWN, NO_ANSWER.format(node=node, why=reason), next=(LATER.format(node=node), _STATUS)
         )

@@ -394,7 +394,7 @@ def check_new_node_answers(joining: JoinState) -> list[Finding]:
         fix = enroll_new_host(host_to_enroll(joining.args))
         return [blocker(messages.NOT_LISTED.format(node=node, known=", ".join(nodes)), fix)]
     if node not in identity.by_node:
-        reason = identity.silent[node]
+        reason = identity.errors[node]
         return [blocker(messages.NODE_UNREACHABLE.format(node=node, why=reason), messages.REPAIR.format(node=node))]
     return _check_identity(joining, node)
 
@@ -408,8 +408,8 @@ def _check_member(joining: JoinState) -> list[Finding]:
         typed = joining.args.member
         fix = views.enrollment_fix(NodeName(typed)) if str(typed) in views.ids.keys() - {*joining.facts.nodes} else None
         return [blocker(messages.NOT_A_MEMBER.format(member=typed, known=known), fix)]
-    if joining.member in views.quorum.silent or joining.member not in views.members.by_node:
-        silent = {**views.members.silent, **views.quorum.silent}
+    if joining.member in views.quorum.errors or joining.member not in views.members.by_node:
+        silent = {**views.members.errors, **views.quorum.errors}
         found = messages.MEMBER_UNREACHABLE.format(node=joining.member, why=silent[joining.member])
         return [blocker(found, messages.ANOTHER_MEMBER)]
     if not joining.address:

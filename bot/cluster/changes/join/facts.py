@@ -96,7 +96,7 @@ class Facts:
 
     @property
     def nodes(self) -> tuple[NodeName, ...]:
-        return tuple(sorted({*self.identity.by_node, *self.identity.silent}))
+        return tuple(sorted({*self.identity.by_node, *self.identity.errors}))
 
 
 INVALID_ADDRESS = Text("“{word}” is not an IP address")

@@ -65,8 +65,8 @@ def _warn_unchecked_members(joining: JoinState) -> Iterator[Finding]:
         fix = None if joining.views.online(node) else OFFLINE_NODE_OUTDATED.format(other=node, version=version)
         if node not in joining.facts.nodes:
             yield Finding(Severity.WARNING, NOT_CONFIGURED.format(node=node), fix or joining.views.enrollment_fix(node))
-        elif node in joining.views.quorum.silent:
-            yield Finding(Severity.WARNING, UNREACHABLE.format(node=node, why=joining.views.quorum.silent[node]), fix)
+        elif node in joining.views.quorum.errors:
+            yield Finding(Severity.WARNING, UNREACHABLE.format(node=node, why=joining.views.quorum.errors[node]), fix)
 
 
 def _version_findings(joining: JoinState) -> Iterator[Finding]:

@@ -13,9 +13,9 @@ from bot.core.names import NodeName
 
 def require_fact(node: NodeName, asked: PerNode[Any], what: Text) -> list[Finding]:
     """Refuse if the fact could not be read on the node."""
-    if node not in asked.silent:
+    if node not in asked.errors:
         return []
-    return [blocker(READ_FAILED.format(node=node, what=what, why=asked.silent[node]), CHECK_NODE.format(node=node))]
+    return [blocker(READ_FAILED.format(node=node, what=what, why=asked.errors[node]), CHECK_NODE.format(node=node))]
 
 
 NOT_LISTED = Text("This cluster has no node “{node}” in config.toml. Nodes: {known}", code="join.unknown-node")

@@ -134,7 +134,7 @@ def _advice(now: JoinState, state: JoinProgress) -> Iterator[Finding]:
 
 def _warn_locked_out(now: JoinState, state: JoinProgress) -> Iterator[Finding]:
     new, logins = now.new_node, now.facts.logins
-    is_refused = new in logins.silent and logins.silent[new].code == "ssh.login-refused"
+    is_refused = new in logins.errors and logins.errors[new].code == "ssh.login-refused"
     has_no_keys = new in logins.by_node and not logins.by_node[new].keys
     is_stuck = state in {JoinProgress.WAITING, JoinProgress.STRANGER, JoinProgress.UNSEEN}
     if is_stuck and (is_refused or has_no_keys) and (fix := lockout.restore_login(new, logins)):
@@ -236,8 +236,8 @@ def verify_join(now: JoinState) -> Iterator[Finding]:
 def _warn_unreachable_members(now: JoinState) -> Iterator[Finding]:
     """Warn of unreachable members. One that missed the new corosync.conf stays isolated (observed)."""
     for node in now.members:
-        if node in now.views.quorum.silent:
-            reason = now.views.quorum.silent[node]
+        if node in now.views.quorum.errors:
+            reason = now.views.quorum.errors[node]
             fix = COPY_CONF.format(node=node, other=now.member or now.new_node)
             yield Finding(Severity.WARNING, MAY_BE_BEHIND.format(node=node, why=reason, new=now.new_node), fix)
 

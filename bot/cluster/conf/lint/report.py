@@ -22,7 +22,7 @@ class LintFacts:
 def report(_args: NoArgs, facts: LintFacts, _after: LintFacts) -> Report:
     copies = ConfCopies(facts.shared, facts.local)
     by_digest = {name: _lint_copy(copies, name, text) for name, text in copies.texts.items()}
-    found = (*check_copies(copies), *(no_answer_finding(node, reason) for node, reason in facts.shared.silent.items()))
+    found = (*check_copies(copies), *(no_answer_finding(node, reason) for node, reason in facts.shared.errors.items()))
     issues = tuple(issue for each in by_digest.values() for issue in each)
     return Report(
         level=_level(copies, issues, found),
@@ -39,7 +39,7 @@ def report(_args: NoArgs, facts: LintFacts, _after: LintFacts) -> Report:
                 }
                 for name, each in by_digest.items()
             ],
-            "silent": {node: reason.render("en") for node, reason in facts.shared.silent.items()},
+            "silent": {node: reason.render("en") for node, reason in facts.shared.errors.items()},
         },
     )
 

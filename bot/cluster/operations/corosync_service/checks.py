@@ -34,8 +34,8 @@ def check_member(node: NodeName, facts: Facts) -> Iterator[Finding]:
 
 def check_host(node: NodeName, facts: Facts) -> Iterator[Finding]:
     """Check that the node is reachable and has the expected hostname."""
-    if node in facts.identity.silent:
-        yield blocker(UNREACHABLE.format(node=node, why=facts.identity.silent[node]), messages.FIX_CONNECTION)
+    if node in facts.identity.errors:
+        yield blocker(UNREACHABLE.format(node=node, why=facts.identity.errors[node]), messages.FIX_CONNECTION)
     elif node not in facts.identity.by_node:
         yield blocker(NOT_CONFIGURED.format(node=node), facts.views.enrollment_fix(node))
     elif (own := facts.identity.by_node[node]).host != node:
@@ -88,8 +88,8 @@ def check_no_pending_change(facts: Facts) -> Iterator[Finding]:
 
 def require_fact(node: NodeName, asked: PerNode[Any], what: Text) -> Iterator[Finding]:
     """Refuse the change if a required fact could not be read from the node."""
-    if node in asked.silent:
-        yield blocker(NOT_KNOWN.format(node=node, what=what, why=asked.silent[node]), messages.RETRY)
+    if node in asked.errors:
+        yield blocker(NOT_KNOWN.format(node=node, what=what, why=asked.errors[node]), messages.RETRY)
 
 
 def check_loaded_conf(nodes: Iterable[NodeName], facts: Facts) -> Iterator[Finding]:
@@ -101,7 +101,7 @@ def check_loaded_conf(nodes: Iterable[NodeName], facts: Facts) -> Iterator[Findi
     if file is None:
         return
     for node in nodes:
-        if node in facts.identity.silent:
+        if node in facts.identity.errors:
             yield Finding(Severity.WARNING, LOADED_CONF_UNKNOWN.format(node=node))
         elif facts.runs(node) is not False:
             yield from require_fact(node, facts.loaded, messages.FACT_LOADED)

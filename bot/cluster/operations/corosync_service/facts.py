@@ -70,7 +70,7 @@ class Facts:
     @property
     def nodes(self) -> tuple[NodeName, ...]:
         """All queried nodes, reachable or not."""
-        return tuple(sorted({*self.identity.by_node, *self.identity.silent}))
+        return tuple(sorted({*self.identity.by_node, *self.identity.errors}))
 
     @property
     def views(self) -> ClusterViews:

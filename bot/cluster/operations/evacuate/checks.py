@@ -106,7 +106,7 @@ def _unverified_warnings(plan: Placement) -> Iterator[Finding]:
     if replicated and evac.settings.synced is None:
         text = REPLICA_UNVERIFIED.format(guests=format_guests(replicated))
         yield Finding(Severity.WARNING, text, CHECK_REPLICATION.format(node=evac.node))
-    if reason := evac.facts.settings.silent.get(evac.node):
+    if reason := evac.facts.settings.errors.get(evac.node):
         yield Finding(Severity.NOTE, SETTINGS_UNREAD.format(why=reason))
 
 
@@ -122,7 +122,7 @@ def suggest_maintenance(evac: Evacuation) -> Iterator[Finding]:
     is_requested = evac.in_maintenance(evac.node) or evac.node in evac.ha.asked
     if not is_requested and evac.ha_takes_commands and evac.targets:
         ask = f"maintenance enter {evac.node}"
-        yield Finding(Severity.NOTE, NOT_IN_MAINTENANCE.format(node=evac.node), RUN_FIRST.format(line=ask), ask=ask)
+        yield Finding(Severity.NOTE, NOT_IN_MAINTENANCE.format(node=evac.node), RUN_FIRST.format(line=ask), command=ask)
 
 
 def check(args: Args, facts: Facts) -> list[Finding]:
@@ -180,8 +180,8 @@ def _require_facts(evac: Evacuation) -> Iterator[Finding]:
         (facts.replication, WHICH_JOBS),
     )
     for each, what in required:
-        if evac.node in each.silent:
-            yield blocker(refusals.NOT_KNOWN.format(node=evac.node, what=what, why=each.silent[evac.node]))
+        if evac.node in each.errors:
+            yield blocker(refusals.NOT_KNOWN.format(node=evac.node, what=what, why=each.errors[evac.node]))
 
 
 def check_args(evac: Evacuation) -> Iterator[Finding]:
@@ -304,7 +304,7 @@ def _suggest_keep(evac: Evacuation, stuck: list[Guest]) -> Iterator[Finding]:
         rest = evac.facts.of(replace(evac.args, keep=GuestIds(ids)))
         if any(check_targets(rest)) or any(check_memory(place_guests(rest))):
             return  # that command would be refused too
-        yield Finding(Severity.NOTE, OTHERS_CAN_MOVE.format(node=evac.node), COMMAND.format(line=line), ask=line)
+        yield Finding(Severity.NOTE, OTHERS_CAN_MOVE.format(node=evac.node), COMMAND.format(line=line), command=line)
 
 
 FREE_MEMORY = Text("Stop some guests, or exclude them with --keep. If you gave --to, name more targets")

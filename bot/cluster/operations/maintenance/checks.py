@@ -38,7 +38,7 @@ def check_ha_ready(args: Args, facts: Facts) -> Iterator[Finding]:
     yield from _require_facts(facts)
     yield from _check_versions(facts)
     yield from (
-        no_answer_finding(node, reason) for node, reason in facts.identity.silent.items() if facts.views.online(node)
+        no_answer_finding(node, reason) for node, reason in facts.identity.errors.items() if facts.views.online(node)
     )
 
 
@@ -52,7 +52,7 @@ def _require_facts(facts: Facts) -> Iterator[Finding]:
     )
     for each, what in required:
         if each.any is None:  # trying again does not help if, for example, the output was too large
-            yield blocker(NOT_KNOWN.format(what=what), next(iter(each.silent.values()), checks.RETRY_LATER))
+            yield blocker(NOT_KNOWN.format(what=what), next(iter(each.errors.values()), checks.RETRY_LATER))
 
 
 def _check_versions(facts: Facts) -> Iterator[Finding]:

@@ -165,7 +165,7 @@ def _migration_findings(room: MigrationForecast) -> Iterator[Finding]:
     facts = room.facts
     if facts.resource_config is not None and not facts.resource_config.by_sid:
         fix, ask = (suggest_evacuate(room), f"evacuate {room.node}") if room.staying() else (None, "")
-        yield Finding(Severity.WARNING, NO_SERVICES, fix, ask=ask)
+        yield Finding(Severity.WARNING, NO_SERVICES, fix, command=ask)
         return
     if not room.leaving:
         yield Finding(Severity.NOTE, NOTHING_MOVES.format(node=room.node))
@@ -191,7 +191,7 @@ def _unmanaged_findings(room: MigrationForecast) -> Iterator[Finding]:
             Severity.WARNING,
             UNMANAGED_GUESTS.format(node=room.node, guests=format_list(running)),
             fix,
-            ask=f"evacuate {evacuate_args(room)}",
+            command=f"evacuate {evacuate_args(room)}",
         )
     if idle := len(guests) - len(running):
         yield Finding(Severity.NOTE, STOPPED_GUESTS.format(guests=GUEST_COUNT.format(n=idle), node=room.node))
@@ -309,7 +309,7 @@ def check_ceph(room: MigrationForecast) -> Iterator[Finding]:
     """Show whether Ceph can do without the node. Maintenance stops no daemon, so nothing blocks."""
     ceph = room.facts.ceph
     if obstacles := shutdown.find_obstacles(room.node, ceph):
-        level = Severity.WARNING if ceph.node.by_node or ceph.node.silent else Severity.NOTE
+        level = Severity.WARNING if ceph.node.by_node or ceph.node.errors else Severity.NOTE
         yield Finding(level, *obstacles[0])
     elif ceph.daemons:
         yield Finding(Severity.NOTE, CEPH_OK_TO_STOP.format(node=room.node))

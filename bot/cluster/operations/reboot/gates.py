@@ -179,7 +179,7 @@ def _check_quorum(node: NodeName, facts: Facts, *, goes_down: bool) -> Iterator[
     if best is None:
         yield blocker(messages.NO_VIEW, messages.STATUS)
     elif leaving or not facts.in_ring(node):
-        yield blocker(NODES_OFFLINE.format(nodes=format_list([*leaving] or [node])), RESTORE_NODES, ask="diagnose")
+        yield blocker(NODES_OFFLINE.format(nodes=format_list([*leaving] or [node])), RESTORE_NODES, command="diagnose")
     elif not best.quorate:
         yield blocker(messages.NO_QUORUM.format(present=best.total, needed=best.needed), messages.STATUS)
     elif node in facts.writable.by_node and not facts.is_writable(node):
@@ -199,7 +199,7 @@ def _check_margin(node: NodeName, best: QuorumView, facts: Facts) -> Iterator[Fi
             text = OFFLINE_TOLERATED.format(nodes=offline, node=node, after=after.present, needed=needed)
             yield Finding(Severity.WARNING, text)
         else:
-            yield blocker(NODES_OFFLINE.format(nodes=offline), RESTORE_NODES, ask="diagnose")
+            yield blocker(NODES_OFFLINE.format(nodes=offline), RESTORE_NODES, command="diagnose")
     elif not after.quorate:
         text = LOSES_QUORUM.format(node=node, now=best.total, after=after.present, needed=after.needed)
         yield blocker(text, REPAIR_QDEVICE if file and file.device else ADD_VOTE)
@@ -214,7 +214,7 @@ def _check_ha(node: NodeName, facts: Facts) -> Iterator[Finding]:
     lrms = lrms.with_clocks(facts.clocks)
     for peer in facts.peers(node):
         if not facts.in_ring(peer) and _awaits_fencing(peer, ha):
-            yield blocker(FENCING.format(node=peer), AWAIT_FENCING, ask="ha")
+            yield blocker(FENCING.format(node=peer), AWAIT_FENCING, command="ha")
         elif facts.in_ring(peer) and (peer in ha.asked or lrms.in_maintenance(peer)):
             yield blocker(PEER_IN_MAINTENANCE.format(node=peer), END_MAINTENANCE.format(node=peer))
         elif not lrms.is_stale(peer) and lrms.by_node[peer].mode in STOPPING_MODES:
@@ -241,12 +241,12 @@ def _check_reads(node: NodeName, facts: Facts) -> Iterator[Finding]:
         *((facts.ha, facts.lrm, facts.services, facts.links) if node in facts.ids else ()),
     )
     yield from _require_reads(node, *required)
-    if node in facts.backups.silent:
-        yield Finding(Severity.UNKNOWN, BACKUPS_UNKNOWN.format(why=facts.backups.silent[node]))
+    if node in facts.backups.errors:
+        yield Finding(Severity.UNKNOWN, BACKUPS_UNKNOWN.format(why=facts.backups.errors[node]))
 
 
 def _require_reads(node: NodeName, *required: PerNode[Any]) -> Iterator[Finding]:
-    if why := next((fact.silent[node] for fact in required if node in fact.silent), None):
+    if why := next((fact.errors[node] for fact in required if node in fact.errors), None):
         yield blocker(READ_FAILED.format(node=node, why=why), messages.RETRY)
 
 

@@ -117,7 +117,7 @@ class Leftovers:
         if not self.is_online:
             yield blocker(OFFLINE.format(node=node), CHECK_CONSOLE)
         elif view and not view.quorate:
-            yield blocker(NO_QUORUM, ask="diagnose quorum")
+            yield blocker(NO_QUORUM, command="diagnose quorum")
         else:
             yield from gates.check_not_rebooting(node, self.facts)
             yield from self.displaced.check()
@@ -162,7 +162,7 @@ def check_node(node: NodeName, facts: Facts) -> list[Finding]:
     if node not in facts.nodes:
         return [blocker(NO_SUCH_NODE.format(node=node, known=", ".join(facts.nodes)))]
     if facts.records_for(node) is None:
-        return [blocker(RECORDS_UNKNOWN, facts.records.silent.get(node), ask="diagnose")]
+        return [blocker(RECORDS_UNKNOWN, facts.records.errors.get(node), command="diagnose")]
     return []
 
 

@@ -80,8 +80,8 @@ def _read_edited(text: str) -> dict[str, _Section]:
 
 def check_pending_sdn(sdn: PerNode[PendingSdn], node: NodeName) -> list[Finding]:
     """Warn of the SDN changes that a reboot of `node` would apply."""
-    if node in sdn.silent:
-        return [Finding(Severity.UNKNOWN, NOT_CHECKED, sdn.silent[node])]
+    if node in sdn.errors:
+        return [Finding(Severity.UNKNOWN, NOT_CHECKED, sdn.errors[node])]
     changed = sdn.by_node.get(node, PendingSdn()).changed
     return (
         [Finding(Severity.WARNING, PENDING.format(node=node, changes=abbreviate(changed)), REVIEW)] if changed else []

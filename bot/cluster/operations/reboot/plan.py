@@ -173,7 +173,7 @@ class NodeRun:
     def _check_idle(self, packages: list[Finding]) -> list[Finding]:
         if _is_refused(packages):  # whether anything is left to install is unknown
             return packages
-        nothing = blocker(NOTHING_TO_DO.format(node=self.node), ask="updates")
+        nothing = blocker(NOTHING_TO_DO.format(node=self.node), command="updates")
         return [*self.earlier.check_return()] if self.only_finishes else [nothing, *packages]
 
     def _check_outage(self, drain: guests.Drain, packages: list[Finding]) -> list[Finding]:
@@ -303,16 +303,16 @@ def declare_change(
     action: str, run: Callable[[A, Facts], NodeRun], left: Callable[[A, Facts, Facts, int], Report]
 ) -> Change[A, Facts]:
     return Change(
-        words=lambda args, facts: run(args, facts).summarize(),
+        summary=lambda args, facts: run(args, facts).summarize(),
         check=lambda args, facts: run(args, facts).check(),
         plan=lambda args, facts: tuple(run(args, facts).steps()),
-        rests_on=lambda args, facts: run(args, facts).preconditions(),
+        preconditions=lambda args, facts: run(args, facts).preconditions(),
         undo=lambda args, facts: run(args, facts).describe_undo(),
         votes=lambda args, facts: run(args, facts).predict_votes(),
         confirm=lambda args, _facts: args.node,
         settle_s=report.SETTLE_S,
-        left=left,
-        lasts=ReminderSpec(
+        failure_report=left,
+        reminder=ReminderSpec(
             of=lambda args: args.node, remind=lambda args, facts: report.remind(action, args.node, facts)
         ),
     )

@@ -122,7 +122,7 @@ def _check_online(left: Leftovers) -> Iterator[Finding]:
 
 def _note_maintenance(left: Leftovers) -> Iterator[Finding]:
     if not left.record.maintenance and left.facts.for_guests.ha_facts.is_requested(left.node):
-        yield Finding(Severity.NOTE, OWN_MAINTENANCE.format(node=left.node), ask=f"maintenance leave {left.node}")
+        yield Finding(Severity.NOTE, OWN_MAINTENANCE.format(node=left.node), command=f"maintenance leave {left.node}")
 
 
 def _describe_reboot(left: Leftovers) -> list[Finding]:

@@ -19,7 +19,7 @@ def _files(host: HostContext) -> Files:
         f"{ROOT}/.members": lambda: files.members(state, node, host.clock),
         f"{ROOT}/.vmlist": lambda: files.vmlist(state, node),
         f"{ROOT}/.rrd": lambda: (
-            files.node_metrics(state, node, host.clock, host.blemishes.clock_off_s) + files.rrd(state, node, host.clock)
+            files.node_metrics(state, node, host.clock, host.defects.clock_off_s) + files.rrd(state, node, host.clock)
         ),
         **({f"{ROOT}/pve-root-ca.pem": lambda: host.authority.own} if pve.root else {}),
         **{f"{ROOT}/{path}": partial(str, text) for path, text in pve.files},
@@ -43,7 +43,7 @@ def _custom(host: HostContext, node: str) -> str:
 
 
 def _has_custom(host: HostContext, node: str) -> bool:
-    return node in {*host.blemishes.custom, *dict(host.now.pve_of(node).certs.ordered)}
+    return node in {*host.defects.custom, *dict(host.now.pve_of(node).certs.ordered)}
 
 
 def _certificates(host: HostContext, nodes: tuple[str, ...]) -> Files:

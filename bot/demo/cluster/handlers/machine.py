@@ -21,7 +21,7 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
         case ("id", "-u"):
             output = ProcessOutput("0\n")
         case ("date", "+%s.%N"):
-            output = ProcessOutput(f"{host.clock + host.blemishes.clock_off_s.get(host.node, 0):.9f}\n")
+            output = ProcessOutput(f"{host.clock + host.defects.clock_off_s.get(host.node, 0):.9f}\n")
         case ("dpkg-query", "--status", "pve-manager"):
             output = ProcessOutput(files.package("pve-manager", installed_versions(host)["pve-manager"]))
         case ("df", "-P", "/"):
@@ -69,7 +69,7 @@ def uptime_s(host: HostContext) -> float:
     reboot = host.now.reboot_of(host.node)
     if reboot and reboot.phase is RebootPhase.BOOTED:
         return max(0.0, host.clock - reboot.since_s)
-    return host.blemishes.uptime_s.get(host.node, DAY_S) + host.clock % DAY_S
+    return host.defects.uptime_s.get(host.node, DAY_S) + host.clock % DAY_S
 
 
 def _files(host: HostContext) -> Files:

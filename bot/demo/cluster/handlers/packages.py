@@ -50,7 +50,7 @@ def installed_versions(host: HostContext) -> dict[str, str]:
 
 
 def _updates(host: HostContext) -> tuple[PackageChange, ...]:
-    return published_updates(host.blemishes.pve.get(host.node, PVE))
+    return published_updates(host.defects.pve.get(host.node, PVE))
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:

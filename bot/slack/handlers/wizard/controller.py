@@ -41,7 +41,7 @@ class DraftRepository(Protocol):
 @dataclass(frozen=True)
 class Wizard:
     app: AsyncApp
-    reception: CommandReceiver
+    receiver: CommandReceiver
     actions: Mapping[str, Action]
     ask: RunCommand
     drafts: DraftRepository
@@ -56,8 +56,8 @@ class Wizard:
         """Open a placeholder within the trigger's three seconds, and fill it once the hosts have responded."""
         if not self._is_wizard_command(self.resolve_line(line, channel)):
             return
-        language = await self.reception.user_language(account.user, LANGUAGE_TIMEOUT_S)
-        command = InboundCommand(f"wizard/{trigger_id}", line, account, "slack", self.reception.now_us(), channel)
+        language = await self.receiver.user_language(account.user, LANGUAGE_TIMEOUT_S)
+        command = InboundCommand(f"wizard/{trigger_id}", line, account, "slack", self.receiver.now_us(), channel)
         try:
             shown = await self.app.client.views_open(trigger_id=trigger_id, view=pages.render_loading(language))
             await self.update_view(shown["view"]["id"], lambda: self._render_first_page(command, language), language)
@@ -123,7 +123,7 @@ class Wizard:
     def render_page(self, draft: Draft, account: Account, language: Language) -> Object:
         """Render the draft's current page. The checklist blocks while it queries the hosts again."""
         if draft.page is Page.CHECKLIST:
-            key, now_us = f"wizard/{self.reception.now_us()}", self.reception.now_us()
+            key, now_us = f"wizard/{self.receiver.now_us()}", self.receiver.now_us()
             command = InboundCommand(key, f"{draft.line} --dry-run", account, "slack", now_us, draft.channel)
             view = pages.render_checklist(draft, self.ask(command), language)
         elif not draft.offer.available_hosts(draft.name):

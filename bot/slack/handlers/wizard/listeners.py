@@ -93,7 +93,7 @@ def _register_close(wizard: Wizard) -> None:
 
 async def _sender(wizard: Wizard, body: Body, view: Body) -> Sender:
     account = account_of(body)
-    language = await wizard.reception.user_language(account.user, LANGUAGE_TIMEOUT_S)
+    language = await wizard.receiver.user_language(account.user, LANGUAGE_TIMEOUT_S)
     return Sender(account, str(view.get("private_metadata") or ""), language)
 
 
@@ -134,7 +134,7 @@ async def _advance(wizard: Wizard, sender: Sender, draft: Draft, ack: AsyncAck, 
 
 async def _submit_build(wizard: Wizard, sender: Sender, draft: Draft, body: Body) -> Body:
     """Record the `build` command as if it were typed. The draft is kept in case the run fails."""
-    receiver = wizard.reception
+    receiver = wizard.receiver
     problem = await receiver.receive(
         command_from_form(body, body["view"], draft.line, receiver.now_us(), draft.channel)
     )
@@ -151,7 +151,7 @@ async def _submit_qdevice(wizard: Wizard, sender: Sender, body: Body, view: Body
     async with asyncio.timeout(DATABASE_TIMEOUT_S):
         draft = await asyncio.to_thread(_require_draft, wizard, sender)
     line = shlex.join(["qdevice", "setup", address, "--cluster", sender.cluster])
-    receiver = wizard.reception
+    receiver = wizard.receiver
     problem = await receiver.receive(command_from_form(body, view, line, receiver.now_us(), draft.channel))
     return _error_response(InvalidInputError(pages.ADDRESS, problem), sender.language) if problem else {}
 

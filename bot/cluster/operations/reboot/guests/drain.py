@@ -155,7 +155,7 @@ class Drain:
     def _check_standalone(self) -> Iterator[Finding]:
         required = ((self.facts.resources, checks.WHICH_GUESTS), (self.facts.services, checks.WHICH_SERVICES))
         for fact, what in required:
-            if why := fact.silent.get(self.node):
+            if why := fact.errors.get(self.node):
                 yield blocker(refusals.NOT_KNOWN.format(node=self.node, what=what, why=why))
                 return
         if self.args.to:
@@ -228,13 +228,13 @@ class Drain:
     def _suggest_shutdown(self, stuck: list[Guest]) -> Iterator[Finding]:
         if stuck and not any((other := self._shutting_down(stuck))._check_shutdown()):
             line = format_command(self.command, other.args).partition(" ")[2]
-            yield Finding(Severity.NOTE, CAN_SHUT_DOWN, checks.COMMAND.format(line=line), ask=line)
+            yield Finding(Severity.NOTE, CAN_SHUT_DOWN, checks.COMMAND.format(line=line), command=line)
 
     def _describe_impact(self) -> Iterator[Finding]:
         placement = self._placement
         if self._stopping:
             yield Finding(Severity.WARNING, SHUT_DOWN.format(guests=format_guests(self._stopping)))
-            if why := next(iter(self.facts.startup.silent.values()), None):
+            if why := next(iter(self.facts.startup.errors.values()), None):
                 yield Finding(Severity.UNKNOWN, ORDER_UNKNOWN.format(why=why))
         if containers := [guest.label for guest, _ in placement.moves if guest.kind == LXC]:
             yield Finding(Severity.WARNING, impact.DOWNTIME.format(services=impact.format_list(containers)))

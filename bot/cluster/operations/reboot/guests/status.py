@@ -47,6 +47,6 @@ def _only(node: NodeName, facts: Any) -> Any:
         if isinstance(value, FactGroup):
             changed[field.name] = _only(node, value)
         elif isinstance(value, PerNode):
-            answers, errors = ({node: each[node]} if node in each else {} for each in (value.by_node, value.silent))
+            answers, errors = ({node: each[node]} if node in each else {} for each in (value.by_node, value.errors))
             changed[field.name] = PerNode(answers, errors)
     return replace(facts, **changed)
