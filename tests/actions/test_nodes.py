@@ -44,7 +44,7 @@ def told(seen: Report) -> str:
     return "\n".join(finding.text.render("en") for finding in seen.findings)
 
 
-def test_equal_nodes_are_good_news_without_findings() -> None:
+def test_identical_nodes_are_ok_without_findings() -> None:
     seen = asked()
     assert (seen.level, seen.findings) == (Severity.GOOD, ())
     row = ("pve01", "9.1.1", "3.1.9", "1 d 1 h", "1/2", "1", "+0.000 s ± 0 ms")
@@ -70,7 +70,7 @@ def test_a_node_that_just_started_is_noted() -> None:
     assert told(asked(pve02={BOOTED: "61.00 1.00\n6.17.2-1-pve\n"})) == "pve02 booted 0 h 01 min ago"
 
 
-def test_a_node_that_says_nothing_keeps_its_row_and_its_reason() -> None:
+def test_unreachable_node_keeps_its_row_and_error() -> None:
     why = Text(en="no route to host", fr="hôte injoignable")
     seen = asked(pve02=dict.fromkeys((*SAID, "cat /etc/pve/.members"), why))
     assert seen.tables[0].rows[1][0] == "pve02"

@@ -171,7 +171,7 @@ def test_a_verb_that_is_not_in_the_table_counts_as_destructive() -> None:
 
 
 @every_verb
-def test_what_changes_a_cluster_is_no_read_and_what_is_a_read_changes_none(action: Action, verb: AnySubcommand) -> None:
+def test_risk_class_matches_whether_subcommand_changes_cluster(action: Action, verb: AnySubcommand) -> None:
     assert (RISKS[action.name, verb.name] is Risk.READ) == (verb.change is None)
 
 
@@ -185,7 +185,7 @@ def test_a_verb_says_that_it_needs_approval_exactly_when_a_second_person_is_aske
 
 
 @pytest.mark.parametrize("risk", [Risk.CHANGE, Risk.DESTRUCTIVE])
-def test_nothing_that_changes_a_cluster_goes_by_itself(risk: Risk) -> None:
+def test_no_cluster_change_runs_unconfirmed(risk: Risk) -> None:
     assert sum(slot.count for slot in DEFAULTS[risk].slots) >= 1
 
 
@@ -225,7 +225,7 @@ def test_nothing_forbids_the_examples(example: Example) -> None:
 
 
 @every_example
-def test_an_approval_rests_on_the_cluster_and_the_version_of_its_file(example: Example) -> None:
+def test_preconditions_cover_cluster_and_config_version(example: Example) -> None:
     preconditions = example.plan.preconditions
     assert preconditions["cluster"] == ("" if example.plan.action in {"create", "build"} else "pve-lab"), (
         "there is none yet"
@@ -281,7 +281,7 @@ def test_the_same_facts_give_the_same_bytes(example: Example) -> None:
 
 
 @every_example
-def test_the_report_of_what_did_not_happen_is_not_good(example: Example) -> None:
+def test_report_of_unapplied_change_is_not_ok(example: Example) -> None:
     """Nothing was run here: before and after are the same."""
     report = example.command.verb.report(example.command.args, example.facts, example.facts)
     assert report.level.value in {"bad", "unknown", "warning"}

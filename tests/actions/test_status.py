@@ -31,7 +31,7 @@ def test_every_recorded_situation_gets_an_answer_in_both_languages(situation: st
     assert json.loads(json.dumps(seen.data)) == seen.data
 
 
-def test_a_healthy_cluster_is_good_news_without_findings() -> None:
+def test_healthy_cluster_is_ok_without_findings() -> None:
     seen = asked(RecordedNodes("healthy-5", healthy_reads()))
     assert (seen.level, seen.findings) == (Severity.GOOD, ())
     assert seen.headline.render("en") == "pve-lab has quorum: 5 of 5 votes. Tolerates 2 more failures"
@@ -51,7 +51,7 @@ def test_an_offline_node_is_in_the_table_and_a_warning() -> None:
     assert told(seen).count("no route to host") == 1
 
 
-def test_no_quorum_is_bad_news() -> None:
+def test_lost_quorum_is_a_problem() -> None:
     others = ("pve03", "pve04", "pve05")
     seen = asked(RecordedNodes("no-quorum", stopped(*others), others))
     assert seen.level is Severity.BAD
@@ -68,7 +68,7 @@ def one_side_heard() -> RecordedNodes:
     return RecordedNodes("no-quorum", {(node, "*"): SILENT for node in others}, others)
 
 
-def test_what_one_side_without_quorum_sees_is_not_told_as_the_clusters_state() -> None:
+def test_inquorate_view_is_not_reported_as_cluster_state() -> None:
     seen = asked(one_side_heard())
     assert seen.level is Severity.UNKNOWN
     assert seen.headline.render("en") == (
@@ -77,7 +77,7 @@ def test_what_one_side_without_quorum_sees_is_not_told_as_the_clusters_state() -
     assert (seen.data["quorate"], seen.data["survives"]) == (None, None)
 
 
-def test_a_node_that_nobody_could_speak_of_is_unknown_and_not_offline() -> None:
+def test_node_without_any_data_is_unknown_not_offline() -> None:
     seen = asked(one_side_heard())
     states = [row[2].render("en") for row in seen.tables[0].rows if isinstance(row[2], Text)]
     assert states == ["🟢 online", "🟢 online", "❔ unknown", "❔ unknown", "❔ unknown"]
@@ -85,7 +85,7 @@ def test_a_node_that_nobody_could_speak_of_is_unknown_and_not_offline() -> None:
     assert "Without quorum on pve01, pve02, /etc/pve is read-only" in told(seen)
 
 
-def test_nothing_is_said_to_come_from_other_nodes_where_none_could_say_it() -> None:
+def test_data_is_not_attributed_to_other_nodes_without_a_source() -> None:
     fixes = [finding.fix.render("en") for finding in asked(one_side_heard()).findings if finding.fix]
     assert not [fix for fix in fixes if "reported by the other nodes" in fix]
     down = RecordedNodes("one-node-down", {("pve05", "*"): SILENT}, ("pve05",))
@@ -93,12 +93,12 @@ def test_nothing_is_said_to_come_from_other_nodes_where_none_could_say_it() -> N
     assert "node.unreachable" in symptom_codes(offline)
 
 
-def test_a_side_with_quorum_speaks_for_the_cluster_whoever_is_silent() -> None:
+def test_quorate_partition_determines_cluster_state() -> None:
     down = RecordedNodes("one-node-down", {("pve05", "*"): SILENT}, ("pve05",))
     assert asked(down).data["quorate"] is True
 
 
-def test_the_qdevices_state_is_told_in_words_and_by_node() -> None:
+def test_qdevice_state_is_described_per_node() -> None:
     pairs = {label.render("en"): value for label, value in asked(RecordedNodes("two-node-qdevice-qnetd-down")).pairs}
     said = pairs["QDevice seen from pve01, pve02"]
     assert isinstance(said, Text)
@@ -121,7 +121,7 @@ def test_a_node_cut_off_is_another_partition_and_not_a_power_failure() -> None:
     assert seen.level is Severity.BAD
 
 
-def test_a_stopped_corosync_is_told_from_a_missing_node() -> None:
+def test_stopped_corosync_is_distinguished_from_missing_node() -> None:
     seen = asked(RecordedNodes("corosync-stopped"))
     assert "pve03 responds, but corosync is not running" in told(seen)
     assert seen.level is Severity.BAD
@@ -133,7 +133,7 @@ def test_a_host_in_no_cluster_says_so() -> None:
     assert [found.command for found in seen.findings] == ["wizard"]
 
 
-def test_nobody_answering_is_unknown_and_not_a_failure() -> None:
+def test_no_response_from_any_node_is_unknown() -> None:
     silent = Text(en="timed out", fr="délai dépassé")
     seen = asked(RecordedNodes("healthy-3", {(f"pve0{i}", "*"): silent for i in (1, 2, 3)}))
     assert seen.level is Severity.UNKNOWN
@@ -148,7 +148,7 @@ def test_garbage_from_one_node_does_not_hide_the_others() -> None:
     assert "pve02 is online but does not respond to the bot" in told(seen)
 
 
-def test_nodes_with_different_files_disagree_aloud() -> None:
+def test_config_mismatch_between_nodes_is_reported() -> None:
     conf = next(r["stdout"] for r in SITUATIONS["healthy-3"] if "corosync.conf" in r["command"])
     newer = conf.replace("config_version: 1", "config_version: 2")
     seen = asked(RecordedNodes("healthy-3", {("pve01", "cat /etc/pve/corosync.conf"): newer}))
@@ -179,7 +179,7 @@ def test_ha_is_armed_only_where_services_run() -> None:
         (verbatim("timed out"), [], "unknown"),
     ],
 )
-def test_a_watchdog_that_is_held_beside_a_stopped_service_is_told(
+def test_watchdog_held_with_stopped_service_is_reported(
     said: str | Text | CommandResult, nodes: list[str], told_: str
 ) -> None:
     ha = json.dumps({"service_status": {"vm:100": {"node": "pve02", "state": "stopped"}}})

@@ -57,7 +57,7 @@ WITHOUT = {
 }
 
 
-def test_every_kind_of_event_has_its_meaning_in_both_languages() -> None:
+def test_every_event_type_is_described_in_both_languages() -> None:
     assert EVENT_DESCRIPTIONS.keys() == set(EventType)
     assert all(text.en != text.fr for text in EVENT_DESCRIPTIONS.values())
 

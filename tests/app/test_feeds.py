@@ -37,7 +37,7 @@ def got(file: Path) -> list[int]:
     return [json.loads(line)["seq"] for line in file.read_text().splitlines()] if file.exists() else []
 
 
-def test_every_event_reaches_a_receiver_that_came_late(tmp_path: Path) -> None:
+def test_late_receiver_gets_every_event(tmp_path: Path) -> None:
     receiver, out = free_port(), tmp_path / "got.jsonl"
     hook = '[webhook.lake]\nurl = "env:LAKE"'
     with local_environment(tmp_path) as outside:
@@ -67,7 +67,7 @@ def test_check_says_of_each_syslog_receiver_whether_it_answers(tmp_path: Path) -
     assert (line["level"], "Connection refused" in line["text"]) == ("bad", True)
 
 
-def test_blanks_that_came_by_copying_are_no_part_of_an_address_or_a_header(tmp_path: Path, engine: Engine) -> None:
+def test_pasted_whitespace_is_stripped_from_address_and_header(tmp_path: Path, engine: Engine) -> None:
     (tmp_path / "url").write_text(f" {URL} \r\n")
     (tmp_path / "header").write_text(" Bearer plugh \n")
     (tmp_path / "key").write_text(f"{b64encode(bytes(32)).decode()}\n")

@@ -59,7 +59,7 @@ class Sending:
         self.gate.wait(60)
 
 
-async def test_who_takes_over_waits_for_no_feed(tmp_path: Path, slack: LocalSlack, engine: Engine) -> None:
+async def test_handover_does_not_wait_for_feeds(tmp_path: Path, slack: LocalSlack, engine: Engine) -> None:
     """Nobody runs approved requests meanwhile."""
     work, slow = work_on(tmp_path, slack, engine), Sending()
     feed, dispatcher = PeriodicTask((slow,), 0.01), work.parts.services.dispatcher
@@ -78,7 +78,7 @@ async def test_who_takes_over_waits_for_no_feed(tmp_path: Path, slack: LocalSlac
     assert feed.health_error() == ENDED
 
 
-async def test_who_takes_over_waits_for_who_signs(tmp_path: Path, slack: LocalSlack, engine: Engine) -> None:
+async def test_handover_waits_for_checkpoint_signer(tmp_path: Path, slack: LocalSlack, engine: Engine) -> None:
     """After a key rotation, each instance would report the other's checkpoints as forged."""
     work, slow = work_on(tmp_path, slack, engine), Sending()
     first, *_, last = work.parts.rounds
@@ -97,7 +97,9 @@ async def test_who_takes_over_waits_for_who_signs(tmp_path: Path, slack: LocalSl
     assert is_waiting
 
 
-async def test_all_are_told_to_end_before_any_is_waited_for(tmp_path: Path, slack: LocalSlack, engine: Engine) -> None:
+async def test_shutdown_signals_all_tasks_before_waiting_for_any(
+    tmp_path: Path, slack: LocalSlack, engine: Engine
+) -> None:
     work, slow = work_on(tmp_path, slack, engine), Sending()
     other = PeriodicTask((), 0.01)
     work.parts = replace(work.parts, rounds=(PeriodicTask((slow,), 0.01), other))
@@ -126,7 +128,7 @@ class Slow(AsyncWebClient):
         return answer
 
 
-async def test_a_card_that_is_put_up_at_the_end_hangs_once(tmp_path: Path, slack: LocalSlack, engine: Engine) -> None:
+async def test_card_posted_during_shutdown_is_not_duplicated(tmp_path: Path, slack: LocalSlack, engine: Engine) -> None:
     with ThreadPoolExecutor(8) as pool:
         harness, client = SlackHarness(slack, engine, pool), Slow(slack)
         harness.card_sync = NoCardSync()  # type: ignore[assignment]
@@ -155,7 +157,7 @@ class Busy(BrokenInbox):
         return []
 
 
-async def test_a_busy_database_does_not_keep_others_from_working_while_this_one_ends(
+async def test_busy_database_does_not_block_other_work_during_shutdown(
     tmp_path: Path, slack: LocalSlack, engine: Engine
 ) -> None:
     """The successor needs the event loop to acknowledge commands and handle signals."""

@@ -35,7 +35,7 @@ get_bolt_logger(AsyncApp).error("{WORD}")
 """
 
 
-def test_a_failure_is_told_with_its_place_but_without_values_and_not_on_stdout() -> None:
+def test_exception_log_has_location_without_values_and_avoids_stdout() -> None:
     ran = subprocess.run([sys.executable, "-c", SCRIPT], capture_output=True, text=True, check=True)
     assert "it failed" in ran.stderr
     assert "KeyError: 'missing-key'" in ran.stderr
@@ -63,7 +63,7 @@ def test_json_logs_have_conventional_keys_beside_the_original_ones() -> None:
     assert line["reason"] == line["why"] == "--password ***"
 
 
-def test_a_warning_is_said_once_a_minute_and_whatever_else_happens_each_time() -> None:
+def test_only_warnings_are_limited_to_one_per_minute() -> None:
     now_s = 0.0
     heard = RepeatFilter(monotonic=lambda: now_s)
 
@@ -81,7 +81,7 @@ def test_a_warning_is_said_once_a_minute_and_whatever_else_happens_each_time() -
     assert is_said("warning", event="away", why="refused")
 
 
-def test_what_is_about_a_request_names_it() -> None:
+def test_request_logs_include_request_id() -> None:
     """Clicks and thread messages carry a request ID; a typed command has none yet."""
     asked = InboundCommand("click/1", "approve", Account("T1", "U1"), "slack", 1)
     assert asked.names == {"command": "click/1"}

@@ -31,7 +31,7 @@ def health(engine: Engine) -> Health:
     return Readiness(SqlInbox(engine, now_us), now_us)()
 
 
-def test_it_is_ready_and_leaves_nothing_behind(engine: Engine) -> None:
+def test_successful_readiness_check_leaves_no_data(engine: Engine) -> None:
     found = health(engine)
     assert (found.is_ready, dict(found.errors)) == (True, {})
     assert SqlInbox(engine, now_us).take(5, now_us=now_us()) == []
@@ -50,14 +50,14 @@ def test_a_full_disk_is_not_ready(engine: Engine) -> None:
     assert "no space left" in health(engine).errors["database"]
 
 
-def test_a_ledger_that_nothing_can_follow_is_not_ready(engine: Engine) -> None:
+def test_unappendable_ledger_is_not_ready(engine: Engine) -> None:
     without_guards(engine, "UPDATE audit_head SET seq = seq + 1")
     found = health(engine)
     assert "audit verify" in found.errors["ledger"]
     assert not found.is_ready
 
 
-def test_a_clock_behind_the_ledger_is_ready_and_told(engine: Engine) -> None:
+def test_clock_behind_ledger_is_reported_but_ready(engine: Engine) -> None:
     last_us = SqlLedger(engine, now_us).page()[-1].at_us
     late, on_time = (Readiness(SqlInbox(engine, now_us), lambda us=us: last_us - us)() for us in (90_500_000, 9))  # type: ignore[misc]  # bound in the loop
     assert late.is_ready
@@ -65,7 +65,7 @@ def test_a_clock_behind_the_ledger_is_ready_and_told(engine: Engine) -> None:
     assert on_time.errors == {}
 
 
-def test_who_asks_often_does_not_have_the_database_written_as_often(engine: Engine) -> None:
+def test_frequent_readiness_checks_share_database_writes(engine: Engine) -> None:
     inbox = SqlInbox(engine, now_us)
     ready = Readiness(inbox, now_us, monotonic=clock(0, 0, CHECK_INTERVAL_S / 2, CHECK_INTERVAL_S, CHECK_INTERVAL_S))
     assert ready().is_ready
@@ -75,7 +75,7 @@ def test_who_asks_often_does_not_have_the_database_written_as_often(engine: Engi
     assert "is read-only" in ready().errors["database"]
 
 
-def test_a_part_says_why_also_by_refusing(engine: Engine) -> None:
+def test_component_error_is_reported_as_its_reason(engine: Engine) -> None:
     def refuses() -> None:
         raise UserError(verbatim("no key"))
 
@@ -85,7 +85,7 @@ def test_a_part_says_why_also_by_refusing(engine: Engine) -> None:
 
 
 @pytest.mark.parametrize("part", COMPONENTS)
-def test_only_what_a_command_needs_makes_it_unready_and_each_part_is_named(part: str) -> None:
+def test_only_required_components_affect_readiness(part: str) -> None:
     found = Health({part: "why"})
     assert found.is_ready is (part not in REQUIRED_COMPONENTS)
     lines = str(found).splitlines()

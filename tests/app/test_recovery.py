@@ -67,15 +67,13 @@ def old(engine: Engine, anchor: FileAnchor, sqlite_url: str, tmp_path: Path) -> 
         yield made
 
 
-def test_a_database_that_has_all_is_open_and_so_is_one_of_which_nothing_is_kept(
-    engine: Engine, anchor: FileAnchor
-) -> None:
+def test_gate_is_open_for_complete_or_unanchored_database(engine: Engine, anchor: FileAnchor) -> None:
     assert gate(engine, anchor).is_open()
     sign(engine, anchor)
     assert gate(engine, anchor).is_open()
 
 
-def test_one_that_was_signed_is_not_while_what_is_kept_elsewhere_is_away(engine: Engine, anchor: FileAnchor) -> None:
+def test_gate_is_closed_for_signed_database_with_missing_anchor_file(engine: Engine, anchor: FileAnchor) -> None:
     away = RestoreGate(engine, anchor.last, KEYS, lambda: anchor.missing)
     assert away.is_open()
     again = RestoreGate(engine, anchor.last, KEYS, lambda: anchor.missing)
@@ -85,32 +83,30 @@ def test_one_that_was_signed_is_not_while_what_is_kept_elsewhere_is_away(engine:
     assert again.is_open()
 
 
-def test_one_that_has_more_than_the_file_is_open(engine: Engine, anchor: FileAnchor) -> None:
+def test_gate_is_open_for_database_ahead_of_anchor_file(engine: Engine, anchor: FileAnchor) -> None:
     sign(engine, anchor)
     SqlCheckpoints(engine, noon_us).sign(SIGNER)
     assert gate(engine, anchor).is_open()
 
 
-def test_an_older_one_is_not_and_says_what_to_do(old: Engine, anchor: FileAnchor) -> None:
+def test_gate_is_closed_for_older_database_and_gives_remedy(old: Engine, anchor: FileAnchor) -> None:
     with pytest.raises(UserError, match="audit recover"):
         gate(old, anchor).require()
 
 
-def test_one_that_went_its_own_way_is_not_open_either(old: Engine, anchor: FileAnchor) -> None:
+def test_gate_is_closed_for_diverged_database(old: Engine, anchor: FileAnchor) -> None:
     for _ in range(5):
         SqlCheckpoints(old, noon_us).sign(SIGNER)
     assert not gate(old, anchor).is_open()
 
 
-def test_what_is_kept_by_another_key_or_cannot_be_read_opens_nothing(
-    engine: Engine, anchor: FileAnchor, tmp_path: Path
-) -> None:
+def test_gate_is_closed_for_foreign_or_unreadable_anchor(engine: Engine, anchor: FileAnchor, tmp_path: Path) -> None:
     sign(engine, anchor, OTHER)
     assert "audit.former_keys" in str(gate(engine, anchor).reason())
     assert not gate(engine, FileAnchor(tmp_path)).is_open()
 
 
-def test_one_that_is_written_anew_while_it_is_in_use_is_shut(engine: Engine, anchor: FileAnchor) -> None:
+def test_gate_closes_when_database_is_overwritten_in_use(engine: Engine, anchor: FileAnchor) -> None:
     sign(engine, anchor)
     lasting = gate(engine, anchor)
     assert lasting.is_open()
@@ -126,7 +122,7 @@ def unsigned(signed: SignedCheckpoint, number: int) -> SignedCheckpoint:
     return SignedCheckpoint(replace(signed.checkpoint, number=number), "00" * 64)
 
 
-def test_one_in_use_stays_open_while_nobody_can_tell(engine: Engine, anchor: FileAnchor) -> None:
+def test_open_gate_stays_open_when_check_is_inconclusive(engine: Engine, anchor: FileAnchor) -> None:
     signed, lasting = sign(engine, anchor), gate(engine, anchor)
     assert lasting.is_open()
     anchor.append([unsigned(signed, 10**9)])
@@ -134,7 +130,7 @@ def test_one_in_use_stays_open_while_nobody_can_tell(engine: Engine, anchor: Fil
     assert not gate(engine, anchor).is_open()
 
 
-def test_one_in_use_stays_open_while_the_database_is_away(engine: Engine, anchor: FileAnchor, sqlite_url: str) -> None:
+def test_open_gate_stays_open_during_database_outage(engine: Engine, anchor: FileAnchor, sqlite_url: str) -> None:
     sign(engine, anchor)
     lasting = gate(engine, anchor)
     assert lasting.is_open()
@@ -145,7 +141,7 @@ def test_one_in_use_stays_open_while_the_database_is_away(engine: Engine, anchor
 
 
 @pytest.mark.parametrize("number", [10**6, 2**53 - 1])
-def test_what_nobody_signed_is_not_taken_for_lost(old: Engine, anchor: FileAnchor, number: int) -> None:
+def test_recovery_rejects_unsigned_anchor(old: Engine, anchor: FileAnchor, number: int) -> None:
     before = SqlLedger(old, noon_us).verify().rows
     anchor.append([unsigned([*anchor.all()][-1], number)])
     with pytest.raises(UserError, match="invalid signature"):
@@ -153,7 +149,7 @@ def test_what_nobody_signed_is_not_taken_for_lost(old: Engine, anchor: FileAncho
     assert SqlLedger(old, noon_us).verify().rows == before
 
 
-def test_while_it_is_in_doubt_no_request_is_changed_or_filed(old: Engine, anchor: FileAnchor) -> None:
+def test_closed_gate_blocks_request_creation_and_updates(old: Engine, anchor: FileAnchor) -> None:
     requests = SqlRequestRepository(old, noon_us, require=gate(old, anchor).require)
     before = SqlLedger(old, noon_us).verify().rows
     with pytest.raises(UserError, match="Changes are disabled"):
@@ -170,7 +166,7 @@ def recovered(old: Engine, anchor: FileAnchor) -> SignedCheckpoint:
     return made
 
 
-def test_after_it_was_taken_on_no_old_approval_is_alive(old: Engine, anchor: FileAnchor) -> None:
+def test_recovery_invalidates_old_approvals(old: Engine, anchor: FileAnchor) -> None:
     lasting = gate(old, anchor)
     assert not lasting.is_open()
     recovered(old, anchor)
@@ -184,14 +180,14 @@ def test_after_it_was_taken_on_no_old_approval_is_alive(old: Engine, anchor: Fil
     requests.require_open()  # also in a bot that has run all the time
 
 
-def test_a_break_glass_that_may_have_run_in_what_is_lost_is_to_be_reviewed(old: Engine, anchor: FileAnchor) -> None:
+def test_recovery_requires_review_of_possibly_run_break_glass(old: Engine, anchor: FileAnchor) -> None:
     requests = SqlRequestRepository(old, noon_us)
     requests.change("r1", lambda _now, _at_us: RequestUpdate(fields={"by_glass": True}))
     recovered(old, anchor)
     assert requests.unreviewed() == "r1"
 
 
-def test_the_ledger_says_what_is_lost_and_is_whole_with_all_anchors(old: Engine, anchor: FileAnchor) -> None:
+def test_recovery_records_loss_and_ledger_verifies_against_anchors(old: Engine, anchor: FileAnchor) -> None:
     made = recovered(old, anchor)
     assert made.checkpoint.number == 4
     [row] = SqlLedger(old, noon_us).page(kind=EventType.AUDIT_RECOVERED)
@@ -203,12 +199,12 @@ def test_the_ledger_says_what_is_lost_and_is_whole_with_all_anchors(old: Engine,
     assert verify_database(old, TrustSources(KEYS, [*anchor.all()])).problem is None
 
 
-def test_without_that_event_the_same_anchors_accuse(old: Engine, anchor: FileAnchor) -> None:
+def test_anchors_fail_verification_without_recovery_event(old: Engine, anchor: FileAnchor) -> None:
     problem = verify_database(old, TrustSources(KEYS, [*anchor.all()])).problem
     assert problem == "checkpoint 2 differs from its anchor"
 
 
-def test_what_was_lost_before_stays_lost_and_is_not_lost_again(old: Engine, anchor: FileAnchor, tmp_path: Path) -> None:
+def test_earlier_loss_is_not_recorded_again(old: Engine, anchor: FileAnchor, tmp_path: Path) -> None:
     """A second backup is restored after the first was recovered."""
     recovered(old, anchor)
     (tmp_path / "again").mkdir()

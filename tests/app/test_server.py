@@ -85,7 +85,7 @@ def kinds(shell: Shell) -> list[str]:
     return [event["kind"] for event in events(shell)]
 
 
-def test_a_second_bot_on_the_same_file_is_refused_and_what_works_beside_it_still_does(shell: Shell) -> None:
+def test_second_bot_on_same_file_is_refused_but_other_tools_work(shell: Shell) -> None:
     with serving(shell):
         second = shell.run("serve")
         assert second.code == 1
@@ -98,12 +98,12 @@ def test_a_second_bot_on_the_same_file_is_refused_and_what_works_beside_it_still
     assert [event["kind"] for event in events].count(EventType.BOT_STARTED) == 1
 
 
-def test_it_says_that_slack_is_connected_before_anybody_asks_whether_it_is_ready(shell: Shell) -> None:
+def test_slack_connection_is_reported_before_any_readiness_probe(shell: Shell) -> None:
     with serving(shell) as port, urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics") as answer:
         assert 'pve_cluster_bot_amiss{part="slack"} 0.0' in answer.read().decode()
 
 
-def test_a_port_in_use_is_said_in_a_sentence_and_nothing_is_started(shell: Shell) -> None:
+def test_port_in_use_is_reported_and_nothing_starts(shell: Shell) -> None:
     with socket.create_server(("127.0.0.1", 0)) as other:
         shell.config.write_text(shell.config.read_text().replace("port = 0", f"port = {other.getsockname()[1]}"))
         ran = shell.run("serve")
@@ -114,9 +114,7 @@ def test_a_port_in_use_is_said_in_a_sentence_and_nothing_is_started(shell: Shell
     assert EventType.BOT_STARTED not in [event["kind"] for event in events]
 
 
-def test_another_configuration_takes_effect_and_nothing_that_was_asked_is_lost(
-    shell: Shell, outside: Environment
-) -> None:
+def test_reload_applies_config_without_losing_commands(shell: Shell, outside: Environment) -> None:
     """Concurrent commands are answered, and a pending request can still be approved and run."""
     (shell.folder / "demo.json").write_text(json.dumps({"url": outside.slack.url, "token": outside.slack.sim_token}))
     with start_server(shell) as bot, ThreadPoolExecutor(3) as people:
@@ -135,7 +133,7 @@ def test_another_configuration_takes_effect_and_nothing_that_was_asked_is_lost(
     assert kinds(shell).count(EventType.BOT_STARTED) == 1
 
 
-def test_a_bot_that_never_reached_slack_takes_another_configuration_all_the_same(shell: Shell) -> None:
+def test_reload_works_before_first_slack_connection(shell: Shell) -> None:
     """An operator corrects a wrong token and reloads."""
     good, log = shell.config.read_text(), shell.folder / "serve.log"
     log.touch()
@@ -154,9 +152,7 @@ def test_a_bot_that_never_reached_slack_takes_another_configuration_all_the_same
     assert said(shell).count("Ready: ") == 1
 
 
-def test_new_rules_hold_for_what_is_run_also_while_slack_lets_nobody_connect(
-    shell: Shell, outside: Environment
-) -> None:
+def test_reloaded_rules_apply_to_runs_during_slack_outage(shell: Shell, outside: Environment) -> None:
     """The old connection still receives clicks."""
     (shell.folder / "demo.json").write_text(json.dumps({"url": outside.slack.url, "token": outside.slack.sim_token}))
     rules = '[groups.ops]\npeople = ["T0LOCAL/U0BOB"]\n[[policy]]\nactions = ["ha"]\napprovals = [{ group = "ops" }]\n'
@@ -171,7 +167,7 @@ def test_new_rules_hold_for_what_is_run_also_while_slack_lets_nobody_connect(
         waiting.becomes(STATE_LABELS[State.SUPERSEDED].en, 30)
 
 
-async def test_a_database_that_is_away_when_another_configuration_takes_over_is_waited_for() -> None:
+async def test_reload_waits_for_unavailable_database() -> None:
     """Only a signal ends that."""
     answers, stop = (
         [UserError(INTERNAL_ERROR), UserError(INTERNAL_ERROR), None, UserError(INTERNAL_ERROR), None],
@@ -192,9 +188,7 @@ async def test_a_database_that_is_away_when_another_configuration_takes_over_is_
     assert answers == [None]
 
 
-def test_a_configuration_that_is_no_good_changes_nothing_and_the_ledger_says_why(
-    shell: Shell, outside: Environment
-) -> None:
+def test_invalid_config_is_not_applied_and_reason_is_audited(shell: Shell, outside: Environment) -> None:
     database = shell.folder / "database"
     with start_server(shell) as bot:
         good = shell.config.read_text()
@@ -218,7 +212,7 @@ def test_a_configuration_that_is_no_good_changes_nothing_and_the_ledger_says_why
     assert len(refused) == 4
 
 
-async def test_a_configuration_that_somebody_still_writes_is_not_taken(tmp_path: Path) -> None:
+async def test_partially_written_config_is_not_loaded(tmp_path: Path) -> None:
     """A file truncated between tables is valid TOML with fewer rules."""
     with running_slack(tiers=False) as slack:
         whole = load(config_file(tmp_path, slack))
@@ -232,7 +226,7 @@ async def test_a_configuration_that_somebody_still_writes_is_not_taken(tmp_path:
         ledger.engine.dispose()
 
 
-def test_told_to_end_and_to_change_at_once_it_ends(shell: Shell) -> None:
+def test_shutdown_wins_over_simultaneous_reload(shell: Shell) -> None:
     with start_server(shell) as bot:
         bot.process.send_signal(signal.SIGHUP)
         bot.process.send_signal(signal.SIGTERM)
@@ -240,14 +234,14 @@ def test_told_to_end_and_to_change_at_once_it_ends(shell: Shell) -> None:
     assert kinds(shell)[-1] == EventType.BOT_STOPPED
 
 
-def test_it_ends_in_time_whatever_hangs() -> None:
+def test_shutdown_finishes_in_time_despite_hangs() -> None:
     """The result is the same as after a crash; see the next test and tests/chaos."""
     ran = subprocess.run([sys.executable, "-c", STUCK], capture_output=True, text=True, timeout=60, check=False)
     assert ran.returncode == 0
     assert "resumes at the next start" in ran.stdout
 
 
-async def test_what_a_killed_bot_had_begun_is_answered_by_the_next_one_at_once(tmp_path: Path) -> None:
+async def test_restarted_bot_answers_interrupted_commands_immediately(tmp_path: Path) -> None:
     url = f"sqlite:///{tmp_path}/pve-cluster-bot.db"
     upgrade(url, now_us)
     engine = open_engine(url)
@@ -265,7 +259,7 @@ async def test_what_a_killed_bot_had_begun_is_answered_by_the_next_one_at_once(t
     engine.dispose()
 
 
-async def test_a_dozen_windows_that_wait_for_nodes_leave_room_for_answers(tmp_path: Path) -> None:
+async def test_modals_waiting_for_nodes_do_not_block_replies(tmp_path: Path) -> None:
     waits = threading.Barrier(EXECUTOR_THREADS // 2)
     with running_slack() as slack:
         async with running_bot(tmp_path, slack), asyncio.timeout(60):

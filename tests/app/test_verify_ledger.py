@@ -16,7 +16,7 @@ pytestmark = pytest.mark.integration
 MANY = 5
 
 
-def test_who_asks_meanwhile_gets_the_answer_of_one_reading(sqlite_url: str) -> None:
+def test_concurrent_callers_share_one_verification(sqlite_url: str) -> None:
     asked, readings = Barrier(MANY), []
 
     def trust() -> TrustSources:
@@ -32,7 +32,7 @@ def test_who_asks_meanwhile_gets_the_answer_of_one_reading(sqlite_url: str) -> N
     assert (len(readings), first.result().code) == (1, EXIT_INTACT)
 
 
-def test_what_cannot_be_told_is_told_and_asked_anew(tmp_path: object) -> None:
+def test_verification_error_is_raised_and_not_cached(tmp_path: object) -> None:
     verifier = Verifier(f"sqlite:///{tmp_path}/none.db", TrustSources)
     for _ in range(2):
         with pytest.raises(UserError):

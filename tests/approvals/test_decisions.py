@@ -14,7 +14,7 @@ from tests.support.builders import ALICE, BOB, CAROL, MINUTE_US, NOON_US, make_p
 from tests.support.decisions import ALICE2, GLASS, TWO, decide_as, make_vote, refusal
 
 
-def test_one_who_may_approve_is_counted() -> None:
+def test_eligible_approvers_vote_is_counted() -> None:
     said = decide_as(InteractionType.APPROVE, BOB)
     assert said.moved is None
     assert said.vote == Vote(
@@ -27,7 +27,7 @@ def test_nobody_approves_their_own_request_under_any_account(person: User) -> No
     assert "Someone else" in refusal(InteractionType.APPROVE, person)
 
 
-def test_the_requester_confirms_where_that_is_what_it_takes_and_nobody_else_does() -> None:
+def test_only_requester_can_confirm_self_confirmed_request() -> None:
     own = make_request(requirements=ApprovalRequirements((ApproverQuota(REQUESTER),)))
     assert decide_as(InteractionType.APPROVE, ALICE, own).vote is not None
     assert "the requester" in refusal(InteractionType.APPROVE, BOB, own)
@@ -35,18 +35,16 @@ def test_the_requester_confirms_where_that_is_what_it_takes_and_nobody_else_does
 
 @pytest.mark.parametrize("deed", InteractionType)
 @pytest.mark.parametrize("standing", [one for one in MembershipStatus if one is not MembershipStatus.MEMBER])
-def test_who_is_not_a_full_member_decides_nothing_and_hears_why(
-    standing: MembershipStatus, deed: InteractionType
-) -> None:
+def test_non_full_member_is_refused_with_reason(standing: MembershipStatus, deed: InteractionType) -> None:
     assert "mallory" in refusal(deed, make_user("mallory", "ops", "net", standing=standing), glass=GLASS)
 
 
-def test_each_kind_of_stranger_hears_a_reason_of_their_own() -> None:
+def test_each_non_member_type_gets_its_own_refusal() -> None:
     others = [one for one in MembershipStatus if one is not MembershipStatus.MEMBER]
     assert len({refusal(InteractionType.APPROVE, make_user("mallory", standing=one)) for one in others}) == len(others)
 
 
-def test_who_is_in_no_group_that_it_takes_hears_which_it_takes() -> None:
+def test_refusal_names_required_groups() -> None:
     assert (
         refusal(InteractionType.APPROVE, make_user("dan"), make_request(requirements=TWO))
         == "You are not an approver of this request. It needs: ops and net"
@@ -72,7 +70,7 @@ def test_the_deadline_is_kept_to_the_microsecond_by_the_clock_given(late_us: int
 
 @pytest.mark.parametrize("deed", [InteractionType.APPROVE, InteractionType.DENY, InteractionType.BREAK_GLASS])
 @pytest.mark.parametrize("state", [state for state in State if state is not State.PENDING])
-def test_no_vote_is_counted_once_it_is_pending_no_more(state: State, deed: InteractionType) -> None:
+def test_vote_is_refused_unless_request_is_pending(state: State, deed: InteractionType) -> None:
     refusal(
         deed,
         ALICE if deed is InteractionType.BREAK_GLASS else BOB,
@@ -82,19 +80,19 @@ def test_no_vote_is_counted_once_it_is_pending_no_more(state: State, deed: Inter
     )
 
 
-def test_a_vote_for_other_bytes_than_those_stored_counts_nothing() -> None:
+def test_vote_for_different_plan_hash_is_refused() -> None:
     for plan_hash in ("", "0" * 64):
         assert "does not match this request" in refusal(InteractionType.APPROVE, BOB, plan_hash=plan_hash)
 
 
 @pytest.mark.parametrize("typed", ["", "pve", "PVE-PROD", "pve-prod pve-prod"])
-def test_for_the_worst_another_word_than_the_one_asked_for_counts_nothing(typed: str) -> None:
+def test_wrong_confirmation_word_is_refused(typed: str) -> None:
     assert "Type" in refusal(
         InteractionType.APPROVE, BOB, make_request(made=make_plan(confirm="pve-prod")), typed=typed
     )
 
 
-def test_what_was_typed_and_stated_is_kept_with_the_vote() -> None:
+def test_vote_stores_typed_confirmation_and_statement() -> None:
     asked = make_request(made=make_plan(confirm="pve-prod", statement=verbatim("How do you know?")))
     assert "How do you know?" in refusal(InteractionType.APPROVE, BOB, asked, typed="pve-prod", statement=" ")
     said = decide_as(InteractionType.APPROVE, BOB, asked, typed=" pve-prod ", statement=" I saw them ").vote
@@ -103,7 +101,7 @@ def test_what_was_typed_and_stated_is_kept_with_the_vote() -> None:
 
 
 @pytest.mark.parametrize(("hours", "within"), [("Fri 11:00-13:00 UTC", True), ("Fri 13:00-14:00 UTC", False)])
-def test_outside_of_its_hours_nobody_approves_and_anybody_may_deny(hours: str, *, within: bool) -> None:
+def test_outside_time_window_only_denial_is_allowed(hours: str, *, within: bool) -> None:
     asked = make_request(
         requirements=ApprovalRequirements((ApproverQuota(ANYONE),), hours=("Mon-Sun 00:00-23:59 UTC", hours))
     )
@@ -114,7 +112,7 @@ def test_outside_of_its_hours_nobody_approves_and_anybody_may_deny(hours: str, *
         assert hours in refusal(InteractionType.APPROVE, BOB, asked)
 
 
-def test_what_could_not_run_any_more_is_not_approved() -> None:
+def test_request_that_can_no_longer_run_is_not_approved() -> None:
     """It would expire at once: its hours end while everybody may still stop it."""
     asked = make_request(
         requirements=ApprovalRequirements((ApproverQuota(ANYONE),), hours=("Fri 11:00-12:05 UTC",), cooldown_s=600)
@@ -148,6 +146,6 @@ def test_enough_votes_approve_it_and_set_when_it_may_run() -> None:
         (BOB, replace(ALICE2, groups=frozenset({"net"}))),
     ],
 )
-def test_who_no_longer_may_or_is_the_same_person_fills_no_place(voters: tuple[User, ...]) -> None:
+def test_ineligible_or_duplicate_voter_fills_no_seat(voters: tuple[User, ...]) -> None:
     assert approval_transition(make_request(requirements=TWO), voters, NOON_US) is None
     assert reconcile_transition(make_request(requirements=TWO), Verdict.DID, voters) is None

@@ -17,7 +17,7 @@ def test_break_glass_is_off_unless_it_is_configured() -> None:
     assert refusal(InteractionType.BREAK_GLASS, ALICE, reason="fire") == "Break-glass is not configured"
 
 
-def test_break_glass_approves_ones_own_request_at_once_and_without_cooling_down() -> None:
+def test_break_glass_approves_own_request_without_cooldown() -> None:
     asked = make_request(requirements=replace(TWO, cooldown_s=600, hours=("Sun 00:00-01:00 UTC",)))
     said = decide_as(InteractionType.BREAK_GLASS, ALICE, asked, glass=GLASS, reason="fire")
     assert said.vote is not None
@@ -44,7 +44,7 @@ def test_break_glass_has_its_own_conditions(
     assert why in refusal(InteractionType.BREAK_GLASS, person, glass=glass, **entered)
 
 
-def test_who_breaks_the_glass_types_the_word_that_another_would_have_to_type() -> None:
+def test_break_glass_requires_confirmation_word() -> None:
     asked = make_request(made=make_plan(confirm="pve-prod"))
     assert "pve-prod" in refusal(InteractionType.BREAK_GLASS, ALICE, asked, glass=GLASS, reason="fire")
     assert (
@@ -53,7 +53,7 @@ def test_who_breaks_the_glass_types_the_word_that_another_would_have_to_type() -
     )
 
 
-def test_a_break_glass_is_reviewed_once_by_another_and_after_its_end() -> None:
+def test_break_glass_is_reviewed_once_by_another_user_after_run() -> None:
     ended = make_request(state=State.SUCCEEDED, is_break_glass=True)
     assert decide_as(InteractionType.REVIEW, BOB, ended).fields == {"reviewed_by": "bob"}
     assert "Already" in refusal(InteractionType.REVIEW, CAROL, replace(ended, reviewed_by="bob"))

@@ -14,7 +14,7 @@ from tests.support.builders import ALICE, BOB, CAROL, NOON_US, make_plan, make_r
 from tests.support.decisions import ALICE2, GLASS, TWO, decide_as, make_vote, refusal
 
 
-def test_a_denial_ends_it_at_once_and_its_reason_may_follow_from_who_denied() -> None:
+def test_denial_ends_request_and_denier_may_add_reason() -> None:
     moved = decide_as(InteractionType.DENY, BOB).moved
     assert moved is not None
     assert moved.move is Trigger.DENY
@@ -26,7 +26,7 @@ def test_a_denial_ends_it_at_once_and_its_reason_may_follow_from_who_denied() ->
     refusal(InteractionType.EXPLAIN, BOB, make_request(), reason="too early")
 
 
-def test_a_reason_that_follows_a_stop_leaves_it_a_stop() -> None:
+def test_adding_reason_keeps_request_stopped() -> None:
     moved = decide_as(InteractionType.STOP, BOB, make_request(state=State.APPROVED)).moved
     assert moved is not None
     assert moved.why is not None
@@ -39,7 +39,7 @@ def test_a_reason_that_follows_a_stop_leaves_it_a_stop() -> None:
 
 
 @pytest.mark.parametrize("deed", [InteractionType.DENY, InteractionType.DID, InteractionType.DID_NOT])
-def test_who_could_not_approve_it_neither_denies_nor_settles_it(deed: InteractionType) -> None:
+def test_non_approver_cannot_deny_or_reconcile(deed: InteractionType) -> None:
     state = State.PENDING if deed is InteractionType.DENY else State.INDETERMINATE
     for person in (ALICE, ALICE2):
         refusal(deed, person, make_request(state=state))
@@ -47,7 +47,7 @@ def test_who_could_not_approve_it_neither_denies_nor_settles_it(deed: Interactio
 
 
 @pytest.mark.parametrize("state", State)
-def test_only_who_asked_cancels_and_only_until_it_runs(state: State) -> None:
+def test_only_requester_can_cancel_and_only_before_run(state: State) -> None:
     assert "Only the requester" in refusal(InteractionType.CANCEL, BOB, make_request(state=state))
     for person in (ALICE, ALICE2):
         if state in {State.PENDING, State.APPROVED}:
@@ -59,7 +59,7 @@ def test_only_who_asked_cancels_and_only_until_it_runs(state: State) -> None:
 
 
 @pytest.mark.parametrize("deed", InteractionType)
-def test_at_the_shell_one_takes_back_ones_own_request_and_does_nothing_else(deed: InteractionType) -> None:
+def test_shell_user_can_only_cancel_own_request(deed: InteractionType) -> None:
     login = User(Account("os", "alice"), "alice", "alice", MembershipStatus.OPERATOR, "en", frozenset({"ops"}))
     if deed is InteractionType.CANCEL:
         moved = decide_as(deed, login).moved
@@ -73,7 +73,7 @@ def test_at_the_shell_one_takes_back_ones_own_request_and_does_nothing_else(deed
 
 
 @pytest.mark.parametrize("person", [ALICE, BOB])
-def test_who_asked_and_who_may_approve_stop_it_until_its_last_step_has_begun(person: User) -> None:
+def test_requester_or_approver_can_stop_until_last_step_starts(person: User) -> None:
     moved = decide_as(InteractionType.STOP, person, make_request(state=State.APPROVED)).moved
     assert moved is not None
     assert moved.move is Trigger.STOP
@@ -84,18 +84,16 @@ def test_who_asked_and_who_may_approve_stop_it_until_its_last_step_has_begun(per
 
 
 @pytest.mark.parametrize("state", [state for state in State if state not in {State.APPROVED, State.RUNNING}])
-def test_what_does_not_run_and_is_not_about_to_cannot_be_stopped(state: State) -> None:
+def test_only_running_or_approved_request_can_be_stopped(state: State) -> None:
     refusal(InteractionType.STOP, BOB, make_request(state=state))
 
 
-def test_a_stranger_to_the_request_does_not_stop_it() -> None:
+def test_unrelated_user_cannot_stop_request() -> None:
     refusal(InteractionType.STOP, make_user("dan"), make_request(state=State.APPROVED, requirements=TWO))
 
 
 @pytest.mark.parametrize(("deed", "did"), [(InteractionType.DID, True), (InteractionType.DID_NOT, False)])
-def test_an_unknown_outcome_is_settled_by_as_many_people_as_an_approval_takes(
-    deed: InteractionType, *, did: bool
-) -> None:
+def test_reconciliation_needs_as_many_votes_as_approval(deed: InteractionType, *, did: bool) -> None:
     unknown = make_request(state=State.INDETERMINATE, requirements=TWO)
     said = decide_as(deed, BOB, unknown).vote
     assert said is not None
@@ -107,13 +105,13 @@ def test_an_unknown_outcome_is_settled_by_as_many_people_as_an_approval_takes(
     assert "bob, carol" in moved.why.render("en")
 
 
-def test_who_approved_it_still_says_once_whether_it_did() -> None:
+def test_approver_gets_one_reconciliation_vote() -> None:
     unknown = make_request(state=State.INDETERMINATE, votes=(make_vote(BOB), make_vote(CAROL, Verdict.DID)))
     assert decide_as(InteractionType.DID, BOB, unknown).vote is not None
     assert "counts once" in refusal(InteractionType.DID, CAROL, unknown)
 
 
-def test_who_thinks_better_of_whether_it_did_may_say_so_again_and_again() -> None:
+def test_reconciliation_vote_can_be_changed_repeatedly() -> None:
     unknown = make_request(state=State.INDETERMINATE, requirements=TWO)
     for number, deed in enumerate(
         [InteractionType.DID, InteractionType.DID_NOT, InteractionType.DID, InteractionType.DID_NOT], 1
@@ -126,5 +124,5 @@ def test_who_thinks_better_of_whether_it_did_may_say_so_again_and_again() -> Non
 
 
 @pytest.mark.parametrize("state", [state for state in State if state is not State.INDETERMINATE])
-def test_what_is_known_is_not_settled_by_votes(state: State) -> None:
+def test_known_outcome_cannot_be_reconciled(state: State) -> None:
     refusal(InteractionType.DID, BOB, make_request(state=state))

@@ -41,7 +41,7 @@ def approved() -> Request:
     return replace(make_request(state=State.APPROVED, votes=(vote(),)), **TIMES)
 
 
-def test_a_request_that_is_as_the_ledger_has_it_is_sound() -> None:
+def test_request_matching_ledger_passes_integrity_check() -> None:
     assert integrity_error(approved(), story(vote())) is None
     assert integrity_error(make_request(), story()) is None
 
@@ -66,31 +66,31 @@ FORGED: dict[str, Callable[[Request], Request]] = {
 
 
 @pytest.mark.parametrize("forge", FORGED.values(), ids=FORGED)
-def test_whatever_was_changed_in_the_row_is_noticed(forge: Callable[[Request], Request]) -> None:
+def test_any_row_modification_is_detected(forge: Callable[[Request], Request]) -> None:
     assert integrity_error(forge(approved()), story(vote())) is not None
 
 
-def test_a_row_that_nobody_filed_is_noticed() -> None:
+def test_row_without_creation_event_is_detected() -> None:
     assert integrity_error(make_request(state=State.RUNNING), []) is not None
 
 
-def test_an_approval_that_nobody_gave_is_noticed() -> None:
+def test_forged_approval_is_detected() -> None:
     assert integrity_error(make_request(state=State.RUNNING), story()) is not None
 
 
 @pytest.mark.parametrize("move", [Trigger.STOP, Trigger.CANCEL, Trigger.EXPIRE, Trigger.SUPERSEDE])
-def test_what_ended_is_not_taken_up_again(move: Trigger) -> None:
+def test_ended_request_cannot_be_revived(move: Trigger) -> None:
     [ended] = events_for_update(approved(), RequestUpdate(moved=Transition(move)))
     told = RequestEvent(ended.kind, ended.actor, ended.outcome, ended.detail)
     assert integrity_error(approved(), [*story(vote()), told]) is not None
 
 
-def test_a_vote_on_another_plan_is_none() -> None:
+def test_vote_on_another_plan_does_not_count() -> None:
     other = vote(plan_hash="0" * 64)
     assert integrity_error(replace(approved(), votes=(other,)), story(other)) is not None
 
 
-def test_it_says_whose_approval_is_missing() -> None:
+def test_integrity_error_names_missing_approval() -> None:
     said = integrity_error(replace(approved(), votes=(vote(), vote(CAROL))), story(vote()))
     assert said is not None
     assert CAROL.name in said.render("en")

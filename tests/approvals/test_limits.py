@@ -17,21 +17,21 @@ def waiting(number: int) -> list[Request]:
     return [make_request(id=f"r{n}", made=replace(make_plan(), line=f"expected {n + 2}")) for n in range(number)]
 
 
-def test_there_is_room_for_a_handful() -> None:
+def test_requests_below_pending_limit_are_allowed() -> None:
     require_pending_capacity(waiting(MAX_PENDING_PER_PERSON - 1), make_plan())
 
 
-def test_one_more_is_refused() -> None:
+def test_request_over_pending_limit_is_refused() -> None:
     with pytest.raises(UserError, match=f"{MAX_PENDING_PER_PERSON} pending requests"):
         require_pending_capacity(waiting(MAX_PENDING_PER_PERSON), make_plan())
 
 
-def test_the_same_is_not_asked_twice_and_the_card_is_named() -> None:
+def test_duplicate_request_is_refused_and_names_existing_card() -> None:
     with pytest.raises(UserError, match="requests abc-1"):
         require_pending_capacity([make_request(made=make_plan())], make_plan())
 
 
-def test_the_same_for_another_cluster_is_not_the_same() -> None:
+def test_same_command_on_another_cluster_is_not_a_duplicate() -> None:
     require_pending_capacity([make_request(made=make_plan())], replace(make_plan(), cluster="test"))
 
 
@@ -44,9 +44,7 @@ def test_the_same_for_another_cluster_is_not_the_same() -> None:
         ("Fri 08:00-12:05 UTC", 300, False),  # it could not run any more
     ],
 )
-def test_what_nobody_may_approve_before_it_expires_is_not_asked_for(
-    hours: str, cooldown_s: int, *, is_ever: bool
-) -> None:
+def test_request_expiring_before_approval_window_is_refused(hours: str, cooldown_s: int, *, is_ever: bool) -> None:
     """It is Friday noon, and it lives for an hour."""
     asked = make_request(
         requirements=ApprovalRequirements((ApproverQuota(ANYONE),), hours=(hours,), cooldown_s=cooldown_s)

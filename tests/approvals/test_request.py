@@ -31,19 +31,19 @@ LEGAL = [(state, move, to) for state, moves in TRANSITIONS.items() for move, to 
 
 
 @pytest.mark.parametrize(("state", "move", "to"), LEGAL)
-def test_a_move_of_the_table_leads_where_it_says(state: State, move: Trigger, to: State) -> None:
+def test_listed_transition_reaches_its_target_state(state: State, move: Trigger, to: State) -> None:
     assert next_state(state, move) is to
 
 
 @pytest.mark.parametrize(("state", "move"), ILLEGAL)
-def test_every_other_move_is_illegal_and_makes_no_event(state: State, move: Trigger) -> None:
+def test_unlisted_transition_is_illegal_and_emits_no_event(state: State, move: Trigger) -> None:
     with pytest.raises(IllegalTransitionError, match=move):
         next_state(state, move)
     with pytest.raises(IllegalTransitionError):
         events_for_update(make_request(state=state), RequestUpdate(moved=Transition(move)))
 
 
-def test_the_table_is_the_one_of_the_design() -> None:
+def test_transition_table_matches_design() -> None:
     assert {(str(state), str(to)) for state, _, to in LEGAL} == {
         *(("pending", to) for to in ("approved", "denied", "cancelled", "expired", "superseded")),
         *(("approved", to) for to in ("running", "denied", "cancelled", "expired", "superseded")),
@@ -52,7 +52,7 @@ def test_the_table_is_the_one_of_the_design() -> None:
     }
 
 
-def test_every_state_is_reached_from_pending_but_that_in_which_nobody_was_asked() -> None:
+def test_every_state_but_refused_is_reachable_from_pending() -> None:
     reached, waiting = {State.PENDING}, [State.PENDING]
     while waiting:
         new = set(TRANSITIONS[waiting.pop()].values()) - reached
@@ -61,7 +61,7 @@ def test_every_state_is_reached_from_pending_but_that_in_which_nobody_was_asked(
     assert reached == set(State) - {State.REFUSED}
 
 
-def test_from_every_open_state_an_end_is_reached() -> None:
+def test_every_open_state_can_reach_a_final_state() -> None:
     for state in OPEN:
         assert _ends(state, frozenset())
 
@@ -72,7 +72,7 @@ def _ends(state: State, passed: frozenset[State]) -> bool:
     )
 
 
-def test_nothing_leaves_an_end() -> None:
+def test_final_states_have_no_transitions() -> None:
     ends = {state for state in State if state not in OPEN}
     assert ends == {State(name) for name in ENDS}
     assert not any(TRANSITIONS[state] for state in ends)
@@ -81,7 +81,7 @@ def test_nothing_leaves_an_end() -> None:
 ENDS = ("succeeded", "failed", "aborted", "denied", "cancelled", "expired", "superseded", "reconciled", "refused")
 
 
-def test_nothing_runs_but_from_approved() -> None:
+def test_only_approved_request_can_start_running() -> None:
     assert {state for state, move, to in LEGAL if to is State.RUNNING and state is not State.RUNNING} == {
         State.APPROVED
     }
@@ -92,27 +92,25 @@ def test_a_cluster_is_locked_while_a_run_is_live_or_its_outcome_unknown() -> Non
 
 
 @pytest.mark.parametrize("told", [STATE_LABELS, STATE_ICONS, STATE_EVENTS], ids=["word", "mark", "audit kind"])
-def test_each_state_has_one_of_its_own(told: dict[State, object]) -> None:
+def test_each_state_maps_to_a_distinct_value(told: dict[State, object]) -> None:
     assert set(told) == set(State)
     assert len({str(value) for value in told.values()}) == len(State)
 
 
 @pytest.mark.parametrize("state", State)
-def test_the_words_of_a_state_are_its_own_in_each_language(state: State) -> None:
+def test_state_labels_are_distinct_in_each_language(state: State) -> None:
     for language in ("en", "fr"):
         others = {STATE_LABELS[other].render(language) for other in State if other is not state}
         assert STATE_LABELS[state].render(language) not in others
 
 
 @pytest.mark.parametrize(("state", "move", "to"), LEGAL)
-def test_a_move_is_told_to_the_ledger_by_the_kind_of_the_state_it_leads_to(
-    state: State, move: Trigger, to: State
-) -> None:
+def test_transition_event_type_matches_target_state(state: State, move: Trigger, to: State) -> None:
     (event,) = events_for_update(make_request(state=state), RequestUpdate(moved=Transition(move)))
     assert (event.kind, event.outcome, event.request_id) == (STATE_EVENTS[to], to, "abc-1")
 
 
-def test_the_output_of_a_step_is_in_the_ledger_by_its_digest_alone() -> None:
+def test_ledger_stores_only_digest_of_step_output() -> None:
     ended = StepRun(0, Progress.DONE, 1, "boot", 0, "root password: sesame", NOON_US).ended_at(NOON_US + 5)
     (event,) = events_for_update(make_request(state=State.RUNNING), RequestUpdate(step=ended))
     assert "sesame" not in str(event)
@@ -123,20 +121,20 @@ def said(person: User, verdict: Verdict) -> Vote:
     return Vote(verdict, person.account, person.person, person.name, "", NOON_US, "button")
 
 
-def test_what_was_said_about_running_and_about_the_outcome_is_told_apart() -> None:
+def test_approval_and_reconciliation_votes_are_separate() -> None:
     approval, did = said(BOB, Verdict.APPROVE), said(BOB, Verdict.DID)
     asked = make_request(votes=(approval, did))
     assert asked.votes_for(Verdict.APPROVE) == asked.current_votes_for(Verdict.APPROVE) == (approval,)
     assert asked.votes_for(Verdict.DID) == asked.current_votes_for(Verdict.DID) == (did,)
 
 
-def test_who_has_said_the_contrary_since_says_so_no_more() -> None:
+def test_opposite_vote_replaces_earlier_vote() -> None:
     asked = make_request(votes=(said(BOB, Verdict.DID), said(CAROL, Verdict.DID), said(BOB, Verdict.DID_NOT)))
     assert [vote.person for vote in asked.current_votes_for(Verdict.DID)] == ["carol"]
     assert [vote.person for vote in asked.current_votes_for(Verdict.DID_NOT)] == ["bob"]
 
 
-def test_each_move_is_explained_on_the_page() -> None:
+def test_every_transition_is_documented() -> None:
     section = PAGE.read_text(encoding="utf-8").partition("## Transitions")[2].partition("\n## ")[0]
     rows = [line for line in section.splitlines() if line.startswith("| ")]
     explained = {word for row in rows for word in row.split("|")[1].replace(",", " ").split()}

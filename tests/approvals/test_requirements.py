@@ -47,9 +47,7 @@ demands = st.builds(
 
 
 @given(slots, people)
-def test_as_many_places_are_taken_as_in_the_best_of_all_seatings(
-    slots: list[ApproverQuota], people: list[User]
-) -> None:
+def test_seat_assignment_is_maximal(slots: list[ApproverQuota], people: list[User]) -> None:
     seats = [ApproverQuota(slot.group) for slot in slots for _ in range(slot.count)]
     names = sorted({one.person for one in people})
     candidates: list[str | None] = [*names, *[None] * len(seats)]
@@ -65,16 +63,14 @@ def _may(person: str | None, seat: ApproverQuota, people: list[User]) -> bool:
 
 
 @given(slots, people)
-def test_neither_the_order_of_people_nor_a_second_account_of_one_counts(
-    slots: list[ApproverQuota], people: list[User]
-) -> None:
+def test_voter_order_and_duplicate_accounts_do_not_affect_seats(slots: list[ApproverQuota], people: list[User]) -> None:
     missing = len(unfilled_quotas(slots, people, "alice"))
     assert len(unfilled_quotas(slots, people[::-1], "alice")) == missing
     assert len(unfilled_quotas(slots, people + people, "alice")) == missing
 
 
 @given(slots, people)
-def test_what_is_missing_are_places_that_were_asked_for(slots: list[ApproverQuota], people: list[User]) -> None:
+def test_missing_seats_are_a_subset_of_required_seats(slots: list[ApproverQuota], people: list[User]) -> None:
     missing = unfilled_quotas(slots, people, "alice")
     for group in {slot.group for slot in missing}:
         assert sum(s.count for s in missing if s.group == group) <= sum(s.count for s in slots if s.group == group)
@@ -102,31 +98,29 @@ def test_what_is_missing_are_places_that_were_asked_for(slots: list[ApproverQuot
         ),
     ],
 )
-def test_a_place_is_for_a_full_member_of_its_group_and_never_for_the_requester_unless_it_is_theirs(
+def test_seat_needs_full_group_member_and_excludes_requester_by_default(
     person: User, slot: ApproverQuota, *, may: bool
 ) -> None:
     assert matches_quota(person, slot, "alice") == may
 
 
-def test_one_member_of_two_groups_fills_one_place() -> None:
+def test_member_of_two_groups_fills_one_seat() -> None:
     both = make_user("dan", "ops", "net")
     assert unfilled_quotas([ApproverQuota("ops"), ApproverQuota("net")], [both], "alice") == (ApproverQuota("net"),)
     assert unfilled_quotas([ApproverQuota("ops"), ApproverQuota("net")], [both, CAROL], "alice") == ()
 
 
-def test_who_came_first_makes_room_for_who_fits_nowhere_else() -> None:
+def test_earlier_voter_is_reassigned_to_fit_later_voter() -> None:
     both = make_user("aaron", "ops", "net")
     assert unfilled_quotas([ApproverQuota("net"), ApproverQuota("ops")], [both, CAROL], "alice") == ()
 
 
 @given(demands)
-def test_a_stored_demand_is_read_back_as_it_was(demand: ApprovalRequirements) -> None:
+def test_requirements_round_trip(demand: ApprovalRequirements) -> None:
     assert parse_requirements(demand.text) == demand
     assert parse_requirements(demand.text).text == demand.text
 
 
 @given(demands, demands)
-def test_two_demands_have_one_text_only_if_they_are_the_same(
-    one: ApprovalRequirements, other: ApprovalRequirements
-) -> None:
+def test_distinct_requirements_serialize_differently(one: ApprovalRequirements, other: ApprovalRequirements) -> None:
     assert (one.text == other.text) == (one == other)

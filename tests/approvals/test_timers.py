@@ -28,14 +28,14 @@ ESCALATING = ApprovalRequirements((ApproverQuota(ANYONE),), escalate_to="net")
         (90, 2, (TimerType.EXPIRE, 0)),
     ],
 )
-def test_reminders_come_at_half_and_at_four_fifths_of_the_time_and_then_it_expires(
+def test_reminders_fire_at_50_and_80_percent_before_expiry(
     minutes: int, reminded: int, found: tuple[TimerType, int] | None
 ) -> None:
     timer = due_timer(make_request(reminded=reminded), NOON_US + minutes * MINUTE_US)
     assert (timer and (timer.due, timer.reminded)) == found
 
 
-def test_it_expires_at_its_deadline_and_not_a_microsecond_before() -> None:
+def test_request_expires_exactly_at_deadline() -> None:
     before = due_timer(make_request(reminded=2), NOON_US + HOUR_US - 1)
     there = due_timer(make_request(reminded=2), NOON_US + HOUR_US)
     assert before is None
@@ -45,20 +45,20 @@ def test_it_expires_at_its_deadline_and_not_a_microsecond_before() -> None:
 
 
 @pytest.mark.parametrize(("minutes", "found"), [(30, TimerType.REMIND), (48, TimerType.ESCALATE)])
-def test_the_last_reminder_goes_to_others_where_the_policy_names_them(minutes: int, found: TimerType) -> None:
+def test_last_reminder_escalates_when_configured(minutes: int, found: TimerType) -> None:
     timer = due_timer(make_request(requirements=ESCALATING), NOON_US + minutes * MINUTE_US)
     assert timer is not None
     assert timer.due is found
 
 
 @pytest.mark.parametrize(("late_us", "expires"), [(-1, False), (0, True), (1, True)])
-def test_what_was_approved_expires_when_it_could_not_be_run_in_time(late_us: int, *, expires: bool) -> None:
+def test_approved_request_expires_if_not_run_in_time(late_us: int, *, expires: bool) -> None:
     approved = make_request(state=State.APPROVED, execute_by_us=NOON_US)
     assert (due_timer(approved, NOON_US + late_us) is not None) == expires
 
 
 @pytest.mark.parametrize("state", [state for state in State if state not in {State.PENDING, State.APPROVED}])
-def test_time_does_nothing_to_any_other_state(state: State) -> None:
+def test_timers_ignore_other_states(state: State) -> None:
     other = make_request(state=state, execute_by_us=NOON_US)
     assert due_timer(other, NOON_US + 1000 * HOUR_US) is None
     assert next_timer_us(other) is None
@@ -70,9 +70,7 @@ def test_time_does_nothing_to_any_other_state(state: State) -> None:
     st.sampled_from([-1, 0, 1]),
     st.sampled_from([State.PENDING, State.APPROVED]),
 )
-def test_nothing_is_due_before_the_time_to_look_and_something_then(
-    reminded: int, minutes: int, off_us: int, state: State
-) -> None:
+def test_next_check_time_is_the_first_due_time(reminded: int, minutes: int, off_us: int, state: State) -> None:
     at_us = NOON_US + minutes * MINUTE_US + off_us
     waiting = make_request(state=state, reminded=reminded, execute_by_us=NOON_US + HOUR_US)
     look_us = next_timer_us(waiting)

@@ -12,9 +12,9 @@ from bot.core.i18n import UserError
 from bot.store import verify_database
 from tests.app.dispatch.sample_action import NUMBER
 from tests.support.builders import BOB, NOON_US
-from tests.support.runner_harness import RunnerHarness, world
+from tests.support.runner_harness import RunnerHarness, runner_env
 
-__all__ = ["world"]
+__all__ = ["runner_env"]
 
 
 @pytest.mark.parametrize(
@@ -24,24 +24,26 @@ __all__ = ["world"]
         (NUMBER + 1, NUMBER + 1, State.ABORTED),  # the node did
     ],
 )
-def test_what_never_ran_lets_the_glass_be_broken_again(
-    world: RunnerHarness, planned: int, then: int, state: State
+def test_break_glass_that_never_ran_needs_no_review(
+    runner_env: RunnerHarness, planned: int, then: int, state: State
 ) -> None:
-    world.approved(is_break_glass=True, number=planned)
-    assert world.runner(number=then).run("a1")
-    assert (world.request().state, world.requests.unreviewed()) == (state, "")
-    assert verify_database(world.engine).problem is None
+    runner_env.approved(is_break_glass=True, number=planned)
+    assert runner_env.runner(number=then).run("a1")
+    assert (runner_env.request().state, runner_env.requests.unreviewed()) == (state, "")
+    assert verify_database(runner_env.engine).problem is None
     with pytest.raises(UserError, match="nothing to review"):
-        decide(world.request(), Interaction(InteractionType.REVIEW, "a1", "button"), BOB, NOON_US, BreakGlassPolicy())
+        decide(
+            runner_env.request(), Interaction(InteractionType.REVIEW, "a1", "button"), BOB, NOON_US, BreakGlassPolicy()
+        )
 
 
-def test_what_was_taken_back_does_too(world: RunnerHarness) -> None:
-    world.approved(is_break_glass=True)
-    world.requests.change("a1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CANCEL)))
-    assert world.requests.unreviewed() == ""
+def test_cancelled_break_glass_needs_no_review(runner_env: RunnerHarness) -> None:
+    runner_env.approved(is_break_glass=True)
+    runner_env.requests.change("a1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CANCEL)))
+    assert runner_env.requests.unreviewed() == ""
 
 
-def test_what_was_begun_is_to_be_reviewed_however_it_ended(world: RunnerHarness) -> None:
-    world.approved(is_break_glass=True)
-    assert world.runner(meanwhile=lambda: world.sets(stop_by="carol")).run("a1")
-    assert (world.request().state, world.requests.unreviewed()) == (State.ABORTED, "a1")
+def test_started_break_glass_needs_review_for_any_outcome(runner_env: RunnerHarness) -> None:
+    runner_env.approved(is_break_glass=True)
+    assert runner_env.runner(meanwhile=lambda: runner_env.sets(stop_by="carol")).run("a1")
+    assert (runner_env.request().state, runner_env.requests.unreviewed()) == (State.ABORTED, "a1")

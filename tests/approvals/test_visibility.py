@@ -46,7 +46,7 @@ COULD: dict[InteractionType, tuple[User, Request]] = {
 
 
 @pytest.mark.parametrize("deed", [deed for deed in InteractionType if deed is not InteractionType.CANCEL])
-def test_nobody_does_anything_to_a_request_that_is_closed_to_them(deed: InteractionType) -> None:
+def test_hidden_request_refuses_all_interactions(deed: InteractionType) -> None:
     person, asked = COULD[deed]
     said = refusal(deed, person, asked, glass=GLASS, reason="fire")
     assert said == "Request abc-1 is restricted to members of storage"
@@ -57,7 +57,7 @@ def test_nobody_does_anything_to_a_request_that_is_closed_to_them(deed: Interact
 @pytest.mark.parametrize(
     ("deed", "state"), [(InteractionType.APPROVE, State.PENDING), (InteractionType.STOP, State.APPROVED)]
 )
-def test_who_asked_and_sees_it_no_more_takes_it_back_and_does_nothing_else(deed: InteractionType, state: State) -> None:
+def test_requester_without_visibility_can_only_cancel(deed: InteractionType, state: State) -> None:
     asked = make_request(requirements=HERS, state=state)
     assert "restricted to members" in refusal(deed, ALICE, asked)
     moved = decide_as(InteractionType.CANCEL, ALICE, asked).moved
@@ -65,13 +65,13 @@ def test_who_asked_and_sees_it_no_more_takes_it_back_and_does_nothing_else(deed:
     assert moved.move is Trigger.CANCEL
 
 
-def test_that_slack_does_not_say_who_is_in_the_group_is_said_as_such() -> None:
+def test_group_lookup_failure_is_reported_as_such() -> None:
     person = replace(BOB, unknown_groups={"storage": "ratelimited", "net": "ratelimited"})
     said = refusal(InteractionType.DENY, person, make_request(requirements=OWNED))
     assert "the Slack group lookup failed (ratelimited)" in said
 
 
-def test_an_open_place_is_filled_only_by_who_sees_the_request() -> None:
+def test_unrestricted_seat_requires_request_visibility() -> None:
     owner = make_user("dan", "storage")
     assert missing_approvals(OWNED, [BOB, CAROL], "alice") == (ApproverQuota(ANYONE),)
     assert missing_approvals(OWNED, [BOB, owner], "alice") == ()
@@ -80,7 +80,7 @@ def test_an_open_place_is_filled_only_by_who_sees_the_request() -> None:
     assert missing_approvals(both, [make_user("eve", "ops", "net")], "alice") == ()
 
 
-def test_the_card_says_to_whom_it_is_kept() -> None:
+def test_card_names_groups_it_is_restricted_to() -> None:
     assert describe_approvers(OWNED).render("en") == "any full member but the requester (only members of: storage)"
     assert describe_approvers(HERS).render("en") == "the requester"
     both = replace(OWNED, slots=(ApproverQuota("ops", 2),), seen_by=(("net", "ops"), ("storage",)))
@@ -106,9 +106,7 @@ rules = st.lists(
 
 
 @given(rules, some(st.sampled_from(NAMES)), st.sampled_from(CLUSTERS))
-def test_who_is_shown_no_requests_of_a_cluster_is_who_decides_none(
-    made: list[Rule], own: frozenset[str], cluster: str
-) -> None:
+def test_user_who_cannot_list_requests_cannot_decide_them(made: list[Rule], own: frozenset[str], cluster: str) -> None:
     person, command = make_user("dan", *own), parse("requests", {ACTION.name: ACTION})
     try:
         policy.authorize(person, command, ClusterName(cluster), made)
@@ -118,7 +116,7 @@ def test_who_is_shown_no_requests_of_a_cluster_is_who_decides_none(
     assert can_view(person, policy.requirements_for(command, ClusterName(cluster), made)) is is_shown
 
 
-def test_taking_events_out_is_closed_by_a_rule_for_all_clusters_only() -> None:
+def test_export_visibility_is_restricted_only_by_global_rules() -> None:
     """It has what its requester may read, and nothing of the others."""
     command = parse("requests", {ACTION.name: ACTION})
     own = Rule(clusters=frozenset({"pve-prod"}), groups=frozenset({"storage"}))

@@ -51,7 +51,7 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
 
 
 @pytest.fixture(scope="package")
-def spent_demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
+def disposable_demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
     """Run a separate demo for irreversible changes."""
     with running_demo(tmp_path_factory.mktemp("demo")) as running:
         yield running

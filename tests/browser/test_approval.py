@@ -14,7 +14,7 @@ MOST_STEPS = 40
 
 
 @pytest.fixture
-def asked(page: Page, demo: Demo) -> Iterator[Locator]:
+def pending_card(page: Page, demo: Demo) -> Iterator[Locator]:
     """The card that alice's question hung in the channel, without quorum."""
     lose_quorum(demo)
     page.get_by_role("button", name="# ops").click()
@@ -30,10 +30,10 @@ def asked(page: Page, demo: Demo) -> Iterator[Locator]:
 
 
 @pytest.mark.smoke
-def test_alice_asks_bob_approves_in_a_window_of_his_own_and_hers_ends_done(
-    page: Page, asked: Locator, demo: Demo, windows: Windows
+def test_request_approved_in_second_browser_shows_as_done(
+    page: Page, pending_card: Locator, demo: Demo, windows: Windows
 ) -> None:
-    expect(asked).to_contain_text("waiting for approval")
+    expect(pending_card).to_contain_text("waiting for approval")
     his = windows(demo.about["page"] + "&as=U0BOB")
     his.get_by_role("button", name="Review and approve").last.click()
     form = his.locator("#modal")
@@ -54,14 +54,16 @@ def test_alice_asks_bob_approves_in_a_window_of_his_own_and_hers_ends_done(
     expect(done.get_by_role("button")).to_have_text(["Full plan"])
 
 
-def test_who_asked_cannot_approve(page: Page, asked: Locator) -> None:
-    asked.get_by_role("button", name="Review and approve").click()
+def test_requester_cannot_approve(page: Page, pending_card: Locator) -> None:
+    pending_card.get_by_role("button", name="Review and approve").click()
     expect(page.locator("#messages > li").last).to_contain_text("Someone else must approve your request")
     expect(page.locator("#modal")).to_be_hidden()
-    expect(asked).to_contain_text("waiting for approval")
+    expect(pending_card).to_contain_text("waiting for approval")
 
 
-def test_a_request_is_reviewed_and_denied_by_keyboard_alone(asked: Locator, demo: Demo, windows: Windows) -> None:
+def test_a_request_is_reviewed_and_denied_by_keyboard_alone(
+    pending_card: Locator, demo: Demo, windows: Windows
+) -> None:
     hers = windows(demo.about["page"] + "&as=U0CAROL")
     expect(hers.locator("#line")).to_be_focused()
     walk(hers, "Shift+Tab", hers.get_by_role("button", name="Review and approve").last)
@@ -75,7 +77,7 @@ def test_a_request_is_reviewed_and_denied_by_keyboard_alone(asked: Locator, demo
     hers.keyboard.type("Somebody is on the way")
     walk(hers, "Tab", hers.locator("#modal footer button.primary"))
     hers.keyboard.press("Enter")
-    card = asked.page.locator("#messages > li", has_text="Somebody is on the way").first
+    card = pending_card.page.locator("#messages > li", has_text="Somebody is on the way").first
     expect(card).to_be_visible(timeout=RUN_MS)
 
 
@@ -89,7 +91,7 @@ def walk(page: Page, key: str, to: Locator) -> None:
     pytest.fail(f"{key} does not lead to {to}")
 
 
-def test_who_denies_is_asked_why_and_the_card_says_it(page: Page, asked: Locator) -> None:
+def test_denial_prompts_for_reason_and_card_shows_it(page: Page, pending_card: Locator) -> None:
     page.select_option("#person", "U0CAROL")
     page.get_by_role("button", name="Deny").last.click()
     page.locator("#modal textarea").fill("pve02 still blinks")
@@ -97,7 +99,7 @@ def test_who_denies_is_asked_why_and_the_card_says_it(page: Page, asked: Locator
     expect(page.locator("#messages > li", has_text="pve02 still blinks").first).to_be_visible(timeout=RUN_MS)
 
 
-def test_a_form_that_is_closed_changes_nothing(page: Page, asked: Locator, picture: Picture) -> None:
+def test_closing_form_changes_nothing(page: Page, pending_card: Locator, picture: Picture) -> None:
     page.select_option("#person", "U0CAROL")
     page.get_by_role("button", name="Review and approve").last.click()
     page.locator("#modal label.input input").fill("pve-prod")
@@ -121,7 +123,7 @@ def cut_off(demo: Demo) -> Iterator[str]:
     demo.sim("node", node="pve04", power="off")
 
 
-def test_a_plan_too_long_for_a_message_hangs_as_a_file_in_its_thread(page: Page, cut_off: str) -> None:
+def test_long_plan_is_attached_as_file_in_thread(page: Page, cut_off: str) -> None:
     page.get_by_role("button", name="# ops").click()
     page.fill("#line", f"/pve-cluster reset {cut_off}")
     page.press("#line", "Enter")

@@ -36,7 +36,7 @@ def card(demo: Demo) -> Iterator[Card]:
 
 
 @pytest.fixture
-def checked(demo: Demo, card: Card, windows: Windows) -> Page:
+def axe_page(demo: Demo, card: Card, windows: Windows) -> Page:
     """Of somebody who reads French, on the first visit, with a card."""
     page = windows(demo.about["page"] + "&as=U0BOB", toured=False)
     page.evaluate(AXE.read_text())
@@ -44,35 +44,35 @@ def checked(demo: Demo, card: Card, windows: Windows) -> Page:
     return page
 
 
-def test_axe_finds_nothing_serious_on_a_page_with_a_tour_an_answer_the_wire_and_what_can_be_typed(
-    checked: Page,
+def test_main_page_has_no_serious_axe_violations(
+    axe_page: Page,
 ) -> None:
-    type_line(checked, "/pve-cluster statut")
-    expect(checked.locator("#messages > li").last).to_contain_text("4 voix sur 5")
-    checked.locator("summary", has_text="Trafic").click()
-    checked.locator("#sent summary").first.click()
-    checked.locator("#line").press_sequentially("/pve-cluster l")
-    expect(checked.locator("#offers li")).not_to_have_count(0)
-    assert serious(checked) == []
+    type_line(axe_page, "/pve-cluster statut")
+    expect(axe_page.locator("#messages > li").last).to_contain_text("4 voix sur 5")
+    axe_page.locator("summary", has_text="Trafic").click()
+    axe_page.locator("#sent summary").first.click()
+    axe_page.locator("#line").press_sequentially("/pve-cluster l")
+    expect(axe_page.locator("#offers li")).not_to_have_count(0)
+    assert serious(axe_page) == []
 
 
-def test_nor_on_the_home_with_the_troubles_open(checked: Page) -> None:
-    checked.locator("#channels button").first.click()
-    expect(checked.locator(".home .header")).to_be_visible()
-    checked.locator("summary", has_text="Pannes").click()
-    assert serious(checked) == []
+def test_home_with_fault_panel_has_no_serious_axe_violations(axe_page: Page) -> None:
+    axe_page.locator("#channels button").first.click()
+    expect(axe_page.locator(".home .header")).to_be_visible()
+    axe_page.locator("summary", has_text="Pannes").click()
+    assert serious(axe_page) == []
 
 
-def test_nor_in_a_form_with_something_amiss(checked: Page) -> None:
-    checked.get_by_role("button", name="Review and approve").last.click()
-    form = checked.locator("#modal")
+def test_form_with_errors_has_no_serious_axe_violations(axe_page: Page) -> None:
+    axe_page.get_by_role("button", name="Review and approve").last.click()
+    form = axe_page.locator("#modal")
     form.get_by_role("button", name="Approuver").click()
     expect(form.locator("[aria-invalid=true]")).to_have_count(2)
-    assert serious(checked) == []
+    assert serious(axe_page) == []
     form.get_by_role("button", name="Fermer").click()
     expect(form).to_be_hidden()
 
 
-def test_nor_in_a_thread_with_a_picture(checked: Page) -> None:
-    expect(checked.locator("#messages > li.reply img").last).to_be_visible(timeout=DRAWN_MS)
-    assert serious(checked) == []
+def test_thread_with_image_has_no_serious_axe_violations(axe_page: Page) -> None:
+    expect(axe_page.locator("#messages > li.reply img").last).to_be_visible(timeout=DRAWN_MS)
+    assert serious(axe_page) == []

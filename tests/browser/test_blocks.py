@@ -68,7 +68,7 @@ def red_dot() -> bytes:
     )
 
 
-def test_a_picture_of_slack_is_seen_and_one_from_elsewhere_is_told_in_words(slack: LocalSlack, window: Page) -> None:
+def test_slack_image_is_shown_and_external_image_uses_alt_text(slack: LocalSlack, window: Page) -> None:
     dot = red_dot()
     slack.on_loop(lambda: slack.workspace.files.update(F1=Upload("F1", "dot.png", len(dot), dot)))
     post(slack, {"type": "image", "slack_file": {"id": "F1"}, "alt_text": "a red dot", "title": plain("Quorum")})
@@ -77,7 +77,7 @@ def test_a_picture_of_slack_is_seen_and_one_from_elsewhere_is_told_in_words(slac
     assert seen.evaluate("image => image.decode().then(() => image.naturalWidth)") == 1
 
 
-def test_each_reads_a_time_in_their_own_zone(slack: LocalSlack, windows: Windows) -> None:
+def test_times_are_shown_in_viewers_time_zone(slack: LocalSlack, windows: Windows) -> None:
     (told,) = finding(Finding(Severity.NOTE, verbatim("It ends at 2026-07-01 22:30:05 UTC")), "en")
     post(slack, told.block)
     for zone, seen in (("Asia/Tokyo", "7/2/2026 07:30:05 AM"), ("America/New_York", "7/1/2026 06:30:05 PM")):
@@ -85,7 +85,7 @@ def test_each_reads_a_time_in_their_own_zone(slack: LocalSlack, windows: Windows
         expect(window.get_by_text("It ends at").last).to_contain_text(f"It ends at {seen}")
 
 
-def test_a_modal_is_filled_in_as_slack_would_send_it(slack: LocalSlack, window: Page) -> None:
+def test_modal_submission_matches_slack_payload(slack: LocalSlack, window: Page) -> None:
     view = slack.on_loop(lambda: modals.open_(slack.workspace, "U0ALICE", FORM))
     form = window.locator("#modal")
     form.get_by_label("host").select_option("new02")
@@ -108,7 +108,7 @@ def test_a_modal_is_filled_in_as_slack_would_send_it(slack: LocalSlack, window: 
     assert filled["name"]["value"] == "rack 2"
 
 
-def test_what_was_typed_stays_when_the_bot_draws_the_modal_anew(slack: LocalSlack, window: Page) -> None:
+def test_typed_input_survives_modal_update(slack: LocalSlack, window: Page) -> None:
     view = slack.on_loop(lambda: modals.open_(slack.workspace, "U0ALICE", FORM))
     window.locator("#modal").get_by_label("name").fill("rack 2")
     more = {**FORM, "blocks": [{"type": "header", "text": plain("Found: two networks")}, *FORM["blocks"]]}
@@ -117,7 +117,7 @@ def test_what_was_typed_stays_when_the_bot_draws_the_modal_anew(slack: LocalSlac
     expect(window.locator("#modal").get_by_label("name")).to_have_value("rack 2")
 
 
-def test_a_dangerous_button_asks_first(slack: LocalSlack, window: Page) -> None:
+def test_dangerous_button_requires_confirmation(slack: LocalSlack, window: Page) -> None:
     sure = {"title": plain("Sure?"), "text": plain("It stops."), "confirm": plain("Stop it"), "deny": plain("No")}
     button = {"type": "button", "text": plain("Stop"), "action_id": "stop", "style": "danger", "confirm": sure}
     post(slack, {"type": "actions", "elements": [button]})
@@ -129,7 +129,7 @@ def test_a_dangerous_button_asks_first(slack: LocalSlack, window: Page) -> None:
     expect(window.locator("#status")).to_have_text("Click: dispatch_failed")
 
 
-def test_who_is_on_a_button_stays_there_while_others_talk(slack: LocalSlack, window: Page) -> None:
+def test_button_keeps_focus_when_messages_arrive(slack: LocalSlack, window: Page) -> None:
     button = {"type": "button", "text": plain("Look"), "action_id": "look"}
     post(slack, {"type": "actions", "elements": [button]})
     window.get_by_role("button", name="Look").focus()

@@ -16,7 +16,7 @@ SAID = re.compile(r"help architecture: \w+( ms)?$")
 
 
 @pytest.fixture
-def troubled(page: Page, demo: Demo) -> Iterator[Page]:
+def faults_page(page: Page, demo: Demo) -> Iterator[Page]:
     """With the panel open."""
     page.get_by_role("button", name="# general").click()
     page.locator("summary", has_text="Faults").click()
@@ -32,37 +32,37 @@ def switch(page: Page, label: str) -> None:
     expect(page.locator("#status")).to_have_text(re.compile(rf"{label}: \d+ ms"))
 
 
-def test_each_trouble_has_a_switch_with_words(troubled: Page, demo: Demo) -> None:
-    switches = troubled.locator("#faults li")
+def test_each_fault_has_a_labeled_switch(faults_page: Page, demo: Demo) -> None:
+    switches = faults_page.locator("#faults li")
     expect(switches).to_have_count(len(demo.sim("state")["faults"]))
     expect(switches.filter(has_text="_")).to_have_count(0)
 
 
-def test_a_command_that_slack_delivers_twice_is_answered_once(troubled: Page) -> None:
-    switch(troubled, "Duplicate deliveries")
-    type_line(troubled, "/pve-cluster help network")
-    sent = troubled.locator("#sent summary", has_text="/pve-cluster help network")
-    troubled.locator("summary", has_text="Traffic").click()
+def test_a_command_that_slack_delivers_twice_is_answered_once(faults_page: Page) -> None:
+    switch(faults_page, "Duplicate deliveries")
+    type_line(faults_page, "/pve-cluster help network")
+    sent = faults_page.locator("#sent summary", has_text="/pve-cluster help network")
+    faults_page.locator("summary", has_text="Traffic").click()
     expect(sent).to_have_count(2)
     expect(
-        troubled.locator("#messages > li", has_text="/pve-cluster help network", has_not_text="Still working")
+        faults_page.locator("#messages > li", has_text="/pve-cluster help network", has_not_text="Still working")
     ).to_have_count(1)
 
 
-def test_an_ack_that_gets_lost_is_told_as_slack_does_and_the_answer_comes_all_the_same(troubled: Page) -> None:
-    switch(troubled, "Lost acknowledgements")
-    type_line(troubled, "/pve-cluster help quorum")
-    expect(troubled.locator("#status")).to_contain_text("operation_timeout")
-    expect(troubled.locator("#messages > li").last).to_contain_text("/pve-cluster help quorum")
+def test_lost_ack_shows_slack_error_and_reply_still_arrives(faults_page: Page) -> None:
+    switch(faults_page, "Lost acknowledgements")
+    type_line(faults_page, "/pve-cluster help quorum")
+    expect(faults_page.locator("#status")).to_contain_text("operation_timeout")
+    expect(faults_page.locator("#messages > li").last).to_contain_text("/pve-cluster help quorum")
 
 
-def test_a_bot_that_is_killed_comes_back_and_answers(troubled: Page) -> None:
-    troubled.get_by_role("button", name="Kill and restart the bot").click()
+def test_a_bot_that_is_killed_comes_back_and_answers(faults_page: Page) -> None:
+    faults_page.get_by_role("button", name="Kill and restart the bot").click()
 
     def is_back() -> bool | None:
-        type_line(troubled, "/pve-cluster help architecture")
-        expect(troubled.locator("#status")).to_have_text(SAID)
-        return troubled.locator("#status").inner_text().endswith(" ms") or None
+        type_line(faults_page, "/pve-cluster help architecture")
+        expect(faults_page.locator("#status")).to_have_text(SAID)
+        return faults_page.locator("#status").inner_text().endswith(" ms") or None
 
     until(is_back)
-    expect(troubled.locator("#messages > li").last).to_contain_text("/pve-cluster help architecture")
+    expect(faults_page.locator("#messages > li").last).to_contain_text("/pve-cluster help architecture")

@@ -24,7 +24,7 @@ def flaws(drawn: Locator) -> list[str]:
     return found
 
 
-def test_every_card_is_seen_whole(slack: LocalSlack, windows: Windows, picture: Picture) -> None:
+def test_every_card_is_fully_visible(slack: LocalSlack, windows: Windows, picture: Picture) -> None:
     page = windows(slack.page_url, viewport=TALL)
     messages = page.locator("#messages > li")
     for number, (name, blocks) in enumerate(gallery.cards(), 1):
@@ -35,7 +35,7 @@ def test_every_card_is_seen_whole(slack: LocalSlack, windows: Windows, picture: 
         picture(card, name)
 
 
-def test_every_form_is_seen_whole(slack: LocalSlack, windows: Windows, picture: Picture) -> None:
+def test_every_form_is_fully_visible(slack: LocalSlack, windows: Windows, picture: Picture) -> None:
     page = windows(slack.page_url, viewport=TALL)
     for name, view in gallery.modals():
         opened = slack.on_loop(partial(modals.open_, slack.workspace, "U0ALICE", view))

@@ -59,7 +59,7 @@ def said_by_itself(page: Page) -> set[str]:
     return {words for words in found if words}
 
 
-def test_day_turns_into_night_and_stays_until_it_is_turned_back(page: Page) -> None:
+def test_dark_theme_persists_until_toggled(page: Page) -> None:
     page.emulate_media(color_scheme="light")
     switch, ground = page.get_by_role("button", name="Light / dark"), page.locator("body")
     expect(ground).to_have_css("background-color", DAY)
@@ -71,7 +71,7 @@ def test_day_turns_into_night_and_stays_until_it_is_turned_back(page: Page) -> N
     expect(ground).to_have_css("background-color", DAY)
 
 
-def test_the_tab_key_alone_reaches_all_that_can_be_pressed_or_filled_in(page: Page) -> None:
+def test_every_control_is_reachable_by_tab_key(page: Page) -> None:
     for panel in ("Faults", "Traffic", "Nodes"):
         page.locator("summary", has_text=panel).click()
         page.evaluate(f"{CONTROLS}.forEach(one => (one.dataset.missed = ''))")
@@ -91,7 +91,7 @@ def test_switching_a_node_off_shows_in_the_next_status(page: Page, demo: Demo) -
     demo.sim("node", node="pve03", power="on")
 
 
-def test_the_hosts_of_both_clusters_are_there_by_cluster_with_their_switches(page: Page, demo: Demo) -> None:
+def test_hosts_are_grouped_by_cluster_with_switches(page: Page, demo: Demo) -> None:
     expect(page.locator("#nodes h3")).to_have_text(["pve-prod", "pve-new"])
     expect(page.locator("#nodes li.node")).to_have_count(8)
     page.get_by_label("Link 1 of new02").uncheck()
@@ -111,20 +111,20 @@ def test_the_app_home_is_drawn(page: Page) -> None:
     expect(page.locator("#messages")).to_contain_text(re.compile(r"\(\d+ \w+ ago\)"))
 
 
-def test_what_a_node_or_a_person_writes_never_becomes_markup(page: Page) -> None:
+def test_node_and_user_text_is_never_rendered_as_markup(page: Page) -> None:
     type_line(page, "/pve-cluster <img src=x onerror=alert(1)>")
     expect(page.locator("#messages li").last).to_contain_text("img")
     assert page.locator("#messages img[src=x]").count() == 0
 
 
-def test_not_even_a_mistake_in_the_page_could_make_markup_of_words(demo: Demo, browser: Browser) -> None:
+def test_page_bug_cannot_render_text_as_markup(demo: Demo, browser: Browser) -> None:
     page = browser.new_page()
     page.goto(demo.about["page"])
     with pytest.raises(Error, match="TrustedHTML"):
         page.evaluate("document.body.innerHTML = '<b>'")
 
 
-def test_what_can_be_typed_is_offered_and_what_was_typed_comes_back(page: Page) -> None:
+def test_input_offers_suggestions_and_history(page: Page) -> None:
     page.locator("#line").press_sequentially("/pve-cluster rem")
     expect(page.locator("#offers li")).to_contain_text(["remove NODE [--cleanup]"])
     page.press("#line", "Tab")
@@ -140,7 +140,7 @@ def test_what_can_be_typed_is_offered_and_what_was_typed_comes_back(page: Page) 
     expect(page.locator("#line")).to_have_value("/pve-cluster help quorum")
 
 
-def test_what_slack_and_the_bot_say_to_each_other_can_be_read(page: Page) -> None:
+def test_slack_traffic_is_shown(page: Page) -> None:
     page.get_by_text("Traffic", exact=True).click()
     type_line(page, "/pve-cluster help quorum")
     entry = page.locator("#sent > li", has=page.locator("summary", has_text="/pve-cluster help quorum")).first
@@ -148,7 +148,7 @@ def test_what_slack_and_the_bot_say_to_each_other_can_be_read(page: Page) -> Non
     expect(entry.locator("pre").first).to_contain_text('"user_name": "alice"')
 
 
-def test_a_network_is_cut_in_two_and_made_whole_again(page: Page) -> None:
+def test_network_can_be_partitioned_and_healed(page: Page) -> None:
     page.get_by_label("Network of pve-prod").select_option("pve02")
     expect(page.get_by_label("Link 1 of pve02")).not_to_be_checked()
     page.get_by_label("Network of pve-prod").select_option("")
@@ -156,18 +156,18 @@ def test_a_network_is_cut_in_two_and_made_whole_again(page: Page) -> None:
     expect(page.get_by_label("Link 0 of pve02")).to_be_checked()
 
 
-def test_the_page_of_a_demo_that_ended_says_so(demo: Demo, browser: Browser) -> None:
+def test_page_reports_ended_demo(demo: Demo, browser: Browser) -> None:
     page = browser.new_page()
     page.goto(demo.about["url"] + "/?token=old")
     expect(page.locator("#status")).to_contain_text("This demo has ended")
 
 
-def test_a_line_that_is_no_command_is_told_so(page: Page) -> None:
+def test_non_command_input_shows_error(page: Page) -> None:
     type_line(page, "hello")
     expect(page.locator("#status")).to_contain_text("/pve-cluster help")
 
 
-def test_a_chart_is_seen_as_a_picture_and_an_export_as_files(page: Page, picture: Picture) -> None:
+def test_chart_is_shown_as_image_and_export_as_files(page: Page, picture: Picture) -> None:
     page.get_by_role("button", name="# ops").click()
     type_line(page, "/pve-cluster audit chart")
     expect(page.locator("#messages li").last).to_contain_text("The chart will be sent to you in a direct message")

@@ -8,8 +8,8 @@ from tests.demo.demo_process import Demo
 RUN_MS = 120_000
 
 
-def test_tour_covers_status_removal_failure_and_update(spent_demo: Demo, windows: Windows) -> None:
-    page = windows(spent_demo.about["page"], toured=False)
+def test_tour_covers_status_removal_failure_and_update(disposable_demo: Demo, windows: Windows) -> None:
+    page = windows(disposable_demo.about["page"], toured=False)
     tour, said, form = page.locator("#tour"), page.locator("#messages"), page.locator("#modal")
     tour.get_by_role("button", name="Show the status").click()
     expect(said).to_contain_text("4 of 5 votes")

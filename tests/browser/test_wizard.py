@@ -10,8 +10,8 @@ RUN_MS = 120_000
 SHOWN = {"1 of 3": "pve-cluster-bot init root@ADDRESS --name pve-new", "2 of 3": "10.20.1.11", "3 of 3": "over SSH"}
 
 
-def test_the_wizard_leads_to_a_healthy_cluster(spent_demo: Demo, windows: Windows) -> None:
-    alice, carol = (windows(f"{spent_demo.about['page']}&as={user}") for user in ("U0ALICE", "U0CAROL"))
+def test_the_wizard_leads_to_a_healthy_cluster(disposable_demo: Demo, windows: Windows) -> None:
+    alice, carol = (windows(f"{disposable_demo.about['page']}&as={user}") for user in ("U0ALICE", "U0CAROL"))
     for page in (alice, carol):
         page.get_by_role("button", name="# pve-new").click()
     type_line(alice, "/pve-cluster wizard")

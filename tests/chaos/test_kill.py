@@ -15,11 +15,13 @@ DRAWN = 4  # on PostgreSQL, where it takes longer to see that a bot is dead
 
 @pytest.mark.parametrize("empty_url", ["sqlite"], indirect=True)
 @pytest.mark.parametrize("point", POINTS, ids=str)
-def test_whatever_point_a_bot_is_killed_at_all_is_run_once(point: CrashPoint, tmp_path: Path, url: str) -> None:
+def test_kill_at_any_crash_point_runs_everything_once(point: CrashPoint, tmp_path: Path, url: str) -> None:
     check_worker_crash(point, tmp_path, url)
 
 
 @pytest.mark.parametrize("empty_url", [pytest.param("postgres", marks=pytest.mark.postgres)], indirect=True)
 @pytest.mark.parametrize("point", random.Random(7).sample(POINTS, DRAWN), ids=str)
-def test_the_same_on_postgresql(point: CrashPoint, tmp_path: Path, url: str) -> None:
+def test_kill_at_any_crash_point_runs_everything_once_on_postgresql(
+    point: CrashPoint, tmp_path: Path, url: str
+) -> None:
     check_worker_crash(point, tmp_path, url)

@@ -26,7 +26,7 @@ DRAWN = zip(("socket", "http"), random.Random(7).sample(POINTS[2:], 2), strict=T
 
 @pytest.mark.parametrize("empty_url", ["sqlite"], indirect=True)
 @pytest.mark.parametrize(("transport", "point"), [*FIRST, *DRAWN], ids=str)
-def test_whatever_point_serve_is_killed_at_all_is_run_once(
+def test_server_kill_at_any_crash_point_runs_everything_once(
     transport: str, point: CrashPoint, tmp_path: Path, url: str
 ) -> None:
     with simulated_target(tmp_path) as ground:
@@ -36,7 +36,7 @@ def test_whatever_point_serve_is_killed_at_all_is_run_once(
 @pytest.mark.lab
 @pytest.mark.skipif(bool(NO_LAB), reason=f"the lab cannot run here: {NO_LAB}")
 @pytest.mark.parametrize("empty_url", ["sqlite"], indirect=True)
-def test_the_same_on_real_nodes(tmp_path: Path, url: str) -> None:
+def test_server_kill_runs_everything_once_on_real_nodes(tmp_path: Path, url: str) -> None:
     with Lab("bot-served") as lab:
         lab.up(2, links=1, token=TOKEN_MS)
         with lab_target(lab, tmp_path) as ground:
@@ -44,5 +44,5 @@ def test_the_same_on_real_nodes(tmp_path: Path, url: str) -> None:
 
 
 @pytest.mark.parametrize("point", POINTS, ids=str)
-def test_a_point_is_read_as_it_is_written(point: CrashPoint) -> None:
+def test_crash_point_round_trips(point: CrashPoint) -> None:
     assert CrashPoint.read(str(point)) == point

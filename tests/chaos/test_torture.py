@@ -13,14 +13,14 @@ from tests.store.postgres import running_postgres
 
 
 @pytest.mark.parametrize("empty_url", ["sqlite"], indirect=True)
-def test_one_bot_that_is_killed_again_and_again_loses_and_doubles_nothing(tmp_path: Path, url: str) -> None:
+def test_repeated_kills_lose_and_duplicate_nothing(tmp_path: Path, url: str) -> None:
     done = run_torture(TortureSettings(seed=1, for_s=8, replicas=1), tmp_path, url)
     assert done["kills"] > 0
     assert done["succeeded"] > 0
 
 
 @pytest.mark.postgres
-def test_three_bots_on_a_postgresql_that_crashes_lose_and_double_nothing(tmp_path: Path) -> None:
+def test_postgresql_crashes_lose_and_duplicate_nothing_with_three_bots(tmp_path: Path) -> None:
     with running_postgres() as server:
         url = server.new("torture")
         upgrade(url, now_us)

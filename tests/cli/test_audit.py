@@ -25,7 +25,7 @@ def forge(audited: Shell, actor: str) -> None:
         raw.execute("UPDATE audit_event SET actor = ?, body = ?, hash = ? WHERE seq = 3", row)
 
 
-def test_show_is_the_event_with_its_hash(audited: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_show_prints_event_and_hash(audited: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     ran = audited.here(capsys, "audit show", "--json", "3")
     assert (ran.json["ok"], ran.json["seq"], ran.json["kind"]) == (True, 3, "command.refused")
     assert ran.json["prev_hash"] == audited.here(capsys, "audit show", "--json", "2").json["hash"]
@@ -33,9 +33,7 @@ def test_show_is_the_event_with_its_hash(audited: Shell, capsys: pytest.CaptureF
 
 
 @pytest.mark.parametrize("statement", ["actor = 'T1/U1'", "body = 'nothing'", "body = x'ff'", "prev_hash = 'none'"])
-def test_show_of_a_row_that_was_altered_says_so(
-    audited: Shell, capsys: pytest.CaptureFixture[str], statement: str
-) -> None:
+def test_show_flags_altered_row(audited: Shell, capsys: pytest.CaptureFixture[str], statement: str) -> None:
     with bypass_triggers(audited) as raw:
         raw.execute(f"UPDATE audit_event SET {statement} WHERE seq = 3")
     ran = audited.here(capsys, "audit show", "3")
@@ -46,13 +44,13 @@ def test_show_of_a_row_that_was_altered_says_so(
     assert as_json.json["said"].startswith("Event 3 was altered: ")
 
 
-def test_show_of_the_row_after_a_forged_one_says_so(audited: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_show_flags_row_after_forged_row(audited: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     forge(audited, "T1/U1")
     assert "broken link" in audited.here(capsys, "audit show", "4").stderr
 
 
 @pytest.mark.parametrize("command", [("audit list",), ("audit list", "--json")])
-def test_list_shows_also_rows_that_hold_no_event(
+def test_list_includes_malformed_rows(
     audited: Shell, capsys: pytest.CaptureFixture[str], command: tuple[str, ...]
 ) -> None:
     with bypass_triggers(audited) as raw:
@@ -62,9 +60,7 @@ def test_list_shows_also_rows_that_hold_no_event(
     assert "command.received" in ran.stdout
 
 
-def test_check_finds_what_was_altered_although_the_guards_are_there(
-    audited: Shell, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_check_detects_tampering_despite_intact_triggers(audited: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     forge(audited, "T1/U1")
     ran = audited.here(capsys, "check", "--ssh", "--json")
     (ledger,) = [one for one in ran.bad if one["part"] == "ledger"]
@@ -73,21 +69,19 @@ def test_check_finds_what_was_altered_although_the_guards_are_there(
     assert ran.code == 1
 
 
-def test_check_says_of_a_whole_ledger_how_many_rows_it_has(audited: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_check_reports_row_count_of_intact_ledger(audited: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     findings = audited.here(capsys, "check", "--ssh", "--json").json["findings"]
     (told,) = [one["text"] for one in findings if one["part"] == "ledger"]
     assert told == "The audit log is intact (4 events)"
 
 
 @pytest.mark.parametrize("seq", ["0", "-1", str(10**22), "x"])
-def test_a_number_that_no_event_can_have_is_a_usage_mistake(
-    audited: Shell, capsys: pytest.CaptureFixture[str], seq: str
-) -> None:
+def test_out_of_range_event_number_is_usage_error(audited: Shell, capsys: pytest.CaptureFixture[str], seq: str) -> None:
     ran = audited.here(capsys, "audit show", "--", seq)
     assert (ran.code, ran.stdout) == (2, "")
 
 
-def test_an_event_that_there_is_not_is_refused(audited: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_unknown_event_is_refused(audited: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     ran = audited.here(capsys, "audit show", str(2**63 - 1))
     assert ran.stderr == f"The audit log has no event {2**63 - 1}\n"
     assert ran.code == 1
@@ -103,7 +97,7 @@ def test_an_event_that_there_is_not_is_refused(audited: Shell, capsys: pytest.Ca
         (("until:9999-12-31T23:59:59",), "UTC+12", True),
     ],
 )
-def test_the_first_and_the_last_day_of_the_calendar_are_days(
+def test_minimum_and_maximum_dates_are_accepted(
     audited: Shell, words: tuple[str, ...], zone: str, *, some: bool
 ) -> None:
     audited.environment["TZ"] = zone

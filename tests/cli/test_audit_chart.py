@@ -19,9 +19,7 @@ def shell(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Shell:
     return Shell(tmp_path).configure(SLACK, NODES)
 
 
-def test_a_chart_is_written_and_told_in_words_and_never_over_a_file(
-    shell: Shell, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_chart_is_written_with_summary_and_never_overwrites(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     shell.here(capsys, "db upgrade")
     shell.here(capsys, "audit list")
     to = shell.folder / "chart.png"
@@ -34,7 +32,7 @@ def test_a_chart_is_written_and_told_in_words_and_never_over_a_file(
     assert (again.code, "cannot be written" in again.stderr) == (1, True)
 
 
-def test_where_nothing_happened_there_is_no_picture(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_no_chart_is_written_without_events(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     shell.here(capsys, "db upgrade")
     to = shell.folder / "chart.png"
     ran = shell.here(capsys, "audit chart", "--to", str(to), "until:yesterday")

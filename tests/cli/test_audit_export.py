@@ -38,7 +38,7 @@ def verified(folder: Path, *words: str) -> tuple[int, str]:
     return done.returncode, done.stdout
 
 
-def test_an_export_is_verified_by_what_lies_beside_it(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_export_is_verified_by_accompanying_files(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     out = shell.folder / "out"
     out.mkdir()
     shell.here(capsys, "audit list")
@@ -52,33 +52,33 @@ def test_an_export_is_verified_by_what_lies_beside_it(shell: Shell, capsys: pyte
     assert sorted(one.name for one in out.iterdir()) == ["export.jsonl", "verify_audit.py"]
 
 
-def test_an_export_is_in_the_ledger_that_it_shows(shell: Shell) -> None:
+def test_export_is_recorded_in_ledger(shell: Shell) -> None:
     path = shell.folder / "export.jsonl"
     assert shell.run("audit export", "--to", str(path), "--json").json["events"] == 3
     kinds = [json.loads(json.loads(line)["body"])["kind"] for line in path.read_text().splitlines()[2:-1]]
     assert kinds == ["ledger.started", "audit.exported", "audit.key_changed"]
 
 
-def test_a_request_that_there_is_not_is_refused(shell: Shell) -> None:
+def test_unknown_request_is_refused(shell: Shell) -> None:
     ran = shell.run("audit export", "--to", str(shell.folder / "x"), "request:none")
     assert (ran.code, ran.stderr) == (1, "The audit log has no request none\n")
 
 
-def test_without_a_key_nothing_is_signed_and_how_to_make_one_is_said(shell: Shell) -> None:
+def test_missing_signing_key_error_explains_how_to_create_one(shell: Shell) -> None:
     shell.configure(SLACK, NODES)
     for command in (("audit checkpoint",), ("audit export", "--to", str(shell.folder / "x"))):
         ran = shell.run(*command)
         assert (ran.code, "openssl rand -base64 32" in ran.stderr) == (1, True)
 
 
-def test_a_key_that_is_none_or_not_there_is_named(shell: Shell) -> None:
+def test_invalid_or_missing_key_is_reported(shell: Shell) -> None:
     (shell.folder / "audit.key").write_text("-----BEGIN PRIVATE KEY-----\n")
     assert "audit.key is not a valid signing key" in shell.run("audit checkpoint").stderr
     (shell.folder / "audit.key").unlink()
     assert "file:audit.key is missing, empty or unreadable" in shell.run("audit checkpoint").stderr
 
 
-def test_a_file_that_is_there_is_not_written_over(tmp_path: Path) -> None:
+def test_existing_file_is_not_overwritten(tmp_path: Path) -> None:
     path = tmp_path / "export.jsonl"
     path.write_text("mine")
     with pytest.raises(UserError, match="already exists"):
@@ -86,12 +86,12 @@ def test_a_file_that_is_there_is_not_written_over(tmp_path: Path) -> None:
     assert path.read_text() == "mine"
 
 
-def test_a_directory_that_is_not_there_is_named(tmp_path: Path) -> None:
+def test_missing_directory_is_reported(tmp_path: Path) -> None:
     with pytest.raises(UserError, match="No such file"):
         write_atomically(tmp_path / "none" / "export.jsonl", ["x"])
 
 
-def test_in_a_directory_that_is_full_nothing_is_left_in_part(tmp_path: Path) -> None:
+def test_full_directory_leaves_no_partial_file(tmp_path: Path) -> None:
     """A file system of one page, which only root can mount: in a namespace of its own, gone with the process."""
     script = (
         "import sys; from pathlib import Path; from bot.store.ledger.export import write_atomically; from bot.core.i18n import UserError\n"
@@ -115,21 +115,21 @@ def exported(shell: Shell, form: str, *words: str) -> str:
     return path.read_bytes().decode()
 
 
-def test_what_steps_printed_is_only_where_it_can_be_proved(shell: Shell) -> None:
+def test_step_output_is_exported_only_in_verifiable_format(shell: Shell) -> None:
     for form, code in (("csv", 2), ("jsonl", 0)):
         to = shell.folder / form
         ran = shell.run("audit export", "--to", str(to), "--format", form, "--output")
         assert (ran.code, to.exists()) == (code, code == 0)
 
 
-def test_a_table_for_spreadsheets(shell: Shell) -> None:
+def test_csv_export(shell: Shell) -> None:
     shell.run("audit list")
     rows = [*csv.DictReader(StringIO(exported(shell, "csv"), newline=""), strict=True)]
     assert [row["kind"] for row in rows] == ["ledger.started", "audit.read", "audit.exported"]
     assert json.loads(rows[2]["detail"])["format"] == "csv"
 
 
-def test_lines_for_a_siem_need_no_key(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_siem_export_needs_no_key(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("LC_ALL", "C.UTF-8")
     made = Shell(tmp_path, TOKENS).configure(SLACK, NODES)
     assert made.run("db upgrade").code == 0
@@ -137,13 +137,13 @@ def test_lines_for_a_siem_need_no_key(tmp_path: Path, monkeypatch: pytest.Monkey
     assert all(line.startswith("CEF:0|") for line in exported(made, "cef").splitlines())
 
 
-def test_the_filters_are_those_of_the_list(shell: Shell) -> None:
+def test_export_accepts_list_filters(shell: Shell) -> None:
     shell.run("audit list")
     rows = [*csv.DictReader(StringIO(exported(shell, "csv", "what:audit.read", "since:today"), newline=""))]
     assert [row["kind"] for row in rows] == ["audit.read"]
 
 
-def test_some_events_can_be_verified_as_well_as_all(shell: Shell) -> None:
+def test_filtered_export_is_verifiable(shell: Shell) -> None:
     shell.run("audit list")
     path = shell.folder / "export.jsonl"
     assert shell.run("audit export", "--to", str(path), "what:audit.read").code == 0
@@ -152,11 +152,11 @@ def test_some_events_can_be_verified_as_well_as_all(shell: Shell) -> None:
 
 
 @pytest.mark.parametrize("word", ["who", "when:yesterday", "since:"])
-def test_what_is_no_filter_is_a_usage_mistake(shell: Shell, word: str) -> None:
+def test_invalid_filter_is_usage_error(shell: Shell, word: str) -> None:
     assert shell.run("audit export", "--to", str(shell.folder / "x"), word).code == 2
 
 
 @pytest.mark.parametrize("word", ["who:nobody", "since:2999-01-01", "cluster:elsewhere"])
-def test_what_there_is_not_is_refused_and_no_file_is_left(shell: Shell, word: str) -> None:
+def test_unknown_filter_target_is_refused_and_leaves_no_file(shell: Shell, word: str) -> None:
     assert shell.run("audit export", "--to", str(shell.folder / "x"), word).code == 1
     assert not (shell.folder / "x").exists()

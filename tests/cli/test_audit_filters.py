@@ -61,7 +61,7 @@ def with_a_request(audited: Shell) -> Shell:
     return audited
 
 
-def test_show_of_a_request_is_its_story(with_a_request: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_show_request_prints_its_history(with_a_request: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     ran = with_a_request.here(capsys, "audit show", "--json", "abcdefgh23")
     assert [event["kind"] for event in ran.json["events"]] == [event.kind for event in REQUESTED]
     told = with_a_request.here(capsys, "audit show", "abcdefgh23")
@@ -70,9 +70,7 @@ def test_show_of_a_request_is_its_story(with_a_request: Shell, capsys: pytest.Ca
         assert words in told.stdout
 
 
-def test_show_of_a_request_whose_story_was_altered_says_so(
-    with_a_request: Shell, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_show_request_flags_altered_history(with_a_request: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     with bypass_triggers(with_a_request) as raw:
         raw.execute("UPDATE audit_event SET actor = 'T1/U9' WHERE kind = 'vote.recorded'")
     ran = with_a_request.here(capsys, "audit show", "--json", "abcdefgh23")
@@ -80,12 +78,12 @@ def test_show_of_a_request_whose_story_was_altered_says_so(
     assert "was altered" in ran.json["said"][0]
 
 
-def test_a_request_that_there_is_not_is_refused(audited: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_unknown_request_is_refused(audited: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     ran = audited.here(capsys, "audit show", "abcdefgh99")
     assert (ran.code, ran.stderr) == (1, "The audit log has no request abcdefgh99\n")
 
 
-def test_list_can_be_of_one_request(with_a_request: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_list_filters_by_request(with_a_request: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     ran = with_a_request.here(capsys, "audit list", "--json", "request:abcdefgh23")
     assert {event["request_id"] for event in ran.json["events"]} == {"abcdefgh23"}
     assert len(ran.json["events"]) == len(REQUESTED)
@@ -106,7 +104,7 @@ def test_list_can_be_of_one_request(with_a_request: Shell, capsys: pytest.Captur
         (("what:vote", "since:yesterday"), ["vote.recorded"]),
     ],
 )
-def test_list_takes_the_filters_of_the_chat(
+def test_list_accepts_slack_filters(
     with_a_request: Shell, capsys: pytest.CaptureFixture[str], words: tuple[str, ...], kinds: list[str]
 ) -> None:
     ran = with_a_request.here(capsys, "audit list", "--json", *words)
@@ -114,9 +112,7 @@ def test_list_takes_the_filters_of_the_chat(
     assert with_a_request.here(capsys, "audit list", *words).code == 0
 
 
-def test_show_takes_the_same_filters_and_tells_those_events_whole(
-    with_a_request: Shell, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_show_accepts_filters_and_prints_full_events(with_a_request: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     ran = with_a_request.here(capsys, "audit show", "--json", "what:run", "since:yesterday")
     assert (ran.code, ran.json["ok"]) == (0, True)
     assert [event["kind"] for event in ran.json["events"]] == ["run.started", "run.finished"]
@@ -137,16 +133,14 @@ def test_show_by_filters_says_which_event_was_altered(
 
 
 @pytest.mark.parametrize("words", [("3", "4"), ("3", "what:vote"), ("what:vote", "abcdefgh23"), ("wat:vote",)])
-def test_show_is_of_one_number_or_of_filters(
+def test_show_takes_either_number_or_filters(
     with_a_request: Shell, capsys: pytest.CaptureFixture[str], words: tuple[str, ...]
 ) -> None:
     ran = with_a_request.here(capsys, "audit show", *words)
     assert (ran.code, ran.stdout) == (2, "")
 
 
-def test_what_is_asked_at_the_shell_is_recorded_with_its_filters(
-    with_a_request: Shell, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_shell_query_is_recorded_with_filters(with_a_request: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     with_a_request.here(capsys, "audit list", "what:vote", "--mine")
     read = with_a_request.here(capsys, "audit list", "--json", "what:audit.read").json["events"][-1]
     assert read["detail"]["what"] == "list what:vote --mine"
@@ -166,7 +160,7 @@ def test_what_is_asked_at_the_shell_is_recorded_with_its_filters(
         (("who:alice", "who:bob"), "who: is given twice"),
     ],
 )
-def test_list_says_what_makes_no_sense(
+def test_list_reports_invalid_filters(
     with_a_request: Shell, capsys: pytest.CaptureFixture[str], words: tuple[str, ...], why: str
 ) -> None:
     ran = with_a_request.here(capsys, "audit list", *words)

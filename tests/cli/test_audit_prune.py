@@ -62,7 +62,7 @@ def dying_at(start: str) -> Iterator[None]:
         event.remove(Engine, "before_cursor_execute", seen)
 
 
-def test_the_oldest_events_are_in_a_file_that_proves_itself(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_prune_archives_oldest_events_in_verifiable_file(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     done = prune(shell, capsys)
     assert (done.code, done.json["from"], done.json["to"]) == (0, 1, 3)
     argv = [sys.executable, "-I", str(shell.folder / "out" / "verify_audit.py"), str(archive(shell))]
@@ -76,7 +76,7 @@ def test_the_oldest_events_are_in_a_file_that_proves_itself(shell: Shell, capsys
 
 
 @pytest.mark.parametrize("start", ["INSERT INTO audit_archive", "DELETE FROM audit_event", "UPDATE audit_head"])
-def test_a_run_that_is_killed_has_taken_nothing_out_and_the_next_one_goes_on(
+def test_killed_prune_removes_nothing_and_next_run_continues(
     shell: Shell, capsys: pytest.CaptureFixture[str], start: str
 ) -> None:
     from bot.cli import main
@@ -91,7 +91,7 @@ def test_a_run_that_is_killed_has_taken_nothing_out_and_the_next_one_goes_on(
     assert shell.here(capsys, "audit verify").code == 0
 
 
-def test_a_file_that_says_something_else_is_not_relied_upon(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_mismatched_archive_file_is_refused(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     name = shell.folder / "out" / "audit-000000001-000000003.jsonl"
     name.write_text("{}\n")
     ran = prune(shell, capsys)
@@ -101,15 +101,13 @@ def test_a_file_that_says_something_else_is_not_relied_upon(shell: Shell, capsys
 
 
 @pytest.mark.parametrize("to", ["none", "/dev/full", "/proc"])
-def test_a_directory_that_takes_nothing_leaves_all_as_it_is(
-    shell: Shell, capsys: pytest.CaptureFixture[str], to: str
-) -> None:
+def test_unwritable_directory_changes_nothing(shell: Shell, capsys: pytest.CaptureFixture[str], to: str) -> None:
     ran = shell.here(capsys, "audit prune", "--to", str(shell.folder / to), "--keep", "0")
     assert (ran.code, "cannot be written" in ran.stderr) == (1, True)
     assert seqs(shell, capsys)[0] == 1
 
 
-def test_only_an_owner_may(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_only_owner_can_prune(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     shell.configure(SLACK, NODES, AUDIT)
     for ran in (
         prune(shell, capsys),
@@ -120,7 +118,7 @@ def test_only_an_owner_may(shell: Shell, capsys: pytest.CaptureFixture[str]) -> 
         assert (ran.code, "[people]" in ran.stderr) == (1, True)
 
 
-def test_a_key_that_nobody_knows_any_more_is_named(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_unknown_signing_key_is_reported(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     (shell.folder / "audit.key").write_text("AgICAgICAgICAgICAgICAgICAgICAgICAgICAgICAgI=")
     ran = prune(shell, capsys)
     assert (ran.code, "former_keys" in ran.stderr) == (1, True)
@@ -130,7 +128,7 @@ def test_a_key_that_nobody_knows_any_more_is_named(shell: Shell, capsys: pytest.
     assert seqs(shell, capsys)[0] == 1
 
 
-def test_without_a_key_nothing_is_taken_out(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_prune_requires_signing_key(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     """Also where the key that signed before is known."""
     known = shell.here(capsys, "audit checkpoint", "--json").json["public"]
     shell.configure(SLACK, NODES, f'[audit]\nformer_keys = ["{known}"]\n', ME)
@@ -139,7 +137,7 @@ def test_without_a_key_nothing_is_taken_out(shell: Shell, capsys: pytest.Capture
     assert seqs(shell, capsys)[0] == 1
 
 
-def test_words_that_make_no_sense_are_usage(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_invalid_arguments_are_usage_errors(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     for words in (
         ("--keep", "1", "--before", "2026-01-01"),
         ("--before", "yesterday"),
@@ -155,7 +153,7 @@ def test_words_that_make_no_sense_are_usage(shell: Shell, capsys: pytest.Capture
         assert prune(shell, capsys, *words).code == 1
 
 
-def test_what_is_held_stays_and_who_said_so_is_recorded(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_hold_prevents_pruning_and_records_actor(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     assert shell.here(capsys, "audit hold", "2", "--reason", "case 7").code == 0
     ran = prune(shell, capsys)
     assert (ran.code, "2 is on hold" in ran.stderr) == (1, True)

@@ -48,7 +48,7 @@ def without(shell: Shell, capsys: pytest.CaptureFixture[str], *words: str) -> tu
     return int(ended.value.code or 0), capsys.readouterr().err
 
 
-def test_a_whole_ledger_ends_with_0(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_intact_ledger_exits_0(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     code, said = verify(shell, capsys)
     assert code == 0
     assert "Matching anchors: 2" in said
@@ -59,14 +59,14 @@ def test_a_whole_ledger_ends_with_0(shell: Shell, capsys: pytest.CaptureFixture[
     assert "compare" not in without(shell, capsys, "--db", url, "--pubkey", SIGNER.public.hex())[1]
 
 
-def test_one_byte_ends_with_1_and_the_row_is_named(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_altered_byte_exits_1_and_names_row(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     with bypass_triggers(shell) as raw:
         raw.execute("UPDATE audit_event SET body = replace(body, 'list', 'lisp') WHERE seq = 2")
     ran = shell.here(capsys, "audit verify", "--json")
     assert (ran.code, ran.json["ok"], ran.json["problem"]) == (1, False, "body altered at 2")
 
 
-def test_a_guard_that_is_gone_ends_with_1(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_missing_trigger_exits_1(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     raw = sqlite3.connect(shell.folder / "pve-cluster-bot.db")
     raw.execute("DROP TRIGGER audit_event_delete")
     raw.close()
@@ -74,7 +74,7 @@ def test_a_guard_that_is_gone_ends_with_1(shell: Shell, capsys: pytest.CaptureFi
     assert (code, "audit_event_delete" in said) == (1, True)
 
 
-def test_what_cannot_be_told_ends_with_3(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_inconclusive_verification_exits_3(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     none = str(shell.folder / "none")
     assert without(shell, capsys, "--db", f"sqlite:///{none}")[0] == 3
     assert without(shell, capsys, "--db", "nonsense")[0] == 3
@@ -86,12 +86,12 @@ def test_what_cannot_be_told_ends_with_3(shell: Shell, capsys: pytest.CaptureFix
     assert verify(shell, capsys)[0] == 3
 
 
-def test_two_things_at_once_or_none_are_a_wrong_usage(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_conflicting_or_missing_arguments_are_usage_errors(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     assert verify(shell, capsys, "--db", "sqlite:///x")[0] == 2
     assert without(shell, capsys)[0] == 2
 
 
-def test_an_export_is_verified_as_its_own_verifier_does(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_export_verdict_matches_standalone_verifier(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     path = shell.folder / "export.jsonl"
     shell.run("audit export", "--to", str(path))
     code, said = without(shell, capsys, "--jsonl", str(path), "--anchor", str(shell.folder / "checkpoints.jsonl"))
@@ -113,9 +113,7 @@ def put_back(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     shutil.move(shell.folder / "old.db", own)
 
 
-def test_a_backup_that_was_put_back_is_found_and_an_owner_takes_it_on(
-    shell: Shell, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_restored_backup_is_detected_and_owner_can_recover(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     put_back(shell, capsys)
     code, said = verify(shell, capsys)
     assert (code, "truncated: anchor 3" in said) == (1, True)
@@ -125,7 +123,7 @@ def test_a_backup_that_was_put_back_is_found_and_an_owner_takes_it_on(
     assert "nothing to recover" in shell.run("audit recover").stdout
 
 
-def test_only_an_owner_takes_it_on(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_only_owner_can_recover(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     put_back(shell, capsys)
     shell.configure(SLACK, NODES, AUDIT + 'owners = "yours"\n', PEOPLE, GROUPS)
     ran = shell.run("audit recover")
@@ -137,7 +135,7 @@ def test_only_an_owner_takes_it_on(shell: Shell, capsys: pytest.CaptureFixture[s
     assert shell.run("audit recover").code == 0
 
 
-def test_what_was_changed_is_no_backup(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_recover_refuses_tampered_database(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     put_back(shell, capsys)
     with bypass_triggers(shell) as raw:
         raw.execute("UPDATE audit_event SET actor = 'x' WHERE seq = 2")
@@ -145,7 +143,7 @@ def test_what_was_changed_is_no_backup(shell: Shell, capsys: pytest.CaptureFixtu
     assert (ran.code, "columns differ from the body at 2" in ran.stderr) == (1, True)
 
 
-def test_nothing_is_signed_over_it_before_that(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_nothing_is_signed_before_recovery(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     """Otherwise new checkpoints would overtake the file and hide the restore."""
     put_back(shell, capsys)
     for _ in range(3):
@@ -154,9 +152,7 @@ def test_nothing_is_signed_over_it_before_that(shell: Shell, capsys: pytest.Capt
     assert "are lost" in shell.run("audit recover").stdout
 
 
-def test_another_key_goes_on_only_from_one_that_the_configuration_names(
-    shell: Shell, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_key_rotation_requires_former_key_in_config(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     public = shell.here(capsys, "audit checkpoint", "--json").json["public"]
     (shell.folder / "audit.key").write_text("AgICAgICAgICAgICAgICAgICAgICAgICAgICAgICAgI=")
     shell.configure(SLACK, NODES, AUDIT.partition("file =")[0], PEOPLE, GROUPS)
@@ -166,9 +162,7 @@ def test_another_key_goes_on_only_from_one_that_the_configuration_names(
     assert verify(shell, capsys)[0] == 0
 
 
-def test_while_the_file_of_checkpoints_is_away_nobody_can_tell(
-    shell: Shell, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_missing_checkpoint_file_is_inconclusive(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     kept = shell.folder / "checkpoints.jsonl"
     kept.rename(shell.folder / "on another disk")
     code, said = verify(shell, capsys)

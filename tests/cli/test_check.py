@@ -42,7 +42,7 @@ def open_sqlite(shell: Shell) -> Iterator[Engine]:
     engine.dispose()
 
 
-def test_every_mistake_in_the_file_has_a_line_of_its_own(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_each_config_error_gets_its_own_line(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     shell.configure('[slack]\nbot_token = "xoxb-literal"\n[http]\nport = 99999\n[palette]\n', NODES, "channels = 3")
     ran = shell.here(capsys, "check", "--json")
     assert texts(ran, "config") == [
@@ -55,9 +55,7 @@ def test_every_mistake_in_the_file_has_a_line_of_its_own(shell: Shell, capsys: p
     assert ran.code == 1
 
 
-def test_each_secret_that_is_not_there_is_named_by_key_and_reference(
-    shell: Shell, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_missing_secret_is_reported_by_key_and_reference(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     shell.configure(SLACK.replace("TEST_APP_TOKEN", "NOT_SET"), '[database]\nurl = "file:no-such-file"', NODES)
     ran = shell.here(capsys, "check", "--slack", "--json")
     assert texts(ran, "secrets") == [
@@ -67,9 +65,7 @@ def test_each_secret_that_is_not_there_is_named_by_key_and_reference(
     assert ran.code == 1
 
 
-def test_a_database_that_is_not_migrated_is_told_with_the_command(
-    shell: Shell, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_unmigrated_database_is_reported_with_command(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     ran = shell.configure(SLACK, NODES).here(capsys, "check", "--ssh", "--json")
     (told,) = texts(ran, "database")
     assert told.endswith("is missing or out of date: run pve-cluster-bot db upgrade --config F")
@@ -77,9 +73,7 @@ def test_a_database_that_is_not_migrated_is_told_with_the_command(
     assert ran.code == 1
 
 
-def test_a_database_of_another_version_is_told_with_the_way_out(
-    shell: Shell, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_schema_version_mismatch_is_reported_with_remedy(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     shell.configure(SLACK, NODES).run("db upgrade")
     with sqlite3.connect(shell.folder / "pve-cluster-bot.db") as raw:
         raw.execute("UPDATE alembic_version SET version_num = '9999'")
@@ -88,9 +82,7 @@ def test_a_database_of_another_version_is_told_with_the_way_out(
     assert "Install the version that created it" in told
 
 
-def test_a_database_that_cannot_be_written_is_told_with_the_way_out(
-    shell: Shell, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_unwritable_database_is_reported_with_remedy(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     shell.configure(SLACK, NODES).run("db upgrade")
     url = f"sqlite:///file:{shell.folder}/pve-cluster-bot.db?mode=ro&uri=true"
     shell.configure(SLACK, NODES, f'[database]\nurl = "{url}"')
@@ -98,9 +90,7 @@ def test_a_database_that_cannot_be_written_is_told_with_the_way_out(
     assert "is read-only. Give the bot's user write access" in told
 
 
-def test_a_request_that_cannot_be_read_is_named_and_is_no_disaster_once_it_is_over(
-    shell: Shell, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_corrupt_request_is_reported_but_not_fatal_once_ended(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     shell.configure(SLACK, NODES).run("db upgrade")
     with open_sqlite(shell) as engine:
         for id_ in ("r1", "r2"):
@@ -114,7 +104,7 @@ def test_a_request_that_cannot_be_read_is_named_and_is_no_disaster_once_it_is_ov
     assert all("from_tomorrow" in one["text"] or "tickets" in one["text"] for one in told)
 
 
-def test_a_clock_behind_the_ledger_is_told_with_how_far(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_clock_behind_ledger_is_reported_with_offset(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     shell.configure(SLACK, NODES).run("db upgrade")
     with open_sqlite(shell) as engine:
         SqlLedger(engine, lambda: now_us() + 3_600_000_000).record(Event(EventType.BOT_STARTED, "bot"))
@@ -125,7 +115,7 @@ def test_a_clock_behind_the_ledger_is_told_with_how_far(shell: Shell, capsys: py
     assert "timedatectl" in told["fix"]
 
 
-def test_a_database_server_that_does_not_answer_is_told_without_its_password(
+def test_unreachable_database_is_reported_without_password(
     shell: Shell, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("TEST_DATABASE_URL", f"postgresql://bot:sesame@127.0.0.1:{free_port()}/bot")
@@ -158,7 +148,7 @@ def unreachable(shell: Shell, sshd: Sshd, capsys: pytest.CaptureFixture[str], kn
     return told
 
 
-def test_an_unknown_host_key_is_told_with_its_fingerprint_and_the_command(
+def test_unknown_host_key_is_reported_with_fingerprint_and_command(
     shell: Shell, sshd: Sshd, capsys: pytest.CaptureFixture[str]
 ) -> None:
     told = unreachable(shell, sshd, capsys, "", sshd.port)
@@ -168,7 +158,7 @@ def test_an_unknown_host_key_is_told_with_its_fingerprint_and_the_command(
     assert f"127.0.0.1:{sshd.port}`" in told
 
 
-def test_a_changed_host_key_is_told_with_both_fingerprints(
+def test_changed_host_key_is_reported_with_both_fingerprints(
     shell: Shell, sshd: Sshd, capsys: pytest.CaptureFixture[str]
 ) -> None:
     other = new_key(shell.folder / "other").with_suffix(".pub").read_text()
@@ -177,21 +167,19 @@ def test_a_changed_host_key_is_told_with_both_fingerprints(
     assert told.count("SHA256:") == 2
 
 
-def test_a_node_that_refuses_connections_is_told(shell: Shell, sshd: Sshd, capsys: pytest.CaptureFixture[str]) -> None:
+def test_refused_connection_is_reported(shell: Shell, sshd: Sshd, capsys: pytest.CaptureFixture[str]) -> None:
     port = free_port()
     told = unreachable(shell, sshd, capsys, "", port)
     assert told == (f"pve01: 127.0.0.1 refuses connections on port {port}: check sshd and the port")
 
 
-def test_a_port_that_says_nothing_is_given_up_and_told(
-    shell: Shell, sshd: Sshd, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_silent_port_times_out_and_is_reported(shell: Shell, sshd: Sshd, capsys: pytest.CaptureFixture[str]) -> None:
     with raw_server() as port:
         told = unreachable(shell, sshd, capsys, "", port)
     assert told.startswith(f"pve01: The SSH handshake with 127.0.0.1 port {port} timed out after")
 
 
-def test_the_login_on_the_host_of_a_qdevice_is_proved_too_and_asked_nothing(
+def test_qdevice_host_login_is_checked_without_queries(
     shell: Shell, sshd: Sshd, capsys: pytest.CaptureFixture[str]
 ) -> None:
     shell.configure(
@@ -207,9 +195,7 @@ def test_the_login_on_the_host_of_a_qdevice_is_proved_too_and_asked_nothing(
     assert [text.rpartition(" SHA256:")[0] for text in told] == ["qnetd: logged in, host key"]
 
 
-def test_a_login_that_is_refused_is_told_with_its_key(
-    shell: Shell, sshd: Sshd, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_refused_login_is_reported_with_its_key(shell: Shell, sshd: Sshd, capsys: pytest.CaptureFixture[str]) -> None:
     key = new_key(shell.folder / "stranger")
     shell.configure(
         SLACK,
@@ -220,9 +206,7 @@ def test_a_login_that_is_refused_is_told_with_its_key(
     assert "check root's authorized_keys there" in told
 
 
-def test_for_a_person_each_line_starts_with_its_part_and_says_what_to_do(
-    shell: Shell, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_text_output_has_component_prefix_and_remedy(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     ran = shell.configure(SLACK, NODES).here(capsys, "check", "--ssh")
     lines = ran.stdout.splitlines()
     assert lines[0] == f"config     ✅ OK · {shell.config} is valid"

@@ -40,14 +40,14 @@ def checked(shell: Shell, node: Node, user: str, *, sudo: bool = False) -> Shell
     return shell.run("check", "--ssh", "--json")
 
 
-def test_root_may_all(node: Node, shell: Shell) -> None:
+def test_root_passes_all_checks(node: Node, shell: Shell) -> None:
     ran = checked(shell, node, "root")
     assert ran.bad == []
     assert ran.code == 0
     assert f"{len(NEEDED)} read commands tested" in ran.stdout
 
 
-def test_a_user_who_is_not_root_without_sudo_is_told_both_ways_out(node: Node, shell: Shell) -> None:
+def test_non_root_user_without_sudo_gets_both_remedies(node: Node, shell: Shell) -> None:
     ran = checked(shell, node, USER)
     (bad,) = ran.bad
     assert bad["text"] == (
@@ -63,9 +63,7 @@ def test_a_user_whose_sudo_permits_exactly_what_is_needed_is_enough(node: Node, 
     assert ran.code == 0
 
 
-def test_the_one_command_that_sudo_does_not_permit_is_named_with_the_line_that_permits_it(
-    node: Node, shell: Shell
-) -> None:
+def test_denied_command_is_reported_with_sudoers_line(node: Node, shell: Shell) -> None:
     missing = sudoers_line(USER, MEMBERS)
     node.allow(*(line for line in LINES if line != missing))
     ran = checked(shell, node, USER, sudo=True)
@@ -77,7 +75,7 @@ def test_the_one_command_that_sudo_does_not_permit_is_named_with_the_line_that_p
     assert checked(shell, node, USER, sudo=True).code == 0
 
 
-def test_a_user_whom_sudo_does_not_know_is_told_once_with_all_the_lines(node: Node, shell: Shell) -> None:
+def test_user_missing_from_sudoers_is_reported_once_with_all_lines(node: Node, shell: Shell) -> None:
     node.allow()
     ran = checked(shell, node, USER, sudo=True)
     (bad,) = ran.bad
@@ -87,9 +85,7 @@ def test_a_user_whom_sudo_does_not_know_is_told_once_with_all_the_lines(node: No
 
 
 @pytest.mark.parametrize(("user", "sudo"), [("root", False), (USER, True)])
-def test_a_program_that_is_not_installed_is_named_with_what_needs_it(
-    node: Node, shell: Shell, user: str, *, sudo: bool
-) -> None:
+def test_missing_program_is_reported_with_its_dependents(node: Node, shell: Shell, user: str, *, sudo: bool) -> None:
     node.allow(*LINES)
     with node.without("dpkg-query"):
         ran = checked(shell, node, user, sudo=sudo)
@@ -103,7 +99,7 @@ def test_a_program_that_is_not_installed_is_named_with_what_needs_it(
     assert ran.code == 1
 
 
-def test_an_answer_that_cannot_be_read_is_named_with_its_line(node: Node, shell: Shell) -> None:
+def test_unparsable_output_is_reported_with_its_line(node: Node, shell: Shell) -> None:
     program = node.folder / "bin" / "dpkg-query"
     kept = program.read_text()
     program.write_text("#!/bin/sh\necho welcome to this machine\n")

@@ -13,7 +13,7 @@ from tests.cli.shell import Shell
 HOURS_US = 2 * 3_600_000_000
 
 
-def test_slack_is_heard_and_no_node_is_said_to_have_a_wrong_clock(tmp_path: Path) -> None:
+def test_commands_work_and_no_node_clock_skew_is_reported(tmp_path: Path) -> None:
     with local_environment(tmp_path) as outside:
         shell = Shell(tmp_path, outside.secrets)
         shell.configure(outside.slack_table("http"), '[database]\nurl = "sqlite:///bot.db"', outside.tables)

@@ -42,7 +42,7 @@ def test_a_huge_file_is_refused(file: Path, capsys: pytest.CaptureFixture[str]) 
     assert "larger than 1 MiB" in capsys.readouterr().err
 
 
-def test_a_symlink_stays_one(tmp_path: Path, file: Path) -> None:
+def test_symlink_is_preserved(tmp_path: Path, file: Path) -> None:
     link = tmp_path / "link"
     link.symlink_to(file)
     assert set_(link) == 0
@@ -50,14 +50,14 @@ def test_a_symlink_stays_one(tmp_path: Path, file: Path) -> None:
     assert "token: 4000" in file.read_text()
 
 
-def test_a_symlink_in_a_circle_is_refused(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_symlink_loop_is_refused(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     (tmp_path / "circle").symlink_to("circle")
     assert set_(tmp_path / "circle") == 1
     assert str(tmp_path / "circle") in capsys.readouterr().err
 
 
 @needs_root
-def test_owner_and_mode_stay(file: Path) -> None:
+def test_owner_and_mode_are_preserved(file: Path) -> None:
     os.chown(file, 65534, 65533)
     file.chmod(0o640)
     assert set_(file) == 0
@@ -65,7 +65,7 @@ def test_owner_and_mode_stay(file: Path) -> None:
     assert "token: 4000" in file.read_text()
 
 
-def test_what_could_not_be_written_leaves_the_file_alone_and_nothing_beside_it(file: Path) -> None:
+def test_failed_write_keeps_file_and_leaves_no_temporary_file(file: Path) -> None:
     ran = Shell(file.parent, inside=NO_ROOM).plain("conf", "set", str(file), SET)
     assert "File too large" in ran.stderr
     assert ran.code == 1

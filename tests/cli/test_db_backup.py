@@ -190,7 +190,7 @@ def test_replaced_database_can_be_restored_after_a_recovery(saved: Bot) -> None:
     assert read_summary(saved.database).events > 10
 
 
-def test_replaced_database_as_long_as_the_recovered_one_is_not_taken_for_altered(saved: Bot) -> None:
+def test_replaced_database_of_equal_length_is_not_reported_as_altered(saved: Bot) -> None:
     for _ in range(2):
         saved.record()
     kept = saved("db restore backup.db --json").json["kept"]

@@ -27,7 +27,7 @@ def shell(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Shell:
 
 
 @pytest.mark.postgres
-def test_all_goes_on_in_the_new_database(
+def test_bot_continues_on_copied_database(
     shell: Shell, postgres_server: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     name = f"t{uuid4().hex}"
@@ -53,7 +53,7 @@ def test_all_goes_on_in_the_new_database(
     assert "was moved to" not in shell.here(capsys, "do", "--", "status").stderr
 
 
-def test_what_is_no_such_database_is_refused(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_invalid_database_is_refused(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     assert shell.here(capsys, "db copy").code == 2
     for to in ("sqlite:///other.db", "sesame", "env:NONE_SUCH", "mysql://bot:sesame@h/x"):
         ran = shell.here(capsys, "db copy", "--to", to)

@@ -82,7 +82,7 @@ def test_a_change_that_a_check_forbids_is_refused_with_its_findings(
 
 
 @pytest.mark.parametrize("words", [("--reason", "l’hôte est “mort”"), ("--reason=don't é",), ("--reason", "é")])
-def test_a_reason_in_any_letters_is_no_hindrance(
+def test_reason_accepts_any_characters(
     shell: Shell, capsys: pytest.CaptureFixture[str], words: tuple[str, ...]
 ) -> None:
     """A check of the nodes blocks the change."""
@@ -96,7 +96,7 @@ def test_a_quoted_command_is_split(shell: Shell, capsys: pytest.CaptureFixture[s
     assert (ran.code, ran.json["resolved_command"]) == (0, "nodes pve01 --cluster pve-prod")
 
 
-def test_100_kb_of_a_reason_are_refused_and_not_kept(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_oversized_reason_is_refused_and_not_stored(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     ran = shell.here(capsys, "do", "--json", "--", "requests", "deny", "x", "--reason", "é" * 100_000)
     assert (ran.json["ok"], ran.code) == (False, 1)
     assert "The limit is 2000" in ran.json["said"]
@@ -105,7 +105,7 @@ def test_100_kb_of_a_reason_are_refused_and_not_kept(shell: Shell, capsys: pytes
     assert len(kept) < 10_000
 
 
-def test_an_unmapped_login_asks_for_no_change(unready: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_unmapped_login_cannot_request_changes(unready: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     unready.run("db upgrade")
     ran = unready.here(capsys, "do", "--json", "--", "expected", "3")
     assert (ran.json["ok"], ran.code) == (False, 1)
@@ -124,7 +124,7 @@ def test_json_is_one_object_with_the_refusal(
 
 
 @pytest.mark.parametrize(("action", "verb"), [one for one in READS if one[0] != "help" and one != TELLS])
-def test_when_no_node_answers_it_cannot_tell(
+def test_result_is_unknown_when_no_node_answers(
     shell: Shell, capsys: pytest.CaptureFixture[str], action: str, verb: str
 ) -> None:
     ran = shell.here(capsys, "do", "--json", "--cluster", "dark", "--", *words(action, verb, "pve09"))
@@ -132,7 +132,7 @@ def test_when_no_node_answers_it_cannot_tell(
     assert ran.code == 3
 
 
-def test_a_usage_mistake_is_told_apart() -> None:
+def test_usage_error_is_distinguished_from_other_errors() -> None:
     ran = subprocess.run([sys.executable, "-m", "bot", "do", "status"], capture_output=True, cwd=ROOT, check=False)
     assert (ran.returncode, ran.stdout) == (2, b"")
     assert b"--config" in ran.stderr
@@ -160,13 +160,13 @@ def test_json_is_one_object_also_when_the_configuration_is_wrong(
     assert ran.code == 1
 
 
-def test_what_is_passed_on_does_not_ask_for_json(unready: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_passed_through_arguments_do_not_enable_json(unready: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     ran = unready.here(capsys, "do", "--", "status", "--json")
     assert ran.stdout == ""
     assert "db upgrade" in ran.stderr
 
 
-def test_words_that_are_not_unicode_are_refused_and_recorded(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+def test_non_unicode_arguments_are_refused_and_recorded(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     ran = shell.here(capsys, "do", "--json", "--", os.fsdecode(b"status \xff"))
     assert ran.json["ok"] is False
     assert ran.code == 1
@@ -175,7 +175,7 @@ def test_words_that_are_not_unicode_are_refused_and_recorded(shell: Shell, capsy
 
 
 @pytest.mark.parametrize(("login", "may"), [(OWN_LOGIN, True), ("somebody-else", False)])
-def test_it_acts_as_the_person_whose_login_it_is(
+def test_command_runs_as_user_mapped_to_login(
     shell: Shell, capsys: pytest.CaptureFixture[str], tmp_path: Path, login: str, *, may: bool
 ) -> None:
     own = Shell(tmp_path).configure(SLACK, f'[people.alice]\nlogins = ["{login}"]\n{GUARDED}', NODES)
@@ -207,7 +207,5 @@ def account(uid: int, **environment: str) -> str:
         (4242, {}, "os/uid:4242"),
     ],
 )
-def test_with_sudo_it_is_who_invoked_it_and_nobody_else_can_say_so(
-    uid: int, environment: dict[str, str], taken_for: str
-) -> None:
+def test_sudo_caller_is_the_actor_and_cannot_be_spoofed(uid: int, environment: dict[str, str], taken_for: str) -> None:
     assert account(uid, **environment) == taken_for

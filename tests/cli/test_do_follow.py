@@ -28,7 +28,7 @@ def steps(request: Request, *runs: StepRun) -> Callable[[SqlRequestRepository], 
     return run
 
 
-def test_it_is_followed_from_the_approval_over_its_steps_to_its_end(engine: Engine) -> None:
+def test_follow_shows_approval_steps_and_outcome(engine: Engine) -> None:
     requests, asked = SqlRequestRepository(engine, now_us), store_request(engine)
     first, second = (StepRun(number, Progress.STARTED, 1, "boot-1", started_us=7) for number in (0, 1))
     meanwhile = iter(
@@ -64,17 +64,17 @@ def test_it_is_followed_from_the_approval_over_its_steps_to_its_end(engine: Engi
         (State.RECONCILED, False, 1),
     ],
 )
-def test_its_end_is_the_exit_code(state: State, code: int, *, did: bool | None) -> None:
+def test_outcome_sets_exit_code(state: State, code: int, *, did: bool | None) -> None:
     assert exit_code_of(make_request(state=state, did=did)) == code
 
 
-def test_of_a_step_the_last_line_and_its_time_are_shown() -> None:
+def test_step_shows_last_line_and_duration() -> None:
     run = StepRun(0, Progress.STARTED, 1, said="one\ntwo\n\n", started_us=NOON_US)
     running = make_request(state=State.RUNNING, steps=(run,))
     assert describe_stage(running, NOON_US + 12 * SECOND_US, "fr")[1] == "12 s · two"
 
 
-def test_where_there_is_no_terminal_there_is_no_bar() -> None:
+def test_no_progress_bar_without_terminal() -> None:
     with redirect_stderr(io.StringIO()) as said, progress_bar("reading") as read:
         read(10, 5)
     assert said.getvalue() == ""

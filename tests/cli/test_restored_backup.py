@@ -24,7 +24,7 @@ def put_back(shell: Shell) -> None:
     shutil.move(shell.folder / "old.db", own)
 
 
-def test_it_reads_and_changes_nothing(tmp_path: Path) -> None:
+def test_restored_database_allows_reads_but_refuses_changes(tmp_path: Path) -> None:
     (tmp_path / "audit.key").write_text(KEY)
     with local_environment(tmp_path) as outside:
         shell = Shell(tmp_path, outside.secrets).configure(outside.slack_table(), outside.tables, AUDIT, PEOPLE)

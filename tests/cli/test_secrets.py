@@ -75,7 +75,7 @@ def served(port: int) -> str:
 
 
 @pytest.mark.parametrize("transport", ["socket", "http"])
-def test_a_bot_in_trouble_repeats_no_secret(tmp_path: Path, outside: Environment, transport: str) -> None:
+def test_failing_bot_leaks_no_secret(tmp_path: Path, outside: Environment, transport: str) -> None:
     shell = shell_of(tmp_path, outside)
     shell.configure(outside.slack_table(transport), '[database]\nurl = "sqlite:///bot.db"', outside.tables, API)
     assert shell.run("db upgrade").code == 0
@@ -103,22 +103,20 @@ def test_a_bot_in_trouble_repeats_no_secret(tmp_path: Path, outside: Environment
     "database",
     ['url = "env:SERVER_URL"', 'url = "env:NO_URL"', 'url = "postgresql://bot:marker-password@127.0.0.1:1/bot"'],
 )
-def test_a_database_that_cannot_be_used_gives_no_password_away(
-    tmp_path: Path, outside: Environment, database: str
-) -> None:
+def test_database_error_leaks_no_password(tmp_path: Path, outside: Environment, database: str) -> None:
     shell = shell_of(tmp_path, outside)
     shell.configure(outside.slack_table(), f"[database]\n{database}", outside.tables, API)
     assert leaks(commands(shell), tmp_path, outside) == []
 
 
-def test_a_secret_written_where_it_does_not_belong_is_not_repeated(tmp_path: Path, outside: Environment) -> None:
+def test_misplaced_secret_is_not_echoed(tmp_path: Path, outside: Environment) -> None:
     misplaced = SLACK.replace("env:TEST_BOT_TOKEN", "marker-unrelated").replace("env:TEST_APP", "env:marker-password:")
     wrong = API.replace("env:API_TOKEN", "marker-api-token").replace("bot@pve!bot", "bot@pve!bot=marker-api-token")
     shell = shell_of(tmp_path, outside).configure(misplaced, outside.tables, wrong, '[ssh]\nport = "marker-password"')
     assert leaks(commands(shell), tmp_path, outside) == []
 
 
-def test_tokens_that_slack_refuses_are_not_repeated(tmp_path: Path, outside: Environment) -> None:
+def test_rejected_tokens_are_not_echoed(tmp_path: Path, outside: Environment) -> None:
     shell = shell_of(tmp_path, outside, BOT_TOKEN="xoxb-marker-unrelated", APP_TOKEN="xapp-marker-password")
     shell.configure(outside.slack_table(), '[database]\nurl = "sqlite:///bot.db"', outside.tables)
     shell.run("db upgrade")

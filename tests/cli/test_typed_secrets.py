@@ -10,7 +10,7 @@ from tests.cli.shell import Shell
 LINES = ("join pve04 --password hunter2", 'remove pve04 --reason "the password: hunter2"')
 
 
-def test_neither_of_a_line_nor_of_a_reason(tmp_path: Path) -> None:
+def test_typed_secrets_are_redacted_from_commands_and_reasons(tmp_path: Path) -> None:
     with local_environment(tmp_path) as outside:
         shell = Shell(tmp_path, outside.secrets).configure(outside.slack_table(), outside.tables)
         assert shell.run("db upgrade").code == 0

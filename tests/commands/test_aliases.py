@@ -35,7 +35,7 @@ ACTIONS = with_help({**load_actions(), AUDIT.name: AUDIT, REQUESTS.name: REQUEST
         ("aide statut", "help status"),
     ],
 )
-def test_it_means_the_same_as_in_english(typed: str, english: str) -> None:
+def test_french_alias_matches_english_command(typed: str, english: str) -> None:
     ours, theirs = parse(typed, ACTIONS), parse(english, ACTIONS)
     assert (ours.action, ours.verb, ours.args) == (theirs.action, theirs.verb, theirs.args)
 
@@ -45,13 +45,13 @@ def test_other_words_keep_their_accents_and_are_refused() -> None:
         parse("retirer évènement", ACTIONS)
 
 
-def test_every_word_leads_somewhere() -> None:
+def test_every_alias_resolves() -> None:
     names = {word for action in ACTIONS.values() for verb in action.subcommands for word in verb.name.split()}
     assert set(FRENCH_SUBCOMMANDS) <= names
     assert set(FRENCH_ACTIONS.values()) <= set(ACTIONS)
 
 
-def test_no_french_word_is_an_english_one_or_two_verbs_of_an_action() -> None:
+def test_french_aliases_do_not_collide() -> None:
     assert not set(FRENCH_ACTIONS) & set(ACTIONS)
     for action in ACTIONS.values():
         for verb in action.subcommands:

@@ -118,16 +118,16 @@ def test_an_address_where_a_name_belongs_lists_the_nodes() -> None:
     )
 
 
-def test_a_name_that_no_node_has_gets_those_there_are() -> None:
+def test_unknown_node_lists_known_nodes() -> None:
     assert refusal("nodes pve09") == "This cluster has no node “pve09”. Nodes: pve01, pve02"
 
 
-def test_a_word_too_many_gets_the_usage() -> None:
+def test_extra_argument_shows_usage() -> None:
     assert refusal("wizard pve01") == "Unexpected argument “pve01”. Usage: /pve-cluster wizard"
 
 
 @pytest.mark.parametrize("number", ["many", "0", "501", "3.5", "9" * 1900, "0x10", "1e3"])
-def test_a_number_that_is_none_gets_the_range(number: str) -> None:
+def test_invalid_number_shows_the_range(number: str) -> None:
     assert refusal(f"corosync log --lines {number}") == "--lines takes a number from 1 to 500"
 
 
@@ -180,11 +180,11 @@ def test_rm_rf_in_every_place_of_every_verb_is_refused(action: Action, verb: Any
         )
 
 
-def test_a_cluster_that_is_not_configured_gets_those_that_are() -> None:
+def test_unknown_cluster_lists_configured_clusters() -> None:
     assert refusal("status --cluster nope") == "Unknown cluster “nope”. Configured clusters: pve-prod"
 
 
-def test_a_cluster_name_that_cannot_be_one_says_what_it_is() -> None:
+def test_invalid_cluster_name_is_explained() -> None:
     assert refusal("status --cluster a_b") == (
         "“a_b” is not a cluster name: letters, digits and hyphens, 15 characters at most"
     )
@@ -223,7 +223,7 @@ EXAMPLES = {
 
 @pytest.mark.parametrize("standing", STRANGERS)
 @pytest.mark.parametrize(("action", "verb"), VERBS, ids=lambda one: one.name)
-def test_who_is_no_member_is_told_why_by_every_verb(
+def test_non_member_is_refused_with_reason_by_every_subcommand(
     standing: MembershipStatus, action: Action, verb: AnySubcommand
 ) -> None:
     words = [action.name, *([] if verb.name == action.name else [verb.name])]
@@ -233,7 +233,7 @@ def test_who_is_no_member_is_told_why_by_every_verb(
     assert refusal(line, User(Account("T1", "U2"), "eve", "eve", standing, "en")) == STRANGERS[standing]
 
 
-def test_who_is_not_in_the_group_is_told_whom_to_ask() -> None:
+def test_user_outside_group_is_told_whom_to_contact() -> None:
     assert refusal("status", rules=[Rule(groups=frozenset({"admins", "night-shift"}))]) == (
         "“status” is for members of: admins, night-shift. Ask one of them or the bot's administrator."
     )
@@ -272,7 +272,7 @@ LINES = st.text() | st.lists(WORDS | st.text(max_size=6), max_size=6).map(" ".jo
 
 
 @given(LINES)
-def test_any_text_at_all_gets_an_answer_and_only_a_valid_one_reaches_a_node(line: str) -> None:
+def test_any_text_gets_a_reply_and_only_valid_commands_reach_nodes(line: str) -> None:
     answer, questions = asked(line)
     assert (answer.report is None) != (answer.refusal is None)
     assert questions == 0 or answer.report is not None

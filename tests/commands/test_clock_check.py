@@ -9,18 +9,18 @@ from bot.commands.result import Response
 from bot.core.step_ticket import START_WITHIN_S
 from tests.app.dispatch.directory import OpenDirectory
 from tests.app.dispatch.harness import ALICE
-from tests.support.runner_harness import RunnerHarness, world
+from tests.support.runner_harness import RunnerHarness, runner_env
 
-__all__ = ["world"]
+__all__ = ["runner_env"]
 
 
-def asked(world: RunnerHarness, clock: str, line: str = "work") -> Response:
-    return world.workflow(clock=clock).process(line, OpenDirectory().who(ALICE))
+def asked(runner_env: RunnerHarness, clock: str, line: str = "work") -> Response:
+    return runner_env.workflow(clock=clock).process(line, OpenDirectory().who(ALICE))
 
 
 @pytest.mark.parametrize("line", ["work", "work --dry-run"])
-def test_a_node_that_would_find_every_step_too_late_is_refused(world: RunnerHarness, line: str) -> None:
-    answer = asked(world, f"{START_WITHIN_S}.000000000", line)
+def test_clock_skew_beyond_step_deadline_is_refused(runner_env: RunnerHarness, line: str) -> None:
+    answer = asked(runner_env, f"{START_WITHIN_S}.000000000", line)
     assert answer.blocked
     assert answer.proposal is None
     assert answer.report is not None
@@ -30,16 +30,16 @@ def test_a_node_that_would_find_every_step_too_late_is_refused(world: RunnerHarn
 
 
 @pytest.mark.parametrize("clock", ["49.900000000", "0.000000000", "no time at all"])
-def test_one_that_starts_steps_in_time_or_does_not_say_is_not(world: RunnerHarness, clock: str) -> None:
-    assert not asked(world, clock).blocked
+def test_small_or_unknown_clock_skew_is_accepted(runner_env: RunnerHarness, clock: str) -> None:
+    assert not asked(runner_env, clock).blocked
 
 
-def test_what_it_said_of_its_clock_is_in_the_record(world: RunnerHarness) -> None:
-    assert [seen.argv for seen in asked(world, "0.000000000").outputs][-1] == ("date", "+%s.%N")
+def test_clock_reading_is_recorded(runner_env: RunnerHarness) -> None:
+    assert [seen.argv for seen in asked(runner_env, "0.000000000").outputs][-1] == ("date", "+%s.%N")
 
 
-def test_a_clock_that_jumped_since_the_approval_supersedes_it(world: RunnerHarness) -> None:
-    world.approved()
-    assert world.runner(clock="90.000000000").run("a1")
-    assert world.request().state is State.SUPERSEDED
-    assert "The clock of pve01 is 90 s ahead" in world.why()
+def test_a_clock_that_jumped_since_the_approval_supersedes_it(runner_env: RunnerHarness) -> None:
+    runner_env.approved()
+    assert runner_env.runner(clock="90.000000000").run("a1")
+    assert runner_env.request().state is State.SUPERSEDED
+    assert "The clock of pve01 is 90 s ahead" in runner_env.why()

@@ -48,7 +48,7 @@ def test_help_of_an_action_shows_how_every_verb_is_typed(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", ["maintenance", "ha", "evacuate"])
-def test_nobody_is_told_to_disable_what_ha_looks_after_and_the_help_says_why(name: str) -> None:
+def test_help_explains_why_ha_resources_are_not_disabled(name: str) -> None:
     help_ = ACTIONS[name].help
     assert help_ is not None
     assert re.search(
@@ -102,7 +102,7 @@ def test_a_topic_fits_a_phone_in_both_languages(topic: str) -> None:
         assert max(map(len, lines.render(language).splitlines())) <= 78
 
 
-def test_the_seeds_mistakes_are_not_repeated() -> None:
+def test_help_avoids_known_incorrect_advice() -> None:
     text = "\n".join(shown(help_report(ACTIONS, topic), "en") for topic in TOPICS)
     assert "32 nodes" not in text
     assert "below 5 ms" in text

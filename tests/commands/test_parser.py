@@ -70,7 +70,7 @@ def refusal(line: str) -> str:
         ("qdevice", ("qdevice", "status")),
     ],
 )
-def test_what_phones_change_is_read_as_meant(line: str, expected: tuple[str, str]) -> None:
+def test_phone_autocorrections_are_normalized(line: str, expected: tuple[str, str]) -> None:
     assert meant(line) == expected
 
 
@@ -110,7 +110,7 @@ def test_quick_commands_that_read_are_reachable(line: str, expected: tuple[str, 
         ("—wizard", ("wizard", "wizard")),
     ],
 )
-def test_what_changes_a_cluster_is_read_as_meant_too(line: str, expected: tuple[str, str]) -> None:
+def test_change_commands_are_normalized_too(line: str, expected: tuple[str, str]) -> None:
     assert meant(line) == expected
 
 
@@ -195,7 +195,7 @@ def test_a_line_that_was_cut_to_be_kept_is_refused_with_its_true_length(length: 
     assert truncate_line("x" * 2000) == "x" * 2000
 
 
-def test_what_an_action_cannot_do_is_said_in_good_french() -> None:
+def test_unsupported_operation_error_is_correct_french() -> None:
     with pytest.raises(UserError) as caught:
         parse("corosync lgo", ACTIONS)
     assert caught.value.text.render("fr").startswith(
@@ -211,7 +211,7 @@ def test_shell_syntax_is_refused_in_every_argument(name: str, attack: str) -> No
     assert "is not allowed" in refusal(f"{name} {attack}")
 
 
-def test_every_alias_leads_somewhere() -> None:
+def test_every_alias_resolves() -> None:
     """To a verb, or to the beginning of those whose names have several words."""
     actions = with_help(all_actions())
     for first, *rest in ALIASES.values():
@@ -221,7 +221,7 @@ def test_every_alias_leads_somewhere() -> None:
         assert known
 
 
-def test_a_verbs_name_may_have_several_words_of_which_the_most_count() -> None:
+def test_longest_multiword_subcommand_wins() -> None:
     actions = {
         "certs": stub_action(
             "certs", stub_subcommand("status"), stub_subcommand("acme"), stub_subcommand("acme plugin add")

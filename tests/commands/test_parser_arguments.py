@@ -25,7 +25,7 @@ class LinkArgs:
 
 
 @pytest.mark.parametrize("typed", ["--ring1_addr 10.0.2.1", "--ring1-addr=10.0.2.1", "—Ring1_addr 10.0.2.1"])
-def test_the_old_name_of_a_link_is_taken_as_the_new_one_and_known_to_be(typed: str) -> None:
+def test_legacy_link_option_names_are_accepted_and_noted(typed: str) -> None:
     command = parse(f"tie {typed}", {"tie": stub_action("tie", stub_subcommand("tie", LinkArgs))})
     assert command.args == LinkArgs(link1="10.0.2.1")
     assert [meant for _, meant in command.taken_as] == ["--link1"]
@@ -50,7 +50,7 @@ class Pair(str):
 REST = {"tie": stub_action("tie", stub_subcommand("tie", RestArgs))}
 
 
-def test_the_last_place_may_take_all_words_that_are_left() -> None:
+def test_last_positional_takes_remaining_words() -> None:
     assert parse("tie pve01 pve02 pve03", REST).args == RestArgs(
         NodeName("pve01"), (NodeName("pve02"), NodeName("pve03"))
     )
@@ -62,7 +62,7 @@ class PairArgs:
     settings: tuple[Pair, ...]
 
 
-def test_a_kind_of_word_may_say_how_it_is_shown() -> None:
+def test_argument_type_can_define_its_display_form() -> None:
     known = {"tie": stub_action("tie", stub_subcommand("tie", PairArgs))}
     assert usage(known["tie"], known["tie"].subcommands[0]) == "tie KEY=VALUE…"
     with pytest.raises(UserError, match="KEY=VALUE is missing"):
@@ -73,9 +73,7 @@ NAMES = st.from_regex(r"[a-z][a-z0-9]{0,8}", fullmatch=True)
 
 
 @given(st.lists(NAMES, min_size=2), st.data())
-def test_all_words_that_are_left_arrive_in_their_order_wherever_an_option_stands(
-    names: list[str], data: st.DataObject
-) -> None:
+def test_variadic_words_keep_order_around_options(names: list[str], data: st.DataObject) -> None:
     typed = list(names)
     typed.insert(data.draw(st.integers(0, len(names))), "--late")
     first, *others = map(NodeName, names)
@@ -83,7 +81,7 @@ def test_all_words_that_are_left_arrive_in_their_order_wherever_an_option_stands
 
 
 @given(st.lists(WORDS | st.text(max_size=5), max_size=8).map(" ".join))
-def test_any_words_that_are_left_are_what_they_must_be_or_refused(line: str) -> None:
+def test_any_variadic_input_is_valid_or_refused(line: str) -> None:
     with suppress(UserError):
         args = parse(f"tie {line}", REST).args
         assert not isinstance(args, RestArgs) or all(NodeName(name) == name for name in (args.first, *args.others))
@@ -92,6 +90,6 @@ def test_any_words_that_are_left_are_what_they_must_be_or_refused(line: str) -> 
 @pytest.mark.parametrize(
     ("line", "why"), [("tie pve01", "OTHERS is missing"), ("tie pve01 pve02 p_3", "not a node name")]
 )
-def test_each_of_the_words_that_are_left_must_be_one_and_there_must_be_one(line: str, why: str) -> None:
+def test_variadic_argument_needs_one_or_more_valid_words(line: str, why: str) -> None:
     with pytest.raises(UserError, match=why):
         parse(line, REST)

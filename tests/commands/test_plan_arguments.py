@@ -118,7 +118,7 @@ def assert_plain(word: str, known: set[str]) -> None:
 @pytest.mark.parametrize("example", OURS, ids=lambda one: one.line)
 @settings(max_examples=80, deadline=None, suppress_health_check=[HealthCheck.too_slow, HealthCheck.filter_too_much])
 @given(slip=slips)
-def test_a_plan_has_no_word_that_is_not_from_the_grammar_or_a_node(example: Example, slip: Slip) -> None:
+def test_plan_words_come_only_from_grammar_or_node_output(example: Example, slip: Slip) -> None:
     known = {*words_of(example.change.plan(example.command.args, example.facts)), *SLOTS}
     known |= {option.option for option in options(example.command.verb)}
     known |= {NUMBERS.sub("0", word) for word in known}  # what a guard says, of another address, link, node or time

@@ -29,7 +29,7 @@ def step(node: str, script: str) -> Step:
     return Step(PVE01, verbatim("x"), ("sh", "-c", script, "x", node), f"is {node}\n{script}\n")
 
 
-def test_a_long_script_is_read_once_and_then_what_differs() -> None:
+def test_long_script_is_shown_once_then_as_differences() -> None:
     script = "\n".join(f"echo {number}" for number in range(60))
     first, second, third = format_steps([step(node, script) for node in (PVE01, PVE02, PVE02)], where)
     assert [str(code.lines).count("echo") for code in first] == [60, 60]
@@ -43,7 +43,7 @@ def test_a_long_script_is_read_once_and_then_what_differs() -> None:
     assert shown(third[0].lines) == shown(second[0].lines)
 
 
-def test_what_is_short_is_whole_in_each_step() -> None:
+def test_short_script_is_shown_in_full_in_each_step() -> None:
     steps = [Step(PVE01, verbatim("x"), ("pvecm", "updatecerts"))] * 2
     assert [[code.lines for code in codes] for codes in format_steps(steps, where)] == [["pvecm updatecerts"]] * 2
 

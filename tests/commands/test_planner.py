@@ -63,7 +63,7 @@ def planned(
     return replace(build_plan(command(change), CLUSTER, "turn", facts, requirements), hosts={PVE01: HOST})
 
 
-def test_a_plan_says_all_that_people_must_see() -> None:
+def test_plan_contains_all_approval_details() -> None:
     made = planned()
     assert (made.cluster, made.line, made.action, made.verb) == ("pve-prod", "turn", "turn", "turn")
     assert made.risk is Risk.DESTRUCTIVE  # what no table lists
@@ -72,7 +72,7 @@ def test_a_plan_says_all_that_people_must_see() -> None:
     assert made.after is None
 
 
-def test_what_blocks_comes_first() -> None:
+def test_blockers_come_first() -> None:
     assert [found.blocks for found in run_checks(command(), Facts(blocking=True))] == [True, False]
 
 
@@ -80,9 +80,7 @@ def test_what_blocks_comes_first() -> None:
     ("own", "typed", "confirm"),
     [("", False, ""), ("", True, "pve-prod"), ("pve01", True, "pve01"), ("pve01", False, "pve01")],
 )
-def test_the_word_to_type_is_that_of_the_action_or_where_the_policy_wants_one_the_clusters(
-    own: str, confirm: str, *, typed: bool
-) -> None:
+def test_confirmation_word_comes_from_action_or_policy(own: str, confirm: str, *, typed: bool) -> None:
     change = replace(CHANGE, confirm=lambda _args, _facts: own)
     assert planned(requirements=replace(DEMAND, typed=typed), change=change).confirm == confirm
 
@@ -92,7 +90,7 @@ def test_a_verb_that_changes_nothing_has_no_plan() -> None:
         change_of(command(None))
 
 
-def test_a_plan_that_was_stored_stands_while_nothing_changes() -> None:
+def test_stored_plan_stays_valid_while_nothing_changes() -> None:
     """Its words are filled in, those of a new one are not yet: that is no difference."""
     assert stale_reason(parse_plan(planned().text), planned()) is None
     assert stale_reason(planned(), planned()) is None
@@ -120,21 +118,19 @@ STEP = planned().steps[0]
         (replace(planned(), steps=(replace(STEP, on=PVE02),)), "commands"),
     ],
 )
-def test_whatever_it_rests_on_or_sends_overtakes_it_when_it_changes_and_the_reason_names_it(
-    now: Plan, why: str
-) -> None:
+def test_changed_precondition_or_step_supersedes_plan_with_reason(now: Plan, why: str) -> None:
     reason = stale_reason(parse_plan(planned().text), now)
     assert reason is not None
     assert why in reason.render("en")
     assert reason.render("en") != reason.render("fr")
 
 
-def test_a_fact_that_was_nothing_and_is_gone_is_a_change() -> None:
+def test_removed_empty_fact_counts_as_a_change() -> None:
     before = replace(planned(), preconditions={"cluster": "pve-prod", "qdevice": None})
     assert stale_reason(before, replace(planned(), preconditions={"cluster": "pve-prod"})) is not None
 
 
-def test_a_refusal_shows_every_finding_and_says_that_nobody_was_asked() -> None:
+def test_refusal_shows_all_findings_and_says_no_request_was_created() -> None:
     found = run_checks(command(), Facts(blocking=True))
     report = blocked_report(command(), found)
     assert report.findings == found
@@ -170,7 +166,7 @@ def test_a_refusal_names_each_of_several_words_as_it_was_typed() -> None:
     )
 
 
-def test_a_dry_run_shows_each_command_to_be_copied_and_what_it_is_held_to() -> None:
+def test_dry_run_shows_commands_and_preconditions() -> None:
     (step,) = planned().steps
     made = replace(planned(), steps=(replace(step, argv=("sh", "-c", "set -eu\nturn it"), guard="true\n"),))
     command_, guard = dry_run_report(made, verbatim("two of ops")).code
@@ -179,13 +175,13 @@ def test_a_dry_run_shows_each_command_to_be_copied_and_what_it_is_held_to() -> N
     assert guard.lines == "true"
 
 
-def test_a_dry_run_says_what_it_would_run_and_what_it_would_take() -> None:
+def test_dry_run_shows_steps_and_approval_requirements() -> None:
     report = dry_run_report(planned(), verbatim("two of ops"))
     assert report.data == {"steps": [{"on": "pve01", "argv": ["turn", "it"]}]}
     assert "two of ops" in [cell.render("en") for _, cell in report.pairs if isinstance(cell, Text)]
 
 
-def test_what_was_taken_for_something_else_is_said() -> None:
+def test_reinterpreted_input_is_reported() -> None:
     asked = replace(command(), taken_as=(("--ring0_addr", "--link0"),))
     assert [found.text.render("en") for found in run_checks(asked, Facts())][-1].startswith(
         "Using --link0 instead of --ring0_addr"

@@ -100,14 +100,14 @@ def test_every_node_is_asked_and_a_single_fact_comes_from_one_that_answers() -> 
     assert [call.node for call in nodes.asked] == [PVE01, PVE02, PVE02]
 
 
-def test_a_node_that_answers_garbage_is_silent_and_the_reason_names_the_line() -> None:
+def test_unparsable_output_marks_node_failed_and_names_the_line() -> None:
     facts = FactCollector(FakeNodes(lambda call: "?" if call.node == PVE01 else "7")).gather(Facts)
     assert "line 1: '?'" in facts.each.errors[PVE01].render("en")
     assert facts.one.value == 7
 
 
 @pytest.mark.parametrize("mistake", [ValueError("no number"), RecursionError("too deep"), OverflowError("too large")])
-def test_a_mistake_of_a_parser_silences_one_node_and_not_the_whole_answer(mistake: Exception) -> None:
+def test_parser_bug_affects_only_one_node(mistake: Exception) -> None:
     class Clumsy(Number):
         @classmethod
         def parse(cls, output: CommandResult) -> Self:
@@ -120,13 +120,13 @@ def test_a_mistake_of_a_parser_silences_one_node_and_not_the_whole_answer(mistak
     assert said.by_node[PVE02].value == 7
 
 
-def test_nobody_answering_is_a_refusal_with_the_reason() -> None:
+def test_no_response_from_any_node_is_refused_with_reason() -> None:
     answer = workflow(prod(FakeNodes(lambda _call: verbatim("no route")))).process("status", ALICE)
     assert answer.refusal is not None
     assert "no route" in answer.refusal.render("en")
 
 
-def test_the_ledger_gets_the_digest_of_every_answer_and_not_its_text() -> None:
+def test_audit_log_stores_output_digests_not_text() -> None:
     answer = workflow(prod(FakeNodes(lambda _call: "7"))).process("status", ALICE)
     assert [(seen.node, seen.exit, seen.bytes, len(seen.sha256)) for seen in answer.outputs] == [
         (PVE01, 0, 1, 64),
@@ -157,7 +157,7 @@ def test_the_channel_says_which_cluster_is_meant() -> None:
 
 
 @pytest.mark.parametrize("channel", ["C9", None])
-def test_where_the_channel_says_nothing_the_default_is_meant(channel: str | None) -> None:
+def test_default_cluster_applies_without_channel_mapping(channel: str | None) -> None:
     usual = replace(prod(FakeNodes(lambda _call: "7"), "C1"), is_default=True)
     other = Cluster(ClusterName("test"), FakeNodes(lambda _call: "1"), frozenset({"C2"}))
     both = workflow(other, usual)
@@ -177,7 +177,7 @@ def test_no_cluster_is_guessed(line: str, word: str) -> None:
 @pytest.mark.parametrize(
     "standing", [MembershipStatus.GUEST, MembershipStatus.BOT, MembershipStatus.DEACTIVATED, MembershipStatus.EXTERNAL]
 )
-def test_who_is_not_a_full_member_is_refused_with_a_reason_of_its_own(standing: MembershipStatus) -> None:
+def test_non_full_member_is_refused_with_specific_reason(standing: MembershipStatus) -> None:
     nodes = FakeNodes(lambda _call: "7")
     who = User(Account("T1", "U2"), "eve", "eve", standing, "en")
     answer = workflow(prod(nodes)).process("status", who)
@@ -200,23 +200,23 @@ RULE = Rule(groups=frozenset({"admins"}))
         (Rule(groups=RULE.groups, risks=frozenset({RISKS["status", "status"]})), True),
     ],
 )
-def test_a_rule_asks_for_its_group_where_it_speaks_of_the_command(rule: Rule, *, refused: bool) -> None:
+def test_matching_rule_requires_its_group(rule: Rule, *, refused: bool) -> None:
     answer = workflow(prod(FakeNodes(lambda _call: "7")), rules=[rule]).process("status", ALICE)
     assert (answer.refusal is not None) == refused
 
 
-def test_the_cluster_of_a_refused_command_is_known_to_the_ledger() -> None:
+def test_audit_log_records_cluster_of_refused_command() -> None:
     answer = workflow(prod(FakeNodes(lambda _call: "7")), rules=[RULE]).process("status", ALICE)
     assert (answer.action, answer.cluster, answer.refusal is None) == ("status", "pve-prod", False)
 
 
 @pytest.mark.parametrize("line", ["status pve09", "status"])
-def test_the_cluster_of_a_command_that_came_to_nothing_is_known_to_the_ledger(line: str) -> None:
+def test_audit_log_records_cluster_of_failed_command(line: str) -> None:
     answer = workflow(prod(FakeNodes(lambda _call: verbatim("no route")))).process(line, ALICE)
     assert (answer.cluster, answer.refusal is None) == ("pve-prod", False)
 
 
-def test_what_nodes_said_before_a_refusal_is_known_to_the_ledger() -> None:
+def test_audit_log_records_reads_before_a_refusal() -> None:
     answer = workflow(prod(FakeNodes(lambda _call: "?"))).process("status", ALICE)
     assert answer.refusal is not None
     assert [(seen.node, seen.exit) for seen in answer.outputs] == [(PVE01, 0), (PVE02, 0)] * 2
@@ -228,7 +228,7 @@ class Further:
     more: PerNode[Number] = NOT_QUERIED
 
 
-def test_what_is_further_is_asked_when_the_rest_is_known_and_only_of_nodes_of_the_cluster() -> None:
+def test_followup_reads_run_last_and_only_on_cluster_nodes() -> None:
     nodes = FakeNodes(lambda call: "7" if call.argv == ("number",) else call.argv[1])
 
     def further(facts: Further) -> dict[str, dict[NodeName, tuple[str, ...]]]:
@@ -247,7 +247,7 @@ class WithBeside:
     more: PerNode[Number] = NOT_QUERIED
 
 
-def test_a_host_beside_the_cluster_is_asked_nothing_but_what_is_further() -> None:
+def test_external_host_gets_only_followup_reads() -> None:
     qnetd, nodes = NodeName("qnetd"), FakeNodes(lambda call: "7" if call.argv == ("number",) else call.argv[0])
     followup_reads = lambda facts: {"more": dict.fromkeys(facts.beside, ("7",))}  # noqa: E731 - one use
     facts = FactCollector(nodes, beside=(qnetd,)).gather(WithBeside, followup_reads)
@@ -275,7 +275,7 @@ def test_an_action_may_know_what_the_other_clusters_are_named() -> None:
     assert seen == [("a", "c")]
 
 
-def test_what_is_further_and_not_asked_for_is_nothing() -> None:
+def test_unrequested_followup_is_not_queried() -> None:
     assert FactCollector(FakeNodes(lambda _call: "7")).gather(Further).more == NOT_QUERIED
 
 

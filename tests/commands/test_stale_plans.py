@@ -116,7 +116,7 @@ def returned(nodes: Nodes) -> None:
 
 @pytest.mark.parametrize("line", LINES)
 @pytest.mark.parametrize("happens", [vanished, appeared, moved])
-def test_what_moves_meanwhile_supersedes_it(line: str, happens: Callable[[Nodes], None]) -> None:
+def test_state_change_supersedes_plan(line: str, happens: Callable[[Nodes], None]) -> None:
     nodes = nodes_of(line)
     approved = planned(line, nodes)
     assert approved is not None
@@ -126,7 +126,7 @@ def test_what_moves_meanwhile_supersedes_it(line: str, happens: Callable[[Nodes]
 
 
 @pytest.mark.parametrize("line", LINES)
-def test_a_node_of_its_steps_that_stops_answering_supersedes_it(line: str) -> None:
+def test_unreachable_step_node_supersedes_plan(line: str) -> None:
     nodes = nodes_of(line)
     approved = planned(line, nodes)
     assert approved is not None
@@ -149,7 +149,7 @@ class Locked(helpers.OverriddenNodes):
 @pytest.mark.parametrize(
     "line", [line for line in LINES if LINES[line] is not WITH_HA and not line.startswith(("certs", "links test"))]
 )
-def test_a_lock_that_somebody_else_takes_meanwhile_supersedes_what_is_of_that_file(line: str) -> None:
+def test_new_lock_supersedes_corosync_conf_changes(line: str) -> None:
     """Certificates are none of it, nor is a link that is cut, nor what HA does."""
     nodes = nodes_of(line)
     assert planned(line, nodes) is not None
@@ -157,7 +157,7 @@ def test_a_lock_that_somebody_else_takes_meanwhile_supersedes_what_is_of_that_fi
 
 
 @pytest.mark.parametrize("line", LINES)
-def test_a_member_that_comes_back_meanwhile_supersedes_what_was_approved_without_it(line: str) -> None:
+def test_returning_member_supersedes_plan(line: str) -> None:
     """Where it was approved at all: what every node takes needs every node."""
     nodes = nodes_of(line)
     vanished(nodes)
@@ -170,7 +170,7 @@ def test_a_member_that_comes_back_meanwhile_supersedes_what_was_approved_without
 
 
 @pytest.mark.parametrize("line", LINES)
-def test_where_nothing_moves_it_stands(line: str) -> None:
+def test_unchanged_state_keeps_plan_valid(line: str) -> None:
     nodes = nodes_of(line)
     approved, now = planned(line, nodes), planned(line, nodes)
     assert approved is not None
@@ -178,7 +178,7 @@ def test_where_nothing_moves_it_stands(line: str) -> None:
     assert stale_reason(approved, now) is None
 
 
-def test_no_verb_that_changes_these_is_left_out() -> None:
+def test_every_relevant_subcommand_has_a_case() -> None:
     actions = load_actions()
     named = {(parse(line, actions).action.name, parse(line, actions).verb.name) for line in LINES}
     ours = {

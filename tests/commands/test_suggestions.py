@@ -43,7 +43,7 @@ ACTIONS = load_actions()
         ("Run /pve-cluster frobnicate pve04", ""),
     ],
 )
-def test_the_first_command_of_a_fix_that_can_be_asked_as_it_stands_is_its_button(fix: str, wanted: str) -> None:
+def test_first_runnable_command_in_fix_becomes_the_button(fix: str, wanted: str) -> None:
     assert extract_command(verbatim(fix), ACTIONS) == wanted
 
 
@@ -71,7 +71,7 @@ def test_both_languages_name_the_same_command() -> None:
     assert extract_command(fix, ACTIONS) == "ha arm"
 
 
-def test_a_refusal_comes_with_the_button_that_mends_it() -> None:
+def test_refusal_includes_fix_button() -> None:
     """Through the one path of every command."""
     cluster = Cluster(ClusterName("prod"), HealthyNodes(), frozenset({"C1"}))
     told = CommandProcessor({cluster.name: cluster}, ACTIONS).process("remove pve03", ALICE, "C1").report

@@ -43,7 +43,7 @@ def sound(fact: type[Fact], node: NodeName = NODES[0]) -> CommandResult:
 
 @pytest.mark.parametrize("fact", STRICT, ids=lambda fact: fact.__name__)
 @pytest.mark.parametrize("garbage", ["<html>502 Bad Gateway</html>\n", "welcome to this machine\nwelcome\n"])
-def test_the_parser_of_every_fact_names_the_line_that_it_does_not_understand(fact: type[Fact], garbage: str) -> None:
+def test_every_parser_names_the_unparsable_line(fact: type[Fact], garbage: str) -> None:
     with pytest.raises(ParseError, match="line 1"):
         fact.parse(CommandResult(NODES[0], 0, garbage))
 
@@ -51,7 +51,7 @@ def test_the_parser_of_every_fact_names_the_line_that_it_does_not_understand(fac
 @pytest.mark.parametrize("fact", FACTS, ids=lambda fact: fact.__name__)
 @pytest.mark.parametrize("garbage", GARBAGE, ids=lambda text: text[:12])
 @pytest.mark.parametrize("exit_", [0, 1, 2, 3, 126, 127, 255])
-def test_garbage_is_read_or_not_understood_and_never_a_bug(fact: type[Fact], garbage: str, exit_: int) -> None:
+def test_garbage_is_parsed_or_rejected_without_crashing(fact: type[Fact], garbage: str, exit_: int) -> None:
     for output in (CommandResult(NODES[0], exit_, garbage), CommandResult(NODES[0], exit_, "", garbage)):
         assert _is_read_or_not_understood(fact, output)
 
@@ -94,7 +94,7 @@ class Damaged:
 @pytest.mark.parametrize(("action", "verb"), VERBS)
 @settings(max_examples=60, deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(damage=DAMAGE, exit_=st.none() | st.integers(0, 255))
-def test_whatever_one_node_says_every_verb_answers(
+def test_every_subcommand_tolerates_arbitrary_node_output(
     action: str, verb: str, damage: tuple[int, int, str], exit_: int | None
 ) -> None:
     cluster = Cluster(ClusterName("pve-prod"), Damaged(*damage, exit_))

@@ -44,7 +44,7 @@ def escalating(one: dict[str, Any], other: dict[str, Any]) -> dict[str, Any]:
     return changed(groups={"a": {}, "b": {}}, policy=[{**one, "escalate_to": "a"}, {**other, "escalate_to": "b"}])
 
 
-def test_the_example_is_a_configuration() -> None:
+def test_example_config_is_valid() -> None:
     assert load(EXAMPLE).clusters["pve-prod"].nodes[2].name == "pve03"
 
 
@@ -87,7 +87,7 @@ def _models(annotation: Any) -> Iterator[type[BaseModel]]:
         yield from _models(part)
 
 
-def test_check_proves_every_channel_that_the_configuration_names(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_check_covers_every_configured_channel(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("SLACK_BOT_TOKEN", "xoxb-1")
     monkeypatch.setenv("SLACK_APP_TOKEN", "xapp-1")
     text = EXAMPLE.read_text(encoding="utf-8").replace('channel = "C0123PROD"', 'channel = "C0123WATCH"')
@@ -102,7 +102,7 @@ def test_the_smallest_configuration_is_enough() -> None:
     assert database_url(config) == "sqlite:////etc/bot/pve-cluster-bot.db"
 
 
-def test_every_mistake_is_told_at_once_by_its_key() -> None:
+def test_all_errors_are_reported_together_by_key() -> None:
     told = mistakes(
         {
             "slack": {"bot_token": "xoxb-secret", "app_token": "env:APP", "colour": 1},
@@ -117,7 +117,7 @@ def test_every_mistake_is_told_at_once_by_its_key() -> None:
     ]
 
 
-def test_a_mistake_in_a_value_does_not_hide_one_between_two_places() -> None:
+def test_value_error_does_not_hide_cross_reference_error() -> None:
     told = mistakes(
         {
             "slack": {"bot_token": "xoxb-secret"},
@@ -150,12 +150,12 @@ JSON = st.recursive(
 
 
 @given(st.dictionaries(st.sampled_from([*Config.model_fields]), JSON))
-def test_any_document_is_a_configuration_or_a_list_of_mistakes(document: dict[str, Any]) -> None:
+def test_any_document_yields_config_or_errors(document: dict[str, Any]) -> None:
     assert all(mistakes(document))
 
 
 @pytest.mark.parametrize("key", sorted(Config.model_fields.keys() - {"folder"}))
-def test_a_table_of_the_wrong_kind_is_told_in_both_languages(key: str) -> None:
+def test_wrong_table_type_is_reported_in_both_languages(key: str) -> None:
     with pytest.raises(ConfigError) as caught:
         parse(changed(**{key: "text"}), Path("/etc/bot"))
     (told,) = caught.value.mistakes
@@ -210,16 +210,16 @@ def test_a_table_of_the_wrong_kind_is_told_in_both_languages(key: str) -> None:
         (changed(ssh={"known_hosts": "known\0hosts"}), "ssh.known_hosts: the path contains a null character"),
     ],
 )
-def test_a_mistake_names_its_key_and_the_way_out(document: dict[str, Any], told: str) -> None:
+def test_error_names_key_and_remedy(document: dict[str, Any], told: str) -> None:
     assert told in "\n".join(mistakes(document))
 
 
-def test_two_groups_may_be_told_about_requests_that_are_never_the_same() -> None:
+def test_disjoint_rules_may_escalate_to_different_groups() -> None:
     parse(escalating({"risks": ["change"]}, {"risks": ["destructive"]}), Path("/etc/bot"))
     parse(escalating({"actions": ["expected"]}, {"actions": ["reset"]}), Path("/etc/bot"))
 
 
-def test_a_time_may_be_as_long_as_it_is_without_a_rule() -> None:
+def test_rule_timeouts_may_equal_the_defaults() -> None:
     rule = {"approve_within_min": 240, "execute_within_min": 15}
     assert parse(changed(policy=[rule]), Path("/etc/bot")).policy[0].approve_within_min == 240
 
@@ -274,14 +274,14 @@ def test_the_database_url_is_in_no_text_of_the_configuration() -> None:
         ("x", "available: "),
     ],
 )
-def test_a_rule_for_an_action_that_there_is_not_is_refused(tmp_path: Path, name: str, hint: str) -> None:
+def test_rule_for_unknown_action_is_refused(tmp_path: Path, name: str, hint: str) -> None:
     (told,) = rule_for(tmp_path, name)
     assert told.startswith(f"policy[0].actions: unknown action “{name}”; ")
     assert hint in told
 
 
 @pytest.mark.parametrize("name", [*with_help(load_actions()), "remove", "expected"])
-def test_a_rule_may_speak_of_every_action_of_this_version_or_a_later_one(tmp_path: Path, name: str) -> None:
+def test_rule_may_name_current_or_future_actions(tmp_path: Path, name: str) -> None:
     assert rule_for(tmp_path, name) == []
 
 
@@ -296,7 +296,7 @@ def rule_for(folder: Path, action: str) -> list[str]:
     return []
 
 
-def test_a_file_that_is_not_toml_or_not_there_says_so(tmp_path: Path) -> None:
+def test_invalid_or_missing_file_is_reported(tmp_path: Path) -> None:
     broken = tmp_path / "config.toml"
     with pytest.raises(ConfigError, match="No such file"):
         load(broken)

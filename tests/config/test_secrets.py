@@ -11,7 +11,7 @@ from bot.core.names import Secret
 EXAMPLE = Path(__file__).parents[2] / "config.example.toml"
 
 
-def test_a_secret_is_read_from_where_it_is_said_to_be(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_secret_is_read_from_its_reference(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "token").write_text("from a file\n", encoding="utf-8")
     monkeypatch.setenv("PVE_BOT_TEST_TOKEN", "from the environment")  # the environment is the real part here
     monkeypatch.setenv("CREDENTIALS_DIRECTORY", str(tmp_path))
@@ -27,14 +27,14 @@ def test_only_the_first_line_of_a_file_is_the_secret(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("end", ["", "\n", "\r\n", "\nsecond line\n"])
 @pytest.mark.parametrize("password", ["  open sesame  ", "\topen", "open\u00a0"])
-def test_a_password_keeps_its_blanks(tmp_path: Path, password: str, end: str) -> None:
+def test_password_keeps_whitespace(tmp_path: Path, password: str, end: str) -> None:
     """`pvecm` reads it so: of what it is given it takes away one end of line."""
     (tmp_path / "password").write_bytes(f"{password}{end}".encode())
     assert resolve_secret("file:password", tmp_path).reveal() == password
 
 
 @pytest.mark.parametrize("text", ["", "\n", " \nsecond line\n"])
-def test_a_file_without_a_first_line_holds_no_secret(tmp_path: Path, text: str) -> None:
+def test_empty_secret_file_is_refused(tmp_path: Path, text: str) -> None:
     (tmp_path / "token").write_text(text, encoding="utf-8")
     with pytest.raises(ConfigError, match="is missing, empty or unreadable"):
         resolve_secret("file:token", tmp_path)
@@ -43,18 +43,18 @@ def test_a_file_without_a_first_line_holds_no_secret(tmp_path: Path, text: str) 
 @pytest.mark.parametrize(
     "reference", ["env:PVE_BOT_NOT_SET", "file:no-such-file", "credential:none", "file:\0", "env:\0"]
 )
-def test_a_secret_that_is_not_there_is_a_mistake(reference: str, tmp_path: Path) -> None:
+def test_missing_secret_is_an_error(reference: str, tmp_path: Path) -> None:
     with pytest.raises(ConfigError, match=reference):
         resolve_secret(reference, tmp_path)
 
 
-def test_a_secret_shows_in_no_text() -> None:
+def test_secret_is_hidden_in_string_representations() -> None:
     token = Secret("xoxb-1234")
     assert "1234" not in f"{token} {token!r} {token!s} {token:>20} %s" % token + "".join(map(str, [token]))
 
 
 @pytest.mark.parametrize(("transport", "needed"), [("socket", "app_token"), ("http", "signing_secret")])
-def test_the_references_of_all_secrets_that_are_used_are_known(transport: str, needed: str) -> None:
+def test_all_used_secret_references_are_listed(transport: str, needed: str) -> None:
     document = tomllib.loads(EXAMPLE.read_text(encoding="utf-8"))
     document["slack"]["transport"] = transport
     document["database"]["url"] = "env:DATABASE_URL"
@@ -73,9 +73,7 @@ def test_the_references_of_all_secrets_that_are_used_are_known(transport: str, n
     }
 
 
-def test_what_a_plugin_reads_is_one_line_for_each_of_its_secrets(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_plugin_gets_one_line_per_secret(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "token").write_text("s3cr=et\nmade in spring\n", encoding="utf-8")
     monkeypatch.setenv("PVE_BOT_TEST_ID", "0123")  # the environment is the real part here
     read = resolve_secret("CF_Token=file:token\nCF_Account_ID=env:PVE_BOT_TEST_ID", tmp_path)
@@ -95,7 +93,7 @@ def test_what_a_plugin_reads_is_one_line_for_each_of_its_secrets(
         {"cf": {}},
     ],
 )
-def test_a_plugins_table_takes_names_and_references_and_nothing_else(table: dict[str, dict[str, str]]) -> None:
+def test_plugin_table_accepts_only_names_and_references(table: dict[str, dict[str, str]]) -> None:
     document = tomllib.loads(EXAMPLE.read_text(encoding="utf-8"))
     document["clusters"]["pve-prod"]["acme"] = table
     with pytest.raises(ConfigError) as refused:

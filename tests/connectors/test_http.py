@@ -32,13 +32,13 @@ def endless() -> Iterator[int]:
         assert not talking.is_alive()
 
 
-def test_what_is_said_without_end_is_not_listened_to() -> None:
+def test_endless_response_body_is_not_read() -> None:
     with endless() as port:
         assert post(Secret(f"http://127.0.0.1:{port}/"), b"{}", {}).is_success
 
 
 @responses.activate
-def test_nobody_is_followed_elsewhere() -> None:
+def test_redirects_are_not_followed() -> None:
     responses.post("https://a.example.com/", status=307, headers={"Location": "https://b.example.com/"})
     assert post(Secret("https://a.example.com/"), b"{}", {}) == PostResult("a.example.com", 307)
     assert len(responses.calls) == 1

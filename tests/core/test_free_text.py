@@ -40,7 +40,7 @@ SAYS_E = ["expected", "1", "--reason", "é"]
     ],
 )
 @pytest.mark.parametrize("option", ["--reason ", "—reason ", "–reason  ", "-reason\u00a0", "--reason="])
-def test_a_reason_is_quoted_in_any_way_that_people_quote(option: str, quoted: str) -> None:
+def test_reason_accepts_all_quote_styles(option: str, quoted: str) -> None:
     glued = option.endswith("=")
     wanted = ["expected", "1", "--reason=é"] if glued else SAYS_E
     assert tokenize(f"expected 1 {option}{quoted}") == wanted
@@ -65,7 +65,7 @@ def test_quotes_within_a_reason_are_part_of_it(quoted: str, own: str) -> None:
 
 @pytest.mark.parametrize("own", ["é", "l’hôte", "don't", 'say "no"', "“déjà”", "a 'b' \"c\" d", "a\\b", "--dry-run'é"])
 @pytest.mark.parametrize("glue", [" ", "="])
-def test_what_a_shell_had_split_already_is_split_alike_again(own: str, glue: str) -> None:
+def test_shell_split_arguments_round_trip(own: str, glue: str) -> None:
     argv = ["expected", "1", *(["--reason", own] if glue == " " else [f"--reason={own}"]), "--ticket", "OPS-8"]
     assert tokenize(shlex.join(argv)) == argv
 
@@ -81,7 +81,7 @@ def test_any_reason_from_a_shell_arrives_as_it_was(own: str) -> None:
 
 
 @pytest.mark.parametrize("line", ['--reason "é', "--reason “é --ticket “OPS-8”"])
-def test_a_reason_that_is_not_closed_takes_no_option_with_it(line: str) -> None:
+def test_unclosed_reason_does_not_swallow_options(line: str) -> None:
     with pytest.raises(UserError):
         tokenize(f"expected 1 {line}")
 
@@ -93,21 +93,21 @@ def test_a_reason_hides_nothing(hidden: str) -> None:
 
 
 @pytest.mark.parametrize("line", ["--ticket 'é'", "--reason a;reboot", "--reason 'a';reboot", "é --reason 'a'"])
-def test_only_what_is_said_in_ones_own_words_is_free(line: str) -> None:
+def test_free_text_is_allowed_only_in_free_text_options(line: str) -> None:
     with pytest.raises(UserError, match=r"is not allowed"):
         tokenize(f"expected 1 {line}")
 
 
 @pytest.mark.parametrize("deed", InteractionType)
 @pytest.mark.parametrize("entered", ["typed", "statement", "reason"])
-def test_no_act_says_more_than_is_kept(deed: InteractionType, entered: str) -> None:
+def test_overlong_interaction_text_is_refused(deed: InteractionType, entered: str) -> None:
     of = make_request()
     act = Interaction(deed, of.id, "modal", of.plan_hash, **{entered: "x" * (MAX_FREE_TEXT_LENGTH + 1)})
     with pytest.raises(UserError, match=r"The text is 3001 characters long\. The limit is 3000"):
         decide(of, act, BOB, NOON_US, BreakGlassPolicy("ops"))
 
 
-def test_as_much_as_is_kept_is_kept_whole() -> None:
+def test_text_at_the_length_limit_is_kept() -> None:
     of = make_request()
     act = Interaction(InteractionType.APPROVE, of.id, "modal", of.plan_hash, statement="x" * MAX_FREE_TEXT_LENGTH)
     vote = decide(of, act, BOB, NOON_US, BreakGlassPolicy()).vote
@@ -115,7 +115,7 @@ def test_as_much_as_is_kept_is_kept_whole() -> None:
     assert vote.statement == "x" * MAX_FREE_TEXT_LENGTH
 
 
-def test_no_request_is_filed_with_a_longer_reason_than_is_kept() -> None:
+def test_request_with_overlong_reason_is_refused() -> None:
     require_reason_and_ticket(ApprovalRequirements(()), "x" * MAX_FREE_TEXT_LENGTH, "")
     with pytest.raises(UserError, match="The limit is 3000"):
         require_reason_and_ticket(ApprovalRequirements(()), "x" * (MAX_FREE_TEXT_LENGTH + 1), "")

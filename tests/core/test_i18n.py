@@ -8,7 +8,7 @@ from bot.core.i18n import Text, UserError, join_texts, literal, pluralize, verba
 from bot.core.names import ClusterName, NodeName, Secret, Topic, truncate
 
 
-def test_a_sentence_that_names_other_values_in_french_is_refused() -> None:
+def test_french_placeholder_mismatch_is_refused() -> None:
     with pytest.raises(ValueError, match="placeholders differ"):
         Text(en="{node} is off", fr="{noeud} est éteint")
 
@@ -34,7 +34,7 @@ def test_each_language_has_its_own_plural(n: int, en: str, fr: str) -> None:
         (2, "2 votes are left", "2 voix restent"),
     ],
 )
-def test_a_word_in_a_sentence_goes_with_its_number(n: int, en: str, fr: str) -> None:
+def test_inline_word_agrees_with_its_number(n: int, en: str, fr: str) -> None:
     said = Text(en="{n} {n:vote is|votes are} left", fr="{n} voix {n:reste|restent}").format(n=n)
     assert (said.render("en"), said.render("fr")) == (en, fr)
 
@@ -55,7 +55,7 @@ def test_french_breaks_no_line_before_its_colon_nor_within_its_quotes() -> None:
     assert said.render("fr") == "a : b\u00a0: «\u00a0c : d\u00a0»\u00a0? cd ; ls"
 
 
-def test_texts_in_a_row_keep_their_languages_and_their_values() -> None:
+def test_joined_texts_keep_languages_and_values() -> None:
     one = Text(en="{node} is off", fr="{node} est éteint").format(node="pve01")
     row = join_texts([one, verbatim("{}")], " {} ")
     assert (row.render("en"), row.render("fr")) == ("pve01 is off {} {}", "pve01 est éteint {} {}")
@@ -76,7 +76,7 @@ def test_a_host_label_is_a_node_name(name: str) -> None:
 @pytest.mark.parametrize(
     "name", ["", "-a", "a-", "a b", "a.b", "a;b", "$(id)", "../x", "a\n", "пве", "a" * 64, "--help", "a_b", "😀"]
 )
-def test_anything_else_is_not(name: str) -> None:
+def test_invalid_node_name_is_rejected(name: str) -> None:
     with pytest.raises(UserError):
         NodeName(name)
 
@@ -99,12 +99,12 @@ def test_a_cluster_name_has_fifteen_characters_at_most() -> None:
         ClusterName("a" * 16)
 
 
-def test_what_is_repeated_back_is_short() -> None:
+def test_echoed_input_is_truncated() -> None:
     assert len(truncate("x" * 100_000)) == 60
     assert truncate("pve01") == "pve01"
 
 
-def test_a_secret_is_told_only_when_it_is_asked_for() -> None:
+def test_secret_is_revealed_only_explicitly() -> None:
     token = Secret("xoxb-1234")
     assert token.reveal() == "xoxb-1234"
     assert {str(token), repr(token), f"{token}", f"{token!r}"} == {"***"}

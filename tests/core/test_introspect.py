@@ -22,7 +22,7 @@ ACTIONS = load_actions()
         "remove pve05 --cleanup",
     ],
 )
-def test_it_is_the_same_line_and_means_the_same(line: str) -> None:
+def test_formatted_command_round_trips(line: str) -> None:
     asked = parse(line, ACTIONS)
     made = format_command(asked.action.name, asked.args)
     assert made == f"/pve-cluster {line}"

@@ -57,7 +57,7 @@ def test_a_step_without_a_marker_has_the_bytes_it_always_had() -> None:
 
 
 @given(plans)
-def test_what_is_sent_to_nodes_is_read_back_as_it_was(made: Plan) -> None:
+def test_step_commands_round_trip(made: Plan) -> None:
     again = parse_plan(made.text)
     assert [(s.on, s.argv, s.guard, s.timeout_s, s.secret, s.marker) for s in again.steps] == [
         (s.on, s.argv, s.guard, s.timeout_s, s.secret, s.marker) for s in made.steps
@@ -102,11 +102,11 @@ STEP = make_plan().steps[0]
         replace(make_plan(), summary=Text(en="Expect {n}", fr="Attendre {n}").format(n=2)),
     ],
 )
-def test_whatever_differs_gives_another_hash(other: Plan) -> None:
+def test_any_difference_changes_the_hash(other: Plan) -> None:
     assert hash_plan(other.text) != hash_plan(make_plan().text)
 
 
-def test_the_bytes_hold_both_languages_whoever_reads_them() -> None:
+def test_serialized_plan_includes_both_languages() -> None:
     assert "Expect 1" in make_plan().text
     assert "Attendre 1" in make_plan().text
 

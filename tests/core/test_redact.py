@@ -78,7 +78,7 @@ SECRETS = [
 
 
 @pytest.mark.parametrize(("printed", "shown"), SECRETS)
-def test_a_secret_goes_and_what_is_around_it_stays(printed: str, shown: str) -> None:
+def test_secret_is_redacted_and_context_kept(printed: str, shown: str) -> None:
     assert redact(printed) == shown
     assert redact(shown) == shown
 
@@ -111,7 +111,7 @@ NONE = [
 
 
 @pytest.mark.parametrize("printed", NONE)
-def test_what_only_looks_like_a_secret_stays(printed: str) -> None:
+def test_secret_lookalikes_are_kept(printed: str) -> None:
     assert redact(printed) == printed
 
 
@@ -125,7 +125,7 @@ def strings(found: Any) -> Iterator[str]:
 
 
 @pytest.mark.parametrize("path", sorted(DATA.glob("*/*.json")), ids=lambda path: f"{path.parent.name}/{path.name}")
-def test_all_that_real_tools_were_recorded_to_say_stays_to_the_letter(path: Path) -> None:
+def test_recorded_tool_output_is_unchanged(path: Path) -> None:
     for said in strings(json.loads(path.read_text(encoding="utf-8"))):
         assert redact(said) == said
 
@@ -136,13 +136,11 @@ def test_all_that_real_tools_were_recorded_to_say_stays_to_the_letter(path: Path
     after=st.text(),
     written=st.sampled_from([str, lambda one: json.dumps(one)[1:-1]]),
 )
-def test_what_the_bot_gave_a_step_is_nowhere_in_what_it_prints(
-    secret: str, before: str, after: str, written: Any
-) -> None:
+def test_step_secrets_are_redacted_from_output(secret: str, before: str, after: str, written: Any) -> None:
     assert written(secret) not in redact(f"{before}{written(secret)}{after}", [Secret(secret)])
 
 
-def test_of_several_secrets_in_one_each_goes_alone_as_well() -> None:
+def test_parts_of_a_compound_secret_are_redacted_separately() -> None:
     given_ = Secret("CF_Token=abcd1234\nCF_Zone=77zz88\n")
     printed = "data: Q0ZfVG9rZW49YWJjZDEyMzQKQ0ZfWm9uZT03N3p6ODgK, abcd1234 is wrong for zone 77zz88, try CF_Zone"
     assert redact(printed, [given_]) == f"data: {MASK}, {MASK} is wrong for zone {MASK}, try CF_Zone"

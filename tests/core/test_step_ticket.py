@@ -35,7 +35,7 @@ PVE01 = NodeName("pve01")
     ],
 )
 @pytest.mark.parametrize("boot_id", [BOOT, "another"])
-def test_a_result_that_was_written_says_it_whatever_else_is_seen(result: str, found: StepResult, boot_id: str) -> None:
+def test_written_result_takes_precedence(result: str, found: StepResult, boot_id: str) -> None:
     assert interpret_status(StepStatus(boot_id, spent=True, is_active=False, result=result), BOOT) == found
 
 
@@ -51,18 +51,18 @@ def test_a_result_that_was_written_says_it_whatever_else_is_seen(result: str, fo
         ("another", False, True, StepOutcome.ACTIVE),
     ],
 )
-def test_without_a_result_only_a_whole_ticket_on_a_node_that_never_stopped_proves_anything(
+def test_missing_result_is_judged_by_ticket_and_boot_id(
     boot_id: str, fate: StepOutcome, *, spent: bool, is_active: bool
 ) -> None:
     assert interpret_status(StepStatus(boot_id, spent, is_active, ""), BOOT) == StepResult(fate)
 
 
-def test_who_does_not_know_when_it_was_started_never_says_never() -> None:
+def test_unknown_start_boot_id_gives_unknown_outcome() -> None:
     assert interpret_status(StepStatus(BOOT, spent=False, is_active=False, result=""), "").fate is StepOutcome.UNKNOWN
 
 
 @given(st.text() | st.from_regex(r"[a-z-]{1,12}( (exited|killed|dumped) [A-Z0-9]{1,6})?", fullmatch=True))
-def test_whatever_is_written_there_success_is_only_what_systemd_calls_so(result: str) -> None:
+def test_success_requires_systemd_success_result(result: str) -> None:
     found = interpret_status(StepStatus(BOOT, spent=True, is_active=False, result=result), BOOT)
     if found.fate is StepOutcome.SUCCEEDED:
         assert result.strip().startswith("success ")
@@ -74,6 +74,6 @@ def test_a_ticket_is_a_name_that_needs_no_quoting(id_: str) -> None:
         StepTicket(id_, PVE01, ("true",), "", 60, "", 0)
 
 
-def test_a_step_has_one_ticket_whoever_runs_it() -> None:
+def test_step_ticket_is_independent_of_runner() -> None:
     assert ticket_id("abc-1", 2) == "abc-1-2"
     assert StepTicket(ticket_id("abc-1", 2), PVE01, ("true",), "", 60, "", 0).id == "abc-1-2"

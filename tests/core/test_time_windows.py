@@ -42,7 +42,7 @@ def us(there: str, zone: str = "Europe/Paris") -> int:
         ("Sat 00:00-24:00 Europe/Paris", "2026-01-11T00:00:00", False),
     ],
 )
-def test_the_start_is_within_and_the_end_is_not_by_the_clock_of_the_zone(words: str, at: str, *, within: bool) -> None:
+def test_window_includes_start_and_excludes_end_in_its_timezone(words: str, at: str, *, within: bool) -> None:
     assert is_within(words, us(at)) == within
 
 
@@ -65,13 +65,13 @@ def test_the_start_is_within_and_the_end_is_not_by_the_clock_of_the_zone(words: 
         "Mon-Fri 08:00-18:00 Europe/Paris\n",
     ],
 )
-def test_what_is_not_hours_is_refused(words: str) -> None:
+def test_invalid_window_is_refused(words: str) -> None:
     with pytest.raises(ValueError):
         parse(words)
 
 
 @given(st.text())
-def test_any_other_words_are_hours_or_a_value_error(words: str) -> None:
+def test_any_input_parses_or_raises_value_error(words: str) -> None:
     try:
         parse(words)
     except ValueError:
@@ -110,12 +110,12 @@ def test_hours_hold_on_each_day_from_the_first_to_the_last(
         ("Sat-Sun 00:00-24:00 UTC", "23:00", False),  # each of them allows something, both together nothing
     ],
 )
-def test_several_are_open_when_all_allow_the_same_moment(other: str, until: str, *, open_: bool) -> None:
+def test_multiple_windows_are_open_at_their_intersection(other: str, until: str, *, open_: bool) -> None:
     from_us, until_us = (us(f"2026-01-05T{clock}:00") for clock in ("07:00", until))
     assert windows_open_between((OFFICE, other), from_us, until_us) == open_
 
 
-def test_two_rules_for_one_request_whose_hours_never_meet_are_a_mistake() -> None:
+def test_disjoint_windows_for_one_request_are_an_error() -> None:
     office, weekend = {"hours": OFFICE}, {"hours": "Sat-Sun 06:00-10:00 Europe/Paris", "risks": ["destructive"]}
     (told,) = cross_check({"policy": [office, weekend]})
     assert "policy[1].hours: policy[0] limits the same requests to" in told.render("en")

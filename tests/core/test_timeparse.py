@@ -54,7 +54,7 @@ def meant(words: str) -> tuple[str, str]:
         ("november 3, 2025", "2025-11-03", "2025-11-04"),
     ],
 )
-def test_a_day_or_a_period_is_all_of_it(words: str, start: str, end: str) -> None:
+def test_day_or_period_covers_its_full_range(words: str, start: str, end: str) -> None:
     assert meant(words) == (start, end)
 
 
@@ -84,7 +84,7 @@ def test_a_day_or_a_period_is_all_of_it(words: str, start: str, end: str) -> Non
         ("2026-11-03T09:00:12+03:00", "2026-11-03 07:00:12"),
     ],
 )
-def test_a_moment_is_one_moment(words: str, at: str) -> None:
+def test_timestamp_is_a_single_instant(words: str, at: str) -> None:
     assert meant(words) == (at, at)
 
 
@@ -114,7 +114,7 @@ def wall_of(found: TimeRange) -> str:
         ("999999999 days", "is too far in the past"),
     ],
 )
-def test_what_is_no_time_is_refused_in_both_languages(words: str, why: str) -> None:
+def test_invalid_time_is_refused_in_both_languages(words: str, why: str) -> None:
     with pytest.raises(UserError) as refused:
         parse_time_range(words, PARIS)
     assert why in refused.value.text.render("en")
@@ -130,14 +130,14 @@ def test_the_first_and_the_last_day_of_the_calendar_are_days(zone: str) -> None:
 
 
 @given(st.text(max_size=60))
-def test_whatever_is_typed_is_a_time_or_refused(words: str) -> None:
+def test_any_input_is_parsed_or_refused(words: str) -> None:
     with suppress(UserError):
         found = parse_time_range(words, PARIS)
         assert 0 <= found.start_us <= found.end_us <= MAX_TIME_US
 
 
 @given(st.integers(0, 253_402_300_799))
-def test_what_is_written_for_the_next_page_is_read_as_the_same_moment(at_s: int) -> None:
+def test_pagination_timestamp_round_trips(at_s: int) -> None:
     assert parse_time_range(format_iso_utc(at_s * 1_000_000), PARIS).start_us == at_s * 1_000_000
 
 
@@ -147,7 +147,7 @@ def test_folding_takes_accents_capitals_and_blanks_away() -> None:
 
 
 @pytest.mark.parametrize("now", [datetime(2026, 3, 29, 1, 30, tzinfo=UTC), datetime(2026, 10, 25, 1, 30, tzinfo=UTC)])
-def test_an_hour_ago_is_an_hour_ago_also_in_the_night_in_which_the_clock_changes(now: datetime) -> None:
+def test_relative_time_is_correct_across_dst_change(now: datetime) -> None:
     """In Paris it is 03:30 an hour after 01:30, and 02:30 for the second time."""
     now_us = int(now.timestamp()) * SECOND_US
     assert parse_time_range("1h", Calendar.at(now_us, PARIS.zone)).start_us == now_us - 3600 * SECOND_US

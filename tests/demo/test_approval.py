@@ -82,7 +82,7 @@ def cooled_down(demo: Demo) -> None:
     engine.dispose()
 
 
-def test_on_the_first_screen_a_number_below_the_votes_is_refused_and_nobody_is_asked(any_demo: Demo) -> None:
+def test_expected_below_current_votes_is_refused_without_request(any_demo: Demo) -> None:
     said = any_demo.send_command("expected 3")
     assert "corosync rejects 3: it is below the 4 votes present" in said
     assert not [one for one in messages(any_demo) if is_public(one)]
@@ -90,7 +90,7 @@ def test_on_the_first_screen_a_number_below_the_votes_is_refused_and_nobody_is_a
     assert "request.created" not in event_kinds(any_demo)
 
 
-def test_alice_asks_bob_approves_and_the_cluster_has_quorum(any_demo: Demo) -> None:
+def test_approved_request_restores_quorum(any_demo: Demo) -> None:
     lose_quorum(any_demo)
     assert "expected 2" in any_demo.send_command("expected").splitlines()[0]
     card = submit_request(any_demo)
@@ -108,7 +108,7 @@ def test_alice_asks_bob_approves_and_the_cluster_has_quorum(any_demo: Demo) -> N
     assert [kind for kind in event_kinds(any_demo) if kind in STORY] == STORY
 
 
-def test_the_report_hangs_in_the_thread_and_the_ledger_is_whole(card: Card) -> None:
+def test_report_is_posted_in_thread_and_ledger_is_intact(card: Card) -> None:
     card.approve("U0CAROL")
     card.becomes("done")
     card.tells("Quorum: 2")
@@ -116,13 +116,13 @@ def test_the_report_hangs_in_the_thread_and_the_ledger_is_whole(card: Card) -> N
     assert [one["level"] for one in findings if one["part"] == "ledger"] == ["good"]
 
 
-def test_those_who_can_approve_are_told_directly_and_nobody_else(card: Card) -> None:
+def test_only_approvers_get_direct_messages(card: Card) -> None:
     at = card.request_id
     direct = lambda: {m["channel"] for m in messages(card.demo) if at in _words(m) and m["channel"] != "C0OPS"}  # noqa: E731 - one use
     assert until(lambda: direct() if len(direct()) == 2 else None) == {"D0BOB", "D0CAROL"}
 
 
-def test_a_denial_stands_at_once_and_its_reason_follows(card: Card) -> None:
+def test_denial_is_immediate_and_reason_is_added_later(card: Card) -> None:
     form = card.open_form("U0BOB", "deny")
     card.becomes("denied")
     card.demo.sim("submit", user="U0BOB", view_id=form, values={"reason": "pve02 still blinks"})
@@ -149,7 +149,7 @@ def test_a_double_click_cancels_once(card: Card) -> None:
     assert event_kinds(card.demo).count("request.cancelled") == before + 1
 
 
-def test_two_who_approve_at_once_run_it_once(card: Card) -> None:
+def test_simultaneous_approvals_run_request_once(card: Card) -> None:
     before = event_kinds(card.demo).count("run.started")
     forms = {user: card.open_form(user) for user in ("U0BOB", "U0CAROL")}
     for user, form in forms.items():
@@ -158,7 +158,7 @@ def test_two_who_approve_at_once_run_it_once(card: Card) -> None:
     assert event_kinds(card.demo).count("run.started") == before + 1
 
 
-def test_what_is_approved_can_be_stopped_and_then_never_runs(tmp_path: Path) -> None:
+def test_stopped_approved_request_never_runs(tmp_path: Path) -> None:
     with cooling_down(tmp_path) as demo:
         lose_quorum(demo)
         card = submit_request(demo)
@@ -197,7 +197,7 @@ def test_an_approval_survives_a_kill_and_runs_exactly_once(tmp_path: Path) -> No
         assert len(cards(second)) == 1
 
 
-def test_a_bot_killed_while_a_change_runs_is_there_again_and_finds_what_became_of_it(tmp_path: Path) -> None:
+def test_bot_killed_mid_run_restarts_and_finds_outcome(tmp_path: Path) -> None:
     with running_demo(tmp_path) as demo:
         lose_quorum(demo)
         card = submit_request(demo)

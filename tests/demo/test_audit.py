@@ -42,21 +42,23 @@ def done(demo: Demo) -> str:
     return str(events[-1]["request_id"])
 
 
-def test_it_says_who_did_what(demo: Demo, done: str) -> None:
+def test_audit_lists_actors_and_actions(demo: Demo, done: str) -> None:
     told = demo.send_command("audit what:vote")
     assert "bob" in told
     assert "vote.recorded" in told
 
 
 @pytest.mark.parametrize(("user", "sentences"), [("U0ALICE", ENGLISH), ("U0BOB", FRENCH)])
-def test_its_story_reads_like_minutes(demo: Demo, done: str, user: str, sentences: tuple[str, ...]) -> None:
+def test_request_history_is_chronological_and_readable(
+    demo: Demo, done: str, user: str, sentences: tuple[str, ...]
+) -> None:
     told = demo.send_command(f"audit request {done}", user=user)
     for sentence in sentences:
         assert sentence in told
     assert "run." not in told
 
 
-def test_its_export_is_verified_without_the_bot(demo: Demo, done: str, tmp_path: Path) -> None:
+def test_export_is_verified_without_bot(demo: Demo, done: str, tmp_path: Path) -> None:
     path = tmp_path / "events.jsonl"
     told = demo.ask("audit", "export", "--json", "--to", str(path), f"request:{done}")
     assert told["events"] == len(demo.ask("audit", "list", "--json", f"request:{done}")["events"])
@@ -69,7 +71,7 @@ def test_its_export_is_verified_without_the_bot(demo: Demo, done: str, tmp_path:
     assert (verified.returncode, "intact" in verified.stdout) == (0, True), verified.stderr
 
 
-def test_one_changed_byte_is_named(demo: Demo, done: str) -> None:
+def test_altered_byte_is_reported(demo: Demo, done: str) -> None:
     """The last of them: this ledger is not whole any more."""
     database = demo.folder / "bot.db"
     with closing(sqlite3.connect(database)) as raw:

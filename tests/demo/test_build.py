@@ -48,7 +48,7 @@ def test_three_empty_hosts_become_a_cluster(demo: Demo) -> None:
     says(demo, LINE, "All these nodes are already in cluster pve-new: ")
 
 
-def test_what_broke_off_in_the_middle_is_finished_by_the_same_line(demo: Demo) -> None:
+def test_rerunning_command_finishes_interrupted_build(demo: Demo) -> None:
     card = approved(demo)
     with closing(sqlite3.connect(demo.folder / "bot.db")) as database:  # the card can lag by several steps
         until(

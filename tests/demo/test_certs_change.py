@@ -46,7 +46,7 @@ def change(cluster: SimulatedCluster, line: str) -> Report:
     return report
 
 
-def test_what_is_asked_for_is_done_and_seen() -> None:
+def test_certificate_changes_run_and_are_verified() -> None:
     """One after the other: each rests on what those before it have made."""
     cluster = SimulatedCluster(ClusterState(THREE), pace=0.01)
     for line in LINES:

@@ -66,17 +66,17 @@ def rows() -> Iterator[object]:
 
 
 @pytest.mark.parametrize(("case", "row"), tuple(rows()))
-def test_it_says_what_real_corosync_said(case: tuple[str, str], row: dict[str, Any]) -> None:
+def test_output_matches_recorded_corosync(case: tuple[str, str], row: dict[str, Any]) -> None:
     said = SimulatedCluster(CASES[case]).run(row["node"], tuple(row["command"].split()))
     assert (normal(said.stdout), said.exit) == (normal(row["stdout"]), row["exit"])
     assert said.stderr == row.get("stderr", said.stderr)
 
 
-def test_every_recording_is_held_to() -> None:
+def test_every_recording_is_covered() -> None:
     assert RECORDED.keys() == CASES.keys()
 
 
-def test_the_first_screen_is_the_one_of_the_reference() -> None:
+def test_initial_status_matches_reference() -> None:
     now = pve_prod()
     assert (now.votes("pve01"), now.expected("pve01"), now.quorum("pve01")) == (4, 5, 3)
     assert now.is_quorate("pve01")
@@ -91,7 +91,7 @@ def test_the_vote_of_the_qdevice_goes_to_the_larger_side_and_on_a_tie_to_the_low
     assert not halves.is_quorate("pve02")
 
 
-def test_one_cut_link_of_two_takes_nobody_out() -> None:
+def test_cutting_one_of_two_links_keeps_all_members() -> None:
     assert ClusterState(DUAL).with_link("pve03", 1, up=False).members("pve03") == DUAL.nodes
 
 
@@ -102,12 +102,12 @@ def test_a_node_with_all_links_cut_is_alone() -> None:
     assert alone.is_quorate("pve01")
 
 
-def test_a_node_that_hangs_is_no_member() -> None:
+def test_hung_node_leaves_membership() -> None:
     assert "pve02" not in ClusterState(THREE).with_power("pve02", Power.HANG).members("pve01")
 
 
 @pytest.mark.parametrize(("host", "power"), [("pve09", "on"), ("pve01", "maybe")])
-def test_what_is_not_there_cannot_be_switched(host: str, power: str) -> None:
+def test_unknown_target_cannot_be_switched(host: str, power: str) -> None:
     with pytest.raises(ValueError, match=r"pve09|maybe"):
         SimulatedCluster().power(host, power)
 

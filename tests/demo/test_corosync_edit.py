@@ -23,7 +23,7 @@ def form(demo: Demo) -> dict[str, Any]:
     )
 
 
-def test_the_file_is_edited_in_a_form_and_put_in_place_once_somebody_else_approves(demo: Demo) -> None:
+def test_conf_edited_in_form_is_installed_after_approval(demo: Demo) -> None:
     view = form(demo)
     conf = next(block["element"]["initial_value"] for block in view["blocks"] if block.get("block_id") == "conf")
     before = {one["ts"] for one in cards(demo)}

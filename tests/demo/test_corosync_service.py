@@ -23,7 +23,7 @@ def approved(demo: Demo, line: str) -> Card:
     return card
 
 
-def test_while_a_node_is_off_no_other_restarts(demo: Demo) -> None:
+def test_restart_is_refused_while_a_node_is_off(demo: Demo) -> None:
     said = demo.send_command("corosync restart")
     assert "Offline: pve04" in said
     assert "pve04 does not respond" in said
@@ -35,7 +35,7 @@ def test_all_nodes_restart_one_after_the_other(demo: Demo) -> None:
     assert "corosync was restarted on pve01, pve02, pve03, pve04: all 4 nodes are online" in card.text
 
 
-def test_what_is_stopped_is_started_again(demo: Demo) -> None:
+def test_stopped_corosync_can_be_started(demo: Demo) -> None:
     stopped = approved(demo, "corosync stop --node pve03")
     assert "corosync is stopped on pve03; the other nodes are quorate" in stopped.text
     started = approved(demo, "corosync start --node pve03")

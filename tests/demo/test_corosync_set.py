@@ -34,7 +34,7 @@ def test_the_token_is_changed_on_all_nodes(demo: Demo) -> None:
     assert "corosync.conf is loaded on all nodes" in card.text
 
 
-def test_every_node_is_had_to_load_its_file(demo: Demo) -> None:
+def test_reload_applies_conf_on_all_nodes(demo: Demo) -> None:
     """Typed as in the shell."""
     card = submit_request(demo, "corosync-cfgtool -R")
     assert "it does not show link status" in card.text

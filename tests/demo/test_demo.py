@@ -35,7 +35,7 @@ def all_on(demo: Demo) -> Iterator[Demo]:
     demo.sim("node", node="pve04", power="off")
 
 
-def test_the_first_screen_is_the_one_of_the_reference(demo: Demo) -> None:
+def test_initial_status_matches_reference(demo: Demo) -> None:
     told = demo.send_command("status")
     assert "4 of 5 votes" in told
     assert "pve04" in told
@@ -44,13 +44,13 @@ def test_the_first_screen_is_the_one_of_the_reference(demo: Demo) -> None:
 
 
 @pytest.mark.parametrize("channel", ["C0OPS", "C0GENERAL", "D0ALICE"])
-def test_the_first_cluster_is_meant_wherever_no_channel_says_another(demo: Demo, channel: str) -> None:
+def test_first_cluster_is_default_unless_channel_overrides(demo: Demo, channel: str) -> None:
     demo.sim("open_home", user="U0ALICE")
     assert "4 of 5 votes" in demo.send_command("status", channel=channel)
 
 
 @pytest.mark.parametrize(("line", "channel"), [("status", "C0NEW"), ("status --cluster pve-new", "C0OPS")])
-def test_the_hosts_of_the_second_cluster_are_in_none_yet(demo: Demo, line: str, channel: str) -> None:
+def test_second_clusters_hosts_start_standalone(demo: Demo, line: str, channel: str) -> None:
     told = demo.send_command(line, channel=channel)
     assert "all responding nodes are standalone" in told
     assert "pve-new" in told
@@ -89,16 +89,16 @@ def test_a_host_of_no_cluster_cannot_be_switched(demo: Demo) -> None:
         demo.sim("link", node="new09", link=0, up=False)
 
 
-def test_the_same_over_signed_http(tmp_path: Path) -> None:
+def test_commands_work_over_signed_http(tmp_path: Path) -> None:
     with running_demo(tmp_path, "--http") as other:
         assert "4 of 5 votes" in other.send_command("status")
 
 
-def test_requests_are_listed_though_no_node_knows_of_them(demo: Demo) -> None:
+def test_requests_are_listed_without_querying_nodes(demo: Demo) -> None:
     assert "Open requests: 0" in demo.send_command("requests")
 
 
-def test_losing_the_quorum_is_told_and_so_is_its_return(all_on: Demo) -> None:
+def test_quorum_loss_and_recovery_are_reported(all_on: Demo) -> None:
     for host in ("pve02", "pve03", "qnetd"):
         all_on.sim("node", node=host, power="off")
     assert "no quorum" in all_on.send_command("status").lower()
@@ -147,7 +147,7 @@ def test_every_reading_action_answers_in_both_languages(demo: Demo, action: str)
     ("user", "word"),
     [("U0DAVE", "guest"), ("U0SAM", "guest"), ("U0ERIN", "another organization"), ("U0FRANK", "deactivated")],
 )
-def test_who_may_not_use_it_is_told_why(demo: Demo, user: str, word: str) -> None:
+def test_unauthorized_user_gets_reason(demo: Demo, user: str, word: str) -> None:
     assert word in demo.send_command("status", user=user)
 
 
@@ -173,11 +173,11 @@ def test_nonsense_gets_a_short_answer_and_reaches_no_node(demo: Demo, line: str)
     assert last["events"][0]["detail"]["outputs"] == []
 
 
-def test_what_a_phone_makes_of_a_command_is_understood(demo: Demo) -> None:
+def test_phone_autocorrected_command_is_parsed(demo: Demo) -> None:
     assert "4 of 5 votes" in demo.send_command("status —cluster “pve-prod”")
 
 
-def test_do_answers_through_the_same_door(demo: Demo) -> None:
+def test_do_uses_same_command_path_as_slack(demo: Demo) -> None:
     answer = demo.ask("do", "--json", "--", "status")
     assert answer["ok"]
     assert answer["cluster"] == "pve-prod"
@@ -187,13 +187,13 @@ def test_do_answers_through_the_same_door(demo: Demo) -> None:
     assert "4 of 5 votes" in said.stdout
 
 
-def test_do_says_by_its_exit_code_how_it_ended(demo: Demo) -> None:
+def test_do_exit_code_reflects_outcome(demo: Demo) -> None:
     assert demo.shell("do", "--", "stauts").returncode == 1
     assert demo.shell("do", "--cluster", "nope", "--", "status").returncode == 1
     assert demo.shell("do", "--colour").returncode == 2
 
 
-def test_the_ledger_has_every_command_with_who_and_how_long(demo: Demo) -> None:
+def test_ledger_records_each_commands_actor_and_duration(demo: Demo) -> None:
     demo.send_command("status", user="U0CAROL")
     events = demo.ask("audit", "list", "--json", "who:T0LOCAL/U0CAROL")["events"]
     assert [event["kind"] for event in events][-2:] == ["command.received", "command.answered"]
@@ -203,18 +203,18 @@ def test_the_ledger_has_every_command_with_who_and_how_long(demo: Demo) -> None:
     assert {len(output["sha256"]) for output in detail["outputs"] if output["exit"] is not None} == {64}
 
 
-def test_reading_the_ledger_is_in_the_ledger(demo: Demo) -> None:
+def test_ledger_reads_are_audited(demo: Demo) -> None:
     demo.shell("audit", "list")
     assert demo.ask("audit", "list", "--json", "what:audit.read")["events"]
 
 
-def test_one_event_is_shown_whole(demo: Demo) -> None:
+def test_single_event_is_shown_in_full(demo: Demo) -> None:
     shown = demo.ask("audit", "show", "1", "--json")
     assert shown["kind"] == "ledger.started"
     assert demo.shell("audit", "show", "999999").returncode == 1
 
 
-def test_check_finds_all_but_the_node_that_is_off_in_order(demo: Demo) -> None:
+def test_check_fails_only_for_offline_node(demo: Demo) -> None:
     checked = demo.shell("check", "--json")
     bad = [one for one in json.loads(checked.stdout)["findings"] if one["level"] == "bad"]
     assert checked.returncode == 1
@@ -227,20 +227,20 @@ def test_the_database_is_at_this_version(demo: Demo) -> None:
     assert demo.shell("db", "check").returncode == 0
 
 
-def test_no_token_is_in_what_it_prints_or_records(demo: Demo) -> None:
+def test_tokens_are_not_printed_or_recorded(demo: Demo) -> None:
     secrets = [(demo.folder / name).read_text() for name in ("bot_token", "app_token", "signing_secret")]
     written = demo.shell("check").stdout + demo.shell("audit", "list", "--json", "--limit", "1000").stdout
     assert not [secret for secret in secrets if secret in written]
 
 
-def test_nobody_else_in_the_network_reaches_any_part_of_it(demo: Demo) -> None:
+def test_demo_is_unreachable_from_network(demo: Demo) -> None:
     """What listens on every address of the machine would answer at this one too."""
     for port in demo.about["ports"].values():
         with pytest.raises(ConnectionRefusedError):
             socket.create_connection(("127.0.0.2", port))
 
 
-def test_it_works_where_there_is_no_network_at_all(tmp_path: Path) -> None:
+def test_demo_works_without_network(tmp_path: Path) -> None:
     """So nothing that is done there reaches Slack, or a cluster."""
     typed = "import sys; from tests.demo.demo_process import status; status(sys.argv[1])"
     inside = 'ip link set lo up && exec "$0" -c "$1" "$2"'
@@ -268,7 +268,7 @@ def test_a_second_demo_in_the_same_directory_is_the_same_cluster(tmp_path: Path)
     assert kinds.count("bot.stopped") == 1
 
 
-def test_a_directory_of_an_earlier_version_is_taken_over(tmp_path: Path) -> None:
+def test_directory_from_earlier_version_is_reused(tmp_path: Path) -> None:
     """It knew one cluster, kept otherwise who was separated, and had no host key for the new hosts."""
     with running_demo(tmp_path):
         pass
@@ -285,7 +285,7 @@ def test_a_directory_of_an_earlier_version_is_taken_over(tmp_path: Path) -> None
         assert "are standalone" in demo.send_command("status", channel="C0NEW")
 
 
-def test_a_signal_that_another_thread_gets_ends_it_as_well(tmp_path: Path) -> None:
+def test_signal_delivered_to_another_thread_stops_demo(tmp_path: Path) -> None:
     """The kernel gives it to any: the one that waits for news of the bot would not wake for it."""
     with running_demo(tmp_path) as demo:
         assert "4 of 5 votes" in demo.send_command("status")  # it rests now

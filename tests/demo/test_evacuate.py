@@ -22,12 +22,12 @@ def approved(demo: Demo, line: str) -> Card:
     return card
 
 
-def test_what_is_not_there_is_refused(demo: Demo) -> None:
+def test_unknown_target_is_refused(demo: Demo) -> None:
     assert "Target pve04 is offline" in demo.send_command("evacuate pve03 --to pve04")
     assert "pve04 is offline or does not respond" in demo.send_command("evacuate pve04")
 
 
-def test_stop_ends_it_between_two_guests(demo: Demo) -> None:
+def test_stop_ends_evacuation_between_guests(demo: Demo) -> None:
     card = approved(demo, "evacuate pve03 --to pve02")
     until(lambda: "Step 1: started" in card.text or None)
     card.click("U0BOB", "stop")

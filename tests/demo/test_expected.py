@@ -28,7 +28,7 @@ def without(layout: Layout, *off: str) -> ClusterState:
         (without(FIVE, "pve03", "pve04", "pve05"), {2, 3, 4, 5, 6, 7}),
     ],
 )
-def test_it_accepts_what_real_corosync_accepted(now: ClusterState, accepted: set[int]) -> None:
+def test_accepted_values_match_real_corosync(now: ClusterState, accepted: set[int]) -> None:
     assert {n for n in range(8) if accepts(now, "pve01", n)} == accepted
 
 
@@ -37,7 +37,7 @@ def test_two_of_five_get_quorum_with_two_and_with_three_but_not_with_four() -> N
     assert [force(now, "pve01", n).is_quorate("pve02") for n in (2, 3, 4)] == [True, True, False]
 
 
-def test_the_number_climbs_as_nodes_return_and_is_the_files_again_at_the_end() -> None:
+def test_expected_votes_rise_to_configured_value_as_nodes_return() -> None:
     now = force(without(THREE, "pve02", "pve03"), "pve01", 1)
     seen = [now.expected("pve01")]
     for node in ("pve02", "pve03"):
@@ -47,19 +47,19 @@ def test_the_number_climbs_as_nodes_return_and_is_the_files_again_at_the_end() -
     assert not now.forced
 
 
-def test_the_vote_of_a_qdevice_is_expected_also_while_it_is_away() -> None:
+def test_offline_qdevice_vote_is_still_expected() -> None:
     now = force(without(TWO_AND_QDEVICE, "pve02", QNETD), "pve01", 1)
     assert (now.expected("pve01"), now.is_quorate("pve01")) == (2, False)
     assert converge(now.with_power(QNETD, Power.ON)).is_quorate("pve01")
 
 
-def test_a_new_list_counts_the_nodes_and_only_then_the_qdevice() -> None:
+def test_new_nodelist_recalculates_expected_votes() -> None:
     now = without(Layout("pve-lab", ("pve01", "pve02", "pve03", "pve04"), links=1), "pve03", "pve04")
     assert now.expected("pve01") == 5
     assert converge(write(now, "pve01", conf=now.member_conf("pve01").without("pve04"))).expected("pve01") == 3
 
 
-def test_the_number_is_forgotten_when_corosync_ends() -> None:
+def test_expected_votes_reset_when_corosync_stops() -> None:
     now = force(without(THREE, "pve02", "pve03"), "pve01", 1)
     for power in (Power.OFF, Power.ON):
         now = converge(now.with_power("pve01", power))

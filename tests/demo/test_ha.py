@@ -36,7 +36,7 @@ def told(hosts: Hosts) -> dict[str, str]:
     return {sid: one.state for sid, one in found.by_sid.items()}
 
 
-def test_what_it_is_told_stands_in_its_file_and_is_what_it_does(hosts: Hosts) -> None:
+def test_ha_commands_are_stored_and_applied(hosts: Hosts) -> None:
     for line in (
         "add vm:100 --state started --max_restart 2",
         "add ct:302 --state stopped",
@@ -58,7 +58,7 @@ def test_what_it_is_told_stands_in_its_file_and_is_what_it_does(hosts: Hosts) ->
         ("set vm:100 --state stopped", "no such resource 'vm:100'"),
     ],
 )
-def test_what_it_refuses(hosts: Hosts, line: str, why: str) -> None:
+def test_invalid_ha_commands_are_refused(hosts: Hosts, line: str, why: str) -> None:
     ran = hosts.run("pve01", f"ha-manager {line}")
     assert (ran.result, why in ran.err) == ("exit-code exited 255", True)
 
@@ -121,7 +121,7 @@ def approved(demo: Demo, line: str) -> Card:
     return card
 
 
-def test_a_second_person_has_a_guest_kept_and_let_go_again(demo: Demo) -> None:
+def test_guest_is_added_to_and_removed_from_ha_with_approval(demo: Demo) -> None:
     assert "HA is not in use" in demo.send_command("ha")
     card = submit_request(demo, "ha add 100")
     assert "This arms the first HA watchdog" in card.text
@@ -138,7 +138,7 @@ def test_a_second_person_has_a_guest_kept_and_let_go_again(demo: Demo) -> None:
     assert "HA is not in use" in demo.send_command("ha")
 
 
-def test_the_disks_of_its_guests_are_on_shared_storage() -> None:
+def test_ha_guest_disks_are_on_shared_storage() -> None:
     found: Facts = gather_facts("ha add 100", HealthyNodes())
     assert found.file.any == GuestFile(exists=True, storages=("nfs",))
     assert found.resources.any is not None

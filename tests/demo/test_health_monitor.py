@@ -37,7 +37,7 @@ def becomes(demo: Demo, number: int, words: str) -> str:
     return told(demo)[number]
 
 
-def test_a_node_that_loses_power_has_one_message_that_is_closed(demo: Demo) -> None:
+def test_node_power_loss_posts_one_incident_and_resolves_it(demo: Demo) -> None:
     assert "pve04 is offline" in becomes(demo, 0, "pve04")
     demo.sim("node", node="pve03", power="off")
     assert "One more failure would lose quorum" in becomes(demo, 1, "pve03 is offline")
@@ -46,7 +46,7 @@ def test_a_node_that_loses_power_has_one_message_that_is_closed(demo: Demo) -> N
     assert len(told(demo)) == 2
 
 
-def test_monitoring_knows_when_it_last_looked(demo: Demo) -> None:
+def test_monitoring_reports_last_check_time(demo: Demo) -> None:
     with urlopen(f"http://127.0.0.1:{demo.about['ports']['http']}/metrics") as answer:
         assert 'pve_cluster_bot_watch_age_seconds{cluster="pve-prod"}' in answer.read().decode()
 

@@ -36,7 +36,7 @@ def test_a_link_is_added_ranked_and_removed(demo: Demo) -> None:
     assert "Link 2" not in demo.send_command("links")
 
 
-def test_a_link_without_which_two_nodes_are_apart_stays(demo: Demo) -> None:
+def test_removing_only_link_between_two_nodes_is_refused(demo: Demo) -> None:
     demo.sim("link", node="pve03", link=0, up=False)
     assert "is the only working link between these nodes" in demo.send_command("links remove 1")
     demo.sim("link", node="pve03", link=0, up=True)

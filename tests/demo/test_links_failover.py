@@ -16,7 +16,7 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
         yield running
 
 
-def test_the_failover_is_proved_and_the_link_is_back(demo: Demo) -> None:
+def test_failover_is_tested_and_link_is_restored(demo: Demo) -> None:
     demo.sim("node", node="pve04", power="on")
     card = submit_request(demo, "links test 0 --node pve02 --seconds 6")
     assert "Only UDP port 5405 between 10.0.1.12 (pve02)" in card.text

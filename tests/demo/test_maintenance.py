@@ -45,7 +45,7 @@ def places(hosts: Hosts) -> dict[str, str]:
     return {sid: node for sid, (node, _) in found.services.items()}
 
 
-def test_what_runs_leaves_the_node_and_comes_back_and_the_rest_stays(hosts: Hosts) -> None:
+def test_running_guests_leave_and_return_and_others_stay(hosts: Hosts) -> None:
     assert places(hosts) == {"vm:300": "pve03", "vm:301": "pve03", "ct:302": "pve03"}
     tell(hosts, "enable")
     ha: Ha = hosts.fact(Ha, "pve02")
@@ -62,7 +62,7 @@ def test_what_runs_leaves_the_node_and_comes_back_and_the_rest_stays(hosts: Host
     assert hosts.fact(HaLog, "pve01").maintenance_since_us("pve03") is None
 
 
-def test_without_quorum_or_for_a_stranger_nothing_is_taken(hosts: Hosts) -> None:
+def test_maintenance_fails_without_quorum_or_for_unknown_node(hosts: Hosts) -> None:
     said = hosts.run("pve01", "ha-manager crm-command node-maintenance enable pve09")
     assert (said.result, said.err) == ("exit-code exited 255", "no such cluster node 'pve09'\n")
     for node in ("pve02", "pve03"):
@@ -105,7 +105,7 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
         yield running
 
 
-def test_who_asks_confirms_and_the_read_tells_it_and_leave_ends_it(demo: Demo) -> None:
+def test_requester_confirms_maintenance_and_leave_ends_it(demo: Demo) -> None:
     assert "No node is in maintenance" in demo.send_command("maintenance")
     card = submit_request(demo, "maintenance enter pve03")
     assert "The cluster has no HA resources" in card.full_plan()

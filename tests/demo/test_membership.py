@@ -77,7 +77,7 @@ def test_three_empty_hosts_become_a_cluster_of_two_links(three: Hosts) -> None:
         assert set(three.fact(Members, node).nodes) == {"new01", "new02", "new03"}
 
 
-def test_the_keys_of_the_cluster_take_the_place_of_a_host_s_own(three: Hosts) -> None:
+def test_joined_nodes_share_authorized_keys(three: Hosts) -> None:
     lists = [three.fact(LoginKeys, node).keys for node in ("new01", "new02", "new03")]
     assert lists[0] == lists[1] == lists[2]
     assert {key.comment for key in lists[0]} == {"root@new01", "root@new02", "root@new03"}
@@ -109,7 +109,7 @@ def test_delnode_of_a_node_that_lives_ends_its_corosync(three: Hosts) -> None:
     assert votes(three, "new03") == (1, 3, False)
 
 
-def test_who_was_away_takes_over_what_was_written_meanwhile(three: Hosts) -> None:
+def test_returning_node_syncs_missed_writes(three: Hosts) -> None:
     three.cluster.power("new02", "off")
     three.run("new01", "pvecm delnode new03")
     assert three.run("new01", "pvecm expected 1").err == ""
@@ -118,7 +118,7 @@ def test_who_was_away_takes_over_what_was_written_meanwhile(three: Hosts) -> Non
     assert votes(three, "new02") == (2, 2, True)
 
 
-def test_the_last_one_left_shortens_the_list_and_keeps_its_quorum(three: Hosts) -> None:
+def test_last_node_removes_member_and_keeps_quorum(three: Hosts) -> None:
     for gone in ("new02", "new03"):
         three.cluster.power(gone, "off")
     three.run("new01", "pvecm expected 1")
@@ -127,7 +127,7 @@ def test_the_last_one_left_shortens_the_list_and_keeps_its_quorum(three: Hosts) 
     assert votes(three, "new01") == (1, 1, True)
 
 
-def test_a_host_that_loses_power_while_it_joins_is_in_the_list_and_never_came() -> None:
+def test_host_losing_power_during_join_stays_in_nodelist() -> None:
     hosts = Hosts(SimulatedCluster(pve_new()))
     hosts.run("new01", CREATE)
     hosts.becomes_writable("new01")
@@ -142,13 +142,13 @@ def test_a_host_that_loses_power_while_it_joins_is_in_the_list_and_never_came() 
     assert not hosts.fact(Members, "new01").nodes["new02"].online
 
 
-def test_the_cluster_that_was_built_outlives_the_demo(three: Hosts, tmp_path: Path) -> None:
+def test_built_cluster_survives_demo_restart(three: Hosts, tmp_path: Path) -> None:
     again = SimulatedCluster(pve_new(), file=tmp_path / "nodes.json")
     assert again.situation == three.cluster.situation
     assert Hosts(again).fact(Members, "new02").quorate
 
 
-def test_what_an_earlier_version_kept_is_read(tmp_path: Path) -> None:
+def test_state_from_earlier_version_is_loaded(tmp_path: Path) -> None:
     kept = {"power": [["pve03", "off"]], "cut": [["pve01", 1]], "stopped": [], "forced": [], "masked": [], "changes": 7}
     old = {"situation": {**kept, "separated": ["pve04"]}, "boots": {}, "tickets": {}}
     (tmp_path / "nodes.json").write_text(json.dumps(old))
@@ -159,7 +159,7 @@ def test_what_an_earlier_version_kept_is_read(tmp_path: Path) -> None:
     assert now.cut == {("pve01", 1)}
 
 
-def test_all_that_changes_is_kept() -> None:
+def test_all_mutable_state_is_persisted() -> None:
     assert {*SAVED_FIELDS, "layout"} == {one.name for one in fields(ClusterState)}
 
 

@@ -34,13 +34,13 @@ def homes(now: ClusterState) -> dict[int, str]:
         (request_migration("pve02", ["vm:100"]), 100, "vm:100 is on pve02"),
     ],
 )
-def test_a_guest_is_where_it_was_sent_for_every_node(argv: tuple[str, ...], id_: int, told: str) -> None:
+def test_every_node_sees_migrated_guest_on_target(argv: tuple[str, ...], id_: int, told: str) -> None:
     said, now = done(ClusterState(), *argv)
     assert told in said
     assert homes(now) == homes(ClusterState()) | {id_: "pve02"}
 
 
-def test_a_guest_that_is_not_there_or_a_target_that_is_off_is_an_error() -> None:
+def test_unknown_guest_or_offline_target_is_an_error() -> None:
     with pytest.raises(ProgramExitError) as gone:
         done(ClusterState(), "qm", "migrate", "200", "pve02")
     assert "nodes/pve01/qemu-server/200.conf' does not exist" in gone.value.said.stderr

@@ -15,7 +15,7 @@ NEW = "C0NEW"
 PRINTED = "Writing corosync config to /etc/pve/corosync.conf"
 
 
-def test_what_a_step_printed_is_read_and_erased_where_people_are(tmp_path: Path) -> None:
+def test_step_output_can_be_read_and_erased(tmp_path: Path) -> None:
     with running_demo(tmp_path) as demo:
         card = submit_request(demo, "create pve-new --node new01", channel=NEW)
         card.click("U0BOB", "approve")

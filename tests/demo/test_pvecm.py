@@ -101,7 +101,7 @@ def normal(text: str) -> str:
 
 
 @pytest.mark.parametrize("case", RECORDED)
-def test_it_says_and_exits_as_recorded(case: str) -> None:
+def test_output_and_exit_code_match_recordings(case: str) -> None:
     row, cluster = RECORDED[case], SimulatedCluster(CASES[case](), pace=0)
     left = Hosts(cluster).run(row["node"], row["command"])
     cluster.close()
@@ -109,7 +109,7 @@ def test_it_says_and_exits_as_recorded(case: str) -> None:
     assert left.result == f"{'exit-code' if row['exit'] else 'success'} exited {row['exit']}"
 
 
-def test_every_recording_is_held_to() -> None:
+def test_every_recording_is_covered() -> None:
     assert RECORDED.keys() == CASES.keys()
 
 
@@ -117,7 +117,7 @@ ADD = f"pvecm add {MEMBER} --link0 10.88.1.12 --link1 10.88.2.12"
 
 
 @pytest.mark.parametrize("hosts", [ONE], indirect=True)
-def test_over_the_api_it_wants_the_password_of_root(hosts: Hosts) -> None:
+def test_api_join_requires_root_password(hosts: Hosts) -> None:
     assert "401" in hosts.run("pve02", ADD, secret="wrong").err
     assert "Login succeeded." in (out := hosts.run("pve02", ADD, secret="simulated").out)
     assert out.endswith("successfully added node 'pve02' to cluster.\n")
@@ -126,7 +126,7 @@ def test_over_the_api_it_wants_the_password_of_root(hosts: Hosts) -> None:
 @pytest.mark.parametrize(
     "hosts", [trusted(ONE, "pve02").with_link("pve02", 0, up=False).with_link("pve02", 1, up=False)], indirect=True
 )
-def test_a_host_that_cannot_reach_the_others_waits_for_quorum_until_its_time_is_over(hosts: Hosts) -> None:
+def test_isolated_host_times_out_waiting_for_quorum(hosts: Hosts) -> None:
     left = hosts.run("pve02", ADD.replace(MEMBER, "10.88.0.11"), limit_s=2, secret="simulated")
     assert left.out.endswith("waiting for quorum...")
     assert left.result == "timeout killed TERM"
@@ -136,7 +136,7 @@ def test_a_host_that_cannot_reach_the_others_waits_for_quorum_until_its_time_is_
 
 
 @pytest.mark.parametrize("hosts", [trusted(ONE, "pve02").with_power("pve01", Power.OFF)], indirect=True)
-def test_a_member_that_is_off_cannot_be_asked(hosts: Hosts) -> None:
+def test_join_through_offline_member_fails(hosts: Hosts) -> None:
     assert hosts.run("pve02", f"{ADD} --use_ssh").err == "unable to copy ssh ID: exit code 1\n"
     assert hosts.cluster.situation.conf_of("pve02") is None
 
@@ -154,7 +154,7 @@ def test_the_member_refuses_links_that_are_not_those_of_its_cluster(hosts: Hosts
 
 
 @pytest.mark.parametrize("hosts", [situation()], indirect=True)
-def test_votes_number_and_priorities_are_those_that_were_given(hosts: Hosts) -> None:
+def test_votes_node_id_and_priorities_match_arguments(hosts: Hosts) -> None:
     hosts.run(
         "pve01", "pvecm create lab --link0 10.88.1.11,priority=20 --link1 address=10.88.2.11 --votes 2 --nodeid 7"
     )

@@ -45,7 +45,7 @@ def after(now: ClusterState, *argv: str) -> tuple[Any, Hosts]:
         ("qdevice_remove_again", TWO, ("pvecm", "qdevice", "remove")),
     ],
 )
-def test_it_says_what_the_real_one_said(name: str, now: ClusterState, argv: tuple[str, ...]) -> None:
+def test_output_matches_recordings(name: str, now: ClusterState, argv: tuple[str, ...]) -> None:
     recorded = RECORDED[name]
     trace, _ = after(now, *argv)
     assert trace.out == recorded["stdout"]
@@ -53,7 +53,7 @@ def test_it_says_what_the_real_one_said(name: str, now: ClusterState, argv: tupl
         assert trace.err == recorded["stderr"]
 
 
-def test_a_broken_setup_is_in_the_way_until_it_is_forced_or_undone() -> None:
+def test_broken_setup_blocks_until_forced_or_removed() -> None:
     broken = replace(TWO, traces=frozenset({"pve01"}))
     trace, _ = after(broken, *SETUP)
     assert trace.err == RECORDED["setup_again"]["stderr"].splitlines(keepends=True)[-1]
@@ -75,7 +75,7 @@ def test_the_vote_comes_and_goes_on_all_nodes() -> None:
     assert not hosts.fact(QdeviceStore, "pve02").paths
 
 
-def test_an_odd_cluster_gets_lms_and_as_many_votes_as_others_but_one() -> None:
+def test_odd_cluster_gets_lms_and_n_minus_one_votes() -> None:
     three = ClusterState(replace(PAIR, nodes=("pve01", "pve02", "pve03")))
     trace, _ = after(three, *SETUP)
     assert trace.err == "Clusters with an odd node count are not officially supported!\n"
@@ -101,7 +101,7 @@ def test_qnetd_lists_the_clusters_whose_nodes_live_and_signs_for_good() -> None:
     assert hosts.said(QnetdCertificates, QNETD, QnetdCertificates.argv()).clusters == ("lab",)
 
 
-def test_packages_come_and_go_by_apt_as_it_said_before() -> None:
+def test_apt_installs_and_removes_packages_as_simulated() -> None:
     lacking = replace(TWO, lacking=frozenset({"pve02"}), outside=QnetdHostState(has_qnetd=False))
     hosts = Hosts(SimulatedCluster(lacking, pace=0.01))
     for node, package in (("pve02", "corosync-qdevice"), (QNETD, "corosync-qnetd")):
@@ -116,7 +116,7 @@ def test_packages_come_and_go_by_apt_as_it_said_before() -> None:
     assert not hosts.said(Qnetd, QNETD, Qnetd.argv()).installed
 
 
-def test_a_vote_goes_with_its_qnetd() -> None:
+def test_qdevice_vote_is_lost_with_qnetd() -> None:
     _, hosts = outside(WITH, "systemctl", "disable", "--now", "corosync-qnetd")
     view = hosts.fact(Quorum, "pve01").view
     assert (view.total, view.qdevice.cast) == (2, 0)

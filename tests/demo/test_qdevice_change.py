@@ -24,7 +24,7 @@ def done(card: Card) -> None:
     card.becomes("done")
 
 
-def test_qnetd_goes_with_the_device_and_comes_back(demo: Demo) -> None:
+def test_qnetd_is_removed_and_restored_with_qdevice(demo: Demo) -> None:
     card = submit_request(demo, "qdevice remove --server")
     assert "Remove corosync-qnetd from qnetd" in card.text
     done(card)
@@ -39,7 +39,7 @@ def test_qnetd_goes_with_the_device_and_comes_back(demo: Demo) -> None:
     assert "5 of 5 votes" in demo.send_command("status")
 
 
-def test_a_host_that_is_off_is_no_host_to_prepare(demo: Demo) -> None:
+def test_offline_host_cannot_be_prepared(demo: Demo) -> None:
     demo.sim("node", node="qnetd", power="off")
     assert "Cannot check the qnetd service on the qnetd host qnetd" in demo.send_command("qdevice remove --server")
     demo.sim("node", node="qnetd", power="on")

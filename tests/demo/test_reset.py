@@ -36,7 +36,7 @@ def test_a_stuck_node_is_separated_after_its_name_was_typed(demo: Demo) -> None:
     assert "pve04 responds, but corosync is not running" in demo.send_command("status")
 
 
-def test_a_plan_too_long_for_a_message_is_whole_in_a_file_of_its_thread(demo: Demo) -> None:
+def test_long_plan_is_attached_in_full_in_thread(demo: Demo) -> None:
     files = until(lambda: [one for one in demo.sim("state")["files"] if one["channel"] == "C0OPS"] or None)
     assert "rm -f /etc/pve/corosync.conf" in demo.read(f"file/{files[0]['id']}")
     with pytest.raises(HTTPError, match="403"):

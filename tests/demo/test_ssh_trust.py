@@ -49,7 +49,7 @@ def test_over_ssh_a_host_joins_only_while_it_is_trusted_and_stays_in_the_list(ho
 
 
 @pytest.mark.parametrize("hosts", [TWO], indirect=True)
-def test_the_certificate_that_is_served_is_the_one_in_etc_pve_until_the_member_is_off(hosts: Hosts) -> None:
+def test_member_serves_etc_pve_certificate_until_offline(hosts: Hosts) -> None:
     argv = ServedCertificate.argv(MEMBER)
     assert hosts.said(ServedCertificate, "pve03", argv).fingerprint
     hosts.cluster.power("pve01", Power.OFF)
@@ -57,7 +57,7 @@ def test_the_certificate_that_is_served_is_the_one_in_etc_pve_until_the_member_i
 
 
 @pytest.mark.parametrize("hosts", [THREE], indirect=True)
-def test_what_a_removed_node_left_is_taken_away_piece_by_piece_on_all_members(hosts: Hosts) -> None:
+def test_removed_nodes_leftovers_are_cleaned_on_all_members(hosts: Hosts) -> None:
     hosts.cluster.power("pve03", Power.OFF)
     hosts.run("pve01", "pvecm delnode pve03")
     assert set(hosts.fact(NodeFolders, "pve02").by_node) == {"pve01", "pve02", "pve03"}
@@ -76,7 +76,7 @@ def test_what_a_removed_node_left_is_taken_away_piece_by_piece_on_all_members(ho
 
 
 @pytest.mark.parametrize("hosts", [THREE], indirect=True)
-def test_without_quorum_nothing_is_taken_away(hosts: Hosts) -> None:
+def test_cleanup_requires_quorum(hosts: Hosts) -> None:
     for node in ("pve02", "pve03"):
         hosts.cluster.power(node, Power.OFF)
     assert hosts.run_words("pve01", scripts.archive_and_remove(PVE03)).result == "exit-code exited 1"

@@ -3,7 +3,7 @@
 from bot.demo.suggestions import command_suggestions
 
 
-def test_every_offer_says_what_it_does_in_both_languages():
+def test_every_suggestion_is_described_in_both_languages():
     offers = {one["usage"]: one["about"] for one in command_suggestions()}
     assert offers["status [--picture]"]["en"] == "Quorum, votes, every node, QDevice, HA"
     assert "links" in offers

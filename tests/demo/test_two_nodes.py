@@ -42,7 +42,7 @@ def await_status(demo: Demo, words: str) -> None:
     )
 
 
-def test_config_is_the_one_of_init(demo: Demo) -> None:
+def test_config_matches_init_output(demo: Demo) -> None:
     text = (demo.folder / "config.toml").read_text()
     config, written = tomllib.loads(text), tomllib.loads(template.render("pve-prod", ""))
     ssh = load(demo.folder / "config.toml").ssh

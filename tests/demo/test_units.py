@@ -27,7 +27,7 @@ SLEEP = replace(EXPECTED_1, id="r-1", argv=("sleep", "60"))
 
 
 @pytest.fixture
-def alone() -> Iterator[SimulatedCluster]:
+def lone_survivor() -> Iterator[SimulatedCluster]:
     """Leave pve01 as the only survivor of five."""
     cluster = SimulatedCluster(_alone())
     yield cluster
@@ -41,42 +41,42 @@ def _alone() -> ClusterState:
     return now
 
 
-def test_a_command_has_its_effect_and_leaves_its_result(alone: SimulatedCluster) -> None:
-    assert run_ticket(alone, EXPECTED_1) == StepResult(StepOutcome.SUCCEEDED, 0)
-    assert alone.situation.is_quorate("pve01")
+def test_a_command_has_its_effect_and_leaves_its_result(lone_survivor: SimulatedCluster) -> None:
+    assert run_ticket(lone_survivor, EXPECTED_1) == StepResult(StepOutcome.SUCCEEDED, 0)
+    assert lone_survivor.situation.is_quorate("pve01")
 
 
-def test_a_command_that_fails_leaves_its_exit_code_and_what_it_said(alone: SimulatedCluster) -> None:
+def test_failed_command_stores_exit_code_and_output(lone_survivor: SimulatedCluster) -> None:
     nobody = replace(EXPECTED_1, argv=("pvecm", "expected", "0"))
-    assert run_ticket(alone, nobody) == StepResult(StepOutcome.FAILED, 1)
-    assert trace(alone, nobody).err == "Unable to set expected votes: CS_ERR_INVALID_PARAM\n"
+    assert run_ticket(lone_survivor, nobody) == StepResult(StepOutcome.FAILED, 1)
+    assert trace(lone_survivor, nobody).err == "Unable to set expected votes: CS_ERR_INVALID_PARAM\n"
 
 
-def test_a_second_start_of_a_ticket_runs_nothing_and_changes_no_result(alone: SimulatedCluster) -> None:
-    run_ticket(alone, EXPECTED_1)
-    run_ticket(alone, replace(EXPECTED_1, argv=("systemctl", "mask", "--runtime", "corosync")))
-    assert not alone.situation.masked
-    assert trace(alone, EXPECTED_1).result == "success exited 0"
+def test_a_second_start_of_a_ticket_runs_nothing_and_changes_no_result(lone_survivor: SimulatedCluster) -> None:
+    run_ticket(lone_survivor, EXPECTED_1)
+    run_ticket(lone_survivor, replace(EXPECTED_1, argv=("systemctl", "mask", "--runtime", "corosync")))
+    assert not lone_survivor.situation.masked
+    assert trace(lone_survivor, EXPECTED_1).result == "success exited 0"
 
 
-def test_a_unit_that_runs_is_not_started_again(alone: SimulatedCluster) -> None:
-    assert start(alone, SLEEP) == 0
-    assert trace(alone, SLEEP).is_active
-    assert start(alone, SLEEP) == 1
+def test_a_unit_that_runs_is_not_started_again(lone_survivor: SimulatedCluster) -> None:
+    assert start(lone_survivor, SLEEP) == 0
+    assert trace(lone_survivor, SLEEP).is_active
+    assert start(lone_survivor, SLEEP) == 1
 
 
-def test_a_guard_that_says_no_keeps_the_command_from_running(alone: SimulatedCluster) -> None:
-    assert run_ticket(alone, replace(EXPECTED_1, guard="set -eu\nfalse\n")).fate is StepOutcome.REFUSED
-    assert alone.situation.expected("pve01") == 5
+def test_failed_guard_prevents_command(lone_survivor: SimulatedCluster) -> None:
+    assert run_ticket(lone_survivor, replace(EXPECTED_1, guard="set -eu\nfalse\n")).fate is StepOutcome.REFUSED
+    assert lone_survivor.situation.expected("pve01") == 5
 
 
-def test_a_guard_that_came_in_only_in_part_starts_nothing(alone: SimulatedCluster) -> None:
-    assert start(alone, EXPECTED_1, cut_after=3) != 0
-    assert not trace(alone, EXPECTED_1).spent
+def test_truncated_guard_starts_nothing(lone_survivor: SimulatedCluster) -> None:
+    assert start(lone_survivor, EXPECTED_1, cut_after=3) != 0
+    assert not trace(lone_survivor, EXPECTED_1).spent
 
 
-def test_a_simulated_node_says_that_it_can_run_changes(alone: SimulatedCluster) -> None:
-    said = alone.run("pve01", PREREQUISITES_COMMAND)
+def test_simulated_node_meets_prerequisites(lone_survivor: SimulatedCluster) -> None:
+    said = lone_survivor.run("pve01", PREREQUISITES_COMMAND)
     now_us = round(time.time() * 1_000_000)
     assert (
         list(
@@ -88,35 +88,35 @@ def test_a_simulated_node_says_that_it_can_run_changes(alone: SimulatedCluster) 
     )
 
 
-def test_what_comes_too_late_never_runs(alone: SimulatedCluster) -> None:
-    assert run_ticket(alone, replace(EXPECTED_1, not_after_s=1_000_000_000)).fate is StepOutcome.REFUSED
+def test_expired_ticket_never_runs(lone_survivor: SimulatedCluster) -> None:
+    assert run_ticket(lone_survivor, replace(EXPECTED_1, not_after_s=1_000_000_000)).fate is StepOutcome.REFUSED
 
 
-def test_a_command_that_takes_too_long_is_ended(alone: SimulatedCluster) -> None:
-    assert run_ticket(alone, replace(SLEEP, argv=("sleep", "60"), timeout_s=1)).fate is StepOutcome.TIMED_OUT
+def test_a_command_that_takes_too_long_is_ended(lone_survivor: SimulatedCluster) -> None:
+    assert run_ticket(lone_survivor, replace(SLEEP, argv=("sleep", "60"), timeout_s=1)).fate is StepOutcome.TIMED_OUT
 
 
-def test_a_burnt_ticket_never_runs_and_is_burnt_once(alone: SimulatedCluster) -> None:
-    burns = [alone.run("pve01", step_unit.revoke_command(EXPECTED_1)) for _ in range(2)]
+def test_revoked_ticket_never_runs_and_is_revoked_once(lone_survivor: SimulatedCluster) -> None:
+    burns = [lone_survivor.run("pve01", step_unit.revoke_command(EXPECTED_1)) for _ in range(2)]
     assert [
         step_unit.parse_revocation(CommandResult(NodeName("pve01"), b.exit, b.stdout, b.stderr)) for b in burns
     ] == [True, False]
-    run_ticket(alone, EXPECTED_1)
-    assert alone.situation.expected("pve01") == 5
+    run_ticket(lone_survivor, EXPECTED_1)
+    assert lone_survivor.situation.expected("pve01") == 5
 
 
-def test_a_node_that_loses_power_in_the_middle_leaves_nobody_the_wiser(alone: SimulatedCluster) -> None:
-    boot_id = trace(alone, SLEEP).boot_id
-    start(alone, SLEEP)
-    while not trace(alone, SLEEP).spent:
+def test_power_loss_mid_step_gives_unknown_outcome(lone_survivor: SimulatedCluster) -> None:
+    boot_id = trace(lone_survivor, SLEEP).boot_id
+    start(lone_survivor, SLEEP)
+    while not trace(lone_survivor, SLEEP).spent:
         pass
-    alone.power("pve01", "off")
-    alone.power("pve01", "on")
-    assert trace(alone, SLEEP).boot_id != boot_id
-    assert interpret_status(trace(alone, SLEEP), boot_id).fate is StepOutcome.UNKNOWN
+    lone_survivor.power("pve01", "off")
+    lone_survivor.power("pve01", "on")
+    assert trace(lone_survivor, SLEEP).boot_id != boot_id
+    assert interpret_status(trace(lone_survivor, SLEEP), boot_id).fate is StepOutcome.UNKNOWN
 
 
-def test_what_a_node_keeps_outlives_the_demo(tmp_path: Path) -> None:
+def test_node_state_survives_demo_restart(tmp_path: Path) -> None:
     first = SimulatedCluster(_alone(), file=tmp_path / "nodes.json")
     run_ticket(first, EXPECTED_1)
     second = SimulatedCluster(ClusterState(FIVE), file=tmp_path / "nodes.json")
@@ -125,10 +125,10 @@ def test_what_a_node_keeps_outlives_the_demo(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("word", ["$HOME", "${X}", "$$", "a b", "it's", 'say "no"', "%s", "back\\slash", "é"])
-def test_words_arrive_as_they_were_planned(alone: SimulatedCluster, word: str) -> None:
+def test_arguments_arrive_as_planned(lone_survivor: SimulatedCluster, word: str) -> None:
     ticket = replace(EXPECTED_1, argv=(word, "x"))
-    run_ticket(alone, ticket)
-    assert trace(alone, ticket).err == f"{word}: not on this node\n"
+    run_ticket(lone_survivor, ticket)
+    assert trace(lone_survivor, ticket).err == f"{word}: not on this node\n"
 
 
 @pytest.mark.parametrize(
@@ -152,17 +152,19 @@ def test_words_arrive_as_they_were_planned(alone: SimulatedCluster, word: str) -
     ],
 )
 def test_a_guard_sees_the_simulated_node_and_nothing_of_this_machine(
-    alone: SimulatedCluster, guard: str, *, holds: bool
+    lone_survivor: SimulatedCluster, guard: str, *, holds: bool
 ) -> None:
-    fate = run_ticket(alone, replace(EXPECTED_1, guard=f"set -eu\n{guard}\n")).fate
+    fate = run_ticket(lone_survivor, replace(EXPECTED_1, guard=f"set -eu\n{guard}\n")).fate
     assert (fate is StepOutcome.SUCCEEDED) == holds
 
 
-def test_a_masked_corosync_cannot_be_started_until_the_mask_is_gone_or_the_node_boots(alone: SimulatedCluster) -> None:
-    alone.service("pve01", Service.COROSYNC, runs=False)
-    run_ticket(alone, replace(EXPECTED_1, argv=("systemctl", "mask", "--runtime", "corosync")))
+def test_a_masked_corosync_cannot_be_started_until_the_mask_is_gone_or_the_node_boots(
+    lone_survivor: SimulatedCluster,
+) -> None:
+    lone_survivor.service("pve01", Service.COROSYNC, runs=False)
+    run_ticket(lone_survivor, replace(EXPECTED_1, argv=("systemctl", "mask", "--runtime", "corosync")))
     with pytest.raises(ValueError, match="masked"):
-        alone.service("pve01", Service.COROSYNC, runs=True)
-    run_ticket(alone, replace(EXPECTED_1, id="r-2", argv=("systemctl", "unmask", "--runtime", "corosync")))
-    alone.service("pve01", Service.COROSYNC, runs=True)
-    assert alone.situation.has_corosync("pve01")
+        lone_survivor.service("pve01", Service.COROSYNC, runs=True)
+    run_ticket(lone_survivor, replace(EXPECTED_1, id="r-2", argv=("systemctl", "unmask", "--runtime", "corosync")))
+    lone_survivor.service("pve01", Service.COROSYNC, runs=True)
+    assert lone_survivor.situation.has_corosync("pve01")

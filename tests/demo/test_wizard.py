@@ -65,7 +65,7 @@ def test_three_clicks_ask_for_a_cluster_of_three(demo: Demo) -> None:
     until(lambda: "The cluster is complete" in str(windows(demo)) or None)
 
 
-def test_what_is_in_the_way_is_mended_and_looked_at_again_and_two_nodes_lead_to_a_qdevice(demo: Demo) -> None:
+def test_wizard_rechecks_fixed_blockers_and_offers_qdevice_for_two_nodes(demo: Demo) -> None:
     first = opened(demo, HOSTS)
     assert sends(demo, first, hosts=["new01", "new02"], first="new03").keys() == {"first"}
     assert sends(demo, first, hosts=["new01", "new02"], first="new01") == {}
@@ -101,7 +101,7 @@ def _may_ask(demo: Demo) -> bool:
     return ASK in callbacks
 
 
-def test_it_goes_on_where_it_was_after_a_closed_window_and_a_killed_bot(
+def test_wizard_resumes_after_closed_modal_and_killed_bot(
     tmp_path_factory: pytest.TempPathFactory,
 ) -> None:
     folder = tmp_path_factory.mktemp("demo")

@@ -94,7 +94,7 @@ def booted(request: pytest.FixtureRequest) -> Iterator[Lab]:
 
 
 @pytest.fixture(scope="module")
-def bench(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabReader]:
+def lab_reader(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabReader]:
     config = load(config_file(booted, tmp_path_factory.mktemp("bot")))
     with base.open_clusters(config, connector(booted)) as clusters:
         workflow = base.build_processor(config, clusters)

@@ -43,17 +43,17 @@ class JoinLab:
 
 
 @pytest.fixture(scope="module")
-def parts(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[JoinLab]:
+def shared_join_lab(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[JoinLab]:
     folder = tmp_path_factory.mktemp("bot")
     with open_driver(load(config_file(booted, folder)), connector(booted)) as bot:
         yield JoinLab(booted, bot, folder)
 
 
 @pytest.fixture
-def joining(parts: JoinLab) -> JoinLab:
+def joining(shared_join_lab: JoinLab) -> JoinLab:
     """Make pve03 standalone before each test, as after `reset` and `delnode`."""
-    separate_new_node(parts.lab)
-    return parts
+    separate_new_node(shared_join_lab.lab)
+    return shared_join_lab
 
 
 def with_step_timeout(bot: ChangeDriver, within_s: int) -> ChangeDriver:

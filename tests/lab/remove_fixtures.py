@@ -42,7 +42,7 @@ class RemovalLab:
 
 
 @pytest.fixture(scope="module")
-def off(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[RemovalLab]:
+def removal_lab(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[RemovalLab]:
     path = config_file(booted, tmp_path_factory.mktemp("bot"))
     with (
         open_driver(load(path), connector(booted)) as usual,
@@ -53,30 +53,30 @@ def off(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Remov
 
 
 @pytest.fixture
-def dead(off: RemovalLab) -> RemovalLab:
+def dead_node_lab(removal_lab: RemovalLab) -> RemovalLab:
     """Leave the third node off, empty and still listed in corosync.conf."""
-    if not removal.is_listed(off.lab):
-        removal.list_again(off.lab)
-    removal.remove_leftovers(off.lab)
-    run(off.lab, EXECUTOR, f"mkdir -p {FOLDER}/qemu-server")
-    return _ready(off)
+    if not removal.is_listed(removal_lab.lab):
+        removal.list_again(removal_lab.lab)
+    removal.remove_leftovers(removal_lab.lab)
+    run(removal_lab.lab, EXECUTOR, f"mkdir -p {FOLDER}/qemu-server")
+    return _ready(removal_lab)
 
 
 @pytest.fixture
-def gone(off: RemovalLab) -> RemovalLab:
+def removed_node_lab(removal_lab: RemovalLab) -> RemovalLab:
     """Leave the third node off and removed, with all its leftovers."""
-    if removal.is_listed(off.lab):
-        removal.remove_by_hand(off.lab)
-    removal.create_leftovers(off.lab)
-    return _ready(off)
+    if removal.is_listed(removal_lab.lab):
+        removal.remove_by_hand(removal_lab.lab)
+    removal.create_leftovers(removal_lab.lab)
+    return _ready(removal_lab)
 
 
-def _ready(off: RemovalLab) -> RemovalLab:
+def _ready(removal_lab: RemovalLab) -> RemovalLab:
     """Wait until no guest of the third node is listed, and open the bot's connections."""
-    off.lab.wait_for(*MEMBERS, command=f"! grep -q {NODE} /etc/pve/.vmlist")
-    removal.wait_settled(off.lab)
-    off.bot.ask("status")
-    return off
+    removal_lab.lab.wait_for(*MEMBERS, command=f"! grep -q {NODE} /etc/pve/.vmlist")
+    removal.wait_settled(removal_lab.lab)
+    removal_lab.bot.ask("status")
+    return removal_lab
 
 
 def _without_the_node(path: Path) -> Path:

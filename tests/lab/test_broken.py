@@ -83,20 +83,20 @@ CASES = {
 
 
 @pytest.fixture(scope="module", params=CASES)
-def broken(request: pytest.FixtureRequest, bench: LabReader) -> Iterator[tuple[Broken, LabReader]]:
+def broken(request: pytest.FixtureRequest, lab_reader: LabReader) -> Iterator[tuple[Broken, LabReader]]:
     """Apply the fault once for all commands, with connections already open."""
     case = CASES[request.param]
-    bench.ask("status")
-    case.enter(bench.lab)
+    lab_reader.ask("status")
+    case.enter(lab_reader.lab)
     try:
-        _wait_until_noticed(request.param, bench)
-        yield case, bench
+        _wait_until_noticed(request.param, lab_reader)
+        yield case, lab_reader
     finally:
-        case.leave(bench.lab)
+        case.leave(lab_reader.lab)
 
 
-def _wait_until_noticed(name: str, bench: LabReader) -> None:
-    lab = bench.lab
+def _wait_until_noticed(name: str, lab_reader: LabReader) -> None:
+    lab = lab_reader.lab
     if name in {"a node off", "corosync stopped", "a node that hangs"}:
         lab.wait_members(2, ["pve01", "pve02"])
     if name == "no quorum":
@@ -107,18 +107,16 @@ def _wait_until_noticed(name: str, bench: LabReader) -> None:
 
 
 @pytest.mark.parametrize("line", READS)
-def test_every_question_is_answered_by_those_who_can(broken: tuple[Broken, LabReader], line: str) -> None:
-    case, bench = broken
-    told = bench.ask(line).lower()
+def test_reachable_nodes_answer_every_command(broken: tuple[Broken, LabReader], line: str) -> None:
+    case, lab_reader = broken
+    told = lab_reader.ask(line).lower()
     assert "cannot parse the output" not in told
     assert [words for words in (*case.everywhere, case.says.get(line, "")) if words.lower() not in told] == []
 
 
 @pytest.mark.parametrize("line", ["nodes pve03", "corosync log pve03"])
-def test_a_question_to_the_broken_node_alone_says_why_it_has_no_answer(
-    broken: tuple[Broken, LabReader], line: str
-) -> None:
-    case, bench = broken
-    told = bench.ask(line)
+def test_command_for_broken_node_reports_the_cause(broken: tuple[Broken, LabReader], line: str) -> None:
+    case, lab_reader = broken
+    told = lab_reader.ask(line)
     assert [words for words in case.everywhere if words.startswith("SHA256") and told.count(words) < 2] == []
     assert ("No node responded" in told) is bool(case.everywhere)

@@ -44,7 +44,7 @@ def test_three_empty_hosts_become_a_cluster_of_two_links(booted: Lab, bot: Chang
     booted.wait_members(3)
 
 
-def test_a_host_that_is_lost_in_the_middle_is_brought_in_by_the_same_line(booted: Lab, bot: ChangeDriver) -> None:
+def test_repeated_command_joins_host_lost_during_build(booted: Lab, bot: ChangeDriver) -> None:
     request = bot.file(LINE)
     assert len(request.plan.steps) == ALL_STEPS
     bot.approve(request)

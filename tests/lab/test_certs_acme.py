@@ -63,7 +63,7 @@ def test_refusal(lab: Lab, bot: ChangeDriver, name: str) -> None:
     matrix.assert_refused(lab, bot, name, REFUSALS[name])
 
 
-def test_from_an_account_to_a_certificate_that_port_8006_shows(lab: Lab, bot: ChangeDriver) -> None:
+def test_acme_flow_ends_with_certificate_served_on_port_8006(lab: Lab, bot: ChangeDriver) -> None:
     with EMPTY(lab):
         said_ = []
         for line in (REGISTER, ADD, DOMAIN, ORDER):
@@ -108,9 +108,7 @@ def test_domains_are_replaced_as_a_whole(lab: Lab, bot: ChangeDriver) -> None:
         )
 
 
-def test_what_undoes_a_change_of_domains_puts_back_plugins_and_aliases_word_for_word(
-    lab: Lab, bot: ChangeDriver
-) -> None:
+def test_domain_undo_restores_plugins_and_aliases_exactly(lab: Lab, bot: ChangeDriver) -> None:
     before = (
         "acme: account=default\n"
         "acmedomain0: domain=a.example.com,plugin=cloudflare,alias=proof.example.net\n"
@@ -147,14 +145,14 @@ def test_a_plugin_whose_secrets_are_not_configured_is_refused_before_anything_is
 
 
 @pytest.mark.parametrize("line", FAILURES)
-def test_each_step_of_the_plan_has_a_case_in_which_it_fails(lab: Lab, bot: ChangeDriver, line: str) -> None:
+def test_every_step_has_a_failure_case(lab: Lab, bot: ChangeDriver, line: str) -> None:
     world, cases = FAILURES[line]
     with world(lab):
         assert matrix.step_gaps(bot.file(line), {0: next(iter(cases.values()))}) == []
 
 
 @pytest.mark.parametrize(("line", "name"), CASES)
-def test_a_step_that_fails_says_what_is_left(lab: Lab, bot: ChangeDriver, line: str, name: str) -> None:
+def test_failed_step_reports_remaining_state(lab: Lab, bot: ChangeDriver, line: str, name: str) -> None:
     world, cases = FAILURES[line]
     with world(lab):
         _, report = matrix.assert_step_fails(lab, bot, line, 0, cases[name])
@@ -162,13 +160,13 @@ def test_a_step_that_fails_says_what_is_left(lab: Lab, bot: ChangeDriver, line: 
         assert report.next
 
 
-def test_a_certificate_that_came_and_is_not_shown_is_told(lab: Lab, bot: ChangeDriver) -> None:
+def test_issued_but_unserved_certificate_is_reported(lab: Lab, bot: ChangeDriver) -> None:
     with READY(lab), pveproxy_reload_fails(lab):
         assert_state(bot.change(ORDER), State.FAILED)
         assert bot.reports[-1].headline.en.startswith("{node} has a new certificate, but port 8006")
 
 
-def test_an_account_that_is_gone_by_the_time_supersedes_an_order(lab: Lab, bot: ChangeDriver) -> None:
+def test_deleted_account_supersedes_order(lab: Lab, bot: ChangeDriver) -> None:
     with configured_with()(lab), READY(lab):
         request = bot.file(ORDER)
         bot.approve(request)

@@ -43,7 +43,7 @@ def asked(bot: ChangeDriver) -> Report:
     return report
 
 
-def test_what_is_shown_is_what_lies_there_and_no_key_is_in_it(booted: Lab, bot: ChangeDriver) -> None:
+def test_backup_matches_node_files_and_contains_no_key(booted: Lab, bot: ChangeDriver) -> None:
     before = run(booted, FIRST, TREE)
     report = asked(bot)
     assert report.level is Severity.GOOD
@@ -59,7 +59,7 @@ def test_what_is_shown_is_what_lies_there_and_no_key_is_in_it(booted: Lab, bot: 
     assert run(booted, FIRST, TREE) == before
 
 
-def test_a_node_that_does_not_answer_is_missing_and_said(booted: Lab, bot: ChangeDriver) -> None:
+def test_unreachable_node_is_reported_as_missing(booted: Lab, bot: ChangeDriver) -> None:
     bot.ask("status")
     booted.cut_ssh(SECOND)
     try:
@@ -71,9 +71,7 @@ def test_a_node_that_does_not_answer_is_missing_and_said(booted: Lab, bot: Chang
     assert any(SECOND in found.text.render("en") for found in report.findings)
 
 
-def test_the_commands_to_type_make_an_archive_that_only_root_reads_and_from_which_the_ca_signs_again(
-    booted: Lab, bot: ChangeDriver
-) -> None:
+def test_manual_commands_create_private_restorable_ca_archive(booted: Lab, bot: ChangeDriver) -> None:
     commands = str(asked(bot).code[-1].lines)
     listed = run(booted, FIRST, commands)
     try:

@@ -76,7 +76,7 @@ def test_refusal(lab: Lab, bot: ChangeDriver, name: str) -> None:
     matrix.assert_refused(lab, bot, name, REFUSALS[name])
 
 
-def test_a_member_that_the_bot_was_not_told_of_would_be_left_out(lab: Lab, tmp_path: Path) -> None:
+def test_unconfigured_member_blocks_cluster_wide_update(lab: Lab, tmp_path: Path) -> None:
     path = config_file(lab, tmp_path)
     listed = f', {{ name = "{THIRD}", host = "{lab.address(THIRD)}" }}'
     assert listed in path.read_text()
@@ -100,7 +100,7 @@ def test_update_runs_on_every_node_and_changes_no_certificate(lab: Lab, bot: Cha
     assert bot.reports[-1].level is Severity.GOOD
 
 
-def test_update_makes_a_missing_certificate_and_port_8006_shows_it(lab: Lab, bot: ChangeDriver) -> None:
+def test_update_creates_and_serves_missing_certificate(lab: Lab, bot: ChangeDriver) -> None:
     with certs_cases.without_certificate(lab):
         ended = bot.change(f"{UPDATE} --node {NODE}")
         assert_state(ended, State.SUCCEEDED)
@@ -109,7 +109,7 @@ def test_update_makes_a_missing_certificate_and_port_8006_shows_it(lab: Lab, bot
         assert bot.reports[-1].level is Severity.GOOD
 
 
-def test_a_missing_certificate_that_is_made_and_not_shown_is_bad_news(lab: Lab, bot: ChangeDriver) -> None:
+def test_new_but_unserved_certificate_is_a_problem(lab: Lab, bot: ChangeDriver) -> None:
     with certs_cases.without_certificate(lab):
         case = StepFailure(
             certs_cases.pveproxy_reload_fails, State.FAILED, (update.NONE_DONE, update.NOT_SERVED, messages.RESTART)
@@ -118,7 +118,7 @@ def test_a_missing_certificate_that_is_made_and_not_shown_is_bad_news(lab: Lab, 
         assert report.level is Severity.BAD
 
 
-def test_renew_makes_a_new_certificate_and_port_8006_shows_it(lab: Lab, bot: ChangeDriver) -> None:
+def test_renew_creates_and_serves_new_certificate(lab: Lab, bot: ChangeDriver) -> None:
     old = fingerprint(lab, f"{OWN}.pem")
     assert shown(lab) == old
     ended = bot.change(RENEW)
@@ -167,7 +167,7 @@ def test_renew_ca_gives_every_node_a_certificate_of_a_new_ca_and_keeps_the_old_o
     assert "PRIVATE KEY" not in "".join(step.said for step in ended.steps) + ended.plan.text
 
 
-def test_what_the_report_says_puts_the_old_ca_back(lab: Lab, bot: ChangeDriver) -> None:
+def test_reported_commands_restore_old_ca(lab: Lab, bot: ChangeDriver) -> None:
     old = run(lab, NODE, f"cat {CA}")
     case = StepFailure(certs_cases.updatecerts_fails(NODE), State.FAILED, (renew_ca.CA_MISSING,))
     _, report = matrix.assert_step_fails(lab, bot, RENEW_CA, 1, case)
@@ -204,14 +204,14 @@ def test_a_ca_that_somebody_else_made_meanwhile_is_not_removed(lab: Lab, bot: Ch
 
 
 @pytest.mark.parametrize("line", FAILURES)
-def test_each_step_of_the_plan_has_a_case_in_which_it_fails(lab: Lab, bot: ChangeDriver, line: str) -> None:
+def test_every_step_has_a_failure_case(lab: Lab, bot: ChangeDriver, line: str) -> None:
     assert (
         matrix.step_gaps(bot.file(line), {number: next(iter(c.values())) for number, c in FAILURES[line].items()}) == []
     )
 
 
 @pytest.mark.parametrize(("line", "number", "name"), CASES)
-def test_a_step_that_fails_says_what_is_left(lab: Lab, bot: ChangeDriver, line: str, number: int, name: str) -> None:
+def test_failed_step_reports_remaining_state(lab: Lab, bot: ChangeDriver, line: str, number: int, name: str) -> None:
     ended, report = matrix.assert_step_fails(lab, bot, line, number, FAILURES[line][number][name])
     assert report.level is not Severity.GOOD, describe_run(ended)
     assert report.next
@@ -222,7 +222,7 @@ def test_a_step_that_fails_says_what_is_left(lab: Lab, bot: ChangeDriver, line: 
         run(lab, node, "systemctl reload-or-restart pveproxy")
 
 
-def test_a_node_that_vanishes_between_two_steps_ends_it_and_says_what_is_done(lab: Lab, bot: ChangeDriver) -> None:
+def test_node_lost_between_steps_stops_run_and_reports_progress(lab: Lab, bot: ChangeDriver) -> None:
     request = bot.file(UPDATE)
     bot.approve(request)
     with ExitStack() as world:
@@ -264,6 +264,6 @@ def test_a_dry_run_changes_nothing(lab: Lab, bot: ChangeDriver) -> None:
     assert fingerprint(lab, f"{OWN}.pem") == old == shown(lab)
 
 
-def test_with_node_the_others_are_not_asked(lab: Lab, bot: ChangeDriver) -> None:
+def test_node_option_skips_other_nodes(lab: Lab, bot: ChangeDriver) -> None:
     with faults.sshd_stopped(lab, THIRD):
         assert not bot.ask(f"{UPDATE} --node {NODE} --dry-run").blocked

@@ -49,7 +49,7 @@ def test_refusal(lab: Lab, bot: ChangeDriver, name: str) -> None:
     matrix.assert_refused(lab, bot, name, REFUSALS[name])
 
 
-def test_where_the_bot_was_not_told_of_a_member_it_does_nothing(lab: Lab, tmp_path: Path) -> None:
+def test_unconfigured_member_blocks_change(lab: Lab, tmp_path: Path) -> None:
     path = config_file(lab, tmp_path)
     listed = f', {{ name = "{THIRD}", host = "{lab.address(THIRD)}" }}'
     path.write_text(path.read_text().replace(listed, ""))
@@ -60,7 +60,7 @@ def test_where_the_bot_was_not_told_of_a_member_it_does_nothing(lab: Lab, tmp_pa
 # What it does
 
 
-def test_nodes_that_did_not_load_their_file_load_it(lab: Lab, bot: ChangeDriver) -> None:
+def test_reload_applies_unloaded_config(lab: Lab, bot: ChangeDriver) -> None:
     before = loaded(lab)
     write_unloaded_conf(lab)
     assert loaded(lab) == before
@@ -74,7 +74,7 @@ def test_nodes_that_did_not_load_their_file_load_it(lab: Lab, bot: ChangeDriver)
     assert not {*before} & {*loaded(lab)}
 
 
-def test_what_people_type_of_the_shell_is_the_same_request(lab: Lab, bot: ChangeDriver) -> None:
+def test_shell_alias_creates_the_same_request(lab: Lab, bot: ChangeDriver) -> None:
     before = loaded(lab)
     request = bot.file("corosync-cfgtool -R")
     assert [step.on for step in request.plan.steps] == [EXECUTOR]
@@ -83,7 +83,7 @@ def test_what_people_type_of_the_shell_is_the_same_request(lab: Lab, bot: Change
     assert loaded(lab) == before
 
 
-def test_ha_is_disarmed_around_it_and_armed_again(lab: Lab, bot: ChangeDriver) -> None:
+def test_ha_is_disarmed_and_rearmed(lab: Lab, bot: ChangeDriver) -> None:
     with pve_files.ha_services(lab, EXECUTOR, "vm:100"):
         ended = bot.change(LINE)
         assert_state(ended, State.SUCCEEDED)
@@ -91,7 +91,7 @@ def test_ha_is_disarmed_around_it_and_armed_again(lab: Lab, bot: ChangeDriver) -
         lab.wait_for(EXECUTOR, command="ha-manager status | grep -q '^fencing armed'")
 
 
-def test_what_moved_since_it_was_asked_supersedes_it(lab: Lab, bot: ChangeDriver) -> None:
+def test_state_change_supersedes_request(lab: Lab, bot: ChangeDriver) -> None:
     request = bot.file(LINE)
     bot.approve(request)
     faults.bump_conf(lab, OTHER)
@@ -120,6 +120,6 @@ def test_a_step_that_fails_changes_no_file_and_says_what_each_node_runs(lab: Lab
     assert now == before or name == "the guard finds another version"
 
 
-def test_the_one_step_of_the_plan_is_the_one_that_fails_in_these_cases(lab: Lab, bot: ChangeDriver) -> None:
+def test_every_step_has_a_failure_case(lab: Lab, bot: ChangeDriver) -> None:
     (first, *_) = FAILURES.values()
     assert matrix.step_gaps(bot.file(LINE), {0: first}) == []

@@ -25,7 +25,7 @@ STARTS = "journalctl --unit=corosync --no-pager --output=cat | grep -c 'Corosync
 
 
 @pytest.fixture(scope="module")
-def two(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Lab, ChangeDriver]]:
+def two_node_lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Lab, ChangeDriver]]:
     with Lab(f"bot-{os.getpid()}-corosync-roll") as lab:
         lab.up(2, qnetd=True, token=TOKEN_MS)
         qdevice_cases.install_known_hosts(lab)
@@ -35,16 +35,16 @@ def two(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Lab, ChangeD
 
 
 @pytest.fixture
-def lab(two: tuple[Lab, ChangeDriver]) -> Lab:
+def lab(two_node_lab: tuple[Lab, ChangeDriver]) -> Lab:
     """Provide two nodes that count the QDevice's vote, with the bot's connections open."""
-    whole(two[0])
-    two[1].ask("status")
-    return two[0]
+    whole(two_node_lab[0])
+    two_node_lab[1].ask("status")
+    return two_node_lab[0]
 
 
 @pytest.fixture
-def bot(two: tuple[Lab, ChangeDriver]) -> ChangeDriver:
-    return two[1]
+def bot(two_node_lab: tuple[Lab, ChangeDriver]) -> ChangeDriver:
+    return two_node_lab[1]
 
 
 def whole(lab: Lab) -> None:
@@ -62,7 +62,7 @@ def once_more(before: list[int]) -> list[int]:
     return [count + 1 for count in before]
 
 
-def test_the_qdevice_carries_each_of_two_nodes_while_the_other_restarts(lab: Lab, bot: ChangeDriver) -> None:
+def test_qdevice_keeps_quorum_during_two_node_restart(lab: Lab, bot: ChangeDriver) -> None:
     before, quorate = starts(lab), list[bool]()
 
     def look(_number: int) -> None:
@@ -81,9 +81,7 @@ def test_the_qdevice_carries_each_of_two_nodes_while_the_other_restarts(lab: Lab
 
 
 @pytest.mark.parametrize("number", [0, 1])
-def test_a_qdevice_that_no_longer_serves_the_one_that_stays_stops_the_roll(
-    lab: Lab, bot: ChangeDriver, number: int
-) -> None:
+def test_qdevice_lost_by_remaining_node_stops_rolling_restart(lab: Lab, bot: ChangeDriver, number: int) -> None:
     """The node that is to restart still counts the vote itself: only the others' cells say it."""
     before, stays = starts(lab), (OTHER, NODE)[number]
     request = bot.file(RESTART)
@@ -108,9 +106,7 @@ def test_a_qdevice_that_no_longer_serves_the_one_that_stays_stops_the_roll(
 
 
 @pytest.mark.parametrize("number", [0, 1])
-def test_a_bot_killed_in_mid_roll_is_taken_up_and_no_node_restarts_twice(
-    lab: Lab, bot: ChangeDriver, number: int
-) -> None:
+def test_rolling_restart_resumes_after_bot_kill_without_repeats(lab: Lab, bot: ChangeDriver, number: int) -> None:
     before, request = starts(lab), bot.file(RESTART)
     bot.approve(request)
     begun = lambda: lab.wait_for((NODE, OTHER)[number], command=f'test "$({STARTS})" -gt {before[number]}')  # noqa: E731 - one use, one line

@@ -75,7 +75,7 @@ def test_refusal(lab: Lab, bot: ChangeDriver, verb: str, name: str) -> None:
 
 
 @pytest.mark.parametrize("verb", TABLES)
-def test_where_the_bot_was_not_told_of_a_member_it_does_nothing(lab: Lab, tmp_path: Path, verb: str) -> None:
+def test_unconfigured_member_blocks_change(lab: Lab, tmp_path: Path, verb: str) -> None:
     path = config_file(lab, tmp_path)
     listed = f', {{ name = "{THIRD}", host = "{lab.address(THIRD)}" }}'
     assert listed in path.read_text()
@@ -89,7 +89,7 @@ def test_where_the_bot_was_not_told_of_a_member_it_does_nothing(lab: Lab, tmp_pa
 # What they do
 
 
-def test_one_node_after_the_other_is_restarted_and_the_others_keep_the_quorum(lab: Lab, bot: ChangeDriver) -> None:
+def test_rolling_restart_keeps_quorum(lab: Lab, bot: ChangeDriver) -> None:
     before, seen = starts(lab), list[int]()
 
     def all_there(number: int) -> None:
@@ -107,7 +107,7 @@ def test_one_node_after_the_other_is_restarted_and_the_others_keep_the_quorum(la
     assert (bot.reports[-1].level, bot.reports[-1].headline.en) == (Severity.GOOD, restart.DONE.en)
 
 
-def test_with_node_the_others_run_on(lab: Lab, bot: ChangeDriver) -> None:
+def test_node_option_leaves_other_nodes_running(lab: Lab, bot: ChangeDriver) -> None:
     before = starts(lab)
     assert_state(bot.change(f"{RESTART} --node {SECOND}"), State.SUCCEEDED)
     after = starts(lab)
@@ -126,7 +126,7 @@ def test_ha_is_disarmed_around_each_restart_and_armed_again(lab: Lab, bot: Chang
         lab.wait_for(FIRST, command="ha-manager status | grep -q '^fencing armed'")
 
 
-def test_what_is_stopped_is_missed_by_the_others_and_joins_them_when_it_is_started(lab: Lab, bot: ChangeDriver) -> None:
+def test_stopped_node_leaves_ring_and_rejoins_on_start(lab: Lab, bot: ChangeDriver) -> None:
     try:
         assert_state(bot.change(STOP), State.SUCCEEDED)
         stopped = bot.reports[-1]
@@ -140,9 +140,7 @@ def test_what_is_stopped_is_missed_by_the_others_and_joins_them_when_it_is_start
     assert writes(lab, THIRD)
 
 
-def test_on_a_cluster_that_is_stopped_the_first_to_start_has_no_quorum_and_the_second_brings_it(
-    lab: Lab, bot: ChangeDriver
-) -> None:
+def test_stopped_cluster_regains_quorum_with_second_start(lab: Lab, bot: ChangeDriver) -> None:
     for node in lab.members:
         lab.exec(node, "systemctl", "stop", "corosync", check=True)
     try:
@@ -164,7 +162,7 @@ def test_a_member_that_is_lost_between_approval_and_run_supersedes_it(lab: Lab, 
     assert (starts(lab)[0], starts(lab)[2]) == (before[0], before[2])
 
 
-def test_after_an_edit_by_hand_that_would_part_the_nodes_none_is_restarted(lab: Lab, bot: ChangeDriver) -> None:
+def test_manual_edit_that_would_split_cluster_blocks_restart(lab: Lab, bot: ChangeDriver) -> None:
     """And right before the run it is seen too: with one link this would split the cluster."""
     before, request = starts(lab), bot.file(RESTART)
     bot.approve(request)
@@ -178,7 +176,7 @@ def test_after_an_edit_by_hand_that_would_part_the_nodes_none_is_restarted(lab: 
 # Each step that fails: what is left, what to do
 
 
-def test_each_step_of_the_plan_has_a_case_in_which_it_fails(lab: Lab, bot: ChangeDriver) -> None:
+def test_every_step_has_a_failure_case(lab: Lab, bot: ChangeDriver) -> None:
     firsts = {number: next(iter(cases.values())) for number, cases in RESTART_FAILURES.items()}
     assert matrix.step_gaps(bot.file(RESTART), firsts) == []
     assert matrix.step_gaps(bot.file(STOP), {0: next(iter(STOP_FAILURES.values()))}) == []
@@ -187,7 +185,7 @@ def test_each_step_of_the_plan_has_a_case_in_which_it_fails(lab: Lab, bot: Chang
 
 
 @pytest.mark.parametrize(("number", "name"), FAILS)
-def test_the_roll_stops_at_the_first_that_fails_and_says_what_is_next(
+def test_rolling_restart_stops_at_first_failure_with_next_step(
     lab: Lab, bot: ChangeDriver, number: int, name: str
 ) -> None:
     before = starts(lab)
@@ -201,12 +199,12 @@ def test_the_roll_stops_at_the_first_that_fails_and_says_what_is_next(
 
 
 @pytest.mark.parametrize("name", STOP_FAILURES)
-def test_a_stop_that_fails_says_what_is_left(lab: Lab, bot: ChangeDriver, name: str) -> None:
+def test_failed_stop_reports_remaining_state(lab: Lab, bot: ChangeDriver, name: str) -> None:
     matrix.assert_step_fails(lab, bot, STOP, 0, STOP_FAILURES[name])
 
 
 @pytest.mark.parametrize("name", START_FAILURES)
-def test_a_start_that_fails_says_what_is_left(lab: Lab, bot: ChangeDriver, name: str) -> None:
+def test_failed_start_reports_remaining_state(lab: Lab, bot: ChangeDriver, name: str) -> None:
     lab.exec(THIRD, "systemctl", "stop", "corosync", check=True)
     lab.wait_members(2, [FIRST, SECOND])
     try:
@@ -216,7 +214,7 @@ def test_a_start_that_fails_says_what_is_left(lab: Lab, bot: ChangeDriver, name:
         wait_settled(lab)
 
 
-def test_what_is_said_to_be_next_makes_it_whole(lab: Lab, bot: ChangeDriver) -> None:
+def test_suggested_next_command_restores_cluster(lab: Lab, bot: ChangeDriver) -> None:
     matrix.assert_step_fails(lab, bot, RESTART, 1, RESTART_FAILURES[1]["it does not come back"])
     lab.exec(SECOND, "systemctl", "stop", "corosync", check=True)
     lab.wait_members(2, [FIRST, THIRD])

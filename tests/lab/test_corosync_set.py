@@ -80,7 +80,7 @@ def test_the_token_changes_on_a_live_cluster_and_no_member_is_lost(booted: Lab, 
     assert kept.count("corosync.conf") == 2
 
 
-def test_what_the_form_sends_is_put_in_place_as_it_was_edited(booted: Lab, bot: ChangeDriver) -> None:
+def test_form_submission_is_installed_as_edited(booted: Lab, bot: ChangeDriver) -> None:
     number, opened = version(booted), bot.ask("corosync edit").report
     assert opened is not None
     edited = "# ours\n" + str(opened.data["text"]).replace("token: 1500\n", "token: 1450\n")
@@ -89,7 +89,7 @@ def test_what_the_form_sends_is_put_in_place_as_it_was_edited(booted: Lab, bot: 
     assert_conf_active(booted, with_version(edited, number, number + 1), number + 1)
 
 
-def test_ha_is_disarmed_around_it_and_armed_again(booted: Lab, bot: ChangeDriver) -> None:
+def test_ha_is_disarmed_and_rearmed(booted: Lab, bot: ChangeDriver) -> None:
     armed = "ha-manager status | grep -q '^fencing armed'"
     with pve_files.ha_services(booted, EXECUTOR, "vm:100"):
         request = bot.file("corosync set totem.token=1480")
@@ -104,7 +104,7 @@ def test_ha_is_disarmed_around_it_and_armed_again(booted: Lab, bot: ChangeDriver
         booted.wait_for(EXECUTOR, command=armed)
 
 
-def test_what_moved_since_it_was_asked_supersedes_it(booted: Lab, bot: ChangeDriver) -> None:
+def test_state_change_supersedes_request(booted: Lab, bot: ChangeDriver) -> None:
     request = bot.file(LINE)
     bot.approve(request)
     faults.bump_conf(booted, EXECUTOR)
@@ -116,7 +116,7 @@ def test_what_moved_since_it_was_asked_supersedes_it(booted: Lab, bot: ChangeDri
 
 
 @pytest.mark.parametrize("name", FAILURES)
-def test_a_step_that_fails_leaves_a_whole_file_that_all_nodes_have(booted: Lab, bot: ChangeDriver, name: str) -> None:
+def test_failed_step_leaves_consistent_config_on_all_nodes(booted: Lab, bot: ChangeDriver, name: str) -> None:
     if name == "there is no room for the copy":
         grow(booted)
     wait_until_changeable(bot)
@@ -133,7 +133,7 @@ def test_a_step_that_fails_leaves_a_whole_file_that_all_nodes_have(booted: Lab, 
         shrink(booted)
 
 
-def test_with_the_old_token_the_old_timers_of_the_links_are_back_too(booted: Lab, bot: ChangeDriver) -> None:
+def test_token_rollback_restores_link_timers(booted: Lab, bot: ChangeDriver) -> None:
     """Or a member would be lost before another link carries."""
     wait_until_changeable(bot)
     before = timers(booted)
@@ -144,7 +144,7 @@ def test_with_the_old_token_the_old_timers_of_the_links_are_back_too(booted: Lab
     assert timers(booted) == before
 
 
-def test_the_one_step_of_the_plan_is_the_one_that_fails_in_these_cases(bot: ChangeDriver) -> None:
+def test_every_step_has_a_failure_case(bot: ChangeDriver) -> None:
     (first, *_) = FAILURES.values()
     assert matrix.step_gaps(bot.file(LINE), {0: first}) == []
 
@@ -171,7 +171,7 @@ def amid(bot: ChangeDriver, lab: Lab, happens: Callable[[], object]) -> ChangeDr
     return mid_step.with_mid_step_hook(bot, lab, OTHER, is_there, lambda _request: happens())
 
 
-def test_it_goes_back_by_itself_with_the_bot_killed_in_the_middle(booted: Lab, bot: ChangeDriver) -> None:
+def test_rollback_completes_after_bot_is_killed(booted: Lab, bot: ChangeDriver) -> None:
     before, number = conf(booted), version(booted)
     request = bot.file(LINE)
     bot.approve(request)
@@ -192,9 +192,7 @@ def test_it_goes_back_by_itself_with_the_bot_killed_in_the_middle(booted: Lab, b
     assert bot.reports[-1].headline.en == NOT_APPLIED.en, "what was seen before died with the bot"
 
 
-def test_told_to_end_at_its_time_limit_it_says_that_nobody_looked_whether_it_holds(
-    booted: Lab, bot: ChangeDriver
-) -> None:
+def test_timeout_reports_change_as_unverified(booted: Lab, bot: ChangeDriver) -> None:
     """A limit that is shorter on the node: nothing else of the step is another."""
     number, folder = version(booted), "/run/systemd/system/pve-cluster-bot-.service.d"
     limit = (
@@ -217,9 +215,7 @@ def test_told_to_end_at_its_time_limit_it_says_that_nobody_looked_whether_it_hol
     assert_state(bot.change("corosync set totem.token=1500"), State.SUCCEEDED)
 
 
-def test_a_power_cut_of_the_node_in_the_middle_leaves_a_whole_file_and_people_to_say_what_it_was(
-    booted: Lab, bot: ChangeDriver
-) -> None:
+def test_power_cut_leaves_intact_config_and_needs_manual_resolution(booted: Lab, bot: ChangeDriver) -> None:
     number = version(booted)
 
     def off_and_on() -> None:
@@ -244,7 +240,7 @@ def test_a_power_cut_of_the_node_in_the_middle_leaves_a_whole_file_and_people_to
 # The transaction itself, on a node of its own accord
 
 
-def test_an_address_that_is_on_no_host_goes_back_where_its_link_was_wanted(booted: Lab, node: Node) -> None:
+def test_unassigned_address_on_required_link_rolls_back(booted: Lab, node: Node) -> None:
     """corosync takes it without a word."""
     wait_settled(booted)
     old, number = conf(booted), version(booted)

@@ -33,7 +33,7 @@ def test_refusal(booted: Lab, bot: ChangeDriver, name: str) -> None:
         assert conf(booted) == before
 
 
-def test_a_member_that_the_bot_was_not_told_of_could_not_try_the_file(booted: Lab, tmp_path: Path) -> None:
+def test_unconfigured_member_blocks_change(booted: Lab, tmp_path: Path) -> None:
     path = config_file(booted, tmp_path)
     listed = f', {{ name = "{THIRD}", host = "{booted.address(THIRD)}" }}'
     assert listed in path.read_text()

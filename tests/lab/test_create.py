@@ -71,7 +71,7 @@ def test_refusal(empty: Empty, name: str) -> None:
     matrix.assert_refused(empty.lab, empty.bot, name, REFUSALS[name])
 
 
-def test_all_that_forbids_it_is_said_at_once(empty: Empty) -> None:
+def test_all_blockers_are_reported_together(empty: Empty) -> None:
     with faults.leftover_authkey(empty.lab, FIRST), faults.name_unknown(empty.lab, FIRST):
         found = empty.bot.ask(f"create new --node {FIRST} --link0 10.77.9.9 --link1 127.0.0.1")
     assert matrix.blocking_codes(found) == {
@@ -109,7 +109,7 @@ def _is_a_little_slow(told: list[str]) -> bool:
 
 
 @needs_ping
-def test_a_narrow_network_is_found_by_its_large_packets_alone(empty: Empty) -> None:
+def test_low_path_mtu_is_detected_by_large_packets(empty: Empty) -> None:
     with network_faults.drop_large_packets(empty.lab, OTHER, "link0", 1400):
         assert f"warning: On link 0, small packets from {FIRST} reach {OTHER}, but none with 1472 bytes" in "".join(
             empty.told()
@@ -130,7 +130,7 @@ def test_a_closed_api_port_is_named(empty: Empty) -> None:
         ]
 
 
-def test_the_management_network_first_is_turned_round(empty: Empty) -> None:
+def test_management_network_as_link0_suggests_swapping_links(empty: Empty) -> None:
     report = empty.bot.ask(f"create new --node {FIRST} --link0 10.77.0.11 --link1 10.77.2.11 --dry-run").report
     assert report is not None
     fixes = [found.fix.render("en") for found in report.findings if found.fix]
@@ -147,17 +147,17 @@ def test_a_version_and_a_clock_that_differ_a_little_warn(empty: Empty) -> None:
 # What becomes of its one step
 
 
-def test_the_plan_has_one_step_and_each_way_to_fail_a_case(empty: Empty) -> None:
+def test_single_step_has_a_case_per_failure_mode(empty: Empty) -> None:
     assert matrix.step_gaps(empty.bot.file(LINE), {0: next(iter(FAILURES.values()))}) == []
 
 
 @pytest.mark.parametrize("name", FAILURES)
-def test_a_step_that_fails_says_what_is_left(empty: Empty, name: str) -> None:
+def test_failed_step_reports_remaining_state(empty: Empty, name: str) -> None:
     ended, report = matrix.assert_step_fails(empty.lab, empty.bot, LINE, 0, FAILURES[name])
     assert report.level is not Severity.GOOD, describe_run(ended)
 
 
-def test_a_command_that_seems_to_succeed_is_not_believed(empty: Empty) -> None:
+def test_apparent_success_is_verified(empty: Empty) -> None:
     """It exits with 0 and has printed its last line, and corosync does not run. `reset` is what takes it away."""
     with create_cases.without_corosync(empty.lab):
         ended = empty.bot.change(LINE)
@@ -173,7 +173,7 @@ def test_a_command_that_seems_to_succeed_is_not_believed(empty: Empty) -> None:
     assert not empty.bot.ask(f"{LINE} --dry-run").blocked
 
 
-def test_where_pmxcfs_does_not_come_back_the_way_to_it_is_told(empty: Empty) -> None:
+def test_pmxcfs_restart_failure_reports_recovery_steps(empty: Empty) -> None:
     with create_cases.without_pmxcfs(empty.lab):
         assert_state(empty.bot.change(LINE), State.FAILED)
         report = empty.bot.reports[-1]
@@ -191,7 +191,7 @@ def test_a_connection_that_is_lost_in_mid_step_changes_nothing(empty: Empty) -> 
     assert_state(ended, State.SUCCEEDED)
 
 
-def test_a_node_whose_power_fails_in_mid_step_is_for_people_to_judge(empty: Empty) -> None:
+def test_power_cut_during_step_needs_manual_resolution(empty: Empty) -> None:
     """What was begun is seen afterwards: there is nothing, and it can be asked again."""
     request = approved(empty)
     with ExitStack() as world:
@@ -204,7 +204,7 @@ def test_a_node_whose_power_fails_in_mid_step_is_for_people_to_judge(empty: Empt
     assert not empty.bot.ask(f"{LINE} --dry-run").blocked
 
 
-def test_a_dry_run_asks_nobody_and_changes_nothing(empty: Empty) -> None:
+def test_dry_run_creates_no_request_and_changes_nothing(empty: Empty) -> None:
     answer = empty.bot.ask(f"{LINE} --dry-run")
     assert answer.proposal is None
     assert answer.report is not None

@@ -21,25 +21,25 @@ SLOW = " ms average latency"
 
 
 @pytest.fixture(autouse=True)
-def whole_again(bench: LabReader) -> Iterator[None]:
+def restore_cluster(lab_reader: LabReader) -> Iterator[None]:
     """Each test finds and leaves three members that see each other over both links."""
     yield
-    bench.lab.heal()
-    bench.lab.start(*(node for node in bench.lab.members if not bench.lab.is_up(node)))
-    for node in bench.lab.members:
-        bench.lab.exec(node, "systemctl", "start", "corosync")
-    transitions.wait_healthy(bench.lab)
+    lab_reader.lab.heal()
+    lab_reader.lab.start(*(node for node in lab_reader.lab.members if not lab_reader.lab.is_up(node)))
+    for node in lab_reader.lab.members:
+        lab_reader.lab.exec(node, "systemctl", "start", "corosync")
+    transitions.wait_healthy(lab_reader.lab)
 
 
-def diagnosed(bench: LabReader, line: str = "diagnose") -> Report:
-    answer = bench.answer(line)
+def diagnosed(lab_reader: LabReader, line: str = "diagnose") -> Report:
+    answer = lab_reader.answer(line)
     assert answer.report is not None, answer.refusal
     return answer.report
 
 
-def first(bench: LabReader, line: str = "diagnose") -> Finding:
+def first(lab_reader: LabReader, line: str = "diagnose") -> Finding:
     """Return the first finding, ignoring latency, which depends on this machine."""
-    return next(one for one in diagnosed(bench, line).findings if SLOW not in said(one))
+    return next(one for one in diagnosed(lab_reader, line).findings if SLOW not in said(one))
 
 
 def said(found: Finding) -> str:
@@ -47,76 +47,76 @@ def said(found: Finding) -> str:
 
 
 @pytest.mark.parametrize("line", ["diagnose", "diagnose quorum", "diagnose corosync pve02", "diagnose certs"])
-def test_a_healthy_cluster_has_nothing_bad_and_nothing_unknown(bench: LabReader, line: str) -> None:
-    until(lambda: not wrong(bench, line), within_s=120)  # on a busy machine its links are slow for a while
+def test_a_healthy_cluster_has_nothing_bad_and_nothing_unknown(lab_reader: LabReader, line: str) -> None:
+    until(lambda: not wrong(lab_reader, line), within_s=120)  # on a busy machine its links are slow for a while
 
 
-def wrong(bench: LabReader, line: str) -> list[str]:
+def wrong(lab_reader: LabReader, line: str) -> list[str]:
     """Return the problems found. Everything except latency must be healthy immediately."""
-    found = [said(one) for one in diagnosed(bench, line).findings if one.level in {Severity.BAD, Severity.UNKNOWN}]
+    found = [said(one) for one in diagnosed(lab_reader, line).findings if one.level in {Severity.BAD, Severity.UNKNOWN}]
     assert not [text for text in found if SLOW not in text]
     return found
 
 
-def test_a_member_has_joined(bench: LabReader) -> None:
-    assert "pve03 is already a member of lab" in said(first(bench, "diagnose join pve03"))
+def test_a_member_has_joined(lab_reader: LabReader) -> None:
+    assert "pve03 is already a member of lab" in said(first(lab_reader, "diagnose join pve03"))
 
 
-def test_corosync_stopped(bench: LabReader) -> None:
-    with faults.stopped(bench.lab, "pve03", "corosync"):
-        bench.lab.wait_members(2, ["pve01", "pve02"])
+def test_corosync_stopped(lab_reader: LabReader) -> None:
+    with faults.stopped(lab_reader.lab, "pve03", "corosync"):
+        lab_reader.lab.wait_members(2, ["pve01", "pve02"])
         for line in ("diagnose", "diagnose corosync pve03"):
-            told = said(first(bench, line))
+            told = said(first(lab_reader, line))
             assert "corosync is not running on pve03" in told
             assert "corosync is loaded, inactive (result success" in told
             assert "systemctl start corosync" in told
 
 
-def test_stopped_pvestatd(bench: LabReader) -> None:
-    assert {"daemons", "metrics", "disk", "pmxcfs", "host-keys"} <= {*diagnosed(bench).data["checked"]}
-    with faults.stopped(bench.lab, "pve02", "pvestatd"):
+def test_stopped_pvestatd(lab_reader: LabReader) -> None:
+    assert {"daemons", "metrics", "disk", "pmxcfs", "host-keys"} <= {*diagnosed(lab_reader).data["checked"]}
+    with faults.stopped(lab_reader.lab, "pve02", "pvestatd"):
         for line in ("diagnose", "status", "nodes"):
-            [found] = [one for one in diagnosed(bench, line).findings if one.code.startswith(("service.", "ssh."))]
+            [found] = [one for one in diagnosed(lab_reader, line).findings if one.code.startswith(("service.", "ssh."))]
             assert (found.text.values["node"], found.text.values["unit"]) == ("pve02", "pvestatd")
 
 
-def test_the_advice_for_a_disabled_daemon_repairs_it(bench: LabReader) -> None:
+def test_the_advice_for_a_disabled_daemon_repairs_it(lab_reader: LabReader) -> None:
     command = "systemctl enable --now pvestatd"
-    bench.lab.exec("pve02", "systemctl", "disable", "--now", "pvestatd", check=True)
+    lab_reader.lab.exec("pve02", "systemctl", "disable", "--now", "pvestatd", check=True)
     try:
-        [found] = [one for one in diagnosed(bench).findings if one.code == "service.not-running"]
+        [found] = [one for one in diagnosed(lab_reader).findings if one.code == "service.not-running"]
     finally:
-        bench.lab.exec("pve02", *command.split(), check=True)
+        lab_reader.lab.exec("pve02", *command.split(), check=True)
     assert command in said(found)
-    assert "service.not-running" not in [one.code for one in diagnosed(bench).findings]
+    assert "service.not-running" not in [one.code for one in diagnosed(lab_reader).findings]
 
 
-def test_a_minority(bench: LabReader) -> None:
-    bench.lab.kill("pve02", "pve03")
-    bench.lab.wait_members(1, ["pve01"], quorate=False)
-    found = first(bench, "diagnose quorum")
+def test_a_minority(lab_reader: LabReader) -> None:
+    lab_reader.lab.kill("pve02", "pve03")
+    lab_reader.lab.wait_members(1, ["pve01"], quorate=False)
+    found = first(lab_reader, "diagnose quorum")
     assert "No quorum on pve01: 1 of 3 votes, 2 needed" in said(found)
     assert found.command == "expected 1"
 
 
-def test_udp_of_corosync_that_a_firewall_drops(bench: LabReader) -> None:
+def test_firewall_dropping_corosync_udp_is_diagnosed(lab_reader: LabReader) -> None:
     with ExitStack() as worn:
         for number, net in enumerate(("link0", "link1")):
-            worn.enter_context(network_faults.drop_ports(bench.lab, "pve03", net, f"udp:{5405 + number}"))
-        bench.lab.wait_members(2, ["pve01", "pve02"])
-        bench.lab.wait_members(1, ["pve03"], quorate=False)
+            worn.enter_context(network_faults.drop_ports(lab_reader.lab, "pve03", net, f"udp:{5405 + number}"))
+        lab_reader.lab.wait_members(2, ["pve01", "pve02"])
+        lab_reader.lab.wait_members(1, ["pve03"], quorate=False)
         # A link is given up after the ring is.
         for node, others in (("pve01", 1), ("pve02", 1), ("pve03", 0)):
             connected = f"""[ "$(corosync-cfgtool -n | grep -c ' connected ')" -eq {2 * others} ]"""
-            bench.lab.wait_for(node, command=connected)
-        told = said(first(bench))
+            lab_reader.lab.wait_for(node, command=connected)
+        told = said(first(lab_reader))
     assert "Link 0: ping works between pve03 and pve01, pve02, but a firewall blocks corosync's UDP 5405" in told
     assert "Allow UDP 5405" in told
 
 
-def test_a_name_that_is_debians_loopback(bench: LabReader) -> None:
-    with faults.name_resolves_to(bench.lab, "pve02", "127.0.1.1"):
-        told = said(first(bench))
+def test_hostname_on_debian_loopback_is_diagnosed(lab_reader: LabReader) -> None:
+    with faults.name_resolves_to(lab_reader.lab, "pve02", "127.0.1.1"):
+        told = said(first(lab_reader))
     assert "pve02 resolves its own name to 127.0.1.1" in told
     assert "in /etc/hosts. On pve02" in told
 
@@ -129,12 +129,12 @@ def expired(node: str) -> str:
     return built.sign(key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM).decode()
 
 
-def test_a_certificate_that_is_over(bench: LabReader) -> None:
+def test_expired_certificate_is_diagnosed(lab_reader: LabReader) -> None:
     swap = "cp /etc/pve/local/pve-ssl.pem /root/pve-ssl.before && cat >/etc/pve/local/pve-ssl.pem"
-    bench.lab.exec("pve02", "sh", "-c", swap, input=expired("pve02"), check=True)
+    lab_reader.lab.exec("pve02", "sh", "-c", swap, input=expired("pve02"), check=True)
     try:
-        found = first(bench)
+        found = first(lab_reader)
     finally:
-        bench.lab.exec("pve02", "sh", "-c", "cp /root/pve-ssl.before /etc/pve/local/pve-ssl.pem", check=True)
+        lab_reader.lab.exec("pve02", "sh", "-c", "cp /root/pve-ssl.before /etc/pve/local/pve-ssl.pem", check=True)
     assert "pve02: pve-ssl.pem expired" in said(found)
     assert found.command == "certs renew --node pve02"

@@ -29,7 +29,7 @@ async def test_status_travels_from_slack_to_real_corosync_and_back(booted: Lab, 
     assert "3 of 3 votes" in said
 
 
-def test_do_asks_real_corosync_and_the_ledger_has_it(booted: Lab, config: Path) -> None:
+def test_do_command_reads_real_corosync_and_is_audited(booted: Lab, config: Path) -> None:
     answer = json.loads(_cli(booted, "do", "--config", str(config), "--json", "--", "status").stdout)
     assert answer["ok"]
     assert "3 of 3 votes" in answer["said"]

@@ -97,7 +97,7 @@ def test_disks_on_local_storages_go_along(lab: Lab, bot: ChangeDriver) -> None:
     assert set(guest_locations(lab).values()) == {THIRD}
 
 
-def test_ha_moves_what_it_looks_after_and_is_waited_for(lab: Lab, bot: ChangeDriver) -> None:
+def test_ha_managed_guests_migrate_and_are_awaited(lab: Lab, bot: ChangeDriver) -> None:
     with in_ha(lab, rule(f"{NODE}:1,{THIRD}:1")):
         request = approved(bot)
         assert request.plan.steps[0].argv[4:6] == (THIRD, "vm:100")
@@ -115,7 +115,7 @@ def test_the_offered_return_brings_every_guest_back(lab: Lab, bot: ChangeDriver)
     assert set(guest_locations(lab).values()) == {NODE}
 
 
-def test_what_ha_keeps_together_moves_in_one_step(lab: Lab, bot: ChangeDriver) -> None:
+def test_affinity_group_migrates_in_one_step(lab: Lab, bot: ChangeDriver) -> None:
     with kept_together(lab):
         ended = bot.run(approved(bot))
         assert_state(ended, State.SUCCEEDED)
@@ -123,12 +123,12 @@ def test_what_ha_keeps_together_moves_in_one_step(lab: Lab, bot: ChangeDriver) -
         assert guest_locations(lab) == {100: OTHER, 102: OTHER}
 
 
-def test_what_is_kept_stays(lab: Lab, bot: ChangeDriver) -> None:
+def test_kept_guests_stay(lab: Lab, bot: ChangeDriver) -> None:
     assert_state(bot.change(f"{LINE} --keep 100,102"), State.SUCCEEDED)
     assert guest_locations(lab) == BEFORE | {101: OTHER}
 
 
-def test_stop_ends_it_between_two_guests(lab: Lab, bot: ChangeDriver) -> None:
+def test_stop_ends_evacuation_between_guests(lab: Lab, bot: ChangeDriver) -> None:
     request = approved(bot)
     ended = bot.run(request, after_step=at_step(0, lambda: bot.settle(request, InteractionType.STOP)))
     assert_state(ended, State.ABORTED)
@@ -138,7 +138,7 @@ def test_stop_ends_it_between_two_guests(lab: Lab, bot: ChangeDriver) -> None:
     assert bot.reports[-1].next[0].render("en") == f"/pve-cluster {LINE}"
 
 
-def test_the_same_command_moves_the_rest_after_that(lab: Lab, bot: ChangeDriver) -> None:
+def test_repeated_command_migrates_remaining_guests(lab: Lab, bot: ChangeDriver) -> None:
     request = approved(bot)
     bot.run(request, after_step=at_step(0, lambda: bot.settle(request, InteractionType.STOP)))
     assert_state(bot.change(LINE), State.SUCCEEDED)
@@ -149,9 +149,7 @@ def test_the_same_command_moves_the_rest_after_that(lab: Lab, bot: ChangeDriver)
 
 
 @pytest.mark.parametrize("number", [0, 1, 2])
-def test_a_bot_killed_while_a_guest_moves_is_taken_up_and_each_moves_once(
-    lab: Lab, bot: ChangeDriver, number: int
-) -> None:
+def test_run_resumes_after_bot_kill_and_migrates_each_guest_once(lab: Lab, bot: ChangeDriver, number: int) -> None:
     request = approved(bot)
     begun = lambda: lab.wait_for(NODE, command=f"test $(wc -l <{MOVED}) -gt {number}")  # noqa: E731 - one use, one line
     with record_migrations(lab):
@@ -164,7 +162,7 @@ def test_a_bot_killed_while_a_guest_moves_is_taken_up_and_each_moves_once(
     assert bot.reports[-1].level is Severity.GOOD
 
 
-def test_a_second_bot_that_takes_it_up_in_the_midst_moves_no_guest_again(lab: Lab, bot: ChangeDriver) -> None:
+def test_second_bot_resumes_without_repeating_migrations(lab: Lab, bot: ChangeDriver) -> None:
     request = approved(bot)
     with record_migrations(lab):
         ended = bot.run(request, after_step=at_step(0, lambda: assert_state(bot.run(request), State.SUCCEEDED)))
@@ -194,7 +192,7 @@ def test_a_guest_that_came_went_or_changed_after_the_approval_supersedes_it(
     assert what in describe_run(ended)
 
 
-def test_a_guest_that_goes_to_ha_in_the_last_moment_stops_it_on_the_node(lab: Lab, bot: ChangeDriver) -> None:
+def test_guard_refuses_guest_newly_added_to_ha(lab: Lab, bot: ChangeDriver) -> None:
     request = approved(bot)
     world = in_ha(lab)
     try:
@@ -206,14 +204,14 @@ def test_a_guest_that_goes_to_ha_in_the_last_moment_stops_it_on_the_node(lab: La
     assert guest_locations(lab) == BEFORE
 
 
-def test_a_guest_that_vanishes_while_others_move_stops_it_there(lab: Lab, bot: ChangeDriver) -> None:
+def test_guest_lost_during_evacuation_stops_run(lab: Lab, bot: ChangeDriver) -> None:
     file = f"/etc/pve/nodes/{NODE}/lxc/102.conf"
     ended = bot.run(approved(bot), at_step(2, lambda: run(lab, NODE, f"rm {file}")))
     assert_state(ended, State.ABORTED)
     assert "102.conf" in describe_run(ended)
 
 
-def test_a_target_that_goes_while_others_move_stops_it_there(lab: Lab, bot: ChangeDriver) -> None:
+def test_target_lost_during_evacuation_stops_run(lab: Lab, bot: ChangeDriver) -> None:
     world = without_corosync(lab, OTHER)
     try:
         ended = bot.run(approved(bot, f"{LINE} --to {OTHER}"), at_step(1, world.__enter__))
@@ -227,21 +225,21 @@ def test_a_target_that_goes_while_others_move_stops_it_there(lab: Lab, bot: Chan
 # The step that fails: what is left, what to do
 
 
-def test_each_step_has_a_case_in_which_it_fails(lab: Lab, bot: ChangeDriver) -> None:
+def test_every_step_has_a_failure_case(lab: Lab, bot: ChangeDriver) -> None:
     assert matrix.step_gaps(bot.file(LINE), FAILURES) == []
     with in_ha(lab):
         assert matrix.step_gaps(bot.file(BY_HA), FAILURES_BY_HA) == []
 
 
 @pytest.mark.parametrize("number", FAILURES)
-def test_a_guest_that_does_not_move_ends_it_there(lab: Lab, bot: ChangeDriver, number: int) -> None:
+def test_failed_migration_stops_run(lab: Lab, bot: ChangeDriver, number: int) -> None:
     matrix.assert_step_fails(lab, bot, LINE, number, FAILURES[number])
     left = [id_ for id_, node in guest_locations(lab).items() if node == NODE]
     assert left == [100, 101, 102][number:]
 
 
 @pytest.mark.parametrize("number", FAILURES_BY_HA)
-def test_an_order_that_ha_does_not_carry_out_ends_it(lab: Lab, bot: ChangeDriver, number: int) -> None:
+def test_unexecuted_ha_migration_stops_run(lab: Lab, bot: ChangeDriver, number: int) -> None:
     with in_ha(lab):
         ended, _ = matrix.assert_step_fails(lab, bot, BY_HA, number, FAILURES_BY_HA[number])
     assert ("refused", "vm:100 (pve01 error)")[number] in describe_run(ended)

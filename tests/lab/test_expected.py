@@ -35,7 +35,7 @@ def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Chang
 
 
 @pytest.fixture
-def side(booted: Lab, bot: ChangeDriver) -> Iterator[Minority]:
+def minority_lab(booted: Lab, bot: ChangeDriver) -> Iterator[Minority]:
     """Each test finds and leaves three members."""
     yield Minority(booted, bot)
     booted.heal()
@@ -46,81 +46,81 @@ def side(booted: Lab, bot: ChangeDriver) -> Iterator[Minority]:
     booted.wait_for(*booted.members, command="test -w /etc/pve/priv")
 
 
-def test_a_minority_is_quorate_again_after_real_power_offs(side: Minority) -> None:
-    side.lab.kill("pve02", "pve03")
-    side.lab.wait_members(1, ["pve01"], quorate=False)
-    shown = side.bot.ask("expected").report
+def test_a_minority_is_quorate_again_after_real_power_offs(minority_lab: Minority) -> None:
+    minority_lab.lab.kill("pve02", "pve03")
+    minority_lab.lab.wait_members(1, ["pve01"], quorate=False)
+    shown = minority_lab.bot.ask("expected").report
     assert shown is not None
     assert shown.data["proposal"] == 1
-    ended = side.bot.change("expected 1")
+    ended = minority_lab.bot.change("expected 1")
     assert_state(ended, State.SUCCEEDED)
-    report = side.bot.reports[-1]
+    report = minority_lab.bot.reports[-1]
     assert (report.level, report.headline.render("en")) == (Severity.GOOD, "Quorum: 1 vote of 1 expected, 1 needed")
     assert ended.plan.statement is not None
     assert [step.argv for step in ended.plan.steps] == [("pvecm", "expected", "1")]
-    side.lab.wait_for("pve01", command="test -w /etc/pve/priv", timeout=1)
+    minority_lab.lab.wait_for("pve01", command="test -w /etc/pve/priv", timeout=1)
 
 
-def test_a_number_that_corosync_would_refuse_is_refused_before_anybody_is_asked(side: Minority) -> None:
-    side.lab.kill("pve03")
-    side.lab.wait_members(2)
-    assert side.bot.refused("expected 1") == ["corosync rejects 1: it is below the 2 votes present"]
-    assert side.lab.ssh("pve01", "pvecm expected 1").returncode != 0
+def test_value_rejected_by_corosync_is_refused_before_approval(minority_lab: Minority) -> None:
+    minority_lab.lab.kill("pve03")
+    minority_lab.lab.wait_members(2)
+    assert minority_lab.bot.refused("expected 1") == ["corosync rejects 1: it is below the 2 votes present"]
+    assert minority_lab.lab.ssh("pve01", "pvecm expected 1").returncode != 0
 
 
-def test_while_the_other_side_lives_nobody_can_approve_it(side: Minority) -> None:
-    side.lab.partition("pve01")
-    side.lab.wait_members(1, ["pve01"], quorate=False)
-    side.lab.wait_members(2, ["pve02", "pve03"])
-    assert "pve01 is running in another partition: both partitions could become quorate" in side.bot.refused(
+def test_live_other_partition_blocks_request(minority_lab: Minority) -> None:
+    minority_lab.lab.partition("pve01")
+    minority_lab.lab.wait_members(1, ["pve01"], quorate=False)
+    minority_lab.lab.wait_members(2, ["pve02", "pve03"])
+    assert "pve01 is running in another partition: both partitions could become quorate" in minority_lab.bot.refused(
         "expected 2"
     )
 
 
-def test_two_sides_without_quorum_are_refused_too(side: Minority) -> None:
-    side.lab.kill("pve03")
-    side.lab.partition("pve02")
-    side.lab.wait_members(1, ["pve01", "pve02"], quorate=False)
-    refused = side.bot.refused("expected 1")
+def test_two_sides_without_quorum_are_refused_too(minority_lab: Minority) -> None:
+    minority_lab.lab.kill("pve03")
+    minority_lab.lab.partition("pve02")
+    minority_lab.lab.wait_members(1, ["pve01", "pve02"], quorate=False)
+    refused = minority_lab.bot.refused("expected 1")
     assert len([why for why in refused if "is running in another partition" in why]) == 1
 
 
-def test_a_node_that_comes_back_after_the_approval_supersedes_it(side: Minority) -> None:
-    side.lab.kill("pve02", "pve03")
-    side.lab.wait_members(1, ["pve01"], quorate=False)
-    request = side.bot.file("expected 1")
-    side.bot.approve(request)
-    side.lab.start("pve02")
-    side.lab.wait_members(2, ["pve01", "pve02"])
-    ended = side.bot.run(request)
+def test_a_node_that_comes_back_after_the_approval_supersedes_it(minority_lab: Minority) -> None:
+    minority_lab.lab.kill("pve02", "pve03")
+    minority_lab.lab.wait_members(1, ["pve01"], quorate=False)
+    request = minority_lab.bot.file("expected 1")
+    minority_lab.bot.approve(request)
+    minority_lab.lab.start("pve02")
+    minority_lab.lab.wait_members(2, ["pve01", "pve02"])
+    ended = minority_lab.bot.run(request)
     assert_state(ended, State.SUPERSEDED)
     assert ended.steps[0].progress is Progress.TODO
-    assert side.expected() == "3"
+    assert minority_lab.expected() == "3"
 
 
-def test_a_node_that_comes_back_in_the_last_moment_is_noticed_on_the_node_itself(side: Minority) -> None:
-    lab = side.lab
+def test_guard_detects_node_returning_just_before_run(minority_lab: Minority) -> None:
+    lab = minority_lab.lab
     lab.kill("pve02", "pve03")
     lab.wait_members(1, ["pve01"], quorate=False)
-    request = side.bot.file("expected 1")
-    side.bot.approve(request)
+    request = minority_lab.bot.file("expected 1")
+    minority_lab.bot.approve(request)
 
     def back(_step: int) -> None:
         lab.start("pve02")
         lab.wait_members(2, ["pve01", "pve02"])
 
-    ended = side.bot.run(request, back)
+    ended = minority_lab.bot.run(request, back)
     assert_state(ended, State.ABORTED)
     assert "quorate: Yes; approved: No" in describe_run(ended)
-    assert side.expected() == "3"
+    assert minority_lab.expected() == "3"
 
 
-def test_a_node_with_corosync_stopped_is_held_and_let_go(side: Minority) -> None:
-    lab = side.lab
+def test_stopped_corosync_is_masked_then_unmasked(minority_lab: Minority) -> None:
+    lab = minority_lab.lab
     lab.kill("pve02")
     lab.exec("pve03", "systemctl", "stop", "corosync", check=True)
     lab.wait_members(1, ["pve01"], quorate=False)
-    ended = side.bot.change("expected 1")
+    ended = minority_lab.bot.change("expected 1")
     assert_state(ended, State.SUCCEEDED)
     assert [(step.on, step.argv[:2]) for step in ended.plan.steps] == [
         ("pve03", ("systemctl", "mask")),
@@ -131,14 +131,14 @@ def test_a_node_with_corosync_stopped_is_held_and_let_go(side: Minority) -> None
     lab.wait_members(2, ["pve01", "pve03"])
 
 
-def test_corosync_that_starts_in_the_last_moment_is_not_held(side: Minority) -> None:
-    lab = side.lab
+def test_corosync_started_just_before_run_is_not_masked(minority_lab: Minority) -> None:
+    lab = minority_lab.lab
     lab.kill("pve02")
     lab.exec("pve03", "systemctl", "stop", "corosync", check=True)
     lab.wait_members(1, ["pve01"], quorate=False)
-    request = side.bot.file("expected 1")
-    side.bot.approve(request)
-    ended = side.bot.run(request, lambda _step: lab.exec("pve03", "systemctl", "start", "corosync", check=True))
+    request = minority_lab.bot.file("expected 1")
+    minority_lab.bot.approve(request)
+    ended = minority_lab.bot.run(request, lambda _step: lab.exec("pve03", "systemctl", "start", "corosync", check=True))
     assert_state(ended, State.ABORTED)
     assert "corosync runs" in describe_run(ended)
     assert lab.exec("pve03", "systemctl", "is-enabled", "corosync").stdout != "masked-runtime\n"

@@ -26,7 +26,7 @@ def greets(lab: Lab, node: str, address: str, port: int) -> bool:
     return succeeds(lab, node, f"timeout 2 bash -c 'exec 3<>/dev/tcp/{address}/{port}'")
 
 
-def test_a_full_disk_takes_nothing_and_keeps_what_it_had(booted: Lab) -> None:
+def test_full_disk_rejects_writes_and_keeps_data(booted: Lab) -> None:
     folder = "/var/lib/pve-cluster/backup"
     booted.exec(ONE, "touch", f"{folder}/earlier", check=True)
     write = f"head -c 8192 /dev/zero >{folder}/more"
@@ -45,14 +45,14 @@ def test_a_held_lock_stops_another_pvecm_until_it_is_let_go(booted: Lab) -> None
     assert "not a known host" in booted.exec(ONE, "sh", "-c", delnode).stderr
 
 
-def test_a_conf_that_moved_is_taken_by_every_member(booted: Lab) -> None:
+def test_config_change_reaches_every_member(booted: Lab) -> None:
     version = "corosync-cmapctl -g totem.config_version | sed 's/.*= //'"
     before = int(said(booted, TWO, version))
     faults.bump_conf(booted, ONE)
     assert int(said(booted, TWO, version)) == before + 1
 
 
-def test_a_clock_that_is_off_is_off_by_so_much_for_the_bot(booted: Lab) -> None:
+def test_clock_offset_is_visible_to_bot(booted: Lab) -> None:
     def offset() -> float:
         shifted, right = booted.ssh(ONE, "date +%s.%N; /usr/bin/date +%s.%N").stdout.split()
         return float(shifted) - float(right)
@@ -81,7 +81,7 @@ def test_a_closed_port_is_silent_to_the_other_node_only(booted: Lab, port: int) 
     assert greets(booted, TWO, address, port)
 
 
-def test_guests_and_osds_are_there_and_gone(booted: Lab) -> None:
+def test_guests_and_osds_are_added_and_removed(booted: Lab) -> None:
     osds = "ceph node ls --format json"
     with faults.guests(booted, ONE, "vm:100"), faults.osds(booted, ONE, "3"):
         assert said(booted, ONE, "ls /etc/pve/local/qemu-server") == "100.conf"
@@ -98,7 +98,7 @@ def test_an_authkey_is_left_over_on_a_node_without_one(booted: Lab) -> None:
     booted.exec(ONE, "mv", "/root/kept", faults.AUTHKEY, check=True)
 
 
-def test_a_stopped_sshd_ends_who_was_in_and_lets_nobody_in(booted: Lab) -> None:
+def test_stopped_sshd_ends_sessions_and_refuses_logins(booted: Lab) -> None:
     with subprocess.Popen(booted.ssh_argv(TWO, "echo in; exec sleep 60"), stdout=subprocess.PIPE, text=True) as one:
         assert one.stdout is not None
         assert one.stdout.readline() == "in\n"
@@ -115,7 +115,7 @@ def test_a_frozen_node_is_mute_and_comes_back(booted: Lab) -> None:
     booted.wait_for(ONE, TWO, command="test -w /etc/pve/priv")
 
 
-def test_dpkg_knows_another_pve_manager(booted: Lab) -> None:
+def test_dpkg_reports_changed_pve_manager_version(booted: Lab) -> None:
     ask = "dpkg-query --showformat '${Version}' --show pve-manager"
     before = said(booted, ONE, ask)
     with faults.pve_version(booted, ONE, "8.4.14"):
@@ -129,14 +129,14 @@ def test_a_stopped_unit_runs_again(booted: Lab) -> None:
     assert greets(booted, TWO, booted.address(ONE), 8006)
 
 
-def test_a_service_of_ha_is_placed_by_its_manager_and_let_go(booted: Lab) -> None:
+def test_ha_service_is_placed_and_released(booted: Lab) -> None:
     placed = """python3 -c 'import json; s = json.load(open("/etc/pve/ha/manager_status")); print(s["service_status"]["vm:100"]["node"])'"""
     with pve_files.ha_services(booted, ONE, "vm:100"):
         assert said(booted, TWO, placed) == ONE
     assert not succeeds(booted, TWO, placed)
 
 
-def test_the_files_of_the_cluster_say_it_on_every_node_and_are_put_back(booted: Lab) -> None:
+def test_cluster_file_faults_reach_every_node_and_are_restored(booted: Lab) -> None:
     files = "cd /etc/pve; cat ha/rules.cfg storage.cfg replication.cfg; grep -c -E root@pam priv/tfa.cfg"
     before = booted.exec(TWO, "bash", "-c", files).stdout
     with (
@@ -157,7 +157,7 @@ def test_a_slow_link_takes_longer_both_ways(booted: Lab) -> None:
     assert float(said(booted, ONE, ping)) < 5
 
 
-def test_a_narrow_link_swallows_big_packets_only(booted: Lab) -> None:
+def test_low_mtu_link_drops_only_large_packets(booted: Lab) -> None:
     ping = f"ping -c 1 -W 1 -M do -s {{}} {booted.address(TWO, 'link1')}"
     with network_faults.drop_large_packets(booted, TWO, "link1", 1400):
         assert succeeds(booted, ONE, ping.format(1372))

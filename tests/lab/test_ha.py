@@ -64,7 +64,7 @@ def test_refusal(lab: Lab, bot: ChangeDriver, name: str) -> None:
 # What they do
 
 
-def test_a_guest_is_kept_stopped_left_alone_and_let_go(lab: Lab, bot: ChangeDriver) -> None:
+def test_guest_is_added_stopped_ignored_and_removed(lab: Lab, bot: ChangeDriver) -> None:
     with ha_rule(lab, FIRST, "near", (THIRD,), "vm:301"):
         assert_state(bot.change(ADD), State.SUCCEEDED)
         assert (bot.reports[-1].level, kept(bot)["vm:301"]) == (Severity.GOOD, "started")
@@ -80,7 +80,7 @@ def test_a_guest_is_kept_stopped_left_alone_and_let_go(lab: Lab, bot: ChangeDriv
         assert (bot.reports[-1].headline.en, "vm:301" in kept(bot)) == (remove.REMOVED.en, False)
 
 
-def test_watchdogs_are_let_go_and_taken_up_again(lab: Lab, bot: ChangeDriver) -> None:
+def test_watchdogs_are_disarmed_and_rearmed(lab: Lab, bot: ChangeDriver) -> None:
     assert_state(bot.change(DISARM), State.SUCCEEDED)
     assert bot.reports[-1].headline.en == disarm.IS_DISARMED.en
     answer = bot.ask("ha")
@@ -90,7 +90,7 @@ def test_watchdogs_are_let_go_and_taken_up_again(lab: Lab, bot: ChangeDriver) ->
     assert bot.reports[-1].headline.en == arm.IS_ARMED.en
 
 
-def test_what_changed_meanwhile_supersedes_it(lab: Lab, bot: ChangeDriver) -> None:
+def test_state_change_supersedes_request(lab: Lab, bot: ChangeDriver) -> None:
     request = bot.file(SET)
     bot.approve(request)
     with manual_ha_change(lab, "set", "vm:300", "--state", "ignored"):
@@ -101,13 +101,13 @@ def test_what_changed_meanwhile_supersedes_it(lab: Lab, bot: ChangeDriver) -> No
 
 
 @pytest.mark.parametrize("line", FAILURES)
-def test_each_step_of_the_plan_has_a_case_in_which_it_fails(lab: Lab, bot: ChangeDriver, line: str) -> None:
+def test_every_step_has_a_failure_case(lab: Lab, bot: ChangeDriver, line: str) -> None:
     with needed(line, lab):
         assert matrix.step_gaps(bot.file(line), {0: next(iter(FAILURES[line].values()))}) == []
 
 
 @pytest.mark.parametrize(("line", "name"), FAILS)
-def test_one_that_fails_says_what_ha_is_told_now(lab: Lab, bot: ChangeDriver, line: str, name: str) -> None:
+def test_failed_step_reports_current_ha_config(lab: Lab, bot: ChangeDriver, line: str, name: str) -> None:
     with needed(line, lab):
         _ended, report = matrix.assert_step_fails(lab, bot, line, 0, FAILURES[line][name])
     assert report.level is not Severity.GOOD

@@ -8,10 +8,10 @@ from bot.approvals.request import State
 from bot.core.action import Severity
 from tests.lab.change_driver import assert_state, describe_run
 from tests.lab.join_cases import CASES, NEW, OVER_API, OVER_SSH, Case
-from tests.lab.join_fixtures import JoinLab, joining, parts
+from tests.lab.join_fixtures import JoinLab, joining, shared_join_lab
 from tests.lab.topology import PASSWORD
 
-__all__ = ["joining", "parts"]
+__all__ = ["joining", "shared_join_lab"]
 
 
 @pytest.mark.parametrize("name", CASES)
@@ -27,9 +27,7 @@ def test_refusal(joining: JoinLab, name: str) -> None:
 
 
 @pytest.mark.parametrize(("name", "ask"), [("join.hostname-loopback", ""), ("join.conf-exists", f"reset {NEW}")])
-def test_who_asks_why_it_cannot_join_is_told_and_gets_the_button_that_helps(
-    joining: JoinLab, name: str, ask: str
-) -> None:
+def test_join_diagnosis_gives_reason_and_fix_button(joining: JoinLab, name: str, ask: str) -> None:
     case = CASES[name]
     case.enter(joining.lab)
     try:
@@ -40,7 +38,7 @@ def test_who_asks_why_it_cannot_join_is_told_and_gets_the_button_that_helps(
     assert [one.command for one in report.findings if case.says in one.text.render("en")] == [ask], report
 
 
-def test_nothing_forbids_it_where_all_is_well(joining: JoinLab) -> None:
+def test_healthy_join_has_no_blockers(joining: JoinLab) -> None:
     for line in (OVER_API, OVER_SSH):
         assert not joining.bot.ask(f"{line} --dry-run").blocked
 

@@ -12,10 +12,10 @@ from bot.core.action import Report, Severity
 from tests.lab import faults, network_faults
 from tests.lab.change_driver import assert_state, at_step, describe_run
 from tests.lab.join_cases import NEW, OVER_API, OVER_SSH, failing_tool_case, run, stub_tool_case
-from tests.lab.join_fixtures import JoinLab, joining, parts, with_step_timeout
+from tests.lab.join_fixtures import JoinLab, joining, shared_join_lab, with_step_timeout
 from tests.lab.topology import PASSWORD
 
-__all__ = ["joining", "parts"]
+__all__ = ["joining", "shared_join_lab"]
 
 LINE = "pve-cluster-bot join pve03"
 KNOWN, KEYS = "/root/.ssh/known_hosts", "/root/.ssh/authorized_keys"
@@ -40,11 +40,11 @@ STEPS = {
 }
 
 
-def test_each_step_has_a_case_in_which_it_fails(joining: JoinLab) -> None:
+def test_every_step_has_a_failure_case(joining: JoinLab) -> None:
     assert STEPS.keys() == set(range(len(joining.bot.file(OVER_SSH).plan.steps)))
 
 
-def test_the_proof_on_the_member_that_fails_keeps_pvecm_from_running(joining: JoinLab) -> None:
+def test_failed_member_check_prevents_pvecm(joining: JoinLab) -> None:
     fault = stub_tool_case("pve01", "true", "exit 9", "")
     request = joining.approved(OVER_API)
     assert len(request.plan.steps) == 2, "the other one fails below, by a wrong password, a lock, a wait"
@@ -58,7 +58,7 @@ def test_the_proof_on_the_member_that_fails_keeps_pvecm_from_running(joining: Jo
 
 
 @pytest.mark.parametrize("number", STEPS)
-def test_a_step_over_ssh_that_fails_leaves_what_is_told(joining: JoinLab, number: int) -> None:
+def test_failed_ssh_step_leaves_the_reported_state(joining: JoinLab, number: int) -> None:
     broken, lab = STEPS[number], joining.lab
     fault = (
         failing_tool_case(NEW, broken.tool) if number == 2 else stub_tool_case(broken.node, broken.tool, "exit 9", "")
@@ -78,7 +78,7 @@ def test_a_step_over_ssh_that_fails_leaves_what_is_told(joining: JoinLab, number
     lab.exec("pve01", "sed", "-i", f"/{LINE}/d", KEYS, check=True)
 
 
-def test_the_trust_ends_by_itself(joining: JoinLab) -> None:
+def test_ssh_trust_expires(joining: JoinLab) -> None:
     """What a broken run leaves lets nobody in once its hour is over."""
     lab, fault = joining.lab, failing_tool_case(NEW, "ssh-copy-id")
     request = joining.approved(OVER_SSH)
@@ -128,7 +128,7 @@ def test_a_wrong_password_changes_nothing_and_is_shown_nowhere(joining: JoinLab)
 # Bad luck
 
 
-def test_a_version_that_moved_since_the_approval_is_overtaken(joining: JoinLab) -> None:
+def test_config_version_change_supersedes_request(joining: JoinLab) -> None:
     request = joining.approved(OVER_API)
     faults.bump_conf(joining.lab, "pve01")
     assert_state(joining.bot.run(request), State.SUPERSEDED)
@@ -138,9 +138,7 @@ ON_MEMBER = pytest.mark.parametrize(("line", "number"), [(OVER_API, 0), (OVER_SS
 
 
 @ON_MEMBER
-def test_a_version_that_moves_in_the_last_moment_stops_it_on_the_member(
-    joining: JoinLab, line: str, number: int
-) -> None:
+def test_member_guard_refuses_changed_config_version(joining: JoinLab, line: str, number: int) -> None:
     request = joining.approved(line)
     ended = joining.bot.run(request, at_step(number, lambda: faults.bump_conf(joining.lab, "pve01")))
     assert_state(ended, State.ABORTED)
@@ -148,7 +146,7 @@ def test_a_version_that_moves_in_the_last_moment_stops_it_on_the_member(
     assert LINE not in joining.lab.exec("pve01", "cat", KEYS).stdout
 
 
-def test_a_guest_that_comes_in_the_last_moment_stops_it_on_the_node(joining: JoinLab) -> None:
+def test_guard_refuses_newly_added_guest(joining: JoinLab) -> None:
     request = joining.approved(OVER_API)
     try:
         ended = joining.bot.run(request, at_step(1, lambda: joining.lab.guests(NEW, "vm:300")))
@@ -158,7 +156,7 @@ def test_a_guest_that_comes_in_the_last_moment_stops_it_on_the_node(joining: Joi
     assert f"guests: /etc/pve/nodes/{NEW}/qemu-server/300.conf" in describe_run(ended)
 
 
-def test_an_address_that_goes_in_the_last_moment_stops_it_on_the_node(joining: JoinLab) -> None:
+def test_guard_refuses_removed_address(joining: JoinLab) -> None:
     request = joining.approved(OVER_API)
     gone = partial(run(NEW, "ip addr del 10.77.2.13/24 dev eth2"), joining.lab)
     try:
@@ -170,7 +168,7 @@ def test_an_address_that_goes_in_the_last_moment_stops_it_on_the_node(joining: J
 
 
 @ON_MEMBER
-def test_a_name_that_is_listed_in_the_last_moment_is_not_overwritten(joining: JoinLab, line: str, number: int) -> None:
+def test_newly_listed_node_name_is_not_overwritten(joining: JoinLab, line: str, number: int) -> None:
     """Over SSH, pvecm would take the place of a node of that name by force."""
     lab = joining.lab
     request = joining.approved(line)
@@ -190,7 +188,7 @@ def test_a_member_that_went_since_the_approval_is_noticed(joining: JoinLab) -> N
         joining.lab.start("pve02")
 
 
-def test_the_lock_of_somebody_elses_pvecm_stops_it_cleanly(joining: JoinLab) -> None:
+def test_foreign_pvecm_lock_stops_join_cleanly(joining: JoinLab) -> None:
     request = joining.approved(OVER_API)
     with faults.lock_held(joining.lab, "pve01"):
         ended = joining.bot.run(request)
@@ -213,9 +211,7 @@ def test_a_full_disk_stops_it_before_anything_is_half_written(joining: JoinLab) 
 
 
 @pytest.mark.parametrize("uses_console", [False, True])
-def test_a_join_that_waits_for_quorum_is_ended_and_explained_and_can_be_begun_anew(
-    joining: JoinLab, *, uses_console: bool
-) -> None:
+def test_join_waiting_for_quorum_is_aborted_explained_and_retryable(joining: JoinLab, *, uses_console: bool) -> None:
     """UDP does not pass. (It would wait for two minutes here, and for ever by itself.)"""
     lab, hurried = joining.lab, with_step_timeout(joining.bot, 20)
     request = hurried.file(OVER_API)

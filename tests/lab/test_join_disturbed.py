@@ -11,10 +11,10 @@ from bot.approvals.request import State
 from bot.core.action import Severity
 from tests.lab.change_driver import assert_state, at_step, describe_run
 from tests.lab.join_cases import NEW, OVER_API
-from tests.lab.join_fixtures import JoinLab, joining, parts, remove_and_join_again, with_step_timeout
+from tests.lab.join_fixtures import JoinLab, joining, remove_and_join_again, shared_join_lab, with_step_timeout
 from tests.lab.lab import Lab
 
-__all__ = ["joining", "parts"]
+__all__ = ["joining", "shared_join_lab"]
 
 MEMBER, OTHER = "pve01", "pve02"
 LISTED = f"grep -q 'name: {NEW}' /etc/pve/corosync.conf"
@@ -60,7 +60,7 @@ def open_gate(lab: Lab) -> None:
     lab.exec(MEMBER, "rm", GATE, check=True)
 
 
-def test_a_member_that_freezes_meanwhile_does_not_keep_the_others_from_it(joining: JoinLab) -> None:
+def test_frozen_member_does_not_block_join(joining: JoinLab) -> None:
     """Two of three have quorum, the new one among them. It stays alone afterwards, and what is told brings it back."""
     lab = joining.lab
     request = joining.approved(OVER_API)
@@ -83,7 +83,7 @@ def test_a_member_that_freezes_meanwhile_does_not_keep_the_others_from_it(joinin
     lab.wait_members(3)
 
 
-def test_the_member_that_takes_it_in_freezes_and_nothing_is_left(joining: JoinLab) -> None:
+def test_frozen_join_peer_leaves_no_leftovers(joining: JoinLab) -> None:
     lab, hurried = joining.lab, with_step_timeout(joining.bot, 30)
     request = hurried.file(OVER_API)
     hurried.approve(request)
@@ -99,7 +99,7 @@ def test_the_member_that_takes_it_in_freezes_and_nothing_is_left(joining: JoinLa
     assert_state(joining.bot.change(OVER_API), State.SUCCEEDED)
 
 
-def test_the_bot_that_is_cut_off_meanwhile_reads_afterwards_how_it_ended(joining: JoinLab) -> None:
+def test_disconnected_bot_reads_result_afterwards(joining: JoinLab) -> None:
     lab = joining.lab
     request = joining.approved(OVER_API)
     seen_by_all = partial(lab.wait_members, 3)
@@ -110,7 +110,7 @@ def test_the_bot_that_is_cut_off_meanwhile_reads_afterwards_how_it_ended(joining
     assert joining.told.level is Severity.GOOD, joining.told
 
 
-def test_an_answer_that_is_lost_leaves_it_listed_and_what_is_said_brings_it_in(joining: JoinLab) -> None:
+def test_lost_reply_leaves_node_listed_and_advice_completes_join(joining: JoinLab) -> None:
     """The network between the two goes when the cluster has listed the new node and has not told it so."""
     lab = joining.lab
     request = joining.approved(OVER_API)

@@ -45,7 +45,7 @@ def pair(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pair
         yield Pair(booted, bot)
 
 
-def test_the_window_without_quorum_is_told_and_ends_with_the_join(pair: Pair) -> None:
+def test_temporary_quorum_loss_is_reported_and_ends_with_join(pair: Pair) -> None:
     request = pair.bot.file(LINE)
     assert [found for found in request.plan.findings if found.text.render("en").startswith(WINDOW)]
     pair.bot.approve(request)
@@ -53,7 +53,7 @@ def test_the_window_without_quorum_is_told_and_ends_with_the_join(pair: Pair) ->
     pair.lab.wait_members(2)
 
 
-def test_a_join_that_breaks_in_the_window_is_got_out_of_as_it_is_told(pair: Pair) -> None:
+def test_advice_recovers_join_that_failed_without_quorum(pair: Pair) -> None:
     """Corosync's packets do not pass: now neither of the two has quorum."""
     lab, hurried = pair.lab, with_step_timeout(pair.bot, 20)
     request = hurried.file(LINE)

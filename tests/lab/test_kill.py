@@ -23,7 +23,7 @@ def harness(booted: Lab, tmp_path: Path) -> Iterator[DispatchHarness]:
 
 
 @pytest.mark.parametrize("point", DRAWN, ids=str)
-def test_whatever_point_a_bot_is_killed_at_each_command_runs_once(
+def test_each_command_runs_once_wherever_bot_is_killed(
     harness: DispatchHarness, booted: Lab, point: CrashPoint
 ) -> None:
     check_lab_crash(harness, booted, point)

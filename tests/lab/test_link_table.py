@@ -65,7 +65,7 @@ def on_ipv6(lab: Lab) -> Iterator[dict[str, str]]:
             lab.exec(node, "ip", "addr", "del", f"{address}/64", "dev", "eth2", check=True)
 
 
-def test_on_ipv6_it_cuts_that_port_between_those_addresses_both_ways_and_nothing_else(booted: Lab) -> None:
+def test_ipv6_table_blocks_only_given_port_and_addresses(booted: Lab) -> None:
     with on_ipv6(booted) as own:
         here, there = (NODE, own[NODE]), (FIRST, own[FIRST])
         assert hears(booted, (*here, PORT), (*there, PORT))

@@ -86,7 +86,7 @@ def test_refusal(booted: Lab, bot: ChangeDriver, name: str) -> None:
         assert conf(booted) == before
 
 
-def test_a_member_that_the_bot_was_not_told_of_could_not_try_the_file(booted: Lab, tmp_path: Path) -> None:
+def test_unconfigured_member_blocks_change(booted: Lab, tmp_path: Path) -> None:
     path = config_file(booted, tmp_path)
     listed = f', {{ name = "{THIRD}", host = "{booted.address(THIRD)}" }}'
     assert listed in path.read_text()
@@ -113,13 +113,13 @@ def test_a_step_that_fails_leaves_the_links_as_they_were(booted: Lab, bot: Chang
 
 
 @pytest.mark.parametrize("line", [ADD, REMOVE, PRIORITY])
-def test_the_one_step_of_each_plan_is_the_one_that_fails_in_these_cases(bot: ChangeDriver, line: str) -> None:
+def test_every_step_has_a_failure_case(bot: ChangeDriver, line: str) -> None:
     calm(bot)
     first = next(case for (of, _), case in FAILURES.items() if of == line)
     assert matrix.step_gaps(bot.file(line), {0: first}) == []
 
 
-def test_what_moved_since_it_was_asked_supersedes_it(booted: Lab, bot: ChangeDriver) -> None:
+def test_state_change_supersedes_request(booted: Lab, bot: ChangeDriver) -> None:
     calm(bot)
     request = bot.file(ADD)
     bot.approve(request)
@@ -197,7 +197,7 @@ def sent(lab: Lab, link: int) -> int:
     return int(said_.rpartition("= ")[2])
 
 
-def test_what_the_node_of_the_step_cannot_see_is_told_afterwards(booted: Lab, bot: ChangeDriver) -> None:
+def test_link_failure_unseen_by_executing_node_is_reported(booted: Lab, bot: ChangeDriver) -> None:
     """Its own ends are connected; two others do not reach each other on the new link."""
     calm(bot)
     with udp_blocked(booted, OTHER, THIRD), udp_blocked(booted, THIRD, OTHER):

@@ -94,7 +94,7 @@ def test_refusal(lab: Lab, bot: ChangeDriver, name: str) -> None:
     until(lambda: "links.test-node-unreachable" not in matrix.blocking_codes(bot.ask(f"{LINE} --dry-run")), within_s=60)
 
 
-def test_on_a_member_that_the_bot_was_not_told_of_nothing_is_cut(lab: Lab, tmp_path: Path) -> None:
+def test_unconfigured_member_blocks_change(lab: Lab, tmp_path: Path) -> None:
     path = config_file(lab, tmp_path)
     listed = f'{{ name = "{NODE}", host = "{lab.address(NODE)}" }}, '
     assert listed in path.read_text()
@@ -117,7 +117,7 @@ def run(bot: ChangeDriver, line: str = LINE) -> Request:
     return bot.run(request)
 
 
-def test_another_link_carries_and_no_node_loses_a_member(lab: Lab, bot: ChangeDriver) -> None:
+def test_failover_keeps_all_members(lab: Lab, bot: ChangeDriver) -> None:
     before, seen = ring(lab), []
 
     def look(_request: Request) -> None:
@@ -143,13 +143,13 @@ def _said(cell: Cell) -> str:
     return cell.render("en") if isinstance(cell, Text) else cell
 
 
-def test_of_the_spare_link_no_switch_is_claimed(lab: Lab, bot: ChangeDriver) -> None:
+def test_spare_link_reports_no_failover(lab: Lab, bot: ChangeDriver) -> None:
     assert_state(bot.change(f"links test 1 --node {NODE} --seconds 4"), State.SUCCEEDED)
     assert bot.reports[-1].headline.en == failover.WAS_STANDBY.en
     is_clean(lab)
 
 
-def test_with_a_mode_in_which_several_links_carry_no_time_of_a_switch_is_claimed(lab: Lab, bot: ChangeDriver) -> None:
+def test_no_failover_time_with_multiple_active_links(lab: Lab, bot: ChangeDriver) -> None:
     try:
         with rewritten(lab, "s/link_mode: passive/link_mode: rr/"):
             restarted(lab)
@@ -178,12 +178,12 @@ def test_a_step_that_fails_leaves_nothing_cut(lab: Lab, bot: ChangeDriver, name:
     is_clean(lab)
 
 
-def test_the_one_step_of_the_plan_is_the_one_that_fails_in_these_cases(lab: Lab, bot: ChangeDriver) -> None:
+def test_every_step_has_a_failure_case(lab: Lab, bot: ChangeDriver) -> None:
     (first, *_) = FAILURES.values()
     assert matrix.step_gaps(bot.file(LINE), {0: first}) == []
 
 
-def test_what_moved_since_it_was_asked_supersedes_it(lab: Lab, bot: ChangeDriver) -> None:
+def test_state_change_supersedes_request(lab: Lab, bot: ChangeDriver) -> None:
     request = bot.file(LINE)
     bot.approve(request)
     with REFUSALS["links.test-no-quorum-margin"].world(lab):
@@ -194,7 +194,7 @@ def test_what_moved_since_it_was_asked_supersedes_it(lab: Lab, bot: ChangeDriver
 # Whoever dies in its midst
 
 
-def test_it_switches_over_and_back_by_itself_with_the_bot_killed_in_the_middle(lab: Lab, bot: ChangeDriver) -> None:
+def test_failover_and_recovery_complete_after_bot_is_killed(lab: Lab, bot: ChangeDriver) -> None:
     before = ring(lab)
     request = bot.file(LINE)
     bot.approve(request)
@@ -222,7 +222,7 @@ def killed(lab: Lab, signal: str) -> Callable[[Request], object]:
     return kill
 
 
-def test_the_timer_ends_it_when_the_script_itself_is_killed_in_the_middle(lab: Lab, bot: ChangeDriver) -> None:
+def test_timer_restores_link_after_script_is_killed(lab: Lab, bot: ChangeDriver) -> None:
     before = ring(lab)
     ended = run(amid(bot, lab, killed(lab, "KILL")))
     assert_state(ended, State.FAILED)
@@ -235,7 +235,7 @@ def test_the_timer_ends_it_when_the_script_itself_is_killed_in_the_middle(lab: L
     is_clean(lab)
 
 
-def test_told_to_end_it_takes_its_table_along(lab: Lab, bot: ChangeDriver) -> None:
+def test_termination_removes_nft_table(lab: Lab, bot: ChangeDriver) -> None:
     ended = run(amid(bot, lab, killed(lab, "TERM")))
     assert_state(ended, State.FAILED)
     assert "STOPPED with exit code 143 while watching" in describe_run(ended)
@@ -249,9 +249,7 @@ def test_a_table_that_somebody_deletes_in_the_middle_does_no_harm(lab: Lab, bot:
     is_clean(lab)
 
 
-def test_a_timer_that_is_stopped_and_a_script_that_is_killed_still_cut_for_so_long_only(
-    lab: Lab, bot: ChangeDriver
-) -> None:
+def test_cut_expires_even_without_timer_and_script(lab: Lab, bot: ChangeDriver) -> None:
     """Nobody is left who would delete the table: its addresses go by themselves."""
 
     def kill_all(request: Request) -> None:
@@ -267,7 +265,7 @@ def test_a_timer_that_is_stopped_and_a_script_that_is_killed_still_cut_for_so_lo
     is_clean(lab)
 
 
-def test_when_the_other_link_goes_too_the_cut_is_ended_at_once(lab: Lab, bot: ChangeDriver) -> None:
+def test_losing_other_link_ends_cut_immediately(lab: Lab, bot: ChangeDriver) -> None:
     ended = run(amid(bot, lab, lambda _request: lab.link(NODE, 1, "down")), LINE.replace("--seconds 4", "--seconds 30"))
     assert_state(ended, State.FAILED)
     assert bot.reports[-1].headline.en in {
@@ -279,7 +277,7 @@ def test_when_the_other_link_goes_too_the_cut_is_ended_at_once(lab: Lab, bot: Ch
     is_clean(lab)
 
 
-def test_a_link_that_does_not_come_back_is_told(lab: Lab, bot: ChangeDriver) -> None:
+def test_link_that_stays_down_is_reported(lab: Lab, bot: ChangeDriver) -> None:
     ended = run(amid(bot, lab, lambda _request: lab.link(NODE, 0, "down")))
     assert_state(ended, State.FAILED)
     assert bot.reports[-1].headline.en == failover.FAILURE_MESSAGES["not-back"].en
@@ -288,9 +286,7 @@ def test_a_link_that_does_not_come_back_is_told(lab: Lab, bot: ChangeDriver) -> 
     is_clean(lab)
 
 
-def test_after_a_power_cut_in_the_middle_the_link_is_back_and_people_say_what_it_was(
-    lab: Lab, bot: ChangeDriver
-) -> None:
+def test_power_cut_restores_link_and_needs_manual_resolution(lab: Lab, bot: ChangeDriver) -> None:
     """In the lab a node's network outlives its power cut, and so does the table: it cuts nothing any more."""
 
     def off_and_on(_request: Request) -> None:

@@ -140,7 +140,7 @@ def test_leave_succeeds_when_a_service_has_no_failback(lab: Lab, bot: ChangeDriv
         assert places(lab, bot)[THIRD] == [CONTAINER]
 
 
-def test_it_lasts_while_the_node_is_off_and_when_it_is_back(lab: Lab, bot: ChangeDriver) -> None:
+def test_maintenance_persists_across_node_power_cycle(lab: Lab, bot: ChangeDriver) -> None:
     with entered(lab, THIRD):
         with without_corosync(lab, THIRD):
             answer = bot.ask("maintenance")
@@ -150,7 +150,7 @@ def test_it_lasts_while_the_node_is_off_and_when_it_is_back(lab: Lab, bot: Chang
         assert places(lab, bot)[THIRD] == []
 
 
-def test_what_is_ended_while_the_node_is_off_is_out_when_it_is_back(lab: Lab, bot: ChangeDriver) -> None:
+def test_maintenance_ended_while_node_is_off_applies_on_return(lab: Lab, bot: ChangeDriver) -> None:
     with entered(lab, THIRD):
         with without_corosync(lab, THIRD):
             request = bot.change(LEAVE)
@@ -159,7 +159,7 @@ def test_what_is_ended_while_the_node_is_off_is_out_when_it_is_back(lab: Lab, bo
         lab.wait_for(FIRST, command=f"ha-manager status | grep -q '^service {VM} ({THIRD}, started)'")
 
 
-def test_what_a_rule_keeps_there_is_said_before_and_named_afterwards(lab: Lab, bot: ChangeDriver) -> None:
+def test_pinned_service_is_reported_before_and_after(lab: Lab, bot: ChangeDriver) -> None:
     with ha_rule(lab, FIRST, "here", (THIRD,), VM, strict=True):
         assert impact.PINNED.code in said_before(bot)
         request = bot.file(ENTER)
@@ -172,7 +172,7 @@ def test_what_a_rule_keeps_there_is_said_before_and_named_afterwards(lab: Lab, b
         end_all_maintenance(lab)
 
 
-def test_who_asks_must_confirm_it_and_what_changed_meanwhile_supersedes_it(lab: Lab, bot: ChangeDriver) -> None:
+def test_requester_must_confirm_and_changes_supersede_request(lab: Lab, bot: ChangeDriver) -> None:
     request = bot.file(ENTER)
     assert [slot.group for slot in request.requirements.slots] == [REQUESTER]
     bot.approve(request)
@@ -184,7 +184,7 @@ def test_who_asks_must_confirm_it_and_what_changed_meanwhile_supersedes_it(lab: 
 # Each step that fails: what is left, what to do
 
 
-def test_each_step_of_the_plan_has_a_case_in_which_it_fails(lab: Lab, bot: ChangeDriver) -> None:
+def test_every_step_has_a_failure_case(lab: Lab, bot: ChangeDriver) -> None:
     firsts = {number: next(iter(cases.values())) for number, cases in ENTER_FAILURES.items()}
     assert matrix.step_gaps(bot.file(ENTER), firsts) == []
     ends = {number: next(iter(cases.values())) for number, cases in LEAVE_FAILURES.items()}
@@ -193,14 +193,14 @@ def test_each_step_of_the_plan_has_a_case_in_which_it_fails(lab: Lab, bot: Chang
 
 
 @pytest.mark.parametrize(("number", "name"), FAILS)
-def test_an_enter_that_fails_says_what_is_left(lab: Lab, bot: ChangeDriver, number: int, name: str) -> None:
+def test_failed_enter_reports_remaining_state(lab: Lab, bot: ChangeDriver, number: int, name: str) -> None:
     _ended, report = matrix.assert_step_fails(lab, bot, f"{ENTER} {SHORT}", number, ENTER_FAILURES[number][name])
     assert report.level is not Severity.GOOD
     end_all_maintenance(lab)
 
 
 @pytest.mark.parametrize(("number", "name"), ENDS)
-def test_a_leave_that_fails_says_what_is_left(lab: Lab, bot: ChangeDriver, number: int, name: str) -> None:
+def test_failed_leave_reports_remaining_state(lab: Lab, bot: ChangeDriver, number: int, name: str) -> None:
     with entered(lab, THIRD):
         _ended, report = matrix.assert_step_fails(lab, bot, f"{LEAVE} {SHORT}", number, LEAVE_FAILURES[number][name])
     assert report.level is not Severity.GOOD
@@ -234,9 +234,7 @@ def kinds(bot: ChangeDriver, request: Request) -> list[str]:
     ]
 
 
-def test_people_are_reminded_by_what_the_cluster_says_over_restarts_of_the_bot(
-    lab: Lab, bot: ChangeDriver, config: Config
-) -> None:
+def test_reminders_follow_cluster_state_across_bot_restarts(lab: Lab, bot: ChangeDriver, config: Config) -> None:
     request = bot.change(ENTER)
     assert_state(request, State.SUCCEEDED)
     assert reminded(bot, 7.9) == []

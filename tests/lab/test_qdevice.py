@@ -15,7 +15,7 @@ from tests.lab.topology import QNETD
 
 
 @pytest.fixture(scope="module")
-def bench(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabReader]:
+def lab_reader(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabReader]:
     with Lab("bot-qdevice") as lab:
         lab.up(2, qnetd=True, token=TOKEN_MS)
         set_up(lab)
@@ -29,34 +29,34 @@ def _folder(factory: pytest.TempPathFactory) -> Path:
     return factory.mktemp("bot")
 
 
-def test_a_healthy_qdevice(bench: LabReader) -> None:
-    told = bench.ask("qdevice")
+def test_a_healthy_qdevice(lab_reader: LabReader) -> None:
+    told = lab_reader.ask("qdevice")
     assert "A,V,NMW" in told
     assert "Connected" in told
-    assert "3 of 3 votes" in bench.ask("status")
+    assert "3 of 3 votes" in lab_reader.ask("status")
 
 
-def test_a_daemon_that_does_not_run_on_one_node(bench: LabReader) -> None:
-    bench.lab.exec("pve02", "systemctl", "stop", "corosync-qdevice", check=True)
+def test_a_daemon_that_does_not_run_on_one_node(lab_reader: LabReader) -> None:
+    lab_reader.lab.exec("pve02", "systemctl", "stop", "corosync-qdevice", check=True)
     try:
-        bench.lab.wait_for("pve01", command="corosync-quorumtool -s | grep -q ' NR '")
-        assert "NR" in bench.ask("qdevice")
-        assert "pve02" in bench.ask("status")
+        lab_reader.lab.wait_for("pve01", command="corosync-quorumtool -s | grep -q ' NR '")
+        assert "NR" in lab_reader.ask("qdevice")
+        assert "pve02" in lab_reader.ask("status")
     finally:
-        bench.lab.exec("pve02", "systemctl", "start", "corosync-qdevice", check=True)
-        bench.lab.wait_for("pve01", "pve02", command=READY)
+        lab_reader.lab.exec("pve02", "systemctl", "start", "corosync-qdevice", check=True)
+        lab_reader.lab.wait_for("pve01", "pve02", command=READY)
 
 
 @pytest.fixture(scope="module")
-def qnetd_gone(bench: LabReader) -> Iterator[LabReader]:
-    bench.lab.exec(QNETD, "systemctl", "stop", "corosync-qnetd", check=True)
+def qnetd_gone(lab_reader: LabReader) -> Iterator[LabReader]:
+    lab_reader.lab.exec(QNETD, "systemctl", "stop", "corosync-qnetd", check=True)
     try:
-        bench.lab.wait_for("pve01", "pve02", command="corosync-quorumtool -s | grep -q 'A,NV,NMW'")
-        bench.lab.wait_for("pve01", "pve02", command="corosync-qdevice-tool -s | grep -q 'Connect failed'")
-        yield bench
+        lab_reader.lab.wait_for("pve01", "pve02", command="corosync-quorumtool -s | grep -q 'A,NV,NMW'")
+        lab_reader.lab.wait_for("pve01", "pve02", command="corosync-qdevice-tool -s | grep -q 'Connect failed'")
+        yield lab_reader
     finally:
-        bench.lab.exec(QNETD, "systemctl", "start", "corosync-qnetd", check=True)
-        bench.lab.wait_for("pve01", "pve02", command=READY)
+        lab_reader.lab.exec(QNETD, "systemctl", "start", "corosync-qnetd", check=True)
+        lab_reader.lab.wait_for("pve01", "pve02", command=READY)
 
 
 WITHOUT_QNETD = {

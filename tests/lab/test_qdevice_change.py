@@ -44,7 +44,7 @@ ALL = {**REFUSALS, **REFUSALS_SETUP, **REFUSALS_REMOVE}
 
 
 @pytest.fixture(scope="module")
-def two(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Lab, ChangeDriver]]:
+def two_node_lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Lab, ChangeDriver]]:
     with Lab(f"bot-{os.getpid()}-qdevice-change") as lab:
         lab.up(2, qnetd=True, token=TOKEN_MS)
         qdevice_cases.install_known_hosts(lab)
@@ -54,13 +54,13 @@ def two(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Lab, ChangeD
 
 
 @pytest.fixture
-def lab(two: tuple[Lab, ChangeDriver]) -> Lab:
-    return qdevice_cases.reset_lab(*two)
+def lab(two_node_lab: tuple[Lab, ChangeDriver]) -> Lab:
+    return qdevice_cases.reset_lab(*two_node_lab)
 
 
 @pytest.fixture
-def bot(two: tuple[Lab, ChangeDriver]) -> ChangeDriver:
-    return two[1]
+def bot(two_node_lab: tuple[Lab, ChangeDriver]) -> ChangeDriver:
+    return two_node_lab[1]
 
 
 @pytest.mark.parametrize("name", ALL)
@@ -68,7 +68,7 @@ def test_refusal(lab: Lab, bot: ChangeDriver, name: str) -> None:
     matrix.assert_refused(lab, bot, name, ALL[name])
 
 
-def test_a_qdevice_comes_and_goes_on_two_nodes(lab: Lab, bot: ChangeDriver) -> None:
+def test_qdevice_is_set_up_and_removed_on_two_nodes(lab: Lab, bot: ChangeDriver) -> None:
     ended = bot.change(SETUP)
     assert_state(ended, State.SUCCEEDED)
     report = bot.reports[-1]
@@ -85,7 +85,7 @@ def test_a_qdevice_comes_and_goes_on_two_nodes(lab: Lab, bot: ChangeDriver) -> N
         assert "Expected votes:   2\n" in run(lab, node, "corosync-quorumtool -s")
 
 
-def test_the_dead_node_of_a_pair_is_not_a_dead_end(lab: Lab, bot: ChangeDriver) -> None:
+def test_removal_with_dead_node_of_pair_reports_it_offline(lab: Lab, bot: ChangeDriver) -> None:
     with qdevice_cases.off_with_device(lab):
         found = bot.refused(REMOVE)
     assert any(text.startswith(f"{OTHER} is offline") for text in found)
@@ -100,7 +100,7 @@ def other_bot(lab: Lab, folder: Path, old: str, new: str) -> AbstractContextMana
     return open_driver(load(path), connector(lab))
 
 
-def test_a_node_that_the_bot_was_not_told_of_forbids_it(lab: Lab, tmp_path: Path) -> None:
+def test_unconfigured_member_blocks_change(lab: Lab, tmp_path: Path) -> None:
     listed = f', {{ name = "{OTHER}", host = "{lab.address(OTHER)}" }}'
     with other_bot(lab, tmp_path, listed, "") as bot:
         assert matrix.blocking_codes(bot.ask(SETUP)) == {"qdevice.node-not-configured"}
@@ -112,7 +112,7 @@ def test_without_quorum_nothing_is_changed(lab: Lab, bot: ChangeDriver) -> None:
             assert "qdevice.no-quorum" in matrix.blocking_codes(bot.ask(line))
 
 
-def test_the_host_of_the_qdevice_is_asked_too_where_the_bot_has_a_login(lab: Lab, tmp_path: Path) -> None:
+def test_qnetd_host_is_queried_when_login_is_configured(lab: Lab, tmp_path: Path) -> None:
     table = f'[clusters.lab.qnetd]\nname = "{QNETD}"\nhost = "{qdevice_cases.ADDRESS}"\n[clusters.lab]\n'
     other = """printf 'Cluster "lab":\\n    Algorithm:\\tLMS\\n'"""
     with other_bot(lab, tmp_path, "[clusters.lab]\n", table) as bot:
@@ -126,7 +126,7 @@ def test_the_host_of_the_qdevice_is_asked_too_where_the_bot_has_a_login(lab: Lab
 # Each step that fails
 
 
-def test_each_step_of_the_plans_has_a_case_in_which_it_fails(lab: Lab, bot: ChangeDriver) -> None:
+def test_every_step_has_a_failure_case(lab: Lab, bot: ChangeDriver) -> None:
     assert matrix.step_gaps(bot.file(SETUP), {0: next(iter(FAILURES_SETUP.values()))}) == []
     with qdevice_cases.set_up(lab):
         assert matrix.step_gaps(bot.file(REMOVE), {0: next(iter(FAILURES_REMOVE.values()))}) == []
@@ -140,7 +140,7 @@ def broken_off(lab: Lab) -> None:
 
 
 @pytest.mark.parametrize("name", FAILURES_SETUP)
-def test_a_setup_that_fails_says_what_is_left_and_can_be_undone(lab: Lab, bot: ChangeDriver, name: str) -> None:
+def test_failed_setup_reports_leftovers_and_can_be_undone(lab: Lab, bot: ChangeDriver, name: str) -> None:
     ended, report = matrix.assert_step_fails(lab, bot, SETUP, 0, FAILURES_SETUP[name])
     assert report.level is not Severity.GOOD, describe_run(ended)
     assert report.next
@@ -153,9 +153,7 @@ def test_a_setup_that_fails_says_what_is_left_and_can_be_undone(lab: Lab, bot: C
 
 
 @pytest.mark.parametrize("name", FAILURES_REMOVE)
-def test_a_removal_that_fails_says_what_is_left_and_goes_on_when_asked_again(
-    lab: Lab, bot: ChangeDriver, name: str
-) -> None:
+def test_failed_removal_reports_leftovers_and_can_be_resumed(lab: Lab, bot: ChangeDriver, name: str) -> None:
     with qdevice_cases.set_up(lab):
         ended, report = matrix.assert_step_fails(lab, bot, REMOVE, 0, FAILURES_REMOVE[name])
         assert report.level is not Severity.GOOD, describe_run(ended)
@@ -164,7 +162,7 @@ def test_a_removal_that_fails_says_what_is_left_and_goes_on_when_asked_again(
 
 
 @pytest.mark.parametrize("number", FAILURES_UNDO)
-def test_an_undo_that_fails_says_what_is_left(lab: Lab, bot: ChangeDriver, number: int) -> None:
+def test_failed_undo_reports_leftovers(lab: Lab, bot: ChangeDriver, number: int) -> None:
     broken_off(lab)
     _, report = matrix.assert_step_fails(lab, bot, REMOVE, number, FAILURES_UNDO[number])
     assert report.next
@@ -172,7 +170,7 @@ def test_an_undo_that_fails_says_what_is_left(lab: Lab, bot: ChangeDriver, numbe
     assert bot.reports[-1].level is Severity.GOOD, bot.reports[-1]
 
 
-def test_force_sets_up_over_what_is_left(lab: Lab, bot: ChangeDriver) -> None:
+def test_force_sets_up_over_leftovers(lab: Lab, bot: ChangeDriver) -> None:
     broken_off(lab)
     ended = bot.change(f"{SETUP} --force")
     assert_state(ended, State.SUCCEEDED)
@@ -217,7 +215,7 @@ def replayed(lab: Lab, name: str) -> None:
         assert said_last == recorded["stderr"].splitlines()[-1], name
 
 
-def test_the_stand_in_says_what_the_real_one_said(lab: Lab) -> None:
+def test_stand_in_matches_recorded_output(lab: Lab) -> None:
     with qdevice_cases.edited(NODE, qdevice_cases.KNOWN, f"/{qdevice_cases.ADDRESS}/d; /^{QNETD} /d")(lab):
         replayed(lab, "setup_no_trust")
     with faults.lock_held(lab, NODE):

@@ -20,7 +20,7 @@ from tests.lab.qdevice_cases import NODE, REMOVE, SETUP, run
 
 
 @pytest.fixture(scope="module")
-def three(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Lab, ChangeDriver]]:
+def three_node_lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Lab, ChangeDriver]]:
     with Lab(f"bot-{os.getpid()}-qdevice-odd") as lab:
         lab.up(3, qnetd=True, token=TOKEN_MS)
         qdevice_cases.install_known_hosts(lab)
@@ -28,12 +28,12 @@ def three(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Lab, Chang
             yield lab, bot
 
 
-def test_an_odd_number_is_refused(three: tuple[Lab, ChangeDriver]) -> None:
-    assert blocking_codes(three[1].ask(SETUP)) == {"qdevice.setup-odd-node-count"}
+def test_an_odd_number_is_refused(three_node_lab: tuple[Lab, ChangeDriver]) -> None:
+    assert blocking_codes(three_node_lab[1].ask(SETUP)) == {"qdevice.setup-odd-node-count"}
 
 
-def test_forced_it_counts_as_was_said_and_goes_again(three: tuple[Lab, ChangeDriver]) -> None:
-    lab, bot = three
+def test_forced_qdevice_has_predicted_votes_and_can_be_removed(three_node_lab: tuple[Lab, ChangeDriver]) -> None:
+    lab, bot = three_node_lab
     ended = bot.change(f"{SETUP} --force")
     assert_state(ended, State.SUCCEEDED)
     assert bot.reports[-1].level is Severity.GOOD, (bot.reports[-1], describe_run(ended))

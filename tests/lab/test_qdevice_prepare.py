@@ -42,7 +42,7 @@ def bot_with(lab: Lab, folder: Path, table: str) -> AbstractContextManager[Chang
 
 
 @pytest.fixture(scope="module")
-def two(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Lab, ChangeDriver]]:
+def two_node_lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Lab, ChangeDriver]]:
     with Lab(f"bot-{os.getpid()}-qdevice-prepare") as lab:
         lab.up(2, qnetd=True, token=TOKEN_MS)
         qdevice_cases.install_known_hosts(lab)
@@ -53,13 +53,13 @@ def two(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Lab, ChangeD
 
 
 @pytest.fixture
-def lab(two: tuple[Lab, ChangeDriver]) -> Lab:
-    return qdevice_cases.reset_lab(*two)
+def lab(two_node_lab: tuple[Lab, ChangeDriver]) -> Lab:
+    return qdevice_cases.reset_lab(*two_node_lab)
 
 
 @pytest.fixture
-def bot(two: tuple[Lab, ChangeDriver]) -> ChangeDriver:
-    return two[1]
+def bot(two_node_lab: tuple[Lab, ChangeDriver]) -> ChangeDriver:
+    return two_node_lab[1]
 
 
 @pytest.mark.parametrize("name", ALL)
@@ -67,7 +67,7 @@ def test_refusal(lab: Lab, bot: ChangeDriver, name: str) -> None:
     matrix.assert_refused(lab, bot, name, ALL[name])
 
 
-def test_a_bot_without_the_login_or_with_that_of_another_host_does_neither(lab: Lab, tmp_path: Path) -> None:
+def test_missing_or_wrong_qnetd_login_is_refused(lab: Lab, tmp_path: Path) -> None:
     with bot_with(lab, tmp_path, "[clusters.lab]\n") as bot:
         for line in (PREPARE, SERVER):
             assert matrix.blocking_codes(bot.ask(line)) == {"qdevice.host-login-missing"}
@@ -78,7 +78,7 @@ def test_a_bot_without_the_login_or_with_that_of_another_host_does_neither(lab: 
             assert "qdevice.host-address-mismatch" in matrix.blocking_codes(bot.ask(SERVER))
 
 
-def test_what_is_missing_is_told_with_a_button_for_what_brings_it(lab: Lab, bot: ChangeDriver) -> None:
+def test_missing_prerequisites_are_reported_with_fix_button(lab: Lab, bot: ChangeDriver) -> None:
     with package_missing(lab):
         answer = bot.ask(SETUP)
     assert answer.report is not None
@@ -86,7 +86,7 @@ def test_what_is_missing_is_told_with_a_button_for_what_brings_it(lab: Lab, bot:
     assert found.command == PREPARE
 
 
-def test_all_that_is_missing_is_made_and_the_login_taken_back(lab: Lab, bot: ChangeDriver) -> None:
+def test_prepare_adds_prerequisites_and_revokes_login(lab: Lab, bot: ChangeDriver) -> None:
     with bare(lab):
         ended = bot.change(PREPARE)
         assert_state(ended, State.SUCCEEDED)
@@ -104,7 +104,7 @@ def test_prepare_with_nothing_missing_is_the_setup_alone(lab: Lab, bot: ChangeDr
     assert [step.argv[0] for step in bot.file(PREPARE).plan.steps] == ["pvecm"]
 
 
-def test_qnetd_goes_with_the_last_cluster_that_it_served(lab: Lab, bot: ChangeDriver) -> None:
+def test_qnetd_is_removed_with_its_last_cluster(lab: Lab, bot: ChangeDriver) -> None:
     with prepare_cases.set_up(lab):
         ended = bot.change(SERVER)
         assert_state(ended, State.SUCCEEDED)
@@ -117,7 +117,7 @@ def test_qnetd_goes_with_the_last_cluster_that_it_served(lab: Lab, bot: ChangeDr
 # Each step that fails
 
 
-def test_each_step_of_the_plans_has_a_case_in_which_it_fails(lab: Lab, bot: ChangeDriver) -> None:
+def test_every_step_has_a_failure_case(lab: Lab, bot: ChangeDriver) -> None:
     with bare(lab):
         breaks = {number: case for (number, _), case in FAILURES_PREPARE.items()}
         assert matrix.step_gaps(bot.file(PREPARE), breaks) == []
@@ -126,7 +126,7 @@ def test_each_step_of_the_plans_has_a_case_in_which_it_fails(lab: Lab, bot: Chan
 
 
 @pytest.mark.parametrize("case", FAILURES_PREPARE, ids=lambda case: f"{case[0]}: {case[1]}")
-def test_a_step_of_prepare_that_fails_says_what_is_left_and_goes_on_when_asked_again(
+def test_failed_prepare_step_reports_leftovers_and_can_be_resumed(
     lab: Lab, bot: ChangeDriver, case: tuple[int, str]
 ) -> None:
     with bare(lab):
@@ -146,9 +146,7 @@ def test_a_step_of_prepare_that_fails_says_what_is_left_and_goes_on_when_asked_a
 
 
 @pytest.mark.parametrize("number", FAILURES_SERVER)
-def test_a_step_of_server_that_fails_says_what_is_left_and_goes_on_when_asked_again(
-    lab: Lab, bot: ChangeDriver, number: int
-) -> None:
+def test_failed_server_step_reports_leftovers_and_can_be_resumed(lab: Lab, bot: ChangeDriver, number: int) -> None:
     with prepare_cases.set_up(lab):
         ended, report = matrix.assert_step_fails(lab, bot, SERVER, number, FAILURES_SERVER[number])
         assert report.level is not Severity.GOOD, describe_run(ended)

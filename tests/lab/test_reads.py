@@ -6,74 +6,74 @@ from tests.lab.conftest import READS, LabReader
 
 
 @pytest.fixture(autouse=True)
-def whole_again(bench: LabReader):
+def restore_cluster(lab_reader: LabReader):
     """Each test finds and leaves three members."""
     yield
-    bench.lab.heal()
-    bench.lab.start(*(node for node in bench.lab.members if not bench.lab.is_up(node)))
-    for node in bench.lab.members:
-        bench.lab.exec(node, "systemctl", "start", "corosync")
-    bench.lab.wait_members(3)
+    lab_reader.lab.heal()
+    lab_reader.lab.start(*(node for node in lab_reader.lab.members if not lab_reader.lab.is_up(node)))
+    for node in lab_reader.lab.members:
+        lab_reader.lab.exec(node, "systemctl", "start", "corosync")
+    lab_reader.lab.wait_members(3)
 
 
 @pytest.mark.parametrize("line", READS)
-def test_a_healthy_cluster_answers_everything(bench: LabReader, line: str) -> None:
-    told = bench.ask(line)
+def test_a_healthy_cluster_answers_everything(lab_reader: LabReader, line: str) -> None:
+    told = lab_reader.ask(line)
     assert "cannot parse the output" not in told
     assert "no response" not in told
     assert "does not respond" not in told
 
 
-def test_a_healthy_status(bench: LabReader) -> None:
-    told = bench.ask("status")
+def test_a_healthy_status(lab_reader: LabReader) -> None:
+    told = lab_reader.ask("status")
     assert "3 of 3 votes" in told
     assert "Tolerates 1 more failure" in told
     assert told.count("online") == 3
 
 
-def test_a_node_that_is_off(bench: LabReader) -> None:
-    bench.lab.kill("pve03")
-    bench.lab.wait_members(2)
-    told = bench.ask("status")
+def test_a_node_that_is_off(lab_reader: LabReader) -> None:
+    lab_reader.lab.kill("pve03")
+    lab_reader.lab.wait_members(2)
+    told = lab_reader.ask("status")
     assert "2 of 3 votes" in told
     assert "pve03 does not respond" in told
     assert "offline" in told
 
 
-def test_no_quorum(bench: LabReader) -> None:
-    bench.lab.kill("pve02", "pve03")
-    bench.lab.wait_members(1, quorate=False)
-    assert "no quorum" in bench.ask("status").lower()
-    assert "accepted" in bench.ask("expected")
+def test_no_quorum(lab_reader: LabReader) -> None:
+    lab_reader.lab.kill("pve02", "pve03")
+    lab_reader.lab.wait_members(1, quorate=False)
+    assert "no quorum" in lab_reader.ask("status").lower()
+    assert "accepted" in lab_reader.ask("expected")
 
 
-def test_a_link_that_is_down(bench: LabReader) -> None:
-    bench.lab.link("pve03", 1, "down")
-    bench.lab.wait_for("pve01", "pve02", command="corosync-cfgtool -s | grep -q '3:.*disconnected'")
-    bench.lab.wait_for("pve03", command="test $(corosync-cfgtool -s | grep -c disconnected) = 2")
-    told = bench.ask("links")
+def test_a_link_that_is_down(lab_reader: LabReader) -> None:
+    lab_reader.lab.link("pve03", 1, "down")
+    lab_reader.lab.wait_for("pve01", "pve02", command="corosync-cfgtool -s | grep -q '3:.*disconnected'")
+    lab_reader.lab.wait_for("pve03", command="test $(corosync-cfgtool -s | grep -c disconnected) = 2")
+    told = lab_reader.ask("links")
     assert "2 of 6 connections are down" in told
     assert told.count("disconnected") == 2
-    assert "3 of 3 votes" in bench.ask("status")
+    assert "3 of 3 votes" in lab_reader.ask("status")
 
 
-def test_corosync_stopped_on_one_node(bench: LabReader) -> None:
-    bench.lab.exec("pve03", "systemctl", "stop", "corosync", check=True)
-    bench.lab.wait_members(2, ["pve01", "pve02"])
-    told = bench.ask("status")
+def test_corosync_stopped_on_one_node(lab_reader: LabReader) -> None:
+    lab_reader.lab.exec("pve03", "systemctl", "stop", "corosync", check=True)
+    lab_reader.lab.wait_members(2, ["pve01", "pve02"])
+    told = lab_reader.ask("status")
     assert "2 of 3 votes" in told
     assert "corosync" in told
 
 
-def test_a_partition_shows_that_the_views_disagree(bench: LabReader) -> None:
-    bench.lab.partition("pve03")
-    bench.lab.wait_members(2, ["pve01", "pve02"])
-    bench.lab.wait_members(1, ["pve03"], quorate=False)
-    assert "pve03 runs corosync in another partition" in bench.ask("status")
+def test_a_partition_shows_that_the_views_disagree(lab_reader: LabReader) -> None:
+    lab_reader.lab.partition("pve03")
+    lab_reader.lab.wait_members(2, ["pve01", "pve02"])
+    lab_reader.lab.wait_members(1, ["pve03"], quorate=False)
+    assert "pve03 runs corosync in another partition" in lab_reader.ask("status")
 
 
-def test_a_changed_host_key_is_refused_with_both_fingerprints(bench: LabReader) -> None:
-    lab = bench.lab
+def test_a_changed_host_key_is_refused_with_both_fingerprints(lab_reader: LabReader) -> None:
+    lab = lab_reader.lab
     lab.kill("pve02")
     known = lab.known_hosts_file()
     kept = known.read_text()
@@ -84,7 +84,7 @@ def test_a_changed_host_key_is_refused_with_both_fingerprints(bench: LabReader) 
     try:
         lab.start("pve02")
         lab.wait_members(3)
-        told = bench.ask("status")
+        told = lab_reader.ask("status")
     finally:
         known.write_text(kept)
     assert told.count("SHA256:") >= 2
@@ -96,9 +96,9 @@ def _with_key(line: str, key: str) -> str:
     return f"{names} {kind} {key}"
 
 
-def test_a_node_that_hangs_delays_nothing_beyond_its_own_limit(bench: LabReader) -> None:
-    lab = bench.lab
-    bench.ask("status")
+def test_a_node_that_hangs_delays_nothing_beyond_its_own_limit(lab_reader: LabReader) -> None:
+    lab = lab_reader.lab
+    lab_reader.ask("status")
     lab.exec("pve03", "sh", "-c", "systemctl stop ssh.socket ssh; pkill -STOP sshd; true")
     lab.exec(
         "pve03",
@@ -107,7 +107,7 @@ def test_a_node_that_hangs_delays_nothing_beyond_its_own_limit(bench: LabReader)
         "mv /usr/bin/cat /usr/bin/cat.real; printf '#!/bin/sh\\nsleep 600\\n' >/usr/bin/cat; chmod 755 /usr/bin/cat",
     )
     try:
-        told = bench.ask("status")
+        told = lab_reader.ask("status")
     finally:
         lab.exec("pve03", "sh", "-c", "mv /usr/bin/cat.real /usr/bin/cat; pkill -CONT sshd; systemctl start ssh")
     assert "pve03" in told

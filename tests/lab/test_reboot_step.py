@@ -12,15 +12,15 @@ from tests.lab.network import connector
 from tests.lab.one_step import PVE01, REFUSED, SUCCEEDED
 
 
-def read_facts(bench):
-    with base.open_clusters(bench.config, connector(bench.lab)) as clusters:
+def read_facts(lab_reader):
+    with base.open_clusters(lab_reader.config, connector(lab_reader.lab)) as clusters:
         [cluster] = clusters.values()
         return FactCollector(cluster.nodes).gather(gates.Facts, lambda found: gates.followup_facts(PVE01, found))
 
 
 @pytest.fixture
-def facts(bench):
-    facts = read_facts(bench)
+def facts(lab_reader):
+    facts = read_facts(lab_reader)
     assert [finding.text.render("en") for finding in gates.check(PVE01, facts) if finding.blocks] == []
     return facts
 
@@ -68,11 +68,11 @@ def test_the_node_reboots_once_and_keeps_the_result_of_the_step(node, facts):
     assert len(node.lab.boots(PVE01)) == boots + 1
 
 
-def test_the_gates_let_an_offline_member_return_and_no_other_leave(node, bench):
+def test_the_gates_let_an_offline_member_return_and_no_other_leave(node, lab_reader):
     lab = node.lab
     lab.kill("pve03")
     lab.wait_members(2)
-    facts = read_facts(bench)
+    facts = read_facts(lab_reader)
     assert [finding.code for finding in gates.check(PVE01, facts) if finding.blocks] == ["reboot.nodes-offline"]
     wait = gates.wait_step(PVE01, facts)
     assert wait_for(node, wait) == (0, "")

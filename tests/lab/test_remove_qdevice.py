@@ -27,7 +27,7 @@ class Beside:
 
 
 @pytest.fixture
-def beside(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Beside]:
+def qdevice_lab(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Beside]:
     qdevice.set_up(booted)
     config = load(config_file(booted, tmp_path_factory.mktemp("bot")))
     with open_driver(config, connector(booted)) as bot:
@@ -45,27 +45,27 @@ def powered_off(lab: Lab, *nodes: str) -> None:
 
 
 @pytest.mark.parametrize("booted", [{"count": 2, "qnetd": True}], indirect=True)
-def test_the_dead_node_of_a_pair_goes_first_while_the_qdevice_stays(beside: Beside) -> None:
-    lab = beside.lab
+def test_dead_node_of_pair_is_removed_before_qdevice(qdevice_lab: Beside) -> None:
+    lab = qdevice_lab.lab
     powered_off(lab, "pve02")
     first = lab.exec("pve01", "pvecm", "qdevice", "remove")
     assert "All nodes must be online! Node pve02 is offline, aborting." in first.stderr
-    request = beside.bot.file("remove pve02")
+    request = qdevice_lab.bot.file("remove pve02")
     assert any("The node is removed before the QDevice" in found.text.render("en") for found in request.plan.findings)
     assert request.plan.after is not None
     assert (request.plan.after.expected, request.plan.after.quorate) == (2, True)
-    beside.bot.approve(request)
-    ended = beside.bot.run(request)
+    qdevice_lab.bot.approve(request)
+    ended = qdevice_lab.bot.run(request)
     assert_state(ended, State.SUCCEEDED)
-    assert beside.bot.reports[-1].level is Severity.GOOD
-    assert beside.bot.reports[-1].headline.render("en").endswith("2 votes of 2 expected, 2 needed")
+    assert qdevice_lab.bot.reports[-1].level is Severity.GOOD
+    assert qdevice_lab.bot.reports[-1].headline.render("en").endswith("2 votes of 2 expected, 2 needed")
 
 
 @pytest.mark.parametrize("booted", [{"count": 4, "qnetd": True}], indirect=True)
-def test_one_of_two_dead_nodes_goes_and_all_is_told_to_be_well(beside: Beside) -> None:
-    powered_off(beside.lab, "pve03", "pve04")
-    assert_state(beside.bot.change("remove pve04"), State.SUCCEEDED)
-    told = beside.bot.reports[-1]
+def test_removing_one_of_two_dead_nodes_is_ok(qdevice_lab: Beside) -> None:
+    powered_off(qdevice_lab.lab, "pve03", "pve04")
+    assert_state(qdevice_lab.bot.change("remove pve04"), State.SUCCEEDED)
+    told = qdevice_lab.bot.reports[-1]
     assert (told.level, told.headline.render("en").endswith("3 votes of 3 expected, 2 needed")) == (
         Severity.GOOD,
         True,

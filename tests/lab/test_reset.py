@@ -50,18 +50,18 @@ def in_db(lab: Lab, script: str) -> None:
     lab.exec(NODE, "sh", "-c", f"cd /var/lib/pve-cluster/db && {script}", check=True)
 
 
-def test_a_node_that_is_not_there_is_refused(stuck: Stuck) -> None:
+def test_unknown_node_is_refused(stuck: Stuck) -> None:
     assert stuck.bot.refused("reset pve09") == ["This cluster has no node “pve09”. Nodes: pve01, pve02, pve03"]
 
 
-def test_a_healthy_member_is_refused_and_what_the_rest_would_lose_is_said(stuck: Stuck) -> None:
+def test_healthy_member_is_refused_with_impact_on_cluster(stuck: Stuck) -> None:
     assert stuck.bot.refused("reset pve02") == [
         "pve02 is a healthy member of a quorate cluster",
         "Without pve02 the cluster loses quorum: 1 vote left, 2 needed",
     ]
 
 
-def test_a_clock_that_would_find_every_step_too_late_is_refused(stuck: Stuck) -> None:
+def test_clock_skew_beyond_step_deadline_is_refused(stuck: Stuck) -> None:
     with faults.clock_skew(stuck.lab, NODE, 90):
         (said,) = stuck.bot.refused(f"reset {NODE}")
     assert said.startswith("The clock of pve03 is 90 s ahead of the bot's")
@@ -74,7 +74,7 @@ def test_a_clock_that_jumps_after_the_approval_supersedes_it(stuck: Stuck) -> No
         assert_state(stuck.bot.run(request), State.SUPERSEDED)
 
 
-def test_guests_of_its_own_copy_are_refused(stuck: Stuck) -> None:
+def test_guests_in_local_pmxcfs_copy_block_reset(stuck: Stuck) -> None:
     in_db(stuck.lab, f"touch nodes/{NODE}/qemu-server/300.conf nodes/{NODE}/lxc/301.conf")
     try:
         assert stuck.bot.refused(f"reset {NODE}") == ["pve03 has guests: 300, 301"]
@@ -106,7 +106,7 @@ def test_shared_storage_is_refused_and_everything_else_with_it(stuck: Stuck) -> 
         in_db(stuck.lab, f"rm nodes/{NODE}/lxc/301.conf")
 
 
-def test_without_etc_pve_nobody_knows_its_guests(stuck: Stuck) -> None:
+def test_guests_are_unknown_without_etc_pve(stuck: Stuck) -> None:
     stuck.lab.ssh(NODE, "true")
     stuck.bot.ask("status")  # a connection that stands before the keys are gone
     stuck.lab.exec(NODE, "systemctl", "stop", "pve-cluster", check=True)
@@ -132,7 +132,7 @@ def test_a_node_that_is_alone_in_its_ring_may_be_separated(stuck: Stuck) -> None
         lab.exec("pve02", "systemctl", "start", "corosync", check=True)
 
 
-def test_a_guest_that_comes_in_the_last_moment_stops_it_on_the_node(stuck: Stuck) -> None:
+def test_guard_refuses_newly_added_guest(stuck: Stuck) -> None:
     request = stuck.bot.file(f"reset {NODE}")
     stuck.bot.approve(request)
     ended = stuck.bot.run(request, lambda _step: in_db(stuck.lab, f"touch nodes/{NODE}/qemu-server/300.conf"))
@@ -142,7 +142,7 @@ def test_a_guest_that_comes_in_the_last_moment_stops_it_on_the_node(stuck: Stuck
     assert stuck.lab.exec(NODE, "sh", "-c", f"ls -d {BACKUP}").returncode != 0
 
 
-def test_a_script_that_breaks_says_where_and_leaves_the_door_open(stuck: Stuck) -> None:
+def test_failed_script_reports_stage_and_keeps_ssh_access(stuck: Stuck) -> None:
     """One of the files cannot be removed: it is a mount point. (systemd is told to reload its units meanwhile.)"""
     lab = stuck.lab
     lab.exec(NODE, "sh", "-c", "mount --bind /etc/corosync/authkey /etc/corosync/authkey", check=True)

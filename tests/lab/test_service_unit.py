@@ -91,7 +91,7 @@ def test_the_service_continues_the_audit_log(host: BotHost) -> None:
     )
 
 
-def test_an_owner_is_known_by_sudo_and_keeps_nothing_from_the_service(host: BotHost) -> None:
+def test_sudo_identifies_owner_and_service_still_starts(host: BotHost) -> None:
     root(host, f"systemctl stop {UNIT}")
     assert root(host, f"systemctl show -P Result {UNIT}") == "success\n"
     host.run(f"sudo {UNIT} audit recover")
@@ -116,7 +116,7 @@ def test_an_upgrade_backs_up_once_and_the_service_survives_a_reboot(host: BotHos
     host.wait_for_bot()
 
 
-def test_a_reload_before_the_bot_can_hear_it_starts_it_again(host: BotHost) -> None:
+def test_reload_during_startup_restarts_the_service(host: BotHost) -> None:
     root(host, f"systemctl stop {UNIT}; systemctl start {UNIT}; systemctl reload {UNIT}")
     host.lab.wait_for(HOST, command=HEALTHY)
     assert root(host, f"systemctl show -P NRestarts {UNIT}") == "1\n"
@@ -128,7 +128,7 @@ def test_uninstalling_keeps_the_audit_log(host: BotHost) -> None:
     assert query(host, "SELECT hash FROM audit_event WHERE seq = 1") == first
 
 
-def test_all_that_the_bot_does_is_allowed_there(host: BotHost) -> None:
+def test_bot_works_within_the_service_sandbox(host: BotHost) -> None:
     drop_in = f"/etc/systemd/system/{UNIT}.service.d/demo.conf"
     root(host, f"printf %s {shlex.quote(DEMO)} >{drop_in}; systemctl daemon-reload; systemctl restart {UNIT}")
     host.lab.wait_for(HOST, command=f"test -s {STATE}/demo/demo.json", timeout=120)

@@ -38,7 +38,7 @@ def test_nobody_can_log_in_to_a_node_while_it_joins(joined: Lab) -> None:
     assert joined.ssh("pve02", "true").returncode == 0
 
 
-def test_who_joins_again_leaves_the_lock_behind_until_it_expires(joined: Lab) -> None:
+def test_rejoining_leaves_lock_until_it_expires(joined: Lab) -> None:
     joined.wait_for("pve01", "pve02", command=READY)
     links = " ".join(f"--link{number} {joined.address('pve02', f'link{number}')}" for number in (0, 1))
     again = joined.exec("pve01", "sh", "-c", f"pvecm addnode pve02 --force 1 {links}")
@@ -53,7 +53,7 @@ def test_who_joins_again_leaves_the_lock_behind_until_it_expires(joined: Lab) ->
     joined.wait_for("pve01", command=f"! test -d {LOCK}")
 
 
-def test_of_the_keys_only_rsa_ones_are_kept_once(joined: Lab) -> None:
+def test_only_rsa_keys_are_kept_without_duplicates(joined: Lab) -> None:
     """And only with one word of comment."""
     joined.wait_for("pve01", "pve02", command=READY)
     before = joined.exec("pve01", "cat", KEYS, check=True).stdout
@@ -64,7 +64,7 @@ def test_of_the_keys_only_rsa_ones_are_kept_once(joined: Lab) -> None:
     assert kept == before + more.replace("ssh-rsa AAAAone b\n", "")
 
 
-def test_all_that_a_worker_says_is_on_standard_output_but_its_last_error(booted: Lab) -> None:
+def test_worker_prints_all_but_last_error_to_stdout(booted: Lab) -> None:
     """Also what the commands say that it runs. It exits with 0."""
     keygen = "/usr/sbin/corosync-keygen"
     broken = "#!/bin/sh\necho it broke >&2\nexit 1\n"

@@ -53,7 +53,7 @@ def test_what_is_printed_is_capped_and_keeps_its_bytes(node: Node) -> None:
     assert trace.out.encode(errors="surrogateescape") == b"x" * (FINAL_OUTPUT_BYTES - 4) + b"\xffend"
 
 
-def test_a_secret_arrives_and_shows_nowhere_and_is_gone_afterwards(node: Node) -> None:
+def test_secret_is_delivered_hidden_and_deleted(node: Node) -> None:
     script = "cat >/root/got; until test -e /root/seen; do sleep 0.05; done"
     ticket = node.ticket("sh", "-c", script, secret=PASSWORD)
     node.nodes.start(ticket)
@@ -83,7 +83,7 @@ def test_a_secret_that_nobody_read_is_gone_too(node: Node, how: str) -> None:
     assert node.sh(f"ls {SECRETS_DIR}") == ""
 
 
-def test_a_secret_of_a_step_that_could_not_start_goes_when_its_ticket_is_burnt(node: Node) -> None:
+def test_secret_of_unstarted_step_is_deleted_when_ticket_is_burned(node: Node) -> None:
     ticket = node.ticket("true", secret=PASSWORD, timeout_s=-1)
     assert "TimeoutStartSec" in node.nodes.start(ticket)
     assert node.sh(f"cat {SECRETS_DIR}/{ticket.id}.in") == PASSWORD.reveal()
@@ -92,7 +92,7 @@ def test_a_secret_of_a_step_that_could_not_start_goes_when_its_ticket_is_burnt(n
 
 
 @pytest.mark.parametrize("missing", [1, 4, 5 + 6])
-def test_what_is_cut_off_on_its_way_starts_nothing_and_leaves_no_secret(node: Node, missing: int) -> None:
+def test_truncated_transfer_starts_nothing_and_leaves_no_secret(node: Node, missing: int) -> None:
     ticket = node.ticket("touch", "/root/cut", guard="true\n", secret=Secret("s3cret"))
     argv, stdin = step_unit.start_command(ticket)
     line = shlex.join(("env", "LC_ALL=C", *argv))

@@ -39,7 +39,7 @@ def test_a_run_goes_on_without_the_bot_and_without_sshd(node: Node) -> None:
 
 
 @pytest.mark.parametrize("moment", ["running", "not sent"])
-def test_after_a_power_cut_nobody_says_that_it_never_ran(node: Node, moment: str) -> None:
+def test_power_cut_is_not_reported_as_never_ran(node: Node, moment: str) -> None:
     ticket = node.ticket("sh", "-c", "echo begun; exec sleep 60")
     if moment == "running":
         node.nodes.start(ticket)
@@ -69,9 +69,7 @@ FULL = f"mount -t tmpfs -o size=64k,nr_inodes=1 full {NODE_STATE_DIR}"
 
 
 @pytest.mark.parametrize(("mount", "why"), [(READ_ONLY, "Read-only file system"), (FULL, "No space left on device")])
-def test_a_node_that_cannot_write_starts_nothing_and_never_is_not_claimed_of_it(
-    node: Node, mount: str, why: str
-) -> None:
+def test_unwritable_node_starts_nothing_and_cannot_burn_ticket(node: Node, mount: str, why: str) -> None:
     ticket = node.ticket("touch", "/root/unwritten")
     with over_kept(node, mount):
         assert why in node.nodes.start(ticket)
@@ -81,7 +79,7 @@ def test_a_node_that_cannot_write_starts_nothing_and_never_is_not_claimed_of_it(
     assert node.nodes.burn(ticket)
 
 
-def test_a_ticket_that_cannot_be_burnt_runs_nothing(node: Node) -> None:
+def test_ticket_that_cannot_be_burned_runs_nothing(node: Node) -> None:
     """Guard and command still find room, what burns the ticket does not."""
     ticket = node.ticket("touch", "/root/unburnt")
     with over_kept(node, FULL.replace("nr_inodes=1", "nr_inodes=4")):
@@ -113,7 +111,7 @@ def test_a_node_whose_systemd_does_not_answer_proves_nothing(node: Node) -> None
         node.sh("mv /usr/bin/systemctl.away /usr/bin/systemctl")
 
 
-def test_a_node_that_can_run_changes_is_found_able_and_one_that_cannot_write_is_not(node: Node) -> None:
+def test_capability_check_distinguishes_writable_and_unwritable_nodes(node: Node) -> None:
     assert [probe.obstacles for probe in node.nodes.probes()] == [()]
     with over_kept(node, READ_ONLY):
         (probe,) = node.nodes.probes()

@@ -51,7 +51,7 @@ def is_each_sound(given: list[tuple[Any, ...]], seq: int) -> bool:
     )
 
 
-def test_sound_rows_are_told_by_their_hashes() -> None:
+def test_valid_batch_returns_row_hashes() -> None:
     given = rows()
     assert verify_batch(given, FIRST, {"vote.recorded"}) == VerifiedBatch(
         GENESIS, 3, 5, [bytes.fromhex(row[11]) for row in given], given[::2]
@@ -59,7 +59,7 @@ def test_sound_rows_are_told_by_their_hashes() -> None:
 
 
 @pytest.mark.parametrize("column", range(12))
-def test_what_is_altered_is_no_stretch(column: int) -> None:
+def test_altered_row_fails_batch(column: int) -> None:
     for place, odd in product(range(MANY), ODD):
         given = rows()
         given[place] = (*given[place][:column], odd, *given[place][column + 1 :])
@@ -67,14 +67,14 @@ def test_what_is_altered_is_no_stretch(column: int) -> None:
             assert given == rows() or is_each_sound(given, FIRST), (place, odd)
 
 
-def test_what_only_another_reader_of_json_understands_is_no_stretch() -> None:
+def test_parser_dependent_json_fails_batch() -> None:
     """Who asks for the event later could not read it."""
     assert verify_batch(with_last("1"), FIRST, ())
     for said in ("1" * 5_000, "[" * 1_100 + "]" * 1_100, "NaN"):
         assert verify_batch(with_last(said), FIRST, ()) is None
 
 
-def test_what_is_missing_doubled_or_out_of_order_is_no_stretch() -> None:
+def test_missing_duplicate_or_reordered_rows_fail_batch() -> None:
     given = rows()
     for wrong in ([], given[1:], given[:2] + given[3:], [*given, given[-1]], given[::-1]):
         assert verify_batch(wrong, FIRST, ()) is None

@@ -18,7 +18,7 @@ ONE = Checkpoint("d", 3, 7, "a" * 64, "b" * 64, 1_000, SIGNER.key_id)
 KEYS = Keyring.of([SIGNER.public])
 
 
-def test_what_is_signed_is_known_again_from_its_line() -> None:
+def test_signed_checkpoint_round_trips() -> None:
     signed = SIGNER.sign(ONE)
     assert parse_checkpoint(signed.line) == signed
     assert KEYS.checkpoint_error(signed) is None
@@ -35,13 +35,13 @@ def test_what_is_signed_is_known_again_from_its_line() -> None:
         {"at_us": 1_001},
     ],
 )
-def test_every_field_is_under_the_signature(changed: dict[str, object]) -> None:
+def test_signature_covers_every_field(changed: dict[str, object]) -> None:
     signed = SIGNER.sign(ONE)
     forged = replace(signed, checkpoint=replace(ONE, **changed))  # type: ignore[arg-type]  # keyword arguments
     assert KEYS.checkpoint_error(forged) == "invalid signature"
 
 
-def test_another_key_does_not_count_whatever_it_calls_itself() -> None:
+def test_foreign_key_is_rejected_regardless_of_key_id() -> None:
     assert KEYS.checkpoint_error(OTHER.sign(replace(ONE, key_id=OTHER.key_id))) == "signed by an unknown key"
     assert KEYS.checkpoint_error(OTHER.sign(ONE)) == "invalid signature"
     assert KEYS.checkpoint_error(replace(SIGNER.sign(ONE), signature="no hex")) == "invalid signature"
@@ -54,7 +54,7 @@ def test_after_a_rotation_both_keys_count() -> None:
 
 
 @pytest.mark.parametrize("words", ["", "-----BEGIN PRIVATE KEY-----", "ab" * 31, "AAAA", "é" * 64])
-def test_what_is_no_key_is_refused_with_how_to_make_one(words: str) -> None:
+def test_invalid_key_error_explains_how_to_create_one(words: str) -> None:
     with pytest.raises(UserError, match="openssl rand -base64 32"):
         Signer.of(Secret(words))
     with pytest.raises(UserError, match="invalid public key"):
@@ -69,13 +69,13 @@ def test_no_repr_shows_the_key() -> None:
     "changed",
     [{"v": 2}, {"number": "3"}, {"number": True}, {"size": 1.5}, {"root": None}, {"more": 1}, {"signature": 7}],
 )
-def test_what_is_no_checkpoint_is_not_read(changed: dict[str, object]) -> None:
+def test_invalid_checkpoint_is_rejected(changed: dict[str, object]) -> None:
     told = json.loads(SIGNER.sign(ONE).line)
     with pytest.raises(ValueError, match="checkpoint"):
         parse_checkpoint(json.dumps({**told, **changed}))
 
 
 @pytest.mark.parametrize("line", ["", "{", "[]", "null", "{}", '{"v":1}'])
-def test_what_is_no_line_is_not_read(line: str) -> None:
+def test_malformed_line_is_rejected(line: str) -> None:
     with pytest.raises(ValueError, match=r"\w"):
         parse_checkpoint(line)

@@ -32,17 +32,17 @@ def test_the_same_configuration_leaves_no_event() -> None:
     assert told(NOW, dict(NOW)) == []
 
 
-def test_the_first_one_is_told_whole_and_each_person_is_linked() -> None:
+def test_first_config_is_recorded_in_full_and_links_users() -> None:
     kinds = [kind for kind, _ in told(None, NOW)]
     assert kinds == [EventType.CONFIG_CHANGED, EventType.POLICY_CHANGED, EventType.PERSON_LINKED]
 
 
-def test_a_key_that_changed_is_told_before_and_now() -> None:
+def test_changed_key_records_old_and_new_value() -> None:
     now = {**NOW, "slack.language": "fr"}
     assert told(NOW, now) == [(EventType.CONFIG_CHANGED, {"slack.language": {"before": "en", "now": "fr"}})]
 
 
-def test_what_people_need_and_may_is_an_event_of_its_own() -> None:
+def test_policy_change_has_its_own_event() -> None:
     for key in ("policy", "groups.ops.people", "break_glass.group", "audit.reading.everybody"):
         config, policy = told(NOW, {**NOW, key: "other"})
         assert config == (EventType.CONFIG_CHANGED, {})
@@ -50,7 +50,7 @@ def test_what_people_need_and_may_is_an_event_of_its_own() -> None:
     assert [kind for kind, _ in told(NOW, {**NOW, "audit.every_min": "5"})] == [EventType.CONFIG_CHANGED]
 
 
-def test_who_has_another_account_or_none_any_more_is_told_by_name() -> None:
+def test_changed_or_removed_account_is_recorded_by_name() -> None:
     more = {**NOW, "people.alice.accounts": "[T1/U1, T1/U9]", "people.bob.logins": "[bob]"}
     linked = [event for event in change_events(NOW, more, "bot") if event.kind == EventType.PERSON_LINKED]
     assert [(event.detail["person"], event.outcome) for event in linked] == [("alice", "linked"), ("bob", "linked")]
@@ -58,11 +58,11 @@ def test_who_has_another_account_or_none_any_more_is_told_by_name() -> None:
     assert [(event.detail["person"], event.outcome) for event in gone] == [("alice", "linked"), ("bob", "unlinked")]
 
 
-def test_where_the_database_is_stays_out_of_it() -> None:
+def test_database_location_is_not_recorded() -> None:
     assert "database.url" not in NOW
 
 
-def test_all_of_a_real_configuration_is_stated_without_a_secret() -> None:
+def test_full_config_is_recorded_without_secrets() -> None:
     example = Path(__file__).parents[2] / "config.example.toml"
     found = base.config_snapshot(base.load_config(example))
     assert found == base.config_snapshot(base.load_config(example))

@@ -30,7 +30,7 @@ SAID = Event(EventType.VOTE_RECORDED, "T1/UBOB", "a", "work", "r1", "approve", {
 
 
 @pytest.fixture
-def world(sqlite_url: str, tmp_path: Path) -> Iterator[RunnerHarness]:
+def runner_env(sqlite_url: str, tmp_path: Path) -> Iterator[RunnerHarness]:
     engine = open_engine(sqlite_url)
     nodes = ScriptedNodes(tmp_path / "a")
     nodes.made(NodeBehavior(lasts_s=(0.0,)))
@@ -38,43 +38,43 @@ def world(sqlite_url: str, tmp_path: Path) -> Iterator[RunnerHarness]:
     engine.dispose()
 
 
-def with_key(world: RunnerHarness, stamp: RowMac) -> RunnerHarness:
+def with_key(runner_env: RunnerHarness, stamp: RowMac) -> RunnerHarness:
     """At the same database."""
-    return replace(world, stamp=stamp)
+    return replace(runner_env, stamp=stamp)
 
 
 def body(event: Event) -> dict[str, Any]:
     return {**vars(event), "seq": 3, "v": 1}
 
 
-def test_what_was_approved_runs_also_at_another_bot_with_the_same_key(world: RunnerHarness) -> None:
-    world.approved()
-    assert with_key(world, RowMac(b"ours")).runner().run("a1")
-    assert world.request().state is State.SUCCEEDED
+def test_approved_request_runs_on_another_bot_with_same_key(runner_env: RunnerHarness) -> None:
+    runner_env.approved()
+    assert with_key(runner_env, RowMac(b"ours")).runner().run("a1")
+    assert runner_env.request().state is State.SUCCEEDED
 
 
 @pytest.mark.parametrize("forger", [NO_MAC, THEIRS], ids=["no stamp", "a stamp by another key"])
-def test_a_forged_request_or_approval_runs_nothing_and_that_is_said(world: RunnerHarness, forger: RowMac) -> None:
+def test_forged_request_or_approval_is_reported_and_not_run(runner_env: RunnerHarness, forger: RowMac) -> None:
     """All rows and events are there, as the bot would write them."""
-    with_key(world, forger).approved()
-    assert world.runner().run("a1")
-    assert (world.request().state, world.nodes.sent()) == (State.SUPERSEDED, [])
-    assert "failed authentication" in world.why()
+    with_key(runner_env, forger).approved()
+    assert runner_env.runner().run("a1")
+    assert (runner_env.request().state, runner_env.nodes.sent()) == (State.SUPERSEDED, [])
+    assert "failed authentication" in runner_env.why()
 
 
-def test_a_forged_approval_of_a_true_request_runs_nothing(world: RunnerHarness) -> None:
-    world.asked()
-    forger = with_key(world, NO_MAC)
+def test_a_forged_approval_of_a_true_request_runs_nothing(runner_env: RunnerHarness) -> None:
+    runner_env.asked()
+    forger = with_key(runner_env, NO_MAC)
     forger.asked = lambda id_="a1", **_nodes: id_  # type: ignore[method-assign]  # it is there already
     forger.approved()
-    assert world.runner().run("a1")
-    assert (world.request().state, world.nodes.sent()) == (State.SUPERSEDED, [])
+    assert runner_env.runner().run("a1")
+    assert (runner_env.request().state, runner_env.nodes.sent()) == (State.SUPERSEDED, [])
 
 
-def test_without_a_key_all_is_as_it_was(world: RunnerHarness) -> None:
-    world.approved()
-    assert with_key(world, NO_MAC).runner().run("a1")
-    assert world.request().state is State.SUCCEEDED
+def test_macs_are_optional_without_key(runner_env: RunnerHarness) -> None:
+    runner_env.approved()
+    assert with_key(runner_env, NO_MAC).runner().run("a1")
+    assert runner_env.request().state is State.SUCCEEDED
     assert NO_MAC.sign_event(SAID) is SAID
 
 
@@ -90,17 +90,17 @@ CHANGED: dict[str, Callable[[Event], Event]] = {
 
 
 @pytest.mark.parametrize("change", CHANGED.values(), ids=CHANGED)
-def test_a_stamp_is_on_one_vote_alone(change: Callable[[Event], Event]) -> None:
+def test_mac_is_bound_to_one_vote(change: Callable[[Event], Event]) -> None:
     stamped = OURS.sign_event(SAID)
     assert OURS.verify_event(body(stamped), "r1")
     assert not OURS.verify_event(body(change(stamped)), change(stamped).request_id or "")
 
 
-def test_a_vote_is_not_taken_for_one_on_the_request_under_which_it_was_put() -> None:
+def test_vote_mac_is_bound_to_its_request() -> None:
     assert not OURS.verify_event(body(OURS.sign_event(SAID)), "r2")
 
 
-def test_the_key_is_one_of_its_own_and_never_shown() -> None:
+def test_mac_key_is_separate_and_never_shown() -> None:
     signer = Signer.of(Secret("01" * 32))
     key = signer.derive_key(MAC_CONTEXT)
     assert (len(key), key == bytes.fromhex("01" * 32), key == signer.derive_key(b"other")) == (32, False, False)
@@ -108,7 +108,7 @@ def test_the_key_is_one_of_its_own_and_never_shown() -> None:
     assert repr(key) not in repr(RowMac(key))
 
 
-def test_serve_does_what_slack_brings_and_refuses_what_was_written_into_its_inbox(tmp_path: Path) -> None:
+def test_server_accepts_slack_commands_and_refuses_forged_inbox_rows(tmp_path: Path) -> None:
     with local_environment(tmp_path) as outside:
         shell = Shell(tmp_path, outside.secrets)
         shell.configure(outside.slack_table(), '[audit]\nkey = "file:audit.key"', outside.tables)

@@ -48,7 +48,7 @@ def first(many: int) -> Frontier:
 
 
 @given(sizes, sizes)
-def test_the_root_is_that_of_the_definition_however_it_grew(one: int, other: int) -> None:
+def test_incremental_root_matches_definition(one: int, other: int) -> None:
     few, many = sorted((one, other))
     grown = first(few).extended(LEAVES[few:many])
     assert grown == first(many)
@@ -57,12 +57,12 @@ def test_the_root_is_that_of_the_definition_however_it_grew(one: int, other: int
 
 
 @pytest.mark.parametrize("text", ["[]", '["00"]', "[" * 100_000])
-def test_what_is_none_of_its_size_is_no_frontier(text: str) -> None:
+def test_frontier_of_wrong_size_is_rejected(text: str) -> None:
     with pytest.raises(ValueError, match="hashes"):
         Frontier.from_json(1, text)
 
 
-def test_the_roots_are_those_of_the_rfcs_own_example() -> None:
+def test_roots_match_rfc_example() -> None:
     """The tree of RFC 6962's reference implementation (certificate-transparency, merkle_tree_test)."""
     data = ["", "00", "10", "2021", "3031", "40414243", "5051525354555657", "606162636465666768696a6b6c6d6e6f"]
     leaves = [leaf(bytes.fromhex(one)) for one in data]
@@ -72,9 +72,7 @@ def test_the_roots_are_those_of_the_rfcs_own_example() -> None:
 
 
 @given(st.data(), st.integers(1, len(LEAVES)))
-def test_the_paths_of_some_leaves_prove_that_each_is_there_and_take_no_more_than_they_need(
-    data: st.DataObject, size: int
-) -> None:
+def test_inclusion_proofs_are_valid_and_minimal(data: st.DataObject, size: int) -> None:
     before = data.draw(st.integers(0, size - 1))
     some = data.draw(st.sets(st.integers(before, size - 1), min_size=1))
     paths = AuditPaths.of(first(before), LEAVES[before:size], size, some)
@@ -85,7 +83,7 @@ def test_the_paths_of_some_leaves_prove_that_each_is_there_and_take_no_more_than
 
 
 @given(st.data(), st.integers(1, len(LEAVES)))
-def test_the_path_of_a_leaf_proves_nothing_else(data: st.DataObject, size: int) -> None:
+def test_inclusion_proof_is_valid_only_for_its_leaf(data: st.DataObject, size: int) -> None:
     index, other = (data.draw(st.integers(0, size - 1)) for _ in range(2))
     path = naive_path(index, LEAVES[:size])
     there = naive(LEAVES[:size]).hex()
@@ -100,5 +98,5 @@ def test_the_path_of_a_leaf_proves_nothing_else(data: st.DataObject, size: int) 
 
 
 @pytest.mark.parametrize(("index", "size"), [(-1, 3), (3, 3), (0, 0)])
-def test_a_leaf_that_cannot_be_is_not_there(index: int, size: int) -> None:
+def test_out_of_range_leaf_has_no_root(index: int, size: int) -> None:
     assert root_from_path(LEAVES[0], index, size, []) is None

@@ -22,34 +22,37 @@ from tests.support.ledger_export import KEY, SIGNER, STRANGER, ExportFixture, Li
 
 
 @pytest.fixture
-def made(engine: Engine, tmp_path: Path) -> ExportFixture:
+def export_fixture(engine: Engine, tmp_path: Path) -> ExportFixture:
     return make_export(engine, tmp_path)
 
 
-def test_a_bare_python_finds_an_export_whole(made: ExportFixture) -> None:
-    made.write()
+def test_plain_python_verifies_intact_export(export_fixture: ExportFixture) -> None:
+    export_fixture.write()
     details = f"events 1 to 11 of the 11 in checkpoint 5, signed by key {SIGNER.key_id}"
-    assert made.verify("--pubkey", KEY, "--anchor", str(made.anchors)) == (0, f"intact: {details}\nwhole: {details}")
+    assert export_fixture.verify("--pubkey", KEY, "--anchor", str(export_fixture.anchors)) == (
+        0,
+        f"intact: {details}\nwhole: {details}",
+    )
 
 
-def test_a_broken_export_gets_neither_word_for_intact(made: ExportFixture) -> None:
-    made.put(made.write()[:-1])
-    assert made.verify("--pubkey", KEY) == (1, "broken: the end record is missing: truncated after event 11")
+def test_broken_export_is_never_called_intact(export_fixture: ExportFixture) -> None:
+    export_fixture.put(export_fixture.write()[:-1])
+    assert export_fixture.verify("--pubkey", KEY) == (1, "broken: the end record is missing: truncated after event 11")
 
 
-def test_without_a_key_the_reader_is_told_to_compare_it(made: ExportFixture) -> None:
-    made.write()
-    code, said = made.verify()
+def test_unpinned_key_prompts_manual_comparison(export_fixture: ExportFixture) -> None:
+    export_fixture.write()
+    code, said = export_fixture.verify()
     assert code == 0
     assert "compare this key" in said
 
 
-def test_some_events_each_with_its_proof_are_whole_too(made: ExportFixture) -> None:
-    assert len(made.write("r1")) == 6
-    assert made.verify("--pubkey", KEY)[0] == 0
+def test_partial_export_with_proofs_is_intact(export_fixture: ExportFixture) -> None:
+    assert len(export_fixture.write("r1")) == 6
+    assert export_fixture.verify("--pubkey", KEY)[0] == 0
 
 
-def test_a_wrong_usage_ends_with_2() -> None:
+def test_usage_error_exits_2() -> None:
     done = subprocess.run([sys.executable, "-I", verify_audit.__file__], capture_output=True, text=True, check=False)
     assert done.returncode == 2
     assert "usage" in done.stderr
@@ -97,9 +100,9 @@ CHANGES: dict[str, tuple[Callable[[Lines], object], str]] = {
 
 
 @pytest.mark.parametrize("change", CHANGES)
-def test_whatever_is_changed_is_found_and_named(made: ExportFixture, change: str) -> None:
+def test_any_tampering_is_reported(export_fixture: ExportFixture, change: str) -> None:
     alter, problem = CHANGES[change]
-    code, said = made.altered(alter)
+    code, said = export_fixture.altered(alter)
     assert (code, problem in said) == (1, True), said
 
 
@@ -113,102 +116,108 @@ def test_whatever_is_changed_is_found_and_named(made: ExportFixture, change: str
         (lambda t: t.insert(2, t.pop(3)), "out of order at 2"),
     ],
 )
-def test_of_some_events_too(made: ExportFixture, alter: Callable[[Lines], object], problem: str) -> None:
-    told = made.write("r1")
+def test_tampering_in_partial_export_is_reported(
+    export_fixture: ExportFixture, alter: Callable[[Lines], object], problem: str
+) -> None:
+    told = export_fixture.write("r1")
     alter(told)
-    made.put(told)
-    code, said = made.here()
+    export_fixture.put(told)
+    code, said = export_fixture.here()
     assert code == 1
     assert problem in said
 
 
-def test_who_makes_it_anew_with_a_key_of_their_own_is_found_by_the_key(made: ExportFixture) -> None:
-    told = made.write()
-    signed = STRANGER.sign(made.checkpoints[-1].checkpoint.__class__(**{**_fields(told[1]), "key_id": STRANGER.key_id}))
+def test_export_resigned_with_foreign_key_is_detected(export_fixture: ExportFixture) -> None:
+    told = export_fixture.write()
+    signed = STRANGER.sign(
+        export_fixture.checkpoints[-1].checkpoint.__class__(**{**_fields(told[1]), "key_id": STRANGER.key_id})
+    )
     told[1] = {"type": "checkpoint", **signed.document}
     told[0]["public"] = STRANGER.public.hex()
-    made.put(told)
-    assert made.here(keys=())[0] == 0
-    assert made.here()[0] == 1
+    export_fixture.put(told)
+    assert export_fixture.here(keys=())[0] == 0
+    assert export_fixture.here()[0] == 1
 
 
 def _fields(told: dict[str, Any]) -> dict[str, Any]:
     return {name: told[name] for name in verify_audit.FIELDS}
 
 
-def test_an_anchor_tells_what_the_export_no_longer_has(made: ExportFixture) -> None:
+def test_anchor_reveals_truncated_export(export_fixture: ExportFixture) -> None:
     """The tail was cut before the export, and what was left was signed anew."""
-    made.write()
-    short = ExportFixture(made.engine, made.folder, made.checkpoints[:3])
+    export_fixture.write()
+    short = ExportFixture(export_fixture.engine, export_fixture.folder, export_fixture.checkpoints[:3])
     short.write()
-    made.anchors.write_text("".join(f"{one.line}\n" for one in made.checkpoints))
-    assert short.here(made.anchors)[0] == 0  # it is only older
+    export_fixture.anchors.write_text("".join(f"{one.line}\n" for one in export_fixture.checkpoints))
+    assert short.here(export_fixture.anchors)[0] == 0  # it is only older
     told = [json.loads(line) for line in short.path.read_text().splitlines()]
-    again = SIGNER.sign(made.checkpoints[0].checkpoint.__class__(**{**_fields(told[1]), "number": 9}))
+    again = SIGNER.sign(export_fixture.checkpoints[0].checkpoint.__class__(**{**_fields(told[1]), "number": 9}))
     told[1] = {"type": "checkpoint", **again.document}
     short.put(told)
-    code, said = short.here(made.anchors)
+    code, said = short.here(export_fixture.anchors)
     assert (code, "truncated: it extends beyond this file" in said) == (1, True)
 
 
-def test_an_anchor_of_other_rows_is_named_and_so_is_one_that_nobody_signed(made: ExportFixture) -> None:
-    made.write()
-    other = made.checkpoints[1].checkpoint.__class__(**{**_fields(made.checkpoints[1].document), "root": "a" * 64})
-    made.anchors.write_text(SIGNER.sign(other).line + "\n")
-    code, said = made.here(made.anchors)
+def test_mismatched_or_unsigned_anchor_is_reported(export_fixture: ExportFixture) -> None:
+    export_fixture.write()
+    other = export_fixture.checkpoints[1].checkpoint.__class__(
+        **{**_fields(export_fixture.checkpoints[1].document), "root": "a" * 64}
+    )
+    export_fixture.anchors.write_text(SIGNER.sign(other).line + "\n")
+    code, said = export_fixture.here(export_fixture.anchors)
     assert (code, "anchor 2 of 5 events: it does not match this file" in said) == (1, True)
-    made.anchors.write_text(STRANGER.sign(other).line + "\n")
-    code, said = made.here(made.anchors)
+    export_fixture.anchors.write_text(STRANGER.sign(other).line + "\n")
+    code, said = export_fixture.here(export_fixture.anchors)
     assert (code, "signature of checkpoint 2 is invalid" in said) == (1, True)
 
 
 @pytest.mark.parametrize(
     "content", [b"", b"nonsense\n", b"[]\n", b'{"type":"event"}\n', b'{"type":"header","format":"x"}\n']
 )
-def test_what_is_no_export_cannot_be_told(made: ExportFixture, content: bytes) -> None:
-    made.path.write_bytes(content)
-    assert made.here()[0] == 3
+def test_non_export_file_is_inconclusive(export_fixture: ExportFixture, content: bytes) -> None:
+    export_fixture.path.write_bytes(content)
+    assert export_fixture.here()[0] == 3
 
 
-def test_a_file_or_key_that_is_not_there_cannot_be_told(made: ExportFixture) -> None:
-    assert made.here()[0] == 3
-    made.write()
-    assert made.here(keys=("nonsense",))[0] == 3
-    assert made.here(made.folder / "none")[0] == 3
+def test_missing_file_or_key_is_inconclusive(export_fixture: ExportFixture) -> None:
+    assert export_fixture.here()[0] == 3
+    export_fixture.write()
+    assert export_fixture.here(keys=("nonsense",))[0] == 3
+    assert export_fixture.here(export_fixture.folder / "none")[0] == 3
 
 
 @pytest.mark.parametrize("to", ["&-", "/dev/full"])
-def test_the_exit_code_is_that_of_the_verdict_also_where_nobody_can_be_told(made: ExportFixture, to: str) -> None:
+def test_exit_code_reflects_verdict_when_output_fails(export_fixture: ExportFixture, to: str) -> None:
     for code in (3, 0):
-        argv = [sys.executable, "-I", verify_audit.__file__, str(made.path), "--pubkey", KEY]
+        argv = [sys.executable, "-I", verify_audit.__file__, str(export_fixture.path), "--pubkey", KEY]
         done = subprocess.run(
             ["/bin/sh", "-c", f'"$@" >{to}', "sh", *argv], capture_output=True, text=True, check=False
         )
         assert (done.returncode, done.stderr) == (code, "")
-        made.write()
+        export_fixture.write()
 
 
 @pytest.mark.parametrize("cut", [10, 300, 1500])
-def test_a_file_that_was_cut_off_is_broken(made: ExportFixture, cut: int) -> None:
-    made.write()
-    made.path.write_bytes(made.path.read_bytes()[:-cut])
-    assert made.here()[0] == 1
+def test_a_file_that_was_cut_off_is_broken(export_fixture: ExportFixture, cut: int) -> None:
+    export_fixture.write()
+    export_fixture.path.write_bytes(export_fixture.path.read_bytes()[:-cut])
+    assert export_fixture.here()[0] == 1
 
 
-def test_a_receipt_is_verified_alone_also_when_a_screen_folded_it(made: ExportFixture) -> None:
-    receipt = SqlCheckpoints(made.engine, lambda: NOON_US).receipt(4)
+def test_receipt_verifies_alone_even_if_line_wrapped(export_fixture: ExportFixture) -> None:
+    receipt = SqlCheckpoints(export_fixture.engine, lambda: NOON_US).receipt(4)
     assert receipt
     for indent in (None, 2):
-        made.path.write_text(json.dumps(receipt.document, indent=indent))
-        assert made.verify("--pubkey", KEY)[0] == 0
-    assert made.here(keys=())[0] == 3
-    made.path.write_text(json.dumps({**receipt.document, "body_sha256": "0" * 64}))
-    assert made.here() == (1, "broken: event 4 is not in checkpoint 2")
+        export_fixture.path.write_text(json.dumps(receipt.document, indent=indent))
+        assert export_fixture.verify("--pubkey", KEY)[0] == 0
+    assert export_fixture.here(keys=())[0] == 3
+    export_fixture.path.write_text(json.dumps({**receipt.document, "body_sha256": "0" * 64}))
+    assert export_fixture.here() == (1, "broken: event 4 is not in checkpoint 2")
 
 
 @settings(max_examples=25, deadline=None)
 @given(st.binary(min_size=32, max_size=32), st.binary(max_size=80), st.data())
-def test_its_signatures_are_those_of_cryptography(seed: bytes, message: bytes, data: st.DataObject) -> None:
+def test_signature_check_matches_cryptography_library(seed: bytes, message: bytes, data: st.DataObject) -> None:
     key = Ed25519PrivateKey.from_private_bytes(seed)
     public, signature = key.public_key().public_bytes_raw(), key.sign(message)
     assert verify_audit.ed25519(public, message, signature)
@@ -229,7 +238,7 @@ def test_the_vectors_of_rfc_8032_hold() -> None:
     assert not verify_audit.ed25519(public, b"\x73", signature)
 
 
-def test_it_is_one_file_that_needs_nothing_of_ours() -> None:
+def test_verifier_is_a_standalone_file() -> None:
     text = Path(verify_audit.__file__).read_text()
     imported = {line.split()[1] for line in text.splitlines() if line.startswith(("import ", "from "))}
     assert imported <= {*sys.stdlib_module_names}

@@ -23,7 +23,7 @@ BY = f"signed by key {SIGNER.key_id}"
 
 
 @pytest.fixture
-def made(engine: Engine, tmp_path: Path) -> ExportFixture:
+def export_fixture(engine: Engine, tmp_path: Path) -> ExportFixture:
     return make_export(engine, tmp_path)
 
 
@@ -49,24 +49,24 @@ def without_the_first(told: Lines, count: int) -> Lines:
         (11, (3, "inconclusive: the file has none of the 11 events in checkpoint 5")),
     ],
 )
-def test_where_the_first_events_are_not_there_it_vouches_for_the_others_alone(
-    made: ExportFixture, count: int, verdict: tuple[int, str]
+def test_export_without_first_events_vouches_only_for_the_rest(
+    export_fixture: ExportFixture, count: int, verdict: tuple[int, str]
 ) -> None:
-    made.put(without_the_first(made.write(), count))
-    assert made.here() == verdict
+    export_fixture.put(without_the_first(export_fixture.write(), count))
+    assert export_fixture.here() == verdict
 
 
-def test_of_single_events_nobody_can_say_that_they_are_all(made: ExportFixture) -> None:
-    made.write("r1")
+def test_partial_export_does_not_claim_completeness(export_fixture: ExportFixture) -> None:
+    export_fixture.write("r1")
     said = f"intact: 3 selected events of the 11 in checkpoint 5, {BY}; omissions cannot be detected"
-    assert made.here(made.anchors) == (0, said)
+    assert export_fixture.here(export_fixture.anchors) == (0, said)
 
 
 @pytest.mark.parametrize("only", [None, "r1"])
-def test_that_the_anchors_go_on_is_said(made: ExportFixture, only: str | None) -> None:
-    replace(made, checkpoints=made.checkpoints[:3]).write(only)
-    made.anchors.write_text("".join(f"{one.line}\n" for one in made.checkpoints))
-    code, said = made.here(made.anchors)
+def test_anchors_beyond_export_are_reported(export_fixture: ExportFixture, only: str | None) -> None:
+    replace(export_fixture, checkpoints=export_fixture.checkpoints[:3]).write(only)
+    export_fixture.anchors.write_text("".join(f"{one.line}\n" for one in export_fixture.checkpoints))
+    code, said = export_fixture.here(export_fixture.anchors)
     assert (code, said.endswith("; the anchors continue to checkpoint 5 of 11 events")) == (0, True)
 
 
@@ -77,82 +77,92 @@ def signed(like: SignedCheckpoint, **values: object) -> str:
 
 @pytest.mark.parametrize("only", [None, "r1"])
 @pytest.mark.parametrize("values", [{"root": "a" * 64}, {"size": 12}, {"number": 6, "root": "a" * 64}])
-def test_an_anchor_that_cannot_be_of_the_same_ledger_is_named(
-    made: ExportFixture, only: str | None, values: dict[str, object]
+def test_anchor_from_another_ledger_is_reported(
+    export_fixture: ExportFixture, only: str | None, values: dict[str, object]
 ) -> None:
-    made.write(only)
-    made.anchors.write_text(signed(made.checkpoints[-1], **values))
-    code, said = made.here(made.anchors)
+    export_fixture.write(only)
+    export_fixture.anchors.write_text(signed(export_fixture.checkpoints[-1], **values))
+    code, said = export_fixture.here(export_fixture.anchors)
     assert (code, said.startswith("broken: anchor ")) == (1, True)
 
 
 @pytest.mark.parametrize("only", [None, "r1"])
-def test_whether_an_older_one_is_excused_only_all_events_can_tell(made: ExportFixture, only: str | None) -> None:
-    told = made.write(only)
-    made.anchors.write_text(signed(made.checkpoints[-1], number=4, root="a" * 64))
-    assert made.here(made.anchors)[0] == (3 if only else 1)
+def test_excusing_older_anchor_requires_full_export(export_fixture: ExportFixture, only: str | None) -> None:
+    told = export_fixture.write(only)
+    export_fixture.anchors.write_text(signed(export_fixture.checkpoints[-1], number=4, root="a" * 64))
+    assert export_fixture.here(export_fixture.anchors)[0] == (3 if only else 1)
     if not only:
-        made.put(without_the_first(told, 3))
-        assert made.here(made.anchors)[0] == 3
+        export_fixture.put(without_the_first(told, 3))
+        assert export_fixture.here(export_fixture.anchors)[0] == 3
 
 
-def test_a_receipt_is_held_to_the_anchors_too(made: ExportFixture) -> None:
-    receipt = SqlCheckpoints(made.engine, lambda: NOON_US).receipt(4)
+def test_receipt_is_checked_against_anchors(export_fixture: ExportFixture) -> None:
+    receipt = SqlCheckpoints(export_fixture.engine, lambda: NOON_US).receipt(4)
     assert receipt
-    made.put([receipt.document])
-    made.anchors.write_text(signed(receipt.signed, root="a" * 64))
-    assert made.here(made.anchors) == (1, "broken: anchor 2 of 5 events: it does not match this file")
+    export_fixture.put([receipt.document])
+    export_fixture.anchors.write_text(signed(receipt.signed, root="a" * 64))
+    assert export_fixture.here(export_fixture.anchors) == (
+        1,
+        "broken: anchor 2 of 5 events: it does not match this file",
+    )
 
 
-def claimed(made: ExportFixture, kept: int, lost: int, after: int = 0) -> ExportFixture:
+def claimed(export_fixture: ExportFixture, kept: int, lost: int, after: int = 0) -> ExportFixture:
     """An event that says so; *after*: as who takes the loss on signs it. Else it is signed as any other."""
     detail: dict[str, Json] = {"kept_number": kept, "lost_number": lost}
-    SqlLedger(made.engine, lambda: NOON_US).record(Event(EventType.AUDIT_RECOVERED, "os/root", detail=detail))
-    last = SqlCheckpoints(made.engine, lambda: NOON_US).sign(SIGNER, after=after)
+    SqlLedger(export_fixture.engine, lambda: NOON_US).record(Event(EventType.AUDIT_RECOVERED, "os/root", detail=detail))
+    last = SqlCheckpoints(export_fixture.engine, lambda: NOON_US).sign(SIGNER, after=after)
     assert last
-    return replace(made, checkpoints=(*made.checkpoints, last))
+    return replace(export_fixture, checkpoints=(*export_fixture.checkpoints, last))
 
 
-def test_a_recovery_excuses_what_it_says_is_lost_and_it_is_named(made: ExportFixture) -> None:
-    again = claimed(made, 5, 8, after=8)
+def test_recovery_excuses_and_reports_declared_loss(export_fixture: ExportFixture) -> None:
+    again = claimed(export_fixture, 5, 8, after=8)
     again.write()
-    other = [signed(made.checkpoints[-1], number=number, size=number + 5, root="a" * 64) for number in (6, 7, 8)]
-    with made.anchors.open("a") as file:
+    other = [
+        signed(export_fixture.checkpoints[-1], number=number, size=number + 5, root="a" * 64) for number in (6, 7, 8)
+    ]
+    with export_fixture.anchors.open("a") as file:
         file.writelines(other)
     said = f"intact: events 1 to 12 of the 12 in checkpoint 9, {BY}"
-    assert again.here(made.anchors) == (
+    assert again.here(export_fixture.anchors) == (
         0,
         f"{said}; skipped anchors 6-8, lost in a restore (see audit.recovered)",
     )
-    made.anchors.write_text(signed(again.checkpoints[-1], root="a" * 64))
-    assert again.here(made.anchors) == (1, "broken: anchor 9 of 12 events: it does not match this file")
+    export_fixture.anchors.write_text(signed(again.checkpoints[-1], root="a" * 64))
+    assert again.here(export_fixture.anchors) == (1, "broken: anchor 9 of 12 events: it does not match this file")
 
 
 @pytest.mark.parametrize("lost", [6, 7, 99])
-def test_a_loss_that_was_none_when_it_was_signed_excuses_nothing(made: ExportFixture, lost: int) -> None:
+def test_false_loss_claim_excuses_nothing(export_fixture: ExportFixture, lost: int) -> None:
     """Anybody who can write to the database can claim it, long before the tail is cut."""
-    again = claimed(claimed(made, 3, lost), 5, 5)
+    again = claimed(claimed(export_fixture, 3, lost), 5, 5)
     again.write()
-    made.anchors.write_text(signed(made.checkpoints[-1], size=99) + again.checkpoints[-2].line + "\n")
-    assert again.here(made.anchors) == (1, "broken: anchor 5 of 99 events: truncated: it extends beyond this file")
+    export_fixture.anchors.write_text(
+        signed(export_fixture.checkpoints[-1], size=99) + again.checkpoints[-2].line + "\n"
+    )
+    assert again.here(export_fixture.anchors) == (
+        1,
+        "broken: anchor 5 of 99 events: truncated: it extends beyond this file",
+    )
 
 
-def test_a_number_that_these_events_have_too_is_not_lost(made: ExportFixture) -> None:
+def test_checkpoint_number_in_export_cannot_be_claimed_lost(export_fixture: ExportFixture) -> None:
     """The bot went on signing after the cut, and the loss was claimed right before the number that makes it look true."""
-    again = claimed(made, 2, 5)
+    again = claimed(export_fixture, 2, 5)
     again.write()
-    with made.anchors.open("a") as file:
-        file.write(signed(made.checkpoints[3], root="a" * 64))
-    assert again.here(made.anchors) == (1, "broken: anchor 4 of 9 events: it does not match this file")
+    with export_fixture.anchors.open("a") as file:
+        file.write(signed(export_fixture.checkpoints[3], root="a" * 64))
+    assert again.here(export_fixture.anchors) == (1, "broken: anchor 4 of 9 events: it does not match this file")
 
 
-def test_whom_nobody_knows_refutes_no_loss(made: ExportFixture) -> None:
-    again = claimed(made, 5, 8, after=8)
+def test_unknown_signer_cannot_refute_loss(export_fixture: ExportFixture) -> None:
+    again = claimed(export_fixture, 5, 8, after=8)
     again.write()
-    lost = signed(made.checkpoints[-1], number=6, root="a" * 64)
+    lost = signed(export_fixture.checkpoints[-1], number=6, root="a" * 64)
     one = replace(again.checkpoints[-1].checkpoint, number=7)
-    made.anchors.write_text(lost + STRANGER.sign(one).line + "\n")
-    assert again.here(made.anchors) == (1, "broken: the signature of checkpoint 7 is invalid")
+    export_fixture.anchors.write_text(lost + STRANGER.sign(one).line + "\n")
+    assert again.here(export_fixture.anchors) == (1, "broken: the signature of checkpoint 7 is invalid")
 
 
 UNSIGNED: dict[str, tuple[Callable[[Lines], object], str]] = {
@@ -171,50 +181,54 @@ UNSIGNED: dict[str, tuple[Callable[[Lines], object], str]] = {
 
 
 @pytest.mark.parametrize("change", UNSIGNED)
-def test_what_nobody_signed_is_not_taken(made: ExportFixture, change: str) -> None:
+def test_unsigned_data_is_rejected(export_fixture: ExportFixture, change: str) -> None:
     alter, problem = UNSIGNED[change]
-    code, said = made.altered(alter)
+    code, said = export_fixture.altered(alter)
     assert (code, problem in said) == (1, True), said
 
 
-def test_a_key_that_stands_there_twice_is_found(made: ExportFixture) -> None:
-    made.write()
-    made.path.write_text(made.path.read_text().replace('"body":', '"body":"false","body":', 1))
-    assert made.here() == (1, "broken: line 3 is truncated, is invalid JSON or has a duplicate key, after event 0")
+def test_duplicate_key_is_detected(export_fixture: ExportFixture) -> None:
+    export_fixture.write()
+    export_fixture.path.write_text(export_fixture.path.read_text().replace('"body":', '"body":"false","body":', 1))
+    assert export_fixture.here() == (
+        1,
+        "broken: line 3 is truncated, is invalid JSON or has a duplicate key, after event 0",
+    )
 
 
-def test_another_key_in_the_header_than_the_one_that_signed_is_not_passed_on(made: ExportFixture) -> None:
-    told = made.write()
+def test_header_key_differing_from_signer_is_not_reported_as_signer(export_fixture: ExportFixture) -> None:
+    told = export_fixture.write()
     told[0]["public"] = "0" * 64
-    made.put(told)
-    assert made.here()[0] == 3
+    export_fixture.put(told)
+    assert export_fixture.here()[0] == 3
 
 
 @pytest.mark.parametrize("odd", [None, "x", "\ud800", "é" * 64, "g" * 64, -1, 2**70, 1.5, [], ["g" * 64], [[]], {}])
 @pytest.mark.parametrize("only", [None, "r1"])
-def test_whatever_else_stands_somewhere_is_said_and_never_whole(
-    made: ExportFixture, only: str | None, odd: Json
-) -> None:
-    told = made.write(only)
+def test_any_altered_field_fails_verification(export_fixture: ExportFixture, only: str | None, odd: Json) -> None:
+    told = export_fixture.write(only)
     for line in (told[0], told[1], first(told), told[-1]):
         for name, value in [*line.items()]:
             if value == odd or (only and name in {"from_seq", "prev_hash", "frontier"}):
                 continue
             line[name] = odd
-            made.put(told)
-            assert made.here()[0] in {1, 3}, name
+            export_fixture.put(told)
+            assert export_fixture.here()[0] in {1, 3}, name
             line[name] = value
 
 
 @pytest.mark.parametrize("name", [*verify_audit.FIELDS, "v"])
-def test_an_anchor_that_is_none_cannot_be_read(made: ExportFixture, name: str) -> None:
-    made.write()
-    made.anchors.write_text(json.dumps({**made.checkpoints[0].document, name: ["x"]}) + "\n")
-    assert made.here(made.anchors) == (3, f"inconclusive: line 1 of {made.anchors} is not a checkpoint")
+def test_invalid_anchor_is_unreadable(export_fixture: ExportFixture, name: str) -> None:
+    export_fixture.write()
+    export_fixture.anchors.write_text(json.dumps({**export_fixture.checkpoints[0].document, name: ["x"]}) + "\n")
+    assert export_fixture.here(export_fixture.anchors) == (
+        3,
+        f"inconclusive: line 1 of {export_fixture.anchors} is not a checkpoint",
+    )
 
 
-def test_a_name_that_cannot_be_printed_is_no_traceback(made: ExportFixture) -> None:
-    assert made.verify("--anchor", os.fsdecode(b"/none/\xff")) == (
+def test_unprintable_name_causes_no_traceback(export_fixture: ExportFixture) -> None:
+    assert export_fixture.verify("--anchor", os.fsdecode(b"/none/\xff")) == (
         3,
         "inconclusive: /none/\\udcff: No such file or directory\ncannot tell: /none/\\udcff: No such file or directory",
     )

@@ -52,7 +52,7 @@ def test_two_votes_at_the_same_moment_are_both_counted(replay: Replay) -> None:
     assert {vote.person for vote in replay.request.votes_for(Verdict.APPROVE)} == {"a", "b"}
 
 
-def test_who_left_while_another_voted_is_not_counted(replay: Replay) -> None:
+def test_voter_who_left_during_another_vote_is_not_counted(replay: Replay) -> None:
     act = approval(replay)
 
     def voted_and_left() -> None:
@@ -64,7 +64,7 @@ def test_who_left_while_another_voted_is_not_counted(replay: Replay) -> None:
     assert replay.request.state is State.PENDING
 
 
-def test_a_denial_needs_to_know_nobody_but_who_denies(replay: Replay) -> None:
+def test_denial_looks_up_only_the_denier(replay: Replay) -> None:
     replay.approvals.handle(approval(replay), account("m"))
     asked = Interrupted(replay.people.look_up_user, lambda: None)
     replace(replay.approvals, people=asked).handle(Interaction(InteractionType.DENY, "once", "button"), account("b"))
@@ -81,7 +81,7 @@ def test_a_double_click_is_one_vote_and_one_clear_sentence(replay: Replay) -> No
 
 
 @pytest.mark.parametrize("move", [move for move in Trigger if move not in TRANSITIONS[State.PENDING]])
-def test_a_move_that_cannot_be_changes_nothing_and_leaves_no_event(replay: Replay, move: Trigger) -> None:
+def test_illegal_transition_changes_nothing_and_emits_no_event(replay: Replay, move: Trigger) -> None:
     ledger = SqlLedger(replay.engine, replay.now_us)
     before, events = replay.request, len(ledger.page())
     with pytest.raises(IllegalTransitionError):

@@ -26,7 +26,7 @@ def replaying(clock: Clock, seed: int) -> Iterator[Replay]:
         replay.close()
 
 
-def test_the_real_code_does_what_the_model_does(clock: Clock) -> None:
+def test_implementation_conforms_to_model(clock: Clock) -> None:
     seen: set[State] = set()
     done: set[str] = set()
     for seed in range(WALKS):

@@ -43,7 +43,7 @@ def test_the_design_has_no_counterexample(design: SearchResult) -> None:
     assert design.broken == "", " → ".join(map(str, design.path))
 
 
-def test_from_every_state_an_end_can_be_reached(design: SearchResult) -> None:
+def test_every_state_can_reach_a_final_state(design: SearchResult) -> None:
     assert stuck_states(design.states) == []
 
 
@@ -52,7 +52,7 @@ def test_a_run_that_nobody_takes_over_would_be_stuck() -> None:
     assert {flow.state for flow in stuck_states(search(abandoned).states, abandoned)} == {State.RUNNING}
 
 
-def test_the_model_reaches_every_state_but_that_in_which_nobody_is_asked(design: SearchResult) -> None:
+def test_model_reaches_every_state_but_refused(design: SearchResult) -> None:
     assert {flow.state for flow in design.states} == set(State) - {State.REFUSED}
 
 

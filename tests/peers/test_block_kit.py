@@ -119,14 +119,14 @@ def without_defaults(value: Any) -> Any:
 @pytest.mark.parametrize("peer", [by_slackblocks, by_blockkit])
 @settings(max_examples=40, deadline=None)
 @given(report=REPORTS)
-def test_others_take_every_block_that_any_report_becomes(peer: Callable[[Object], Any], report: Report) -> None:
+def test_third_party_validators_accept_all_report_blocks(peer: Callable[[Object], Any], report: Report) -> None:
     for letter in replies_for(report):
         for block in blocks_of(letter):
             assert without_defaults(peer(block)) == without_defaults(block)
 
 
 @pytest.mark.parametrize("peer", [by_slackblocks, by_blockkit])
-def test_others_take_every_message_and_window_about_fifty_nodes(peer: Callable[[Object], Any]) -> None:
+def test_third_party_validators_accept_fifty_node_views(peer: Callable[[Object], Any]) -> None:
     """But for a date, which slackblocks does not know."""
     for one in (*messages("en").values(), *views("en").values()):
         for block in json.loads(json.dumps(one["blocks"])):
@@ -162,11 +162,11 @@ def refused_by(block: Object) -> set[str]:
     ],
     ids=["header", "rows", "columns", "empty cell"],
 )
-def test_others_refuse_what_we_take_care_not_to_send(block: Object, peers: set[str]) -> None:
+def test_third_party_validators_reject_invalid_blocks(block: Object, peers: set[str]) -> None:
     """Which of them knows which limit; a limit that neither knows would be ours alone."""
     assert refused_by(block) == peers
 
 
-def test_the_longest_that_others_take_is_the_longest_that_slack_takes() -> None:
+def test_third_party_length_limits_match_slack() -> None:
     for block in (_header(150), _table(100, 20)):
         assert by_slackblocks(block)["type"] == by_blockkit(block)["type"] == block["type"]

@@ -23,7 +23,7 @@ def mistakes(made: dict[str, Json]) -> list[str]:
 
 
 @pytest.mark.parametrize("url", [None, "https://bot.example.com"])
-def test_slack_takes_the_manifest(url: str | None) -> None:
+def test_manifest_matches_slack_schema(url: str | None) -> None:
     assert mistakes(manifest(url)) == []
 
 
@@ -35,7 +35,7 @@ def test_slack_takes_the_manifest(url: str | None) -> None:
         (("settings", "surprise"), True),
     ],
 )
-def test_the_schema_would_find_a_mistake(path: tuple[str, str], value: object) -> None:
+def test_schema_rejects_invalid_manifest(path: tuple[str, str], value: object) -> None:
     made = cast(dict[str, Any], manifest(None))
     made[path[0]][path[1]] = value
     assert mistakes(made) != []

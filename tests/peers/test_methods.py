@@ -31,7 +31,7 @@ def test_every_method_is_a_documented_one():
 
 
 @pytest.mark.parametrize("name", sorted(set(METHODS) - NEWER_THAN_THE_DATA))
-def test_what_is_documented_as_required_is_demanded(name):
+def test_documented_required_arguments_are_enforced(name):
     documented = set(methods()[name]["required"])
     assert set(METHODS[name].required) == documented
 
@@ -44,7 +44,7 @@ def test_the_tier_is_the_documented_one(name):
 
 
 @pytest.mark.parametrize("name", sorted(set(METHODS) - NEWER_THAN_THE_DATA - {"conversations.open"}))
-async def test_no_scope_at_all_is_refused_where_one_is_documented(name):
+async def test_call_without_documented_scope_is_refused(name):
     documented = {one["name"] for one in methods()[name]["scopes"].get("bot", [])}
     args = dict.fromkeys(METHODS[name].required, "C0OPS")
     with running_slack(scopes=SCOPES - documented) as slack:

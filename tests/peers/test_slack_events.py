@@ -27,7 +27,7 @@ HOME = {"type": "home", "blocks": [{"type": "divider"}]}
 
 
 @pytest.mark.parametrize("transport", ["socket", "http"])
-async def test_every_payload_has_the_type_others_expect(local_slack, transport):
+async def test_payloads_match_third_party_types(local_slack, transport):
     app, got = app_of(local_slack), []
 
     @app.middleware

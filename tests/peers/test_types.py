@@ -32,11 +32,11 @@ def complaints(folder: Path, blocks: list[list[Object]], shown: list[Object]) ->
 
 
 @pytest.mark.parametrize("language", LANGUAGES)
-def test_every_message_and_window_is_of_slack_s_types(tmp_path: Path, language: Language) -> None:
+def test_messages_and_modals_match_slack_types(tmp_path: Path, language: Language) -> None:
     blocks = [one["blocks"] for one in messages(language).values()]
     assert complaints(tmp_path, blocks, [*views(language).values()]) == ""
 
 
-def test_a_word_that_slack_does_not_know_is_found(tmp_path: Path) -> None:
+def test_unknown_slack_keyword_is_detected(tmp_path: Path) -> None:
     text = {"type": "plain_text", "text": "x", "emoij": False}
     assert "'\"emoij\"' does not exist" in complaints(tmp_path, [[{"type": "header", "text": text}]], [])

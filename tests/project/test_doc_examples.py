@@ -46,7 +46,7 @@ def lines(program: str) -> list[tuple[str, str]]:
 
 
 @pytest.mark.parametrize(("page", "typed"), lines("/pve-cluster"))
-def test_the_bot_understands_what_is_typed_in_slack(page: str, typed: str) -> None:
+def test_documented_slack_commands_parse(page: str, typed: str) -> None:
     words = re.sub(r"\b[A-Z]+\b", lambda word: MEANT.get(word[0], word[0]), typed)
     assert parse(words, ACTIONS).verb
 
@@ -57,9 +57,7 @@ def at_the_shell() -> list[tuple[str, str]]:
 
 
 @pytest.mark.parametrize(("page", "typed"), at_the_shell())
-def test_the_command_line_takes_what_is_typed_at_the_shell(
-    page: str, typed: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_documented_shell_commands_parse(page: str, typed: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PVE_CLUSTER_BOT_CONFIG", "config.toml")
     command: Any = typer.main.get_command(app)
     words = shlex.split(typed.partition(" > ")[0].replace("$FINGERPRINT", "SHA256:" + "A" * 43), comments=True)
@@ -68,7 +66,7 @@ def test_the_command_line_takes_what_is_typed_at_the_shell(
     assert command.make_context(command.name, words)
 
 
-def test_what_is_installed_by_hand_has_all_that_the_bot_can_use() -> None:
+def test_manual_install_includes_all_extras() -> None:
     extras = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]["optional-dependencies"]
     named = re.findall(r"install .*'\.\[([\w,]+)\]'", "\n".join([UNIT, *PAGES.values()]))
     assert {frozenset(one.split(",")) for one in named} == {frozenset(extras)}
@@ -89,7 +87,7 @@ def with_piece(block: str) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize(("page", "block"), PIECES)
-def test_each_piece_of_a_configuration_can_be_added_as_it_stands(page: str, block: str) -> None:
+def test_documented_config_snippets_are_valid(page: str, block: str) -> None:
     assert parse_config(with_piece(block), ROOT, ACTIONS).clusters
 
 
@@ -101,7 +99,7 @@ def promises() -> list[tuple[str, str, str]]:
 
 
 @pytest.mark.parametrize(("block", "typed", "who"), promises())
-def test_a_policy_asks_for_whom_the_page_says(block: str, typed: str, who: str) -> None:
+def test_documented_policies_require_stated_approvers(block: str, typed: str, who: str) -> None:
     rules = build_processor(parse_config(with_piece(block), ROOT), {}).rules
     needed = requirements_for(parse(typed, ACTIONS), ClusterName("pve-prod"), rules)
     assert describe_approvers(needed).render("en") == who

@@ -55,7 +55,7 @@ def test_each_path_that_is_copied_exists_and_is_tracked() -> None:
         assert (ROOT / path).exists(), path
 
 
-def test_what_is_not_copied_is_not_sent() -> None:
+def test_build_context_has_only_copied_paths() -> None:
     rules = [line for line in (ROOT / ".dockerignore").read_text().splitlines() if line and not line.startswith("#")]
     assert rules[0] == "*"
     assert sorted(rule[1:] for rule in rules if rule.startswith("!")) == sorted(copied())
@@ -63,7 +63,7 @@ def test_what_is_not_copied_is_not_sent() -> None:
         assert not any(fnmatch(secret, rule[1:]) for rule in rules if rule.startswith("!"))
 
 
-def test_the_base_is_one_for_both_stages() -> None:
+def test_both_stages_share_base_image() -> None:
     assert [stage[0].rest.split()[0] for stage in stages()] == ["${BASE}", "${BASE}"]
     assert "ARG BASE=python:3.11-slim\n" in TEXT
 
@@ -97,7 +97,7 @@ def health(port: int) -> int:
     return subprocess.run(argv, capture_output=True, check=False).returncode
 
 
-def test_its_health_is_what_healthz_says() -> None:
+def test_healthcheck_uses_healthz() -> None:
     with HTTPServer(("127.0.0.1", 0), Healthz) as server:
         thread = threading.Thread(target=server.serve_forever)
         thread.start()

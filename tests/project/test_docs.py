@@ -55,7 +55,7 @@ def test_the_table_of_actions_names_each_of_them() -> None:
 
 
 @pytest.mark.parametrize("page", [*PAGES, ROOT / "ARCHITECTURE.md", ROOT / "CONTRIBUTING.md"], ids=lambda one: one.name)
-def test_every_link_leads_somewhere(page: Path) -> None:
+def test_every_link_resolves(page: Path) -> None:
     for target, heading in LINK.findall(page.read_text(encoding="utf-8")):
         assert (page.parent / target).exists(), target
         if heading:
@@ -63,7 +63,7 @@ def test_every_link_leads_somewhere(page: Path) -> None:
             assert heading in {re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-") for title in titles}
 
 
-def test_what_cleans_up_a_node_takes_the_tickets_and_nothing_that_is_kept(tmp_path: Path) -> None:
+def test_node_cleanup_removes_only_tickets(tmp_path: Path) -> None:
     text = (ROOT / "docs" / "run-once.md").read_text(encoding="utf-8")
     (line,) = re.findall(r"^(find /var/lib/pve-cluster-bot .*)$", text, re.MULTILINE)
     kept = {"ended", *(f"{Path(start).name}20260101T000000Z" for start in (ARCHIVE_PREFIX, NODES, BACKUPS))}
@@ -79,13 +79,13 @@ def test_what_cleans_up_a_node_takes_the_tickets_and_nothing_that_is_kept(tmp_pa
     assert {path.name for path in tmp_path.iterdir()} == kept | {"backup-20260101T000000Z"}
 
 
-def test_the_page_of_the_ledger_names_every_kind_of_event_and_no_other() -> None:
+def test_ledger_page_lists_exactly_the_event_types() -> None:
     text = (ROOT / "docs" / "audit-format.md").read_text(encoding="utf-8")
     named = [kind for line in text.splitlines() if line.startswith("| `") for kind in KIND.findall(line.split("|")[1])]
     assert sorted(named) == sorted(EventType)
 
 
-def test_the_page_on_slack_says_what_each_permission_is_for() -> None:
+def test_slack_page_explains_each_scope() -> None:
     text = (ROOT / "docs" / "slack.md").read_text(encoding="utf-8")
     _, _, table = text.partition("| Scope | Used for |")
     named = [

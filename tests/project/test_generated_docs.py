@@ -21,7 +21,7 @@ ROOT = Path(__file__).parents[2]
 DOCS = ROOT / "docs"
 
 
-def test_the_pages_are_as_the_code_is() -> None:
+def test_generated_pages_are_up_to_date() -> None:
     assert write("--check", DOCS) == 0, "run scripts/write-pages"
 
 
@@ -33,7 +33,7 @@ def test_the_pages_are_as_the_code_is() -> None:
         ("commands/remove.md", " [--cleanup]"),
     ],
 )
-def test_a_page_that_lacks_a_line_is_found_and_written_anew(name: str, line: str, tmp_path: Path) -> None:
+def test_stale_page_is_detected_and_regenerated(name: str, line: str, tmp_path: Path) -> None:
     shutil.copytree(DOCS, tmp_path, dirs_exist_ok=True)
     whole = (tmp_path / name).read_text(encoding="utf-8")
     assert line in whole

@@ -10,18 +10,18 @@ import pytest
 from bot.actions import load_actions
 
 LAB = Path(__file__).parents[1] / "lab"
-ACME = "test_certs_acme.py::test_from_an_account_to_a_certificate_that_port_8006_shows"
-KEPT = "test_ha.py::test_a_guest_is_kept_stopped_left_alone_and_let_go"
-WATCHDOGS = "test_ha.py::test_watchdogs_are_let_go_and_taken_up_again"
+ACME = "test_certs_acme.py::test_acme_flow_ends_with_certificate_served_on_port_8006"
+KEPT = "test_ha.py::test_guest_is_added_stopped_ignored_and_removed"
+WATCHDOGS = "test_ha.py::test_watchdogs_are_disarmed_and_rearmed"
 MAINTENANCE = "test_maintenance.py::test_services_leave_the_node_come_back_and_the_rest_stays"
-QDEVICE = "test_qdevice_change.py::test_a_qdevice_comes_and_goes_on_two_nodes"
-SERVICE = "test_corosync_service.py::test_what_is_stopped_is_missed_by_the_others_and_joins_them_when_it_is_started"
+QDEVICE = "test_qdevice_change.py::test_qdevice_is_set_up_and_removed_on_two_nodes"
+SERVICE = "test_corosync_service.py::test_stopped_node_leaves_ring_and_rejoins_on_start"
 PATCH_DAY = "test_patch_day.py::test_three_nodes_are_updated_and_rebooted_in_turn"
 RECOVERY = "test_patch_recovery.py"
 GOOD_PATHS = {
     ("build", "build"): "test_build.py::test_three_empty_hosts_become_a_cluster_of_two_links",
     ("certs", "update"): "test_certs_change.py::test_update_runs_on_every_node_and_changes_no_certificate",
-    ("certs", "renew"): "test_certs_change.py::test_renew_makes_a_new_certificate_and_port_8006_shows_it",
+    ("certs", "renew"): "test_certs_change.py::test_renew_creates_and_serves_new_certificate",
     (
         "certs",
         "renew-ca",
@@ -31,12 +31,12 @@ GOOD_PATHS = {
     ("certs", "acme domain"): ACME,
     ("certs", "acme order"): ACME,
     ("corosync", "set"): "test_corosync_set.py::test_the_token_changes_on_a_live_cluster_and_no_member_is_lost",
-    ("corosync", "replace"): "test_corosync_set.py::test_what_the_form_sends_is_put_in_place_as_it_was_edited",
-    ("corosync", "reload"): "test_corosync_reload.py::test_nodes_that_did_not_load_their_file_load_it",
+    ("corosync", "replace"): "test_corosync_set.py::test_form_submission_is_installed_as_edited",
+    ("corosync", "reload"): "test_corosync_reload.py::test_reload_applies_unloaded_config",
     (
         "corosync",
         "restart",
-    ): "test_corosync_service.py::test_one_node_after_the_other_is_restarted_and_the_others_keep_the_quorum",
+    ): "test_corosync_service.py::test_rolling_restart_keeps_quorum",
     ("corosync", "start"): SERVICE,
     ("corosync", "stop"): SERVICE,
     ("create", "create"): "test_create.py::test_a_cluster_of_two_links_is_created_and_taken_away_again",
@@ -51,14 +51,14 @@ GOOD_PATHS = {
     ("links", "add"): "test_links_change.py::test_a_second_link_is_added_to_a_live_cluster_without_losing_a_member",
     ("links", "remove"): "test_links_change.py::test_a_link_is_removed_and_then_the_last_one_stays",
     ("links", "priority"): "test_links_change.py::test_the_traffic_moves_to_the_link_of_the_higher_priority",
-    ("links", "test"): "test_links_failover.py::test_another_link_carries_and_no_node_loses_a_member",
+    ("links", "test"): "test_links_failover.py::test_failover_keeps_all_members",
     ("maintenance", "enter"): MAINTENANCE,
     ("maintenance", "leave"): MAINTENANCE,
     ("pmxcfs", "backup"): "test_pmxcfs_backup.py::test_the_archive_is_private_and_restores_a_file",
     ("qdevice", "setup"): QDEVICE,
     ("qdevice", "restore"): "test_expected_qdevice.py::test_ffsplit_survivor_regains_quorum_and_recovers",
     ("qdevice", "remove"): QDEVICE,
-    ("remove", "remove"): "test_remove.py::test_a_dead_node_is_removed_and_what_is_left_is_told",
+    ("remove", "remove"): "test_remove.py::test_dead_node_is_removed_and_leftovers_are_reported",
     ("reset", "reset"): "test_reset.py::test_a_node_is_separated_and_joins_again_by_hand",
     (
         "reboot",
@@ -71,7 +71,7 @@ GOOD_PATHS = {
 }
 
 
-def test_every_verb_that_changes_a_cluster_has_a_good_path_on_real_nodes() -> None:
+def test_every_change_subcommand_has_a_lab_happy_path() -> None:
     changes = {
         (name, verb.name) for name, action in load_actions().items() for verb in action.subcommands if verb.change
     }
@@ -79,7 +79,7 @@ def test_every_verb_that_changes_a_cluster_has_a_good_path_on_real_nodes() -> No
 
 
 @pytest.mark.parametrize("path", sorted({*GOOD_PATHS.values()}))
-def test_the_test_of_a_good_path_is_there(path: str) -> None:
+def test_listed_happy_path_tests_exist(path: str) -> None:
     file, _, name = path.partition("::")
     tree = ast.parse((LAB / file).read_text(encoding="utf-8"))
     assert name in {found.name for found in tree.body if isinstance(found, ast.FunctionDef)}

@@ -45,7 +45,7 @@ def expressions() -> Iterator[str]:
     yield from (one["query"] for one in board["templating"]["list"])
 
 
-def test_rules_and_dashboard_ask_only_for_what_there_is() -> None:
+def test_rules_and_dashboard_use_only_existing_metrics() -> None:
     known = series()
     for asked in expressions():
         assert set(METRIC.findall(asked)) <= known.keys(), asked

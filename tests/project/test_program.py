@@ -39,7 +39,7 @@ def stays(_pid: int) -> None:
     ],
     ids=["all are told to end", "the test forgot it"],
 )
-def test_nothing_outlives_whoever_started_it(tmp_path: Path, then: str, ends: Callable[[int], None]) -> None:
+def test_child_processes_end_with_their_parent(tmp_path: Path, then: str, ends: Callable[[int], None]) -> None:
     argv = [sys.executable, "-c", STARTS, str(tmp_path / "said"), then]
     with subprocess.Popen(argv, cwd=ROOT, stdout=subprocess.PIPE, text=True, start_new_session=True) as starter:
         assert starter.stdout is not None

@@ -89,7 +89,7 @@ def test_every_refusal_has_one_lab_case(command):
     assert gaps(refusal_codes(*command.split()), *TABLES[command]) == []
 
 
-def test_the_scan_finds_what_a_check_blocks_with():
+def test_scan_finds_blocking_findings():
     blocking = {finding.code for finding in sample_check(SampleFacts()) if finding.blocks}
     assert scan_checks(sample_check) == blocking == {DIRECT.code, INDIRECT.code, KEYWORD.code, METHOD.code}
 

@@ -29,12 +29,12 @@ def scripts() -> Iterator[tuple[str, str]]:
 SCRIPTS = dict(scripts())
 
 
-def test_those_that_change_the_most_are_among_them() -> None:
+def test_scan_includes_conf_swap_and_reset_scripts() -> None:
     assert {"bot.cluster.changes.conf_swap._SCRIPT", "bot.actions.reset.scripts.SCRIPT"} <= SCRIPTS.keys()
 
 
 @pytest.mark.parametrize("name", SCRIPTS)
-def test_what_cleans_up_outlives_the_signal_that_systemd_sends_to_every_process(name: str) -> None:
+def test_cleanup_survives_systemd_stop_signal(name: str) -> None:
     """systemd goes on until it finds no process that it has not told: also those that the clean-up has begun."""
     ended = ENDED.search(SCRIPTS[name])
     assert ended

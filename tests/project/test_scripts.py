@@ -50,7 +50,7 @@ def test_a_plain_user_is_told_what_may_be_skipped_and_why(tmp_path: Path) -> Non
     assert "they need root" in ran.stdout
 
 
-def test_where_there_is_no_apt_get_root_is_told_so(tmp_path: Path) -> None:
+def test_missing_apt_get_is_reported_to_root(tmp_path: Path) -> None:
     ran = run("install-test-packages", tools(tmp_path / "bin", id="echo 0"))
     assert ran.returncode == 0
     assert "PostgreSQL tests may be skipped: missing packages: postgresql pgbouncer; apt-get not found" in ran.stdout
@@ -135,7 +135,7 @@ def test_root_without_ensurepip_gets_it_from_the_packages(tmp_path: Path) -> Non
     ]
 
 
-def test_the_distributions_own_python_is_taken_before_one_that_somebody_compiled(tmp_path: Path) -> None:
+def test_distribution_python_is_preferred_to_custom_build(tmp_path: Path) -> None:
     own = Path("/usr/bin/python3")
     is_enough = "import sys, ensurepip; sys.exit(sys.version_info < (3, 11))"
     if not own.exists() or subprocess.run([own, "-c", is_enough], capture_output=True, check=False).returncode:

@@ -16,7 +16,7 @@ def said() -> str:
     return re.sub(r"“?\{\w+\}”?", "…", re.sub(r'"\n +"', "", code))
 
 
-def test_what_is_quoted_is_said() -> None:
+def test_quoted_messages_exist_in_code() -> None:
     texts = said()
     assert len(QUOTED) > 20
     assert [quoted for quoted in QUOTED if quoted.removesuffix(" …") not in texts] == []

@@ -19,23 +19,23 @@ from tests.support.approval_harness import ApprovalHarness, make_harness
 from tests.support.builders import ALICE, BOB, CAROL, NOON_US, make_request
 
 
-@pytest.fixture(name="court")
-def a_court(engine: Engine) -> ApprovalHarness:
+@pytest.fixture(name="approval_env")
+def approval_env_fixture(engine: Engine) -> ApprovalHarness:
     return make_harness(engine)
 
 
-def test_two_who_come_to_agree_on_what_happened_settle_it_however_often_they_changed_their_minds(
-    court: ApprovalHarness,
+def test_agreeing_voters_reconcile_after_changing_votes(
+    approval_env: ApprovalHarness,
 ) -> None:
-    requests = court.approvals.requests
-    court.lose()
+    requests = approval_env.approvals.requests
+    approval_env.lose()
     for who, deed in (
         (BOB, InteractionType.DID),
         (BOB, InteractionType.DID_NOT),
         (CAROL, InteractionType.DID),
         (BOB, InteractionType.DID),
     ):
-        court.hear(who, deed)
+        approval_env.hear(who, deed)
     found = requests.get("abc-1")
     assert found is not None
     assert (found.state, found.did) == (State.RECONCILED, True)
@@ -43,19 +43,17 @@ def test_two_who_come_to_agree_on_what_happened_settle_it_however_often_they_cha
 
 
 @pytest.mark.parametrize("account", [BOB.account, Account("T1", "UROB")])
-def test_who_is_known_as_somebody_else_since_can_still_take_back_what_they_said(
-    court: ApprovalHarness, account: Account
-) -> None:
+def test_remapped_voter_can_retract_reconciliation_vote(approval_env: ApprovalHarness, account: Account) -> None:
     """By the same account, or by another that was linked to it."""
-    court.lose()
-    court.hear(BOB, InteractionType.DID)
+    approval_env.lose()
+    approval_env.hear(BOB, InteractionType.DID)
     rob = replace(BOB, person="rob")
-    court.people.known |= {"UBOB": rob, account.user: replace(rob, account=account)}
-    court.hear(court.people.known[account.user], InteractionType.DID_NOT)
-    court.hear(CAROL, InteractionType.DID)
-    before = court.request.state
-    court.hear(BOB, InteractionType.DID)
-    assert (before, court.request.state) == (State.INDETERMINATE, State.RECONCILED)
+    approval_env.people.known |= {"UBOB": rob, account.user: replace(rob, account=account)}
+    approval_env.hear(approval_env.people.known[account.user], InteractionType.DID_NOT)
+    approval_env.hear(CAROL, InteractionType.DID)
+    before = approval_env.request.state
+    approval_env.hear(BOB, InteractionType.DID)
+    assert (before, approval_env.request.state) == (State.INDETERMINATE, State.RECONCILED)
 
 
 @pytest.mark.parametrize(
@@ -66,8 +64,8 @@ def test_who_is_known_as_somebody_else_since_can_still_take_back_what_they_said(
         (ApproverQuota(REQUESTER), ApproverQuota(REQUESTER), replace(ALICE, standing=MembershipStatus.DEACTIVATED)),
     ],
 )
-def test_an_unknown_outcome_is_settled_by_those_who_would_be_asked_today(
-    engine: Engine, court: ApprovalHarness, then: ApproverQuota, now: ApproverQuota, asker: User
+def test_reconciliation_uses_current_policy(
+    engine: Engine, approval_env: ApprovalHarness, then: ApproverQuota, now: ApproverQuota, asker: User
 ) -> None:
     """Otherwise nobody could reconcile it, and its cluster would stay locked."""
     requests = SqlRequestRepository(engine, lambda: NOON_US)
@@ -75,20 +73,20 @@ def test_an_unknown_outcome_is_settled_by_those_who_would_be_asked_today(
         Submission(make_request(id="abc-2", requirements=ApprovalRequirements((then,))), ()),
         Event(EventType.COMMAND_ANSWERED, "bot"),
     )
-    court.lose("abc-2")
-    court.rules.requirements = ApprovalRequirements((now,))
-    court.people.known |= {"UALICE": asker, "UBOB": replace(BOB, groups=frozenset({"ops"}))}
+    approval_env.lose("abc-2")
+    approval_env.rules.requirements = ApprovalRequirements((now,))
+    approval_env.people.known |= {"UALICE": asker, "UBOB": replace(BOB, groups=frozenset({"ops"}))}
     with pytest.raises(UserError):
-        court.hear(asker, InteractionType.DID_NOT, "abc-2")
-    court.hear(BOB, InteractionType.DID_NOT, "abc-2")
+        approval_env.hear(asker, InteractionType.DID_NOT, "abc-2")
+    approval_env.hear(BOB, InteractionType.DID_NOT, "abc-2")
     found = requests.get("abc-2")
     assert found is not None
     assert (found.state, found.did) == (State.RECONCILED, False)
 
 
 @pytest.mark.parametrize("who", [ALICE, BOB])
-def test_what_the_requester_alone_confirms_any_member_settles(
-    engine: Engine, court: ApprovalHarness, who: User
+def test_any_member_can_reconcile_self_confirmed_request(
+    engine: Engine, approval_env: ApprovalHarness, who: User
 ) -> None:
     """The requester may have only a shell login left, or be away while the cluster is locked."""
     login = replace(ALICE, account=Account("os", "alice"), standing=MembershipStatus.OPERATOR)
@@ -97,10 +95,10 @@ def test_what_the_requester_alone_confirms_any_member_settles(
         id="abc-2", requirements=ApprovalRequirements((ApproverQuota(REQUESTER),)), requester=login.account
     )
     requests.file(Submission(asked, ()), Event(EventType.COMMAND_ANSWERED, "bot"))
-    court.lose("abc-2")
-    court.rules.requirements = asked.requirements
-    court.people.known["alice"] = login
-    court.hear(who, InteractionType.DID, "abc-2")
+    approval_env.lose("abc-2")
+    approval_env.rules.requirements = asked.requirements
+    approval_env.people.known["alice"] = login
+    approval_env.hear(who, InteractionType.DID, "abc-2")
     found = requests.get("abc-2")
     assert found is not None
     assert found.state is State.RECONCILED

@@ -22,26 +22,28 @@ from tests.support.builders import ALICE, BOB, CAROL, NOON_US, make_request
 OPS = ApprovalRequirements((ApproverQuota(ANYONE, 2),), seen_by=(("ops",),))  # Alice and Bob are in it, Carol is not
 
 
-@pytest.fixture(name="court")
-def a_court(engine: Engine) -> ApprovalHarness:
+@pytest.fixture(name="approval_env")
+def approval_env_fixture(engine: Engine) -> ApprovalHarness:
     """The policy has closed the cluster since Alice asked."""
-    court = make_harness(engine)
-    court.rules.requirements = OPS
-    return court
+    approval_env = make_harness(engine)
+    approval_env.rules.requirements = OPS
+    return approval_env
 
 
-def approve(court: ApprovalHarness) -> None:
-    court.approvals.requests.change("abc-1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.APPROVE)))
+def approve(approval_env: ApprovalHarness) -> None:
+    approval_env.approvals.requests.change(
+        "abc-1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.APPROVE))
+    )
 
 
-def run(court: ApprovalHarness) -> None:
-    approve(court)
-    court.approvals.requests.change("abc-1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CLAIM)))
+def run(approval_env: ApprovalHarness) -> None:
+    approve(approval_env)
+    approval_env.approvals.requests.change("abc-1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CLAIM)))
 
 
-def break_glass(court: ApprovalHarness) -> None:
-    run(court)
-    court.approvals.requests.change(
+def break_glass(approval_env: ApprovalHarness) -> None:
+    run(approval_env)
+    approval_env.approvals.requests.change(
         "abc-1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.SUCCEED), fields={"by_glass": True})
     )
 
@@ -58,15 +60,15 @@ def break_glass(court: ApprovalHarness) -> None:
         (InteractionType.REVIEW, break_glass),
     ],
 )
-def test_who_may_not_see_it_changes_nothing_and_that_is_recorded(
-    court: ApprovalHarness, deed: InteractionType, before: Callable[[ApprovalHarness], object]
+def test_action_without_visibility_is_refused_and_recorded(
+    approval_env: ApprovalHarness, deed: InteractionType, before: Callable[[ApprovalHarness], object]
 ) -> None:
-    before(court)
-    was = court.request
+    before(approval_env)
+    was = approval_env.request
     with pytest.raises(UserError, match="restricted to members of ops"):
-        court.hear(CAROL, deed)
-    assert court.request == was
-    (told,) = court.recorded
+        approval_env.hear(CAROL, deed)
+    assert approval_env.request == was
+    (told,) = approval_env.recorded
     assert (told.kind, told.actor, told.request_id, told.detail["deed"]) == (
         EventType.VOTE_REFUSED,
         "T1/UCAROL",
@@ -75,53 +77,53 @@ def test_who_may_not_see_it_changes_nothing_and_that_is_recorded(
     )
 
 
-def test_nor_are_they_asked_for_more(court: ApprovalHarness) -> None:
+def test_precheck_refuses_user_without_visibility(approval_env: ApprovalHarness) -> None:
     with pytest.raises(UserError, match="restricted to members"):
-        court.approvals.precheck(
+        approval_env.approvals.precheck(
             Interaction(InteractionType.APPROVE, "abc-1", "modal", make_request().plan_hash), CAROL, NOON_US
         )
 
 
-def test_an_owner_ends_it(court: ApprovalHarness) -> None:
-    court.hear(BOB, InteractionType.DENY)
-    assert court.request.state is State.DENIED
+def test_owner_can_end_restricted_request(approval_env: ApprovalHarness) -> None:
+    approval_env.hear(BOB, InteractionType.DENY)
+    assert approval_env.request.state is State.DENIED
 
 
-def asked_again(court: ApprovalHarness) -> None:
+def asked_again(approval_env: ApprovalHarness) -> None:
     """Apply the current policy."""
-    court.approvals.requests.file(
+    approval_env.approvals.requests.file(
         Submission(make_request(id="abc-2", requirements=OPS), ()), Event(EventType.COMMAND_ANSWERED, "bot")
     )
 
 
-def knows(court: ApprovalHarness, *people: User) -> None:
-    court.people.known |= {one.account.user: one for one in people}
+def knows(approval_env: ApprovalHarness, *people: User) -> None:
+    approval_env.people.known |= {one.account.user: one for one in people}
 
 
 @pytest.mark.parametrize("deed", [InteractionType.APPROVE, InteractionType.DID])
-def test_the_vote_of_who_sees_it_no_more_does_not_count_any_more(court: ApprovalHarness, deed: InteractionType) -> None:
-    asked_again(court)
+def test_vote_stops_counting_when_voter_loses_visibility(approval_env: ApprovalHarness, deed: InteractionType) -> None:
+    asked_again(approval_env)
     if deed is InteractionType.DID:
-        court.lose("abc-2")
+        approval_env.lose("abc-2")
     dan = replace(CAROL, groups=frozenset({"ops"}))
-    court.hear(BOB, deed, "abc-2")
-    knows(court, replace(BOB, groups=frozenset({"net"})), dan)
-    court.hear(dan, deed, "abc-2")
-    found = court.approvals.requests.get("abc-2")
+    approval_env.hear(BOB, deed, "abc-2")
+    knows(approval_env, replace(BOB, groups=frozenset({"net"})), dan)
+    approval_env.hear(dan, deed, "abc-2")
+    found = approval_env.approvals.requests.get("abc-2")
     assert found is not None
     assert found.state is (State.PENDING if deed is InteractionType.APPROVE else State.INDETERMINATE)
 
 
-def test_who_asked_takes_back_what_they_see_no_more(court: ApprovalHarness) -> None:
-    knows(court, replace(ALICE, groups=frozenset()))
-    court.hear(ALICE, InteractionType.CANCEL)
-    assert court.request.state is State.CANCELLED
+def test_requester_can_cancel_after_losing_visibility(approval_env: ApprovalHarness) -> None:
+    knows(approval_env, replace(ALICE, groups=frozenset()))
+    approval_env.hear(ALICE, InteractionType.CANCEL)
+    assert approval_env.request.state is State.CANCELLED
 
 
-def test_where_it_is_open_again_everybody_is_heard(court: ApprovalHarness) -> None:
-    asked_again(court)
-    court.rules.requirements = TWO
-    court.hear(CAROL, InteractionType.DENY, "abc-2")
-    found = court.approvals.requests.get("abc-2")
+def test_lifting_restriction_lets_any_member_act(approval_env: ApprovalHarness) -> None:
+    asked_again(approval_env)
+    approval_env.rules.requirements = TWO
+    approval_env.hear(CAROL, InteractionType.DENY, "abc-2")
+    found = approval_env.approvals.requests.get("abc-2")
     assert found is not None
     assert found.state is State.DENIED

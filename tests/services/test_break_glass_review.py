@@ -20,22 +20,22 @@ from tests.support.approval_harness import ApprovalHarness, make_harness
 from tests.support.builders import ALICE, BOB, CAROL, NOON_US, make_request
 
 
-@pytest.fixture(name="court")
-def a_court(engine: Engine) -> ApprovalHarness:
+@pytest.fixture(name="approval_env")
+def approval_env_fixture(engine: Engine) -> ApprovalHarness:
     return make_harness(engine)
 
 
 SUCCESS = Transition(Trigger.SUCCEED)
 
 
-def broken(court: ApprovalHarness, requirements: ApprovalRequirements, moved: Transition = SUCCESS) -> None:
+def broken(approval_env: ApprovalHarness, requirements: ApprovalRequirements, moved: Transition = SUCCESS) -> None:
     """Create a request that Alice ran by break-glass."""
-    requests = court.approvals.requests
+    requests = approval_env.approvals.requests
     requests.file(
         Submission(make_request(id="abc-2", requirements=requirements), ()), Event(EventType.COMMAND_ANSWERED, "bot")
     )  # type: ignore[attr-defined]  # of the store
-    court.rules.requirements = requirements
-    court.hear(ALICE, InteractionType.BREAK_GLASS, "abc-2", reason="nobody answers")
+    approval_env.rules.requirements = requirements
+    approval_env.hear(ALICE, InteractionType.BREAK_GLASS, "abc-2", reason="nobody answers")
     requests.change("abc-2", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CLAIM)))
     done = StepRun(0, Progress.DONE, started_us=NOON_US, finished_us=NOON_US)
     requests.change("abc-2", lambda _now, _at_us: RequestUpdate(moved=moved, step=done))
@@ -49,49 +49,47 @@ def broken(court: ApprovalHarness, requirements: ApprovalRequirements, moved: Tr
         (ApproverQuota("crew"), ApproverQuota("ops"), ALICE),  # the group has
     ],
 )
-def test_who_broke_the_glass_never_reviews_it_and_another_always_can(
-    court: ApprovalHarness, then: ApproverQuota, now: ApproverQuota, asker: User
+def test_break_glass_is_reviewed_only_by_another_user(
+    approval_env: ApprovalHarness, then: ApproverQuota, now: ApproverQuota, asker: User
 ) -> None:
-    broken(court, ApprovalRequirements((then,)))
-    court.rules.requirements = ApprovalRequirements((now,))
-    court.people.known["UALICE"] = asker
+    broken(approval_env, ApprovalRequirements((then,)))
+    approval_env.rules.requirements = ApprovalRequirements((now,))
+    approval_env.people.known["UALICE"] = asker
     with pytest.raises(UserError, match="not an approver"):
-        court.hear(asker, InteractionType.REVIEW, "abc-2")
-    court.hear(BOB, InteractionType.REVIEW, "abc-2")
-    assert court.approvals.requests.unreviewed() == ""
+        approval_env.hear(asker, InteractionType.REVIEW, "abc-2")
+    approval_env.hear(BOB, InteractionType.REVIEW, "abc-2")
+    assert approval_env.approvals.requests.unreviewed() == ""
 
 
-def test_it_is_shown_as_waiting_for_those_who_can(court: ApprovalHarness) -> None:
+def test_pending_review_is_shown_to_eligible_reviewers(approval_env: ApprovalHarness) -> None:
     """App Home and the card use this view."""
-    broken(court, ApprovalRequirements((ApproverQuota(REQUESTER),)))
-    found = court.approvals.requests.get("abc-2")
+    broken(approval_env, ApprovalRequirements((ApproverQuota(REQUESTER),)))
+    found = approval_env.approvals.requests.get("abc-2")
     assert found is not None
-    today = CurrentPolicyView(court.people.look_up_user, court.rules)
+    today = CurrentPolicyView(approval_env.people.look_up_user, approval_env.rules)
     assert today.of(found).requirements.slots == (ApproverQuota(ANYONE),)
 
 
 @pytest.mark.parametrize("slot", [ApproverQuota("ops", 2), ApproverQuota("hers")])
-def test_where_she_was_one_of_few_who_could_approve_any_other_member_reviews_it(
-    court: ApprovalHarness, slot: ApproverQuota
-) -> None:
-    broken(court, ApprovalRequirements((slot,)))
-    court.hear(CAROL, InteractionType.REVIEW, "abc-2")
-    assert court.approvals.requests.unreviewed() == ""
+def test_any_other_member_reviews_when_approvers_are_few(approval_env: ApprovalHarness, slot: ApproverQuota) -> None:
+    broken(approval_env, ApprovalRequirements((slot,)))
+    approval_env.hear(CAROL, InteractionType.REVIEW, "abc-2")
+    assert approval_env.approvals.requests.unreviewed() == ""
 
 
-def test_what_became_of_it_any_member_says(court: ApprovalHarness) -> None:
+def test_any_member_can_reconcile_break_glass_run(approval_env: ApprovalHarness) -> None:
     """It takes two of ops to approve, she is one of two, and its cluster is locked."""
-    broken(court, ApprovalRequirements((ApproverQuota("ops", 2),)), Transition(Trigger.LOSE))
-    court.hear(ALICE, InteractionType.DID_NOT, "abc-2")
-    found = court.approvals.requests.get("abc-2")
+    broken(approval_env, ApprovalRequirements((ApproverQuota("ops", 2),)), Transition(Trigger.LOSE))
+    approval_env.hear(ALICE, InteractionType.DID_NOT, "abc-2")
+    found = approval_env.approvals.requests.get("abc-2")
     assert found is not None
     assert found.state is State.RECONCILED
 
 
-def test_another_account_of_hers_is_nobody_else_also_where_they_were_parted_since(court: ApprovalHarness) -> None:
-    broken(court, ApprovalRequirements((ApproverQuota(ANYONE),)))
-    court.people.known["UALICE"] = replace(ALICE, person="T1/UALICE")  # taken out of her entry
-    court.people.known["UALICE2"] = replace(ALICE, account=Account("T1", "UALICE2"))
+def test_formerly_linked_account_cannot_review_own_break_glass(approval_env: ApprovalHarness) -> None:
+    broken(approval_env, ApprovalRequirements((ApproverQuota(ANYONE),)))
+    approval_env.people.known["UALICE"] = replace(ALICE, person="T1/UALICE")  # taken out of her entry
+    approval_env.people.known["UALICE2"] = replace(ALICE, account=Account("T1", "UALICE2"))
     for account in ("UALICE", "UALICE2"):
         with pytest.raises(UserError, match="not an approver"):
-            court.hear(court.people.known[account], InteractionType.REVIEW, "abc-2")
+            approval_env.hear(approval_env.people.known[account], InteractionType.REVIEW, "abc-2")

@@ -122,7 +122,7 @@ def letters(engine: Engine, clock: Clock) -> list[tuple[str, str]]:
     return found
 
 
-def test_one_is_signed_every_so_often_also_when_nothing_happens(engine: Engine, clock: Clock) -> None:
+def test_checkpoint_is_signed_periodically_when_idle(engine: Engine, clock: Clock) -> None:
     own = notary(engine, clock)
     for _ in range(8):  # twice in each interval
         own.sign_when_due()
@@ -132,7 +132,7 @@ def test_one_is_signed_every_so_often_also_when_nothing_happens(engine: Engine, 
 
 
 @pytest.mark.parametrize("move", [Trigger.SUCCEED, Trigger.CANCEL])
-def test_one_is_signed_as_soon_as_a_request_is_over(engine: Engine, clock: Clock, move: Trigger) -> None:
+def test_checkpoint_is_signed_when_request_ends(engine: Engine, clock: Clock, move: Trigger) -> None:
     """This exposes a backup in which the request is still approved."""
     own, requests = notary(engine, clock), SqlRequestRepository(engine, clock)
     store_request(engine, "abc-1")
@@ -148,7 +148,7 @@ def test_one_is_signed_as_soon_as_a_request_is_over(engine: Engine, clock: Clock
     assert len(own.checkpoints.since(0)) == 2
 
 
-def test_each_is_read_in_the_channel(engine: Engine, clock: Clock) -> None:
+def test_each_checkpoint_is_posted_in_channel(engine: Engine, clock: Clock) -> None:
     own = notary(engine, clock)
     signed = own.sign()
     [(to, text)] = letters(engine, clock)
@@ -157,7 +157,7 @@ def test_each_is_read_in_the_channel(engine: Engine, clock: Clock) -> None:
     assert parse_checkpoint(text.partition("\n")[2]) == signed
 
 
-def test_the_file_gets_all_also_those_it_missed(engine: Engine, clock: Clock, tmp_path: Path) -> None:
+def test_anchor_file_catches_up_on_missed_checkpoints(engine: Engine, clock: Clock, tmp_path: Path) -> None:
     missing = notary(engine, clock, file=FileAnchor(tmp_path / "none" / "anchors"))
     made = [missing.sign() for _ in range(3)]
     with pytest.raises(UserError):
@@ -190,7 +190,7 @@ def test_a_webhook_that_fails_for_an_hour_loses_nothing(engine: Engine, clock: C
     assert tried == 12
 
 
-def test_what_keeps_checkpoints_from_their_places_is_told_until_they_are_there(
+def test_delivery_error_is_reported_until_checkpoints_arrive(
     engine: Engine, clock: Clock, receiver: Receiver, tmp_path: Path
 ) -> None:
     folder = tmp_path / "later"
@@ -210,7 +210,7 @@ def test_what_keeps_checkpoints_from_their_places_is_told_until_they_are_there(
     assert checkpoints.health_error(own) is None
 
 
-def test_a_line_in_the_file_that_nobody_signed_is_told(engine: Engine, clock: Clock, tmp_path: Path) -> None:
+def test_unsigned_line_in_anchor_file_is_reported(engine: Engine, clock: Clock, tmp_path: Path) -> None:
     """Its high number would block every later checkpoint."""
     anchor = FileAnchor(tmp_path / "anchors")
     own = notary(engine, clock, file=anchor)
@@ -222,7 +222,7 @@ def test_a_line_in_the_file_that_nobody_signed_is_told(engine: Engine, clock: Cl
     assert "checkpoint 1000000000" in str(checkpoints.health_error(own))
 
 
-def test_a_database_that_is_away_is_told_too(engine: Engine, clock: Clock, tmp_path: Path, sqlite_url: str) -> None:
+def test_database_outage_is_reported(engine: Engine, clock: Clock, tmp_path: Path, sqlite_url: str) -> None:
     """The gate stays open, but the failure to write the file must be reported."""
     anchor = FileAnchor(tmp_path / "anchors")
     own = notary(engine, clock, file=anchor, is_open=RestoreGate(engine, anchor.last, SIGNER.keyring).is_open)
@@ -235,7 +235,7 @@ def test_a_database_that_is_away_is_told_too(engine: Engine, clock: Clock, tmp_p
     assert "to the [audit] file" in str(checkpoints.health_error(own))
 
 
-def test_after_a_failure_it_waits_longer_each_time(engine: Engine, clock: Clock, receiver: Receiver) -> None:
+def test_failures_back_off(engine: Engine, clock: Clock, receiver: Receiver) -> None:
     own = notary(engine, clock, webhook=WebhookAnchor(receiver.url))
     own.sign()
     receiver.statuses = [503] * 6
@@ -254,9 +254,7 @@ def _when_due(own: Checkpointer, clock: Clock) -> None:
         clock.at_us += 1_000_000
 
 
-def test_one_that_only_begins_gets_everything_from_the_first_on(
-    engine: Engine, clock: Clock, receiver: Receiver
-) -> None:
+def test_new_webhook_gets_all_checkpoints_from_first(engine: Engine, clock: Clock, receiver: Receiver) -> None:
     made = [notary(engine, clock).sign() for _ in range(150)]
     own = notary(engine, clock, webhook=WebhookAnchor(receiver.url))
     assert own.post()
@@ -266,7 +264,7 @@ def test_one_that_only_begins_gets_everything_from_the_first_on(
     assert [parse_checkpoint(line) for line in receiver.taken] == made
 
 
-def test_a_ledger_that_was_changed_is_told_once_and_not_signed(engine: Engine, clock: Clock) -> None:
+def test_tampered_ledger_is_reported_once_and_not_signed(engine: Engine, clock: Clock) -> None:
     own = notary(engine, clock)
     own.sign()
     own.record(Event(EventType.BOT_STARTED, "bot"), ())
@@ -281,9 +279,7 @@ def test_a_ledger_that_was_changed_is_told_once_and_not_signed(engine: Engine, c
 
 
 @pytest.mark.parametrize("signature", ["x'00'", "CAST(x'ff' AS TEXT)"])
-def test_a_checkpoint_that_anybody_could_add_ends_no_signing_in_silence(
-    engine: Engine, clock: Clock, signature: str
-) -> None:
+def test_forged_checkpoint_is_reported_when_it_blocks_signing(engine: Engine, clock: Clock, signature: str) -> None:
     own = notary(engine, clock)
     own.sign()
     with write_tx(engine) as connection:
@@ -294,7 +290,7 @@ def test_a_checkpoint_that_anybody_could_add_ends_no_signing_in_silence(
     assert len(SqlLedger(engine, clock).page(kind=EventType.AUDIT_FOUND_BROKEN)) == 1
 
 
-def test_nothing_is_signed_or_written_while_the_database_is_in_doubt(
+def test_nothing_is_signed_or_written_while_restore_gate_is_closed(
     engine: Engine, clock: Clock, tmp_path: Path
 ) -> None:
     anchor = FileAnchor(tmp_path / "anchors")

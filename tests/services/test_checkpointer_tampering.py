@@ -16,9 +16,7 @@ from tests.store.ledger.test_chain import without_guards
 __all__ = ["clock", "receiver"]
 
 
-def test_a_checkpoint_that_would_be_left_out_is_told_and_posted(
-    engine: Engine, clock: Clock, receiver: Receiver
-) -> None:
+def test_tampered_cursor_is_reported_and_skips_no_checkpoint(engine: Engine, clock: Clock, receiver: Receiver) -> None:
     own = notary(engine, clock, webhook=WebhookAnchor(receiver.url))
     made = [own.sign()]
     own.post()
@@ -29,9 +27,7 @@ def test_a_checkpoint_that_would_be_left_out_is_told_and_posted(
     assert "audit_anchor" in str(checkpoints.health_error(own))
 
 
-def test_who_signed_a_checkpoint_posts_it_whatever_the_database_says(
-    engine: Engine, clock: Clock, receiver: Receiver
-) -> None:
+def test_signer_posts_checkpoint_regardless_of_database_state(engine: Engine, clock: Clock, receiver: Receiver) -> None:
     """The cursor is plausible: another replica could have posted that checkpoint."""
     own = notary(engine, clock, webhook=WebhookAnchor(receiver.url))
     own.post()
@@ -42,9 +38,7 @@ def test_who_signed_a_checkpoint_posts_it_whatever_the_database_says(
     assert [parse_checkpoint(line) for line in receiver.taken] == [signed]
 
 
-def test_what_was_signed_in_a_database_that_is_gone_has_nothing_posted_again(
-    engine: Engine, clock: Clock, receiver: Receiver
-) -> None:
+def test_checkpoint_missing_from_database_is_not_reposted(engine: Engine, clock: Clock, receiver: Receiver) -> None:
     own = notary(engine, clock, webhook=WebhookAnchor(receiver.url))
     own.sign()
     receiver.statuses = [503]
@@ -58,7 +52,7 @@ def test_what_was_signed_in_a_database_that_is_gone_has_nothing_posted_again(
     assert [parse_checkpoint(line) for line in receiver.taken] == [signed]
 
 
-def test_no_time_in_the_database_has_the_webhook_wait(engine: Engine, clock: Clock, receiver: Receiver) -> None:
+def test_stored_timestamp_cannot_delay_webhook(engine: Engine, clock: Clock, receiver: Receiver) -> None:
     own = notary(engine, clock, webhook=WebhookAnchor(receiver.url))
     own.post()
     altered(engine, "due_us = 1000000000000000000")

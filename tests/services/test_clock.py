@@ -11,7 +11,7 @@ from bot.store import SqlLedger, last_event_us
 HOUR_US = 3_600_000_000
 
 
-def test_where_the_clock_jumps_back_time_goes_on_and_later_is_the_clock_s_again() -> None:
+def test_time_advances_through_backward_clock_jump_then_resyncs() -> None:
     up = [7]
     steady = SteadyClock(lambda: up[0])
     assert steady.after(HOUR_US) == HOUR_US
@@ -21,7 +21,7 @@ def test_where_the_clock_jumps_back_time_goes_on_and_later_is_the_clock_s_again(
     assert steady.after(HOUR_US + 20) == HOUR_US + 20
 
 
-def test_who_opens_a_ledger_goes_on_from_its_last_event(engine: Engine) -> None:
+def test_clock_resumes_from_last_ledger_event(engine: Engine) -> None:
     """As after a start on a machine whose clock was set back."""
     ahead_us = now_us() + 60_000_000
     SqlLedger(engine, lambda: ahead_us).record(Event(EventType.BOT_STARTED, "bot"))

@@ -19,9 +19,9 @@ from bot.core.identity import User
 from tests.support.approval_harness import ApprovalHarness, make_harness
 from tests.support.builders import ALICE, BOB, CAROL, make_request, make_user
 from tests.support.decisions import GLASS, refusal
-from tests.support.runner_harness import RunnerHarness, world
+from tests.support.runner_harness import RunnerHarness, runner_env
 
-__all__ = ["world"]
+__all__ = ["runner_env"]
 
 DORA = make_user("dora", "ops")
 OPS = ApproverQuota("ops")
@@ -31,45 +31,47 @@ def unsaid(person: User) -> User:
     return replace(person, groups=frozenset(), unknown_groups={"ops": "timeout"})
 
 
-@pytest.fixture(name="court")
-def a_court(engine: Engine) -> ApprovalHarness:
+@pytest.fixture(name="approval_env")
+def approval_env_fixture(engine: Engine) -> ApprovalHarness:
     """Create a request by Alice that needs two approvals from ops."""
-    court, two = make_harness(engine), ApprovalRequirements((ApproverQuota("ops", 2),))
-    court.rules.requirements = two
-    court.approvals.requests.file(
+    approval_env, two = make_harness(engine), ApprovalRequirements((ApproverQuota("ops", 2),))
+    approval_env.rules.requirements = two
+    approval_env.approvals.requests.file(
         Submission(make_request(id="abc-2", requirements=two), ()), Event(EventType.COMMAND_ANSWERED, "bot")
     )
-    return court
+    return approval_env
 
 
-def state(court: ApprovalHarness) -> State:
-    found = court.approvals.requests.get("abc-2")
+def state(approval_env: ApprovalHarness) -> State:
+    found = approval_env.approvals.requests.get("abc-2")
     assert found is not None
     return found.state
 
 
-def test_the_last_vote_is_not_taken_while_nobody_says_whether_it_is_the_last(court: ApprovalHarness) -> None:
-    court.people.known |= {"UBOB": BOB, "UDORA": DORA}
-    court.hear(BOB, id_="abc-2")
-    court.people.known["UBOB"] = unsaid(BOB)
+def test_possibly_final_vote_is_refused_during_group_outage(approval_env: ApprovalHarness) -> None:
+    approval_env.people.known |= {"UBOB": BOB, "UDORA": DORA}
+    approval_env.hear(BOB, id_="abc-2")
+    approval_env.people.known["UBOB"] = unsaid(BOB)
     with pytest.raises(UserError, match="the Slack group lookup failed"):
-        court.hear(DORA, id_="abc-2")
-    court.people.known["UBOB"] = BOB
-    court.hear(DORA, id_="abc-2")
-    assert state(court) is State.APPROVED
+        approval_env.hear(DORA, id_="abc-2")
+    approval_env.people.known["UBOB"] = BOB
+    approval_env.hear(DORA, id_="abc-2")
+    assert state(approval_env) is State.APPROVED
 
 
-def test_a_vote_is_taken_where_it_would_not_be_the_last_in_any_case(court: ApprovalHarness) -> None:
+def test_non_final_vote_is_accepted_during_group_outage(approval_env: ApprovalHarness) -> None:
     """The earlier voter has left ops, and the failed lookup concerns another group."""
-    court.people.known |= {"UBOB": BOB, "UDORA": DORA}
-    court.hear(BOB, id_="abc-2")
-    court.people.known["UBOB"] = replace(CAROL, account=BOB.account, person="bob", unknown_groups={"net": "timeout"})
-    court.hear(DORA, id_="abc-2")
-    assert state(court) is State.PENDING
+    approval_env.people.known |= {"UBOB": BOB, "UDORA": DORA}
+    approval_env.hear(BOB, id_="abc-2")
+    approval_env.people.known["UBOB"] = replace(
+        CAROL, account=BOB.account, person="bob", unknown_groups={"net": "timeout"}
+    )
+    approval_env.hear(DORA, id_="abc-2")
+    assert state(approval_env) is State.PENDING
 
 
 @pytest.mark.parametrize("deed", [InteractionType.APPROVE, InteractionType.DENY, InteractionType.BREAK_GLASS])
-def test_who_may_be_one_of_those_it_takes_is_not_told_that_they_are_not(deed: InteractionType) -> None:
+def test_group_outage_is_not_reported_as_non_membership(deed: InteractionType) -> None:
     person = unsaid(ALICE if deed is InteractionType.BREAK_GLASS else BOB)
     said = refusal(deed, person, make_request(requirements=ApprovalRequirements((OPS,))), glass=GLASS, reason="fire")
     assert said == "This is for members of ops, but the Slack group lookup failed (timeout). Try again in a minute."
@@ -85,14 +87,12 @@ def test_who_may_be_one_of_those_it_takes_is_not_told_that_they_are_not(deed: In
     ],
     ids=["who approve", "who see it", "who ask"],
 )
-def test_an_approved_request_waits_until_it_is_said_who_may_have_it_run(
-    world: RunnerHarness, rule: Rule, *, by_glass: bool
-) -> None:
-    world.rule = rule
-    world.approved(is_break_glass=by_glass)
-    world.people.unknown = frozenset({"ops"})
-    assert not world.runner().run("a1")
-    assert (world.request().state, world.nodes.sent()) == (State.APPROVED, [])
-    world.people.unknown = frozenset()
-    assert world.runner().run("a1")
-    assert world.request().state is State.SUCCEEDED
+def test_approved_request_waits_for_group_lookup(runner_env: RunnerHarness, rule: Rule, *, by_glass: bool) -> None:
+    runner_env.rule = rule
+    runner_env.approved(is_break_glass=by_glass)
+    runner_env.people.unknown = frozenset({"ops"})
+    assert not runner_env.runner().run("a1")
+    assert (runner_env.request().state, runner_env.nodes.sent()) == (State.APPROVED, [])
+    runner_env.people.unknown = frozenset()
+    assert runner_env.runner().run("a1")
+    assert runner_env.request().state is State.SUCCEEDED

@@ -60,7 +60,7 @@ def pool() -> Iterator[ThreadPoolExecutor]:
 
 
 @pytest.fixture
-def desk(engine: Engine, pool: ThreadPoolExecutor) -> InboxWorker:
+def worker_under_test(engine: Engine, pool: ThreadPoolExecutor) -> InboxWorker:
     handler = read_only_handler(CommandProcessor({}, actions()), People(), noon_us)
     return InboxWorker(handler, SqlInbox(engine, noon_us), write, lambda _event: None, pool)
 
@@ -69,10 +69,10 @@ def ask(line: str, key: str = "1", account: Account = ALICE) -> InboundCommand:
     return InboundCommand(key, line, account, "slack", NOON_US, "C1", "http://127.0.0.1/response")
 
 
-def worked_off(desk: InboxWorker, pool: ThreadPoolExecutor, *asked: InboundCommand) -> None:
+def worked_off(worker_under_test: InboxWorker, pool: ThreadPoolExecutor, *asked: InboundCommand) -> None:
     for one in asked:
-        desk.inbox.put(one)
-    desk.wake()
+        worker_under_test.inbox.put(one)
+    worker_under_test.wake()
     pool.shutdown(wait=True)
 
 
@@ -85,65 +85,69 @@ def texts(engine: Engine) -> list[object]:
 
 
 def test_a_command_leaves_its_events_and_its_answer(
-    desk: InboxWorker, engine: Engine, pool: ThreadPoolExecutor
+    worker_under_test: InboxWorker, engine: Engine, pool: ThreadPoolExecutor
 ) -> None:
-    worked_off(desk, pool, ask("status"))
+    worked_off(worker_under_test, pool, ask("status"))
     assert events(engine) == [(EventType.COMMAND_RECEIVED, None), (EventType.COMMAND_ANSWERED, Severity.GOOD)]
     assert texts(engine) == ["quorate"]
 
 
-def test_a_refused_command_leaves_its_events_too(desk: InboxWorker, engine: Engine, pool: ThreadPoolExecutor) -> None:
-    worked_off(desk, pool, ask("rm -rf /"))
+def test_a_refused_command_leaves_its_events_too(
+    worker_under_test: InboxWorker, engine: Engine, pool: ThreadPoolExecutor
+) -> None:
+    worked_off(worker_under_test, pool, ask("rm -rf /"))
     assert events(engine)[1] == (EventType.COMMAND_REFUSED, "refused")
     body = json.loads(SqlLedger(engine, noon_us).page()[-1].body)
     assert body["detail"]["line"] == "rm -rf /"
     assert body["actor"] == "T1/U1"
 
 
-def test_a_redelivered_command_is_done_once(desk: InboxWorker, engine: Engine, pool: ThreadPoolExecutor) -> None:
-    worked_off(desk, pool, ask("status"), ask("status"))
+def test_a_redelivered_command_is_done_once(
+    worker_under_test: InboxWorker, engine: Engine, pool: ThreadPoolExecutor
+) -> None:
+    worked_off(worker_under_test, pool, ask("status"), ask("status"))
     assert len(events(engine)) == 2
 
 
-def test_a_bug_is_told_by_number_and_not_by_its_words(
-    desk: InboxWorker, engine: Engine, pool: ThreadPoolExecutor
+def test_bug_is_reported_by_reference_without_exception_text(
+    worker_under_test: InboxWorker, engine: Engine, pool: ThreadPoolExecutor
 ) -> None:
-    worked_off(desk, pool, ask("nodes", key="number-7"))
+    worked_off(worker_under_test, pool, ask("nodes", key="number-7"))
     assert events(engine)[1] == (EventType.COMMAND_FAILED, "failed")
     assert "number-7" in str(texts(engine))
     assert "secret" not in str(texts(engine))
 
 
 def test_a_person_who_cannot_be_looked_up_is_refused(
-    desk: InboxWorker, engine: Engine, pool: ThreadPoolExecutor
+    worker_under_test: InboxWorker, engine: Engine, pool: ThreadPoolExecutor
 ) -> None:
-    worked_off(desk, pool, ask("status", account=Account("T1", "U9")))
+    worked_off(worker_under_test, pool, ask("status", account=Account("T1", "U9")))
     assert events(engine)[1] == (EventType.COMMAND_REFUSED, "refused")
     assert texts(engine) == ["Slack does not answer"]
 
 
-def test_no_more_is_taken_than_there_is_room_for(desk: InboxWorker, pool: ThreadPoolExecutor) -> None:
-    desk.limit = 0
-    desk.inbox.put(ask("status"))
-    desk.wake()
-    assert len(desk.inbox.take(9, now_us=NOON_US)) == 1
+def test_worker_takes_no_more_than_its_capacity(worker_under_test: InboxWorker, pool: ThreadPoolExecutor) -> None:
+    worker_under_test.limit = 0
+    worker_under_test.inbox.put(ask("status"))
+    worker_under_test.wake()
+    assert len(worker_under_test.inbox.take(9, now_us=NOON_US)) == 1
 
 
-def test_who_wakes_the_desk_while_another_is_about_to_take_need_not_wait(
-    desk: InboxWorker, pool: ThreadPoolExecutor
+def test_wake_does_not_block_while_another_wake_is_queued(
+    worker_under_test: InboxWorker, pool: ThreadPoolExecutor
 ) -> None:
-    with desk._lock:
-        about_to_take = pool.submit(desk.wake)
-        while not desk._next.locked():
+    with worker_under_test._lock:
+        about_to_take = pool.submit(worker_under_test.wake)
+        while not worker_under_test._next.locked():
             assert not about_to_take.done()
-        pool.submit(desk.wake).result(timeout=60)
-        desk.inbox.put(ask("status"))
+        pool.submit(worker_under_test.wake).result(timeout=60)
+        worker_under_test.inbox.put(ask("status"))
     about_to_take.result(timeout=60)
-    assert desk.inbox.take(9, now_us=NOON_US) == []
+    assert worker_under_test.inbox.take(9, now_us=NOON_US) == []
 
 
-def test_a_desk_that_is_closed_leaves_what_comes_to_the_next_one(desk: InboxWorker) -> None:
-    desk.close()
-    desk.inbox.put(ask("status"))
-    desk.wake()
-    assert [one.line for one in desk.inbox.take(5, now_us=NOON_US)] == ["status"]
+def test_closed_worker_leaves_commands_for_next_worker(worker_under_test: InboxWorker) -> None:
+    worker_under_test.close()
+    worker_under_test.inbox.put(ask("status"))
+    worker_under_test.wake()
+    assert [one.line for one in worker_under_test.inbox.take(5, now_us=NOON_US)] == ["status"]

@@ -9,7 +9,7 @@ from bot.services.periodic import ENDED, JOB_FAILED, STUCK, STUCK_S, Interruptib
 from tests.connectors.ssh.sshd import until
 
 
-def test_a_failure_is_told_until_a_round_goes_well() -> None:
+def test_failure_is_reported_until_next_successful_round() -> None:
     ends: list[Exception] = [KeyError("a mistake"), UserError(verbatim("no room"))]
 
     def call() -> None:
@@ -28,7 +28,7 @@ def test_a_failure_is_told_until_a_round_goes_well() -> None:
     assert rounds.health_error() == ENDED
 
 
-def test_what_stops_because_the_bot_ends_is_no_mistake() -> None:
+def test_shutdown_interruption_is_not_an_error() -> None:
     pause, made = InterruptibleSleep(), list[str]()
     pause.end()
     rounds = PeriodicTask((lambda: made.append("round"), lambda: pause.sleep(0)), 0.01)
@@ -39,7 +39,7 @@ def test_what_stops_because_the_bot_ends_is_no_mistake() -> None:
     assert why is None
 
 
-def test_a_round_that_takes_too_long_is_told() -> None:
+def test_slow_round_is_reported() -> None:
     gate, begun, at_s = threading.Event(), threading.Event(), [0.0]
 
     def hangs() -> None:
@@ -56,7 +56,7 @@ def test_a_round_that_takes_too_long_is_told() -> None:
     rounds.close()
 
 
-def test_what_has_more_to_do_is_called_again_at_once_until_it_is_to_end() -> None:
+def test_task_with_more_work_repeats_immediately_until_shutdown() -> None:
     """Such as a feed with a million events to send."""
     called: list[str] = []
 
@@ -72,7 +72,7 @@ def test_what_has_more_to_do_is_called_again_at_once_until_it_is_to_end() -> Non
     assert called == ["first"] * 3
 
 
-def test_told_to_end_just_as_a_round_begins_it_ends_at_once() -> None:
+def test_shutdown_at_round_start_is_immediate() -> None:
     rounds = PeriodicTask((), 20.0)
     closing = threading.Thread(target=rounds.close)
 

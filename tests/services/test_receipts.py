@@ -74,7 +74,7 @@ def test_a_run_that_did_not_succeed_has_its_receipt_too(
     assert [row.kind for row in rows if row] == kinds
 
 
-def test_runs_that_ended_before_there_was_a_notary_get_none(engine: Engine, clock: Clock) -> None:
+def test_runs_ended_before_signing_was_enabled_get_no_receipt(engine: Engine, clock: Clock) -> None:
     ended(engine, clock, "one")
     own = notary(engine, clock)
     own.post_receipts()

@@ -83,7 +83,7 @@ def harness(sqlite_url: str) -> Iterator[TimerHarness]:
     engine.dispose()
 
 
-def test_a_request_is_reminded_of_twice_and_then_expires(harness: TimerHarness) -> None:
+def test_request_gets_two_reminders_then_expires(harness: TimerHarness) -> None:
     store_request(harness.engine, "r1")
     for minutes in (29, 30, 31, 48, 49, 59.9, 60, 61):
         harness.after(minutes)
@@ -98,7 +98,7 @@ def test_a_request_is_reminded_of_twice_and_then_expires(harness: TimerHarness) 
     assert harness.state("r1") is State.EXPIRED
 
 
-def test_the_last_reminder_goes_to_those_it_escalates_to(harness: TimerHarness) -> None:
+def test_last_reminder_goes_to_escalation_group(harness: TimerHarness) -> None:
     store_request(harness.engine, "r1", requirements=ESCALATING)
     harness.after(48)
     assert harness.reminded == [("r1", TimerType.ESCALATE)]
@@ -106,7 +106,7 @@ def test_the_last_reminder_goes_to_those_it_escalates_to(harness: TimerHarness) 
     assert harness.reached[-1] == Reminder(TimerType.ESCALATE, ("C-r1",), ("UCHIEF",))
 
 
-def test_a_reminder_knows_when_nobody_of_its_group_was_reached(harness: TimerHarness) -> None:
+def test_reminder_notes_when_no_group_member_was_reached(harness: TimerHarness) -> None:
     harness.chiefs = GroupMembers()
     store_request(harness.engine, "r1", requirements=ESCALATING)
     harness.after(48)
@@ -116,7 +116,7 @@ def test_a_reminder_knows_when_nobody_of_its_group_was_reached(harness: TimerHar
 @pytest.mark.parametrize(
     "other", [make_user("dan", "net"), make_user("gus", "storage", standing=MembershipStatus.GUEST)]
 )
-def test_it_escalates_to_nobody_who_may_not_see_the_request(harness: TimerHarness, other: User) -> None:
+def test_escalation_skips_users_without_visibility(harness: TimerHarness, other: User) -> None:
     harness.chiefs = GroupMembers((CHIEF, other))
     store_request(harness.engine, "r1", requirements=KEPT)
     harness.after(48)
@@ -127,9 +127,7 @@ UNSAID = replace(make_user("eve"), unknown_groups={"storage": "timeout"})
 
 
 @pytest.mark.parametrize("silent", [GroupMembers((CHIEF,), is_all=False), GroupMembers((CHIEF, UNSAID))])
-def test_while_slack_does_not_say_who_they_are_the_escalation_waits_and_asks_each_minute(
-    harness: TimerHarness, silent: GroupMembers
-) -> None:
+def test_escalation_retries_group_lookup_every_minute(harness: TimerHarness, silent: GroupMembers) -> None:
     was, harness.chiefs = harness.chiefs, silent
     store_request(harness.engine, "r1", requirements=KEPT)
     for minutes in (48, 48.1, 48.9, 49):
@@ -140,7 +138,7 @@ def test_while_slack_does_not_say_who_they_are_the_escalation_waits_and_asks_eac
     assert harness.reached == [Reminder(TimerType.ESCALATE, ("C-r1",), ("UCHIEF",))]
 
 
-def test_an_escalation_that_can_wait_no_longer_goes_to_those_who_are_known(harness: TimerHarness) -> None:
+def test_overdue_escalation_goes_to_known_members(harness: TimerHarness) -> None:
     harness.chiefs = GroupMembers((CHIEF,), is_all=False)
     store_request(harness.engine, "r1", requirements=KEPT)
     for minutes in (48, 53.9, 54):
@@ -156,7 +154,7 @@ def test_an_approved_request_that_is_not_run_in_time_expires(harness: TimerHarne
     assert harness.state("r1") is State.EXPIRED
 
 
-def test_two_sweeps_at_once_do_it_once(harness: TimerHarness) -> None:
+def test_concurrent_sweeps_act_once(harness: TimerHarness) -> None:
     store_request(harness.engine, "r1")
     harness.at_us = NOON_US + 30 * MINUTE_US
     (request,) = harness.requests.due(harness.at_us)
@@ -165,7 +163,7 @@ def test_two_sweeps_at_once_do_it_once(harness: TimerHarness) -> None:
     assert harness.kinds("r1").count(EventType.REQUEST_REMINDED) == 1
 
 
-def test_a_request_that_cannot_be_looked_at_keeps_no_other_from_it(harness: TimerHarness) -> None:
+def test_failing_request_does_not_block_sweep(harness: TimerHarness) -> None:
     for number in range(3):
         store_request(harness.engine, f"r{number}")
     harness.bad = "r1"
@@ -173,7 +171,7 @@ def test_a_request_that_cannot_be_looked_at_keeps_no_other_from_it(harness: Time
     assert [id_ for id_, _ in harness.reminded] == ["r0", "r2"]
 
 
-def test_a_request_that_cannot_be_read_keeps_no_other_from_its_reminder_or_its_end(harness: TimerHarness) -> None:
+def test_corrupt_request_does_not_block_other_timers(harness: TimerHarness) -> None:
     for number in range(3):
         store_request(harness.engine, f"r{number}")
     corrupt_request(harness.engine, "r0", requirements="[]")
@@ -185,9 +183,7 @@ def test_a_request_that_cannot_be_read_keeps_no_other_from_its_reminder_or_its_e
 
 
 @pytest.mark.parametrize("demand", [OTHER, None])
-def test_what_was_asked_for_under_other_rules_is_superseded(
-    harness: TimerHarness, demand: ApprovalRequirements | None
-) -> None:
+def test_policy_change_supersedes_request(harness: TimerHarness, demand: ApprovalRequirements | None) -> None:
     for id_, moves in {"r1": (), "r2": (Trigger.APPROVE,), "r3": (Trigger.APPROVE, Trigger.CLAIM)}.items():
         store_request(harness.engine, id_, cluster=id_)
         apply_triggers(harness.requests, id_, *moves)

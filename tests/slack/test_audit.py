@@ -55,7 +55,7 @@ async def turned(slack: SlackHarness, label: str, user: str = "U0ALICE") -> Json
     return shown(slack, user)
 
 
-async def test_what_happened_is_asked_by_who_what_and_when(slack: SlackHarness, transport: str) -> None:
+async def test_audit_filters_by_actor_action_and_time(slack: SlackHarness, transport: str) -> None:
     async with slack.open(transport):
         await slack.asks()
         await slack.told("U0CAROL", "approve")
@@ -67,7 +67,7 @@ async def test_what_happened_is_asked_by_who_what_and_when(slack: SlackHarness, 
         assert "No matching events" in await slack.send_command("audit who:carol until:yesterday")
 
 
-async def test_the_answer_is_for_who_asked_alone_unless_they_say_otherwise(slack: SlackHarness) -> None:
+async def test_audit_reply_is_private_by_default(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.send_command("audit")
         assert shown(slack)["ephemeral_to"] == "U0ALICE"
@@ -76,13 +76,13 @@ async def test_the_answer_is_for_who_asked_alone_unless_they_say_otherwise(slack
         assert "Events:" in public[-1]["text"]
 
 
-async def test_in_a_channel_that_nobody_configured_nothing_is_shown_to_all(slack: SlackHarness) -> None:
+async def test_unconfigured_channel_gets_no_public_reply(slack: SlackHarness) -> None:
     async with slack.open():
         for line in ("audit --public", "audit chart --public", "audit export --public"):
             assert "Run the command there, or without --public" in await slack.send_command(line, channel="C0GENERAL")
 
 
-async def test_a_page_where_others_read_stays_when_somebody_turns_it_over(slack: SlackHarness) -> None:
+async def test_paging_does_not_replace_public_page(slack: SlackHarness) -> None:
     happened(slack, 15)
     async with slack.open():
         await slack.send_command("audit --public")
@@ -93,14 +93,14 @@ async def test_a_page_where_others_read_stays_when_somebody_turns_it_over(slack:
         assert "deed 0" in shown(slack, "U0CAROL")["text"]
 
 
-async def test_nothing_is_shown_to_all_where_another_organisation_reads(slack: SlackHarness) -> None:
+async def test_shared_channel_gets_no_public_reply(slack: SlackHarness) -> None:
     async with slack.open():
         slack.channel(OPS, is_ext_shared=True)
         assert "shared with another organization" in await slack.send_command("audit --public")
         assert "Events:" in await slack.send_command("audit")
 
 
-async def test_pages_are_turned_over_in_place_there_and_back(slack: SlackHarness, transport: str) -> None:
+async def test_paging_updates_message_in_both_directions(slack: SlackHarness, transport: str) -> None:
     happened(slack, 25)
     async with slack.open(transport):
         assert "Events: 25" in await slack.send_command("audit who:bob")
@@ -120,7 +120,7 @@ async def test_pages_are_turned_over_in_place_there_and_back(slack: SlackHarness
         assert "deed 24" in (await turned(slack, "Newer"))["text"]
 
 
-async def test_the_same_button_pressed_again_within_a_moment_turns_again(slack: SlackHarness) -> None:
+async def test_repeated_paging_click_is_not_deduplicated(slack: SlackHarness) -> None:
     happened(slack, 25)
     async with slack.open():
         await slack.send_command("audit who:bob")
@@ -129,7 +129,7 @@ async def test_the_same_button_pressed_again_within_a_moment_turns_again(slack: 
         assert "deed 14" in page["text"]
 
 
-async def test_rights_are_asked_again_at_each_turn(
+async def test_permissions_are_rechecked_on_each_page(
     local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor
 ) -> None:
     """Also of whoever forges the line behind a button: it is a command, and grants nothing."""
@@ -164,7 +164,7 @@ MATRIX = [
 
 
 @pytest.mark.parametrize(("scope", "own", "of_cluster", "other"), MATRIX)
-async def test_each_group_reads_as_far_as_the_configuration_says(
+async def test_read_scope_follows_group_config(
     local_slack: LocalSlack,
     engine: Engine,
     threads: ThreadPoolExecutor,
@@ -190,7 +190,7 @@ async def test_each_group_reads_as_far_as_the_configuration_says(
             ) is may
 
 
-async def test_who_reads_only_their_own_asks_for_nobody_else(
+async def test_own_scope_user_cannot_query_others(
     local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor
 ) -> None:
     slack = SlackHarness(local_slack, engine, threads, reading=OWN)
@@ -204,7 +204,7 @@ async def test_who_reads_only_their_own_asks_for_nobody_else(
         assert "deed 0" in await slack.send_command("audit who:bob", "U0ALICE")
 
 
-async def test_a_request_is_told_as_minutes_in_both_languages(slack: SlackHarness) -> None:
+async def test_request_history_is_shown_in_both_languages(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks('gear typed --reason "the gear is hot"')
         await slack.told("U0CAROL", "approve")
@@ -218,7 +218,7 @@ async def test_a_request_is_told_as_minutes_in_both_languages(slack: SlackHarnes
     assert "alice a créé la demande\u00a0: «\u00a0the gear is hot\u00a0»" in french
 
 
-async def test_a_request_of_ones_own_is_told_whole_also_to_who_reads_only_their_own(
+async def test_own_scope_user_sees_full_history_of_own_request(
     local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor
 ) -> None:
     slack = SlackHarness(local_slack, engine, threads, reading=ReadingTable(everybody=Scope.OWN))
@@ -231,7 +231,7 @@ async def test_a_request_of_ones_own_is_told_whole_also_to_who_reads_only_their_
         assert "Vous n'avez pas accès à req1" in await slack.send_command("audit request req1", "U0BOB")
 
 
-async def test_times_are_those_where_the_person_is(slack: SlackHarness) -> None:
+async def test_times_use_users_time_zone(slack: SlackHarness) -> None:
     happened(slack, 1)
     async with slack.open():
         assert "When (Europe/London)" in await slack.send_command("audit")
@@ -241,7 +241,7 @@ async def test_times_are_those_where_the_person_is(slack: SlackHarness) -> None:
         assert "When (UTC)" in await slack.send_command("audit")
 
 
-async def test_that_the_ledger_was_read_is_in_the_ledger_with_the_question_only(slack: SlackHarness) -> None:
+async def test_audit_read_is_recorded_with_query_only(slack: SlackHarness) -> None:
     happened(slack, 1)
     async with slack.open():
         await slack.send_command("audit who:bob text:deed")
@@ -252,7 +252,7 @@ async def test_that_the_ledger_was_read_is_in_the_ledger_with_the_question_only(
     assert all("deed 0" not in str(one) for one in reads)
 
 
-async def test_what_cannot_be_is_said_plainly(slack: SlackHarness) -> None:
+async def test_invalid_query_gets_clear_error(slack: SlackHarness) -> None:
     happened(slack, 1)
     refused = {
         "audit who:bobb": "No events for user “bobb”. Did you mean “bob”?",
@@ -282,7 +282,7 @@ async def test_what_cannot_be_is_said_plainly(slack: SlackHarness) -> None:
             assert why in await slack.send_command(line), line
 
 
-async def test_what_is_past_one_thousand_is_not_counted(slack: SlackHarness) -> None:
+async def test_count_is_capped_at_one_thousand(slack: SlackHarness) -> None:
     await asyncio.to_thread(happened, slack, 1005)
     async with slack.open():
         assert "Events: 1000+" in await slack.send_command("audit who:bob")

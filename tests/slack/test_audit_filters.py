@@ -31,7 +31,7 @@ pytestmark = pytest.mark.integration
         ("texte:needle", "text:NEEDLE"),
     ],
 )
-async def test_each_filter_finds_what_is_meant_and_nothing_else(slack: SlackHarness, french: str, english: str) -> None:
+async def test_each_filter_matches_only_its_events(slack: SlackHarness, french: str, english: str) -> None:
     happened(slack, 3)
     detail: dict[str, Json] = {"line": "a needle", "name": "eve", "outputs": [{"node": "pve77"}]}
     found = Event(EventType.COMMAND_ANSWERED, "T0LOCAL/U0EVE", "pve-lab", "links", "abc-7", "bad", detail)
@@ -45,7 +45,7 @@ async def test_each_filter_finds_what_is_meant_and_nothing_else(slack: SlackHarn
             assert "deed" not in told
 
 
-async def test_the_filters_can_be_filled_in_with_days_to_pick(slack: SlackHarness) -> None:
+async def test_filter_form_has_date_pickers(slack: SlackHarness) -> None:
     happened(slack, 2)
     happened(slack, 1, "T0LOCAL/U0EVE")
     today = local_time(slack.now_us(), ZoneInfo("Europe/London")).date()
@@ -74,7 +74,7 @@ async def test_the_filters_can_be_filled_in_with_days_to_pick(slack: SlackHarnes
         "deed” who:eve “",
     ],
 )
-async def test_what_is_filled_in_for_one_filter_is_never_another(slack: SlackHarness, typed: str) -> None:
+async def test_filter_value_cannot_inject_another_filter(slack: SlackHarness, typed: str) -> None:
     happened(slack, 2)
     happened(slack, 1, "T0LOCAL/U0EVE")
     async with slack.open():
@@ -87,13 +87,13 @@ async def test_what_is_filled_in_for_one_filter_is_never_another(slack: SlackHar
     assert "deed 0" not in told, "what eve did"
 
 
-async def test_a_whole_command_opens_no_form_by_itself(slack: SlackHarness) -> None:
+async def test_complete_command_opens_no_form(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.send_command("audit")
         assert slack.views("U0ALICE") == []
 
 
-async def test_one_event_is_shown_with_who_and_when_and_that_it_is_as_it_was_written(slack: SlackHarness) -> None:
+async def test_event_detail_shows_actor_time_and_integrity(slack: SlackHarness) -> None:
     happened(slack, 1)
     seq = slack.ledger.page(limit=1)[-1].seq
     async with slack.open():

@@ -250,14 +250,14 @@ def a_door(local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor)
 
 
 @pytest.mark.parametrize("state", STATES)
-async def test_no_listener_and_no_verb_changes_a_request_but_by_the_one_decision(door: Made, state: State) -> None:
+async def test_requests_change_only_through_decision_function(door: Made, state: State) -> None:
     made = door()
     async with made.slack.open() as app:
         decided = await made.tries(app, state)
     assert decided > 0
 
 
-async def test_what_each_listener_hears_is_in_the_ledger_or_is_known_to_change_nothing(door: Made) -> None:
+async def test_every_listener_is_audited_or_known_read_only(door: Made) -> None:
     made = door()
     async with made.slack.open() as app:
         assert await made.recorded(app) == RECORDED

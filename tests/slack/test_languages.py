@@ -27,15 +27,13 @@ async def told(slack: LocalSlack, user: str, **more: str) -> str:
     return str(seen["messages"][0]["text"])
 
 
-async def test_each_reads_the_home_in_their_own_language(
-    local_slack: LocalSlack, tmp_path: Path, transport: str
-) -> None:
+async def test_home_uses_each_users_language(local_slack: LocalSlack, tmp_path: Path, transport: str) -> None:
     async with running_bot(tmp_path, local_slack, transport):
         assert "in a channel, or" in await home_of(local_slack, "U0ALICE")
         assert "dans un canal, ou" in await home_of(local_slack, "U0BOB")
 
 
-async def test_who_is_told_that_nothing_was_recorded_is_told_in_their_language(
+async def test_recording_failure_uses_users_language(
     local_slack: LocalSlack, threads: ThreadPoolExecutor, transport: str
 ) -> None:
     receiver = make_receiver(BrokenInbox(), threads, language_of=of_bob)
@@ -44,9 +42,7 @@ async def test_who_is_told_that_nothing_was_recorded_is_told_in_their_language(
         assert "erreur interne" in await told(local_slack, "U0BOB")
 
 
-async def test_a_slack_that_is_slow_to_say_the_language_does_not_delay_the_acknowledgement(
-    local_slack: LocalSlack, threads: ThreadPoolExecutor
-) -> None:
+async def test_slow_language_lookup_does_not_delay_ack(local_slack: LocalSlack, threads: ThreadPoolExecutor) -> None:
     gate = threading.Event()
 
     def slowly(_user: str) -> Language:

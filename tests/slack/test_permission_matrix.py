@@ -59,9 +59,7 @@ CHANNELS = {"public": OPS, "private": "C0SECRET", "direct": f"D{ANN[1:]}", "shar
 
 
 @pytest.mark.parametrize("where", CHANNELS)
-async def test_who_may_approve_there_does_and_the_others_hear_why_and_it_is_recorded(
-    slack: SlackHarness, where: str
-) -> None:
+async def test_approvers_succeed_and_others_get_audited_refusal(slack: SlackHarness, where: str) -> None:
     async with slack.open():
         await slack.asks()
         card = slack.card() | {"channel": CHANNELS[where]}
@@ -104,7 +102,7 @@ async def _again(slack: SlackHarness) -> None:
     await slack.asks(user="U0BOB")
 
 
-async def test_a_vote_is_never_judged_by_what_slack_said_before(slack: SlackHarness) -> None:
+async def test_vote_never_uses_cached_membership(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks()
         assert "Your requests: 0" in await slack.send_command(
@@ -116,7 +114,7 @@ async def test_a_vote_is_never_judged_by_what_slack_said_before(slack: SlackHarn
         assert "Your decision is recorded" in await slack.told("U0CAROL", "approve")
 
 
-async def test_a_slack_that_does_not_say_who_votes_counts_no_vote(slack: SlackHarness) -> None:
+async def test_vote_is_not_counted_if_voter_lookup_fails(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks()
         await slack.clicks("U0CAROL", "approve")
@@ -139,7 +137,7 @@ def shared(slack: SlackHarness) -> None:
     ("change", "why"),
     [(nobody_else, "Missing: any full member but the requester"), (shared, "is shared with another organization")],
 )
-async def test_what_nobody_could_approve_or_see_is_refused_at_once(
+async def test_unapprovable_or_invisible_request_is_refused_immediately(
     slack: SlackHarness, change: Callable[[SlackHarness], None], why: str
 ) -> None:
     change(slack)
@@ -150,7 +148,7 @@ async def test_what_nobody_could_approve_or_see_is_refused_at_once(
     assert slack.messages() == [one for one in slack.messages() if one.get("ephemeral_to")]
 
 
-async def test_who_is_missing_is_named_by_group(
+async def test_missing_approvers_are_listed_by_group(
     slack: SlackHarness,
 ) -> None:
     rules = (Rule(approvals=(ApproverQuota("ops", 2),)),)
@@ -161,7 +159,7 @@ async def test_who_is_missing_is_named_by_group(
     assert "2 of: ops" in card_text(crowded.card())
 
 
-async def test_somebody_whom_slack_does_not_know_any_more_is_in_nobody_s_way(slack: SlackHarness) -> None:
+async def test_user_unknown_to_slack_blocks_no_one(slack: SlackHarness) -> None:
     rules = (Rule(approvals=(ApproverQuota("mixed"),)),)
     mixed = SlackHarness(slack.server, slack.engine, slack.pool, rules=rules)
     group = Group(frozenset({"T0LOCAL/U0GONE", "T0LOCAL/U0BOB"}))
@@ -170,7 +168,7 @@ async def test_somebody_whom_slack_does_not_know_any_more_is_in_nobody_s_way(sla
         assert "is awaiting approval" in await mixed.send_command("gear turn")
 
 
-async def test_of_a_crowded_channel_no_more_are_asked_for_than_are_needed(slack: SlackHarness) -> None:
+async def test_large_channel_lookup_stops_at_enough_approvers(slack: SlackHarness) -> None:
     crowd = {f"U0C{n:03}": Person(f"U0C{n:03}", f"c{n}", f"C {n}") for n in range(150)}
     slack.server.on_loop(lambda: slack.server.workspace.people.update(crowd))
     slack.channel(OPS, members=frozenset(crowd) | {"U0ALICE", BOT_USER})

@@ -23,7 +23,7 @@ from tests.support.builders import make_request
 pytestmark = pytest.mark.integration
 
 
-async def test_the_lists_are_of_what_is_open_what_waits_and_ones_own(slack: SlackHarness, transport: str) -> None:
+async def test_lists_show_open_waiting_and_own_requests(slack: SlackHarness, transport: str) -> None:
     async with slack.open(transport):
         await slack.asks()
         await slack.asks("gear typed", "U0CAROL")
@@ -42,13 +42,13 @@ async def test_the_lists_are_of_what_is_open_what_waits_and_ones_own(slack: Slac
     assert "cancelled by the requester" in mine
 
 
-async def test_each_reads_the_list_in_their_language(slack: SlackHarness) -> None:
+async def test_list_uses_users_language(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks()
         assert "Demandes en cours\u00a0: 1" in await slack.send_command("requests", "U0BOB")
 
 
-async def test_a_request_is_denied_by_word_with_its_reason(slack: SlackHarness, transport: str) -> None:
+async def test_deny_command_records_reason(slack: SlackHarness, transport: str) -> None:
     async with slack.open(transport):
         await slack.asks()
         assert "Denied" in await slack.send_command('requests deny req1 --reason "the gear is hot!"', "U0CAROL")
@@ -58,14 +58,14 @@ async def test_a_request_is_denied_by_word_with_its_reason(slack: SlackHarness, 
 
 
 @pytest.mark.parametrize("quoted", ["“l’engrenage est brûlé”", "‘l’engrenage est brûlé’", "« l’engrenage est brûlé »"])
-async def test_a_reason_is_quoted_as_keyboards_quote_it(slack: SlackHarness, quoted: str, transport: str) -> None:
+async def test_reason_accepts_typographic_quotes(slack: SlackHarness, quoted: str, transport: str) -> None:
     async with slack.open(transport):
         await slack.asks()
         assert "Denied" in await slack.send_command(f"requests deny req1 —reason {quoted}", "U0CAROL")
     assert "l’engrenage est brûlé" in card_text(slack.card())
 
 
-async def test_words_are_judged_as_presses_are_and_recorded_as_words(slack: SlackHarness) -> None:
+async def test_commands_are_authorized_like_clicks_and_recorded_as_commands(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks()
         refused = [
@@ -83,7 +83,7 @@ async def test_words_are_judged_as_presses_are_and_recorded_as_words(slack: Slac
     assert len(recorded) == len(refused) - 1  # a guest is not let in at all
 
 
-async def test_an_approved_request_is_stopped_by_word(slack: SlackHarness) -> None:
+async def test_stop_command_stops_approved_request(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks()
         await slack.told("U0CAROL", "approve")
@@ -94,7 +94,7 @@ async def test_an_approved_request_is_stopped_by_word(slack: SlackHarness) -> No
     assert slack.request().state is State.DENIED
 
 
-async def test_nothing_is_approved_by_word(slack: SlackHarness) -> None:
+async def test_approval_by_command_is_not_possible(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks()
         said = await slack.send_command("requests approve req1", "U0CAROL")
@@ -102,13 +102,13 @@ async def test_nothing_is_approved_by_word(slack: SlackHarness) -> None:
     assert slack.request().state is State.PENDING
 
 
-async def test_a_request_that_there_is_not_is_said_so(slack: SlackHarness) -> None:
+async def test_unknown_request_is_reported(slack: SlackHarness) -> None:
     async with slack.open():
         assert "There is no request nosuch" in await slack.send_command("requests nosuch")
         assert "is not a request ID" in await slack.send_command("requests ../etc")
 
 
-async def test_no_node_is_asked_for_what_the_bot_keeps(slack: SlackHarness) -> None:
+async def test_requests_command_queries_no_node(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks()
         slack.nodes.asked.clear()
@@ -117,7 +117,7 @@ async def test_no_node_is_asked_for_what_the_bot_keeps(slack: SlackHarness) -> N
     assert slack.nodes.asked == []
 
 
-async def test_who_may_not_read_of_a_cluster_sees_none_of_its_requests(
+async def test_user_without_cluster_access_sees_none_of_its_requests(
     local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor
 ) -> None:
     """Nor do they open one; those of a cluster that no rule closes are listed all the same."""
@@ -138,7 +138,7 @@ async def test_who_may_not_read_of_a_cluster_sees_none_of_its_requests(
         assert "Request req1" in await slack.send_command("requests req1", "U0ALICE")
 
 
-async def test_a_rule_for_everything_on_a_cluster_closes_its_requests_too(
+async def test_cluster_wide_rule_also_restricts_requests(
     local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor
 ) -> None:
     rule = Rule(clusters=frozenset({"pve-prod"}), groups=frozenset({"ops"}))
@@ -149,7 +149,7 @@ async def test_a_rule_for_everything_on_a_cluster_closes_its_requests_too(
         assert "is for members of: ops" in await slack.send_command("requests req1", "U0CAROL")
 
 
-def test_every_verb_is_for_everybody_and_has_its_help_in_both_languages() -> None:
+def test_every_subcommand_is_open_to_all_with_bilingual_help() -> None:
     assert {(ACTION.name, verb.name) for verb in ACTION.subcommands} <= RISKS.keys()
     assert INTERACTIONS.keys() == {verb.name for verb in ACTION.subcommands} - {"list"}
     actions = with_help({ACTION.name: ACTION})
@@ -159,7 +159,7 @@ def test_every_verb_is_for_everybody_and_has_its_help_in_both_languages() -> Non
         assert verb in shown(report, "fr")
 
 
-def test_more_than_are_shown_are_not_counted_as_if_that_were_all() -> None:
+def test_truncated_list_count_is_not_shown_as_total() -> None:
     many = [make_request(id=f"r{n}") for n in range(MAX_LISTED + 1)]
     for found, count in ((many, "50+"), (many[1:], "50")):
         report = list_report(found, None)

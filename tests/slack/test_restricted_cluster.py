@@ -26,7 +26,7 @@ def an_owned_cluster(local_slack: LocalSlack, engine: Engine, threads: ThreadPoo
     return slack
 
 
-async def test_an_open_place_is_for_owners_alone(owned: SlackHarness) -> None:
+async def test_unrestricted_seat_is_limited_to_owners(owned: SlackHarness) -> None:
     async with owned.open():
         await owned.asks()
         for button in ("approve", "deny"):
@@ -42,14 +42,14 @@ async def test_an_open_place_is_for_owners_alone(owned: SlackHarness) -> None:
     assert len(owned.events(EventType.VOTE_REFUSED)) == 5
 
 
-async def test_a_form_does_not_open_for_who_may_not_send_it(owned: SlackHarness) -> None:
+async def test_form_does_not_open_for_unauthorized_user(owned: SlackHarness) -> None:
     async with owned.open():
         await owned.asks("gear typed")
         assert "restricted to members" in await owned.hears("U0CAROL", "form/approve")
         assert owned.views("U0CAROL") == []
 
 
-async def test_neither_a_card_nor_home_offers_it_to_others(owned: SlackHarness) -> None:
+async def test_card_and_home_hide_request_from_non_owners(owned: SlackHarness) -> None:
     visits = HomeHarness.of(owned)
     async with visits.open():
         await owned.asks()
@@ -64,7 +64,7 @@ async def test_neither_a_card_nor_home_offers_it_to_others(owned: SlackHarness) 
                 owned.lose()
 
 
-async def test_where_only_who_asks_may_see_it_nobody_is_asked(
+async def test_request_visible_only_to_requester_is_refused(
     local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor
 ) -> None:
     alone = SlackHarness(local_slack, engine, threads, rules=(Rule(groups=frozenset({"glass"})),))

@@ -15,7 +15,7 @@ from tests.slack.harness import SlackHarness
 
 
 @pytest.mark.parametrize("glass", ["", "glass"])
-async def test_what_nobody_may_approve_in_time_is_for_who_breaks_the_glass(
+async def test_request_outside_time_window_is_for_break_glass_only(
     local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor, glass: str
 ) -> None:
     in_three_days = DAYS[(datetime.now(UTC).weekday() + 3) % 7]

@@ -83,5 +83,5 @@ def ledger(engine: Engine) -> store.SqlLedger:
 
 
 @pytest.fixture
-def docket(engine: Engine) -> store.SqlRequestRepository:
+def request_repo(engine: Engine) -> store.SqlRequestRepository:
     return store.SqlRequestRepository(engine, now_us)

@@ -45,13 +45,13 @@ def full_update(of: Request) -> RequestUpdate:
     )
 
 
-def apply_triggers(docket: SqlRequestRepository, id_: str, *moves: Trigger) -> Request:
+def apply_triggers(request_repo: SqlRequestRepository, id_: str, *moves: Trigger) -> Request:
     for move in moves:
         fields = APPROVED if move is Trigger.APPROVE else {}
-        docket.change(
+        request_repo.change(
             id_, lambda _now, _at_us, move=move, fields=fields: RequestUpdate(moved=Transition(move, fields=fields))
         )  # type: ignore[misc]  # bound in the loop
-    found = docket.get(id_)
+    found = request_repo.get(id_)
     assert found is not None
     return found
 

@@ -199,7 +199,7 @@ def die() -> None:
 
 
 @pytest.fixture
-def world(sqlite_url: str, tmp_path: Path) -> Iterator[RunnerHarness]:
+def runner_env(sqlite_url: str, tmp_path: Path) -> Iterator[RunnerHarness]:
     engine = open_engine(sqlite_url)
     nodes = ScriptedNodes(tmp_path / "a")
     nodes.made(NodeBehavior(lasts_s=(0.0,)))

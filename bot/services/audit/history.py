@@ -28,7 +28,9 @@ from bot.services.audit.listing import (
 MAX_TEXT_LENGTH = 600  # per quotation; the event has the full text
 
 
-def history_report(request: str, events: Sequence[Entry], problems: Mapping[int, str], reader: DisplayContext) -> Report:
+def history_report(
+    request: str, events: Sequence[Entry], problems: Mapping[int, str], reader: DisplayContext
+) -> Report:
     """Build the report from a request's ordered, non-empty events. `problems` describes the altered ones."""
     reader = replace(reader, names={**reader.names, **_recorded_names(events)})
     plan = _plan(events)

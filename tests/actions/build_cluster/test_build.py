@@ -63,13 +63,13 @@ def test_addresses_are_links_in_their_order() -> None:
 # Refusals
 
 
-def test_three_empty_hosts_with_nothing_in_the_way() -> None:
+def test_three_empty_hosts_have_no_blockers() -> None:
     assert blocker_texts() == []
     assert blocker_texts(line=OVER_SSH) == []
     assert finding_texts()[-1] == "note: 3 votes afterwards, 2 needed: tolerates 1 failure"
 
 
-def test_all_that_is_wrong_with_every_host_is_said_at_once_and_each_with_its_fix() -> None:
+def test_all_host_blockers_are_reported_with_fixes() -> None:
     wrong: Answers = {
         ("pve01", create_helpers.LEFTOVERS): create_helpers.leftovers(KEY),
         ("pve02", create_helpers.NAME): "127.0.1.1\n",
@@ -87,7 +87,7 @@ def test_all_that_is_wrong_with_every_host_is_said_at_once_and_each_with_its_fix
 
 
 @pytest.mark.parametrize("node", HOSTS)
-def test_a_host_that_does_not_answer_forbids_it_and_hides_nothing_of_the_others(node: str) -> None:
+def test_unreachable_host_blocks_and_other_hosts_are_still_checked(node: str) -> None:
     others = [other for other in HOSTS if other != node]
     wrong = {(other, create_helpers.LEFTOVERS): create_helpers.leftovers(KEY) for other in others}
     found = blocker_texts({(node, "*"): OFF, **wrong})
@@ -96,7 +96,7 @@ def test_a_host_that_does_not_answer_forbids_it_and_hides_nothing_of_the_others(
     assert not [text for text in found if text.startswith("Cannot read") and f" on {node}: " in text]
 
 
-def test_a_host_of_another_cluster_is_named_and_nothing_is_taken_for_the_new_one() -> None:
+def test_host_of_another_cluster_is_reported_and_not_reused() -> None:
     found = blocker_texts(cluster_answers("pve03", name="old"))
     assert any("pve03 already has a corosync.conf: " in text for text in found)
     assert not [text for text in found if "pve02" in text]
@@ -112,11 +112,11 @@ def test_a_host_of_another_cluster_is_named_and_nothing_is_taken_for_the_new_one
         ("build pve-test pve01=10.0.1.11", "another cluster named pve-test"),
     ],
 )
-def test_what_is_typed_wrong_is_refused(line: str, why: str) -> None:
+def test_invalid_arguments_are_refused(line: str, why: str) -> None:
     assert any(why in text for text in blocker_texts(line=line)), blocker_texts(line=line)
 
 
-def test_an_even_count_is_told_with_what_a_qdevice_would_add() -> None:
+def test_even_node_count_suggests_a_qdevice() -> None:
     two = " ".join(LINE.split()[:4])
     assert finding_texts(line=two)[-1] == (
         "warning: Even vote count (2, 2 needed): tolerates 0 failures, or 1 with a QDevice"
@@ -126,7 +126,7 @@ def test_an_even_count_is_told_with_what_a_qdevice_would_add() -> None:
 # Plan
 
 
-def test_the_plan_is_create_then_each_join_as_soon_as_the_cluster_stands() -> None:
+def test_plan_creates_cluster_then_joins_each_node() -> None:
     assert steps() == [
         "pve01: pvecm create pve-prod",
         "pve01: stand",
@@ -137,13 +137,13 @@ def test_the_plan_is_create_then_each_join_as_soon_as_the_cluster_stands() -> No
     assert [step.argv[-1] for step in make_plan().steps if step.argv[0] == "sh"] == ["1", "2"]
 
 
-def test_over_ssh_the_trust_of_each_join_is_taken_back_before_the_next() -> None:
+def test_ssh_trust_is_revoked_before_the_next_join() -> None:
     one = ["pve01: stand", "{0}: know", "pve01: admit", "{0}: pvecm add 10.0.0.11", "pve01: dismiss", "{0}: forget"]
     joins = [step.format(node) for node in ("pve02", "pve03") for step in one]
     assert steps(OVER_SSH) == ["pve01: pvecm create pve-prod", *joins]
 
 
-def test_who_is_in_the_cluster_already_stays_as_it_is() -> None:
+def test_existing_members_are_left_unchanged() -> None:
     there = cluster_answers("pve01", "pve02")
     assert steps(more=there) == ["pve01: stand", "pve03: pvecm add 10.0.0.11"]
     plan = make_plan(more=there)
@@ -151,7 +151,7 @@ def test_who_is_in_the_cluster_already_stays_as_it_is() -> None:
     assert (plan.preconditions["cluster"], plan.preconditions["config_version"]) == ("pve-prod", 2)
 
 
-def test_a_cluster_that_is_whole_or_has_other_addresses_is_not_built_again() -> None:
+def test_complete_or_differently_addressed_cluster_is_not_rebuilt() -> None:
     assert blocker_texts(cluster_answers(*HOSTS)) == [
         "All these nodes are already in cluster pve-prod: pve01, pve02, pve03"
     ]
@@ -169,13 +169,13 @@ def alone_of(*nodes: str) -> Answers:
     }
 
 
-def test_lowered_votes_count_again_with_the_first_that_joins() -> None:
+def test_build_is_refused_if_first_join_would_lose_forced_quorum() -> None:
     (found,) = blocker_texts(alone_of("pve01", "pve08", "pve09"))
     assert found.endswith("would lose quorum: 2 of 4 votes, 3 needed")
 
 
 @pytest.mark.parametrize("expected", [1, 2])
-def test_each_join_waits_for_the_votes_of_those_that_are_there(expected: int) -> None:
+def test_each_join_waits_for_votes_of_existing_members(expected: int) -> None:
     """The wait excludes the vote of pve09, which is off, whatever the expected votes are."""
     ring = str(cluster_answers("pve01")["pve01", create_helpers.QUORUM]).replace("votes:   1", f"votes:   {expected}")
     there = {**cluster_answers("pve01", "pve09"), ("pve01", create_helpers.QUORUM): ring}
@@ -194,9 +194,7 @@ def test_each_join_waits_for_the_votes_of_those_that_are_there(expected: int) ->
         (("pve02", "pve01", "pve03"), "nodes of the cluster: pve01 pve02 pve03; approved: pve01 pve02"),
     ],
 )
-def test_nobody_joins_a_cluster_that_is_not_as_the_steps_before_were_to_leave_it(
-    tmp_path: Path, nodes: tuple[str, ...], why: str
-) -> None:
+def test_join_guard_refuses_unexpected_cluster_state(tmp_path: Path, nodes: tuple[str, ...], why: str) -> None:
     conf = cluster_answers(*nodes)["pve01", CONF]
     (tmp_path / "corosync.conf").write_text(str(conf))
     script = make_plan().steps[3].guard.replace("/etc/pve", str(tmp_path)).replace("$(hostname", "$(echo pve01")
@@ -211,7 +209,7 @@ def reported(more: Answers) -> Report:
     return report(args(), gather_facts(), gather_facts(more))
 
 
-def test_it_stands_when_every_node_is_in_it() -> None:
+def test_build_succeeds_when_all_nodes_are_members() -> None:
     # Link statistics are read too, but missing ones do not count as a failure.
     whole = reported(with_all_keys(cluster_answers(*HOSTS)))
     assert whole.level is Severity.GOOD, whole
@@ -225,7 +223,7 @@ def with_all_keys(said: Answers) -> Answers:
     return {**said, **{(node, helpers.LOGINS): keys for node in HOSTS}}
 
 
-def test_an_even_cluster_is_told_what_comes_next() -> None:
+def test_even_cluster_report_suggests_next_step() -> None:
     two = " ".join(LINE.split()[:4])
     found = report(
         args(two), gather_facts(line=two), gather_facts(with_all_keys(cluster_answers("pve01", "pve02")), two)
@@ -237,7 +235,7 @@ def test_an_even_cluster_is_told_what_comes_next() -> None:
     )
 
 
-def test_one_that_is_missing_is_named() -> None:
+def test_report_names_missing_node() -> None:
     found = reported(cluster_answers("pve01", "pve02"))
     assert found.level is Severity.BAD
     assert found.headline.render("en").startswith("Cluster pve-prod needs attention: 2 of 3 nodes (pve01, pve02), ")
@@ -264,7 +262,7 @@ def test_one_that_is_missing_is_named() -> None:
         (4, ("pve01", "pve02"), "2 of 3 nodes are in cluster pve-prod: pve01, pve02. pve03 did not join pve-prod"),
     ],
 )
-def test_the_same_line_goes_on_from_wherever_it_stopped(
+def test_repeated_command_resumes_interrupted_build(
     number: int, there: tuple[str, ...], says: str, *, is_lost: bool
 ) -> None:
     now = gather_facts(cluster_answers(*there))
@@ -274,7 +272,7 @@ def test_the_same_line_goes_on_from_wherever_it_stopped(
     assert NodeName("pve01") in now.nodes
 
 
-def test_a_step_after_the_last_join_says_that_all_are_there() -> None:
+def test_failure_after_last_join_reports_all_nodes_as_members() -> None:
     found = failure_report(
         args(OVER_SSH), gather_facts(line=OVER_SSH), gather_facts(cluster_answers(*HOSTS), OVER_SSH), 12
     )

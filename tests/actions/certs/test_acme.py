@@ -82,22 +82,22 @@ CASES = {
 
 
 @pytest.mark.parametrize("code", CASES)
-def test_each_refusal_has_a_situation_in_which_it_alone_forbids_it(code: str) -> None:
+def test_each_refusal_is_triggered_by_its_scenario(code: str) -> None:
     assert CASES[code] == [code]
 
 
-def test_no_refusal_is_without_a_situation() -> None:
+def test_every_refusal_has_a_test_case() -> None:
     assert CASES.keys() == refusal_codes("certs") - refusal_codes("certs", "update", "renew", "renew-ca")
 
 
 @pytest.mark.parametrize("line", [REGISTER, ADD_PLUGIN])
-def test_where_no_node_answers_that_is_what_forbids_it(line: str) -> None:
+def test_refused_when_no_node_responds(line: str) -> None:
     seen = gather_facts(line, HealthyNodes(silent=frozenset(THREE.nodes)))
     assert cert_checks.UNREACHABLE.code in refused(line, seen)
 
 
 @pytest.mark.parametrize("line", [REGISTER, ADD_PLUGIN])
-def test_a_host_of_its_own_is_not_asked_to_do_what_is_the_clusters(line: str) -> None:
+def test_standalone_host_does_not_run_cluster_wide_acme_steps(line: str) -> None:
     seen = with_acme(line)
     alone = Identity(host="alone", conf=None)
     seen = replace(seen, identity=PerNode({**seen.identity.by_node, NodeName("alone"): alone}, {}))
@@ -134,7 +134,7 @@ def test_an_order_and_a_registration_must_print_that_the_task_is_ok() -> None:
     assert [steps(line)[0].marker for line in (REGISTER, ADD_PLUGIN, DOMAIN, ORDER)] == ["Task OK", "", "", "Task OK"]
 
 
-def test_a_plugins_secrets_are_read_from_the_standard_input_by_their_name_in_the_configuration() -> None:
+def test_plugin_secrets_are_passed_by_reference_on_stdin() -> None:
     assert [steps(line)[0].secret for line in (REGISTER, ADD_PLUGIN, DOMAIN, ORDER)] == ["", "acme.second", "", ""]
 
 
@@ -154,14 +154,14 @@ def of(*domains: str, plugin: str = "cloudflare") -> domain.Args:
     return domain.Args(tuple(map(acme_args.Domain, domains)), node=C, plugin=acme_args.AcmeId(plugin))
 
 
-def test_the_alias_that_proves_a_domain_is_kept_with_it() -> None:
+def test_domain_validation_alias_is_kept() -> None:
     (step,) = domain.plan(of("b.example.com", "A.example.com"), having(MIXED))
     assert "domain=b.example.com,plugin=cloudflare" in step.argv
     assert "domain=a.example.com,plugin=cloudflare,alias=proof.example.net" in step.argv
 
 
 @pytest.mark.parametrize("args", [of("b.example.com"), of("a.example.com", plugin="standalone")])
-def test_an_alias_that_goes_is_told(args: domain.Args) -> None:
+def test_removed_alias_is_reported(args: domain.Args) -> None:
     told = [one.text.render("en") for one in domain.check(args, having(MIXED))]
     assert "These DNS validation aliases are removed: a.example.com (alias proof.example.net)" in told
     (step,) = domain.plan(args, having(MIXED))
@@ -172,7 +172,7 @@ def test_an_alias_that_goes_is_told(args: domain.Args) -> None:
     )
 
 
-def test_what_undoes_it_writes_every_setting_as_it_stood_there() -> None:
+def test_undo_command_restores_every_setting() -> None:
     """Of several plugins, of an alias, of the old form: no line of ours could."""
     undone = domain.describe_undo(of("b.example.com", "c.example.com"), having(MIXED)).render("en")
     assert undone == (
@@ -197,7 +197,7 @@ def test_domains_that_are_no_longer_wanted_leave_their_slots() -> None:
 
 
 @given(st.text(max_size=40))
-def test_a_word_that_is_taken_cannot_be_an_option_or_another_setting(word: str) -> None:
+def test_arguments_cannot_inject_options_or_settings(word: str) -> None:
     for kind in (
         acme_args.Domain,
         acme_args.AcmeId,
@@ -216,7 +216,7 @@ def test_a_word_that_is_taken_cannot_be_an_option_or_another_setting(word: str) 
 @pytest.mark.parametrize(
     "word", ["localhost", "-a.b", "a..b", "a b.c", "a.b,plugin=x", "*.example.com", "a.example.com."]
 )
-def test_what_is_no_domain_is_refused(word: str) -> None:
+def test_invalid_domain_is_refused(word: str) -> None:
     with pytest.raises(UserError):
         acme_args.Domain(word)
 
@@ -232,7 +232,7 @@ def test_an_account_on_another_directory_takes_its_address() -> None:
 # What is read
 
 
-def test_accounts_are_known_by_their_names_and_those_that_ended_are_none() -> None:
+def test_account_list_omits_deactivated_accounts() -> None:
     folder = "/etc/pve/priv/acme"
     lines = "".join(f"{folder}/{name}\n" for name in ("staging", "plugins.cfg", "_deactivated_old_0", "default"))
     assert AcmeAccounts.parse(said(lines)).names == ("default", "staging")
@@ -241,7 +241,7 @@ def test_accounts_are_known_by_their_names_and_those_that_ended_are_none() -> No
         AcmeAccounts.parse(said("", 1, "find: Permission denied\n"))
 
 
-def test_plugins_are_known_by_id_and_provider_and_the_question_leaves_out_what_they_know() -> None:
+def test_plugin_read_returns_id_and_provider_without_secrets() -> None:
     assert AcmePlugins.parse(said("dns: cf1\n\tapi cf\n\nstandalone: standalone\n\n")).api_of == {
         "standalone": "",
         "cf1": "cf",

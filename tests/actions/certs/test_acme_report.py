@@ -19,13 +19,13 @@ from tests.support.healthy_cluster import DOMAIN, ORDER, REGISTER, with_acme
 # What is told
 
 
-def test_who_confirms_an_account_is_told_that_terms_are_agreed_to() -> None:
+def test_account_confirmation_mentions_terms_of_service() -> None:
     assert account.TERMS.code in [
         one.code for one in found(REGISTER, with_acme(REGISTER)) if one.level is Severity.WARNING
     ]
 
 
-def test_an_order_over_a_certificate_says_which_one_goes() -> None:
+def test_order_names_the_certificate_it_replaces() -> None:
     line = f"{ORDER} --force"
     told = {one.code: one.level for one in found(line, having_custom(line))}
     assert told[order.REPLACED.code] is Severity.WARNING
@@ -37,7 +37,7 @@ def test_domains_without_a_plugin_warn_of_port_80() -> None:
     assert domain.PORT_80.code not in [one.code for one in found(DOMAIN, with_acme(DOMAIN))]
 
 
-def test_an_order_is_done_when_port_8006_shows_the_new_certificate() -> None:
+def test_succeeds_when_new_certificate_is_served() -> None:
     args, before = order.Args(node=C), with_acme(ORDER)
     new = having_custom(ORDER)
     shown = replace(new, served=PerNode({C: ServedCertificate("CC:CC")}, {}))
@@ -48,7 +48,7 @@ def test_an_order_is_done_when_port_8006_shows_the_new_certificate() -> None:
     assert order.report(args, before, silent).level is Severity.UNKNOWN
 
 
-def test_what_was_asked_for_must_be_seen() -> None:
+def test_success_requires_the_change_to_be_observed() -> None:
     before: Facts = with_acme(REGISTER)
     registered = account.Args(args.AcmeId("second"), args.EmailAddress("ops@example.com"))
     there = replace(before, accounts=PerNode({A: AcmeAccounts(("default", "second"))}, {}))
@@ -67,7 +67,7 @@ def test_what_was_asked_for_must_be_seen() -> None:
     assert domain.report(wanted, before, replace(before, acme=PerNode({}, {}))).level is Severity.UNKNOWN
 
 
-def test_the_list_shows_no_token_and_says_what_the_next_renewal_would_fail_on() -> None:
+def test_list_hides_tokens_and_reports_renewal_problems() -> None:
     told = listing.report(NoArgs(), with_acme("certs acme list"), with_acme("certs acme list"))
     assert told.level is Severity.GOOD
     assert "c2VjcmV0" not in str(told)
@@ -78,7 +78,7 @@ def test_the_list_shows_no_token_and_says_what_the_next_renewal_would_fail_on() 
     assert [one.code for one in listing.report(NoArgs(), broken, broken).findings] == [listing.NO_ACCOUNT.code]
 
 
-def test_what_people_know_from_the_shell_leads_to_what_there_is() -> None:
+def test_shell_commands_map_to_bot_commands() -> None:
     for typed_, verb in {
         "pvenode acme cert list": "status",
         "pvenode acme cert order --node pve01": "acme order",
@@ -89,7 +89,7 @@ def test_what_people_know_from_the_shell_leads_to_what_there_is() -> None:
         assert parse(typed_, ACTIONS).verb.name == verb
 
 
-def test_the_first_word_of_a_verb_alone_gets_those_that_begin_with_it() -> None:
+def test_partial_subcommand_lists_its_completions() -> None:
     with pytest.raises(UserError) as why:
         parse("certs acme", ACTIONS)
     assert "acme" in why.value.text.render("en")

@@ -24,14 +24,14 @@ def shown(facts: Any = NOW) -> list[CodeBlock]:
     return list(backup.report(NoArgs(), facts, facts).code)
 
 
-def test_the_ca_is_shown_once_and_each_nodes_own_beside_it() -> None:
+def test_backup_shows_ca_once_and_each_node_certificate() -> None:
     titles = [code.title.render("en") for code in shown()]
     assert titles[:2] == [f"{CA} of the cluster", f"{NODE} of {A}"]
     assert [title for title in titles if title.startswith(CA)] == [f"{CA} of the cluster"]
     assert f"{CUSTOM} of {B}" in titles
 
 
-def test_whatever_stands_beside_a_certificate_in_its_file_is_left_out() -> None:
+def test_non_certificate_content_is_omitted() -> None:
     said = HealthyNodes().cluster.run(A, CertificateTexts.ARGV).stdout
     certificate = "-----END CERTIFICATE-----\n"
     key = "-----BEGIN PRIVATE KEY-----\nc2VjcmV0\n-----END PRIVATE KEY-----\n"
@@ -46,26 +46,26 @@ def test_a_chain_is_kept_whole() -> None:
     assert read.by_file == {CUSTOM: one + one}
 
 
-def test_what_holds_no_certificate_is_not_understood() -> None:
+def test_file_without_certificate_is_rejected() -> None:
     with pytest.raises(ParseError):
         CertificateTexts.parse(CommandResult(A, 0, "==> /etc/pve/local/pve-ssl.pem <==\nnone\n"))
 
 
-def test_no_command_of_it_touches_a_key_and_none_writes() -> None:
+def test_backup_reads_no_keys_and_writes_nothing() -> None:
     asked = {CertificateTexts.ARGV}
     assert {hint.ARGV for hint in (CertificateTexts,)} == asked
     assert VERB.change is None
     assert not any(".key" in word or "priv" in word for argv in asked for word in argv)
 
 
-def test_how_to_copy_the_keys_is_text_to_type() -> None:
+def test_key_backup_is_shown_as_manual_commands() -> None:
     by_hand = shown()[-1]
     assert by_hand.title.en == backup.MANUAL_FIX.en
     assert "umask 077" in str(by_hand.lines)
     assert "etc/pve/priv/pve-root-ca.key" in str(by_hand.lines)
 
 
-def test_a_silent_node_is_said_and_none_at_all_is_unknown() -> None:
+def test_unreachable_node_is_reported_and_no_response_is_unknown() -> None:
     less = PerNode({n: c for n, c in NOW.certificates.by_node.items() if n != C}, {C: verbatim("no")})
     assert backup.report(NoArgs(), replace(NOW, certificates=less), NOW).level is Severity.WARNING
     nobody: PerNode[Any] = PerNode({}, dict.fromkeys((A, B, C), verbatim("no")))

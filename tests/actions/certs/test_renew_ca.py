@@ -44,13 +44,13 @@ def renewed(*nodes: NodeName, seen: Facts = NOW) -> Facts:
     return replace(seen, certificates=PerNode(certificates, {}), served=PerNode(served, {}), digest=digest)
 
 
-def test_the_first_node_makes_the_ca_and_each_is_whole_before_the_next() -> None:
+def test_first_node_creates_ca_and_nodes_are_renewed_in_turn() -> None:
     steps = [(step.on, step.argv[0], step.argv[-1]) for step in renew_ca.plan(ARGS, NOW)]
     each = [(node, *words_) for node in NODES for words_ in (("pvecm", "--force"), ("systemctl", "pveproxy"))]
     assert steps == [(FIRST, "sh", "remove-ca"), *each]
 
 
-def test_a_host_of_config_toml_that_is_no_member_does_not_begin_it() -> None:
+def test_configured_non_member_does_not_run_first_step() -> None:
     """It may be silent, or a host of its own, which says no id."""
     silent = replace(NOW.identity, errors={STRANGER: verbatim("no route")})
     alone = Identity(host=STRANGER, conf=None)
@@ -66,13 +66,13 @@ def test_a_ca_that_is_gone_already_is_not_removed() -> None:
     assert [step.argv[0] for step in renew_ca.plan(ARGS, gone)][:1] == ["pvecm"]
 
 
-def test_what_is_removed_is_the_ca_that_was_approved_byte_for_byte() -> None:
+def test_only_the_exact_approved_ca_is_removed() -> None:
     removal = renew_ca.plan(ARGS, NOW)[0]
     assert f'"$({DIGEST_COMMAND})" {NOW.digest.by_node[FIRST].sha256}' in removal.guard
     assert renew_ca.preconditions(ARGS, NOW)["ca"] == NOW.digest.by_node[FIRST].sha256
 
 
-def test_an_ending_or_broken_ca_is_what_it_is_for() -> None:
+def test_expiring_or_broken_ca_does_not_block_renewal() -> None:
     half = replace(NOW, authority=every(AuthorityFiles((CERTIFICATE,))))
     assert [found for found in renew_ca.check(ARGS, half) if found.blocks] == []
     broken = PerNode(
@@ -85,7 +85,7 @@ def test_an_ending_or_broken_ca_is_what_it_is_for() -> None:
     assert [found for found in renew_ca.check(ARGS, replace(NOW, certificates=broken)) if found.blocks] == []
 
 
-def test_approvers_are_told_who_must_learn_the_new_fingerprints_and_what_is_kept() -> None:
+def test_card_lists_fingerprint_consumers_and_kept_files() -> None:
     told = {found.code for found in renew_ca.check(ARGS, NOW)}
     assert {
         renew_ca.FINGERPRINTS_CHANGE.code,
@@ -98,7 +98,7 @@ def test_approvers_are_told_who_must_learn_the_new_fingerprints_and_what_is_kept
     assert "tar -xOf ARCHIVE priv/pve-root-ca.key" in renew_ca.describe_undo(ARGS, NOW).render("en")
 
 
-def test_it_is_done_when_every_node_shows_a_certificate_of_the_new_ca() -> None:
+def test_succeeds_when_all_nodes_serve_certificates_of_new_ca() -> None:
     assert renew_ca.report(ARGS, NOW, renewed(*NODES)).headline.en == renew_ca.ALL_RENEWED.en
     some = renew_ca.report(ARGS, NOW, renewed(*NODES[:2]))
     assert (some.headline.en, some.data["left"]) == (renew_ca.PARTLY_RENEWED.en, [NODES[2]])
@@ -107,7 +107,7 @@ def test_it_is_done_when_every_node_shows_a_certificate_of_the_new_ca() -> None:
     assert renew_ca.report(ARGS, NOW, silent).level is Severity.UNKNOWN
 
 
-def test_a_new_certificate_that_is_not_shown_says_how_to_have_it_shown() -> None:
+def test_unserved_new_certificate_is_reported_with_a_fix() -> None:
     hidden = renewed(*NODES)
     served = {**hidden.served.by_node, FIRST: ServedCertificate("0F:0F")}
     report = renew_ca.report(ARGS, NOW, replace(hidden, served=PerNode(served, {})))
@@ -115,7 +115,7 @@ def test_a_new_certificate_that_is_not_shown_says_how_to_have_it_shown() -> None
 
 
 @pytest.mark.parametrize("files", [(), (CERTIFICATE,)])
-def test_a_ca_that_was_removed_and_not_made_can_be_put_back(files: tuple[str, ...]) -> None:
+def test_removed_ca_can_be_restored_after_failed_creation(files: tuple[str, ...]) -> None:
     digest = AuthorityDigest(EMPTY_DIGEST)
     gone = replace(NOW, authority=every(AuthorityFiles(files)), digest=every(digest))
     left = renew_ca.failure_report(ARGS, NOW, gone, 1)
@@ -124,7 +124,7 @@ def test_a_ca_that_was_removed_and_not_made_can_be_put_back(files: tuple[str, ..
     assert left.next[0].render("en") == "/pve-cluster certs renew-ca"
 
 
-def test_a_wrong_name_for_the_archive_changes_nothing_and_the_right_one_puts_it_back(tmp_path: Path) -> None:
+def test_ca_restore_needs_the_correct_archive_name(tmp_path: Path) -> None:
     (tmp_path / "pve" / "priv").mkdir(parents=True)
     for file in FILES:
         Path(str(tmp_path / "pve") + file.removeprefix("/etc/pve")).write_text(file)
@@ -149,7 +149,7 @@ def test_only_what_was_archived_is_put_back() -> None:
     assert "pve-root-ca.pem" in str(code.lines)
 
 
-def test_where_there_is_no_ca_nothing_is_said_of_an_old_one() -> None:
+def test_missing_ca_omits_old_ca_from_report() -> None:
     none = replace(NOW, authority=every(AuthorityFiles(())), digest=every(AuthorityDigest(EMPTY_DIGEST)))
     assert renew_ca.describe_undo(ARGS, none) == renew_ca.NO_UNDO
     assert renew_ca.OLD_CA_ARCHIVED.code not in [found.code for found in renew_ca.check(ARGS, none)]
@@ -157,7 +157,7 @@ def test_where_there_is_no_ca_nothing_is_said_of_an_old_one() -> None:
     assert renew_ca.failure_report(ARGS, none, none, 0).headline.en == renew_ca.STILL_NO_CA.en
 
 
-def test_what_is_left_is_told_apart() -> None:
+def test_partial_failure_states_are_distinguished() -> None:
     assert renew_ca.failure_report(ARGS, NOW, NOW, 0).headline.en == renew_ca.CA_UNCHANGED.en
     assert renew_ca.failure_report(ARGS, NOW, renewed(*NODES[:1]), 3).headline.en == renew_ca.PARTLY_RENEWED.en
     assert renew_ca.failure_report(ARGS, NOW, renewed(*NODES), 6).headline.en == renew_ca.DONE_DESPITE_ERROR.en
@@ -165,12 +165,12 @@ def test_what_is_left_is_told_apart() -> None:
     assert renew_ca.failure_report(ARGS, NOW, unknown, 1).headline.en == renew_ca.CA_UNKNOWN.en
 
 
-def test_a_half_of_a_ca_that_nobody_touched_is_not_said_to_be_removed() -> None:
+def test_untouched_incomplete_ca_is_not_reported_as_removed() -> None:
     half = replace(NOW, authority=every(AuthorityFiles((CERTIFICATE,))))
     assert renew_ca.failure_report(ARGS, half, half, 0).headline.en == renew_ca.CA_UNCHANGED.en
 
 
-def test_an_update_goes_on_being_possible_afterwards() -> None:
+def test_update_remains_possible_after_ca_renewal() -> None:
     assert [found for found in update.check(update.Args(), renewed(*NODES)) if found.blocks] == []
 
 

@@ -51,7 +51,7 @@ def seen(by_node: Mapping[NodeName, Certificates], silent: Mapping[NodeName, Tex
     ("days", "level"),
     [(30, Severity.GOOD), (29, Severity.WARNING), (12, Severity.WARNING), (11, Severity.BAD), (-1, Severity.BAD)],
 )
-def test_the_nearer_the_end_the_worse_the_news(days: int, level: Severity) -> None:
+def test_severity_rises_as_expiry_approaches(days: int, level: Severity) -> None:
     assert seen({A: node(days)}).level is level
 
 
@@ -61,7 +61,7 @@ def cells(found: Report) -> list[str]:
     ]
 
 
-def test_the_fingerprint_of_a_join_is_that_of_the_served_certificate_and_not_the_authoritys() -> None:
+def test_join_fingerprint_is_of_served_certificate_not_ca() -> None:
     own, custom = seen({A: node()}).tables[-1], seen({A: node(custom=60)}).tables[-1]
     assert own.rows == ((A, "0A:0B"),)
     assert custom.rows == ((A, "0C:0D"),)
@@ -74,20 +74,20 @@ def test_a_custom_certificate_is_not_renewed_as_the_nodes_own() -> None:
     assert own.render("en") != custom.render("en")
 
 
-def test_two_authorities_in_one_cluster_are_bad_news() -> None:
+def test_two_cas_in_one_cluster_are_a_problem() -> None:
     assert seen({A: node(), B: node(ca="DA:DA")}).level is Severity.BAD
 
 
-def test_a_node_that_serves_nothing_is_bad_news() -> None:
+def test_node_serving_no_certificate_is_a_problem() -> None:
     assert seen({A: Certificates({CA: certificate(CA, 3000)}, NOW_US)}).level is Severity.BAD
 
 
-def test_an_ending_authority_is_not_passed_over() -> None:
+def test_expiring_ca_is_reported() -> None:
     ending = Certificates({CA: certificate(CA, 10), NODE: certificate(NODE, 700)}, NOW_US)
     assert seen({A: ending}).level is Severity.BAD
 
 
-def test_the_clusters_authority_is_not_said_to_be_renewed_by_updatecerts_or_by_itself() -> None:
+def test_ca_is_not_described_as_renewed_automatically() -> None:
     ending = Certificates({CA: certificate(CA, 10), NODE: certificate(NODE, 700)}, NOW_US)
     (finding,) = seen({A: ending, B: ending}).findings
     assert finding.text.render("en") == "The cluster CA (pve-root-ca.pem) expires in 10 days"
@@ -96,7 +96,7 @@ def test_the_clusters_authority_is_not_said_to_be_renewed_by_updatecerts_or_by_i
     assert "/pve-cluster certs renew-ca" in finding.fix.render("en")
 
 
-def test_an_authority_that_is_no_certificate_and_one_that_signed_nothing_are_bad_news() -> None:
+def test_invalid_or_mismatched_ca_is_a_problem() -> None:
     broken = Certificates({NODE: certificate(NODE, 700)}, NOW_US, broken_ca="pve-root-ca.pem holds no certificate")
     assert [f.code for f in seen({A: broken, B: broken}).findings] == [checks.CA_BROKEN.code]
     assert [f.code for f in seen({A: replace(node(), signed=False)}).findings] == [checks.UNSIGNED.code]
@@ -105,11 +105,11 @@ def test_an_authority_that_is_no_certificate_and_one_that_signed_nothing_are_bad
 @pytest.mark.parametrize(
     ("days", "said"), [(1, "expires in 1 day"), (-1, "expired 1 day ago"), (2, "expires in 2 days")]
 )
-def test_one_day_is_no_plural(days: int, said: str) -> None:
+def test_one_day_uses_singular(days: int, said: str) -> None:
     assert seen({A: node(days)}).findings[0].text.render("en").endswith(said)
 
 
-def test_a_silent_node_is_shown_and_nobody_at_all_is_unknown() -> None:
+def test_unreachable_node_is_reported_and_no_response_is_unknown() -> None:
     found = seen({A: node()}, {B: verbatim("timed out")})
     assert found.level is Severity.WARNING
     assert "pve02" in found.findings[-1].text.render("en")

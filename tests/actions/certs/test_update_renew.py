@@ -117,15 +117,15 @@ CASES = {
 
 
 @pytest.mark.parametrize("code", CASES)
-def test_each_refusal_has_a_situation_in_which_it_forbids_it(code: str) -> None:
+def test_each_refusal_is_triggered_by_its_scenario(code: str) -> None:
     assert code in CASES[code]
 
 
-def test_no_refusal_is_without_a_situation() -> None:
+def test_every_refusal_has_a_test_case() -> None:
     assert CASES.keys() == refusal_codes("certs", "update", "renew", "renew-ca")
 
 
-def test_an_authority_that_ends_forbids_an_update_only_where_a_certificate_would_be_made() -> None:
+def test_expiring_ca_blocks_update_only_if_it_must_sign() -> None:
     assert refused(ALL, facts(certificates=certificates(ca=13))) == []
     assert refused(ALL, facts(certificates=certificates(ca=13, own=0))) == [checks.CA_ENDING.code]
 
@@ -154,7 +154,7 @@ def test_an_update_is_done_when_every_node_has_written_its_files() -> None:
     assert update.report(ALL, NOW, replace(NOW, files=PerNode({}, {A: verbatim("no")}))).level is Severity.UNKNOWN
 
 
-def test_of_a_node_that_says_nothing_it_is_not_claimed_that_it_is_not_done() -> None:
+def test_unreachable_node_is_not_reported_as_failed() -> None:
     answers = written(A, B)
     silent = replace(
         answers, files=PerNode({A: answers.files.by_node[A], B: NOW.files.by_node[B]}, {C: verbatim("no")})
@@ -172,7 +172,7 @@ def test_the_other_nodes_are_named_one_by_one_only_where_that_can_be_typed() -> 
     assert messages.ONE_BY_ONE.en not in [found.fix.en for found in renew_ca.check(NoArgs(), quiet) if found.fix]
 
 
-def test_a_certificate_that_was_made_must_be_shown() -> None:
+def test_new_certificate_must_be_served() -> None:
     bare = facts(certificates=certificates(own=0))
     assert update.report(ALL, bare, written(A, B, C)).level is Severity.GOOD
     other = on(B, ServedCertificate("DD:DD"), NOW.served)
@@ -190,7 +190,7 @@ def renewed(fingerprint: str = "EE:EE", shown: str = "EE:EE") -> Facts:
     return facts(certificates=answers, served=on(B, ServedCertificate(shown), NOW.served))
 
 
-def test_a_renewal_is_done_when_the_new_certificate_is_shown() -> None:
+def test_succeeds_when_new_certificate_is_served() -> None:
     assert renew.report(RENEW, NOW, renewed()).headline.en == renew.RENEWED.en
     assert renew.report(RENEW, NOW, NOW).headline.en == renew.NOT_RENEWED.en
     assert renew.report(RENEW, NOW, renewed(shown="0F:0F")).headline.en == renew.OLD_SERVED.en
@@ -209,7 +209,7 @@ def test_a_renewal_beside_a_custom_certificate_warns_that_nothing_changes_on_por
     assert renew.FINGERPRINT_CHANGES.code in [one.code for one in renew.check(RENEW, NOW)]
 
 
-def test_a_renewal_that_is_whole_although_its_step_failed_is_said_so() -> None:
+def test_completed_renewal_is_reported_despite_failed_step() -> None:
     assert renew.failure_report(RENEW, NOW, renewed(), 1).headline.en == renew.DONE_DESPITE_ERROR.en
 
 

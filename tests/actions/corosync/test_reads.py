@@ -86,14 +86,14 @@ def bumped(version: int) -> str:
     return file().replace("config_version: 1", f"config_version: {version}")
 
 
-def test_one_file_everywhere_is_good_news_and_shown_as_it_is() -> None:
+def test_identical_config_is_ok_and_shown_verbatim() -> None:
     seen = Nodes().show()
     assert (seen.level, seen.findings) == (Severity.GOOD, ())
     assert [code.lines for code in seen.code] == [file()]
     assert ("token (ms)", "3650", "3650", "3650") in seen.tables[0].rows
 
 
-def test_only_what_is_a_time_is_shown_in_milliseconds() -> None:
+def test_only_durations_are_shown_in_milliseconds() -> None:
     table = Nodes().show().tables[0]
     assert table.columns[0].render("en") == "Setting"
     named = [str(row[0]) for row in table.rows]
@@ -120,26 +120,26 @@ def test_a_node_whose_two_copies_differ_is_named_with_both_versions() -> None:
     assert told(seen) == "pve02: /etc/pve has version 1, /etc/corosync has version 2"
 
 
-def test_nodes_with_different_files_are_told_apart_and_both_files_shown() -> None:
+def test_differing_configs_are_both_shown() -> None:
     seen = Nodes(shared={C: bumped(2)}, local={C: bumped(2)}, loaded={C: 2}).show()
     assert seen.level is Severity.BAD
     assert "The nodes do not have the same" in told(seen)
     assert [code.lines for code in seen.code] == [file(), bumped(2)]
 
 
-def test_a_file_that_was_never_loaded_is_seen() -> None:
+def test_unloaded_config_is_detected() -> None:
     everywhere = dict.fromkeys((A, B, C), bumped(2))
     seen = Nodes(shared=everywhere, local=everywhere, loaded={A: 2, B: 2}).show()
     assert told(seen).startswith("pve03 runs config version 1 but has 2 on disk")
 
 
-def test_a_stopped_corosync_and_other_timeouts_are_seen() -> None:
+def test_stopped_corosync_and_timeout_mismatch_are_detected() -> None:
     seen = Nodes(loaded={B: None}, config={B: RunningConfig(None), C: running(token=9000)}).show()
     assert "corosync is not running on pve02" in told(seen)
     assert "token is not the same on all nodes: pve01 3650, pve03 9000" in told(seen)
 
 
-def test_a_silent_node_is_a_warning_and_nobody_at_all_is_unknown() -> None:
+def test_unreachable_node_is_reported_and_no_response_is_unknown() -> None:
     one = Nodes(silent={C: TIMED_OUT}).show()
     assert (one.level, told(one)) == (Severity.WARNING, "pve03: no response. timed out")
     assert Nodes(silent=dict.fromkeys((A, B, C), TIMED_OUT)).show().level is Severity.UNKNOWN
@@ -152,12 +152,12 @@ def test_nodes_in_no_cluster_have_no_file() -> None:
     assert Nodes(shared=none, local=none).lint().level is Severity.NOTE
 
 
-def test_a_sound_file_is_said_to_be_sound() -> None:
+def test_valid_config_is_reported_as_valid() -> None:
     seen = Nodes().lint()
     assert (seen.level, seen.headline.render("en")) == (Severity.NOTE, "The file is valid, with notes")
 
 
-def test_a_broken_file_is_told_with_line_rule_and_fix() -> None:
+def test_invalid_config_is_reported_with_line_rule_and_fix() -> None:
     broken = dict.fromkeys((A, B, C), file().replace("secauth: on", "secauth: maybe"))
     seen = Nodes(shared=broken, local=broken).lint()
     assert seen.level is Severity.BAD
@@ -173,7 +173,7 @@ def test_a_file_that_cannot_be_read_names_its_line() -> None:
     assert seen.tables[0].rows[0][1:3] == ("1", "syntax")
 
 
-def test_a_file_with_which_corosync_runs_forbids_nobody_to_restart_it() -> None:
+def test_nonfatal_config_flaw_does_not_block_restart() -> None:
     wrong = dict.fromkeys((A, B, C), file().replace("secauth: on", "secauth: on\n  consensus: 3700"))
     seen = Nodes(shared=wrong, local=wrong).lint()
     assert seen.level is Severity.BAD
@@ -216,14 +216,14 @@ def test_a_kind_of_message_counts_once_however_many_nodes_logged_it() -> None:
     assert logged(pve01=log(down)).headline.render("en").endswith("1 message type to review")
 
 
-def test_a_silent_node_is_no_trouble_in_the_log() -> None:
+def test_unreachable_node_is_not_counted_as_a_log_problem() -> None:
     facts = corosync_log.Facts(PerNode({A: log("x")}, {B: TIMED_OUT}))
     seen = checked(corosync_log.report(Args(), facts, facts))
     assert (seen.level, "No problems" in seen.headline.render("en")) == (Severity.WARNING, True)
 
 
 @pytest.mark.parametrize(("days", "level"), [(6, Severity.BAD), (8, Severity.NOTE)])
-def test_trouble_of_long_ago_is_told_with_its_day_and_no_longer_bad(days: int, level: Severity) -> None:
+def test_old_log_problem_is_dated_and_downgraded(days: int, level: Severity) -> None:
     old = log(SAID[2][0])
     seen = logged(pve01=CorosyncLog(old.lines, old.lines[0].at_us + days * 86_400_000_000))
     assert seen.level is level
@@ -231,20 +231,20 @@ def test_trouble_of_long_ago_is_told_with_its_day_and_no_longer_bad(days: int, l
     assert ("No problems" in seen.headline.render("en")) is (level is Severity.NOTE)
 
 
-def test_one_error_is_no_plural() -> None:
+def test_one_error_uses_singular() -> None:
     broken = dict.fromkeys((A, B, C), file().replace("secauth: on", "secauth: maybe"))
     said = Nodes(shared=broken, local=broken).lint().headline
     assert "1 error, " in said.render("en")
     assert "1 erreur, " in said.render("fr")
 
 
-def test_a_copy_that_is_none_is_feminine_in_french() -> None:
+def test_missing_copy_is_feminine_in_french() -> None:
     none: dict[NodeName, str | None] = {B: None}
     cells = [cell for row in Nodes(local=none).show().tables[1].rows for cell in row if isinstance(cell, Text)]
     assert [cell.render("fr") for cell in cells] == ["aucune"]
 
 
-def test_an_ordinary_start_is_no_trouble() -> None:
+def test_normal_startup_log_has_no_problems() -> None:
     lines = ("[KNET  ] rx: host: 3 link: 0 is up", "[TOTEM ] A new membership (1.9) was formed. Members joined: 3")
     seen = logged(pve01=log(*lines, "[MAIN  ] Completed service synchronization, ready to provide service."))
     assert (seen.level, seen.findings) == (Severity.GOOD, ())
@@ -255,7 +255,7 @@ def test_only_the_last_lines_are_shown_with_their_time() -> None:
     assert shown == "2026-01-01 12:00:00 UTC two\n2026-01-01 12:00:00 UTC three"
 
 
-def test_every_known_message_has_words_in_both_languages() -> None:
+def test_every_known_log_message_is_translated() -> None:
     assert all(
         known.meaning.render("en") != known.meaning.render("fr") != known.fix.render("fr")
         for known in COROSYNC_MESSAGES
@@ -263,16 +263,16 @@ def test_every_known_message_has_words_in_both_languages() -> None:
 
 
 @pytest.mark.parametrize("typed", ["0", "501", "-1", "many", "٣", ""])
-def test_a_number_of_lines_that_is_none_is_refused(typed: str) -> None:
+def test_invalid_line_count_is_refused(typed: str) -> None:
     with pytest.raises(UserError):
         LineCount(typed)
 
 
-def test_a_named_node_narrows_the_question() -> None:
+def test_node_option_limits_the_query() -> None:
     assert corosync_log.target_nodes(Args(B)) == (B,)
     assert corosync_log.target_nodes(Args()) is None
 
 
-def test_an_answer_that_broke_off_is_not_taken_for_the_file() -> None:
+def test_truncated_output_is_not_accepted_as_config() -> None:
     with pytest.raises(ParseError):
         SharedConf.parse(CommandResult(A, 0, file()[:100], truncated=True))

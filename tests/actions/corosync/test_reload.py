@@ -94,26 +94,26 @@ CASES: dict[str, list[str]] = {
 
 
 @pytest.mark.parametrize("code", CASES)
-def test_each_refusal_has_a_situation_in_which_it_forbids_it(code: str) -> None:
+def test_each_refusal_is_triggered_by_its_scenario(code: str) -> None:
     assert code in CASES[code]
 
 
-def test_no_refusal_is_without_a_situation() -> None:
+def test_every_refusal_has_a_test_case() -> None:
     assert CASES.keys() == refusal_codes("corosync", "reload")
 
 
-def test_a_file_that_cannot_be_read_is_refused_and_never_a_bug() -> None:
+def test_unparsable_config_is_refused_without_crashing() -> None:
     for text in ("totem {\n", NOW.text.replace("nodeid: 2", "nodeid: two")):
         assert refused(saying(text)) == [reload.LINT_ERROR.code]
 
 
-def test_a_flaw_with_which_the_cluster_runs_is_told_and_forbids_nothing() -> None:
+def test_nonfatal_config_flaw_is_reported_without_blocking() -> None:
     found = told(saying(NOW.text.replace("link_mode: passive\n", "link_mode: passive\n  consensus: 3700\n")))
     assert CONSENSUS.code in [one.code for one in found if one.level is Severity.WARNING]
 
 
 @pytest.mark.parametrize("line", ["consensus: 3700", "token: 40000"])
-def test_a_flaw_that_is_in_force_nowhere_yet_is_refused(line: str) -> None:
+def test_config_flaw_not_yet_loaded_is_refused(line: str) -> None:
     """With such a token the next node that fails has the watchdog reset all others that HA has armed."""
     flawed = saying(NOW.text.replace("link_mode: passive\n", f"link_mode: passive\n  {line}\n"))
     nowhere = PerNode({node: replace(one, version=2) for node, one in NOW.loaded.by_node.items()}, {})
@@ -127,7 +127,7 @@ def told(seen: Facts) -> list[Finding]:
     return found
 
 
-def test_a_node_that_did_not_load_the_file_is_what_it_is_for() -> None:
+def test_node_with_unloaded_config_does_not_block_reload() -> None:
     found = told(facts(loaded=running(2)))
     assert [one.text.render("en") for one in found if one.code == NODES_BEHIND.code] == [
         "Version 3 is not yet loaded on pve02"
@@ -136,13 +136,13 @@ def test_a_node_that_did_not_load_the_file_is_what_it_is_for() -> None:
     assert NOTHING_NEW.code in [one.code for one in told(NOW)]
 
 
-def test_what_people_type_of_the_shell_asks_for_it_and_is_told_what_it_is_not() -> None:
+def test_cfgtool_reload_alias_is_accepted_and_explained() -> None:
     command = parse("corosync-cfgtool -R", load_actions())
     assert (command.action.name, command.verb.name) == ("corosync", "reload")
     assert any("it does not show link status" in one.text.render("en") for one in told(NOW))
 
 
-def test_one_step_on_one_node_has_all_of_them_load_the_file() -> None:
+def test_single_step_reloads_config_on_all_nodes() -> None:
     (step,) = plan(NoArgs(), NOW)
     assert step.on == PVE01
     assert step.argv[3:] == ("reload", "3", "3", "-")
@@ -151,7 +151,7 @@ def test_one_step_on_one_node_has_all_of_them_load_the_file() -> None:
     assert preconditions(NoArgs(), NOW)["loaded"] == {"pve01": 3, "pve02": 3, "pve03": 3}
 
 
-def test_votes_that_were_lowered_are_counted_anew() -> None:
+def test_reload_resets_lowered_expected_votes() -> None:
     live = HealthyNodes()
     live.cluster.change(lambda now: force(now, "pve01", 5))
     now, after = predict_votes(NoArgs(), facts(live))
@@ -168,7 +168,7 @@ def test_the_report_is_good_when_every_node_runs_the_version_of_the_file() -> No
     assert reload.report(NoArgs(), NOW, facts(quorum=PerNode({}, {}))).level is Severity.UNKNOWN
 
 
-def test_timers_that_are_still_of_an_older_token_are_told() -> None:
+def test_stale_link_timers_are_reported() -> None:
     totem = {**(NOW.running.by_node[PVE02].totem or {}), "interface.1.knet_ping_timeout": 3125}
     report = reload.report(NoArgs(), NOW, facts(running=on(PVE02, RunningConfig(totem), NOW.running)))
     assert report.level is Severity.WARNING
@@ -176,14 +176,14 @@ def test_timers_that_are_still_of_an_older_token_are_told() -> None:
     assert text.startswith("pve02 has outdated timers and needs 3125 ms to detect a failure of link 1")
 
 
-def test_what_is_left_says_whether_every_node_runs_it() -> None:
+def test_failure_report_says_whether_all_nodes_loaded_config() -> None:
     said = [reload.failure_report(NoArgs(), NOW, seen, 0).headline.en for seen in (NOW, facts(loaded=running(2)))]
     assert said == [reload.DONE_DESPITE_ERROR.en, reload.STILL_BEHIND.en]
     assert reload.failure_report(NoArgs(), NOW, facts(quorum=PerNode({}, {})), 0).level is Severity.UNKNOWN
 
 
 @pytest.mark.parametrize(("age_s", "code"), [(0, 1), (100, 1), (400, 0)])
-def test_only_a_lock_that_is_held_stops_it(tmp_path: Path, age_s: int, code: int) -> None:
+def test_only_a_held_lock_blocks_reload(tmp_path: Path, age_s: int, code: int) -> None:
     """One that a dead `pvecm` left lies there until somebody takes it over, which a reload does not."""
     (step,) = plan(NoArgs(), facts())
     line = next(line for line in step.guard.splitlines() if LOCK in line)

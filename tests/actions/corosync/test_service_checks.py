@@ -152,11 +152,11 @@ def test_a_start_is_refused(code: str) -> None:
         lambda one: stop.check(Args(node=one), HEALTHY),
     ],
 )
-def test_a_node_that_the_cluster_does_not_have_is_all_that_is_said(check: Callable[[NodeName], list[Finding]]) -> None:
+def test_unknown_node_is_the_only_finding(check: Callable[[NodeName], list[Finding]]) -> None:
     assert blocking(check(NodeName("pve09"))) == {checks.NO_SUCH_NODE.code}
 
 
-def test_a_flaw_with_which_the_others_run_keeps_no_node_from_coming_back() -> None:
+def test_nonfatal_config_flaw_does_not_block_node_start() -> None:
     line = "consensus: 3700"
     start, restart = (
         service_start.check(THIRD, flawed(STOPPED, PVE03, line)),
@@ -176,14 +176,14 @@ def test_another_clusters_file_is_refused_by_its_name() -> None:
     assert blocking(service_start.check(THIRD, other)) == {service_start.OTHER_CLUSTER.code}
 
 
-def test_the_margin_is_told_with_its_numbers() -> None:
+def test_quorum_margin_is_reported_with_vote_counts() -> None:
     told = [found.text.render("en") for found in service_restart.check(ALL, HEALTHY)]
     assert "During each restart, at least 2 of 3 votes remain, 2 needed" in told
     (refused,) = [f for f in stop.check(THIRD, powered_off("pve02")) if f.blocks]
     assert refused.text.render("en").startswith("Without pve03 the cluster would lose quorum: 1 vote left, 2 needed")
 
 
-def test_of_two_nodes_none_may_restart_and_it_is_said_what_to_do_by_hand() -> None:
+def test_two_node_restart_is_refused_with_manual_steps() -> None:
     found = [one for one in service_restart.check(ALL, with_expected_votes(5)) if one.blocks]
     assert len(found) == 3
     assert all(one.fix and "systemctl restart corosync" in one.fix.render("en") for one in found)
@@ -196,42 +196,42 @@ def test_services_of_ha_forbid_a_stop_also_while_it_is_disarmed(disarmed: str) -
     assert not blocking(stop.check(Args(node=PVE02), seen))
 
 
-def test_services_that_no_watchdog_guards_forbid_no_stop() -> None:
+def test_services_without_watchdog_do_not_block_stop() -> None:
     resting = Ha({"vm:100": ("pve03", "ignored"), "vm:101": ("pve03", "stopped")})
     assert not blocking(stop.check(THIRD, facts(ha=PerNode(dict.fromkeys(HEALTHY.ha.by_node, resting), {}))))
 
 
 @pytest.mark.parametrize("asked", ["loaded", "sockets"])
-def test_what_a_node_runs_with_is_not_guessed(asked: str) -> None:
+def test_unknown_running_config_is_not_guessed(asked: str) -> None:
     seen = replace(HEALTHY, **{asked: without_answer(PVE02, getattr(HEALTHY, asked))})
     assert blocking(service_restart.check(ALL, seen)) == {checks.NOT_KNOWN.code}
 
 
 @pytest.mark.parametrize("asked", ["shared", "local", "conf", "change"])
-def test_a_node_that_does_not_say_which_file_it_has_or_who_is_at_it_is_not_restarted(asked: str) -> None:
+def test_unknown_config_or_lock_state_blocks_restart(asked: str) -> None:
     seen = replace(HEALTHY, **{asked: without_answer(PVE02, getattr(HEALTHY, asked))})
     assert blocking(service_restart.check(RestartArgs(node=PVE02), seen)) == {checks.NOT_KNOWN.code}
     assert not blocking(service_restart.check(RestartArgs(node=PVE01), seen)), "it is another's answer"
 
 
-def test_where_nobody_says_who_is_at_the_file_corosync_is_neither_stopped_nor_started() -> None:
+def test_unknown_lock_state_blocks_stop_and_start() -> None:
     assert blocking(stop.check(THIRD, facts(change=without_answer(PVE03, HEALTHY.change)))) == {checks.NOT_KNOWN.code}
     stopped = replace(STOPPED, change=without_answer(PVE03, STOPPED.change))
     assert blocking(service_start.check(THIRD, stopped)) == {checks.NOT_KNOWN.code}
 
 
 @pytest.mark.parametrize("asked", ["quorum", "local"])
-def test_a_start_wants_to_know_with_which_file_the_others_run(asked: str) -> None:
+def test_start_requires_the_running_config_of_other_nodes(asked: str) -> None:
     """One that answers and does not say: a node with an older file can hang /etc/pve on all."""
     stopped = replace(STOPPED, **{asked: without_answer(PVE02, getattr(STOPPED, asked))})
     assert blocking(service_start.check(THIRD, stopped)) == {checks.NOT_KNOWN.code}
 
 
-def test_of_a_node_that_is_stopped_nothing_is_said_that_it_ran_with() -> None:
+def test_stopped_node_has_no_running_config_findings() -> None:
     assert not blocking(service_start.check(THIRD, loaded(STOPPED, PVE03, cluster_name="other")))
 
 
-def test_the_restart_of_one_node_looks_at_what_the_others_run_with() -> None:
+def test_single_node_restart_checks_running_config_of_others() -> None:
     for seen in (
         loaded(HEALTHY, PVE03, secauth="off"),
         listening(HEALTHY, PVE03, 0, 5400),
@@ -240,21 +240,21 @@ def test_the_restart_of_one_node_looks_at_what_the_others_run_with() -> None:
         assert blocking(service_restart.check(RestartArgs(node=PVE01), seen))
 
 
-def test_a_key_that_only_says_the_default_parts_nobody() -> None:
+def test_explicit_default_value_is_not_a_mismatch() -> None:
     seen = loaded(
         HEALTHY, PVE02, transport="knet", crypto_cipher="aes256", crypto_hash="sha256", crypto_model="nss", version=None
     )
     assert not blocking(service_restart.check(ALL, seen))
 
 
-def test_what_a_restart_brings_into_force_is_told() -> None:
+def test_settings_applied_by_restart_are_reported() -> None:
     found = service_restart.check(ALL, loaded(HEALTHY, PVE02, netmtu="1400"))
     assert not blocking(found)
     told = [one.text.render("en") for one in found]
     assert "A pending change to totem.netmtu takes effect at startup: 1400 → (none)" in told
 
 
-def test_a_node_that_does_not_answer_says_not_with_what_it_runs_and_another_may_restart() -> None:
+def test_unreachable_node_does_not_block_restart_of_another() -> None:
     mute = replace(
         NO_HOST, loaded=without_answer(PVE03, HEALTHY.loaded), sockets=without_answer(PVE03, HEALTHY.sockets)
     )

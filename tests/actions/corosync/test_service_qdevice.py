@@ -37,7 +37,7 @@ GOOD, DEAF = "A,V,NMW", "NR"
 
 
 @pytest.mark.parametrize("other", [((PVE02, DEAF),), ()])
-def test_a_qdevice_that_serves_only_the_one_that_leaves_gives_the_others_no_vote(
+def test_qdevice_connected_only_to_leaving_node_gives_no_vote(
     other: tuple[tuple[NodeName, str], ...],
 ) -> None:
     seen = served((PVE01, GOOD), *other)
@@ -54,7 +54,7 @@ def test_a_qdevice_that_serves_the_others_keeps_their_quorum() -> None:
         assert stop.LOSES_QUORUM.code not in blocking(stop.check(Args(node=PVE01), seen))
 
 
-def test_a_qdevice_that_dies_at_another_node_changes_what_a_plan_rests_on() -> None:
+def test_qdevice_failure_on_another_node_changes_preconditions() -> None:
     both, one = served((PVE01, GOOD), (PVE02, GOOD)), served((PVE01, GOOD), (PVE02, DEAF))
     assert restart.preconditions(RestartArgs(node=PVE01), both) != restart.preconditions(RestartArgs(node=PVE01), one)
     assert stop.preconditions(Args(node=PVE01), both) != stop.preconditions(Args(node=PVE01), one)

@@ -38,7 +38,7 @@ from tests.support.healthy_cluster import HealthyNodes, gather_facts, with_answe
 # The plan
 
 
-def test_each_node_is_a_step_of_its_own_whose_guard_wants_all_in_the_ring() -> None:
+def test_each_node_has_a_step_guarded_by_full_membership() -> None:
     steps = restart.plan(ALL, HEALTHY)
     assert [step.on for step in steps] == [PVE01, PVE02, PVE03]
     for step in steps:
@@ -71,7 +71,7 @@ def test_the_votes_before_and_after_are_those_with_and_without_the_node() -> Non
     assert (before.present, after.present, after.quorate, after.survives) == (2, 3, True, 1)
 
 
-def test_the_first_of_a_cluster_that_is_stopped_is_not_waited_for_to_have_quorum() -> None:
+def test_first_start_in_stopped_cluster_does_not_wait_for_quorum() -> None:
     (step,) = start.plan(THIRD, facts(without_corosync("pve01", "pve02", "pve03")))
     assert step.argv[-2:] == ("1", "No")
     (step,) = start.plan(THIRD, facts(without_corosync("pve01", "pve03")))
@@ -96,7 +96,7 @@ def ran(line: str, nodes: HealthyNodes) -> Facts:
     return found
 
 
-def test_the_reports_are_good_when_all_is_as_it_was_meant() -> None:
+def test_reports_are_ok_for_expected_outcomes() -> None:
     live = HealthyNodes()
     assert restart.report(ALL, facts(live), ran(RESTART, live)).level is Severity.GOOD
     stopped = ran(STOP, live)
@@ -104,24 +104,24 @@ def test_the_reports_are_good_when_all_is_as_it_was_meant() -> None:
     assert start.report(THIRD, stopped, ran(START, live)).level is Severity.GOOD
 
 
-def test_a_corosync_that_is_the_one_of_before_was_not_restarted() -> None:
+def test_unchanged_corosync_process_is_not_reported_as_restarted() -> None:
     assert restart.report(ALL, HEALTHY, facts(unit=HEALTHY.unit)).headline.en == restart.NOT_RESTARTED.en
 
 
-def test_whoever_takes_a_run_over_claims_no_restart_that_it_did_not_see() -> None:
+def test_resumed_run_does_not_claim_an_unobserved_restart() -> None:
     report = restart.report(ALL, HEALTHY, HEALTHY)
     assert (report.level, report.headline.en) == (Severity.WARNING, restart.ALL_ONLINE.en)
     assert restart.failure_report(ALL, HEALTHY, HEALTHY, 1).headline.en == restart.RESTART_UNVERIFIED.en
 
 
-def test_a_node_that_is_away_afterwards_is_not_good() -> None:
+def test_node_missing_afterwards_is_not_ok() -> None:
     assert restart.report(ALL, HEALTHY, STOPPED).headline.en == restart.NOT_REJOINED.en
     assert restart.report(ALL, HEALTHY, powered_off("pve02", "pve03")).headline.en == messages.LOST_QUORUM.en
     nobody = facts(quorum=PerNode({}, {PVE01: verbatim("no")}))
     assert restart.report(ALL, HEALTHY, nobody).level is Severity.UNKNOWN
 
 
-def test_the_node_that_stays_read_only_is_not_back() -> None:
+def test_read_only_node_is_not_reported_as_recovered() -> None:
     late = facts(writable=with_answer(PVE02, Writable(writable=False), HEALTHY.writable))
     assert restart.report(ALL, HEALTHY, late).headline.en == restart.NOT_REJOINED.en
 
@@ -139,7 +139,7 @@ LEFT: list[tuple[Text, Facts]] = [
 
 
 @pytest.mark.parametrize(("text", "after"), LEFT, ids=[text.en[:60] for text, _ in LEFT])
-def test_where_the_roll_stopped_is_said_with_what_is_done_and_what_is_next(text: Text, after: Facts) -> None:
+def test_interrupted_rolling_restart_reports_progress_and_next_step(text: Text, after: Facts) -> None:
     report = restart.failure_report(ALL, HEALTHY, after, 1)
     assert report.headline.en == text.en
     told = [found.text.render("en") for found in report.findings]
@@ -148,7 +148,7 @@ def test_where_the_roll_stopped_is_said_with_what_is_done_and_what_is_next(text:
     assert "/pve-cluster corosync restart --node pve03" in [one.render("en") for one in report.next]
 
 
-def test_a_node_whose_ring_is_another_is_alone() -> None:
+def test_node_in_another_ring_is_reported_as_isolated() -> None:
     assert restart.failure_report(ALL, HEALTHY, isolated("pve02"), 1).headline.en == restart.ISOLATED.en
 
 

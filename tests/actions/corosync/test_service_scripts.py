@@ -83,7 +83,7 @@ def test_a_start_starts_the_qdevice_that_stopped_with_corosync(host: Host) -> No
 
 
 @pytest.mark.parametrize(("name", "text"), [("disabled", ""), ("corosync/corosync.conf", "quorum {\n}\n")])
-def test_a_start_leaves_a_qdevice_alone_that_is_not_to_run(host: Host, name: str, text: str) -> None:
+def test_start_skips_a_disabled_qdevice(host: Host, name: str, text: str) -> None:
     host.put(name, text)
     assert host.run(scripts.start(members=3, quorate=True))[0] == 0
     assert QDEVICE not in host.lines("units")
@@ -104,7 +104,7 @@ def test_a_restart_disarms_ha_before_and_has_it_armed_after(host: Host) -> None:
 
 
 @pytest.mark.parametrize("how", ["stubborn", "unheard"])
-def test_a_restart_after_which_ha_stays_disarmed_does_not_end_well(host: Host, how: str) -> None:
+def test_restart_fails_if_ha_stays_disarmed(host: Host, how: str) -> None:
     """Or the next node would take the old disarmed for its own."""
     host.put(how)
     code, said = restarted(host)
@@ -113,7 +113,7 @@ def test_a_restart_after_which_ha_stays_disarmed_does_not_end_well(host: Host, h
     assert "STOPPED with exit code 1 while having HA armed again" in said
 
 
-def test_a_restart_leaves_ha_as_it_is_where_somebody_else_disarmed_it(host: Host) -> None:
+def test_restart_does_not_rearm_ha_disarmed_by_someone_else(host: Host) -> None:
     host.put("fencing", "disarmed\n")
     assert restarted(host)[0] == 0
     assert host.asked == []
@@ -126,7 +126,7 @@ SERVICE = '{"service_status": {"vm:100": {"node": "pve03", "state": "started"}}}
     ("mounted", "status", "code"),
     [(True, None, 0), (True, "{}", 0), (True, SERVICE, 1), (False, None, 1)],
 )
-def test_a_stop_takes_no_answer_for_no_services_only_where_pmxcfs_runs(
+def test_stop_accepts_empty_ha_status_only_if_pmxcfs_runs(
     host: Host, *, mounted: bool, status: str | None, code: int
 ) -> None:
     (host.root / "pve/ha").mkdir()

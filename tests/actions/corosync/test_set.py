@@ -111,11 +111,11 @@ CASES: dict[str, list[str]] = {
 
 
 @pytest.mark.parametrize("code", CASES)
-def test_each_refusal_has_a_situation_in_which_it_forbids_it(code: str) -> None:
+def test_each_refusal_is_triggered_by_its_scenario(code: str) -> None:
     assert code in CASES[code]
 
 
-def test_no_refusal_is_without_a_situation() -> None:
+def test_every_refusal_has_a_test_case() -> None:
     assert CASES.keys() == refusal_codes("corosync", "set", "replace")
 
 
@@ -127,7 +127,7 @@ def test_no_refusal_is_without_a_situation() -> None:
         ("linknumber: 1", "linknumber: 1\n    mcastport: many"),
     ],
 )
-def test_a_file_that_says_nothing_to_reckon_with_is_refused_and_never_a_bug(old: str, new: str) -> None:
+def test_incomplete_config_is_refused_without_crashing(old: str, new: str) -> None:
     broken = SharedConf(NOW.text.replace(old, new))
     assert broken.text != NOW.text
     assert refused(facts(shared=PerNode(dict.fromkeys(NOW.shared.by_node, broken), {}))) == [conf_refusals.INVALID.code]
@@ -141,7 +141,7 @@ def test_a_file_that_says_nothing_to_reckon_with_is_refused_and_never_a_bug(old:
         (conf_change.ReplaceArgs(UNCLOSED, since=OTHER_DIGEST), [conf_change.STALE, conf_refusals.INVALID]),
     ],
 )
-def test_a_file_that_cannot_be_hides_nothing_of_the_cluster(args: ConfChangeArgs, own: list[Text]) -> None:
+def test_invalid_config_does_not_hide_cluster_findings(args: ConfChangeArgs, own: list[Text]) -> None:
     held = facts(change=on(PVE02, ConfChange(prepared=False, locked=True), NOW.change))
     assert blocking(check(args, held)) == [text.code for text in (*own, conf_refusals.LOCKED)]
 
@@ -152,7 +152,7 @@ def test_a_file_whose_braces_do_not_match_is_refused_with_its_line() -> None:
     assert "totem" in found.text.render("fr")
 
 
-def test_nothing_forbids_it_where_all_is_well_and_what_changes_is_said() -> None:
+def test_valid_change_has_no_blockers_and_is_described() -> None:
     found = check(TOKEN, NOW)
     assert [finding for finding in found if finding.blocks] == []
     told = "\n".join(finding.text.render("en") for finding in found)
@@ -163,7 +163,7 @@ def test_nothing_forbids_it_where_all_is_well_and_what_changes_is_said() -> None
 
 
 @pytest.mark.parametrize("word", ["totem.link_mode=active", "totem.netmtu=1400", "totem.ip_version=ipv6"])
-def test_what_holds_only_from_a_start_on_is_written_if_they_say_so(word: str) -> None:
+def test_restart_only_setting_is_written_when_explicitly_requested(word: str) -> None:
     found = check(SetArgs((KeyValue(word),), at_restart=True), NOW)
     assert blocking(found) == []
     assert any("takes effect at the next restart of corosync" in finding.text.render("en") for finding in found)
@@ -173,13 +173,13 @@ def test_what_holds_only_from_a_start_on_is_written_if_they_say_so(word: str) ->
 @pytest.mark.parametrize(
     "word", ["totem.cluster_name=b", "totem.version=3", "totem.transport=udpu", "totem.secauth=off"]
 )
-def test_what_parts_the_nodes_is_refused_whatever_they_say(word: str) -> None:
+def test_change_that_splits_the_cluster_is_always_refused(word: str) -> None:
     found = check(SetArgs((KeyValue(word),), at_restart=True), NOW)
     assert conf_change.IMMUTABLE_KEY.code in blocking(found)
 
 
 @pytest.mark.parametrize("key", ["join=60", "max_messages=20", "token_retransmits_before_loss_const=10"])
-def test_what_old_examples_have_is_told_to_be_needless(key: str) -> None:
+def test_obsolete_settings_are_reported_as_unnecessary(key: str) -> None:
     """Row 30: nobody needs it."""
     assert [
         finding for finding in check(SetArgs((KeyValue(f"totem.{key}"),)), NOW) if finding.level is Severity.WARNING
@@ -191,7 +191,7 @@ def test_a_consensus_below_what_the_effective_token_needs_is_refused() -> None:
     assert conf_refusals.INVALID.code in refused(NOW, "totem.token=5000", "totem.consensus=6000")
 
 
-def test_the_way_back_is_the_line_that_gives_the_content_of_before() -> None:
+def test_undo_command_restores_previous_values() -> None:
     once = edit_text(NOW.text, (KeyValue("totem.token=4000"), KeyValue("logging.debug=off")))
     text = PerNode({node: SharedConf(once) for node in NOW.shared.by_node}, {})
     seen, args = facts(shared=text), SetArgs((KeyValue("totem.token=5000"), KeyValue("logging.debug=on")))
@@ -202,11 +202,11 @@ def test_the_way_back_is_the_line_that_gives_the_content_of_before() -> None:
     assert back == render(with_version_bumped(with_version_bumped(parse(once)))) != there
 
 
-def test_what_was_not_there_before_is_taken_out_again_in_the_form() -> None:
+def test_undo_of_added_key_uses_the_form() -> None:
     assert describe_undo(TOKEN, NOW).render("en").startswith("Revert the diff with /pve-cluster corosync edit;")
 
 
-def test_what_the_form_sends_goes_the_same_way_under_the_next_version() -> None:
+def test_form_submission_uses_same_plan_with_next_version() -> None:
     args = conf_change.ReplaceArgs(EDITED, since=SINCE)
     assert blocking(check(args, NOW)) == []
     (step,) = plan(args, NOW)
@@ -214,7 +214,7 @@ def test_what_the_form_sends_goes_the_same_way_under_the_next_version() -> None:
     assert step.argv[5] == NOW.text.replace("config_version: 3", "config_version: 5")
 
 
-def test_one_step_carries_the_whole_file_and_rests_on_its_digest() -> None:
+def test_single_step_writes_config_and_checks_its_digest() -> None:
     (step,) = plan(TOKEN, NOW)
     assert step.argv[4] == edit_text(NOW.text, TOKEN.settings)
     assert step.argv[7:9] == ("4", "3")
@@ -237,7 +237,7 @@ def test_the_report_is_good_when_every_node_runs_the_new_version() -> None:
     assert report.data["loaded"] == {"pve01": 4, "pve02": 4, "pve03": 4}
 
 
-def test_a_file_that_is_not_the_wanted_one_or_not_in_force_is_not_good() -> None:
+def test_wrong_or_unloaded_config_is_not_ok() -> None:
     done = after()
     late = replace(done, loaded=on(PVE02, LoadedTotem(3), done.loaded))
     assert conf_change.report(TOKEN, NOW, late).level is Severity.WARNING
@@ -246,7 +246,7 @@ def test_a_file_that_is_not_the_wanted_one_or_not_in_force_is_not_good() -> None
     assert conf_change.report(TOKEN, NOW, facts(quorum=PerNode({}, {}))).level is Severity.UNKNOWN
 
 
-def test_what_is_left_says_which_file_is_in_its_place() -> None:
+def test_failure_report_says_which_config_is_installed() -> None:
     went_back = facts(
         shared=PerNode(
             {n: SharedConf(NOW.text.replace("config_version: 3", "config_version: 5")) for n in NOW.shared.by_node}, {}
@@ -263,7 +263,7 @@ def test_what_is_left_says_which_file_is_in_its_place() -> None:
     assert conf_change.failure_report(TOKEN, NOW, facts(shared=PerNode({}, {})), 0).level is Severity.UNKNOWN
 
 
-def test_timers_of_another_token_are_told_whether_it_held_or_not() -> None:
+def test_stale_link_timers_are_reported() -> None:
     late = RunningConfig({"token": 3125, "interface.0.knet_ping_timeout": 5000})
     done = after()
     for report, level in (
@@ -277,7 +277,7 @@ def test_timers_of_another_token_are_told_whether_it_held_or_not() -> None:
 
 @settings(deadline=None)
 @given(st.text(max_size=40))
-def test_any_word_is_refused_or_arrives_as_it_was_typed(word: str) -> None:
+def test_any_value_is_refused_or_passed_unchanged(word: str) -> None:
     with suppress(UserError):
         setting = KeyValue(f"totem.{word}")
         found = parse(edit_text(NOW.text, (setting,))).last(*setting.path)
@@ -286,7 +286,7 @@ def test_any_word_is_refused_or_arrives_as_it_was_typed(word: str) -> None:
 
 
 @pytest.mark.parametrize("asked", ["quorum", "shared", "local", "loaded", "change", "corosync"])
-def test_what_a_node_does_not_say_of_its_file_or_its_corosync_is_not_taken_for_alike(asked: str) -> None:
+def test_unknown_node_config_is_not_treated_as_matching(asked: str) -> None:
     seen = facts()
     said = getattr(seen, asked)
     known = {node: one for node, one in said.by_node.items() if node != PVE02}

@@ -28,7 +28,7 @@ def with_ha(ha: Ha, *versions: str) -> ConfUpdateFacts:
     return facts(ha=PerNode(dict.fromkeys(NOW.ha.by_node, ha), {}), ha_package=PerNode(packages, {}))
 
 
-def test_ha_that_is_armed_is_disarmed_around_it_where_every_node_can() -> None:
+def test_armed_ha_is_disarmed_when_all_nodes_support_it() -> None:
     able = with_ha(Ha(ARMED), "5.1.3", "5.2.0", "6.0.0")
     assert plan(TOKEN, able)[0].argv[9] == "freeze"
     assert attestation(TOKEN, able) is None
@@ -42,7 +42,7 @@ def test_a_watchdog_that_ha_holds_without_services_is_disarmed_too() -> None:
     assert plan(TOKEN, seen)[0].argv[9] == "freeze"
 
 
-def test_ha_that_cannot_be_disarmed_is_a_risk_that_approvers_answer_for() -> None:
+def test_ha_that_cannot_be_disarmed_needs_risk_acceptance() -> None:
     unable = with_ha(Ha(ARMED), "5.1.3", "5.1.2", "6.0.0")
     assert plan(TOKEN, unable)[0].argv[9] == "-"
     asked = attestation(TOKEN, unable)
@@ -53,13 +53,13 @@ def test_ha_that_cannot_be_disarmed_is_a_risk_that_approvers_answer_for() -> Non
     )
 
 
-def test_ha_that_somebody_else_is_disarming_is_theirs_to_arm() -> None:
+def test_ha_disarmed_by_someone_else_is_not_rearmed() -> None:
     begun = with_ha(Ha(ARMED, disarm="disarming"), "5.2.0", "5.2.0", "5.2.0")
     assert plan(TOKEN, begun)[0].argv[9] == "-"
     assert attestation(TOKEN, begun) is not None
 
 
-def test_ha_of_which_nobody_knows_is_a_warning_that_approvers_answer_for() -> None:
+def test_unknown_ha_state_needs_risk_acceptance() -> None:
     mute = facts(ha=PerNode({}, {PVE02: verbatim("no")}))
     assert any("The HA status is unknown. If HA is armed" in found.text.render("en") for found in check(TOKEN, mute))
     asked = attestation(TOKEN, mute)
@@ -68,12 +68,12 @@ def test_ha_of_which_nobody_knows_is_a_warning_that_approvers_answer_for() -> No
 
 
 @pytest.mark.parametrize("ha", [Ha(), Ha(ARMED, disarm="disarmed"), Ha({"vm:100": ("pve01", "ignored")})])
-def test_ha_that_resets_nobody_is_left_as_it_is(ha: Ha) -> None:
+def test_ha_that_cannot_fence_is_left_unchanged(ha: Ha) -> None:
     seen = with_ha(ha, "5.2.0", "5.2.0", "5.2.0")
     assert (plan(TOKEN, seen)[0].argv[9], attestation(TOKEN, seen)) == ("-", None)
 
 
-def test_ha_that_nobody_armed_again_is_told() -> None:
+def test_ha_left_disarmed_is_reported() -> None:
     done = after()
     still = replace(done, ha=PerNode(dict.fromkeys(done.ha.by_node, Ha(ARMED, disarm="disarmed")), {}))
     for report in (conf_change.report(TOKEN, NOW, still), conf_change.failure_report(TOKEN, NOW, still, 0)):
@@ -82,7 +82,7 @@ def test_ha_that_nobody_armed_again_is_told() -> None:
     assert conf_change.report(TOKEN, replace(still), still).level is Severity.GOOD, "it was so before"
 
 
-def test_when_the_look_before_was_lost_nothing_is_claimed_of_it() -> None:
+def test_report_makes_no_ha_claim_without_prior_state() -> None:
     """Whoever takes over a run has only what is seen now, and gives it as both."""
     assert conf_change.failure_report(TOKEN, NOW, NOW, 0).headline.en == NOT_APPLIED.en
     done = after()

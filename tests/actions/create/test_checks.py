@@ -32,7 +32,7 @@ def told(more: Answers | None = None, line: str = LINE) -> list[str]:
     return [f"{found.level}: {found.text.render('en')}" for found in findings(more, line) if not found.blocks]
 
 
-def test_hosts_that_stand_alone_on_good_networks_may_begin_a_cluster() -> None:
+def test_standalone_hosts_on_good_networks_pass_checks() -> None:
     assert refused() == []
     assert told() == [
         "note: UDP 5405, 5406 cannot be tested until corosync runs at both ends",
@@ -186,7 +186,7 @@ FORBIDDEN: list[tuple[str, Answers, str, str]] = [
 
 
 @pytest.mark.parametrize(("code", "more", "line", "why"), FORBIDDEN)
-def test_what_forbids_it(code: str, more: Answers, line: str, why: str) -> None:
+def test_blocking_conditions(code: str, more: Answers, line: str, why: str) -> None:
     (found,) = [one for one in findings(more, line) if one.blocks]
     assert found.text.render("en").startswith(why)
     assert found.code == code
@@ -194,11 +194,11 @@ def test_what_forbids_it(code: str, more: Answers, line: str, why: str) -> None:
     assert found.fix.render("fr") != found.fix.render("en") or code == "network.address-not-local"
 
 
-def test_every_refusal_is_among_these() -> None:
+def test_every_refusal_has_a_test_case() -> None:
     assert {code for code, *_ in FORBIDDEN} == refusal_codes("create")
 
 
-def test_all_that_forbids_it_is_said_at_once() -> None:
+def test_all_blockers_are_reported_together() -> None:
     more: Answers = {
         ("pve01", helpers.NAME): "127.0.1.1\n",
         ("pve01", helpers.CLOCK): helpers.clock(400),
@@ -215,7 +215,7 @@ def test_all_that_forbids_it_is_said_at_once() -> None:
         ((helpers.KEY, helpers.CONF), "/pve-cluster reset pve01"),
     ],
 )
-def test_what_is_left_of_a_cluster_is_put_away_as_it_can_be(files: tuple[str, ...], fix: str) -> None:
+def test_cluster_leftovers_are_reported_with_cleanup_advice(files: tuple[str, ...], fix: str) -> None:
     found = next(
         one for one in findings({("pve01", helpers.LEFTOVERS): helpers.leftovers(*files)}) if one.code == LEFTOVERS.code
     )
@@ -223,7 +223,7 @@ def test_what_is_left_of_a_cluster_is_put_away_as_it_can_be(files: tuple[str, ..
     assert fix in found.fix.render("en")
 
 
-def test_a_node_comes_into_a_cluster_that_is_there_by_joining() -> None:
+def test_existing_cluster_suggests_join() -> None:
     found = next(
         one
         for one in findings({("pve02", helpers.MEMBERS): helpers.members("pve02", "old")})
@@ -267,18 +267,18 @@ def test_a_node_comes_into_a_cluster_that_is_there_by_joining() -> None:
         ),
     ],
 )
-def test_what_does_not_forbid_it_is_said(more: Answers, what: str) -> None:
+def test_nonblocking_findings_are_reported(more: Answers, what: str) -> None:
     assert refused(more) == []
     assert [one for one in told(more) if one.startswith(what)]
 
 
 @pytest.mark.parametrize("offset_s", [-0.9, 0.0, 1.0])
-def test_a_second_between_clocks_is_nothing(offset_s: float) -> None:
+def test_one_second_clock_skew_is_ignored(offset_s: float) -> None:
     assert not [one for one in told({("pve01", helpers.CLOCK): helpers.clock(offset_s)}) if "clock" in one]
 
 
 @pytest.mark.parametrize(("offset_s", "forbids"), [(299, False), (-299, False), (302, True)])
-def test_a_clock_forbids_from_where_no_node_could_join(offset_s: float, forbids: bool) -> None:  # noqa: FBT001 - a case
+def test_clock_skew_blocks_at_the_join_threshold(offset_s: float, forbids: bool) -> None:  # noqa: FBT001 - a case
     found = findings({("pve01", helpers.CLOCK): helpers.clock(offset_s)})
     assert any(one.code == CLOCK.code for one in found) is forbids
 
@@ -293,20 +293,20 @@ def test_a_clock_forbids_from_where_no_node_could_join(offset_s: float, forbids:
         ("3.1.7-1+deb12u1", True),
     ],
 )
-def test_a_corosync_by_which_one_node_can_hang_all_is_noted(version: str, is_old: bool) -> None:  # noqa: FBT001 - a case
+def test_corosync_version_with_cluster_hang_bug_is_noted(version: str, is_old: bool) -> None:  # noqa: FBT001 - a case
     more = {(node, helpers.COROSYNC): helpers.package("corosync", version) for node in helpers.NODES}
     assert (
         any(one.startswith(f"note: pve01 has corosync {version}: before 3.1.10-pve3") for one in told(more)) is is_old
     )
 
 
-def test_the_priority_that_pvecm_drops_is_said() -> None:
+def test_priority_dropped_by_pvecm_is_reported() -> None:
     line = "create p --node pve01 --link0 10.0.1.11,priority=0"
     assert "note: pvecm ignores priority 0, so link 0 gets the default priority of 1" in told(line=line)
 
 
 @pytest.mark.parametrize(("code", "more", "line", "_why"), FORBIDDEN)
-def test_every_finding_is_said_in_both_languages(code: str, more: Answers, line: str, _why: str) -> None:
+def test_every_finding_is_translated(code: str, more: Answers, line: str, _why: str) -> None:
     for found in findings(more, line):
         assert found.text.render("en") != found.text.render("fr"), code
 
@@ -352,7 +352,7 @@ def test_a_udp_port_is_said_to_be_invisible_and_the_api_port_is_tried() -> None:
 # Fact gathering
 
 
-def test_the_future_members_are_asked_about_the_way_both_ways() -> None:
+def test_future_members_are_probed_in_both_directions() -> None:
     asked: list[Any] = []
 
     class Asked(helpers.Hosts):

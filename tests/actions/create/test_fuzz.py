@@ -60,7 +60,7 @@ def facts() -> Facts:
 
 
 @given(name=names, given_links=st.lists(links, min_size=1, max_size=8), votes=numbers, nodeid=numbers)
-def test_what_is_good_arrives_as_it_was_typed(name: str, given_links: list[str], votes: str, nodeid: str) -> None:
+def test_valid_arguments_reach_the_plan_unchanged(name: str, given_links: list[str], votes: str, nodeid: str) -> None:
     typed = [word for number, link in enumerate(given_links) for word in (f"--link{number}", link)]
     line = " ".join(["create", name, "--node", "pve01", "--votes", votes, *typed, "--nodeid", nodeid])
     (step,) = plan.plan(parse(line, ACTIONS).args, facts())
@@ -69,7 +69,7 @@ def test_what_is_good_arrives_as_it_was_typed(name: str, given_links: list[str],
 
 
 @given(words=st.lists(odd | links | names | st.sampled_from(sorted(OWN)), max_size=8))
-def test_whatever_is_typed_is_refused_or_no_word_of_the_plan_is_anything_else(words: list[str]) -> None:
+def test_arbitrary_input_is_refused_or_yields_a_safe_plan(words: list[str]) -> None:
     try:
         args = parse(" ".join(["create", *words, "--node", "pve01"]), ACTIONS).args
     except UserError:
@@ -78,7 +78,7 @@ def test_whatever_is_typed_is_refused_or_no_word_of_the_plan_is_anything_else(wo
 
 
 @given(word=odd)
-def test_no_type_lets_a_word_through_that_is_not_of_the_grammar(word: str) -> None:
+def test_argument_types_reject_words_outside_the_grammar(word: str) -> None:
     for kind in (ClusterName, NodeName, LinkAddress, Number):
         try:
             assert WORD.fullmatch(str(kind(word)))
@@ -88,7 +88,7 @@ def test_no_type_lets_a_word_through_that_is_not_of_the_grammar(word: str) -> No
 
 
 @given(answer=st.ip_addresses().filter(lambda ip: not ip.is_loopback).map(str))
-def test_the_one_word_that_nobody_typed_is_the_node_s_own_answer(answer: str) -> None:
+def test_only_untyped_plan_word_comes_from_the_node(answer: str) -> None:
     known = replace(facts(), own_name=PerNode({NodeName("pve01"): OwnName((answer,))}, {}))
     (step,) = plan.plan(parse("create p --node pve01", ACTIONS).args, known)
     assert step.argv == ("pvecm", "create", "p", "--link0", answer)

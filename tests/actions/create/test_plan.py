@@ -36,7 +36,7 @@ def test_the_plan_is_one_command_with_the_links_as_typed() -> None:
     assert step.marker == "Restart corosync and cluster filesystem"
 
 
-def test_without_links_the_address_of_the_host_name_is_what_runs() -> None:
+def test_host_name_address_is_used_without_links() -> None:
     assert planned("create pve-prod --node pve01").steps[0].argv[3:] == ("--link0", "10.0.0.11")
 
 
@@ -49,7 +49,7 @@ def test_votes_and_number_are_passed_on_and_counted() -> None:
     assert (made.after.present, made.after.expected, made.after.needed, made.after.survives) == (3, 3, 2, 0)
 
 
-def test_an_approval_rests_on_who_stands_alone_with_which_addresses() -> None:
+def test_preconditions_cover_standalone_hosts_and_addresses() -> None:
     assert planned().preconditions == {
         "cluster": "",
         "config_version": 0,
@@ -75,12 +75,12 @@ def test_an_approval_rests_on_who_stands_alone_with_which_addresses() -> None:
         ("create pve-prod --node ../etc", "not a node name"),
     ],
 )
-def test_what_is_typed_wrong_is_refused_in_a_sentence(line: str, why: str) -> None:
+def test_invalid_arguments_are_refused(line: str, why: str) -> None:
     with pytest.raises(UserError, match=why):
         parse(line, load_actions())
 
 
-def test_the_old_names_of_links_are_taken_as_the_new_ones_and_said_so() -> None:
+def test_legacy_link_option_names_are_accepted_and_noted() -> None:
     """pvecm no longer accepts --ring0_addr."""
     line = "create pve-prod --node pve01 --ring0_addr 10.0.1.11 --ring1_addr 10.0.2.11"
     assert planned(line).steps[0].argv == planned().steps[0].argv
@@ -114,7 +114,7 @@ def judge(tmp_path: Path, changed: Mapping[str, tuple[str, int]]) -> tuple[int, 
     return ran.returncode, ran.stderr.strip()
 
 
-def test_the_guard_lets_pass_what_was_approved(tmp_path: Path) -> None:
+def test_guard_accepts_approved_state(tmp_path: Path) -> None:
     assert judge(tmp_path, {}) == (0, "")
 
 
@@ -134,7 +134,7 @@ def test_the_guard_lets_pass_what_was_approved(tmp_path: Path) -> None:
         ({"ip": ("", 1)}, "address 10.0.1.11 is not here"),
     ],
 )
-def test_the_guard_refuses_what_was_not_approved_and_says_why(
+def test_guard_refuses_changed_state_with_reason(
     tmp_path: Path, changed: Mapping[str, tuple[str, int]], why: str
 ) -> None:
     code, said = judge(tmp_path, changed)

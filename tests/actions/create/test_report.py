@@ -24,14 +24,14 @@ def reported(more: Answers) -> Report:
     return plan.report(args(), gather_facts(), gather_facts(more))
 
 
-def test_it_is_there_when_it_has_quorum_writes_and_the_links() -> None:
+def test_success_requires_quorum_writable_pmxcfs_and_links() -> None:
     report = reported(helpers.created())
     assert report.level is Severity.GOOD
     assert report.data == {"created": True, "cluster": "pve-prod"}
     assert report.next[0].render("en") == "/pve-cluster join 10.0.0.11 --node …"
 
 
-def test_an_address_is_the_wanted_one_however_it_was_typed() -> None:
+def test_addresses_match_regardless_of_notation() -> None:
     """pvecm stores the address verbatim; corosync shows it normalized."""
     typed = args("create pve-prod --node pve01 --link0 FD00::0:11 --link1 address=10.0.2.11,priority=2")
     seen = gather_facts(
@@ -71,7 +71,7 @@ def test_an_address_is_the_wanted_one_however_it_was_typed() -> None:
         ),
     ],
 )
-def test_it_is_not_there_before_all_of_that_is_seen(more: Answers, what: str) -> None:
+def test_incomplete_cluster_is_not_reported_as_created(more: Answers, what: str) -> None:
     """A non-local address still yields exit code 0, the marker and quorum (observed)."""
     report = reported(more)
     assert report.level is Severity.BAD
@@ -79,7 +79,7 @@ def test_it_is_not_there_before_all_of_that_is_seen(more: Answers, what: str) ->
     assert report.data["created"] is False
 
 
-def test_no_answer_is_not_a_failure() -> None:
+def test_unreachable_node_is_not_reported_as_failure() -> None:
     assert reported({("pve01", "*"): verbatim("timed out")}).level is Severity.UNKNOWN
 
 
@@ -146,11 +146,11 @@ def test_each_half_finished_state_is_named_with_the_next_safe_command(
     assert shown(report) == next_
 
 
-def test_of_a_node_that_says_nothing_nothing_is_guessed() -> None:
+def test_state_of_unreachable_node_is_not_guessed() -> None:
     assert left_with({("pve01", "*"): verbatim("timed out")}).level is Severity.UNKNOWN
 
 
-def test_what_is_to_be_asked_again_is_what_was_asked() -> None:
+def test_retry_command_matches_original_request() -> None:
     line = "create p --node pve01 --link0 10.0.1.11,priority=3 --votes 2 --nodeid 4"
     assert shown(left_with({}, line)) == [f"/pve-cluster {line}"]
     assert args(shown(left_with({}, line))[0]) == args(line)

@@ -60,7 +60,7 @@ ASKED = "grep -H . /sys/class/net/bond0/bonding/mode /sys/class/net/vmbr0/bondin
 
 
 @pytest.mark.parametrize("mode", ["balance-rr 0", "balance-xor 2", "balance-tlb 5", "balance-alb 6"])
-def test_a_bond_that_spreads_its_packets_is_told_once_for_its_link_with_every_node(mode: str) -> None:
+def test_load_balancing_bond_is_reported_once_per_link(mode: str) -> None:
     [found] = told(mode, mode)
     name = mode.split(maxsplit=1)[0]
     assert found.level is Severity.WARNING
@@ -70,7 +70,7 @@ def test_a_bond_that_spreads_its_packets_is_told_once_for_its_link_with_every_no
 
 
 @pytest.mark.parametrize(("mode", "rate"), [("active-backup 1", "slow 0"), ("802.3ad 4", "fast 1")])
-def test_a_bond_that_is_made_for_it_is_not_told(mode: str, rate: str) -> None:
+def test_suitable_bond_mode_is_not_reported(mode: str, rate: str) -> None:
     assert told(mode, rate=rate) == []
 
 
@@ -80,12 +80,12 @@ def test_lacp_at_the_default_rate_warns_once():
     assert without_evidence(found.text).values == {"link": 0, "nodes": "pve01, pve03"}
 
 
-def test_it_is_told_of_the_node_where_it_is_so() -> None:
+def test_bond_finding_names_the_affected_node() -> None:
     [found] = told("active-backup 1", "balance-rr 0")
     assert "on pve02:" in en(found.text)
 
 
-def test_a_bond_in_the_way_of_one_node_is_told_in_the_chapter_of_that_node_only() -> None:
+def test_bond_finding_is_limited_to_the_affected_node() -> None:
     said = {
         ("pve02", "ip -j addr"): (0, interfaces("pve02")),
         ("pve02", ASKED): (0, "/sys/class/net/bond0/bonding/mode:balance-alb 6\n"),

@@ -19,7 +19,7 @@ from tests.support.healthy_cluster import THREE
 # Corosync
 
 
-def test_a_stopped_corosync_is_told_with_what_systemd_says_of_it() -> None:
+def test_stopped_corosync_finding_includes_systemd_state() -> None:
     for line in ("diagnose", "diagnose corosync pve03"):
         found = first_finding(run_diagnosis(line, STOPPED))
         assert "corosync is not running on pve03" in en(found.text)
@@ -35,7 +35,7 @@ def log(*lines: str) -> str:
     )
 
 
-def test_why_it_ended_is_taken_from_the_last_lines_of_its_log() -> None:
+def test_exit_reason_is_taken_from_last_log_lines() -> None:
     lines = log(
         "[TOTEM ] config version (7) is different than my config version (3)! Exiting", "[MAIN  ] exiting with status 8"
     )
@@ -47,7 +47,7 @@ def test_why_it_ended_is_taken_from_the_last_lines_of_its_log() -> None:
     assert "corosync show" in en(found.fix)
 
 
-def test_a_broken_file_is_the_reason_before_all_else() -> None:
+def test_broken_config_takes_precedence_as_cause() -> None:
     said = {("pve03", "cat /etc/corosync/corosync.conf"): (0, "totem {\n  version: 2\n")}
     report = run_diagnosis("diagnose corosync pve03", STOPPED, said=said)
     assert "Correct /etc/corosync/corosync.conf on pve03 first, line" in en(first_finding(report).fix)
@@ -64,7 +64,7 @@ def test_a_flaw_with_which_corosync_runs_does_not_keep_it_from_being_started() -
     assert found.command == "corosync start --node pve03"
 
 
-def test_a_flaw_of_the_file_that_all_share_gets_the_button_that_opens_it() -> None:
+def test_shared_config_flaw_offers_edit_button() -> None:
     flawed = "totem {\n  version: 2\n  config_version: 1\n"
     said = {(node, f"cat /etc/{place}"): (0, flawed) for node in THREE.nodes for place in ("pve/corosync", "corosync/")}
     report = run_diagnosis("diagnose", said=said)
@@ -84,7 +84,7 @@ SYSTEMD = (
 )
 
 
-def test_a_file_system_that_does_not_run_says_why() -> None:
+def test_stopped_pmxcfs_finding_includes_cause() -> None:
     lines = log(
         "[main] crit: Unable to resolve node name 'pve02' to a non-loopback IP address - missing entry in '/etc/hosts'?"
     )
@@ -96,7 +96,7 @@ def test_a_file_system_that_does_not_run_says_why() -> None:
     assert "127.0.1.1" in en(found.fix)
 
 
-def test_of_one_node_only_what_concerns_it_is_told() -> None:
+def test_node_option_limits_findings_to_that_node() -> None:
     report = run_diagnosis("diagnose corosync pve01", STOPPED)
     assert "pve03" not in en(report.headline)
     assert "corosync is not running on pve03" not in findings_text(report)
@@ -115,7 +115,7 @@ def read(kind: type[Services | PmxcfsLog | OwnName], exit_: int, text: str) -> o
     return kind.parse(CommandResult(NodeName(helpers.NEW), exit_, text, ""))
 
 
-def test_systemd_names_both_units_or_nothing_is_believed() -> None:
+def test_systemd_output_must_list_both_units() -> None:
     found = read(Services, 0, SYSTEMD)
     assert isinstance(found, Services)
     corosync = found.by_name["corosync"]

@@ -47,7 +47,7 @@ def test_a_node_that_was_left_in_maintenance_gets_the_button_that_ends_it() -> N
     assert [one.command for one in report.findings if "in maintenance" in en(one.text)] == ["maintenance leave pve02"]
 
 
-def test_a_service_that_ha_gave_up_is_the_worst_and_told_how_to_clear() -> None:
+def test_ha_service_in_error_ranks_first_with_recovery_advice() -> None:
     found = first_finding(ha(service_status={"vm:100": {"node": "pve02", "state": "error"}}))
     assert (found.level, en(found.text)) == (Severity.BAD, en(checks.IN_ERROR.format(sid="vm:100", node="pve02")))
     assert "ha-manager set vm:100 --state disabled" in en(found.fix)
@@ -72,26 +72,26 @@ def mute(lrms: str, *changes: Fault, **manager: Any) -> list[str]:
     return [en(one.text) for one in report.findings if one.code == checks.LRM_STALE.code]
 
 
-def test_a_node_whose_watchdog_is_armed_and_whose_part_of_ha_no_longer_writes() -> None:
+def test_stale_lrm_with_armed_watchdog_is_reported() -> None:
     [told] = mute(lrm_status(200, 200))
     assert "pve-ha-lrm on pve01 has not updated its status for over a minute, and its watchdog is armed" in told
     assert "s ago; HA resources: vm:100" in told
     assert "lrm_status is missing" in mute("")[0]
 
 
-def test_a_part_of_ha_that_writes_guards_nothing_or_cannot_write_is_no_fault_of_its_own() -> None:
+def test_active_idle_or_inquorate_lrm_is_not_a_fault() -> None:
     assert mute(lrm_status(5)) == []
     assert mute(lrm_status(200), service_status={"vm:100": {"node": "pve01", "state": "stopped"}}) == []
     assert mute(lrm_status(200), OTHERS_OFF) == []
 
 
-def test_the_folder_of_a_removed_node_gets_the_button_that_cleans_it_up() -> None:
+def test_directory_of_removed_node_offers_cleanup_button() -> None:
     found = first_finding(told(STATUS[1], f"{FOLDERS}\n/etc/pve/nodes/pve07\n/etc/pve/nodes/pve07/qemu-server\n"))
     assert (found.level, found.command) == (Severity.WARNING, "remove pve07 --cleanup")
     assert "/etc/pve/nodes/pve07 is left over from a removed node" in en(found.text)
 
 
-def test_replication_to_a_removed_node_gets_that_button_also_where_its_folder_is_gone() -> None:
+def test_replication_to_removed_node_offers_cleanup_button() -> None:
     jobs = "".join(f"local: {id_}\n\ttarget {target}\n\n" for id_, target in JOBS.items())
     found = first_finding(told("cat /etc/pve/replication.cfg", jobs))
     assert (found.level, found.command) == (Severity.WARNING, "remove pve07 --cleanup")
@@ -101,12 +101,12 @@ def test_replication_to_a_removed_node_gets_that_button_also_where_its_folder_is
 JOBS = {"100-0": "pve07", "101-0": "pve02", "102-1": "pve07"}
 
 
-def test_what_is_no_name_of_a_node_is_told_and_never_becomes_a_command() -> None:
+def test_invalid_node_name_is_reported_but_never_used_in_a_command() -> None:
     found = first_finding(told(STATUS[1], f"{FOLDERS}\n/etc/pve/nodes/--force x\n"))
     assert (found.command, "--force x" in en(found.text)) == ("", True)
 
 
-def test_an_old_corosync_is_told_only_where_ha_is_armed() -> None:
+def test_old_corosync_is_reported_only_with_armed_ha() -> None:
     old = "Package: corosync\nVersion: 3.1.9-pve1\n"
     assert "pve01 3.1.9-pve1" in findings_text(told(STATUS[2], old, ha=json.dumps(SERVICE)))
     assert "3.1.9-pve1" not in findings_text(told(STATUS[2], old))
@@ -131,6 +131,6 @@ def is_margin(found: Finding) -> bool:
     return NO_MARGIN.code in {found.code, *symptom_codes(found)}
 
 
-def test_two_nodes_that_are_both_there_need_another_vote_and_no_repair() -> None:
+def test_healthy_two_node_cluster_needs_a_vote_not_a_repair() -> None:
     assert "/pve-cluster help qdevice" in margin_of("pve01", "pve02")
     assert "Bring the missing nodes back" in margin_of("pve01", "pve02", "pve03", off=("pve03",))

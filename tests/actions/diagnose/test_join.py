@@ -19,7 +19,7 @@ def test_a_node_that_could_join_gets_the_command_that_joins_it() -> None:
     assert [en(one) for one in report.next] == ["/pve-cluster join pve01 --node pve04"]
 
 
-def test_what_keeps_a_node_from_joining_is_told_with_the_button_that_mends_it() -> None:
+def test_join_blocker_is_reported_with_fix_button() -> None:
     files = "/etc/corosync/corosync.conf\n/etc/pve/corosync.conf\n"
     missing = "ls: cannot access '/etc/corosync/authkey': No such file or directory"
     ls = CommandResult(NodeName(helpers.NEW), 2, files, missing)
@@ -41,7 +41,7 @@ def test_a_member_that_is_in_its_ring_has_joined() -> None:
     assert (report.level, "is already a member of pve-lab" in en(report.headline)) == (Severity.GOOD, True)
 
 
-def test_a_member_that_is_not_in_its_ring_has_joined_half() -> None:
+def test_member_outside_its_ring_is_partially_joined() -> None:
     found = first_finding(run_diagnosis("diagnose join pve03", STOPPED))
     assert "pve-lab lists pve03 as a member, but it is not in the quorate partition" in en(found.text)
     assert found.command == "diagnose corosync pve03"

@@ -28,7 +28,7 @@ from tests.support.healthy_cluster import THREE, gather_facts
 # Quorum
 
 
-def test_a_minority_is_told_with_its_votes_and_offers_expected_only_once_the_others_are_known_to_be_off() -> None:
+def test_minority_offers_expected_only_if_other_nodes_are_off() -> None:
     off: Fault = lambda now: now.with_power("pve02", Power.OFF).with_power("pve03", Power.OFF)  # noqa: E731 - a value
     for line in ("diagnose", "diagnose quorum"):
         found = first_finding(run_diagnosis(line, off, silent=("pve02", "pve03")))
@@ -38,7 +38,7 @@ def test_a_minority_is_told_with_its_votes_and_offers_expected_only_once_the_oth
         assert found.command == "expected 1"
 
 
-def test_where_the_missing_ones_answer_they_are_repaired_and_nobody_forces_the_quorum() -> None:
+def test_reachable_missing_nodes_get_repair_advice_not_forced_quorum() -> None:
     two: Fault = lambda now: STOPPED(now.with_service("pve02", Service.COROSYNC, runs=False))  # noqa: E731 - a value
     found = first_finding(run_diagnosis("diagnose quorum", two))
     assert "No quorum on pve01" in en(found.text)
@@ -46,7 +46,7 @@ def test_where_the_missing_ones_answer_they_are_repaired_and_nobody_forces_the_q
     assert found.command == ""
 
 
-def test_ha_that_is_armed_without_quorum_is_as_bad() -> None:
+def test_armed_ha_without_quorum_is_a_problem() -> None:
     status = '{"service_status": {"vm:100": {"node": "pve01", "state": "started"}}, "node_status": {}}'
     off: Fault = lambda now: now.with_power("pve02", Power.OFF).with_power("pve03", Power.OFF)  # noqa: E731 - a value
     said = {("pve01", "cat /etc/pve/ha/manager_status"): (0, status)}
@@ -54,7 +54,7 @@ def test_ha_that_is_armed_without_quorum_is_as_bad() -> None:
     assert "HA is armed on pve01: nodes are fenced after 60 s without quorum" in en(report.headline)
 
 
-def test_a_qdevice_without_a_vote_is_told() -> None:
+def test_qdevice_without_vote_is_reported() -> None:
     layout = Layout("pve-lab", ("pve01", "pve02"), links=1)
     report = run_diagnosis(
         "diagnose quorum", lambda now: now.with_power("qnetd", Power.OFF), layout=layout, silent=("pve03",)
@@ -83,7 +83,7 @@ def of_two_sides(line: str, *changes: Fault) -> Report:
 
 
 @pytest.mark.parametrize("line", ["diagnose", "diagnose quorum"])
-def test_of_two_sides_that_live_without_quorum_one_is_kept_and_none_is_forced(line: str) -> None:
+def test_two_inquorate_partitions_keep_one_without_forcing_quorum(line: str) -> None:
     report = of_two_sides(line)
     assert "No quorum on pve01, pve02: 1 of 2 votes, 2 needed" in en(first_finding(report).text)
     assert "Still reachable: pve02. Restore corosync" in en(first_finding(report).fix)
@@ -120,7 +120,7 @@ def test_a_link_that_pings_but_carries_no_corosync_is_a_firewall() -> None:
     assert "No link connects pve03" not in findings_text(report)
 
 
-def test_a_cable_that_is_out_is_told_with_the_pings_that_did_not_pass() -> None:
+def test_unplugged_cable_is_reported_with_failed_pings() -> None:
     found = first_finding(run_diagnosis("diagnose", TWO_LINKS_OUT))
     assert "No link connects pve03 to any other node" in en(found.text)
     assert "pve01 → 10.0.1.13: 0/3" in en(found.text)
@@ -142,14 +142,14 @@ def of_six(*cut: str, passes: bool = False) -> list[str]:
     return [en(one.text) for one in report.findings if "Link 0" in en(one.text)]
 
 
-def test_of_many_nodes_one_that_is_cut_off_on_a_link_is_told_once_with_some_of_the_pings() -> None:
+def test_isolated_node_in_large_cluster_is_reported_once() -> None:
     (one,) = of_six("pve02")
     assert "Link 0 of pve02 is down to all other nodes" in one
     assert "pve01 → 10.0.1.12: 0/3, – · pve02 → 10.0.1.11: 0/3, –" in one
     assert " · 2 more; corosync reports" in one
 
 
-def test_a_link_that_a_firewall_blocks_between_many_nodes_is_told_once() -> None:
+def test_firewalled_link_in_large_cluster_is_reported_once() -> None:
     (one,) = of_six(*SIX.nodes, passes=True)
     assert "between pve01 and pve02, pve03, pve04, pve05, pve06, but a firewall blocks corosync's UDP 5405" in one
     assert " · 22 more; corosync reports" in one

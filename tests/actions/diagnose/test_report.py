@@ -20,25 +20,25 @@ from tests.support.healthy_cluster import THREE
 
 
 @pytest.mark.parametrize("line", ["diagnose", "diagnose quorum", "diagnose corosync pve02", "diagnose certs"])
-def test_a_healthy_cluster_has_nothing_to_tell(line: str) -> None:
+def test_healthy_cluster_has_no_findings(line: str) -> None:
     report = run_diagnosis(line)
     assert (report.level, report.findings) == (Severity.GOOD, ())
     assert en(report.headline) == "No problems found on 3 nodes of 3"
 
 
-def test_nobody_who_answers_is_unknown_and_not_well() -> None:
+def test_no_response_from_any_node_is_unknown() -> None:
     report = run_diagnosis("diagnose", silent=THREE.nodes)
     assert report.level is Severity.UNKNOWN
     assert findings_text(report).count("does not respond: no route") == 3
 
 
-def test_a_silent_node_is_told_and_the_others_are_looked_at() -> None:
+def test_unreachable_node_is_reported_and_others_are_checked() -> None:
     report = run_diagnosis("diagnose", silent=("pve03",))
     assert "pve03 is online but does not respond to the bot: no route" in findings_text(report)
     assert report.level is Severity.WARNING
 
 
-def test_what_one_fact_does_not_say_is_unknown() -> None:
+def test_missing_fact_is_reported_as_unknown() -> None:
     report = run_diagnosis("diagnose", said={("pve02", "systemctl show"): (1, "Failed to connect to bus")})
     assert first_finding(report).level is Severity.UNKNOWN
     assert (first_finding(report).code, first_finding(report).text.values["node"]) == ("node.check-failed", "pve02")
@@ -52,7 +52,7 @@ def test_the_headline_is_the_first_finding_without_its_evidence() -> None:
     assert "more findings)" in en(report.headline)
 
 
-def test_the_worst_is_told_first() -> None:
+def test_findings_are_sorted_by_severity() -> None:
     order = [Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.NOTE]
     levels = [order.index(one.level) for one in run_diagnosis("diagnose", STOPPED, defects=MINOR_FAULTS).findings]
     assert levels == sorted(levels)
@@ -62,7 +62,7 @@ def test_the_worst_is_told_first() -> None:
 # Certificates, and what people meet most
 
 
-def test_a_certificate_that_ends_is_told_first_of_its_chapter() -> None:
+def test_expiring_certificate_is_first_in_its_section() -> None:
     found = first_finding(run_diagnosis("diagnose certs", defects=MINOR_FAULTS))
     assert "pve01: pveproxy-ssl.pem expires in 11 days" in en(found.text)
     assert found.command == ""
@@ -76,21 +76,19 @@ def test_a_certificate_that_ends_is_told_first_of_its_chapter() -> None:
     ],
 )
 @pytest.mark.parametrize("line", ["diagnose certs", "certs"])
-def test_a_certificate_that_acme_orders_gets_the_button_that_orders_the_next_one(
-    line: str, settings: str, ask: str
-) -> None:
+def test_acme_certificate_offers_order_button(line: str, settings: str, ask: str) -> None:
     said = {("pve01", "cat /etc/pve/local/config"): (0, settings)}
     told = add_suggestions(run_diagnosis(line, defects=MINOR_FAULTS, said=said), load_actions())
     assert [one.command for one in told.findings if "pveproxy-ssl.pem expires in" in en(one.text)] == [ask]
 
 
-def test_a_node_that_shows_no_certificate_is_told_with_what_came_instead() -> None:
+def test_missing_served_certificate_is_reported_with_the_error() -> None:
     report = run_diagnosis("diagnose certs", said={("pve02", "timeout 8 openssl"): (1, "connect: Connection refused")})
     assert "pve02 serves no certificate on port 8006" in en(first_finding(report).text)
     assert "connect: Connection refused" in en(first_finding(report).text)
 
 
-def test_a_certificate_that_names_neither_the_node_nor_its_address_gets_the_button_that_signs_another() -> None:
+def test_certificate_name_mismatch_offers_new_certificate() -> None:
     found = first_finding(run_diagnosis("diagnose certs", said={("pve02", "hostname -i"): (0, "10.9.9.9")}))
     assert "pve02: pve-ssl.pem does not cover 10.9.9.9" in en(found.text)
     assert found.command == "certs renew --node pve02"
@@ -111,7 +109,7 @@ def test_a_name_that_stands_for_a_loopback_address_is_told(address: str, level: 
     assert "10.0.0.12 pve02" in en(found.fix)
 
 
-def test_a_clock_that_is_off_is_told_in_seconds() -> None:
+def test_clock_skew_is_reported_in_seconds() -> None:
     found = next(one for one in run_diagnosis("diagnose", defects=MINOR_FAULTS).findings if "clock" in en(one.text))
     assert "The clock of pve02 is 3.5 s ahead of the bot's" in en(found.text)
 

@@ -49,7 +49,7 @@ def homes(*guests: FakeGuest, line: str = "evacuate pve01", **more: Any) -> dict
     return found
 
 
-def test_nothing_forbids_the_usual_guests() -> None:
+def test_ordinary_guests_have_no_blockers() -> None:
     assert blocking(default_facts()) == []
 
 
@@ -62,7 +62,7 @@ def test_nothing_forbids_the_usual_guests() -> None:
         ("evacuate pve01 --keep 7,100", "--keep lists guests that are not on pve01: 7"),
     ],
 )
-def test_a_word_that_names_nothing_is_refused(line: str, text: str) -> None:
+def test_unknown_name_is_refused(line: str, text: str) -> None:
     assert text in blocking(default_facts(line=line), line)
 
 
@@ -71,7 +71,7 @@ def test_an_empty_node_has_nothing_to_move() -> None:
     assert blocking(gather_facts(FakeGuest(100)), "evacuate pve01 --keep 100") == ["pve01 has no guests to migrate"]
 
 
-def test_what_the_node_does_not_say_forbids_it() -> None:
+def test_missing_node_data_blocks_evacuation() -> None:
     assert blocking(default_facts(mute="move-conditions")) == [
         "Cannot read the migration preconditions on pve01: no route"
     ]
@@ -84,7 +84,7 @@ def without_quorum() -> SimulatedCluster:
     return cluster
 
 
-def test_what_names_nothing_is_said_together_with_what_holds_for_the_whole_cluster() -> None:
+def test_unknown_names_are_reported_with_cluster_blockers() -> None:
     line = "evacuate pve01 --to pve09,pve02 --keep 7"
     found = [one.code for one in check(default_facts(line=line, cluster=without_quorum()), line) if one.blocks]
     assert found == [refusals.NO_QUORUM.code, refusals.NO_SUCH_TARGET.code, refusals.NO_SUCH_GUEST.code]
@@ -145,7 +145,7 @@ def test_a_guest_that_cannot_move_is_named_with_the_reason(text: Text, guest: Fa
 
 
 @pytest.mark.parametrize(("text", "guest", "named"), HINDERED)
-def test_with_it_kept_there_the_others_go(text: Text, guest: FakeGuest, named: str) -> None:
+def test_keeping_blocked_guest_lets_others_migrate(text: Text, guest: FakeGuest, named: str) -> None:
     facts = gather_facts(guest, FakeGuest(200))
     way_out = finding(facts, OTHERS_CAN_MOVE)
     assert way_out.command == "evacuate pve01 --keep 100"
@@ -154,7 +154,7 @@ def test_with_it_kept_there_the_others_go(text: Text, guest: FakeGuest, named: s
     assert [step.argv[2] for step in build_plan(facts, way_out.command).steps] == ["200"]
 
 
-def test_all_that_hinders_a_guest_is_said() -> None:
+def test_all_migration_blockers_of_a_guest_are_reported() -> None:
     facts = gather_facts(FakeGuest(100, file="lock: backup", answer={"local_resources": ["hostpci0"]}))
     assert [found.code for found in check(facts) if found.blocks] == [refusals.LOCKED.code, refusals.DEVICES.code]
 
@@ -179,7 +179,7 @@ def test_many_guests_with_one_reason_make_one_sentence() -> None:
     assert len(blocking(facts)) == 1
 
 
-def test_a_sentence_about_a_thousand_guests_can_be_said() -> None:
+def test_finding_for_a_thousand_guests_can_be_rendered() -> None:
     facts = gather_facts(*(FakeGuest(id_, file="lock: backup") for id_ in range(1000, 2000)))
     (found,) = (one for one in check(facts) if one.blocks)
     assert all(found.text.render(language).endswith("1999 g1999 (backup)") for language in ("en", "fr"))
@@ -214,7 +214,7 @@ def test_a_sentence_about_a_thousand_guests_can_be_said() -> None:
         ),
     ],
 )
-def test_what_proxmox_takes_along_hinders_nothing(guest: FakeGuest) -> None:
+def test_resources_that_proxmox_migrates_do_not_block(guest: FakeGuest) -> None:
     assert blocking(gather_facts(guest)) == []
 
 
@@ -237,14 +237,14 @@ def test_containers_that_restart_are_named_as_down() -> None:
     assert (found.level, found.text.values["guests"]) == (Severity.WARNING, "102 g102")
 
 
-def test_a_container_that_is_handed_a_device_moves_and_its_approvers_know() -> None:
+def test_container_with_device_migrates_with_a_notice() -> None:
     files = ("dev0: /dev/net/tun\ndev1: path=/dev/dri/renderD128,gid=44", "dev0: /dev/net/tun")
     facts = gather_facts(*(FakeGuest(100 + number, "lxc", file=file) for number, file in enumerate(files)))
     assert blocking(facts) == []
     assert finding(facts, checks.NEEDS_DEVICE).text.values["guests"] == "100 g100 (/dev/dri/renderD128)"
 
 
-def test_what_is_copied_is_said_with_its_size() -> None:
+def test_copied_disks_are_reported_with_size() -> None:
     guest = FakeGuest(100, answer={"local_disks": [LOCAL]})
     assert "(10 GiB) are copied over the network: 100 g100" in finding(
         gather_facts(guest), checks.DISKS_COPIED
@@ -253,13 +253,13 @@ def test_what_is_copied_is_said_with_its_size() -> None:
     assert checks.DISKS_COPIED.code not in [found.code for found in check(gather_facts(shared))]
 
 
-def test_maintenance_comes_first_unless_it_is_there() -> None:
+def test_maintenance_is_advised_first_unless_already_active() -> None:
     assert finding(default_facts(), checks.NOT_IN_MAINTENANCE).command == "maintenance enter pve01"
     entered = {"manager": manager(nodes={"pve01": "maintenance"})}
     assert checks.NOT_IN_MAINTENANCE.code not in [found.code for found in check(default_facts(files=entered))]
 
 
-def test_one_request_moves_a_hundred_at_most_and_says_so() -> None:
+def test_request_is_limited_to_100_guests() -> None:
     facts = gather_facts(*(FakeGuest(id_, gib=0.1) for id_ in range(100, 230)))
     assert len(build_plan(facts).steps) == 100
     assert "migrates only 100 of 130 guests" in finding(facts, checks.TOO_MANY_GUESTS).text.render("en")

@@ -24,7 +24,7 @@ options = st.dictionaries(st.sampled_from(["--to", "--keep", "--too", "--force"]
 
 @settings(max_examples=300, deadline=None)
 @given(st.sampled_from(["pve01", "pve02", "pve1;id", "-x"]) | odd, options)
-def test_no_word_of_a_plan_comes_from_elsewhere(node: str, given_: dict[str, str]) -> None:
+def test_plan_words_come_only_from_grammar_or_node_output(node: str, given_: dict[str, str]) -> None:
     typed = [f"{option}={value}" for option, value in given_.items()]
     try:
         args = parse(f"evacuate {shlex.quote(node)} {shlex.join(typed)}", ACTIONS).args

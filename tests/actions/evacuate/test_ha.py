@@ -11,7 +11,7 @@ from tests.actions.evacuate.test_checks import HA, homes, manager
 # HA
 
 
-def test_what_ha_looks_after_goes_through_ha() -> None:
+def test_ha_managed_guests_migrate_through_ha() -> None:
     step, wait = build_plan(gather_facts(FakeGuest(100), files=HA)).steps
     assert (step.wait, wait.wait) == (False, True)
     assert (*step.argv[:2], *step.argv[3:6]) == ("sh", "-c", "move-by-ha", "pve02", "vm:100")
@@ -19,7 +19,7 @@ def test_what_ha_looks_after_goes_through_ha() -> None:
     assert "disabled" not in " ".join(step.argv)
 
 
-def test_what_ha_ignores_is_moved_directly() -> None:
+def test_ha_ignored_guests_migrate_directly() -> None:
     files = {**HA, "services": "vm: 100\n\tstate ignored\n"}
     assert build_plan(gather_facts(FakeGuest(100), files=files)).steps[0].argv[0] == "qm"
 
@@ -33,7 +33,7 @@ def test_what_ha_ignores_is_moved_directly() -> None:
         (refusals.HA_DISARMED, manager(disarm={"state": "disarmed", "mode": "freeze"})),
     ],
 )
-def test_what_ha_cannot_move_now_is_named(text: Text, manager_status: str) -> None:
+def test_guests_that_ha_cannot_move_are_named(text: Text, manager_status: str) -> None:
     facts = gather_facts(FakeGuest(100), FakeGuest(200), files={**HA, "manager": manager_status})
     assert finding(facts, text).text.values["guests"].render("en").startswith("100 g100")  # type: ignore[attr-defined]  # a Text
 
@@ -61,19 +61,19 @@ def test_the_highest_priority_of_a_rule_comes_first() -> None:
     assert homes(FakeGuest(100), files=HA, rules=rule("pve01:1,pve02:1,pve03:2")) == {100: "pve03"}
 
 
-def test_where_ha_would_bring_it_back_it_is_refused() -> None:
+def test_migration_is_refused_if_ha_would_fail_back() -> None:
     facts = gather_facts(FakeGuest(100), files=HA, rules=rule("pve01:2,pve02:1"))
     assert finding(facts, refusals.HA_FAILS_BACK).fix is not None
     stays = {**HA, "services": "vm: 100\n\tstate started\n\tfailback 0\n"}
     assert blocking(gather_facts(FakeGuest(100), files=stays, rules=rule("pve01:2,pve02:1"))) == []
 
 
-def test_what_is_stopped_leaves_a_node_in_maintenance_that_its_rules_prefer() -> None:
+def test_stopped_guest_leaves_preferred_node_in_maintenance() -> None:
     files = {**HA, "manager": manager("stopped", {"pve01": "maintenance"})}
     assert blocking(gather_facts(FakeGuest(100, runs=False), files=files, rules=rule("pve01:2,pve02:1"))) == []
 
 
-def test_a_disabled_rule_says_nothing() -> None:
+def test_disabled_rule_is_ignored() -> None:
     assert blocking(gather_facts(FakeGuest(100), files=HA, rules=rule("pve01", "strict 1", "disable 1"))) == []
 
 
@@ -84,7 +84,7 @@ def affinity(kind: str) -> str:
     return f"resource-affinity: pair\n\taffinity {kind}\n\tresources vm:100,vm:101,vm:300\n"
 
 
-def test_guests_that_run_together_go_together_and_to_the_others() -> None:
+def test_positive_affinity_guests_share_a_target() -> None:
     assert homes(FakeGuest(100), FakeGuest(101), files=TWO, rules=affinity("positive")) == {100: "pve02", 101: "pve02"}
     there = FakeGuest(300, node="pve03")
     assert homes(FakeGuest(100), FakeGuest(101), there, files=TWO, rules=affinity("positive")) == {
@@ -97,7 +97,7 @@ PAIR = {"manager": manager(), "services": "vm: 100\n\nct: 101\n"}
 TOGETHER = "resource-affinity: pair\n\taffinity positive\n\tresources vm:100,ct:101\n"
 
 
-def test_guests_that_ha_keeps_together_are_one_step_which_waits_for_all() -> None:
+def test_positive_affinity_guests_migrate_in_one_step() -> None:
     guests = (FakeGuest(100), FakeGuest(101, "lxc"), FakeGuest(102))
     first, wait, second = build_plan(gather_facts(*guests, files=PAIR, rules=TOGETHER)).steps
     assert (first.argv[4:], wait.argv[5:], second.argv[2]) == (("pve02", "vm:100"), ("vm:100", "ct:101"), "102")
@@ -105,7 +105,7 @@ def test_guests_that_ha_keeps_together_are_one_step_which_waits_for_all() -> Non
     assert all(f"/{file}.conf" in first.guard for file in ("qemu-server/100", "lxc/101"))
 
 
-def test_rules_that_share_a_guest_are_one() -> None:
+def test_rules_sharing_a_guest_are_merged() -> None:
     more = "\nresource-affinity: more\n\taffinity positive\n\tresources ct:101,vm:102\n"
     files = {**PAIR, "services": "vm: 100\n\nct: 101\n\nvm: 102\n"}
     _, wait = build_plan(
@@ -114,13 +114,13 @@ def test_rules_that_share_a_guest_are_one() -> None:
     assert wait.argv[5:] == ("vm:100", "ct:101", "vm:102")
 
 
-def test_they_go_where_all_of_them_can() -> None:
+def test_affinity_group_target_must_suit_all_guests() -> None:
     there = {"allowed-nodes": ["pve03"]}
     found = homes(FakeGuest(100, gib=8), FakeGuest(101, "lxc", answer=there), files=PAIR, rules=TOGETHER)
     assert found == {100: "pve03", 101: "pve03"}
 
 
-def test_none_can_stay_that_ha_moves_along_with_another() -> None:
+def test_guest_in_a_migrating_affinity_group_cannot_be_kept() -> None:
     guests = (FakeGuest(100), FakeGuest(101, "lxc"), FakeGuest(102))
     line = "evacuate pve01 --keep 101"
     facts = gather_facts(*guests, files=PAIR, rules=TOGETHER, line=line)
@@ -132,7 +132,7 @@ def test_none_can_stay_that_ha_moves_along_with_another() -> None:
     assert [step.argv[2] for step in build_plan(facts, way_out).steps] == ["102"]
 
 
-def test_where_one_cannot_leave_all_that_ha_keeps_with_it_are_offered_to_stay() -> None:
+def test_blocked_guest_offers_keeping_its_affinity_group() -> None:
     bound = FakeGuest(101, "lxc", file="mp0: /srv/data,mp=/data")
     facts = gather_facts(FakeGuest(100), bound, FakeGuest(102), files=PAIR, rules=TOGETHER)
     assert finding(facts, OTHERS_CAN_MOVE).command == "evacuate pve01 --keep 100,101"
@@ -141,7 +141,7 @@ def test_where_one_cannot_leave_all_that_ha_keeps_with_it_are_offered_to_stay() 
     ]
 
 
-def test_each_guest_of_a_step_that_failed_is_told() -> None:
+def test_failed_step_reports_each_of_its_guests() -> None:
     before = gather_facts(FakeGuest(100), FakeGuest(101, "lxc"), files=PAIR, rules=TOGETHER)
     after = gather_facts(FakeGuest(100, node="pve02"), FakeGuest(101, "lxc", runs=False), files=PAIR, rules=TOGETHER)
     said = [found.text.render("en") for found in failure_report(before, after, 0).findings]
@@ -151,7 +151,7 @@ def test_each_guest_of_a_step_that_failed_is_told() -> None:
     ]
 
 
-def test_guests_that_run_apart_go_apart() -> None:
+def test_negative_affinity_guests_get_different_targets() -> None:
     assert homes(FakeGuest(100), FakeGuest(101), files=TWO, rules=affinity("negative")) == {100: "pve02", 101: "pve03"}
     there = FakeGuest(300, node="pve02")
     refused = blocking(gather_facts(FakeGuest(100), FakeGuest(101), there, files=TWO, rules=affinity("negative")))

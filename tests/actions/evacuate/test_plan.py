@@ -40,12 +40,12 @@ def test_each_guest_is_one_step_on_its_node() -> None:
     ]
 
 
-def test_a_disk_that_is_copied_while_it_is_in_use_is_asked_for() -> None:
+def test_running_guest_with_local_disk_uses_with_local_disks() -> None:
     assert build_plan(gather_facts(FakeGuest(100, answer=DISK))).steps[0].argv[4:] == ("--online", "--with-local-disks")
     assert build_plan(gather_facts(FakeGuest(100, runs=False, answer=DISK))).steps[0].argv[4:] == ()
 
 
-def test_a_step_has_the_time_that_its_bytes_need() -> None:
+def test_step_timeout_scales_with_data_size() -> None:
     small, large, stopped, copied = (
         build_plan(gather_facts(guest)).steps[0].timeout_s
         for guest in (
@@ -68,13 +68,13 @@ def test_a_step_has_the_time_that_its_bytes_need() -> None:
         ((FakeGuest(100, file="lock: backup"),), "Locked guests cannot migrate: 100 g100 (backup)"),
     ],
 )
-def test_a_guest_that_came_went_or_changed_overtakes_the_request(guests: tuple[FakeGuest, ...], what: str) -> None:
+def test_guest_changes_supersede_the_request(guests: tuple[FakeGuest, ...], what: str) -> None:
     why = stale_reason(build_plan(gather_facts(FakeGuest(100))), build_plan(gather_facts(*guests)))
     assert why is not None
     assert what in why.render("en")
 
 
-def test_a_guest_that_ha_was_given_or_a_target_that_went_overtakes_the_request() -> None:
+def test_new_ha_guest_or_lost_target_supersedes_the_request() -> None:
     before = build_plan(gather_facts(FakeGuest(100)))
     assert "guest 100" in str(stale_reason(before, build_plan(gather_facts(FakeGuest(100), files=HA))).render("en"))  # type: ignore[union-attr]  # it is not None
     gone = {"pve01": (64, 8), "pve02": (64, 8)}
@@ -83,7 +83,7 @@ def test_a_guest_that_ha_was_given_or_a_target_that_went_overtakes_the_request()
     )  # type: ignore[union-attr]  # it is not None
 
 
-def test_what_is_in_use_now_changes_nothing_of_an_approved_plan() -> None:
+def test_usage_changes_do_not_affect_approved_plan() -> None:
     used = {"pve01": (64, 30), "pve02": (64, 40), "pve03": (64, 9)}
     assert stale_reason(build_plan(default_facts()), build_plan(default_facts(memory_gib=used))) is None
 
@@ -106,7 +106,7 @@ def guarded(folder: Path, step: Step, files: dict[str, str]) -> subprocess.Compl
     return subprocess.run(["sh", "-c", script], capture_output=True, text=True, check=False)
 
 
-def test_the_guard_lets_through_what_was_approved(tmp_path: Path) -> None:
+def test_guard_accepts_approved_state(tmp_path: Path) -> None:
     assert guarded(tmp_path, build_plan(gather_facts(FakeGuest(100))).steps[0], FILES).returncode == 0
     by_ha = build_plan(gather_facts(FakeGuest(100), files=HA)).steps[0]
     resources, other = "vm: 100\n\tstate started\n", '{"node_status":{"pve02":"online","pve03":"maintenance"}}'
@@ -151,7 +151,7 @@ def moved(where: dict[int, str], *, runs: bool = True) -> tuple[FakeGuest, ...]:
 ALL = {100: "pve02", 101: "pve03", 102: "pve03"}
 
 
-def test_all_gone_is_good_and_says_where_each_is() -> None:
+def test_complete_evacuation_is_ok_and_lists_guest_locations() -> None:
     report = success_report(default_facts(), gather_facts(*moved(ALL)))
     assert (report.level, report.headline.en) == (Severity.GOOD, EMPTY.en)
     assert report.tables[0].rows == (
@@ -163,7 +163,7 @@ def test_all_gone_is_good_and_says_where_each_is() -> None:
     assert report.data == {"moved": {"100": "pve02", "101": "pve03", "102": "pve03"}, "on_node": []}
 
 
-def test_what_was_kept_is_said_to_be_still_there() -> None:
+def test_kept_guests_are_reported_as_remaining() -> None:
     line = "evacuate pve01 --keep 101"
     report = success_report(
         default_facts(line=line), gather_facts(*moved({100: "pve02", 102: "pve03"}), line=line), line
@@ -172,7 +172,7 @@ def test_what_was_kept_is_said_to_be_still_there() -> None:
     assert report.findings[0].text.render("en").endswith("101 g101")
 
 
-def test_one_that_is_still_there_or_no_longer_runs_is_not_good() -> None:
+def test_remaining_or_stopped_guest_is_not_ok() -> None:
     still = success_report(default_facts(), gather_facts(*moved({100: "pve02"})))
     assert (still.level, still.headline.en) == (Severity.BAD, NOT_MOVED.en)
     down = success_report(default_facts(), gather_facts(*moved(ALL, runs=False)))
@@ -182,7 +182,7 @@ def test_one_that_is_still_there_or_no_longer_runs_is_not_good() -> None:
     )
 
 
-def test_where_nobody_knows_what_was_before_it_is_told_what_is_there() -> None:
+def test_report_without_prior_state_lists_current_guests() -> None:
     empty, kept, waiting = (
         gather_facts(),
         gather_facts(FakeGuest(101), line="evacuate pve01 --keep 101"),
@@ -195,13 +195,13 @@ def test_where_nobody_knows_what_was_before_it_is_told_what_is_there() -> None:
     assert success_report(waiting, waiting).level is Severity.BAD
 
 
-def test_a_node_that_says_nothing_afterwards_is_unknown() -> None:
+def test_node_unreachable_afterwards_leaves_result_uncertain() -> None:
     silent = gather_facts(silent=frozenset({"pve01"}))
     assert success_report(default_facts(), silent).level is Severity.UNKNOWN
     assert failure_report(default_facts(), silent, 1).level is Severity.UNKNOWN
 
 
-def test_a_step_that_fails_tells_who_has_moved_and_who_has_not() -> None:
+def test_failed_step_lists_moved_and_remaining_guests() -> None:
     report = failure_report(default_facts(), gather_facts(*moved({100: "pve02"})), 1)
     assert report.headline.render("en") == (
         "Evacuation stopped at step 2. Migrated: 100 g100. Still on pve01: 101 g101, 102 g102"
@@ -213,7 +213,7 @@ def test_a_step_that_fails_tells_who_has_moved_and_who_has_not() -> None:
     assert report.next[0].render("en") == "/pve-cluster evacuate pve01"
 
 
-def test_the_lock_that_a_migration_left_is_told_with_its_cure() -> None:
+def test_leftover_migration_lock_is_reported_with_fix() -> None:
     after = gather_facts(FakeGuest(100, file="lock: migrate"), FakeGuest(101, runs=False), FakeGuest(102, "lxc"))
     (found,) = failure_report(default_facts(), after, 0).findings
     assert found.code == LOCKED.code
@@ -221,7 +221,7 @@ def test_the_lock_that_a_migration_left_is_told_with_its_cure() -> None:
     assert "qm unlock 100" in found.fix.render("en")
 
 
-def test_a_container_that_stopped_and_did_not_move_is_told_as_down() -> None:
+def test_stopped_unmigrated_container_is_reported_as_down() -> None:
     after = gather_facts(
         FakeGuest(100, node="pve02"), FakeGuest(101, runs=False, node="pve03"), FakeGuest(102, "lxc", runs=False)
     )
@@ -231,13 +231,13 @@ def test_a_container_that_stopped_and_did_not_move_is_told_as_down() -> None:
     assert found.fix.render("en") == "On that node: pct start 102"
 
 
-def test_a_guest_that_moved_although_its_step_failed_is_told_where_it_is() -> None:
+def test_guest_migrated_despite_failed_step_is_located() -> None:
     after = gather_facts(*moved(ALL))
     report = failure_report(default_facts(), after, 2)
     assert report.headline.en == ALL_MOVED.en
     assert report.findings[0].text.render("en") == "102 g102 migrated to pve03 despite the error"
 
 
-def test_an_order_to_ha_is_said_to_stand() -> None:
+def test_ha_migration_request_is_reported_as_still_pending() -> None:
     found = failure_report(gather_facts(FakeGuest(100), files=HA), gather_facts(FakeGuest(100), files=HA), 0).findings
     assert [one.code for one in found] == [HA_MAY_STILL_MOVE.code]

@@ -49,7 +49,7 @@ def run(folder: Path, *states: str, along: str = "") -> tuple[int, str, list[str
 HERE, GOES, THERE = "pve01, started", "pve01, migrate", "pve02, started"
 
 
-def test_it_ends_well_when_ha_has_it_there(tmp_path: Path) -> None:
+def test_succeeds_when_service_reaches_target(tmp_path: Path) -> None:
     code, said, asked = run(tmp_path, HERE, HERE, GOES, GOES, THERE)
     assert (code, asked) == (0, ["migrate vm:100 pve02"])
     assert said == "arrived on pve02\n"
@@ -60,16 +60,16 @@ def test_a_service_that_is_stopped_moves_as_well(tmp_path: Path, word: str) -> N
     assert run(tmp_path, f"pve01, {word}", f"pve01, {word}", f"pve02, {word}")[0] == 0
 
 
-def test_back_where_it_was_is_a_failure(tmp_path: Path) -> None:
+def test_service_returning_to_source_fails(tmp_path: Path) -> None:
     code, said, _ = run(tmp_path, HERE, GOES, HERE)
     assert (code, "failed: vm:100 (pve01 started)" in said) == (1, True)
 
 
-def test_what_goes_along_is_waited_for_as_well(tmp_path: Path) -> None:
+def test_waits_for_affinity_partners(tmp_path: Path) -> None:
     assert run(tmp_path, THERE, along="pve01, relocate") == (NOT_YET, "migrating: ct:101\n", [])
 
 
-def test_what_does_not_arrive_with_the_first_is_a_failure(tmp_path: Path) -> None:
+def test_partner_that_does_not_arrive_fails(tmp_path: Path) -> None:
     code, said, _ = run(tmp_path, THERE, along="pve01, error")
     assert (code, said) == (1, "HA migration to pve02 failed: ct:101 (pve01 error)\n")
 
@@ -79,7 +79,7 @@ def test_an_error_of_ha_is_a_failure(tmp_path: Path) -> None:
     assert (code, "failed: vm:100 (pve01 error)" in said) == (1, True)
 
 
-def test_what_ha_does_not_begin_is_a_failure_that_says_what_may_still_come(tmp_path: Path) -> None:
+def test_unstarted_migration_fails_and_warns_it_may_still_run(tmp_path: Path) -> None:
     code, said, _ = run(tmp_path, HERE)
     assert (code, "HA has not begun to migrate vm:100; it may still do so" in said) == (1, True)
 

@@ -20,17 +20,17 @@ pytestmark = pytest.mark.integration
 # Where they go
 
 
-def test_they_are_spread_by_memory_the_largest_first() -> None:
+def test_guests_are_spread_by_memory_largest_first() -> None:
     found = homes(FakeGuest(100, gib=4), FakeGuest(101, gib=16), FakeGuest(102, gib=8), FakeGuest(103, gib=4))
     assert found == {100: "pve03", 101: "pve02", 102: "pve03", 103: "pve03"}
 
 
-def test_what_was_promised_there_already_counts() -> None:
+def test_memory_already_allocated_on_target_counts() -> None:
     there = [FakeGuest(300, node="pve02", gib=32)]
     assert set(homes(FakeGuest(100), FakeGuest(101), *there).values()) == {"pve03"}
 
 
-def test_to_restricts_the_targets() -> None:
+def test_to_option_restricts_targets() -> None:
     line = "evacuate pve01 --to pve03"
     assert set(homes(FakeGuest(100), FakeGuest(101), line=line).values()) == {"pve03"}
 
@@ -43,7 +43,7 @@ def test_the_order_of_the_answer_makes_no_difference(guests: list[FakeGuest]) ->
 
 @FEW
 @given(st.lists(st.tuples(st.integers(1, 64), st.booleans()), min_size=1, max_size=30))
-def test_either_all_fit_or_it_is_refused(sizes: list[tuple[int, bool]]) -> None:
+def test_evacuation_is_refused_unless_all_guests_fit(sizes: list[tuple[int, bool]]) -> None:
     guests = [FakeGuest(100 + number, gib=gib, runs=runs) for number, (gib, runs) in enumerate(sizes)]
     facts = gather_facts(*guests)
     load = dict.fromkeys(("pve02", "pve03"), 0)
@@ -52,7 +52,7 @@ def test_either_all_fit_or_it_is_refused(sizes: list[tuple[int, bool]]) -> None:
     assert bool(blocking(facts)) == any(gib > 64 - 8 for gib in load.values())
 
 
-def test_proxmoxs_own_word_on_a_node_holds() -> None:
+def test_target_rejected_by_proxmox_is_excluded() -> None:
     guest = FakeGuest(
         100, answer={"allowed_nodes": ["pve03"], "not_allowed_nodes": {"pve02": {"unavailable_storages": ["fast"]}}}
     )
@@ -71,7 +71,7 @@ def test_a_local_disk_goes_where_its_storage_is_and_has_room() -> None:
     ]
 
 
-def test_a_disk_that_is_copied_takes_the_room_of_the_next() -> None:
+def test_copied_disk_reduces_space_for_later_disks() -> None:
     guests = [
         FakeGuest(id_, answer={"local_disks": [{"volid": f"local-lvm:vm-{id_}", "size": 6 * GIB}]})
         for id_ in (100, 101, 102)
@@ -107,14 +107,14 @@ def test_a_target_with_an_older_proxmox_is_taken_only_where_no_other_has_room() 
     assert homes(*guests, cluster=upgraded("pve03")) == homes(*guests), "to a newer one they may go as to any"
 
 
-def test_an_older_proxmox_is_avoided_only_by_what_runs_on_while_it_moves() -> None:
+def test_older_target_is_avoided_only_for_live_migration() -> None:
     there = FakeGuest(300, node="pve03", gib=8)
     for guest in (FakeGuest(100, runs=False), FakeGuest(100, "lxc")):
         assert homes(guest, there, cluster=upgraded("pve01", "pve03")) == {100: "pve02"}
     assert homes(FakeGuest(100), there, cluster=upgraded("pve01", "pve03")) == {100: "pve03"}
 
 
-def test_what_runs_and_goes_to_an_older_proxmox_is_named() -> None:
+def test_live_migration_to_older_proxmox_is_named() -> None:
     facts = gather_facts(FakeGuest(100), FakeGuest(101, runs=False), FakeGuest(102, "lxc"), cluster=upgraded("pve01"))
     assert finding(facts, checks.OLDER_TARGET).text.values["guests"] == "100 g100 (pve02)"
     same_ = gather_facts(FakeGuest(100), cluster=upgraded("pve01", "pve02", "pve03"))
@@ -124,7 +124,7 @@ def test_what_runs_and_goes_to_an_older_proxmox_is_named() -> None:
 # Memory
 
 
-def test_a_target_without_the_memory_for_what_runs_forbids_it() -> None:
+def test_target_without_enough_memory_blocks() -> None:
     memory = {"pve01": (64, 8), "pve02": (16, 10), "pve03": (16, 10)}
     facts = gather_facts(FakeGuest(100, gib=8), memory_gib=memory)
     assert blocking(facts) == ["pve02 has too little memory: the running guests need 8 GiB, and 6 GiB is free"]
@@ -132,7 +132,7 @@ def test_a_target_without_the_memory_for_what_runs_forbids_it() -> None:
 
 
 @pytest.mark.parametrize("newer", [("pve01", "pve03"), ()])
-def test_a_target_whose_memory_others_than_guests_use_is_not_filled_beyond_it(newer: tuple[str, ...]) -> None:
+def test_non_guest_memory_use_limits_target_capacity(newer: tuple[str, ...]) -> None:
     """By what guests were promised pve03 has the most room; ZFS and Ceph take theirs beside them."""
     guests = (FakeGuest(100, gib=16), FakeGuest(101, gib=16), FakeGuest(300, node="pve02", gib=32))
     more: dict[str, Any] = {
@@ -143,7 +143,7 @@ def test_a_target_whose_memory_others_than_guests_use_is_not_filled_beyond_it(ne
     assert blocking(gather_facts(*guests, **more)) == []
 
 
-def test_each_targets_headroom_is_told() -> None:
+def test_target_headroom_is_reported() -> None:
     facts = gather_facts(FakeGuest(100, gib=8), FakeGuest(300, node="pve02", gib=4), line="evacuate pve01 --to pve02")
     found = finding(facts, checks.HEADROOM, "evacuate pve01 --to pve02")
     assert found.text.render("en") == (
@@ -151,6 +151,6 @@ def test_each_targets_headroom_is_told() -> None:
     )
 
 
-def test_more_promised_than_there_is_warns() -> None:
+def test_memory_overcommit_warns() -> None:
     facts = gather_facts(FakeGuest(100, gib=8), FakeGuest(300, node="pve02", gib=60), line="evacuate pve01 --to pve02")
     assert finding(facts, checks.OVERCOMMITTED, "evacuate pve01 --to pve02").level is Severity.WARNING

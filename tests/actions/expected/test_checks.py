@@ -31,7 +31,7 @@ GUESTS = "head -v -c 900000 /etc/pve/.vmlist /etc/pve/.rrd"
         (5, "5 would not restore quorum: 3 votes needed, 2 present"),
     ],
 )
-def test_without_quorum_a_number_that_brings_none_is_refused_with_the_right_one(n: int, said: str) -> None:
+def test_insufficient_value_is_refused_with_the_correct_one(n: int, said: str) -> None:
     refusal = next(f for f in check(Args(Number(str(n))), gather_facts()) if f.blocks)
     assert refusal.text.render("en") == said
     assert refusal.fix is not None
@@ -59,7 +59,7 @@ def test_with_quorum_every_number_is_refused(n: int, said: str) -> None:
     assert finding_texts(n, gather_facts({}, situation="healthy-3", more=())) == [said]
 
 
-def test_lowering_it_under_quorum_would_only_take_the_guard_away() -> None:
+def test_lowering_votes_while_quorate_is_refused() -> None:
     facts = gather_facts({("pve05", "*"): verbatim("timed out")}, situation="one-node-down", more=("pve05",))
     assert finding_texts(4, facts) == [
         "The cluster is quorate with 4 of 5 votes: lowering the value to 4 only weakens split-brain protection"
@@ -90,13 +90,13 @@ def test_a_host_in_no_cluster_has_no_votes() -> None:
     ]
 
 
-def test_no_view_of_the_votes_is_a_refusal() -> None:
+def test_unknown_vote_state_is_refused() -> None:
     assert finding_texts(1, gather_facts({**UNREACHABLE, **stopped("pve01", "pve02")})) == [
         "No node reported its quorum state. Start corosync on one node."
     ]
 
 
-def test_without_the_list_of_nodes_nobody_can_say_who_is_missing() -> None:
+def test_missing_node_list_is_refused() -> None:
     away = CommandResult(NodeName("pve01"), 1, "", "cat: /etc/pve/corosync.conf: No such file or directory")
     said = {**UNREACHABLE, **{(node, "cat /etc/pve/corosync.conf"): away for node in ("pve01", "pve02")}}
     assert finding_texts(2, gather_facts(said))[0] == (
@@ -104,19 +104,19 @@ def test_without_the_list_of_nodes_nobody_can_say_who_is_missing() -> None:
     )
 
 
-def test_a_missing_node_that_the_bot_does_not_know_could_not_be_tried() -> None:
+def test_unconfigured_missing_node_blocks() -> None:
     assert finding_texts(2, gather_facts(UNREACHABLE, more=("pve03", "pve04"))) == [
         "pve05 is not in config.toml, so the bot cannot check that it is powered off"
     ]
 
 
-def test_nodes_of_one_ring_may_expect_different_numbers_and_the_one_where_it_is_set_counts() -> None:
+def test_expected_votes_of_the_executing_node_apply() -> None:
     seen = {node: view.expected for node, view in gather_facts().partition.items()}
     assert seen == {"pve01": 5, "pve02": 4}, "as recorded"
     assert gather_facts().view.expected == 5
 
 
-def test_nodes_of_one_side_that_see_different_rings_are_asked_again() -> None:
+def test_inconsistent_ring_views_ask_for_a_retry() -> None:
     other = replace(answers("no-quorum", "corosync-quorumtool -siH")[1])
     moved = replace(other, stdout=other.stdout.replace("Ring ID:          1.", "Ring ID:          1.9"))
     assert finding_texts(2, gather_facts({**UNREACHABLE, ("pve02", "corosync-quorumtool -siH"): moved})) == [
@@ -124,7 +124,7 @@ def test_nodes_of_one_side_that_see_different_rings_are_asked_again() -> None:
     ]
 
 
-def test_a_newer_file_elsewhere_proves_that_there_was_quorum_without_this_side() -> None:
+def test_newer_config_elsewhere_proves_another_quorate_partition() -> None:
     version = next(line.split()[1] for line in CONF.splitlines() if "config_version" in line)
     newer = CONF.replace(f"config_version: {version}", "config_version: 99")
     said = {**UNREACHABLE, **stopped("pve03"), ("pve03", "*"): "", ("pve03", "cat /etc/pve/corosync.conf"): newer}
@@ -133,7 +133,7 @@ def test_a_newer_file_elsewhere_proves_that_there_was_quorum_without_this_side()
     ]
 
 
-def test_a_file_of_another_cluster_is_no_file_of_this_one() -> None:
+def test_config_of_another_cluster_is_ignored() -> None:
     strange = CONF.replace("cluster_name: ", "cluster_name: other").replace("config_version: ", "config_version: 9")
     said = {**UNREACHABLE, **stopped("pve03"), ("pve03", "*"): "", ("pve03", "cat /etc/pve/corosync.conf"): strange}
     assert "pve01 is in cluster " in finding_texts(2, gather_facts(said))[0]
@@ -142,7 +142,7 @@ def test_a_file_of_another_cluster_is_no_file_of_this_one() -> None:
 # Missing nodes that are running
 
 
-def test_a_node_in_another_partition_forbids_it_with_or_without_quorum_there() -> None:
+def test_node_in_another_partition_blocks_regardless_of_quorum() -> None:
     alone = VIEW.stdout.replace("0x00000001\n", "0x00000003\n").replace("Total votes:      2", "Total votes:      1")
     alone = "\n".join(line for line in alone.splitlines() if not line.startswith(("0x00000001", "0x00000002")))
     alone += "\n0x00000003          1 198.18.1.3 (local)\n"
@@ -155,32 +155,32 @@ def test_a_node_in_another_partition_forbids_it_with_or_without_quorum_there() -
     assert refusals[0].fix.render("en") == "Repair the links instead: /pve-cluster links status"
 
 
-def test_a_node_that_is_quorate_by_its_api_forbids_it() -> None:
+def test_node_quorate_according_to_api_blocks() -> None:
     facts = gather_facts(api={"pve04": api_status(quorate=True, node="pve04")})
     assert finding_texts(2, facts) == ["pve04 is running and quorate according to its API (port 8006)"]
 
 
-def test_a_node_that_only_its_api_shows_is_not_off() -> None:
+def test_node_reachable_only_by_api_is_not_offline() -> None:
     facts = gather_facts(api={"pve04": api_status(quorate=False, node="pve04")})
     assert finding_texts(2, facts) == [
         "pve04 responds on its API but not over SSH, so the bot cannot keep it from rejoining during the change"
     ]
 
 
-def test_a_node_whose_files_say_quorum_forbids_it() -> None:
+def test_node_quorate_according_to_pmxcfs_blocks() -> None:
     listed = members("pve05", IDS, quorate=True)
     said = {**UNREACHABLE, **stopped("pve05"), ("pve05", "cat /etc/pve/.members"): listed}
     assert finding_texts(2, gather_facts(said)) == ["pve05 is running and quorate according to its /etc/pve"]
 
 
-def test_a_node_that_is_up_and_does_not_say_what_its_corosync_does_forbids_it() -> None:
+def test_live_node_with_unknown_corosync_state_blocks() -> None:
     said = {**UNREACHABLE, ("pve05", "cat /etc/pve/.members"): members("pve05", IDS, quorate=False)}
     assert finding_texts(2, gather_facts(said)) == [
         "pve05 is up, but its corosync state is unknown: it may be quorate in another partition"
     ]
 
 
-def test_a_node_with_corosync_stopped_is_told_with_its_guests() -> None:
+def test_stopped_corosync_finding_lists_guests() -> None:
     vmlist = {"version": 3, "ids": {"503": {"node": "pve05", "type": "qemu"}, "504": {"node": "pve05", "type": "lxc"}}}
     rrd = "pve-vm-9.0/503:9:a:running:0:1700000000:2\npve-vm-9.0/504:0:b:stopped:0:1700000000:2\n"
     guests = f"==> /etc/pve/.vmlist <==\n{json.dumps(vmlist)}\n\n==> /etc/pve/.rrd <==\n{rrd}"
@@ -202,7 +202,7 @@ def test_the_guests_of_a_node_that_does_not_say_are_unknown_not_none(guests: str
 # Warnings and notes
 
 
-def test_every_silent_node_is_told_with_what_was_tried() -> None:
+def test_unreachable_nodes_are_listed_with_probes_tried() -> None:
     assert finding_texts(2, gather_facts(), blocks=False)[:3] == [
         f"{node} does not respond. SSH: timed out. API: No API token is configured for this cluster" for node in GONE
     ]
@@ -212,7 +212,7 @@ def test_every_silent_node_is_told_with_what_was_tried() -> None:
     )
 
 
-def test_the_danger_names_the_missing_and_says_that_the_number_climbs_again() -> None:
+def test_warning_names_missing_nodes_and_automatic_vote_increase() -> None:
     told = finding_texts(2, gather_facts(), blocks=False)
     assert told[-2:] == [
         "Guests can start twice and corrupt their disks if any of these is still running: pve03, pve04, pve05",
@@ -220,7 +220,7 @@ def test_the_danger_names_the_missing_and_says_that_the_number_climbs_again() ->
     ]
 
 
-def test_the_watchdog_is_told_where_services_keep_it_armed() -> None:
+def test_watchdog_armed_by_services_is_reported() -> None:
     status_ = {"service_status": {"vm:1": {"node": "pve02", "state": "started"}}}
     said = {**UNREACHABLE, ("pve01", "cat /etc/pve/ha/manager_status"): json.dumps(status_)}
     assert any(
@@ -229,7 +229,7 @@ def test_the_watchdog_is_told_where_services_keep_it_armed() -> None:
     )
 
 
-def test_the_watchdog_is_told_where_it_is_held_without_services() -> None:
+def test_watchdog_held_without_services_is_reported() -> None:
     held = finding_texts(
         2, gather_facts({**UNREACHABLE, ("pve01", " ".join(Lrms.ARGV)): lrm_holding("pve02")}), blocks=False
     )
@@ -247,7 +247,7 @@ def test_the_watchdog_warning_does_not_depend_on_the_bots_clock() -> None:
     assert "expected.ha-armed" in [finding.code for finding in check(Args(Number("2")), facts)]
 
 
-def test_a_qdevice_that_gives_no_vote_here_may_vote_there() -> None:
+def test_qdevice_may_vote_for_the_other_partition() -> None:
     device = "quorum {\n  device {\n    model: net\n    net {\n      host: 198.18.0.250\n    }\n    votes: 1\n  }"
     conf = CONF.replace("quorum {", device)
     facts = gather_facts({**UNREACHABLE, **{(node, "cat /etc/pve/corosync.conf"): conf for node in ("pve01", "pve02")}})
@@ -259,12 +259,12 @@ def test_a_qdevice_that_gives_no_vote_here_may_vote_there() -> None:
 
 
 @pytest.mark.parametrize("situation", ["no-quorum", "healthy-3", "standalone", "two-node-qdevice-node-and-qnetd-down"])
-def test_every_finding_is_said_in_both_languages(situation: str) -> None:
+def test_every_finding_is_translated(situation: str) -> None:
     for one in check(Args(Number("2")), gather_facts(situation=situation)):
         assert one.text.render("en") != one.text.render("fr")
 
 
-def test_of_a_number_that_corosync_refuses_no_consequence_is_told() -> None:
+def test_value_rejected_by_corosync_reports_no_consequences() -> None:
     texts = [one.text.render("en") for one in check(Args(Number("1")), gather_facts())]
     assert any("corosync rejects 1" in text for text in texts)
     assert not any("can start twice" in text or "is temporary" in text for text in texts)

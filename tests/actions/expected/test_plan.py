@@ -46,7 +46,7 @@ def test_the_plan_is_one_command_under_a_guard_that_names_the_approved_facts() -
     assert step.guard == GUARD
 
 
-def test_an_approval_rests_on_the_ring_the_votes_and_who_is_missing_how() -> None:
+def test_preconditions_cover_ring_votes_and_missing_nodes() -> None:
     made = make_plan("expected 2", gather_facts({**UNREACHABLE, **stopped("pve05")}))
     assert made.preconditions == {
         "cluster": made.preconditions["cluster"],
@@ -69,7 +69,7 @@ def test_the_votes_before_and_after_are_corosyncs_own() -> None:
     )
 
 
-def test_who_approves_types_the_cluster_and_says_how_they_know_of_the_silent_ones_only() -> None:
+def test_approver_types_cluster_name_and_attests_unreachable_nodes() -> None:
     made = make_plan("expected 2", gather_facts({**UNREACHABLE, **stopped("pve05")}))
     assert made.confirm == made.preconditions["cluster"]
     assert made.statement is not None
@@ -80,7 +80,7 @@ def test_who_approves_types_the_cluster_and_says_how_they_know_of_the_silent_one
     assert make_plan("expected 2", gather_facts({**UNREACHABLE, **stopped(*GONE)})).statement is None
 
 
-def test_a_node_with_corosync_stopped_is_held_while_it_runs_and_let_go_afterwards() -> None:
+def test_stopped_corosync_is_masked_then_unmasked() -> None:
     made = make_plan("expected 2", gather_facts({**UNREACHABLE, **stopped("pve05")}))
     assert [(step.on, step.argv) for step in made.steps] == [
         ("pve05", ("systemctl", "mask", "--runtime", "corosync")),
@@ -92,7 +92,7 @@ def test_a_node_with_corosync_stopped_is_held_while_it_runs_and_let_go_afterward
     assert "unmask" not in make_plan("expected 2", gather_facts()).undo.render("en")
 
 
-def test_a_dry_run_shows_the_plan_and_what_it_would_need_and_asks_nobody() -> None:
+def test_dry_run_shows_plan_and_requirements_without_a_request() -> None:
     made = make_plan("expected 2 --dry-run", gather_facts())
     command = parse("expected 2 --dry-run", load_actions())
     assert command.dry_run
@@ -126,7 +126,7 @@ def judge(facts: Facts, tmp_path: Path, **files: Any) -> tuple[int, str]:
     return ran.returncode, ran.stderr.strip()
 
 
-def test_the_guard_lets_pass_what_was_approved(tmp_path: Path) -> None:
+def test_guard_accepts_approved_state(tmp_path: Path) -> None:
     assert judge(gather_facts(), tmp_path) == (0, "")
 
 
@@ -147,9 +147,7 @@ def test_the_guard_lets_pass_what_was_approved(tmp_path: Path) -> None:
         ),
     ],
 )
-def test_the_guard_refuses_what_was_not_approved_and_says_why(
-    tmp_path: Path, tool: str, old: str, new: str, why: str
-) -> None:
+def test_guard_refuses_changed_state_with_reason(tmp_path: Path, tool: str, old: str, new: str, why: str) -> None:
     said = {"hostname": ("pve01.lab.test\n", 0), "cat": (CONF, 0), "corosync-quorumtool": (VIEW.stdout, VIEW.exit)}
     text, code = said[tool]
     assert old in text
@@ -165,7 +163,7 @@ def test_the_guard_refuses_where_corosync_has_stopped(tmp_path: Path) -> None:
 # The report
 
 
-def test_the_report_says_what_is_not_what_should_be() -> None:
+def test_report_lists_deviations_from_expected_state() -> None:
     args, before = Args(Number("2")), gather_facts()
     assert set_votes.report(args, before, before).level is Severity.BAD
     forced = RecordedNodes("expected-forced", UNREACHABLE, GONE)
@@ -183,7 +181,7 @@ def test_quorum_with_a_file_system_that_is_still_read_only_is_not_yet_good() -> 
     assert (report.level, "still read-only" in report.headline.render("en")) == (Severity.WARNING, True)
 
 
-def test_a_number_after_expected_means_that_it_be_set() -> None:
+def test_number_after_expected_selects_set() -> None:
     command = parse("expected 2", {"expected": ACTION})
     assert (command.verb.name, command.args) == ("set", Args(Number("2")))
     assert parse("expected", {"expected": ACTION}).verb.change is None

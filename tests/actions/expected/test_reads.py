@@ -43,7 +43,7 @@ def test_without_quorum_the_votes_present_are_proposed_with_the_danger() -> None
     assert "can start guests twice" in told(seen)
 
 
-def test_while_silent_nodes_may_have_quorum_the_votes_present_are_proposed_on_that_condition() -> None:
+def test_proposal_is_conditional_while_unreachable_nodes_may_be_quorate() -> None:
     others = ("pve03", "pve04", "pve05")
     seen = asked(expected, RecordedNodes("no-quorum", {(node, "*"): verbatim("timed out") for node in others}, others))
     assert (seen.level, seen.data["proposal"], seen.data["quorate"]) == (Severity.UNKNOWN, 2, None)
@@ -56,13 +56,13 @@ def test_while_silent_nodes_may_have_quorum_the_votes_present_are_proposed_on_th
     )
 
 
-def test_a_qdevice_that_may_vote_for_a_silent_side_is_not_said_to_be_mute() -> None:
+def test_qdevice_that_may_vote_elsewhere_is_not_reported_as_down() -> None:
     silent = {("pve02", "*"): verbatim("timed out")}
     seen = asked(qdevice, RecordedNodes("two-node-qdevice-node-and-qnetd-down", silent, ("pve02",)))
     assert seen.level is Severity.UNKNOWN
 
 
-def test_one_vote_is_no_plural() -> None:
+def test_one_vote_uses_singular() -> None:
     assert "provides 1 vote" in asked(qdevice, RecordedNodes("two-node-qdevice-healthy")).headline.render("en")
     alone = asked(expected, RecordedNodes("dual-link-both-links-down", stopped("pve01", "pve03")))
     assert alone.headline.render("en").startswith("No quorum: 1 vote of 2 needed")
@@ -81,7 +81,7 @@ def test_the_table_says_what_corosync_would_answer() -> None:
     assert accepted == [3, 4, 5]
 
 
-def test_a_qdevice_that_works_is_good_news() -> None:
+def test_working_qdevice_is_ok() -> None:
     seen = asked(qdevice, RecordedNodes("two-node-qdevice-healthy"))
     assert (seen.level, seen.data["votes"]) == (Severity.GOOD, 1)
 

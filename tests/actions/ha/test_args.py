@@ -22,7 +22,7 @@ def test_a_service_is_named_by_kind_and_number_or_by_the_number(word: str) -> No
 
 
 @given(st.text(max_size=12))
-def test_nothing_else_is_a_service(word: str) -> None:
+def test_invalid_service_id_is_refused(word: str) -> None:
     assume(not re.fullmatch(r"(?:(?:vm|ct):)?[1-9]\d{2,8}", word, re.ASCII | re.IGNORECASE))
     with pytest.raises(UserError) as refused:
         ServiceId(word)
@@ -30,7 +30,7 @@ def test_nothing_else_is_a_service(word: str) -> None:
 
 
 @pytest.mark.parametrize("word", ["disabled", "Disabled", "enabled"])
-def test_the_states_of_old_notes_are_refused_with_what_is_meant(word: str) -> None:
+def test_legacy_states_are_refused_with_replacement(word: str) -> None:
     with pytest.raises(UserError) as refused:
         RequestedState(word)
     assert refused.value.text == REJECTED_STATES[word.lower()]
@@ -46,7 +46,7 @@ def test_other_words_are_refused(kind: type, word: str) -> None:
 
 
 @pytest.mark.parametrize("told", [FILE])
-def test_a_number_alone_is_what_ha_has_where_no_guest_has_it(told: GuestFile) -> None:
+def test_bare_id_resolves_to_ha_service_without_a_guest(told: GuestFile) -> None:
     gone = facts(**service_in_state("started", sid="ct:777"))
     assert gone.full_sid(ServiceId("777")) == "ct:777"
     assert not any(one.blocks for one in remove.check(RemoveArgs(ServiceId("777")), gone))

@@ -122,7 +122,7 @@ def test_each_refusal_has_a_case() -> None:
 
 
 @pytest.mark.parametrize("code", CASES)
-def test_what_forbids_it_and_nothing_else(code: str) -> None:
+def test_blocking_conditions(code: str) -> None:
     for found in CASES[code]:
         assert {one.code for one in found if one.blocks} == {code}
 
@@ -132,14 +132,14 @@ def notes(found: list[Finding]) -> set[str]:
     return {one.code for one in found}
 
 
-def test_the_first_service_arms_a_watchdog_and_the_card_says_after_how_many_failures() -> None:
+def test_first_service_warns_of_watchdog_and_failure_margin() -> None:
     [first] = [one for one in add(**UNUSED) if one.code == checks.ARMS_FIRST_WATCHDOG.code]
     assert first.level is Severity.WARNING
     assert (first.text.values["node"], first.text.values["seconds"]) == ("pve01", 60)
     assert "tolerates 1 more failure" in first.text.render("en")
 
 
-def test_a_further_node_is_armed_too_and_one_that_is_already_is_not_told() -> None:
+def test_only_newly_armed_nodes_are_reported() -> None:
     assert checks.ARMS_WATCHDOG.code in notes(adding_("102"))
     assert notes(adding_("101")) == set()
 
@@ -159,7 +159,7 @@ def test_a_node_whose_watchdog_is_still_held_is_armed_although_its_last_service_
         (AddArgs(ServiceId("101"), state=RequestedState("ignored")), set()),
     ],
 )
-def test_what_ha_does_at_once(args: AddArgs, expected: set[str]) -> None:
+def test_immediate_ha_effects_are_reported(args: AddArgs, expected: set[str]) -> None:
     assert notes(add(args)) == expected
 
 
@@ -171,16 +171,16 @@ def test_what_ha_does_at_once(args: AddArgs, expected: set[str]) -> None:
         (GuestFile(exists=True, lock="backup"), ha_add.LOCKED),
     ],
 )
-def test_what_binds_a_guest_to_its_node_is_said(file: GuestFile, text: Text) -> None:
+def test_node_local_guest_resources_are_reported(file: GuestFile, text: Text) -> None:
     assert notes(add(file=file)) == {text.code}
 
 
-def test_a_disarmed_ha_can_be_told_and_the_card_says_that_it_does_nothing_yet() -> None:
+def test_change_while_disarmed_is_allowed_and_noted_as_deferred() -> None:
     found = add(**disarmed())
     assert [one.command for one in found if one.code == checks.DISARMED_WARNING.code] == ["ha arm"]
 
 
-def test_remove_says_what_is_no_longer_recovered_and_which_rules_forget_it() -> None:
+def test_remove_reports_lost_recovery_and_affected_rules() -> None:
     codes = [one.code for one in remove.check(REMOVE, facts(rules=RULES))]
     assert codes == ["ha.guest-unprotected", "ha.removed-from-rules", "ha.deletes-rules", "ha.releases-watchdog"]
     assert "near" in remove.describe_undo(REMOVE, facts(rules=RULES)).render("en")
@@ -215,7 +215,7 @@ def test_set_says_that_a_guest_is_shut_down() -> None:
     }
 
 
-def test_a_watchdog_is_let_go_only_when_no_service_is_left_on_its_node_not_even_a_stopped_one() -> None:
+def test_watchdog_is_released_only_when_node_has_no_services() -> None:
     """By what HA's part on a node does (LRM.pm)."""
     beside = replace(HA, services={**HA.services, "ct:101": ("pve01", "stopped")})
     assert checks.RELEASES_WATCHDOG.code in notes(remove.check(REMOVE, facts()))
@@ -244,7 +244,7 @@ def argv(*steps: Any) -> list[tuple[str, ...]]:
     return [step.argv for [step] in steps]
 
 
-def test_what_is_run() -> None:
+def test_planned_commands() -> None:
     known = facts()
     options = AddArgs(
         ServiceId("101"), state=RequestedState("stopped"), max_restart=AttemptCount("0"), max_relocate=AttemptCount("3")
@@ -268,14 +268,14 @@ def test_what_is_run() -> None:
     ]
 
 
-def test_it_is_said_on_the_first_node_of_the_ring_that_takes_writes() -> None:
+def test_step_runs_on_first_writable_member() -> None:
     known = facts(
         writable=PerNode({NodeName("pve01"): Writable(writable=False), NodeName("pve02"): Writable(writable=True)}, {})
     )
     assert [step.on for step in remove.plan(REMOVE, known)] == ["pve02"]
 
 
-def test_the_way_back() -> None:
+def test_undo_commands() -> None:
     assert ha_add.describe_undo(ADD, facts()).render("en") == "Run /pve-cluster ha remove ct:101"
     assert remove.describe_undo(REMOVE, facts()).render("en") == "Run /pve-cluster ha add vm:100 --state started"
     known = HaResources.parse(
@@ -312,7 +312,7 @@ CFG = "vm: 100\n\tgroup g\n\tstate stopped\n\nct: 101\n\nvm: 1001\n\tstate ignor
         ("vm:100", None, "nothing"),
     ],
 )
-def test_the_guard_reads_what_ha_is_told_of_it(tmp_path: Path, name: str, text: str | None, told: str) -> None:
+def test_guard_reads_configured_ha_state(tmp_path: Path, name: str, text: str | None, told: str) -> None:
     file = tmp_path / "resources.cfg"
     if text is not None:
         file.write_text(text)
@@ -320,7 +320,7 @@ def test_the_guard_reads_what_ha_is_told_of_it(tmp_path: Path, name: str, text: 
     assert subprocess.run(["sh", "-c", script], capture_output=True, text=True, check=True).stdout == f"{told}\n"
 
 
-def test_what_an_approval_rests_on_changes_with_each_of_them() -> None:
+def test_preconditions_change_with_each_relevant_fact() -> None:
     base: dict[str, Any] = steps.resource_preconditions(REMOVE, facts())
     others: list[Facts] = [
         facts(**service_in_state("stopped")),
@@ -333,6 +333,6 @@ def test_what_an_approval_rests_on_changes_with_each_of_them() -> None:
     assert steps.resource_preconditions(REMOVE, facts()) == base
 
 
-def test_words_of_the_cards_are_there() -> None:
+def test_card_texts_exist() -> None:
     assert ha_add.summarize(ADD, facts()).render("fr") == "Ajouter ct:101 à la HA de pve-lab à l'état started"
     assert messages.STATUS.render("en") == "/pve-cluster ha status"

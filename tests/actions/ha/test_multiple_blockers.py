@@ -24,6 +24,6 @@ TEMPLATE = GuestFile(exists=True, is_template=True)
         (arm.check(NoArgs(), facts(ha_package=OLD)), (checks.TOO_OLD, checks.NOT_DISARMED)),
     ],
 )
-def test_all_that_forbids_it_is_said_at_once(found: list[Finding], texts: tuple[Text, ...]) -> None:
+def test_all_blockers_are_reported_together(found: list[Finding], texts: tuple[Text, ...]) -> None:
     assert {one.code for one in found} == {text.code for text in texts}
     assert not any(one.command.startswith("ha add") for one in found), "which would be refused again"

@@ -54,7 +54,9 @@ def ends(report: Report) -> tuple[Severity, str]:
         ("started", {"ha": NOBODY}, Severity.UNKNOWN, messages.STATE_UNKNOWN),
     ],
 )
-def test_whether_ha_has_done_it(state: str, other: dict[str, Any], level: Severity, text: Text) -> None:
+def test_report_checks_that_ha_applied_the_change(
+    state: str, other: dict[str, Any], level: Severity, text: Text
+) -> None:
     after = facts(**other)
     for report in (
         add.report(AddArgs(SID, state=RequestedState(state)), facts(), after),
@@ -72,7 +74,7 @@ def test_whether_ha_has_done_it(state: str, other: dict[str, Any], level: Severi
         ({"services": NOBODY}, Severity.UNKNOWN, messages.STATE_UNKNOWN),
     ],
 )
-def test_whether_it_let_go(other: dict[str, Any], level: Severity, text: Text) -> None:
+def test_report_checks_that_ha_released_the_guest(other: dict[str, Any], level: Severity, text: Text) -> None:
     assert ends(remove.report(RemoveArgs(SID), facts(), facts(**other))) == (level, text.en)
 
 
@@ -90,7 +92,7 @@ def test_whether_it_let_go(other: dict[str, Any], level: Severity, text: Text) -
         ({"ha": NOBODY}, (Severity.UNKNOWN, messages.STATE_UNKNOWN), (Severity.UNKNOWN, messages.STATE_UNKNOWN)),
     ],
 )
-def test_whether_it_is_armed(
+def test_report_checks_armed_state(
     other: dict[str, Any], disarms: tuple[Severity, Text], arms: tuple[Severity, Text]
 ) -> None:
     after = facts(**other)
@@ -98,7 +100,7 @@ def test_whether_it_is_armed(
     assert ends(arm.report(NoArgs(), facts(), after)) == (arms[0], arms[1].en)
 
 
-def test_what_is_left_is_never_good_and_says_that_ha_goes_on() -> None:
+def test_failure_report_is_not_ok_and_says_ha_continues() -> None:
     report = reporting.as_failure_report(add.report(AddArgs(SID), facts(), facts()))
     assert (report.level, report.findings[0].code) == (Severity.WARNING, reporting.MAY_STILL_APPLY.code)
     assert reporting.as_failure_report(remove.report(RemoveArgs(SID), facts(), facts())).level is Severity.BAD
@@ -130,7 +132,7 @@ def shown(known: Facts) -> Report:
     return status.report(NoArgs(), known, known)
 
 
-def test_status_where_all_is_well() -> None:
+def test_status_of_healthy_ha() -> None:
     report = shown(facts())
     assert report.level is Severity.GOOD
     assert report.headline.render("en") == "HA manages 1 guest. Master: pve02. Watchdogs armed on pve01"
@@ -140,11 +142,11 @@ def test_status_where_all_is_well() -> None:
     assert report.data["services"] == {"vm:100": {"node": "pve01", "state": "started", "asked": "started"}}
 
 
-def test_status_where_ha_looks_after_nothing() -> None:
+def test_status_without_ha_resources() -> None:
     assert ends(shown(facts(**UNUSED))) == (Severity.NOTE, status.UNUSED.en)
 
 
-def test_status_where_nobody_says() -> None:
+def test_status_without_ha_data() -> None:
     assert ends(shown(facts(ha=NOBODY))) == (Severity.UNKNOWN, messages.STATE_UNKNOWN.en)
 
 
@@ -163,13 +165,13 @@ def test_status_where_nobody_says() -> None:
         ({"ha": replace(HA, disarm="disarmed")}, None, "ha arm"),
     ],
 )
-def test_status_names_what_is_wrong_and_what_mends_it(other: dict[str, Any], text: Text | None, ask: str) -> None:
+def test_status_reports_problems_with_fixes(other: dict[str, Any], text: Text | None, ask: str) -> None:
     [found] = shown(facts(**other)).findings
     assert found.command == ask
     assert text is None or found.code == text.code
 
 
-def test_status_without_quorum_says_who_resets_itself() -> None:
+def test_status_without_quorum_names_self_fencing_nodes() -> None:
     found = [one for one in shown(facts(powered_off("pve02", "pve03"))).findings if one.code == status.NO_QUORUM.code]
     assert [(one.level, one.command) for one in found] == [(Severity.BAD, "diagnose quorum")]
 

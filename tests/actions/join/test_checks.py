@@ -33,7 +33,7 @@ def test_a_member_is_an_address_or_a_name(word: str, kept: str) -> None:
 @pytest.mark.parametrize(
     "word", ["10.0.1", "10.0.1.256", "fd00:::1", "a.b", "-x", "", "pve01.example.com", "fe80::1%eth0"]
 )
-def test_a_member_is_nothing_else(word: str) -> None:
+def test_invalid_member_argument_is_refused(word: str) -> None:
     with pytest.raises(UserError):
         Peer(word)
 
@@ -53,7 +53,7 @@ def test_ring_addresses_are_taken_as_links_and_said() -> None:
     ]
 
 
-def test_the_old_word_of_pvecm_is_understood() -> None:
+def test_legacy_pvecm_option_is_accepted() -> None:
     assert parse("pvecm add 10.0.1.11 --node pve04", load_actions()).action.name == "join"
 
 
@@ -104,7 +104,7 @@ def test_a_custom_certificate_of_pveproxy_comes_before_the_nodes_own() -> None:
 # Refusals
 
 
-def test_everything_that_forbids_it_is_said_at_once() -> None:
+def test_all_blockers_are_reported_together() -> None:
     more = {(NEW, helpers.GUESTS): "/etc/pve/nodes/old/lxc/7.conf\n", (NEW, helpers.NAME): "127.0.1.1\n"}
     assert len(helpers.blocker_texts(more)) == 2
 
@@ -123,7 +123,7 @@ def test_a_fingerprint_that_is_given_is_compared_over_ssh_too() -> None:
     assert helpers.blocker_texts(silent, f"{OVER_SSH} --fingerprint {FINGERPRINT}") != []
 
 
-def test_the_fix_of_a_missing_key_is_the_line_itself() -> None:
+def test_missing_key_fix_contains_the_key_line() -> None:
     more = {("pve01", helpers.LOGINS): helpers.logins(helpers.key("pve01"))}
     (found,) = (each for each in check(args(), gather_facts(more)) if each.blocks)
     assert found.fix is not None
@@ -155,7 +155,7 @@ ASKED_OF_NEW = [
 
 
 @pytest.mark.parametrize("question", [*ASKED_OF_NEW, helpers.OWN, "bash"])
-def test_what_the_new_node_does_not_say_is_not_taken_for_well(question: str) -> None:
+def test_missing_data_from_new_node_is_not_treated_as_ok(question: str) -> None:
     assert any(
         text.startswith("Cannot read") and " on pve04: " in text
         for text in helpers.blocker_texts({(NEW, question): verbatim("timed out")})
@@ -163,7 +163,7 @@ def test_what_the_new_node_does_not_say_is_not_taken_for_well(question: str) -> 
 
 
 @pytest.mark.parametrize("question", [helpers.LOGINS, helpers.TFA, helpers.CERTIFICATES])
-def test_nor_what_the_member_does_not_say(question: str) -> None:
+def test_missing_data_from_member_is_not_treated_as_ok(question: str) -> None:
     assert any(
         text.startswith("Cannot read") and " on pve01: " in text
         for text in helpers.blocker_texts({("pve01", question): verbatim("timed out")})
@@ -179,7 +179,7 @@ def test_a_node_of_another_cluster_with_the_same_numbers_is_no_member(stray: str
 
 
 @pytest.mark.parametrize("line", [OVER_API, OVER_SSH])
-def test_a_member_that_answers_as_another_lends_nobody_its_keys(line: str) -> None:
+def test_keys_of_member_with_wrong_identity_are_not_trusted(line: str) -> None:
     as_other = f"==> /proc/sys/kernel/hostname <==\npve02\n\n==> /etc/corosync/corosync.conf <==\n{helpers.CONF}"
     assert helpers.blocker_texts({("pve01", helpers.IDENTITY): as_other}, line) == [
         "The host configured as pve01 is named pve02"
@@ -246,7 +246,7 @@ def test_the_bots_own_key_is_not_let_in_without_its_restrictions(line: str) -> N
         ),
     ],
 )
-def test_only_an_empty_host_in_no_cluster_is_told_to_take_another_name(more: Answers, advice: str) -> None:
+def test_rename_is_advised_only_for_empty_standalone_host(more: Answers, advice: str) -> None:
     """Renaming a cluster member orphans /etc/pve/nodes/OLD."""
     found = check(args(), gather_facts({**listed(), **more}))
     (fix,) = [
@@ -263,7 +263,7 @@ def of_members(conf: str) -> Answers:
 
 
 @pytest.mark.parametrize("lines", ["linknumber: 0", "linknumber: 2", ""])
-def test_a_file_with_which_the_cluster_takes_nobody_in_forbids_it(lines: str) -> None:
+def test_config_that_prevents_joins_blocks(lines: str) -> None:
     """Each link has its section, or none has (Corosync.pm, verify_conf)."""
     found = helpers.blocker_texts(
         of_members(WITHOUT.replace("totem {\n", f"totem {{\n  interface {{\n{lines}\n  }}\n"))
@@ -278,7 +278,7 @@ def test_a_file_without_any_section_of_a_link_forbids_nothing() -> None:
 WITHOUT = re.sub(r" *interface \{[^}]*\}\n", "", CONF)
 
 
-def test_links_by_the_number_that_older_files_have_are_known() -> None:
+def test_legacy_link_numbers_are_recognized() -> None:
     assert helpers.blocker_texts(of_members(CONF.replace("linknumber", "ringnumber"))) == []
 
 
@@ -289,13 +289,13 @@ def with_ca(pem: str) -> Answers:
 
 @pytest.mark.parametrize("line", [OVER_API, OVER_SSH])
 @pytest.mark.parametrize(("days", "says"), [(-0.5, "expired 1 day ago"), (13.5, "expires in 13 days"), (14, "")])
-def test_a_ca_that_signs_no_more_would_make_a_member_without_certificate(line: str, days: float, says: str) -> None:
+def test_expired_ca_blocks_join(line: str, days: float, says: str) -> None:
     ca = SimulatedCa(Layout(), (days - 3650) * 86_400).own  # it lasts ten years
     found = helpers.blocker_texts(with_ca(ca), line)
     assert [text for text in found if says in text] == found
     assert len(found) == bool(says)
 
 
-def test_nor_does_one_that_is_no_certificate_sign() -> None:
+def test_invalid_ca_blocks_join() -> None:
     (found,) = helpers.blocker_texts(with_ca("none"))
     assert found.startswith("The cluster CA is not a valid certificate")

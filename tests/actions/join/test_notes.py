@@ -25,14 +25,14 @@ from tests.actions.join.helpers import (
 from tests.support.recorded_nodes import answers
 
 
-def test_what_is_replaced_and_where_its_copy_lies_is_said() -> None:
+def test_replaced_files_and_backup_location_are_reported() -> None:
     found = check(args(), gather_facts())
     (replaced,) = (each for each in found if "/etc/pve on pve04 is replaced" in each.text.render("en"))
     assert replaced.fix is not None
     assert "/var/lib/pve-cluster/backup/config-" in replaced.fix.render("fr")
 
 
-def test_whose_keys_go_is_said_by_name() -> None:
+def test_removed_keys_are_listed_by_name() -> None:
     more = {
         (NEW, helpers.LOGINS): helpers.logins(
             f"{helpers.BOT} bot", helpers.key("pve04"), "ssh-ed25519 AAAAanna anna@laptop"
@@ -50,7 +50,7 @@ def test_from_one_node_to_two_there_is_no_quorum_meanwhile() -> None:
     assert "pve03 does not respond: off" in found
 
 
-def test_a_member_that_is_off_is_to_be_back_before_the_join_or_to_get_the_new_file_first() -> None:
+def test_offline_member_must_return_or_get_new_config_first() -> None:
     """With an outdated config its corosync joins and exits, which can hang /etc/pve on all nodes."""
     gone = {("pve03", "*"): verbatim("off")}
     in_the_ring = gather_facts(gone)
@@ -74,7 +74,7 @@ def _two_of_three(node_id: int) -> str:
     )
 
 
-def test_even_and_odd_are_told_with_their_numbers() -> None:
+def test_even_and_odd_node_counts_are_reported_with_votes() -> None:
     assert any(
         text.startswith(
             "4 votes afterwards, an even number: 3 needed, tolerates 1 failure. Consider another node or a QDevice."
@@ -94,7 +94,7 @@ def test_nodes_need_not_resolve_each_others_names() -> None:
     assert advisory_texts({(NEW, "getent hosts pve01 pve02 pve03"): failing("", 2, "")}) == advisory_texts({})
 
 
-def test_a_priority_that_is_not_the_links_own_is_said_to_change_nothing() -> None:
+def test_ineffective_priority_is_noted() -> None:
     """`pvecm add` accepts a priority and ignores it. The default is 1."""
     line = f"{OVER_API} --link0 10.0.1.14,priority=1 --link1 10.0.2.14,priority=20"
     (found,) = (each for each in check(args(line), gather_facts(line=line)) if "priority" in each.text.render("en"))
@@ -104,9 +104,7 @@ def test_a_priority_that_is_not_the_links_own_is_said_to_change_nothing() -> Non
 
 
 @pytest.mark.parametrize(("coefficient", "is_said"), [(5300, False), (5400, True)])
-def test_no_number_of_nodes_is_the_most_but_that_a_failure_is_noticed_late_is_said(
-    coefficient: int, *, is_said: bool
-) -> None:
+def test_large_cluster_warns_of_slow_failure_detection(coefficient: int, *, is_said: bool) -> None:
     """With four nodes, the token timeout is 3 s plus twice the coefficient."""
     conf = CONF.replace("totem {\n", f"totem {{\n  token_coefficient: {coefficient}\n")
     found = advisory_texts({(f"pve0{n}", "cat /etc/pve/corosync.conf"): conf for n in (1, 2, 3)})
@@ -114,14 +112,14 @@ def test_no_number_of_nodes_is_the_most_but_that_a_failure_is_noticed_late_is_sa
 
 
 @pytest.mark.parametrize("line", [OVER_API, OVER_SSH, f"{OVER_API} --nodeid 1 --link5 10.0.0.14 --link0 10.0.1.12"])
-def test_every_finding_is_said_in_both_languages(line: str) -> None:
+def test_every_finding_is_translated(line: str) -> None:
     for found in check(args(line), gather_facts(line=line)):
         assert found.text.render("en") != found.text.render("fr")
         assert found.fix is None or found.fix.render("en") != found.fix.render("fr")
         assert found.level in Severity
 
 
-def test_a_dedicated_network_that_does_not_carry_the_traffic_is_told_with_what_changes_that() -> None:
+def test_unused_dedicated_network_is_reported_with_fix() -> None:
     """Link 0 of this cluster lies in the management network."""
     conf = {(f"pve0{n}", "cat /etc/pve/corosync.conf"): CONF.replace("10.0.1.1", "10.0.0.1") for n in (1, 2, 3)}
     report = Report(Severity.GOOD, verbatim(""), findings=tuple(check(args(), gather_facts(conf))))

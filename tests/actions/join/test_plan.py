@@ -42,7 +42,7 @@ def test_success_is_the_last_line_and_never_an_exit_code() -> None:
     assert make_plan(gather_facts(line=OVER_SSH), OVER_SSH).steps[2].marker == marker
 
 
-def test_an_approval_rests_on_both_sides() -> None:
+def test_preconditions_cover_node_and_cluster() -> None:
     preconditions = make_plan(gather_facts()).preconditions
     assert preconditions == {
         "cluster": "pve-lab",
@@ -80,7 +80,7 @@ READY = {
 }
 
 
-def test_the_guard_of_the_new_node_lets_pass_what_was_approved(tmp_path: Path) -> None:
+def test_new_node_guard_accepts_approved_state(tmp_path: Path) -> None:
     assert judge(tmp_path, make_plan(gather_facts()).steps[1].guard, READY) == (0, "")
 
 
@@ -99,9 +99,7 @@ def test_the_guard_of_the_new_node_lets_pass_what_was_approved(tmp_path: Path) -
         ),
     ],
 )
-def test_the_guard_of_the_new_node_refuses_what_was_not(
-    tmp_path: Path, changed: Mapping[str, tuple[str, int]], why: str
-) -> None:
+def test_new_node_guard_refuses_changed_state(tmp_path: Path, changed: Mapping[str, tuple[str, int]], why: str) -> None:
     code, said = judge(tmp_path, make_plan(gather_facts()).steps[1].guard, {**READY, **changed})
     assert code != 0
     assert said.startswith(why)
@@ -119,11 +117,11 @@ ON_MEMBER = pytest.mark.parametrize(("line", "number"), [(OVER_API, 0), (OVER_SS
 
 
 @ON_MEMBER
-def test_the_guard_of_the_member_lets_pass_what_was_approved(tmp_path: Path, line: str, number: int) -> None:
+def test_member_guard_accepts_approved_state(tmp_path: Path, line: str, number: int) -> None:
     assert judge(tmp_path, make_plan(gather_facts(line=line), line).steps[number].guard, TAKES_IN) == (0, "")
 
 
-def test_over_the_api_the_member_is_asked_right_before_and_nothing_else() -> None:
+def test_api_join_runs_only_a_check_on_the_member() -> None:
     first, second = make_plan(gather_facts()).steps
     assert (first.on, first.argv, second.on) == ("pve01", ("true",), NEW)
 
@@ -144,7 +142,7 @@ def test_over_the_api_the_member_is_asked_right_before_and_nothing_else() -> Non
         ({"hostname": ("pve02\n", 0)}, "host name: pve02; approved: pve01"),
     ],
 )
-def test_the_guard_of_the_member_refuses_what_was_not(
+def test_member_guard_refuses_changed_state(
     tmp_path: Path, changed: Mapping[str, tuple[str, int]], why: str, line: str, number: int
 ) -> None:
     code, said = judge(tmp_path, make_plan(gather_facts(line=line), line).steps[number].guard, {**TAKES_IN, **changed})
@@ -172,7 +170,7 @@ ANSWERS = {word.strip('",') for word in re.split(r"[\s,/]+", " ".join(map(str, h
 @given(st.lists(WORDS | OPTIONS | st.text(max_size=8), max_size=8))
 @example(["pve01", "--node", "pve04", "--link1", "10.0.2.14,priority=3", "--votes", "2", "--nodeid", "9"])
 @example(["pve01", "--node", "pve04", "--use_ssh"])
-def test_no_word_of_a_command_is_other_than_the_grammar_or_a_nodes_answer(typed: list[str]) -> None:
+def test_plan_words_come_only_from_grammar_or_node_output(typed: list[str]) -> None:
     line = " ".join(["join", *typed])
     try:
         command = parse(line, load_actions())

@@ -104,11 +104,11 @@ def texts(made: Report) -> list[str]:
     return [found.text.render("en") for found in made.findings]
 
 
-def test_each_state_has_its_case_and_its_words() -> None:
+def test_every_join_state_has_a_case_and_message() -> None:
     assert STATES.keys() == {*JoinProgress} == HEADLINES.keys()
 
 
-def test_what_is_left_there_and_not_seen_is_not_made_up() -> None:
+def test_unobserved_leftovers_are_not_reported() -> None:
     made = told({(NEW, helpers.LEFTOVERS): verbatim("no login")})
     assert made.data["state"] == JoinProgress.UNSEEN.value
 
@@ -151,12 +151,12 @@ def test_the_next_commands_are_named_in_their_order(state: JoinProgress, followi
 
 
 @pytest.mark.parametrize("state", JoinProgress)
-def test_the_way_back_to_an_empty_node_is_a_button(state: JoinProgress) -> None:
+def test_report_offers_reset_button(state: JoinProgress) -> None:
     asks = [found.command for found in add_suggestions(told(STATES[state]), load_actions()).findings]
     assert ("reset pve04" in asks) is (state in {JoinProgress.WAITING, JoinProgress.STRANGER})
 
 
-def test_a_node_of_another_cluster_is_left_in_peace() -> None:
+def test_node_of_another_cluster_is_left_alone() -> None:
     """The node is not half joined, whatever its ID and name; `reset` would take it out of a working cluster."""
     other = {(NEW, asked): str(said).replace("pve-lab", "other") for (_, asked), said in begun().items()}
     made = told({**listed(), **other})
@@ -178,7 +178,7 @@ def _left(*files: str) -> Answers:
         ((KEY, SHARED_CONF), f"mv {KEY} {KEY}.old\nmv {SHARED_CONF} /root/corosync.conf.old"),
     ],
 )
-def test_what_is_left_on_the_node_is_put_aside_and_never_thrown_away(files: tuple[str, ...], lines: str) -> None:
+def test_leftover_files_are_moved_aside_not_deleted(files: tuple[str, ...], lines: str) -> None:
     made = told(_left(*files))
     assert made.data["state"] == JoinProgress.KEY.value
     assert [(code.title.render("en"), code.lines) for code in made.code] == [("Run on pve04", lines)]
@@ -212,7 +212,7 @@ def test_a_member_without_certificate_is_mended_by_a_command_to_copy() -> None:
     ]
 
 
-def test_the_trust_that_is_left_is_told_as_the_member_says_it() -> None:
+def test_leftover_ssh_trust_is_reported_from_member_data() -> None:
     trust = f'restrict,from="10.0.1.14",expiry-time="209912312359" {helpers.key("pve04").rpartition(" ")[0]} {TAG}'
     with_it = {("pve01", helpers.LOGINS): helpers.logins(f"{helpers.BOT} bot", trust)}
     assert any("expires within an hour" in text for text in texts(told(with_it, OVER_SSH, 2)))
@@ -225,7 +225,7 @@ def test_the_trust_that_is_left_is_told_as_the_member_says_it() -> None:
 # Success reports
 
 
-def test_a_member_that_everybody_sees_is_good_news() -> None:
+def test_member_seen_by_all_nodes_is_ok() -> None:
     made = report(args(), gather_facts(), gather_facts(joined()))
     assert (made.level, made.headline.render("en")) == (
         Severity.GOOD,
@@ -255,7 +255,7 @@ def test_a_member_that_everybody_sees_is_good_news() -> None:
         ({(NEW, helpers.CERTIFICATES): NO_CERTIFICATE}, Severity.WARNING, "pve04 has no certificate yet"),
     ],
 )
-def test_what_is_missing_is_said(more: Answers, level: Severity, missing: str) -> None:
+def test_incomplete_join_reports_missing_parts(more: Answers, level: Severity, missing: str) -> None:
     made = report(args(), gather_facts(), gather_facts({**joined(), **more}))
     assert (made.level, texts(made)) == (level, [missing])
 
@@ -294,11 +294,11 @@ def test_a_node_that_is_not_listed_is_no_member() -> None:
     assert "pve-lab does not list pve04" in texts(made)
 
 
-def test_nobody_that_answers_is_no_failure_but_unknown() -> None:
+def test_no_response_from_any_node_is_unknown() -> None:
     silent = {(name, helpers.QUORUM): verbatim("off") for name in IDS}
     assert report(args(), gather_facts(), gather_facts(silent)).level is Severity.UNKNOWN
 
 
-def test_the_report_is_data_for_programs_too() -> None:
+def test_report_includes_structured_data() -> None:
     json.dumps(dict(report(args(), gather_facts(), gather_facts(joined())).data))
     json.dumps(dict(told({}).data))

@@ -61,7 +61,7 @@ def admit(ssh: Path) -> str:
     return (ssh / "authorized_keys").read_text()
 
 
-def test_the_key_is_let_in_from_its_own_addresses_and_for_an_hour(ssh: Path) -> None:
+def test_key_is_limited_to_node_addresses_and_one_hour(ssh: Path) -> None:
     before = datetime.now()  # noqa: DTZ005 - sshd and date go by the node's own zone
     line = admit(ssh).splitlines()[-1]
     found = re.fullmatch(
@@ -73,14 +73,14 @@ def test_the_key_is_let_in_from_its_own_addresses_and_for_an_hour(ssh: Path) -> 
     assert timedelta(minutes=58) <= until - before <= timedelta(minutes=61)
 
 
-def test_everybody_else_stays_in_the_list_and_the_link_a_link(ssh: Path) -> None:
+def test_other_keys_and_symlink_are_preserved(ssh: Path) -> None:
     assert admit(ssh).startswith(OTHERS)
     assert (ssh / "authorized_keys").is_symlink()
     assert (ssh / "authorized_keys").resolve().stat().st_mode & 0o777 == 0o600
     assert not list((ssh / "authorized_keys").resolve().parent.glob("*.pve-cluster-bot"))
 
 
-def test_proxmoxs_own_merging_keeps_the_lasting_line_beside_ours(ssh: Path) -> None:
+def test_proxmox_key_merge_keeps_permanent_and_temporary_entries(ssh: Path) -> None:
     """A one-word comment would break this, which is why ours has several words."""
     text = admit(ssh)
     assert LINE in merged(text, LINE).splitlines()
@@ -88,7 +88,7 @@ def test_proxmoxs_own_merging_keeps_the_lasting_line_beside_ours(ssh: Path) -> N
     assert LINE not in merged(one_word, LINE).splitlines()
 
 
-def test_it_is_taken_back_and_the_lasting_line_stays(ssh: Path) -> None:
+def test_revoking_trust_keeps_permanent_entry(ssh: Path) -> None:
     text = merged(admit(ssh), LINE)
     (ssh / "authorized_keys").write_text(text)
     done = run(trust.revoke_join_login(KEY, NEW), ssh)
@@ -96,16 +96,14 @@ def test_it_is_taken_back_and_the_lasting_line_stays(ssh: Path) -> None:
     assert (ssh / "authorized_keys").read_text() == f"{OTHERS}{LINE}\n"
 
 
-def test_a_lasting_line_that_is_missing_is_put_there(ssh: Path) -> None:
+def test_missing_permanent_entry_is_added(ssh: Path) -> None:
     admit(ssh)
     assert run(trust.revoke_join_login(KEY, NEW), ssh).returncode == 0
     assert (ssh / "authorized_keys").read_text() == f"{OTHERS}{LINE}\n"
 
 
 @pytest.mark.parametrize("tool", ["awk", "mv"])
-def test_a_list_that_cannot_be_written_stays_as_it_is_and_that_is_an_error(
-    ssh: Path, tmp_path: Path, tool: str
-) -> None:
+def test_unwritable_authorized_keys_fails_unchanged(ssh: Path, tmp_path: Path, tool: str) -> None:
     text = admit(ssh)
     tools = tmp_path / "tools"
     tools.mkdir()
@@ -116,7 +114,7 @@ def test_a_list_that_cannot_be_written_stays_as_it_is_and_that_is_an_error(
     assert (ssh / "authorized_keys").read_text() == text
 
 
-def test_a_list_that_cannot_be_read_to_its_end_is_not_replaced_by_its_beginning(ssh: Path, tmp_path: Path) -> None:
+def test_partial_read_does_not_truncate_authorized_keys(ssh: Path, tmp_path: Path) -> None:
     tools = tmp_path / "tools"
     tools.mkdir()
     (tools / "cat").write_text('#!/bin/sh\nhead -n 1 "$1"\nexit 1\n')
@@ -125,7 +123,7 @@ def test_a_list_that_cannot_be_read_to_its_end_is_not_replaced_by_its_beginning(
     assert (ssh / "authorized_keys").read_text() == OTHERS
 
 
-def test_a_list_that_is_not_on_the_disk_takes_the_place_of_none(ssh: Path, tmp_path: Path) -> None:
+def test_unsynced_file_does_not_replace_authorized_keys(ssh: Path, tmp_path: Path) -> None:
     """Otherwise a power cut could leave the file empty."""
     tools = tmp_path / "tools"
     tools.mkdir()
@@ -139,7 +137,7 @@ def test_a_list_that_is_not_on_the_disk_takes_the_place_of_none(ssh: Path, tmp_p
 
 
 @pytest.mark.parametrize("argv", [trust.grant_join_login(KEY, ("10.0.0.14",), NEW), trust.revoke_join_login(KEY, NEW)])
-def test_told_to_end_it_leaves_no_second_list_behind(ssh: Path, tmp_path: Path, argv: tuple[str, ...]) -> None:
+def test_termination_leaves_no_temporary_file(ssh: Path, tmp_path: Path, argv: tuple[str, ...]) -> None:
     """At the time limit, systemd signals all of the unit's processes."""
     admit(ssh)
     text = (ssh / "authorized_keys").read_text()
@@ -161,7 +159,7 @@ def test_an_empty_list_is_never_put_in_place_of_one_with_keys(ssh: Path) -> None
 
 
 @pytest.mark.parametrize("before", ["", "10.9.9.9 ssh-rsa AAAA\n", "10.9.9.9 ssh-rsa AAAA", None])
-def test_known_hosts_gets_lines_of_its_own_and_loses_only_those(ssh: Path, before: str | None) -> None:
+def test_known_hosts_removes_only_added_lines(ssh: Path, before: str | None) -> None:
     file = ssh / "known_hosts"
     if before is not None:
         file.write_text(before)
@@ -185,7 +183,7 @@ def test_known_hosts_is_written_whole_or_not_at_all(ssh: Path, argv: tuple[str, 
 
 
 @pytest.mark.parametrize("argv", [trust.add_known_hosts_argv(KNOWN), trust.remove_known_hosts_argv(KNOWN)])
-def test_known_hosts_keeps_its_mode_and_a_link_stays_one(ssh: Path, tmp_path: Path, argv: tuple[str, ...]) -> None:
+def test_known_hosts_keeps_mode_and_symlink(ssh: Path, tmp_path: Path, argv: tuple[str, ...]) -> None:
     (tmp_path / "hosts").write_text("10.9.9.9 ssh-rsa AAAA\n")
     (tmp_path / "hosts").chmod(0o644)
     (ssh / "known_hosts").symlink_to(tmp_path / "hosts")
@@ -194,17 +192,17 @@ def test_known_hosts_keeps_its_mode_and_a_link_stays_one(ssh: Path, tmp_path: Pa
     assert (tmp_path / "hosts").stat().st_mode & 0o777 == 0o644
 
 
-def test_what_a_power_cut_left_beside_known_hosts_comes_into_no_list(ssh: Path) -> None:
+def test_stale_temporary_file_is_not_merged_into_known_hosts(ssh: Path) -> None:
     (ssh / "known_hosts.pve-cluster-bot").write_text("10.9.9.9 ssh-rsa AAAA\n10.")
     assert run(trust.add_known_hosts_argv(KNOWN), ssh).returncode == 0
     assert (ssh / "known_hosts").read_text() == f"{KNOWN[0]}\n"
 
 
-def test_forgetting_where_nothing_was_known_is_done_at_once(ssh: Path) -> None:
+def test_forgetting_unknown_host_succeeds(ssh: Path) -> None:
     assert run(trust.remove_known_hosts_argv(KNOWN), ssh).returncode == 0
 
 
-def test_the_scripts_are_sound_shell() -> None:
+def test_shell_syntax_is_valid() -> None:
     for argv in (
         trust.add_known_hosts_argv(KNOWN),
         trust.remove_known_hosts_argv(KNOWN),

@@ -22,7 +22,7 @@ def lowered(ring: range) -> Answers:
     return {**silent, **{(f"pve0{n}", helpers.QUORUM): view(n, ring, len(ring)) for n in ring}}
 
 
-def test_a_join_that_would_end_a_quorum_by_lowered_votes_is_refused_with_what_helps() -> None:
+def test_join_that_would_lose_forced_quorum_is_refused_with_fix() -> None:
     """Loading the new node list resets the expected votes, leaving two of four."""
     (found,) = (each for each in check(args(), gather_facts(lowered(range(1, 2)))) if each.blocks)
     assert found.text.render("en").endswith("would lose quorum: 2 of 4 votes, 3 needed")
@@ -32,7 +32,7 @@ def test_a_join_that_would_end_a_quorum_by_lowered_votes_is_refused_with_what_he
 
 
 @pytest.mark.parametrize(("line", "ring"), [(f"{OVER_API} --votes 2", range(1, 2)), (OVER_API, range(1, 3))])
-def test_what_it_says_helps_does(line: str, ring: range) -> None:
+def test_suggested_fix_unblocks_join(line: str, ring: range) -> None:
     facts = gather_facts(lowered(ring), line)
     assert [found.text.render("en") for found in check(args(line), facts) if found.blocks] == []
     after = make_plan(facts, line).after
@@ -40,7 +40,7 @@ def test_what_it_says_helps_does(line: str, ring: range) -> None:
     assert (after.present, after.needed, after.quorate) == (3, 3, True)
 
 
-def test_of_lowered_votes_too_it_is_told_that_there_is_no_quorum_meanwhile() -> None:
+def test_temporary_quorum_loss_is_reported_with_lowered_votes() -> None:
     assert any(
         "Quorum is lost while pve04 joins (2 of 3 votes needed)" in text
         for text in helpers.advisory_texts(lowered(range(1, 3)))

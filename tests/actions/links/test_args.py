@@ -22,7 +22,7 @@ TYPED: list[Callable[[str], object]] = [NodeAddress, LinkPriority, LinkNumber]
 
 @pytest.mark.parametrize("kind", TYPED)
 @given(word=st.text(max_size=20))
-def test_any_word_is_refused_or_is_what_it_should_be(kind: Callable[[str], object], word: str) -> None:
+def test_any_argument_is_refused_or_parsed_correctly(kind: Callable[[str], object], word: str) -> None:
     with suppress(UserError):
         assert str(kind(word)) == word
 
@@ -52,14 +52,14 @@ def test_any_word_is_refused_or_is_what_it_should_be(kind: Callable[[str], objec
         "links priority 1=1.5",
     ],
 )
-def test_what_is_none_of_it_is_refused_before_anybody_is_asked(line: str) -> None:
+def test_invalid_input_is_refused_before_any_read(line: str) -> None:
     with pytest.raises(UserError):
         command(line)
 
 
 @settings(deadline=None, max_examples=30)
 @given(st.integers(0, 7), st.lists(st.ip_addresses(), min_size=3, max_size=3))
-def test_a_plan_has_of_what_was_typed_only_addresses_that_a_node_has(link: int, ips: list[Any]) -> None:
+def test_plan_contains_only_addresses_that_nodes_have(link: int, ips: list[Any]) -> None:
     line = " ".join([f"links add {link}", *(f"{node}={ip}" for node, ip in zip(THREE.nodes, ips, strict=True))])
     with suppress(UserError):
         owned = all(

@@ -120,16 +120,16 @@ CASES: dict[str, list[str]] = {
 
 
 @pytest.mark.parametrize("code", CASES)
-def test_each_refusal_has_a_situation_in_which_it_forbids_it(code: str) -> None:
+def test_each_refusal_is_triggered_by_its_scenario(code: str) -> None:
     assert code in CASES[code]
 
 
-def test_no_refusal_is_without_a_situation() -> None:
+def test_every_refusal_has_a_test_case() -> None:
     assert CASES.keys() == refusal_codes("links", "add", "remove", "priority")
 
 
 @pytest.mark.parametrize("line", [ADD, REMOVE, PRIORITY, "links remove 0"])
-def test_nothing_forbids_it_where_all_is_well_and_what_changes_is_said(line: str) -> None:
+def test_valid_change_has_no_blockers_and_is_described(line: str) -> None:
     assert blocking(line) == []
     assert {"-  config_version: 3", "+  config_version: 4"} <= set(findings_text(line).splitlines())
 
@@ -152,17 +152,17 @@ def test_one_address_alone_in_its_network_is_no_mesh(ip: str) -> None:
     assert blocking(ADD.replace("10.0.0.13", ip), addresses=addresses) == [add.TWO_NETWORKS.code]
 
 
-def test_one_end_that_is_down_is_enough_to_be_apart() -> None:
+def test_one_endpoint_down_counts_as_disconnected() -> None:
     (said,) = [found.text.render("en") for found in findings(REMOVE, HALF) if found.blocks]
     assert "pve01 ↔ pve03, pve02 ↔ pve03" in said
 
 
-def test_a_link_that_nobody_needs_goes_even_where_it_is_down() -> None:
+def test_unneeded_link_can_be_removed_while_down() -> None:
     cut = gather_facts(REMOVE, nodes_after(lambda cluster: cluster.link("pve03", 1, up=False)))
     assert blocking(REMOVE, cut) == []
 
 
-def test_what_is_missing_is_all_said_at_once() -> None:
+def test_all_blockers_are_reported_together() -> None:
     line = "links add 1 pve01=10.0.0.99 pve02=10.0.0.12 pve02=10.0.0.12 pve09=10.0.0.19"
     assert set(blocking(line)) == {
         text.code
@@ -184,7 +184,7 @@ def test_what_is_missing_is_all_said_at_once() -> None:
         ("links priority 5=10", priority.NO_SUCH_LINK),
     ],
 )
-def test_a_wrong_number_of_a_link_hides_nothing_of_the_cluster(line: str, own: Text) -> None:
+def test_wrong_link_number_does_not_hide_cluster_findings(line: str, own: Text) -> None:
     """Who types it right next time would only then read that somebody is at the file, or that a member is gone."""
     held = with_answer(PVE02, ConfChange(prepared=False, locked=True), PRIORITY_FACTS.change)
     assert blocking(line, change=held) == [own.code, conf_refusals.LOCKED.code]

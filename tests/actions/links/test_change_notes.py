@@ -38,7 +38,7 @@ def test_approvers_see_how_many_networks_may_fail_before_and_after() -> None:
     assert "Priority by link: 0: 1 → 1, 1: 1 → 10" in findings_text(PRIORITY)
 
 
-def test_the_ways_along_the_new_link_are_looked_at_between_all_nodes() -> None:
+def test_new_link_is_probed_between_all_nodes() -> None:
     asked: dict[NodeName, tuple[str, ...]] = dict(
         command(ADD).verb.followup_reads(command(ADD).args, ADD_FACTS)["paths"]
     )
@@ -53,7 +53,7 @@ def test_the_ways_along_the_new_link_are_looked_at_between_all_nodes() -> None:
     assert "UDP 5407" in findings_text(ADD)
 
 
-def test_ends_that_are_down_differ_or_share_a_network_are_told() -> None:
+def test_down_mismatched_or_shared_network_endpoints_are_reported() -> None:
     addresses: Addresses = ADD_FACTS.addresses.by_node[PVE03]
     narrow = Addresses(tuple(replace(one, mtu=1400, state="DOWN") for one in addresses.interfaces))
     seen = replace(ADD_FACTS, addresses=with_answer(PVE03, narrow, ADD_FACTS.addresses))
@@ -65,7 +65,7 @@ def test_ends_that_are_down_differ_or_share_a_network_are_told() -> None:
     assert findings_text("links add 2 pve01=10.0.2.11 pve02=10.0.2.12 pve03=10.0.2.13").count("share a subnet") == 1
 
 
-def test_priorities_that_count_for_nothing_are_told() -> None:
+def test_ineffective_priorities_are_reported() -> None:
     active = with_edited_conf(lambda text: text.replace("link_mode: passive", "link_mode: active"), PRIORITY)
     assert "priorities apply only in passive mode" in findings_text(PRIORITY, active)
     assert blocking(PRIORITY, active) == []

@@ -35,7 +35,7 @@ def plan_of(line: str, seen: Facts) -> Any:
 
 
 @pytest.mark.parametrize(("line", "links"), [(ADD, ("0", "1", "2")), (REMOVE, ("0",)), (PRIORITY, ("0", "1"))])
-def test_the_step_wants_the_links_that_connect_all_nodes_and_the_new_one(line: str, links: tuple[str, ...]) -> None:
+def test_step_requires_healthy_links_and_the_new_link(line: str, links: tuple[str, ...]) -> None:
     (step,) = plan_of(line, gather_facts(line))
     assert step.argv[11:] == links
 
@@ -52,7 +52,7 @@ def judged(line: str, live: HealthyNodes, change: Callable[[SimulatedCluster], o
     return live.cluster._run_guard(step.on, step.guard, 20).stderr
 
 
-def test_right_before_it_the_links_that_stay_must_connect_as_many_as_were_seen() -> None:
+def test_guard_rechecks_connectivity_of_remaining_links() -> None:
     def cut(link: int) -> Callable[[SimulatedCluster], object]:
         return lambda cluster: cluster.link("pve03", link, up=False)
 
@@ -75,14 +75,14 @@ def without_link_1(cluster: SimulatedCluster) -> None:
         (PRIORITY, "links priority 1=1"),
     ],
 )
-def test_what_undoes_it_is_a_command(line: str, back: str) -> None:
+def test_undo_is_a_command(line: str, back: str) -> None:
     change = command(line).verb.change
     assert change is not None
     assert change.undo(command(line).args, gather_facts(line)).render("en") == f"Run /pve-cluster {back}"
     assert command(back).verb.change is not None
 
 
-def test_what_undoes_the_removal_of_a_link_gives_it_its_priority_again() -> None:
+def test_undo_of_link_removal_restores_priority() -> None:
     change, ranked = command(REMOVE).verb.change, gather_facts(REMOVE)
     assert change is not None
     text = command(PRIORITY).args.candidate(ranked.text)
@@ -129,7 +129,7 @@ def test_the_report_says_which_links_connect_all_nodes_now(line: str, rows: list
     assert [link["link"] for link in report.data["links"]] == [int(row[0]) for row in rows]  # type: ignore[index, union-attr, call-overload]  # it is such a list
 
 
-def test_a_link_that_connects_not_all_is_no_success() -> None:
+def test_partially_connected_link_is_not_a_success() -> None:
     before, after = done(ADD)
     partly = LinkStats(
         {
@@ -145,7 +145,7 @@ def test_a_link_that_connects_not_all_is_no_success() -> None:
     assert "To revert: /pve-cluster links remove 2" in found.fix.render("en")
 
 
-def test_a_link_that_fails_meanwhile_is_told_too() -> None:
+def test_link_failing_during_change_is_reported() -> None:
     before, after = done(PRIORITY)
     stats = PerNode(
         {
@@ -157,12 +157,12 @@ def test_a_link_that_fails_meanwhile_is_told_too() -> None:
     assert reported(PRIORITY, before, replace(after, stats=stats)).level is Severity.BAD
 
 
-def test_what_was_not_done_is_not_good() -> None:
+def test_unapplied_change_is_not_ok() -> None:
     assert reported(ADD, ADD_FACTS, ADD_FACTS).level is Severity.BAD
     assert reported(REMOVE, REMOVE_FACTS, replace(REMOVE_FACTS, quorum=PerNode({}, {}))).level is Severity.UNKNOWN
 
 
-def test_what_is_left_says_which_file_is_in_its_place() -> None:
+def test_failure_report_says_which_config_is_installed() -> None:
     change = command(ADD).verb.change
     assert change is not None
     assert change.failure_report is not None

@@ -106,11 +106,11 @@ CASES: dict[str, list[str]] = {
 
 
 @pytest.mark.parametrize("code", CASES)
-def test_each_refusal_has_a_situation_in_which_it_and_nothing_else_forbids_it(code: str) -> None:
+def test_each_refusal_is_triggered_by_its_scenario(code: str) -> None:
     assert CASES[code] == [code]
 
 
-def test_no_refusal_is_without_a_situation() -> None:
+def test_every_refusal_has_a_test_case() -> None:
     assert CASES.keys() == refusal_codes("links", "test")
 
 
@@ -126,13 +126,13 @@ def test_a_watchdog_that_ha_holds_without_services_is_armed_too() -> None:
 
 
 @pytest.mark.parametrize("asked", ["quorum", "conf", "stats", "tables", "running", "ha", "lrm"])
-def test_a_node_that_does_not_say_all_that_makes_the_cut_safe_is_not_cut(asked: str) -> None:
+def test_missing_safety_data_blocks_link_cut(asked: str) -> None:
     assert failover.UNREACHABLE.code in refused(
         replace(HEALTHY, **{asked: without_answer(PVE02, getattr(HEALTHY, asked))})
     )
 
 
-def test_the_token_in_force_counts_not_the_one_of_the_file() -> None:
+def test_running_token_timeout_overrides_config_value() -> None:
     slow = RunningConfig({"token": 16000})
     assert failover.TOO_SHORT.code in refused(facts(running=with_answer(PVE02, slow, HEALTHY.running)))
 
@@ -141,7 +141,7 @@ def told(seen: Facts) -> list[str]:
     return [finding.code for finding in check(ARGS, seen) if not finding.blocks]
 
 
-def test_people_read_what_is_cut_and_what_is_not() -> None:
+def test_card_describes_scope_of_link_cut() -> None:
     (finding,) = (one for one in check(ARGS, HEALTHY) if one.code == CUT_SCOPE.code)
     assert "Only UDP port 5406 between 10.0.2.12 (pve02) and 10.0.2.11, 10.0.2.13 is blocked" in finding.text.render(
         "en"
@@ -154,12 +154,12 @@ def test_ha_that_is_armed_elsewhere_is_a_warning() -> None:
     assert HA_UNKNOWN.code in told(facts(ha=PerNode({}, {})))
 
 
-def test_a_peer_of_which_nothing_was_heard_is_a_warning() -> None:
+def test_unresponsive_peer_warns() -> None:
     assert PEERS_UNKNOWN.code in told(facts(stats=without_answer(PVE03, HEALTHY.stats)))
 
 
 @pytest.mark.parametrize("mode", ["rr", "active"])
-def test_where_several_links_carry_people_are_told_that_no_time_will_be_seen(mode: str) -> None:
+def test_multiple_active_links_warn_that_no_switch_time_is_measured(mode: str) -> None:
     conf = CorosyncConf.from_tree(
         parse(render(with_value(HEALTHY.conf.by_node[PVE02].root, ("totem", "link_mode"), mode)))
     )
@@ -167,14 +167,14 @@ def test_where_several_links_carry_people_are_told_that_no_time_will_be_seen(mod
     assert NO_SWITCHOVER_TIME.code not in told(HEALTHY)
 
 
-def test_where_the_qdevice_would_decide_people_are_told() -> None:
+def test_dependence_on_qdevice_is_reported() -> None:
     view = HEALTHY.quorum.by_node[PVE02].view
     assert view is not None
     with_device = replace(view, total=4, expected=5, needed=3, qdevice=QdeviceVotes(1, 1))
     assert QDEVICE_DECIDES.code in told(facts(quorum=with_answer(PVE02, Quorum(with_device), HEALTHY.quorum)))
 
 
-def test_the_plan_is_one_step_on_the_node_and_proved_by_what_it_prints() -> None:
+def test_single_step_is_verified_by_its_output() -> None:
     (step,) = plan(ARGS, HEALTHY)
     assert (step.on, step.marker) == (PVE02, QUORUM_HELD)
     assert "ip daddr 10.0.2.12" in step.argv[4]
@@ -182,11 +182,11 @@ def test_the_plan_is_one_step_on_the_node_and_proved_by_what_it_prints() -> None
     assert DELETE in describe_undo(ARGS, HEALTHY).render("en")
 
 
-def test_a_port_of_its_own_is_what_is_cut() -> None:
+def test_link_cut_uses_the_configured_port() -> None:
     (step,) = plan(ARGS, written("linknumber: 1", "linknumber: 1\n    mcastport: 5500"))
     assert "udp sport 5500 udp dport 5500" in step.argv[4]
 
 
-def test_it_rests_on_the_addresses_that_are_cut() -> None:
+def test_preconditions_cover_cut_addresses() -> None:
     moved = written("ring1_addr: 10.0.2.13", "ring1_addr: 10.0.2.33")
     assert preconditions(ARGS, HEALTHY) != preconditions(ARGS, moved)

@@ -68,7 +68,7 @@ def after(record: LinkRecord, **other: Any) -> Facts:
     return replace(HEALTHY, record=with_answer(PVE02, record, HEALTHY.record), log=log, **{"clock": clock, **other})
 
 
-def test_the_report_says_how_fast_another_link_carried_from_every_view() -> None:
+def test_report_gives_failover_time_per_node() -> None:
     report = failover.report(ARGS, HEALTHY, after(WHOLE))
     assert report.level is Severity.GOOD
     assert report.headline.render("en").startswith(
@@ -83,14 +83,14 @@ def test_the_report_says_how_fast_another_link_carried_from_every_view() -> None
     assert report.data["switched_ms"] == 680
 
 
-def test_without_a_clock_to_go_by_no_time_is_told() -> None:
+def test_no_failover_time_without_clock_data() -> None:
     unknown = PerNode({PVE02: Clock(0, 9), PVE03: Clock(2_000_000, 9)}, {PVE01: verbatim("no route")})
     report = failover.report(ARGS, HEALTHY, after(WHOLE, clock=unknown))
     assert [cell_text(row[1], "en") for row in report.tables[0].rows] == ["0.6 s", "–", "0.6 s"]
 
 
 @pytest.mark.parametrize(("mode", "shared"), [("rr", True), ("active", True), ("passive", True), ("rr", False)])
-def test_where_several_links_carry_no_time_of_a_switch_is_claimed(mode: str, shared: bool) -> None:  # noqa: FBT001 - a table's cell
+def test_no_failover_time_with_multiple_active_links(mode: str, shared: bool) -> None:  # noqa: FBT001 - a table's cell
     """A third link that some nodes use, or another mode: the first packet over another link says nothing."""
     conf = {node: moded(one, mode) for node, one in HEALTHY.conf.by_node.items()}
     done = after(replace(WHOLE, shared=shared), conf=PerNode(conf, {}))
@@ -104,13 +104,13 @@ def moded(conf: CorosyncConf, mode: str) -> CorosyncConf:
     return CorosyncConf.from_tree(parse(render(with_value(conf.root, ("totem", "link_mode"), mode))))
 
 
-def test_of_a_spare_link_nothing_is_said_to_have_switched() -> None:
+def test_spare_link_reports_no_failover() -> None:
     report = failover.report(ARGS, HEALTHY, after(replace(WHOLE, carried=False)))
     assert report.headline.en == failover.WAS_STANDBY.en
     assert failover.SWITCHED_AFTER not in [name for name, _ in report.pairs]
 
 
-def test_a_ring_that_is_another_afterwards_is_no_success() -> None:
+def test_changed_ring_is_not_a_success() -> None:
     view = HEALTHY.quorum.by_node[PVE03].view
     assert view is not None
     other = Quorum(replace(view, ring="1.ff"))
@@ -118,7 +118,7 @@ def test_a_ring_that_is_another_afterwards_is_no_success() -> None:
     assert (report.level, report.headline.en) == (Severity.BAD, failover.MEMBERSHIP_CHANGED.en)
 
 
-def test_a_node_that_says_nothing_afterwards_leaves_a_doubt() -> None:
+def test_node_unreachable_afterwards_warns() -> None:
     report = failover.report(ARGS, HEALTHY, after(WHOLE, quorum=without_answer(PVE03, HEALTHY.quorum)))
     assert report.level is Severity.WARNING
     assert report.findings[0].text.render("en") == "The test's effect is unknown on pve03"
@@ -135,7 +135,7 @@ def test_the_record_of_an_earlier_test_is_not_taken_for_this_one() -> None:
     assert report.headline.en == failover.STATE_UNKNOWN.en
 
 
-def test_who_takes_over_takes_the_record_that_is_there() -> None:
+def test_resumed_run_uses_existing_record() -> None:
     there = after(WHOLE)
     assert failover.report(ARGS, there, there).level is Severity.GOOD
 
@@ -147,7 +147,7 @@ def left(seen: Facts, before: Facts = HEALTHY) -> Any:
     return failover.failure_report(ARGS, before, seen, 0)
 
 
-def test_a_table_that_is_still_there_goes_at_a_time_that_is_told() -> None:
+def test_leftover_nft_table_is_reported_with_expiry() -> None:
     there = with_answer(PVE02, NftTables((f"inet {TABLE}",)), HEALTHY.tables)
     timer = with_answer(PVE02, RevertTimer(CUT_US + 20_000_000), HEALTHY.timer)
     report = left(replace(HEALTHY, tables=there, timer=timer))
@@ -155,38 +155,38 @@ def test_a_table_that_is_still_there_goes_at_a_time_that_is_told() -> None:
     assert report.code[0].lines == DELETE
 
 
-def test_a_table_without_a_timer_is_told_with_the_command_to_copy() -> None:
+def test_nft_table_without_timer_is_reported_with_delete_command() -> None:
     report = left(replace(HEALTHY, tables=with_answer(PVE02, NftTables((f"inet {TABLE}",)), HEALTHY.tables)))
     assert (report.level, report.headline.en) == (Severity.BAD, failover.NO_TIMER.en)
     assert report.code[0].lines == DELETE
 
 
-def test_a_timer_that_the_node_says_nothing_of_is_not_told_to_be_none() -> None:
+def test_unknown_timer_state_is_not_reported_as_absent() -> None:
     tables = with_answer(PVE02, NftTables((f"inet {TABLE}",)), HEALTHY.tables)
     report = left(replace(HEALTHY, tables=tables, timer=without_answer(PVE02, HEALTHY.timer)))
     assert (report.level, report.headline.en) == (Severity.UNKNOWN, failover.TIMER_UNKNOWN.en)
     assert report.code[0].lines == DELETE
 
 
-def test_a_node_that_says_nothing_is_told_to_end_by_itself() -> None:
+def test_unreachable_node_is_reported_to_restore_link_itself() -> None:
     report = left(replace(HEALTHY, tables=without_answer(PVE02, HEALTHY.tables)))
     assert (report.level, report.headline.en) == (Severity.UNKNOWN, failover.CUT_UNKNOWN.en)
     assert report.code[0].lines == DELETE
 
 
 @pytest.mark.parametrize("word", failover.FAILURE_MESSAGES)
-def test_why_it_was_given_up_is_told(word: str) -> None:
+def test_abort_reason_is_reported(word: str) -> None:
     report = left(replace(HEALTHY, record=with_answer(PVE02, LinkRecord(1, "1.2e", lost=word), HEALTHY.record)))
     assert report.headline.en == failover.FAILURE_MESSAGES[word].en
 
 
-def test_nothing_is_claimed_of_a_record_of_before() -> None:
+def test_failure_report_ignores_earlier_record() -> None:
     old = replace(HEALTHY, record=with_answer(PVE02, LinkRecord(1, "1.2e", lost="ring"), HEALTHY.record))
     assert left(replace(old), old).headline.en == failover.NOTHING_CUT.en
     assert left(old, old).headline.en == failover.NOTHING_CUT.en, "whoever began it died"
 
 
-def test_a_node_that_is_away_since_is_told() -> None:
+def test_node_lost_since_the_test_is_reported() -> None:
     gone = HealthyNodes()
     gone.cluster.power("pve03", Power.OFF)
     report = left(facts(gone))

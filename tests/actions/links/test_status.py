@@ -68,7 +68,7 @@ def test_every_recorded_situation_gets_an_answer(situation: str) -> None:
     assert found.headline.render("en") != found.headline.render("fr")
 
 
-def test_two_healthy_links_are_good_news() -> None:
+def test_two_healthy_links_are_ok() -> None:
     found = seen(recorded("dual-link-healthy"))
     assert (found.level, found.findings) == (Severity.GOOD, ())
     assert len(found.tables[0].rows) == 6
@@ -81,7 +81,7 @@ def test_a_link_that_is_down_while_another_carries_the_traffic_is_a_warning() ->
     assert "Link 0 between pve01 and pve02 is down; another link carries the traffic" in told(found)
 
 
-def test_two_nodes_without_any_link_are_bad_news() -> None:
+def test_two_nodes_without_any_link_are_a_problem() -> None:
     facts = recorded("dual-link-both-links-down")
     for link in (0, 1):
         facts = with_link(with_link(facts, B, (3, link), connected=True), C, (2, link), connected=True)
@@ -128,7 +128,7 @@ def test_a_silent_node_that_the_others_reach_is_not_called_off() -> None:
     assert (found.level, told(found)) == (Severity.WARNING, "pve03: no response. timed out")
 
 
-def test_if_nobody_reaches_anybody_no_node_is_singled_out() -> None:
+def test_total_link_loss_blames_no_single_node() -> None:
     facts = recorded("dual-link-both-links-down")
     for link in (0, 1):
         facts = with_link(with_link(facts, A, (3, link), connected=False), C, (1, link), connected=False)
@@ -140,7 +140,7 @@ def test_a_single_link_is_remarked() -> None:
     assert (found.level, told(found).split(":")[0]) == (Severity.NOTE, "Only one link is configured")
 
 
-def test_a_link_that_only_one_end_sees_is_bad_news() -> None:
+def test_one_sided_link_is_a_problem() -> None:
     found = seen(with_link(recorded("dual-link-healthy"), A, (2, 1), connected=False))
     assert (found.level, "is up for one side only" in told(found)) == (Severity.BAD, True)
 
@@ -173,19 +173,19 @@ def test_a_dead_link_has_no_latency_any_more() -> None:
     assert all((pair["latency_us"] is None) is not pair["connected"] for pair in pairs)
 
 
-def test_one_of_anything_is_no_plural() -> None:
+def test_counts_of_one_use_singular() -> None:
     facts = with_link(with_link(recorded("dual-link-healthy"), A, (2, 1), connected=False), B, (1, 1), connected=False)
     assert seen(facts).headline.render("en") == "1 of 6 connections is down"
     assert "went down 1 time since" in told(seen(with_link(recorded("dual-link-healthy"), A, (2, 1), down_count=2)))
     assert seen(recorded("healthy-3")).headline.render("en") == "All connected: 3 connections over 1 link"
 
 
-def test_the_first_down_of_every_link_is_no_flapping_and_more_are() -> None:
+def test_only_repeated_link_downs_count_as_flapping() -> None:
     assert told(seen(with_link(recorded("dual-link-healthy"), A, (2, 1), down_count=1))) == ""
     assert "went down 4 times" in told(seen(with_link(recorded("dual-link-healthy"), A, (2, 1), down_count=5)))
 
 
-def test_when_a_link_turned_comes_from_the_log() -> None:
+def test_link_state_change_time_comes_from_the_log() -> None:
     lines = (LogLine(1_767_268_800_000_000, "[KNET  ] link: host: 2 link: 0 is down"),)
     facts = recorded("dual-link-one-link-down")
     found = seen(replace(facts, log=PerNode({**facts.log.by_node, A: CorosyncLog(lines)}, {})))
@@ -207,7 +207,7 @@ def test_a_stopped_corosync_is_one_finding_and_not_one_for_each_of_its_links() -
     assert told(seen(stopped)) == "corosync is not running on pve02"
 
 
-def test_nobody_to_ask_is_unknown_and_not_down() -> None:
+def test_no_response_from_any_node_is_unknown() -> None:
     facts = recorded("dual-link-healthy")
     silent = dict.fromkeys(facts.stats.by_node, verbatim("timed out"))
     assert seen(replace(facts, stats=PerNode({}, silent))).level is Severity.UNKNOWN
@@ -231,20 +231,20 @@ def unlisted(found: Report) -> list[str]:
     return [value.render("en") for label, value in found.pairs if label.en == "Not listed" and isinstance(value, Text)]
 
 
-def test_of_many_nodes_only_the_links_that_are_not_as_they_should_be_have_a_row() -> None:
+def test_large_cluster_lists_only_unhealthy_links() -> None:
     found, listed = of_twelve(lambda cluster: cluster.link("pve07", 1, up=False))
     assert listed == {f"{min(name, 'pve07')} ↔ {max(name, 'pve07')}" for name in TWELVE - {"pve07"}}
     assert unlisted(found) == ["121 healthy connections"]
 
 
-def test_of_many_nodes_one_that_is_off_is_a_finding_and_no_rows() -> None:
+def test_offline_node_in_large_cluster_is_a_finding_without_rows() -> None:
     found, listed = of_twelve(lambda cluster: cluster.power("pve07", Power.OFF), "pve07")
     assert "No link reaches pve07" in told(found)
     assert listed == set()
     assert unlisted(found) == ["110 healthy connections", "22 connections to unreachable nodes"]
 
 
-def test_of_many_that_are_not_as_they_should_be_the_first_thirty_have_a_row() -> None:
+def test_unhealthy_link_rows_are_limited_to_thirty() -> None:
     def cut(cluster: SimulatedCluster) -> None:
         for node in TWELVE:
             cluster.link(node, 1, up=False)

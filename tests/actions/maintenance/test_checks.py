@@ -82,13 +82,13 @@ ALSO = {"maintenance.quorum-required": {"maintenance.no-target"}}
 
 
 @pytest.mark.parametrize("code", ENTERS)
-def test_what_forbids_to_enter(code: str) -> None:
+def test_enter_blocking_conditions(code: str) -> None:
     found = blocking(enter.check(ARGS, ENTERS[code]))
     assert found == {code, *ALSO.get(code, ())}
 
 
 @pytest.mark.parametrize("code", LEAVES)
-def test_what_forbids_to_leave(code: str) -> None:
+def test_leave_blocking_conditions(code: str) -> None:
     assert blocking(leave.check(ARGS, LEAVES[code])) == {code}
 
 
@@ -96,14 +96,14 @@ def test_what_forbids_to_leave(code: str) -> None:
     ("subcommand", "check", "seen"),
     [("enter", enter.check, ENTERS), ("leave", leave.check, LEAVES)],
 )
-def test_no_refusal_is_without_a_case(subcommand: str, check: object, seen: dict[str, Facts]) -> None:
+def test_every_refusal_has_a_test_case(subcommand: str, check: object, seen: dict[str, Facts]) -> None:
     stranger = Args(NodeName("pve09"))
     assert callable(check)
     assert blocking(check(stranger, facts())) == {"maintenance.unknown-node"}
     assert refusal_codes("maintenance", subcommand) == {*seen, "maintenance.unknown-node"}
 
 
-def test_all_that_forbids_it_is_said_at_once() -> None:
+def test_all_blockers_are_reported_together() -> None:
     seen = in_maintenance(ha_package=OLD, services=NOBODY, writable=NO_TELLER)
     assert blocking(enter.check(ARGS, seen)) == {
         "maintenance.no-writable-node",
@@ -114,11 +114,11 @@ def test_all_that_forbids_it_is_said_at_once() -> None:
 
 
 @pytest.mark.parametrize("seen", [facts(ha=replace(HA, asked=frozenset({"pve03"}))), facts(lrm=lrms("pve03"))])
-def test_a_node_that_is_on_its_way_in_or_out_is_not_told_again(seen: Facts) -> None:
+def test_enter_is_refused_during_maintenance_transition(seen: Facts) -> None:
     assert blocking(enter.check(ARGS, seen)) == {enter.ALREADY_IN_MAINTENANCE.code}
 
 
-def test_a_node_that_is_no_member_to_ha_yet_may_enter() -> None:
+def test_node_not_yet_known_to_ha_may_enter() -> None:
     """HA that never ran says nothing of it."""
     assert blocking(enter.check(ARGS, facts(ha=replace(HA, nodes={}, services={})))) == set()
 
@@ -138,13 +138,13 @@ def worded(found: list[Finding], text: Text) -> str:
     return one.text.render("en")
 
 
-def test_what_moves_is_named_with_the_containers_that_are_restarted() -> None:
+def test_migrating_guests_and_container_restarts_are_listed() -> None:
     found = entering(facts())
     assert worded(found, impact.MOVES).endswith("ct:302, vm:300 to pve01, pve02, and back after maintenance")
     assert worded(found, impact.DOWNTIME).endswith(": ct:302")
 
 
-def test_what_ha_does_not_move_is_named_and_evacuate_offered() -> None:
+def test_non_ha_guests_are_listed_and_evacuate_is_offered() -> None:
     found = entering(facts())
     stays = said(found, impact.UNMANAGED_GUESTS)
     assert stays is not None
@@ -189,7 +189,7 @@ def test_a_strict_rule_or_group_and_services_kept_apart_hold_a_service_on_its_no
     assert "vm:300" in worded(entering(facts(rules=apart, ha=elsewhere)), impact.PINNED)
 
 
-def test_what_ties_a_service_to_its_node_is_named() -> None:
+def test_node_local_service_resources_are_named() -> None:
     tied = CONDITIONS | {
         300: replace(CONDITIONS[300], devices=("hostpci0",), disks=(Disk("local-lvm:vm-300-disk-0"),)),
         302: replace(CONDITIONS[302], mounts=("mp0 (/srv)",), wants=("/dev/kvm",)),
@@ -201,7 +201,7 @@ def test_what_ties_a_service_to_its_node_is_named() -> None:
     assert "ct:302, vm:300" in unsaid
 
 
-def test_memory_is_looked_at_which_ha_does_not() -> None:
+def test_target_memory_is_checked() -> None:
     assert "5 GiB" in worded(entering(facts()), impact.ENOUGH_MEMORY)
     tight = {node: replace(room, used=room.memory - 2 * GIB) for node, room in NODES.items()}
     found = entering(facts(resources=Resources(GUESTS, tight)))
@@ -224,13 +224,13 @@ def test_others_in_maintenance_and_the_master_are_named() -> None:
     assert "master is pve03" in worded(found, messages.MASTER)
 
 
-def test_a_part_of_ha_that_writes_no_more_is_warned_of() -> None:
+def test_stale_lrm_warns() -> None:
     old = lrms(at_s=lrms().asked_at_s - 3600)
     assert worded(entering(facts(lrm=old)), messages.LRM_STALE)
     assert said(entering(facts()), messages.LRM_STALE) is None
 
 
-def test_it_is_told_on_another_node_that_is_what_it_is_called() -> None:
+def test_executor_is_another_node_with_matching_hostname() -> None:
     assert facts().executor(PVE03) == PVE01
     assert facts().executor(PVE01) == PVE02
     seen = facts()
@@ -240,7 +240,7 @@ def test_it_is_told_on_another_node_that_is_what_it_is_called() -> None:
     assert only.executor(PVE03) == PVE03
 
 
-def test_a_silent_node_is_told_of() -> None:
+def test_unreachable_node_is_reported() -> None:
     quiet = facts(HealthyNodes(silent=frozenset({"pve02"})))
     assert any("pve02" in one.text.render("en") for one in enter.check(ARGS, quiet))
     assert [*checks.check_ha_ready(ARGS, facts())] == []
@@ -259,12 +259,12 @@ def test_leaving_a_node_that_is_off_or_a_disarmed_ha_is_said_to_move_nothing_yet
     assert [one.level for one in found if one.level is Severity.BAD] == []
 
 
-def test_a_node_that_only_shuts_down_is_not_taken_out() -> None:
+def test_leave_is_refused_for_shutdown_policy_maintenance() -> None:
     found = leave.check(ARGS, facts(lrm=lrms("pve03")))
     assert [one.fix for one in found if one.blocks] == [leave.SHUTDOWN_POLICY]
 
 
-def test_new_means_that_nothing_is_asked_of_packages() -> None:
+def test_ha_package_fixtures_have_expected_capabilities() -> None:
     assert (
         NEW.has_maintenance,
         NEW.accepts_commands_when_idle,
@@ -281,7 +281,7 @@ def test_new_means_that_nothing_is_asked_of_packages() -> None:
     assert RESOURCES.guests == GUESTS
 
 
-def test_where_corosync_runs_nowhere_it_can_be_asked_to_start_on_a_node_that_answers() -> None:
+def test_corosync_start_is_offered_when_stopped_everywhere() -> None:
     (found,) = enter.check(ARGS, facts(without_corosync("pve01", "pve02", "pve03")))
     assert found.fix is not None
     assert "/pve-cluster corosync start --node pve01" in found.fix.render("en")

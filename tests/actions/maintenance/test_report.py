@@ -37,7 +37,7 @@ def unasked(*in_it: str, **ha: Any) -> Facts:
 # The plan
 
 
-def test_ha_is_told_on_another_node_and_then_waited_for() -> None:
+def test_request_runs_on_another_node_then_waits() -> None:
     tell, wait = enter.plan(ARGS, facts())
     assert (tell.on, tell.argv) == (
         PVE01,
@@ -52,12 +52,12 @@ def test_ha_is_told_on_another_node_and_then_waited_for() -> None:
     assert enter.plan(Args(PVE03, minutes=Number("5")), facts())[1].timeout_s == 300
 
 
-def test_what_a_rule_keeps_there_is_not_waited_for() -> None:
+def test_pinned_service_is_not_awaited() -> None:
     strict = HaRule("node-affinity", "here", {PVE03: ""}, ("vm:300",), strict=True)
     assert enter.plan(ARGS, facts(rules=HaRules((strict,))))[1].argv[6:] == ("ct:302",)
 
 
-def test_leaving_waits_for_what_goes_back_and_for_nothing_while_the_node_is_off_or_ha_disarmed() -> None:
+def test_leave_waits_for_failback_unless_node_is_off_or_ha_disarmed() -> None:
     tell, wait = leave.plan(ARGS, in_maintenance("vm:300"))
     assert (tell.argv[3:], wait.argv[4:]) == (("disable", "pve03"), ("pve03", "out", "vm:300"))
     assert len(leave.plan(ARGS, in_maintenance("vm:300", nodes=powered_off("pve03")))) == 1
@@ -67,7 +67,7 @@ def test_leaving_waits_for_what_goes_back_and_for_nothing_while_the_node_is_off_
     assert len(leave.plan(ARGS, disarmed)) == 1
 
 
-def test_it_rests_on_what_the_services_and_the_others_are() -> None:
+def test_preconditions_cover_services_and_other_nodes() -> None:
     now = steps.preconditions(ARGS, facts())
     assert (now["node"], now["services"]) == ("pve03", ["ct:302", "vm:300"])
     for other in (
@@ -99,7 +99,7 @@ def judged(guard: str, status: str, folder: Path) -> subprocess.CompletedProcess
         ("fencing armed", "fencing disarming", "signs that HA is disarmed: 1; approved: 0"),
     ],
 )
-def test_right_before_ha_must_be_as_it_was(tmp_path: Path, old: str, new: str, why: str) -> None:
+def test_guard_requires_unchanged_ha_state(tmp_path: Path, old: str, new: str, why: str) -> None:
     guard = enter.plan(ARGS, facts())[0].guard
     done = judged(guard, STATUS.replace(old, new) if old else STATUS, tmp_path)
     assert (done.returncode, done.stderr.strip()) == (int(bool(why)), why)
@@ -121,7 +121,7 @@ def finding(report: Report, text: Text) -> Finding:
     return next(one for one in report.findings if one.code == text.code)
 
 
-def test_it_is_good_only_when_the_node_is_in_it_and_nothing_is_left_to_move() -> None:
+def test_enter_is_ok_only_when_node_is_drained_and_in_maintenance() -> None:
     done = enter.report(ARGS, facts(), in_maintenance("vm:300", "ct:302"))
     assert headed(done) == (Severity.GOOD, "pve03 is in maintenance, with no HA resources left to migrate")
     assert finding(done, enter.MOVED).text.render("en") == "Migrated: ct:302 → pve01, vm:300 → pve01"
@@ -140,7 +140,7 @@ def test_it_is_good_only_when_the_node_is_in_it_and_nothing_is_left_to_move() ->
     assert enter.report(ARGS, facts(), blind).level is Severity.UNKNOWN
 
 
-def test_what_is_left_says_whether_ha_was_told_and_what_is_the_way_back() -> None:
+def test_failure_report_gives_request_state_and_undo_command() -> None:
     nothing = enter.failure_report(ARGS, facts(), facts())
     assert (nothing.level, finding(nothing, enter.ENTER_NOT_REQUESTED).command) == (
         Severity.BAD,
@@ -151,7 +151,7 @@ def test_what_is_left_says_whether_ha_was_told_and_what_is_the_way_back() -> Non
     assert enter.failure_report(ARGS, facts(), in_maintenance("vm:300", "ct:302")).level is Severity.WARNING
 
 
-def test_leaving_is_good_only_when_all_is_back() -> None:
+def test_leave_is_ok_only_when_all_services_are_back() -> None:
     before = in_maintenance("vm:300", "ct:302")
     assert headed(leave.report(ARGS, before, facts())) == (
         Severity.GOOD,
@@ -169,7 +169,7 @@ def test_leaving_is_good_only_when_all_is_back() -> None:
     assert leave.report(ARGS, before, is_off).headline.en == leave.LEAVES_AT_BOOT.en
 
 
-def test_what_a_leave_left_offers_it_again_only_where_it_is_still_to_be_told() -> None:
+def test_failed_leave_offers_retry_only_if_not_yet_requested() -> None:
     before = in_maintenance("vm:300")
     assert (
         finding(leave.failure_report(ARGS, before, before), leave.LEAVE_NOT_REQUESTED).command
@@ -178,7 +178,7 @@ def test_what_a_leave_left_offers_it_again_only_where_it_is_still_to_be_told() -
     assert leave.failure_report(ARGS, before, facts()).level is Severity.WARNING
 
 
-def test_what_ha_no_longer_has_is_not_missed() -> None:
+def test_removed_ha_service_is_not_reported_missing() -> None:
     gone = {sid: place for sid, place in HA.services.items() if sid != "vm:300"}
     assert leave.report(ARGS, in_maintenance("vm:300"), unasked(services=gone)).level is Severity.GOOD
 
@@ -195,7 +195,7 @@ def reading(seen: Facts, *turns: NodeStateChange) -> Report:
 SINCE_US = 1_767_268_800_000_000
 
 
-def test_it_says_which_nodes_are_in_it_since_when_and_what_goes_back() -> None:
+def test_status_lists_nodes_start_time_and_returning_services() -> None:
     turns = (
         NodeStateChange(SINCE_US - 5, "pve03", "maintenance"),
         NodeStateChange(SINCE_US - 3, "pve03", "online"),
@@ -212,12 +212,12 @@ def test_it_says_which_nodes_are_in_it_since_when_and_what_goes_back() -> None:
     assert row[-2:] == ("ct:302", "vm:300")
 
 
-def test_where_no_log_says_since_when_it_says_so() -> None:
+def test_status_notes_unknown_start_time() -> None:
     text = reading(in_maintenance(), NodeStateChange(SINCE_US, "pve03", "online")).findings[0].text.render("en")
     assert "for an unknown time" in text
 
 
-def test_none_is_in_it_one_only_shuts_down_or_nobody_can_say() -> None:
+def test_status_for_no_maintenance_shutdown_and_unknown_state() -> None:
     assert headed(reading(facts())) == (Severity.GOOD, "No node is in maintenance")
     assert reading(facts(lrm=lrms("pve03"))).findings[0].code == status.SHUTDOWN_POLICY.code
     assert reading(facts(without_corosync("pve01", "pve02", "pve03"))).level is Severity.UNKNOWN
@@ -227,7 +227,7 @@ def test_none_is_in_it_one_only_shuts_down_or_nobody_can_say() -> None:
 # The reminder
 
 
-def test_people_are_reminded_while_the_cluster_says_that_it_is_asked_for() -> None:
+def test_reminders_continue_while_maintenance_is_requested() -> None:
     found = enter.remind(ARGS, in_maintenance("vm:300"))
     assert found is not None
     assert headed(found) == (Severity.WARNING, "pve03 (pve-lab) is still in maintenance: HA places no guests on it")
@@ -245,7 +245,7 @@ def test_people_are_reminded_while_the_cluster_says_that_it_is_asked_for() -> No
         facts(without_corosync("pve01", "pve02", "pve03")),
     ],
 )
-def test_where_nobody_can_say_nothing_is_concluded(seen: Facts) -> None:
+def test_unknown_state_yields_no_conclusion(seen: Facts) -> None:
     with pytest.raises(UserError):
         enter.remind(ARGS, seen)
 

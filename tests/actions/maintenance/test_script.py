@@ -73,7 +73,7 @@ def host(tmp_path: Path) -> Host:
     return Host(tmp_path)
 
 
-def test_it_tells_what_is_still_to_move_and_ends_when_nothing_is(host: Host) -> None:
+def test_wait_reports_pending_services_until_none_remain(host: Host) -> None:
     both = service("ct:302", "pve03", "relocate") + service("vm:300", "pve03", "migrate")
     one = service("ct:302", "pve01") + service("vm:300", "pve03", "migrate")
     none = service("ct:302", "pve01", "starting") + service("vm:300", "pve02")
@@ -87,12 +87,12 @@ def test_it_tells_what_is_still_to_move_and_ends_when_nothing_is(host: Host) -> 
     ]
 
 
-def test_where_nothing_is_to_move_it_waits_for_the_node_alone(host: Host) -> None:
+def test_wait_without_services_checks_only_node_mode(host: Host) -> None:
     done = host.wait(IN, ACTIVE, MAINTAINED, sids=())
     assert (done.exit, done.lines) == (0, ["pve03 is not in maintenance yet", scripts.DONE_MARKER])
 
 
-def test_out_of_it_all_must_be_back_but_what_ha_has_no_more(host: Host) -> None:
+def test_leave_waits_for_all_services_still_managed_by_ha(host: Host) -> None:
     away = service("vm:300", "pve01")
     back = service("vm:300", "pve03")
     done = host.wait(OUT, MAINTAINED + away, ACTIVE + away, ACTIVE + back)
@@ -118,7 +118,7 @@ def test_settling_waits_for_migrations_but_not_for_a_failback(host: Host) -> Non
     assert (done.exit, len(done.lines)) == (0, 3)
 
 
-def test_what_ha_gave_up_on_is_not_waited_for_once_nothing_else_moves(host: Host) -> None:
+def test_failed_service_is_not_awaited_once_others_settle(host: Host) -> None:
     broken = service("vm:300", "pve03", "error")
     done = host.wait(IN, MAINTAINED + broken + service("ct:302", "pve03", "relocate"), MAINTAINED + broken)
     assert done.exit == 1

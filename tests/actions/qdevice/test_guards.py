@@ -36,7 +36,7 @@ def judged(folder: Path, step: Step, **said: tuple[str, int]) -> tuple[int, str]
 
 
 @pytest.mark.parametrize("number", [1, 2])
-def test_qnetd_goes_where_nobody_else_was_ever_there(tmp_path: Path, number: int) -> None:
+def test_qnetd_without_other_clusters_can_be_removed(tmp_path: Path, number: int) -> None:
     step = plan(SERVER, serving_answers(), WITH_QDEVICE)[number]
     (tmp_path / "cluster-pve-lab.crt").touch()
     assert judged(tmp_path, step) == (0, "")
@@ -54,9 +54,7 @@ def test_qnetd_goes_where_nobody_else_was_ever_there(tmp_path: Path, number: int
         (("", 124), "clusters that are connected: : unknown; approved:"),
     ],
 )
-def test_a_qnetd_that_serves_others_or_does_not_say_is_let_alone(
-    tmp_path: Path, said: tuple[str, int], why: str
-) -> None:
+def test_shared_or_unresponsive_qnetd_is_kept(tmp_path: Path, said: tuple[str, int], why: str) -> None:
     for step in plan(SERVER, serving_answers(), WITH_QDEVICE)[1:]:
         assert judged(tmp_path, step, corosync_qnetd_tool=said) == (1, why)
 
@@ -93,16 +91,14 @@ def test_a_name_that_would_be_a_pattern_hides_no_certificate_of_others(tmp_path:
         (("", 100), "apt does not say what it would do"),
     ],
 )
-def test_nothing_is_installed_where_apt_would_do_more_or_does_not_say(
-    tmp_path: Path, apt: tuple[str, int], why: str
-) -> None:
+def test_install_is_refused_if_apt_plan_differs_or_is_unknown(tmp_path: Path, apt: tuple[str, int], why: str) -> None:
     _, there, *_ = plan(PREPARE, unprepared_answers())
     assert judged(tmp_path, there, apt_get=(COMES, 0)) == (0, "")
     assert judged(tmp_path, there, apt_get=apt) == (1, why)
 
 
 @pytest.mark.parametrize(("address", "code"), [(ADDRESS, 0), (ADDRESS[:-1], 1), ("10.0.1.10", 1)])
-def test_the_host_is_known_by_the_whole_of_its_address(tmp_path: Path, address: str, code: int) -> None:
+def test_host_is_matched_by_full_address(tmp_path: Path, address: str, code: int) -> None:
     (tmp_path / "ip").write_text(f"#!/bin/sh\necho '2: eth0    inet {ADDRESS}/24 brd 10.0.1.255 scope global eth0'\n")
     (tmp_path / "ip").chmod(0o755)
     env = {"PATH": f"{tmp_path}:/usr/bin:/bin"}

@@ -59,7 +59,7 @@ def forbids(line: str, answers: Answers, layout: Any = PAIR) -> list[str]:
     return blocker_texts(line, pair(layout, instead=answers), beside=True)
 
 
-def test_all_that_is_missing_is_in_the_plan_each_in_a_step_and_the_login_is_taken_back() -> None:
+def test_plan_adds_each_missing_prerequisite_and_revokes_login() -> None:
     steps = plan(PREPARE, unprepared_answers())
     assert [(step.on, step.argv[0], step.argv[-1]) for step in steps[:3]] == [
         ("pve02", "env", "corosync-qdevice"),
@@ -80,7 +80,7 @@ def test_all_that_is_missing_is_in_the_plan_each_in_a_step_and_the_login_is_take
     assert all(f"grep -qxF {ADDRESS} ||" in step.guard for step in steps if step.on == QNETD)
 
 
-def test_what_is_there_is_not_made_again() -> None:
+def test_existing_prerequisites_are_skipped() -> None:
     answers = {
         **qnetd_answers(),
         ("pve01", "=trust"): LOGIN_ACCEPTED,
@@ -90,7 +90,7 @@ def test_what_is_there_is_not_made_again() -> None:
     assert [step.argv[0] for step in plan(PREPARE, {**answers, **qnetd_answers(tool=OFF)})] == ["systemctl", "pvecm"]
 
 
-def test_a_login_that_an_attempt_before_left_is_no_lasting_one_and_goes_at_the_end() -> None:
+def test_leftover_temporary_login_is_revoked_at_the_end() -> None:
     """A leftover temporary login expires within the hour, so it is granted again and then fully revoked."""
     nothing = {(node, f"={NAME}"): NOTHING_TO_DO for node in PAIR.nodes}
     open_ = {**qnetd_answers(brief=TEMPORARY_LOGIN), ("pve01", "=trust"): LOGIN_ACCEPTED, **nothing}
@@ -113,13 +113,13 @@ def test_a_login_that_an_attempt_before_left_is_no_lasting_one_and_goes_at_the_e
         "odd pve-cluster-bot qdevice pve01\n",
     ],
 )
-def test_lines_of_others_or_without_an_end_are_nobodys_to_take_back(line: str) -> None:
+def test_foreign_or_permanent_keys_are_not_revoked(line: str) -> None:
     nothing = {(node, f"={NAME}"): NOTHING_TO_DO for node in PAIR.nodes}
     open_ = {**qnetd_answers(brief=(0, line, "")), ("pve01", "=trust"): LOGIN_ACCEPTED, **nothing}
     assert [step.argv[0] for step in plan(PREPARE, open_)] == ["pvecm"]
 
 
-def test_what_would_come_is_shown() -> None:
+def test_packages_to_install_are_shown() -> None:
     told = [found.text.render("en") for found in findings(PREPARE, pair(instead=unprepared_answers()), beside=True)]
     assert "apt will install corosync-qdevice 3.0.3-1 on pve02" in told
     assert "apt will install corosync-qnetd 3.0.3-1 on qnetd" in told
@@ -159,17 +159,17 @@ def test_what_would_come_is_shown() -> None:
         ),
     ],
 )
-def test_each_obstacle_of_a_preparation_is_told(says: Answers, wanted: str) -> None:
+def test_each_preparation_blocker_is_reported(says: Answers, wanted: str) -> None:
     assert any(text.startswith(wanted) for text in forbids(PREPARE, {**unprepared_answers(), **says}))
 
 
-def test_without_a_login_there_is_none() -> None:
+def test_prepare_and_server_options_require_qnetd_login() -> None:
     for line, layout in ((PREPARE, PAIR), (SERVER, WITH_QDEVICE)):
         found = blocker_texts(line, pair(layout, instead={(n, f"={NAME}"): NOTHING_TO_DO for n in PAIR.nodes}))
         assert found == ["This option needs a login on the qnetd host, but none is configured"]
 
 
-def test_another_apt_is_waited_for_and_said() -> None:
+def test_concurrent_apt_is_awaited_and_reported() -> None:
     answers = {**unprepared_answers(), ("pve02", f"={NAME}"): (100, COMES, HELD)}
     assert forbids(PREPARE, answers) == []
     told = [
@@ -188,7 +188,7 @@ def test_only_a_port_that_the_plan_opens_may_be_closed(door: str) -> None:
 
 
 @pytest.mark.parametrize(("beside", "wanted"), [(True, PREPARE), (False, "")])
-def test_what_prepare_would_see_to_has_a_button_where_the_bot_can(beside: bool, wanted: str) -> None:  # noqa: FBT001 - parametrized
+def test_missing_prerequisite_offers_prepare_when_possible(beside: bool, wanted: str) -> None:  # noqa: FBT001 - parametrized
     found = [one for one in findings(SETUP, pair(instead=unprepared_answers()), beside=beside) if one.blocks]
     mended = [one for one in found if one.code in {"qdevice.setup-package-missing", "qdevice.root-key-rejected"}]
     assert [one.command for one in mended] == [wanted, wanted]
@@ -214,7 +214,7 @@ def test_qnetd_is_stopped_and_removed_after_the_device() -> None:
     )
 
 
-def test_it_can_go_when_the_device_is_gone_already() -> None:
+def test_qnetd_can_be_removed_after_device_is_gone() -> None:
     assert [step.on for step in plan(SERVER, serving_answers(tool=connected_clusters()))] == [QNETD, QNETD]
     gone = serving_answers(tool=NOT_INSTALLED)
     assert forbids(SERVER, gone) == ["No QDevice is configured, and no node has leftovers"]
@@ -235,18 +235,18 @@ def test_it_can_go_when_the_device_is_gone_already() -> None:
         ({"signed": (9, "", "odd")}, "Cannot check the signed certificates on the qnetd host qnetd"),
     ],
 )
-def test_each_reason_to_leave_qnetd_where_it_is(says: dict[str, RawAnswer], wanted: str) -> None:
+def test_qnetd_removal_blockers(says: dict[str, RawAnswer], wanted: str) -> None:
     (found,) = forbids(SERVER, serving_answers(**says), WITH_QDEVICE)
     assert found.startswith(wanted)
 
 
-def test_without_a_device_of_its_own_a_cluster_of_its_name_is_another() -> None:
+def test_same_name_cluster_is_foreign_without_a_local_device() -> None:
     (found,) = forbids(SERVER, serving_answers())
     assert found.endswith(": pve-lab")
 
 
 @pytest.mark.parametrize("name", ["qnetd.example.com", "$(reboot)"])
-def test_a_device_that_is_written_by_name_is_not_the_host_of_the_login(name: str) -> None:
+def test_qdevice_hostname_does_not_match_qnetd_login_address(name: str) -> None:
     (found,) = forbids(SERVER, serving_answers(), replace(WITH_QDEVICE, qnetd=name))
     assert found == f"The configured qnetd host, qnetd, does not have the address {name}"
 

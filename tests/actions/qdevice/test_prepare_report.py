@@ -56,7 +56,7 @@ def codes(found: tuple[Finding, ...]) -> set[str]:
         ),
     ],
 )
-def test_why_a_package_did_not_come_is_told_as_apt_says_it_then(said: RawAnswer, wanted: Any) -> None:
+def test_failed_install_reports_apt_reason(said: RawAnswer, wanted: Any) -> None:
     after = {**unprepared_answers(), ("pve02", f"={NAME}"): said}
     report = left(PREPARE, seen(PREPARE, unprepared_answers()), seen(PREPARE, after), 0)
     assert report.headline.en == setup.FAILURE_HEADLINES[setup.SetupProgress.NOTHING].en
@@ -64,14 +64,14 @@ def test_why_a_package_did_not_come_is_told_as_apt_says_it_then(said: RawAnswer,
     assert report.next[0].render("en") == f"/pve-cluster {PREPARE}"
 
 
-def test_a_package_that_is_half_there_is_told() -> None:
+def test_partially_installed_package_is_reported() -> None:
     answers = {k: v for k, v in unprepared_answers().items() if k != ("pve02", "=corosync-qdevice-tool")}
     after = {**answers, ("pve02", f"={NAME}"): (0, HALF + HEAD, "")}
     report = left(PREPARE, seen(PREPARE, unprepared_answers()), seen(PREPARE, after), 0)
     assert {prepare.INSTALLED.code, prepare.HALF_INSTALLED.code} <= codes(report.findings)
 
 
-def test_a_qnetd_that_does_not_start_and_a_login_that_is_still_there_are_told() -> None:
+def test_failed_qnetd_start_and_leftover_login_are_reported() -> None:
     stopped = seen(PREPARE, unprepared_answers(tool=OFF))
     assert prepare.QNETD_NOT_STARTED.code in codes(
         left(PREPARE, seen(PREPARE, unprepared_answers()), stopped, 2).findings
@@ -125,21 +125,21 @@ def test_a_setup_that_was_prepared_says_nothing_of_a_login_that_is_gone() -> Non
         ({"tool": OFF, "apt": (100, HEAD, INTERRUPTED)}, remove.QNETD_DPKG_INTERRUPTED, SERVER),
     ],
 )
-def test_what_is_left_of_qnetd_is_told(says: dict[str, RawAnswer], wanted: Any, next_: str) -> None:
+def test_qnetd_leftovers_are_reported(says: dict[str, RawAnswer], wanted: Any, next_: str) -> None:
     report = left(SERVER, seen(SERVER, serving_answers(), WITH_QDEVICE), seen(SERVER, serving_answers(**says)), 2)
     assert report.headline.en == remove.REMOVED.en
     assert wanted.code in codes(report.findings)
     assert f"/pve-cluster {next_}" in [one.render("en") for one in report.next]
 
 
-def test_a_qnetd_that_is_still_there_is_no_good_end() -> None:
+def test_remaining_qnetd_is_not_ok() -> None:
     command, before = parse(SERVER, load_actions()), seen(SERVER, serving_answers(), WITH_QDEVICE)
     there, gone = (seen(SERVER, serving_answers(tool=tool)) for tool in (connected_clusters(), NOT_INSTALLED))
     assert command.verb.report(command.args, before, there).level is Severity.WARNING
     assert command.verb.report(command.args, before, gone).level is Severity.GOOD
 
 
-def test_what_a_host_that_says_nothing_now_may_have_is_told_as_unknown() -> None:
+def test_state_of_unreachable_host_is_unknown() -> None:
     after = replace(seen(PREPARE, unprepared_answers()), qnetd=PerNode[Qnetd]({}, {}), apt=PerNode[AptTrial]({}, {}))
     report = left(PREPARE, seen(PREPARE, unprepared_answers()), after, 1)
     assert [one.text.render("en") for one in report.findings if one.level is Severity.UNKNOWN] == [

@@ -33,7 +33,7 @@ def traces(now: ClusterState) -> ClusterState:
     return replace(now, traces=frozenset({"pve01", "pve02"}))
 
 
-def test_it_is_pvecm_on_one_node_and_the_votes_go_back() -> None:
+def test_plan_runs_pvecm_on_one_node_and_restores_votes() -> None:
     facts = gather_facts(REMOVE, pair(WITH_QDEVICE))
     assert blocker_texts(REMOVE, pair(WITH_QDEVICE)) == []
     (step,) = change().plan(ARGS, facts)
@@ -46,7 +46,7 @@ def test_it_is_pvecm_on_one_node_and_the_votes_go_back() -> None:
     assert any("tolerates no failure" in found.text.render("en") for found in findings(REMOVE, pair(WITH_QDEVICE)))
 
 
-def test_a_dead_node_forbids_it_and_the_way_out_is_said() -> None:
+def test_dead_node_blocks_removal_with_workaround() -> None:
     nodes = pair(WITH_QDEVICE, lambda now: now.with_power("pve02", Power.OFF))
     (found,) = [one for one in findings(REMOVE, nodes) if one.blocks]
     assert found.text.render("en").startswith("pve02 is offline")
@@ -54,7 +54,7 @@ def test_a_dead_node_forbids_it_and_the_way_out_is_said() -> None:
     assert "`remove pve02`" in found.fix.render("en")
 
 
-def test_where_there_is_nothing_it_is_refused() -> None:
+def test_removal_without_qdevice_is_refused() -> None:
     assert blocker_texts(REMOVE) == ["No QDevice is configured, and no node has leftovers"]
 
 
@@ -67,7 +67,7 @@ def test_a_setup_that_broke_off_is_undone_on_each_node_without_pvecm() -> None:
     assert now == then
 
 
-def test_one_that_cannot_log_in_to_a_node_is_refused_for_a_device_and_not_for_traces() -> None:
+def test_failed_node_login_blocks_device_removal_but_not_cleanup() -> None:
     says: dict[tuple[str, str], RawAnswer] = {
         ("pve01", "trust"): (0, "10.0.0.11 0|\n10.0.0.12 255|Permission denied\n", "")
     }
@@ -91,7 +91,7 @@ def test_the_undo_never_runs_where_a_device_is_configured(tmp_path: Path, device
     assert (ran.returncode, ran.stderr) == (1, "a QDevice is configured\n")
 
 
-def test_the_script_of_the_undo_takes_away_what_a_setup_makes_and_nothing_else() -> None:
+def test_undo_script_removes_only_setup_files() -> None:
     lines = [line.strip() for line in common.CLEANUP_SCRIPT.splitlines() if line.strip().startswith("rm ")]
     assert lines == [
         "rm -rf /etc/corosync/qdevice",
@@ -99,7 +99,7 @@ def test_the_script_of_the_undo_takes_away_what_a_setup_makes_and_nothing_else()
     ]
 
 
-def test_it_is_good_when_no_node_knows_of_it_any_more() -> None:
+def test_removal_is_ok_when_no_node_has_qdevice_state() -> None:
     report = remove.report(ARGS, gather_facts(REMOVE, pair(WITH_QDEVICE)), gather_facts(REMOVE))
     assert report.level is Severity.GOOD
     assert report.data["clean"] is True
@@ -118,14 +118,14 @@ def test_it_is_good_when_no_node_knows_of_it_any_more() -> None:
         (lambda: pair(silent=frozenset({"pve01", "pve02"})), remove.STATE_UNKNOWN),
     ],
 )
-def test_what_is_left_is_told(nodes: Any, text: Any) -> None:
+def test_leftovers_are_reported(nodes: Any, text: Any) -> None:
     report = remove.failure_report(ARGS, gather_facts(REMOVE, pair(WITH_QDEVICE)), gather_facts(REMOVE, nodes()), 0)
     assert report.headline.en == text.en
     assert report.next
     assert report.level is not Severity.GOOD
 
 
-def test_what_a_host_outside_the_cluster_has_of_a_qdevice_is_left_alone() -> None:
+def test_qdevice_files_on_non_member_are_untouched() -> None:
     stranger, seen = NodeName("alone"), gather_facts(REMOVE)
     store = PerNode({**seen.store.by_node, stranger: QdeviceStore((NSS_DB,))}, {})
     daemon = PerNode({**seen.daemon.by_node, stranger: QdeviceDaemon(running=True)}, {})

@@ -59,7 +59,7 @@ def quorum_says(line: str) -> OverriddenNodes:
     return pair(instead={(node, "=" + CorosyncConf.ARGV[-1]): (0, text, "") for node in PAIR.nodes})
 
 
-def test_nothing_forbids_it_where_all_is_well_and_the_votes_are_told() -> None:
+def test_valid_setup_has_no_blockers_and_reports_votes() -> None:
     assert blocker_texts(SETUP) == []
     command, facts = parse(SETUP, load_actions()), gather_facts(SETUP)
     change = command.verb.change
@@ -124,18 +124,18 @@ def test_each_prerequisite_is_looked_at(says: dict[tuple[str, str], RawAnswer], 
 
 
 @pytest.mark.parametrize("key", ["two_node", "last_man_standing", "auto_tie_breaker", "allow_downscale"])
-def test_a_mode_of_corosync_that_excludes_a_device_forbids_it(key: str) -> None:
+def test_incompatible_corosync_mode_blocks_setup(key: str) -> None:
     (found,) = blocker_texts(SETUP, quorum_says(f"{key}: 1"))
     assert found == f"corosync.conf sets {key}: 1, which is incompatible with a QDevice (votequorum(5))"
     assert blocker_texts(SETUP, quorum_says(f"{key}: 0")) == []
 
 
-def test_a_mode_that_goes_with_a_device_does_not_forbid_it() -> None:
+def test_compatible_corosync_mode_does_not_block_setup() -> None:
     assert blocker_texts(SETUP, quorum_says("wait_for_all: 1")) == []
 
 
 @pytest.mark.parametrize(("line", "layout"), [(SETUP, PAIR), (REMOVE, WITH_QDEVICE)])
-def test_a_node_without_an_address_in_pmxcfs_forbids_it_for_nobody_can_log_in_there(line: str, layout: Layout) -> None:
+def test_node_without_pmxcfs_address_blocks_setup(line: str, layout: Layout) -> None:
     listed = {node: pair(layout).cluster.run(node, Members.ARGV).stdout for node in PAIR.nodes}
     texts = {node: re.sub(r'("pve02":.*?), "ip": "[^"]*"', r"\1", text) for node, text in listed.items()}
     assert texts["pve01"] != listed["pve01"]
@@ -145,7 +145,7 @@ def test_a_node_without_an_address_in_pmxcfs_forbids_it_for_nobody_can_log_in_th
     assert found.endswith("/etc/pve/.members lists no address for the node")
 
 
-def test_all_that_forbids_it_is_told_at_once() -> None:
+def test_all_blockers_are_reported_together() -> None:
     says: dict[tuple[str, str], RawAnswer] = {
         ("pve02", "corosync-qdevice-tool"): (127, "", "not found\n"),
         ("pve01", "/root/.ssh/id_rsa.pub"): NO_SUCH_KEY,
@@ -167,14 +167,14 @@ def test_a_device_inside_the_cluster_is_refused_by_any_address_of_a_node() -> No
         assert f"{address} belongs to pve02" in blocker_texts(f"qdevice setup {address}")[0]
 
 
-def test_a_device_that_is_there_is_told_from_one_that_does_not_work() -> None:
+def test_working_and_broken_existing_devices_are_distinguished() -> None:
     (works,) = blocker_texts(SETUP, pair(WITH_QDEVICE))
     assert works.startswith("The cluster already has a QDevice (on 10.0.1.100) and can have only one")
     dead = pair(WITH_QDEVICE, lambda now: now.with_service("pve02", Service.QDEVICE, runs=False))
     assert any("does not work on pve02" in text for text in blocker_texts(SETUP, dead))
 
 
-def test_what_an_earlier_setup_left_is_refused_with_its_undoing_or_cleared_first_by_force() -> None:
+def test_setup_leftovers_are_refused_or_cleared_with_force() -> None:
     (found,) = [one for one in findings(SETUP, pair(change=traces)) if one.blocks]
     assert found.text.render("en").startswith("pve02 has leftovers from an interrupted QDevice setup")
     assert found.fix is not None
@@ -201,7 +201,7 @@ def test_another_cluster_of_the_same_name_at_that_qnetd_forbids_it() -> None:
 
 
 @pytest.mark.parametrize("word", ["qnetd.example.com", "10.0.1", "10.0.1.100/24", "fe80::1%eth0", "-F", ""])
-def test_what_is_no_address_is_refused_before_anybody_is_asked(word: str) -> None:
+def test_invalid_input_is_refused_before_any_read(word: str) -> None:
     with pytest.raises(UserError):
         parse(f"qdevice setup '{word}'", load_actions())
 
@@ -209,7 +209,7 @@ def test_what_is_no_address_is_refused_before_anybody_is_asked(word: str) -> Non
 @pytest.mark.parametrize(
     "word", ["127.0.0.2", "0.0.0.0", "::", "::1", "224.0.0.1", "ff02::1", "169.254.1.1", "fe80::1", "::ffff:127.0.0.1"]
 )
-def test_an_address_that_is_no_other_hosts_is_refused(word: str) -> None:
+def test_address_that_cannot_be_a_remote_host_is_refused(word: str) -> None:
     with pytest.raises(UserError, match="loopback, link-local, multicast or unspecified"):
         parse(f"qdevice setup {word}", load_actions())
 
@@ -219,13 +219,13 @@ def test_an_address_of_a_node_in_the_form_of_ipv6_is_that_nodes() -> None:
 
 
 @pytest.mark.parametrize("word", ["10.0.1.0", "10.0.1.5/24", "net", "10.0.1.0/33"])
-def test_what_is_no_network_is_refused(word: str) -> None:
+def test_invalid_network_is_refused(word: str) -> None:
     with pytest.raises(UserError):
         parse(f"{SETUP} --network {word}", load_actions())
 
 
 @given(st.text(max_size=30))
-def test_whatever_is_typed_as_an_address_is_refused_or_reaches_the_plan_as_an_address(word: str) -> None:
+def test_any_address_input_is_refused_or_reaches_plan_as_address(word: str) -> None:
     try:
         command = parse(f"qdevice setup {word}", load_actions())
     except UserError:
@@ -236,7 +236,7 @@ def test_whatever_is_typed_as_an_address_is_refused_or_reaches_the_plan_as_an_ad
 # Reports
 
 
-def test_it_is_good_when_every_node_is_connected_and_counts_the_vote() -> None:
+def test_setup_is_ok_when_all_nodes_count_the_qdevice_vote() -> None:
     report = setup.report(
         parse(SETUP, load_actions()).args, gather_facts(SETUP), gather_facts(SETUP, pair(WITH_QDEVICE))
     )
@@ -245,7 +245,7 @@ def test_it_is_good_when_every_node_is_connected_and_counts_the_vote() -> None:
     assert [found.code for found in report.findings] == [prepare.ROOT_LOGIN_KEPT.code]
 
 
-def test_it_is_not_good_while_one_node_counts_no_vote() -> None:
+def test_setup_is_not_ok_if_a_node_lacks_the_vote() -> None:
     silent = pair(WITH_QDEVICE, lambda now: now.with_power(QNETD_HOST, Power.OFF))
     report = setup.report(parse(SETUP, load_actions()).args, gather_facts(SETUP), gather_facts(SETUP, silent))
     assert report.level is Severity.BAD
@@ -266,7 +266,7 @@ def test_it_is_not_good_while_one_node_counts_no_vote() -> None:
         (lambda: pair(silent=frozenset({"pve01", "pve02"})), SetupProgress.UNSEEN, "/pve-cluster status"),
     ],
 )
-def test_what_is_left_is_told_with_the_next_safe_command(after: object, state: SetupProgress, next_: str) -> None:
+def test_failure_report_suggests_next_safe_command(after: object, state: SetupProgress, next_: str) -> None:
     args, seen = parse(SETUP, load_actions()).args, gather_facts(SETUP, after())  # type: ignore[operator]  # each makes nodes
     report = setup.failure_report(args, gather_facts(SETUP), seen, 0)
     assert report.headline.en == FAILURE_HEADLINES[state].en
@@ -275,7 +275,7 @@ def test_what_is_left_is_told_with_the_next_safe_command(after: object, state: S
     assert report.headline.render("fr") != report.headline.render("en")
 
 
-def test_a_file_on_its_way_is_a_trace_too() -> None:
+def test_temporary_setup_file_counts_as_leftover() -> None:
     says: dict[tuple[str, str], RawAnswer] = {("pve01", NSS_DB): (2, f"{TRANSFER_FILES[1]}\n", "")}
     (found,) = blocker_texts(SETUP, pair(instead=says))
     assert TRANSFER_FILES[1] in found

@@ -129,7 +129,7 @@ SERVICE = json.dumps({"service_status": {"vm:1": {"node": "pve05", "state": "sto
         ),
     ],
 )
-def test_what_forbids_it(more: Answers, why: str) -> None:
+def test_blocking_conditions(more: Answers, why: str) -> None:
     assert blocker_texts(gather_facts(more)) == [why]
 
 
@@ -145,13 +145,13 @@ def test_a_job_of_a_guest_that_moved_away_from_the_node_comes_from_where_the_gue
         ("tcp 10.0.1.15 8006 1|bash: connect: Connection refused", "TCP 8006 refused"),
     ],
 )
-def test_anything_that_answers_a_member_at_its_addresses_forbids_it(line: str, ways: str) -> None:
+def test_any_response_at_node_addresses_blocks_removal(line: str, ways: str) -> None:
     assert blocker_texts(gather_facts(signs={"pve03": f"{line}\n"})) == [
         f"An address of pve05 still responds: 10.0.1.15 ({ways}), probed from pve03"
     ]
 
 
-def test_a_member_that_could_not_try_forbids_it() -> None:
+def test_member_unable_to_probe_blocks_removal() -> None:
     assert blocker_texts(gather_facts(signs={"pve02": verbatim("timed out")})) == [
         "Cannot probe pve05 from pve02: timed out"
     ]
@@ -167,7 +167,7 @@ def test_a_member_that_could_not_try_forbids_it() -> None:
     assert blocker_texts(replace(facts, paths=paths)) == ["Cannot probe pve05 from pve02: ping is not installed"]
 
 
-def test_a_name_that_a_member_does_not_know_is_said_and_hides_nothing_else() -> None:
+def test_unresolvable_name_is_reported_without_hiding_findings() -> None:
     nameless = "ping pve05.lan 56 2|ping: pve05.lan: Name or service not known\n"
     alive = "tcp 10.0.1.15 22 0|\n"
     found = blocker_texts(gather_facts(signs={"pve02": nameless + alive}))
@@ -175,7 +175,7 @@ def test_a_name_that_a_member_does_not_know_is_said_and_hides_nothing_else() -> 
     assert found[1].startswith("Cannot probe pve05 from pve02: cannot resolve pve05.lan; add it to /etc/hosts or DNS")
 
 
-def test_an_api_that_answers_forbids_it() -> None:
+def test_responding_api_blocks_removal() -> None:
     facts = gather_facts(api={"pve05": api_status(quorate=False, node="pve05")})
     assert blocker_texts(facts) == ["pve05 still responds on port 8006"]
 
@@ -187,7 +187,7 @@ def test_a_node_in_the_ring_is_online_and_alive_in_every_way_at_once() -> None:
     ]
 
 
-def test_another_node_that_is_up_outside_the_ring_forbids_it_and_one_that_is_off_is_a_warning() -> None:
+def test_live_node_outside_ring_blocks_and_offline_node_warns() -> None:
     up = {**stopped("pve04"), **three_members("pve04")}
     assert "pve04 is up but outside the membership: it would keep a corosync.conf that lists pve05" in blocker_texts(
         gather_facts(up)
@@ -197,7 +197,7 @@ def test_another_node_that_is_up_outside_the_ring_forbids_it_and_one_that_is_off
     assert any(text.startswith("pve04 is offline and keeps config version") for text in advisory_texts(facts))
 
 
-def test_where_no_other_node_has_a_view_nobody_can_remove_it() -> None:
+def test_refused_when_no_member_reports_cluster_state() -> None:
     assert blocker_texts(gather_facts({(node, "*"): verbatim("off") for node in ALIVE})) == [
         "Cannot remove pve05: no other node reported its quorum state"
     ]
@@ -222,7 +222,7 @@ def test_evacuate_is_not_suggested_for_a_dead_node() -> None:
     assert "/pve-cluster" not in found.fix.render("en")
 
 
-def test_a_node_that_the_bot_was_never_told_of_cannot_be_tried() -> None:
+def test_unconfigured_node_cannot_be_probed() -> None:
     facts = gather_facts()
     quorum = replace(facts.quorum, errors={})
     assert blocker_texts(replace(facts, quorum=quorum)) == [
@@ -230,13 +230,13 @@ def test_a_node_that_the_bot_was_never_told_of_cannot_be_tried() -> None:
     ]
 
 
-def test_everything_that_forbids_it_is_said_at_once() -> None:
+def test_all_blockers_are_reported_together() -> None:
     more = {("pve02", HA): SERVICE, ("pve01", JOBS): "local: 100-0\n\ttarget pve05\n", **stopped("pve05")}
     assert len(blocker_texts(gather_facts(more))) == 3
 
 
 @pytest.mark.parametrize("more", [{}, stopped("pve05"), without_quorum(), {("pve01", HA): verbatim("timed out")}])
-def test_every_finding_is_said_in_both_languages(more: Answers) -> None:
+def test_every_finding_is_translated(more: Answers) -> None:
     for found in findings(gather_facts(more)):
         assert found.text.render("en") != found.text.render("fr")
         assert found.fix is None or found.fix.render("en") != found.fix.render("fr")
@@ -248,6 +248,6 @@ def test_a_line_that_names_no_node_is_refused(line: str) -> None:
         parse(line, load_actions())
 
 
-def test_delnode_is_what_people_type_too() -> None:
+def test_delnode_is_an_alias() -> None:
     command = parse("pvecm delnode pve05", load_actions())
     assert (command.action.name, command.args) == ("remove", Args(PVE05))

@@ -54,7 +54,7 @@ def refused(facts: Facts) -> list[str]:
     return [each.text.render("en") for each in found(facts) if each.blocks]
 
 
-def test_what_a_removed_node_left_may_be_cleaned_up() -> None:
+def test_leftovers_of_removed_node_can_be_cleaned_up() -> None:
     assert refused(cleanup_facts()) == []
 
 
@@ -122,11 +122,11 @@ LOST = {
         ),
     ],
 )
-def test_what_forbids_it(more: Answers, why: str) -> None:
+def test_blocking_conditions(more: Answers, why: str) -> None:
     assert refused(cleanup_facts(more)) == [why]
 
 
-def test_a_ceph_that_does_not_answer_forbids_no_clean_up() -> None:
+def test_unresponsive_ceph_does_not_block_cleanup() -> None:
     assert refused(cleanup_facts({("pve01", CEPH): verbatim("timed out")})) == []
 
 
@@ -150,7 +150,7 @@ NOTHING: Answers = {
 }
 
 
-def test_where_nothing_is_left_there_is_nothing_to_clean_up_and_what_is_not_touched_is_told() -> None:
+def test_nothing_to_clean_up_still_reports_untouched_items() -> None:
     facts = cleanup_facts(NOTHING)
     assert refused(facts) == ["Nothing to clean up for pve05"]
     assert [each.text.render("en") for each in found(facts) if not each.blocks] == [
@@ -159,14 +159,14 @@ def test_where_nothing_is_left_there_is_nothing_to_clean_up_and_what_is_not_touc
     ]
 
 
-def test_what_ha_still_lists_without_a_service_is_told_and_keeps_nothing() -> None:
+def test_stale_ha_node_entry_is_reported_without_blocking() -> None:
     """The HA manager drops a removed node by itself."""
     facts = cleanup_facts({("pve01", HA): '{"node_status": {"pve05": "gone"}, "service_status": {}}'})
     assert refused(facts) == []
     assert "HA still lists pve05 and will drop it automatically" in [each.text.render("en") for each in found(facts)]
 
 
-def test_where_nobody_has_a_view_nobody_can_write() -> None:
+def test_refused_when_no_member_reports_cluster_state() -> None:
     facts = cleanup_facts({(name, "*"): verbatim("off") for name in ALIVE} | {})
     assert refused(gather_facts({(name, "*"): verbatim("off") for name in ALIVE}, cleanup=True)) == [
         "No node reported its quorum state, so /etc/pve cannot be changed"
@@ -174,7 +174,7 @@ def test_where_nobody_has_a_view_nobody_can_write() -> None:
     assert facts is not None
 
 
-def test_every_finding_is_said_in_both_languages() -> None:
+def test_every_finding_is_translated() -> None:
     for each in [
         *found(cleanup_facts(NOTHING)),
         *found(cleanup_facts(LOST)),
@@ -187,7 +187,7 @@ def test_every_finding_is_said_in_both_languages() -> None:
 # The plan
 
 
-def test_each_thing_that_is_there_is_a_step_and_nothing_else_is() -> None:
+def test_plan_has_one_step_per_leftover() -> None:
     steps = make_plan(cleanup_facts()).steps
     assert {step.on for step in steps} == {"pve01"}
     assert [step.argv if step.argv[0] != "sh" else step.argv[3:] for step in steps] == [
@@ -203,7 +203,7 @@ def test_each_thing_that_is_there_is_a_step_and_nothing_else_is() -> None:
     assert [step.argv[3] for step in make_plan(cleanup_facts(only_keys)).steps] == ["forget-logins"]
 
 
-def test_it_takes_the_nodes_name_no_statement_and_costs_no_vote() -> None:
+def test_cleanup_needs_node_name_but_no_attestation_or_vote_change() -> None:
     made = make_plan(cleanup_facts())
     assert (made.confirm, made.statement) == ("pve05", None)
     assert made.before == made.after
@@ -228,7 +228,7 @@ def told(after: Facts) -> Report:
     return report.report(ARGS, cleanup_facts(), after)
 
 
-def test_nothing_left_is_good_news_and_something_left_is_not() -> None:
+def test_result_is_ok_only_without_leftovers() -> None:
     assert (told(cleanup_facts(NOTHING)).level, told(cleanup_facts(NOTHING)).headline.render("en")) == (
         Severity.GOOD,
         "Cleanup of pve05 is complete",
@@ -238,7 +238,7 @@ def test_nothing_left_is_good_news_and_something_left_is_not() -> None:
     assert "Replication job 100-0 still uses pve05" in [each.text.render("en") for each in more.findings]
 
 
-def test_a_step_that_broke_is_told_with_what_is_left_and_how_to_go_on() -> None:
+def test_failed_step_reports_leftovers_and_how_to_resume() -> None:
     report = failure_report(ARGS, cleanup_facts(), cleanup_facts(), 3)
     assert report.headline.render("en").startswith("Cleanup of pve05 stopped at step 4; earlier steps completed")
     assert [words.render("en") for words in report.next] == ["/pve-cluster remove pve05 --cleanup"]
@@ -261,7 +261,7 @@ SAFE = re.compile(r"[A-Za-z0-9][A-Za-z0-9.:,_-]*|--nodes|--force")
 
 @settings(max_examples=40, deadline=None)
 @given(NODE, ID, ID, st.integers(100, 999_999_999), st.integers(0, 1000))
-def test_a_plan_has_no_word_but_its_own_and_those_of_a_nodes_answer(
+def test_plan_words_come_only_from_grammar_or_node_output(
     node: str, storage: str, rule: str, guest: int, priority: int
 ) -> None:
     said: Answers = {
@@ -283,7 +283,7 @@ def test_a_plan_has_no_word_but_its_own_and_those_of_a_nodes_answer(
 
 @settings(max_examples=60, deadline=None)
 @given(st.text(min_size=1, max_size=30))
-def test_whatever_stands_in_a_storage_is_taken_whole_or_forbids_it(word: str) -> None:
+def test_any_storage_value_is_passed_intact_or_blocks(word: str) -> None:
     facts = cleanup_facts({("pve01", STORAGES): f"nfs: {word}\n\tnodes pve01,pve05\n"})
     if any(each.blocks for each in found(facts)):
         return

@@ -16,7 +16,7 @@ from tests.actions.remove.helpers import (
 )
 
 
-def test_the_approvers_read_what_was_tried_and_that_it_may_never_come_back() -> None:
+def test_card_lists_probes_and_warns_node_must_not_return() -> None:
     said = advisory_texts(gather_facts())
     assert said[0] == ("pve05 does not respond: timed out. No member reaches 10.0.1.15 (ping, TCP 22 and 8006).")
     assert said[1].startswith(
@@ -25,7 +25,7 @@ def test_the_approvers_read_what_was_tried_and_that_it_may_never_come_back() -> 
     assert said[2].startswith("`Could not kill node (error = CS_ERR_NOT_EXIST)` in the output is harmless")
 
 
-def test_the_last_failure_that_is_survived_is_a_warning() -> None:
+def test_losing_last_failure_margin_warns() -> None:
     warning = "Afterwards, the cluster tolerates no more failures"
     assert warning not in advisory_texts(gather_facts())
     assert warning in advisory_texts(gather_facts({**three_members("pve04"), ("pve04", "*"): verbatim("off")})), (
@@ -33,7 +33,7 @@ def test_the_last_failure_that_is_survived_is_a_warning() -> None:
     )
 
 
-def test_a_qdevice_with_a_dead_node_goes_after_it() -> None:
+def test_qdevice_removal_is_advised_after_dead_node_removal() -> None:
     facts = gather_facts(node="pve02", situation="two-node-qdevice-node-down", more={("pve02", "*"): verbatim("off")})
     found = [each for each in findings(facts, "pve02") if each.code == "remove.qdevice-configured"]
     assert [each.level for each in found] == [Severity.NOTE]

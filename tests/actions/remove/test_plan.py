@@ -57,7 +57,7 @@ def test_the_plan_is_one_command_on_the_member_with_the_lowest_id() -> None:
     assert planned(facts).steps[0].on == "pve02"
 
 
-def test_two_people_type_the_nodes_name_and_say_how_they_know_that_it_is_off() -> None:
+def test_two_approvers_type_node_name_and_attest_it_is_off() -> None:
     made = planned(gather_facts())
     assert (made.risk, made.confirm) == ("destructive", "pve05")
     assert made.statement is not None
@@ -66,7 +66,7 @@ def test_two_people_type_the_nodes_name_and_say_how_they_know_that_it_is_off() -
     assert risk_of(parse("remove pve05 --cleanup", load_actions())) == "destructive"
 
 
-def test_an_approval_rests_on_the_ring_the_votes_and_the_addresses_that_are_silent() -> None:
+def test_preconditions_cover_ring_votes_and_unreachable_addresses() -> None:
     wanted: dict[str, Json] = {
         "cluster": "pve-lab",
         "config_version": 1,
@@ -131,7 +131,7 @@ def judge(tmp_path: Path, changed: Mapping[str, tuple[str, int]], conf: str = CO
     return ran.returncode, ran.stderr.strip()
 
 
-def test_the_guard_lets_pass_what_was_approved(tmp_path: Path) -> None:
+def test_guard_accepts_approved_state(tmp_path: Path) -> None:
     assert judge(tmp_path, {}) == (0, "")
 
 
@@ -153,7 +153,7 @@ def test_the_guard_lets_pass_what_was_approved(tmp_path: Path) -> None:
         ({"ping": ("", 0)}, "10.0.1.15 answers"),
     ],
 )
-def test_the_guard_refuses_what_was_not_approved_and_says_why(
+def test_guard_refuses_changed_state_with_reason(
     tmp_path: Path, changed: Mapping[str, tuple[str, int]], why: str
 ) -> None:
     code, said = judge(tmp_path, changed)
@@ -180,7 +180,7 @@ def told(after: Facts) -> Report:
     return report.report(ARGS, gather_facts(), after)
 
 
-def test_a_node_that_nobody_lists_any_more_is_removed() -> None:
+def test_removal_succeeds_when_no_member_lists_the_node() -> None:
     found = told(gone())
     assert (found.level, found.headline.render("en")) == (
         Severity.GOOD,
@@ -201,7 +201,7 @@ def test_a_node_that_nobody_lists_any_more_is_removed() -> None:
     }
 
 
-def test_what_is_left_is_told_each_with_the_command_that_takes_it_away() -> None:
+def test_leftovers_are_reported_with_cleanup_commands() -> None:
     found = {f.text.render("en"): f.fix.render("en") for f in told(gone()).findings if f.fix}
     assert found == {
         "/etc/pve/nodes/pve05 still exists, with 0 guest configs: lrm_status": "--cleanup archives and deletes it. Or, once it holds no guests: rm -r /etc/pve/nodes/pve05",
@@ -227,7 +227,7 @@ def test_what_is_left_is_told_each_with_the_command_that_takes_it_away() -> None
         ({(name, "*"): verbatim("off") for name in ALIVE}, Severity.UNKNOWN, "Cannot verify the removal of "),
     ],
 )
-def test_what_is_not_so_everywhere_is_no_good_news(more: Answers, level: Severity, says: str) -> None:
+def test_inconsistent_result_across_nodes_is_not_ok(more: Answers, level: Severity, says: str) -> None:
     after = gather_facts({**more}) if level is Severity.UNKNOWN else gone(more)
     found = told(after)
     assert found.level is level
@@ -245,7 +245,7 @@ def headline(after: Facts) -> str:
     return found.headline.render("en")
 
 
-def test_which_half_finished_state_it_is_is_told() -> None:
+def test_partial_removal_state_is_identified() -> None:
     lost = CommandResult(PVE05, 2, VIEW.stdout.replace("Quorate:          Yes", "Quorate:          No"))
     read_only = everywhere(MEMBERS, members("pve01", IDS, quorate=False, online=ALIVE))
     lock = {("pve01", CHANGE): "/etc/pve/priv/lock/file-corosync_conf\n"}
@@ -269,7 +269,7 @@ def test_which_half_finished_state_it_is_is_told() -> None:
     )
 
 
-def test_a_file_that_was_not_reloaded_is_told_with_the_command_to_copy() -> None:
+def test_unloaded_config_is_reported_with_reload_command() -> None:
     old = {(name, QUORUM): view for name, view in zip(ALIVE, answers("one-node-down", QUORUM), strict=True)}
     found = failure_report(ARGS, gather_facts(), gone(old), 0)
     assert [(code.title.render("en"), code.lines) for code in found.code] == [
@@ -281,7 +281,7 @@ def test_a_file_that_was_not_reloaded_is_told_with_the_command_to_copy() -> None
 
 
 @given(st.lists(st.text(min_size=1, max_size=12), max_size=4).map(" ".join))
-def test_whatever_is_typed_behind_remove_is_understood_or_refused_and_never_sent(words: str) -> None:
+def test_any_remove_argument_is_parsed_or_refused_and_never_sent(words: str) -> None:
     try:
         command = parse(f"remove {words}", load_actions())
     except UserError:

@@ -41,7 +41,7 @@ def judge(tmp_path: Path, number: int, changed: Mapping[str, tuple[str, int]]) -
 
 
 @pytest.mark.parametrize("number", range(7))
-def test_the_guard_of_each_step_lets_pass_what_was_approved(tmp_path: Path, number: int) -> None:
+def test_guard_accepts_approved_state(tmp_path: Path, number: int) -> None:
     assert judge(tmp_path, number, {}) == (0, "")
 
 
@@ -77,7 +77,7 @@ def test_the_guard_of_each_step_refuses_another_cluster_than_was_approved(
         (2, {HOSTS: ("pve05 ssh-rsa OTHER\n", 0)}, "host keys of the node: "),
     ],
 )
-def test_the_guard_refuses_what_came_since(
+def test_guard_refuses_items_added_since_approval(
     tmp_path: Path, number: int, changed: Mapping[str, tuple[str, int]], why: str
 ) -> None:
     code, said = judge(tmp_path, number, changed)
@@ -85,7 +85,7 @@ def test_the_guard_refuses_what_came_since(
     assert said.startswith(why)
 
 
-def test_without_ping_nobody_can_say_that_nothing_answers(tmp_path: Path) -> None:
+def test_guard_refuses_without_ping(tmp_path: Path) -> None:
     lines = scripts.no_ping_guard(("10.0.1.15",))
     ran = subprocess.run(
         ["/bin/sh", "-c", lines], env={"PATH": str(tmp_path)}, capture_output=True, text=True, check=False
@@ -136,7 +136,7 @@ def test_what_cannot_be_archived_is_not_removed(root: Path) -> None:
     assert (root / "pve/nodes/pve05/lrm_status").read_text() == "old"
 
 
-def test_an_archive_that_is_not_what_is_there_is_thrown_away(root: Path, tmp_path: Path) -> None:
+def test_mismatched_archive_is_discarded(root: Path, tmp_path: Path) -> None:
     """The stub tar writes an archive that differs from the directory."""
     tools = tmp_path / "tools"
     tools.mkdir()
@@ -177,7 +177,7 @@ def test_the_lines_of_a_host_key_are_taken_out_and_printed(root: Path) -> None:
         ("# pve05,pve01 ssh-rsa AAAA5", "# pve05,pve01 ssh-rsa AAAA5"),
     ],
 )
-def test_a_line_that_names_others_too_keeps_them(root: Path, line: str, left: str | None) -> None:
+def test_shared_line_keeps_other_host_names(root: Path, line: str, left: str | None) -> None:
     (root / "pve/priv/known_hosts").write_text(f"{line}\nlast ssh-rsa AAAA9\n")
     ran = run(scripts.remove_known_hosts(("10.0.1.15", "pve05")), root)
     assert ran.returncode == 0, ran.stderr
@@ -195,7 +195,7 @@ def test_a_line_that_names_others_too_keeps_them(root: Path, line: str, left: st
         scripts.remove_known_hosts(("pve05",)),
     ],
 )
-def test_the_scripts_are_sound_shell(argv: tuple[str, ...]) -> None:
+def test_shell_syntax_is_valid(argv: tuple[str, ...]) -> None:
     assert argv[2].startswith("set -eu\n")
     assert subprocess.run(["/bin/sh", "-n"], input=argv[2], text=True, check=False).returncode == 0
 

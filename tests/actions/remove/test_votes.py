@@ -34,7 +34,7 @@ from tests.support.in_process import run
 from tests.support.recorded_nodes import lrm_holding
 
 
-def test_beside_a_qdevice_a_node_that_stays_off_makes_room_for_its_vote() -> None:
+def test_qdevice_vote_replaces_offline_node_in_expected_votes() -> None:
     """Three of the four remaining nodes are online: with the QDevice that makes four votes, not five (observed)."""
     made = make_plan(
         "remove pve05",
@@ -44,7 +44,7 @@ def test_beside_a_qdevice_a_node_that_stays_off_makes_room_for_its_vote() -> Non
     assert (made.after.expected, made.after.needed) == (4, 3)
 
 
-def test_where_the_others_are_dead_for_good_too_one_step_shortens_the_list_and_lowers_the_votes() -> None:
+def test_removal_with_other_dead_nodes_lowers_votes_in_one_step() -> None:
     made = make_plan("remove pve05", gather_facts(lone_survivor(1)))
     (step,) = made.steps
     assert (step.on, step.argv[3:]) == ("pve01", ("delnode-and-expect", "pve05", "1"))
@@ -56,7 +56,7 @@ def test_where_the_others_are_dead_for_good_too_one_step_shortens_the_list_and_l
     assert made.findings[0].fix.render("en") == "If interrupted, run immediately on pve01: pvecm expected 1"
 
 
-def test_the_watchdog_is_told_where_the_quorum_is_lost_for_seconds() -> None:
+def test_brief_quorum_loss_warns_about_watchdog() -> None:
     """pve01 holds its watchdog without services, while the dead pve02 still has a service listed."""
     services = json.dumps({"service_status": {"vm:1": {"node": "pve02", "state": "started"}}})
     held = {("pve01", HA): services, ("pve01", " ".join(Lrms.ARGV)): lrm_holding("pve01")}
@@ -64,7 +64,7 @@ def test_the_watchdog_is_told_where_the_quorum_is_lost_for_seconds() -> None:
     assert any(one.text.render("en").startswith("HA is armed on pve01: ") for one in made.findings)
 
 
-def test_a_reload_to_copy_gives_the_last_ones_their_quorum_back() -> None:
+def test_manual_reload_command_restores_survivor_quorum() -> None:
     """corosync.conf is written, but the member list is still the old one."""
     before, after = (
         gather_facts(lone_survivor(1)),
@@ -75,7 +75,7 @@ def test_a_reload_to_copy_gives_the_last_ones_their_quorum_back() -> None:
         assert [code.lines for code in report.code] == ["corosync-cfgtool -R; sleep 2; pvecm expected 1"]
 
 
-def test_a_missing_node_that_was_never_asked_is_not_taken_for_dead() -> None:
+def test_unprobed_node_is_not_assumed_dead() -> None:
     facts = gather_facts(lone_survivor(1))
     silent = {node: why for node, why in facts.quorum.errors.items() if node != "pve03"}
     assert blocker_texts(replace(facts, quorum=replace(facts.quorum, errors=silent))) == [
@@ -83,7 +83,7 @@ def test_a_missing_node_that_was_never_asked_is_not_taken_for_dead() -> None:
     ]
 
 
-def test_nobody_is_told_to_bring_back_a_node_that_they_say_is_dead_for_good() -> None:
+def test_node_declared_dead_gets_no_advice_to_bring_it_back() -> None:
     assert not any("is offline and keeps" in text for text in advisory_texts(gather_facts(lone_survivor(1))))
 
 

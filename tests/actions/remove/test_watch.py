@@ -16,7 +16,7 @@ from tests.support.recorded_nodes import members
 ARGS = Args(PVE05)
 
 
-def test_a_removed_node_that_answers_is_told_unless_it_joined_again_or_stands_alone() -> None:
+def test_reachable_removed_node_is_reported_unless_rejoined_or_standalone() -> None:
     lives: Answers = {("pve05", MEMBERS): members("pve05", IDS, quorate=False, online=("pve05",))}
     alone: Answers = {("pve05", MEMBERS): '{"nodename": "pve05", "version": 0}'}
     assert report.watch(ARGS, cleanup_facts()) is None

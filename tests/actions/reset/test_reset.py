@@ -94,16 +94,16 @@ def test_a_stuck_node_with_nothing_on_it_may_be_separated() -> None:
         ({("pve05", QUORUM): verbatim("timed out")}, "Cannot read the corosync state on pve05: timed out"),
     ],
 )
-def test_what_forbids_it(more: Answers, why: str) -> None:
+def test_blocking_conditions(more: Answers, why: str) -> None:
     assert refused(gather_facts(more)) == [why]
 
 
-def test_everything_that_forbids_it_is_said_at_once() -> None:
+def test_all_blockers_are_reported_together() -> None:
     facts = gather_facts({("pve05", GUESTS): "/etc/pve/nodes/pve05/lxc/7.conf\n", ("pve05", MOUNTS): "nfs /mnt\n"})
     assert len(refused(facts)) == 2
 
 
-def test_a_node_that_there_is_not_is_named() -> None:
+def test_unknown_node_is_refused() -> None:
     assert refused(gather_facts(), "pve09") == [
         "This cluster has no node “pve09”. Nodes: pve01, pve02, pve03, pve04, pve05"
     ]
@@ -131,7 +131,7 @@ def test_a_cluster_that_has_no_other_node_ends_with_it() -> None:
     assert "pve05 is the last node: cluster new will cease to exist" in told
 
 
-def test_what_the_rest_would_lose_is_said() -> None:
+def test_impact_on_remaining_nodes_is_reported() -> None:
     three = {
         ("pve05", "*"): verbatim("off"),
         **stuck_answers("pve03"),
@@ -150,12 +150,12 @@ def test_a_ring_without_quorum_keeps_its_votes() -> None:
 
 
 @pytest.mark.parametrize("more", [{}, STANDALONE, {("pve05", MOUNTS): "nfs /mnt\n"}])
-def test_every_finding_is_said_in_both_languages(more: Answers) -> None:
+def test_every_finding_is_translated(more: Answers) -> None:
     for found in check(Args(PVE05), gather_facts(more)):
         assert found.text.render("en") != found.text.render("fr")
 
 
-def test_where_nobody_else_answers_that_is_said_and_not_forbidden() -> None:
+def test_unreachable_peers_are_reported_without_blocking() -> None:
     others = {(f"pve0{n}", "*"): verbatim("off") for n in range(1, 5)}
     told = [found.text.render("en") for found in check(Args(PVE05), gather_facts(others))]
     assert told[0].startswith("No other node reported its state: ")
@@ -169,7 +169,7 @@ def test_the_plan_is_one_script_on_that_node_alone() -> None:
     assert (step.on, step.argv[:2], step.argv[3:]) == ("pve05", ("sh", "-c"), ("separate", "pve05"))
 
 
-def test_the_bot_is_let_in_afterwards_whoever_was_in_the_list() -> None:
+def test_bot_key_is_authorized_after_reset() -> None:
     """A failed join leaves authorized_keys empty."""
     bot = "ssh-ed25519 AAAAC3NzaBot="
     empty = CommandResult(PVE05, 1, "", f"cat: {KEYS[4:]}: No such file or directory", key=bot)
@@ -200,13 +200,13 @@ def test_it_backs_up_before_it_stops_and_stops_before_it_removes() -> None:
     assert places == sorted(places)
 
 
-def test_the_script_is_sound_shell() -> None:
+def test_shell_syntax_is_valid() -> None:
     script = planned(gather_facts()).steps[0].argv[2]
     assert script.startswith("set -eu\n")
     assert subprocess.run(["/bin/sh", "-n"], input=script, text=True, check=False).returncode == 0
 
 
-def test_an_approval_rests_on_who_the_node_is_and_how_the_rest_stands() -> None:
+def test_preconditions_cover_node_identity_and_cluster_state() -> None:
     made = planned(gather_facts())
     assert made.preconditions == {
         "cluster": "pve-lab",
@@ -247,7 +247,7 @@ def judge(tmp_path: Path, facts: Facts, changed: Mapping[str, tuple[str, int]]) 
     return ran.returncode, ran.stderr.strip()
 
 
-def test_the_guard_lets_pass_what_was_approved(tmp_path: Path) -> None:
+def test_guard_accepts_approved_state(tmp_path: Path) -> None:
     assert judge(tmp_path, gather_facts(), {}) == (0, "")
 
 
@@ -266,7 +266,7 @@ def test_the_guard_lets_pass_what_was_approved(tmp_path: Path) -> None:
         ({"findmnt": ("", 2)}, ""),
     ],
 )
-def test_the_guard_refuses_what_was_not_approved_and_says_why(
+def test_guard_refuses_changed_state_with_reason(
     tmp_path: Path, changed: Mapping[str, tuple[str, int]], why: str
 ) -> None:
     code, said = judge(tmp_path, gather_facts(), changed)
@@ -277,7 +277,7 @@ def test_the_guard_refuses_what_was_not_approved_and_says_why(
 # The report
 
 
-def test_a_node_that_stands_alone_is_told_with_what_is_left_to_do() -> None:
+def test_standalone_result_lists_remaining_steps() -> None:
     report = plan.report(Args(PVE05), gather_facts(), gather_facts(STANDALONE))
     assert (report.level, report.headline.render("en")) == (
         Severity.GOOD,
@@ -292,13 +292,13 @@ def test_a_node_that_stands_alone_is_told_with_what_is_left_to_do() -> None:
     assert report.findings[0].text.render("en") == "The cluster still lists pve05 and expects its vote"
 
 
-def test_fewer_keys_than_before_are_no_good_news() -> None:
+def test_lost_ssh_keys_are_not_ok() -> None:
     fewer = {**STANDALONE, ("pve05", KEYS): CommandResult(PVE05, 1, "", f"cat: {KEYS[4:]}: No such file or directory")}
     report = plan.report(Args(PVE05), gather_facts(), gather_facts(fewer))
     assert (report.level, report.data["keys"]) == (Severity.WARNING, 0)
 
 
-def test_a_node_that_is_silent_or_still_a_member_is_not_said_to_stand_alone() -> None:
+def test_unreachable_or_member_node_is_not_reported_standalone() -> None:
     assert (
         plan.report(Args(PVE05), gather_facts(), gather_facts({("pve05", IDENTITY): verbatim("timed out")})).level
         is Severity.UNKNOWN

@@ -26,7 +26,7 @@ def slow(tmp_path: Path, url: str) -> Iterator[DispatchHarness]:
         yield one
 
 
-def test_another_takes_over_from_one_that_is_killed(slow: DispatchHarness) -> None:
+def test_replica_takes_over_from_killed_replica(slow: DispatchHarness) -> None:
     (id_,) = slow.approved("a")
     first = slow.starts()
     slow.begins(f"{id_}-0")
@@ -36,7 +36,7 @@ def test_another_takes_over_from_one_that_is_killed(slow: DispatchHarness) -> No
     assert slow.task.nodes("a").sent() == [f"{id_}-0", f"{id_}-1"]
 
 
-def test_one_that_slept_while_another_took_over_changes_nothing_when_it_wakes(slow: DispatchHarness) -> None:
+def test_paused_replica_changes_nothing_after_takeover(slow: DispatchHarness) -> None:
     (id_,) = slow.approved("a")
     sleeper = slow.starts()
     slow.begins(f"{id_}-0")
@@ -51,7 +51,7 @@ def test_one_that_slept_while_another_took_over_changes_nothing_when_it_wakes(sl
     assert slow.task.nodes("a").sent() == [f"{id_}-0", f"{id_}-1"]
 
 
-def test_two_share_the_work_and_no_request_is_done_by_both(slow: DispatchHarness) -> None:
+def test_replicas_share_requests_without_running_any_twice(slow: DispatchHarness) -> None:
     slow.starts()
     slow.starts()
     for name in "ab":
@@ -62,7 +62,7 @@ def test_two_share_the_work_and_no_request_is_done_by_both(slow: DispatchHarness
     assert sorted(sent) == sorted(f"{id_}-{number}" for id_ in ids for number in (0, 1)), "each step once"
 
 
-def test_of_two_who_both_believe_the_run_is_theirs_one_writes_and_goes_on(slow: DispatchHarness) -> None:
+def test_only_one_of_two_competing_run_owners_proceeds(slow: DispatchHarness) -> None:
     (id_,) = slow.approved("a")
     sleeper = slow.starts()
     slow.begins(f"{id_}-0")
@@ -78,5 +78,5 @@ def test_of_two_who_both_believe_the_run_is_theirs_one_writes_and_goes_on(slow: 
 
 
 @pytest.mark.parametrize("run", [ends_while_connecting, ends_while_registering])
-def test_one_that_is_told_to_end_while_it_begins_ends(slow: DispatchHarness, run: Callable[..., None]) -> None:
+def test_replica_stops_when_signaled_during_startup(slow: DispatchHarness, run: Callable[..., None]) -> None:
     assert slow.starts(run).ends() == 0

@@ -21,7 +21,7 @@ ENDLESS = NodeBehavior(lasts_s=(3600.0,))
 
 
 @pytest.fixture
-def here(tmp_path: Path, url: str) -> Iterator[DispatchHarness]:
+def dispatch_env(tmp_path: Path, url: str) -> Iterator[DispatchHarness]:
     with dispatch_harness(tmp_path, url, ("a", "b")) as one:
         yield one
 
@@ -33,28 +33,28 @@ def slow(tmp_path: Path, url: str) -> Iterator[DispatchHarness]:
         yield one
 
 
-def test_an_approval_that_waits_survives_kill_9(here: DispatchHarness) -> None:
-    id_ = here.asked()
-    here.kills(here.starts())
-    here.clicks(id_)
-    here.starts()
-    assert here.ends(id_).state is State.SUCCEEDED
-    assert here.task.nodes("a").sent() == [f"{id_}-0", f"{id_}-1"]
+def test_pending_approval_survives_sigkill(dispatch_env: DispatchHarness) -> None:
+    id_ = dispatch_env.asked()
+    dispatch_env.kills(dispatch_env.starts())
+    dispatch_env.clicks(id_)
+    dispatch_env.starts()
+    assert dispatch_env.ends(id_).state is State.SUCCEEDED
+    assert dispatch_env.task.nodes("a").sent() == [f"{id_}-0", f"{id_}-1"]
 
 
-def test_what_expires_while_nobody_works_is_expired_and_a_late_approval_is_refused(tmp_path: Path, url: str) -> None:
-    with dispatch_harness(tmp_path, url, ("a",), None, replace(ONE_OTHER, approve_within_s=1)) as here:
-        id_ = here.asked()
-        until(lambda: now_us() >= here.request(id_).approve_by_us)
-        here.clicks(id_)
-        here.starts()
-        assert here.ends(id_).votes == ()
-        assert here.request(id_).state is State.EXPIRED
-        here.answers()
-        assert here.task.nodes("a").sent() == []
+def test_request_expires_during_downtime_and_late_approval_is_refused(tmp_path: Path, url: str) -> None:
+    with dispatch_harness(tmp_path, url, ("a",), None, replace(ONE_OTHER, approve_within_s=1)) as dispatch_env:
+        id_ = dispatch_env.asked()
+        until(lambda: now_us() >= dispatch_env.request(id_).approve_by_us)
+        dispatch_env.clicks(id_)
+        dispatch_env.starts()
+        assert dispatch_env.ends(id_).votes == ()
+        assert dispatch_env.request(id_).state is State.EXPIRED
+        dispatch_env.answers()
+        assert dispatch_env.task.nodes("a").sent() == []
 
 
-def test_a_bot_killed_in_the_middle_of_a_step_is_followed_by_one_that_finds_the_outcome_on_the_node(
+def test_restarted_bot_reads_interrupted_steps_outcome_from_node(
     slow: DispatchHarness,
 ) -> None:
     (id_,) = slow.approved("a")
@@ -66,7 +66,7 @@ def test_a_bot_killed_in_the_middle_of_a_step_is_followed_by_one_that_finds_the_
     assert slow.task.nodes("a").sent() == [f"{id_}-0", f"{id_}-1"]
 
 
-def test_a_node_that_dies_in_the_middle_leaves_the_outcome_unknown_and_its_cluster_locked_until_people_say(
+def test_node_crash_mid_step_locks_cluster_until_reconciled(
     slow: DispatchHarness,
 ) -> None:
     (lost,) = slow.approved("a")
@@ -86,19 +86,19 @@ def test_a_node_that_dies_in_the_middle_leaves_the_outcome_unknown_and_its_clust
     assert f"{lost}-1" not in slow.task.nodes("a").sent()
 
 
-def test_one_runs_at_a_time_on_each_cluster_and_first_approved_is_first_run(here: DispatchHarness) -> None:
-    here.starts()
-    ids = [here.approves(cluster) for cluster in "aabbaababa"]
-    ended = {id_: here.ends(id_) for id_ in ids}
+def test_requests_run_serially_per_cluster_in_approval_order(dispatch_env: DispatchHarness) -> None:
+    dispatch_env.starts()
+    ids = [dispatch_env.approves(cluster) for cluster in "aabbaababa"]
+    ended = {id_: dispatch_env.ends(id_) for id_ in ids}
     assert {one.state for one in ended.values()} == {State.SUCCEEDED}
     for cluster in "ab":
-        runs = sorted(here.task.nodes(cluster).runs().items(), key=lambda run: run[1].at_s)
+        runs = sorted(dispatch_env.task.nodes(cluster).runs().items(), key=lambda run: run[1].at_s)
         assert all(one.until_s <= next_.at_s for (_, one), (_, next_) in pairwise(runs))
         in_order = [id_ for id_ in ids if ended[id_].cluster == cluster]
         assert [ticket for ticket, _ in runs] == [f"{id_}-{step}" for id_ in in_order for step in (0, 1)]
 
 
-def test_a_bot_told_to_end_leaves_the_run_to_its_node_and_the_next_one_brings_it_home(slow: DispatchHarness) -> None:
+def test_run_continues_through_shutdown_and_next_bot_finishes_it(slow: DispatchHarness) -> None:
     (id_,) = slow.approved("a")
     first = slow.starts()
     slow.begins(f"{id_}-0")
@@ -111,10 +111,10 @@ def test_a_bot_told_to_end_leaves_the_run_to_its_node_and_the_next_one_brings_it
     assert slow.task.nodes("a").sent() == [f"{id_}-0", f"{id_}-1"]
 
 
-def test_a_second_bot_may_work_on_postgresql_and_not_on_sqlite(here: DispatchHarness) -> None:
-    first, second = here.starts(), here.starts()
-    assert bool(second.owner) is not here.is_alone
-    if here.is_alone:
+def test_second_bot_is_allowed_on_postgresql_but_not_sqlite(dispatch_env: DispatchHarness) -> None:
+    first, second = dispatch_env.starts(), dispatch_env.starts()
+    assert bool(second.owner) is not dispatch_env.is_alone
+    if dispatch_env.is_alone:
         assert second.ends() == 1
-        here.kills(first)
-        assert here.starts().owner
+        dispatch_env.kills(first)
+        assert dispatch_env.starts().owner

@@ -66,7 +66,7 @@ def received(demo: Demo) -> int:
     return len(demo.ask("audit", "list", "--json", "what:command.received", "--limit", "1000")["events"])
 
 
-def test_a_signed_command_is_taken_and_a_replay_does_nothing(demo: Demo) -> None:
+def test_signed_command_is_accepted_and_replay_is_ignored(demo: Demo) -> None:
     before, body = received(demo), form("replayed")
     headers = signed(demo, body)
     assert [request(demo, "/slack/events", body, headers)[0] for _ in range(5)] == [200] * 5
@@ -93,7 +93,7 @@ def test_a_forged_request_is_refused_and_reaches_nothing(demo: Demo, change: dic
     assert received(demo) == before
 
 
-def test_a_length_that_is_none_is_refused(demo: Demo) -> None:
+def test_invalid_content_length_is_refused(demo: Demo) -> None:
     """Send no body, since a client that is still sending may see only a closed connection."""
     before = received(demo)
     assert request(demo, "/slack/events", b"", {"Content-Length": "9" * 5000})[0] == 400
@@ -101,7 +101,7 @@ def test_a_length_that_is_none_is_refused(demo: Demo) -> None:
 
 
 @pytest.mark.parametrize(("kind", "body"), GARBAGE.values(), ids=GARBAGE)
-def test_garbage_is_unsigned_before_it_is_garbage(demo: Demo, kind: str, body: bytes) -> None:
+def test_signature_is_checked_before_body_is_parsed(demo: Demo, kind: str, body: bytes) -> None:
     headers = {**signed(demo, body), "Content-Type": kind}
     forged = {**headers, "X-Slack-Signature": "v0=" + "0" * 64}
     assert request(demo, "/slack/events", body, forged)[0] == 401
@@ -119,13 +119,13 @@ def test_a_body_that_was_changed_is_refused(demo: Demo) -> None:
     assert request(demo, "/slack/events", body + b"&text=reset", signed(demo, body))[0] == 401
 
 
-def test_what_is_no_request_of_slacks_is_refused(demo: Demo) -> None:
+def test_non_slack_request_is_refused(demo: Demo) -> None:
     large = b"a" * 400_000
     assert request(demo, "/slack/events", large, signed(demo, large))[0] == 413
     assert request(demo, "/slack/events")[0] == 405
 
 
-def test_slacks_own_check_of_the_address_is_answered(demo: Demo) -> None:
+def test_slack_url_check_is_answered(demo: Demo) -> None:
     assert request(demo, "/slack/events", b"ssl_check=1", {"Content-Type": FORM}) == (200, "")
     before = received(demo)
     for body in (b"token=x&ssl_check=1", form("unsigned") + b"&ssl_check=1&token=x"):
@@ -134,7 +134,7 @@ def test_slacks_own_check_of_the_address_is_answered(demo: Demo) -> None:
     assert request(demo, "/slack/events", b"ssl_check=1&payload=[]", {"Content-Type": FORM}) == (200, "")
 
 
-def test_health_readiness_and_numbers(demo: Demo) -> None:
+def test_health_readiness_and_metrics_endpoints(demo: Demo) -> None:
     demo.send_command("status")
     assert request(demo, "/healthz") == (200, "ok")
     status, parts = request(demo, "/readyz")
@@ -144,7 +144,7 @@ def test_health_readiness_and_numbers(demo: Demo) -> None:
     assert 'pve_cluster_bot_commands_total{action="status"' in numbers
 
 
-def test_nothing_of_any_body_is_logged(tmp_path: Path) -> None:
+def test_request_bodies_are_never_logged(tmp_path: Path) -> None:
     with running_demo(tmp_path, "--http") as demo:
         half = f"command=/pve-cluster&text={MARK}&trigger_id=1".encode()  # the listener fails
         bodies = [(FORM, form("unlogged")), (FORM, half), *GARBAGE.values()]

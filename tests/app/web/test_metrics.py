@@ -22,7 +22,7 @@ def value(metrics: Metrics, name: str, **labels: str) -> float | None:
     return metrics.registry.get_sample_value(f"pve_cluster_bot_{name}", labels)
 
 
-def test_an_approval_counts_with_how_long_it_took_and_a_run_with_its_outcome(engine: Engine) -> None:
+def test_metrics_record_approval_latency_and_run_outcome(engine: Engine) -> None:
     metrics = Metrics()
     requests, request = (
         SqlRequestRepository(engine, now_us, moved=metrics.record_transition),
@@ -44,7 +44,7 @@ def test_a_failed_reload_shows_under_both_names() -> None:
     assert value(metrics, "config_reload_success") == value(metrics, "config_taken") == 0
 
 
-async def test_what_could_not_be_recorded_counts_as_such_whatever_went_wrong() -> None:
+async def test_recording_failures_are_counted_for_any_error() -> None:
     metrics, asked = Metrics(), InboundCommand("k", "status", Account("T1", "U1"), "slack", 1)
     with ThreadPoolExecutor(1) as threads, pytest.raises(KeyError):
         await make_receiver(BrokenInbox(), threads, told=metrics.record_ack).receive(asked)

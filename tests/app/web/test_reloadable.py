@@ -18,7 +18,7 @@ def app(said: list[str], word: str, gate: asyncio.Event) -> ASGIApp:
     return answer
 
 
-async def test_the_old_one_answers_what_it_was_asked_and_the_new_one_the_rest() -> None:
+async def test_old_app_finishes_its_requests_and_new_app_takes_the_rest() -> None:
     said: list[str] = []
     gate, nothing = asyncio.Event(), (lambda *_: None)
     open_gate = asyncio.Event()

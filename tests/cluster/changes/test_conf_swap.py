@@ -22,7 +22,7 @@ def host(tmp_path: Path) -> FakeHost:
     return make_host(tmp_path)
 
 
-def test_the_new_file_is_put_in_its_place_and_the_old_one_is_kept_twice(host: FakeHost) -> None:
+def test_config_is_replaced_and_old_one_backed_up_twice(host: FakeHost) -> None:
     code, said = host.run()
     assert (code, host.conf, host.is_clean) == (0, NEW, True)
     assert f"version 4 {IN_FORCE}" in said
@@ -30,14 +30,14 @@ def test_the_new_file_is_put_in_its_place_and_the_old_one_is_kept_twice(host: Fa
     assert host.asked == []
 
 
-def test_what_is_not_byte_for_byte_the_approved_file_is_left_alone(host: FakeHost) -> None:
+def test_config_differing_from_approved_is_not_replaced(host: FakeHost) -> None:
     code, said = host.run(old=OLD + "\n")
     assert (code, host.conf, host.is_clean) == (1, OLD, True)
     assert "is not the approved one any more" in said
     assert "nothing was changed" in said
 
 
-def test_the_lock_of_somebody_else_is_waited_for_and_stays_theirs(host: FakeHost) -> None:
+def test_foreign_lock_is_awaited_and_kept(host: FakeHost) -> None:
     (host.root / "pve/priv/lock/file-corosync_conf").mkdir()
     code, said = host.run()
     assert (code, host.conf) == (1, OLD)
@@ -45,7 +45,7 @@ def test_the_lock_of_somebody_else_is_waited_for_and_stays_theirs(host: FakeHost
     assert (host.root / "pve/priv/lock/file-corosync_conf").is_dir()
 
 
-def test_a_lock_that_is_let_go_in_time_is_taken(host: FakeHost) -> None:
+def test_lock_released_in_time_is_acquired(host: FakeHost) -> None:
     lock = host.root / "pve/priv/lock/file-corosync_conf"
     lock.mkdir()
     host.put("on-sleep", f"rmdir {lock}; rm on-sleep")
@@ -54,7 +54,7 @@ def test_a_lock_that_is_let_go_in_time_is_taken(host: FakeHost) -> None:
 
 
 @pytest.mark.parametrize(("age_s", "code"), [(200, 0), (100, 1)])
-def test_pmxcfs_is_asked_to_give_up_the_lock_of_a_dead_one_and_no_other(host: FakeHost, age_s: int, code: int) -> None:
+def test_only_a_stale_lock_is_broken(host: FakeHost, age_s: int, code: int) -> None:
     lock = host.root / "pve/priv/lock/file-corosync_conf"
     lock.mkdir()
     os.utime(lock, (time.time() - age_s,) * 2)
@@ -79,7 +79,7 @@ def test_a_disk_without_room_leaves_the_old_file_whole(host: FakeHost, folder: s
 @pytest.mark.parametrize(
     ("name", "text"), [("deaf", "4\n"), ("nodes", "2\n"), ("links", CONNECTED.replace(" connected", "", 1))]
 )
-def test_what_does_not_hold_goes_back_under_a_version_of_its_own(host: FakeHost, name: str, text: str) -> None:
+def test_failed_change_rolls_back_with_new_version(host: FakeHost, name: str, text: str) -> None:
     """The version does not run; a member is lost; a peer is not connected on the link that was wanted."""
     host.put(name, text)
     code, said = host.run(links=[0])
@@ -108,7 +108,7 @@ def test_ha_that_somebody_else_disarmed_stays_as_it_is(host: FakeHost) -> None:
     assert (code, host.conf, host.asked) == (0, NEW, [])
 
 
-def test_ha_that_does_not_disarm_stops_it_and_is_armed_again(host: FakeHost) -> None:
+def test_failed_disarm_aborts_and_rearms_ha(host: FakeHost) -> None:
     host.put("stubborn")
     code, said = host.run(disarms=True)
     assert (code, host.conf, host.is_clean) == (1, OLD, True)
@@ -116,7 +116,7 @@ def test_ha_that_does_not_disarm_stops_it_and_is_armed_again(host: FakeHost) -> 
     assert host.asked[-1] == "crm-command arm-ha"
 
 
-def test_ha_is_armed_again_when_it_goes_wrong_also_where_the_first_try_finds_no_quorum(host: FakeHost) -> None:
+def test_rearm_after_failure_retries_without_quorum(host: FakeHost) -> None:
     host.put("deaf", "4\n")
     host.put("no-quorum")
     assert host.run(disarms=True)[0] == 1
@@ -124,7 +124,7 @@ def test_ha_is_armed_again_when_it_goes_wrong_also_where_the_first_try_finds_no_
     assert host.asked == ["crm-command disarm-ha freeze", "crm-command arm-ha", "crm-command arm-ha"]
 
 
-def test_told_to_end_between_move_and_verify_it_lets_the_lock_go_arms_ha_and_says_where_it_was(host: FakeHost) -> None:
+def test_termination_before_verify_unlocks_rearms_and_reports_stage(host: FakeHost) -> None:
     """As systemd does it at the time limit."""
     host.put("deaf", "4\n")
     host.put("on-sleep", "touch waiting; exec /bin/sleep 0.2")
@@ -137,30 +137,30 @@ def test_told_to_end_between_move_and_verify_it_lets_the_lock_go_arms_ha_and_say
     assert host.asked[-1] == "crm-command arm-ha"
 
 
-def test_it_is_loaded_a_second_time_where_the_timers_of_the_links_need_it(host: FakeHost) -> None:
+def test_config_is_reloaded_twice_when_link_timers_need_it(host: FakeHost) -> None:
     assert host.run(twice=True)[0] == 0
     assert (host.conf, host.reloads) == (NEW, 1)
 
 
-def test_it_is_loaded_no_second_time_where_nobody_needs_it(host: FakeHost) -> None:
+def test_second_reload_is_skipped_when_unneeded(host: FakeHost) -> None:
     assert host.run()[0] == 0
     assert (host.conf, host.reloads) == (NEW, 0)
 
 
-def test_where_it_does_not_hold_only_the_old_content_is_loaded_a_second_time(host: FakeHost) -> None:
+def test_rollback_reloads_only_old_config_twice(host: FakeHost) -> None:
     host.put("deaf", "4\n")
     assert host.run(twice=True)[0] == 1
     assert (host.conf, host.reloads) == (BACK, 1)
 
 
-def test_what_cannot_be_loaded_a_second_time_goes_back(host: FakeHost) -> None:
+def test_failed_second_reload_rolls_back(host: FakeHost) -> None:
     (host.root / "bin/corosync-cfgtool").write_text("#!/bin/sh\nexit 7\n")
     code, said = host.run(twice=True)
     assert (code, host.conf, host.is_clean) == (1, BACK, True)
     assert f"the old content {IN_FORCE} again" in said
 
 
-def test_on_a_node_that_is_slow_to_answer_no_look_takes_longer_than_the_lock_has_time_for(host: FakeHost) -> None:
+def test_slow_probes_stay_within_lock_timeout(host: FakeHost) -> None:
     """pmxcfs gives the lock to others after 120 s; three times it is waited for, at the most, what is in force."""
     slow = host.root / "bin/corosync-cmapctl"
     slow.write_text(slow.read_text().replace("[ -e deaf ]", "later 4\n[ -e deaf ]"))

@@ -32,7 +32,7 @@ def said(stdout: str, exit_: int = 0, stderr: str = "", key: str = "") -> Comman
 # The list of keys
 
 
-def test_the_list_says_who_may_log_in_and_how() -> None:
+def test_authorized_keys_are_parsed_with_options() -> None:
     found = LoginKeys.parse(said(f"# people\n\n{PLAIN}\n{TRUST}\nssh-ed25519 AAAAC3NzaBot=\n", key=BOT))
     assert [(key.type, key.blob, key.comment) for key in found.keys] == [
         ("ssh-rsa", "AAAAB3pve03==", "root@pve03"),
@@ -45,15 +45,15 @@ def test_the_list_says_who_may_log_in_and_how() -> None:
 
 
 @pytest.mark.parametrize("line", [PLAIN, "ssh-ed25519 AAAAC3NzaOther= bot", f'command="echo \\"{BOT}\\"" {PLAIN}'])
-def test_the_bot_is_in_no_list_that_only_others_are_in(line: str) -> None:
+def test_bot_key_is_not_found_among_other_keys(line: str) -> None:
     assert not LoginKeys.parse(said(line + "\n", key=BOT)).has_bot
 
 
-def test_the_bot_is_found_behind_its_restrictions() -> None:
+def test_bot_key_is_found_with_restrictions() -> None:
     assert LoginKeys.parse(said(f'from="10.0.0.1 10.0.0.2" {BOT} pve-cluster-bot\n', key=BOT)).has_bot
 
 
-def test_nobody_is_in_a_list_that_is_not_there() -> None:
+def test_missing_authorized_keys_has_no_entries() -> None:
     assert LoginKeys.parse(said("", 1, f"cat: {AUTHORIZED_KEYS}: No such file or directory", BOT)) == LoginKeys(bot=BOT)
 
 
@@ -61,17 +61,17 @@ def test_a_line_that_is_in_the_list_twice_counts_once() -> None:
     assert LoginKeys.parse(said(f"{BOT} bot\n{PLAIN}\n{BOT} bot\n", key=BOT)).count == 2
 
 
-def test_no_key_of_the_bot_is_in_no_list() -> None:
+def test_absent_bot_key_never_matches() -> None:
     assert not LoginKeys.parse(said(f"{PLAIN}\n")).has_bot
 
 
 @pytest.mark.parametrize("output", [said("Welcome\n"), said("", 1, f"cat: {AUTHORIZED_KEYS}: Permission denied")])
-def test_a_list_that_is_not_understood_is_none(output: CommandResult) -> None:
+def test_malformed_authorized_keys_is_rejected(output: CommandResult) -> None:
     with pytest.raises(ParseError):
         LoginKeys.parse(output)
 
 
-def test_what_a_list_lacks_is_told_by_the_key_and_not_by_its_comment() -> None:
+def test_missing_keys_are_compared_by_key_not_comment() -> None:
     found = LoginKeys.parse(said(f"{PLAIN}\n"))
     assert not found.lacks(LoginKey("ssh-rsa", "AAAAB3pve03==", "somebody"))
     assert found.lacks(LoginKey("ssh-rsa", "AAAAother", "root@pve03"))
@@ -86,14 +86,14 @@ def test_a_key_without_a_comment_is_named_by_its_end() -> None:
 # Keys of the nodes
 
 
-def test_a_node_has_a_key_of_its_own_or_none() -> None:
+def test_node_key_is_optional() -> None:
     assert OwnKey.parse(said(PLAIN + "\n")).key == LoginKey("ssh-rsa", "AAAAB3pve03==", "root@pve03")
     assert OwnKey.parse(said("", 1, "cat: /root/.ssh/id_rsa.pub: No such file or directory")).key is None
     with pytest.raises(ParseError):
         OwnKey.parse(said("nonsense"))
 
 
-def test_the_host_keys_that_there_are_come_best_first() -> None:
+def test_host_keys_are_sorted_by_preference() -> None:
     text = f"==> {HOST_KEY_FILES[0]} <==\nssh-ed25519 AAAAed root@pve01\n\n==> {HOST_KEY_FILES[2]} <==\nssh-rsa AAAArsa root@pve01\n"
     missing = f"head: cannot open '{HOST_KEY_FILES[1]}' for reading: No such file or directory"
     assert [key.type for key in HostKeys.parse(said(text, 1, missing)).keys] == ["ssh-ed25519", "ssh-rsa"]
@@ -107,7 +107,7 @@ def test_the_host_keys_that_there_are_come_best_first() -> None:
         said("", 1, "head: cannot open 'x': Permission denied"),
     ],
 )
-def test_host_keys_that_are_not_understood_are_none(output: CommandResult) -> None:
+def test_malformed_host_keys_are_rejected(output: CommandResult) -> None:
     with pytest.raises(ParseError):
         HostKeys.parse(output)
 
@@ -115,7 +115,7 @@ def test_host_keys_that_are_not_understood_are_none(output: CommandResult) -> No
 # Certificates
 
 
-def test_the_certificate_that_is_served_is_named_as_the_cluster_names_it() -> None:
+def test_served_certificate_uses_cluster_fingerprint_format() -> None:
     """The same file, seen through s_client and through /etc/pve, gives the same fingerprint."""
     files = answers_of_certificates()
     served = ServedCertificate.parse(said(f"CONNECTED(00000003)\n---\nServer certificate\n{files}subject=CN = x\n"))
@@ -136,18 +136,18 @@ def answers_of_certificates() -> str:
         (said("CONNECTED(00000003)\n---\nno peer certificate available\n", 1), "exit 1"),
     ],
 )
-def test_where_nothing_is_served_that_is_an_answer(output: CommandResult, why: str) -> None:
+def test_no_served_certificate_is_a_valid_result(output: CommandResult, why: str) -> None:
     found = ServedCertificate.parse(output)
     assert found.fingerprint == ""
     assert why in found.why
 
 
-def test_a_broken_certificate_is_none() -> None:
+def test_broken_certificate_is_rejected() -> None:
     with pytest.raises(ParseError):
         ServedCertificate.parse(said(PEM))
 
 
-def test_a_silent_port_is_given_up_within_the_time_of_a_question() -> None:
+def test_unresponsive_port_times_out_within_read_limit() -> None:
     assert ServedCertificate.argv("fd00::1") == ("timeout", "8", "openssl", "s_client", "-connect", "[fd00::1]:8006")
 
 
@@ -164,13 +164,13 @@ def test_a_second_factor_is_counted(exit_: int, lines: str, root: bool) -> None:
     assert Tfa.parse(said(lines, exit_)).root is root
 
 
-def test_no_file_is_no_second_factor_and_an_error_is_no_answer() -> None:
+def test_missing_tfa_file_means_none_and_error_is_rejected() -> None:
     assert not Tfa.parse(said("", 2, "grep: /etc/pve/priv/tfa.cfg: No such file or directory")).root
     with pytest.raises(ParseError):
         Tfa.parse(said("", 2, "grep: /etc/pve/priv/tfa.cfg: Permission denied"))
 
 
-def test_the_content_of_the_file_is_never_asked_for() -> None:
+def test_tfa_file_content_is_never_read() -> None:
     assert Tfa.ARGV[:2] == ("grep", "-c")
 
 
@@ -189,6 +189,6 @@ def test_a_name_of_two_addresses_has_both() -> None:
 
 
 @pytest.mark.parametrize("output", [said("hello there\n"), said("", 1, "usage")])
-def test_names_that_are_not_understood_are_none(output: CommandResult) -> None:
+def test_malformed_name_lookup_is_rejected(output: CommandResult) -> None:
     with pytest.raises(ParseError):
         KnownNames.parse(output)

@@ -39,7 +39,7 @@ def test_a_link_is_an_address_of_each_node_and_an_interface() -> None:
     ]
 
 
-def test_links_that_had_no_interface_get_theirs_too() -> None:
+def test_links_without_interface_section_get_one() -> None:
     """One section is enough for Proxmox VE to want one of each."""
     bare = written(1).replace("  interface {\n    linknumber: 0\n  }\n", "")
     new = render(with_link(parse(bare), 1, NEW))
@@ -57,13 +57,13 @@ def test_a_new_interface_is_written_as_its_neighbours_are() -> None:
     )
 
 
-def test_a_node_that_is_given_nothing_is_left_as_it_is() -> None:
+def test_node_without_new_address_is_unchanged() -> None:
     new = render(with_link(parse(written(1)), 1, {A: "10.9.9.11"}))
     assert new.count("ring1_addr") == 1
 
 
 @pytest.mark.parametrize("link", [0, 1, 2])
-def test_what_was_added_is_taken_away_again_to_the_letter(link: int) -> None:
+def test_add_then_remove_restores_exact_text(link: int) -> None:
     old = render(without_link(parse(written(2)), link))
     assert render(without_link(with_link(parse(old), link, NEW), link)) == old
 
@@ -73,7 +73,7 @@ def test_a_link_that_is_there_already_is_not_written_again() -> None:
     assert render(with_link(once, 1, NEW)) == render(once)
 
 
-def test_what_is_removed_leaves_neither_address_nor_interface() -> None:
+def test_link_removal_deletes_addresses_and_interface() -> None:
     old = written(2)
     new = CorosyncConf.from_tree(without_link(parse(old), 1))
     assert new.links == (0,)
@@ -101,7 +101,7 @@ def test_a_link_without_an_interface_gets_one_to_be_ranked() -> None:
 
 
 @given(st.integers(0, 7), st.ip_addresses(), st.integers(0, 255))
-def test_whatever_is_added_and_ranked_can_be_read_again(link: int, ip: object, priority: int) -> None:
+def test_edited_config_can_be_parsed_again(link: int, ip: object, priority: int) -> None:
     new = CorosyncConf.from_tree(
         with_priorities(with_link(parse(written(2)), link, {A: str(ip), B: str(ip)}), {link: priority})
     )

@@ -198,7 +198,7 @@ def test_whatever_corosync_refuses_is_broken_here_too(case: dict[str, str | int]
 
 
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case["case"])
-def test_a_start_is_stopped_for_what_only_the_start_shows_and_never_for_what_a_cluster_runs_with(
+def test_start_is_blocked_only_by_startup_errors(
     case: dict[str, str | int],
 ) -> None:
     stops = any(flaw.prevents_start for flaw in lint(str(case["conf"]), NodeName("pve01")))
@@ -214,7 +214,7 @@ def test_the_line_is_the_one_at_fault() -> None:
     assert text.splitlines()[flaw.line - 1].strip() == "token: abc"
 
 
-def test_the_example_that_people_copy_is_found_out() -> None:
+def test_commonly_copied_example_is_flagged() -> None:
     text = totem("token: 5000\n  join: 60\n  consensus: 6000\n  max_messages: 20")
     assert {flaw.rule for flaw in lint(text)} == {"consensus", "cargo"}
 
@@ -231,7 +231,7 @@ def test_sections_nested_without_end_are_a_mistake_with_its_line() -> None:
     assert (flaw.rule, flaw.line) == ("syntax", 33)
 
 
-def test_an_interface_or_a_device_of_one_node_is_no_plural() -> None:
+def test_single_interface_or_device_uses_singular() -> None:
     told = [
         flaw.what.render("en")
         for flaw in lint(quorum("  two_node: 1\n" + device(votes=3, algorithm="ffsplit"), nodes=1))

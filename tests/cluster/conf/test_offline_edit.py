@@ -57,7 +57,7 @@ def test_a_node_is_named_by_its_name() -> None:
     assert "ring0_addr: 10.0.1.99" in apply_settings(CONF, ["nodelist.node.pve02.ring0_addr=10.0.1.99"]).text
 
 
-def test_what_would_break_the_cluster_may_not_be_written() -> None:
+def test_cluster_breaking_edit_is_refused() -> None:
     new = apply_settings(CONF, ["nodelist.node.pve02.nodeid=1"])
     assert not new.may_be_written
     assert new.worse
@@ -77,12 +77,12 @@ def test_what_would_break_the_cluster_may_not_be_written() -> None:
         "totem..token=1",
     ],
 )
-def test_what_is_no_setting_is_refused(setting: str) -> None:
+def test_invalid_setting_is_refused(setting: str) -> None:
     with pytest.raises(UserError):
         apply_settings(CONF, [setting])
 
 
-def test_a_file_that_is_none_names_the_line() -> None:
+def test_unparsable_file_error_names_the_line() -> None:
     with pytest.raises(ParseError, match="line 1"):
         apply_settings("totem }\n", ["totem.token=1"])
 

@@ -21,31 +21,31 @@ def packed(data: bytes) -> str:
 
 
 @given(st.text(st.characters(exclude_categories=["C"], include_characters="\n\t"), max_size=300))
-def test_a_file_arrives_as_it_was_through_a_command_line(text: str) -> None:
+def test_packed_file_round_trips_through_command_line(text: str) -> None:
     word = PackedConf.pack(text)
     assert tokenize(f"corosync replace {word}")[-1] == word
     assert PackedConf(word).text == text
 
 
-def test_a_file_that_no_form_takes_is_refused_with_what_takes_it() -> None:
+def test_file_too_large_for_form_is_refused_with_alternative() -> None:
     with pytest.raises(UserError, match=re.escape("corosync set KEY=VALUE…")):
         PackedConf.pack("#" * (MAX_CONF_LENGTH + 1))
     assert PackedConf.pack("#" * MAX_CONF_LENGTH).text == "#" * MAX_CONF_LENGTH
 
 
-def test_a_file_that_a_command_could_not_carry_is_refused_with_what_can() -> None:
+def test_file_too_large_for_command_is_refused_with_alternative() -> None:
     noise = "".join(chr(0x4E00 + number * 37 % 20_000) for number in range(1000))
     with pytest.raises(UserError, match="too large for one command"):
         PackedConf.pack(noise)
 
 
-def test_a_word_that_would_grow_beyond_what_was_ever_packed_is_refused() -> None:
+def test_oversized_decompression_is_refused() -> None:
     with pytest.raises(UserError):
         PackedConf(packed(zlib.compress(b"#" * 10_000_000)))
 
 
 @pytest.mark.parametrize("sign", ["\u202e", "\0", "\r", "\x1b", "\u200b"])
-def test_what_would_hide_what_approvers_read_is_refused(sign: str) -> None:
+def test_invisible_characters_are_refused(sign: str) -> None:
     with pytest.raises(UserError, match="invisible"):
         PackedConf.pack(f"totem {{{sign}\n}}\n")
     with pytest.raises(UserError, match="invisible"):
@@ -53,7 +53,7 @@ def test_what_would_hide_what_approvers_read_is_refused(sign: str) -> None:
 
 
 @given(st.text(max_size=60) | st.binary(max_size=60).map(packed))
-def test_any_word_is_a_file_or_refused(word: str) -> None:
+def test_any_input_is_unpacked_or_refused(word: str) -> None:
     with suppress(UserError):
         assert len(PackedConf(word).text) <= MAX_CONF_LENGTH
     with suppress(UserError):

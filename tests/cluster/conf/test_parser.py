@@ -111,7 +111,7 @@ def test_a_version_that_is_no_number_is_not_raised(version: str) -> None:
         with_version_bumped(parse(f"totem {{\n  config_version: {version}\n}}\n"))
 
 
-def test_no_change_makes_no_difference() -> None:
+def test_unchanged_config_has_empty_diff() -> None:
     assert diff(parse(VALID), parse(VALID)) == ""
 
 

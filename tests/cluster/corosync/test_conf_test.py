@@ -15,7 +15,7 @@ def read(exit_: int, said: str) -> Candidate:
     return Candidate.parse(CommandResult(NodeName("pve01"), exit_, "", said))
 
 
-def test_a_file_that_it_would_start_with_has_nothing_against_it() -> None:
+def test_accepted_config_has_no_errors() -> None:
     assert read(0, SOUND) == Candidate("")
 
 
@@ -27,11 +27,11 @@ def test_a_file_that_it_would_start_with_has_nothing_against_it() -> None:
         (134, "Aborted\n", "exit 134"),
     ],
 )
-def test_a_file_that_it_refuses_says_why(exit_: int, said: str, why: str) -> None:
+def test_rejected_config_includes_reason(exit_: int, said: str, why: str) -> None:
     assert read(exit_, said).why == why
 
 
 @pytest.mark.parametrize(("exit_", "said"), [(127, "corosync: not found\n"), (0, ""), (124, ""), (1, SOUND)])
-def test_another_answer_says_nothing_of_the_file(exit_: int, said: str) -> None:
+def test_unexpected_output_is_rejected(exit_: int, said: str) -> None:
     with pytest.raises(ParseError):
         read(exit_, said)

@@ -52,7 +52,7 @@ def test_the_settings_of_the_section_are_read_as_text() -> None:
 
 
 @pytest.mark.parametrize("fact", [RunningConfig, LoadedTotem, LinkStats])
-def test_a_stopped_corosync_is_an_answer(fact: type[RunningConfig | LoadedTotem | LinkStats]) -> None:
+def test_stopped_corosync_is_a_valid_result(fact: type[RunningConfig | LoadedTotem | LinkStats]) -> None:
     command = " ".join(fact.ARGV)
     assert fact.parse(recorded("corosync-stopped", command, "pve03")) == fact(None)
 
@@ -66,7 +66,7 @@ def test_a_link_that_is_down_is_seen_from_the_node_it_is_down_for() -> None:
 
 @pytest.mark.parametrize("fact", [RunningConfig, LoadedTotem, LinkStats])
 @pytest.mark.parametrize("line", ["<html>", "totem.config_version (u64) = many", "no equals (u8)"])
-def test_a_line_that_is_no_key_is_named(fact: type[RunningConfig | LoadedTotem | LinkStats], line: str) -> None:
+def test_malformed_key_line_is_named(fact: type[RunningConfig | LoadedTotem | LinkStats], line: str) -> None:
     with pytest.raises(ParseError, match="line 2"):
         fact.parse(said(f"totem.version (u32) = 2\n{line}\n"))
 
@@ -76,7 +76,7 @@ def test_statistics_without_a_counter_are_not_taken_for_zero() -> None:
         LinkStats.parse(said("stats.knet.node2.link0.connected (u8) = 1\n"))
 
 
-def test_what_the_file_says_of_nodes_links_and_timeouts() -> None:
+def test_config_nodes_links_and_timeouts_are_parsed() -> None:
     conf = CorosyncConf.parse(recorded("dual-link-healthy", "cat /etc/pve/corosync.conf"))
     assert (conf.name, conf.version, conf.links) == ("pve-lab", 1, (0, 1))
     assert conf.nodes[NodeName("pve02")].addresses == {0: "10.0.1.12", 1: "10.0.2.12"}
@@ -109,12 +109,12 @@ def test_priorities_and_the_quorum_device_are_read() -> None:
 
 
 @pytest.mark.parametrize(("broken", "line"), [("nodeid: two", 4), ("quorum_votes: lots", 4)])
-def test_a_number_that_is_none_is_named_by_its_line(broken: str, line: int) -> None:
+def test_invalid_number_error_names_the_line(broken: str, line: int) -> None:
     with pytest.raises(ParseError, match=f"line {line}"):
         CorosyncConf.parse(said(f"nodelist {{\n node {{\n  name: a\n  {broken}\n }}\n}}\n"))
 
 
-def test_a_missing_file_is_an_answer_and_an_unreadable_one_is_not() -> None:
+def test_missing_file_is_valid_and_unreadable_file_is_an_error() -> None:
     assert SharedConf.parse(said("", 1, "cat: /etc/pve/corosync.conf: No such file or directory")).text is None
     with pytest.raises(ParseError, match="Transport endpoint"):
         SharedConf.parse(said("", 1, "cat: /etc/pve/corosync.conf: Transport endpoint is not connected"))
@@ -124,7 +124,7 @@ def entry(at_us: int, message: object) -> str:
     return json.dumps({"__REALTIME_TIMESTAMP": str(at_us), "MESSAGE": message})
 
 
-def test_the_log_tells_when_a_link_turned() -> None:
+def test_link_state_change_time_comes_from_the_log() -> None:
     lines = [
         entry(1, "  [KNET  ] rx: host: 3 link: 0 is up"),
         entry(2, "  [KNET  ] link: host: 2 link: 1 is down"),
@@ -138,13 +138,13 @@ def test_the_log_tells_when_a_link_turned() -> None:
 
 
 @pytest.mark.parametrize("at_us", [10**30, 10**16, -1])
-def test_a_time_that_no_calendar_has_is_named(at_us: int) -> None:
+def test_invalid_timestamp_is_named(at_us: int) -> None:
     with pytest.raises(ParseError, match="line 2"):
         CorosyncLog.parse(said(f"{entry(1, 'x')}\n{entry(at_us, 'y')}\n"))
 
 
 @pytest.mark.parametrize("line", ["garbage", "{}", "[]", '{"__REALTIME_TIMESTAMP": "soon", "MESSAGE": ""}'])
-def test_a_line_that_is_no_log_entry_is_named(line: str) -> None:
+def test_malformed_log_line_is_named(line: str) -> None:
     with pytest.raises(ParseError, match="line 2"):
         CorosyncLog.parse(said(f"{entry(1, 'x')}\n{line}\n"))
 
@@ -191,13 +191,13 @@ def test_days_and_fingerprint_are_those_of_the_certificate() -> None:
     assert own.fingerprint == ":".join(f"{byte:02X}" for byte in digest)
 
 
-def test_an_expired_certificate_has_less_than_no_day_left() -> None:
+def test_expired_certificate_has_negative_days_left() -> None:
     found = Certificates.parse(said(shown(own=certificate("pve01", -3))))
     assert found.days_left(found.by_file["pve-ssl.pem"]) == -3
 
 
 @pytest.mark.parametrize("content", ["garbage", "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"])
-def test_a_file_that_is_no_certificate_is_named(content: str) -> None:
+def test_invalid_certificate_file_is_named(content: str) -> None:
     with pytest.raises(ParseError, match=r"/etc/pve/local/pve-ssl\.pem"):
         Certificates.parse(said(shown(own=content)))
 

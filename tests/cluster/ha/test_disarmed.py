@@ -22,11 +22,11 @@ def package(version: str) -> HaPackage:
 @pytest.mark.parametrize(
     ("version", "can"), [("5.1.2", False), ("5.1.3", True), ("5.2.0", True), ("4.0.7", False), ("1:5.1.3+b1", True)]
 )
-def test_it_can_be_disarmed_from_5_1_3_on(version: str, can: bool) -> None:  # noqa: FBT001 - a table
+def test_disarm_is_supported_from_5_1_3(version: str, can: bool) -> None:  # noqa: FBT001 - a table
     assert package(version).can_disarm is can
 
 
-def test_without_the_package_it_cannot() -> None:
+def test_disarm_is_unsupported_without_package() -> None:
     said = "dpkg-query: package 'pve-ha-manager' is not installed and no information is available\n"
     assert HaPackage.parse(CommandResult(PVE01, 1, "", said)) == HaPackage("")
     assert not HaPackage("").can_disarm
@@ -35,7 +35,7 @@ def test_without_the_package_it_cannot() -> None:
 @pytest.mark.parametrize(
     "output", [CommandResult(PVE01, 0, "Version: new\n"), CommandResult(PVE01, 2, "", "no such file")]
 )
-def test_another_answer_is_not_understood(output: CommandResult) -> None:
+def test_unexpected_output_is_rejected(output: CommandResult) -> None:
     with pytest.raises(ParseError):
         HaPackage.parse(output)
 
@@ -59,7 +59,7 @@ def test_a_node_in_maintenance_with_services_resets_itself_though_ha_is_disarmed
     assert Ha.parse(CommandResult(PVE01, 0, json.dumps(status))).armed == armed
 
 
-def test_who_is_disarmed_resets_no_node() -> None:
+def test_disarmed_ha_has_no_armed_nodes() -> None:
     """As pve-ha-manager 5.1.3 and later write it down."""
     status = {"service_status": {"vm:100": {"node": "pve01", "state": "freeze"}}, "node_status": {}}
     assert Ha.parse(CommandResult(PVE01, 0, json.dumps(status))).armed == {"pve01"}

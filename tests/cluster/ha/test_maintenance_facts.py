@@ -28,7 +28,7 @@ def said(stdout: str, exit_: int = 0, stderr: str = "") -> CommandResult:
     return CommandResult(PVE01, exit_, stdout, stderr, sent_at_us=1_800_000_000_000_000)
 
 
-def test_the_manager_says_who_was_asked_and_what_goes_back_where() -> None:
+def test_manager_status_gives_requests_and_failback_nodes() -> None:
     """As pve-ha-manager 5.2.0 writes it down (Manager.pm)."""
     found = Ha.parse(said(json.dumps(STATUS)))
     assert (found.master, sorted(found.asked), dict(found.homes)) == ("pve02", ["pve03"], {"vm:100": "pve03"})
@@ -40,7 +40,7 @@ def lrm(node: str, text: str) -> str:
     return "".join(f"/etc/pve/nodes/{node}/lrm_status:{line}\n" for line in text.splitlines())
 
 
-def test_each_nodes_part_says_its_mode_and_when_it_wrote() -> None:
+def test_lrm_status_gives_mode_and_timestamp() -> None:
     one = json.dumps({"mode": "maintenance", "state": "maintenance", "timestamp": 1_799_999_990, "results": {}})
     other = json.dumps({"mode": "active", "state": "wait_for_agent_lock", "timestamp": 1_799_999_000}, indent=1)
     found = Lrms.parse(said(lrm("pve03", one) + lrm("pve01", other)))
@@ -52,7 +52,7 @@ def test_each_nodes_part_says_its_mode_and_when_it_wrote() -> None:
     assert [found.is_stale(node) for node in ("pve03", "pve01", "pve09")] == [False, True, True]
 
 
-def test_a_part_that_keeps_its_watchdog_is_known_by_its_state_and_not_by_its_services() -> None:
+def test_lrm_watchdog_is_detected_by_state_not_services() -> None:
     """LRM.pm: it lets go of it only after ten minutes without any service, or in maintenance; silent, it has none any more."""
     states = {"pve01": "active", "pve02": "wait_for_agent_lock", "pve03": "lost_agent_lock", "pve04": "maintenance"}
     said_ = {node: Lrm("active", state, at_s=1_000) for node, state in states.items()}
@@ -60,7 +60,7 @@ def test_a_part_that_keeps_its_watchdog_is_known_by_its_state_and_not_by_its_ser
     assert Lrms(said_, asked_at_s=1_100).watchdog_nodes == frozenset()
 
 
-def test_where_ha_never_ran_no_part_says_anything() -> None:
+def test_no_lrm_status_when_ha_never_ran() -> None:
     assert Lrms.parse(said("", 1)).by_node == {}
 
 
@@ -74,7 +74,7 @@ def test_where_ha_never_ran_no_part_says_anything() -> None:
         said(lrm("pve03", "[]")),
     ],
 )
-def test_what_is_no_state_of_one_is_not_understood(output: CommandResult) -> None:
+def test_invalid_lrm_status_is_rejected(output: CommandResult) -> None:
     with pytest.raises(ParseError):
         Lrms.parse(output)
 
@@ -83,7 +83,7 @@ def entry(at_us: int, text: str) -> str:
     return json.dumps({"__REALTIME_TIMESTAMP": str(at_us), "MESSAGE": text}) + "\n"
 
 
-def test_the_journal_says_since_when() -> None:
+def test_journal_gives_maintenance_start_time() -> None:
     text = entry(10, "node 'pve03': state changed from 'online' => 'maintenance'")
     text += entry(15, "service 'vm:1': state changed from 'started' to 'migrate'  (node = pve03, target = pve01)")
     text += entry(20, "node 'pve02': state changed from 'unknown' => 'online'")
@@ -98,7 +98,7 @@ def test_the_journal_says_since_when() -> None:
 
 
 @pytest.mark.parametrize("output", [said("", 1, "No journal files were found.\n"), said("{}\n"), said("x\n")])
-def test_another_journal_is_not_understood(output: CommandResult) -> None:
+def test_unexpected_output_is_rejected(output: CommandResult) -> None:
     with pytest.raises(ParseError):
         HaLog.parse(output)
 
@@ -113,7 +113,7 @@ def test_another_journal_is_not_understood(output: CommandResult) -> None:
         ("5.2.0", True, True),
     ],
 )
-def test_what_a_package_can_be_told(version: str, maintains: bool, wakes: bool) -> None:  # noqa: FBT001 - a table
+def test_ha_capabilities_follow_package_version(version: str, maintains: bool, wakes: bool) -> None:  # noqa: FBT001 - a table
     text = f"Package: pve-ha-manager\nStatus: install ok installed\nVersion: {version}\n"
     found = HaPackage.parse(said(text))
     assert (found.has_maintenance, found.accepts_commands_when_idle) == (maintains, wakes)

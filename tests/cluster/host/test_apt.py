@@ -33,7 +33,7 @@ def read(stdout: str, stderr: str = "", code: int = 0) -> AptTrial:
     return AptTrial.parse(CommandResult(NodeName("pve01"), code, stdout, stderr))
 
 
-def test_what_would_come_be_renewed_or_go() -> None:
+def test_simulation_lists_installs_upgrades_and_removals() -> None:
     assert read(COMES) == AptTrial(("corosync-qdevice 3.0.3-1",))
     assert read(RENEWS) == AptTrial(("corosync-qdevice 3.0.3-1",), ("libcmap4", "corosync"))
     assert read(GOES).removed == ("needs-qnetd", "corosync-qnetd")
@@ -53,19 +53,19 @@ def test_what_would_come_be_renewed_or_go() -> None:
         (COMES, "", 100, AptObstacle.OTHER),
     ],
 )
-def test_what_is_in_the_way(stdout: str, stderr: str, code: int, wanted: AptObstacle) -> None:
+def test_apt_obstacle_is_detected(stdout: str, stderr: str, code: int, wanted: AptObstacle) -> None:
     seen = read(stdout, stderr, code)
     assert seen.obstacle is wanted
     assert seen.can_proceed == (wanted is AptObstacle.LOCKED)
 
 
 @pytest.mark.parametrize(("stdout", "code"), [("sh: 1: apt-get: not found", 127), ("", 1), ("Inst \n", 0)])
-def test_an_answer_that_is_none_is_not_taken_for_one(stdout: str, code: int) -> None:
+def test_invalid_output_is_rejected(stdout: str, code: int) -> None:
     with pytest.raises(ParseError):
         read(stdout, code=code)
 
 
-def test_it_never_renews_removes_or_asks() -> None:
+def test_install_never_upgrades_removes_or_prompts() -> None:
     words = apt.install_argv("corosync-qdevice")
     assert words[1:3] == ("DEBIAN_FRONTEND=noninteractive", "apt-get")
     assert {"-y", "--no-remove", "--no-upgrade", "--no-install-recommends"} <= {*words}

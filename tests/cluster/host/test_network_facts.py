@@ -68,14 +68,14 @@ def test_an_address_goes_through_the_bridge_and_the_bond_below_that() -> None:
     assert found.bridges_and_bonds("10.1.0.1") == found.bridges_and_bonds("10.9.0.1") == ()
 
 
-def test_two_ends_of_one_cable_do_not_lead_around_for_ever() -> None:
+def test_linked_interface_pair_does_not_cause_infinite_loop() -> None:
     assert Addresses.parse(said(IP)).bridges_and_bonds("10.77.1.11") == ()
 
 
 NO_BOND = "grep: /sys/class/net/vmbr0/bonding/mode: No such file or directory"
 
 
-def test_the_mode_of_each_bond_is_read_and_what_is_none_has_no_mode() -> None:
+def test_bond_mode_is_read_for_bonds_only() -> None:
     assert Bonds.argv(["bond0", "vmbr0"])[-2:] == tuple(f"/sys/class/net/{n}/bonding/mode" for n in ("bond0", "vmbr0"))
     text = "/sys/class/net/bond0/bonding/mode:802.3ad 4\n"
     assert Bonds.parse(said(text, 2, NO_BOND)).modes == Bonds.parse(said(text)).modes == {"bond0": "802.3ad"}
@@ -94,7 +94,7 @@ def test_the_mode_of_each_bond_is_read_and_what_is_none_has_no_mode() -> None:
         said("", 2, f"{NO_BOND}\ngrep: /sys/class/net/bond0/bonding/mode: Permission denied"),
     ],
 )
-def test_what_is_no_mode_of_a_bond_is_not_guessed(answer: CommandResult) -> None:
+def test_invalid_bond_mode_is_rejected(answer: CommandResult) -> None:
     with pytest.raises(ParseError):
         Bonds.parse(answer)
 
@@ -109,7 +109,7 @@ def test_the_address_inside_a_network_is_found() -> None:
 @pytest.mark.parametrize(
     "answer", ["", "[{}]", '{"a": 1}', '[{"ifname": "a", "mtu": 1, "operstate": "UP", "addr_info": 3}]']
 )
-def test_what_is_no_list_of_interfaces_is_not_guessed(answer: str) -> None:
+def test_invalid_interface_list_is_rejected(answer: str) -> None:
     with pytest.raises(ParseError):
         Addresses.parse(said(answer))
 
@@ -126,20 +126,18 @@ def test_what_is_no_list_of_interfaces_is_not_guessed(answer: str) -> None:
         ("fe80::1%eth0 ::1\n", ("fe80::1", "::1"), "fe80::1"),
     ],
 )
-def test_a_name_means_the_first_address_that_is_no_loopback(
-    answer: str, addresses: tuple[str, ...], address: str
-) -> None:
+def test_name_resolves_to_first_non_loopback_address(answer: str, addresses: tuple[str, ...], address: str) -> None:
     own = OwnName.parse(said(answer))
     assert (own.addresses, own.address) == (addresses, address)
 
 
-def test_a_name_that_does_not_resolve_means_nothing() -> None:
+def test_unresolvable_name_has_no_address() -> None:
     own = OwnName.parse(said("", 1, "hostname: Name or service not known\n"))
     assert (own.addresses, own.address) == ((), None)
 
 
 @pytest.mark.parametrize("answer", [said(""), said("pve01\n"), said("", 127, "sh: 1: hostname: not found")])
-def test_what_is_no_address_is_not_guessed(answer: CommandResult) -> None:
+def test_invalid_address_is_rejected(answer: CommandResult) -> None:
     with pytest.raises(ParseError):
         OwnName.parse(answer)
 
@@ -152,13 +150,13 @@ def missing(*files: str) -> str:
 
 
 @pytest.mark.parametrize("there", [(), FILES[:1], FILES[1:], FILES])
-def test_the_files_that_are_there_are_named(there: tuple[str, ...]) -> None:
+def test_existing_files_are_listed(there: tuple[str, ...]) -> None:
     gone = [file for file in FILES if file not in there]
     answer = said("".join(f"{file}\n" for file in there), 2 if gone else 0, missing(*gone))
     assert Leftovers.parse(answer).files == there
 
 
-def test_a_file_of_which_nobody_can_say_is_not_taken_as_missing() -> None:
+def test_unknown_file_state_is_not_treated_as_missing() -> None:
     stale = f"ls: cannot access '{FILES[2]}': Transport endpoint is not connected\n"
     with pytest.raises(ParseError):
         Leftovers.parse(said("", 2, missing(*FILES[:2]) + stale))
@@ -199,7 +197,7 @@ def test_a_link_is_kept_as_it_was_typed(word: str, address: str, priority: int |
         "",
     ],
 )
-def test_what_is_no_address_of_a_link_is_refused_in_a_sentence(word: str) -> None:
+def test_invalid_link_address_is_refused(word: str) -> None:
     with pytest.raises(UserError) as refused:
         LinkAddress(word)
     assert refused.value.text.render("en") != refused.value.text.render("fr")

@@ -20,7 +20,7 @@ def said(stdout: str, exit_: int = 0, stderr: str = "") -> CommandResult:
     return CommandResult(PVE03, exit_, stdout, stderr)
 
 
-def test_a_node_says_its_name_without_the_domain_and_its_number() -> None:
+def test_identity_has_short_hostname_and_node_id() -> None:
     found = Identity.parse(said(f"{HOST.format('pve03.example.com')}\n==> {CONF} <==\n{FILE}"))
     assert (found.host, found.cluster, found.node_id) == ("pve03", "pve-lab", 3)
 
@@ -44,7 +44,7 @@ def test_a_node_without_a_file_belongs_to_no_cluster() -> None:
         said(HOST.format("pve03"), 1, f"head: cannot open '{CONF}' for reading: Permission denied"),
     ],
 )
-def test_half_an_answer_is_no_identity(output: CommandResult) -> None:
+def test_truncated_identity_is_rejected(output: CommandResult) -> None:
     with pytest.raises(ParseError):
         Identity.parse(output)
 
@@ -65,17 +65,17 @@ def test_another_failure_is_not_taken_for_no_guests() -> None:
         LocalGuests.parse(said("", 1, "find: '/etc/pve/nodes/pve03': Input/output error"))
 
 
-def test_a_greeting_is_not_taken_for_no_guests() -> None:
+def test_login_banner_is_not_parsed_as_empty_guest_list() -> None:
     with pytest.raises(ParseError, match="line 1"):
         LocalGuests.parse(said("Welcome to pve03\n"))
 
 
-def test_only_what_other_hosts_can_mount_too_is_shared() -> None:
+def test_only_network_mounts_count_as_shared() -> None:
     found = Mounts.parse(said("ext4 /\nfuse /etc/pve\nnfs4 /mnt/pve/nas\\x20one\nzfs /rpool\nceph /mnt/pve/cephfs\n"))
     assert found.shared == (Mount("nfs4", "/mnt/pve/nas\\x20one"), Mount("ceph", "/mnt/pve/cephfs"))
 
 
 @pytest.mark.parametrize("output", [said(""), said("ext4 /\n", 1), said("nonsense\n")])
-def test_a_list_of_mounts_that_is_not_whole_is_none(output: CommandResult) -> None:
+def test_truncated_mount_list_is_rejected(output: CommandResult) -> None:
     with pytest.raises(ParseError):
         Mounts.parse(output)

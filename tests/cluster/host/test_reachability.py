@@ -49,7 +49,7 @@ def said(stdout: str, exit_: int = 0, stderr: str = "") -> CommandResult:
     return CommandResult(NodeName("pve01"), exit_, stdout, stderr)
 
 
-def test_what_came_back_is_told_for_each_size_and_port() -> None:
+def test_results_are_reported_per_packet_size_and_port() -> None:
     paths = Paths.parse(said(PINGED + TOO_LONG + NO_NETWORK + REFUSED + OPEN + SILENT + NO_ROUTE))
     assert paths.echoes == {
         Ping("10.0.1.12", 1472): PingResult(3, 3, 0.042),
@@ -64,13 +64,13 @@ def test_what_came_back_is_told_for_each_size_and_port() -> None:
     assert [paths.reaches(f"10.{end}") for end in ("0.1.12", "0.2.12", "9.0.1", "0.3.12")] == [True, False, False, None]
 
 
-def test_the_way_is_as_long_as_the_middle_packet_says_for_the_first_must_find_it() -> None:
+def test_latency_is_the_median_round_trip() -> None:
     assert Paths.parse(said(PINGED)).latency_ms("10.0.1.12") == 0.042
     assert Paths.parse(said(PINGED)).echoes[Ping("10.0.1.12", 1472)].received == 3
     assert Paths.parse(said(TOO_LONG)).latency_ms("10.0.2.12") is None
 
 
-def test_a_node_without_ping_says_nothing_of_echoes_and_all_of_ports() -> None:
+def test_node_without_ping_reports_only_ports() -> None:
     paths = Paths.parse(said(NO_PING + OPEN))
     assert paths.echoes == {}
     assert paths.reaches("10.0.1.12") is True
@@ -83,7 +83,7 @@ NAMELESS = (
 )
 
 
-def test_a_name_that_means_nothing_there_takes_nothing_from_what_is_said_of_others() -> None:
+def test_unresolvable_name_does_not_affect_other_targets() -> None:
     paths = Paths.parse(said(NAMELESS + PINGED + OPEN))
     assert paths.nameless == {"pve09.lan"}
     assert paths.reaches("10.0.1.12") is True
@@ -99,13 +99,13 @@ def test_a_name_that_means_nothing_there_takes_nothing_from_what_is_said_of_othe
         "Address family for hostname not supported",
     ],
 )
-def test_whyever_a_name_means_nothing_it_is_that_one_alone(why: str) -> None:
+def test_any_resolution_failure_affects_only_that_name(why: str) -> None:
     paths = Paths.parse(said(f"ping pve09.lan 56 2|ping: pve09.lan: {why}\n{PINGED}"))
     assert paths.nameless == {"pve09.lan"}
     assert paths.reaches("10.0.1.12") is True
 
 
-def test_a_name_for_which_no_server_answers_says_nothing_of_its_ports_either() -> None:
+def test_resolver_timeout_leaves_ports_unknown() -> None:
     paths = Paths.parse(said("ping pve09.lan 56 124|\ntcp pve09.lan 22 124|\n" + SILENT))
     assert paths.nameless == {"pve09.lan"}
     assert paths.reaches("pve09.lan") is None, "No request was created"
@@ -121,7 +121,7 @@ def test_a_name_for_which_no_server_answers_says_nothing_of_its_ports_either() -
         "tcp 10.0.1.12 22 1|bash: odd\n",
     ],
 )
-def test_what_is_not_understood_is_no_answer(line: str) -> None:
+def test_invalid_output_is_rejected(line: str) -> None:
     with pytest.raises(ParseError):
         Paths.parse(said(line))
 
@@ -137,7 +137,7 @@ def test_the_script_asks_all_targets_of_the_machine_it_runs_on() -> None:
     assert len(paths.echoes) <= 1
 
 
-def test_a_resolver_that_does_not_answer_takes_no_more_than_a_question_may(tmp_path: Path) -> None:
+def test_resolver_timeout_stays_within_read_limit(tmp_path: Path) -> None:
     """As where the name server was a guest of the node that died: alone, `ping` would wait for 30 s."""
     (tmp_path / "resolv.conf").write_text("nameserver 127.0.0.1\nnameserver 127.0.0.2\nnameserver 127.0.0.3\n")
     inside = f'ip link set lo up && mount --bind {tmp_path}/resolv.conf /etc/resolv.conf && exec "$@"'

@@ -17,7 +17,7 @@ def said(stdout: str, code: int = 0, stderr: str = "") -> CommandResult:
     return CommandResult(HOST, code, stdout, stderr)
 
 
-def test_only_lines_that_end_by_themselves_are_brief() -> None:
+def test_only_expiring_keys_are_temporary() -> None:
     lasting = OURS.replace(',expiry-time="202601021504"', "").replace("pve01", "pve02")
     assert BriefLogins.parse(said(OURS + lasting + "odd pve-cluster-bot qdevice pve03\n")).comments == {
         "pve-cluster-bot qdevice pve01"
@@ -25,13 +25,13 @@ def test_only_lines_that_end_by_themselves_are_brief() -> None:
 
 
 @pytest.mark.parametrize("output", [said("", 1), said("", 2, f"grep: {AUTHORIZED_KEYS}: No such file or directory\n")])
-def test_no_line_and_no_list_are_answers(output: CommandResult) -> None:
+def test_missing_key_or_file_is_a_valid_result(output: CommandResult) -> None:
     assert BriefLogins.parse(output) == BriefLogins()
 
 
 @pytest.mark.parametrize(
     "output", [said("", 2, f"grep: {AUTHORIZED_KEYS}: Permission denied\n"), said("", 127, "not found")]
 )
-def test_what_is_no_answer_is_not_taken_for_none(output: CommandResult) -> None:
+def test_invalid_output_is_rejected(output: CommandResult) -> None:
     with pytest.raises(ParseError):
         BriefLogins.parse(output)

@@ -34,15 +34,15 @@ def test_a_socket_is_known_by_its_address_and_port() -> None:
 
 
 @pytest.mark.parametrize("line", ["<html>", "UNCONN 0 0 10.0.0.1", "UNCONN x 0 10.0.0.1:5405 0.0.0.0:*"])
-def test_a_line_of_another_form_is_named(line: str) -> None:
+def test_malformed_line_is_named(line: str) -> None:
     with pytest.raises(ParseError, match="line 2"):
         UdpSockets.parse(said(f"UNCONN 0 0 10.0.0.1:5405 0.0.0.0:*\n{line}\n"))
 
 
-def test_an_answer_that_is_not_whole_says_nothing_of_what_is_missing() -> None:
+def test_failed_socket_listing_is_rejected() -> None:
     with pytest.raises(ParseError):
         UdpSockets.parse(said(SEEN, 1))
 
 
-def test_a_node_without_sockets_is_an_answer() -> None:
+def test_empty_socket_list_is_valid() -> None:
     assert UdpSockets.parse(said("")).local == frozenset()

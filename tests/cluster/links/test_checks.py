@@ -80,7 +80,7 @@ def test_a_link_that_is_cut_between_two_rooms_is_one_finding() -> None:
         assert len(more) == (other is DOWN)
 
 
-def test_where_no_other_link_carries_it_is_bad_news() -> None:
+def test_link_down_without_fallback_is_a_problem() -> None:
     everywhere = found(lambda _link, _a, _b: DOWN)
     assert {(one.level, one.text.render("en")) for one in everywhere} == {
         (Severity.BAD, f"Link {link} is down between all nodes, and no other link connects them all") for link in (0, 1)
@@ -95,13 +95,13 @@ def test_where_no_other_link_carries_it_is_bad_news() -> None:
 
 
 @pytest.mark.parametrize("other", [UP, None])
-def test_one_connection_that_is_up_or_that_nobody_could_see_is_not_called_down(other: LinkStat | None) -> None:
+def test_up_or_unknown_connection_is_not_reported_down(other: LinkStat | None) -> None:
     said = told(lambda link, a, b: UP if link else other if (a, b) == FIFTY[:2] else DOWN)
     assert len(said) == 48
     assert not [one for one in said if "all nodes;" in one or "pve01 " in one]
 
 
-def test_of_a_few_nodes_each_connection_is_told() -> None:
+def test_small_cluster_reports_each_connection() -> None:
     three = told(lambda link, _a, _b: UP if link else DOWN, FIFTY[:3])
     assert three[0] == "Link 0 between pve01 and pve02 is down; another link carries the traffic"
     assert len(three) == 3
@@ -122,12 +122,12 @@ def test_of_a_few_nodes_each_connection_is_told() -> None:
         ),
     ],
 )
-def test_what_many_connections_have_in_common_is_told_of_the_worst(worst: LinkStat, rest: LinkStat, said: str) -> None:
+def test_shared_finding_reports_the_worst_connection(worst: LinkStat, rest: LinkStat, said: str) -> None:
     (one,) = found(lambda link, a, b: UP if link else worst if (a, b) == FIFTY[2:4] else rest)
     assert one.text.render("en") == f"{said}. 1224 more connections on this link are affected, none worse"
 
 
-def test_what_has_a_finding_of_its_own_is_listed_before_what_is_down_together() -> None:
+def test_individual_findings_precede_grouped_link_outages() -> None:
     slow = replace(UP, latency_us=6_000)
     found = pairs(lambda link, a, b: DOWN if not link else slow if (a, b) == FIFTY[2:4] else UP)
     listed = problem_pairs(found, facts())

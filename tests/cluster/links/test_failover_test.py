@@ -35,17 +35,17 @@ def test_the_table_names_both_ends_and_both_ports_in_both_directions() -> None:
     assert CUT.rules.startswith(f"create table inet {TABLE}\n"), "which fails where it is already"
 
 
-def test_its_addresses_leave_it_by_themselves_when_the_timer_comes() -> None:
+def test_table_addresses_expire_with_the_timer() -> None:
     assert f"timeout {15 + GRACE_S}s; elements = {{ 10.0.2.11, 10.0.2.13 }};" in CUT.rules
 
 
-def test_ipv6_has_words_of_its_own() -> None:
+def test_ipv6_uses_its_own_nft_keywords() -> None:
     assert "type ipv6_addr;" in SIX.rules
     assert "ip6 daddr fd00::12 ip6 saddr @others udp sport 5405 udp dport 5405 drop" in SIX.rules
     assert (SIX.socket, CUT.socket) == ("[fd00::12]:5405", "10.0.2.12:5406")
 
 
-def test_the_script_gets_all_it_knows_as_words() -> None:
+def test_script_receives_all_inputs_as_arguments() -> None:
     shell, option, script, name, *words = CUT.argv
     assert (shell, option, name) == ("sh", "-c", "link-test")
     assert words == [CUT.rules, "1", "15", "10.0.2.12:5406", "1", "3"]
@@ -71,7 +71,7 @@ def test_ring_and_links_are_looked_at_once_more_right_before_the_rule_is_placed(
     assert between.index("whole") < between.index('at="cutting"') < between.index("placed=yes")
 
 
-def test_a_ring_that_changes_after_the_end_of_the_cut_has_a_word_of_its_own() -> None:
+def test_ring_change_after_cut_has_its_own_status() -> None:
     during, after = CUT.argv[2].split('at="ending the cut"')
     assert ("lost ring " in during, "lost ring-after " in after, "lost ring " in after) == (True, True, False)
 
@@ -82,7 +82,7 @@ def test_a_link_has_a_number_from_0_to_7(word: str) -> None:
 
 
 @pytest.mark.parametrize("word", ["8", "-1", "", "01", "1.0", "²", "link1"])
-def test_nothing_else_is_the_number_of_a_link(word: str) -> None:
+def test_invalid_link_number_is_refused(word: str) -> None:
     with pytest.raises(UserError):
         LinkNumber(word)
 
@@ -94,7 +94,7 @@ def test_tables_are_named_with_their_family() -> None:
     assert not NftTables((f"ip {TABLE}",)).has_test
 
 
-def test_where_there_is_no_nft_nothing_is_known_of_tables() -> None:
+def test_tables_are_unknown_without_nft() -> None:
     assert NftTables.parse(output(exit_=127, stderr="timeout: failed to run command 'nft'")) == NftTables(None)
 
 
@@ -104,7 +104,7 @@ def test_a_timer_that_is_not_armed_is_not_listed() -> None:
     assert RevertTimer.parse(output(json.dumps([row]))) == RevertTimer(1795600074064436)
 
 
-def test_a_record_is_read_as_far_as_it_came() -> None:
+def test_partial_record_is_parsed() -> None:
     whole = LinkRecord.parse(output(RECORD))
     assert whole == LinkRecord(1, "1.2e", True, 1795600309948687, 670, 680, 1150, held=True)
     assert LinkRecord.parse(output(f"{RECORD}shared=yes\n")).shared
@@ -129,6 +129,6 @@ def test_where_there_never_was_a_test_the_record_is_empty() -> None:
         (LinkRecord.parse, output(RECORD, truncated=True)),
     ],
 )
-def test_an_answer_of_another_form_is_none(parse: Callable[[CommandResult], object], answer: CommandResult) -> None:
+def test_unexpected_output_is_rejected(parse: Callable[[CommandResult], object], answer: CommandResult) -> None:
     with pytest.raises(ParseError):
         parse(answer)

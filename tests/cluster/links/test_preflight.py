@@ -36,7 +36,7 @@ def refused(links: dict[int, str]) -> list[str]:
     return [one.text.render("en") for one in found]
 
 
-def test_two_good_networks_leave_only_that_udp_cannot_be_seen() -> None:
+def test_good_networks_only_note_unverifiable_udp() -> None:
     seen = NetworkScenario()
     assert said(check_planned_links(seen.wanted, seen.addresses, seen.paths)) == [f"note: {UDP}"]
     assert preflight.check_link_addresses(seen.wanted, seen.addresses) == []
@@ -56,7 +56,7 @@ def test_an_address_that_no_cluster_can_use_is_refused(links: dict[int, str], wh
     assert refused(links) == [why]
 
 
-def test_all_that_is_refused_is_refused_at_once() -> None:
+def test_all_blockers_are_reported_together() -> None:
     assert len(refused({0: "10.0.9.11", 1: "127.0.0.1", 2: "10.0.9.11"})) == 4
 
 
@@ -97,17 +97,17 @@ def test_the_addresses_that_there_are_are_named() -> None:
         (NetworkScenario(theirs={0: "10.0.1.12"}), "warning: pve02 has no address in the network of link 1"),
     ],
 )
-def test_what_is_wrong_is_said_once(seen: NetworkScenario, what: str) -> None:
+def test_each_problem_is_reported_once(seen: NetworkScenario, what: str) -> None:
     assert told(seen) == [what]
 
 
 @pytest.mark.parametrize("latency_ms", [0.1, 2.0, 4.9])
-def test_what_is_near_enough_is_not_mentioned(latency_ms: float) -> None:
+def test_small_differences_are_not_reported(latency_ms: float) -> None:
     """The limit is 5 ms, not 2."""
     assert told(NetworkScenario(echoes={("pve01", Ping("10.0.1.12")): PingResult(3, 3, latency_ms)})) == []
 
 
-def test_two_links_in_one_network_and_an_interface_that_is_down_are_said() -> None:
+def test_shared_network_and_down_interface_are_reported() -> None:
     own = addresses(11, state="DOWN")
     wide = replace(own, interfaces=(*own.interfaces, replace(own.interfaces[1], name="ens21", state="UP")))
     found = said(
@@ -128,7 +128,7 @@ def test_one_link_alone_is_noted() -> None:
     assert found[0].text.render("en").startswith("Only one link is configured")
 
 
-def test_a_node_without_ping_or_without_an_answer_leaves_the_way_unknown() -> None:
+def test_path_is_unknown_without_ping_or_response() -> None:
     seen = NetworkScenario()
     paths = PerNode({PVE01: Paths(ports=seen.paths.by_node[PVE01].ports)}, {PVE02: verbatim("timed out")})
     assert said(check_planned_links(seen.wanted, seen.addresses, paths))[:-1] == [
@@ -163,7 +163,7 @@ def test_a_dedicated_network_that_is_first_or_alone_or_preferred_is_right(seen: 
 
 
 @pytest.mark.parametrize(("priority", "changes"), [(1, "1=2"), (254, "1=255"), (255, "1=255 0=254")])
-def test_in_a_cluster_that_is_there_the_dedicated_network_gets_the_higher_priority(priority: int, changes: str) -> None:
+def test_existing_cluster_gets_priority_advice_for_dedicated_network(priority: int, changes: str) -> None:
     seen = NetworkScenario(links={0: "10.0.0.11", 1: "10.0.2.11"})
     wanted = replace(seen.wanted, priorities={0: priority})
     (found,) = suggest_link_priority(wanted, seen.addresses)
@@ -186,7 +186,7 @@ def test_both_sides_are_asked_for_both_sizes_and_both_ports() -> None:
     )
 
 
-def test_a_longer_header_leaves_less_room() -> None:
+def test_longer_header_reduces_ping_payload() -> None:
     wanted = PlannedLinks(PVE01, {0: "fd00::11"}, {PVE02: {0: "fd00::12"}})
     assert probe_commands(wanted, per_node({}))[PVE01][4:] == ("ping", "fd00::12", "56", "ping", "fd00::12", "1452")
 

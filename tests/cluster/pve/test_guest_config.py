@@ -55,7 +55,7 @@ def nodes(tmp_path: Path) -> Path:
     return tmp_path
 
 
-def test_disks_devices_and_lock_of_what_it_is_now(nodes: Path) -> None:
+def test_disks_devices_and_lock_come_from_current_config(nodes: Path) -> None:
     found = ran(nodes, "100")
     assert found == GuestFile(True, ("ceph", "local-lvm"), ("hostpci0", "usb1"), "backup")
 
@@ -68,7 +68,7 @@ def test_a_template_without_disks_is_there_all_the_same(nodes: Path) -> None:
     assert ran(nodes, "102") == GuestFile(exists=True, is_template=True)
 
 
-def test_one_that_is_not_there(nodes: Path) -> None:
+def test_missing_guest_config(nodes: Path) -> None:
     assert ran(nodes, "103") == GuestFile()
 
 
@@ -87,6 +87,6 @@ def test_no_secret_is_read(nodes: Path) -> None:
         ("", 0, "Permission denied"),
     ],
 )
-def test_what_is_no_answer(stdout: str, exit_: int, stderr: str) -> None:
+def test_invalid_output_raises_parse_error(stdout: str, exit_: int, stderr: str) -> None:
     with pytest.raises(ParseError):
         parse(stdout, exit_, stderr)

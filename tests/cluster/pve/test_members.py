@@ -38,18 +38,18 @@ def test_a_node_that_never_was_online_has_no_address() -> None:
 
 
 @pytest.mark.parametrize("why", ["No such file or directory", "Transport endpoint is not connected"])
-def test_a_file_system_that_is_not_mounted_is_an_answer(why: str) -> None:
+def test_unmounted_pmxcfs_is_a_valid_result(why: str) -> None:
     assert not Members.parse(said("", 1, f"cat: /etc/pve/.members: {why}")).mounted
 
 
 @pytest.mark.parametrize("text", ["", "{", "[]", '{"cluster": 1}', '{"nodename": "a", "cluster": {}}', "null"])
-def test_a_member_list_that_is_none_is_unreadable(text: str) -> None:
+def test_invalid_member_list_is_rejected(text: str) -> None:
     with pytest.raises(ParseError):
         Members.parse(said(text))
 
 
 @pytest.mark.parametrize("ip", ["--force", "pve01.example.com", "10.0.0.11;reboot", "fe80::1%;reboot", "10.0.0"])
-def test_an_address_that_is_none_is_unreadable(ip: str) -> None:
+def test_invalid_address_is_rejected(ip: str) -> None:
     """It becomes a word of `pvecm add`, and is tried by ping."""
     nodelist = {"pve01": {"id": 1, "online": 1, "ip": ip}}
     text = json.dumps({"nodename": "pve01", "cluster": {"name": "c", "version": 1, "quorate": 1}, "nodelist": nodelist})
@@ -57,7 +57,7 @@ def test_an_address_that_is_none_is_unreadable(ip: str) -> None:
         Members.parse(CommandResult(PVE01, 0, text))
 
 
-def test_a_node_name_that_is_none_is_unreadable() -> None:
+def test_invalid_node_name_is_rejected() -> None:
     cluster = {"name": "c", "version": 1, "nodes": 1, "quorate": 1}
     document = {"nodename": "a", "cluster": cluster, "nodelist": {"; rm -rf /": {"id": 1, "online": 1}}}
     with pytest.raises(ParseError):
@@ -88,7 +88,7 @@ def test_every_recorded_qdevice_daemon_is_understood(situation: str) -> None:
         assert daemon.connected is ("Connected\n" in output.stdout)
 
 
-def test_a_missing_qdevice_package_is_an_answer() -> None:
+def test_missing_qdevice_package_is_a_valid_result() -> None:
     assert not QdeviceDaemon.parse(said("", 127, "timeout: failed to run command")).installed
 
 
@@ -110,17 +110,17 @@ def test_versions_and_uptime_are_read_as_printed() -> None:
         (Booted, "86461.55 170000.01\n6.17.2-1-pve\nmore\n", 0),
     ],
 )
-def test_half_an_answer_is_no_version(fact, text: str, exit_: int) -> None:
+def test_truncated_version_output_is_rejected(fact, text: str, exit_: int) -> None:
     with pytest.raises(ParseError):
         fact.parse(said(text, exit_))
 
 
-def test_a_clock_is_compared_with_the_middle_of_the_question() -> None:
+def test_clock_is_compared_with_request_midpoint() -> None:
     output = CommandResult(PVE01, 0, "1000.500000000\n", sent_at_us=1_000_000_000, took_us=200_000)
     assert Clock.parse(output) == Clock(offset_us=400_000, error_us=100_000)
 
 
-def test_a_slow_answer_makes_no_clock_wrong() -> None:
+def test_slow_response_does_not_cause_clock_skew() -> None:
     assert not Clock(offset_us=1_500_000, error_us=600_000).is_off_by_more_than(1_000_000)
     assert Clock(offset_us=-1_700_000, error_us=600_000).is_off_by_more_than(1_000_000)
 
@@ -155,13 +155,13 @@ def test_a_cluster_without_guests_has_none() -> None:
 
 
 @pytest.mark.parametrize("text", ["", "==> /etc/pve/.rrd <==\n", "==> /etc/pve/.vmlist <==\n{}\n", "hello"])
-def test_half_an_answer_is_no_list_of_guests(text: str) -> None:
+def test_truncated_guest_list_is_rejected(text: str) -> None:
     with pytest.raises(ParseError):
         Guests.parse(said(text))
 
 
 @given(st.text(), st.integers(0, 255), st.sampled_from([Members, Ha, QdeviceDaemon, Guests, Clock, PveVersion, Booted]))
-def test_any_text_is_read_or_unreadable(text: str, exit_: int, fact) -> None:
+def test_any_text_parses_or_raises_parse_error(text: str, exit_: int, fact) -> None:
     with contextlib.suppress(ParseError):
         fact.parse(CommandResult(PVE01, exit_, text, text))
 
@@ -180,7 +180,7 @@ def test_any_text_is_read_or_unreadable(text: str, exit_: int, fact) -> None:
         ),
     )
 )
-def test_any_json_is_read_or_unreadable(document) -> None:
+def test_any_json_parses_or_raises_parse_error(document) -> None:
     text = json.dumps(document)
     files = f"==> /etc/pve/.vmlist <==\n{text}\n\n==> /etc/pve/.rrd <==\n"
     for fact, answer in ((Members, text), (Ha, text), (Guests, files)):

@@ -34,27 +34,27 @@ def resources(*rows: dict[str, object]) -> Resources:
     return Resources.parse(said(json.dumps(rows)))
 
 
-def test_guests_nodes_and_storages_are_told_apart() -> None:
+def test_guests_nodes_and_storages_are_distinguished() -> None:
     found = resources(GUEST, NODE, STORAGE, {"type": "sdn", "node": "pve02"})
     assert found.on("pve01") == (Resource(100, "qemu", PVE01, "web", "running", 1024, 2),)
     assert found.nodes == {PVE02: Capacity(4096, 1024, 8)}
     assert found.rooms == {(PVE02, "nas"): StorageUsage(9, 1, is_there=True, is_shared=True)}
 
 
-def test_a_node_that_is_offline_or_has_said_nothing_yet_has_no_memory_to_speak_of() -> None:
+def test_offline_or_unreported_node_has_no_memory_data() -> None:
     assert resources({**NODE, "status": "offline"}, {k: v for k, v in NODE.items() if k != "maxmem"}).nodes == {}
 
 
 @pytest.mark.parametrize(
     ("status", "runs"), [("running", True), ("paused", True), ("stopped", False), ("unknown", False)]
 )
-def test_what_takes_memory_runs(status: str, runs: bool) -> None:  # noqa: FBT001 - of a table
+def test_guest_status_determines_is_running(status: str, runs: bool) -> None:  # noqa: FBT001 - of a table
     (found,) = resources({**GUEST, "status": status}).on("pve01")
     assert found.is_running == runs
 
 
 @pytest.mark.parametrize("text", ["", "{}x", '[{"vmid": 1}]', '[{"type": "qemu", "vmid": 1, "node": "a;b"}]', "[3]"])
-def test_what_is_no_list_of_resources_is_not_understood(text: str) -> None:
+def test_invalid_resource_list_is_rejected(text: str) -> None:
     with pytest.raises(ParseError):
         Resources.parse(said(text))
     with pytest.raises(ParseError, match="exit 255"):
@@ -75,7 +75,7 @@ def one(text: str) -> GuestConditions:
     return found
 
 
-def test_a_virtual_machine_is_told_as_proxmox_answers() -> None:
+def test_vm_preconditions_come_from_the_api() -> None:
     found = one(f"guest qemu 100 0\n{VM}\n|lock: backup\n|[a]\n|lock: other")
     assert found == GuestConditions(
         100,
@@ -93,7 +93,7 @@ def test_a_virtual_machine_is_told_as_proxmox_answers() -> None:
     )
 
 
-def test_of_a_container_its_file_says_the_rest() -> None:
+def test_container_preconditions_are_completed_from_config() -> None:
     text = '+{"running":1,"allowed-nodes":["pve02"],"not-allowed-nodes":{}}\n|rootfs: local-lvm:vm-7-disk-0,size=8G'
     found = one(
         f"guest lxc 7 0\n{text}\n|mp0: /srv,mp=/srv\n|mp1: /net,mp=/net,shared=1\n|dev0: /dev/kvm\n|[old]\n|rootfs: tank:x"
@@ -106,12 +106,12 @@ def test_of_a_container_its_file_says_the_rest() -> None:
     assert (found.mounts, found.wants) == (("mp0 (/srv)",), ("/dev/kvm",))
 
 
-def test_where_proxmox_has_no_such_question_for_containers_only_the_file_speaks() -> None:
+def test_container_config_is_used_when_api_lacks_preconditions() -> None:
     found = one("guest lxc 7 1\n+No 'get' handler defined for '/nodes/pve01/lxc/7/migrate'\n|lock: snapshot")
     assert (found.said, found.lock, found.allowed) == ("", "snapshot", None)
 
 
-def test_why_there_is_no_answer_is_kept() -> None:
+def test_query_failure_reason_is_kept() -> None:
     assert one("guest qemu 7 255\n+VM is locked (backup)").said == "VM is locked (backup)"
 
 
@@ -130,12 +130,12 @@ def test_an_empty_node_has_no_conditions() -> None:
         "|a\nall 1\n",
     ],
 )
-def test_an_answer_that_is_not_whole_is_not_understood(text: str) -> None:
+def test_truncated_output_is_rejected(text: str) -> None:
     with pytest.raises(ParseError):
         MoveConditions.parse(said(text))
 
 
-def test_what_ha_was_told_to_look_after() -> None:
+def test_ha_resources_are_parsed() -> None:
     text = "vm: 100\n\tgroup old\n\tstate stopped\n\nct: 7\n\tfailback 0\n\nvm: 8\n\tstate ignored\n"
     found = HaResources.parse(said(text))
     assert found.by_sid == {
@@ -146,6 +146,6 @@ def test_what_ha_was_told_to_look_after() -> None:
     assert [found.manages(sid) for sid in ("vm:100", "vm:8", "vm:9")] == [True, False, False]
 
 
-def test_where_ha_was_never_used_it_looks_after_nothing() -> None:
+def test_unused_ha_has_no_resources() -> None:
     absent = said("", 1, "cat: /etc/pve/ha/resources.cfg: No such file or directory\n")
     assert HaResources.parse(absent) == HaResources()

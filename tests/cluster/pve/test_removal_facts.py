@@ -47,13 +47,13 @@ def test_a_file_is_read_by_its_sections() -> None:
     ("text", "line"),
     [("\tpath /x\n", "line 1"), ("dir: a\nno key\n", "line 2"), ("dir: $(rm)\n", "line 1"), ("dir: --x\n", "line 1")],
 )
-def test_what_is_no_section_and_no_key_is_not_understood(text: str, line: str) -> None:
+def test_malformed_line_is_rejected(text: str, line: str) -> None:
     with pytest.raises(ParseError, match=line):
         parse_sections(text)
 
 
 @pytest.mark.parametrize("fact", [Storages, Replication])
-def test_a_file_that_is_not_there_names_nothing_and_one_that_cannot_be_read_is_no_answer(fact: type[Storages]) -> None:
+def test_missing_file_is_empty_and_unreadable_file_is_an_error(fact: type[Storages]) -> None:
     assert fact.parse(said("", 1, ABSENT)) == fact()
     with pytest.raises(ParseError, match="Transport endpoint"):
         fact.parse(said("", 1, "cat: x: Transport endpoint is not connected\n"))
@@ -68,12 +68,12 @@ def test_a_storage_says_on_which_nodes_it_is() -> None:
     assert found.remaining_nodes("pve02") == {}
 
 
-def test_a_storage_on_what_is_no_node_is_not_understood() -> None:
+def test_storage_with_invalid_node_name_is_rejected() -> None:
     with pytest.raises(ParseError, match="line 3"):
         Storages.parse(said("dir: a\n\nnfs: nas\n\tnodes pve01,$(reboot)\n"))
 
 
-def test_a_replication_job_says_whose_it_is_and_where_it_goes() -> None:
+def test_replication_job_has_guest_and_target() -> None:
     text = "local: 100-0\n\ttarget pve04\n\tschedule */15\n\tsource pve01\n\nlocal: 101-2\n\ttarget pve02\n"
     assert Replication.parse(said(text)).jobs == (
         ReplicationJob("100-0", 100, PVE04, "pve01"),
@@ -105,7 +105,7 @@ def test_rules_of_both_kinds_say_which_nodes_they_name() -> None:
     assert found.rules[1].nodes_without("pve02") == ()
 
 
-def test_a_rule_that_is_disabled_holds_for_nobody_but_names_its_nodes() -> None:
+def test_disabled_rule_is_inactive_but_lists_its_nodes() -> None:
     rules = (
         "node-affinity: near\n\tresources vm:100\n\tnodes pve04\n\tdisable 1\n\n" + APART.rstrip() + "\n\tdisable 1\n"
     )
@@ -114,7 +114,7 @@ def test_a_rule_that_is_disabled_holds_for_nobody_but_names_its_nodes() -> None:
     assert found.affinities == ()
 
 
-def test_a_rule_between_resources_that_is_of_no_known_kind_is_not_understood() -> None:
+def test_unknown_resource_affinity_is_rejected() -> None:
     with pytest.raises(ParseError, match="line 1: 'apart' is neither positive nor negative"):
         HaRules.parse(files((RULES, APART.replace("negative", "some")), (GROUPS, "")))
 
@@ -125,7 +125,7 @@ def test_where_ha_was_never_used_there_are_no_rules() -> None:
 
 
 @pytest.mark.parametrize("text", ["node-affinity: a\n\tnodes pve01:x\n", "node-affinity: a\n\tnodes p;rm -rf\n"])
-def test_a_rule_on_what_is_no_node_is_not_understood(text: str) -> None:
+def test_rule_with_invalid_node_name_is_rejected(text: str) -> None:
     with pytest.raises(ParseError, match="line 1"):
         HaRules.parse(files((RULES, text), absent=(GROUPS,)))
 
@@ -162,7 +162,7 @@ def test_where_ceph_is_not_set_up_it_has_no_daemons(answer: CommandResult) -> No
 
 
 @pytest.mark.parametrize("answer", [said("", 110, "timed out"), said("[]"), said('{"mon":{}}'), said('{"mon":3}')])
-def test_a_ceph_that_does_not_say_is_no_ceph_without_daemons(answer: CommandResult) -> None:
+def test_unresponsive_ceph_is_not_treated_as_empty(answer: CommandResult) -> None:
     with pytest.raises(ParseError):
         Ceph.parse(answer)
 
@@ -188,13 +188,13 @@ def test_the_lock_and_the_prepared_file_are_seen(answer: CommandResult, found: C
 
 
 @pytest.mark.parametrize("answer", [said("", 1, "find: Permission denied\n"), said("", 127), said("/etc/passwd\n")])
-def test_another_answer_is_not_taken_for_no_change(answer: CommandResult) -> None:
+def test_unexpected_output_is_not_treated_as_idle(answer: CommandResult) -> None:
     with pytest.raises(ParseError):
         ConfChange.parse(answer)
 
 
 @pytest.mark.parametrize(("age", "is_held"), [("now", True), ("10 minutes ago", False)])
-def test_an_old_lock_is_one_that_a_dead_command_left(tmp_path: Path, age: str, *, is_held: bool) -> None:
+def test_old_lock_is_stale(tmp_path: Path, age: str, *, is_held: bool) -> None:
     """The words themselves, by the real find."""
     lock, new = tmp_path / "lock", tmp_path / "new"
     lock.mkdir()
@@ -210,7 +210,7 @@ def test_an_old_lock_is_one_that_a_dead_command_left(tmp_path: Path, age: str, *
 # Directories and keys
 
 
-def test_a_directory_says_what_lies_in_it() -> None:
+def test_directory_contents_are_listed() -> None:
     text = "/etc/pve/nodes/pve04\n/etc/pve/nodes/pve04/lxc\n/etc/pve/nodes/pve04/lrm_status\n/etc/pve/nodes/pve01\n"
     assert NodeFolders.parse(said(text)).by_node == {"pve04": ("lrm_status", "lxc"), "pve01": ()}
 
@@ -218,7 +218,7 @@ def test_a_directory_says_what_lies_in_it() -> None:
 @pytest.mark.parametrize(
     "answer", [said("", 1, absent("/etc/pve/nodes")), said("/etc/passwd\n"), said("/etc/pve/nodes/a/b/c\n")]
 )
-def test_a_directory_that_cannot_be_read_is_no_empty_one(answer: CommandResult) -> None:
+def test_unreadable_directory_is_not_treated_as_empty(answer: CommandResult) -> None:
     with pytest.raises(ParseError):
         NodeFolders.parse(answer)
 
@@ -232,13 +232,13 @@ def lists() -> KeyLists:
     return KeyLists.parse(files((LOGINS, LOGIN_LINES), (HOSTS, HOST_LINES), key=BOT))
 
 
-def test_the_key_of_a_node_is_the_one_with_its_name_whole_or_with_a_domain() -> None:
+def test_node_key_matches_by_short_or_qualified_name() -> None:
     assert lists().logins_of("pve04") == ("ssh-rsa AAAA4 root@pve04", "ssh-rsa AAAA5 root@pve04.lab.test")
     assert lists().logins_of("pve0") == ()
     assert lists().bot == f"{BOT} bot"
 
 
-def test_a_node_is_known_by_its_name_and_by_the_addresses_of_its_key_but_those_of_others() -> None:
+def test_known_hosts_match_by_name_and_unshared_key_addresses() -> None:
     """Two hosts that were cloned have one key."""
     names = lists().names_of("pve04", {"10.0.0.12"})
     assert names == ("10.0.0.14", "10.0.1.14", "pve04")
@@ -246,7 +246,7 @@ def test_a_node_is_known_by_its_name_and_by_the_addresses_of_its_key_but_those_o
     assert lists().names_of("pve09") == ()
 
 
-def test_lists_that_are_not_there_know_nobody() -> None:
+def test_missing_key_files_have_no_entries() -> None:
     assert KeyLists.parse(files(absent=(LOGINS, HOSTS))) == KeyLists()
     with pytest.raises(ParseError):
         KeyLists.parse(said("", 1, "head: cannot open: Permission denied\n"))

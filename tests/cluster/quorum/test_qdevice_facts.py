@@ -32,7 +32,7 @@ def said(stdout: str = "", stderr: str = "", exit_: int = 0) -> CommandResult:
     return CommandResult(PVE01, exit_, stdout, stderr)
 
 
-def test_certificates_and_files_on_their_way_are_told_apart() -> None:
+def test_certificates_and_temporary_files_are_distinguished() -> None:
     absent = "".join(f"ls: cannot access '{path}': No such file or directory\n" for path in TRANSFER_FILES)
     assert QdeviceStore.parse(said(f"{NSS_DB}\n", absent, 2)).paths == (NSS_DB,)
     assert QdeviceStore.parse(said(f"{TRANSFER_FILES[1]}\n", absent, 2)).paths == (TRANSFER_FILES[1],)
@@ -48,7 +48,7 @@ def test_certificates_and_files_on_their_way_are_told_apart() -> None:
         said(f"{NSS_DB}\n", "Transport endpoint is not connected\n", 2),
     ],
 )
-def test_what_ls_could_not_say_is_not_taken_for_nothing(output: CommandResult) -> None:
+def test_ls_failure_is_not_treated_as_no_files(output: CommandResult) -> None:
     with pytest.raises(ParseError):
         QdeviceStore.parse(output)
 
@@ -63,7 +63,7 @@ def test_qnetd_lists_the_clusters_that_are_connected() -> None:
 
 
 @pytest.mark.parametrize("output", [said("Clusters:\n"), said("", "Permission denied\n", 1)])
-def test_an_answer_of_qnetd_that_nobody_knows_is_no_answer(output: CommandResult) -> None:
+def test_unrecognized_qnetd_output_is_rejected(output: CommandResult) -> None:
     with pytest.raises(ParseError):
         Qnetd.parse(output)
 
@@ -75,7 +75,7 @@ def test_a_signed_certificate_outlives_its_cluster() -> None:
         QnetdCertificates.parse(said("/etc/passwd\n"))
 
 
-def test_how_a_login_ended_is_told_by_what_ssh_said() -> None:
+def test_login_result_is_derived_from_ssh_output() -> None:
     lines = (
         "10.0.0.1 0|\n"
         "10.0.0.2 255|No ED25519 host key is known for 10.0.0.2 and you have requested strict checking.\r|Host key verification failed.\r\n"

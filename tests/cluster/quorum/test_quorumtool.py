@@ -41,16 +41,16 @@ def test_five_healthy_nodes_are_five_members() -> None:
     assert seen.member_ids == {1, 2, 3, 4, 5}
 
 
-def test_exit_2_without_quorum_is_an_answer() -> None:
+def test_exit_2_without_quorum_is_a_valid_result() -> None:
     seen = view("no-quorum")
     assert (seen.quorate, seen.total, seen.needed) == (False, 2, 3)
 
 
-def test_a_stopped_corosync_is_an_answer_without_a_view() -> None:
+def test_stopped_corosync_is_a_valid_result_without_a_view() -> None:
     assert Quorum.parse(answers("corosync-stopped", COMMAND)[0]) == Quorum(None)
 
 
-def test_the_qdevice_is_no_member_and_its_silence_is_seen() -> None:
+def test_qdevice_is_not_a_member_and_its_missing_vote_is_detected() -> None:
     assert view("two-node-qdevice-healthy").qdevice == QdeviceVotes(1, 1)
     mute = view("two-node-qdevice-qnetd-down")
     assert mute.qdevice == QdeviceVotes(0, 1)
@@ -70,13 +70,13 @@ def test_garbage_is_refused_and_named(text: str, named: str) -> None:
         Quorum.parse(CommandResult(PVE01, 0, text))
 
 
-def test_an_answer_that_was_cut_off_is_no_answer() -> None:
+def test_truncated_output_is_rejected() -> None:
     whole = answers("healthy-3", COMMAND)[0]
     with pytest.raises(ParseError, match="truncated"):
         Quorum.parse(CommandResult(PVE01, 0, whole.stdout, truncated=True))
 
 
 @given(st.text(), st.integers(0, 255))
-def test_any_text_is_read_or_unreadable(text: str, exit_: int) -> None:
+def test_any_text_parses_or_raises_parse_error(text: str, exit_: int) -> None:
     with contextlib.suppress(ParseError):
         Quorum.parse(CommandResult(PVE01, exit_, text, text))

@@ -38,7 +38,7 @@ SEEN = [
 
 
 @pytest.mark.parametrize(("votes", "expected", "qdevice", "accepted", "refused"), SEEN)
-def test_the_rule_says_what_corosync_did(votes, expected, qdevice, accepted, refused) -> None:
+def test_vote_rule_matches_recorded_corosync_behavior(votes, expected, qdevice, accepted, refused) -> None:
     seen = view(*votes, expected=expected, qdevice=qdevice)
     assert [n for n in accepted if not predict_expected(seen, n).accepted] == []
     assert [n for n in refused if predict_expected(seen, n).accepted] == []
@@ -107,9 +107,7 @@ def test_the_table_of_a_cluster_with_absurd_votes_is_short_and_holds_the_votes_p
 
 
 @pytest.mark.parametrize(("present", "device", "expected"), [(4, 1, 5), (3, 1, 4), (2, 1, 4), (2, 0, 4)])
-def test_a_reload_expects_the_nodes_listed_or_all_votes_there_if_that_is_more(
-    present: int, device: int, expected: int
-) -> None:
+def test_reload_expects_larger_of_configured_and_present_votes(present: int, device: int, expected: int) -> None:
     """Of four nodes, beside a QDevice or not; as seen on real corosync after a removal."""
     nodes = "".join(f"node {{\n name: pve0{n}\n nodeid: {n}\n ring0_addr: 10.0.0.{n}\n}}\n" for n in range(1, 5))
     quorum = f"quorum {{\n device {{\n model: net\n votes: {device}\n }}\n}}\n" if device else ""

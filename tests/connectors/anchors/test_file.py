@@ -24,7 +24,7 @@ def anchor(tmp_path: Path) -> FileAnchor:
     return FileAnchor(tmp_path / "anchors.jsonl")
 
 
-def test_what_was_appended_is_there(anchor: FileAnchor) -> None:
+def test_appended_checkpoints_are_read_back(anchor: FileAnchor) -> None:
     assert anchor.last() is None
     anchor.append([signed(1), signed(2)])
     anchor.append([signed(3)])
@@ -33,7 +33,7 @@ def test_what_was_appended_is_there(anchor: FileAnchor) -> None:
 
 
 @pytest.mark.parametrize("cut", [1, 20, len(signed(2).line)])
-def test_what_a_crash_cut_off_is_not_there_and_in_nobodys_way(anchor: FileAnchor, cut: int) -> None:
+def test_line_truncated_by_crash_is_ignored(anchor: FileAnchor, cut: int) -> None:
     anchor.append([signed(1)])
     with anchor.path.open("a") as file:
         file.write(signed(2).line[:cut])
@@ -42,7 +42,7 @@ def test_what_a_crash_cut_off_is_not_there_and_in_nobodys_way(anchor: FileAnchor
     assert list(anchor.all()) == [signed(1), signed(2)]
 
 
-def test_a_strange_line_is_named(anchor: FileAnchor) -> None:
+def test_malformed_line_is_reported(anchor: FileAnchor) -> None:
     anchor.append([signed(1)])
     with anchor.path.open("a") as file:
         file.write("nonsense\n")
@@ -50,19 +50,19 @@ def test_a_strange_line_is_named(anchor: FileAnchor) -> None:
         anchor.last()
 
 
-def test_a_folder_that_is_not_there_is_named(tmp_path: Path) -> None:
+def test_missing_directory_is_reported(tmp_path: Path) -> None:
     anchor = FileAnchor(tmp_path / "none" / "anchors.jsonl")
     with pytest.raises(UserError, match="No such file"):
         anchor.append([signed(1)])
     assert anchor.last() is None
 
 
-def test_what_cannot_be_read_is_named(tmp_path: Path) -> None:
+def test_unreadable_file_is_reported(tmp_path: Path) -> None:
     with pytest.raises(UserError, match="directory"):
         FileAnchor(tmp_path).last()
 
 
-def test_on_a_full_disk_nothing_is_written_in_part() -> None:
+def test_full_disk_leaves_no_partial_write() -> None:
     """The device that is always full."""
     with pytest.raises(UserError, match=os.strerror(errno.ENOSPC) + "|Invalid argument"):
         FileAnchor(Path("/dev/full")).append([signed(1)])

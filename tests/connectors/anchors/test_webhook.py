@@ -19,7 +19,7 @@ SIGNED = SIGNER.sign(ONE)
 
 @responses.activate
 @pytest.mark.parametrize("status", [200, 201, 204])
-def test_what_is_taken_is_posted_once_as_it_is(status: int) -> None:
+def test_accepted_checkpoint_is_posted_once_unchanged(status: int) -> None:
     responses.post(URL, status=status)
     WebhookAnchor(Secret(URL)).post(SIGNED)
     [call] = responses.calls
@@ -29,7 +29,7 @@ def test_what_is_taken_is_posted_once_as_it_is(status: int) -> None:
 
 @responses.activate
 @pytest.mark.parametrize("status", [301, 400, 404, 429, 500, 503])
-def test_any_other_answer_is_a_refusal(status: int) -> None:
+def test_unsuccessful_status_is_an_error(status: int) -> None:
     responses.post(URL, status=status, headers={"Location": "https://elsewhere.example.com/"})
     with pytest.raises(UserError, match=str(status)) as refused:
         WebhookAnchor(Secret(URL)).post(SIGNED)
@@ -41,13 +41,13 @@ def test_any_other_answer_is_a_refusal(status: int) -> None:
 @pytest.mark.parametrize(
     "error", [requests.ConnectionError(f"no {URL}"), requests.Timeout(), requests.exceptions.SSLError()]
 )
-def test_no_answer_is_a_refusal_too(error: Exception) -> None:
+def test_missing_response_is_an_error(error: Exception) -> None:
     responses.post(URL, body=error)
     with pytest.raises(UserError, match=r"hooks\.example\.com does not respond") as refused:
         WebhookAnchor(Secret(URL)).post(SIGNED)
     assert "sesame" not in str(refused.value)
 
 
-def test_what_is_no_address_is_a_refusal() -> None:
+def test_invalid_url_is_an_error() -> None:
     with pytest.raises(UserError, match="does not respond"):
         WebhookAnchor(Secret("sesame")).post(SIGNED)

@@ -30,7 +30,7 @@ def value(names: list[str], needed: int) -> str:
     return json.dumps({"picture": "cluster", **shown, "nodes": nodes, "votes": votes})
 
 
-def test_fifty_nodes_with_the_longest_names_stand_in_rows() -> None:
+def test_fifty_long_node_names_wrap_into_rows() -> None:
     few, many = (
         drawn(ChartRenderer().png(value([f"{n:02}" + "n" * 61 for n in range(count)], 2))) for count in (1, 50)
     )
@@ -41,13 +41,13 @@ def test_fifty_nodes_with_the_longest_names_stand_in_rows() -> None:
 @pytest.mark.parametrize(
     "votes", [VOTES, replace(VOTES, present=0, expected=0, needed=0), replace(VOTES, present=2**32)]
 )
-def test_votes_before_and_after_are_drawn_however_many_there_are(votes: Votes) -> None:
+def test_vote_chart_handles_any_vote_count(votes: Votes) -> None:
     assert (
         drawn(ChartRenderer().png(vote_change_json(verbatim("Remove pve04"), VOTES, votes).render("fr"))).width == 1600
     )
 
 
-def test_a_long_title_is_not_cut_but_takes_more_lines() -> None:
+def test_long_title_wraps() -> None:
     long = "Retirer le nœud pve04 du cluster pve-prod et lui reprendre sa voix pour toujours"
     short, tall = (
         drawn(ChartRenderer().png(vote_change_json(verbatim(words), VOTES, VOTES).render("fr")))
@@ -57,7 +57,7 @@ def test_a_long_title_is_not_cut_but_takes_more_lines() -> None:
 
 
 @pytest.mark.parametrize("situation", SITUATIONS)
-def test_status_has_its_picture_in_words_too_wherever_somebody_sees_the_quorum(situation: str) -> None:
+def test_status_chart_has_alt_text_when_quorum_is_known(situation: str) -> None:
     facts = FactCollector(RecordedNodes(situation)).gather(Facts)
     told = report(StatusArgs(picture=True), facts, facts)
     if told.attachment is None:

@@ -38,20 +38,20 @@ def drawn(png: bytes) -> Image.Image:
 
 
 @pytest.mark.parametrize("columns", [1, 48, 120])
-def test_a_picture_is_opaque_so_that_it_reads_alike_on_dark_and_on_light(columns: int) -> None:
+def test_image_is_opaque(columns: int) -> None:
     picture = drawn(ChartRenderer().png(value(columns)))
     assert (picture.format, picture.width) == ("PNG", 1600)
     assert picture.convert("RGBA").getchannel("A").getextrema() == (255, 255)
     assert len(picture.convert("RGB").getcolors(1 << 24) or ()) > 10
 
 
-def test_many_long_names_take_another_row_and_all_stand_on_the_sheet() -> None:
+def test_long_names_wrap_and_fit_the_image() -> None:
     long = [{"name": "Maximiliane-Josef…", "is_rest": False} for _ in range(3)]
     few, many = (drawn(ChartRenderer().png(value(people=people))) for people in (long[:1], [*long]))
     assert many.height > few.height
 
 
-def test_the_same_picture_is_drawn_once_and_few_are_kept() -> None:
+def test_image_cache_is_reused_and_bounded() -> None:
     kept = ChartRenderer()
     first = kept.png(value())
     assert kept.png(value()) is first
@@ -61,17 +61,17 @@ def test_the_same_picture_is_drawn_once_and_few_are_kept() -> None:
     assert value() not in kept._drawn
 
 
-def test_what_cannot_be_drawn_is_refused_with_a_sentence() -> None:
+def test_render_failure_gives_readable_error() -> None:
     with pytest.raises(UserError, match="rendering failed"):
         ChartRenderer().png(json.dumps({"picture": "nothing that there is"}))
 
 
-def test_a_bot_that_serves_does_not_load_the_library() -> None:
+def test_server_does_not_import_chart_library() -> None:
     script = "import sys, bot.app.server, bot.cli; sys.exit(bool({'matplotlib', 'numpy', 'PIL'} & sys.modules.keys()))"
     assert subprocess.run([sys.executable, "-c", script], check=False).returncode == 0
 
 
-def test_without_the_library_it_is_said_what_to_install(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_library_error_names_package_to_install(monkeypatch: pytest.MonkeyPatch) -> None:
     """It is there wherever this runs."""
     monkeypatch.setattr(renderer, "find_spec", lambda _name: None)
     with pytest.raises(UserError, match=r"reinstall the bot as '\.\[postgres,pictures\]'"):

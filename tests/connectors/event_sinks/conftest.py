@@ -8,5 +8,5 @@ from tests.connectors.event_sinks.certificates import TlsFiles, create_tls_files
 
 
 @pytest.fixture(scope="session")
-def ours(tmp_path_factory: pytest.TempPathFactory) -> TlsFiles:
+def tls_files(tmp_path_factory: pytest.TempPathFactory) -> TlsFiles:
     return create_tls_files(tmp_path_factory.mktemp("papers"))

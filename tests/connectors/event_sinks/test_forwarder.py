@@ -47,7 +47,7 @@ def all_sent(feeder: EventForwarder) -> None:
         pass
 
 
-def test_everything_new_is_sent_a_batch_after_the_other() -> None:
+def test_new_events_are_sent_in_batches() -> None:
     source, receiver = MemorySource.holding(MAX_BATCH_EVENTS * 2 + 3), Receiver()
     feeder = EventForwarder(NAME, source, receiver)
     all_sent(feeder)
@@ -58,7 +58,7 @@ def test_everything_new_is_sent_a_batch_after_the_other() -> None:
     assert len(receiver.got) == 3
 
 
-def test_large_events_are_sent_a_few_at_a_time_but_one_at_least() -> None:
+def test_large_events_get_smaller_nonempty_batches() -> None:
     source, receiver = MemorySource.holding(5, size=MAX_BATCH_BYTES // 2), Receiver()
     all_sent(EventForwarder(NAME, source, receiver))
     assert [len(one) for one in receiver.got] == [1, 1, 1, 1, 1]
@@ -67,7 +67,7 @@ def test_large_events_are_sent_a_few_at_a_time_but_one_at_least() -> None:
     assert receiver.got == [[1], [2]]
 
 
-def test_a_receiver_that_fails_for_an_hour_is_left_alone_longer_and_longer_and_gets_everything() -> None:
+def test_failing_receiver_gets_backoff_then_all_events() -> None:
     source, receiver, clock = MemorySource.holding(3), Receiver(moods=[0] * 20), Clock()
     feeder = EventForwarder(NAME, source, receiver, clock)
     asked = []
@@ -84,7 +84,7 @@ def test_a_receiver_that_fails_for_an_hour_is_left_alone_longer_and_longer_and_g
     assert receiver.got[-1] == [1, 2, 3]
 
 
-def test_after_a_success_it_does_not_rest() -> None:
+def test_no_delay_after_success() -> None:
     source, receiver, clock = MemorySource.holding(1), Receiver(moods=[0]), Clock()
     feeder = EventForwarder(NAME, source, receiver, clock)
     feeder.round()
@@ -96,9 +96,7 @@ def test_after_a_success_it_does_not_rest() -> None:
 
 
 @pytest.mark.parametrize(("says", "again"), [(True, [[1], [], [2]]), (False, [[1], [], [1, 2]])])
-def test_a_receiver_that_does_not_say_what_it_keeps_gets_the_last_once_more_after_a_failure(
-    *, says: bool, again: list[list[int]]
-) -> None:
+def test_unacknowledged_batch_is_resent_after_failure(*, says: bool, again: list[list[int]]) -> None:
     source, receiver, clock = MemorySource.holding(1), Receiver(says, moods=[None, 0]), Clock()
     feeder = EventForwarder(NAME, source, receiver, clock)
     feeder.round()
@@ -110,9 +108,7 @@ def test_a_receiver_that_does_not_say_what_it_keeps_gets_the_last_once_more_afte
 
 
 @given(many=st.integers(1, 30), moods=st.lists(st.none() | st.integers(0, 3), max_size=20), says=st.booleans())
-def test_nothing_is_lost_and_nothing_overtakes_whatever_fails(
-    *, many: int, moods: list[int | None], says: bool
-) -> None:
+def test_failures_never_lose_or_reorder_events(*, many: int, moods: list[int | None], says: bool) -> None:
     """`moods` that end in a failure after all arrived: that is a lost answer."""
     source, receiver, clock = MemorySource(MemorySource.holding(many).records), Receiver(says, [*moods]), Clock()
     feeder = EventForwarder(NAME, source, receiver, clock)

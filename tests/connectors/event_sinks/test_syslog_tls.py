@@ -34,15 +34,15 @@ def to(port: int, papers: TlsFiles, form: str = "jsonl", **own: Any) -> SyslogTl
 
 
 @pytest.fixture
-def rsyslog(tmp_path: Path, ours: TlsFiles) -> Iterator[Rsyslog]:
-    with running_rsyslog(tmp_path, ours) as found:
+def rsyslog(tmp_path: Path, tls_files: TlsFiles) -> Iterator[Rsyslog]:
+    with running_rsyslog(tmp_path, tls_files) as found:
         yield found
 
 
 @needs_rsyslog
-def test_rsyslog_finds_in_it_what_was_meant(rsyslog: Rsyslog, ours: TlsFiles) -> None:
+def test_rsyslog_parses_message_fields(rsyslog: Rsyslog, tls_files: TlsFiles) -> None:
     one = record(kind="run.failed", detail={"line": "é\\n“x”\n"}, seq=12)
-    to(rsyslog.port, ours).send([one])
+    to(rsyslog.port, tls_files).send([one])
     [told] = rsyslog.wait(bool)
     assert (told["facility"], told["severity"], told["kind"]) == ("13", "4", "run.failed")
     assert (told["at"], told["host"], told["app"]) == (
@@ -57,23 +57,25 @@ def test_rsyslog_finds_in_it_what_was_meant(rsyslog: Rsyslog, ours: TlsFiles) ->
 
 @needs_rsyslog
 @pytest.mark.parametrize("form", ["ocsf", "cef"])
-def test_each_form_arrives_as_it_is(rsyslog: Rsyslog, ours: TlsFiles, form: str) -> None:
+def test_each_format_arrives_unchanged(rsyslog: Rsyslog, tls_files: TlsFiles, form: str) -> None:
     one = record(detail={"line": "é \U0001f389 \\ | ="}, actor="os/été")
-    to(rsyslog.port, ours, form).send([one])
+    to(rsyslog.port, tls_files, form).send([one])
     [told] = rsyslog.wait(bool)
     assert told["said"].removeprefix("\ufeff") == FORMATTERS[form](one)
 
 
 @needs_rsyslog
-def test_rsyslog_killed_in_the_middle_gets_everything(tmp_path: Path, ours: TlsFiles) -> None:
+def test_rsyslog_killed_in_the_middle_gets_everything(tmp_path: Path, tls_files: TlsFiles) -> None:
     port, source, out = free_port(), MemorySource.holding(EVENT_COUNT, size=500), tmp_path / "told.jsonl"
 
     @contextmanager
     def start() -> Iterator[subprocess.Popen[bytes]]:
-        with running_rsyslog(tmp_path, ours, port=port) as found:
+        with running_rsyslog(tmp_path, tls_files, port=port) as found:
             yield found.process
 
-    send_through_crashes(to(port, ours), source, start, lambda: out.read_bytes().count(b"\n") if out.exists() else 0)
+    send_through_crashes(
+        to(port, tls_files), source, start, lambda: out.read_bytes().count(b"\n") if out.exists() else 0
+    )
     # A killed rsyslog can leave part of a record, to which the next one appends.
     whole = [record for record in out.read_bytes().split(b'{"severity') if record.endswith(b"}\n")]
     assert {json.loads(json.loads(b'{"severity' + record)["said"])["seq"] for record in whole} == set(
@@ -82,38 +84,38 @@ def test_rsyslog_killed_in_the_middle_gets_everything(tmp_path: Path, ours: TlsF
 
 
 @needs_rsyslog
-def test_a_receiver_that_wants_a_certificate_gets_ours(tmp_path: Path, ours: TlsFiles) -> None:
-    with running_rsyslog(tmp_path, ours, mode="x509/certvalid") as rsyslog:
+def test_client_certificate_is_sent_when_required(tmp_path: Path, tls_files: TlsFiles) -> None:
+    with running_rsyslog(tmp_path, tls_files, mode="x509/certvalid") as rsyslog:
         for _ in range(50):  # it refuses only after the first bytes could be sent
             with pytest.raises(SinkError):
-                to(rsyslog.port, ours).send([record()])
-        to(rsyslog.port, ours, certificate=ours.certificate, key=ours.key).send([record()])
+                to(rsyslog.port, tls_files).send([record()])
+        to(rsyslog.port, tls_files, certificate=tls_files.certificate, key=tls_files.key).send([record()])
         rsyslog.wait(bool)
 
 
 @needs_rsyslog
-def test_a_stranger_is_not_sent_anything(tmp_path: Path, rsyslog: Rsyslog, ours: TlsFiles) -> None:
+def test_untrusted_receiver_gets_nothing(tmp_path: Path, rsyslog: Rsyslog, tls_files: TlsFiles) -> None:
     other = SyslogTlsSink("127.0.0.1", rsyslog.port, FORMATTERS["jsonl"], "bot")
     with pytest.raises(SinkError, match=r"self-signed|local issuer"):
         other.send([record()])
-    elsewhere = SyslogTlsSink("localhost", rsyslog.port, FORMATTERS["jsonl"], "bot", ca=ours.ca)
+    elsewhere = SyslogTlsSink("localhost", rsyslog.port, FORMATTERS["jsonl"], "bot", ca=tls_files.ca)
     with pytest.raises(SinkError, match="localhost"):
         elsewhere.send([record()])
     assert rsyslog.told() == []
 
 
-def test_nobody_there_is_told(ours: TlsFiles) -> None:
+def test_unreachable_receiver_is_reported(tls_files: TlsFiles) -> None:
     with pytest.raises(SinkError, match="refused"):
-        to(free_port(), ours).check_connection()
+        to(free_port(), tls_files).check_connection()
 
 
-def test_what_was_left_unread_is_not_sent(ours: TlsFiles) -> None:
+def test_send_fails_if_receiver_leaves_data_unread(tls_files: TlsFiles) -> None:
     """A receiver that closes although there is more."""
-    with faulty_receiver(ours, reads=1) as port, pytest.raises(SinkError):
-        to(port, ours).send([record(detail={"output": "x" * 50_000})] * 20)
+    with faulty_receiver(tls_files, reads=1) as port, pytest.raises(SinkError):
+        to(port, tls_files).send([record(detail={"output": "x" * 50_000})] * 20)
 
 
-def test_what_came_after_the_receiver_had_closed_is_not_sent(ours: TlsFiles) -> None:
+def test_send_fails_if_receiver_closed_first(tls_files: TlsFiles) -> None:
     """Its kernel takes the end of the stream back only once something more arrives."""
     closed = Event()
 
@@ -121,17 +123,17 @@ def test_what_came_after_the_receiver_had_closed_is_not_sent(ours: TlsFiles) -> 
         assert closed.wait(60)
         return "too late"
 
-    with faulty_receiver(ours, reads=0, closed=closed) as port, pytest.raises(SinkError):
-        replace(to(port, ours), form=late).send([record()])
+    with faulty_receiver(tls_files, reads=0, closed=closed) as port, pytest.raises(SinkError):
+        replace(to(port, tls_files), form=late).send([record()])
 
 
-def test_a_receiver_that_stops_in_silence_is_not_waited_for_without_end(ours: TlsFiles) -> None:
-    with faulty_receiver(ours, reads=None) as port, pytest.raises(SinkError, match="timed out after"):
-        replace(to(port, ours), wait_s=0.3).send([record()])
+def test_stalled_receiver_times_out(tls_files: TlsFiles) -> None:
+    with faulty_receiver(tls_files, reads=None) as port, pytest.raises(SinkError, match="timed out after"):
+        replace(to(port, tls_files), wait_s=0.3).send([record()])
 
 
-def test_a_receiver_that_takes_it_drop_by_drop_is_given_up(ours: TlsFiles) -> None:
+def test_slow_receiver_times_out(tls_files: TlsFiles) -> None:
     """Each wait is short: together they would be hours."""
     large = [record(detail={"output": "x" * 200_000})] * 40
-    with faulty_receiver(ours, reads=1024, drips=True) as port, pytest.raises(SinkError, match="timed out after"):
-        replace(to(port, ours), whole_s=1.0).send(large)
+    with faulty_receiver(tls_files, reads=1024, drips=True) as port, pytest.raises(SinkError, match="timed out after"):
+        replace(to(port, tls_files), whole_s=1.0).send(large)

@@ -26,7 +26,7 @@ HOOK = WebhookSink(Secret(URL), FORMATTERS["jsonl"], Secret("Bearer plugh"))
 
 
 @responses.activate
-def test_a_line_for_each_and_what_they_are() -> None:
+def test_batch_is_posted_as_ndjson_with_headers() -> None:
     post = responses.post(URL, status=202)
     HOOK.send([record(seq=3), record(seq=4)])
     request = post.calls[0].request
@@ -39,7 +39,7 @@ def test_a_line_for_each_and_what_they_are() -> None:
 
 @pytest.mark.parametrize("status", [301, 400, 401, 413, 429, 500, 503])
 @responses.activate
-def test_any_other_answer_means_not_taken(status: int) -> None:
+def test_unsuccessful_status_is_a_delivery_failure(status: int) -> None:
     responses.post(URL, status=status, headers={"Location": "https://elsewhere.example.com/"})
     with pytest.raises(SinkError) as caught:
         HOOK.send([record()])
@@ -51,7 +51,7 @@ def test_any_other_answer_means_not_taken(status: int) -> None:
     "error", [requests.ConnectionError(URL), requests.Timeout(URL), requests.TooManyRedirects(URL)]
 )
 @responses.activate
-def test_no_answer_is_told_without_the_address(error: Exception) -> None:
+def test_connection_error_omits_url(error: Exception) -> None:
     responses.post(URL, body=error)
     with pytest.raises(SinkError) as caught:
         HOOK.send([record()])

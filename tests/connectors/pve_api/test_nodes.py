@@ -48,7 +48,7 @@ def asked(logins: dict[NodeName, ApiLogin]) -> dict[NodeName, CommandResult | No
 
 
 @responses.activate
-def test_a_quorate_node_is_seen_with_whom_it_sees() -> None:
+def test_quorate_node_reports_its_members() -> None:
     said = responses.get("https://10.0.1.11:8006/api2/json/cluster/status", json={"data": STATUS})
     answer = asked({PVE01: login("10.0.1.11")})[PVE01]
     assert isinstance(answer, CommandResult)
@@ -57,7 +57,7 @@ def test_a_quorate_node_is_seen_with_whom_it_sees() -> None:
 
 
 @responses.activate
-def test_a_host_in_no_cluster_has_no_quorum_to_tell() -> None:
+def test_standalone_host_reports_no_quorum_state() -> None:
     responses.get("https://10.0.1.11:8006/api2/json/cluster/status", json={"data": STATUS[1:2]})
     answer = asked({PVE01: login("10.0.1.11")})[PVE01]
     assert isinstance(answer, CommandResult)
@@ -75,7 +75,7 @@ def test_a_host_in_no_cluster_has_no_quorum_to_tell() -> None:
         ({"body": requests.exceptions.ConnectionError()}, "does not respond (ConnectionError)"),
     ],
 )
-def test_what_is_no_answer_is_told_and_hides_no_other_node(body: dict[str, Any], said: str) -> None:
+def test_bad_response_is_reported_without_hiding_other_nodes(body: dict[str, Any], said: str) -> None:
     responses.get("https://10.0.1.11:8006/api2/json/cluster/status", **body)
     responses.get("https://10.0.1.12:8006/api2/json/cluster/status", json={"data": STATUS})
     answers = asked({PVE01: login("10.0.1.11"), PVE02: login("10.0.1.12")})
@@ -86,7 +86,7 @@ def test_what_is_no_answer_is_told_and_hides_no_other_node(body: dict[str, Any],
 
 
 @pytest.mark.parametrize("garbage", ["", "[", '{"quorate": 1}', '[{"type": "cluster"}]', '["x"]', "null", "7"])
-def test_garbage_is_no_quorum(garbage: str) -> None:
+def test_garbage_response_is_not_parsed_as_quorum(garbage: str) -> None:
     with pytest.raises(ValueError, match="line 1"):
         ApiStatus.parse(CommandResult(PVE01, 0, garbage))
 
@@ -147,7 +147,7 @@ def pveproxy(pem: Path) -> Iterator[tuple[int, list[str]]]:
         server.server_close()
 
 
-def test_the_pinned_certificate_is_taken_whoever_signed_it(tmp_path: Path) -> None:
+def test_pinned_certificate_is_accepted_from_any_issuer(tmp_path: Path) -> None:
     pem, fingerprint = certificate(tmp_path)
     with pveproxy(pem) as (port, heard):
         answer = asked({PVE01: login("127.0.0.1", port=port, fingerprint=fingerprint)})[PVE01]
@@ -156,7 +156,7 @@ def test_the_pinned_certificate_is_taken_whoever_signed_it(tmp_path: Path) -> No
 
 
 @pytest.mark.parametrize("fingerprint", ["AB:" * 31 + "AB", ""])
-def test_a_stranger_never_gets_the_token(tmp_path: Path, fingerprint: str) -> None:
+def test_token_is_not_sent_to_untrusted_server(tmp_path: Path, fingerprint: str) -> None:
     """Another certificate than the pinned one; or none pinned, and nobody known signed it."""
     pem, _ = certificate(tmp_path)
     with pveproxy(pem) as (port, heard):
@@ -170,6 +170,6 @@ class Facts:
     api: PerNode[ApiStatus]
 
 
-def test_without_a_token_every_node_is_silent_and_says_why() -> None:
+def test_missing_token_makes_every_node_unreachable_with_reason() -> None:
     facts = FactCollector(RecordedNodes("healthy-3")).gather(Facts)
     assert {why.render("en") for why in facts.api.errors.values()} == {NO_API.render("en")}

@@ -48,7 +48,7 @@ def test_a_changed_host_key_is_refused_with_both_fingerprints(sshd: Sshd, tmp_pa
 
 
 @pytest.mark.parametrize("type_", ["ed25519", "rsa"])
-def test_the_one_key_that_is_known_is_the_one_asked_for(sshd: Sshd, tmp_path: Path, type_: str):
+def test_known_host_key_type_is_negotiated(sshd: Sshd, tmp_path: Path, type_: str):
     (tmp_path / "known").write_text(f"[127.0.0.1]:{sshd.port} {sshd.public(type_)}\n")
     assert not isinstance(answer_of(sshd, known_hosts=tmp_path / "known"), Exception)
 
@@ -65,7 +65,7 @@ def test_a_pinned_fingerprint_is_enough(sshd: Sshd):
     assert not isinstance(answer_of(sshd, known_hosts=None, fingerprints=pin), Exception)
 
 
-def test_who_pins_all_fingerprints_needs_no_known_hosts_file(sshd: Sshd, tmp_path: Path):
+def test_pinning_all_fingerprints_needs_no_known_hosts(sshd: Sshd, tmp_path: Path):
     pin = frozenset({fingerprint(sshd.folder / "host_ed25519.pub")})
     assert not isinstance(answer_of(sshd, known_hosts=tmp_path / "none", fingerprints=pin), Exception)
     assert "No such file" in reason(answer_of(sshd, known_hosts=tmp_path / "none"))

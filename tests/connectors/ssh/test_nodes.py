@@ -46,12 +46,12 @@ def test_a_command_answers_with_its_exit_code_and_both_streams(nodes: SshNodes):
     assert 0 < output.took_us < 10_000_000
 
 
-def test_an_answer_names_the_key_that_the_bot_came_in_with(nodes: SshNodes, sshd: Sshd):
+def test_result_names_login_key(nodes: SshNodes, sshd: Sshd):
     own = (sshd.folder / "user.pub").read_text().split()
     assert run_one(nodes, "true").key == " ".join(own[:2])
 
 
-def test_the_language_of_the_answer_is_c(nodes: SshNodes):
+def test_commands_run_in_c_locale(nodes: SshNodes):
     assert run_one(nodes, "printenv", "LC_ALL").stdout == "C\n"
 
 
@@ -63,17 +63,17 @@ def test_the_language_of_the_answer_is_c(nodes: SshNodes):
         min_size=1,
     )
 )
-def test_any_words_arrive_as_they_were(nodes: SshNodes, words: list[str]):
+def test_arguments_arrive_unchanged(nodes: SshNodes, words: list[str]):
     assert run_one(nodes, "printf", "%s\\0", *words).stdout == "".join(word + "\0" for word in words)
 
 
 @pytest.mark.parametrize("to", ["", ">&2"])
-def test_ten_megabytes_are_cut_at_one_and_say_so(nodes: SshNodes, to: str):
+def test_output_is_truncated_at_one_megabyte_and_flagged(nodes: SshNodes, to: str):
     output = run_one(nodes, "sh", "-c", f"head -c 10000000 /dev/zero | tr '\\0' x {to}; exit 5")
     assert (len(output.stdout + output.stderr), output.truncated, output.exit) == (MAX_OUTPUT_BYTES, True, 5)
 
 
-def test_any_bytes_can_be_had_back_from_what_was_read(nodes: SshNodes):
+def test_output_bytes_are_recoverable(nodes: SshNodes):
     output = run_one(nodes, "sh", "-c", r"printf '\377\376ok\303\251'; printf '\200' >&2")
     assert output.stdout.encode(errors="surrogateescape") == b"\xff\xfeok\xc3\xa9"
     assert output.stderr.encode(errors="surrogateescape") == b"\x80"
@@ -87,7 +87,7 @@ def test_a_command_that_is_too_slow_is_ended_on_the_node(nodes: SshNodes):
     assert run_one(nodes, "pgrep", "-xf", "sleep 30.125").exit == 1
 
 
-def test_a_command_that_says_124_by_itself_is_an_answer(nodes: SshNodes):
+def test_own_exit_code_124_is_not_a_timeout(nodes: SshNodes):
     assert run_one(nodes, "sh", "-c", "exit 124").exit == 124
 
 
@@ -128,7 +128,7 @@ def test_a_silent_node_does_not_hold_up_or_hide_the_others(sshd: Sshd):
     assert "timed out after 5 s" in reason(silent)
 
 
-def test_garbage_instead_of_a_banner_is_said(sshd: Sshd):
+def test_invalid_banner_is_reported(sshd: Sshd):
     with (
         raw_server(b"HTTP/1.1 400 Bad Request\r\n\r\n" * 200) as port,
         closing(nodes_of(pve01=sshd.login(port=port, auth_timeout_s=3))) as nodes,
@@ -137,7 +137,7 @@ def test_garbage_instead_of_a_banner_is_said(sshd: Sshd):
     assert "SSH protocol error" in reason(answer)
 
 
-def test_each_way_not_to_connect_has_its_words(sshd: Sshd):
+def test_each_connection_failure_has_its_own_message(sshd: Sshd):
     with raw_server() as port:
         pass
     other = new_key(sshd.folder / "other")
@@ -167,7 +167,7 @@ def test_each_way_not_to_connect_has_its_words(sshd: Sshd):
         assert words in sentence
 
 
-def test_closing_ends_every_thread_and_answers_who_still_waits(sshd: Sshd):
+def test_close_ends_threads_and_releases_waiting_callers(sshd: Sshd):
     before, connect = set(threading.enumerate()), RecordingConnector()
     nodes = nodes_of(connect, pve01=sshd.login(channels=2))
     with ThreadPoolExecutor(1) as threads:
@@ -182,7 +182,7 @@ def test_closing_ends_every_thread_and_answers_who_still_waits(sshd: Sshd):
     assert [sock.fileno() for sock in connect.sockets] == [-1]
 
 
-def test_a_probe_says_all_of_a_sound_node(sshd: Sshd):
+def test_probe_of_healthy_node_reports_all_details(sshd: Sshd):
     with closing(nodes_of(pve01=sshd.login())) as nodes:
         (probe,) = nodes.probes()
         uid = int(run_one(nodes, "id", "-u").stdout)
@@ -200,7 +200,7 @@ def test_a_probe_of_an_unknown_host_key_stops_there(sshd: Sshd):
     assert str(probe.fingerprint) in probe.problem.render("fr")
 
 
-def test_a_node_that_is_configured_no_more_is_one_that_does_not_answer():
+def test_unconfigured_node_is_unreachable():
     """A step may run there still; whoever follows it must come to an end."""
     nodes = SshNodes({}, now_us=now_us)
     [answer] = nodes.ask([RemoteCommand(PVE01, ("true",))])

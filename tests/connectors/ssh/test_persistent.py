@@ -34,7 +34,7 @@ OWN_SSHD = "p=$PPID; until ps -o comm= -p $p | grep -q ^sshd; do p=$(ps -o ppid=
 
 
 @pytest.mark.skipif(SSHD is None, reason="sshd is not installed")
-def test_what_is_above_the_nodes_own_limit_of_sessions_waits(tmp_path: Path):
+def test_commands_over_session_limit_wait(tmp_path: Path):
     with running_sshd(tmp_path, "MaxSessions 2") as sshd, closing(nodes_of(pve01=sshd.login())) as nodes:
         said = [
             o.stdout
@@ -45,7 +45,7 @@ def test_what_is_above_the_nodes_own_limit_of_sessions_waits(tmp_path: Path):
 
 
 @pytest.mark.skipif(SSHD is None, reason="sshd is not installed")
-def test_a_node_without_sessions_says_so(tmp_path: Path):
+def test_node_refusing_sessions_is_reported(tmp_path: Path):
     with (
         running_sshd(tmp_path, "MaxSessions 0") as sshd,
         closing(nodes_of(pve01=sshd.login(connect_timeout_s=0.5))) as nodes,
@@ -64,7 +64,7 @@ def test_a_dead_kept_connection_is_replaced_once(sshd: Sshd):
         assert len(connect.sockets) == 2
 
 
-def test_a_connection_that_dies_in_the_command_each_time_is_not_asked_a_third_time(sshd: Sshd):
+def test_dropped_command_is_retried_only_once(sshd: Sshd):
     connect = RecordingConnector()
     with closing(nodes_of(connect, pve01=sshd.login())) as nodes:
         run_one(nodes, "true")
@@ -98,7 +98,7 @@ def test_a_connection_that_dies_while_a_long_answer_is_read_is_lost(sshd: Sshd):
     assert "was lost" in reason(answer)
 
 
-def test_a_kept_connection_whose_other_end_went_mute_is_replaced(sshd: Sshd):
+def test_unresponsive_persistent_connection_is_replaced(sshd: Sshd):
     connect = RecordingConnector()
     with closing(nodes_of(connect, pve01=sshd.login(connect_timeout_s=1))) as nodes:
         mute = int(run_one(nodes, "sh", "-c", OWN_SSHD + "echo $p").stdout)
@@ -110,7 +110,7 @@ def test_a_kept_connection_whose_other_end_went_mute_is_replaced(sshd: Sshd):
         assert len(connect.sockets) == 2
 
 
-def test_a_node_that_hangs_before_it_confirms_the_command_is_given_up(sshd: Sshd):
+def test_node_hanging_before_exec_confirmation_times_out(sshd: Sshd):
     before, start = set(threading.enumerate()), time.monotonic()
     with faulty_server(sshd.folder) as port:
         login = sshd.login(port=port, known_hosts=sshd.folder / "deaf_known_hosts")
@@ -121,7 +121,7 @@ def test_a_node_that_hangs_before_it_confirms_the_command_is_given_up(sshd: Sshd
     until(lambda: set(threading.enumerate()) <= before)
 
 
-def test_a_node_that_let_us_in_is_not_lost_because_it_is_slow(sshd: Sshd):
+def test_slow_authenticated_node_is_not_unreachable(sshd: Sshd):
     with faulty_server(sshd.folder, UnresponsiveServer(opens_s=1)) as port:
         login = sshd.login(port=port, known_hosts=sshd.folder / "deaf_known_hosts", connect_timeout_s=0.3)
         with closing(nodes_of(pve01=login)) as nodes:
@@ -131,7 +131,7 @@ def test_a_node_that_let_us_in_is_not_lost_because_it_is_slow(sshd: Sshd):
     )
 
 
-def test_what_is_cut_short_is_no_answer_even_if_it_is_said_to_have_ended_well(sshd: Sshd):
+def test_truncated_response_fails_despite_zero_exit_code(sshd: Sshd):
     with faulty_server(sshd.folder, DisconnectingServer()) as port:
         login = sshd.login(port=port, known_hosts=sshd.folder / "deaf_known_hosts")
         with closing(nodes_of(pve01=login)) as nodes:
@@ -148,7 +148,7 @@ def test_an_idle_connection_is_closed(sshd: Sshd):
         assert len(connect.sockets) == 2
 
 
-def test_a_silent_node_costs_its_wait_once_however_many_ask(sshd: Sshd):
+def test_concurrent_callers_share_one_timeout_for_silent_node(sshd: Sshd):
     connect = RecordingConnector()
     with raw_server() as port:
         login = sshd.login(port=port, auth_timeout_s=1, channels=2)

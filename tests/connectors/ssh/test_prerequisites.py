@@ -23,21 +23,21 @@ def said(stdout: str, exit_: int = 0, took_us: int = 0) -> list[str]:
 
 
 @pytest.mark.parametrize("off_s", [-30, 0, 30])
-def test_a_node_that_has_it_all_and_whose_clock_is_nearly_right_is_able(off_s: int) -> None:
+def test_node_with_tools_and_small_clock_skew_passes(off_s: int) -> None:
     assert said(f"{NOW_S + off_s}\n") == []
 
 
 @pytest.mark.parametrize(("off_s", "words"), [(31, "31 s ahead"), (-31, "31 s behind"), (86_400, "86400 s ahead")])
-def test_a_clock_that_is_off_is_told(off_s: int, words: str) -> None:
+def test_clock_skew_is_reported(off_s: int, words: str) -> None:
     (told,) = said(f"{NOW_S + off_s}\n")
     assert words in told
 
 
-def test_how_long_the_answer_took_is_no_error_of_the_clock() -> None:
+def test_response_latency_is_not_counted_as_clock_skew() -> None:
     assert said(f"{NOW_S + 40}\n", took_us=60_000_000) == []
 
 
-def test_each_thing_that_is_missing_is_named() -> None:
+def test_each_missing_prerequisite_is_reported() -> None:
     assert said(f"systemd-run\n/var/lib\n{NOW_S}\n") == [
         "pve.example.com has no systemd-run",
         "/var/lib on pve.example.com cannot be written",
@@ -45,12 +45,12 @@ def test_each_thing_that_is_missing_is_named() -> None:
 
 
 @pytest.mark.parametrize("stdout", ["", "welcome\n", "9" * 5000 + "x\n"])
-def test_an_answer_that_says_nothing_is_told(stdout: str) -> None:
+def test_empty_response_is_reported(stdout: str) -> None:
     assert "Cannot check whether" in said(stdout)[0]
     assert "Cannot check whether" in said(f"{NOW_S}\n", exit_=1)[0]
 
 
-def test_the_question_changes_nothing_and_is_answered_by_a_real_shell(sshd: Sshd) -> None:
+def test_check_is_read_only_and_runs_in_real_shell(sshd: Sshd) -> None:
     kept = Path("/var/lib/pve-cluster-bot")
     was_there = kept.exists()
     with closing(nodes_of(pve01=sshd.login())) as nodes:
@@ -59,7 +59,7 @@ def test_the_question_changes_nothing_and_is_answered_by_a_real_shell(sshd: Sshd
     assert kept.exists() == was_there
 
 
-def test_a_probe_says_what_keeps_changes_from_running(sshd: Sshd) -> None:
+def test_probe_reports_missing_prerequisites(sshd: Sshd) -> None:
     """By a clock of the bot that is far off."""
     with closing(SshNodes({PVE01: sshd.login()}, now_us=lambda: 42)) as nodes:
         (probe,) = nodes.probes()

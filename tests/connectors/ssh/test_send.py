@@ -39,12 +39,12 @@ def sent(connection: PersistentConnection, script: str, stdin: bytes = b"", time
 
 
 @pytest.mark.parametrize("stdin", [b"", b"true\n", bytes(range(256)), MUCH])
-def test_what_is_to_be_read_arrives_whole(sshd: Sshd, stdin: bytes) -> None:
+def test_stdin_arrives_complete(sshd: Sshd, stdin: bytes) -> None:
     with kept(sshd.login(), RecordingConnector()) as connection:
         assert sent(connection, f"head -c {len(stdin)} | cksum", stdin).stdout == _cksum(stdin)
 
 
-def test_who_reads_where_nothing_comes_does_not_wait_for_it(sshd: Sshd) -> None:
+def test_command_reading_absent_stdin_does_not_block(sshd: Sshd) -> None:
     with kept(sshd.login(), RecordingConnector()) as connection:
         assert sent(connection, "cat; echo read").stdout == "read\n"
 
@@ -54,7 +54,7 @@ def _cksum(stdin: bytes) -> str:
 
 
 @pytest.mark.parametrize("reads", ["", "head -c 100000 >/dev/null; "])
-def test_a_command_that_ends_before_it_read_everything_has_an_answer(sshd: Sshd, reads: str) -> None:
+def test_command_exiting_before_reading_stdin_returns_result(sshd: Sshd, reads: str) -> None:
     connect = RecordingConnector()
     with kept(sshd.login(), connect) as connection:
         output = sent(connection, reads + "echo no space >&2; exit 3", MUCH)
@@ -63,13 +63,13 @@ def test_a_command_that_ends_before_it_read_everything_has_an_answer(sshd: Sshd,
     assert len(connect.sockets) == 1
 
 
-def test_a_command_that_is_killed_while_it_reads_is_no_success(sshd: Sshd) -> None:
+def test_command_killed_while_reading_stdin_fails(sshd: Sshd) -> None:
     with kept(sshd.login(), RecordingConnector()) as connection:
         dying = call("sh", "-c", "head -c 100000 >/dev/null; kill -9 $$")
         assert "without an exit status" in reason(connection.send(dying, MUCH, connection.fingerprint()))
 
 
-def test_a_command_that_never_reads_is_given_up_in_its_time(sshd: Sshd) -> None:
+def test_command_that_never_reads_stdin_times_out(sshd: Sshd) -> None:
     begun = time.monotonic()
     with kept(sshd.login(), RecordingConnector()) as connection:
         answer = connection.send(call("sleep", "30.5", timeout_s=1), MUCH, connection.fingerprint())
@@ -77,7 +77,7 @@ def test_a_command_that_never_reads_is_given_up_in_its_time(sshd: Sshd) -> None:
     assert time.monotonic() - begun < 15, "it would have slept for 30 s"
 
 
-def test_a_connection_that_dies_in_the_command_is_not_asked_again(sshd: Sshd, tmp_path: Path) -> None:
+def test_send_is_not_retried_after_connection_loss(sshd: Sshd, tmp_path: Path) -> None:
     connect, count = RecordingConnector(), tmp_path / "count"
     script = f"echo once >> {count}; {OWN_SSHD} kill -9 $p"
     with kept(sshd.login(), connect) as connection:
@@ -88,7 +88,7 @@ def test_a_connection_that_dies_in_the_command_is_not_asked_again(sshd: Sshd, tm
     assert len(connect.sockets) == 1
 
 
-def test_a_kept_connection_that_went_mute_is_not_replaced_to_send_again(sshd: Sshd, tmp_path: Path) -> None:
+def test_send_is_not_retried_on_unresponsive_connection(sshd: Sshd, tmp_path: Path) -> None:
     connect, count = RecordingConnector(), tmp_path / "count"
     with kept(sshd.login(connect_timeout_s=1), connect) as connection:
         fingerprint, mute = connection.fingerprint(), int(sent(connection, OWN_SSHD + "echo $p").stdout)
@@ -111,7 +111,7 @@ def test_a_connection_known_to_be_dead_is_replaced_before_anything_is_sent(sshd:
     assert len(connect.sockets) == 2
 
 
-def test_a_host_with_another_key_than_the_approved_one_is_sent_nothing(sshd: Sshd, tmp_path: Path) -> None:
+def test_nothing_is_sent_to_host_with_unapproved_key(sshd: Sshd, tmp_path: Path) -> None:
     connect, count = RecordingConnector(), tmp_path / "count"
     with kept(sshd.login(), connect) as connection:
         answer = connection.send(call("touch", str(count)), b"", "SHA256:approved")
@@ -130,7 +130,7 @@ def test_a_connection_that_was_refused_for_its_key_is_closed_when_idle(sshd: Ssh
         assert connect.sockets[0].fileno() == -1
 
 
-def test_a_host_is_named_by_its_login_and_the_key_it_shows(sshd: Sshd) -> None:
+def test_host_identity_has_login_and_host_key(sshd: Sshd) -> None:
     with closing(SshNodes({PVE01: sshd.login()}, now_us=lambda: 42)) as nodes:
         host = nodes.host(PVE01)
     login = sshd.login()
@@ -138,7 +138,7 @@ def test_a_host_is_named_by_its_login_and_the_key_it_shows(sshd: Sshd) -> None:
     assert host.fingerprint == _fingerprint(sshd)
 
 
-def test_a_host_by_a_long_address_and_with_sudo_says_so(sshd: Sshd) -> None:
+def test_host_identity_includes_long_address_and_sudo(sshd: Sshd) -> None:
     def connect(_host: str, port: int, timeout_s: float) -> socket.socket:
         return socket.create_connection(("127.0.0.1", port), timeout_s)
 
@@ -155,6 +155,6 @@ def _fingerprint(sshd: Sshd) -> str:
     return HostKey(kind, b64decode(blob)).fingerprint
 
 
-def test_the_boot_is_told_apart_by_the_kernels_own_number(sshd: Sshd) -> None:
+def test_boot_id_comes_from_kernel(sshd: Sshd) -> None:
     with closing(SshNodes({PVE01: sshd.login()}, now_us=lambda: 42)) as nodes:
         assert nodes.boot_id(PVE01) == Path("/proc/sys/kernel/random/boot_id").read_text().strip()

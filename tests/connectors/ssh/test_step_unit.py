@@ -46,15 +46,13 @@ def traced(folder: Path, out: str, err: str, result: str = "success exited 0\n")
     ],
 )
 @pytest.mark.parametrize("err", ["", "--err\n", "--out\n--err\nwhy\n"])
-def test_what_was_printed_arrives_as_it_was(tmp_path: Path, out: str, err: str) -> None:
+def test_step_output_arrives_unchanged(tmp_path: Path, out: str, err: str) -> None:
     trace = traced(tmp_path, out, err)
     assert (trace.out, trace.err, trace.result, trace.spent) == (out, err, "success exited 0", True)
 
 
 @pytest.mark.parametrize(("result", "most"), [("", LIVE_OUTPUT_BYTES), ("success exited 0\n", FINAL_OUTPUT_BYTES)])
-def test_of_what_is_too_long_the_last_whole_lines_arrive_and_more_when_it_has_ended(
-    tmp_path: Path, result: str, most: int
-) -> None:
+def test_long_output_keeps_last_lines_and_more_after_exit(tmp_path: Path, result: str, most: int) -> None:
     """Half a line may be half a secret, which looks like none."""
     line = "password: hunter2 é\n"
     trace = traced(tmp_path, line * FINAL_OUTPUT_BYTES, line * FINAL_OUTPUT_BYTES, result)
@@ -63,7 +61,7 @@ def test_of_what_is_too_long_the_last_whole_lines_arrive_and_more_when_it_has_en
         assert most - 2 * len(line.encode()) < len(said.encode()) <= most
 
 
-def test_an_empty_result_file_is_no_result(tmp_path: Path) -> None:
+def test_empty_result_file_is_ignored(tmp_path: Path) -> None:
     (tmp_path / "t1-0.result").touch()
     trace = traced(tmp_path, "begun\n", "", result="")
     assert (trace.result, trace.spent, trace.out) == ("", True, "begun\n")

@@ -23,7 +23,7 @@ COMPLAINT = "sudo: unable to resolve host pve01: Name or service not known\n"
         (0, "", "", False),
     ],
 )
-def test_sudo_refuses_where_it_says_no_and_not_where_it_complains(
+def test_sudo_refusal_is_distinguished_from_warnings(
     exit_: int, stdout: str, stderr: str, complaint: str, *, is_no: bool
 ) -> None:
     assert is_sudo_refusal(exit_, stdout, strip_sudo_warnings(complaint + stderr)) is is_no

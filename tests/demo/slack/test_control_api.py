@@ -25,16 +25,16 @@ from tests.demo.slack.helpers import Person, call, client_of, running_slack, sim
     ],
 )
 @pytest.mark.parametrize("what", ["state", "events", "wire", "commands"])
-def test_a_stranger_is_refused(local_slack, headers, why, what):
+def test_unauthenticated_request_is_refused(local_slack, headers, why, what):
     assert sim(local_slack, what, headers=headers) == {"status": 403, "error": why}
 
 
-def test_the_token_may_stand_in_the_address(local_slack):
+def test_token_is_accepted_in_url(local_slack):
     with urllib.request.urlopen(f"{local_slack.url}/sim/state?token={local_slack.sim_token}") as answer:
         assert json.load(answer)["users"][0]["name"] == "alice"
 
 
-def test_the_token_may_come_as_scripts_send_theirs_to_slack(local_slack):
+def test_token_is_accepted_as_slack_clients_send_it(local_slack):
     headers = {"X-Sim-Token": "", "Authorization": f"Bearer {local_slack.sim_token}"}
     assert sim(local_slack, "state", headers=headers)["users"][0]["name"] == "alice"
 
@@ -51,7 +51,7 @@ def test_the_page_is_served_with_a_strict_policy_and_nothing_else_is(local_slack
         refused.value.close()
 
 
-def test_no_word_of_the_page_can_become_markup_or_code():
+def test_page_text_cannot_become_markup_or_code():
     source = "".join(file.read_text() for file in [*PAGE.glob("*.js"), *PAGE.glob("*.html")])
     assert "textContent" in source
     assert (
@@ -66,7 +66,7 @@ def test_a_change_is_announced(local_slack):
         assert any(line.startswith(b"data: ") for line in (events.readline() for _ in range(3)))
 
 
-async def test_what_goes_over_the_wire_is_told_from_where_one_asks(local_slack):
+async def test_wire_log_is_returned_from_given_offset(local_slack):
     await call(local_slack, "chat.postMessage", channel="C0OPS", text="hello")
     first = sim(local_slack, "wire")["wire"]
     assert [(one["to"], one["what"], one["answer"]["ok"]) for one in first] == [("slack", "chat.postMessage", True)]
@@ -87,7 +87,7 @@ def headers_of(slack, what):
     ("content", "kind"),
     [(b"\x89PNG\r\n\x1a\n", "image/png"), (b"<script>alert(1)</script>", "text/plain; charset=utf-8")],
 )
-async def test_a_file_is_a_picture_by_its_bytes_and_never_a_page(local_slack, content, kind):
+async def test_file_type_is_sniffed_as_image_and_never_html(local_slack, content, kind):
     await client_of(local_slack).files_upload_v2(channel="C0OPS", content=content, filename="it.png")
     [file] = sim(local_slack, "state")["files"]
     assert headers_of(local_slack, f"file/{file['id']}").items() >= {"content-type": kind, **NEVER_GUESSED}.items()
@@ -105,11 +105,11 @@ async def test_a_file_is_a_picture_by_its_bytes_and_never_a_page(local_slack, co
         ("node", {"node": "pve01", "power": "off"}, 404),
     ],
 )
-def test_what_nobody_could_do_is_refused(local_slack, what, body, status):
+def test_impossible_action_is_refused(local_slack, what, body, status):
     assert sim(local_slack, what, body)["status"] == status
 
 
-def test_nodes_and_links_are_handed_on():
+def test_node_and_link_controls_are_forwarded():
     done: list[tuple[object, ...]] = []
     nodes = NodeControls(
         lambda: {"nodes": len(done)}, lambda *words: done.append(words), lambda *words: done.append(words)

@@ -48,14 +48,14 @@ async def test_a_duplicate_delivery_is_the_same_command_twice(local_slack, trans
     assert len(set(heard)) == 1
 
 
-async def test_an_answer_that_is_cut_off_was_posted_all_the_same(local_slack):
+async def test_message_is_posted_despite_truncated_response(local_slack):
     switch(local_slack, "cut_before_answer", times=1)
     with pytest.raises(aiohttp.ClientConnectionError):
         await call(local_slack, "chat.postMessage", channel="C0OPS", text="x")
     assert [one["text"] for one in sim(local_slack, "state")["messages"]] == ["x"]
 
 
-async def test_a_rate_limit_says_when_to_come_back(local_slack):
+async def test_rate_limit_sets_retry_after(local_slack):
     switch(local_slack, "rate_limited", times=1)
     limited = await call(local_slack, "chat.postMessage", channel="C0OPS", text="x")
     assert (limited["status"], limited["error"], limited["retry_after"]) == (429, "ratelimited", "1")
@@ -72,7 +72,7 @@ async def _ticket(slack):
     return (await call(slack, "apps.connections.open", token=slack.app_token))["url"]
 
 
-async def test_a_ticket_is_good_for_one_attempt_also_a_refused_one(local_slack):
+async def test_connection_ticket_is_single_use_even_if_refused(local_slack):
     switch(local_slack, "refuse_upgrade", times=1)
     url = await _ticket(local_slack)
     async with aiohttp.ClientSession() as session:
@@ -83,7 +83,7 @@ async def test_a_ticket_is_good_for_one_attempt_also_a_refused_one(local_slack):
             assert (await socket.receive_json())["type"] == "hello"
 
 
-async def test_an_eleventh_connection_is_one_too_many(local_slack):
+async def test_eleventh_connection_is_refused(local_slack):
     async with aiohttp.ClientSession() as session:
         sockets = [await session.ws_connect(await _ticket(local_slack)) for _ in range(11)]
         hellos = [await socket.receive_json() for socket in sockets]
@@ -94,7 +94,7 @@ async def test_an_eleventh_connection_is_one_too_many(local_slack):
 
 
 @pytest.mark.parametrize("reason", ["warning", "refresh_requested", "link_disabled"])
-async def test_a_disconnect_says_why(local_slack, reason):
+async def test_disconnect_includes_reason(local_slack, reason):
     async with aiohttp.ClientSession() as session, session.ws_connect(await _ticket(local_slack)) as socket:
         await socket.receive_json()
         await asyncio.to_thread(switch, local_slack, f"disconnect_{reason}")
@@ -123,7 +123,7 @@ async def test_a_bot_comes_back_after_its_socket_was_cut(local_slack):
         assert (await asyncio.to_thread(Person(local_slack).send_command, "x"))["ack"]["ok"]
 
 
-def test_an_unknown_fault_is_not_understood(local_slack):
+def test_unknown_fault_is_rejected(local_slack):
     assert switch(local_slack, "nonsense")["status"] == 400
 
 

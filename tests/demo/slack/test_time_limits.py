@@ -44,7 +44,7 @@ async def test_a_trigger_works_once_and_for_three_seconds(slack, clock):
     assert (await _open(slack, "1.2.3"))["error"] == "invalid_trigger_id"
 
 
-async def test_three_modals_are_the_most(slack):
+async def test_modal_stack_is_limited_to_three(slack):
     view = (await _open(slack, _trigger(slack)))["view"]
     for _ in range(2):
         view = (await _open(slack, _trigger(slack, view["id"]), "views.push"))["view"]
@@ -63,7 +63,7 @@ async def test_a_view_over_250_kilobytes_is_too_large(slack):
     assert (await _open(slack, _trigger(slack), blocks=[big] * 13))["error"] == "view_too_large"
 
 
-async def test_an_external_id_is_taken_once(slack):
+async def test_external_id_must_be_unique(slack):
     assert (await _open(slack, _trigger(slack), external_id="e"))["ok"]
     assert (await _open(slack, _trigger(slack), external_id="e"))["error"] == "duplicate_external_id"
 
@@ -88,7 +88,7 @@ async def test_a_response_url_lasts_half_an_hour(slack, clock):
 
 
 @pytest.mark.parametrize(("body", "why"), [({}, "no_text"), ({"blocks": [{"type": "x"}]}, "invalid_blocks")])
-async def test_a_response_url_refuses_what_is_no_message(slack, body, why):
+async def test_response_url_rejects_invalid_message(slack, body, why):
     url = slack.on_loop(lambda: slack.response_urls.new("U0ALICE", "C0OPS"))
     assert await _answer(url, **body) == (400, why)
 
@@ -114,7 +114,7 @@ def _is_awaited(clock, seconds):
     return seconds in clock.waits_s
 
 
-async def test_an_event_is_sent_again_at_once_after_a_minute_and_after_five(slack, clock):
+async def test_event_is_retried_after_zero_one_and_five_minutes(slack, clock):
     app, heard = app_of(slack), []
     clock.at -= 100  # so that the last one is within the five minutes of Bolt's check
 

@@ -71,19 +71,19 @@ async def test_an_ack_may_be_the_answer(local_slack, transport):
 
 
 @BOTH
-async def test_nobody_taking_a_command_is_seen_by_the_person(local_slack, transport):
+async def test_user_sees_error_for_unhandled_command(local_slack, transport):
     async with connected(local_slack, app_of(local_slack), transport):
         seen = await asyncio.to_thread(Person(local_slack).send_command, "status")
     assert seen["ack"]["error"] == {"socket": "operation_timeout", "http": "dispatch_failed"}[transport]
     assert seen["ack"]["error"] in sim(local_slack, "state")["messages"][-1]["text"]
 
 
-def test_a_bot_that_is_not_connected_is_seen_by_the_person(local_slack):
+def test_user_sees_error_for_disconnected_bot(local_slack):
     assert Person(local_slack).send_command("status")["ack"]["error"] == "dispatch_failed"
 
 
 @BOTH
-async def test_a_click_replaces_the_message_and_says_who_where_and_what(local_slack, transport):
+async def test_click_sends_context_and_replaces_message(local_slack, transport):
     app, got = app_of(local_slack), []
 
     @app.action("go")
@@ -101,7 +101,7 @@ async def test_a_click_replaces_the_message_and_says_who_where_and_what(local_sl
     assert got[0]["message"]["ts"] == message["ts"]
 
 
-async def test_a_click_in_an_ephemeral_message_brings_no_message_along(local_slack):
+async def test_ephemeral_click_payload_has_no_message(local_slack):
     app, got = app_of(local_slack), []
 
     @app.action("go")
@@ -131,7 +131,7 @@ async def test_a_click_in_an_ephemeral_message_brings_no_message_along(local_sla
         ({"response_action": "push", "view": modal("Two")}, ["One", "Two"], {}),
     ],
 )
-async def test_a_submitted_modal_becomes_what_the_ack_says(local_slack, transport, reply, titles, errors):
+async def test_ack_determines_submitted_modals_next_view(local_slack, transport, reply, titles, errors):
     app, got = app_of(local_slack), []
 
     @app.command("/pve-cluster")
@@ -156,7 +156,7 @@ async def test_a_submitted_modal_becomes_what_the_ack_says(local_slack, transpor
 
 
 @pytest.mark.parametrize(("text", "word"), [("", "required"), ("x" * 21, "at most 20")])
-async def test_slack_itself_refuses_a_modal_that_is_not_filled_in(local_slack, text, word):
+async def test_incomplete_modal_is_refused_by_slack(local_slack, text, word):
     app = app_of(local_slack)
 
     @app.command("/pve-cluster")
@@ -172,7 +172,7 @@ async def test_slack_itself_refuses_a_modal_that_is_not_filled_in(local_slack, t
 
 
 @BOTH
-async def test_the_home_tab_is_what_was_published(local_slack, transport):
+async def test_home_tab_shows_published_view(local_slack, transport):
     app = app_of(local_slack)
 
     @app.event("app_home_opened")

@@ -31,7 +31,7 @@ async def test_auth_test_names_the_scopes_in_its_header(local_slack):
         ("users.info", None, "invalid_arguments"),
     ],
 )
-async def test_a_call_without_what_it_needs_is_refused(local_slack, method, token, error):
+async def test_call_missing_required_arguments_is_refused(local_slack, method, token, error):
     assert (await call(local_slack, method, token=token))["error"] == error
 
 
@@ -67,7 +67,7 @@ async def test_a_missing_scope_is_named(local_slack):
         ("blocks.validate", {"blocks": [{"type": "x"}]}, "invalid_blocks"),
     ],
 )
-async def test_what_cannot_be_done_has_its_documented_error(local_slack, method, args, error):
+async def test_invalid_calls_return_documented_errors(local_slack, method, args, error):
     assert (await call(local_slack, method, **args))["error"] == error
 
 
@@ -88,14 +88,14 @@ async def test_a_message_to_a_person_lands_in_their_direct_messages(local_slack)
     assert (await client_of(local_slack).chat_postMessage(channel="U0BOB", text="x"))["channel"] == "D0BOB"
 
 
-async def test_a_file_travels_in_three_steps(local_slack):
+async def test_file_upload_takes_three_steps(local_slack):
     await client_of(local_slack).files_upload_v2(channel="C0OPS", content="a plan", filename="plan.txt", title="Plan")
     state = sim(local_slack, "state")
     assert [(one["name"], one["size"], one["channel"]) for one in state["files"]] == [("plan.txt", 6, "C0OPS")]
     assert state["messages"][0]["files"][0]["title"] == "Plan"
 
 
-async def test_everybody_is_what_they_are(local_slack):
+async def test_users_channels_and_groups_have_expected_attributes(local_slack):
     client = client_of(local_slack)
     found = {one["name"]: one for one in (await client.users_list(include_locale=True))["members"]}
     assert found["dave"]["is_restricted"]
@@ -109,7 +109,7 @@ async def test_everybody_is_what_they_are(local_slack):
 
 
 @pytest.mark.parametrize("form", ["form", "json", "query", "multipart"])
-async def test_every_wire_form_says_the_same(local_slack, form):
+async def test_all_request_encodings_give_same_result(local_slack, form):
     args = {"channel": "C0OPS", "text": "hé", "blocks": json.dumps([SECTION])}
     multipart = aiohttp.FormData(args, default_to_multipart=True)
     sent: dict[str, dict[str, Any]] = {
@@ -128,7 +128,7 @@ async def test_every_wire_form_says_the_same(local_slack, form):
     assert (answer["message"]["text"], answer["message"]["blocks"][0]["type"]) == ("hé", "section")
 
 
-async def test_a_tier_that_is_used_up_says_when_to_come_back():
+async def test_exhausted_rate_tier_sets_retry_after():
     clock = ManualClock()
     with running_slack(clock=clock) as slack:
         answers = [await call(slack, "usergroups.list") for _ in range(21)]

@@ -15,7 +15,7 @@ def read(one: Record) -> dict[str, str]:
     return {key: value.replace("\\=", "=").replace("\\\\", "\\") for key, value in found.items()}
 
 
-def test_who_did_what_where_and_how_it_ended() -> None:
+def test_event_has_actor_action_target_and_outcome() -> None:
     one = record(kind="run.failed", detail={"node": "pve01"})
     found = read(one)
     assert (found["DeviceEventClassID"], found["Name"], found["Severity"]) == ("run.failed", "run failed", "6")
@@ -25,24 +25,24 @@ def test_who_did_what_where_and_how_it_ended() -> None:
     assert (found["hash"], found["msg"]) == (one.hash, '{"node":"pve01"}')
 
 
-def test_what_has_a_meaning_in_the_form_arrives_as_it_was() -> None:
+def test_special_characters_are_escaped() -> None:
     found = read(record(actor="T1/a=b|c\\d", detail={"line": "x=1 y=2"}))
     assert (found["suser"], found["msg"]) == ("T1/a=b|c\\d", '{"line":"x=1 y=2"}')
 
 
 @given(RECORDS)
-def test_it_is_one_line_whatever_the_ledger_holds(one: Record) -> None:
+def test_any_event_is_a_single_line(one: Record) -> None:
     line = format_cef(one)
     assert not {"\n", "\r"} & set(line)
     assert line.count("|") >= 7
     assert read(one)["hash"] == one.hash
 
 
-def test_long_particulars_are_shortened() -> None:
+def test_long_details_are_truncated() -> None:
     found = read(record(detail={"output": "x" * 5000}))
     assert len(found["msg"]) == MAX_MSG_LENGTH
     assert found["msg"].endswith("…")
 
 
-def test_a_body_that_is_no_event_goes_out_all_the_same() -> None:
+def test_malformed_body_is_still_exported() -> None:
     assert read(Record(3, "[", "0" * 64, "f" * 64))["hash"] == "f" * 64

@@ -33,7 +33,7 @@ def test_no_cell_is_a_formula(cell: str) -> None:
     assert read(record(actor=cell))[0]["actor"] == f"'{cell}"
 
 
-def test_where_semicolons_separate_nothing_typed_begins_a_cell() -> None:
+def test_semicolon_separator_cannot_start_injected_cell() -> None:
     typed: dict[str, Json] = {"line": "status ;=cmd|' /C calc'!A0;", "; +1": ["a", ";@x"]}
     one = record(actor="T1/U1;=1", detail=typed)
     assert [len(cells) for cells in csv.reader(csv_lines([one]), delimiter=";")] == [1, 1]
@@ -41,7 +41,7 @@ def test_where_semicolons_separate_nothing_typed_begins_a_cell() -> None:
 
 
 @given(st.lists(RECORDS, max_size=3))
-def test_whatever_the_ledger_holds_is_one_row_and_no_formula(records: list[Record]) -> None:
+def test_any_event_is_one_row_without_formulas(records: list[Record]) -> None:
     rows = read(*records)
     assert [row["hash"] for row in rows] == [one.hash for one in records]
     assert not any(cell.lstrip(" ").startswith(FORMULA_PREFIXES) for row in rows for cell in row.values())

@@ -13,7 +13,7 @@ from tests.ledger.formats.builders import RECORDS
 
 
 @given(RECORDS)
-def test_it_is_one_line_that_can_be_verified(one: Record) -> None:
+def test_event_is_one_verifiable_line(one: Record) -> None:
     line = format_jsonl(one)
     assert line.isascii()
     assert line.isprintable()

@@ -27,23 +27,23 @@ def told(one: Record) -> dict[str, Any]:
     return event
 
 
-def test_the_schema_finds_what_is_wrong() -> None:
+def test_schema_rejects_invalid_events() -> None:
     event = told(record()) | {"severity_id": 12}
     del event["api"]
     assert len([*validator().iter_errors(event)]) == 2
 
 
 @pytest.mark.parametrize("kind", EventType)
-def test_each_kind_is_an_event_of_the_class(kind: EventType) -> None:
+def test_every_event_type_matches_schema(kind: EventType) -> None:
     assert [*validator().iter_errors(told(record(kind=kind)))] == []
 
 
 @given(RECORDS)
-def test_so_is_whatever_the_ledger_holds(one: Record) -> None:
+def test_arbitrary_ledger_rows_match_schema(one: Record) -> None:
     assert [*validator().iter_errors(told(one))] == []
 
 
-def test_who_did_what_where_and_how_it_ended() -> None:
+def test_event_has_actor_action_target_and_outcome() -> None:
     event = told(record(kind="run.failed", actor="os/alice", action="reset"))
     assert (event["actor"]["user"]["uid"], event["src_endpoint"]) == ("os/alice", {"svc_name": "shell"})
     assert (event["api"]["operation"], event["api"]["request"]["uid"]) == ("reset", "g75kv39nah")
@@ -51,16 +51,16 @@ def test_who_did_what_where_and_how_it_ended() -> None:
     assert (event["status_id"], event["severity_id"], event["type_uid"]) == (2, 3, 600303)
 
 
-def test_what_could_not_be_told_is_no_failure() -> None:
+def test_indeterminate_run_has_unknown_status() -> None:
     assert told(record(kind="run.indeterminate"))["status_id"] == 0
 
 
-def test_the_row_can_be_verified_from_it() -> None:
+def test_row_is_verifiable_from_ocsf_event() -> None:
     one = record(detail={"line": "é\n🎉"})
     assert told(one)["unmapped"] == {"seq": 7, "prev_hash": one.prev_hash, "hash": one.hash, "body": one.text}
 
 
-def test_a_body_that_is_no_event_goes_out_all_the_same() -> None:
+def test_malformed_body_is_still_exported() -> None:
     event = told(Record(3, "[", "0" * 64, "f" * 64))
     assert event["unmapped"]["body"] == "["
     assert event["status_id"] == 0

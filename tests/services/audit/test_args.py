@@ -23,14 +23,14 @@ ACTIONS = with_help({ACTION.name: ACTION})
         ("audit --cluster pve-prod who:alice", "audit who:alice --cluster pve-prod"),
     ],
 )
-def test_an_option_of_the_shell_is_the_filter_of_that_name(typed: str, meant: str) -> None:
+def test_shell_options_map_to_filters(typed: str, meant: str) -> None:
     assert parse(typed, ACTIONS) == parse(meant, ACTIONS)
 
 
-def test_only_the_ledger_has_them() -> None:
+def test_filter_options_apply_only_to_audit() -> None:
     assert parse("help --who", ACTIONS).action.name == "help"
 
 
-def test_who_wants_to_be_shown_several_is_told_how() -> None:
+def test_show_with_filters_suggests_list_command() -> None:
     with pytest.raises(UserError, match="/pve-cluster audit who:alice"):
         parse("audit show who:alice", ACTIONS)

@@ -51,9 +51,7 @@ deeds = st.dictionaries(
 
 
 @given(deeds, st.sampled_from(ZONES), st.integers(0, QUARTER_US - 1))
-def test_every_event_is_once_in_its_time_and_once_in_what_was_done(
-    counts: dict[ActivityKey, int], zone: str, later_us: int
-) -> None:
+def test_each_event_counts_once_by_time_and_by_action(counts: dict[ActivityKey, int], zone: str, later_us: int) -> None:
     reader = DisplayContext(ZoneInfo(zone), NAMES)
     first, last = min(counts).from_us + later_us, max(counts).from_us + later_us
     chart = build_chart(counts, reader, first, last)
@@ -68,7 +66,7 @@ def test_every_event_is_once_in_its_time_and_once_in_what_was_done(
 
 
 @given(deeds)
-def test_what_is_shown_by_itself_is_the_most_frequent(counts: dict[ActivityKey, int]) -> None:
+def test_most_frequent_actions_get_their_own_group(counts: dict[ActivityKey, int]) -> None:
     chart = build_chart(counts, PARIS, min(counts).from_us, max(counts).from_us)
     totals: Counter[str] = Counter()
     for deed, count in counts.items():
@@ -77,7 +75,7 @@ def test_what_is_shown_by_itself_is_the_most_frequent(counts: dict[ActivityKey, 
     assert min(totals[name] for name in single) >= max((totals[n] for n in totals.keys() - single), default=0)
 
 
-def test_the_same_is_said_in_words_in_both_languages() -> None:
+def test_chart_has_text_summary_in_both_languages() -> None:
     counts = {
         ActivityKey(at("2026-12-01T09:00"), "T1/U1", "status"): 3,
         ActivityKey(at("2026-12-02T09:00"), "T1/U9", "certs"): 1,
@@ -93,7 +91,7 @@ def test_the_same_is_said_in_words_in_both_languages() -> None:
     ]
 
 
-def test_what_the_bot_does_by_itself_is_named_and_shown_only_where_there_is_nothing_else() -> None:
+def test_background_events_are_charted_only_without_other_events() -> None:
     own = {ActivityKey(at("2026-12-18T09:00"), "bot", "certs"): 40}
     english, _ = told({**own, ActivityKey(at("2026-12-18T09:00"), "T1/U1", "certs"): 1})
     assert english[0].startswith("1 event, 1 person")
@@ -101,7 +99,7 @@ def test_what_the_bot_does_by_itself_is_named_and_shown_only_where_there_is_noth
     assert told(own)[0][0] == "40 events, 18 Dec 2026"
 
 
-def test_nothing_is_said_to_be_nothing() -> None:
+def test_empty_chart_reports_no_matching_events() -> None:
     assert told({}) == (["No matching events"], ["Aucun événement correspondant"])
 
 
@@ -121,12 +119,12 @@ def test_time_is_shown_in_hours_days_weeks_or_months(since: str, first: str, cou
     assert (chart.slots.names[0].render("en"), len(chart.slots.names)) == (first, count)
 
 
-def test_a_clock_that_is_behind_the_ledger_is_no_reason_to_show_nothing() -> None:
+def test_chart_works_with_clock_behind_ledger() -> None:
     english, _ = told({ActivityKey(at("2026-12-18T14:00"), "T1/U1", "status"): 1}, now="2026-12-18T12:00")
     assert english[0].startswith("1 event")
 
 
-def test_a_picture_is_told_in_no_more_words_than_slack_takes() -> None:
+def test_chart_description_fits_slack_limit() -> None:
     names = {f"T1/U{number}": f"{number}" + "é" * 300 for number in range(5)}
     reader = DisplayContext(None, names)
     activity = Activity({ActivityKey(at("2026-12-18T09:00"), actor, "status"): 1 for actor in names})

@@ -88,14 +88,14 @@ def start(runs: Runs) -> Iterator[Start]:
         yield started
 
 
-def test_what_a_dead_process_left_running_is_taken_up_at_the_start(runs: Runs, start: Start) -> None:
+def test_orphaned_run_is_resumed_at_startup(runs: Runs, start: Start) -> None:
     runs.line.put("r1", state=State.RUNNING)
     runs.gate.set()
     start()
     until(lambda: runs.begun == ["r1"])
 
 
-def test_a_cluster_runs_one_at_a_time_in_the_order_of_approval_and_others_meanwhile(runs: Runs, start: Start) -> None:
+def test_runs_are_serial_per_cluster_and_parallel_across_clusters(runs: Runs, start: Start) -> None:
     for id_, cluster in (("r1", "a"), ("r2", "a"), ("s1", "b"), ("r3", "a")):
         runs.line.put(id_, cluster)
     start()
@@ -107,14 +107,14 @@ def test_a_cluster_runs_one_at_a_time_in_the_order_of_approval_and_others_meanwh
     until(lambda: [id_ for id_ in runs.begun if id_ != "s1"] == ["r1", "r2", "r3"])
 
 
-def test_a_run_that_lives_is_not_begun_a_second_time(runs: Runs, start: Start) -> None:
+def test_active_run_is_not_started_twice(runs: Runs, start: Start) -> None:
     runs.line.put("r1", state=State.RUNNING)
     start()
     until(lambda: runs.line.reads > 5)
     assert runs.begun == ["r1"]
 
 
-def test_a_database_that_is_away_and_a_mistake_are_survived(runs: Runs, start: Start) -> None:
+def test_dispatcher_survives_database_outage_and_errors(runs: Runs, start: Start) -> None:
     runs.line.fails = [UserError(verbatim("away")), KeyError("x"), UserError(verbatim("away"))]
     runs.line.put("r1")
     runs.gate.set()
@@ -122,7 +122,7 @@ def test_a_database_that_is_away_and_a_mistake_are_survived(runs: Runs, start: S
     until(lambda: runs.begun == ["r1"])
 
 
-def test_a_sweep_that_fails_keeps_nothing_from_being_run(runs: Runs, start: Start) -> None:
+def test_failed_sweep_does_not_block_runs(runs: Runs, start: Start) -> None:
     def fail() -> None:
         raise KeyError("x")
 
@@ -132,7 +132,7 @@ def test_a_sweep_that_fails_keeps_nothing_from_being_run(runs: Runs, start: Star
     until(lambda: runs.begun == ["r1"])
 
 
-def test_a_run_that_stumbles_keeps_no_other_from_its_turn(runs: Runs, start: Start) -> None:
+def test_failing_run_does_not_block_others(runs: Runs, start: Start) -> None:
     def run(id_: str) -> bool:
         if id_ == "r1":
             raise KeyError(id_)
@@ -145,7 +145,7 @@ def test_a_run_that_stumbles_keeps_no_other_from_its_turn(runs: Runs, start: Sta
     until(lambda: runs.begun == ["r2"])
 
 
-def test_it_ends_at_once_and_leaves_what_runs(runs: Runs, start: Start) -> None:
+def test_shutdown_is_immediate_and_leaves_runs_alone(runs: Runs, start: Start) -> None:
     runs.line.put("r1")
     embedded = start()
     until(lambda: runs.begun == ["r1"])
@@ -157,7 +157,7 @@ def test_it_ends_at_once_and_leaves_what_runs(runs: Runs, start: Start) -> None:
     assert runs.line.reads == reads
 
 
-def test_news_are_looked_at_without_waiting(runs: Runs) -> None:
+def test_new_work_wakes_dispatcher_immediately(runs: Runs) -> None:
     embedded = LocalDispatcher(
         cast("RequestRepository", runs.line), RetryScheduler(runs.run, lambda: 0), runs.sweep, runs.pause, look_s=3600
     )

@@ -37,13 +37,13 @@ def says(*answers: bool | Exception) -> Callable[[str], bool]:
     return run
 
 
-def test_one_that_is_done_does_not_rest() -> None:
+def test_finished_request_is_not_deferred() -> None:
     attempts = RetryScheduler(says(True), Clock().now_us)
     attempts.attempt("r1")
     assert attempts.deferred_ids() == set()
 
 
-def test_one_that_must_wait_rests_the_same_each_time_and_not_once_it_is_done() -> None:
+def test_waiting_request_is_deferred_at_fixed_interval_until_done() -> None:
     clock = Clock()
     attempts = RetryScheduler(says(False, False, True), clock.now_us)
     rested = []
@@ -53,7 +53,7 @@ def test_one_that_must_wait_rests_the_same_each_time_and_not_once_it_is_done() -
     assert rested == [5, 5, 0]
 
 
-def test_after_each_mistake_it_rests_twice_as_long_but_never_for_ever() -> None:
+def test_errors_back_off_exponentially_up_to_a_cap() -> None:
     clock = Clock()
     attempts = RetryScheduler(says(*[KeyError("x")] * 9, True, KeyError("x")), clock.now_us)
     rested = []
@@ -63,13 +63,13 @@ def test_after_each_mistake_it_rests_twice_as_long_but_never_for_ever() -> None:
     assert rested == [10, 20, 40, 80, 160, 300, 300, 300, 300, 0, 10]
 
 
-def test_a_run_that_is_left_is_neither_done_nor_a_mistake() -> None:
+def test_run_interrupted_by_shutdown_is_not_deferred() -> None:
     attempts = RetryScheduler(says(ShutdownRequestedError()), Clock().now_us)
     attempts.attempt("r1")
     assert attempts.deferred_ids() == set()
 
 
-def test_a_pause_ends_with_the_bot() -> None:
+def test_shutdown_interrupts_pause() -> None:
     pause = InterruptibleSleep()
     pause.sleep(0)
     pause.end()

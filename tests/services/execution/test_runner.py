@@ -18,232 +18,228 @@ from bot.services.periodic import InterruptibleSleep
 from tests.app.dispatch.harness import BOB, ONE_OTHER
 from tests.app.dispatch.nodes import NodeBehavior
 from tests.app.dispatch.sample_action import NUMBER
-from tests.support.runner_harness import BUSY, HOUR_US, FakeDirectory, RunnerHarness, die, world
+from tests.support.runner_harness import BUSY, HOUR_US, FakeDirectory, RunnerHarness, die, runner_env
 
-__all__ = ["world"]
+__all__ = ["runner_env"]
 
 
-def test_all_steps_are_run_once_and_what_is_seen_then_is_told(world: RunnerHarness) -> None:
-    world.approved()
-    assert world.runner().run("a1")
-    assert (world.request().state, world.progress()) == (State.SUCCEEDED, [Progress.DONE, Progress.DONE])
-    assert world.nodes.sent() == ["a1-0", "a1-1"]
-    assert [report.headline.render("en") for report in world.told] == ["worked"]
-    assert world.runner().run("a1")
-    assert len(world.nodes.sent()) == 2
+def test_steps_run_once_and_result_is_reported(runner_env: RunnerHarness) -> None:
+    runner_env.approved()
+    assert runner_env.runner().run("a1")
+    assert (runner_env.request().state, runner_env.progress()) == (State.SUCCEEDED, [Progress.DONE, Progress.DONE])
+    assert runner_env.nodes.sent() == ["a1-0", "a1-1"]
+    assert [report.headline.render("en") for report in runner_env.told] == ["worked"]
+    assert runner_env.runner().run("a1")
+    assert len(runner_env.nodes.sent()) == 2
 
 
 @pytest.mark.parametrize("id_", ["a1", "a9"])
-def test_what_is_not_approved_or_not_there_is_left_alone(world: RunnerHarness, id_: str) -> None:
-    world.asked()
-    assert world.runner().run(id_)
-    assert world.request().state is State.PENDING
+def test_unapproved_or_missing_request_is_ignored(runner_env: RunnerHarness, id_: str) -> None:
+    runner_env.asked()
+    assert runner_env.runner().run(id_)
+    assert runner_env.request().state is State.PENDING
 
 
-def test_facts_that_changed_since_the_approval_supersede_it(world: RunnerHarness) -> None:
-    world.approved()
-    assert world.runner(number=NUMBER + 1).run("a1")
-    assert world.request().state is State.SUPERSEDED
-    assert "number" in world.why()
-    assert world.nodes.sent() == []
+def test_facts_that_changed_since_the_approval_supersede_it(runner_env: RunnerHarness) -> None:
+    runner_env.approved()
+    assert runner_env.runner(number=NUMBER + 1).run("a1")
+    assert runner_env.request().state is State.SUPERSEDED
+    assert "number" in runner_env.why()
+    assert runner_env.nodes.sent() == []
 
 
-def test_a_guard_that_refuses_on_the_node_aborts_and_starts_nothing_more(world: RunnerHarness) -> None:
-    world.approved(number=NUMBER + 1)
-    assert world.runner(number=NUMBER + 1).run("a1")
-    assert (world.request().state, world.progress()) == (State.ABORTED, [Progress.REFUSED, Progress.TODO])
-    assert "clock is wrong" in world.why()
-    assert world.nodes.runs() == {}
+def test_failed_guard_aborts_run(runner_env: RunnerHarness) -> None:
+    runner_env.approved(number=NUMBER + 1)
+    assert runner_env.runner(number=NUMBER + 1).run("a1")
+    assert (runner_env.request().state, runner_env.progress()) == (State.ABORTED, [Progress.REFUSED, Progress.TODO])
+    assert "clock is wrong" in runner_env.why()
+    assert runner_env.nodes.runs() == {}
 
 
-def test_an_approver_who_left_since_takes_the_approval_with_them(world: RunnerHarness) -> None:
-    world.approved()
-    world.people.standing = MembershipStatus.DEACTIVATED
-    assert world.runner().run("a1")
-    assert world.request().state is State.SUPERSEDED
-    assert "bob" in world.why()
+def test_departed_approvers_vote_is_invalidated(runner_env: RunnerHarness) -> None:
+    runner_env.approved()
+    runner_env.people.standing = MembershipStatus.DEACTIVATED
+    assert runner_env.runner().run("a1")
+    assert runner_env.request().state is State.SUPERSEDED
+    assert "bob" in runner_env.why()
 
 
 @pytest.mark.parametrize("changed", [{"asker": MembershipStatus.DEACTIVATED}, {"person": "somebody else"}])
-def test_who_asked_must_still_be_who_they_were(world: RunnerHarness, changed: dict[str, Any]) -> None:
-    world.approved()
-    world.people = FakeDirectory(**changed)
-    assert world.runner().run("a1")
-    assert world.request().state is State.SUPERSEDED
-    assert "requester, alice," in world.why()
-    assert world.nodes.runs() == {}
+def test_requester_identity_is_rechecked(runner_env: RunnerHarness, changed: dict[str, Any]) -> None:
+    runner_env.approved()
+    runner_env.people = FakeDirectory(**changed)
+    assert runner_env.runner().run("a1")
+    assert runner_env.request().state is State.SUPERSEDED
+    assert "requester, alice," in runner_env.why()
+    assert runner_env.nodes.runs() == {}
 
 
-def require_given_up(world: RunnerHarness, why: str) -> None:
+def require_given_up(runner_env: RunnerHarness, why: str) -> None:
     """Fail unless it is superseded when it is to run, and nothing was sent."""
-    assert world.runner().run("a1")
-    assert world.request().state is State.SUPERSEDED
-    assert why in world.why()
-    assert world.nodes.sent() == []
+    assert runner_env.runner().run("a1")
+    assert runner_env.request().state is State.SUPERSEDED
+    assert why in runner_env.why()
+    assert runner_env.nodes.sent() == []
 
 
 @pytest.mark.parametrize("by_glass", [True, False])
-def test_who_asked_must_still_be_one_who_may_ask(world: RunnerHarness, *, by_glass: bool) -> None:
+def test_requester_permission_is_rechecked(runner_env: RunnerHarness, *, by_glass: bool) -> None:
     """The rule hides the request from nobody, and any other member may approve."""
-    world.rule = Rule(risks=frozenset({Risk.DESTRUCTIVE}), groups=frozenset({"ops"}))
-    world.glass_group = "net"
-    world.approved(is_break_glass=by_glass)
-    world.people.groups = frozenset({"net"})
-    require_given_up(world, "The requester, alice, is no longer authorized")
+    runner_env.rule = Rule(risks=frozenset({Risk.DESTRUCTIVE}), groups=frozenset({"ops"}))
+    runner_env.glass_group = "net"
+    runner_env.approved(is_break_glass=by_glass)
+    runner_env.people.groups = frozenset({"net"})
+    require_given_up(runner_env, "The requester, alice, is no longer authorized")
 
 
-def test_nothing_is_run_while_nobody_says_who_the_approvers_are_now(world: RunnerHarness) -> None:
-    world.approved()
-    world.people.standing = None
-    assert not world.runner().run("a1")
-    assert world.request().state is State.APPROVED
+def test_run_waits_while_approver_lookup_fails(runner_env: RunnerHarness) -> None:
+    runner_env.approved()
+    runner_env.people.standing = None
+    assert not runner_env.runner().run("a1")
+    assert runner_env.request().state is State.APPROVED
 
 
-def test_it_waits_for_its_cluster(world: RunnerHarness) -> None:
-    world.approved()
-    world.approved(BUSY)
-    world.requests.change(BUSY, lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CLAIM)))
-    assert not world.runner().run("a1")
-    assert (world.request().state, world.nodes.sent()) == (State.APPROVED, [])
+def test_run_waits_for_cluster_lock(runner_env: RunnerHarness) -> None:
+    runner_env.approved()
+    runner_env.approved(BUSY)
+    runner_env.requests.change(BUSY, lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CLAIM)))
+    assert not runner_env.runner().run("a1")
+    assert (runner_env.request().state, runner_env.nodes.sent()) == (State.APPROVED, [])
 
 
-def test_it_waits_for_its_time(world: RunnerHarness) -> None:
-    world.approved(after_us=HOUR_US)
-    assert not world.runner().run("a1")
-    assert (world.request().state, world.nodes.sent()) == (State.APPROVED, [])
+def test_run_waits_until_due(runner_env: RunnerHarness) -> None:
+    runner_env.approved(after_us=HOUR_US)
+    assert not runner_env.runner().run("a1")
+    assert (runner_env.request().state, runner_env.nodes.sent()) == (State.APPROVED, [])
 
 
 @pytest.mark.parametrize("by_glass", [True, False])
-def test_outside_of_its_hours_only_a_break_glass_is_run(world: RunnerHarness, *, by_glass: bool) -> None:
+def test_only_break_glass_runs_outside_time_window(runner_env: RunnerHarness, *, by_glass: bool) -> None:
     in_three_days = (datetime.now(UTC).weekday() + 3) % 7
-    world.rule = replace(ONE_OTHER, hours=f"{DAYS[in_three_days]} 00:00-23:59 UTC")
-    world.approved(is_break_glass=by_glass)
-    assert world.runner().run("a1") is by_glass
-    assert world.request().state is (State.SUCCEEDED if by_glass else State.APPROVED)
+    runner_env.rule = replace(ONE_OTHER, hours=f"{DAYS[in_three_days]} 00:00-23:59 UTC")
+    runner_env.approved(is_break_glass=by_glass)
+    assert runner_env.runner().run("a1") is by_glass
+    assert runner_env.request().state is (State.SUCCEEDED if by_glass else State.APPROVED)
 
 
-def test_what_was_asked_for_at_the_shell_runs_by_a_glass_that_was_broken_in_slack(world: RunnerHarness) -> None:
+def test_shell_request_runs_after_break_glass_in_slack(runner_env: RunnerHarness) -> None:
     """It is the account in Slack that must be a member of the group."""
-    world.people.asker = MembershipStatus.OPERATOR
-    world.approved(is_break_glass=True, breaker=BOB)
-    assert world.runner().run("a1")
-    assert world.request().state is State.SUCCEEDED
+    runner_env.people.asker = MembershipStatus.OPERATOR
+    runner_env.approved(is_break_glass=True, breaker=BOB)
+    assert runner_env.runner().run("a1")
+    assert runner_env.request().state is State.SUCCEEDED
 
 
 @pytest.mark.parametrize("group", ["", "oncall"])
-def test_who_broke_the_glass_must_still_be_one_who_may(world: RunnerHarness, group: str) -> None:
+def test_break_glass_permission_is_rechecked(runner_env: RunnerHarness, group: str) -> None:
     """Break-glass is now disabled or belongs to another group."""
-    world.approved(is_break_glass=True)
-    world.glass_group = group
-    require_given_up(world, "no longer authorized")
+    runner_env.approved(is_break_glass=True)
+    runner_env.glass_group = group
+    require_given_up(runner_env, "no longer authorized")
 
 
 @pytest.mark.parametrize("by_glass", [True, False])
-def test_who_may_not_see_the_cluster_any_more_takes_their_approval_with_them(
-    world: RunnerHarness, *, by_glass: bool
-) -> None:
+def test_losing_cluster_visibility_invalidates_approval(runner_env: RunnerHarness, *, by_glass: bool) -> None:
     """The rule restricts the request to ops without naming approvers."""
-    world.rule = Rule(clusters=frozenset({"a"}), groups=frozenset({"ops"}))
-    world.glass_group = "net"
-    world.approved(is_break_glass=by_glass)
-    world.people.groups = frozenset({"net"})
-    require_given_up(world, "no longer authorized")
+    runner_env.rule = Rule(clusters=frozenset({"a"}), groups=frozenset({"ops"}))
+    runner_env.glass_group = "net"
+    runner_env.approved(is_break_glass=by_glass)
+    runner_env.people.groups = frozenset({"net"})
+    require_given_up(runner_env, "no longer authorized")
 
 
-def test_too_late_is_never(world: RunnerHarness) -> None:
-    world.approved(within_us=0)
-    assert world.runner().run("a1")
-    assert (world.request().state, world.nodes.sent()) == (State.EXPIRED, [])
+def test_request_past_execution_deadline_expires(runner_env: RunnerHarness) -> None:
+    runner_env.approved(within_us=0)
+    assert runner_env.runner().run("a1")
+    assert (runner_env.request().state, runner_env.nodes.sent()) == (State.EXPIRED, [])
 
 
-def test_what_nobody_could_see_to_have_worked_is_not_said_to_have_failed(world: RunnerHarness) -> None:
-    world.approved()
-    assert world.runner(then=None).run("a1")
-    assert (world.request().state, world.progress()) == (State.FAILED, [Progress.DONE, Progress.DONE])
-    assert world.why().startswith("Marked as failed because the result could not be verified. All steps succeeded")
+def test_unverifiable_result_is_not_reported_as_failure(runner_env: RunnerHarness) -> None:
+    runner_env.approved()
+    assert runner_env.runner(then=None).run("a1")
+    assert (runner_env.request().state, runner_env.progress()) == (State.FAILED, [Progress.DONE, Progress.DONE])
+    assert runner_env.why().startswith("Marked as failed because the result could not be verified. All steps succeeded")
 
 
 @pytest.mark.parametrize(("then", "state"), [(NUMBER, State.PENDING), (NUMBER + 1, State.SUPERSEDED)])
-def test_what_waits_for_approval_is_superseded_if_a_run_overtook_it(
-    world: RunnerHarness, then: int, state: State
-) -> None:
-    world.approved()
-    world.asked(BUSY)
-    assert world.runner(then=then).run("a1")
-    assert world.request().state is State.SUCCEEDED
-    assert world.request(BUSY).state is state
+def test_pending_request_is_superseded_by_conflicting_run(runner_env: RunnerHarness, then: int, state: State) -> None:
+    runner_env.approved()
+    runner_env.asked(BUSY)
+    assert runner_env.runner(then=then).run("a1")
+    assert runner_env.request().state is State.SUCCEEDED
+    assert runner_env.request(BUSY).state is state
 
 
-def test_what_waits_and_cannot_be_seen_after_a_run_goes_on_waiting(world: RunnerHarness) -> None:
-    world.approved()
-    world.asked(BUSY)
-    assert world.runner(then=None).run("a1")
-    assert world.request(BUSY).state is State.PENDING
+def test_pending_request_stays_if_facts_are_unreadable_after_run(runner_env: RunnerHarness) -> None:
+    runner_env.approved()
+    runner_env.asked(BUSY)
+    assert runner_env.runner(then=None).run("a1")
+    assert runner_env.request(BUSY).state is State.PENDING
 
 
-def test_a_bot_that_ends_looks_at_nothing_that_waits(world: RunnerHarness) -> None:
+def test_shutdown_skips_recheck_of_pending_requests(runner_env: RunnerHarness) -> None:
     """Rechecks could delay shutdown, and each request is checked before it runs anyway."""
     pause = InterruptibleSleep()
     pause.end()
-    world.sleep = pause.sleep
-    world.approved()
-    world.asked(BUSY)
-    assert world.runner(then=NUMBER + 1).run("a1")
-    assert (world.request().state, world.request(BUSY).state) == (State.SUCCEEDED, State.PENDING)
+    runner_env.sleep = pause.sleep
+    runner_env.approved()
+    runner_env.asked(BUSY)
+    assert runner_env.runner(then=NUMBER + 1).run("a1")
+    assert (runner_env.request().state, runner_env.request(BUSY).state) == (State.SUCCEEDED, State.PENDING)
 
 
-def test_an_approved_request_of_a_cluster_that_is_configured_no_more_is_superseded(world: RunnerHarness) -> None:
-    world.approved()
-    assert world.runner_without_cluster().run("a1")
-    assert world.request().state is State.SUPERSEDED
-    assert "config has changed" in world.why()
+def test_approved_request_of_removed_cluster_is_superseded(runner_env: RunnerHarness) -> None:
+    runner_env.approved()
+    assert runner_env.runner_without_cluster().run("a1")
+    assert runner_env.request().state is State.SUPERSEDED
+    assert "config has changed" in runner_env.why()
 
 
 @pytest.mark.parametrize(("step", "state"), [(0, State.INDETERMINATE), (None, State.ABORTED)])
-def test_a_run_of_a_cluster_that_is_configured_no_more_ends_by_what_is_known(
-    world: RunnerHarness, step: int | None, state: State
+def test_run_on_removed_cluster_ends_with_known_outcome(
+    runner_env: RunnerHarness, step: int | None, state: State
 ) -> None:
-    world.approved()
-    world.requests.change(
+    runner_env.approved()
+    runner_env.requests.change(
         "a1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CLAIM, fields={"fence": 1}))
     )
     if step is not None:
-        world.requests.change(
+        runner_env.requests.change(
             "a1", lambda _now, at_us: RequestUpdate(step=StepRun(step, Progress.STARTED, 1, started_us=at_us))
         )
-    assert world.runner_without_cluster().run("a1")
-    assert world.request().state is state
-    assert "a is no longer configured" in world.why()
+    assert runner_env.runner_without_cluster().run("a1")
+    assert runner_env.request().state is state
+    assert "a is no longer configured" in runner_env.why()
 
 
-def test_a_node_that_is_away_before_the_first_step_has_had_nothing_done_to_it(world: RunnerHarness) -> None:
-    world.approved()
-    assert world.runner(is_silent=True).run("a1")
-    assert (world.request().state, world.progress()) == (State.ABORTED, [Progress.TODO, Progress.TODO])
-    assert "no route" in world.why()
+def test_node_unreachable_before_first_step_is_untouched(runner_env: RunnerHarness) -> None:
+    runner_env.approved()
+    assert runner_env.runner(is_silent=True).run("a1")
+    assert (runner_env.request().state, runner_env.progress()) == (State.ABORTED, [Progress.TODO, Progress.TODO])
+    assert "no route" in runner_env.why()
 
 
-def test_a_stop_while_a_step_runs_keeps_the_next_from_being_started(world: RunnerHarness) -> None:
-    world.approved()
-    assert world.runner(meanwhile=lambda: world.sets(stop_by="carol")).run("a1")
-    assert (world.request().state, world.progress()) == (State.ABORTED, [Progress.DONE, Progress.TODO])
-    assert world.why() == "Stopped by carol before step 2"
-    assert world.nodes.sent() == ["a1-0"]
+def test_stop_during_step_prevents_next_step(runner_env: RunnerHarness) -> None:
+    runner_env.approved()
+    assert runner_env.runner(meanwhile=lambda: runner_env.sets(stop_by="carol")).run("a1")
+    assert (runner_env.request().state, runner_env.progress()) == (State.ABORTED, [Progress.DONE, Progress.TODO])
+    assert runner_env.why() == "Stopped by carol before step 2"
+    assert runner_env.nodes.sent() == ["a1-0"]
 
 
-def test_one_whose_request_was_taken_over_writes_nothing_more(world: RunnerHarness) -> None:
-    world.approved()
-    assert world.runner(meanwhile=lambda: world.sets(fence=7)).run("a1")
-    assert (world.request().state, world.progress()) == (State.RUNNING, [Progress.STARTED, Progress.TODO])
-    assert world.nodes.sent() == ["a1-0"]
+def test_fenced_runner_writes_nothing(runner_env: RunnerHarness) -> None:
+    runner_env.approved()
+    assert runner_env.runner(meanwhile=lambda: runner_env.sets(fence=7)).run("a1")
+    assert (runner_env.request().state, runner_env.progress()) == (State.RUNNING, [Progress.STARTED, Progress.TODO])
+    assert runner_env.nodes.sent() == ["a1-0"]
 
 
-def test_a_run_that_was_left_is_followed_to_its_end_and_its_step_not_started_again(world: RunnerHarness) -> None:
-    world.approved()
-    world.runner(meanwhile=lambda: world.sets(fence=7)).run("a1")
-    assert world.runner().run("a1")
-    assert (world.request().state, world.request().fence) == (State.SUCCEEDED, 8)
-    assert world.nodes.sent() == ["a1-0", "a1-1"]
+def test_resumed_run_follows_step_without_restarting_it(runner_env: RunnerHarness) -> None:
+    runner_env.approved()
+    runner_env.runner(meanwhile=lambda: runner_env.sets(fence=7)).run("a1")
+    assert runner_env.runner().run("a1")
+    assert (runner_env.request().state, runner_env.request().fence) == (State.SUCCEEDED, 8)
+    assert runner_env.nodes.sent() == ["a1-0", "a1-1"]
 
 
 @pytest.mark.parametrize(
@@ -255,16 +251,16 @@ def test_a_run_that_was_left_is_followed_to_its_end_and_its_step_not_started_aga
         (0, {}, {}, "The request could not be run in time"),
     ],
 )
-def test_a_run_that_was_left_before_its_first_step_may_begin_only_as_one_that_nobody_took(
-    world: RunnerHarness, within_us: int, since: dict[str, Any], now: dict[str, Any], why: str
+def test_run_resumed_before_first_step_repeats_start_checks(
+    runner_env: RunnerHarness, within_us: int, since: dict[str, Any], now: dict[str, Any], why: str
 ) -> None:
-    world.approved(within_us=within_us)
-    world.requests.change(
+    runner_env.approved(within_us=within_us)
+    runner_env.requests.change(
         "a1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CLAIM, fields={"fence": 1}))
     )
-    assert replace(world, **now).runner(**since).run("a1")
-    assert (world.request().state, world.nodes.sent()) == (State.ABORTED, [])
-    assert why in world.why()
+    assert replace(runner_env, **now).runner(**since).run("a1")
+    assert (runner_env.request().state, runner_env.nodes.sent()) == (State.ABORTED, [])
+    assert why in runner_env.why()
 
 
 @pytest.mark.parametrize(("people", "number"), [(FakeDirectory(None), NUMBER), (FakeDirectory(), None)])
@@ -272,37 +268,40 @@ def test_a_run_that_was_left_before_its_first_step_may_begin_only_as_one_that_no
     ("within_us", "stop_by", "why"),
     [(0, "", "The request could not be run in time"), (HOUR_US, "carol", "Stopped by carol before step 1")],
 )
-def test_a_run_that_was_left_before_its_first_step_ends_when_late_or_stopped_though_nobody_answers(
-    world: RunnerHarness, people: FakeDirectory, number: int | None, within_us: int, stop_by: str, why: str
+def test_unstarted_run_ends_if_late_or_stopped_despite_lookup_outage(
+    runner_env: RunnerHarness, people: FakeDirectory, number: int | None, within_us: int, stop_by: str, why: str
 ) -> None:
-    world.approved(within_us=within_us)
-    world.requests.change(
+    runner_env.approved(within_us=within_us)
+    runner_env.requests.change(
         "a1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CLAIM, fields={"fence": 1}))
     )
-    world.sets(stop_by=stop_by)
-    world.people = people
-    assert world.runner(number=number).run("a1")
-    assert (world.request().state, world.nodes.sent()) == (State.ABORTED, [])
-    assert world.why() == why
+    runner_env.sets(stop_by=stop_by)
+    runner_env.people = people
+    assert runner_env.runner(number=number).run("a1")
+    assert (runner_env.request().state, runner_env.nodes.sent()) == (State.ABORTED, [])
+    assert runner_env.why() == why
 
 
-def test_a_step_that_was_never_started_is_said_to_be_just_that(world: RunnerHarness) -> None:
-    world.approved()
+def test_unstarted_step_is_reported_as_never_started(runner_env: RunnerHarness) -> None:
+    runner_env.approved()
     with pytest.raises(KeyboardInterrupt):
-        world.runner(meanwhile=die).run("a1")
-    assert world.runner().run("a1")
-    assert (world.request().state, world.progress()) == (State.ABORTED, [Progress.NEVER, Progress.TODO])
-    assert "can no longer run" in world.why()
-    assert world.nodes.sent() == []
+        runner_env.runner(meanwhile=die).run("a1")
+    assert runner_env.runner().run("a1")
+    assert (runner_env.request().state, runner_env.progress()) == (State.ABORTED, [Progress.NEVER, Progress.TODO])
+    assert "can no longer run" in runner_env.why()
+    assert runner_env.nodes.sent() == []
 
 
-def test_an_outcome_that_nobody_knows_locks_its_cluster(world: RunnerHarness) -> None:
-    world.nodes.changes(NodeBehavior(lasts_s=(3600.0,)))
-    world.approved()
+def test_unknown_outcome_locks_cluster(runner_env: RunnerHarness) -> None:
+    runner_env.nodes.changes(NodeBehavior(lasts_s=(3600.0,)))
+    runner_env.approved()
     with pytest.raises(KeyboardInterrupt):
-        world.runner(afterwards=die).run("a1")
-    world.nodes.boots()
-    assert world.runner().run("a1")
-    assert (world.request().state, world.progress()) == (State.INDETERMINATE, [Progress.UNKNOWN, Progress.TODO])
-    world.approved(BUSY)
-    assert not world.runner().run(BUSY)
+        runner_env.runner(afterwards=die).run("a1")
+    runner_env.nodes.boots()
+    assert runner_env.runner().run("a1")
+    assert (runner_env.request().state, runner_env.progress()) == (
+        State.INDETERMINATE,
+        [Progress.UNKNOWN, Progress.TODO],
+    )
+    runner_env.approved(BUSY)
+    assert not runner_env.runner().run(BUSY)

@@ -6,9 +6,9 @@ import pytest
 
 from bot.approvals.request import State
 from bot.store.db.engine import write_tx
-from tests.support.runner_harness import RunnerHarness, world
+from tests.support.runner_harness import RunnerHarness, runner_env
 
-__all__ = ["world"]
+__all__ = ["runner_env"]
 
 
 FORGED = {
@@ -21,28 +21,26 @@ FORGED = {
 
 
 @pytest.mark.parametrize("statements", FORGED.values(), ids=FORGED)
-def test_a_state_that_was_written_into_the_database_runs_nothing(
-    world: RunnerHarness, statements: tuple[str, ...]
-) -> None:
+def test_forged_state_runs_nothing(runner_env: RunnerHarness, statements: tuple[str, ...]) -> None:
     """Nobody approved it; the bot's own login may use these statements."""
-    world.asked()
-    with write_tx(world.engine) as connection:
+    runner_env.asked()
+    with write_tx(runner_env.engine) as connection:
         for statement in statements:
             connection.exec_driver_sql(statement)
-    assert world.runner().run("a1")
-    assert (world.nodes.sent(), "modified outside the bot" in world.why()) == ([], True)
+    assert runner_env.runner().run("a1")
+    assert (runner_env.nodes.sent(), "modified outside the bot" in runner_env.why()) == ([], True)
 
 
-def test_a_plan_that_is_changed_while_it_runs_is_not_gone_on_with(world: RunnerHarness) -> None:
-    world.approved()
-    with write_tx(world.engine) as connection:
+def test_plan_altered_mid_run_is_not_continued(runner_env: RunnerHarness) -> None:
+    runner_env.approved()
+    with write_tx(runner_env.engine) as connection:
         connection.exec_driver_sql("DROP TRIGGER request_update")
 
     def change() -> None:
-        with write_tx(world.engine) as connection:
+        with write_tx(runner_env.engine) as connection:
             connection.exec_driver_sql("UPDATE request SET plan_text = replace(plan_text, 'work', 'harm')")
 
-    assert world.runner(meanwhile=change).run("a1")
-    assert world.nodes.sent() == ["a1-0"]
-    assert world.runner().run("a1")
-    assert (world.nodes.sent(), world.request().state) == (["a1-0"], State.INDETERMINATE)
+    assert runner_env.runner(meanwhile=change).run("a1")
+    assert runner_env.nodes.sent() == ["a1-0"]
+    assert runner_env.runner().run("a1")
+    assert (runner_env.nodes.sent(), runner_env.request().state) == (["a1-0"], State.INDETERMINATE)

@@ -88,20 +88,20 @@ def followed(node: FakeNode, asked: Request | None = None) -> tuple[StepRun, lis
     return follower(node).follow(asked or started(), 0, heard.append), heard
 
 
-def test_a_quick_command_is_seen_ended_at_once() -> None:
+def test_quick_command_end_is_detected_immediately() -> None:
     node = FakeNode({0: ACTIVE, 0.05: DONE})
     assert followed(node)[0].progress is Progress.DONE
     assert node.passed_us <= 300_000
 
 
-def test_a_long_run_is_not_hammered() -> None:
+def test_long_run_is_polled_sparingly() -> None:
     node = FakeNode({0: ACTIVE, 600: DONE})
     followed(node)
     assert len(node.looks) < 600 / PACE.look_max_s + 15
     assert max(b - a for a, b in zip(node.looks, node.looks[1:], strict=False)) < PACE.look_max_s + 0.001
 
 
-def test_a_closed_login_is_tried_ever_more_slowly() -> None:
+def test_refused_login_is_retried_with_backoff() -> None:
     """A joining node rejects logins for a while and blocks repeated attempts (observed after four)."""
     node = FakeNode({0: ACTIVE, 1: None, 60: ACTIVE, 70: DONE})
     followed(node)
@@ -110,7 +110,7 @@ def test_a_closed_login_is_tried_ever_more_slowly() -> None:
     assert [round(b - a) for a, b in pairwise(closed)] == [2, 4, 8, 16, 20]
 
 
-def test_a_login_that_opens_again_is_followed_at_the_usual_pace() -> None:
+def test_polling_pace_recovers_after_login_succeeds() -> None:
     node = FakeNode({0: None, 5: ACTIVE, 20: DONE})
     followed(node)
     open_ = [at for at in node.looks if at >= 5]
@@ -118,7 +118,7 @@ def test_a_login_that_opens_again_is_followed_at_the_usual_pace() -> None:
 
 
 @pytest.mark.parametrize("end_s", [0.0, 0.3, 1.0, 3.0, 10.0, 100.0])
-def test_the_end_is_seen_within_half_of_what_it_took(end_s: float) -> None:
+def test_end_is_detected_within_half_of_run_time(end_s: float) -> None:
     node = FakeNode({0: ACTIVE, end_s: DONE})
     followed(node)
     assert node.passed_us / 1e6 - end_s <= min(PACE.look_max_s, PACE.look_s + end_s / 2)
@@ -134,13 +134,13 @@ def test_the_end_is_seen_within_half_of_what_it_took(end_s: float) -> None:
         ("garbage", Progress.UNKNOWN, None),
     ],
 )
-def test_an_end_is_told_as_the_node_kept_it(result: str, progress: Progress, exit_: int | None) -> None:
+def test_result_matches_node_record(result: str, progress: Progress, exit_: int | None) -> None:
     run, _ = followed(FakeNode({0: replace(DONE, result=result)}))
     assert (run.progress, run.exit, run.said, run.boot_id) == (progress, exit_, "ok\n", BOOT)
 
 
 @pytest.mark.parametrize(("out", "progress"), [("it is done\n", Progress.DONE), ("oops\n", Progress.FAILED)])
-def test_an_exit_code_that_proves_nothing_is_believed_only_with_the_marker(out: str, progress: Progress) -> None:
+def test_ambiguous_exit_code_requires_marker(out: str, progress: Progress) -> None:
     asked = started()
     steps = (replace(make_plan().steps[0], marker="is done"),)
     asked = replace(asked, plan_text=replace(asked.plan, steps=steps).text)
@@ -160,48 +160,48 @@ def test_a_node_that_stays_silent_beyond_its_grace_leaves_the_outcome_unknown() 
     assert node.burnt == []
 
 
-def test_what_still_runs_is_followed_however_long_it_takes() -> None:
+def test_running_step_is_followed_without_time_limit() -> None:
     node = FakeNode({0: ACTIVE, 10 * (LIMIT_S + PACE.grace_s): DONE})
     assert followed(node)[0].progress is Progress.DONE
 
 
-def test_a_moment_of_silence_late_in_a_long_run_proves_nothing() -> None:
+def test_brief_silence_late_in_long_run_is_tolerated() -> None:
     late_s = LIMIT_S + PACE.grace_s + 50
     node = FakeNode({0: ACTIVE, late_s: None, late_s + 10: DONE})
     assert followed(node)[0].progress is Progress.DONE
 
 
-def test_a_whole_ticket_is_burnt_and_then_it_never_ran() -> None:
+def test_unused_ticket_is_revoked_and_step_never_ran() -> None:
     node = FakeNode({0: WHOLE}, burns=[True])
     assert followed(node)[0].progress is Progress.NEVER
     assert [ticket.id for ticket in node.burnt] == ["abc-1-0"]
 
 
-def test_a_ticket_that_was_burnt_first_by_its_unit_is_looked_at_again() -> None:
+def test_ticket_claimed_by_unit_before_revocation_is_polled_again() -> None:
     node = FakeNode({0: WHOLE, 0.01: ACTIVE, 2: DONE}, burns=[False])
     assert followed(node)[0].progress is Progress.DONE
     assert len(node.burnt) == 1
 
 
-def test_whether_a_ticket_was_burnt_is_asked_again_until_it_is_known() -> None:
+def test_ticket_revocation_is_retried_until_confirmed() -> None:
     node = FakeNode({0: WHOLE}, burns=[None, None, True])
     assert followed(node)[0].progress is Progress.NEVER
 
 
-def test_a_ticket_that_can_never_be_burnt_leaves_the_outcome_unknown_in_time() -> None:
+def test_unrevocable_ticket_times_out_as_unknown() -> None:
     """As on a node whose disk is read-only: it answers, and nothing can be proved there."""
     node = FakeNode({0: WHOLE}, burns=[None])
     assert followed(node)[0].progress is Progress.UNKNOWN
     assert node.passed_us / 1e6 <= LIMIT_S + PACE.grace_s + PACE.look_max_s
 
 
-def test_after_a_boot_a_whole_ticket_is_burnt_and_still_the_outcome_is_unknown() -> None:
+def test_unused_ticket_after_reboot_is_revoked_with_unknown_outcome() -> None:
     node = FakeNode({0: WHOLE}, burns=[True])
     assert followed(node, started(boot_id="another"))[0].progress is Progress.UNKNOWN
     assert len(node.burnt) == 1
 
 
-def test_a_burnt_ticket_without_a_result_is_unknown_at_once_and_not_burnt_again() -> None:
+def test_spent_ticket_without_result_is_immediately_unknown() -> None:
     node = FakeNode({0: GONE})
     assert followed(node)[0].progress is Progress.UNKNOWN
     assert (node.passed_us, node.burnt) == (0, [])
@@ -219,7 +219,7 @@ def test_an_unknown_outcome_keeps_the_output_and_the_last_poll_error() -> None:
     assert (run.progress, run.said) == (Progress.UNKNOWN, "one\nCannot read the status of this step: no route")
 
 
-def test_each_thing_that_is_printed_is_told_once() -> None:
+def test_new_output_is_reported_once() -> None:
     one, two = replace(ACTIVE, out="one\n"), replace(ACTIVE, out="one\ntwo\n", err="why\n")
     run, heard = followed(
         FakeNode({0: ACTIVE, 1: one, 5: None, 10: one, 20: two, 30: replace(two, result="success exited 0")})
@@ -228,18 +228,18 @@ def test_each_thing_that_is_printed_is_told_once() -> None:
     assert run.said == "one\ntwo\n\nwhy\n"
 
 
-def test_what_is_printed_can_be_kept_by_any_database() -> None:
+def test_output_is_storable_in_any_database() -> None:
     run, _ = followed(FakeNode({0: replace(DONE, out=b"a\0b\xff\xc3\xa9".decode(errors="surrogateescape"))}))
     assert run.said == "a\N{REPLACEMENT CHARACTER}b\N{REPLACEMENT CHARACTER}é"
 
 
-def test_what_the_node_objected_to_is_told_and_stays() -> None:
+def test_start_error_from_node_is_reported_and_kept() -> None:
     node = FakeNode({0: WHOLE}, burns=[True], objection="no such program")
     assert follower(node).start(started(), 0) == "no such program"
     assert followed(node, started(said="no such program"))[0].said == "no such program"
 
 
-def test_a_start_that_nobody_answers_is_no_error_and_is_not_sent_again() -> None:
+def test_unacknowledged_start_is_not_an_error_or_resent() -> None:
     node = FakeNode({0: DONE}, objection=None)
     said = follower(node).start(started(), 0)
     assert said == "pve01 did not acknowledge this step. The bot reads the outcome from the node."
@@ -248,12 +248,12 @@ def test_a_start_that_nobody_answers_is_no_error_and_is_not_sent_again() -> None
     assert len(node.tickets) == 1
 
 
-def test_what_is_kept_in_place_of_an_answer_is_in_the_language_of_the_channel() -> None:
+def test_unacknowledged_start_note_uses_channel_language() -> None:
     in_french = replace(follower(FakeNode({0: DONE}, objection=None)), language="fr")
     assert in_french.start(started(), 0).startswith("pve01 n'a pas accusé réception")
 
 
-def test_a_ticket_is_made_of_the_stored_bytes_alone() -> None:
+def test_ticket_is_built_only_from_stored_plan() -> None:
     node = FakeNode({0: DONE})
     follower(node).start(started(), 0)
     assert node.tickets == [
@@ -288,14 +288,14 @@ class Written:
         return "written"
 
 
-def test_a_result_waits_for_a_database_that_is_away() -> None:
+def test_result_is_stored_after_database_outage() -> None:
     node, write = FakeNode({}), Written(failures=20)
     assert follower(node).retry_write(write) == "written"
     assert write.tries == 21
     assert node.passed_us > 0
 
 
-def test_a_database_that_stays_away_is_an_error_in_the_end() -> None:
+def test_lasting_database_outage_raises_error() -> None:
     node, write = FakeNode({}), Written(failures=10**6)
     with pytest.raises(UserError, match="away"):
         follower(node).retry_write(write)

@@ -34,32 +34,32 @@ def engine(sqlite_url: str) -> Iterator[Engine]:
 
 
 @pytest.fixture
-def world(engine: Engine, tmp_path: Path) -> RunnerHarness:
+def runner_env(engine: Engine, tmp_path: Path) -> RunnerHarness:
     nodes = Talkative(tmp_path / "a")
     nodes.made(NodeBehavior(lasts_s=(0.0,)))
     return RunnerHarness(engine, nodes)
 
 
-def test_no_secret_of_it_reaches_the_database_and_the_rest_is_there(world: RunnerHarness, tmp_path: Path) -> None:
-    world.approved()
-    assert world.runner().run("a1")
-    assert [step.said for step in world.request().steps] == [f"a1-{n} ran\npassword: ***\n" for n in range(2)]
-    assert verify_database(world.engine).problem is None
+def test_output_is_stored_with_secrets_redacted(runner_env: RunnerHarness, tmp_path: Path) -> None:
+    runner_env.approved()
+    assert runner_env.runner().run("a1")
+    assert [step.said for step in runner_env.request().steps] == [f"a1-{n} ran\npassword: ***\n" for n in range(2)]
+    assert verify_database(runner_env.engine).problem is None
     assert all(b"hunter2" not in path.read_bytes() for path in tmp_path.glob("*.db*"))
 
 
-def test_no_further_step_begins_before_what_the_last_one_printed_is_kept(world: RunnerHarness) -> None:
-    world.approved()
-    runner = world.runner()
-    with write_tx(world.engine) as connection:
+def test_next_step_waits_until_output_is_stored(runner_env: RunnerHarness) -> None:
+    runner_env.approved()
+    runner = runner_env.runner()
+    with write_tx(runner_env.engine) as connection:
         connection.exec_driver_sql(FULL)
     hasty = replace(runner, step_monitor=replace(runner.step_monitor, pace=PollTiming(database_s=0)))
     assert not hasty.run("a1")
-    assert (world.request().state, world.progress()) == (State.RUNNING, [Progress.STARTED, Progress.TODO])
-    assert world.nodes.sent() == ["a1-0"]
-    with write_tx(world.engine) as connection:
+    assert (runner_env.request().state, runner_env.progress()) == (State.RUNNING, [Progress.STARTED, Progress.TODO])
+    assert runner_env.nodes.sent() == ["a1-0"]
+    with write_tx(runner_env.engine) as connection:
         connection.exec_driver_sql("DROP TRIGGER full")
-    assert world.runner().run("a1")
-    assert world.request().state is State.SUCCEEDED
-    assert world.nodes.sent() == ["a1-0", "a1-1"]
-    assert verify_database(world.engine).problem is None
+    assert runner_env.runner().run("a1")
+    assert runner_env.request().state is State.SUCCEEDED
+    assert runner_env.nodes.sent() == ["a1-0", "a1-1"]
+    assert verify_database(runner_env.engine).problem is None

@@ -22,7 +22,7 @@ def missing(_reference: str) -> Secret:
     raise UserError(verbatim("file:pw holds no secret"))
 
 
-def test_a_secret_goes_with_the_start_alone() -> None:
+def test_secret_is_sent_only_with_start_command() -> None:
     node = FakeNode({0: WHOLE}, burns=[True])
     follower(node).start(with_secret(), 0)
     follower(node).follow(with_secret(), 0, lambda _said: None)
@@ -30,7 +30,7 @@ def test_a_secret_goes_with_the_start_alone() -> None:
     assert [ticket.secret for ticket in node.burnt] == [None]
 
 
-def test_a_secret_that_is_gone_is_said_before_the_step_begins_and_keeps_nobody_from_following_it() -> None:
+def test_missing_secret_blocks_start_but_not_monitoring() -> None:
     node = FakeNode({0: DONE})
     with pytest.raises(UserError, match="holds no secret"):
         follower(node, missing).boot_id(with_secret(), 0)
@@ -40,7 +40,7 @@ def test_a_secret_that_is_gone_is_said_before_the_step_begins_and_keeps_nobody_f
 ECHOED = replace(DONE, out="file:pw is the password\n", err="for file:pw\n")
 
 
-def test_a_secret_that_its_step_prints_is_shown_to_nobody() -> None:
+def test_printed_secret_is_redacted() -> None:
     heard: list[str] = []
     node = FakeNode({0: replace(ECHOED, is_active=True, result=""), 5: ECHOED}, objection="file:pw: no such user")
     run = follower(node).follow(with_secret(), 0, heard.append)
@@ -49,7 +49,7 @@ def test_a_secret_that_its_step_prints_is_shown_to_nobody() -> None:
     assert follower(node).start(with_secret(), 0) == "***: no such user"
 
 
-def test_where_the_secret_is_gone_nothing_of_what_its_step_prints_is_kept() -> None:
+def test_output_is_dropped_if_secret_is_unavailable() -> None:
     run = follower(FakeNode({0: ECHOED}), missing).follow(with_secret(), 0, lambda _said: None)
     assert run.said.startswith("The output is hidden")
     assert run.said.endswith("file:pw holds no secret")

@@ -66,103 +66,107 @@ class Tower:
 
 
 @pytest.fixture
-def tower(engine: Engine) -> Tower:
+def monitor_harness(engine: Engine) -> Tower:
     """The cluster is healthy except for an expiring certificate."""
-    tower = Tower(engine)
-    tower.cluster.power("pve04", "on")
-    tower.looks()
-    assert tower.told == {"1.0": ["ends pve02 pveproxy-ssl.pem"]}
-    return tower
+    monitor_harness = Tower(engine)
+    monitor_harness.cluster.power("pve04", "on")
+    monitor_harness.looks()
+    assert monitor_harness.told == {"1.0": ["ends pve02 pveproxy-ssl.pem"]}
+    return monitor_harness
 
 
-def test_a_node_that_goes_off_has_one_message_which_is_closed_when_it_is_back(tower: Tower) -> None:
-    tower.cluster.power("pve03", "off")
-    tower.looks(1)
-    assert len(tower.told) == 1
-    tower.looks(5)
-    assert tower.told["2.0"] == ["off pve03"]
-    tower.cluster.power("pve03", "on")
-    tower.looks(5)
-    assert tower.told["2.0"] == []
-    assert (len(tower.told), tower.changes) == (2, 3)
-    assert tower.kinds() == [EventType.INCIDENT_BEGAN, EventType.INCIDENT_BEGAN, EventType.INCIDENT_OVER]
+def test_node_outage_posts_one_incident_and_resolves_it(monitor_harness: Tower) -> None:
+    monitor_harness.cluster.power("pve03", "off")
+    monitor_harness.looks(1)
+    assert len(monitor_harness.told) == 1
+    monitor_harness.looks(5)
+    assert monitor_harness.told["2.0"] == ["off pve03"]
+    monitor_harness.cluster.power("pve03", "on")
+    monitor_harness.looks(5)
+    assert monitor_harness.told["2.0"] == []
+    assert (len(monitor_harness.told), monitor_harness.changes) == (2, 3)
+    assert monitor_harness.kinds() == [EventType.INCIDENT_BEGAN, EventType.INCIDENT_BEGAN, EventType.INCIDENT_OVER]
 
 
-def test_what_slack_did_not_take_is_told_when_it_does(tower: Tower) -> None:
-    tower.cluster.power("pve03", "off")
-    tower.is_mute = True
-    tower.looks(3)
-    tower.is_mute = False
-    tower.looks(1)
-    assert tower.told["2.0"] == ["off pve03"]
+def test_rejected_alert_is_posted_when_slack_recovers(monitor_harness: Tower) -> None:
+    monitor_harness.cluster.power("pve03", "off")
+    monitor_harness.is_mute = True
+    monitor_harness.looks(3)
+    monitor_harness.is_mute = False
+    monitor_harness.looks(1)
+    assert monitor_harness.told["2.0"] == ["off pve03"]
 
 
-def test_why_it_cannot_tell_is_known_until_it_can(tower: Tower) -> None:
-    tower.cluster.power("pve03", "off")
-    tower.looks(1)
-    tower.is_mute, bot = True, tower.bot()
-    tower.at_us += 60 * SECOND_US
+def test_check_error_is_kept_until_check_succeeds(monitor_harness: Tower) -> None:
+    monitor_harness.cluster.power("pve03", "off")
+    monitor_harness.looks(1)
+    monitor_harness.is_mute, bot = True, monitor_harness.bot()
+    monitor_harness.at_us += 60 * SECOND_US
     bot.watch(PROD)
     assert bot.why[PROD].render("en") == "Slack is down"
-    tower.is_mute = False
-    tower.at_us += 60 * SECOND_US
+    monitor_harness.is_mute = False
+    monitor_harness.at_us += 60 * SECOND_US
     bot.watch(PROD)
     assert bot.why == {}
 
 
-def test_in_quiet_hours_no_message_begins_but_what_lasts_is_told_afterwards(tower: Tower) -> None:
-    tower.watched = replace(tower.watched, hours=NIGHT)
-    tower.cluster.power("pve03", "off")
-    tower.looks()
-    tower.cluster.power("pve03", "on")
-    tower.looks()
-    tower.cluster.power("pve01", "off")
-    tower.looks()
-    assert len(tower.told) == 1
-    tower.at_us += 13 * 3600 * SECOND_US
-    tower.looks(1)
-    assert tower.told["2.0"] == ["off pve01"]
-    assert len(tower.told) == 2
+def test_quiet_hours_defer_alerts_for_lasting_problems(monitor_harness: Tower) -> None:
+    monitor_harness.watched = replace(monitor_harness.watched, hours=NIGHT)
+    monitor_harness.cluster.power("pve03", "off")
+    monitor_harness.looks()
+    monitor_harness.cluster.power("pve03", "on")
+    monitor_harness.looks()
+    monitor_harness.cluster.power("pve01", "off")
+    monitor_harness.looks()
+    assert len(monitor_harness.told) == 1
+    monitor_harness.at_us += 13 * 3600 * SECOND_US
+    monitor_harness.looks(1)
+    assert monitor_harness.told["2.0"] == ["off pve01"]
+    assert len(monitor_harness.told) == 2
 
 
-def test_a_lost_quorum_is_told_at_once_also_in_quiet_hours(tower: Tower) -> None:
-    tower.watched = replace(tower.watched, hours=NIGHT)
-    tower.cluster.power("qnetd", "off")
-    tower.looks()
-    assert len(tower.told) == 1
-    tower.cluster.power("pve03", "off")
-    tower.cluster.power("pve04", "off")
-    tower.looks()
-    assert "quorum" in tower.told["2.0"]
-    assert len(tower.told) == 2
+def test_quorum_loss_is_reported_during_quiet_hours(monitor_harness: Tower) -> None:
+    monitor_harness.watched = replace(monitor_harness.watched, hours=NIGHT)
+    monitor_harness.cluster.power("qnetd", "off")
+    monitor_harness.looks()
+    assert len(monitor_harness.told) == 1
+    monitor_harness.cluster.power("pve03", "off")
+    monitor_harness.cluster.power("pve04", "off")
+    monitor_harness.looks()
+    assert "quorum" in monitor_harness.told["2.0"]
+    assert len(monitor_harness.told) == 2
 
 
-def test_an_unrelated_failure_is_reported_during_a_run(tower: Tower) -> None:
-    store_request(tower.engine, "r1")
-    apply_triggers(SqlRequestRepository(tower.engine, tower.now_us), "r1", Trigger.APPROVE, Trigger.CLAIM)
-    tower.cluster.power("pve03", "off")
-    tower.looks()
-    assert tower.told["2.0"] == ["off pve03"]
+def test_an_unrelated_failure_is_reported_during_a_run(monitor_harness: Tower) -> None:
+    store_request(monitor_harness.engine, "r1")
+    apply_triggers(
+        SqlRequestRepository(monitor_harness.engine, monitor_harness.now_us), "r1", Trigger.APPROVE, Trigger.CLAIM
+    )
+    monitor_harness.cluster.power("pve03", "off")
+    monitor_harness.looks()
+    assert monitor_harness.told["2.0"] == ["off pve03"]
 
 
-def test_a_change_that_runs_on_another_cluster_keeps_it_from_nothing(tower: Tower) -> None:
-    store_request(tower.engine, "r1", cluster="other")
-    apply_triggers(SqlRequestRepository(tower.engine, tower.now_us), "r1", Trigger.APPROVE, Trigger.CLAIM)
-    tower.cluster.power("pve03", "off")
-    tower.looks()
-    assert tower.told["2.0"] == ["off pve03"]
+def test_run_on_another_cluster_suppresses_no_alerts(monitor_harness: Tower) -> None:
+    store_request(monitor_harness.engine, "r1", cluster="other")
+    apply_triggers(
+        SqlRequestRepository(monitor_harness.engine, monitor_harness.now_us), "r1", Trigger.APPROVE, Trigger.CLAIM
+    )
+    monitor_harness.cluster.power("pve03", "off")
+    monitor_harness.looks()
+    assert monitor_harness.told["2.0"] == ["off pve03"]
 
 
-def test_two_bots_look_once(tower: Tower) -> None:
-    before = tower.bot().snapshots.last()[PROD].at_us
-    tower.bot().watch(PROD)
-    assert tower.bot().snapshots.last()[PROD].at_us == before
+def test_two_bots_share_one_check(monitor_harness: Tower) -> None:
+    before = monitor_harness.bot().snapshots.last()[PROD].at_us
+    monitor_harness.bot().watch(PROD)
+    assert monitor_harness.bot().snapshots.last()[PROD].at_us == before
 
 
-def test_a_look_for_somebody_who_wants_to_see_it_judges_nothing(tower: Tower) -> None:
-    tower.cluster.power("pve03", "off")
+def test_on_demand_refresh_raises_no_alerts(monitor_harness: Tower) -> None:
+    monitor_harness.cluster.power("pve03", "off")
     for _ in range(4):
-        tower.at_us += 3 * 60 * SECOND_US
-        tower.bot().refresh(PROD)
-    assert tower.bot().snapshots.last()[PROD].may_still_have("off pve03")
-    assert len(tower.told) == 1
+        monitor_harness.at_us += 3 * 60 * SECOND_US
+        monitor_harness.bot().refresh(PROD)
+    assert monitor_harness.bot().snapshots.last()[PROD].may_still_have("off pve03")
+    assert len(monitor_harness.told) == 1

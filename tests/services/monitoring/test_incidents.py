@@ -47,26 +47,26 @@ def told(memory: MonitorState) -> list[list[tuple[str, bool]]]:
 OFF = ["off pve01"]
 
 
-def test_what_is_seen_once_is_not_told() -> None:
+def test_problem_seen_once_is_not_reported() -> None:
     assert told(after(OFF, [], OFF, [], OFF)) == []
 
 
-def test_what_is_seen_twice_is_told_once() -> None:
+def test_problem_seen_twice_is_reported_once() -> None:
     assert told(after(OFF, OFF, OFF, OFF)) == [[("off pve01", False)]]
 
 
-def test_it_is_over_when_it_was_missed_twice() -> None:
+def test_incident_resolves_after_two_clean_checks() -> None:
     assert told(after(OFF, OFF, [], OFF, [])) == [[("off pve01", False)]]
     assert told(after(OFF, OFF, [], [])) == [[("off pve01", True)]]
 
 
-def test_what_begins_together_is_one_incident() -> None:
+def test_simultaneous_problems_form_one_incident() -> None:
     both = [*OFF, "margin"]
     assert told(after(both, both)) == [[("off pve01", False), ("margin", False)]]
     assert told(after(OFF, both, both)) == [[("off pve01", False), ("margin", False)]]
 
 
-def test_what_begins_later_or_is_worse_has_a_message_of_its_own() -> None:
+def test_later_or_worse_problem_gets_new_incident() -> None:
     assert len(told(after(OFF, OFF, [*OFF, "off pve02"], [*OFF, "off pve02"]))) == 2
     assert len(told(after(OFF, [*OFF, "quorum"], [*OFF, "quorum"]))) == 2
 
@@ -82,17 +82,17 @@ def test_what_begins_later_or_is_worse_has_a_message_of_its_own() -> None:
         ("parted 0 pve05 pve06", "link 0"),
     ],
 )
-def test_what_became_worse_is_not_well_again(first: str, worse: str) -> None:
+def test_worsened_problem_is_not_resolved(first: str, worse: str) -> None:
     assert told(after([first], [first], [worse], [worse], [worse])) == [[(first, False)], [(worse, False)]]
 
 
-def test_a_node_that_is_left_when_the_link_is_back_has_a_message_of_its_own() -> None:
+def test_node_still_down_after_link_recovers_gets_new_incident() -> None:
     whole, left = ["link 0"], ["link 0 pve07"]
     assert told(after(whole, whole, left, left)) == [[("link 0", True)], [("link 0 pve07", False)]]
 
 
 @pytest.mark.parametrize("about", ["ends pve01 pve-ssl.pem", "link 0"])
-def test_what_nobody_can_say_is_not_well_again(about: str) -> None:
+def test_unknown_state_does_not_resolve_incident(about: str) -> None:
     memory = after([about], [about])
     for at_us in (3, 4, 5):
         memory = update_incidents(memory, sight(at_us, mute=("pve01",)))
@@ -101,7 +101,7 @@ def test_what_nobody_can_say_is_not_well_again(about: str) -> None:
     assert told(memory) == [[(about, False)]]
 
 
-def test_what_a_plan_meant_is_never_told_but_what_comes_after_it_is() -> None:
+def test_planned_effects_are_suppressed_but_later_problems_reported() -> None:
     memory = update_incidents(MonitorState(), sight(1, *OFF, "margin", "off pve02"), {"off pve01", "margin"})
     assert told(after([*OFF, "margin", "off pve02"], memory=memory, first_us=2)) == [[("off pve02", False)]]
     again = after([], OFF, OFF, memory=memory, first_us=2)
@@ -113,13 +113,13 @@ def _plan(action: str, verb: str, after_it: Votes | None) -> Plan:
     return Plan("a", "x", action, verb, Risk.DESTRUCTIVE, verbatim("x"), (), verbatim("x"), rests, after=after_it)
 
 
-def test_a_plan_means_the_node_that_it_stops_and_the_margin_that_it_showed() -> None:
+def test_planned_effects_cover_stopped_node_and_predicted_margin() -> None:
     tight, wide, lost = Votes(2, 3, 2, True, 0), Votes(3, 3, 2, True, 1), Votes(1, 3, 2, False, 0)
     assert expected_issues([_plan("corosync", "stop", tight)]) == {"off pve01", "margin"}
     assert expected_issues([_plan("corosync", "restart", wide), _plan("remove", "remove", lost)]) == frozenset()
 
 
-def test_the_ledger_hears_of_each_thing_as_it_begins_and_as_it_ends() -> None:
+def test_ledger_records_start_and_end_of_each_problem() -> None:
     looks = [OFF, [*OFF, "margin"], [*OFF, "margin"], ["margin"], ["margin"], [], []]
     memory, heard = MonitorState(), []
     for at_us, abouts in enumerate(looks, start=1):
@@ -134,7 +134,7 @@ ABOUTS = st.sets(st.sampled_from(["off pve01", "off pve02", "margin", "quorum", 
 
 
 @given(st.lists(ABOUTS, max_size=12))
-def test_however_it_flaps_nothing_is_told_twice_and_nothing_is_forgotten(looks: list[set[str]]) -> None:
+def test_flapping_neither_duplicates_nor_loses_alerts(looks: list[set[str]]) -> None:
     memory = MonitorState()
     for at_us, abouts in enumerate(looks, start=1):
         memory = update_incidents(memory, sight(at_us, *abouts))

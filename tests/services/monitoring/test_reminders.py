@@ -49,7 +49,7 @@ def lasting() -> Action:
 class Later:
     """A bot restarted some hours after the run ended, with the reminders it sends."""
 
-    world: RunnerHarness
+    runner_env: RunnerHarness
 
     def told(self, hours: float, **nodes: object) -> list[str]:
         self.world.told.clear()
@@ -66,7 +66,7 @@ class Later:
 
 
 @pytest.fixture
-def world(sqlite_url: str, tmp_path: Path) -> Iterator[RunnerHarness]:
+def runner_env(sqlite_url: str, tmp_path: Path) -> Iterator[RunnerHarness]:
     engine = open_engine(sqlite_url)
     nodes = ScriptedNodes(tmp_path / "a")
     nodes.made(NodeBehavior(lasts_s=(0.0,)))
@@ -75,41 +75,41 @@ def world(sqlite_url: str, tmp_path: Path) -> Iterator[RunnerHarness]:
 
 
 @pytest.fixture
-def later(world: RunnerHarness) -> Later:
-    world.approved()
-    assert world.runner().run("a1")
-    assert world.request().state is State.SUCCEEDED
-    return Later(world)
+def reminder_harness(runner_env: RunnerHarness) -> Later:
+    runner_env.approved()
+    assert runner_env.runner().run("a1")
+    assert runner_env.request().state is State.SUCCEEDED
+    return Later(runner_env)
 
 
-def test_nobody_is_reminded_before_its_time(later: Later) -> None:
-    assert later.told(FIRST_H - 0.1) == []
+def test_no_reminder_before_due_time(reminder_harness: Later) -> None:
+    assert reminder_harness.told(FIRST_H - 0.1) == []
 
 
-def test_people_are_reminded_once_when_it_is_due_and_again_each_time_over_restarts(later: Later) -> None:
-    assert later.told(FIRST_H + 0.1) == ["still there"]
-    assert later.told(FIRST_H + 0.2) == []
-    assert later.told(FIRST_H + THEN_H - 0.1) == []
-    assert later.told(FIRST_H + THEN_H + 0.1) == ["still there"]
-    assert later.told(FIRST_H + 2 * THEN_H + 0.1) == ["still there"]
-    assert later.kinds() == [EventType.RUN_REMINDED] * 3
+def test_reminders_fire_once_per_interval_across_restarts(reminder_harness: Later) -> None:
+    assert reminder_harness.told(FIRST_H + 0.1) == ["still there"]
+    assert reminder_harness.told(FIRST_H + 0.2) == []
+    assert reminder_harness.told(FIRST_H + THEN_H - 0.1) == []
+    assert reminder_harness.told(FIRST_H + THEN_H + 0.1) == ["still there"]
+    assert reminder_harness.told(FIRST_H + 2 * THEN_H + 0.1) == ["still there"]
+    assert reminder_harness.kinds() == [EventType.RUN_REMINDED] * 3
 
 
-def test_a_bot_that_was_off_for_days_reminds_once_and_not_for_each_day(later: Later) -> None:
-    assert later.told(FIRST_H + 5 * THEN_H + 0.1) == ["still there"]
-    assert later.told(FIRST_H + 5 * THEN_H + 0.2) == []
+def test_missed_reminders_collapse_into_one(reminder_harness: Later) -> None:
+    assert reminder_harness.told(FIRST_H + 5 * THEN_H + 0.1) == ["still there"]
+    assert reminder_harness.told(FIRST_H + 5 * THEN_H + 0.2) == []
 
 
-def test_what_the_cluster_says_is_over_is_recorded_and_never_told(later: Later) -> None:
-    assert later.told(FIRST_H + 0.1, then=OVER) == []
-    assert later.told(FIRST_H + THEN_H + 0.1) == []
-    assert later.kinds() == [EventType.RUN_OVER]
+def test_resolved_condition_is_recorded_without_reminder(reminder_harness: Later) -> None:
+    assert reminder_harness.told(FIRST_H + 0.1, then=OVER) == []
+    assert reminder_harness.told(FIRST_H + THEN_H + 0.1) == []
+    assert reminder_harness.kinds() == [EventType.RUN_OVER]
 
 
-def test_while_nobody_can_say_it_is_looked_at_again_and_again(later: Later) -> None:
-    assert later.told(FIRST_H + 0.1, then=None) == []
-    assert later.kinds() == []
-    assert later.told(FIRST_H + 0.2) == ["still there"]
+def test_unknown_condition_is_rechecked(reminder_harness: Later) -> None:
+    assert reminder_harness.told(FIRST_H + 0.1, then=None) == []
+    assert reminder_harness.kinds() == []
+    assert reminder_harness.told(FIRST_H + 0.2) == ["still there"]
 
 
 @dataclass(frozen=True)
@@ -127,67 +127,74 @@ class Overtaken:
         return self.requests.change(id_, edit)
 
 
-def test_a_bot_that_ends_leaves_reminders_to_the_next(later: Later) -> None:
+def test_shutdown_leaves_reminders_to_next_bot(reminder_harness: Later) -> None:
     pause, at_us = InterruptibleSleep(), now_us() + round((FIRST_H + 0.1) * HOUR_US)
     pause.end()
     with pytest.raises(ShutdownRequestedError):
         Reminders(
-            later.world.requests, later.world.workflow(), later.world.tell, lambda: at_us, PACE, pause.sleep
+            reminder_harness.world.requests,
+            reminder_harness.world.workflow(),
+            reminder_harness.world.tell,
+            lambda: at_us,
+            PACE,
+            pause.sleep,
         ).check_all()
-    assert later.told(FIRST_H + 0.1) == ["still there"]
+    assert reminder_harness.told(FIRST_H + 0.1) == ["still there"]
 
 
-def test_two_bots_that_see_it_at_once_tell_it_once(later: Later) -> None:
+def test_two_bots_send_one_reminder(reminder_harness: Later) -> None:
     told: list[str] = []
-    slow = Overtaken(later.world.requests, lambda: told.extend(later.told(FIRST_H + 0.1)))
+    slow = Overtaken(reminder_harness.world.requests, lambda: told.extend(reminder_harness.told(FIRST_H + 0.1)))
     at_us = now_us() + round((FIRST_H + 0.1) * HOUR_US)
-    Reminders(slow, later.world.workflow(), later.world.tell, lambda: at_us, PACE).check_all()  # type: ignore[arg-type]  # a repository except for `change`
-    assert told == [report.headline.render("en") for report in later.world.told] == ["still there"]
-    assert later.kinds() == [EventType.RUN_REMINDED]
+    Reminders(slow, reminder_harness.world.workflow(), reminder_harness.world.tell, lambda: at_us, PACE).check_all()  # type: ignore[arg-type]  # a repository except for `change`
+    assert told == [report.headline.render("en") for report in reminder_harness.world.told] == ["still there"]
+    assert reminder_harness.kinds() == [EventType.RUN_REMINDED]
 
 
-def test_of_two_that_did_the_same_only_the_last_is_reminded_of(later: Later) -> None:
-    later.world.approved("a2")
-    assert later.world.runner().run("a2")
-    assert later.told(FIRST_H + 0.1) == ["still there"]
-    assert (later.kinds("a1"), later.kinds("a2")) == ([], [EventType.RUN_REMINDED])
+def test_only_latest_of_duplicate_changes_has_reminder(reminder_harness: Later) -> None:
+    reminder_harness.world.approved("a2")
+    assert reminder_harness.world.runner().run("a2")
+    assert reminder_harness.told(FIRST_H + 0.1) == ["still there"]
+    assert (reminder_harness.kinds("a1"), reminder_harness.kinds("a2")) == ([], [EventType.RUN_REMINDED])
 
 
 @pytest.mark.parametrize(("progress", "told"), [(Progress.DONE, ["still there"]), (Progress.REFUSED, [])])
-def test_what_was_stopped_after_its_first_step_counts_and_what_never_ran_does_not(
-    world: RunnerHarness, progress: Progress, told: list[str]
+def test_partial_run_has_reminder_and_unstarted_run_does_not(
+    runner_env: RunnerHarness, progress: Progress, told: list[str]
 ) -> None:
-    world.approved(number=NUMBER if progress is Progress.DONE else NUMBER + 1)
-    meanwhile = (lambda: world.sets(stop_by="carol")) if progress is Progress.DONE else (lambda: None)
+    runner_env.approved(number=NUMBER if progress is Progress.DONE else NUMBER + 1)
+    meanwhile = (lambda: runner_env.sets(stop_by="carol")) if progress is Progress.DONE else (lambda: None)
     number = NUMBER if progress is Progress.DONE else NUMBER + 1
-    assert world.runner(meanwhile=meanwhile, number=number).run("a1")
-    request = world.request()
+    assert runner_env.runner(meanwhile=meanwhile, number=number).run("a1")
+    request = runner_env.request()
     assert (request.state, request.steps[0].progress) == (State.ABORTED, progress)
-    assert Later(world).told(FIRST_H + 0.1) == told
+    assert Later(runner_env).told(FIRST_H + 0.1) == told
 
 
-def test_what_is_configured_no_more_is_not_reminded_of(later: Later) -> None:
-    elsewhere = replace(later.world.workflow(), clusters={})
-    Reminders(later.world.requests, elsewhere, later.world.tell, lambda: now_us() + 99 * HOUR_US, PACE).check_all()
-    assert later.kinds() == []
+def test_unconfigured_target_has_no_reminder(reminder_harness: Later) -> None:
+    elsewhere = replace(reminder_harness.world.workflow(), clusters={})
+    Reminders(
+        reminder_harness.world.requests, elsewhere, reminder_harness.world.tell, lambda: now_us() + 99 * HOUR_US, PACE
+    ).check_all()
+    assert reminder_harness.kinds() == []
 
 
-def test_what_lasts_nothing_is_looked_at_no_more(world: RunnerHarness) -> None:
-    world.action = WORK
-    world.approved()
-    assert world.runner().run("a1")
-    assert Later(world).told(FIRST_H + 0.1) == []
+def test_change_without_reminder_sends_none(runner_env: RunnerHarness) -> None:
+    runner_env.action = WORK
+    runner_env.approved()
+    assert runner_env.runner().run("a1")
+    assert Later(runner_env).told(FIRST_H + 0.1) == []
 
 
 @pytest.mark.parametrize(
     ("passed_h", "number"), [(0, 0), (7.99, 0), (8, 1), (31.99, 1), (32, 2), (56, 3), (8 + 24 * 30, 31)]
 )
-def test_a_reminder_is_due_after_the_first_time_and_then_each_time(passed_h: float, number: int) -> None:
+def test_reminder_is_due_after_initial_delay_then_each_interval(passed_h: float, number: int) -> None:
     assert PACE.due(round(passed_h * 3600 * SECOND_US)) == number
 
 
-def test_a_reminder_goes_to_the_thread_and_to_who_asked(later: Later) -> None:
-    request = replace(later.world.request(), requester=Account("T1", "U0ALICE"))
+def test_reminder_goes_to_thread_and_requester(reminder_harness: Later) -> None:
+    request = replace(reminder_harness.world.request(), requester=Account("T1", "U0ALICE"))
     report = Report(Severity.WARNING, verbatim("still there"), next=(verbatim("end it"),))
     messages = RequestNotices(now_us).still(request, report)
     assert [letter.to for letter in messages] == ["C1#a1/U0ALICE", "U0ALICE"]

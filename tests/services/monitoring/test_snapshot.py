@@ -42,7 +42,7 @@ def abouts(cluster: SimulatedCluster) -> set[str]:
     return {trouble.about for trouble in sight_of(cluster).troubles}
 
 
-def test_its_verdicts_are_those_of_the_commands() -> None:
+def test_snapshot_verdicts_match_commands() -> None:
     cluster = SimulatedNodes(SimulatedCluster()).as_cluster()
     workflow, sight = CommandProcessor({cluster.name: cluster}, ACTIONS), sight_of(SimulatedCluster())
     for line in (STATUS, LINKS, CERTS):
@@ -54,7 +54,7 @@ def test_its_verdicts_are_those_of_the_commands() -> None:
         )
 
 
-def test_it_reads_back_as_it_was_written() -> None:
+def test_snapshot_round_trips() -> None:
     assert decode_snapshot(sight_of(SimulatedCluster()).text) == sight_of(SimulatedCluster())
 
 
@@ -67,7 +67,7 @@ def test_it_reads_back_as_it_was_written() -> None:
         (("pve03", "qnetd", "pve01"), {OFF, ENDS, "off pve03", "off pve01", "quorum"}),
     ],
 )
-def test_each_thing_that_is_wrong_is_named_once(off: tuple[str, ...], wrong: set[str]) -> None:
+def test_each_problem_is_listed_once(off: tuple[str, ...], wrong: set[str]) -> None:
     cluster = SimulatedCluster()
     for host in off:
         cluster.power(host, "off")
@@ -129,13 +129,13 @@ def parted(facts: Facts, room: set[int]) -> Facts:
     return replace(facts, stats=PerNode(stats, {}))
 
 
-def test_of_many_nodes_what_is_down_together_is_one_thing() -> None:
+def test_simultaneous_failures_in_large_cluster_are_grouped() -> None:
     assert named(of_six("pve05")) == {"link 0 pve05"}
     assert named(of_six(*SIX)) == {"link 0"}
     assert named(parted(of_six(), {5, 6})) == {"parted 0 pve05 pve06"}
 
 
-def test_nobody_who_answers_makes_it_unknown() -> None:
+def test_snapshot_is_unknown_when_no_node_answers() -> None:
     cluster = SimulatedCluster()
     for node in ("pve01", "pve02", "pve03"):
         cluster.power(node, "off")
@@ -144,7 +144,7 @@ def test_nobody_who_answers_makes_it_unknown() -> None:
     assert sight.may_still_have("margin")
 
 
-def test_what_is_watched_can_be_named_from_its_words() -> None:
+def test_watched_findings_have_codes_and_required_placeholders() -> None:
     for _, names, texts in _ISSUE_FINDINGS:
         for text in texts:
             assert text.code

@@ -47,7 +47,7 @@ def channels(*ids: str) -> dict[str, Any]:
     return {"channels": frozenset(ids)}
 
 
-def test_a_workspace_that_is_set_up_has_nothing_wrong(local_slack: LocalSlack) -> None:
+def test_configured_workspace_passes(local_slack: LocalSlack) -> None:
     groups = {"ops": Group(usergroups=frozenset({"S0PVEOPS"}))}
     assert lines(local_slack, **channels("C0OPS", "C0SECRET"), groups=groups) == (
         [
@@ -62,14 +62,14 @@ def test_a_workspace_that_is_set_up_has_nothing_wrong(local_slack: LocalSlack) -
     )
 
 
-def test_a_wrong_bot_token_is_told_and_the_app_token_looked_at_all_the_same(local_slack: LocalSlack) -> None:
+def test_wrong_bot_token_is_reported_and_app_token_still_checked(local_slack: LocalSlack) -> None:
     assert lines(local_slack, bot_token=Secret("xoxb-wrong"), **channels("C0OPS")) == (
         ["Socket Mode is available"],
         [("Slack rejected the bot token: invalid_auth", TOKEN_FIX)],
     )
 
 
-def test_the_app_token_in_place_of_the_bot_token_is_told(local_slack: LocalSlack) -> None:
+def test_app_token_used_as_bot_token_is_reported(local_slack: LocalSlack) -> None:
     (line,) = wrong(local_slack, bot_token=Secret(local_slack.app_token))
     assert line == ("Slack rejected the bot token: not_allowed_token_type", TOKEN_FIX)
 
@@ -115,12 +115,12 @@ SHARED_FIX = "Use an internal channel to keep cluster details private"
         ("C0OLD", ("#old is archived", "Unarchive the channel or configure another one")),
     ],
 )
-def test_a_channel_where_the_bot_cannot_work_is_told(odd_slack: LocalSlack, channel: str, line: Line) -> None:
-    assert wrong(odd_slack, **channels("C0OPS", channel)) == [line]
+def test_unusable_channel_is_reported(slack_with_shared_channels: LocalSlack, channel: str, line: Line) -> None:
+    assert wrong(slack_with_shared_channels, **channels("C0OPS", channel)) == [line]
 
 
 @pytest.fixture
-def odd_slack(local_slack: LocalSlack) -> LocalSlack:
+def slack_with_shared_channels(local_slack: LocalSlack) -> LocalSlack:
     """With a channel to which others are invited, and a shared one that the bot is not in."""
     bot = frozenset({"U0PVEBOT"})
     odd = (Pending("C0INVITED", "invited", bot), Channel("C0OUTSIDE", "outside", frozenset(), is_ext_shared=True))
@@ -129,7 +129,7 @@ def odd_slack(local_slack: LocalSlack) -> LocalSlack:
 
 
 @pytest.mark.parametrize(("token", "reason"), [("xapp-wrong", "invalid_auth"), ("", "not_allowed_token_type")])
-def test_a_wrong_app_token_is_told(local_slack: LocalSlack, token: str, reason: str) -> None:
+def test_wrong_app_token_is_reported(local_slack: LocalSlack, token: str, reason: str) -> None:
     (line,) = wrong(local_slack, app_token=Secret(token or local_slack.bot_token))
     assert line == (f"Cannot connect in Socket Mode: {reason}", SOCKET_FIX)
 
@@ -139,20 +139,20 @@ def test_over_http_there_is_no_app_token_to_check(local_slack: LocalSlack) -> No
 
 
 @pytest.mark.parametrize(("paid", "group"), [(False, "S0PVEOPS"), (True, "S0NONE")])
-def test_a_user_group_that_slack_does_not_open_is_told(local_slack: LocalSlack, *, paid: bool, group: str) -> None:
+def test_unreadable_user_group_is_reported(local_slack: LocalSlack, *, paid: bool, group: str) -> None:
     local_slack.workspace.paid = paid
     reason = "no_such_subteam" if paid else "plan_upgrade_required"
     groups = {"ops": Group(usergroups=frozenset({group})), "also": Group(usergroups=frozenset({group}))}
     assert wrong(local_slack, groups=groups) == [(f"User group {group}: {reason}", GROUP_FIX)]
 
 
-def test_a_slack_that_is_down_is_no_reason_to_change_a_token(local_slack: LocalSlack) -> None:
+def test_slack_outage_is_not_blamed_on_token(local_slack: LocalSlack) -> None:
     local_slack.on_loop(lambda: local_slack.faults.switch("web_api_down", on=True))
     line = (f"Cannot reach Slack at {local_slack.url}/api/: HTTP 503", NETWORK_FIX)
     assert wrong(local_slack) == [line, line]
 
 
-def test_a_network_without_slack_is_told(local_slack: LocalSlack) -> None:
+def test_unreachable_slack_is_reported(local_slack: LocalSlack) -> None:
     found = wrong(local_slack, base_url="http://127.0.0.1:9/api/")
     assert found == [("Cannot reach Slack at http://127.0.0.1:9/api/: URLError", NETWORK_FIX)] * 2
 
@@ -177,6 +177,6 @@ def test_a_proxys_page_is_not_taken_for_slacks_answer(local_slack: LocalSlack, s
     assert [("not from Slack" in text, fix) for text, fix in found] == [(True, NETWORK_FIX)] * 2
 
 
-def test_no_line_holds_a_token(local_slack: LocalSlack) -> None:
+def test_output_contains_no_token(local_slack: LocalSlack) -> None:
     said = str(lines(local_slack, bot_token=Secret("xoxb-very-secret"), app_token=Secret("xapp-very-secret")))
     assert "secret" not in said

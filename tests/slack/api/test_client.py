@@ -25,7 +25,7 @@ async def test_a_post_whose_answer_was_lost_is_not_sent_again(local_slack: Local
     assert posts(local_slack) == 1
 
 
-async def test_a_post_that_came_too_early_says_when_to_come_back(local_slack: LocalSlack) -> None:
+async def test_rate_limited_post_reports_retry_delay(local_slack: LocalSlack) -> None:
     sim(local_slack, "fault", {"name": "rate_limited", "on": True, "times": 1})
     with pytest.raises(SlackApiError) as limited:
         await async_client(settings_of(local_slack)).chat_postMessage(channel="C0OPS", text="x")
@@ -33,7 +33,7 @@ async def test_a_post_that_came_too_early_says_when_to_come_back(local_slack: Lo
     assert posts(local_slack) == 0
 
 
-async def test_a_question_that_came_too_early_is_asked_again(local_slack: LocalSlack) -> None:
+async def test_rate_limited_read_is_retried(local_slack: LocalSlack) -> None:
     sim(local_slack, "fault", {"name": "rate_limited", "on": True, "times": 1})
     answer = await asyncio.to_thread(sync_client(settings_of(local_slack)).users_info, user="U0ALICE")
     assert answer["user"]["id"] == "U0ALICE"
@@ -48,7 +48,7 @@ async def test_a_question_that_came_too_early_is_asked_again(local_slack: LocalS
     ],
 )
 @pytest.mark.parametrize("setting", ["http://proxy:3128", "proxy:3128"])
-def test_the_proxy_is_the_environments_unless_it_excepts_the_host(
+def test_proxy_comes_from_environment_unless_host_is_excluded(
     monkeypatch: pytest.MonkeyPatch, url: str, proxy: str | None, setting: str
 ) -> None:
     monkeypatch.setenv("HTTPS_PROXY", setting)
@@ -57,7 +57,7 @@ def test_the_proxy_is_the_environments_unless_it_excepts_the_host(
     assert proxy_for(url) == proxy
 
 
-def test_both_clients_go_where_the_configuration_says(local_slack: LocalSlack, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_both_clients_use_configured_endpoint(local_slack: LocalSlack, monkeypatch: pytest.MonkeyPatch) -> None:
     for name in ("HTTPS_PROXY", "HTTP_PROXY"):
         monkeypatch.setenv(name, "http://127.0.0.1:9")
     monkeypatch.setenv("SLACK_BOT_TOKEN", "theirs")

@@ -21,12 +21,12 @@ CALLED = re.compile(r'client\.(\w+)|"([a-z]+(?:\.[a-zA-Z]+)+)"')
 
 
 @pytest.fixture(params=[None, URL], ids=["socket", "http"])
-def made(request: pytest.FixtureRequest) -> dict[str, Any]:
+def app_manifest(request: pytest.FixtureRequest) -> dict[str, Any]:
     return cast(dict[str, Any], manifest(request.param))
 
 
-def test_every_word_fits_where_slack_shows_it(made: dict[str, Any]) -> None:
-    about, features = made["display_information"], made["features"]
+def test_manifest_texts_fit_slack_limits(app_manifest: dict[str, Any]) -> None:
+    about, features = app_manifest["display_information"], app_manifest["features"]
     (slash,) = features["slash_commands"]
     assert len(about["name"]) <= 35
     assert len(about["description"]) <= 140
@@ -38,38 +38,38 @@ def test_every_word_fits_where_slack_shows_it(made: dict[str, Any]) -> None:
     assert len(slash["usage_hint"]) <= 1000
 
 
-def test_every_action_is_suggested_while_the_command_is_typed(made: dict[str, Any]) -> None:
-    (slash,) = made["features"]["slash_commands"]
+def test_every_action_is_suggested_while_the_command_is_typed(app_manifest: dict[str, Any]) -> None:
+    (slash,) = app_manifest["features"]["slash_commands"]
     suggested = [one.split()[0] for one in slash["usage_hint"].split(" | ")]
     assert sorted(suggested) == sorted(with_help({**load_actions(), AUDIT.name: AUDIT, REQUESTS.name: REQUESTS}))
 
 
-def test_over_socket_mode_no_address_is_named() -> None:
-    made = cast(dict[str, Any], manifest(None))
-    assert made["settings"]["socket_mode_enabled"] is True
-    assert "url" not in str(made)
+def test_socket_mode_manifest_has_no_urls() -> None:
+    app_manifest = cast(dict[str, Any], manifest(None))
+    assert app_manifest["settings"]["socket_mode_enabled"] is True
+    assert "url" not in str(app_manifest)
 
 
-def test_over_http_every_address_is_the_bots() -> None:
-    made = cast(dict[str, Any], manifest(URL))
+def test_http_manifest_urls_point_to_bot() -> None:
+    app_manifest = cast(dict[str, Any], manifest(URL))
     events = "https://bot.example.com/slack/events"
-    assert made["settings"]["socket_mode_enabled"] is False
-    assert made["settings"]["event_subscriptions"]["request_url"] == events
-    assert made["settings"]["interactivity"]["request_url"] == events
-    assert [slash["url"] for slash in made["features"]["slash_commands"]] == [events]
+    assert app_manifest["settings"]["socket_mode_enabled"] is False
+    assert app_manifest["settings"]["event_subscriptions"]["request_url"] == events
+    assert app_manifest["settings"]["interactivity"]["request_url"] == events
+    assert [slash["url"] for slash in app_manifest["features"]["slash_commands"]] == [events]
 
 
-def test_names_in_a_command_reach_the_bot_as_they_were_typed(made: dict[str, Any]) -> None:
-    assert [slash["should_escape"] for slash in made["features"]["slash_commands"]] == [False]
+def test_command_text_is_not_escaped(app_manifest: dict[str, Any]) -> None:
+    assert [slash["should_escape"] for slash in app_manifest["features"]["slash_commands"]] == [False]
 
 
-def test_the_home_that_is_published_is_switched_on_and_heard_of(made: dict[str, Any]) -> None:
-    assert made["features"]["app_home"]["home_tab_enabled"] is True
-    assert made["settings"]["event_subscriptions"]["bot_events"] == ["app_home_opened"]
+def test_home_tab_and_its_event_are_enabled(app_manifest: dict[str, Any]) -> None:
+    assert app_manifest["features"]["app_home"]["home_tab_enabled"] is True
+    assert app_manifest["settings"]["event_subscriptions"]["bot_events"] == ["app_home_opened"]
 
 
-def test_the_scopes_are_those_of_the_methods_and_no_more(made: dict[str, Any]) -> None:
-    assert made["oauth_config"]["scopes"] == {"bot": list(BOT_SCOPES)}
+def test_the_scopes_are_those_of_the_methods_and_no_more(app_manifest: dict[str, Any]) -> None:
+    assert app_manifest["oauth_config"]["scopes"] == {"bot": list(BOT_SCOPES)}
     # A private channel's conversations.* need groups:read, a command commands, a first message to a person im:write.
     beside = {"commands", "groups:read", "im:write"}
     assert set(BOT_SCOPES) == {scope for scope in SCOPES.values() if scope} | beside

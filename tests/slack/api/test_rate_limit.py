@@ -32,7 +32,7 @@ async def runs(slack: SlackHarness) -> None:
         slack.moves(move)
 
 
-async def test_a_minute_of_progress_leaves_room_for_the_end_on_every_card(slack: SlackHarness) -> None:
+async def test_progress_updates_leave_budget_for_final_card_states(slack: SlackHarness) -> None:
     async with slack.open():
         await runs(slack)
         before = updates(slack)
@@ -46,7 +46,7 @@ async def test_a_minute_of_progress_leaves_room_for_the_end_on_every_card(slack:
     assert all("✅" in card_blocks(slack, place) for place in PLACES)
 
 
-async def test_progress_is_shown_again_when_there_is_room(slack: SlackHarness) -> None:
+async def test_progress_resumes_when_budget_allows(slack: SlackHarness) -> None:
     async with slack.open():
         await runs(slack)
         for number in range(MINUTE_US // MIN_UPDATE_INTERVAL_US - 1):
@@ -57,7 +57,7 @@ async def test_progress_is_shown_again_when_there_is_room(slack: SlackHarness) -
     assert updates(slack) - before == len(PLACES)
 
 
-async def test_who_was_refused_asks_nothing_before_slack_has_said_to(slack: SlackHarness) -> None:
+async def test_rate_limited_caller_waits_for_retry_after(slack: SlackHarness) -> None:
     async with slack.open():
         await runs(slack)
         slack.fault("rate_limited", times=len(PLACES))

@@ -27,7 +27,7 @@ NEVER_S = 600.0
 
 
 @pytest.fixture
-def reception(engine: Engine, threads: ThreadPoolExecutor) -> CommandReceiver:
+def command_receiver(engine: Engine, threads: ThreadPoolExecutor) -> CommandReceiver:
     return make_receiver(SqlInbox(engine, now_us), threads)
 
 
@@ -36,10 +36,10 @@ def switch(slack: LocalSlack, name: str, *, on: bool = True, **more: int) -> Non
 
 
 def open_socket(
-    slack: LocalSlack, reception: CommandReceiver, **limits: float
+    slack: LocalSlack, command_receiver: CommandReceiver, **limits: float
 ) -> AbstractAsyncContextManager[SocketConnection]:
     app = app_on(slack)
-    register_command_handlers(app, reception)
+    register_command_handlers(app, command_receiver)
     return over_socket(slack, app, **{"ping_s": PING_S, "silent_s": NEVER_S, **limits})
 
 
@@ -61,18 +61,18 @@ def tickets(slack: LocalSlack) -> int:
 
 
 @pytest.mark.parametrize("reason", ["warning", "refresh_requested", "link_disabled"])
-async def test_it_comes_back_after_slack_says_goodbye(
-    local_slack: LocalSlack, reception: CommandReceiver, reason: str
+async def test_reconnects_after_disconnect_message(
+    local_slack: LocalSlack, command_receiver: CommandReceiver, reason: str
 ) -> None:
-    async with open_socket(local_slack, reception) as one:
+    async with open_socket(local_slack, command_receiver) as one:
         await connected(one)
         switch(local_slack, f"disconnect_{reason}")
         await until(lambda: local_slack.socket_mode.greeted >= 2, 60)
         await is_answered(local_slack)
 
 
-async def test_it_comes_back_after_its_connection_was_cut(local_slack: LocalSlack, reception: CommandReceiver) -> None:
-    async with open_socket(local_slack, reception) as one:
+async def test_reconnects_after_dropped_connection(local_slack: LocalSlack, command_receiver: CommandReceiver) -> None:
+    async with open_socket(local_slack, command_receiver) as one:
         await connected(one)
         switch(local_slack, "cut_sockets")
         await until(lambda: local_slack.socket_mode.greeted >= 2, 60)
@@ -80,9 +80,9 @@ async def test_it_comes_back_after_its_connection_was_cut(local_slack: LocalSlac
 
 
 async def test_a_refused_reconnection_is_tried_with_a_new_address(
-    local_slack: LocalSlack, reception: CommandReceiver
+    local_slack: LocalSlack, command_receiver: CommandReceiver
 ) -> None:
-    async with open_socket(local_slack, reception) as one:
+    async with open_socket(local_slack, command_receiver) as one:
         await connected(one)
         switch(local_slack, "refuse_upgrade", times=1)
         switch(local_slack, "cut_sockets")
@@ -91,33 +91,31 @@ async def test_a_refused_reconnection_is_tried_with_a_new_address(
 
 
 async def test_a_refused_first_connection_is_tried_with_a_new_address(
-    local_slack: LocalSlack, reception: CommandReceiver
+    local_slack: LocalSlack, command_receiver: CommandReceiver
 ) -> None:
     switch(local_slack, "refuse_upgrade", times=1)
-    async with open_socket(local_slack, reception, connect_s=1.0) as one:
+    async with open_socket(local_slack, command_receiver, connect_s=1.0) as one:
         await connected(one)
         await is_answered(local_slack)
 
 
-async def test_it_waits_for_a_slack_that_is_down_at_the_start(
-    local_slack: LocalSlack, reception: CommandReceiver
-) -> None:
+async def test_waits_for_slack_outage_at_startup(local_slack: LocalSlack, command_receiver: CommandReceiver) -> None:
     switch(local_slack, "web_api_down", times=3)
-    async with open_socket(local_slack, reception) as one:
+    async with open_socket(local_slack, command_receiver) as one:
         assert one.health_error()
         await connected(one)
         assert one.health_error() is None
         await is_answered(local_slack)
 
 
-async def test_it_says_why_slack_does_not_let_it_in(local_slack: LocalSlack, reception: CommandReceiver) -> None:
+async def test_reports_why_connection_is_refused(local_slack: LocalSlack, command_receiver: CommandReceiver) -> None:
     switch(local_slack, "web_api_down")
-    async with open_socket(local_slack, reception) as one:
+    async with open_socket(local_slack, command_receiver) as one:
         await until(lambda: one.health_error() == "Slack is not connected (HTTP 503)")
 
 
-async def test_a_silent_connection_is_replaced(local_slack: LocalSlack, reception: CommandReceiver) -> None:
-    async with open_socket(local_slack, reception) as one:
+async def test_a_silent_connection_is_replaced(local_slack: LocalSlack, command_receiver: CommandReceiver) -> None:
+    async with open_socket(local_slack, command_receiver) as one:
         await connected(one)
         before = tickets(local_slack)
         switch(local_slack, "silent_socket")
@@ -127,9 +125,9 @@ async def test_a_silent_connection_is_replaced(local_slack: LocalSlack, receptio
 
 
 async def test_a_connection_that_the_sdk_gave_up_is_replaced(
-    local_slack: LocalSlack, reception: CommandReceiver
+    local_slack: LocalSlack, command_receiver: CommandReceiver
 ) -> None:
-    async with open_socket(local_slack, reception, silent_s=0.2) as one:
+    async with open_socket(local_slack, command_receiver, silent_s=0.2) as one:
         await connected(one)
         assert one._handler is not None
         monitor = one._handler.client.current_session_monitor
@@ -140,8 +138,10 @@ async def test_a_connection_that_the_sdk_gave_up_is_replaced(
         await is_answered(local_slack)
 
 
-async def test_a_dead_connection_is_not_called_alive(local_slack: LocalSlack, reception: CommandReceiver) -> None:
-    async with open_socket(local_slack, reception) as one:
+async def test_a_dead_connection_is_not_called_alive(
+    local_slack: LocalSlack, command_receiver: CommandReceiver
+) -> None:
+    async with open_socket(local_slack, command_receiver) as one:
         await connected(one)
         switch(local_slack, "web_api_down")
         switch(local_slack, "cut_sockets")
@@ -163,17 +163,17 @@ async def test_an_acknowledgement_may_be_larger_than_64_kb(local_slack: LocalSla
     assert len(str(ack["body"])) > 100_000
 
 
-async def test_a_proxy_is_not_asked_for_this_machine(
-    local_slack: LocalSlack, reception: CommandReceiver, monkeypatch: pytest.MonkeyPatch
+async def test_localhost_bypasses_proxy(
+    local_slack: LocalSlack, command_receiver: CommandReceiver, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     for name in ("HTTP_PROXY", "HTTPS_PROXY"):
         monkeypatch.setenv(name, "http://127.0.0.1:9")
-    async with open_socket(local_slack, reception) as one:
+    async with open_socket(local_slack, command_receiver) as one:
         await connected(one)
         await is_answered(local_slack)
 
 
-async def test_what_is_being_recorded_at_the_end_is_still_acknowledged(
+async def test_command_being_recorded_at_shutdown_is_acknowledged(
     local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor
 ) -> None:
     held = BlockingInbox(SqlInbox(engine, now_us))
@@ -185,7 +185,7 @@ async def test_what_is_being_recorded_at_the_end_is_still_acknowledged(
     assert [ack["ok"] for ack in await typing] == [True] * 5
 
 
-async def test_what_comes_while_it_ends_is_acknowledged_too(
+async def test_command_arriving_during_shutdown_is_acknowledged(
     local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor
 ) -> None:
     """Slack sends no command a second time."""
@@ -200,7 +200,7 @@ async def test_what_comes_while_it_ends_is_acknowledged_too(
     assert [ack["ok"] for ack in [*await typing, *await (await later)]] == [True, True]
 
 
-async def test_told_to_end_while_it_closes_a_silent_connection_it_leaves_none_open(
+async def test_shutdown_during_reconnect_leaves_no_connection_open(
     local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor
 ) -> None:
     held = BlockingInbox(SqlInbox(engine, now_us))
@@ -217,9 +217,7 @@ async def test_told_to_end_while_it_closes_a_silent_connection_it_leaves_none_op
     assert (await typing)[0]["ok"]
 
 
-async def test_the_end_does_not_wait_for_ever(
-    local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor
-) -> None:
+async def test_shutdown_has_time_limit(local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor) -> None:
     held = BlockingInbox(SqlInbox(engine, now_us))
     async with open_socket(local_slack, make_receiver(held, threads, record_s=20.0), drain_s=0.1) as one:
         await connected(one)

@@ -36,7 +36,7 @@ class Busy:
         return HomeData(refused=verbatim(f"{next(self.happened)} {is_opened}"))
 
 
-async def test_however_much_happens_it_is_drawn_no_more_often_than_slack_allows_and_for_everybody() -> None:
+async def test_home_updates_respect_rate_limit_and_reach_all_users() -> None:
     busy = Busy()
     with ThreadPoolExecutor(1) as looks:
         homes = HomePublisher(busy, busy, lambda: next(busy.happened), lambda _name: None, looks, lambda: busy.at_us)  # type: ignore[arg-type]  # all of Slack that it asks
@@ -70,7 +70,7 @@ class Slow(Busy):
         return HomeData(refused=verbatim(f"{self.what}"))
 
 
-async def test_what_happens_while_homes_are_on_their_way_is_shown_to_all_whose_home_it_was() -> None:
+async def test_change_during_publishing_reaches_all_viewers() -> None:
     slow = Slow()
     with ThreadPoolExecutor(1) as looks:
         homes = HomePublisher(slow, slow, lambda: slow.what, lambda _name: None, looks, lambda: slow.at_us)  # type: ignore[arg-type]  # all of Slack that it asks

@@ -28,7 +28,7 @@ async def test_a_second_person_approves_with_one_press(slack: SlackHarness, tran
     assert (str(vote.account), vote.plan_hash) == ("T0LOCAL/U0CAROL", slack.request().plan_hash)
 
 
-async def test_who_asked_cannot_approve_and_hears_why_and_it_is_recorded(slack: SlackHarness, transport: str) -> None:
+async def test_self_approval_is_refused_with_reason_and_recorded(slack: SlackHarness, transport: str) -> None:
     async with slack.open(transport):
         await slack.asks()
         assert "Someone else must approve your request" in await slack.told("U0ALICE", "approve")
@@ -39,7 +39,7 @@ async def test_who_asked_cannot_approve_and_hears_why_and_it_is_recorded(slack: 
     assert "Someone else" in refused["detail"]["why"]
 
 
-async def test_what_must_be_typed_is_approved_in_a_form_only(slack: SlackHarness, transport: str) -> None:
+async def test_typed_confirmation_requires_form(slack: SlackHarness, transport: str) -> None:
     async with slack.open(transport):
         await slack.asks("gear typed")
         assert "approve" not in slack.buttons()
@@ -55,7 +55,7 @@ async def test_what_must_be_typed_is_approved_in_a_form_only(slack: SlackHarness
     assert "I pulled the plug" in str(slack.card()["blocks"])
 
 
-async def test_a_form_is_in_the_language_of_who_opens_it(slack: SlackHarness) -> None:
+async def test_form_uses_openers_language(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks("gear typed")
         await slack.clicks("U0BOB", "form/approve")
@@ -78,7 +78,7 @@ async def test_denying_is_one_press_and_its_reason_comes_after(slack: SlackHarne
     assert "form/explain" in slack.buttons()
 
 
-async def test_who_may_not_deny_is_not_asked_why(slack: SlackHarness) -> None:
+async def test_unauthorized_denier_gets_no_reason_form(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks()
         assert "not an approver" in await slack.told("U0ALICE", "deny")
@@ -88,7 +88,7 @@ async def test_who_may_not_deny_is_not_asked_why(slack: SlackHarness) -> None:
     assert slack.views("U0ALICE") == []
 
 
-async def test_only_who_asked_takes_it_back(slack: SlackHarness, transport: str) -> None:
+async def test_only_requester_can_cancel(slack: SlackHarness, transport: str) -> None:
     async with slack.open(transport):
         await slack.asks()
         assert "Only the requester can cancel" in await slack.told("U0CAROL", "cancel")
@@ -112,7 +112,7 @@ async def test_without_break_glass_in_the_configuration_there_is_no_such_button(
     assert "form/break_glass" not in slack.buttons()
 
 
-async def test_glass_is_broken_in_a_form_tells_everybody_and_is_reviewed_by_another(
+async def test_break_glass_uses_form_raises_alarm_and_needs_review(
     break_glass_slack: SlackHarness, transport: str
 ) -> None:
     slack = break_glass_slack
@@ -135,7 +135,7 @@ async def test_glass_is_broken_in_a_form_tells_everybody_and_is_reviewed_by_anot
 
 
 @pytest.mark.parametrize(("glass", "state"), [("glass", State.APPROVED), ("", None)])
-async def test_what_nobody_there_could_approve_is_filed_for_who_may_break_the_glass(
+async def test_unapprovable_request_is_filed_for_break_glass_user(
     local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor, glass: str, state: State | None
 ) -> None:
     """The group that approves has one member, who asks."""
@@ -147,7 +147,7 @@ async def test_what_nobody_there_could_approve_is_filed_for_who_may_break_the_gl
     assert [one.state for one in slack.requests.find(frozenset(State))] == ([state] if state else [])
 
 
-async def test_who_is_not_of_the_group_breaks_no_glass_and_fills_in_no_form(break_glass_slack: SlackHarness) -> None:
+async def test_user_outside_group_gets_no_break_glass_form(break_glass_slack: SlackHarness) -> None:
     async with break_glass_slack.open():
         await break_glass_slack.asks(user="U0CAROL")
         assert "only on their own requests" in await break_glass_slack.hears("U0CAROL", "form/break_glass")
@@ -157,7 +157,7 @@ async def test_who_is_not_of_the_group_breaks_no_glass_and_fills_in_no_form(brea
 
 
 @pytest.mark.parametrize("ended", ["expired", "superseded"])
-async def test_what_ran_out_of_time_is_asked_for_again_with_one_press_and_planned_anew(
+async def test_expired_request_is_resubmitted_and_replanned_in_one_click(
     slack: SlackHarness, ended: str, transport: str
 ) -> None:
     async with slack.open(transport):
@@ -174,7 +174,7 @@ async def test_what_ran_out_of_time_is_asked_for_again_with_one_press_and_planne
 
 
 @pytest.mark.parametrize(("deed", "did"), [("did", True), ("did_not", False)])
-async def test_an_unknown_outcome_is_settled_by_people(
+async def test_unknown_outcome_is_reconciled_by_users(
     slack: SlackHarness, deed: str, *, did: bool, transport: str
 ) -> None:
     async with slack.open(transport):
@@ -187,7 +187,7 @@ async def test_an_unknown_outcome_is_settled_by_people(
     assert (slack.request().state, slack.request().did) == (State.RECONCILED, did)
 
 
-async def test_who_may_not_approve_fills_in_no_form_and_hears_why_and_it_is_recorded(slack: SlackHarness) -> None:
+async def test_non_approver_gets_no_form_and_refusal_is_recorded(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks("gear typed")
         assert "Someone else must approve your request" in await slack.hears("U0ALICE", "form/approve")
@@ -195,7 +195,7 @@ async def test_who_may_not_approve_fills_in_no_form_and_hears_why_and_it_is_reco
     assert "Someone else" in slack.events(EventType.VOTE_REFUSED)[0]["detail"]["why"]
 
 
-async def test_a_blank_answer_is_said_in_the_form_which_stays(slack: SlackHarness) -> None:
+async def test_blank_input_shows_error_and_keeps_form_open(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks("gear typed")
         await slack.clicks("U0CAROL", "form/approve")
@@ -205,9 +205,7 @@ async def test_a_blank_answer_is_said_in_the_form_which_stays(slack: SlackHarnes
     assert slack.events(EventType.VOTE_REFUSED) == []
 
 
-async def test_a_vote_where_another_organisation_reads_by_now_is_refused_at_once(
-    slack: SlackHarness, transport: str
-) -> None:
+async def test_vote_in_newly_shared_channel_is_refused(slack: SlackHarness, transport: str) -> None:
     """That it was not shared a moment ago is remembered elsewhere, not here."""
     async with slack.open(transport):
         await slack.asks()
@@ -220,7 +218,7 @@ async def test_a_vote_where_another_organisation_reads_by_now_is_refused_at_once
     assert "shared with another organization" in refused["detail"]["why"]
 
 
-async def test_a_vote_under_another_policy_tells_all_that_it_must_be_asked_for_again(
+async def test_vote_after_policy_change_announces_need_to_resubmit(
     slack: SlackHarness, local_slack: LocalSlack, threads: ThreadPoolExecutor
 ) -> None:
     """Another bot on the same database was started with it since."""

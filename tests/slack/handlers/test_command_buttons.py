@@ -40,13 +40,13 @@ def test_a_finding_without_a_command_has_none() -> None:
     )
 
 
-def test_a_command_longer_than_a_button_may_hold_has_none_and_the_message_is_sent() -> None:
+def test_oversized_command_is_sent_without_button() -> None:
     ids = ",".join(str(id_) for id_ in range(100_000_000, 100_000_200))
     found = Finding(Severity.NOTE, verbatim("the others"), command=f"evacuate pve01 --keep {ids}")
     assert buttons(Report(Severity.BAD, verbatim("bad"), findings=(found, FOUND)))[0]["value"].startswith("certs renew")
 
 
-def test_the_next_step_is_a_button_in_the_thread_of_what_ran() -> None:
+def test_follow_up_command_is_a_button_in_run_thread() -> None:
     told = Report(Severity.BAD, verbatim("half done"), commands=("certs renew --node pve02",))
     (letter,) = RequestNotices(lambda: 1).tell(make_request(), told)
     assert "'value': 'certs renew --node pve02 --cluster pve-prod'" in str(letter.payload["blocks"])
@@ -57,7 +57,7 @@ def pressing(line: str, user: str = "U0ALICE", at: str = "7.1") -> dict[str, Any
     return press(card, COMMAND_ACTION_ID, user, action_ts=at)
 
 
-async def test_a_press_asks_for_it_in_the_name_of_who_pressed_and_twice_is_once(slack: SlackHarness) -> None:
+async def test_click_runs_command_as_clicking_user_only_once(slack: SlackHarness) -> None:
     async with slack.open() as app:
         for _ in range(2):
             await heard(app, pressing("gear turn --cluster pve-prod"))
@@ -68,7 +68,7 @@ async def test_a_press_asks_for_it_in_the_name_of_who_pressed_and_twice_is_once(
     assert lines == ["gear turn --cluster pve-prod"]
 
 
-async def test_a_forged_button_can_no_more_than_a_typed_line(slack: SlackHarness) -> None:
+async def test_forged_button_has_no_more_rights_than_typed_command(slack: SlackHarness) -> None:
     async with slack.open() as app:
         await asyncio.gather(*(heard(app, pressing(line)) for line in ("gear turn; reboot", "x" * 5000, "")))
         await slack.work()

@@ -58,7 +58,7 @@ def every_incomplete() -> list[str]:
 
 @pytest.mark.parametrize("typed", every_incomplete())
 @pytest.mark.parametrize("language", ["en", "fr"])
-def test_every_command_that_needs_words_has_a_form_with_a_field_for_each(typed: str, language: Any) -> None:
+def test_every_command_with_arguments_has_a_form_field_for_each(typed: str, language: Any) -> None:
     wanted = begun(typed)
     view = render_command_form(wanted, WHERE, "C0OPS", language)
     assert [*dict.fromkeys(name.partition("/")[0] for name in elements(view))] == [
@@ -68,11 +68,11 @@ def test_every_command_that_needs_words_has_a_form_with_a_field_for_each(typed: 
     assert all(field_label(word.name).render(language) for word in form_arguments(wanted))
 
 
-def test_there_are_such_commands() -> None:
+def test_some_commands_have_forms() -> None:
     assert {"join", "remove", "links add", "qdevice setup", "expected set"} <= set(every_incomplete())
 
 
-def test_what_was_typed_stands_in_the_form() -> None:
+def test_typed_arguments_prefill_form() -> None:
     fields = elements(render_command_form(begun("join 10.0.1.11 --link2 10.3.0.4"), WHERE, "C0OPS", "en"))
     assert fields["member"]["initial_value"] == "10.0.1.11"
     assert fields["link2"]["initial_value"] == "10.3.0.4"
@@ -80,17 +80,17 @@ def test_what_was_typed_stands_in_the_form() -> None:
     assert [one["value"] for one in fields["node"]["options"]] == ["pve01", "pve02"]
 
 
-def test_an_option_that_was_typed_is_ticked_and_stays_in_the_line() -> None:
+def test_typed_option_is_checked_and_kept_in_command() -> None:
     fields = elements(render_command_form(begun("remove --cleanup"), WHERE, "C0OPS", "en"))
     assert fields["cleanup"]["initial_options"] == fields["cleanup"]["options"]
     assert "initial_options" not in fields["dry_run"]
 
 
-def test_a_numbered_word_is_called_by_its_name_and_number() -> None:
+def test_numbered_argument_label_has_name_and_number() -> None:
     assert [field_label(name).render("fr") for name in ("link", "link1")] == ["Lien", "Lien 1"]
 
 
-def test_states_are_chosen_and_a_cluster_only_where_several_may_be_meant() -> None:
+def test_states_are_selectable_and_cluster_only_when_ambiguous() -> None:
     fields = elements(render_command_form(begun("ha set vm:100"), FormChoices(("a", "b")), "C0OPS", "en"))
     assert [one["value"] for one in fields["state"]["options"]] == ["started", "stopped", "ignored"]
     assert [one["value"] for one in fields["cluster"]["options"]] == ["a", "b"]
@@ -106,7 +106,7 @@ def values_of(element: Any) -> list[str]:
     return [one["value"] for one in element["options"]]
 
 
-def test_nodes_are_chosen_also_where_several_are_meant() -> None:
+def test_node_select_supports_multiple_nodes() -> None:
     to = elements(render_command_form(begun("evacuate --to pve02"), WHERE, "C0OPS", "en"))["to"]
     assert (to["type"], values_of(to)) == ("multi_static_select", ["pve01", "pve02"])
     assert [one["value"] for one in to["initial_options"]] == ["pve02"]
@@ -123,17 +123,17 @@ def test_nodes_are_chosen_also_where_several_are_meant() -> None:
         ("links add", "addresses/pve01", ["10.0.1.11", "10.1.0.11"]),
     ],
 )
-def test_addresses_that_are_known_are_chosen(typed: str, field: str, known: list[str]) -> None:
+def test_known_addresses_are_selectable(typed: str, field: str, known: list[str]) -> None:
     assert values_of(elements(render_command_form(begun(typed), SEEN, "C0OPS", "en"))[field]) == known
     assert "options" not in elements(render_command_form(begun(typed), WHERE, "C0OPS", "en"))[field]
 
 
-def test_the_addresses_of_a_node_that_said_none_are_typed() -> None:
+def test_node_without_known_addresses_gets_text_input() -> None:
     fields = elements(render_command_form(begun("links add"), SEEN, "C0OPS", "en"))
     assert fields["addresses/pve02"]["type"] == "plain_text_input"
 
 
-def test_what_is_chosen_for_each_node_is_one_line() -> None:
+def test_per_node_selections_form_one_command() -> None:
     chosen = {"selected_option": {"value": "10.1.0.11"}}
     view = state(link={"value": "1"}, **{"addresses/pve01": chosen, "addresses/pve02": {"value": "10.1.0.12"}})
     meant = parse(
@@ -144,7 +144,7 @@ def test_what_is_chosen_for_each_node_is_one_line() -> None:
     assert set(validate_inputs(begun("links add"), {"addresses/pve02": "10.1"}, "en")) == {"addresses/pve02"}
 
 
-def test_several_nodes_that_are_chosen_are_one_word() -> None:
+def test_selected_nodes_form_one_argument() -> None:
     view = state(node={"value": "pve01"}, to={"selected_options": [{"value": "pve02"}, {"value": "pve03"}]})
     assert "--to pve02,pve03" in build_command_line(
         CommandMetadata("evacuate", "", "C0OPS"), begun("evacuate"), read_inputs(view)
@@ -155,7 +155,7 @@ def state(**values: Any) -> dict[str, Any]:
     return {"state": {"values": {name: {name: value} for name, value in values.items()}}}
 
 
-def test_the_form_stands_for_the_line_that_would_be_typed() -> None:
+def test_form_submission_equals_typed_command() -> None:
     view = state(
         link={"type": "plain_text_input", "value": "1"},
         addresses={"type": "plain_text_input", "value": " pve01=10.1.0.1  pve02=10.1.0.2 "},
@@ -169,7 +169,7 @@ def test_the_form_stands_for_the_line_that_would_be_typed() -> None:
     assert (meant.reason, meant.ticket, meant.dry_run, meant.cluster) == ("a second; $(way)", "", True, "pve-prod")
 
 
-def test_what_is_wrong_is_said_beside_its_field() -> None:
+def test_validation_error_appears_beside_field() -> None:
     values = {"member": "not an address!", "node": "pve01", "votes": "many", "reason": "é"}
     assert set(validate_inputs(begun("join"), values, "fr")) == {"member", "votes"}
 
@@ -185,7 +185,7 @@ async def submitted(slack: SlackHarness, user: str, **values: str) -> JsonObject
     return dict(await asyncio.to_thread(sim, slack.server, "submit", asked))
 
 
-async def test_a_form_opens_and_what_is_sent_is_answered(slack: SlackHarness, transport: str) -> None:
+async def test_form_opens_and_submission_is_answered(slack: SlackHarness, transport: str) -> None:
     async with slack.open(transport):
         assert "manque des arguments" in await slack.send_command("audit show", "U0BOB")
         refused = await submitted(slack, "U0BOB", which="no such!")
@@ -195,7 +195,7 @@ async def test_a_form_opens_and_what_is_sent_is_answered(slack: SlackHarness, tr
         assert "command.received" in slack.private_messages("U0BOB")[-1]
 
 
-async def test_the_nodes_are_asked_which_addresses_there_are(slack: SlackHarness) -> None:
+async def test_addresses_are_read_from_nodes(slack: SlackHarness) -> None:
     """One is off, and its address is typed."""
     flow, cluster = slack.made.handler.workflow, SimulatedNodes(SimulatedCluster()).as_cluster()
     object.__setattr__(flow, "clusters", {cluster.name: cluster})
@@ -208,7 +208,7 @@ async def test_the_nodes_are_asked_which_addresses_there_are(slack: SlackHarness
     assert fields["addresses/pve04"]["type"] == "plain_text_input"
 
 
-async def test_the_button_opens_it_again(slack: SlackHarness) -> None:
+async def test_button_reopens_form(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.send_command("audit show")
         (first,) = await asyncio.to_thread(views, slack)
@@ -218,7 +218,7 @@ async def test_the_button_opens_it_again(slack: SlackHarness) -> None:
         assert [one["callback_id"] for one in await asyncio.to_thread(views, slack)][-1:] == ["filled"]
 
 
-async def test_who_may_not_ask_is_shown_no_form(slack: SlackHarness) -> None:
+async def test_unauthorized_user_gets_no_form(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.send_command("audit show", "U0DAVE")
         assert await asyncio.to_thread(views, slack) == []

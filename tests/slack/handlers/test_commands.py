@@ -53,7 +53,7 @@ UNEXPECTED: dict[str, tuple[str, dict[str, Any]]] = {
 
 
 @pytest.fixture
-def reception(engine: Engine, threads: ThreadPoolExecutor) -> CommandReceiver:
+def command_receiver(engine: Engine, threads: ThreadPoolExecutor) -> CommandReceiver:
     return make_receiver(SqlInbox(engine, now_us), threads)
 
 
@@ -74,26 +74,26 @@ async def test_the_101st_command_is_acknowledged_while_100_are_under_way(
 
 
 @pytest.mark.parametrize("name", UNEXPECTED)
-async def test_what_nobody_expects_is_acknowledged_with_nothing(
-    local_slack: LocalSlack, reception: CommandReceiver, transport: str, name: str
+async def test_unexpected_payload_gets_empty_ack(
+    local_slack: LocalSlack, command_receiver: CommandReceiver, transport: str, name: str
 ) -> None:
     kind, payload = UNEXPECTED[name]
-    async with receiving(local_slack, reception, transport):
+    async with receiving(local_slack, command_receiver, transport):
         ack = await delivered(local_slack, kind, payload)
     assert ack.error is None
     assert ack.body in (None, {"options": []})
 
 
-async def test_another_command_is_told_which_one_there_is(
-    local_slack: LocalSlack, reception: CommandReceiver, transport: str
+async def test_unknown_slash_command_reply_names_correct_one(
+    local_slack: LocalSlack, command_receiver: CommandReceiver, transport: str
 ) -> None:
-    async with receiving(local_slack, reception, transport):
+    async with receiving(local_slack, command_receiver, transport):
         ack = await delivered(local_slack, "slash_commands", SLASH | {"command": "/pve"})
     assert ack.body == {"text": "This bot only handles /pve-cluster"}
 
 
 async def test_a_listener_that_fails_before_it_acknowledges_is_acknowledged(
-    local_slack: LocalSlack, reception: CommandReceiver, transport: str
+    local_slack: LocalSlack, command_receiver: CommandReceiver, transport: str
 ) -> None:
     app = app_on(local_slack, transport)
 
@@ -101,22 +101,22 @@ async def test_a_listener_that_fails_before_it_acknowledges_is_acknowledged(
     async def fails() -> None:
         raise ValueError("no")
 
-    register_command_handlers(app, reception)
+    register_command_handlers(app, command_receiver)
     async with attached(local_slack, app, transport):
         ack = await delivered(local_slack, *UNEXPECTED["a button"])
     assert (ack.error, ack.body) == (None, None)
 
 
-async def test_a_command_that_could_not_be_read_says_that_nothing_was_done(
-    local_slack: LocalSlack, reception: CommandReceiver, transport: str
+async def test_unparsable_command_reports_nothing_was_done(
+    local_slack: LocalSlack, command_receiver: CommandReceiver, transport: str
 ) -> None:
-    async with receiving(local_slack, reception, transport):
+    async with receiving(local_slack, command_receiver, transport):
         ack = await delivered(local_slack, "slash_commands", {**FIELDS, "command": "/pve-cluster"})
     assert ack.body is not None
     assert "nothing was done" in ack.body["text"]
 
 
-async def test_a_mistake_in_the_bot_while_recording_says_that_nothing_was_done(
+async def test_bug_while_recording_reports_nothing_was_done(
     local_slack: LocalSlack, threads: ThreadPoolExecutor, transport: str
 ) -> None:
     async with receiving(local_slack, make_receiver(BrokenInbox(), threads), transport):
@@ -125,9 +125,9 @@ async def test_a_mistake_in_the_bot_while_recording_says_that_nothing_was_done(
 
 
 async def test_a_command_is_acknowledged_though_the_web_api_is_down(
-    local_slack: LocalSlack, reception: CommandReceiver, transport: str
+    local_slack: LocalSlack, command_receiver: CommandReceiver, transport: str
 ) -> None:
-    async with receiving(local_slack, reception, transport):
+    async with receiving(local_slack, command_receiver, transport):
         sim(local_slack, "fault", {"name": "web_api_down", "on": True})
         seen = await asyncio.to_thread(Person(local_slack).send_command, "help", wait_s=0)
     assert seen["ack"]["ok"]
@@ -151,12 +151,12 @@ async def test_health_is_answered_while_a_command_is_being_recorded(
 
 
 async def test_an_app_takes_nothing_from_the_environment(
-    local_slack: LocalSlack, monkeypatch: pytest.MonkeyPatch, reception: CommandReceiver
+    local_slack: LocalSlack, monkeypatch: pytest.MonkeyPatch, command_receiver: CommandReceiver
 ) -> None:
     for name in ("CLIENT_ID", "CLIENT_SECRET", "BOT_TOKEN", "SIGNING_SECRET", "VERIFICATION_TOKEN"):
         monkeypatch.setenv(f"SLACK_{name}", "theirs")
     app: AsyncApp = app_on(local_slack, "http")
-    register_command_handlers(app, reception)
+    register_command_handlers(app, command_receiver)
     assert app.oauth_flow is None
     async with over_http(local_slack, app) as url, aiohttp.ClientSession() as web:
         assert (await delivered(local_slack, "slash_commands", SLASH)).error is None

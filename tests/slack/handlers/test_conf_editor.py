@@ -89,7 +89,7 @@ class Desk:
 
 
 @pytest.fixture
-def desk(local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor) -> Desk:
+def editor_harness(local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor) -> Desk:
     return Desk(local_slack, SqlInbox(engine, now_us), threads)
 
 
@@ -97,13 +97,15 @@ def file_in(view: dict[str, Any]) -> str:
     return next(str(block["element"]["initial_value"]) for block in view["blocks"] if block.get("block_id") == CONF)
 
 
-async def test_the_file_stands_in_the_form_and_what_is_sent_is_a_command(desk: Desk) -> None:
-    async with desk.open():
-        view = await desk.edits()
+async def test_editor_shows_file_and_submits_a_command(editor_harness: Desk) -> None:
+    async with editor_harness.open():
+        view = await editor_harness.edits()
         conf = file_in(view)
         assert "cluster_name: pve-lab" in conf
-        await desk.sends(view, conf.replace("link_mode: passive", "link_mode: passive\n  token: 5000"), "we're slow")
-    opened, sent = desk.taken()
+        await editor_harness.sends(
+            view, conf.replace("link_mode: passive", "link_mode: passive\n  token: 5000"), "we're slow"
+        )
+    opened, sent = editor_harness.taken()
     assert opened.line == "corosync edit"
     command = parse(sent.line, ACTIONS)
     assert isinstance(command.args, ReplaceArgs)
@@ -113,12 +115,12 @@ async def test_the_file_stands_in_the_form_and_what_is_sent_is_a_command(desk: D
     assert command.args.objection(conf + "#") is not None
 
 
-async def test_what_is_sent_twice_is_recorded_once(desk: Desk) -> None:
-    async with desk.open():
-        await desk.edits()
+async def test_duplicate_submission_is_recorded_once(editor_harness: Desk) -> None:
+    async with editor_harness.open():
+        await editor_harness.edits()
         for _ in range(2):
-            await delivered(desk.slack, "interactive", submission("totem {\n}\n"))
-    assert len(desk.taken()) == 2, "the command, and the form"
+            await delivered(editor_harness.slack, "interactive", submission("totem {\n}\n"))
+    assert len(editor_harness.taken()) == 2, "the command, and the form"
 
 
 def submission(conf: str, **more: Any) -> dict[str, Any]:
@@ -149,38 +151,38 @@ def submission(conf: str, **more: Any) -> dict[str, Any]:
         ("totem {\u202e\n}\n", "invisible"),
     ],
 )
-async def test_what_no_command_can_carry_is_said_beside_the_file(desk: Desk, conf: str, why: str) -> None:
-    async with desk.open():
-        ack = await delivered(desk.slack, "interactive", submission(conf))
+async def test_unsendable_content_shows_field_error(editor_harness: Desk, conf: str, why: str) -> None:
+    async with editor_harness.open():
+        ack = await delivered(editor_harness.slack, "interactive", submission(conf))
     assert why in str(ack.body)
     assert "'errors'" in str(ack.body)
-    assert desk.taken() == []
+    assert editor_harness.taken() == []
 
 
-async def test_a_form_of_nobody_is_told_so_and_not_recorded(desk: Desk) -> None:
-    async with desk.open():
+async def test_invalid_form_metadata_is_refused_and_not_recorded(editor_harness: Desk) -> None:
+    async with editor_harness.open():
         for strange in (submission("x", surprise=1), submission("x", cluster=3), submission("x", cluster="a b")):
-            ack = await delivered(desk.slack, "interactive", strange)
+            ack = await delivered(editor_harness.slack, "interactive", strange)
             assert "nothing was done" in str(ack.body) or "errors" in str(ack.body)
-    assert desk.taken() == []
+    assert editor_harness.taken() == []
 
 
-async def test_who_may_not_look_sees_no_file(desk: Desk) -> None:
-    desk.standing = MembershipStatus.GUEST
-    async with desk.open():
-        view = await desk.edits()
+async def test_unauthorized_user_sees_no_file(editor_harness: Desk) -> None:
+    editor_harness.standing = MembershipStatus.GUEST
+    async with editor_harness.open():
+        view = await editor_harness.edits()
     assert "only full members" in str(view)
     assert "cluster_name" not in str(view)
 
 
-async def test_where_no_node_answers_the_form_says_so(desk: Desk) -> None:
-    desk.nodes = HealthyNodes(silent=frozenset({"pve01", "pve02", "pve03"}))
-    async with desk.open():
-        view = await desk.edits()
+async def test_editor_reports_when_no_node_answers(editor_harness: Desk) -> None:
+    editor_harness.nodes = HealthyNodes(silent=frozenset({"pve01", "pve02", "pve03"}))
+    async with editor_harness.open():
+        view = await editor_harness.edits()
     assert "not in a cluster or do not respond" in str(view)
 
 
-async def test_the_button_of_a_finding_opens_the_form_as_typing_does(tmp_path: Path, local_slack: LocalSlack) -> None:
+async def test_finding_button_opens_editor(tmp_path: Path, local_slack: LocalSlack) -> None:
     """In the whole bot, whose nodes are not there: the window says so in the place of the file."""
     button = BUTTON | {"action_id": COMMAND_ACTION_ID, "value": "corosync edit --cluster pve-prod"}
     blocks = [{"type": "actions", "elements": [button]}]
@@ -190,10 +192,10 @@ async def test_the_button_of_a_finding_opens_the_form_as_typing_does(tmp_path: P
         await until(lambda: "not in a cluster or do not respond" in str(local_slack.sim.state()["views"]))
 
 
-async def test_other_commands_open_nothing(desk: Desk) -> None:
-    async with desk.open():
+async def test_other_commands_open_nothing(editor_harness: Desk) -> None:
+    async with editor_harness.open():
         for line in ("corosync show", "corosync edit now", "corosync", "help corosync"):
             await asyncio.to_thread(
-                sim, desk.slack, "slash", {"user": "U0ALICE", "channel": "C0OPS", "text": line, "wait_s": 0}
+                sim, editor_harness.slack, "slash", {"user": "U0ALICE", "channel": "C0OPS", "text": line, "wait_s": 0}
             )
-    assert desk.slack.on_loop(desk._views) == []
+    assert editor_harness.slack.on_loop(editor_harness._views) == []

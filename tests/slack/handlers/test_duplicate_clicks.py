@@ -42,7 +42,7 @@ def accepted(slack: SlackHarness) -> int:
     return len(slack.events(EventType.VOTE_RECORDED))
 
 
-async def test_a_double_click_is_one_vote_and_two_sentences(slack: SlackHarness, transport: str) -> None:
+async def test_double_click_gives_one_vote_and_two_replies(slack: SlackHarness, transport: str) -> None:
     async with slack.open(transport):
         await slack.asks()
         await asyncio.gather(*(slack.clicks("U0CAROL", "approve", slack.card()) for _ in range(2)))
@@ -66,7 +66,7 @@ async def test_two_people_at_once_are_one_vote_where_one_is_enough(slack: SlackH
 
 
 @pytest.mark.parametrize("action", ["approve", "deny", "cancel"])
-async def test_a_press_delivered_twice_is_pressed_once(slack: SlackHarness, action: str, transport: str) -> None:
+async def test_redelivered_click_is_handled_once(slack: SlackHarness, action: str, transport: str) -> None:
     user = "U0ALICE" if action == "cancel" else "U0CAROL"
     async with slack.open(transport):
         await slack.asks()
@@ -129,7 +129,7 @@ async def test_the_very_bytes_of_a_signed_press_replayed_within_5_minutes_are_on
         ("review", "There is nothing to review here"),
     ],
 )
-async def test_a_late_press_on_an_old_card_says_what_the_request_is_now(
+async def test_late_click_reports_current_request_state(
     slack: SlackHarness, action: str, said: str, transport: str
 ) -> None:
     user = "U0ALICE" if action == "cancel" else "U0CAROL"
@@ -214,7 +214,7 @@ METADATA = ["", "{}", "[]", "null", "7", '{"request_id": 7}', "x" * 3000, '{"req
 
 
 @pytest.mark.parametrize("kind", ["approve", "explain", "break_glass"])
-async def test_a_form_that_says_nothing_of_what_it_is_about_says_so_itself(slack: SlackHarness, kind: str) -> None:
+async def test_form_without_request_reference_shows_error(slack: SlackHarness, kind: str) -> None:
     typed = {"reason": {"reason": {"type": "plain_text_input", "value": "x"}}}
     view = {"id": "V1", "callback_id": f"form/{kind}", "type": "modal", "hash": "h"}
     body = {"type": "view_submission", "team": {"id": "T0LOCAL"}, "user": {"id": "U0CAROL", "team_id": "T0LOCAL"}}

@@ -19,7 +19,7 @@ UNRECORDED = {
 }
 
 
-async def test_every_listener_writes_down_what_it_hears_or_is_known_to_do_nothing(slack: SlackHarness) -> None:
+async def test_every_listener_records_input_or_is_a_known_noop(slack: SlackHarness) -> None:
     async with slack.open() as app:
         names = {getattr(one, "ack_function").__name__ for one in app._async_listeners}  # noqa: B009 - of no public type
     assert names - RECORDED - UNRECORDED == set()

@@ -72,7 +72,7 @@ def sent(slack: SlackHarness, kind: str, values: dict[str, str], user: str = "U0
         ("break_glass", FILLED | {"reason": MUCH}, "reason"),
     ],
 )
-async def test_more_than_is_kept_is_said_in_the_form_and_stored_nowhere(
+async def test_oversized_input_shows_error_and_is_not_stored(
     break_glass_slack: SlackHarness, transport: str, kind: str, values: dict[str, str], about: str
 ) -> None:
     slack = break_glass_slack
@@ -87,9 +87,7 @@ async def test_more_than_is_kept_is_said_in_the_form_and_stored_nowhere(
     assert slack.request().votes == ()
 
 
-async def test_a_vote_that_is_refused_after_the_form_closed_is_told_to_who_sent_it(
-    slack: SlackHarness, transport: str
-) -> None:
+async def test_vote_refused_after_form_closes_is_reported_to_voter(slack: SlackHarness, transport: str) -> None:
     async with slack.open(transport):
         await slack.asks("gear typed")
         for user, card in (("U0CAROL", slack.card("D0CAROL")), ("U0BOB", slack.card())):
@@ -105,9 +103,7 @@ async def test_a_vote_that_is_refused_after_the_form_closed_is_told_to_who_sent_
     assert slack.request().state is State.CANCELLED
 
 
-async def test_a_database_that_is_busy_is_said_in_the_form_in_their_language_and_it_can_be_sent_again(
-    slack: SlackHarness, transport: str
-) -> None:
+async def test_busy_database_shows_localized_error_and_allows_resubmit(slack: SlackHarness, transport: str) -> None:
     errors = failing(slack)
     async with slack.open(transport):
         await slack.asks("gear typed")
@@ -123,7 +119,7 @@ async def test_a_database_that_is_busy_is_said_in_the_form_in_their_language_and
     assert (slack.request().state, slack.views("U0BOB")) == (State.APPROVED, [])
 
 
-async def test_a_mistake_in_the_bot_takes_the_place_of_the_form(slack: SlackHarness, transport: str) -> None:
+async def test_bug_replaces_form_with_error_view(slack: SlackHarness, transport: str) -> None:
     errors = failing(slack)
     async with slack.open(transport):
         await slack.asks("gear typed")
@@ -139,9 +135,7 @@ async def test_a_mistake_in_the_bot_takes_the_place_of_the_form(slack: SlackHarn
 
 
 @pytest.mark.parametrize("kind", ["plan", "deny", "from another version"])
-async def test_a_form_that_is_sent_to_nobody_is_refused_in_its_place(
-    slack: SlackHarness, transport: str, kind: str
-) -> None:
+async def test_form_without_request_is_replaced_with_refusal(slack: SlackHarness, transport: str, kind: str) -> None:
     async with slack.open(transport):
         await slack.asks()
         ack = await delivered(slack.server, "interactive", sent(slack, kind, {}))

@@ -49,7 +49,7 @@ def ask(line: str) -> InboundCommand:
     return InboundCommand(line, line, Account("T1", "U1"), "slack", 0)
 
 
-async def test_what_comes_meanwhile_shares_the_next_transaction(threads: ThreadPoolExecutor) -> None:
+async def test_concurrent_commands_share_next_transaction(threads: ThreadPoolExecutor) -> None:
     inbox, woken = Slow(), Semaphore(0)
     recorder = InboxRecorder(inbox, woken.release, threads)
     first = recorder.record(ask("first"))
@@ -62,7 +62,7 @@ async def test_what_comes_meanwhile_shares_the_next_transaction(threads: ThreadP
     assert await asyncio.to_thread(woken.acquire, timeout=60)
 
 
-async def test_a_refusal_reaches_all_that_were_together_and_none_after(threads: ThreadPoolExecutor) -> None:
+async def test_failure_affects_only_its_own_batch(threads: ThreadPoolExecutor) -> None:
     inbox = Slow()
     recorder = InboxRecorder(inbox, lambda: None, threads)
     first = recorder.record(ask("first"))
@@ -76,7 +76,7 @@ async def test_a_refusal_reaches_all_that_were_together_and_none_after(threads: 
     await recorder.record(ask("after"))
 
 
-async def test_when_the_threads_have_ended_nothing_is_said_to_be_recorded() -> None:
+async def test_nothing_is_reported_as_recorded_after_shutdown() -> None:
     with ThreadPoolExecutor() as threads:
         recorder = InboxRecorder(Slow(), lambda: None, threads)
     with pytest.raises(RuntimeError):

@@ -84,7 +84,7 @@ async def test_a_command_whose_acknowledgement_was_lost_is_answered_all_the_same
     assert events(tmp_path, EventType.COMMAND_ANSWERED) == 1
 
 
-async def test_while_the_database_is_locked_a_person_is_told_that_nothing_was_done(
+async def test_locked_database_reports_nothing_was_done(
     local_slack: LocalSlack, tmp_path: Path, transport: str
 ) -> None:
     async with running_bot(tmp_path, local_slack, transport):
@@ -97,7 +97,7 @@ async def test_while_the_database_is_locked_a_person_is_told_that_nothing_was_do
     assert events(tmp_path, EventType.COMMAND_RECEIVED) == 1
 
 
-async def test_a_database_that_cannot_be_written_is_named_to_the_person(
+async def test_unwritable_database_is_reported_to_user(
     local_slack: LocalSlack, sqlite_url: str, tmp_path: Path, threads: ThreadPoolExecutor, transport: str
 ) -> None:
     engine = open_engine(f"sqlite:///file:{tmp_path}/bot.db?mode=ro&uri=true")
@@ -106,7 +106,7 @@ async def test_a_database_that_cannot_be_written_is_named_to_the_person(
     engine.dispose()
 
 
-async def test_a_full_disk_is_named_to_the_person(
+async def test_full_disk_is_reported_to_user(
     local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor, transport: str
 ) -> None:
     with engine.connect() as connection:  # the pool's one connection, which the inbox then has
@@ -142,7 +142,7 @@ async def test_a_command_recorded_too_late_says_so_and_is_answered(
     assert answered[0].kind is EventType.COMMAND_ANSWERED
 
 
-async def test_a_command_that_could_not_be_recorded_late_either_is_not_answered(
+async def test_command_failing_late_recording_is_not_answered(
     local_slack: LocalSlack, threads: ThreadPoolExecutor, tmp_path: Path, sqlite_url: str
 ) -> None:
     engine, woken = open_engine(f"sqlite:///file:{tmp_path}/bot.db?mode=ro&uri=true"), []

@@ -22,7 +22,7 @@ def alts(slack: SlackHarness) -> list[str]:
     return [file["alt_txt"] for one in slack.messages() for file in one.get("files", [])]
 
 
-async def test_however_many_cards_hang_at_once_one_picture_is_drawn_at_a_time(slack: SlackHarness) -> None:
+async def test_card_charts_are_rendered_one_at_a_time(slack: SlackHarness) -> None:
     """Each is a process of its own, and holds a thread that the cards need too."""
     under_way, most = [0], [0]
 
@@ -40,7 +40,7 @@ async def test_however_many_cards_hang_at_once_one_picture_is_drawn_at_a_time(sl
     assert alts(slack) == ["Now: 3 of 4 votes"] * 4
 
 
-async def test_one_that_cannot_be_drawn_is_left_out(slack: SlackHarness) -> None:
+async def test_failed_chart_is_omitted(slack: SlackHarness) -> None:
     def png(_value: str) -> bytes:
         raise UserError(verbatim("no library"))
 

@@ -20,7 +20,7 @@ from tests.slack.harness import OPS, SlackHarness
 pytestmark = pytest.mark.integration
 
 
-async def test_a_bot_removed_from_the_channel_still_reaches_who_can_approve_and_who_asked(slack: SlackHarness) -> None:
+async def test_bot_removed_from_channel_still_reaches_approvers_and_requester(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks()
         slack.channel(OPS, members=frozenset({"U0ALICE", "U0BOB"}))
@@ -57,7 +57,7 @@ SAID = {
 
 
 @pytest.mark.parametrize("name", SAID)
-async def test_what_is_said_of_a_request_is_said_in_the_thread_of_its_card(slack: SlackHarness, name: str) -> None:
+async def test_request_notices_go_to_card_thread(slack: SlackHarness, name: str) -> None:
     tell, words = SAID[name]
     async with slack.open():
         await slack.asks()
@@ -67,7 +67,7 @@ async def test_what_is_said_of_a_request_is_said_in_the_thread_of_its_card(slack
     assert said["thread_ts"] == slack.card()["ts"]
 
 
-async def test_an_alarm_that_does_not_get_into_its_channel_does_not_go_to_who_broke_the_glass(
+async def test_undeliverable_alarm_is_not_sent_to_break_glass_user(
     break_glass_slack: SlackHarness,
 ) -> None:
     """They know; /readyz says it."""
@@ -83,9 +83,7 @@ async def test_an_alarm_that_does_not_get_into_its_channel_does_not_go_to_who_br
 
 
 @pytest.mark.parametrize("name", SAID)
-async def test_nothing_is_said_where_another_organisation_reads_but_to_who_asked(
-    slack: SlackHarness, name: str
-) -> None:
+async def test_shared_channel_notices_go_only_to_requester(slack: SlackHarness, name: str) -> None:
     tell, words = SAID[name]
     async with slack.open():
         await slack.asks()
@@ -96,7 +94,7 @@ async def test_nothing_is_said_where_another_organisation_reads_but_to_who_asked
     assert words in slack.card("D0ALICE")["text"]
 
 
-async def test_a_card_is_never_put_up_where_another_organisation_reads(slack: SlackHarness) -> None:
+async def test_card_is_never_posted_in_shared_channel(slack: SlackHarness) -> None:
     async with slack.open():
         slack.card_sync = NoCardSync()  # type: ignore[assignment]
         await slack.asks()

@@ -9,7 +9,7 @@ from tests.slack.card_helpers import card_blocks, delete
 from tests.slack.harness import OPS, SlackHarness
 
 
-async def test_a_card_that_somebody_deleted_is_put_up_again_when_asked_for(slack: SlackHarness) -> None:
+async def test_deleted_card_is_reposted_on_request(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks()
         delete(slack, slack.card())
@@ -19,7 +19,7 @@ async def test_a_card_that_somebody_deleted_is_put_up_again_when_asked_for(slack
     assert "approved and queued" in card_blocks(slack)
 
 
-async def test_a_card_put_up_again_leaves_no_second_one_that_could_be_pressed(slack: SlackHarness) -> None:
+async def test_repost_leaves_only_one_active_card(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks()
         old = slack.card()
@@ -32,7 +32,7 @@ async def test_a_card_put_up_again_leaves_no_second_one_that_could_be_pressed(sl
     assert "approve" in slack.buttons()
 
 
-async def test_a_card_asked_for_while_the_old_one_is_drawn_still_comes(slack: SlackHarness) -> None:
+async def test_repost_requested_during_redraw_is_delivered(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks()
     old, slack.later_us = slack.card(), slack.later_us + RECHECK_US
@@ -43,7 +43,7 @@ async def test_a_card_asked_for_while_the_old_one_is_drawn_still_comes(slack: Sl
     assert slack.card()["ts"] != old["ts"]
 
 
-async def test_elsewhere_a_card_comes_to_who_asks_for_it(slack: SlackHarness) -> None:
+async def test_repost_from_another_channel_goes_to_caller(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks()
         before = len(slack.messages())

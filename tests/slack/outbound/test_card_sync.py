@@ -25,7 +25,7 @@ def updates(slack: SlackHarness, method: str = "chat.update") -> int:
     return slack.server.on_loop(lambda: [name for name, _ in slack.server.web_api.calls].count(method))
 
 
-async def test_a_card_hangs_in_the_channel_and_goes_to_each_who_can_approve(slack: SlackHarness) -> None:
+async def test_card_is_posted_in_channel_and_sent_to_each_approver(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks()
     for channel in (OPS, "D0BOB", "D0CAROL"):
@@ -102,7 +102,7 @@ async def test_another_process_takes_over_the_cards(slack: SlackHarness) -> None
     assert "superseded" in card_blocks(slack)
 
 
-async def test_what_changes_while_a_card_is_drawn_is_drawn_next(slack: SlackHarness) -> None:
+async def test_change_during_redraw_triggers_another_redraw(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks()
     slack.later_us += RECHECK_US
@@ -126,7 +126,7 @@ class Unreadable(SqlRequestRepository):
         return super().get(id_)
 
 
-async def test_a_card_that_cannot_be_drawn_is_not_in_the_way_of_the_others(slack: SlackHarness) -> None:
+async def test_failing_card_does_not_block_others(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks()
         await slack.asks("gear typed")
@@ -139,7 +139,7 @@ async def test_a_card_that_cannot_be_drawn_is_not_in_the_way_of_the_others(slack
     assert "cancelled" in card_blocks(slack)
 
 
-async def test_the_card_of_what_cannot_be_read_stays_as_it_is_and_a_press_on_it_is_answered(
+async def test_corrupt_request_keeps_its_card_and_clicks_are_answered(
     slack: SlackHarness,
 ) -> None:
     async with slack.open():
@@ -153,7 +153,7 @@ async def test_the_card_of_what_cannot_be_read_stays_as_it_is_and_a_press_on_it_
     assert "Turn the gear" in card_blocks(slack)
 
 
-async def test_a_change_is_drawn_soon_while_it_runs(slack: SlackHarness) -> None:
+async def test_running_request_is_redrawn_promptly(slack: SlackHarness) -> None:
     """The loop wakes by itself."""
     async with slack.open():
         running = asyncio.create_task(slack.card_sync.run())
@@ -176,7 +176,7 @@ async def _until(slack: SlackHarness, true: Callable[[], bool]) -> None:
             await asyncio.to_thread(slack.server.run, slack.server.workspace.changes.until(lambda: False, 0.05))
 
 
-async def test_a_card_that_comes_to_somebody_directly_is_in_their_language_and_the_channel_s_in_the_bot_s(
+async def test_direct_card_uses_user_language_and_channel_card_bot_language(
     slack: SlackHarness,
 ) -> None:
     async with slack.open():
@@ -186,7 +186,7 @@ async def test_a_card_that_comes_to_somebody_directly_is_in_their_language_and_t
     assert "waiting for approval" in slack.card()["text"]
 
 
-async def test_a_card_that_is_in_line_names_what_it_waits_for(slack: SlackHarness) -> None:
+async def test_queued_card_names_its_blocker(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks()
         slack.lose()

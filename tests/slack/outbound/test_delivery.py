@@ -27,83 +27,89 @@ HALF_AN_HOUR_S = 30 * 60 + 1
 
 
 @pytest.fixture
-def post(engine: Engine) -> Iterator[OutboxHarness]:
+def outbox_env(engine: Engine) -> Iterator[OutboxHarness]:
     clock = ManualClock(NOON_US / SECOND_US)
     with running_slack(clock=clock, tiers=False) as slack:
         yield OutboxHarness(slack, clock, SqlOutbox(engine))
 
 
-async def test_an_answer_comes_where_it_was_asked_and_to_nobody_else(post: OutboxHarness) -> None:
-    post.put(post.letter("hello"))
-    await post.delivery().send_due()
-    assert (post.seen, post.seen_by, post.left) == (["hello"], [("C0OPS", "U0ALICE")], [])
+async def test_reply_goes_only_to_its_origin(outbox_env: OutboxHarness) -> None:
+    outbox_env.put(outbox_env.letter("hello"))
+    await outbox_env.delivery().send_due()
+    assert (outbox_env.seen, outbox_env.seen_by, outbox_env.left) == (["hello"], [("C0OPS", "U0ALICE")], [])
 
 
 @pytest.mark.parametrize("way", ["response", "ephemeral", "message"])
-async def test_slack_s_retry_after_is_kept_to_the_second_and_the_letter_not_lost(post: OutboxHarness, way: Any) -> None:
-    letter = replace(post.letter("hello"), way=way)
-    post.put(letter if way == "response" else replace(letter, to="C0OPS/U0ALICE" if way == "ephemeral" else "C0OPS"))
-    post.switch("rate_limited", times=1)
-    await post.delivery().send_due()
-    (left,) = post.left
-    assert (left.due_us, left.attempts, post.seen) == (post.now_us() + SECOND_US, 1, [])
-    post.passes(0.99)
-    await post.delivery().send_due()
-    assert post.seen == []
-    post.passes(0.01)
-    await post.delivery().send_due()
-    assert post.seen == ["hello"]
+async def test_retry_after_is_honored_and_message_is_not_lost(outbox_env: OutboxHarness, way: Any) -> None:
+    letter = replace(outbox_env.letter("hello"), way=way)
+    outbox_env.put(
+        letter if way == "response" else replace(letter, to="C0OPS/U0ALICE" if way == "ephemeral" else "C0OPS")
+    )
+    outbox_env.switch("rate_limited", times=1)
+    await outbox_env.delivery().send_due()
+    (left,) = outbox_env.left
+    assert (left.due_us, left.attempts, outbox_env.seen) == (outbox_env.now_us() + SECOND_US, 1, [])
+    outbox_env.passes(0.99)
+    await outbox_env.delivery().send_due()
+    assert outbox_env.seen == []
+    outbox_env.passes(0.01)
+    await outbox_env.delivery().send_due()
+    assert outbox_env.seen == ["hello"]
 
 
-async def test_one_reader_put_off_holds_up_no_other(post: OutboxHarness) -> None:
-    post.put(post.letter("first"))
-    post.switch("rate_limited", times=1)
-    await post.delivery().send_due()
-    post.put(post.letter("second"))
-    await post.delivery().send_due()
-    assert post.seen == ["second"]
+async def test_deferred_recipient_does_not_block_others(outbox_env: OutboxHarness) -> None:
+    outbox_env.put(outbox_env.letter("first"))
+    outbox_env.switch("rate_limited", times=1)
+    await outbox_env.delivery().send_due()
+    outbox_env.put(outbox_env.letter("second"))
+    await outbox_env.delivery().send_due()
+    assert outbox_env.seen == ["second"]
 
 
-async def test_a_letter_that_slack_keeps_waiting_holds_up_no_other(post: OutboxHarness) -> None:
+async def test_slow_message_does_not_block_others(outbox_env: OutboxHarness) -> None:
     """`slow` waits on the hand-moved clock, which stands still: that call never ends here."""
-    post.switch("slow", times=1)
-    post.put(OutboundMessage("message", "C0OPS", {"text": "slow"}, post.now_us()))
-    delivery = post.delivery()
+    outbox_env.switch("slow", times=1)
+    outbox_env.put(OutboundMessage("message", "C0OPS", {"text": "slow"}, outbox_env.now_us()))
+    delivery = outbox_env.delivery()
     running = asyncio.create_task(delivery.run())
-    await until(lambda: len(post.clock.waits_s) == 1)
-    post.put(post.letter("quick"))
+    await until(lambda: len(outbox_env.clock.waits_s) == 1)
+    outbox_env.put(outbox_env.letter("quick"))
     delivery.news.set()
-    await until(lambda: post.seen == ["quick"], 7)  # sooner than the slow call is given up
+    await until(lambda: outbox_env.seen == ["quick"], 7)  # sooner than the slow call is given up
     running.cancel()
-    post.passes(5)
+    outbox_env.passes(5)
     await asyncio.gather(running, return_exceptions=True)
 
 
-async def test_the_letters_of_one_reader_come_in_order_whatever_stops_one(post: OutboxHarness) -> None:
-    url = post.letter("").to.partition(" ")[0]
-    post.put(*(post.letter(f"part {n}", url) for n in range(3)))
-    post.switch("web_api_down", times=1)
-    await post.delivery().send_due()
-    assert post.seen == []
-    post.put(post.letter("part 3", url))
-    await post.delivery().send_due()
-    assert post.seen == []
-    post.passes(5)
-    await post.delivery().send_due()
-    assert post.seen == ["part 0", "part 1", "part 2", "part 3"]
+async def test_messages_to_one_recipient_stay_ordered_despite_failures(outbox_env: OutboxHarness) -> None:
+    url = outbox_env.letter("").to.partition(" ")[0]
+    outbox_env.put(*(outbox_env.letter(f"part {n}", url) for n in range(3)))
+    outbox_env.switch("web_api_down", times=1)
+    await outbox_env.delivery().send_due()
+    assert outbox_env.seen == []
+    outbox_env.put(outbox_env.letter("part 3", url))
+    await outbox_env.delivery().send_due()
+    assert outbox_env.seen == []
+    outbox_env.passes(5)
+    await outbox_env.delivery().send_due()
+    assert outbox_env.seen == ["part 0", "part 1", "part 2", "part 3"]
 
 
 @pytest.mark.integration
-async def test_slack_down_for_a_day_loses_nothing(post: OutboxHarness) -> None:
-    post.put(post.letter("answer"), OutboundMessage("message", "C0OPS", {"text": "alarm"}, NOON_US))
-    post.switch("web_api_down")
+async def test_slack_down_for_a_day_loses_nothing(outbox_env: OutboxHarness) -> None:
+    outbox_env.put(outbox_env.letter("answer"), OutboundMessage("message", "C0OPS", {"text": "alarm"}, NOON_US))
+    outbox_env.switch("web_api_down")
     for _ in range(20):
-        await post.delivery().send_due()
-        post.passes(72 * 60)
-    assert post.outbox.delivery_error("C0OPS") == "HTTP 503"
-    post.switch("web_api_down", on=False)
-    await post.delivery().send_due()
-    assert (sorted(post.seen), post.left, post.outbox.delivery_error("C0OPS")) == (["alarm", "answer"], [], None)
+        await outbox_env.delivery().send_due()
+        outbox_env.passes(72 * 60)
+    assert outbox_env.outbox.delivery_error("C0OPS") == "HTTP 503"
+    outbox_env.switch("web_api_down", on=False)
+    await outbox_env.delivery().send_due()
+    assert (sorted(outbox_env.seen), outbox_env.left, outbox_env.outbox.delivery_error("C0OPS")) == (
+        ["alarm", "answer"],
+        [],
+        None,
+    )
 
 
 @pytest.mark.parametrize("retry_after_s", [None, 1])
@@ -112,148 +118,152 @@ def test_attempts_last_almost_a_week_at_the_fastest_pace(retry_after_s) -> None:
 
 
 @pytest.mark.parametrize("error", ["token_revoked", "external_channel_migrating", "a_future_error"])
-async def test_error_that_is_not_about_the_message_is_retried(post: OutboxHarness, error: str) -> None:
-    post.put(OutboundMessage("message", "C0OPS", {"text": "alarm"}, NOON_US))
-    post.slack.web_api.errors["chat.postMessage"] = error
-    await post.delivery().send_due()
-    post.slack.web_api.errors.clear()
-    post.passes(1)
-    await post.delivery().send_due()
-    assert post.seen == ["alarm"]
+async def test_error_that_is_not_about_the_message_is_retried(outbox_env: OutboxHarness, error: str) -> None:
+    outbox_env.put(OutboundMessage("message", "C0OPS", {"text": "alarm"}, NOON_US))
+    outbox_env.slack.web_api.errors["chat.postMessage"] = error
+    await outbox_env.delivery().send_due()
+    outbox_env.slack.web_api.errors.clear()
+    outbox_env.passes(1)
+    await outbox_env.delivery().send_due()
+    assert outbox_env.seen == ["alarm"]
 
 
-async def test_rejected_blocks_fall_back_to_the_whole_text(post: OutboxHarness) -> None:
+async def test_rejected_blocks_fall_back_to_the_whole_text(outbox_env: OutboxHarness) -> None:
     payload = {"text": "line\n" * 200, "blocks": [{"type": "unknown"}]}
-    post.put(replace(post.letter(""), payload=payload), OutboundMessage("message", "C0OPS", payload, NOON_US))
-    await post.delivery().send_due()
-    assert post.seen == [payload["text"]] * 2
+    outbox_env.put(
+        replace(outbox_env.letter(""), payload=payload), OutboundMessage("message", "C0OPS", payload, NOON_US)
+    )
+    await outbox_env.delivery().send_due()
+    assert outbox_env.seen == [payload["text"]] * 2
 
 
-async def test_posted_message_has_short_notification_text(post: OutboxHarness) -> None:
+async def test_posted_message_has_short_notification_text(outbox_env: OutboxHarness) -> None:
     for text in ("Headline\n" + "x" * 500, "&amp;" * 100):
-        post.put(OutboundMessage("message", "C0OPS", {"text": text, "blocks": [{"type": "divider"}]}, NOON_US))
-    await post.delivery().send_due()
-    assert post.seen == ["Headline …", "&amp;" * 59 + " …"]
+        outbox_env.put(OutboundMessage("message", "C0OPS", {"text": text, "blocks": [{"type": "divider"}]}, NOON_US))
+    await outbox_env.delivery().send_due()
+    assert outbox_env.seen == ["Headline …", "&amp;" * 59 + " …"]
 
 
-async def test_report_for_a_restricted_channel_goes_to_the_requester(post: OutboxHarness) -> None:
+async def test_report_for_a_restricted_channel_goes_to_the_requester(outbox_env: OutboxHarness) -> None:
     answers = iter([{"ok": True, "channel": {}}, {"ok": False, "error": "restricted_action"}, {"ok": True}])
     async with stub_server(lambda: web.json_response(next(answers))) as (url, paths):
-        post.put(OutboundMessage("message", "C0OPS#req1/U0ALICE", {"text": "report"}, NOON_US))
-        await sender_for(post, url).send_due()
-    assert (paths[1:], post.why) == (["/api/chat.postMessage"] * 2, [None])
+        outbox_env.put(OutboundMessage("message", "C0OPS#req1/U0ALICE", {"text": "report"}, NOON_US))
+        await sender_for(outbox_env, url).send_due()
+    assert (paths[1:], outbox_env.why) == (["/api/chat.postMessage"] * 2, [None])
 
 
-async def test_retry_after_pauses_only_its_method(post: OutboxHarness) -> None:
-    delivery = post.delivery()
-    post.switch("rate_limited", times=1)
+async def test_retry_after_pauses_only_its_method(outbox_env: OutboxHarness) -> None:
+    delivery = outbox_env.delivery()
+    outbox_env.switch("rate_limited", times=1)
     for way, to in (("ephemeral", "C0OPS/U0ALICE"), ("ephemeral", "C0OPS/U0BOB"), ("message", "C0OPS")):
-        post.put(OutboundMessage(way, to, {"text": way}, NOON_US))
+        outbox_env.put(OutboundMessage(way, to, {"text": way}, NOON_US))
         await delivery.send_due()
-    assert post.seen == ["message"]
-    post.passes(1)
+    assert outbox_env.seen == ["message"]
+    outbox_env.passes(1)
     await delivery.send_due()
-    assert post.left == []
+    assert outbox_env.left == []
 
 
-async def test_failing_upload_does_not_hold_back_messages(post: OutboxHarness) -> None:
+async def test_failing_upload_does_not_hold_back_messages(outbox_env: OutboxHarness) -> None:
     upload = OutboundMessage("file", "U0ALICE", {}, NOON_US + SECOND_US, attempts=3)
-    post.put(upload, OutboundMessage("message", "U0ALICE", {"text": "result"}, NOON_US))
-    await post.delivery().send_due()
-    assert post.seen == ["result"]
+    outbox_env.put(upload, OutboundMessage("message", "U0ALICE", {"text": "result"}, NOON_US))
+    await outbox_env.delivery().send_due()
+    assert outbox_env.seen == ["result"]
 
 
-async def test_a_lost_answer_brings_the_letter_twice_rather_than_never(post: OutboxHarness) -> None:
-    post.put(OutboundMessage("message", "C0OPS", {"text": "hello"}, NOON_US))
-    post.switch("cut_before_answer", times=1)
-    await post.delivery().send_due()
-    post.passes(1)
-    await post.delivery().send_due()
-    assert (post.seen, post.left) == (["hello", "hello"], [])
+async def test_lost_response_causes_resend_rather_than_loss(outbox_env: OutboxHarness) -> None:
+    outbox_env.put(OutboundMessage("message", "C0OPS", {"text": "hello"}, NOON_US))
+    outbox_env.switch("cut_before_answer", times=1)
+    await outbox_env.delivery().send_due()
+    outbox_env.passes(1)
+    await outbox_env.delivery().send_due()
+    assert (outbox_env.seen, outbox_env.left) == (["hello", "hello"], [])
 
 
-async def test_an_answer_too_late_for_its_response_url_is_whispered_in_the_channel(post: OutboxHarness) -> None:
-    post.put(post.letter("hello"))
-    post.passes(HALF_AN_HOUR_S)
-    await post.delivery().send_due()
-    assert post.seen_by == [("C0OPS", "U0ALICE")]
-    assert [name for name, _ in post.slack.web_api.calls] == ["chat.postEphemeral"]
+async def test_reply_too_late_for_response_url_is_ephemeral(outbox_env: OutboxHarness) -> None:
+    outbox_env.put(outbox_env.letter("hello"))
+    outbox_env.passes(HALF_AN_HOUR_S)
+    await outbox_env.delivery().send_due()
+    assert outbox_env.seen_by == [("C0OPS", "U0ALICE")]
+    assert [name for name, _ in outbox_env.slack.web_api.calls] == ["chat.postEphemeral"]
 
 
-async def test_a_response_url_that_expired_while_slack_was_down_does_not_lose_the_answer(post: OutboxHarness) -> None:
-    post.put(post.letter("hello"))
-    post.switch("web_api_down", times=1)
-    await post.delivery().send_due()
-    post.passes(HALF_AN_HOUR_S)
-    await post.delivery().send_due()
-    assert (post.seen, post.left) == (["hello"], [])
+async def test_a_response_url_that_expired_while_slack_was_down_does_not_lose_the_answer(
+    outbox_env: OutboxHarness,
+) -> None:
+    outbox_env.put(outbox_env.letter("hello"))
+    outbox_env.switch("web_api_down", times=1)
+    await outbox_env.delivery().send_due()
+    outbox_env.passes(HALF_AN_HOUR_S)
+    await outbox_env.delivery().send_due()
+    assert (outbox_env.seen, outbox_env.left) == (["hello"], [])
 
 
-async def test_a_sixth_message_through_one_response_url_is_whispered(post: OutboxHarness) -> None:
-    url = post.letter("").to.partition(" ")[0]
-    post.put(*(post.letter(f"part {n}", url) for n in range(6)))
-    await post.delivery().send_due()
-    assert post.seen == [f"part {n}" for n in range(6)]
-    assert [name for name, _ in post.slack.web_api.calls] == ["chat.postEphemeral"]
+async def test_sixth_response_url_message_falls_back_to_ephemeral(outbox_env: OutboxHarness) -> None:
+    url = outbox_env.letter("").to.partition(" ")[0]
+    outbox_env.put(*(outbox_env.letter(f"part {n}", url) for n in range(6)))
+    await outbox_env.delivery().send_due()
+    assert outbox_env.seen == [f"part {n}" for n in range(6)]
+    assert [name for name, _ in outbox_env.slack.web_api.calls] == ["chat.postEphemeral"]
 
 
 @pytest.mark.parametrize(("channel", "user"), [("C0RANDOM", "U0ALICE"), ("C0GENERAL", "U0DAVE"), ("C0OLD", "U0BOB")])
-async def test_where_the_bot_or_the_person_is_not_it_writes_to_them_directly(
-    post: OutboxHarness, channel: str, user: str
+async def test_reply_is_direct_if_bot_or_user_is_not_in_channel(
+    outbox_env: OutboxHarness, channel: str, user: str
 ) -> None:
-    post.put(OutboundMessage("ephemeral", f"{channel}/{user}", {"text": "hello"}, NOON_US))
-    await post.delivery().send_due()
-    assert post.seen_by == [(f"D0{user[2:]}", None)]
+    outbox_env.put(OutboundMessage("ephemeral", f"{channel}/{user}", {"text": "hello"}, NOON_US))
+    await outbox_env.delivery().send_due()
+    assert outbox_env.seen_by == [(f"D0{user[2:]}", None)]
 
 
 @pytest.mark.parametrize(
     "url",
     ["http://hooks.slack.com/x", "https://hooks.slack.com.evil.example/x", "https://evil.example/?hooks.slack.com"],
 )
-async def test_nothing_is_sent_to_an_address_that_is_not_slack_s(post: OutboxHarness, url: str) -> None:
-    post.put(post.letter("hello", url))
-    await post.delivery().send_due()
-    assert (post.seen, post.left, post.why) == ([], [], ["response_url is not a Slack URL"])
+async def test_non_slack_url_is_refused(outbox_env: OutboxHarness, url: str) -> None:
+    outbox_env.put(outbox_env.letter("hello", url))
+    await outbox_env.delivery().send_due()
+    assert (outbox_env.seen, outbox_env.left, outbox_env.why) == ([], [], ["response_url is not a Slack URL"])
 
 
-async def test_another_port_of_the_same_machine_is_not_slack(post: OutboxHarness) -> None:
+async def test_another_port_of_the_same_machine_is_not_slack(outbox_env: OutboxHarness) -> None:
     async with stub_server(lambda: web.Response(text="ok")) as (url, paths):
-        post.put(post.letter("hello", f"{url}/x"))
-        await post.delivery().send_due()
-    assert (paths, post.left) == ([], [])
+        outbox_env.put(outbox_env.letter("hello", f"{url}/x"))
+        await outbox_env.delivery().send_due()
+    assert (paths, outbox_env.left) == ([], [])
 
 
-async def test_what_slack_will_never_take_is_given_up_at_once_and_the_log_has_it(post: OutboxHarness) -> None:
-    post.put(OutboundMessage("message", "C0NOWHERE", {"text": "x"}, NOON_US), post.letter("after it"))
+async def test_permanent_rejection_is_dropped_and_logged(outbox_env: OutboxHarness) -> None:
+    outbox_env.put(OutboundMessage("message", "C0NOWHERE", {"text": "x"}, NOON_US), outbox_env.letter("after it"))
     with capture_logs() as logs:
-        await post.delivery().send_due()
-    assert (post.seen, post.left, post.why) == (["after it"], [], ["channel_not_found", None])
+        await outbox_env.delivery().send_due()
+    assert (outbox_env.seen, outbox_env.left, outbox_env.why) == (["after it"], [], ["channel_not_found", None])
     assert [(one["event"], one["why"]) for one in logs] == [("message dropped", "channel_not_found")]
 
 
-async def test_a_letter_is_given_up_after_its_last_attempt_and_the_next_one_then_goes(post: OutboxHarness) -> None:
-    post.put(
+async def test_message_is_dropped_after_last_attempt_and_next_is_sent(outbox_env: OutboxHarness) -> None:
+    outbox_env.put(
         OutboundMessage("message", "C0OPS", {"text": "one"}, NOON_US, attempts=ATTEMPTS_MAX - 1),
         OutboundMessage("message", "C0OPS", {"text": "two"}, NOON_US),
     )
-    post.switch("web_api_down", times=2)
+    outbox_env.switch("web_api_down", times=2)
     with capture_logs() as logs:
         for _ in range(2):
-            await post.delivery().send_due()
-            post.passes(300)
+            await outbox_env.delivery().send_due()
+            outbox_env.passes(300)
     assert [one["why"] for one in logs if one["event"] == "message dropped"] == ["HTTP 503"]
-    await post.delivery().send_due()
-    assert (post.seen, post.left) == (["two"], [])
+    await outbox_env.delivery().send_due()
+    assert (outbox_env.seen, outbox_env.left) == (["two"], [])
 
 
-async def test_what_a_process_left_behind_is_sent_by_the_next_one(post: OutboxHarness) -> None:
-    post.put(post.letter("waiting"), post.letter("taken"))
-    assert len(post.outbox.due(1, now_us=post.now_us())) == 1  # by a process that then dies
-    await post.delivery().send_due()
-    assert post.seen == ["taken"]
-    post.passes(LEASE_US / SECOND_US + 1)
-    await post.delivery().send_due()
-    assert post.seen == ["taken", "waiting"]
+async def test_pending_messages_are_sent_after_restart(outbox_env: OutboxHarness) -> None:
+    outbox_env.put(outbox_env.letter("waiting"), outbox_env.letter("taken"))
+    assert len(outbox_env.outbox.due(1, now_us=outbox_env.now_us())) == 1  # by a process that then dies
+    await outbox_env.delivery().send_due()
+    assert outbox_env.seen == ["taken"]
+    outbox_env.passes(LEASE_US / SECOND_US + 1)
+    await outbox_env.delivery().send_due()
+    assert outbox_env.seen == ["taken", "waiting"]
 
 
 @dataclass(frozen=True)
@@ -269,59 +279,57 @@ class ForgetsOnce(SqlOutbox):
         super().sent(letter, now_us=now_us)
 
 
-async def test_a_letter_sent_but_not_marked_is_sent_again_and_nothing_stops(post: OutboxHarness) -> None:
-    post.outbox = ForgetsOnce(post.outbox.engine, [])
-    post.put(post.letter("hello"))
-    await post.delivery().send_due()
-    await post.delivery().send_due()
-    assert post.seen == ["hello"]
-    post.passes(LEASE_US / SECOND_US + 1)
-    await post.delivery().send_due()
-    assert (post.seen, post.left) == (["hello", "hello"], [])
+async def test_sent_but_unmarked_message_is_resent(outbox_env: OutboxHarness) -> None:
+    outbox_env.outbox = ForgetsOnce(outbox_env.outbox.engine, [])
+    outbox_env.put(outbox_env.letter("hello"))
+    await outbox_env.delivery().send_due()
+    await outbox_env.delivery().send_due()
+    assert outbox_env.seen == ["hello"]
+    outbox_env.passes(LEASE_US / SECOND_US + 1)
+    await outbox_env.delivery().send_due()
+    assert (outbox_env.seen, outbox_env.left) == (["hello", "hello"], [])
 
 
-async def test_a_letter_that_the_bot_itself_cannot_send_is_tried_later_and_the_others_go(post: OutboxHarness) -> None:
-    post.put(post.letter("x", "http://[broken"), post.letter("after it"))
+async def test_internal_send_error_defers_message_without_blocking_others(outbox_env: OutboxHarness) -> None:
+    outbox_env.put(outbox_env.letter("x", "http://[broken"), outbox_env.letter("after it"))
     with capture_logs() as logs:
-        await post.delivery().send_due()
-    (left,) = post.left
-    assert (post.seen, left.attempts, left.due_us) == (["after it"], 1, post.now_us() + SECOND_US)
+        await outbox_env.delivery().send_due()
+    (left,) = outbox_env.left
+    assert (outbox_env.seen, left.attempts, left.due_us) == (["after it"], 1, outbox_env.now_us() + SECOND_US)
     assert [one["event"] for one in logs if one["log_level"] == "error"] == ["message delivery failed"]
 
 
-async def test_a_refusal_under_status_200_is_a_refusal(post: OutboxHarness) -> None:
+async def test_error_body_with_status_200_is_a_failure(outbox_env: OutboxHarness) -> None:
     async with stub_server(lambda: web.json_response({"ok": False, "error": "expired_url"})) as (url, paths):
-        post.put(post.letter("hello", f"{url}/response/1"))
-        await sender_for(post, url).send_due()
-    assert (paths, post.why) == (["/response/1", "/api/chat.postEphemeral"], ["expired_url"])
+        outbox_env.put(outbox_env.letter("hello", f"{url}/response/1"))
+        await sender_for(outbox_env, url).send_due()
+    assert (paths, outbox_env.why) == (["/response/1", "/api/chat.postEphemeral"], ["expired_url"])
 
 
 @pytest.mark.parametrize("way", ["response", "ephemeral", "message"])
 @pytest.mark.parametrize("status", [200, 403, 408, 502])
-async def test_a_proxy_s_page_instead_of_slack_s_answer_is_no_answer(
-    post: OutboxHarness, way: Any, status: int
-) -> None:
+async def test_proxy_error_page_is_not_a_slack_response(outbox_env: OutboxHarness, way: Any, status: int) -> None:
     async with stub_server(lambda: web.Response(status=status, text="<html>", content_type="text/html")) as (url, _):
         to = {"response": f"{url}/response/1 C0OPS/U0ALICE", "ephemeral": "C0OPS/U0ALICE", "message": "C0OPS"}[way]
-        post.put(OutboundMessage(way, to, {"text": "hello"}, NOON_US))
-        await sender_for(post, url).send_due()
-    assert [(one.attempts, one.why.endswith(str(status))) for one in post.left] == [(1, True)]
+        outbox_env.put(OutboundMessage(way, to, {"text": "hello"}, NOON_US))
+        await sender_for(outbox_env, url).send_due()
+    assert [(one.attempts, one.why.endswith(str(status))) for one in outbox_env.left] == [(1, True)]
 
 
 @pytest.mark.parametrize("way", ["response", "ephemeral", "message"])
-async def test_a_retry_after_longer_than_the_bot_s_own_patience_counts(post: OutboxHarness, way: Any) -> None:
+async def test_retry_after_longer_than_backoff_is_honored(outbox_env: OutboxHarness, way: Any) -> None:
     async with stub_server(lambda: web.Response(status=429, headers={"Retry-After": "37"})) as (url, _):
         to = {"response": f"{url}/response/1 C0OPS/U0ALICE", "ephemeral": "C0OPS/U0ALICE", "message": "C0OPS"}[way]
-        post.put(OutboundMessage(way, to, {"text": "hello"}, NOON_US))
-        await sender_for(post, url).send_due()
-    assert [one.due_us for one in post.left] == [NOON_US + 37 * SECOND_US]
+        outbox_env.put(OutboundMessage(way, to, {"text": "hello"}, NOON_US))
+        await sender_for(outbox_env, url).send_due()
+    assert [one.due_us for one in outbox_env.left] == [NOON_US + 37 * SECOND_US]
 
 
-async def test_a_response_url_known_to_be_too_old_is_not_tried(post: OutboxHarness) -> None:
+async def test_a_response_url_known_to_be_too_old_is_not_tried(outbox_env: OutboxHarness) -> None:
     async with stub_server(lambda: web.json_response({"ok": True})) as (url, paths):
-        post.put(post.letter("hello", f"{url}/response/1"))
-        post.passes(HALF_AN_HOUR_S)
-        await sender_for(post, url).send_due()
+        outbox_env.put(outbox_env.letter("hello", f"{url}/response/1"))
+        outbox_env.passes(HALF_AN_HOUR_S)
+        await sender_for(outbox_env, url).send_due()
     assert paths == ["/api/chat.postEphemeral"]
 
 
@@ -336,15 +344,15 @@ async def test_a_response_url_known_to_be_too_old_is_not_tried(post: OutboxHarne
     ],
 )
 async def test_failing_message_is_overtaken_except_in_an_outage(
-    post: OutboxHarness, status: int, error: str, order: list[str]
+    outbox_env: OutboxHarness, status: int, error: str, order: list[str]
 ) -> None:
-    post.put(OutboundMessage("message", "C0OPS", {"text": "first"}, NOON_US))
+    outbox_env.put(OutboundMessage("message", "C0OPS", {"text": "first"}, NOON_US))
     async with stub_server(lambda: web.json_response({"ok": False, "error": error}, status=status)) as (url, _):
         for _ in range(3):
-            post.passes(2)
-            await sender_for(post, url).send_due()
-    post.put(*(OutboundMessage("message", "C0OPS", {"text": text}, NOON_US) for text in ("second", "third")))
-    await post.delivery().send_due()
-    post.passes(60)
-    await post.delivery().send_due()
-    assert (post.seen, post.left) == (order, [])
+            outbox_env.passes(2)
+            await sender_for(outbox_env, url).send_due()
+    outbox_env.put(*(OutboundMessage("message", "C0OPS", {"text": text}, NOON_US) for text in ("second", "third")))
+    await outbox_env.delivery().send_due()
+    outbox_env.passes(60)
+    await outbox_env.delivery().send_due()
+    assert (outbox_env.seen, outbox_env.left) == (order, [])

@@ -40,7 +40,7 @@ def shared(channel: str) -> None:
 @pytest.mark.parametrize("language", ["en", "fr"])
 @pytest.mark.parametrize("over_us", [None, 120_000_001])
 @pytest.mark.parametrize("lines", [1, 20, 50])
-def test_it_fits_and_says_how_much_is_left_out(lines: int, over_us: int | None, language: Language) -> None:
+def test_long_incident_is_truncated_with_omitted_count(lines: int, over_us: int | None, language: Language) -> None:
     message = render_incident("pve-prod", incident(lines, over_us=over_us), language)
     assert lint_blocks(message["blocks"], "message") == []
     assert 0 < len(str(message["text"])) <= NOTIFICATION_MAX
@@ -48,13 +48,13 @@ def test_it_fits_and_says_how_much_is_left_out(lines: int, over_us: int | None, 
     assert "<!here>" not in str(message["text"])
 
 
-def test_what_failed_is_said_before_the_margin_that_went_with_it() -> None:
+def test_failure_is_listed_before_reduced_margin() -> None:
     margin = IncidentEntry(HealthIssue("margin", Severity.BAD, verbatim("no margin")), 1)
     message = render_incident("pve-prod", replace(incident(), lines=(margin, *incident().lines)), "en")
     assert "is off" in str(message["text"]).splitlines()[0]
 
 
-def test_it_is_changed_where_it_stands(local_slack: LocalSlack) -> None:
+def test_incident_message_is_updated_in_place(local_slack: LocalSlack) -> None:
     bulletins = IncidentPublisher(sync_client(settings_of(local_slack)), ours)
     ts = bulletins.publish("C0OPS", "pve-prod", incident())
     assert bulletins.publish("C0OPS", "pve-prod", incident(over_us=120_000_001, ts=ts)) == ts
@@ -62,17 +62,17 @@ def test_it_is_changed_where_it_stands(local_slack: LocalSlack) -> None:
     assert "recovered after 2 min" in message.text
 
 
-def test_one_that_somebody_deleted_is_left_alone(local_slack: LocalSlack) -> None:
+def test_deleted_incident_message_is_not_reposted(local_slack: LocalSlack) -> None:
     bulletins = IncidentPublisher(sync_client(settings_of(local_slack)), ours)
     assert bulletins.publish("C0OPS", "pve-prod", incident(ts="1.000001")) == "1.000001"
 
 
-def test_what_slack_does_not_take_is_refused_with_the_reason(local_slack: LocalSlack) -> None:
+def test_slack_rejection_raises_with_reason(local_slack: LocalSlack) -> None:
     with pytest.raises(UserError, match="channel_not_found"):
         IncidentPublisher(sync_client(settings_of(local_slack)), ours).publish("C0NONE", "pve-prod", incident())
 
 
-def test_nothing_is_told_where_another_organisation_reads(local_slack: LocalSlack) -> None:
+def test_incident_is_not_posted_in_shared_channel(local_slack: LocalSlack) -> None:
     with pytest.raises(UserError, match="C0OPS is shared"):
         IncidentPublisher(sync_client(settings_of(local_slack)), shared).publish("C0OPS", "pve-prod", incident())
     assert not local_slack.on_loop(lambda: list(local_slack.workspace.messages))

@@ -32,30 +32,30 @@ def told(asked: Request) -> dict[str, str]:
 
 
 @pytest.mark.parametrize("state", ENDS)
-def test_who_asked_is_told_of_every_end_with_its_reason(state: State) -> None:
+def test_requester_is_notified_of_every_outcome_with_reason(state: State) -> None:
     said = told(make_request(state=state, why=verbatim("the reason")))
     assert said.keys() == {"C1#abc-1"} | ({"UALICE"} if state is not State.CANCELLED else set())
     assert all("the reason" in words and "abc-1" in words for words in said.values())
 
 
 @pytest.mark.parametrize("state", [State.PENDING, State.APPROVED, State.RUNNING])
-def test_nobody_is_told_of_what_goes_on(state: State) -> None:
+def test_intermediate_states_send_no_notice(state: State) -> None:
     assert told(make_request(state=state)) == {}
 
 
-def test_of_an_unknown_outcome_all_who_can_settle_it_are_told_directly_in_their_language() -> None:
+def test_unknown_outcome_notifies_reconcilers_in_their_language() -> None:
     said = told(make_request(state=State.INDETERMINATE))
     assert said.keys() == {"C1#abc-1", "UALICE", "UBOB", "UCAROL"}
     assert "Cluster pve-prod is locked" in said["UCAROL"]
     assert "Le cluster pve-prod est verrouillé" in said["UBOB"]
 
 
-def test_what_has_its_report_in_the_thread_is_said_once_there() -> None:
+def test_outcome_with_report_is_posted_once_in_thread() -> None:
     done = make_request(state=State.SUCCEEDED, steps=(StepRun(0, Progress.DONE),))
     assert told(done).keys() == {"UALICE"}
 
 
-def test_who_asked_at_the_shell_is_no_one_in_slack() -> None:
+def test_shell_requester_gets_no_slack_notice() -> None:
     assert told(make_request(state=State.DENIED, requester=Account("os", "root"))).keys() == {"C1#abc-1"}
 
 
@@ -65,13 +65,13 @@ def reminded(reminder: Reminder) -> dict[str, str]:
 
 
 @pytest.mark.parametrize("due", [TimerType.REMIND, TimerType.ESCALATE])
-def test_each_who_has_the_card_directly_is_reminded_directly(due: TimerType) -> None:
+def test_direct_card_recipients_get_direct_reminders(due: TimerType) -> None:
     said = reminded(Reminder(due, HANGS))
     assert said.keys() == {"C1#abc-1/UALICE", "UBOB", "UCAROL"}
     assert "Toujours en attente" in said["UBOB"]
 
 
-def test_a_group_has_been_told_only_if_somebody_of_it_was() -> None:
+def test_group_counts_as_notified_only_if_a_member_was() -> None:
     assert "escalated to chiefs" in reminded(Reminder(TimerType.ESCALATE, HANGS, ("UCHIEF",)))["UCAROL"]
     some = reminded(Reminder(TimerType.ESCALATE, HANGS, ("UCHIEF",), left_out=True))["UCAROL"]
     assert "escalated to the members of chiefs with access" in some
@@ -80,7 +80,7 @@ def test_a_group_has_been_told_only_if_somebody_of_it_was() -> None:
     assert "escalated to" not in unreached
 
 
-async def test_a_denial_comes_to_who_asked_and_into_the_thread(slack: SlackHarness) -> None:
+async def test_denial_goes_to_requester_and_thread(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks()
         await slack.send_command('requests deny req1 --reason "too hot"', "U0CAROL")
@@ -90,7 +90,7 @@ async def test_a_denial_comes_to_who_asked_and_into_the_thread(slack: SlackHarne
     assert "too hot" in thread
 
 
-async def test_who_is_to_settle_it_hears_so_directly(slack: SlackHarness) -> None:
+async def test_reconcilers_are_notified_directly(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks()
         slack.lose()
@@ -99,7 +99,7 @@ async def test_who_is_to_settle_it_hears_so_directly(slack: SlackHarness) -> Non
     assert "is locked until the outcome is confirmed" in _said(slack, "D0CAROL")
 
 
-async def test_an_end_is_told_in_the_transaction_of_its_move_and_once(slack: SlackHarness) -> None:
+async def test_outcome_notice_is_queued_once_in_transition_transaction(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks()
         slack.moves(Trigger.EXPIRE)
@@ -118,9 +118,7 @@ def _said(slack: SlackHarness, channel: str) -> str:
     ("alarm_channel", "told_in"),
     [("C1", [("C1", True)]), ("C9", [("C1", False), ("C9", False)]), ("", [("C1", False)])],
 )
-def test_an_alarm_calls_the_channel_also_where_the_card_hangs_in_it(
-    alarm_channel: str, told_in: list[tuple[str, bool]]
-) -> None:
+def test_alarm_mentions_channel_even_if_card_is_there(alarm_channel: str, told_in: list[tuple[str, bool]]) -> None:
     """What is only said in a thread notifies nobody else."""
     messages = RequestNotices(lambda: NOON_US, alarm_channel=alarm_channel).alarm(make_request(), verbatim("alone"))
     assert [(one.to.partition("#")[0], bool(one.payload.get("reply_broadcast"))) for one in messages] == told_in

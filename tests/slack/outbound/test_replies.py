@@ -31,7 +31,7 @@ def strings(value: object) -> list[str]:
 
 @often
 @given(REPORTS, st.sampled_from(["en", "fr"]), WORDS)
-def test_slack_takes_every_message_that_any_report_becomes(report: Report, language: Language, line: str) -> None:
+def test_every_report_renders_to_valid_slack_messages(report: Report, language: Language, line: str) -> None:
     sent = replies_for(report, language, line)
     assert 1 <= len(sent) <= MESSAGES_MAX
     for letter in sent:
@@ -52,7 +52,7 @@ def test_the_top_level_text_has_every_word_of_the_blocks(report: Report) -> None
 
 @often
 @given(REPORTS)
-def test_nothing_from_a_value_is_markup(report: Report) -> None:
+def test_values_are_never_markup(report: Report) -> None:
     """No block reads markup, and what Slack reads in the top-level text is escaped."""
     for letter in replies_for(report):
         assert "mrkdwn" not in json.dumps(letter.payload["blocks"])
@@ -79,7 +79,7 @@ def test_a_table_too_long_for_slack_is_lines_and_whole() -> None:
     assert [text.count(f"pve{n:03}") for n in range(150)] == [2] * 150
 
 
-def test_what_slack_does_not_take_is_said_by_the_number_of_lines() -> None:
+def test_overflow_is_reported_as_omitted_line_count() -> None:
     lines = "\n".join(f"line {n}" for n in range(9_000))
     sent = replies_for(
         Report(Severity.GOOD, verbatim("long"), code=(CodeBlock(verbatim("log"), lines),), next=(verbatim("sleep"),))
@@ -100,13 +100,13 @@ def test_the_person_s_language_decides(language: Language, word: str) -> None:
 
 
 @pytest.mark.parametrize(("language", "line"), [("en", "Votes: 4"), ("fr", "Voix\u00a0: 4")])
-def test_a_label_ends_as_its_language_ends_it(language: Language, line: str) -> None:
+def test_label_punctuation_follows_language(language: Language, line: str) -> None:
     report = Report(Severity.GOOD, Text(en="ok", fr="bien"), pairs=((Text(en="Votes", fr="Voix"), "4"),))
     (letter,) = replies_for(report, language)
     assert line in str(letter.payload["text"])
 
 
-def test_a_refusal_is_told_with_its_mark_and_what_was_typed() -> None:
+def test_refusal_shows_icon_and_typed_command() -> None:
     answer = Response("x", refusal=verbatim("No action is called <!channel>"))
     (letter,) = build_replies(answer, asked("<!channel>"), who())
     assert str(letter.payload["text"]).splitlines() == [
@@ -115,7 +115,7 @@ def test_a_refusal_is_told_with_its_mark_and_what_was_typed() -> None:
     ]
 
 
-def test_without_a_response_url_the_answer_goes_to_the_person_where_they_typed() -> None:
+def test_reply_without_response_url_goes_to_user_in_origin_channel() -> None:
     answer = Response("x", refusal=verbatim("no"))
     (letter,) = build_replies(answer, asked(reply_url=""), who())
     assert (letter.way, letter.to) == ("ephemeral", "C1/U1")
@@ -143,12 +143,12 @@ def test_an_empty_cell_is_seen_and_read_as_a_dash() -> None:
     assert "pve01  –" in str(letter.payload["text"])
 
 
-def test_what_would_turn_the_reading_direction_round_is_made_visible() -> None:
+def test_bidi_control_characters_are_made_visible() -> None:
     (letter,) = replies_for(Report(Severity.BAD, verbatim("remove \u202e10evp\u202c")))
     assert "remove �10evp�" in str(letter.payload["text"])
 
 
-def test_a_headline_of_any_length_is_one_that_slack_takes() -> None:
+def test_headline_of_any_length_fits_slack_limit() -> None:
     for length in (1, *range(140, 160), 2_890, 2_910):
         (letter,) = replies_for(Report(Severity.WARNING, verbatim("é" * length)))
         assert lint_blocks(blocks_of(letter), "message") == []
@@ -165,6 +165,6 @@ def test_sections_that_share_a_block_do_not_run_into_one_line() -> None:
 
 
 @pytest.mark.parametrize(("is_public", "flags"), [(False, None), (True, "in_channel")])
-def test_an_answer_is_seen_by_who_asked_alone_unless_they_want_it_public(flags: str | None, *, is_public: bool) -> None:
+def test_reply_is_private_unless_public_is_requested(flags: str | None, *, is_public: bool) -> None:
     (letter,) = replies_for(Report(Severity.GOOD, verbatim("x"), is_public=is_public))
     assert letter.payload.get("response_type") == flags

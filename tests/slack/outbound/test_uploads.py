@@ -59,7 +59,7 @@ async def confirmed(slack: SlackHarness, line: str, user: str = "U0ALICE") -> Js
     return next(one for one in slack.messages(direct) if one["ts"] == card["ts"])
 
 
-async def test_a_chart_comes_to_who_asked_as_a_picture_and_in_words(slack: SlackHarness, transport: str) -> None:
+async def test_chart_is_sent_to_requester_as_image_and_text(slack: SlackHarness, transport: str) -> None:
     happened(slack, "pve-prod", "pve-prod", None)
     async with slack.open(transport):
         told = await slack.send_command("audit chart who:bob")
@@ -77,7 +77,7 @@ def signing_slack(local_slack: LocalSlack, engine: Engine, threads: ThreadPoolEx
     return SlackHarness(local_slack, engine, threads, key=f"file:{tmp_path}/audit.key")
 
 
-async def test_events_come_as_a_file_that_anybody_verifies_once_who_asked_confirmed_it(
+async def test_confirmed_export_is_sent_as_verifiable_file(
     signing: SlackHarness, transport: str, tmp_path: Path
 ) -> None:
     happened(signing, "pve-prod", "pve-prod", None)
@@ -110,9 +110,7 @@ async def test_with_public_all_in_the_channel_see_the_chart(slack: SlackHarness)
 
 
 @pytest.mark.parametrize("about", [{"is_ext_shared": True}, {"members": frozenset({"U0ALICE", "U0BOB"})}])
-async def test_what_was_for_a_channel_goes_to_the_person_where_it_is_shared_since_or_the_bot_is_not(
-    slack: SlackHarness, about: JsonObject
-) -> None:
+async def test_upload_goes_to_user_if_channel_is_shared_or_bot_absent(slack: SlackHarness, about: JsonObject) -> None:
     happened(slack, "pve-prod")
     async with slack.open():
         asked = {"user": "U0ALICE", "channel": OPS, "text": "audit chart --public", "wait_s": 0}
@@ -124,7 +122,7 @@ async def test_what_was_for_a_channel_goes_to_the_person_where_it_is_shared_sinc
     assert len(files(slack, ALICE)) == 1
 
 
-async def test_where_slack_takes_no_files_the_person_is_told_so(slack: SlackHarness) -> None:
+async def test_disabled_uploads_are_reported_to_user(slack: SlackHarness) -> None:
     happened(slack, "pve-prod")
     slack.server.on_loop(lambda: setattr(slack.server.workspace, "takes_files", False))
     async with slack.open():
@@ -132,7 +130,7 @@ async def test_where_slack_takes_no_files_the_person_is_told_so(slack: SlackHarn
     assert "Cannot create the image: Slack returned file_uploads_disabled" in told
 
 
-async def test_a_table_needs_no_key_and_goes_to_the_channel_only_if_it_was_asked_and_confirmed_so(
+async def test_csv_needs_no_key_and_is_public_only_if_confirmed_so(
     slack: SlackHarness,
 ) -> None:
     happened(slack, "pve-prod", "pve-prod")
@@ -145,7 +143,7 @@ async def test_a_table_needs_no_key_and_goes_to_the_channel_only_if_it_was_asked
     assert files(slack, ALICE) == []
 
 
-async def test_the_file_has_what_was_confirmed_and_nothing_that_came_since(slack: SlackHarness) -> None:
+async def test_export_excludes_events_after_confirmation(slack: SlackHarness) -> None:
     happened(slack, "pve-prod", "pve-prod")
     async with slack.open():
         card = await confirmed(slack, "audit export --format csv")
@@ -154,7 +152,7 @@ async def test_the_file_has_what_was_confirmed_and_nothing_that_came_since(slack
     assert f"Export {count} events from the audit log" in card["text"]
 
 
-async def test_nothing_is_taken_out_before_it_is_confirmed_nor_by_anybody_else(slack: SlackHarness) -> None:
+async def test_export_requires_confirmation_by_requester(slack: SlackHarness) -> None:
     happened(slack, "pve-prod")
     async with slack.open():
         await slack.send_command("audit export --format csv")
@@ -165,7 +163,7 @@ async def test_nothing_is_taken_out_before_it_is_confirmed_nor_by_anybody_else(s
     assert slack.events(EventType.AUDIT_EXPORTED) == []
 
 
-async def test_the_policy_can_ask_somebody_else_as_well(
+async def test_policy_can_require_export_approval(
     local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor
 ) -> None:
     """One for a cluster holds too: its events may be among them."""
@@ -183,7 +181,7 @@ async def test_the_policy_can_ask_somebody_else_as_well(
     assert len(files(slack, "D0BOB")) == 1
 
 
-async def test_rights_are_asked_again_when_it_runs_and_when_the_file_is_made(
+async def test_permissions_are_rechecked_at_run_and_file_creation(
     local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor
 ) -> None:
     """First all clusters, then none but one's own: the file has what may be read when it is written."""
@@ -203,7 +201,7 @@ async def test_rights_are_asked_again_when_it_runs_and_when_the_file_is_made(
     assert exported["detail"]["events"] == content(later, table).count(b"\r\n") - 1
 
 
-async def test_who_is_no_member_any_more_gets_no_file(slack: SlackHarness) -> None:
+async def test_former_member_gets_no_file(slack: SlackHarness) -> None:
     """Not even when all was approved and only the file was still to be sent."""
     happened(slack, "pve-prod")
     async with slack.open():
@@ -218,7 +216,7 @@ async def test_who_is_no_member_any_more_gets_no_file(slack: SlackHarness) -> No
     assert "is a guest" in slack.private_messages("U0ALICE")[-1]
 
 
-async def test_an_export_whose_bot_died_before_it_was_carried_out_is_not_carried_out_too_late(
+async def test_export_interrupted_by_crash_does_not_run_late(
     slack: SlackHarness,
 ) -> None:
     happened(slack, "pve-prod")

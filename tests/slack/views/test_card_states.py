@@ -42,7 +42,7 @@ BUTTONS = {
 
 @pytest.mark.parametrize("language", LANGUAGES)
 @pytest.mark.parametrize("state", State)
-def test_each_state_has_its_own_word_mark_and_buttons(state: State, language: Language) -> None:
+def test_each_state_has_its_own_label_icon_and_buttons(state: State, language: Language) -> None:
     drawn = render_card(make_request(state=state), NOON_US, language)
     assert f"{STATE_ICONS[state]} " in blocks_text(drawn.blocks)
     assert STATE_LABELS[state].render(language) in blocks_text(drawn.blocks)
@@ -55,7 +55,7 @@ def test_no_two_states_look_alike() -> None:
     ) == 2 * len(State)
 
 
-def test_glass_is_broken_and_reviewed_only_where_it_may_be() -> None:
+def test_break_glass_and_review_buttons_appear_only_when_allowed() -> None:
     assert buttons(make_request(), glass=True)[-1] == "form/break_glass"
     broken = make_request(state=State.SUCCEEDED, is_break_glass=True)
     assert buttons(broken) == ["review", "form/plan"]
@@ -66,7 +66,7 @@ def test_glass_is_broken_and_reviewed_only_where_it_may_be() -> None:
     assert buttons(make_request(state=State.RUNNING, is_break_glass=True)) == ["stop", "form/plan"]
 
 
-def test_a_plan_that_no_form_can_show_has_no_button_that_approves_it_and_says_so() -> None:
+def test_oversized_plan_has_notice_instead_of_approve_button() -> None:
     asked = make_request(made=make_plan(steps=3_000))
     assert not fits_in_modal(asked)
     assert buttons(asked, glass=True) == ["deny", "cancel"]
@@ -76,7 +76,7 @@ def test_a_plan_that_no_form_can_show_has_no_button_that_approves_it_and_says_so
         assert drawn.plan_file
 
 
-def test_who_has_voted_and_who_is_still_needed_are_named() -> None:
+def test_card_lists_voters_and_missing_approvers() -> None:
     vote = Vote(
         Verdict.APPROVE, Account("T1", "UBOB"), "bob", "bob", "0" * 64, NOON_US, "button", groups=frozenset({"ops"})
     )
@@ -91,7 +91,7 @@ def test_who_has_voted_and_who_is_still_needed_are_named() -> None:
 
 
 @pytest.mark.parametrize(("language", "now"), [("en", "Now: step 2 of 2"), ("fr", "Maintenant\u00a0: étape 2 sur 2")])
-def test_what_runs_now_is_named_with_its_node_and_for_how_long(language: Language, now: str) -> None:
+def test_running_step_shows_node_and_duration(language: Language, now: str) -> None:
     steps = (StepRun(0, Progress.DONE), StepRun(1, Progress.STARTED, started_us=NOON_US))
     drawn = render_card(make_request(state=State.RUNNING, steps=steps, made=make_plan(steps=2)), NOON_US, language)
     assert f"{now} {'on' if language == 'en' else 'sur'} pve01" in blocks_text(drawn.blocks)
@@ -99,21 +99,21 @@ def test_what_runs_now_is_named_with_its_node_and_for_how_long(language: Languag
     assert "({ago})" in str(drawn.blocks)
 
 
-def test_of_a_long_output_the_end_is_shown_and_how_much_was_before_it() -> None:
+def test_long_output_shows_tail_and_omitted_amount() -> None:
     step = StepRun(0, Progress.STARTED, said="a" * 10_000 + "the end")
     drawn = render_card(make_request(state=State.RUNNING, steps=(step,)), NOON_US, "en")
     assert "the end" in all_text(drawn.blocks)
     assert "… 9607 characters omitted" in all_text(drawn.blocks)
 
 
-def test_a_card_of_one_request_is_the_same_whenever_it_is_drawn() -> None:
+def test_card_rendering_is_deterministic() -> None:
     asked = make_request(made=make_plan(steps=2))
     assert hash_plan(str(render_card(asked, NOON_US, "en"))) == hash_plan(str(render_card(asked, NOON_US, "en")))
     assert asked.plan.steps[0].on == PVE01
 
 
 @pytest.mark.parametrize("progress", [Progress.UNKNOWN, Progress.STARTED])
-def test_of_unknown_outcome_the_place_to_look_is_named_and_that_the_cluster_is_locked(progress: Progress) -> None:
+def test_unknown_outcome_shows_where_to_look_and_cluster_lock(progress: Progress) -> None:
     lost = make_request(
         state=State.INDETERMINATE, steps=(StepRun(0, Progress.DONE), StepRun(1, progress)), made=make_plan(steps=2)
     )
@@ -125,7 +125,7 @@ def test_of_unknown_outcome_the_place_to_look_is_named_and_that_the_cluster_is_l
     assert "abc-1-0" not in text
 
 
-def test_what_waits_names_what_it_waits_for() -> None:
+def test_queued_card_names_its_blocker() -> None:
     asked = make_request(state=State.APPROVED, execute_by_us=NOON_US)
     running, lost = (
         QueueEntry("r7", "pve-prod", state, NOON_US, NOON_US) for state in (State.RUNNING, State.INDETERMINATE)
@@ -138,7 +138,7 @@ def test_what_waits_names_what_it_waits_for() -> None:
 
 
 @pytest.mark.parametrize("language", LANGUAGES)
-def test_of_a_long_plan_findings_quorum_and_undo_stay_on_the_card_and_repeats_are_folded(language: Language) -> None:
+def test_long_plan_keeps_findings_quorum_and_undo_and_folds_repeats(language: Language) -> None:
     long = make_request(made=make_plan(steps=60))
     drawn = render_card(long, NOON_US, language)
     shown = all_text(drawn.blocks)
@@ -160,19 +160,19 @@ def test_findings_and_quorum_stand_before_commands_and_guards() -> None:
     )
 
 
-def test_what_is_needed_is_said_once_while_nobody_has_voted() -> None:
+def test_requirements_appear_once_before_first_vote() -> None:
     text = blocks_text(
         render_card(make_request(requirements=ApprovalRequirements((ApproverQuota("ops", 2),))), NOON_US, "en").blocks
     )
     assert text.count("2 of: ops") == 1
 
 
-def test_notification_says_who_what_where_and_until_when() -> None:
+def test_notification_has_requester_action_cluster_and_deadline() -> None:
     asked = make_request()
     text = render_card(asked, NOON_US, "en").text
     for fact in (asked.name, asked.plan.summary.render("en"), asked.cluster, format_timestamp(asked.approve_by_us)):
         assert fact in text
 
 
-def test_breaking_glass_is_not_breaking_the_ice_in_french() -> None:
+def test_french_break_glass_label_is_not_mistranslated() -> None:
     assert "Bris de glace…" in str(render_card(make_request(), NOON_US, "fr", has_glass=True).blocks)

@@ -18,7 +18,7 @@ DRAWN = {"type": "date", "timestamp": NOON_US // 1_000_000, "format": block_kit.
 
 
 @given(st.integers(0, 253_402_300_799))
-def test_the_time_that_is_shown_is_the_one_that_was_meant(at_s: int) -> None:
+def test_displayed_time_matches_input(at_s: int) -> None:
     (drawn,) = block_kit.localize_dates(format_timestamp(at_s * 1_000_000))
     assert drawn["timestamp"] == at_s
 
@@ -44,6 +44,6 @@ def test_a_time_in_a_table_is_drawn_by_slack_and_read_out_in_utc() -> None:
 
 
 @pytest.mark.parametrize("words", ["2026-13-01 12:00:00 UTC", "2026-01-01 12:00:00", "12026-01-01 12:00:00 UTC", "`"])
-def test_what_is_no_time_stays_as_it_is(words: str) -> None:
+def test_non_time_text_is_unchanged(words: str) -> None:
     assert [*block_kit.localize_dates(words)] == [{"type": "text", "text": words}]
     assert parse_timestamp(words) is None

@@ -45,7 +45,7 @@ def test_a_form_can_show_two_steps_for_each_ha_guest() -> None:
     assert fits_in_modal(make_request(made=replace(plan, hosts=evacuation().plan.hosts)))
 
 
-def test_a_form_can_show_it_whole() -> None:
+def test_form_shows_whole_plan() -> None:
     asked = evacuation()
     assert len(asked.plan.steps) == MANY
     assert fits_in_modal(asked)
@@ -53,7 +53,7 @@ def test_a_form_can_show_it_whole() -> None:
 
 @pytest.mark.parametrize("language", LANGUAGES)
 @pytest.mark.parametrize("kind", KINDS)
-def test_slack_takes_each_of_its_forms(kind: str, language: Language) -> None:
+def test_forms_are_valid_for_slack(kind: str, language: Language) -> None:
     view: Any = render_request_modal(kind, evacuation(), "C1", language)
     assert lint_blocks(view["blocks"], "modal") == []
     assert len(view["blocks"]) <= 100
@@ -70,7 +70,7 @@ def test_slack_takes_each_of_its_forms(kind: str, language: Language) -> None:
         (99, State.SUCCEEDED, Progress.DONE),
     ],
 )
-def test_slack_takes_its_card_however_far_it_is(done: int, state: State, last: Progress, language: Language) -> None:
+def test_card_is_valid_at_any_progress(done: int, state: State, last: Progress, language: Language) -> None:
     drawn = render_card(evacuation(done, state, last), NOON_US, language)
     assert lint_blocks(drawn.blocks, "message") == []
     assert len(drawn.blocks) <= 50
@@ -78,14 +78,14 @@ def test_slack_takes_its_card_however_far_it_is(done: int, state: State, last: P
     assert drawn.plan_file.count("migrate ") >= MANY
 
 
-def test_its_card_says_how_far_it_is_and_which_guest_moves_now() -> None:
+def test_card_shows_progress_and_current_guest() -> None:
     words = all_text(render_card(evacuation(56, State.RUNNING), NOON_US, "en").blocks)
     assert "55 of 100 steps completed earlier" in words
     assert "Step 57: started · pve01 · Migrate 156 g156 to " in words
 
 
 @pytest.mark.parametrize("language", LANGUAGES)
-def test_slack_takes_what_is_told_of_it(language: Language) -> None:
+def test_report_is_valid_for_slack(language: Language) -> None:
     before = gather_facts(*GUESTS)
     after = gather_facts(*(replace(guest, node="pve02") for guest in GUESTS))
     half = gather_facts(*(replace(guest, node="pve02" if guest.id < 150 else "pve01") for guest in GUESTS))

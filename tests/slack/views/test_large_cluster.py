@@ -23,13 +23,13 @@ def every(language: Language) -> dict[str, Object]:
     return {**messages(language), **views(language)}
 
 
-def test_slack_takes_each_of_them(language: Language) -> None:
+def test_all_views_are_valid_for_slack(language: Language) -> None:
     wrong = {name: lint_blocks(one["blocks"], one.get("type", "message")) for name, one in every(language).items()}
     assert {name: found for name, found in wrong.items() if found} == {}
     assert all(len(json.dumps(view)) <= 250_000 for view in views(language).values())
 
 
-def test_the_models_of_slack_s_own_library_take_each_block(language: Language) -> None:
+def test_slack_sdk_models_accept_every_block(language: Language) -> None:
     for one in every(language).values():
         for block in json.loads(json.dumps(one["blocks"])):
             parsed = Block.parse(block)
@@ -48,7 +48,7 @@ def test_cards_have_short_text_and_answers_have_all_their_words(language: Langua
         assert all(escape(word) in text for words in shown for word in words.replace("`", " ").split())
 
 
-def test_no_mark_stands_without_its_word(language: Language) -> None:
+def test_every_icon_has_a_text_label(language: Language) -> None:
     for one in every(language).values():
         everything = all_text(one["blocks"])
         states = {STATE_ICONS[state] for state in STATE_LABELS if STATE_LABELS[state].render(language) in everything}

@@ -14,7 +14,7 @@ from tests.slack.gear_action import LONG
 from tests.slack.harness import OPS, SlackHarness
 
 
-async def test_a_plan_longer_than_a_message_is_whole_in_a_file_in_the_thread(slack: SlackHarness) -> None:
+async def test_long_plan_is_attached_in_full_in_thread(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks("gear long")
     files = [one for one in slack.messages() if one.get("files")]
@@ -28,7 +28,7 @@ async def test_a_plan_longer_than_a_message_is_whole_in_a_file_in_the_thread(sla
     assert "approve" not in slack.buttons()
 
 
-async def test_a_file_that_slack_did_not_take_is_sent_again_and_its_card_is_not(slack: SlackHarness) -> None:
+async def test_failed_upload_is_retried_without_reposting_card(slack: SlackHarness) -> None:
     async with slack.open():
         slack.card_sync = NoFile(slack.cards, slack.requests, slack.card_sync.client, slack.now_us)
         await slack.asks("gear long")

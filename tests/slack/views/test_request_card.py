@@ -66,7 +66,7 @@ def _must_be_there(asked: Request, language: Language) -> list[str]:
 
 @MANY
 @given(asked=requests(), language=st.sampled_from(LANGUAGES), glass=st.booleans())
-def test_slack_takes_every_card(asked: Request, language: Language, *, glass: bool) -> None:
+def test_every_card_is_valid_for_slack(asked: Request, language: Language, *, glass: bool) -> None:
     drawn = render_card(asked, NOON_US, language, has_glass=glass)
     assert lint_blocks(drawn.blocks, "message") == []
     assert len(drawn.blocks) <= 50
@@ -77,9 +77,7 @@ def test_slack_takes_every_card(asked: Request, language: Language, *, glass: bo
 
 @MANY
 @given(requests(), st.sampled_from(LANGUAGES), st.sampled_from(KINDS))
-def test_slack_takes_every_form_of_a_plan_that_can_be_shown_and_it_is_whole(
-    asked: Request, language: Language, kind: str
-) -> None:
+def test_forms_of_displayable_plans_are_valid_and_complete(asked: Request, language: Language, kind: str) -> None:
     if not fits_in_modal(asked):
         return
     view: Any = render_request_modal(kind, asked, "C1", language)
@@ -92,7 +90,7 @@ def test_slack_takes_every_form_of_a_plan_that_can_be_shown_and_it_is_whole(
 
 @MANY
 @given(requests(), st.sampled_from(LANGUAGES))
-def test_nothing_of_the_values_is_markup(asked: Request, language: Language) -> None:
+def test_values_are_never_markup(asked: Request, language: Language) -> None:
     drawn = render_card(asked, NOON_US, language)
     assert "mrkdwn" not in str(drawn.blocks)
     assert re.search(r"<[@!#h]", drawn.text) is None

@@ -37,29 +37,29 @@ def lines(more: Answers | None = None) -> dict[str, Severity]:
 
 
 @pytest.mark.parametrize("module", [checks, create_checks, messages], ids=lambda module: str(module.__name__))
-def test_all_that_can_forbid_it_has_its_line(module: ModuleType) -> None:
+def test_every_blocker_has_a_checklist_topic(module: ModuleType) -> None:
     codes = {text.code for text in vars(module).values() if isinstance(text, Text) and text.code}
     assert codes - NOT_BLOCKERS
     assert [code for code in codes - NOT_BLOCKERS if not any(topic.covers(code) for topic in TOPICS)] == []
 
 
-def test_of_good_hosts_every_line_is_good_but_what_nobody_can_see() -> None:
+def test_healthy_hosts_pass_all_verifiable_items() -> None:
     found = lines()
     assert found.pop(UDP.render("en")) is Severity.UNKNOWN
     assert {*found.values()} == {Severity.GOOD}
 
 
-def test_what_was_found_stands_in_its_line_with_what_mends_it() -> None:
+def test_finding_appears_under_its_topic_with_remedy() -> None:
     found = build_checklist(check(args(), gather_facts({("pve02", helpers.NAME): "127.0.1.1\n"})))
     (bad,) = [line for line in found if line.level is Severity.BAD]
     assert bad.text.render("en").startswith("Hostnames resolve")
     assert [one.fix is not None for one in bad.found] == [True]
 
 
-def test_where_a_host_is_silent_nothing_is_said_to_be_good() -> None:
+def test_unreachable_host_passes_no_items() -> None:
     assert {*lines({("pve02", "*"): verbatim("timed out")}).values()} == {Severity.BAD, Severity.UNKNOWN}
 
 
-def test_what_belongs_to_no_line_and_forbids_it_has_one_of_its_own() -> None:
+def test_blocker_without_topic_gets_its_own_line() -> None:
     strange = Finding(Severity.BAD, verbatim("something else"), blocks=True)
     assert [line.found for line in build_checklist([strange]) if line.text == OTHER] == [(strange,)]

@@ -39,7 +39,7 @@ def entered(**values: Any) -> dict[str, tuple[str, ...]]:
 
 @pytest.mark.parametrize("language", LANGUAGES)
 @pytest.mark.parametrize("made", [draft(), draft(1, 1), draft(50, 8, 63)], ids=["three", "one", "fifty"])
-def test_every_page_is_one_that_slack_takes(made: Draft, language: Language) -> None:
+def test_every_page_is_valid_for_slack(made: Draft, language: Language) -> None:
     whole = replace(made, links=made.recommended_links)
     much = tuple(
         Finding(Severity.BAD, verbatim(f"{number} " + "x" * 2000), verbatim("y" * 900), blocks=True)
@@ -60,7 +60,7 @@ def test_every_page_is_one_that_slack_takes(made: Draft, language: Language) -> 
         assert len(view["submit"]["text"]) <= 24  # type: ignore[index, call-overload, arg-type]  # Json
 
 
-def test_what_is_kept_is_read_again_and_what_another_version_kept_is_not() -> None:
+def test_draft_round_trips_and_other_versions_are_ignored() -> None:
     made = replace(draft(), page=Page.CHECKLIST, links=("10.0.0.0/24",))
     assert Draft.read(made.text) == made
     for strange in ("", "{}", "[]", made.text.replace("checklist", "seventh")):
@@ -68,7 +68,7 @@ def test_what_is_kept_is_read_again_and_what_another_version_kept_is_not() -> No
             Draft.read(strange)
 
 
-def test_what_is_chosen_becomes_the_line_that_is_sent() -> None:
+def test_selections_become_submitted_command() -> None:
     made = draft()
     first, second, third = made.hosts
     chosen = apply_inputs("wizard/hosts", made, entered(name="new", hosts=(first, third), first=third))
@@ -94,13 +94,13 @@ def test_what_is_chosen_becomes_the_line_that_is_sent() -> None:
         ("wizard/ask", entered(reason="x" * 100_000), "reason"),
     ],
 )
-def test_what_cannot_be_is_said_beside_its_input(callback: str, values: Any, beside: str) -> None:
+def test_validation_error_appears_beside_input(callback: str, values: Any, beside: str) -> None:
     with pytest.raises(InvalidInputError) as wrong:
         apply_inputs(callback, draft(), values)
     assert wrong.value.name == beside
 
 
-def test_what_no_page_offers_is_not_taken() -> None:
+def test_unoffered_value_is_rejected() -> None:
     for callback, values in (
         ("wizard/hosts", entered(name="new", hosts=("pve99",), first="pve99")),
         ("wizard/networks", entered(link0="10.99.0.0/24")),
@@ -111,7 +111,7 @@ def test_what_no_page_offers_is_not_taken() -> None:
             apply_inputs(callback, draft(), values)
 
 
-def test_a_choice_that_is_no_more_goes_back_to_its_page() -> None:
+def test_stale_choice_returns_to_its_page() -> None:
     made = replace(draft(), links=("10.0.0.0/24", "10.1.0.0/24"), page=Page.CHECKLIST)
     offer = made.offer
     assert made.with_inventory(offer) == made
@@ -119,7 +119,7 @@ def test_a_choice_that_is_no_more_goes_back_to_its_page() -> None:
     assert made.with_inventory(Inventory({**offer.hosts, made.hosts[1]: "old"}, offer.networks)).page is Page.HOSTS
 
 
-def test_a_host_that_is_off_for_a_while_stays_chosen() -> None:
+def test_temporarily_offline_host_stays_selected() -> None:
     """As after a build that broke because it lost power: the wizard goes on with it when it is back."""
     made = replace(draft(), links=("10.0.0.0/24",), page=Page.CHECKLIST)
     *there, off = made.hosts
@@ -132,7 +132,7 @@ def test_a_host_that_is_off_for_a_while_stays_chosen() -> None:
     assert meanwhile.with_inventory(made.offer).hosts == made.hosts
 
 
-def test_a_whole_cluster_is_told_so_and_leads_no_further() -> None:
+def test_complete_cluster_shows_notice_without_submit() -> None:
     found = (Finding(Severity.BAD, ALREADY_COMPLETE.format(name="new", nodes="a, b"), blocks=True),)
     view = render_checklist(
         draft(), Response("", report=Report(Severity.BAD, verbatim("no"), findings=found), blocked=True), "en"

@@ -114,7 +114,7 @@ def at_a_statement(dialect: str, start: str, act: Callable[[], object]) -> Itera
             event.remove(Engine, "before_cursor_execute", seen)
 
 
-def test_every_row_of_every_table_is_there_and_verified(source: str, target: str) -> None:
+def test_every_row_is_copied_and_verified(source: str, target: str) -> None:
     before = rows(source)
     assert all(before.values())
     done = copied(source, target)
@@ -131,7 +131,7 @@ def test_every_row_of_every_table_is_there_and_verified(source: str, target: str
     assert (kinds(source)[-1], kinds(target)[-1]) == ("ledger.moved", "ledger.copied")
 
 
-def test_what_was_approved_is_run_there_and_nothing_else(source: str, target: str) -> None:
+def test_only_approved_requests_run_on_target(source: str, target: str) -> None:
     copied(source, target)
     engine = open_checked_engine(target)
     with read_tx(engine) as connection:
@@ -140,7 +140,7 @@ def test_what_was_approved_is_run_there_and_nothing_else(source: str, target: st
     engine.dispose()
 
 
-def test_the_bot_goes_on_there(source: str, target: str) -> None:
+def test_bot_continues_on_target(source: str, target: str) -> None:
     copied(source, target)
     with engine_of(target) as engine:
         inbox = SqlInbox(engine, now_us)
@@ -153,7 +153,7 @@ def test_the_bot_goes_on_there(source: str, target: str) -> None:
         assert verify_database(engine, TRUST).problem is None
 
 
-def test_nothing_goes_on_in_the_old_one_until_somebody_takes_it_up_again(source: str, target: str) -> None:
+def test_source_stays_closed_until_reopened(source: str, target: str) -> None:
     copied(source, target)
     with engine_of(source) as engine:
         with pytest.raises(UserError, match="db reopen") as refused:
@@ -177,7 +177,7 @@ def test_a_database_that_was_only_migrated_is_empty(source: str, target: str) ->
 
 
 @pytest.mark.parametrize("table", ["theirs", "inbox"])
-def test_a_database_that_holds_anything_is_left_as_it_is(source: str, target: str, table: str) -> None:
+def test_nonempty_target_is_left_unchanged(source: str, target: str, table: str) -> None:
     with engine_of(target) as engine:
         if table == "inbox":
             upgrade(target, now_us)
@@ -204,7 +204,7 @@ def test_a_source_in_use_is_refused(source: str, target: str) -> None:
 @pytest.mark.parametrize(
     "start", ["CREATE TABLE inbox", "INSERT INTO audit_event", "INSERT INTO feed", "ALTER TABLE request ENABLE"]
 )
-def test_a_server_that_dies_in_the_middle_holds_nothing_and_the_next_run_copies(
+def test_server_crash_leaves_target_empty_and_rerun_copies(
     source: str, target: str, server: Server, start: str
 ) -> None:
     before = rows(source)
@@ -230,7 +230,7 @@ def test_a_run_that_dies_before_it_could_close_the_source_is_finished_by_the_nex
     assert kinds(source)[-1] == "ledger.moved"
 
 
-def test_a_ledger_that_was_changed_is_not_copied(source: str, target: str) -> None:
+def test_tampered_ledger_is_not_copied(source: str, target: str) -> None:
     with engine_of(source) as engine:
         guarding = [statement for guard in expected_triggers("sqlite") for statement in guard.create]
         without_guards(engine, "UPDATE audit_event SET actor = 'nobody' WHERE seq = 5", *guarding)
@@ -247,7 +247,7 @@ def test_a_value_that_postgresql_cannot_hold_is_named_by_its_table(source: str, 
     assert inspect_schema(target) == EmptySchema()
 
 
-def test_what_is_no_database_of_the_bot_is_refused(tmp_path: Path, target: str) -> None:
+def test_foreign_database_is_refused(tmp_path: Path, target: str) -> None:
     (tmp_path / "garbage.db").write_bytes(b"SQLite format 3\0" + bytes(range(256)) * 64)
     with pytest.raises(UserError):
         copied(f"sqlite:///{tmp_path}/garbage.db", target)
@@ -258,7 +258,7 @@ def test_what_is_no_database_of_the_bot_is_refused(tmp_path: Path, target: str) 
     assert inspect_schema(target) == EmptySchema()
 
 
-def test_a_request_whose_row_was_changed_keeps_all_from_being_copied(source: str, target: str) -> None:
+def test_tampered_request_aborts_copy(source: str, target: str) -> None:
     with engine_of(source) as engine:
         corrupt_request(engine, "r2", reason="another")
     with pytest.raises(UserError, match="r2"):

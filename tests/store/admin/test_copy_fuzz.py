@@ -37,7 +37,7 @@ EVENTS = st.builds(
 
 @settings(max_examples=5, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture])
 @given(events=st.lists(EVENTS, max_size=30))
-def test_any_ledger_arrives_as_it_was(
+def test_any_ledger_is_copied_unchanged(
     server: Server, tmp_path_factory: pytest.TempPathFactory, events: list[Event]
 ) -> None:
     folder = tmp_path_factory.mktemp("ledger")

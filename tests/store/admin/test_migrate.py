@@ -109,7 +109,7 @@ def test_a_database_without_its_guards_is_refused(url: str, engine: Engine) -> N
     assert "audit_event" in fail_to_start(url)
 
 
-def test_a_guard_that_does_nothing_is_no_guard(url: str, engine: Engine) -> None:
+def test_noop_trigger_is_rejected(url: str, engine: Engine) -> None:
     with write_tx(engine) as connection:
         if engine.dialect.name == "sqlite":
             connection.exec_driver_sql("DROP TRIGGER audit_event_delete")
@@ -125,7 +125,7 @@ def test_a_guard_that_does_nothing_is_no_guard(url: str, engine: Engine) -> None
 
 
 @pytest.mark.parametrize("empty_url", [pytest.param("postgres", marks=pytest.mark.postgres)], indirect=True)
-def test_a_guard_that_is_told_to_look_at_other_tables_is_no_guard(url: str, engine: Engine) -> None:
+def test_trigger_redirected_to_other_tables_is_rejected(url: str, engine: Engine) -> None:
     with write_tx(engine) as connection:
         connection.exec_driver_sql("ALTER FUNCTION audit_event_is_next() SET search_path = pg_temp, public")
     assert "audit_event_is_next" in fail_to_start(url)
@@ -158,9 +158,7 @@ REFUSE = " BEGIN RAISE EXCEPTION '%% is append-only', TG_TABLE_NAME; END "
         ),
     ],
 )
-def test_a_guard_that_only_looks_like_one_is_none(
-    url: str, engine: Engine, missing: str, statements: tuple[str, ...]
-) -> None:
+def test_lookalike_trigger_is_rejected(url: str, engine: Engine, missing: str, statements: tuple[str, ...]) -> None:
     with write_tx(engine) as connection:
         for statement in statements:
             connection.exec_driver_sql(statement)
@@ -219,7 +217,7 @@ def test_on_a_full_disk_nothing_is_recorded_in_part(tmp_path: Path) -> None:
     engine.dispose()
 
 
-def test_a_busy_file_is_given_up_in_time_for_slack(tmp_path: Path) -> None:
+def test_busy_database_times_out_before_slack_deadline(tmp_path: Path) -> None:
     url = f"sqlite:///{tmp_path}/bot.db"
     upgrade(url, now_us)
     engine, other = open_engine(url), sqlite3.connect(tmp_path / "bot.db", isolation_level=None)
@@ -240,7 +238,7 @@ def test_a_server_that_does_not_answer_is_named_without_its_password() -> None:
 @pytest.mark.parametrize(
     "url", ["", "sesame", "mysql://bot:sesame@h/x", "sqlite://", "postgresql://bot:sesame@h:port/x"]
 )
-def test_what_is_no_database_is_refused_without_repeating_it(url: str) -> None:
+def test_invalid_database_url_is_refused_without_echo(url: str) -> None:
     with pytest.raises(UserError) as refused:
         open_engine(url)
     assert "sesame" not in str(refused.value)
@@ -261,7 +259,7 @@ def test_the_tables_of_procrastinate_are_those_of_the_release_that_is_installed(
     assert schema() == SchemaManager.get_schema()
 
 
-def test_a_migration_that_makes_a_table_anew_loses_its_guards_and_is_taken_back(tmp_path: Path) -> None:
+def test_table_rebuild_that_drops_triggers_is_rolled_back(tmp_path: Path) -> None:
     """As Alembic's batch mode does on SQLite."""
     url = f"sqlite:///{tmp_path}/bot.db"
     engine = open_engine(url)

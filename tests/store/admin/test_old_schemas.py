@@ -45,7 +45,7 @@ REVISIONS = [f"{number:04}" for number in range(1, 11)]
 Rows = dict[str, list[dict[str, Any]]]
 
 
-def test_every_earlier_head_is_tried(tmp_path: Path) -> None:
+def test_every_earlier_schema_is_covered(tmp_path: Path) -> None:
     engine = open_engine(f"sqlite:///{tmp_path}/bot.db")
     with read_tx(engine) as connection:
         script = ScriptDirectory.from_config(_config(connection))
@@ -93,7 +93,7 @@ def read(connection: Connection, written: Rows) -> Rows:
 
 
 @pytest.mark.parametrize("revision", REVISIONS)
-def test_data_of_each_earlier_version_comes_along(empty_url: str, revision: str) -> None:
+def test_data_from_each_earlier_version_is_migrated(empty_url: str, revision: str) -> None:
     engine = open_engine(empty_url)
     with write_tx(engine) as connection:
         command.upgrade(_config(connection), revision)
@@ -116,7 +116,7 @@ def test_data_of_each_earlier_version_comes_along(empty_url: str, revision: str)
 
 
 @pytest.mark.parametrize("revision", [one for one in REVISIONS if one >= "0008"])  # since then events can be in files
-def test_a_ledger_that_was_pruned_comes_along(empty_url: str, revision: str, tmp_path: Path) -> None:
+def test_pruned_ledger_is_migrated(empty_url: str, revision: str, tmp_path: Path) -> None:
     engine = open_engine(empty_url)
     started = Event(EventType.LEDGER_STARTED, "bot", detail={"deployment": "there", "schema": revision})
     with write_tx(engine) as connection:
@@ -135,7 +135,7 @@ def test_a_ledger_that_was_pruned_comes_along(empty_url: str, revision: str, tmp
     assert first > 1
 
 
-def test_a_revision_that_makes_a_table_anew_is_caught_because_its_guards_are_gone(sqlite_url: str) -> None:
+def test_table_rebuild_is_detected_by_missing_triggers(sqlite_url: str) -> None:
     engine = open_engine(sqlite_url)
     with write_tx(engine) as connection:
         operations = Operations(MigrationContext.configure(connection))

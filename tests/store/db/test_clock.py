@@ -39,7 +39,7 @@ def engine(sqlite_url: str) -> Iterator[Engine]:
     engine.dispose()
 
 
-def test_it_is_never_earlier_than_the_ledger_and_goes_on_from_there(engine: Engine) -> None:
+def test_clock_never_precedes_ledger_and_keeps_advancing(engine: Engine) -> None:
     times = Times()
     clock = DatabaseClock(lambda: times.now_us, SteadyClock(lambda: times.up_us))
     with read_tx(engine) as connection:
@@ -53,11 +53,11 @@ def test_it_is_never_earlier_than_the_ledger_and_goes_on_from_there(engine: Engi
         assert clock.read(connection) == NOON_US + HOUR_US + 3
 
 
-def test_how_far_it_is_behind_is_known_and_nothing_where_it_is_not(engine: Engine) -> None:
+def test_clock_lag_is_reported_only_when_behind(engine: Engine) -> None:
     assert clock_lag_us(engine, lambda: NOON_US - HOUR_US) == HOUR_US
     assert clock_lag_us(engine, lambda: NOON_US + 1) == 0
 
 
-def test_a_request_is_made_by_the_clock_by_which_it_is_voted_on(engine: Engine) -> None:
+def test_request_repository_uses_ledger_clock(engine: Engine) -> None:
     requests = SqlRequestRepository(engine, lambda: NOON_US - HOUR_US)
     assert NOON_US <= requests.clock_us() <= requests.clock_us()

@@ -17,9 +17,7 @@ NOBODY = 65534
 
 
 @pytest.mark.parametrize("module", ["psycopg", "procrastinate"])
-def test_without_the_extra_for_postgresql_it_is_said_what_to_install(
-    monkeypatch: pytest.MonkeyPatch, module: str
-) -> None:
+def test_missing_postgresql_extra_names_package_to_install(monkeypatch: pytest.MonkeyPatch, module: str) -> None:
     """It is there wherever this runs."""
     monkeypatch.setitem(sys.modules, module, None)
     with pytest.raises(UserError, match=r"the bot as '\.\[postgres,pictures\]'"):
@@ -27,7 +25,7 @@ def test_without_the_extra_for_postgresql_it_is_said_what_to_install(
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root, to give a file away")
-def test_what_root_writes_beside_the_service_stays_open_to_it(sqlite_url: str, tmp_path: Path) -> None:
+def test_files_created_by_root_stay_accessible_to_service(sqlite_url: str, tmp_path: Path) -> None:
     """As an owner does with sudo, perhaps as the first since the service was stopped."""
     for path in (tmp_path, *tmp_path.iterdir()):
         os.chown(path, NOBODY, NOBODY)

@@ -30,7 +30,7 @@ def due(outbox: SqlOutbox, at_us: int = NOON_US, limit: int = 9) -> list[tuple[s
     return [(letter.to, letter.payload["n"]) for letter in outbox.due(limit, now_us=at_us)]
 
 
-def test_each_reader_gets_the_oldest_and_the_next_only_once_that_is_done(engine: Engine, outbox: SqlOutbox) -> None:
+def test_messages_are_leased_one_at_a_time_per_recipient(engine: Engine, outbox: SqlOutbox) -> None:
     put(engine, "A", "A", "B")
     first, _ = outbox.due(9, now_us=NOON_US)
     assert due(outbox) == []
@@ -38,7 +38,7 @@ def test_each_reader_gets_the_oldest_and_the_next_only_once_that_is_done(engine:
     assert due(outbox) == [("A", 1)]
 
 
-def test_a_letter_put_off_is_not_overtaken_by_a_later_one(engine: Engine, outbox: SqlOutbox) -> None:
+def test_deferred_message_is_not_overtaken(engine: Engine, outbox: SqlOutbox) -> None:
     put(engine, "A", "A")
     (first,) = outbox.due(9, now_us=NOON_US)
     outbox.later(first, due_us=NOON_US + 30, why="429")
@@ -46,16 +46,14 @@ def test_a_letter_put_off_is_not_overtaken_by_a_later_one(engine: Engine, outbox
     assert due(outbox, NOON_US + 30) == [("A", 0)]
 
 
-def test_a_letter_given_up_makes_way_for_the_next(engine: Engine, outbox: SqlOutbox) -> None:
+def test_abandoned_message_unblocks_next(engine: Engine, outbox: SqlOutbox) -> None:
     put(engine, "A", "A")
     (first,) = outbox.due(9, now_us=NOON_US)
     outbox.mark_failed(first, why="channel_not_found", now_us=NOON_US)
     assert due(outbox) == [("A", 1)]
 
 
-def test_of_a_channel_it_is_known_why_it_did_not_get_the_last_until_it_gets_one(
-    engine: Engine, outbox: SqlOutbox
-) -> None:
+def test_channel_error_is_kept_until_next_delivery(engine: Engine, outbox: SqlOutbox) -> None:
     put(engine, "C1", "C1#r1", "C12")
     first, thread, other = outbox.due(9, now_us=NOON_US)
     assert outbox.delivery_error("C1") is None
@@ -78,7 +76,7 @@ def test_the_oldest_go_first_whenever_they_were_due(engine: Engine, outbox: SqlO
     assert due(outbox, NOON_US + 9, limit=2) == [("C", 1)]
 
 
-def test_what_a_dead_process_had_borrowed_goes_to_a_new_one(url: str, engine: Engine, outbox: SqlOutbox) -> None:
+def test_dead_processes_lease_is_taken_over(url: str, engine: Engine, outbox: SqlOutbox) -> None:
     put(engine, "A")
     assert due(outbox) == [("A", 0)]
     engine.dispose()
@@ -90,14 +88,14 @@ def test_what_a_dead_process_had_borrowed_goes_to_a_new_one(url: str, engine: En
         another.dispose()
 
 
-def test_of_many_who_ask_at_once_each_letter_goes_to_one(engine: Engine, outbox: SqlOutbox) -> None:
+def test_concurrent_workers_never_share_a_message(engine: Engine, outbox: SqlOutbox) -> None:
     put(engine, *(f"reader {n}" for n in range(40)))
     with ThreadPoolExecutor(8) as pool:
         taken = [one for some in pool.map(lambda _: due(outbox, limit=7), range(16)) for one in some]
     assert len(taken) == len(set(taken)) == 40
 
 
-def test_what_was_sent_is_forgotten_after_a_day(engine: Engine, outbox: SqlOutbox) -> None:
+def test_sent_messages_are_purged_after_a_day(engine: Engine, outbox: SqlOutbox) -> None:
     put(engine, "A")
     (letter,) = outbox.due(9, now_us=NOON_US)
     outbox.sent(letter, now_us=NOON_US)
@@ -108,7 +106,7 @@ def test_what_was_sent_is_forgotten_after_a_day(engine: Engine, outbox: SqlOutbo
             assert list(connection.execute(select(table.c.to).order_by(table.c.id)).scalars()) == kept
 
 
-def test_an_end_that_is_recorded_is_not_changed_by_one_who_comes_late(engine: Engine, outbox: SqlOutbox) -> None:
+def test_late_worker_cannot_change_recorded_outcome(engine: Engine, outbox: SqlOutbox) -> None:
     put(engine, "A")
     (letter,) = outbox.due(9, now_us=NOON_US)
     outbox.sent(letter, now_us=NOON_US)
@@ -116,7 +114,7 @@ def test_an_end_that_is_recorded_is_not_changed_by_one_who_comes_late(engine: En
     assert due(outbox, NOON_US + LEASE_US * 2) == []
 
 
-def test_a_letter_that_takes_long_stays_with_who_says_so(engine: Engine, outbox: SqlOutbox) -> None:
+def test_lease_can_be_extended(engine: Engine, outbox: SqlOutbox) -> None:
     put(engine, "A")
     (first,) = outbox.due(9, now_us=NOON_US)
     outbox.hold(first, now_us=NOON_US + LEASE_US)

@@ -53,39 +53,37 @@ def process(program: str, url: str) -> Iterator[tuple[subprocess.Popen[str], str
 
 
 @pytest.fixture
-def here(tmp_path: Path) -> ProcessLock:
+def process_lock(tmp_path: Path) -> ProcessLock:
     return sole(open_engine(f"sqlite:///{tmp_path}/bot.db"))
 
 
-def test_a_second_one_is_refused_and_told_who_holds_it_until_the_first_is_killed(
-    here: ProcessLock, tmp_path: Path
-) -> None:
+def test_second_process_is_refused_with_holder_until_first_is_killed(process_lock: ProcessLock, tmp_path: Path) -> None:
     with process(HOLDS, f"sqlite:///{tmp_path}/bot.db") as (other, said):
         assert said == "held\n"
-        with pytest.raises(DatabaseInUseError, match=rf"process {other.pid}\).*Stop it"), here.held():
+        with pytest.raises(DatabaseInUseError, match=rf"process {other.pid}\).*Stop it"), process_lock.held():
             pass
         other.send_signal(signal.SIGKILL)
         other.wait()
-        with here.held():
-            assert here.path.stat().st_mode & 0o777 == 0o600
+        with process_lock.held():
+            assert process_lock.path.stat().st_mode & 0o777 == 0o600
 
 
-def test_it_is_free_again_afterwards(here: ProcessLock) -> None:
+def test_lock_is_free_after_release(process_lock: ProcessLock) -> None:
     for _ in range(2):
-        with here.held():
+        with process_lock.held():
             pass
 
 
-def test_two_names_of_one_file_are_one_file(here: ProcessLock, tmp_path: Path) -> None:
+def test_symlinked_paths_share_one_lock(process_lock: ProcessLock, tmp_path: Path) -> None:
     (tmp_path / "other").symlink_to(tmp_path)
     (tmp_path / "link.db").symlink_to(tmp_path / "bot.db")
     names = ("sqlite:///{}/other/bot.db", "sqlite:///{}/link.db", "sqlite:///file:{}/bot.db?uri=true")
-    assert {sole(open_engine(name.format(tmp_path))).path for name in names} == {here.path}
+    assert {sole(open_engine(name.format(tmp_path))).path for name in names} == {process_lock.path}
 
 
 @pytest.mark.parametrize("name", ["hard", "symlink", "relative"])
-def test_one_file_is_held_under_whatever_name(
-    here: ProcessLock, tmp_path: Path, name: str, monkeypatch: pytest.MonkeyPatch
+def test_lock_covers_hard_links(
+    process_lock: ProcessLock, tmp_path: Path, name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (tmp_path / "elsewhere").mkdir()
     (tmp_path / "elsewhere/hard.db").hardlink_to(tmp_path / "bot.db")
@@ -94,11 +92,11 @@ def test_one_file_is_held_under_whatever_name(
     url = {"hard": tmp_path / "elsewhere/hard.db", "symlink": tmp_path / "elsewhere/link.db", "relative": "hard.db"}
     with process(HOLDS, f"sqlite:///{url[name]}") as (_other, said):
         assert said == "held\n"
-        with pytest.raises(DatabaseInUseError, match=r"under another name.*fuser"), here.held():
+        with pytest.raises(DatabaseInUseError, match=r"under another name.*fuser"), process_lock.held():
             pass
 
 
-def test_holding_it_and_letting_go_leaves_sqlites_own_locks_alone(tmp_path: Path) -> None:
+def test_lock_does_not_disturb_sqlite_locks(tmp_path: Path) -> None:
     """In WAL the last connection to close removes the log: it must see that another process is still there."""
     engine = open_engine(f"sqlite:///{tmp_path}/bot.db")
     with engine.connect() as connection:
@@ -111,7 +109,7 @@ def test_holding_it_and_letting_go_leaves_sqlites_own_locks_alone(tmp_path: Path
         assert (tmp_path / "bot.db-wal").exists()
 
 
-def test_another_process_reads_and_writes_while_it_is_held(tmp_path: Path) -> None:
+def test_other_process_can_read_and_write_while_lock_is_held(tmp_path: Path) -> None:
     url = f"sqlite:///{tmp_path}/bot.db"
     with process(HOLDS, url) as (_other, said):
         assert said == "held\n"
@@ -121,5 +119,5 @@ def test_another_process_reads_and_writes_while_it_is_held(tmp_path: Path) -> No
             assert counted == "0\n"
 
 
-def test_on_postgresql_several_may_work(engine: Engine) -> None:
+def test_postgresql_allows_multiple_processes(engine: Engine) -> None:
     assert (ProcessLock.of(engine) is None) == (engine.dialect.name == "postgresql")

@@ -48,7 +48,7 @@ ON_POSTGRES = {
 
 
 @pytest.mark.parametrize("recursive", ["ON", "OFF"])
-def test_the_database_refuses_every_change_of_what_was_shown_or_said(engine: Engine, recursive: str) -> None:
+def test_shown_plan_and_votes_are_immutable(engine: Engine, recursive: str) -> None:
     own = ON_SQLITE if engine.dialect.name == "sqlite" else ON_POSTGRES
     requests, new = SqlRequestRepository(engine, now_us), store_request(engine)
     before = requests.change(new.id, lambda _now, _at_us: RequestUpdate(vote=vote(new)))
@@ -66,14 +66,14 @@ def is_refused(engine: Engine, *statements: str) -> bool:
     return False
 
 
-def test_all_else_of_a_request_may_change(engine: Engine) -> None:
+def test_other_request_columns_are_mutable(engine: Engine) -> None:
     store_request(engine)
     with write_tx(engine) as connection:
         connection.exec_driver_sql("UPDATE request SET channel = 'C2', version = 9, reminded = 2, owner = 'me'")
 
 
 @pytest.mark.parametrize("guard", [0, 1, 2, 3])
-def test_a_guard_that_is_gone_is_missed(engine: Engine, guard: int) -> None:
+def test_missing_trigger_is_detected(engine: Engine, guard: int) -> None:
     dialect = engine.dialect.name
     triggers = [one.name for one in request_triggers(dialect) if "TRIGGER" in one.create[0]]
     name = triggers[guard % len(triggers)]
@@ -85,7 +85,7 @@ def test_a_guard_that_is_gone_is_missed(engine: Engine, guard: int) -> None:
 
 
 @pytest.mark.parametrize("revision", ["0001", "0002", "0003"])
-def test_from_every_earlier_version_the_guards_come_with_the_tables(empty_url: str, revision: str) -> None:
+def test_upgrade_from_any_version_installs_triggers(empty_url: str, revision: str) -> None:
     engine = open_engine(empty_url)
     with write_tx(engine) as connection:
         command.upgrade(_config(connection), revision)

@@ -95,7 +95,7 @@ def test_the_bot_can_do_all_its_work(app: Engine) -> None:
     assert SqlLedger(app, now_us).verify().problem is None
 
 
-def test_a_reader_can_verify_and_a_second_run_of_the_file_changes_nothing(urls: dict[str, str], app: Engine) -> None:
+def test_reader_can_verify_and_role_script_is_idempotent(urls: dict[str, str], app: Engine) -> None:
     SqlLedger(app, now_us).record(Event(EventType.BOT_STARTED, "bot"))
     run(urls["admin"])
     engine = open_engine(urls["reader"])
@@ -104,7 +104,7 @@ def test_a_reader_can_verify_and_a_second_run_of_the_file_changes_nothing(urls: 
     SqlLedger(app, now_us).record(Event(EventType.BOT_STARTED, "bot"))
 
 
-def test_only_who_may_take_away_erases_what_steps_printed(urls: dict[str, str], app: Engine) -> None:
+def test_only_pruner_role_can_erase_step_output(urls: dict[str, str], app: Engine) -> None:
     ended(app, id_="printed")
     with pytest.raises(StorageError, match="permission denied"):
         erase_output(app, "printed", "a password", "os/root", now_us)
@@ -116,7 +116,7 @@ def test_only_who_may_take_away_erases_what_steps_printed(urls: dict[str, str], 
     reader.dispose()
 
 
-def test_only_who_may_take_away_seals_the_oldest_events(urls: dict[str, str], app: Engine, tmp_path: Path) -> None:
+def test_only_pruner_role_can_archive_events(urls: dict[str, str], app: Engine, tmp_path: Path) -> None:
     apply_triggers(
         SqlRequestRepository(app, now_us),
         store_request(app, "sealed", cluster="old").id,
@@ -175,7 +175,7 @@ def test_the_bot_cannot_undo_the_ledger(app: Engine, attack: str) -> None:
 
 @pytest.mark.parametrize("login", ["reader", "keeper"])
 @pytest.mark.parametrize("attack", [*ATTACKS, "UPDATE request SET state = 'approved'", "UPDATE audit_head SET seq = 1"])
-def test_nor_can_who_reads_or_takes_away(urls: dict[str, str], login: str, attack: str) -> None:
+def test_reader_and_pruner_roles_cannot_rewrite_ledger(urls: dict[str, str], login: str, attack: str) -> None:
     engine = open_engine(urls[login])
     with (
         pytest.raises(StorageError, match=r"permission denied|must be owner|append-only"),
@@ -185,7 +185,7 @@ def test_nor_can_who_reads_or_takes_away(urls: dict[str, str], login: str, attac
     engine.dispose()
 
 
-def test_a_database_that_the_bot_made_for_itself_is_taken_over(postgres_server: str) -> None:
+def test_roles_can_be_applied_to_bot_created_database(postgres_server: str) -> None:
     name = f"t{uuid4().hex}"
     with psycopg.connect(f"{postgres_server}/postgres", autocommit=True) as admin:
         admin.execute(f"CREATE DATABASE {name}".encode())

@@ -62,7 +62,7 @@ def amiss(url: str) -> tuple[str, ...]:
 
 
 @pytest.mark.parametrize("by", ["triggers", "rules"])
-def test_an_event_that_the_database_does_not_keep_was_not_recorded(ledger: SqlLedger, engine: Engine, by: str) -> None:
+def test_silently_dropped_event_fails_recording(ledger: SqlLedger, engine: Engine, by: str) -> None:
     if by not in SWALLOWING[engine.dialect.name]:
         return
     done(engine, *SWALLOWING[engine.dialect.name][by])
@@ -74,7 +74,7 @@ def test_an_event_that_the_database_does_not_keep_was_not_recorded(ledger: SqlLe
 
 
 @pytest.mark.parametrize("by", ["triggers", "rules"])
-def test_what_swallows_events_is_named_wherever_guards_are_compared(url: str, engine: Engine, by: str) -> None:
+def test_event_dropping_trigger_is_reported_by_all_checks(url: str, engine: Engine, by: str) -> None:
     if by not in SWALLOWING[engine.dialect.name]:
         return
     done(engine, *SWALLOWING[engine.dialect.name][by])
@@ -92,20 +92,20 @@ ELSEWHERE = {
 }
 
 
-def test_also_what_stands_on_a_table_that_has_no_guard_is_named(url: str, engine: Engine) -> None:
+def test_trigger_on_unguarded_table_is_reported(url: str, engine: Engine) -> None:
     done(engine, ELSEWHERE[engine.dialect.name])
     assert amiss(url) == ("request_step.x",)
 
 
 @pytest.mark.parametrize("empty_url", [pytest.param("postgres", marks=pytest.mark.postgres)], indirect=True)
-def test_a_trigger_under_the_name_of_a_guard_of_another_table_is_named(url: str, engine: Engine) -> None:
+def test_trigger_reusing_another_tables_trigger_name_is_reported(url: str, engine: Engine) -> None:
     trigger = "CREATE TRIGGER {} BEFORE INSERT ON {} FOR EACH ROW EXECUTE FUNCTION nothing()"
     names = {"audit_event_next": "request", "request_bytes": "audit_event"}
     done(engine, f"CREATE FUNCTION nothing() {NOTHING}", *(trigger.format(*one) for one in names.items()))
     assert sorted(amiss(url)) == ["audit_event.request_bytes", "request.audit_event_next"]
 
 
-def test_a_trigger_that_sqlite_knows_by_another_spelling_of_its_kind_is_named(url: str, engine: Engine) -> None:
+def test_sqlite_trigger_with_alternate_type_spelling_is_reported(url: str, engine: Engine) -> None:
     if engine.dialect.name != "sqlite":
         return
     hidden = "UPDATE sqlite_master SET type = 'Trigger' WHERE name = 'x'"
@@ -114,7 +114,7 @@ def test_a_trigger_that_sqlite_knows_by_another_spelling_of_its_kind_is_named(ur
 
 
 @pytest.mark.parametrize("empty_url", [pytest.param("postgres", marks=pytest.mark.postgres)], indirect=True)
-def test_what_others_have_beside_our_tables_is_theirs(url: str, engine: Engine) -> None:
+def test_triggers_on_foreign_tables_are_ignored(url: str, engine: Engine) -> None:
     trigger = "CREATE TRIGGER x BEFORE INSERT ON theirs FOR EACH ROW EXECUTE FUNCTION nothing()"
     done(engine, "CREATE TABLE theirs (a int)", f"CREATE FUNCTION nothing() {NOTHING}", trigger)
     assert amiss(url) == ()
@@ -136,7 +136,7 @@ def test_each_unique_index_is_compared() -> None:
 
 @pytest.mark.parametrize("name", LOCKS)
 @pytest.mark.parametrize("loose", LOOSE)
-def test_a_lock_that_locks_nothing_is_named(url: str, engine: Engine, name: str, loose: str) -> None:
+def test_ineffective_lock_index_is_reported(url: str, engine: Engine, name: str, loose: str) -> None:
     done(engine, f"DROP INDEX {name}", *filter(None, [LOOSE[loose].format(name)]))
     assert amiss(url) == (name,)
     with pytest.raises(StorageError, match=f"not protected: {name} missing"):
@@ -144,7 +144,7 @@ def test_a_lock_that_locks_nothing_is_named(url: str, engine: Engine, name: str,
 
 
 @pytest.mark.parametrize("empty_url", [pytest.param("postgres", marks=pytest.mark.postgres)], indirect=True)
-def test_a_lock_that_came_back_from_a_backup_is_one(url: str, engine: Engine) -> None:
+def test_lock_index_restored_from_backup_is_accepted(url: str, engine: Engine) -> None:
     """PostgreSQL spells it otherwise once it has read its own spelling, as pg_restore has it do."""
     for name in LOCKS:
         spelled = f"SELECT pg_get_indexdef('{name}'::regclass)"

@@ -17,7 +17,7 @@ from tests.store.conftest import now_us
 ALICE = Account("T1", "U1")
 
 
-def test_a_quick_writer_does_not_queue_at_the_door_of_the_patient_ones(sqlite_url: str) -> None:
+def test_priority_writer_bypasses_queue(sqlite_url: str) -> None:
     engine = open_engine(sqlite_url)
     door, _turn = engine.get_execution_options()["turns"]
     with door, write_tx(engine, ACK_BUSY_MS) as connection:
@@ -25,7 +25,7 @@ def test_a_quick_writer_does_not_queue_at_the_door_of_the_patient_ones(sqlite_ur
     engine.dispose()
 
 
-def test_a_patient_writer_comes_through_the_door(sqlite_url: str) -> None:
+def test_normal_writer_waits_in_queue(sqlite_url: str) -> None:
     engine = open_engine(sqlite_url)
     door, _turn = engine.get_execution_options()["turns"]
     with door, pytest.raises(StorageError, match="busy"), write_tx(engine, ACK_BUSY_MS + 1):
@@ -33,7 +33,7 @@ def test_a_patient_writer_comes_through_the_door(sqlite_url: str) -> None:
     engine.dispose()
 
 
-def test_many_are_put_together_and_each_key_once(engine: Engine) -> None:
+def test_batch_insert_deduplicates_keys(engine: Engine) -> None:
     inbox = SqlInbox(engine, now_us)
     many = [InboundCommand(f"k{n % 30}", f"{n}", ALICE, "slack", 7) for n in range(50)]
     assert inbox.put(*many) == 30
@@ -41,7 +41,7 @@ def test_many_are_put_together_and_each_key_once(engine: Engine) -> None:
     assert [asked.line for asked in inbox.take(60, now_us=9)] == [f"{n}" for n in range(30)]
 
 
-def test_two_who_put_the_same_keys_at_once_record_them_once(engine: Engine) -> None:
+def test_concurrent_inserts_of_same_keys_record_once(engine: Engine) -> None:
     inbox, start = SqlInbox(engine, now_us), Barrier(2)
     keys = [f"k{n}" for n in range(40)]
 

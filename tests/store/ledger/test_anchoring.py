@@ -34,7 +34,7 @@ def anchoring(engine: Engine, ledger: SqlLedger) -> SqlAnchoring:
 
 
 @pytest.mark.parametrize("target", ["webhook", "receipts"])
-def test_a_number_that_there_is_not_yet_is_told_and_put_right(
+def test_cursor_beyond_last_checkpoint_is_logged_and_repaired(
     engine: Engine, anchoring: SqlAnchoring, target: str
 ) -> None:
     assert anchoring.cursor_if_due(target) == 1
@@ -46,7 +46,7 @@ def test_a_number_that_there_is_not_yet_is_told_and_put_right(
     assert SqlAnchoring(engine, now_us).cursor_if_due(target) == 1
 
 
-def test_a_receipt_that_was_being_given_meanwhile_is_given_once_more(engine: Engine, anchoring: SqlAnchoring) -> None:
+def test_receipt_in_flight_during_tampering_is_resent(engine: Engine, anchoring: SqlAnchoring) -> None:
     """It went into the outbox with its number or not at all."""
     assert anchoring.cursor_if_due("receipts") == 1
     altered(engine, "number = 1000000000")
@@ -54,27 +54,25 @@ def test_a_receipt_that_was_being_given_meanwhile_is_given_once_more(engine: Eng
     assert anchoring.cursor_if_due("receipts") == 1
 
 
-def test_who_only_starts_then_sends_everything_once_more(engine: Engine, anchoring: SqlAnchoring) -> None:
+def test_new_process_resends_all_after_cursor_tampering(engine: Engine, anchoring: SqlAnchoring) -> None:
     altered(engine, "number = 3")
     assert SqlAnchoring(engine, now_us).cursor_if_due("webhook") == 0
 
 
-def test_where_the_last_checkpoints_were_taken_away_the_next_one_is_sent(
-    engine: Engine, anchoring: SqlAnchoring
-) -> None:
+def test_next_checkpoint_is_sent_after_checkpoints_were_deleted(engine: Engine, anchoring: SqlAnchoring) -> None:
     anchoring.mark_delivered("webhook", 2)
     without_guards(engine, "DELETE FROM audit_checkpoint WHERE number = 2")
     assert anchoring.cursor_if_due("webhook") == 1
     assert "checkpoints were removed" in str(anchoring.altered["webhook"])
 
 
-def test_the_last_that_there_is_accuses_nobody(engine: Engine, anchoring: SqlAnchoring, ledger: SqlLedger) -> None:
+def test_cursor_at_latest_entry_is_not_flagged(engine: Engine, anchoring: SqlAnchoring, ledger: SqlLedger) -> None:
     last = len(ledger.page())
     anchoring.mark_delivered("webhook", 2)
     anchoring.mark_delivered("receipts", last)
     assert (anchoring.cursor_if_due("webhook"), anchoring.cursor_if_due("receipts"), anchoring.altered) == (2, last, {})
 
 
-def test_no_time_in_the_database_has_anything_wait(engine: Engine, anchoring: SqlAnchoring) -> None:
+def test_stored_timestamp_cannot_delay_delivery(engine: Engine, anchoring: SqlAnchoring) -> None:
     altered(engine, "due_us = 1000000000000000000, attempts = 9")
     assert anchoring.cursor_if_due("webhook") == 1

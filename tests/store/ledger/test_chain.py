@@ -66,7 +66,7 @@ def run(engine: Engine, pragma: str, *statements: str) -> None:
 
 @pytest.mark.parametrize("attack", [*ATTACKS, *ON_SQLITE, *ON_POSTGRES])
 @pytest.mark.parametrize("recursive", ["ON", "OFF"])
-def test_the_database_itself_refuses(ledger: SqlLedger, engine: Engine, attack: str, recursive: str) -> None:
+def test_database_refuses_ledger_modification(ledger: SqlLedger, engine: Engine, attack: str, recursive: str) -> None:
     own = ON_SQLITE if engine.dialect.name == "sqlite" else ON_POSTGRES
     if attack not in ATTACKS | own or (recursive == "OFF" and engine.dialect.name != "sqlite"):
         return
@@ -112,7 +112,9 @@ def without_guards(engine: Engine, *statements: str) -> None:
         ("DELETE FROM audit_head", "the head is missing, the rows end at 5"),
     ],
 )
-def test_what_the_owner_changed_is_found(ledger: SqlLedger, engine: Engine, statement: str, problem: str) -> None:
+def test_tampering_by_database_owner_is_detected(
+    ledger: SqlLedger, engine: Engine, statement: str, problem: str
+) -> None:
     for _ in range(4):
         ledger.record(STARTED)
     without_guards(engine, statement)
@@ -139,7 +141,7 @@ def test_what_the_owner_changed_is_found(ledger: SqlLedger, engine: Engine, stat
         ("DELETE FROM audit_event WHERE seq < 3", {3: "gap: 2 is missing"}),
     ],
 )
-def test_one_row_is_held_to_itself_and_to_the_one_before(
+def test_row_is_verified_against_itself_and_predecessor(
     ledger: SqlLedger, engine: Engine, statement: str, problems: dict[int, str]
 ) -> None:
     for _ in range(4):
@@ -164,7 +166,7 @@ def test_the_body_holds_everything_and_columns_repeat_it(ledger: SqlLedger) -> N
     assert ledger.row(99) is None
 
 
-def test_a_page_is_the_newest_that_fit_oldest_first(ledger: SqlLedger) -> None:
+def test_page_has_newest_matches_in_ascending_order(ledger: SqlLedger) -> None:
     for event in (STARTED, ANSWERED, STARTED, ANSWERED):
         ledger.record(event)
     assert [r.seq for r in ledger.page(limit=2)] == [4, 5]
@@ -187,7 +189,7 @@ def test_time_in_the_ledger_never_goes_back(engine: Engine) -> None:
     assert (later.at_us, earlier.at_us) == (9_000_000_000, 9_000_000_000)
 
 
-def test_an_event_falls_with_the_transaction_it_belongs_to(ledger: SqlLedger, engine: Engine) -> None:
+def test_event_rolls_back_with_its_transaction(ledger: SqlLedger, engine: Engine) -> None:
     def fail() -> None:
         with write_tx(engine) as connection:
             ledger.append(STARTED, connection)
@@ -206,14 +208,14 @@ def test_six_processes_make_one_chain(ledger: SqlLedger, url: str) -> None:
     assert ledger.verify().rows == 601
 
 
-def test_what_is_verified_is_one_moment_however_much_is_written_meanwhile(ledger: SqlLedger, url: str) -> None:
+def test_verification_uses_snapshot_during_writes(ledger: SqlLedger, url: str) -> None:
     writer = appenders(url, 1, 300)[0]
     verdicts = {ledger.verify().problem for _ in iter(writer.poll, 0)}
     writer.communicate()
     assert verdicts == {None}
 
 
-def test_a_killed_writer_leaves_a_whole_chain_with_all_it_was_told_is_kept(ledger: SqlLedger, url: str) -> None:
+def test_killed_writer_leaves_intact_chain_with_all_committed_events(ledger: SqlLedger, url: str) -> None:
     told = 0
     for process in appenders(url, 3, 10_000):
         assert process.stdout
@@ -226,7 +228,7 @@ def test_a_killed_writer_leaves_a_whole_chain_with_all_it_was_told_is_kept(ledge
     assert told <= ledger.verify().rows - 1 <= told + 3
 
 
-def test_what_json_cannot_hold_exactly_is_not_recorded(ledger: SqlLedger) -> None:
+def test_values_inexact_in_json_are_refused(ledger: SqlLedger) -> None:
     with pytest.raises(UnicodeEncodeError):
         ledger.record(Event(EventType.BOT_STARTED, "bot", detail={"line": "\ud800"}))
     assert ledger.verify().rows == 1

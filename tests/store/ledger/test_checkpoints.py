@@ -38,7 +38,7 @@ def hashes(ledger: SqlLedger, size: int) -> list[bytes]:
     return [leaf(bytes.fromhex(row.hash)) for row in ledger.page(limit=10_000)][:size]
 
 
-def test_a_checkpoint_is_of_all_there_is(ledger: SqlLedger, checkpoints: SqlCheckpoints) -> None:
+def test_checkpoint_covers_all_events(ledger: SqlLedger, checkpoints: SqlCheckpoints) -> None:
     for _ in range(5):
         ledger.record(STARTED)
     signed = checkpoints.sign(SIGNER)
@@ -51,7 +51,7 @@ def test_a_checkpoint_is_of_all_there_is(ledger: SqlLedger, checkpoints: SqlChec
     assert checkpoints.last() == signed
 
 
-def test_the_next_goes_on_from_the_last(ledger: SqlLedger, checkpoints: SqlCheckpoints) -> None:
+def test_checkpoint_extends_previous_one(ledger: SqlLedger, checkpoints: SqlCheckpoints) -> None:
     for size in range(1, 20):
         signed = checkpoints.sign(SIGNER)
         assert signed
@@ -68,13 +68,13 @@ def test_an_idle_ledger_is_signed_again_and_counted(checkpoints: SqlCheckpoints)
     assert (second.checkpoint.number, second.checkpoint.size) == (2, first.checkpoint.size)
 
 
-def test_none_is_signed_before_its_time(checkpoints: SqlCheckpoints) -> None:
+def test_no_checkpoint_is_signed_before_due(checkpoints: SqlCheckpoints) -> None:
     assert checkpoints.sign(SIGNER, every_us=3_600_000_000)
     assert checkpoints.sign(SIGNER, every_us=3_600_000_000) is None
     assert len(checkpoints.since(0)) == 1
 
 
-def test_another_key_is_announced_by_an_event_that_its_first_checkpoint_covers(
+def test_new_key_is_announced_in_event_its_first_checkpoint_covers(
     ledger: SqlLedger, checkpoints: SqlCheckpoints
 ) -> None:
     for signer in (SIGNER, SIGNER, NEXT):
@@ -90,7 +90,7 @@ def test_another_key_is_announced_by_an_event_that_its_first_checkpoint_covers(
     assert last.checkpoint.size == 3
 
 
-def test_what_announces_it_goes_into_the_outbox_with_it(engine: Engine, checkpoints: SqlCheckpoints) -> None:
+def test_announcement_is_queued_with_checkpoint(engine: Engine, checkpoints: SqlCheckpoints) -> None:
     letter = OutboundMessage("message", "C1", {"text": "told"}, 7)
     checkpoints.sign(SIGNER, lambda _signed: [letter])
     assert [one.payload for one in SqlOutbox(engine).due(5, now_us=now_us())] == [{"text": "told"}]
@@ -129,7 +129,7 @@ def test_every_row_has_a_receipt(ledger: SqlLedger, checkpoints: SqlCheckpoints)
         ("UPDATE audit_checkpoint SET frontier = '?'", "checkpoint 1 does not match these rows"),
     ],
 )
-def test_what_was_changed_is_not_signed(
+def test_tampered_ledger_is_not_signed(
     ledger: SqlLedger, engine: Engine, checkpoints: SqlCheckpoints, statement: str, problem: str
 ) -> None:
     checkpoints.sign(SIGNER)
@@ -142,7 +142,7 @@ def test_what_was_changed_is_not_signed(
     assert len(checkpoints.since(0)) == 1
 
 
-def test_a_frontier_that_is_only_the_root_is_found_before_anything_goes_on_from_it(
+def test_forged_frontier_is_detected_before_signing(
     ledger: SqlLedger, engine: Engine, checkpoints: SqlCheckpoints
 ) -> None:
     ledger.record(STARTED)
@@ -168,9 +168,7 @@ def forge(engine: Engine, ledger: SqlLedger, signer: Signer) -> None:
         connection.execute(insert(audit_checkpoint).values(**asdict(signed.checkpoint), **own))
 
 
-def test_it_goes_on_from_none_that_somebody_else_signed(
-    ledger: SqlLedger, engine: Engine, checkpoints: SqlCheckpoints
-) -> None:
+def test_foreign_checkpoint_is_not_extended(ledger: SqlLedger, engine: Engine, checkpoints: SqlCheckpoints) -> None:
     checkpoints.sign(SIGNER)
     ledger.record(Event(EventType.AUDIT_KEY_CHANGED, "bot", detail={"public": NEXT.public.hex()}))
     forge(engine, ledger, NEXT)
@@ -181,7 +179,7 @@ def test_it_goes_on_from_none_that_somebody_else_signed(
     assert checkpoints.sign(NEXT)
 
 
-def test_it_goes_on_from_none_whose_signature_is_wrong(engine: Engine, checkpoints: SqlCheckpoints) -> None:
+def test_checkpoint_with_bad_signature_is_not_extended(engine: Engine, checkpoints: SqlCheckpoints) -> None:
     checkpoints.sign(SIGNER)
     with write_tx(engine) as connection:
         connection.exec_driver_sql(f"INSERT {INTO} {COPY.format('size', 'head_hash', 'at_us')}")
@@ -190,7 +188,7 @@ def test_it_goes_on_from_none_whose_signature_is_wrong(engine: Engine, checkpoin
 
 
 @pytest.mark.parametrize("column", [one.name for one in audit_checkpoint.c if one.name != "number"])
-def test_whatever_else_stands_in_the_last_one_it_is_broken(
+def test_any_tampering_with_last_checkpoint_is_detected(
     engine: Engine, checkpoints: SqlCheckpoints, column: str
 ) -> None:
     """SQLite keeps anything anywhere. Of another error nobody would be told."""
@@ -222,7 +220,9 @@ INTO = "INTO audit_checkpoint (number, deployment, size, root, head_hash, at_us,
     ],
 )
 @pytest.mark.parametrize("recursive", ["ON", "OFF"])
-def test_the_database_itself_refuses(engine: Engine, checkpoints: SqlCheckpoints, attack: str, recursive: str) -> None:
+def test_database_refuses_invalid_checkpoint_writes(
+    engine: Engine, checkpoints: SqlCheckpoints, attack: str, recursive: str
+) -> None:
     own = {"sqlite": "OR REPLACE", "postgresql": "TRUNCATE"}
     if any(word in attack and engine.dialect.name != name for name, word in own.items()):
         return
@@ -232,14 +232,14 @@ def test_the_database_itself_refuses(engine: Engine, checkpoints: SqlCheckpoints
     assert checkpoints.since(0) == [signed]
 
 
-def test_a_next_one_is_taken(engine: Engine, checkpoints: SqlCheckpoints) -> None:
+def test_database_accepts_valid_next_checkpoint(engine: Engine, checkpoints: SqlCheckpoints) -> None:
     """So that the refusals above are for what is wrong, not for the statement."""
     checkpoints.sign(SIGNER)
     with write_tx(engine) as connection:
         connection.exec_driver_sql(f"INSERT {INTO} {COPY.format('size', 'head_hash', 'at_us')}")
 
 
-def test_after_a_clock_that_was_ahead_it_is_due_again_in_its_time(engine: Engine) -> None:
+def test_checkpoint_schedule_recovers_from_clock_set_ahead(engine: Engine) -> None:
     """Not only when the clock has caught up; nor more often, however many bots there are."""
     SqlLedger(engine, ahead_us).record(STARTED)
     one, two = SqlCheckpoints(engine, now_us), SqlCheckpoints(engine, now_us)
@@ -250,7 +250,7 @@ def test_after_a_clock_that_was_ahead_it_is_due_again_in_its_time(engine: Engine
         assert bot.sign(SIGNER, every_us=1) or bot.sign(SIGNER, every_us=1)
 
 
-def test_who_starts_after_one_that_was_ahead_goes_on_from_it(engine: Engine, checkpoints: SqlCheckpoints) -> None:
+def test_new_signer_continues_from_future_dated_checkpoint(engine: Engine, checkpoints: SqlCheckpoints) -> None:
     """No event need be as late as that."""
     if engine.dialect.name != "sqlite":
         return
@@ -264,7 +264,9 @@ def ahead_us() -> int:
     return system_time_us() + DAY_US
 
 
-def test_what_was_recorded_meanwhile_is_in_it(engine: Engine, ledger: SqlLedger, checkpoints: SqlCheckpoints) -> None:
+def test_checkpoint_includes_concurrently_recorded_events(
+    engine: Engine, ledger: SqlLedger, checkpoints: SqlCheckpoints
+) -> None:
     """Between reading and writing somebody else may append. PostgreSQL has a clock of its own, which cannot be used so."""
     if engine.dialect.name != "sqlite":
         return

@@ -32,7 +32,7 @@ def config(*places: tuple[str, str]) -> FlatConfig:
     return flatten({"clusters": clusters})
 
 
-def test_what_is_locked_is_not_changed_under_another_name(engine: Engine) -> None:
+def test_locked_cluster_cannot_be_renamed(engine: Engine) -> None:
     """Neither by a new configuration nor by a restart: both come here."""
     store.record_config_changes(engine, config(("prod", "10.0.0.1"), ("test", "10.0.0.2")), now_us)
     store_request(engine, cluster="prod", state=State.INDETERMINATE)
@@ -43,7 +43,7 @@ def test_what_is_locked_is_not_changed_under_another_name(engine: Engine) -> Non
 
 
 @pytest.mark.parametrize("meanwhile", [[("test", "10.0.0.2")], [("prod", "10.0.0.3")]], ids=["away", "elsewhere"])
-def test_nor_is_it_when_a_configuration_between_did_not_name_its_nodes(
+def test_locked_cluster_cannot_be_renamed_via_intermediate_config(
     engine: Engine, meanwhile: list[tuple[str, str]]
 ) -> None:
     store.record_config_changes(engine, config(("prod", "10.0.0.1")), now_us)
@@ -54,7 +54,7 @@ def test_nor_is_it_when_a_configuration_between_did_not_name_its_nodes(
     store.record_config_changes(engine, config(("prod", "10.0.0.1")), now_us)
 
 
-def test_a_node_that_went_elsewhere_before_the_run_keeps_no_bot_from_starting(engine: Engine) -> None:
+def test_node_moved_before_run_does_not_block_startup(engine: Engine) -> None:
     store.record_config_changes(engine, config(("prod", "10.0.0.1"), ("prod", "10.0.0.2")), now_us)
     waits = store_request(engine, cluster="prod")
     now = config(("prod", "10.0.0.1"), ("test", "10.0.0.2"))
@@ -63,9 +63,7 @@ def test_a_node_that_went_elsewhere_before_the_run_keeps_no_bot_from_starting(en
     store.record_config_changes(engine, {**now, "slack.language": "fr"}, now_us)
 
 
-def test_what_was_configured_is_known_after_its_event_was_pruned(
-    engine: Engine, ledger: store.SqlLedger, tmp_path: Path
-) -> None:
+def test_config_is_known_after_its_event_is_pruned(engine: Engine, ledger: store.SqlLedger, tmp_path: Path) -> None:
     """Else the next start would call all of it new, and a locked cluster could be changed under another name."""
     before = config(("prod", "10.0.0.1"))
     store.record_config_changes(engine, before, now_us)
@@ -91,7 +89,7 @@ def test_what_was_configured_is_known_after_its_event_was_pruned(
     assert ledger.verify().is_intact
 
 
-def test_each_start_tells_what_changed_since_the_last_one(engine: Engine, ledger: store.SqlLedger) -> None:
+def test_startup_records_config_changes(engine: Engine, ledger: store.SqlLedger) -> None:
     store.record_config_changes(engine, {"slack.language": "en"}, now_us)
     store.record_config_changes(engine, {"slack.language": "en"}, now_us)
     assert kinds(ledger) == [EventType.CONFIG_CHANGED]

@@ -29,7 +29,7 @@ def test_a_new_feed_begins_with_the_first_event(feeds: SqlFeedCursors, ledger: S
     assert feeds.behind(feeds.place(NAME)) == len(rows)
 
 
-def test_it_goes_on_where_it_was(feeds: SqlFeedCursors) -> None:
+def test_feed_resumes_at_cursor(feeds: SqlFeedCursors) -> None:
     start = feeds.place(NAME)
     first, second = feeds.after(start, 2)
     feeds.move(NAME, start, start.advance(second, is_kept=True))
@@ -39,14 +39,14 @@ def test_it_goes_on_where_it_was(feeds: SqlFeedCursors) -> None:
     assert first.seq == 1
 
 
-def test_without_a_word_what_was_taken_last_is_not_surely_kept(feeds: SqlFeedCursors) -> None:
+def test_last_unacknowledged_event_is_resent_after_rewind(feeds: SqlFeedCursors) -> None:
     first, second, third = feeds.after(FeedCursor(), 3)
     place = FeedCursor().advance(first, is_kept=False).advance(second, is_kept=False)
     assert (place.seq, place.kept_seq) == (2, 1)
     assert feeds.after(place.rewound, 2) == [second, third]
 
 
-def test_of_two_bots_the_one_that_comes_late_moves_nothing_back(feeds: SqlFeedCursors) -> None:
+def test_late_bot_does_not_move_cursor_back(feeds: SqlFeedCursors) -> None:
     first, second, third = feeds.after(FeedCursor(), 3)
     here = FeedCursor().advance(first, is_kept=True)
     feeds.move(NAME, FeedCursor(), here)
@@ -55,7 +55,7 @@ def test_of_two_bots_the_one_that_comes_late_moves_nothing_back(feeds: SqlFeedCu
     assert feeds.place(NAME).seq == third.seq
 
 
-def test_two_bots_that_both_begin_it_write_one_row(feeds: SqlFeedCursors) -> None:
+def test_concurrent_feed_creation_writes_one_row(feeds: SqlFeedCursors) -> None:
     first, second = feeds.after(FeedCursor(), 2)
     feeds.move(NAME, FeedCursor(), FeedCursor().advance(second, is_kept=True))
     feeds.move(NAME, FeedCursor(), FeedCursor().advance(first, is_kept=True))
@@ -68,7 +68,7 @@ def test_when_nothing_is_new_nothing_is_sent(feeds: SqlFeedCursors) -> None:
     assert feeds.behind(place) == 0
 
 
-def test_a_ledger_that_was_cut_is_not_gone_on_with(feeds: SqlFeedCursors, ledger: SqlLedger, engine: Engine) -> None:
+def test_feed_stops_on_truncated_ledger(feeds: SqlFeedCursors, ledger: SqlLedger, engine: Engine) -> None:
     last = feeds.after(FeedCursor(), 100)[-1]
     place = FeedCursor().advance(last, is_kept=True)
     cut(engine, last.seq)

@@ -63,7 +63,7 @@ def blobs(engine: Engine) -> list[tuple[str, bytes | None, bytes | None]]:
     return [(row.digest, row.salt, row.content) for row in rows]
 
 
-def test_all_of_it_is_kept_and_its_event_says_nothing_that_helps_to_guess_it(engine: Engine) -> None:
+def test_output_is_stored_in_full_and_event_does_not_reveal_it(engine: Engine) -> None:
     ended(engine, steps=2)
     (one, salt, content), (two, *_) = blobs(engine)
     assert content == WORDS.encode()
@@ -75,7 +75,7 @@ def test_all_of_it_is_kept_and_its_event_says_nothing_that_helps_to_guess_it(eng
     assert problem(engine) is None
 
 
-def test_a_card_has_the_end_of_what_is_long_and_the_blob_all_of_it(engine: Engine) -> None:
+def test_card_has_output_tail_and_blob_has_full_output(engine: Engine) -> None:
     said = f"begin{'é' * TAIL_CHARS}"
     request = ended(engine, said).get("abc-1")
     assert request is not None
@@ -85,7 +85,7 @@ def test_a_card_has_the_end_of_what_is_long_and_the_blob_all_of_it(engine: Engin
     assert problem(engine) is None
 
 
-def test_what_is_erased_is_nowhere_in_the_files_and_the_ledger_is_whole(engine: Engine, tmp_path: Path) -> None:
+def test_erased_output_leaves_files_and_ledger_stays_intact(engine: Engine, tmp_path: Path) -> None:
     requests = ended(engine, WORDS * 1000, steps=3)
     requests.change(
         "abc-1", lambda _now, _at_us: RequestUpdate(heard=(1, WORDS))
@@ -106,7 +106,7 @@ def test_what_is_erased_is_nowhere_in_the_files_and_the_ledger_is_whole(engine: 
         assert connection.execute(select(card.c.due_us)).scalar_one() is not None
 
 
-def test_of_one_step_alone_the_rest_stays(engine: Engine) -> None:
+def test_erasing_one_step_keeps_others(engine: Engine) -> None:
     requests = ended(engine, steps=3)
     erase_output(engine, str(finished(engine)[1]), "a password", "os/root", now_us)
     request = requests.get("abc-1")
@@ -118,7 +118,7 @@ def test_of_one_step_alone_the_rest_stays(engine: Engine) -> None:
     assert problem(engine) is None
 
 
-def test_what_is_not_there_held_or_still_running_is_not_erased(engine: Engine) -> None:
+def test_missing_held_or_running_output_is_not_erased(engine: Engine) -> None:
     ended(engine)
     ended(engine, "", "silent")
     apply_triggers(
@@ -145,7 +145,7 @@ def test_what_is_not_there_held_or_still_running_is_not_erased(engine: Engine) -
     assert problem(engine) is None
 
 
-def test_an_export_has_it_only_where_that_is_wanted_and_proves_it(engine: Engine, tmp_path: Path) -> None:
+def test_export_includes_provable_output_only_on_request(engine: Engine, tmp_path: Path) -> None:
     ended(engine, steps=2)
     erase_output(engine, str(finished(engine)[0]), "why", "os/root", now_us)
     signed, path = SqlCheckpoints(engine, now_us).sign(SIGNER), tmp_path / "export.jsonl"
@@ -188,13 +188,13 @@ GONE = "salt = NULL, content = NULL, erased_us = 5"
         (f"INSERT INTO audit_blob VALUES ('{'a' * 64}', 'none', 1, NULL, NULL, 5)", "request none: its row is missing"),
     ],
 )
-def test_whatever_is_done_to_it_behind_the_bots_back_is_named(engine: Engine, statement: str, found: str) -> None:
+def test_output_tampering_is_reported(engine: Engine, statement: str, found: str) -> None:
     ended(engine)
     without_guards(engine, *statement.split("; "))
     assert found in str(problem(engine))
 
 
-def test_its_beginning_cannot_be_hidden_in_the_salt(engine: Engine) -> None:
+def test_output_prefix_cannot_be_moved_into_salt(engine: Engine) -> None:
     ended(engine)
     [(_, salt, content)] = blobs(engine)
     assert salt is not None
@@ -205,7 +205,7 @@ def test_its_beginning_cannot_be_hidden_in_the_salt(engine: Engine) -> None:
     assert "step 1: output has been altered" in str(problem(engine))
 
 
-def test_who_puts_back_what_was_erased_is_found(engine: Engine) -> None:
+def test_restored_erased_output_is_detected(engine: Engine) -> None:
     ended(engine)
     [(_, salt, content)] = blobs(engine)
     assert salt is not None
@@ -218,7 +218,7 @@ def test_who_puts_back_what_was_erased_is_found(engine: Engine) -> None:
 
 
 @pytest.mark.parametrize("is_there", [True, False])
-def test_it_outlives_its_events_and_can_still_be_erased(engine: Engine, tmp_path: Path, *, is_there: bool) -> None:
+def test_output_outlives_pruned_events_and_stays_erasable(engine: Engine, tmp_path: Path, *, is_there: bool) -> None:
     ended(engine)
     checkpoints = SqlCheckpoints(engine, now_us)
     for _ in range(2):

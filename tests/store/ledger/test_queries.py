@@ -53,21 +53,21 @@ def kept(records: store.SqlRecords, **wanted: object) -> list[int]:
         (AuditQuery(actors=frozenset({BOB}), outcomes=frozenset({"refused"})), {"actor": BOB, "outcome": "refused"}),
     ],
 )
-def test_each_filter_finds_what_reading_everything_finds(
+def test_each_filter_matches_full_scan(
     records: store.SqlRecords, inquiry: AuditQuery, wanted: dict[str, object]
 ) -> None:
     assert found(records, inquiry) == kept(records, **wanted)
     assert records.count(inquiry, 1000) == len(kept(records, **wanted))
 
 
-def test_several_of_one_sort_are_alternatives(records: store.SqlRecords) -> None:
+def test_repeated_filter_values_are_alternatives(records: store.SqlRecords) -> None:
     both = found(records, AuditQuery(kinds=frozenset({"vote.recorded", "run.started"})))
     assert both == sorted(kept(records, kind="vote.recorded") + kept(records, kind="run.started"), reverse=True)
     what = AuditQuery(kinds=frozenset({"ledger.started"}), actions=frozenset({"status"}))
     assert len(found(records, what)) == 31
 
 
-def test_a_node_and_words_are_found_wherever_they_stand_in_the_event(records: store.SqlRecords) -> None:
+def test_node_and_text_filters_search_whole_event(records: store.SqlRecords) -> None:
     assert len(found(records, AuditQuery(node="pve03"))) == 7
     assert found(records, AuditQuery(node="pve0")) == []
     assert found(records, AuditQuery(text="deed 17")) == [19]
@@ -81,26 +81,26 @@ OTHER = ("où l", "oé", "élargîr", "œuvre11", "ss", "à 50_", "σοφάς")
 
 
 @pytest.mark.parametrize("words", [*SAME, *OTHER])
-def test_words_are_found_in_capitals_or_not(records: store.SqlRecords, ledger: store.SqlLedger, words: str) -> None:
+def test_text_search_ignores_case(records: store.SqlRecords, ledger: store.SqlLedger, words: str) -> None:
     """Of any letters; one with another accent is another letter."""
     seq = ledger.record(Event(EventType.COMMAND_ANSWERED, ALICE, detail={"line": SAID}))
     assert found(records, AuditQuery(text=words)) == ([seq] if words in SAME else [])
 
 
-def test_however_many_letters_there_are_they_are_looked_for(records: store.SqlRecords, ledger: store.SqlLedger) -> None:
+def test_text_search_accepts_any_length(records: store.SqlRecords, ledger: store.SqlLedger) -> None:
     words = "".join(map(chr, range(0x410, 0x4FF)))
     seq = ledger.record(Event(EventType.COMMAND_ANSWERED, ALICE, detail={"line": words}))
     assert found(records, AuditQuery(text=words)) == [seq]
 
 
-def test_a_window_has_its_beginning_and_not_its_end(records: store.SqlRecords) -> None:
+def test_time_window_includes_start_and_excludes_end(records: store.SqlRecords) -> None:
     times = {entry.seq: entry.at_us for entry in records.page(AuditQuery(), limit=100).entries}
     inquiry = AuditQuery(since_us=times[10], until_us=times[15])
     assert found(records, inquiry) == [14, 13, 12, 11, 10]
     assert found(records, replace(inquiry, actors=frozenset({ALICE}))) == [14, 12, 10]
 
 
-def test_pages_there_and_back_have_every_event_once(records: store.SqlRecords) -> None:
+def test_paging_both_ways_visits_each_event_once(records: store.SqlRecords) -> None:
     pages: list[list[int]] = []
     page = records.page(AuditQuery(), limit=7)
     while True:
@@ -116,13 +116,13 @@ def test_pages_there_and_back_have_every_event_once(records: store.SqlRecords) -
     assert back == pages
 
 
-def test_a_page_on_which_nothing_is_left_is_empty_and_ends(records: store.SqlRecords) -> None:
+def test_exhausted_page_is_empty_and_final(records: store.SqlRecords) -> None:
     page = records.page(AuditQuery(), before=1, limit=7)
     assert (page.entries, page.older) == ((), None)
     assert records.page(AuditQuery(), after=31, limit=7).newer is None
 
 
-def test_from_an_event_that_there_is_not_the_page_begins_all_the_same(records: store.SqlRecords) -> None:
+def test_paging_works_from_missing_event(records: store.SqlRecords) -> None:
     assert [entry.seq for entry in records.page(AuditQuery(), before=10**9, limit=3).entries] == [31, 30, 29]
 
 
@@ -156,7 +156,7 @@ REACHES = [
         AuditQuery(request="r1"),
     ],
 )
-def test_nothing_beyond_the_reach_is_found_or_counted(
+def test_events_outside_read_scope_are_not_found_or_counted(
     records: store.SqlRecords, reach: ReadAccess, may: object, inquiry: AuditQuery
 ) -> None:
     everything = records.page(inquiry, limit=100).entries
@@ -167,7 +167,7 @@ def test_nothing_beyond_the_reach_is_found_or_counted(
     assert [entry.seq for entry in everything if reach.permits(entry)] == allowed
 
 
-def test_a_rare_word_is_looked_for_so_far_and_then_further(records: store.SqlRecords) -> None:
+def test_rare_text_search_continues_across_scan_limits(records: store.SqlRecords) -> None:
     """Nothing is left out where one page goes on from the other."""
     records = replace(records, looks_at=10)
     inquiry = AuditQuery(text="deed 3 ")
@@ -184,7 +184,7 @@ def test_a_rare_word_is_looked_for_so_far_and_then_further(records: store.SqlRec
     assert page.looked_back_us is None
 
 
-def test_of_several_ways_none_tells_of_what_another_has_not_looked_at(records: store.SqlRecords) -> None:
+def test_bounded_scan_over_several_scopes_skips_no_event(records: store.SqlRecords) -> None:
     records = replace(records, looks_at=8)
     inquiry = AuditQuery(text="deed", reach=ReadAccess(accounts=frozenset({ALICE}), clusters=frozenset({"test"})))
     wanted = [
@@ -201,14 +201,14 @@ def test_of_several_ways_none_tells_of_what_another_has_not_looked_at(records: s
     assert seen == wanted
 
 
-def test_what_is_known_is_each_once_and_people_by_their_last_name(records: store.SqlRecords) -> None:
+def test_known_values_are_unique_and_users_have_latest_name(records: store.SqlRecords) -> None:
     assert records.known("actor") == [ALICE, BOB, "bot"]
     assert records.known("cluster") == ["prod", "test"]
     assert records.known("outcome") == ["good", "refused"]
     assert records.names([ALICE, BOB, "T1/NOBODY"]) == {BOB: "Al"}
 
 
-def test_one_event_and_one_story_are_read_and_checked(records: store.SqlRecords) -> None:
+def test_event_and_request_history_are_read_and_verified(records: store.SqlRecords) -> None:
     entry = records.entry(5)
     assert entry is not None
     assert (entry.detail["line"], records.problem(entry)) == ("Deed 3 déjà", None)
@@ -230,9 +230,7 @@ INDEXED = [
 
 @pytest.mark.parametrize("empty_url", ["sqlite"], indirect=True)  # the other planner walks a table that is small
 @pytest.mark.parametrize("inquiry", INDEXED)
-def test_no_question_walks_the_whole_table_or_sorts_it(
-    records: store.SqlRecords, engine: Engine, inquiry: AuditQuery
-) -> None:
+def test_no_query_scans_or_sorts_whole_table(records: store.SqlRecords, engine: Engine, inquiry: AuditQuery) -> None:
     """On SQLite, whose planner says so; a page from the middle of one person's or one cluster's events too."""
     said: list[tuple[str, Any]] = []
     event.listen(engine, "before_cursor_execute", lambda *heard: said.append((heard[2], heard[3])))
@@ -257,9 +255,7 @@ def test_no_question_walks_the_whole_table_or_sorts_it(
         AuditQuery(text="deed 1", reach=THEIRS),
     ],
 )
-def test_what_is_counted_for_a_chart_is_each_event_that_fits_once(
-    records: store.SqlRecords, inquiry: AuditQuery
-) -> None:
+def test_chart_counts_each_matching_event_once(records: store.SqlRecords, inquiry: AuditQuery) -> None:
     """Also one that several indexes lead to: hers, and of a cluster that she may read."""
     counted = records.activity(inquiry, 1000)
     assert sum(counted.deeds.values()) == len(found(records, inquiry)) == records.extent(inquiry, 1000)
@@ -267,7 +263,7 @@ def test_what_is_counted_for_a_chart_is_each_event_that_fits_once(
     assert {deed.actor for deed in counted.deeds} == {entry.actor for entry in records.page(inquiry, limit=100).entries}
 
 
-def test_a_command_that_arrived_counts_when_it_is_answered(records: store.SqlRecords, ledger: store.SqlLedger) -> None:
+def test_command_is_counted_once_answered(records: store.SqlRecords, ledger: store.SqlLedger) -> None:
     ledger.record(Event(EventType.COMMAND_RECEIVED, "T1/UNEW"))
     ledger.record(Event(EventType.COMMAND_ANSWERED, "T1/UNEW", action="nodes"))
     new = AuditQuery(actors=frozenset({"T1/UNEW"}))
@@ -276,13 +272,13 @@ def test_a_command_that_arrived_counts_when_it_is_answered(records: store.SqlRec
     assert sum(records.activity(asked, 10).deeds.values()) == 1
 
 
-def test_a_chart_of_many_events_is_of_the_newest_and_says_so(records: store.SqlRecords) -> None:
+def test_large_chart_uses_newest_events_and_says_so(records: store.SqlRecords) -> None:
     newest = records.page(AuditQuery(), limit=7).entries
     counted = records.activity(AuditQuery(), 7)
     assert (sum(counted.deeds.values()), counted.looked_back_us) == (7, newest[-1].at_us)
 
 
-def test_what_is_to_be_taken_out_is_counted_only_if_that_takes_no_time(records: store.SqlRecords) -> None:
+def test_export_size_is_counted_only_when_cheap(records: store.SqlRecords) -> None:
     records = replace(records, looks_through=10)
     assert records.extent(AuditQuery(text="deed 1"), 100) is None
     assert records.extent(AuditQuery(cluster="prod"), 100) == 10

@@ -76,7 +76,7 @@ def why_not(engine: Engine, feeds: tuple[str, ...] = (), signer: Signer = SIGNER
     return str(refused.value)
 
 
-def test_what_was_sealed_is_gone_and_all_the_rest_verifies(
+def test_archived_events_are_removed_and_rest_verifies(
     engine: Engine, signed: SignedCheckpoint, tmp_path: Path
 ) -> None:
     size, before = signed.checkpoint.size, kept(engine)
@@ -113,7 +113,7 @@ def test_the_ledger_goes_on_and_is_pruned_again(
     assert ledger.problem(first) is None
 
 
-def test_without_its_files_the_rest_verifies_against_what_was_signed(
+def test_ledger_verifies_against_checkpoint_without_archive_files(
     engine: Engine, signed: SignedCheckpoint, tmp_path: Path
 ) -> None:
     pruned(engine, tmp_path).unlink()
@@ -124,7 +124,7 @@ def test_without_its_files_the_rest_verifies_against_what_was_signed(
 
 @pytest.mark.parametrize(("is_there", "before"), [(True, "succeeded"), (False, "its end")])
 @pytest.mark.parametrize("kind", [EventType.REQUEST_CREATED, EventType.REQUEST_APPROVED])
-def test_what_was_over_when_it_was_sealed_does_not_begin_again(
+def test_archived_ended_request_cannot_restart(
     engine: Engine, signed: SignedCheckpoint, tmp_path: Path, kind: EventType, before: str, *, is_there: bool
 ) -> None:
     path = pruned(engine, tmp_path)
@@ -153,7 +153,7 @@ def test_an_altered_file_is_named(engine: Engine, signed: SignedCheckpoint, tmp_
         ("DELETE FROM audit_event WHERE seq = (SELECT MIN(seq) FROM audit_event)", "is missing"),
     ],
 )
-def test_what_somebody_changes_of_an_archive_is_found(
+def test_archive_tampering_is_detected(
     engine: Engine, signed: SignedCheckpoint, tmp_path: Path, statement: str, problem: str
 ) -> None:
     pruned(engine, tmp_path)
@@ -171,7 +171,7 @@ def test_what_somebody_changes_of_an_archive_is_found(
         """carried = replace(carried, '"requests": [', '"requests": ["abc-2", ')""",
     ],
 )
-def test_what_it_carries_on_is_held_to_its_event_also_without_its_file(
+def test_archive_row_is_checked_against_seal_event_without_file(
     engine: Engine, signed: SignedCheckpoint, tmp_path: Path, altered: str
 ) -> None:
     """Else a request that nobody ever asked for would be taken for an old one."""
@@ -204,7 +204,7 @@ GENESIS = f"'{'0' * 64}'"
         INSERT.format(first=1, prev=GENESIS, root="c.root", number=2),
     ],
 )
-def test_nothing_goes_that_is_not_sealed(engine: Engine, signed: SignedCheckpoint, statement: str) -> None:
+def test_unsealed_events_cannot_be_deleted(engine: Engine, signed: SignedCheckpoint, statement: str) -> None:
     with pytest.raises(StorageError, match=r"append-only|not the next one"), write_tx(engine) as connection:
         connection.exec_driver_sql(statement)
     assert verify_database(engine, TRUST).problem is None
@@ -218,13 +218,15 @@ def test_nothing_goes_that_is_not_sealed(engine: Engine, signed: SignedCheckpoin
         "DELETE FROM audit_archive",
     ],
 )
-def test_not_one_row_more_goes(engine: Engine, signed: SignedCheckpoint, tmp_path: Path, statement: str) -> None:
+def test_ledger_stays_append_only_after_pruning(
+    engine: Engine, signed: SignedCheckpoint, tmp_path: Path, statement: str
+) -> None:
     pruned(engine, tmp_path)
     with pytest.raises(StorageError, match="append-only"), write_tx(engine) as connection:
         connection.execute(text(statement))
 
 
-def test_what_is_left_is_exported_and_proved_one_by_one(
+def test_remaining_events_export_with_individual_proofs(
     engine: Engine, signed: SignedCheckpoint, tmp_path: Path
 ) -> None:
     apply_triggers(
@@ -246,9 +248,7 @@ def test_what_is_left_is_exported_and_proved_one_by_one(
     assert checkpoints.receipt(last.checkpoint.size) is not None
 
 
-def test_a_key_that_the_ledger_does_not_name_yet_takes_nothing_out(
-    engine: Engine, signed: SignedCheckpoint, tmp_path: Path
-) -> None:
+def test_unannounced_key_cannot_prune(engine: Engine, signed: SignedCheckpoint, tmp_path: Path) -> None:
     new = Signer.of(Secret("02" * 32), [SIGNER.public])
     assert "a later checkpoint is needed first" in why_not(engine, signer=new)
     SqlCheckpoints(engine, now_us).sign(new)

@@ -22,7 +22,7 @@ from tests.store.sample_requests import store_request
 __all__ = ["signed"]
 
 
-def test_a_hold_stops_it_until_it_is_released(engine: Engine, signed: SignedCheckpoint, tmp_path: Path) -> None:
+def test_hold_blocks_pruning_until_released(engine: Engine, signed: SignedCheckpoint, tmp_path: Path) -> None:
     place_hold(engine, "abc-1", "case 7", "os/root", now_us)
     with pytest.raises(UserError, match="already on hold"):
         place_hold(engine, "abc-1", "case 7", "os/root", now_us)
@@ -39,9 +39,7 @@ def test_a_hold_stops_it_until_it_is_released(engine: Engine, signed: SignedChec
         release_hold(engine, "abc-1", "again", "os/root", now_us)
 
 
-def test_a_hold_that_comes_meanwhile_keeps_what_was_to_go(
-    engine: Engine, signed: SignedCheckpoint, tmp_path: Path
-) -> None:
+def test_concurrent_hold_prevents_pruning(engine: Engine, signed: SignedCheckpoint, tmp_path: Path) -> None:
     pruning = SqlPruning(engine, now_us, SIGNER)
     segment = pruning.segment(LATER_US)
     place_hold(engine, "1", "case 7", "os/root", now_us)
@@ -50,7 +48,7 @@ def test_a_hold_that_comes_meanwhile_keeps_what_was_to_go(
     assert kept(engine)[0] == 1
 
 
-def test_a_feed_that_has_not_sent_it_stops_it(engine: Engine, signed: SignedCheckpoint, tmp_path: Path) -> None:
+def test_lagging_feed_blocks_pruning(engine: Engine, signed: SignedCheckpoint, tmp_path: Path) -> None:
     assert "syslog.siem has not received" in why_not(engine, ("syslog.siem",))
     size = signed.checkpoint.size
     SqlFeedCursors(engine).move(
@@ -62,7 +60,7 @@ def test_a_feed_that_has_not_sent_it_stops_it(engine: Engine, signed: SignedChec
     assert feeds.after(feeds.place("syslog.new"), 1)[0].seq == size + 1
 
 
-def test_a_request_that_is_not_over_stops_it(engine: Engine, ledger: SqlLedger) -> None:
+def test_open_request_blocks_pruning(engine: Engine, ledger: SqlLedger) -> None:
     store_request(engine, "open-1")
     SqlCheckpoints(engine, now_us).sign(SIGNER)
     ledger.record(Event(EventType.BOT_STARTED, "bot"))
@@ -70,12 +68,12 @@ def test_a_request_that_is_not_over_stops_it(engine: Engine, ledger: SqlLedger) 
     assert "still open" in why_not(engine)
 
 
-def test_receipts_that_are_not_given_yet_stop_it(engine: Engine, signed: SignedCheckpoint) -> None:
+def test_pending_receipts_block_pruning(engine: Engine, signed: SignedCheckpoint) -> None:
     SqlAnchoring(engine, now_us).cursor_if_due("receipts", start=2)
     assert "receipts" in why_not(engine)
 
 
-def test_what_no_later_checkpoint_covers_stays(engine: Engine, ledger: SqlLedger) -> None:
+def test_events_without_later_checkpoint_are_kept(engine: Engine, ledger: SqlLedger) -> None:
     assert "no checkpoint" in why_not(engine)
     SqlCheckpoints(engine, now_us).sign(SIGNER)
     assert "audit checkpoint" in why_not(engine)

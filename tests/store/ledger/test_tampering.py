@@ -77,7 +77,7 @@ def case(engine: Engine) -> Case:
     return Case(engine, tuple(one for one in made if one))
 
 
-def test_what_nobody_touched_is_whole(case: Case) -> None:
+def test_untouched_ledger_is_intact(case: Case) -> None:
     assert case.problem(*case.anchors) is None
     assert case.problem(keys=None) is None
 
@@ -126,7 +126,7 @@ OF_ROWS = [
 
 
 @pytest.mark.parametrize(("table", "name", "number"), OF_ROWS)
-def test_every_field_is_held_to_something(case: Case, table: Table, name: str, number: int) -> None:
+def test_tampering_with_any_field_is_detected(case: Case, table: Table, name: str, number: int) -> None:
     without_guards(case.engine)
     with case.engine.connect() as connection:
         row = connection.execute(select(table).order_by(*table.primary_key)).all()[number]
@@ -219,14 +219,14 @@ def drop(engine: Engine, name: str) -> None:
         connection.exec_driver_sql(f"DROP TRIGGER {name} ON {of}")
 
 
-def test_each_guard_alone_is_missed_and_what_it_let_pass_is_found(case: Case, url: str) -> None:
+def test_each_missing_trigger_and_its_tampering_are_detected(case: Case, url: str) -> None:
     dialect = case.engine.dialect.name
     names = [one.name for one in expected_triggers(dialect) if "TRIGGER" in one.create[0] and one.name not in REPLACED]
     assert {ON_POSTGRES.get(name, name) for name in names} <= EXPECTED.keys()
 
 
 @pytest.mark.parametrize("guard", EXPECTED)
-def test_a_guard_that_is_gone_is_named_and_what_it_let_pass_too(case: Case, url: str, guard: str) -> None:
+def test_missing_trigger_is_reported_along_with_tampering(case: Case, url: str, guard: str) -> None:
     names = {guard}
     if case.engine.dialect.name != "sqlite":
         names = {name for name, same in ON_POSTGRES.items() if same == guard}
@@ -260,13 +260,13 @@ def cut_to(engine: Engine, size: int) -> None:
     )
 
 
-def test_a_tail_that_was_cut_with_its_head_corrected_is_found_by_an_anchor_alone(case: Case) -> None:
+def test_truncation_with_fixed_head_is_detected_only_by_anchor(case: Case) -> None:
     cut_to(case.engine, 2)
     assert case.problem() is None  # nothing in the database can tell
     assert case.problem(*case.anchors) == "truncated: anchor 2 covers 7 rows, the last one is 2"
 
 
-def test_a_loss_that_nobody_signed_for_excuses_nothing(case: Case) -> None:
+def test_unsigned_loss_claim_excuses_nothing(case: Case) -> None:
     cut_to(case.engine, 2)
     detail: dict[str, Json] = {"kept_number": 1, "lost_number": 4, "lost_size": 11, "lost_root": "x"}
     with write_tx(case.engine) as connection:
@@ -276,7 +276,7 @@ def test_a_loss_that_nobody_signed_for_excuses_nothing(case: Case) -> None:
     assert case.problem(*case.anchors) == "truncated: anchor 2 covers 7 rows, the last one is 3"
 
 
-def test_rows_made_anew_with_all_hashes_are_found_by_the_checkpoint(case: Case) -> None:
+def test_rehashed_chain_is_detected_by_checkpoint(case: Case) -> None:
     with case.engine.connect() as connection:
         rows = connection.execute(select(audit_event).order_by(audit_event.c.seq)).all()
     statements, previous = [], rows[2].hash
@@ -291,7 +291,7 @@ def test_rows_made_anew_with_all_hashes_are_found_by_the_checkpoint(case: Case) 
     assert case.problem() == "checkpoint 2 does not match these 7 rows"
 
 
-def test_a_checkpoint_signed_by_a_key_of_ones_own_is_found_by_the_keys(case: Case) -> None:
+def test_checkpoint_signed_by_untrusted_key_is_detected(case: Case) -> None:
     SqlCheckpoints(case.engine, now_us).sign(Signer.of(Secret("02" * 32), [SIGNER.public]))
     assert "checkpoint 4: signed by an unknown key" in str(case.problem())
     assert case.problem(keys=None) is None  # the ledger names that key itself; only who knows the keys can tell

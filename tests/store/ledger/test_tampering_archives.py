@@ -37,7 +37,7 @@ GUARDS_OFF = {"sqlite": (), "postgresql": ("ALTER TABLE audit_archive DISABLE TR
 
 
 @pytest.fixture
-def two(engine: Engine, signed: SignedCheckpoint, ledger: SqlLedger, tmp_path: Path) -> tuple[Path, Path]:
+def two_archives(engine: Engine, signed: SignedCheckpoint, ledger: SqlLedger, tmp_path: Path) -> tuple[Path, Path]:
     """Files, each with some of the oldest events."""
     first = pruned(engine, tmp_path)
     for _ in range(2):
@@ -46,21 +46,21 @@ def two(engine: Engine, signed: SignedCheckpoint, ledger: SqlLedger, tmp_path: P
     return first, pruned(engine, tmp_path)
 
 
-def test_a_file_that_is_missing_hides_nothing_that_is_done_to_another(engine: Engine, two: tuple[Path, Path]) -> None:
-    first, second = two
+def test_missing_archive_does_not_hide_tampering_in_another(engine: Engine, two_archives: tuple[Path, Path]) -> None:
+    first, second = two_archives
     first.unlink()
     assert verify_database(engine, TRUST).problem is None
     second.write_text(second.read_text().replace("UALICE", "UMALLE") + " ")
     assert f"its file {second} has been altered" in str(verify_database(engine, TRUST).problem)
 
 
-def test_where_a_file_is_said_to_be_is_held_to_its_event_in_the_next_one(
-    engine: Engine, two: tuple[Path, Path]
+def test_archive_location_is_checked_against_event_in_next_archive(
+    engine: Engine, two_archives: tuple[Path, Path]
 ) -> None:
     alone = GUARDS_OFF[engine.dialect.name]
     without_guards(engine, *alone, "UPDATE audit_archive SET location = '/nowhere' WHERE from_seq = 1")
     assert "archive 1-" in str(verify_database(engine, TRUST).problem)
-    two[1].unlink()  # then nobody can tell
+    two_archives[1].unlink()  # then nobody can tell
     assert verify_database(engine, TRUST).problem is None
 
 
@@ -77,30 +77,30 @@ def as_another_user(folder: Path) -> Iterator[None]:
             os.seteuid(me)
 
 
-def test_a_file_that_is_closed_to_who_looks_counts_as_not_there(two: tuple[Path, Path], engine: Engine) -> None:
+def test_permission_denied_archive_counts_as_missing(two_archives: tuple[Path, Path], engine: Engine) -> None:
     with read_tx(engine) as connection:
-        one = replace(load_archives(connection)[0], location=two[0].name)
+        one = replace(load_archives(connection)[0], location=two_archives[0].name)
     for mode, is_there in ((0o444, True), (0, False)):
-        two[0].chmod(mode)
-        with as_another_user(two[0].parent):
+        two_archives[0].chmod(mode)
+        with as_another_user(two_archives[0].parent):
             assert one.is_readable is is_there
 
 
-def test_a_file_that_cannot_be_opened_accuses_nobody(engine: Engine, two: tuple[Path, Path]) -> None:
-    two[0].unlink()
-    two[0].symlink_to("x" * 300)  # longer than any name: for root too
+def test_unopenable_archive_is_not_reported_as_tampering(engine: Engine, two_archives: tuple[Path, Path]) -> None:
+    two_archives[0].unlink()
+    two_archives[0].symlink_to("x" * 300)  # longer than any name: for root too
     verdict = verify_database(engine, TRUST)
     assert (verdict.problem, verdict.unread > 0) == (None, True)
 
 
-def test_a_file_of_which_the_disk_gives_nothing_leaves_it_open(engine: Engine, two: tuple[Path, Path]) -> None:
-    two[0].unlink()
-    two[0].symlink_to("/proc/self/mem")  # it can be opened, and its first byte cannot be read
-    with pytest.raises(UserError, match=f"{two[0]} cannot be read completely"):
+def test_archive_read_error_is_inconclusive(engine: Engine, two_archives: tuple[Path, Path]) -> None:
+    two_archives[0].unlink()
+    two_archives[0].symlink_to("/proc/self/mem")  # it can be opened, and its first byte cannot be read
+    with pytest.raises(UserError, match=f"{two_archives[0]} cannot be read completely"):
         verify_database(engine, TRUST)
 
 
-def test_a_request_of_which_all_events_are_there_is_held_to_them_whatever_is_carried_on(
+def test_complete_request_history_overrides_carried_state(
     engine: Engine, signed: SignedCheckpoint, tmp_path: Path
 ) -> None:
     store_request(engine, "xyz-1")
@@ -154,7 +154,7 @@ def unsigned(one: Archive, previous: str) -> Detail:
         (lambda one, previous: {**ArchiveSeal.of(one, SIGNER, previous).detail, "count": 1}, "invalid signature"),
     ],
 )
-def test_events_that_are_taken_out_without_the_key_are_found_out(
+def test_events_removed_without_key_are_detected(
     engine: Engine, signed: SignedCheckpoint, sealing: Callable[[Archive, str], Detail], problem: str
 ) -> None:
     """Also once the next checkpoint has them, and whatever is then written into the rows of their requests."""
@@ -165,17 +165,13 @@ def test_events_that_are_taken_out_without_the_key_are_found_out(
 
 
 @pytest.mark.parametrize("what", ["abc-1", "2"])
-def test_what_was_held_is_named_also_if_the_key_took_it_out(
-    engine: Engine, signed: SignedCheckpoint, what: str
-) -> None:
+def test_pruning_held_events_is_reported_even_with_key(engine: Engine, signed: SignedCheckpoint, what: str) -> None:
     place_hold(engine, what, "case 7", "os/root", now_us)
     name = taken_out(engine, signed, lambda one, previous: ArchiveSeal.of(one, SIGNER, previous).detail)
     assert verify_database(engine, TRUST).problem == f"{name}: {what} was on hold when it was sealed"
 
 
-def test_an_event_that_somebody_wrote_beforehand_vouches_for_nothing_and_accuses_nobody(
-    engine: Engine, signed: SignedCheckpoint, tmp_path: Path
-) -> None:
+def test_planted_prune_event_is_ignored(engine: Engine, signed: SignedCheckpoint, tmp_path: Path) -> None:
     """With all guards on anybody can append one, and it comes before the true one."""
     planted: dict[str, Json] = {"from": 1, "to": signed.checkpoint.size, "root": "00", "file": "/nowhere"}
     SqlLedger(engine, now_us).record(Event(EventType.AUDIT_PRUNED, "os/root", detail=planted))

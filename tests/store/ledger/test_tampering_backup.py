@@ -25,7 +25,7 @@ from tests.store.ledger.test_tampering import KEYS, SIGNER, Case, case
 __all__ = ["case"]
 
 
-def test_a_backup_that_was_put_back_is_found_by_an_anchor(case: Case, url: str, tmp_path: Path) -> None:
+def test_restored_backup_is_detected_by_anchor(case: Case, url: str, tmp_path: Path) -> None:
     later = None
     with backup(case.engine, url, tmp_path) as old:
         SqlLedger(case.engine, now_us).record(Event(EventType.BOT_STARTED, "bot"))
@@ -35,7 +35,7 @@ def test_a_backup_that_was_put_back_is_found_by_an_anchor(case: Case, url: str, 
         assert Case(old, ()).problem(*case.anchors, later) == "truncated: anchor 4 covers 12 rows, the last one is 11"
 
 
-def test_a_backup_that_went_its_own_way_is_found_by_an_anchor_too(case: Case, url: str, tmp_path: Path) -> None:
+def test_diverged_backup_is_detected_by_anchor(case: Case, url: str, tmp_path: Path) -> None:
     with backup(case.engine, url, tmp_path) as old:
         SqlLedger(case.engine, now_us).record(Event(EventType.BOT_STARTED, "bot"))
         later = SqlCheckpoints(case.engine, now_us).sign(SIGNER)
@@ -67,7 +67,7 @@ def lost(case: Case, url: str, tmp_path: Path) -> Iterator[Lost]:
         yield Lost(Case(old, case.anchors), tuple(one for one in made if one))
 
 
-def test_who_only_says_that_a_loss_was_taken_on_excuses_no_anchor(lost: Lost) -> None:
+def test_unsigned_recovery_claim_excuses_no_anchor(lost: Lost) -> None:
     """The next checkpoint then has the number of one that is kept elsewhere."""
     detail: dict[str, Json] = {"kept_number": 3, "lost_number": 5}
     SqlLedger(lost.old.engine, now_us).record(Event(EventType.AUDIT_RECOVERED, "os/root", detail=detail))
@@ -84,7 +84,7 @@ def claimed(engine: Engine, kept: int, lost: int) -> SignedCheckpoint:
     return signed
 
 
-def test_a_loss_that_was_none_when_it_was_signed_excuses_nothing(case: Case, url: str, tmp_path: Path) -> None:
+def test_false_loss_claim_excuses_nothing(case: Case, url: str, tmp_path: Path) -> None:
     """The tail is cut long after it was claimed."""
     signed = claimed(case.engine, 2, 10**9)
     with backup(case.engine, url, tmp_path) as cut:
@@ -97,7 +97,7 @@ def test_a_loss_that_was_none_when_it_was_signed_excuses_nothing(case: Case, url
         )
 
 
-def test_a_number_that_was_signed_twice_is_not_lost(lost: Lost) -> None:
+def test_checkpoint_number_signed_twice_is_not_excused_as_lost(lost: Lost) -> None:
     """The bot went on signing after the cut; what it signed there is taken out again, and called lost."""
     engine = lost.old.engine
     again = []
@@ -117,7 +117,7 @@ def test_a_loss_excuses_no_checkpoint_that_was_kept(lost: Lost) -> None:
     assert lost.old.problem() == "checkpoint 2 is missing"
 
 
-def test_anchors_that_a_loss_excuses_are_named_apart(lost: Lost) -> None:
+def test_excused_anchors_are_listed_separately(lost: Lost) -> None:
     lost.recover()
     url = lost.old.engine.url.render_as_string(hide_password=False)
     found = verify_database(url, TrustSources(KEYS, [*lost.old.anchors, *lost.anchors]))

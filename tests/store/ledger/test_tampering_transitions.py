@@ -45,14 +45,14 @@ def goes_on(engine: Engine, id_: str, *kinds: EventType) -> None:
         ("r3", (EventType.REQUEST_CREATED,), "request.created cannot follow pending at 12"),
     ],
 )
-def test_a_life_that_no_request_can_have_is_found(
+def test_impossible_transition_sequence_is_detected(
     case: Case, id_: str, kinds: tuple[EventType, ...], problem: str
 ) -> None:
     goes_on(case.engine, id_, *kinds)
     assert case.problem(*case.anchors) == f"request {id_}: {problem}"
 
 
-def test_what_was_never_asked_for_cannot_be_approved(case: Case) -> None:
+def test_approval_without_creation_event_is_detected(case: Case) -> None:
     with write_tx(case.engine) as connection:
         append_event(connection, Event(EventType.REQUEST_APPROVED, "T1/UEVE", request_id="r9"), now_us())
     assert case.problem() == "request r9: request.approved cannot follow nothing at 12"

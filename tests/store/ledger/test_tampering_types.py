@@ -41,7 +41,7 @@ def appended(case: Case, event: Event, **detail: Json) -> None:
         (OF_R1, {"step": [0]}),
     ],
 )
-def test_an_event_without_what_its_kind_has_is_named(case: Case, event: Event, detail: dict[str, Json]) -> None:
+def test_event_missing_required_fields_is_reported(case: Case, event: Event, detail: dict[str, Json]) -> None:
     appended(case, event, **detail)
     assert case.problem(*case.anchors) == "body does not match its event type at 12"
 
@@ -61,9 +61,7 @@ def appended_as(case: Case, written: str, instead: str) -> None:
 @pytest.mark.parametrize(
     ("written", "instead"), [('"n":1', '"n": 1'), ('"n":1', '"n":1,"n":1'), ('"n":1', '"n":1.5'), ('"v":1', '"v":2')]
 )
-def test_an_event_that_the_bot_would_write_otherwise_is_named_and_not_signed(
-    case: Case, written: str, instead: str
-) -> None:
+def test_noncanonical_event_is_reported_and_not_signed(case: Case, written: str, instead: str) -> None:
     """Once it were signed, every export with it would be broken."""
     appended_as(case, written, instead)
     assert verify_database(case.engine, TrustSources(KEYS, case.anchors)) == VerificationResult(
@@ -73,18 +71,18 @@ def test_an_event_that_the_bot_would_write_otherwise_is_named_and_not_signed(
         SqlCheckpoints(case.engine, now_us).sign(SIGNER)
 
 
-def test_what_the_bot_writes_is_signed(case: Case) -> None:
+def test_canonical_event_is_signed(case: Case) -> None:
     """So that the refusals above are for the text, not for who wrote it."""
     appended_as(case, "", "")
     assert SqlCheckpoints(case.engine, now_us).sign(SIGNER)
 
 
-def test_a_vote_whose_number_is_a_word_is_one_too_many(case: Case) -> None:
+def test_vote_with_non_numeric_number_causes_count_mismatch(case: Case) -> None:
     appended(case, replace(OF_R1, kind=EventType.VOTE_RECORDED, outcome="approve"), person="bob", number="x")
     assert case.problem() == "request r1: 1 votes in its rows, 2 in its events"
 
 
-def test_only_the_first_event_says_whose_ledger_it_is(case: Case) -> None:
+def test_only_first_event_sets_deployment_id(case: Case) -> None:
     appended(case, Event(EventType.LEDGER_STARTED, "bot"), deployment="x")
     assert case.problem(*case.anchors) is None
 
@@ -100,7 +98,7 @@ def test_only_the_first_event_says_whose_ledger_it_is(case: Case) -> None:
         (f"UPDATE request SET requester = '{DEEP}' WHERE id = 'r1'", "request r1: its requester does not match"),
     ],
 )
-def test_what_nests_too_deep_is_named(case: Case, statement: str, problem: str) -> None:
+def test_excessive_nesting_is_reported(case: Case, statement: str, problem: str) -> None:
     without_guards(case.engine, statement)
     assert problem in str(case.problem(*case.anchors))
 
@@ -120,7 +118,7 @@ def test_what_nests_too_deep_is_named(case: Case, statement: str, problem: str) 
         ("UPDATE audit_head SET seq = x'ff'", "the head "),
     ],
 )
-def test_sqlite_keeps_anything_anywhere_and_it_is_named(case: Case, statement: str, problem: str) -> None:
+def test_wrong_sqlite_column_type_is_reported(case: Case, statement: str, problem: str) -> None:
     if case.engine.dialect.name != "sqlite":
         return
     without_guards(case.engine, statement)

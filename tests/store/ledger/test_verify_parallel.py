@@ -64,13 +64,13 @@ def others(long: Engine) -> Heard:
     return Heard(long, ROWS, AT_ONCE)
 
 
-def test_several_processes_read_it_all(long: Engine, others: Heard) -> None:
+def test_parallel_workers_read_all_rows(long: Engine, others: Heard) -> None:
     verdict = verify_database(long, others=others)
     assert verdict.is_intact
     assert sum(len(one.hashes) for one in others.came if one) == verdict.rows > ROWS
 
 
-def test_it_is_told_how_far_it_has_come(long: Engine, others: Heard) -> None:
+def test_progress_is_reported(long: Engine, others: Heard) -> None:
     told: list[tuple[int, int]] = []
     rows = verify_database(long, read=lambda all_, done: told.append((all_, done)), others=others).rows
     assert {all_ for all_, _ in told} == {rows}
@@ -91,25 +91,27 @@ def test_it_is_told_how_far_it_has_come(long: Engine, others: Heard) -> None:
         ("UPDATE audit_head SET seq = 40", "the head is at 40, the rows end at"),
     ],
 )
-def test_what_was_altered_is_named_as_by_one_alone(long: Engine, others: Heard, statement: str, problem: str) -> None:
+def test_tampering_is_reported_as_in_serial_verification(
+    long: Engine, others: Heard, statement: str, problem: str
+) -> None:
     without_guards(long, statement)
     found = verify_database(long, others=others).problem
     assert found is not None
     assert found.startswith(problem)
 
 
-def test_readers_that_cannot_read_leave_it_to_who_asked(long: Engine, others: Heard) -> None:
+def test_failed_workers_fall_back_to_caller(long: Engine, others: Heard) -> None:
     lost = replace(others, engine=create_engine("sqlite:////nowhere/bot.db"))
     assert verify_database(long, others=lost).is_intact
     assert lost.came == [None]
 
 
-def test_where_no_other_process_begins_one_alone_verifies(long: Engine, others: Heard) -> None:
+def test_verification_is_serial_if_workers_cannot_start(long: Engine, others: Heard) -> None:
     assert verify_database(long, others=replace(others, python="/nowhere/python")).is_intact
     assert others.came == []
 
 
-def test_others_read_the_same_file_whatever_it_is_called(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_workers_read_same_file_under_any_name(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     url = "sqlite:///file:here.db?uri=true"
     upgrade(url, now_us)
@@ -120,7 +122,7 @@ def test_others_read_the_same_file_whatever_it_is_called(tmp_path: Path, monkeyp
     engine.dispose()
 
 
-def test_what_others_are_told_needs_nothing_of_the_bot(long: Engine, others: Heard) -> None:
+def test_worker_task_imports_only_minimal_modules(long: Engine, others: Heard) -> None:
     """They would take as long to begin as it does."""
     told = pickle.dumps(others.build_task([(1, 2)]))
     modules = "sorted(name for name in sys.modules if name.startswith(('bot', 'sqlalchemy')))"
@@ -132,7 +134,7 @@ def test_what_others_are_told_needs_nothing_of_the_bot(long: Engine, others: Hea
     )
 
 
-def test_what_is_written_meanwhile_is_of_another_moment(long: Engine, others: Heard) -> None:
+def test_concurrent_writes_are_outside_verified_snapshot(long: Engine, others: Heard) -> None:
     late = replace(others, first_of_all=lambda: SqlLedger(long, now_us).record(STEP))
     verdict = verify_database(long, others=late)
     with long.connect() as connection:

@@ -12,7 +12,7 @@ VALUES = (1, "e1", 5, EventType.LEDGER_STARTED, "bot", None, None, None, None)
 COLUMNS = ("seq", "event_id", "at_us", "kind", "actor", "cluster", "action", "request_id", "outcome")
 
 
-def test_a_row_that_is_only_read_slowly_counts_as_any_other() -> None:
+def test_slow_path_row_counts_like_any_other() -> None:
     told = {name: value for name, value in zip(COLUMNS, VALUES, strict=True) if value is not None}
     body = canonical({"v": 1, **told, "detail": {"deployment": "here"}})  # the quick reader wants all of them named
     assert verify_batch([(*VALUES, body, GENESIS, chain_hash(GENESIS, body))], 1, ()) is None
@@ -21,7 +21,7 @@ def test_a_row_that_is_only_read_slowly_counts_as_any_other() -> None:
     assert (walk.deployment, walk.tree.size, walk.at_us) == ("here", 1, 5)
 
 
-def test_what_is_no_time_is_named() -> None:
+def test_invalid_timestamp_is_reported() -> None:
     """SQLite keeps a word where a number should be."""
     values = (1, "e1", "noon", *VALUES[3:])
     body = canonical({"v": 1, **dict(zip(COLUMNS, values, strict=True))})

@@ -40,36 +40,36 @@ def drawn(cards: SqlCards, at_us: int, version: int = 1, again_us: int | None = 
     return hung
 
 
-def test_a_new_request_has_a_card_to_be_put_up_where_it_was_filed(cards: SqlCards) -> None:
+def test_new_request_has_card_due_in_its_channel(cards: SqlCards) -> None:
     assert cards.due(9, now_us=T0_US) == [Card("abc-1", "C1")]
 
 
-def test_one_that_is_being_drawn_is_nobody_elses_for_a_while(cards: SqlCards) -> None:
+def test_card_being_drawn_is_leased(cards: SqlCards) -> None:
     cards.due(9, now_us=T0_US)
     assert cards.due(9, now_us=T0_US + LEASE_US - 1) == []
     assert len(cards.due(9, now_us=T0_US + LEASE_US)) == 1
 
 
-def test_one_that_a_dead_process_was_drawing_is_drawn_at_once_by_who_is_alone(cards: SqlCards) -> None:
+def test_sole_process_reclaims_dead_processes_card_immediately(cards: SqlCards) -> None:
     cards.due(9, now_us=T0_US)
     release_claims(cards.engine)
     assert len(cards.due(9, now_us=T0_US + 1)) == 1
 
 
-def test_one_that_was_drawn_just_before_still_waits_its_two_seconds(cards: SqlCards) -> None:
+def test_recently_drawn_card_still_waits_two_seconds(cards: SqlCards) -> None:
     drawn(cards, T0_US, again_us=T0_US + 60_000_000)
     release_claims(cards.engine)
     assert cards.due(9, now_us=T0_US + MIN_UPDATE_INTERVAL_US - 1) == []
     assert len(cards.due(9, now_us=T0_US + MIN_UPDATE_INTERVAL_US)) == 1
 
 
-def test_one_that_hangs_and_waits_for_nothing_is_left_alone_by_who_starts(cards: SqlCards) -> None:
+def test_startup_leaves_idle_card_alone(cards: SqlCards) -> None:
     drawn(cards, T0_US)
     release_claims(cards.engine)
     assert cards.due(9, now_us=T0_US + 10 * LEASE_US) == []
 
 
-def test_two_who_look_at_once_do_not_draw_the_same(cards: SqlCards) -> None:
+def test_concurrent_workers_draw_different_cards(cards: SqlCards) -> None:
     start = Barrier(4)
 
     def looks(_number: int) -> int:
@@ -80,29 +80,27 @@ def test_two_who_look_at_once_do_not_draw_the_same(cards: SqlCards) -> None:
         assert sum(pool.map(looks, range(4))) == 1
 
 
-def test_one_that_shows_what_is_is_due_again_only_when_it_said_so(cards: SqlCards) -> None:
+def test_current_card_is_due_only_at_its_refresh_time(cards: SqlCards) -> None:
     drawn(cards, T0_US, again_us=T0_US + 60_000_000)
     assert cards.due(9, now_us=T0_US + 60_000_000 - 1) == []
     assert [one.ts for one in cards.due(9, now_us=T0_US + 60_000_000)] == ["1.5"]
 
 
-def test_a_change_makes_it_due_but_not_within_two_seconds_of_the_last(
-    cards: SqlCards, change: Callable[..., None]
-) -> None:
+def test_change_makes_card_due_after_two_second_interval(cards: SqlCards, change: Callable[..., None]) -> None:
     drawn(cards, T0_US)
     change(T0_US + 1)
     assert cards.due(9, now_us=T0_US + MIN_UPDATE_INTERVAL_US - 1) == []
     assert len(cards.due(9, now_us=T0_US + MIN_UPDATE_INTERVAL_US)) == 1
 
 
-def test_a_change_while_it_is_being_drawn_is_not_lost(cards: SqlCards, change: Callable[..., None]) -> None:
+def test_change_during_redraw_is_not_lost(cards: SqlCards, change: Callable[..., None]) -> None:
     (one,) = cards.due(9, now_us=T0_US)
     change(T0_US + 1)
     cards.drawn(replace(one, channel="C1", ts="1.5", drawn=1), now_us=T0_US + 2, again_us=None)
     assert len(cards.due(9, now_us=T0_US + 2 + MIN_UPDATE_INTERVAL_US)) == 1
 
 
-def test_one_that_could_not_be_drawn_is_tried_later_and_counted_or_never_again(cards: SqlCards) -> None:
+def test_failed_card_is_retried_with_count_or_abandoned(cards: SqlCards) -> None:
     (one,) = cards.due(9, now_us=T0_US)
     cards.later(one, due_us=T0_US + 5)
     (again,) = cards.due(9, now_us=T0_US + 5)
@@ -111,7 +109,7 @@ def test_one_that_could_not_be_drawn_is_tried_later_and_counted_or_never_again(c
     assert cards.due(9, now_us=T0_US + 10 * LEASE_US) == []
 
 
-def test_one_put_up_anew_is_due_now_and_hangs_where_it_did_until_then(cards: SqlCards) -> None:
+def test_reposted_card_is_due_now_and_keeps_old_message_meanwhile(cards: SqlCards) -> None:
     drawn(cards, T0_US)
     cards.repost("abc-1", "C1", now_us=T0_US + 1)
     (one,) = cards.due(9, now_us=T0_US + 1)
@@ -119,18 +117,18 @@ def test_one_put_up_anew_is_due_now_and_hangs_where_it_did_until_then(cards: Sql
     assert cards.hung("abc-1", "C1") == "1.5"
 
 
-def test_it_can_be_put_up_where_it_never_hung(cards: SqlCards) -> None:
+def test_card_can_be_reposted_in_new_channel(cards: SqlCards) -> None:
     cards.repost("abc-1", "UBOB", now_us=T0_US)
     assert {one.place for one in cards.due(9, now_us=T0_US)} == {"C1", "UBOB"}
 
 
-def test_another_place_is_added_once_however_often_it_is_named(cards: SqlCards, change: Callable[..., None]) -> None:
+def test_extra_placement_is_added_once(cards: SqlCards, change: Callable[..., None]) -> None:
     for _ in range(2):
         change(T0_US, "UBOB", "UBOB", "C1")
     assert sorted(one.place for one in cards.due(9, now_us=T0_US + MIN_UPDATE_INTERVAL_US)) == ["C1", "UBOB"]
 
 
-def test_its_message_is_found_by_channel_and_by_place(cards: SqlCards) -> None:
+def test_card_message_is_found_by_channel_and_placement(cards: SqlCards) -> None:
     assert cards.hung("abc-1", "C1") == ""
     (one,) = cards.due(9, now_us=T0_US)
     cards.drawn(replace(one, channel="D7", ts="1.5", drawn=1), now_us=T0_US, again_us=None)

@@ -28,7 +28,7 @@ STRANGE: dict[str, dict[str, str]] = {
 
 
 @pytest.fixture(params=STRANGE)
-def strange(engine: Engine, request: pytest.FixtureRequest) -> str:
+def corrupt_id(engine: Engine, request: pytest.FixtureRequest) -> str:
     """The first of three requests that wait."""
     for id_ in ("r1", "r2", "r3"):
         store_request(engine, id_, cluster=id_)
@@ -36,52 +36,50 @@ def strange(engine: Engine, request: pytest.FixtureRequest) -> str:
     return "r1"
 
 
-def test_the_others_are_due_and_found_and_it_takes_no_place_among_them(
-    docket: SqlRequestRepository, strange: str
-) -> None:
-    assert [one.id for one in docket.due(1 << 60, limit=1)] == ["r2"]
-    assert {one.id for one in docket.due(1 << 60)} == {"r2", "r3"}
-    assert len(docket.find(tuple(State), limit=2)) == 2
-    assert strange not in {one.id for one in docket.find(tuple(State))}
+def test_queries_skip_corrupt_request_without_using_limit(request_repo: SqlRequestRepository, corrupt_id: str) -> None:
+    assert [one.id for one in request_repo.due(1 << 60, limit=1)] == ["r2"]
+    assert {one.id for one in request_repo.due(1 << 60)} == {"r2", "r3"}
+    assert len(request_repo.find(tuple(State), limit=2)) == 2
+    assert corrupt_id not in {one.id for one in request_repo.find(tuple(State))}
 
 
-def test_behind_many_of_them_the_order_stays_as_it_is(engine: Engine, docket: SqlRequestRepository) -> None:
+def test_order_is_kept_behind_many_corrupt_requests(engine: Engine, request_repo: SqlRequestRepository) -> None:
     """More than are asked for at once, and of other states than the next."""
     for number, id_ in enumerate(("denied", "r2", "r3", "r4", "r5")):
         end_us = NOON_US + (60 - number) * MINUTE_US
         store_request(engine, id_, cluster=id_, created_us=NOON_US + number, approve_by_us=end_us)
-    apply_triggers(docket, "denied", Trigger.DENY)
+    apply_triggers(request_repo, "denied", Trigger.DENY)
     for id_ in ("r4", "r5"):
         corrupt_request(engine, id_, requirements="[]")
-    assert [one.id for one in docket.find(tuple(State), limit=1)] == ["r3"]
-    assert [one.id for one in docket.find(tuple(State), limit=2)] == ["r3", "r2"]
-    assert [one.id for one in docket.due(1 << 60, limit=1)] == ["r3"]
-    assert [one.id for one in docket.due(1 << 60, limit=2)] == ["r3", "r2"]
-    assert docket.find(()) == []
+    assert [one.id for one in request_repo.find(tuple(State), limit=1)] == ["r3"]
+    assert [one.id for one in request_repo.find(tuple(State), limit=2)] == ["r3", "r2"]
+    assert [one.id for one in request_repo.due(1 << 60, limit=1)] == ["r3"]
+    assert [one.id for one in request_repo.due(1 << 60, limit=2)] == ["r3", "r2"]
+    assert request_repo.find(()) == []
 
 
-def test_whoever_wants_it_itself_hears_that_it_cannot_be_read(docket: SqlRequestRepository, strange: str) -> None:
-    for want in (docket.get, lambda id_: docket.change(id_, lambda _now, _at_us: RequestUpdate())):
-        with pytest.raises(CorruptRequestError, match=f"Request {strange} cannot be read"):
-            want(strange)
+def test_fetching_corrupt_request_raises(request_repo: SqlRequestRepository, corrupt_id: str) -> None:
+    for want in (request_repo.get, lambda id_: request_repo.change(id_, lambda _now, _at_us: RequestUpdate())):
+        with pytest.raises(CorruptRequestError, match=f"Request {corrupt_id} cannot be read"):
+            want(corrupt_id)
 
 
-def test_it_is_named_once_in_the_log_however_often_it_is_met(docket: SqlRequestRepository, strange: str) -> None:
+def test_corrupt_request_is_logged_once(request_repo: SqlRequestRepository, corrupt_id: str) -> None:
     with capture_logs() as logged:
         for _ in range(3):
-            docket.due(1 << 60)
-            docket.find(tuple(State))
-    named: list[Any] = [one for one in logged if one.get("request") == strange]
+            request_repo.due(1 << 60)
+            request_repo.find(tuple(State))
+    named: list[Any] = [one for one in logged if one.get("request") == corrupt_id]
     assert [one["log_level"] for one in named] == ["error"]
 
 
-def test_all_are_named_with_the_state_that_stands_there(engine: Engine, strange: str) -> None:
+def test_corrupt_requests_are_listed_with_stored_state(engine: Engine, corrupt_id: str) -> None:
     (found,) = find_corrupt_requests(engine)
-    assert (found[0].id, found[1] in {"pending", "dreaming"}) == (strange, True)
+    assert (found[0].id, found[1] in {"pending", "dreaming"}) == (corrupt_id, True)
 
 
-def test_an_approved_one_is_in_nobodys_line_and_a_running_one_keeps_its_cluster(
-    engine: Engine, docket: SqlRequestRepository
+def test_corrupt_request_leaves_queue_but_keeps_running_lock(
+    engine: Engine, request_repo: SqlRequestRepository
 ) -> None:
     for id_, moves in {
         "r1": (Trigger.APPROVE,),
@@ -89,7 +87,7 @@ def test_an_approved_one_is_in_nobodys_line_and_a_running_one_keeps_its_cluster(
         "r3": (Trigger.APPROVE,),
     }.items():
         store_request(engine, id_, cluster=id_)
-        apply_triggers(docket, id_, *moves)
+        apply_triggers(request_repo, id_, *moves)
     for id_ in ("r1", "r2"):
         corrupt_request(engine, id_, requirements="[]")
-    assert {one.id for one in docket.line()} == {"r2", "r3"}
+    assert {one.id for one in request_repo.line()} == {"r2", "r3"}

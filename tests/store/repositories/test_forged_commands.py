@@ -48,9 +48,7 @@ def answered(inbox: SqlInbox) -> dict[str, object]:
 
 
 @pytest.mark.parametrize("stamp", [NO_MAC, RowMac(b"theirs")], ids=["no stamp", "a stamp by another key"])
-def test_a_forged_command_is_refused_and_one_beside_it_is_done(
-    inbox: SqlInbox, ledger: SqlLedger, stamp: RowMac
-) -> None:
+def test_forged_command_is_refused_and_valid_one_runs(inbox: SqlInbox, ledger: SqlLedger, stamp: RowMac) -> None:
     replace(inbox, stamp=stamp).put(replace(ASKED, key="forged"))
     inbox.put(ASKED)
     assert keys(inbox) == ["k1"]
@@ -59,14 +57,14 @@ def test_a_forged_command_is_refused_and_one_beside_it_is_done(
     assert refused(ledger) == ["forged"]
 
 
-def test_another_bot_with_the_key_takes_it_and_without_a_key_whatever_is_there(inbox: SqlInbox) -> None:
+def test_command_is_accepted_with_same_key_or_without_key(inbox: SqlInbox) -> None:
     inbox.put(ASKED, replace(ASKED, key="k2"))
     [first] = SqlInbox(inbox.engine, now_us, stamp=RowMac(b"ours")).take(1, now_us=now_us())
     assert replace(first, id=0) == ASKED
     assert keys(SqlInbox(inbox.engine, now_us)) == ["k2"]
 
 
-def test_a_command_is_not_taken_in_the_name_of_somebody_else(inbox: SqlInbox, ledger: SqlLedger) -> None:
+def test_command_with_altered_sender_is_refused(inbox: SqlInbox, ledger: SqlLedger) -> None:
     inbox.put(ASKED)
     with write_tx(inbox.engine) as connection:
         text = connection.execute(select(table.c.asked)).scalar_one().replace(ASKED.account.user, "U2")
@@ -75,7 +73,7 @@ def test_a_command_is_not_taken_in_the_name_of_somebody_else(inbox: SqlInbox, le
 
 
 @pytest.mark.parametrize("garbage", ["", "{", "5", "null\n"])
-def test_what_is_no_command_keeps_no_other_from_being_done(inbox: SqlInbox, garbage: str) -> None:
+def test_malformed_row_does_not_block_other_commands(inbox: SqlInbox, garbage: str) -> None:
     with write_tx(inbox.engine) as connection:
         connection.execute(insert(table).values(dedupe_key="x", asked=garbage, at_us=0))
     inbox.put(ASKED)
@@ -83,9 +81,7 @@ def test_what_is_no_command_keeps_no_other_from_being_done(inbox: SqlInbox, garb
 
 
 @pytest.mark.parametrize("key", ["k1", "another"])
-def test_a_command_that_was_answered_is_not_done_again_from_another_row(
-    inbox: SqlInbox, ledger: SqlLedger, key: str
-) -> None:
+def test_answered_command_is_not_replayed_from_another_row(inbox: SqlInbox, ledger: SqlLedger, key: str) -> None:
     row = answered(inbox)
     with write_tx(inbox.engine) as connection:
         connection.execute(delete(table))
@@ -93,7 +89,7 @@ def test_a_command_that_was_answered_is_not_done_again_from_another_row(
     assert (keys(inbox), refused(ledger)) == ([], [key])
 
 
-def test_nor_when_its_answer_is_in_an_archive(inbox: SqlInbox, ledger: SqlLedger, tmp_path: Path) -> None:
+def test_command_with_archived_answer_is_not_replayed(inbox: SqlInbox, ledger: SqlLedger, tmp_path: Path) -> None:
     answered(inbox)
     for _ in range(2):
         ledger.record(Event(EventType.BOT_STARTED, "bot"))
@@ -105,14 +101,14 @@ def test_nor_when_its_answer_is_in_an_archive(inbox: SqlInbox, ledger: SqlLedger
     assert (keys(inbox), refused(ledger)) == ([], ["k1"])
 
 
-def test_nor_from_its_own(inbox: SqlInbox, ledger: SqlLedger) -> None:
+def test_answered_command_is_not_replayed_from_its_own_row(inbox: SqlInbox, ledger: SqlLedger) -> None:
     answered(inbox)
     with write_tx(inbox.engine) as connection:
         connection.execute(update(table).values(done_us=None, claimed_by=None))
     assert (keys(inbox), refused(ledger)) == ([], ["k1"])
 
 
-def test_what_a_dead_bot_had_taken_and_not_answered_is_still_done(inbox: SqlInbox) -> None:
+def test_dead_bots_unanswered_command_still_runs(inbox: SqlInbox) -> None:
     inbox.put(replace(ASKED, account=Account("T1", "U1"), at_us=now_us()))
     assert keys(inbox) == ["k1"]
     assert [one.key for one in SqlInbox(inbox.engine, now_us, stamp=inbox.stamp).take(5, now_us=1 << 52)] == ["k1"]

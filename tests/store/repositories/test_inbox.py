@@ -37,7 +37,7 @@ def take_one(inbox: SqlInbox, at_us: int = 10) -> InboundCommand:
     return asked
 
 
-def test_what_is_put_comes_back_whole_and_once(inbox: SqlInbox) -> None:
+def test_stored_command_is_returned_complete_and_once(inbox: SqlInbox) -> None:
     assert inbox.put(ASKED)
     taken = take_one(inbox)
     assert InboundCommand(**{**taken.__dict__, "id": 0}) == ASKED
@@ -52,7 +52,7 @@ def test_a_key_seen_before_is_not_recorded_again(inbox: SqlInbox) -> None:
     assert inbox.take(5, now_us=20) == []
 
 
-def test_no_more_are_taken_than_asked_for_oldest_first(inbox: SqlInbox) -> None:
+def test_take_respects_limit_and_returns_oldest_first(inbox: SqlInbox) -> None:
     for key in "abc":
         inbox.put(InboundCommand(key, key, ASKED.account, "slack", 7))
     assert [asked.key for asked in inbox.take(2, now_us=1)] == ["a", "b"]
@@ -69,7 +69,7 @@ def test_taking_records_the_command_once_even_if_its_first_taker_died(inbox: Sql
     assert json.loads(received.body)["detail"]["line"] == "status"
 
 
-def test_finishing_keeps_event_and_letters_together(inbox: SqlInbox, outbox: SqlOutbox, ledger: SqlLedger) -> None:
+def test_finish_stores_event_and_messages_atomically(inbox: SqlInbox, outbox: SqlOutbox, ledger: SqlLedger) -> None:
     inbox.put(ASKED)
     inbox.finish(take_one(inbox), ANSWERED, [LETTER])
     assert len(ledger.page(kind=EventType.COMMAND_ANSWERED)) == 1
@@ -77,7 +77,7 @@ def test_finishing_keeps_event_and_letters_together(inbox: SqlInbox, outbox: Sql
     assert OutboundMessage(letter.way, letter.to, letter.payload, letter.due_us) == LETTER
 
 
-def test_a_command_is_finished_once_whoever_tries(inbox: SqlInbox, outbox: SqlOutbox, ledger: SqlLedger) -> None:
+def test_command_is_finished_only_once(inbox: SqlInbox, outbox: SqlOutbox, ledger: SqlLedger) -> None:
     inbox.put(ASKED)
     taken = take_one(inbox)
     inbox.finish(taken, ANSWERED, [LETTER])
@@ -97,13 +97,13 @@ def test_nothing_is_finished_when_the_event_cannot_be_recorded(inbox: SqlInbox, 
     assert take_one(inbox, 11 + DEAD_AFTER_US) == taken
 
 
-def test_what_is_still_being_done_is_not_taken_again_however_long_it_takes(inbox: SqlInbox) -> None:
+def test_command_in_progress_is_not_taken_again(inbox: SqlInbox) -> None:
     inbox.put(ASKED)
     take_one(inbox, 10)
     assert inbox.take(5, now_us=10 + 9 * DEAD_AFTER_US) == []
 
 
-def test_nobody_takes_what_its_owner_says_to_be_working_on(inbox: SqlInbox) -> None:
+def test_renewed_lease_cannot_be_taken(inbox: SqlInbox) -> None:
     inbox.put(ASKED)
     take_one(inbox, 10)
     another = SqlInbox(inbox.engine, now_us)
@@ -112,9 +112,7 @@ def test_nobody_takes_what_its_owner_says_to_be_working_on(inbox: SqlInbox) -> N
     assert len(another.take(5, now_us=11 + MINUTE + DEAD_AFTER_US)) == 1
 
 
-def test_who_was_taken_for_dead_finishes_nothing_and_keeps_nothing_from_the_heir(
-    inbox: SqlInbox, outbox: SqlOutbox
-) -> None:
+def test_expired_owner_cannot_finish_or_block_successor(inbox: SqlInbox, outbox: SqlOutbox) -> None:
     inbox.put(ASKED)
     taken, heir = take_one(inbox, 10), SqlInbox(inbox.engine, now_us)
     take_one(heir, 11 + DEAD_AFTER_US)
@@ -126,7 +124,7 @@ def test_who_was_taken_for_dead_finishes_nothing_and_keeps_nothing_from_the_heir
     assert len(third.take(5, now_us=12 + 2 * DEAD_AFTER_US)) == 1
 
 
-def test_what_a_dead_process_held_is_free_at_once_for_who_is_alone(
+def test_sole_process_reclaims_dead_processes_commands_immediately(
     inbox: SqlInbox, outbox: SqlOutbox, ledger: SqlLedger
 ) -> None:
     for key in "ab":
@@ -164,7 +162,7 @@ def test_a_done_command_is_forgotten_after_a_day(inbox: SqlInbox) -> None:
     assert inbox.put(ASKED)
 
 
-def test_a_letter_goes_out_until_it_is_sent(inbox: SqlInbox, outbox: SqlOutbox) -> None:
+def test_message_is_retried_until_sent(inbox: SqlInbox, outbox: SqlOutbox) -> None:
     inbox.put(ASKED)
     inbox.finish(take_one(inbox), ANSWERED, [LETTER])
     assert outbox.due(5, now_us=99) == []
@@ -179,7 +177,7 @@ def test_a_letter_goes_out_until_it_is_sent(inbox: SqlInbox, outbox: SqlOutbox) 
     assert outbox.due(5, now_us=MINUTE * 99) == []
 
 
-def test_a_letter_given_up_is_not_tried_again(inbox: SqlInbox, outbox: SqlOutbox) -> None:
+def test_abandoned_message_is_not_retried(inbox: SqlInbox, outbox: SqlOutbox) -> None:
     inbox.put(ASKED)
     inbox.finish(take_one(inbox), ANSWERED, [LETTER])
     (letter,) = outbox.due(5, now_us=100)

@@ -27,7 +27,7 @@ def engine(url: str) -> Iterator[Engine]:
 
 
 @pytest.fixture
-def docket(engine: Engine) -> SqlRequestRepository:
+def request_repo(engine: Engine) -> SqlRequestRepository:
     return SqlRequestRepository(engine, now_us, JobQueue().on_approved)
 
 
@@ -36,14 +36,14 @@ def live(engine: Engine) -> set[str]:
         return JobQueue().active_request_ids(connection)
 
 
-def test_an_approval_puts_in_the_job_and_nothing_else_does(engine: Engine, docket: SqlRequestRepository) -> None:
+def test_only_approval_enqueues_job(engine: Engine, request_repo: SqlRequestRepository) -> None:
     for id_, moves in {"r1": (Trigger.APPROVE,), "r2": (), "r3": (Trigger.DENY,)}.items():
         store_request(engine, id_)
-        apply_triggers(docket, id_, *moves)
+        apply_triggers(request_repo, id_, *moves)
     assert live(engine) == {"r1"}
 
 
-def test_an_approval_that_is_not_written_leaves_no_job(engine: Engine) -> None:
+def test_rolled_back_approval_leaves_no_job(engine: Engine) -> None:
     jobs = JobQueue()
 
     def hand_over(connection: object, request: Request) -> None:
@@ -58,7 +58,7 @@ def test_an_approval_that_is_not_written_leaves_no_job(engine: Engine) -> None:
     assert [one.id for one in requests.find([State.PENDING])] == ["r1"]
 
 
-def test_a_second_job_of_a_request_that_waits_is_none_and_spoils_nothing(engine: Engine) -> None:
+def test_duplicate_job_is_ignored_without_failing_transaction(engine: Engine) -> None:
     with write_tx(engine) as connection:
         for id_ in ("r1", "r1", "r2"):
             JobQueue().put(connection, id_, "pve-prod")
@@ -67,7 +67,7 @@ def test_a_second_job_of_a_request_that_waits_is_none_and_spoils_nothing(engine:
         assert connection.execute(text("SELECT count(*) FROM procrastinate_jobs")).scalar_one() == 2
 
 
-def test_what_must_cool_down_gets_no_job_yet(engine: Engine, docket: SqlRequestRepository) -> None:
+def test_request_in_cooldown_gets_no_job_yet(engine: Engine, request_repo: SqlRequestRepository) -> None:
     store_request(engine, "r1")
-    docket.change("r1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.APPROVE, fields=LATER)))
+    request_repo.change("r1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.APPROVE, fields=LATER)))
     assert live(engine) == set()

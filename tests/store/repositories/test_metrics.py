@@ -19,7 +19,7 @@ BROKEN = Event(
 )
 
 
-def test_requests_that_are_not_over_are_counted_by_state(engine: Engine) -> None:
+def test_open_requests_are_counted_by_state(engine: Engine) -> None:
     vitals, requests = StoreMetrics(engine), SqlRequestRepository(engine, now_us)
     store_request(engine, "r1")
     store_request(engine, "r2", cluster="other")
@@ -28,7 +28,7 @@ def test_requests_that_are_not_over_are_counted_by_state(engine: Engine) -> None
     assert {state: count for state, count in found.items() if count} == {State.PENDING: 1, State.INDETERMINATE: 1}
 
 
-def test_messages_are_behind_until_slack_has_them(engine: Engine) -> None:
+def test_messages_count_as_backlog_until_delivered(engine: Engine) -> None:
     vitals, outbox, request = StoreMetrics(engine), SqlOutbox(engine), store_request(engine, "r1")
     SqlRequestRepository(engine, now_us).change("r1", lambda _now, _at_us: full_update(request))
     assert vitals.outbox_backlog() == 1
@@ -37,7 +37,7 @@ def test_messages_are_behind_until_slack_has_them(engine: Engine) -> None:
     assert vitals.outbox_backlog() == 0
 
 
-def test_the_last_signature_counts_and_only_a_whole_ledger_was_verified(engine: Engine, ledger: SqlLedger) -> None:
+def test_metrics_use_last_signature_and_only_successful_verification(engine: Engine, ledger: SqlLedger) -> None:
     vitals = StoreMetrics(engine)
     assert (vitals.checkpoint_us(), vitals.verified_us()) == (0, 0)
     signed = SqlCheckpoints(engine, now_us).sign(Signer.of(Secret("01" * 32)))
@@ -49,7 +49,7 @@ def test_the_last_signature_counts_and_only_a_whole_ledger_was_verified(engine: 
         assert (vitals.checkpoint_us(), vitals.verified_us()) == (signed.checkpoint.at_us, whole.at_us)
 
 
-def test_connections_in_use_are_told(engine: Engine) -> None:
+def test_connections_in_use_are_reported(engine: Engine) -> None:
     vitals = StoreMetrics(engine)
     used, free = vitals.connections()
     with read_tx(engine):

@@ -28,29 +28,29 @@ def unguarded(engine: Engine, statement: str, **values: object) -> None:
         connection.execute(text(statement), values)
 
 
-def test_an_untouched_request_is_sound(engine: Engine, docket: SqlRequestRepository) -> None:
+def test_an_untouched_request_is_sound(engine: Engine, request_repo: SqlRequestRepository) -> None:
     store_request(engine, "r1")
-    request = docket.get("r1")
+    request = request_repo.get("r1")
     assert request is not None
-    assert integrity_error(request, docket.events("r1")) is None
+    assert integrity_error(request, request_repo.events("r1")) is None
 
 
-def test_a_plan_changed_behind_the_triggers_is_noticed(engine: Engine, docket: SqlRequestRepository) -> None:
+def test_a_plan_changed_behind_the_triggers_is_noticed(engine: Engine, request_repo: SqlRequestRepository) -> None:
     store_request(engine, "r1")
     other = make_plan(steps=3).text
     unguarded(engine, "UPDATE request SET plan_text = :p, plan_hash = :h WHERE id = 'r1'", p=other, h=hash_plan(other))
-    request = docket.get("r1")
+    request = request_repo.get("r1")
     assert request is not None
-    assert integrity_error(request, docket.events("r1")) is not None
+    assert integrity_error(request, request_repo.events("r1")) is not None
 
 
-def test_a_state_set_by_hand_brings_no_vote(engine: Engine, docket: SqlRequestRepository) -> None:
+def test_forged_state_and_vote_fail_integrity_check(engine: Engine, request_repo: SqlRequestRepository) -> None:
     store_request(engine, "r1")
     unguarded(engine, "UPDATE request SET state = 'approved' WHERE id = 'r1'")
-    known = docket.get("r1")
+    known = request_repo.get("r1")
     assert known is not None
     forged = Vote(Verdict.APPROVE, Account("T1", "UBOB"), "bob", "bob", known.plan_hash, 1, "button")
     with write_tx(engine) as connection:
         connection.execute(insert(request_vote).values(encode_vote("r1", forged)))
-    request = docket.change("r1", lambda _now, _at_us: RequestUpdate())
-    assert "bob" in str(integrity_error(request, docket.events("r1")))
+    request = request_repo.change("r1", lambda _now, _at_us: RequestUpdate())
+    assert "bob" in str(integrity_error(request, request_repo.events("r1")))

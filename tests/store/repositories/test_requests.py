@@ -32,19 +32,17 @@ def kinds(engine: Engine) -> list[str]:
     return [row.kind for row in SqlLedger(engine, now_us).page() if row.request_id == "abc-1"]
 
 
-def test_what_was_filed_is_read_back_as_it_was(engine: Engine, docket: SqlRequestRepository) -> None:
+def test_request_round_trips(engine: Engine, request_repo: SqlRequestRepository) -> None:
     new = store_request(engine, reason="é\u202e🎉", ticket="OPS-1")
-    assert docket.get("abc-1") == new
-    assert docket.get("abc-2") is None
+    assert request_repo.get("abc-1") == new
+    assert request_repo.get("abc-2") is None
     assert kinds(engine) == [EventType.REQUEST_CREATED]
 
 
-def test_one_change_writes_state_vote_step_letters_cards_and_events_together(
-    engine: Engine, docket: SqlRequestRepository
-) -> None:
+def test_update_writes_all_related_rows_atomically(engine: Engine, request_repo: SqlRequestRepository) -> None:
     new = store_request(engine)
-    changed = docket.change("abc-1", lambda now, _at_us: full_update(now))
-    assert docket.get("abc-1") == changed
+    changed = request_repo.change("abc-1", lambda now, _at_us: full_update(now))
+    assert request_repo.get("abc-1") == changed
     assert (changed.state, changed.version, changed.owner) == (State.APPROVED, new.version + 1, "me")
     assert changed.votes == (vote(new),)
     assert [step.progress for step in changed.steps] == [Progress.STARTED, Progress.TODO]
@@ -56,19 +54,19 @@ class InjectedError(Exception):
     pass
 
 
-def test_what_edit_raises_goes_through_and_nothing_is_written(engine: Engine, docket: SqlRequestRepository) -> None:
+def test_edit_exception_propagates_and_writes_nothing(engine: Engine, request_repo: SqlRequestRepository) -> None:
     new, before = store_request(engine), counts(engine)
 
     def edit(_now: Request, _at_us: int) -> RequestUpdate:
         raise InjectedError
 
     with pytest.raises(InjectedError):
-        docket.change("abc-1", edit)
-    assert docket.get("abc-1") == new
+        request_repo.change("abc-1", edit)
+    assert request_repo.get("abc-1") == new
     assert counts(engine) == before
 
 
-def test_an_error_after_all_else_is_written_takes_it_back(engine: Engine) -> None:
+def test_late_error_rolls_back_update(engine: Engine) -> None:
     new, before = store_request(engine), counts(engine)
 
     def hand_over(_connection: Connection, _request: Request) -> None:
@@ -81,31 +79,29 @@ def test_an_error_after_all_else_is_written_takes_it_back(engine: Engine) -> Non
     assert counts(engine) == before
 
 
-def test_a_second_vote_of_one_person_takes_back_all_that_came_with_it(
-    engine: Engine, docket: SqlRequestRepository
-) -> None:
+def test_duplicate_vote_rolls_back_update(engine: Engine, request_repo: SqlRequestRepository) -> None:
     new = store_request(engine)
-    docket.change("abc-1", lambda _now, _at_us: RequestUpdate(vote=vote(new)))
-    before, after = docket.get("abc-1"), counts(engine)
+    request_repo.change("abc-1", lambda _now, _at_us: RequestUpdate(vote=vote(new)))
+    before, after = request_repo.get("abc-1"), counts(engine)
     again = RequestUpdate(vote=replace(vote(new), account=CAROL.account), messages=(sample_message(),))
     with pytest.raises(StorageError):
-        docket.change("abc-1", lambda _now, _at_us: again)
-    assert docket.get("abc-1") == before
+        request_repo.change("abc-1", lambda _now, _at_us: again)
+    assert request_repo.get("abc-1") == before
     assert counts(engine) == after
 
 
-def test_nothing_wanted_is_nothing_written(engine: Engine, docket: SqlRequestRepository) -> None:
+def test_empty_update_writes_nothing(engine: Engine, request_repo: SqlRequestRepository) -> None:
     new, before = store_request(engine), counts(engine)
-    assert docket.change("abc-1", lambda _now, _at_us: None) == new
+    assert request_repo.change("abc-1", lambda _now, _at_us: None) == new
     assert counts(engine) == before
 
 
-def test_there_is_no_change_of_what_is_not_there(docket: SqlRequestRepository) -> None:
+def test_missing_request_cannot_be_updated(request_repo: SqlRequestRepository) -> None:
     with pytest.raises(RequestNotFoundError):
-        docket.change("abc-1", lambda _now, _at_us: RequestUpdate())
+        request_repo.change("abc-1", lambda _now, _at_us: RequestUpdate())
 
 
-def test_only_an_approval_is_handed_over_and_in_its_own_transaction(engine: Engine) -> None:
+def test_only_approval_is_dispatched_within_its_transaction(engine: Engine) -> None:
     handed: list[tuple[str, State]] = []
 
     def hand_over(connection: Connection, request: Request) -> None:
@@ -119,7 +115,7 @@ def test_only_an_approval_is_handed_over_and_in_its_own_transaction(engine: Engi
 
 
 def test_of_two_changes_at_once_the_second_sees_what_the_first_has_written(
-    engine: Engine, docket: SqlRequestRepository
+    engine: Engine, request_repo: SqlRequestRepository
 ) -> None:
     store_request(engine)
     start = Barrier(8)
@@ -127,17 +123,17 @@ def test_of_two_changes_at_once_the_second_sees_what_the_first_has_written(
     def one_more(_number: int) -> int:
         start.wait(60)
         add = lambda now, _at_us: RequestUpdate(fields={"reminded": now.reminded + 1})  # noqa: E731 - one use, one line
-        return docket.change("abc-1", add).version
+        return request_repo.change("abc-1", add).version
 
     with ThreadPoolExecutor(8) as pool:
         versions = sorted(pool.map(one_more, range(8)))
-    changed = docket.get("abc-1")
+    changed = request_repo.get("abc-1")
     assert changed is not None
     assert versions == list(range(2, 10))
     assert (changed.version, changed.reminded) == (9, 8)
 
 
-def test_of_many_approvals_at_once_one_wins(engine: Engine, docket: SqlRequestRepository) -> None:
+def test_of_many_approvals_at_once_one_wins(engine: Engine, request_repo: SqlRequestRepository) -> None:
     store_request(engine)
     start = Barrier(6)
 
@@ -151,7 +147,7 @@ def test_of_many_approvals_at_once_one_wins(engine: Engine, docket: SqlRequestRe
             return RequestUpdate(moved=Transition(Trigger.APPROVE, fields=APPROVED))
 
         start.wait(60)
-        docket.change("abc-1", edit)
+        request_repo.change("abc-1", edit)
         return len(won)
 
     with ThreadPoolExecutor(6) as pool:
@@ -160,34 +156,34 @@ def test_of_many_approvals_at_once_one_wins(engine: Engine, docket: SqlRequestRe
 
 
 @pytest.mark.parametrize("first", [(Trigger.CLAIM,), (Trigger.CLAIM, Trigger.LOSE)])
-def test_a_cluster_is_taken_while_a_run_lives_and_while_its_outcome_is_unknown(
-    engine: Engine, docket: SqlRequestRepository, first: tuple[Trigger, ...]
+def test_cluster_is_locked_while_running_or_indeterminate(
+    engine: Engine, request_repo: SqlRequestRepository, first: tuple[Trigger, ...]
 ) -> None:
     for id_, cluster in (("a1", "pve-prod"), ("a2", "pve-prod"), ("b1", "pve-test")):
         store_request(engine, id_, cluster=cluster)
-        apply_triggers(docket, id_, Trigger.APPROVE)
-    apply_triggers(docket, "a1", *first)
+        apply_triggers(request_repo, id_, Trigger.APPROVE)
+    apply_triggers(request_repo, "a1", *first)
     before = counts(engine)
     with pytest.raises(ClusterBusyError):
-        apply_triggers(docket, "a2", Trigger.CLAIM)
+        apply_triggers(request_repo, "a2", Trigger.CLAIM)
     assert counts(engine) == before
-    assert apply_triggers(docket, "b1", Trigger.CLAIM).state is State.RUNNING
-    apply_triggers(docket, "a1", Trigger.RECONCILE if Trigger.LOSE in first else Trigger.FAIL)
-    assert apply_triggers(docket, "a2", Trigger.CLAIM).state is State.RUNNING
+    assert apply_triggers(request_repo, "b1", Trigger.CLAIM).state is State.RUNNING
+    apply_triggers(request_repo, "a1", Trigger.RECONCILE if Trigger.LOSE in first else Trigger.FAIL)
+    assert apply_triggers(request_repo, "a2", Trigger.CLAIM).state is State.RUNNING
 
 
 def test_of_two_claims_on_one_cluster_at_the_same_moment_one_finds_it_busy(
-    engine: Engine, docket: SqlRequestRepository
+    engine: Engine, request_repo: SqlRequestRepository
 ) -> None:
     for id_ in ("a1", "a2"):
         store_request(engine, id_)
-        apply_triggers(docket, id_, Trigger.APPROVE)
+        apply_triggers(request_repo, id_, Trigger.APPROVE)
     start = Barrier(2)
 
     def claims(id_: str) -> bool:
         start.wait(60)
         try:
-            return apply_triggers(docket, id_, Trigger.CLAIM).state is State.RUNNING
+            return apply_triggers(request_repo, id_, Trigger.CLAIM).state is State.RUNNING
         except ClusterBusyError:
             return False
 
@@ -195,24 +191,24 @@ def test_of_two_claims_on_one_cluster_at_the_same_moment_one_finds_it_busy(
         assert sorted(pool.map(claims, ("a1", "a2"))) == [False, True]
 
 
-def test_a_run_may_be_claimed_again_by_another_worker(engine: Engine, docket: SqlRequestRepository) -> None:
+def test_a_run_may_be_claimed_again_by_another_worker(engine: Engine, request_repo: SqlRequestRepository) -> None:
     store_request(engine)
-    assert apply_triggers(docket, "abc-1", Trigger.APPROVE, Trigger.CLAIM, Trigger.CLAIM).state is State.RUNNING
+    assert apply_triggers(request_repo, "abc-1", Trigger.APPROVE, Trigger.CLAIM, Trigger.CLAIM).state is State.RUNNING
 
 
-def test_a_step_and_what_it_prints_are_read_back(engine: Engine, docket: SqlRequestRepository) -> None:
+def test_a_step_and_what_it_prints_are_read_back(engine: Engine, request_repo: SqlRequestRepository) -> None:
     store_request(engine)
-    docket.change("abc-1", lambda _now, _at_us: RequestUpdate(heard=(1, "half\n")))
+    request_repo.change("abc-1", lambda _now, _at_us: RequestUpdate(heard=(1, "half\n")))
     ended = StepRun(0, Progress.FAILED, 3, "boot-1", 2, "all of it\n", 5, 9)
-    changed = docket.change("abc-1", lambda _now, _at_us: RequestUpdate(step=ended))
+    changed = request_repo.change("abc-1", lambda _now, _at_us: RequestUpdate(step=ended))
     assert changed.steps == (ended, StepRun(1, said="half\n"))
 
 
-def test_a_move_to_the_end_says_when(engine: Engine, docket: SqlRequestRepository) -> None:
+def test_final_transition_records_end_time(engine: Engine, request_repo: SqlRequestRepository) -> None:
     store_request(engine)
-    assert apply_triggers(docket, "abc-1", Trigger.DENY).ended_us is not None
+    assert apply_triggers(request_repo, "abc-1", Trigger.DENY).ended_us is not None
     store_request(engine, "abc-2")
-    assert apply_triggers(docket, "abc-2", Trigger.APPROVE).ended_us is None
+    assert apply_triggers(request_repo, "abc-2", Trigger.APPROVE).ended_us is None
 
 
 def test_the_clock_of_a_change_never_goes_back_behind_the_ledger(engine: Engine) -> None:
@@ -228,15 +224,15 @@ def test_the_clock_of_a_change_never_goes_back_behind_the_ledger(engine: Engine)
     assert seen[0] >= last_us
 
 
-def test_every_state_and_verdict_fits_its_column(engine: Engine, docket: SqlRequestRepository) -> None:
+def test_every_state_and_verdict_fits_its_column(engine: Engine, request_repo: SqlRequestRepository) -> None:
     """On PostgreSQL a word that is too long is an error."""
     for number, state in enumerate(State):
         store_request(engine, f"r{number}", cluster=f"c{number}", state=state)
-        assert [one.id for one in docket.find([state])] == [f"r{number}"]
+        assert [one.id for one in request_repo.find([state])] == [f"r{number}"]
     new = store_request(engine, "v")
     for number, verdict in enumerate(Verdict):
         cast = vote(new, verdict=verdict, number=number)
-        docket.change("v", lambda _now, _at_us, cast=cast: RequestUpdate(vote=cast))  # type: ignore[misc]  # bound in the loop
+        request_repo.change("v", lambda _now, _at_us, cast=cast: RequestUpdate(vote=cast))  # type: ignore[misc]  # bound in the loop
     for progress in Progress:
-        docket.change("v", lambda _now, _at_us, progress=progress: RequestUpdate(step=StepRun(0, progress)))  # type: ignore[misc]  # bound in the loop
+        request_repo.change("v", lambda _now, _at_us, progress=progress: RequestUpdate(step=StepRun(0, progress)))  # type: ignore[misc]  # bound in the loop
     assert TRANSITIONS.keys() == set(State)

@@ -34,58 +34,60 @@ def clock() -> Clock:
 
 
 @pytest.fixture
-def sights(engine: Engine, clock: Clock) -> SqlSnapshotRepository:
+def snapshot_repo(engine: Engine, clock: Clock) -> SqlSnapshotRepository:
     return SqlSnapshotRepository(engine, clock)
 
 
-def test_a_turn_is_one_bots_until_it_gives_it_back(sights: SqlSnapshotRepository) -> None:
-    turn = sights.take("a", 5)
+def test_lease_is_exclusive_until_released(snapshot_repo: SqlSnapshotRepository) -> None:
+    turn = snapshot_repo.take("a", 5)
     assert turn is not None
-    assert sights.take("a", 5) is None
-    assert sights.take("b", 5) is not None
-    sights.release(turn)
-    assert sights.take("a", 5) is not None
+    assert snapshot_repo.take("a", 5) is None
+    assert snapshot_repo.take("b", 5) is not None
+    snapshot_repo.release(turn)
+    assert snapshot_repo.take("a", 5) is not None
 
 
-def test_nobody_looks_again_before_its_time(sights: SqlSnapshotRepository, clock: Clock) -> None:
-    turn = sights.take("a", 5)
+def test_no_lease_is_granted_before_next_check_is_due(snapshot_repo: SqlSnapshotRepository, clock: Clock) -> None:
+    turn = snapshot_repo.take("a", 5)
     assert turn is not None
-    assert sights.keep(turn, replace(SIGHT, at_us=clock.at_us))
-    sights.release(turn)
+    assert snapshot_repo.keep(turn, replace(SIGHT, at_us=clock.at_us))
+    snapshot_repo.release(turn)
     clock.at_us += 4
-    assert sights.take("a", 5) is None
+    assert snapshot_repo.take("a", 5) is None
     clock.at_us += 1
-    assert sights.take("a", 5) is not None
+    assert snapshot_repo.take("a", 5) is not None
 
 
-def test_who_comes_back_too_late_writes_nothing(sights: SqlSnapshotRepository, clock: Clock, engine: Engine) -> None:
-    late = sights.take("a", 5)
+def test_expired_lease_holder_writes_nothing(
+    snapshot_repo: SqlSnapshotRepository, clock: Clock, engine: Engine
+) -> None:
+    late = snapshot_repo.take("a", 5)
     assert late is not None
     clock.at_us += LEASE_US
-    next_ = sights.take("a", 5)
+    next_ = snapshot_repo.take("a", 5)
     assert next_ is not None
-    assert not sights.keep(late, SIGHT, [BEGAN])
-    sights.release(late)
-    assert sights.take("a", 5) is None
-    assert sights.last() == {}
+    assert not snapshot_repo.keep(late, SIGHT, [BEGAN])
+    snapshot_repo.release(late)
+    assert snapshot_repo.take("a", 5) is None
+    assert snapshot_repo.last() == {}
     assert SqlLedger(engine, clock).page(kind=EventType.INCIDENT_BEGAN) == []
 
 
-def test_what_is_kept_is_there_for_the_next(sights: SqlSnapshotRepository, clock: Clock) -> None:
-    turn = sights.take("a", 5)
+def test_stored_snapshot_is_available_to_next_holder(snapshot_repo: SqlSnapshotRepository, clock: Clock) -> None:
+    turn = snapshot_repo.take("a", 5)
     assert turn is not None
     memory = MonitorState(7, {"off a": 3}, ("margin",))
-    assert sights.keep(replace(turn, memory=memory), SIGHT, [BEGAN])
-    sights.release(turn)
-    again = SqlSnapshotRepository(sights.engine, clock).take("a", 5)
+    assert snapshot_repo.keep(replace(turn, memory=memory), SIGHT, [BEGAN])
+    snapshot_repo.release(turn)
+    again = SqlSnapshotRepository(snapshot_repo.engine, clock).take("a", 5)
     assert again is not None
-    assert (again.memory, sights.last()) == (memory, {"a": SIGHT})
+    assert (again.memory, snapshot_repo.last()) == (memory, {"a": SIGHT})
 
 
-def test_of_many_at_once_one_has_the_turn(sights: SqlSnapshotRepository) -> None:
+def test_one_concurrent_caller_gets_lease(snapshot_repo: SqlSnapshotRepository) -> None:
     def take(_number: int) -> bool:
         try:
-            return sights.take("a", 5) is not None
+            return snapshot_repo.take("a", 5) is not None
         except UserError:  # it was entered by another at the same moment
             return False
 
@@ -93,14 +95,14 @@ def test_of_many_at_once_one_has_the_turn(sights: SqlSnapshotRepository) -> None
         assert sum(pool.map(take, range(24))) == 1
 
 
-def test_it_is_another_value_after_each_event_and_each_look(
-    sights: SqlSnapshotRepository, clock: Clock, engine: Engine
+def test_change_token_differs_after_each_event_and_snapshot(
+    snapshot_repo: SqlSnapshotRepository, clock: Clock, engine: Engine
 ) -> None:
-    seen = {sights.changed()}
+    seen = {snapshot_repo.changed()}
     SqlLedger(engine, clock).record(BEGAN)
-    seen.add(sights.changed())
-    turn = sights.take("a", 5)
+    seen.add(snapshot_repo.changed())
+    turn = snapshot_repo.take("a", 5)
     assert turn is not None
-    sights.keep(turn, SIGHT)
-    seen.add(sights.changed())
+    snapshot_repo.keep(turn, SIGHT)
+    seen.add(snapshot_repo.changed())
     assert len(seen) == 3

@@ -119,18 +119,18 @@ REFUSED = [
 
 
 @pytest.mark.parametrize(("surface", "block"), TAKEN)
-def test_a_good_block_is_taken(surface, block):
+def test_valid_block_is_accepted(surface, block):
     assert lint_blocks([block], surface) == []
 
 
 @pytest.mark.parametrize(("surface", "blocks", "why"), REFUSED)
-def test_a_bad_block_is_refused_for_its_one_reason(surface, blocks, why):
+def test_invalid_block_is_refused_with_one_reason(surface, blocks, why):
     found = lint_blocks(blocks, surface)
     assert found
     assert all(why in one for one in found)
 
 
-def test_the_place_of_a_mistake_is_named():
+def test_error_names_its_location():
     assert lint_blocks([SECTION, section(text=words(""))], "message") == [
         "must be at least 1 characters long [json-pointer:/blocks/1/text/text]"
     ]
