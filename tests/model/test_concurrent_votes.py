@@ -47,7 +47,7 @@ def approval(replay: Replay) -> Interaction:
 def test_two_votes_at_the_same_moment_are_both_counted(replay: Replay) -> None:
     act = approval(replay)
     other = Interrupted(replay.people.look_up_user, lambda: replay.approvals.handle(act, account("a")))
-    replace(replay.approvals, people=other).handle(act, account("b"))
+    replace(replay.approvals, users=other).handle(act, account("b"))
     assert replay.request.state is State.APPROVED
     assert {vote.person for vote in replay.request.votes_for(Verdict.APPROVE)} == {"a", "b"}
 
@@ -60,14 +60,14 @@ def test_voter_who_left_during_another_vote_is_not_counted(replay: Replay) -> No
         replay.people.gone = True
 
     late = Interrupted(replay.people.look_up_user, voted_and_left)
-    replace(replay.approvals, people=late).handle(act, account("b"))
+    replace(replay.approvals, users=late).handle(act, account("b"))
     assert replay.request.state is State.PENDING
 
 
 def test_denial_looks_up_only_the_denier(replay: Replay) -> None:
     replay.approvals.handle(approval(replay), account("m"))
     asked = Interrupted(replay.people.look_up_user, lambda: None)
-    replace(replay.approvals, people=asked).handle(Interaction(InteractionType.DENY, "once", "button"), account("b"))
+    replace(replay.approvals, users=asked).handle(Interaction(InteractionType.DENY, "once", "button"), account("b"))
     assert asked.asked == [account("b")]
     assert replay.request.state is State.DENIED
 

@@ -166,7 +166,7 @@ def _process(simulated: SimulatedCluster, line: str) -> Response:
     layout = simulated.situation.layout
     cluster = replace(
         _NodesWithKey(simulated).as_cluster(layout.cluster),
-        hands=SimpleNamespace(host=lambda node: Host(f"root@{node}:22", f"SHA256:{'k' * 43}")),
+        executor=SimpleNamespace(host=lambda node: Host(f"root@{node}:22", f"SHA256:{'k' * 43}")),
         secrets=dict.fromkeys(("acme.cloudflare", "root_password"), "env:SECRET"),
         beside=(QNETD,) if layout.has_qdevice else (),
     )

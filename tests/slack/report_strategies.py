@@ -60,7 +60,9 @@ REPORTS = st.builds(
     LEVELS,
     TEXTS | LONG.map(verbatim),
     some(st.tuples(TEXTS, WORDS | LONG), 3),
-    some(st.builds(Finding, LEVELS, TEXTS, st.none() | TEXTS, ask=st.sampled_from(["", "certs renew --node pve02"]))),
+    some(
+        st.builds(Finding, LEVELS, TEXTS, st.none() | TEXTS, command=st.sampled_from(["", "certs renew --node pve02"]))
+    ),
     some(tables(), 3),
     some(st.builds(CodeBlock, TEXTS, WORDS | LONG), 2),
     some(TEXTS),
