@@ -1,9 +1,11 @@
 """Fixtures and hooks shared by all tests."""
 
+import fcntl
 import gc
+import re
 import shutil
 import signal
-from collections.abc import Iterator
+from collections.abc import Generator, Iterator
 from pathlib import Path
 
 import pytest
@@ -13,14 +15,22 @@ from sqlalchemy import Engine
 
 from bot.app.logs import log_to_stderr
 from bot.cli.service import layout
+from bot.connectors.charts import renderer
 from bot.store import open_engine, upgrade
 from tests.support.finding_codes import record_uncoded
+from tests.tiers import INTEGRATION_DIRECTORIES, tier_of
 
+# With the default thresholds, the collector scans the growing heap of modules and tests again and again.
+gc.set_threshold(50_000, 10, 10)
 # As in production. structlog's default renders every frame's variables, which is slow.
 log_to_stderr()
 # No deadline: the duration of an example depends on the machine and its load.
 settings.register_profile("untimed", settings(), deadline=None)
 settings.load_profile("untimed")
+# Charts are drawn at low priority, so beside other tests one can take most of the usual minute.
+renderer.TIMEOUT_S = 300
+MARKED_DIRECTORIES = {Path(__file__).parent / name for name in ("lab", "browser")}  # by their conftest.py
+MODULE_MARKER = re.compile(r"^pytestmark = \[?\s*pytest\.mark\.(\w+)", re.MULTILINE)
 NOON_US = 1_767_268_800_000_000  # 2026-01-01 12:00 UTC
 
 
@@ -32,6 +42,27 @@ def pytest_configure() -> None:
     """Refuse to run beside a real service: commands without --config would reach its database and clusters."""
     if layout.is_in_use():
         raise pytest.UsageError(f"{layout.config_dir()} exists. Run the tests on another machine or in a container.")
+
+
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    """For the fast tier, do not even import what is marked as a whole for another tier."""
+    if config.getoption("tier") != "fast":
+        return None
+    if not collection_path.match("test_*.py"):
+        return collection_path in MARKED_DIRECTORIES or None
+    markers = set(MODULE_MARKER.findall(collection_path.read_text(encoding="utf-8")))
+    return collection_path.parent.name in INTEGRATION_DIRECTORIES or tier_of(markers) != "fast" or None
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_make_collect_report(collector: pytest.Collector) -> Generator[None, object, object]:
+    """Let one worker compile a new test module while the others wait for its bytecode."""
+    path = collector.path
+    if not isinstance(collector, pytest.Module) or any(path.parent.glob(f"__pycache__/{path.stem}.*.pyc")):
+        return (yield)
+    with path.open("rb") as source:
+        fcntl.flock(source, fcntl.LOCK_EX)
+        return (yield)
 
 
 def pytest_collection_finish() -> None:

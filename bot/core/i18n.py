@@ -10,7 +10,7 @@ import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import InitVar, dataclass, field, replace
 from datetime import datetime
-from functools import cache
+from functools import cache, lru_cache
 from gettext import GNUTranslations
 from io import BytesIO
 from pkgutil import get_data
@@ -118,9 +118,14 @@ def format_number(value: float, language: str) -> str:
 
 def plural_form(n: int, forms: Sequence[str], language: str) -> str:
     """Choose the singular or plural from `forms` for the number `n`."""
+    return forms[_plural_rule(language)(n) != "one"]
+
+
+@cache
+def _plural_rule(language: str) -> Callable[[int], str]:
     from babel import Locale
 
-    return forms[Locale.parse(_LOCALES[language]).plural_form(n) != "one"]
+    return Locale.parse(_LOCALES[language]).plural_form
 
 
 def format_date(at: datetime, parts: str, language: str) -> str:
@@ -173,5 +178,6 @@ def _translate(english: str, context: str) -> str:
     return _catalog().pgettext(context, english) if context else _catalog().gettext(english)
 
 
-def _placeholders(template: str) -> set[str]:
-    return {name for _, name, _, _ in Formatter().parse(template) if name}
+@lru_cache(maxsize=4096)  # every `Text.format` checks both templates again
+def _placeholders(template: str) -> frozenset[str]:
+    return frozenset(name for _, name, _, _ in Formatter().parse(template) if name)
