@@ -5,6 +5,7 @@ from __future__ import annotations
 import inspect
 from collections.abc import Iterator
 from dataclasses import dataclass
+from functools import cached_property
 from typing import Any, get_type_hints
 
 import pytest
@@ -51,7 +52,7 @@ class Example:
     line: str
     facts: Any
 
-    @property
+    @cached_property
     def command(self) -> Command:
         return parse(self.line, ACTIONS)
 

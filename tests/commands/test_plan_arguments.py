@@ -9,6 +9,7 @@ import re
 import shlex
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
+from functools import cache
 
 import pytest
 from hypothesis import HealthCheck, given, settings
@@ -19,7 +20,7 @@ from bot.commands.parser import parse as parse_line
 from bot.commands.usage import options
 from bot.core.action import Step
 from bot.core.i18n import UserError
-from tests.actions.test_registry import ACTIONS, EXAMPLES, Example
+from tests.actions.test_registry import ACTIONS, EXAMPLES
 
 KEEPERS = ("remove", "qdevice", "certs", "corosync", "links", "maintenance", "ha", "evacuate", "build")
 OURS = [one for one in EXAMPLES if one.line.split()[0] in KEEPERS]
@@ -102,6 +103,15 @@ def words_of(steps: Iterable[Step]) -> Iterator[str]:
         yield from shlex.split(step.guard)
 
 
+@cache
+def known_words(number: int) -> set[str]:
+    example = OURS[number]
+    known = {*words_of(example.change.plan(example.command.args, example.facts)), *SLOTS}
+    known |= {option.option for option in options(example.command.verb)}
+    known |= {NUMBERS.sub("0", word) for word in known}  # what a guard says, of another address, link, node or time
+    return known
+
+
 def assert_plain(word: str, known: set[str]) -> None:
     if "\n" not in word:
         assert PLAIN.fullmatch(word), word
@@ -115,13 +125,11 @@ def assert_plain(word: str, known: set[str]) -> None:
     assert not odd_, odd_
 
 
-@pytest.mark.parametrize("example", OURS, ids=lambda one: one.line)
+@pytest.mark.parametrize("number", range(len(OURS)), ids=[one.line for one in OURS])
 @settings(max_examples=80, deadline=None, suppress_health_check=[HealthCheck.too_slow, HealthCheck.filter_too_much])
 @given(slip=slips)
-def test_plan_words_come_only_from_grammar_or_node_output(example: Example, slip: Slip) -> None:
-    known = {*words_of(example.change.plan(example.command.args, example.facts)), *SLOTS}
-    known |= {option.option for option in options(example.command.verb)}
-    known |= {NUMBERS.sub("0", word) for word in known}  # what a guard says, of another address, link, node or time
+def test_plan_words_come_only_from_grammar_or_node_output(number: int, slip: Slip) -> None:
+    example, known = OURS[number], known_words(number)
     try:
         command = parse_line(slip.typed(example.line), ACTIONS)
     except UserError:

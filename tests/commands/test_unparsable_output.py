@@ -2,6 +2,8 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from functools import cache
+from itertools import product
 
 import pytest
 from hypothesis import HealthCheck, given, settings
@@ -27,9 +29,15 @@ KEPT_AS_THEY_ARE: set[object] = {
     ConfiguredPorts,
 }  # files in which any line is valid
 STRICT = [fact for fact in FACTS if fact not in KEPT_AS_THEY_ARE]
-VERBS = [(action.name, verb.name) for action in ACTIONS.values() for verb in action.subcommands]
+FAST_SAMPLE = {"status", "nodes", "diagnose"}
+VERBS = [
+    pytest.param(action.name, verb.name, marks=() if action.name in FAST_SAMPLE else pytest.mark.integration)
+    for action in ACTIONS.values()
+    for verb in action.subcommands
+]
 NODES = (NodeName("pve01"), NodeName("pve02"))
 SIMULATED = SimulatedCluster()
+undamaged = cache(SIMULATED.run)
 ALICE = User(Account("T1", "U1"), "alice", "alice", MembershipStatus.MEMBER, "en")
 DEEP = "[" * 100_000  # more than Python's own JSON reader can follow
 HUGE = "9" * 5_000  # more digits than Python makes a number of
@@ -49,11 +57,10 @@ def test_every_parser_names_the_unparsable_line(fact: type[Fact], garbage: str) 
 
 
 @pytest.mark.parametrize("fact", FACTS, ids=lambda fact: fact.__name__)
-@pytest.mark.parametrize("garbage", GARBAGE, ids=lambda text: text[:12])
-@pytest.mark.parametrize("exit_", [0, 1, 2, 3, 126, 127, 255])
-def test_garbage_is_parsed_or_rejected_without_crashing(fact: type[Fact], garbage: str, exit_: int) -> None:
-    for output in (CommandResult(NODES[0], exit_, garbage), CommandResult(NODES[0], exit_, "", garbage)):
-        assert _is_read_or_not_understood(fact, output)
+def test_garbage_is_parsed_or_rejected_without_crashing(fact: type[Fact]) -> None:
+    for garbage, exit_ in product(GARBAGE, (0, 1, 2, 3, 126, 127, 255)):
+        for output in (CommandResult(NODES[0], exit_, garbage), CommandResult(NODES[0], exit_, "", garbage)):
+            assert _is_read_or_not_understood(fact, output), (garbage[:12], exit_)
 
 
 def _is_read_or_not_understood(fact: type[Fact], output: CommandResult) -> bool:
@@ -83,7 +90,7 @@ class Damaged:
         return [self._answer(call) for call in calls]
 
     def _answer(self, call: RemoteCommand) -> CommandResult:
-        said = SIMULATED.run(call.node, call.argv)
+        said = undamaged(call.node, call.argv)
         if call.node != NODES[0]:
             return CommandResult(call.node, said.exit, said.stdout, said.stderr)
         at = self.at % (len(said.stdout) + 1)

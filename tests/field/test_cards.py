@@ -49,7 +49,9 @@ def test_status_is_not_ok_when_diagnose_has_a_problem(case):
 
 
 @pytest.mark.parametrize("case", CASES)
-@pytest.mark.parametrize("command", ["reboot", "update", "evacuate"])
+@pytest.mark.parametrize(
+    "command", ["reboot", *(pytest.param(name, marks=pytest.mark.integration) for name in ("update", "evacuate"))]
+)
 def test_a_problem_that_a_plan_depends_on_is_on_its_card(case, command):
     found = problems(case)
     for node in sorted(load(case).keys() & NODES) if found else ():

@@ -25,6 +25,7 @@ def test_generated_pages_are_up_to_date() -> None:
     assert write("--check", DOCS) == 0, "run scripts/write-pages"
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize(
     ("name", "line"),
     [

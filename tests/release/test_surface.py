@@ -38,6 +38,7 @@ def test_declared_names_still_exist(kind):
     assert_still_offered(kind, format_entries(declared.COLLECTORS[kind]()))
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize("kind", ["exit_codes", "json_keys", "readyz", "http_routes", "metrics", "slack_ids"])
 def test_running_bot_keeps_its_interfaces(kind, observed):
     assert_still_offered(kind, observed[kind])

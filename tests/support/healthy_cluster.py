@@ -7,7 +7,6 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any
 
-from bot.actions import load_actions
 from bot.cluster.conf.packed import PackedConf
 from bot.commands.gather import FactCollector
 from bot.commands.parser import parse
@@ -17,6 +16,7 @@ from bot.core.names import NodeName
 from bot.demo.cluster.model.state import ClusterState, Layout, Power
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.services.clock import now_us
+from tests.support.in_process import ACTIONS
 
 THREE = Layout("pve-lab", ("pve01", "pve02", "pve03"), has_qdevice=False, version=3)
 
@@ -58,7 +58,7 @@ def replace_command(old: str, new: str) -> str:
 
 
 def _edit(nodes: HealthyNodes) -> Report:
-    command = parse("corosync edit", load_actions())
+    command = parse("corosync edit", ACTIONS)
     facts = FactCollector(nodes).gather(command.verb.facts)
     report: Report = command.verb.report(command.args, facts, facts)
     return report
@@ -66,7 +66,7 @@ def _edit(nodes: HealthyNodes) -> Report:
 
 def gather_facts(line: str, nodes: HealthyNodes | None = None) -> Any:
     """Gather the facts for a command line."""
-    command = parse(line, load_actions())
+    command = parse(line, ACTIONS)
     return FactCollector(nodes or HealthyNodes(), on=command.verb.on(command.args)).gather(
         command.verb.facts, partial(command.verb.followup_reads, command.args)
     )

@@ -81,6 +81,7 @@ def new_app(settings: SlackSettings, client: AsyncWebClient) -> AsyncApp:
         return AuthorizeResult(enterprise_id=enterprise_id, team_id=team_id, user_id=user_id, bot_token=token)
 
     return AsyncApp(
+        name="pve-cluster-bot",  # without one, Bolt reads the source of the whole call stack
         client=client,
         authorize=authorize,
         signing_secret=secret.reveal() if secret else "",

@@ -7,7 +7,6 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 
-from bot.actions import load_actions
 from bot.actions.build.checks import check
 from bot.actions.build.facts import Args, Facts
 from bot.actions.build.state import followup_facts
@@ -24,6 +23,7 @@ from bot.core.names import ClusterName, NodeName
 from bot.core.plan import Plan
 from tests.actions.create import helpers as create_helpers
 from tests.actions.join import helpers as join_helpers
+from tests.support.in_process import ACTIONS
 
 HOSTS = {f"pve0{n}": f"pve0{n}=10.0.1.1{n},10.0.2.1{n}" for n in (1, 2, 3)}
 LINE = " ".join(["build pve-prod", *HOSTS.values()])
@@ -89,12 +89,12 @@ def gather_facts(more: Answers | None = None, line: str = LINE) -> Facts:
 
 
 def args(line: str = LINE) -> Args:
-    found: Args = parse(line, load_actions()).args
+    found: Args = parse(line, ACTIONS).args
     return found
 
 
 def make_plan(line: str = LINE, more: Answers | None = None) -> Plan:
-    command, name = parse(line, load_actions()), ClusterName("pve-prod")
+    command, name = parse(line, ACTIONS), ClusterName("pve-prod")
     return planner.build_plan(command, name, line, gather_facts(more, line), requirements_for(command, name, ()))
 
 

@@ -7,13 +7,13 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 
-from bot.actions import load_actions
 from bot.cluster.changes.create.facts import Args, Facts, followup_facts
 from bot.commands.gather import FactCollector
 from bot.commands.parser import parse
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
+from tests.support.in_process import ACTIONS
 
 LINE = "create pve-prod --node pve01 --link0 10.0.1.11 --link1 10.0.2.11"
 HOST, CONF = "/proc/sys/kernel/hostname", "/etc/corosync/corosync.conf"
@@ -155,7 +155,7 @@ def successful_probes(words: Sequence[str]) -> str:
 
 
 def args(line: str = LINE) -> Args:
-    found: Args = parse(line, load_actions()).args
+    found: Args = parse(line, ACTIONS).args
     return found
 
 

@@ -6,7 +6,6 @@ import json
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from bot.actions import load_actions
 from bot.commands.parser import parse
 from bot.core.action import CommandResult, Finding, NodeUnreachableError, RemoteCommand, Report
 from bot.core.i18n import Text
@@ -14,6 +13,7 @@ from bot.demo.cluster.model.defects import NONE, Defects
 from bot.demo.cluster.model.state import ClusterState, Layout, Service
 from bot.demo.cluster.simulated import SimulatedCluster
 from tests.support.healthy_cluster import THREE, HealthyNodes, gather_facts
+from tests.support.in_process import ACTIONS
 
 Fault = Callable[[ClusterState], ClusterState]
 MINOR_FAULTS = Defects(clock_off_s={"pve02": 3.5}, custom=frozenset({"pve01"}))
@@ -51,13 +51,13 @@ def run_diagnosis(
 
 def validated_report(line: str, facts: object) -> Report:
     """Build the report and assert that it renders in both languages and as JSON, and suggests only valid commands."""
-    command = parse(line, load_actions())
+    command = parse(line, ACTIONS)
     report: Report = command.verb.report(command.args, facts, facts)
     texts = [report.headline, *(f.text for f in report.findings), *(f.fix for f in report.findings if f.fix)]
     assert all(text.render("en") and text.render("fr") and "{" not in text.render("en") for text in texts)
     assert json.loads(json.dumps(report.data)) == report.data
     for one in report.findings:
-        assert not one.command or parse(one.command, load_actions())
+        assert not one.command or parse(one.command, ACTIONS)
     return report
 
 

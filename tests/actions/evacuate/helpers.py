@@ -10,7 +10,6 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
-from bot.actions import load_actions
 from bot.cluster.operations.evacuate.facts import Args, Facts
 from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.resources import Resources
@@ -26,6 +25,7 @@ from bot.demo.cluster.model.defects import Defects
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.simulated import SimulatedCluster
 from tests.support.healthy_cluster import THREE
+from tests.support.in_process import ACTIONS
 
 LINE = "evacuate pve01"
 GIB = 1024**3
@@ -198,12 +198,12 @@ class EvacuationNodes:
 
 
 def args(line: str = LINE) -> Args:
-    found: Args = parse(line, load_actions()).args
+    found: Args = parse(line, ACTIONS).args
     return found
 
 
 def gather_facts(*guests: FakeGuest, line: str = LINE, **more: Any) -> Facts:
-    command = parse(line, load_actions())
+    command = parse(line, ACTIONS)
     facts: Facts = FactCollector(EvacuationNodes(guests, **more)).gather(
         command.verb.facts, partial(command.verb.followup_reads, command.args)
     )
@@ -216,12 +216,12 @@ def default_facts(**more: Any) -> Facts:
 
 
 def build_plan(facts: Facts, line: str = LINE) -> Plan:
-    command, name = parse(line, load_actions()), ClusterName("pve-lab")
+    command, name = parse(line, ACTIONS), ClusterName("pve-lab")
     return planner.build_plan(command, name, line, facts, requirements_for(command, name, ()))
 
 
 def check(facts: Facts, line: str = LINE) -> list[Finding]:
-    change = planner.change_of(parse(line, load_actions()))
+    change = planner.change_of(parse(line, ACTIONS))
     return change.check(args(line), facts)
 
 
@@ -234,11 +234,11 @@ def finding(facts: Facts, text: Text, line: str = LINE) -> Finding:
 
 
 def success_report(before: Facts, after: Facts, line: str = LINE) -> Report:
-    report: Report = parse(line, load_actions()).verb.report(args(line), before, after)
+    report: Report = parse(line, ACTIONS).verb.report(args(line), before, after)
     return report
 
 
 def failure_report(before: Facts, after: Facts, number: int, line: str = LINE) -> Report:
-    change = planner.change_of(parse(line, load_actions()))
+    change = planner.change_of(parse(line, ACTIONS))
     assert change.failure_report is not None
     return change.failure_report(args(line), before, after, number)

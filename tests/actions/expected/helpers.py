@@ -6,7 +6,6 @@ import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from bot.actions import load_actions
 from bot.actions.expected.facts import Args, Facts
 from bot.actions.expected.set_votes import check
 from bot.commands import planner
@@ -17,6 +16,7 @@ from bot.core.action import CommandResult, NodeUnreachableError
 from bot.core.i18n import Text, verbatim
 from bot.core.names import ClusterName, NodeName, Number
 from bot.core.plan import Plan
+from tests.support.in_process import ACTIONS
 from tests.support.recorded_nodes import RecordedNodes, answers
 
 GONE = ("pve03", "pve04", "pve05")
@@ -56,7 +56,7 @@ def finding_texts(n: int, facts: Facts, *, blocks: bool = True) -> list[str]:
 
 
 def make_plan(line: str, facts: object) -> Plan:
-    command = parse(line, load_actions())
+    command = parse(line, ACTIONS)
     name = ClusterName("pve-lab")
     return planner.build_plan(command, name, line, facts, requirements_for(command, name, ()))
 

@@ -7,7 +7,6 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import partial
 
-from bot.actions import load_actions
 from bot.cluster.certs.facts import Certificates, ServedCertificate
 from bot.cluster.changes.join.checks import check, followup_facts
 from bot.cluster.changes.join.facts import Args, Facts
@@ -28,6 +27,7 @@ from bot.core.names import ClusterName, NodeName
 from bot.core.plan import Plan
 from bot.demo.cluster.model.ca import SimulatedCa
 from bot.demo.cluster.model.state import Layout
+from tests.support.in_process import ACTIONS
 from tests.support.recorded_nodes import RecordedNodes, answers, members, stopped
 
 SITUATION, NEW = "dual-link-healthy", "pve04"
@@ -144,12 +144,12 @@ def gather_facts(more: Answers | None = None, line: str = OVER_API) -> Facts:
 
 
 def args(line: str = OVER_API) -> Args:
-    found: Args = parse(line, load_actions()).args
+    found: Args = parse(line, ACTIONS).args
     return found
 
 
 def make_plan(facts: Facts, line: str = OVER_API) -> Plan:
-    command = parse(line, load_actions())
+    command = parse(line, ACTIONS)
     name = ClusterName("pve-lab")
     return planner.build_plan(command, name, line, facts, requirements_for(command, name, ()))
 

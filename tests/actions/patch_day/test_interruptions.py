@@ -63,13 +63,13 @@ def assert_buttons_work(interrupted, report):
 @pytest.mark.parametrize(
     ("phase", "offset", "left"),
     [
-        (phases.DRAIN, 0, set()),
-        (phases.INSTALL, 0, DRAINED),
-        (phases.RECHECK, 0, DRAINED),
+        pytest.param(phases.DRAIN, 0, set(), marks=pytest.mark.integration),
+        pytest.param(phases.INSTALL, 0, DRAINED, marks=pytest.mark.integration),
+        pytest.param(phases.RECHECK, 0, DRAINED, marks=pytest.mark.integration),
         (phases.REBOOT, 1, FLAGGED),
-        (phases.RECOVER, 0, FLAGGED),
-        (phases.RETURN, -4, {"reboot.left-guests"}),
-        (phases.RETURN, -1, set()),
+        pytest.param(phases.RECOVER, 0, FLAGGED, marks=pytest.mark.integration),
+        pytest.param(phases.RETURN, -4, {"reboot.left-guests"}, marks=pytest.mark.integration),
+        pytest.param(phases.RETURN, -1, set(), marks=pytest.mark.integration),
     ],
 )
 def test_stop(phase, offset, left):
@@ -87,6 +87,7 @@ def test_a_failed_download_or_an_early_stop_leaves_nothing():
     assert day.service_state() == with_ha_and_ceph().service_state()
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize(("phase", "offset"), [(phases.DRAIN, 2), (phases.RECOVER, 0), (phases.RETURN, 0)])
 def test_quorum_is_lost(phase, offset):
     day, number = reach(phase, offset)
@@ -96,6 +97,7 @@ def test_quorum_is_lost(phase, offset):
     assert_buttons_work(day, report)
 
 
+@pytest.mark.integration
 def test_a_failed_installation_is_repaired_before_any_reboot():
     day, number = reach(phases.INSTALL)
     day.change_packages("pve02", install_fails=True)
@@ -107,6 +109,7 @@ def test_a_failed_installation_is_repaired_before_any_reboot():
     assert_buttons_work(day, report)
 
 
+@pytest.mark.integration
 def test_a_backup_fails_the_second_check():
     day, number = reach(phases.RECHECK)
     day.change(tasks=BACKUP)
@@ -116,6 +119,7 @@ def test_a_backup_fails_the_second_check():
     assert_buttons_work(day, report)
 
 
+@pytest.mark.integration
 def test_the_node_does_not_come_back():
     """PegaProx/project-pegaprox#40: the next node was started while one was down."""
     day, number = reach(phases.REBOOT)

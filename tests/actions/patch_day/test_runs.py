@@ -18,6 +18,7 @@ def phases_of(plan):
     return [phase for phase, _ in groupby(step.phase for step in plan.steps)]
 
 
+@pytest.mark.integration
 def test_three_nodes_in_turn_by_following_the_buttons():
     """kubereboot/kured#63: a node was left drained. PegaProx/project-pegaprox#185: no progress was shown."""
     day, asks = with_ha_and_ceph(), ("update pve01",)
@@ -89,6 +90,7 @@ def test_no_reboot():
     assert (report.level, report.data["nodes_done"], day.boot_id("pve02")) == (Severity.GOOD, [], boot)
 
 
+@pytest.mark.integration
 def test_an_operators_maintenance_and_noout_stay():
     day = with_ha_and_ceph()
     day.run("maintenance enter pve02")

@@ -7,7 +7,6 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any
 
-from bot.actions import load_actions
 from bot.commands.gather import FactCollector
 from bot.commands.parser import parse
 from bot.core.action import CommandResult, Finding, NodeUnreachableError, RemoteCommand
@@ -16,6 +15,7 @@ from bot.core.names import NodeName
 from bot.demo.cluster.model.state import ClusterState, Layout
 from bot.demo.cluster.simulated import SimulatedCluster
 from tests.support.healthy_cluster import HealthyNodes
+from tests.support.in_process import ACTIONS
 
 PAIR = Layout("pve-lab", ("pve01", "pve02"), has_qdevice=False, version=3)
 WITH_QDEVICE = replace(PAIR, has_qdevice=True)
@@ -50,13 +50,13 @@ def pair(layout: Layout = PAIR, change: StateChange = lambda now: now, **more: A
 
 
 def gather_facts(line: str, nodes: OverriddenNodes | None = None, *, beside: bool = False) -> Any:
-    command = parse(line, load_actions())
+    command = parse(line, ACTIONS)
     one = FactCollector(nodes or pair(), beside=(QNETD,) if beside else ())
     return one.gather(command.verb.facts, partial(command.verb.followup_reads, command.args))
 
 
 def findings(line: str, nodes: OverriddenNodes | None = None, *, beside: bool = False) -> list[Finding]:
-    command = parse(line, load_actions())
+    command = parse(line, ACTIONS)
     assert command.verb.change is not None
     return list(command.verb.change.check(command.args, gather_facts(line, nodes, beside=beside)))
 

@@ -108,6 +108,7 @@ def test_unmigrated_keys_are_tolerated_and_shown():
     assert verdicts("healthy") == {}
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize("muted", ["", "(MUTED, ttl 4h) "])
 @pytest.mark.parametrize(
     ("flags", "fix"),
@@ -135,6 +136,7 @@ def test_muting_does_not_hide_the_flags_of_an_osd_or_host(changes):
     assert verdicts("healthy", changes)["stop-warnings"].blocks
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize(
     ("checks", "command"),
     [
@@ -156,6 +158,7 @@ def with_margin():
     return {STATUS: status} | {line: ProcessOutput() for line in down if "ok-to-stop" in line}
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize(
     ("offline", "changes", "expected"),
     [
@@ -171,6 +174,7 @@ def test_an_offline_node_excuses_only_its_own_daemons(offline, changes, expected
     assert {code: finding.blocks for code, finding in found.items()} == expected
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize(
     ("line", "old", "new", "code"),
     [

@@ -79,7 +79,8 @@ def run(engine, update_plan):
     return WatchedRun(engine, with_ha_and_ceph().cluster, update_plan)
 
 
-@pytest.mark.parametrize("line", ["reboot pve01", pytest.param("update pve02", marks=pytest.mark.integration)])
+@pytest.mark.integration
+@pytest.mark.parametrize("line", ["reboot pve01", "update pve02"])
 def test_a_whole_run_raises_no_alert(engine, line):
     day, node = with_ha_and_ceph(), line.split()[1]
     run = WatchedRun(engine, day.cluster, day.plan(line))

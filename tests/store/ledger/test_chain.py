@@ -200,6 +200,7 @@ def test_event_rolls_back_with_its_transaction(ledger: SqlLedger, engine: Engine
     assert [row.seq for row in ledger.page()] == [1]
 
 
+@pytest.mark.integration
 def test_six_processes_make_one_chain(ledger: SqlLedger, url: str) -> None:
     for process in appenders(url, 6, 100):
         process.communicate()
@@ -208,6 +209,7 @@ def test_six_processes_make_one_chain(ledger: SqlLedger, url: str) -> None:
     assert ledger.verify().rows == 601
 
 
+@pytest.mark.integration
 def test_verification_uses_snapshot_during_writes(ledger: SqlLedger, url: str) -> None:
     writer = appenders(url, 1, 300)[0]
     verdicts = {ledger.verify().problem for _ in iter(writer.poll, 0)}
@@ -215,6 +217,7 @@ def test_verification_uses_snapshot_during_writes(ledger: SqlLedger, url: str) -
     assert verdicts == {None}
 
 
+@pytest.mark.integration
 def test_killed_writer_leaves_intact_chain_with_all_committed_events(ledger: SqlLedger, url: str) -> None:
     told = 0
     for process in appenders(url, 3, 10_000):

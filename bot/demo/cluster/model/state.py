@@ -213,6 +213,15 @@ class ClusterState:
 
     def members(self, node: str) -> tuple[str, ...]:
         """Return the node's partition, including itself, sorted by ID."""
+        if node not in self._partitions:
+            self._partitions[node] = self._find_partition(node)
+        return self._partitions[node]
+
+    @cached_property
+    def _partitions(self) -> dict[str, tuple[str, ...]]:
+        return {}
+
+    def _find_partition(self, node: str) -> tuple[str, ...]:
         if self.conf_of(node) is None:
             return (node,)
         listed = self.member_conf(node).names
