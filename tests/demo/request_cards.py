@@ -62,7 +62,7 @@ class Card:
         return self.send(self.open_form(user), user, typed, statement)
 
     def open_form(self, user: str, action: str = "form/approve") -> str:
-        """Click and wait for the new form. The click itself returns at any change, such as an update of the card."""
+        """Click and wait for the new form. On a busy machine, the click itself may return earlier."""
         before = set(self._forms(user))
         self.click(user, action)
         return until(lambda: next((view for view in self._forms(user) if view not in before), None), lambda: self.text)

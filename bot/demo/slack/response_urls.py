@@ -22,13 +22,17 @@ LIFETIME_S = 30 * 60
 
 @dataclass
 class ResponseUrl:
-    """An issued URL. `source` is the clicked message, or None for a slash command."""
+    """An issued URL. `source` is the clicked message, or None for a slash command.
+
+    `replies` holds the messages that were posted, replaced or deleted through it.
+    """
 
     user: str
     channel: str
     at: float
     source: Message | None = None
     uses: int = 0
+    replies: list[Message] = field(default_factory=list)
 
 
 @dataclass
@@ -47,6 +51,9 @@ class ResponseUrls:
     def used(self, url: str) -> int:
         return self.urls[url.rpartition("/")[2]].uses
 
+    def replies(self, url: str) -> list[Message]:
+        return self.urls[url.rpartition("/")[2]].replies
+
     async def answer(self, request: Request) -> Response:
         if self.faults.consume("web_api_down"):
             return PlainTextResponse("upstream connect error", 503)
@@ -63,7 +70,7 @@ class ResponseUrls:
             return JSONResponse({"ok": False, "error": wrong}, 404)
         try:
             body = json.loads(text)
-            self._apply(url, body)
+            url.replies.append(self._apply(url, body))
         except (ValueError, AttributeError):
             return PlainTextResponse("invalid_payload", 400)
         except MethodError as failed:
@@ -80,16 +87,16 @@ class ResponseUrls:
             return "used_url"
         return "expired_url" if self.workspace.clock.now() - url.at > LIFETIME_S else ""
 
-    def _apply(self, url: ResponseUrl, body: Any) -> None:
+    def _apply(self, url: ResponseUrl, body: Any) -> Message:
         if body.get("delete_original") and url.source in self.workspace.messages:
             self.workspace.remove(url.source)
-            return
+            return url.source
         check_message(body)
         # A slash command has no source, so Slack adds a message (slackapi/bolt-js#2287, slackapi/bolt-python#1268).
         if body.get("replace_original") and url.source in self.workspace.messages:
             self.workspace.change(url.source, body)
-            return
-        post_reply(self.workspace, url.user, url.channel, body)
+            return url.source
+        return post_reply(self.workspace, url.user, url.channel, body)
 
 
 def check_message(body: Object) -> None:

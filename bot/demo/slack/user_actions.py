@@ -16,7 +16,8 @@ from bot.demo.slack.response_urls import ResponseUrls, check_message, post_reply
 from bot.demo.slack.workspace import Message, View, Workspace
 
 WAIT_S = 10.0
-SETTLE_S = 0.1  # an answer may come in several messages
+SETTLE_S = 0.1  # a card or a modal may follow the reply
+REST_S = 5.0  # for the remaining messages of a long reply
 
 
 class ImpossibleActionError(BotError):
@@ -39,9 +40,12 @@ class UserActions:
         payload = payloads.slash(person, where, (self.app.command, text), url, trigger)
         ack = await self.post.send(Delivery("slash_commands", payload))
         ack = self._take_command_ack(person, where, ack)
-        if not ack.error and await self._wait_for_new(person, where, before, wait_s):
-            await self._wait_for_reply(person, where, self._screen(person, where), SETTLE_S)
-        return {"ack": ack_json(ack)} | self._screen_changes(person, where, before)
+        if not ack.error:
+            if not ack.body:
+                await self._wait_for_own_reply(person, url, before, wait_s)
+                await self.workspace.changes.until(lambda: not self._is_partial(url), min(wait_s, REST_S))
+            await self._wait_for_reply(person, where, before, min(wait_s, SETTLE_S))
+        return {"ack": ack_json(ack)} | self._screen_changes(person, where, before, url)
 
     async def click(self, user: str, where: Object, action_id: str, value: Any, wait_s: float = WAIT_S) -> Object:
         """Press or choose `action_id` in the message {channel, ts} or the view {view_id}."""
@@ -107,9 +111,12 @@ class UserActions:
     async def _interact(self, person: Person, channel: Channel, payload: Object, wait_s: float) -> Object:
         before = self._screen(person, channel)
         ack = await self.post.send(Delivery("interactive", payload))
+        url = payload.get("response_url") or ""
         if not ack.error:
-            await self._wait_for_reply(person, channel, before, wait_s)
-        return {"ack": ack_json(ack)} | self._screen_changes(person, channel, before)
+            if url:
+                await self._wait_for_own_reply(person, url, before, wait_s)
+            await self._wait_for_reply(person, channel, before, min(wait_s, SETTLE_S) if url else wait_s)
+        return {"ack": ack_json(ack)} | self._screen_changes(person, channel, before, url)
 
     def _take_command_ack(self, person: Person, channel: Channel, ack: Ack) -> Ack:
         """Post the ack's message, or Slackbot's error if the command failed."""
@@ -125,20 +132,28 @@ class UserActions:
             self.workspace.post(message)
         return ack
 
+    async def _wait_for_own_reply(self, person: Person, url: str, before: Object, wait_s: float) -> None:
+        """Wait for a final reply through `url`, or a new modal. Cards and alerts can change at any time."""
+
+        def has_come() -> bool:
+            own = (one for one in self.workspace.views.values() if (one.user, one.type) == (person.id, "modal"))
+            return bool(self._final_replies(url)) or any(one.id not in before for one in own)
+
+        await self.workspace.changes.until(has_come, wait_s)
+
+    def _final_replies(self, url: str) -> list[Message]:
+        return [one for one in self.urls.replies(url) if not is_interim(one.blocks)] if url else []
+
+    def _is_partial(self, url: str) -> bool:
+        """Return whether more messages follow. The bot ends its reply with a footer that repeats the command."""
+        blocks = [block for one in self._final_replies(url) for block in one.blocks]
+        return bool(blocks) and not (blocks[-1]["type"] == "context" and self.app.command in str(blocks[-1]))
+
     async def _wait_for_reply(self, person: Person, channel: Channel, before: Object, wait_s: float) -> None:
         """Wait for the first answer that is not an interim message, then until a moment passes without another."""
         now, patience_s = before, wait_s
         while await self._wait_for_change(person, channel, now, patience_s):
             now, patience_s = self._screen(person, channel), SETTLE_S
-
-    async def _wait_for_new(self, person: Person, channel: Channel, before: Object, wait_s: float) -> bool:
-        """Wait for a new message or view. An older card that is edited meanwhile does not answer a slash command."""
-
-        def has_new() -> bool:
-            interim = {one.ts for one in self.workspace.messages if is_interim(one.blocks)}
-            return bool(self._screen(person, channel).keys() - before.keys() - interim)
-
-        return await self.workspace.changes.until(has_new, wait_s)
 
     async def _wait_for_change(self, person: Person, channel: Channel, from_: Object, wait_s: float) -> bool:
         def differs() -> bool:
@@ -157,12 +172,14 @@ class UserActions:
         messages = {one.ts: one.edited for one in seen}
         return messages | {one.id: one.hash for one in self.workspace.views.values() if one.user == person.id}
 
-    def _screen_changes(self, person: Person, channel: Channel, before: Object) -> Object:
-        now = self._screen(person, channel)
+    def _screen_changes(self, person: Person, channel: Channel, before: Object, url: str) -> Object:
+        """Describe what changed on the user's screen. The replies through `url` come first."""
+        now, own = self._screen(person, channel), {one.ts for one in self._final_replies(url)}
         fresh = {key for key, version in now.items() if before.get(key, "") != version}
         messages = [
             message_json(one) for one in self.workspace.messages if one.channel == channel.id and one.ts in fresh
         ]
+        messages.sort(key=lambda one: one["ts"] not in own)
         final = [one for one in messages if not is_interim(one["blocks"])]
         return {"messages": final or messages, "removed": sorted(set(before) - set(now)), "views": self._views(person)}
 

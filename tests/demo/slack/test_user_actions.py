@@ -54,7 +54,7 @@ async def test_editing_an_older_message_does_not_answer_a_command(local_slack):
 
     async with connected(local_slack, app, "socket"):
         seen = await asyncio.to_thread(Person(local_slack).send_command, "status")
-    assert [one["text"] for one in seen["messages"]] == ["edited card", "the reply"]
+    assert [one["text"] for one in seen["messages"]] == ["the reply", "edited card"]
 
 
 @BOTH
