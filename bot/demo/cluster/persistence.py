@@ -32,7 +32,7 @@ def write(path: Path, kept: SavedState) -> None:
     situation = STATE_ADAPTER.dump_python(kept.situation, mode="json", include=set(SAVED_FIELDS))
     tickets = {node: {id_: asdict(left) for id_, left in own.items()} for node, own in kept.tickets.items()}
     new = path.with_suffix(".new")
-    new.write_text(json.dumps({"situation": situation, "boots": dict(kept.boots), "tickets": tickets}, indent=1))
+    new.write_text(json.dumps({"situation": situation, "boots": dict(kept.boots), "tickets": tickets}))
     new.replace(path)
 
 

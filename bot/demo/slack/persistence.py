@@ -15,7 +15,7 @@ from bot.demo.slack.workspace import Message, Upload, Workspace
 def write(path: Path, workspace: Workspace) -> None:
     """Save the workspace atomically."""
     state = {
-        "messages": [asdict(one) for one in workspace.messages],
+        "messages": [vars(one) for one in workspace.messages],  # on every change; `asdict` would copy every block
         "files": [_file(one) for one in workspace.files.values() if one.content is not None],
         "counted": workspace.counted,
     }
