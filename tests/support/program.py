@@ -19,10 +19,7 @@ from typing import Self
 
 PR_SET_PDEATHSIG = 1  # prctl(2)
 FORKS = multiprocessing.get_context("forkserver")
-# Preload what most commands import, including their lazy imports.
-FORKS.set_forkserver_preload(
-    ["bot.cli", "bot.app.server", "bot.demo.run", "bot.store.admin.revisions", "bot.slack.api.check"]
-)
+FORKS.set_forkserver_preload(["tests.support.preload"])  # a process has one fork server, so set this only here
 
 
 class Program:

@@ -9,7 +9,6 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from itertools import count
-from multiprocessing import get_context
 from multiprocessing.process import BaseProcess
 from pathlib import Path
 from uuid import uuid4
@@ -33,9 +32,8 @@ from tests.app.dispatch.nodes import FileNodes, NodeBehavior
 from tests.app.dispatch.sample_action import WORK
 from tests.app.dispatch.worker import WorkerSpec, main
 from tests.connectors.ssh.sshd import until
+from tests.support.program import FORKS
 
-FORKS = get_context("forkserver")
-FORKS.set_forkserver_preload(["tests.app.dispatch.worker", "tests.chaos.crash_points"])
 ALICE, BOB = Account("T1", "alice"), Account("T1", "bob")
 ONE_OTHER = Rule(approvals=(ApproverQuota("ops"),))
 READY_S, DONE_S = 120, 120
