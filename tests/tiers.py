@@ -2,18 +2,33 @@
 
 fast  needs only Python; `make test`
 ci    marked `integration`, `postgres` or `smoke`; `make ci`
-full  marked `lab`, `browser` or `peer`, unless also marked `smoke`; `make test-all`
+full  marked `lab`, `browser`, `peer` or `exhaustive`, unless also marked `smoke`; `make test-all`
 
 `--require-suite MARKER` fails the run if no test with that marker ran.
 """
 
 from pathlib import Path
+from zlib import crc32
 
 import pytest
 
 INTEGRATION_DIRECTORIES = {"chaos", "charts", "dispatch", "model", "ssh"}
 # These check that a step never runs twice and a request is never lost: a single failure counts.
 NEVER_RETRIED = {"chaos", "model"}
+# These mostly wait, for a minute or more. Started late, they would end after all others.
+START_FIRST = (
+    "tests/lab/test_whole_story.py",
+    "tests/demo/test_approval.py",
+    "tests/chaos/test_kill.py",
+    "tests/demo/test_build.py",
+    "tests/chaos/test_frozen.py",
+    "tests/demo/test_update_resume.py",
+    "tests/demo/test_story.py",
+)
+
+
+def pytest_configure(config):
+    config.addinivalue_line("markers", "exhaustive: the rest of a wide sweep, of which CI runs a sample")
 
 
 def pytest_addoption(parser):
@@ -25,7 +40,7 @@ def pytest_addoption(parser):
 def tier_of(markers):
     if "smoke" in markers:
         return "ci"
-    if markers & {"lab", "browser", "peer"}:
+    if markers & {"lab", "browser", "peer", "exhaustive"}:
         return "full"
     return "ci" if markers & {"integration", "postgres"} else "fast"
 
@@ -45,7 +60,13 @@ def pytest_collection_modifyitems(config, items):
         item.user_properties += [("suite", name) for name in config.getoption("require_suite") if name in markers]
         (selected if wanted in {None, tier_of(markers)} else deselected).append(item)
     config.hook.pytest_deselected(items=deselected)
-    items[:] = selected
+    items[:] = sorted(selected, key=_start_order) if wanted == "ci" else selected
+
+
+def _start_order(item):
+    """Mix the directories in a fixed order, so that files that wait run beside files that compute."""
+    file = item.nodeid.partition("::")[0]
+    return START_FIRST.index(file) if file in START_FIRST else len(START_FIRST) + crc32(file.encode())
 
 
 def _suites_not_run(config):

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 
+import pytest
+
 from bot.approvals.request import State
 from bot.store.ledger.repository import SqlLedger
 from tests.model.clock import Clock
 from tests.model.flow import Phase
 from tests.model.replay import TICK_US, Replay
 from tests.model.walks import WalkStep, walk
-
-WALKS = 150
 
 
 @contextmanager
@@ -26,10 +26,11 @@ def replaying(clock: Clock, seed: int) -> Iterator[Replay]:
         replay.close()
 
 
-def test_implementation_conforms_to_model(clock: Clock) -> None:
+@pytest.mark.parametrize("walks", [75, pytest.param(150, marks=pytest.mark.exhaustive)])
+def test_implementation_conforms_to_model(clock: Clock, walks: int) -> None:
     seen: set[State] = set()
     done: set[str] = set()
-    for seed in range(WALKS):
+    for seed in range(walks):
         with replaying(clock, seed) as replay:
             for passed in _replayed(replay, seed):
                 seen.add(passed.after.state)

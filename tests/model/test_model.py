@@ -47,6 +47,7 @@ def test_every_state_can_reach_a_final_state(design: SearchResult) -> None:
     assert stuck_states(design.states) == []
 
 
+@pytest.mark.exhaustive
 def test_a_run_that_nobody_takes_over_would_be_stuck() -> None:
     abandoned = frozenset({"abandon"})
     assert {flow.state for flow in stuck_states(search(abandoned).states, abandoned)} == {State.RUNNING}

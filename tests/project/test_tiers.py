@@ -48,11 +48,12 @@ def test_every_test_is_in_exactly_one_tier(project):
     add(project, "test_smoke", "lab", "smoke")
     add(project, "chaos/test_kill")
     add(project, "chaos/test_lab", "lab")
+    add(project, "chaos/test_sweep", "postgres", "exhaustive")
     fast = {"test_plain": 1}
     ci = {"test_postgres": 1, "test_smoke": 1, "test_kill": 1}
     assert run(project, "--tier", "fast")[1] == fast
     assert run(project, "--tier", "ci")[1] == fast | ci
-    assert run(project, "--tier", "full")[1] == fast | ci | {"test_lab": 1}
+    assert run(project, "--tier", "full")[1] == fast | ci | {"test_lab": 1, "test_sweep": 1}
 
 
 def add_skipped(project, name, *markers):
@@ -93,7 +94,9 @@ def test_a_second_failure_fails_the_run(project):
     assert (result.returncode, runs) == (1, {"test_broken": 2})
 
 
-@pytest.mark.parametrize(("name", "markers"), [("test_strict", ()), ("chaos/test_strict", ("lab",))])
+@pytest.mark.parametrize(
+    ("name", "markers"), [("test_strict", ()), ("test_strict", ("exhaustive",)), ("chaos/test_strict", ("lab",))]
+)
 def test_other_failures_are_never_retried(project, name, markers):
     add(project, name, *markers, failures=1)
     add(project, "test_late", "lab", failures=1)
