@@ -13,6 +13,7 @@ from bot.actions import load_actions
 from bot.cluster.conf.files import LocalConf, SharedConf
 from bot.cluster.ha.commands import CrmCommands
 from bot.cluster.host.interfaces_file import ConfiguredPorts
+from bot.cluster.host.versions import PveVersion
 from bot.commands.node_reads import list_node_reads
 from bot.commands.processor import Cluster, CommandProcessor
 from bot.core.action import CommandResult, Fact, NodeUnreachableError, ParseError, RemoteCommand
@@ -110,3 +111,10 @@ def test_every_subcommand_tolerates_arbitrary_node_output(
     assert answer.report is not None or answer.refusal is not None
     if answer.report is not None:
         assert answer.report.headline.render("fr")
+
+
+def test_a_version_with_too_many_digits_is_unparsable() -> None:
+    output = sound(PveVersion)
+    assert PveVersion.parse(output).release
+    with pytest.raises(ParseError):
+        PveVersion.parse(CommandResult(NODES[0], 0, output.stdout.replace("Version: ", f"Version: {HUGE}")))

@@ -9,7 +9,7 @@ from typing import ClassVar, Self
 from bot.core.action import CommandResult, ParseError
 
 _INSTALLED = re.compile(r"^Status: \S+ ok installed$", re.MULTILINE)
-_PACKAGE = re.compile(r"^Version: ([0-9][\w.:~+-]*)$", re.MULTILINE)
+_PACKAGE = re.compile(r"^Version: ([0-9][\w.:~+-]{0,99})$", re.MULTILINE)
 _COROSYNC = re.compile(r"Corosync Cluster Engine, version '([^']+)'")
 _UPTIME = re.compile(r"(\d{1,12})\.\d+ \d+\.\d+")
 
