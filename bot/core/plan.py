@@ -159,7 +159,8 @@ def _encode_votes(votes: Votes | None) -> Json:
 def _decode_plan(document: dict[str, Any]) -> Plan:
     decoded = {
         "risk": Risk(document["risk"]),
-        "words": literal(**document["words"]),
+        "summary": literal(**document.pop("words")),
+        "preconditions": document.pop("rests_on"),
         "undo": literal(**document["undo"]),
         "statement": literal(**document["statement"]) if document["statement"] else None,
         "steps": tuple(_decode_step(step) for step in document["steps"]),
