@@ -95,8 +95,8 @@ def _wait_for_end(bot: ChangeDriver, request: Request) -> None:
 @contextmanager
 def _dispatching(bot: ChangeDriver, watch: Stopwatch) -> Iterator[Callable[[], None]]:
     pause = InterruptibleSleep()
-    executor = {name: watch.over(one) for name, one in bot.step_monitor.executors.items()}
-    step_monitor = replace(bot.step_monitor, executor=executor)
+    executors = {name: watch.over(one) for name, one in bot.step_monitor.executors.items()}
+    step_monitor = replace(bot.step_monitor, executors=executors)
     requests, workflow = watch.over(bot.requests), watch.over(bot.workflow)
     runner = Runner(
         requests, workflow, StubDirectory(), lambda _request, _report: (), step_monitor, pause.sleep, "bench"

@@ -97,7 +97,7 @@ def test_corrupt_request_is_reported_but_not_fatal_once_ended(shell: Shell, caps
             store_request(engine, id_)
         apply_triggers(SqlRequestRepository(engine, now_us), "r2", Trigger.DENY)
         for id_ in ("r1", "r2"):
-            corrupt_request(engine, id_, requirements='{"slots":[],"from_tomorrow":1}')
+            corrupt_request(engine, id_, demand='{"slots":[],"from_tomorrow":1}')
     ran = shell.here(capsys, "check", "--ssh", "--json")
     told = [one for one in json.loads(ran.stdout)["findings"] if one["part"] == "requests"]
     assert {one["text"].split()[3]: one["level"] for one in told} == {"r1": "bad", "r2": "warning"}

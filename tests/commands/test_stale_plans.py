@@ -83,7 +83,7 @@ def planned(line: str, nodes: Nodes) -> Plan | None:
 def vanished(nodes: Nodes) -> None:
     """The last member loses its power."""
     nodes.cluster.power(str(nodes.names[-1]), Power.OFF)
-    nodes.errors |= {str(nodes.names[-1])}
+    nodes.silent |= {str(nodes.names[-1])}
 
 
 def appeared(nodes: Nodes) -> None:
@@ -111,7 +111,7 @@ def moved(nodes: Nodes) -> None:
 
 def returned(nodes: Nodes) -> None:
     nodes.cluster.power(str(nodes.names[-1]), Power.ON)
-    nodes.errors -= {str(nodes.names[-1])}
+    nodes.silent -= {str(nodes.names[-1])}
 
 
 @pytest.mark.parametrize("line", LINES)
@@ -131,7 +131,7 @@ def test_unreachable_step_node_supersedes_plan(line: str) -> None:
     approved = planned(line, nodes)
     assert approved is not None
     for node in {step.on for step in approved.steps} & {*nodes.names}:
-        now = planned(line, replace(nodes, errors=frozenset({node})))
+        now = planned(line, replace(nodes, silent=frozenset({node})))
         assert now is None or stale_reason(approved, now) is not None, node
 
 

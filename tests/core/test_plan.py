@@ -74,7 +74,7 @@ def test_step_commands_round_trip(made: Plan) -> None:
 def test_a_stored_plan_reads_alike_in_each_language(made: Plan) -> None:
     again = parse_plan(made.text)
     for language in ("en", "fr"):
-        assert again.words.render(language) == made.summary.render(language)
+        assert again.summary.render(language) == made.summary.render(language)
         assert again.undo.render(language) == made.undo.render(language)
 
 

@@ -82,7 +82,7 @@ class Replay:
         self.sweep = RequestTimers(
             self.requests, self.workflow, lambda _request, _due: (), lambda _group: GroupMembers(), lambda _id: ()
         )
-        self.executor = [SteppedWorker(partial(self._work, f"worker-{number}")) for number in (0, 1)]
+        self.workers = [SteppedWorker(partial(self._work, f"worker-{number}")) for number in (0, 1)]
         self._submit()
 
     def take(self, step: Step) -> UserError | None:
@@ -90,7 +90,7 @@ class Replay:
         if step.what in INTERACTIONS:
             return self._act(INTERACTIONS[step.what], step.who)
         if step.who.isdecimal():
-            hand = self.executor[int(step.who)]
+            hand = self.workers[int(step.who)]
             hand.kill() if step.what == "crashes" else hand.go()
         else:
             self._world(step)
@@ -103,7 +103,7 @@ class Replay:
         return [f"{key}: {is_[key]!r}, the model says {says[key]!r}" for key in is_ if is_[key] != says[key]]
 
     def close(self) -> None:
-        for hand in self.executor:
+        for hand in self.workers:
             hand.kill()
 
     @property
@@ -123,7 +123,7 @@ class Replay:
             "run by": request.execute_by_us and (request.execute_by_us - self.start_us) // TICK_US,
             "runs": len(self.node.runs),
             "node": True,
-            "workers": [hand.at for hand in self.executor],
+            "workers": [hand.at for hand in self.workers],
         }
 
     def _expected(self, flow: ModelState, request: Request) -> dict[str, object]:

@@ -171,7 +171,7 @@ def test_stop_request_is_announced_before_taking_effect(engine: Engine, approval
 
 
 def test_action_on_corrupt_request_is_refused_and_recorded(engine: Engine, approval_env: ApprovalHarness) -> None:
-    corrupt_request(engine, "abc-1", requirements="[]")
+    corrupt_request(engine, "abc-1", demand="[]")
     for deed in (InteractionType.APPROVE, InteractionType.CANCEL):
         with pytest.raises(UserError, match="Request abc-1 cannot be read"):
             approval_env.hear(BOB, deed)

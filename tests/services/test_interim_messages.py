@@ -188,7 +188,7 @@ def test_unchanged_outputs_are_evaluated_only_once(bot, monkeypatch):
     monkeypatch.setattr(read_tracker, "QUIET_S", 0)
     respond = Mock(return_value=Response("status", refusal=read_tracker.NOT_YET))
     tracker = read_tracker.ReadTracker(FactCollector(bot.nodes), respond)
-    bot.pool.submit(tracker.command, [RemoteCommand(node, ("true",)) for node in ("pve01", "pve02")])
+    bot.pool.submit(tracker.ask, [RemoteCommand(node, ("true",)) for node in ("pve01", "pve02")])
     until(lambda: tracker.preliminary_answer() is None and respond.called, WAIT_S)
     assert tracker.preliminary_answer() is None
     assert respond.call_count == 1

@@ -174,7 +174,7 @@ def test_failing_request_does_not_block_sweep(harness: TimerHarness) -> None:
 def test_corrupt_request_does_not_block_other_timers(harness: TimerHarness) -> None:
     for number in range(3):
         store_request(harness.engine, f"r{number}")
-    corrupt_request(harness.engine, "r0", requirements="[]")
+    corrupt_request(harness.engine, "r0", demand="[]")
     harness.after(30)
     harness.after(60)
     harness.sweep.supersede_on_policy_change()

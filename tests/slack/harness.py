@@ -122,7 +122,7 @@ class SlackHarness:
         """Create a `CardSync` with empty caches, as after a restart."""
         client = async_client(self.settings)
         glass, of = bool(self.glass), self.directory.language_of
-        today = CurrentPolicyView(self.made.people.who, self.made.handler.workflow).of
+        today = CurrentPolicyView(self.made.users.who, self.made.handler.workflow).of
         return CardSync(self.cards, self.requests, client, self.now_us, has_glass=glass, language_of=of, today=today)
 
     def now_us(self) -> int:
@@ -145,7 +145,7 @@ class SlackHarness:
             record_s=60,
             language_of=self.directory.language_of,
         )
-        wizard = Wizard(app, receiver, self.made.handler.workflow.actions, self.made.command, self.made.drafts)
+        wizard = Wizard(app, receiver, self.made.handler.workflow.actions, self.made.ask, self.made.drafts)
         editor = ConfEditor(app, receiver, self.made.handler.workflow, self.directory.who)
         filler = CommandFormHandler(app, receiver, self.made.handler.workflow, self.directory.who)
         opens = (wizard.open, editor.open, filler.open)

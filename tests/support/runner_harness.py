@@ -127,15 +127,15 @@ class RunnerHarness:
 
     def runner(self, **nodes: object) -> Runner:
         workflow = self.workflow(**nodes)
-        executor = {name: cluster.executor for name, cluster in workflow.clusters.items() if cluster.executor}
-        return self.runner_of(workflow, executor)
+        executors = {name: cluster.executor for name, cluster in workflow.clusters.items() if cluster.executor}
+        return self.runner_of(workflow, executors)
 
     def runner_without_cluster(self) -> Runner:
         """Build a runner whose configuration no longer has the cluster."""
         return self.runner_of(CommandProcessor({}, {WORK.name: WORK}, (self.rule,)), {})
 
-    def runner_of(self, workflow: CommandProcessor, executor: Mapping[ClusterName, StepExecutor]) -> Runner:
-        step_monitor = StepMonitor(executor, now_us, lambda _s: None, Secret)
+    def runner_of(self, workflow: CommandProcessor, executors: Mapping[ClusterName, StepExecutor]) -> Runner:
+        step_monitor = StepMonitor(executors, now_us, lambda _s: None, Secret)
         parts = (self.requests, workflow, self.people, self.tell, step_monitor)
         return Runner(*parts, self.sleep, "me", self.glass_group)
 

@@ -88,7 +88,7 @@ def test_journal_gives_maintenance_start_time() -> None:
     text += entry(15, "service 'vm:1': state changed from 'started' to 'migrate'  (node = pve03, target = pve01)")
     text += entry(20, "node 'pve02': state changed from 'unknown' => 'online'")
     found = HaLog.parse(said(text))
-    assert found.buttons == (NodeStateChange(10, "pve03", "maintenance"), NodeStateChange(20, "pve02", "online"))
+    assert found.turns == (NodeStateChange(10, "pve03", "maintenance"), NodeStateChange(20, "pve02", "online"))
     assert [found.maintenance_since_us(node) for node in ("pve03", "pve02", "pve01")] == [10, None, None]
     later = HaLog.parse(said(text + entry(30, "node 'pve03': state changed from 'maintenance' => 'online'")))
     assert later.maintenance_since_us("pve03") is None

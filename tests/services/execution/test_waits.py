@@ -37,7 +37,7 @@ class Scenario:
     """An approved plan and its node, on a clock that only sleeping advances. The node is silent while `away`."""
 
     def __init__(self, runner_env, *steps, exits=(0,)):
-        self.world, self.seconds, self.epoch_us = runner_env, 0.0, now_us()
+        self.runner_env, self.seconds, self.epoch_us = runner_env, 0.0, now_us()
         self.exits, self.away, self.on_sleep = chain(exits, repeat(exits[-1])), lambda: False, lambda: None
         runner_env.requests = SqlRequestRepository(runner_env.engine, self.now_us)
         left = lambda _args, _before, _after, number: Report(Severity.BAD, verbatim(f"left at {number}"))  # noqa: E731
@@ -65,17 +65,19 @@ class Scenario:
         return CommandResult(node, next(self.exits), "detail\n3 PGs left\n")
 
     def stop(self):
-        self.world.sets(**decide_as(InteractionType.STOP, OpenDirectory().who(BOB), self.world.request()).fields)
+        self.runner_env.sets(
+            **decide_as(InteractionType.STOP, OpenDirectory().who(BOB), self.runner_env.request()).fields
+        )
 
     def card(self):
-        return blocks_text(render_card(self.world.request(), self.now_us(), "en").blocks)
+        return blocks_text(render_card(self.runner_env.request(), self.now_us(), "en").blocks)
 
     def run(self, **nodes):
-        runner = self.world.runner(**nodes)
+        runner = self.runner_env.runner(**nodes)
         self.nodes = runner.step_monitor.executors["a"]
-        monitor = replace(runner.step_monitor, executor={"a": self}, now_us=self.now_us, sleep=self.sleep)
+        monitor = replace(runner.step_monitor, executors={"a": self}, now_us=self.now_us, sleep=self.sleep)
         assert replace(runner, step_monitor=monitor).run("a1")
-        return self.world.request().state
+        return self.runner_env.request().state
 
     def crash(self, **nodes):
         with pytest.raises(KeyboardInterrupt):

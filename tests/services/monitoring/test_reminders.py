@@ -52,17 +52,17 @@ class Later:
     runner_env: RunnerHarness
 
     def told(self, hours: float, **nodes: object) -> list[str]:
-        self.world.told.clear()
+        self.runner_env.told.clear()
         requests = SqlRequestRepository(
-            self.world.engine, now_us
+            self.runner_env.engine, now_us
         )  # as after a restart: nothing but the database is kept
         at_us = now_us() + round(hours * HOUR_US)
-        Reminders(requests, self.world.workflow(**nodes), self.world.tell, lambda: at_us, PACE).check_all()
-        return [report.headline.render("en") for report in self.world.told]
+        Reminders(requests, self.runner_env.workflow(**nodes), self.runner_env.tell, lambda: at_us, PACE).check_all()
+        return [report.headline.render("en") for report in self.runner_env.told]
 
     def kinds(self, id_: str = "a1") -> list[str]:
         wanted = {EventType.RUN_REMINDED, EventType.RUN_OVER}
-        return [told.kind for told in self.world.requests.events(id_) if told.kind in wanted]
+        return [told.kind for told in self.runner_env.requests.events(id_) if told.kind in wanted]
 
 
 @pytest.fixture
@@ -132,9 +132,9 @@ def test_shutdown_leaves_reminders_to_next_bot(reminder_harness: Later) -> None:
     pause.end()
     with pytest.raises(ShutdownRequestedError):
         Reminders(
-            reminder_harness.world.requests,
-            reminder_harness.world.workflow(),
-            reminder_harness.world.tell,
+            reminder_harness.runner_env.requests,
+            reminder_harness.runner_env.workflow(),
+            reminder_harness.runner_env.tell,
             lambda: at_us,
             PACE,
             pause.sleep,
@@ -144,16 +144,18 @@ def test_shutdown_leaves_reminders_to_next_bot(reminder_harness: Later) -> None:
 
 def test_two_bots_send_one_reminder(reminder_harness: Later) -> None:
     told: list[str] = []
-    slow = Overtaken(reminder_harness.world.requests, lambda: told.extend(reminder_harness.told(FIRST_H + 0.1)))
+    slow = Overtaken(reminder_harness.runner_env.requests, lambda: told.extend(reminder_harness.told(FIRST_H + 0.1)))
     at_us = now_us() + round((FIRST_H + 0.1) * HOUR_US)
-    Reminders(slow, reminder_harness.world.workflow(), reminder_harness.world.tell, lambda: at_us, PACE).check_all()  # type: ignore[arg-type]  # a repository except for `change`
-    assert told == [report.headline.render("en") for report in reminder_harness.world.told] == ["still there"]
+    Reminders(
+        slow, reminder_harness.runner_env.workflow(), reminder_harness.runner_env.tell, lambda: at_us, PACE
+    ).check_all()  # type: ignore[arg-type]  # a repository except for `change`
+    assert told == [report.headline.render("en") for report in reminder_harness.runner_env.told] == ["still there"]
     assert reminder_harness.kinds() == [EventType.RUN_REMINDED]
 
 
 def test_only_latest_of_duplicate_changes_has_reminder(reminder_harness: Later) -> None:
-    reminder_harness.world.approved("a2")
-    assert reminder_harness.world.runner().run("a2")
+    reminder_harness.runner_env.approved("a2")
+    assert reminder_harness.runner_env.runner().run("a2")
     assert reminder_harness.told(FIRST_H + 0.1) == ["still there"]
     assert (reminder_harness.kinds("a1"), reminder_harness.kinds("a2")) == ([], [EventType.RUN_REMINDED])
 
@@ -172,9 +174,13 @@ def test_partial_run_has_reminder_and_unstarted_run_does_not(
 
 
 def test_unconfigured_target_has_no_reminder(reminder_harness: Later) -> None:
-    elsewhere = replace(reminder_harness.world.workflow(), clusters={})
+    elsewhere = replace(reminder_harness.runner_env.workflow(), clusters={})
     Reminders(
-        reminder_harness.world.requests, elsewhere, reminder_harness.world.tell, lambda: now_us() + 99 * HOUR_US, PACE
+        reminder_harness.runner_env.requests,
+        elsewhere,
+        reminder_harness.runner_env.tell,
+        lambda: now_us() + 99 * HOUR_US,
+        PACE,
     ).check_all()
     assert reminder_harness.kinds() == []
 
@@ -194,7 +200,7 @@ def test_reminder_is_due_after_initial_delay_then_each_interval(passed_h: float,
 
 
 def test_reminder_goes_to_thread_and_requester(reminder_harness: Later) -> None:
-    request = replace(reminder_harness.world.request(), requester=Account("T1", "U0ALICE"))
+    request = replace(reminder_harness.runner_env.request(), requester=Account("T1", "U0ALICE"))
     report = Report(Severity.WARNING, verbatim("still there"), next=(verbatim("end it"),))
     messages = RequestNotices(now_us).still(request, report)
     assert [letter.to for letter in messages] == ["C1#a1/U0ALICE", "U0ALICE"]

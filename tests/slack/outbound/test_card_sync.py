@@ -144,7 +144,7 @@ async def test_corrupt_request_keeps_its_card_and_clicks_are_answered(
 ) -> None:
     async with slack.open():
         await slack.asks()
-        corrupt_request(slack.engine, "req1", requirements="[]")
+        corrupt_request(slack.engine, "req1", demand="[]")
         assert "Request req1 cannot be read" in await slack.told("U0CAROL", "approve")
         assert "Request req1 cannot be read" in await slack.send_command("requests req1")
         slack.later_us += RECHECK_US

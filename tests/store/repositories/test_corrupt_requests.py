@@ -50,7 +50,7 @@ def test_order_is_kept_behind_many_corrupt_requests(engine: Engine, request_repo
         store_request(engine, id_, cluster=id_, created_us=NOON_US + number, approve_by_us=end_us)
     apply_triggers(request_repo, "denied", Trigger.DENY)
     for id_ in ("r4", "r5"):
-        corrupt_request(engine, id_, requirements="[]")
+        corrupt_request(engine, id_, demand="[]")
     assert [one.id for one in request_repo.find(tuple(State), limit=1)] == ["r3"]
     assert [one.id for one in request_repo.find(tuple(State), limit=2)] == ["r3", "r2"]
     assert [one.id for one in request_repo.due(1 << 60, limit=1)] == ["r3"]
@@ -89,5 +89,5 @@ def test_corrupt_request_leaves_queue_but_keeps_running_lock(
         store_request(engine, id_, cluster=id_)
         apply_triggers(request_repo, id_, *moves)
     for id_ in ("r1", "r2"):
-        corrupt_request(engine, id_, requirements="[]")
+        corrupt_request(engine, id_, demand="[]")
     assert {one.id for one in request_repo.line()} == {"r2", "r3"}
