@@ -267,6 +267,7 @@ SILENT = "Cannot look up your Slack account (users.info: {}), so nothing was don
     ("fault", "reason"), [("web_api_down", "HTTP 503"), ("cut_before_answer", "RemoteDisconnected")]
 )
 def test_failed_lookup_refuses_and_is_retried(directory_harness: Door, fault: str, reason: str) -> None:
+    directory_harness.directory.who(BOB)  # caches auth.test, which could otherwise still be in flight for the retry
     directory_harness.slack.on_loop(lambda: directory_harness.slack.faults.switch(fault, on=True))
     assert directory_harness.refusal(ALICE) == SILENT.format(reason)
     directory_harness.slack.on_loop(lambda: directory_harness.slack.faults.switch(fault, on=False))
