@@ -1,0 +1,103 @@
+"""Select one guest by its VMID or name."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Sequence
+from difflib import get_close_matches
+from typing import ClassVar, Protocol, Self, TypeVar
+
+from bot.core.i18n import Text, UserError
+from bot.core.names import truncate
+
+_ID = re.compile(r"(?:(vm|ct):)?([0-9]{1,9})", re.IGNORECASE)
+_NAME = re.compile(r"[a-zA-Z0-9][a-zA-Z0-9._-]{0,254}")  # `dns-name` in JSONSchema.pm; old files may have underscores
+_MAX_LISTED = 10
+
+
+class NamedGuest(Protocol):
+    """What selection needs to know of a guest. `kind` is "qemu" or "lxc"."""
+
+    @property
+    def id(self) -> int: ...
+    @property
+    def name(self) -> str: ...
+    @property
+    def kind(self) -> str: ...
+    @property
+    def node(self) -> str: ...
+
+
+G = TypeVar("G", bound=NamedGuest)
+
+
+class GuestSelector(str):
+    """A VMID (`101`, `vm:101`, `ct:101`) or a guest's name. Raises `UserError` if it can be neither.
+
+    Attributes:
+        id: The VMID, or None for a name. A number is always a VMID, even if another guest has it as its name.
+        kind: "qemu" or "lxc" if a prefix was given, otherwise "".
+    """
+
+    SHOWN: ClassVar = "GUEST"
+    id: int | None
+    kind: str
+
+    def __new__(cls, word: str) -> Self:
+        match = _ID.fullmatch(word)
+        if not match and not _NAME.fullmatch(word):
+            raise UserError(INVALID.format(word=truncate(word)))
+        self = super().__new__(cls, word)
+        self.id = int(match[2]) if match else None
+        self.kind = {"vm": "qemu", "ct": "lxc"}.get((match[1] or "").lower(), "") if match else ""
+        return self
+
+
+def resolve_guest(selector: GuestSelector, guests: Iterable[G]) -> G:
+    """Return the one guest that `selector` means. A name must match in full, ignoring case.
+
+    Raises:
+        UserError: No guest matches, or several do. The message lists similar guests or the candidates.
+    """
+    known = sorted(guests, key=lambda guest: guest.id)
+    if selector.id is not None:
+        guest = next((guest for guest in known if guest.id == selector.id), None)
+        if guest is None:
+            raise UserError(UNKNOWN_ID.format(id=selector.id))
+        if selector.kind not in {"", guest.kind}:
+            raise UserError(WRONG_TYPE.format(word=str(selector), guests=_list([guest])))
+        return guest
+    word = truncate(selector)
+    found = [guest for guest in known if guest.name.lower() == selector.lower()]
+    if len(found) == 1:
+        return found[0]
+    if found:
+        raise UserError(AMBIGUOUS.format(n=len(found), word=word, guests=_list(found)))
+    if similar := _find_similar(selector.lower(), known):
+        raise UserError(SIMILAR.format(word=word, guests=_list(similar)))
+    raise UserError(UNKNOWN_NAME.format(word=word))
+
+
+def guest_type(kind: str) -> str:
+    """Return Proxmox's abbreviation for "qemu" or "lxc"."""
+    return "CT" if kind == "lxc" else "VM"
+
+
+def _find_similar(word: str, guests: Sequence[G]) -> list[G]:
+    if containing := [guest for guest in guests if word in guest.name.lower()]:
+        return containing
+    near = get_close_matches(word, {guest.name.lower() for guest in guests}, cutoff=0.7)
+    return [guest for name in near for guest in guests if guest.name.lower() == name]
+
+
+def _list(guests: Sequence[NamedGuest]) -> str:
+    lines = [f"• {one.id} {truncate(one.name)} ({guest_type(one.kind)}, {one.node})" for one in guests[:_MAX_LISTED]]
+    return "\n".join(lines if len(guests) <= _MAX_LISTED else [*lines, f"(+{len(guests) - _MAX_LISTED})"])
+
+
+INVALID = Text("“{word}” is not a VMID or a guest's name", code="guest.invalid-selector")
+UNKNOWN_ID = Text("This cluster has no guest {id}. To list its guests: /pve-cluster guests", code="guest.unknown-id")
+UNKNOWN_NAME = Text("No guest is named “{word}”. To list the guests: /pve-cluster guests", code="guest.unknown-name")
+SIMILAR = Text("No guest is named “{word}”. Similar names:\n{guests}", code="guest.similar-names")
+AMBIGUOUS = Text("{n} guests are named “{word}”. Use the VMID:\n{guests}", code="guest.ambiguous-name")
+WRONG_TYPE = Text("{word} has the wrong prefix for this guest:\n{guests}", code="guest.wrong-type")
