@@ -117,8 +117,10 @@ def _subcommand_data(action: Action, verb: AnySubcommand) -> dict[str, Json]:
 
 
 GROUPS = (
-    (Text("Check health"), ("status", "nodes", "diagnose")),
-    (Text("Maintain"), ("maintenance", "evacuate", "ha", "certs", "pmxcfs")),
+    (Text("Check health"), ("status", "nodes", "diagnose", "tasks")),
+    (Text("Guests and their data"), ("guests", "guest", "storage", "backups", "replication", "ceph")),
+    (Text("Node failure"), ("impact", "recover")),
+    (Text("Maintain"), ("maintenance", "evacuate", "ha", "certs", "pmxcfs", "daemon")),
     (Text("Patch"), ("updates", "update", "reboot", "return")),
     (Text("Quorum and network"), ("corosync", "links", "qdevice", "expected")),
     (

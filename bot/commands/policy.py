@@ -87,8 +87,24 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("ha", "set"): Risk.DESTRUCTIVE,
     ("ha", "disarm"): Risk.DESTRUCTIVE,
     ("ha", "arm"): Risk.DESTRUCTIVE,
+    ("guests", "guests"): Risk.READ,
+    ("storage", "storage"): Risk.READ,
+    ("backups", "backups"): Risk.READ,
+    ("replication", "replication"): Risk.READ,
+    ("tasks", "tasks"): Risk.READ,
+    ("ceph", "ceph"): Risk.READ,
+    ("impact", "impact"): Risk.READ,
+    ("recover", "recover"): Risk.DESTRUCTIVE,
+    ("guest", "start"): Risk.CHANGE,
+    ("guest", "shutdown"): Risk.DESTRUCTIVE,
+    ("guest", "reboot"): Risk.DESTRUCTIVE,
+    ("guest", "migrate"): Risk.DESTRUCTIVE,
+    ("guest", "unlock"): Risk.CHANGE,
+    ("daemon", "restart"): Risk.CHANGE,
     ("help", "help"): Risk.READ,
 }
+OPT_IN_ACTIONS = frozenset({"daemon", "guest", "recover"})
+"""Their changes are off until a rule enables them, so that an upgrade does not open them to the whole workspace."""
 
 VISIBILITY_ACTION = "requests"  # seeing a cluster's requests takes permission to list them
 
@@ -175,7 +191,7 @@ def _with_default(default: int, values: Iterable[int | None]) -> list[int]:
 def authorize(who: User, command: Command, cluster: ClusterName | None, rules: Sequence[Rule]) -> None:
     """Raise `UserError` unless the user may issue the command. `cluster` is None if not yet resolved.
 
-    Every matching rule must be satisfied: rules can only restrict.
+    Every matching rule must be satisfied. One of `OPT_IN_ACTIONS` also needs a rule that enables it.
     """
     if who.standing not in ALLOWED_STATUSES:
         raise UserError(STATUS_REFUSALS[who.standing].format(name=who.name))
@@ -184,6 +200,25 @@ def authorize(who: User, command: Command, cluster: ClusterName | None, rules: S
     for rule in rules:
         if rule.groups and _matches_command(rule, command, cluster) and not who.groups & rule.groups:
             raise UserError(_not_in_group(who, rule).format(action=command.action.name))
+    if not is_enabled(command.action.name, risk_of(command), cluster, rules):
+        raise UserError(NOT_ENABLED.format(action=command.action.name, rule=enabling_rule([command.action.name])))
+
+
+def is_enabled(action: str, risk: Risk, cluster: ClusterName | None, rules: Sequence[Rule]) -> bool:
+    """Return whether the config allows the action at all. Without a cluster, whether it does on any.
+
+    One of `OPT_IN_ACTIONS` needs a matching rule that names it, or that restricts who may request it.
+    """
+    if action not in OPT_IN_ACTIONS or risk is Risk.READ:
+        return True
+    applicable = rules if cluster else [replace(rule, clusters=frozenset()) for rule in rules]
+    return any((rule.groups or rule.actions) and _matches(rule, action, risk, cluster) for rule in applicable)
+
+
+def enabling_rule(actions: Iterable[str]) -> str:
+    """Return the lines of config.toml that give the actions to a group of operators."""
+    listed = ", ".join(f'"{action}"' for action in sorted(actions))
+    return f'[[policy]]\nactions = [{listed}]\ngroups = ["operators"]\napprovals = [{{ group = "operators" }}]'
 
 
 def is_authorized(who: User, command: Command, cluster: ClusterName | None, rules: Sequence[Rule]) -> bool:
@@ -241,6 +276,10 @@ STATUS_REFUSALS: Mapping[MembershipStatus, Text] = {
     MembershipStatus.EXTERNAL: Text("{name} belongs to another organization. External users cannot use this bot."),
     MembershipStatus.UNMAPPED: Text("The login {name} is not in [people] in the config, so it has read-only access"),
 }
+NOT_ENABLED = Text(
+    "“{action}” is off until a policy says who may use it. The bot's administrator can add this to the config, "
+    "with the name of a group in [groups]:\n{rule}"
+)
 NOT_IN_GROUP = Text("“{action}” is for members of: {groups}. Ask one of them or the bot's administrator.")
 GROUP_UNKNOWN = Text(
     "“{action}” is for members of {groups}, but the Slack group lookup failed ({reason}). Try again in a "

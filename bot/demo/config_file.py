@@ -8,7 +8,9 @@ from typing import Any
 
 import tomlkit
 
+from bot.actions import load_actions
 from bot.cli.init import template
+from bot.commands.policy import OPT_IN_ACTIONS
 from bot.demo.cluster.model.state import QNETD
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.nodes import SimulatedNodes
@@ -34,7 +36,8 @@ def render_config(slack: Mapping[str, str], nodes: SimulatedNodes, login: str, p
     config["http"] = {"port": 0}
     if login and "people" not in _top_level_keys(policy):
         config["people"] = {"alice": {"accounts": [_ALICE], "logins": [login]}}
-    return _HEADER + tomlkit.dumps(config) + policy
+    opt_in = tomlkit.dumps({"policy": [{"actions": sorted(OPT_IN_ACTIONS & load_actions().keys())}]})
+    return f"{_HEADER}{tomlkit.dumps(config)}\n{opt_in}\n{policy}"
 
 
 def _cluster_table(cluster: SimulatedCluster, channel: str, nodes: SimulatedNodes) -> dict[str, object]:

@@ -22,6 +22,7 @@ from bot.demo.cluster.model.packages import NodePackages
 from bot.demo.cluster.model.state import QNETD, ClusterState, Layout
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new, pve_prod
 from tests.support.builders import ALICE, make_request
+from tests.support.in_process import OPT_IN_RULES
 from tests.support.simulated_nodes import SimulatedNodes
 
 KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI" + "A" * 43
@@ -170,4 +171,4 @@ def _process(simulated: SimulatedCluster, line: str) -> Response:
         secrets=dict.fromkeys(("acme.cloudflare", "root_password"), "env:SECRET"),
         beside=(QNETD,) if layout.has_qdevice else (),
     )
-    return CommandProcessor({cluster.name: cluster}, all_actions()).process(line, ALICE)
+    return CommandProcessor({cluster.name: cluster}, all_actions(), OPT_IN_RULES).process(line, ALICE)

@@ -7,6 +7,7 @@ from pathlib import Path
 
 from bot.actions import load_actions
 from bot.cli.output import print_report
+from bot.commands.policy import OPT_IN_ACTIONS, Rule
 from bot.commands.processor import Cluster, CommandProcessor
 from bot.commands.result import Response
 from bot.connectors.ssh import messages
@@ -17,6 +18,7 @@ from bot.core.plan import Host
 from tests.support.builders import ALICE
 
 ACTIONS = load_actions()
+OPT_IN_RULES = (Rule(actions=OPT_IN_ACTIONS),)
 
 
 @dataclass(frozen=True)
@@ -74,7 +76,7 @@ class _PlanningExecutor:
 def run(nodes, line, **cluster_options):
     """Answer `line` from `nodes`. A change is planned but not executed."""
     cluster = Cluster(ClusterName("lab"), nodes, executor=_PlanningExecutor(), **cluster_options)
-    return Result(CommandProcessor({cluster.name: cluster}, ACTIONS).process(line, ALICE))
+    return Result(CommandProcessor({cluster.name: cluster}, ACTIONS, OPT_IN_RULES).process(line, ALICE))
 
 
 def ssh_failure(message, node, **values):

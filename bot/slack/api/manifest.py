@@ -87,9 +87,10 @@ def _settings(request: dict[str, Json], *, over_socket: bool) -> dict[str, Json]
 
 # Slack truncates this hint, so the most common commands come first.
 HINT = (
-    "status | diagnose | nodes | links | certs | requests | help | updates | update NODE | reboot NODE | "
-    "evacuate NODE | return NODE | maintenance | ha | pmxcfs | expected | qdevice | corosync | join | remove NODE | "
-    "reset NODE | wizard | build | create | audit"
+    "status | diagnose | nodes | guests | backups | tasks | impact | storage | replication | ceph | links | certs | "
+    "requests | help | guest | daemon | updates | update NODE | reboot NODE | evacuate NODE | return NODE | "
+    "maintenance | ha | pmxcfs | expected | qdevice | corosync | recover NODE | join | remove NODE | reset NODE | "
+    "wizard | build | create | audit"
 )
 ABOUT = (
     "Reports the health of Proxmox VE clusters in Slack: quorum, corosync links, QDevice, HA and certificates. "

@@ -22,6 +22,7 @@ from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.cluster.units import TransientUnit
 from bot.slack.outbound.replies import render_report
 from tests.support.builders import ALICE
+from tests.support.in_process import OPT_IN_RULES
 from tests.support.simulated_nodes import SimulatedNodes
 
 NODES = ("pve01", "pve02", "pve03")
@@ -36,7 +37,7 @@ class PatchDay:
         self.cluster = SimulatedCluster(state, defects=NONE, pace=0)
         executor = SimpleNamespace(host=lambda node: Host(f"root@{node}:22", "SHA256:key"))
         cluster = replace(SimulatedNodes(self.cluster).as_cluster(), executor=executor)
-        self.processor = CommandProcessor({cluster.name: cluster}, load_actions())
+        self.processor = CommandProcessor({cluster.name: cluster}, load_actions(), OPT_IN_RULES)
         self.output = ""
 
     def copy(self):
