@@ -36,7 +36,9 @@ def render_config(slack: Mapping[str, str], nodes: SimulatedNodes, login: str, p
     config["http"] = {"port": 0}
     if login and "people" not in _top_level_keys(policy):
         config["people"] = {"alice": {"accounts": [_ALICE], "logins": [login]}}
-    opt_in = tomlkit.dumps({"policy": [{"actions": sorted(OPT_IN_ACTIONS & load_actions().keys())}]})
+    # A rule needs a requirement. This one is the default, so the rule only enables the actions.
+    rule = {"actions": sorted(OPT_IN_ACTIONS & load_actions().keys()), "execute_within_min": 15}
+    opt_in = tomlkit.dumps({"policy": [rule]})
     return f"{_HEADER}{tomlkit.dumps(config)}\n{opt_in}\n{policy}"
 
 
