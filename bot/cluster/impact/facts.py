@@ -1,0 +1,72 @@
+"""The reads behind an impact assessment. Their number does not depend on the number of guests."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+
+from bot.cluster.ha.facts import HaFacts, followup_guests
+from bot.cluster.health.coverage import NO_ANSWERS
+from bot.cluster.host.addresses import Addresses
+from bot.cluster.placement import facts as placement
+from bot.cluster.placement.facts import PlacementFacts
+from bot.cluster.placement.guest import Guest
+from bot.cluster.placement.model import ClusterModel
+from bot.cluster.pve.guest_index import GuestIndex
+from bot.cluster.pve.replication import Replication
+from bot.cluster.pve.resources import Resources
+from bot.cluster.pve.storages import Storages
+from bot.cluster.pveceph.health import CephStatus
+from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode
+from bot.core.names import NodeName
+
+
+@dataclass(frozen=True)
+class ImpactFacts(HaFacts, FactGroup):
+    """Derive an action's facts from this class, or hold it in a field."""
+
+    storages: PerNode[Storages] = NO_ANSWERS
+    replication: PerNode[Replication] = NO_ANSWERS
+    addresses: PerNode[Addresses] = NO_ANSWERS
+    ceph_status: PerNode[CephStatus] = NO_ANSWERS
+    index: PerNode[GuestIndex] = NOT_QUERIED
+    placement: PlacementFacts = field(default_factory=PlacementFacts)
+
+    @cached_property
+    def model(self) -> ClusterModel:
+        return ClusterModel(
+            self._named_resources(),
+            self._prefer_main_partition(self.storages) or Storages(),
+            self._prefer_main_partition(self.replication) or Replication(),
+            self.scheduler,
+            self.placement,
+        )
+
+    def _named_resources(self) -> Resources:
+        """Add the names, which the API forgets five minutes after a node fails."""
+        resources, known = self.resources.any or Resources(), self.index.any.by_id if self.index.any else {}
+        unnamed = (guest for guest in resources.guests.values() if not guest.name and guest.id in known)
+        named = {guest.id: replace(guest, name=known[guest.id].name) for guest in unnamed}
+        return replace(resources, guests={**resources.guests, **named})
+
+    @cached_property
+    def online(self) -> tuple[NodeName, ...]:
+        """The members of the main partition, ordered by ID."""
+        views = self.views
+        return tuple(node for node in self.nodes if views.online(node))
+
+    def guests_on(self, node: NodeName) -> tuple[Guest, ...]:
+        """Return the guests and templates whose configuration belongs to `node`, ordered by ID."""
+        return tuple(filter(None, (self.model.guest(resident.id) for resident in self.model.residents(node))))
+
+
+def followup_facts(facts: ImpactFacts, node: NodeName | None = None) -> FollowupReads:
+    """Request what is needed to find targets for the guests of `node`, or of every node."""
+    views = facts.views
+    if not views.ring:
+        return {}
+    return {
+        **followup_guests(None, facts),
+        **placement.followup_facts(views, guests_of=node),
+        "index": {views.lowest_node: GuestIndex.ARGV},
+    }
