@@ -1,0 +1,165 @@
+"""One node's running and finished tasks, and the errors in their logs, from the files in /var/log/pve/tasks.
+
+The formats follow pve-common 9.2.1: UPID.pm, and `active_workers` in RESTEnvironment.pm.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from typing import ClassVar, Self
+
+from bot.cluster.pve.guest_needs import require_grep_output
+from bot.core.action import CommandResult, ParseError
+from bot.core.names import truncate
+from bot.core.redact import redact
+from bot.core.units import SECOND_US
+
+DIRECTORY = "/var/log/pve/tasks"
+BACKUP = "vzdump"
+CONSOLE_TYPES = frozenset({"vncshell", "vncproxy", "spiceshell", "spiceproxy", "termproxy"})
+_GUEST_TYPE = re.compile(r"qm|vz|ha|vnc|spice|resize|move_volume|push_file|pull_file")  # other IDs may be OSD numbers
+_HEX, _WORD = "[0-9A-Fa-f]{8}", r"[^:\s/]"
+_UPID = rf"UPID:([a-zA-Z0-9-]+):{_HEX}:{_HEX}[0-9A-Fa-f]?:({_HEX}):({_WORD}+):({_WORD}*):({_WORD}+):"
+# `active` has a 0 or 1 after the UPID, and no end for a running task.
+_ENTRY = re.compile(rf"({_UPID})(?: [01](?= |$))?(?: ({_HEX})(?: (.*))?)?")
+_LOG_LINE = re.compile(rf"{DIRECTORY}/[0-9A-Fa-f]/({_UPID}):(.*)")
+_FAILED_BACKUP = re.compile(r"ERROR: Backup of VM (\d{1,9}) failed - (.*)")
+_WARNINGS = re.compile(r"WARNINGS: \d+")
+_MAX_LOG_LINES = 300
+_MAX_ERROR_CHARS = 200
+
+
+@dataclass(frozen=True)
+class TaskEntry:
+    """One task. Times are Unix seconds by the node's clock.
+
+    Attributes:
+        id: What it works on: usually a VMID, and empty for a backup of several guests.
+        ended_s: None while it runs.
+        status: "OK", "WARNINGS: n" or the error.
+    """
+
+    upid: str
+    node: str
+    type: str
+    id: str
+    user: str
+    started_s: int
+    ended_s: int | None = None
+    status: str = ""
+
+    @property
+    def is_running(self) -> bool:
+        return self.ended_s is None
+
+    @property
+    def has_warnings(self) -> bool:
+        return _WARNINGS.fullmatch(self.status) is not None
+
+    @property
+    def has_failed(self) -> bool:
+        return not (self.is_running or self.status == "OK" or self.has_warnings)
+
+    @property
+    def vmid(self) -> int | None:
+        is_guest = _GUEST_TYPE.match(self.type) and re.fullmatch(r"[0-9]{1,9}", self.id)
+        return int(self.id) if is_guest else None
+
+    @property
+    def log_path(self) -> str:
+        return f"{DIRECTORY}/{self.started_s % 16:X}/{self.upid}"
+
+
+@dataclass(frozen=True)
+class TaskHistory:
+    """A node's tasks, newest first. The index rotates once, at 50 kB, so it holds between 500 and 1,500 or so.
+
+    Attributes:
+        is_rotated: Whether older tasks may have been dropped.
+        asked_at_s: When it was read, by the bot's clock.
+    """
+
+    ARGV: ClassVar[tuple[str, ...]] = (
+        *("grep", "-ah", "^UPID:"),
+        *(f"{DIRECTORY}/{name}" for name in ("active", "index.1", "index")),
+    )
+
+    tasks: tuple[TaskEntry, ...] = ()
+    is_rotated: bool = False
+    asked_at_s: int = 0
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        require_grep_output(output)
+        tasks: dict[str, TaskEntry] = {}
+        for number, line in enumerate(output.stdout.split("\n"), 1):
+            if match := _ENTRY.fullmatch(line.rstrip()):
+                upid, node, start, type_, id_, user, end, status = match.groups()
+                ended_s = int(end, 16) if end else None
+                tasks[upid] = TaskEntry(upid, node, type_, id_, user, int(start, 16), ended_s, _clean(status or ""))
+            elif line and not line.startswith("UPID:"):  # a crash or a full disk can leave half an entry
+                raise ParseError(f"line {number}: {line[:80]!r}")
+        newest_first = sorted(tasks.values(), key=lambda task: (task.started_s, task.upid), reverse=True)
+        is_rotated = bool(tasks) and f"{DIRECTORY}/index.1" not in output.stderr
+        return cls(tuple(newest_first), is_rotated, output.sent_at_us // SECOND_US)
+
+    @property
+    def running(self) -> tuple[TaskEntry, ...]:
+        return tuple(task for task in self.tasks if task.is_running)
+
+    @property
+    def complete_since_s(self) -> int | None:
+        """The time before which tasks may be missing, or None if the node has dropped none."""
+        ends = (task.ended_s for task in self.tasks if task.ended_s is not None)
+        return min(ends, default=None) if self.is_rotated else None
+
+
+@dataclass(frozen=True)
+class TaskErrors:
+    """What one task's log says went wrong.
+
+    Attributes:
+        cause: The first error before the final status, or "".
+        failed_backups: The error of each guest that a backup task could not back up, by VMID.
+    """
+
+    cause: str = ""
+    failed_backups: Mapping[int, str] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class TaskLogs:
+    """The errors in some tasks' logs, by UPID. A log that was deleted has no entry."""
+
+    by_upid: Mapping[str, TaskErrors] = field(default_factory=dict)
+
+    @staticmethod
+    def argv(tasks: Iterable[TaskEntry]) -> tuple[str, ...]:
+        """Return the command for at least one task of one node. QEMU's own errors start with `kvm:`."""
+        return ("grep", "-aHE", f"-m{_MAX_LOG_LINES}", "ERROR: |^kvm: ", *(task.log_path for task in tasks))
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        require_grep_output(output)
+        logs: dict[str, list[str]] = {}
+        for number, line in enumerate(output.stdout.split("\n"), 1):
+            if match := _LOG_LINE.fullmatch(line):
+                logs.setdefault(match[1], []).append(match[7])
+            elif line:
+                raise ParseError(f"line {number}: {line[:80]!r}")
+        return cls({upid: _parse_errors(lines) for upid, lines in logs.items()})
+
+
+def _parse_errors(lines: list[str]) -> TaskErrors:
+    causes = (line for line in lines if not line.startswith("TASK ERROR: ") and "warning: " not in line)
+    backups = filter(None, map(_FAILED_BACKUP.match, lines))
+    cause = next(causes, "")
+    return TaskErrors(
+        _clean(cause.partition("ERROR: ")[2] or cause), {int(match[1]): _clean(match[2]) for match in backups}
+    )
+
+
+def _clean(error: str) -> str:
+    return error if error in {"", "OK"} else truncate(redact(" ".join(error.split())), _MAX_ERROR_CHARS)
