@@ -25,8 +25,10 @@ gc.set_threshold(50_000, 10, 10)
 # As in production. structlog's default renders every frame's variables, which is slow.
 log_to_stderr()
 # No deadline: the duration of an example depends on the machine and its load.
-settings.register_profile("untimed", settings(), deadline=None)
-settings.load_profile("untimed")
+settings.register_profile("random", settings(), deadline=None, derandomize=False)
+# The same commit gives the same result. `pytest --hypothesis-profile=random` explores new examples.
+settings.register_profile("repeatable", settings.get_profile("random"), derandomize=True)
+settings.load_profile("repeatable")
 # Charts are drawn at low priority, so beside other tests one can take most of the usual minute.
 renderer.TIMEOUT_S = 300
 MARKED_DIRECTORIES = {Path(__file__).parent / name for name in ("lab", "browser")}  # by their conftest.py
