@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
@@ -12,12 +13,16 @@ from bot.cluster.placement import facts as placement
 from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
+from bot.cluster.pve.ceph import Ceph
 from bot.cluster.pve.guest_index import GuestIndex
+from bot.cluster.pve.replicas import Replica, ReplicaSnapshots, find_replicas, replica_reads
 from bot.cluster.pve.replication import Replication
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.storages import Storages
 from bot.cluster.pveceph.health import CephStatus
+from bot.cluster.pveceph.maps import CephOsdMap, CephPlacementGroups, CephQuorum
 from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode
+from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 
@@ -29,7 +34,12 @@ class ImpactFacts(HaFacts, FactGroup):
     replication: PerNode[Replication] = NO_ANSWERS
     addresses: PerNode[Addresses] = NO_ANSWERS
     ceph_status: PerNode[CephStatus] = NO_ANSWERS
+    ceph_quorum: PerNode[CephQuorum] = NO_ANSWERS
+    ceph_daemons: PerNode[Ceph] = NOT_QUERIED
+    ceph_osds: PerNode[CephOsdMap] = NOT_QUERIED
+    ceph_groups: PerNode[CephPlacementGroups] = NOT_QUERIED
     index: PerNode[GuestIndex] = NOT_QUERIED
+    snapshots: PerNode[ReplicaSnapshots] = NOT_QUERIED
     placement: PlacementFacts = field(default_factory=PlacementFacts)
 
     @cached_property
@@ -55,6 +65,30 @@ class ImpactFacts(HaFacts, FactGroup):
         views = self.views
         return tuple(node for node in self.nodes if views.online(node))
 
+    @cached_property
+    def replicas(self) -> Mapping[int, Mapping[NodeName, Replica]]:
+        model = self.model
+        return find_replicas(model.needs, model.replication, model.storages, self.snapshots)
+
+    @property
+    def unread(self) -> Text | None:
+        """Why the guests, storages, replication jobs or HA configuration could not be read, if so."""
+        ring = self.views.ring
+        for read in (self.resources, self.storages, self.replication, self.services, self.rules, self.ha):
+            if ring.keys().isdisjoint(read.by_node):
+                return next((why for node, why in read.errors.items() if node in ring), NO_MEMBER)
+        return None
+
+    def responds(self, node: NodeName) -> bool:
+        return node in self.quorum.by_node or node in self.identity.by_node
+
+    def addresses_of(self, node: NodeName) -> frozenset[str]:
+        """Return the node's addresses. Of a dead node, only those in corosync.conf and .members are known."""
+        own, file = self.addresses.by_node.get(node), self.views.file
+        links = file.nodes[node].addresses.values() if file and node in file.nodes else ()
+        listed = (members.nodes[node].address for members in self.members.by_node.values() if node in members.nodes)
+        return frozenset((*(own.reachable if own else ()), *links, *listed)) - {""}
+
     def guests_on(self, node: NodeName) -> tuple[Guest, ...]:
         """Return the guests and templates whose configuration belongs to `node`, ordered by ID."""
         return tuple(filter(None, (self.model.guest(resident.id) for resident in self.model.residents(node))))
@@ -65,8 +99,20 @@ def followup_facts(facts: ImpactFacts, node: NodeName | None = None) -> Followup
     views = facts.views
     if not views.ring:
         return {}
+    asked = [member for member in facts.online if member != node]
     return {
         **followup_guests(None, facts),
         **placement.followup_facts(views, guests_of=node),
         "index": {views.lowest_node: GuestIndex.ARGV},
+        "snapshots": replica_reads(facts.model.replication, asked),
+        **_followup_ceph(facts),
     }
+
+
+def _followup_ceph(facts: ImpactFacts) -> FollowupReads:
+    node = next((node for node, status in facts.ceph_status.by_node.items() if status.health), None)
+    reads = {"ceph_daemons": Ceph.ARGV, "ceph_osds": CephOsdMap.ARGV, "ceph_groups": CephPlacementGroups.ARGV}
+    return {name: {node: argv} for name, argv in reads.items()} if node else {}
+
+
+NO_MEMBER = Text("No cluster member responded")

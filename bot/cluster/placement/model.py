@@ -54,8 +54,8 @@ class ClusterModel:
         return tuple(self._guest(node, known[id_]) for id_ in sorted(known))
 
     def _guest(self, node: NodeName, reported: GuestConditions) -> Guest:
-        needs = self._needs.get(reported.id, GuestNeeds())
-        is_known = reported.id in self._needs or node in self.facts.configs.by_node
+        needs = self.needs.get(reported.id, GuestNeeds())
+        is_known = reported.id in self.needs or node in self.facts.configs.by_node
         guest = Guest(reported, self.resources.guests.get(reported.id), node=node, needs=needs, is_known=is_known)
         conditions = replace(
             reported,
@@ -71,7 +71,8 @@ class ClusterModel:
         )
 
     @cached_property
-    def _needs(self) -> dict[int, GuestNeeds]:
+    def needs(self) -> Mapping[int, GuestNeeds]:
+        """The configurations that were read, by VMID."""
         return {id_: needs for part in self.facts.configs.by_node.values() for id_, needs in part.by_id.items()}
 
     def _disks(self, guest: Guest) -> tuple[Disk, ...]:
@@ -93,7 +94,10 @@ class ClusterModel:
 
     @cached_property
     def _residents(self) -> Mapping[str, tuple[Resource, ...]]:
-        return {node: self.resources.on(node) for node in {guest.node for guest in self.resources.guests.values()}}
+        found: dict[str, list[Resource]] = {}
+        for _, guest in sorted(self.resources.guests.items()):
+            found.setdefault(guest.node, []).append(guest)
+        return {node: tuple(guests) for node, guests in found.items()}
 
     def allocated_memory(self, node: str, *, stopped_too: bool = False) -> int:
         """Return the configured memory of the node's running guests, or of all, in bytes."""

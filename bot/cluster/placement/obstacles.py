@@ -83,10 +83,12 @@ def _has_storage(model: ClusterModel, guest: Guest, disk: Disk, node: NodeName) 
     storage, room = model.storage_of(disk), model.resources.rooms.get((node, disk.storage))
     if room is None or storage.is_disabled or (storage.nodes and node not in storage.nodes):
         return False
-    own = next((node for node in model.resources.nodes if node == guest.node), None)
+    if room.is_there:
+        return True
+    own = NodeName(guest.node) if guest.node in model.resources.nodes else None
     here = model.resources.rooms.get((own, disk.storage)) if own else None
     is_idle = not disk.is_attached or (not guest.runs and here is not None and not here.is_there)
-    return room.is_there or (model.is_shared(disk) and is_idle)
+    return model.is_shared(disk) and is_idle
 
 
 def too_few_cpus(model: ClusterModel, guest: Guest, node: NodeName) -> Text | None:

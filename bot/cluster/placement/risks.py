@@ -19,10 +19,10 @@ _TYPE_FLAGS = {"x86-64-v2": "sse4_2", "x86-64-v2-AES": "aes", "x86-64-v3": "avx2
 
 def find_risks(model: ClusterModel, guest: Guest, source: NodeName, target: NodeName) -> Iterator[tuple[Text, str]]:
     """Yield (warning, detail) for each risk of moving the guest from `source` to `target`."""
-    if missing := _missing_bridges(model, guest, target):
+    if missing := missing_bridges(model, guest, target):
         yield NO_BRIDGE, f"{target}: {', '.join(missing)}"
     here, there = (model.facts.processors.by_node.get(node) for node in (source, target))
-    if there and there.flags and _TYPE_FLAGS.get(guest.needs.cpu, "") not in {"", *there.flags}:
+    if lacks_cpu_type(model, guest, target):
         yield CANNOT_START, f"{target}: {guest.needs.cpu}"
     elif not guest.runs and too_few_cpus(model, guest, target):
         yield CANNOT_START, f"{target}: {guest.needs.vcpus} vCPUs"
@@ -32,13 +32,20 @@ def find_risks(model: ClusterModel, guest: Guest, source: NodeName, target: Node
         yield OLDER_TARGET, target
 
 
-def _missing_bridges(model: ClusterModel, guest: Guest, target: NodeName) -> list[str]:
+def lacks_cpu_type(model: ClusterModel, guest: Guest, target: NodeName) -> bool:
+    """Return whether the target's processor is known to be too old for the VM's generic CPU type."""
+    there, flag = model.facts.processors.by_node.get(target), _TYPE_FLAGS.get(guest.needs.cpu)
+    return bool(there and there.flags and flag and flag not in there.flags)
+
+
+def missing_bridges(model: ClusterModel, guest: Guest, target: NodeName) -> list[str]:
     """Return the bridges that the target lacks, except those that the guest's present node lacks too."""
     known = model.facts.interfaces.by_node
     if target not in known:
         return []
-    own = next((interfaces.names for node, interfaces in known.items() if node == guest.node), guest.needs.bridges)
-    return [bridge for bridge in guest.needs.bridges if bridge in own and bridge not in known[target].names]
+    missing = [bridge for bridge in guest.needs.bridges if bridge not in known[target].names]
+    own = known.get(NodeName(guest.node)) if missing and guest.node else None
+    return [bridge for bridge in missing if own is None or bridge in own.names]
 
 
 def _depends_on_difference(cpu: str, here: Processor, there: Processor) -> bool:
