@@ -55,6 +55,11 @@ class BotProcess:
         if bot:
             os.kill(bot, signal.SIGKILL)
 
+    def reload(self) -> None:
+        """Make the bot reread its configuration. One that is restarting does so anyway."""
+        if self._bot:
+            os.kill(self._bot, signal.SIGHUP)
+
     def close(self) -> None:
         self._keeper.terminate()
         self._keeper.join()

@@ -14,6 +14,7 @@ import paramiko
 
 from bot.demo.cluster.model.state import QNETD, Power
 from bot.demo.cluster.simulated import SimulatedCluster
+from bot.demo.cluster.workloads import sample_cluster
 from bot.demo.sshd import CommandRunner, Endpoint, known_hosts, new_private_key, parse_private_key, public_key_line
 
 KEY, KNOWN_HOSTS, HOST_KEYS, PORTS = "id_ed25519", "known_hosts", "host_keys.json", "node_ports.json"
@@ -97,6 +98,15 @@ class SimulatedNodes:
                 endpoint = self.qnetd_endpoint(cluster) if host == QNETD else self.endpoints[host]
                 endpoint.power(meant)
                 endpoint.lag_s = LAG_S if power == SLOW else 0.0
+
+    def add_guests(self, name: str) -> None:
+        """Rebuild the spare hosts as a running cluster with sample guests. Raise `ValueError` for other hosts."""
+        cluster = next((one for one in self.clusters if one.situation.layout.cluster == name), None)
+        if cluster is None or not cluster.situation.layout.standalone:
+            raise ValueError(f"{name!r} has no spare hosts")
+        for host in cluster.situation.layout.nodes:
+            self.power(host, Power.ON)
+        cluster.change(sample_cluster)
 
     def qnetd_endpoint(self, cluster: SimulatedCluster) -> Endpoint:
         """Return the endpoint at which the QDevice host answers for `cluster`."""

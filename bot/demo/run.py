@@ -17,11 +17,14 @@ from bot.config.loader import load
 from bot.core.i18n import Text
 from bot.demo.bot_process import BotProcess
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new, pve_prod
+from bot.demo.cluster.workloads import has_sample_guests
 from bot.demo.config_file import render_config
 from bot.demo.nodes import SimulatedNodes
 from bot.demo.slack.control_api import NodeControls
 from bot.demo.slack.server import LocalSlack
 from bot.demo.suggestions import command_suggestions
+
+WATCH_S = 3
 
 
 @dataclass(frozen=True)
@@ -62,7 +65,13 @@ class DemoEnvironment:
             "transport": "http" if wanted.http else "socket",
             "signing_secret": "file:signing_secret",
         }
-        return render_config(slack, self.nodes, wanted.login, policy)
+        return render_config(slack, self.nodes, wanted.login, policy) + self._watches(policy)
+
+    def _watches(self, policy: str) -> str:
+        """Turn on the watch for a cluster with the sample guests, unless the user has configured it."""
+        states = (cluster.situation for cluster in self.nodes.clusters)
+        tables = (f"clusters.{state.layout.cluster}.watch" for state in states if has_sample_guests(state))
+        return "".join(f"\n[{table}]\nevery_s = {WATCH_S}\n" for table in tables if table not in policy)
 
     def connect(self, port: int) -> None:
         """Point the local Slack at the bot's HTTP `port`, and write all addresses to demo.json."""
@@ -84,7 +93,13 @@ def demo(wanted: DemoOptions, say: Callable[[str], None]) -> None:
         (folder / "demo.json").unlink(missing_ok=True)  # left behind by a killed demo
         nodes = SimulatedNodes.start(folder, *_clusters(folder))
         stack.callback(nodes.close)
-        switches = NodeControls(nodes.state, nodes.power, nodes.link)
+
+        def add_guests(cluster: str) -> None:
+            nodes.add_guests(cluster)
+            environment.write()
+            bot.reload()
+
+        switches = NodeControls(nodes.state, nodes.power, nodes.link, add_guests)
         state_file = folder / "slack.json"
         slack = stack.enter_context(
             LocalSlack(port=wanted.port, nodes=switches, file=state_file, commands=command_suggestions())
@@ -112,7 +127,10 @@ def _on_ready(environment: DemoEnvironment, port: int, say: Callable[[str], None
 
 def _clusters(folder: Path) -> tuple[SimulatedCluster, ...]:
     """Create a running cluster, and standalone hosts for building another."""
-    running, empty = SimulatedCluster(pve_prod(ceph=True), file=folder / "nodes.json"), folder / "nodes-new.json"
+    running, empty = (
+        SimulatedCluster(pve_prod(ceph=True, disks=True), file=folder / "nodes.json"),
+        folder / "nodes-new.json",
+    )
     return running, SimulatedCluster(pve_new(), file=empty)
 
 

@@ -9,27 +9,21 @@ from bot.demo.cluster.handlers import (
     acme,
     ceph,
     certs,
-    conf_update,
+    cleanup,
     corosync_service,
     create,
-    guest_power,
     guests,
     ha_manager,
     join,
-    link_test,
-    packages,
-    pmxcfs_archives,
     qdevice,
     qnetd,
-    reboot,
     remove,
-    reset,
-    run_record,
 )
 from bot.demo.cluster.handlers.corosync_tools import NO_CLUSTER, NO_CMAP
 from bot.demo.cluster.model import votes
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.program import Effect, Invocation, ProcessOutput, Program, Scripts, no_effect, single_stage
+from bot.demo.cluster.reads import MODULES
 
 PVECM: Scripts = {
     "create": create.pvecm_create,
@@ -39,24 +33,7 @@ PVECM: Scripts = {
     "qdevice": qdevice.pvecm_qdevice,
     "expected": lambda asked: single_stage(lambda now, node, _clock: _expected(now, node, "".join(asked.words))),
 }
-SCRIPTS: Scripts = {
-    **reset.SCRIPTS,
-    **create.SCRIPTS,
-    **join.SCRIPTS,
-    **remove.SCRIPTS,
-    **conf_update.SCRIPTS,
-    **certs.SCRIPTS,
-    **qdevice.SCRIPTS,
-    **corosync_service.SCRIPTS,
-    **link_test.SCRIPTS,
-    **acme.SCRIPTS,
-    **guests.SCRIPTS,
-    **guest_power.SCRIPTS,
-    **packages.SCRIPTS,
-    **run_record.SCRIPTS,
-    **reboot.SCRIPTS,
-    **pmxcfs_archives.SCRIPTS,
-}
+SCRIPTS: Scripts = {name: script for each in MODULES for name, script in getattr(each, "SCRIPTS", {}).items()}
 
 
 def _mask(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
@@ -82,6 +59,7 @@ TOOLS: Mapping[str, Callable[[tuple[str, ...], str], Program]] = {
     "pvenode": acme.pvenode,
     "qm": lambda words, _secret: guests.migrate("qm", words),
     "pct": lambda words, _secret: guests.migrate("pct", words),
+    "pvesr": lambda words, _secret: cleanup.pvesr(words),
     "ha-manager": lambda words, _secret: ha_manager.ha_manager(words),
 }
 

@@ -48,6 +48,10 @@ def read(path: Path, begin: ClusterState) -> SavedState:
 def _restore_state(begin: ClusterState, kept: dict[str, Any]) -> ClusterState:
     read = STATE_ADAPTER.validate_python(kept)
     state = replace(begin, **{name: getattr(read, name) for name in SAVED_FIELDS if name in kept})
+    if "cold" not in kept:  # an older file: its copies of /etc/pve lack the storage of the layout's guests
+        files = dict(begin.layout.files)
+        copies = ((node, replace(pve, files=tuple((dict(pve.files) | files).items()))) for node, pve in state.pve)
+        state = replace(state, pve=tuple(copies))
     return reduce(make_standalone, kept.get(LEGACY_SEPARATED_KEY, ()), state)
 
 

@@ -60,10 +60,10 @@ _FIRST = (
     run_record.HANDLER,
     reboot.HANDLER,
 )
-_MODULES = (import_module(f"{handlers.__name__}.{each.name}") for each in iter_modules(handlers.__path__))
+MODULES = tuple(import_module(f"{handlers.__name__}.{each.name}") for each in iter_modules(handlers.__path__))
 HANDLERS: tuple[ReadHandler, ...] = (
     *_FIRST,
-    *(each.HANDLER for each in _MODULES if hasattr(each, "HANDLER") and each.HANDLER not in _FIRST),
+    *(each.HANDLER for each in MODULES if hasattr(each, "HANDLER") and each.HANDLER not in _FIRST),
 )
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from threading import RLock
@@ -13,7 +14,7 @@ from bot.cluster.operations.reboot import boot
 from bot.core.step_ticket import PROBE_PREFIX
 from bot.demo.cluster import guard, persistence, probes, reads, tickets
 from bot.demo.cluster.changes import resolve_program
-from bot.demo.cluster.handlers import corosync_tools, packages, qnetd
+from bot.demo.cluster.handlers import corosync_tools, ha, packages, qnetd
 from bot.demo.cluster.handlers.reboot import DOWNTIME_S
 from bot.demo.cluster.host import HostContext
 from bot.demo.cluster.model.ca import CaRegistry
@@ -25,11 +26,15 @@ from bot.demo.cluster.persistence import SavedState
 from bot.demo.cluster.program import ProcessOutput, ProgramExitError, Stage
 from bot.demo.cluster.tickets import Stdin
 from bot.demo.cluster.units import StageResult, TicketFiles, UnitManager
+from bot.demo.cluster.workloads import SAMPLE_GUESTS, with_shared_disks
+
+FENCE_S = 15  # real HA takes 2 to 3 minutes
 
 
-def pve_prod(*, ceph: bool = False) -> ClusterState:
+def pve_prod(*, ceph: bool = False, disks: bool = False) -> ClusterState:
     """Return the default demo cluster: 4 of 5 votes, with pve04 off and empty so that it can be reset."""
     layout = Layout(empty=frozenset({"pve04"}), ceph=("pve01", "pve02", "pve03") if ceph else ())
+    layout = with_shared_disks(layout) if disks else layout
     return ClusterState(layout, outside=QnetdHostState(signed=(layout.cluster,))).with_power("pve04", Power.OFF)
 
 
@@ -37,7 +42,7 @@ def pve_new() -> ClusterState:
     """Return three empty standalone hosts to build a cluster from."""
     nodes = ("new01", "new02", "new03")
     hosts = Layout("pve-new", nodes, prefix="10.20", has_qdevice=False, standalone=True, empty=frozenset(nodes))
-    return ClusterState(hosts)
+    return ClusterState(replace(hosts, guests=SAMPLE_GUESTS, fence_s=FENCE_S))
 
 
 class SimulatedCluster:
@@ -69,6 +74,7 @@ class SimulatedCluster:
     @property
     def situation(self) -> ClusterState:
         self._advance_reboots()
+        self._advance_fencing()
         return self._now
 
     @property
@@ -106,6 +112,7 @@ class SimulatedCluster:
     def run(self, node: str, argv: tuple[str, ...], stdin: Stdin = lambda _most: b"") -> ProcessOutput:
         """Run a command on a node, ignoring `exec`, `timeout`, `env` and `sudo` wrappers."""
         self._advance_reboots(is_awaited=boot.WAIT_NAME in argv)
+        self._advance_fencing()
         return self._answer(node, argv, stdin)
 
     def _answer(self, node: str, argv: tuple[str, ...], stdin: Stdin = lambda _most: b"") -> ProcessOutput:
@@ -119,6 +126,12 @@ class SimulatedCluster:
             or corosync_tools.answer(host.now, node, argv, host.clock)
             or reads.answer(host, argv)
         )
+
+    def _advance_fencing(self) -> None:
+        if self._now.layout.fence_s is not None:
+            with self._lock:
+                if (fenced := ha.fence(self._now, self._clock())) is not self._now:
+                    self.change(lambda _state: fenced)
 
     def _advance_reboots(self, *, is_awaited: bool = False) -> None:
         """Fire due timers and boot due nodes. `pace` shortens a timer only once the bot has its step's result."""

@@ -33,6 +33,7 @@ class NodeControls:
     state: Callable[[], Object] = dict
     power: Callable[[str, str], None] | None = None
     link: Callable[[str, int, bool], None] | None = None
+    add_guests: Callable[[str], None] | None = None
 
 
 @dataclass
@@ -58,6 +59,7 @@ class ControlApi:
             "fault": self._fault,
             "node": self._node,
             "link": self._link,
+            "guests": self._guests,
         }
         routes: list[BaseRoute] = [
             Route(f"/sim/{name}", self._guarded(_json_endpoint(act)), methods=["POST"]) for name, act in posts.items()
@@ -158,6 +160,12 @@ class ControlApi:
         if self.nodes.link is None:
             raise ImpossibleActionError("there are no simulated nodes here")
         await asyncio.to_thread(self.nodes.link, body["node"], int(body["link"]), bool(body["up"]))
+        return self._cluster()
+
+    async def _guests(self, body: Object) -> Object:
+        if self.nodes.add_guests is None:
+            raise ImpossibleActionError("there are no simulated nodes here")
+        await asyncio.to_thread(self.nodes.add_guests, body["cluster"])
         return self._cluster()
 
     def _cluster(self) -> Object:

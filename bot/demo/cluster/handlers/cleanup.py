@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from datetime import UTC, datetime
 
@@ -20,6 +21,7 @@ from bot.demo.cluster.program import Effect, Invocation, ProcessOutput, Program,
 
 FOLDERS = ("lxc", "openvz", "priv", "pve-ssl.key", "pve-ssl.pem", "qemu-server", "ssh_known_hosts")
 PING = ("ping", "-n", "-q", "-c", "2", "-i", "0.3", "-W", "1")
+_JOBS = "replication.cfg"
 ABSENT = "find: ‘{path}’: No such file or directory\n"
 
 
@@ -54,6 +56,20 @@ def _forget_hosts(invocation: Invocation) -> Program:
     def effect(state: ClusterState, here: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
         left = tuple(host for host in state.pve_of(here).hosts if host not in invocation.words)
         return ProcessOutput(f"{OUTPUT_PREFIX}taken out of {HOSTS}\n"), pmxcfs.write(state, here, hosts=left)
+
+    return single_stage(_if_writable(effect))
+
+
+def pvesr(words: tuple[str, ...]) -> Program:
+    """Simulate `pvesr delete JOB --force`, which only edits replication.cfg."""
+    job = words[1]
+
+    def effect(state: ClusterState, here: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        files = dict(state.pve_of(here).files)
+        files[_JOBS], count = re.subn(rf"(?m)^local: {job}\n(\t.*\n)*\n?", "", files.get(_JOBS, ""))
+        if not count:
+            return ProcessOutput("", f"no such job '{job}'\n", 255), state
+        return ProcessOutput(), pmxcfs.write(state, here, files=tuple(files.items()))
 
     return single_stage(_if_writable(effect))
 

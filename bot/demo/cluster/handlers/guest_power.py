@@ -5,7 +5,6 @@ from __future__ import annotations
 from functools import partial
 
 from bot.cluster.operations.reboot.guests import scripts
-from bot.cluster.pve.onboot import OnBoot, Startup
 from bot.demo.cluster.handlers import ha_manager
 from bot.demo.cluster.handlers.guests import MEMORY, MOVE_S, TOOLS, move
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
@@ -19,8 +18,6 @@ LISTS = (("qm", "list"), ("pct", "list"))
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
-    if argv in {OnBoot.ARGV, Startup.ARGV}:
-        return ProcessOutput(exit=1)  # no guest starts at boot or has a start order
     return _list(host, argv[0]) if argv in LISTS else None
 
 
@@ -32,7 +29,11 @@ def _list(host: HostContext, tool: str) -> ProcessOutput:
         head, row = "VMID       Status     Lock         Name\n", "{id:<10} {status:23} {name}\n"
     rows = "".join(
         row.format(
-            id=id_, name=f"{kind}{id_}", status="running" if runs else "stopped", mib=MEMORY[kind] >> 20, pid=id_ * runs
+            id=id_,
+            name=host.now.layout.guest(id_).name,
+            status="running" if runs else "stopped",
+            mib=MEMORY[kind] >> 20,
+            pid=id_ * runs,
         )
         for id_, node, kind, runs in guests(host.now, host.node)
         if (node, kind) == (host.node, TOOLS[tool][0])

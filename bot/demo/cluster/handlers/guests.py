@@ -16,8 +16,9 @@ from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.handlers.disk import FOLDERS, NODES
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.guests import GuestSpec
 from bot.demo.cluster.model.state import ClusterState
-from bot.demo.cluster.output.files import guests
+from bot.demo.cluster.output.files import guest_config, guests
 from bot.demo.cluster.program import (
     PACE,
     Invocation,
@@ -34,6 +35,7 @@ _GIB = 1024**3
 NODE_MEMORY, USED, CPUS = 64 * _GIB, 6 * _GIB, 16
 MEMORY = {QEMU: 4 * _GIB, LXC: 1 * _GIB}
 NFS = {"status": "available", "shared": 1, "maxdisk": 2048 * _GIB, "disk": 512 * _GIB}
+_LOCAL_TYPES = {"tank": "zfspool", "local-lvm": "lvmthin"}
 TOOLS = {"qm": (QEMU, "VM"), "pct": (LXC, "CT")}
 MOVE_S = 20 * PACE
 
@@ -44,6 +46,7 @@ class _Guest:
     node: str
     kind: str
     runs: bool
+    spec: GuestSpec
 
     @property
     def file(self) -> str:
@@ -51,7 +54,7 @@ class _Guest:
 
 
 def _guests(state: ClusterState, node: str) -> list[_Guest]:
-    return [_Guest(*one) for one in guests(state, node)]
+    return [_Guest(*one, state.layout.guest(one[0])) for one in guests(state, node)]
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
@@ -72,11 +75,13 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
 def _rows(host: HostContext) -> Iterator[dict[str, object]]:
     online = host.now.last_seen(host.node)
     known = _guests(host.now, host.node)
+    locks = dict(host.now.pve_of(host.node).locks)
     manager = ha.HANDLER.files(host).get(Ha.ARGV[-1])
     ha_status = json.loads(manager()) if manager else {"node_status": {}, "service_status": {}}
     for guest in known:
         service = ha_status["service_status"].get(f"{ha.KINDS[guest.kind]}:{guest.id}")
-        yield _row(guest, is_known=guest.node in online) | ({"hastate": service["state"]} if service else {})
+        lock = {"lock": locks[guest.id]} if guest.id in locks else {}
+        yield _row(guest, is_known=guest.node in online) | lock | ({"hastate": service["state"]} if service else {})
     for node in host.now.pve_of(host.node).nodes:
         row: dict[str, object] = {"id": f"node/{node}", "type": "node", "node": node, "level": "", "cgroup-mode": 2}
         row |= {"maxmem": NODE_MEMORY, "maxcpu": CPUS, "maxdisk": 96 * _GIB}
@@ -88,14 +93,18 @@ def _rows(host: HostContext) -> Iterator[dict[str, object]]:
         storage: dict[str, object] = {"id": f"storage/{node}/nfs", "type": "storage", "storage": "nfs", "node": node}
         storage |= {"plugintype": "nfs", "content": "images,rootdir", "shared": 1, "status": "unknown"}
         yield storage | (NFS if node in online else {})
+        for id_ in sorted(_LOCAL_TYPES.keys() & {guest.spec.storage for guest in known}):
+            local = storage | {"id": f"storage/{node}/{id_}", "storage": id_, "plugintype": _LOCAL_TYPES[id_]}
+            yield local | (NFS if node in online else {}) | {"shared": 0}
 
 
 def _row(guest: _Guest, *, is_known: bool) -> dict[str, object]:
     row = {"id": f"{guest.kind}/{guest.id}", "type": guest.kind, "vmid": guest.id, "node": guest.node}
+    row |= {key: value for key, value in (("tags", ";".join(guest.spec.tags)), ("pool", guest.spec.pool)) if value}
     if not is_known:
         return row | {"status": "unknown"}
     return row | {
-        "name": f"{guest.kind}{guest.id}",
+        "name": guest.spec.name,
         "status": "running" if guest.runs else "stopped",
         "template": 0,
         "maxmem": MEMORY[guest.kind],
@@ -166,7 +175,7 @@ def _move_by_ha(
 
 
 def _files(host: HostContext) -> Files:
-    return {guest.file: lambda: "memory: 4096\n" for guest in _guests(host.now, host.node)}
+    return {guest.file: partial(guest_config, host.now, host.node, guest.id) for guest in _guests(host.now, host.node)}
 
 
 SCRIPTS: Scripts = {

@@ -145,6 +145,23 @@ def _status(host: HostContext) -> Iterator[str]:
         yield f"service {sid} ({place}, {state})"
 
 
+def fence(state: ClusterState, clock: float) -> ClusterState:
+    """Recover the services of nodes that the quorate partition has missed for `Layout.fence_s`."""
+    delay_s = state.layout.fence_s
+    node = next(filter(state.is_quorate, state.layout.nodes), None) if delay_s is not None else None
+    if delay_s is None or node is None:
+        return replace(state, lost=()) if state.lost else state
+    missing = (name for name in state.member_conf(node).names if name not in state.members(node))
+    lost = tuple((name, dict(state.lost).get(name, clock)) for name in missing)
+    state = state if lost == state.lost else replace(state, lost=lost)
+    for name, since_s in lost:
+        is_due = clock >= since_s + delay_s and not state.pve_of(node).ha.disarm
+        if is_due and (moves := _plan_moves_away(state, node, name, ("started", "stopped"))):
+            homes = dict(state.pve_of(node).homes) | {int(sid.partition(":")[2]): to for sid, to in moves.items()}
+            state = pmxcfs.write(state, node, homes=tuple(sorted(homes.items())))
+    return state
+
+
 def node_maintenance(words: tuple[str, ...]) -> Program:
     """Simulate `ha-manager crm-command node-maintenance`. Unlike real HA, it moves the services itself."""
     match words:
@@ -170,13 +187,15 @@ def _set_maintenance(
     )
 
 
-def _plan_moves_away(now: ClusterState, node: str, name: str) -> Mapping[str, str]:
-    """Assign each running service of node `name` to the node with the fewest services."""
+def _plan_moves_away(
+    now: ClusterState, node: str, name: str, states: tuple[str, ...] = ("started",)
+) -> Mapping[str, str]:
+    """Assign each service of node `name` that is in one of `states` to the node with the fewest services."""
     placed = services(now, node)
     free = [other for other, state in _states(now, node).items() if state == "online"]
     load = {other: sum(place == other for place, _ in placed.values()) for other in free}
     found: dict[str, str] = {}
-    for sid in sorted(sid for sid, (place, state) in placed.items() if place == name and state == "started"):
+    for sid in sorted(sid for sid, (place, state) in placed.items() if place == name and state in states):
         if free:
             found[sid] = min(free, key=lambda other: (load[other], other))
             load[found[sid]] += 1

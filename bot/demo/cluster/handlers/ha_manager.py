@@ -98,9 +98,10 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
 
 def _file(host: HostContext, wanted: int) -> list[str]:
     return [
-        f"file {NODES_DIR}/{node}/{FOLDERS[kind]}/{id_}.conf\n{'scsi0' if kind == 'qemu' else 'rootfs'}: nfs:{id_}/disk-0.raw,size=32G\n"
+        f"file {NODES_DIR}/{node}/{FOLDERS[kind]}/{id_}.conf\n{'scsi0' if kind == 'qemu' else 'rootfs'}: {volume},size=32G\n"
         for id_, node, kind, _ in guests(host.now, host.node)
         if id_ == wanted
+        for volume in (host.now.layout.guest(id_).volume or f"nfs:{id_}/disk-0.raw",)
     ]
 
 

@@ -5,7 +5,9 @@ from __future__ import annotations
 from datetime import UTC, datetime
 
 from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.pve import HaManagerState
 from bot.demo.cluster.model.state import ClusterState
+from bot.demo.cluster.output.files import guests
 from bot.demo.cluster.program import ProcessOutput, Scripts, single_stage
 
 SEPARATE_S = 2.0
@@ -14,7 +16,16 @@ SEPARATE_S = 2.0
 def _separate(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
     made = datetime.fromtimestamp(clock, UTC).strftime("%Y%m%dT%H%M%SZ")
     keys = len(state.pve_of(node).keys)
-    return ProcessOutput(SEPARATED.format(node=node, made=made, keys=keys)), pmxcfs.make_standalone(state, node)
+    alone = _drop_guests(pmxcfs.make_standalone(state, node), node)
+    return ProcessOutput(SEPARATED.format(node=node, made=made, keys=keys)), alone
+
+
+def _drop_guests(state: ClusterState, node: str) -> ClusterState:
+    """Delete the node's outdated guest files and its copy of the HA configuration."""
+    pve = state.pve_of(node)
+    homes = dict(pve.homes) | {id_: "" for id_, *_ in guests(state, node)}
+    files = tuple((path, text) for path, text in pve.files if not path.startswith("ha/"))
+    return pmxcfs.write(state, node, homes=tuple(sorted(homes.items())), files=files, ha=HaManagerState())
 
 
 SEPARATED = (

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from bot.demo.cluster.model.conf import ConfMember, SimulatedConf
+from bot.demo.cluster.model.guests import GuestSpec, default_guest
 from bot.demo.cluster.model.pve import BOT, STORAGE, PveFilesystem, root_key_comment
 
 MANAGEMENT = -1
@@ -25,6 +26,8 @@ class Layout:
         latencies_ms: Round-trip times by cable; the default is that of a single switch.
         files: Initial files in /etc/pve.
         ceph: Nodes with Ceph daemons.
+        guests: The guests, if not the default ones of `guests_per_node`.
+        fence_s: How long HA takes to recover the services of a lost node, or None if it never does.
     """
 
     cluster: str = "pve-prod"
@@ -43,6 +46,21 @@ class Layout:
     files: tuple[tuple[str, str], ...] = (("storage.cfg", STORAGE),)
     guests_per_node: int = 3  # at most 100
     ceph: tuple[str, ...] = ()
+    guests: tuple[GuestSpec, ...] = ()
+    fence_s: float | None = None
+
+    @cached_property
+    def all_guests(self) -> dict[int, GuestSpec]:
+        defaults = (
+            default_guest(100 * number + offset, node)
+            for number, node in enumerate(self.nodes, start=1)
+            if node not in self.empty
+            for offset in range(self.guests_per_node)
+        )
+        return {guest.id: guest for guest in self.guests or defaults}
+
+    def guest(self, id_: int) -> GuestSpec:
+        return self.all_guests[id_]
 
     def number(self, node: str) -> int:
         return self.nodes.index(node) + 1

@@ -82,9 +82,11 @@ class PveFilesystem:
         root: The host that created pve-root-ca.pem, or empty without a CA.
         hosts: The hosts in priv/known_hosts.
         files: Other files, by path relative to /etc/pve.
-        homes: The current node of each migrated guest, by VMID.
+        homes: The current node of each migrated guest, by VMID, or empty if its file was deleted.
         revision: Orders the copies; the highest is the newest.
         power: Whether each guest that was started or shut down is running, by VMID.
+        locks: The lock of each locked guest, by VMID.
+        reboots: The number of reboots of each guest, by VMID.
     """
 
     conf: SimulatedConf | None
@@ -98,6 +100,8 @@ class PveFilesystem:
     ha: HaManagerState = field(default_factory=HaManagerState)
     revision: int = 0
     power: tuple[tuple[int, bool], ...] = ()
+    locks: tuple[tuple[int, str], ...] = ()
+    reboots: tuple[tuple[int, int], ...] = ()
 
     def power_with(self, changes: dict[int, bool]) -> tuple[tuple[int, bool], ...]:
         return tuple(sorted((dict(self.power) | changes).items()))

@@ -91,6 +91,8 @@ class ClusterState:
         tasks: The node, type and ID of each running task.
         noout: Ceph OSDs with the noout flag.
         archives: The node and file name of each backup of /etc/pve.
+        cold: Nodes that have had no quorum since they lost power, and so have started no guest.
+        lost: Unix time in seconds since which the quorate partition has missed each node. Kept only if HA fences.
     """
 
     layout: Layout = field(default_factory=Layout)
@@ -117,6 +119,8 @@ class ClusterState:
     noout: frozenset[int] = frozenset()
     packages: tuple[tuple[str, NodePackages], ...] = ()
     archives: tuple[tuple[str, str], ...] = ()
+    cold: frozenset[str] = frozenset()
+    lost: tuple[tuple[str, float], ...] = ()
 
     def packages_of(self, node: str) -> NodePackages:
         return dict(self.packages).get(node, NodePackages())
@@ -157,6 +161,7 @@ class ClusterState:
         stopped = self.stopped - {(host, Service.COROSYNC)} if host in self.killed else self.stopped
         trials = tuple(replace(one, cuts=False) if one.node == host else one for one in self.trials)
         state = replace(self, reboots=tuple(entry for entry in self.reboots if entry[0] != host))
+        state = replace(state, cold=self.cold | {host})
         return replace(state, masked=self.masked - {host}, killed=self.killed - {host}, stopped=stopped, trials=trials)
 
     def reboot_of(self, node: str) -> Reboot | None:
@@ -275,6 +280,11 @@ class ClusterState:
 
     def is_quorate(self, node: str) -> bool:
         return self.has_corosync(node) and self.votes(node) >= self.quorum(node)
+
+    def is_cold(self, node: str) -> bool:
+        """Return whether the node is a member that has waited for quorum since it booted."""
+        is_member = node in self.cold and node in self.layout.nodes and self.conf_of(node) is not None
+        return is_member and not self.is_quorate(node)
 
     def is_busy(self, node: str, clock: float) -> bool:
         """Return whether pmxcfs is still starting at `clock` (Unix time in seconds)."""

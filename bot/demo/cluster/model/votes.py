@@ -39,7 +39,8 @@ def converge(now: ClusterState) -> ClusterState:
         listed = now.member_conf(ring[0]).expected
         expected = max(min(set_), minimum_expected(now, ring[0])) if set_ else listed
         found |= dict.fromkeys(ring, expected) if expected != listed else {}
-    return replace(now, forced=tuple(sorted(found.items())))
+    now = replace(now, forced=tuple(sorted(found.items())))
+    return replace(now, cold=frozenset(filter(now.is_cold, now.cold))) if now.cold else now
 
 
 def suspend_qdevice(now: ClusterState, node: str) -> ClusterState:

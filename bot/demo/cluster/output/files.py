@@ -87,9 +87,9 @@ def rrd(now: ClusterState, node: str, clock: float) -> str:
     """Render the guest lines of /etc/pve/.rrd, omitting guests of offline nodes."""
     ring = now.last_seen(node)
     return "".join(
-        f"pve-vm-9.0/{id_}:{8640 * runs}:{kind}{id_}:{'running' if runs else 'stopped'}:0:{int(clock)}:2"
-        f"{(':0' if runs else ':U') * 16}\n"
-        for id_, owner, kind, runs in guests(now, node)
+        f"pve-vm-9.0/{id_}:{8640 * runs}:{now.layout.guest(id_).name}:{'running' if runs else 'stopped'}:0:"
+        f"{int(clock)}:2{(':0' if runs else ':U') * 16}\n"
+        for id_, owner, _, runs in guests(now, node)
         if owner in ring
     )
 
@@ -113,14 +113,16 @@ def guests(now: ClusterState, seen_from: str) -> Iterator[tuple[int, str, str, b
     """
     pve = now.pve_of(seen_from)
     homes, power = dict(pve.homes), dict(pve.power)
-    for number, started in enumerate(now.layout.nodes, start=1):
-        if started in now.layout.empty:
-            continue
-        for offset in range(now.layout.guests_per_node):
-            kind, runs = (("qemu", True), ("qemu", False), ("lxc", True))[offset % 3]
-            id_ = 100 * number + offset
-            if (node := homes.get(id_, started)) in pve.nodes:
-                yield id_, node, kind, power.get(id_, runs)
+    idle = seen_from if now.is_cold(seen_from) else None
+    for id_, guest in now.layout.all_guests.items():
+        if (node := homes.get(id_, guest.node)) in pve.nodes:
+            yield id_, node, guest.kind, power.get(id_, guest.runs) and node != idle
+
+
+def guest_config(now: ClusterState, seen_from: str, id_: int) -> str:
+    """Render a guest's configuration file."""
+    locks = (f"lock: {lock}" for locked, lock in now.pve_of(seen_from).locks if locked == id_)
+    return "".join(f"{line}\n" for line in sorted((*now.layout.guest(id_).config, *locks)))
 
 
 def journal(now: ClusterState, node: str, clock: float) -> str:

@@ -1,0 +1,59 @@
+"""The configuration of a simulated guest."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+_DEFAULTS = (("qemu", True), ("qemu", False), ("lxc", True))
+_LINES = {
+    "qemu": ("cores: 2", "cpu: x86-64-v2-AES", "memory: 4096", "net0: virtio,bridge=vmbr0"),
+    "lxc": ("cores: 2", "memory: 1024", "net0: name=eth0,bridge=vmbr0,ip=dhcp,type=veth"),
+}
+NFS = "nfs"
+
+
+@dataclass(frozen=True)
+class GuestSpec:
+    """A guest as it was created.
+
+    Attributes:
+        node: Its first node, or empty if it exists only once `PveFilesystem.homes` places it.
+        runs: Whether it runs at first.
+        storage: The storage of its one disk, or empty for none.
+    """
+
+    id: int
+    kind: str
+    name: str
+    node: str = ""
+    runs: bool = True
+    storage: str = ""
+    tags: tuple[str, ...] = ()
+    pool: str = ""
+    onboot: bool = False
+
+    @property
+    def volume(self) -> str:
+        """The volume ID of its disk, or empty."""
+        if self.storage == NFS:
+            return f"{NFS}:{self.id}/vm-{self.id}-disk-0.raw"
+        prefix = "subvol" if self.kind == "lxc" else "vm"
+        return f"{self.storage}:{prefix}-{self.id}-disk-0" if self.storage else ""
+
+    @property
+    def config(self) -> tuple[str, ...]:
+        """The lines of its configuration file."""
+        name_key, disk_key = ("name", "scsi0") if self.kind == "qemu" else ("hostname", "rootfs")
+        optional = {
+            name_key: self.name,
+            disk_key: self.volume and f"{self.volume},size=32G",
+            "onboot": "1" if self.onboot else "",
+            "tags": ";".join(self.tags),
+        }
+        return tuple(sorted((*_LINES[self.kind], *(f"{key}: {value}" for key, value in optional.items() if value))))
+
+
+def default_guest(id_: int, node: str) -> GuestSpec:
+    """Return a guest without disks. Of every three, one is a running VM, one a stopped VM and one a container."""
+    kind, runs = _DEFAULTS[id_ % 100 % 3]
+    return GuestSpec(id_, kind, f"{kind}{id_}", node, runs)
