@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import cached_property
+from itertools import pairwise
 from typing import ClassVar, Self
 from urllib.parse import unquote
 
@@ -151,21 +153,42 @@ class HaRules:
     def separated(self, sid: str) -> dict[str, str]:
         """Return the services that must run apart from `sid`, each with the rule."""
         bundle = self.colocated(sid)
-        rules = (rule for rule in self.affinities if rule.apart and not bundle.isdisjoint(rule.resources))
         return {
             item: rule.name
-            for rule in rules
-            for other in rule.resources
-            if other not in bundle
-            for item in self.colocated(other)
+            for rule in self.negative_rules(bundle)
+            for other in dict.fromkeys(map(self.colocated, rule.resources))
+            if other != bundle
+            for item in other
         }
+
+    def negative_rules(self, bundle: frozenset[str]) -> Sequence[Affinity]:
+        """Return the negative rules that list a service of `bundle`, which is a result of `colocated(sid)`."""
+        return self._negative_rules.get(bundle, ())
 
     def colocated(self, *sids: str) -> frozenset[str]:
         """Return `sids` and the services that move with them. Overlapping rules merge (Rules/ResourceAffinity.pm)."""
-        known = frozenset(sids)
-        found = [rule.resources for rule in self.affinities if not rule.apart and not known.isdisjoint(rule.resources)]
-        more = known.union(*found)
-        return known if more == known else self.colocated(*more)
+        bundles = {self._bundles.get(sid) or frozenset({sid}) for sid in sids}
+        return bundles.pop() if len(bundles) == 1 else frozenset().union(*bundles)
+
+    @cached_property
+    def _bundles(self) -> dict[str, frozenset[str]]:
+        merged: dict[str, list[str]] = {}
+        for rule in self.affinities:
+            for pair in () if rule.apart else pairwise(rule.resources):
+                small, large = sorted((merged.setdefault(sid, [sid]) for sid in pair), key=len)
+                if small is not large:
+                    large.extend(small)
+                    merged.update(dict.fromkeys(small, large))
+        bundles = (frozenset(members) for sid, members in merged.items() if sid == members[0])
+        return {sid: bundle for bundle in bundles for sid in bundle}
+
+    @cached_property
+    def _negative_rules(self) -> dict[frozenset[str], list[Affinity]]:
+        found: dict[frozenset[str], list[Affinity]] = {}
+        for rule in self.affinities:
+            for bundle in set(map(self.colocated, rule.resources)) if rule.apart else ():
+                found.setdefault(bundle, []).append(rule)
+        return found
 
     def for_node(self, node: str) -> tuple[HaRule, ...]:
         return tuple(rule for rule in self.rules if node in rule.nodes)

@@ -5,7 +5,7 @@ Among the candidates, the manager chooses by load, which is not predicted. It ch
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import ChainMap, Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
@@ -36,11 +36,11 @@ class HaScheduler:
     @cached_property
     def rules(self) -> HaRules:
         """The rules in effect, with each group as the rule of its resources. The manager drops conflicting ones."""
-        members = {sid: resource.group for sid, resource in self.config.by_sid.items()}
+        members: dict[str, list[str]] = {}
+        for sid, resource in self.config.by_sid.items():
+            members.setdefault(resource.group, []).append(sid)
         node_rules = (
-            replace(rule, resources=tuple(sid for sid, group in members.items() if group == rule.name))
-            if rule.kind == GROUP
-            else rule
+            replace(rule, resources=tuple(members.get(rule.name, ()))) if rule.kind == GROUP else rule
             for rule in self.configured_rules.rules
             if rule.is_on
         )
@@ -56,11 +56,11 @@ class HaScheduler:
 
     def node_rule(self, sid: str) -> HaRule | None:
         """Return the service's node rule, which those kept together share."""
-        return next((self._node_rules[item] for item in sorted(self.colocated(sid)) if item in self._node_rules), None)
+        return self._node_rules.get(self.colocated(sid))
 
     @cached_property
-    def _node_rules(self) -> dict[str, HaRule]:
-        return {sid: rule for rule in self.rules.rules for sid in rule.resources}
+    def _node_rules(self) -> dict[frozenset[str], HaRule]:
+        return {self.colocated(sid): rule for rule in self.rules.rules for sid in rule.resources}
 
     def priority(self, sid: str, node: NodeName) -> int:
         return _priority(self.node_rule(sid), node)
@@ -82,7 +82,7 @@ class HaScheduler:
         Only the available nodes of the highest priority count, even if resource affinity then excludes them all.
         `planned` replaces the present nodes of other services.
         """
-        places = {**self._active, **planned} if planned else self._active
+        places = ChainMap(dict(planned), self._active) if planned else self._active
         found = self._own_vetoes(sid, available, places)
         partners = Counter(places[item] for item in self.colocated(sid) - {sid} if item in places)
         counts = {node: partners[node] for node, veto in found.items() if not veto}
@@ -92,16 +92,21 @@ class HaScheduler:
     def _own_vetoes(self, sid: str, available: Collection[NodeName], places: Mapping[str, str]) -> dict[NodeName, str]:
         """Apply the node rule and negative affinity, which do not depend on where the service's partners are."""
         rule = self.node_rule(sid)
-        best = max((_priority(rule, node) for node in available), default=0)
+        priorities = {node: _priority(rule, node) for node in available}
+        best = max(priorities.values(), default=0)
         taken = {places[item]: name for item, name in self.rules.separated(sid).items() if item in places}
         return {
-            node: rule.name if rule and (not rule.allows(node) or _priority(rule, node) < best) else taken.get(node, "")
-            for node in available
+            node: rule.name if rule and (priority < best or not rule.allows(node)) else taken.get(node, "")
+            for node, priority in priorities.items()
         }
 
     def together_rule(self, sid: str) -> str:
         """Name a rule that keeps the service together with others, or ""."""
-        return next((rule.name for rule in self.rules.affinities if not rule.apart and sid in rule.resources), "")
+        return self._together_rules.get(sid, "")
+
+    @cached_property
+    def _together_rules(self) -> dict[str, str]:
+        return {sid: rule.name for rule in reversed(self.rules.affinities) if not rule.apart for sid in rule.resources}
 
     def candidates(self, sid: str, available: Collection[NodeName]) -> tuple[NodeName, ...]:
         """Return the nodes among which HA chooses when the service's node fails or enters maintenance."""
@@ -146,25 +151,30 @@ def _priority(rule: HaRule | None, node: NodeName) -> int:
 
 def _conflicting_rules(enabled: HaRules, nodes: Sequence[NodeName]) -> Iterator[object]:
     """Yield the rules that fail a feasibility check (Rules.pm and Rules/*.pm: register_check)."""
+    by_sid: dict[str, list[HaRule]] = {}
+    for rule in enabled.rules:
+        for sid in set(rule.resources):
+            by_sid.setdefault(sid, []).append(rule)
 
     def node_rules(sids: Collection[str]) -> list[HaRule]:
-        return [rule for rule in enabled.rules if not set(sids).isdisjoint(rule.resources)]
+        return [*{id(rule): rule for sid in sids for rule in by_sid.get(sid, ())}.values()]
 
-    uses = Counter(sid for rule in enabled.rules for sid in set(rule.resources))
-    yield from node_rules([sid for sid, count in uses.items() if count > 1])
+    yield from node_rules([sid for sid, rules in by_sid.items() if len(rules) > 1])
+    bundles: dict[frozenset[str], list[Affinity]] = {}
     for affinity in enabled.affinities:
         sids, paired = set(affinity.resources), node_rules(affinity.resources)
         if len(sids) < 2 or (affinity.apart and len(sids) > len(nodes)):
             yield affinity
         if any(len({rule.priority(node) for node in rule.nodes}) > 1 for rule in paired):
             yield from (affinity, *paired)
-        if affinity.apart:
-            selected = {node for rule in paired for node in (*nodes, *rule.nodes) if rule.priority(node) is not None}
-            if len(selected) < len(sids.intersection(uses)):
-                yield from (affinity, *paired)
+        if not affinity.apart:
+            bundles.setdefault(enabled.colocated(*sids), []).append(affinity)
             continue
-        bundle = enabled.colocated(*sids)
+        selected = {node for rule in paired for node in (*nodes, *rule.nodes) if rule.priority(node) is not None}
+        if len(selected) < sum(sid in by_sid for sid in sids):
+            yield from (affinity, *paired)
+    for bundle, affinities in bundles.items():
         if len(shared := node_rules(bundle)) > 1:
-            yield from (affinity, *shared)
-        if opposed := [rule for rule in enabled.affinities if rule.apart and len(bundle & {*rule.resources}) > 1]:
-            yield from (affinity, *opposed)
+            yield from (*affinities, *shared)
+        if opposed := [rule for rule in enabled.negative_rules(bundle) if len(bundle & {*rule.resources}) > 1]:
+            yield from (*affinities, *opposed)

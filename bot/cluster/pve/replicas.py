@@ -19,13 +19,14 @@ from bot.core.names import NodeName
 
 NOT_LISTED = Text("the replicas on {node} were not listed")
 
-# Processes first, so that a receive which ends in between is still reported. Other snapshots can be numerous.
-SCRIPT = """set -eu
-command -v zfs >/dev/null || exit 0
-pgrep -af '^zfs (recv|rollback) ' || [ "$?" -eq 1 ]
-names=$(timeout -k 1 5 zfs list -H -t snapshot -o name -s name)
-echo "$names" | grep -F @__replicate_ || [ "$?" -eq 1 ]
-"""
+# Processes come first, so that a receive which ends in between is still reported. Other snapshots can be numerous.
+# One line, so that sudoers can list it.
+_SCRIPT = (
+    "set -eu; command -v zfs >/dev/null || exit 0; "
+    "pgrep -af '^zfs (recv|rollback) ' || [ $? -eq 1 ]; "
+    "names=$(timeout -k 1 10 zfs list -H -t snapshot -o name -s name); "
+    'echo "$names" | grep -F @__replicate_ || [ $? -eq 1 ]'
+)
 _SNAPSHOT = re.compile(r"([^@]+)@__replicate_(.*)")
 _JOB_AND_TIME = re.compile(r"(\d{1,9})-(\d{1,9})_(\d{1,11})__")
 _RECEIVE = re.compile(r"\d+ zfs (?:recv|rollback) (?:.* )?([^@ ]+)(?:@\S+)?")
@@ -50,7 +51,7 @@ class ReplicaSnapshots:
         asked_at_s: The time of the read, by the bot's clock.
     """
 
-    ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", SCRIPT, "replica-snapshots")
+    ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "replica-snapshots")
     MAX_BYTES: ClassVar[int] = 8 << 20
 
     by_dataset: Mapping[str, Collection[ReplicaSnapshot]] = field(default_factory=dict)
