@@ -12,8 +12,10 @@ from bot.core import progress
 from bot.core.action import (
     MAX_OUTPUT_BYTES,
     NOT_QUERIED,
+    READ_TIMEOUT_S,
     ApiFact,
     ApprovedPreconditions,
+    BackupExemptions,
     CommandResult,
     ExternalHosts,
     Fact,
@@ -96,6 +98,39 @@ class BatchedFact(Protocol):
     def merge(self, parts: Sequence[Any]) -> Any: ...
 
 
+class SlowFact(Protocol):
+    """A follow-up fact whose parts may each take up to `TIMEOUT_S`. Reads take them from the cache; changes never do."""
+
+    TIMEOUT_S: int
+
+    def split(self, argv: tuple[str, ...]) -> Mapping[str, tuple[str, ...]]:
+        """Return the command of each part, by name."""
+
+    def parse(self, output: CommandResult) -> Any: ...
+    def join(self, parts: Mapping[str, Any]) -> Any:
+        """Combine the parsed parts. One that failed is the `Text` of its error."""
+
+
+class SlowReader(Protocol):
+    """A cache of one cluster's slow reads, which continue in the background."""
+
+    def ask(
+        self, calls: Sequence[RemoteCommand], max_age_s: float, wait_s: float
+    ) -> list[CommandResult | NodeUnreachableError]:
+        """Repeat the reads older than `max_age_s`. One that takes over `wait_s` gives its last result, or an error."""
+
+
+@dataclass(frozen=True)
+class CachePolicy:
+    """How old a slow read's result may be, and how long to wait for a new one."""
+
+    max_age_s: float
+    wait_s: float
+
+
+INTERACTIVE = CachePolicy(max_age_s=300, wait_s=READ_TIMEOUT_S)
+BACKGROUND = CachePolicy(max_age_s=1800, wait_s=0)
+
 FollowupSelector = Callable[[Any], FollowupReads]
 """Given the facts gathered so far, return the additional reads by field and node."""
 
@@ -124,6 +159,7 @@ class FactCollector:
         approved: The preconditions of the plan being reported on.
         protected: The VMIDs of guests that must never be stopped.
         missing_secrets: The optional secrets that are not configured.
+        cache: The source of `SlowFact`s. Without it they are read like any other fact, within the usual time limit.
     """
 
     nodes: NodeReader
@@ -135,6 +171,9 @@ class FactCollector:
     approved: Mapping[str, Json] = field(default_factory=dict)
     protected: frozenset[int] = frozenset()
     missing_secrets: frozenset[str] = frozenset()
+    backup_exemptions: BackupExemptions = field(default_factory=BackupExemptions)
+    cache: SlowReader | None = None
+    cache_policy: CachePolicy = INTERACTIVE
 
     def gather(self, facts: type[Any], followup_reads: FollowupSelector = lambda _facts: {}) -> Any:
         """Read `PerNode` fields from all nodes, other fields from one node, then the follow-ups from `followup_reads`.
@@ -160,18 +199,36 @@ class FactCollector:
             if node in {*self.nodes.names, *self.beside}
         ]
         batched = {path: kinds[path] for path, _ in wanted if hasattr(kinds[path], "batches")}
-        parallel = [read for read in wanted if read[0] not in batched]
+        slow = {path: kinds[path] for path, _ in wanted if hasattr(kinds[path], "split")}
+        parallel = [read for read in wanted if read[0] not in batched and read[0] not in slow]
         outputs = self._run_each_once([call for _, call in parallel])
         answers: dict[str, list[tuple[NodeName, CommandResult | NodeUnreachableError]]] = {}
         for path, call in parallel:
             answers.setdefault(path, []).append((call.node, outputs[call]))
         for path, results in answers.items():
             facts = _with_field(facts, path, _parse_results(kinds[path], results))
+        for path, kind in slow.items():
+            calls = [call for of_field, call in wanted if of_field == path]
+            facts = _with_field(facts, path, self._read_slow(kind, calls))
         for path, kind in batched.items():
             nodes = [call.node for of_field, call in wanted if of_field == path]
             owner = reduce(getattr, path.split(".")[:-1], facts)
             facts = _with_field(facts, path, self._read_in_batches(kind, owner, nodes))
         return facts
+
+    def _read_slow(self, kind: SlowFact, wholes: Sequence[RemoteCommand]) -> PerNode[Any]:
+        named = [(name, replace(whole, argv=argv)) for whole in wholes for name, argv in kind.split(whole.argv).items()]
+        if self.cache is None:
+            outputs = self._run([call for _, call in named])
+        else:
+            calls = [replace(call, timeout_s=kind.TIMEOUT_S) for _, call in named]
+            outputs = self.cache.ask(calls, self.cache_policy.max_age_s, self.cache_policy.wait_s)
+            self.seen += map(_digest, calls, outputs)
+        parts: dict[NodeName, dict[str, Any]] = {}
+        for (name, call), output in zip(named, outputs, strict=True):
+            part = _parse_results(kind, [(call.node, output)])
+            parts.setdefault(call.node, {})[name] = part.errors.get(call.node) or part.any
+        return PerNode({node: kind.join(own) for node, own in parts.items()}, {})
 
     def _read_in_batches(self, kind: BatchedFact, facts: Any, nodes: Sequence[NodeName]) -> PerNode[Any]:
         """Read a batched fact. One failed batch fails the node, so a partial result is never used."""
@@ -219,6 +276,8 @@ class FactCollector:
         return sorted(self._target_nodes(), key=lambda node: node in unresponsive)
 
     def _read_single(self, kind: Any, order: Sequence[NodeName]) -> Any:
+        if kind is BackupExemptions:
+            return self.backup_exemptions
         known: dict[Any, Any] = {
             ApprovedPreconditions: self.approved,
             ProtectedGuests: self.protected,
@@ -278,7 +337,8 @@ def _call(kind: Any, node: NodeName, argv: tuple[str, ...]) -> RemoteCommand:
 
 
 def _parse_results(
-    kind: type[Fact | ApiFact] | BatchedFact, answers: Sequence[tuple[NodeName, CommandResult | NodeUnreachableError]]
+    kind: type[Fact | ApiFact] | BatchedFact | SlowFact,
+    answers: Sequence[tuple[NodeName, CommandResult | NodeUnreachableError]],
 ) -> PerNode[Any]:
     parsed: dict[NodeName, Any] = {}
     errors: dict[NodeName, Text] = {}

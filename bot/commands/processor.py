@@ -10,7 +10,7 @@ from typing import Any
 from bot.approvals.requirements import ApprovalRequirements, describe_approvers, require_reason_and_ticket
 from bot.cluster.host.clock import Clock
 from bot.commands import link_owner, parser, planner, policy
-from bot.commands.gather import ApiReader, FactCollector, NodeReader, StepExecutor
+from bot.commands.gather import BACKGROUND, ApiReader, FactCollector, NodeReader, SlowReader, StepExecutor
 from bot.commands.parser import Command
 from bot.commands.resolver import KnownNames, UnresolvedNodeError, resolve
 from bot.commands.result import LocalChange, Proposal, ReplanResult, Response
@@ -19,6 +19,7 @@ from bot.core.action import (
     NOT_QUERIED,
     ROOT_PASSWORD,
     Action,
+    BackupExemptions,
     Finding,
     NodeUnreachableError,
     PerNode,
@@ -52,6 +53,7 @@ class Cluster:
         beside: External hosts that `nodes` and `hands` can also reach.
         hosts: The SSH host of each node, which users may type instead of its name.
         protected_guests: The VMIDs of guests that must never be stopped.
+        cache: The slow reads that commands and the health watch share.
     """
 
     name: ClusterName
@@ -64,6 +66,18 @@ class Cluster:
     beside: tuple[NodeName, ...] = ()
     hosts: Mapping[str, str] = field(default_factory=dict)
     protected_guests: frozenset[int] = frozenset()
+    backup_exemptions: BackupExemptions = field(default_factory=BackupExemptions)
+    cache: SlowReader | None = None
+
+    def background_collector(self) -> FactCollector:
+        """Return a collector for the health watch, which starts slow reads but never waits for them."""
+        return FactCollector(
+            self.nodes,
+            protected=self.protected_guests,
+            backup_exemptions=self.backup_exemptions,
+            cache=self.cache,
+            cache_policy=BACKGROUND,
+        )
 
 
 @dataclass(frozen=True)
@@ -382,6 +396,8 @@ class CommandProcessor:
             approved=preconditions,
             protected=cluster.protected_guests,
             missing_secrets=frozenset({ROOT_PASSWORD}).difference(cluster.secrets),
+            backup_exemptions=cluster.backup_exemptions,
+            cache=cluster.cache if command.verb.change is None else None,
         )
 
     def cluster_for(self, name: ClusterName | None, channel: str | None) -> Cluster:

@@ -234,6 +234,23 @@ Variable = Annotated[str, Field(pattern=r"^[A-Za-z_][A-Za-z0-9_]{0,63}$")]
 OneLine = Annotated[SecretRef, Field(pattern=r"^[^\n]+$")]
 
 
+Vmid = Annotated[int, Field(strict=True, ge=100, le=999_999_999)]
+
+
+class BackupExemptTable(Table):
+    """`[clusters.<name>.backup_exempt]`: the guests that need no Proxmox VE backup job.
+
+    Attributes:
+        pools: Resource pools, each with the pools nested in it.
+        all: Whether every guest is exempt.
+    """
+
+    guests: frozenset[Vmid] = frozenset()
+    tags: frozenset[Annotated[str, Field(pattern=r"^[A-Za-z0-9_][A-Za-z0-9_+.-]*$")]] = frozenset()
+    pools: frozenset[Annotated[str, Field(pattern=r"^[A-Za-z0-9._-]+(/[A-Za-z0-9._-]+)*$")]] = frozenset()
+    all: bool = False
+
+
 class ClusterTable(Table):
     """`[clusters.<name>]`: one cluster.
 
@@ -256,7 +273,8 @@ class ClusterTable(Table):
     qnetd: QnetdTable | None = None
     watch: WatchTable | None = None
     acme: dict[PluginId, Annotated[dict[Variable, OneLine], Field(min_length=1)]] = {}
-    protected_guests: frozenset[Annotated[int, Field(strict=True, ge=100, le=999_999_999)]] = frozenset()
+    protected_guests: frozenset[Vmid] = frozenset()
+    backup_exempt: BackupExemptTable = BackupExemptTable()
 
 
 class PersonTable(Table):

@@ -450,6 +450,16 @@ class ProtectedGuests(frozenset[int]):
     __slots__ = ()
 
 
+@dataclass(frozen=True)
+class BackupExemptions:
+    """A facts field with the guests that, by the cluster's configuration, need no backup job. It causes no read."""
+
+    guests: frozenset[int] = frozenset()
+    tags: frozenset[str] = frozenset()
+    pools: frozenset[str] = frozenset()
+    all: bool = False
+
+
 class MissingSecrets(frozenset[str]):
     """A facts field with the optional secrets, such as `ROOT_PASSWORD`, that the cluster lacks. It causes no read."""
 

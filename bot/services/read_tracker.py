@@ -52,7 +52,8 @@ class ReadTracker:
             return None
         self._evaluated_count = len(outputs)
         snapshot = _Snapshot(self.names, outputs)
-        answer = self._respond(replace(self._collector, nodes=snapshot, api=self._collector.api and snapshot, seen=[]))
+        api = self._collector.api and snapshot
+        answer = self._respond(replace(self._collector, nodes=snapshot, api=api, seen=[], cache=None))
         return replace(answer, report=preliminary(answer.report, pending)) if answer.report else None
 
     def _ask_node(self, calls: Sequence[RemoteCommand]) -> None:

@@ -31,8 +31,9 @@ from bot.config.schema import (
     PolicyTable,
     QnetdTable,
 )
+from bot.connectors.ssh.cache import ReadCache
 from bot.connectors.ssh.nodes import Login, SshNodes, SshProbe
-from bot.core.action import Action, CommandResult, Json, NodeUnreachableError, RemoteCommand
+from bot.core.action import Action, BackupExemptions, CommandResult, Json, NodeUnreachableError, RemoteCommand
 from bot.core.events import Event, EventType
 from bot.core.i18n import Language, UserError
 from bot.core.identity import Account, MembershipStatus, User
@@ -96,6 +97,8 @@ def open_clusters(config: Config, connect: Connect | None = None) -> Iterator[Ma
                 tuple(external_logins(config, table)),
                 {node.name: node.host for node in table.nodes},
                 table.protected_guests,
+                BackupExemptions(**dict(table.backup_exempt)),
+                ReadCache(nodes[name].submit),
             )
             for name, table in config.clusters.items()
         }

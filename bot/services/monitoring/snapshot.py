@@ -29,6 +29,7 @@ from bot.cluster.health import (
 )
 from bot.cluster.health.coverage import NO_ANSWERS
 from bot.cluster.health.evidence import without_evidence
+from bot.cluster.health.facts import quick_followups
 from bot.cluster.health.overview import OverviewFacts
 from bot.cluster.links import checks as links_checks
 from bot.cluster.links import state
@@ -37,7 +38,7 @@ from bot.cluster.pveceph import health as ceph_health
 from bot.cluster.quorum import checks as quorum_checks
 from bot.cluster.quorum import qdevice_votes, views
 from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import NOT_QUERIED, Finding, NoArgs, PerNode, Severity
+from bot.core.action import NOT_QUERIED, Finding, FollowupReads, NoArgs, PerNode, Severity
 from bot.core.i18n import Text, literal
 
 STATUS, LINKS, CERTS = "status", "links status", "certs status"
@@ -72,6 +73,10 @@ class Facts(OverviewFacts, _ArgumentOrder):
     """The facts of `status`, and the SSH host keys."""
 
     lrm: PerNode[Lrms] = NO_ANSWERS
+
+
+def followup_reads(facts: Facts) -> FollowupReads:
+    return quick_followups(facts)
 
 
 @dataclass(frozen=True)

@@ -1,0 +1,1 @@
+"""Backup jobs, the backups on each storage, and what they mean for each guest."""

@@ -1,0 +1,177 @@
+"""The reads behind backup coverage and age. Only the listings start a Proxmox VE program, once per storage."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Any, TypeVar
+
+from bot.cluster.backups.guest_files import BackupOptions, ChangeTimes
+from bot.cluster.backups.jobs import PoolMembers, VzdumpJob, VzdumpJobs
+from bot.cluster.backups.listing import BackupListings, Listing
+from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
+from bot.cluster.pve.members import Members
+from bot.cluster.pve.node_metrics import NodeMetrics
+from bot.cluster.pve.storages import Storage, Storages
+from bot.cluster.pve.usage import ClusterUsage
+from bot.cluster.quorum.quorumtool import Quorum
+from bot.cluster.quorum.views import ClusterViews
+from bot.core.action import NOT_QUERIED, BackupExemptions, FactGroup, FollowupReads, PerNode, followups_in
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+T = TypeVar("T")
+FIELD = "backups"
+"""The name of the facts field that holds `BackupFacts`."""
+_EMPTY: PerNode[Any] = PerNode({}, {})
+
+
+@dataclass(frozen=True)
+class Location:
+    """Where backups are kept: a shared storage, with `node` empty, or one node's local storage."""
+
+    storage: str
+    node: str = ""
+
+    def __str__(self) -> str:
+        return f"{self.storage} ({self.node})" if self.node else self.storage
+
+
+@dataclass(frozen=True)
+class BackupFacts(FactGroup):
+    """The jobs, guests and storages in one member's /etc/pve, and the listings of those storages."""
+
+    quorum: PerNode[Quorum] = _EMPTY
+    members: PerNode[Members] = _EMPTY
+    conf: PerNode[CorosyncConf] = _EMPTY
+    metrics: PerNode[NodeMetrics] = _EMPTY
+    storages: PerNode[Storages] = _EMPTY
+    job_files: PerNode[VzdumpJobs] = _EMPTY
+    exemptions: BackupExemptions = field(default_factory=BackupExemptions)
+    index: PerNode[GuestIndex] = NOT_QUERIED
+    pools: PerNode[PoolMembers] = NOT_QUERIED
+    options: PerNode[BackupOptions] = NOT_QUERIED
+    change_times: PerNode[ChangeTimes] = NOT_QUERIED
+    listings: PerNode[BackupListings] = NOT_QUERIED
+
+    @cached_property
+    def views(self) -> ClusterViews:
+        return ClusterViews(self.quorum, self.members, self.conf)
+
+    @cached_property
+    def readers(self) -> tuple[NodeName, ...]:
+        """The responding nodes of the main partition. Without one, a single host: each has its own /etc/pve."""
+        ring = self.views.ring
+        usable = self.storages.by_node.keys() & self.metrics.by_node.keys()
+        found = tuple(sorted(usable & (ring or self.members.by_node).keys()))
+        return found if ring else found[:1]
+
+    def from_member(self, fact: PerNode[T]) -> T | None:
+        return next((fact.by_node[node] for node in self.readers if node in fact.by_node), None)
+
+    @cached_property
+    def usage(self) -> ClusterUsage:
+        metrics = self.from_member(self.metrics)
+        return (metrics.usage if metrics else None) or ClusterUsage()
+
+    @property
+    def now_s(self) -> int:
+        return self.usage.asked_at_s
+
+    @cached_property
+    def jobs(self) -> tuple[VzdumpJob, ...] | None:
+        """All jobs, or None if they could not be read."""
+        files = self.from_member(self.job_files)
+        return files.jobs if files else None
+
+    @cached_property
+    def guests(self) -> Mapping[int, GuestEntry]:
+        """The guests that exist now. Backups and jobs may also name deleted ones."""
+        listed = {id_: GuestEntry(id_, one.kind, one.node) for id_, one in self.usage.guests.items()}
+        return dict(sorted({**listed, **(self.index.any.by_id if self.index.any else {})}.items()))
+
+    @cached_property
+    def listers(self) -> dict[Location, NodeName | Text]:
+        """The node to ask for each place that may hold backups, or the reason why none can be asked."""
+        config = self.from_member(self.storages) or Storages()
+        active = {node: self.usage.active_storages(node) for node in self.readers}
+        return {
+            location: _choose_lister(location, nodes, active)
+            for id_, storage in config.by_id.items()
+            if _holds_backups(storage)
+            for location, nodes in self._locations(id_, storage)
+        }
+
+    def _locations(self, id_: str, storage: Storage) -> Iterator[tuple[Location, list[NodeName]]]:
+        nodes = [node for node in sorted(self.views.ids or self.readers) if node in (storage.nodes or (node,))]
+        if not storage.is_shared:
+            yield from ((Location(id_, node), [node]) for node in nodes)
+        elif nodes:
+            yield Location(id_), nodes
+
+    @cached_property
+    def contents(self) -> dict[Location, Listing | Text]:
+        """The listing of each place, or the reason why there is none."""
+        return {
+            location: lister if isinstance(lister, Text) else self._listing(lister, location.storage)
+            for location, lister in self.listers.items()
+        }
+
+    def _listing(self, node: NodeName, storage: str) -> Listing | Text:
+        listings = self.listings.by_node.get(node)
+        return listings.by_storage.get(storage, NOT_LISTED) if listings else self.listings.errors.get(node, NOT_LISTED)
+
+    @cached_property
+    def unlisted(self) -> dict[Location, Text]:
+        return {location: why for location, why in self.contents.items() if isinstance(why, Text)}
+
+    @cached_property
+    def listed_by_guest(self) -> dict[tuple[int, str], list[tuple[Location, Listing]]]:
+        """The listings that have each VMID and guest type."""
+        found: dict[tuple[int, str], list[tuple[Location, Listing]]] = {}
+        for location, listing in self.contents.items():
+            if isinstance(listing, Listing):
+                for guest in listing.by_guest:
+                    found.setdefault(guest, []).append((location, listing))
+        return found
+
+
+def _holds_backups(storage: Storage) -> bool:
+    content = storage.options.get("content", "backup" if storage.type == "pbs" else "")
+    return not storage.is_disabled and "backup" in content.replace(" ", "").split(",")
+
+
+def _choose_lister(
+    location: Location, nodes: list[NodeName], active: Mapping[NodeName, Mapping[str, object] | None]
+) -> NodeName | Text:
+    """Avoid nodes on which the storage is inactive: a listing would try to activate it, and could hang."""
+    responding = [node for node in nodes if node in active]
+    certain = [node for node in responding if location.storage in (active[node] or ())]
+    possible = [node for node in responding if active[node] is None]
+    return next(iter(certain or possible), INACTIVE if responding else NO_NODE)
+
+
+def followup_facts(facts: BackupFacts) -> FollowupReads:
+    """Request the guests and the listings. Not for a change: a listing may be slow, and a change gets no cache."""
+    if not facts.readers:
+        return {}
+    first = facts.readers[0]
+    storages: dict[NodeName, list[str]] = {}
+    for location, lister in facts.listers.items():
+        if not isinstance(lister, Text):
+            storages.setdefault(lister, []).append(location.storage)
+    reads = {
+        "index": {first: GuestIndex.ARGV},
+        "pools": {first: PoolMembers.ARGV},
+        "options": {first: BackupOptions.ARGV},
+        "change_times": {first: ChangeTimes.ARGV},
+        "listings": {node: BackupListings.argv(node, *ids) for node, ids in storages.items()},
+    }
+    return followups_in(FIELD, reads)
+
+
+INACTIVE = Text("the storage is not active")
+NO_NODE = Text("no node with this storage responds")
+NOT_LISTED = Text("the storage was not listed")

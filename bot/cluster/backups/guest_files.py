@@ -1,0 +1,90 @@
+"""What the guests' configuration files say about backups, and when those files and the jobs last changed."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import ClassVar, Self
+
+from bot.cluster.backups.jobs import CRON_FILE, JOBS_FILE, USERS_FILE
+from bot.cluster.pve.guest_config import NODES_DIR
+from bot.cluster.pve.guest_needs import require_grep_output
+from bot.core.action import CommandResult, ParseError
+
+_FILE = rf"{NODES_DIR}/[^/]+/(?:qemu-server|lxc)/(\d{{1,9}})\.conf"
+_PATTERN = r"^(\[|meta:|mp[0-9]+:|(ide|sata|scsi|virtio)[0-9]+:.*backup=)"
+_LINE = re.compile(rf"{_FILE}:([^:]*):? *(.*)")
+_TIME = re.compile(r"(\d{1,12})(?:\.\d+)? (/.*)")
+_INCLUDED = re.compile(r"(?:^|,)backup=(?:1|on|yes|true)(?:,|$)")
+
+
+@dataclass(frozen=True)
+class BackupOptions:
+    """Both mappings are by VMID.
+
+    Attributes:
+        excluded_disks: A VM's disks with `backup=0`; a container's bind mounts, and mount points without `backup=1`.
+        created_s: When a VM was created. Containers do not record it.
+    """
+
+    ARGV: ClassVar[tuple[str, ...]] = ("grep", "-rE", "--include=*.conf", _PATTERN, NODES_DIR)
+    MAX_BYTES: ClassVar[int] = 16 << 20
+
+    excluded_disks: Mapping[int, tuple[str, ...]] = field(default_factory=dict)
+    created_s: Mapping[int, int] = field(default_factory=dict)
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        require_grep_output(output)
+        excluded: dict[int, tuple[str, ...]] = {}
+        created: dict[int, int] = {}
+        past_first_section: set[int] = set()
+        for number, line in enumerate(output.stdout.splitlines(), 1):
+            if not line.startswith(f"{NODES_DIR}/"):
+                raise ParseError(f"line {number}: {line[:80]!r}")
+            if not (match := _LINE.fullmatch(line)) or (vmid := int(match[1])) in past_first_section:
+                continue
+            key, value = match[2], match[3].strip()
+            if key.startswith("["):
+                past_first_section.add(vmid)
+            elif key == "meta":
+                created |= {vmid: int(at_s) for at_s in re.findall(r"ctime=(\d{1,12})", value)}
+            elif _is_excluded(key, value):
+                excluded[vmid] = (*excluded.get(vmid, ()), key)
+        return cls(excluded, created)
+
+
+def _is_excluded(key: str, value: str) -> bool:
+    """Follow get_backup_volumes in qemu-server's QemuConfig.pm and pve-container's LXC/Config.pm."""
+    is_bind_mount = key.startswith("mp") and re.search(r"^/|(?:^|,)volume=/", value) is not None
+    is_irrelevant = "media=cdrom" in value or not (key.startswith("mp") or "backup=" in value)
+    return not is_irrelevant and (is_bind_mount or not _INCLUDED.search(value))
+
+
+@dataclass(frozen=True)
+class ChangeTimes:
+    """The modification times of the guests' files, by VMID, and of the files that define jobs and pools, by path."""
+
+    ARGV: ClassVar[tuple[str, ...]] = (
+        *("find", NODES_DIR, JOBS_FILE, CRON_FILE, USERS_FILE),
+        *("-maxdepth", "3", "-type", "f", "-printf", r"%T@ %p\n"),
+    )
+    MAX_BYTES: ClassVar[int] = 8 << 20
+
+    guests_s: Mapping[int, int] = field(default_factory=dict)
+    files_s: Mapping[str, int] = field(default_factory=dict)
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        require_grep_output(output)  # find reports missing files in the same way
+        guests: dict[int, int] = {}
+        files: dict[str, int] = {}
+        for number, line in enumerate(output.stdout.splitlines(), 1):
+            if not (match := _TIME.fullmatch(line)):
+                raise ParseError(f"line {number}: {line[:80]!r}")
+            if guest := re.fullmatch(_FILE, match[2]):
+                guests[int(guest[1])] = int(match[1])
+            else:
+                files[match[2]] = int(match[1])
+        return cls(guests, files)

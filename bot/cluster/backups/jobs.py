@@ -1,0 +1,143 @@
+"""The backup jobs in jobs.cfg and in the legacy vzdump.cron, and the pools that they select from."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import ClassVar, Self
+
+from bot.cluster.parsing.section_config import MAX_FILE_BYTES, ConfigSection, parse_sections, split_head_output
+from bot.cluster.pve.guest_needs import require_grep_output
+from bot.cluster.pve.schedule import max_interval_s
+from bot.core.action import CommandResult, ParseError
+
+JOBS_FILE, CRON_FILE, USERS_FILE = "/etc/pve/jobs.cfg", "/etc/pve/vzdump.cron", "/etc/pve/user.cfg"
+# Proxmox VE ignores every other line. A "#" disables the job (pve-guest-common, VZDump/Common.pm).
+_CRON_LINE = re.compile(r"(\d+)\s+(\d+)\s+\*\s+\*\s+(\S+)\s+root\s+(?:/\S+/)?(#)?vzdump(?:\s+(.*))?")
+_CRON_DAYS = ("sun", "mon", "tue", "wed", "thu", "fri", "sat")
+
+
+@dataclass(frozen=True)
+class VzdumpJob:
+    """One backup job.
+
+    Attributes:
+        node: The only node whose guests it backs up, or "" for all.
+        storage: The target, or "" if the job leaves it to the node's vzdump.conf or writes to a plain directory.
+        file: The file that defines it.
+    """
+
+    id: str
+    schedule: str
+    is_enabled: bool = True
+    node: str = ""
+    storage: str = ""
+    pool: str = ""
+    vmids: frozenset[int] = frozenset()
+    takes_all: bool = False
+    excluded: frozenset[int] = frozenset()
+    has_dumpdir: bool = False
+    file: str = JOBS_FILE
+
+    @cached_property
+    def max_interval_s(self) -> int | None:
+        return max_interval_s(self.schedule)
+
+    def selects(self, vmid: int, pool: str) -> bool:
+        """Return whether the job names the guest, regardless of `node` (pve-manager, VZDump.pm: get_included_guests)."""
+        if self.pool:
+            return self.pool == pool
+        if self.vmids:
+            return vmid in self.vmids
+        return self.takes_all and vmid not in self.excluded
+
+
+@dataclass(frozen=True)
+class VzdumpJobs:
+    """All backup jobs, including disabled ones."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", str(MAX_FILE_BYTES), JOBS_FILE, CRON_FILE)
+
+    jobs: tuple[VzdumpJob, ...] = ()
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        current, legacy = split_head_output(output, (JOBS_FILE, CRON_FILE)).values()
+        jobs = (_parse_job(entry, JOBS_FILE) for entry in parse_sections(current) if entry.type == "vzdump")
+        return cls((*jobs, *(_parse_job(entry, CRON_FILE) for entry in _cron_entries(legacy))))
+
+
+def _parse_job(entry: ConfigSection, file: str) -> VzdumpJob:
+    return VzdumpJob(
+        entry.id,
+        entry.keys.get("schedule", ""),
+        is_enabled="enabled" not in entry.keys or entry.get_bool("enabled"),
+        node=entry.keys.get("node", ""),
+        storage=entry.keys.get("storage", ""),
+        pool=entry.keys.get("pool", ""),
+        vmids=_vmids(entry.keys.get("vmid", "")),
+        takes_all=entry.get_bool("all") or "exclude" in entry.keys,  # VZDump.pm, verify_vzdump_parameters
+        excluded=_vmids(entry.keys.get("exclude", "")),
+        has_dumpdir="dumpdir" in entry.keys,
+        file=file,
+    )
+
+
+def _vmids(text: str) -> frozenset[int]:
+    return frozenset(map(int, re.findall(r"[0-9]{1,9}", text)))
+
+
+def _cron_entries(text: str) -> Iterator[ConfigSection]:
+    for number, line in enumerate(text.splitlines(), 1):
+        if not (match := _CRON_LINE.fullmatch(line)):
+            continue
+        minute, hour, days, is_disabled, arguments = match.groups()
+        try:
+            options = _cron_options(shlex.split(arguments or ""))
+        except ValueError:
+            continue
+        weekdays = re.sub(r"\d", lambda day: _CRON_DAYS[int(day[0]) % 7], days.replace("-", "..")).strip("*")
+        keys = {
+            **options,
+            "schedule": f"{weekdays} {hour}:{minute:0>2}".strip(),
+            "enabled": "0" if is_disabled else "1",
+        }
+        yield ConfigSection("vzdump", f"vzdump.cron:{number}", number, keys)
+
+
+def _cron_options(words: list[str]) -> dict[str, str]:
+    """Parse vzdump's arguments. An option without a value is a flag, and other words are VMIDs."""
+    options: dict[str, str] = {}
+    waiting = ""
+    for word in words:
+        if word.startswith("-"):
+            name, equals, value = word.lstrip("-").partition("=")
+            options[name], waiting = (value, "") if equals else ("1", name)
+        elif waiting:
+            options[waiting], waiting = word, ""
+        else:
+            options["vmid"] = f"{options.get('vmid', '')} {word}"
+    return options
+
+
+@dataclass(frozen=True)
+class PoolMembers:
+    """The pool of each guest that has one. A job for a pool does not include the pools nested in it."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("grep", "^pool:", USERS_FILE)
+
+    by_id: Mapping[int, str] = field(default_factory=dict)
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        require_grep_output(output)
+        pools: dict[int, str] = {}
+        for number, line in enumerate(output.stdout.splitlines(), 1):
+            kind, pool, _comment, members, *_ = [*line.split(":"), "", "", ""]
+            if kind != "pool" or not pool:
+                raise ParseError(f"line {number}: {line[:80]!r}")
+            pools |= dict.fromkeys(_vmids(members), pool)
+        return cls(pools)

@@ -1,0 +1,87 @@
+"""Find a guest's newest good backup among all storages."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from bot.cluster.backups.facts import BackupFacts, Location
+from bot.cluster.backups.listing import Listing
+from bot.core.i18n import Text
+
+_FRESH_S = 60
+
+
+@dataclass(frozen=True)
+class Backup:
+    """One backup, started at `at_s`. `node` holds it if the storage is local, and is "" otherwise."""
+
+    at_s: int
+    storage: str
+    node: str = ""
+
+
+@dataclass(frozen=True)
+class LatestBackup:
+    """What is known of one guest's backups.
+
+    Attributes:
+        backup: The newest one that is complete and has not failed verification.
+        unknown: Why a storage could not be searched. It may hold a newer backup, or the only one.
+        excluded_disks: The disks that backups leave out under the guest's current configuration.
+        corrupt: A newer backup that failed verification.
+    """
+
+    backup: Backup | None = None
+    unknown: Text | None = None
+    excluded_disks: tuple[str, ...] = ()
+    corrupt: Backup | None = None
+
+
+def latest_backup(facts: BackupFacts, vmid: int, lost: str | None = None) -> LatestBackup:
+    """Search every storage except the local ones of the node `lost`.
+
+    Backups of an earlier guest with this VMID do not count, if its type or the VM's creation time gives that away.
+    """
+    guest, options = facts.guests.get(vmid), facts.options.any
+    if guest is None:
+        return LatestBackup(unknown=NO_GUESTS)
+    created_s = options.created_s.get(vmid, 1) if options else 1
+    found = [
+        (location, listing.by_guest[vmid, guest.kind])
+        for location, listing in facts.listed_by_guest.get((vmid, guest.kind), ())
+        if location.node != lost
+    ]
+    good = _newest(((location, newest.good_s) for location, newest in found), created_s)
+    corrupt = _newest(
+        ((location, newest.corrupt_s) for location, newest in found), good.at_s + 1 if good else created_s
+    )
+    # Another node's local storage has a backup only from before a migration, so its absence casts no doubt.
+    missing = (
+        UNLISTED.format(storage=str(location), why=why)
+        for location, why in facts.unlisted.items()
+        if location.node in {"", guest.node} and location.node != lost
+    )
+    return LatestBackup(good, next(missing, None), options.excluded_disks.get(vmid, ()) if options else (), corrupt)
+
+
+def _newest(times: Iterator[tuple[Location, int]], since_s: int) -> Backup | None:
+    backups = (Backup(at_s, location.storage, location.node) for location, at_s in times if at_s >= max(since_s, 1))
+    return max(backups, key=lambda backup: (backup.at_s, not backup.node), default=None)
+
+
+def listing_age_s(facts: BackupFacts) -> int:
+    """Return the age of the oldest listing."""
+    times = [listing.listed_s for listing in facts.contents.values() if isinstance(listing, Listing)]
+    return max(0, facts.now_s - min(times, default=facts.now_s))
+
+
+def listing_age_note(facts: BackupFacts) -> Text | None:
+    """Say how old the listings are, unless they are from the last minute."""
+    age_s = listing_age_s(facts)
+    return CACHED.format(n=age_s // 60) if age_s >= _FRESH_S else None
+
+
+NO_GUESTS = Text("the guest's configuration could not be read")
+UNLISTED = Text("Cannot list the backups on {storage}: {why}", code="backup.not-listed")
+CACHED = Text("Backups were listed {n} min ago", code="backup.cached-listing")

@@ -1,0 +1,59 @@
+"""How often a calendar event recurs: the schedules of replication and backup jobs (pve-docs, calendar-events.adoc)."""
+
+from __future__ import annotations
+
+import re
+from itertools import pairwise
+
+_MINUTE_S, _HOUR_S, _DAY_S = 60, 3600, 86_400
+_WEEKDAYS = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
+# [WEEKDAYS] [[*-]*-DAYS] [[HOURS:]MINUTES[:SECONDS]]: any event that recurs at least once a month.
+_EVENT = re.compile(
+    rf"(?P<weekdays>(?:{'|'.join(_WEEKDAYS)})[a-z.,]*)? *"
+    r"(?:(?:\*-)?\*-(?P<days>\*|(?P<first>\d{1,2})(?:\.\.(?P<last>\d{1,2}))?(?:,[\d.,]+)?)(?: +|$))?"
+    r"(?P<time>[\d*/.,:]*)(?: ?utc)?"
+)
+_KEYWORDS = {
+    "minutely": _MINUTE_S,
+    "hourly": _HOUR_S,
+    "daily": _DAY_S,
+    "weekly": 7 * _DAY_S,
+    "monthly": 31 * _DAY_S,
+    "quarterly": 92 * _DAY_S,
+    **dict.fromkeys(("semiannually", "semi-annually"), 184 * _DAY_S),
+    **dict.fromkeys(("yearly", "annually"), 366 * _DAY_S),
+}
+
+
+def max_interval_s(schedule: str) -> int | None:
+    """Return an upper bound of the time between two runs, or None if the schedule does not recur regularly."""
+    schedule = schedule.strip().lower()
+    event = _EVENT.fullmatch(schedule)
+    if event is None or not schedule:
+        return _KEYWORDS.get(schedule.removesuffix(" utc"))
+    if event["first"]:
+        first, last = int(event["first"]), int(event["last"] or event["first"])
+        if not event["weekdays"]:
+            return 31 * _DAY_S if first <= 28 else None
+        return 35 * _DAY_S if min(last, 28) - first >= 6 else None
+    if event["weekdays"]:
+        return _longest_gap(event["weekdays"]) * _DAY_S
+    hours, _, minutes = event["time"].partition(":") if ":" in event["time"] else ("*", "", event["time"])
+    if hours != "*" or not event["time"]:
+        return _step(hours, 24) * _HOUR_S
+    return _step(minutes, 60) * _MINUTE_S
+
+
+def _longest_gap(weekdays: str) -> int:
+    """Return the most days between two of the weekdays in a list such as `mon..wed,sat`."""
+    chosen: set[int] = set()
+    for part in weekdays.split(","):
+        ends = [_WEEKDAYS.index(name[:3]) for name in part.split("..") if name[:3] in _WEEKDAYS]
+        chosen.update(day % 7 for day in (range(ends[0], ends[0] + (ends[-1] - ends[0]) % 7 + 1) if ends else ()))
+    days = sorted(chosen)
+    return max(after - before for before, after in pairwise([*days, days[0] + 7]))
+
+
+def _step(values: str, cycle: int) -> int:
+    match = re.fullmatch(r"(?:\*|0+)/(\d{1,2})", values)
+    return min(int(match[1]), cycle) if match else cycle
