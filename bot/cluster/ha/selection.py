@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
-from bot.cluster.ha.config import GROUP, HaResources, HaRule, HaRules
+from bot.cluster.ha.config import GROUP, Affinity, HaResources, HaRule, HaRules
 from bot.cluster.ha.status import Ha
 from bot.core.names import NodeName
 
@@ -160,21 +160,30 @@ def _conflicting_rules(enabled: HaRules, nodes: Sequence[NodeName]) -> Iterator[
         return [*{id(rule): rule for sid in sids for rule in by_sid.get(sid, ())}.values()]
 
     yield from node_rules([sid for sid, rules in by_sid.items() if len(rules) > 1])
-    bundles: dict[frozenset[str], list[Affinity]] = {}
     for affinity in enabled.affinities:
         sids, paired = set(affinity.resources), node_rules(affinity.resources)
         if len(sids) < 2 or (affinity.apart and len(sids) > len(nodes)):
             yield affinity
-        if any(len({rule.priority(node) for node in rule.nodes}) > 1 for rule in paired):
+        if _is_inconsistent(paired, nodes, len(by_sid.keys() & sids) if affinity.apart else 0):
             yield from (affinity, *paired)
-        if not affinity.apart:
-            bundles.setdefault(enabled.colocated(*sids), []).append(affinity)
-            continue
-        selected = {node for rule in paired for node in (*nodes, *rule.nodes) if rule.priority(node) is not None}
-        if len(selected) < sum(sid in by_sid for sid in sids):
-            yield from (affinity, *paired)
-    for bundle, affinities in bundles.items():
+    for bundle, affinities in _positive_rules(enabled).items():
         if len(shared := node_rules(bundle)) > 1:
             yield from (*affinities, *shared)
         if opposed := [rule for rule in enabled.negative_rules(bundle) if len(bundle & {*rule.resources}) > 1]:
             yield from (*affinities, *opposed)
+
+
+def _is_inconsistent(paired: Sequence[HaRule], nodes: Sequence[NodeName], needed: int) -> bool:
+    """Return whether the node rules of an affinity's services use several priorities or fewer nodes than needed."""
+    if any(len({rule.priority(node) for node in rule.nodes}) > 1 for rule in paired):
+        return True
+    selected = {node for rule in paired for node in (*nodes, *rule.nodes) if rule.priority(node) is not None}
+    return len(selected) < needed
+
+
+def _positive_rules(enabled: HaRules) -> dict[frozenset[str], list[Affinity]]:
+    found: dict[frozenset[str], list[Affinity]] = {}
+    for affinity in enabled.affinities:
+        if not affinity.apart:
+            found.setdefault(enabled.colocated(*affinity.resources), []).append(affinity)
+    return found
