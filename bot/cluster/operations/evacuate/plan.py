@@ -25,8 +25,10 @@ _MIN_TIMEOUT_S = 900
 _MAX_LISTED = 12
 
 
-def migration_steps(evac: Evacuation, group: GuestGroup, target: NodeName) -> tuple[Step, ...]:
-    step, limit_s = migration_step(evac, group, target), timeout_s(evac, group)
+def migration_steps(
+    evac: Evacuation, group: GuestGroup, target: NodeName, guard_lines: Sequence[str] = ()
+) -> tuple[Step, ...]:
+    step, limit_s = migration_step(evac, group, target, guard_lines), timeout_s(evac, group)
     replicated = (guest for guest in group if evac.model.replication_targets(guest))
     waits = [replication_wait(evac.node, guest.id, guest.label, target, limit_s) for guest in replicated]
     if not group[0].is_ha:
@@ -40,9 +42,13 @@ def replication_wait(on: NodeName, vmid: int, label: str, target: NodeName, wait
     return Step(on, REPLICATES.format(guest=label), argv, timeout_s=wait_s, wait=True)
 
 
-def migration_step(evac: Evacuation, group: GuestGroup, target: NodeName) -> Step:
-    """Return the step that migrates a guest, or has HA start to. HA takes the rest of the group along."""
-    first, title, guard = group[0], step_title(group, target), guards.build_guard(*_guard_lines(evac, group, target))
+def migration_step(evac: Evacuation, group: GuestGroup, target: NodeName, guard_lines: Sequence[str] = ()) -> Step:
+    """Return the step that migrates a guest, or has HA start to. HA takes the rest of the group along.
+
+    `guard_lines` are added to the step's guard.
+    """
+    first, title = group[0], step_title(group, target)
+    guard = guards.build_guard(*_guard_lines(evac, group, target), *guard_lines)
     if first.is_ha:
         return ha_request_step(evac.node, title, [first.sid], target, guard)
     command, options = _command(first), _migrate_options(evac, first)
@@ -105,7 +111,7 @@ def _guard_lines(evac: Evacuation, group: GuestGroup, target: NodeName) -> tuple
             )
             for guest in group
         ),
-        precondition(QUORATE, "members=$(cat /etc/pve/.members)", _members_guard("quorum", '"quorate": 1')),
+        quorum_guard(),
         precondition(
             TARGET_READY.format(target=target),
             _members_guard(f"{target} online", f'"{target}":.*"online": 1'),
@@ -114,6 +120,10 @@ def _guard_lines(evac: Evacuation, group: GuestGroup, target: NodeName) -> tuple
         ),
         *(ha_unchanged_guard(guest.sid, is_in_ha=guest.is_in_ha) for guest in group),
     )
+
+
+def quorum_guard() -> str:
+    return precondition(QUORATE, "members=$(cat /etc/pve/.members)", _members_guard("quorum", '"quorate": 1'))
 
 
 def _unlocked_guard(evac: Evacuation, guest: Guest) -> tuple[str, str]:
