@@ -4,11 +4,9 @@ from __future__ import annotations
 
 from bot.actions.remove import quorum, refusals
 from bot.actions.remove.facts import Removal
-from bot.cluster.host.reachability import Paths, PortState
 from bot.cluster.quorum.votes import votes_without
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text
-from bot.core.names import NodeName
 
 
 def check(removal: Removal) -> list[Finding]:
@@ -29,14 +27,7 @@ def probe_warnings(removal: Removal) -> list[Finding]:
 
 
 def _check_membership(removal: Removal) -> list[Finding]:
-    node, id_ = removal.node, removal.views.ids[removal.node]
-    listed = removal.facts.members.by_node
-    seeing = [
-        member
-        for member, view in removal.ring.items()
-        if id_ in view.member_ids
-        or (member in listed and node in listed[member].nodes and listed[member].nodes[node].online)
-    ]
+    node, seeing = removal.node, removal.seen_by
     return [blocker(refusals.ONLINE.format(node=node, nodes=", ".join(seeing)), _power_off(removal))] if seeing else []
 
 
@@ -61,45 +52,11 @@ def _check_member_probes(removal: Removal) -> list[Finding]:
         blocker(
             refusals.ANSWERS_MEMBER.format(node=node, address=at, ways=", ".join(ways), member=by), _power_off(removal)
         )
-        for at, (by, ways) in _responding_addresses(removal).items()
+        for at, (by, ways) in removal.responding_addresses.items()
     ]
-    probe_errors = {member: reason for member in removal.ring if (reason := _probe_error(removal, member))}
+    probe_errors = removal.probe_errors
     text = refusals.PROBE_FAILED.format(node=node)
     return [*responses, *(blocker(text.format(member=member, why=reason)) for member, reason in probe_errors.items())]
-
-
-def _probe_error(removal: Removal, member: NodeName) -> Text | None:
-    paths = removal.facts.paths
-    if member in paths.by_node:
-        nameless = paths.by_node[member].nameless
-        if nameless:
-            return UNRESOLVED.format(names=", ".join(sorted(nameless)))
-        has_pinged = {ping.address for ping in paths.by_node[member].echoes}
-        return None if has_pinged.issuperset(removal.addresses) else NO_PING
-    return paths.errors.get(member, NO_ADDRESS)
-
-
-def _responding_addresses(removal: Removal) -> dict[str, tuple[NodeName, tuple[str, ...]]]:
-    """Map each responding address to the first member that reached it and the probes it answered.
-
-    A refused connection counts, because it proves that a host is there.
-    """
-    found: dict[str, tuple[NodeName, tuple[str, ...]]] = {}
-    for member, paths in removal.facts.paths.by_node.items():
-        for address in sorted(paths.probed_addresses - removal.other_addresses):
-            if paths.reaches(address):
-                found.setdefault(address, (member, _answered_probes(paths, address)))
-    return found
-
-
-def _answered_probes(paths: Paths, address: str) -> tuple[str, ...]:
-    pings = ["ping" for ping, echo in paths.echoes.items() if ping.address == address and echo.received]
-    ports = [
-        (port, port_state)
-        for port, port_state in paths.ports.items()
-        if port.address == address and port_state is not PortState.SILENT
-    ]
-    return (*pings, *(f"TCP {port.number} {port_state}" for port, port_state in ports))
 
 
 def is_reachable(removal: Removal) -> bool:
@@ -107,7 +64,7 @@ def is_reachable(removal: Removal) -> bool:
     return (
         removal.answers_over_ssh(removal.node)
         or removal.node in removal.facts.api.by_node
-        or bool(_responding_addresses(removal))
+        or bool(removal.responding_addresses)
     )
 
 
@@ -127,9 +84,6 @@ POWER_OFF_LOSES_QUORUM = Text(
     "Without {node} the others lose quorum, and armed HA fences them. Bring any missing votes back first. Otherwise migrate "
     "its guests, disarm HA, power off {node} and restore quorum with `expected`"
 )
-NO_PING = Text("ping is not installed")
-UNRESOLVED = Text("cannot resolve {names}; add it to /etc/hosts or DNS")
-NO_ADDRESS = Text("no known address")
 UNREACHABLE = Text(
     "{node} does not respond: {why}. No member reaches {addresses} (ping, TCP 22 and 8006).",
     code="remove.node-unreachable",

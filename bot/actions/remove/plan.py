@@ -2,24 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 
 from bot.actions.remove import cleanup, quorum, recovery, scripts
 from bot.actions.remove.facts import Args, Facts, Removal
 from bot.actions.remove.scripts import ARCHIVES
 from bot.cluster.changes import guards
-from bot.cluster.host.reachability import Paths, Ping, Port
+from bot.cluster.changes.absence import address_probes
 from bot.core.action import FollowupReads, Json, Step, Votes
 from bot.core.i18n import Text
 
-PORTS = (22, 8006)
 TIMEOUT_S = 120  # 10 s for the lock, 60 s of work under it (Cluster.pm, cfs_lock), and the reload
 
 
 def followup_facts(args: Args, facts: Facts) -> FollowupReads:
     """Probe the node's addresses from every member, and read what its guests need."""
     removal = facts.for_node(args.node)
-    probes = {} if args.cleanup else _address_probes(removal, removal.addresses)
+    probes = {} if args.cleanup else address_probes(removal.ring, removal.addresses)
     return {**probes, **recovery.followup_facts(removal)}
 
 
@@ -27,13 +26,7 @@ def watch_followup_facts(args: Args, facts: Facts, preconditions: Mapping[str, J
     """Probe the approved addresses, which the cluster no longer lists, unless another node now has them."""
     removal, old = facts.for_node(args.node), preconditions.get("addresses")
     known = {*removal.addresses, *(map(str, old) if isinstance(old, list) else ())} - removal.other_addresses
-    return {} if args.cleanup else _address_probes(removal, sorted(known))
-
-
-def _address_probes(removal: Removal, addresses: Sequence[str]) -> FollowupReads:
-    pings = [Ping(address) for address in addresses]
-    ports = [Port(address, number) for address in addresses for number in PORTS]
-    return {"paths": dict.fromkeys(removal.ring, Paths.argv(pings, ports))} if pings else {}
+    return {} if args.cleanup else address_probes(removal.ring, sorted(known))
 
 
 def summarize(args: Args, facts: Facts) -> Text:

@@ -7,6 +7,7 @@ from shlex import quote
 
 from bot.actions.remove.facts import Removal
 from bot.cluster.changes import guards
+from bot.cluster.changes.absence import PING
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.pve.guest_config import NODES_DIR, LocalGuests
 from bot.cluster.pve.key_lists import HOSTS, LOGINS
@@ -15,7 +16,6 @@ from bot.core.names import NodeName
 from bot.core.preconditions import precondition
 from bot.core.step_ticket import NODE_STATE_DIR
 
-_PING = "ping -n -q -c 2 -i 0.3 -W 1"
 _LISTED = "cat {file} | grep -Eq '^[[:space:]]*name:[[:space:]]*{node}[[:space:]]*$'"
 _ABORT = "{{ echo {why} >&2; exit 1; }}"
 
@@ -106,7 +106,7 @@ def no_guests_guard(node: NodeName) -> str:
 
 def no_ping_guard(addresses: tuple[str, ...]) -> str:
     """Require that none of the addresses answers a ping. The guard also fails if ping is not installed."""
-    lines = (f"! {_PING} {quote(address)} >/dev/null 2>&1 || {_abort(f'{address} answers')}" for address in addresses)
+    lines = (f"! {PING} {quote(address)} >/dev/null 2>&1 || {_abort(f'{address} answers')}" for address in addresses)
     return precondition(NO_PING, f"command -v ping >/dev/null || {_abort('there is no ping here')}", *lines)
 
 

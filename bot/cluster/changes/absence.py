@@ -1,0 +1,176 @@
+"""The evidence that a node is off: the membership, and probes by the bot and by every member."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+from typing import Generic, Protocol, TypeVar
+
+from bot.cluster.conf.model import CorosyncConf, is_ip
+from bot.cluster.host.reachability import Paths, Ping, Port, PortState
+from bot.cluster.parsing.results import exclude_nodes
+from bot.cluster.pve.key_lists import KeyLists
+from bot.cluster.pve.members import Members
+from bot.cluster.quorum.quorumtool import Quorum, QuorumView
+from bot.cluster.quorum.views import ClusterViews
+from bot.core.action import FollowupReads, PerNode
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+PORTS = (22, 8006)
+PING = "ping -n -q -c 2 -i 0.3 -W 1"
+_HOST = re.compile(r"[A-Za-z0-9][A-Za-z0-9.-]*")  # no leading dash, which ping would parse as an option
+
+
+class AbsenceFacts(Protocol):
+    @property
+    def quorum(self) -> PerNode[Quorum]: ...
+    @property
+    def members(self) -> PerNode[Members]: ...
+    @property
+    def conf(self) -> PerNode[CorosyncConf]: ...
+    @property
+    def keys(self) -> PerNode[KeyLists]: ...
+    @property
+    def paths(self) -> PerNode[Paths]: ...
+
+
+F_co = TypeVar("F_co", bound=AbsenceFacts, covariant=True)
+
+
+@dataclass(frozen=True)
+class Absence(Generic[F_co]):
+    """What the other nodes know about `node`."""
+
+    node: NodeName
+    facts: F_co
+
+    @cached_property
+    def views(self) -> ClusterViews:
+        """The cluster as the other nodes see it. The node's own view may be outdated."""
+        facts = self.facts
+        return ClusterViews(
+            exclude_nodes(facts.quorum, self.node),
+            exclude_nodes(facts.members, self.node),
+            exclude_nodes(facts.conf, self.node),
+        )
+
+    @cached_property
+    def ring(self) -> dict[NodeName, QuorumView]:
+        """The views of the reachable nodes in the main partition."""
+        return self.views.ring
+
+    @property
+    def executor(self) -> NodeName:
+        """The node that runs the steps: the reachable member with the lowest ID. `check` ensures there is one."""
+        return self.views.lowest_node
+
+    @property
+    def view(self) -> QuorumView:
+        return self.ring[self.executor]
+
+    @property
+    def unreachable_members(self) -> tuple[NodeName, ...]:
+        """The other online members whose own view could not be read."""
+        ids = self.view.member_ids
+        return tuple(name for name, id_ in self.views.ids.items() if id_ in ids and name not in {*self.ring, self.node})
+
+    @property
+    def absent(self) -> tuple[NodeName, ...]:
+        """The other nodes that are outside the main partition."""
+        ids = self.view.member_ids
+        return tuple(name for name, id_ in self.views.ids.items() if id_ not in ids and name != self.node)
+
+    @property
+    def is_listed(self) -> bool:
+        return self.node in self.views.ids
+
+    @property
+    def is_online(self) -> bool:
+        return self.views.ids.get(self.node) in self.view.member_ids
+
+    @property
+    def addresses(self) -> tuple[str, ...]:
+        """All addresses and aliases by which the cluster knows the node."""
+        facts = self.facts
+        confs = [conf.nodes[self.node] for conf in facts.conf.by_node.values() if self.node in conf.nodes]
+        listed = [m.nodes[self.node].address for m in facts.members.by_node.values() if self.node in m.nodes]
+        keys = [
+            name for lists in facts.keys.by_node.values() for name in lists.names_of(self.node, self.other_addresses)
+        ]
+        found = {address for node in confs for address in node.addresses.values()} | {*listed, *keys}
+        others = {one for one in found - self.other_addresses if one.lower() != self.node.lower()}
+        return tuple(sorted(one for one in others if is_ip(one) or _HOST.fullmatch(one)))
+
+    @cached_property
+    def other_addresses(self) -> frozenset[str]:
+        """The addresses of the other nodes."""
+        facts = self.facts
+        confs = [node for conf in facts.conf.by_node.values() for name, node in conf.nodes.items() if name != self.node]
+        listed = [m.nodes for m in facts.members.by_node.values()]
+        return frozenset(
+            {address for node in confs for address in node.addresses.values()}
+            | {node.address for nodes in listed for name, node in nodes.items() if name != self.node}
+        )
+
+    @property
+    def seen_by(self) -> list[NodeName]:
+        """The members whose corosync or pmxcfs has the node online."""
+        id_, listed = self.views.ids.get(self.node), self.facts.members.by_node
+        return [
+            member
+            for member, view in self.ring.items()
+            if id_ in view.member_ids
+            or (member in listed and self.node in listed[member].nodes and listed[member].nodes[self.node].online)
+        ]
+
+    @property
+    def responding_addresses(self) -> dict[str, tuple[NodeName, tuple[str, ...]]]:
+        """Each responding address, with the first member that reached it and the probes that it answered.
+
+        A refused connection counts, because it proves that a host is there.
+        """
+        found: dict[str, tuple[NodeName, tuple[str, ...]]] = {}
+        for member, paths in self.facts.paths.by_node.items():
+            for address in sorted(paths.probed_addresses - self.other_addresses):
+                if paths.reaches(address):
+                    found.setdefault(address, (member, _answered_probes(paths, address)))
+        return found
+
+    @property
+    def probe_errors(self) -> dict[NodeName, Text]:
+        """Why a member could not probe every address."""
+        return {member: reason for member in self.ring if (reason := self._probe_error(member))}
+
+    def _probe_error(self, member: NodeName) -> Text | None:
+        paths = self.facts.paths
+        if member not in paths.by_node:
+            return paths.errors.get(member, NO_ADDRESS)
+        if nameless := paths.by_node[member].nameless:
+            return UNRESOLVED.format(names=", ".join(sorted(nameless)))
+        has_pinged = {ping.address for ping in paths.by_node[member].echoes}
+        return None if has_pinged.issuperset(self.addresses) else NO_PING
+
+
+def address_probes(members: Iterable[NodeName], addresses: Sequence[str]) -> FollowupReads:
+    """Request the `paths` fact: each member pings the addresses and connects to SSH and the API there."""
+    pings = [Ping(address) for address in addresses]
+    ports = [Port(address, number) for address in addresses for number in PORTS]
+    return {"paths": dict.fromkeys(members, Paths.argv(pings, ports))} if pings else {}
+
+
+def _answered_probes(paths: Paths, address: str) -> tuple[str, ...]:
+    pings = ["ping" for ping, echo in paths.echoes.items() if ping.address == address and echo.received]
+    ports = [
+        (port, port_state)
+        for port, port_state in paths.ports.items()
+        if port.address == address and port_state is not PortState.SILENT
+    ]
+    return (*pings, *(f"TCP {port.number} {port_state}" for port, port_state in ports))
+
+
+NO_PING = Text("ping is not installed")
+UNRESOLVED = Text("cannot resolve {names}; add it to /etc/hosts or DNS")
+NO_ADDRESS = Text("no known address")
