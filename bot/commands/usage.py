@@ -126,6 +126,7 @@ FIELD_LABELS: Mapping[str, Text] = {
     "cleanup": Text("Also clean up the node's leftovers"),
     "cluster": Text("Cluster"),
     "days": Text("Days"),
+    "delete_replication": Text("Also delete the replication jobs that use the node"),
     "directory": Text("ACME directory"),
     "domain": Text("Domains"),
     "drain": Text("Drain the node in any case"),

@@ -12,6 +12,9 @@ COROSYNC, PMXCFS = "corosync", "pve-cluster"
 CRM, WATCHDOG_MUX = "pve-ha-crm", "watchdog-mux"
 HA_UNITS = (CRM, "pve-ha-lrm", WATCHDOG_MUX)
 DAEMONS = ("pvestatd", "pvedaemon", "pveproxy", "pvescheduler", *HA_UNITS)
+PVESTATD = "pvestatd"
+RESTARTABLE = (PVESTATD, "pveproxy", "pvedaemon", "pvescheduler", "spiceproxy")
+"""The daemons of `daemon restart`. No guest runs in their control groups, and none of them holds the watchdog."""
 _KEYS = ("Id", "LoadState", "ActiveState", "Result", "ExecMainStatus")
 _SUFFIX = ".service"
 
@@ -125,6 +128,26 @@ class DisabledUnits:
         return cls(
             frozenset(unit["Id"].removesuffix(_SUFFIX) for unit in units if unit.get("UnitFileState") == "disabled")
         )
+
+
+@dataclass(frozen=True)
+class RestartableDaemons:
+    """The installed units among `RESTARTABLE`, by name, and those that do not start at boot."""
+
+    ARGV: ClassVar[tuple[str, ...]] = (
+        "systemctl",
+        "show",
+        f"--property={','.join(_KEYS)},Job,UnitFileState",
+        *(f"{unit}{_SUFFIX}" for unit in RESTARTABLE),
+    )
+
+    by_name: Mapping[str, Service]
+    disabled: frozenset[str] = frozenset()
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        disabled = DisabledUnits.parse(output).names
+        return cls({name: unit for name, unit in _parse_units(output.stdout) if unit.load != "not-found"}, disabled)
 
 
 def _parse_properties(paragraph: str) -> dict[str, str]:

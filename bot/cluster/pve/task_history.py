@@ -26,8 +26,10 @@ _UPID = rf"UPID:([a-zA-Z0-9-]+):{_HEX}:{_HEX}[0-9A-Fa-f]?:({_HEX}):({_WORD}+):({
 _ENTRY = re.compile(rf"({_UPID})(?: [01](?= |$))?(?: ({_HEX})(?: (.*))?)?")
 _LOG_LINE = re.compile(rf"{DIRECTORY}/[0-9A-Fa-f]/({_UPID}):(.*)")
 _FAILED_BACKUP = re.compile(r"ERROR: Backup of VM (\d{1,9}) failed - (.*)")
+_FINISHED_BACKUP = re.compile(r"INFO: Finished Backup of VM (\d{1,9}) ")
+_LOG_PATTERN = "ERROR: |^kvm: |^INFO: Finished Backup of VM "  # QEMU's own errors start with `kvm:`
 _WARNINGS = re.compile(r"WARNINGS: \d+")
-_MAX_LOG_LINES = 300
+_MAX_LOG_LINES = 1000
 _MAX_ERROR_CHARS = 200
 
 
@@ -74,7 +76,7 @@ class TaskEntry:
 
 @dataclass(frozen=True)
 class TaskHistory:
-    """A node's tasks, newest first. The index rotates once, at 50 kB, so it holds between 500 and 1,500 or so.
+    """A node's tasks, newest first. The index rotates once, at 50 kB, so a busy node soon drops old ones.
 
     Attributes:
         is_rotated: Whether older tasks may have been dropped.
@@ -123,22 +125,26 @@ class TaskErrors:
     Attributes:
         cause: The first error before the final status, or "".
         failed_backups: The error of each guest that a backup task could not back up, by VMID.
+        finished_backups: The VMIDs that it did back up.
     """
 
     cause: str = ""
     failed_backups: Mapping[int, str] = field(default_factory=dict)
+    finished_backups: frozenset[int] = frozenset()
 
 
 @dataclass(frozen=True)
 class TaskLogs:
     """The errors in some tasks' logs, by UPID. A log that was deleted has no entry."""
 
+    MAX_BYTES: ClassVar[int] = 8 << 20
+
     by_upid: Mapping[str, TaskErrors] = field(default_factory=dict)
 
     @staticmethod
     def argv(tasks: Iterable[TaskEntry]) -> tuple[str, ...]:
-        """Return the command for at least one task of one node. QEMU's own errors start with `kvm:`."""
-        return ("grep", "-aHE", f"-m{_MAX_LOG_LINES}", "ERROR: |^kvm: ", *(task.log_path for task in tasks))
+        """Return the command for at least one task of one node."""
+        return ("grep", "-aHE", f"-m{_MAX_LOG_LINES}", _LOG_PATTERN, *(task.log_path for task in tasks))
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -153,11 +159,13 @@ class TaskLogs:
 
 
 def _parse_errors(lines: list[str]) -> TaskErrors:
-    causes = (line for line in lines if not line.startswith("TASK ERROR: ") and "warning: " not in line)
+    causes = (line for line in lines if not line.startswith(("TASK ERROR: ", "INFO: ")) and "warning: " not in line)
     backups = filter(None, map(_FAILED_BACKUP.match, lines))
     cause = next(causes, "")
     return TaskErrors(
-        _clean(cause.partition("ERROR: ")[2] or cause), {int(match[1]): _clean(match[2]) for match in backups}
+        _clean(cause.partition("ERROR: ")[2] or cause),
+        {int(match[1]): _clean(match[2]) for match in backups},
+        frozenset(int(match[1]) for match in map(_FINISHED_BACKUP.match, lines) if match),
     )
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bot.cluster.host.services import DAEMONS, PMXCFS
+from bot.cluster.host.services import DAEMONS, PMXCFS, RESTARTABLE
 from bot.demo.cluster.handlers.packages import installed_versions
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.model.defects import DAY_S
@@ -49,7 +49,7 @@ def _answer_systemd(host: HostContext, argv: Argv) -> ProcessOutput | None:
 def _is_active(host: HostContext, unit: str, *, is_quiet: bool) -> ProcessOutput:
     state, node = host.now, host.node
     runs = {"corosync": state.has_corosync(node), "corosync-qdevice": state.has_daemon(node), "pve-cluster": True}
-    runs |= dict.fromkeys(DAEMONS, True)
+    runs |= {daemon: (node, daemon) not in state.stopped for daemon in DAEMONS}
     dead = "failed" if unit == "corosync" and node in state.killed else "inactive"
     word = "active" if runs.get(unit) else dead
     return ProcessOutput("" if is_quiet else f"{word}\n", exit=0 if runs.get(unit) else 3)  # systemctl(1), EXIT STATUS
@@ -57,7 +57,8 @@ def _is_active(host: HostContext, unit: str, *, is_quiet: bool) -> ProcessOutput
 
 def _systemctl_show(host: HostContext, unit: str) -> str:
     """Render the `systemctl show` properties that the bot reads."""
-    runs = unit in {PMXCFS, *DAEMONS} or host.now.has_corosync(host.node)
+    is_daemon = unit in {PMXCFS, *DAEMONS, *RESTARTABLE}
+    runs = (host.node, unit) not in host.now.stopped if is_daemon else host.now.has_corosync(host.node)
     was_killed, is_masked = host.node in host.now.killed, host.node in host.now.masked and unit == "corosync"
     active = "active" if runs else "failed" if was_killed else "inactive"
     result, status = ("exit-code", 1) if active == "failed" else ("success", 0)

@@ -1,0 +1,82 @@
+"""The state of a daemon after `daemon restart`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from bot.actions.daemon.facts import Args, Facts
+from bot.cluster.health.nodes import STALE_S
+from bot.cluster.host.services import PVESTATD
+from bot.core.action import Finding, Report, Severity
+from bot.core.i18n import Text
+from bot.core.units import SECOND_US
+
+
+def report(args: Args, _before: Facts, after: Facts) -> Report:
+    service, values = after.service(args), {"node": args.node, "unit": args.unit}
+    served, log = after.served.by_node.get(args.node), after.log.by_node.get(args.node)
+    findings = tuple(check_disabled(args, after))
+    steps: tuple[Text, ...] = ()
+    if service is None:
+        level, headline, steps = Severity.UNKNOWN, UNVERIFIED, (CHECK_STATUS,)
+    elif not service.is_running:
+        level, headline, steps = Severity.BAD, DOWN, (READ_JOURNAL,)
+        findings += (Finding(Severity.BAD, ERROR.format(**values, line=log.error)),) if log and log.error else ()
+    elif args.unit == PVESTATD:
+        level, headline, steps = _judge_status(args, after)
+    elif served and not served.fingerprint:
+        level, headline, steps = Severity.BAD, NOT_SERVING, (READ_JOURNAL, FULL_RESTART)
+    else:
+        level, headline = Severity.GOOD, RUNNING
+    return Report(
+        level,
+        headline.format(**values),
+        findings=findings,
+        next=tuple(step.format(**values) for step in steps),
+        data={**values, "state": service.active if service else None},
+    )
+
+
+def _judge_status(args: Args, facts: Facts) -> tuple[Severity, Text, tuple[Text, ...]]:
+    metrics, clock = facts.metrics.by_node.get(args.node), facts.clocks.by_node.get(args.node)
+    if metrics is None or clock is None:
+        return Severity.GOOD, RUNNING, ()  # the step has seen the updates
+    age_s = (metrics.asked_at_us + clock.offset_us) // SECOND_US - metrics.updated_s.get(args.node, 0)
+    return (Severity.GOOD, PUBLISHING, ()) if age_s <= STALE_S else (Severity.BAD, STALLED, (CHECK_STORAGE,))
+
+
+def failure_report(args: Args, before: Facts, now: Facts, _step: int) -> Report:
+    """Never report success: a daemon that restarts in a loop, or stalls after one update, can look healthy."""
+    found, values = report(args, before, now), {"node": args.node, "unit": args.unit}
+    if found.level is not Severity.GOOD:
+        return found
+    steps = (READ_JOURNAL, CHECK_STORAGE) if args.unit == PVESTATD else (READ_JOURNAL,)
+    return replace(
+        found,
+        level=Severity.WARNING,
+        headline=UNSTABLE.format(**values),
+        next=tuple(step.format(**values) for step in steps),
+    )
+
+
+def check_disabled(args: Args, facts: Facts) -> Iterator[Finding]:
+    daemons, values = facts.daemons.by_node.get(args.node), {"node": args.node, "unit": args.unit}
+    if daemons and args.unit in daemons.disabled:
+        yield Finding(Severity.WARNING, DISABLED.format(**values), ENABLE.format(**values))
+
+
+RUNNING = Text("{unit} is running on {node}")
+PUBLISHING = Text("{unit} is running on {node} and publishes its status")
+STALLED = Text("{unit} is running on {node}, but publishes no status")
+NOT_SERVING = Text("{unit} is running on {node}, but does not answer on port 8006")
+UNSTABLE = Text("{unit} is running on {node}, but its restart did not pass the check")
+DOWN = Text("{unit} is not running on {node}")
+UNVERIFIED = Text("Cannot check whether {unit} is running on {node}")
+ERROR = Text("{unit} logged: “{line}”", code="daemon.error")
+DISABLED = Text("{unit} is disabled on {node}, so it does not start at boot", code="daemon.disabled")
+ENABLE = Text("On {node}: systemctl enable {unit}")
+CHECK_STATUS = Text("On {node}: systemctl status {unit}")
+READ_JOURNAL = Text("On {node}: journalctl -u {unit} -n 50")
+CHECK_STORAGE = Text("On {node}, look for a storage that hangs: pvesm status")
+FULL_RESTART = Text("If it hangs, on {node}: systemctl restart {unit}. This closes open consoles")

@@ -1,0 +1,91 @@
+"""The checks and plan of `daemon restart`. It needs no quorum."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bot.actions.daemon import report, script
+from bot.actions.daemon.facts import Args, Facts
+from bot.cluster.changes.guards import build_guard, require_hostname
+from bot.cluster.host.services import PVESTATD, Service
+from bot.core.action import Change, Finding, Json, Severity, Step, blocker
+from bot.core.i18n import Text
+
+
+def check(args: Args, facts: Facts) -> list[Finding]:
+    node, values = args.node, {"node": args.node, "unit": args.unit}
+    if why := facts.identity.errors.get(node) or facts.daemons.errors.get(node):
+        return [blocker(UNREADABLE.format(**values, why=why))]
+    if (host := facts.identity.by_node[node].host) != node:
+        return [blocker(OTHER_HOST.format(node=node, host=host))]
+    return _check_unit(args, facts)
+
+
+def _check_unit(args: Args, facts: Facts) -> list[Finding]:
+    service, members = facts.service(args), facts.members.by_node.get(args.node)
+    values = {"node": args.node, "unit": args.unit}
+    if service is None:
+        return [blocker(NOT_INSTALLED.format(**values))]
+    if service.load == "masked":
+        return [blocker(MASKED.format(**values), UNMASK.format(**values))]
+    if service.is_changing:
+        return [blocker(CHANGING.format(**values))]
+    if members is None or not members.mounted:
+        return [blocker(NO_PMXCFS.format(**values), FIND_CAUSE)]
+    return list(_notes(args, facts, service))
+
+
+def _notes(args: Args, facts: Facts, service: Service) -> Iterator[Finding]:
+    values = {"node": args.node, "unit": args.unit}
+    yield from report.check_disabled(args, facts)
+    if (log := facts.log.by_node.get(args.node)) and log.error and service.failed:
+        yield Finding(Severity.NOTE, LAST_ERROR.format(**values, line=log.error))
+    if service.is_running and args.unit != PVESTATD:
+        yield Finding(Severity.NOTE, RELOADS.format(**values))
+    if not service.is_running and args.unit == "pvescheduler":
+        yield Finding(Severity.NOTE, JOBS_RESUME.format(**values))
+
+
+def plan(args: Args, _facts: Facts) -> tuple[Step, ...]:
+    step = Step(
+        args.node,
+        (STEP_PVESTATD if args.unit == PVESTATD else STEP).format(unit=args.unit),
+        script.restart_argv(args.unit, args.node),
+        build_guard(require_hostname(args.node)),
+        timeout_s=script.TIMEOUT_S,
+        key_commands=(script.systemctl_command(args.unit),),
+    )
+    return (step,)
+
+
+def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
+    conf = facts.identity.by_node[args.node].conf
+    return {"cluster": conf.name if conf else "", "config_version": conf.version if conf else 0, "node": args.node}
+
+
+SUMMARY = Text("Restart {unit} on {node}")
+STEP = Text("Restart {unit} and check that it keeps running")
+STEP_PVESTATD = Text("Restart {unit} and wait for two status updates")
+UNDO = Text("Nothing to undo: no setting changes, and guests keep running")
+UNREADABLE = Text("Cannot read the state of {unit} on {node}: {why}", code="daemon.state-unknown")
+OTHER_HOST = Text(
+    "The host at the address of {node} is named {host}. Check the nodes in config.toml", code="daemon.other-host"
+)
+NOT_INSTALLED = Text("{unit} is not installed on {node}", code="daemon.not-installed")
+MASKED = Text("{unit} is masked on {node}: systemd will not start it", code="daemon.masked")
+UNMASK = Text("On {node}: systemctl unmask {unit}; systemctl enable --now {unit}")
+CHANGING = Text("systemd is already starting or stopping {unit} on {node}. Try again later", code="daemon.changing")
+NO_PMXCFS = Text("/etc/pve is not available on {node}, and {unit} cannot work without it", code="daemon.no-pmxcfs")
+FIND_CAUSE = Text("Find the cause: /pve-cluster diagnose")
+LAST_ERROR = Text("{unit} last failed with “{line}”. It may fail again", code="daemon.last-error")
+RELOADS = Text("{unit} is running, so it is reloaded. Its running tasks and consoles continue", code="daemon.reloads")
+JOBS_RESUME = Text("Scheduled backups and replication resume on {node}", code="daemon.jobs-resume")
+
+CHANGE: Change[Args, Facts] = Change(
+    summary=lambda args, _facts: SUMMARY.format(unit=args.unit, node=args.node),
+    check=check,
+    plan=plan,
+    preconditions=preconditions,
+    undo=lambda _args, _facts: UNDO,
+    failure_report=report.failure_report,
+)

@@ -1,0 +1,51 @@
+"""The script that restarts a daemon and checks that it keeps working.
+
+`systemctl restart` kills the tasks and consoles that pvedaemon and pveproxy have started, and pvescheduler's running
+backups and replications. A reload makes the daemon execute itself again and spares them (pve-common, Daemon.pm). A
+stalled pvestatd never acts on a reload, and has no tasks.
+
+pvedaemon and pve-cluster want corosync.service, so a plain start could also start a corosync that was stopped on purpose.
+"""
+
+from __future__ import annotations
+
+from bot.cluster.host.services import PVESTATD
+from bot.core.names import NodeName
+
+NAME = "daemon-restart"
+STAY_S = 10
+PUBLISH_S = 60
+TIMEOUT_S = 420  # systemd waits 90 s after SIGTERM, after SIGKILL and for the start
+
+_START = """set -eu
+systemctl reset-failed {unit} 2>/dev/null || true
+{command}
+run=$(systemctl show --property=InvocationID {unit})
+"""
+# pvestatd publishes the node's status before it looks at storages, so only a second update shows a complete round.
+_AWAIT_STATUS = """status() {{ grep -E "^(pve2-node|pve-node-[0-9.]+)/$1:" /etc/pve/.rrd | sort; }}
+last=$(status "$2") updates=0 left={seconds}
+while [ "$updates" -lt 2 ]; do
+  [ "$left" -gt 0 ] || {{ echo "pvestatd published $updates of 2 updates in {seconds} s" >&2; exit 1; }}
+  sleep 1
+  now=$(status "$2") left=$((left - 1))
+  [ -z "$now" ] || [ "$now" = "$last" ] || updates=$((updates + 1))
+  last=$now
+done
+"""
+_STILL_RUNS = """if ! systemctl is-active --quiet {unit} || [ "$run" != "$(systemctl show --property=InvocationID {unit})" ]; then
+  echo "{unit} started, but did not keep running" >&2
+  exit 1
+fi
+"""
+
+
+def systemctl_command(unit: str) -> str:
+    return f"systemctl {'restart' if unit == PVESTATD else 'reload-or-restart'} --job-mode=ignore-requirements {unit}"
+
+
+def restart_argv(unit: str, node: NodeName) -> tuple[str, ...]:
+    """Return the command for one of `RESTARTABLE`."""
+    wait = _AWAIT_STATUS.format(seconds=PUBLISH_S) if unit == PVESTATD else f"sleep {STAY_S}\n"
+    script = _START.format(unit=unit, command=systemctl_command(unit)) + wait + _STILL_RUNS.format(unit=unit)
+    return ("sh", "-c", script, NAME, unit, node)

@@ -1,0 +1,97 @@
+"""The arguments and facts of `tasks`, and the tasks that they select."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass, field
+
+from bot.cluster.pve.guest_index import GuestIndex
+from bot.cluster.pve.guest_selector import GuestSelector, resolve_guest
+from bot.cluster.pve.members import Members
+from bot.cluster.pve.task_history import BACKUP, CONSOLE_TYPES, TaskEntry, TaskErrors, TaskHistory, TaskLogs
+from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
+from bot.core.i18n import Text, UserError
+from bot.core.names import NodeName, Number
+
+DEFAULT_DAYS = 7
+DAY_S = 86_400
+_MAX_LOGS, _MAX_LATER_JOBS = 40, 10  # per node
+
+
+@dataclass(frozen=True)
+class Args:
+    guest: GuestSelector | None = None
+    node: NodeName | None = field(default=None, kw_only=True)
+    days: Number | None = field(default=None, kw_only=True)
+    all: bool = field(default=False, kw_only=True)
+
+
+@dataclass(frozen=True)
+class Facts:
+    history: PerNode[TaskHistory]
+    members: PerNode[Members]
+    logs: PerNode[TaskLogs] = NOT_QUERIED
+    guests: PerNode[GuestIndex] = NOT_QUERIED
+
+    @property
+    def now_s(self) -> int:
+        return max(history.asked_at_s for history in self.history.by_node.values())
+
+    def errors_of(self, node: NodeName, task: TaskEntry) -> TaskErrors | None:
+        """Return the errors in the task's log, or None if they were not read."""
+        logs = self.logs.by_node.get(node)
+        return logs.by_upid.get(task.upid) if logs else None
+
+
+def followup_reads(args: Args, facts: Facts) -> FollowupReads:
+    mounted = {node: members for node, members in facts.members.by_node.items() if members.mounted}
+    readers = sorted(mounted, key=lambda node: not mounted[node].quorate)[:1] if args.guest else []
+    logs = {node: wanted for node in facts.history.by_node if (wanted := _wanted_logs(args, facts, node))}
+    return {
+        "logs": {node: TaskLogs.argv(tasks) for node, tasks in logs.items()},
+        "guests": dict.fromkeys(readers, GuestIndex.ARGV),
+    }
+
+
+def _wanted_logs(args: Args, facts: Facts, node: NodeName) -> list[TaskEntry]:
+    """Return the latest failure of each kind, and the backups of several guests since a backup first failed."""
+    vmid = args.guest.id if args.guest else None
+    latest: dict[object, TaskEntry] = {}
+    tasks = recent_tasks(args, facts, node)
+    for task in tasks:
+        if task.has_failed and (is_backup_job(task) or vmid in {None, task.vmid}):
+            latest.setdefault(task.upid if is_backup_job(task) else (task.type, task.id), task)
+    failed_s = min((task.started_s for task in latest.values() if task.type == BACKUP), default=math.inf)
+    later = [task for task in tasks if is_backup_job(task) and task.started_s > failed_s and not task.has_failed]
+    return [*list(latest.values())[:_MAX_LOGS], *later[:_MAX_LATER_JOBS]]
+
+
+def since_s(args: Args, facts: Facts) -> int:
+    return max(0, facts.now_s - (args.days or DEFAULT_DAYS) * DAY_S)
+
+
+def recent_tasks(args: Args, facts: Facts, node: NodeName) -> list[TaskEntry]:
+    """Return the node's tasks that run or ended in the period, newest first."""
+    start_s = since_s(args, facts)
+    return [
+        task
+        for task in facts.history.by_node[node].tasks
+        if (task.ended_s is None or task.ended_s >= start_s) and (args.all or task.type not in CONSOLE_TYPES)
+    ]
+
+
+def is_backup_job(task: TaskEntry) -> bool:
+    """Return whether the task backs up several guests, which only its log names."""
+    return task.type == BACKUP and not task.id
+
+
+def selected_vmid(args: Args, facts: Facts) -> int | None:
+    """Return the VMID to show tasks for. It may be that of a deleted guest. Raise `UserError` for a bad name."""
+    if args.guest is None or args.guest.id is not None:
+        return args.guest.id if args.guest else None
+    if facts.guests.any is None:
+        raise UserError(NAMES_UNKNOWN)
+    return resolve_guest(args.guest, facts.guests.any.by_id.values()).id
+
+
+NAMES_UNKNOWN = Text("Cannot read the names of the guests. Use the VMID")

@@ -1,0 +1,197 @@
+"""The report of `tasks`: failures first, then what is running."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from bot.actions.tasks.facts import (
+    DAY_S,
+    DEFAULT_DAYS,
+    Args,
+    Facts,
+    is_backup_job,
+    recent_tasks,
+    selected_vmid,
+    since_s,
+)
+from bot.actions.tasks.failures import Failure, find_failures, unattributed_backups
+from bot.cluster.packages.summaries import abbreviate
+from bot.cluster.parsing.results import no_answer_finding
+from bot.cluster.pve.task_history import BACKUP, TaskEntry, TaskErrors
+from bot.core.action import Finding, Json, Report, Severity, Subject, Table
+from bot.core.i18n import Text, join_texts
+from bot.core.names import NodeName
+
+_MAX_FAILURES, _MAX_RUNNING, _MAX_WITH_ALL = 5, 8, 100
+_HOUR_S = 3600
+
+
+def report(args: Args, facts: Facts, _after: Facts) -> Report:
+    silent = [no_answer_finding(node, why) for node, why in facts.history.errors.items()]
+    if not facts.history.by_node:
+        return Report(Severity.UNKNOWN, UNREADABLE, findings=tuple(silent), data=_data(args, facts, None, [], []))
+    vmid = selected_vmid(args, facts)
+    failures, running = find_failures(args, facts, vmid), _running(args, facts, vmid)
+    open_count = sum(not failure.is_resolved for failure in failures)
+    shown = failures[: _MAX_WITH_ALL if args.all else min(open_count, _MAX_FAILURES)]
+    rows = running[: _MAX_WITH_ALL if args.all else _MAX_RUNNING]
+    gaps = [*silent, *_check_logs(args, facts, vmid)]
+    has_backup = any(failure.task.type == BACKUP and not failure.is_resolved for failure in failures)
+    hidden = len(failures) - len(shown) + len(running) - len(rows)
+    return Report(
+        Severity.WARNING if open_count else Severity.UNKNOWN if gaps else Severity.GOOD,
+        _headline(args, vmid, open_count, len(running), is_partial=bool(gaps)),
+        pairs=tuple(_pairs(args, facts, len(failures) - open_count)),
+        findings=(*(_finding(failure, vmid, facts.now_s) for failure in shown), *gaps, *_check_vmid(vmid, facts)),
+        tables=(Table(COLUMNS, tuple(_row(task, facts.now_s) for task in rows), RUNNING),) if rows else (),
+        next=(*([_more(args, hidden)] if hidden else []), *([CHECK_BACKUPS] if has_backup else [])),
+        data=_data(args, facts, vmid, failures, running),
+    )
+
+
+def _running(args: Args, facts: Facts, vmid: int | None) -> list[TaskEntry]:
+    """Return the running tasks, longest first. A backup of several guests may include any guest of its node."""
+    guest = facts.guests.any.by_id.get(vmid or 0) if facts.guests.any else None
+    tasks = (
+        task
+        for node in facts.history.by_node
+        for task in recent_tasks(args, facts, node)
+        if task.is_running and (vmid in {None, task.vmid} or (is_backup_job(task) and guest and guest.node == node))
+    )
+    return sorted(tasks, key=lambda task: task.started_s)
+
+
+def _headline(args: Args, vmid: int | None, failed: int, running: int, *, is_partial: bool) -> Text:
+    counts = (COUNTS if failed else NONE_FOUND if is_partial else NONE_FAILED).format(failed=failed, running=running)
+    if vmid is not None:
+        return OF_GUEST.format(vmid=vmid, counts=counts)
+    return (OF_NODE.format(node=args.node) if args.node else OF_CLUSTER).format(counts=counts)
+
+
+def _pairs(args: Args, facts: Facts, resolved: int) -> Iterator[tuple[Text, Text]]:
+    period = LAST_DAYS.format(n=int(args.days or DEFAULT_DAYS))
+    if shorter := _shorter_periods(args, facts):
+        span = _format_span(facts.now_s - max(shorter.values()))
+        period = ROTATED.format(period=period, nodes=abbreviate([*shorter]), span=span)
+    yield PERIOD, period
+    if resolved:
+        yield RESOLVED, SUCCEEDED_LATER.format(n=resolved)
+
+
+def _shorter_periods(args: Args, facts: Facts) -> dict[NodeName, int]:
+    starts = {node: history.complete_since_s or 0 for node, history in facts.history.by_node.items()}
+    return {node: start_s for node, start_s in starts.items() if start_s > since_s(args, facts)}
+
+
+def _finding(failure: Failure, vmid: int | None, now_s: int) -> Finding:
+    task, errors = failure.task, failure.errors or TaskErrors()
+    backups = {id_: error for id_, error in errors.failed_backups.items() if vmid in {None, id_}}
+    guests = tuple(backups) or ((task.vmid,) if task.vmid else ())
+    error = next(iter(backups.values()), task.status)
+    if not backups and errors.cause and errors.cause not in error:
+        error = f"{error}: {errors.cause}"
+    elif len(set(backups.values())) > 1:
+        error = f"{guests[0]}: {error}"
+    text = (FAILED if failure.count == 1 else FAILED_REPEATEDLY).format(
+        task=f"{task.type} {abbreviate([*map(str, guests)], 10) or task.id}".strip(),
+        node=failure.node,
+        n=failure.count,
+        span=_format_span(now_s - (task.ended_s or now_s)),
+        error=error,
+    )
+    subject = Subject((failure.node,), guests)
+    if failure.is_resolved:
+        text = join_texts((text, HAS_SUCCEEDED), ". ").with_code("tasks.resolved")
+    return Finding(Severity.NOTE if failure.is_resolved else Severity.WARNING, text, subject=subject)
+
+
+def _check_logs(args: Args, facts: Facts, vmid: int | None) -> Iterator[Finding]:
+    if vmid is not None and (nodes := unattributed_backups(args, facts)):
+        yield Finding(Severity.UNKNOWN, MAY_INCLUDE.format(nodes=abbreviate([*nodes]), vmid=vmid), CHECK_BACKUPS)
+    if facts.logs.errors:
+        why = next(iter(facts.logs.errors.values()))
+        yield Finding(Severity.UNKNOWN, LOGS_UNREAD.format(nodes=abbreviate([*facts.logs.errors]), why=why))
+
+
+def _check_vmid(vmid: int | None, facts: Facts) -> Iterator[Finding]:
+    if vmid is not None and facts.guests.any and vmid not in facts.guests.any.by_id:
+        yield Finding(Severity.NOTE, NO_GUEST.format(vmid=vmid))
+
+
+def _row(task: TaskEntry, now_s: int) -> tuple[str | Text, ...]:
+    return f"{task.type} {task.id}".strip(), task.node, _format_span(now_s - task.started_s), task.user
+
+
+def _more(args: Args, hidden: int) -> Text:
+    if args.all:
+        return MORE_IN_JSON.format(n=hidden)
+    words = (args.guest, args.node and f"--node {args.node}", args.days and f"--days {args.days}", "--all")
+    return MORE.format(n=hidden, options=" ".join(word for word in words if word))
+
+
+def _format_span(seconds: int) -> Text:
+    if seconds >= 2 * DAY_S:
+        return DAYS.format(n=seconds // DAY_S)
+    return HOURS.format(n=seconds // _HOUR_S) if seconds >= 2 * _HOUR_S else MINUTES.format(n=max(0, seconds) // 60)
+
+
+def _data(
+    args: Args, facts: Facts, vmid: int | None, failures: Sequence[Failure], running: Sequence[TaskEntry]
+) -> dict[str, Json]:
+    shorter = _shorter_periods(args, facts)
+    return {
+        "guest": vmid,
+        "failed": [_failure_data(failure) for failure in failures],
+        "running": [_task_data(task) for task in running],
+        "covered_since_s": {node: shorter.get(node) or since_s(args, facts) for node in facts.history.by_node},
+        "unread_nodes": [*facts.history.errors],
+    }
+
+
+def _task_data(task: TaskEntry) -> dict[str, Json]:
+    return {
+        "upid": task.upid,
+        "node": task.node,
+        "type": task.type,
+        "id": task.id,
+        "user": task.user,
+        "started_s": task.started_s,
+    }
+
+
+def _failure_data(failure: Failure) -> Json:
+    errors = failure.errors
+    return {
+        **_task_data(failure.task),
+        "ended_s": failure.task.ended_s,
+        "status": failure.task.status,
+        "cause": (errors and errors.cause) or None,
+        "failed_guests": {str(id_): error for id_, error in errors.failed_backups.items()} if errors else None,
+        "count": failure.count,
+        "resolved": failure.is_resolved,
+    }
+
+
+UNREADABLE = Text("Cannot list the tasks: no node could be read")
+OF_CLUSTER, OF_NODE = Text("Tasks: {counts}"), Text("Tasks on {node}: {counts}")
+OF_GUEST = Text("Tasks of guest {vmid}: {counts}")
+COUNTS = Text("{failed} failed, {running} running")
+NONE_FAILED = Text("no unresolved failure, {running} running")
+NONE_FOUND = Text("no unresolved failure in what could be read, {running} running")
+PERIOD, RESOLVED, RUNNING = Text("Period"), Text("Resolved"), Text("Running tasks")
+LAST_DAYS = Text("the last {n} {n:day|days}")
+ROTATED = Text("{period}, but as little as {span} on {nodes}, where older tasks were dropped")
+SUCCEEDED_LATER = Text("{n} failed {n:task has|tasks have} succeeded since")
+HAS_SUCCEEDED = Text("It has succeeded since")
+FAILED = Text("{task} failed on {node} {span} ago: “{error}”", code="tasks.failed")
+FAILED_REPEATEDLY = Text("{task} failed {n} times on {node}, last {span} ago: “{error}”").with_code(FAILED.code)
+MAY_INCLUDE = Text(
+    "A backup of several guests failed on {nodes}. Whether it included {vmid} is unknown", code="tasks.guests-unknown"
+)
+CHECK_BACKUPS = Text("To see the last good backups: /pve-cluster backups")
+LOGS_UNREAD = Text("Cannot read the task logs on {nodes}: {why}", code="tasks.logs-unread")
+NO_GUEST = Text("This cluster has no guest {vmid} now", code="tasks.no-such-guest")
+MORE = Text("To see {n} more: /pve-cluster tasks {options}")
+MORE_IN_JSON = Text("{n} more are not shown. Select a node or a guest")
+COLUMNS = (Text("Task"), Text("Node"), Text("Running for"), Text("User"))
+DAYS, HOURS, MINUTES = Text("{n} days"), Text("{n} h"), Text("{n} min")

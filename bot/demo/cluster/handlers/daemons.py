@@ -1,0 +1,27 @@
+"""Simulate `daemon restart` and the journals of the daemons that it restarts."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bot.cluster.host.daemon_log import DaemonLog
+from bot.cluster.host.services import RESTARTABLE
+from bot.demo.cluster.host import Argv, HostContext, ReadHandler
+from bot.demo.cluster.model.state import ClusterState
+from bot.demo.cluster.program import Invocation, ProcessOutput, Program, Scripts, single_stage
+
+
+def _restart(invocation: Invocation) -> Program:
+    def start(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        stopped = frozenset(entry for entry in state.stopped if entry != (node, invocation.words[0]))
+        return ProcessOutput(), replace(state, stopped=stopped)
+
+    return single_stage(start, takes_s=12)
+
+
+def _answer(_host: HostContext, argv: Argv) -> ProcessOutput | None:
+    return ProcessOutput() if argv in map(DaemonLog.argv, RESTARTABLE) else None
+
+
+SCRIPTS: Scripts = {"daemon-restart": _restart}
+HANDLER = ReadHandler(_answer)

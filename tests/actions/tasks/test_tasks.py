@@ -1,0 +1,157 @@
+"""`tasks` on recorded task files, which the real grep reads."""
+
+import subprocess
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from bot.cluster.pve.task_history import DIRECTORY, TaskHistory, TaskLogs
+from bot.connectors.ssh import messages
+from bot.core.action import CommandResult, ParseError, Severity
+from bot.demo.cluster.simulated import SimulatedCluster
+from tests.actions.patch_day.harness import PLAIN, rendered
+from tests.support.in_process import run, ssh_failure
+from tests.support.simulated_nodes import SimulatedNodes
+
+DATA = Path(__file__).parents[2] / "data" / "tasks"
+NOW_S, HOUR_S = 0x6B2E7C09, 3600
+JOB = "UPID:pve03:00000E8F:000788FA:6B2E7BDB:vzdump::root@pam:"
+
+
+def upid(type_, id_, hours_ago):
+    return f"UPID:pve03:00000001:000000001:{NOW_S - hours_ago * HOUR_S:08X}:{type_}:{id_}:root@pam:"
+
+
+def entry(type_, id_, hours_ago, status):
+    return f"{upid(type_, id_, hours_ago)} {NOW_S - hours_ago * HOUR_S:08X} {status}\n"
+
+
+class TaskNodes:
+    """pve03 has the given task files and logs, and the other nodes have none."""
+
+    def __init__(self, folder, files, logs=None, refused=lambda _call: False):
+        self._folder, self._refused = folder, refused
+        self._others = SimulatedNodes(SimulatedCluster(PLAIN))
+        self.names = self._others.names
+        for name, text in {
+            **files,
+            **{f"{id_.split(':')[4][7]}/{id_}": log for id_, log in (logs or {}).items()},
+        }.items():
+            path = folder / "pve03" / name
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(text)
+
+    def ask(self, calls):
+        return [self._answer(call) for call in calls]
+
+    def _answer(self, call):
+        if self._refused(call):
+            return ssh_failure(messages.SUDO_REFUSED, call.node, error="not allowed")
+        if not call.argv[-1].startswith(DIRECTORY):
+            return self._others.ask([call])[0]
+        own = str(self._folder / call.node)
+        argv = [word.replace(DIRECTORY, own) for word in call.argv]
+        done = subprocess.run(argv, capture_output=True, text=True, check=False, env={"PATH": "/usr/bin:/bin"})
+        streams = (text.replace(own, DIRECTORY) for text in (done.stdout, done.stderr))
+        return CommandResult(call.node, done.returncode, *streams, sent_at_us=NOW_S * 1_000_000)
+
+
+@pytest.fixture
+def recorded(tmp_path):
+    files = {name: (DATA / name).read_text() for name in ("active", "index")}
+    return TaskNodes(tmp_path, files, {JOB: (DATA / "vzdump.log").read_text()})
+
+
+def test_recording_shows_failures_with_errors_and_the_running_backup(recorded):
+    report = rendered(run(recorded, "tasks").report)
+    job = next(task for task in report.data["failed"] if task["upid"] == JOB)
+    assert job["failed_guests"] == {"201": "CT is locked (snapshot)"}
+    assert [(task["type"], task["id"]) for task in report.data["running"]] == [("vzdump", "200")]
+    assert (report.level, len(report.findings), report.commands[0]) == (Severity.WARNING, 5, "tasks --all")
+
+
+def test_guest_sees_the_backup_of_several_guests_only_if_it_failed_there(recorded):
+    assert [task["upid"] for task in run(recorded, "tasks 201").report.data["failed"]] == [JOB]
+    assert JOB not in [task["upid"] for task in run(recorded, "tasks 200").report.data["failed"]]
+    assert "CT is locked (snapshot)" in run(recorded, "tasks 201").text
+
+
+def test_backup_without_a_log_leaves_the_guest_unknown(tmp_path):
+    result = run(TaskNodes(tmp_path, {"index": entry("vzdump", "", 1, "job errors")}), "tasks 300")
+    assert (result.report.level, result.codes) == (Severity.UNKNOWN, ["tasks.guests-unknown"])
+
+
+@pytest.mark.parametrize(
+    ("index", "line", "codes"),
+    [
+        ("", "tasks", []),
+        (entry("vzdump", "300", 1, "WARNINGS: 2"), "tasks", []),
+        (entry("vzdump", "300", 1, "unexpected status"), "tasks", ["tasks.failed"]),
+        (entry("vncproxy", "300", 1, "connection timed out"), "tasks", []),
+        (entry("vncproxy", "300", 1, "connection timed out"), "tasks --all", ["tasks.failed"]),
+        (entry("qmstart", "300", 200, "timeout"), "tasks", []),
+        (entry("qmstart", "300", 200, "timeout"), "tasks --days 9", ["tasks.failed"]),
+        (entry("qmstart", "300", 2, "timeout") + entry("qmstart", "300", 1, "timeout"), "tasks", ["tasks.failed"]),
+        (entry("qmstart", "300", 2, "timeout") + entry("qmstart", "300", 1, "OK"), "tasks", []),
+        (entry("qmstart", "300", 2, "timeout") + entry("qmstart", "300", 1, "OK"), "tasks --all", ["tasks.resolved"]),
+        (entry("qmstart", "300", 2, "timeout") + entry("qmstart", "301", 1, "OK"), "tasks", ["tasks.failed"]),
+        (entry("vzdump", "", 2, "job errors") + entry("vzdump", "", 1, "OK"), "tasks", ["tasks.failed"]),
+        (entry("cephdestroyosd", "300", 1, "timeout"), "tasks 300", []),
+        (entry("qmstart", "300", 1, "timeout"), "tasks --node pve01", []),
+        ("UPID:pve03:000\n" + entry("qmstart", "300", 1, "timeout"), "tasks", ["tasks.failed"]),
+        ("", "tasks 999", ["tasks.no-such-guest"]),
+    ],
+)
+def test_which_tasks_count_as_failures(tmp_path, index, line, codes):
+    result = run(TaskNodes(tmp_path, {"index": index}), line)
+    assert result.codes == codes
+    assert rendered(result.report).level is (Severity.WARNING if "tasks.failed" in codes else Severity.GOOD)
+
+
+@pytest.mark.parametrize(("later", "codes"), [(201, []), (200, ["tasks.failed"])])
+def test_failed_job_is_resolved_by_a_later_backup_of_its_failed_guest(tmp_path, later, codes):
+    logs = {
+        upid("vzdump", "", 2): (DATA / "vzdump.log").read_text(),
+        upid("vzdump", "", 1): f"INFO: Finished Backup of VM {later} (00:00:01)\nTASK OK\n",
+    }
+    index = entry("vzdump", "", 2, "job errors") + entry("vzdump", "", 1, "OK")
+    assert run(TaskNodes(tmp_path, {"index": index}, logs), "tasks").codes == codes
+
+
+def test_failed_start_shows_the_error_of_qemu(tmp_path):
+    status = "start failed: QEMU exited with code 1"
+    log = f"kvm: warning: host doesn't support x\nkvm: cannot set up guest memory\nTASK ERROR: {status}\n"
+    nodes = TaskNodes(tmp_path, {"index": entry("qmstart", "300", 1, status)}, {upid("qmstart", "300", 1): log})
+    assert f"{status}: kvm: cannot set up guest memory" in run(nodes, "tasks").text
+
+
+def test_rotated_index_shortens_the_period(tmp_path):
+    result = run(TaskNodes(tmp_path, {"index.1": entry("aptupdate", "", 5, "OK")}), "tasks")
+    assert result.report.data["covered_since_s"]["pve03"] == NOW_S - 5 * HOUR_S
+    assert result.report.data["covered_since_s"]["pve01"] == NOW_S - 7 * 24 * HOUR_S
+    assert "5 h on pve03" in result.text
+
+
+@pytest.mark.parametrize("refused", [lambda call: call.node == "pve02", lambda _call: True])
+def test_unread_node_is_never_reported_as_good(tmp_path, refused):
+    assert rendered(run(TaskNodes(tmp_path, {}, refused=refused), "tasks").report).level is Severity.UNKNOWN
+
+
+def test_unread_logs_keep_the_failure(tmp_path):
+    nodes = TaskNodes(tmp_path, {"index": entry("qmstart", "300", 1, "x")}, refused=lambda call: "-aHE" in call.argv)
+    assert run(nodes, "tasks").codes == ["tasks.failed", "tasks.logs-unread"]
+
+
+def test_guest_is_found_by_name(tmp_path):
+    nodes = TaskNodes(tmp_path, {"index": entry("qmstart", "300", 1, "x")})
+    assert run(nodes, f"tasks {PLAIN.layout.guest(300).name}").report.data["guest"] == 300
+    assert run(nodes, "tasks nonesuch").refused
+
+
+@pytest.mark.parametrize("fact", [TaskHistory, TaskLogs])
+def test_garbage_and_cut_output_are_rejected(fact):
+    output = CommandResult("pve01", 0, "garbage\n")
+    for broken in (output, replace(output, stdout="", truncated=True)):
+        with pytest.raises(ParseError):
+            fact.parse(broken)
