@@ -193,6 +193,7 @@ EVIDENCE = {
     "Qnetd": DEBIAN,
     "QnetdCertificates": DEBIAN,
     "Quorum": HEALTHY,
+    "ReplicaSnapshots": guest_common("src/PVE/Replication.pm", "src/PVE/ReplicationState.pm"),
     "Replication": guest_common("src/PVE/ReplicationConfig.pm"),
     "ReplicationStates": guest_common("src/PVE/ReplicationState.pm"),
     "Repositories": AptRecording("unauthorized"),
