@@ -22,6 +22,8 @@ FRENCH_ACTIONS: Mapping[str, str] = {
     "mettre-a-jour": "update",
     **dict.fromkeys(("reamorcer", "rebooter"), "reboot"),  # not "redemarrer", which may mean a service or a guest
     "rapatrier": "return",
+    "invite": "guest",
+    "invites": "guests",
     **dict.fromkeys(("diagnostic", "diagnostiquer"), "diagnose"),
     **dict.fromkeys(("demande", "demandes"), "requests"),
     **dict.fromkeys(("registre", "historique"), "audit"),
@@ -43,6 +45,10 @@ FRENCH_SUBCOMMANDS: Mapping[str, frozenset[str]] = {
     "restart": frozenset({"redemarrer"}),
     "start": frozenset({"demarrer"}),
     "stop": frozenset({"arreter"}),
+    "shutdown": frozenset({"eteindre"}),
+    "reboot": frozenset({"redemarrer"}),
+    "migrate": frozenset({"migrer", "deplacer"}),
+    "unlock": frozenset({"deverrouiller"}),
     "priority": frozenset({"priorite"}),
     "test": frozenset({"tester"}),
     "restore": frozenset({"retablir"}),
@@ -70,7 +76,7 @@ FRENCH_SUBCOMMANDS: Mapping[str, frozenset[str]] = {
     "deny": frozenset({"refuser"}),
 }
 
-# Operations that people ask for and that no action performs, or that are too vague to act on.
+# Operations that no action performs, or that are too vague to act on.
 POWER_WORDS = frozenset({"restart", "shutdown", "poweroff", "poweron", "halt", "stop", "start"}).union(
     {"redemarrer", "redemarre", "redemarrage", "relancer", "eteindre", "arreter", "arret", "demarrer", "allumer"}
 )
@@ -107,6 +113,10 @@ def _fold(word: str) -> str:
     return "".join(letter for letter in messages if not unicodedata.combining(letter))
 
 
+_GUEST_TOOLS = ("qm", "pct")
+_GUEST_VERBS = ("start", "shutdown", "reboot", "migrate", "unlock")
+# Options of `qm migrate` and `pct migrate` that `guest migrate` adds by itself where the guest needs them.
+_IMPLIED_OPTION = re.compile(r"--?(online|restart|with-local-disks)(=1)?", re.IGNORECASE)
 # Leading words → their replacement. The longest match wins, and the remaining words are kept.
 ALIASES: Mapping[tuple[str, ...], tuple[str, ...]] = {
     ("pvecm", "status"): ("status",),
@@ -153,8 +163,18 @@ ALIASES: Mapping[tuple[str, ...], tuple[str, ...]] = {
     ("ha-manager", "crm-command", "node-maintenance", "disable"): ("maintenance", "leave"),
     ("ha-manager", "crm-command", "disarm-ha"): ("ha", "disarm"),
     ("ha-manager", "crm-command", "arm-ha"): ("ha", "arm"),
+    **{("ha-manager", *queue, "migrate"): ("guest", "migrate") for queue in ((), ("crm-command",))},
     ("ha-manager", "config"): ("ha", "status"),
     ("ha-manager",): ("ha",),
+    **{(tool, verb): ("guest", verb) for tool in _GUEST_TOOLS for verb in _GUEST_VERBS},
+    **{(tool, verb): ("guests",) for tool in _GUEST_TOOLS for verb in ("list", "status")},
+    ("guest", "list"): ("guests",),
+    ("guest", "status"): ("guests",),
+    ("guest", "restart"): ("guest", "reboot"),
+    ("pvesm", "status"): ("storage",),
+    ("pvesr", "status"): ("replication",),
+    ("pveceph", "status"): ("ceph",),
+    ("pvenode", "task", "list"): ("tasks",),
     ("maintenance", "enable"): ("maintenance", "enter"),
     ("maintenance", "disable"): ("maintenance", "leave"),
     ("maintenance", "on"): ("maintenance", "enter"),
@@ -185,5 +205,15 @@ def expand_alias(words: Sequence[str]) -> list[str]:
     for length in range(min(_MAX_ALIAS_WORDS, len(words)), 0, -1):
         found = ALIASES.get(tuple(word.lower() for word in words[:length]))
         if found:
-            return [*found, *words[length:]]
+            rest = words[length:]
+            return [*found, *(_without_implied_options(rest) if found == ("guest", "migrate") else rest)]
     return list(words)
+
+
+def _without_implied_options(words: Sequence[str]) -> list[str]:
+    """Drop `--online` and `--online 1`. `--online 0` asks for something else, so the parser gets to refuse it."""
+    implied = [
+        at for at, word in enumerate(words) if _IMPLIED_OPTION.fullmatch(word) and "0" not in words[at + 1 : at + 2]
+    ]
+    dropped = {*implied, *(at + 1 for at in implied if "1" in words[at + 1 : at + 2])}
+    return [word for at, word in enumerate(words) if at not in dropped]

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from bot.commands.aliases import OLD_OPTIONS, expand_alias, matches_keyword, translate_action
-from bot.commands.spelling import DID_YOU_MEAN, action_hint, closest
+from bot.commands.spelling import DID_YOU_MEAN, GUEST_SCOPE, action_hint, closest
 from bot.commands.tokenizer import tokenize
 from bot.commands.usage import Parameter, common_options, options, positionals, usage
 from bot.core.action import Action, AnySubcommand
@@ -127,6 +127,8 @@ def find_subcommand(tokens: list[str], actions: Mapping[str, Action]) -> tuple[A
     bare = next((subcommand for subcommand in action.subcommands if subcommand.is_bare), None)
     if bare is not None and any(not word.startswith("-") for word in rest):
         return action, bare, rest
+    if action.name == "guest":  # its first subcommand is a change, which `guest web01` must not request
+        raise UserError(_guest_subcommand_message(rest, subcommands))
     if rest and not rest[0].startswith("-") and not positionals(first) and first.name != action.name:
         candidates = [subcommand for subcommand in subcommands if subcommand.startswith(f"{rest[0].lower()} ")]
         raise UserError(
@@ -139,6 +141,14 @@ def find_subcommand(tokens: list[str], actions: Mapping[str, Action]) -> tuple[A
             )
         )
     return action, first, rest
+
+
+def _guest_subcommand_message(rest: list[str], names: Collection[str]) -> Text:
+    if not rest or rest[0].startswith("-"):
+        return GUEST_SCOPE
+    near = closest(rest[0], names, names)
+    hint = DID_YOU_MEAN.format(near=near) if near else GUEST_SCOPE
+    return NO_SUCH_SUBCOMMAND.format(word=truncate(rest[0]), hint=hint, usage=f"{SLASH} guest")
 
 
 def longest_match(tokens: list[str], subcommands: Iterable[str]) -> str:

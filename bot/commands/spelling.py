@@ -48,19 +48,20 @@ def _changes_by_default(action: Action) -> bool:
 
 DID_YOU_MEAN = Text("Did you mean “{near}”?")
 NO_POWER = Text(
-    "The bot does not power nodes on or off. To prepare a node, see /pve-cluster help maintenance. "
-    "For a reboot, see /pve-cluster help reboot."
+    "For a guest, see /pve-cluster help guest. The bot does not power nodes on or off. To prepare a node, see "
+    "/pve-cluster help maintenance. For a reboot, see /pve-cluster help reboot."
 )
 NO_MIGRATION = Text(
-    "To migrate a single guest, use Proxmox VE. To prepare a node for work, see /pve-cluster help maintenance."
+    "To migrate one guest, use /pve-cluster guest migrate GUEST. To prepare a node for work, see "
+    "/pve-cluster help maintenance."
 )
 NO_RESTORE = Text("The bot does not restore backups. To troubleshoot a cluster, run /pve-cluster diagnose.")
-_NO_GUEST_COMMANDS = Text(
-    "The bot does not run qm or pct. To migrate or manage a single guest, use Proxmox VE. To move all guests off a "
-    "node, see /pve-cluster help evacuate."
+GUEST_SCOPE = Text(
+    "The bot can start, shut down, reboot, migrate and unlock guests: see /pve-cluster help guest. Use Proxmox VE to "
+    "stop one by force, or to create, edit, snapshot or restore one."
 )
 _SHELL_HINTS: Mapping[str, Text] = {
-    **dict.fromkeys(("qm", "pct"), _NO_GUEST_COMMANDS),
+    **dict.fromkeys(("qm", "pct", "qmrestore", "vm", "ct", "unlock", "snapshot"), GUEST_SCOPE),
     **dict.fromkeys(
         ("cp", "tar", "backup", "sauvegarde", "sauvegarder"),
         Text("To back up /etc/pve, run /pve-cluster pmxcfs backup."),

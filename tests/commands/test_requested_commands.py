@@ -102,6 +102,8 @@ def test_reads(ask, line, action):
         ("cluster", "corosync set token=5000", "corosync set"),
         ("one link", "links add 1 pve01=10.0.0.11 pve02=10.0.0.12 pve03=10.0.0.13", "links add"),
         ("no quorum", "pmxcfs backup", "pmxcfs backup"),
+        ("cluster", "qm migrate 100 pve02 --online", "guest migrate"),
+        ("cluster", "pct migrate 202 pve01 --restart 1", "guest migrate"),
     ],
 )
 def test_changes(ask, state, line, change):
@@ -144,8 +146,8 @@ def test_a_command_that_lacks_its_node_opens_a_form(ask, line):
         ("pvecm updatecerts --force", "certs renew --node NODE"),
         ("pvecm updatecerts --node pve01 --force", "certs renew --node NODE"),
         ("cp -a /etc/pve /root/pve-backup", "pmxcfs backup"),
-        ("qm migrate 100 pve02 --online", "help evacuate"),
-        ("pct migrate 200 pve01", "help evacuate"),
+        ("qm stop 100", "help guest"),
+        ("pct snapshot 102 before", "help guest"),
         ("systemctl stop pve-cluster corosync", "help corosync"),
         ("hostnamectl set-hostname pve02", "diagnose join NODE"),
     ],

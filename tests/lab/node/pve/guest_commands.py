@@ -1,8 +1,10 @@
 """Subcommands shared by qm and pct."""
 
+import os
+
 from .command import CommandError, echo
-from .files import NODE, write
-from .guests import own_guest, own_guests, status_file
+from .files import NODE, read, write
+from .guests import SHORT, file_of, own_guest, own_guests, status_file
 from .members import require_quorum
 
 
@@ -16,6 +18,8 @@ def run(tool: str, kind: str, args: list[str], show_all) -> int | None:
         from .migration import migrate
 
         return migrate(tool, kind, args[1:])
+    elif verb == "status" and args[2:] == ["--verbose"]:
+        _verbose_status(own_guest(args[1], kind))
     elif verb in VERBS and len(args) > 1:
         VERBS[verb](own_guest(args[1], kind))
     else:
@@ -25,6 +29,15 @@ def run(tool: str, kind: str, args: list[str], show_all) -> int | None:
 
 def _status(guest) -> None:
     echo(f"status: {guest['status']}")
+
+
+def _verbose_status(guest) -> None:
+    """Print the fields that the bot uses. Each start writes the status file, so its time stands in for the PID."""
+    if guest["status"] != "stopped":
+        echo(f"pid: {os.stat(status_file(guest['vmid'], NODE)).st_mtime_ns // 10**6 % 2**22 + 1}")
+    if guest["type"] == "qemu":
+        echo(f"qmpstatus: {guest['status']}")
+    echo(f"status: {'stopped' if guest['status'] == 'stopped' else 'running'}")
 
 
 def _config(guest) -> None:
@@ -39,9 +52,29 @@ def _stop(guest) -> None:
     _become(guest, "stopped")
 
 
+def _reboot(guest) -> None:
+    if guest["status"] == "stopped":
+        raise CommandError(f"{SHORT[guest['type']].upper()} {guest['vmid']} not running", 2)
+    _become(guest, "running")
+
+
+def _unlock(guest) -> None:
+    require_quorum()
+    file = file_of(guest["vmid"], NODE, guest["type"])
+    write(file, "".join(f"{line}\n" for line in read(file).splitlines() if not line.startswith("lock:")))
+
+
 def _become(guest, status: str) -> None:
     require_quorum()
     write(status_file(guest["vmid"], NODE), status)
 
 
-VERBS = {"status": _status, "config": _config, "start": _start, "stop": _stop, "shutdown": _stop}
+VERBS = {
+    "status": _status,
+    "config": _config,
+    "start": _start,
+    "stop": _stop,
+    "shutdown": _stop,
+    "reboot": _reboot,
+    "unlock": _unlock,
+}

@@ -1,0 +1,64 @@
+"""Bind a plan to one guest: its VMID, type, name, node and lock, in the preconditions and in the guards."""
+
+from __future__ import annotations
+
+from bot.actions.guest.facts import Args, Facts, Selected, select
+from bot.actions.guest.reads import config_path
+from bot.cluster.changes import guards
+from bot.cluster.operations.evacuate import plan
+from bot.cluster.operations.reboot.guests.steps import host_guard
+from bot.cluster.pve.resources import LXC
+from bot.core.action import Json
+from bot.core.i18n import Text
+from bot.core.preconditions import precondition
+
+
+def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
+    guest = select(args, facts)
+    conf = guest.views.file
+    return {
+        "cluster": guest.views.name,
+        "config_version": conf.version if conf else None,
+        "vmid": guest.id,
+        "guest_type": guest.entry.kind,
+        "guest_name": guest.entry.name,
+        "guest_node": guest.node,
+        "guest_lock": guest.entry.lock,
+        "guest_status": guest.status,
+        "by_ha": guest.is_ha,
+        "pending_options": [*guest.state.pending] if guest.state else [],
+    }
+
+
+def identity_guard(guest: Selected) -> str:
+    """Require the same guest on the same node. The lines set `$conf`."""
+    key = "hostname" if guest.entry.kind == LXC else "name"
+    return precondition(
+        SAME_GUEST.format(guest=guest.label, node=guest.node),
+        f"conf=$(cat {config_path(guest.entry)})",
+        guards.require_output(f"name of guest {guest.id}", _option(key), guest.entry.name),
+    )
+
+
+def guard(guest: Selected, *lines: str) -> str:
+    """Build the guard of a step that changes the guest on its node."""
+    lock = guest.entry.lock
+    return host_guard(
+        guest.node,
+        guest.facts,
+        identity_guard(guest),
+        guards.require_output(f"lock of guest {guest.id}", _option("lock"), lock, SAME_LOCK if lock else UNLOCKED),
+        *(() if guest.is_standalone else (plan.quorum_guard(),)),
+        precondition(SAME_HA, plan.ha_unchanged_guard(guest.sid, is_in_ha=guest.sid in guest.facts.ha_config.by_sid)),
+        *lines,
+    )
+
+
+def _option(key: str) -> str:
+    return f"""printf '%s\\n' "$conf" | sed -n '/^\\[/q; s/[[:space:]]*$//; s/^{key}:[[:space:]]*//p'"""
+
+
+SAME_GUEST = Text("{guest} is on {node} under this name")
+SAME_LOCK = Text("its lock is {value}")
+UNLOCKED = Text("it is not locked")
+SAME_HA = Text("it has not joined or left HA")

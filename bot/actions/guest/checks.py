@@ -1,0 +1,132 @@
+"""The checks that the `guest` subcommands share: the node, quorum, locks, the guest's state and HA."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from bot.actions.guest.facts import BACKUP_LOCK, HIBERNATED_LOCK, Selected
+from bot.actions.guest.reads import RUNNING, STOPPED
+from bot.cluster.ha.status import ERROR
+from bot.cluster.health.changes import Dependencies, check_dependencies
+from bot.cluster.operations.evacuate import refusals
+from bot.cluster.operations.evacuate.checks import COMMAND, STATUS, WAIT, WHERE_SERVICES, WHICH_SERVICES
+from bot.cluster.placement.obstacles import host_obstacle
+from bot.cluster.pve.usage import FAILED_STATES
+from bot.core.action import Finding, Severity, blocker
+from bot.core.i18n import Text
+
+
+def offer(finding: Finding, command: str) -> Finding:
+    return replace(finding, fix=COMMAND.format(line=command), command=command)
+
+
+def check_node(guest: Selected) -> list[Finding]:
+    """Check that the guest's node can change it and gave the facts. The other checks depend on this."""
+    facts, node, best = guest.facts, guest.node, guest.views.best
+    if best and not best.quorate and not guest.is_standalone:
+        return [blocker(NO_QUORUM.format(votes=best.total, needed=best.needed), STATUS)]
+    if not guest.is_reachable:
+        return [offer(blocker(NODE_OFFLINE.format(guest=guest.label, node=node)), "diagnose")]
+    members = facts.members.by_node.get(node)
+    if not guest.is_standalone and not (members and members.quorate):
+        return [blocker(refusals.READ_ONLY.format(node=node), WAIT)]
+    required = (
+        (facts.states.errors, WHICH_STATE),
+        (facts.services.errors, WHICH_SERVICES),
+        (facts.ha.errors if guest.is_ha else {}, WHERE_SERVICES),
+    )
+    return [
+        blocker(refusals.NOT_KNOWN.format(node=node, what=what, why=errors[node]))
+        for errors, what in required
+        if node in errors
+    ]
+
+
+def check_lock(guest: Selected) -> Iterator[Finding]:
+    """Refuse a locked guest, and say how to get rid of the lock."""
+    lock, tasks = guest.entry.lock, guest.facts.backup_tasks.by_node.get(guest.node)
+    if lock == HIBERNATED_LOCK:
+        yield offer(blocker(HIBERNATED.format(guest=guest.label)), guest.command("start"))
+    elif lock == BACKUP_LOCK and tasks and tasks.upids:
+        yield blocker(BACKUP_RUNNING.format(guest=guest.label, node=guest.node), WAIT_FOR_TASK)
+    elif lock == BACKUP_LOCK and tasks:
+        yield offer(blocker(STALE_LOCK.format(guest=guest.label)), guest.command("unlock"))
+    elif lock:
+        yield blocker(LOCKED.format(guest=guest.label, lock=lock), WAIT_FOR_TASK)
+
+
+def check_template(guest: Selected) -> Iterator[Finding]:
+    if guest.entry.is_template:
+        yield blocker(TEMPLATE.format(guest=guest.label))
+
+
+def check_responsive(guest: Selected) -> Iterator[Finding]:
+    """Refuse a VM whose process exists but whose CPUs do not run: it would not react to a shutdown."""
+    values = {"guest": guest.label, "status": guest.status}
+    if guest.status in FAILED_STATES:
+        yield offer(blocker(FAILED.format(**values)), "diagnose")
+    elif guest.status not in {RUNNING, STOPPED}:
+        yield blocker(PAUSED.format(**values), RESUME.format(node=guest.node, id=guest.id))
+
+
+def check_ha(guest: Selected, *states: str) -> Iterator[Finding]:
+    """Refuse an HA guest unless HA would act on a request, and has the guest in one of `states`."""
+    if not guest.is_ha:
+        return
+    ha = guest.facts.ha_facts
+    if ha.state and ha.state.disarm:
+        yield blocker(HA_DISARMED.format(guest=guest.label), REARM)
+    elif ha.master_problem:
+        yield from ha.require_master()
+    elif guest.ha_state == ERROR:
+        yield blocker(HA_ERROR.format(guest=guest.label), CLEAR_ERROR.format(sid=guest.sid))
+    elif guest.ha_state not in states:
+        yield offer(blocker(HA_BUSY.format(guest=guest.label, state=guest.ha_state or "queued")), "ha status")
+    elif (lrms := ha.lrm_statuses) and guest.node in lrms.by_node and lrms.is_stale(guest.node):
+        yield offer(blocker(LRM_STALE.format(guest=guest.label, node=guest.node)), "ha status")
+
+
+def boot_warnings(guest: Selected) -> list[Finding]:
+    """Warn of what changes at the next start, and of what may make it fail."""
+    found = []
+    if guest.state and guest.state.pending:
+        found.append(Finding(Severity.WARNING, PENDING.format(options=", ".join(guest.state.pending))))
+    model = guest.facts.model
+    placed = model.guest(guest.id)
+    if placed and guest.node in model.resources.nodes:
+        running = replace(placed, conditions=replace(placed.conditions, runs=True))
+        if why := host_obstacle(model, running, guest.node):
+            found.append(Finding(Severity.WARNING, MAY_NOT_START.format(guest=guest.label, why=why)))
+    storages = placed.storages if placed else ()
+    needs = Dependencies(guest.node, guests=(guest.id,), storages=storages, targets=(guest.node,))
+    return [*found, *check_dependencies(guest.facts.health, needs, said=found)]
+
+
+NO_QUORUM = Text("Guests cannot be changed without quorum ({votes} of {needed} required votes)", code="guest.no-quorum")
+NODE_OFFLINE = Text(
+    "{guest} is on {node}, which is offline or does not respond. The guest may still be running there",
+    code="guest.node-offline",
+)
+WHICH_STATE = Text("the guest's status")
+TEMPLATE = Text("{guest} is a template, which never runs", code="guest.template")
+HIBERNATED = Text("{guest} is hibernated. Starting it resumes it and clears its lock", code="guest.hibernated")
+BACKUP_RUNNING = Text(
+    "{guest} is locked, and a backup that may include it is running on {node}", code="guest.backup-running"
+)
+STALE_LOCK = Text("{guest} has a backup lock, but no backup is running", code="guest.stale-lock")
+LOCKED = Text("{guest} is locked ({lock})", code="guest.locked")
+WAIT_FOR_TASK = Text("Wait for the task to finish. See /pve-cluster tasks")
+FAILED = Text("{guest} has halted with an error ({status})", code="guest.halted")
+PAUSED = Text("{guest} is paused ({status})", code="guest.paused")
+RESUME = Text("Resume it in Proxmox VE, or on {node}: qm resume {id}")
+HA_DISARMED = Text("HA manages {guest} and is disarmed, so it would not act", code="guest.ha-disarmed")
+REARM = Text("Once the work that needed this is done: /pve-cluster ha arm")
+HA_ERROR = Text("{guest} is in HA's error state", code="guest.ha-error")
+CLEAR_ERROR = Text(
+    "Fix the cause, then clear the error, which stops the guest: /pve-cluster ha set {sid} --state disabled"
+)
+HA_BUSY = Text("HA is still working on {guest} (state: {state})", code="guest.ha-busy")
+LRM_STALE = Text("HA manages {guest}, but pve-ha-lrm on {node} is not reporting", code="guest.ha-lrm-stale")
+PENDING = Text("The start applies pending changes to: {options}", code="guest.pending-changes")
+MAY_NOT_START = Text("{guest} may fail to start. {why}", code="guest.may-not-start")

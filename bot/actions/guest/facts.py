@@ -1,0 +1,202 @@
+"""Arguments and facts for `guest`, and the guest that they select."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import ClassVar, Self, cast
+
+from bot.actions.guest.reads import GuestBackupTasks, GuestProcess, GuestState
+from bot.cluster.ha.facts import service_id
+from bot.cluster.health import changes
+from bot.cluster.operations.reboot.guests import facts as guests
+from bot.cluster.operations.reboot.guests.status import seen_from
+from bot.cluster.operations.reboot.guests.steps import TOOLS
+from bot.cluster.placement import facts as placement
+from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
+from bot.cluster.pve.guest_selector import GuestSelector, guest_type, resolve_guest
+from bot.cluster.pve.resources import Resource, Resources
+from bot.cluster.quorum.views import ClusterViews
+from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, followups_in
+from bot.core.i18n import Text, UserError
+from bot.core.names import NodeName, Number
+from bot.core.overrides import AcceptedRisks
+
+BACKUP_LOCK, HIBERNATED_LOCK = "backup", "suspended"
+DEFAULT_TIMEOUT_S, MAX_TIMEOUT_S = 180, 3600
+
+
+class ShutdownTimeout(int):
+    """The seconds that a guest gets to shut down. Raises `UserError` if invalid."""
+
+    SHOWN: ClassVar = "SECONDS"
+
+    def __new__(cls, word: str) -> Self:
+        if Number(word) > MAX_TIMEOUT_S:
+            raise UserError(TIMEOUT_TOO_LONG.format(most=MAX_TIMEOUT_S))
+        return super().__new__(cls, word)
+
+
+@dataclass(frozen=True)
+class Args:
+    guest: GuestSelector
+
+
+@dataclass(frozen=True)
+class ShutdownArgs(Args):
+    timeout: ShutdownTimeout | None = field(default=None, kw_only=True)
+
+    @property
+    def timeout_s(self) -> int:
+        return int(self.timeout or DEFAULT_TIMEOUT_S)
+
+
+@dataclass(frozen=True)
+class MigrateArgs(Args):
+    node: NodeName | None = None
+    accept: AcceptedRisks | None = field(default=None, kw_only=True)
+
+
+@dataclass(frozen=True, kw_only=True)
+class Facts(guests.Facts):
+    index: PerNode[GuestIndex]
+    states: PerNode[GuestState] = NOT_QUERIED
+    processes: PerNode[GuestProcess] = NOT_QUERIED
+    backup_tasks: PerNode[GuestBackupTasks] = NOT_QUERIED
+
+    @cached_property
+    def entries(self) -> tuple[GuestEntry, ...]:
+        """The guests of the cluster, as its main partition lists them, and those of standalone hosts.
+
+        Raises:
+            UserError: No node listed its guests.
+        """
+        views, known = self.ha_facts.views, self.index.by_node
+        if not known:
+            raise UserError(NO_GUEST_LIST.format(why=next(iter(self.index.errors.values()), "")))
+        hosts = [node for node in known if views.is_unjoined(node)]
+        members = sorted((node for node in known if node not in hosts), key=lambda node: node not in views.ring)
+        own = (entry for host in hosts for entry in known[host].by_id.values() if entry.node == host)
+        return (*(known[members[0]].by_id.values() if members else ()), *own)
+
+
+@dataclass(frozen=True)
+class Selected:
+    """The guest that a command is about, with the facts that concern its node."""
+
+    entry: GuestEntry
+    facts: Facts
+
+    @property
+    def id(self) -> int:
+        return self.entry.id
+
+    @property
+    def node(self) -> NodeName:
+        return NodeName(self.entry.node)
+
+    @property
+    def label(self) -> str:
+        return f"{guest_type(self.entry.kind)} {self.id} {self.entry.name}".strip()
+
+    @property
+    def tool(self) -> str:
+        return TOOLS[self.entry.kind]
+
+    @property
+    def views(self) -> ClusterViews:
+        return self.facts.ha_facts.views
+
+    @property
+    def is_standalone(self) -> bool:
+        return self.views.is_unjoined(self.node)
+
+    @property
+    def is_reachable(self) -> bool:
+        """Whether its node answers and, in a cluster, belongs to the main partition."""
+        return self.is_standalone or self.node in self.views.ring
+
+    @property
+    def state(self) -> GuestState | None:
+        return self.facts.states.by_node.get(self.node)
+
+    @property
+    def status(self) -> str:
+        return self.state.status if self.state else "unknown"
+
+    @property
+    def resource(self) -> Resource:
+        return Resource(self.id, self.entry.kind, self.node, self.entry.name, self.status, memory=0)
+
+    @property
+    def sid(self) -> str:
+        return service_id(self.resource)
+
+    @property
+    def is_ha(self) -> bool:
+        return self.facts.is_ha(self.resource)
+
+    @property
+    def ha_state(self) -> str:
+        """The HA manager's state of the guest; "" if it has none."""
+        manager = self.facts.ha_facts.state
+        return manager.services.get(self.sid, ("", ""))[1] if manager and self.is_ha else ""
+
+    @property
+    def other_nodes(self) -> tuple[NodeName, ...]:
+        """The other nodes that may have run the guest, including removed ones that still answer."""
+        known = () if self.is_standalone else (*self.views.ids, *self.views.removed_nodes)
+        return tuple(node for node in known if node != self.node)
+
+    def command(self, subcommand: str) -> str:
+        return f"guest {subcommand} {self.id}"
+
+
+def select(args: Args, facts: Facts) -> Selected:
+    """Find the guest. After approval, its VMID decides, whatever has happened to its name.
+
+    Raises:
+        UserError: No guest or several match.
+    """
+    selector = GuestSelector(str(facts.approved["vmid"])) if facts.approved else args.guest
+    entries = facts.entries
+    if len(same_id := [entry for entry in entries if entry.id == selector.id]) > 1:  # on standalone hosts
+        entries = tuple(entry for entry in same_id if entry.node == facts.approved.get("guest_node"))
+        if not entries:
+            raise UserError(SHARED_ID.format(id=selector.id, nodes=", ".join(entry.node for entry in same_id)))
+    entry = resolve_guest(selector, entries)
+    return Selected(entry, cast("Facts", seen_from(NodeName(entry.node), facts)))
+
+
+def state_reads(args: Args, facts: Facts) -> FollowupReads:
+    """Ask the guest's node for its state and, if it has a backup lock, for the running backups."""
+    guest = select(args, facts)
+    if not guest.is_reachable:
+        return {}
+    backups = {"backup_tasks": {guest.node: GuestBackupTasks.argv(guest.id)}} if guest.entry.lock == BACKUP_LOCK else {}
+    return {"states": {guest.node: GuestState.argv(guest.entry)}, **backups}
+
+
+def boot_reads(args: Args, facts: Facts) -> FollowupReads:
+    """Add what shows whether the guest can start on its node."""
+    guest, own = select(args, facts), state_reads(args, facts)
+    if facts.approved or not own:
+        return own
+    return {
+        **own,
+        "resources": {guest.node: Resources.ARGV},
+        **placement.followup_facts(guest.views, guests_of=guest.node),
+        **followups_in("health", changes.followup_facts(facts.health)),
+    }
+
+
+def start_reads(args: Args, facts: Facts) -> FollowupReads:
+    """Also ask every other node that answers whether the guest runs there."""
+    guest = select(args, facts)
+    others = () if facts.approved else (node for node in guest.other_nodes if node in facts.quorum.by_node)
+    return {**boot_reads(args, facts), "processes": dict.fromkeys(others, GuestProcess.argv(guest.id))}
+
+
+TIMEOUT_TOO_LONG = Text("--timeout can be at most {most} seconds")
+NO_GUEST_LIST = Text("No node listed its guests: {why}")
+SHARED_ID = Text("Several hosts have a guest {id}: {nodes}. Use the guest's name")

@@ -1,0 +1,179 @@
+"""`guest migrate`: an evacuation of one guest, with the same placement, checks and steps."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from functools import cached_property
+
+from bot.actions.guest import binding, checks, outcome
+from bot.actions.guest.facts import Facts, MigrateArgs, Selected, select, state_reads
+from bot.actions.guest.reads import STOPPED
+from bot.cluster.health.changes import Dependencies, check_dependencies
+from bot.cluster.operations.evacuate import checks as evacuate
+from bot.cluster.operations.evacuate import refusals
+from bot.cluster.operations.evacuate.facts import Args, Evacuation, Guest, all_followup_facts
+from bot.cluster.operations.evacuate.messages import format_guests
+from bot.cluster.operations.evacuate.obstacles import affinity_group, would_fail_back
+from bot.cluster.operations.evacuate.placement import Placement, place_guests
+from bot.cluster.operations.evacuate.plan import RUN, migration_steps
+from bot.cluster.placement.guest import is_seen_running
+from bot.cluster.pve.args import NodeNames
+from bot.cluster.pve.resources import Resources
+from bot.cluster.pve.usage import FAILED_STATES
+from bot.core import overrides
+from bot.core.action import Change, Finding, FollowupReads, Json, Report, Severity, Step, Subcommand, blocker
+from bot.core.i18n import Text
+
+
+@dataclass(frozen=True)
+class _Migration(Evacuation):
+    """An evacuation in which only guest `vmid` leaves, with those that HA keeps together with it."""
+
+    vmid: int = 0
+
+    @cached_property
+    def leaving(self) -> tuple[Guest, ...]:
+        return next((affinity_group(self, guest) for guest in self.guests if guest.id == self.vmid), ())
+
+
+def _migration(args: MigrateArgs, guest: Selected) -> _Migration:
+    to = NodeNames(args.node) if args.node else None
+    return _Migration(Args(guest.node, to=to, accept=args.accept), guest.facts, vmid=guest.id)
+
+
+def _place(args: MigrateArgs, facts: Facts) -> tuple[Selected, Placement]:
+    guest = select(args, facts)
+    return guest, place_guests(_migration(args, guest))
+
+
+def followup_reads(args: MigrateArgs, facts: Facts) -> FollowupReads:
+    guest, own = select(args, facts), state_reads(args, facts)
+    if not facts.approved:
+        return {**own, **all_followup_facts(Args(guest.node), facts)}
+    return {**own, "resources": {guest.node: Resources.ARGV}} if own and facts.approved.get("moves_along") else own
+
+
+def check(args: MigrateArgs, facts: Facts) -> list[Finding]:
+    guest = select(args, facts)
+    evac = _migration(args, guest)
+    if refused := (
+        checks.check_node(guest)
+        or [*_check_route(args, guest)]
+        or evacuate.check_source(evac)
+        or [*evacuate.check_args(evac), *evacuate.check_targets(evac)]
+        or [*checks.check_lock(guest)]
+    ):
+        return refused
+    if not evac.leaving:
+        return [blocker(JUST_MOVED.format(guest=guest.label, node=guest.node))]
+    plan = place_guests(evac)
+    found = [*_check_placement(guest, plan), *_describe(guest, plan)]
+    ids = tuple(one.id for one in evac.leaving)
+    needs = Dependencies(guest.node, guests=ids, storages=plan.storages, targets=plan.receivers)
+    return overrides.with_offer([*found, *check_dependencies(facts.health, needs, said=found)], "guest migrate", args)
+
+
+def _check_route(args: MigrateArgs, guest: Selected) -> Iterator[Finding]:
+    if guest.is_standalone:
+        yield blocker(STANDALONE.format(node=guest.node))
+    elif args.node == guest.node:
+        yield blocker(ALREADY_THERE.format(guest=guest.label, node=guest.node))
+
+
+def _check_placement(guest: Selected, plan: Placement) -> Iterator[Finding]:
+    evac = plan.evac
+    for finding in (*evacuate.blocked_findings(evac, evacuate.blocked_guests(plan)), *evacuate.check_memory(plan)):
+        yield replace(finding, fix=_FIXES.get(finding.code, finding.fix))
+    if guest.is_ha:
+        yield from guest.facts.ha_facts.require_master()
+    if back := [one for one, target in plan.moves if would_fail_back(evac, one, target)]:
+        yield blocker(refusals.HA_FAILS_BACK.format(node=guest.node, guests=format_guests(back)), CHANGE_RULE)
+
+
+def _describe(guest: Selected, plan: Placement) -> Iterator[Finding]:
+    if partners := [one for one, _ in plan.moves if one.id != guest.id]:
+        yield Finding(Severity.WARNING, MOVES_ALONG.format(guests=format_guests(partners)))
+    if live := [one for one, _ in plan.moves if one.migrates_live]:
+        yield Finding(Severity.NOTE, LIVE.format(guests=format_guests(live)))
+    yield from evacuate.describe_impact(plan)
+    yield from evacuate.headroom_findings(plan)
+
+
+def plan(args: MigrateArgs, facts: Facts) -> tuple[Step, ...]:
+    guest, placed = _place(args, facts)
+    ((group, target),) = placed.steps
+    return migration_steps(placed.evac, group, target, [binding.identity_guard(guest)])
+
+
+def preconditions(args: MigrateArgs, facts: Facts) -> dict[str, Json]:
+    """Add the target, and for each guest that moves along whether it runs."""
+    guest, placed = _place(args, facts)
+    partners: dict[str, Json] = {str(one.id): one.runs for one, _ in placed.moves if one.id != guest.id}
+    return binding.preconditions(args, facts) | {"target": placed.homes.get(guest.id), "moves_along": partners}
+
+
+def summarize(args: MigrateArgs, facts: Facts) -> Text:
+    guest, placed = _place(args, facts)
+    return SUMMARY.format(guest=guest.label, node=guest.node, target=placed.homes[guest.id])
+
+
+def describe_undo(args: MigrateArgs, facts: Facts) -> Text:
+    guest = select(args, facts)
+    return RUN.format(line=f"/pve-cluster {guest.command('migrate')} {guest.node}")
+
+
+def report(args: MigrateArgs, before: Facts, after: Facts) -> Report:
+    guest = select(args, after)
+    if guest.node != after.approved.get("target"):
+        return outcome.conclude(guest, DONE, is_done=False, failure=NOT_MOVED)
+    if guest.status in {STOPPED, *FAILED_STATES} and after.approved.get("guest_status") != STOPPED:
+        return outcome.conclude(guest, DONE, is_done=False)
+    return outcome.conclude(guest, DONE, is_done=_partners_arrived(guest, before), failure=PARTNERS_MISSING)
+
+
+def _partners_arrived(guest: Selected, before: Facts) -> bool:
+    partners, model = guest.facts.approved.get("moves_along"), guest.facts.model
+    found = [(model.guest(int(id_)), ran) for id_, ran in partners.items()] if isinstance(partners, dict) else []
+    return all(
+        one and one.node == guest.node and (not ran or is_seen_running(one, before.model.ha.status, model.ha.status))
+        for one, ran in found
+    )
+
+
+SUMMARY = Text("Migrate {guest} from {node} to {target}")
+DONE = Text("{guest} has migrated to {node}")
+NOT_MOVED = Text("{guest} did not reach its target: it is on {node}")
+PARTNERS_MISSING = Text("{guest} is on {node}, but not all guests of its HA affinity rule are running there")
+ALREADY_THERE = Text("{guest} is already on {node}", code="guest.already-on-node")
+STANDALONE = Text("{node} is not in a cluster, so its guests cannot migrate", code="guest.standalone")
+JUST_MOVED = Text("{guest} has just left {node}. Try again", code="guest.just-moved")
+MOVES_ALONG = Text("An HA affinity rule makes these guests migrate too: {guests}", code="guest.moves-along")
+LIVE = Text("Live migration pauses these VMs briefly at the switchover: {guests}", code="guest.live-migration")
+CHANGE_RULE = Text("Change the HA rule or group in Datacenter > HA first")
+# These replace the fixes that name options of `evacuate`.
+_FIXES = {
+    refusals.HA_PINNED.code: CHANGE_RULE,
+    refusals.CDROM_IN_SNAPSHOT.code: Text("Delete the snapshot in Proxmox VE"),
+    refusals.DEVICES.code: Text("Remove the devices, or use resource mappings"),
+    refusals.NO_ELIGIBLE_TARGET.code: Text("Fix this on the target, or choose another node"),
+    refusals.TOO_LITTLE_MEMORY.code: Text("Free memory on the target, or choose another node"),
+}
+
+SUBCOMMAND = Subcommand(
+    name="migrate",
+    summary=Text("Migrate a guest to another node"),
+    args=MigrateArgs,
+    facts=Facts,
+    followup_reads=followup_reads,
+    report=report,
+    change=Change(
+        summary=summarize,
+        check=check,
+        plan=plan,
+        preconditions=preconditions,
+        undo=describe_undo,
+        settle_s=outcome.SETTLE_S,
+        failure_report=outcome.failure_report,
+    ),
+)

@@ -1,0 +1,54 @@
+"""Reports on a guest after a run. They rest on what its node says now, not on the steps' exit codes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from bot.actions.guest.checks import check_lock, offer
+from bot.actions.guest.facts import Args, Facts, Selected, select
+from bot.actions.guest.reads import STOPPED
+from bot.cluster.operations.evacuate.checks import COMMAND
+from bot.core.action import Finding, Json, Report, Severity
+from bot.core.i18n import Text
+
+SETTLE_S = 30
+
+
+def conclude(guest: Selected, success: Text, *, is_done: bool, failure: Text | None = None) -> Report:
+    """Report `success`, or else `failure` and what state the guest is in."""
+    values = {"guest": guest.label, "node": guest.node}
+    data: dict[str, Json] = {
+        "vmid": guest.id,
+        "type": guest.entry.kind,
+        "name": guest.entry.name,
+        "node": guest.node,
+        "status": guest.status,
+        "lock": guest.entry.lock or None,
+    }
+    if guest.state is None:
+        return Report(Severity.UNKNOWN, UNKNOWN.format(**values), next=(COMMAND.format(line="diagnose"),), data=data)
+    if is_done:
+        return Report(Severity.GOOD, success.format(**values), data=data)
+    headline = failure.format(**values) if failure else CURRENT_STATE.format(**values, status=guest.status)
+    return Report(Severity.BAD, headline, findings=tuple(_leftovers(guest)), data=data)
+
+
+def failure_report(args: Args, _before: Facts, after: Facts, _number: int) -> Report:
+    report = conclude(select(args, after), CURRENT_STATE, is_done=False)
+    return replace(report, level=Severity.WARNING) if report.level is Severity.BAD else report
+
+
+def _leftovers(guest: Selected) -> Iterator[Finding]:
+    yield from (replace(finding, level=Severity.WARNING, blocks=False) for finding in check_lock(guest))
+    is_down = guest.status == STOPPED and guest.facts.approved.get("guest_status") != STOPPED
+    if guest.is_ha:
+        yield offer(Finding(Severity.WARNING, HA_MAY_ACT.format(guest=guest.label)), "ha status")
+    elif is_down and not guest.entry.lock:
+        yield offer(Finding(Severity.WARNING, DOWN.format(guest=guest.label)), guest.command("start"))
+
+
+UNKNOWN = Text("Cannot read the status of {guest} on {node}")
+CURRENT_STATE = Text("{guest} is on {node} with status {status}")
+HA_MAY_ACT = Text("HA manages {guest} and may still act on it", code="guest.ha-may-act")
+DOWN = Text("{guest} was running before the request and is now stopped", code="guest.down")

@@ -1,0 +1,89 @@
+"""What a node itself says about one guest. The status that pvestatd publishes can be old or missing."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Self
+
+from bot.actions.guest import scripts
+from bot.cluster.operations.evacuate.plan import CONFIG_DIRS
+from bot.cluster.operations.reboot.guests.steps import TOOLS
+from bot.cluster.pve.guest_config import NODES_DIR
+from bot.cluster.pve.guest_index import GuestEntry
+from bot.core.action import CommandResult, ParseError
+
+RUNNING, STOPPED = "running", "stopped"
+
+
+def config_path(guest: GuestEntry) -> str:
+    return f"{NODES_DIR}/{guest.node}/{CONFIG_DIRS[guest.kind]}/{guest.id}.conf"
+
+
+@dataclass(frozen=True)
+class GuestState:
+    """The state of a guest, read on its own node.
+
+    Attributes:
+        status: "running", "stopped" or another of QEMU's run states, such as "paused".
+        pid: The QEMU process or the container's init; 0 if there is none. A restart changes it.
+        pending: The options whose changes apply at the next start.
+    """
+
+    status: str
+    pid: int = 0
+    pending: tuple[str, ...] = ()
+
+    @staticmethod
+    def argv(guest: GuestEntry) -> tuple[str, ...]:
+        return ("sh", "-c", scripts.STATE, scripts.STATE_NAME, TOOLS[guest.kind], str(guest.id), config_path(guest))
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        pairs = [line.partition(": ")[::2] for line in _lines(output)]
+        values = dict(pairs)
+        if not values.get("status") or not values.get("pid", "0").isdecimal():
+            raise ParseError(f"line 1: not the status of a guest: {output.stdout[:80]!r}")
+        pending = {name.lstrip("!") for key, names in pairs if key == "pending" for name in names.split(",")}
+        return cls(values.get("qmpstatus") or values["status"], int(values.get("pid", 0)), tuple(sorted(pending)))
+
+
+@dataclass(frozen=True)
+class GuestProcess:
+    """Whether a guest runs on a node, wherever its configuration is."""
+
+    is_running: bool
+
+    @staticmethod
+    def argv(vmid: int) -> tuple[str, ...]:
+        return ("sh", "-c", scripts.PROCESS, scripts.PROCESS_NAME, str(vmid))
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if (lines := _lines(output)) not in ([RUNNING], ["absent"]):
+            raise ParseError(f"line 1: {output.stdout[:80]!r}")
+        return cls(lines == [RUNNING])
+
+
+@dataclass(frozen=True)
+class GuestBackupTasks:
+    """The running backup tasks that may cover a guest."""
+
+    upids: tuple[str, ...] = ()
+
+    @staticmethod
+    def argv(vmid: int) -> tuple[str, ...]:
+        return ("sh", "-c", scripts.BACKUPS, scripts.BACKUPS_NAME, str(vmid))
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        lines = _lines(output)
+        for number, line in enumerate(lines, 1):
+            if not line.startswith("UPID:"):
+                raise ParseError(f"line {number}: {line[:80]!r}")
+        return cls(tuple(lines))
+
+
+def _lines(output: CommandResult) -> list[str]:
+    if output.exit != 0 or output.truncated:
+        raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+    return output.stdout.splitlines()

@@ -1,0 +1,114 @@
+"""`guest reboot`: shut a guest down and start it again.
+
+It is one step, so the guest comes back even if the bot reaches the node only through that guest.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bot.actions.guest import binding, checks, outcome, scripts
+from bot.actions.guest.facts import Facts, Selected, ShutdownArgs, boot_reads, select
+from bot.actions.guest.reads import RUNNING, STOPPED
+from bot.cluster.pve import protected
+from bot.cluster.pve.resources import LXC
+from bot.core.action import Change, Finding, Json, Report, Severity, Step, Subcommand, blocker
+from bot.core.i18n import Text
+
+_MARGIN_S = 120
+
+
+def check(args: ShutdownArgs, facts: Facts) -> list[Finding]:
+    guest = select(args, facts)
+    refused = (
+        [*protected.check_shutdown(facts.protected, [guest.id])]
+        or checks.check_node(guest)
+        or [*checks.check_template(guest)]
+        or [*checks.check_lock(guest)]
+        or [*_check_running(guest)]
+        or [*checks.check_responsive(guest), *checks.check_ha(guest, "started")]
+    )
+    return refused or [*_describe(guest, args.timeout_s), *checks.boot_warnings(guest)]
+
+
+def _check_running(guest: Selected) -> Iterator[Finding]:
+    if guest.status == STOPPED:
+        refusal = blocker(NOT_RUNNING.format(guest=guest.label))
+        is_startable = not any(checks.check_ha(guest, "stopped", "disabled"))
+        yield checks.offer(refusal, guest.command("start") if is_startable else "ha status")
+
+
+def _describe(guest: Selected, timeout_s: int) -> Iterator[Finding]:
+    # pve-container, LXC.pm: vm_reboot kills after the timeout. qemu-server 9.2.6, QemuServer.pm: vm_reboot does not.
+    text = CT_DOWNTIME if guest.entry.kind == LXC else VM_DOWNTIME
+    yield Finding(Severity.WARNING, text.format(guest=guest.label, seconds=timeout_s))
+    if guest.is_ha and guest.entry.kind != LXC:
+        yield Finding(Severity.NOTE, BY_HA)
+
+
+def plan(args: ShutdownArgs, facts: Facts) -> tuple[Step, ...]:
+    guest = select(args, facts)
+    words = (guest.tool, str(guest.id), str(args.timeout_s), str(scripts.RESTART_TIMEOUT_S))
+    step = Step(
+        guest.node,
+        STEP.format(guest=guest.label),
+        ("sh", "-c", scripts.REBOOT, scripts.REBOOT_NAME, *words),
+        binding.guard(guest),
+        timeout_s=args.timeout_s + scripts.RESTART_TIMEOUT_S + _MARGIN_S,
+        key_commands=(scripts.REBOOT_COMMAND,),
+        kill_on_timeout=False,
+    )
+    return (step,)
+
+
+def preconditions(args: ShutdownArgs, facts: Facts) -> dict[str, Json]:
+    """Add the process, so that a guest which someone has restarted meanwhile is not restarted again."""
+    state = select(args, facts).state
+    return binding.preconditions(args, facts) | {"guest_pid": state.pid if state else None}
+
+
+def summarize(args: ShutdownArgs, facts: Facts) -> Text:
+    guest = select(args, facts)
+    return SUMMARY.format(guest=guest.label, node=guest.node)
+
+
+def report(args: ShutdownArgs, _before: Facts, after: Facts) -> Report:
+    guest = select(args, after)
+    if guest.state and guest.status == RUNNING and guest.state.pid == after.approved.get("guest_pid"):
+        return outcome.conclude(guest, DONE, is_done=False, failure=NOT_RESTARTED)
+    return outcome.conclude(guest, DONE, is_done=guest.status == RUNNING)
+
+
+SUMMARY = Text("Reboot {guest} on {node}")
+STEP = Text("Reboot {guest} and wait for its new process")
+DONE = Text("{guest} has restarted and is running on {node}")
+NOT_RESTARTED = Text("{guest} did not restart: the same process is still running on {node}")
+NO_UNDO = Text("A reboot cannot be undone")
+NOT_RUNNING = Text("{guest} is stopped, so it cannot be rebooted", code="guest.not-running")
+VM_DOWNTIME = Text(
+    "{guest} is down until it has booted. If it does not shut down within {seconds} s, the run fails; it is not powered off",
+    code="guest.reboot-downtime",
+)
+CT_DOWNTIME = Text(
+    "{guest} is down until it has booted. If it does not shut down within {seconds} s, Proxmox VE kills it",
+    code="guest.reboot-may-kill",
+)
+BY_HA = Text("HA starts the VM again, which takes a little longer", code="guest.ha-reboot")
+
+SUBCOMMAND = Subcommand(
+    name="reboot",
+    summary=Text("Reboot a guest"),
+    args=ShutdownArgs,
+    facts=Facts,
+    followup_reads=boot_reads,
+    report=report,
+    change=Change(
+        summary=summarize,
+        check=check,
+        plan=plan,
+        preconditions=preconditions,
+        undo=lambda _args, _facts: NO_UNDO,
+        settle_s=outcome.SETTLE_S,
+        failure_report=outcome.failure_report,
+    ),
+)

@@ -1,0 +1,71 @@
+"""Shell scripts that inspect, reboot and unlock one guest."""
+
+from __future__ import annotations
+
+from bot.cluster.operations.evacuate.scripts import POLL_INTERVAL_S
+
+STATE_NAME, PROCESS_NAME, BACKUPS_NAME = "guest-state", "guest-process", "guest-backups"
+REBOOT_NAME, UNLOCK_NAME = "reboot-guest", "unlock-guest"
+ACTIVE_TASKS = "/var/log/pve/tasks/active"
+RESTART_TIMEOUT_S = 180
+
+# Of pending changes, only the keys are printed: the values may be passwords.
+STATE = r"""set -eu
+tool=$1 id=$2 file=$3
+status=$("$tool" status "$id" --verbose)
+printf '%s\n' "$status" | grep -E '^(status|qmpstatus|pid):'
+awk '/^\[/ { on = tolower($0) ~ /^\[(pve:)?pending\]/; next }
+  on && $1 == "delete:" { print "pending: " $2; next }
+  on && /^[a-z][a-z0-9._-]*:/ { sub(/:.*/, ""); print "pending: " $0 }' "$file"
+"""
+
+# `qm` and `pct` know only the guests whose configuration is on their node.
+PROCESS = """set -eu
+id=$1
+vm() { read -r pid <"/run/qemu-server/$id.pid" && grep -qzx "$id" "/proc/$pid/cmdline"; } 2>/dev/null
+if vm || grep -qs '^populated 1' "/sys/fs/cgroup/lxc/$id/cgroup.events"; then echo running; else echo absent; fi
+"""
+
+# Prints the UPID of each live backup task that may cover guest $1. vzdump backs up only its own node's guests, and a
+# task for several has no ID. A task is live if its PID and start time match a process (pve-common 9.2.1,
+# RESTEnvironment.pm: active_workers), since the file may not have been updated since a crash.
+LIST_BACKUPS = rf"""backups() {{
+  tasks=$(LC_ALL=C cat {ACTIVE_TASKS} 2>&1) || case $tasks in
+    *"No such file"*) tasks= ;;
+    *) echo "$tasks" >&2; return 1 ;;
+  esac
+  printf '%s\n' "$tasks" | cut -d' ' -f1 | while IFS=: read -r _ node pid since at type target user _; do
+    case $type:$target in vzdump: | "vzdump:$1") ;; *) continue ;; esac
+    stat=$(cat "/proc/$((0x$pid))/stat" 2>/dev/null) || continue
+    [ "$(echo "${{stat##*) }}" | cut -d' ' -f20)" != "$((0x$since))" ] ||
+      echo "UPID:$node:$pid:$since:$at:$type:$target:$user:"
+  done
+}}"""
+BACKUPS = f"""set -eu
+{LIST_BACKUPS}
+backups "$1"
+"""
+
+REBOOT_COMMAND = '"$tool" reboot "$id" --timeout "$wait_s"'
+# `qm reboot` returns once the VM is off; qmeventd or HA starts it later (qemu-server 9.2.6, CLI/qm.pm: cleanup).
+REBOOT = f"""set -eu
+tool=$1 id=$2 wait_s=$3 restart_s=$4
+pid() {{ "$tool" status "$id" --verbose | sed -n 's/^pid: //p'; }}
+old=$(pid)
+[ -n "$old" ] || {{ echo "guest $id is not running" >&2; exit 1; }}
+{REBOOT_COMMAND}
+deadline=$(($(date +%s) + restart_s))
+while new=$(pid); [ -z "$new" ] || [ "$new" = "$old" ]; do
+  [ "$(date +%s)" -lt "$deadline" ] || {{ echo "guest $id did not restart (PID $old, now ${{new:-none}})" >&2; exit 1; }}
+  sleep {POLL_INTERVAL_S}
+done
+echo "guest $id restarted (PID $old, now $new)"
+"""
+
+UNLOCK_COMMAND = '"$tool" unlock "$id"'
+UNLOCK = rf"""set -eu
+tool=$1 id=$2 file=$3
+{UNLOCK_COMMAND}
+conf=$(cat "$file")
+if printf '%s\n' "$conf" | sed '/^\[/,$d' | grep '^lock:' >&2; then exit 1; fi
+"""

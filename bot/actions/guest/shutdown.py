@@ -1,0 +1,93 @@
+"""`guest shutdown`: shut a guest down cleanly. It is never powered off by force."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from bot.actions.guest import binding, checks, outcome
+from bot.actions.guest.facts import Facts, Selected, ShutdownArgs, select, state_reads
+from bot.actions.guest.reads import STOPPED
+from bot.cluster.operations.evacuate.plan import RUN
+from bot.cluster.operations.reboot.guests import steps
+from bot.cluster.pve import protected
+from bot.core.action import Change, Finding, Report, Severity, Step, Subcommand, blocker
+from bot.core.i18n import Text
+
+
+def check(args: ShutdownArgs, facts: Facts) -> list[Finding]:
+    guest = select(args, facts)
+    refused = (
+        [*protected.check_shutdown(facts.protected, [guest.id])]
+        or checks.check_node(guest)
+        or [*checks.check_template(guest)]
+        or [*_check_running(guest)]
+        or [*checks.check_lock(guest)]
+        or [*checks.check_responsive(guest), *checks.check_ha(guest, "started")]
+    )
+    return refused or [*_describe(guest, args.timeout_s)]
+
+
+def _check_running(guest: Selected) -> Iterator[Finding]:
+    if guest.status == STOPPED:
+        fix = KEEP_STOPPED.format(sid=guest.sid) if guest.ha_state == "started" else None
+        yield blocker(ALREADY_STOPPED.format(guest=guest.label), fix)
+
+
+def _describe(guest: Selected, timeout_s: int) -> Iterator[Finding]:
+    yield Finding(Severity.WARNING, DOWNTIME.format(guest=guest.label, seconds=timeout_s))
+    if guest.is_ha:
+        yield Finding(Severity.NOTE, BY_HA)
+    elif guest.entry.starts_at_boot:
+        yield Finding(Severity.NOTE, STARTS_AT_BOOT.format(node=guest.node))
+
+
+def plan(args: ShutdownArgs, facts: Facts) -> tuple[Step, ...]:
+    guest = select(args, facts)
+    return (replace(steps.shutdown_step(guest.resource, guest.facts, args.timeout_s), guard=binding.guard(guest)),)
+
+
+def summarize(args: ShutdownArgs, facts: Facts) -> Text:
+    guest = select(args, facts)
+    return SUMMARY.format(guest=guest.label, node=guest.node)
+
+
+def report(args: ShutdownArgs, _before: Facts, after: Facts) -> Report:
+    guest = select(args, after)
+    if guest.status == STOPPED and after.approved.get("by_ha") and guest.ha_state != "stopped":
+        return outcome.conclude(guest, DONE, is_done=False, failure=HA_DISAGREES)
+    return outcome.conclude(guest, DONE, is_done=guest.status == STOPPED)
+
+
+SUMMARY = Text("Shut down {guest} on {node}")
+DONE = Text("{guest} is stopped on {node}")
+HA_DISAGREES = Text("{guest} is stopped on {node}, but HA has not recorded it as stopped")
+ALREADY_STOPPED = Text("{guest} is already stopped", code="guest.already-stopped")
+KEEP_STOPPED = Text("HA is about to start it. To prevent that: /pve-cluster ha set {sid} --state stopped")
+DOWNTIME = Text(
+    "{guest} is down until someone starts it. If it does not shut down within {seconds} s, the run fails; it is not powered off",
+    code="guest.shutdown-downtime",
+)
+BY_HA = Text(
+    "HA would force a power-off after its timeout, so it ignores the guest during the shutdown. The requested state then becomes stopped",
+    code="guest.ha-shutdown",
+)
+STARTS_AT_BOOT = Text("The guest starts again when {node} boots (onboot)", code="guest.starts-at-boot")
+
+SUBCOMMAND = Subcommand(
+    name="shutdown",
+    summary=Text("Shut a guest down"),
+    args=ShutdownArgs,
+    facts=Facts,
+    followup_reads=state_reads,
+    report=report,
+    change=Change(
+        summary=summarize,
+        check=check,
+        plan=plan,
+        preconditions=binding.preconditions,
+        undo=lambda args, facts: RUN.format(line=f"/pve-cluster {select(args, facts).command('start')}"),
+        settle_s=outcome.SETTLE_S,
+        failure_report=outcome.failure_report,
+    ),
+)

@@ -1,0 +1,107 @@
+"""`guest start`: start a guest on its node, directly or through HA."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from bot.actions.guest import binding, checks, outcome
+from bot.actions.guest.facts import HIBERNATED_LOCK, Args, Facts, Selected, select, start_reads
+from bot.actions.guest.reads import RUNNING
+from bot.cluster.ha.status import MAINTENANCE
+from bot.cluster.operations.evacuate.plan import RUN
+from bot.cluster.operations.reboot.guests import steps
+from bot.cluster.placement.capacity import Intake
+from bot.cluster.placement.messages import format_gib
+from bot.core.action import Change, Finding, Report, Severity, Step, Subcommand, blocker
+from bot.core.i18n import Text
+
+_TIMEOUT_S = 600
+
+
+def check(args: Args, facts: Facts) -> list[Finding]:
+    guest = select(args, facts)
+    refused = (
+        checks.check_node(guest)
+        or [*checks.check_template(guest), *checks.check_responsive(guest), *_check_not_running(guest)]
+        or [*(() if guest.entry.lock == HIBERNATED_LOCK else checks.check_lock(guest))]
+        or [*checks.check_ha(guest, "stopped", "disabled")]
+    )
+    return refused or [*_describe(guest), *checks.boot_warnings(guest)]
+
+
+def _check_not_running(guest: Selected) -> Iterator[Finding]:
+    """Refuse a second copy. A node keeps running a guest whose configuration was moved away while it was isolated."""
+    if guest.status == RUNNING:
+        yield blocker(ALREADY_RUNNING.format(guest=guest.label, node=guest.node))
+    if nodes := [node for node, process in guest.facts.processes.by_node.items() if process.is_running]:
+        yield blocker(RUNS_ELSEWHERE.format(guest=guest.label, nodes=", ".join(nodes), node=guest.node), STOP_COPY)
+
+
+def _describe(guest: Selected) -> Iterator[Finding]:
+    facts, values = guest.facts, {"guest": guest.label, "node": guest.node}
+    if unchecked := [node for node in guest.other_nodes if node not in facts.processes.by_node]:
+        yield Finding(Severity.WARNING, NOT_CHECKED.format(nodes=", ".join(unchecked)), CONFIRM_OFF)
+    if guest.is_ha:
+        yield Finding(Severity.NOTE, BY_HA.format(guest=guest.label))
+    if guest.entry.lock == HIBERNATED_LOCK:
+        yield Finding(Severity.NOTE, checks.HIBERNATED.format(guest=guest.label))
+    manager = facts.ha_facts.state
+    if manager and manager.nodes.get(guest.node) == MAINTENANCE:
+        yield Finding(Severity.WARNING, (HA_LEAVES if guest.is_ha else IN_MAINTENANCE).format(**values))
+    placed, free = facts.model.guest(guest.id), Intake(facts.model, guest.node).free_memory
+    if placed and guest.node in facts.model.resources.nodes and placed.memory > free:
+        yield Finding(
+            Severity.WARNING, LOW_MEMORY.format(**values, free=format_gib(free), most=format_gib(placed.memory))
+        )
+
+
+def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
+    guest = select(args, facts)
+    start = replace(steps.start_step(guest.resource, guest.facts, _TIMEOUT_S), guard=binding.guard(guest))
+    by_ha = (steps.ha_start_wait(guest.node, [guest.sid], _TIMEOUT_S),) if guest.is_ha else ()
+    return (start, *by_ha, steps.running_check(guest.node, [guest.resource], _TIMEOUT_S))
+
+
+def summarize(args: Args, facts: Facts) -> Text:
+    guest = select(args, facts)
+    return SUMMARY.format(guest=guest.label, node=guest.node)
+
+
+def report(args: Args, _before: Facts, after: Facts) -> Report:
+    guest = select(args, after)
+    return outcome.conclude(guest, STARTED, is_done=guest.status == RUNNING)
+
+
+SUMMARY = Text("Start {guest} on {node}")
+STARTED = Text("{guest} is running on {node}")
+ALREADY_RUNNING = Text("{guest} is already running on {node}", code="guest.already-running")
+RUNS_ELSEWHERE = Text(
+    "{guest} is running on {nodes}, although its configuration is on {node}. A second copy would corrupt its disks",
+    code="guest.runs-elsewhere",
+)
+STOP_COPY = Text("Unless it is migrating, shut that copy down from inside the guest first")
+NOT_CHECKED = Text("Not checked: whether the guest is running on {nodes}", code="guest.copy-not-checked")
+CONFIRM_OFF = Text("If the guest was recovered from there, approve only if that node is powered off")
+BY_HA = Text("HA starts {guest} and keeps it running: its requested state becomes started", code="guest.ha-start")
+IN_MAINTENANCE = Text("{node} is in maintenance, so {guest} may soon be stopped again", code="guest.in-maintenance")
+HA_LEAVES = Text("{node} is in maintenance, so HA may move {guest} to another node", code="guest.ha-leaves-node")
+LOW_MEMORY = Text("{node} has {free} of memory free, and {guest} may use up to {most}", code="guest.low-memory")
+
+SUBCOMMAND = Subcommand(
+    name="start",
+    summary=Text("Start a guest"),
+    args=Args,
+    facts=Facts,
+    followup_reads=start_reads,
+    report=report,
+    change=Change(
+        summary=summarize,
+        check=check,
+        plan=plan,
+        preconditions=binding.preconditions,
+        undo=lambda args, facts: RUN.format(line=f"/pve-cluster {select(args, facts).command('shutdown')}"),
+        settle_s=outcome.SETTLE_S,
+        failure_report=outcome.failure_report,
+    ),
+)

@@ -1,0 +1,88 @@
+"""`guest unlock`: clear the lock that an interrupted backup left. `qm unlock` itself checks nothing."""
+
+from __future__ import annotations
+
+from bot.actions.guest import binding, checks, outcome, scripts
+from bot.actions.guest.facts import BACKUP_LOCK, HIBERNATED_LOCK, Args, Facts, Selected, select, state_reads
+from bot.actions.guest.reads import config_path
+from bot.cluster.changes import guards
+from bot.cluster.operations.evacuate import refusals
+from bot.core.action import Change, Finding, Report, Severity, Step, Subcommand, blocker
+from bot.core.i18n import Text
+from bot.core.preconditions import precondition
+
+
+def check(args: Args, facts: Facts) -> list[Finding]:
+    guest = select(args, facts)
+    return checks.check_node(guest) or _check_lock(guest)
+
+
+def _check_lock(guest: Selected) -> list[Finding]:
+    lock, tasks, node = guest.entry.lock, guest.facts.backup_tasks, guest.node
+    if not lock:
+        return [blocker(NOT_LOCKED.format(guest=guest.label))]
+    if lock not in {BACKUP_LOCK, HIBERNATED_LOCK}:
+        return [blocker(OTHER_LOCK.format(guest=guest.label, lock=lock), SEE_TASKS)]
+    if node in tasks.errors:
+        return [blocker(refusals.NOT_KNOWN.format(node=node, what=WHICH_TASKS, why=tasks.errors[node]))]
+    if lock == HIBERNATED_LOCK or tasks.by_node[node].upids:
+        return [*checks.check_lock(guest)]
+    return [Finding(Severity.NOTE, NO_BACKUP.format(guest=guest.label, node=node), OTHER_SOFTWARE)]
+
+
+def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
+    guest = select(args, facts)
+    is_idle = precondition(
+        IDLE,
+        scripts.LIST_BACKUPS,
+        f"running=$(backups {guest.id})",
+        guards.require_output("running backups", 'echo "${running:-none}"', "none"),
+    )
+    argv = ("sh", "-c", scripts.UNLOCK, scripts.UNLOCK_NAME, guest.tool, str(guest.id), config_path(guest.entry))
+    title, guard = STEP.format(guest=guest.label), binding.guard(guest, is_idle)
+    return (Step(guest.node, title, argv, guard, key_commands=(scripts.UNLOCK_COMMAND,)),)
+
+
+def summarize(args: Args, facts: Facts) -> Text:
+    guest = select(args, facts)
+    return SUMMARY.format(guest=guest.label, node=guest.node)
+
+
+def report(args: Args, _before: Facts, after: Facts) -> Report:
+    guest = select(args, after)
+    return outcome.conclude(guest, DONE, is_done=not guest.entry.lock, failure=STILL_LOCKED)
+
+
+SUMMARY = Text("Clear the backup lock of {guest} on {node}")
+STEP = Text("Unlock {guest}")
+DONE = Text("{guest} on {node} is unlocked")
+STILL_LOCKED = Text("{guest} on {node} is still locked")
+NO_UNDO = Text("Nothing to undo: the next backup sets its own lock")
+IDLE = Text("no backup that may include it is running")
+WHICH_TASKS = Text("the running backups")
+NOT_LOCKED = Text("{guest} is not locked", code="guest.not-locked")
+OTHER_LOCK = Text(
+    "{guest} is locked ({lock}). The bot clears only backup locks, because other operations may have left changes half done",
+    code="guest.other-lock",
+)
+SEE_TASKS = Text("Check /pve-cluster tasks. If the task has failed, clean up and unlock the guest in Proxmox VE")
+NO_BACKUP = Text("No backup task on {node} includes {guest}", code="guest.no-backup-task")
+OTHER_SOFTWARE = Text("If other software backs up this guest, check that it is idle")
+
+SUBCOMMAND = Subcommand(
+    name="unlock",
+    summary=Text("Clear a stale backup lock"),
+    args=Args,
+    facts=Facts,
+    followup_reads=state_reads,
+    report=report,
+    change=Change(
+        summary=summarize,
+        check=check,
+        plan=plan,
+        preconditions=binding.preconditions,
+        undo=lambda _args, _facts: NO_UNDO,
+        settle_s=outcome.SETTLE_S,
+        failure_report=outcome.failure_report,
+    ),
+)
