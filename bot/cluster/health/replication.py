@@ -65,7 +65,7 @@ def _finding(source: NodeName, target: NodeName, lags: list[_Lag]) -> Finding:
         "job": oldest.job.id,
         "source": source,
         "target": target,
-        "last": NEVER if oldest.age_s is None else _format_age(oldest.age_s),
+        "last": NEVER if oldest.age_s is None else format_age(oldest.age_s),
         "error": truncate(redact(" ".join(oldest.state.error.split())), 200),
         "failures": max(lag.state.fail_count for lag in lags),
     }
@@ -79,7 +79,7 @@ def _finding(source: NodeName, target: NodeName, lags: list[_Lag]) -> Finding:
     )
 
 
-def _format_age(age_s: int) -> Text:
+def format_age(age_s: int) -> Text:
     if age_s >= 2 * _DAY_S:
         return DAYS_AGO.format(n=age_s // _DAY_S)
     return HOURS_AGO.format(n=age_s // _HOUR_S) if age_s >= 2 * _HOUR_S else MINUTES_AGO.format(n=max(0, age_s) // 60)

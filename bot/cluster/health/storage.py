@@ -38,7 +38,7 @@ def check(facts: Facts) -> Iterator[Finding]:
                 yield from _check_thin_pool(name, pool, Subject((node,), storage=storage))
 
 
-def _pool_name(storage: Storage) -> str:
+def pool_name(storage: Storage) -> str:
     """Return the ZFS pool or thin pool behind a storage, or ""."""
     if storage.type == "lvmthin":
         return f"{storage.options.get('vgname')}/{storage.options.get('thinpool')}"
@@ -46,7 +46,7 @@ def _pool_name(storage: Storage) -> str:
 
 
 def _first_on_pool(facts: Facts, node: NodeName, pool: str) -> str:
-    return next((id_ for id_, storage in facts.enabled_storages(node).items() if _pool_name(storage) == pool), "")
+    return next((id_ for id_, storage in facts.enabled_storages(node).items() if pool_name(storage) == pool), "")
 
 
 def _holds_guests(storages: Mapping[str, Storage]) -> bool:
@@ -75,7 +75,7 @@ def _check_inactive(facts: Facts) -> Iterator[Finding]:
     groups: dict[tuple[str, bool], tuple[dict[str, Storage], dict[NodeName, None]]] = {}
     for node, inactive in facts.inactive_storages.items():
         for id_, storage in inactive.items():
-            key = _pool_name(storage) or f"storage {id_}", storage.is_shared and facts.started_within(node, STARTUP_S)
+            key = pool_name(storage) or f"storage {id_}", storage.is_shared and facts.started_within(node, STARTUP_S)
             storages, nodes = groups.setdefault(key, ({}, {}))
             storages[id_], nodes[node] = storage, None
     for (_, is_starting), (storages, nodes) in groups.items():
@@ -105,7 +105,7 @@ def _check_space(facts: Facts) -> Iterator[Finding]:
             usage = active.get(id_)
             if usage and usage.percent >= LOW_PERCENT and not _is_low_root_disk(facts, node, storage):
                 # Directories on one file system report the same size.
-                name = _pool_name(storage) or (usage.total if storage.type == "dir" else f"storage {id_}")
+                name = pool_name(storage) or (usage.total if storage.type == "dir" else f"storage {id_}")
                 is_common = storage.is_shared and node not in facts.standalone_hosts
                 pool = pools.setdefault(("" if is_common else node, name), _Pool())
                 pool.storages[id_] = storage

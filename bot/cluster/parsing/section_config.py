@@ -71,13 +71,13 @@ def parse_config_output(output: CommandResult) -> tuple[ConfigSection, ...]:
     return parse_sections(output.stdout)
 
 
-def split_head_output(output: CommandResult, paths: tuple[str, ...]) -> dict[str, str]:
+def split_head_output(output: CommandResult, paths: tuple[str, ...], max_bytes: int = MAX_FILE_BYTES) -> dict[str, str]:
     """Split `head -v` output by path, with "" for missing files. Raise `ParseError` if one is truncated."""
     before, *parts = _FILE.split(output.stdout)
     found = dict(zip(parts[::2], parts[1::2], strict=True))
     if before or not found.keys() <= set(paths):
         raise ParseError(f"line 1: {output.stdout[:80]!r}")
-    if output.truncated or any(len(text) >= MAX_FILE_BYTES for text in found.values()):
+    if output.truncated or any(len(text) >= max_bytes for text in found.values()):
         raise ParseError("truncated output")
     if output.stderr.count(_ABSENT) + len(found) != len(paths):
         raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import ClassVar, Self
 
-from bot.cluster.pve.usage import ClusterUsage, parse_node_times
+from bot.cluster.pve.usage import FILES, ClusterUsage, parse_node_times
 from bot.core.action import CommandResult, ParseError
 
 
@@ -26,14 +26,26 @@ class NodeMetrics:
         _, header, rrd = output.stdout.partition("==> /etc/pve/.rrd <==\n")
         if output.exit != 0 or not header:
             raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
-        if output.truncated or len(rrd) >= int(cls.ARGV[cls.ARGV.index("-c") + 1]):
+        if output.truncated or len(rrd) >= cls._max_file_bytes():
             raise ParseError("truncated output")
         return cls(parse_node_times(rrd), output.sent_at_us, output)
+
+    @classmethod
+    def _max_file_bytes(cls) -> int:
+        return int(cls.ARGV[cls.ARGV.index("-c") + 1])
 
     @cached_property
     def usage(self) -> ClusterUsage | None:
         """The guests and storages, or None if they are unreadable. Parsed on demand, since one member's copy is enough."""
         try:
-            return ClusterUsage.parse(self.output) if self.output else None
+            return ClusterUsage.parse(self.output, self._max_file_bytes()) if self.output else None
         except ParseError:
             return None
+
+
+@dataclass(frozen=True)
+class FullMetrics(NodeMetrics):
+    """The same files without the cap that `NodeMetrics` reaches at about 5,000 guests. Read it from one member only."""
+
+    MAX_BYTES: ClassVar[int] = 16 << 20
+    ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", str(MAX_BYTES), *FILES)

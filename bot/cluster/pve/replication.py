@@ -9,14 +9,11 @@ from typing import ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
 from bot.cluster.parsing.section_config import ConfigSection, parse_config_output, parse_node_name
+from bot.cluster.pve.schedule import max_interval_s
 from bot.core.action import CommandResult, ParseError
 from bot.core.names import NodeName
 
 _ID = re.compile(r"(\d{1,9})-\d{1,9}")
-# A calendar event without a date: [WEEKDAYS] [[HOURS:]MINUTES[:SECONDS]] (pve-docs, calendar-events.adoc).
-_EVENT = re.compile(r"(?P<days>(?:(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*[.,]*)+)? *(?P<time>[\d*/.,:]*)(?: utc)?")
-_MINUTE_S, _HOUR_S, _DAY_S = 60, 3600, 86_400
-_KEYWORDS = {"minutely": _MINUTE_S, "hourly": _HOUR_S, "daily": _DAY_S, "weekly": 7 * _DAY_S, "monthly": 31 * _DAY_S}
 DEFAULT_SCHEDULE = "*/15"
 
 
@@ -34,21 +31,8 @@ class ReplicationJob:
 
     @property
     def max_interval_s(self) -> int | None:
-        """An upper bound of the time between two scheduled runs, or None if the schedule names dates."""
-        event = _EVENT.fullmatch(self.schedule.lower())
-        if event is None or self.schedule.lower() in _KEYWORDS:
-            return _KEYWORDS.get(self.schedule.lower())
-        if event["days"]:
-            return 7 * _DAY_S
-        hours, _, minutes = event["time"].partition(":") if ":" in event["time"] else ("*", "", event["time"])
-        if hours != "*":
-            return _step(hours, 24) * _HOUR_S
-        return _step(minutes, 60) * _MINUTE_S
-
-
-def _step(values: str, cycle: int) -> int:
-    match = re.fullmatch(r"(?:\*|0+)/(\d{1,2})", values)
-    return min(int(match[1]), cycle) if match else cycle
+        """An upper bound of the time between two scheduled runs, or None if that is unknown."""
+        return max_interval_s(self.schedule)
 
 
 @dataclass(frozen=True)

@@ -20,21 +20,35 @@ STALE_S = 60  # pvestatd publishes every 10 s
 _ROUNDS_S = 30
 FILES = ("/etc/pve/.vmlist", "/etc/pve/.rrd")
 _ANY, _TIME = r"[^:\n]*", r"(\d{1,15})"
+_NUMBER = re.compile(r"\d{1,20}(\.\d+)?(e\+\d\d)?")
 _NODE = re.compile(rf"^(?:pve2-node|pve-node-[\d.]+)/([^:\n]+):{_ANY}:{_ANY}:{_TIME}:", re.MULTILINE)
 _STORAGE = re.compile(
     rf"^(?:pve2-storage|pve-storage-[\d.]+)/([^/\n]+)/([^:\n]+):{_TIME}:({_ANY}):({_ANY})", re.MULTILINE
 )
-_GUEST = re.compile(rf"^(?:pve2\.3-vm|pve-vm-[\d.]+)/(\d{{1,10}}):{_ANY}:{_ANY}:({_ANY}):(\d*):{_TIME}", re.MULTILINE)
+_GUEST = re.compile(
+    rf"^(?:pve2\.3-vm|pve-vm-[\d.]+)/(\d{{1,10}}):({_ANY}):({_ANY}):({_ANY}):(\d*):{_TIME}(.*)", re.MULTILINE
+)
 
 
 @dataclass(frozen=True)
 class GuestStatus:
-    """One guest. `kind` is "qemu" or "lxc", and `state` is "" if none was published."""
+    """One guest. `kind` is "qemu" or "lxc", and `state` is "" if none was published.
+
+    Attributes:
+        at_s: When its node published it, by that node's clock.
+        memory: The maximum, in bytes.
+    """
 
     node: str
     kind: str
     state: str = ""
     is_template: bool = False
+    name: str = field(default="", compare=False)
+    at_s: int = field(default=0, compare=False)
+    uptime_s: int = field(default=0, compare=False)
+    cpus: int = field(default=0, compare=False)
+    memory: int = field(default=0, compare=False)
+    memory_used: int = field(default=0, compare=False)
 
     @property
     def has_failed(self) -> bool:
@@ -74,11 +88,11 @@ class ClusterUsage:
     offsets_s: Mapping[str, int] = field(default_factory=dict)
 
     @classmethod
-    def parse(cls, output: CommandResult) -> Self:
-        vmlist, rrd = split_head_output(output, FILES).values()
+    def parse(cls, output: CommandResult, max_bytes: int = MAX_FILE_BYTES) -> Self:
+        vmlist, rrd = split_head_output(output, FILES, max_bytes).values()
         # After an upgrade, the old and the new key exist side by side. The newest entry wins.
         storages = {
-            (node, id_): StorageUsage(int(at_s), _to_bytes(total), _to_bytes(used))
+            (node, id_): StorageUsage(int(at_s), _to_int(total), _to_int(used))
             for node, id_, at_s, total, used in sorted(_STORAGE.findall(rrd), key=lambda row: int(row[2]))
         }
         return cls(parse_node_times(rrd), parse_guests(vmlist, rrd), storages, output.sent_at_us // 1_000_000)
@@ -87,6 +101,13 @@ class ClusterUsage:
         """Return whether the node's pvestatd is publishing, so that its entries can be trusted."""
         now_s = self.asked_at_s + self.offsets_s.get(node, 0)
         return node in self.updated_s and now_s - self.updated_s[node] <= STALE_S
+
+    def current_state(self, vmid: int) -> str:
+        """Return the guest's state, or "" if it is unknown. An entry outlives its node, and the guest's stay there."""
+        guest = self.guests.get(vmid)
+        if guest is None or not self.is_current(guest.node) or self.updated_s[guest.node] - guest.at_s > STALE_S:
+            return ""
+        return guest.state
 
     def active_storages(self, node: str) -> dict[str, StorageUsage] | None:
         """Return the storages in the node's latest round, which share one timestamp; None if that is unknown."""
@@ -107,19 +128,25 @@ def parse_node_times(rrd: str) -> dict[str, int]:
 
 def parse_guests(vmlist: str, rrd: str) -> dict[int, GuestStatus]:
     """Return every listed guest with its newest status."""
-    published = {
-        int(id_): (state, template == "1")
-        for id_, state, template, _ in sorted(_GUEST.findall(rrd), key=lambda row: int(row[3]))
-    }
+    published = {int(row[0]): row[1:] for row in sorted(_GUEST.findall(rrd), key=lambda row: int(row[5]))}
     try:
         return {
-            int(id_): GuestStatus(str(guest["node"]), str(guest.get("type", "")), *published.get(int(id_), ()))
+            int(id_): _parse_guest(str(guest["node"]), str(guest.get("type", "")), published.get(int(id_)))
             for id_, guest in read_json(vmlist, ".vmlist").get("ids", {}).items()
         }
     except (KeyError, TypeError, AttributeError, ValueError) as error:
         raise ParseError(f".vmlist is not a list of guests: {error}") from error
 
 
-def _to_bytes(word: str) -> int:
+def _parse_guest(node: str, kind: str, row: tuple[str, ...] | None) -> GuestStatus:
+    if row is None:
+        return GuestStatus(node, kind)
+    uptime, name, state, template, at_s, rest = row
+    _, cpus, _, memory, used, *_ = (rest + "::::").split(":", 5)
+    figures = map(_to_int, (at_s, uptime, cpus, memory, used))
+    return GuestStatus(node, kind, state, template == "1", name, *figures)
+
+
+def _to_int(word: str) -> int:
     """Convert a value, which is "U" if undefined. Perl prints very large numbers with an exponent."""
-    return int(float(word)) if re.fullmatch(r"\d{1,20}(\.\d+)?(e\+\d\d)?", word) else 0
+    return int(float(word)) if _NUMBER.fullmatch(word) else 0

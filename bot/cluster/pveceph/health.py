@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
-from dataclasses import dataclass
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
 from typing import Any, ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
@@ -61,6 +61,27 @@ class HealthCheck:
 
 
 @dataclass(frozen=True)
+class CephDetails:
+    """The rest of `ceph status`.
+
+    Attributes:
+        pgs: The number of placement groups in each state. Like the capacity, it is stale without a manager.
+        total_bytes: The raw capacity of the OSDs that are up, before replication.
+        flags: The cluster-wide OSD flags that Ceph warns of, such as noout.
+        muted: The codes of the failing health checks that are muted.
+    """
+
+    osds_in: int | None = None
+    quorum: tuple[str, ...] = ()
+    has_manager: bool = True
+    pgs: Mapping[str, int] = field(default_factory=dict)
+    total_bytes: int = 0
+    used_bytes: int = 0
+    flags: tuple[str, ...] = ()
+    muted: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
 class CephStatus:
     """The local Ceph cluster as one node sees it.
 
@@ -78,6 +99,7 @@ class CephStatus:
     osds_up: int = 0
     monitors: int = 0
     monitors_up: int = 0
+    details: CephDetails = field(default_factory=CephDetails, compare=False)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -97,6 +119,7 @@ class CephStatus:
                 osds_up=int(status["osdmap"]["num_up_osds"]),
                 monitors=int(status["monmap"]["num_mons"]),
                 monitors_up=len(status["quorum_names"]),
+                details=_parse_details(status),
             )
         except (KeyError, TypeError, AttributeError, ValueError) as error:
             raise ParseError(f"line 1: not a Ceph status: {error}") from error
@@ -104,6 +127,23 @@ class CephStatus:
     @property
     def figures(self) -> dict[str, int]:
         return {"osds": self.osds, "osds_up": self.osds_up, "monitors": self.monitors, "monitors_up": self.monitors_up}
+
+
+def _parse_details(status: Any) -> CephDetails:
+    checks, pgmap, osds_in = status["health"]["checks"], status.get("pgmap", {}), status["osdmap"].get("num_in_osds")
+    flags = (
+        checks["OSDMAP_FLAGS"]["summary"]["message"].partition(" ")[0].split(",") if "OSDMAP_FLAGS" in checks else ()
+    )
+    return CephDetails(
+        osds_in=None if osds_in is None else int(osds_in),
+        quorum=tuple(map(str, status["quorum_names"])),
+        has_manager=bool(status.get("mgrmap", {}).get("available", True)),
+        pgs={str(row["state_name"]): int(row["count"]) for row in pgmap.get("pgs_by_state", ())},
+        total_bytes=int(pgmap.get("bytes_total", 0)),
+        used_bytes=int(pgmap.get("bytes_used", 0)),
+        flags=tuple(flags),
+        muted=tuple(code for code, check in checks.items() if check.get("muted")),
+    )
 
 
 def _parse_checks(checks: Any) -> Iterator[HealthCheck]:

@@ -193,8 +193,8 @@ def test_replication(changes, expected):
     ("schedule", "minutes"),
     [
         *(("*/15", 15), ("*/1", 1), ("5", 60), ("*:0/30", 30), ("*/2:00", 120), ("2,22:30", 1440), ("21:00", 1440)),
-        *(("8..17:*/15", 1440), ("mon..fri 22", 10_080), ("sat", 10_080), ("hourly", 60), ("monthly", 44_640)),
-        *(("*-*-01 03:00", None), ("yearly", None)),
+        *(("8..17:*/15", 1440), ("mon..fri 22", 4320), ("sat", 10_080), ("hourly", 60), ("monthly", 44_640)),
+        *(("*-*-01 03:00", 44_640), ("yearly", 527_040), ("2027-01-01", None)),
     ],
 )
 def test_longest_interval_of_a_schedule(schedule, minutes):

@@ -69,8 +69,12 @@ def _status(state: ClusterState) -> dict[str, Any]:
         "quorum_names": up,
         "quorum_age": 600,
         "monmap": {"num_mons": total},
-        "osdmap": {"num_osds": 2 * total, "num_up_osds": 2 * len(up)},
-        "pgmap": {"pgs_by_state": [{"state_name": pg_state, "count": PGS}]},
+        "osdmap": {"num_osds": 2 * total, "num_up_osds": 2 * len(up), "num_in_osds": 2 * total},
+        "pgmap": {
+            "pgs_by_state": [{"state_name": pg_state, "count": PGS}],
+            "bytes_total": len(up) << 42,
+            "bytes_used": len(up) << 40,
+        },
         "mgrmap": {"available": True, "num_standbys": len(up) - 1},
     }
 

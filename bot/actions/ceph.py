@@ -1,0 +1,179 @@
+"""`/pve-cluster ceph`: show the health, daemons, placement groups and capacity of the nodes' own Ceph cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+
+from bot.cluster.health import facts as health
+from bot.cluster.health import registry
+from bot.cluster.health.coverage import not_checked
+from bot.cluster.health.listing import format_bytes, with_problems
+from bot.cluster.packages.summaries import abbreviate
+from bot.cluster.pve.ceph import Ceph
+from bot.cluster.pve.storages import Storages
+from bot.cluster.pveceph.health import CephDetails, CephStatus, cluster_status, status_to_json
+from bot.cluster.pveceph.osds import OsdStates
+from bot.core.action import (
+    NOT_QUERIED,
+    Action,
+    Cell,
+    FollowupReads,
+    Json,
+    PerNode,
+    Report,
+    Severity,
+    Subcommand,
+)
+from bot.core.i18n import Text, join_texts, verbatim
+
+_MAX_PG_STATES = 4
+
+
+@dataclass(frozen=True, kw_only=True)
+class CephArgs:
+    all: bool = False
+
+
+@dataclass(frozen=True)
+class Facts:
+    """`daemons` and `osds` name what is down, and are read only if something is."""
+
+    ceph: PerNode[CephStatus]
+    storages: PerNode[Storages]
+    daemons: PerNode[Ceph] = NOT_QUERIED
+    osds: PerNode[OsdStates] = NOT_QUERIED
+
+
+def followup_reads(_args: CephArgs, facts: Facts) -> FollowupReads:
+    for node, status in facts.ceph.by_node.items():
+        osds_fine = status.osds_up == status.osds and status.details.osds_in in {None, status.osds}
+        if status.health and not (osds_fine and status.monitors_up == status.monitors):
+            return {"daemons": {node: Ceph.ARGV}, "osds": {} if osds_fine else {node: OsdStates.ARGV}}
+    return {}
+
+
+def report(args: CephArgs, facts: Facts, _after: Facts) -> Report:
+    status = cluster_status(facts.ceph)
+    if status is None:
+        return _report_without_ceph(args, facts)
+    found = registry.run(registry.select("ceph"), health.Facts(ceph=facts.ceph))
+    if not status.health:
+        silent = Report(Severity.BAD, UNRESPONSIVE, data={"set_up": True, "health": None})
+        return with_problems(silent, found, show_all=args.all)
+    osds, monitors = _faulty_osds(facts), _missing_monitors(facts, status)
+    result = Report(
+        Severity.GOOD,
+        HEADLINE.format(health=status.health),
+        pairs=(*_describe_daemons(status, osds, monitors), *_describe_data(status.details)),
+        data=_to_json(facts, status),
+    )
+    return with_problems(result, [*found, *not_checked({"ceph": (facts.daemons, facts.osds)})], show_all=args.all)
+
+
+def _report_without_ceph(args: CephArgs, facts: Facts) -> Report:
+    """No node that answered has Ceph. A Ceph storage without `monhost` shows that one of the others has."""
+    storages = {id_: one for each in facts.storages.by_node.values() for id_, one in each.by_id.items()}
+    on_ceph = {id_: "monhost" in one.options for id_, one in storages.items() if one.type in {"rbd", "cephfs"}}
+    if not facts.ceph.by_node or (facts.ceph.errors and not all(on_ceph.values())):
+        unknown = Report(Severity.UNKNOWN, UNKNOWN, data={"set_up": None, "health": None})
+        return with_problems(unknown, not_checked({"ceph": (facts.ceph,)}, level=Severity.UNKNOWN), show_all=args.all)
+    external = [id_ for id_, is_external in on_ceph.items() if is_external]
+    result = Report(
+        Severity.NOTE,
+        NOT_ON_RESPONDING if facts.ceph.errors else NOT_SET_UP,
+        next=(EXTERNAL.format(storages=abbreviate(external)),) if external else (),
+        data={"set_up": False, "health": None, "external_storages": [*external]},
+    )
+    return with_problems(result, not_checked({"ceph": (facts.ceph,)}), show_all=args.all)
+
+
+def _faulty_osds(facts: Facts) -> dict[str, tuple[str, str]]:
+    """Return the node and state of each OSD that is down or out. The node is "" if unknown."""
+    hosts = {name: node for node, names in (facts.daemons.any or Ceph()).by_node.items() for name in names}
+    states = (facts.osds.any or OsdStates()).by_name
+    return {name: (hosts.get(name, ""), state) for name, state in states.items() if state != "up/in"}
+
+
+def _missing_monitors(facts: Facts, status: CephStatus) -> list[str]:
+    daemons = (name.partition(".") for names in (facts.daemons.any or Ceph()).by_node.values() for name in names)
+    return sorted(name for kind, _, name in daemons if kind == "mon" and name not in status.details.quorum)
+
+
+def _describe_daemons(
+    status: CephStatus, osds: Mapping[str, tuple[str, str]], monitors: list[str]
+) -> Iterator[tuple[Text, Cell]]:
+    osds_in = status.details.osds_in
+    yield OSDS, OSD_COUNT.format(n=status.osds, up=status.osds_up, in_="?" if osds_in is None else osds_in)
+    if osds:
+        names = [f"{name} {state} ({node or '?'})" for name, (node, state) in osds.items()]
+        yield FAULTY_OSDS, abbreviate(names, 6)
+    quorum = IN_QUORUM.format(up=status.monitors_up, n=status.monitors)
+    yield MONITORS, MISSING.format(quorum=quorum, names=abbreviate(monitors)) if monitors else quorum
+
+
+def _describe_data(details: CephDetails) -> Iterator[tuple[Text, Cell]]:
+    states = sorted(details.pgs.items(), key=lambda row: ("active" in row[0].split("+"), "clean" in row[0], -row[1]))
+    pgs = verbatim(abbreviate([f"{count} {state}" for state, count in states], _MAX_PG_STATES) or "–")
+    stale = [] if details.has_manager else [STALE]
+    yield PGS, join_texts([pgs, *stale], " ")
+    if details.total_bytes:
+        percent = 100 * details.used_bytes // details.total_bytes
+        used = USED.format(percent=percent, total=format_bytes(details.total_bytes))
+        yield CAPACITY, join_texts([used, *stale], " ")
+    if details.flags:
+        yield FLAGS, ", ".join(details.flags)
+    if details.muted:
+        yield MUTED, ", ".join(details.muted)
+
+
+def _to_json(facts: Facts, status: CephStatus) -> dict[str, Json]:
+    details, summary = status.details, status_to_json(status)
+    osds = _faulty_osds(facts).items()
+    faulty: Json = [{"name": name, "node": node or None, "state": state} for name, (node, state) in osds]
+    return {
+        "set_up": True,
+        **(summary if isinstance(summary, dict) else {}),
+        "muted_checks": [*details.muted],
+        "osds_in": details.osds_in,
+        "osds_down_or_out": None if facts.osds.errors else faulty,
+        "monitors_in_quorum": [*details.quorum],
+        "monitors_out_of_quorum": None if facts.daemons.errors else [*_missing_monitors(facts, status)],
+        "manager_active": details.has_manager,
+        "pgs": {**details.pgs},
+        "total_bytes": details.total_bytes,
+        "used_bytes": details.used_bytes,
+        "flags": [*details.flags],
+    }
+
+
+SUMMARY = Text("Show Ceph's health, OSDs, monitors, placement groups and capacity")
+HELP = Text(
+    "Reads `ceph status` on the nodes. Capacity is raw, before replication. For an external Ceph cluster, `storage` "
+    "shows whether its storages are active."
+)
+HEADLINE = Text("Ceph: {health}")
+UNRESPONSIVE = Text("Ceph does not respond")
+UNKNOWN = Text("The state of Ceph is unknown")
+NOT_SET_UP = Text("Ceph is not set up on this cluster")
+NOT_ON_RESPONDING = Text("Ceph is not set up on any node that responded")
+EXTERNAL = Text("Storage on an external Ceph cluster: {storages}. See /pve-cluster storage")
+OSDS, FAULTY_OSDS, MONITORS = Text("OSDs"), Text("Down or out"), Text("Monitors")
+OSD_COUNT = Text("{up} of {n} up, {in_} in")
+IN_QUORUM = Text("{up} of {n} in quorum")
+MISSING = Text("{quorum}, without {names}")
+PGS, CAPACITY, FLAGS, MUTED = Text("Placement groups"), Text("Raw space used"), Text("Flags"), Text("Muted checks")
+USED = Text("{percent}% of {total}")
+STALE = Text("(outdated: no active manager)")
+
+ACTION = Action(
+    name="ceph",
+    summary=SUMMARY,
+    help=HELP,
+    examples=("ceph",),
+    subcommands=(
+        Subcommand(
+            name="ceph", summary=SUMMARY, args=CephArgs, facts=Facts, followup_reads=followup_reads, report=report
+        ),
+    ),
+)

@@ -1,0 +1,26 @@
+"""`/pve-cluster guests`: list the VMs and containers, or show one."""
+
+from __future__ import annotations
+
+from bot.actions.guests.facts import Facts, GuestsArgs, followup_reads
+from bot.actions.guests.report import report
+from bot.core.action import Action, Subcommand
+from bot.core.i18n import Text
+
+SUMMARY = Text("List VMs and containers, or show one by VMID or name")
+HELP = Text(
+    "Guests with problems come first. States are those that pvestatd publishes every 10 s. A guest on an offline node "
+    "is shown as unknown, because an isolated node may still run it."
+)
+
+ACTION = Action(
+    name="guests",
+    summary=SUMMARY,
+    help=HELP,
+    examples=("guests", "guests 101", "guests --tag prod", "guests --node pve02"),
+    subcommands=(
+        Subcommand(
+            name="guests", summary=SUMMARY, args=GuestsArgs, facts=Facts, followup_reads=followup_reads, report=report
+        ),
+    ),
+)

@@ -1,0 +1,128 @@
+"""Describe one guest, for people and as JSON."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bot.actions.guests.facts import UNKNOWN, Facts, ListedGuest
+from bot.cluster.health.listing import format_bytes
+from bot.cluster.pve.guest_needs import Disk, GuestNeeds
+from bot.cluster.pve.guest_selector import guest_type
+from bot.cluster.pve.replication import ReplicationJob
+from bot.core.action import Cell, Json, Report, Severity
+from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.names import truncate
+
+_MAX_DISKS = 6
+
+
+def describe_guest(guest: ListedGuest, facts: Facts) -> Report:
+    configs, replication = facts.configs.by_node.get(guest.source), facts.replication.by_node.get(guest.source)
+    needs = configs.by_id.get(guest.id, GuestNeeds()) if configs else None
+    jobs = [job for job in replication.jobs if job.guest == guest.id] if replication else []
+    label = f"{guest_type(guest.kind)} {guest.id} {truncate(guest.name)}".rstrip()
+    details: dict[str, Json] = {
+        "disks": [_disk_to_json(disk) for disk in _disks(needs)] if needs else None,
+        "bridges": [*needs.bridges] if needs else None,
+        "replication_jobs": [job.id for job in jobs] if replication else None,
+    }
+    return Report(
+        Severity.UNKNOWN if guest.state == UNKNOWN and not guest.is_template else Severity.GOOD,
+        HEADLINE.format(guest=label, node=guest.node, state=describe_state(guest, facts)),
+        pairs=(*_describe_figures(guest, needs), *_describe_settings(guest, needs, jobs)),
+        data={"guests": [{**guest_to_json(guest, facts), **details}]},
+    )
+
+
+def describe_state(guest: ListedGuest, facts: Facts) -> Text:
+    """Describe the state with any lock. Proxmox VE's own state names are not translated."""
+    if guest.is_template:
+        state = TEMPLATE
+    elif guest.state == UNKNOWN:
+        state = NODE_OFFLINE if facts.is_offline(guest.node) else NO_STATUS
+    else:
+        state = verbatim(guest.state)
+    return LOCKED.format(state=state, lock=truncate(guest.lock, 20)) if guest.lock else state
+
+
+def guest_to_json(guest: ListedGuest, facts: Facts) -> dict[str, Json]:
+    config, figures = guest.config, guest.figures
+    return {
+        "id": guest.id,
+        "type": guest.kind,
+        "name": guest.name,
+        "node": guest.node,
+        "node_offline": facts.is_offline(guest.node),
+        "state": guest.state,
+        "template": guest.is_template,
+        "ha_state": guest.ha_state,
+        "pool": guest.pool if guest.source in facts.pools.by_node else None,
+        "tags": [*config.tags] if config else None,
+        "lock": config.lock if config else None,
+        "onboot": config.starts_at_boot if config else None,
+        "uptime_s": figures.uptime_s if figures else None,
+        "cpus": figures.cpus if figures else None,
+        "memory_bytes": figures.memory if figures else None,
+        "memory_used_bytes": figures.memory_used if figures else None,
+    }
+
+
+def _describe_figures(guest: ListedGuest, needs: GuestNeeds | None) -> Iterator[tuple[Text, Cell]]:
+    figures = guest.figures
+    if figures and figures.uptime_s:
+        days, minutes = divmod(figures.uptime_s // 60, 24 * 60)
+        text = DAYS if days else HOURS
+        yield UPTIME, text.format(days=days, hours=minutes // 60, minutes=minutes % 60)
+    if cpus := (figures and figures.cpus) or (needs and needs.vcpus):
+        yield CPUS, str(cpus)
+    if memory := (figures and figures.memory) or (needs and needs.memory):
+        total = format_bytes(memory)
+        used = figures.memory_used if figures else 0
+        yield MEMORY, USED_OF.format(used=format_bytes(used), total=total) if used else total
+
+
+def _describe_settings(
+    guest: ListedGuest, needs: GuestNeeds | None, jobs: list[ReplicationJob]
+) -> Iterator[tuple[Text, Cell]]:
+    yield HA, NO_STATUS if guest.ha_state is None else guest.ha_state or NOT_MANAGED
+    if guest.config and not guest.is_template and guest.ha_state in {"", "ignored"}:  # HA overrides onboot
+        yield ONBOOT, YES if guest.config.starts_at_boot else NO
+    disks = [*map(_describe_disk, _disks(needs))] if needs else []
+    more = [verbatim(f"(+{len(disks) - _MAX_DISKS})")] if len(disks) > _MAX_DISKS else []
+    if disks:
+        yield DISKS, join_texts([*disks[:_MAX_DISKS], *more], ", ")
+    lists = (
+        (HOST_RESOURCES, (*needs.devices, *needs.mappings, *needs.mounts, *needs.wants) if needs else ()),
+        (BRIDGES, needs.bridges if needs else ()),
+        (REPLICATED_TO, [job.target for job in jobs if job.is_enabled and not job.is_being_removed]),
+        (TAGS, guest.tags),
+        (POOL, [guest.pool] if guest.pool else ()),
+    )
+    yield from ((label, truncate(", ".join(values), 200)) for label, values in lists if values)
+
+
+def _disks(needs: GuestNeeds) -> list[Disk]:
+    return [disk for disk in needs.disks if disk.is_attached and not disk.is_cdrom and not disk.is_cloudinit]
+
+
+def _describe_disk(disk: Disk) -> Text:
+    return join_texts([verbatim(disk.volume), *([format_bytes(disk.size)] if disk.size else [])], " ")
+
+
+def _disk_to_json(disk: Disk) -> Json:
+    return {"volume": disk.volume, "storage": disk.storage, "size_bytes": disk.size or None}
+
+
+HEADLINE = Text("{guest} on {node}: {state}")
+TEMPLATE = Text("template")
+NODE_OFFLINE = Text("unknown (node offline)")
+NO_STATUS = Text("unknown")
+LOCKED = Text("{state}, locked ({lock})")
+UPTIME, CPUS, MEMORY = Text("Uptime"), Text("vCPUs"), Text("Memory")
+DAYS = Text("{days} d {hours} h")
+HOURS = Text("{hours} h {minutes} min")
+USED_OF = Text("{used} of {total}")
+HA, NOT_MANAGED = Text("HA"), Text("not an HA resource")
+ONBOOT, YES, NO = Text("Start at boot"), Text("yes"), Text("no")
+DISKS, HOST_RESOURCES, BRIDGES = Text("Disks"), Text("Host devices and paths"), Text("Bridges")
+REPLICATED_TO, TAGS, POOL = Text("Replicates to"), Text("Tags"), Text("Pool")

@@ -1,0 +1,136 @@
+"""The arguments and facts of `guests`, and the guests that they describe."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import KW_ONLY, dataclass, replace
+from functools import cached_property
+
+from bot.cluster.backups.jobs import PoolMembers
+from bot.cluster.ha.config import HaResources, HaRules
+from bot.cluster.ha.status import Ha, Lrms
+from bot.cluster.health import facts as health
+from bot.cluster.health.listing import ListingFacts
+from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
+from bot.cluster.pve.guest_needs import GuestConfigs
+from bot.cluster.pve.guest_selector import GuestSelector, guest_type
+from bot.cluster.pve.replication import Replication
+from bot.cluster.pve.usage import ClusterUsage, GuestStatus
+from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
+from bot.core.names import NodeName
+
+UNKNOWN = "unknown"
+
+
+@dataclass(frozen=True)
+class GuestsArgs:
+    guest: GuestSelector | None = None
+    _: KW_ONLY
+    tag: str | None = None
+    pool: str | None = None
+    node: NodeName | None = None
+    all: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class ListedGuest:
+    """One guest or template.
+
+    Attributes:
+        source: The node whose /etc/pve lists it.
+        state: The published state, such as "running" or "io-error", or `UNKNOWN`.
+        config: None if the configuration files were not read.
+        figures: What its node published; None unless that is current.
+        ha_state: "" if it is no HA resource, and None if that is unknown.
+    """
+
+    id: int
+    kind: str
+    node: str
+    name: str
+    source: NodeName
+    state: str
+    is_template: bool
+    config: GuestEntry | None
+    figures: GuestStatus | None
+    pool: str
+    ha_state: str | None
+
+    @property
+    def lock(self) -> str:
+        return self.config.lock if self.config else ""
+
+    @property
+    def tags(self) -> tuple[str, ...]:
+        return self.config.tags if self.config else ()
+
+
+@dataclass(frozen=True)
+class Facts(ListingFacts):
+    """All of these are read on the sources only. `configs` and `replication` are read only to show one guest."""
+
+    index: PerNode[GuestIndex] = NOT_QUERIED
+    pools: PerNode[PoolMembers] = NOT_QUERIED
+    ha: PerNode[Ha] = NOT_QUERIED
+    lrm: PerNode[Lrms] = NOT_QUERIED
+    resources: PerNode[HaResources] = NOT_QUERIED
+    rules: PerNode[HaRules] = NOT_QUERIED
+    configs: PerNode[GuestConfigs] = NOT_QUERIED
+    replication: PerNode[Replication] = NOT_QUERIED
+
+    @cached_property
+    def health(self) -> health.Facts:
+        return replace(self.base, ha=self.ha, lrm=self.lrm, resources=self.resources, rules=self.rules)
+
+    def has_list(self, source: NodeName) -> bool:
+        metrics = self.base.metrics.by_node.get(source)
+        return source in self.index.by_node or (metrics is not None and metrics.usage is not None)
+
+    def guests_of(self, source: NodeName) -> Iterator[ListedGuest]:
+        """Yield the guests in the /etc/pve of `source`, from its configuration files, its status list or both."""
+        usage = self.base.usage_by_node.get(source, ClusterUsage())
+        configs = self.index.by_node.get(source, GuestIndex()).by_id
+        pools = self.pools.by_node.get(source, PoolMembers()).by_id
+        for vmid in sorted({*usage.guests, *configs}):
+            status, config, state = usage.guests.get(vmid), configs.get(vmid), usage.current_state(vmid)
+            place, label = status or configs[vmid], config or usage.guests[vmid]
+            yield ListedGuest(
+                vmid,
+                place.kind,
+                place.node,
+                label.name or place.name,
+                source,
+                state or UNKNOWN,
+                label.is_template,
+                config,
+                status if state else None,
+                pools.get(vmid, ""),
+                self._ha_state(source, f"{guest_type(place.kind).lower()}:{vmid}"),
+            )
+
+    def _ha_state(self, source: NodeName, sid: str) -> str | None:
+        resources, manager = self.resources.by_node.get(source), self.ha.by_node.get(source)
+        if resources is None:
+            return None
+        if sid not in resources.by_sid:
+            return ""
+        if not resources.manages(sid):
+            return "ignored"
+        state = (manager.display_state(sid) or "queued") if manager else UNKNOWN
+        return "disabled" if state == "stopped" and resources.by_sid[sid].state == "disabled" else state
+
+
+def followup_reads(args: GuestsArgs, facts: Facts) -> FollowupReads:
+    reads = facts.followups(
+        index=GuestIndex.ARGV,
+        pools=PoolMembers.ARGV,
+        ha=Ha.ARGV,
+        lrm=Lrms.ARGV,
+        resources=HaResources.ARGV,
+        rules=HaRules.ARGV,
+    )
+    if args.guest is None:
+        return reads
+    members = facts.base.views.ids
+    configs = {node: GuestConfigs.argv(*(members if node in members else (node,))) for node in facts.sources}
+    return {**reads, "configs": configs, "replication": dict.fromkeys(facts.sources, Replication.ARGV)}

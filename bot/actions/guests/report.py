@@ -1,0 +1,127 @@
+"""Select the guests that were asked for, and report them as a list or in detail."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+
+from bot.actions.guests.details import describe_guest, describe_state, guest_to_json
+from bot.actions.guests.facts import UNKNOWN, Facts, GuestsArgs, ListedGuest
+from bot.cluster.health import registry
+from bot.cluster.health.listing import with_problems, with_table
+from bot.cluster.packages.summaries import abbreviate
+from bot.cluster.pve.guest_selector import guest_type, resolve_guest
+from bot.core.action import Cell, Finding, Report, Severity
+from bot.core.i18n import Text, UserError, join_texts
+from bot.core.names import truncate
+
+_CHECKS = registry.select("ha", "guests")
+
+
+def report(args: GuestsArgs, facts: Facts, _after: Facts) -> Report:
+    sources = [source for source in facts.sources_for(args.node) if facts.has_list(source)]
+    if not sources:
+        return facts.unreadable_report(UNREADABLE, "guests", facts.base.metrics)
+    for value, fact, headline in ((args.tag, facts.index, NO_TAGS), (args.pool, facts.pools, NO_POOLS)):
+        if value is not None and not fact.by_node.keys() >= set(sources):
+            return facts.unreadable_report(headline, "guests", fact)
+    everyone = [guest for source in sources for guest in facts.guests_of(source)]
+    guests = _select(args, everyone)
+    found = [*_find_problems(args, facts, guests)]
+    if args.guest is not None and len(guests) == 1:
+        return with_problems(describe_guest(guests[0], facts), found, show_all=args.all)
+    if not guests:
+        hints = tuple(_list_choices(args, everyone))
+        return with_problems(
+            Report(Severity.NOTE, NO_MATCH if everyone else NONE, next=hints, data={"guests": []}), found
+        )
+    troubled = {vmid for finding in found for vmid in finding.subject.guests}
+    ranked = sorted(guests, key=lambda one: (one.id not in troubled, not _is_unknown(one), not one.lock, one.id))
+    listing = Report(Severity.GOOD, _headline(guests), data={"guests": [guest_to_json(one, facts) for one in guests]})
+    rows = [_row(guest, facts) for guest in ranked]
+    listing = with_table(listing, COLUMNS, rows, "--node, --tag, --pool, GUEST", show_all=args.all)
+    return with_problems(listing, found, show_all=args.all)
+
+
+def _select(args: GuestsArgs, guests: Sequence[ListedGuest]) -> list[ListedGuest]:
+    """Apply the filters, which also settle an ambiguous name."""
+    tag, pool = (args.tag or "").casefold(), (args.pool or "").casefold()
+    kept = [
+        guest
+        for guest in guests
+        if args.node in {None, guest.node}
+        and (not tag or tag in map(str.casefold, guest.tags))
+        and (not pool or pool == guest.pool.casefold())
+    ]
+    if args.guest is None:
+        return kept
+    try:
+        found = resolve_guest(args.guest, kept)
+    except UserError:
+        if len(kept) == len(guests) or any(guest.name.lower() == args.guest.lower() for guest in kept):
+            raise
+        resolve_guest(args.guest, guests)  # raises unless only the filters exclude it
+        return []
+    return [guest for guest in kept if guest.id == found.id]  # standalone hosts can share a VMID
+
+
+def _find_problems(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]) -> Iterator[Finding]:
+    vmids, nodes = {guest.id for guest in guests}, {guest.node for guest in guests}
+    uses_ha = any(guest.ha_state for guest in guests)
+    for finding in registry.run(_CHECKS, facts.health):
+        if not vmids.isdisjoint(finding.subject.guests) or (uses_ha and finding.code.startswith("ha.master-")):
+            yield finding
+    yield from facts.check_sources({*nodes, *filter(None, [args.node])})
+    yield from facts.check_reads(
+        guests=(facts.base.metrics,),
+        ha=(facts.ha, facts.lrm, facts.resources, facts.rules),
+        replication=(facts.replication,),
+    )
+    for fact, text in ((facts.index, NO_INDEX), (facts.pools, NO_POOLS_READ), (facts.configs, NO_CONFIG)):
+        yield from (Finding(Severity.NOTE, text.format(why=why)) for why in fact.errors.values())
+    if not facts.member and args.node is None:
+        yield from facts.check_reads(guests=(facts.members,))  # a standalone host that is off
+
+
+def _list_choices(args: GuestsArgs, guests: Sequence[ListedGuest]) -> Iterator[Text]:
+    tags = {tag for guest in guests for tag in guest.tags}
+    pools = {guest.pool for guest in guests if guest.pool}
+    for value, names, text in ((args.tag, tags, TAGS), (args.pool, pools, POOLS)):
+        if value is not None:
+            yield text.format(names=abbreviate([*map(truncate, sorted(names))], 20) or "–")
+
+
+def _is_unknown(guest: ListedGuest) -> bool:
+    return guest.state == UNKNOWN and not guest.is_template
+
+
+def _headline(guests: Sequence[ListedGuest]) -> Text:
+    states = Counter(guest.state for guest in guests if not guest.is_template)
+    total = states.total()
+    counts = [(text, states.pop(state, 0)) for state, text in _COUNTS.items()]
+    parts = [text.format(n=n) for text, n in (*counts, (OTHER, states.total())) if n]
+    headline = HEADLINE.format(n=total, states=join_texts(parts, ", "))
+    templates = [TEMPLATES.format(n=len(guests) - total)] if total < len(guests) else []
+    return join_texts([*([headline] if total else []), *templates], " · ")
+
+
+def _row(guest: ListedGuest, facts: Facts) -> tuple[Cell, ...]:
+    label = f"{guest_type(guest.kind)} {guest.id} {truncate(guest.name, 30)}".rstrip()
+    return label, guest.node, describe_state(guest, facts), "?" if guest.ha_state is None else guest.ha_state or "–"
+
+
+COLUMNS = (Text("Guest"), Text("Node"), Text("State"), Text("HA"))
+HEADLINE = Text("{n} {n:guest|guests}: {states}")
+_COUNTS = {UNKNOWN: Text("{n} unknown"), "running": Text("{n} running"), "stopped": Text("{n} stopped")}
+OTHER = Text("{n} paused or in another state")
+TEMPLATES = Text("{n} {n:template|templates}")
+NONE = Text("There are no guests")
+NO_MATCH = Text("No guest matches")
+TAGS = Text("Tags in use: {names}")
+POOLS = Text("Pools with guests: {names}")
+NO_INDEX = Text("Tags and locks were not read: {why}", code="guest.tags-not-read")
+NO_POOLS_READ = Text("Pools were not read: {why}", code="guest.pools-not-read")
+NO_CONFIG = Text("Disks and devices were not read: {why}", code="guest.config-not-read")
+UNREADABLE = Text("Cannot read the list of guests")
+NO_TAGS = Text("Cannot read the guests' tags")
+NO_POOLS = Text("Cannot read the pools")

@@ -1,0 +1,215 @@
+"""`/pve-cluster replication`: show each replication job with the age of its replica."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import KW_ONLY, dataclass, replace
+from functools import cached_property
+
+from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
+from bot.cluster.health import facts as health
+from bot.cluster.health import registry
+from bot.cluster.health.coverage import NO_ANSWERS
+from bot.cluster.health.listing import ListingFacts, with_problems, with_table
+from bot.cluster.health.replication import NEVER, OVERDUE, format_age
+from bot.cluster.pve.guest_index import GuestIndex
+from bot.cluster.pve.guest_selector import GuestSelector, resolve_guest
+from bot.cluster.pve.replication import JobState, Replication, ReplicationJob, ReplicationStates
+from bot.core.action import (
+    NOT_QUERIED,
+    Action,
+    Cell,
+    Finding,
+    FollowupReads,
+    Json,
+    PerNode,
+    Report,
+    Severity,
+    Subcommand,
+)
+from bot.core.i18n import Text, join_texts
+from bot.core.names import NodeName, truncate
+from bot.core.redact import redact
+
+_HEALTHY = frozenset({"ok", "syncing"})
+_CHECKS = registry.select("replication", "leftovers")
+
+
+@dataclass(frozen=True)
+class ReplicationArgs:
+    guest: GuestSelector | None = None
+    _: KW_ONLY
+    node: NodeName | None = None
+    all: bool = False
+
+
+@dataclass(frozen=True)
+class Facts(ListingFacts):
+    replication: PerNode[Replication] = NO_ANSWERS
+    states: PerNode[ReplicationStates] = NO_ANSWERS
+    pmxcfs: PerNode[PmxcfsLog] = NO_ANSWERS
+    index: PerNode[GuestIndex] = NOT_QUERIED
+
+    @cached_property
+    def health(self) -> health.Facts:
+        return replace(self.base, replication=self.replication, replication_states=self.states, pmxcfs=self.pmxcfs)
+
+
+@dataclass(frozen=True)
+class _Row:
+    """One job. `source` is its guest's node, where it runs; `runs` is None if that node's state was not read."""
+
+    job: ReplicationJob
+    name: str
+    source: str
+    state: str
+    runs: JobState | None
+    age_s: int | None
+
+
+def followup_reads(_args: ReplicationArgs, facts: Facts) -> FollowupReads:
+    return facts.followups(index=GuestIndex.ARGV)
+
+
+def report(args: ReplicationArgs, facts: Facts, _after: Facts) -> Report:
+    sources = facts.sources_for(args.node)
+    config = facts.health.from_member(facts.replication, sources[0]) if sources else None
+    if config is None:
+        return facts.unreadable_report(UNREADABLE, "jobs", facts.replication)
+    index, vmid = facts.index.by_node.get(sources[0]), args.guest.id if args.guest else None
+    if args.guest is not None and index is not None:
+        vmid = resolve_guest(args.guest, index.by_id.values()).id
+    elif args.guest is not None and vmid is None:
+        return facts.unreadable_report(NO_NAMES, "jobs", facts.index)
+    found = registry.run(_CHECKS, facts.health)
+    rows = [
+        row
+        for row in _list_rows(facts, config, index or GuestIndex(), found)
+        if vmid in {None, row.job.guest} and args.node in {None, row.source, row.job.target}
+    ]
+    if not rows:
+        empty = Report(Severity.NOTE, NO_MATCH if config.jobs else NONE, data={"jobs": []})
+        return with_problems(empty, facts.check_sources(()))
+    ranked = sorted(rows, key=lambda row: ([*_STATES].index(row.state), -(row.age_s or 0)))
+    states = {row.state for row in rows}
+    level = Severity.UNKNOWN if "unknown" in states else Severity.GOOD if states <= _HEALTHY else Severity.NOTE
+    listing = Report(level, _headline(rows), data={"jobs": [*map(_row_to_json, rows)]})
+    listing = with_table(listing, COLUMNS, [*map(_format_row, ranked)], "--node, GUEST", show_all=args.all)
+    return with_problems(listing, _select_problems(facts, rows, found), show_all=args.all)
+
+
+def _list_rows(facts: Facts, config: Replication, index: GuestIndex, found: Sequence[Finding]) -> Iterator[_Row]:
+    late = (finding.subject for finding in found if finding.code == OVERDUE.code)
+    overdue = {(vmid, subject.nodes[-1]) for subject in late for vmid in subject.guests}
+    for job in sorted(config.jobs, key=lambda job: (job.guest, job.id)):
+        status, entry = facts.health.cluster_usage.guests.get(job.guest), index.by_id.get(job.guest)
+        source = NodeName(status.node) if status else None
+        states = facts.states.by_node.get(source) if source else None
+        runs = states.by_job.get((job.guest, job.target), JobState()) if states else None
+        age_s = None
+        if source and states and runs and runs.last_sync_s:
+            age_s = max(0, facts.health.node_time_s(source, states.asked_at_us) - runs.last_sync_s)
+        state = _judge(job, runs, is_overdue=(job.guest, job.target) in overdue)
+        name = entry.name if entry else status.name if status else ""
+        yield _Row(job, name, source or job.source, state, runs, age_s)
+
+
+def _judge(job: ReplicationJob, runs: JobState | None, *, is_overdue: bool) -> str:
+    if job.is_being_removed:
+        return "removing"
+    if not job.is_enabled:
+        return "disabled"
+    if runs is None:
+        return "unknown"
+    if runs.fail_count:
+        return "failing"
+    if is_overdue:
+        return "overdue"
+    return "syncing" if runs.is_running else "ok" if runs.last_sync_s else "pending"
+
+
+def _select_problems(facts: Facts, rows: Sequence[_Row], found: Sequence[Finding]) -> Iterator[Finding]:
+    jobs, sources = {(row.job.guest, row.job.target) for row in rows}, {row.source for row in rows}
+    targets = {row.job.target for row in rows}
+    has_orphans = not targets <= facts.base.views.ids.keys()
+    for finding in found:
+        subject = finding.subject
+        if any((vmid, subject.nodes[-1]) in jobs for vmid in subject.guests) if subject.guests else has_orphans:
+            yield finding
+    yield from facts.check_sources({*sources, *targets}, uses_status=False)
+    for finding in facts.check_reads(replication=(facts.base.metrics, facts.states)):
+        if {*sources, facts.member}.intersection(finding.subject.nodes):
+            yield finding
+
+
+def _headline(rows: Sequence[_Row]) -> Text:
+    counts = Counter(row.state for row in rows)
+    parts = [COUNT.format(state=text, n=counts[state]) for state, text in _STATES.items() if counts[state]]
+    return HEADLINE.format(n=len(rows), states=join_texts(parts, ", "))
+
+
+def _format_row(row: _Row) -> tuple[Cell, ...]:
+    last: Cell = "?" if row.runs is None else NEVER if row.age_s is None else format_age(row.age_s)
+    label = f"{row.job.id} {truncate(row.name, 20)}".rstrip()
+    return label, f"{row.source or '?'} → {row.job.target}", truncate(row.job.schedule, 20), last, _STATES[row.state]
+
+
+def _row_to_json(row: _Row) -> Json:
+    job, runs = row.job, row.runs
+    return {
+        "id": job.id,
+        "guest": job.guest,
+        "name": row.name,
+        "source": row.source or None,
+        "target": job.target,
+        "schedule": job.schedule,
+        "max_interval_s": job.max_interval_s,
+        "state": row.state,
+        "last_sync_s": (runs.last_sync_s or None) if runs else None,
+        "age_s": row.age_s,
+        "duration_s": runs.duration_s if runs else None,
+        "fail_count": runs.fail_count if runs else None,
+        "error": redact(runs.error) if runs else None,
+    }
+
+
+SUMMARY = Text("Show the replication jobs and the age of each replica")
+HELP = Text(
+    "Failing and overdue jobs come first. A job's state is kept on its guest's node, so it is unknown while that node "
+    "is offline. `impact NODE` then reads the age of the replicas from their targets."
+)
+COLUMNS = (Text("Job"), Text("Nodes"), Text("Schedule"), Text("Last sync"), Text("State"))
+HEADLINE = Text("{n} replication {n:job|jobs}: {states}")
+COUNT = Text("{n} {state}")
+_STATES = {
+    "failing": Text("failing"),
+    "overdue": Text("overdue"),
+    "unknown": Text("unknown"),
+    "pending": Text("not synced yet"),
+    "disabled": Text("disabled"),
+    "removing": Text("being removed"),
+    "syncing": Text("syncing"),
+    "ok": Text("OK"),
+}
+NONE = Text("No replication job is configured")
+NO_MATCH = Text("No replication job matches")
+UNREADABLE = Text("Cannot read the replication jobs")
+NO_NAMES = Text("Cannot read the guests' names. Use the VMID")
+
+ACTION = Action(
+    name="replication",
+    summary=SUMMARY,
+    help=HELP,
+    examples=("replication", "replication 101", "replication --node pve02"),
+    subcommands=(
+        Subcommand(
+            name="replication",
+            summary=SUMMARY,
+            args=ReplicationArgs,
+            facts=Facts,
+            followup_reads=followup_reads,
+            report=report,
+        ),
+    ),
+)

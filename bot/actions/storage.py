@@ -1,0 +1,235 @@
+"""`/pve-cluster storage`: show the state and usage of each storage. A shared one is listed once."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import KW_ONLY, dataclass, replace
+from functools import cached_property
+from typing import Self
+
+from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
+from bot.cluster.health import facts as health
+from bot.cluster.health import registry
+from bot.cluster.health.coverage import NO_ANSWERS
+from bot.cluster.health.listing import ListingFacts, format_bytes, with_problems, with_table
+from bot.cluster.health.storage import pool_name
+from bot.cluster.packages.summaries import abbreviate
+from bot.cluster.pve.pools import StorageLog, ThinPool, ThinPools, ZfsPools
+from bot.cluster.pve.storages import Storage, Storages
+from bot.cluster.pve.usage import StorageUsage
+from bot.core.action import Action, Cell, Finding, FollowupReads, Json, PerNode, Report, Severity, Subcommand
+from bot.core.i18n import Text, UserError, join_texts, verbatim
+from bot.core.names import NodeName, truncate
+
+_ACTIVE, _INACTIVE, _UNKNOWN, _DISABLED = "active", "inactive", "unknown", "disabled"
+_LOCAL = Storage("dir")  # `local` exists even if storage.cfg omits it (pve-storage, Plugin.pm: parse_config)
+
+
+class StorageId(str):
+    """A storage ID (`pve-storage-id`, JSONSchema.pm). Raises `UserError` if invalid."""
+
+    def __new__(cls, word: str) -> Self:
+        if not re.fullmatch(r"[A-Za-z][A-Za-z0-9._-]*", word):
+            raise UserError(INVALID.format(word=truncate(word)))
+        return super().__new__(cls, word)
+
+
+@dataclass(frozen=True)
+class StorageArgs:
+    storage: StorageId | None = None
+    _: KW_ONLY
+    node: NodeName | None = None
+    all: bool = False
+
+
+@dataclass(frozen=True)
+class Facts(ListingFacts):
+    storages: PerNode[Storages] = NO_ANSWERS
+    zfs_pools: PerNode[ZfsPools] = NO_ANSWERS
+    thin_pools: PerNode[ThinPools] = NO_ANSWERS
+    storage_logs: PerNode[StorageLog] = NO_ANSWERS
+    pmxcfs: PerNode[PmxcfsLog] = NO_ANSWERS
+
+    @cached_property
+    def health(self) -> health.Facts:
+        return replace(
+            self.base,
+            storages=self.storages,
+            zfs_pools=self.zfs_pools,
+            thin_pools=self.thin_pools,
+            storage_logs=self.storage_logs,
+            pmxcfs=self.pmxcfs,
+        )
+
+
+@dataclass(frozen=True)
+class _Row:
+    """A local storage on one node, or a shared or disabled one on all its nodes."""
+
+    id: str
+    storage: Storage
+    states: Mapping[NodeName, str]
+    usage: StorageUsage | None
+    zfs_state: str | None
+    thin_pool: ThinPool | None
+
+    @property
+    def state(self) -> str:
+        """The worst state. A shared storage that works is not unknown because one node is offline."""
+        states = self.states.values()
+        return next((state for state in (_INACTIVE, _ACTIVE, _UNKNOWN) if state in states), _DISABLED)
+
+
+def followup_reads(_args: StorageArgs, facts: Facts) -> FollowupReads:
+    return facts.followups()
+
+
+def report(args: StorageArgs, facts: Facts, _after: Facts) -> Report:
+    sources = facts.sources_for(args.node)
+    configs = {source: config for source in sources if (config := facts.health.from_member(facts.storages, source))}
+    if not configs:
+        return facts.unreadable_report(UNREADABLE, "storages", facts.storages)
+    known = sorted({"local", *(id_ for config in configs.values() for id_ in config.by_id)})
+    if args.storage is not None and args.storage not in known:
+        raise UserError(NO_SUCH_STORAGE.format(word=truncate(args.storage), known=abbreviate(known, 20)))
+    rows = [row for source, config in configs.items() for row in _list_rows(args, facts, source, config)]
+    found = [*_find_problems(args, facts, rows)]
+    troubled = {(finding.subject.storage, node) for finding in found for node in finding.subject.nodes}
+    ranked = sorted(rows, key=lambda row: _rank(row, troubled))
+    listing = Report(
+        Severity.GOOD if rows else Severity.NOTE, _headline(rows), data={"storages": [*map(_row_to_json, rows)]}
+    )
+    listing = with_table(listing, COLUMNS, [*map(_format_row, ranked)], "--node, STORAGE", show_all=args.all)
+    return with_problems(listing, found, show_all=args.all)
+
+
+def _list_rows(args: StorageArgs, facts: Facts, source: NodeName, config: Storages) -> Iterator[_Row]:
+    members = (source,) if source in facts.base.standalone_hosts else sorted(facts.base.views.ids) or (source,)
+    published = facts.health.active_storages
+    implicit = {"local": _LOCAL} if any("local" in published.get(node, ()) for node in members) else {}
+    for id_, storage in sorted({**implicit, **config.by_id}.items()):
+        nodes = [node for node in members if node in (storage.nodes or members) and args.node in {None, node}]
+        if args.storage not in {None, id_} or (args.node and not nodes):
+            continue
+        is_one = storage.is_shared or storage.is_disabled or not nodes
+        for group in [nodes] if is_one else ([node] for node in nodes):
+            yield _build_row(facts, id_, storage, group)
+
+
+def _build_row(facts: Facts, id_: str, storage: Storage, nodes: Sequence[NodeName]) -> _Row:
+    published, pool = facts.health.active_storages, pool_name(storage)
+    if storage.is_disabled:
+        return _Row(id_, storage, dict.fromkeys(nodes, _DISABLED), None, None, None)
+    usages = {node: published[node][id_] for node in nodes if id_ in published.get(node, ())}
+    states = {node: _ACTIVE if node in usages else _INACTIVE if node in published else _UNKNOWN for node in nodes}
+    zfs = (pools.states.get(pool) for node in nodes if (pools := facts.zfs_pools.by_node.get(node)))
+    thin = (pools.by_name.get(pool) for node in nodes if (pools := facts.thin_pools.by_node.get(node)))
+    usage = max(usages.values(), key=lambda one: one.percent, default=None)
+    return _Row(id_, storage, states, usage, next(zfs, None), next(thin, None))
+
+
+def _find_problems(args: StorageArgs, facts: Facts, rows: Sequence[_Row]) -> Iterator[Finding]:
+    nodes = {node for row in rows for node, state in row.states.items() if state != _DISABLED}
+    for finding in registry.run(registry.select("storage"), facts.health):
+        is_here = args.node in finding.subject.nodes if args.node else not nodes.isdisjoint(finding.subject.nodes)
+        if is_here and (args.storage is None or any(_concerns(finding, row, facts) for row in rows)):
+            yield finding
+    yield from facts.check_sources(nodes)
+    for finding in facts.check_reads(storage=(facts.base.metrics,), pools=(facts.zfs_pools, facts.thin_pools)):
+        if args.node is None or {args.node, facts.member}.intersection(finding.subject.nodes):
+            yield finding
+
+
+def _concerns(finding: Finding, row: _Row, facts: Facts) -> bool:
+    """Match also the storages that share a pool or a file system with the finding's subject."""
+    if row.id in (finding.subject.storage, *str(finding.text.values.get("storage", "")).split(", ")):
+        return True
+    first = facts.health.enabled_storages(finding.subject.nodes[0]).get(finding.subject.storage)
+    return first is not None and pool_name(first) == pool_name(row.storage) != ""
+
+
+def _rank(row: _Row, troubled: set[tuple[str, NodeName]]) -> tuple[bool, int, float]:
+    is_fine = row.zfs_state in {None, "ONLINE"} and troubled.isdisjoint((row.id, node) for node in row.states)
+    return is_fine, [*_COUNTS].index(row.state), -row.usage.percent if row.usage else 0
+
+
+def _headline(rows: Sequence[_Row]) -> Text:
+    counts = Counter(row.state for row in rows)
+    parts = [text.format(n=counts[state]) for state, text in _COUNTS.items() if counts[state]]
+    return HEADLINE.format(states=join_texts(parts, ", ")) if parts else NO_MATCH
+
+
+def _format_row(row: _Row) -> tuple[Cell, ...]:
+    nodes = SHARED if row.storage.is_shared and len(row.states) > 1 else abbreviate([*row.states], 2) or "–"
+    used: Cell = "–"
+    if row.usage and row.usage.total:
+        used = USED.format(percent=int(row.usage.percent), total=format_bytes(row.usage.total))
+    return f"{row.id} ({row.storage.type})", nodes, used, join_texts(_describe_state(row), ", ")
+
+
+def _describe_state(row: _Row) -> Iterator[Text]:
+    inactive = [node for node, state in row.states.items() if state == _INACTIVE]
+    is_partial = 0 < len(inactive) < len(row.states)
+    yield INACTIVE_ON.format(nodes=abbreviate(inactive, 2)) if is_partial else _STATES[row.state]
+    if row.zfs_state:
+        yield verbatim(row.zfs_state)
+    if row.thin_pool:
+        yield METADATA.format(percent=int(row.thin_pool.metadata_percent))
+
+
+def _row_to_json(row: _Row) -> Json:
+    return {
+        "id": row.id,
+        "type": row.storage.type,
+        "shared": row.storage.is_shared,
+        "content": [*filter(None, row.storage.options.get("content", "").split(","))],
+        "state": row.state,
+        "nodes": {str(node): state for node, state in row.states.items()},
+        "total_bytes": row.usage.total if row.usage else None,
+        "used_bytes": row.usage.used if row.usage else None,
+        "zfs_health": row.zfs_state,
+        "thin_metadata_percent": int(row.thin_pool.metadata_percent) if row.thin_pool else None,
+    }
+
+
+SUMMARY = Text("Show the state and usage of each storage")
+HELP = Text(
+    "Storages with problems come first, then the fullest. A shared storage is listed once, a local one once per node. "
+    "Usage is what pvestatd last published, so a storage that hangs does not delay the report."
+)
+COLUMNS = (Text("Storage"), Text("Node"), Text("Space used"), Text("State"))
+HEADLINE = Text("Storage: {states}")
+_COUNTS = {
+    _INACTIVE: Text("{n} inactive"),
+    _UNKNOWN: Text("{n} unknown"),
+    _ACTIVE: Text("{n} active"),
+    _DISABLED: Text("{n} disabled"),
+}
+_STATES = {
+    _INACTIVE: Text("inactive"),
+    _UNKNOWN: Text("unknown"),
+    _ACTIVE: Text("active"),
+    _DISABLED: Text("disabled"),
+}
+INACTIVE_ON = Text("inactive on {nodes}")
+SHARED = Text("shared")
+USED = Text("{percent}% of {total}")
+METADATA = Text("metadata {percent}%")
+NO_MATCH = Text("No storage matches")
+UNREADABLE = Text("Cannot read the storage configuration")
+INVALID = Text("“{word}” is not a storage ID")
+NO_SUCH_STORAGE = Text("This cluster has no storage “{word}”. Storages: {known}")
+
+ACTION = Action(
+    name="storage",
+    summary=SUMMARY,
+    help=HELP,
+    examples=("storage", "storage local-lvm", "storage --node pve02"),
+    subcommands=(
+        Subcommand(
+            name="storage", summary=SUMMARY, args=StorageArgs, facts=Facts, followup_reads=followup_reads, report=report
+        ),
+    ),
+)

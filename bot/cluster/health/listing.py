@@ -1,0 +1,176 @@
+"""What the reports that list guests, storages or jobs share: their base facts, their problems and their length limit."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import Any
+
+from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.health.coverage import not_checked
+from bot.cluster.health.evidence import ORDER, rank_findings
+from bot.cluster.health.facts import Facts
+from bot.cluster.host.clock import Clock
+from bot.cluster.packages.summaries import abbreviate
+from bot.cluster.parsing.results import no_answer_finding
+from bot.cluster.pve.members import Members
+from bot.cluster.pve.node_metrics import FullMetrics, NodeMetrics
+from bot.cluster.quorum.quorumtool import Quorum
+from bot.core.action import (
+    NOT_QUERIED,
+    Cell,
+    FactGroup,
+    Finding,
+    FollowupReads,
+    Json,
+    PerNode,
+    Report,
+    Severity,
+    Subject,
+    Table,
+)
+from bot.core.i18n import Text, UserError
+from bot.core.names import NodeName
+
+MAX_ROWS, MAX_FINDINGS = 12, 5
+
+
+@dataclass(frozen=True)
+class ListingFacts(FactGroup):
+    """Membership from every node, then the published status from one member. Subclasses add their own reads.
+
+    Attributes:
+        capped_metrics: Stands in for `full_metrics` where an older sudoers list refuses that.
+    """
+
+    quorum: PerNode[Quorum]
+    members: PerNode[Members]
+    conf: PerNode[CorosyncConf]
+    clocks: PerNode[Clock]
+    full_metrics: PerNode[FullMetrics] = NOT_QUERIED
+    capped_metrics: PerNode[NodeMetrics] = NOT_QUERIED
+
+    @cached_property
+    def base(self) -> Facts:
+        """These facts as the health checks take them."""
+        read = {**self.capped_metrics.by_node, **self.full_metrics.by_node}
+        errors = {node: why for node, why in self.full_metrics.errors.items() if node not in read}
+        return Facts(self.quorum, self.members, self.conf, clocks=self.clocks, metrics=PerNode(read, errors))
+
+    @cached_property
+    def member(self) -> NodeName | None:
+        """The cluster member whose /etc/pve is read; None if none is usable."""
+        return next((node for node in self.base.readers if node not in self.base.standalone_hosts), None)
+
+    @property
+    def sources(self) -> tuple[NodeName, ...]:
+        """One node for each distinct /etc/pve: a member, and every standalone host."""
+        return (*filter(None, [self.member]), *self.base.standalone_hosts)
+
+    def sources_for(self, node: NodeName | None) -> tuple[NodeName, ...]:
+        """Return the sources to report on. Beside a cluster, a standalone host appears only if it is asked for.
+
+        Raises:
+            UserError: `node` is neither a member nor configured.
+        """
+        known = sorted({*self.base.views.ids, *self.members.by_node, *self.members.errors})
+        if node is not None and node not in known:
+            raise UserError(NO_SUCH_NODE.format(node=node, known=", ".join(known)))
+        if node is not None and node in self.base.standalone_hosts:
+            return (node,)
+        if self.member or self.base.views.ids or node:
+            return (self.member,) if self.member else ()
+        return self.base.standalone_hosts
+
+    def followups(self, **reads: tuple[str, ...]) -> FollowupReads:
+        """Request the published status and `reads` from the sources."""
+        wanted = {"full_metrics": FullMetrics.ARGV, "capped_metrics": NodeMetrics.ARGV, **reads}
+        return {name: dict.fromkeys(self.sources, argv) for name, argv in wanted.items()}
+
+    def is_offline(self, node: str) -> bool:
+        """Return whether the node is outside the main partition. It may still be powered on."""
+        return node in self._offline
+
+    @cached_property
+    def _offline(self) -> frozenset[str]:
+        views = self.base.views
+        return frozenset(views.missing() if views.best else ())
+
+    def check_sources(self, nodes: Collection[str], *, uses_status: bool = True) -> Iterator[Finding]:
+        """Explain why what is shown for `nodes` is unknown or may be outdated."""
+        best = self.base.views.best
+        if self.member and (best is None or not best.quorate):
+            yield Finding(Severity.WARNING, NO_QUORUM.format(node=self.member), command="status")
+        if offline := tuple(map(NodeName, sorted(self._offline.intersection(nodes)))):
+            text = OFFLINE.format(n=len(offline), nodes=abbreviate(offline))
+            yield Finding(Severity.WARNING, text, command=f"impact {offline[0]}", subject=Subject(offline))
+        usages = self.base.usage_by_node.items()
+        silent = tuple(n for n, usage in usages if n in nodes and n not in offline and not usage.is_current(n))
+        if silent and uses_status and not self.base.metrics.errors:
+            text = NOT_PUBLISHING.format(nodes=abbreviate(silent))
+            yield Finding(Severity.UNKNOWN, text, command="status", subject=Subject(silent))
+
+    def check_reads(self, **reads: Sequence[PerNode[Any]]) -> Iterator[Finding]:
+        """Report the failed reads of each topic, except on offline nodes."""
+        return not_checked(reads, [NodeName(node) for node in self._offline], Severity.UNKNOWN)
+
+    def unreadable_report(self, headline: Text, key: str, *reads: PerNode[Any]) -> Report:
+        """Report that there is nothing to list from, with the reason for each node."""
+        errors = {node: why for each in (self.members, *reads) for node, why in each.errors.items()}
+        found = [no_answer_finding(node, why) for node, why in errors.items()]
+        report = Report(Severity.UNKNOWN, headline, data={key: None}, commands=("status",))
+        return replace(with_problems(report, found), level=Severity.UNKNOWN)
+
+
+def with_problems(report: Report, findings: Iterable[Finding], *, show_all: bool = False) -> Report:
+    """Add the worst findings to `report` and raise its level to theirs. `data["problems"]` gets them all."""
+    ranked = rank_findings(findings)
+    shown = ranked if show_all else ranked[:MAX_FINDINGS]
+    more = [MORE_PROBLEMS.format(n=len(ranked) - len(shown))] if len(shown) < len(ranked) else []
+    return replace(
+        report,
+        level=min((report.level, *(finding.level for finding in ranked)), key=ORDER.index),
+        findings=shown,
+        next=(*more, *report.next),
+        data={**report.data, "problems": [_problem_to_json(finding) for finding in ranked]},
+    )
+
+
+def with_table(
+    report: Report, columns: tuple[Text, ...], rows: Sequence[tuple[Cell, ...]], narrow: str, *, show_all: bool
+) -> Report:
+    """Add the first rows to `report`. If there are more, say that the arguments in `narrow` select fewer."""
+    shown = rows if show_all else rows[:MAX_ROWS]
+    cut = [MORE_ROWS.format(shown=len(shown), n=len(rows), narrow=narrow)] if len(shown) < len(rows) else []
+    return replace(report, tables=(Table(columns, tuple(shown)),) if rows else (), next=(*cut, *report.next))
+
+
+def format_bytes(size: int) -> Text:
+    for unit, power in ((TIB, 4), (GIB, 3)):
+        if size >= 1024**power:
+            return unit.format(n=size / 1024**power)
+    return MIB.format(n=size / 1024**2)
+
+
+def _problem_to_json(finding: Finding) -> Json:
+    return {
+        "code": finding.code,
+        "level": finding.level.value,
+        "text": finding.text.render("en"),
+        "subject": finding.subject.to_json(),
+    }
+
+
+NO_SUCH_NODE = Text("This cluster has no node “{node}”. Nodes: {known}")
+NO_QUORUM = Text("{node} has no quorum, so this view of the cluster may be outdated", code="listing.no-quorum")
+OFFLINE = Text(
+    "{nodes} {n:is|are} offline: the state of guests, storage and jobs there is unknown", code="listing.node-offline"
+)
+NOT_PUBLISHING = Text(
+    "No current status from pvestatd on {nodes}: the state of guests and storage there is unknown",
+    code="listing.no-status",
+)
+MORE_PROBLEMS = Text("{n} more {n:finding|findings}: add --all")
+MORE_ROWS = Text("Showing {shown} of {n}, problems first. Narrow the list with {narrow}, or add --all")
+TIB, GIB, MIB = Text("{n} TiB"), Text("{n} GiB"), Text("{n} MiB")
