@@ -18,9 +18,11 @@ from bot.commands.processor import CommandProcessor
 from bot.commands.result import Response
 from bot.config.loader import parse
 from bot.core.identity import Account, MembershipStatus, User
+from bot.demo.cluster.model.guests import default_guest
 from bot.demo.cluster.model.state import ClusterState, Layout
 from bot.demo.cluster.program import ProcessOutput
 from bot.demo.cluster.simulated import SimulatedCluster
+from bot.demo.cluster.workloads import with_shared_disks
 from bot.demo.nodes import KNOWN_HOSTS, SimulatedNodes
 from bot.demo.sshd import LOOPBACK
 
@@ -32,6 +34,14 @@ def node_names(count: int) -> tuple[str, ...]:
 
 
 LARGEST = ClusterState(Layout(nodes=node_names(32), has_qdevice=False, guests_per_node=32))
+
+
+def with_guests(count: int) -> ClusterState:
+    """Return 32 nodes with `count` guests, which have a disk on NFS, a tag, a pool and a backup job."""
+    nodes = node_names(32)
+    guests = tuple(default_guest(100 + number, nodes[number % len(nodes)]) for number in range(count))
+    layout = Layout(nodes=nodes, has_qdevice=False, guests_per_node=0, guests=guests)
+    return ClusterState(with_shared_disks(layout))
 
 
 @dataclass(frozen=True)

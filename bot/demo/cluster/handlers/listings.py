@@ -1,0 +1,44 @@
+"""Answer the reads of the resource pools and of the state of a node's replication jobs."""
+
+from __future__ import annotations
+
+import json
+import re
+from typing import Any
+
+from bot.cluster.backups.jobs import PoolMembers
+from bot.cluster.pve.replication import ReplicationStates
+from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
+from bot.demo.cluster.output.files import guests
+from bot.demo.cluster.program import ProcessOutput
+
+_JOB = re.compile(r"^local: (\d+)-\d+\n(?:\t.*\n)*?\ttarget (\S+)", re.MULTILINE)
+_INTERVAL_S = 15 * 60
+
+
+def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
+    if argv != PoolMembers.ARGV:
+        return None
+    lines = dict(host.now.pve_of(host.node).files).get("user.cfg", "").splitlines(keepends=True)
+    pools = "".join(line for line in lines if line.startswith("pool:"))
+    return ProcessOutput(pools, "", int(not pools))
+
+
+def _files(host: HostContext) -> Files:
+    jobs = _JOB.findall(dict(host.now.pve_of(host.node).files).get("replication.cfg", ""))
+    return {ReplicationStates.ARGV[-1]: lambda: _replication_state(host, jobs)} if jobs else {}
+
+
+def _replication_state(host: HostContext, jobs: list[tuple[str, str]]) -> str:
+    """Every job ran at the last quarter of an hour at which its target was there."""
+    own = {str(id_) for id_, node, _, _ in guests(host.now, host.node) if node == host.node}
+    states: dict[str, dict[str, Any]] = {}
+    for id_, target in jobs:
+        if id_ in own and target != host.node:
+            until_s = int(dict(host.now.lost).get(target, host.clock))
+            state = {"last_sync": until_s - until_s % _INTERVAL_S, "duration": 3.2, "fail_count": 0}
+            states.setdefault(id_, {})[f"local/{target}"] = state
+    return json.dumps(states)
+
+
+HANDLER = ReadHandler(_answer, files=_files)
