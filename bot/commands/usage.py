@@ -116,6 +116,7 @@ def field_label(name: str) -> Text:
 
 NUMBERED = Text("{label} {number}")
 FIELD_LABELS: Mapping[str, Text] = {
+    "abandon": Text("Guests to give up"),
     "accept": Text("Risks to accept, as named by a refusal"),
     "account": Text("ACME account"),
     "address": Text("QDevice host address"),
@@ -128,13 +129,14 @@ FIELD_LABELS: Mapping[str, Text] = {
     "days": Text("Days"),
     "delete_replication": Text("Also delete the replication jobs that use the node"),
     "directory": Text("ACME directory"),
+    "disable_replication": Text("Disable replication to the dead node"),
     "domain": Text("Domains"),
     "drain": Text("Drain the node in any case"),
     "dry_run": Text("Dry run: only show the plan"),
     "fingerprint": Text("Fingerprint of the member's certificate"),
     "force": Text("Force"),
     "guest": Text("Guest"),
-    "guests": Text("Guests to migrate back"),
+    "guests": Text("Only these guests"),
     "id": Text("Request"),
     "keep": Text("Guests to leave on the node"),
     "link": Text("Link"),
@@ -168,6 +170,7 @@ FIELD_LABELS: Mapping[str, Text] = {
     "skip": Text("Guests to leave as they are"),
     "sid": Text("Guest"),
     "since": Text("Since"),
+    "start": Text("Guests to start"),
     "state": Text("State"),
     "storage": Text("Storage"),
     "tag": Text("Tag"),
