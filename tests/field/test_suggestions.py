@@ -180,7 +180,7 @@ def dead_node(state, requested, **status):
         ("stopped", "disabled", {}, "ha set vm:100 --state stopped"),
         ("freeze", "started", {}, "ha set vm:100 --state ignored"),
         ("freeze", "started", {"disarm": {"state": "disarmed", "mode": "freeze"}}, "ha arm"),
-        ("", "ignored", {}, "mv /etc/pve/nodes/pve02/qemu-server/100.conf"),
+        ("", "ignored", {}, "recover pve02"),
     ],
 )
 def test_ha_guest_on_a_dead_node(state, requested, status, advice):

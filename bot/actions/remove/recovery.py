@@ -1,7 +1,7 @@
 """How to get guests off the node that is to be removed.
 
 HA recovers a guest by renaming its config. If the file was moved by hand, the rename fails and ends every round of
-the manager, for all resources (pve-ha-manager 5.2.0: Env/PVE2.pm, steal_service). So a manual move is advised only for
+the manager, for all resources (pve-ha-manager 5.2.0: Env/PVE2.pm, steal_service). So `recover` is advised only for
 guests that HA is known not to manage, and the others are brought into a state in which HA recovers or releases them.
 """
 
@@ -13,16 +13,9 @@ from bot.actions.remove import offline, quorum
 from bot.actions.remove.facts import Removal
 from bot.cluster.ha.status import ERROR, MAINTENANCE, RECOVERY, Ha
 from bot.cluster.placement import facts as placement
-from bot.cluster.placement.guest import Guest
-from bot.cluster.placement.model import ClusterModel
-from bot.cluster.placement.obstacles import host_obstacle
-from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.resources import Resources
 from bot.core.action import FollowupReads
 from bot.core.i18n import Text, join_texts
-from bot.core.names import NodeName
-
-_COMMANDS_MAX = 5
 
 
 def followup_facts(removal: Removal) -> FollowupReads:
@@ -43,7 +36,8 @@ def guests_fix(removal: Removal, ids: Sequence[int]) -> Text:
         return may_run or HA_UNKNOWN
     with_ha, manual = [id_ for id_ in ids if id_ in managed], [id_ for id_ in ids if id_ not in managed]
     leave = [LEAVE_TO_HA.format(ids=_format_ids(with_ha))] if with_ha else []
-    return join_texts([*leave, *([may_run or _manual_move(removal, manual)] if manual else [])], ". ")
+    recover = may_run or RECOVER.format(node=removal.node, ids=_format_ids(manual))
+    return join_texts([*leave, *([recover] if manual else [])], ". ")
 
 
 def service_fix(removal: Removal, ha: Ha, sid: str) -> Text:
@@ -102,61 +96,6 @@ def _guest_id(sid: str) -> int:
     return int(number) if number.isdecimal() else 0
 
 
-def _manual_move(removal: Removal, ids: Sequence[int]) -> Text:
-    """Give the commands for the first guests that another node can run, and name those that none can."""
-    model = _model(removal)
-    guests = [guest for id_ in ids if model and (guest := model.guest(id_)) and guest.is_known]
-    if model is None or len(guests) != len(ids):
-        command = _move_command(removal, ids[0], "TARGET")
-        return MOVE_UNCHECKED.format(confirm=_confirm_off(removal, ids), command=command)
-    targets = {guest.id: _target(model, guest, sorted(removal.ring)) for guest in guests}
-    movable = [(id_, target) for id_, target in targets.items() if target][:_COMMANDS_MAX]
-    stranded = [id_ for id_, target in targets.items() if target is None]
-    move = MOVE.format(
-        confirm=_confirm_off(removal, [id_ for id_, _ in movable]),
-        commands="; ".join(_move_command(removal, id_, target) for id_, target in movable),
-    )
-    parts = (
-        (movable, move),
-        (len(movable) + len(stranded) < len(ids), MORE),
-        (stranded, STRANDED.format(node=removal.node, ids=_format_ids(stranded))),
-    )
-    return join_texts((text for applies, text in parts if applies), ". ")
-
-
-def _model(removal: Removal) -> ClusterModel | None:
-    facts, executor = removal.facts, removal.executor
-    if not all(executor in each.by_node for each in (facts.resources, facts.storages, facts.replication)):
-        return None
-    return ClusterModel(
-        facts.resources.by_node[executor],
-        facts.storages.by_node[executor],
-        facts.replication.by_node[executor],
-        facts=facts.placement,
-    )
-
-
-def _target(model: ClusterModel, guest: Guest, members: Sequence[NodeName]) -> NodeName | None:
-    """Return a member that has the guest's devices and disks, if only as replicas. Prefer the most free memory."""
-    local = [disk for disk in model.local_disks(guest) if disk.is_attached and not disk.is_cloudinit]
-    if guest.needs.devices or guest.needs.mounts or not all(disk.replicate for disk in local):
-        return None
-    holders = model.replication_targets(guest) if local else members
-    able = [node for node in members if node in holders and host_obstacle(model, guest, node) is None]
-    free = {node: room.memory - room.used for node, room in model.resources.nodes.items()}
-    return max(able, key=lambda node: free.get(node, 0), default=None)
-
-
-def _confirm_off(removal: Removal, ids: Sequence[int]) -> Text:
-    return CONFIRM_OFF.format(node=removal.node, ids=_format_ids(ids))
-
-
-def _move_command(removal: Removal, id_: int, target: str) -> str:
-    is_container = any(id_ in files.containers for files in removal.facts.files.by_node.values())
-    folder = "lxc" if is_container else "qemu-server"
-    return f"mv {NODES_DIR}/{removal.node}/{folder}/{id_}.conf {NODES_DIR}/{target}/{folder}/"
-
-
 def _format_ids(ids: Sequence[int]) -> str:
     return ", ".join(map(str, ids))
 
@@ -171,19 +110,7 @@ HA_UNKNOWN = Text("Leave their configs in place: the bot cannot tell which of th
 LEAVE_TO_HA = Text(
     "HA manages {ids}. Wait for fencing and recovery, and never move the config of an HA guest: that stops HA for the whole cluster"
 )
-CONFIRM_OFF = Text(
-    "To recover {ids}, first confirm at its console or BMC that {node} is powered off: a second copy corrupts the disks"
-)
-MOVE = Text("{confirm}. A replicated guest loses the changes since its last sync. Then run on a member: {commands}")
-MOVE_UNCHECKED = Text(
-    "{confirm}. The bot could not check their storage, so choose a node that has all of a guest's disks, shared or "
-    "replicated. Then run on a member, for each: {command}"
-)
-MORE = Text("Then try again for the remaining guests")
-STRANDED = Text(
-    "No online node has the disks and devices of {ids}. Repair {node}; or save and delete their configs, and restore "
-    "them from a backup"
-)
+RECOVER = Text("If {node} is powered off, move {ids} to other nodes: /pve-cluster recover {node}")
 WAIT = Text(
     "Wait for HA to fence {node} and recover them, which takes about 3 minutes: /pve-cluster ha status. "
     "Leave their configs in place"

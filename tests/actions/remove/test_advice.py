@@ -9,8 +9,6 @@ import pytest
 from bot.actions.remove import offline, recovery, resources
 from bot.actions.remove.checks import check
 from bot.actions.remove.report import leftover_findings
-from bot.cluster.pve.guest_needs import GuestConfigs
-from bot.cluster.pve.resources import Resources
 from bot.core.i18n import verbatim
 from tests.actions.remove.cleanup_helpers import ARGS, cleanup_facts
 from tests.actions.remove.helpers import (
@@ -30,6 +28,7 @@ from tests.actions.remove.helpers import (
 
 RESOURCES, BACKUPS = "cat /etc/pve/ha/resources.cfg", "cat /etc/pve/jobs.cfg"
 VM, CT = "/etc/pve/nodes/pve05/qemu-server/112.conf\n", "/etc/pve/nodes/pve05/lxc/200.conf\n"
+RECOVER = "/pve-cluster recover pve05"
 RESPONDS = {"pve01": "ping 198.18.0.5 56 0|3 packets transmitted, 3 received, 0% packet loss\n"}
 
 
@@ -88,11 +87,11 @@ def test_an_ha_guest_is_never_moved_by_hand(answers, expected):
     ids=["not yet listed by HA", "status unreadable", "resources unreadable", "no quorum", "answers over SSH"],
 )
 def test_no_move_is_advised_unless_it_is_known_to_be_safe(answers):
-    assert "mv " not in advice(answers)["remove.has-guests"]
+    assert RECOVER not in advice(answers)["remove.has-guests"]
 
 
 def test_no_move_is_advised_while_a_member_reaches_the_node():
-    assert "mv " not in advice(ha_guest(None, ""), signs=RESPONDS)["remove.has-guests"]
+    assert RECOVER not in advice(ha_guest(None, ""), signs=RESPONDS)["remove.has-guests"]
 
 
 def test_ha_is_not_armed_again_while_the_node_may_run_the_guest():
@@ -101,57 +100,13 @@ def test_ha_is_not_armed_again_while_the_node_may_run_the_guest():
 
 
 @pytest.mark.parametrize("requested", ["", "ignored"])
-def test_a_guest_that_ha_does_not_manage_is_moved_by_hand(requested):
-    assert "mv /etc/pve/nodes/pve05/qemu-server/112.conf " in advice(ha_guest(None, requested))["remove.has-guests"]
+def test_a_guest_that_ha_does_not_manage_leads_to_recover(requested):
+    assert advice(ha_guest(None, requested))["remove.has-guests"].endswith(RECOVER)
 
 
-def test_only_the_other_guests_are_moved_beside_an_ha_guest():
+def test_only_the_other_guests_are_recovered_beside_an_ha_guest():
     fix = advice(ha_guest() | everywhere(FILES, VM + CT))["remove.has-guests"]
-    assert "mv /etc/pve/nodes/pve05/lxc/200.conf " in fix
-    assert "112.conf" not in fix
-
-
-def with_disks(*lines, active=("pve03",), jobs=""):
-    """An unmanaged VM with these config lines, and the storages `nas` and `zfs` active on some members."""
-    rows = [
-        {"type": "qemu", "vmid": 112, "node": "pve05", "status": "unknown"},
-        *(
-            {"type": "storage", "node": node, "storage": id_, "status": "available" if node in active else "unknown"}
-            for node in ("pve01", "pve02", "pve03")
-            for id_ in ("nas", "zfs")
-        ),
-    ]
-    return ha_guest(None, "") | {
-        ("pve01", " ".join(Resources.ARGV)): json.dumps(rows),
-        ("pve01", " ".join(GuestConfigs.argv(PVE05))): "".join(f"{VM.strip()}:{line}\n" for line in lines),
-        ("pve01", STORAGES): "nfs: nas\n\nzfspool: zfs\n",
-        ("pve01", JOBS): jobs,
-    }
-
-
-SHARED, LOCAL, REPLICA = (
-    "scsi0: nas:112/vm-112-disk-0.raw",
-    "scsi1: zfs:vm-112-disk-1",
-    "local: 112-0\n\ttarget pve03\n",
-)
-
-
-@pytest.mark.parametrize(
-    ("answers", "target"),
-    [
-        (with_disks(SHARED), "pve03"),
-        (with_disks(SHARED, LOCAL, active=("pve01", "pve02", "pve03"), jobs=REPLICA), "pve03"),
-        (with_disks(SHARED, "unused0: zfs:vm-112-disk-2"), "pve03"),
-        (with_disks(SHARED, active=()), None),
-        (with_disks(SHARED, LOCAL), None),
-        (with_disks(f"{LOCAL},replicate=0", jobs=REPLICA), None),
-        (with_disks(SHARED, "hostpci0: 0000:01:00"), None),
-        (with_disks(SHARED, "scsi1: /dev/sdb"), None),
-    ],
-)
-def test_a_guest_is_moved_only_to_a_node_that_has_its_disks_and_devices(answers, target):
-    fix = advice(answers)["remove.has-guests"]
-    assert fix.endswith(f"mv {VM.strip()} /etc/pve/nodes/{target}/qemu-server/") if target else "mv " not in fix
+    assert fix.endswith(recovery.RECOVER.format(node=PVE05, ids="200").render("en"))
 
 
 def test_a_config_that_was_already_moved_leads_to_diagnose():

@@ -1,0 +1,47 @@
+"""`/pve-cluster recover NODE`: move the guests of a dead node to nodes that have their disks, and start them."""
+
+from __future__ import annotations
+
+from bot.actions.recover import checks, plan, report
+from bot.actions.recover.args import Args
+from bot.actions.recover.facts import Facts, followup_facts
+from bot.core.action import Action, Change, Subcommand
+from bot.core.i18n import Text
+
+SUMMARY = Text("Start a dead node's guests on other nodes")
+ACTION = Action(
+    name="recover",
+    summary=SUMMARY,
+    subcommands=(
+        Subcommand(
+            name="recover",
+            summary=SUMMARY,
+            args=Args,
+            facts=Facts,
+            followup_reads=followup_facts,
+            report=report.report,
+            change=Change(
+                summary=plan.summary,
+                check=checks.check,
+                plan=plan.plan,
+                preconditions=plan.preconditions,
+                undo=plan.undo,
+                confirm=lambda args, _facts: args.node,
+                statement=plan.attestation,
+                failure_report=report.failure_report,
+            ),
+        ),
+    ),
+    help=Text(
+        "Moves each guest's config to a node that has its disks, on shared storage or as a replica, and starts the "
+        "guests that have onboot set. HA guests are left to HA. A replica lacks the changes since its last sync.\n"
+        "\n"
+        "The node must be powered off: a node that is only cut off keeps running its guests, and a second copy "
+        "corrupts their disks. After an interruption, the same command finishes the rest.\n"
+        "\n"
+        "--disable-replication keeps replication from overwriting newer data on the node if it returns. --abandon "
+        "sets aside the configs of guests that cannot be recovered, so that you can restore them from a backup and "
+        "remove the node."
+    ),
+    examples=("recover pve03 --dry-run", "recover pve03 --start all", "recover pve03 --guests 300,302 --to pve01"),
+)

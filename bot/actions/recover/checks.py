@@ -1,0 +1,179 @@
+"""The refusals of `recover`. What approvers are told about the guests is in `notes`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bot.actions.recover import notes
+from bot.actions.recover.args import Args
+from bot.actions.recover.facts import Facts
+from bot.actions.recover.recovery import Recovery
+from bot.cluster.placement.checks import check_memory
+from bot.cluster.placement.messages import format_guests
+from bot.cluster.pve.protected import UNPROTECT
+from bot.core import overrides
+from bot.core.action import Finding, Severity, blocker
+from bot.core.i18n import Text, join_texts
+
+# Errors that only a running SSH server causes.
+_SSH_ANSWERS = ("ssh.host-key-", "ssh.login-refused", "ssh.sudo-refused", "ssh.second-factor", "ssh.publickey-disabled")
+
+
+def check(args: Args, facts: Facts) -> list[Finding]:
+    recovery = Recovery(args, facts)
+    if not recovery.absence.ring:
+        return [blocker(QUORUM_UNKNOWN.format(node=args.node), command="status")]
+    for stage in (_check_node, _check_off, _check_cluster, _check_reads, _check_arguments):
+        if refusals := [*stage(recovery)]:
+            return refusals
+    if not recovery.has_work:
+        return [blocker(NOTHING_TO_DO.format(node=args.node)), *notes.describe_left(recovery)]
+    memory = (finding for intake in recovery.intakes for finding in check_memory(intake))
+    found = [*memory, *_warn_of_second_copy(recovery), *notes.describe_moves(recovery), *notes.describe_left(recovery)]
+    return overrides.with_offer(found, "recover", args)
+
+
+def _check_node(recovery: Recovery) -> Iterator[Finding]:
+    """Accept a node that was removed with its guests, too."""
+    views = recovery.absence.views
+    if not (recovery.absence.is_listed or recovery.guests or recovery.unstarted):
+        yield blocker(UNKNOWN_NODE.format(cluster=views.name, node=recovery.node, known=", ".join(views.ids)))
+
+
+def _check_off(recovery: Recovery) -> Iterator[Finding]:
+    node, absence = recovery.node, recovery.absence
+    if absence.seen_by:
+        yield blocker(ONLINE.format(node=node), MIGRATE.format(node=node))
+        yield from notes.describe_unstarted(recovery)
+    elif signs := signs_of_life(recovery):
+        yield blocker(ANSWERS.format(node=node, signs=join_texts(signs, "; ")), POWER_OFF.format(node=node))
+    elif absence.addresses:
+        for member, why in absence.probe_errors.items():
+            yield blocker(PROBE_FAILED.format(node=node, member=member, why=why))
+
+
+def signs_of_life(recovery: Recovery) -> list[Text]:
+    """Describe every answer that the bot or a member got from the node."""
+    node, facts, absence = recovery.node, recovery.facts, recovery.absence
+    error = facts.quorum.errors.get(node)
+    reads = (facts.quorum, facts.members, facts.conf, facts.identity, facts.clocks)
+    over_ssh = any(node in read.by_node for read in reads) or (error and error.code.startswith(_SSH_ANSWERS))
+    id_ = absence.views.ids.get(node)
+    linked = [
+        member
+        for member, stats in facts.link_stats.by_node.items()
+        if member != node and any(peer == id_ and link.connected for (peer, _), link in (stats.links or {}).items())
+    ]
+    return [
+        *([OVER_SSH] if over_ssh else []),
+        *([OVER_API] if node in facts.api.by_node else []),
+        *([OVER_COROSYNC.format(members=", ".join(linked))] if linked else []),
+        *(
+            TO_MEMBER.format(address=address, ways=", ".join(ways), member=member)
+            for address, (member, ways) in absence.responding_addresses.items()
+        ),
+    ]
+
+
+def _check_cluster(recovery: Recovery) -> Iterator[Finding]:
+    absence = recovery.absence
+    view = absence.view
+    rivals = [node for node, own in absence.views.by_node.items() if own.quorate and node not in absence.ring]
+    if not view.quorate:
+        yield blocker(NO_QUORUM.format(votes=view.total, needed=view.needed), RESTORE_QUORUM)
+    elif rivals:
+        yield blocker(SPLIT.format(nodes=", ".join(rivals)), command="status")
+    elif not recovery.hosts or len({own.ring for own in absence.ring.values()}) > 1:
+        yield blocker(UNSETTLED, TRY_AGAIN)
+
+
+def _check_reads(recovery: Recovery) -> Iterator[Finding]:
+    facts, reader = recovery.facts, recovery.absence.executor
+    required = (facts.ha, facts.services, facts.storages, facts.replication, facts.resources, facts.index)
+    for read in (*required, facts.placement.configs, facts.progress):
+        if reader in read.errors:
+            yield blocker(READ_FAILED.format(member=reader, why=read.errors[reader]))
+            return
+
+
+def _check_arguments(recovery: Recovery) -> Iterator[Finding]:
+    """Accept guests that have already left the node, so that an interrupted command can be repeated."""
+    args, facts = recovery.args, recovery.facts
+    if args.to and args.to not in recovery.hosts:
+        yield blocker(BAD_TARGET.format(target=args.to, nodes=", ".join(recovery.hosts)))
+    if unknown := [id_ for id_ in args.named_ids if facts.model.guest(id_) is None]:
+        yield blocker(UNKNOWN_GUEST.format(ids=_format_ids(unknown)), command=f"impact {args.node}")
+    named = {*args.named_ids, *args.abandoned_ids}
+    if managed := [guest for guest in recovery.guests if guest.id in named and recovery.is_ha(guest)]:
+        yield blocker(HA_GUEST.format(guests=format_guests(managed)), command="ha status")
+    if conflicts := [id_ for id_ in args.abandoned_ids if id_ in args.named_ids]:
+        yield blocker(CONFLICT.format(ids=_format_ids(conflicts)))
+    if excluded := [id_ for id_ in args.named_ids if not args.selects(id_) and id_ not in conflicts]:
+        yield blocker(NOT_SELECTED.format(ids=_format_ids(excluded)))
+    if protected := [guest for guest in recovery.abandoned if guest.id in facts.protected]:
+        yield blocker(PROTECTED.format(guests=format_guests(protected)), UNPROTECT)
+
+
+def _warn_of_second_copy(recovery: Recovery) -> Iterator[Finding]:
+    node, absence = recovery.node, recovery.absence
+    yield Finding(Severity.WARNING, MUST_BE_OFF.format(node=node), CONFIRM_OFF)
+    if recovery.is_quorum_forced:
+        configured = recovery.configured_votes
+        yield Finding(Severity.WARNING, FORCED.format(expected=absence.view.expected, configured=configured))
+    if node not in recovery.facts.quorum.errors:
+        yield Finding(Severity.WARNING, NOT_CONFIGURED.format(node=node))
+    if not absence.addresses:
+        yield Finding(Severity.WARNING, NO_ADDRESS.format(node=node))
+    if absence.unreachable_members:
+        members = ", ".join(absence.unreachable_members)
+        yield Finding(Severity.WARNING, MEMBER_UNREACHABLE.format(members=members, node=node))
+
+
+def _format_ids(ids: list[int]) -> str:
+    return ", ".join(map(str, ids))
+
+
+QUORUM_UNKNOWN = Text("No node other than {node} reported its quorum state", code="recover.quorum-unknown")
+UNKNOWN_NODE = Text("Cluster {cluster} has no node “{node}”. Nodes: {known}", code="recover.unknown-node")
+ONLINE = Text("{node} is online, so its guests need no recovery", code="recover.node-online")
+MIGRATE = Text("To move guests off a running node, use `evacuate`")
+ANSWERS = Text("{node} still responds and may be running its guests: {signs}", code="recover.node-answers")
+OVER_SSH, OVER_API = Text("the bot's SSH"), Text("the API on port 8006")
+OVER_COROSYNC = Text("a corosync link to {members}")
+TO_MEMBER = Text("{address} ({ways}), probed from {member}")
+POWER_OFF = Text("Reconnect {node} to the cluster, or power it off and try again. Stopping corosync is not enough")
+PROBE_FAILED = Text("Cannot probe {node} from {member}: {why}", code="recover.probe-failed")
+NO_QUORUM = Text("No quorum ({votes} of {needed} votes needed): /etc/pve is read-only", code="recover.no-quorum")
+RESTORE_QUORUM = Text("Restore quorum first: /pve-cluster expected")
+SPLIT = Text("A second partition is quorate and could start the same guests: {nodes}", code="recover.split-brain")
+UNSETTLED = Text("The membership is changing, or /etc/pve is not writable yet", code="recover.unsettled")
+TRY_AGAIN = Text("Try again in a few seconds. If it persists: /pve-cluster status")
+READ_FAILED = Text("Cannot read the guests and their HA state on {member}: {why}", code="recover.read-failed")
+BAD_TARGET = Text(
+    "{target} is not an online node that the bot can use. Choose from: {nodes}", code="recover.bad-target"
+)
+UNKNOWN_GUEST = Text("The cluster has no guest with these IDs: {ids}", code="recover.unknown-guest")
+HA_GUEST = Text(
+    "HA manages {guests}. Moving the config of an HA guest would stop HA for the whole cluster", code="recover.ha-guest"
+)
+CONFLICT = Text("These guests are named both to be recovered and to be abandoned: {ids}", code="recover.conflict")
+NOT_SELECTED = Text("--start names guests that --guests leaves out: {ids}", code="recover.start-not-selected")
+PROTECTED = Text("Protected guests cannot be abandoned: {guests}", code="recover.protected")
+NOTHING_TO_DO = Text("There is no guest to move from {node} or to start", code="recover.nothing-to-do")
+MUST_BE_OFF = Text(
+    "{node} does not respond, which does not prove that it is off. If it still runs its guests, a second copy "
+    "corrupts their disks",
+    code="recover.must-be-off",
+)
+CONFIRM_OFF = Text("Check its power at the console or BMC before approving")
+FORCED = Text(
+    "Expected votes were lowered from {configured} to {expected}. The missing nodes may be running, even with a "
+    "quorum of their own",
+    code="recover.quorum-forced",
+)
+NOT_CONFIGURED = Text("{node} is not in config.toml, so the bot itself did not probe it", code="recover.not-configured")
+NO_ADDRESS = Text("The cluster knows no address of {node}, so no member probed it", code="recover.no-address")
+MEMBER_UNREACHABLE = Text(
+    "The bot cannot reach {members}: no probe of {node} ran there, and no guest moves there",
+    code="recover.member-unreachable",
+)

@@ -1,0 +1,54 @@
+"""The facts of `recover`: those of an impact assessment, and the evidence that the node is off."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from bot.actions.recover.args import Args
+from bot.cluster.backups import facts as backups
+from bot.cluster.backups.facts import BackupFacts
+from bot.cluster.changes.absence import Absence, address_probes
+from bot.cluster.health.coverage import NO_ANSWERS
+from bot.cluster.host.reachability import Paths
+from bot.cluster.impact import facts as impact
+from bot.cluster.impact.facts import ImpactFacts
+from bot.cluster.links.state import LinkStats
+from bot.cluster.pve.api_status import ApiStatus
+from bot.cluster.pve.key_lists import KeyLists
+from bot.cluster.pve.onboot import Startup
+from bot.cluster.pve.recovery_state import RecoveryState
+from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, PerNode
+
+
+@dataclass(frozen=True)
+class Facts(ImpactFacts):
+    keys: PerNode[KeyLists] = NO_ANSWERS
+    api: PerNode[ApiStatus] = NO_ANSWERS
+    link_stats: PerNode[LinkStats] = NO_ANSWERS
+    paths: PerNode[Paths] = NOT_QUERIED
+    startup: PerNode[Startup] = NOT_QUERIED
+    progress: PerNode[RecoveryState] = NOT_QUERIED
+    backups: BackupFacts = field(default_factory=BackupFacts)
+    approved: ApprovedPreconditions = field(default_factory=ApprovedPreconditions)
+
+
+def followup_facts(args: Args, facts: Facts) -> FollowupReads:
+    absence = Absence(args.node, facts)
+    if not absence.ring:
+        return {}
+    reader = absence.executor
+    return {
+        **impact.followup_facts(facts, args.node),
+        **address_probes(absence.ring, absence.addresses),
+        **(backups.followup_facts(facts.backups) if _has_guests_outside_ha(args, facts) else {}),
+        "startup": {reader: Startup.ARGV},
+        "progress": {reader: RecoveryState.argv(args.node)},
+    }
+
+
+def _has_guests_outside_ha(args: Args, facts: Facts) -> bool:
+    """Return whether a guest may be left behind. Only then are the slow backup listings needed."""
+    config = facts.scheduler.config
+    own = (id_ for id_, guest in facts.backups.usage.guests.items() if guest.node == args.node)
+    is_online = facts.views.online(args.node)
+    return not is_online and any(not (config.manages(f"vm:{id_}") or config.manages(f"ct:{id_}")) for id_ in own)

@@ -1,0 +1,144 @@
+"""The plan of `recover`.
+
+A guest's move and start are separate steps, each with the full guard. If the node returns just before the move and
+starts the guest itself, the start here is refused; after the move, the node no longer has the config.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from bot.actions.recover import scripts
+from bot.actions.recover.args import Args
+from bot.actions.recover.facts import Facts
+from bot.actions.recover.recovery import Move, Recovery
+from bot.cluster.changes import guards
+from bot.cluster.operations.reboot.guests.scripts import RUNNING, RUNNING_NAME
+from bot.cluster.placement.guest import Guest
+from bot.cluster.pve.recovery_state import note_path
+from bot.core.action import Json, Step
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+TARGETS, TO_START, TO_ABANDON = "targets", "guests_to_start", "guests_to_abandon"
+_VERIFY_S = 120
+
+
+def summary(args: Args, facts: Facts) -> Text:
+    recovery = Recovery(args, facts)
+    n, abandoned = sum(move.starts or not move.is_moved for move in recovery.moves), len(recovery.abandoned)
+    text = RECOVER if not abandoned else RECOVER_AND_ABANDON if n else ABANDON_ONLY
+    return text.format(n=n, abandoned=abandoned, node=args.node)
+
+
+def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
+    recovery = Recovery(args, facts)
+    return (
+        *(replace(step, phase=RECOVERING) for move in recovery.moves for step in _guest_steps(recovery, move)),
+        *(_abandon_step(recovery, guest) for guest in recovery.abandoned),
+        *_verify_steps(recovery),
+    )
+
+
+def _guest_steps(recovery: Recovery, move: Move) -> Iterator[Step]:
+    guest, target, node = move.guest, move.target.node, recovery.node
+    if recovery.args.disable_replication:
+        for job in recovery.reversed_jobs(move):
+            if job.is_enabled:
+                guard = guards.build_guard(*_node_guards(recovery, target))
+                yield Step(target, DISABLE.format(job=job.id), ("pvesr", "disable", job.id), guard)
+    progress, note = recovery.progress, note_path(node, guest.id)
+    pending = f"{target} {progress.notes[guest.id].digest if move.is_moved else progress.digests[guest.id]}"
+    if not move.is_moved:
+        paths = scripts.config_path(guest, node), scripts.config_path(guest, target)
+        yield Step(
+            target,
+            MOVE.format(guest=guest.label, target=target),
+            ("sh", "-c", scripts.MOVE, scripts.MOVE_NAME, *paths, note, pending if move.starts else ""),
+            _guard(recovery, guest, on=target, owner=node),
+            key_commands=(scripts.MOVE_COMMAND,),
+        )
+    if move.starts:
+        up_s = recovery.startup.of(guest.id).up_s
+        words = (scripts.tool(guest), str(guest.id), note, pending, str(up_s), "unlock" if move.unlocks else "")
+        yield Step(
+            target,
+            START.format(guest=guest.label),
+            ("sh", "-c", scripts.START, scripts.START_NAME, *words),
+            _guard(recovery, guest, on=target, owner=target),
+            timeout_s=scripts.START_TIMEOUT_S + _VERIFY_S + up_s,
+            key_commands=(*[scripts.UNLOCK_COMMAND] * move.unlocks, scripts.START_COMMAND),
+        )
+
+
+def _abandon_step(recovery: Recovery, guest: Guest) -> Step:
+    path, executor = scripts.config_path(guest, recovery.node), recovery.hosts[0]
+    return Step(
+        executor,
+        ABANDON.format(guest=guest.label),
+        ("sh", "-c", scripts.ABANDON, scripts.ABANDON_NAME, path, path + scripts.ABANDONED),
+        _guard(recovery, guest, on=executor, owner=recovery.node),
+        key_commands=(scripts.MOVE_COMMAND,),
+        phase=ABANDONING,
+    )
+
+
+def _verify_steps(recovery: Recovery) -> Iterator[Step]:
+    """Ask each target. The cluster's guest list shows the dead node's last status for minutes."""
+    for intake in recovery.intakes:
+        argv = ("sh", "-c", RUNNING, RUNNING_NAME, *(str(guest.id) for guest in intake.guests))
+        yield Step(intake.node, VERIFY, argv, timeout_s=_VERIFY_S, wait=True, phase=VERIFYING)
+
+
+def _guard(recovery: Recovery, guest: Guest, *, on: NodeName, owner: NodeName) -> str:
+    config = scripts.require_config(guest, owner, recovery.progress.digests[guest.id])
+    return guards.build_guard(*_node_guards(recovery, on), config, scripts.require_no_ha(guest))
+
+
+def _node_guards(recovery: Recovery, on: NodeName) -> tuple[str, ...]:
+    """Read the membership last, because the probes take seconds."""
+    absence = recovery.absence
+    return (
+        guards.require_hostname(on),
+        guards.require_cluster_name(absence.views.name),
+        scripts.require_silence(recovery.node, absence.views.ids.get(recovery.node), absence.addresses),
+        *scripts.require_same_ring(absence.ring[on]),
+    )
+
+
+def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
+    recovery = Recovery(args, facts)
+    view = recovery.absence.view
+    return {
+        "cluster": facts.views.name,
+        "config_version": facts.version,
+        "node": args.node,
+        "ring": [*sorted(view.member_ids)],
+        "ring_id": view.ring,
+        "expected": view.expected,
+        TARGETS: {str(move.guest.id): move.target.node for move in recovery.moves},
+        TO_START: [move.guest.id for move in recovery.moves if move.starts],
+        TO_ABANDON: [guest.id for guest in recovery.abandoned],
+    }
+
+
+def undo(args: Args, _facts: Facts) -> Text:
+    return UNDO.format(node=args.node)
+
+
+def attestation(args: Args, _facts: Facts) -> Text:
+    return ATTEST_OFF.format(node=args.node)
+
+
+RECOVER = Text("Recover {n} {n:guest|guests} from {node}")
+RECOVER_AND_ABANDON = Text("Recover {n} {n:guest|guests} from {node}, and abandon {abandoned}")
+ABANDON_ONLY = Text("Abandon {abandoned} {abandoned:guest|guests} of {node}")
+RECOVERING, ABANDONING, VERIFYING = Text("Recover the guests"), Text("Abandon guests"), Text("Check the result")
+DISABLE = Text("Disable replication job {job}")
+MOVE = Text("Move the config of {guest} to {target}")
+START = Text("Start {guest}")
+ABANDON = Text("Set the config of {guest} aside")
+VERIFY = Text("Check that the recovered guests run")
+UNDO = Text("Once {node} is back, migrate the guests to it. Changes that a replica lacked do not come back")
+ATTEST_OFF = Text("How do you know that {node} is powered off, and not just cut off from the network?")

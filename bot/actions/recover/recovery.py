@@ -1,0 +1,204 @@
+"""Decide what happens to each guest of the dead node."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property
+
+from bot.actions.recover.args import Args
+from bot.actions.recover.facts import Facts
+from bot.cluster.changes.absence import Absence
+from bot.cluster.impact.targets import Options, Target, TargetFinder
+from bot.cluster.placement.capacity import Intake
+from bot.cluster.placement.guest import Guest
+from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
+from bot.cluster.pve.onboot import Startup
+from bot.cluster.pve.recovery_state import RecoveryState
+from bot.cluster.pve.replication import ReplicationJob
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+BACKUP_LOCK = "backup"
+# A backup only reads the disks, and a start resumes a hibernated VM. Any other operation may have left the disks half
+# changed, or a second process on the target of a migration.
+_STARTABLE_LOCKS = frozenset({"", BACKUP_LOCK, "suspended"})
+
+
+@dataclass(frozen=True)
+class Move:
+    """One guest's recovery. `is_moved`: an earlier run has moved it, so only the start remains."""
+
+    guest: Guest
+    target: Target
+    starts: bool
+    lock: str = ""
+    unlocks: bool = False
+    is_moved: bool = False
+
+    @property
+    def is_locked(self) -> bool:
+        """Whether a lock that `recover` does not clear prevents the start."""
+        return self.lock not in _STARTABLE_LOCKS or (self.lock == BACKUP_LOCK and self.is_moved and not self.unlocks)
+
+
+@dataclass(frozen=True)
+class Recovery:
+    """The facts, interpreted for one command."""
+
+    args: Args
+    facts: Facts
+
+    @property
+    def node(self) -> NodeName:
+        return self.args.node
+
+    @cached_property
+    def absence(self) -> Absence[Facts]:
+        return Absence(self.node, self.facts)
+
+    @property
+    def progress(self) -> RecoveryState:
+        return self.facts.progress.any or RecoveryState()
+
+    @property
+    def startup(self) -> Startup:
+        return self.facts.startup.any or Startup()
+
+    @cached_property
+    def hosts(self) -> tuple[NodeName, ...]:
+        """The members on which the bot can run a step."""
+        return tuple(node for node in self.facts.command_nodes if node != self.node)
+
+    @cached_property
+    def guests(self) -> tuple[Guest, ...]:
+        """The guests and templates that are still on the node."""
+        return self.facts.guests_on(self.node)
+
+    def entry(self, guest: Guest) -> GuestEntry:
+        index = self.facts.index.any or GuestIndex()
+        return index.by_id.get(guest.id) or GuestEntry(guest.id, guest.kind, guest.node)
+
+    def is_ha(self, guest: Guest) -> bool:
+        """Whether HA manages the guest or has yet to release it. An ignored resource that HA has released is free."""
+        return guest.is_ha or guest.sid in self._ha_services
+
+    @cached_property
+    def _ha_services(self) -> frozenset[str]:
+        states = (ha for node, ha in self.facts.ha.by_node.items() if node in self.absence.ring)
+        return frozenset(sid for ha in states for sid in ha.services)
+
+    @cached_property
+    def abandoned(self) -> tuple[Guest, ...]:
+        return tuple(guest for guest in self.guests if guest.id in self.args.abandoned_ids and not self.is_ha(guest))
+
+    @cached_property
+    def options(self) -> Mapping[int, Options]:
+        """The possible targets of each guest that HA does not manage."""
+        finder = TargetFinder(self.facts, self.node)
+        return {guest.id: finder.options(guest) for guest in self.guests if not self.is_ha(guest)}
+
+    def _targets(self, guest: Guest) -> list[Target]:
+        found = self.options[guest.id].targets if guest.id in self.progress.digests else ()
+        return [target for target in found if target.node in self.hosts and self.args.to in {None, target.node}]
+
+    @cached_property
+    def _selected(self) -> list[Guest]:
+        return [guest for guest in self.guests if guest.id in self.options and self.args.selects(guest.id)]
+
+    @cached_property
+    def stranded(self) -> tuple[Guest, ...]:
+        """The selected guests that have no target."""
+        return tuple(guest for guest in self._selected if not self._targets(guest))
+
+    def reasons(self, guest: Guest) -> tuple[Text, ...]:
+        """Return why a stranded guest has no target."""
+        options, to = self.options[guest.id], self.args.to
+        if to in options.obstacles:
+            return (options.obstacles[to],)
+        unusable = (NO_ACCESS.format(node=each.node) for each in options.targets if each.node not in self.hosts)
+        return (*unusable, *options.reasons) or (NOT_READ,)
+
+    @cached_property
+    def unstarted(self) -> tuple[Guest, ...]:
+        """The guests that an earlier run moved, and did not get to start."""
+        notes = self.progress.notes
+        found = filter(None, map(self.facts.model.guest, sorted(notes.keys() & self.progress.digests.keys())))
+        return tuple(guest for guest in found if guest.node == notes[guest.id].target and not self.is_ha(guest))
+
+    @cached_property
+    def moves(self) -> tuple[Move, ...]:
+        """The guests to move or start, in startup order."""
+        intakes = {node: Intake(self.facts.model, node) for node in self.hosts}
+        moves = [
+            self._resume(guest)
+            for guest in self.unstarted
+            if guest.node in self.hosts and self.args.selects(guest.id) and self.args.starts(guest.id, by_default=True)
+        ]
+        # Guests with the fewest choices go first, then the largest.
+        for guest in sorted(self._selected, key=lambda guest: (len(self._targets(guest)), -guest.memory)):
+            if targets := self._targets(guest):
+                move = self._move(guest, self._choose(guest, targets, intakes))
+                moves.append(move)
+                intakes[move.target.node] = intakes[move.target.node].plus([_as_running(guest)] * move.starts)
+        return tuple(sorted(moves, key=lambda move: self.startup.position(move.guest.id)))
+
+    def _move(self, guest: Guest, target: Target) -> Move:
+        entry = self.entry(guest)
+        is_wanted = self.args.starts(guest.id, by_default=entry.starts_at_boot) and not entry.is_template
+        starts = is_wanted and entry.lock in _STARTABLE_LOCKS
+        return Move(guest, target, starts, entry.lock, unlocks=starts and entry.lock == BACKUP_LOCK)
+
+    def _resume(self, guest: Guest) -> Move:
+        """Plan the pending start. A backup lock is stale only if the config has not changed since it moved."""
+        lock = self.entry(guest).lock
+        unlocks = lock == BACKUP_LOCK and self.progress.digests[guest.id] == self.progress.notes[guest.id].digest
+        move = Move(guest, Target(NodeName(guest.node)), True, lock, unlocks, is_moved=True)
+        return replace(move, starts=not move.is_locked)
+
+    def _choose(self, guest: Guest, targets: Sequence[Target], intakes: Mapping[NodeName, Intake]) -> Target:
+        """Choose among the best targets by memory. Allocations decide: usage would change the plan by the minute."""
+        model, best = self.facts.model, targets[0]
+
+        def room(target: Target) -> tuple[bool, int]:
+            intake, capacity = intakes[target.node].plus([_as_running(guest)]), model.resources.nodes.get(target.node)
+            allocated = model.allocated_memory(target.node, stopped_too=True) + intake.memory_limits
+            return intake.expected_memory <= intake.free_memory, (capacity.memory if capacity else 0) - allocated
+
+        equal = (each for each in targets if (bool(each.risks), each.replica_s) == (bool(best.risks), best.replica_s))
+        return max(equal, key=room)
+
+    @property
+    def intakes(self) -> list[Intake]:
+        """The guests that start on each target."""
+        starting = [move for move in self.moves if move.starts]
+        return [
+            Intake(self.facts.model, node, tuple(_as_running(m.guest) for m in starting if m.target.node == node))
+            for node in sorted({move.target.node for move in starting})
+        ]
+
+    def reversed_jobs(self, move: Move) -> list[ReplicationJob]:
+        """Return the jobs that will replicate to the dead node (pve-guest-common 6.0.2, ReplicationState.pm)."""
+        jobs = (job for job in self.facts.model.replication.jobs if job.guest == move.guest.id)
+        return [job for job in jobs if job.target in {move.target.node, self.node}]
+
+    @property
+    def configured_votes(self) -> int:
+        file = self.absence.views.file
+        return file.votes if file else 0
+
+    @property
+    def is_quorum_forced(self) -> bool:
+        return self.absence.view.expected < self.configured_votes
+
+    @property
+    def has_work(self) -> bool:
+        return bool(self.abandoned) or any(move.starts or not move.is_moved for move in self.moves)
+
+
+def _as_running(guest: Guest) -> Guest:
+    return replace(guest, conditions=replace(guest.conditions, runs=True))
+
+
+NO_ACCESS = Text("{node}: the bot cannot run commands there")
+NOT_READ = Text("its config or disks could not be read")

@@ -1,0 +1,137 @@
+"""The result of `recover`, from where the configs are now and from the notes that the start steps leave."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bot.actions.recover import checks, notes
+from bot.actions.recover.args import Args
+from bot.actions.recover.facts import Facts
+from bot.actions.recover.plan import TARGETS, TO_ABANDON, TO_START
+from bot.actions.recover.recovery import Recovery
+from bot.cluster.placement.messages import format_guests
+from bot.core.action import Finding, Json, Report, Severity, Table
+from bot.core.i18n import Text
+from bot.core.introspect import format_command
+
+_DONE = frozenset({"started", "moved", "abandoned"})
+
+
+def report(args: Args, _before: Facts, after: Facts) -> Report:
+    recovery = Recovery(args, after)
+    if not (after.resources.by_node and after.progress.by_node):
+        return Report(Severity.UNKNOWN, UNKNOWN.format(node=args.node), commands=(f"impact {args.node}",))
+    outcomes = _outcomes(recovery)
+    is_done = _DONE.issuperset(outcomes.values())
+    is_back = bool(recovery.absence.seen_by or checks.signs_of_life(recovery))
+    findings = [*_failed_starts(recovery), *(_describe_return(recovery) if is_back else notes.describe_left(recovery))]
+    findings += notes.describe_backup_jobs(recovery)
+    next_, commands = ((), ()) if is_back else _next_steps(recovery, is_done=is_done)
+    places = {id_: after.model.guest(id_) for id_ in outcomes}
+    rows = tuple(
+        (guest.label if guest else str(id_), guest.node if guest else "—", OUTCOMES[outcomes[id_]])
+        for id_, guest in places.items()
+    )
+    data: dict[str, Json] = {
+        "node": args.node,
+        "guests": [
+            {"id": id_, "node": one.node if one else None, "outcome": outcomes[id_]} for id_, one in places.items()
+        ],
+        "left": [guest.id for guest in recovery.guests],
+    }
+    n = sum(outcome in {"started", "moved"} for outcome in outcomes.values())
+    headline = UNFINISHED if not is_done else RECOVERED if n else ABANDONED
+    return Report(
+        Severity.BAD if not is_done else Severity.WARNING if is_back else Severity.GOOD,
+        headline.format(node=args.node, n=n or len(outcomes)),
+        findings=tuple(findings),
+        tables=(Table((GUEST, NODE, RESULT), rows),),
+        next=next_,
+        commands=commands,
+        data=data,
+    )
+
+
+def failure_report(args: Args, before: Facts, after: Facts, _step: int) -> Report:
+    found = report(args, before, after)
+    if found.level in {Severity.UNKNOWN, Severity.BAD}:
+        return found
+    # Every start succeeded, so the final check failed: a guest has stopped again, or its node did not answer.
+    return replace(found, level=Severity.BAD, headline=NOT_CONFIRMED, next=(), commands=("guests",))
+
+
+def _outcomes(recovery: Recovery) -> dict[int, str]:
+    approved, model = recovery.facts.approved, recovery.facts.model
+    to_start, found = _ids(approved.get(TO_START)), {}
+    for id_ in _ids(approved.get(TARGETS)):
+        guest = model.guest(id_)
+        if guest is None or guest.node == recovery.node:
+            found[id_] = "not-moved"
+        elif id_ in to_start:
+            found[id_] = "not-started" if id_ in recovery.progress.notes else "started"
+        else:
+            found[id_] = "moved"
+    return found | {id_: "not-moved" if model.guest(id_) else "abandoned" for id_ in _ids(approved.get(TO_ABANDON))}
+
+
+def _ids(value: Json) -> list[int]:
+    return sorted(int(str(id_)) for id_ in value) if isinstance(value, list | dict) else []
+
+
+def _failed_starts(recovery: Recovery) -> list[Finding]:
+    return [
+        Finding(Severity.BAD, START_FAILED.format(guest=guest.label, node=guest.node, error=error))
+        for guest in recovery.unstarted
+        if (error := recovery.progress.notes[guest.id].error)
+    ]
+
+
+def _describe_return(recovery: Recovery) -> list[Finding]:
+    node = recovery.node
+    found = [Finding(Severity.BAD, IS_BACK.format(node=node), CHECK_UPTIME.format(node=node), command="nodes")]
+    if recovery.guests:
+        found.append(Finding(Severity.NOTE, STILL_THERE.format(node=node, guests=format_guests(recovery.guests))))
+    return [*found, *notes.describe_unstarted(recovery)]
+
+
+def _next_steps(recovery: Recovery, *, is_done: bool) -> tuple[tuple[Text, ...], tuple[str, ...]]:
+    node = recovery.node
+    if not is_done:
+        command = format_command("recover", recovery.args)
+        return (FINISH.format(command=command),), (command.removeprefix("/pve-cluster "),)
+    restore = (RESTORE, notes.configs_kept(recovery)) if recovery.facts.approved.get(TO_ABANDON) else ()
+    if not recovery.absence.is_listed:
+        return restore, ()
+    on_return = (RETURN_ALONE if recovery.is_quorum_forced else MAY_RETURN).format(node=node)
+    if any(guest.id in recovery.options for guest in recovery.guests):
+        return (*restore, on_return), ()
+    return (*restore, on_return, REMOVE.format(node=node)), (f"remove {node} --dry-run",)
+
+
+UNKNOWN = Text("The result of the recovery from {node} could not be read")
+RECOVERED = Text("Recovered {n} {n:guest|guests} from {node}")
+ABANDONED = Text("Abandoned {n} {n:guest|guests} of {node}")
+UNFINISHED = Text("The recovery from {node} is unfinished")
+NOT_CONFIRMED = Text("The guests were started, but not all of them were found running afterwards")
+GUEST, NODE, RESULT = Text("Guest"), Text("Node"), Text("Result")
+OUTCOMES = {
+    "started": Text("started"),
+    "moved": Text("moved, left stopped"),
+    "not-started": Text("moved, not started"),
+    "not-moved": Text("not moved"),
+    "abandoned": Text("abandoned"),
+}
+START_FAILED = Text("{guest} did not start on {node}: {error}", code="recover.start-failed")
+IS_BACK = Text("{node} responds again", code="recover.node-returned")
+CHECK_UPTIME = Text(
+    "Unless its uptime shows that {node} was off, it may still run the moved guests: power it off at once"
+)
+STILL_THERE = Text("These guests are still on {node}: {guests}", code="recover.still-there")
+FINISH = Text("Fix the cause, then finish the rest: {command}")
+RESTORE = Text("Restore the abandoned guests from their backups in Proxmox VE")
+MAY_RETURN = Text("After a repair, {node} can boot as it is: it learns of the moves before it starts any guest")
+RETURN_ALONE = Text(
+    "Boot the missing nodes one at a time, and let each rejoin first: together they could gain quorum and start the "
+    "guests of {node} again"
+)
+REMOVE = Text("If {node} is gone for good: /pve-cluster remove {node} --dry-run")

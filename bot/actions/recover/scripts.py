@@ -1,0 +1,121 @@
+"""The scripts and guards of `recover`."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from shlex import join, quote
+
+from bot.cluster.changes import guards
+from bot.cluster.changes.absence import PING, PORTS
+from bot.cluster.ha.config import HaResources
+from bot.cluster.ha.status import Ha
+from bot.cluster.placement.guest import Guest
+from bot.cluster.pve.guest_config import NODES_DIR
+from bot.cluster.pve.resources import QEMU
+from bot.cluster.quorum.quorumtool import QuorumView
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+from bot.core.preconditions import precondition
+
+MOVE_NAME, START_NAME, ABANDON_NAME = "recover-config", "start-recovered-guest", "abandon-guest"
+ABANDONED = ".abandoned"
+START_TIMEOUT_S = 600
+
+# pmxcfs renames atomically, and never lets two nodes hold the same VMID (pmxcfs.adoc).
+MOVE_COMMAND = 'mv "$from" "$to"'
+MOVE = f"""set -eu
+from=$1 to=$2 note=$3 pending=$4
+if [ -n "$pending" ]; then echo "$pending" >"$note"; else rm -f "$note"; fi
+{MOVE_COMMAND}
+"""
+ABANDON = f"""set -eu
+from=$1 to=$2
+{MOVE_COMMAND}
+"""
+
+# A failed start exits with 0, so that the other guests still start. Its note stays, and a later step fails the run.
+UNLOCK_COMMAND, START_COMMAND = '"$tool" unlock "$id"', '"$tool" start "$id"'
+START = f"""set -eu
+tool=$1 id=$2 note=$3 pending=$4 up_s=$5 unlock=$6
+runs() {{ [ "$("$tool" status "$id")" = "status: running" ]; }}
+log=$(mktemp)
+trap 'rm -f "$log"' EXIT
+if ! runs; then
+  [ -z "$unlock" ] || {UNLOCK_COMMAND} >"$log" 2>&1 || true
+  timeout -k 10 {START_TIMEOUT_S} {START_COMMAND} >>"$log" 2>&1 || echo "exit code $?" >>"$log"
+  cat "$log"
+  if ! runs; then
+    echo "$pending $(grep . "$log" | tail -n 3 | tr '\\n' ' ' | cut -c -300)" >"$note"
+    echo "ERROR: guest $id did not start" >&2
+    exit 0
+  fi
+fi
+rm -f "$note"
+echo "pve-cluster-bot: guest $id is running"
+sleep "$up_s"
+"""
+
+# A refused connection proves that a host is there, like an accepted one.
+CONNECT = """timeout 2 bash -c ': <>"/dev/tcp/$0/$1"' "$0" "$1" 2>&1 && echo connected"""
+_SILENCE = f"""command -v ping >/dev/null || {{ echo 'there is no ping here' >&2; exit 1; }}
+heard=$(for address in @ADDRESSES@; do
+  {{ ! {PING} "$address" >/dev/null 2>&1 || echo "$address answers ping"; }} &
+  for port in {" ".join(map(str, PORTS))}; do
+    {{ ! bash -c {quote(CONNECT)} "$address" "$port" | grep -Eq 'connected$|refused' || echo "$address answers on port $port"; }} &
+  done
+done; wait)
+[ -z "$heard" ] || {{ echo "$heard" >&2; exit 1; }}"""
+
+
+def tool(guest: Guest) -> str:
+    return "qm" if guest.kind == QEMU else "pct"
+
+
+def config_path(guest: Guest, node: str) -> str:
+    return f"{NODES_DIR}/{node}/{'qemu-server' if guest.kind == QEMU else 'lxc'}/{guest.id}.conf"
+
+
+def require_silence(node: NodeName, node_id: int | None, addresses: Sequence[str]) -> str:
+    """Require that the node has no corosync link to this one, and answers no probe."""
+    lines = [_SILENCE.replace("@ADDRESSES@", join(addresses))] if addresses else []
+    if node_id is not None:
+        link = f"corosync-cfgtool -n | grep -q '^nodeid: {node_id} reachable'"
+        lines.append(f"! {link} || {{ echo '{node} has a corosync link' >&2; exit 1; }}")
+    return precondition(SILENT.format(node=node), *lines)
+
+
+def require_same_ring(view: QuorumView) -> tuple[str, ...]:
+    """Require the approved membership. Its ring ID also reveals a node that returned and left again."""
+    ring = """printf '%s\\n' "$said" | sed -n 's/^Ring ID: *//p'"""
+    return *guards.require_ring(view), guards.require_output("ring ID", ring, view.ring, guards.MEMBERS)
+
+
+def require_config(guest: Guest, node: str, digest: str) -> str:
+    command = f"cat {config_path(guest, node)} | sha256sum | cut -c -64"
+    words = UNCHANGED.format(id=guest.id)
+    return guards.require_output(f"digest of {guest.id}.conf", command, digest, words, ALL_UNCHANGED)
+
+
+def require_no_ha(guest: Guest) -> str:
+    """Require that the guest is no HA resource, or an ignored one that the manager no longer lists."""
+    resources, status = HaResources.ARGV[-1], Ha.ARGV[-1]
+    state = (
+        f'awk \'/^[^[:space:]#]/ {{ own = /^(vm|ct):[[:space:]]*{guest.id}[[:space:]]*$/; if (own) state = "started" }} '
+        """own && $1 == "state" { state = $2 } END { print state }'"""
+    )
+    abort = f"{{ echo 'HA manages {guest.sid}' >&2; exit 1; }}"
+    return precondition(
+        NOT_HA.format(id=guest.id),
+        f"resources=$(cat {resources} 2>/dev/null) || [ ! -e {resources} ]",
+        f"manager=$(cat {status} 2>/dev/null) || [ ! -e {status} ]",
+        f"""case $(printf '%s\\n' "$resources" | {state}) in "" | ignored) ;; *) {abort} ;; esac""",
+        f"""case $manager in *'"{guest.sid}"'*) {abort} ;; esac""",
+        general=NONE_HA,
+    )
+
+
+SILENT = Text("{node} answers no probe")
+UNCHANGED = Text("the config of {id} is unchanged")
+ALL_UNCHANGED = Text("each guest's config is unchanged")
+NOT_HA = Text("HA does not manage {id}")
+NONE_HA = Text("HA manages none of the guests")

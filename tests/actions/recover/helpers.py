@@ -1,0 +1,89 @@
+"""The demo's sample cluster with its third node off, and a way to run a plan's steps there in process."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, replace
+
+from bot.commands.processor import Cluster, CommandProcessor
+from bot.core.action import CommandResult, NodeUnreachableError
+from bot.core.names import ClusterName
+from bot.demo.cluster import workloads
+from bot.demo.cluster.changes import resolve_program
+from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.output.files import guests
+from bot.demo.cluster.simulated import SimulatedCluster, pve_new
+from tests.support import in_process
+from tests.support.simulated_nodes import SimulatedNodes
+
+DEAD, FIRST, SECOND = "new03", "new01", "new02"
+RECOVER = f"recover {DEAD}"
+
+
+@dataclass
+class Site(SimulatedNodes):
+    """`answers` replaces the output of the reads that contain a word, by node and word. "" stands for every node."""
+
+    answers: dict = field(default_factory=dict)
+
+    def _answer(self, call):
+        found = super()._answer(call)
+        for (node, word), answer in self.answers.items():
+            if (node == call.node or (not node and isinstance(found, CommandResult))) and word in " ".join(call.argv):
+                if isinstance(answer, NodeUnreachableError):
+                    return answer
+                return (
+                    replace(found, stdout=answer(found.stdout)) if callable(answer) else CommandResult(node, 0, answer)
+                )
+        return found
+
+    def ask_bot(self, options="", **cluster_options):
+        return in_process.run(self, f"{RECOVER} {options}", **cluster_options)
+
+    def write(self, **fields):
+        """Change /etc/pve without a change of membership."""
+        self.cluster.change(lambda now: replace(pmxcfs.write(now, FIRST, **fields), changes=now.changes))
+
+    def write_file(self, path, text):
+        self.write(files=tuple((dict(self.cluster.situation.pve_of(FIRST).files) | {path: text}).items()))
+
+    def guard(self, step):
+        return self.cluster._run_guard(step.on, step.guard, 20)
+
+    def execute(self, steps):
+        """Apply the steps without their guards."""
+        for step in steps:
+            for stage in () if step.wait else resolve_program(step.argv).stages:
+                assert self.cluster._run_stage(step.on, stage).goes_on, step.argv
+
+    def report(self, plan, failed_at=None):
+        cluster = Cluster(ClusterName("lab"), self)
+        processor = CommandProcessor({cluster.name: cluster}, in_process.ACTIONS, in_process.OPT_IN_RULES)
+        if failed_at is None:
+            return processor.final_report(plan, None)
+        return processor.failure_report(plan, None, failed_at)
+
+    @property
+    def places(self):
+        return {id_: (node, runs) for id_, node, _, runs in guests(self.cluster.situation, FIRST)}
+
+
+def sample_site(*, is_dead=True, **changed):
+    """`changed` holds new `GuestSpec` fields by guest name."""
+    state = pve_new()
+    specs = tuple(replace(guest, **changed.get(guest.name, {})) for guest in state.layout.guests)
+    state = replace(state, layout=replace(state.layout, guests=specs, fence_s=None))
+    site = Site(SimulatedCluster(workloads.sample_cluster(state)))
+    if is_dead:
+        site.cluster.power(DEAD, "off")
+    return site
+
+
+def outline(plan):
+    """Return each step's node and name, and the VMID or job that it acts on."""
+    return [
+        (step.on, step.argv[3], step.argv[4].rpartition("/")[2] if "/" in step.argv[4] else step.argv[5])
+        if step.argv[0] == "sh"
+        else (step.on, *step.argv[1:])
+        for step in plan.steps
+        if not step.wait
+    ]
