@@ -10,15 +10,19 @@ from bot.core.i18n import Text
 
 def check(args: Args, facts: Facts) -> list[Finding]:
     removal = facts.for_node(args.node)
-    return cleanup.check(removal) if args.cleanup else _check_removal(removal)
+    return cleanup.check(removal) if args.cleanup else _check_removal(removal, args)
 
 
-def _check_removal(removal: Removal) -> list[Finding]:
+def _check_removal(removal: Removal, args: Args) -> list[Finding]:
     if not removal.ring:
         return [blocker(refusals.QUORUM_UNKNOWN.format(node=removal.node), START_COROSYNC)]
     if not removal.is_listed:
         return [_no_such_node(removal)]
-    found = [*quorum.check(removal), *offline.check(removal), *resources.check(removal)]
+    found = [
+        *quorum.check(removal),
+        *offline.check(removal),
+        *resources.check(removal, delete_jobs=args.delete_replication),
+    ]
     return [
         *found,
         *quorum.lowering_warnings(removal),

@@ -128,7 +128,7 @@ def _reference_steps(removal: Removal, found: NodeLeftovers) -> Iterator[Step]:
             removal, RULE_TITLE.format(node=removal.node, rule=rule.name), resources.rule_update_argv(rule, removal)
         )
     for job in found.jobs:
-        yield _step(removal, JOB_TITLE.format(job=job.id), ("pvesr", "delete", job.id, "--force"))
+        yield _step(removal, JOB_TITLE.format(job=job.id), resources.job_deletion_argv(job))
 
 
 def _step(

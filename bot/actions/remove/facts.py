@@ -33,6 +33,7 @@ from bot.core.names import NodeName
 class Args:
     node: NodeName
     cleanup: bool = field(default=False, kw_only=True)
+    delete_replication: bool = field(default=False, kw_only=True)
 
 
 @dataclass(frozen=True)

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 
-from bot.actions.remove import cleanup, quorum, recovery, scripts
+from bot.actions.remove import cleanup, quorum, recovery, resources, scripts
 from bot.actions.remove.facts import Args, Facts, Removal
 from bot.actions.remove.scripts import ARCHIVES
 from bot.cluster.changes import guards
@@ -40,7 +40,16 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     if args.cleanup:
         return cleanup.plan(removal)
     delnode = _delnode_step(removal)
-    return (_end_maintenance_step(removal, delnode.guard), delnode) if removal.in_maintenance else (delnode,)
+    before = (_end_maintenance_step(removal, delnode.guard),) if removal.in_maintenance else ()
+    return (*before, delnode, *(_job_steps(removal) if args.delete_replication else ()))
+
+
+def _job_steps(removal: Removal) -> Iterator[Step]:
+    """Yield the steps that delete the replication jobs. They come last, so that a failed removal keeps the jobs."""
+    guard = guards.build_guard(guards.require_hostname(removal.executor), scripts.not_listed_guard(removal.node))
+    for job in resources.replication_jobs(removal):
+        title = cleanup.JOB_TITLE.format(job=job.id)
+        yield Step(removal.executor, title, resources.job_deletion_argv(job), guard, timeout_s=TIMEOUT_S)
 
 
 def _end_maintenance_step(removal: Removal, preconditions: str) -> Step:
@@ -88,6 +97,8 @@ def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
         "config_version": removal.conf.version if removal.conf else None,
         "node": args.node,
     }
+    if args.delete_replication:
+        common["replication"] = [job.id for job in resources.replication_jobs(removal)]
     return common | (cleanup.find_leftovers(removal).data if args.cleanup else _membership_preconditions(removal))
 
 

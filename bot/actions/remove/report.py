@@ -99,6 +99,7 @@ def _removal_report(before: Removal, after: Removal) -> Report:
         filled,
         findings=(
             *left,
+            *_deleted_job_findings(before, after),
             *([Finding(Severity.NOTE, KEEP_CONFIGURED.format(node=after.node))] if _is_configured(after) else []),
         ),
         tables=(_table(after),),
@@ -106,6 +107,14 @@ def _removal_report(before: Removal, after: Removal) -> Report:
         next=_next_commands(after),
         data=_data(after),
     )
+
+
+def _deleted_job_findings(before: Removal, after: Removal) -> Iterator[Finding]:
+    left = after.facts.replication.by_node.get(after.executor)
+    jobs = resources.replication_jobs(before) if before.ring and left else ()
+    kept = {job.id for job in left.jobs} if left else set()
+    if deleted := ", ".join(job.id for job in jobs if job.id not in kept):
+        yield Finding(Severity.NOTE, _JOBS_GONE.format(jobs=deleted), resources.RECREATE_JOBS)
 
 
 def _outcome(before: Removal, after: Removal) -> tuple[Severity, Text]:
@@ -200,7 +209,9 @@ def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Repo
     if args.cleanup:
         return _cleanup_failure(removal, number)
     report = _removal_failure(before.for_node(args.node), removal)
-    if number == 0:
+    if args.delete_replication and not removal.is_listed and resources.replication_jobs(removal):
+        report = replace(report, findings=(*report.findings, *_job_findings(removal)), next=_next_commands(removal))
+    if number == 0 or not before.for_node(args.node).in_maintenance:
         return report
     ended = Finding(Severity.NOTE, MAINTENANCE_ENDED.format(node=args.node))
     return replace(report, findings=(*report.findings, ended))
@@ -265,6 +276,7 @@ LEFTOVER_KEY = Text("{file} still has the key of {node} (lines: {count})", code=
 DROP_KEY = Text("By hand: sed -i '/ root@{node}$/d' {file}")
 # `ssh-keygen -R` needs a hard link, which pmxcfs does not implement (pve-cluster 9.1.6, pmxcfs.c).
 DROP_HOST = Text("`remove {node} --cleanup` deletes this key")
+_JOBS_GONE = Text("Deleted replication jobs: {jobs}", code="remove.deleted-replication-jobs")
 LEFTOVER_JOB = Text("Replication job {job} still uses {node}", code="remove.leftover-replication-job")
 DROP_JOB = Text("By hand: pvesr delete {job} --force")
 

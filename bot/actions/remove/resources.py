@@ -17,13 +17,13 @@ RequiredFact: TypeAlias = tuple[PerNode[Any], Text]
 """A fact, and its description for the message shown if it cannot be read."""
 
 
-def check(removal: Removal) -> list[Finding]:
+def check(removal: Removal, *, delete_jobs: bool = False) -> list[Finding]:
     """Refuse while a resource depends on the node, or if that cannot be determined."""
     return [
         *check_guests(removal, refusals.GUESTS),
         *check_ha_services(removal, refusals.SERVICES),
         *_check_rules(removal),
-        *_check_replication(removal),
+        *_check_replication(removal, delete_jobs=delete_jobs),
         *_check_ceph(removal),
         *require_facts(
             removal, refusals.READ_FAILED, (*required_facts(removal.facts), (removal.facts.ceph, FACT_DAEMONS))
@@ -127,23 +127,39 @@ def suggest_rule_fix(rule: HaRule) -> Text:
 def replication_jobs(removal: Removal) -> tuple[ReplicationJob, ...]:
     """Return the replication jobs to or from the node.
 
-    A job's source is the node that holds the guest's config or, failing that, the node where it last ran.
+    A job's source is the node that holds the guest's config or, failing that, the node where it last ran. A job whose
+    guest was recovered on its target is about to be reversed (pve-guest-common, ReplicationState.pm: job_status).
     """
     own = removal.facts.replication.by_node.get(removal.executor)
     files = removal.facts.files.by_node.get(removal.executor)
     owners = {id_: node for node, ids in files.by_node.items() for id_ in ids} if files else {}
     found = own.jobs if own else ()
-    return tuple(job for job in found if removal.node in {job.target, owners.get(job.guest, job.source)})
+    return tuple(job for job in found if removal.node in _ends(job, owners.get(job.guest)))
 
 
-def _check_replication(removal: Removal) -> list[Finding]:
-    found = replication_jobs(removal)
+def _ends(job: ReplicationJob, owner: str | None) -> set[str]:
+    return {job.target, job.source if owner in {None, job.target} else str(owner)}
+
+
+def _check_replication(removal: Removal, *, delete_jobs: bool) -> list[Finding]:
+    node, found = removal.node, replication_jobs(removal)
+    if not found:
+        return []
     named = ", ".join(job.id for job in found)
-    text, force = (DELETE_JOBS_ONLINE, "") if removal.is_online else (DELETE_JOBS, " --force")
-    fix = text.format(commands="; ".join(f"pvesr delete {job.id}{force}" for job in found))
+    text = refusals.REPLICATION.format(node=node, jobs=named)
     if _guest_ids(removal):
-        fix = KEEP_JOBS.format(node=removal.node)
-    return [blocker(refusals.REPLICATION.format(node=removal.node, jobs=named), fix)] if found else []
+        return [blocker(text, KEEP_JOBS.format(node=node))]
+    if removal.is_online:
+        return [blocker(text, DELETE_JOBS_ONLINE.format(commands="; ".join(f"pvesr delete {job.id}" for job in found)))]
+    if delete_jobs:
+        return [Finding(Severity.WARNING, _JOBS_DELETED.format(node=node, jobs=named), RECREATE_JOBS)]
+    fix = DELETE_JOBS.format(node=node, commands="; ".join(" ".join(job_deletion_argv(job)) for job in found))
+    return [blocker(text, fix, f"remove {node} --delete-replication")]
+
+
+def job_deletion_argv(job: ReplicationJob) -> tuple[str, ...]:
+    """Return the command that drops a job without contacting its other node."""
+    return ("pvesr", "delete", job.id, "--force")
 
 
 def _check_ceph(removal: Removal) -> list[Finding]:
@@ -268,7 +284,12 @@ AVOID_FEWER = Text("The rule avoids every other node. Shorten its list: {command
 OBSOLETE_RULE = Text(
     "The HA rule {rule} avoids only {node}, so it has no effect without that node", code="remove.obsolete-rule"
 )
-DELETE_JOBS = Text("On a member: {commands} (--force is required because the node cannot clean up)")
+DELETE_JOBS = Text("Delete them with the node: /pve-cluster remove {node} --delete-replication. That runs {commands}")
+_JOBS_DELETED = Text(
+    "The plan deletes the replication jobs that use {node}: {jobs}. No disk is deleted",
+    code="remove.deletes-replication-jobs",
+)
+RECREATE_JOBS = Text("Afterwards, give these guests a new target in Datacenter → Replication")
 DELETE_JOBS_ONLINE = Text(
     "On a member: {commands}. This deletes the replicas too; keep both nodes online until it is done"
 )

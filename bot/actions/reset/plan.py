@@ -158,9 +158,17 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
         level,
         text.format(node=node, keys=_key_count(node, after), before=_key_count(node, before)),
         findings=_removal_findings(node, after) if listed else (),
-        next=(*(_removal_commands(node) if listed else ()), verbatim("/pve-cluster status")),
+        next=(*(_removal_commands(node) if listed else _join_command(node, after)), verbatim("/pve-cluster status")),
         data={"standalone": True, "keys": _key_count(node, after), "still_listed": listed},
     )
+
+
+def _join_command(node: NodeName, after: Facts) -> tuple[Text, ...]:
+    """Offer to join the cluster again, unless it lacks quorum or has a QDevice, which blocks a join."""
+    rest = after.other_views(node)
+    if rest.best is None or not rest.best.quorate or rest.file is None or rest.file.device:
+        return ()
+    return (verbatim(f"/pve-cluster join {rest.lowest_node} --node {node}"),)
 
 
 def _key_count(node: NodeName, facts: Facts) -> int:
