@@ -28,11 +28,11 @@ READY_S = 20
 
 @asynccontextmanager
 async def serve_bot(
-    lab: Lab, folder: Path, *, transport: str = "socket", root_password: bool = False
+    lab: Lab, folder: Path, *, transport: str = "socket", root_password: bool = False, watch_s: int = 0
 ) -> AsyncIterator[Site]:
     """Run `init`, then serve the bot with its files. It runs on this loop; use the site from threads.
 
-    The HTTP transport and the root password are edits that a user makes afterwards.
+    The HTTP transport, the root password and the watch's interval are edits that a user makes afterwards.
     """
     forkserver.ensure_running()  # `Site.shell` would start it in the lab's network, and later tests share it
     with inside(lab), LocalSlack() as slack:
@@ -44,6 +44,8 @@ async def serve_bot(
             if root_password:
                 (folder / "root_password").write_text(PASSWORD)
                 config["clusters"][CLUSTER]["root_password"] = "file:root_password"
+            if watch_s:
+                config["clusters"][CLUSTER]["watch"]["every_s"] = watch_s
         _describe(folder, slack)
         port: asyncio.Future[int] = asyncio.get_running_loop().create_future()
         bot = asyncio.create_task(server.serve(load(path), port.set_result))
