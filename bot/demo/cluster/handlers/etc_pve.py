@@ -19,7 +19,8 @@ def _files(host: HostContext) -> Files:
         f"{ROOT}/.members": lambda: files.members(state, node, host.clock),
         f"{ROOT}/.vmlist": lambda: files.vmlist(state, node),
         f"{ROOT}/.rrd": lambda: (
-            files.node_metrics(state, node, host.clock, host.defects.clock_off_s) + files.rrd(state, node, host.clock)
+            files.node_metrics(state, node, host.clock, host.defects.clock_off_s)
+            + files.rrd(state, node, host.clock, host.defects.clock_off_s)
         ),
         **({f"{ROOT}/pve-root-ca.pem": lambda: host.authority.own} if pve.root else {}),
         **{f"{ROOT}/{path}": partial(str, text) for path, text in pve.files},

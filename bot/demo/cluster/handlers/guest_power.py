@@ -6,9 +6,10 @@ from functools import partial
 
 from bot.cluster.operations.reboot.guests import scripts
 from bot.demo.cluster.handlers import ha_manager
-from bot.demo.cluster.handlers.guests import MEMORY, MOVE_S, TOOLS, move
+from bot.demo.cluster.handlers.guests import MOVE_S, TOOLS, move
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.guests import MEMORY
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guests
 from bot.demo.cluster.program import PACE, Invocation, ProcessOutput, Program, Scripts, single_stage

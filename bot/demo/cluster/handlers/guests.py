@@ -16,7 +16,7 @@ from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.handlers.disk import FOLDERS, NODES
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
-from bot.demo.cluster.model.guests import GuestSpec
+from bot.demo.cluster.model.guests import MEMORY, GuestSpec
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guest_config, guests
 from bot.demo.cluster.program import (
@@ -33,7 +33,6 @@ from bot.demo.cluster.program import (
 
 _GIB = 1024**3
 NODE_MEMORY, USED, CPUS = 64 * _GIB, 6 * _GIB, 16
-MEMORY = {QEMU: 4 * _GIB, LXC: 1 * _GIB}
 NFS = {"status": "available", "shared": 1, "maxdisk": 2048 * _GIB, "disk": 512 * _GIB}
 _LOCAL_TYPES = {"tank": "zfspool", "local-lvm": "lvmthin"}
 TOOLS = {"qm": (QEMU, "VM"), "pct": (LXC, "CT")}

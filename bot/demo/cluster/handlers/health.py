@@ -15,6 +15,8 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
             return ProcessOutput("/var/lib/dpkg/status\n")
         case DpkgStatus.ARGV | FenceLog.ARGV:
             return ProcessOutput(exit=1)  # nothing matches
+        case ZfsPools.ARGV if "zfspool: tank" in dict(host.now.pve_of(host.node).files).get("storage.cfg", ""):
+            return ProcessOutput("/proc/spl/kstat/zfs/tank/state:ONLINE\n")
         case ZfsPools.ARGV:
             return ProcessOutput("", f"grep: {argv[-1]}: No such file or directory\n", 2)
         case ThinPools.ARGV:

@@ -9,6 +9,7 @@ _LINES = {
     "qemu": ("cores: 2", "cpu: x86-64-v2-AES", "memory: 4096", "net0: virtio,bridge=vmbr0"),
     "lxc": ("cores: 2", "memory: 1024", "net0: name=eth0,bridge=vmbr0,ip=dhcp,type=veth"),
 }
+MEMORY = {"qemu": 4 << 30, "lxc": 1 << 30}
 NFS = "nfs"
 
 

@@ -26,7 +26,7 @@ def write(now: ClusterState, node: str, **changed: Any) -> ClusterState:
         listed = dict.fromkeys(stay, votes)
         now = replace(now, suspended=tuple(entry for entry in now.suspended if entry[0] not in stay))
         now = replace(now, forced=tuple(sorted({**dict(now.forced), **listed}.items())))
-    return _put(now, dict.fromkeys(stay, new))
+    return _put(now, dict.fromkeys(stay, new), changes=int(new.conf != old.conf))
 
 
 def make_standalone(now: ClusterState, node: str) -> ClusterState:

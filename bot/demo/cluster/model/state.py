@@ -65,6 +65,7 @@ class Service(StrEnum):
 
     COROSYNC = "corosync"
     QDEVICE = "corosync-qdevice"
+    PVESTATD = "pvestatd"
 
 
 @dataclass(frozen=True)

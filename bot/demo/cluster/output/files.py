@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from bot.cluster.links.failover_test import MARKER
 from bot.demo.cluster.model.conf import SimulatedConf
+from bot.demo.cluster.model.guests import MEMORY
 from bot.demo.cluster.model.state import DOWN_MS, ClusterState
 from bot.demo.cluster.output.cmap import COEFFICIENT_MS
 
@@ -83,15 +84,15 @@ def vmlist(now: ClusterState, node: str) -> str:
     return f'{{\n"version": 3,\n"ids": {{\n{rows}}}\n\n}}\n'
 
 
-def rrd(now: ClusterState, node: str, clock: float) -> str:
-    """Render the guest lines of /etc/pve/.rrd, omitting guests of offline nodes."""
-    ring = now.last_seen(node)
-    return "".join(
-        f"pve-vm-9.0/{id_}:{8640 * runs}:{now.layout.guest(id_).name}:{'running' if runs else 'stopped'}:0:"
-        f"{int(clock)}:2{(':0' if runs else ':U') * 16}\n"
-        for id_, owner, _, runs in guests(now, node)
-        if owner in ring
-    )
+def rrd(now: ClusterState, node: str, clock: float, offsets_s: Mapping[str, float] | None = None) -> str:
+    """Render the guest lines of /etc/pve/.rrd, each stamped by its node's clock, omitting those of offline nodes."""
+    ring, lines = now.last_seen(node), []
+    for id_, owner, kind, runs in guests(now, node):
+        if owner in ring:
+            at_s, status = int(clock + (offsets_s or {}).get(owner, 0)), "running" if runs else "stopped"
+            usage = f"0:{MEMORY[kind]}:{MEMORY[kind] // 2}{':0' * 13}" if runs else f"U:{MEMORY[kind]}{':U' * 14}"
+            lines.append(f"pve-vm-9.0/{id_}:{8640 * runs}:{now.layout.guest(id_).name}:{status}:0:{at_s}:2:{usage}\n")
+    return "".join(lines)
 
 
 def node_metrics(now: ClusterState, node: str, clock: float, offsets_s: Mapping[str, float]) -> str:
