@@ -1,4 +1,4 @@
-// A tour for the first visit. Each step explains an action and can perform it.
+// The tour for the first visit, and a second one about a dead node. Each step explains an action and can perform it.
 
 import { send } from "./composer.js";
 import { element } from "./dom.js";
@@ -6,10 +6,10 @@ import { say } from "./language.js";
 import { become, doing, go, onChange } from "./sim.js";
 
 const panel = document.getElementById("tour");
-const [ASKS, APPROVES, OPS] = ["U0ALICE", "U0CAROL", "C0OPS"];
+const [ASKS, APPROVES, OPS, SPARE] = ["U0ALICE", "U0CAROL", "C0OPS", "C0NEW"];
 const press = (action) => [...document.querySelectorAll(`#messages [data-action="${action}"]`)].at(-1)?.click();
 
-const STEPS = [
+const BASICS = [
   {
     title: () => say("Check the cluster", "Vérifier le cluster"),
     text: () => say("The bot queries all nodes and reports how many more failures the cluster tolerates. One of the four nodes is offline.", "Le bot interroge tous les nœuds et indique combien de pannes le cluster tolère encore. Un des quatre nœuds est hors ligne."),
@@ -68,9 +68,77 @@ const STEPS = [
   },
 ];
 
+const request = (title, text, label, line) => ({ title, text, label, act: () => send(`/pve-cluster ${line}`) });
+const approval = (text) => ({
+  title: () => say("A second person approves", "Une deuxième personne approuve"),
+  text,
+  label: () => say("Review as carol", "Examiner en tant que carol"),
+  user: APPROVES,
+  act: () => [...document.querySelectorAll('#messages [data-action$="approve"]')].at(-1)?.click(),
+});
+const power = (state) => doing(`new03 ${state}`, "/sim/node", { node: "new03", power: state });
+
+const RECOVERY = [
+  {
+    title: () => say("A cluster with guests", "Un cluster avec des invités"),
+    text: () => say("This rebuilds the three hosts of #pve-new as a watched cluster with HA, NFS and replication. It replaces whatever you built there.", "Les trois hôtes de #pve-new deviennent un cluster surveillé, avec HA, NFS et réplication. Ce que vous y avez construit est remplacé."),
+    label: () => say("Create it and list the guests", "Le créer et lister les invités"),
+    act: async () => {
+      await doing("pve-new", "/sim/guests", { cluster: "pve-new" });
+      await send("/pve-cluster guests");
+    },
+  },
+  {
+    title: () => say("A node loses power", "Un nœud perd son alimentation"),
+    text: () => say("new03 runs an HA guest, two guests on NFS and a replicated database. The alert arrives within seconds.", "new03 héberge un invité HA, deux invités sur NFS et une base de données répliquée. L'alerte arrive en quelques secondes."),
+    label: () => say("Power off new03", "Éteindre new03"),
+    act: () => power("off"),
+  },
+  request(
+    () => say("What does it cost?", "Quelles conséquences ?"),
+    () => say("Each guest gets a verdict, with the age of its surviving data. The alert has a button for this.", "Chaque invité reçoit un verdict, avec l'âge des données restantes. L'alerte a un bouton pour cela."),
+    () => say("Show the impact", "Afficher l'impact"),
+    "impact new03",
+  ),
+  request(
+    () => say("Recover the guests", "Récupérer les invités"),
+    () => say("HA restarts its own guest. The bot moves the others to nodes that have their disks or replicas, and starts them.", "HA redémarre son propre invité. Le bot déplace les autres vers des nœuds qui ont leurs disques ou leurs répliques, puis les démarre."),
+    () => say("Request recovery", "Demander la récupération"),
+    "recover new03",
+  ),
+  approval(() => say("Check the replica's age. Type new03 and state how you know it is off: a guest must never run twice.", "Vérifiez l'âge de la réplique. Saisissez new03 et indiquez comment vous savez qu'il est éteint : un invité ne doit jamais tourner deux fois.")),
+  request(
+    () => say("Remove the node", "Retirer le nœud"),
+    () => say("Once the recovery is done, new03 has no guests. Remove it, with the replication jobs that still use it.", "Une fois la récupération terminée, new03 n'a plus d'invités. Retirez-le, avec les tâches de réplication qui l'utilisent encore."),
+    () => say("Request removal of new03", "Demander le retrait de new03"),
+    "remove new03 --delete-replication",
+  ),
+  approval(() => say("Type new03 and confirm again that it is off.", "Saisissez new03 et confirmez de nouveau qu'il est éteint.")),
+  {
+    title: () => say("The node is repaired", "Le nœud est réparé"),
+    text: () => say("After the removal, boot new03. It still has its old guest configs, but starts nothing without quorum. A reset deletes them.", "Après le retrait, démarrez new03. Il a encore ses anciennes configurations d'invités, mais ne démarre rien sans quorum. Une réinitialisation les supprime."),
+    label: () => say("Power on and request a reset", "Rallumer et demander la réinitialisation"),
+    act: async () => {
+      await power("on");
+      await send("/pve-cluster reset new03");
+    },
+  },
+  approval(() => say("The card lists the outdated configs. Type new03 and approve.", "La carte liste les configurations périmées. Saisissez new03 et approuvez.")),
+  request(
+    () => say("Join it again", "Le réintégrer"),
+    () => say("Once the reset is done, new03 is an empty standalone host.", "Une fois la réinitialisation terminée, new03 est un hôte autonome et vide."),
+    () => say("Request the join", "Demander l'ajout"),
+    "join new01 --node new03",
+  ),
+  approval(() => say("After this, the cluster has three votes again. Nobody needed a shell.", "Le cluster retrouve ensuite ses trois votes. Personne n'a eu besoin d'un shell.")),
+];
+
+const TOURS = { basics: { steps: BASICS, channel: OPS }, recovery: { steps: RECOVERY, channel: SPARE } };
+const tour = () => TOURS[localStorage.tourName] ?? TOURS.basics;
+
 function drawTour() {
   const at = Number(localStorage.tour ?? 0);
-  const step = STEPS[at];
+  const step = tour().steps[at];
   panel.hidden = !step;
   const print = step ? at + step.title() : "";
   if (panel.dataset.drawn === print) return;
@@ -88,15 +156,16 @@ function footer(step, at) {
     "footer",
     {},
     button(step.label(), () => take(step, at), "primary"),
-    button(say("End the tour", "Terminer la visite"), () => turnTo(STEPS.length)),
-    element("small", { textContent: `${at + 1} / ${STEPS.length}` }),
+    ...(step === BASICS[0] ? [button(say("Or recover a dead node", "Ou récupérer un nœud en panne"), () => begin("recovery"))] : []),
+    button(say("End the tour", "Terminer la visite"), () => turnTo(tour().steps.length)),
+    element("small", { textContent: `${at + 1} / ${tour().steps.length}` }),
   );
 }
 
 async function take(step, at) {
   panel.inert = true;
   await become(step.user ?? ASKS);
-  await go(OPS);
+  await go(tour().channel);
   await step.act();
   panel.inert = false;
   turnTo(at + 1);
@@ -108,5 +177,11 @@ function turnTo(step) {
   document.getElementById("line").focus();
 }
 
-document.getElementById("again").addEventListener("click", () => turnTo(0));
+function begin(name) {
+  localStorage.tourName = name;
+  turnTo(0);
+}
+
+document.getElementById("again").addEventListener("click", () => begin("basics"));
+document.getElementById("recovery").addEventListener("click", () => begin("recovery"));
 onChange(drawTour);
