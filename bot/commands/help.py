@@ -57,7 +57,7 @@ def help_report(actions: Mapping[str, Action], topic: str | None) -> Report:
 
 def _overview(actions: Mapping[str, Action]) -> Report:
     groups = [(title, [actions[name] for name in names if name in actions]) for title, names in GROUPS]
-    pairs = [(title, _describe(members)) for title, members in groups if members]
+    pairs = [(title, _list_briefly(members)) for title, members in groups if members]
     grouped = {"help", *(name for _, names in GROUPS for name in names)}
     if others := [action for name, action in actions.items() if name not in grouped]:
         listed = verbatim(", ".join(f"`{action.name}`" for action in others))
@@ -69,6 +69,11 @@ def _overview(actions: Mapping[str, Action]) -> Report:
         next=(FIRST, EACH, KNOWN_TOPICS.format(known=", ".join(f"`help {topic}`" for topic in TOPICS))),
         data={"actions": list[Json](actions), "topics": list[Json](TOPICS)},
     )
+
+
+def _list_briefly(actions: Iterable[Action]) -> Text:
+    named = ((verbatim(f"`{action.name}`"), _HINTS.get(action.name)) for action in actions)
+    return _lines([join_texts((join_texts((name, hint), " ") if hint else name for name, hint in named), " · ")])
 
 
 def _describe(actions: Iterable[Action]) -> Text:
@@ -118,17 +123,33 @@ def _subcommand_data(action: Action, verb: AnySubcommand) -> dict[str, Json]:
 
 GROUPS = (
     (Text("Check health"), ("status", "nodes", "diagnose", "tasks")),
-    (Text("Guests and their data"), ("guests", "guest", "storage", "backups", "replication", "ceph")),
+    (Text("Guests and their data"), ("guests", "guest", "storage", "ceph", "backups", "replication")),
     (Text("Node failure"), ("impact", "recover")),
     (Text("Maintain"), ("maintenance", "evacuate", "ha", "certs", "pmxcfs", "daemon")),
     (Text("Patch"), ("updates", "update", "reboot", "return")),
     (Text("Quorum and network"), ("corosync", "links", "qdevice", "expected")),
-    (
-        Text("Add or remove nodes"),
-        ("wizard", "build", "create", "join", "remove", "reset"),
-    ),
+    (Text("Add or remove nodes"), ("wizard", "build", "create", "join", "remove", "reset")),
     (Text("Track changes"), ("requests", "audit")),
 )
+# To fit one screen, the overview describes only the actions whose names say too little, and those in a few words.
+_HINTS: Mapping[str, Text] = {
+    "diagnose": Text("causes and fixes"),
+    "guests": Text("find"),
+    "guest": Text("start, shut down, migrate"),
+    "impact": Text("what would we lose?"),
+    "recover": Text("start a dead node's guests elsewhere"),
+    "evacuate": Text("migrate all guests"),
+    "pmxcfs": Text("back up /etc/pve"),
+    "daemon": Text("restart one"),
+    "updates": Text("what is pending"),
+    "update": Text("install"),
+    "return": Text("back into service"),
+    "expected": Text("votes"),
+    "wizard": Text("guided setup"),
+    "build": Text("a whole cluster"),
+    "create": Text("its first node"),
+    "reset": Text("make a node standalone"),
+}
 OTHER = Text("Other actions")
 OVERVIEW = Text("Usage: /pve-cluster ACTION")
 HELP_SUMMARY = Text("Show help for an action or topic")

@@ -201,7 +201,7 @@ def authorize(who: User, command: Command, cluster: ClusterName | None, rules: S
         if rule.groups and _matches_command(rule, command, cluster) and not who.groups & rule.groups:
             raise UserError(_not_in_group(who, rule).format(action=command.action.name))
     if not is_enabled(command.action.name, risk_of(command), cluster, rules):
-        raise UserError(NOT_ENABLED.format(action=command.action.name, rule=enabling_rule([command.action.name])))
+        raise UserError(NOT_ENABLED.format(action=command.action.name, rule=_enabling_rule(command.action.name)))
 
 
 def is_enabled(action: str, risk: Risk, cluster: ClusterName | None, rules: Sequence[Rule]) -> bool:
@@ -215,10 +215,8 @@ def is_enabled(action: str, risk: Risk, cluster: ClusterName | None, rules: Sequ
     return any((rule.groups or rule.actions) and _matches(rule, action, risk, cluster) for rule in applicable)
 
 
-def enabling_rule(actions: Iterable[str]) -> str:
-    """Return the lines of config.toml that give the actions to a group of operators."""
-    listed = ", ".join(f'"{action}"' for action in sorted(actions))
-    return f'[[policy]]\nactions = [{listed}]\ngroups = ["operators"]\napprovals = [{{ group = "operators" }}]'
+def _enabling_rule(action: str) -> str:
+    return f'[[policy]]\nactions = ["{action}"]\ngroups = ["operators"]\napprovals = [{{ group = "operators" }}]'
 
 
 def is_authorized(who: User, command: Command, cluster: ClusterName | None, rules: Sequence[Rule]) -> bool:

@@ -6,22 +6,37 @@ Actions only have to write the sentence, and users do not have to retype the com
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from bot.commands.parser import SLASH, parse
+from bot.commands.policy import OPT_IN_ACTIONS, Rule, is_enabled, risk_of
 from bot.core.action import Action, Finding, Report
 from bot.core.i18n import Text, UserError
+from bot.core.names import ClusterName
 from bot.core.overrides import CAN_ACCEPT
 
 _COMMAND = re.compile(rf"{SLASH} ((?:[^,;:()!?“”\n]|[,:](?=\S))*)")
 _PLACEHOLDER = re.compile(r"[A-Z…{]")  # NODE, KEY=VALUE…: for the user to fill in
 
 
-def add_suggestions(report: Report, actions: Mapping[str, Action]) -> Report:
-    """Fill in `Report.asks`, and `Finding.command` where it is empty."""
-    findings = tuple(_with_suggestion(found, actions) for found in report.findings)
-    steps = dict.fromkeys(extract_command(step, actions) for step in report.next)
+def add_suggestions(
+    report: Report,
+    actions: Mapping[str, Action],
+    rules: Sequence[Rule] | None = None,
+    cluster: ClusterName | None = None,
+) -> Report:
+    """Fill in `Report.commands`, and `Finding.command` where it is empty. Omit commands that `rules` leave off."""
+
+    def if_enabled(line: str) -> str:
+        if rules is None or line.partition(" ")[0] not in OPT_IN_ACTIONS or not _is_command(line, actions):
+            return line
+        command = parse(line, actions)
+        return line if is_enabled(command.action.name, risk_of(command), cluster, rules) else ""
+
+    suggested = (_with_suggestion(found, actions) for found in report.findings)
+    findings = tuple(replace(found, command=if_enabled(found.command)) for found in suggested)
+    steps = dict.fromkeys(if_enabled(extract_command(step, actions)) for step in report.next)
     has_button = {"", *(found.command for found in findings)}
     return replace(report, findings=findings, commands=tuple(line for line in steps if line not in has_button))
 

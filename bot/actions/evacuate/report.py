@@ -155,7 +155,7 @@ def _guest_findings(evac: Evacuation, guest: Guest, target: NodeName) -> list[Fi
             Finding(
                 Severity.BAD,
                 DOWN.format(guest=guest.label, node=evac.node),
-                _start_advice(guest),
+                _start_advice(guest, is_locked=bool(now.conditions.lock)),
             )
         )
     if guest.is_ha or now.is_ha:  # `qm migrate` of an HA guest only queues a request
@@ -188,9 +188,11 @@ def _tool(guest: Guest) -> str:
     return "qm" if guest.sid.startswith("vm:") else "pct"
 
 
-def _start_advice(guest: Guest) -> Text:
+def _start_advice(guest: Guest, *, is_locked: bool = False) -> Text:
     """Leave an HA guest to HA, which retries by itself and rejects a start in the error state."""
-    return SEE_HA_STATUS if guest.is_ha else START.format(command=f"{_tool(guest)} start {guest.id}")
+    if guest.is_ha:
+        return SEE_HA_STATUS
+    return (START if is_locked else START_BY_BOT).format(id=guest.id, command=f"{_tool(guest)} start {guest.id}")
 
 
 STATE_UNKNOWN = Text("Cannot read the guest list on {node}")
@@ -217,6 +219,7 @@ LOCKED = Text("{guest} is still locked ({lock})", code="evacuate.leftover-lock")
 UNLOCK = Text("Once no migration is running, run {tool} unlock {id} on its node. Check the target for leftover disks")
 DOWN = Text("{guest} was running and is now stopped on {node}", code="evacuate.guest-down")
 START = Text("On that node: {command}")
+START_BY_BOT = Text("Run /pve-cluster guest start {id}, or on that node: {command}")
 HA_MAY_STILL_MOVE = Text(
     "HA may still migrate {guest}: a queued command is not cancelled", code="evacuate.ha-migration-pending"
 )

@@ -79,7 +79,9 @@ STALE_SERVED = Text(
     "{node} serves an outdated certificate: pveproxy was not reloaded after the last renewal",
     code="cert.served-differs",
 )
-RELOAD = Text("On {node}: systemctl reload-or-restart pveproxy")
+RELOAD = Text(
+    "Run /pve-cluster daemon restart pveproxy --node {node}, or on the node: systemctl reload-or-restart pveproxy"
+)
 FINGERPRINTS = Text("{node}: serves {shown}; {file} is {own}")
 NOT_YET_VALID = Text(
     "{node}: {file} is not valid for another {minutes} min by the bot's clock: the issuer's clock was ahead",

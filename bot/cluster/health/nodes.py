@@ -12,7 +12,7 @@ from bot.cluster.health.cause_facts import CauseFacts
 from bot.cluster.health.coverage import Reads
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.root_disk import RootDisk, RootInodes
-from bot.cluster.host.services import HA_UNITS, WATCHDOG_MUX, Daemons, Service
+from bot.cluster.host.services import HA_UNITS, RESTARTABLE, WATCHDOG_MUX, Daemons, Service
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
@@ -125,7 +125,14 @@ class NodeHealth:
             return ENABLE
         if unit == WATCHDOG_MUX:
             return REPAIR_WATCHDOG if service.failed else START_HA
-        return RESTART_PVESTATD if unit == "pvestatd" else START
+        return self._offer_restart(node, unit, RESTART_PVESTATD if unit == "pvestatd" else START)
+
+    def _offer_restart(self, node: NodeName, unit: str, fix: Text) -> Text:
+        """Put `daemon restart` before the shell commands, unless the node cannot write and must be repaired first."""
+        if unit not in RESTARTABLE or any(found.level is Severity.BAD for found in self._check_storage(node)):
+            return fix
+        # Findings that are merged over several nodes lose `only`.
+        return _PREFIXED.format(only=BY_BOT.format(unit=unit, node=node), fix=fix.format(node=node, unit=unit))
 
     def _check_metrics(self, node: NodeName) -> Iterator[Finding]:
         metrics, clock, log = (
@@ -137,7 +144,7 @@ class NodeHealth:
             return
         now_us = metrics.asked_at_us + clock.offset_us
         updated_s = metrics.updated_s.get(self.members.by_node[node].me)
-        fix = RESTART_PVESTATD.format(node=node)
+        fix = self._offer_restart(node, "pvestatd", RESTART_PVESTATD.format(node=node))
         if updated_s is None:
             # .rrd is kept in memory, so it is empty after a boot, a join or a restart of pmxcfs.
             if not (log and now_us - log.started_us < STARTUP_S * SECOND_US):
@@ -201,6 +208,8 @@ METRICS_STALE = Text(
     "pvestatd on {node} has published no status for {seconds} s: {impact}", code="service.pvestatd-stale"
 )
 METRICS_MISSING = Text("pvestatd on {node} has published no recent status: {impact}", code="service.pvestatd-no-status")
+BY_BOT = Text("Run /pve-cluster daemon restart {unit} --node {node}, or use a shell. ")
+_PREFIXED = Text(en="{only}{fix}", fr="{only}{fix}")
 START = Text("On {node}: journalctl -u {unit}; systemctl start {unit}")
 UNMASK = Text("On {node}: systemctl unmask {unit}; systemctl enable --now {unit}")
 ENABLE = Text("{unit} is disabled, so it does not start at boot. On {node}: systemctl enable --now {unit}")

@@ -379,7 +379,8 @@ FIXES = {
     ),
     refusals.HA_PINNED.code: Text("Change the rule to allow another node, or leave the guest on {node} with --keep"),
     refusals.LOCKED.code: Text(
-        "Wait for the task to finish. Only if no task or backup job is running on any node, clear the lock on {node}: "
+        "Wait for the task to finish: /pve-cluster tasks. `guest unlock {id}` clears a stale backup lock. For another "
+        "lock, only if no task is running on any node, on {node}: "
         "qm unlock {id} (containers: pct unlock {id})"
     ),
     refusals.PRECONDITIONS_UNKNOWN.code: Text("On {node}: pvesh get /nodes/{node}/{kind}/{id}/migrate"),

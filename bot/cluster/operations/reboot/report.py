@@ -225,7 +225,9 @@ NO_STATUS = Text("Cannot check which guests run on {node}", code="reboot.guest-s
 CHECK_PVESTATD = Text("On {node}: systemctl status pvestatd")
 PLACED_BY_HA = Text("HA has placed these guests on other nodes: {guests}", code="reboot.placed-by-ha")
 LOCKED = Text("These guests are locked: {guests}", code="reboot.guests-locked")
-UNLOCK = Text("Wait for their tasks. If none is running, on the guest's node: qm unlock ID or pct unlock ID")
+UNLOCK = Text(
+    "Wait for their tasks: /pve-cluster tasks. If none is running, on the guest's node: qm unlock ID or pct unlock ID"
+)
 NEXT = Text("Continue with /pve-cluster {line}")
 BRING_BACK = Text("To bring the guests back: /pve-cluster return {node} --guests {ids}")
 RETRY = Text("To try again: {command}")

@@ -1,0 +1,71 @@
+"""`daemon restart` with real systemd, on a unit that has the dependencies of Proxmox's pvedaemon.service."""
+
+import pytest
+
+from bot.approvals.request import State
+from bot.config.loader import load
+from tests.lab.change_driver import assert_state, open_driver
+from tests.lab.conftest import config_file
+from tests.lab.network import connector
+
+pytestmark = pytest.mark.parametrize("booted", [{"count": 2, "links": 1}], indirect=True)
+NODE = "pve02"
+LINE = f"daemon restart pvedaemon --node {NODE}"
+UNIT = """[Unit]
+Wants=corosync.service pve-cluster.service
+StartLimitIntervalSec=1h
+StartLimitBurst=2
+[Service]
+ExecStart=/bin/sh -c 'test ! -e /run/broken && exec sleep infinity'
+ExecReload=/bin/true
+Restart=on-failure
+"""
+INSTALL = f"""systemctl stop pvedaemon; systemctl reset-failed; rm -f /run/broken
+cat >/etc/systemd/system/pvedaemon.service <<'EOF'
+{UNIT}EOF
+systemctl daemon-reload"""
+BREAK = "touch /run/broken; systemctl start pvedaemon; until systemctl is-failed -q pvedaemon; do sleep 0.1; done"
+
+
+@pytest.fixture
+def sh(booted):
+    def run(script):
+        done = booted.exec(NODE, "bash", "-ec", script)
+        assert done.returncode == 0, done.stderr
+        return done.stdout.strip()
+
+    return run
+
+
+@pytest.fixture(scope="module")
+def bot(booted, tmp_path_factory):
+    with open_driver(load(config_file(booted, tmp_path_factory.mktemp("bot"))), connector(booted)) as driver:
+        yield driver
+
+
+def test_stopped_pvestatd_publishes_again(sh, bot):
+    sh("systemctl stop pvestatd")
+    request = bot.change(f"daemon restart pvestatd --node {NODE}")
+    assert_state(request, State.SUCCEEDED)
+    assert sh("systemctl is-active pvestatd") == "active"
+
+
+def test_running_daemon_keeps_its_processes(sh, bot):
+    sh(f"{INSTALL}; systemctl start pvedaemon")
+    before = sh("systemctl show -p MainPID pvedaemon")
+    assert_state(bot.change(LINE), State.SUCCEEDED)
+    assert sh("systemctl show -p MainPID pvedaemon") == before
+
+
+def test_daemon_that_dies_after_its_start_fails_the_run(sh, bot):
+    sh(f"{INSTALL}; {BREAK}")
+    assert_state(bot.change(LINE), State.FAILED)
+
+
+def test_start_limit_is_cleared_and_corosync_stays_stopped(sh, bot):
+    sh(f"{INSTALL}; {BREAK}; rm /run/broken; systemctl stop corosync")
+    try:
+        assert_state(bot.change(LINE), State.SUCCEEDED)
+        assert sh("systemctl is-active pvedaemon corosync").split() == ["active", "inactive"]
+    finally:
+        sh("systemctl start corosync")
