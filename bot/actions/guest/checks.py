@@ -27,7 +27,7 @@ def check_node(guest: Selected) -> list[Finding]:
     if best and not best.quorate and not guest.is_standalone:
         return [blocker(NO_QUORUM.format(votes=best.total, needed=best.needed), STATUS)]
     if not guest.is_reachable:
-        return [offer(blocker(NODE_OFFLINE.format(guest=guest.label, node=node)), "diagnose")]
+        return [offer(blocker(NODE_OFFLINE.format(guest=guest.label, node=node)), f"impact {node}")]
     members = facts.members.by_node.get(node)
     if not guest.is_standalone and not (members and members.quorate):
         return [blocker(refusals.READ_ONLY.format(node=node), WAIT)]

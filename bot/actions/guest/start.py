@@ -34,7 +34,7 @@ def _check_not_running(guest: Selected) -> Iterator[Finding]:
     """Refuse a second copy. A node keeps running a guest whose configuration was moved away while it was isolated."""
     if guest.status == RUNNING:
         yield blocker(ALREADY_RUNNING.format(guest=guest.label, node=guest.node))
-    if nodes := [node for node, process in guest.facts.processes.by_node.items() if process.is_running]:
+    elif nodes := [node for node, process in guest.facts.processes.by_node.items() if process.is_running]:
         yield blocker(RUNS_ELSEWHERE.format(guest=guest.label, nodes=", ".join(nodes), node=guest.node), STOP_COPY)
 
 
@@ -47,6 +47,8 @@ def _describe(guest: Selected) -> Iterator[Finding]:
     if guest.entry.lock == HIBERNATED_LOCK:
         yield Finding(Severity.NOTE, checks.HIBERNATED.format(guest=guest.label))
     manager = facts.ha_facts.state
+    if manager and guest.is_ha and guest.node not in manager.armed:
+        yield Finding(Severity.NOTE, ARMS_WATCHDOG.format(node=guest.node, seconds=manager.WATCHDOG_S))
     if manager and manager.nodes.get(guest.node) == MAINTENANCE:
         yield Finding(Severity.WARNING, (HA_LEAVES if guest.is_ha else IN_MAINTENANCE).format(**values))
     placed, free = facts.model.guest(guest.id), Intake(facts.model, guest.node).free_memory
@@ -84,6 +86,9 @@ STOP_COPY = Text("Unless it is migrating, shut that copy down from inside the gu
 NOT_CHECKED = Text("Not checked: whether the guest is running on {nodes}", code="guest.copy-not-checked")
 CONFIRM_OFF = Text("If the guest was recovered from there, approve only if that node is powered off")
 BY_HA = Text("HA starts {guest} and keeps it running: its requested state becomes started", code="guest.ha-start")
+ARMS_WATCHDOG = Text(
+    "With an active HA resource, {node} resets {seconds} s after losing quorum", code="guest.arms-watchdog"
+)
 IN_MAINTENANCE = Text("{node} is in maintenance, so {guest} may soon be stopped again", code="guest.in-maintenance")
 HA_LEAVES = Text("{node} is in maintenance, so HA may move {guest} to another node", code="guest.ha-leaves-node")
 LOW_MEMORY = Text("{node} has {free} of memory free, and {guest} may use up to {most}", code="guest.low-memory")

@@ -1,0 +1,222 @@
+"""`guest` on the simulated cluster: refusals, cards, guards and results."""
+
+from dataclasses import replace
+
+import pytest
+
+from bot.actions.guest import scripts
+from bot.commands.aliases import expand_alias
+from bot.core.action import Severity
+from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.defects import NONE
+from bot.demo.cluster.model.state import ClusterState, Layout, Power
+from bot.demo.cluster.simulated import SimulatedCluster
+from tests.actions.patch_day.harness import NODES, PLAIN, PatchDay
+from tests.support.in_process import run
+from tests.support.simulated_nodes import SimulatedNodes
+
+pytestmark = pytest.mark.integration
+
+HA_RESOURCES = "ha/resources.cfg"
+STANDALONE = ClusterState(Layout(nodes=NODES[:1], has_qdevice=False, standalone=True))
+ONE_OFF = PLAIN.with_power("pve03", Power.OFF)
+
+
+class EditedNodes(SimulatedNodes):
+    """Replace text in the output of the reads whose command contains a word."""
+
+    edits = ()
+
+    def _answer(self, call):
+        answer = super()._answer(call)
+        for word, old, new in self.edits if hasattr(answer, "stdout") else ():
+            if any(word in part for part in call.argv):
+                answer = replace(answer, stdout=answer.stdout.replace(old, new))
+        return answer
+
+
+def ask(line, state=PLAIN, *edits, **options):
+    nodes = EditedNodes(SimulatedCluster(state, defects=NONE, pace=0))
+    nodes.edits = edits
+    return run(nodes, line, **options)
+
+
+def written(state=PLAIN, **fields):
+    return pmxcfs.write(state, "pve01", **fields)
+
+
+def locked(vmid, lock):
+    return written(locks=((vmid, lock),))
+
+
+def in_ha(sid, state="started"):
+    files = {**dict(PLAIN.pve_of("pve01").files), HA_RESOURCES: f"{sid.replace(':', ': ')}\n\tstate {state}\n\n"}
+    return written(files=tuple(files.items()))
+
+
+def status(word):
+    return scripts.STATE_NAME, "status: running", f"qmpstatus: {word}\nstatus: running"
+
+
+def ha_state(word):
+    return "manager_status", '"started"', f'"{word}"'
+
+
+HA = in_ha("vm:100")
+BACKUP = (scripts.BACKUPS_NAME, "", "UPID:pve01:00000F11:00079072:6B2E7BEE:vzdump::root@pam:\n")
+TEMPLATE = ("onboot", "101.conf:memory: 4096", "101.conf:template: 1")
+
+
+@pytest.mark.parametrize(
+    ("line", "state", "edits", "code", "offer"),
+    [
+        ("start 101", ONE_OFF.with_power("pve02", Power.OFF), (), "guest.no-quorum", "status"),
+        ("start qemu301", ONE_OFF, (), "guest.node-offline", "impact pve03"),
+        ("migrate 300", ONE_OFF, (), "guest.node-offline", "impact pve03"),
+        ("migrate 100 pve03", ONE_OFF, (), "evacuate.target-offline", "status"),
+        ("migrate 100 pve09", PLAIN, (), "evacuate.unknown-target", ""),
+        ("migrate 100 pve01", PLAIN, (), "guest.already-on-node", ""),
+        ("migrate 100", STANDALONE, (), "guest.standalone", ""),
+        ("start 100", PLAIN, (), "guest.already-running", ""),
+        ("shutdown 101", PLAIN, (), "guest.already-stopped", ""),
+        ("reboot 101", PLAIN, (), "guest.not-running", "guest start 101"),
+        ("start 101", PLAIN, [TEMPLATE], "guest.template", ""),
+        ("start 101", PLAIN, [(scripts.PROCESS_NAME, "absent", "running")], "guest.runs-elsewhere", ""),
+        ("start 100", PLAIN, [status("paused")], "guest.paused", ""),
+        ("shutdown 100", PLAIN, [status("paused")], "guest.paused", ""),
+        ("reboot 100", PLAIN, [status("io-error")], "guest.halted", "diagnose"),
+        ("reboot 100", PLAIN, [(scripts.STATE_NAME, "status", "garbage")], "evacuate.read-failed", ""),
+        ("start 101", locked(101, "backup"), (), "guest.stale-lock", "guest unlock 101"),
+        ("migrate 100", locked(100, "backup"), [BACKUP], "guest.backup-running", "tasks"),
+        ("migrate 101", locked(101, "suspended"), (), "guest.hibernated", "guest start 101"),
+        ("shutdown 100", locked(100, "snapshot"), (), "guest.locked", "tasks"),
+        ("unlock 100", PLAIN, (), "guest.not-locked", ""),
+        ("unlock 100", locked(100, "migrate"), (), "guest.other-lock", "tasks"),
+        ("unlock 100", locked(100, "backup"), [BACKUP], "guest.backup-running", "tasks"),
+        ("unlock 100", locked(100, "backup"), [(scripts.BACKUPS_NAME, "", "?")], "evacuate.read-failed", ""),
+        (
+            "reboot 100",
+            written(HA, ha=replace(HA.pve_of("pve01").ha, disarm="freeze")),
+            (),
+            "guest.ha-disarmed",
+            "ha arm",
+        ),
+        ("reboot 100", HA, [ha_state("error")], "guest.ha-error", ""),
+        ("shutdown 100", HA, [ha_state("migrate")], "guest.ha-busy", "ha status"),
+        ("reboot 100", HA, [("lrm_status", '"timestamp":', '"timestamp":1,"x":')], "guest.ha-lrm-stale", "ha status"),
+    ],
+)
+def test_refusal(line, state, edits, code, offer):
+    result = ask(f"guest {line}", state, *edits)
+    assert [(one.code, one.command) for one in result.findings if one.blocks] == [(code, offer)], result.text
+    assert not offer.startswith("guest") or not ask(offer, state, *edits).refused
+
+
+@pytest.mark.parametrize(
+    ("line", "code"),
+    [
+        ("shutdown qemu100", "guests.protected-shutdown"),
+        ("reboot 100", "guests.protected-shutdown"),
+        ("migrate 102", "guests.protected-restart"),
+        ("migrate 100", None),
+        ("start 101", None),
+    ],
+)
+def test_protected_guests_are_never_interrupted(line, code):
+    result = ask(f"guest {line}", protected_guests=frozenset({100, 101, 102}))
+    assert [one.code for one in result.findings if one.blocks] == ([code] if code else [])
+
+
+@pytest.mark.parametrize(
+    ("line", "state", "edits", "code"),
+    [
+        ("start 101", ONE_OFF, (), "guest.copy-not-checked"),
+        ("start 101", locked(101, "suspended"), (), "guest.hibernated"),
+        ("start 101", PLAIN, [("/cluster/resources", '"maxmem": 4294967296', '"maxmem": 99e9')], "guest.low-memory"),
+        ("reboot 100", PLAIN, [(scripts.STATE_NAME, "pid", "pending: memory\npid")], "guest.pending-changes"),
+        ("reboot 102", PLAIN, (), "guest.reboot-may-kill"),
+        ("shutdown 100", HA, (), "guest.ha-shutdown"),
+        ("start 101", in_ha("vm:101", "stopped"), (), "guest.arms-watchdog"),
+        ("migrate 102", PLAIN, (), "evacuate.container-restart"),
+    ],
+)
+def test_the_card_states_the_consequence(line, state, edits, code):
+    result = ask(f"guest {line}", state, *edits)
+    assert not result.refused, result.text
+    assert code in result.codes
+
+
+def test_a_healthy_start_has_no_findings():
+    assert ask("guest start 101").codes == []
+
+
+def test_an_ambiguous_name_lists_the_candidates():
+    text = ask("guest reboot qemu100", PLAIN, ("onboot", "qemu200", "qemu100")).text
+    assert "100 qemu100 (VM, pve01)" in text
+    assert "200 qemu100 (VM, pve02)" in text
+
+
+def test_the_chosen_target_avoids_an_offline_node():
+    assert ask("guest migrate 100", PLAIN.with_power("pve02", Power.OFF)).plan.preconditions["target"] == "pve03"
+
+
+@pytest.mark.parametrize(
+    ("line", "state"),
+    [
+        ("start 101", PLAIN),
+        ("start 101", STANDALONE),
+        ("start 101", in_ha("vm:101", "stopped")),
+        ("shutdown 102", PLAIN),
+        ("shutdown 100", HA),
+        ("reboot qemu100", PLAIN),
+        ("migrate 102", PLAIN),
+        ("migrate 100 pve03", HA),
+        ("unlock 100", locked(100, "backup")),
+    ],
+)
+def test_the_result_is_observed_on_the_node(line, state):
+    day = PatchDay(state)
+    plan = day.plan(f"guest {line}")
+    assert day.processor.final_report(plan, None).level is Severity.BAD
+    assert all(map(day.run_step, plan.steps)), day.output
+    assert day.processor.final_report(plan, None).level is Severity.GOOD
+
+
+@pytest.mark.parametrize(
+    ("line", "before", "after"),
+    [
+        ("start 101", PLAIN, written(homes=((101, "pve02"),))),
+        ("start 101", PLAIN, in_ha("vm:101", "stopped")),
+        ("reboot 100", PLAIN, locked(100, "backup")),
+        ("unlock 100", locked(100, "backup"), locked(100, "migrate")),
+    ],
+)
+def test_the_guard_notices_a_change_after_approval(line, before, after):
+    assert not PatchDay(after).run_step(PatchDay(before).plan(f"guest {line}").steps[0])
+
+
+def test_a_guest_left_stopped_is_offered_a_start():
+    plan = PatchDay().plan("guest reboot 100")
+    report = PatchDay(written(power=((100, False),))).processor.failure_report(plan, None, 0)
+    assert [finding.command for finding in report.findings] == ["guest start 100"]
+
+
+@pytest.mark.parametrize(
+    ("typed", "meant"),
+    [
+        ("qm start 101", "guest start 101"),
+        ("pct reboot 102 --timeout 30", "guest reboot 102 --timeout 30"),
+        ("qm unlock 100", "guest unlock 100"),
+        ("qm list", "guests"),
+        ("qm migrate 100 pve02 --online 1 --with-local-disks", "guest migrate 100 pve02"),
+        ("qm migrate 100 pve02 --online 0", "guest migrate 100 pve02 --online 0"),
+        ("ha-manager migrate vm:100 pve02", "guest migrate vm:100 pve02"),
+    ],
+)
+def test_proxmox_spellings(typed, meant):
+    assert expand_alias(typed.split()) == meant.split()
+
+
+@pytest.mark.parametrize("line", ["guest", "guest 101", "guest stop 100", "qm stop 100", "qm set 100", "pct restore 1"])
+def test_other_operations_are_out_of_scope(line):
+    assert "Use Proxmox VE to stop one by force" in ask(line).text

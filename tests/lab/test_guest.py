@@ -1,0 +1,106 @@
+"""`guest` in the lab: each subcommand with and without HA, its guards, and commands that do nothing."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+
+from bot.approvals.request import State
+from bot.config.loader import load
+from tests.connectors.ssh.sshd import until
+from tests.lab.certs_cases import stub_tool
+from tests.lab.change_driver import ChangeDriver, assert_state, at_step, describe_run, open_driver
+from tests.lab.conftest import config_file
+from tests.lab.corosync_cases import wait_settled
+from tests.lab.evacuate_cases import NODE, REAL, THIRD, guest_locations, reset_guests, run
+from tests.lab.lab import Lab
+from tests.lab.matrix import blocking_codes
+from tests.lab.network import connector
+
+VM = "/etc/pve/nodes/pve01/qemu-server/100.conf"
+ACTIVE = "/var/log/pve/tasks/active"
+# The lab's init stands in for a live backup of several guests.
+START_BACKUP = (
+    f"mkdir -p /var/log/pve/tasks && printf 'UPID:{NODE}:00000001:%08X:6B2E7BEE:vzdump::root@pam: 0\\n' "
+    f"$(cut -d' ' -f22 /proc/1/stat) >{ACTIVE}"
+)
+
+
+@pytest.fixture(scope="module")
+def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ChangeDriver]:
+    with open_driver(load(config_file(booted, tmp_path_factory.mktemp("bot"))), connector(booted)) as parts:
+        yield parts
+
+
+@pytest.fixture
+def lab(booted: Lab, bot: ChangeDriver) -> Iterator[Lab]:
+    """Put the running VM 100, the stopped VM 101 and the running container 102 on `NODE`."""
+    wait_settled(booted)
+    reset_guests(booted)
+    until(lambda: not bot.ask("guest migrate 100 --dry-run").blocked, within_s=60)
+    yield booted
+    run(booted, NODE, f"rm -f {ACTIVE}")
+    reset_guests(booted)
+
+
+def succeed(bot: ChangeDriver, line: str) -> None:
+    assert_state(bot.change(line), State.SUCCEEDED)
+
+
+def status(lab: Lab, command: str, node: str = NODE) -> dict[str, str]:
+    return dict(line.split(": ") for line in run(lab, node, f"{command} --verbose").splitlines())
+
+
+def test_guests_are_started_rebooted_and_shut_down(lab: Lab, bot: ChangeDriver) -> None:
+    succeed(bot, "guest start vm101")
+    assert status(lab, "qm status 101")["status"] == "running"
+    before = status(lab, "pct status 102")["pid"]
+    succeed(bot, "guest reboot 102")
+    assert status(lab, "pct status 102")["pid"] != before
+    succeed(bot, "qm shutdown 100")
+    assert status(lab, "qm status 100")["status"] == "stopped"
+
+
+def test_a_guest_migrates_alone(lab: Lab, bot: ChangeDriver) -> None:
+    succeed(bot, f"qm migrate 100 {THIRD} --online")
+    assert guest_locations(lab) == {100: THIRD, 101: NODE, 102: NODE}
+    assert status(lab, "qm status 100", THIRD)["status"] == "running"
+
+
+def test_an_ha_guest_is_shut_down_started_and_migrated(lab: Lab, bot: ChangeDriver) -> None:
+    run(lab, NODE, "ha-manager add vm:100")
+    until(lambda: not bot.ask("guest shutdown 100 --dry-run").blocked, within_s=60)
+    succeed(bot, "guest shutdown 100")
+    assert f"service vm:100 ({NODE}, stopped)" in run(lab, NODE, "ha-manager status")
+    succeed(bot, "guest start 100")
+    succeed(bot, "guest migrate 100")
+    assert status(lab, "qm status 100", guest_locations(lab)[100])["status"] == "running"
+    assert guest_locations(lab)[100] != NODE
+
+
+def test_a_backup_lock_is_cleared_only_while_no_backup_runs(lab: Lab, bot: ChangeDriver) -> None:
+    run(lab, NODE, f"echo 'lock: backup' >>{VM}")
+    request = bot.file("guest unlock 100")
+    bot.approve(request)
+    ended = bot.run(request, before_step=at_step(0, lambda: run(lab, NODE, START_BACKUP)))
+    assert "running backups: UPID" in describe_run(ended)
+    assert "lock: backup" in run(lab, NODE, f"cat {VM}")
+    assert blocking_codes(bot.ask("guest unlock 100")) == {"guest.backup-running"}
+
+    run(lab, NODE, f"sed -i s/00000001/00FFFFFF/ {ACTIVE}")  # the entry of a task that died with its node
+    succeed(bot, "guest unlock 100")
+    assert "lock" not in run(lab, NODE, f"cat {VM}")
+
+
+def test_a_guest_replaced_after_approval_is_left_alone(lab: Lab, bot: ChangeDriver) -> None:
+    request = bot.file("guest shutdown 100")
+    bot.approve(request)
+    ended = bot.run(request, before_step=at_step(0, lambda: run(lab, NODE, f"echo 'name: other' >{VM}")))
+    assert "name of guest 100: other; approved: vm100" in describe_run(ended)
+    assert status(lab, "qm status 100")["status"] == "running"
+
+
+def test_a_start_that_exits_with_0_and_does_nothing_fails(lab: Lab, bot: ChangeDriver) -> None:
+    with stub_tool(NODE, "qm", f'[ "$1" = start ] || exec {REAL} qm "$@"')(lab):
+        assert_state(bot.change("guest start 101"), State.FAILED)
