@@ -53,7 +53,7 @@ def check_lock(guest: Selected) -> Iterator[Finding]:
     elif lock == BACKUP_LOCK and tasks:
         yield offer(blocker(STALE_LOCK.format(guest=guest.label)), guest.command("unlock"))
     elif lock:
-        yield blocker(LOCKED.format(guest=guest.label, lock=lock), WAIT_FOR_TASK)
+        yield blocker(LOCKED.format(guest=guest.label, lock=lock), SEE_TASKS)
 
 
 def check_template(guest: Selected) -> Iterator[Finding]:
@@ -117,6 +117,7 @@ BACKUP_RUNNING = Text(
 STALE_LOCK = Text("{guest} has a backup lock, but no backup is running", code="guest.stale-lock")
 LOCKED = Text("{guest} is locked ({lock})", code="guest.locked")
 WAIT_FOR_TASK = Text("Wait for the task to finish. See /pve-cluster tasks")
+SEE_TASKS = Text("Check /pve-cluster tasks. If the task has failed, clean up and unlock the guest in Proxmox VE")
 FAILED = Text("{guest} has halted with an error ({status})", code="guest.halted")
 PAUSED = Text("{guest} is paused ({status})", code="guest.paused")
 RESUME = Text("Resume it in Proxmox VE, or on {node}: qm resume {id}")

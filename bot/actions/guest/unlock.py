@@ -22,7 +22,7 @@ def _check_lock(guest: Selected) -> list[Finding]:
     if not lock:
         return [blocker(NOT_LOCKED.format(guest=guest.label))]
     if lock not in {BACKUP_LOCK, HIBERNATED_LOCK}:
-        return [blocker(OTHER_LOCK.format(guest=guest.label, lock=lock), SEE_TASKS)]
+        return [blocker(OTHER_LOCK.format(guest=guest.label, lock=lock), checks.SEE_TASKS)]
     if node in tasks.errors:
         return [blocker(refusals.NOT_KNOWN.format(node=node, what=WHICH_TASKS, why=tasks.errors[node]))]
     if lock == HIBERNATED_LOCK or tasks.by_node[node].upids:
@@ -65,7 +65,6 @@ OTHER_LOCK = Text(
     "{guest} is locked ({lock}). The bot clears only backup locks, because other operations may have left changes half done",
     code="guest.other-lock",
 )
-SEE_TASKS = Text("Check /pve-cluster tasks. If the task has failed, clean up and unlock the guest in Proxmox VE")
 NO_BACKUP = Text("No backup task on {node} includes {guest}", code="guest.no-backup-task")
 OTHER_SOFTWARE = Text("If other software backs up this guest, check that it is idle")
 
