@@ -7,13 +7,19 @@ from __future__ import annotations
 
 from bot.actions.diagnose import join, report
 from bot.cluster.changes.join.facts import Facts as JoinFacts
+from bot.cluster.health import backups
 from bot.cluster.health.facts import Facts, NodeArgs, followup_facts
 from bot.core.action import Action, NoArgs, Subcommand
 from bot.core.i18n import Text
 
 SUMMARY = Text("Find problems, with evidence and fixes")
 DIAGNOSE = Subcommand(
-    name="diagnose", summary=SUMMARY, args=NoArgs, facts=Facts, followup_reads=followup_facts, report=report.report_all
+    name="diagnose",
+    summary=SUMMARY,
+    args=NoArgs,
+    facts=backups.FactsWithBackups,
+    followup_reads=lambda args, facts: {**followup_facts(args, facts), **backups.followup_facts(facts)},
+    report=report.report_all,
 )
 JOIN = Subcommand(
     name="join",

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any, TypeVar
 
-from bot.cluster.backups.guest_files import BackupOptions, ChangeTimes
-from bot.cluster.backups.jobs import PoolMembers, VzdumpJob, VzdumpJobs
+from bot.cluster.backups.guest_files import BackupOptions
+from bot.cluster.backups.jobs import VzdumpJob, VzdumpJobs
 from bot.cluster.backups.listing import BackupListings, Listing
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
@@ -51,9 +51,7 @@ class BackupFacts(FactGroup):
     job_files: PerNode[VzdumpJobs] = _EMPTY
     exemptions: BackupExemptions = field(default_factory=BackupExemptions)
     index: PerNode[GuestIndex] = NOT_QUERIED
-    pools: PerNode[PoolMembers] = NOT_QUERIED
     options: PerNode[BackupOptions] = NOT_QUERIED
-    change_times: PerNode[ChangeTimes] = NOT_QUERIED
     listings: PerNode[BackupListings] = NOT_QUERIED
 
     @cached_property
@@ -164,9 +162,7 @@ def followup_facts(facts: BackupFacts) -> FollowupReads:
             storages.setdefault(lister, []).append(location.storage)
     reads = {
         "index": {first: GuestIndex.ARGV},
-        "pools": {first: PoolMembers.ARGV},
         "options": {first: BackupOptions.ARGV},
-        "change_times": {first: ChangeTimes.ARGV},
         "listings": {node: BackupListings.argv(node, *ids) for node, ids in storages.items()},
     }
     return followups_in(FIELD, reads)

@@ -48,8 +48,8 @@ class BackupOptions:
             key, value = match[2], match[3].strip()
             if key.startswith("["):
                 past_first_section.add(vmid)
-            elif key == "meta":
-                created |= {vmid: int(at_s) for at_s in re.findall(r"ctime=(\d{1,12})", value)}
+            elif key == "meta" and (ctime := re.search(r"ctime=(\d{1,12})", value)):
+                created[vmid] = int(ctime[1])
             elif _is_excluded(key, value):
                 excluded[vmid] = (*excluded.get(vmid, ()), key)
         return cls(excluded, created)

@@ -47,7 +47,7 @@ class VzdumpJob:
         return max_interval_s(self.schedule)
 
     def selects(self, vmid: int, pool: str) -> bool:
-        """Return whether the job names the guest, regardless of `node` (pve-manager, VZDump.pm: get_included_guests)."""
+        """Return whether the job names the guest, on any node (pve-manager, VZDump.pm: get_included_guests)."""
         if self.pool:
             return self.pool == pool
         if self.vmids:
@@ -66,8 +66,12 @@ class VzdumpJobs:
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
         current, legacy = split_head_output(output, (JOBS_FILE, CRON_FILE)).values()
-        jobs = (_parse_job(entry, JOBS_FILE) for entry in parse_sections(current) if entry.type == "vzdump")
-        return cls((*jobs, *(_parse_job(entry, CRON_FILE) for entry in _cron_entries(legacy))))
+        return cls((*parse_jobs(current), *(_parse_job(entry, CRON_FILE) for entry in _cron_entries(legacy))))
+
+
+def parse_jobs(text: str) -> tuple[VzdumpJob, ...]:
+    """Parse jobs.cfg, which also holds other kinds of jobs."""
+    return tuple(_parse_job(entry, JOBS_FILE) for entry in parse_sections(text) if entry.type == "vzdump")
 
 
 def _parse_job(entry: ConfigSection, file: str) -> VzdumpJob:

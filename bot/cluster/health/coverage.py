@@ -65,6 +65,7 @@ CHECKS = {
     "pools": Text("ZFS and thin pools"),
     "guests": Text("guest states"),
     "replication": Text("replication jobs"),
+    "backups": Text("backups"),
     "fencing": Text("recent fencing"),
     "versions": Text("Proxmox VE versions"),
     "packages": Text("unfinished installations"),

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
 from bot.cluster.health import (
+    backups,
     certs,
     corosync,
     fencing,
@@ -54,6 +55,7 @@ CHECKS = (
     Check("storage", ("storage", "pools"), storage.check),
     Check("guests", ("guests",), guests.check),
     Check("replication", ("replication",), replication.check),
+    Check("backups", ("backups",), backups.check),
     Check("ceph", ("ceph",), lambda facts: check_health(facts.ceph)),
     Check("packages", ("packages",), packages.check_installations),
     Check("versions", ("versions",), packages.check_versions),

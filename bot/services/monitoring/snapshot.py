@@ -12,11 +12,13 @@ from typing import Any
 from bot.actions import status
 from bot.actions.certs import status as certs
 from bot.actions.links import status as links
+from bot.cluster.backups import findings as backup_findings
 from bot.cluster.certs import checks
 from bot.cluster.ha import checks as ha_checks
 from bot.cluster.ha import commands as ha_commands
 from bot.cluster.ha.status import Lrms
 from bot.cluster.health import (
+    backups,
     congestion,
     guests,
     ha_recovery,
@@ -69,14 +71,14 @@ class _ArgumentOrder:
 
 
 @dataclass(frozen=True)
-class Facts(OverviewFacts, _ArgumentOrder):
-    """The facts of `status`, and the SSH host keys."""
+class Facts(OverviewFacts, backups.FactsWithBackups, _ArgumentOrder):
+    """The facts of `status`, the SSH host keys and the backups."""
 
     lrm: PerNode[Lrms] = NO_ANSWERS
 
 
 def followup_reads(facts: Facts) -> FollowupReads:
-    return quick_followups(facts)
+    return {**quick_followups(facts), **backups.followup_facts(facts)}
 
 
 @dataclass(frozen=True)
@@ -182,7 +184,7 @@ def build_snapshot(facts: Facts, at_us: int) -> HealthSnapshot:
     cluster = facts.views
     verdicts = {line: Verdict(report.level, freeze_text(report.headline)) for line, report in reports.items()}
     findings = {line: report.findings for line, report in reports.items()}
-    findings[STATUS] += tuple(registry.run(registry.select("host-keys"), facts))
+    findings[STATUS] += tuple(registry.run(registry.select("host-keys", "backups"), facts))
     unchecked = tuple(_unchecked(facts))
     return HealthSnapshot(
         at_us,
@@ -226,6 +228,7 @@ def _unchecked(facts: Facts) -> Iterator[str]:
     readers = (cluster.ring.keys() & facts.ha.by_node.keys() & facts.lrm.by_node.keys()) - health.unavailable
     if not (readers and cluster.best and cluster.best.quorate):
         yield from ("ha", "host-keys", "forced", "twice")
+    yield from backups.unchecked(facts)
     ceph = ceph_health.cluster_status(facts.ceph)
     may_have_ceph = ceph or any(node in cluster.ids or not cluster.ids for node in facts.ceph.errors)
     if may_have_ceph and not (ceph and ceph.health):
@@ -390,6 +393,9 @@ _ISSUE_FINDINGS: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (
     ("io-error", _NODE, (guests.IO_ERROR,)),
     ("guests", _NODE, (guests.FAILED,)),
     ("replication", ("source", "target"), (replication.FAILING, replication.OVERDUE)),
+    (backups.AGE, _NODE, (backup_findings.FAILED, backup_findings.TASK_FAILED)),
+    (backups.AGE, _NODE, (backup_findings.CORRUPT, backup_findings.OVERDUE)),
+    (backups.COVERAGE, _NODE, (backup_findings.UNCOVERED,)),
     ("congested", _LINK, (congestion.CONGESTED,)),
     ("forced", (), (quorum_checks.FORCED,)),
     ("removed", (), (outsiders.RETURNED,)),

@@ -44,6 +44,10 @@ def _proxy_to(node: str, args: list[str]) -> None:
 
 
 def _answer(path: str, options: dict[str, str]):
+    if content := re.fullmatch(rf"/nodes/{NODE}/storage/([^/]+)/content", path):
+        from .backup_archives import archives
+
+        return archives(content[1])
     if path.startswith(f"/nodes/{NODE}/"):
         from .api_node import answer
 

@@ -1,0 +1,209 @@
+"""/pve-cluster backups: show which guests the backup jobs cover, and the age of each guest's last good backup."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+
+from bot.cluster.backups import findings
+from bot.cluster.backups.facts import Location
+from bot.cluster.backups.jobs import VzdumpJob
+from bot.cluster.backups.latest import Backup, listing_age_note, listing_age_s
+from bot.cluster.backups.status import BackupState, BackupStatusFacts, GuestBackups, followup_facts
+from bot.cluster.pve.guest_selector import GuestSelector, resolve_guest
+from bot.core.action import Action, Cell, Finding, Json, NodeUnreachableError, Report, Severity, Subcommand, Table
+from bot.core.i18n import Text, UserError, join_texts
+from bot.core.names import NodeName, truncate
+
+MAX_ROWS, MIN_ROWS = 10, 4
+_ORDER = tuple(BackupState)
+
+
+@dataclass(frozen=True)
+class BackupsArgs:
+    guest: GuestSelector | None = None
+    node: NodeName | None = field(default=None, kw_only=True)
+
+
+@dataclass(frozen=True)
+class Facts:
+    backups: BackupStatusFacts
+
+
+def report(args: BackupsArgs, gathered: Facts, _after: Facts) -> Report:
+    facts = gathered.backups
+    if not facts.readers:
+        errors = (*facts.storages.errors.values(), *facts.metrics.errors.values(), *facts.members.errors.values())
+        raise NodeUnreachableError(NO_MEMBER.format(why=next(iter(errors), findings.UNKNOWN)))
+    statuses = sorted(_select(args, facts), key=_worst_first)
+    problems = [*findings.check_backups(facts, statuses), *findings.check_unknown(statuses)]
+    is_unknown = any(one.state is BackupState.UNKNOWN for one in statuses)
+    has_warning = any(finding.level is Severity.WARNING for finding in problems)
+    is_single = args.guest is not None
+    rows = max(MIN_ROWS, MAX_ROWS - 2 * len(problems))  # findings take the room of rows on a phone
+    return Report(
+        Severity.WARNING if has_warning else Severity.UNKNOWN if is_unknown else Severity.GOOD,
+        _headline(statuses, is_single=is_single),
+        pairs=tuple(_details(facts, statuses[0])) if is_single else (),
+        findings=(*problems, *_notes(facts, statuses, is_single=is_single)),
+        tables=(_table(facts, statuses[:rows]),) if statuses and not is_single else (),
+        next=(MORE.format(n=len(statuses) - rows),) if len(statuses) > rows else (),
+        data=_data(facts, statuses),
+    )
+
+
+def _select(args: BackupsArgs, facts: BackupStatusFacts) -> list[GuestBackups]:
+    nodes = sorted({*(facts.views.ids or facts.readers), *(guest.node for guest in facts.guests.values())})
+    if args.node and args.node not in nodes:
+        raise UserError(NO_SUCH_NODE.format(node=args.node, known=", ".join(nodes)))
+    statuses = [one for one in facts.statuses if args.node in {None, one.guest.node}]
+    if args.guest is None:
+        return statuses
+    if args.guest.id is None and facts.index.errors:
+        raise NodeUnreachableError(NO_MEMBER.format(why=next(iter(facts.index.errors.values()))))
+    namesakes = [one.guest for one in statuses if one.guest.name.lower() == args.guest.lower()]
+    guest = resolve_guest(args.guest, namesakes if namesakes and args.guest.id is None else facts.guests.values())
+    if args.node not in {None, guest.node}:
+        raise UserError(ELSEWHERE.format(vmid=guest.id, home=guest.node, node=args.node))
+    return [one for one in statuses if one.guest.id == guest.id]
+
+
+def _worst_first(one: GuestBackups) -> tuple[int, int, int]:
+    return _ORDER.index(one.state), one.latest.backup.at_s if one.latest.backup else 0, one.guest.id
+
+
+def _headline(statuses: Sequence[GuestBackups], *, is_single: bool) -> Text:
+    if not statuses:
+        return NO_GUESTS
+    if is_single:
+        return ONE.format(guest=findings.name_guests(statuses), state=STATES[statuses[0].state])
+    counts = Counter(one.state for one in statuses)
+    parts = (COUNT.format(n=n, state=STATES[state]) for state, n in counts.items())
+    return HEADLINE.format(n=len(statuses), counts=join_texts(parts, " · "))
+
+
+def _table(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -> Table:
+    rows = ((truncate(findings.name_guests([one]), 22), STATES[one.state], _last(facts, one)) for one in statuses)
+    return Table((GUEST, STATE, LAST), tuple(rows))
+
+
+def _last(facts: BackupStatusFacts, one: GuestBackups) -> Text:
+    is_unknown = one.latest.backup is None and (one.latest.unknown or one.why)
+    return findings.UNKNOWN if is_unknown else findings.format_backup_age(facts, one.latest.backup)
+
+
+def _details(facts: BackupStatusFacts, one: GuestBackups) -> Iterator[tuple[Text, Cell]]:
+    yield NODE, one.guest.node
+    yield LAST, _last(facts, one)
+    if backup := one.latest.backup:
+        yield STORAGE, str(Location(backup.storage, backup.node))
+    if one.jobs:
+        yield JOBS, ", ".join(f"{job.id} ({job.schedule})" for job in one.jobs)
+
+
+def _notes(facts: BackupStatusFacts, statuses: Sequence[GuestBackups], *, is_single: bool) -> Iterator[Finding]:
+    covered = [one for one in statuses if one.jobs and one.state is not BackupState.EXEMPT]
+    notes = [listing_age_note(facts)]
+    if partial := [one for one in covered if one.latest.excluded_disks]:
+        disks = [f"{one.guest.id} ({', '.join(one.latest.excluded_disks)})" for one in partial]
+        notes.append(EXCLUDED.format(disks=findings.first_few(disks)))
+    if local := [one for one in covered if one.latest.backup and one.latest.backup.node == one.guest.node]:
+        notes.append(LOCAL.format(guests=findings.name_guests(local)))
+    if not any(one.why for one in statuses):
+        notes.append(next(filter(None, (one.latest.unknown for one in statuses)), None))
+    notes += [NO_TASKS.format(node=node, why=why) for node, why in facts.tasks.errors.items() if node in facts.readers][
+        :1
+    ]
+    if not facts.views.ring and len(facts.members.by_node) > 1 and not is_single:
+        notes.append(ONE_HOST.format(node=facts.readers[0]))
+    return (Finding(Severity.NOTE, note) for note in notes if note)
+
+
+def _data(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -> dict[str, Json]:
+    return {
+        "guests": [_guest_data(facts, one) for one in statuses],
+        "jobs": None if facts.jobs is None else [_job_data(job) for job in facts.jobs],
+        "not_listed": [
+            {"storage": location.storage, "node": location.node or None, "error": why.render("en")}
+            for location, why in facts.unlisted.items()
+        ],
+        "listing_age_s": listing_age_s(facts),
+    }
+
+
+def _guest_data(facts: BackupStatusFacts, one: GuestBackups) -> Json:
+    guest, unknown = one.guest, one.why or one.latest.unknown
+    return {
+        "vmid": guest.id,
+        "name": guest.name,
+        "type": guest.kind,
+        "node": guest.node,
+        "state": one.state.value,
+        "jobs": [job.id for job in one.jobs],
+        "last_good": _backup_data(facts, one.latest.backup),
+        "failed_verification": _backup_data(facts, one.latest.corrupt),
+        "error": one.failure.error if one.failure else None,
+        "excluded_disks": [*one.latest.excluded_disks],
+        "unknown": unknown.render("en") if unknown else None,
+    }
+
+
+def _backup_data(facts: BackupStatusFacts, backup: Backup | None) -> Json:
+    if backup is None:
+        return None
+    age_s = max(0, facts.now_s - backup.at_s)
+    return {"time": backup.at_s, "age_s": age_s, "storage": backup.storage, "node": backup.node or None}
+
+
+def _job_data(job: VzdumpJob) -> Json:
+    place: dict[str, Json] = {"node": job.node or None, "storage": job.storage or None}
+    return {"id": job.id, "schedule": job.schedule, "enabled": job.is_enabled, **place}
+
+
+STATES = {
+    BackupState.FAILED: Text("failed", context="backup"),
+    BackupState.OVERDUE: Text("overdue", context="backup"),
+    BackupState.UNCOVERED: Text("no job", context="backup"),
+    BackupState.UNKNOWN: findings.UNKNOWN,
+    BackupState.PENDING: Text("pending", context="backup"),
+    BackupState.OK: Text("up to date", context="backup"),
+    BackupState.EXEMPT: Text("exempt", context="backup"),
+    BackupState.TEMPLATE: Text("template", context="backup"),
+}
+HEADLINE = Text("Backups of {n} {n:guest|guests}: {counts}")
+COUNT = Text("{n} {state}", "{state} : {n}")
+ONE = Text("Backup of {guest}: {state}")
+NO_GUESTS = Text("There are no guests to back up")
+GUEST, STATE, LAST = Text("Guest"), Text("State"), Text("Last good backup")
+NODE, STORAGE, JOBS = Text("Node"), Text("Storage"), Text("Backup jobs")
+MORE = Text("{n} more {n:guest is|guests are} not shown. Name a guest, or add --node NODE or --json")
+EXCLUDED = Text("Backups leave out these disks: {disks}", code="backup.excluded-disks")
+LOCAL = Text("The newest backup is on the guest's own node, and would be lost with it: {guests}", code="backup.local")
+NO_TASKS = Text("{node}: failed backup tasks not checked: {why}", code="backup.tasks-unreadable")
+ONE_HOST = Text("The hosts are not in a running cluster. This shows only the guests of {node}", code="backup.one-host")
+NO_MEMBER = Text("Cannot read the guests and storages. {why}")
+NO_SUCH_NODE = Text("This cluster has no node “{node}”. Nodes: {known}")
+ELSEWHERE = Text("Guest {vmid} is on {home}, not on {node}")
+
+SUMMARY = Text("Show backup coverage and each guest's last good backup")
+ACTION = Action(
+    name="backups",
+    summary=SUMMARY,
+    subcommands=(
+        Subcommand(
+            name="backups",
+            summary=SUMMARY,
+            args=BackupsArgs,
+            facts=Facts,
+            followup_reads=lambda _args, facts: followup_facts(facts.backups),
+            report=report,
+        ),
+    ),
+    help=Text(
+        "Read-only. Compares the enabled jobs under Datacenter → Backup with the backups on every storage. A backup "
+        "is good if it is complete and has not failed verification. It is overdue 6 hours after the longest gap in "
+        "its job's schedule. Listings are kept for 5 minutes; a storage that cannot be listed means unknown."
+    ),
+    examples=("backups", "backups 101", "backups --node pve02"),
+)

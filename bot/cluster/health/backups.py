@@ -1,0 +1,81 @@
+"""Check for failed, overdue and missing backups. Listings are slow, so only `diagnose` and the health watch do."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+
+from bot.cluster.backups import status
+from bot.cluster.backups.findings import check_backups, check_unknown
+from bot.cluster.backups.status import DAY_S, BackupState, BackupStatusFacts, GuestBackups
+from bot.cluster.health.coverage import Reads
+from bot.cluster.health.facts import Facts
+from bot.core.action import Finding, FollowupReads
+
+AGE, COVERAGE = "backups", "backup-coverage"
+
+
+@dataclass(frozen=True)
+class FactsWithBackups(Facts):
+    """The health facts and those of backups. With plain `Facts`, the check finds nothing."""
+
+    backups: BackupStatusFacts = field(default_factory=BackupStatusFacts, kw_only=True)
+
+    @property
+    def reads(self) -> Reads:
+        own = self.backups
+        reads = (own.job_files, own.tasks, own.index, own.pools, own.options, own.change_times, own.logs)
+        return {**super().reads, AGE: reads if own.jobs else (own.job_files,) if own.jobs is None else ()}
+
+
+def followup_facts(facts: FactsWithBackups) -> FollowupReads:
+    """List no storage on a cluster without backup jobs, or whose guests are all exempt."""
+    return status.followup_facts(facts.backups) if _is_checked(facts.backups) else {}
+
+
+def _is_checked(backups: BackupStatusFacts) -> bool:
+    return bool(backups.jobs) and not backups.exemptions.all
+
+
+def check(facts: Facts) -> Iterator[Finding]:
+    """Yield findings by node. The guests of an absent node are left to the checks that report the node."""
+    if not (isinstance(facts, FactsWithBackups) and _is_checked(facts.backups)) or facts.backups.unreadable:
+        return
+    backups = facts.backups
+    by_node: dict[str, list[GuestBackups]] = {node: [] for node in backups.readers}
+    for one in backups.statuses:
+        if one.guest.node in by_node and not _is_new_and_uncovered(backups, one):
+            by_node[one.guest.node].append(one)
+    for statuses in by_node.values():
+        yield from check_backups(backups, statuses)
+    yield from check_unknown([one for statuses in by_node.values() for one in statuses])
+
+
+def _is_new_and_uncovered(backups: BackupStatusFacts, one: GuestBackups) -> bool:
+    """Give people a day to add a new guest to a job."""
+    return one.state is BackupState.UNCOVERED and backups.now_s - backups.changed_s(one.guest.id) < DAY_S
+
+
+def unchecked(facts: FactsWithBackups) -> Iterator[str]:
+    """Yield `TOPIC` or `TOPIC NODE` wherever the absence of a finding is no evidence that backups work."""
+    backups = facts.backups
+    if backups.jobs is not None and not _is_checked(backups):
+        return
+    if backups.unreadable:
+        yield from (AGE, COVERAGE)
+        return
+    for node in sorted({*backups.views.ids, *facts.nodes} - {*backups.readers}):
+        yield from (f"{AGE} {node}", f"{COVERAGE} {node}")
+    unread = {*backups.tasks.errors, *backups.logs.errors}
+    undecided = {one.guest.node for one in backups.statuses if _is_undecided(one)}
+    yield from (f"{AGE} {node}" for node in sorted((unread | undecided) & {*backups.readers}))
+    yield from sorted(
+        {f"{COVERAGE} {one.guest.node}" for one in backups.statuses if _is_new_and_uncovered(backups, one)}
+    )
+
+
+def _is_undecided(one: GuestBackups) -> bool:
+    """Leave out a guest whose jobs never recur, which would stay pending for good."""
+    is_awaited = one.state is BackupState.PENDING and any(job.max_interval_s for job in one.jobs)
+    is_unverified = one.state is BackupState.OK and not one.is_listed
+    return is_awaited or is_unverified or one.state is BackupState.UNKNOWN

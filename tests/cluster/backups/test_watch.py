@@ -1,0 +1,128 @@
+"""Backups in the health watch and `diagnose`, and the cache that keeps slow listings out of their way."""
+
+from concurrent.futures import Future
+from dataclasses import replace
+
+import pytest
+
+from bot.cluster.backups.jobs import VzdumpJobs
+from bot.cluster.backups.status import BackupTasks
+from bot.commands.processor import Cluster
+from bot.connectors.ssh import messages
+from bot.connectors.ssh.cache import ReadCache
+from bot.core.action import BackupExemptions
+from bot.services.monitoring import snapshot
+from tests.support.backup_site import DAY, HOUR, Site, job
+from tests.support.in_process import run, ssh_failure
+
+OLD = {"pbs": [(100, "qemu", 3 * DAY)]}
+REFUSED = ssh_failure(messages.SUDO_REFUSED, "pve01", error="no")
+
+
+def poll(site, **options):
+    facts = Cluster("lab", site, **options).background_collector().gather(snapshot.Facts, snapshot.followup_reads)
+    return snapshot.build_snapshot(facts, 0)
+
+
+def issues(site, **options):
+    return [one.about for one in poll(site, **options).troubles if one.about.startswith("backup")]
+
+
+class Background:
+    """Runs a site's reads for a `ReadCache`, or leaves them running while `hangs` is set."""
+
+    def __init__(self, site, *, hangs=False):
+        self.site, self.hangs, self.time_s, self.started = site, hangs, 0.0, 0
+        self.cache = ReadCache(self._submit, lambda: self.time_s)
+
+    def _submit(self, calls):
+        self.started += len(calls)
+        futures = [Future() for _ in calls]
+        for future, answer in () if self.hangs else zip(futures, self.site.ask(calls), strict=True):
+            future.set_result(answer)
+        return futures
+
+
+@pytest.mark.parametrize(
+    ("changes", "expected"),
+    [
+        ({}, []),
+        ({"backups": OLD}, ["backups pve01"]),
+        ({"tasks": [("pve01", 100, HOUR, "job errors", [])]}, ["backups pve01"]),
+        ({"tasks": [("pve01", "", HOUR, "interrupted by signal", [])]}, ["backups pve01"]),
+        ({"jobs": job(enabled=0)}, ["backup-coverage pve01"]),
+        ({"jobs": job(vmid=101), "edited": {100: HOUR}}, []),
+        ({"backups": {"pbs": "timeout"}}, []),
+        ({"guests": {100: ("pve04", "qemu-server", ["name: web"])}, "backups": OLD}, []),
+    ],
+)
+def test_issues(changes, expected):
+    assert issues(Site(**changes)) == expected
+
+
+def test_no_job_or_an_exemption_keeps_the_watch_quiet():
+    site = Site(jobs="", backups=OLD)
+    assert (issues(site), site.listed) == ([], [])
+    assert issues(Site(backups=OLD), backup_exemptions=BackupExemptions(guests=frozenset({100}))) == []
+
+
+@pytest.mark.parametrize(
+    ("changes", "persists"),
+    [
+        ({}, False),
+        ({"guests": {}}, False),
+        ({"backups": {"pbs": "timeout"}}, True),
+        ({"inactive": ("pbs",)}, True),
+        ({"backups": {}, "edited": {100: HOUR}}, True),
+        ({"backups": {"pbs": [(100, "qemu", 31 * HOUR)]}, "tasks": [("pve01", "", 90, "", [])]}, True),
+        ({"errors": {BackupTasks.ARGV: REFUSED}}, True),
+        ({"errors": {VzdumpJobs.ARGV: REFUSED}}, True),
+    ],
+)
+def test_only_evidence_resolves_an_issue(changes, persists):
+    assert poll(Site(**changes)).may_still_have("backups pve01") == persists
+
+
+def test_diagnose_checks_backups_and_status_does_not():
+    site = Site(backups=OLD)
+    assert ("backup.overdue" in run(site, "status").codes, site.listed) == (False, [])
+    assert "backup.overdue" in run(site, "diagnose").codes
+
+
+def test_watch_never_waits_for_a_listing_or_repeats_it():
+    background = Background(Site(), hangs=True)
+    for background.time_s in (0, 3600):
+        seen = poll(background.site, cache=background.cache)
+        assert "off pve04" in [one.about for one in seen.troubles]
+        assert seen.may_still_have("backups pve01")
+    assert background.started == 4
+    assert run(background.site, "backups", cache=background.cache).report.data["guests"][0]["state"] == "unknown"
+
+
+def test_commands_and_the_watch_share_listings():
+    site = Site()
+    background = Background(replace(site, now=site.now - 200))
+    poll(site, cache=background.cache)
+    background.time_s = 200
+    assert "backup.cached-listing" in run(site, "backups", cache=background.cache).codes
+    background.time_s = 400
+    poll(site, cache=background.cache)
+    assert background.started == 4
+    run(site, "backups", cache=background.cache)
+    assert background.started == 8
+
+
+def test_old_listing_serves_during_a_refresh_and_makes_nothing_overdue():
+    site = Site()
+    background = Background(Site(now=site.now - HOUR, backups={"pbs": [(100, "qemu", 29 * HOUR + 1800)]}))
+    poll(site, cache=background.cache)
+    background.time_s, background.hangs = HOUR, True
+    assert not poll(site, cache=background.cache).may_still_have("backups pve01")
+    assert background.started == 8
+
+
+def test_failed_listing_is_retried_sooner():
+    background = Background(Site(backups={"pbs": "timeout"}))
+    for background.time_s, started in ((0, 4), (30, 4), (61, 5)):
+        run(background.site, "backups", cache=background.cache)
+        assert background.started == started

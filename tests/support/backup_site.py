@@ -1,0 +1,113 @@
+"""A three-node cluster whose guests, jobs, listings and backup tasks each test sets."""
+
+import json
+import re
+from dataclasses import dataclass, field, replace
+
+from bot.cluster.backups.guest_files import ChangeTimes
+from bot.cluster.backups.listing import NAME
+from bot.cluster.backups.status import BackupTasks
+from bot.cluster.pve.task_history import DIRECTORY
+from bot.core.action import CommandResult, NodeUnreachableError
+from bot.demo.cluster.simulated import SimulatedCluster, pve_prod
+from bot.services.clock import now_us
+from tests.support.simulated_nodes import SimulatedNodes
+
+HOUR, DAY = 3600, 86_400
+STORAGES = "dir: local\n\tpath /var/lib/vz\n\tcontent iso,backup\n\npbs: pbs\n\tdatastore main\n\tcontent backup\n"
+
+
+def job(id_="nightly", **keys):
+    keys = {"schedule": "02:00", "storage": "pbs", **({} if {"pool", "vmid"} & keys.keys() else {"all": 1}), **keys}
+    return f"vzdump: {id_}\n" + "".join(f"\t{key} {value}\n" for key, value in keys.items() if value != "") + "\n"
+
+
+@dataclass
+class Site:
+    """A `NodeReader`. Times are ages in seconds.
+
+    Attributes:
+        guests: The node, folder and configuration lines, by VMID.
+        backups: By storage or `STORAGE@NODE`: rows of (VMID, type, age[, age of a corrupt one]), or an error.
+        tasks: Rows of (node, ID, age, status, log lines). A status of "" means running.
+        edited: The age of the files that are not a month old, by VMID or path.
+        errors: The error of each read that fails, by its command.
+    """
+
+    guests: dict = field(default_factory=lambda: {100: ("pve01", "qemu-server", ["name: web"])})
+    jobs: str = job()
+    cron: str = ""
+    pools: str = ""
+    storages: str = STORAGES
+    backups: dict = field(default_factory=lambda: {"pbs": [(100, "qemu", 5 * HOUR)]})
+    tasks: list = field(default_factory=list)
+    edited: dict = field(default_factory=dict)
+    inactive: tuple = ()
+    errors: dict = field(default_factory=dict)
+    others: SimulatedNodes = field(default_factory=lambda: SimulatedNodes(SimulatedCluster(pve_prod())))
+    now: int = field(default_factory=lambda: now_us() // 1_000_000)
+    listed: list = field(default_factory=list)
+
+    @property
+    def names(self):
+        return self.others.names
+
+    def ask(self, calls):
+        return [self._answer(call) for call in calls]
+
+    def _answer(self, call):
+        usual = self.errors.get(call.argv) or self.others.ask([call])[0]
+        if isinstance(usual, NodeUnreachableError):
+            return usual
+        if NAME in call.argv:
+            return self._listing(call.node, call.argv[-1])
+        text = self._text(call.node, call.argv, usual.stdout)
+        return usual if text is None else replace(usual, exit=0, stdout=text, stderr="")
+
+    def _listing(self, node, storage):
+        self.listed.append((node, storage))
+        rows = self.backups.get(f"{storage}@{node}", self.backups.get(storage, []))
+        if isinstance(rows, str):
+            return CommandResult(node, 3, "", rows)
+        times = ((id_, kind, [self.now - age if age else 0 for age in (*ages, 0)]) for id_, kind, *ages in rows)
+        text = "".join(f"{id_} {kind} {at[0]} {at[1]}\n" for id_, kind, at in times)
+        return CommandResult(node, 0, text, sent_at_us=self.now * 1_000_000)
+
+    def _text(self, node, argv, usual):
+        paths = {id_: f"/etc/pve/nodes/{home}/{folder}/{id_}.conf" for id_, (home, folder, _) in self.guests.items()}
+        own_tasks = [(self._upid(*task[:3]), *task[2:]) for task in self.tasks if task[0] == node]
+        answers = {
+            ("cat", "/etc/pve/storage.cfg"): self.storages,
+            ("grep", "^pool:", "/etc/pve/user.cfg"): self.pools,
+            BackupTasks.ARGV: "".join(
+                f"{upid} {self.now - age + 60:08X} {status}\n" if status else f"{upid} 0\n"
+                for upid, age, status, _ in own_tasks
+            ),
+            ChangeTimes.ARGV: "".join(
+                f"{self.now - self.edited.get(key, 30 * DAY)}.0 {paths.get(key, key)}\n"
+                for key in (*paths, "/etc/pve/jobs.cfg", "/etc/pve/vzdump.cron", "/etc/pve/user.cfg")
+            ),
+        }
+        match argv:
+            case ("head", *_, "/etc/pve/vzdump.cron"):
+                return f"==> /etc/pve/jobs.cfg <==\n{self.jobs}\n==> /etc/pve/vzdump.cron <==\n{self.cron}"
+            case ("head", *_, "/etc/pve/.rrd"):
+                return self._usage(usual)
+            case ("grep", "-rE", _, pattern, "/etc/pve/nodes"):
+                lines = ((id_, line) for id_, guest in self.guests.items() for line in guest[2])
+                return "".join(f"{paths[id_]}:{line}\n" for id_, line in lines if re.search(pattern, line))
+            case ("grep", "-aHE", *_):
+                return "".join(f"{DIRECTORY}/0/{upid}:{line}\n" for upid, *_, log in own_tasks for line in log)
+        return answers.get(argv)
+
+    def _upid(self, node, id_, age):
+        return f"UPID:{node}:00000EAB:00078A54:{self.now - age:08X}:vzdump:{id_}:root@pam:"
+
+    def _usage(self, usual):
+        kinds = {"qemu-server": "qemu", "lxc": "lxc"}
+        ids = {id_: {"node": node, "type": kinds[folder]} for id_, (node, folder, _) in self.guests.items()}
+        nodes = re.findall(r"(?m)^pve-node-9.0/(\w+)(.*)", usual)
+        active = [id_ for id_ in ("root", *re.findall(r"(?m)^\w+: (\S+)", self.storages)) if id_ not in self.inactive]
+        rrd = "".join(f"pve-node-9.0/{node}{rest}\n" for node, rest in nodes)
+        rrd += "".join(f"pve-storage-9.0/{node}/{id_}:{self.now}:100:1\n" for node, _ in nodes for id_ in active)
+        return f"==> /etc/pve/.vmlist <==\n{json.dumps({'ids': ids})}\n==> /etc/pve/.rrd <==\n{rrd}"
