@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 
 from bot.cluster.backups.facts import BackupFacts, Location
@@ -38,8 +38,10 @@ class LatestBackup:
     corrupt: Backup | None = None
 
 
-def latest_backup(facts: BackupFacts, vmid: int, lost: str | None = None) -> LatestBackup:
-    """Search every storage except the local ones of the node `lost`.
+def latest_backup(
+    facts: BackupFacts, vmid: int, lost: str | None = None, without: Collection[str] = ()
+) -> LatestBackup:
+    """Search every storage except the local ones of the node `lost` and those in `without`.
 
     Backups of an earlier guest with this VMID do not count, if its type or the VM's creation time gives that away.
     """
@@ -50,7 +52,7 @@ def latest_backup(facts: BackupFacts, vmid: int, lost: str | None = None) -> Lat
     found = [
         (location, listing.by_guest[vmid, guest.kind])
         for location, listing in facts.listed_by_guest.get((vmid, guest.kind), ())
-        if location.node != lost
+        if location.node != lost and location.storage not in without
     ]
     good = _newest(((location, newest.good_s) for location, newest in found), created_s)
     corrupt = _newest(
@@ -60,7 +62,7 @@ def latest_backup(facts: BackupFacts, vmid: int, lost: str | None = None) -> Lat
     missing = (
         UNLISTED.format(storage=str(location), why=why)
         for location, why in facts.unlisted.items()
-        if location.node in {"", guest.node} and location.node != lost
+        if location.node in {"", guest.node} and location.node != lost and location.storage not in without
     )
     return LatestBackup(good, next(missing, None), options.excluded_disks.get(vmid, ()) if options else (), corrupt)
 

@@ -28,9 +28,9 @@ _KEYWORDS = {
 def max_interval_s(schedule: str) -> int | None:
     """Return an upper bound of the time between two runs, or None if the schedule does not recur regularly."""
     schedule = schedule.strip().lower()
-    event = _EVENT.fullmatch(schedule)
-    if event is None or not schedule:
-        return _KEYWORDS.get(schedule.removesuffix(" utc"))
+    event, keyword = _EVENT.fullmatch(schedule), schedule.removesuffix(" utc")
+    if event is None or not schedule or keyword in _KEYWORDS:
+        return _KEYWORDS.get(keyword)
     if event["first"]:
         first, last = int(event["first"]), int(event["last"] or event["first"])
         if not event["weekdays"]:
