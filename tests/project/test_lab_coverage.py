@@ -18,6 +18,7 @@ QDEVICE = "test_qdevice_change.py::test_qdevice_is_set_up_and_removed_on_two_nod
 SERVICE = "test_corosync_service.py::test_stopped_node_leaves_ring_and_rejoins_on_start"
 PATCH_DAY = "test_patch_day.py::test_three_nodes_are_updated_and_rebooted_in_turn"
 RECOVERY = "test_patch_recovery.py"
+GUEST_POWER = "test_guest.py::test_guests_are_started_rebooted_and_shut_down"
 GOOD_PATHS = {
     ("build", "build"): "test_build.py::test_three_empty_hosts_become_a_cluster_of_two_links",
     ("certs", "update"): "test_certs_change.py::test_update_runs_on_every_node_and_changes_no_certificate",
@@ -42,6 +43,11 @@ GOOD_PATHS = {
     ("create", "create"): "test_create.py::test_a_cluster_of_two_links_is_created_and_taken_away_again",
     ("evacuate", "evacuate"): "test_evacuate.py::test_every_guest_moves_and_runs_again_as_before",
     ("expected", "set"): "test_expected.py::test_a_minority_is_quorate_again_after_real_power_offs",
+    ("guest", "start"): GUEST_POWER,
+    ("guest", "shutdown"): GUEST_POWER,
+    ("guest", "reboot"): GUEST_POWER,
+    ("guest", "migrate"): "test_guest.py::test_a_guest_migrates_alone",
+    ("guest", "unlock"): "test_guest.py::test_a_backup_lock_is_cleared_only_while_no_backup_runs",
     ("ha", "add"): KEPT,
     ("ha", "set"): KEPT,
     ("ha", "remove"): KEPT,
