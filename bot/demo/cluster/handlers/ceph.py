@@ -21,6 +21,7 @@ NO_CEPH = "Error initializing cluster client: ObjectNotFound('RADOS object not f
 TIMED_OUT = ProcessOutput("", "timed out\n", 1)
 STATUS, NODES = "status --format json", "node ls --format json"
 PGS = 129
+POOL = "pool 1 'rbd' replicated size 3 min_size 2 crush_rule 0 application rbd"
 
 
 def _osds(state: ClusterState, node: str) -> tuple[int, int]:
@@ -90,12 +91,15 @@ def _answers(state: ClusterState) -> dict[str, ProcessOutput]:
         "mgr": {node: [node] for node in up},
     }
     standbys = [{"gid": gid, "name": node} for gid, node in enumerate(up[1:], 4100)]
+    osd_lines = [_osd_line(state, osd, is_up=node in up) for node in nodes for osd in _osds(state, node)]
+    groups = [{"pgid": f"1.{index}", "acting": [_osds(state, node)[index] for node in up]} for index in range(2)]
     texts = {
         STATUS: json.dumps(_status(state)),
         NODES: json.dumps(placement),
         "mgr dump --format json": json.dumps({"active_name": up[0], "standbys": standbys}),
         "health detail": "\n".join(_health_lines(state)) or "HEALTH_OK",
-        "osd dump": "\n".join(_osd_line(state, osd, is_up=node in up) for node in nodes for osd in _osds(state, node)),
+        "osd dump": "\n".join([POOL, *osd_lines]),
+        "pg dump pgs_brief --format json": json.dumps({"pg_ready": True, "pg_stats": groups}),
         f"config-key dump {LOCK_PREFIX}": "{}",
     }
     answers = {command: ProcessOutput(f"{text}\n") for command, text in texts.items()}
