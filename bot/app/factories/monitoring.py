@@ -38,9 +38,8 @@ def build_health_monitor(
     watched = {
         ClusterName(name): _watch_settings(table, table.watch) for name, table in config.clusters.items() if table.watch
     }
-    return HealthMonitor(
-        clusters, watched, store.SqlSnapshotRepository(engine, now_us), requests, publisher.publish, now_us
-    )
+    snapshots, rules = store.SqlSnapshotRepository(engine, now_us), base.build_processor(config, clusters).rules
+    return HealthMonitor(clusters, watched, snapshots, requests, publisher.publish, now_us, rules=rules)
 
 
 def build_tasks(made: HealthMonitor) -> Iterator[PeriodicTask]:
