@@ -21,7 +21,7 @@ from bot.app.setup_changes import last_setup_change, watch_setup_changes
 from bot.app.signals import ProcessSignals, wait_for_any
 from bot.app.web.app import build_server
 from bot.app.web.reloadable import ReloadableApp
-from bot.commands.policy import RISKS
+from bot.commands.policy import OPT_IN_ACTIONS, RISKS
 from bot.config.loader import Config, ConfigError, database_url
 from bot.config.open_changes import check_open_changes
 from bot.core.events import Event, EventType
@@ -84,7 +84,7 @@ async def serve(
 
 
 def _warn_about_open_changes(config: Config) -> None:
-    for finding in check_open_changes(config, RISKS):
+    for finding in check_open_changes(config, RISKS, OPT_IN_ACTIONS):
         log.warning(finding.text.render("en"), code=finding.code, fix=finding.fix and finding.fix.render("en"))
 
 

@@ -17,9 +17,9 @@ from bot.cli.database_findings import check_anchor_settings, check_anchors, chec
 from bot.cli.options import AsJson, ConfigFile
 from bot.cli.output import format_finding, language, print_json
 from bot.commands.node_reads import NodeRead
-from bot.commands.policy import RISKS
+from bot.commands.policy import OPT_IN_ACTIONS, RISKS
 from bot.config.loader import Config, ConfigError, resolve_secret, secret_references
-from bot.config.open_changes import check_open_changes
+from bot.config.open_changes import check_disabled_changes, check_open_changes
 from bot.connectors.ssh.nodes import Login, SshProbe
 from bot.connectors.ssh.sudoers import sudoers_line
 from bot.core.action import CommandResult, Finding, Json, NodeUnreachableError, Severity
@@ -54,7 +54,8 @@ def run_checks(config: Path, *, slack: bool = False, ssh: bool = False, as_json:
     try:
         read = base.load_config(config)
         lines += [("config", Finding(Severity.GOOD, READ.format(path=config)))]
-        lines += [("policy", finding) for finding in check_open_changes(read, RISKS)]
+        lines += [("policy", finding) for finding in check_open_changes(read, RISKS, OPT_IN_ACTIONS)]
+        lines += [("policy", finding) for finding in check_disabled_changes(read, RISKS, OPT_IN_ACTIONS)]
         lines += [*_check_secrets(read), *_check_database(read, config)]
         lines += _check_slack(read) if slack or not ssh else ()
         lines += _check_nodes(read) if ssh or not slack else ()

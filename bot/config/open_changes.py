@@ -1,8 +1,8 @@
-"""Warnings about clusters that any workspace member can change."""
+"""Warnings about clusters that any workspace member can change, and notes on the changes that are off."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 
 from bot.config.cross_checks import ANYONE
 from bot.config.loader import Config
@@ -13,8 +13,13 @@ from bot.core.i18n import Text
 MAX_LISTED = 4
 
 
-def check_open_changes(config: Config, risks: Mapping[tuple[str, str], Risk]) -> Iterator[Finding]:
-    """Warn where no group limits who requests or approves a change. `risks` is keyed by (action, subcommand)."""
+def check_open_changes(
+    config: Config, risks: Mapping[tuple[str, str], Risk], opt_in: Collection[str] = ()
+) -> Iterator[Finding]:
+    """Warn where no group limits who requests or approves a change.
+
+    `risks` is keyed by (action, subcommand). The actions in `opt_in` are off, not open, unless a rule enables them.
+    """
     # `audit export` needs confirmation but changes no cluster.
     changes = {(action, risk) for (action, _), risk in risks.items() if risk is not Risk.READ and action != "audit"}
     for cluster in config.clusters:
@@ -23,6 +28,8 @@ def check_open_changes(config: Config, risks: Mapping[tuple[str, str], Risk]) ->
         for action, risk in changes:
             rules = [rule for rule in config.policy if _applies(rule, action, risk, cluster)]
             approvers = {approval.group for rule in rules for approval in rule.approvals}
+            if action in opt_in and not _is_enabled(rules):
+                continue
             if not any(rule.groups for rule in rules):
                 open_requests.add(action)
             elif risk is Risk.DESTRUCTIVE and approvers <= {ANYONE}:
@@ -34,6 +41,29 @@ def check_open_changes(config: Config, risks: Mapping[tuple[str, str], Risk]) ->
             if actions:
                 listed = ", ".join(sorted(actions)[:MAX_LISTED]) + (", …" if len(actions) > MAX_LISTED else "")
                 yield Finding(Severity.WARNING, text.format(cluster=cluster, actions=listed), fix)
+
+
+def check_disabled_changes(
+    config: Config, risks: Mapping[tuple[str, str], Risk], opt_in: Collection[str]
+) -> Iterator[Finding]:
+    """Name the commands of the actions in `opt_in` that no rule enables."""
+    for cluster in config.clusters:
+        off = [
+            (action, subcommand)
+            for (action, subcommand), risk in sorted(risks.items())
+            if action in opt_in
+            and not _is_enabled(rule for rule in config.policy if _applies(rule, action, risk, cluster))
+        ]
+        if off:
+            commands = ", ".join(" ".join(dict.fromkeys(words)) for words in off)
+            actions = ", ".join(dict.fromkeys(f'"{action}"' for action, _ in off))
+            yield Finding(
+                Severity.NOTE, OFF.format(cluster=cluster, commands=commands), OFF_FIX.format(actions=actions)
+            )
+
+
+def _is_enabled(matching: Iterable[PolicyTable]) -> bool:
+    return any(rule.groups or rule.actions for rule in matching)
 
 
 def _applies(rule: PolicyTable, action: str, risk: Risk, cluster: str) -> bool:
@@ -50,3 +80,5 @@ OPEN_APPROVALS = Text(
     "Any workspace member can approve destructive changes to {cluster} ({actions})", code="check.approvals-open"
 )
 OPEN_APPROVALS_FIX = Text("Name your operators in the `approvals` of a [[policy]]. See docs/policies.md.")
+OFF = Text("These commands are off on {cluster} until a policy enables them: {commands}", code="check.changes-off")
+OFF_FIX = Text("Add a [[policy]] with `actions = [{actions}]` and your operators in `groups`. See docs/policies.md.")

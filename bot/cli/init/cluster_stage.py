@@ -14,7 +14,7 @@ from bot.cli.init.audit_trail import record_setup_change
 from bot.cli.init.host_changes import HostChanges
 from bot.cli.init.prompts import Prompts, tell, warn
 from bot.cli.output import print_stderr
-from bot.commands.policy import RISKS
+from bot.commands.policy import OPT_IN_ACTIONS, RISKS
 from bot.config.loader import Config, database_url
 from bot.config.open_changes import check_open_changes
 from bot.connectors.ssh import enrollment, key_restrictions
@@ -294,7 +294,7 @@ def _announce_cluster(changes: HostChanges) -> None:
     """Warn before the key is installed if the existing policies do not cover a new cluster."""
     tell(NEW_CLUSTER.format(cluster=changes.cluster))
     alone = changes.after.model_copy(update={"clusters": {changes.cluster: changes.after.clusters[changes.cluster]}})
-    for finding in check_open_changes(alone, RISKS):
+    for finding in check_open_changes(alone, RISKS, OPT_IN_ACTIONS):
         warn(finding.text)
         if finding.fix:
             tell(finding.fix)

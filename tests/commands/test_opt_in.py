@@ -1,0 +1,73 @@
+"""Changes to guests and daemons are off until a policy rule enables them."""
+
+import tomllib
+from dataclasses import replace
+
+import pytest
+
+from bot.app.factories.base import load_config
+from bot.commands.parser import parse
+from bot.commands.policy import OPT_IN_ACTIONS, RISKS, Rule, authorize, is_authorized
+from bot.commands.suggestions import add_suggestions
+from bot.config.open_changes import check_disabled_changes, check_open_changes
+from bot.core.action import Finding, Report, Risk, Severity
+from bot.core.i18n import UserError, verbatim
+from tests.cli.shell import NODES, SLACK, Shell
+from tests.support.builders import ALICE
+from tests.support.in_process import ACTIONS
+
+LINE = "daemon restart pvestatd --node pve02"
+RESTART, OPERATOR = parse(LINE, ACTIONS), replace(ALICE, groups=frozenset({"operators"}))
+OPERATORS = Rule(groups=frozenset({"operators"}))
+GROUP = '[groups.operators]\npeople = ["T0123ABCD/U0456EFGH", "T0123ABCD/U0789JKLM"]'
+
+
+@pytest.mark.parametrize(
+    ("rules", "is_allowed"),
+    [
+        ((), False),
+        ((Rule(reason=True),), False),
+        ((replace(OPERATORS, actions=frozenset({"remove"})),), False),
+        ((replace(OPERATORS, risks=frozenset({Risk.DESTRUCTIVE})),), False),
+        ((replace(OPERATORS, clusters=frozenset({"other"})),), False),
+        ((replace(OPERATORS, clusters=frozenset({"lab"})),), True),
+        ((OPERATORS,), True),
+        ((Rule(actions=frozenset({"daemon"}), reason=True),), True),
+    ],
+)
+def test_which_rules_enable_a_change(rules, is_allowed):
+    assert is_authorized(OPERATOR, RESTART, "lab", rules) is is_allowed
+    assert is_authorized(OPERATOR, RESTART, None, rules) >= is_allowed
+    report = Report(
+        Severity.BAD, verbatim("x"), findings=(Finding(Severity.BAD, verbatim("x").with_code("x.y"), command=LINE),)
+    )
+    assert bool(add_suggestions(report, ACTIONS, rules, "lab").findings[0].command) is is_allowed
+
+
+def test_reads_and_released_changes_need_no_rule():
+    assert all(is_authorized(ALICE, parse(line, ACTIONS), "lab", ()) for line in ("tasks", "guests", "reboot pve01"))
+
+
+def test_refusal_gives_a_rule_that_works(tmp_path):
+    with pytest.raises(UserError) as refused:
+        authorize(OPERATOR, RESTART, "lab", ())
+    rule = str(refused.value).partition("\n")[2]
+    assert tomllib.loads(rule)["policy"][0]["actions"] == ["daemon"]
+    config = load_config(Shell(tmp_path).configure(SLACK, NODES, GROUP, rule).config)
+    (note,) = check_disabled_changes(config, RISKS, OPT_IN_ACTIONS)
+    assert note.text.values["commands"].startswith("guest migrate")
+
+
+@pytest.mark.parametrize(
+    ("policy", "is_off", "is_open"),
+    [
+        ("", True, False),
+        ('[[policy]]\ngroups = ["operators"]', False, False),
+        ('[[policy]]\nactions = ["daemon", "guest", "recover"]\nreason = true', False, True),
+    ],
+)
+def test_check_tells_off_from_open(tmp_path, policy, is_off, is_open):
+    config = load_config(Shell(tmp_path).configure(SLACK, NODES, GROUP, policy).config)
+    risks = {key: risk for key, risk in RISKS.items() if key[0] in OPT_IN_ACTIONS}
+    assert bool(list(check_disabled_changes(config, risks, OPT_IN_ACTIONS))) is is_off
+    assert ("check.changes-open" in [f.code for f in check_open_changes(config, risks, OPT_IN_ACTIONS)]) is is_open
