@@ -67,9 +67,14 @@ def _select(args: GuestsArgs, guests: Sequence[ListedGuest]) -> list[ListedGuest
 
 def _find_problems(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]) -> Iterator[Finding]:
     vmids, nodes = {guest.id for guest in guests}, {guest.node for guest in guests}
+    in_cluster = any(guest.source == facts.member for guest in guests)
+    others = set(facts.base.standalone_hosts if in_cluster else facts.members.by_node) - nodes
     uses_ha = any(guest.ha_state for guest in guests)
     for finding in registry.run(_CHECKS, facts.health):
-        if not vmids.isdisjoint(finding.subject.guests) or (uses_ha and finding.code.startswith("ha.master-")):
+        # A standalone host has VMIDs of its own.
+        is_elsewhere = not others.isdisjoint(finding.subject.nodes)
+        is_listed = not is_elsewhere and not vmids.isdisjoint(finding.subject.guests)
+        if is_listed or (uses_ha and finding.code.startswith("ha.master-")):
             yield finding
     yield from facts.check_sources({*nodes, *filter(None, [args.node])})
     yield from facts.check_reads(
