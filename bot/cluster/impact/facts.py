@@ -23,6 +23,7 @@ from bot.cluster.pveceph.health import CephStatus
 from bot.cluster.pveceph.maps import CephOsdMap, CephPlacementGroups, CephQuorum
 from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode
 from bot.core.i18n import Text
+from bot.cluster.ha.log import FenceLog
 from bot.core.names import NodeName
 
 
@@ -40,6 +41,7 @@ class ImpactFacts(HaFacts, FactGroup):
     ceph_groups: PerNode[CephPlacementGroups] = NOT_QUERIED
     index: PerNode[GuestIndex] = NOT_QUERIED
     snapshots: PerNode[ReplicaSnapshots] = NOT_QUERIED
+    fence_logs: PerNode[FenceLog] = NOT_QUERIED
     placement: PlacementFacts = field(default_factory=PlacementFacts)
 
     @cached_property
@@ -100,12 +102,14 @@ def followup_facts(facts: ImpactFacts, node: NodeName | None = None) -> Followup
     if not views.ring:
         return {}
     asked = [member for member in facts.online if member != node]
+    has_failed = not set((node,) if node else facts.nodes).issubset(facts.online)
     return {
         **followup_guests(None, facts),
         **placement.followup_facts(views, guests_of=node),
         "index": {views.lowest_node: GuestIndex.ARGV},
         "snapshots": replica_reads(facts.model.replication, asked),
         **_followup_ceph(facts),
+        "fence_logs": dict.fromkeys(views.ring if has_failed and facts.scheduler.config.by_sid else (), FenceLog.ARGV),
     }
 
 

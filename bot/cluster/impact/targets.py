@@ -78,7 +78,7 @@ class TargetFinder:
 
     def options(self, guest: Guest) -> Options:
         model = self.facts.model
-        if self._unread or guest.id not in model.needs:
+        if self._unread or not guest.is_known:
             return Options(blockers=(self._unread or NO_CONFIG,), is_unknown=True)
         # A start needs neither unused disks nor those of snapshots, and creates the cloud-init image anew.
         attached = [disk for disk in guest.conditions.disks if disk.is_attached]
@@ -156,6 +156,8 @@ class TargetFinder:
     def _with_replicas(self, guest: Guest, hosts: Options) -> Options:
         """Keep the targets that hold a complete replica."""
         replicas = {node: one for node, one in self.facts.replicas.get(guest.id, {}).items() if node != self.lost}
+        if self.lost in self.facts.online:  # a run in progress is normal while the source lives
+            replicas = {node: replace(one, ahead=(), is_receiving=False) for node, one in replicas.items()}
         targets, obstacles = [], dict(hosts.obstacles)
         for target in hosts.targets:
             replica = replicas.get(target.node)

@@ -1,0 +1,141 @@
+"""The whole cost of losing one node: quorum, fencing, storage, its own guests and those of other nodes."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass, replace
+from functools import cached_property
+
+from bot.cluster.backups.facts import BackupFacts
+from bot.cluster.ha.watchdog import armed_nodes
+from bot.cluster.impact.facts import ImpactFacts
+from bot.cluster.impact.storage import CephImpact, StorageLoss
+from bot.cluster.impact.targets import TargetFinder
+from bot.cluster.impact.verdicts import GuestAssessor, GuestImpact, Verdict
+from bot.cluster.quorum.votes import as_votes, votes_without, weakest_peer_view
+from bot.core.action import Votes
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+from bot.core.units import SECOND_US
+
+
+@dataclass(frozen=True)
+class RecoveredGuest:
+    """A guest that HA has moved off the node. `node` and `state` are its present ones."""
+
+    id: int
+    label: str
+    node: str
+    state: str
+
+    @property
+    def is_running(self) -> bool:
+        return self.state == "started"
+
+
+@dataclass(frozen=True)
+class Outage:
+    """The loss of one node, past or hypothetical.
+
+    Attributes:
+        is_down: Whether the node is outside the membership and does not respond either.
+        votes: The quorum without it; None if that is unknown.
+        fenced: The other nodes that reset themselves for lack of quorum.
+        fenced_guests: The guests that run on those.
+        stalled_guests: The guests that run on other nodes with a disk on one of `storages`.
+        crowded: The HA candidates whose memory suffices only if HA spreads the guests.
+        unread: Why the guests could not be assessed, if so.
+    """
+
+    node: NodeName
+    is_down: bool
+    votes: Votes | None
+    fenced: tuple[NodeName, ...]
+    fenced_guests: tuple[int, ...]
+    ceph: CephImpact | None
+    storages: Mapping[str, StorageLoss]
+    stalled_guests: tuple[int, ...]
+    guests: tuple[GuestImpact, ...]
+    recovered: tuple[RecoveredGuest, ...]
+    crowded: tuple[NodeName, ...]
+    unread: Text | None
+
+    @cached_property
+    def counts(self) -> Counter[Verdict]:
+        """The verdicts of the guests that are neither stopped nor templates."""
+        return Counter(impact.verdict for impact in self.guests if not impact.is_idle)
+
+    @property
+    def loses_quorum(self) -> bool:
+        return self.votes is not None and not self.votes.quorate
+
+    @property
+    def can_recover(self) -> bool:
+        """Whether `recover` would find the cluster quorate, the node silent and a guest to move."""
+        is_quorate = self.votes is not None and self.votes.quorate
+        return self.is_down and is_quorate and any(impact.is_recoverable for impact in self.guests)
+
+
+def assess_outages(facts: ImpactFacts, nodes: Iterable[NodeName], backups: BackupFacts | None = None) -> list[Outage]:
+    """Assess the loss of each of `nodes` on its own, in addition to the nodes that are offline already."""
+    armed = armed_nodes(facts.ha, facts.lrm, facts.clocks)
+    return [_assess(facts, node, backups, armed) for node in nodes]
+
+
+def _assess(facts: ImpactFacts, node: NodeName, backups: BackupFacts | None, armed: frozenset[str]) -> Outage:
+    finder, votes = TargetFinder(facts, node), _votes_left(facts, node)
+    assessor = GuestAssessor(finder, votes.quorate if votes else None, backups)
+    others = [other for other in facts.online if other != node]
+    fenced = tuple(other for other in others if other in armed) if votes and not votes.quorate else ()
+    failing = {id_ for id_, loss in finder.storage_losses.items() if not loss.is_unknown}
+    stalled = (
+        vmid
+        for vmid in _running_on(facts, others if failing else ())
+        if vmid in facts.model.needs
+        and any(disk.storage in failing for disk in facts.model.needs[vmid].disks if disk.is_attached)
+    )
+    return Outage(
+        node,
+        is_down=facts.views.online(node) is False and not facts.responds(node),
+        votes=votes,
+        fenced=fenced,
+        fenced_guests=tuple(_running_on(facts, fenced)),
+        ceph=finder.ceph,
+        storages=finder.storage_losses,
+        stalled_guests=tuple(stalled),
+        guests=assessor.assess(),
+        recovered=() if node in facts.online else tuple(_recovered(facts, node)),
+        crowded=assessor.crowded_nodes(),
+        unread=facts.unread,
+    )
+
+
+def _running_on(facts: ImpactFacts, nodes: Iterable[NodeName]) -> Iterator[int]:
+    return (guest.id for node in nodes for guest in facts.model.residents(node) if guest.is_running)
+
+
+def _votes_left(facts: ImpactFacts, node: NodeName) -> Votes | None:
+    views = facts.views
+    if views.best is None:
+        return None
+    if node not in facts.online:
+        return as_votes(views.best)
+    votes, device = votes_without(views, node), views.file.device if views.file else None
+    if votes and device and (device.host in facts.addresses_of(node) or device.host.partition(".")[0] == node):
+        view = weakest_peer_view(views, node)
+        left = votes.present - (view.qdevice.cast if view and view.qdevice else 0)  # qnetd runs on the node itself
+        return replace(votes, present=left, quorate=votes.quorate and left >= votes.needed, survives=0)
+    return votes
+
+
+def _recovered(facts: ImpactFacts, node: NodeName) -> Iterator[RecoveredGuest]:
+    """Yield the recoveries since the node's last sign of life, which rules out those of an earlier failure."""
+    lrm = facts.lrm_statuses.by_node.get(node) if facts.lrm_statuses else None
+    since_us = lrm.at_s * SECOND_US if lrm else 0
+    logged = (one for log in facts.fence_logs.by_node.values() for one in log.recoveries)
+    for vmid in sorted({one.vmid for one in logged if one.source == node and one.at_us >= since_us}):
+        guest = facts.model.guest(vmid)
+        if guest and guest.node != node:
+            state = facts.scheduler.status.display_state(guest.sid) or ("started" if guest.runs else "stopped")
+            yield RecoveredGuest(vmid, guest.label, guest.node, state)

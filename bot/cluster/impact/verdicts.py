@@ -1,0 +1,262 @@
+"""What becomes of each guest of a lost node."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
+from enum import StrEnum
+from functools import cached_property
+
+from bot.cluster.backups.facts import BackupFacts
+from bot.cluster.backups.latest import LatestBackup, latest_backup
+from bot.cluster.ha.recovery import HaOutcome, HaRecovery, expects_master, forecast_recovery
+from bot.cluster.impact.targets import Options, TargetFinder
+from bot.cluster.placement.capacity import Intake
+from bot.cluster.placement.guest import Guest
+from bot.cluster.placement.messages import format_gib
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+# The memory that a target keeps for itself: this share, up to this size.
+_HEADROOM_SHARE, _MAX_HEADROOM = 0.05, 4 * 1024**3
+# HA removes these locks when it recovers a guest (pve-ha-manager 5.2.0, Manager.pm: fence_recovery_cleanup).
+_CLEARED_LOCKS = frozenset(
+    {"", "backup", "mounted", "migrate", "clone", "rollback", "snapshot", "snapshot-delete", "suspending", "suspended"}
+)
+_STARTING = frozenset({HaOutcome.STARTED, HaOutcome.CONTESTED})
+
+
+class Verdict(StrEnum):
+    """Worst first. The values appear in `--json`."""
+
+    NO_COPY = "no-known-copy"
+    BACKUP_ONLY = "backup-only"
+    UNKNOWN = "unknown"
+    MAY_FAIL = "may-fail"
+    MANUAL = "manual"
+    RESTARTS = "restarts"
+
+
+_RANKS = {verdict: rank for rank, verdict in enumerate(Verdict)}
+
+
+@dataclass(frozen=True)
+class GuestImpact:
+    """One guest's verdict.
+
+    Attributes:
+        nodes: HA's candidates if HA moves the guest, otherwise the nodes that could start it.
+        has_data: Whether its disks survive, on shared storage or in a replica.
+        replica_s: The Unix time of the replica that it would start from; the oldest if HA has a choice.
+        backup: Its newest surviving backup, looked up only if its disks do not survive.
+        is_idle: Whether it is a template or known to be stopped.
+    """
+
+    guest: Guest
+    verdict: Verdict
+    reasons: tuple[Text, ...] = ()
+    nodes: tuple[NodeName, ...] = ()
+    has_data: bool = False
+    replica_s: int | None = None
+    backup: LatestBackup | None = None
+    ha: HaOutcome | None = None
+    is_idle: bool = False
+    is_template: bool = False
+
+    @property
+    def is_recoverable(self) -> bool:
+        """Whether `recover` has a target for it."""
+        return self.verdict is Verdict.MANUAL and bool(self.nodes) and not self.guest.is_ha
+
+    @property
+    def rank(self) -> tuple[bool, bool, int, int]:
+        return self.is_idle, self.is_template, _RANKS[self.verdict], self.guest.id
+
+
+@dataclass(frozen=True)
+class GuestAssessor:
+    """The verdicts for the guests of `finder.lost`.
+
+    Attributes:
+        keeps_quorum: Whether the other nodes have quorum without it; None if that is unknown.
+        backups: None to skip the backups, so that a guest whose disks are lost is `UNKNOWN`.
+    """
+
+    finder: TargetFinder
+    keeps_quorum: bool | None
+    backups: BackupFacts | None = None
+
+    def assess(self) -> tuple[GuestImpact, ...]:
+        """Return the verdicts, worst first, with stopped guests and templates last."""
+        return tuple(sorted(map(self._assess, self._guests), key=lambda impact: impact.rank))
+
+    @cached_property
+    def _guests(self) -> tuple[Guest, ...]:
+        return self.finder.facts.guests_on(self.finder.lost)
+
+    @cached_property
+    def _recoveries(self) -> Mapping[str, HaRecovery]:
+        facts = self.finder.facts
+        return forecast_recovery(
+            facts.scheduler,
+            self.finder.lost,
+            [guest.sid for guest in self._guests],
+            frozenset(facts.online),
+            has_master=expects_master(facts.master_problem),
+            quorate=self.keeps_quorum is not False,
+        )
+
+    def _assess(self, guest: Guest) -> GuestImpact:
+        options, recovery = self.finder.options(guest), self._recoveries.get(guest.sid)
+        index = self.finder.facts.index.any
+        entry = index.by_id.get(guest.id) if index else None
+        is_template = entry is not None and entry.is_template
+        is_stopped = guest.resource is not None and guest.resource.status == "stopped"
+        if recovery and recovery.outcome in {*_STARTING, HaOutcome.MOVED, HaOutcome.DISABLED}:
+            is_stopped = recovery.outcome not in _STARTING
+        impact = GuestImpact(
+            guest,
+            Verdict.UNKNOWN,
+            options.reasons,
+            has_data=options.has_data,
+            replica_s=options.replica_s,
+            ha=recovery.outcome if recovery else None,
+            is_idle=is_template or is_stopped,
+            is_template=is_template,
+        )
+        if options.is_unknown:
+            return impact
+        if not options.has_data:
+            return self._from_backup(impact)
+        if recovery and recovery.candidates:
+            return self._by_ha(impact, options, recovery)
+        return self._by_hand(impact, options, recovery)
+
+    def _from_backup(self, impact: GuestImpact) -> GuestImpact:
+        if self.backups is None:
+            return impact
+        latest = latest_backup(self.backups, impact.guest.id, lost=self.finder.lost, without=self._lost_storages)
+        reasons = [*impact.reasons]
+        if latest.backup and latest.excluded_disks:
+            reasons.append(NOT_BACKED_UP.format(disks=", ".join(latest.excluded_disks)))
+        if latest.unknown:
+            reasons.append((NEWER_BACKUP if latest.backup else BACKUP_UNKNOWN).format(why=latest.unknown))
+        verdict = Verdict.BACKUP_ONLY if latest.backup else Verdict.UNKNOWN if latest.unknown else Verdict.NO_COPY
+        return replace(impact, verdict=verdict, reasons=tuple(reasons), backup=latest)
+
+    @cached_property
+    def _lost_storages(self) -> frozenset[str]:
+        return frozenset(id_ for id_, loss in self.finder.storage_losses.items() if loss.loses_data)
+
+    def _by_hand(self, impact: GuestImpact, options: Options, recovery: HaRecovery | None) -> GuestImpact:
+        best = next(iter(options.targets), None)
+        reasons = best.risks if best else options.reasons or (NO_OTHER_NODE,)
+        if recovery:
+            why = _NOT_RECOVERED[recovery.outcome] if recovery.rules or recovery.outcome is not HaOutcome.STUCK else None
+            reasons = ((why or NO_HA_NODE).format(rules=", ".join(recovery.rules)), *reasons)
+        return replace(
+            impact,
+            verdict=Verdict.MANUAL,
+            reasons=reasons,
+            nodes=tuple(target.node for target in options.targets),
+            replica_s=best.replica_s if best else options.replica_s,
+        )
+
+    def _by_ha(self, impact: GuestImpact, options: Options, recovery: HaRecovery) -> GuestImpact:
+        """HA checks nothing on the node that it chooses, so every candidate must be able to start the guest."""
+        targets = {target.node: target for target in options.targets}
+        usable = [targets[node] for node in recovery.candidates if node in targets]
+        found = (
+            *options.blockers,
+            *(options.obstacles[node] for node in recovery.candidates if node in options.obstacles),
+            *(risk for target in usable for risk in target.risks),
+            *(self._start_risks(impact.guest, recovery) if recovery.outcome in _STARTING else ()),
+        )
+        reasons = tuple({id(reason): reason for reason in found}.values())
+        impact = replace(
+            impact,
+            verdict=Verdict.MAY_FAIL if reasons else Verdict.RESTARTS,
+            reasons=reasons,
+            nodes=recovery.candidates,
+            replica_s=min((one.replica_s for one in usable if one.replica_s is not None), default=options.replica_s),
+        )
+        if self.keeps_quorum is None:
+            return replace(impact, verdict=Verdict.UNKNOWN, reasons=(QUORUM_UNKNOWN, *reasons))
+        return impact
+
+    def _start_risks(self, guest: Guest, recovery: HaRecovery) -> Iterator[Text]:
+        if recovery.outcome is HaOutcome.CONTESTED:
+            yield CONTESTED.format(rules=", ".join(recovery.rules))
+        if guest.conditions.lock not in _CLEARED_LOCKS:
+            yield LOCKED.format(lock=guest.conditions.lock)
+        # The guest itself, and an even share of the others that may go to the same node.
+        beyond_share = guest.expected_memory * (1 - 1 / len(recovery.candidates))
+        for node in recovery.candidates:
+            if node in self._unready:
+                yield self._unready[node]
+            elif (needed := self._memory_shares[node] + beyond_share) > self._free_memory[node]:
+                free = format_gib(self._free_memory[node])
+                yield LOW_MEMORY.format(target=node, needed=format_gib(needed), free=free)
+
+    @cached_property
+    def _unready(self) -> Mapping[NodeName, Text]:
+        facts = self.finder.facts
+        lrms, reporting = facts.lrm_statuses, facts.model.resources.nodes
+        stale = (node for node in facts.online if lrms and lrms.is_stale(node))
+        return {
+            **{node: MEMORY_UNKNOWN.format(target=node) for node in facts.online if node not in reporting},
+            **{node: NO_LRM.format(target=node) for node in stale},
+        }
+
+    @cached_property
+    def _free_memory(self) -> Mapping[NodeName, float]:
+        model = self.finder.facts.model
+        return {
+            node: max(0, Intake(model, node).free_memory - min(_MAX_HEADROOM, room.memory * _HEADROOM_SHARE))
+            for node, room in model.resources.nodes.items()
+        }
+
+    @cached_property
+    def _memory_shares(self) -> Mapping[NodeName, float]:
+        return self._sum_memory(is_spread=True)
+
+    def crowded_nodes(self) -> tuple[NodeName, ...]:
+        """Return the candidates whose memory would not suffice if HA sent them every guest that it may."""
+        free = self._free_memory
+        return tuple(node for node, size in self._sum_memory(is_spread=False).items() if size > free.get(node, size))
+
+    def _sum_memory(self, *, is_spread: bool) -> dict[NodeName, float]:
+        by_candidates: Counter[tuple[NodeName, ...]] = Counter()
+        for guest in self._guests:
+            if (recovery := self._recoveries.get(guest.sid)) and recovery.outcome in _STARTING:
+                by_candidates[recovery.candidates] += guest.expected_memory
+        sums: dict[NodeName, float] = {}
+        for candidates, size in by_candidates.items():
+            for node in candidates:
+                sums[node] = sums.get(node, 0) + size / (len(candidates) if is_spread else 1)
+        return sums
+
+
+NOT_BACKED_UP = Text("the backup leaves out {disks}")
+NEWER_BACKUP = Text("a newer backup may exist ({why})")
+BACKUP_UNKNOWN = Text("its backups are unknown ({why})")
+NO_OTHER_NODE = Text("no other node is online")
+NO_HA_NODE = Text("HA has no node available")
+QUORUM_UNKNOWN = Text("quorum is unknown")
+CONTESTED = Text("other recovered guests may take all the nodes that HA rule {rules} leaves it")
+LOCKED = Text("HA does not remove its lock ({lock})")
+LOW_MEMORY = Text("{target}: about {needed} of memory needed, {free} available")
+MEMORY_UNKNOWN = Text("{target}: free memory is unknown")
+NO_LRM = Text("{target}: pve-ha-lrm is not reporting")
+_NOT_RECOVERED = {
+    HaOutcome.STUCK: Text("HA rule or group {rules} allows no other node"),
+    HaOutcome.IGNORED: Text("HA ignores it"),
+    HaOutcome.DISABLED: Text("HA does not move a disabled resource"),
+    HaOutcome.ERROR: Text("HA does not recover a resource in the error state"),
+    HaOutcome.FROZEN: Text("HA does not recover a frozen resource"),
+    HaOutcome.MAINTENANCE: Text("HA leaves a stopped resource on a node in maintenance"),
+    HaOutcome.DISARMED: Text("HA is disarmed"),
+    HaOutcome.NO_MASTER: Text("HA has no active master"),
+    HaOutcome.NO_QUORUM: Text("HA cannot act without quorum"),
+}
