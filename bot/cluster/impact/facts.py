@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 from bot.cluster.ha.facts import HaFacts, followup_guests
+from bot.cluster.ha.log import FenceLog
 from bot.cluster.health.coverage import NO_ANSWERS
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.placement import facts as placement
@@ -23,7 +24,6 @@ from bot.cluster.pveceph.health import CephStatus
 from bot.cluster.pveceph.maps import CephOsdMap, CephPlacementGroups, CephQuorum
 from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode
 from bot.core.i18n import Text
-from bot.cluster.ha.log import FenceLog
 from bot.core.names import NodeName
 
 

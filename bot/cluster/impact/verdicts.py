@@ -51,6 +51,7 @@ class GuestImpact:
         replica_s: The Unix time of the replica that it would start from; the oldest if HA has a choice.
         backup: Its newest surviving backup, looked up only if its disks do not survive.
         is_idle: Whether it is a template or known to be stopped.
+        is_unchecked: Whether a failed read leaves open where it could start.
     """
 
     guest: Guest
@@ -63,6 +64,7 @@ class GuestImpact:
     ha: HaOutcome | None = None
     is_idle: bool = False
     is_template: bool = False
+    is_unchecked: bool = False
 
     @property
     def is_recoverable(self) -> bool:
@@ -124,6 +126,7 @@ class GuestAssessor:
             ha=recovery.outcome if recovery else None,
             is_idle=is_template or is_stopped,
             is_template=is_template,
+            is_unchecked=options.is_unknown,
         )
         if options.is_unknown:
             return impact
@@ -153,7 +156,9 @@ class GuestAssessor:
         best = next(iter(options.targets), None)
         reasons = best.risks if best else options.reasons or (NO_OTHER_NODE,)
         if recovery:
-            why = _NOT_RECOVERED[recovery.outcome] if recovery.rules or recovery.outcome is not HaOutcome.STUCK else None
+            why = (
+                _NOT_RECOVERED[recovery.outcome] if recovery.rules or recovery.outcome is not HaOutcome.STUCK else None
+            )
             reasons = ((why or NO_HA_NODE).format(rules=", ".join(recovery.rules)), *reasons)
         return replace(
             impact,
@@ -182,7 +187,7 @@ class GuestAssessor:
             replica_s=min((one.replica_s for one in usable if one.replica_s is not None), default=options.replica_s),
         )
         if self.keeps_quorum is None:
-            return replace(impact, verdict=Verdict.UNKNOWN, reasons=(QUORUM_UNKNOWN, *reasons))
+            return replace(impact, verdict=Verdict.UNKNOWN, reasons=(QUORUM_UNKNOWN, *reasons), is_unchecked=True)
         return impact
 
     def _start_risks(self, guest: Guest, recovery: HaRecovery) -> Iterator[Text]:

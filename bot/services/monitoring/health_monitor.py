@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 import structlog
 
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Request, State
-from bot.cluster.health.facts import quick_followups
-from bot.commands.gather import FactCollector
+from bot.commands.policy import Rule
 from bot.commands.processor import Cluster
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName
@@ -24,6 +23,7 @@ from bot.services.monitoring.incidents import (
     transition_events,
     update_incidents,
 )
+from bot.services.monitoring.node_impact import add_impacts
 from bot.services.monitoring.repository import MonitorLease, SnapshotRepository
 from bot.services.monitoring.run_effects import active_steps
 from bot.services.monitoring.snapshot import QUORUM, HealthSnapshot
@@ -54,6 +54,7 @@ class HealthMonitor:
     Attributes:
         seen: Called after each poll.
         why: The error that currently blocks polling or alerting, by cluster.
+        rules: The policy, which decides what the alert for a dead node shows and offers.
     """
 
     clusters: Mapping[ClusterName, Cluster]
@@ -64,6 +65,7 @@ class HealthMonitor:
     now_us: Callable[[], int]
     seen: Callable[[], object] = lambda: None
     why: dict[str, Text] = field(default_factory=dict)
+    rules: Sequence[Rule] = ()
 
     def refresh(self, name: ClusterName) -> None:
         """Replace a stale snapshot. Incidents are not updated, because that needs consecutive polls."""
@@ -93,13 +95,14 @@ class HealthMonitor:
             lease, before = self._evaluate(lease, now), lease.memory
             if self.snapshots.keep(lease, now, [*transition_events(lease.cluster, before, lease.memory)]):
                 self.seen()
-                self._notify(lease, watched)
+                memory = add_impacts(lease.memory, now, self.clusters[ClusterName(lease.cluster)], self.rules)
+                self._notify(replace(lease, memory=memory), watched)
         finally:
             self.snapshots.release(lease)
 
     def _take_snapshot(self, name: ClusterName) -> HealthSnapshot:
         at_us = self.now_us()
-        facts = FactCollector(self.clusters[name].nodes).gather(snapshot.Facts, quick_followups)
+        facts = self.clusters[name].background_collector().gather(snapshot.Facts, snapshot.followup_reads)
         return snapshot.build_snapshot(facts, at_us)
 
     def _evaluate(self, lease: MonitorLease, current: HealthSnapshot) -> MonitorLease:

@@ -28,6 +28,16 @@ class IncidentEntry:
 
 
 @dataclass(frozen=True)
+class NodeImpact:
+    """What the failure of a node costs, as of `at_us`. `text` is None if that is unknown or not for the channel."""
+
+    node: str
+    text: Text | None = None
+    offers_recover: bool = False
+    at_us: int = field(default=0, compare=False)
+
+
+@dataclass(frozen=True)
 class Incident:
     """Issues that appeared together and share one Slack message.
 
@@ -35,6 +45,7 @@ class Incident:
         verdict: The cluster's status headline when the incident last changed.
         ts: The message's timestamp, or "" before it is posted.
         is_told: Whether the message is up to date.
+        impacts: One for each of its nodes that is dead now.
     """
 
     began_us: int
@@ -42,6 +53,7 @@ class Incident:
     verdict: Text
     ts: str = ""
     is_told: bool = False
+    impacts: tuple[NodeImpact, ...] = ()
 
     @property
     def over_us(self) -> int | None:
@@ -199,4 +211,7 @@ def _decode_incident(document: dict[str, Any]) -> Incident:
     lines = tuple(
         IncidentEntry(decode_issue(one["trouble"]), one["since_us"], one["over_us"]) for one in document["lines"]
     )
-    return Incident(**{**document, "lines": lines, "verdict": Text(**document["verdict"])})
+    impacts = tuple(
+        NodeImpact(**{**one, "text": one["text"] and Text(**one["text"])}) for one in document.get("impacts", ())
+    )
+    return Incident(**{**document, "lines": lines, "verdict": Text(**document["verdict"]), "impacts": impacts})

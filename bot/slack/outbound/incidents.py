@@ -10,7 +10,7 @@ from slack_sdk.errors import SlackApiError, SlackClientError
 
 from bot.core.action import Finding, Severity
 from bot.core.attachments import NavButton
-from bot.core.i18n import Language, Text, UserError
+from bot.core.i18n import Language, Text, UserError, join_texts
 from bot.core.units import SECOND_US
 from bot.services.monitoring.incidents import Incident, IncidentEntry, rank
 from bot.services.monitoring.snapshot import MARGIN
@@ -20,6 +20,7 @@ from bot.slack.views.block_kit import Block, Object
 from bot.slack.views.notification import shorten
 
 LINES_MAX = 20
+DEAD_NODES_MAX = 3
 DELETED = "message_not_found"
 
 
@@ -61,18 +62,40 @@ class IncidentPublisher:
 def render_incident(cluster: str, incident: Incident, language: Language) -> Object:
     """Return the text and blocks of an incident's message."""
     lines = sorted(incident.lines, key=_sort_key)
-    rest = lines[1:] if incident.over_us is None else lines  # the first is the headline
+    impacts = [impact.text for impact in incident.impacts if impact.text] if incident.over_us is None else []
+    rest = lines[1:] if incident.over_us is None and not impacts else lines  # the first is the headline
     shown = block_kit.merge_rich_text(
         [*_render_issues(rest, language), *block_kit.pairs(((CLUSTER_LABEL, incident.verdict),), language)]
     )
-    more = (NavButton(DIAGNOSE, f"diagnose --cluster {cluster}"),) if incident.over_us is None else ()
+    more = _buttons(cluster, incident) if incident.over_us is None else ()
     blocks = [
-        *_render_headline(cluster, incident, lines[0], language),
+        *(
+            _render_impacts(cluster, impacts, lines[0], language)
+            or _render_headline(cluster, incident, lines[0], language)
+        ),
         *shown,
         *block_kit.navigation_buttons(more, language),
     ]
     text = block_kit.escape("\n".join(part.text for part in blocks))
     return {"text": shorten(text), "blocks": [part.block for part in blocks]}
+
+
+def _buttons(cluster: str, incident: Incident) -> tuple[NavButton, ...]:
+    """Each runs with the permissions of the user who clicks it."""
+    dead = incident.impacts[:DEAD_NODES_MAX]
+    commands = [
+        *((IMPACT.format(node=one.node), f"impact {one.node}") for one in dead),
+        *((RECOVER.format(node=one.node), f"recover {one.node}") for one in dead if one.offers_recover),
+        (DIAGNOSE, "diagnose"),
+    ]
+    return tuple(NavButton(label, f"{line} --cluster {cluster}") for label, line in commands)
+
+
+def _render_impacts(cluster: str, impacts: list[Text], worst: IncidentEntry, language: Language) -> list[Block]:
+    if not impacts:
+        return []
+    what = join_texts(impacts[:DEAD_NODES_MAX], ". ")
+    return block_kit.headline(worst.trouble.level, ONGOING.format(cluster=cluster, what=what), language)
 
 
 def _sort_key(line: IncidentEntry) -> tuple[bool, int, bool]:
@@ -108,6 +131,8 @@ def _minutes(us: int) -> int:
 
 
 DIAGNOSE = Text("Diagnose")
+IMPACT = Text("Impact of {node}")
+RECOVER = Text("Recover {node}")
 ONGOING = Text("{cluster}: {what}")
 RECOVERED = Text("{cluster}: recovered after {minutes} min")
 CLUSTER_LABEL = Text("Cluster")

@@ -1,0 +1,74 @@
+"""`/pve-cluster impact [NODE]`: report what the loss of a node would cost, or has cost."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from bot.actions.impact.data import outage_to_json
+from bot.actions.impact.report import report_all, report_node
+from bot.cluster.backups import facts as backups
+from bot.cluster.backups.facts import BackupFacts
+from bot.cluster.impact import facts as impact
+from bot.cluster.impact.facts import ImpactFacts
+from bot.cluster.impact.outage import assess_outages
+from bot.cluster.impact.summary import rank
+from bot.cluster.quorum.views import check_views
+from bot.core.action import Action, FollowupReads, Report, Severity, Subcommand
+from bot.core.i18n import Text, UserError
+from bot.core.names import NodeName
+
+
+@dataclass(frozen=True)
+class Args:
+    """Arguments of `impact`. `all` lists every guest of the node instead of the worst."""
+
+    node: NodeName | None = None
+    all: bool = field(default=False, kw_only=True)
+
+
+@dataclass(frozen=True)
+class Facts(ImpactFacts):
+    backups: BackupFacts = field(default_factory=BackupFacts)
+
+
+def followup_reads(args: Args, facts: Facts) -> FollowupReads:
+    if not facts.views.ring or (args.node and args.node not in facts.nodes):
+        return {}
+    return {**impact.followup_facts(facts, args.node), **backups.followup_facts(facts.backups)}
+
+
+def report(args: Args, facts: Facts, _after: Facts) -> Report:
+    views = facts.views
+    if not views.ring:
+        headline = STANDALONE if views.standalone else NO_MEMBER
+        return Report(Severity.UNKNOWN, headline, findings=check_views(views), data={"nodes": None})
+    if args.node and args.node not in facts.nodes:
+        raise UserError(NOT_A_MEMBER.format(node=args.node, cluster=views.name, nodes=", ".join(facts.nodes)))
+    outages = sorted(assess_outages(facts, (args.node,) if args.node else facts.nodes, facts.backups), key=rank)
+    data = {"nodes": [outage_to_json(outage, facts.backups.now_s) for outage in outages]}
+    if args.node:
+        return report_node(outages[0], facts, facts.backups, data, show_all=args.all)
+    return report_all(outages, facts, facts.backups, data)
+
+
+STANDALONE = Text("Not in a cluster: no other node can take over guests")
+NO_MEMBER = Text("No node with a running corosync responded: the impact is unknown")
+NOT_A_MEMBER = Text("{node} is not a node of {cluster}. Nodes: {nodes}", code="impact.not-a-member")
+SUMMARY = Text("Show what losing a node would cost")
+ACTION = Action(
+    name="impact",
+    summary=SUMMARY,
+    subcommands=(
+        Subcommand(
+            name="impact", summary=SUMMARY, args=Args, facts=Facts, followup_reads=followup_reads, report=report
+        ),
+    ),
+    help=Text(
+        "Checks quorum, Ceph and HA without the node, then gives each of its guests a verdict: restarts by itself, "
+        "may fail to restart, manual recovery, backup only, no known copy or unknown, with the age of the surviving "
+        "data. Without a node, shows one line per node, worst first. It also works for a node that is already down.\n"
+        "HA checks neither storage, devices nor memory before it chooses a node, so a guest counts as restarting "
+        "only if every node that HA may choose can start it. --all lists every guest."
+    ),
+    examples=("impact", "impact pve02"),
+)

@@ -1,0 +1,294 @@
+"""The reports of `impact`, for one node and for all."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+
+from bot.cluster.backups.facts import BackupFacts
+from bot.cluster.backups.latest import listing_age_note
+from bot.cluster.ha.recovery import expects_master
+from bot.cluster.ha.status import ERROR
+from bot.cluster.health.replication import format_age
+from bot.cluster.impact.facts import ImpactFacts
+from bot.cluster.impact.outage import Outage
+from bot.cluster.impact.summary import severity, summarize
+from bot.cluster.impact.verdicts import GuestImpact, Verdict
+from bot.cluster.packages.summaries import abbreviate
+from bot.cluster.quorum.checks import check_forced_quorum, check_margin
+from bot.core.action import Finding, Json, Report, Severity, Subject, Table
+from bot.core.attachments import NavButton
+from bot.core.i18n import Text, join_texts, verbatim
+
+_MAX_ROWS, _MAX_GROUPS, _MAX_REASONS, _MAX_BUTTONS = 12, 6, 3, 3
+
+
+def report_all(outages: Sequence[Outage], facts: ImpactFacts, backups: BackupFacts, data: Mapping[str, Json]) -> Report:
+    """Show one line per node. `outages` is ordered worst first."""
+    worst, level = outages[0], severity(outages[0])
+    troubled = [outage for outage in outages if severity(outage) is not Severity.GOOD]
+    if worst.is_down and worst.counts:
+        headline = _headline(worst)
+    else:
+        headline = {Severity.GOOD: ALL_SURVIVED, Severity.UNKNOWN: ALL_UNKNOWN}.get(level, SOME_NOT_SURVIVED)
+    return Report(
+        level,
+        headline.format(cluster=facts.views.name, n=len(troubled), total=len(outages)),
+        pairs=tuple(
+            (DOWN_LABEL.format(node=outage.node) if outage.is_down else verbatim(outage.node), summarize(outage))
+            for outage in outages
+        ),
+        findings=(*_common_findings(facts, backups), *(one for outage in outages for one in _offer_recover(outage))),
+        data=data,
+        commands=tuple(f"impact {outage.node}" for outage in troubled[:_MAX_BUTTONS]),
+    )
+
+
+def report_node(
+    outage: Outage, facts: ImpactFacts, backups: BackupFacts, data: Mapping[str, Json], *, show_all: bool
+) -> Report:
+    shown = outage.guests if show_all else outage.guests[:_MAX_ROWS]
+    rows = tuple((impact.guest.label, _verdict(impact), _surviving_data(impact, backups.now_s)) for impact in shown)
+    explained = [*_explain_verdicts(outage, show_all=show_all)]
+    hidden = len(outage.guests) - len(shown)
+    is_cut = not show_all and (hidden > 0 or len(explained) > _MAX_GROUPS)
+    title = FIRST_GUESTS.format(n=len(shown), total=len(outage.guests)) if hidden else None
+    return Report(
+        severity(outage),
+        _headline(outage),
+        pairs=(
+            (GUESTS, summarize(outage)),
+            (QUORUM, _describe_quorum(outage)),
+            *([(CEPH, _describe_ceph(outage))] if outage.ceph else []),
+            (HA, _describe_ha(facts, outage)),
+        ),
+        findings=(
+            *_cluster_findings(outage, facts),
+            *_recovery_findings(outage),
+            *_offer_recover(outage),
+            *(explained if show_all else explained[:_MAX_GROUPS]),
+            *_common_findings(facts, backups),
+        ),
+        tables=(Table((GUEST, VERDICT, DATA), rows, title),) if rows else (),
+        data=data,
+        buttons=(NavButton(SHOW_ALL, f"impact {outage.node} --all"),) if is_cut else (),
+    )
+
+
+def _headline(outage: Outage) -> Text:
+    total, restarting = outage.counts.total(), outage.counts[Verdict.RESTARTS]
+    if outage.unread:
+        text = NODE_UNKNOWN
+    elif outage.is_down:
+        text = WENT_DOWN if total else WENT_DOWN_EMPTY
+    elif outage.loses_quorum:
+        text = WOULD_LOSE_QUORUM
+    elif outage.stalled_guests:
+        text = WOULD_STALL
+    else:
+        text = WOULD_STOP if total else WOULD_STOP_NONE
+    return text.format(node=outage.node, guests=total, restarting=restarting, stalled=len(outage.stalled_guests))
+
+
+def _describe_quorum(outage: Outage) -> Text:
+    votes = outage.votes
+    if votes is None:
+        return UNKNOWN
+    kept, lost = (WAS_KEPT, WAS_LOST) if outage.is_down else (IS_KEPT, IS_LOST)
+    return (kept if votes.quorate else lost).format(votes=votes.present, expected=votes.expected, needed=votes.needed)
+
+
+def _describe_ceph(outage: Outage) -> Text:
+    ceph = outage.ceph
+    if ceph is None or ceph.unknown:
+        return CEPH_UNKNOWN.format(why=ceph.unknown if ceph else "")
+    state = CEPH_AVAILABLE if ceph.has_quorum else CEPH_NO_QUORUM
+    if ceph.has_quorum and ceph.blocked_pools:
+        state = CEPH_BLOCKED.format(pools=abbreviate(ceph.blocked_pools))
+    return CEPH_FIGURES.format(state=state, osds=len(ceph.osds), left=ceph.monitors_left, monitors=ceph.monitors)
+
+
+def _describe_ha(facts: ImpactFacts, outage: Outage) -> Text:
+    if outage.unread:
+        return UNKNOWN
+    if not facts.scheduler.config.by_sid:
+        return HA_UNUSED
+    if outage.loses_quorum:
+        return HA_NO_QUORUM
+    if facts.scheduler.status.disarm:
+        return HA_DISARMED
+    return HA_ARMED if expects_master(facts.master_problem) else HA_NO_MASTER
+
+
+def _cluster_findings(outage: Outage, facts: ImpactFacts) -> Iterator[Finding]:
+    node = outage.node
+    if node not in facts.online and not outage.is_down:
+        yield Finding(Severity.BAD, MAY_STILL_RUN.format(node=node), DIAGNOSE, subject=Subject((node,)))
+    if outage.fenced:
+        text = FENCES.format(nodes=abbreviate(outage.fenced), n=len(outage.fenced_guests))
+        yield Finding(Severity.BAD, text, subject=Subject(outage.fenced, outage.fenced_guests))
+    if failing := [loss.why for loss in outage.storages.values() if not loss.is_unknown]:
+        stalled = outage.stalled_guests
+        text = (STORAGE_STALLS if stalled else STORAGE_FAILS).format(node=node, why=join_texts(failing, "; "))
+        text = text.format(guests=abbreviate([*map(str, stalled)], 10))
+        yield Finding(Severity.BAD if stalled else Severity.WARNING, text, subject=Subject((node,), stalled))
+    if outage.crowded:
+        yield Finding(
+            Severity.WARNING, CROWDED.format(nodes=abbreviate(outage.crowded)), subject=Subject(outage.crowded)
+        )
+    if others := [other for other in facts.nodes if other != node and other not in facts.online]:
+        yield Finding(Severity.NOTE, ALSO_OFFLINE.format(nodes=", ".join(others)), subject=Subject(tuple(others)))
+
+
+def _common_findings(facts: ImpactFacts, backups: BackupFacts) -> Iterator[Finding]:
+    views = facts.views
+    if views.best:
+        yield from () if views.best.quorate else check_margin(views, views.best)
+        yield from check_forced_quorum(views, views.best)
+    if problem := facts.master_problem:
+        yield problem
+    if why := facts.unread:
+        yield Finding(Severity.UNKNOWN, NOT_CHECKED.format(why=why))
+    if note := listing_age_note(backups):
+        yield Finding(Severity.NOTE, note)
+
+
+def _recovery_findings(outage: Outage) -> Iterator[Finding]:
+    failed = [guest for guest in outage.recovered if guest.state == ERROR]
+    moved = [guest for guest in outage.recovered if guest.state != ERROR]
+    for guests, level, text, fix in ((failed, Severity.BAD, HA_FAILED, SEE_HA), (moved, Severity.GOOD, HA_MOVED, None)):
+        if guests:
+            named = abbreviate([f"{guest.label} → {guest.node} ({guest.state})" for guest in guests], 10)
+            subject = Subject((outage.node,), tuple(guest.id for guest in guests))
+            yield Finding(level, text.format(guests=named), fix, subject=subject)
+
+
+def _offer_recover(outage: Outage) -> Iterator[Finding]:
+    if outage.can_recover:
+        ids = tuple(impact.guest.id for impact in outage.guests if impact.is_recoverable)
+        yield Finding(
+            Severity.WARNING,
+            RECOVERABLE.format(n=len(ids), node=outage.node),
+            RECOVER.format(node=outage.node),
+            command=f"recover {outage.node}",
+            subject=Subject((outage.node,), ids),
+        )
+
+
+def _explain_verdicts(outage: Outage, *, show_all: bool) -> Iterator[Finding]:
+    """Yield one finding for the guests that share a verdict and its reasons, worst first."""
+    groups: dict[tuple[Verdict, bool, tuple[str, ...]], list[GuestImpact]] = {}
+    for impact in () if outage.unread else outage.guests:
+        if impact.reasons:
+            reasons = tuple(reason.render("en") for reason in impact.reasons[:_MAX_REASONS])
+            groups.setdefault((impact.verdict, impact.is_idle, reasons), []).append(impact)
+    for (verdict, is_idle, _), impacts in groups.items():
+        level, text = _EXPLANATIONS[verdict]
+        first, labels = impacts[0], [impact.guest.label for impact in impacts]
+        why = join_texts(
+            [*first.reasons[:_MAX_REASONS], *(verbatim("…") for _ in first.reasons[_MAX_REASONS:][:1])], "; "
+        )
+        yield Finding(
+            Severity.NOTE if is_idle and verdict is not Verdict.NO_COPY else Severity.WARNING if is_idle else level,
+            text.format(guests=", ".join(labels) if show_all else abbreviate(labels), why=why),
+            subject=Subject((outage.node,), tuple(impact.guest.id for impact in impacts)),
+        )
+
+
+def _verdict(impact: GuestImpact) -> Text:
+    label = MOVED_BY_HA if impact.is_idle and impact.verdict is Verdict.RESTARTS else _VERDICTS[impact.verdict]
+    if impact.nodes:
+        label = ON_NODES.format(verdict=label, nodes=abbreviate(impact.nodes, 2))
+    if impact.is_idle:
+        return (TEMPLATE if impact.is_template else STOPPED).format(verdict=label)
+    return label
+
+
+def _surviving_data(impact: GuestImpact, now_s: int) -> Text:
+    if impact.backup and (backup := impact.backup.backup):
+        return BACKUP.format(storage=backup.storage, age=format_age(max(0, now_s - backup.at_s)))
+    if impact.replica_s is not None:
+        return REPLICA.format(age=format_age(max(0, now_s - impact.replica_s)))
+    if impact.verdict is Verdict.UNKNOWN and not impact.has_data:
+        return UNKNOWN
+    return SHARED if impact.has_data else NO_DATA
+
+
+ALL_SURVIVED = Text("{cluster} would survive the loss of any one node")
+ALL_UNKNOWN = Text("Cannot tell whether {cluster} would survive the loss of any one node")
+SOME_NOT_SURVIVED = Text("{cluster} would not fully recover by itself from the loss of {n} of its {total} nodes")
+DOWN_LABEL = Text("{node} (down)")
+NODE_UNKNOWN = Text("The impact of losing {node} is unknown")
+WENT_DOWN = Text("{node} went down, and {guests} of its guests {guests:is|are} still down")
+WENT_DOWN_EMPTY = Text("{node} went down. No guest is waiting for recovery")
+WOULD_LOSE_QUORUM = Text("Losing {node} would cost the cluster its quorum")
+WOULD_STALL = Text("Losing {node} would also block the disks of {stalled} {stalled:guest|guests} on other nodes")
+WOULD_STOP = Text("Losing {node} would stop {guests} {guests:guest|guests}, of which HA would restart {restarting}")
+WOULD_STOP_NONE = Text("Losing {node} would stop no guests")
+
+GUESTS, QUORUM, CEPH, HA, UNKNOWN = Text("Impact"), Text("Quorum"), Text("Ceph"), Text("HA"), Text("unknown")
+IS_KEPT = Text("Would be kept: {votes} of {expected} votes, {needed} needed")
+IS_LOST = Text("Would be lost: {votes} of {expected} votes, {needed} needed. No guest could be started")
+WAS_KEPT = Text("Was kept: {votes} of {expected} votes, {needed} needed")
+WAS_LOST = Text("Was lost: {votes} of {expected} votes, {needed} needed")
+CEPH_UNKNOWN = Text("Not checked: {why}")
+CEPH_FIGURES = Text("{state}, without {osds} {osds:OSD|OSDs} and with {left} of {monitors} monitors")
+CEPH_AVAILABLE = Text("All pools available")
+CEPH_NO_QUORUM = Text("No monitor quorum")
+CEPH_BLOCKED = Text("Pools below min_size ({pools})")
+HA_UNUSED = Text("Not in use, so no guest restarts by itself")
+HA_NO_QUORUM = Text("Recovers nothing without quorum")
+HA_DISARMED = Text("Disarmed, so no guest restarts by itself")
+HA_NO_MASTER = Text("No active master, so no guest restarts by itself")
+HA_ARMED = Text("Armed. Recovery starts about 2 minutes after a failure")
+
+MAY_STILL_RUN = Text(
+    "{node} is outside the cluster but not known to be down, so its guests may still be running. The verdicts apply if it is lost",
+    code="impact.may-still-run",
+)
+DIAGNOSE = Text("Find out why: /pve-cluster diagnose")
+FENCES = Text(
+    "Without quorum, the HA watchdog also resets {nodes} within a minute, which stops {n} more {n:guest|guests}",
+    code="impact.fences-others",
+)
+STORAGE_FAILS = Text("Without {node}, {why}", code="impact.storage-lost")
+STORAGE_STALLS = Text(
+    "Without {node}, {why}. These guests on other nodes have disks there: {guests}", code="impact.guests-stalled"
+)
+CROWDED = Text(
+    "HA chooses nodes without checking their free memory. {nodes} cannot hold all the guests that HA may send there",
+    code="impact.memory-tight",
+)
+ALSO_OFFLINE = Text("Already offline, and counted as lost too: {nodes}", code="impact.others-offline")
+NOT_CHECKED = Text("The guests could not be checked: {why}", code="impact.not-checked")
+HA_FAILED = Text("HA moved these guests but could not start them: {guests}", code="impact.ha-failed")
+SEE_HA = Text("See why: /pve-cluster ha status")
+HA_MOVED = Text("HA has recovered {guests}", code="impact.ha-recovered")
+RECOVERABLE = Text("{n} {n:guest|guests} of {node} outside HA can be moved to other nodes", code="impact.recoverable")
+RECOVER = Text("Make sure that {node} is powered off, then: /pve-cluster recover {node}")
+_EXPLANATIONS = {
+    Verdict.NO_COPY: (Severity.BAD, Text("No known copy of {guests}: {why}", code="impact.no-known-copy")),
+    Verdict.BACKUP_ONLY: (Severity.WARNING, Text("Only a backup of {guests}: {why}", code="impact.backup-only")),
+    Verdict.UNKNOWN: (Severity.UNKNOWN, Text("No verdict for {guests}: {why}", code="impact.unknown")),
+    Verdict.MAY_FAIL: (Severity.WARNING, Text("HA may fail to restart {guests}: {why}", code="impact.may-fail")),
+    Verdict.MANUAL: (Severity.WARNING, Text("Manual recovery of {guests}: {why}", code="impact.manual")),
+}
+
+GUEST, VERDICT, DATA = Text("Guest"), Text("Verdict"), Text("Surviving data")
+FIRST_GUESTS = Text("The worst {n} of {total} guests")
+SHOW_ALL = Text("Show all guests")
+_VERDICTS = {
+    Verdict.NO_COPY: Text("no known copy"),
+    Verdict.BACKUP_ONLY: Text("backup only"),
+    Verdict.UNKNOWN: UNKNOWN,
+    Verdict.MAY_FAIL: Text("may fail to restart"),
+    Verdict.MANUAL: Text("manual recovery"),
+    Verdict.RESTARTS: Text("restarts by itself"),
+}
+MOVED_BY_HA = Text("moved by HA")
+ON_NODES = Text("{verdict} → {nodes}")
+STOPPED = Text("stopped; {verdict}")
+TEMPLATE = Text("template; {verdict}")
+SHARED = Text("current, on shared storage")
+REPLICA = Text("replica, {age} old")
+BACKUP = Text("backup on {storage}, {age} old")
+NO_DATA = Text("none found")

@@ -1,0 +1,118 @@
+"""An outage in one line, for the list of nodes and for the alert. It has counts only, and names no guest."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bot.cluster.ha.status import ERROR
+from bot.cluster.impact.outage import Outage
+from bot.cluster.impact.verdicts import Verdict
+from bot.core.action import Severity
+from bot.core.i18n import Text, join_texts
+
+_LEVELS = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.GOOD)
+
+
+def severity(outage: Outage) -> Severity:
+    counts = outage.counts
+    has_failed = any(guest.state == ERROR for guest in outage.recovered)
+    if outage.loses_quorum or outage.stalled_guests or counts[Verdict.NO_COPY] or has_failed:
+        return Severity.BAD
+    if outage.is_down and counts:
+        return Severity.BAD
+    if counts[Verdict.BACKUP_ONLY] or counts[Verdict.MAY_FAIL] or counts[Verdict.MANUAL] or outage.crowded:
+        return Severity.WARNING
+    if any(not loss.is_unknown for loss in outage.storages.values()):
+        return Severity.WARNING
+    if any(impact.verdict is Verdict.NO_COPY for impact in outage.guests):
+        return Severity.WARNING
+    is_unknown = outage.unread or outage.votes is None or (outage.ceph and outage.ceph.unknown)
+    is_unknown = is_unknown or any(impact.verdict is Verdict.UNKNOWN for impact in outage.guests)
+    return Severity.UNKNOWN if is_unknown else Severity.GOOD
+
+
+def rank(outage: Outage) -> tuple[int, ...]:
+    """Return a sort key that puts the worst outage first."""
+    is_open = outage.is_down and bool(outage.counts)
+    harms = (is_open, outage.loses_quorum, len(outage.stalled_guests), *(outage.counts[one] for one in Verdict))
+    return (_LEVELS.index(severity(outage)), *(-harm for harm in harms))
+
+
+def summarize(outage: Outage) -> Text:
+    """Describe what fails with the node, then its guests by verdict."""
+    return join_texts([*_cluster_effects(outage), *(_guest_effects(outage) or (NO_GUESTS,))], ", ")
+
+
+def _cluster_effects(outage: Outage) -> Iterator[Text]:
+    if outage.loses_quorum:
+        yield QUORUM_LOST
+    if outage.fenced:
+        yield FENCED.format(n=len(outage.fenced))
+    if failing := [id_ for id_, loss in outage.storages.items() if not loss.is_unknown]:
+        yield STORAGES.format(storages=", ".join(failing))
+    if outage.stalled_guests:
+        yield STALLED.format(n=len(outage.stalled_guests))
+    if outage.ceph and outage.ceph.unknown:
+        yield CEPH_UNKNOWN
+
+
+def _guest_effects(outage: Outage) -> list[Text]:
+    if outage.unread:
+        return [GUESTS_UNKNOWN]
+    found = [COUNTS[verdict].format(n=outage.counts[verdict]) for verdict in Verdict if outage.counts[verdict]]
+    if idle := [impact for impact in outage.guests if impact.is_idle]:
+        lost = sum(impact.verdict is Verdict.NO_COPY for impact in idle)
+        found.append((IDLE_WITHOUT_COPY if lost else IDLE).format(n=len(idle), lost=lost))
+    return [*found, *_recoveries(outage)]
+
+
+def _recoveries(outage: Outage) -> Iterator[Text]:
+    if running := sum(guest.is_running for guest in outage.recovered):
+        yield RESTARTED.format(n=running)
+    if failed := sum(guest.state == ERROR for guest in outage.recovered):
+        yield NOT_RESTARTED.format(n=failed)
+
+
+def summarize_failure(outage: Outage, *, offers_recover: bool) -> Text:
+    """Say how many guests of a dead node are down and how they come back. It needs no backup listing."""
+    down = [impact for impact in outage.guests if not impact.is_idle]
+    by_ha, doubtful = outage.counts[Verdict.RESTARTS], outage.counts[Verdict.MAY_FAIL]
+    by_command = sum(impact.is_recoverable for impact in down) if offers_recover else 0
+    no_disks = sum(not impact.has_data and not impact.is_unchecked for impact in down)
+    counts = (
+        (COUNTS[Verdict.RESTARTS], by_ha),
+        (COUNTS[Verdict.MAY_FAIL], doubtful),
+        (NEED_RECOVER, by_command),
+        (COUNTS[Verdict.MANUAL], outage.counts[Verdict.MANUAL] - by_command),
+        (NO_DISKS, no_disks),
+        (COUNTS[Verdict.UNKNOWN], sum(impact.is_unchecked for impact in down)),
+    )
+    parts = join_texts([text.format(n=count) for text, count in counts if count], ", ")
+    guests = GUESTS_DOWN.format(node=outage.node, n=len(down), parts=parts) if down else NONE_DOWN
+    further = [*_cluster_effects(outage), *_recoveries(outage)]
+    return join_texts([guests.format(node=outage.node), *further], "; ")
+
+
+COUNTS = {
+    Verdict.NO_COPY: Text("{n} with no known copy"),
+    Verdict.BACKUP_ONLY: Text("{n} with only a backup"),
+    Verdict.UNKNOWN: Text("{n} {n:is|are} unknown"),
+    Verdict.MAY_FAIL: Text("{n} may fail to restart"),
+    Verdict.MANUAL: Text("{n} {n:needs|need} manual recovery"),
+    Verdict.RESTARTS: Text("{n} {n:restarts by itself|restart by themselves}"),
+}
+NEED_RECOVER = Text("{n} {n:needs|need} recover")
+NO_DISKS = Text("{n} {n:has|have} no disks elsewhere")
+GUESTS_DOWN = Text("{node} is down with {n} {n:guest|guests}: {parts}")
+NONE_DOWN = Text("{node} is down, with no guest waiting for recovery")
+RESTARTED = Text("HA has restarted {n} {n:guest|guests}")
+NOT_RESTARTED = Text("HA failed to start {n} {n:guest|guests}")
+QUORUM_LOST = Text("quorum is lost")
+FENCED = Text("{n} other {n:node fences itself|nodes fence themselves}")
+STORAGES = Text("storage lost: {storages}")
+STALLED = Text("{n} {n:guest hangs|guests hang} on other nodes")
+CEPH_UNKNOWN = Text("Ceph not checked")
+GUESTS_UNKNOWN = Text("guests not checked")
+NO_GUESTS = Text("no guests")
+IDLE = Text("{n} stopped or {n:template|templates}")
+IDLE_WITHOUT_COPY = Text("{n} stopped or {n:template|templates} ({lost} with no known copy)")

@@ -1,0 +1,83 @@
+"""Add to the alert for a dead node what its failure costs. The alert never depends on this."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+
+import structlog
+
+from bot.cluster.impact.facts import ImpactFacts, followup_facts
+from bot.cluster.impact.outage import Outage, assess_outages
+from bot.cluster.impact.summary import summarize_failure
+from bot.commands import policy
+from bot.commands.processor import Cluster
+from bot.core.action import Risk
+from bot.core.names import ClusterName, NodeName
+from bot.core.units import SECOND_US
+from bot.services.monitoring.incidents import Incident, MonitorState, NodeImpact
+from bot.services.monitoring.snapshot import OFF, HealthSnapshot, freeze_text
+
+log = structlog.get_logger()
+# The impact is read with each poll while a failure is new, and rarely for a node that stays off.
+_NEW_US, _LATER_EVERY_US = 3600 * SECOND_US, 600 * SECOND_US
+
+
+def add_impacts(
+    memory: MonitorState, current: HealthSnapshot, cluster: Cluster, rules: Sequence[policy.Rule]
+) -> MonitorState:
+    """Bring each incident's impacts up to date. After a failed read, a node has only its Impact button."""
+    dead = [(incident, _dead_nodes(incident, current)) for incident in memory.incidents]
+    due = [node for incident, nodes in dead for node in nodes if _is_due(incident, node, current.at_us)]
+    outages = _assess(cluster, due) if due and _is_public(cluster.name, rules) else {}
+    is_enabled = policy.is_enabled("recover", Risk.DESTRUCTIVE, cluster.name, rules)
+    fresh = {node: _describe(node, outages.get(node), current.at_us, may_recover=is_enabled) for node in due}
+    return replace(memory, incidents=tuple(_update(incident, nodes, fresh) for incident, nodes in dead))
+
+
+def _dead_nodes(incident: Incident, current: HealthSnapshot) -> list[NodeName]:
+    """Return the offline nodes that do not answer the bot either. One that answers may still run its guests."""
+    issues = (line.trouble for line in incident.lines if line.over_us is None and line.trouble.kind == OFF)
+    return [NodeName(node) for issue in issues for node in issue.subjects if node in current.mute]
+
+
+def _is_due(incident: Incident, node: NodeName, now_us: int) -> bool:
+    last_us = next((impact.at_us for impact in incident.impacts if impact.node == node), None)
+    return last_us is None or now_us - incident.began_us < _NEW_US or now_us - last_us >= _LATER_EVERY_US
+
+
+def _is_public(cluster: ClusterName, rules: Sequence[policy.Rule]) -> bool:
+    """Return whether the channel may see an impact: it sees `status`, so no rule may restrict `impact` further."""
+    return not any(
+        policy.requester_groups("impact", "impact", cluster, [rule])
+        and not policy.requester_groups("status", "status", cluster, [rule])
+        for rule in rules
+    )
+
+
+def _assess(cluster: Cluster, dead: Sequence[NodeName]) -> Mapping[NodeName, Outage]:
+    """Ask only the other nodes, and list no backups, so that the alert waits for neither."""
+    try:
+        others = tuple(node for node in cluster.nodes.names if node not in dead)
+        only = dead[0] if len(dead) == 1 else None
+        collector = replace(cluster.background_collector(), on=others)
+        facts = collector.gather(ImpactFacts, lambda facts: followup_facts(facts, only))
+        return {outage.node: outage for outage in assess_outages(facts, dead)}
+    except Exception:
+        log.exception("impact of a dead node not assessed", cluster=cluster.name)
+        return {}
+
+
+def _describe(node: NodeName, outage: Outage | None, at_us: int, *, may_recover: bool) -> NodeImpact:
+    if outage is None or outage.unread or not outage.is_down:
+        return NodeImpact(node, at_us=at_us)
+    offers_recover = may_recover and outage.can_recover
+    return NodeImpact(
+        node, freeze_text(summarize_failure(outage, offers_recover=offers_recover)), offers_recover, at_us
+    )
+
+
+def _update(incident: Incident, dead: Sequence[NodeName], fresh: Mapping[NodeName, NodeImpact]) -> Incident:
+    known = {impact.node: impact for impact in incident.impacts}
+    impacts = tuple(fresh.get(node) or known[node] for node in dead)
+    return replace(incident, impacts=impacts, is_told=incident.is_told and impacts == incident.impacts)
