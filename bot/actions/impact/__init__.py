@@ -45,7 +45,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
     if args.node and args.node not in facts.nodes:
         raise UserError(NOT_A_MEMBER.format(node=args.node, cluster=views.name, nodes=", ".join(facts.nodes)))
     outages = sorted(assess_outages(facts, (args.node,) if args.node else facts.nodes, facts.backups), key=rank)
-    data = {"nodes": [outage_to_json(outage, facts.backups.now_s) for outage in outages]}
+    data = {"nodes": [outage_to_json(outage, max(facts.now_s, facts.backups.now_s)) for outage in outages]}
     if args.node:
         return report_node(outages[0], facts, facts.backups, data, show_all=args.all)
     return report_all(outages, facts, facts.backups, data)

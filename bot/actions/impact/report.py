@@ -16,7 +16,6 @@ from bot.cluster.impact.verdicts import GuestImpact, Verdict
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.quorum.checks import check_forced_quorum, check_margin
 from bot.core.action import Finding, Json, Report, Severity, Subject, Table
-from bot.core.attachments import NavButton
 from bot.core.i18n import Text, join_texts, verbatim
 
 _MAX_ROWS, _MAX_GROUPS, _MAX_REASONS, _MAX_BUTTONS = 12, 6, 3, 3
@@ -47,7 +46,8 @@ def report_node(
     outage: Outage, facts: ImpactFacts, backups: BackupFacts, data: Mapping[str, Json], *, show_all: bool
 ) -> Report:
     shown = outage.guests if show_all else outage.guests[:_MAX_ROWS]
-    rows = tuple((impact.guest.label, _verdict(impact), _surviving_data(impact, backups.now_s)) for impact in shown)
+    now_s = max(facts.now_s, backups.now_s)
+    rows = tuple((impact.guest.label, _verdict(impact), _surviving_data(impact, now_s)) for impact in shown)
     explained = [*_explain_verdicts(outage, show_all=show_all)]
     hidden = len(outage.guests) - len(shown)
     is_cut = not show_all and (hidden > 0 or len(explained) > _MAX_GROUPS)
@@ -70,7 +70,7 @@ def report_node(
         ),
         tables=(Table((GUEST, VERDICT, DATA), rows, title),) if rows else (),
         data=data,
-        buttons=(NavButton(SHOW_ALL, f"impact {outage.node} --all"),) if is_cut else (),
+        commands=(f"impact {outage.node} --all",) if is_cut else (),
     )
 
 
@@ -275,7 +275,6 @@ _EXPLANATIONS = {
 
 GUEST, VERDICT, DATA = Text("Guest"), Text("Verdict"), Text("Surviving data")
 FIRST_GUESTS = Text("The worst {n} of {total} guests")
-SHOW_ALL = Text("Show all guests")
 _VERDICTS = {
     Verdict.NO_COPY: Text("no known copy"),
     Verdict.BACKUP_ONLY: Text("backup only"),
@@ -289,6 +288,6 @@ ON_NODES = Text("{verdict} → {nodes}")
 STOPPED = Text("stopped; {verdict}")
 TEMPLATE = Text("template; {verdict}")
 SHARED = Text("current, on shared storage")
-REPLICA = Text("replica, {age} old")
-BACKUP = Text("backup on {storage}, {age} old")
+REPLICA = Text("replica, {age}")
+BACKUP = Text("backup on {storage}, {age}")
 NO_DATA = Text("none found")

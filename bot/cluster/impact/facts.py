@@ -81,6 +81,12 @@ class ImpactFacts(HaFacts, FactGroup):
                 return next((why for node, why in read.errors.items() if node in ring), NO_MEMBER)
         return None
 
+    @cached_property
+    def now_s(self) -> int:
+        """The time of the reads, by the bot's clock."""
+        reads = (*self.lrm.by_node.values(), *self.snapshots.by_node.values())
+        return max((read.asked_at_s for read in reads), default=0)
+
     def responds(self, node: NodeName) -> bool:
         return node in self.quorum.by_node or node in self.identity.by_node
 

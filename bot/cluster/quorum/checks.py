@@ -110,7 +110,7 @@ END_FORCED = Text(
 )
 ONE_MORE_VOTE = Text("All nodes are online. Add a QDevice or a node to tolerate a failure: /pve-cluster help qdevice")
 OFFLINE = Text("{node} is offline: it is not in the corosync membership", code="node.offline")
-POWER = Text("Check power and network on {node}")
+POWER = Text("Check power and network on {node}. For its guests: /pve-cluster impact {node}")
 QDEVICE_NOT_VOTING = Text("The QDevice is not voting", code="quorum.qdevice-vote-missing")
 SEE_QDEVICE = Text("See why: /pve-cluster qdevice status")
 WAITS_FOR_ALL = Text(

@@ -42,6 +42,9 @@ def _read(words: list[str], up: list[str], *, as_json: bool) -> str:
             return "\n".join(f"[WRN] {code}: {text}" for code, text in _warnings(up).items()) or "HEALTH_OK"
         case ["osd", "dump"]:
             return _osd_dump(up, as_json=as_json)
+        case ["pg", "dump", "pgs_brief"]:
+            acting = [own[0] for node, own in osds().items() if node in up and own]
+            return json.dumps({"pg_ready": True, "pg_stats": [{"pgid": "1.0", "acting": acting}]})
         case ["mgr", "dump"]:
             standbys = [{"gid": gid, "name": node} for gid, node in enumerate(up[1:], 4100)]
             return json.dumps({"active_name": up[0], "standbys": standbys})
@@ -59,7 +62,7 @@ def _osd_dump(up: list[str], *, as_json: bool) -> str:
     if as_json:
         rows = [{"osd": osd, "up": int("up" in state), "in": 1, "state": state} for osd, state in states.items()]
         return json.dumps({"osds": rows})
-    return "\n".join(
+    return "pool 1 'rbd' replicated size 3 min_size 2 crush_rule 0 application rbd\n" + "\n".join(
         f"osd.{osd} {'up  ' if 'up' in state else 'down'} in  weight 1 {','.join(state)} {osd:032}"
         for osd, state in states.items()
     )
