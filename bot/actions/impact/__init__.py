@@ -37,7 +37,7 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
     return {**impact.followup_facts(facts, args.node), **backups.followup_facts(facts.backups)}
 
 
-def report(args: Args, facts: Facts, _after: Facts) -> Report:
+def build_report(args: Args, facts: Facts, _after: Facts) -> Report:
     views = facts.views
     if not views.ring:
         headline = STANDALONE if views.standalone else NO_MEMBER
@@ -60,7 +60,7 @@ ACTION = Action(
     summary=SUMMARY,
     subcommands=(
         Subcommand(
-            name="impact", summary=SUMMARY, args=Args, facts=Facts, followup_reads=followup_reads, report=report
+            name="impact", summary=SUMMARY, args=Args, facts=Facts, followup_reads=followup_reads, report=build_report
         ),
     ),
     help=Text(

@@ -26,6 +26,9 @@ from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
+# Errors that only a running SSH server causes.
+_SSH_ANSWERS = ("ssh.host-key-", "ssh.login-refused", "ssh.sudo-refused", "ssh.second-factor", "ssh.publickey-disabled")
+
 
 @dataclass(frozen=True)
 class ImpactFacts(HaFacts, FactGroup):
@@ -88,7 +91,10 @@ class ImpactFacts(HaFacts, FactGroup):
         return max((read.asked_at_s for read in reads), default=0)
 
     def responds(self, node: NodeName) -> bool:
-        return node in self.quorum.by_node or node in self.identity.by_node
+        """Return whether the node's SSH server answers the bot, if only with a refusal."""
+        error = self.quorum.errors.get(node)
+        reads = (self.quorum, self.members, self.conf, self.identity, self.clocks)
+        return any(node in read.by_node for read in reads) or bool(error and error.code.startswith(_SSH_ANSWERS))
 
     def addresses_of(self, node: NodeName) -> frozenset[str]:
         """Return the node's addresses. Of a dead node, only those in corosync.conf and .members are known."""

@@ -52,6 +52,7 @@ class GuestImpact:
         backup: Its newest surviving backup, looked up only if its disks do not survive.
         is_idle: Whether it is a template or known to be stopped.
         is_unchecked: Whether a failed read leaves open where it could start.
+        is_recoverable: Whether `recover` has a target for it. It leaves alone whatever HA has not released.
     """
 
     guest: Guest
@@ -65,11 +66,7 @@ class GuestImpact:
     is_idle: bool = False
     is_template: bool = False
     is_unchecked: bool = False
-
-    @property
-    def is_recoverable(self) -> bool:
-        """Whether `recover` has a target for it."""
-        return self.verdict is Verdict.MANUAL and bool(self.nodes) and not self.guest.is_ha
+    is_recoverable: bool = False
 
     @property
     def rank(self) -> tuple[bool, bool, int, int]:
@@ -160,9 +157,11 @@ class GuestAssessor:
                 _NOT_RECOVERED[recovery.outcome] if recovery.rules or recovery.outcome is not HaOutcome.STUCK else None
             )
             reasons = ((why or NO_HA_NODE).format(rules=", ".join(recovery.rules)), *reasons)
+        is_ha = impact.guest.is_ha or impact.guest.sid in self.finder.facts.scheduler.status.services
         return replace(
             impact,
             verdict=Verdict.MANUAL,
+            is_recoverable=best is not None and not is_ha,
             reasons=reasons,
             nodes=tuple(target.node for target in options.targets),
             replica_s=best.replica_s if best else options.replica_s,

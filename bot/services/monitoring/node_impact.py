@@ -56,12 +56,10 @@ def _is_public(cluster: ClusterName, rules: Sequence[policy.Rule]) -> bool:
 
 
 def _assess(cluster: Cluster, dead: Sequence[NodeName]) -> Mapping[NodeName, Outage]:
-    """Ask only the other nodes, and list no backups, so that the alert waits for neither."""
+    """List no backups, so that the alert never waits for a storage."""
     try:
-        others = tuple(node for node in cluster.nodes.names if node not in dead)
         only = dead[0] if len(dead) == 1 else None
-        collector = replace(cluster.background_collector(), on=others)
-        facts = collector.gather(ImpactFacts, lambda facts: followup_facts(facts, only))
+        facts = cluster.background_collector().gather(ImpactFacts, lambda facts: followup_facts(facts, only))
         return {outage.node: outage for outage in assess_outages(facts, dead)}
     except Exception:
         log.exception("impact of a dead node not assessed", cluster=cluster.name)
