@@ -18,6 +18,7 @@ def outage_to_json(outage: Outage, now_s: int) -> Json:
     return {
         "node": outage.node,
         "level": str(severity(outage)),
+        "member": outage.is_member,
         "down": outage.is_down,
         "quorum": asdict(outage.votes) if outage.votes else None,
         "fenced_nodes": [*outage.fenced],

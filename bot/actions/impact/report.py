@@ -25,7 +25,7 @@ def report_all(outages: Sequence[Outage], facts: ImpactFacts, backups: BackupFac
     """Show one line per node. `outages` is ordered worst first."""
     worst, level = outages[0], severity(outages[0])
     troubled = [outage for outage in outages if severity(outage) is not Severity.GOOD]
-    if worst.is_down and worst.counts:
+    if not worst.is_member and worst.counts:
         headline = _headline(worst)
     else:
         headline = {Severity.GOOD: ALL_SURVIVED, Severity.UNKNOWN: ALL_UNKNOWN}.get(level, SOME_NOT_SURVIVED)
@@ -52,8 +52,9 @@ def report_node(
     hidden = len(outage.guests) - len(shown)
     is_cut = not show_all and (hidden > 0 or len(explained) > _MAX_GROUPS)
     title = FIRST_GUESTS.format(n=len(shown), total=len(outage.guests)) if hidden else None
+    level = severity(outage)
     return Report(
-        severity(outage),
+        Severity.NOTE if level is Severity.GOOD and not outage.is_member else level,
         _headline(outage),
         pairs=(
             (GUESTS, summarize(outage)),
@@ -80,6 +81,8 @@ def _headline(outage: Outage) -> Text:
         text = NODE_UNKNOWN
     elif outage.is_down:
         text = WENT_DOWN if total else WENT_DOWN_EMPTY
+    elif not outage.is_member:
+        text = IS_OUTSIDE
     elif outage.loses_quorum:
         text = WOULD_LOSE_QUORUM
     elif outage.stalled_guests:
@@ -93,7 +96,7 @@ def _describe_quorum(outage: Outage) -> Text:
     votes = outage.votes
     if votes is None:
         return UNKNOWN
-    kept, lost = (WAS_KEPT, WAS_LOST) if outage.is_down else (IS_KEPT, IS_LOST)
+    kept, lost = (IS_KEPT, IS_LOST) if outage.is_member else (WAS_KEPT, WAS_LOST)
     return (kept if votes.quorate else lost).format(votes=votes.present, expected=votes.expected, needed=votes.needed)
 
 
@@ -121,7 +124,7 @@ def _describe_ha(facts: ImpactFacts, outage: Outage) -> Text:
 
 def _cluster_findings(outage: Outage, facts: ImpactFacts) -> Iterator[Finding]:
     node = outage.node
-    if node not in facts.online and not outage.is_down:
+    if not (outage.is_member or outage.is_down):
         yield Finding(Severity.BAD, MAY_STILL_RUN.format(node=node), DIAGNOSE, subject=Subject((node,)))
     if outage.fenced:
         text = FENCES.format(nodes=abbreviate(outage.fenced), n=len(outage.fenced_guests))
@@ -135,6 +138,8 @@ def _cluster_findings(outage: Outage, facts: ImpactFacts) -> Iterator[Finding]:
         yield Finding(
             Severity.WARNING, CROWDED.format(nodes=abbreviate(outage.crowded)), subject=Subject(outage.crowded)
         )
+    if not outage.is_member and (why := next(iter(facts.fence_logs.errors.values()), None)):
+        yield Finding(Severity.NOTE, LOG_UNREAD.format(why=why), SEE_HA_STATE)
     if others := [other for other in facts.nodes if other != node and other not in facts.online]:
         yield Finding(Severity.NOTE, ALSO_OFFLINE.format(nodes=", ".join(others)), subject=Subject(tuple(others)))
 
@@ -220,6 +225,7 @@ DOWN_LABEL = Text("{node} (down)")
 NODE_UNKNOWN = Text("The impact of losing {node} is unknown")
 WENT_DOWN = Text("{node} went down, and {guests} of its guests {guests:is|are} still down")
 WENT_DOWN_EMPTY = Text("{node} went down. No guest is waiting for recovery")
+IS_OUTSIDE = Text("{node} has left the cluster with {guests} {guests:guest|guests}")
 WOULD_LOSE_QUORUM = Text("Losing {node} would cost the cluster its quorum")
 WOULD_STALL = Text("Losing {node} would also block the disks of {stalled} {stalled:guest|guests} on other nodes")
 WOULD_STOP = Text("Losing {node} would stop {guests} {guests:guest|guests}, of which HA would restart {restarting}")
@@ -231,7 +237,7 @@ IS_LOST = Text("Would be lost: {votes} of {expected} votes, {needed} needed. No 
 WAS_KEPT = Text("Was kept: {votes} of {expected} votes, {needed} needed")
 WAS_LOST = Text("Was lost: {votes} of {expected} votes, {needed} needed")
 CEPH_UNKNOWN = Text("Not checked: {why}")
-CEPH_FIGURES = Text("{state}, without {osds} {osds:OSD|OSDs} and with {left} of {monitors} monitors")
+CEPH_FIGURES = Text("{state}. OSDs lost: {osds}. Monitors left: {left} of {monitors}")
 CEPH_AVAILABLE = Text("All pools available")
 CEPH_NO_QUORUM = Text("No monitor quorum")
 CEPH_BLOCKED = Text("Pools below min_size ({pools})")
@@ -262,9 +268,11 @@ ALSO_OFFLINE = Text("Already offline, and counted as lost too: {nodes}", code="i
 NOT_CHECKED = Text("The guests could not be checked: {why}", code="impact.not-checked")
 HA_FAILED = Text("HA moved these guests but could not start them: {guests}", code="impact.ha-failed")
 SEE_HA = Text("See why: /pve-cluster ha status")
+LOG_UNREAD = Text("HA may have recovered further guests. Its log could not be read: {why}", code="impact.log-unread")
+SEE_HA_STATE = Text("For their state: /pve-cluster ha status")
 HA_MOVED = Text("HA has recovered {guests}", code="impact.ha-recovered")
 RECOVERABLE = Text("{n} {n:guest|guests} of {node} outside HA can be moved to other nodes", code="impact.recoverable")
-RECOVER = Text("Make sure that {node} is powered off, then: /pve-cluster recover {node}")
+RECOVER = Text("Make sure first that {node} is powered off")
 _EXPLANATIONS = {
     Verdict.NO_COPY: (Severity.BAD, Text("No known copy of {guests}: {why}", code="impact.no-known-copy")),
     Verdict.BACKUP_ONLY: (Severity.WARNING, Text("Only a backup of {guests}: {why}", code="impact.backup-only")),

@@ -39,6 +39,7 @@ class Outage:
     """The loss of one node, past or hypothetical.
 
     Attributes:
+        is_member: Whether the node is in the main partition now.
         is_down: Whether the node is outside the membership and does not respond either.
         votes: The quorum without it; None if that is unknown.
         fenced: The other nodes that reset themselves for lack of quorum.
@@ -49,6 +50,7 @@ class Outage:
     """
 
     node: NodeName
+    is_member: bool
     is_down: bool
     votes: Votes | None
     fenced: tuple[NodeName, ...]
@@ -97,6 +99,7 @@ def _assess(facts: ImpactFacts, node: NodeName, backups: BackupFacts | None, arm
     )
     return Outage(
         node,
+        is_member=node in facts.online,
         is_down=facts.views.online(node) is False and not facts.responds(node),
         votes=votes,
         fenced=fenced,

@@ -18,7 +18,7 @@ def severity(outage: Outage) -> Severity:
     has_failed = any(guest.state == ERROR for guest in outage.recovered)
     if outage.loses_quorum or outage.stalled_guests or counts[Verdict.NO_COPY] or has_failed:
         return Severity.BAD
-    if outage.is_down and counts:
+    if not outage.is_member and counts:
         return Severity.BAD
     if counts[Verdict.BACKUP_ONLY] or counts[Verdict.MAY_FAIL] or counts[Verdict.MANUAL] or outage.crowded:
         return Severity.WARNING
@@ -33,7 +33,7 @@ def severity(outage: Outage) -> Severity:
 
 def rank(outage: Outage) -> tuple[int, ...]:
     """Return a sort key that puts the worst outage first."""
-    is_open = outage.is_down and bool(outage.counts)
+    is_open = not outage.is_member and bool(outage.counts)
     harms = (is_open, outage.loses_quorum, len(outage.stalled_guests), *(outage.counts[one] for one in Verdict))
     return (_LEVELS.index(severity(outage)), *(-harm for harm in harms))
 

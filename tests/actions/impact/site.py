@@ -26,7 +26,9 @@ class Site(SimulatedNodes):
     started_s: float = field(default_factory=time.time)
 
     def __post_init__(self):
-        self.cluster = self.cluster or SimulatedCluster(sample_cluster(pve_new()), clock=lambda: self.started_s + self.elapsed_s)
+        self.cluster = self.cluster or SimulatedCluster(
+            sample_cluster(pve_new()), clock=lambda: self.started_s + self.elapsed_s
+        )
 
     def _answer(self, call):
         answer = super()._answer(call)
@@ -43,7 +45,11 @@ class Site(SimulatedNodes):
 
     def refuse(self, argv):
         self.edits.append(
-            (lambda own: own[: len(argv)] == argv, None, lambda old: ssh_failure(messages.SUDO_REFUSED, old.node, error=""))
+            (
+                lambda own: own[: len(argv)] == argv,
+                None,
+                lambda old: ssh_failure(messages.SUDO_REFUSED, old.node, error=""),
+            )
         )
 
     def configure(self, vmid, *lines):
@@ -67,7 +73,11 @@ class Site(SimulatedNodes):
         """Answer every listing with these lines, or fail it if `listing` is None."""
         failed = {"exit": 3, "stdout": "", "stderr": "timeout"}
         self.edits.append(
-            (lambda own: LISTING in own, None, lambda old: replace(old, **failed) if listing is None else _with_output(old, listing))
+            (
+                lambda own: LISTING in own,
+                None,
+                lambda old: replace(old, **failed) if listing is None else _with_output(old, listing),
+            )
         )
 
     def impact(self, node="new03"):

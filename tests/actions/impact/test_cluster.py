@@ -35,7 +35,11 @@ def test_all_nodes_are_listed_worst_first(site):
 def test_second_failure_loses_quorum_and_fences_the_other_ha_node(site):
     site.cluster.power("new02", "off")
     outage = site.outage()
-    assert (outage["quorum"]["quorate"], outage["fenced_nodes"], outage["fenced_guests"]) == (False, ["new01"], [110, 111])
+    assert (outage["quorum"]["quorate"], outage["fenced_nodes"], outage["fenced_guests"]) == (
+        False,
+        ["new01"],
+        [110, 111],
+    )
     assert site.guest(HA_VM)["ha"] == "no-quorum"
 
 

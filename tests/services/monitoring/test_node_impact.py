@@ -33,7 +33,9 @@ class Watch:
             stores = (make(self.engine, self.now_us) for make in (SqlSnapshotRepository, SqlRequestRepository))
             clusters, watched = {"pve-new": self.site.as_cluster("pve-new")}, {"pve-new": WatchSettings("C0OPS")}
             HealthMonitor(clusters, watched, *stores, self.notify, self.now_us, rules=rules).watch("pve-new")
-        buttons = [one for block in self.messages[-1]["blocks"] if block["type"] == "actions" for one in block["elements"]]
+        buttons = [
+            one for block in self.messages[-1]["blocks"] if block["type"] == "actions" for one in block["elements"]
+        ]
         return self.messages[-1]["text"].splitlines()[0], [one["value"].partition(" --")[0] for one in buttons]
 
     def now_us(self):
