@@ -11,6 +11,9 @@ from bot.cluster.backups.facts import Location
 from bot.cluster.backups.jobs import VzdumpJob
 from bot.cluster.backups.latest import Backup, listing_age_note, listing_age_s
 from bot.cluster.backups.status import BackupState, BackupStatusFacts, GuestBackups, followup_facts
+from bot.cluster.health.locks import check_backup_locks
+from bot.cluster.parsing.results import select_nodes
+from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_selector import GuestSelector, resolve_guest
 from bot.core.action import Action, Cell, Finding, Json, NodeUnreachableError, Report, Severity, Subcommand, Table
 from bot.core.i18n import Text, UserError, join_texts
@@ -33,11 +36,15 @@ class Facts:
 
 def report(args: BackupsArgs, gathered: Facts, _after: Facts) -> Report:
     facts = gathered.backups
-    if not facts.readers:
-        errors = (*facts.storages.errors.values(), *facts.metrics.errors.values(), *facts.members.errors.values())
-        raise NodeUnreachableError(NO_MEMBER.format(why=next(iter(errors), findings.UNKNOWN)))
+    if not facts.readers or (facts.index.errors and not facts.guests):
+        errors = (*facts.index.errors.values(), *facts.members.errors.values(), *facts.storages.errors.values())
+        raise NodeUnreachableError(NO_MEMBER.format(why=next(iter(errors), NOT_MOUNTED)))
     statuses = sorted(_select(args, facts), key=_worst_first)
-    problems = [*findings.check_backups(facts, statuses), *findings.check_unknown(statuses)]
+    problems = [
+        *findings.check_backups(facts, statuses),
+        *_stale_locks(facts, statuses),
+        *findings.check_unknown(statuses),
+    ]
     is_unknown = any(one.state is BackupState.UNKNOWN for one in statuses)
     has_warning = any(finding.level is Severity.WARNING for finding in problems)
     is_single = args.guest is not None
@@ -67,6 +74,11 @@ def _select(args: BackupsArgs, facts: BackupStatusFacts) -> list[GuestBackups]:
     if args.node not in {None, guest.node}:
         raise UserError(ELSEWHERE.format(vmid=guest.id, home=guest.node, node=args.node))
     return [one for one in statuses if one.guest.id == guest.id]
+
+
+def _stale_locks(facts: BackupStatusFacts, statuses: Sequence[GuestBackups]) -> Iterator[Finding]:
+    selected = GuestIndex({one.guest.id: one.guest for one in statuses})
+    return check_backup_locks(selected, select_nodes(facts.tasks, facts.readers).by_node)
 
 
 def _worst_first(one: GuestBackups) -> tuple[int, int, int]:
@@ -183,6 +195,7 @@ LOCAL = Text("The newest backup is on the guest's own node, and would be lost wi
 NO_TASKS = Text("{node}: failed backup tasks not checked: {why}", code="backup.tasks-unreadable")
 ONE_HOST = Text("The hosts are not in a running cluster. This shows only the guests of {node}", code="backup.one-host")
 NO_MEMBER = Text("Cannot read the guests and storages. {why}")
+NOT_MOUNTED = Text("No member has /etc/pve mounted. Run /pve-cluster diagnose")
 NO_SUCH_NODE = Text("This cluster has no node “{node}”. Nodes: {known}")
 ELSEWHERE = Text("Guest {vmid} is on {home}, not on {node}")
 

@@ -136,7 +136,7 @@ class CommandProcessor:
         if response.report is None:
             return response
         report = replace(response.report, findings=self._name_cluster_in_fixes(response.report.findings, where))
-        return replace(response, report=add_suggestions(report, self.actions))
+        return replace(response, report=add_suggestions(report, self.actions, self.rules, where))
 
     def _with_node(self, line: str, user: User, channel: str | None) -> str:
         """Add `--node` if link addresses identify it. The line is stored, so an approved request keeps its target."""
@@ -303,7 +303,10 @@ class CommandProcessor:
         command, cluster = self._parse(approved), self.clusters[ClusterName(approved.cluster)]
         after = _gather(self._collector(cluster, command, approved), command)
         return add_suggestions(
-            command.verb.report(command.args, after if before is None else before, after), self.actions
+            command.verb.report(command.args, after if before is None else before, after),
+            self.actions,
+            self.rules,
+            cluster.name,
         )
 
     def failure_report(self, approved: Plan, before: Any, number: int) -> Report | None:
@@ -314,7 +317,7 @@ class CommandProcessor:
             return None
         after = _gather(self._collector(cluster, command, approved), command)
         report = left(command.args, after if before is None else before, after, number)
-        return add_suggestions(planner.with_last_step(report, approved, number), self.actions)
+        return add_suggestions(planner.with_last_step(report, approved, number), self.actions, self.rules, cluster.name)
 
     def watch_s(self, approved: Plan) -> int:
         """Return how long to check for drift after the run; 0 if the command or cluster no longer exists."""
@@ -332,7 +335,7 @@ class CommandProcessor:
         result = change.watch(
             args, collector.gather(command.verb.facts, lambda facts: followups(args, facts, approved.preconditions))
         )
-        return add_suggestions(result, self.actions) if result else None
+        return add_suggestions(result, self.actions, self.rules, cluster.name) if result else None
 
     def reminder_key(self, approved: Plan) -> str | None:
         """Return the plan's reminder key; None if it has none, or its command or cluster no longer exists."""
@@ -349,7 +352,7 @@ class CommandProcessor:
             if spec
             else None
         )
-        return add_suggestions(result, self.actions) if result else None
+        return add_suggestions(result, self.actions, self.rules, cluster.name) if result else None
 
     def current_requirements(self, approved: Plan) -> ApprovalRequirements | None:
         """Return the requirements under the current policy; None if the command or cluster no longer exists."""

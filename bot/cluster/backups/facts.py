@@ -62,7 +62,7 @@ class BackupFacts(FactGroup):
     def readers(self) -> tuple[NodeName, ...]:
         """The responding nodes of the main partition. Without one, a single host: each has its own /etc/pve."""
         ring = self.views.ring
-        usable = self.storages.by_node.keys() & self.metrics.by_node.keys()
+        usable = {node for node, own in self.members.by_node.items() if own.mounted} & self.storages.by_node.keys()
         found = tuple(sorted(usable & (ring or self.members.by_node).keys()))
         return found if ring else found[:1]
 
@@ -71,12 +71,15 @@ class BackupFacts(FactGroup):
 
     @cached_property
     def usage(self) -> ClusterUsage:
+        """The published states. Without them, as on a very large cluster, every storage is taken to be active."""
         metrics = self.from_member(self.metrics)
         return (metrics.usage if metrics else None) or ClusterUsage()
 
-    @property
+    @cached_property
     def now_s(self) -> int:
-        return self.usage.asked_at_s
+        """The time of the reads, by the bot's clock."""
+        files = self.from_member(self.job_files)
+        return files.asked_at_s if files else self.usage.asked_at_s
 
     @cached_property
     def jobs(self) -> tuple[VzdumpJob, ...] | None:

@@ -13,6 +13,7 @@ from bot.cluster.parsing.section_config import MAX_FILE_BYTES, ConfigSection, pa
 from bot.cluster.pve.guest_needs import require_grep_output
 from bot.cluster.pve.schedule import max_interval_s
 from bot.core.action import CommandResult, ParseError
+from bot.core.units import SECOND_US
 
 JOBS_FILE, CRON_FILE, USERS_FILE = "/etc/pve/jobs.cfg", "/etc/pve/vzdump.cron", "/etc/pve/user.cfg"
 # Proxmox VE ignores every other line. A "#" disables the job (pve-guest-common, VZDump/Common.pm).
@@ -62,11 +63,15 @@ class VzdumpJobs:
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", str(MAX_FILE_BYTES), JOBS_FILE, CRON_FILE)
 
     jobs: tuple[VzdumpJob, ...] = ()
+    asked_at_s: int = 0
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
         current, legacy = split_head_output(output, (JOBS_FILE, CRON_FILE)).values()
-        return cls((*parse_jobs(current), *(_parse_job(entry, CRON_FILE) for entry in _cron_entries(legacy))))
+        return cls(
+            (*parse_jobs(current), *(_parse_job(entry, CRON_FILE) for entry in _cron_entries(legacy))),
+            output.sent_at_us // SECOND_US,
+        )
 
 
 def parse_jobs(text: str) -> tuple[VzdumpJob, ...]:

@@ -15,7 +15,7 @@ from bot.cluster.backups.jobs import USERS_FILE, PoolMembers, VzdumpJob
 from bot.cluster.backups.latest import UNLISTED, LatestBackup, latest_backup
 from bot.cluster.backups.listing import Listing
 from bot.cluster.pve.guest_index import GuestEntry
-from bot.cluster.pve.task_history import BACKUP, TaskEntry, TaskHistory, TaskLogs
+from bot.cluster.pve.task_history import BACKUP, TaskEntry, TaskErrors, TaskHistory, TaskLogs
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, followups_in
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -116,11 +116,13 @@ class BackupStatusFacts(BackupFacts):
 
     @cached_property
     def failures(self) -> dict[int, Failure]:
-        """Each guest's last failure, unless a later task for that guest alone succeeded."""
+        """Each guest's last failure, unless a later task is known to have backed it up."""
         found: dict[int, Failure] = {}
         tasks = ((node, task) for node, own in self.finished_tasks.items() for task in own)
         for node, task in sorted(tasks, key=lambda each: each[1].started_s):
             if task.has_failed:
+                for vmid in self._log(node, task).finished_backups:
+                    found.pop(vmid, None)
                 found |= {vmid: Failure(task, error) for vmid, error in self._guest_errors(node, task).items()}
             elif task.vmid:
                 found.pop(task.vmid, None)
@@ -132,10 +134,11 @@ class BackupStatusFacts(BackupFacts):
         last = ((node, own[0]) for node, own in self.finished_tasks.items() if own and own[0].has_failed)
         return {node: Failure(task, task.status) for node, task in last if not self._guest_errors(node, task)}
 
+    def _log(self, node: str, task: TaskEntry) -> TaskErrors:
+        return self.logs.by_node.get(NodeName(node), TaskLogs()).by_upid.get(task.upid, TaskErrors())
+
     def _guest_errors(self, node: str, task: TaskEntry) -> dict[int, str]:
-        logs = self.logs.by_node.get(NodeName(node), TaskLogs()).by_upid
-        named = dict(logs[task.upid].failed_backups) if task.upid in logs else {}
-        return named or ({task.vmid: task.status} if task.vmid else {})
+        return dict(self._log(node, task).failed_backups) or ({task.vmid: task.status} if task.vmid else {})
 
     def changed_s(self, vmid: int, *files: str) -> int:
         """Return when the guest's configuration or one of `files` last changed; now if that is unknown."""

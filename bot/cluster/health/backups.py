@@ -10,9 +10,11 @@ from bot.cluster.backups.findings import check_backups, check_unknown
 from bot.cluster.backups.status import DAY_S, BackupState, BackupStatusFacts, GuestBackups
 from bot.cluster.health.coverage import Reads
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.locks import check_backup_locks
+from bot.cluster.parsing.results import select_nodes
 from bot.core.action import Finding, FollowupReads
 
-AGE, COVERAGE = "backups", "backup-coverage"
+AGE, COVERAGE, LOCK = "backups", "backup-coverage", "backup-lock"
 
 
 @dataclass(frozen=True)
@@ -42,6 +44,7 @@ def check(facts: Facts) -> Iterator[Finding]:
     if not (isinstance(facts, FactsWithBackups) and _is_checked(facts.backups)) or facts.backups.unreadable:
         return
     backups = facts.backups
+    yield from check_backup_locks(backups.index.any, select_nodes(backups.tasks, backups.readers).by_node)
     by_node: dict[str, list[GuestBackups]] = {node: [] for node in backups.readers}
     for one in backups.statuses:
         if one.guest.node in by_node and not _is_new_and_uncovered(backups, one):
@@ -62,10 +65,11 @@ def unchecked(facts: FactsWithBackups) -> Iterator[str]:
     if backups.jobs is not None and not _is_checked(backups):
         return
     if backups.unreadable:
-        yield from (AGE, COVERAGE)
+        yield from (AGE, COVERAGE, LOCK)
         return
     for node in sorted({*backups.views.ids, *facts.nodes} - {*backups.readers}):
         yield from (f"{AGE} {node}", f"{COVERAGE} {node}")
+    yield from sorted({f"{LOCK} {guest.node}" for guest in backups.guests.values() if guest.lock == "backup"})
     unread = {*backups.tasks.errors, *backups.logs.errors}
     undecided = {one.guest.node for one in backups.statuses if _is_undecided(one)}
     yield from (f"{AGE} {node}" for node in sorted((unread | undecided) & {*backups.readers}))

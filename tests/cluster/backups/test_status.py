@@ -6,6 +6,7 @@ from bot.actions.backups import Facts
 from bot.cluster.backups.jobs import PoolMembers, VzdumpJobs
 from bot.cluster.backups.latest import latest_backup
 from bot.cluster.backups.status import followup_facts
+from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.commands.gather import FactCollector
 from bot.connectors.ssh import messages
 from bot.core.action import BackupExemptions, Severity
@@ -112,6 +113,15 @@ def test_exemptions(exempt, state):
 def test_refused_read_means_unknown(argv):
     refusal = ssh_failure(messages.SUDO_REFUSED, "pve01", error="no")
     assert guest(Site(jobs=job(pool="shop"), pools=POOL, errors={argv: refusal}))["state"] == "unknown"
+
+
+def test_published_states_are_optional():
+    too_large = ssh_failure(messages.SUDO_REFUSED, "pve01", error="no")
+    assert guest(Site(errors={NodeMetrics.ARGV: too_large}, backups=aged(2 * DAY)))["state"] == "overdue"
+
+
+def test_stale_lock_is_shown():
+    assert run(Site(guests=web("lock: backup")), "backups").alarms == ["guest.stale-backup-lock"]
 
 
 def test_deleted_guests_are_ignored():

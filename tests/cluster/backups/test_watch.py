@@ -7,13 +7,14 @@ import pytest
 
 from bot.cluster.backups.jobs import VzdumpJobs
 from bot.cluster.backups.status import BackupTasks
-from bot.commands.processor import Cluster
+from bot.commands.parser import parse
+from bot.commands.processor import Cluster, CommandProcessor
 from bot.connectors.ssh import messages
 from bot.connectors.ssh.cache import ReadCache
 from bot.core.action import BackupExemptions
 from bot.services.monitoring import snapshot
 from tests.support.backup_site import DAY, HOUR, Site, job
-from tests.support.in_process import run, ssh_failure
+from tests.support.in_process import ACTIONS, run, ssh_failure
 
 OLD = {"pbs": [(100, "qemu", 3 * DAY)]}
 REFUSED = ssh_failure(messages.SUDO_REFUSED, "pve01", error="no")
@@ -50,6 +51,7 @@ class Background:
         ({"backups": OLD}, ["backups pve01"]),
         ({"tasks": [("pve01", 100, HOUR, "job errors", [])]}, ["backups pve01"]),
         ({"tasks": [("pve01", "", HOUR, "interrupted by signal", [])]}, ["backups pve01"]),
+        ({"guests": {100: ("pve01", "qemu-server", ["lock: backup"])}}, ["backup-lock pve01"]),
         ({"jobs": job(enabled=0)}, ["backup-coverage pve01"]),
         ({"jobs": job(vmid=101), "edited": {100: HOUR}}, []),
         ({"backups": {"pbs": "timeout"}}, []),
@@ -81,6 +83,13 @@ def test_no_job_or_an_exemption_keeps_the_watch_quiet():
 )
 def test_only_evidence_resolves_an_issue(changes, persists):
     assert poll(Site(**changes)).may_still_have("backups pve01") == persists
+
+
+def test_change_never_uses_the_cache():
+    cluster = Cluster("lab", Site(), cache=Background(Site()).cache)
+    processor = CommandProcessor({cluster.name: cluster}, ACTIONS)
+    caches = [processor._collector(cluster, parse(line, ACTIONS)).cache for line in ("backups", "reboot pve01")]
+    assert caches == [cluster.cache, None]
 
 
 def test_diagnose_checks_backups_and_status_does_not():
