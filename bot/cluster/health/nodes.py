@@ -16,7 +16,7 @@ from bot.cluster.host.services import HA_UNITS, RESTARTABLE, WATCHDOG_MUX, Daemo
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US
 
@@ -132,7 +132,7 @@ class NodeHealth:
         if unit not in RESTARTABLE or any(found.level is Severity.BAD for found in self._check_storage(node)):
             return fix
         # Findings that are merged over several nodes lose `only`.
-        return _PREFIXED.format(only=BY_BOT.format(unit=unit, node=node), fix=fix.format(node=node, unit=unit))
+        return fix.format(only=join_texts((BY_BOT.format(unit=unit, node=node), verbatim("")), ". "))
 
     def _check_metrics(self, node: NodeName) -> Iterator[Finding]:
         metrics, clock, log = (
@@ -208,9 +208,8 @@ METRICS_STALE = Text(
     "pvestatd on {node} has published no status for {seconds} s: {impact}", code="service.pvestatd-stale"
 )
 METRICS_MISSING = Text("pvestatd on {node} has published no recent status: {impact}", code="service.pvestatd-no-status")
-BY_BOT = Text("Run /pve-cluster daemon restart {unit} --node {node}, or use a shell. ")
-_PREFIXED = Text(en="{only}{fix}", fr="{only}{fix}")
-START = Text("On {node}: journalctl -u {unit}; systemctl start {unit}")
+BY_BOT = Text("Run /pve-cluster daemon restart {unit} --node {node}, or use a shell")
+START = Text("{only}On {node}: journalctl -u {unit}; systemctl start {unit}").format(only="")
 UNMASK = Text("On {node}: systemctl unmask {unit}; systemctl enable --now {unit}")
 ENABLE = Text("{unit} is disabled, so it does not start at boot. On {node}: systemctl enable --now {unit}")
 START_HA = Text("On {node}: systemctl start watchdog-mux; systemctl enable --now pve-ha-crm pve-ha-lrm")
@@ -219,8 +218,8 @@ REPAIR_WATCHDOG = Text(
     "WATCHDOG_MODULE in /etc/default/pve-ha-manager. Then: systemctl start watchdog-mux pve-ha-crm pve-ha-lrm"
 )
 RESTART_PVESTATD = Text(
-    "On {node}: systemctl restart pvestatd. If it stalls again, look for a storage that hangs: pvesm status"
-)
+    "{only}On {node}: systemctl restart pvestatd. If it stalls again, look for a storage that hangs: pvesm status"
+).format(only="")
 NO_STATUS = Text("the web interface shows old values, then a grey question mark. Guests keep running")
 NO_HA = Text("HA cannot manage guests there")
 IMPACT = {
