@@ -23,7 +23,8 @@ systemctl reset-failed {unit} 2>/dev/null || true
 run=$(systemctl show --property=InvocationID {unit})
 """
 # pvestatd publishes the node's status before it looks at storages, so only a second update shows a complete round.
-_AWAIT_STATUS = """status() {{ grep -E "^(pve2-node|pve-node-[0-9.]+)/$1:" /etc/pve/.rrd | sort; }}
+# .rrd ends with a NUL byte, hence -a.
+_AWAIT_STATUS = """status() {{ grep -aE "^(pve2-node|pve-node-[0-9.]+)/$1:" /etc/pve/.rrd | sort; }}
 last=$(status "$2") updates=0 left={seconds}
 while [ "$updates" -lt 2 ]; do
   [ "$left" -gt 0 ] || {{ echo "pvestatd published $updates of 2 updates in {seconds} s" >&2; exit 1; }}
