@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from bot.cluster.health import facts as health
 from bot.cluster.health import registry
@@ -18,6 +18,7 @@ from bot.core.action import (
     NOT_QUERIED,
     Action,
     Cell,
+    Finding,
     FollowupReads,
     Json,
     PerNode,
@@ -68,7 +69,15 @@ def report(args: CephArgs, facts: Facts, _after: Facts) -> Report:
         pairs=(*_describe_daemons(status, osds, monitors), *_describe_data(status.details)),
         data=_to_json(facts, status),
     )
-    return with_problems(result, [*found, *not_checked({"ceph": (facts.daemons, facts.osds)})], show_all=args.all)
+    # Ceph sorts its checks by name, but those about placement groups say whether data is at risk.
+    found.sort(key=lambda finding: not str(finding.text.values.get("check")).startswith("PG_"))
+    result = with_problems(result, [*found, *not_checked({"ceph": (facts.daemons, facts.osds)})], show_all=args.all)
+    return replace(result, findings=_without_repeated_fixes(result.findings))
+
+
+def _without_repeated_fixes(findings: tuple[Finding, ...]) -> tuple[Finding, ...]:
+    last = {finding.fix.render("en"): finding for finding in findings if finding.fix}.values()
+    return tuple(finding if finding in last else replace(finding, fix=None) for finding in findings)
 
 
 def _report_without_ceph(args: CephArgs, facts: Facts) -> Report:

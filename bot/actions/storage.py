@@ -125,7 +125,7 @@ def _build_row(facts: Facts, id_: str, storage: Storage, nodes: Sequence[NodeNam
     usages = {node: published[node][id_] for node in nodes if id_ in published.get(node, ())}
     states = {node: _ACTIVE if node in usages else _INACTIVE if node in published else _UNKNOWN for node in nodes}
     zfs = (pools.states.get(pool) for node in nodes if (pools := facts.zfs_pools.by_node.get(node)))
-    thin = (pools.by_name.get(pool) for node in nodes if (pools := facts.thin_pools.by_node.get(node)))
+    thin = (lvm.by_name.get(pool) for node in nodes if (lvm := facts.thin_pools.by_node.get(node)))
     usage = max(usages.values(), key=lambda one: one.percent, default=None)
     return _Row(id_, storage, states, usage, next(zfs, None), next(thin, None))
 

@@ -38,7 +38,9 @@ def test_figures(state, expected):
 
 def test_long_list_of_checks_is_cut_on_screen_only():
     result = report("node-down")
-    assert (len(result.findings), len(result.report.data["problems"])) == (5, 7)
+    assert (len(result.findings), len(result.report.data["problems"])) == (5, 6)
+    assert result.findings[0].text.values["check"] == "PG_DEGRADED"
+    assert [finding.fix is not None for finding in result.findings] == [False] * 4 + [True]
     assert "osd.0 down/in (pve01)" in result.text
 
 

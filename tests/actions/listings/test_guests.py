@@ -73,7 +73,7 @@ def test_index_reads_current_settings_and_no_secret(tmp_path):
         ("--node pve02", [101, 202]),
         ("--tag prod --node pve03", [100]),
         ("--tag pro", []),
-        ("--pool '{x}*'", []),
+        ("--pool '*équipe_1*/@here'", []),
         ("HA-Web", [100]),
         ("ct:202", [202]),
         ("app --tag prod", [101]),
