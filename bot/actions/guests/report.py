@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from bot.actions.guests.details import describe_guest, describe_state, guest_to_json
 from bot.actions.guests.facts import UNKNOWN, Facts, GuestsArgs, ListedGuest
@@ -11,7 +12,7 @@ from bot.cluster.health import registry
 from bot.cluster.health.listing import with_problems, with_table
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.guest_selector import guest_type, resolve_guest
-from bot.core.action import Cell, Finding, Report, Severity
+from bot.core.action import Cell, Finding, Json, Report, Severity
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.names import truncate
 
@@ -29,7 +30,8 @@ def report(args: GuestsArgs, facts: Facts, _after: Facts) -> Report:
     guests = _select(args, everyone)
     found = [*_find_problems(args, facts, guests)]
     if args.guest is not None and len(guests) == 1:
-        return with_problems(describe_guest(guests[0], facts), found, show_all=args.all)
+        details = replace(describe_guest(guests[0], facts), next=_explain_locks(guests))
+        return with_problems(details, found, show_all=args.all)
     if not guests:
         hints = tuple(_list_choices(args, everyone))
         return with_problems(
@@ -37,7 +39,8 @@ def report(args: GuestsArgs, facts: Facts, _after: Facts) -> Report:
         )
     troubled = {vmid for finding in found for vmid in finding.subject.guests}
     ranked = sorted(guests, key=lambda one: (one.id not in troubled, not _is_unknown(one), not one.lock, one.id))
-    listing = Report(Severity.GOOD, _headline(guests), data={"guests": [guest_to_json(one, facts) for one in guests]})
+    data: dict[str, Json] = {"guests": [guest_to_json(guest, facts) for guest in guests]}
+    listing = Report(Severity.GOOD, _headline(guests), next=_explain_locks(guests), data=data)
     rows = [_row(guest, facts) for guest in ranked]
     listing = with_table(listing, COLUMNS, rows, "--node, --tag, --pool, GUEST", show_all=args.all)
     return with_problems(listing, found, show_all=args.all)
@@ -96,6 +99,10 @@ def _list_choices(args: GuestsArgs, guests: Sequence[ListedGuest]) -> Iterator[T
             yield text.format(names=abbreviate([*map(truncate, sorted(names))], 20) or "–")
 
 
+def _explain_locks(guests: Sequence[ListedGuest]) -> tuple[Text, ...]:
+    return (BACKUP_LOCK,) if any(guest.lock == "backup" for guest in guests) else ()
+
+
 def _is_unknown(guest: ListedGuest) -> bool:
     return guest.state == UNKNOWN and not guest.is_template
 
@@ -120,6 +127,7 @@ HEADLINE = Text("{n} {n:guest|guests}: {states}")
 _COUNTS = {UNKNOWN: Text("{n} unknown"), "running": Text("{n} running"), "stopped": Text("{n} stopped")}
 OTHER = Text("{n} paused or in another state")
 TEMPLATES = Text("{n} {n:template|templates}")
+BACKUP_LOCK = Text("To see whether a backup lock is stale: /pve-cluster tasks")
 NONE = Text("There are no guests")
 NO_MATCH = Text("No guest matches")
 TAGS = Text("Tags in use: {names}")

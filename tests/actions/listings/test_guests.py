@@ -109,6 +109,7 @@ def test_failed_then_locked_guests_come_first():
     result = ask("guests", {**INDEX, FullMetrics: head(rrd=rrd)})
     assert result.alarms == ["guest.io-error"]
     assert first_cells(result)[:3] == ["VM 112 ha-ops", "VM 111 deaf", "VM 100 ha-web"]
+    assert "/pve-cluster tasks" in result.text
     assert ask("guests --node pve01", {FullMetrics: head(rrd=rrd)}).alarms == []
 
 
