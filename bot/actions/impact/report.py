@@ -38,7 +38,7 @@ def report_all(outages: Sequence[Outage], facts: ImpactFacts, backups: BackupFac
         ),
         findings=(*_common_findings(facts, backups), *(one for outage in outages for one in _offer_recover(outage))),
         data=data,
-        commands=tuple(f"impact {outage.node}" for outage in troubled[:_MAX_BUTTONS]),
+        next=tuple(verbatim(f"/pve-cluster impact {outage.node}") for outage in troubled[:_MAX_BUTTONS]),
     )
 
 
@@ -71,7 +71,7 @@ def report_node(
         ),
         tables=(Table((GUEST, VERDICT, DATA), rows, title),) if rows else (),
         data=data,
-        commands=(f"impact {outage.node} --all",) if is_cut else (),
+        next=(verbatim(f"/pve-cluster impact {outage.node} --all"),) if is_cut else (),
     )
 
 

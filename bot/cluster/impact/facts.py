@@ -117,7 +117,7 @@ def followup_facts(facts: ImpactFacts, node: NodeName | None = None) -> Followup
     has_failed = not set((node,) if node else facts.nodes).issubset(facts.online)
     return {
         **followup_guests(None, facts),
-        **placement.followup_facts(views, guests_of=node),
+        **placement.followup_facts(views),  # other nodes' guests may use a storage that fails with this one
         "index": {views.lowest_node: GuestIndex.ARGV},
         "snapshots": replica_reads(facts.model.replication, asked),
         **_followup_ceph(facts),

@@ -28,7 +28,8 @@ def test_all_nodes_are_listed_worst_first(site):
     site.configure(HA_VM, "scsi1: local-lvm:vm-130-disk-1")
     site.set_backups("121 qemu 1700000000 0\n")
     report = run(site, "impact").report
-    assert [(node["node"], node["level"]) for node in report.data["nodes"]][0] == ("new03", "bad")
+    worst = report.data["nodes"][0]
+    assert (worst["node"], worst["level"]) == ("new03", "bad")
     assert (len(report.pairs), report.commands[0]) == (3, "impact new03")
 
 
@@ -52,7 +53,7 @@ def test_recover_is_offered_only_for_a_silent_node_of_a_quorate_cluster(site):
     assert commands(site.impact()) == []
     site.cluster.service("new03", "corosync", runs=False)
     isolated = site.impact()
-    assert (commands(isolated), "impact.may-still-run" in isolated.codes) == ([], True)
+    assert (commands(isolated), "impact.may-still-run" in isolated.codes) == (["diagnose"], True)
     site.cluster.power("new03", "off")
     assert commands(site.impact()) == ["recover new03"]
     site.cluster.power("new02", "off")
