@@ -80,7 +80,7 @@ def check_ha(guest: Selected, *states: str) -> Iterator[Finding]:
     elif ha.master_problem:
         yield from ha.require_master()
     elif guest.ha_state == ERROR:
-        yield blocker(HA_ERROR.format(guest=guest.label), CLEAR_ERROR.format(sid=guest.sid))
+        yield blocker(HA_ERROR.format(guest=guest.label), CLEAR_ERROR.format(node=guest.node, sid=guest.sid))
     elif guest.ha_state not in states:
         yield offer(blocker(HA_BUSY.format(guest=guest.label, state=guest.ha_state or "queued")), "ha status")
     elif (lrms := ha.lrm_statuses) and guest.node in lrms.by_node and lrms.is_stale(guest.node):
@@ -125,7 +125,7 @@ HA_DISARMED = Text("HA manages {guest} and is disarmed, so it would not act", co
 REARM = Text("Once the work that needed this is done: /pve-cluster ha arm")
 HA_ERROR = Text("{guest} is in HA's error state", code="guest.ha-error")
 CLEAR_ERROR = Text(
-    "Fix the cause, then clear the error, which stops the guest: /pve-cluster ha set {sid} --state disabled"
+    "Fix the cause, then clear the error on {node}, which stops the guest: ha-manager set {sid} --state disabled"
 )
 HA_BUSY = Text("HA is still working on {guest} (state: {state})", code="guest.ha-busy")
 LRM_STALE = Text("HA manages {guest}, but pve-ha-lrm on {node} is not reporting", code="guest.ha-lrm-stale")
