@@ -26,6 +26,7 @@ from tests.actions.build_cluster import helpers as build_cluster_helpers
 from tests.actions.create import helpers as create_helpers
 from tests.actions.evacuate import helpers as evacuate_helpers
 from tests.actions.expected import helpers as expected_helpers
+from tests.actions.guest import helpers as guest_helpers
 from tests.actions.ha import helpers as ha_helpers
 from tests.actions.join import helpers as join_helpers
 from tests.actions.maintenance import helpers as maintenance_helpers
@@ -132,6 +133,7 @@ EXAMPLES = [
     Example(maintenance_helpers.LEAVE, maintenance_helpers.in_maintenance("vm:300")),
     *(Example(line, example_facts(line)) for line in PATCH_LINES),
     Example(REPAIR, example_facts(REPAIR, updated=OPENSSL, unfinished=OPENSSL)),
+    *(Example(line, guest_helpers.gather_facts(line)) for line in guest_helpers.LINES),
     Example("ha add 101 --max_restart 2", ha_helpers.facts()),
     Example("ha remove vm:100", ha_helpers.facts(rules=ha_helpers.RULES)),
     Example("ha set 100 --state stopped", ha_helpers.facts()),
@@ -145,7 +147,9 @@ EXAMPLES = [
     ),
 ]
 # As long as the memory and the disks of a guest need over a slow network; 15 min and 1 s for every 20 MiB of them.
-LONGER = dict.fromkeys(("evacuate", "reboot", "return", "update", "updates"), 2 * 3600)  # installations are slow too
+LONGER = dict.fromkeys(
+    ("evacuate", "guest", "reboot", "return", "update", "updates"), 2 * 3600
+)  # installations are slow too
 # A step without a guard acts on whatever it finds; here stands why that is right.
 UNGUARDED: dict[tuple[str, ...], str] = {}
 

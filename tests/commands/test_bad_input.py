@@ -15,6 +15,7 @@ from bot.cluster.conf.edit import KeyValue
 from bot.cluster.conf.packed import Digest, PackedConf
 from bot.cluster.links.args import LinkNumber
 from bot.cluster.links.node_args import LinkPriority, NodeAddress, NodeLinks
+from bot.cluster.pve.guest_selector import GuestSelector
 from bot.cluster.quorum.qdevice_args import DeviceAddress
 from bot.commands.help import with_help
 from bot.commands.policy import Rule
@@ -217,6 +218,7 @@ EXAMPLES = {
     NodeLinks: "pve01=10.0.1.11",
     LinkPriority: "1=10",
     ServiceId: "vm:100",
+    GuestSelector: "web01",
     RequestedState: "stopped",
 }
 

@@ -173,6 +173,7 @@ SUBCOMMAND = Subcommand(
         plan=plan,
         preconditions=preconditions,
         undo=describe_undo,
+        votes=outcome.predict_votes,
         settle_s=outcome.SETTLE_S,
         failure_report=outcome.failure_report,
     ),

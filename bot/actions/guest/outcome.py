@@ -1,4 +1,4 @@
-"""Reports on a guest after a run. They rest on what its node says now, not on the steps' exit codes."""
+"""The outcome of a run. Reports rest on what its node says now, not on the steps' exit codes."""
 
 from __future__ import annotations
 
@@ -9,10 +9,18 @@ from bot.actions.guest.checks import check_lock, offer
 from bot.actions.guest.facts import Args, Facts, Selected, select
 from bot.actions.guest.reads import STOPPED
 from bot.cluster.operations.evacuate.checks import COMMAND
-from bot.core.action import Finding, Json, Report, Severity
+from bot.cluster.quorum.votes import as_votes
+from bot.core.action import Finding, Json, Report, Severity, Votes
 from bot.core.i18n import Text
 
 SETTLE_S = 30
+
+
+def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
+    """Return unchanged votes: guests do not affect them."""
+    best = select(args, facts).views.best
+    now = as_votes(best) if best else None
+    return now, now
 
 
 def conclude(guest: Selected, success: Text, *, is_done: bool, failure: Text | None = None) -> Report:

@@ -72,9 +72,10 @@ def summarize(args: ShutdownArgs, facts: Facts) -> Text:
     return SUMMARY.format(guest=guest.label, node=guest.node)
 
 
-def report(args: ShutdownArgs, _before: Facts, after: Facts) -> Report:
+def report(args: ShutdownArgs, before: Facts, after: Facts) -> Report:
     guest = select(args, after)
-    if guest.state and guest.status == RUNNING and guest.state.pid == after.approved.get("guest_pid"):
+    old_pid = (after.approved or preconditions(args, before)).get("guest_pid")
+    if guest.state and guest.status == RUNNING and guest.state.pid == old_pid:
         return outcome.conclude(guest, DONE, is_done=False, failure=NOT_RESTARTED)
     return outcome.conclude(guest, DONE, is_done=guest.status == RUNNING)
 
@@ -108,6 +109,7 @@ SUBCOMMAND = Subcommand(
         plan=plan,
         preconditions=preconditions,
         undo=lambda _args, _facts: NO_UNDO,
+        votes=outcome.predict_votes,
         settle_s=outcome.SETTLE_S,
         failure_report=outcome.failure_report,
     ),

@@ -87,6 +87,7 @@ SUBCOMMAND = Subcommand(
         plan=plan,
         preconditions=binding.preconditions,
         undo=lambda args, facts: RUN.format(line=f"/pve-cluster {select(args, facts).command('start')}"),
+        votes=outcome.predict_votes,
         settle_s=outcome.SETTLE_S,
         failure_report=outcome.failure_report,
     ),

@@ -81,6 +81,7 @@ SUBCOMMAND = Subcommand(
         plan=plan,
         preconditions=binding.preconditions,
         undo=lambda _args, _facts: NO_UNDO,
+        votes=outcome.predict_votes,
         settle_s=outcome.SETTLE_S,
         failure_report=outcome.failure_report,
     ),
