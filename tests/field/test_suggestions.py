@@ -10,6 +10,9 @@ import pytest
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import Ha
 from bot.cluster.pve.guest_config import LocalGuests
+from bot.cluster.pve.guest_index import GuestIndex
+from bot.cluster.pve.guest_needs import GuestConfigs
+from bot.cluster.pve.recovery_state import RecoveryState
 from bot.commands.suggestions import extract_command
 from bot.core.action import CommandResult, RemoteCommand
 from bot.core.names import NodeName
@@ -165,6 +168,9 @@ def dead_node(state, requested, **status):
         stdout = {
             HaResources.ARGV: f"vm: 100\n\tstate {requested}\n",
             LocalGuests.ARGV: "/etc/pve/nodes/pve02/qemu-server/100.conf\n",
+            GuestIndex.ARGV: "/etc/pve/nodes/pve02/qemu-server/100.conf:onboot: 1\n",
+            GuestConfigs.argv("pve02"): "/etc/pve/nodes/pve02/qemu-server/100.conf:memory: 512\n",
+            RecoveryState.argv("pve02"): f"{'0' * 64}  pve02/qemu-server/100.conf\n",
         }.get(call.argv, failed_probes(call.argv[4:]) if call.argv[3:4] == ("paths",) else None)
         return None if stdout is None else CommandResult(call.node, 0, stdout)
 

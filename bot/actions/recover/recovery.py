@@ -114,7 +114,7 @@ class Recovery:
     def reasons(self, guest: Guest) -> tuple[Text, ...]:
         """Return why a stranded guest has no target."""
         options, to = self.options[guest.id], self.args.to
-        if to in options.obstacles:
+        if to and to in options.obstacles:
             return (options.obstacles[to],)
         unusable = (NO_ACCESS.format(node=each.node) for each in options.targets if each.node not in self.hosts)
         return (*unusable, *options.reasons) or (NOT_READ,)

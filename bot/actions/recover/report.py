@@ -105,7 +105,7 @@ def _next_steps(recovery: Recovery, *, is_done: bool) -> tuple[tuple[Text, ...],
     on_return = (RETURN_ALONE if recovery.is_quorum_forced else MAY_RETURN).format(node=node)
     if any(guest.id in recovery.options for guest in recovery.guests):
         return (*restore, on_return), ()
-    return (*restore, on_return, REMOVE.format(node=node)), (f"remove {node} --dry-run",)
+    return (*restore, on_return, REMOVE.format(node=node)), (f"remove {node}",)
 
 
 UNKNOWN = Text("The result of the recovery from {node} could not be read")
@@ -134,4 +134,4 @@ RETURN_ALONE = Text(
     "Boot the missing nodes one at a time, and let each rejoin first: together they could gain quorum and start the "
     "guests of {node} again"
 )
-REMOVE = Text("If {node} is gone for good: /pve-cluster remove {node} --dry-run")
+REMOVE = Text("Only if {node} will not come back as it is: /pve-cluster remove {node}")

@@ -72,7 +72,7 @@ def test_an_ha_guest_is_never_moved_by_hand(answers, expected):
     for found in (findings(gather_facts(answers)), check(ARGS, cleanup_facts(answers))):
         (fix,) = (text for code, text in fixes(found).items() if code.endswith("has-ha-services"))
         assert fix == expected.format(node="pve05", sid="vm:112").render("en")
-        assert not any("mv " in text for text in fixes(found).values())
+        assert not any(RECOVER in text for text in fixes(found).values())
 
 
 @pytest.mark.parametrize(

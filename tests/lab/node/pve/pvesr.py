@@ -15,6 +15,8 @@ def run(args: list[str]) -> None:
         _list()
     elif verb == "status":
         _status()
+    elif verb == "disable" and len(args) == 2:
+        change(FILE, args[1], {"disable": "1"}, f"no such job '{args[1]}'")
     elif verb == "delete":
         words, options = split(args[1:])
         name = words[0] if words else ""
