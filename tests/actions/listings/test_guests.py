@@ -12,6 +12,8 @@ from bot.cluster.pve.node_metrics import FullMetrics, NodeMetrics
 from bot.core.action import CommandResult, ParseError, Severity
 from bot.demo.cluster.model.state import ClusterState, Layout
 from bot.demo.cluster.simulated import SimulatedCluster
+from bot.slack.outbound.replies import render_report
+from bot.slack.views.block_kit import build_message
 from tests.actions.listings.recorded import RECORDED, ask, grep_index, head, index_lines
 from tests.field.player import play
 from tests.real_pve.replay import replay
@@ -73,7 +75,7 @@ def test_index_reads_current_settings_and_no_secret(tmp_path):
         ("--node pve02", [101, 202]),
         ("--tag prod --node pve03", [100]),
         ("--tag pro", []),
-        ("--pool '*équipe_1*/@here'", []),
+        ("--pool team-a/nested", []),
         ("HA-Web", [100]),
         ("ct:202", [202]),
         ("app --tag prod", [101]),
@@ -102,6 +104,15 @@ def test_bad_selection_names_the_cause(words, expected):
     result = ask(f"guests {words}", INDEX)
     assert result.refused
     assert expected in result.text
+
+
+def test_tags_stay_text_in_slack():
+    tag = "<!channel>*{n}*"
+    report = ask("guests 100", {GuestIndex: index_lines(("pve03/qemu-server/100", f"tags: {tag}"))}).report
+    message = build_message("C1", render_report(report, "en", ""), 0).payload
+    assert tag in json.dumps(message["blocks"])
+    assert "mrkdwn" not in json.dumps(message["blocks"])
+    assert "<!channel>" not in message["text"]
 
 
 def test_failed_then_locked_guests_come_first():
