@@ -151,7 +151,7 @@ def _common_findings(facts: ImpactFacts, backups: BackupFacts) -> Iterator[Findi
         yield from check_forced_quorum(views, views.best)
     if problem := facts.master_problem:
         yield problem
-    if why := facts.unread:
+    if why := facts.unread or next(iter(facts.placement.configs.errors.values()), None):
         yield Finding(Severity.UNKNOWN, NOT_CHECKED.format(why=why))
     if note := listing_age_note(backups):
         yield Finding(Severity.NOTE, note)

@@ -84,7 +84,8 @@ def test_node_outage_posts_one_incident_and_resolves_it(monitor_harness: Tower) 
     monitor_harness.cluster.power("pve03", "on")
     monitor_harness.looks(5)
     assert monitor_harness.told["2.0"] == []
-    assert (len(monitor_harness.told), monitor_harness.changes) == (2, 3)
+    # The outage's message is posted, loses its impact when the node answers again, and is resolved.
+    assert (len(monitor_harness.told), monitor_harness.changes) == (2, 4)
     assert monitor_harness.kinds() == [EventType.INCIDENT_BEGAN, EventType.INCIDENT_BEGAN, EventType.INCIDENT_OVER]
 
 
