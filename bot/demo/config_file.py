@@ -8,7 +8,6 @@ from typing import Any
 
 import tomlkit
 
-from bot.actions import load_actions
 from bot.cli.init import template
 from bot.commands.policy import OPT_IN_ACTIONS
 from bot.demo.cluster.model.state import QNETD
@@ -37,7 +36,7 @@ def render_config(slack: Mapping[str, str], nodes: SimulatedNodes, login: str, p
     if login and "people" not in _top_level_keys(policy):
         config["people"] = {"alice": {"accounts": [_ALICE], "logins": [login]}}
     # A rule needs a requirement. This one is the default, so the rule only enables the actions.
-    rule = {"actions": sorted(OPT_IN_ACTIONS & load_actions().keys()), "execute_within_min": 15}
+    rule = {"actions": sorted(OPT_IN_ACTIONS), "execute_within_min": 15}
     opt_in = tomlkit.dumps({"policy": [rule]})
     return f"{_HEADER}{tomlkit.dumps(config)}\n{opt_in}\n{policy}"
 
