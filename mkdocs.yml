@@ -39,6 +39,12 @@ nav:
   - Commands:
       - commands/index.md
       - commands/status.md
+      - commands/inventory.md
+      - commands/backups.md
+      - commands/tasks.md
+      - commands/guest.md
+      - commands/impact.md
+      - commands/recover.md
       - commands/updates.md
       - commands/maintenance.md
       - commands/ha.md

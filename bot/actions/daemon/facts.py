@@ -65,7 +65,7 @@ def followup_reads(args: Args, facts: Facts) -> FollowupReads:
 
 UNKNOWN = Text("The bot does not restart “{unit}”. Choose one of: {known}", code="daemon.unknown")
 IS_COROSYNC = Text(
-    "corosync has its own command, which checks quorum and HA first: /pve-cluster corosync restart",
+    "corosync has its own command, which checks quorum and HA first: /pve-cluster corosync restart --node NODE",
     code="daemon.corosync",
 )
 IS_PMXCFS = Text(

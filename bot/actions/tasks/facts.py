@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import math
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
+from bot.cluster.parsing.results import select_nodes
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_selector import GuestSelector, resolve_guest
 from bot.cluster.pve.members import Members
@@ -83,6 +84,17 @@ def recent_tasks(args: Args, facts: Facts, node: NodeName) -> list[TaskEntry]:
 def is_backup_job(task: TaskEntry) -> bool:
     """Return whether the task backs up several guests, which only its log names."""
     return task.type == BACKUP and not task.id
+
+
+def read_as_node(args: Args, facts: Facts) -> tuple[Args, Facts]:
+    """Read `tasks pve02` as `tasks --node pve02`, unless a guest has that name."""
+    word = (args.guest or "").lower()
+    node = next((node for node in (*facts.history.by_node, *facts.history.errors) if node.lower() == word), None)
+    guests = facts.guests.any.by_id.values() if facts.guests.any else ()
+    if node is None or word.isdecimal() or any(guest.name.lower() == word for guest in guests):
+        return args, facts
+    history, logs = select_nodes(facts.history, [node]), select_nodes(facts.logs, [node])
+    return replace(args, guest=None, node=node), replace(facts, history=history, logs=logs)
 
 
 def selected_vmid(args: Args, facts: Facts) -> int | None:

@@ -10,6 +10,7 @@ from bot.actions.tasks.facts import (
     Args,
     Facts,
     is_backup_job,
+    read_as_node,
     recent_tasks,
     selected_vmid,
     since_s,
@@ -27,6 +28,7 @@ _HOUR_S = 3600
 
 
 def report(args: Args, facts: Facts, _after: Facts) -> Report:
+    args, facts = read_as_node(args, facts)
     silent = [no_answer_finding(node, why) for node, why in facts.history.errors.items()]
     if not facts.history.by_node:
         return Report(Severity.UNKNOWN, UNREADABLE, findings=tuple(silent), data=_data(args, facts, None, [], []))

@@ -228,7 +228,7 @@ def test_stopped_unmigrated_container_is_reported_as_down() -> None:
     found, _offer = failure_report(default_facts(), after, 2).findings
     assert (found.level, found.text.render("en")) == (Severity.BAD, "102 g102 was running and is now stopped on pve01")
     assert found.fix is not None
-    assert found.fix.render("en") == "On that node: pct start 102"
+    assert found.fix.render("en") == "Run /pve-cluster guest start 102, or on that node: pct start 102"
 
 
 def test_guest_migrated_despite_failed_step_is_located() -> None:

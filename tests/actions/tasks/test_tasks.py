@@ -99,6 +99,8 @@ def test_backup_without_a_log_leaves_the_guest_unknown(tmp_path):
         (entry("vzdump", "", 2, "job errors") + entry("vzdump", "", 1, "OK"), "tasks", ["tasks.failed"]),
         (entry("cephdestroyosd", "300", 1, "timeout"), "tasks 300", []),
         (entry("qmstart", "300", 1, "timeout"), "tasks --node pve01", []),
+        (entry("qmstart", "300", 1, "timeout"), "tasks pve01", []),
+        (entry("qmstart", "300", 1, "timeout"), "tasks PVE03", ["tasks.failed"]),
         ("UPID:pve03:000\n" + entry("qmstart", "300", 1, "timeout"), "tasks", ["tasks.failed"]),
         ("", "tasks 999", ["tasks.no-such-guest"]),
     ],
