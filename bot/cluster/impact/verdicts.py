@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from functools import cached_property
 
@@ -85,6 +85,9 @@ class GuestAssessor:
     finder: TargetFinder
     keeps_quorum: bool | None
     backups: BackupFacts | None = None
+    _judged: dict[tuple[NodeName, ...], tuple[list[Text], NodeName | None]] = field(
+        default_factory=dict, init=False, repr=False, compare=False
+    )
 
     def assess(self) -> tuple[GuestImpact, ...]:
         """Return the verdicts, worst first, with stopped guests and templates last."""
@@ -194,14 +197,23 @@ class GuestAssessor:
             yield CONTESTED.format(rules=", ".join(recovery.rules))
         if guest.conditions.lock not in _CLEARED_LOCKS:
             yield LOCKED.format(lock=guest.conditions.lock)
-        # The guest itself, and an even share of the others that may go to the same node.
-        beyond_share = guest.expected_memory * (1 - 1 / len(recovery.candidates))
-        for node in recovery.candidates:
-            if node in self._unready:
-                yield self._unready[node]
-            elif (needed := self._memory_shares[node] + beyond_share) > self._free_memory[node]:
-                free = format_gib(self._free_memory[node])
-                yield LOW_MEMORY.format(target=node, needed=format_gib(needed), free=free)
+        unready, tightest = self._judge_candidates(recovery.candidates)
+        yield from unready
+        if tightest:
+            # The guest itself, and an even share of the others that may go to the same node.
+            needed = self._memory_shares[tightest] + guest.expected_memory * (1 - 1 / len(recovery.candidates))
+            if needed > (free := self._free_memory[tightest]):
+                yield LOW_MEMORY.format(target=tightest, needed=format_gib(needed), free=format_gib(free))
+
+    def _judge_candidates(self, candidates: tuple[NodeName, ...]) -> tuple[list[Text], NodeName | None]:
+        """Return why some are not ready, and which of the others has the least memory to spare."""
+        if candidates not in self._judged:
+            ready = (node for node in candidates if node not in self._unready)
+            self._judged[candidates] = (
+                [self._unready[node] for node in candidates if node in self._unready],
+                min(ready, key=lambda node: self._free_memory[node] - self._memory_shares[node], default=None),
+            )
+        return self._judged[candidates]
 
     @cached_property
     def _unready(self) -> Mapping[NodeName, Text]:
