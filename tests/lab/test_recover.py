@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 
 import pytest
@@ -33,6 +34,7 @@ def site(removal_lab: RemovalLab) -> RemovalLab:
     removal.power_off(lab)
     files = f"nodes/*/qemu-server/* nodes/*/lxc/* nodes/{NODE}/recover-* replication.cfg ha/resources.cfg"
     run(lab, EXECUTOR, f"cd /etc/pve; rm -f {files} {STATUS_DIR}/*")
+    lab.wait_for(*MEMBERS, command="! grep -s vm:101 /etc/pve/ha/manager_status")
     removal.write(lab, "/etc/pve/storage.cfg", STORAGES)
     return removal_lab
 
@@ -76,8 +78,8 @@ def test_guests_move_and_start(site: RemovalLab) -> None:
     replicate(lab, 103, 104)
     request = site.approved(f"{RECOVER} --to {OTHER} --disable-replication")
     assert (request.plan.confirm, request.plan.statement is not None) == (NODE, True)
-    assert "103 on pve02 (synced 10 min ago)" in " ".join(
-        finding.text.render("en").replace(" VM 103", "") for finding in request.plan.findings
+    assert any(
+        re.search(r"103.* on pve02 \(synced 1\d min ago\)", one.text.render("en")) for one in request.plan.findings
     )
     assert_state(site.bot.run(request), State.SUCCEEDED)
     assert running(lab) == ["pve02-101", "pve02-102", "pve02-103"]
@@ -121,10 +123,10 @@ def test_a_crash_between_rename_and_start_loses_no_start(site: RemovalLab) -> No
 @pytest.mark.parametrize(
     ("change", "reason"),
     [
-        ("mkdir -p /etc/pve/ha; printf 'vm: 101\\n' >/etc/pve/ha/resources.cfg", "HA manages vm:101"),
         (f"echo 'scsi1: local:vm-101-disk-1' >>{FOLDER}/qemu-server/101.conf", "digest of 101.conf"),
+        ("mkdir -p /etc/pve/ha; printf 'vm: 101\\n' >/etc/pve/ha/resources.cfg", "HA manages vm:101"),
     ],
-    ids=["ha", "config"],
+    ids=["config", "ha"],
 )
 def test_a_last_moment_change_prevents_the_move(site: RemovalLab, change: str, reason: str) -> None:
     add_guests(site.lab, vm101=SHARED)

@@ -26,6 +26,7 @@ ACTION = Action(
                 plan=plan.plan,
                 preconditions=plan.preconditions,
                 undo=plan.undo,
+                votes=plan.votes,
                 confirm=lambda args, _facts: args.node,
                 statement=plan.attestation,
                 failure_report=report.failure_report,

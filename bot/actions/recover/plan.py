@@ -17,7 +17,8 @@ from bot.cluster.changes import guards
 from bot.cluster.operations.reboot.guests.scripts import RUNNING, RUNNING_NAME
 from bot.cluster.placement.guest import Guest
 from bot.cluster.pve.recovery_state import note_path
-from bot.core.action import Json, Step
+from bot.cluster.quorum.votes import as_votes
+from bot.core.action import Json, Step, Votes
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -121,6 +122,11 @@ def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
         TO_START: [move.guest.id for move in recovery.moves if move.starts],
         TO_ABANDON: [guest.id for guest in recovery.abandoned],
     }
+
+
+def votes(args: Args, facts: Facts) -> tuple[Votes, Votes]:
+    now = as_votes(Recovery(args, facts).absence.view)
+    return now, now
 
 
 def undo(args: Args, _facts: Facts) -> Text:

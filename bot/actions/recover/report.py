@@ -19,9 +19,9 @@ _DONE = frozenset({"started", "moved", "abandoned"})
 
 def report(args: Args, _before: Facts, after: Facts) -> Report:
     recovery = Recovery(args, after)
-    if not (after.resources.by_node and after.progress.by_node):
-        return Report(Severity.UNKNOWN, UNKNOWN.format(node=args.node), commands=(f"impact {args.node}",))
     outcomes = _outcomes(recovery)
+    if not (outcomes and after.resources.by_node and after.progress.by_node):
+        return Report(Severity.UNKNOWN, UNKNOWN.format(node=args.node), commands=(f"impact {args.node}",))
     is_done = _DONE.issuperset(outcomes.values())
     is_back = bool(recovery.absence.seen_by or checks.signs_of_life(recovery))
     findings = [*_failed_starts(recovery), *(_describe_return(recovery) if is_back else notes.describe_left(recovery))]

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
 
+from bot.commands.gather import FactCollector
+from bot.commands.parser import parse
 from bot.commands.processor import Cluster, CommandProcessor
 from bot.core.action import CommandResult, NodeUnreachableError
 from bot.core.names import ClusterName
@@ -17,6 +19,7 @@ from tests.support.simulated_nodes import SimulatedNodes
 
 DEAD, FIRST, SECOND = "new03", "new01", "new02"
 RECOVER = f"recover {DEAD}"
+LINE = f"{RECOVER} --abandon 132 --disable-replication"
 
 
 @dataclass
@@ -67,15 +70,20 @@ class Site(SimulatedNodes):
         return {id_: (node, runs) for id_, node, _, runs in guests(self.cluster.situation, FIRST)}
 
 
-def sample_site(*, is_dead=True, **changed):
+def sample_site(cluster="pve-new", **changed):
     """`changed` holds new `GuestSpec` fields by guest name."""
     state = pve_new()
     specs = tuple(replace(guest, **changed.get(guest.name, {})) for guest in state.layout.guests)
-    state = replace(state, layout=replace(state.layout, guests=specs, fence_s=None))
+    state = replace(state, layout=replace(state.layout, cluster=cluster, guests=specs, fence_s=None))
     site = Site(SimulatedCluster(workloads.sample_cluster(state)))
-    if is_dead:
-        site.cluster.power(DEAD, "off")
+    site.cluster.power(DEAD, "off")
     return site
+
+
+def gather_facts(line):
+    command = parse(line, in_process.ACTIONS)
+    collector = FactCollector(sample_site("pve-lab"))
+    return collector.gather(command.verb.facts, lambda facts: command.verb.followup_reads(command.args, facts))
 
 
 def outline(plan):
