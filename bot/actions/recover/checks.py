@@ -15,9 +15,6 @@ from bot.core import overrides
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text, join_texts
 
-# Errors that only a running SSH server causes.
-_SSH_ANSWERS = ("ssh.host-key-", "ssh.login-refused", "ssh.sudo-refused", "ssh.second-factor", "ssh.publickey-disabled")
-
 
 def check(args: Args, facts: Facts) -> list[Finding]:
     recovery = Recovery(args, facts)
@@ -55,9 +52,6 @@ def _check_off(recovery: Recovery) -> Iterator[Finding]:
 def signs_of_life(recovery: Recovery) -> list[Text]:
     """Describe every answer that the bot or a member got from the node."""
     node, facts, absence = recovery.node, recovery.facts, recovery.absence
-    error = facts.quorum.errors.get(node)
-    reads = (facts.quorum, facts.members, facts.conf, facts.identity, facts.clocks)
-    over_ssh = any(node in read.by_node for read in reads) or (error and error.code.startswith(_SSH_ANSWERS))
     id_ = absence.views.ids.get(node)
     linked = [
         member
@@ -65,7 +59,7 @@ def signs_of_life(recovery: Recovery) -> list[Text]:
         if member != node and any(peer == id_ and link.connected for (peer, _), link in (stats.links or {}).items())
     ]
     return [
-        *([OVER_SSH] if over_ssh else []),
+        *([OVER_SSH] if facts.responds(node) else []),
         *([OVER_API] if node in facts.api.by_node else []),
         *([OVER_COROSYNC.format(members=", ".join(linked))] if linked else []),
         *(
