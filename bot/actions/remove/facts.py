@@ -12,7 +12,6 @@ from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.reachability import Paths
-from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.backup_jobs import BackupJobConfig
 from bot.cluster.pve.ceph import Ceph
@@ -22,7 +21,6 @@ from bot.cluster.pve.key_lists import KeyLists
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_dirs import NodeFolders
 from bot.cluster.pve.replication import Replication
-from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.storages import Storages
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.core.action import NOT_QUERIED, PerNode
@@ -57,8 +55,6 @@ class Facts:
     clocks: PerNode[Clock] = NO_CLOCKS
     services: PerNode[HaResources] = field(default_factory=lambda: PerNode({}, {}))
     backups: PerNode[BackupJobConfig] = field(default_factory=lambda: PerNode({}, {}))
-    resources: PerNode[Resources] = NOT_QUERIED
-    placement: PlacementFacts = field(default_factory=PlacementFacts)
 
     def for_node(self, node: NodeName) -> Removal:
         return Removal(node, self)

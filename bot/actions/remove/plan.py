@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from bot.actions.remove import cleanup, quorum, recovery, resources, scripts
+from bot.actions.remove import cleanup, quorum, resources, scripts
 from bot.actions.remove.facts import Args, Facts, Removal
 from bot.actions.remove.scripts import ARCHIVES
 from bot.cluster.changes import guards
@@ -16,10 +16,9 @@ TIMEOUT_S = 120  # 10 s for the lock, 60 s of work under it (Cluster.pm, cfs_loc
 
 
 def followup_facts(args: Args, facts: Facts) -> FollowupReads:
-    """Probe the node's addresses from every member, and read what its guests need."""
+    """Probe the node's addresses from every member."""
     removal = facts.for_node(args.node)
-    probes = {} if args.cleanup else address_probes(removal.ring, removal.addresses)
-    return {**probes, **recovery.followup_facts(removal)}
+    return {} if args.cleanup else address_probes(removal.ring, removal.addresses)
 
 
 def watch_followup_facts(args: Args, facts: Facts, preconditions: Mapping[str, Json]) -> FollowupReads:

@@ -61,12 +61,13 @@ def _forget_hosts(invocation: Invocation) -> Program:
 
 
 def pvesr(words: tuple[str, ...]) -> Program:
-    """Simulate `pvesr delete JOB --force`, which only edits replication.cfg."""
-    job = words[1]
+    """Simulate `pvesr disable JOB` and `pvesr delete JOB --force`, which only edit replication.cfg."""
+    verb, job, *_options = words
+    edited = r"\1\tdisable 1\n\2" if verb == "disable" else ""
 
     def effect(state: ClusterState, here: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
         files = dict(state.pve_of(here).files)
-        files[_JOBS], count = re.subn(rf"(?m)^local: {job}\n(\t.*\n)*\n?", "", files.get(_JOBS, ""))
+        files[_JOBS], count = re.subn(rf"(?m)^(local: {job}\n)((?:\t.*\n)*\n?)", edited, files.get(_JOBS, ""))
         if not count:
             return ProcessOutput("", f"no such job '{job}'\n", 255), state
         return ProcessOutput(), pmxcfs.write(state, here, files=tuple(files.items()))

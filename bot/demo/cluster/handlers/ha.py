@@ -10,7 +10,7 @@ from hashlib import sha256
 from time import ctime
 
 from bot.cluster.ha.config import HaResources
-from bot.cluster.ha.log import HaLog
+from bot.cluster.ha.log import FenceLog, HaLog
 from bot.cluster.ha.status import MAINTENANCE, Ha, Lrms
 from bot.cluster.parsing.section_config import parse_sections
 from bot.demo.cluster.handlers.etc_pve import ROOT
@@ -30,7 +30,8 @@ RESOURCES = HaResources.ARGV[-1].removeprefix(f"{ROOT}/")
 KINDS = {"qemu": "vm", "lxc": "ct"}
 STATUS: Argv = ("ha-manager", "status")
 MOVE_S = 20 * PACE
-OFFLINE_AGE_S = 90  # an offline node's LRM stops writing; the simulation does not record when
+OFFLINE_AGE_S = 90  # an offline node's LRM stops writing; the simulation records when only if HA fences
+_RECOVERED = "recover service '{sid}' from fenced node '{source}' to node '{target}'"
 
 
 def _configured(state: ClusterState, node: str) -> dict[str, Mapping[str, str]]:
@@ -85,7 +86,8 @@ def _lrm(host: HostContext, node: str) -> str:
     state = MAINTENANCE if is_in else "active" if active and not disarmed else "wait_for_agent_lock"
     mode = MAINTENANCE if is_in else "disarm" if disarmed else "active"
     age_s = 0 if node in host.now.last_seen(host.node) else OFFLINE_AGE_S
-    output = {"mode": mode, "state": state, "results": {}, "timestamp": int(host.clock) - age_s}
+    written_s = dict(host.now.lost).get(node, host.clock - age_s)
+    output = {"mode": mode, "state": state, "results": {}, "timestamp": int(written_s)}
     return json.dumps(output)
 
 
@@ -99,6 +101,12 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
         return _lrms(host)
     if argv == HaLog.ARGV:
         return _log(host)
+    if argv == FenceLog.ARGV:
+        recoveries = host.now.pve_of(host.node).ha.recoveries if host.node == host.now.last_seen(host.node)[0] else ()
+        lines = (
+            json.dumps({"MESSAGE": text, "__REALTIME_TIMESTAMP": str(round(at_s * 1e6))}) for at_s, text in recoveries
+        )
+        return ProcessOutput("".join(f"{line}\n" for line in lines), exit=int(not recoveries))
     if argv == STATUS:
         return ProcessOutput("".join(f"{line}\n" for line in _status(host)))
     return None
@@ -158,7 +166,10 @@ def fence(state: ClusterState, clock: float) -> ClusterState:
         is_due = clock >= since_s + delay_s and not state.pve_of(node).ha.disarm
         if is_due and (moves := _plan_moves_away(state, node, name, ("started", "stopped"))):
             homes = dict(state.pve_of(node).homes) | {int(sid.partition(":")[2]): to for sid, to in moves.items()}
-            state = pmxcfs.write(state, node, homes=tuple(sorted(homes.items())))
+            manager = state.pve_of(node).ha
+            logged = ((clock, _RECOVERED.format(sid=sid, source=name, target=to)) for sid, to in moves.items())
+            manager = replace(manager, recoveries=(*manager.recoveries, *logged))
+            state = pmxcfs.write(state, node, homes=tuple(sorted(homes.items())), ha=manager)
     return state
 
 

@@ -1,8 +1,7 @@
-"""Answer the health checks' reads of pools, dpkg's database and the journals of pvestatd and the HA manager."""
+"""Answer the health checks' reads of pools, dpkg's database and the journal of pvestatd."""
 
 from __future__ import annotations
 
-from bot.cluster.ha.log import FenceLog
 from bot.cluster.health.dpkg_status import DpkgStatus
 from bot.cluster.pve.pools import StorageLog, ThinPools, ZfsPools
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
@@ -13,17 +12,21 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     match argv:
         case DpkgStatus.ARGV if host.now.packages_of(host.node).unfinished:
             return ProcessOutput("/var/lib/dpkg/status\n")
-        case DpkgStatus.ARGV | FenceLog.ARGV:
+        case DpkgStatus.ARGV:
             return ProcessOutput(exit=1)  # nothing matches
-        case ZfsPools.ARGV if "zfspool: tank" in dict(host.now.pve_of(host.node).files).get("storage.cfg", ""):
-            return ProcessOutput("/proc/spl/kstat/zfs/tank/state:ONLINE\n")
         case ZfsPools.ARGV:
-            return ProcessOutput("", f"grep: {argv[-1]}: No such file or directory\n", 2)
+            return _zfs_pools(host)
         case ThinPools.ARGV:
             return ProcessOutput("  pve:data:twi-aotz--:12.50:1.20\n")
         case StorageLog.ARGV:
             return ProcessOutput()
     return None
+
+
+def _zfs_pools(host: HostContext) -> ProcessOutput:
+    if "zfspool: tank" in dict(host.now.pve_of(host.node).files).get("storage.cfg", ""):
+        return ProcessOutput("/proc/spl/kstat/zfs/tank/state:ONLINE\n")
+    return ProcessOutput("", f"grep: {ZfsPools.ARGV[-1]}: No such file or directory\n", 2)
 
 
 HANDLER = ReadHandler(_answer)

@@ -60,12 +60,14 @@ class HaManagerState:
         homes: The node each service returns to after maintenance.
         turns: Node state changes, as (Unix time in seconds, node, old state, new state).
         disarm: The resource mode while disarmed, or empty while armed.
+        recoveries: The Unix time in seconds and the log message of each recovery from a fenced node.
     """
 
     asked: tuple[str, ...] = ()
     homes: tuple[tuple[str, str], ...] = ()
     turns: tuple[tuple[float, str, str, str], ...] = ()
     disarm: str = ""
+    recoveries: tuple[tuple[float, str], ...] = ()
 
 
 BOT = "bot"
