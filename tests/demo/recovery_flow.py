@@ -71,7 +71,7 @@ def _buttons(message: Message) -> Iterator[tuple[str, str]]:
     """Yield the action ID and the command of each button that runs one."""
     for block in message["blocks"]:
         for element in block["elements"] if block["type"] == "actions" else (block.get("accessory", {}),):
-            if element.get("action_id", "").startswith(COMMAND_ACTION_ID):
+            if element.get("action_id", "").startswith((COMMAND_ACTION_ID, "turn/")):
                 yield element["action_id"], element["value"]
 
 
