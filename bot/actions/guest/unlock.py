@@ -5,7 +5,6 @@ from __future__ import annotations
 from bot.actions.guest import binding, checks, outcome, scripts
 from bot.actions.guest.facts import BACKUP_LOCK, HIBERNATED_LOCK, Args, Facts, Selected, select, state_reads
 from bot.actions.guest.reads import config_path
-from bot.cluster.changes import guards
 from bot.cluster.operations.evacuate import refusals
 from bot.core.action import Change, Finding, Report, Severity, Step, Subcommand, blocker
 from bot.core.i18n import Text
@@ -36,7 +35,7 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
         IDLE,
         scripts.LIST_BACKUPS,
         f"running=$(backups {guest.id})",
-        guards.require_output("running backups", 'echo "${running:-none}"', "none"),
+        '[ -z "$running" ] || { echo "running backups: $running" >&2; exit 1; }',
     )
     argv = ("sh", "-c", scripts.UNLOCK, scripts.UNLOCK_NAME, guest.tool, str(guest.id), config_path(guest.entry))
     title, guard = STEP.format(guest=guest.label), binding.guard(guest, is_idle)

@@ -5,11 +5,12 @@ from __future__ import annotations
 import shlex
 from collections.abc import Callable, Mapping
 
+from bot.cluster.operations.evacuate.scripts import REPLICATION_NAME
 from bot.demo.cluster.host import HostContext
 from bot.demo.cluster.program import ProcessOutput
 
 Probe = Callable[[HostContext, tuple[str, ...]], ProcessOutput]
-PROBES: Mapping[str, Probe] = {}
+PROBES: Mapping[str, Probe] = {REPLICATION_NAME: lambda _host, _words: ProcessOutput()}  # replication takes no time
 """The simulations of `sh -c SCRIPT NAME ARGS…`, by name."""
 TIMEOUT_S = 10
 

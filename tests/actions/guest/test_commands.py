@@ -10,7 +10,8 @@ from bot.core.action import Severity
 from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.model.state import ClusterState, Layout, Power
-from bot.demo.cluster.simulated import SimulatedCluster
+from bot.demo.cluster.simulated import SimulatedCluster, pve_new
+from bot.demo.cluster.workloads import sample_cluster
 from tests.actions.patch_day.harness import NODES, PLAIN, PatchDay
 from tests.support.in_process import run
 from tests.support.simulated_nodes import SimulatedNodes
@@ -54,6 +55,11 @@ def in_ha(sid, state="started"):
     return written(files=tuple(files.items()))
 
 
+def with_rule(rule):
+    files = {HA_RESOURCES: "vm: 100\n\nct: 102\n\n", "ha/rules.cfg": rule}
+    return written(files=tuple({**dict(PLAIN.pve_of("pve01").files), **files}.items()))
+
+
 def status(word):
     return scripts.STATE_NAME, "status: running", f"qmpstatus: {word}\nstatus: running"
 
@@ -63,6 +69,8 @@ def ha_state(word):
 
 
 HA = in_ha("vm:100")
+TOGETHER = with_rule("resource-affinity: pair\n\tresources vm:100,ct:102\n\taffinity positive\n")
+PREFERS_HOME = with_rule("node-affinity: home\n\tresources vm:100\n\tnodes pve01:2,pve02:1\n")
 BACKUP = (scripts.BACKUPS_NAME, "", "UPID:pve01:00000F11:00079072:6B2E7BEE:vzdump::root@pam:\n")
 TEMPLATE = ("onboot", "101.conf:memory: 4096", "101.conf:template: 1")
 
@@ -77,6 +85,7 @@ TEMPLATE = ("onboot", "101.conf:memory: 4096", "101.conf:template: 1")
         ("migrate 100 pve09", PLAIN, (), "evacuate.unknown-target", ""),
         ("migrate 100 pve01", PLAIN, (), "guest.already-on-node", ""),
         ("migrate 100", STANDALONE, (), "guest.standalone", ""),
+        ("migrate 100", PREFERS_HOME, (), "evacuate.ha-failback", ""),
         ("start 100", PLAIN, (), "guest.already-running", ""),
         ("shutdown 101", PLAIN, (), "guest.already-stopped", ""),
         ("reboot 101", PLAIN, (), "guest.not-running", "guest start 101"),
@@ -138,12 +147,20 @@ def test_protected_guests_are_never_interrupted(line, code):
         ("shutdown 100", HA, (), "guest.ha-shutdown"),
         ("start 101", in_ha("vm:101", "stopped"), (), "guest.arms-watchdog"),
         ("migrate 102", PLAIN, (), "evacuate.container-restart"),
+        ("migrate 100", TOGETHER, (), "guest.moves-along"),
+        ("migrate build", sample_cluster(pve_new()), (), "evacuate.disks-copied"),
     ],
 )
 def test_the_card_states_the_consequence(line, state, edits, code):
     result = ask(f"guest {line}", state, *edits)
     assert not result.refused, result.text
     assert code in result.codes
+
+
+def test_a_protected_container_does_not_migrate_along():
+    assert (
+        ask("guest migrate 100", TOGETHER, protected_guests=frozenset({102})).finding("guests.protected-restart").blocks
+    )
 
 
 def test_a_healthy_start_has_no_findings():
@@ -171,6 +188,8 @@ def test_the_chosen_target_avoids_an_offline_node():
         ("reboot qemu100", PLAIN),
         ("migrate 102", PLAIN),
         ("migrate 100 pve03", HA),
+        ("migrate db", sample_cluster(pve_new())),
+        ("migrate 100", TOGETHER),
         ("unlock 100", locked(100, "backup")),
     ],
 )
