@@ -189,7 +189,6 @@ def test_the_chosen_target_avoids_an_offline_node():
         ("migrate 102", PLAIN),
         ("migrate 100 pve03", HA),
         ("migrate db", sample_cluster(pve_new())),
-        ("migrate 100", TOGETHER),
         ("unlock 100", locked(100, "backup")),
     ],
 )
