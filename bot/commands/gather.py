@@ -199,7 +199,7 @@ class FactCollector:
             if node in {*self.nodes.names, *self.beside}
         ]
         batched = {path: kinds[path] for path, _ in wanted if hasattr(kinds[path], "batches")}
-        slow = {path: kinds[path] for path, _ in wanted if hasattr(kinds[path], "split")}
+        slow = {path: kinds[path] for path, _ in wanted if hasattr(kinds[path], "TIMEOUT_S")}
         parallel = [read for read in wanted if read[0] not in batched and read[0] not in slow]
         outputs = self._run_each_once([call for _, call in parallel])
         answers: dict[str, list[tuple[NodeName, CommandResult | NodeUnreachableError]]] = {}

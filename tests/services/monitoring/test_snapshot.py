@@ -148,4 +148,5 @@ def test_watched_findings_have_codes_and_required_placeholders() -> None:
     for _, names, texts in _ISSUE_FINDINGS:
         for text in texts:
             assert text.code
-            assert {*names} <= {name for _, name, _, _ in Formatter().parse(text.en) if name}
+            # The node comes from the finding's subject.
+            assert {*names} - {"node"} <= {name for _, name, _, _ in Formatter().parse(text.en) if name}
