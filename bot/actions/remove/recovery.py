@@ -12,19 +12,7 @@ from collections.abc import Sequence
 from bot.actions.remove import offline, quorum
 from bot.actions.remove.facts import Removal
 from bot.cluster.ha.status import ERROR, MAINTENANCE, RECOVERY, Ha
-from bot.cluster.placement import facts as placement
-from bot.cluster.pve.resources import Resources
-from bot.core.action import FollowupReads
 from bot.core.i18n import Text, join_texts
-
-
-def followup_facts(removal: Removal) -> FollowupReads:
-    """Request what decides where the guests of an offline node can run."""
-    files = removal.facts.files.by_node.get(removal.executor) if removal.ring else None
-    if files is None or not files.on(removal.node) or removal.is_online:
-        return {}
-    needs = placement.followup_facts(removal.views, guests_of=removal.node)
-    return {"resources": {removal.executor: Resources.ARGV}, **needs}
 
 
 def guests_fix(removal: Removal, ids: Sequence[int]) -> Text:
