@@ -79,9 +79,13 @@ def _manager(host: HostContext) -> str:
     return json.dumps(output | ({"disarm": {"mode": kept.disarm, "state": "disarmed"}} if kept.disarm else {}))
 
 
-def _lrm(host: HostContext, node: str) -> str:
+def _used_nodes(host: HostContext) -> set[str]:
+    return {place for place, _ in services(host.now, host.node).values()}
+
+
+def _lrm(host: HostContext, node: str, used: set[str]) -> str:
     is_in = node in host.now.pve_of(host.node).ha.asked
-    active = any(place == node for place, _ in services(host.now, host.node).values())
+    active = node in used
     disarmed = bool(host.now.pve_of(host.node).ha.disarm)
     state = MAINTENANCE if is_in else "active" if active and not disarmed else "wait_for_agent_lock"
     mode = MAINTENANCE if is_in else "disarm" if disarmed else "active"
@@ -115,8 +119,8 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
 def _lrms(host: HostContext) -> ProcessOutput:
     if host.now.conf_of(host.node) is None or not _is_used(host.now, host.node):
         return ProcessOutput(exit=1)
-    names = host.now.member_conf(host.node).names
-    return ProcessOutput("".join(f"{ROOT}/nodes/{name}/lrm_status:{_lrm(host, name)}\n" for name in names))
+    names, used = host.now.member_conf(host.node).names, _used_nodes(host)
+    return ProcessOutput("".join(f"{ROOT}/nodes/{name}/lrm_status:{_lrm(host, name, used)}\n" for name in names))
 
 
 def _log(host: HostContext) -> ProcessOutput:
@@ -142,7 +146,7 @@ def _status(host: HostContext) -> Iterator[str]:
         else "fencing armed (CRM watchdog active)"
     )
     for name, state in _states(now, node).items():
-        is_idle = json.loads(_lrm(host, name))["state"] == "wait_for_agent_lock"
+        is_idle = json.loads(_lrm(host, name, _used_nodes(host)))["state"] == "wait_for_agent_lock"
         modes = {
             MAINTENANCE: "maintenance mode",
             "online": "disarm mode" if disarm else "idle" if is_idle else "active",
