@@ -33,6 +33,7 @@ from tests.actions.maintenance import helpers as maintenance_helpers
 from tests.actions.patch_day.harness import example_facts
 from tests.actions.qdevice import helpers as qdevice_helpers
 from tests.actions.qdevice import outage_helpers, qnetd_helpers
+from tests.actions.recover import helpers as recover_helpers
 from tests.actions.remove import helpers
 from tests.actions.reset import helpers as reset_helpers
 from tests.support import healthy_cluster
@@ -43,7 +44,7 @@ VERBS = [(action, verb) for action in ACTIONS.values() for verb in action.subcom
 CHANGES = [(action, verb) for action, verb in VERBS if verb.change is not None]
 # In these no node takes part, so they have no steps to look at here, and tests of their own: tests/slack/outbound/test_uploads.py.
 WITHOUT_NODES = {("audit", "export")}
-CONFIRMED = {"expected", "reset", "remove", "renew-ca"}  # the worst: their approver types a name
+CONFIRMED = {"expected", "reset", "recover", "remove", "renew-ca"}  # the worst: their approver types a name
 
 
 @dataclass(frozen=True)
@@ -134,6 +135,7 @@ EXAMPLES = [
     *(Example(line, example_facts(line)) for line in PATCH_LINES),
     Example(REPAIR, example_facts(REPAIR, updated=OPENSSL, unfinished=OPENSSL)),
     *(Example(line, guest_helpers.gather_facts(line)) for line in guest_helpers.LINES),
+    Example(recover_helpers.LINE, recover_helpers.gather_facts(recover_helpers.LINE)),
     Example("ha add 101 --max_restart 2", ha_helpers.facts()),
     Example("ha remove vm:100", ha_helpers.facts(rules=ha_helpers.RULES)),
     Example("ha set 100 --state stopped", ha_helpers.facts()),
@@ -148,7 +150,7 @@ EXAMPLES = [
 ]
 # As long as the memory and the disks of a guest need over a slow network; 15 min and 1 s for every 20 MiB of them.
 LONGER = dict.fromkeys(
-    ("evacuate", "guest", "reboot", "return", "update", "updates"), 2 * 3600
+    ("evacuate", "guest", "reboot", "recover", "return", "update", "updates"), 2 * 3600
 )  # installations are slow too
 # A step without a guard acts on whatever it finds; here stands why that is right.
 UNGUARDED: dict[tuple[str, ...], str] = {}
@@ -272,7 +274,7 @@ def test_a_plan_says_how_to_undo_it_and_what_becomes_of_the_quorum(example: Exam
     assert made.undo.render("en")
     assert made.before is not None
     assert made.after is not None
-    assert any(word in made.confirm for word in ("pve-lab", "pve05")) or made.action not in CONFIRMED
+    assert any(word in made.confirm for word in ("pve-lab", "pve05", "new03")) or made.action not in CONFIRMED
 
 
 @every_example

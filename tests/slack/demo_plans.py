@@ -21,6 +21,7 @@ from bot.demo.cluster.model.defects import DEMO, NONE
 from bot.demo.cluster.model.packages import NodePackages
 from bot.demo.cluster.model.state import QNETD, ClusterState, Layout
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new, pve_prod
+from bot.demo.cluster.workloads import sample_cluster
 from tests.support.builders import ALICE, make_request
 from tests.support.in_process import OPT_IN_RULES
 from tests.support.simulated_nodes import SimulatedNodes
@@ -34,6 +35,7 @@ STATES = {
     "crowded": ClusterState(Layout(guests_per_node=15)),
     "half-configured": replace(pve_prod(), packages=(("pve02", NodePackages(updated=OPENSSL, unfinished=OPENSSL)),)),
     "new": pve_new(),
+    "sample": sample_cluster(pve_new()),
     "32": ClusterState(Layout(nodes=NODES_32, has_qdevice=False)),
     "32-new": ClusterState(replace(pve_new().layout, nodes=NODES_32, empty=frozenset(NODES_32))),
 }
@@ -75,6 +77,7 @@ def _addresses(nodes: tuple[str, ...], pattern: str) -> str:
 
 # The cluster, what happens first, and the request.
 SCENARIOS = [
+    ("sample", "power new03 off", "recover new03"),
     ("prod", "remove pve04"),
     ("prod", "remove pve04", "remove pve04 --cleanup"),
     ("prod", "remove pve04", ON, "reset pve04"),
