@@ -3968,7 +3968,7 @@ RENAMED: dict[str, str] = {
     "bot.actions.reboot.guests.scripts:REPLICATION_IDLE": "bot.cluster.operations.evacuate.scripts:REPLICATION_IDLE",
     "bot.actions.reboot.guests.steps:REPLICATES": "bot.cluster.operations.evacuate.plan:REPLICATES",
     "bot.actions.remove.resources:EVACUATE": "bot.actions.remove.recovery:EVACUATE",
-    "bot.actions.remove.resources:MOVE_GUESTS": "bot.actions.remove.recovery:MOVE_UNCHECKED",
+    "bot.actions.remove.resources:MOVE_GUESTS": "bot.actions.remove.recovery:RECOVER",
     "bot.actions.remove.resources:MOVE_SERVICES": "bot.actions.remove.recovery:WAIT",
     "bot.actions.evacuate.spread:BY_AFFINITY": "bot.cluster.operations.evacuate.obstacles:BY_RULE",
     "bot.cluster.changes.join.messages:CONFIGURE": "bot.core.enrollment:ENROLL_MEMBER",

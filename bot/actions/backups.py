@@ -184,7 +184,7 @@ STATES = {
     BackupState.TEMPLATE: Text("template", context="backup"),
 }
 HEADLINE = Text("Backups of {n} {n:guest|guests}: {counts}")
-COUNT = Text("{n} {state}", "{state} : {n}")
+COUNT = Text("{n} {state}", context="backup count")
 ONE = Text("Backup of {guest}: {state}")
 NO_GUESTS = Text("There are no guests to back up")
 GUEST, STATE, LAST = Text("Guest"), Text("State"), Text("Last good backup")

@@ -64,6 +64,8 @@ GOOD_PATHS = {
     ("qdevice", "setup"): QDEVICE,
     ("qdevice", "restore"): "test_expected_qdevice.py::test_ffsplit_survivor_regains_quorum_and_recovers",
     ("qdevice", "remove"): QDEVICE,
+    ("daemon", "restart"): "test_daemon.py::test_stopped_pvestatd_publishes_again",
+    ("recover", "recover"): "test_recover.py::test_guests_move_and_start",
     ("remove", "remove"): "test_remove.py::test_dead_node_is_removed_and_leftovers_are_reported",
     ("reset", "reset"): "test_reset.py::test_a_node_is_separated_and_joins_again_by_hand",
     (

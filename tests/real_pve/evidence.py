@@ -14,6 +14,7 @@ import bot.actions
 import bot.cluster
 from bot.cluster.certs.facts import ServedCertificate
 from bot.cluster.pve.migration import MoveConditions
+from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pveceph.shutdown import CephNode
 from bot.core.action import CommandResult, RemoteCommand
 from bot.core.names import NodeName
@@ -97,6 +98,7 @@ qemu_server = _sources("qemu-server", "9.2.6")
 guest_common = _sources("pve-guest-common", "6.0.2")
 CLUSTER_SETUP = pve_cluster("src/PVE/Cluster/Setup.pm")
 pve_network = _sources("pve-network", "1.3.0")
+TASK_FILES = Source("pve-common", "9.2.1", ("src/PVE/RESTEnvironment.pm", "src/PVE/UPID.pm"))
 BONDING = Source("linux", "00ed905ab8e5", ("drivers/net/bonding/bond_sysfs.c",))
 
 EVIDENCE = {
@@ -109,6 +111,9 @@ EVIDENCE = {
     "AuthorityFiles": CLUSTER_SETUP,
     "BackupJobConfig": PveRecording("operations"),
     "BackupJobs": PveRecording("operations"),
+    "BackupListings": Source("pve-storage", "03ff72d9db17", ("src/PVE/Storage/PBSPlugin.pm",)),
+    "BackupOptions": qemu_server("src/PVE/QemuConfig.pm"),
+    "BackupTasks": TASK_FILES,
     "Bonds": BONDING,
     "BootPath": AptRecording("no-headers"),
     "BootState": pve_manager("services/pvenetcommit.service"),
@@ -118,9 +123,13 @@ EVIDENCE = {
     "Candidates": DEBIAN,
     "Ceph": CephRecording(),
     "CephNode": CephRecording(CephNode.argv(NODE)),
+    "CephOsdMap": CephRecording(),
+    "CephPlacementGroups": Source("ceph", "main", ("src/mgr/DaemonServer.cc", "src/osd/osd_types.cc")),
+    "CephQuorum": CephRecording(),
     "CephStatus": CephRecording(),
     "CertificateTexts": HEALTHY,
     "Certificates": HEALTHY,
+    "ChangeTimes": pve_cluster("src/pmxcfs/cfs-plug-memdb.c"),
     "Clock": HEALTHY,
     "ClusterUsage": HEALTHY,
     "ConfChange": pve_cluster("src/PVE/Cluster.pm", "src/PVE/Corosync.pm"),
@@ -138,9 +147,11 @@ EVIDENCE = {
     "DpkgState": AptRecording("interrupted"),
     "DpkgStatus": Source("dpkg", "1.21.22", ("dpkg.1",)),
     "FenceLog": ha_manager("src/PVE/HA/NodeStatus.pm", "src/PVE/HA/Manager.pm"),
+    "FullMetrics": PveRecording("healthy", NodeMetrics.ARGV),
     "GuestBackupTasks": Source("pve-common", "9.2.1", ("src/PVE/RESTEnvironment.pm",)),
     "GuestConfigs": qemu_server("src/PVE/QemuServer.pm", "src/PVE/QemuMigrate/Helpers.pm"),
     "GuestFile": qemu_server("src/PVE/QemuServer.pm"),
+    "GuestIndex": qemu_server("src/PVE/QemuServer.pm"),
     "GuestProcess": qemu_server("src/PVE/QemuServer/Helpers.pm"),
     "GuestState": qemu_server("src/PVE/CLI/qm.pm"),
     "Guests": HEALTHY,
@@ -172,11 +183,12 @@ EVIDENCE = {
     "Mounts": DEBIAN,
     "MoveConditions": PveRecording("healthy", MoveConditions.argv(NODE)),
     "NftTables": DEBIAN,
-    "OnBoot": pve_manager("PVE/API2/Nodes.pm"),
     "NodeAcme": pve_manager("PVE/NodeConfig.pm"),
     "NodeFiles": CLUSTER_SETUP,
     "NodeFolders": HEALTHY,
     "NodeMetrics": HEALTHY,
+    "OnBoot": pve_manager("PVE/API2/Nodes.pm"),
+    "OsdStates": CephRecording(),
     "OwnKey": CLUSTER_SETUP,
     "OwnName": HEALTHY,
     "PackageSpace": AptRecording("current"),
@@ -188,6 +200,7 @@ EVIDENCE = {
     "PinnedHostKeys": CLUSTER_SETUP,
     "PmxcfsArchives": OwnFormat("bot.actions.pmxcfs.script"),
     "PmxcfsLog": HEALTHY,
+    "PoolMembers": pve_manager("PVE/VZDump.pm"),
     "Processor": DEBIAN,
     "PveVersion": HEALTHY,
     "QdeviceDaemon": DEBIAN,
@@ -196,11 +209,13 @@ EVIDENCE = {
     "Qnetd": DEBIAN,
     "QnetdCertificates": DEBIAN,
     "Quorum": HEALTHY,
+    "RecoveryState": OwnFormat("bot.actions.recover.scripts"),
     "ReplicaSnapshots": guest_common("src/PVE/Replication.pm", "src/PVE/ReplicationState.pm"),
     "Replication": guest_common("src/PVE/ReplicationConfig.pm"),
     "ReplicationStates": guest_common("src/PVE/ReplicationState.pm"),
     "Repositories": AptRecording("unauthorized"),
     "Resources": HEALTHY,
+    "RestartableDaemons": pve_manager("services/pvestatd.service"),
     "RevertTimer": DEBIAN,
     "RootDisk": HEALTHY,
     "RootInodes": DEBIAN,
@@ -216,11 +231,14 @@ EVIDENCE = {
     "StorageLog": pve_manager("PVE/Service/pvestatd.pm"),
     "Storages": HEALTHY,
     "Subscription": pve_manager("PVE/API2/Subscription.pm"),
+    "TaskHistory": TASK_FILES,
+    "TaskLogs": TASK_FILES,
     "Tasks": PveRecording("operations"),
     "Tfa": Source("pve-access-control", "9.1.1", ("src/PVE/API2/TFA.pm",)),
     "ThinPools": Source("lvm2", "2.03.16", ("lvs.8",)),
     "UdpSockets": DEBIAN,
     "UpgradeSize": AptRecording("pending"),
+    "VzdumpJobs": guest_common("src/PVE/VZDump/Common.pm"),
     "Writable": HEALTHY,
     "ZfsPools": Source("openzfs", "955a6b5ab239", ("module/zfs/spa_stats.c",)),
 }

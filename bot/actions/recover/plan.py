@@ -89,7 +89,7 @@ def _verify_steps(recovery: Recovery) -> Iterator[Step]:
     """Ask each target. The cluster's guest list shows the dead node's last status for minutes."""
     for intake in recovery.intakes:
         argv = ("sh", "-c", RUNNING, RUNNING_NAME, *(str(guest.id) for guest in intake.guests))
-        yield Step(intake.node, VERIFY, argv, timeout_s=_VERIFY_S, wait=True, phase=VERIFYING)
+        yield Step(intake.node, VERIFY.format(node=intake.node), argv, timeout_s=_VERIFY_S, wait=True, phase=VERIFYING)
 
 
 def _guard(recovery: Recovery, guest: Guest, *, on: NodeName, owner: NodeName) -> str:
@@ -145,6 +145,6 @@ DISABLE = Text("Disable replication job {job}")
 MOVE = Text("Move the config of {guest} to {target}")
 START = Text("Start {guest}")
 ABANDON = Text("Set the config of {guest} aside")
-VERIFY = Text("Check that the recovered guests run")
+VERIFY = Text("Check that the recovered guests run on {node}")
 UNDO = Text("Once {node} is back, migrate the guests to it. Changes that a replica lacked do not come back")
 ATTEST_OFF = Text("How do you know that {node} is powered off, and not just cut off from the network?")

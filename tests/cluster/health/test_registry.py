@@ -8,8 +8,9 @@ import pytest
 
 from bot.actions import status
 from bot.cluster.health import overview, registry
+from bot.cluster.health.backups import FactsWithBackups
 from bot.cluster.health.coverage import CHECKS as TOPICS
-from bot.cluster.health.facts import Facts, quick_followups
+from bot.cluster.health.facts import quick_followups
 from bot.cluster.packages.last_install import LastInstall
 from bot.cluster.pve.replication import ReplicationJob
 from bot.cluster.pve.usage import ClusterUsage
@@ -72,7 +73,7 @@ def watch(case, changes=None):
 
 
 def test_every_topic_has_a_check_facts_and_a_name():
-    assert {*registry.topics_of(registry.CHECKS)} == Facts().reads.keys() == TOPICS.keys()
+    assert {*registry.topics_of(registry.CHECKS)} == FactsWithBackups().reads.keys() == TOPICS.keys()
     assert len({check.name for check in registry.CHECKS}) == len(registry.CHECKS)
 
 
