@@ -9,9 +9,9 @@ from collections.abc import Mapping
 
 from rich.cells import cell_len
 from rich.console import Console
-from rich.markup import escape
 from rich.padding import Padding
 from rich.table import Table as Grid
+from rich.text import Text as Styled
 
 from bot.approvals.labels import with_severity
 from bot.commands.parser import SLASH
@@ -33,7 +33,7 @@ def language() -> Language:
 
 def print_stderr(line: str) -> None:
     """Print a message for the user, keeping stdout for results."""
-    Console(file=sys.stderr, soft_wrap=True, highlight=False, emoji=False).print(escape(line))
+    Console(file=sys.stderr, soft_wrap=True, highlight=False, emoji=False, markup=False).print(line)
 
 
 def print_json(value: Mapping[str, Json]) -> None:
@@ -48,28 +48,26 @@ def message_keys(message: str | None) -> dict[str, Json]:
 def print_report(report: Report, spoken: Language) -> None:
     """Print a report's sections in the same order as in Slack."""
     console = _console()
-    console.print(
-        f"[bold]{MARKS[report.level]} {escape(with_severity(report.level, report.headline).render(spoken))}[/bold]"
-    )
+    console.print(f"{MARKS[report.level]} {with_severity(report.level, report.headline).render(spoken)}", style="bold")
     if report.pairs or not report.findings:  # each finding starts with its own blank line
         console.print()
     for label, value in report.pairs:
         content = render_cell(value, spoken).replace("\n", "\n    ")
-        console.print(f"  {escape(LABEL.format(label=label).render(spoken))}{escape(content)}")
+        console.print(f"  {LABEL.format(label=label).render(spoken)}{content}")
     for finding in report.findings:
-        console.print(f"\n{escape(format_finding(finding, spoken))}")
+        console.print(f"\n{format_finding(finding, spoken)}")
     for table in report.tables:
         _print_table(console, table, spoken)
     for code in report.code:
         _print_code(console, code, spoken)
     for step in report.next:
-        console.print(f"→ {escape(step.render(spoken))}")
+        console.print(f"→ {step.render(spoken)}")
 
 
 def _console() -> Console:
     """Return a console that does not wrap tables when stdout is a pipe."""
     wide = None if sys.stdout.isatty() else UNBOUNDED
-    return Console(soft_wrap=True, highlight=False, emoji=False, width=wide)
+    return Console(soft_wrap=True, highlight=False, emoji=False, markup=False, width=wide)
 
 
 def format_finding(finding: Finding, spoken: Language) -> str:
@@ -88,13 +86,13 @@ def _print_table(console: Console, table: Table, lang: Language) -> None:
         console.print(_grid(table, lang, widths), soft_wrap=False)
         return
     if table.title:
-        console.print(f"\n[bold]{escape(table.title.render(lang))}[/bold]", soft_wrap=False)
+        console.print(f"\n{table.title.render(lang)}", style="bold", soft_wrap=False)
     for row in table.rows:
         console.print()
         for number, (column, cell) in enumerate(zip(table.columns, row, strict=True)):
             if value := render_cell(cell, lang):
-                line = escape(LABEL.format(label=column).render(lang) + value)
-                console.print(Padding.indent(line, 2) if number else f"[bold]{line}[/bold]", soft_wrap=False)
+                line = LABEL.format(label=column).render(lang) + value
+                console.print(Padding.indent(line, 2) if number else Styled(line, "bold"), soft_wrap=False)
 
 
 def _column_widths(table: Table, lang: Language, available: int) -> list[int] | None:
@@ -113,14 +111,14 @@ def _column_widths(table: Table, lang: Language, available: int) -> list[int] | 
 
 
 def _grid(table: Table, lang: Language, widths: list[int]) -> Grid:
-    grid = Grid(title=escape(table.title.render(lang)) if table.title else None, title_justify="left")
+    grid = Grid(title=table.title.render(lang) if table.title else None, title_justify="left")
     for column, width in zip(table.columns, widths, strict=True):
-        grid.add_column(escape(column.render(lang)), overflow="fold", width=width)
+        grid.add_column(column.render(lang), overflow="fold", width=width)
     for row in table.rows:
-        grid.add_row(*(escape(render_cell(cell, lang)) for cell in row))
+        grid.add_row(*(render_cell(cell, lang) for cell in row))
     return grid
 
 
 def _print_code(console: Console, code: CodeBlock, lang: Language) -> None:
-    console.print(f"\n[bold]{escape(code.title.render(lang))}[/bold]")
-    console.print(escape(render_cell(code.lines, lang)))
+    console.print(f"\n{code.title.render(lang)}", style="bold")
+    console.print(render_cell(code.lines, lang))
