@@ -97,6 +97,8 @@ class Node:
         if "/var/lib/dpkg/status" in args:
             is_found = re.search(args[3], self.files.get("/var/lib/dpkg/status", ""), re.MULTILINE)
             return _ok("/var/lib/dpkg/status\n") if is_found else (1, "", "")
+        if "/var/log/pve/tasks/index" in args:
+            return 1, "", ""
         if "." not in args:
             return None
         names, paths = tuple(split_option(args, "--include")[0]), _paths(args)

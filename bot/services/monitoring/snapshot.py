@@ -136,6 +136,8 @@ class HealthSnapshot:
         is_blind = self.verdicts[STATUS].level is Severity.UNKNOWN
         is_seen = any(_covers(issue.about, kind, names) for issue in self.troubles)
         is_explained = not {issue.about for issue in self.troubles}.isdisjoint(_explanations(about))
+        if kind in _KNOWN_TO_HA_MASTER:
+            names = []  # the dead node's silence says nothing about them
         is_unchecked = any(_covers(one, CHECK_OF.get(kind, kind), names) for one in self.unchecked)
         return is_blind or is_seen or is_explained or is_unchecked or self._is_unverified(kind, names)
 
@@ -344,6 +346,7 @@ CHECK_OF = {
     "io-error": "guests",
     **dict.fromkeys(("metadata", "metadata-full", "thin-pool", "zfs", "zfs-failed"), "pools"),
 }
+_KNOWN_TO_HA_MASTER = frozenset({"ha-fence", "ha-recovery"})
 _NODE, _FILE, _STORAGE, _POOL = ("node",), ("node", "file"), ("node", "storage"), ("node", "pool")
 _LINK, _END, _PAIR, _SIDE = ("link",), ("link", "node"), ("link", "a", "b"), ("link", "nodes")
 _ISSUE_FINDINGS: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (

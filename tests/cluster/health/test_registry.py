@@ -79,7 +79,7 @@ def test_every_topic_has_a_check_facts_and_a_name():
 
 def test_status_leaves_out_only_checks_that_find_no_problems():
     left_out = {check.name for check in registry.CHECKS if check not in overview.CHECKS}
-    assert left_out == {"clocks", "host-keys", "versions", "leftovers", "corosync-log"}
+    assert left_out == {"clocks", "host-keys", "versions", "leftovers", "corosync-log", "backups"}
 
 
 def test_status_parses_one_copy_of_the_guest_list():

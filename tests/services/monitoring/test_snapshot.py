@@ -12,9 +12,11 @@ from bot.cluster.links.state import LinkStats
 from bot.commands.gather import FactCollector
 from bot.commands.processor import CommandProcessor
 from bot.core.action import CommandResult, NodeUnreachableError, PerNode, RemoteCommand, Severity
+from bot.core.i18n import verbatim
 from bot.core.names import NodeName
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.simulated import SimulatedCluster
+from bot.services.monitoring import snapshot
 from bot.services.monitoring.snapshot import (
     _ISSUE_FINDINGS,
     CERTS,
@@ -150,3 +152,11 @@ def test_watched_findings_have_codes_and_required_placeholders() -> None:
             assert text.code
             # The node comes from the finding's subject.
             assert {*names} - {"node"} <= {name for _, name, _, _ in Formatter().parse(text.en) if name}
+
+
+@pytest.mark.parametrize("about", ["ha-fence pve03", "ha-recovery pve03"])
+def test_ha_recovery_resolves_while_the_node_stays_off(about):
+    verdicts = {snapshot.STATUS: snapshot.Verdict(Severity.WARNING, verbatim("pve03 is offline"))}
+    seen = snapshot.HealthSnapshot(0, verdicts, mute=("pve03",), unchecked=("ha pve03",))
+    assert not seen.may_still_have(about)
+    assert replace(seen, unchecked=("ha",)).may_still_have(about)
