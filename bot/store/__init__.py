@@ -39,6 +39,7 @@ from bot.store.repositories.inbox import SqlInbox, release_claims
 from bot.store.repositories.metrics import StoreMetrics
 from bot.store.repositories.requests import ApprovalHook, SqlRequestRepository, find_corrupt_requests
 from bot.store.repositories.snapshots import SqlSnapshotRepository
+from bot.store.repositories.snoozes import SqlSnoozeRepository
 
 __all__ = [
     "ApprovalHook",
@@ -65,6 +66,7 @@ __all__ = [
     "SqlRecords",
     "SqlRequestRepository",
     "SqlSnapshotRepository",
+    "SqlSnoozeRepository",
     "StorageError",
     "StoreMetrics",
     "TrustSources",

@@ -278,6 +278,20 @@ sight = Table(
     Column("memory", Text, nullable=False),
 )
 
+snooze = Table(
+    "snooze",
+    metadata,
+    Column("cluster", String(64), primary_key=True),
+    Column("kind", String(16), primary_key=True),
+    Column("about", Text, primary_key=True),
+    Column("code", Text, nullable=False),
+    Column("level", String(16), nullable=False),
+    Column("name", Text, nullable=False),
+    Column("reason", Text, nullable=False),
+    Column("since_us", BigInt, nullable=False),
+    Column("until_us", BigInt, nullable=False),
+)
+
 draft = Table(
     "draft",
     metadata,

@@ -7,14 +7,15 @@ from dataclasses import dataclass
 
 from sqlalchemy import ColumnElement, Connection, Engine, insert, select, update
 
-from bot.core.events import Event
+from bot.core.events import Event, EventType
 from bot.services.monitoring import incidents, snapshot
 from bot.services.monitoring.repository import MonitorLease
-from bot.services.monitoring.snapshot import HealthSnapshot
+from bot.services.monitoring.snapshot import HealthIssue, HealthSnapshot
 from bot.store.db.engine import read_tx, write_tx
 from bot.store.db.tables import CHAIN, audit_head
 from bot.store.db.tables import sight as table
 from bot.store.ledger.chain import append_event
+from bot.store.repositories.snoozes import end_acknowledgements
 
 LEASE_US = 120 * 1_000_000  # longer than the slowest poll
 
@@ -30,6 +31,13 @@ class SqlSnapshotRepository:
         with read_tx(self.engine) as connection:
             rows = connection.execute(select(table.c.cluster, table.c.seen).where(table.c.seen != "")).all()
         return {row.cluster: snapshot.decode_snapshot(row.seen) for row in rows}
+
+    def open_issues(self, cluster: str) -> tuple[HealthIssue, ...]:
+        """Return the unresolved issues of the cluster's incidents, which the last snapshot may not have checked."""
+        with read_tx(self.engine) as connection:
+            memory = connection.execute(select(table.c.memory).where(table.c.cluster == cluster)).scalar()
+        lines = (line for one in incidents.decode_state(memory or "").incidents for line in one.lines)
+        return tuple(line.trouble for line in lines if line.over_us is None)
 
     def changed(self) -> tuple[int, ...]:
         """Return a value that changes with every new event or snapshot."""
@@ -57,6 +65,8 @@ class SqlSnapshotRepository:
             )
             for event in events if updated.rowcount else ():
                 append_event(connection, event, self.now_us())
+                if event.kind is EventType.INCIDENT_OVER:
+                    end_acknowledgements(connection, event)
             return updated.rowcount == 1
 
     def release(self, turn: MonitorLease) -> None:

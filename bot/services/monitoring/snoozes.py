@@ -1,0 +1,111 @@
+"""Snoozes and acknowledgements of health problems: the value and its storage protocol. No I/O."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Collection, Iterable, Sequence
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from typing import Protocol
+
+from bot.core.action import Json, Severity
+from bot.core.events import Event
+from bot.core.i18n import Text, join_texts
+from bot.core.units import SECOND_US
+from bot.services.monitoring.snapshot import HealthIssue
+
+SNOOZE, ACK = "snooze", "ack"
+MAX_PROBLEMS_LENGTH = 480  # what a form's field holds
+
+
+@dataclass(frozen=True)
+class Snooze:
+    """A snooze, which silences a problem's alerts, or an acknowledgement, which only says who is on it.
+
+    Attributes:
+        kind: `SNOOZE` or `ACK`, which are also the names of the commands.
+        about: The problem's `HealthIssue.about`.
+        code: The problem's finding code at the time.
+        level: The problem's severity at the time.
+        name: The display name of the person who set it.
+    """
+
+    cluster: str
+    kind: str
+    about: str
+    code: str
+    level: Severity
+    name: str
+    reason: str
+    since_us: int
+    until_us: int
+
+    @property
+    def subjects(self) -> list[str]:
+        return self.about.split()[1:]
+
+    def covers(self, about: str, level: Severity) -> bool:
+        """Return whether this applies to a problem. It does not once the problem is more severe than it was."""
+        return about == self.about and (level is not Severity.BAD or self.level is Severity.BAD)
+
+    @property
+    def until(self) -> str:
+        return datetime.fromtimestamp(self.until_us // SECOND_US, UTC).strftime("%Y-%m-%d %H:%M UTC")
+
+    @property
+    def note(self) -> Text:
+        """Who, until when and why."""
+        text = (SNOOZED if self.kind == SNOOZE else ACKNOWLEDGED).format(name=self.name, until=self.until)
+        return WITH_REASON.format(note=text, reason=self.reason) if self.reason else text
+
+    def to_json(self) -> dict[str, Json]:
+        return {
+            "kind": self.kind,
+            "code": self.code,
+            "subject": [*self.subjects],
+            "level": self.level.value,
+            "name": self.name,
+            "reason": self.reason,
+            "since_us": self.since_us,
+            "until_us": self.until_us,
+        }
+
+
+class SnoozeRepository(Protocol):
+    """Snoozes and acknowledgements, shared between replicas. A problem has at most one of each."""
+
+    def active(self, cluster: str) -> tuple[Snooze, ...]:
+        """Return those that have not expired."""
+
+    def put(self, snoozes: Sequence[Snooze], event: Event) -> None:
+        """Store them, replacing earlier ones, and record the event in the same transaction."""
+
+    def end(self, snoozes: Sequence[Snooze], event: Event) -> None:
+        """Remove them and record the event in the same transaction."""
+
+
+def is_snoozed(issue: HealthIssue, snoozes: Iterable[Snooze]) -> bool:
+    """Return whether the issue's alerts are silenced."""
+    return any(one.kind == SNOOZE and one.covers(issue.about, issue.level) for one in snoozes)
+
+
+def note_for(issue: HealthIssue, snoozes: Iterable[Snooze]) -> Text | None:
+    """Return who snoozed or acknowledged the issue, why and until when, or None if nobody did."""
+    notes = [one.note for one in snoozes if one.covers(issue.about, issue.level)]
+    return join_texts(notes, ". ") if notes else None
+
+
+def command_for(kind: str, issues: Collection[HealthIssue]) -> str:
+    """Return the command that snoozes or acknowledges the issues, or the first of them that fit in a form."""
+    words: list[str] = []
+    for issue in issues:
+        more = [*words, issue.text.code, *issue.subjects]
+        if words and len(" ".join(more)) > MAX_PROBLEMS_LENGTH:
+            break
+        words = more
+    return shlex.join([kind, *words])
+
+
+SNOOZED = Text("Snoozed by {name} until {until}")
+ACKNOWLEDGED = Text("Acknowledged by {name} until {until}")
+WITH_REASON = Text("{note}: “{reason}”")
