@@ -5,16 +5,16 @@ from __future__ import annotations
 import shlex
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
-from datetime import UTC, datetime
 from typing import Protocol
 
 from bot.core.action import Json, Severity
 from bot.core.events import Event
 from bot.core.i18n import Text, join_texts
-from bot.core.units import SECOND_US
+from bot.core.timeparse import format_timestamp
 from bot.services.monitoring.snapshot import HealthIssue
 
 SNOOZE, ACK = "snooze", "ack"
+DEFAULT_DURATIONS = {SNOOZE: "1d", ACK: "4h"}
 MAX_PROBLEMS_LENGTH = 480  # what a form's field holds
 
 
@@ -49,13 +49,10 @@ class Snooze:
         return about == self.about and (level is not Severity.BAD or self.level is Severity.BAD)
 
     @property
-    def until(self) -> str:
-        return datetime.fromtimestamp(self.until_us // SECOND_US, UTC).strftime("%Y-%m-%d %H:%M UTC")
-
-    @property
     def note(self) -> Text:
         """Who, until when and why."""
-        text = (SNOOZED if self.kind == SNOOZE else ACKNOWLEDGED).format(name=self.name, until=self.until)
+        template = SNOOZED if self.kind == SNOOZE else ACKNOWLEDGED
+        text = template.format(name=self.name, until=format_timestamp(self.until_us))
         return WITH_REASON.format(note=text, reason=self.reason) if self.reason else text
 
     def to_json(self) -> dict[str, Json]:
@@ -96,14 +93,15 @@ def note_for(issue: HealthIssue, snoozes: Iterable[Snooze]) -> Text | None:
 
 
 def command_for(kind: str, issues: Collection[HealthIssue]) -> str:
-    """Return the command that snoozes or acknowledges the issues, or the first of them that fit in a form."""
+    """Return the command `kind`, such as `ack` or `ack end`, for the issues, or the first that fit in a form."""
     words: list[str] = []
     for issue in issues:
         more = [*words, issue.text.code, *issue.subjects]
         if words and len(" ".join(more)) > MAX_PROBLEMS_LENGTH:
             break
         words = more
-    return shlex.join([kind, *words])
+    duration = ["--duration", DEFAULT_DURATIONS[kind]] if kind in DEFAULT_DURATIONS else []
+    return shlex.join([*kind.split(), *words, *duration])
 
 
 SNOOZED = Text("Snoozed by {name} until {until}")

@@ -1,0 +1,244 @@
+"""Answer `snooze` and `ack`, and mark the problems concerned in health reports."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, replace
+from typing import TypeVar
+
+from bot.cluster.health.evidence import symptom_codes
+from bot.commands import policy
+from bot.commands.parser import Command, parse
+from bot.commands.processor import Cluster, CommandProcessor
+from bot.core.action import Finding, Json, Report, Severity
+from bot.core.attachments import NavButton
+from bot.core.events import Event, EventType
+from bot.core.i18n import Text, UserError, join_texts, verbatim
+from bot.core.identity import User
+from bot.core.names import ClusterName, truncate
+from bot.core.units import SECOND_US
+from bot.services.monitoring import snapshot
+from bot.services.monitoring.repository import SnapshotRepository
+from bot.services.monitoring.snapshot import STATUS, WATCHED, HealthIssue
+from bot.services.monitoring.snooze_actions import Duration
+from bot.services.monitoring.snoozes import (
+    ACK,
+    DEFAULT_DURATIONS,
+    SNOOZE,
+    Snooze,
+    SnoozeRepository,
+    command_for,
+    note_for,
+)
+
+MAX_SHOWN = 20
+MAX_BUTTONS = 5
+FRESH_US = 120 * SECOND_US
+_MARKED_ACTIONS = frozenset({"status", "diagnose"})
+_Problem = TypeVar("_Problem", HealthIssue, Snooze)
+
+
+@dataclass(frozen=True)
+class SnoozeHandler:
+    """The `snooze` and `ack` subcommands. `open_issues` returns the unresolved issues of a cluster's incidents."""
+
+    processor: CommandProcessor
+    snoozes: SnoozeRepository
+    snapshots: SnapshotRepository
+    open_issues: Callable[[str], Iterable[HealthIssue]]
+    now_us: Callable[[], int]
+
+    def answer(self, command: Command, who: User, channel: str | None) -> Report:
+        """Run a subcommand. Raise `UserError` if it is forbidden or names no current problem."""
+        cluster = self.processor.cluster_for(command.cluster, channel)
+        for needed in (command, parse(STATUS, self.processor.actions)):  # the replies reveal the cluster's health
+            policy.authorize(who, needed, cluster.name, self.processor.rules)
+        if command.verb.name == "set":
+            return self._set(command, who, cluster)
+        if command.verb.name == "end":
+            return self._end(command, who, cluster.name)
+        issues = self._current_issues(who, cluster)
+        return _list_report(command.action.name, cluster.name, issues, self.snoozes.active(cluster.name))
+
+    def mark(self, command: Command, cluster: ClusterName, report: Report) -> Report:
+        """Add who, why and until when to the findings of a health report. Nothing else in it changes."""
+        if command.action.name not in _MARKED_ACTIONS:
+            return report
+        try:
+            active = self.snoozes.active(cluster)
+        except UserError:
+            return report  # the cluster's health matters more than the marks
+        if not active:
+            return report
+        marks = [[one for one in active if _applies(one, finding)] for finding in report.findings]
+        shown: list[Json] = [one.to_json() for one in active if any(one in each for each in marks)]
+        findings = tuple(map(_with_marks, report.findings, marks))
+        return replace(report, findings=findings, data={**report.data, "snoozes": shown} if shown else report.data)
+
+    def _set(self, command: Command, who: User, cluster: Cluster) -> Report:
+        kind, args = command.action.name, command.args
+        issues = self._current_issues(who, cluster)
+        if _select(args.problem, issues)[1]:  # it may be newer than the last poll
+            issues = self._current_issues(who, cluster, max_age_us=0)
+        chosen, unknown = _select(args.problem, issues)
+        if unknown:
+            text = NO_SUCH_PROBLEM if issues else NO_PROBLEMS
+            raise UserError(text.format(cluster=cluster.name, words=truncate(unknown[0]), known=_names(issues)))
+        now_us = self.now_us()
+        until_us = now_us + (args.duration or Duration(DEFAULT_DURATIONS[kind])).us
+        reason = str(args.reason or "")
+        made = [
+            Snooze(cluster.name, kind, one.about, _code(one), one.level, who.name, reason, now_us, until_us)
+            for one in chosen
+        ]
+        seen = "; ".join(one.text.render("en") for one in chosen)
+        event_type = EventType.INCIDENT_SNOOZED if kind == SNOOZE else EventType.INCIDENT_ACKNOWLEDGED
+        self.snoozes.put(made, _event(event_type, who, made, seen=seen, reason=reason, until_us=until_us))
+        return Report(
+            Severity.NOTE,
+            made[0].note,
+            findings=tuple(_finding(one, None) for one in chosen[:MAX_SHOWN]),
+            next=(STILL_REPORTED,) if kind == SNOOZE else (),
+            data={"snoozes": [one.to_json() for one in made]},
+            buttons=(NavButton(END, f"{command_for(f'{kind} end', chosen)} --cluster {cluster.name}"),),
+        )
+
+    def _end(self, command: Command, who: User, cluster: ClusterName) -> Report:
+        kind = command.action.name
+        active = [one for one in self.snoozes.active(cluster) if one.kind == kind]
+        chosen, unknown = _select(command.args.problem, active)
+        if unknown:
+            text = NOT_SNOOZED if kind == SNOOZE else NOT_ACKNOWLEDGED
+            raise UserError(text.format(cluster=cluster, words=truncate(unknown[0]), known=_names(active) or "—"))
+        event_type = EventType.INCIDENT_UNSNOOZED if kind == SNOOZE else EventType.INCIDENT_UNACKNOWLEDGED
+        self.snoozes.end(chosen, _event(event_type, who, chosen, seen=_names(chosen)))
+        headline = (SNOOZE_ENDED if kind == SNOOZE else ACK_ENDED).format(problems=_names(chosen))
+        return Report(Severity.NOTE, headline, data={"ended": [one.to_json() for one in chosen]})
+
+    def _current_issues(self, who: User, cluster: Cluster, max_age_us: int = FRESH_US) -> list[HealthIssue]:
+        """Return the problems that the user may see, worst first. Poll unless the last snapshot is recent."""
+        current, now_us = self.snapshots.last().get(cluster.name), self.now_us()
+        if current is None or now_us - current.at_us >= max_age_us:
+            facts = cluster.background_collector().gather(snapshot.Facts, snapshot.followup_reads)
+            current = snapshot.build_snapshot(facts, now_us)
+        issues = {one.about: one for one in (*self.open_issues(cluster.name), *current.troubles)}.values()
+        actions, rules = self.processor.actions, self.processor.rules
+        visible = [one for one in issues if policy.is_authorized(who, parse(one.by, actions), cluster.name, rules)]
+        return sorted(visible, key=lambda one: one.level is not Severity.BAD)
+
+
+def _select(words: Sequence[str], problems: Sequence[_Problem]) -> tuple[list[_Problem], list[str]]:
+    """Return the problems that the words name, and the names that match none.
+
+    A name may omit subjects, and then selects every problem with the rest, unless one matches it exactly.
+    """
+    names: list[list[str]] = []
+    for word in words:
+        if not names or word.lower() in WATCHED:
+            names.append([])
+        names[-1].append(word)
+    chosen: dict[str, _Problem] = {}
+    unknown = []
+    for name in names:
+        subjects = [word.lower() for word in name]
+        # Several codes can describe the same problem, such as a node that is off, and alternate between polls.
+        kind = WATCHED[subjects.pop(0)][0] if subjects[0] in WATCHED else ""
+        keys = [(one, one.about.lower().split()) for one in problems]
+        found = [one for one, key in keys if kind in {"", key[0]} and {*subjects} <= {*key[1:]}]
+        exact = [one for one, key in keys if key == [kind, *" ".join(subjects).split()]]
+        chosen |= {one.about: one for one in exact or found}
+        unknown += [] if exact or found else [" ".join(name)]
+    return list(chosen.values()), unknown
+
+
+def _code(problem: HealthIssue | Snooze) -> str:
+    return problem.code if isinstance(problem, Snooze) else problem.text.code
+
+
+def _name(problem: HealthIssue | Snooze) -> str:
+    return shlex.join([_code(problem), *problem.subjects])
+
+
+def _names(problems: Sequence[HealthIssue | Snooze]) -> str:
+    return ", ".join([*map(_name, problems[:MAX_SHOWN]), *["…"] * (len(problems) > MAX_SHOWN)])
+
+
+def _event(kind: EventType, who: User, snoozes: Sequence[Snooze], **detail: Json) -> Event:
+    problems: dict[str, Json] = {
+        "about": [one.about for one in snoozes],
+        "codes": [one.code for one in snoozes],
+        "levels": [one.level.value for one in snoozes],
+        "name": who.name,
+    }
+    first, outcome = snoozes[0], kind.partition(".")[2]
+    return Event(kind, str(who.account), first.cluster, first.kind, outcome=outcome, detail=problems | detail)
+
+
+def _applies(snooze: Snooze, finding: Finding) -> bool:
+    """A finding into which symptoms were folded has their severity, which says nothing about the cause's own."""
+    level = snooze.level if symptom_codes(finding) else finding.level
+    return any(snooze.covers(about, level) for about in snapshot.issue_keys(finding))
+
+
+def _with_marks(finding: Finding, marks: Sequence[Snooze]) -> Finding:
+    """Name the subjects of a mark if the finding also concerns others."""
+    if not marks:
+        return finding
+    is_partial = {one.about for one in marks} != {*snapshot.issue_keys(finding)}
+    notes = dict.fromkeys(
+        FOR_SUBJECT.format(subject=" ".join(one.subjects), note=one.note) if is_partial else one.note for one in marks
+    )
+    return replace(finding, text=join_texts((finding.text, *notes), "\n").with_code(finding.code))
+
+
+def _finding(issue: HealthIssue, note: Text | None) -> Finding:
+    """Problems are notes here, so that the reply's icons and exit code describe the command and not the cluster."""
+    lines = (NAMED.format(name=_name(issue), what=issue.text), *filter(None, [note]))
+    return Finding(Severity.NOTE, join_texts(lines, "\n").with_code("snooze.problem"))
+
+
+def _list_report(kind: str, cluster: str, issues: Sequence[HealthIssue], active: Sequence[Snooze]) -> Report:
+    """List the current problems, then the snoozes whose problem is absent or has worsened."""
+    idle = [one for one in active if not any(one.covers(issue.about, issue.level) for issue in issues)]
+    findings = [
+        *(_finding(issue, note_for(issue, active)) for issue in issues),
+        *(Finding(Severity.NOTE, IDLE.format(name=_name(one), note=one.note)) for one in idle),
+    ]
+    own = [one for one in active if one.kind == kind]
+    unmarked = [issue for issue in issues if note_for(issue, own) is None]
+    label = SNOOZE_ONE if kind == SNOOZE else ACK_ONE
+    buttons = tuple(
+        NavButton(label.format(name=_name(one)), f"{command_for(kind, [one])} --cluster {cluster}", has_form=True)
+        for one in unmarked[:MAX_BUTTONS]
+    )
+    counts = {name: sum(one.kind == name for one in active) for name in (SNOOZE, ACK)}
+    problems: list[Json] = [
+        {"code": _code(one), "subject": [*one.subjects], "level": one.level.value, "text": one.text.render("en")}
+        for one in issues
+    ]
+    return Report(
+        Severity.NOTE,
+        LISTED.format(cluster=cluster, n=len(issues), snoozed=counts[SNOOZE], acknowledged=counts[ACK]),
+        findings=tuple(findings),
+        next=(TO_END.format(command=verbatim(kind)),) if own else (),
+        data={"problems": problems, "snoozes": [one.to_json() for one in active]},
+        buttons=buttons,
+    )
+
+
+NO_SUCH_PROBLEM = Text("No current problem of {cluster} matches “{words}”. Current problems: {known}")
+NO_PROBLEMS = Text("No current problem of {cluster} matches “{words}”. The health watch sees none.")
+NOT_SNOOZED = Text("No snooze on {cluster} matches “{words}”. Snoozed: {known}")
+NOT_ACKNOWLEDGED = Text("No acknowledgement on {cluster} matches “{words}”. Acknowledged: {known}")
+SNOOZE_ENDED = Text("No longer snoozed: {problems}")
+ACK_ENDED = Text("No longer acknowledged: {problems}")
+STILL_REPORTED = Text("A snoozed problem stays in reports, alerts again if it worsens, and still blocks changes")
+END = Text("End now")
+NAMED = Text("{name} · {what}")
+FOR_SUBJECT = Text("{subject} · {note}")
+IDLE = Text("{name} · not seen now, or worse than before\n{note}", code="snooze.idle")
+LISTED = Text("{cluster}: {n} {n:problem|problems}, {snoozed} snoozed, {acknowledged} acknowledged")
+SNOOZE_ONE = Text("Snooze {name}")
+ACK_ONE = Text("Acknowledge {name}")
+TO_END = Text("To end one early: /pve-cluster {command} end CODE SUBJECT")
