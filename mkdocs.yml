@@ -39,6 +39,7 @@ nav:
   - Commands:
       - commands/index.md
       - commands/status.md
+      - commands/snooze.md
       - commands/inventory.md
       - commands/backups.md
       - commands/tasks.md

@@ -207,7 +207,8 @@ def _build_app_home(
     repository, group, handler = services.requests, services.approvals.glass_group, services.handler
     glass = lambda: BreakGlassPolicy(group, repository.unreviewed())  # noqa: E731 - one use
     snapshots = store.SqlSnapshotRepository(engine, now_us)
-    loader = HomeLoader(handler.workflow, repository, snapshots, services.audit, services.users.who, glass)
+    snoozes = store.SqlSnoozeRepository(engine, now_us).active
+    loader = HomeLoader(handler.workflow, repository, snapshots, services.audit, services.users.who, glass, snoozes)
     return HomePublisher(
         client, loader, snapshots.changed, background.health_monitor.refresh, refresh_pool, now_us, handler.language
     )

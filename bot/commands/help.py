@@ -122,7 +122,7 @@ def _subcommand_data(action: Action, verb: AnySubcommand) -> dict[str, Json]:
 
 
 GROUPS = (
-    (Text("Check health"), ("status", "nodes", "diagnose", "tasks")),
+    (Text("Check health"), ("status", "nodes", "diagnose", "tasks", "ack", "snooze")),
     (Text("Guests and their data"), ("guests", "guest", "storage", "ceph", "backups", "replication")),
     (Text("Node failure"), ("impact", "recover")),
     (Text("Maintain"), ("maintenance", "evacuate", "ha", "certs", "pmxcfs", "daemon")),

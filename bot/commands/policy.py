@@ -35,6 +35,10 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("requests", "cancel"): Risk.READ,
     ("requests", "deny"): Risk.READ,
     ("requests", "stop"): Risk.READ,
+    # These change what the bot says, never a cluster, so they take effect without a request.
+    **{(action, verb): Risk.CHANGE for action in ("ack", "snooze") for verb in ("set", "end")},
+    ("ack", "list"): Risk.READ,
+    ("snooze", "list"): Risk.READ,
     ("audit", "list"): Risk.READ,
     ("audit", "show"): Risk.READ,
     ("audit", "request"): Risk.READ,

@@ -105,6 +105,7 @@ class CommandProcessor:
     Attributes:
         own: Handlers, by action name, for actions that query no node.
         carried_out: Executors for those actions' plans, which have no cluster and no steps.
+        mark: Adds snoozes and acknowledgements to the report of a read.
     """
 
     clusters: Mapping[ClusterName, Cluster]
@@ -112,6 +113,7 @@ class CommandProcessor:
     rules: Sequence[policy.Rule] = ()
     own: Mapping[str, LocalHandler] = field(default_factory=dict)
     carried_out: Mapping[str, LocalExecutor] = field(default_factory=dict)
+    mark: Callable[[Command, ClusterName, Report], Report] = lambda _command, _cluster, report: report
 
     def process(self, line: str, who: User, channel: str | None = None, track: CollectorHook | None = None) -> Response:
         """Process a command line. Refusals are returned as responses; any exception is a bug."""
@@ -229,7 +231,8 @@ class CommandProcessor:
         if command.verb.change is not None:
             make_plan = partial(self._build_plan, command, observation, base.line)
             return self._propose(base, command, observation.facts, make_plan, observation.cluster.name)
-        return replace(base, report=command.verb.report(command.args, observation.facts, observation.facts))
+        report = command.verb.report(command.args, observation.facts, observation.facts)
+        return replace(base, report=self.mark(command, observation.cluster.name, report))
 
     def _propose(
         self, base: Response, command: Command, facts: Any, make_plan: PlanFactory, cluster: ClusterName | None = None

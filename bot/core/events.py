@@ -71,6 +71,10 @@ class EventType(StrEnum):
     BREAKGLASS_REVIEWED = "breakglass.reviewed"
     INCIDENT_BEGAN = "incident.began"  # the health monitor saw a problem in two polls
     INCIDENT_OVER = "incident.over"  # the problem was absent in two polls
+    INCIDENT_ACKNOWLEDGED = "incident.acknowledged"
+    INCIDENT_UNACKNOWLEDGED = "incident.unacknowledged"  # withdrawn before its expiry
+    INCIDENT_SNOOZED = "incident.snoozed"
+    INCIDENT_UNSNOOZED = "incident.unsnoozed"  # ended before its expiry
 
 
 @dataclass(frozen=True)

@@ -62,4 +62,8 @@ EVENT_DESCRIPTIONS: Mapping[str, Text] = {
     EventType.BREAKGLASS_REVIEWED: Text("break-glass use reviewed"),
     EventType.INCIDENT_BEGAN: Text("incident detected by the health watch"),
     EventType.INCIDENT_OVER: Text("incident resolved"),
+    EventType.INCIDENT_ACKNOWLEDGED: Text("problem acknowledged"),
+    EventType.INCIDENT_UNACKNOWLEDGED: Text("acknowledgement withdrawn"),
+    EventType.INCIDENT_SNOOZED: Text("problem snoozed"),
+    EventType.INCIDENT_UNSNOOZED: Text("snooze ended early"),
 }

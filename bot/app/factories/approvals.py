@@ -41,6 +41,8 @@ from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
 from bot.services.inbox_worker import CommandHandler, HandledCommand
 from bot.services.monitoring.post_run import INTERVAL_S, DriftCheck, Reminders, ReminderSchedule
+from bot.services.monitoring.snooze_handler import SnoozeHandler
+from bot.services.monitoring.snoozes import ACK, SNOOZE
 from bot.services.periodic import InterruptibleSleep, PeriodicTask
 from bot.services.request_timers import RequestTimers
 from bot.services.requests_command import CardPoster, RequestsHandler
@@ -169,7 +171,7 @@ def build_approval_services(
         RequestsHandler(repository, approval_service, card_poster(cards, clock), workflow.rules, audit.setting.people),
         exports.answer,
     )
-    workflow = replace(workflow, carried_out={AUDIT: exports.execute})
+    workflow = replace(with_snoozes(workflow, engine, clock), carried_out={AUDIT: exports.execute})
     handler = CommandHandler(
         workflow, people, slack, approval_service, clock, dependencies.new_id, language, fits_in_modal
     )
@@ -289,6 +291,7 @@ def run_shell_command(
             audit.setting.people,
         )
         processor = with_local_handlers(processor, requests, audit.answer)
+        processor = with_snoozes(processor, engine, now_us)
         done = CommandHandler(
             processor, operators, approvers, approval_service, now_us, new_request_id, language, fits_in_modal
         ).handle(asked)
@@ -309,6 +312,13 @@ def with_local_handlers(workflow: CommandProcessor, requests: RequestsHandler, a
     """Add the commands that are answered from the bot's own database."""
     answers: dict[str, LocalHandler] = {requests_command.NAME: requests.answer, AUDIT: audit}
     return replace(workflow, own={**answers, **workflow.own})
+
+
+def with_snoozes(workflow: CommandProcessor, engine: Engine, clock: Clock) -> CommandProcessor:
+    """Add `snooze` and `ack`, and their marks in health reports."""
+    snapshots = store.SqlSnapshotRepository(engine, clock)
+    handler = SnoozeHandler(workflow, store.SqlSnoozeRepository(engine, clock), snapshots, snapshots.open_issues, clock)
+    return replace(workflow, own={SNOOZE: handler.answer, ACK: handler.answer, **workflow.own}, mark=handler.mark)
 
 
 def card_poster(cards: store.SqlCards, clock: Clock) -> CardPoster:

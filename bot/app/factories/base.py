@@ -44,6 +44,7 @@ from bot.services.audit.action import ACTION as AUDIT
 from bot.services.audit.permissions import ReadPermissions
 from bot.services.audit.service import AuditSettings
 from bot.services.clock import advance_to, now_us, system_time_us
+from bot.services.monitoring import snooze_actions
 from bot.slack.api.settings import Group, SlackSettings
 
 SHELL_TEAM = "os"
@@ -212,7 +213,7 @@ def _is_reachable_node(nodes: SshNodes, probe: SshProbe) -> bool:
 
 
 def all_actions() -> dict[str, Action]:
-    own = (requests_command.ACTION, AUDIT)
+    own = (requests_command.ACTION, *snooze_actions.ACTIONS, AUDIT)
     return {**load_actions(), **{action.name: action for action in own}}
 
 

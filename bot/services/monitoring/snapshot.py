@@ -292,10 +292,10 @@ def _issues_from(findings: tuple[Finding, ...], cluster: ClusterViews) -> Iterat
             yield HealthIssue(" ".join([kind, *words]), finding.level, freeze_text(text), fix)
 
 
-def _key_words(finding: Finding, names: tuple[str, ...], cluster: ClusterViews) -> Iterator[tuple[str, ...]]:
+def _key_words(finding: Finding, names: tuple[str, ...], cluster: ClusterViews | None) -> Iterator[tuple[str, ...]]:
     """Return the subjects of each key. A finding about several members gives one key for each."""
     subject = finding.subject
-    nodes = [node for node in subject.nodes if node in cluster.ids or not cluster.ids]
+    nodes = [node for node in subject.nodes if cluster is None or node in cluster.ids or not cluster.ids]
     known: dict[str, Sequence[str]] = {
         "node": nodes,
         "a": subject.nodes[:1],
@@ -305,6 +305,12 @@ def _key_words(finding: Finding, names: tuple[str, ...], cluster: ClusterViews) 
     }
     details = without_evidence(finding.text).values
     return product(*(known[name] if name in known else [str(details[name]).replace(",", "")] for name in names))
+
+
+def issue_keys(finding: Finding) -> list[str]:
+    """Return the keys of the issues that a finding stands for, or none if it is not monitored."""
+    kind, names = WATCHED.get(finding.code, ("", ()))
+    return [" ".join([kind, *words]) for words in _key_words(finding, names, None)] if kind else []
 
 
 def _split(about: str) -> tuple[str, list[str]]:

@@ -10,7 +10,7 @@ from bot.approvals.messages import InteractionType
 from bot.commands.parser import SLASH
 from bot.core.action import Cell, Finding, Json, Severity
 from bot.core.attachments import NavButton
-from bot.core.i18n import Language, Text, literal, verbatim
+from bot.core.i18n import Language, Text, join_texts, literal, verbatim
 from bot.core.names import truncate
 from bot.core.timeparse import Calendar
 from bot.core.units import SECOND_US
@@ -19,6 +19,7 @@ from bot.ledger.query import Entry
 from bot.services.audit.listing import DisplayContext, summarize_detail
 from bot.services.audit.service import RecentEvents
 from bot.services.monitoring.snapshot import CERTS, LINKS, STATUS, HealthSnapshot
+from bot.services.monitoring.snoozes import Snooze, note_for
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block, Object
 from bot.slack.views.home_data import DIAGNOSE, WIZARD, ActionableRequest, ClusterOverview, HomeData
@@ -79,7 +80,7 @@ def _render_cluster(health: ClusterOverview, calendar: Calendar, language: Langu
         rows.append((CHANGED, CHANGE.format(words=_shorten(health.changed.plan.summary), when=ended)))
     lines = [
         *block_kit.title(title, language),
-        *_render_issues(snapshot, language),
+        *_render_issues(snapshot, health.snoozes, language),
         *block_kit.pairs(tuple(rows), language),
     ]
     buttons = [
@@ -98,11 +99,10 @@ def _wizard_button(health: ClusterOverview, snapshot: HealthSnapshot, language: 
     )
 
 
-def _render_issues(snapshot: HealthSnapshot, language: Language) -> Iterable[Block]:
+def _render_issues(snapshot: HealthSnapshot, snoozes: tuple[Snooze, ...], language: Language) -> Iterable[Block]:
     for issue in snapshot.troubles[:ISSUES_MAX]:
-        yield from block_kit.finding(
-            Finding(issue.level, _shorten(issue.text).with_code("home.health-problem")), language
-        )
+        text = join_texts([_shorten(issue.text), *filter(None, [note_for(issue, snoozes)])], "\n")
+        yield from block_kit.finding(Finding(issue.level, text.with_code("home.health-problem")), language)
 
 
 def _command_buttons(health: ClusterOverview) -> tuple[NavButton, ...]:

@@ -20,6 +20,7 @@ from bot.services.approval_service import CurrentPolicyView
 from bot.services.audit.service import AuditService, RecentEvents
 from bot.services.monitoring.repository import SnapshotRepository
 from bot.services.monitoring.snapshot import CERTS, LINKS, STATUS, HealthSnapshot
+from bot.services.monitoring.snoozes import Snooze
 from bot.services.requests_command import find_own
 
 DIAGNOSE = "diagnose"
@@ -63,6 +64,7 @@ class ClusterOverview:
     commands: frozenset[str]
     snapshot: HealthSnapshot | None
     changed: Request | None
+    snoozes: tuple[Snooze, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -102,6 +104,7 @@ class HomeLoader:
     audit: AuditService
     who: Callable[[Account], User]
     glass: Callable[[], BreakGlassPolicy]
+    snoozes: Callable[[str], tuple[Snooze, ...]] = lambda _cluster: ()
 
     def load_home(self, account: Account, *, is_opened: bool = False) -> HomeData:
         """Load a user's data. With `is_opened`, this is a new visit, so the ledger access is audited."""
@@ -135,7 +138,7 @@ class HomeLoader:
             troubles = tuple(one for one in snapshot.troubles if one.by in commands)
             snapshot = replace(snapshot, verdicts=verdicts, troubles=troubles)
         ran = self.requests.find(EXECUTED_STATES, cluster=name, limit=1) if self._may_run(who, "requests", name) else []
-        return ClusterOverview(name, commands, snapshot, next(iter(ran), None))
+        return ClusterOverview(name, commands, snapshot, next(iter(ran), None), self.snoozes(name))
 
     def _load_requests(self, who: User) -> tuple[tuple[ActionableRequest, ...], tuple[ActionableRequest, ...]]:
         """Return the requests awaiting the user's decision, and the user's other requests."""
