@@ -23,6 +23,8 @@ function inline(one, context) {
       return link(one.url, one.text ?? one.url);
     case "user":
       return mention("@" + (context.names(one.user_id) ?? one.user_id));
+    case "usergroup":
+      return mention("@" + one.usergroup_id);
     case "channel":
       return mention("#" + (context.names(one.channel_id) ?? one.channel_id));
     case "emoji":

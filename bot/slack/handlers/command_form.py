@@ -25,7 +25,7 @@ from bot.slack.handlers.commands import LANGUAGE_TIMEOUT_S, CommandReceiver
 from bot.slack.handlers.conf_editor import UserLookup
 from bot.slack.handlers.modal_window import Modal
 from bot.slack.handlers.payloads import account_of, channel_of, command_from_form
-from bot.slack.views.block_kit import FORM_ACTION_ID
+from bot.slack.views.block_kit import FORM_ACTION_IDS
 from bot.slack.views.command_form import (
     ADDRESS_TYPES,
     CALLBACK_ID,
@@ -163,7 +163,7 @@ def register_form_handlers(filler: CommandFormHandler) -> None:
     async def on_submit(ack: AsyncAck, body: Body, view: Body) -> None:
         await ack(**await _handle_submission(filler, body, view))
 
-    @filler.app.action(FORM_ACTION_ID)
+    @filler.app.action(FORM_ACTION_IDS)
     async def on_modal_button(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
         await ack()
         if problem := await filler.on_button(body, str(action.get("value") or "")):

@@ -52,6 +52,7 @@ SEVERITY_ICONS = {
 }
 HEADER_MAX, BUTTON_MAX, VALUE_MAX = 150, 75, 2_000
 COMMAND_ACTION_ID, FORM_ACTION_ID = "ask", "fill"
+FORM_ACTION_IDS = re.compile(r"\Afill(/\d)?\Z")
 PAGE_ACTION_IDS = re.compile(r"\Aturn/\d\Z")
 COMMAND_LABEL = Text("Run: {line}")
 TEXT_MAX = 2_900  # of one element; Slack documents 3,000 for a section and nothing for rich text
@@ -145,8 +146,10 @@ def navigation_buttons(wanted: tuple[NavButton, ...], language: Language) -> lis
     if not wanted:
         return []
     labels = [turn.label.render(language)[:BUTTON_MAX] for turn in wanted]
+    # Slack requires distinct action ids within a block.
+    form_ids = chain([FORM_ACTION_ID], (f"{FORM_ACTION_ID}/{number}" for number in range(1, len(wanted))))
     buttons: list[Json] = [
-        _button(FORM_ACTION_ID if turn.has_form else f"turn/{number}", turn.line, labels[number])
+        _button(next(form_ids) if turn.has_form else f"turn/{number}", turn.line, labels[number])
         for number, turn in enumerate(wanted)
     ]
     return [Block({"type": "actions", "elements": buttons}, " · ".join(labels))]
