@@ -279,6 +279,7 @@ class Report:
         buttons: Buttons for paging and related reports.
         is_public: Whether the whole channel sees it, not only the requester.
         attachment: The attached files.
+        findings_first: Whether the findings come before `pairs`.
     """
 
     level: Severity
@@ -293,6 +294,7 @@ class Report:
     buttons: tuple[NavButton, ...] = ()
     is_public: bool = False
     attachment: Attachment | None = None
+    findings_first: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -86,9 +86,11 @@ def _form_button(line: str, language: Language) -> Block:
 def render_report(told: Report, language: Language, cluster: str) -> list[Block]:
     """Render a report. `cluster`, if not empty, is added to the commands of its buttons."""
     blocks = block_kit.headline(told.level, told.headline, language)
-    blocks += block_kit.pairs(told.pairs, language)
+    pairs = block_kit.pairs(told.pairs, language)
+    findings: list[Block] = []
     for found in told.findings:
-        blocks += [*block_kit.finding(found, language), *block_kit.suggestion_button(found, cluster, language)]
+        findings += [*block_kit.finding(found, language), *block_kit.suggestion_button(found, cluster, language)]
+    blocks += findings + pairs if told.findings_first else pairs + findings
     for number, one in enumerate(told.tables):
         blocks += (block_kit.plain_table if number else block_kit.table)(one, language)
     for lines in told.code:
