@@ -123,6 +123,7 @@ class Rule:
     Attributes:
         groups: The groups that may issue the command.
         typed: Whether approvers must type the cluster name even if the action needs no confirmation word.
+        approvals_except: The subcommands, as "ACTION SUBCOMMAND", to which this rule's `approvals` do not apply.
     """
 
     actions: frozenset[str] = frozenset()
@@ -138,6 +139,7 @@ class Rule:
     execute_within_s: int | None = None
     cooldown_s: int = 0
     escalate_to: str | None = None
+    approvals_except: frozenset[str] = frozenset()
 
 
 DEFAULTS: Mapping[Risk, ApprovalRequirements] = {
@@ -159,9 +161,10 @@ def requirements_for(command: Command, cluster: ClusterName | None, rules: Seque
     default = DEFAULTS[risk_of(command)]
     applicable = rules if cluster else [replace(rule, clusters=frozenset()) for rule in rules]
     matching = [rule for rule in applicable if _matches_command(rule, command, cluster)]
+    name = f"{command.action.name} {command.verb.name}"
     return replace(
         default,
-        slots=_merge_quotas(default, matching),
+        slots=_merge_quotas(default, [rule for rule in matching if name not in rule.approvals_except]),
         needs_reason=any(rule.reason for rule in matching),
         typed=any(rule.typed for rule in matching),
         tickets=tuple(sorted({rule.ticket for rule in matching if rule.ticket})),

@@ -377,6 +377,7 @@ class PolicyTable(Table):
     execute_within_min: Annotated[int, Field(ge=1, le=DEFAULT_REQUIREMENTS.execute_within_s // 60)] | None = None
     cooldown_min: Annotated[int, Field(ge=0, le=24 * 60)] = 0
     escalate_to: str | None = None
+    approvals_except: frozenset[Literal["updates refresh"]] = frozenset()
 
 
 Hours = Annotated[float, Field(gt=0, le=24 * 365)]

@@ -231,7 +231,11 @@ def audit_settings(config: Config, flow: CommandProcessor) -> AuditSettings:
 
 def config_snapshot(config: Config) -> FlatConfig:
     """Flatten the configuration into keys and values. Secrets appear only as references."""
-    return flatten({key: _json(value) for key, value in config.model_dump(exclude={"folder"}).items()})
+    tables = config.model_dump(exclude={"folder"})
+    for rule in tables["policy"]:
+        if not rule["approvals_except"]:  # older releases lack the key, and an upgrade is no policy change
+            del rule["approvals_except"]
+    return flatten({key: _json(value) for key, value in tables.items()})
 
 
 def _json(value: object) -> Json:
@@ -269,6 +273,7 @@ def _rule(table: PolicyTable) -> Rule:
         execute_within_s=_seconds(table.execute_within_min),
         cooldown_s=table.cooldown_min * 60,
         escalate_to=table.escalate_to,
+        approvals_except=table.approvals_except,
     )
 
 
