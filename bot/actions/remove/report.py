@@ -45,7 +45,7 @@ def _directory_findings(removal: Removal) -> Iterator[Finding]:
         yield Finding(
             Severity.WARNING if guests else Severity.NOTE,
             message,
-            DROP_DIRECTORY.format(folder=f"{NODES_DIR}/{removal.node}") if is_empty else None,
+            DROP_DIRECTORY.format(node=removal.node) if is_empty else None,
         )
 
 
@@ -56,7 +56,7 @@ def _key_findings(removal: Removal) -> Iterator[Finding]:
         yield Finding(
             Severity.NOTE,
             LEFTOVER_KEY.format(node=removal.node, count=len(found.logins), file=LOGINS),
-            cleanup.RENAME if has_bot_key else DROP_KEY.format(node=removal.node, file=LOGINS),
+            cleanup.RENAME if has_bot_key else DROP_KEY.format(node=removal.node),
         )
     if found.hosts:
         yield Finding(
@@ -98,6 +98,7 @@ def _removal_report(before: Removal, after: Removal) -> Report:
         level,
         filled,
         findings=(
+            *(_qdevice_findings(after) if headline is REMOVED else ()),
             *left,
             *_deleted_job_findings(before, after),
             *([Finding(Severity.NOTE, KEEP_CONFIGURED.format(node=after.node))] if _is_configured(after) else []),
@@ -107,6 +108,14 @@ def _removal_report(before: Removal, after: Removal) -> Report:
         next=_next_commands(after),
         data=_data(after),
     )
+
+
+def _qdevice_findings(after: Removal) -> Iterator[Finding]:
+    """Repeat the card's advice on the QDevice. `qdevice remove` needs all nodes online."""
+    if after.conf and after.conf.device:
+        fix = quorum.ODD if len(after.conf.nodes) % 2 else quorum.EVEN
+        command = "qdevice remove" if after.conf.nodes.keys() <= after.ring.keys() else ""
+        yield Finding(Severity.NOTE, _QDEVICE_LEFT.format(host=after.conf.device.host), fix, command=command)
 
 
 def _deleted_job_findings(before: Removal, after: Removal) -> Iterator[Finding]:
@@ -271,11 +280,10 @@ def _cleanup_failure(after: Removal, number: int) -> Report:
 
 
 LEFTOVER_DIRECTORY = Text("{folder} still exists, with {guests}: {entries}", code="remove.leftover-directory")
-DROP_DIRECTORY = Text("--cleanup archives and deletes it. Or, once it holds no guests: rm -r {folder}")
+DROP_DIRECTORY = Text("`remove {node} --cleanup` archives and deletes it")
 LEFTOVER_KEY = Text("{file} still has the key of {node} (lines: {count})", code="remove.leftover-key")
-DROP_KEY = Text("By hand: sed -i '/ root@{node}$/d' {file}")
-# `ssh-keygen -R` needs a hard link, which pmxcfs does not implement (pve-cluster 9.1.6, pmxcfs.c).
-DROP_HOST = Text("`remove {node} --cleanup` deletes this key")
+DROP_KEY = DROP_HOST = Text("`remove {node} --cleanup` deletes this key")
+_QDEVICE_LEFT = Text("The QDevice ({host}) was set up for the previous number of nodes", code="remove.qdevice-outdated")
 _JOBS_GONE = Text("Deleted replication jobs: {jobs}", code="remove.deleted-replication-jobs")
 LEFTOVER_JOB = Text("Replication job {job} still uses {node}", code="remove.leftover-replication-job")
 DROP_JOB = Text("By hand: pvesr delete {job} --force")

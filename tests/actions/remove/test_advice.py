@@ -159,11 +159,11 @@ def test_ceph_daemons_are_destroyed_on_a_live_node_and_purged_for_a_dead_one():
     assert advice(ceph)["remove.has-ceph-daemons"] == resources.PURGE_OSDS.format(node="pve05").render("en")
 
 
-def test_the_directory_is_deleted_by_hand_only_if_it_is_empty_and_the_node_is_gone():
+def test_deleting_the_directory_is_advised_only_if_it_is_empty_and_the_node_is_gone():
     def shown(facts):
         return " ".join(fixes(leftover_findings(facts.for_node(PVE05))).values())
 
-    assert "rm -r" in shown(cleanup_facts())
-    assert "rm -r" not in shown(cleanup_facts(everywhere(FILES, VM)))
-    assert "rm -r" not in shown(cleanup_facts(everywhere(FILES, verbatim("timed out"))))
+    assert "archives and deletes" in shown(cleanup_facts())
+    assert "archives and deletes" not in shown(cleanup_facts(everywhere(FILES, VM)))
+    assert "archives and deletes" not in shown(cleanup_facts(everywhere(FILES, verbatim("timed out"))))
     assert shown(gather_facts()) == ""

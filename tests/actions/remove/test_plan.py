@@ -204,9 +204,8 @@ def test_removal_succeeds_when_no_member_lists_the_node() -> None:
 def test_leftovers_are_reported_with_cleanup_commands() -> None:
     found = {f.text.render("en"): f.fix.render("en") for f in told(gone()).findings if f.fix}
     assert found == {
-        "/etc/pve/nodes/pve05 still exists, with 0 guest configs: lrm_status": "--cleanup archives and deletes it. Or, once it holds no guests: rm -r /etc/pve/nodes/pve05",
-        "/etc/pve/priv/authorized_keys still has the key of pve05 (lines: 1)": "By hand: sed -i '/ root@pve05$/d' "
-        "/etc/pve/priv/authorized_keys",
+        "/etc/pve/nodes/pve05 still exists, with 0 guest configs: lrm_status": "`remove pve05 --cleanup` archives and deletes it",
+        "/etc/pve/priv/authorized_keys still has the key of pve05 (lines: 1)": "`remove pve05 --cleanup` deletes this key",
         "/etc/pve/priv/known_hosts still has the key of pve05 (lines: 1)": "`remove pve05 --cleanup` deletes this key",
     }
     nothing = gone({("pve01", FOLDERS): "/etc/pve/nodes/pve01\n", ("pve01", KEYS): head_output(KEYS, "", "")})
