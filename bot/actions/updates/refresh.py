@@ -11,14 +11,12 @@ from bot.cluster.changes.guards import build_guard, require_hostname
 from bot.cluster.packages import scripts
 from bot.cluster.packages.checks import without_vendors
 from bot.cluster.packages.repositories import REFRESH_S
-from bot.cluster.quorum.quorumtool import Quorum
-from bot.core.action import ApprovedPreconditions, Change, Finding, Json, PerNode, Report, Severity, Step, blocker
+from bot.core.action import ApprovedPreconditions, Change, Finding, Json, Report, Severity, Step, blocker
 from bot.core.i18n import Text
 
 
 @dataclass(frozen=True, kw_only=True)
 class Facts(status.Facts):
-    quorum: PerNode[Quorum]
     approved: ApprovedPreconditions
 
 
@@ -27,7 +25,8 @@ def summarize(_args: Args, facts: Facts) -> Text:
 
 
 def check(_args: Args, facts: Facts) -> list[Finding]:
-    skipped = [SKIPPED.format(node=node, why=why) for node, why in facts.members.errors.items()]
+    absent = status.absent_non_members(facts)
+    skipped = [SKIPPED.format(node=node, why=why) for node, why in facts.members.errors.items() if node not in absent]
     return [Finding(Severity.WARNING, text) if facts.members.by_node else blocker(text) for text in skipped]
 
 

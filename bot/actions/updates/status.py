@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import asdict, dataclass, replace
 
+from bot.cluster.health.coverage import NO_ANSWERS
 from bot.cluster.packages.checks import check_new_configs, check_packages, check_space, without_vendors
 from bot.cluster.packages.facts import PackageFacts
 from bot.cluster.packages.overview import UNKNOWN, describe_node, is_reboot_due, next_boot, next_request, pending_count
@@ -12,6 +13,8 @@ from bot.cluster.packages.transaction import PackageChange
 from bot.cluster.parsing.results import worst_severity
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.run_record import RunRecords, unfinished_runs
+from bot.cluster.quorum.quorumtool import Quorum
+from bot.cluster.quorum.votes import failure_tolerance
 from bot.core.action import Cell, CodeBlock, Finding, Json, PerNode, Report, Severity, Table
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName
@@ -28,6 +31,7 @@ class Args:
 class Facts(PackageFacts):
     members: PerNode[Members]
     records: PerNode[RunRecords]
+    quorum: PerNode[Quorum] = NO_ANSWERS
 
 
 def nodes_to_query(args: Args) -> tuple[NodeName, ...] | None:
@@ -37,15 +41,17 @@ def nodes_to_query(args: Args) -> tuple[NodeName, ...] | None:
 def report(args: Args, _before: Facts, facts: Facts) -> Report:
     queried = {*facts.upgrade.by_node, *facts.upgrade.errors}
     listed = {node for members in facts.members.by_node.values() for node in members.nodes}
-    nodes = [args.node] if args.node else sorted(queried | listed)
+    absent = [] if args.node else absent_non_members(facts)
+    nodes = [args.node] if args.node else sorted((queried | listed) - {*absent})
     unfinished = unfinished_runs(facts.records, nodes)
-    found = (*unfinished, *(finding for node in nodes for finding in _check_node(facts, node)))
-    level, headline = _verdict(facts, nodes, found)
-    # `update` and `reboot` refuse to run while a member is offline.
-    is_degraded = any(
-        not entry.online for members in facts.members.by_node.values() for entry in members.nodes.values()
+    found = (
+        *unfinished,
+        *(finding for node in nodes for finding in _check_node(facts, node)),
+        *(Finding(Severity.NOTE, _NOT_A_MEMBER.format(node=node)) for node in absent),
     )
-    asks = () if unfinished or is_degraded else tuple(filter(None, (next_request(facts, node) for node in nodes)))[:1]
+    level, headline = _verdict(facts, nodes, found)
+    is_blocked = bool(unfinished) or _is_too_degraded(facts)
+    asks = () if is_blocked else tuple(filter(None, (next_request(facts, node) for node in nodes)))[:1]
     return Report(
         level,
         headline,
@@ -56,6 +62,20 @@ def report(args: Args, _before: Facts, facts: Facts) -> Report:
         commands=asks,
         data={"nodes": [_data(facts, node) for node in nodes]},
     )
+
+
+def absent_non_members(facts: Facts) -> list[NodeName]:
+    """Return the configured hosts that do not respond and that no member lists, such as a removed node."""
+    listed = {node for members in facts.members.by_node.values() for node in members.nodes}
+    return sorted(facts.members.errors.keys() - listed - facts.upgrade.by_node.keys()) if listed else []
+
+
+def _is_too_degraded(facts: Facts) -> bool:
+    """Return whether a member is offline and quorum is not known to survive the loss of another."""
+    if all(entry.online for members in facts.members.by_node.values() for entry in members.nodes.values()):
+        return False
+    views = [quorum.view for quorum in facts.quorum.by_node.values()]
+    return not (views and all(view and view.quorate and failure_tolerance(view) for view in views))
 
 
 def _check_node(facts: Facts, node: NodeName) -> Iterator[Finding]:
@@ -134,6 +154,7 @@ def _data(facts: Facts, node: NodeName) -> dict[str, Json]:
     }
 
 
+_NOT_A_MEMBER = Text("{node} is left out: it is not a cluster member and does not respond", code="updates.not-a-member")
 SOME_PENDING = Text("{n} {n:node has|nodes have} updates")
 SOME_REBOOTS = Text("{n} {n:node needs|nodes need} a reboot")
 SOME_UNKNOWN = Text("Updates unknown on {n} {n:node|nodes}")

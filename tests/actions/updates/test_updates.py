@@ -189,10 +189,13 @@ def test_outcome_names_packages_that_were_not_installed():
     assert [finding.code for finding in partial.outcome(update.preconditions())] == ["packages.not-applied"]
 
 
-def test_update_is_offered_once_all_members_are_online():
+def test_update_is_offered_while_the_cluster_can_spare_a_node():
     nodes = SimulatedNodes(SimulatedCluster())
+    assert run(nodes, "updates").report.commands == ("update pve01",)
+    nodes.cluster.power("pve03", "off")
     assert run(nodes, "updates").report.commands == ()
-    nodes.cluster.power("pve04", "on")
+    for node in ("pve03", "pve04"):
+        nodes.cluster.power(node, "on")
     shown = run(nodes, "updates").report
     assert shown.commands == ("update pve01",)
     assert status.AFTER_UPDATE in shown.tables[0].rows[0]
@@ -234,7 +237,7 @@ def test_refresh_skips_an_unreachable_node():
     ],
 )
 def test_refresh_is_judged_by_the_planned_nodes_only(edits, level):
-    facts = refresh.Facts(**vars(facts_with(**edits)), quorum=PerNode({}, {}), approved={"nodes": [NODE]})
+    facts = refresh.Facts(**vars(facts_with(**edits)), approved={"nodes": [NODE]})
     assert refresh.report(status.Args(), facts, facts).level is level
 
 
