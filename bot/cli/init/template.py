@@ -35,6 +35,7 @@ people = []
 risks = ["change", "destructive"]
 groups = ["operators"]
 approvals = [{{ group = "operators" }}]
+approvals_except = ["updates refresh"]  # installs nothing, so the requester confirms it alone
 
 [clusters.{cluster}]
 channels = []
