@@ -6,18 +6,21 @@ Actions only have to write the sentence, and users do not have to retype the com
 from __future__ import annotations
 
 import re
+import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from bot.commands.parser import SLASH, parse
-from bot.commands.policy import OPT_IN_ACTIONS, Rule, is_enabled, risk_of
-from bot.core.action import Action, Finding, Report
+from bot.commands.policy import OPT_IN_ACTIONS, RISKS, Rule, is_enabled, risk_of
+from bot.core.action import Action, Finding, Report, Risk
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName
 from bot.core.overrides import CAN_ACCEPT
 
 _COMMAND = re.compile(rf"{SLASH} ((?:[^,;:()!?“”\n]|[,:](?=\S))*)")
 _PLACEHOLDER = re.compile(r"[A-Z…{]")  # NODE, KEY=VALUE…: for the user to fill in
+_PATCHING = frozenset({"update", "updates", "reboot", "return"})
+_CARRIED_MAX = 1_500  # a button's value holds 2,000 characters
 
 
 def add_suggestions(
@@ -39,6 +42,22 @@ def add_suggestions(
     steps = dict.fromkeys(if_enabled(extract_command(step, actions)) for step in report.next)
     has_button = {"", *(found.command for found in findings)}
     return replace(report, findings=findings, commands=tuple(line for line in steps if line not in has_button))
+
+
+def carry_reason_and_ticket(report: Report, action: str, reason: str, ticket: str) -> Report:
+    """Add a request's reason and ticket to the buttons that continue its job, such as the next node's update."""
+    given = (("--ticket", ticket), ("--reason", reason))
+    options = "".join(f" {name}={shlex.quote(value)}" for name, value in given if value)
+    related = _PATCHING if action in _PATCHING else {action}
+
+    def carried(line: str) -> str:
+        name, subcommand, *_ = [*line.split(), "", ""]
+        risk = RISKS.get((name, subcommand), RISKS.get((name, name), Risk.READ))
+        fits = len(line + options) <= _CARRIED_MAX
+        return line + options if name in related and risk is not Risk.READ and fits else line
+
+    findings = tuple(replace(found, command=carried(found.command)) for found in report.findings)
+    return replace(report, findings=findings, commands=tuple(map(carried, report.commands)))
 
 
 def _with_suggestion(found: Finding, actions: Mapping[str, Action]) -> Finding:
