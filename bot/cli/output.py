@@ -49,12 +49,14 @@ def print_report(report: Report, spoken: Language) -> None:
     """Print a report's sections in the same order as in Slack."""
     console = _console()
     console.print(f"{MARKS[report.level]} {with_severity(report.level, report.headline).render(spoken)}", style="bold")
+    for finding in report.findings if report.findings_first else ():
+        console.print(f"\n{format_finding(finding, spoken)}")
     if report.pairs or not report.findings:  # each finding starts with its own blank line
         console.print()
     for label, value in report.pairs:
         content = render_cell(value, spoken).replace("\n", "\n    ")
         console.print(f"  {LABEL.format(label=label).render(spoken)}{content}")
-    for finding in report.findings:
+    for finding in () if report.findings_first else report.findings:
         console.print(f"\n{format_finding(finding, spoken)}")
     for table in report.tables:
         _print_table(console, table, spoken)

@@ -25,6 +25,7 @@ def preliminary(report: Report, pending: Sequence[NodeName]) -> Report:
             if finding.level in {Severity.WARNING, Severity.BAD} and not undecided.search(finding.text.render("en"))
         ),
         tables=tuple(_mark_pending(table, pending) for table in report.tables),
+        findings_first=report.findings_first,
     )
 
 
