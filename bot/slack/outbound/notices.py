@@ -10,6 +10,7 @@ from bot.approvals.messages import OutboundMessage
 from bot.approvals.outcomes import describe_outcome
 from bot.approvals.request import Progress, Request, State
 from bot.approvals.timers import TimerType
+from bot.commands.suggestions import carry_reason_and_ticket
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Language, Text
 from bot.core.timeparse import format_timestamp
@@ -39,6 +40,7 @@ class RequestNotices:
         if told.attachment:
             language = self.language if told.attachment.channel else self._language_of(request.requester.user)
             return (build_file_message(told.attachment, request.requester.user, language, self.now_us()),)
+        told = carry_reason_and_ticket(told, request.plan.action, request.reason, request.ticket)
         blocks = render_report(told, self.language, request.cluster)
         return tuple(
             block_kit.build_message(_thread_address(request), one, self.now_us())
