@@ -76,38 +76,32 @@ FRENCH_SUBCOMMANDS: Mapping[str, frozenset[str]] = {
     "deny": frozenset({"refuser"}),
 }
 
-# Operations that no action performs, or that are too vague to act on.
-POWER_WORDS = frozenset({"restart", "shutdown", "poweroff", "poweron", "halt", "stop", "start"}).union(
-    {"redemarrer", "redemarre", "redemarrage", "relancer", "eteindre", "arreter", "arret", "demarrer", "allumer"}
-)
-MIGRATION_WORDS = frozenset({"move", "migrate", "relocate", "drain", "deplacer", "migrer"})
-RESTORE_WORDS = frozenset({"restore", "recover", "rollback", "restaurer", "retablir", "recuperer"})
+# Verbs that are no action. Without their accents they get past the tokenizer, to a more useful error.
+_FRENCH_VERBS = frozenset({"redemarre", "redemarrage", "arret", "recuperer"})
 # Aliases of `remove` that people also use for guests.
 DELETE_WORDS = frozenset({"delete", "supprimer"})
 
-_FRENCH_KEYWORDS = frozenset(FRENCH_ACTIONS).union(
-    *FRENCH_SUBCOMMANDS.values(), POWER_WORDS, MIGRATION_WORDS, RESTORE_WORDS
-)
+_FRENCH_KEYWORDS = frozenset(FRENCH_ACTIONS).union(*FRENCH_SUBCOMMANDS.values(), _FRENCH_VERBS)
 _WORD = re.compile(r"(?<!\S)[^\W\d_]+(?:-[^\W\d_]+)*(?!\S)")
 
 
 def strip_keyword_accents(line: str) -> str:
     """Remove accents from French keywords, leaving all other words unchanged."""
-    return _WORD.sub(lambda word: _fold(word[0]) if _fold(word[0]) in _FRENCH_KEYWORDS else word[0], line)
+    return _WORD.sub(lambda word: fold(word[0]) if fold(word[0]) in _FRENCH_KEYWORDS else word[0], line)
 
 
 def translate_action(words: Sequence[str]) -> list[str]:
     """Replace the first word with its English equivalent if it is a French action name."""
-    return [FRENCH_ACTIONS.get(_fold(words[0]), words[0]), *words[1:]] if words else []
+    return [FRENCH_ACTIONS.get(fold(words[0]), words[0]), *words[1:]] if words else []
 
 
 def matches_keyword(typed: str, word: str) -> bool:
     """Return whether `typed` is the subcommand keyword `word` or a French alias of it."""
-    folded = _fold(typed)
+    folded = fold(typed)
     return folded == word or folded in FRENCH_SUBCOMMANDS.get(word, ())
 
 
-def _fold(word: str) -> str:
+def fold(word: str) -> str:
     """Convert to lowercase and remove accents."""
     messages = unicodedata.normalize("NFKD", word.lower().replace("œ", "oe"))
     return "".join(letter for letter in messages if not unicodedata.combining(letter))

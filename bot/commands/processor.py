@@ -118,7 +118,7 @@ class CommandProcessor:
     def process(self, line: str, who: User, channel: str | None = None, track: CollectorHook | None = None) -> Response:
         """Process a command line. Refusals are returned as responses; any exception is a bug."""
         try:
-            resolved = self._with_node(resolve(line, self.actions, self._known_names(channel)), who, channel)
+            resolved = self._with_node(resolve(line, self.actions, self.known_names(channel)), who, channel)
             command = parser.parse(resolved, self.actions)
         except UnresolvedNodeError as unresolved:
             return Response(line, refusal=self._node_candidates(unresolved, who, channel))
@@ -126,7 +126,7 @@ class CommandProcessor:
             return Response(
                 line, refusal=refused.text, is_incomplete=isinstance(refused, parser.IncompleteCommandError)
             )
-        where = self._cluster_name(command, channel)
+        where = self.cluster_name(command, channel)
         base = Response(line, action=command.action.name, verb=command.verb.name, cluster=where)
         # The resolved line names nodes, which unauthorized users must not learn.
         if resolved != line and policy.is_authorized(who, command, where, self.rules):
@@ -170,11 +170,12 @@ class CommandProcessor:
     def resolve_line(self, line: str, channel: str | None) -> str:
         """Return the line as `process` reads it, or an empty line, which opens no form, if it is refused."""
         try:
-            return resolve(line, self.actions, self._known_names(channel))
+            return resolve(line, self.actions, self.known_names(channel))
         except UserError:
             return ""
 
-    def _known_names(self, channel: str | None) -> KnownNames:
+    def known_names(self, channel: str | None) -> KnownNames:
+        """Return the names of the clusters and nodes, with the channel's cluster as the default."""
         hosts = {
             name: {node: cluster.hosts.get(node, "") for node in cluster.nodes.names}
             for name, cluster in self.clusters.items()
@@ -249,7 +250,7 @@ class CommandProcessor:
             return replace(base, report=planner.dry_run_report(plan, describe_approvers(requirements)))
         return replace(base, proposal=Proposal(plan, requirements, command.reason, command.ticket))
 
-    def _cluster_name(self, command: Command, channel: str | None) -> ClusterName | None:
+    def cluster_name(self, command: Command, channel: str | None) -> ClusterName | None:
         """Return the cluster to record in the ledger, even if the command is refused."""
         if command.action.name in self.own or field_types(command.verb.facts) == {}:
             return None

@@ -57,6 +57,7 @@ class Response:
         is_incomplete: Whether it was refused only for missing arguments, which a form can ask for.
         is_interim: Whether the command is still running and a final response follows.
         is_resolved: Whether `line` is a rewritten form of what the user typed.
+        offers: Commands that a phrase may mean, to be shown as buttons.
     """
 
     line: str
@@ -73,6 +74,7 @@ class Response:
     is_incomplete: bool = False
     is_interim: bool = False
     is_resolved: bool = False
+    offers: tuple[str, ...] = ()
 
     @property
     def understood(self) -> Text | None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping
 from difflib import get_close_matches
 
-from bot.commands.aliases import FRENCH_ACTIONS, MIGRATION_WORDS, POWER_WORDS, RESTORE_WORDS
+from bot.commands.aliases import FRENCH_ACTIONS
 from bot.core.action import Action
 from bot.core.i18n import Text
 
@@ -30,12 +30,7 @@ def _typos(name: str) -> set[str]:
 
 
 def action_hint(word: str, actions: Mapping[str, Action], topics: Iterable[str] = ()) -> Text | None:
-    """Explain an unsupported operation, or suggest the action or help topic that `word` misspells."""
-    for words, hint in ((POWER_WORDS, NO_POWER), (MIGRATION_WORDS, NO_MIGRATION), (RESTORE_WORDS, NO_RESTORE)):
-        if word.lower() in words:
-            return hint
-    if word.lower() in _SHELL_HINTS:
-        return _SHELL_HINTS[word.lower()]
+    """Suggest the action or help topic that `word` misspells."""
     french = {alias: actions[name] for alias, name in FRENCH_ACTIONS.items() if name in actions}
     changes = {name for name, action in {**french, **actions}.items() if _changes_by_default(action)}
     near = closest(word, [*actions, *topics], changes) or closest(word, french, changes)
@@ -47,31 +42,7 @@ def _changes_by_default(action: Action) -> bool:
 
 
 DID_YOU_MEAN = Text("Did you mean “{near}”?")
-NO_POWER = Text(
-    "For a guest, see /pve-cluster help guest. The bot does not power nodes on or off. To prepare a node, see "
-    "/pve-cluster help maintenance. For a reboot, see /pve-cluster help reboot."
-)
-NO_MIGRATION = Text(
-    "To migrate one guest, use /pve-cluster guest migrate GUEST. To prepare a node for work, see "
-    "/pve-cluster help maintenance."
-)
-NO_RESTORE = Text("The bot does not restore backups. To troubleshoot a cluster, run /pve-cluster diagnose.")
 GUEST_SCOPE = Text(
     "The bot can start, shut down, reboot, migrate and unlock guests: see /pve-cluster help guest. Use Proxmox VE to "
     "stop one by force, or to create, edit, snapshot or restore one."
 )
-_SHELL_HINTS: Mapping[str, Text] = {
-    **dict.fromkeys(("qm", "pct", "qmrestore", "vm", "ct", "unlock", "snapshot"), GUEST_SCOPE),
-    **dict.fromkeys(
-        ("cp", "tar", "backup", "sauvegarde", "sauvegarder"),
-        Text("To back up /etc/pve, run /pve-cluster pmxcfs backup."),
-    ),
-    "systemctl": Text(
-        "To control the corosync service, see /pve-cluster help corosync. In a split brain, leave pve-cluster running: "
-        "without corosync, /etc/pve is read-only."
-    ),
-    **dict.fromkeys(
-        ("hostname", "hostnamectl"),
-        Text("To check a hostname and get the commands that repair it, run /pve-cluster diagnose join NODE."),
-    ),
-}

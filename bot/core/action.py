@@ -362,6 +362,7 @@ class Subcommand(Generic[A, F]):
             default `NOT_QUERIED`, and `T` needs no `ARGV`.
         change: The change it makes; None for a read.
         is_bare: Whether it is selected by arguments without a subcommand name, as in `expected 3`.
+        keywords: Words or expressions that select it in a phrase, together with one of the action's if it has any.
     """
 
     name: str
@@ -373,6 +374,7 @@ class Subcommand(Generic[A, F]):
     followup_reads: Callable[[A, F], FollowupReads] = lambda _args, _facts: {}
     change: Change[A, F] | None = None
     is_bare: bool = False
+    keywords: tuple[str, ...] = ()
 
 
 AnySubcommand: TypeAlias = Subcommand[Any, Any]
@@ -386,6 +388,7 @@ class Action:
         subcommands: The subcommands. The first is the default.
         help: The text for `help NAME`: the purpose, the underlying commands and any caveats.
         examples: The command lines that `help NAME` starts with, without /pve-cluster.
+        keywords: Words or expressions, in any language, that lead a phrase to this action.
     """
 
     name: str
@@ -393,6 +396,7 @@ class Action:
     subcommands: tuple[AnySubcommand, ...]
     help: Text | None = None
     examples: tuple[str, ...] = ()
+    keywords: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

@@ -1,0 +1,111 @@
+"""Answer what a person typed: as a command if it is one, and otherwise as a phrase."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import dataclass, field, replace
+
+from bot.commands import parser, policy
+from bot.commands.gather import OutputDigest
+from bot.commands.phrases.matcher import Interpretation, has_word_as_name, interpret
+from bot.commands.processor import CollectorHook, CommandProcessor
+from bot.commands.result import Response
+from bot.core.i18n import Text, UserError, join_texts
+from bot.core.identity import User
+from bot.core.names import ClusterName
+
+
+def answer_line(
+    processor: CommandProcessor, line: str, who: User, channel: str | None = None, track: CollectorHook | None = None
+) -> Response:
+    """Process a line. If it is no command, run the read that it means, or return `Response.offers` with a refusal.
+
+    Only a line that is a valid command can create a request.
+    """
+    response = processor.process(line, who, channel, track)
+    if not _may_be_phrase(processor, response, channel):
+        return response
+    asker = _Asker(processor, who, channel)
+    meaning = interpret(line, processor.actions, processor.known_names(channel), asker.guest_names)
+    answer = asker.answer(response, meaning, track) if meaning else response
+    return replace(answer, outputs=(*asker.outputs, *answer.outputs))
+
+
+def answer_script_line(processor: CommandProcessor, line: str, who: User, channel: str | None = None) -> Response:
+    """Process a line from the shell. A phrase stays refused, so that a script's typo fails, but gets a suggestion."""
+    response = processor.process(line, who, channel)
+    if response.refusal is None or response.action is not None or response.is_incomplete:
+        return response
+    meaning = interpret(line, processor.actions, processor.known_names(channel))
+    if meaning is None:
+        return response
+    lines = _Asker(processor, who, channel).allowed(meaning.reads[:1] or meaning.offers)[0]
+    hints = [*filter(None, [meaning.note]), *(CLOSEST.format(line=one) for one in lines)]
+    return replace(response, refusal=join_texts((response.refusal, *hints), "\n")) if hints else response
+
+
+def _may_be_phrase(processor: CommandProcessor, response: Response, channel: str | None) -> bool:
+    if response.is_incomplete or response.unknown or not (response.refusal or response.blocked):
+        return False
+    return response.action is None or has_word_as_name(response.line, processor.actions, processor.known_names(channel))
+
+
+@dataclass(frozen=True)
+class _Asker:
+    """Runs and offers commands with one user's permissions. `outputs` collects what looking up names has read."""
+
+    processor: CommandProcessor
+    who: User
+    channel: str | None
+    outputs: list[OutputDigest] = field(default_factory=list)
+
+    def guest_names(self, cluster: ClusterName | None) -> Collection[str] | None:
+        line = f"guests --all --cluster {cluster}" if cluster else "guests --all"
+        response = self.processor.process(line, self.who, self.channel)
+        self.outputs.extend(response.outputs)
+        guests = response.report.data.get("guests") if response.report else None
+        if not isinstance(guests, list):
+            return None
+        return [str(guest["name"]) for guest in guests if isinstance(guest, dict) and guest.get("name")]
+
+    def answer(self, refused: Response, meaning: Interpretation, track: CollectorHook | None) -> Response:
+        offers, denial = self.allowed(meaning.offers)
+        if meaning.reads:
+            return self._run(refused, meaning.reads, offers, track)
+        if not offers:
+            return Response(refused.line, refusal=meaning.note or denial)
+        return Response(refused.line, refusal=meaning.note or CHOOSE.format(n=len(offers)), offers=offers)
+
+    def _run(
+        self, refused: Response, reads: tuple[str, ...], offers: tuple[str, ...], track: CollectorHook | None
+    ) -> Response:
+        for line in reads:
+            response = self.processor.process(line, self.who, self.channel, track)
+            if response.refusal is None or response.unknown:
+                break
+        if self._denial(line):  # the line names nodes, which unauthorized users must not learn
+            return replace(response, line=refused.line, is_resolved=False)
+        if response.is_incomplete:
+            return Response(refused.line, refusal=CHOOSE.format(n=1), offers=(line,))
+        return replace(response, is_resolved=True, offers=offers)
+
+    def allowed(self, lines: tuple[str, ...]) -> tuple[tuple[str, ...], Text | None]:
+        """Return the lines that the user may run, and why not the first of the others."""
+        denials = {line: self._denial(line) for line in lines}
+        return tuple(line for line in lines if not denials[line]), next(filter(None, denials.values()), None)
+
+    def _denial(self, line: str) -> Text | None:
+        try:
+            command = parser.parse(line, self.processor.actions)
+        except parser.IncompleteCommandError as incomplete:
+            command = incomplete.begun
+        try:
+            cluster = self.processor.cluster_name(command, self.channel)
+            policy.authorize(self.who, command, cluster, self.processor.rules)
+        except UserError as refused:
+            return refused.text
+        return None
+
+
+CHOOSE = Text("Nothing was run. Did you mean {n:this command|one of these commands}?")
+CLOSEST = Text("Closest command: pve-cluster-bot do {line}")

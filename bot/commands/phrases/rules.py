@@ -1,0 +1,217 @@
+"""The rules that map concepts to commands. The first rule that fits wins.
+
+A condition lists concepts from `vocabulary`: all must be present, `a|b` accepts either and `!a` forbids one. NODE,
+GUEST, DAEMON and the other capitals are values found in the phrase, which also fill the command. A part in brackets is
+left out if its value is missing. `object` means that the verb applies to a word that nothing here knows.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from bot.core.i18n import Text
+
+
+@dataclass(frozen=True)
+class PhraseRule:
+    """One meaning of a phrase.
+
+    Attributes:
+        when: The condition.
+        read: The read to run. For a change, the one that answers a question about it if a dry run cannot.
+        offers: The commands to show as buttons.
+        note: Why the bot cannot do exactly what was asked.
+    """
+
+    when: str
+    read: str = ""
+    offers: tuple[str, ...] = ()
+    note: Text | None = None
+
+
+def _change(when: str, *offers: str, read: str = "") -> PhraseRule:
+    return PhraseRule(when, read, offers)
+
+
+def _unsupported(when: str, note: Text, *offers: str) -> PhraseRule:
+    return PhraseRule(when, "", offers, note)
+
+
+NO_POWER = Text("The bot does not power nodes on or off. It can reboot a node, or prepare it for a shutdown.")
+NO_RESTORE = Text("The bot does not restore backups. Use Proxmox VE for that.")
+NO_BACKUP = Text("The bot does not run, edit or delete guest backups. Use Proxmox VE for that.")
+NO_SNAPSHOT = Text("The bot does not handle snapshots. Use Proxmox VE for that.")
+NO_CONSOLE = Text("The bot does not open consoles or run shell commands. Use Proxmox VE or SSH for that.")
+NO_USERS = Text("The bot does not manage users, passwords or permissions. Use Proxmox VE for that.")
+NO_FIREWALL = Text("The bot does not manage the firewall or network interfaces. Use Proxmox VE for that.")
+NO_HARDWARE = Text("The bot does not manage hardware, images or subscriptions.")
+NO_GUEST_EDIT = Text("The bot does not create, clone, edit or delete guests. Use Proxmox VE for that.")
+NO_FORCED_STOP = Text("The bot does not stop or reset a guest by force. It can ask the guest to shut down or reboot.")
+NO_STORAGE_EDIT = Text("The bot does not change storage, Ceph or replication. Use Proxmox VE for that.")
+NO_SERVICE = Text(
+    "The bot restarts only corosync, pvestatd, pveproxy, pvedaemon, pvescheduler and spiceproxy, and stops only corosync."
+)
+NO_TYPED_APPROVAL = Text("To approve a request, use the button on its card.")
+WHICH_REQUEST = Text("Name the request by its ID, or use the button on its card.")
+
+_ALTER = "create|add|remove|edit|reset"
+_GUEST = "guest|GUEST"
+_NOT_A_PART = "!object !guest !GUEST !storage !ceph !backup !replication !task !link !daemon !log !cert !ha !alert"
+
+# Apply however the phrase is worded.
+ALWAYS = (
+    _unsupported("snapshot", NO_SNAPSHOT),
+    _unsupported("console !cert !DAEMON !problem", NO_CONSOLE),
+    _unsupported("user !acme !history !audit !who", NO_USERS),
+    _unsupported("firewall !link !corosync", NO_FIREWALL),
+    _unsupported("hardware !updates", NO_HARDWARE),
+    _unsupported("restore !quorum !qdevice !expected !maintenance !NODE", NO_RESTORE, "backups [GUEST]"),
+    _unsupported("restore backup|guest|GUEST", NO_RESTORE, "backups [GUEST]"),
+    PhraseRule("audit verify", "audit verify"),
+    PhraseRule("update|restart need ask|QUESTION !whatif !GUEST !DAEMON !corosync !cert", "updates [--node NODE]"),
+    PhraseRule("restart need !NODE !GUEST !guest !DAEMON !corosync !webui", "updates"),
+    PhraseRule("impact down|problem|remove !GUEST !link !whatif", "impact [NODE]"),
+    PhraseRule("whatif down !GUEST !link !restart !stop !recover !remove !start", "impact [NODE]"),
+    PhraseRule("whatif stop NODE !corosync !guest !GUEST !maintenance", "impact NODE"),
+)
+
+# Apply to orders, and to questions about whether or how to do something.
+CHANGES = (
+    _change("unsnooze", "unsnooze", read="snooze list"),
+    _change("snooze !ha", "snooze"),
+    _change("stop|leave alert", "snooze"),
+    _change("ack", "ack"),
+    _unsupported("approve", NO_TYPED_APPROVAL, "requests [ID]"),
+    _change("deny ID", "requests deny ID"),
+    _change("stop ID", "requests stop ID"),
+    _change("cancel ID", "requests cancel ID", "requests stop ID"),
+    _unsupported("cancel|deny !maintenance !backup !task", WHICH_REQUEST, "requests"),
+    _unsupported("stop request|update|updates|migrate|drain|restart", WHICH_REQUEST, "requests"),
+    _change("export audit|history|log", "audit export"),
+    _change("maintenance leave|stop|remove|return|cancel|down|back", "maintenance leave [NODE]", read="maintenance"),
+    _change("maintenance enter|start|edit|install|run|drain", "maintenance enter [NODE]", read="maintenance"),
+    _change("maintenance NODE", "maintenance enter NODE", read="maintenance"),
+    _change("qdevice remove", "qdevice remove", read="qdevice"),
+    _change("qdevice restore", "qdevice restore", read="qdevice"),
+    _change("qdevice add|install|create", "qdevice setup [IP]", read="qdevice"),
+    _change("expected|quorum NUMBER edit|force|expected", "expected NUMBER", read="expected"),
+    PhraseRule("quorum|expected force|restore|recover|repair|edit|back", "diagnose quorum"),
+    _change("ha remove|leave GUEST", "ha remove SID", read="ha"),
+    _change("ha add|enter|create GUEST", "ha add SID", read="ha"),
+    _change("ha disarm|leave|stop|snooze !GUEST", "ha disarm", read="ha"),
+    _change("ha arm|enter|start !GUEST", "ha arm", read="ha"),
+    _change("acme renew|run|install NODE", "certs acme order --node NODE", read="certs"),
+    _change("acme renew", "certs acme order", read="certs"),
+    _change("ca renew", "certs renew-ca", read="certs"),
+    _change("cert renew|create", "certs renew [--node NODE]", read="certs"),
+    _change("cert update|refresh", "certs update [--node NODE]", read="certs"),
+    _change("pmxcfs|config backup !GUEST !guest", "pmxcfs backup [--node NODE]", read="pmxcfs"),
+    _change("corosync restart", "corosync restart [--node NODE]", read="status"),
+    _change("corosync start", "corosync start [--node NODE]", read="status"),
+    _change("corosync stop", "corosync stop [--node NODE]", read="status"),
+    _change("corosync reload", "corosync reload", read="corosync"),
+    _change("corosync edit !link", "corosync edit", "corosync set", read="corosync"),
+    _change("link test", "links test [NUMBER] [--node NODE]", read="links"),
+    _change("link add|create !guest !GUEST", "links add [NUMBER]", read="links"),
+    _change("link remove !guest !GUEST", "links remove [NUMBER]", read="links"),
+    _change("DAEMON restart|start|reload|repair", "daemon restart DAEMON [--node NODE]", read="diagnose"),
+    _change("webui restart|start|reload|repair !GUEST", "daemon restart pveproxy [--node NODE]", read="diagnose"),
+    _unsupported("DAEMON|webui stop !GUEST", NO_SERVICE),
+    _change("refresh updates|update", "updates refresh [--node NODE]", read="updates"),
+    _change("repair updates|update", "updates repair [NODE]", read="updates"),
+    _unsupported(f"backup run|start|stop|cancel|{_ALTER} !problem", NO_BACKUP, "backups [GUEST]"),
+    _unsupported(f"ceph restart|start|stop|leave|repair|{_ALTER}", NO_STORAGE_EDIT, "ceph"),
+    _unsupported(f"replication run|start|stop|{_ALTER}", NO_STORAGE_EDIT, "replication [GUEST]"),
+    _change(f"unlock {_GUEST}", "guest unlock [GUEST]", read="guests [GUEST]"),
+    _change(f"lock remove|repair {_GUEST}", "guest unlock [GUEST]", read="guests [GUEST]"),
+    _change("recover NODE", "recover NODE", read="impact NODE"),
+    _change("recover guest|node|down !GUEST", "recover", read="impact"),
+    _change("return NODE !GUEST", "return NODE", read="nodes NODE"),
+    _change("back NODE migrate|enter|start|run !GUEST", "return NODE", read="nodes NODE"),
+    _change("migrate GUEST !storage", "guest migrate GUEST [TARGET]", read="guests GUEST"),
+    _change("drain !GUEST !storage !log", "evacuate [SOURCE] [--to OTHER]", read="impact [SOURCE]"),
+    _change("migrate SOURCE guest|all|down !object", "evacuate SOURCE [--to OTHER]", read="impact SOURCE"),
+    _unsupported("GUEST stop force", NO_FORCED_STOP, "guest shutdown GUEST"),
+    _unsupported("GUEST reset", NO_FORCED_STOP, "guest reboot GUEST"),
+    _change(f"restart {_GUEST} !object", "guest reboot [GUEST]", read="guests [GUEST]"),
+    _change(f"stop {_GUEST} !object", "guest shutdown [GUEST]", read="guests [GUEST]"),
+    _change(f"start {_GUEST} !create !object", "guest start [GUEST]", read="guests [GUEST]"),
+    _change("return GUEST", "guest start GUEST", read="guests GUEST"),
+    _unsupported(f"{_ALTER} {_GUEST}", NO_GUEST_EDIT),
+    _unsupported(f"{_ALTER}|migrate storage", NO_STORAGE_EDIT, "storage"),
+    _change("migrate NODE !guest !object", "evacuate SOURCE [--to OTHER]", read="impact NODE"),
+    _change("migrate", "guest migrate", read="guests"),
+    _change("update NODE !object !GUEST", "update NODE", read="updates --node NODE"),
+    _change("updates install|run|start|enter NODE", "update NODE", read="updates --node NODE"),
+    _change(f"restart NODE {_NOT_A_PART} !pmxcfs", "reboot NODE", read="impact NODE"),
+    _change(f"restart node|all|cluster {_NOT_A_PART} !pmxcfs", "reboot", read="impact"),
+    _unsupported(f"stop NODE {_NOT_A_PART}", NO_POWER, "impact NODE", "evacuate NODE"),
+    _unsupported(f"start|stop NODE|node|cluster|all {_NOT_A_PART} !update !updates !create", NO_POWER),
+    _unsupported("restart|start|stop daemon|link|pmxcfs|ha", NO_SERVICE),
+    _unsupported("restart|start|stop object NODE", NO_SERVICE),
+    _change(f"remove NODE|node {_NOT_A_PART} !updates !version", "remove [NODE]", read="impact [NODE]"),
+    _change(f"reset NODE|node {_NOT_A_PART}", "reset [NODE]", read="nodes [NODE]"),
+    _change(f"add|join|create NODE|node {_NOT_A_PART}", "join [--node NODE]", read="diagnose join NODE"),
+    _change("add|join cluster", "join"),
+    _change("create|install cluster !updates", "wizard"),
+    _change(f"restart {_NOT_A_PART}", "reboot", "guest reboot", "daemon restart"),
+)
+
+READS = (
+    PhraseRule("ID", "requests ID"),
+    PhraseRule("audit", "audit [node:NODE] [since:SINCE]"),
+    PhraseRule("snooze", "snooze list"),
+    PhraseRule("past restart !GUEST !corosync !why", "history what:reboot [node:NODE] [since:SINCE]"),
+    PhraseRule("past update !need", "history what:update [node:NODE] [since:SINCE]"),
+    PhraseRule("who !ha !request !where !load !storage !down !quorum", "history [node:NODE] [since:SINCE]"),
+    PhraseRule("history !backup !task !replication !updates", "history [node:NODE] [since:SINCE]"),
+    PhraseRule("past alert", "history [node:NODE] [since:SINCE]"),
+    PhraseRule("request mine !updates", "requests mine"),
+    PhraseRule("request|approve !updates !update !task !restart !backup !migrate", "requests"),
+    PhraseRule("join NODE", "diagnose join NODE"),
+    PhraseRule("acme", "certs acme list"),
+    PhraseRule("cert why|problem", "diagnose certs"),
+    PhraseRule("cert|ca", "certs"),
+    PhraseRule("qdevice", "qdevice"),
+    PhraseRule("ceph", "ceph"),
+    PhraseRule("pmxcfs backup", "pmxcfs [--node NODE]"),
+    PhraseRule("config backup !GUEST", "pmxcfs [--node NODE]"),
+    PhraseRule("replication", "replication [GUEST] [--node NODE]"),
+    PhraseRule("backup !storage", "backups [GUEST] [--node NODE]"),
+    PhraseRule("storage !GUEST", "storage [--node NODE]"),
+    PhraseRule("task", "tasks [GUEST] [--node NODE]"),
+    PhraseRule("migrate|drain", "tasks [GUEST] [--node NODE]"),
+    PhraseRule("maintenance", "maintenance"),
+    PhraseRule("ha", "ha"),
+    PhraseRule("log GUEST", "tasks GUEST"),
+    PhraseRule("log !DAEMON", "corosync log [NODE]"),
+    PhraseRule("expected", "expected"),
+    PhraseRule("impact", "impact [NODE]"),
+    PhraseRule("quorum why|problem|down|not|repair", "diagnose quorum"),
+    PhraseRule("quorum", "status"),
+    PhraseRule("link !GUEST", "links"),
+    PhraseRule("corosync verify", "corosync lint"),
+    PhraseRule("corosync NODE why|problem|down|not", "diagnose corosync NODE"),
+    PhraseRule("corosync why|problem|down|not !config", "diagnose"),
+    PhraseRule("corosync status|where !config", "status"),
+    PhraseRule("corosync", "corosync"),
+    PhraseRule("updates|update|version !GUEST", "updates [--node NODE]"),
+    PhraseRule("GUEST why start|restart|stop|problem", "tasks GUEST"),
+    PhraseRule("GUEST", "guests GUEST"),
+    PhraseRule("guest|lock", "guests [--node NODE]"),
+    PhraseRule("where NODE !status", "guests --node NODE"),
+    PhraseRule("DAEMON|webui|daemon|pmxcfs", "diagnose"),
+    PhraseRule("config", "corosync"),
+    PhraseRule("restart NODE past", "history node:NODE"),
+    PhraseRule("why|problem|alert|repair", "diagnose"),
+    PhraseRule("restart", "updates [--node NODE]"),
+    PhraseRule("picture", "status --picture"),
+    PhraseRule("NODE", "nodes NODE"),
+    PhraseRule("node|load", "nodes"),
+    PhraseRule("wizard", offers=("wizard",)),
+    PhraseRule("help", "help"),
+    PhraseRule("SINCE past", "history since:SINCE"),
+    PhraseRule("status|down|cluster|CLUSTER", "status"),
+    PhraseRule("where !UNKNOWN", "guests"),
+    PhraseRule("ask|all|verify !UNKNOWN", "status"),
+)

@@ -1,0 +1,159 @@
+"""The English, French and shell words for each concept that the rules use.
+
+Words are lowercase, singular and without accents. `_` joins the words of an expression, which hides the meanings of
+its parts. A final `*` matches any ending. A word may stand for several concepts.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+# What to do. Only an obvious typo of these words counts.
+VERBS: Mapping[str, str] = {
+    "restart": "restart* reboot* bounce kick cycle power_cycle recycle redemarr* relanc* reamorc*",
+    "start": "start boot boot_up bring_up spin_up fire_up power_on power_up poweron turn_on switch_on wake launch "
+    "demarrer demarre demarrez allum* rallum* lancer lance",
+    "stop": "stop shutdown shut shut_down shutting_down halt poweroff power_off power_down turn_off switch_off kill "
+    "take_down bring_down arreter arrete arretez arret eteindre eteins eteignez couper coupe stopper stoppe tuer",
+    "migrate": "migrat* move moving moved relocate send migrer migre migrez deplac* bouge* bascul* transfer*",
+    "drain": "drain* evacu* empty vacate migrateall clear_out vider vide videz liberer",
+    "update": "update updated updating upgrade upgraded upgrading patch patched patching patcher patche dist_upgrade "
+    "full_upgrade pveupgrade mettre_a_jour mets_a_jour met_a_jour mettez_a_jour mis_a_jour upgrader updater",
+    "install": "install apply setup set_up deploy configure installer installe appliqu* configurer",
+    "refresh": "refresh apt_update apt_get_update pveupdate rafraich* actualis* updatecerts",
+    "reload": "reload recharg*",
+    "renew": "renew* regenerat* reissue rotate renouvel* regener*",
+    "unlock": "unlock* unstick deverrouill* debloqu*",
+    "remove": "remove removed delete deleted destroy drop delnode decommission* decom retire evict kick_out rm purge "
+    "get_rid retirer supprim* enlev* detrui* virer vire efface*",
+    "reset": "reset reinitialis*",
+    "add": "add added ajout*",
+    "join": "join joined joining rejoin* addnode",
+    "create": "create make build provision new clone creer cree creez nouveau nouvel nouvelle cloner construire",
+    "edit": "edit change set resize grow expand extend increase raise lower bump decrease modify rename attach tune "
+    "modifi* editer changer agrandi* augment* redimensionn* renomm* regler",
+    "enter": "enter enable put begin place activate entrer activer active mettre mets met passer passe",
+    "leave": "leave exit disable end finish done out out_of deactivate quitter sortir sors sort fin terminer "
+    "desactiv* enleve*",
+    "return": "return bring_back put_back back_in_service back_into_service in_service undrain uncordon rapatri* "
+    "en_service ramen* remettre remets",
+    "recover": "recover* rescue failover fail_over recuper*",
+    "restore": "restore* restoring rollback roll_back revert qmrestore restaur*",
+    "repair": "repair fix resume dpkg_configure repar* corrig*",
+    "disarm": "disarm* pause suspend freeze desarm* suspendre geler",
+    "arm": "arm rearm* resume unfreeze armer",
+    "cancel": "cancel* abort withdraw undo never_mind nevermind annul* abandon*",
+    "deny": "deny reject decline refuser refuse rejet*",
+    "approve": "approve lgtm sign_off approuver approuve valider valide",
+    "ack": "ack acknowledg* on_it im_on_it looking_into acquitt* je_m_en_occupe je_prends pris_en_compte",
+    "snooze": "snooze mute silence quiet shut_up hush ignore suppress stop_alerting stop_spamming sourdine taire "
+    "silencieux ignorer",
+    "unsnooze": "unsnooze unmute unsilence",
+    "test": "test tester teste",
+    "export": "export* csv download telecharg*",
+    "verify": "verify validate lint integrity tamper* valid verifi* integrite syntax",
+    "run": "run take trigger do_a faire fais fait_une back_up sauvegarder",
+}
+# What it is about.
+TOPICS: Mapping[str, str] = {
+    "status": "status state health healthy ok okay fine good alive overview summary sitrep dashboard look looking "
+    "doing going up_and_running green stat st ping online info information detail describe etat statut sante ca_va va "
+    "vont resume_du bilan apercu en_ligne roule marche fonctionne operational happy situation how_are how_is hows",
+    "problem": "problem issue wrong broken broke error fail* trouble* diagnos* diag debug doctor investigate warning "
+    "red outage fire happening going_on matter sick unhealthy degraded slow weird bad critical healthcheck health_check "
+    "not_working probleme souci erreur panne echec echou* casse cloche ne_va_pas va_pas marche_pas se_passe anomalie "
+    "lent rame depann* avertissement rouge ko",
+    "down": "down dead die died dying offline unreachable crash* gone lost lose losing loss missing stopped off grey "
+    "gray question_mark not_running not_responding unresponsive hung hang* frozen fenced mort meurt hors_ligne hs "
+    "injoignable tomb* perd* perte plant* eteint eteinte arretee repond_pas repond_plus ko",
+    "alert": "alert alarm incident notification page paged paging alerte alarme",
+    "node": "node host server member membership hypervisor box noeud hote serveur membre hyperviseur",
+    "load": "uptime load cpu ram memory mem free top htop busy utilization utilisation resource charge memoire "
+    "ressource overloaded swap ip address adresse time_sync ntp clock chrony* timedatectl horloge",
+    "cluster": "cluster grappe datacenter pvecm prod production infra",
+    "guest": "guest vm ct lxc container qemu kvm vmid virtual_machine machine qm pct workload instance invite "
+    "conteneur machine_virtuelle",
+    "where": "where which_node which_host what_node what_host locate location find hosted hosting live running runs "
+    "whats_on what_is_on ou_est ou_sont ou_se ou_tourne quel_noeud tourne tournent trouve* heberg*",
+    "storage": "storage disk space full capacity datastore zfs zpool lvm lvs vgs pvs thin df nfs iscsi cifs pvesm "
+    "lsblk volume filesystem mount mounted room smart smartctl scrub pool stockage disque espace plein pleine sature* "
+    "capacite de_place de_la_place la_place",
+    "ceph": "ceph osd pg mon mgr mds rbd rados cephfs pveceph noout placement_group rebalanc* backfill*",
+    "backup": "backup backed backed_up back_up vzdump pbs dump proxmox_backup_client unprotected sauvegard* "
+    "restore_point",
+    "replication": "replica* repl pvesr sync synced zsync repliq* synchro* rpo",
+    "task": "task job tache upid",
+    "updates": "updates upgrades patches package upgradable upgradeable outdated out_of_date up_to_date apt apt_get "
+    "dpkg cve security repo repository mise_a_jour mises_a_jour maj a_jour paquet correctif securite depot pveupdate",
+    "version": "version pveversion kernel uname release noyau",
+    "cert": "cert certificate ssl tls x509 expir* openssl https certif* updatecerts",
+    "acme": "acme letsencrypt lets_encrypt",
+    "ca": "root_ca cluster_ca the_ca autorite",
+    "ha": "ha high_availability ha_manager crm lrm watchdog fencing haute_dispo* pve_ha_lrm pve_ha_crm master",
+    "quorum": "quorum quorate inquorate vote split_brain splitbrain read_only readonly quorumtool lecture_seule",
+    "expected": "expected attendu",
+    "qdevice": "qdevice qdev qnetd q_device witness tiebreaker tie_breaker arbiter arbitre temoin corosync_qdevice",
+    "corosync": "corosync totem token cmapctl",
+    "link": "link ring ring0 ring1 link0 link1 knet network networking latency mtu flap* packet connectivity cfgtool "
+    "nic lien anneau reseau latence",
+    "log": "log journal journalctl journaux syslog dmesg tail",
+    "config": "config conf configuration setting parametre",
+    "pmxcfs": "pmxcfs etc_pve config_db cluster_config cluster_configuration config_du_cluster",
+    "maintenance": "maintenance maint cordon node_maintenance",
+    "daemon": "daemon service systemctl demon",
+    "webui": "gui ui webui web_ui web_interface webgui web_gui interface_web interface 8006 proxy",
+    "request": "request approval pending waiting awaiting queue queued outstanding open_request to_approve approver "
+    "demande approbation attente validation a_valider a_approuver",
+    "history": "history changed changes happened recent recently activity timeline changelog touched did_what "
+    "historique changement s_est_passe activite fait_quoi dernieres_action last_action",
+    "audit": "audit ledger audit_log audit_trail trail registre journal_d_audit",
+    "impact": "impact what_if blast_radius survive tolerate afford redundan* spof n_1 consequence what_happens "
+    "happens_if would_happen what_breaks se_passe_t_il_si se_passe_si et_si surviv* risk risque",
+    "help": "help command usage manual doc documentation what_can_you_do what_can_i_do what_do_you_do who_are_you "
+    "hello hi hey menu option aide commande bonjour salut sais_tu_faire peux_tu_faire tu_sais_faire",
+    "lock": "lock locked stuck verrou* bloque*",
+    "wizard": "wizard assistant",
+    "picture": "picture diagram topology map graph draw schema topologie dessin",
+    # Outside the bot's scope.
+    "snapshot": "snapshot snap listsnapshot delsnapshot instantane cliche",
+    "console": "console shell ssh vnc novnc terminal spice exec",
+    "user": "user password passwd permission acl role pveum 2fa tfa ldap api_token account utilisateur mot_de_passe "
+    "droit compte",
+    "firewall": "firewall iptables nftables port vlan bridge sdn pare_feu parefeu",
+    "hardware": "ipmi idrac ilo bmc temperature fan bios firmware iso template subscription license licence",
+}
+# How it is said.
+MOODS: Mapping[str, str] = {
+    "ask": "what whats which where wheres why is are isnt arent does any anything anyone show list display view see get "
+    "check tell how_many how_much has have status state needed required available quel quelle quoi ou_est "
+    "pourquoi combien est_il est_elle est_ce_que est_ce_qu y_a_t_il il_y_a affich* montr* liste lister voir etat "
+    "statut dispo disponible",
+    "why": "why how_come cause reason pourquoi",
+    "past": "who when did was were last yesterday ago rebooted restarted updated upgraded patched migrated moved removed "
+    "deleted added joined approved denied requested qui quand hier dernier derniere mis_a_jour",
+    "who": "who whom qui",
+    "whatif": "can_i can_we could_i could_we should_i should_we may_i safe safely ok_to okay_to ready possible dry_run "
+    "dryrun simulate preview plan what_if if_i if_we happens_if what_happens would_happen puis_je peut_on on_peut "
+    "je_peux est_ce_que_je_peux sans_risque simul* si_je si_on si_j et_si se_passe_t_il_si pret prete",
+    "howto": "how_do how_to how_can how_would explain syntax help comment_faire comment_on comment_je explique* aide",
+    "polite": "please pls plz can_you could_you would_you will_you peux_tu pouvez_vous tu_peux stp svp",
+    "need": "need needing needed require* pending besoin doit doivent necessaire faut_il requis",
+    "not": "dont do_not never cant cannot wont not doesnt didnt unable pas jamais impossible",
+    "all": "all everything every everyone whole entire everywhere tout tous toute partout",
+    "mine": "my mine mes ma mon_dernier",
+    "back": "back",
+    "force": "force forced hard kill forcer",
+}
+# Words that carry no meaning here, and so are neither names nor typos.
+FILLER = (
+    "a an the of on in at to for from into onto with without and or but so as by about be been being am it its this "
+    "that these those there theres here i im me we us our you your they them do doing now right currently current just "
+    "still again yet too very really some someone something much many more most how up over than then if no yes can "
+    "could should would will want wanna like let lets go give got gimme thanks thank asap quick quickly today tonight "
+    "night morning week weekend month day hour minute left used use using mode sudo pve proxmox bot one each per other "
+    "else next first long old soon latest work working worked seem keep away live_migration since until after before "
+    "le la les l un une des du de d au aux en sur dans pour par avec sans et ou mais donc ce cet cette ces c ca cela "
+    "est sont suis a ai as ont ete il elle ils elles on je j tu nous vous me moi te t se s y ne n qu que qui comment "
+    "son sa ses notre nos votre vers depuis bien plus encore deja maintenant actuel* merci veux voudrais faut reste "
+    "restant* aujourd hui nuit matin soir semaine mois jour heure cours si peu trop tres quelque chose bientot"
+)
