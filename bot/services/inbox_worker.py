@@ -22,6 +22,7 @@ from bot.approvals.requirements import (
     missing_approvals,
 )
 from bot.commands.gather import OutputDigest
+from bot.commands.phrases.answer import answer_line, answer_script_line
 from bot.commands.plan_format import package_changes
 from bot.commands.processor import CollectorHook, CommandProcessor
 from bot.commands.result import Proposal, Response
@@ -159,11 +160,12 @@ class CommandHandler:
         except UserError as refused:
             return Response(command.line, refusal=refused.text), stranger, EventType.COMMAND_REFUSED
         try:
-            answer = (
-                self._handle_interaction(command)
-                if command.act
-                else self.workflow.process(command.line, who, command.channel, track)
-            )
+            if command.act:
+                answer = self._handle_interaction(command)
+            elif command.via == "cli":
+                answer = answer_script_line(self.workflow, command.line, who, command.channel, track)
+            else:
+                answer = answer_line(self.workflow, command.line, who, command.channel, track)
         except Exception:
             log.exception("command failed", **command.names)
             return _internal_error(command), who, EventType.COMMAND_FAILED

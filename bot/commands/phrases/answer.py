@@ -31,9 +31,11 @@ def answer_line(
     return replace(answer, outputs=(*asker.outputs, *answer.outputs))
 
 
-def answer_script_line(processor: CommandProcessor, line: str, who: User, channel: str | None = None) -> Response:
+def answer_script_line(
+    processor: CommandProcessor, line: str, who: User, channel: str | None = None, track: CollectorHook | None = None
+) -> Response:
     """Process a line from the shell. A phrase stays refused, so that a script's typo fails, but gets a suggestion."""
-    response = processor.process(line, who, channel)
+    response = processor.process(line, who, channel, track)
     if response.refusal is None or response.action is not None or response.is_incomplete:
         return response
     meaning = interpret(line, processor.actions, processor.known_names(channel))

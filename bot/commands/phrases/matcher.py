@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from bot.cluster.pve.guest_selector import GuestSelector
 from bot.commands import parser
@@ -54,24 +54,22 @@ def interpret(
     text, *common = _COMMON_OPTION.split(_PAGER.sub("", line).strip().removeprefix(parser.SLASH), maxsplit=1)
     if len(line) > MAX_PHRASE_LENGTH or _SHELL_SYNTAX.search(text) or not "".join(text.split()).isprintable():
         return None
-    words = split_words(text)
-    if not words:
-        return Interpretation(("help",)) if text.strip() == "?" and "help" in actions else None
-    if translate_action(words)[0] in actions and _SYNTAX.search(text) and words[0] != "ceph":
+    text = "help" if text.strip() == "?" else text
+    first, *others = split_words(text) or [""]
+    has_action = translate_action([first])[0] in actions
+    if has_action and first != "ceph" and _SYNTAX.search(text):
         return None  # an attempt at the exact syntax, which the parser's message helps with
     try:
         tail, cluster = parser.split_line(f"--{common[0]}") if common else ([], None)
     except UserError:
         return None
-    if cluster is not None:
-        if not (name := known.cluster(cluster)):
-            return None
-        text = f"{text} {name}"
-    reading = read_phrase(text, known, guest_names)
-    if len(reading.values.get("CLUSTER", ())) > 1:
+    reading = read_phrase(f"{text} {cluster or ''}", known, guest_names)
+    if len(reading.values.get("CLUSTER", ())) > 1 or (cluster and not known.cluster(cluster)):
         return None
-    found = _Matcher(reading, actions, tuple(tail)).match()
-    return found if found and (found.reads or found.offers or found.note) else None
+    noise = {*reading.unknown, *reading.values.get("NUMBER", ()), *reading.values.get("IP", ())}
+    if has_action and others and all(noise.issuperset(word.split(".")) or word in noise for word in others):
+        return None  # a bad argument, which the parser has named
+    return _Matcher(reading, actions, tuple(tail)).match()
 
 
 def has_word_as_name(line: str, actions: Mapping[str, Action], known: KnownNames) -> bool:

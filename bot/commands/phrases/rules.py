@@ -77,10 +77,12 @@ ALWAYS = (
 
 # Apply to orders, and to questions about whether or how to do something.
 CHANGES = (
-    _change("unsnooze", "unsnooze", read="snooze list"),
-    _change("snooze !ha", "snooze"),
-    _change("stop|leave alert", "snooze"),
-    _change("ack", "ack"),
+    _change("unsnooze", "snooze end NODE", "snooze end GUEST"),
+    _change("snooze !ha !unsnooze", "snooze NODE", "snooze GUEST"),
+    _change("ack", "ack NODE", "ack GUEST"),
+    PhraseRule("snooze|unsnooze !ha", "snooze"),  # lists the problems, each with its button
+    PhraseRule("stop|leave alert", "snooze"),
+    PhraseRule("ack", "ack"),
     _unsupported("approve", NO_TYPED_APPROVAL, "requests [ID]"),
     _change("deny ID", "requests deny ID"),
     _change("stop ID", "requests stop ID"),
@@ -160,7 +162,8 @@ CHANGES = (
 READS = (
     PhraseRule("ID", "requests ID"),
     PhraseRule("audit", "audit [node:NODE] [since:SINCE]"),
-    PhraseRule("snooze", "snooze list"),
+    PhraseRule("snooze|unsnooze", "snooze"),
+    PhraseRule("ack", "ack"),
     PhraseRule("past restart !GUEST !corosync !why", "history what:reboot [node:NODE] [since:SINCE]"),
     PhraseRule("past update !need", "history what:update [node:NODE] [since:SINCE]"),
     PhraseRule("who !ha !request !where !load !storage !down !quorum", "history [node:NODE] [since:SINCE]"),

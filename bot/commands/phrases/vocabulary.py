@@ -45,8 +45,8 @@ VERBS: Mapping[str, str] = {
     "cancel": "cancel* abort withdraw undo never_mind nevermind annul* abandon*",
     "deny": "deny reject decline refuser refuse rejet*",
     "approve": "approve lgtm sign_off approuver approuve valider valide",
-    "ack": "ack acknowledg* on_it im_on_it looking_into acquitt* je_m_en_occupe je_prends pris_en_compte",
-    "snooze": "snooze mute silence quiet shut_up hush ignore suppress stop_alerting stop_spamming sourdine taire "
+    "ack": "ack acked acknowledg* on_it im_on_it looking_into acquitt* je_m_en_occupe je_prends pris_en_compte",
+    "snooze": "snooz* mute muted silenced silence quiet shut_up hush ignore suppress stop_alerting stop_spamming sourdine taire "
     "silencieux ignorer",
     "unsnooze": "unsnooze unmute unsilence",
     "test": "test tester teste",
