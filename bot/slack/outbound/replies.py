@@ -33,6 +33,7 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
     understood = [block_kit.context(answer.understood.render(who.language))] if answer.understood else []
     blocks = [
         *_render_response(answer, asked, who.language),
+        *(block for line in answer.offers for block in block_kit.command_button(line, "", who.language)),
         *follows,
         *understood,
         block_kit.context(_footer_text(answer, asked)),
@@ -63,6 +64,8 @@ def _render_response(answer: Response, command: InboundCommand, language: Langua
         return render_report(answer.report, language, answer.cluster or "")
     if answer.refusal is None and answer.said is not None:
         return block_kit.headline(Severity.NOTE, answer.said, language)
+    if answer.offers and answer.refusal is not None:
+        return block_kit.headline(Severity.NOTE, answer.refusal, language)
     if answer.is_incomplete and len(command.line) <= VALUE_MAX:
         return [
             *block_kit.headline(Severity.NOTE, INCOMPLETE.format(line=truncate(command.line, 60)), language),
