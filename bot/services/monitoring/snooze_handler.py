@@ -176,7 +176,7 @@ def _event(kind: EventType, who: User, snoozes: Sequence[Snooze], **detail: Json
 
 
 def _applies(snooze: Snooze, finding: Finding) -> bool:
-    """A finding into which symptoms were folded has their severity, which says nothing about the cause's own."""
+    """Ignore the severity of a finding into which symptoms were folded: it may be theirs."""
     level = snooze.level if symptom_codes(finding) else finding.level
     return any(snooze.covers(about, level) for about in snapshot.issue_keys(finding))
 
