@@ -2,18 +2,21 @@
 
 from __future__ import annotations
 
+from dataclasses import asdict
 from pathlib import Path
 
-from sqlalchemy import Engine
+from sqlalchemy import Engine, insert
 
 from bot.approvals.messages import InboundCommand
 from bot.approvals.repository import RequestUpdate
 from bot.approvals.request import Progress, StepRun, Trigger
+from bot.core.action import Severity
 from bot.core.events import Event, EventType
 from bot.core.identity import Account
 from bot.core.names import Secret
 from bot.ledger.checkpoint import Signer
 from bot.ledger.formats.cursor import FeedCursor
+from bot.services.monitoring.snoozes import SNOOZE, Snooze
 from bot.store import (
     SignedExport,
     SqlAnchoring,
@@ -26,6 +29,8 @@ from bot.store import (
     SqlSnapshotRepository,
     open_engine,
 )
+from bot.store.db import tables
+from bot.store.db.engine import write_tx
 from bot.store.ledger.archives import hash_file
 from bot.store.ledger.retention import SqlPruning
 from tests.store.conftest import now_us
@@ -39,6 +44,9 @@ def fill(url: str) -> None:
     record_activity(engine)
     SqlSnapshotRepository(engine, now_us).take("prod", 0)
     SqlDrafts(engine, now_us).put(Account("T1", "U1"), "prod", "a choice")
+    snooze = Snooze("prod", SNOOZE, "off pve04", "node.offline", Severity.WARNING, "alice", "café", 1, 2**52)
+    with write_tx(engine) as connection:
+        connection.execute(insert(tables.snooze).values(asdict(snooze)))
     engine.dispose()
 
 

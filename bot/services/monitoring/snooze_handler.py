@@ -186,9 +186,10 @@ def _with_marks(finding: Finding, marks: Sequence[Snooze]) -> Finding:
     if not marks:
         return finding
     is_partial = {one.about for one in marks} != {*snapshot.issue_keys(finding)}
-    notes = dict.fromkeys(
+    every = [
         FOR_SUBJECT.format(subject=" ".join(one.subjects), note=one.note) if is_partial else one.note for one in marks
-    )
+    ]
+    notes = {note.render("en"): note for note in every}.values()
     return replace(finding, text=join_texts((finding.text, *notes), "\n").with_code(finding.code))
 
 
