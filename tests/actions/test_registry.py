@@ -133,6 +133,10 @@ EXAMPLES = [
     Example(maintenance_helpers.ENTER, maintenance_helpers.facts()),
     Example(maintenance_helpers.LEAVE, maintenance_helpers.in_maintenance("vm:300")),
     *(Example(line, example_facts(line)) for line in PATCH_LINES),
+    *(
+        Example(line := f"daemon restart {unit} --node pve02", example_facts(line, stopped=[unit]))
+        for unit in ("pvestatd", "pveproxy")
+    ),
     Example(REPAIR, example_facts(REPAIR, updated=OPENSSL, unfinished=OPENSSL)),
     *(Example(line, guest_helpers.gather_facts(line)) for line in guest_helpers.LINES),
     Example(recover_helpers.LINE, recover_helpers.gather_facts(recover_helpers.LINE)),

@@ -9,6 +9,7 @@ from hypothesis import strategies as st
 
 from bot.actions import load_actions
 from bot.actions.certs.acme.args import AcmeId, DirectoryUrl, DnsProvider, Domain, EmailAddress
+from bot.actions.daemon.facts import DaemonName
 from bot.actions.ha.args import RequestedState, ServiceId
 from bot.cluster.changes.join.facts import Peer
 from bot.cluster.conf.edit import KeyValue
@@ -220,6 +221,7 @@ EXAMPLES = {
     ServiceId: "vm:100",
     GuestSelector: "web01",
     RequestedState: "stopped",
+    DaemonName: "pvestatd",
 }
 
 

@@ -170,6 +170,7 @@ def dead_node(state, requested, **status):
             LocalGuests.ARGV: "/etc/pve/nodes/pve02/qemu-server/100.conf\n",
             GuestIndex.ARGV: "/etc/pve/nodes/pve02/qemu-server/100.conf:onboot: 1\n",
             GuestConfigs.argv("pve02"): "/etc/pve/nodes/pve02/qemu-server/100.conf:memory: 512\n",
+            GuestConfigs.argv("pve01", "pve02"): "/etc/pve/nodes/pve02/qemu-server/100.conf:memory: 512\n",
             RecoveryState.argv("pve02"): f"{'0' * 64}  pve02/qemu-server/100.conf\n",
         }.get(call.argv, failed_probes(call.argv[4:]) if call.argv[3:4] == ("paths",) else None)
         return None if stdout is None else CommandResult(call.node, 0, stdout)

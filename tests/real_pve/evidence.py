@@ -124,7 +124,7 @@ EVIDENCE = {
     "Ceph": CephRecording(),
     "CephNode": CephRecording(CephNode.argv(NODE)),
     "CephOsdMap": CephRecording(),
-    "CephPlacementGroups": Source("ceph", "main", ("src/mgr/DaemonServer.cc", "src/osd/osd_types.cc")),
+    "CephPlacementGroups": Source("ceph", "a0c7714f0fc0", ("src/mgr/DaemonServer.cc",)),
     "CephQuorum": CephRecording(),
     "CephStatus": CephRecording(),
     "CertificateTexts": HEALTHY,

@@ -13,6 +13,7 @@ from bot.cluster.host.identity import Identity
 from bot.cluster.host.services import COROSYNC, HA_UNITS, PMXCFS, RESTARTABLE, RestartableDaemons, Service
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_metrics import NodeMetrics
+from bot.cluster.quorum.quorumtool import Quorum
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, truncate
@@ -44,6 +45,7 @@ class Facts:
     members: PerNode[Members]
     metrics: PerNode[NodeMetrics]
     clocks: PerNode[Clock]
+    quorum: PerNode[Quorum]
     log: PerNode[DaemonLog] = NOT_QUERIED
     served: PerNode[ServedCertificate] = NOT_QUERIED
 

@@ -8,6 +8,7 @@ from bot.actions.daemon import report, script
 from bot.actions.daemon.facts import Args, Facts
 from bot.cluster.changes.guards import build_guard, require_hostname
 from bot.cluster.host.services import PVESTATD, Service
+from bot.cluster.quorum.votes import unchanged_votes
 from bot.core.action import Change, Finding, Json, Severity, Step, blocker
 from bot.core.i18n import Text
 
@@ -87,5 +88,6 @@ CHANGE: Change[Args, Facts] = Change(
     plan=plan,
     preconditions=preconditions,
     undo=lambda _args, _facts: UNDO,
+    votes=lambda _args, facts: unchanged_votes(facts.quorum),
     failure_report=report.failure_report,
 )

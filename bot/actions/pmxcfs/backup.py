@@ -13,7 +13,7 @@ from bot.cluster.host.root_disk import RootDisk
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.pmxcfs_archives import DIRECTORY, Archive
 from bot.cluster.quorum.quorumtool import Quorum
-from bot.cluster.quorum.votes import as_votes
+from bot.cluster.quorum.votes import unchanged_votes
 from bot.core.action import (
     ApprovedPreconditions,
     Change,
@@ -106,9 +106,7 @@ def preconditions(_args: Args, facts: Facts) -> dict[str, Json]:
 
 
 def predict_votes(_args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
-    views = [answer.view for answer in facts.quorum.by_node.values() if answer.view]
-    now = as_votes(max(views, key=lambda view: (view.quorate, view.total))) if views else None
-    return now, now
+    return unchanged_votes(facts.quorum)
 
 
 def report(args: Args, before: Facts, after: Facts) -> Report:

@@ -6,9 +6,9 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 
 from bot.cluster.conf.model import CorosyncConf
-from bot.cluster.quorum.quorumtool import QdeviceVotes, QuorumView
+from bot.cluster.quorum.quorumtool import QdeviceVotes, Quorum, QuorumView
 from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import Votes
+from bot.core.action import PerNode, Votes
 from bot.core.names import NodeName
 
 _MAX_DISTANCE = 200  # bounds the predictions, since vote counts can reach 2 ** 32
@@ -144,3 +144,10 @@ def votes_without(views: ClusterViews, node: NodeName) -> Votes | None:
     return replace(
         as_votes(view), present=left, quorate=quorate, survives=count_tolerated_failures(others, view.needed)
     )
+
+
+def unchanged_votes(quorum: PerNode[Quorum]) -> tuple[Votes | None, Votes | None]:
+    """Return the votes before and after a change that does not affect them."""
+    views = [answer.view for answer in quorum.by_node.values() if answer.view]
+    now = as_votes(max(views, key=lambda view: (view.quorate, view.total))) if views else None
+    return now, now

@@ -112,10 +112,11 @@ def with_ha_and_ceph():
     return _with_ha_and_ceph().copy()
 
 
-def example_facts(line, **packages):
-    """Return the facts for a command on a cluster named pve-lab. `packages` describes pve02."""
+def example_facts(line, stopped=(), **packages):
+    """Return the facts for a command on a cluster named pve-lab. The other arguments describe pve02."""
     day = PatchDay(replace(PLAIN, layout=replace(PLAIN.layout, cluster="pve-lab", ceph=NODES)))
     day.change_packages("pve02", **packages)
+    day.change(stopped=frozenset(("pve02", unit) for unit in stopped))
     command = parse(line, load_actions())
     collector = FactCollector(SimulatedNodes(day.cluster))
     return collector.gather(command.verb.facts, lambda facts: command.verb.followup_reads(command.args, facts))

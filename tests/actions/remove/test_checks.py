@@ -219,7 +219,8 @@ def test_evacuate_is_not_suggested_for_a_dead_node() -> None:
     facts = gather_facts({("pve01", FILES): "/etc/pve/nodes/pve05/lxc/7.conf\n"})
     (found,) = (each for each in findings(facts) if each.code == "remove.has-guests")
     assert found.fix is not None
-    assert "/pve-cluster" not in found.fix.render("en")
+    assert "evacuate" not in found.fix.render("en")
+    assert found.fix.render("en").endswith("/pve-cluster recover pve05")
 
 
 def test_unconfigured_node_cannot_be_probed() -> None:
