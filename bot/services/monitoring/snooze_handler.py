@@ -28,6 +28,7 @@ from bot.services.monitoring.snoozes import (
     SNOOZE,
     Snooze,
     SnoozeRepository,
+    code_of,
     command_for,
     note_for,
 )
@@ -153,7 +154,7 @@ def _select(words: Sequence[str], problems: Sequence[_Problem]) -> tuple[list[_P
 
 
 def _code(problem: HealthIssue | Snooze) -> str:
-    return problem.code if isinstance(problem, Snooze) else problem.text.code
+    return problem.code if isinstance(problem, Snooze) else code_of(problem)
 
 
 def _name(problem: HealthIssue | Snooze) -> str:

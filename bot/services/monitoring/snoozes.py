@@ -11,7 +11,7 @@ from bot.core.action import Json, Severity
 from bot.core.events import Event
 from bot.core.i18n import Text, join_texts
 from bot.core.timeparse import format_timestamp
-from bot.services.monitoring.snapshot import HealthIssue
+from bot.services.monitoring.snapshot import WATCHED, HealthIssue
 
 SNOOZE, ACK = "snooze", "ack"
 DEFAULT_DURATIONS = {SNOOZE: "1d", ACK: "4h"}
@@ -92,11 +92,17 @@ def note_for(issue: HealthIssue, snoozes: Iterable[Snooze]) -> Text | None:
     return join_texts(notes, ". ") if notes else None
 
 
+def code_of(issue: HealthIssue) -> str:
+    """Return the issue's finding code. One stored by an older release may have none, and gets a code of its kind."""
+    codes = [code for code, (kind, _names) in WATCHED.items() if kind == issue.kind]
+    return codes[0] if codes and issue.text.code not in codes else issue.text.code
+
+
 def command_for(kind: str, issues: Collection[HealthIssue]) -> str:
     """Return the command `kind`, such as `ack` or `ack end`, for the issues, or the first that fit in a form."""
     words: list[str] = []
     for issue in issues:
-        more = [*words, issue.text.code, *issue.subjects]
+        more = [*words, code_of(issue), *issue.subjects]
         if words and len(" ".join(more)) > MAX_PROBLEMS_LENGTH:
             break
         words = more

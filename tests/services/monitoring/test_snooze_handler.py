@@ -127,7 +127,7 @@ def test_report_only_gains_the_marks(site: Site, line: str) -> None:
     assert (after.level, after.headline) == (before.level, before.headline)
     assert [(one.code, one.level) for one in after.findings] == [(one.code, one.level) for one in before.findings]
     assert after.data.keys() - before.data.keys() == {"snoozes"}
-    assert after.data["findings"] == before.data["findings"]
+    assert all(after.data.get(key) == before.data.get(key) for key in ("findings", "problems"))
 
 
 def test_snooze_does_not_open_the_gates_of_a_change(site: Site) -> None:
@@ -138,7 +138,7 @@ def test_snooze_does_not_open_the_gates_of_a_change(site: Site) -> None:
     site.report(f"ack {codes}")
     after = site.run("reboot pve02 --dry-run")
     assert {("snooze", "margin"), ("snooze", "off pve03")} <= {*site.active()}
-    assert before.blocked and after.blocked
+    assert (before.blocked, after.blocked) == (True, True)
     assert words(after.report) == words(before.report)
 
 
@@ -173,6 +173,11 @@ def test_snooze_stops_applying_when_the_problem_worsens() -> None:
     assert not is_snoozed(replace(issue, level=Severity.BAD), [snooze])
     assert not is_snoozed(replace(issue, about="disk-full pve01"), [snooze])
     assert not is_snoozed(issue, [replace(snooze, kind="ack")])
+
+
+def test_button_names_a_problem_that_an_old_release_stored_without_a_code(site: Site) -> None:
+    site.report(command_for("ack", [HealthIssue("off pve04", Severity.WARNING, verbatim("off"))]))
+    assert site.active() == [("ack", "off pve04")]
 
 
 def test_button_of_a_large_incident_fits_in_the_form() -> None:
