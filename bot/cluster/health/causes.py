@@ -186,7 +186,8 @@ def _join_nodes(groups: list[_Group]) -> list[_Group]:
 
 def _fault(finding: Finding) -> tuple[object, ...] | None:
     """Return what identifies a fault apart from its node and time, or None if the finding must stay by itself."""
-    if finding.code not in _SHAREABLE or finding.command or len(finding.subject.nodes) != 1:
+    keeps_command = finding.command and finding.code != "service.not-running"
+    if finding.code not in _SHAREABLE or keeps_command or len(finding.subject.nodes) != 1:
         return None
     texts = (without_evidence(finding.text), *evidence_of(finding.text), *filter(None, [finding.fix]))
     return finding.code, finding.level, *(_rebind(text, node="", only="", at="", age="").render("en") for text in texts)
@@ -199,7 +200,7 @@ def _join(groups: list[_Group]) -> _Group:
         text, fix = (
             _rebind(each, node=", ".join(nodes), only="") if each else None for each in (cause.text, cause.fix)
         )
-        cause = replace(cause, text=text or cause.text, fix=fix, subject=replace(cause.subject, nodes=nodes))
+        cause = replace(cause, text=text or cause.text, fix=fix, command="", subject=replace(cause.subject, nodes=nodes))
     return _Group(cause, [group.cause for group in _join_nodes([_Group(symptom) for symptom in symptoms])])
 
 

@@ -13,12 +13,12 @@ from bot.core.names import NodeName
 from bot.core.timeparse import format_timestamp
 
 ORDER = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.NOTE, Severity.GOOD)
-# Code prefixes, from the whole cluster to guests, one node, and redundancy.
+# Code prefixes, from the whole cluster to a dead node, guests and data, part of a node, and redundancy.
 _IMPACT = (
     ("quorum.split-brain", "node.removed-returned", "guest.runs-twice"),
     ("quorum.lost", "quorum.blocked", "qdevice.vote-denied"),
+    ("ha.config-moved", "node.offline"),
     (
-        "ha.config-moved",
         "ha.master-",
         "ha.service-",
         "ha.recovery-",
@@ -29,7 +29,6 @@ _IMPACT = (
     ),
     ("quorum.no-margin",),
     (
-        "node.offline",
         "corosync.not-running",
         "corosync.stopped",
         "quorum.other-partition",
@@ -99,17 +98,22 @@ def rank_findings(findings: Iterable[Finding]) -> tuple[Finding, ...]:
 
 
 def _rank(finding: Finding) -> tuple[int, int, int]:
-    codes = (finding.code, *symptom_codes(finding))
+    return impact_rank(finding.level, finding.code, symptom_codes(finding))
+
+
+def impact_rank(level: Severity, code: str, symptoms: tuple[str, ...] = ()) -> tuple[int, int, int]:
+    """Return the sort key of reports and alerts, which puts the worst impact first."""
+    codes = (code, *symptoms)
     impact = next(
-        (rank for rank, kind in enumerate(_IMPACT) if any(code.startswith(kind) for code in codes)), len(_IMPACT)
+        (rank for rank, kind in enumerate(_IMPACT) if any(one.startswith(kind) for one in codes)), len(_IMPACT)
     )
-    level = Severity.WARNING if finding.code in _NOT_BROKEN_YET else finding.level
-    if finding.code.startswith(_PAST):
+    urgency = Severity.WARNING if code in _NOT_BROKEN_YET else level
+    if code.startswith(_PAST):
         impact = len(_IMPACT) + 1
     # A failure that has used up the margin puts the whole cluster at risk.
-    if "quorum.no-margin" in symptom_codes(finding):
-        level = Severity.BAD
-    return ORDER.index(level), impact, ORDER.index(finding.level)
+    if "quorum.no-margin" in symptoms:
+        urgency = Severity.BAD
+    return ORDER.index(urgency), impact, ORDER.index(level)
 
 
 def symptom_codes(finding: Finding) -> tuple[str, ...]:

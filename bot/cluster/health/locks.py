@@ -29,6 +29,7 @@ def check_backup_locks(index: GuestIndex | None, histories: Mapping[NodeName, Ta
             Severity.WARNING,
             STALE_LOCK.format(n=len(vmids), guests=abbreviate([*map(str, vmids)], 10), node=node),
             UNLOCK.format(n=len(vmids), vmid=vmids[0]),
+            command=f"guest unlock {vmids[0]}",
             subject=Subject((node,), tuple(vmids)),
         )
 

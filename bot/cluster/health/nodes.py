@@ -115,8 +115,9 @@ class NodeHealth:
             log = self.causes.daemon_log.by_node.get(node)
             if daemons and unit == daemons.first_failed and log and log.error:
                 text = DAEMON_FAILED.format(**text.values, line=log.error)
-            fix = self._daemon_fix(node, unit, service)
-            yield unit, Finding(level, text, fix.format(node=node, unit=unit), subject=Subject((node,)))
+            fix = self._daemon_fix(node, unit, service).format(node=node, unit=unit)
+            command = f"daemon restart {unit} --node {node}" if fix.values.get("only") else ""
+            yield unit, Finding(level, text, fix, command=command, subject=Subject((node,)))
 
     def _daemon_fix(self, node: NodeName, unit: str, service: Service) -> Text:
         if service.load == "masked":

@@ -54,7 +54,7 @@ def check_offline_nodes(views: ClusterViews) -> list[Finding]:
     # A node that responded is stopped or in another partition, which is reported separately.
     unreachable = [node for node in views.offline_nodes() if node not in views.quorum.by_node]
     return [
-        Finding(Severity.WARNING, OFFLINE.format(node=node), POWER.format(node=node), subject=Subject((node,)))
+        Finding(Severity.BAD, OFFLINE.format(node=node), POWER.format(node=node), subject=Subject((node,)))
         for node in unreachable
     ]
 

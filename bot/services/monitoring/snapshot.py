@@ -31,7 +31,7 @@ from bot.cluster.health import (
     storage,
 )
 from bot.cluster.health.coverage import NO_ANSWERS
-from bot.cluster.health.evidence import without_evidence
+from bot.cluster.health.evidence import impact_rank, without_evidence
 from bot.cluster.health.facts import quick_followups
 from bot.cluster.health.overview import OverviewFacts
 from bot.cluster.links import checks as links_checks
@@ -41,8 +41,8 @@ from bot.cluster.pveceph import health as ceph_health
 from bot.cluster.quorum import checks as quorum_checks
 from bot.cluster.quorum import qdevice_votes, views
 from bot.cluster.quorum.views import ClusterViews
-from bot.core.action import NOT_QUERIED, Finding, FollowupReads, NoArgs, PerNode, Severity
-from bot.core.i18n import Text, literal
+from bot.core.action import NOT_QUERIED, Finding, FollowupReads, NoArgs, PerNode, Severity, Subject
+from bot.core.i18n import Text, join_texts, literal
 
 STATUS, LINKS, CERTS = "status", "links status", "certs status"
 
@@ -95,6 +95,8 @@ class HealthIssue:
     Attributes:
         about: A key that is stable across polls: the kind, then the subjects, as in `link 0 pve01 pve02`.
         by: The command that reports it.
+        command: A command that fixes it, without the leading /pve-cluster.
+        subject: That of its finding. None if an earlier release stored the issue.
     """
 
     about: str
@@ -102,6 +104,24 @@ class HealthIssue:
     text: Text
     fix: Text | None = None
     by: str = STATUS
+    command: str = field(default="", kw_only=True)
+    subject: Subject | None = field(default=None, kw_only=True)
+
+    @property
+    def code(self) -> str:
+        return self.text.code
+
+    @property
+    def impact(self) -> tuple[int, int, int]:
+        """A sort key that puts the worst first, as in `diagnose` and `status`."""
+        return impact_rank(self.level, self.code)
+
+    @property
+    def is_severe(self) -> bool:
+        """Whether it cannot wait until morning: a Problem that is present, or a warning of an outage or data at risk."""
+        if self.level is Severity.BAD:
+            return self.kind != ENDS
+        return not _SEVERE_WARNINGS.isdisjoint((self.kind, self.about, self.code))
 
     @property
     def kind(self) -> str:
@@ -170,9 +190,10 @@ def decode_snapshot(text: str) -> HealthSnapshot:
 
 def decode_issue(document: dict[str, Any]) -> HealthIssue:
     fix = Text(**document["fix"]) if document["fix"] else None
-    return HealthIssue(
-        **{**document, "level": Severity(document["level"]), "text": Text(**document["text"]), "fix": fix}
-    )
+    stored = document.get("subject")
+    subject = stored and Subject(**{**stored, "nodes": tuple(stored["nodes"]), "guests": tuple(stored["guests"])})
+    level, text = Severity(document["level"]), Text(**document["text"])
+    return HealthIssue(**{**document, "level": level, "text": text, "fix": fix, "subject": subject})
 
 
 def build_snapshot(facts: Facts, at_us: int) -> HealthSnapshot:
@@ -256,9 +277,19 @@ def _distinct_issues(findings: Mapping[str, tuple[Finding, ...]], cluster: Clust
         for issue in _issues_from(reported, cluster):
             known = by_key.get(issue.about)
             # `status` repeats the Problems of the other commands, and `by` decides who may see an issue.
-            if known is None or (known.by == STATUS and known.text.code == issue.text.code):
+            if known is None or (known.by == STATUS and known.code == issue.code):
                 by_key[issue.about] = replace(issue, by=line)
-    return tuple(one for one in by_key.values() if by_key.keys().isdisjoint(_explanations(one.about)))
+            elif issue.kind == backups.AGE:
+                by_key[issue.about] = _combine(known, issue)
+    distinct = (one for one in by_key.values() if by_key.keys().isdisjoint(_explanations(one.about)))
+    return tuple(sorted(distinct, key=lambda issue: issue.impact))
+
+
+def _combine(first: HealthIssue, second: HealthIssue) -> HealthIssue:
+    """Join two findings on a node's backups, so that a failed one does not hide an overdue one."""
+    guests = {vmid for one in (first, second) if one.subject for vmid in one.subject.guests}
+    text = freeze_text(join_texts((first.text, second.text), ". ").with_code(first.code))
+    return replace(first, text=text, subject=replace(first.subject or Subject(), guests=tuple(sorted(guests))))
 
 
 def _explanations(about: str) -> Iterator[str]:
@@ -289,7 +320,10 @@ def _issues_from(findings: tuple[Finding, ...], cluster: ClusterViews) -> Iterat
             continue
         fix = freeze_text(finding.fix) if finding.fix else None
         for words in _key_words(finding, names, cluster):
-            yield HealthIssue(" ".join([kind, *words]), finding.level, freeze_text(text), fix)
+            about, subject = " ".join([kind, *words]), finding.subject
+            if "node" in names:
+                subject = replace(subject, nodes=tuple(node for node in subject.nodes if node in words))
+            yield HealthIssue(about, finding.level, freeze_text(text), fix, command=finding.command, subject=subject)
 
 
 def _key_words(finding: Finding, names: tuple[str, ...], cluster: ClusterViews | None) -> Iterator[tuple[str, ...]]:
@@ -352,6 +386,15 @@ CHECK_OF = {
     "io-error": "guests",
     **dict.fromkeys(("metadata", "metadata-full", "thin-pool", "zfs", "zfs-failed"), "pools"),
 }
+# Kinds, keys and finding codes.
+_SEVERE_WARNINGS = frozenset(
+    {
+        *(OFF, QUORUM, MARGIN, "forced", "files", views.UNREACHABLE.code),
+        *("ha-master", "ha-fence", "ha-recovery", "ha-error", "ha-stuck", "guests", "io-error"),
+        *("storage", "zfs", "ceph-unresponsive"),
+        *(f"{CEPH} {check}" for check in ("MON_DOWN", "OSD_DOWN", "OSD_HOST_DOWN", "PG_AVAILABILITY", "PG_DEGRADED")),
+    }
+)
 _KNOWN_TO_HA_MASTER = frozenset({"ha-fence", "ha-recovery"})
 _NODE, _FILE, _STORAGE, _POOL = ("node",), ("node", "file"), ("node", "storage"), ("node", "pool")
 _LINK, _END, _PAIR, _SIDE = ("link",), ("link", "node"), ("link", "a", "b"), ("link", "nodes")
