@@ -74,13 +74,18 @@ def check_dependencies(facts: ChangeFacts, needs: Dependencies, said: Iterable[F
     may_fence = needs.goes_down and bool(armed_nodes(facts.ha, facts.lrm, facts.clocks))
     found = []
     related = (one for one in registry.run(_CHECKS, facts) if not _is_elsewhere(one, facts, needs.node))
-    for finding in group_by_cause(one for one in related if _concerns(one, needs)):
+    for finding in group_by_cause(_for_card(one) for one in related if _concerns(one, needs)):
         if may_fence and _endangers_quorum(finding, needs.node):
             fix = join_texts(filter(None, (MAY_FENCE, finding.fix)), ". ")
             found.append(replace(finding, level=Severity.BAD, fix=fix, blocks=True))
         elif _is_serious(finding) and not _is_said(finding, own):
             found.append(replace(finding, level=Severity.WARNING, text=without_evidence(finding.text), blocks=False))
     return [*found, *_not_checked(facts, needs)]
+
+
+def _for_card(finding: Finding) -> Finding:
+    """Leave an offline node to the change's own checks, unless it has serious consequences."""
+    return replace(finding, level=Severity.WARNING) if finding.code == "node.offline" else finding
 
 
 def _with_storages(facts: ChangeFacts, ids: tuple[str, ...]) -> ChangeFacts:

@@ -9,8 +9,9 @@ import structlog
 
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Request, State
-from bot.commands.policy import Rule
+from bot.commands.policy import Rule, is_enabled
 from bot.commands.processor import Cluster
+from bot.core.action import Risk
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName
 from bot.core.time_windows import is_within
@@ -18,6 +19,7 @@ from bot.core.units import SECOND_US
 from bot.services.monitoring import snapshot
 from bot.services.monitoring.incidents import (
     Incident,
+    IncidentEntry,
     MonitorState,
     expected_issues,
     transition_events,
@@ -26,21 +28,29 @@ from bot.services.monitoring.incidents import (
 from bot.services.monitoring.node_impact import add_impacts
 from bot.services.monitoring.repository import MonitorLease, SnapshotRepository
 from bot.services.monitoring.run_effects import active_steps
-from bot.services.monitoring.snapshot import QUORUM, HealthSnapshot
+from bot.services.monitoring.snapshot import HealthIssue, HealthSnapshot, freeze_text
+from bot.services.monitoring.snoozes import Snooze, is_snoozed, note_for
 
 log = structlog.get_logger()
 STALE_AFTER_S = 120.0
 ENDED = (State.SUCCEEDED, State.FAILED, State.ABORTED, State.RECONCILED)
 MAX_RECENT_REQUESTS = 20
+_EARLIER_MESSAGES_MAX = 5
 
 
 @dataclass(frozen=True)
 class WatchSettings:
-    """The `[clusters.<name>.watch]` table. `hours` limits when new alerts are posted; "" means always."""
+    """The `[clusters.<name>.watch]` table.
+
+    Attributes:
+        hours: When minor findings are posted; "" means always.
+        mentions: The Slack IDs of the users and user groups that a severe alert mentions.
+    """
 
     channel: str
     every_s: float = 60
     hours: str = ""
+    mentions: tuple[str, ...] = ()
 
 
 IncidentNotifier = Callable[[str, str, Incident], str]
@@ -54,7 +64,8 @@ class HealthMonitor:
     Attributes:
         seen: Called after each poll.
         why: The error that currently blocks polling or alerting, by cluster.
-        rules: The policy, which decides what the alert for a dead node shows and offers.
+        rules: The policy, which decides what an alert shows and offers.
+        snoozes: Returns a cluster's unexpired snoozes and acknowledgements.
     """
 
     clusters: Mapping[ClusterName, Cluster]
@@ -66,6 +77,7 @@ class HealthMonitor:
     seen: Callable[[], object] = lambda: None
     why: dict[str, Text] = field(default_factory=dict)
     rules: Sequence[Rule] = ()
+    snoozes: Callable[[str], Sequence[Snooze]] = lambda _cluster: ()
 
     def refresh(self, name: ClusterName) -> None:
         """Replace a stale snapshot. Incidents are not updated, because that needs consecutive polls."""
@@ -96,14 +108,20 @@ class HealthMonitor:
             if self.snapshots.keep(lease, now, [*transition_events(lease.cluster, before, lease.memory)]):
                 self.seen()
                 memory = add_impacts(lease.memory, now, self.clusters[ClusterName(lease.cluster)], self.rules)
-                self._notify(replace(lease, memory=memory), watched)
+                self._notify(replace(lease, memory=_apply_snoozes(memory, self.snoozes(lease.cluster))), watched)
         finally:
             self.snapshots.release(lease)
 
     def _take_snapshot(self, name: ClusterName) -> HealthSnapshot:
         at_us = self.now_us()
         facts = self.clusters[name].background_collector().gather(snapshot.Facts, snapshot.followup_reads)
-        return snapshot.build_snapshot(facts, at_us)
+        built = snapshot.build_snapshot(facts, at_us)
+        return replace(built, troubles=tuple(self._without_disabled_fix(issue, name) for issue in built.troubles))
+
+    def _without_disabled_fix(self, issue: HealthIssue, cluster: ClusterName) -> HealthIssue:
+        action = issue.command.partition(" ")[0]
+        is_offered = any(is_enabled(action, risk, cluster, self.rules) for risk in Risk if risk is not Risk.READ)
+        return issue if is_offered else replace(issue, command="")
 
     def _evaluate(self, lease: MonitorLease, current: HealthSnapshot) -> MonitorLease:
         """Update the incidents, excusing the effects of a run in progress and issues that a plan predicted."""
@@ -128,18 +146,44 @@ class HealthMonitor:
     def _notify(self, lease: MonitorLease, watched: WatchSettings) -> None:
         """Post or update incident messages.
 
-        During quiet hours only a loss of quorum is posted. An incident that ends before it is posted is skipped.
+        During quiet hours only severe issues are posted. An incident that ends before it is posted is skipped.
         """
         is_quiet = bool(watched.hours) and not is_within(watched.hours, self.now_us())
         for incident in lease.memory.incidents:
-            waits = incident.over_us is not None or (is_quiet and not incident.has_open_issue(QUORUM))
-            if not incident.is_told and (incident.ts or not waits):
-                ts = self.notify(watched.channel, lease.cluster, incident)
-                lease = replace(
-                    lease, memory=_replace_incident(lease.memory, incident, replace(incident, ts=ts, is_told=True))
-                )
-                self.snapshots.keep(lease)
+            is_severe = any(issue.is_severe for issue in incident.unannounced)
+            if is_severe or (incident.unannounced and not is_quiet):
+                message = _as_new_message(incident, watched.mentions if is_severe else ())
+            elif incident.ts and not incident.is_told:
+                message = incident
+            else:
+                continue
+            for ts in message.earlier if message.over_us is not None else ():
+                self.notify(watched.channel, lease.cluster, replace(message, ts=ts))
+            told = replace(message, ts=self.notify(watched.channel, lease.cluster, message), is_told=True)
+            lease = replace(lease, memory=_replace_incident(lease.memory, incident, told))
+            self.snapshots.keep(lease)
         self.snapshots.keep(replace(lease, memory=_drop_resolved(lease.memory)))
+
+
+def _as_new_message(incident: Incident, mentions: tuple[str, ...]) -> Incident:
+    earlier = (*incident.earlier, incident.ts)[-_EARLIER_MESSAGES_MAX:] if incident.ts else ()
+    lines = tuple(replace(line, is_due=False) for line in incident.lines)
+    return replace(incident, lines=lines, ts="", mentions=mentions, earlier=earlier)
+
+
+def _apply_snoozes(memory: MonitorState, snoozes: Sequence[Snooze]) -> MonitorState:
+    incidents = []
+    for incident in memory.incidents:
+        lines = tuple(_with_snoozes(line, snoozes) if line.over_us is None else line for line in incident.lines)
+        incidents.append(replace(incident, lines=lines, is_told=incident.is_told and lines == incident.lines))
+    return replace(memory, incidents=tuple(incidents))
+
+
+def _with_snoozes(line: IncidentEntry, snoozes: Sequence[Snooze]) -> IncidentEntry:
+    own = [one for one in snoozes if not line.is_worse or one.since_us >= line.since_us]
+    note, is_silent = note_for(line.trouble, own), is_snoozed(line.trouble, own)
+    is_due = (line.is_due or line.is_snoozed) and not is_silent
+    return replace(line, note=freeze_text(note) if note else None, is_snoozed=is_silent, is_due=is_due)
 
 
 def _is_done(request: Request) -> bool:

@@ -8,6 +8,7 @@ from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
 from bot.approvals.repository import BOT
+from bot.cluster.backups.findings import CORRUPT, FAILED
 from bot.core.action import Json, Severity
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text
@@ -20,11 +21,22 @@ _RANK = (Severity.BAD, Severity.WARNING)
 
 @dataclass(frozen=True)
 class IncidentEntry:
-    """One issue in an incident. `over_us` is when it was resolved."""
+    """One issue in an incident.
+
+    Attributes:
+        over_us: When it was resolved.
+        is_worse: Whether it is a worse state of an issue that was open, so that earlier snoozes do not cover it.
+        note: Who snoozed or acknowledged it, and until when.
+        is_due: Whether its snooze has ended, so that it needs a new message.
+    """
 
     trouble: HealthIssue
     since_us: int
     over_us: int | None = None
+    is_worse: bool = field(default=False, kw_only=True)
+    note: Text | None = field(default=None, kw_only=True)
+    is_snoozed: bool = field(default=False, kw_only=True)
+    is_due: bool = field(default=False, kw_only=True)
 
 
 @dataclass(frozen=True)
@@ -46,6 +58,8 @@ class Incident:
         ts: The message's timestamp, or "" before it is posted.
         is_told: Whether the message is up to date.
         impacts: One for each of its nodes that is dead now.
+        mentions: The Slack IDs of the users and user groups that the message mentioned when it was posted.
+        earlier: The timestamps of its messages from before a snooze ended.
     """
 
     began_us: int
@@ -54,6 +68,14 @@ class Incident:
     ts: str = ""
     is_told: bool = False
     impacts: tuple[NodeImpact, ...] = ()
+    mentions: tuple[str, ...] = field(default=(), kw_only=True)
+    earlier: tuple[str, ...] = field(default=(), kw_only=True)
+
+    @property
+    def unannounced(self) -> list[HealthIssue]:
+        """The open issues that need a new message."""
+        open_lines = (line for line in self.lines if line.over_us is None and not line.is_snoozed)
+        return [line.trouble for line in open_lines if line.is_due or not self.ts]
 
     @property
     def over_us(self) -> int | None:
@@ -120,17 +142,23 @@ def update_incidents(
 ) -> MonitorState:
     """Apply a snapshot. An issue opens when seen twice in a row and resolves when absent twice in a row.
 
-    An excused issue does neither, because the run in progress may be causing or hiding it.
+    An excused issue does neither, because the run in progress may be causing or hiding it. An open issue that gets
+    worse opens again, in a new incident.
     """
-    opened = {
-        line.trouble.about: line.trouble for one in memory.incidents for line in one.lines if line.over_us is None
-    }
-    new = [issue for issue in sight.troubles if issue.about not in {*opened, *memory.meant}]
+    opened: dict[str, list[HealthIssue]] = {}
+    known = tuple(_complete(one, sight) for one in memory.incidents)
+    for line in (line for one in known for line in one.lines if line.over_us is None):
+        opened.setdefault(line.trouble.about, []).append(line.trouble)
+    new = [one for one in sight.troubles if one.about not in memory.meant and _is_news(one, opened.get(one.about, []))]
     unexpected = [issue for issue in new if issue.about not in meant and not is_excused(issue)]
-    missed = tuple(about for about, issue in opened.items() if not (sight.may_still_have(about) or is_excused(issue)))
+    missed = tuple(about for about, each in opened.items() if not (sight.may_still_have(about) or is_excused(each[-1])))
     resolved = set(missed) & set(memory.missed)
-    incidents = tuple(_resolve(one, resolved, sight) for one in memory.incidents)
-    confirmed = [IncidentEntry(one, memory.suspected[one.about]) for one in unexpected if one.about in memory.suspected]
+    incidents = tuple(_resolve(one, resolved, sight) for one in known)
+    confirmed = [
+        IncidentEntry(one, memory.suspected[one.about], is_worse=one.about in opened)
+        for one in unexpected
+        if one.about in memory.suspected
+    ]
     return MonitorState(
         sight.at_us,
         {one.about: sight.at_us for one in unexpected if one.about not in memory.suspected},
@@ -169,6 +197,28 @@ def transition_events(cluster: str, before: MonitorState, after: MonitorState) -
                 yield Event(kind, BOT, cluster, outcome=str(incident.level), detail=detail)
 
 
+def _complete(incident: Incident, snapshot: HealthSnapshot) -> Incident:
+    """Replace the open issues that an earlier release stored, which cannot be compared, with their current state."""
+    current = {issue.about: issue for issue in snapshot.troubles}
+    lines = tuple(
+        replace(line, trouble=current.get(line.trouble.about, line.trouble))
+        if line.over_us is None and line.trouble.subject is None
+        else line
+        for line in incident.lines
+    )
+    return replace(incident, lines=lines)
+
+
+def _is_news(issue: HealthIssue, reported: list[HealthIssue]) -> bool:
+    """Return whether an issue is more severe, or concerns more guests, than all the open ones with its key."""
+    if reported and issue.kind == "ha-fence":
+        return False  # fencing is the normal sequel of the wait that was reported
+    guests = {vmid for one in reported if one.subject for vmid in one.subject.guests}
+    is_wider = issue.subject is not None and not guests.issuperset(issue.subject.guests)
+    has_failed = issue.code in {FAILED.code, CORRUPT.code} - {one.code for one in reported}
+    return is_wider or has_failed or all(issue.impact < one.impact for one in reported)
+
+
 def _resolve(incident: Incident, over: Collection[str], snapshot: HealthSnapshot) -> Incident:
     if not any(line.over_us is None and line.trouble.about in over for line in incident.lines):
         return incident
@@ -193,7 +243,10 @@ def _add_entries(
 def _related_incident(incidents: tuple[Incident, ...], line: IncidentEntry) -> Incident | None:
     """Return the open incident that began when this issue was first seen, unless this issue is more severe."""
     last = next((one for one in incidents if one.began_us == line.since_us and one.over_us is None), None)
-    return last if last and rank(line.trouble.level) >= rank(last.level) else None
+    if last is None or line.is_worse or rank(line.trouble.level) < rank(last.level):
+        return None
+    alerted = [one.trouble for one in last.lines if not one.is_snoozed]
+    return last if any(one.is_severe >= line.trouble.is_severe for one in alerted) else None
 
 
 def _extend(incident: Incident, lines: list[IncidentEntry], verdict: Text) -> Incident:
@@ -209,9 +262,13 @@ def rank(level: Severity) -> int:
 
 def _decode_incident(document: dict[str, Any]) -> Incident:
     lines = tuple(
-        IncidentEntry(decode_issue(one["trouble"]), one["since_us"], one["over_us"]) for one in document["lines"]
+        IncidentEntry(
+            **{**one, "trouble": decode_issue(one["trouble"]), "note": one.get("note") and Text(**one["note"])}
+        )
+        for one in document["lines"]
     )
+    ids = {name: tuple(document.get(name, ())) for name in ("mentions", "earlier")}
     impacts = tuple(
         NodeImpact(**{**one, "text": one["text"] and Text(**one["text"])}) for one in document.get("impacts", ())
     )
-    return Incident(**{**document, "lines": lines, "verdict": Text(**document["verdict"]), "impacts": impacts})
+    return Incident(**{**document, **ids, "lines": lines, "verdict": Text(**document["verdict"]), "impacts": impacts})

@@ -12,15 +12,17 @@ from bot.core.action import Finding, Severity
 from bot.core.attachments import NavButton
 from bot.core.i18n import Language, Text, UserError, join_texts
 from bot.core.units import SECOND_US
-from bot.services.monitoring.incidents import Incident, IncidentEntry, rank
-from bot.services.monitoring.snapshot import MARGIN
+from bot.services.monitoring.incidents import Incident, IncidentEntry
+from bot.services.monitoring.snapshot import MARGIN, OFF
+from bot.services.monitoring.snoozes import ACK, SNOOZE, command_for
 from bot.slack.api.errors import BAD_BLOCKS, parse_failure
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block, Object
-from bot.slack.views.notification import shorten
+from bot.slack.views.notification import NOTIFICATION_MAX, shorten
 
 LINES_MAX = 20
 DEAD_NODES_MAX = 3
+_FIXES_MAX = 3
 DELETED = "message_not_found"
 
 
@@ -61,31 +63,70 @@ class IncidentPublisher:
 
 def render_incident(cluster: str, incident: Incident, language: Language) -> Object:
     """Return the text and blocks of an incident's message."""
-    lines = sorted(incident.lines, key=_sort_key)
-    impacts = [impact.text for impact in incident.impacts if impact.text] if incident.over_us is None else []
-    rest = lines[1:] if incident.over_us is None and not impacts else lines  # the first is the headline
+    lines, is_open = _ranked(incident), incident.over_us is None
+    impacts = [impact.text for impact in incident.impacts if impact.text] if is_open else []
+    leading = impacts if lines[0].trouble.kind == OFF else []
+    rest = lines[1:] if is_open and not leading else lines  # the first is the headline
     shown = block_kit.merge_rich_text(
-        [*_render_issues(rest, language), *block_kit.pairs(((CLUSTER_LABEL, incident.verdict),), language)]
+        [
+            *(
+                part
+                for text in ([] if leading else impacts[:DEAD_NODES_MAX])
+                for part in block_kit.title(text, language)
+            ),
+            *_render_issues(rest, language),
+            *block_kit.pairs(((CLUSTER_LABEL, incident.verdict),), language),
+        ]
     )
-    more = _buttons(cluster, incident) if incident.over_us is None else ()
-    blocks = [
-        *(
-            _render_impacts(cluster, impacts, lines[0], language)
-            or _render_headline(cluster, incident, lines[0], language)
-        ),
-        *shown,
-        *block_kit.navigation_buttons(more, language),
+    ongoing = [line for line in lines if line.over_us is None]
+    head = _render_impacts(cluster, leading, lines[0], language) or _render_headline(
+        cluster, incident, lines[0], language
+    )
+    buttons = [
+        *block_kit.navigation_buttons(_buttons(cluster, incident, ongoing) if is_open else (), language),
+        *block_kit.navigation_buttons(_snooze_buttons(cluster, ongoing), language),
     ]
-    text = block_kit.escape("\n".join(part.text for part in blocks))
-    return {"text": shorten(text), "blocks": [part.block for part in blocks]}
+    mentions = _render_mentions(incident.mentions if is_open else ())
+    # Mentions are the only markup. They come from the configuration, and are added after escaping.
+    markup = "".join(f"\n{part.text}" for part in mentions)
+    words = block_kit.escape("\n".join(part.text for part in (*head, *shown, *buttons)))
+    text = shorten(words, max(NOTIFICATION_MAX - len(markup), NOTIFICATION_MAX // 2)) + markup
+    return {"text": text, "blocks": [part.block for part in (*head, *shown, *mentions, *buttons)]}
 
 
-def _buttons(cluster: str, incident: Incident) -> tuple[NavButton, ...]:
+def _render_mentions(ids: tuple[str, ...]) -> list[Block]:
+    """Mention users and user groups, whose IDs start with S."""
+    if not ids:
+        return []
+    spans: list[Object] = []
+    for id_ in ids:
+        kind = "usergroup" if id_.startswith("S") else "user"
+        spans += [{"type": kind, f"{kind}_id": id_}, {"type": "text", "text": " "}]
+    markup = " ".join(f"<!subteam^{id_}>" if id_.startswith("S") else f"<@{id_}>" for id_ in ids)
+    return [block_kit.rich(*spans[:-1], text=markup)]
+
+
+def _snooze_buttons(cluster: str, ongoing: list[IncidentEntry]) -> tuple[NavButton, ...]:
+    """Offer Acknowledge for the issues that nobody has taken, and Snooze for those that still alert."""
+    offers = (
+        (ACKNOWLEDGE, ACK, [line.trouble for line in ongoing if line.note is None]),
+        (SNOOZE_LABEL, SNOOZE, [line.trouble for line in ongoing if not line.is_snoozed]),
+    )
+    return tuple(
+        NavButton(label, f"{command_for(kind, issues)} --cluster {cluster}", has_form=True)
+        for label, kind, issues in offers
+        if issues
+    )
+
+
+def _buttons(cluster: str, incident: Incident, ongoing: list[IncidentEntry]) -> tuple[NavButton, ...]:
     """Each runs with the permissions of the user who clicks it."""
     dead = incident.impacts[:DEAD_NODES_MAX]
+    fixes = [*dict.fromkeys(line.trouble.command for line in ongoing if line.trouble.command)][:_FIXES_MAX]
     commands = [
         *((IMPACT.format(node=one.node), f"impact {one.node}") for one in dead),
         *((RECOVER.format(node=one.node), f"recover {one.node}") for one in dead if one.offers_recover),
+        *((block_kit.COMMAND_LABEL.format(line=fix), fix) for fix in fixes),
         (DIAGNOSE, "diagnose"),
     ]
     return tuple(NavButton(label, f"{line} --cluster {cluster}") for label, line in commands)
@@ -98,9 +139,16 @@ def _render_impacts(cluster: str, impacts: list[Text], worst: IncidentEntry, lan
     return block_kit.headline(worst.trouble.level, ONGOING.format(cluster=cluster, what=what), language)
 
 
-def _sort_key(line: IncidentEntry) -> tuple[bool, int, bool]:
-    """Sort ongoing issues first, then by severity, then failures before the loss of quorum margin they caused."""
-    return line.over_us is not None, rank(line.trouble.level), line.trouble.about == MARGIN
+def _ranked(incident: Incident) -> list[IncidentEntry]:
+    """Sort by impact, with snoozed and then resolved issues last. Consequences follow the failure that caused them."""
+    causes = [line.trouble.impact for line in incident.lines if line.trouble.kind in {OFF, "qdevice"}]
+
+    def key(line: IncidentEntry) -> tuple[object, ...]:
+        follows = line.trouble.kind in {MARGIN, "ha-fence"} and bool(causes)
+        impact = max(line.trouble.impact, min(causes)) if follows else line.trouble.impact
+        return line.over_us is not None, line.is_snoozed, impact, follows
+
+    return sorted(incident.lines, key=key)
 
 
 def _render_headline(cluster: str, incident: Incident, worst: IncidentEntry, language: Language) -> list[Block]:
@@ -108,15 +156,26 @@ def _render_headline(cluster: str, incident: Incident, worst: IncidentEntry, lan
     if incident.over_us is None:
         issue = worst.trouble
         head = block_kit.headline(issue.level, ONGOING.format(cluster=cluster, what=issue.text), language)
-        return [*head, *block_kit.next_steps((issue.fix,) if issue.fix else (), language)]
+        return [*head, *block_kit.next_steps((issue.fix,) if issue.fix else (), language), *_note(worst, language)]
     lasted = _minutes(incident.over_us - min(line.since_us for line in incident.lines))
     return block_kit.headline(Severity.GOOD, RECOVERED.format(cluster=cluster, minutes=lasted), language)
 
 
 def _render_issues(lines: list[IncidentEntry], language: Language) -> list[Block]:
-    found = [part for line in lines[:LINES_MAX] for part in block_kit.finding(_finding(line), language)]
+    found = [
+        part
+        for line in lines[:LINES_MAX]
+        for part in (*block_kit.finding(_finding(line), language), *_note(line, language))
+    ]
     left_out = len(lines) - LINES_MAX
     return [*found, *(block_kit.title(MORE.format(count=left_out), language) if left_out > 0 else [])]
+
+
+def _note(line: IncidentEntry, language: Language) -> list[Block]:
+    if line.note is None or line.over_us is not None:
+        return []
+    words = f"{'💤' if line.is_snoozed else '👀'} {block_kit.clean(line.note.render(language))}"
+    return [block_kit.rich(*block_kit.localize_dates(words), text=words)]
 
 
 def _finding(line: IncidentEntry) -> Finding:
@@ -131,6 +190,8 @@ def _minutes(us: int) -> int:
 
 
 DIAGNOSE = Text("Diagnose")
+ACKNOWLEDGE = Text("Acknowledge")
+SNOOZE_LABEL = Text("Snooze")
 IMPACT = Text("Impact of {node}")
 RECOVER = Text("Recover {node}")
 ONGOING = Text("{cluster}: {what}")
