@@ -41,6 +41,7 @@ def cross_check(document: Mapping[str, Any]) -> Iterator[Text]:
         yield from _check_nodes(f"clusters.{name}.nodes", cluster)
         yield from _check_qnetd_host(f"clusters.{name}.qnetd", cluster)
         yield from _check_watch_channel(f"clusters.{name}.watch", cluster)
+        yield from _check_watch_mention(f"clusters.{name}.watch.mention", cluster, document)
     yield from _check_jump_hosts(document)
     yield from _check_shared_nodes(document)
     yield from _check_single_default(document)
@@ -128,6 +129,23 @@ def _check_watch_channel(key: str, cluster: Mapping[str, Any]) -> Iterator[Text]
     watch = cluster.get("watch")
     if isinstance(watch, Mapping) and "channel" not in watch and not cluster.get("channels"):
         yield NO_WATCH_CHANNEL.format(key=key)
+
+
+def _check_watch_mention(key: str, cluster: Mapping[str, Any], document: Mapping[str, Any]) -> Iterator[Text]:
+    """Reject an on-call group that is undefined or has nobody in Slack, since its alerts would call no one."""
+    watch = cluster.get("watch")
+    name = watch.get("mention") if isinstance(watch, Mapping) else None
+    if not isinstance(name, str) or not name:
+        return
+    group, people = dict(_tables(document, "groups")).get(name), dict(_tables(document, "people"))
+    if group is None and re.fullmatch(r"S[A-Z0-9]+", name):
+        yield MENTION_BY_ID.format(key=key, id=name)
+    elif group is None:
+        yield from _unknown_groups(key, [name], document)
+    elif not _strings(group, "usergroups") and not any(
+        ACCOUNT.fullmatch(one) or _strings(people.get(one), "accounts") for one in _strings(group, "people")
+    ):
+        yield NOBODY_TO_MENTION.format(key=key, name=name)
 
 
 def _check_shared_nodes(document: Mapping[str, Any]) -> Iterator[Text]:
@@ -272,6 +290,8 @@ QNETD_IS_NODE = Text(
     "{key}: matches cluster node {name}; the QDevice host must be outside the cluster and have a different name"
 )
 NO_WATCH_CHANNEL = Text("{key}: the health watch has no channel for its alerts; add `channel`")
+MENTION_BY_ID = Text('{key}: name a group; add [groups.on-call] with usergroups = ["{id}"], and use "on-call" here')
+NOBODY_TO_MENTION = Text("{key}: the group “{name}” has nobody in Slack; add usergroups, or people with accounts")
 UNSIGNED = Text("{key}: checkpoints require a signing key; add audit.key")
 UNDEFINED = Text("{key}: “{name}” is not defined; available: {known}")
 ESCALATION_CONFLICT = Text("{key}: {other} escalates the same requests to “{word}”; use the same group in both rules")

@@ -221,12 +221,14 @@ class WatchTable(Table):
 
     Attributes:
         channel: Where incidents are posted; defaults to the cluster's channel.
-        hours: The time window in which new incidents may be posted; empty for always.
+        hours: The time window in which minor findings are posted; empty for always.
+        mention: The group that severe alerts mention.
     """
 
     channel: Annotated[str, Field(pattern=r"^[CG][A-Z0-9]+$")] | None = None
     every_s: Annotated[float, Field(ge=1, le=3600)] = 60
     hours: TimeWindowSpec = ""
+    mention: Annotated[str, Field(min_length=1)] | None = None
 
 
 PluginId = Annotated[str, Field(pattern=r"^[A-Za-z][A-Za-z0-9_-]{1,62}$")]

@@ -21,6 +21,7 @@ from bot.services.monitoring.health_monitor import HealthMonitor, WatchSettings
 from bot.services.periodic import PeriodicTask
 from bot.slack.api.client import sync_client
 from bot.slack.api.directory import SlackDirectory
+from bot.slack.api.settings import Group
 from bot.slack.outbound.incidents import IncidentPublisher
 
 ATTEMPTS_PER_INTERVAL = 4  # lease attempts per interval, since another replica may have polled last
@@ -36,10 +37,15 @@ def build_health_monitor(
     settings = base.slack_settings(config)
     publisher = IncidentPublisher(sync_client(settings), slack.require_internal, settings.language)
     watched = {
-        ClusterName(name): _watch_settings(table, table.watch) for name, table in config.clusters.items() if table.watch
+        ClusterName(name): _watch_settings(table, table.watch, settings.groups)
+        for name, table in config.clusters.items()
+        if table.watch
     }
     snapshots, rules = store.SqlSnapshotRepository(engine, now_us), base.build_processor(config, clusters).rules
-    return HealthMonitor(clusters, watched, snapshots, requests, publisher.publish, now_us, rules=rules)
+    snoozes = store.SqlSnoozeRepository(engine, now_us).active
+    return HealthMonitor(
+        clusters, watched, snapshots, requests, publisher.publish, now_us, rules=rules, snoozes=snoozes
+    )
 
 
 def build_tasks(made: HealthMonitor) -> Iterator[PeriodicTask]:
@@ -48,8 +54,11 @@ def build_tasks(made: HealthMonitor) -> Iterator[PeriodicTask]:
         yield PeriodicTask((partial(made.watch, name),), watched.every_s / ATTEMPTS_PER_INTERVAL)
 
 
-def _watch_settings(table: ClusterTable, watch: WatchTable) -> WatchSettings:
-    return WatchSettings(watch.channel or min(table.channels), watch.every_s, watch.hours)
+def _watch_settings(table: ClusterTable, watch: WatchTable, groups: Mapping[str, Group]) -> WatchSettings:
+    on_call = groups[watch.mention] if watch.mention else Group()
+    users = {account.rpartition("/")[2] for account in on_call.accounts}
+    mentions = (*sorted(on_call.usergroups), *sorted(users))
+    return WatchSettings(watch.channel or min(table.channels), watch.every_s, watch.hours, mentions)
 
 
 def age_s(made: HealthMonitor, name: str) -> float:
