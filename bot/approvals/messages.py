@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
 from enum import StrEnum
 from hashlib import sha256
 from typing import Literal
@@ -14,6 +14,10 @@ from bot.core.identity import Account
 INTERIM = "interim/"
 SLASH_COMMAND = "command/"  # the start of a slash command's key
 SET_ASIDE = " (set aside)"  # suffix of an outbox error that lets later messages overtake the failing one
+# Keys of an outbox payload that are stored but not sent.
+SHARE_KEY = "share"  # the copy of a private report that its Share button posts
+AMENDMENT_KEY = "amendment"  # blocks to append to the thread's last message, instead of posting this one
+POSTED_KEY = "posted"  # the channel and ts that Slack gave a message in a request's thread
 
 
 class InteractionType(StrEnum):
@@ -61,6 +65,7 @@ class InboundCommand:
         reply_url: Slack's response_url, if any.
         act: The interaction, if this is not a typed command.
         replaces: Whether the reply replaces the message whose button was pressed.
+        shares: The ID of the report to share, if this is a press of its Share button.
     """
 
     key: str
@@ -73,6 +78,7 @@ class InboundCommand:
     id: int = 0
     act: Interaction | None = None
     replaces: bool = False
+    shares: str = ""
 
     @property
     def interim_id(self) -> str:
@@ -110,3 +116,19 @@ class OutboundMessage:
         """The log fields that identify this message and the request whose thread it goes to."""
         request = self.to.partition("#")[2].partition("/")[0] if self.way == "message" else ""
         return {"letter": self.id, **({"request": request} if request else {})}
+
+
+def merge_results(notices: Sequence[OutboundMessage], report: Sequence[OutboundMessage]) -> list[OutboundMessage]:
+    """Put the notice of a request's outcome at the top of its report, so that the thread gets a single result."""
+    if not report or report[0].way != "message":
+        return [*report, *notices]
+    first, others = report[0], []
+    for notice in notices:
+        above, below = notice.payload.get("blocks"), first.payload.get("blocks")
+        is_same_thread = "#" in notice.to and notice.to == first.to.partition("/")[0]
+        if is_same_thread and isinstance(above, list) and isinstance(below, list):
+            text = f"{notice.payload['text']}\n{first.payload['text']}"
+            first = replace(first, payload={**first.payload, "text": text, "blocks": [*above, *below]})
+        else:
+            others.append(notice)
+    return [first, *report[1:], *others]
