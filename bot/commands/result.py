@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
@@ -58,6 +59,7 @@ class Response:
         is_interim: Whether the command is still running and a final response follows.
         is_resolved: Whether `line` is a rewritten form of what the user typed.
         offers: Commands that a phrase may mean, to be shown as buttons.
+        shared: The messages of an earlier report to post in the channel, below `said`.
     """
 
     line: str
@@ -75,6 +77,7 @@ class Response:
     is_interim: bool = False
     is_resolved: bool = False
     offers: tuple[str, ...] = ()
+    shared: tuple[Mapping[str, Any], ...] = ()
 
     @property
     def understood(self) -> Text | None:

@@ -72,6 +72,9 @@ class Outbox(Protocol):
     def hold(self, letter: OutboundMessage, *, now_us: int) -> None:
         """Extend the lease on a message that is still being sent."""
 
+    def previous(self, letter: OutboundMessage) -> tuple[OutboundMessage, bool] | None:
+        """Return the message before this one in the same thread, and whether its delivery has ended."""
+
     def sent(self, letter: OutboundMessage, *, now_us: int) -> None: ...
     def later(self, letter: OutboundMessage, *, due_us: int, why: str) -> None:
         """Schedule a retry."""
@@ -115,6 +118,7 @@ class CommandHandler:
     Attributes:
         new_id: Generates a request ID.
         can_be_shown: Returns whether approvers can be shown a request's whole plan.
+        share: Answers a press of a report's Share button.
     """
 
     workflow: CommandProcessor
@@ -125,6 +129,7 @@ class CommandHandler:
     new_id: Callable[[], str]
     language: Language = "en"
     can_be_shown: Callable[[Request], bool] = lambda _request: True
+    share: Callable[[InboundCommand, User], Response] | None = None
 
     def handle(self, asked: InboundCommand, track: CollectorHook | None = None) -> HandledCommand:
         answer, who, kind, submission = self._handle(asked, track)
@@ -162,6 +167,8 @@ class CommandHandler:
         try:
             if command.act:
                 answer = self._handle_interaction(command)
+            elif command.shares and self.share:
+                answer = self.share(command, who)
             elif command.via == "cli":
                 answer = answer_script_line(self.workflow, command.line, who, command.channel, track)
             else:

@@ -9,6 +9,7 @@ from typing import Any, Self
 
 from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.request import Request
+from bot.cluster.links.diagram import vote_change_chart
 from bot.core.action import Finding, Json, Severity
 from bot.core.free_text import require_short
 from bot.core.i18n import Language, Text, UserError
@@ -60,6 +61,7 @@ APPROVE, PLAN, EXPLAIN, BREAK_GLASS = (
 )
 PREAUTHORIZED_KINDS = (APPROVE, BREAK_GLASS)  # opened only for users who could submit them
 KINDS = (APPROVE, PLAN, EXPLAIN, BREAK_GLASS)
+SEND_PLAN, SEND_DIAGRAM = "file/plan", "file/diagram"
 TYPED, STATEMENT, REASON = "typed", "statement", "reason"
 INPUTS = (TYPED, STATEMENT, REASON)
 
@@ -154,7 +156,14 @@ def _content(kind: str, request: Request, language: Language) -> list[Json]:
     plan = _full_plan_blocks(request, language)
     progress = block_kit.merge_rich_text(render_progress(request, language))
     with_progress: list[Json] = [*plan, *(part.block for part in progress)]
-    return with_progress if _fits(with_progress) else plan
+    first, *rest = with_progress if _fits(with_progress) else plan
+    return [first, _file_buttons(request, language), *rest]
+
+
+def _file_buttons(request: Request, language: Language) -> Object:
+    offered = [(SEND_PLAN, AS_FILE), *([(SEND_DIAGRAM, AS_DIAGRAM)] if vote_change_chart(request.plan) else [])]
+    buttons: list[Json] = [request_button(request, id_, label.render(language)) for id_, label in offered]
+    return {"type": "actions", "elements": buttons}
 
 
 def _approval_blocks(request: Request, language: Language) -> list[Json]:
@@ -228,6 +237,8 @@ SUBMIT_LABELS: Mapping[str, Text] = {
     EXPLAIN: Text("Send"),
     BREAK_GLASS: Text("Run without approval"),
 }
+AS_FILE = Text("Send me the file")
+AS_DIAGRAM = Text("Send me the vote diagram")
 CLOSE = Text("Close")
 TYPE_IT = Text("Type {word} to confirm")
 MISTYPED = Text("Type exactly: {word}")
