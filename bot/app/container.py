@@ -184,17 +184,9 @@ def _build_card_sync(
         config.break_glass is not None,
         CurrentPolicyView(services.users.who, services.handler.workflow).of,
     )
-    arguments = (
-        services.cards,
-        services.requests,
-        client,
-        now_us,
-        language,
-        has_glass,
-        services.language_of,
-        ChartRenderer().png,
+    return CardSync(
+        services.cards, services.requests, client, now_us, language, has_glass, services.language_of, today=today
     )
-    return CardSync(*arguments, today)
 
 
 def _build_app_home(
@@ -221,7 +213,13 @@ def _register_handlers(app: AsyncApp, services: ApprovalServices, receiver: Comm
     editor, filler = ConfEditor(app, receiver, flow, who), CommandFormHandler(app, receiver, flow, who)
     register_button_handlers(
         ButtonHandler(
-            app, receiver, services.requests, who, services.approvals, (wizard.open, editor.open, filler.open)
+            app,
+            receiver,
+            services.requests,
+            who,
+            services.approvals,
+            (wizard.open, editor.open, filler.open),
+            ChartRenderer().png,
         )
     )
     register_editor_handlers(editor)

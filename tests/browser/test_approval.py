@@ -123,12 +123,18 @@ def cut_off(demo: Demo) -> Iterator[str]:
     demo.sim("node", node="pve04", power="off")
 
 
-def test_long_plan_is_attached_as_file_in_thread(page: Page, cut_off: str) -> None:
+def test_long_plan_is_sent_as_a_file_on_request(page: Page, cut_off: str) -> None:
     page.get_by_role("button", name="# ops").click()
     page.fill("#line", f"/pve-cluster reset {cut_off}")
     page.press("#line", "Enter")
-    attached = page.locator("#messages > li.reply a.file").last
-    expect(attached).to_contain_text(".txt")
+    card = page.locator("#messages > li", has=page.get_by_role("button", name="Review and approve")).last
+    card.get_by_role("button", name="Full plan").click()
+    form = page.locator("#modal")
+    form.get_by_role("button", name="Send me the file").click()
+    form.get_by_role("button", name="Close").last.click()
+    page.get_by_role("button", name="✉ pve-cluster-bot").click()
+    attached = page.locator("#messages > li a.file").last
+    expect(attached).to_contain_text(".txt", timeout=RUN_MS)
     with page.context.expect_page() as opened:
         attached.click()
     expect(opened.value.locator("body")).to_contain_text("rm -f /etc/pve/corosync.conf")

@@ -1,4 +1,4 @@
-"""Charts in the demo: the cluster diagram on request, and the vote chart in a change's thread."""
+"""Charts in the demo: the cluster diagram on request, and the vote chart of a change."""
 
 from __future__ import annotations
 
@@ -19,11 +19,11 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
         yield running
 
 
-def picture(demo: Demo, name: str, thread: str | None = None) -> dict[str, Any]:
+def picture(demo: Demo, name: str) -> dict[str, Any]:
     """Wait for the shared image."""
 
     def shared() -> dict[str, Any] | None:
-        files = [file for one in messages(demo) if one.get("thread_ts") == thread for file in one.get("files", [])]
+        files = [file for one in messages(demo) for file in one.get("files", [])]
         return next((file for file in files if file["name"] == name), None)
 
     return until(shared, lambda: str(messages(demo)[-3:]))
@@ -38,8 +38,10 @@ def test_status_is_answered_at_once_and_its_picture_follows(demo: Demo) -> None:
     assert "pve04: offline" in alt
 
 
-def test_the_thread_of_a_removal_shows_the_votes_before_and_after(demo: Demo) -> None:
+def test_the_full_plan_of_a_removal_offers_the_votes_before_and_after(demo: Demo) -> None:
     card: Card = submit_request(demo, "remove pve04")
-    alt = picture(demo, "votes.png", card.ts)["alt_txt"]
+    view_id = card.open_form("U0ALICE", "form/plan")
+    demo.sim("click", user="U0ALICE", view_id=view_id, action_id="file/diagram")
+    alt = picture(demo, "votes.png")["alt_txt"]
     assert "Now: 4 of 5 votes, tolerates 1 failure" in alt
     assert "After: " in alt

@@ -6,7 +6,7 @@ from urllib.error import HTTPError
 import pytest
 
 from tests.demo.demo_process import Demo, running_demo
-from tests.demo.request_cards import Card, submit_request, until
+from tests.demo.request_cards import Card, request_cards, submit_request, until
 
 pytestmark = pytest.mark.integration
 
@@ -36,8 +36,10 @@ def test_a_stuck_node_is_separated_after_its_name_was_typed(demo: Demo) -> None:
     assert "pve04 responds, but corosync is not running" in demo.send_command("status")
 
 
-def test_long_plan_is_attached_in_full_in_thread(demo: Demo) -> None:
-    files = until(lambda: [one for one in demo.sim("state")["files"] if one["channel"] == "C0OPS"] or None)
+def test_long_plan_is_sent_in_full_on_request(demo: Demo) -> None:
+    card = Card(demo, request_cards(demo)[-1]["ts"])
+    demo.sim("click", user="U0ALICE", view_id=card.open_form("U0ALICE", "form/plan"), action_id="file/plan")
+    files = until(lambda: [one for one in demo.sim("state")["files"] if one["channel"] == "D0ALICE"] or None)
     assert "rm -f /etc/pve/corosync.conf" in demo.read(f"file/{files[0]['id']}")
     with pytest.raises(HTTPError, match="403"):
         demo.read(f"file/{files[0]['id']}", token="wrong")

@@ -31,11 +31,14 @@ from bot.slack.handlers.payloads import (
     parse_command_button,
     parse_page_button,
     parse_resubmit,
+    parse_share_button,
     parse_submission,
     value_of,
 )
+from bot.slack.outbound.plan_files import PlanFiles
 from bot.slack.views import modals
-from bot.slack.views.block_kit import COMMAND_ACTION_ID, PAGE_ACTION_IDS, escape
+from bot.slack.views.block_kit import COMMAND_ACTION_ID, PAGE_ACTION_IDS, SHARE_ACTION_ID, escape
+from bot.slack.views.checkpoints import RECEIPT_ACTION_ID, render_receipt_modal
 from bot.slack.views.modals import (
     RequestMetadata,
     fits_in_modal,
@@ -51,6 +54,7 @@ log = structlog.get_logger()
 INTERACTION_IDS = re.compile(r"\A(" + "|".join(InteractionType) + r")\Z")
 MODAL_BUTTON_IDS = re.compile(r"\Aform/(" + "|".join(modals.KINDS) + r")\Z")
 MODAL_CALLBACK_IDS = re.compile(r"\Aform/")  # includes modals opened by another version of the bot
+FILE_BUTTON_IDS = re.compile(rf"\A({modals.SEND_PLAN}|{modals.SEND_DIAGRAM})\Z")
 AGAIN = "again"
 DATABASE_TIMEOUT_S = 1.0  # spent before the acknowledgement
 Body = dict[str, Any]
@@ -66,6 +70,7 @@ class ButtonHandler:
     Attributes:
         who: Looks up a user in a worker thread. It may call Slack and raise `UserError`.
         opens: Callbacks that open the modal of a command that has one.
+        png: Renders a chart, if charts are available.
     """
 
     app: AsyncApp
@@ -74,6 +79,7 @@ class ButtonHandler:
     who: UserLookup
     approvals: ApprovalService
     opens: tuple[ModalOpener, ...] = ()
+    png: Callable[[str], bytes] | None = None
 
     async def find(self, value: str) -> Request:
         """Load the request that a button refers to. Raise `UserError` if it is missing or the database is slow."""
@@ -95,6 +101,12 @@ class ButtonHandler:
         except CALL_ERRORS as error:
             log.warning("failed to open a modal", request=value.partition(" ")[0], kind=kind, error=str(error)[:200])
             raise UserError(NOT_OPENED) from None
+
+    async def find_visible(self, value: str, account: Account) -> Request:
+        """Load a request for a reader. Raise `UserError` if it is missing or they may not see it."""
+        request = await self.find(value)
+        await asyncio.to_thread(self._require_visible, request, account)
+        return request
 
     async def reply(self, body: Body, respond: AsyncRespond, text: Text) -> None:
         """Reply privately to the user who clicked, leaving the card unchanged."""
@@ -164,6 +176,7 @@ def register_button_handlers(counter: ButtonHandler) -> None:
     _register_card_buttons(counter.app, counter)
     _register_reply_buttons(counter.app, counter)
     _register_modals(counter.app, counter)
+    _register_detail_buttons(counter.app, counter)
 
 
 def _register_card_buttons(app: AsyncApp, handler: ButtonHandler) -> None:
@@ -202,6 +215,13 @@ def _register_reply_buttons(app: AsyncApp, handler: ButtonHandler) -> None:
         if problem:
             await handler.reply(body, respond, problem)
 
+    @app.action(SHARE_ACTION_ID)
+    async def on_share_button(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
+        problem = await receiver.receive(parse_share_button(body, action, receiver.now_us()))
+        await ack()
+        if problem:
+            await handler.reply(body, respond, problem)
+
     @app.action(COMMAND_ACTION_ID)
     async def on_command_button(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
         command = parse_command_button(body, action, receiver.now_us())
@@ -212,6 +232,35 @@ def _register_reply_buttons(app: AsyncApp, handler: ButtonHandler) -> None:
         else:
             for opens in handler.opens:
                 await opens(body["trigger_id"], command.line, command.account, channel_of(body))
+
+
+def _register_detail_buttons(app: AsyncApp, handler: ButtonHandler) -> None:
+    """Register the buttons that show a receipt, or send a plan or its diagram, to the user who pressed."""
+    receiver = handler.receiver
+    files = PlanFiles(app.client, receiver.now_us, handler.png)
+
+    @app.action(RECEIPT_ACTION_ID)
+    async def on_receipt_button(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
+        await ack()
+        language = await receiver.user_language(account_of(body).user, LANGUAGE_TIMEOUT_S)
+        try:
+            view = render_receipt_modal(str(action.get("value")), body.get("message") or {}, language)
+            await app.client.views_open(trigger_id=body["trigger_id"], view=view)
+        except UserError as error:
+            await handler.reply(body, respond, error.text)
+        except CALL_ERRORS:
+            await handler.reply(body, respond, NOT_OPENED)
+
+    @app.action(FILE_BUTTON_IDS)
+    async def on_file_button(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
+        await ack()
+        account = account_of(body)
+        send = files.send_plan if action["action_id"] == modals.SEND_PLAN else files.send_diagram
+        try:
+            request = await handler.find_visible(value_of(action), account)
+            await send(request, account.user, await receiver.user_language(account.user, AFTER_ACK_TIMEOUT_S))
+        except UserError as error:
+            await handler.reply(body, respond, error.text)
 
 
 def _register_modals(app: AsyncApp, handler: ButtonHandler) -> None:

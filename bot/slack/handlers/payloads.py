@@ -81,6 +81,14 @@ def parse_page_button(body: dict[str, Any], action: dict[str, Any], now_us: int)
     return replace(_build_command(body, key, line, now_us, None), replaces=is_own)
 
 
+def parse_share_button(body: dict[str, Any], action: dict[str, Any], now_us: int) -> InboundCommand:
+    """Parse a press of Share, whose value is `REPORT LINE`. A double click counts once."""
+    report, _, line = value_of(action).partition(" ")
+    moment = int(float(action["action_ts"])) // DOUBLE_CLICK_S
+    key = _dedup_key("share", body["user"]["id"], report, str(moment))
+    return replace(_build_command(body, key, f"share {line}", now_us, None), shares=report or "unknown")
+
+
 def account_of(body: dict[str, Any]) -> Account:
     """Return the account that pressed, as a slash command typed in the same place would name it.
 

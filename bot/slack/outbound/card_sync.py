@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
-from typing import Any
 
 import structlog
 from slack_sdk.web.async_client import AsyncWebClient
@@ -14,16 +13,13 @@ from slack_sdk.web.async_client import AsyncWebClient
 from bot.approvals.queue import find_predecessor
 from bot.approvals.repository import Card, CardRepository, CorruptRequestError, RequestRepository
 from bot.approvals.request import Request, State
-from bot.cluster.links.diagram import vote_change_chart
 from bot.core.action import Finding, Severity
-from bot.core.attachments import Attachment
 from bot.core.errors import BotError
 from bot.core.i18n import Language, Text, UserError
 from bot.core.units import SECOND_US
 from bot.services.requests_command import PERSON
 from bot.slack.api.errors import (
     BAD_BLOCKS,
-    CALL_ERRORS,
     CHANNEL_ERRORS,
     SHARED,
     PermanentError,
@@ -70,7 +66,7 @@ class CardSync:
 
     Attributes:
         has_glass: Whether break-glass is configured.
-        png: Renders a chart, if charts are available.
+        png: Unused: `PlanFiles` sends diagrams on request.
         today: Returns a request with its current approval requirements. It may raise `UserError`.
         news: Set it to wake the loop.
     """
@@ -85,8 +81,6 @@ class CardSync:
     png: Callable[[str], bytes] | None = None
     today: Callable[[Request], Request] = lambda request: request
     news: asyncio.Event = field(default_factory=asyncio.Event)
-    _chart_lock: asyncio.Lock = field(default_factory=asyncio.Lock, init=False)
-    _chart_tasks: set[asyncio.Task[None]] = field(default_factory=set, init=False)
     _is_closed: bool = field(default=False, init=False)
 
     def __post_init__(self) -> None:
@@ -97,15 +91,10 @@ class CardSync:
 
     async def run(self) -> None:
         """Sync cards until closed or cancelled. Database errors are retried."""
-        try:
-            while not self._is_closed:
-                self.news.clear()
-                if not await self.sync_due():
-                    await self._wait_for_work()
-        finally:
-            for task in self._chart_tasks:
-                task.cancel()
-            await asyncio.gather(*self._chart_tasks, return_exceptions=True)
+        while not self._is_closed:
+            self.news.clear()
+            if not await self.sync_due():
+                await self._wait_for_work()
 
     def close(self) -> None:
         """Stop taking new cards, and let those in flight be posted and recorded."""
@@ -203,14 +192,7 @@ class CardSync:
                 return
             self._sent.pop((card.channel, card.ts), None)  # a call that fails may still have changed the message
             await self._send(card, request, rendered)
-        if rendered.plan_file and card.drawn == 0:
-            # Record the card first, so that retrying the upload does not post it again.
-            await self._record(card, request, content)
-            if not await self._upload_plan(card, request, rendered.plan_file):
-                return
         await self._record(replace(card, drawn=request.version), request, content)
-        if self.png and card.drawn == 0 and (votes := vote_change_chart(request.plan)):
-            self._start_background(self._upload_chart(card, votes, self.png))
 
     def _has_room(self, card: Card, request: Request, sent: _Sent | None) -> bool:
         """Share chat.update by priority. A vote or a new state on the channel's card is never held back."""
@@ -247,22 +229,6 @@ class CardSync:
             answer = await self.client.api_call("chat.postMessage", json={"channel": card.place, **message})
         return replace(card, channel=str(answer["channel"]), ts=str(answer["ts"]))
 
-    async def _upload_plan(self, card: Card, request: Request, plan: str) -> bool:
-        """Attach the plan, or say in the thread why not. Return False if another attempt is scheduled."""
-        try:
-            with self._limits.calling("files.getUploadURLExternal"):
-                await self._attach(card, plan)
-        except (RetryableError, PermanentError) as error:
-            is_final = isinstance(error, PermanentError) or (card.attempts >= REPORT_AT_ATTEMPT and not request.is_open)
-            if is_final or card.attempts == REPORT_AT_ATTEMPT:
-                language = await asyncio.to_thread(self._language, card.place)
-                notice = card_failures.not_attached(request.id, card.place, str(error), language, self.now_us())
-                await asyncio.to_thread(self.cards.notify_once, notice)
-            if not is_final:
-                await self._schedule_retry(card, str(error), retry_delay_s(card.attempts))
-            return is_final
-        return True
-
     async def _record(self, card: Card, request: Request, content: int) -> None:
         self._sent[card.channel, card.ts] = _Sent(card.drawn, request.state, content)
         if len(self._sent) > REMEMBERED_MAX:
@@ -297,35 +263,6 @@ class CardSync:
             self._budget.record_call()
             await self.client.api_call("chat.update", json=message)
 
-    async def _attach(self, card: Card, plan: str) -> None:
-        name = f"plan-{card.request_id}.txt"
-        await self.client.files_upload_v2(
-            channel=card.channel, thread_ts=card.ts, filename=name, content=plan, initial_comment=name
-        )
-
-    def _start_background(self, upload: Coroutine[Any, Any, None]) -> None:
-        """Run a chart upload in the background: it takes seconds and must not delay card updates."""
-        task = asyncio.create_task(upload)
-        self._chart_tasks.add(task)
-        task.add_done_callback(self._chart_tasks.discard)
-
-    async def _upload_chart(self, card: Card, votes: Attachment, draw_png: Callable[[str], bytes]) -> None:
-        """Post the vote chart in the card's thread. Failures are not retried: the card states the same votes."""
-        try:
-            language = await asyncio.to_thread(self._language, card.place)
-            async with self._chart_lock:  # each chart needs a process and a thread from the shared pool
-                png = await asyncio.to_thread(draw_png, votes.of.render(language))
-            picture = {
-                "filename": "votes.png",
-                "content": png,
-                "alt_txt": votes.alt.render(language) if votes.alt else "",
-            }
-            await self.client.files_upload_v2(
-                channel=card.channel, thread_ts=card.ts, file_uploads=[picture], initial_comment=VOTES.render(language)
-            )
-        except (UserError, *CALL_ERRORS) as error:
-            log.info("failed to attach the vote chart", request=card.request_id, why=str(error))
-
     async def _schedule_retry(self, card: Card, why: str, after_s: float | None) -> None:
         log.warning("failed to post a card", request=card.request_id, place=card.place, why=why)
         due_us = None if after_s is None else self.now_us() + round(after_s * SECOND_US)
@@ -337,7 +274,6 @@ def _is_copy(card: Card, request: Request) -> bool:
     return card.place != request.channel and PERSON.fullmatch(card.place) is not None
 
 
-VOTES = Text("Votes before and after this change")
 MOVED = Text("Request {id} was reposted. Use the newer card.")
 WITHDRAWN = Text(
     "Request {id} is no longer shown here because this channel is shared with another organization. Run "

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator, Callable, Mapping
 from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass, field, replace
 from urllib.parse import urlsplit
@@ -12,8 +12,10 @@ from urllib.parse import urlsplit
 import aiohttp
 import structlog
 from slack_sdk.web.async_client import AsyncWebClient
+from slack_sdk.web.async_slack_response import AsyncSlackResponse
 
-from bot.approvals.messages import SET_ASIDE, OutboundMessage
+from bot.approvals.messages import AMENDMENT_KEY, POSTED_KEY, SET_ASIDE, SHARE_KEY, OutboundMessage
+from bot.core.action import Json
 from bot.core.errors import BotError
 from bot.core.i18n import Text, UserError
 from bot.core.units import SECOND_US
@@ -44,6 +46,8 @@ LEASE_RENEWAL_S = 8.0  # a lease lasts 25 s
 RESPONSE_URL_US = 29 * 60 * SECOND_US  # Slack: 30 minutes
 ATTEMPTS_MAX = 7 * 24 * 60  # a week, at one a minute
 RESPONSE_ATTEMPTS = 5  # then the Web API is tried too: a proxy may block only hooks.slack.com
+AMENDMENT_ATTEMPTS = 3  # of waiting for the message to amend
+_STORED_KEYS = frozenset({ALARM_KEY, AMENDMENT_KEY, POSTED_KEY, SHARE_KEY})
 SLACK_HOSTS = frozenset({"hooks.slack.com", "hooks.slack-gov.com"})
 
 
@@ -128,7 +132,7 @@ class OutboxSender:
 
     async def _send_and_record(self, message: OutboundMessage, web: aiohttp.ClientSession) -> None:
         try:
-            await self._send_with_fallback(message, web)
+            sent = await self._amend(message) or await self._send_with_fallback(message, web)
         except PermanentError as error:
             await self._give_up(message, str(error))
         except RetryableError as error:
@@ -137,7 +141,7 @@ class OutboxSender:
             log.exception("message delivery failed", **message.names)
             await self._schedule_retry(message, RetryableError(type(error).__name__, set_aside_after=SET_ASIDE_AFTER))
         else:
-            await asyncio.to_thread(self.outbox.sent, message, now_us=self.now_us())
+            await asyncio.to_thread(self.outbox.sent, sent, now_us=self.now_us())
 
     async def _schedule_retry(self, message: OutboundMessage, error: RetryableError) -> None:
         if message.attempts >= ATTEMPTS_MAX or (message.way == "file" and str(error) == "missing_scope"):
@@ -157,26 +161,52 @@ class OutboxSender:
                 await self._uploader.report_failure(message, SLACK_SAYS.format(why=why))
         await asyncio.to_thread(self.outbox.mark_failed, message, why=why, now_us=self.now_us())
 
-    async def _send_with_fallback(self, message: OutboundMessage, web: aiohttp.ClientSession) -> None:
+    async def _amend(self, message: OutboundMessage) -> OutboundMessage | None:
+        """Append an amendment to the last message of its thread. Return None if it must be posted on its own."""
+        added = message.payload.get(AMENDMENT_KEY)
+        if not isinstance(added, list) or not (found := await asyncio.to_thread(self.outbox.previous, message)):
+            return None
+        previous, is_done = found
+        if not is_done and message.attempts < AMENDMENT_ATTEMPTS:
+            raise RetryableError("the result is not posted yet")
+        where, blocks = previous.payload.get(POSTED_KEY), previous.payload.get("blocks")
+        if not isinstance(where, dict) or not isinstance(blocks, list):
+            return None
+        amended = replace(message, payload={**previous.payload, "blocks": [*blocks, *added]})
+        try:
+            await self._sharing.require_internal(str(where["channel"]))
+            await self._call("chat.update", message=amended, channel=str(where["channel"]), ts=str(where["ts"]))
+        except PermanentError as error:
+            log.info("cannot amend the result", **message.names, why=str(error))
+            return None
+        return amended
+
+    async def _send_with_fallback(self, message: OutboundMessage, web: aiohttp.ClientSession) -> OutboundMessage:
         """If Slack rejects the blocks, send the text alone: in the outbox it holds the whole message."""
         try:
-            await self._send(message, web)
+            return await self._send(message, web)
         except PermanentError as error:
             if str(error) not in BAD_BLOCKS or not message.payload.get("blocks"):
                 raise
             log.warning("blocks rejected, sending plain text", **message.names, why=str(error))
             payload = {key: value for key, value in message.payload.items() if key != "blocks"}
-            await self._send(replace(message, payload={**payload, "mrkdwn": False}), web)
+            return await self._send(replace(message, payload={**payload, "mrkdwn": False}), web)
 
-    async def _send(self, message: OutboundMessage, web: aiohttp.ClientSession) -> None:
-        """Send by the message's route. Raise `RetryableError` or `PermanentError` on failure."""
+    async def _send(self, message: OutboundMessage, web: aiohttp.ClientSession) -> OutboundMessage:
+        """Send by the message's route and return it as sent. Raise `RetryableError` or `PermanentError` on failure."""
         if message.way == "message":
-            await self._post(message)
-            return
+            answer = await self._post(message)
+            posted: Json = {"channel": answer["channel"], "ts": answer["ts"]}
+            is_threaded = "request" in message.names
+            return replace(message, payload={**message.payload, POSTED_KEY: posted}) if is_threaded else message
         if message.way == "file":
             async with self._keep_leased(message):
                 await self._uploader.send(message)
-            return
+        else:
+            await self._reply(message, web)
+        return message
+
+    async def _reply(self, message: OutboundMessage, web: aiohttp.ClientSession) -> None:
         url, _, place = message.to.rpartition(" ")
         try:
             if message.way == "response":
@@ -206,7 +236,7 @@ class OutboxSender:
         finally:
             task.cancel()
 
-    async def _post(self, message: OutboundMessage) -> None:
+    async def _post(self, message: OutboundMessage) -> AsyncSlackResponse:
         """Post to a channel. If it is externally shared or closed to the bot, fall back to the address's user.
 
         An alarm instead waits until the bot is let into the channel.
@@ -216,13 +246,13 @@ class OutboxSender:
         try:
             if request_id:
                 await self._sharing.require_internal(channel)
-            await self._call("chat.postMessage", message=message, **await self._thread_args(channel, request_id))
+            return await self._call("chat.postMessage", message=message, **await self._thread_args(channel, request_id))
         except PermanentError as error:
             if message.payload.get(ALARM_KEY) and str(error) in ACCESS_ERRORS:
                 raise RetryableError(str(error), set_aside_after=1) from error
             if not user or str(error) not in CHANNEL_ERRORS | {SHARED}:
                 raise
-            await self._call("chat.postMessage", channel=user, message=message)
+            return await self._call("chat.postMessage", channel=user, message=message)
 
     async def _thread_args(self, channel: str, request_id: str) -> dict[str, str]:
         """Address the thread of the request's card, or the channel itself if it has no card."""
@@ -236,7 +266,7 @@ class OutboxSender:
             raise PermanentError("response_url is not a Slack URL")
         is_public = message.payload.get("response_type") == "in_channel"
         payload = with_short_text(message.payload) if is_public else message.payload
-        body = {"response_type": "ephemeral", "replace_original": False, **payload}
+        body = {"response_type": "ephemeral", "replace_original": False, **_for_slack(payload)}
         try:
             async with web.post(url, json=body, allow_redirects=False, proxy=proxy_for(url)) as response:
                 code = _result_code(await response.text(errors="replace"))
@@ -260,12 +290,15 @@ class OutboxSender:
                 raise
             await self._call("chat.postMessage", channel=user, message=message)
 
-    async def _call(self, method: str, *, message: OutboundMessage, **where: str) -> None:
+    async def _call(self, method: str, *, message: OutboundMessage, **where: str) -> AsyncSlackResponse:
         # An ephemeral answer needs no notification, so it keeps its whole text for screen readers.
         payload = message.payload if method == "chat.postEphemeral" else with_short_text(message.payload)
-        payload = {key: value for key, value in payload.items() if key != ALARM_KEY}
         with self._limits.calling(method, where["channel"]):
-            await self.client.api_call(method, json={**where, **payload})
+            return await self.client.api_call(method, json={**where, **_for_slack(payload)})
+
+
+def _for_slack(payload: Mapping[str, Json]) -> dict[str, Json]:
+    return {key: value for key, value in payload.items() if key not in _STORED_KEYS}
 
 
 def _session() -> aiohttp.ClientSession:

@@ -80,6 +80,8 @@ class RequestNotices:
         )
         # If the card is in the requester's direct messages, the report already arrives there.
         is_seen = request.state in {State.SUCCEEDED, State.FAILED} and request.channel == request.requester.user
+        # A requester who confirmed their own change has had a direct message, and that copy of the card shows success.
+        is_seen |= request.state is State.SUCCEEDED and request.requester.user in places
         persons = _user_ids([request.requester.user]) if request.state is not State.CANCELLED and not is_seen else []
         if request.state is State.INDETERMINATE:
             persons += _user_ids(places)

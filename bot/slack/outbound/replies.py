@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from hashlib import sha256
 
-from bot.approvals.messages import InboundCommand, OutboundMessage
+from bot.approvals.messages import SHARE_KEY, InboundCommand, OutboundMessage
 from bot.commands.parser import SLASH
 from bot.commands.result import Response
 from bot.core.action import Json, Report, Severity
 from bot.core.i18n import Language, Text
 from bot.core.identity import User
 from bot.core.names import truncate
+from bot.core.timeparse import format_timestamp
+from bot.services.sharing import is_shareable
+from bot.slack.api.shared_channels import DM_PREFIXES
 from bot.slack.outbound.uploads import build_file_message
 from bot.slack.views import block_kit
-from bot.slack.views.block_kit import EMPTY, FORM_ACTION_ID, VALUE_MAX, Block, escape
+from bot.slack.views.block_kit import EMPTY, FORM_ACTION_ID, SHARE_ACTION_ID, VALUE_MAX, Block, escape
 
 BLOCKS_MAX = 45  # Slack: 50
 CHARACTERS_MAX = 11_000
@@ -24,6 +28,8 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
     """Build the reply, which is private unless the user asked otherwise. An attachment is a separate message."""
     if answer.is_interim:
         return [_build_interim(answer, asked, who.language)]
+    if answer.shared and answer.said:
+        return _build_shared(answer, answer.said, asked, who.language)
     attachment = answer.report.attachment if answer.report else None
     follows = (
         [block_kit.context((CHART_IN_CHANNEL if attachment.channel else CHART_IN_DM).render(who.language))]
@@ -31,23 +37,58 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
         else []
     )
     understood = [block_kit.context(answer.understood.render(who.language))] if answer.understood else []
-    blocks = [
-        *_render_response(answer, asked, who.language),
-        *(block for line in answer.offers for block in block_kit.command_button(line, "", who.language)),
-        *follows,
-        *understood,
-        block_kit.context(_footer_text(answer, asked)),
-    ]
+    body, footer = _render_response(answer, asked, who.language), block_kit.context(_footer_text(answer, asked))
+    can_share = is_shareable(answer) and bool(asked.channel) and not str(asked.channel).startswith(DM_PREFIXES)
+    share = [_share_button(answer, asked, who.language)] if can_share else []
+    offers = [block for line in answer.offers for block in block_kit.command_button(line, "", who.language)]
+    blocks = [*body, *offers, *follows, *share, *understood, footer]
     packed = split_messages(blocks, who.language)
     is_public = answer.report is not None and answer.report.is_public
     found = [
         _build_message(message, _choose_route(asked, number, is_public=is_public))
         for number, message in enumerate(packed)
     ]
+    if can_share:
+        copy = _copy_for_sharing(answer, asked, split_messages([*body, footer], who.language))
+        found[0] = replace(found[0], payload={**found[0].payload, SHARE_KEY: copy})
     return [
         *found,
         *([build_file_message(attachment, asked.account.user, who.language, asked.at_us)] if attachment else []),
     ]
+
+
+def _share_id(command: InboundCommand) -> str:
+    return sha256(command.key.encode(errors="replace")).hexdigest()[:32]
+
+
+def _share_button(answer: Response, command: InboundCommand, language: Language) -> Block:
+    value = f"{_share_id(command)} {block_kit.clean(truncate(answer.line, 150))}"
+    return block_kit.button_row(SHARE_ACTION_ID, value, SHARE.render(language))
+
+
+def _copy_for_sharing(answer: Response, command: InboundCommand, packed: list[list[Block]]) -> Json:
+    """Keep the report as it was shown: a press in an ephemeral message does not carry that message."""
+    return {
+        "id": _share_id(command),  # first, for `SqlOutbox.shareable`
+        "user": command.account.user,
+        "channel": command.channel,
+        "line": answer.line,
+        "action": answer.action,
+        "verb": answer.verb,
+        "cluster": answer.cluster,
+        "moment": format_timestamp(command.at_us),
+        "messages": [dict(block_kit.build_message("", one, command.at_us).payload) for one in packed],
+    }
+
+
+def _build_shared(answer: Response, byline: Text, command: InboundCommand, language: Language) -> list[OutboundMessage]:
+    """Build the public copy of a report, below the name of the user who shares it."""
+    words = block_kit.cell_text(byline, language)
+    heading = block_kit.rich(*block_kit.localize_dates(words), text=words)
+    first, *rest = answer.shared
+    first = {"text": f"{escape(words)}\n{first['text']}", "blocks": [heading.block, *first["blocks"]]}
+    route = _ReplyRoute(command, {"response_type": "in_channel"})
+    return [_address(dict(payload), route) for payload in (first, *rest)]
 
 
 def _build_interim(answer: Response, command: InboundCommand, language: Language) -> OutboundMessage:
@@ -146,11 +187,15 @@ def _choose_route(command: InboundCommand, number: int, *, is_public: bool) -> _
 
 
 def _build_message(message: list[Block], route: _ReplyRoute) -> OutboundMessage:
-    command = route.asked
     payload: dict[str, Json] = {
         "text": escape("\n".join(part.text for part in message)),
         "blocks": [part.block for part in message],
     }
+    return _address(payload, route)
+
+
+def _address(payload: dict[str, Json], route: _ReplyRoute) -> OutboundMessage:
+    command = route.asked
     here = f"{command.channel or command.account.user}/{command.account.user}"
     if command.reply_url:
         return OutboundMessage("response", f"{command.reply_url} {here}", payload | route.flags, command.at_us)
@@ -165,6 +210,7 @@ def _footer_text(answer: Response, command: InboundCommand) -> str:
 
 
 INCOMPLETE = Text("“{line}” needs more arguments. Enter them in the form.")
+SHARE = Text("Share in channel")
 FILL_IN = Text("Fill in the form")
 CHART_IN_CHANNEL = Text("The chart will be posted here")
 CHART_IN_DM = Text("The chart will be sent to you in a direct message")

@@ -53,6 +53,7 @@ SEVERITY_ICONS = {
 HEADER_MAX, BUTTON_MAX, VALUE_MAX = 150, 75, 2_000
 COMMAND_ACTION_ID, FORM_ACTION_ID = "ask", "fill"
 FORM_ACTION_IDS = re.compile(r"\Afill(/\d)?\Z")
+SHARE_ACTION_ID = "share"
 PAGE_ACTION_IDS = re.compile(r"\Aturn/\d\Z")
 COMMAND_LABEL = Text("Run: {line}")
 TEXT_MAX = 2_900  # of one element; Slack documents 3,000 for a section and nothing for rich text
@@ -153,6 +154,11 @@ def navigation_buttons(wanted: tuple[NavButton, ...], language: Language) -> lis
         for number, turn in enumerate(wanted)
     ]
     return [Block({"type": "actions", "elements": buttons}, " · ".join(labels))]
+
+
+def button_row(action_id: str, value: str, label: str) -> Block:
+    """Render a single button."""
+    return Block({"type": "actions", "elements": [_button(action_id, value, label)]}, label)
 
 
 def _button(action_id: str, line: str, label: str) -> Object:

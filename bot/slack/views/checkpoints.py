@@ -2,18 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from dataclasses import dataclass
+import json
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, replace
+from typing import Any
 
-from bot.approvals.messages import OutboundMessage
+from bot.approvals.messages import AMENDMENT_KEY, OutboundMessage
 from bot.approvals.request import Request
-from bot.core.action import Finding, Severity
+from bot.core.action import Finding, Json, Severity
 from bot.core.events import canonical
-from bot.core.i18n import Language, Text
+from bot.core.i18n import Language, Text, UserError
 from bot.core.timeparse import format_timestamp
 from bot.ledger.checkpoint import Receipt, SignedCheckpoint
 from bot.slack.views import block_kit
-from bot.slack.views.block_kit import Block
+from bot.slack.views.block_kit import VALUE_MAX, Block, Object, plain
+from bot.slack.views.modals import CLOSE
+
+RECEIPT_ACTION_ID = "receipt"
 
 
 @dataclass(frozen=True)
@@ -39,15 +44,30 @@ class CheckpointNotices:
         return tuple(map(block_kit.as_alarm, self._to_channel(self._render(Severity.BAD, why))))
 
     def receipt(self, request: Request, receipt: Receipt) -> tuple[OutboundMessage, ...]:
-        """Build a receipt for the request's thread. `verify_audit.py` needs nothing else to verify it."""
-        checkpoint = receipt.signed.checkpoint
-        text = RECEIPT.format(
-            id=request.id, seq=receipt.seq, number=checkpoint.number, size=checkpoint.size, bytes=receipt.bytes
+        """Build a receipt, to be appended to the request's result or, failing that, posted in its thread.
+
+        Either way Slack stores all of it, and `verify_audit.py` needs nothing else to verify it.
+        """
+        blocks = _render_receipt(request.id, receipt.document, self.language)
+        message = block_kit.build_message(
+            f"{request.channel}#{request.id}/{request.requester.user}", blocks, self.now_us()
         )
-        blocks = [*self._render(Severity.NOTE, text), *block_kit.preformatted(canonical(receipt.document))]
-        return (
-            block_kit.build_message(f"{request.channel}#{request.id}/{request.requester.user}", blocks, self.now_us()),
-        )
+        compact = self._compact_receipt(request.id, receipt)
+        return (replace(message, payload={**message.payload, AMENDMENT_KEY: compact}) if compact else message,)
+
+    def _compact_receipt(self, request_id: str, receipt: Receipt) -> list[Json]:
+        """Render the checkpoint in small print, and a button that holds the proof. Return nothing if it cannot."""
+        proof = {key: value for key, value in receipt.document.items() if key != "checkpoint"}
+        value = f"{request_id} {canonical(proof)}"
+        if len(value) > VALUE_MAX:
+            return []
+        label = plain(RECEIPT_TITLE.render(self.language))
+        button: Object = {"type": "button", "action_id": RECEIPT_ACTION_ID, "text": label, "value": value}
+        return [
+            block_kit.context(COMPACT.format(id=request_id).render(self.language)).block,
+            {**block_kit.context(receipt.signed.line).block, "block_id": _checkpoint_block_id(receipt.seq)},
+            {"type": "actions", "elements": [button]},
+        ]
 
     def _to_channel(self, blocks: list[Block]) -> tuple[OutboundMessage, ...]:
         return (block_kit.build_message(self.channel, blocks, self.now_us()),) if self.channel else ()
@@ -56,6 +76,42 @@ class CheckpointNotices:
         return block_kit.finding(Finding(level, text), self.language)
 
 
+def render_receipt_modal(value: str, message: Mapping[str, Any], language: Language) -> Object:
+    """Render the full receipt from its button's value and message alone, so that it outlives the database.
+
+    Raises:
+        UserError: The message holds no such receipt.
+    """
+    request_id, _, text = value.partition(" ")
+    try:
+        proof = json.loads(text)
+        (block,) = (one for one in message["blocks"] if one.get("block_id") == _checkpoint_block_id(proof["seq"]))
+        document = {**proof, "checkpoint": json.loads(block["elements"][0]["text"])}
+        blocks: list[Json] = [part.block for part in _render_receipt(request_id, document, language)]
+    except (ValueError, LookupError, TypeError):
+        raise UserError(NO_RECEIPT) from None
+    title, close = plain(RECEIPT_TITLE.render(language)), plain(CLOSE.render(language))
+    return {"type": "modal", "title": title, "close": close, "blocks": blocks}
+
+
+def _render_receipt(request_id: str, document: Mapping[str, Any], language: Language) -> list[Block]:
+    number, size = document["checkpoint"]["number"], document["checkpoint"]["size"]
+    text = RECEIPT.format(
+        id=request_id, seq=document["seq"], number=number, size=size, bytes=32 * len(document["path"])
+    )
+    return [
+        *block_kit.finding(Finding(Severity.NOTE, text), language),
+        *block_kit.preformatted(canonical(dict(document))),
+    ]
+
+
+def _checkpoint_block_id(seq: int) -> str:
+    return f"checkpoint/{seq}"
+
+
+RECEIPT_TITLE = Text("Receipt")
+COMPACT = Text("Receipt for request {id}. Signed checkpoint of the audit log:")
+NO_RECEIPT = Text("Slack did not send the message that holds this receipt. Open the request's thread and try again.")
 ANCHORED = Text(
     "Checkpoint {number} of the audit log: {size} events, {moment}, signed by key {key}", code="audit.checkpoint"
 )

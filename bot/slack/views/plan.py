@@ -1,4 +1,4 @@
-"""Rendering of the full plan. Its modal and its attached file use the same content."""
+"""Rendering of the full plan. Its modal and its file use the same content."""
 
 from __future__ import annotations
 

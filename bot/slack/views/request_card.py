@@ -229,7 +229,7 @@ def render_card(
 ) -> RenderedCard:
     """Render a card. `ahead` is the request that this one is queued behind.
 
-    A long plan is also attached as a file. One click approves only a short plan whose steps are all on the card.
+    One click approves only a short plan whose steps are all on the card.
     """
     plan = request.plan
     top, bottom = render_header(request, now_us, language, ahead), render_footer(request, language)
@@ -241,7 +241,7 @@ def render_card(
         body = _render_phased_body(request, language, PHASED_LENGTH - used)
     else:
         body = _render_body(request, language, TARGET_LENGTH - used)
-    # Depends only on the plan, so the card stays consistent with its attached file in every state.
+    # Depends only on the plan, so the card stays consistent in every state.
     is_short = _fits(render_plan(plan, language))
     is_complete = is_short and _fits(body) and not any(group.is_abridged for group in group_steps(plan))
     buttons = render_buttons(request, language, is_short=is_complete and not has_phases, has_glass=has_glass)

@@ -9,7 +9,7 @@ from typing import Any
 
 from sqlalchemy import ColumnElement, Engine, Row, delete, exists, insert, or_, select, update
 
-from bot.approvals.messages import SET_ASIDE, OutboundMessage
+from bot.approvals.messages import POSTED_KEY, SET_ASIDE, SHARE_KEY, OutboundMessage
 from bot.store.db.engine import read_tx, write_tx
 from bot.store.db.tables import outbox
 
@@ -48,7 +48,25 @@ class SqlOutbox:
         self._update(letter, lent_us=now_us)
 
     def sent(self, letter: OutboundMessage, *, now_us: int) -> None:
-        self._update(letter, done_us=now_us, why=None)
+        posted = {"payload": json.dumps(letter.payload)} if POSTED_KEY in letter.payload else {}
+        self._update(letter, done_us=now_us, why=None, **posted)
+
+    def previous(self, letter: OutboundMessage) -> tuple[OutboundMessage, bool] | None:
+        """Return the message before this one in the same thread, and whether its delivery has ended."""
+        thread = letter.to.partition("/")[0]
+        there = (outbox.c.to == thread) | outbox.c.to.startswith(f"{thread}/", autoescape=True)
+        query = select(outbox).where(there, outbox.c.id < letter.id).order_by(outbox.c.id.desc()).limit(1)
+        with read_tx(self.engine) as connection:
+            row = connection.execute(query).first()
+        return None if row is None else (_decode_message(row), row.done_us is not None)
+
+    def shareable(self, id_: str) -> dict[str, Any] | None:
+        """Return the copy of a report that was stored with its reply. Sent messages are kept for a day."""
+        marker = json.dumps({SHARE_KEY: {"id": id_}})[1:-2]
+        query = select(outbox.c.payload).where(outbox.c.payload.contains(marker, autoescape=True))
+        with read_tx(self.engine) as connection:
+            payload = connection.execute(query.order_by(outbox.c.id.desc()).limit(1)).scalar()
+        return dict(json.loads(payload)[SHARE_KEY]) if payload else None
 
     def later(self, letter: OutboundMessage, *, due_us: int, why: str) -> None:
         self._update(letter, due_us=due_us, attempts=letter.attempts + 1, lent_us=None, why=why)

@@ -14,7 +14,7 @@ from sqlalchemy.exc import IntegrityError
 
 from bot.approvals import requirements, timers
 from bot.approvals.integrity import RequestEvent
-from bot.approvals.messages import OutboundMessage
+from bot.approvals.messages import OutboundMessage, merge_results
 from bot.approvals.repository import (
     ClusterBusyError,
     CorruptRequestError,
@@ -143,7 +143,7 @@ class SqlRequestRepository:
                 return request
             changed = self._apply_update(connection, request, change, at_us)
             if change.moved is not None:
-                self._after_transition(connection, changed, change.moved.move)
+                self._after_transition(connection, changed, change.moved.move, change.messages)
         if change.moved is not None:
             self.moved(changed)
         return changed
@@ -199,10 +199,13 @@ class SqlRequestRepository:
                 log.error("cannot read the request", request=id_, why=error.why)  # noqa: TRY400 - bad data, not a bug
             raise
 
-    def _after_transition(self, connection: Connection, request: Request, move: Trigger) -> None:
+    def _after_transition(
+        self, connection: Connection, request: Request, move: Trigger, report: Sequence[OutboundMessage]
+    ) -> None:
         if move is Trigger.APPROVE:
             self.approved(connection, request)
-        _enqueue_messages(connection, self.build_notices(request, card_destinations(connection, request.id)))
+        notices = self.build_notices(request, card_destinations(connection, request.id))
+        _enqueue_messages(connection, merge_results(notices, report))
 
     def _apply_update(self, connection: Connection, request: Request, change: RequestUpdate, at_us: int) -> Request:
         change = waive_review_if_unstarted(request, change)
@@ -217,7 +220,8 @@ class SqlRequestRepository:
         output = store_output(connection, request.id, change.step.said) if change.step and has_ended else None
         for event in events_for_update(request, change, output):
             append_event(connection, self.stamp.sign_event(event), at_us)
-        _enqueue_messages(connection, change.messages)
+        if change.moved is None:  # otherwise they go with the notices of the transition
+            _enqueue_messages(connection, change.messages)
         # Card updates are scheduled by the local clock, even if it is behind.
         add_missing_cards(connection, request.id, change.places, self.now_us())
         mark_cards_stale(connection, request.id, self.now_us())

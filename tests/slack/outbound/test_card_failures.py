@@ -137,16 +137,6 @@ async def test_card_with_multibyte_text_is_still_updated(slack):
     assert "障" * 1500 in card_blocks(slack)
 
 
-async def test_disabled_uploads_are_explained_in_the_thread(slack):
-    slack.server.workspace.takes_files = False
-    async with slack.open():
-        await slack.asks("gear long")
-        await slack.told("U0ALICE", "cancel")
-    (reply,) = [one["text"] for one in slack.messages() if "file_uploads_disabled" in one["text"] and one["thread_ts"]]
-    assert "Full plan" in reply
-    assert "cancelled" in card_blocks(slack)
-
-
 async def test_token_probe_follows_slack_and_ignores_outages(slack):
     probe = TokenProbe(sync_client(slack.settings), slack.now_us)
 

@@ -1,0 +1,68 @@
+"""Sharing of a private report with the channel in which it was requested."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from bot.approvals.messages import InboundCommand
+from bot.commands import parser, policy
+from bot.commands.processor import CommandProcessor
+from bot.commands.result import Response
+from bot.core.action import Risk
+from bot.core.i18n import Text, UserError
+from bot.core.identity import User
+from bot.core.names import ClusterName
+
+# Reads that concern keys or accounts, or that only open a form.
+_PRIVATE = frozenset({("certs", "backup"), ("certs", "acme list"), ("corosync", "edit"), ("wizard", "wizard")})
+
+
+def is_shareable(answer: Response) -> bool:
+    """Return whether the response is a private report read from a cluster. The bot's own records have no cluster."""
+    verb = (answer.action or "", answer.verb or "")
+    is_read = policy.RISKS.get(verb) is Risk.READ and verb not in _PRIVATE
+    return is_read and bool(answer.cluster) and answer.report is not None and not answer.report.is_public
+
+
+@dataclass(frozen=True)
+class ReportSharing:
+    """Decides whether a user may share a report that they were sent.
+
+    Attributes:
+        find: Returns the copy that was stored with the reply, by its ID.
+        require_internal: Raises `UserError` if a channel is shared with another organization.
+    """
+
+    workflow: CommandProcessor
+    find: Callable[[str], Mapping[str, Any] | None]
+    require_internal: Callable[[str], None]
+
+    def share(self, asked: InboundCommand, who: User) -> Response:
+        """Return the stored report for posting, or a refusal. The nodes are not read again."""
+        copy = self.find(asked.shares)
+        if copy is None or (copy["user"], copy["channel"]) != (asked.account.user, asked.channel):
+            return Response(asked.line, refusal=EXPIRED)
+        subject = {"action": copy["action"], "verb": copy["verb"], "cluster": copy["cluster"]}
+        try:
+            self._authorize(who, copy["line"], ClusterName(copy["cluster"]), copy["channel"])
+        except UserError as refused:
+            return Response(asked.line, refusal=refused.text, **subject)
+        said = SHARED_BY.format(name=who.name, moment=copy["moment"])
+        return Response(asked.line, said=said, shared=tuple(copy["messages"]), **subject)
+
+    def _authorize(self, who: User, line: str, name: ClusterName, channel: str) -> None:
+        """Apply today's policy. What only some groups may read goes only to the cluster's own channels."""
+        rules, cluster = self.workflow.rules, self.workflow.cluster_for(name, None)
+        command = parser.parse(line, self.workflow.actions)
+        policy.authorize(who, command, name, rules)
+        groups = policy.requester_groups(command.action.name, command.verb.name, name, rules)
+        if groups and channel not in cluster.channels:
+            raise UserError(RESTRICTED.format(groups=", ".join(sorted(groups)), cluster=name))
+        self.require_internal(channel)
+
+
+SHARED_BY = Text("Shared by {name} · report of {moment}")
+EXPIRED = Text("This report is no longer stored. Run the command again, then share the new report.")
+RESTRICTED = Text("This report is restricted to {groups}, so it can be shared only in the channels of {cluster}.")

@@ -1,0 +1,41 @@
+"""An `update` in the demo gives one card, one direct message per person and one result, which holds the receipt."""
+
+import json
+
+import pytest
+
+from bot.ledger.checkpoint import parse_checkpoint
+from tests.demo.demo_process import running_demo
+from tests.demo.request_cards import blocks_text, is_public, messages, submit_request, until
+
+pytestmark = pytest.mark.integration
+
+
+def test_update_messages(tmp_path):
+    with running_demo(tmp_path) as demo:
+        demo.sim("node", node="pve04", power="on")
+        card = submit_request(demo, "update pve02")
+        card.approve("U0BOB", typed="pve02")
+        card.becomes("done")
+        result = card.tells("Receipt for request")
+
+        sent = [one for one in messages(demo) if is_public(one)]
+        assert sorted((one["channel"], bool(one.get("thread_ts"))) for one in sent) == [
+            ("C0OPS", False),
+            ("C0OPS", True),
+            ("D0ALICE", False),
+            ("D0BOB", False),
+            ("D0CAROL", False),
+        ]
+        assert "Nodes up to date: 1 of 4" in result
+
+        line = result.splitlines()[-2]
+        anchor = tmp_path / "from-slack.jsonl"
+        anchor.write_text(f"{line}\n")
+        assert demo.shell("audit", "verify", "--anchor", str(anchor)).returncode == 0
+
+        [reply] = [one for one in sent if one.get("thread_ts")]
+        demo.sim("click", user="U0CAROL", channel="C0OPS", ts=reply["ts"], action_id="receipt")
+        view = until(lambda: next((one for one in demo.sim("state")["views"] if one["user"] == "U0CAROL"), None))
+        receipt = json.loads(blocks_text(view["blocks"][1:]))
+        assert parse_checkpoint(json.dumps(receipt["checkpoint"])) == parse_checkpoint(line)

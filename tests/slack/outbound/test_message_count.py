@@ -1,0 +1,100 @@
+"""A request gives one card, one direct message per person and one result, to which the receipt is appended."""
+
+import json
+from collections import Counter
+from dataclasses import replace
+
+import pytest
+
+from bot.approvals.repository import RequestUpdate
+from bot.approvals.request import Progress, State, StepRun, Transition, Trigger
+from bot.core.action import Report, Severity
+from bot.core.i18n import verbatim
+from bot.ledger import verify_audit
+from bot.ledger.checkpoint import parse_checkpoint
+from bot.services.checkpointer import CheckpointMessages
+from bot.slack.outbound.notices import RequestNotices
+from bot.slack.views.checkpoints import CheckpointNotices
+from tests.demo.request_cards import blocks_text
+from tests.services.test_checkpointer import SIGNER, notary
+from tests.slack.harness import OPS
+from tests.support.builders import make_request
+
+ONE_EACH = {(OPS, False): 1, (OPS, True): 1, ("D0ALICE", False): 1, ("D0BOB", False): 1, ("D0CAROL", False): 1}
+
+
+def count(slack):
+    sent = [one for one in slack.state()["messages"] if not one.get("ephemeral_to")]
+    return Counter((one["channel"], bool(one.get("thread_ts"))) for one in sent)
+
+
+def thread(slack):
+    return [one for one in slack.messages() if one.get("thread_ts")]
+
+
+async def run(slack, end):
+    """End a run with a report, and queue its receipt."""
+    notices = CheckpointNotices(slack.now_us)
+    words = CheckpointMessages(notices.anchored, notices.receipt, notices.broken)
+    checkpointer = replace(notary(slack.engine, slack.now_us), words=words)
+    checkpointer.post_receipts()
+    await slack.asks("gear long")
+    slack.moves(Trigger.APPROVE)
+    slack.moves(Trigger.CLAIM)
+    report = slack.notices.tell(slack.request(), Report(Severity.NOTE, verbatim("the report")))
+    update = RequestUpdate(moved=Transition(end, verbatim("the reason")), messages=report)
+    slack.requests.change("req1", lambda _request, _at_us: update)
+    checkpointer.post_receipts()
+    return checkpointer
+
+
+@pytest.mark.parametrize("end", [Trigger.SUCCEED, Trigger.FAIL, Trigger.ABORT])
+async def test_run_has_one_result_with_a_verifiable_receipt(slack, tmp_path, end):
+    async with slack.open():
+        checkpointer = await run(slack, end)
+        await slack.settle()
+        [result] = thread(slack)
+        await slack.clicks("U0CAROL", "receipt", result)
+        view = await slack.view("U0CAROL")
+    assert count(slack) == ONE_EACH
+    outcome, report, _, anchor, _ = blocks_text(result["blocks"]).splitlines()
+    assert "the reason" in outcome
+    assert "the report" in report
+    assert parse_checkpoint(anchor) == checkpointer.checkpoints.since(0)[-1]
+    (tmp_path / "anchor").write_text(anchor)
+    (tmp_path / "receipt").write_text(blocks_text(view["blocks"][1:]))
+    key = SIGNER.public.hex()
+    assert verify_audit.verify(str(tmp_path / "receipt"), [key], [str(tmp_path / "anchor")])[0] == 0
+
+
+async def test_denial_has_one_result(slack):
+    async with slack.open():
+        await slack.asks("gear long")
+        await slack.send_command('requests deny req1 --reason "too hot"', "U0CAROL")
+    assert count(slack) == ONE_EACH
+
+
+async def test_receipt_is_posted_in_full_if_the_result_cannot_be_edited(slack):
+    async with slack.open():
+        await run(slack, Trigger.FAIL)
+        slack.server.web_api.errors["chat.update"] = "message_not_found"
+        await slack.settle()
+    _, receipt = thread(slack)
+    assert json.loads(blocks_text(receipt["blocks"][1:]))["type"] == "receipt"
+
+
+async def test_second_receipt_goes_to_the_second_result(slack):
+    async with slack.open():
+        checkpointer = await run(slack, Trigger.LOSE)
+        await slack.settle()
+        slack.moves(Trigger.RECONCILE)
+        checkpointer.post_receipts()
+        for _ in range(2):  # the receipt waits for the result
+            await slack.settle()
+    assert [slack.buttons(one) for one in thread(slack)] == [["receipt"], ["receipt"]]
+
+
+@pytest.mark.parametrize(("state", "recipients"), [(State.SUCCEEDED, []), (State.FAILED, ["UALICE"])])
+def test_requester_with_a_copy_of_the_card_is_messaged_again_only_on_failure(state, recipients):
+    request = make_request(state=state, steps=(StepRun(0, Progress.DONE),))
+    assert [one.to for one in RequestNotices(lambda: 0).ended(request, ("C1", "UALICE"))] == recipients

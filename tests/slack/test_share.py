@@ -1,0 +1,118 @@
+"""The Share button posts the report that the user saw, where the policy and the channel allow it."""
+
+from dataclasses import replace
+
+import pytest
+from sqlalchemy import delete
+
+from bot.approvals.messages import InboundCommand
+from bot.commands import policy
+from bot.commands.policy import Rule
+from bot.commands.result import Response
+from bot.core.action import Report, Risk, Severity
+from bot.core.events import EventType
+from bot.core.i18n import verbatim
+from bot.core.identity import Account, MembershipStatus, User
+from bot.slack.outbound.replies import build_replies
+from bot.store.db.tables import outbox
+from tests.slack import harness
+from tests.slack.gear_action import GEAR
+from tests.slack.harness import OPS, SlackHarness
+
+OWNERS = Rule(clusters=frozenset({"pve-prod"}), groups=frozenset({"ops"}))
+ALICE = User(Account("T0LOCAL", "U0ALICE"), "alice", "alice", MembershipStatus.MEMBER, "en")
+
+
+@pytest.fixture(autouse=True)
+def gear_read(monkeypatch):
+    def report(_args, facts, _after):
+        return Report(Severity.GOOD, verbatim(f"<!channel> number {facts.number.value}"))
+
+    show = replace(GEAR.subcommands[0], name="show", change=None, report=report)
+    monkeypatch.setattr(harness, "GEAR", replace(GEAR, subcommands=(*GEAR.subcommands, show)))
+    monkeypatch.setitem(policy.RISKS, ("gear", "show"), Risk.READ)
+
+
+async def read(slack, channel=OPS):
+    await slack.send_command("gear show", channel=channel)
+    return slack.messages(channel)[-1]
+
+
+def public(slack, channel=OPS):
+    return [one for one in slack.messages(channel) if not one.get("ephemeral_to")]
+
+
+async def test_share_posts_the_report_as_seen_and_is_audited(slack):
+    async with slack.open():
+        reply = await read(slack)
+        assert public(slack) == []
+        slack.nodes.number = 8
+        await slack.told("U0ALICE", "share", reply)
+    [shared] = public(slack)
+    assert shared["text"].startswith("Shared by alice")
+    assert "&lt;!channel&gt; number 7" in shared["text"]
+    assert slack.buttons(shared) == []
+    event = slack.events(EventType.COMMAND_ANSWERED)[-1]
+    assert (event["cluster"], event["detail"]["line"], event["detail"]["channel"]) == (
+        "pve-prod",
+        "share gear show",
+        OPS,
+    )
+
+
+async def test_share_is_refused_in_an_externally_shared_channel(slack):
+    async with slack.open():
+        reply = await read(slack)
+        slack.channel(OPS, is_ext_shared=True)
+        assert "another organization" in await slack.told("U0ALICE", "share", reply)
+    assert public(slack) == []
+    assert len(slack.events(EventType.COMMAND_REFUSED)) == 1
+
+
+@pytest.mark.parametrize(
+    ("rules", "channel", "count"), [((OWNERS,), OPS, 1), ((OWNERS,), "C0GENERAL", 0), ((), "C0GENERAL", 1)]
+)
+async def test_restricted_report_is_shared_only_in_the_clusters_channels(
+    local_slack, engine, threads, rules, channel, count
+):
+    slack = SlackHarness(local_slack, engine, threads, rules=rules)
+    async with slack.open():
+        told = await slack.told("U0ALICE", "share", await read(slack, channel))
+    assert len(public(slack, channel)) == count
+    assert ("restricted to ops" in told) == (count == 0)
+
+
+async def test_user_who_lost_access_cannot_share(slack):
+    async with slack.open():
+        reply = await read(slack)
+        slack.knows("U0ALICE", is_restricted=True)
+        slack.later_us += 3600 * 1_000_000
+        await slack.told("U0ALICE", "share", reply)
+    assert public(slack) == []
+    assert "guest" in slack.events(EventType.COMMAND_REFUSED)[0]["detail"]["said"]
+
+
+async def test_expired_report_is_explained(slack):
+    async with slack.open():
+        reply = await read(slack)
+        with slack.engine.begin() as connection:
+            connection.execute(delete(outbox))
+        assert "Run the command again" in await slack.told("U0ALICE", "share", reply)
+
+
+@pytest.mark.parametrize(
+    ("action", "verb", "cluster", "channel", "is_offered"),
+    [
+        ("status", "status", "pve-prod", OPS, True),
+        ("diagnose", "diagnose", "pve-prod", OPS, True),
+        ("status", "status", "pve-prod", "D0ALICE", False),
+        ("status", "status", "pve-prod", "", False),
+        ("audit", "list", None, OPS, False),
+        ("certs", "backup", "pve-prod", OPS, False),
+        ("remove", "remove", "pve-prod", OPS, False),
+    ],
+)
+def test_share_is_offered_only_for_cluster_reads_in_a_channel(action, verb, cluster, channel, is_offered):
+    answer = Response(action, Report(Severity.GOOD, verbatim("fine")), action=action, verb=verb, cluster=cluster)
+    [reply] = build_replies(answer, InboundCommand("key", action, ALICE.account, "slack", 0, channel), ALICE)
+    assert ("'action_id': 'share'" in str(reply.payload["blocks"])) == is_offered
