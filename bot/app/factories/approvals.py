@@ -46,6 +46,7 @@ from bot.services.monitoring.snoozes import ACK, SNOOZE
 from bot.services.periodic import InterruptibleSleep, PeriodicTask
 from bot.services.request_timers import RequestTimers
 from bot.services.requests_command import CardPoster, RequestsHandler
+from bot.services.sharing import ReportSharing
 from bot.slack.api.client import sync_client
 from bot.slack.api.directory import SlackDirectory
 from bot.slack.outbound.notices import RequestNotices
@@ -172,8 +173,9 @@ def build_approval_services(
         exports.answer,
     )
     workflow = replace(with_snoozes(workflow, engine, clock), carried_out={AUDIT: exports.execute})
+    share = ReportSharing(workflow, store.SqlOutbox(engine).shareable, slack.require_internal).share
     handler = CommandHandler(
-        workflow, people, slack, approval_service, clock, dependencies.new_id, language, fits_in_modal
+        workflow, people, slack, approval_service, clock, dependencies.new_id, language, fits_in_modal, share
     )
     step_monitor = _build_step_monitor(config, clusters, pause)
     runner = Runner(
