@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from enum import StrEnum
 from functools import cached_property
-from typing import ClassVar
+from typing import Any, ClassVar
 
 from bot.cluster.backups import facts as base
 from bot.cluster.backups.facts import FIELD, NOT_LISTED, BackupFacts, Location
@@ -97,7 +97,8 @@ class BackupStatusFacts(BackupFacts):
         if self.jobs is None:
             return UNREADABLE.format(why=next(iter(self.job_files.errors.values()), NO_MEMBER))
         needs_pools = self.exemptions.pools or any(job.pool for job in self.jobs)
-        missing = (fact for fact in (self.index, *([self.pools] if needs_pools else [])) if fact.any is None)
+        needed: list[PerNode[Any]] = [self.index, self.pools] if needs_pools else [self.index]
+        missing = (fact for fact in needed if fact.any is None)
         return next((UNREADABLE.format(why=next(iter(fact.errors.values()), NO_MEMBER)) for fact in missing), None)
 
     @cached_property

@@ -87,8 +87,8 @@ class ImpactFacts(HaFacts, FactGroup):
     @cached_property
     def now_s(self) -> int:
         """The time of the reads, by the bot's clock."""
-        reads = (*self.lrm.by_node.values(), *self.snapshots.by_node.values())
-        return max((read.asked_at_s for read in reads), default=0)
+        times = [read.asked_at_s for read in self.lrm.by_node.values()]
+        return max([0, *times, *(read.asked_at_s for read in self.snapshots.by_node.values())])
 
     def responds(self, node: NodeName) -> bool:
         """Return whether the node's SSH server answers the bot, if only with a refusal."""

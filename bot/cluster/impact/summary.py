@@ -26,7 +26,7 @@ def severity(outage: Outage) -> Severity:
         return Severity.WARNING
     if any(impact.verdict is Verdict.NO_COPY for impact in outage.guests):
         return Severity.WARNING
-    is_unknown = outage.unread or outage.votes is None or (outage.ceph and outage.ceph.unknown)
+    is_unknown = bool(outage.unread or outage.votes is None or (outage.ceph and outage.ceph.unknown))
     is_unknown = is_unknown or any(impact.verdict is Verdict.UNKNOWN for impact in outage.guests)
     return Severity.UNKNOWN if is_unknown else Severity.GOOD
 
