@@ -46,7 +46,7 @@ def test_a_healthy_cluster_has_no_warning(line):
         ("ha-maintenance", "maintenance", WARNING, "maintenance.enabled", ["pve02"]),
         ("node-off-30s", "ha", BAD, "ha.service-node-offline", ["pve02", "vm:100"]),
         ("node-off-30s", "diagnose", BAD, "node.offline", ["pve02", "vm:100"]),
-        ("node-off-recovered", "diagnose", WARNING, "node.offline", ["pve02"]),
+        ("node-off-recovered", "diagnose", BAD, "node.offline", ["pve02"]),
         ("pve-cluster-stopped", "status", BAD, "pmxcfs.offline", ["pve02"]),
         ("pve-cluster-stopped", "diagnose", BAD, "pmxcfs.offline", ["pve02"]),
         ("pvestatd-stopped", "status", WARNING, "service.not-running", ["pve01", "pvestatd"]),
