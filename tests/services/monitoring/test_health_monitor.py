@@ -113,16 +113,16 @@ def test_check_error_is_kept_until_check_succeeds(monitor_harness: Tower) -> Non
 
 def test_quiet_hours_defer_alerts_for_lasting_problems(monitor_harness: Tower) -> None:
     monitor_harness.watched = replace(monitor_harness.watched, hours=NIGHT)
-    monitor_harness.cluster.power("pve03", "off")
+    monitor_harness.cluster.power("qnetd", "off")
     monitor_harness.looks()
-    monitor_harness.cluster.power("pve03", "on")
+    monitor_harness.cluster.power("qnetd", "on")
     monitor_harness.looks()
-    monitor_harness.cluster.power("pve01", "off")
+    monitor_harness.cluster.link("pve01", 1, up=False)
     monitor_harness.looks()
     assert len(monitor_harness.told) == 1
     monitor_harness.at_us += 13 * 3600 * SECOND_US
     monitor_harness.looks(1)
-    assert monitor_harness.told["2.0"] == ["off pve01"]
+    assert monitor_harness.told["2.0"] == [f"link 1 pve01 pve0{peer}" for peer in (2, 3, 4)]
     assert len(monitor_harness.told) == 2
 
 

@@ -36,7 +36,8 @@ class Watch:
         buttons = [
             one for block in self.messages[-1]["blocks"] if block["type"] == "actions" for one in block["elements"]
         ]
-        return self.messages[-1]["text"].splitlines()[0], [one["value"].partition(" --")[0] for one in buttons]
+        commands = [one["value"].partition(" --")[0] for one in buttons if one["action_id"].startswith("turn/")]
+        return self.messages[-1]["text"].splitlines()[0], commands
 
     def now_us(self):
         return self.at_us
