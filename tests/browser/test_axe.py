@@ -1,5 +1,6 @@
 """Accessibility checks of the demo page with axe."""
 
+import re
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, Literal
@@ -73,6 +74,11 @@ def test_form_with_errors_has_no_serious_axe_violations(axe_page: Page) -> None:
     expect(form).to_be_hidden()
 
 
-def test_thread_with_image_has_no_serious_axe_violations(axe_page: Page) -> None:
-    expect(axe_page.locator("#messages > li.reply img").last).to_be_visible(timeout=DRAWN_MS)
+def test_message_with_image_has_no_serious_axe_violations(axe_page: Page) -> None:
+    axe_page.get_by_role("button", name="Full plan").last.click()
+    form = axe_page.locator("#modal")
+    form.locator("button", has_text=re.compile("diagram|schéma")).click()
+    form.get_by_role("button", name="Fermer").last.click()
+    axe_page.get_by_role("button", name="✉ pve-cluster-bot").click()
+    expect(axe_page.locator("#messages > li a.file img").last).to_be_visible(timeout=DRAWN_MS)
     assert serious(axe_page) == []

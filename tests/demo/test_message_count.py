@@ -11,7 +11,7 @@ from tests.demo.request_cards import blocks_text, is_public, messages, submit_re
 pytestmark = pytest.mark.integration
 
 
-def test_update_messages(tmp_path):
+def test_update_messages_and_shared_report(tmp_path):
     with running_demo(tmp_path) as demo:
         demo.sim("node", node="pve04", power="on")
         card = submit_request(demo, "update pve02")
@@ -39,3 +39,12 @@ def test_update_messages(tmp_path):
         view = until(lambda: next((one for one in demo.sim("state")["views"] if one["user"] == "U0CAROL"), None))
         receipt = json.loads(blocks_text(view["blocks"][1:]))
         assert parse_checkpoint(json.dumps(receipt["checkpoint"])) == parse_checkpoint(line)
+
+        demo.send_command("health", channel="C0OPS")
+        report = [one for one in messages(demo) if one.get("ephemeral_to") == "U0ALICE"][-1]
+        demo.sim("click", user="U0ALICE", channel="C0OPS", ts=report["ts"], action_id="share")
+        shared = until(
+            lambda: next((one for one in messages(demo) if "Shared by alice" in one["text"]), None), within_s=30
+        )
+        assert is_public(shared)
+        assert shared["blocks"][1] | {"block_id": ""} == report["blocks"][0] | {"block_id": ""}
