@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import random
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from itertools import islice
 
@@ -24,13 +24,17 @@ Values = tuple[object, ...]
 
 
 @contextmanager
-def million_event_ledger(url: str) -> Iterator[Engine]:
-    """Fill the new database at `url` and yield its engine."""
+def million_event_ledger(
+    url: str, incident_every: int = 0, fill_more: Callable[[Connection], None] | None = None
+) -> Iterator[Engine]:
+    """Fill the new database at `url` and yield its engine. `fill_more` also runs without the triggers."""
     store.upgrade(url, lambda: 1)
     engine = store.open_checked_engine(url)
     try:
         with write_tx(engine) as connection, _without_triggers(connection):
-            _fill(connection)
+            _fill(connection, incident_every)
+            if fill_more:
+                fill_more(connection)
         yield engine
     finally:
         engine.dispose()
@@ -61,9 +65,9 @@ _TRIGGER_QUERIES = {
 }
 
 
-def _fill(connection: Connection) -> None:
+def _fill(connection: Connection, incident_every: int) -> None:
     seq, previous = connection.execute(text("SELECT seq, hash FROM audit_head")).one()
-    rows = _rows(seq, previous)
+    rows = _rows(seq, previous, incident_every)
     for batch in iter(lambda: [*islice(rows, BATCH_SIZE)], []):
         _write(connection, batch)
         head = {"seq": batch[-1][1], "hash": batch[-1][12], "at_us": batch[-1][3]}
@@ -79,11 +83,15 @@ def _write(connection: Connection, batch: list[Values]) -> None:
             copy.write_row(row)
 
 
-def _rows(seq: int, previous: str) -> Iterator[Values]:
+def _rows(seq: int, previous: str, incident_every: int) -> Iterator[Values]:
     chance = random.Random(1)  # the same ledger each time
     for number in range(EVENTS):
         seq += 1
         event = _event(chance, number)
+        if incident_every and number % incident_every == 0:
+            node = f"pve{chance.randrange(40):02}"
+            detail: Json = {"about": [f"off {node}"], "seen": f"{node} is offline"}
+            event |= {"kind": "incident.began", "actor": "bot", "action": None, "request_id": None, "detail": detail}
         event_id, at_us = f"{number:036}", START_US + number * MEAN_US
         body = canonical({"v": 1, "seq": seq, "event_id": event_id, "at_us": at_us, **event})
         columns = (event[name] for name in ("kind", "actor", "cluster", "action", "request_id", "outcome"))

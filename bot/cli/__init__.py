@@ -25,6 +25,7 @@ from bot.cli import (
     conf,
     db,
     do,
+    history,
     serve,
     sudoers,
 )
@@ -56,6 +57,7 @@ audit.app.command()(notice_if_slow()(audit_recover.recover))
 for command in (audit_prune.prune, audit_prune.hold, audit_prune.release, audit_output.erase):
     audit.app.command()(notice_if_slow()(command))
 app.add_typer(audit.app, name="audit")
+app.command()(notice_if_slow()(history.history))
 app.command()(init_command)
 app.command()(serve.serve)
 app.command()(serve.demo)

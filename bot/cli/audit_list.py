@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import shlex
 from dataclasses import replace
 from typing import Annotated
 
@@ -13,13 +14,16 @@ from bot.app.factories import base
 from bot.app.factories.base import ShellDirectory
 from bot.cli.do import shell_account
 from bot.cli.options import AsJson, ConfigFile, Filters, LimitOption
-from bot.cli.output import language, print_json, print_report
+from bot.cli.output import language, print_json, print_report, print_stderr
 from bot.core.action import Cell, Json, Report, Severity, Table
-from bot.core.i18n import Text
+from bot.core.i18n import Text, UserError
 from bot.core.timeparse import Calendar
 from bot.ledger.query import FULL_ACCESS, AuditQuery, Entry, LedgerReader, Scope
 from bot.services.audit.args import ListArgs
 from bot.services.audit.filters import Caller, resolve_filters
+from bot.services.audit.history_action import SearchArgs, Selector
+from bot.services.audit.history_filters import HistorySearch, resolve_search
+from bot.services.audit.history_service import IN_HISTORY
 from bot.services.audit.listing import DisplayContext
 from bot.services.audit.service import KnownFilterValues, format_command
 from bot.services.clock import now_us
@@ -39,7 +43,10 @@ def list_(
         entries, question = select_events(session, which, limit, "list")
         session.record_read(shell_account(), question)  # afterwards, so that no search finds itself
         reader = DisplayContext(None, store.SqlRecords(session.ledger.engine).names({entry.actor for entry in entries}))
+        hint = None if entries else _history_hint(session, which)
     _show(entries, reader, as_json=as_json)
+    if hint and not as_json:
+        print_stderr(hint.render(language()))
 
 
 def _show(entries: list[Entry], reader: DisplayContext, *, as_json: bool) -> None:
@@ -60,14 +67,32 @@ def select_events(source: base.LedgerSession, which: ListArgs, limit: int, verb:
 
 def build_query(source: base.LedgerSession, records: LedgerReader, which: ListArgs) -> AuditQuery:
     """Resolve filters for the shell user. Raise `UserError` for unknown values."""
+    return resolve_filters(which, None, *_filter_context(source, records))
+
+
+def history_search(source: base.LedgerSession, records: LedgerReader, args: SearchArgs) -> HistorySearch:
+    """Resolve the arguments of `history` for the shell user. Raise `UserError` for unknown values."""
+    return resolve_search(args, None, *_filter_context(source, records), records)
+
+
+def _history_hint(source: base.LedgerSession, which: ListArgs) -> Text | None:
+    """Point to `history` if it has matches for these filters."""
+    records = store.SqlRecords(source.ledger.engine)
+    try:
+        search = history_search(source, records, SearchArgs(tuple(map(Selector, which.filters)), mine=which.mine))
+    except UserError:
+        return None
+    command = shlex.join(["pve-cluster-bot", "history", *which.filters, *["--mine"] * which.mine])
+    return IN_HISTORY.format(command=command) if records.history(search.query, limit=1).rows else None
+
+
+def _filter_context(source: base.LedgerSession, records: LedgerReader) -> tuple[Caller, KnownFilterValues]:
     config, own = source.config, shell_account()
     setting = base.audit_settings(config, base.build_processor(config, {}))
     person = ShellDirectory(config).who(own).person
     mine = setting.people.get(person, frozenset()) | {str(own)}
     caller = Caller(Scope.ALL, mine, FULL_ACCESS, Calendar.at(now_us()))
-    return resolve_filters(
-        which, None, caller, KnownFilterValues(records, replace(setting, clusters=frozenset(config.clusters)))
-    )
+    return caller, KnownFilterValues(records, replace(setting, clusters=frozenset(config.clusters)))
 
 
 def _fetch(records: LedgerReader, query: AuditQuery, limit: int) -> list[Entry]:

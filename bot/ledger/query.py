@@ -5,10 +5,13 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
-from typing import Literal, NamedTuple, Protocol
+from typing import TYPE_CHECKING, Literal, NamedTuple, Protocol
 
 from bot.core.action import Json
 from bot.core.units import SECOND_US
+
+if TYPE_CHECKING:
+    from bot.ledger.history import HistoryPage, HistoryQuery, Participant, Position
 
 QUARTER_US = 900 * SECOND_US  # every time zone offset is a multiple of 15 minutes
 FilterColumn = Literal["actor", "action", "cluster", "outcome"]
@@ -130,6 +133,14 @@ class LedgerReader(Protocol):
 
     def activity(self, inquiry: AuditQuery, most: int) -> Activity:
         """Aggregate the newest `most` events. A command is counted when it ends."""
+
+    def history(
+        self, query: HistoryQuery, *, before: Position | None = None, limit: int = 10, pages: int | None = 1
+    ) -> HistoryPage:
+        """Return the newest changes and incidents. Search as far as for that many `pages`, or all the way if None."""
+
+    def participants(self) -> list[Participant]:
+        """Return every requester and voter."""
 
     def entry(self, seq: int) -> Entry | None: ...
 

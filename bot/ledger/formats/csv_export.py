@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 import csv
+import re
 from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime, timedelta
 from io import StringIO
 
 from bot.core.events import canonical
+from bot.core.i18n import replace_surrogates
 from bot.ledger.formats.record import Record
 
 COLUMNS = ("seq", "at", "kind", "actor", "cluster", "action", "request", "outcome", "detail", "hash")
 # Common spreadsheets treat a cell starting with one of these as a formula, even after spaces.
 FORMULA_PREFIXES = ("=", "+", "-", "@", "\t", "\r", "\n", "＝", "＋", "－", "＠")
+_FORMULA_START = re.compile(rf"""(?:^|(?<=[;\r\n]))(?=[ "]*[{re.escape("".join(FORMULA_PREFIXES))}])""")
 EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 
 
@@ -23,11 +26,16 @@ def csv_lines(records: Iterable[Record]) -> Iterator[str]:
         yield _line(_cells(record))
 
 
+def text_line(cells: Iterable[str]) -> str:
+    """Format a line of free text. An apostrophe precedes whatever could start a formula, also after a semicolon."""
+    return _line(_FORMULA_START.sub("'", replace_surrogates(cell)) for cell in cells)
+
+
 def _cells(record: Record) -> tuple[str, ...]:
     words = (record.get_str(name) for name in ("kind", "actor", "cluster", "action", "request_id", "outcome"))
     return (
         str(record.seq),
-        _format_time(record.at_us),
+        format_time(record.at_us),
         *map(_escape_formula, words),
         _escape_formula(canonical(record.detail)),
         record.hash,
@@ -47,7 +55,7 @@ def _line(cells: Iterable[str]) -> str:
     return line.getvalue()
 
 
-def _format_time(at_us: int) -> str:
+def format_time(at_us: int) -> str:
     try:
         return (EPOCH + timedelta(microseconds=at_us)).isoformat(timespec="microseconds")
     except OverflowError:  # corrupt timestamp

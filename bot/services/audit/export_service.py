@@ -67,7 +67,7 @@ class ExportService:
         self.audit.record_read(who, line, query.cluster or None)
         facts = ExportFacts(
             events=self.audit.records.extent(query, MAX_EVENTS),
-            asked=_encode_query(query),
+            asked=encode_query(query),
             account=str(who.account),
             channel=(channel or "") if args.public else "",
             filters=line.removeprefix("audit export"),
@@ -82,7 +82,7 @@ class ExportService:
         try:
             who, query = self._reauthorize(spec)
             count = self._count(query)
-            self.audit.record(_export_event(plan, who, query, count))
+            self.audit.record(export_event(plan, who, query, count))
             number = self.sign() if self.sign and spec["format"] == Format.JSONL else 0
         except UserError as refused:
             return Report(Severity.BAD, refused.text)
@@ -109,10 +109,10 @@ class ExportService:
         """Return the requester and their query, limited to their current access."""
         team, _, user = spec["account"].partition("/")
         who = self.look_up_user(Account(team, user))
-        return who, _decode_query(spec["asked"], self.audit.access_for(who))
+        return who, decode_query(spec["asked"], self.audit.access_for(who))
 
 
-def _export_event(plan: Plan, who: User, query: AuditQuery, count: int) -> Event:
+def export_event(plan: Plan, who: User, query: AuditQuery, count: int) -> Event:
     detail: dict[str, Json] = {"what": plan.line, "name": who.name, "via": "slack", "plan_hash": hash_plan(plan.text)}
     detail |= {"events": count, "format": plan.preconditions["format"], "channel": plan.preconditions["channel"]}
     return Event(
@@ -120,13 +120,13 @@ def _export_event(plan: Plan, who: User, query: AuditQuery, count: int) -> Event
     )
 
 
-def _encode_query(query: AuditQuery) -> dict[str, Json]:
+def encode_query(query: AuditQuery) -> dict[str, Json]:
     """Encode a query without its read access, which is checked again on use."""
     values = {name: value for name, value in vars(query).items() if name != "reach"}
     return {name: [*sorted(value)] if isinstance(value, frozenset) else value for name, value in values.items()}
 
 
-def _decode_query(plain: Mapping[str, Any], reach: ReadAccess) -> AuditQuery:
+def decode_query(plain: Mapping[str, Any], reach: ReadAccess) -> AuditQuery:
     values: dict[str, Any] = {
         name: frozenset(value) if isinstance(value, list) else value for name, value in plain.items()
     }

@@ -47,6 +47,7 @@ class AuditSettings:
     zone: str = "UTC"
     rules: Sequence[Rule] = ()
     channels: frozenset[str] = frozenset()
+    nodes: frozenset[str] = frozenset()
 
 
 @dataclass(frozen=True)
@@ -104,7 +105,7 @@ class AuditService:
             raise UserError(AT_SHELL)
         if command.args.public:
             self.require_channel(channel)
-        caller = self._caller(who)
+        caller = self.caller(who)
         match command.verb.name:
             case "list":
                 report = self._list_events(command, who, caller)
@@ -121,24 +122,24 @@ class AuditService:
 
     def recent(self, who: User, kinds: Collection[str], most: int, *, is_opened: bool) -> RecentEvents:
         """Return the newest events the user may read. Record the read if `is_opened`, but not on a refresh."""
-        caller = self._caller(who)
+        caller = self.caller(who)
         if is_opened:
             self.record_read(who, "home", None)
         page = self.records.page(AuditQuery(kinds=frozenset(kinds), reach=caller.reach), limit=most)
         return RecentEvents(page.entries, self._display(caller, page.entries))
 
-    def forbidden_clusters(self, who: User) -> Mapping[ClusterName, Text]:
+    def forbidden_clusters(self, who: User, reading: Command = READING) -> Mapping[ClusterName, Text]:
         """Return the clusters hidden from the user in every subcommand, with the reasons."""
-        return policy.forbidden_clusters(who, READING, self.setting.rules)
+        return policy.forbidden_clusters(who, reading, self.setting.rules)
 
-    def access_for(self, who: User) -> ReadAccess:
+    def access_for(self, who: User, reading: Command = READING) -> ReadAccess:
         """Return the user's current read access. Raise `UserError` if they have none."""
-        policy.authorize(who, READING, None, self.setting.rules)
-        return self._caller(who).reach
+        policy.authorize(who, reading, None, self.setting.rules)
+        return self.caller(who, reading).reach
 
     def build_query(self, which: ListArgs, cluster: ClusterName | None, who: User) -> AuditQuery:
         """Turn filters into a query. Raise `UserError` for unknown or contradictory values."""
-        return resolve_filters(which, cluster, self._caller(who), KnownFilterValues(self.records, self.setting))
+        return resolve_filters(which, cluster, self.caller(who), KnownFilterValues(self.records, self.setting))
 
     def require_channel(self, channel: str | None) -> None:
         """Raise `UserError` unless the ledger may be shown publicly in the channel."""
@@ -148,13 +149,14 @@ class AuditService:
             raise UserError(NOT_HERE)
         self.require_ours(channel)
 
-    def _caller(self, who: User) -> Caller:
+    def caller(self, who: User, reading: Command = READING) -> Caller:
+        """Return the user's accounts, calendar and access under the policies for the command `reading`."""
         accounts = self.setting.people.get(who.person, frozenset()) | {str(who.account)}
         scope, clusters = self.setting.rights.scope(who), KnownFilterValues(self.records, self.setting).clusters()
-        access = resolve_access(scope, accounts, clusters, self.forbidden_clusters(who))
-        return Caller(scope, accounts, access, Calendar.at(self.now_us(), self._zone(who)))
+        access = resolve_access(scope, accounts, clusters, self.forbidden_clusters(who, reading))
+        return Caller(scope, accounts, access, Calendar.at(self.now_us(), self.zone(who)))
 
-    def _zone(self, who: User) -> tzinfo:
+    def zone(self, who: User) -> tzinfo:
         for name in (who.zone, self.setting.zone):
             try:
                 return ZoneInfo(name)

@@ -13,10 +13,12 @@ from sqlalchemy import ColumnElement, Connection, Engine, and_, false, func, or_
 
 from bot.core.action import Json
 from bot.core.events import EventType
+from bot.ledger.history import HistoryPage, HistoryQuery, Participant, Position
 from bot.ledger.query import QUARTER_US, Activity, ActivityKey, AuditQuery, Entry, FilterColumn, Page
 from bot.store.db.engine import read_tx
 from bot.store.db.tables import audit_event
 from bot.store.ledger.chain import LedgerRow
+from bot.store.ledger.history import load_participants, search_history
 from bot.store.ledger.outputs import load_output
 from bot.store.ledger.repository import SqlLedger
 from bot.store.ledger.text_search import contains_text
@@ -149,6 +151,16 @@ class SqlRecords:
                 if row.kind != EventType.COMMAND_RECEIVED or row.kind in inquiry.kinds:  # count only the outcome
                     counts[ActivityKey(row.at_us - row.at_us % QUARTER_US, row.actor, row.action or row.kind)] += 1
         return Activity(counts, max(ends)[0] if ends else None)
+
+    def history(
+        self, query: HistoryQuery, *, before: Position | None = None, limit: int = 10, pages: int | None = 1
+    ) -> HistoryPage:
+        with read_tx(self.engine) as connection:
+            return search_history(connection, query, before, limit, pages)
+
+    def participants(self) -> list[Participant]:
+        with read_tx(self.engine) as connection:
+            return load_participants(connection)
 
     def entry(self, seq: int) -> Entry | None:
         row = SqlLedger(self.engine, _no_clock).row(seq)

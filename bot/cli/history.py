@@ -1,0 +1,107 @@
+"""`pve-cluster-bot history`: changes and incidents, for whoever can read the database."""
+
+from __future__ import annotations
+
+import sys
+from dataclasses import replace
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from bot import store
+from bot.app.factories import base
+from bot.cli.audit_list import history_search
+from bot.cli.do import shell_account
+from bot.cli.options import AsJson, ConfigFile
+from bot.cli.output import language, print_json, print_report, print_stderr
+from bot.core.action import Json
+from bot.core.events import Event, EventType
+from bot.core.i18n import Text, UserError
+from bot.ledger.history import HistoryPage
+from bot.services.audit import history_rows
+from bot.services.audit.history_action import Cursor, SearchArgs, Selector
+from bot.services.audit.history_filters import HistorySearch
+from bot.services.audit.listing import DisplayContext
+
+DEFAULT_LIMIT = 50
+
+
+def _as_selector(word: str) -> Selector:
+    try:
+        return Selector(word)
+    except UserError as refused:
+        raise typer.BadParameter(refused.text.render(language())) from None
+
+
+def _as_cursor(word: str) -> Cursor:
+    try:
+        return Cursor(word)
+    except UserError as refused:
+        raise typer.BadParameter(refused.text.render(language())) from None
+
+
+def history(
+    config: ConfigFile,
+    filters: Annotated[
+        list[Selector] | None,
+        typer.Argument(
+            metavar="[NODE|VMID] [NAME:VALUE]…", parser=_as_selector, help="A node or VMID, and filters as for audit."
+        ),
+    ] = None,
+    *,
+    limit: Annotated[
+        int | None, typer.Option("--limit", min=1, help="Number of recent rows. Default: 50, or all with --to.")
+    ] = None,
+    before: Annotated[
+        Cursor | None,
+        typer.Option("--before", metavar="POSITION", parser=_as_cursor, help="Continue where a page ended."),
+    ] = None,
+    to: Annotated[Path | None, typer.Option("--to", metavar="FILE", help="CSV file to create. Must not exist.")] = None,
+    mine: Annotated[bool, typer.Option("--mine", help="Include only what you requested or approved.")] = False,
+    as_json: AsJson = False,
+) -> None:
+    """List who changed what, with incidents, newest first."""
+    with base.LedgerSession.open(base.load_config(config)) as session:
+        records = store.SqlRecords(session.ledger.engine)
+        search = history_search(session, records, SearchArgs(tuple(filters or ()), mine=mine))
+        most = limit or (sys.maxsize if to else DEFAULT_LIMIT)
+        page = records.history(search.query, before=before.position if before else None, limit=most, pages=None)
+        nodes = {node.name for cluster in session.config.clusters.values() for node in cluster.nodes}
+        page = history_rows.with_nodes(page, nodes)
+        if to is None:
+            session.record_read(shell_account(), search.line)
+        else:
+            detail: dict[str, Json] = {"what": search.line, "format": "csv", "file": to.name, "events": len(page.rows)}
+            session.ledger.record(
+                Event(EventType.AUDIT_EXPORTED, str(shell_account()), outcome="exported", detail=detail)
+            )
+    if to is None:
+        _print(page, search, as_json=as_json)
+    else:
+        _write(page, to, as_json=as_json)
+
+
+def _print(page: HistoryPage, search: HistorySearch, *, as_json: bool) -> None:
+    report = history_rows.table_report(page, search, DisplayContext(None, {}))
+    if as_json:
+        print_json({"ok": True, **report.data})
+    else:
+        print_report(replace(report, next=(OLDER.format(position=str(page.older)),) if page.older else ()), language())
+
+
+def _write(page: HistoryPage, to: Path, *, as_json: bool) -> None:
+    from bot.store.ledger.export import write_atomically  # deferred for faster startup
+
+    write_atomically(to, history_rows.csv_lines(reversed(page.rows)), end="")
+    if as_json:
+        print_json({"ok": True, "file": str(to), "count": len(page.rows), "pruned_until_us": page.pruned_until_us})
+    print_stderr(WRITTEN.format(count=len(page.rows), path=to).render(language()))
+    if page.pruned_until_us is not None:
+        print_stderr(
+            history_rows.PRUNED.format(time=DisplayContext(None, {}).time(page.pruned_until_us)).render(language())
+        )
+
+
+OLDER = Text("For older rows, repeat the command with --before {position}")
+WRITTEN = Text("Exported {count} {count:row|rows} to {path}")

@@ -1,0 +1,143 @@
+"""The rows of `history`, one per change or incident, and the query that selects them."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from bot.core.i18n import Text
+from bot.core.timeparse import fold
+from bot.ledger.query import AuditQuery
+
+INCIDENT, BEGAN, RESOLVED = "incident", "began", "resolved"
+REBOOT, BREAK_GLASS, CHANGE, RUN = "reboot", "breakglass", "change", "run"
+
+
+class Position(NamedTuple):
+    """A row's place in time. `key` orders rows of the same microsecond."""
+
+    at_us: int
+    key: str
+
+    def __str__(self) -> str:
+        return f"{self.at_us}-{self.key}"
+
+
+@dataclass(frozen=True)
+class Participant:
+    account: str
+    name: str
+
+
+@dataclass(frozen=True)
+class Approval:
+    """Who allowed a change.
+
+    Attributes:
+        request: The request on which the votes were cast. It differs from the row's if another request covers it.
+    """
+
+    request: str = ""
+    approvers: tuple[Participant, ...] = ()
+    is_break_glass: bool = False
+
+
+@dataclass(frozen=True)
+class HistoryRow:
+    """A change, at the time it was requested, or the start or end of an incident.
+
+    Attributes:
+        action: The change's action, or `INCIDENT`.
+        outcome: The request's state, `BEGAN` or `RESOLVED`.
+        nodes: The nodes that a change is about. Empty for the whole cluster.
+        guests: The VMIDs that it is about.
+        involves: Those, and other nodes and VMIDs that it affects, in lowercase.
+        has_run: Whether the run was started.
+        has_rebooted: Whether a step that reboots a node was started.
+        level: An incident's severity.
+        seq: An incident's event number.
+    """
+
+    position: Position
+    cluster: str
+    action: str
+    summary: Text
+    outcome: str
+    nodes: tuple[str, ...] = ()
+    guests: tuple[int, ...] = ()
+    involves: frozenset[str] = frozenset()
+    request: str = ""
+    verb: str = ""
+    line: str = ""
+    requester: Participant | None = None
+    approval: Approval = Approval()
+    reason: str = ""
+    ticket: str = ""
+    ended_us: int | None = None
+    has_run: bool = False
+    has_rebooted: bool = False
+    level: str = ""
+    seq: int | None = None
+
+
+@dataclass(frozen=True)
+class HistoryQuery:
+    """The filters of `history`.
+
+    Attributes:
+        audit: The filters shared with `audit`. Its `actors` are requesters or approvers; `kinds` and `actions` are
+            not used.
+        what: An action, `INCIDENT`, `BREAK_GLASS`, `CHANGE` or `RUN`.
+        guest: A VMID.
+    """
+
+    audit: AuditQuery
+    what: str = ""
+    guest: str = ""
+
+    @property
+    def wants_incidents(self) -> bool:
+        is_by_bot = not self.audit.actors or "bot" in self.audit.actors
+        return self.what in {"", INCIDENT} and is_by_bot and not self.audit.request
+
+    def matches(self, row: HistoryRow) -> bool:
+        """Apply the filters on a row's content. The store applies those on people, times and read access."""
+        audit = self.audit
+        return (
+            {audit.node.lower(), self.guest} - {""} <= row.involves
+            and (not audit.outcomes or not audit.outcomes.isdisjoint({row.outcome, row.level}))
+            and self._is_kind(row)
+            and (not audit.text or fold(audit.text) in fold(_searchable(row)))
+        )
+
+    def _is_kind(self, row: HistoryRow) -> bool:
+        special = {
+            "": True,
+            REBOOT: row.has_rebooted or row.verb == REBOOT,
+            BREAK_GLASS: row.approval.is_break_glass,
+            CHANGE: row.action != INCIDENT,
+            RUN: row.has_run,
+        }
+        return special.get(self.what, False) or self.what == row.action
+
+
+@dataclass(frozen=True)
+class HistoryPage:
+    """Rows, newest first.
+
+    Attributes:
+        older: The position to continue from; None at the end.
+        is_cut_short: Whether the search reached its limit at `older` before the page was full.
+        pruned_until_us: The time of the last pruned event, if the search went back past it.
+    """
+
+    rows: tuple[HistoryRow, ...] = ()
+    older: Position | None = None
+    is_cut_short: bool = False
+    pruned_until_us: int | None = None
+
+
+def _searchable(row: HistoryRow) -> str:
+    names = [one.name for one in (row.requester, *row.approval.approvers) if one]
+    summaries = (row.summary.render("en"), row.summary.render("fr"))
+    return " ".join([row.request, row.cluster, row.line, row.reason, row.ticket, *summaries, *names])

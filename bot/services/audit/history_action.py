@@ -1,0 +1,125 @@
+"""The arguments, subcommands and help of `history`. `HistoryService` produces the answers."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
+from typing import Self
+
+from bot.core.action import Action, Finding, Json, NoFacts, Report, Severity, Subcommand, blocker
+from bot.core.i18n import Text, UserError
+from bot.core.names import NodeName, truncate
+from bot.ledger.history import Position
+from bot.services.audit import export_plan
+from bot.services.audit.args import Filter
+from bot.services.audit.export_plan import MAX_EVENTS, ExportFacts
+from bot.services.audit.listing import NOT_SHOWN
+
+NAME = "history"
+_GUEST = re.compile(r"(?:(?:vm|ct|guest):)?([0-9]{1,9})", re.IGNORECASE)
+_CURSOR = re.compile(r"[0-9]{1,18}-[a-z0-9-]{1,60}")
+
+
+class Selector(str):
+    """A node name, a VMID or an `audit` filter."""
+
+    SHOWN = "NODE|VMID|FILTER"
+
+    def __new__(cls, word: str) -> Self:
+        if guest := _GUEST.fullmatch(word):
+            return super().__new__(cls, int(guest[1]))
+        return super().__new__(cls, Filter(word) if ":" in word else NodeName(word))
+
+
+class Cursor(str):
+    """The position at which a page ended."""
+
+    def __new__(cls, word: str) -> Self:
+        if not _CURSOR.fullmatch(word):
+            raise UserError(NOT_A_CURSOR.format(word=truncate(word)))
+        return super().__new__(cls, word)
+
+    @property
+    def position(self) -> Position:
+        at_us, _, key = self.partition("-")
+        return Position(int(at_us), key)
+
+
+@dataclass(frozen=True)
+class SearchArgs:
+    """The arguments of `history export`. `mine` selects what the caller requested or approved."""
+
+    filters: tuple[Selector, ...] = ()
+    mine: bool = field(default=False, kw_only=True)
+    public: bool = field(default=False, kw_only=True)
+
+
+@dataclass(frozen=True)
+class PageArgs(SearchArgs):
+    before: Cursor | None = field(default=None, kw_only=True)
+
+
+def _handled_by_service(_args: object, _facts: object, _after: object) -> Report:
+    raise TypeError("history does not run on nodes")
+
+
+def _check(_args: SearchArgs, facts: ExportFacts) -> list[Finding]:
+    to = (
+        Finding(Severity.WARNING, export_plan.FOR_ALL) if facts.channel else Finding(Severity.NOTE, export_plan.FOR_YOU)
+    )
+    hidden = (Finding(Severity.NOTE, NOT_SHOWN.format(cluster=name, why=why)) for name, why in facts.closed.items())
+    return [*_blockers(facts), to, *hidden]
+
+
+def _blockers(facts: ExportFacts) -> Iterator[Finding]:
+    at_shell = AT_SHELL.format(filters=facts.filters)
+    if facts.events is None:
+        yield blocker(export_plan.TAKES_LONG, at_shell)
+    elif facts.events > MAX_EVENTS:
+        yield blocker(export_plan.TOO_MANY.format(most=MAX_EVENTS), at_shell)
+    elif facts.events == 0:
+        yield blocker(NOTHING)
+
+
+def _summarize(_args: SearchArgs, facts: ExportFacts) -> Text:
+    return EXPORT_SUMMARY.format(count=facts.events or 0)
+
+
+def _preconditions(_args: SearchArgs, facts: ExportFacts) -> dict[str, Json]:
+    return {"account": facts.account, "history": dict(facts.asked), "channel": facts.channel, "format": "csv"}
+
+
+NOTHING = Text("No matching changes or incidents", code="history.no-rows")
+NOT_A_CURSOR = Text("“{word}” is not a position in the history. To go back to a time, use until:")
+EXPORT_SUMMARY = Text("Export {count} {count:row|rows} of the history")
+AT_SHELL = Text("For a full export, run on the bot's server: `pve-cluster-bot history --to FILE{filters}`")
+HELP = Text(
+    "One row per change, with its requester, approvers, reason, ticket and outcome. Incidents appear in between.\n\n"
+    "Name a node or a VMID first, and add any filter of `audit`. `who:` finds requesters and approvers. `what:` takes "
+    "an action, `change`, `incident` or `breakglass`; `what:reboot` includes the reboots made by `update`.\n\n"
+    "The read permissions and policies of `audit` apply."
+)
+ACTION = Action(
+    name=NAME,
+    summary=Text("Show who changed what, with incidents"),
+    help=HELP,
+    examples=("history", "history pve02", "history what:reboot since:last month", "history export since:30d"),
+    subcommands=(
+        Subcommand(
+            name="list",
+            summary=Text("List changes and incidents, newest first"),
+            args=PageArgs,
+            facts=NoFacts,
+            report=_handled_by_service,
+        ),
+        Subcommand(
+            name="export",
+            summary=Text("Export the history as CSV"),
+            args=SearchArgs,
+            facts=ExportFacts,
+            report=_handled_by_service,
+            change=replace(export_plan.CHANGE, summary=_summarize, check=_check, preconditions=_preconditions),
+        ),
+    ),
+)

@@ -1,0 +1,120 @@
+"""Turn the arguments of `history` into a query, with the filter rules of `audit`."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+
+from bot.approvals.request import State
+from bot.core.i18n import Text, UserError
+from bot.core.names import truncate
+from bot.core.timeparse import fold
+from bot.ledger.history import BEGAN, BREAK_GLASS, CHANGE, INCIDENT, RESOLVED, RUN, HistoryQuery
+from bot.ledger.query import LedgerReader
+from bot.services.audit.args import Filter, ListArgs
+from bot.services.audit.filters import OUTCOMES, WHAT, Caller, FilterValues, resolve_filters
+from bot.services.audit.history_action import NAME, SearchArgs, Selector
+from bot.services.audit.service import format_command
+
+_KINDS = {
+    **dict.fromkeys(("change", "changement", "request"), CHANGE),
+    **dict.fromkeys(("breakglass", "break-glass"), BREAK_GLASS),
+    "incident": INCIDENT,
+    "run": RUN,
+}
+_OUTCOMES = (*(state.value for state in State if state is not State.REFUSED), BEGAN, RESOLVED, "warning", "bad")
+_SAME_OUTCOME = {"good": State.SUCCEEDED.value, "done": State.SUCCEEDED.value, "unknown": State.INDETERMINATE.value}
+
+
+@dataclass(frozen=True)
+class HistorySearch:
+    """A query, and its arguments with absolute times. `bare_node` is a word that was taken for a node's name."""
+
+    query: HistoryQuery
+    arguments: str
+    bare_node: str = ""
+
+    @property
+    def line(self) -> str:
+        return f"{NAME}{self.arguments}"
+
+
+def resolve_search(
+    args: SearchArgs, cluster: str | None, caller: Caller, values: FilterValues, records: LedgerReader
+) -> HistorySearch:
+    """Build the search. Raise `UserError` for unknown or contradictory values."""
+    known = _HistoryValues(values, records)
+    try:
+        return _resolve(args.filters, cluster, caller, known, mine=args.mine)
+    except UserError:
+        # A value extends to the next filter, so `what:reboot pve02` arrives as one.
+        for at, word in enumerate(args.filters):
+            head, _, last = word.rpartition(" ")
+            if head and not word.startswith("text:"):
+                with suppress(UserError):
+                    split = (*args.filters[:at], Selector(head), Selector(last), *args.filters[at + 1 :])
+                    return _resolve(split, cluster, caller, known, mine=args.mine)
+        raise
+
+
+def _resolve(
+    words: Sequence[Selector], cluster: str | None, caller: Caller, values: FilterValues, *, mine: bool
+) -> HistorySearch:
+    guests = [word for word in words if word.isdecimal()]
+    names = [word for word in words if ":" not in word and word not in guests]
+    if len(guests) > 1 or len(names) > 1:
+        raise UserError(ONE_SUBJECT)
+    filters = [Filter(word) for word in words if ":" in word]
+    is_cluster = bool(names) and names[0] in values.clusters()
+    filters = [*(Filter(f"{'cluster' if is_cluster else 'node'}:{name}") for name in names), *filters]
+    if [one.name for one in filters].count("what") > 1:
+        resolve_filters(ListArgs(tuple(filters)), cluster, caller, values)  # raises the usual error
+    what = next((_what(one.value, caller, values) for one in filters if one.name == "what"), "")
+    shared = tuple(_with_state(one) for one in filters if one.name != "what")
+    audit = resolve_filters(ListArgs(shared, mine=mine), cluster, caller, values)
+    named = cluster if all(one.name != "cluster" for one in filters) else None
+    arguments = format_command(ListArgs(tuple(filters), mine=mine), named, audit, " ".join(["", *guests]))
+    return HistorySearch(HistoryQuery(audit, what, "".join(guests)), arguments, "" if is_cluster else "".join(names))
+
+
+def _what(word: str, caller: Caller, values: FilterValues) -> str:
+    name, actions = WHAT.get(fold(word), fold(word)), set(values.actions()) - {"requests", "guests"}  # reads
+    for candidate in (name, name.removesuffix("s")):
+        if candidate in _KINDS:
+            return _KINDS[candidate]
+        if candidate in actions:
+            return candidate
+    resolve_filters(ListArgs((Filter(f"what:{word}"),)), None, caller, values)  # raises with the closest name
+    raise UserError(EVENTS_ONLY.format(word=truncate(word)))
+
+
+def _with_state(one: Filter) -> Filter:
+    same = _SAME_OUTCOME.get(OUTCOMES.get(fold(one.value), fold(one.value))) if one.name == "outcome" else None
+    return Filter(f"outcome:{same}") if same else one
+
+
+@dataclass(frozen=True)
+class _HistoryValues:
+    audit: FilterValues
+    records: LedgerReader
+
+    def people(self) -> Mapping[str, frozenset[str]]:
+        found = dict(self.audit.people())
+        for one in self.records.participants():
+            found.setdefault(one.account, frozenset({one.account}))
+            found[one.name] = found.get(one.name, frozenset()) | {one.account}
+        return found
+
+    def actions(self) -> Collection[str]:
+        return self.audit.actions()
+
+    def clusters(self) -> Collection[str]:
+        return self.audit.clusters()
+
+    def outcomes(self) -> Collection[str]:
+        return _OUTCOMES
+
+
+ONE_SUBJECT = Text("Name at most one node and one VMID. Filters have the form who:alice or since:yesterday.")
+EVENTS_ONLY = Text("“{word}” selects events, not changes. Run: /pve-cluster audit what:{word}")

@@ -1,0 +1,159 @@
+"""Answer `history` commands with the permissions of `audit`, and export their rows."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+from bot.commands import policy
+from bot.commands.parser import Command
+from bot.commands.result import LocalChange
+from bot.core.action import Finding, Json, Report, Severity
+from bot.core.attachments import Attachment
+from bot.core.i18n import Text, UserError, verbatim
+from bot.core.identity import Account, User
+from bot.core.plan import Plan
+from bot.core.timeparse import format_iso_utc
+from bot.ledger.history import HistoryPage, HistoryQuery
+from bot.services.audit import history_rows
+from bot.services.audit.args import ListArgs
+from bot.services.audit.export_plan import MAX_EVENTS, ExportFacts
+from bot.services.audit.export_service import ExportService, decode_query, encode_query, export_event
+from bot.services.audit.history_action import ACTION, NAME, NOTHING, Cursor, PageArgs, SearchArgs, Selector
+from bot.services.audit.history_filters import HistorySearch, resolve_search
+from bot.services.audit.listing import NOTHING as NO_EVENTS
+from bot.services.audit.listing import DisplayContext, note_hidden_clusters
+from bot.services.audit.service import PAGE_SIZE, AuditService, KnownFilterValues
+
+_READING = Command(ACTION, ACTION.subcommands[0], PageArgs())
+_EXPORT_PAGES = 25  # an export may search as much as this many pages
+
+
+@dataclass(frozen=True)
+class HistoryService:
+    """The `history` command.
+
+    Attributes:
+        exports: The service behind `audit export`; None at the shell, where files are not sent to Slack.
+    """
+
+    audit: AuditService
+    exports: ExportService | None = None
+
+    def answer(self, command: Command, who: User, channel: str | None) -> Report | LocalChange:
+        """Answer `history`, or pass `audit` on. Raise `UserError` if the command is forbidden or invalid."""
+        if command.action.name != NAME:
+            return self._answer_audit(command, who, channel)
+        if command.verb.change is not None and self.exports is None:
+            raise UserError(AT_SHELL)
+        if command.args.public:
+            self.audit.require_channel(channel)
+        search = self._search(command.args, command.cluster, who)
+        if command.verb.change is not None:
+            return self._propose(search, who, (channel or "") if command.args.public else "")
+        return replace(self._list(search, command.args, who), is_public=command.args.public)
+
+    def _search(self, args: SearchArgs, cluster: str | None, who: User) -> HistorySearch:
+        values = KnownFilterValues(self.audit.records, self.audit.setting)
+        return resolve_search(args, cluster, self.audit.caller(who, _READING), values, self.audit.records)
+
+    def _list(self, search: HistorySearch, args: PageArgs, who: User) -> Report:
+        cluster = search.query.audit.cluster
+        self.audit.record_read(who, search.line, cluster or None)
+        page = self._page(search.query, args.before, PAGE_SIZE, 1)
+        reader = DisplayContext(self.audit.zone(who), {})
+        report = history_rows.slack_report(page, search, reader, is_first=args.before is None)
+        hidden = self.audit.forbidden_clusters(who, _READING)
+        return note_hidden_clusters(report, {name: why for name, why in hidden.items() if cluster in {"", name}})
+
+    def _page(self, query: HistoryQuery, before: Cursor | None, limit: int, pages: int | None) -> HistoryPage:
+        page = self.audit.records.history(query, before=before.position if before else None, limit=limit, pages=pages)
+        return history_rows.with_nodes(page, self.audit.setting.nodes)
+
+    def _answer_audit(self, command: Command, who: User, channel: str | None) -> Report | LocalChange:
+        """Answer an `audit` command, and point to `history` if only that finds something."""
+        answer = (self.exports or self.audit).answer(command, who, channel)
+        args = command.args
+        is_first_page = isinstance(args, ListArgs) and args.before is None and args.after is None
+        if not (is_first_page and isinstance(answer, Report) and answer.headline.code == NO_EVENTS.code):
+            return answer
+        try:
+            policy.authorize(who, _READING, None, self.audit.setting.rules)
+            search = self._search(SearchArgs(tuple(map(Selector, args.filters)), mine=args.mine), command.cluster, who)
+        except UserError:
+            return answer
+        if not self._page(search.query, None, 1, 1).rows:
+            return answer
+        hint = Finding(Severity.NOTE, IN_HISTORY.format(command=f"/pve-cluster {search.line}"), command=search.line)
+        return replace(answer, findings=(hint, *answer.findings))
+
+    def _propose(self, search: HistorySearch, who: User, channel: str) -> LocalChange:
+        now_us, audit = self.audit.now_us(), search.query.audit  # later changes are not part of what is approved
+        query = replace(search.query, audit=replace(audit, until_us=min(audit.until_us or now_us, now_us)))
+        line = f"{NAME} export{search.arguments}"
+        self.audit.record_read(who, line, audit.cluster or None)
+        page = self._page(query, None, MAX_EVENTS + 1, _EXPORT_PAGES)
+        asked: dict[str, Json] = {"audit": encode_query(query.audit), "what": query.what, "guest": query.guest}
+        facts = ExportFacts(
+            events=None if page.is_cut_short else len(page.rows),
+            asked=asked,
+            account=str(who.account),
+            channel=channel,
+            filters=search.arguments,
+            closed=self.audit.forbidden_clusters(who, _READING),
+        )
+        return LocalChange(f"{line}{' --public' * bool(channel)}", facts)
+
+    def execute(self, plan: Plan) -> Report:
+        """Record an approved export if the requester still has access. The file is written on delivery."""
+        try:
+            who, query, page = self._export(plan.preconditions)
+            self.audit.record(export_event(plan, who, query.audit, len(page.rows)))
+        except UserError as refused:
+            return Report(Severity.BAD, refused.text)
+        headline = DONE.format(count=len(page.rows))
+        spec, channel = verbatim(json.dumps(dict(plan.preconditions))), str(plan.preconditions["channel"])
+        return Report(
+            Severity.GOOD, headline, attachment=Attachment("export", spec, headline, NOT_SENT, channel=channel)
+        )
+
+    def write_files(self, of: str, folder: Path) -> Sequence[Path]:
+        """Write the `history` or `audit` export that the JSON `of` describes. Raise `UserError` if that fails."""
+        spec = json.loads(of)
+        if NAME not in spec:
+            return self._exports.write_files(of, folder)
+        _, query, page = self._export(spec)
+        path = folder / f"history-{format_iso_utc(query.audit.until_us or 0).replace(':', '')}.csv"
+        try:
+            path.write_text("".join(history_rows.csv_lines(reversed(page.rows))), encoding="utf-8", newline="")
+        except OSError as error:
+            raise UserError(verbatim(error.strerror or str(error))) from None
+        return (path,)
+
+    def _export(self, spec: Mapping[str, Any]) -> tuple[User, HistoryQuery, HistoryPage]:
+        """Read the rows that the requester may see now. Raise `UserError` if there are none."""
+        team, _, user = spec["account"].partition("/")
+        who, asked = self._exports.look_up_user(Account(team, user)), spec[NAME]
+        audit = decode_query(asked["audit"], self.audit.access_for(who, _READING))
+        query = HistoryQuery(audit, asked["what"], asked["guest"])
+        page = self._page(query, None, MAX_EVENTS, None)
+        if not page.rows:
+            raise UserError(NOTHING)
+        return who, query, page
+
+    @property
+    def _exports(self) -> ExportService:
+        if self.exports is None:
+            raise UserError(AT_SHELL)
+        return self.exports
+
+
+IN_HISTORY = Text("The history of changes has matches: {command}", code="audit.found-in-history")
+AT_SHELL = Text("This command sends the file in Slack. From the shell, run pve-cluster-bot history --to FILE")
+DONE = Text("{count} {count:row|rows} of the history")
+NOT_SENT = Text(
+    "The history export could not be sent: {why}. Run `pve-cluster-bot history --to FILE` on the bot's server."
+)

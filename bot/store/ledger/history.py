@@ -1,0 +1,249 @@
+"""Queries for `history`: changes come from the request tables, which pruning keeps, and incidents from the ledger."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections import defaultdict
+from collections.abc import Collection, Iterator, Mapping
+from heapq import merge
+from typing import Any, NamedTuple
+
+from sqlalchemy import ColumnElement, Connection, Row, false, func, or_, select, tuple_
+
+from bot.approvals.request import Progress, State, Verdict
+from bot.core.events import EventType
+from bot.core.i18n import verbatim
+from bot.ledger.history import (
+    BEGAN,
+    INCIDENT,
+    RESOLVED,
+    Approval,
+    HistoryPage,
+    HistoryQuery,
+    HistoryRow,
+    Participant,
+    Position,
+)
+from bot.ledger.query import AuditQuery
+from bot.store.db.tables import audit_archive, audit_event, request, request_step, request_vote
+from bot.store.ledger.history_plans import PlanOutline, outline_plan
+
+# The work of a search is counted in bytes of stored plans. Each row costs about as much as this on top.
+ROW_COST = 12_000
+PAGE_BUDGET = 24_000_000
+_IDS_AT_ONCE, _FIRST_BATCH, _BATCH = 2_500, 12, 100
+_SENT = (Progress.STARTED, Progress.DONE, Progress.UNKNOWN)
+_INCIDENT_OUTCOMES = {EventType.INCIDENT_BEGAN: BEGAN, EventType.INCIDENT_OVER: RESOLVED}
+_NUMBERED = re.compile(r"(?:vm:|ct:)?([0-9]{3,9})(?:-[0-9]+)?")  # a VMID, HA resource or replication job
+_r, _v, _e = request.c, request_vote.c, audit_event.c
+_SHOWN = (_r.id, _r.state, _r.cluster, _r.requester, _r.name, _r.plan_text, _r.reason, _r.ticket, _r.created_us)
+_RESULT = (_r.ended_us, _r.by_glass, _r.fence)
+
+
+class _Examined(NamedTuple):
+    """A stored row that the search has read. `row` is None if the user may not see it."""
+
+    position: Position
+    cost: int
+    row: HistoryRow | None
+
+
+def search_history(
+    connection: Connection, query: HistoryQuery, before: Position | None, limit: int, pages: int | None
+) -> HistoryPage:
+    """Return the newest matches before a position, doing at most the work allowed for that many `pages`."""
+    sources = [_changes(connection, query.audit, before)] if query.what != INCIDENT else []
+    if query.wants_incidents:
+        sources += [_incidents(connection, query.audit, before, kind) for kind in _INCIDENT_OUTCOMES]
+    rows: list[HistoryRow] = []
+    spent, last = 0, None
+    for one in merge(*sources, key=lambda one: one.position, reverse=True):
+        if pages is not None and last is not None and spent > pages * PAGE_BUDGET:
+            return HistoryPage(tuple(rows), last, len(rows) < limit, _pruned_until(connection, query, last))
+        if one.row is not None and query.matches(one.row):
+            if len(rows) == limit:
+                return HistoryPage(tuple(rows), last, pruned_until_us=_pruned_until(connection, query, last))
+            rows.append(one.row)
+        spent, last = spent + one.cost, one.position
+    return HistoryPage(tuple(rows), pruned_until_us=_pruned_until(connection, query, None))
+
+
+def load_participants(connection: Connection) -> list[Participant]:
+    """Return every requester and voter, including those whose events were pruned."""
+    people = select(_r.requester, _r.name).union(select(_v.account, _v.name))
+    return [_participant(*row) for row in connection.execute(people)]
+
+
+def _pruned_until(connection: Connection, query: HistoryQuery, reached: Position | None) -> int | None:
+    if not query.wants_incidents:
+        return None
+    last_us: int | None = connection.execute(select(func.max(audit_archive.c.last_us))).scalar_one()
+    oldest_us = reached.at_us if reached else query.audit.since_us or 0
+    return last_us if last_us is not None and oldest_us <= last_us else None
+
+
+def _changes(connection: Connection, query: AuditQuery, before: Position | None) -> Iterator[_Examined]:
+    size = _FIRST_BATCH
+    for positions in _request_positions(connection, query, before):
+        while positions:
+            yield from _load_changes(connection, [one.key for one in positions[:size]])
+            del positions[:size]
+            size = _BATCH
+
+
+def _request_positions(connection: Connection, query: AuditQuery, before: Position | None) -> Iterator[list[Position]]:
+    """Yield the requests that pass the filters which need no plan, newest first."""
+    newest = select(_r.created_us, _r.id).where(*_request_filters(query)).order_by(_r.created_us.desc())
+    size = _IDS_AT_ONCE
+    while True:
+        older = newest.where(_r.created_us <= before.at_us) if before else newest
+        found = sorted((Position(*row) for row in connection.execute(older.limit(size))), reverse=True)
+        is_last = len(found) < size
+        # Ties are ordered here, whatever the database's collation, and the limit may have split the oldest one.
+        complete = [one for one in found if (not before or one < before) and (is_last or one.at_us > found[-1].at_us)]
+        before, size = (complete[-1], size) if complete else (before, size * 2)
+        yield complete
+        if is_last:
+            return
+
+
+def _request_filters(query: AuditQuery) -> Iterator[ColumnElement[bool]]:
+    yield _r.state.in_([state.value for state in State if not query.outcomes or state in query.outcomes])
+    yield _r.cluster.not_in(["", *sorted(query.reach.but)])  # exports have no cluster
+    if query.cluster:
+        yield _r.cluster == query.cluster
+    if query.request:
+        yield _r.id == query.request
+    if query.since_us is not None:
+        yield _r.created_us >= query.since_us
+    if query.until_us is not None:
+        yield _r.created_us < query.until_us
+    if query.actors:
+        yield _took_part(query.actors, _v.verdict == Verdict.APPROVE.value)
+    if not query.reach.is_all:
+        own = query.reach.accounts
+        denied = select(_e.request_id).where(
+            _e.kind == EventType.REQUEST_DENIED.value, (_e.actor + "").in_(sorted(own))
+        )
+        # The concatenation keeps the database from using the actor's index, which may have far more events.
+        yield or_(_r.cluster.in_(sorted(query.reach.clusters)), _took_part(own), _r.id.in_(denied))
+
+
+def _took_part(accounts: Collection[str], *votes: ColumnElement[bool]) -> ColumnElement[bool]:
+    voted = select(_v.request_id).where(_is_one_of(_v.account, accounts), *votes)
+    return or_(_is_one_of(_r.requester, accounts), _r.id.in_(voted))
+
+
+def _is_one_of(column: ColumnElement[str], accounts: Collection[str]) -> ColumnElement[bool]:
+    """Match a stored account, a JSON object that starts with its team and user."""
+    pairs = (account.partition("/") for account in sorted(accounts))
+    starts = [json.dumps({"team": team, "user": user}).removesuffix("}") for team, _, user in pairs]
+    return or_(false(), *(func.substr(column, 1, len(start)) == start for start in starts))
+
+
+def _participant(stored: str, name: str) -> Participant:
+    try:
+        account = json.loads(stored)
+        return Participant(f"{account['team']}/{account['user']}", name)
+    except (ValueError, TypeError, LookupError):
+        return Participant(stored, name)
+
+
+def _load_changes(connection: Connection, ids: list[str]) -> Iterator[_Examined]:
+    stored = {row.id: row for row in connection.execute(select(*_SHOWN, *_RESULT).where(_r.id.in_(ids)))}
+    plans = {id_: outline_plan(row.plan_text) for id_, row in stored.items()}
+    approvers, rebooted = _approvers(connection, ids), _rebooted(connection, plans)
+    for id_ in ids:
+        row = _change_row(stored[id_], plans[id_], tuple(approvers[id_]), has_rebooted=id_ in rebooted)
+        yield _Examined(row.position, ROW_COST + len(stored[id_].plan_text), row)
+
+
+def _approvers(connection: Connection, ids: list[str]) -> Mapping[str, list[Participant]]:
+    votes = select(_v.request_id, _v.account, _v.name).where(
+        _v.request_id.in_(ids), _v.verdict == Verdict.APPROVE.value
+    )
+    found = defaultdict(list)
+    for id_, account, name in connection.execute(votes.order_by(_v.at_us, _v.person)):
+        found[id_].append(_participant(account, name))
+    return found
+
+
+def _rebooted(connection: Connection, plans: Mapping[str, PlanOutline]) -> set[str]:
+    wanted = {(id_, number) for id_, plan in plans.items() for number in plan.reboot_steps}
+    if not wanted:
+        return set()
+    step = request_step.c
+    sent = select(step.request_id, step.number).where(
+        step.request_id.in_({id_ for id_, _ in wanted}),
+        step.number.in_({number for _, number in wanted}),
+        step.progress.in_([one.value for one in _SENT]),
+    )
+    return {id_ for id_, number in connection.execute(sent) if (id_, number) in wanted}
+
+
+def _change_row(
+    row: Row[Any], plan: PlanOutline, approvers: tuple[Participant, ...], *, has_rebooted: bool
+) -> HistoryRow:
+    return HistoryRow(
+        Position(row.created_us, row.id),
+        row.cluster,
+        plan.action,
+        plan.summary,
+        row.state,
+        nodes=plan.nodes,
+        guests=plan.guests,
+        involves=plan.involves,
+        request=row.id,
+        verb=plan.verb,
+        line=plan.line,
+        requester=_participant(row.requester, row.name),
+        approval=Approval(row.id, approvers, bool(row.by_glass)),
+        reason=row.reason,
+        ticket=row.ticket,
+        ended_us=row.ended_us,
+        has_run=bool(row.fence),
+        has_rebooted=has_rebooted,
+    )
+
+
+def _incidents(
+    connection: Connection, query: AuditQuery, before: Position | None, kind: EventType
+) -> Iterator[_Examined]:
+    """Yield events along the index of their type. A cluster filter in SQL could make the database leave it."""
+    events = select(_e.seq, _e.at_us, _e.cluster, _e.outcome, _e.body).where(_e.kind == kind.value)
+    events = events.where(_e.at_us >= (query.since_us or 0)).order_by(_e.at_us.desc(), _e.seq.desc())
+    events = events.where(_e.at_us < query.until_us) if query.until_us is not None else events
+    page, size = events.where(_e.at_us <= before.at_us) if before else events, _FIRST_BATCH
+    reach = query.reach
+    while batch := connection.execute(page.limit(size)).all():
+        for event in batch:
+            position = Position(event.at_us, f"{event.seq:019}")
+            is_open = (reach.is_all or event.cluster in reach.clusters) and event.cluster not in reach.but
+            if before and position >= before:
+                continue
+            if is_open and query.cluster in {"", event.cluster}:
+                yield _Examined(position, ROW_COST // 2, _incident_row(event, position, _INCIDENT_OUTCOMES[kind]))
+            else:
+                yield _Examined(position, ROW_COST // 6, None)
+        page, size = events.where(tuple_(_e.at_us, _e.seq) < (batch[-1].at_us, batch[-1].seq)), 5 * _BATCH
+
+
+def _incident_row(event: Row[Any], position: Position, outcome: str) -> HistoryRow:
+    try:
+        detail = json.loads(event.body)["detail"]
+        seen, subjects = str(detail["seen"]), [word for about in detail["about"] for word in about.split()[1:]]
+    except (ValueError, TypeError, LookupError, AttributeError, RecursionError):
+        seen, subjects = "?", []
+    guests = tuple(dict.fromkeys(int(found[1]) for word in subjects if (found := _NUMBERED.fullmatch(word))))
+    return HistoryRow(
+        position,
+        event.cluster or "",
+        INCIDENT,
+        verbatim(seen),
+        outcome,
+        guests=guests,
+        involves=frozenset([*map(str.lower, subjects), *map(str, guests)]),
+        level=event.outcome or "" if outcome == BEGAN else "",
+        seq=event.seq,
+    )

@@ -1,0 +1,101 @@
+"""Read what `history` shows from a stored plan, which any release may have written."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from bot.core.i18n import Text, literal
+
+# As stored plans spell them, so these must not follow later renames.
+_REBOOT_COMMAND = "systemctl reboot"
+_NODE_ACTIONS = frozenset({"evacuate", "maintenance", "reboot", "recover", "remove", "reset", "return", "update"})
+_NODE_KEYS = ("node", "guest_node", "target")
+_GUEST_OPTIONS = frozenset({"--guests", "--shutdown"})
+_FREE_TEXT_OPTIONS = frozenset({"--reason", "--ticket"})
+_FLAGS = frozenset({"--cleanup", "--delete-replication", "--drain", "--force", "--no-reboot", "--reboot"})
+_WORD = re.compile(r"""(?:"[^"]*"|(?<!\w)'[^']*'|“[^”]*”|\S)+""")
+_HA_RESOURCE = re.compile(r"(?:vm:|ct:)?([0-9]{3,9})")
+_GUEST_IN_COMMAND = re.compile(r"(?:\b(?:qm|pct) \w+ |\b(?:vm|ct):|/(?:qemu|qemu-server|lxc)/)([0-9]{3,9})\b")
+
+
+@dataclass(frozen=True)
+class PlanOutline:
+    """The fields of a `HistoryRow` that come from the plan, and the numbers of the steps that reboot a node."""
+
+    summary: Text
+    action: str = ""
+    verb: str = ""
+    line: str = ""
+    nodes: tuple[str, ...] = ()
+    guests: tuple[int, ...] = ()
+    involves: frozenset[str] = frozenset()
+    reboot_steps: tuple[int, ...] = ()
+
+
+def outline_plan(text: str) -> PlanOutline:
+    """Outline a plan without decoding all of it. A corrupt plan must not hide its row."""
+    try:
+        return _outline(json.loads(text))
+    except (ValueError, TypeError, LookupError, AttributeError, RecursionError):
+        return PlanOutline(UNREADABLE)
+
+
+def _outline(plan: Mapping[str, Any]) -> PlanOutline:
+    steps, rests_on = plan["steps"], plan["rests_on"]
+    arguments = list(_arguments(plan))
+    guests = _guests(plan, arguments)
+    nodes = _nodes(plan, arguments)
+    commands = [" ".join(step.get("key_commands") or step["argv"][:6])[:1000] for step in steps]
+    involves = {*nodes, *map(str, guests), *_GUEST_IN_COMMAND.findall("\n".join(commands))}
+    involves.update(rests_on[key] for key in _NODE_KEYS if isinstance(rests_on.get(key), str))
+    involves.update(node for step in steps for node in step.get("disrupts", ()))
+    involves.update(word for option, word in arguments if option == "--to" or option in _GUEST_OPTIONS)
+    if not nodes and not guests:  # otherwise a step's node may be just where the command was run
+        involves.update(step["on"] for step in steps)
+    return PlanOutline(
+        literal(plan["words"]["en"], plan["words"]["fr"]),
+        str(plan["action"]),
+        str(plan["verb"]),
+        str(plan["line"]),
+        nodes,
+        guests,
+        frozenset(name.lower() for name in involves),
+        tuple(number for number, step in enumerate(steps) if _REBOOT_COMMAND in step.get("key_commands", ())),
+    )
+
+
+def _arguments(plan: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
+    """Yield each word of the command line with the option that it belongs to, or "". Lists are split."""
+    option = ""
+    for word in _WORD.findall(plan["line"].removeprefix("/pve-cluster"))[1:]:
+        value = word
+        if word.startswith("--"):
+            option, _, value = word.partition("=")
+            option = "" if option in _FLAGS else option
+        if value and option not in _FREE_TEXT_OPTIONS:
+            yield from ((option, part.partition("=")[0]) for part in value.strip("'\"").split(","))
+            option = ""
+
+
+def _nodes(plan: Mapping[str, Any], arguments: list[tuple[str, str]]) -> tuple[str, ...]:
+    if named := [word for option, word in arguments if option == "--node"]:
+        return tuple(named)
+    plain = [word for option, word in arguments if not option]
+    if plan["action"] in _NODE_ACTIONS:
+        node = plan["rests_on"].get("node")
+        return (node,) if isinstance(node, str) else tuple(plain[-1:])
+    return tuple(dict.fromkeys(word for word in plain if word in plan["hosts"]))
+
+
+def _guests(plan: Mapping[str, Any], arguments: list[tuple[str, str]]) -> tuple[int, ...]:
+    if isinstance(vmid := plan["rests_on"].get("vmid"), int):
+        return (vmid,)
+    resources = (_HA_RESOURCE.fullmatch(word) for option, word in arguments if not option and plan["action"] == "ha")
+    return tuple(int(found[1]) for found in resources if found)
+
+
+UNREADABLE = Text("The stored plan is unreadable. Check the audit log with `audit verify`.")

@@ -1,0 +1,40 @@
+"""`pve-cluster-bot history` on the databases of the released versions."""
+
+from __future__ import annotations
+
+import csv
+import json
+from typing import Any
+
+import pytest
+
+from tests.release.test_upgrade import mid_update, server, site  # noqa: F401 - fixtures
+from tests.release.upgrade_fixture.deployment import Deployment
+
+pytestmark = pytest.mark.integration
+
+
+def history(deployment: Deployment, *words: str) -> dict[str, Any]:
+    return json.loads(deployment.cli("history", *words, "--json"))
+
+
+def test_changes_outlive_pruning(site: Deployment) -> None:  # noqa: F811
+    everything = history(site)
+    assert [row["line"] for row in everything["rows"]][-2:] == ["ha remove 100", "ha add 100"]
+    assert everything["pruned_until_us"]
+    oldest = everything["rows"][-1]
+    assert (oldest["requester"]["name"], oldest["guests"], oldest["outcome"]) == ("alice", [100], "succeeded")
+    assert [one["name"] for one in oldest["approvers"]] == ["bob"]
+    first = history(site, "100", "--limit", "2")
+    assert history(site, "100", "--before", first["older"])["rows"] == [oldest]
+    site.cli("history", "new01", "--to", str(site.folder / "history.csv"))
+    with (site.folder / "history.csv").open(newline="") as file:
+        assert [(row["action"], row["nodes"]) for row in csv.DictReader(file)] == [("create", "new01")]
+
+
+def test_reboot_made_by_update_is_a_reboot(mid_update: Deployment) -> None:  # noqa: F811
+    """The update of pve03 also plans a reboot, but has not run."""
+    assert [row["nodes"] for row in history(mid_update, "what:reboot")["rows"]] == [["pve02"]]
+    assert [row["nodes"] for row in history(mid_update, "what:update")["rows"]] == [["pve03"], ["pve02"]]
+    text = mid_update.cli("history", "pve02", "who:bob")
+    assert [word for word in ("alice", "bob", "running", "Install 8 updates on pve02") if word not in text] == []
