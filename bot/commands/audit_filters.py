@@ -28,7 +28,7 @@ _KEY = rf"(?:(?:{_NAMES})\s*:|{_DASH}{{1,2}}(?!cluster)(?:{_NAMES})(?:\s*[:=]|(?
 _AROUND_NAME = re.compile(rf"{_DASH}|[\s:=]")
 _OPENED, _CLOSED = '"\u201c-\u201f\u00ab\u00bb\u2033', '"\u201c-\u201f\u00ab\u00bb\u2033'
 _SHELL = r"""(?:'[^']*'|"(?:\\.|[^"\\])*")+"""
-_AUDIT_COMMAND = re.compile(r"\s*(?:/pve-cluster\s+)?(?:audit|registre|historique)\b", re.IGNORECASE)
+_AUDIT_COMMAND = re.compile(r"\s*(?:/pve-cluster\s+)?(?:audit|history|registre|historique)\b", re.IGNORECASE)
 _FILTER = re.compile(
     rf"(?<!\S)(?:(?P<key>{_KEY})\s*(?:[{_OPENED}](?P<quoted>[^{_CLOSED}]*)[{_CLOSED}](?!\S)"
     rf"|(?P<plain>.*?)(?=\s+{_KEY}|\s+{_DASH}{{1,2}}\w|\s*$))"
@@ -52,7 +52,7 @@ def with_filter_colons(line: str) -> str:
 
 
 def find_filters(line: str) -> Iterator[FreeTextSpan]:
-    """Yield each filter as a single `name:value` token. Other commands than `audit` have none."""
+    """Yield each filter as a single `name:value` token. Commands other than `audit` and `history` have none."""
     if not _AUDIT_COMMAND.match(line):
         return
     for match in _FILTER.finditer(line):

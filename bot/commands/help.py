@@ -129,7 +129,7 @@ GROUPS = (
     (Text("Patch"), ("updates", "update", "reboot", "return")),
     (Text("Quorum and network"), ("corosync", "links", "qdevice", "expected")),
     (Text("Add or remove nodes"), ("wizard", "build", "create", "join", "remove", "reset")),
-    (Text("Track changes"), ("requests", "audit")),
+    (Text("Track changes"), ("requests", "history", "audit")),
 )
 # To fit one screen, the overview describes only the actions whose names say too little, and those in a few words.
 _HINTS: Mapping[str, Text] = {

@@ -45,6 +45,8 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("audit", "verify"): Risk.READ,
     ("audit", "chart"): Risk.READ,
     ("audit", "export"): Risk.CHANGE,
+    ("history", "list"): Risk.READ,
+    ("history", "export"): Risk.CHANGE,
     ("qdevice", "status"): Risk.READ,
     ("qdevice", "setup"): Risk.DESTRUCTIVE,
     ("qdevice", "restore"): Risk.DESTRUCTIVE,
@@ -110,6 +112,7 @@ RISKS: Mapping[tuple[str, str], Risk] = {
 OPT_IN_ACTIONS = frozenset({"daemon", "guest", "recover"})
 """Their changes are off until a rule enables them, so that an upgrade does not open them to the whole workspace."""
 
+_ALSO_GOVERNED_BY = {"history": "audit"}  # it shows the same data
 VISIBILITY_ACTION = "requests"  # seeing a cluster's requests takes permission to list them
 
 
@@ -266,7 +269,7 @@ def _matches_command(rule: Rule, command: Command, cluster: ClusterName | None) 
 
 def _matches(rule: Rule, action: str, risk: Risk, cluster: ClusterName | None) -> bool:
     return (
-        (not rule.actions or action in rule.actions)
+        (not rule.actions or action in rule.actions or _ALSO_GOVERNED_BY.get(action) in rule.actions)
         and (not rule.risks or risk in rule.risks)
         and (not rule.clusters or cluster in rule.clusters)
     )

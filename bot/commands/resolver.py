@@ -99,7 +99,7 @@ def resolve(line: str, actions: Mapping[str, Action], known: KnownNames) -> str:
     if (words, cluster) == (typed, typed_cluster):
         return prepared
     words += ["--cluster", cluster] if cluster else []
-    resolved = " ".join(map(_quote, words)) if action.name == "audit" else shlex.join(words)
+    resolved = " ".join(map(_quote, words)) if action.name in {"audit", "history"} else shlex.join(words)
     with suppress(UserError):
         if tokenize(resolved) == words:
             return resolved
@@ -273,12 +273,15 @@ def _resolve_value(argument: _Argument, command: parser.Command, known: KnownNam
         return _NODE_SETTING.sub(lambda found: node(found[0]), value)
     if argument.parameter and _is_meant_for(argument.parameter, value, known):
         return value.lower()
-    return _resolve_filter(value, known) if command.action.name == "audit" and not argument.option else value
+    has_filters = command.action.name == "history" or (command.action.name == "audit" and ":" in value)
+    return _resolve_filter(value, known) if has_filters and not argument.option else value
 
 
 def _resolve_filter(word: str, known: KnownNames) -> str:
     """Resolve `node:` and `cluster:`. Unknown names stay, because the audit log outlives the config."""
-    key, _, value = word.partition(":")
+    key, colon, value = word.partition(":")
+    if not colon:  # `history` takes a node's name alone
+        return _resolve_filter(f"node:{word}", known).removeprefix("node:")
     if key == "node":
         return f"node:{_only(filter(None, {known.node(value, cluster) for cluster in known.hosts})) or value}"
     return f"cluster:{known.cluster(value) or value}" if key == "cluster" else word

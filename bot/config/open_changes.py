@@ -20,8 +20,8 @@ def check_open_changes(
 
     `risks` is keyed by (action, subcommand). The actions in `opt_in` are off, not open, unless a rule enables them.
     """
-    # `audit export` needs confirmation but changes no cluster.
-    changes = {(action, risk) for (action, _), risk in risks.items() if risk is not Risk.READ and action != "audit"}
+    exports = {"audit", "history"}  # they need confirmation but change no cluster
+    changes = {(action, risk) for (action, _), risk in risks.items() if risk is not Risk.READ and action not in exports}
     for cluster in config.clusters:
         open_requests: set[str] = set()
         open_approvals: set[str] = set()

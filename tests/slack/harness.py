@@ -30,6 +30,7 @@ from bot.core.names import ClusterName
 from bot.demo.slack.server import LocalSlack
 from bot.services.approval_service import ApprovalService, CurrentPolicyView
 from bot.services.audit.action import ACTION as AUDIT
+from bot.services.audit.history_action import ACTION as HISTORY
 from bot.services.clock import now_us
 from bot.services.execution.local_dispatcher import LocalDispatcher
 from bot.services.inbox_worker import InboxWorker
@@ -103,7 +104,7 @@ class SlackHarness:
         groups = {"ops": Group(usergroups=frozenset({"S0PVEOPS"})), "glass": Group(frozenset({"T0LOCAL/U0ALICE"}))}
         self.settings: SlackSettings = replace(settings_of(slack), groups=groups, channels=self.channels)
         self.directory = SlackDirectory(sync_client(self.settings), self.settings, now)
-        actions = with_help({"gear": GEAR, NAME: ACTION, AUDIT.name: AUDIT})
+        actions = with_help({"gear": GEAR, NAME: ACTION, AUDIT.name: AUDIT, HISTORY.name: HISTORY})
         cluster = Cluster(ClusterName("pve-prod"), self.nodes, self.channels, executor=self.nodes)
         clusters = {cluster.name: cluster}
         flow = CommandProcessor(clusters, actions, self.rules, self.planted)

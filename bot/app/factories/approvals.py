@@ -33,6 +33,8 @@ from bot.core.redact import redact
 from bot.services import requests_command
 from bot.services.approval_service import ApprovalService, UserLookup
 from bot.services.audit.action import NAME as AUDIT
+from bot.services.audit.history_action import NAME as HISTORY
+from bot.services.audit.history_service import HistoryService
 from bot.services.audit.service import AuditService
 from bot.services.clock import monotonic_us, now_us
 from bot.services.execution.local_dispatcher import LocalDispatcher
@@ -167,12 +169,15 @@ def build_approval_services(
     )
     audit = _build_audit_service(config, engine, workflow, slack, clock)
     exports = attachments.build_export_service(config, engine, audit, people.look_up_user, gate.require_now)
+    history = HistoryService(audit, exports)
     workflow = with_local_handlers(
         workflow,
         RequestsHandler(repository, approval_service, card_poster(cards, clock), workflow.rules, audit.setting.people),
-        exports.answer,
+        history.answer,
     )
-    workflow = replace(with_snoozes(workflow, engine, clock), carried_out={AUDIT: exports.execute})
+    workflow = replace(
+        with_snoozes(workflow, engine, clock), carried_out={AUDIT: exports.execute, HISTORY: history.execute}
+    )
     share = ReportSharing(workflow, store.SqlOutbox(engine).shareable, slack.require_internal).share
     handler = CommandHandler(
         workflow, people, slack, approval_service, clock, dependencies.new_id, language, fits_in_modal, share
@@ -184,7 +189,7 @@ def build_approval_services(
     timers = RequestTimers(repository, workflow, notices.remind, slack.called, cards.places)
     dispatcher = _build_dispatcher(repository, RetryScheduler(runner.run, clock), timers, pause)
     post_run = _build_post_run_task(config, repository, workflow, notices, clock, pause)
-    make, drafts = AttachmentBuilder(exports.write_files).make, store.SqlDrafts(engine, clock)
+    make, drafts = AttachmentBuilder(history.write_files).make, store.SqlDrafts(engine, clock)
     return ApprovalServices(
         repository,
         cards,
@@ -292,7 +297,7 @@ def run_shell_command(
             processor.rules,
             audit.setting.people,
         )
-        processor = with_local_handlers(processor, requests, audit.answer)
+        processor = with_local_handlers(processor, requests, HistoryService(audit).answer)
         processor = with_snoozes(processor, engine, now_us)
         done = CommandHandler(
             processor, operators, approvers, approval_service, now_us, new_request_id, language, fits_in_modal
@@ -312,7 +317,7 @@ def build_shell_repository(config: Config, engine: Engine) -> store.SqlRequestRe
 
 def with_local_handlers(workflow: CommandProcessor, requests: RequestsHandler, audit: LocalHandler) -> CommandProcessor:
     """Add the commands that are answered from the bot's own database."""
-    answers: dict[str, LocalHandler] = {requests_command.NAME: requests.answer, AUDIT: audit}
+    answers: dict[str, LocalHandler] = {requests_command.NAME: requests.answer, AUDIT: audit, HISTORY: audit}
     return replace(workflow, own={**answers, **workflow.own})
 
 

@@ -41,6 +41,7 @@ from bot.core.names import ClusterName, NodeName
 from bot.ledger.config_events import FlatConfig, flatten
 from bot.services import requests_command
 from bot.services.audit.action import ACTION as AUDIT
+from bot.services.audit.history_action import ACTION as HISTORY
 from bot.services.audit.permissions import ReadPermissions
 from bot.services.audit.service import AuditSettings
 from bot.services.clock import advance_to, now_us, system_time_us
@@ -213,7 +214,7 @@ def _is_reachable_node(nodes: SshNodes, probe: SshProbe) -> bool:
 
 
 def all_actions() -> dict[str, Action]:
-    own = (requests_command.ACTION, *snooze_actions.ACTIONS, AUDIT)
+    own = (requests_command.ACTION, *snooze_actions.ACTIONS, HISTORY, AUDIT)
     return {**load_actions(), **{action.name: action for action in own}}
 
 
@@ -226,7 +227,8 @@ def audit_settings(config: Config, flow: CommandProcessor) -> AuditSettings:
     rights = ReadPermissions(config.audit.reading.everybody, config.audit.reading.groups)
     clusters, actions = frozenset(flow.clusters), frozenset(flow.actions)
     channels = frozenset({config.audit.channel or ""} - {""}).union(*(one.channels for one in flow.clusters.values()))
-    return AuditSettings(clusters, actions, people, rights, config.audit.reading.timezone, flow.rules, channels)
+    nodes = frozenset(node for cluster in flow.clusters.values() for node in cluster.nodes.names)
+    return AuditSettings(clusters, actions, people, rights, config.audit.reading.timezone, flow.rules, channels, nodes)
 
 
 def config_snapshot(config: Config) -> FlatConfig:

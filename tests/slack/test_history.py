@@ -1,0 +1,136 @@
+"""`history` in Slack: rows, filters, paging, permissions and exports."""
+
+from __future__ import annotations
+
+import csv
+import io
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from sqlalchemy import Engine
+
+from bot.approvals.request import Trigger
+from bot.approvals.requirements import ApproverQuota
+from bot.commands.policy import Rule
+from bot.core.action import Risk
+from bot.core.events import Event, EventType
+from bot.demo.slack.server import LocalSlack
+from tests.slack.harness import SlackHarness
+from tests.slack.outbound.test_uploads import ALICE, content, files
+from tests.slack.test_audit import OWN, shown, turned, turns
+
+pytestmark = pytest.mark.integration
+
+NOTHING = "No matching changes or incidents"
+
+
+def incident(slack: SlackHarness, seen: str = "pve02 is offline") -> None:
+    detail = {"about": ["off pve02"], "seen": seen, "began_us": 1}
+    slack.ledger.record(Event(EventType.INCIDENT_BEGAN, "bot", "pve-prod", outcome="bad", detail=detail))
+
+
+async def changed(slack: SlackHarness) -> None:
+    await slack.asks('gear turn --reason "=1+1;@x <!here>" --ticket OPS-7')
+    await slack.told("U0CAROL", "approve")
+    await slack.runs()
+    slack.moves(Trigger.SUCCEED)
+
+
+async def test_rows_filters_and_hint(slack: SlackHarness) -> None:
+    async with slack.open():
+        await changed(slack)
+        incident(slack)
+        told = await slack.send_command("history")
+        assert told.index("pve02 is offline") < told.index("Requested by alice · approved by carol")
+        assert "OPS-7 · req1" in told
+        assert "<!here>" not in shown(slack)["text"]
+        for line in ("who:carol", "who:alice", "--mine", "what:gear", "what:run", "outcome:done", "text:ops-7"):
+            told = await slack.send_command(f"history {line}")
+            assert ("req1" in told, "offline" in told) == (True, False), line
+        for line in ("pve02", "what:incidents", "what:incident PVE02", "since:yesterday pve02", "outcome:bad"):
+            told = await slack.send_command(f"history {line}")
+            assert ("req1" in told, "offline" in told) == (False, True), line
+        for line in ("outcome:failed", "what:breakglass", "until:yesterday", "105", "pve0"):
+            assert NOTHING in await slack.send_command(f"history {line}"), line
+        assert "was read as a node name" in await slack.send_command("history alice")
+        assert "audit what:vote" in await slack.send_command("history what:vote")
+        assert "/pve-cluster history node:pve02" in await slack.send_command("audit node:pve02")
+        assert "history" not in await slack.send_command("audit node:pve09")
+    assert "history who:carol" in [one["detail"]["what"] for one in slack.events(EventType.AUDIT_READ)]
+
+
+async def test_break_glass_is_marked(break_glass_slack: SlackHarness) -> None:
+    slack = break_glass_slack
+    async with slack.open():
+        await slack.asks()
+        await slack.clicks("U0ALICE", "form/break_glass")
+        await slack.submits("U0ALICE", {"reason": "Everything burns"})
+        assert "approved by alice (break-glass)" in await slack.send_command("history what:breakglass")
+
+
+async def test_older_button_keeps_filters(slack: SlackHarness) -> None:
+    for number in range(12):
+        incident(slack, f"problem {number}.")
+    async with slack.open():
+        assert "problem 2." in await slack.send_command("history pve02 since:2h")
+        older = await turned(slack, "Older")
+        assert [number for number in range(12) if f"problem {number}." in older["text"]] == [0, 1]
+        assert "Older" not in turns(older)
+        assert "problem 11." in (await turned(slack, "Newest"))["text"]
+
+
+@pytest.mark.parametrize("action", ["audit", "history"])
+@pytest.mark.parametrize("clusters", [frozenset(), frozenset({"pve-prod"})])
+async def test_policy_restricts_history(
+    local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor, action: str, clusters: frozenset[str]
+) -> None:
+    rule = Rule(frozenset({action}), clusters, groups=frozenset({"glass"}))  # only alice
+    slack = SlackHarness(local_slack, engine, threads, rules=(rule,))
+    async with slack.open():
+        await changed(slack)
+        incident(slack)
+        for line in ("history", "history request:req1", "history export", "audit node:pve02"):
+            told = await slack.send_command(line, "U0CAROL")
+            assert [word for word in ("OPS-7", "offline", "has matches", "rows of") if word in told] == []
+        assert "OPS-7" in await slack.send_command("history")
+
+
+async def test_own_scope_shows_only_requests_taken_part_in(
+    local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor
+) -> None:
+    slack = SlackHarness(local_slack, engine, threads, reading=OWN)
+    async with slack.open():
+        await changed(slack)
+        incident(slack)
+        told = await slack.send_command("history", "U0CAROL")
+        assert ("OPS-7" in told, "offline" in told) == (True, False)
+        assert NOTHING in await slack.send_command("history", "U0BOB")
+
+
+async def test_export_is_confirmed_recorded_and_formula_safe(slack: SlackHarness) -> None:
+    async with slack.open():
+        await changed(slack)
+        await slack.send_command("history who:carol")
+        await turned(slack, "Export as CSV")
+        assert files(slack, ALICE) == []
+        await slack.told("U0ALICE", "approve", slack.card(ALICE))
+        await slack.runs("req2")
+        assert "req2" not in await slack.send_command("history")
+    (file,) = [one for one in files(slack, ALICE) if one["name"].endswith(".csv")]
+    (row,) = csv.DictReader(io.StringIO(content(slack, file).decode()))
+    assert (row["requester"], row["approvers"], row["outcome"]) == ("alice", "carol", "succeeded")
+    assert row["reason"] == "'=1+1;'@x <!here>"
+    assert [one["detail"]["events"] for one in slack.events(EventType.AUDIT_EXPORTED)] == [1]
+
+
+async def test_export_needs_the_approvers_of_audit_export(
+    local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor
+) -> None:
+    rule = Rule(
+        frozenset({"audit"}), frozenset({"pve-prod"}), frozenset({Risk.CHANGE}), approvals=(ApproverQuota("ops"),)
+    )
+    slack = SlackHarness(local_slack, engine, threads, rules=(rule,))
+    incident(slack)
+    async with slack.open():
+        await slack.send_command("history export")
+    assert slack.request().requirements.slots == (ApproverQuota("ops"),)
