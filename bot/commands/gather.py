@@ -28,6 +28,7 @@ from bot.core.action import (
     ParseError,
     PerNode,
     ProtectedGuests,
+    RecheckedPreconditions,
     RemoteCommand,
 )
 from bot.core.i18n import Text, UserError
@@ -160,6 +161,7 @@ class FactCollector:
         protected: The VMIDs of guests that must never be stopped.
         missing_secrets: The optional secrets that are not configured.
         cache: The source of `SlowFact`s. Without it they are read like any other fact, within the usual time limit.
+        rechecked: The preconditions of the plan being rechecked before it runs.
     """
 
     nodes: NodeReader
@@ -174,6 +176,7 @@ class FactCollector:
     backup_exemptions: BackupExemptions = field(default_factory=BackupExemptions)
     cache: SlowReader | None = None
     cache_policy: CachePolicy = INTERACTIVE
+    rechecked: Mapping[str, Json] = field(default_factory=dict)
 
     def gather(self, facts: type[Any], followup_reads: FollowupSelector = lambda _facts: {}) -> Any:
         """Read `PerNode` fields from all nodes, other fields from one node, then the follow-ups from `followup_reads`.
@@ -280,6 +283,7 @@ class FactCollector:
             return self.backup_exemptions
         known: dict[Any, Any] = {
             ApprovedPreconditions: self.approved,
+            RecheckedPreconditions: self.rechecked,
             ProtectedGuests: self.protected,
             OtherClusters: self.elsewhere,
             ExternalHosts: self.beside,

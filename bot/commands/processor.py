@@ -287,7 +287,7 @@ class CommandProcessor:
         if not approved.cluster:
             return ReplanResult(None, approved)
         command, cluster = self._parse(approved), self.clusters[ClusterName(approved.cluster)]
-        collector = self._collector(cluster, command)
+        collector = replace(self._collector(cluster, command), rechecked=approved.preconditions)
         facts = _gather(collector, command)
         findings = planner.run_checks(command, facts)
         if _has_blocker(findings):

@@ -450,6 +450,15 @@ class ApprovedPreconditions(dict[str, Json]):
     __slots__ = ()
 
 
+class RecheckedPreconditions(dict[str, Json]):
+    """A facts field with the `preconditions` of the plan that is being rechecked, and otherwise empty. It causes no read.
+
+    It lets a plan keep its earlier choice among equally valid ones, so that the approval stays valid.
+    """
+
+    __slots__ = ()
+
+
 class ProtectedGuests(frozenset[int]):
     """A facts field with the VMIDs that the cluster's configuration forbids stopping. It causes no read."""
 
