@@ -37,7 +37,7 @@ MAX_SHOWN = 20
 MAX_BUTTONS = 5
 FRESH_US = 120 * SECOND_US
 _MARKED_ACTIONS = frozenset({"status", "diagnose"})
-_Problem = TypeVar("_Problem", HealthIssue, Snooze)
+_Problem = TypeVar("_Problem", bound=HealthIssue | Snooze)
 
 
 @dataclass(frozen=True)
@@ -83,7 +83,7 @@ class SnoozeHandler:
         if _select(args.problem, issues)[1]:  # it may be newer than the last poll
             issues = self._current_issues(who, cluster, max_age_us=0)
         chosen, unknown = _select(args.problem, issues)
-        if unknown:
+        if not chosen:  # some of an alert's problems may have cleared while its form was open
             text = NO_SUCH_PROBLEM if issues else NO_PROBLEMS
             raise UserError(text.format(cluster=cluster.name, words=truncate(unknown[0]), known=_names(issues)))
         now_us = self.now_us()
@@ -99,9 +99,12 @@ class SnoozeHandler:
         return Report(
             Severity.NOTE,
             made[0].note,
-            findings=tuple(_finding(one, None) for one in chosen[:MAX_SHOWN]),
+            findings=(
+                *(Finding(Severity.NOTE, SKIPPED.format(words=truncate(name))) for name in unknown[:MAX_SHOWN]),
+                *(_finding(one, None) for one in chosen[:MAX_SHOWN]),
+            ),
             next=(STILL_REPORTED,) if kind == SNOOZE else (),
-            data={"snoozes": [one.to_json() for one in made]},
+            data={"snoozes": [one.to_json() for one in made], "skipped": [*unknown]},
             buttons=(NavButton(END, f"{command_for(f'{kind} end', chosen)} --cluster {cluster.name}"),),
         )
 
@@ -140,17 +143,25 @@ def _select(words: Sequence[str], problems: Sequence[_Problem]) -> tuple[list[_P
             names.append([])
         names[-1].append(word)
     chosen: dict[str, _Problem] = {}
-    unknown = []
+    unknown: list[str] = []
     for name in names:
-        subjects = [word.lower() for word in name]
-        # Several codes can describe the same problem, such as a node that is off, and alternate between polls.
-        kind = WATCHED[subjects.pop(0)][0] if subjects[0] in WATCHED else ""
-        keys = [(one, one.about.lower().split()) for one in problems]
-        found = [one for one, key in keys if kind in {"", key[0]} and {*subjects} <= {*key[1:]}]
-        exact = [one for one, key in keys if key == [kind, *" ".join(subjects).split()]]
-        chosen |= {one.about: one for one in exact or found}
-        unknown += [] if exact or found else [" ".join(name)]
+        found = _matching([word.lower() for word in name], problems)
+        chosen |= {one.about: one for one in found}
+        if not found:
+            unknown.append(" ".join(name))
     return list(chosen.values()), unknown
+
+
+def _matching(name: list[str], problems: Sequence[_Problem]) -> list[_Problem]:
+    """Match a code by its kind: several codes describe the same problem, such as a node that is off."""
+    kind = WATCHED[name[0]][0] if name[0] in WATCHED else ""
+    subjects: list[str] = name[1:] if kind else name
+    found = [one for one in problems if kind in {"", one.about.split()[0]} and {*subjects} <= {*_lower_subjects(one)}]
+    return [one for one in found if kind and _lower_subjects(one) == subjects] or found
+
+
+def _lower_subjects(problem: HealthIssue | Snooze) -> list[str]:
+    return [subject.lower() for subject in problem.subjects]
 
 
 def _code(problem: HealthIssue | Snooze) -> str:
@@ -231,6 +242,7 @@ def _list_report(kind: str, cluster: str, issues: Sequence[HealthIssue], active:
 
 NO_SUCH_PROBLEM = Text("No current problem of {cluster} matches “{words}”. Current problems: {known}")
 NO_PROBLEMS = Text("No current problem of {cluster} matches “{words}”. The health watch sees none.")
+SKIPPED = Text("Skipped “{words}”: no current problem matches it", code="snooze.skipped")
 NOT_SNOOZED = Text("No snooze on {cluster} matches “{words}”. Snoozed: {known}")
 NOT_ACKNOWLEDGED = Text("No acknowledgement on {cluster} matches “{words}”. Acknowledged: {known}")
 SNOOZE_ENDED = Text("No longer snoozed: {problems}")

@@ -90,10 +90,15 @@ def test_problems_are_named_by_code_and_subject(site: Site, line: str, expected:
     assert site.active() == expected
 
 
-@pytest.mark.parametrize("name", ["cert.expird", "cert.expiring pve03", "node.offline pve04 quorum.no-margin"])
+@pytest.mark.parametrize("name", ["cert.expird", "cert.expiring pve03", "quorum.no-margin"])
 def test_unknown_problem_is_refused_with_the_current_ones(site: Site, name: str) -> None:
     assert "node.offline pve04" in site.refusal(f"ack {name}").partition("Current problems:")[2]
     assert (site.active(), site.events()) == ([], [])
+
+
+def test_problem_that_has_cleared_is_skipped(site: Site) -> None:
+    assert site.report("ack node.offline pve04 quorum.no-margin").data["skipped"] == ["quorum.no-margin"]
+    assert site.active() == [("ack", "off pve04")]
 
 
 def test_snooze_is_audited_and_expires(site: Site) -> None:
