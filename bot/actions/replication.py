@@ -152,7 +152,7 @@ def _headline(rows: Sequence[_Row]) -> Text:
 def _format_row(row: _Row) -> tuple[Cell, ...]:
     last: Cell = "?" if row.runs is None else NEVER if row.age_s is None else format_age(row.age_s)
     label = f"{row.job.id} {truncate(row.name, 20)}".rstrip()
-    return label, f"{row.source or '?'} → {row.job.target}", truncate(row.job.schedule, 20), last, _STATES[row.state]
+    return label, _STATES[row.state], last, f"{row.source or '?'} → {row.job.target}", truncate(row.job.schedule, 20)
 
 
 def _row_to_json(row: _Row) -> Json:
@@ -179,7 +179,7 @@ HELP = Text(
     "Failing and overdue jobs come first. A job's state is kept on its guest's node, so it is unknown while that node "
     "is offline. `impact NODE` then reads the age of the replicas from their targets."
 )
-COLUMNS = (Text("Job"), Text("Nodes"), Text("Schedule"), Text("Last sync"), Text("State"))
+COLUMNS = (Text("Job"), Text("State"), Text("Last sync"), Text("Nodes"), Text("Schedule"))
 HEADLINE = Text("{n} replication {n:job|jobs}: {states}")
 COUNT = Text("{n} {state}")
 _STATES = {
