@@ -18,7 +18,7 @@ from bot.ledger.labels import EVENT_DESCRIPTIONS
 from bot.ledger.query import Entry
 from bot.services.audit.listing import DisplayContext, summarize_detail
 from bot.services.audit.service import RecentEvents
-from bot.services.monitoring.snapshot import CERTS, LINKS, STATUS, HealthSnapshot
+from bot.services.monitoring.snapshot import CERTS, LINKS, OFF, STATUS, HealthSnapshot
 from bot.services.monitoring.snoozes import Snooze, note_for
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block, Object
@@ -73,7 +73,7 @@ def _render_cluster(health: ClusterOverview, calendar: Calendar, language: Langu
             ),
         )
         for label, line in ((LINKS_LABEL, LINKS), (CERTS_LABEL, CERTS))
-        if (summary := snapshot.verdicts.get(line))
+        if (summary := snapshot.verdicts.get(line)) and not (line == LINKS and _repeats_offline_node(snapshot))
     ]
     if health.changed is not None:
         ended = _format_time(health.changed.ended_us or 0, calendar)
@@ -88,6 +88,13 @@ def _render_cluster(health: ClusterOverview, calendar: Calendar, language: Langu
         *_wizard_button(health, snapshot, language),
     ]
     return [*block_kit.merge_rich_text([*lines, _render_snapshot_time(snapshot, calendar, language)]), *buttons]
+
+
+def _repeats_offline_node(snapshot: HealthSnapshot) -> bool:
+    """Return whether the verdict on the links is a Problem only because a node is offline."""
+    has_own_issue = any(issue.by == LINKS and issue.kind != OFF for issue in snapshot.troubles)
+    is_offline = any(issue.kind == OFF for issue in snapshot.troubles)
+    return snapshot.verdicts[LINKS].level is Severity.BAD and is_offline and not has_own_issue
 
 
 def _wizard_button(health: ClusterOverview, snapshot: HealthSnapshot, language: Language) -> list[Block]:
