@@ -37,6 +37,15 @@ class StepGroup:
         return tuple(command if len(command) <= COMMAND_MAX else f"{command[:COMMAND_MAX]} …" for command in commands)
 
     @property
+    def label(self) -> str:
+        """The steps' numbers as in the full plan, so that folding leaves no gap: `4`, `4–6` or `4, 6, 8`."""
+        first, last = self.numbers[0], self.numbers[-1]
+        if first < last and last - first + 1 == len(self.numbers):
+            return f"{first}–{last}"
+        shown = (first, self.numbers[1], "…", last) if len(self.numbers) > LISTED_MAX else self.numbers
+        return ", ".join(map(str, shown))
+
+    @property
     def is_abridged(self) -> bool:
         return len(self.steps) > 1 or not self.commands or self.commands != main_commands(self.steps[0])
 
@@ -47,14 +56,18 @@ class StepGroup:
         return SIMILAR.format(n=len(self.steps) - 1, nodes=_abridge(nodes)) if nodes else None
 
 
-def group_steps(plan: Plan) -> list[StepGroup]:
-    """Fold the repeated steps of a long plan within each phase. Every kind of command keeps its own group."""
+def group_steps(plan: Plan, *, fold_above: int = 0) -> list[StepGroup]:
+    """Fold the repeated steps of a long plan within each phase. Every kind of command keeps its own group.
+
+    A plan of at most `fold_above` steps is never folded.
+    """
     size = sum(len(step.title.render("en")) + sum(map(len, main_commands(step))) for step in plan.steps)
+    is_long = size > UNFOLDED_MAX and len(plan.steps) > fold_above
     names = _node_names(plan)
     groups: dict[object, dict[int, Step]] = {}
     for number, step in enumerate(plan.steps, 1):
         phase = step.phase.render("en") if step.phase else None
-        groups.setdefault((phase, _shape(step, names)) if size > UNFOLDED_MAX else number, {})[number] = step
+        groups.setdefault((phase, _shape(step, names)) if is_long else number, {})[number] = step
     return [StepGroup(tuple(group), tuple(group.values())) for group in groups.values()]
 
 

@@ -51,6 +51,7 @@ class ModalMetadata:
 
 BLOCKS_MAX = 95  # Slack allows 100, including the inputs
 BYTES_MAX = 240_000  # of 250 kB
+_UNFOLDED_STEPS = 12  # a form has more room than a card
 CONFIRM_MAX = 150
 INPUT_MAX = 1_000  # below the stored limit, because a card shows several users' statements
 APPROVE, PLAN, EXPLAIN, BREAK_GLASS = (
@@ -174,7 +175,7 @@ def _approval_blocks(request: Request, language: Language) -> list[Json]:
         [*block_kit.title(plan.summary, language), *block_kit.pairs(tuple(requester_rows(request)), language)],
         render_risks(plan, language),
         [*render_diff(plan, language), *render_effects(plan, language)],
-        render_steps(plan, language),
+        render_steps(plan, language, fold_above=_UNFOLDED_STEPS),
         [*render_notes(plan, language), *render_packages(plan, language)],
         [Block({"type": "actions", "elements": [button]}, ""), render_reference(request, language)],
     )

@@ -151,9 +151,13 @@ def render_notes(plan: Plan, language: Language, room: int | None = None) -> lis
     return shown + (_line(MORE_NOTES.format(n=omitted), language) if omitted else [])
 
 
-def render_steps(plan: Plan, language: Language, *, with_preconditions: bool = True) -> list[Block]:
+def render_steps(
+    plan: Plan, language: Language, *, with_preconditions: bool = True, fold_above: int = 0
+) -> list[Block]:
     """Render the main commands, with repeated steps folded."""
-    steps = [block for group in group_steps(plan) for block in _render_group(group, plan, language)]
+    steps = [
+        block for group in group_steps(plan, fold_above=fold_above) for block in _render_group(group, plan, language)
+    ]
     return block_kit.merge_rich_text(steps + (render_preconditions(plan, language) if with_preconditions else []))
 
 
@@ -162,7 +166,7 @@ def _render_group(group: StepGroup, plan: Plan, language: Language) -> list[Bloc
     files = ", ".join(changed_files(step))
     commands = group.commands or ((FILE_SCRIPT.format(files=files) if files else SCRIPT).render(language),)
     repeats_summary = len(plan.steps) == 1 and step.title.render(language) == plan.summary.render(language)
-    title = [] if repeats_summary else _line(STEP.format(number=group.numbers[0], title=step.title), language)
+    title = [] if repeats_summary else _line(STEP.format(number=group.label, title=step.title), language)
     # A step that runs `true` exists only for its guard, and a wait changes nothing.
     code = "" if step.argv == ("true",) or (step.wait and not group.commands) else f"{step.on}: " + "\n".join(commands)
     repeats = _line(group.repeats, language) if group.repeats else []
