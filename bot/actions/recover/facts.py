@@ -17,7 +17,9 @@ from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.key_lists import KeyLists
 from bot.cluster.pve.onboot import Startup
 from bot.cluster.pve.recovery_state import RecoveryState
-from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, PerNode
+from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, PerNode, RecheckedPreconditions
+
+TARGETS, TO_START, TO_ABANDON = "targets", "guests_to_start", "guests_to_abandon"
 
 
 @dataclass(frozen=True)
@@ -30,6 +32,7 @@ class Facts(ImpactFacts):
     progress: PerNode[RecoveryState] = NOT_QUERIED
     backups: BackupFacts = field(default_factory=BackupFacts)
     approved: ApprovedPreconditions = field(default_factory=ApprovedPreconditions)
+    rechecked: RecheckedPreconditions = field(default_factory=RecheckedPreconditions)
 
 
 def followup_facts(args: Args, facts: Facts) -> FollowupReads:
@@ -40,14 +43,16 @@ def followup_facts(args: Args, facts: Facts) -> FollowupReads:
     return {
         **impact.followup_facts(facts, args.node),
         **address_probes(absence.ring, absence.addresses),
-        **(backups.followup_facts(facts.backups) if _has_guests_outside_ha(args, facts) else {}),
+        **(backups.followup_facts(facts.backups) if _needs_listings(args, facts) else {}),
         "startup": {reader: Startup.ARGV},
         "progress": {reader: RecoveryState.argv(args.node)},
     }
 
 
-def _has_guests_outside_ha(args: Args, facts: Facts) -> bool:
-    """Return whether a guest may be left behind. Only then are the slow backup listings needed."""
+def _needs_listings(args: Args, facts: Facts) -> bool:
+    """Return whether a guest may be left behind. A recheck shows no backups, so it never waits for a slow listing."""
+    if facts.rechecked:
+        return False
     config = facts.scheduler.config
     own = (id_ for id_, guest in facts.backups.usage.guests.items() if guest.node == args.node)
     is_online = facts.views.online(args.node)

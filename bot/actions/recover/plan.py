@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from bot.actions.recover import scripts
 from bot.actions.recover.args import Args
-from bot.actions.recover.facts import Facts
+from bot.actions.recover.facts import TARGETS, TO_ABANDON, TO_START, Facts
 from bot.actions.recover.recovery import Move, Recovery
 from bot.cluster.changes import guards
 from bot.cluster.operations.reboot.guests.scripts import RUNNING, RUNNING_NAME
@@ -22,7 +22,6 @@ from bot.core.action import Json, Step, Votes
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
-TARGETS, TO_START, TO_ABANDON = "targets", "guests_to_start", "guests_to_abandon"
 _VERIFY_S = 120
 
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 from bot.actions.recover.args import Args
-from bot.actions.recover.facts import Facts
+from bot.actions.recover.facts import TARGETS, Facts
 from bot.cluster.changes.absence import Absence
 from bot.cluster.impact.targets import Options, Target, TargetFinder
 from bot.cluster.placement.capacity import Intake
@@ -157,13 +157,20 @@ class Recovery:
         return replace(move, starts=not move.is_locked)
 
     def _choose(self, guest: Guest, targets: Sequence[Target], intakes: Mapping[NodeName, Intake]) -> Target:
-        """Choose among the best targets by memory. Allocations decide: usage would change the plan by the minute."""
-        model, best = self.facts.model, targets[0]
+        """Choose among the best targets by memory. Allocations decide: usage would change the plan by the minute.
 
-        def room(target: Target) -> tuple[bool, int]:
+        A recheck keeps the approved target while the guest fits there, since HA is still moving its own guests.
+        """
+        model, best = self.facts.model, targets[0]
+        earlier, starts = self.facts.rechecked.get(TARGETS), self._move(guest, best).starts
+        approved = earlier.get(str(guest.id)) if isinstance(earlier, dict) else None
+
+        def room(target: Target) -> tuple[bool, bool, int]:
             intake, capacity = intakes[target.node].plus([_as_running(guest)]), model.resources.nodes.get(target.node)
             allocated = model.allocated_memory(target.node, stopped_too=True) + intake.memory_limits
-            return intake.expected_memory <= intake.free_memory, (capacity.memory if capacity else 0) - allocated
+            is_approved = target.node == approved
+            fits = intake.expected_memory <= intake.free_memory or (is_approved and not starts)
+            return fits, is_approved, (capacity.memory if capacity else 0) - allocated
 
         equal = (each for each in targets if (bool(each.risks), each.replica_s) == (bool(best.risks), best.replica_s))
         return max(equal, key=room)

@@ -6,8 +6,7 @@ from dataclasses import replace
 
 from bot.actions.recover import checks, notes
 from bot.actions.recover.args import Args
-from bot.actions.recover.facts import Facts
-from bot.actions.recover.plan import TARGETS, TO_ABANDON, TO_START
+from bot.actions.recover.facts import TARGETS, TO_ABANDON, TO_START, Facts
 from bot.actions.recover.recovery import Recovery
 from bot.cluster.placement.messages import format_guests
 from bot.core.action import Finding, Json, Report, Severity, Table

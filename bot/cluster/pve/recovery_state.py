@@ -1,6 +1,7 @@
 """The digests of a dead node's guest configs, and the notes that `recover` keeps of guests it has yet to start.
 
-A note is written before the config moves and deleted once the guest runs, so no interruption loses a start.
+A note is written before the config moves and deleted once the guest runs, so no interruption loses a start. It stays if
+the guest is started in another way, so it expires after a day: a later recovery must not start that guest again.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ cd {NODES_DIR}
 node=$1
 set --
 for note in "$node"/recover-*.start; do
-  [ -e "$note" ] || continue
+  [ -e "$note" ] && [ -n "$(find "$note" -mmin -1440)" ] || continue
   id=${{note##*-}}
   id=${{id%.start}}
   printf 'start %s %s\\n' "$id" "$(tr '\\n' ' ' <"$note")"
