@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from bot.cluster.backups.latest import Backup
-from bot.cluster.backups.status import DAY_S, BackupState, BackupStatusFacts, Failure, GuestBackups
+from bot.cluster.backups.status import BackupState, BackupStatusFacts, Failure, GuestBackups
+from bot.cluster.health.replication import format_age
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
 _MAX_NAMED = 5
-_HOUR_S = 3600
 _SUDO_REFUSED = "ssh.sudo-refused"
 
 
@@ -81,12 +81,6 @@ def format_backup_age(facts: BackupStatusFacts, backup: Backup | None) -> Text:
     return format_age(facts.now_s - backup.at_s) if backup else NONE
 
 
-def format_age(age_s: int) -> Text:
-    if age_s >= 2 * DAY_S:
-        return DAYS_AGO.format(n=age_s // DAY_S)
-    return HOURS_AGO.format(n=age_s // _HOUR_S) if age_s >= 2 * _HOUR_S else MINUTES_AGO.format(n=max(0, age_s) // 60)
-
-
 FAILED = Text(
     "The last backup failed for {guests}. Guest {vmid}: “{error}”. Its last good backup: {last}", code="backup.failed"
 )
@@ -112,6 +106,3 @@ ADD_JOB = Text(
 )
 UNKNOWN = Text("unknown")
 NONE = Text("none found")
-DAYS_AGO = Text("{n} days ago")
-HOURS_AGO = Text("{n} h ago")
-MINUTES_AGO = Text("{n} min ago")

@@ -23,6 +23,7 @@ from bot.core.names import NodeName
 DAY_S = 86_400
 GRACE_S = 6 * 3600  # a backup is dated by its start, and a node backs up one guest after another
 _FORGET_FAILURES_S = 35 * DAY_S
+_IRREGULAR_S = 366 * DAY_S  # the interval assumed for a schedule such as a list of months or a single date
 _MAX_LOGS = 10
 _NO_TASKS: PerNode[BackupTasks] = PerNode({}, {})
 
@@ -197,11 +198,11 @@ def _judge_age(
     targets = [*_targets(facts, guest, job)]
     why = next((target for target in targets if isinstance(target, Text)), None)
     listed_s = min((target.listed_s for target in targets if isinstance(target, Listing)), default=facts.now_s)
-    interval_s = job.max_interval_s
+    interval_s = job.max_interval_s or _IRREGULAR_S
     # A guest without a backup is not due before a full interval since it, its job or its pool last changed.
     files = (job.file, USERS_FILE) if job.pool else (job.file,)
     since_s = latest.backup.at_s if latest.backup else facts.changed_s(guest.id, *files)
-    late_s = 0 if interval_s is None else (facts.now_s if why else listed_s) - since_s - interval_s - GRACE_S
+    late_s = (facts.now_s if why else listed_s) - since_s - interval_s - GRACE_S
     if latest.backup and late_s <= 0:
         return BackupState.OK, why
     if why:

@@ -54,6 +54,8 @@ CASES = {
     "a task hangs": ({"backups": aged(3 * DAY), "tasks": [("pve01", "", 2 * DAY, "", [])]}, "overdue"),
     "weekend": ({"jobs": job(schedule="mon..fri 21:00"), "backups": aged(3 * DAY)}, "ok"),
     "the stricter job": ({"jobs": job(schedule="sun") + job("b", schedule="*/2:00"), "backups": aged(DAY)}, "overdue"),
+    "quarterly": ({"jobs": job(schedule="*-1,4,7,10-1 02:00"), "backups": aged(90 * DAY)}, "ok"),
+    "one date, long ago": ({"jobs": job(schedule="2020-03-01 02:00"), "backups": aged(400 * DAY)}, "overdue"),
     "never backed up": ({"backups": aged()}, "overdue"),
     "new guest": ({"backups": aged(), "edited": {100: HOUR}}, "pending"),
     "new job": ({"backups": aged(), "edited": {"/etc/pve/jobs.cfg": HOUR}}, "pending"),
