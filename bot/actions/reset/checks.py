@@ -233,7 +233,8 @@ RECOVER_GUESTS = Text(
 )
 RESTORE_GUESTS = Text(
     "No quorate member reports them on another node. If the cluster still has their configs, power off {node}, and "
-    "`remove {node} --cleanup --dry-run` says how to recover them. Otherwise save the data that you need and reinstall {node}"
+    "`remove {node} --cleanup --dry-run` says how to recover them. If you abandoned them, restore them in the cluster "
+    "under the same IDs and try again. Otherwise save the data that you need and reinstall {node}"
 )
 BACK_UP_GUESTS = Text("Back the guests up and remove them first, or keep {node} as a cluster of one")
 KEEP_RUNNING = Text(
