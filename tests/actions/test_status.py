@@ -38,15 +38,15 @@ def test_healthy_cluster_is_ok_without_findings() -> None:
     assert seen.data["survives"] == 2
 
 
-def test_an_offline_node_is_in_the_table_and_a_warning() -> None:
+def test_an_offline_node_is_in_the_table_and_a_problem() -> None:
     nodes = RecordedNodes(
         "one-node-down", {("pve05", "*"): Text(en="no route to host", fr="hôte injoignable")}, ("pve05",)
     )
     seen = asked(nodes)
-    assert seen.level is Severity.WARNING
+    assert seen.level is Severity.BAD
     state = seen.tables[0].rows[4][2]
     assert isinstance(state, Text)
-    assert (seen.tables[0].rows[4][0], state.render("en")) == ("pve05", "🟡 offline")
+    assert (seen.tables[0].rows[4][0], state.render("en")) == ("pve05", "🔴 offline")
     assert "pve05 does not respond: no route to host" in told(seen)
     assert told(seen).count("no route to host") == 1
 

@@ -26,10 +26,10 @@ def test_status_answers_on_the_page(page: Page, picture: Picture) -> None:
     type_line(page, "/pve-cluster status")
     answer = page.locator("#messages li").last
     expect(answer).to_contain_text("4 of 5 votes")
-    expect(answer.locator("table")).to_contain_text("🟡 offline")
+    expect(answer.locator("table")).to_contain_text("🔴 offline")
     expect(answer).to_contain_text("Only visible to you")
     page.reload()
-    expect(answer.locator("table")).to_contain_text("🟡 offline")
+    expect(answer.locator("table")).to_contain_text("🔴 offline")
     picture(page, "status")
 
 

@@ -39,7 +39,7 @@ def test_initial_status_matches_reference(demo: Demo) -> None:
     told = demo.send_command("status")
     assert "4 of 5 votes" in told
     assert "pve04" in told
-    assert "🟡 offline" in told
+    assert "🔴 offline" in told
     assert "Tolerates 1 more failure" in told
 
 
