@@ -77,7 +77,7 @@ def _blockers(facts: ExportFacts) -> Iterator[Finding]:
     if facts.events is None:
         yield blocker(export_plan.TAKES_LONG, at_shell)
     elif facts.events > MAX_EVENTS:
-        yield blocker(export_plan.TOO_MANY.format(most=MAX_EVENTS), at_shell)
+        yield blocker(TOO_MANY.format(most=MAX_EVENTS), at_shell)
     elif facts.events == 0:
         yield blocker(NOTHING)
 
@@ -92,6 +92,10 @@ def _preconditions(_args: SearchArgs, facts: ExportFacts) -> dict[str, Json]:
 
 NOTHING = Text("No matching changes or incidents", code="history.no-rows")
 NOT_A_CURSOR = Text("“{word}” is not a position in the history. To go back to a time, use until:")
+TOO_MANY = Text(
+    "Cannot export more than {most} rows to Slack. Narrow the range with since: and until:",
+    code="history.export-too-large",
+)
 EXPORT_SUMMARY = Text("Export {count} {count:row|rows} of the history")
 AT_SHELL = Text("For a full export, run on the bot's server: `pve-cluster-bot history --to FILE{filters}`")
 HELP = Text(

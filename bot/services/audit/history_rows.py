@@ -79,10 +79,13 @@ def _paragraph(row: HistoryRow, reader: DisplayContext) -> tuple[Text, Cell]:
     title = verbatim(f"{_icon(row)} {_minute(row, reader)} · {_subject(row)}")
     lines = [_outcome(row), _summary(row)]
     if row.requester:
-        lines.append(PEOPLE.format(requester=row.requester.name, approvers=_approvers(row) or NOBODY))
+        name, approvers = _shorten(row.requester.name), _approvers(row)
+        lines.append(
+            PEOPLE.format(requester=name, approvers=approvers) if approvers else UNAPPROVED.format(requester=name)
+        )
         reason = f"“{_shorten(row.reason)}”" if row.reason else ""
         lines.append(verbatim(" · ".join(filter(None, [reason, _shorten(row.ticket), row.request]))))
-    return title, join_texts(lines, "\n")
+    return title, join_texts([*lines, verbatim("")], "\n")  # a blank line separates the rows
 
 
 def _cells(row: HistoryRow, reader: DisplayContext) -> tuple[Cell, ...]:
@@ -187,7 +190,7 @@ APPROVERS = Text("Approvers")
 REASON = Text("Reason")
 TICKET = Text("Ticket")
 PEOPLE = Text("Requested by {requester} · approved by {approvers}")
-NOBODY = Text("nobody")
+UNAPPROVED = Text("Requested by {requester}")
 BY_BREAK_GLASS = Text("{name} (break-glass)")
 INHERITED = Text("{names} (in request {request})")
 _INCIDENT_LABELS = {BEGAN: Text("incident began"), RESOLVED: Text("incident resolved")}
