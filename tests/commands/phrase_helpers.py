@@ -1,0 +1,35 @@
+"""Type phrases at the demo's pve-prod, in process."""
+
+from dataclasses import replace
+from types import SimpleNamespace
+
+from bot.app.factories.base import all_actions
+from bot.commands.help import with_help
+from bot.commands.phrases.answer import answer_line
+from bot.commands.processor import CommandProcessor
+from bot.core.action import Report, Severity
+from bot.core.i18n import verbatim
+from bot.core.plan import Host
+from bot.demo.cluster.simulated import SimulatedCluster, pve_prod
+from tests.support.builders import ALICE
+from tests.support.in_process import ACTIONS, OPT_IN_RULES
+from tests.support.simulated_nodes import SimulatedNodes
+
+
+def demo_processor(rules=OPT_IN_RULES):
+    """Commands that need the database, such as `requests`, are parsed and authorized, and get an empty report."""
+    cluster = replace(
+        SimulatedNodes(SimulatedCluster(pve_prod())).as_cluster("pve-prod"),
+        executor=SimpleNamespace(host=lambda node: Host(f"root@{node}:22", f"SHA256:{node}")),
+    )
+    own = dict.fromkeys(all_actions().keys() - ACTIONS.keys(), lambda *_: Report(Severity.NOTE, verbatim("empty")))
+    return CommandProcessor({cluster.name: cluster}, with_help(all_actions()), rules, own)
+
+
+def outcome(phrase, processor=None):
+    """Return "run LINE", "offer LINE; LINE", "form LINE", "request LINE", or "say MESSAGE" with any offers."""
+    answer = answer_line(processor or demo_processor(), phrase, ALICE)
+    if answer.refusal is None or answer.is_incomplete:
+        return f"{'request' if answer.proposal else 'form' if answer.is_incomplete else 'run'} {answer.line}"
+    message, offers = answer.refusal.render("en"), "; ".join(answer.offers)
+    return f"offer {offers}" if message.startswith("Nothing was run") else f"say {message} {offers}".strip()
