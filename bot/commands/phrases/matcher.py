@@ -80,7 +80,7 @@ def has_word_as_name(line: str, actions: Mapping[str, Action], known: KnownNames
     except UserError:
         return False
     if command.action.name == "help":
-        return len(tokens) > 2 or concepts_of(tokens[-1].lower()) is not None
+        return len(tokens) > 2 or all(concepts_of(word.lower()) is not None for word in tokens if word[:1] != "-")
     rest = parser.find_subcommand(expand_alias(translate_action(parser.split_line(line)[0])), actions)[2]
     parameters = positionals(command.verb)
     if not rest or not parameters or known.is_node(rest[0]):

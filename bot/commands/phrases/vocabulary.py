@@ -67,7 +67,7 @@ TOPICS: Mapping[str, str] = {
     "gray question_mark not_running not_responding unresponsive hung hang* frozen fenced mort meurt hors_ligne hs "
     "injoignable tomb* perd* perte plant* eteint eteinte arretee repond_pas repond_plus ko",
     "alert": "alert alarm incident notification page paged paging alerte alarme",
-    "node": "node host server member membership hypervisor box noeud hote serveur membre hyperviseur",
+    "node": "node which_node which_host what_node host server member membership hypervisor box noeud hote serveur membre hyperviseur",
     "load": "uptime load cpu ram memory mem free top htop busy utilization utilisation resource charge memoire "
     "ressource overloaded swap ip address adresse time_sync ntp clock chrony* timedatectl horloge",
     "cluster": "cluster grappe datacenter pvecm prod production infra",
@@ -84,7 +84,8 @@ TOPICS: Mapping[str, str] = {
     "replication": "replica* repl pvesr sync synced zsync repliq* synchro* rpo",
     "task": "task job tache upid",
     "updates": "updates upgrades patches package upgradable upgradeable outdated out_of_date up_to_date apt apt_get "
-    "dpkg cve security repo repository mise_a_jour mises_a_jour maj a_jour paquet correctif securite depot pveupdate",
+    "dpkg cve security repo repository mise_a_jour mises_a_jour maj a_jour paquet correctif securite depot pveupdate "
+    "apt_update apt_get_update",
     "version": "version pveversion kernel uname release noyau",
     "cert": "cert certificate ssl tls x509 expir* openssl https certif* updatecerts",
     "acme": "acme letsencrypt lets_encrypt",
