@@ -12,6 +12,7 @@ from bot.cluster.host.clock import Clock
 from bot.commands import link_owner, parser, planner, policy
 from bot.commands.gather import BACKGROUND, ApiReader, FactCollector, NodeReader, SlowReader, StepExecutor
 from bot.commands.parser import Command
+from bot.commands.phrases.matcher import has_word_as_name, interpret
 from bot.commands.resolver import KnownNames, UnresolvedNodeError, resolve
 from bot.commands.result import LocalChange, Proposal, ReplanResult, Response
 from bot.commands.suggestions import add_suggestions
@@ -169,8 +170,10 @@ class CommandProcessor:
 
     def resolve_line(self, line: str, channel: str | None) -> str:
         """Return the line as `process` reads it, or an empty line, which opens no form, if it is refused."""
+        known = self.known_names(channel)
         try:
-            return resolve(line, self.actions, self.known_names(channel))
+            is_phrase = has_word_as_name(line, self.actions, known) and interpret(line, self.actions, known)
+            return "" if is_phrase else resolve(line, self.actions, known)
         except UserError:
             return ""
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from dataclasses import dataclass, field, replace
+from functools import cache
 
 from bot.commands import parser, policy
 from bot.commands.gather import OutputDigest
@@ -26,7 +27,7 @@ def answer_line(
     if not _may_be_phrase(processor, response, channel):
         return response
     asker = _Asker(processor, who, channel)
-    meaning = interpret(line, processor.actions, processor.known_names(channel), asker.guest_names)
+    meaning = interpret(line, processor.actions, processor.known_names(channel), cache(asker.guest_names))
     answer = asker.answer(response, meaning, track) if meaning else response
     return replace(answer, outputs=(*asker.outputs, *answer.outputs))
 
@@ -47,9 +48,11 @@ def answer_script_line(
 
 
 def _may_be_phrase(processor: CommandProcessor, response: Response, channel: str | None) -> bool:
-    if response.is_incomplete or response.unknown or not (response.refusal or response.blocked):
+    if response.unknown or not (response.refusal or response.blocked):
         return False
-    return response.action is None or has_word_as_name(response.line, processor.actions, processor.known_names(channel))
+    if response.action is None and not response.is_incomplete:
+        return True
+    return has_word_as_name(response.line, processor.actions, processor.known_names(channel))
 
 
 @dataclass(frozen=True)

@@ -9,11 +9,12 @@ from dataclasses import dataclass
 
 from bot.cluster.pve.guest_selector import GuestSelector
 from bot.commands import parser
-from bot.commands.aliases import expand_alias, translate_action
+from bot.commands.aliases import expand_alias, fold, translate_action
 from bot.commands.phrases import rules
 from bot.commands.phrases.reading import GuestNames, Reading, concepts_of, read_phrase, split_words
 from bot.commands.phrases.rules import PhraseRule
 from bot.commands.resolver import KnownNames
+from bot.commands.spelling import action_hint
 from bot.commands.tokenizer import tokenize
 from bot.commands.usage import options, positionals
 from bot.core.action import Action, AnySubcommand
@@ -28,6 +29,7 @@ _PAGER = re.compile(r"\s*\|\s*(?:grep|head|tail|less|more)\b[^|;&]*")
 _SHELL_SYNTAX = re.compile(r"[;|$\\{}<>]|&amp;&amp;|&&|&[gl]t;")
 _COMMON_OPTION = re.compile(r"\s(?:--|[–—])(?=(?:reason|ticket|cluster|dry-run)\b)")
 _SYNTAX = re.compile(r"(?<!\S)(?:--|[–—])\w|\w=|\b[a-z]+:\S")
+_NOT_CLUSTERS = frozenset({"guest", "snapshot", "user", "backup", "storage", "ceph", "firewall", "replication"})
 _ONE_OR_MORE = ("GUEST", "SID", "SOURCE", "NODE", "DAEMON")
 _NAME_KINDS = {NodeName: "NODE", GuestSelector: "GUEST"}
 
@@ -69,26 +71,29 @@ def interpret(
     noise = {*reading.unknown, *reading.values.get("NUMBER", ()), *reading.values.get("IP", ())}
     if has_action and others and all(noise.issuperset(word.split(".")) or word in noise for word in others):
         return None  # a bad argument, which the parser has named
-    return _Matcher(reading, actions, tuple(tail)).match()
+    is_prose = (bool(others) or "?" in text) and fold(text).replace("’", "'").isascii()
+    is_hopeless = is_prose and not has_action and action_hint(first, actions) is None
+    return _Matcher(reading, actions, tuple(tail)).match(has_fallback=is_hopeless)
 
 
 def has_word_as_name(line: str, actions: Mapping[str, Action], known: KnownNames) -> bool:
-    """Return whether a command only parses because a word was taken for a name: `nodes down`, `reboot 101`."""
+    """Return whether a command only parses because a word was taken for a name: `nodes down`, `create vm`."""
     try:
-        tokens = tokenize(line)
-        command = parser.parse(line, actions)
+        tokens = parser.split_line(line)[0]
+        if parser.is_help(tokens):
+            return len(tokens) > 2 or all(concepts_of(word.lower()) is not None for word in tokens if word[:1] != "-")
+        action, verb, rest = parser.find_subcommand(expand_alias(translate_action(tokens)), actions)
     except UserError:
         return False
-    if command.action.name == "help":
-        return len(tokens) > 2 or all(concepts_of(word.lower()) is not None for word in tokens if word[:1] != "-")
-    rest = parser.find_subcommand(expand_alias(translate_action(parser.split_line(line)[0])), actions)[2]
-    parameters = positionals(command.verb)
-    if not rest or not parameters or known.is_node(rest[0]):
+    parameters = positionals(verb)
+    if not rest or not parameters or known.is_node(rest[0]) or any(word.startswith("-") for word in rest):
         return False
-    is_word = concepts_of(rest[0].lower()) is not None
-    if command.verb.change is None:
-        return is_word or parameters[0].kind is NodeName
-    return parameters[0].kind is NodeName and command.action.name in {"reboot", "update", "evacuate"}
+    concepts = concepts_of(rest[0].lower()) if rest[0].isalpha() else None
+    if parameters[0].kind is NodeName:
+        return concepts is not None or rest[0].isdecimal() or verb.name == action.name
+    if verb.change is None:
+        return concepts is not None
+    return action.name in {"create", "build"} and not _NOT_CLUSTERS.isdisjoint(concepts or ())
 
 
 @dataclass(frozen=True)
@@ -99,14 +104,15 @@ class _Matcher:
     actions: Mapping[str, Action]
     tail: tuple[str, ...]
 
-    def match(self) -> Interpretation | None:
+    def match(self, *, has_fallback: bool) -> Interpretation | None:
         has = self.reading.has
         is_order = not any(map(has, ("ask", "past", "not", "why"))) or (has("polite") and not has("ask"))
         may_change = is_order or has("howto") or (has("whatif") and not has("why"))
         for rule in (*self._keyword_rules(), *rules.ALWAYS, *(rules.CHANGES if may_change else ()), *rules.READS):
             if self._fits(rule.when) and (found := self._apply(rule)):
                 return self._unknown_name() or found if rule.note is None else found
-        return self._unknown_name()
+        fallback = Interpretation(offers=self._lines(("status", "diagnose", "help")), note=rules.NO_MATCH)
+        return self._unknown_name() or (fallback if has_fallback else None)
 
     def _fits(self, condition: str) -> bool:
         return all(

@@ -18,6 +18,8 @@ GuestNames = Callable[[ClusterName | None], Collection[str] | None]
 
 _WORD = re.compile(r"[^\W_]+(?:[-_.:][^\W_]+)*")
 _CONTRACTION = re.compile(r"(?<=\w\w)'(?=[st]\b)|(?<=\bi)'(?=m\b)|'(?:re|ve|ll|d)\b", re.IGNORECASE)
+_CLAUSE_END = re.compile(r"(?:[,.!:]| -) +(?=\S)")
+_PRONOUNS = frozenset({"it", "its", "them", "ses"})
 _VMID = re.compile(r"(?:(vm|ct|lxc|vmid)[-:]?)?([1-9][0-9]{2,8})")
 _REQUEST_ID = re.compile(r"(?=.*[0-9].*[a-z])(?=.*[a-z].*[0-9]|[0-9])[0-9a-z]{10}")
 _IP = re.compile(r"[0-9]{1,3}(\.[0-9]{1,3}){3}")
@@ -95,7 +97,29 @@ def concepts_of(word: str) -> frozenset[str] | None:
 
 
 def read_phrase(text: str, known: KnownNames, guest_names: GuestNames) -> Reading:
-    """Read a phrase. `guest_names` is called only if a word may be a guest's name."""
+    """Read a phrase. `guest_names` is called only if a word may be a guest's name.
+
+    In `pve04 is dead, remove it` the order counts, and the rest only says what "it" is.
+    """
+    whole, clauses = _read(text, known, guest_names), _CLAUSE_END.split(text)
+    orders = [clause for clause in clauses if _starts_with_verb(clause)]
+    if len(clauses) < 2 or not orders or whole.has("whatif"):
+        return whole
+    order = _read(orders[-1], known, guest_names)
+    has_target = order.has("NODE") or order.has("GUEST")
+    if has_target and _PRONOUNS.isdisjoint(order.words) and not whole.has("CLUSTER") and not whole.has("QUESTION"):
+        return order
+    whole.concepts -= {"ask", "past", "not", "why", "need", "object"} - order.concepts
+    return whole
+
+
+def _starts_with_verb(clause: str) -> bool:
+    meanings = (concepts for word in split_words(clause) if (concepts := concepts_of(word)) != frozenset())
+    first = next((concepts for concepts in meanings if concepts != {"polite"}), None)
+    return not VERBS.keys().isdisjoint(first or ())
+
+
+def _read(text: str, known: KnownNames, guest_names: GuestNames) -> Reading:
     reading = Reading(split_words(text))
     cluster = _find_cluster(reading, known)
     words = _mark_values(reading, known, cluster)
@@ -234,6 +258,8 @@ def _add_split_verbs(words: list[str], reading: Reading) -> None:
         (r"\b(bring|put) .+ back\b", "return"),
         (r"\b(mettre|mets|met|mettez) .+ a jour\b", "update"),
         (r"\b(get|take) .+ off NODE", "drain"),
+        (r"\bdid .+ (do|change)\b|\ba fait\b", "history"),
+        (r"^(can|could|should) .+ be\b", "whatif"),
         (r"\bkick .+ out\b", "remove"),
         (r"^comment (?!va|vont|se|ca|est|sont)", "howto"),
     ):

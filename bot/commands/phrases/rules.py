@@ -51,6 +51,7 @@ NO_STORAGE_EDIT = Text("The bot does not change storage, Ceph or replication. Us
 NO_SERVICE = Text(
     "The bot restarts only corosync, pvestatd, pveproxy, pvedaemon, pvescheduler and spiceproxy, and stops only corosync."
 )
+NO_MATCH = Text("No command matches this phrase. These are good places to start:")
 NO_TYPED_APPROVAL = Text("To approve a request, use the button on its card.")
 WHICH_REQUEST = Text("Name the request by its ID, or use the button on its card.")
 
@@ -128,6 +129,8 @@ CHANGES = (
     _change(f"lock remove|repair {_GUEST}", "guest unlock [GUEST]", read="guests [GUEST]"),
     _change("recover NODE", "recover NODE", read="impact NODE"),
     _change("recover guest|node|down !GUEST", "recover", read="impact"),
+    _change("start NODE guest down|problem !GUEST", "recover NODE", read="impact NODE"),
+    _change("enter GUEST NODE !maintenance", "guest migrate GUEST [TARGET]", read="guests GUEST"),
     _change("return NODE !GUEST", "return NODE", read="nodes NODE"),
     _change("back NODE migrate|enter|start|run !GUEST", "return NODE", read="nodes NODE"),
     _change("migrate GUEST !storage", "guest migrate GUEST [TARGET]", read="guests GUEST"),
@@ -164,8 +167,10 @@ READS = (
     PhraseRule("audit", "audit [node:NODE] [since:SINCE]"),
     PhraseRule("snooze|unsnooze", "snooze"),
     PhraseRule("ack", "ack"),
+    PhraseRule("progress update|restart|drain !GUEST", "requests"),
     PhraseRule("past restart !GUEST !corosync !why", "history what:reboot [node:NODE] [since:SINCE]"),
     PhraseRule("past update !need", "history what:update [node:NODE] [since:SINCE]"),
+    PhraseRule("past migrate|remove|add|drain|maintenance !problem", "history [node:NODE] [since:SINCE]"),
     PhraseRule("who !ha !request !where !load !storage !down !quorum", "history [node:NODE] [since:SINCE]"),
     PhraseRule("history !backup !task !replication !updates", "history [node:NODE] [since:SINCE]"),
     PhraseRule("past alert", "history [node:NODE] [since:SINCE]"),
@@ -205,7 +210,7 @@ READS = (
     PhraseRule("where NODE !status", "guests --node NODE"),
     PhraseRule("DAEMON|webui|daemon|pmxcfs", "diagnose"),
     PhraseRule("config", "corosync"),
-    PhraseRule("restart NODE past", "history node:NODE"),
+    PhraseRule("restart|stop past|why NODE", "history node:NODE"),
     PhraseRule("why|problem|alert|repair", "diagnose"),
     PhraseRule("restart", "updates [--node NODE]"),
     PhraseRule("picture", "status --picture"),

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 # What to do. Only an obvious typo of these words counts.
 VERBS: Mapping[str, str] = {
     "restart": "restart* reboot* bounce kick cycle power_cycle recycle redemarr* relanc* reamorc*",
-    "start": "start boot boot_up bring_up spin_up fire_up power_on power_up poweron turn_on switch_on wake launch "
+    "start": "wake_on_lan start boot boot_up bring_up spin_up fire_up power_on power_up poweron turn_on switch_on wake launch "
     "demarrer demarre demarrez allum* rallum* lancer lance",
     "stop": "stop shutdown shut shut_down shutting_down halt poweroff power_off power_down turn_off switch_off kill "
     "take_down bring_down arreter arrete arretez arret eteindre eteins eteignez couper coupe stopper stoppe tuer",
@@ -30,7 +30,7 @@ VERBS: Mapping[str, str] = {
     "add": "add added ajout*",
     "join": "join joined joining rejoin* addnode",
     "create": "create make build provision new clone creer cree creez nouveau nouvel nouvelle cloner construire",
-    "edit": "edit change set resize grow expand extend increase raise lower bump decrease modify rename attach tune "
+    "edit": "more_ram more_memory more_cpu more_core plus_de_ram edit change set resize grow expand extend increase raise lower bump decrease modify rename attach tune "
     "modifi* editer changer agrandi* augment* redimensionn* renomm* regler",
     "enter": "enter enable put begin place activate entrer activer active mettre mets met passer passe",
     "leave": "leave exit disable end finish done out out_of deactivate quitter sortir sors sort fin terminer "
@@ -78,12 +78,12 @@ TOPICS: Mapping[str, str] = {
     "storage": "storage disk space full capacity datastore zfs zpool lvm lvs vgs pvs thin df nfs iscsi cifs pvesm "
     "lsblk volume filesystem mount mounted room smart smartctl scrub pool stockage disque espace plein pleine sature* "
     "capacite de_place de_la_place la_place",
-    "ceph": "ceph osd pg mon mgr mds rbd rados cephfs pveceph noout placement_group rebalanc* backfill*",
+    "ceph": "slow_ops ceph osd pg mon mgr mds rbd rados cephfs pveceph noout placement_group rebalanc* backfill*",
     "backup": "backup backed backed_up back_up vzdump pbs dump proxmox_backup_client unprotected sauvegard* "
     "restore_point",
     "replication": "replica* repl pvesr sync synced zsync repliq* synchro* rpo",
     "task": "task job tache upid",
-    "updates": "updates upgrades patches package upgradable upgradeable outdated out_of_date up_to_date apt apt_get "
+    "updates": "package_list needrestart updates upgrades patches package upgradable upgradeable outdated out_of_date up_to_date apt apt_get "
     "dpkg cve security repo repository mise_a_jour mises_a_jour maj a_jour paquet correctif securite depot pveupdate "
     "apt_update apt_get_update",
     "version": "version pveversion kernel uname release noyau",
@@ -103,9 +103,9 @@ TOPICS: Mapping[str, str] = {
     "maintenance": "maintenance maint cordon node_maintenance",
     "daemon": "daemon service systemctl demon",
     "webui": "gui ui webui web_ui web_interface webgui web_gui interface_web interface 8006 proxy",
-    "request": "request approval pending waiting awaiting queue queued outstanding open_request to_approve approver "
+    "request": "request my_approval my_review sign_off_on approval pending waiting awaiting queue queued outstanding open_request to_approve approver "
     "demande approbation attente validation a_valider a_approuver",
-    "history": "history changed changes happened recent recently activity timeline changelog touched did_what "
+    "history": "whats_new what_is_new quoi_de_neuf history changed changes happened recent recently activity timeline changelog touched did_what "
     "historique changement s_est_passe activite fait_quoi dernieres_action last_action",
     "audit": "audit ledger audit_log audit_trail trail registre journal_d_audit",
     "impact": "impact what_if blast_radius survive tolerate afford redundan* spof n_1 consequence what_happens "
@@ -117,7 +117,7 @@ TOPICS: Mapping[str, str] = {
     "picture": "picture diagram topology map graph draw schema topologie dessin",
     # Outside the bot's scope.
     "snapshot": "snapshot snap listsnapshot delsnapshot instantane cliche",
-    "console": "console shell ssh vnc novnc terminal spice exec",
+    "console": "console pct_enter shell ssh vnc novnc terminal spice exec",
     "user": "user password passwd permission acl role pveum 2fa tfa ldap api_token account utilisateur mot_de_passe "
     "droit compte",
     "firewall": "firewall iptables nftables port vlan bridge sdn pare_feu parefeu",
@@ -125,15 +125,16 @@ TOPICS: Mapping[str, str] = {
 }
 # How it is said.
 MOODS: Mapping[str, str] = {
-    "ask": "what whats which where wheres why is are isnt arent does any anything anyone show list display view see get "
+    "ask": "migrations progress in_progress en_cours what whats which where wheres why is are isnt arent does any anything anyone show list display view see get "
     "check tell how_many how_much has have status state needed required available quel quelle quoi ou_est "
     "pourquoi combien est_il est_elle est_ce_que est_ce_qu y_a_t_il il_y_a affich* montr* liste lister voir etat "
     "statut dispo disponible",
+    "progress": "progress in_progress ongoing underway finished en_cours avancement termine terminee fini finie",
     "why": "why how_come cause reason pourquoi",
-    "past": "who when did was were last yesterday ago rebooted restarted updated upgraded patched migrated moved removed "
+    "past": "happened s_est_passe who when did was were last yesterday ago rebooted restarted updated upgraded patched migrated moved removed "
     "deleted added joined approved denied requested qui quand hier dernier derniere mis_a_jour",
     "who": "who whom qui",
-    "whatif": "can_i can_we could_i could_we should_i should_we may_i safe safely ok_to okay_to ready possible dry_run "
+    "whatif": "what_would can_i can_we could_i could_we should_i should_we may_i safe safely ok_to okay_to ready possible dry_run "
     "dryrun simulate preview plan what_if if_i if_we happens_if what_happens would_happen puis_je peut_on on_peut "
     "je_peux est_ce_que_je_peux sans_risque simul* si_je si_on si_j et_si se_passe_t_il_si pret prete",
     "howto": "how_do how_to how_can how_would explain syntax help comment_faire comment_on comment_je explique* aide",
