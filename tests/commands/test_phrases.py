@@ -21,6 +21,7 @@ def processor():
     return demo_processor()
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize(("phrase", "expected"), PHRASES)
 def test_model_labelled_phrase(processor, phrase, expected):
     found = outcome(phrase, processor)
@@ -41,7 +42,7 @@ def test_model_labelled_phrase(processor, phrase, expected):
         "maintenance enter pve09",
         "reboot",
         "reboot pve09",
-        "expected many",
+        "expected abc",
         "guests nosuch",
         "create prod",
         "corosync log --lnies 5",

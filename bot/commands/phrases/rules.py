@@ -169,7 +169,7 @@ READS = (
     PhraseRule("ack", "ack"),
     PhraseRule("progress update|restart|drain !GUEST", "requests"),
     PhraseRule("past restart !GUEST !corosync !why", "history what:reboot [node:NODE] [since:SINCE]"),
-    PhraseRule("past update !need", "history what:update [node:NODE] [since:SINCE]"),
+    PhraseRule("past update who|when|SINCE !need", "history what:update [node:NODE] [since:SINCE]"),
     PhraseRule("past migrate|remove|add|drain|maintenance !problem", "history [node:NODE] [since:SINCE]"),
     PhraseRule("who !ha !request !where !load !storage !down !quorum", "history [node:NODE] [since:SINCE]"),
     PhraseRule("history !backup !task !replication !updates", "history [node:NODE] [since:SINCE]"),

@@ -125,7 +125,7 @@ TOPICS: Mapping[str, str] = {
 }
 # How it is said.
 MOODS: Mapping[str, str] = {
-    "ask": "migrations progress in_progress en_cours what whats which where wheres why is are isnt arent does any anything anyone show list display view see get "
+    "ask": "qu_est_ce_qui ce_qui migrations progress in_progress en_cours what whats which where wheres why is are isnt arent does any anything anyone show list display view see get "
     "check tell how_many how_much has have status state needed required available quel quelle quoi ou_est "
     "pourquoi combien est_il est_elle est_ce_que est_ce_qu y_a_t_il il_y_a affich* montr* liste lister voir etat "
     "statut dispo disponible",
@@ -133,6 +133,7 @@ MOODS: Mapping[str, str] = {
     "why": "why how_come cause reason pourquoi",
     "past": "happened s_est_passe who when did was were last yesterday ago rebooted restarted updated upgraded patched migrated moved removed "
     "deleted added joined approved denied requested qui quand hier dernier derniere mis_a_jour",
+    "when": "when last quand dernier derniere",
     "who": "who whom qui",
     "whatif": "what_would can_i can_we could_i could_we should_i should_we may_i safe safely ok_to okay_to ready possible dry_run "
     "dryrun simulate preview plan what_if if_i if_we happens_if what_happens would_happen puis_je peut_on on_peut "
