@@ -17,7 +17,8 @@ ORDER = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.NOTE, Severi
 _IMPACT = (
     ("quorum.split-brain", "node.removed-returned", "guest.runs-twice"),
     ("quorum.lost", "quorum.blocked", "qdevice.vote-denied"),
-    ("ha.config-moved", "node.offline"),
+    ("ha.config-moved",),
+    ("node.offline",),
     (
         "ha.master-",
         "ha.service-",

@@ -104,7 +104,7 @@ class ListingFacts(FactGroup):
             yield Finding(Severity.WARNING, NO_QUORUM.format(node=self.member), command="status")
         if offline := tuple(map(NodeName, sorted(self._offline.intersection(nodes)))):
             text = OFFLINE.format(n=len(offline), nodes=abbreviate(offline))
-            yield Finding(Severity.WARNING, text, command=f"impact {offline[0]}", subject=Subject(offline))
+            yield Finding(Severity.BAD, text, command=f"impact {offline[0]}", subject=Subject(offline))
         usages = self.base.usage_by_node.items()
         silent = tuple(n for n, usage in usages if n in nodes and n not in offline and not usage.is_current(n))
         if silent and uses_status and not self.base.metrics.errors:
