@@ -38,6 +38,7 @@ nav:
       - demo.md
   - Commands:
       - commands/index.md
+      - commands/phrases.md
       - commands/status.md
       - commands/snooze.md
       - commands/inventory.md
