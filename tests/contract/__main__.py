@@ -13,6 +13,7 @@ from tests.contract.scenarios import CASES, Case
 from tests.lab.lab import Lab
 
 STEADY_S = 10
+UNSTEADY_MAX_S = 120
 
 
 def main() -> None:
@@ -41,9 +42,13 @@ def _record(lab: Lab, case: Case) -> Plain:
 def _wait_until_stable(nodes: NodeReader) -> Plain:
     """Return the answers once they have been unchanged for `STEADY_S`."""
     before, since = collect_answers(nodes), time.monotonic()
+    deadline = since + UNSTEADY_MAX_S
     while time.monotonic() - since < STEADY_S:
         now = collect_answers(nodes)
         if now != before:
+            if time.monotonic() > deadline:
+                changing = [name for name in now if now[name] != before[name]]
+                raise SystemExit(f"These facts keep changing, so they need a normalizer: {', '.join(changing)}")
             before, since = now, time.monotonic()
         time.sleep(1)
     return before

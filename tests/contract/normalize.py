@@ -11,6 +11,9 @@ from pkgutil import walk_packages
 from typing import Any
 
 import bot.cluster
+from bot.cluster.backups.guest_files import BackupOptions, ChangeTimes
+from bot.cluster.backups.jobs import VzdumpJobs
+from bot.cluster.backups.status import BackupTasks
 from bot.cluster.certs.ca import EMPTY_DIGEST, AuthorityDigest
 from bot.cluster.certs.facts import Certificates, CertificateTexts
 from bot.cluster.conf.diff import IMMUTABLE_KEYS
@@ -32,7 +35,7 @@ from bot.cluster.host.hardware import Interfaces, Processor
 from bot.cluster.host.identity import Identity
 from bot.cluster.host.mounts import Mounts
 from bot.cluster.host.root_disk import RootDisk, RootInodes
-from bot.cluster.host.services import Daemons, Services
+from bot.cluster.host.services import Daemons, RestartableDaemons, Services
 from bot.cluster.host.ssh_client import SshClient
 from bot.cluster.host.ssh_keys import HostKeys, LoginKeys, OwnKey
 from bot.cluster.host.udp_sockets import UdpSockets
@@ -44,13 +47,16 @@ from bot.cluster.packages.kernels import Kernels
 from bot.cluster.packages.repositories import Repositories, SourceOrigins
 from bot.cluster.packages.space import PackageSpace, UpgradeSize
 from bot.cluster.packages.transaction import PendingUpgrade
+from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.key_lists import KeyLists
 from bot.cluster.pve.node_dirs import NodeFiles
-from bot.cluster.pve.node_metrics import NodeMetrics
+from bot.cluster.pve.node_metrics import FullMetrics, NodeMetrics
 from bot.cluster.pve.pools import StorageLog
+from bot.cluster.pve.replicas import ReplicaSnapshots
 from bot.cluster.pve.replication import ReplicationStates
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.pve.usage import ClusterUsage
 from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceLog
 from bot.cluster.quorum.quorumtool import Quorum
@@ -324,4 +330,15 @@ NORMALIZERS: Mapping[Any, Callable[[Any], Plain]] = {
     FenceLog: lambda fact: to_plain(fact.fences),
     ReplicationStates: lambda fact: sorted(fact.by_job),
     QdeviceLog: _answered,
+    BackupOptions: lambda fact: to_plain(fact.excluded_disks),
+    ChangeTimes: _answered,
+    VzdumpJobs: lambda fact: to_plain(fact.jobs),
+    BackupTasks: lambda fact: len(fact.tasks),
+    TaskHistory: _answered,
+    RestartableDaemons: lambda fact: {
+        unit: fact.by_name[unit].active for unit in ("pvedaemon", "pveproxy", "pvestatd")
+    },
+    GuestIndex: lambda fact: {str(id_): [guest.kind, guest.node] for id_, guest in fact.by_id.items()},
+    FullMetrics: lambda fact: bool(fact.updated_s),
+    ReplicaSnapshots: lambda fact: to_plain(fact.by_dataset),
 }
