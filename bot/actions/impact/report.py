@@ -8,7 +8,6 @@ from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.backups.latest import listing_age_note
 from bot.cluster.ha.recovery import expects_master
 from bot.cluster.ha.status import ERROR
-from bot.cluster.health.replication import format_age
 from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.impact.outage import Outage
 from bot.cluster.impact.summary import severity, summarize
@@ -16,6 +15,7 @@ from bot.cluster.impact.verdicts import GuestImpact, Verdict
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.quorum.checks import check_forced_quorum, check_margin
 from bot.core.action import Finding, Json, Report, Severity, Subject, Table
+from bot.core.ages import format_age
 from bot.core.i18n import Text, join_texts, verbatim
 
 _MAX_ROWS, _MAX_GROUPS, _MAX_REASONS, _MAX_BUTTONS = 12, 6, 3, 3

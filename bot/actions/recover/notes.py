@@ -8,11 +8,11 @@ from dataclasses import replace
 from bot.actions.recover.recovery import Move, Recovery
 from bot.actions.recover.scripts import ABANDONED
 from bot.cluster.backups.latest import latest_backup
-from bot.cluster.health.replication import format_age
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.messages import DETAIL, format_guests
 from bot.cluster.pve.guest_config import NODES_DIR
 from bot.core.action import Finding, Severity
+from bot.core.ages import format_age
 from bot.core.i18n import Text, join_texts
 from bot.core.introspect import format_command
 

@@ -6,8 +6,8 @@ from collections.abc import Iterator, Sequence
 
 from bot.cluster.backups.latest import Backup
 from bot.cluster.backups.status import BackupState, BackupStatusFacts, Failure, GuestBackups
-from bot.cluster.health.replication import format_age
 from bot.core.action import Finding, Severity, Subject
+from bot.core.ages import format_age
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 

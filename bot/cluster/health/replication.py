@@ -9,6 +9,7 @@ from bot.cluster.health.facts import Facts
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.replication import JobState, ReplicationJob
 from bot.core.action import Finding, Severity, Subject
+from bot.core.ages import format_age
 from bot.core.i18n import Text
 from bot.core.names import NodeName, truncate
 from bot.core.redact import redact
@@ -79,12 +80,6 @@ def _finding(source: NodeName, target: NodeName, lags: list[_Lag]) -> Finding:
     )
 
 
-def format_age(age_s: int) -> Text:
-    if age_s >= 2 * _DAY_S:
-        return DAYS_AGO.format(n=age_s // _DAY_S)
-    return HOURS_AGO.format(n=age_s // _HOUR_S) if age_s >= 2 * _HOUR_S else MINUTES_AGO.format(n=max(0, age_s) // 60)
-
-
 FAILING = Text(
     "Replication {n:job|jobs} {jobs} from {source} to {target} {n:fails|fail}. Last success: {last}. Error: “{error}”",
     code="replication.failing",
@@ -97,6 +92,3 @@ OVERDUE = Text(
 CHECK_SCHEDULER = Text("On {source}: pvesr status; systemctl status pvescheduler")
 CATCHING_UP = Text("This is normal after a node restarts: replication should catch up within minutes")
 NEVER = Text("never")
-DAYS_AGO = Text("{n} days ago")
-HOURS_AGO = Text("{n} h ago")
-MINUTES_AGO = Text("{n} min ago")
