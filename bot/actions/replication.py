@@ -12,7 +12,7 @@ from bot.cluster.health import facts as health
 from bot.cluster.health import registry
 from bot.cluster.health.coverage import NO_ANSWERS
 from bot.cluster.health.listing import ListingFacts, with_problems, with_table
-from bot.cluster.health.replication import NEVER, OVERDUE, format_age
+from bot.cluster.health.replication import NEVER, OVERDUE
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_selector import GuestSelector, resolve_guest
 from bot.cluster.pve.replication import JobState, Replication, ReplicationJob, ReplicationStates
@@ -28,6 +28,7 @@ from bot.core.action import (
     Severity,
     Subcommand,
 )
+from bot.core.ages import format_age
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName, truncate
 from bot.core.redact import redact

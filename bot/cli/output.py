@@ -74,7 +74,8 @@ def _console() -> Console:
 
 def format_finding(finding: Finding, spoken: Language) -> str:
     fix = f"\n   → {finding.fix.render(spoken)}" if finding.fix else ""
-    ask = f"\n   → {SLASH} {finding.command}" if finding.command else ""
+    command = f"{SLASH} {finding.command}"
+    ask = f"\n   → {command}" if finding.command and not fix.endswith(command) else ""
     return f"{MARKS[finding.level]} {with_severity(finding.level, finding.text).render(spoken)}{fix}{ask}"
 
 
