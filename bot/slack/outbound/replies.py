@@ -49,7 +49,7 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
         for number, message in enumerate(packed)
     ]
     if can_share:
-        copy = _copy_for_sharing(answer, asked, split_messages([*body, footer], who.language))
+        copy = _copy_for_sharing(answer, asked, split_messages([*body, *understood, footer], who.language))
         found[0] = replace(found[0], payload={**found[0].payload, SHARE_KEY: copy})
     return [
         *found,
