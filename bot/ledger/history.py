@@ -6,10 +6,10 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from bot.core.i18n import Text
-from bot.core.timeparse import fold
 from bot.ledger.query import AuditQuery
 
 INCIDENT, BEGAN, RESOLVED = "incident", "began", "resolved"
+INCIDENT_OUTCOMES = (BEGAN, RESOLVED, "warning", "bad")  # the last two select by severity
 REBOOT, BREAK_GLASS, CHANGE, RUN = "reboot", "breakglass", "change", "run"
 
 
@@ -98,7 +98,8 @@ class HistoryQuery:
     @property
     def wants_incidents(self) -> bool:
         is_by_bot = not self.audit.actors or "bot" in self.audit.actors
-        return self.what in {"", INCIDENT} and is_by_bot and not self.audit.request
+        has_outcome = not self.audit.outcomes or not self.audit.outcomes.isdisjoint(INCIDENT_OUTCOMES)
+        return self.what in {"", INCIDENT} and is_by_bot and has_outcome and not self.audit.request
 
     def matches(self, row: HistoryRow) -> bool:
         """Apply the filters on a row's content. The store applies those on people, times and read access."""
@@ -107,7 +108,7 @@ class HistoryQuery:
             {audit.node.lower(), self.guest} - {""} <= row.involves
             and (not audit.outcomes or not audit.outcomes.isdisjoint({row.outcome, row.level}))
             and self._is_kind(row)
-            and (not audit.text or fold(audit.text) in fold(_searchable(row)))
+            and (not audit.text or audit.text.casefold() in _searchable(row).casefold())
         )
 
     def _is_kind(self, row: HistoryRow) -> bool:

@@ -10,7 +10,7 @@ from bot.approvals.request import State
 from bot.core.i18n import Text, UserError
 from bot.core.names import truncate
 from bot.core.timeparse import fold
-from bot.ledger.history import BEGAN, BREAK_GLASS, CHANGE, INCIDENT, RESOLVED, RUN, HistoryQuery
+from bot.ledger.history import BREAK_GLASS, CHANGE, INCIDENT, INCIDENT_OUTCOMES, RUN, HistoryQuery
 from bot.ledger.query import LedgerReader
 from bot.services.audit.args import Filter, ListArgs
 from bot.services.audit.filters import OUTCOMES, WHAT, Caller, FilterValues, resolve_filters
@@ -23,7 +23,7 @@ _KINDS = {
     "incident": INCIDENT,
     "run": RUN,
 }
-_OUTCOMES = (*(state.value for state in State if state is not State.REFUSED), BEGAN, RESOLVED, "warning", "bad")
+_OUTCOMES = (*(state.value for state in State if state is not State.REFUSED), *INCIDENT_OUTCOMES)
 _SAME_OUTCOME = {"good": State.SUCCEEDED.value, "done": State.SUCCEEDED.value, "unknown": State.INDETERMINATE.value}
 
 

@@ -29,7 +29,7 @@ from bot.services.audit.listing import DisplayContext, note_hidden_clusters
 from bot.services.audit.service import PAGE_SIZE, AuditService, KnownFilterValues
 
 _READING = Command(ACTION, ACTION.subcommands[0], PageArgs())
-_EXPORT_PAGES = 25  # an export may search as much as this many pages
+_EXPORT_PAGES = 50  # an export may search as much as this many pages
 
 
 @dataclass(frozen=True)

@@ -27,11 +27,11 @@ from bot.ledger.history import (
 )
 from bot.ledger.query import AuditQuery
 from bot.store.db.tables import audit_archive, audit_event, request, request_step, request_vote
-from bot.store.ledger.history_plans import PlanOutline, outline_plan
+from bot.store.ledger.history_plans import PlanOutline, may_match, outline_plan
 
 # The work of a search is counted in bytes of stored plans. Each row costs about as much as this on top.
 ROW_COST = 12_000
-PAGE_BUDGET = 24_000_000
+PAGE_BUDGET = 12_000_000
 _IDS_AT_ONCE, _FIRST_BATCH, _BATCH = 2_500, 12, 100
 _SENT = (Progress.STARTED, Progress.DONE, Progress.UNKNOWN)
 _INCIDENT_OUTCOMES = {EventType.INCIDENT_BEGAN: BEGAN, EventType.INCIDENT_OVER: RESOLVED}
@@ -42,7 +42,7 @@ _RESULT = (_r.ended_us, _r.by_glass, _r.fence)
 
 
 class _Examined(NamedTuple):
-    """A stored row that the search has read. `row` is None if the user may not see it."""
+    """A stored row that the search has read. `row` is None if it was ruled out before it was decoded."""
 
     position: Position
     cost: int
@@ -53,7 +53,7 @@ def search_history(
     connection: Connection, query: HistoryQuery, before: Position | None, limit: int, pages: int | None
 ) -> HistoryPage:
     """Return the newest matches before a position, doing at most the work allowed for that many `pages`."""
-    sources = [_changes(connection, query.audit, before)] if query.what != INCIDENT else []
+    sources = [_changes(connection, query, before)] if query.what != INCIDENT else []
     if query.wants_incidents:
         sources += [_incidents(connection, query.audit, before, kind) for kind in _INCIDENT_OUTCOMES]
     rows: list[HistoryRow] = []
@@ -83,11 +83,11 @@ def _pruned_until(connection: Connection, query: HistoryQuery, reached: Position
     return last_us if last_us is not None and oldest_us <= last_us else None
 
 
-def _changes(connection: Connection, query: AuditQuery, before: Position | None) -> Iterator[_Examined]:
+def _changes(connection: Connection, query: HistoryQuery, before: Position | None) -> Iterator[_Examined]:
     size = _FIRST_BATCH
-    for positions in _request_positions(connection, query, before):
+    for positions in _request_positions(connection, query.audit, before):
         while positions:
-            yield from _load_changes(connection, [one.key for one in positions[:size]])
+            yield from _load_changes(connection, query, [one.key for one in positions[:size]])
             del positions[:size]
             size = _BATCH
 
@@ -150,11 +150,14 @@ def _participant(stored: str, name: str) -> Participant:
         return Participant(stored, name)
 
 
-def _load_changes(connection: Connection, ids: list[str]) -> Iterator[_Examined]:
+def _load_changes(connection: Connection, query: HistoryQuery, ids: list[str]) -> Iterator[_Examined]:
     stored = {row.id: row for row in connection.execute(select(*_SHOWN, *_RESULT).where(_r.id.in_(ids)))}
-    plans = {id_: outline_plan(row.plan_text) for id_, row in stored.items()}
-    approvers, rebooted = _approvers(connection, ids), _rebooted(connection, plans)
+    plans = {id_: outline_plan(row.plan_text) for id_, row in stored.items() if may_match(row.plan_text, query)}
+    approvers, rebooted = _approvers(connection, [*plans]), _rebooted(connection, plans)
     for id_ in ids:
+        if id_ not in plans:
+            yield _Examined(Position(stored[id_].created_us, id_), (ROW_COST + len(stored[id_].plan_text)) // 2, None)
+            continue
         row = _change_row(stored[id_], plans[id_], tuple(approvers[id_]), has_rebooted=id_ in rebooted)
         yield _Examined(row.position, ROW_COST + len(stored[id_].plan_text), row)
 

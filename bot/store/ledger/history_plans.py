@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from bot.core.i18n import Text, literal
+from bot.ledger.history import BREAK_GLASS, CHANGE, REBOOT, RUN, HistoryQuery
 
 # As stored plans spell them, so these must not follow later renames.
 _REBOOT_COMMAND = "systemctl reboot"
@@ -19,7 +20,7 @@ _FREE_TEXT_OPTIONS = frozenset({"--reason", "--ticket"})
 _FLAGS = frozenset({"--cleanup", "--delete-replication", "--drain", "--force", "--no-reboot", "--reboot"})
 _WORD = re.compile(r"""(?:"[^"]*"|(?<!\w)'[^']*'|“[^”]*”|\S)+""")
 _HA_RESOURCE = re.compile(r"(?:vm:|ct:)?([0-9]{3,9})")
-_GUEST_IN_COMMAND = re.compile(r"(?:\b(?:qm|pct) \w+ |\b(?:vm|ct):|/(?:qemu|qemu-server|lxc)/)([0-9]{3,9})\b")
+_GUEST_IN_COMMAND = re.compile(r"(?:qm \w+ |pct \w+ |vm:|ct:|/qemu/|/qemu-server/|/lxc/)([0-9]{3,9})\b")
 
 
 @dataclass(frozen=True)
@@ -44,12 +45,19 @@ def outline_plan(text: str) -> PlanOutline:
         return PlanOutline(UNREADABLE)
 
 
+def may_match(text: str, query: HistoryQuery) -> bool:
+    """Rule out most plans by their text alone, which is several times faster than decoding them."""
+    is_any_action = query.what in {"", BREAK_GLASS, CHANGE, RUN}
+    has_action = is_any_action or f'"action":"{query.what}"' in text or (query.what == REBOOT and REBOOT in text)
+    return has_action and query.guest in text and (not query.audit.node or query.audit.node.lower() in text.lower())
+
+
 def _outline(plan: Mapping[str, Any]) -> PlanOutline:
     steps, rests_on = plan["steps"], plan["rests_on"]
     arguments = list(_arguments(plan))
     guests = _guests(plan, arguments)
     nodes = _nodes(plan, arguments)
-    commands = [" ".join(step.get("key_commands") or step["argv"][:6])[:1000] for step in steps]
+    commands = [" ".join(step.get("key_commands") or step["argv"][:6])[:400] for step in steps]
     involves = {*nodes, *map(str, guests), *_GUEST_IN_COMMAND.findall("\n".join(commands))}
     involves.update(rests_on[key] for key in _NODE_KEYS if isinstance(rests_on.get(key), str))
     involves.update(node for step in steps for node in step.get("disrupts", ()))
