@@ -93,9 +93,10 @@ def _element(word: Parameter, given: Any, where: FormChoices, language: Language
     chosen = str(given).split(",") if word.kind is NodeNames and given else [str(given)] if given else []
     if choices and len(choices) <= CHOICES_MAX and {*chosen} <= choices.keys():
         return _menu(choices, chosen, are_many=word.kind is NodeNames)
-    return _text_input(
+    element = _text_input(
         word.metavar + "…" * word.takes_rest, " ".join(map(str, given)) if isinstance(given, tuple) else given
     )
+    return {**element, "multiline": True} if word.name == "problem" else element  # a phone must show them all
 
 
 def _choices(word: Parameter, where: FormChoices) -> Mapping[str, str]:
@@ -200,7 +201,7 @@ def render_command_form(begun: Command, where: FormChoices, channel: str, langua
     sent: Object = {
         "callback_id": CALLBACK_ID,
         "private_metadata": metadata.text,
-        "submit": plain(SEND.render(language)),
+        "submit": plain(_TITLES.get(command_name(begun), SEND).render(language)),
     }
     return _modal(begun, [_section(begun.verb.summary, language), *blocks], language) | sent
 
@@ -211,9 +212,10 @@ def render_loading(begun: Command, language: Language) -> Object:
 
 
 def _modal(command: Command, blocks: Sequence[Object], language: Language) -> Object:
+    name = command_name(command)
     return {
         "type": "modal",
-        "title": plain(command_name(command)[:24]),
+        "title": plain((_TITLES[name].render(language) if name in _TITLES else name)[:24]),
         "close": plain(CLOSE.render(language)),
         "blocks": [*blocks],
     }
@@ -295,6 +297,8 @@ def _value(state: Mapping[str, Any]) -> str:
 
 NODE_HINT = Text("Leave empty to use the node that has the link addresses")
 LOADING = Text("Reading the nodes' addresses…")
+# The forms that take effect at once, so that "Continue" would mislead.
+_TITLES = {"snooze set": Text("Snooze"), "ack set": Text("Acknowledge")}
 SEND = Text("Continue")
 CLOSE = Text("Close")
 NOT_VALID = Text("This is not a valid {name}")
