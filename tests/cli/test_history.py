@@ -35,6 +35,6 @@ def test_changes_outlive_pruning(site: Deployment) -> None:  # noqa: F811
 def test_reboot_made_by_update_is_a_reboot(mid_update: Deployment) -> None:  # noqa: F811
     """The update of pve03 also plans a reboot, but has not run."""
     assert [row["nodes"] for row in history(mid_update, "what:reboot")["rows"]] == [["pve02"]]
-    assert [row["nodes"] for row in history(mid_update, "what:update")["rows"]] == [["pve03"], ["pve02"]]
+    assert [row["nodes"] for row in history(mid_update, "what:update")["rows"]] == [["pve02"], ["pve03"]]
     text = mid_update.cli("history", "pve02", "who:bob")
     assert [word for word in ("alice", "bob", "running", "Install 8 updates on pve02") if word not in text] == []

@@ -76,8 +76,9 @@ def _notes(page: HistoryPage, search: HistorySearch, reader: DisplayContext) -> 
 
 
 def _paragraph(row: HistoryRow, reader: DisplayContext) -> tuple[Text, Cell]:
-    title = verbatim(f"{_icon(row)} {_minute(row, reader)} · {_subject(row)}")
-    lines = [_outcome(row), _summary(row)]
+    what, how = (_outcome(row), _summary(row)) if row.action == INCIDENT else (_summary(row), _outcome(row))
+    title = join_texts((verbatim(_icon(row)), what), " ")
+    lines = [how, verbatim(f"{_minute(row, reader)} · {_subject(row)}")]
     if row.requester:
         name, approvers = _shorten(row.requester.name), _approvers(row)
         lines.append(
@@ -193,7 +194,8 @@ PEOPLE = Text("Requested by {requester} · approved by {approvers}")
 UNAPPROVED = Text("Requested by {requester}")
 BY_BREAK_GLASS = Text("{name} (break-glass)")
 INHERITED = Text("{names} (in request {request})")
-_INCIDENT_LABELS = {BEGAN: Text("incident began"), RESOLVED: Text("incident resolved")}
+# An event covers only the problems that changed, and others of the same incident may remain.
+_INCIDENT_LABELS = {BEGAN: Text("Problem detected"), RESOLVED: Text("Problem cleared")}
 NEWEST = Text("Newest")
 EXPORT = Text("Export as CSV")
 SEE_REQUEST = Text("Votes and steps of a change: /pve-cluster audit request ID")
