@@ -115,7 +115,7 @@ def read_phrase(text: str, known: KnownNames, guest_names: GuestNames) -> Readin
 
 def _starts_with_verb(clause: str) -> bool:
     meanings = (concepts for word in split_words(clause) if (concepts := concepts_of(word)) != frozenset())
-    first = next((concepts for concepts in meanings if concepts != {"polite"}), None)
+    first = next((concepts for concepts in meanings if concepts != frozenset({"polite"})), None)
     return not VERBS.keys().isdisjoint(first or ())
 
 
