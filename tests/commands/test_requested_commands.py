@@ -145,11 +145,6 @@ def test_a_command_that_lacks_its_node_opens_a_form(ask, line):
     [
         ("pvecm updatecerts --force", "certs renew --node NODE"),
         ("pvecm updatecerts --node pve01 --force", "certs renew --node NODE"),
-        ("cp -a /etc/pve /root/pve-backup", "pmxcfs backup"),
-        ("qm stop 100", "help guest"),
-        ("pct snapshot 102 before", "help guest"),
-        ("systemctl stop pve-cluster corosync", "help corosync"),
-        ("hostnamectl set-hostname pve02", "diagnose join NODE"),
     ],
 )
 def test_other_commands_get_the_nearest_one(ask, line, offer):

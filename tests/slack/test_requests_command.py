@@ -98,7 +98,7 @@ async def test_approval_by_command_is_not_possible(slack: SlackHarness) -> None:
     async with slack.open():
         await slack.asks()
         said = await slack.send_command("requests approve req1", "U0CAROL")
-        assert "Unexpected argument" in said
+        assert "use the button on its card" in said
     assert slack.request().state is State.PENDING
 
 

@@ -28,7 +28,7 @@ _OPTIONAL = re.compile(r" \[([^]]*)]")
 _PAGER = re.compile(r"\s*\|\s*(?:grep|head|tail|less|more)\b[^|;&]*")
 _SHELL_SYNTAX = re.compile(r"[;|$\\{}<>]|&amp;&amp;|&&|&[gl]t;")
 _COMMON_OPTION = re.compile(r"\s(?:--|[–—])(?=(?:reason|ticket|cluster|dry-run)\b)")
-_SYNTAX = re.compile(r"(?<!\S)(?:--|[–—])\w|\w=|\b[a-z]+:\S")
+_SYNTAX = re.compile(r"(?<!\S)(?:--|[–—])\w|\w=|\b[a-z]+ ?:|\"")
 _NOT_CLUSTERS = frozenset({"guest", "snapshot", "user", "backup", "storage", "ceph", "firewall", "replication"})
 _ONE_OR_MORE = ("GUEST", "SID", "SOURCE", "NODE", "DAEMON")
 _NAME_KINDS = {NodeName: "NODE", GuestSelector: "GUEST"}
@@ -58,8 +58,9 @@ def interpret(
         return None
     text = "help" if text.strip() == "?" else text
     first, *others = split_words(text) or [""]
-    has_action = translate_action([first])[0] in actions
-    if has_action and first != "ceph" and _SYNTAX.search(text):
+    has_action = expand_alias(translate_action([first, *others]))[0] in actions
+    is_plain = fold(text).replace("’", "'").isascii()
+    if has_action and (not is_plain or (first != "ceph" and _SYNTAX.search(text))):
         return None  # an attempt at the exact syntax, which the parser's message helps with
     try:
         tail, cluster = parser.split_line(f"--{common[0]}") if common else ([], None)
@@ -68,12 +69,19 @@ def interpret(
     reading = read_phrase(f"{text} {cluster or ''}", known, guest_names)
     if len(reading.values.get("CLUSTER", ())) > 1 or (cluster and not known.cluster(cluster)):
         return None
-    noise = {*reading.unknown, *reading.values.get("NUMBER", ()), *reading.values.get("IP", ())}
-    if has_action and others and all(noise.issuperset(word.split(".")) or word in noise for word in others):
-        return None  # a bad argument, which the parser has named
-    is_prose = (bool(others) or "?" in text) and fold(text).replace("’", "'").isascii()
+    if _has_only_bad_arguments(actions.get(translate_action([first])[0]), others, reading):
+        return None  # the parser has named them
+    is_prose = is_plain and (bool(others) or "?" in text)
     is_hopeless = is_prose and not has_action and action_hint(first, actions) is None
     return _Matcher(reading, actions, tuple(tail)).match(has_fallback=is_hopeless)
+
+
+def _has_only_bad_arguments(action: Action | None, words: list[str], reading: Reading) -> bool:
+    if action is None:
+        return False
+    arguments = words[len(parser.longest_match(words, (verb.name for verb in action.subcommands)).split()) :]
+    noise = {*reading.unknown, *reading.values.get("NUMBER", ()), *reading.values.get("IP", ())}
+    return bool(arguments) and all(word in noise or noise.issuperset(re.split(r"[-_.]", word)) for word in arguments)
 
 
 def has_word_as_name(line: str, actions: Mapping[str, Action], known: KnownNames) -> bool:

@@ -51,6 +51,11 @@ NO_STORAGE_EDIT = Text("The bot does not change storage, Ceph or replication. Us
 NO_SERVICE = Text(
     "The bot restarts only corosync, pvestatd, pveproxy, pvedaemon, pvescheduler and spiceproxy, and stops only corosync."
 )
+KEEP_PMXCFS = Text(
+    "To control the corosync service, see /pve-cluster help corosync. In a split brain, leave pve-cluster running: "
+    "without corosync, /etc/pve is read-only."
+)
+CHECK_HOSTNAME = Text("To check a hostname and get the commands that repair it, run /pve-cluster diagnose join NODE.")
 NO_MATCH = Text("No command matches this phrase. These are good places to start:")
 NO_TYPED_APPROVAL = Text("To approve a request, use the button on its card.")
 WHICH_REQUEST = Text("Name the request by its ID, or use the button on its card.")
@@ -68,6 +73,7 @@ ALWAYS = (
     _unsupported("hardware !updates", NO_HARDWARE),
     _unsupported("restore !quorum !qdevice !expected !maintenance !NODE", NO_RESTORE, "backups [GUEST]"),
     _unsupported("restore backup|guest|GUEST", NO_RESTORE, "backups [GUEST]"),
+    _unsupported("hostname !guest !GUEST", CHECK_HOSTNAME, "diagnose join [NODE]"),
     PhraseRule("audit verify", "audit verify"),
     PhraseRule("update|restart need ask|QUESTION !whatif !GUEST !DAEMON !corosync !cert", "updates [--node NODE]"),
     PhraseRule("restart need !NODE !GUEST !guest !DAEMON !corosync !webui", "updates"),
@@ -109,6 +115,8 @@ CHANGES = (
     _change("cert renew|create", "certs renew [--node NODE]", read="certs"),
     _change("cert update|refresh", "certs update [--node NODE]", read="certs"),
     _change("pmxcfs|config backup !GUEST !guest", "pmxcfs backup [--node NODE]", read="pmxcfs"),
+    _change("pmxcfs copy", "pmxcfs backup [--node NODE]", read="pmxcfs"),
+    _unsupported("daemon cluster stop", KEEP_PMXCFS, "help corosync"),
     _change("corosync restart", "corosync restart [--node NODE]", read="status"),
     _change("corosync start", "corosync start [--node NODE]", read="status"),
     _change("corosync stop", "corosync stop [--node NODE]", read="status"),

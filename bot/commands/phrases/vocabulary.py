@@ -51,6 +51,7 @@ VERBS: Mapping[str, str] = {
     "unsnooze": "unsnooze unmute unsilence",
     "test": "test tester teste",
     "export": "export* csv download telecharg*",
+    "copy": "cp tar copy archive copier",
     "verify": "verify validate lint integrity tamper* valid verifi* integrite syntax",
     "run": "run take trigger do_a faire fais fait_une back_up sauvegarder",
 }
@@ -113,6 +114,7 @@ TOPICS: Mapping[str, str] = {
     "help": "help command usage manual doc documentation what_can_you_do what_can_i_do what_do_you_do who_are_you "
     "hello hi hey menu option aide commande bonjour salut sais_tu_faire peux_tu_faire tu_sais_faire",
     "lock": "lock locked stuck verrou* bloque*",
+    "hostname": "hostname hostnamectl",
     "wizard": "wizard assistant",
     "picture": "picture diagram topology map graph draw schema topologie dessin",
     # Outside the bot's scope.
@@ -154,7 +156,7 @@ FILLER = (
     "still again yet too very really some someone something much many more most how up over than then if no yes can "
     "could should would will want wanna like let lets go give got gimme thanks thank asap quick quickly today tonight "
     "night morning week weekend month day hour minute left used use using mode sudo pve proxmox bot one each per other "
-    "else next first long old soon latest work working worked seem keep away live_migration since until after before "
+    "open else next first long old soon latest work working worked seem keep away live_migration since until after before "
     "le la les l un une des du de d au aux en sur dans pour par avec sans et ou mais donc ce cet cette ces c ca cela "
     "est sont suis a ai as ont ete il elle ils elles on je j tu nous vous me moi te t se s y ne n qu que qui comment "
     "son sa ses notre nos votre vers depuis bien plus encore deja maintenant actuel* merci veux voudrais faut reste "

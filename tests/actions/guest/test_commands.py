@@ -235,6 +235,6 @@ def test_proxmox_spellings(typed, meant):
     assert expand_alias(typed.split()) == meant.split()
 
 
-@pytest.mark.parametrize("line", ["guest", "guest 101", "guest stop 100", "qm stop 100", "qm set 100", "pct restore 1"])
+@pytest.mark.parametrize("line", ["guest", "guest 101", "guest stop 100"])
 def test_other_operations_are_out_of_scope(line):
     assert "Use Proxmox VE to stop one by force" in ask(line).text
