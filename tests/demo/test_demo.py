@@ -154,7 +154,7 @@ def test_unauthorized_user_gets_reason(demo: Demo, user: str, word: str) -> None
 @pytest.mark.parametrize(
     "line",
     [
-        "stauts",
+        "12 34 56",
         "status; rm -rf /",
         "nodes pve01;reboot",
         "nodes $(reboot)",
