@@ -43,7 +43,7 @@ ACTIONS = with_help(all_actions())
 VERBS = [(action, verb) for action in ACTIONS.values() for verb in action.subcommands]
 CHANGES = [(action, verb) for action, verb in VERBS if verb.change is not None]
 # In these no node takes part, so they have no steps to look at here, and tests of their own: tests/slack/outbound/test_uploads.py.
-WITHOUT_NODES = {("audit", "export")}
+WITHOUT_NODES = {("audit", "export"), ("history", "export")}
 CONFIRMED = {"expected", "reset", "recover", "remove", "renew-ca"}  # the worst: their approver types a name
 
 

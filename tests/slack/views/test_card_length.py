@@ -99,4 +99,4 @@ def test_scenarios_cover_every_registered_change():
         (action.name, verb.name) for action in all_actions().values() for verb in action.subcommands if verb.change
     }
     covered = {(request.plan.action, request.plan.verb) for request in map(demo_request, SCENARIOS)}
-    assert changes - covered == {("audit", "export")}  # has no steps
+    assert changes - covered == {("audit", "export"), ("history", "export")}  # have no steps
