@@ -58,7 +58,7 @@ VERBS: Mapping[str, str] = {
 # What it is about.
 TOPICS: Mapping[str, str] = {
     "status": "status state health healthy ok okay fine good alive overview summary sitrep dashboard look looking "
-    "doing going up_and_running green stat st ping online info information detail describe etat statut sante ca_va va "
+    "doing going up_and_running green vert stat st ping online info information detail describe etat statut sante ca_va va "
     "vont resume_du bilan apercu en_ligne roule marche fonctionne operational happy situation how_are how_is hows",
     "problem": "problem issue wrong broken broke error fail* trouble* diagnos* diag debug doctor investigate warning "
     "red outage fire happening going_on matter sick unhealthy degraded slow weird bad critical healthcheck health_check "
@@ -156,7 +156,7 @@ FILLER = (
     "still again yet too very really some someone something much many more most how up over than then if no yes can "
     "could should would will want wanna like let lets go give got gimme thanks thank asap quick quickly today tonight "
     "night morning week weekend month day hour minute left used use using mode sudo pve proxmox bot one each per other "
-    "open else next first long old soon latest work working worked seem keep away live_migration since until after before "
+    "damn stupid bloody open else next first long old soon latest work working worked seem keep away live_migration since until after before "
     "le la les l un une des du de d au aux en sur dans pour par avec sans et ou mais donc ce cet cette ces c ca cela "
     "est sont suis a ai as ont ete il elle ils elles on je j tu nous vous me moi te t se s y ne n qu que qui comment "
     "son sa ses notre nos votre vers depuis bien plus encore deja maintenant actuel* merci veux voudrais faut reste "
