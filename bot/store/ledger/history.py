@@ -186,7 +186,7 @@ def _rebooted(connection: Connection, plans: Mapping[str, PlanOutline]) -> set[s
 
 
 def _change_row(
-    row: Row[Any], plan: PlanOutline, approvers: tuple[Participant, ...], *, has_rebooted: bool
+    row: Row[*tuple[Any, ...]], plan: PlanOutline, approvers: tuple[Participant, ...], *, has_rebooted: bool
 ) -> HistoryRow:
     return HistoryRow(
         Position(row.created_us, row.id),
@@ -232,7 +232,7 @@ def _incidents(
         page, size = events.where(tuple_(_e.at_us, _e.seq) < (batch[-1].at_us, batch[-1].seq)), 5 * _BATCH
 
 
-def _incident_row(event: Row[Any], position: Position, outcome: str) -> HistoryRow:
+def _incident_row(event: Row[*tuple[Any, ...]], position: Position, outcome: str) -> HistoryRow:
     try:
         detail = json.loads(event.body)["detail"]
         seen, subjects = str(detail["seen"]), [word for about in detail["about"] for word in about.split()[1:]]
