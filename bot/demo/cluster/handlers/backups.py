@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from bot.cluster.backups.guest_files import ChangeTimes
-from bot.cluster.backups.jobs import JOBS_FILE, parse_jobs
+from bot.cluster.backups.jobs import CRON_FILE, JOBS_FILE, parse_jobs
 from bot.cluster.backups.listing import NAME
 from bot.cluster.backups.status import DAY_S, BackupTasks
+from bot.cluster.pve.task_history import DIRECTORY
 from bot.demo.cluster.handlers.disk import FOLDERS, NODES
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.output.files import guests
@@ -35,9 +36,9 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
         case ("sh", "-c", _, name, *_, storage) if name == NAME:
             return ProcessOutput(_listing(host, storage))
         case ChangeTimes.ARGV:
-            return ProcessOutput(_change_times(host))
+            return ProcessOutput(_change_times(host), f"find: '{CRON_FILE}': No such file or directory\n", 1)
         case BackupTasks.ARGV:
-            return ProcessOutput(exit=1)
+            return ProcessOutput("", f"grep: {DIRECTORY}/index.1: No such file or directory\n", 2)
     return None
 
 

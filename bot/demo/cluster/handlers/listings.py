@@ -20,6 +20,8 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     if argv != PoolMembers.ARGV:
         return None
     lines = dict(host.now.pve_of(host.node).files).get("user.cfg", "").splitlines(keepends=True)
+    if not lines:
+        return ProcessOutput("", f"grep: {argv[-1]}: No such file or directory\n", 2)
     pools = "".join(line for line in lines if line.startswith("pool:"))
     return ProcessOutput(pools, "", int(not pools))
 
