@@ -64,7 +64,8 @@ def test_json_is_one_object_with_the_answer(
     assert ran.json["ok"] is True
     assert (ran.json["action"], ran.json["verb"]) == (action, verb)
     assert ran.json["said"]
-    assert (ran.code, ran.stderr) == (3 if action == "updates" else 0, "")  # pve04 is off: its updates are unknown
+    # pve04 is off, so its updates and tasks are unknown.
+    assert (ran.code, ran.stderr) == (3 if action in {"updates", "tasks"} else 0, "")
 
 
 def test_updates_exits_with_0_when_all_queried_nodes_are_known(shell, capsys):

@@ -138,10 +138,8 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
             return _commands(host)["ceph", *NODES.split()]
         case ("sh", "-c", _, "ceph-node", *_):
             return run_guard(shlex.join(argv), _commands(host), READ_TIMEOUT_S)
-        case ("ceph", *_) | ("timeout", *_) if "ceph" in argv and not _is_set_up(host):
-            return ProcessOutput("", NO_CEPH, 1)
         case ("ceph", *_):
-            return _commands(host).get(argv)
+            return _commands(host).get(argv) if _is_set_up(host) else ProcessOutput("", NO_CEPH, 1)
     return None
 
 
