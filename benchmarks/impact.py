@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import tracemalloc
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from contextlib import suppress
 from dataclasses import replace
 
 from benchmarks.cluster import simulated, with_guests
@@ -11,6 +12,8 @@ from benchmarks.figure import Figure
 from benchmarks.guests import LARGE, ROUND_TRIP_S, SMALL
 from benchmarks.timing import Timing, measure
 from bot.demo.cluster.model.state import ClusterState
+
+WARM_UPS = 8
 
 
 def run() -> Iterator[Figure]:
@@ -31,10 +34,19 @@ def _with_ha(state: ClusterState) -> ClusterState:
     return ClusterState(replace(state.layout, files=(*state.layout.files, ("ha/resources.cfg", resources))))
 
 
+def _warm_up(command: Callable[[], object]) -> None:
+    """Fill the cache of listings, and the simulator's: on one core, its 32 nodes need several timeouts to answer."""
+    for _ in range(WARM_UPS):
+        with suppress(RuntimeError):
+            command()
+            break
+    command()
+
+
 def _measure(count: int) -> tuple[Timing, int, int]:
     """Return the timing, the peak of Python's allocations in bytes, and the number of commands run on nodes."""
     with simulated(_with_ha(with_guests(count)), ROUND_TRIP_S) as cluster, cluster.command("impact") as command:
-        command()  # fills the cache of listings
+        _warm_up(command)
         (timing,) = measure(command, rounds=3)
         tracemalloc.start()
         try:

@@ -17,6 +17,7 @@ from bot.commands.result import Response
 from bot.core.i18n import verbatim
 from bot.core.plan import Host
 from bot.demo.cluster.changes import resolve_program
+from bot.demo.cluster.model import pmxcfs
 from bot.demo.cluster.model.defects import DEMO, NONE
 from bot.demo.cluster.model.packages import NodePackages
 from bot.demo.cluster.model.state import QNETD, ClusterState, Layout
@@ -34,6 +35,7 @@ STATES = {
     "ceph": pve_prod(ceph=True),
     "crowded": ClusterState(Layout(guests_per_node=15)),
     "half-configured": replace(pve_prod(), packages=(("pve02", NodePackages(updated=OPENSSL, unfinished=OPENSSL)),)),
+    "locked": pmxcfs.write(pve_prod(), "pve01", locks=((100, "backup"),)),
     "new": pve_new(),
     "sample": sample_cluster(pve_new()),
     "32": ClusterState(Layout(nodes=NODES_32, has_qdevice=False)),
@@ -78,6 +80,12 @@ def _addresses(nodes: tuple[str, ...], pattern: str) -> str:
 # The cluster, what happens first, and the request.
 SCENARIOS = [
     ("sample", "power new03 off", "recover new03"),
+    ("prod", "guest shutdown 101"),
+    ("prod", "guest shutdown 101", "guest start 101"),
+    ("prod", "guest reboot 101"),
+    ("prod", "guest migrate 101 pve03"),
+    ("locked", "guest unlock 100"),
+    ("prod", "daemon restart pveproxy --node pve02"),
     ("prod", "remove pve04"),
     ("prod", "remove pve04", "remove pve04 --cleanup"),
     ("prod", "remove pve04", ON, "reset pve04"),

@@ -200,7 +200,9 @@ def _join(groups: list[_Group]) -> _Group:
         text, fix = (
             _rebind(each, node=", ".join(nodes), only="") if each else None for each in (cause.text, cause.fix)
         )
-        cause = replace(cause, text=text or cause.text, fix=fix, command="", subject=replace(cause.subject, nodes=nodes))
+        cause = replace(
+            cause, text=text or cause.text, fix=fix, command="", subject=replace(cause.subject, nodes=nodes)
+        )
     return _Group(cause, [group.cause for group in _join_nodes([_Group(symptom) for symptom in symptoms])])
 
 

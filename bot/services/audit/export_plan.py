@@ -76,12 +76,12 @@ def preconditions(args: ExportArgs, facts: ExportFacts) -> dict[str, Json]:
     }
 
 
-def no_steps(_args: ExportArgs, _facts: ExportFacts) -> tuple[Step, ...]:
+def no_steps(_args: object, _facts: ExportFacts) -> tuple[Step, ...]:
     """Return no steps, since nothing runs on a node."""
     return ()
 
 
-def describe_undo(_args: ExportArgs, _facts: ExportFacts) -> Text:
+def describe_undo(_args: object, _facts: ExportFacts) -> Text:
     return UNDO
 
 

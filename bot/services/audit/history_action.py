@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import Self
 
-from bot.core.action import Action, Finding, Json, NoFacts, Report, Severity, Subcommand, blocker
+from bot.core.action import Action, Change, Finding, Json, NoFacts, Report, Severity, Subcommand, blocker
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, truncate
 from bot.ledger.history import Position
@@ -123,7 +123,13 @@ ACTION = Action(
             args=SearchArgs,
             facts=ExportFacts,
             report=_handled_by_service,
-            change=replace(export_plan.CHANGE, summary=_summarize, check=_check, preconditions=_preconditions),
+            change=Change(
+                summary=_summarize,
+                check=_check,
+                plan=export_plan.no_steps,
+                preconditions=_preconditions,
+                undo=export_plan.describe_undo,
+            ),
         ),
     ),
 )
