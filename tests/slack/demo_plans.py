@@ -80,9 +80,9 @@ def _addresses(nodes: tuple[str, ...], pattern: str) -> str:
 # The cluster, what happens first, and the request.
 SCENARIOS = [
     ("sample", "power new03 off", "recover new03"),
-    ("prod", "guest shutdown 101"),
-    ("prod", "guest shutdown 101", "guest start 101"),
-    ("prod", "guest reboot 101"),
+    ("prod", "guest shutdown 100"),
+    ("prod", "guest start 101"),
+    ("prod", "guest reboot 100"),
     ("prod", "guest migrate 101 pve03"),
     ("locked", "guest unlock 100"),
     ("prod", "daemon restart pveproxy --node pve02"),
