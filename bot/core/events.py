@@ -45,6 +45,7 @@ class EventType(StrEnum):
     REQUEST_CREATED = "request.created"
     REQUEST_REFUSED = "request.refused"
     REQUEST_APPROVED = "request.approved"
+    REQUEST_ACTIVATED = "request.activated"  # an approved rollout may now create its children
     REQUEST_DENIED = "request.denied"
     REQUEST_EXPLAINED = "request.explained"  # a reason for a denial or stop was added later
     REQUEST_CANCELLED = "request.cancelled"
