@@ -13,8 +13,11 @@ from bot.core.events import canonical
 from bot.core.i18n import Text, literal
 from bot.core.names import NodeName
 from bot.core.preconditions import DescribedShell, Description, with_descriptions
+from bot.core.rollout import ChildLink, Scope
 
 VERSION = 1
+# For a rollout and its children, so that a release without rollouts refuses to run them.
+_ROLLOUT_VERSION = 2
 
 
 @dataclass(frozen=True)
@@ -36,6 +39,8 @@ class Plan:
         preconditions: The preconditions that must still hold when it runs.
         confirm: The word that approvers must type, if any.
         statement: The question that approvers must answer, if any.
+        scope: For a rollout, what its children may do. It has no steps of its own.
+        parent: For a rollout's child, its place in the rollout and its effects.
     """
 
     cluster: str
@@ -53,6 +58,8 @@ class Plan:
     after: Votes | None = None
     confirm: str = ""
     statement: Text | None = None
+    scope: Scope | None = None
+    parent: ChildLink | None = None
 
     @property
     def has_waits(self) -> bool:
@@ -68,7 +75,7 @@ class Plan:
     @property
     def text(self) -> str:
         """The canonical JSON form, which contains both languages and is the same for every reader."""
-        return canonical({"v": VERSION, **_encode_plan(self)})
+        return canonical({"v": _version(self), **_encode_plan(self)})
 
 
 def hash_plan(text: str) -> str:
@@ -79,9 +86,14 @@ def hash_plan(text: str) -> str:
 def parse_plan(text: str) -> Plan:
     """Decode a plan so that `parse_plan(text).text == text`. Raise `ValueError` for an unknown version."""
     document = json.loads(text)
-    if document.pop("v") != VERSION:
+    version = document.pop("v")
+    if version not in (VERSION, _ROLLOUT_VERSION) or _version(plan := _decode_plan(document)) != version:
         raise ValueError("unsupported plan version")
-    return _decode_plan(document)
+    return plan
+
+
+def _version(plan: Plan) -> int:
+    return _ROLLOUT_VERSION if plan.scope or plan.parent else VERSION
 
 
 def _encode_plan(plan: Plan) -> dict[str, Json]:
@@ -101,6 +113,8 @@ def _encode_plan(plan: Plan) -> dict[str, Json]:
         "after": _encode_votes(plan.after),
         "confirm": plan.confirm,
         "statement": _encode_text(plan.statement) if plan.statement else None,
+        **({"scope": plan.scope.to_json()} if plan.scope else {}),
+        **({"parent": plan.parent.to_json()} if plan.parent else {}),
     }
 
 
@@ -168,6 +182,8 @@ def _decode_plan(document: dict[str, Any]) -> Plan:
         "hosts": {NodeName(node): Host(**host) for node, host in document["hosts"].items()},
         "before": Votes(**document["before"]) if document["before"] else None,
         "after": Votes(**document["after"]) if document["after"] else None,
+        "scope": Scope.from_json(document["scope"]) if "scope" in document else None,
+        "parent": ChildLink.from_json(document["parent"]) if "parent" in document else None,
     }
     return Plan(**{**document, **decoded})
 
