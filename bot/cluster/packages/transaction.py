@@ -6,6 +6,7 @@ Proxmox's own list omits removals and indirect dependencies (pve-manager 9.2.11,
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import ClassVar, Self
 
@@ -85,6 +86,24 @@ class PendingUpgrade:
 
     def preconditions(self) -> dict[str, Json]:
         return {APPROVED_KEY: [change.line for change in self.changes]}
+
+
+@dataclass(frozen=True)
+class PinnedUpgrade:
+    """The transaction that installs given versions, whatever newer ones the lists have."""
+
+    # The options of the install step that affect the result. With -y, apt refuses held packages and downgrades.
+    PREFIX: ClassVar[tuple[str, ...]] = ("apt-get", "-q", "-s", "-y", "--no-install-recommends", "install")
+
+    upgrade: PendingUpgrade
+
+    @classmethod
+    def argv(cls, changes: Iterable[PackageChange]) -> tuple[str, ...]:
+        return (*cls.PREFIX, *(change.argument for change in changes))
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        return cls(PendingUpgrade.parse(output))
 
 
 @dataclass(frozen=True)

@@ -299,10 +299,18 @@ class NodeRun:
         return now, without if self.goes_down else now
 
 
+@dataclass(frozen=True, kw_only=True)
+class NodeChange(Change[A, Facts]):
+    """A change whose checks and steps all come from `run`, so that a rollout can tell what they do."""
+
+    run: Callable[[A, Facts], NodeRun]
+
+
 def declare_change(
     action: str, run: Callable[[A, Facts], NodeRun], left: Callable[[A, Facts, Facts, int], Report]
-) -> Change[A, Facts]:
-    return Change(
+) -> NodeChange[A]:
+    return NodeChange(
+        run=run,
         summary=lambda args, facts: run(args, facts).summarize(),
         check=lambda args, facts: run(args, facts).check(),
         plan=lambda args, facts: tuple(run(args, facts).steps()),

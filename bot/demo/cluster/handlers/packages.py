@@ -12,7 +12,7 @@ from bot.cluster.packages.last_install import REBOOT_MARKER, LastInstall
 from bot.cluster.packages.next_boot import ESP_CHECK_NAME
 from bot.cluster.packages.repositories import LISTS, REFRESH_FAILED, Repositories, SourceOrigins, Subscription
 from bot.cluster.packages.space import PackageSpace, UpgradeSize
-from bot.cluster.packages.transaction import APT_ERROR, PackageChange, PendingRepair, PendingUpgrade
+from bot.cluster.packages.transaction import APT_ERROR, PackageChange, PendingRepair, PendingUpgrade, PinnedUpgrade
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model.defects import DAY_S
 from bot.demo.cluster.model.packages import KERNEL_PACKAGE, PVE, NodePackages, published_updates
@@ -44,8 +44,10 @@ def boot(state: ClusterState, node: str) -> ClusterState:
 
 
 def installed_versions(host: HostContext) -> dict[str, str]:
-    updated = host.now.packages_of(host.node).updated
-    versions = {change.name: change.new if change.name in updated else change.old for change in _updates(host)}
+    own = host.now.packages_of(host.node)
+    versions = {change.name: change.old for change in (*own.newer, *_updates(host))}
+    versions |= {change.name: change.new for change in _updates(host) if change.name in own.updated}
+    versions |= {change.name: change.new for change in own.newer if change.name in own.installed_newer}
     return {name: version for name, version in versions.items() if version}
 
 
@@ -53,14 +55,35 @@ def _updates(host: HostContext) -> tuple[PackageChange, ...]:
     return published_updates(host.defects.pve.get(host.node, PVE))
 
 
+def _changes_to(host: HostContext, versions: dict[str, str]) -> list[PackageChange]:
+    installed = installed_versions(host)
+    changes = (PackageChange(name, installed.get(name, ""), version) for name, version in versions.items())
+    return [change for change in changes if change.old != change.new]
+
+
+def _pending(host: HostContext) -> list[PackageChange]:
+    newer = host.now.packages_of(host.node).newer
+    return _changes_to(host, {change.name: change.new for change in (*_updates(host), *newer)})
+
+
+def _simulate_pinned(host: HostContext, words: Argv) -> ProcessOutput:
+    own, versions = host.now.packages_of(host.node), dict(word.partition("=")[::2] for word in words)
+    offered = {change.argument for change in (*_updates(host), *own.newer)} - own.withdrawn
+    for change in _changes_to(host, versions):
+        if change.argument not in offered:
+            return ProcessOutput("", f"E: Version '{change.new}' for '{change.name}' was not found\n", APT_ERROR)
+    return ProcessOutput(_simulation(_changes_to(host, versions)))
+
+
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     own, text = host.now.packages_of(host.node), None
-    pending = [change for change in _updates(host) if change.name not in own.updated]
+    if argv[: len(PinnedUpgrade.PREFIX)] == PinnedUpgrade.PREFIX:
+        return _simulate_pinned(host, argv[len(PinnedUpgrade.PREFIX) :])
     match argv:
         case PendingUpgrade.ARGV:
-            text = _simulation(pending)
+            text = _simulation(_pending(host))
         case UpgradeSize.ARGV:
-            text = _sections(sizes=_sizes(pending))
+            text = _sections(sizes=_sizes(_pending(host)))
         case PendingRepair.ARGV:
             text = _simulation([])
         case Kernels.ARGV:
@@ -164,6 +187,8 @@ def _install(invocation: Invocation) -> Program:
         own = state.packages_of(node)
         needs_reboot = own.needs_reboot or any(map(NEEDS_REBOOT.fullmatch, versions))
         updated = own.updated.union(versions)
+        newer = own.installed_newer.union(one.name for one in own.newer if versions.get(one.name) == one.new)
+        state = set_packages(state, node, installed_newer=newer)
         state = set_packages(state, node, updated=updated, needs_reboot=needs_reboot, install_fails=False)
         if own.install_fails:
             error = ProcessOutput("", "E: Sub-process /usr/bin/dpkg returned an error code (1)\n", APT_ERROR)

@@ -39,6 +39,9 @@ class NodePackages:
         dkms_kernels: The kernels for which a DKMS module is installed. The node has no other kernel's headers.
         esps: The UUIDs of the ESPs that proxmox-boot-tool keeps.
         is_esp_full: A fault: they have no room for another kernel.
+        newer: Updates published after the usual ones. One for the same package becomes its candidate.
+        withdrawn: The versions, as NAME=VERSION, that the repository no longer has.
+        installed_newer: The packages that have the version in `newer`.
     """
 
     running: str = OLD_KERNEL
@@ -52,6 +55,9 @@ class NodePackages:
     dkms_kernels: tuple[str, ...] = ()
     esps: tuple[str, ...] = ()
     is_esp_full: bool = False
+    newer: tuple[PackageChange, ...] = ()
+    withdrawn: frozenset[str] = frozenset()
+    installed_newer: frozenset[str] = frozenset()
 
     @property
     def kernels(self) -> tuple[str, ...]:
