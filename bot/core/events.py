@@ -53,6 +53,8 @@ class EventType(StrEnum):
     REQUEST_SUPERSEDED = "request.superseded"
     REQUEST_REMINDED = "request.reminded"
     REQUEST_ESCALATED = "request.escalated"
+    REQUEST_RECHECKED = "request.rechecked"  # a scheduled rollout was checked before its start
+    REQUEST_WAITING = "request.waiting"  # a rollout began or ceased to wait, for example for a backup
     VOTE_RECORDED = "vote.recorded"
     VOTE_REFUSED = "vote.refused"
     RUN_CLAIMED = "run.claimed"
@@ -64,6 +66,7 @@ class EventType(StrEnum):
     RUN_ABORTED = "run.aborted"
     RUN_INDETERMINATE = "run.indeterminate"
     RUN_RECONCILED = "run.reconciled"
+    RUN_REPORTED = "run.reported"  # the state in which a rollout left a node
     RUN_UNDONE = "run.undone"  # a drift check found that the change no longer holds
     RUN_REMINDED = "run.reminded"  # a temporary state, such as maintenance, is still active
     RUN_OVER = "run.over"  # that temporary state has ended
