@@ -42,6 +42,7 @@ class ApprovalRequirements:
         tickets: Patterns that the ticket must match.
         hours: Time windows, such as `Mon-Fri 08:00-18:00 Europe/Paris`, that must all be open to approve and run.
         seen_by: Sets of groups. Only someone in a group of each set may see or act on the request.
+        scheduled_hours: For a rollout with a start time, the windows that replace `hours` for starting a node.
     """
 
     slots: tuple[ApproverQuota, ...]
@@ -54,6 +55,12 @@ class ApprovalRequirements:
     cooldown_s: int = 0
     escalate_to: str | None = None
     seen_by: tuple[tuple[str, ...], ...] = ()
+    scheduled_hours: tuple[str, ...] = ()
+
+    @property
+    def start_hours(self) -> tuple[str, ...]:
+        """The windows that must all be open for a run to start."""
+        return self.scheduled_hours or self.hours
 
     def with_quotas(self, slots: tuple[ApproverQuota, ...]) -> ApprovalRequirements:
         return replace(self, slots=slots)
@@ -66,8 +73,9 @@ class ApprovalRequirements:
     @property
     def text(self) -> str:
         document = json.loads(json.dumps(asdict(self)))
-        if not self.seen_by:  # omitted when empty, to match the bytes of older ledger entries
-            del document["seen_by"]
+        for key in ("seen_by", "scheduled_hours"):  # omitted when empty, to match the bytes of older ledger entries
+            if not document[key]:
+                del document[key]
         return canonical(document)
 
 
@@ -75,7 +83,7 @@ def parse_requirements(text: str) -> ApprovalRequirements:
     """Decode the stored form, `ApprovalRequirements.text`."""
     document = json.loads(text)
     decoded = {"slots": tuple(ApproverQuota(**slot) for slot in document["slots"])}
-    decoded |= {name: tuple(document[name]) for name in ("tickets", "hours")}
+    decoded |= {name: tuple(document.get(name, ())) for name in ("tickets", "hours", "scheduled_hours")}
     seen_by = tuple(tuple(groups) for groups in document.get("seen_by", ()))
     return ApprovalRequirements(**{**document, **decoded, "seen_by": seen_by})
 

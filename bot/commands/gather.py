@@ -234,22 +234,21 @@ class FactCollector:
         return PerNode({node: kind.join(own) for node, own in parts.items()}, {})
 
     def _read_in_batches(self, kind: BatchedFact, facts: Any, nodes: Sequence[NodeName]) -> PerNode[Any]:
-        """Read a batched fact. One failed batch fails the node, so a partial result is never used."""
-        parsed: dict[NodeName, Any] = {}
+        """Read a batched fact, the nodes in parallel. One failed batch fails its node: a partial result is not used."""
+        batches = {node: kind.batches(facts, node) for node in nodes}
+        parts: dict[NodeName, list[Any]] = {node: [] for node in nodes}
         errors: dict[NodeName, Text] = {}
-        for node in nodes:
-            batches, parts = kind.batches(facts, node), []
-            for call, notice in batches:
-                if len(batches) > 1:
+        for number in range(max(map(len, batches.values()), default=0)):
+            due = {node: own[number] for node, own in batches.items() if number < len(own) and node not in errors}
+            for node, (_, notice) in due.items():
+                if len(batches[node]) > 1:
                     progress.report(notice)
-                part = _parse_results(kind, [(node, self._run([call])[0])])
-                if part.errors:
-                    errors.update(part.errors)
-                    break
-                parts.append(part.any)
-            else:
-                parsed[node] = kind.merge(parts)
-        return PerNode(parsed, errors)
+            outputs = self._run([call for call, _ in due.values()]) if due else []
+            found = _parse_results(kind, [*zip(due, outputs, strict=True)])
+            errors.update(found.errors)
+            for node, part in found.by_node.items():
+                parts[node].append(part)
+        return PerNode({node: kind.merge(own) for node, own in parts.items() if node not in errors}, errors)
 
     def _target_nodes(self) -> tuple[NodeName, ...]:
         unknown = [node for node in self.on or () if node not in self.nodes.names]

@@ -10,7 +10,7 @@ from bot.commands.aliases import OLD_OPTIONS, expand_alias, matches_keyword, tra
 from bot.commands.spelling import DID_YOU_MEAN, GUEST_SCOPE, action_hint, closest
 from bot.commands.tokenizer import tokenize
 from bot.commands.usage import Parameter, common_options, options, positionals, usage
-from bot.core.action import Action, AnySubcommand
+from bot.core.action import ROLLOUT_OPTIONS, Action, AnySubcommand
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName, truncate
 
@@ -113,6 +113,29 @@ def _help_command(tokens: list[str], actions: Mapping[str, Action], cluster: Clu
 
 def find_subcommand(tokens: list[str], actions: Mapping[str, Action]) -> tuple[Action, AnySubcommand, list[str]]:
     """Return the action and subcommand that the tokens start with, and the remaining tokens."""
+    action, subcommand, rest = _find_by_name(tokens, actions)
+    if subcommand.rollout and _asks_for_rollout(subcommand, rest):
+        return action, subcommand.rollout, rest
+    return action, subcommand, rest
+
+
+def _asks_for_rollout(subcommand: AnySubcommand, tokens: list[str]) -> bool:
+    """A list takes commas, so that a node named in an unquoted reason never joins it."""
+    with_value = {one.option for one in (*options(subcommand), *common_options(subcommand)) if not one.is_flag}
+    plain: list[str] = []
+    remaining = iter(tokens)
+    for word in remaining:
+        option = normalize_option(word) if word.startswith("-") or "=" in word else ""
+        if option in ROLLOUT_OPTIONS:
+            return True
+        if not option:
+            plain.append(word)
+        elif option in with_value and "=" not in word:
+            next(remaining, "")
+    return bool(plain) and "," in plain[0]
+
+
+def _find_by_name(tokens: list[str], actions: Mapping[str, Action]) -> tuple[Action, AnySubcommand, list[str]]:
     name, *rest = tokens
     action = actions.get(name.lower())
     if action is None:
@@ -170,7 +193,7 @@ def _parse_arguments(action: Action, subcommand: AnySubcommand, tokens: list[str
     parameters = positionals(subcommand)
     values: dict[str, Any] = {}
     plain: list[str] = []
-    remaining = iter(tokens)
+    remaining = iter(_join_values(tokens, known))
     for word in remaining:
         if not word.startswith("-"):
             plain.append(word)
@@ -188,6 +211,23 @@ def _parse_arguments(action: Action, subcommand: AnySubcommand, tokens: list[str
         text = MISSING.format(name=missing.metavar, usage=_usage(action, subcommand))
         raise IncompleteCommandError(text, Command(action, subcommand, values))
     return values
+
+
+def _join_values(tokens: list[str], known: Mapping[str, Parameter]) -> list[str]:
+    """Join the words of an unquoted value, as in `--at tonight 2am`, if its type has a `CONTINUES` pattern."""
+    joined: list[str] = []
+    pattern, has_value = None, False
+    for word in tokens:
+        if word.startswith("-"):
+            option = known.get(normalize_option(word))
+            pattern, has_value = option and getattr(option.kind, "CONTINUES", None), "=" in word
+        elif pattern and has_value and pattern.fullmatch(word):
+            joined[-1] += f" {word}"
+            continue
+        else:
+            pattern, has_value = None if has_value else pattern, True
+        joined.append(word)
+    return joined
 
 
 def normalize_option(word: str) -> str:
@@ -208,7 +248,8 @@ def _parse_positionals(
     single = parameters[:-1] if last else parameters
     rest = plain[len(single) :]
     if rest and last is None:
-        raise UserError(TOO_MANY.format(word=truncate(rest[0]), usage=_usage(action, subcommand)))
+        text = TOO_MANY_NODES if subcommand.rollout else TOO_MANY
+        raise UserError(text.format(word=truncate(rest[0]), usage=_usage(action, subcommand)))
     found = {
         parameter.name: _convert(parameter, word, subcommand, action)
         for parameter, word in zip(single, plain, strict=False)
@@ -274,6 +315,7 @@ DUPLICATE_OPTION = Text("{option} is given twice")
 UNEXPECTED_VALUE = Text("{option} takes no value")
 NO_VALUE = Text("{option} needs a value. Usage: {usage}")
 TOO_MANY = Text("Unexpected argument “{word}”. Usage: {usage}")
+TOO_MANY_NODES = Text("Unexpected argument “{word}”. Separate several nodes with commas, or use --all. Usage: {usage}")
 MISSING = Text("{name} is missing. Usage: {usage}")
 BAD_VALUE = Text("“{word}” is not a valid {name}. Usage: {usage}")
 _USE_RENEW = Text("`certs update` keeps certificates. To force a new one, run /pve-cluster certs renew --node NODE")

@@ -25,6 +25,7 @@ READ_TIMEOUT_S = 20
 MAX_OUTPUT_BYTES = 1 << 20
 ROOT_PASSWORD = "root_password"  # noqa: S105 - the name of a secret
 NOT_YET = 75  # a probe's exit code for "keep waiting"; EX_TEMPFAIL in sysexits.h
+ROLLOUT_OPTIONS = frozenset({"--all", "--at", "--until", "--soak", "--zone"})
 Json: TypeAlias = "str | int | bool | list[Json] | dict[str, Json] | None"
 
 
@@ -363,6 +364,8 @@ class Subcommand(Generic[A, F]):
         change: The change it makes; None for a read.
         is_bare: Whether it is selected by arguments without a subcommand name, as in `expected 3`.
         keywords: Words or expressions that select it in a phrase, together with one of the action's if it has any.
+        rollout: The form for several nodes or a later time. A list of nodes or an option in `ROLLOUT_OPTIONS` selects
+            it. It has the same name, so the same policy applies.
     """
 
     name: str
@@ -375,6 +378,7 @@ class Subcommand(Generic[A, F]):
     change: Change[A, F] | None = None
     is_bare: bool = False
     keywords: tuple[str, ...] = ()
+    rollout: Subcommand[Any, Any] | None = None
 
 
 AnySubcommand: TypeAlias = Subcommand[Any, Any]

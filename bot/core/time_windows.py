@@ -62,6 +62,13 @@ def windows_open_between(every: Iterable[str], from_us: int, until_us: int) -> b
     return any(all(window.contains(at_us) for window in windows) for at_us in range(from_us, until_us, MINUTE_US))
 
 
+def windows_close_at(every: Iterable[str], from_us: int, until_us: int) -> int:
+    """Return the first time in [from_us, until_us) at which one of the windows is closed, or else `until_us`."""
+    windows = [parse(words) for words in every]
+    moments = (from_us, *range(from_us - from_us % MINUTE_US + MINUTE_US, until_us, MINUTE_US)) if windows else ()
+    return next((at_us for at_us in moments if not all(window.contains(at_us) for window in windows)), until_us)
+
+
 def windows_overlap(one: str, other: str) -> bool:
     """Return whether two windows overlap. Uses a January week, since zones change to DST on different days."""
     return windows_open_between((one, other), MONDAY_US, MONDAY_US + WEEK_US)

@@ -100,6 +100,11 @@ MAX_TIME_US = 2**63 - 1  # the largest database integer
 _TIME = r"(?P<hour>\d{1,2})(?::|h)(?P<minute>\d{2})(?::(?P<second>\d{2})(?:[.,]\d{1,6})?)?"
 _ZONE = r"(?P<zone>z|[+-]\d{2}:?\d{2})?"
 _AT_END = re.compile(rf"(?:^|(?P<glue>t|(?<=\d)t|\s+(?:at |a )?)){_TIME}{_ZONE}$")
+_TWELVE_HOUR = re.compile(r"(?<![\d:])(?P<hour>1[0-2]|0?[1-9])(?P<minute>:\d\d)? ?(?P<half>[ap])m$")
+_HOUR_ONLY = re.compile(r"(?<= )(\d{1,2})h$")  # `demain 2h`. Alone, `2h` could also be a delay
+_DURATION = re.compile(r"(?P<count>\d{1,6}) ?(?P<unit>[a-z]+)")
+_DELAY = re.compile(r"(?:in |dans |\+)(.+)")
+_TONIGHT = frozenset({"tonight", "ce soir", "cette nuit"})
 _ISO = re.compile(r"(?P<year>\d{4})-(?P<month>\d{1,2})-(?P<day>\d{1,2})")
 _EUROPEAN = re.compile(r"(?P<day>\d{1,2})[/.](?P<month>\d{1,2})(?:[/.](?P<year>\d{4}))?")
 _NAMED = re.compile(
@@ -177,6 +182,65 @@ def parse_time_range(words: str, calendar: Calendar) -> TimeRange:
         if found is not None:
             return found
     raise UserError(_unknown_time_message(words, normalized))
+
+
+def parse_duration_s(words: str) -> int | None:
+    """Parse a duration of up to days, such as `10m` or `2 hours`; return None if the text is not one."""
+    found = _DURATION.fullmatch(fold(words))
+    if found is None or UNITS.get(found["unit"]) not in {"seconds", "minutes", "hours", "days"}:
+        return None
+    return int(timedelta(**{UNITS[found["unit"]]: int(found["count"])}).total_seconds())
+
+
+def parse_future_time(words: str, now_us: int, zone: tzinfo, after_us: int | None = None) -> int:
+    """Parse an instant such as `02:00`, `tonight 2am`, `sat 22:30`, `in 2h` or `2026-11-25T02:00+01:00`.
+
+    A time of day or a weekday means its first occurrence after `after_us`, by default now. Other forms may be past.
+
+    Raises:
+        UserError: The text is no instant, or a change of daylight saving time skips or repeats it.
+    """
+    normalized = fold(words)
+    if normalized in NOW:
+        return now_us
+    if (delay := _DELAY.fullmatch(normalized)) and (seconds := parse_duration_s(delay[1])) is not None:
+        return now_us + seconds * 1_000_000
+    normalized = _HOUR_ONLY.sub(r"\1:00", _TWELVE_HOUR.sub(_to_24_hours, normalized))
+    timed = _AT_END.search(normalized)
+    if timed is None:
+        raise UserError(NO_FUTURE_TIME.format(word=truncate(words)))
+    clock, offset = _parse_time(timed), _parse_zone(timed["zone"])
+    now, after = (local_time(at_us, offset or zone) for at_us in (now_us, after_us or now_us))
+    day = _future_date(normalized[: timed.start()].strip(), clock, now, after)
+    if day is None:
+        raise UserError(NO_FUTURE_TIME.format(word=truncate(words)))
+    wall = datetime.combine(day, clock, offset or zone)
+    _require_unambiguous(wall)
+    return Calendar(now, zone).to_us(wall)
+
+
+def _to_24_hours(found: re.Match[str]) -> str:
+    return f"{int(found['hour']) % 12 + (12 if found['half'] == 'p' else 0)}{found['minute'] or ':00'}"
+
+
+def _future_date(day: str, clock: time, now: datetime, after: datetime) -> date | None:
+    if day in _TONIGHT:
+        return now.date() + timedelta(days=clock.hour < 12 and clock <= now.time())
+    if not day or day in WEEKDAYS:
+        ahead = (WEEKDAYS[day] - after.weekday()) % 7 if day else 0
+        is_over = ahead == 0 and clock <= after.time()
+        return after.date() + timedelta(days=(7 if day else 1) if is_over else ahead)
+    # A date without a year is read as its latest occurrence, so look back from half a year ahead.
+    is_relative = day in DAYS or day.removeprefix("last ").removesuffix(" dernier") in WEEKDAYS
+    return _parse_date(day, now if is_relative else now + timedelta(days=182))
+
+
+def _require_unambiguous(wall: datetime) -> None:
+    first, second = wall.utcoffset(), wall.replace(fold=1).utcoffset()
+    if first is not None and second is not None and first != second:
+        one, other = (wall.replace(fold=fold).isoformat(timespec="minutes") for fold in (0, 1))
+        text = TIME_SKIPPED if first < second else TIME_REPEATED
+        raise UserError(text.format(time=f"{wall:%Y-%m-%d %H:%M}", zone=str(wall.tzinfo), one=one, other=other))
 
 
 def _parse_instant(normalized: str, calendar: Calendar) -> TimeRange | None:
@@ -302,3 +366,13 @@ EXAMPLES = Text("Examples: yesterday, 2h, last week, monday 9:00, 2026-11-25, 20
 NO_SUCH_DAY = Text("“{word}” is not a valid date. Use year-month-day, as in 2026-11-25, or day/month/year.")
 NO_SUCH_TIME = Text("“{word}” is not a valid time. Use hours:minutes, as in 14:30.")
 TOO_LONG_AGO = Text("“{word}” is too far in the past. Use a date such as 2026-11-25.")
+NO_FUTURE_TIME = Text(
+    "“{word}” is not a recognized time. Examples: 02:00, tonight 2am, saturday 22:30, in 2h, 2026-11-25T02:00+01:00"
+)
+TIME_SKIPPED = Text(
+    "{time} does not exist in {zone}, because the clocks go forward. Choose another time, or add an offset: "
+    "{other} or {one}"
+)
+TIME_REPEATED = Text(
+    "{time} occurs twice in {zone}, because the clocks go back. Choose another time, or add an offset: {one} or {other}"
+)

@@ -1,0 +1,106 @@
+"""Resolve a rollout's times once, check them against the policy, and write them into its command line."""
+
+from __future__ import annotations
+
+import shlex
+from contextlib import suppress
+from dataclasses import replace
+from zoneinfo import ZoneInfo
+
+from bot.approvals.requirements import ApprovalRequirements
+from bot.cluster.operations.rollout.args import Args, When, Zone
+from bot.commands.parser import SLASH, Command
+from bot.commands.tokenizer import tokenize
+from bot.core.i18n import Text, UserError
+from bot.core.introspect import format_command
+from bot.core.time_windows import windows_close_at
+from bot.core.timeparse import local_time, parse_future_time
+from bot.core.units import MINUTE_US, SECOND_US
+
+_HOUR_US = 60 * MINUTE_US
+MAX_DAYS = 7
+_MAX_AHEAD_US = MAX_DAYS * 24 * _HOUR_US
+_PER_NODE_US, _SHORTEST_US, _LONGEST_US = 30 * MINUTE_US, 4 * _HOUR_US, 12 * _HOUR_US  # of the default window
+_OVERNIGHT_US = 18 * _HOUR_US  # `--at 22:00 --until 06:00` is a night; `--at 02:00 --until 01:00` is a mistake
+
+
+def is_rollout(command: Command) -> bool:
+    return isinstance(command.args, Args)
+
+
+def pin_window(
+    command: Command, requirements: ApprovalRequirements, node_count: int, now_us: int, user_zone: str
+) -> Command:
+    """Return the command with instants as its times, and with its end and zone filled in.
+
+    Raises:
+        UserError: The nodes or times are invalid, or the policy does not allow the window.
+    """
+    args: Args = command.args
+    if args.all == bool(args.nodes):
+        raise UserError(WHICH_NODES.format(action=command.action.name))
+    zone, now_us = ZoneInfo(args.zone or user_zone), now_us - now_us % SECOND_US
+    start_us = parse_future_time(args.at, now_us, zone) if args.at else now_us
+    if start_us < now_us:
+        raise UserError(IN_THE_PAST.format(option=f"--at {args.at}", now=_show(now_us, zone)))
+    if start_us > now_us + _MAX_AHEAD_US:
+        raise UserError(TOO_FAR.format(word=args.at, days=MAX_DAYS))
+    if args.until:
+        until_us = _parse_until(args.until, now_us, start_us, zone)
+    else:
+        count = len(args.nodes.names) if args.nodes else node_count
+        waiting_s = requirements.cooldown_s + requirements.approve_within_s if args.at is None else 0
+        length_us = min(max(count * _PER_NODE_US, _SHORTEST_US), _LONGEST_US) + (waiting_s + args.soak_s) * SECOND_US
+        until_us = start_us + length_us - length_us % _HOUR_US
+    closes_us = windows_close_at(requirements.start_hours, start_us, until_us)
+    if closes_us == start_us or (args.until and closes_us < until_us):
+        text = OUTSIDE_SCHEDULED_HOURS if requirements.scheduled_hours else OUTSIDE_HOURS
+        raise UserError(text.format(time=_show(closes_us, zone), hours=" · ".join(requirements.start_hours)))
+    if now_us + requirements.cooldown_s * SECOND_US >= closes_us:
+        raise UserError(WITHIN_COOLDOWN.format(minutes=requirements.cooldown_s // 60))
+    at = When.at(start_us, zone) if args.at else None
+    return replace(command, args=replace(args, at=at, until=When.at(closes_us, zone), zone=Zone(zone.key)))
+
+
+def _parse_until(words: str, now_us: int, start_us: int, zone: ZoneInfo) -> int:
+    until_us = parse_future_time(words, now_us, zone, start_us)
+    if until_us <= now_us:
+        raise UserError(IN_THE_PAST.format(option=f"--until {words}", now=_show(now_us, zone)))
+    if until_us > start_us + _MAX_AHEAD_US:
+        raise UserError(TOO_LONG.format(days=MAX_DAYS))
+    is_time_of_day = len(words.split()) == 1 and words[0].isdigit() and "t" not in words.lower()
+    has_wrapped = is_time_of_day and local_time(until_us, zone).date() > local_time(start_us, zone).date()
+    if until_us <= start_us or (has_wrapped and until_us - start_us > _OVERNIGHT_US):
+        raise UserError(ENDS_BEFORE_START.format(word=words, start=_show(start_us, zone)))
+    return until_us
+
+
+def _show(at_us: int, zone: ZoneInfo) -> str:
+    return f"{local_time(at_us, zone):%Y-%m-%d %H:%M} {zone.key}"
+
+
+def pinned_line(command: Command) -> str:
+    """Return the line of a command from `pin_window`. It means the same whoever parses it, and whenever."""
+    line = format_command(command.action.name, command.args).removeprefix(f"{SLASH} ")
+    line += f" --cluster {command.cluster}" if command.cluster else ""
+    line += " --dry-run" if command.dry_run else ""
+    for option, value in (("--ticket", command.ticket), ("--reason", command.reason)):
+        with suppress(UserError):  # the request stores both anyway
+            longer = f"{line} {option} {shlex.quote(value)}"
+            line = longer if value and tokenize(longer) == [*tokenize(line), option, value] else line
+    return line
+
+
+WHICH_NODES = Text("Give either --all or a list of nodes, as in /pve-cluster {action} NODE,NODE")
+IN_THE_PAST = Text("{option} is in the past. It is now {now}")
+TOO_FAR = Text("--at {word} is more than {days} days ahead. Make the request closer to that date")
+TOO_LONG = Text("--until must be within {days} days of the start")
+ENDS_BEFORE_START = Text("--until {word} is not after the start, {start}. For a later day, add the date or weekday")
+OUTSIDE_HOURS = Text(
+    "The policy allows this only during {hours}, and {time} is outside those hours. Change --at or --until, or ask "
+    "the bot's administrator to set scheduled_hours in the policy"
+)
+OUTSIDE_SCHEDULED_HOURS = Text(
+    "The policy allows scheduled runs only during {hours}, and {time} is outside those hours. Change --at or --until"
+)
+WITHIN_COOLDOWN = Text("The window ends before the policy's cooldown of {minutes} min would. Set a later --until")
