@@ -127,6 +127,7 @@ class Rule:
         groups: The groups that may issue the command.
         typed: Whether approvers must type the cluster name even if the action needs no confirmation word.
         approvals_except: The subcommands, as "ACTION SUBCOMMAND", to which this rule's `approvals` do not apply.
+        scheduled_hours: When a rollout with `--at` may start nodes. It replaces this rule's `hours` for that.
     """
 
     actions: frozenset[str] = frozenset()
@@ -143,6 +144,7 @@ class Rule:
     cooldown_s: int = 0
     escalate_to: str | None = None
     approvals_except: frozenset[str] = frozenset()
+    scheduled_hours: str = ""
 
 
 DEFAULTS: Mapping[Risk, ApprovalRequirements] = {
@@ -177,7 +179,14 @@ def requirements_for(command: Command, cluster: ClusterName | None, rules: Seque
         cooldown_s=max(rule.cooldown_s for rule in matching) if matching else 0,
         escalate_to=next((rule.escalate_to for rule in matching if rule.escalate_to), None),
         seen_by=_viewer_groups(cluster, rules),
+        scheduled_hours=_scheduled_hours(matching) if getattr(command.args, "at", None) else (),
     )
+
+
+def _scheduled_hours(rules: Sequence[Rule]) -> tuple[str, ...]:
+    """A rule without `scheduled_hours` keeps its `hours`, so that one rule cannot loosen another."""
+    windows = {rule.scheduled_hours or rule.hours for rule in rules} - {""}
+    return tuple(sorted(windows)) if any(rule.scheduled_hours for rule in rules) else ()
 
 
 def _viewer_groups(cluster: ClusterName | None, rules: Sequence[Rule]) -> tuple[tuple[str, ...], ...]:

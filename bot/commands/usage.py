@@ -123,6 +123,7 @@ FIELD_LABELS: Mapping[str, Text] = {
     "addresses": Text("Address of each node on this link"),
     "all": Text("Show all"),
     "api": Text("DNS provider"),
+    "at": Text("Start time"),
     "at_restart": Text("Allow settings that need a corosync restart"),
     "cleanup": Text("Also clean up the node's leftovers"),
     "cluster": Text("Cluster"),
@@ -172,6 +173,7 @@ FIELD_LABELS: Mapping[str, Text] = {
     "skip": Text("Guests to leave as they are"),
     "sid": Text("Guest"),
     "since": Text("Since"),
+    "soak": Text("Time to watch the first node"),
     "start": Text("Guests to start"),
     "state": Text("State"),
     "storage": Text("Storage"),
@@ -187,5 +189,6 @@ FIELD_LABELS: Mapping[str, Text] = {
     "what": Text("Action or event type"),
     "which": Text("Event or request"),
     "who": Text("Who"),
+    "zone": Text("Time zone"),
     "public": Text("Show to the whole channel"),
 }

@@ -26,6 +26,7 @@ REQUIREMENT_KEYS = (
     "ticket",
     "typed",
     "hours",
+    "scheduled_hours",
     "approve_within_min",
     "execute_within_min",
     "cooldown_min",

@@ -375,6 +375,7 @@ class PolicyTable(Table):
     ticket: Pattern = ""
     typed: bool = False
     hours: TimeWindowSpec = ""
+    scheduled_hours: TimeWindowSpec = ""
     approve_within_min: Annotated[int, Field(ge=1, le=DEFAULT_REQUIREMENTS.approve_within_s // 60)] | None = None
     execute_within_min: Annotated[int, Field(ge=1, le=DEFAULT_REQUIREMENTS.execute_within_s // 60)] | None = None
     cooldown_min: Annotated[int, Field(ge=0, le=24 * 60)] = 0

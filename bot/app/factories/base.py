@@ -271,6 +271,7 @@ def _rule(table: PolicyTable) -> Rule:
         ticket=table.ticket,
         typed=table.typed,
         hours=table.hours,
+        scheduled_hours=table.scheduled_hours,
         approve_within_s=_seconds(table.approve_within_min),
         execute_within_s=_seconds(table.execute_within_min),
         cooldown_s=table.cooldown_min * 60,
