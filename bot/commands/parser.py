@@ -120,7 +120,7 @@ def find_subcommand(tokens: list[str], actions: Mapping[str, Action]) -> tuple[A
 
 
 def _asks_for_rollout(subcommand: AnySubcommand, tokens: list[str]) -> bool:
-    """A list takes commas, so that a node named in an unquoted reason never joins it."""
+    """Look for a rollout's option or a list. It takes commas, so that a node in an unquoted reason never joins it."""
     with_value = {one.option for one in (*options(subcommand), *common_options(subcommand)) if not one.is_flag}
     plain: list[str] = []
     remaining = iter(tokens)

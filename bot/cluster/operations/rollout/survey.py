@@ -1,0 +1,144 @@
+"""Read the facts for several nodes at once, and give each node the view that its own request would have."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Collection, Iterable
+from dataclasses import replace
+from typing import TypeVar
+
+from bot.cluster.health import changes as health_checks
+from bot.cluster.operations.reboot.facts import Facts
+from bot.cluster.packages.facts import subscription_reads
+from bot.cluster.placement import facts as placement
+from bot.cluster.pve.guest_needs import GuestConfigs, GuestNeeds
+from bot.cluster.pve.migration import GuestConditions, MoveConditions
+from bot.cluster.pve.migration_settings import MigrationSettings
+from bot.cluster.pve.onboot import OnBoot, Startup
+from bot.cluster.pve.resources import Resource, Resources
+from bot.cluster.pveceph.health import cluster_status
+from bot.cluster.pveceph.shutdown import CephNode
+from bot.core.action import FollowupReads, PerNode, followups_in
+from bot.core.names import NodeName
+
+T = TypeVar("T")
+_BACKUP_LOCK = "backup"
+_RECOVERING = "PGs not clean"
+_RECOVERY_CHECKS = frozenset({"PG_DEGRADED", "OBJECT_MISPLACED"})
+
+
+def followup_reads(nodes: Collection[NodeName], facts: Facts) -> FollowupReads:
+    """Request what the cluster shares from one member. Tasks and backup jobs matter only when a node's turn comes."""
+    views, ceph = facts.views, facts.for_ceph
+    ring = views.ring
+    members, alone = [node for node in nodes if node in ring], [node for node in nodes if views.is_unjoined(node)]
+    readers = (*members[:1], *alone)
+    placing = dict(placement.followup_facts(views)) if members else {}
+    configs = f"{placement.FIELD}.configs"
+    placing[configs] = {**placing.get(configs, {}), **{node: GuestConfigs.argv(node) for node in alone}}
+    # A node without Ceph has no daemons, and another node's answer about itself tells Ceph's health.
+    inspected = dict.fromkeys(map(ceph.executor, (*members, *alone))) if cluster_status(ceph.status) else {}
+    return {
+        **followups_in("health", health_checks.followup_facts(facts.health)),
+        **subscription_reads(facts),
+        **placing,
+        "resources": dict.fromkeys(readers, Resources.ARGV),
+        "onboot": dict.fromkeys(readers, OnBoot.ARGV),
+        "startup": dict.fromkeys(readers, Startup.ARGV),
+        "conditions": {node: MoveConditions.argv(node) for node in members},
+        "settings": {node: MigrationSettings.argv(node) for node in members},
+        "ceph_node": {executor: CephNode.argv(executor, ceph.offline) for executor in inspected},
+    }
+
+
+def facts_of(node: NodeName, facts: Facts) -> Facts:
+    """Return the result of `followup_reads` as if it had been read for `node` alone."""
+    ring = facts.views.ring
+    readers = ring if node in ring else (node,)
+
+    def shared(fact: PerNode[T]) -> PerNode[T]:
+        return _as_answer_of(node, fact, readers)
+
+    def own(fact: PerNode[T]) -> PerNode[T]:
+        return _as_answer_of(node, fact, (node,))
+
+    executor = facts.for_ceph.executor(node)
+    ceph = _as_answer_of(executor, facts.ceph_node, (executor,))
+    return replace(
+        facts,
+        resources=shared(facts.resources),
+        onboot=shared(facts.onboot),
+        startup=shared(facts.startup),
+        conditions=own(facts.conditions),
+        settings=own(facts.settings),
+        ceph_node=ceph if executor == node else _map(_without_daemons, ceph),
+    )
+
+
+def _as_answer_of(node: NodeName, fact: PerNode[T], readers: Iterable[NodeName]) -> PerNode[T]:
+    answers = {node: fact.by_node[reader] for reader in readers if reader in fact.by_node}
+    return PerNode(answers, {node: fact.errors[reader] for reader in readers if reader in fact.errors})
+
+
+def _without_daemons(other: CephNode) -> CephNode:
+    obstacles = tuple(obstacle for obstacle in other.obstacles if obstacle[0] != "not ok to stop")
+    return replace(other, daemons=(), flagged=(), obstacles=obstacles)
+
+
+def at_rest(facts: Facts) -> Facts:
+    """Return the facts as they will be when running backups and Ceph's recovery have finished."""
+
+    def resources(found: Resources) -> Resources:
+        return replace(found, guests={vmid: _after_backup(guest) for vmid, guest in found.guests.items()})
+
+    def conditions(found: MoveConditions) -> MoveConditions:
+        return replace(found, by_id={vmid: unlocked(guest) for vmid, guest in found.by_id.items()})
+
+    def unlocked(guest: GuestConditions) -> GuestConditions:
+        is_idle = guest.id in started_by_backup
+        return replace(guest, lock="", runs=guest.runs and not is_idle) if is_idle or _is_backed_up(guest) else guest
+
+    def configs(found: GuestConfigs) -> GuestConfigs:
+        freed = {vmid: replace(needs, lock="") for vmid, needs in found.by_id.items() if _is_backed_up(needs)}
+        return replace(found, by_id={**found.by_id, **freed})
+
+    listed = (guest for found in facts.resources.by_node.values() for guest in found.guests.values())
+    started_by_backup = {guest.id for guest in listed if _after_backup(guest).status != guest.status}
+    return replace(
+        facts,
+        resources=_map(resources, facts.resources),
+        conditions=_map(conditions, facts.conditions),
+        placement=replace(facts.placement, configs=_map(configs, facts.placement.configs)),
+        ceph_node=_map(_after_recovery, facts.ceph_node),
+    )
+
+
+def is_recovering(facts: Facts) -> bool:
+    return any(kind == _RECOVERING for node in facts.ceph_node.by_node.values() for kind, _ in node.obstacles)
+
+
+def _is_backed_up(guest: Resource | GuestConditions | GuestNeeds) -> bool:
+    return guest.lock == _BACKUP_LOCK
+
+
+def _after_backup(guest: Resource) -> Resource:
+    """Unlock the guest. A backup starts a stopped VM in `prelaunch`, and stops it again."""
+    if not _is_backed_up(guest):
+        return guest
+    return replace(guest, lock="", status="stopped" if guest.status == "prelaunch" else guest.status)
+
+
+def _after_recovery(node: CephNode) -> CephNode:
+    """Drop the obstacles that recovery explains. Others, such as an OSD that is down, stay."""
+    obstacles = dict(node.obstacles)
+    if obstacles.pop(_RECOVERING, None) is None:
+        return node
+    if {*re.findall(r"(?:^|; )([A-Z][A-Z0-9_]+): ", obstacles.get("warning", ""))} <= _RECOVERY_CHECKS:
+        obstacles.pop("warning", None)
+    if obstacles.get("not ok to stop", "").startswith("osd"):
+        del obstacles["not ok to stop"]
+    return replace(node, obstacles=tuple(obstacles.items()))
+
+
+def _map(change: Callable[[T], T], fact: PerNode[T]) -> PerNode[T]:
+    return PerNode({node: change(answer) for node, answer in fact.by_node.items()}, fact.errors)
