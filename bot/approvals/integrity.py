@@ -27,8 +27,23 @@ class RequestEvent:
     is_own: bool = True
 
 
-def integrity_error(request: Request, events: Sequence[RequestEvent]) -> Text | None:
-    """Return how the request contradicts `events`, its complete ledger history, or None if they agree."""
+def integrity_error(
+    request: Request, events: Sequence[RequestEvent], parent_events: Sequence[RequestEvent] = ()
+) -> Text | None:
+    """Return how the request contradicts `events`, its complete ledger history, or None if they agree.
+
+    A child has no votes, so its rollout must also agree with `parent_events`.
+    """
+    if error := _submission_error(request, events):
+        return error
+    if not _is_state_recorded(request, events):
+        return STATE_MISMATCH
+    is_linked = request.parent_id or request.position or request.plan.parent
+    return _family_error(request, events, parent_events) if is_linked else None
+
+
+def _submission_error(request: Request, events: Sequence[RequestEvent]) -> Text | None:
+    """Check what never changes: the plan, the requester, the requirements and the approvals."""
     if any(event.kind in AUTHENTICATED_EVENTS and not event.is_own for event in events):
         return INVALID_MAC
     created = [event for event in events if event.kind == EventType.REQUEST_CREATED]
@@ -44,9 +59,33 @@ def integrity_error(request: Request, events: Sequence[RequestEvent]) -> Text | 
     unrecorded = [
         vote.name for vote in request.votes_for(Verdict.APPROVE) if not _is_vote_recorded(request, vote, events)
     ]
-    if unrecorded:
-        return VOTE_NOT_RECORDED.format(names=", ".join(unrecorded))
-    return STATE_MISMATCH if request.state in RUNNABLE_STATES and not _is_state_recorded(request, events) else None
+    return VOTE_NOT_RECORDED.format(names=", ".join(unrecorded)) if unrecorded else None
+
+
+def _family_error(child: Request, events: Sequence[RequestEvent], parent_events: Sequence[RequestEvent]) -> Text | None:
+    """Check that a child's row, plan and creation event name the same rollout, and that it was approved."""
+    parent, link = child.parent, child.plan.parent
+    if parent is None or link is None or not parent.is_rollout:
+        return LINK_MISMATCH
+    created = next(event.detail for event in events if event.kind == EventType.REQUEST_CREATED)
+    recorded = tuple(created.get(key) for key in ("parent_id", "parent_hash", "position"))
+    stored = (parent.id, parent.plan_hash, child.position)
+    is_linked = stored == recorded == (link.parent_id, link.parent_hash, link.position)
+    if not is_linked or any(getattr(child, name) != getattr(parent, name) for name in INHERITED_FIELDS):
+        return LINK_MISMATCH
+    if error := _submission_error(parent, parent_events):
+        return error
+    if not _has_own(parent_events, EventType.REQUEST_ACTIVATED):
+        return LINK_MISMATCH
+    if child.state is State.APPROVED:
+        return None if parent.accepts_children and _is_state_recorded(parent, parent_events) else STATE_MISMATCH
+    # A claimed child may outlive its rollout, and its success lets the next one start.
+    is_recorded = child.state not in {State.RUNNING, State.SUCCEEDED} or _has_own(events, STATE_EVENTS[child.state])
+    return None if is_recorded else STATE_MISMATCH
+
+
+def _has_own(history: Sequence[RequestEvent], kind: EventType) -> bool:
+    return any(event.kind == kind and event.is_own for event in history)
 
 
 def _is_vote_recorded(request: Request, vote: Vote, history: Sequence[RequestEvent]) -> bool:
@@ -58,6 +97,14 @@ def _is_vote_recorded(request: Request, vote: Vote, history: Sequence[RequestEve
 
 def _is_state_recorded(request: Request, history: Sequence[RequestEvent]) -> bool:
     """Return whether the ledger has exactly this approval and step progress, and no terminal event."""
+    if request.state not in {*RUNNABLE_STATES, State.ACTIVE}:
+        return True
+    if request.state is State.ACTIVE and not _has_own(history, EventType.REQUEST_ACTIVATED):
+        return False
+    if request.state is State.APPROVED and any(event.kind == EventType.REQUEST_ACTIVATED for event in history):
+        return False
+    if request.accepts_children and any((event.detail.get("set") or {}).get("stop_by") for event in history):
+        return False
     approved = [event.detail.get("set") or {} for event in history if event.kind == EventType.REQUEST_APPROVED]
     steps = {(event.detail.get("step"), event.outcome) for event in history if event.kind in STEP_EVENTS}
     return (
@@ -78,7 +125,10 @@ APPROVAL_FIELDS = ("approved_us", "not_before_us", "execute_by_us", "by_glass") 
 STEP_EVENTS = frozenset({EventType.RUN_STARTED, EventType.RUN_FINISHED})
 AUTHENTICATED_EVENTS = STEP_EVENTS | {EventType.REQUEST_CREATED, EventType.VOTE_RECORDED, EventType.REQUEST_APPROVED}
 RUNNABLE_STATES = frozenset({State.APPROVED, State.RUNNING})
-TERMINAL_EVENTS = frozenset(STATE_EVENTS[state] for state in State if state not in {State.PENDING, *RUNNABLE_STATES})
+TERMINAL_EVENTS = frozenset(
+    STATE_EVENTS[state] for state in State if state not in {State.PENDING, State.ACTIVE, *RUNNABLE_STATES}
+)
+INHERITED_FIELDS = ("cluster", "requester", "person", "requirements")  # by a child from its rollout
 
 
 INVALID_MAC = Text(
@@ -93,6 +143,9 @@ PLAN_MISMATCH = Text(
 )
 VOTE_NOT_RECORDED = Text(
     "The audit log has no approval by {names}. The database was modified outside the bot: investigate."
+)
+LINK_MISMATCH = Text(
+    "The audit log has no approved rollout for this request. The database was modified outside the bot: investigate."
 )
 STATE_MISMATCH = Text(
     "The request's state does not match the audit log. The database was modified outside the bot: investigate."

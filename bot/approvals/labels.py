@@ -24,6 +24,7 @@ SEVERITY_LABELS: Mapping[Severity, Text] = {
 STATE_LABELS: Mapping[State, Text] = {
     State.PENDING: Text("waiting for approval"),
     State.APPROVED: Text("approved and queued"),
+    State.ACTIVE: Text("in progress"),
     State.RUNNING: Text("running"),
     State.SUCCEEDED: Text("done"),
     State.FAILED: Text("failed"),
@@ -40,6 +41,7 @@ STATE_LABELS: Mapping[State, Text] = {
 STATE_ICONS: Mapping[State, str] = {
     State.PENDING: "🟡",
     State.APPROVED: "🔵",
+    State.ACTIVE: "🔄",
     State.RUNNING: "🔄",
     State.SUCCEEDED: "✅",
     State.FAILED: "❌",

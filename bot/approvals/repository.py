@@ -6,7 +6,7 @@ together with its events.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from hashlib import sha256
 from typing import Protocol
@@ -29,6 +29,7 @@ from bot.core.action import Json
 from bot.core.errors import BotError
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError
+from bot.core.plan import Plan
 
 BOT = "bot"
 
@@ -58,8 +59,24 @@ class RequestUpdate:
     places: tuple[str, ...] = ()
 
 
+@dataclass(frozen=True)
+class NewChild:
+    """A rollout's next child, which must start before `execute_by_us`. A plan without steps records a skip."""
+
+    id: str
+    plan: Plan
+    execute_by_us: int
+
+
 class ClusterBusyError(BotError):
-    """Another request on the cluster is running or has an unknown outcome."""
+    """Another request on the cluster is running or has an unknown outcome, or another rollout is active there."""
+
+
+class RolloutEndedError(UserError):
+    """A child cannot start, because its rollout has ended or was stopped."""
+
+    def __init__(self, parent_id: str) -> None:
+        super().__init__(ROLLOUT_ENDED.format(id=parent_id))
 
 
 class UnreviewedBreakGlassError(BotError):
@@ -113,28 +130,65 @@ class RequestRepository(Protocol):
         cluster: str | None = None,
         but: Collection[str] = (),
         limit: int = 50,
+        with_children: bool = True,
     ) -> list[Request]:
-        """Return matching requests, newest first, excluding the clusters in `but`."""
+        """Return matching requests, newest first, excluding the clusters in `but`.
+
+        Without `with_children`, the children of rollouts are left out unless their outcome is unknown.
+        """
 
     def due(self, now_us: int, limit: int = 100) -> list[Request]:
         """Return the requests whose next timer is due."""
 
     def line(self) -> list[QueueEntry]:
-        """Return approved, running and indeterminate requests. The last two hold their cluster even if corrupt."""
+        """Return approved, running and indeterminate requests. The last two hold their cluster even if corrupt.
+
+        Rollouts are never in the queue. Their children are.
+        """
 
     def change(self, id_: str, edit: Callable[[Request, int], RequestUpdate | None]) -> Request:
         """Lock a request, apply the update that `edit` returns, and return the updated request.
 
         `edit` receives the request and the database time. If it raises or returns None, nothing is written. A write
         that conflicts with a stored version, fence or vote is rejected. An approved request is handed to the dispatcher
-        in the same transaction.
+        in the same transaction, unless it is a rollout.
+
+        A child's parent is locked first, and `edit` sees it as `Request.parent`. Every update of a child raises the
+        parent's version. An update that stops or ends a rollout reaches its open child in the same transaction.
 
         Raises:
-            ClusterBusyError: The update claims a cluster that is already taken.
+            ClusterBusyError: The update claims a cluster that is already taken, or activates a second rollout on it.
+            RolloutEndedError: The update starts a child whose rollout has ended or was stopped.
             UnreviewedBreakGlassError: The update uses break-glass while an earlier use awaits review.
             RequestNotFoundError: The request does not exist.
             CorruptRequestError: The request cannot be decoded.
         """
+
+    def children(self, parent_id: str) -> list[Request]:
+        """Return a rollout's children by position. Raise `CorruptRequestError` if one cannot be decoded."""
+
+    def change_rollout(
+        self, id_: str, edit: Callable[[Request, Sequence[Request], int], RequestUpdate | None]
+    ) -> Request:
+        """Update a rollout as `change` does. `edit` also receives the children, which cannot change meanwhile."""
+
+    def add_child(
+        self, parent_id: str, build: Callable[[Request, Sequence[Request], int], NewChild | None]
+    ) -> Request | None:
+        """Lock a rollout, store the child that `build` returns as approved, and return it.
+
+        `build` receives the rollout, its children and the database time. The result is None, and nothing is written,
+        unless the rollout accepts children, all earlier ones succeeded and the plan names the next position. A child
+        without steps succeeds at once; any other is handed to the dispatcher.
+
+        Raises:
+            ClusterBusyError: The child has no steps and the cluster is locked.
+            RequestNotFoundError: The rollout does not exist.
+            CorruptRequestError: The rollout or one of its children cannot be decoded.
+        """
+
+    def ran_since(self, cluster: str, since_us: int) -> list[Request]:
+        """Return the cluster's requests outside rollouts that were claimed and have ended since a time."""
 
     def events(self, id_: str) -> list[RequestEvent]:
         """Return the request's ledger events, oldest first."""
@@ -268,6 +322,7 @@ def _json_fields(fields: Mapping[str, object]) -> dict[str, Json]:
     return {name: value for name, value in values.items() if value is None or isinstance(value, (str, int))}
 
 
+ROLLOUT_ENDED = Text("Rollout {id} is no longer active")
 CORRUPT_REQUEST = Text(
     "Request {id} cannot be read and will not run. It was written by another version of the bot or edited "
     "manually. Submit it again."

@@ -27,6 +27,7 @@ class State(StrEnum):
 
     PENDING = "pending"  # waits for approval
     APPROVED = "approved"
+    ACTIVE = "active"  # an approved rollout: its children run, and it does not lock the cluster
     RUNNING = "running"
     SUCCEEDED = "succeeded"
     FAILED = "failed"
@@ -49,6 +50,7 @@ class Trigger(StrEnum):
     STOP = "stop"
     EXPIRE = "expire"
     SUPERSEDE = "supersede"
+    ACTIVATE = "activate"  # instead of CLAIM, for a rollout
     CLAIM = "claim"
     SUCCEED = "succeed"
     FAIL = "fail"
@@ -67,7 +69,16 @@ TRANSITIONS: Mapping[State, Mapping[Trigger, State]] = {
     },
     State.APPROVED: {
         Trigger.CLAIM: State.RUNNING,
+        Trigger.ACTIVATE: State.ACTIVE,
         Trigger.STOP: State.DENIED,
+        Trigger.CANCEL: State.CANCELLED,
+        Trigger.EXPIRE: State.EXPIRED,
+        Trigger.SUPERSEDE: State.SUPERSEDED,
+    },
+    State.ACTIVE: {
+        Trigger.SUCCEED: State.SUCCEEDED,
+        Trigger.FAIL: State.FAILED,  # halted
+        Trigger.ABORT: State.ABORTED,  # stopped
         Trigger.CANCEL: State.CANCELLED,
         Trigger.EXPIRE: State.EXPIRED,
         Trigger.SUPERSEDE: State.SUPERSEDED,
@@ -98,6 +109,7 @@ REVIEW_WAIVED = "nobody, for it never ran"
 STATE_EVENTS: Mapping[State, EventType] = {
     State.PENDING: EventType.REQUEST_CREATED,
     State.APPROVED: EventType.REQUEST_APPROVED,
+    State.ACTIVE: EventType.REQUEST_ACTIVATED,
     State.RUNNING: EventType.RUN_CLAIMED,
     State.SUCCEEDED: EventType.RUN_SUCCEEDED,
     State.FAILED: EventType.RUN_FAILED,
@@ -217,6 +229,9 @@ class Request:
         reviewed_by: Who reviewed the use of break-glass, or `REVIEW_WAIVED`.
         why: The user-facing reason for the last transition.
         reminded: The number of approval reminders so far.
+        parent_id: The ID of the rollout that this request is a child of, or "".
+        position: A child's position in its rollout.
+        parent: A child's rollout, read in the same transaction. None if its row is missing or corrupt.
     """
 
     id: str
@@ -249,6 +264,9 @@ class Request:
     reminded: int = 0
     votes: tuple[Vote, ...] = ()
     steps: tuple[StepRun, ...] = ()
+    parent_id: str = ""
+    position: int = 0
+    parent: Request | None = field(default=None, compare=False, repr=False)
 
     @property
     def plan(self) -> Plan:
@@ -257,6 +275,16 @@ class Request:
     @property
     def is_open(self) -> bool:
         return self.state in OPEN
+
+    @property
+    def is_rollout(self) -> bool:
+        """Whether it is a parent: people approve its scope, and its children make the changes."""
+        return self.plan.scope is not None
+
+    @property
+    def accepts_children(self) -> bool:
+        """Whether it is an active rollout that nobody has stopped."""
+        return self.state is State.ACTIVE and not self.stop_by
 
     @property
     def waits_for_review(self) -> bool:

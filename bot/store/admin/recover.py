@@ -19,7 +19,12 @@ from bot.store.ledger.repository import SqlLedger
 from bot.store.repositories.requests import SqlRequestRepository
 
 MAX_ROWS = 100_000
-CLOSING_TRIGGERS = {State.PENDING: Trigger.SUPERSEDE, State.APPROVED: Trigger.SUPERSEDE, State.RUNNING: Trigger.LOSE}
+CLOSING_TRIGGERS = {
+    State.PENDING: Trigger.SUPERSEDE,
+    State.APPROVED: Trigger.SUPERSEDE,
+    State.ACTIVE: Trigger.SUPERSEDE,
+    State.RUNNING: Trigger.LOSE,
+}
 
 
 @dataclass(frozen=True)
@@ -67,7 +72,8 @@ class Recovery:
 
 def close_open_requests(requests: SqlRequestRepository, actor: str) -> tuple[str, ...]:
     """Close the requests that may have been decided or run after a backup, and return their IDs."""
-    ids = tuple(one.id for one in requests.find(tuple(OPEN), limit=MAX_ROWS) if one.state in CLOSING_TRIGGERS)
+    found = [one for one in requests.find(tuple(OPEN), limit=MAX_ROWS) if one.state in CLOSING_TRIGGERS]
+    ids = tuple(one.id for one in sorted(found, key=lambda one: not one.parent_id))  # a rollout ends after its child
     for id_ in ids:
         requests.change(id_, lambda now, _at_us: _close_request(now, actor))
     return ids

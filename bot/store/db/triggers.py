@@ -75,12 +75,19 @@ _IMMUTABLE_COLUMNS = (
     *("id", "cluster", "requester", "person", "name", "plan_text", "plan_hash", "demand", "reason", "ticket"),
     *("created_us", "approve_by_us"),
 )
+_LINK_IMMUTABLE = "request: the link to a rollout is immutable"
 _SQLITE_REQUESTS = (
     sqlite_trigger(
         "request_update",
         "UPDATE ON request",
         "request: what was shown stays as it was",
         " OR ".join(f"NEW.{name} IS NOT OLD.{name}" for name in _IMMUTABLE_COLUMNS),
+    ),
+    sqlite_trigger(
+        "request_link",
+        "UPDATE ON request",
+        _LINK_IMMUTABLE,
+        "NEW.parent_id IS NOT OLD.parent_id OR NEW.position IS NOT OLD.position",
     ),
     # INSERT OR REPLACE fires no other trigger where recursive_triggers is off.
     sqlite_trigger("request_insert", "INSERT ON request", "request is permanent", row_exists_sql("request", "id")),
@@ -152,8 +159,20 @@ BEGIN
 END
 """,
     ),
+    postgres_function(
+        "request_link_stays",
+        f"""
+BEGIN
+  IF (NEW.parent_id, NEW.position) IS DISTINCT FROM (OLD.parent_id, OLD.position) THEN
+    RAISE EXCEPTION '{_LINK_IMMUTABLE}';
+  END IF;
+  RETURN NEW;
+END
+""",
+    ),
 )
 _REQUEST_TRIGGERS = (
+    postgres_trigger("request_link", "request", "request_link_stays", 16, each="ROW"),
     postgres_trigger("request_bytes", "request", "request_bytes_stay", 16, each="ROW"),
     postgres_trigger("request_permanent", "request", "audit_refuse", 8, 32),
     postgres_trigger("request_vote_only_appended", "request_vote", "audit_refuse", 8, 16, 32),

@@ -26,6 +26,8 @@ UPDATE_EVENTS = (
     EventType.REQUEST_EXPLAINED,
     EventType.REQUEST_REMINDED,
     EventType.REQUEST_ESCALATED,
+    EventType.REQUEST_WAITING,
+    EventType.REQUEST_RECHECKED,
     EventType.RUN_STOPPING,
 )
 BREAK_GLASS_EVENTS = (EventType.BREAKGLASS_OPENED, EventType.BREAKGLASS_REVIEWED)
@@ -147,7 +149,8 @@ def _initial_fields(actor: str, detail: Mapping[str, Any]) -> dict[str, Any]:
     names = ("plan_hash", "demand", "person", "name", "channel", "reason", "ticket", "created_us", "approve_by_us")
     # Earlier versions did not record later field updates, so initial values cannot be assumed for them.
     new = INITIAL_REQUEST if "created_us" in detail else {}
-    return {**new, "requester": actor, "plan_text": _digest(detail["plan"]), **_pick(detail, names)}
+    link = {"parent_id": "", "position": 0, **_pick(detail, ("parent_id", "position"))}
+    return {**new, **link, "requester": actor, "plan_text": _digest(detail["plan"]), **_pick(detail, names)}
 
 
 def _compare_request(connection: Connection, row: Row[Any], replayed: ReplayedRequest) -> Iterator[str]:

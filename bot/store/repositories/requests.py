@@ -3,21 +3,34 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, fields, replace
 from itertools import count
 from typing import Any
 
 import structlog
-from sqlalchemy import ColumnElement, Connection, Engine, Row, Select, insert, select, true, union_all, update
+from sqlalchemy import (
+    ColumnElement,
+    Connection,
+    Engine,
+    Row,
+    Select,
+    insert,
+    literal_column,
+    select,
+    true,
+    union_all,
+    update,
+)
 from sqlalchemy.exc import IntegrityError
 
-from bot.approvals import requirements, timers
+from bot.approvals import family, requirements, timers
 from bot.approvals.integrity import RequestEvent
 from bot.approvals.messages import OutboundMessage, merge_results
 from bot.approvals.repository import (
     ClusterBusyError,
     CorruptRequestError,
+    NewChild,
     QueueEntry,
     RequestNotFoundError,
     RequestUpdate,
@@ -40,7 +53,6 @@ from bot.approvals.request import (
     next_state,
 )
 from bot.commands.submission import Submission, creation_event
-from bot.core import plan
 from bot.core.events import Event
 from bot.core.i18n import Text, literal
 from bot.core.identity import Account
@@ -56,13 +68,18 @@ from bot.store.repositories.cards import add_missing_cards, card_destinations, i
 
 log = structlog.get_logger()
 MAX_REASON_LENGTH = 200
-_CHILD_FIELDS = frozenset({"votes", "steps"})  # in tables of their own
+_FIELDS_WITHOUT_COLUMN = frozenset({"votes", "steps", "parent"})
+# A literal, because SQLite uses a partial index only for a query that repeats its condition.
+IS_CHILD = table.c.parent_id != literal_column("''")
 
 ApprovalHook = Callable[[Connection, Request], None]
 """A function that hands an approved request to a dispatcher, in the same transaction."""
 
 NoticeBuilder = Callable[[Request, Sequence[str]], Sequence[OutboundMessage]]
 """A function that builds the messages about a state change, given the request and its card destinations."""
+
+RolloutNoticeBuilder = Callable[[Request, Sequence[Request], Sequence[str]], Sequence[OutboundMessage]]
+"""A `NoticeBuilder` for a rollout, which also receives its children."""
 
 
 @dataclass(frozen=True)
@@ -83,6 +100,7 @@ class SqlRequestRepository:
     require: Callable[[], None] = lambda: None
     moved: Callable[[Request], object] = lambda _request: None
     stamp: RowMac = NO_MAC
+    build_rollout_notices: RolloutNoticeBuilder = lambda _parent, _children, _places: ()
     _clock: DatabaseClock = field(init=False, repr=False, compare=False)
     _logged_ids: set[str] = field(default_factory=set, init=False, repr=False, compare=False)  # of corrupt requests
 
@@ -109,11 +127,14 @@ class SqlRequestRepository:
         cluster: str | None = None,
         but: Collection[str] = (),
         limit: int = 50,
+        with_children: bool = True,
     ) -> list[Request]:
         """Return matching requests, newest first. `but` lists clusters to exclude."""
         by_person = true() if person is None else table.c.person == person
         by_cluster = true() if cluster is None else table.c.cluster == cluster
         condition = table.c.cluster.not_in(sorted(but)) & by_person & by_cluster
+        if not with_children:
+            condition &= ~IS_CHILD | (table.c.state == State.INDETERMINATE)
         # The indexes are ordered per person and per state. One query over several states would sort all rows.
         groups = [[state] for state in sorted({*states})] or [[]] if person is None else [sorted(states)]
         with read_tx(self.engine) as connection:
@@ -132,21 +153,51 @@ class SqlRequestRepository:
 
     def change(self, id_: str, edit: Callable[[Request, int], RequestUpdate | None]) -> Request:
         """Apply `edit` atomically. Raise as `RequestRepository.change` does, or `StorageError`."""
+        return self._change(id_, lambda _connection, request, at_us: edit(request, at_us))
+
+    def children(self, parent_id: str) -> list[Request]:
+        """Return a rollout's children by position."""
+        with read_tx(self.engine) as connection:
+            parent = self._load(connection, parent_id)
+            return _load_children(connection, parent) if parent else []
+
+    def change_rollout(
+        self, id_: str, edit: Callable[[Request, Sequence[Request], int], RequestUpdate | None]
+    ) -> Request:
+        """Apply `edit` atomically to a rollout, given its children."""
+        return self._change(
+            id_, lambda connection, parent, at_us: edit(parent, _load_children(connection, parent), at_us)
+        )
+
+    def add_child(
+        self, parent_id: str, build: Callable[[Request, Sequence[Request], int], NewChild | None]
+    ) -> Request | None:
+        """Store a rollout's next child under the rollout's lock, as `RequestRepository.add_child` describes."""
         self.require()
         with write_tx(self.engine) as connection:
-            request = self._load(connection, id_, locked=True)
-            if request is None:
-                raise RequestNotFoundError(id_)
+            parent = self._lock(connection, parent_id)
+            earlier = _load_children(connection, parent)
             at_us = self._clock.read(connection)
-            change = edit(request, at_us)
-            if change is None:
-                return request
-            changed = self._apply_update(connection, request, change, at_us)
-            if change.moved is not None:
-                self._after_transition(connection, changed, change.moved.move, change.messages)
-        if change.moved is not None:
-            self.moved(changed)
-        return changed
+            new = build(parent, earlier, at_us) if family.is_ready_for_child(parent, earlier) else None
+            child = family.build_child(parent, earlier, new, at_us) if new else None
+            if new is None or child is None:
+                return None
+            if not child.steps and any(e.cluster == child.cluster and e.state in BUSY for e in load_queue(connection)):
+                raise ClusterBusyError(child.cluster)
+            insert_request(connection, child, (), at_us, self.stamp)
+            for change in family.initial_updates(new, at_us):
+                child = self._apply_update(connection, child, change, at_us)
+            if child.state is State.APPROVED:
+                self.approved(connection, child)
+        self.moved(child)
+        return child
+
+    def ran_since(self, cluster: str, since_us: int) -> list[Request]:
+        """Return the cluster's requests outside rollouts that were claimed and have ended since a time."""
+        ran = table.c.cluster == cluster, ~IS_CHILD, table.c.fence > 0, table.c.ended_us >= since_us
+        query = select(table.c.id).where(*ran).order_by(table.c.ended_us, table.c.id)
+        with read_tx(self.engine) as connection:
+            return self._load_all(connection, query)
 
     def file(self, filing: Submission, event: Event) -> None:
         """Store a new request together with the event of the command that created it."""
@@ -173,6 +224,57 @@ class SqlRequestRepository:
         query = select(table.c.id).where(waiting).order_by(table.c.created_us.desc()).limit(1)
         with read_tx(self.engine) as connection:
             return connection.execute(query).scalar_one_or_none() or ""
+
+    def _change(self, id_: str, edit: Callable[[Connection, Request, int], RequestUpdate | None]) -> Request:
+        self.require()
+        with write_tx(self.engine) as connection:
+            request = self._lock(connection, id_)
+            at_us = self._clock.read(connection)
+            change = edit(connection, request, at_us)
+            if change is None:
+                return request
+            written = [*self._follow_parent(connection, request, change, at_us)]
+            if written:  # its children have raised its version
+                request = self._lock(connection, id_)
+            changed = self._write(connection, request, change, at_us)
+        for one, its_change in (*written, (changed, change)):
+            if its_change.moved is not None:
+                self.moved(one)
+        return changed
+
+    def _lock(self, connection: Connection, id_: str) -> Request:
+        request = self._load(connection, id_, locked=True)
+        if request is None:
+            raise RequestNotFoundError(id_)
+        return request
+
+    def _follow_parent(
+        self, connection: Connection, parent: Request, change: RequestUpdate, at_us: int
+    ) -> Iterator[tuple[Request, RequestUpdate]]:
+        """Pass an active rollout's Stop or end on to its open child. Yield each updated child with its update."""
+        if parent.state is not State.ACTIVE:
+            return
+        columns = _updated_fields(parent, change, at_us)
+        del columns["timer_us"]
+        after = replace(parent, **field_values(columns))
+        is_open = table.c.state.in_([State.APPROVED, State.RUNNING])
+        for child in self._readable_children(connection, parent, is_open):
+            if following := family.update_after_parent(after, child, change.actor):
+                yield self._write(connection, child, following, at_us), following
+
+    def _readable_children(self, connection: Connection, parent: Request, *where: ColumnElement[bool]) -> list[Request]:
+        """Load children, skipping corrupt ones: they must not prevent a Stop or the end of their rollout."""
+        return self._load_all(connection, _select_children(parent.id).where(*where))
+
+    def _load_all(self, connection: Connection, query: Select[Any]) -> list[Request]:
+        ids = connection.execute(query).scalars().all()
+        return [*filter(None, (self._load_or_skip(connection, id_) for id_ in ids))]
+
+    def _write(self, connection: Connection, request: Request, change: RequestUpdate, at_us: int) -> Request:
+        changed = self._apply_update(connection, request, change, at_us)
+        if change.moved is not None:
+            self._after_transition(connection, changed, change.moved.move, change.messages)
+        return changed
 
     def _load_readable(self, connection: Connection, ids: Callable[[int], Select[Any]], limit: int) -> list[Request]:
         """Load up to `limit` requests, not counting corrupt ones. `ids(n)` selects at least the first n ids."""
@@ -202,12 +304,19 @@ class SqlRequestRepository:
     def _after_transition(
         self, connection: Connection, request: Request, move: Trigger, report: Sequence[OutboundMessage]
     ) -> None:
-        if move is Trigger.APPROVE:
-            self.approved(connection, request)
-        notices = self.build_notices(request, card_destinations(connection, request.id))
+        if request.parent_id and request.state is State.INDETERMINATE:  # people resolve it on a card of its own
+            add_missing_cards(connection, request.id, card_destinations(connection, request.parent_id), self.now_us())
+        places = card_destinations(connection, request.id)
+        if request.is_rollout:
+            notices = self.build_rollout_notices(request, self._readable_children(connection, request), places)
+        else:
+            if move is Trigger.APPROVE:
+                self.approved(connection, request)
+            notices = self.build_notices(request, places)
         _enqueue_messages(connection, merge_results(notices, report))
 
     def _apply_update(self, connection: Connection, request: Request, change: RequestUpdate, at_us: int) -> Request:
+        family.require_active_parent(request, change)
         change = waive_review_if_unstarted(request, change)
         _compare_and_set(connection, request, _updated_fields(request, change, at_us))
         if change.vote is not None:
@@ -225,6 +334,9 @@ class SqlRequestRepository:
         # Card updates are scheduled by the local clock, even if it is behind.
         add_missing_cards(connection, request.id, change.places, self.now_us())
         mark_cards_stale(connection, request.id, self.now_us())
+        if request.parent is not None:  # its card shows this child, and is redrawn until it has the latest version
+            connection.execute(update(table).where(table.c.id == request.parent_id).values(version=table.c.version + 1))
+            mark_cards_stale(connection, request.parent_id, self.now_us())
         changed = load_request(connection, request.id)
         assert changed is not None  # noqa: S101 - it was there a moment ago, under this lock
         return changed
@@ -242,12 +354,40 @@ def insert_request(
     connection.execute(insert(table).values(**encode_request(request), timer_us=timers.next_timer_us(request)))
     if request.steps:
         connection.execute(insert(request_step), [encode_step(request.id, step) for step in request.steps])
-    append_event(connection, stamp.sign_event(creation_event(request)), at_us)
+    append_event(connection, stamp.sign_event(family.with_link(creation_event(request), request)), at_us)
     insert_cards(connection, request.id, places, at_us)
 
 
 def load_request(connection: Connection, id_: str, *, locked: bool = False) -> Request | None:
-    """Return the request, or None. Raise `CorruptRequestError` if it cannot be decoded."""
+    """Return the request with its parent, or None. Raise `CorruptRequestError` if it cannot be decoded."""
+    if not locked:
+        request = _load_alone(connection, id_)
+        parent = _load_parent(connection, request.parent_id if request else "")
+    else:  # always the parent first, so that its lock covers the whole family
+        parent_id = connection.execute(select(table.c.parent_id).where(table.c.id == id_)).scalar_one_or_none()
+        parent = _load_parent(connection, parent_id or "", locked=True)
+        request = _load_alone(connection, id_, locked=True)
+    return replace(request, parent=parent) if request and parent else request
+
+
+def _load_parent(connection: Connection, id_: str, *, locked: bool = False) -> Request | None:
+    """Return a child's parent if it can be read. A child without one fails the integrity check."""
+    try:
+        return _load_alone(connection, id_, locked=locked) if id_ else None
+    except CorruptRequestError:
+        return None
+
+
+def _load_children(connection: Connection, parent: Request) -> list[Request]:
+    ids = connection.execute(_select_children(parent.id)).scalars().all()
+    return [replace(child, parent=parent) for id_ in ids if (child := _load_alone(connection, id_))]
+
+
+def _select_children(parent_id: str) -> Select[Any]:
+    return select(table.c.id).where(IS_CHILD, table.c.parent_id == parent_id).order_by(table.c.position)
+
+
+def _load_alone(connection: Connection, id_: str, *, locked: bool = False) -> Request | None:
     try:
         return _read_request(connection, id_, locked=locked)
     except (ValueError, TypeError, LookupError, AttributeError, RecursionError) as error:
@@ -277,11 +417,19 @@ def _select_newest(groups: Sequence[Sequence[State]], condition: ColumnElement[b
 
 
 def load_queue(connection: Connection) -> list[QueueEntry]:
-    """Return the approved, running and indeterminate requests, in the caller's transaction."""
+    """Return the approved, running and indeterminate requests other than rollouts, in the caller's transaction."""
     names = ("id", "cluster", "state", "approved_us", "not_before_us")
     query = select(*(table.c[name] for name in names)).where(table.c.state.in_(sorted({State.APPROVED, *BUSY})))
     found = [QueueEntry(row.id, row.cluster, State(row.state), *row[3:]) for row in connection.execute(query)]
-    return [entry for entry in found if entry.state in BUSY or not _load_error(connection, entry.id)]
+    return [entry for entry in found if entry.state in BUSY or _is_runnable(connection, entry.id)]
+
+
+def _is_runnable(connection: Connection, id_: str) -> bool:
+    try:
+        request = _load_alone(connection, id_)
+    except CorruptRequestError:
+        return False
+    return request is not None and not request.is_rollout
 
 
 def find_corrupt_requests(engine: Engine) -> list[tuple[CorruptRequestError, str]]:
@@ -315,7 +463,7 @@ def _compare_and_set(connection: Connection, request: Request, fields: dict[str,
     try:
         done = connection.execute(update(table).where(condition).values(encode_fields(fields)))
     except IntegrityError:
-        if fields.get("state") in BUSY:
+        if fields.get("state") in {*BUSY, State.ACTIVE}:
             raise ClusterBusyError(request.cluster) from None
         if fields.get("by_glass"):
             raise UnreviewedBreakGlassError(request.id) from None
@@ -332,7 +480,11 @@ def _update_step(connection: Connection, request_id: str, number: int, values: d
 def encode_request(request: Request) -> dict[str, Any]:
     """Return the columns of a request. Votes and steps have their own tables."""
     return encode_fields(
-        {field.name: getattr(request, field.name) for field in fields(request) if field.name not in _CHILD_FIELDS}
+        {
+            field.name: getattr(request, field.name)
+            for field in fields(request)
+            if field.name not in _FIELDS_WITHOUT_COLUMN
+        }
     )
 
 
@@ -353,7 +505,6 @@ def encode_step(request_id: str, step: StepRun) -> dict[str, Any]:
 
 def decode_request(row: Row[Any], votes: Iterable[Row[Any]], steps: Iterable[Row[Any]]) -> Request:
     """Build a request from its rows. The plan is parsed too, so that corruption shows now and not during a run."""
-    plan.parse_plan(row.plan_text)
     values = {name: value for name, value in row._mapping.items() if name != "timer_us"}
     converted = {
         "state": State(row.state),
@@ -363,7 +514,9 @@ def decode_request(row: Row[Any], votes: Iterable[Row[Any]], steps: Iterable[Row
         "votes": tuple(_decode_vote(vote) for vote in votes),
         "steps": tuple(_decode_step(step) for step in steps),
     }
-    return Request(**field_values({**values, **converted}))
+    request = Request(**field_values({**values, **converted}))
+    _ = request.plan
+    return request
 
 
 def _encode_value(value: object) -> Any:
