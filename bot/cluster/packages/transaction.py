@@ -93,7 +93,7 @@ class PinnedUpgrade:
     """The transaction that installs given versions, whatever newer ones the lists have."""
 
     # The options of the install step that affect the result. With -y, apt refuses held packages and downgrades.
-    PREFIX: ClassVar[tuple[str, ...]] = ("apt-get", "-q", "-s", "-y", "--no-install-recommends", "install")
+    PREFIX: ClassVar[tuple[str, ...]] = ("apt-get", "-q", "-y", "-s", "--no-install-recommends", "install")
 
     upgrade: PendingUpgrade
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field, fields
 from functools import cached_property
+from typing import ClassVar
 
 from bot.cluster.ha.config import HaRules
 from bot.cluster.health import changes as health_checks
@@ -29,6 +30,8 @@ RECORD_KEY = "run_record"
 
 @dataclass(frozen=True, kw_only=True)
 class Facts(gates.Facts, PackageFacts):
+    IS_UNATTENDED: ClassVar[bool] = False  # whether the run is part of a rollout
+
     records: PerNode[RunRecords]
     rules: PerNode[HaRules]
     storages: PerNode[Storages]

@@ -27,6 +27,7 @@ from bot.core.introspect import format_command
 from bot.core.names import NodeName
 
 A = TypeVar("A", bound=Args)
+UNATTENDED_WAIT_MINUTES = 240
 
 
 class Installation(Protocol):
@@ -75,12 +76,12 @@ class NodeRun:
         return not (self.installation or self.reboots) and self.facts.record_of(self.node) is not None
 
     @property
-    def _package_changes(self) -> tuple[PackageChange, ...]:
+    def package_changes(self) -> tuple[PackageChange, ...]:
         return self.facts.upgrade.by_node[self.node].changes if self.installation else ()
 
     @property
     def _restarts_network(self) -> bool:
-        return restarts.restarts_network(self._package_changes)
+        return restarts.restarts_network(self.package_changes)
 
     @property
     def _interrupts_ceph(self) -> bool:
@@ -89,11 +90,11 @@ class NodeRun:
     @property
     def goes_down(self) -> bool:
         """Whether the node may leave the cluster for a while."""
-        return self.reboots or restarts.may_disconnect(self._package_changes)
+        return self.reboots or restarts.may_disconnect(self.package_changes)
 
     @property
     def drains(self) -> bool:
-        is_wanted = self.wants_drain or restarts.needs_drain(self._package_changes)
+        is_wanted = self.wants_drain or restarts.needs_drain(self.package_changes)
         return self.reboots or (self.installation is not None and is_wanted)
 
     @cached_property
@@ -136,7 +137,7 @@ class NodeRun:
 
     @cached_property
     def _next_boot(self) -> NextBoot:
-        return NextBoot(self.facts, self.node, self._package_changes, self.args.accept, self.reboots)
+        return NextBoot(self.facts, self.node, self.package_changes, self.args.accept, self.reboots)
 
     def check(self) -> list[Finding]:
         found = self._check()
@@ -211,15 +212,17 @@ class NodeRun:
     def _limit(self) -> dict[str, int]:
         return {"minutes": self.args.minutes} if self.args.minutes else {}
 
-    def _wait_for_gates(self, *, with_ceph: bool) -> Iterator[Step]:
+    def _wait_for_gates(self, *, with_ceph: bool, is_drained: bool = True) -> Iterator[Step]:
         """Wait before a guarded step, because a guard refuses at once."""
         if with_ceph:
             yield from ceph.gate(self.node, self.facts.for_ceph, **self._limit)
-        yield gates.wait_step(self.node, self.facts, self.args.minutes)
+        outlasts_backup = is_drained and self.facts.IS_UNATTENDED  # giving up would leave it drained until morning
+        minutes = self.args.minutes or (UNATTENDED_WAIT_MINUTES if outlasts_backup else None)
+        yield gates.wait_step(self.node, self.facts, minutes)
 
     def _take_out(self, drain: guests.Drain) -> Iterator[Step]:
         download = self.installation.download_steps() if self.installation else ()
-        waits = self._wait_for_gates(with_ceph=self._interrupts_ceph)
+        waits = self._wait_for_gates(with_ceph=self._interrupts_ceph, is_drained=False)
         write = record.write_step(self.node, self.changes, *gates.guard_lines(self.node, self.facts))
         yield from in_phase(phases.PREPARE, *self._next_boot.prepare_steps(), *download, *waits, write)
         yield from in_phase(phases.DRAIN, *drain.steps())

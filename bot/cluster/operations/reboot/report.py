@@ -5,7 +5,7 @@ They rely on the approved preconditions and on live facts, so they also work aft
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 
 from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.reboot import gates, restarts
@@ -25,10 +25,7 @@ _PAUSED = frozenset({"paused", "suspended"})
 def result(left: Leftovers, before: Facts, packages: Sequence[Finding] = (), *, is_undo: bool = False) -> Report:
     """Report a run whose steps all succeeded. The next node is offered only if this one is fully back."""
     node, facts = left.node, left.facts
-    placed = left.displaced.placed_by_ha if left.is_recorded else {}
-    problems = [*_check_online(left), *left.findings(placed), *_check_running(left, before)]
-    problems += left.displaced.warn_stranded(placed)
-    problems = problems or [*_check_reporting(left)]
+    placed, problems = _placed_by_ha(left), check_back(left, before)
     is_done = bool(left.record.command) and left.has_rebooted == left.record.reboots
     if not (left.is_online and (is_done or is_undo)) or any(problem.level is Severity.UNKNOWN for problem in problems):
         level, headline = Severity.UNKNOWN, UNCONFIRMED
@@ -40,7 +37,8 @@ def result(left: Leftovers, before: Facts, packages: Sequence[Finding] = (), *, 
     stayed_in_service = left.record.kept and not (left.record.moved or left.record.stopped or left.record.reboots)
     if (notes or stayed_in_service) and level is Severity.GOOD:
         headline = DONE
-    upcoming = _next_request(node, facts) if level is Severity.GOOD and not (notes or is_undo) else ""
+    offers_next = level is Severity.GOOD and not (notes or is_undo or facts.IS_UNATTENDED)
+    upcoming = _next_request(node, facts) if offers_next else ""
     advice = [NEXT.format(line=upcoming)] if upcoming else []
     if away := sorted(left.displaced.away.keys() - {*placed, *left.displaced.stranded}):
         advice.append(BRING_BACK.format(node=node, ids=",".join(map(str, away))))
@@ -54,6 +52,17 @@ def result(left: Leftovers, before: Facts, packages: Sequence[Finding] = (), *, 
         next=tuple(advice),
         data=_data(left) | {"next": upcoming or None},
     )
+
+
+def check_back(left: Leftovers, before: Facts) -> list[Finding]:
+    """Return what keeps the node from being fully back, with its guests running where they began."""
+    placed = _placed_by_ha(left)
+    problems = [*_check_online(left), *left.findings(placed), *_check_running(left, before)]
+    return [*problems, *left.displaced.warn_stranded(placed)] or [*_check_reporting(left)]
+
+
+def _placed_by_ha(left: Leftovers) -> Collection[int]:
+    return left.displaced.placed_by_ha if left.is_recorded else {}
 
 
 def failure(left: Leftovers, repeat: str, packages: Sequence[Finding] = (), *, can_undo: bool = True) -> Report:

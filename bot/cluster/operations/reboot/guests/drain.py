@@ -21,12 +21,13 @@ from bot.cluster.operations.reboot.guests.facts import Facts
 from bot.cluster.operations.reboot.guests.status import seen_from
 from bot.cluster.placement.checks import NOT_CHECKED, check_return
 from bot.cluster.placement.obstacles import migration_obstacle
+from bot.cluster.placement.transfer import copied_disks
 from bot.cluster.pve import protected
 from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.migration import GuestConditions, MoveConditions
 from bot.cluster.pve.resources import LXC, Resource
 from bot.core import overrides
-from bot.core.action import Finding, Json, PerNode, Severity, Step, blocker
+from bot.core.action import Finding, Json, PerNode, Severity, Step, Subject, blocker
 from bot.core.i18n import Text
 from bot.core.introspect import format_command
 from bot.core.names import NodeName
@@ -91,6 +92,18 @@ class Drain:
     @property
     def stopped(self) -> tuple[int, ...]:
         return tuple(guest.id for guest in self._stopping)
+
+    @property
+    def restarted(self) -> tuple[int, ...]:
+        """The containers that migrate, and so restart."""
+        return tuple(sorted(guest.id for guest, _ in self._placement.moves if guest.kind == LXC))
+
+    @property
+    def copied(self) -> tuple[int, ...]:
+        """The guests whose local disks are copied in full, to at least one node on which they may end up."""
+        model = self._placement.evac.model
+        moves = ((guest, target) for guest, _ in self._placement.moves for target in self.destinations[guest.id])
+        return tuple(sorted({guest.id for guest, target in moves if copied_disks(model, guest, target)}))
 
     @cached_property
     def enters_maintenance(self) -> bool:
@@ -250,21 +263,23 @@ class Drain:
         """HA follows its own rules only: it knows nothing of --to, storages or replicas."""
         evac = self._placement.evac
         found = [
-            f"{guest.sid} ({target})"
+            (guest.id, f"{guest.sid} ({target})")
             for guest, _ in self._placement.moves
             for target in (self.destinations[guest.id] if guest.is_ha else ())
             if target not in evac.targets or migration_obstacle(evac.model, guest, target)
         ]
         if found:
-            yield Finding(Severity.WARNING, HA_CHOOSES.format(guests=impact.format_list(found)), ADD_RULE)
+            text = HA_CHOOSES.format(guests=impact.format_list([label for _, label in found]))
+            yield Finding(Severity.WARNING, text, ADD_RULE, subject=Subject(guests=tuple(dict(found))))
 
     def _warn_onboot(self) -> Iterator[Finding]:
         active, onboot = {guest.id for guest in self._active}, self.facts.onboot.any
         idle = [guest for guest in self._whole.guests if guest.id not in active and not guest.is_ha]
         if idle and onboot is None:
             yield Finding(Severity.UNKNOWN, ONBOOT_UNKNOWN)
-        elif starting := [guest.label for guest in idle if onboot and guest.id in onboot.ids]:
-            yield Finding(Severity.WARNING, ONBOOT.format(guests=impact.format_list(starting)))
+        elif starting := {guest.id: guest.label for guest in idle if onboot and guest.id in onboot.ids}:
+            text = ONBOOT.format(guests=impact.format_list([*starting.values()]))
+            yield Finding(Severity.WARNING, text, subject=Subject(guests=tuple(starting)))
 
     def preconditions(self) -> dict[str, Json]:
         guests = {f"guest {guest.id}": plan.guest_state(guest) for guest in self._whole.guests}

@@ -1,0 +1,164 @@
+"""The facts of a rollout's child, with the approved package versions, and its checks beyond those of one node."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from typing import ClassVar
+
+from bot.cluster.operations.maintenance.impact import format_list
+from bot.cluster.operations.reboot import gates
+from bot.cluster.operations.reboot.facts import Facts, followup_facts
+from bot.cluster.operations.reboot.leftovers import RECORDS_UNKNOWN
+from bot.cluster.operations.rollout.effects import shape_of
+from bot.cluster.operations.rollout.obstacles import BACKUP_DUE, REFRESHING, UNREAD
+from bot.cluster.packages.dpkg import check_dpkg
+from bot.cluster.packages.overview import is_reboot_due
+from bot.cluster.packages.summaries import abbreviate
+from bot.cluster.packages.transaction import PackageChange, PendingUpgrade, PinnedUpgrade
+from bot.cluster.pve.tasks import BackupJobs, Tasks
+from bot.core import scope_check
+from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Severity, blocker
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+from bot.core.rollout import NodeScope, Scope
+
+BACKUP_DUE_S = 600
+_EVERY_FEW_MINUTES = re.compile(r"(?:.*[ :])?[*\d.]+/\d+|minutely")  # such a job is always about to start
+
+
+@dataclass(frozen=True, kw_only=True)
+class ChildFacts(Facts):
+    """`pinned` is read only on the nodes where a full upgrade is no longer the approved transaction."""
+
+    IS_UNATTENDED: ClassVar[bool] = True
+
+    pinned: PerNode[PinnedUpgrade] = NOT_QUERIED
+
+
+def child_followups(remaining: Sequence[NodeScope], facts: ChildFacts) -> FollowupReads:
+    """Request the reads for the first of the `remaining` nodes, and the simulations for all of them."""
+    first = remaining[0]
+    differing = (work for work in remaining if work.packages and _differs(work, facts))
+    return {
+        **followup_facts(first.node, facts, drains=first.drains),
+        "tasks": {first.node: Tasks.ARGV},
+        "pinned": {work.node: PinnedUpgrade.argv(_changes(work)) for work in differing},
+    }
+
+
+def pin(work: NodeScope, facts: ChildFacts) -> ChildFacts:
+    """Return the facts as if the node's lists had nothing newer than the approved versions."""
+    node, upgrade = work.node, _transaction(work, facts)
+    others = {name: other for name, other in facts.upgrade.by_node.items() if name != node}
+    if upgrade is None:
+        return replace(facts, upgrade=PerNode(others, {**facts.upgrade.errors, **facts.pinned.errors}))
+    return replace(facts, upgrade=PerNode({**others, node: upgrade}, facts.upgrade.errors))
+
+
+def is_done(work: NodeScope, facts: Facts) -> bool:
+    """Return whether the node has the approved packages, has had its reboot and is in service."""
+    node = work.node
+    if check_dpkg(facts.dpkg, node) or facts.records_for(node) is None or facts.record_of(node):
+        return False
+    if not all(map(facts.dpkg.by_node[node].has_applied, _changes(work))):
+        return False
+    if not work.reboots:
+        return bool(work.packages)
+    kernels = facts.kernels.by_node.get(node)
+    has_rebooted = gates.boot_id(node, facts) not in {"", work.boot_id}
+    return has_rebooted and kernels is not None and work.kernel in {"", kernels.running} and not is_reboot_due(facts, node)
+
+
+def check_remaining(scope: Scope, remaining: Sequence[NodeScope], facts: ChildFacts) -> list[Finding]:
+    """Check that the cluster is the approved one, and that each remaining node can still get its approved work."""
+    if changed := [why for why in facts.identity.errors.values() if why.code.startswith("ssh.host-key-")]:
+        if any(host.node in facts.identity.errors for host in scope.hosts):
+            return [blocker(changed[0])]
+    shape = shape_of(remaining[0].node, facts)
+    if shape.config_version is not None and shape != scope.shape:
+        return [blocker(scope_check.CLUSTER_CHANGED)]
+    return [found for work in remaining if not is_done(work, facts) for found in _check_node(work, facts)]
+
+
+def check_backups(work: NodeScope, facts: Facts) -> Iterator[Finding]:
+    """Let a backup go first: it locks guests, which would fail their migrations."""
+    jobs = (facts.backups.any or BackupJobs()).jobs if work.drains else ()
+    due = (job for job in jobs if 0 <= job.starts_in_s <= BACKUP_DUE_S)
+    if names := [f"{job.id} ({job.schedule})" for job in due if not _EVERY_FEW_MINUTES.fullmatch(job.schedule)]:
+        yield blocker(BACKUP_DUE.format(jobs=format_list(names)))
+
+
+def note_newer(work: NodeScope, facts: Facts) -> Iterator[Finding]:
+    """Name the pending updates that were not approved. `facts` must not be pinned."""
+    approved = {change.argument for change in _changes(work)}
+    pending = facts.upgrade.by_node.get(work.node, PendingUpgrade()).changes
+    if names := [f"{one.name} {one.new}" for one in pending if one.new and one.argument not in approved]:
+        yield Finding(Severity.NOTE, NEWER.format(node=work.node, n=len(names), names=abbreviate(names)))
+
+
+def _check_node(work: NodeScope, facts: ChildFacts) -> Iterator[Finding]:
+    node = work.node
+    if node not in facts.boots.by_node:
+        why = facts.boots.errors.get(node)
+        yield blocker(UNREAD.format(node=node, why=why) if why else NOT_CONFIGURED.format(node=node))
+    elif facts.records_for(node) is None:
+        yield blocker(RECORDS_UNKNOWN)
+    elif facts.record_of(node):
+        yield blocker(UNFINISHED.format(node=node), command=f"return {node}")
+    elif unsettled := check_dpkg(facts.dpkg, node, facts.last_install):
+        yield from unsettled
+    elif gates.boot_id(node, facts) != work.boot_id:
+        why = facts.kernels.errors.get(node)
+        yield blocker(UNREAD.format(node=node, why=why) if why else scope_check.REBOOTED.format(node=node))
+    elif work.packages:
+        yield from explain_by_refresh(node, facts, [*_check_transaction(work, facts)])
+
+
+def explain_by_refresh(node: NodeName, facts: Facts, obstacles: list[Finding]) -> list[Finding]:
+    """Add the reason to wait if there are obstacles while the node replaces its lists."""
+    tasks = (facts.tasks.any or Tasks()).running
+    is_refreshing = any(task.node == node and task.type == "aptupdate" for task in tasks)
+    return [blocker(REFRESHING.format(node=node)), *obstacles] if obstacles and is_refreshing else obstacles
+
+
+def _check_transaction(work: NodeScope, facts: ChildFacts) -> Iterator[Finding]:
+    node, upgrade = work.node, _transaction(work, facts)
+    if upgrade is None:
+        yield blocker(UNREAD.format(node=node, why=facts.pinned.errors.get(node) or facts.upgrade.errors[node]))
+    elif upgrade.error:
+        yield blocker(UNAVAILABLE.format(node=node, why=upgrade.error))
+    elif different := {*upgrade.changes} ^ {*_changes(work)}:
+        names = abbreviate(sorted({change.name for change in different}))
+        yield blocker(scope_check.PACKAGES.format(node=node, names=names))
+
+
+def _changes(work: NodeScope) -> tuple[PackageChange, ...]:
+    return tuple(map(PackageChange.from_line, work.packages))
+
+
+def _differs(work: NodeScope, facts: Facts) -> bool:
+    upgrade = facts.upgrade.by_node.get(work.node)
+    return upgrade is not None and upgrade.changes != _changes(work)
+
+
+def _transaction(work: NodeScope, facts: ChildFacts) -> PendingUpgrade | None:
+    """Return what installing the approved versions would do now, or None if that is unknown."""
+    if not work.packages:
+        return PendingUpgrade()
+    if not _differs(work, facts):
+        return facts.upgrade.by_node.get(work.node)
+    pinned = facts.pinned.by_node.get(work.node)
+    return pinned.upgrade if pinned else None
+
+
+NOT_CONFIGURED = Text("{node} is no longer in the bot's configuration", code="rollout.node-not-configured")
+UNFINISHED = Text("{node} has an unfinished update or reboot from another request", code="rollout.node-unfinished")
+UNAVAILABLE = Text(
+    "apt can no longer install the approved versions on {node}: {why}", code="rollout.versions-unavailable"
+)
+NEWER = Text(
+    "{node} has {n} newer {n:update|updates}, which this rollout does not install: {names}",
+    code="rollout.newer-packages",
+)

@@ -1,0 +1,59 @@
+"""Tell the obstacles that a rollout waits out from those that halt it, by their codes."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from bot.core.action import Finding, Severity
+from bot.core.i18n import Text
+
+BACKUP_DUE = Text("A backup is about to start: {jobs}", code="rollout.backup-due")
+REFRESHING = Text("{node} is refreshing its package lists", code="rollout.lists-refreshing")
+UNREAD = Text("Cannot check {node}: {why}", code="rollout.read-failed")
+
+# Other work, which ends by itself.
+_BUSY = frozenset(
+    {
+        *(BACKUP_DUE.code, REFRESHING.code, "reboot.tasks-running", "packages.dpkg-running"),
+        *("evacuate.ha-migrating", "ceph.pgs-not-clean", "ceph.bulk-restart"),
+    }
+)
+_UNREAD = frozenset(
+    {
+        *(UNREAD.code, "reboot.read-failed", "reboot.records-unknown", "packages.unreadable", "packages.space-unknown"),
+        *("corosync.service-node-unreachable", "corosync.service-read-failed", "maintenance.facts-missing"),
+        *("evacuate.read-failed", "evacuate.preconditions-unknown", "evacuate.guest-status-unknown"),
+        "ceph.stop-not-checked",
+    }
+)
+# Usually an aftereffect of the previous node's reboot or of a backup.
+_SETTLING = frozenset(
+    {
+        *("ceph.stop-warnings", "ceph.not-ok-to-stop", "ceph.stop-unresponsive", "ceph.warning", "ceph.unresponsive"),
+        *("replication.failing", "replication.overdue", "storage.starting", "evacuate.replica-not-checked"),
+        *("link.congested", "link.token-timeouts", "link.high-latency", "link.retransmitting"),
+        *("service.pvestatd-stale", "service.pvestatd-no-status", "ha.lrm-stale", "ha.master-stale"),
+        *("evacuate.guest-locked", "reboot.peer-stopping"),
+    }
+)
+
+
+def may_clear(obstacles: Sequence[Finding]) -> bool:
+    """Return whether waiting may remove all the obstacles. Other work or a failed read can cause any of them."""
+    return any(_is_unread(one) or one.code in _BUSY for one in obstacles) or all(map(is_transient, obstacles))
+
+
+def is_transient(obstacle: Finding) -> bool:
+    return _is_unread(obstacle) or obstacle.code in _BUSY | _SETTLING
+
+
+def lasting(obstacles: Sequence[Finding]) -> list[Finding]:
+    """Leave out other work and its side effects, which say nothing about the state an hour later."""
+    codes = {one.code for one in obstacles}
+    if REFRESHING.code in codes or "packages.dpkg-running" in codes:
+        return []
+    return [one for one in obstacles if one.code not in _BUSY | (_SETTLING if codes & _BUSY else set())]
+
+
+def _is_unread(obstacle: Finding) -> bool:
+    return obstacle.code in _UNREAD or obstacle.level is Severity.UNKNOWN

@@ -1,0 +1,67 @@
+"""Check a node some time after its run: the same boot, its guests running, and no new health warning."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from bot.cluster.health import changes as health_checks
+from bot.cluster.health.overview import check_overview
+from bot.cluster.operations.reboot import gates, report
+from bot.cluster.operations.reboot.facts import Facts, followup_facts
+from bot.cluster.operations.reboot.leftovers import OFFLINE
+from bot.cluster.operations.rollout.obstacles import UNREAD
+from bot.cluster.pve.tasks import Tasks
+from bot.core.action import Finding, FollowupReads, Json, blocker, followups_in
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+from bot.core.rollout import NodeScope, caveats_of
+
+BASELINE_KEY = "health"
+
+
+def health_baseline(node: NodeName, facts: Facts) -> list[Json]:
+    """Return the health warnings that stand before the node's run, by code and subject."""
+    return [*sorted({key for finding in check_overview(facts.health) for key in _keys(finding, node)})]
+
+
+def soak_followups(node: NodeName, facts: Facts) -> FollowupReads:
+    health = followups_in("health", health_checks.followup_facts(facts.health))
+    return {**followup_facts(node, facts), **health, "tasks": {node: Tasks.ARGV}}
+
+
+def check_soak(work: NodeScope, facts: Facts, boot_id: str) -> list[Finding]:
+    """Return the problems. `facts.approved` is from the node's plan, and `boot_id` from the end of its run, if known."""
+    node, now = work.node, gates.boot_id(work.node, facts)
+    left = report.approved_changes(node, facts)
+    if not now:
+        if facts.views.best and node in facts.views.ids and not facts.in_ring(node):
+            return [blocker(OFFLINE.format(node=node))]
+        return [blocker(UNREAD.format(node=node, why=facts.boots.errors.get(node, "")))]
+    if (expected := boot_id or ("" if work.reboots else work.boot_id)) and now != expected:
+        return [blocker(REBOOTED.format(node=node))]
+    problems = [*_new_warnings(node, facts)]
+    if guests := report.check_back(left, facts):
+        # A backup in stop or suspend mode interrupts its guests.
+        backups = [task for task in (facts.tasks.any or Tasks()).running if task.type == "vzdump"]
+        waits = [blocker(gates.TASKS_RUNNING.format(tasks=f"vzdump ({task.node})")) for task in backups[:1]]
+        problems = [*waits, *guests, *problems]
+    return problems
+
+
+def _new_warnings(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    baseline = facts.approved.get(BASELINE_KEY)
+    known = baseline if isinstance(baseline, list) else []
+    for finding in check_overview(facts.health):
+        if any(key not in known for key in _keys(finding, node)):
+            yield replace(finding, text=NEW.format(node=node, warning=finding.text).with_code(finding.code))
+
+
+def _keys(finding: Finding, node: NodeName) -> Iterator[str]:
+    """All of Ceph's checks share two codes, so their names count as subjects."""
+    check = finding.text.values.get("check", "") if finding.code.startswith("ceph.") else ""
+    return (f"{caveat.code} {caveat.subject} {check}".rstrip() for caveat in caveats_of([finding], node))
+
+
+REBOOTED = Text("{node} has rebooted unexpectedly since its run", code="rollout.rebooted-in-soak")
+NEW = Text("New since the run on {node}: {warning}")

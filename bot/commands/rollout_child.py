@@ -1,0 +1,202 @@
+"""Plan the children of an approved rollout from fresh facts, and judge whether it may continue."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import Any, cast
+
+from bot.approvals.requirements import ApprovalRequirements
+from bot.cluster.operations.reboot.plan import NodeChange
+from bot.cluster.operations.rollout import child, obstacles, soak
+from bot.cluster.operations.rollout.child import ChildFacts
+from bot.cluster.operations.rollout.effects import effects_of
+from bot.commands import planner
+from bot.commands.gather import FactCollector
+from bot.commands.parser import Command
+from bot.commands.result import ReplanResult
+from bot.commands.verdicts import Halt, Ready, Skip, Wait
+from bot.core import scope_check
+from bot.core.action import Finding, NodeUnreachableError, Report, blocker
+from bot.core.i18n import Text, UserError, join_texts, verbatim
+from bot.core.introspect import format_command
+from bot.core.plan import Plan, hash_plan
+from bot.core.rollout import PLANNER_VERSION, ChildLink, Effects, NodeScope, Scope, caveats_of
+
+_MAX_REASONS = 3
+
+
+@dataclass(frozen=True)
+class ChildPlanner:
+    """The planning of one cluster's children.
+
+    Attributes:
+        collector: Returns a new collector for the cluster.
+        build: Builds a plan with its hosts from (command, collector, facts, line, requirements, findings).
+    """
+
+    parse: Callable[[str], Command]
+    collector: Callable[[Command], FactCollector]
+    build: Callable[[Command, FactCollector, Any, str, ApprovalRequirements, tuple[Finding, ...]], Plan]
+
+    def plan(
+        self, parent: Plan, parent_id: str, position: int, requirements: ApprovalRequirements
+    ) -> Ready | Skip | Wait | Halt:
+        scope = _scope_of(parent)
+        link = ChildLink(parent_id, hash_plan(parent.text), position, Effects(scope.nodes[position]))
+        found = self._attempt(parent, link, scope.nodes[position:], requirements)
+        if isinstance(found, Plan):
+            return Ready(found) if found.steps else Skip(found)
+        return _judge(found)
+
+    def recheck(self, parent: Plan, requirements: ApprovalRequirements) -> Wait | Halt | None:
+        found: list[Finding] = []
+        for position, work in enumerate(_scope_of(parent).nodes):
+            attempt = self._attempt(parent, ChildLink("", "", position, Effects(work)), (work,), requirements)
+            found += () if isinstance(attempt, Plan) else obstacles.lasting(attempt)
+            if len(found) > _MAX_REASONS:
+                break
+        return _judge(found) if found else None
+
+    def check_soak(self, plan: Plan, boot_id: str) -> Wait | Halt | None:
+        effects = _link_of(plan).effects
+        if effects.skipped:
+            return None
+        try:
+            collector = replace(self.collector(self.parse(plan.line)), approved=plan.preconditions)
+            facts = collector.gather(ChildFacts, partial(soak.soak_followups, effects.node))
+        except UserError as error:
+            return _judge([_as_obstacle(effects.work, error)])
+        found = soak.check_soak(effects.work, facts, boot_id)
+        return _judge(found) if found else None
+
+    def replan(self, approved: Plan, requirements: ApprovalRequirements) -> ReplanResult:
+        """Plan a child's command line again, for the same versions."""
+        link, command = _link_of(approved), self.parse(approved.line)
+        collector = replace(self.collector(command), rechecked=approved.preconditions)
+        facts = collector.gather(ChildFacts, partial(child.child_followups, (link.effects.work,)))
+        return self._plan_node(approved.line, collector, facts, link, requirements, approved)
+
+    def _attempt(
+        self, parent: Plan, link: ChildLink, remaining: Sequence[NodeScope], requirements: ApprovalRequirements
+    ) -> Plan | list[Finding]:
+        """Return the plan for the first of the `remaining` nodes if it is within scope, else the obstacles."""
+        scope, work = _scope_of(parent), remaining[0]
+        if scope.planner_version != PLANNER_VERSION:
+            return [blocker(scope_check.PLANNER_CHANGED)]
+        try:
+            rollout = self.parse(parent.line)
+            collector = self.collector(rollout)
+            facts = collector.gather(ChildFacts, partial(child.child_followups, remaining))
+            if found := child.check_remaining(scope, remaining, facts):
+                return found
+            line = _line_for(rollout, work, facts)
+            if child.is_done(work, facts):
+                return _skipped(parent, line, link, facts)
+            plan = self._plan_node(line, collector, facts, link, requirements, parent).plan
+        except UserError as error:
+            return [_as_obstacle(work, error)]
+        found = [one for one in plan.findings if one.blocks] or _violations(scope, plan)
+        return [*child.check_backups(work, facts), *child.explain_by_refresh(work.node, facts, found)] or plan
+
+    def _plan_node(  # noqa: PLR0917
+        self,
+        line: str,
+        collector: FactCollector,
+        facts: ChildFacts,
+        link: ChildLink,
+        requirements: ApprovalRequirements,
+        fallback: Plan,
+    ) -> ReplanResult:
+        """Plan one node. If a check blocks, the result is `fallback` with the findings."""
+        command, work = self.parse(line), link.effects.work
+        pinned = child.pin(work, facts)
+        findings = (*planner.run_checks(command, pinned), *_note_newer(command.action.name, work, facts))
+        if any(finding.blocks for finding in findings):
+            return ReplanResult(pinned, replace(fallback, findings=findings))
+        plan = self.build(command, collector, pinned, line, requirements, findings)
+        run = cast("NodeChange[Any]", planner.change_of(command)).run(command.args, pinned)
+        baseline = fallback.preconditions[soak.BASELINE_KEY] if fallback.parent else soak.health_baseline(run.node, facts)
+        preconditions = {**plan.preconditions, soak.BASELINE_KEY: baseline}
+        link = replace(link, effects=effects_of(run, plan.findings))
+        return ReplanResult(pinned, replace(plan, preconditions=preconditions, parent=link))
+
+
+def with_newer_packages(report: Report, plan: Plan, after: ChildFacts) -> Report:
+    """Add to a child's report the updates that remain because they were not approved."""
+    newer = _note_newer(plan.action, _link_of(plan).effects.work, after)
+    return replace(report, findings=(*report.findings, *newer))
+
+
+def _note_newer(action: str, work: NodeScope, facts: ChildFacts) -> tuple[Finding, ...]:
+    return tuple(child.note_newer(work, facts)) if action == "update" else ()
+
+
+def _line_for(rollout: Command, work: NodeScope, facts: ChildFacts) -> str:
+    here = {guest.id for guest in facts.for_guests.inventory.on(work.node)} if work.drains else set()
+    args = rollout.args.for_node(rollout.action.subcommands[0].args, work.node, here)
+    return format_command(rollout.action.name, args).removeprefix("/pve-cluster ")
+
+
+def _skipped(parent: Plan, line: str, link: ChildLink, facts: ChildFacts) -> Plan:
+    work = link.effects.work
+    summary = ALREADY_BOTH if work.packages and work.reboots else ALREADY_UPDATED if work.packages else ALREADY_REBOOTED
+    return Plan(
+        parent.cluster,
+        line,
+        parent.action,
+        parent.verb,
+        parent.risk,
+        summary.format(node=work.node),
+        steps=(),
+        undo=verbatim("–"),
+        preconditions={},
+        findings=_note_newer(parent.action, work, facts),
+        parent=replace(link, effects=Effects(work, skipped=True)),
+    )
+
+
+def _violations(scope: Scope, plan: Plan) -> list[Finding]:
+    """Return the violations as obstacles. New warnings keep their codes, since some of them clear by themselves."""
+    violations = scope_check.plan_violations(scope, plan)
+    if others := [blocker(text) for text in violations if text.code != scope_check.NEW_WARNING.code]:
+        return others
+    node, accepted = _link_of(plan).effects.node, {*scope.warnings}
+    new = [
+        replace(one, text=scope_check.NEW_WARNING.format(warning=one.text).with_code(one.code))
+        for one in plan.findings
+        if one.code not in scope.tolerated and not accepted.issuperset(caveats_of([one], node))
+    ]
+    return new or [*map(blocker, violations)]
+
+
+def _as_obstacle(work: NodeScope, error: UserError) -> Finding:
+    is_silent = isinstance(error, NodeUnreachableError) and not error.text.code.startswith("ssh.host-key-")
+    return blocker(obstacles.UNREAD.format(node=work.node, why=error.text) if is_silent else error.text)
+
+
+def _judge(found: Sequence[Finding]) -> Wait | Halt:
+    """Give the reasons for the verdict first. The text has the code of the first."""
+    waits = obstacles.may_clear(found)
+    ordered = sorted(found, key=lambda one: obstacles.is_transient(one) != waits)
+    texts = [*{one.text.render("en"): one.text for one in ordered}.values()]
+    why = join_texts(texts[:_MAX_REASONS], ". ").with_code(texts[0].code)
+    return Wait(why) if waits else Halt(why)
+
+
+def _scope_of(parent: Plan) -> Scope:
+    if parent.scope is None:
+        raise TypeError("not the plan of a rollout")
+    return parent.scope
+
+
+def _link_of(plan: Plan) -> ChildLink:
+    if plan.parent is None:
+        raise TypeError("not the plan of a rollout's child")
+    return plan.parent
+
+
+ALREADY_BOTH = Text("{node} already has the approved packages and has rebooted")
+ALREADY_UPDATED = Text("{node} already has the approved packages")
+ALREADY_REBOOTED = Text("{node} has already rebooted")
