@@ -9,13 +9,16 @@ from typing import Any
 
 from bot.approvals.requirements import ApprovalRequirements, describe_approvers, require_reason_and_ticket
 from bot.cluster.host.clock import Clock
+from bot.cluster.operations.rollout.child import ChildFacts
 from bot.commands import link_owner, parser, planner, policy
 from bot.commands.gather import BACKGROUND, ApiReader, FactCollector, NodeReader, SlowReader, StepExecutor
 from bot.commands.parser import Command
 from bot.commands.phrases.matcher import has_word_as_name, interpret
 from bot.commands.resolver import KnownNames, UnresolvedNodeError, resolve
 from bot.commands.result import LocalChange, Proposal, ReplanResult, Response
+from bot.commands.rollout_child import ChildPlanner, with_newer_packages
 from bot.commands.suggestions import add_suggestions
+from bot.commands.verdicts import Halt, Ready, Skip, Wait
 from bot.core.action import (
     NOT_QUERIED,
     ROOT_PASSWORD,
@@ -289,6 +292,8 @@ class CommandProcessor:
         """Gather fresh facts and plan the command again. Raise `UserError` if the facts are unavailable."""
         if not approved.cluster:
             return ReplanResult(None, approved)
+        if approved.parent:
+            return self._children(approved).replan(approved, requirements)
         command, cluster = self._parse(approved), self.clusters[ClusterName(approved.cluster)]
         collector = replace(self._collector(cluster, command), rechecked=approved.preconditions)
         facts = _gather(collector, command)
@@ -300,6 +305,30 @@ class CommandProcessor:
             self._build_plan(command, _Observation(cluster, collector, facts), approved.line, requirements, findings),
         )
 
+    def plan_child(
+        self, parent: Plan, parent_id: str, position: int, requirements: ApprovalRequirements
+    ) -> Ready | Skip | Wait | Halt:
+        """Plan a rollout's node. The caller checks with `scope_violations` that its turn has come."""
+        return self._children(parent).plan(parent, parent_id, position, requirements)
+
+    def check_soak(self, child: Plan, boot_id: str) -> Wait | Halt | None:
+        """Return None if the child's node is still well. `boot_id` is the node's at the child's last step."""
+        return self._children(child).check_soak(child, boot_id)
+
+    def recheck_rollout(self, parent: Plan, requirements: ApprovalRequirements) -> Wait | Halt | None:
+        """Return why a rollout would not get through all its nodes now, apart from backups and other passing work."""
+        return self._children(parent).recheck(parent, requirements)
+
+    def _children(self, plan: Plan) -> ChildPlanner:
+        def cluster() -> Cluster:
+            return self.cluster_for(ClusterName(plan.cluster), None)
+
+        return ChildPlanner(
+            partial(parser.parse, actions=self.actions),
+            lambda command: self._collector(cluster(), command),
+            lambda command, look, facts, *rest: self._build_plan(command, _Observation(cluster(), look, facts), *rest),
+        )
+
     def final_report(self, approved: Plan, before: Any) -> Report:
         """Report on an executed plan from fresh facts. `before` is None if the earlier facts were lost.
 
@@ -308,13 +337,11 @@ class CommandProcessor:
         if not approved.cluster:
             return self.carried_out[approved.action](approved)
         command, cluster = self._parse(approved), self.clusters[ClusterName(approved.cluster)]
-        after = _gather(self._collector(cluster, command, approved), command)
-        return add_suggestions(
-            command.verb.report(command.args, after if before is None else before, after),
-            self.actions,
-            self.rules,
-            cluster.name,
-        )
+        after = _gather(self._collector(cluster, command, approved), command, is_child=bool(approved.parent))
+        report = command.verb.report(command.args, after if before is None else before, after)
+        if approved.parent:
+            report = with_newer_packages(report, approved, after)
+        return add_suggestions(report, self.actions, self.rules, cluster.name)
 
     def failure_report(self, approved: Plan, before: Any, number: int) -> Report | None:
         """Describe the state left by unsuccessful step `number`; return None if the action has no such report."""
@@ -444,8 +471,9 @@ def _has_blocker(findings: Sequence[Finding]) -> bool:
     return any(finding.blocks for finding in findings)
 
 
-def _gather(collector: FactCollector, command: Command) -> Any:
-    return collector.gather(command.verb.facts, partial(command.verb.followup_reads, command.args))
+def _gather(collector: FactCollector, command: Command, *, is_child: bool = False) -> Any:
+    facts = ChildFacts if is_child else command.verb.facts
+    return collector.gather(facts, partial(command.verb.followup_reads, command.args))
 
 
 def _refusal(base: Response, refused: UserError) -> Response:

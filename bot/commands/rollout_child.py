@@ -100,7 +100,7 @@ class ChildPlanner:
         found = [one for one in plan.findings if one.blocks] or _violations(scope, plan)
         return [*child.check_backups(work, facts), *child.explain_by_refresh(work.node, facts, found)] or plan
 
-    def _plan_node(  # noqa: PLR0917
+    def _plan_node(
         self,
         line: str,
         collector: FactCollector,
@@ -117,7 +117,9 @@ class ChildPlanner:
             return ReplanResult(pinned, replace(fallback, findings=findings))
         plan = self.build(command, collector, pinned, line, requirements, findings)
         run = cast("NodeChange[Any]", planner.change_of(command)).run(command.args, pinned)
-        baseline = fallback.preconditions[soak.BASELINE_KEY] if fallback.parent else soak.health_baseline(run.node, facts)
+        baseline = (
+            fallback.preconditions[soak.BASELINE_KEY] if fallback.parent else soak.health_baseline(run.node, facts)
+        )
         preconditions = {**plan.preconditions, soak.BASELINE_KEY: baseline}
         link = replace(link, effects=effects_of(run, plan.findings))
         return ReplanResult(pinned, replace(plan, preconditions=preconditions, parent=link))

@@ -68,14 +68,16 @@ def is_done(work: NodeScope, facts: Facts) -> bool:
         return bool(work.packages)
     kernels = facts.kernels.by_node.get(node)
     has_rebooted = gates.boot_id(node, facts) not in {"", work.boot_id}
-    return has_rebooted and kernels is not None and work.kernel in {"", kernels.running} and not is_reboot_due(facts, node)
+    return (
+        has_rebooted and kernels is not None and work.kernel in {"", kernels.running} and not is_reboot_due(facts, node)
+    )
 
 
 def check_remaining(scope: Scope, remaining: Sequence[NodeScope], facts: ChildFacts) -> list[Finding]:
     """Check that the cluster is the approved one, and that each remaining node can still get its approved work."""
-    if changed := [why for why in facts.identity.errors.values() if why.code.startswith("ssh.host-key-")]:
-        if any(host.node in facts.identity.errors for host in scope.hosts):
-            return [blocker(changed[0])]
+    errors = filter(None, (facts.identity.errors.get(host.node) for host in scope.hosts))
+    if changed := [blocker(why) for why in errors if why.code.startswith("ssh.host-key-")]:
+        return changed
     shape = shape_of(remaining[0].node, facts)
     if shape.config_version is not None and shape != scope.shape:
         return [blocker(scope_check.CLUSTER_CHANGED)]
