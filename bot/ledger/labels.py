@@ -36,6 +36,7 @@ EVENT_DESCRIPTIONS: Mapping[str, Text] = {
     EventType.REQUEST_CREATED: Text("change requested"),
     EventType.REQUEST_REFUSED: Text("change blocked by a check"),
     EventType.REQUEST_APPROVED: Text("request approved"),
+    EventType.REQUEST_ACTIVATED: Text("rollout activated"),
     EventType.REQUEST_DENIED: Text("request denied or stopped"),
     EventType.REQUEST_EXPLAINED: Text("reason added for a denial or stop"),
     EventType.REQUEST_CANCELLED: Text("request cancelled by the requester"),

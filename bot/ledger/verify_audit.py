@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
 """Verify an audit log export or a run's receipt. This file is standalone and needs only Python 3.8 or newer.
 
-    python3 -I verify_audit.py FILE [--pubkey KEY]... [--anchor FILE]...
+    python3 -I verify_audit.py FILE [--pubkey KEY]... [--anchor FILE]... [--skip-rollouts]
 
 FILE is an export (JSON Lines) or a receipt (one JSON object). KEY is a public key obtained independently, 32 bytes in
 hex. Without one, the key in the file is used and you must check it yourself. --anchor names a file of checkpoints kept
 outside the database, one JSON object per line.
+
+Each run of a rollout must have been authorized by that rollout. Only an unfiltered export that includes the rollout's
+request can show this. --skip-rollouts leaves that check out.
 
 Exit codes: 0 intact, 1 tampered with (the message says where), 2 usage error, 3 inconclusive.
 """
@@ -39,6 +42,13 @@ ALLOWED_KEYS = {  # by line type; any other key would be unsigned data
     "end": {"events"},
     "receipt": {"v", "seq", "prev_hash", "body_sha256", "path", "checkpoint"},
 }
+ROLLOUT_ENDS = (
+    *("request.denied", "request.cancelled", "request.expired", "request.superseded"),
+    *("run.stopping", "run.succeeded", "run.failed", "run.aborted"),
+)
+EFFECTS = {"work", "shape", "targets", "guests", "warnings", "skipped", "planner_version"}
+CLOCK_SLACK_US = 60_000_000  # an event is stamped after the decision that it records
+MAX_NAMED = 10
 
 
 class TamperedError(Exception):
@@ -54,8 +64,9 @@ def main(argv: list[str] | None = None) -> int:
     parser.add_argument("file")
     parser.add_argument("--pubkey", action="append", default=[], help="trusted public key: 32 bytes in hex or base64")
     parser.add_argument("--anchor", action="append", default=[], help="file of external checkpoints, one per line")
+    parser.add_argument("--skip-rollouts", action="store_true", help="do not check that rollouts authorized their runs")
     args = parser.parse_args(argv)
-    code, message = verify(args.file, args.pubkey, args.anchor)
+    code, message = verify(args.file, args.pubkey, args.anchor, rollouts=not args.skip_rollouts)
     verdict, _, details = message.partition(": ")
     if verdict in OLD_VERDICTS:
         message += f"\n{OLD_VERDICTS[verdict]}: {details}"
@@ -68,13 +79,15 @@ def main(argv: list[str] | None = None) -> int:
     return code
 
 
-def verify(path: str, pubkeys: Iterable[str] = (), anchors: Iterable[str] = ()) -> tuple[int, str]:
+def verify(
+    path: str, pubkeys: Iterable[str] = (), anchors: Iterable[str] = (), *, rollouts: bool = True
+) -> tuple[int, str]:
     """Verify a file and return the exit code and message."""
     try:
         keys = {key_id(key): key for key in map(_parse_key, pubkeys)}
         known = [signed for item in anchors for signed in _read_anchors(item)]
         with open(path, "rb") as file:
-            message = _verify_file(file, keys, known)
+            message = _verify_file(file, keys, known, rollouts=rollouts)
     except TamperedError as broken:
         return BROKEN, f"broken: {broken}"
     except InconclusiveError as why:
@@ -84,7 +97,7 @@ def verify(path: str, pubkeys: Iterable[str] = (), anchors: Iterable[str] = ()) 
     return INTACT, f"intact: {message}"
 
 
-def _verify_file(file: IO[bytes], keys: Keys, anchors: list[JsonObject]) -> str:
+def _verify_file(file: IO[bytes], keys: Keys, anchors: list[JsonObject], *, rollouts: bool) -> str:
     first = file.readline()
     head = _parse_object(first)
     if head is None:  # possibly a pretty-printed receipt
@@ -95,11 +108,26 @@ def _verify_file(file: IO[bytes], keys: Keys, anchors: list[JsonObject]) -> str:
         return _verify_receipt(head, keys, anchors)
     if head.get("format") != FORMAT:
         raise InconclusiveError(f"unsupported export format: {head.get('format')!a}")
-    return ExportVerifier(head, keys, anchors).read(file)
+    verifier = ExportVerifier(head, keys, anchors)
+    summary = verifier.read(file)
+    return _judge_rollouts(verifier.rollouts, summary, is_range=verifier.is_range) if rollouts else summary
+
+
+def _judge_rollouts(audit: RolloutAudit, summary: str, *, is_range: bool) -> str:
+    """Extend the summary of an intact export, or raise if a rollout's run was not shown to be authorized."""
+    if is_range and audit.unauthorized:
+        raise TamperedError(audit.problem)
+    if unproven := audit.unproven if is_range else audit.runs:
+        why = "the rollout began before this export" if is_range else "a filtered export could omit a Stop"
+        raise InconclusiveError(
+            f"cannot check that a rollout authorized {_abbreviate(unproven)}: {why}. The events are unaltered: {summary}"
+        )
+    count = len(audit.runs)
+    return f"{summary}; {count} rollout run{'s' * (count != 1)} within the approved scope" if count else summary
 
 
 class ExportVerifier:
-    """A streaming verifier whose memory use does not grow with the export."""
+    """A streaming verifier whose memory use grows with the number of rollouts, not of events."""
 
     def __init__(self, head: JsonObject, keys: Keys, anchors: list[JsonObject]) -> None:
         _reject_unknown_keys(head)
@@ -117,6 +145,7 @@ class ExportVerifier:
         self.losses: list[Loss] = []
         self.at_us, self.events = 0, 0
         self.checkpoint: JsonObject | None = None
+        self.rollouts = RolloutAudit(from_start=self.seq == 0)
 
     def read(self, file: IO[bytes]) -> str:
         """Verify the remaining lines and return a summary. Raise `TamperedError` at the first alteration."""
@@ -169,6 +198,7 @@ class ExportVerifier:
         if not isinstance(record.get("at_us"), int) or record["at_us"] < self.at_us:
             raise TamperedError(f"timestamp out of order at {seq}")
         self.at_us = record["at_us"]
+        self.rollouts.add(record)
         if record.get("kind") == "audit.recovered" and isinstance(record.get("detail"), dict):
             kept, lost = record["detail"].get("kept_number"), record["detail"].get("lost_number")
             if type(kept) is type(lost) is int:
@@ -266,6 +296,193 @@ class ExportVerifier:
         if not self.trusts:
             message.append("compare this key with your trusted copy")
         return "; ".join(message)
+
+
+class RolloutAudit:
+    """Finds the child runs that their rollout did not authorize. It shares no code with the checks that let them run.
+
+    Attributes:
+        runs: The IDs of all children that were claimed.
+        unauthorized: Why each unauthorized one was.
+        unproven: Those whose rollout may precede the first event.
+    """
+
+    def __init__(self, *, from_start: bool = True) -> None:
+        self.runs: list[str] = []
+        self.unauthorized: list[str] = []
+        self.unproven: list[str] = []
+        self._from_start = from_start
+        self._parents: dict[str, _Rollout] = {}
+        self._unclaimed: dict[str, JsonObject] = {}  # the creation events of children
+        self._running: dict[str, tuple[_Rollout, int]] = {}
+
+    @property
+    def problem(self) -> str:
+        """All unauthorized runs in one line, or an empty string."""
+        return "; ".join(self.unauthorized)
+
+    def add(self, event: JsonObject) -> None:
+        """Take the next event's body. Only a child's first claim counts: a later one resumes the same run."""
+        id_, kind = event.get("request_id"), event.get("kind")
+        if not isinstance(id_, str) or not isinstance(event.get("detail"), dict):
+            return
+        if id_ in self._unclaimed and kind in ("run.claimed", "run.started"):
+            self._claim(id_, event)
+        elif id_ in self._running and kind == "run.succeeded":
+            rollout, position = self._running.pop(id_)
+            rollout.succeeded.add(position)
+        elif id_ in self._parents:
+            self._parents[id_].add(event)
+        elif kind == "request.created":
+            plan = _plan(event)
+            if "parent" in plan or event["detail"].get("parent_id"):
+                self._unclaimed[id_] = event
+            elif "scope" in plan:
+                self._parents[id_] = _Rollout(event)
+
+    def _claim(self, id_: str, claim: JsonObject) -> None:
+        self.runs.append(id_)
+        try:
+            reasons = self._reasons(id_, self._unclaimed.pop(id_), claim)
+        except (LookupError, TypeError, ValueError, AttributeError, RecursionError):
+            reasons = ["its plan or the rollout's is malformed"]
+        if reasons:
+            where = f"request {_printable(id_)} at {claim.get('seq')}"
+            self.unauthorized.append(f"{where} was not authorized by its rollout: {', '.join(reasons)}")
+
+    def _reasons(self, id_: str, created: JsonObject, claim: JsonObject) -> list[str]:
+        child = _plan(created)
+        link = child["parent"]
+        rollout, position = self._parents.get(link["parent_id"]), link["position"]
+        if rollout is None:
+            if self._from_start:
+                return [f"the log has no rollout {_printable(link['parent_id'])}"]
+            self.unproven.append(id_)
+            return []
+        parent, reused = _plan(rollout.created), position in rollout.claimed
+        scope = parent["scope"]
+        if type(position) is not int or not 0 <= position < len(scope["nodes"]):
+            return ["its position is not in the rollout"]
+        rollout.claimed.add(position)
+        self._running[id_] = (rollout, position)
+        rules = {
+            "it started without a claim": claim["kind"] == "run.claimed",
+            "its plan does not match its hash": _is_hash_of(claim["detail"].get("plan_hash"), created),
+            "it does not name the rollout's plan": _is_hash_of(link["parent_hash"], rollout.created),
+            "the rollout lacked approvals": rollout.is_approved(),
+            "the rollout was not active": rollout.is_active and not rollout.has_ended,
+            "it started outside the window": (
+                scope["start_us"] - CLOCK_SLACK_US <= claim["at_us"] <= scope["until_us"] + CLOCK_SLACK_US
+            ),
+            "its position was already used": not reused,
+            "the previous node had not succeeded": position == 0 or position - 1 in rollout.succeeded,
+        }
+        reasons = [reason for reason, holds in rules.items() if not holds]
+        outside = [name for name, holds in _compare_with_scope(child, parent).items() if not holds]
+        return [*reasons, f"it is outside the scope ({', '.join(outside)})"] if outside else reasons
+
+
+class _Rollout:
+    """A rollout's request, according to its events so far."""
+
+    def __init__(self, created: JsonObject) -> None:
+        self.created = created
+        self.votes: list[JsonObject] = []
+        self.is_active = self.has_ended = False
+        self.claimed: set[int] = set()
+        self.succeeded: set[int] = set()
+
+    def add(self, event: JsonObject) -> None:
+        kind, changed = event.get("kind"), event["detail"].get("set")
+        if kind == "vote.recorded" and event.get("outcome") == "approve":
+            self.votes.append(event["detail"])
+        self.is_active |= kind == "request.activated"
+        self.has_ended |= kind in ROLLOUT_ENDS or (isinstance(changed, dict) and bool(changed.get("stop_by")))
+
+    def is_approved(self) -> bool:
+        """Return whether the votes on this plan fill every seat of its quotas with a different person."""
+        request = self.created["detail"]
+        votes = [vote for vote in self.votes if vote.get("plan_hash") == request["plan_hash"]]
+        slots = json.loads(request["demand"])["slots"]
+        if not 0 < sum(slot["count"] for slot in slots) <= len(votes):
+            return False
+        seats = [
+            {vote["person"] for vote in votes if _may_fill(slot["group"], vote, request["person"])}
+            for slot in slots
+            for _ in range(min(slot["count"], len(votes)))
+        ]
+        seated: dict[str, int] = {}
+        return all(_fill_seat(seat, seats, seated, set()) for seat in range(len(seats)))
+
+
+def _may_fill(group: str, vote: JsonObject, requester: str) -> bool:
+    """Only the two quotas that a policy names for this purpose admit the requester."""
+    if vote["person"] == requester:
+        return group in ("@requester", "@member")
+    return group in ("*", "@member") or group in vote["groups"]
+
+
+def _fill_seat(seat: int, seats: list[set[str]], seated: dict[str, int], asked: set[str]) -> bool:
+    """Seat one of the candidates, if necessary by finding a replacement for the seat that they have."""
+    for person in seats[seat]:
+        if person not in asked:
+            asked.add(person)
+            if person not in seated or _fill_seat(seated[person], seats, seated, asked):
+                seated[person] = seat
+                return True
+    return False
+
+
+def _compare_with_scope(child: JsonObject, parent: JsonObject) -> dict[str, bool]:
+    """Return, for each aspect of the child's plan, whether the parent's scope allows it."""
+    scope, effects = parent["scope"], child["parent"]["effects"]
+    work, approved = effects["work"], scope["nodes"][child["parent"]["position"]]
+    hosts = {host["node"]: {"login": host["login"], "fingerprint": host["fingerprint"]} for host in scope["hosts"]}
+    used = {*child["hosts"], *(step["on"] for step in child["steps"])}
+    always = {
+        "cluster": child["cluster"] == parent["cluster"],
+        "action": child["action"] == scope["action"],
+        "node": work["node"] == approved["node"],
+        "login or host key": all(name in hosts and child["hosts"].get(name) == hosts[name] for name in used),
+        "planner version": effects["planner_version"] == scope["planner_version"],
+        "unknown effects": effects.keys() == EFFECTS and work.keys() == approved.keys(),
+    }
+    if effects["skipped"]:
+        return {**always, "steps in a skip": not child["steps"]}
+    accepted = [caveat["code"] for caveat in effects["warnings"] if caveat in scope["warnings"]]
+    warned = [item.get("code", "") for item in child["findings"] if item["level"] not in ("good", "note")]
+    new = [caveat["code"] for caveat in effects["warnings"] if caveat not in scope["warnings"]]
+    return {
+        **always,
+        "membership": effects["shape"] == scope["shape"],
+        "boot ID": work["boot_id"] == approved["boot_id"] == child["rests_on"].get("boot_id", work["boot_id"]),
+        "packages": {*work["packages"]} == {*approved["packages"]} == {*child["rests_on"].get("packages", ())},
+        "reboot": work["reboots"] == approved["reboots"],
+        "kernel": not work["reboots"] or approved["kernel"] in ("", work["kernel"]),
+        "drain": work["drains"] == approved["drains"],
+        "targets": {*effects["targets"]} <= {*scope["targets"]},
+        "guests": all({*ids} <= {*scope["guests"].get(what, ())} for what, ids in effects["guests"].items()),
+        "warnings": {*new, *({*warned} - {*accepted})} <= {*scope["tolerated"]},
+    }
+
+
+def _plan(created: JsonObject) -> JsonObject:
+    text = created["detail"].get("plan")
+    return (_parse_object(text.encode(errors="replace"), None) if isinstance(text, str) else None) or {}
+
+
+def _is_hash_of(hash_: object, created: JsonObject) -> bool:
+    request = created["detail"]
+    return hash_ == request["plan_hash"] and hash_ == sha256(request["plan"].encode()).hexdigest()
+
+
+def _abbreviate(ids: list[str]) -> str:
+    more = f" and {len(ids) - MAX_NAMED} more" if len(ids) > MAX_NAMED else ""
+    return ", ".join(map(_printable, ids[:MAX_NAMED])) + more
+
+
+def _printable(id_: str) -> str:
+    return ascii(id_[:64])[1:-1]
 
 
 def _check_header(head: JsonObject, signed: JsonObject) -> None:
