@@ -129,7 +129,7 @@ def _write_archive(conf: Config, engine: Engine, segment: Segment, path: Path) -
     wanted = sha256()
     for line in export.lines(engine):
         wanted.update(f"{line}\n".encode())
-    code, message = verify_audit.verify(str(path), [public.hex()])
+    code, message = verify_audit.verify(str(path), [public.hex()], rollouts=False)
     if code != verify_audit.INTACT or hash_file(path) != wanted.hexdigest():
         raise UserError(DIFFERS.format(path=path, why=message))
     return wanted.hexdigest()
