@@ -198,6 +198,7 @@ EVIDENCE = {
     "PendingSdn": pve_network("src/PVE/Network/SDN.pm"),
     "PendingUpgrade": AptRecording("pending"),
     "PinnedHostKeys": CLUSTER_SETUP,
+    "PinnedUpgrade": DEBIAN,
     "PmxcfsArchives": OwnFormat("bot.actions.pmxcfs.script"),
     "PmxcfsLog": HEALTHY,
     "PoolMembers": pve_manager("PVE/VZDump.pm"),
