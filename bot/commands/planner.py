@@ -11,6 +11,8 @@ from bot.approvals.requirements import ApprovalRequirements
 from bot.commands.parser import Command
 from bot.commands.plan_format import abridge_packages, describe_timeout, format_packages, format_steps
 from bot.commands.policy import risk_of
+from bot.commands.rollout_plan import show_scope
+from bot.commands.rollout_window import is_rollout
 from bot.commands.stale_preconditions import describe_changes
 from bot.commands.usage import positionals
 from bot.core.action import Change, Finding, Json, Report, Severity, Step
@@ -100,6 +102,7 @@ def blocked_report(command: Command, found: tuple[Finding, ...]) -> Report:
     action, verb = command.action, command.verb
     named = [action.name] if verb.is_bare or verb.name == action.name else [action.name, verb.name]
     given = [getattr(command.args, word.name) for word in positionals(verb)]
+    given += ["--all"] if is_rollout(command) and command.args.all else []
     what = " ".join([*named, *(word for value in given for word in argument_tokens(value))])
     data: dict[str, Json] = {"refused": [f.text.render("en") for f in found if f.blocks]}
     return Report(Severity.BAD, BLOCKED.format(action=what), findings=found, data=data)
@@ -110,7 +113,8 @@ def dry_run_report(made: Plan, needs: Text) -> Report:
     steps = tuple(chain(format_packages(made), *format_steps(abridge_packages(made), _step_title)))
     data: dict[str, Json] = {"steps": [{"on": s.on, "argv": list(s.argv)} for s in made.steps]}
     pairs = ((UNDO, made.undo), (NEEDS, needs))
-    return Report(Severity.NOTE, DRY_RUN.format(words=made.summary), pairs, made.findings, code=steps, data=data)
+    report = Report(Severity.NOTE, DRY_RUN.format(words=made.summary), pairs, made.findings, code=steps, data=data)
+    return show_scope(report, made, made.scope) if made.scope else report
 
 
 def _step_title(number: int, step: Step) -> Text:

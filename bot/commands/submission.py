@@ -25,7 +25,8 @@ class Submission:
 
 def build_request(proposal: Proposal, asked: InboundCommand, who: User, id_: str, channel: str, at_us: int) -> Request:
     """Build a request whose card goes to `channel`. `id_` must match `[a-z0-9-]+`: it names systemd units."""
-    text = proposal.plan.text
+    text, scope = proposal.plan.text, proposal.plan.scope
+    approve_by_us = at_us + proposal.requirements.approve_within_s * SECOND_US
     return Request(
         id=id_,
         state=State.PENDING,
@@ -39,7 +40,7 @@ def build_request(proposal: Proposal, asked: InboundCommand, who: User, id_: str
         plan_hash=hash_plan(text),
         requirements=proposal.requirements,
         created_us=at_us,
-        approve_by_us=at_us + proposal.requirements.approve_within_s * SECOND_US,
+        approve_by_us=min(approve_by_us, scope.until_us) if scope else approve_by_us,
         reason=proposal.reason,
         ticket=proposal.ticket,
         steps=tuple(StepRun(number) for number in range(len(proposal.plan.steps))),

@@ -11,7 +11,7 @@ from typing import Protocol
 
 import structlog
 
-from bot.approvals.limits import require_approvable_in_time, require_pending_capacity
+from bot.approvals.limits import require_approvable_in_time, require_no_rollout, require_pending_capacity
 from bot.approvals.messages import InboundCommand, OutboundMessage
 from bot.approvals.request import Request, State
 from bot.approvals.requirements import (
@@ -189,6 +189,8 @@ class CommandHandler:
         """Build a request. Raise `UserError` if it lacks approvers or a channel, or too many are pending."""
         self.approvals.requests.require_open()
         require_pending_capacity(self.approvals.requests.find((State.PENDING,), person=who.person), proposal.plan)
+        if proposal.plan.scope:
+            require_no_rollout(self.approvals.requests.find((State.ACTIVE,), cluster=proposal.plan.cluster))
         is_own = not proposal.plan.cluster and {slot.group for slot in proposal.requirements.slots} == {REQUESTER}
         # Keep a self-approved request about the bot's own records private.
         channel = command.account.user if is_own else self.workflow.channel_of(proposal.plan, command.channel)

@@ -8,6 +8,8 @@ from bot.cluster.operations.reboot import report as reports
 from bot.cluster.operations.reboot.args import Args
 from bot.cluster.operations.reboot.facts import Facts, followup_facts
 from bot.cluster.operations.reboot.plan import NodeRun, declare_change
+from bot.cluster.operations.rollout.args import Args as RolloutArgs
+from bot.cluster.operations.rollout.command import with_rollout
 from bot.cluster.packages.next_boot import NextBoot
 from bot.core.action import Action, Report, Subcommand
 from bot.core.i18n import Text
@@ -24,26 +26,27 @@ def _failure(args: Args, _before: Facts, after: Facts, _step: int) -> Report:
 
 
 SUMMARY = Text("Drain and reboot a node")
+_ONE_NODE = Subcommand(
+    name="reboot",
+    summary=SUMMARY,
+    args=Args,
+    facts=Facts,
+    followup_reads=lambda args, facts: followup_facts(args.node, facts),
+    report=_result,
+    change=declare_change("reboot", partial(NodeRun, "reboot"), _failure),
+)
 ACTION = Action(
     name="reboot",
     summary=SUMMARY,
-    subcommands=(
-        Subcommand(
-            name="reboot",
-            summary=SUMMARY,
-            args=Args,
-            facts=Facts,
-            followup_reads=lambda args, facts: followup_facts(args.node, facts),
-            report=_result,
-            change=declare_change("reboot", partial(NodeRun, "reboot"), _failure),
-        ),
-    ),
+    subcommands=(with_rollout(_ONE_NODE, RolloutArgs, Text("Reboot several nodes in turn, now or later")),),
     help=Text(
         "Checks quorum, HA, Ceph and running tasks, migrates the guests away, checks again, sets noout on the "
         "node's OSDs and reboots once. When the node and Ceph have recovered, the guests return. Containers restart "
         "on each migration.\n"
         "A guest that cannot migrate blocks the request unless `--shutdown` names it; it is started again afterwards. "
         "Protected guests are never stopped. `--to` restricts the targets, and `--minutes` limits each wait.\n"
-        "After a failure or Stop, repeat the command to finish without a second reboot, or undo with `return NODE`."
+        "After a failure or Stop, repeat the command to finish without a second reboot, or undo with `return NODE`.\n"
+        "`--all` or a list of nodes reboots them in turn under one approval. `--at` sets the start, and no node starts "
+        "after `--until`. The first node is watched for `--soak`, by default 10 minutes. A failure halts the rest."
     ),
 )

@@ -17,6 +17,7 @@ ACTION = Action(
         "The node reboots if its kernel or the packages call for it; `--reboot` and `--no-reboot` override that. "
         "dpkg is never killed, and half-configured packages prevent the reboot. Major upgrades and the removal of "
         "proxmox-ve are refused.\n"
-        "After a failure or Stop, repeat the command to finish, or run `return NODE`. Packages are not rolled back."
+        "After a failure or Stop, repeat the command to finish, or run `return NODE`. Packages are not rolled back.\n"
+        "`--all` or a list of nodes updates them in turn under one approval, and leaves out those that are up to date."
     ),
 )

@@ -11,6 +11,8 @@ from bot.cluster.operations.reboot import gates, report, restarts
 from bot.cluster.operations.reboot.args import Args as RebootArgs
 from bot.cluster.operations.reboot.facts import Facts, followup_facts
 from bot.cluster.operations.reboot.plan import NodeRun, declare_change
+from bot.cluster.operations.rollout.args import Args as RebootRolloutArgs
+from bot.cluster.operations.rollout.command import with_rollout
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.packages.transaction import APPROVED_KEY
 from bot.core.action import Finding, Report, Severity, Subcommand, blocker
@@ -27,6 +29,15 @@ class Args(RebootArgs):
     reboot: bool = field(default=False, kw_only=True)
     no_reboot: bool = field(default=False, kw_only=True)
     drain: bool = field(default=False, kw_only=True)
+
+
+@dataclass(frozen=True, kw_only=True)
+class RolloutArgs(RebootRolloutArgs):
+    """Arguments of `update` as a rollout. The flags apply to each node."""
+
+    reboot: bool = False
+    no_reboot: bool = False
+    drain: bool = False
 
 
 def _run(args: Args, facts: Facts) -> NodeRun:
@@ -81,7 +92,7 @@ def _failure(args: Args, _before: Facts, after: Facts, _step: int) -> Report:
     return report.failure(report.approved_changes(args.node, after), format_command("update", args), outcome)
 
 
-UPDATE = Subcommand(
+_ONE_NODE = Subcommand(
     name="update",
     summary=Text("Update a node, draining it if needed"),
     args=Args,
@@ -90,6 +101,7 @@ UPDATE = Subcommand(
     report=_result,
     change=replace(declare_change("update", _run, _failure), check=_check),
 )
+UPDATE = with_rollout(_ONE_NODE, RolloutArgs, Text("Update several nodes in turn, now or later"))
 CONFLICT = Text("Use either --reboot or --no-reboot", code="update.flag-conflict")
 PACKAGES = Text("{n} {n:package|packages}: {names}. The full plan lists all versions", code="update.packages")
 MAY_INTERRUPT = Text(

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Collection
 from dataclasses import replace
 from typing import TypeVar
 
@@ -75,9 +75,10 @@ def facts_of(node: NodeName, facts: Facts) -> Facts:
     )
 
 
-def _as_answer_of(node: NodeName, fact: PerNode[T], readers: Iterable[NodeName]) -> PerNode[T]:
-    answers = {node: fact.by_node[reader] for reader in readers if reader in fact.by_node}
-    return PerNode(answers, {node: fact.errors[reader] for reader in readers if reader in fact.errors})
+def _as_answer_of(node: NodeName, fact: PerNode[T], readers: Collection[NodeName]) -> PerNode[T]:
+    answers = [(node, answer) for reader, answer in fact.by_node.items() if reader in readers]
+    errors = [(node, why) for reader, why in fact.errors.items() if reader in readers]
+    return PerNode(dict(answers), dict(errors))
 
 
 def _without_daemons(other: CephNode) -> CephNode:

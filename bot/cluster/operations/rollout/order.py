@@ -1,0 +1,33 @@
+"""The order in which `--all` takes the nodes."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from bot.cluster.operations.reboot import gates
+from bot.cluster.operations.reboot.plan import NodeRun
+from bot.core.action import Finding
+
+
+def rank(run: NodeRun, findings: Sequence[Finding]) -> tuple[tuple[int, ...], bool, bool, bool]:
+    """Return a sort key for the constraints on the order.
+
+    The oldest version goes first, because live migration to an older one may fail (qm(1)). Ceph's monitors restart
+    before its other daemons. The HA master goes late, so that its role moves once, and so does the bot's jump host.
+    """
+    facts = run.facts
+    upgrade, ha = facts.upgrade.by_node.get(run.node), facts.ha.by_node.get(run.node)
+    updates_ceph = bool(run.installation and upgrade and any(one.name.startswith("ceph") for one in upgrade.changes))
+    has_monitor = any(daemon.startswith("mon.") for daemon in facts.for_ceph.daemons)
+    return (
+        facts.for_guests.version_of(run.node) if run.action == "update" else (),
+        not (updates_ceph and has_monitor),
+        any(finding.code == gates.JUMP_HOST.code for finding in findings),
+        bool(ha and ha.master == run.node and facts.uses_ha),
+    )
+
+
+def canary_rank(run: NodeRun) -> tuple[bool, bool, int]:
+    """Return a sort key for the first node. It should prove a reboot and running guests, and put few at risk."""
+    running = len(run.earlier.running_here)
+    return not run.reboots, not running, running
