@@ -14,7 +14,7 @@ EXAMPLES: Mapping[str, tuple[str, ...]] = {
     "maintenance": ("maintenance", "maintenance enter pve03", "maintenance leave pve03"),
     "evacuate": ("evacuate pve03 --dry-run", "evacuate pve03 --to pve01,pve02 --keep 105"),
     "updates": ("updates", "updates refresh"),
-    "update": ("update pve02 --dry-run", "update pve02", "update pve02 --no-reboot"),
+    "update": ("update pve02 --dry-run", "update pve02", "update --all --at 02:00"),
     "reboot": ("reboot pve02", "reboot pve02 --to pve01 --shutdown 201 --minutes 40"),
     "return": ("return pve02", "return pve02 --guests 200,201"),
     "ha": ("ha", "ha add vm:100", "ha set vm:100 --state stopped"),

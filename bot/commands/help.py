@@ -89,7 +89,7 @@ def _action_help(action: Action) -> Report:
     examples = examples_of(action)
     pairs = [
         (EXAMPLES, _lines(verbatim(f"`{_SLASH} {line}`") for line in examples)),
-        (USAGE, _lines(_usage_line(action, verb) for verb in action.subcommands)),
+        (USAGE, _lines(_usage_line(action, verb) for verb in forms(action))),
     ]
     if any(verb.change for verb in action.subcommands):
         pairs.append((FOR_CHANGES, CHANGE_OPTIONS))
@@ -103,6 +103,11 @@ def _action_help(action: Action) -> Report:
         next=(MORE,),
         data={"action": action.name, "examples": [*examples], "subcommands": subcommands, "verbs": subcommands},
     )
+
+
+def forms(action: Action) -> list[AnySubcommand]:
+    """Return the subcommands, each followed by its rollout if it has one."""
+    return [form for verb in action.subcommands for form in (verb, verb.rollout) if form]
 
 
 def _usage_line(action: Action, verb: AnySubcommand) -> Text:

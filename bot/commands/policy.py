@@ -184,7 +184,7 @@ def requirements_for(command: Command, cluster: ClusterName | None, rules: Seque
 
 
 def _scheduled_hours(rules: Sequence[Rule]) -> tuple[str, ...]:
-    """A rule without `scheduled_hours` keeps its `hours`, so that one rule cannot loosen another."""
+    """Keep the `hours` of a rule without `scheduled_hours`, so that one rule cannot loosen another."""
     windows = {rule.scheduled_hours or rule.hours for rule in rules} - {""}
     return tuple(sorted(windows)) if any(rule.scheduled_hours for rule in rules) else ()
 

@@ -10,6 +10,7 @@ from typing import Any
 from bot.approvals.requirements import ApprovalRequirements, describe_approvers, require_reason_and_ticket
 from bot.cluster.host.clock import Clock
 from bot.cluster.operations.rollout.child import ChildFacts
+from bot.cluster.operations.rollout.command import RolloutChange
 from bot.commands import link_owner, parser, planner, policy
 from bot.commands.gather import BACKGROUND, ApiReader, FactCollector, NodeReader, SlowReader, StepExecutor
 from bot.commands.parser import Command
@@ -17,6 +18,8 @@ from bot.commands.phrases.matcher import has_word_as_name, interpret
 from bot.commands.resolver import KnownNames, UnresolvedNodeError, resolve
 from bot.commands.result import LocalChange, Proposal, ReplanResult, Response
 from bot.commands.rollout_child import ChildPlanner, with_newer_packages
+from bot.commands.rollout_plan import with_scope
+from bot.commands.rollout_window import is_rollout, pin_window, pinned_line
 from bot.commands.suggestions import add_suggestions
 from bot.commands.verdicts import Halt, Ready, Skip, Wait
 from bot.core.action import (
@@ -110,6 +113,8 @@ class CommandProcessor:
         own: Handlers, by action name, for actions that query no node.
         carried_out: Executors for those actions' plans, which have no cluster and no steps.
         mark: Adds snoozes and acknowledgements to the report of a read.
+        now_us: The clock against which a rollout's times are resolved. Only rollouts need it.
+        zone_of: Returns the name of the time zone in which a user's times are read.
     """
 
     clusters: Mapping[ClusterName, Cluster]
@@ -118,6 +123,8 @@ class CommandProcessor:
     own: Mapping[str, LocalHandler] = field(default_factory=dict)
     carried_out: Mapping[str, LocalExecutor] = field(default_factory=dict)
     mark: Callable[[Command, ClusterName, Report], Report] = lambda _command, _cluster, report: report
+    now_us: Callable[[], int] | None = None
+    zone_of: Callable[[User], str] = lambda user: user.zone or "UTC"
 
     def process(self, line: str, who: User, channel: str | None = None, track: CollectorHook | None = None) -> Response:
         """Process a command line. Refusals are returned as responses; any exception is a bug."""
@@ -212,11 +219,20 @@ class CommandProcessor:
             return replace(base, report=command.verb.report(command.args, facts, facts))
         cluster = self.cluster_for(command.cluster, channel)
         policy.authorize(user, command, cluster.name, self.rules)
+        if is_rollout(command):
+            requirements = policy.requirements_for(command, cluster.name, self.rules)
+            command = pin_window(command, requirements, len(cluster.nodes.names), self._now_us(), self.zone_of(user))
+            base = replace(base, line=pinned_line(command), is_resolved=False)
         collector = self._collector(cluster, command)
         answer_from = partial(self._gather_and_respond, base, command, cluster)
         if track and command.verb.change is None:
             collector = track(collector, answer_from)
         return answer_from(collector)
+
+    def _now_us(self) -> int:
+        if self.now_us is None:
+            raise TypeError("a processor without a clock cannot plan a rollout")
+        return self.now_us()
 
     def _gather_and_respond(
         self, base: Response, command: Command, cluster: Cluster, collector: FactCollector
@@ -235,6 +251,8 @@ class CommandProcessor:
         return replace(base, report=result) if isinstance(result, Report) else replace(base, said=result)
 
     def _respond(self, base: Response, command: Command, observation: _Observation) -> Response:
+        if isinstance(command.verb.change, RolloutChange):
+            observation = replace(observation, facts=command.verb.change.prepare(command.args, observation.facts))
         if command.verb.change is not None:
             make_plan = partial(self._build_plan, command, observation, base.line)
             return self._propose(base, command, observation.facts, make_plan, observation.cluster.name)
@@ -282,6 +300,9 @@ class CommandProcessor:
         if cluster.executor is None:
             raise UserError(READ_ONLY_CLUSTER.format(cluster=cluster.name))
         plan = planner.build_plan(command, cluster.name, line, observation.facts, requirements, findings)
+        if is_rollout(command):
+            plan = with_scope(plan, observation.facts, cluster.executor.host, self._now_us())
+            return replace(plan, findings=(*check_clocks(observation.look, plan.hosts), *plan.findings))
         steps = tuple(_with_secret(step, cluster) for step in plan.steps)
         hosts = {node: cluster.executor.host(node) for node in sorted({step.on for step in steps})}
         return replace(

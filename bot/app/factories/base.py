@@ -31,6 +31,7 @@ from bot.config.schema import (
     PolicyTable,
     QnetdTable,
 )
+from bot.connectors.host_zone import first_zone, host_zone
 from bot.connectors.ssh.cache import ReadCache
 from bot.connectors.ssh.nodes import Login, SshNodes, SshProbe
 from bot.core.action import Action, BackupExemptions, CommandResult, Json, NodeUnreachableError, RemoteCommand
@@ -219,7 +220,12 @@ def all_actions() -> dict[str, Action]:
 
 
 def build_processor(config: Config, known: Mapping[ClusterName, Cluster]) -> CommandProcessor:
-    return CommandProcessor(known, with_help(all_actions()), tuple(_rule(rule) for rule in config.policy))
+    def zone_of(user: User) -> str:
+        own = host_zone() if user.account.team == SHELL_TEAM else user.zone
+        return first_zone(own, config.audit.reading.timezone)
+
+    rules = tuple(_rule(rule) for rule in config.policy)
+    return CommandProcessor(known, with_help(all_actions()), rules, now_us=now_us, zone_of=zone_of)
 
 
 def audit_settings(config: Config, flow: CommandProcessor) -> AuditSettings:
