@@ -25,7 +25,8 @@ from bot.core.free_text import require_short
 from bot.core.i18n import Text, UserError
 from bot.core.identity import MembershipStatus, User, check_membership
 from bot.core.plan import hash_plan
-from bot.core.time_windows import is_within
+from bot.core.rollout import Scope
+from bot.core.time_windows import is_within, windows_open_between
 from bot.core.units import SECOND_US
 
 
@@ -96,7 +97,7 @@ def _approve(request: Request, interaction: Interaction, user: User, at_us: int,
     _require_plan_acknowledged(request, interaction)
     if user.person != request.person:  # the requester already typed the command
         _require_confirmation(request, interaction)
-    _require_time_window(request.requirements, at_us)
+    _require_time_window(request, at_us)
     if not _is_eligible(request, user):
         raise UserError(
             SELF_APPROVAL
@@ -119,7 +120,7 @@ def approval_transition(request: Request, voters: tuple[User, ...], at_us: int) 
     """
     if not has_enough_approvers(request, voters):
         return None
-    return Transition(Trigger.APPROVE, fields=_execution_window(request.requirements, at_us))
+    return Transition(Trigger.APPROVE, fields=_execution_window(request.requirements, at_us, request.plan.scope))
 
 
 def has_enough_approvers(request: Request, voters: Iterable[User]) -> bool:
@@ -129,9 +130,9 @@ def has_enough_approvers(request: Request, voters: Iterable[User]) -> bool:
     )
 
 
-def _execution_window(requirements: ApprovalRequirements, at_us: int) -> dict[str, object]:
-    not_before_us = at_us + requirements.cooldown_s * SECOND_US
-    execute_by_us = not_before_us + requirements.execute_within_s * SECOND_US
+def _execution_window(requirements: ApprovalRequirements, at_us: int, scope: Scope | None = None) -> dict[str, int]:
+    not_before_us = max(at_us + requirements.cooldown_s * SECOND_US, scope.start_us if scope else 0)
+    execute_by_us = scope.until_us if scope else not_before_us + requirements.execute_within_s * SECOND_US
     return {"approved_us": at_us, "not_before_us": not_before_us, "execute_by_us": execute_by_us}
 
 
@@ -148,19 +149,24 @@ def _explain(request: Request, interaction: Interaction, user: User, _at_us: int
     return Decision(EXPLAINED, fields={"why": _with_reason(message, user, interaction.reason)})
 
 
-def _cancel(request: Request, interaction: Interaction, user: User, _at_us: int, _glass: BreakGlassPolicy) -> Decision:
+def _cancel(request: Request, interaction: Interaction, user: User, at_us: int, _glass: BreakGlassPolicy) -> Decision:
     if not _is_requester(request, user):
         raise UserError(NOT_YOURS)
-    if request.state not in {State.PENDING, State.APPROVED}:
+    if request.state is State.ACTIVE and at_us >= (request.not_before_us or 0):
+        raise UserError(ROLLOUT_STARTED.format(id=request.id))
+    if request.state not in {State.PENDING, State.APPROVED, State.ACTIVE}:
         raise UserError(_too_late_message(request))
     return Decision(CANCELLED, moved=_final_transition(Trigger.CANCEL, CANCELLED_BY, user, interaction))
 
 
-def _stop(request: Request, interaction: Interaction, user: User, _at_us: int, _glass: BreakGlassPolicy) -> Decision:
+def _stop(request: Request, interaction: Interaction, user: User, at_us: int, _glass: BreakGlassPolicy) -> Decision:
     if not _is_requester(request, user):
         _require_eligible(request, user)
     if request.state is State.APPROVED:
         return Decision(STOPPED, moved=_final_transition(Trigger.STOP, STOPPED_BY, user, interaction))
+    if request.state is State.ACTIVE:  # the repository passes this on to the open child
+        reply = STOPPED if at_us < (request.not_before_us or 0) else ROLLOUT_STOPPING
+        return Decision(reply, fields={"stop_by": request.stop_by or user.name})
     if request.state is not State.RUNNING:
         raise UserError(_too_late_message(request))
     if request.stops_at_once:
@@ -199,6 +205,8 @@ def _break_glass(
 ) -> Decision:
     if not glass.group:
         raise UserError(BREAK_GLASS_DISABLED)
+    if request.is_rollout:
+        raise UserError(BREAK_GLASS_ROLLOUT)
     _require_pending(request, at_us)
     _require_plan_acknowledged(request, interaction)
     _require_confirmation(request, interaction)
@@ -246,11 +254,16 @@ def _require_confirmation(request: Request, interaction: Interaction) -> None:
         raise UserError(CONFIRMATION_REQUIRED.format(word=word))
 
 
-def _require_time_window(requirements: ApprovalRequirements, at_us: int) -> None:
+def _require_time_window(request: Request, at_us: int) -> None:
+    requirements = request.requirements
     for hours in requirements.hours:
         if not is_within(hours, at_us):
             raise UserError(OUTSIDE_WINDOW.format(hours=hours))
-    if not can_run_in_window(requirements, at_us):
+    if request.is_rollout:
+        window = _execution_window(requirements, at_us, request.plan.scope)
+        if not windows_open_between(requirements.start_hours, window["not_before_us"], window["execute_by_us"]):
+            raise UserError(NO_TIME_LEFT)
+    elif not can_run_in_window(requirements, at_us):
         raise UserError(
             RUN_OUTSIDE_WINDOW.format(minutes=requirements.cooldown_s // 60, hours=" · ".join(requirements.hours))
         )
@@ -355,6 +368,15 @@ OUTSIDE_WINDOW = Text("This request can be approved and run only during: {hours}
 RUN_OUTSIDE_WINDOW = Text(
     "Cannot approve now. The request would run {minutes} min after approval, outside the allowed hours: {hours}"
 )
+NO_TIME_LEFT = Text(
+    "Cannot approve: the policy's cooldown and allowed hours leave no time to start within the rollout's window. "
+    "Submit it again with a later --until."
+)
+ROLLOUT_STARTED = Text("Too late to cancel: the rollout has started. Stop it with /pve-cluster requests stop {id}")
+ROLLOUT_STOPPING = Text(
+    "The rollout stops, and no new step starts. A command that is already running is not interrupted."
+)
+BREAK_GLASS_ROLLOUT = Text("Break-glass cannot approve a rollout. In an emergency, request one node without --at.")
 BREAK_GLASS_DISABLED = Text("Break-glass is not configured")
 BREAK_GLASS_FORBIDDEN = Text("Only members of {group} can use break-glass, and only on their own requests")
 UNREVIEWED = Text("Break-glass is unavailable until its last use ({id}) has been reviewed")

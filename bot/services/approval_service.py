@@ -337,7 +337,7 @@ def _extra_events(current: Request, interaction: Interaction, who: User) -> tupl
         InteractionType.EXPLAIN: EventType.REQUEST_EXPLAINED,
     }
     if interaction.deed not in kinds or (
-        interaction.deed is InteractionType.STOP and current.state is not State.RUNNING
+        interaction.deed is InteractionType.STOP and current.state not in {State.RUNNING, State.ACTIVE}
     ):
         return ()
     return (

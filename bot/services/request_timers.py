@@ -116,7 +116,7 @@ class RequestTimers:
         return Reminder(TimerType.ESCALATE, added=added, left_out=len(recipients) < len(group.people))
 
     def _on_policy(self, request: Request) -> None:
-        if self.workflow.current_requirements(request.plan) != request.requirements:
+        if self.workflow.current_requirements((request.parent or request).plan) != request.requirements:
             self.requests.change(request.id, _supersede_update)
 
     def _timer_update(self, reminder: Reminder, request: Request, at_us: int) -> RequestUpdate | None:

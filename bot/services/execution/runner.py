@@ -7,30 +7,35 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any, TypeVar
 
 import structlog
 
 from bot.approvals import outcomes
-from bot.approvals.decisions import has_enough_approvers
 from bot.approvals.integrity import integrity_error
 from bot.approvals.messages import OutboundMessage
-from bot.approvals.repository import ClusterBusyError, CorruptRequestError, RequestRepository, RequestUpdate
-from bot.approvals.request import Progress, Request, State, StepRun, Transition, Trigger, Verdict
-from bot.approvals.requirements import can_view
+from bot.approvals.repository import (
+    ClusterBusyError,
+    CorruptRequestError,
+    RequestRepository,
+    RequestUpdate,
+)
+from bot.approvals.request import Progress, Request, State, StepRun, Transition, Trigger
+from bot.approvals.rollout_outcomes import GAVE_WAY
 from bot.approvals.timers import NOT_RUN
-from bot.commands.planner import POLICY_CHANGED, stale_reason
+from bot.commands.planner import stale_reason
 from bot.commands.processor import CommandProcessor
 from bot.core import progress
 from bot.core.action import NodeUnreachableError, Report, Severity
 from bot.core.errors import BotError
 from bot.core.i18n import Text, UserError
-from bot.core.identity import check_membership
 from bot.core.time_windows import is_within
 from bot.core.units import SECOND_US
-from bot.services.approval_service import LookupFactory, UserDirectory, requester_error
+from bot.services.approval_service import LookupFactory, UserDirectory
+from bot.services.execution.authorization import approval_error
+from bot.services.execution.children import FreshPlans, competing_request, scope_error, stale_child_reason
 from bot.services.execution.step_monitor import StepMonitor, UnreadableStatusError
 from bot.services.execution.stopping import RunStoppedError, finish_or_detach, read_unless_stopped
 from bot.services.periodic import ShutdownRequestedError
@@ -57,6 +62,7 @@ class Runner:
     Attributes:
         owner: This worker's ID, recorded with each claim.
         glass_group: The group allowed to use break-glass, or "" for none.
+        fresh: The plans of rollout children that this process has just made.
     """
 
     requests: RequestRepository
@@ -68,6 +74,7 @@ class Runner:
     owner: str
     glass_group: str = ""
     look_up: LookupFactory | None = None
+    fresh: FreshPlans = field(default_factory=FreshPlans)
 
     def run(self, id_: str) -> bool:
         """Run a request to its end. Return False if it must wait for its turn or for an unavailable service."""
@@ -75,7 +82,7 @@ class Runner:
             request = self.requests.get(id_)
         except CorruptRequestError:
             return False  # the plan is unreadable; already logged
-        if request is None or request.state not in {State.APPROVED, State.RUNNING}:
+        if request is None or request.is_rollout or request.state not in {State.APPROVED, State.RUNNING}:
             return True
         try:
             return self._run(request)
@@ -89,14 +96,10 @@ class Runner:
         if transition := self._precheck(request):
             self._transition(request, transition)
             return True
-        before = None
-        if request.is_unstarted:
-            with progress.reporting_to(progress.throttled(partial(self._notify, request), self.step_monitor.now_us)):
-                replanned = self.workflow.replan(request.plan, request.requirements)
-            if stale := stale_reason(request.plan, replanned.plan):
-                self._transition(request, outcomes.transition_for_unstarted(request, stale))
-                return True
-            before = replanned.facts
+        stale, before = self._check_facts(request) if request.is_unstarted else (None, None)
+        if stale:
+            self._transition(request, outcomes.transition_for_unstarted(request, stale))
+            return True
         claimed = self._claim(request)
         if claimed.state is State.RUNNING:
             self._run_steps(claimed, before)
@@ -104,6 +107,33 @@ class Runner:
                 request, partial(recheck_pending, self.requests, self.workflow, request.cluster, self.sleep)
             )
         return True
+
+    def _check_facts(self, request: Request) -> tuple[Text | None, Any]:
+        """Return why the plan no longer fits the cluster, if so, and the facts that were read."""
+        if request.parent:
+            return self._check_child(request, request.parent), None
+        with progress.reporting_to(progress.throttled(partial(self._notify, request), self.step_monitor.now_us)):
+            replanned = self.workflow.replan(request.plan, request.requirements)
+        return stale_reason(request.plan, replanned.plan), replanned.facts
+
+    def _check_child(self, child: Request, parent: Request) -> Text | None:
+        """Return why a child must not start, if so. Raise as `_give_way` does, or `UserError` if it has to wait."""
+        now_us = self.requests.clock_us()
+        is_fresh = self.fresh.take(child, now_us)
+        if (why := self._give_way(child)) or is_fresh or now_us >= (child.execute_by_us or 0):  # the claim expires it
+            return why
+        stale = stale_child_reason(self.workflow, child, parent)
+        return self._give_way(child) or stale
+
+    def _give_way(self, child: Request) -> Text | None:
+        """Let any other request that is due go first, whenever it was approved.
+
+        An unclaimed child waits, by raising `ClusterBusyError`. A claimed one has to end, for the reason returned.
+        """
+        other = competing_request(self.requests, child.cluster, child.id)
+        if other and child.state is State.APPROVED:
+            raise ClusterBusyError(child.cluster)
+        return GAVE_WAY.format(id=other) if other else None
 
     def _after_run(self, request: Request, work: Callable[[], object]) -> None:
         """Do work that may read a dead node. On PostgreSQL, the cluster's next job waits until this one returns."""
@@ -137,39 +167,22 @@ class Runner:
 
     def _precheck(self, request: Request) -> Transition | None:
         """Return a transition that ends the request without querying nodes. Raise `UserError` if Slack fails."""
-        if tampered := integrity_error(request, self.requests.events(request.id)):
+        parent_events = self.requests.events(request.parent_id) if request.parent_id else ()
+        if tampered := integrity_error(request, self.requests.events(request.id), parent_events):
             return Transition(Trigger.SUPERSEDE if request.state is State.APPROVED else Trigger.LOSE, tampered)
         if request.state is State.RUNNING and not self.step_monitor.can_execute(request):
             return outcomes.transition_for_removed_cluster(request)
         if ended := outcomes.transition_for_orphan(request, self.requests.clock_us()):
             return ended  # before any lookup, so that an outage cannot keep the cluster locked
-        stale = self._approval_error(request) if request.is_unstarted else None
-        return outcomes.transition_for_unstarted(request, stale) if stale else None
-
-    def _approval_error(self, request: Request) -> Text | None:
-        """Return why the approvals are no longer valid. Raise `UserError` if a Slack lookup fails."""
-        if self.workflow.current_requirements(request.plan) != request.requirements:
-            return POLICY_CHANGED
-        votes = request.votes_for(Verdict.APPROVE)
-        accounts = [request.requester, *(vote.account for vote in votes)]
-        glass_group = self.glass_group if request.is_break_glass else ""
-        look_up_user = self.look_up(request, accounts, glass_group) if self.look_up else self.users.look_up_user
-        requester = look_up_user(request.requester)
-        if why := requester_error(request, requester, self.workflow):
-            return why
-        voters = [look_up_user(vote.account) for vote in votes]
-        if request.is_break_glass:  # Check the Slack voter, since the request may come from the shell.
-            may = lambda who: who.is_member and self.glass_group in who.groups and can_view(who, request.requirements)  # noqa: E731 - one use
-            return None if check_membership(may, voters[-1]) else NO_LONGER.format(name=voters[-1].name)
-        if has_enough_approvers(request, voters):
+        if not request.is_unstarted:
             return None
-        gone = [who.name for who in voters if not (who.is_member and can_view(who, request.requirements))]
-        if gone:
-            return NO_LONGER.format(name=", ".join(gone))
-        return NOT_ENOUGH.format(names=", ".join(vote.name for vote in votes))
+        stale = approval_error(request.parent or request, self.workflow, self.users, self.look_up, self.glass_group)
+        return outcomes.transition_for_unstarted(request, stale) if stale else None
 
     def _claim(self, request: Request) -> Request:
         """Claim the request. Raise `ClusterBusyError` if its cluster is locked, or `UserError` if it is too early."""
+        # A child's predecessors have ended, so they need no lock.
+        earlier = self.requests.children(request.parent_id)[: request.position] if request.parent else []
 
         def edit(current: Request, at_us: int) -> RequestUpdate | None:
             if current.state not in {State.APPROVED, State.RUNNING} or not _holds_claim(current, request):
@@ -178,6 +191,9 @@ class Runner:
                 return RequestUpdate(moved=outcomes.transition_for_unstarted(current, NOT_RUN, Trigger.EXPIRE))
             if current.is_unstarted and not _may_start(current, at_us):
                 raise UserError(NOT_YET)
+            parent = current.parent if current.is_unstarted else None
+            if parent and (why := scope_error(parent, current.plan, earlier, at_us)):
+                return RequestUpdate(moved=outcomes.transition_for_unstarted(current, why))
             return RequestUpdate(
                 moved=Transition(Trigger.CLAIM, fields={"fence": current.fence + 1, "owner": self.owner})
             )
@@ -415,7 +431,8 @@ def recheck_pending(
     with suppress(ShutdownRequestedError):
         for request in requests.find({State.PENDING}, cluster=cluster, limit=MAX_RECHECKED):
             sleep(0)
-            _try_recheck(requests, workflow, request)
+            if not request.is_rollout:  # its scope allows for drift, and is checked node by node
+                _try_recheck(requests, workflow, request)
 
 
 def _try_recheck(repository: RequestRepository, processor: CommandProcessor, request: Request) -> None:
@@ -492,12 +509,11 @@ def _never_started(request: Request, number: int, reason: UserError) -> Text:
 
 def _may_start(request: Request, at_us: int) -> bool:
     """Check the cooldown and the allowed hours. Break-glass ignores the hours."""
-    within = request.is_break_glass or all(is_within(hours, at_us) for hours in request.requirements.hours)
+    windows = request.requirements.start_hours if request.parent_id else request.requirements.hours
+    within = request.is_break_glass or all(is_within(hours, at_us) for hours in windows)
     return within and at_us >= (request.not_before_us or 0)
 
 
-NO_LONGER = Text("Approver {name} is no longer authorized. Submit a new request.")
-NOT_ENOUGH = Text("The approvals ({names}) no longer satisfy the policy. Submit a new request.")
 RECHECKING = Text("Verifying the plan before it runs. {notice}")
 NOT_YET = Text("Waiting for the scheduled time")
 NEVER_STARTED = Text("{node} does not respond, so this step was never started: {why}")

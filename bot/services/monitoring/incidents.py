@@ -128,8 +128,8 @@ def expected_issues(plans: Collection[Plan]) -> frozenset[str]:
     stopped = {
         f"{OFF} {plan.preconditions['node']}" for plan in plans if (plan.action, plan.verb) == ("corosync", "stop")
     }
-    # A plan that disrupts a node predicts the votes during its absence, not afterwards.
-    lasting = [plan for plan in plans if not any(step.disrupts for step in plan.steps)]
+    # A rollout, or a plan that disrupts a node, predicts the votes during the absence, not afterwards.
+    lasting = [plan for plan in plans if not (plan.scope or plan.parent or any(step.disrupts for step in plan.steps))]
     margins = {MARGIN for plan in lasting if predicts_no_margin(plan)}
     return frozenset(stopped | margins)
 

@@ -1,0 +1,64 @@
+"""Decide from the stored rows how a rollout ends."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from bot.approvals.labels import STATE_LABELS
+from bot.approvals.request import Request, State, Transition, Trigger
+from bot.core.i18n import Text
+from bot.core.rollout import EarlierChild
+
+
+def child_outcomes(children: Sequence[Request]) -> list[EarlierChild]:
+    """Return what the scope check needs to know about the children."""
+    return [
+        EarlierChild(number, child.state is State.SUCCEEDED, child.ended_us or 0, skipped=not child.steps)
+        for number, child in enumerate(children)
+    ]
+
+
+def transition_for_children(parent: Request, children: Sequence[Request]) -> Transition | None:
+    """End the rollout after a Stop, or if its last child did not succeed. Call this only while no child runs."""
+    last = children[-1] if children else None
+    if last and last.state in {State.INDETERMINATE, State.RECONCILED}:
+        return Transition(Trigger.FAIL, OUTCOME_UNKNOWN.format(node=node_of(last), id=last.id))
+    if last and last.state is State.FAILED:
+        return _halt_at(last, Trigger.FAIL)
+    if name := parent.stop_by or (last.stop_by if last else ""):
+        return Transition(Trigger.ABORT, STOPPED.format(name=name))
+    if last is None or last.state in {State.APPROVED, State.SUCCEEDED}:
+        return None
+    if last.state is State.EXPIRED:
+        return transition_for_window(node_of(last), None)
+    return _halt_at(last, Trigger.ABORT if last.state in {State.DENIED, State.CANCELLED} else Trigger.FAIL)
+
+
+def transition_for_window(node: str, waited_for: Text | None) -> Transition:
+    """End a rollout whose window closed before `node` could start."""
+    why = WINDOW_ENDED_WAITING.format(node=node, why=waited_for) if waited_for else WINDOW_ENDED.format(node=node)
+    return Transition(Trigger.EXPIRE, why)
+
+
+def transition_for_lapsed_approval(children: Sequence[Request], why: Text) -> Transition:
+    """End a rollout whose approval no longer holds: supersede it before its first node, halt it afterwards."""
+    return Transition(Trigger.FAIL if children else Trigger.SUPERSEDE, why)
+
+
+def node_of(child: Request) -> str:
+    return child.plan.parent.effects.node if child.plan.parent else child.id
+
+
+def _halt_at(child: Request, trigger: Trigger) -> Transition:
+    return Transition(trigger, AT_NODE.format(node=node_of(child), why=child.why or STATE_LABELS[child.state]))
+
+
+AT_NODE = Text("{node} did not finish. {why}")
+OUTCOME_UNKNOWN = Text(
+    "The outcome on {node} is unknown (request {id}). Confirming it unlocks the cluster, but does not resume the "
+    "rollout."
+)
+GAVE_WAY = Text("Request {id} took priority on the cluster, so no further node was started")
+STOPPED = Text("Stopped by {name}")
+WINDOW_ENDED = Text("The time window ended before {node} could start")
+WINDOW_ENDED_WAITING = Text("The time window ended before {node} could start. {why}")

@@ -1,0 +1,321 @@
+"""Activate approved rollouts and advance them, one node at a time.
+
+Progress is read from the stored children on every pass, so any replica can continue after a restart. Nodes and Slack
+are queried outside any lock, and a conclusion is stored only if the rollout has not changed meanwhile.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+from functools import partial
+from typing import TypeVar
+
+import structlog
+
+from bot.approvals import rollout_outcomes
+from bot.approvals.integrity import integrity_error
+from bot.approvals.messages import OutboundMessage
+from bot.approvals.repository import BOT, ClusterBusyError, NewChild, RequestRepository, RequestUpdate, request_event
+from bot.approvals.request import Request, State, Transition, Trigger
+from bot.commands.planner import POLICY_CHANGED
+from bot.commands.processor import CommandProcessor
+from bot.commands.verdicts import Halt, Ready, Skip, Wait
+from bot.core.events import EventType
+from bot.core.i18n import Text, UserError
+from bot.core.plan import Plan
+from bot.core.rollout import PLANNER_VERSION, Scope, soak_ends_us
+from bot.core.scope_check import PLANNER_CHANGED
+from bot.core.time_windows import is_within
+from bot.core.units import MINUTE_US, SECOND_US
+from bot.services.approval_service import LookupFactory, UserDirectory
+from bot.services.execution.authorization import approval_error
+from bot.services.execution.children import FreshPlans, competing_request, scope_error
+
+log = structlog.get_logger()
+T = TypeVar("T")
+INTERVAL_S = 1.0
+RETRY_US = 30 * SECOND_US  # between attempts while a rollout waits
+RECHECK_AHEAD_US = 60 * MINUTE_US
+_RECHECK_PATIENCE_US = 5 * MINUTE_US  # before the requester is told that the recheck got no answer
+_SOAK_PATIENCE_US = 15 * MINUTE_US  # for the last node's soak check, once the window has ended
+_MAX_OPEN = 1_000
+
+RecheckRenderer = Callable[[Request, Sequence[Text]], tuple[OutboundMessage, ...]]
+"""Render the reminder before the start, given the reasons why the rollout would fail."""
+
+
+@dataclass(frozen=True)
+class _Rollout:
+    """An active rollout as one pass sees it."""
+
+    parent: Request
+    scope: Scope
+    children: Sequence[Request]
+    now_us: int
+
+    @property
+    def until_us(self) -> int:
+        return self.scope.until_us
+
+    @property
+    def is_complete(self) -> bool:
+        """Whether only the last soak is left."""
+        return len(self.children) == len(self.scope.nodes) and self.children[-1].state is State.SUCCEEDED
+
+    @property
+    def begun_us(self) -> int | None:
+        """When the first step on any node started."""
+        return next((child.steps[0].started_us for child in self.children if child.steps), None)
+
+    @property
+    def soak_ends_us(self) -> int:
+        return soak_ends_us(self.scope, rollout_outcomes.child_outcomes(self.children))
+
+    @property
+    def unclaimed(self) -> Request | None:
+        return next((child for child in self.children if child.state is State.APPROVED), None)
+
+
+@dataclass(frozen=True)
+class RolloutService:
+    """The driver of rollouts. It creates children, and leaves their execution to the runner.
+
+    Attributes:
+        fresh: The plans made here, shared with this process's runner.
+        dispatch: Wakes the dispatcher.
+    """
+
+    requests: RequestRepository
+    workflow: CommandProcessor
+    users: UserDirectory
+    new_id: Callable[[], str]
+    render_recheck: RecheckRenderer
+    look_up: LookupFactory | None = None
+    fresh: FreshPlans = field(default_factory=FreshPlans)
+    dispatch: Callable[[], object] = lambda: None
+    # Only to save queries: by parent ID, the time of the next attempt, and the children at a version of the parent.
+    _retry_us: dict[str, int] = field(default_factory=dict, init=False)
+    _children: dict[str, tuple[int, list[Request]]] = field(default_factory=dict, init=False)
+
+    def advance_all(self) -> None:
+        """Take the next step of every rollout, without sleeping."""
+        parents = [one for one in self.requests.find((State.APPROVED, State.ACTIVE), limit=_MAX_OPEN) if one.is_rollout]
+        for cache in (self._retry_us, self._children):
+            for id_ in cache.keys() - {parent.id for parent in parents}:
+                del cache[id_]
+        for parent in sorted(parents, key=lambda one: one.approved_us or 0):
+            try:
+                self._advance(self._activate(parent) if parent.state is State.APPROVED else parent)
+            except UserError as reason:
+                log.info("rollout is waiting", request=parent.id, why=str(reason))
+                self._rest(parent)
+            except Exception:
+                log.exception("cannot advance the rollout", request=parent.id)
+                self._rest(parent)
+
+    def _activate(self, parent: Request) -> Request:
+        try:
+            return self._change(parent, RequestUpdate(moved=Transition(Trigger.ACTIVATE)))
+        except ClusterBusyError:
+            for other in self.requests.find((State.ACTIVE,), cluster=parent.cluster, limit=1):
+                why = ALREADY_ACTIVE.format(id=other.id, cluster=parent.cluster)
+                return self._change(parent, RequestUpdate(moved=Transition(Trigger.SUPERSEDE, why)))
+            return parent
+
+    def _advance(self, parent: Request) -> None:
+        if parent.state is not State.ACTIVE or parent.plan.scope is None or self._has_running_child(parent):
+            return
+        rollout = _Rollout(parent, parent.plan.scope, self._load_children(parent), self.requests.clock_us())
+        if any(child.state is State.RUNNING for child in rollout.children):  # claimed a moment ago
+            return
+        match self._stored_outcome(rollout) or self._next_step(rollout):
+            case Transition() as ending:
+                self._change(parent, RequestUpdate(moved=ending))
+            case Wait(why):
+                self._rest(parent)
+                self._record_wait(parent, why)
+            case Ready(plan) | Skip(plan):
+                self._add_child(rollout, plan)
+
+    def _has_running_child(self, parent: Request) -> bool:
+        running = self.requests.find((State.RUNNING,), cluster=parent.cluster, limit=1)
+        return any(request.parent_id == parent.id for request in running)
+
+    def _load_children(self, parent: Request) -> list[Request]:
+        version, children = self._children.get(parent.id, (None, []))
+        if version != parent.version:  # every change of a child raises it
+            children = self.requests.children(parent.id)
+            self._children[parent.id] = (parent.version, children)
+        return children
+
+    def _stored_outcome(self, rollout: _Rollout) -> Transition | None:
+        """Return an end that follows from the database and the configuration alone."""
+        parent, children = rollout.parent, rollout.children
+        if ending := rollout_outcomes.transition_for_children(parent, children):
+            return ending
+        if rollout.is_complete:
+            return None
+        if self.workflow.current_requirements(parent.plan) != parent.requirements:
+            return rollout_outcomes.transition_for_lapsed_approval(children, POLICY_CHANGED)
+        if rollout.scope.planner_version != PLANNER_VERSION:
+            return rollout_outcomes.transition_for_lapsed_approval(children, PLANNER_CHANGED)
+        if rollout.begun_us is not None and (other := self._intervening(rollout, rollout.begun_us)):
+            return Transition(Trigger.FAIL, rollout_outcomes.GAVE_WAY.format(id=other))
+        return None
+
+    def _intervening(self, rollout: _Rollout, since_us: int) -> str:
+        """Return the ID of another request that is due on the cluster, or has run there since `since_us`."""
+        cluster, own = rollout.parent.cluster, rollout.children[-1].id if rollout.children else ""
+        # In this order, so that a run that ends between the two queries is not missed.
+        return competing_request(self.requests, cluster, own) or next(
+            (request.id for request in self.requests.ran_since(cluster, since_us)), ""
+        )
+
+    def _next_step(self, rollout: _Rollout) -> Transition | Ready | Skip | Wait | None:
+        parent, now_us = rollout.parent, rollout.now_us
+        if rollout.unclaimed or now_us < rollout.soak_ends_us:
+            return None
+        if now_us < (parent.not_before_us or 0):
+            self._recheck_if_due(rollout)
+            return None
+        if now_us >= rollout.until_us and not rollout.is_complete:
+            return self._expire(rollout)
+        if now_us < self._retry_us.get(parent.id, 0):
+            return None
+        return self._finish(rollout) if rollout.is_complete else self._prepare_child(rollout)
+
+    def _expire(self, rollout: _Rollout) -> Transition:
+        """End the rollout with its window, unless the last node failed its soak, which matters more."""
+        if isinstance(verdict := self._check_soak(rollout), Halt):
+            return Transition(Trigger.FAIL, verdict.why)
+        node = rollout.scope.nodes[len(rollout.children)].node
+        return rollout_outcomes.transition_for_window(node, rollout.parent.why)
+
+    def _finish(self, rollout: _Rollout) -> Transition | Wait:
+        other = competing_request(self.requests, rollout.parent.cluster)
+        verdict = Wait(BEHIND.format(id=other)) if other else self._check_soak(rollout)
+        if verdict is None:
+            return Transition(Trigger.SUCCEED, FINISHED)
+        if isinstance(verdict, Halt):
+            return Transition(Trigger.FAIL, verdict.why)
+        is_overdue = rollout.now_us >= max(rollout.until_us, rollout.soak_ends_us + _SOAK_PATIENCE_US)
+        return Transition(Trigger.FAIL, SOAK_UNCONFIRMED.format(why=verdict.why)) if is_overdue else verdict
+
+    def _prepare_child(self, rollout: _Rollout) -> Transition | Ready | Skip | Wait:
+        parent = rollout.parent
+        hours = parent.requirements.start_hours
+        if not all(is_within(window, rollout.now_us) for window in hours):
+            return Wait(OUTSIDE_HOURS.format(hours=" · ".join(hours)))
+        if other := competing_request(self.requests, parent.cluster):
+            return Wait(BEHIND.format(id=other))
+        match self._check_approval(rollout):
+            case Halt(why):
+                return rollout_outcomes.transition_for_lapsed_approval(rollout.children, why)
+            case Wait() as waiting:
+                return waiting
+        plan = partial(self.workflow.plan_child, parent.plan, parent.id, len(rollout.children), parent.requirements)
+        verdict = self._check_soak(rollout) or _or_wait(parent, plan)
+        if other := self._intervening(rollout, rollout.now_us):  # the facts may predate its changes
+            return Wait(BEHIND.format(id=other))
+        return Transition(Trigger.FAIL, verdict.why) if isinstance(verdict, Halt) else verdict
+
+    def _check_approval(self, rollout: _Rollout) -> Halt | Wait | None:
+        parent = rollout.parent
+
+        def check() -> Halt | None:
+            events = self.requests.events(parent.id)
+            why = integrity_error(parent, events)
+            for last in rollout.children[-1:]:  # the next node starts on the strength of its success
+                why = why or integrity_error(last, self.requests.events(last.id), events)
+            why = why or approval_error(parent, self.workflow, self.users, self.look_up)
+            return Halt(why) if why else None
+
+        return _or_wait(parent, check)
+
+    def _check_soak(self, rollout: _Rollout) -> Halt | Wait | None:
+        """Check the node that ran last. If a skip follows it, it has passed already."""
+        if not (rollout.children and rollout.children[-1].steps):
+            return None
+        child = rollout.children[-1]
+        boot_id = child.steps[-1].boot_id  # the last step runs on the node, after any reboot
+        return _or_wait(rollout.parent, partial(self.workflow.check_soak, child.plan, boot_id))
+
+    def _add_child(self, rollout: _Rollout, plan: Plan) -> None:
+        errors: list[Text] = []
+
+        def build(parent: Request, children: Sequence[Request], at_us: int) -> NewChild | None:
+            if len(children) != len(rollout.children) or at_us >= rollout.until_us:
+                return None
+            if why := scope_error(parent, plan, children, at_us):
+                errors.append(why)
+                return None
+            self.fresh.add(plan, at_us)
+            return NewChild(self.new_id(), plan, rollout.until_us)
+
+        parent = self._record_wait(rollout.parent, None)
+        try:
+            child = self.requests.add_child(parent.id, build)
+        except ClusterBusyError:  # a skip, while another request runs; the next pass sees it
+            return
+        if child:
+            self.dispatch()
+        elif errors:
+            self._change(parent, RequestUpdate(moved=Transition(Trigger.FAIL, errors[0])))
+
+    def _recheck_if_due(self, rollout: _Rollout) -> None:
+        """Check a scheduled rollout once before its start, unless it was planned within that last hour."""
+        parent = rollout.parent
+        due_us = (parent.not_before_us or 0) - RECHECK_AHEAD_US
+        if not parent.created_us < due_us <= rollout.now_us or rollout.now_us < self._retry_us.get(parent.id, 0):
+            return
+        self._rest(parent)
+        if any(event.kind == EventType.REQUEST_RECHECKED for event in self.requests.events(parent.id)):
+            return
+        recheck = partial(self.workflow.recheck_rollout, parent.plan, parent.requirements)
+        verdict = self._check_approval(rollout) or _or_wait(parent, recheck)
+        if isinstance(verdict, Wait) and rollout.now_us < due_us + _RECHECK_PATIENCE_US:
+            return
+        outcome = "ok" if verdict is None else "would_fail" if isinstance(verdict, Halt) else "unknown"
+        problems = [] if verdict is None else [verdict.why]
+        seen = problems[0].render("en") if problems else None
+        event = request_event(parent, EventType.REQUEST_RECHECKED, BOT, outcome, seen=seen)
+        self._change(parent, RequestUpdate(events=(event,), messages=self.render_recheck(parent, problems)))
+
+    def _record_wait(self, parent: Request, why: Text | None) -> Request:
+        """Store what the rollout waits for, if that has changed."""
+        if (why and why.render("en")) == (parent.why and parent.why.render("en")):
+            return parent
+        event = request_event(parent, EventType.REQUEST_WAITING, BOT, "waiting" if why else "continuing")
+        return self._change(parent, RequestUpdate(fields={"why": why}, events=(event,)))
+
+    def _rest(self, parent: Request) -> None:
+        now_us, start_us = self.requests.clock_us(), parent.not_before_us or 0
+        self._retry_us[parent.id] = min(now_us + RETRY_US, start_us) if now_us < start_us else now_us + RETRY_US
+
+    def _change(self, seen: Request, update: RequestUpdate) -> Request:
+        """Apply the update unless the rollout or one of its children has changed since it was read."""
+        return self.requests.change(
+            seen.id, lambda current, _at_us: update if current.version == seen.version else None
+        )
+
+
+def _or_wait(parent: Request, query: Callable[[], T]) -> T | Wait:
+    """Run a query of Slack or the nodes. If it fails, the rollout waits, and so ends with its window at the latest."""
+    try:
+        return query()
+    except UserError as reason:
+        return Wait(reason.text)
+    except Exception:
+        log.exception("cannot check the rollout", request=parent.id)
+        return Wait(INTERNAL_ERROR)
+
+
+ALREADY_ACTIVE = Text(
+    "Rollout {id} is already scheduled or running on {cluster}. Stop it or let it finish, then submit this one again."
+)
+BEHIND = Text("Request {id} has the cluster first")
+OUTSIDE_HOURS = Text("The policy allows a node to start only during: {hours}")
+SOAK_UNCONFIRMED = Text("The last node could not be confirmed healthy after its soak. {why}")
+FINISHED = Text("All nodes are done")
+INTERNAL_ERROR = Text("A check failed with an internal error. See the bot's log.")
