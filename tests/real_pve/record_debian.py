@@ -1,6 +1,7 @@
 """Records the reads that only involve Debian's programs. Run as root: `python -m tests.real_pve.record_debian`."""
 
 import json
+import tempfile
 from pathlib import Path
 
 from bot.cluster.corosync.conf_test import Candidate, ConfTest
@@ -18,8 +19,10 @@ from bot.cluster.host.ssh_trust import SshTrust
 from bot.cluster.host.udp_sockets import UdpSockets
 from bot.cluster.links import failover_test
 from bot.cluster.links.failover_test import NftTables, RevertTimer
+from bot.cluster.packages.transaction import PinnedUpgrade
 from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceLog
 from bot.cluster.quorum.qnetd import Qnetd, QnetdCertificates
+from tests.cluster.packages.test_pinned import APPROVED, NEWER, Apt
 from tests.contract import backends
 from tests.contract.scenarios import PAIR
 from tests.lab.lab import Lab
@@ -45,6 +48,17 @@ def record(lab):
     for fact, argv in reads.items():
         done = lab.exec("qnetd" if fact in {Qnetd, QnetdCertificates} else "pve01", *argv)
         yield fact.__name__, {"argv": argv, "exit": done.returncode, "stdout": done.stdout, "stderr": done.stderr}
+    yield PinnedUpgrade.__name__, record_pinned()
+
+
+def record_pinned():
+    with tempfile.TemporaryDirectory() as root:
+        apt = Apt(Path(root))
+        apt.publish(APPROVED)
+        argv = PinnedUpgrade.argv(apt.pending().changes)
+        apt.publish([*APPROVED, *NEWER])
+        done = apt.run(argv)
+    return {"argv": argv, "exit": done.exit, "stdout": done.stdout, "stderr": done.stderr}
 
 
 if __name__ == "__main__":
