@@ -11,7 +11,7 @@ import structlog
 from slack_sdk.web.async_client import AsyncWebClient
 
 from bot.approvals.queue import find_predecessor
-from bot.approvals.repository import Card, CardRepository, CorruptRequestError, RequestRepository
+from bot.approvals.repository import Card, CardRepository, CorruptRequestError, QueueEntry, RequestRepository
 from bot.approvals.request import Request, State
 from bot.core.action import Finding, Severity
 from bot.core.errors import BotError
@@ -37,7 +37,8 @@ POLL_S = 0.5
 MAX_CONCURRENT = 20
 RECHECK_US = 60 * SECOND_US
 # These cards can change while their request does not: what it waits for, and who settles an unknown outcome.
-RECHECKED = frozenset({State.APPROVED, State.INDETERMINATE})
+RECHECKED = frozenset({State.APPROVED, State.ACTIVE, State.INDETERMINATE})
+_IN_PROGRESS = frozenset({State.RUNNING, State.ACTIVE})
 POSTPONE_US, POSTPONE_COPY_US = 2 * SECOND_US, 10 * SECOND_US
 INVITATION_S = 10  # between attempts in a channel that is closed to the bot
 REPORT_AT_ATTEMPT = 4  # a transient error has lasted 15 s by then
@@ -168,8 +169,23 @@ class CardSync:
         with suppress(UserError):  # on failure, show the original approvers
             request = self.today(request)
         return render_card(
-            request, self.now_us(), self._language(card.place), has_glass=self.has_glass, ahead=waits_for
+            request,
+            self.now_us(),
+            self._language(card.place),
+            has_glass=self.has_glass,
+            ahead=waits_for,
+            children=self.requests.children(request.id) if request.plan.scope else (),
+            rollout_ahead=self._rollout_of(waits_for),
         )
+
+    def _rollout_of(self, ahead: QueueEntry | None) -> Request | None:
+        """Return the rollout that can be stopped to free the cluster. An unknown outcome has to be resolved instead."""
+        if ahead is None or ahead.state is State.INDETERMINATE:
+            return None
+        with suppress(CorruptRequestError):
+            child = self.requests.get(ahead.id)
+            return child.parent if child and child.parent and child.parent.is_open else None
+        return None
 
     def _language(self, place: str) -> Language:
         """Return the recipient's language for a direct message, otherwise the configured one."""
@@ -196,12 +212,12 @@ class CardSync:
 
     def _has_room(self, card: Card, request: Request, sent: _Sent | None) -> bool:
         """Share chat.update by priority. A vote or a new state on the channel's card is never held back."""
-        is_running = request.state is State.RUNNING
+        is_running = request.state in _IN_PROGRESS
         if card.drawn == request.version and request.is_open:
             return self._budget.is_below(BACKGROUND_MAX)
         if _is_copy(card, request):
             return self._budget.is_below(BACKGROUND_MAX if is_running else COPY_MAX)
-        is_progress = is_running and sent is not None and sent.state is State.RUNNING
+        is_progress = is_running and sent is not None and sent.state is request.state
         return self._budget.has_room_for_progress or not is_progress
 
     async def _send(self, card: Card, request: Request, rendered: RenderedCard) -> Card:

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from bot.approvals.labels import STATE_LABELS
 from bot.approvals.messages import OutboundMessage
 from bot.approvals.outcomes import describe_outcome
-from bot.approvals.request import Progress, Request, State
+from bot.approvals.request import Progress, Request, State, Verdict
 from bot.approvals.timers import TimerType
 from bot.commands.suggestions import carry_reason_and_ticket
 from bot.core.action import Finding, Report, Severity
@@ -19,6 +19,7 @@ from bot.services.requests_command import PERSON
 from bot.slack.outbound.replies import render_report, split_messages
 from bot.slack.outbound.uploads import build_file_message
 from bot.slack.views import block_kit
+from bot.slack.views.rollout_report import build_report
 
 
 @dataclass(frozen=True)
@@ -37,15 +38,47 @@ class RequestNotices:
 
     def tell(self, request: Request, told: Report) -> tuple[OutboundMessage, ...]:
         """Build the messages of a run's report. If it has an attachment, the attachment's comment is the report."""
+        if _is_routine(request, told):
+            return ()
         if told.attachment:
             language = self.language if told.attachment.channel else self._language_of(request.requester.user)
             return (build_file_message(told.attachment, request.requester.user, language, self.now_us()),)
-        told = carry_reason_and_ticket(told, request.plan.action, request.reason, request.ticket)
-        blocks = render_report(told, self.language, request.cluster)
-        return tuple(
-            block_kit.build_message(_thread_address(request), one, self.now_us())
-            for one in split_messages(blocks, self.language)
-        )
+        return self._build_report(request, told, _thread_address(request), self.language)
+
+    def rollout_ended(
+        self, parent: Request, children: Sequence[Request], places: Sequence[str] = ()
+    ) -> tuple[OutboundMessage, ...]:
+        """Post a rollout's final report. Unless it succeeded, the requester and the approvers get the details."""
+        scope = parent.plan.scope
+        if scope is None or parent.is_open or (parent.state in {State.DENIED, State.CANCELLED} and not children):
+            return self.ended(parent, places)
+        report = build_report(parent, scope, children)
+        here = self.tell(parent, report)
+        if parent.state is State.SUCCEEDED:
+            notice = Finding(report.level, report.headline.with_code("request.outcome"))
+            return (*here, *self._direct_messages(_others(parent, [parent.requester.user]), notice))
+        approvers = [vote.account.user for vote in parent.votes_for(Verdict.APPROVE)]
+        return (*here, *self._direct_reports(parent, replace(report, pairs=()), [parent.requester.user, *approvers]))
+
+    def rollout_rechecked(self, parent: Request, problems: Sequence[Text]) -> tuple[OutboundMessage, ...]:
+        """Report the check before a scheduled start in the thread, and any problem also to the requester."""
+        about = {"words": parent.plan.summary, "id": parent.id, "moment": format_timestamp(parent.not_before_us or 0)}
+        if not problems:
+            return self.tell(parent, Report(Severity.NOTE, STARTS_SOON.format(**about)))
+        findings = tuple(Finding(Severity.WARNING, text.with_code(text.code or "rollout.recheck")) for text in problems)
+        report = Report(Severity.WARNING, WOULD_HALT.format(**about), findings=findings, next=(FIX,))
+        return (*self.tell(parent, report), *self._direct_reports(parent, report, [parent.requester.user]))
+
+    def _direct_reports(self, request: Request, report: Report, persons: Sequence[str]) -> list[OutboundMessage]:
+        users = _others(request, persons)
+        return [one for user in users for one in self._build_report(request, report, user, self._language_of(user))]
+
+    def _build_report(
+        self, request: Request, report: Report, to: str, language: Language
+    ) -> tuple[OutboundMessage, ...]:
+        report = carry_reason_and_ticket(report, request.plan.action, request.reason, request.ticket)
+        blocks = render_report(report, language, request.cluster)
+        return tuple(block_kit.build_message(to, one, self.now_us()) for one in split_messages(blocks, language))
 
     def still(self, request: Request, told: Report) -> tuple[OutboundMessage, ...]:
         """Report that a change is still in effect: in the thread, and to the requester, who may not follow it."""
@@ -75,6 +108,8 @@ class RequestNotices:
         """Report the outcome to the requester, and an unknown outcome also to everyone who can resolve it."""
         if request.is_open and request.state is not State.INDETERMINATE:
             return ()
+        if request.state is not State.INDETERMINATE and _is_reported_by_rollout(request):
+            return ()
         notice = Finding(
             LEVELS.get(request.state, Severity.WARNING), _describe_outcome(request).with_code("request.state-changed")
         )
@@ -86,8 +121,9 @@ class RequestNotices:
         if request.state is State.INDETERMINATE:
             persons += _user_ids(places)
         # A completed run posts its own report in the thread.
-        is_reported = all(step.progress is Progress.DONE for step in request.steps)
-        here = () if is_reported else (self._build_message(f"{request.channel}#{request.id}", notice, self.language),)
+        is_reported = not request.plan.scope and all(step.progress is Progress.DONE for step in request.steps)
+        thread = f"{request.channel}#{request.parent_id or request.id}"
+        here = () if is_reported else (self._build_message(thread, notice, self.language),)
         return (*here, *self._direct_messages(persons, notice))
 
     def alarm(self, request: Request, said: Text) -> tuple[OutboundMessage, ...]:
@@ -113,6 +149,22 @@ class RequestNotices:
         return block_kit.build_message(to, block_kit.finding(notice, language), self.now_us())
 
 
+def _is_reported_by_rollout(request: Request) -> bool:
+    """Return whether this is a child that its rollout's report covers. A run can outlast its rollout."""
+    return request.parent is not None and (request.parent.is_open or not request.may_have_begun)
+
+
+def _is_routine(request: Request, report: Report) -> bool:
+    """Return whether this is a child's success, or its progress before the first step. Neither needs a person."""
+    is_progress = report.level is Severity.NOTE and not request.may_have_begun
+    return _is_reported_by_rollout(request) and (report.level is Severity.GOOD or is_progress)
+
+
+def _others(request: Request, persons: Sequence[str]) -> list[str]:
+    """Return each Slack user once, except the one whose direct messages hold the card, and so the report."""
+    return [user for user in dict.fromkeys(_user_ids(persons)) if user != request.channel]
+
+
 def _summarize(report: Report) -> Finding:
     """Reduce a report to its headline and first next step."""
     return Finding(report.level, report.headline.with_code("request.outcome"), report.next[0] if report.next else None)
@@ -121,7 +173,7 @@ def _summarize(report: Report) -> Finding:
 def _thread_address(request: Request) -> str:
     """Return the outbox address of the card's thread. Direct messages are not threaded."""
     place = request.channel
-    return place if PERSON.fullmatch(place) else f"{place}#{request.id}/{request.requester.user}"
+    return place if PERSON.fullmatch(place) else f"{place}#{request.parent_id or request.id}/{request.requester.user}"
 
 
 def _user_ids(places: Sequence[str]) -> list[str]:
@@ -159,6 +211,9 @@ UNREACHED = Text(
     "Still waiting for approval, expires {moment}; no member of {group} could be reached: {words} ({id})",
     code="request.escalation-failed",
 )
+STARTS_SOON = Text("{words} ({id}) starts {moment}. A fresh check found nothing that would halt it.")
+WOULD_HALT = Text("{words} ({id}) is due to start {moment}, but a fresh check did not pass")
+FIX = Text("Fix this before the start, or cancel the rollout on its card and request it again")
 ALARM = Text(
     "BREAK-GLASS: {name} bypassed approval on {cluster}: {words} ({id}). A review is required.",
     code="request.break-glass",

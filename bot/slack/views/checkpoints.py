@@ -46,8 +46,11 @@ class CheckpointNotices:
     def receipt(self, request: Request, receipt: Receipt) -> tuple[OutboundMessage, ...]:
         """Build a receipt, to be appended to the request's result or, failing that, posted in its thread.
 
-        Either way Slack stores all of it, and `verify_audit.py` needs nothing else to verify it.
+        Either way Slack stores all of it, and `verify_audit.py` needs nothing else to verify it. A rollout gets one
+        receipt, at its end.
         """
+        if request.parent_id:
+            return ()
         blocks = _render_receipt(request.id, receipt.document, self.language)
         message = block_kit.build_message(
             f"{request.channel}#{request.id}/{request.requester.user}", blocks, self.now_us()

@@ -30,6 +30,7 @@ from bot.slack.views.request_summary import (
     request_button,
     requester_rows,
 )
+from bot.slack.views.rollout_card import render_scope
 
 
 @dataclass(frozen=True)
@@ -173,7 +174,7 @@ def _approval_blocks(request: Request, language: Language) -> list[Json]:
     button = request_button(request, f"form/{PLAN}", TITLES[PLAN].render(language))
     sections = (
         [*block_kit.title(plan.summary, language), *block_kit.pairs(tuple(requester_rows(request)), language)],
-        render_risks(plan, language),
+        [*render_scope(plan, language), *render_risks(plan, language)],
         [*render_diff(plan, language), *render_effects(plan, language)],
         render_steps(plan, language, fold_above=_UNFOLDED_STEPS),
         [*render_notes(plan, language), *render_packages(plan, language)],
@@ -189,7 +190,7 @@ def _full_plan_blocks(request: Request, language: Language) -> list[Json]:
         (REQUEST, f"{request.id} · /pve-cluster {plan.line}"),
         *requester_rows(request),
         (CREATED, f"{format_timestamp(request.created_us)} · {request.requester}"),
-        (EXECUTE, _within(request.requirements.execute_within_s)),
+        *([] if plan.scope else [(EXECUTE, _within(request.requirements.execute_within_s))]),
         (HASH, request.plan_hash),
     )
     header = [

@@ -13,6 +13,7 @@ from bot.core.i18n import Language, Text, verbatim
 from bot.core.plan import Plan
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block
+from bot.slack.views.rollout_card import render_scope, render_whole_scope
 
 STYLED_STEPS_MAX = 100  # with more steps, the JSON of styled headings would take too much of a modal's size limit
 
@@ -25,7 +26,7 @@ def plan_text(plan: Plan, language: Language) -> str:
 def render_plan(plan: Plan, language: Language) -> list[Block]:
     """Render the full plan, with findings and consequences ahead of the long scripts and the packages."""
     plan = replace(plan, steps=abridge_packages(plan))
-    blocks = _overview(plan, language)
+    blocks = [*_overview(plan, language), *render_whole_scope(plan, language)]
     packages = [block for listed in format_packages(plan) for block in block_kit.code(listed, language)]
     if len(plan.steps) > STYLED_STEPS_MAX:
         return block_kit.merge_rich_text([*blocks, *_render_compact_steps(plan, language), *packages])
@@ -52,7 +53,7 @@ def render_preconditions(plan: Plan, language: Language) -> list[Block]:
 
 
 def _overview(plan: Plan, language: Language) -> list[Block]:
-    blocks: list[Block] = []
+    blocks = render_scope(plan, language)
     for found in plan.findings:
         blocks += block_kit.finding(found, language)
     if plan.before and plan.after:

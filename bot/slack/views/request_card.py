@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from html import unescape
 
-from bot.approvals.labels import STATE_ICONS, STATE_LABELS
+from bot.approvals.labels import STATE_LABELS
 from bot.approvals.messages import InteractionType
 from bot.approvals.outcomes import describe_outcome
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import REVIEW_WAIVED, Progress, Request, State, StepRun, Verdict
 from bot.approvals.requirements import describe_approvers, missing_approvals
 from bot.commands.plan_summary import group_steps
+from bot.commands.rollout_status import is_scheduled, label_state
 from bot.core.action import Cell, Finding, Severity
 from bot.core.i18n import Language, Text
 from bot.core.identity import MembershipStatus, User
@@ -32,6 +33,7 @@ from bot.slack.views.request_summary import (
     length,
     render_diff,
     render_effects,
+    render_first_risks,
     render_lasting_risks,
     render_notes,
     render_reference,
@@ -41,6 +43,7 @@ from bot.slack.views.request_summary import (
     request_button,
     requester_rows,
 )
+from bot.slack.views.rollout_card import activity_rows, render_downtime, render_nodes, render_scope
 
 TARGET_LENGTH = 1_100  # characters, without the buttons; notes are shown only while the card stays below it
 PHASED_LENGTH = 1_650  # the card of a plan with phases shows commands only while it stays below this
@@ -49,15 +52,27 @@ CARD_OUTPUT_MAX, CARD_STEPS_MAX = 400, 2  # the full plan shows more
 _AFTER_RUN = frozenset({State.SUCCEEDED, State.FAILED, State.ABORTED, State.INDETERMINATE, State.RECONCILED})
 
 
-def render_header(request: Request, now_us: int, language: Language, ahead: QueueEntry | None = None) -> list[Block]:
+def render_header(
+    request: Request,
+    now_us: int,
+    language: Language,
+    ahead: QueueEntry | None = None,
+    *,
+    children: Sequence[Request] = (),
+    rollout_ahead: Request | None = None,
+) -> list[Block]:
     """Render the rows above the plan. `ahead` is the request that an approved one is queued behind."""
-    title = TITLE.format(mark=STATE_ICONS[request.state], state=STATE_LABELS[request.state], words=request.plan.summary)
+    mark, state = label_state(request, now_us)
+    title = TITLE.format(mark=mark, state=state, words=request.plan.summary)
     rows = requester_rows(request)
-    rows += [(OUTCOME, outcome)] if (outcome := describe_outcome(request)) else []
+    rows += [(PART_OF, request.parent_id)] if request.parent_id else []
+    outcome = None if request.state is State.ACTIVE else describe_outcome(request)
+    rows += [(OUTCOME, outcome)] if outcome else []
     rows += [
+        *activity_rows(request, children, now_us),
         *_running_rows(request),
         *_timeout_rows(request, now_us),
-        *_queue_rows(ahead),
+        *([(WAITS_FOR, BEHIND_ROLLOUT.format(id=rollout_ahead.id))] if rollout_ahead else _queue_rows(ahead)),
         *_deadlines(request, now_us),
         *_break_glass_rows(request),
         *_investigation_rows(request),
@@ -65,12 +80,11 @@ def render_header(request: Request, now_us: int, language: Language, ahead: Queu
     return block_kit.merge_rich_text([*block_kit.title(title, language), *block_kit.pairs(tuple(rows), language)])
 
 
-def summary(request: Request, language: Language) -> str:
+def summary(request: Request, language: Language, now_us: int | None = None) -> str:
     """Return the escaped notification text: change, state, cluster, requester and deadline."""
     words = shorten(block_kit.escape(request.plan.summary.render(language)), 110)
-    title = TITLE.format(mark=STATE_ICONS[request.state], state=STATE_LABELS[request.state], words=words).render(
-        language
-    )
+    mark, state = label_state(request, now_us)
+    title = TITLE.format(mark=mark, state=state, words=words).render(language)
     facts = [request.cluster, shorten(block_kit.escape(request.name), 30), request.id]
     if request.state is State.PENDING:
         facts.append(REVIEW_BY.format(moment=format_timestamp(request.approve_by_us)).render(language))
@@ -104,7 +118,7 @@ def still_needed(request: Request) -> Text | None:
 def _deadlines(request: Request, now_us: int) -> list[tuple[Text, Cell]]:
     if request.state is State.PENDING:
         return [(APPROVE_BY, format_timestamp(request.approve_by_us)), *_hours(request)]
-    if request.state is State.APPROVED and request.execute_by_us:
+    if request.state is State.APPROVED and request.execute_by_us and not request.plan.scope:
         waits = (request.not_before_us or 0) > now_us
         begins = [(NOT_BEFORE, format_timestamp(request.not_before_us or 0))] if waits else []
         return [*begins, (EXECUTE_BY, format_timestamp(request.execute_by_us)), *_hours(request)]
@@ -197,6 +211,8 @@ OVERDUE_SINCE = Text("Overdue since")
 WAITS_FOR = Text("Queued behind")
 WAITS = Text("request {id}, {state}")
 WAITS_TO_SETTLE = Text("request {id}, {state}. Resolve it first: /pve-cluster requests {id}")
+BEHIND_ROLLOUT = Text("one node's run in rollout {id}. Wait for that node, or stop the rollout")
+PART_OF = Text("Part of rollout")
 LOCKED = Text("Locked")
 CLUSTER_LOCKED = Text("no other change can run on this cluster until the outcome is confirmed below")
 LOOK_AT = Text("Check")
@@ -225,17 +241,28 @@ class RenderedCard:
 
 
 def render_card(
-    request: Request, now_us: int, language: Language, *, has_glass: bool = False, ahead: QueueEntry | None = None
+    request: Request,
+    now_us: int,
+    language: Language,
+    *,
+    has_glass: bool = False,
+    ahead: QueueEntry | None = None,
+    children: Sequence[Request] = (),
+    rollout_ahead: Request | None = None,
 ) -> RenderedCard:
     """Render a card. `ahead` is the request that this one is queued behind.
 
-    One click approves only a short plan whose steps are all on the card.
+    One click approves only a short plan whose steps are all on the card. `children` are those of a rollout, and
+    `rollout_ahead` is the rollout that `ahead` belongs to.
     """
     plan = request.plan
-    top, bottom = render_header(request, now_us, language, ahead), render_footer(request, language)
+    top = render_header(request, now_us, language, ahead, children=children, rollout_ahead=rollout_ahead)
+    bottom = render_footer(request, language)
     top += [] if fits_in_modal(request) else block_kit.finding(Finding(Severity.BAD, TOO_LONG), language)
     used, has_phases = length([*top, *bottom]), bool(find_phases(plan))
-    if request.state in _AFTER_RUN and plan.steps:  # the warnings of an audit export, which has none, remain true
+    if plan.scope:
+        body = _render_rollout_body(request, children, language, PHASED_LENGTH - used)
+    elif request.state in _AFTER_RUN and plan.steps:  # the warnings of an audit export, which has none, remain true
         body = _render_finished_body(request, language)
     elif has_phases:
         body = _render_phased_body(request, language, PHASED_LENGTH - used)
@@ -244,11 +271,31 @@ def render_card(
     # Depends only on the plan, so the card stays consistent in every state.
     is_short = _fits(render_plan(plan, language))
     is_complete = is_short and _fits(body) and not any(group.is_abridged for group in group_steps(plan))
-    buttons = render_buttons(request, language, is_short=is_complete and not has_phases, has_glass=has_glass)
+    buttons = render_buttons(
+        request, language, is_short=is_complete and not has_phases, has_glass=has_glass, now_us=now_us
+    )
     if not _fits(body):
         body = [] if request.state in _AFTER_RUN else _render_oversized(plan, language)
     shown = [*top, *body, *bottom]
-    return _assemble(summary(request, language), shown, buttons, "" if is_short else plan_text(plan, language))
+    card = _assemble(summary(request, language, now_us), shown, buttons, "" if is_short else plan_text(plan, language))
+    if rollout_ahead and not rollout_ahead.stop_by:  # in a row of its own, where its action ID is unique
+        stop = request_button(rollout_ahead, InteractionType.STOP, STOP_ROLLOUT.render(language), "danger")
+        card.blocks.append({"type": "actions", "elements": [stop]})
+    return card
+
+
+def _render_rollout_body(request: Request, children: Sequence[Request], language: Language, room: int) -> list[Block]:
+    """Render the scope and risks until the first node starts, and from then on the nodes' progress."""
+    plan = request.plan
+    if plan.scope and children:
+        downtime = render_downtime(plan, language) if request.is_open else []
+        nodes = render_nodes(request, plan.scope, children, language)
+        return block_kit.merge_rich_text([*nodes, *downtime, *render_lasting_risks(plan, language)])
+    scope, effects = render_scope(plan, language), render_effects(plan, language)
+    room -= length([*scope, *effects])
+    risks = render_first_risks(plan, language, room)
+    notes = render_notes(plan, language, (room - length(risks)) // 2) if request.state is State.PENDING else []
+    return block_kit.merge_rich_text([*scope, *risks, *notes, *effects])
 
 
 def _render_body(request: Request, language: Language, room: int) -> list[Block]:
@@ -311,7 +358,9 @@ def _fits(plan: list[Block]) -> bool:
 
 def _render_oversized(plan: Plan, language: Language) -> list[Block]:
     """Render what Slack has room for, risks first, below a warning that the rest is in the approval form."""
-    blocks = block_kit.merge_rich_text([*render_risks(plan, language), *render_effects(plan, language)])
+    blocks = block_kit.merge_rich_text(
+        [*render_scope(plan, language), *render_risks(plan, language), *render_effects(plan, language)]
+    )
     while not _fits(blocks):
         blocks.pop()
     return [*block_kit.finding(Finding(Severity.WARNING, IN_FILE), language), *blocks]
@@ -322,9 +371,19 @@ def _assemble(text: str, shown: list[Block], buttons: list[Object], plan_file: s
     return RenderedCard(text, blocks, plan_file)
 
 
-def render_buttons(request: Request, language: Language, *, is_short: bool, has_glass: bool) -> list[Object]:
+def render_buttons(
+    request: Request, language: Language, *, is_short: bool, has_glass: bool, now_us: int | None = None
+) -> list[Object]:
     """Render the buttons for the current state. `is_short` allows approval without the form."""
     buttons: list[tuple[str, Text, str]] = list(_BUTTONS_BY_STATE.get(request.state, ()))
+    if request.plan.scope or request.parent_id:
+        # A rollout's line has times that have passed and nodes that are done. Its report offers the rest.
+        buttons = [button for button in buttons if button != ASK_AGAIN]
+        is_short = has_glass = False
+    if request.state is State.ACTIVE:
+        may_cancel = now_us is None or is_scheduled(request, now_us)
+        buttons = [] if request.stop_by else [(InteractionType.STOP, STOP_ROLLOUT, "danger")]
+        buttons += [CANCEL] if may_cancel else []
     if request.stops_at_once:
         buttons = [(InteractionType.STOP, STOP_NOW, "danger")]
     if request.state is State.PENDING and fits_in_modal(request):
@@ -354,15 +413,17 @@ FULL_PLAN = Text("Full plan")
 BREAK_GLASS = Text("Break-glass…")
 REVIEWED = Text("Mark as reviewed")
 STOP_NOW = Text("Stop now")
+STOP_ROLLOUT = Text("Stop the rollout")
+CANCEL = (InteractionType.CANCEL, Text("Cancel my request"), "")
 ASK_AGAIN = ("again", Text("Request again"), "")
 _BUTTONS_BY_STATE: Mapping[State, tuple[tuple[str, Text, str], ...]] = {
     State.PENDING: (
         (InteractionType.DENY, Text("Deny"), "danger"),
-        (InteractionType.CANCEL, Text("Cancel my request"), ""),
+        CANCEL,
     ),
     State.APPROVED: (
         (InteractionType.STOP, Text("Stop"), "danger"),
-        (InteractionType.CANCEL, Text("Cancel my request"), ""),
+        CANCEL,
     ),
     State.RUNNING: ((InteractionType.STOP, Text("Stop before the next step"), "danger"),),
     State.DENIED: (("form/explain", Text("Add a reason…"), ""),),

@@ -73,11 +73,28 @@ def requester_rows(request: Request) -> list[tuple[Text, Cell]]:
 
 def render_risks(plan: Plan, language: Language, *, is_crowded: bool = False) -> list[Block]:
     """Render every risk, then the cautions. Overrides come first, then the worst."""
-    risks = [finding for level in RISKS for finding in fold_findings(plan, level, language)]
-    risks.sort(key=lambda risk: not risk.override)
-    risks += [note for note in fold_findings(plan, Severity.NOTE, language) if note.code in CAUTIONS]
+    risks = _list_risks(plan, language)
     shown = (replace(risk, fix=None) if is_crowded and risk.code in OPTIONAL_ADVICE else risk for risk in risks)
     return [block for risk in shown for block in _render_risk(risk, language)]
+
+
+def render_first_risks(plan: Plan, language: Language, room: int) -> list[Block]:
+    """Render overrides, problems and the other risks that fit, for a card that can be approved only in the form."""
+    shown: list[Block] = []
+    omitted = 0
+    for risk in _list_risks(plan, language):
+        blocks = _render_risk(risk, language)
+        if risk.override or risk.level is Severity.BAD or length([*shown, *blocks]) <= room:
+            shown += blocks
+        else:
+            omitted += 1
+    return shown + (_line(MORE_RISKS.format(n=omitted), language) if omitted else [])
+
+
+def _list_risks(plan: Plan, language: Language) -> list[Finding]:
+    risks = [finding for level in RISKS for finding in fold_findings(plan, level, language)]
+    risks.sort(key=lambda risk: not risk.override)
+    return risks + [note for note in fold_findings(plan, Severity.NOTE, language) if note.code in CAUTIONS]
 
 
 def render_lasting_risks(plan: Plan, language: Language) -> list[Block]:
@@ -203,6 +220,7 @@ SCRIPT = Text("(shell script: see the full plan)")
 FILE_SCRIPT = Text("(script that changes {files})")
 SEE_FULL_PLAN = Text("{summary} (see the full plan)")
 MORE_NOTES = Text("💬 {n} {n:note|notes} in the full plan")
+MORE_RISKS = Text("⚠️ {n} more {n:warning|warnings} in the approval form and the full plan")
 REFERENCE = Text("Request {id} · plan {hash}")
 MORE_LINES = Text("… {n} more {n:line|lines} in the full plan")
 PACKAGES = Text("Packages")

@@ -1,0 +1,85 @@
+"""Where a rollout stands, in words, for its card, `requests`, the Home tab and `do --follow`."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from bot.approvals.labels import STATE_ICONS, STATE_LABELS
+from bot.approvals.request import Progress, Request, State
+from bot.core.i18n import Text
+from bot.core.rollout import EarlierChild, soak_ends_us
+from bot.core.timeparse import format_timestamp
+
+
+def label_state(request: Request, now_us: int | None = None) -> tuple[str, Text]:
+    """Return the icon and label of any request's state. Only with the time can a rollout be shown as scheduled."""
+    if now_us is not None and is_scheduled(request, now_us):
+        return SCHEDULED_ICON, SCHEDULED
+    special = _ENDINGS.get(request.state) if request.plan.scope else None
+    return STATE_ICONS[request.state], special or STATE_LABELS[request.state]
+
+
+def is_scheduled(request: Request, now_us: int) -> bool:
+    """Return whether the request is an approved rollout that waits for its start time."""
+    scope = request.plan.scope
+    is_approved = request.state in {State.APPROVED, State.ACTIVE}
+    return scope is not None and is_approved and now_us < max(scope.start_us, request.not_before_us or 0)
+
+
+def describe_activity(parent: Request, children: Sequence[Request], now_us: int) -> Text | None:
+    """Say what an approved rollout is doing or waiting for. Return None in any other state."""
+    scope = parent.plan.scope
+    if scope is None or parent.state not in {State.APPROVED, State.ACTIVE}:
+        return None
+    last = children[-1] if children else None
+    if last and last.state is not State.SUCCEEDED:
+        node = NODE.format(number=last.position + 1, n=len(scope.nodes), node=scope.nodes[last.position].node)
+        doing = AT_NODE.format(node=node, doing=_describe_child(last))
+        return STOPPING.format(name=parent.stop_by, doing=doing) if parent.stop_by else doing
+    if parent.stop_by:
+        return STOPPED.format(name=parent.stop_by)
+    if is_scheduled(parent, now_us):
+        return STARTS.format(moment=format_timestamp(max(scope.start_us, parent.not_before_us or 0)))
+    earlier = (
+        EarlierChild(one.position, succeeded=True, ended_us=one.ended_us or 0, skipped=not one.steps)
+        for one in children
+    )
+    if (until_us := soak_ends_us(scope, earlier)) > now_us:
+        soaked = next(child for child in reversed(children) if child.steps)
+        return SOAKING.format(node=scope.nodes[soaked.position].node, moment=format_timestamp(until_us))
+    if parent.why:
+        return WAITING.format(why=parent.why)
+    if len(children) >= len(scope.nodes):
+        return LAST_CHECK
+    node = NODE.format(number=len(children) + 1, n=len(scope.nodes), node=scope.nodes[len(children)].node)
+    return AT_NODE.format(node=node, doing=CHECKING)
+
+
+def _describe_child(child: Request) -> Text:
+    run = child.current_step
+    if child.state is State.APPROVED:
+        return CHECKING
+    if child.state is not State.RUNNING:
+        return STATE_LABELS[child.state]
+    if run is None:
+        return VERIFYING
+    step = child.plan.steps[run.number]
+    text = WAITS_IN_PHASE if step.wait and run.progress is Progress.STARTED and step.phase else IN_PHASE
+    return text.format(phase=step.phase or step.title, number=run.number + 1, n=len(child.steps), title=step.title)
+
+
+SCHEDULED_ICON = "🕑"
+SCHEDULED = Text("scheduled")
+_ENDINGS = {State.FAILED: Text("halted"), State.ABORTED: Text("stopped", context="rollout")}
+NODE = Text("node {number} of {n}, {node}")
+AT_NODE = Text("{node}: {doing}")
+CHECKING = Text("checking before it starts")
+VERIFYING = Text("verifying the result")
+IN_PHASE = Text("{phase} (step {number} of {n})")
+WAITS_IN_PHASE = Text("{phase} (step {number} of {n}: {title})")
+STARTS = Text("scheduled to start {moment}")
+SOAKING = Text("soaking after {node} until {moment}")
+WAITING = Text("waiting. {why}")
+LAST_CHECK = Text("checking the last node")
+STOPPING = Text("{doing}. {name} pressed Stop, so no other step starts")
+STOPPED = Text("{name} pressed Stop, so no other node starts")

@@ -1,0 +1,183 @@
+"""The final report of a rollout: what each node got, what is left, and the request for the rest."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from itertools import takewhile
+
+from bot.approvals.labels import STATE_ICONS, STATE_LABELS
+from bot.approvals.outcomes import describe_outcome
+from bot.approvals.request import NEVER_RAN, Progress, Request, State
+from bot.commands.rollout_format import list_nodes
+from bot.commands.rollout_status import label_state
+from bot.commands.tokenizer import tokenize
+from bot.core.action import Cell, Finding, Report, Severity
+from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.rollout import NodeScope, Scope
+from bot.core.timeparse import format_iso_utc
+from bot.services.audit.history import format_elapsed
+from bot.slack.views.guest_downtime import describe_guest_downtime
+
+NEWER_CODE = "rollout.newer-packages"
+NEWER_MAX = 3
+_REBOOT_COMMAND = "systemctl reboot"
+_NOT_REPEATED = frozenset({"--at", "--until", "--reason", "--ticket", "--cluster"})
+_ROLLOUT_ONLY = frozenset({"--soak", "--zone"})
+
+
+def build_report(parent: Request, scope: Scope, children: Sequence[Request]) -> Report:
+    """Report on a rollout that has ended. Its buttons lack the reason and ticket, which the sender adds."""
+    done = sum(child.state is State.SUCCEEDED for child in children)
+    headline = HEADLINE.format(
+        words=parent.plan.summary, id=parent.id, state=label_state(parent)[1], done=done, n=len(scope.nodes)
+    )
+    rows: list[tuple[Text, Cell]] = [(verbatim(_node(child)), _describe_node(child)) for child in children]
+    if untouched := [work.node for work in scope.nodes[len(children) :]]:
+        rows.append((NOT_STARTED, list_nodes(untouched)))
+    if parent.state is State.SUCCEEDED:
+        return Report(Severity.GOOD, headline, tuple(rows), tuple(_newer_packages(children)))
+    level = Severity.BAD if parent.state is State.FAILED else Severity.WARNING
+    left = [*_leftovers(children[-1])] if children else []
+    findings = (*_causes(parent, children, level), *left, *_mixed_versions(scope, children), *_newer_packages(children))
+    rest = rest_command(parent, scope, children)
+    report = Report(level, headline, tuple(rows), findings, findings_first=True)
+    advice = (REST_AFTERWARDS if left else REST).format(line=rest)
+    return replace(report, next=(advice,), commands=(rest,)) if rest else report
+
+
+def rest_command(parent: Request, scope: Scope, children: Sequence[Request]) -> str:
+    """Return the command for the nodes that remain, or "". A node that has rebooted is never rebooted again."""
+    finished = {child.position for child in children if _is_finished(child)}
+    nodes = [work.node for position, work in enumerate(scope.nodes) if position not in finished]
+    if not nodes:
+        return ""
+    is_ahead = scope.scheduled and (parent.ended_us or 0) < scope.start_us
+    window = ("--at", format_iso_utc(scope.start_us), "--until", format_iso_utc(scope.until_us)) if is_ahead else ()
+    dropped = _NOT_REPEATED | (frozenset() if is_ahead or len(nodes) > 1 else _ROLLOUT_ONLY)
+    return shlex.join([scope.action, ",".join(nodes), *_options(parent.plan.line, dropped), *window])
+
+
+def _options(line: str, dropped: frozenset[str]) -> Iterator[str]:
+    """Yield the line's options with their values, without the nodes and the `dropped` options."""
+    words = iter(tokenize(line))
+    for word in words:
+        name, has_value, _ = word.partition("=")
+        if not word.startswith("--") or word == "--all":
+            continue
+        value = [] if has_value or name in _FLAGS else [next(words, "")]
+        if name not in dropped:
+            yield from (word, *value)
+
+
+def _is_finished(child: Request) -> bool:
+    """Return whether the node needs at most `return`."""
+    ran = zip(child.plan.steps, child.steps, strict=True)
+    sent = (step for step, run in ran if run.progress not in NEVER_RAN and not run.exit)
+    is_complete = bool(child.steps) and child.current_step is None
+    return child.state is State.SUCCEEDED or is_complete or any(_REBOOT_COMMAND in step.key_commands for step in sent)
+
+
+def _node(child: Request) -> str:
+    return child.plan.parent.effects.node if child.plan.parent else child.id
+
+
+def _describe_node(child: Request) -> Text:
+    link, run = child.plan.parent, child.current_step
+    state = MARKED.format(mark=STATE_ICONS[child.state], what=STATE_LABELS[child.state])
+    if link is None or not child.steps:
+        return SKIPPED if child.state is State.SUCCEEDED else state
+    if not child.may_have_begun:
+        return UNCHANGED
+    began_us = child.steps[0].started_us or child.created_us
+    took = [format_elapsed(child.ended_us - began_us)] if child.ended_us else []
+    if run:
+        step = child.plan.steps[run.number]
+        return join_texts([state, IN_PHASE.format(phase=step.phase or step.title), *took, verbatim(child.id)], " · ")
+    work = link.effects.work
+    parts = [state, *_describe_work(work), *took, describe_guest_downtime(child, link.effects.guests)]
+    return join_texts(parts, " · ")
+
+
+def _describe_work(work: NodeScope) -> Iterator[Text]:
+    if work.packages:
+        yield PACKAGES.format(n=len(work.packages))
+    yield (KERNEL.format(kernel=work.kernel) if work.kernel else REBOOTED) if work.reboots else NOT_REBOOTED
+
+
+def _causes(parent: Request, children: Sequence[Request], level: Severity) -> Iterator[Finding]:
+    """Name the rollout's reason, and the last node's own error unless that reason includes it."""
+    last = children[-1] if children and children[-1].state is not State.SUCCEEDED else None
+    error = describe_outcome(last) if last else None
+    why = parent.why.render("en") if parent.why else ""
+    is_repeated = bool(last and last.why and last.why.render("en") in why)
+    if parent.why and not (is_repeated and error and error.render("en") not in why):
+        yield Finding(level, parent.why.with_code("rollout.cause"))
+    if last and error and error.render("en") not in why:
+        yield Finding(level, NODE_ERROR.format(node=_node(last), why=error))
+
+
+def _leftovers(child: Request) -> Iterator[Finding]:
+    node, steps = _node(child), child.plan.steps
+    if child.state is State.INDETERMINATE:
+        yield Finding(Severity.BAD, UNKNOWN.format(node=node, id=child.id), command=f"requests {child.id}")
+    elif child.state is State.RUNNING:
+        yield Finding(Severity.WARNING, STILL_RUNNING.format(node=node))
+    elif child.state is not State.SUCCEEDED and steps:
+        # The first phase changes nothing until its last step records the run on the node.
+        prepared = len([*takewhile(lambda step: step.phase == steps[0].phase, steps)])
+        if child.current_step is None:
+            yield Finding(Severity.WARNING, UNCONFIRMED.format(node=node), command="diagnose")
+        elif child.steps[prepared - 1].progress is Progress.DONE:
+            drains = child.plan.parent is None or child.plan.parent.effects.work.drains
+            text = (OUT_OF_SERVICE if drains else UNFINISHED).format(node=node)
+            yield Finding(Severity.BAD, text, RETURN.format(node=node), command=f"return {node}")
+
+
+def _mixed_versions(scope: Scope, children: Sequence[Request]) -> Iterator[Finding]:
+    updated = [_node(child) for child in children if _is_finished(child)]
+    behind = [work.node for work in scope.nodes if work.packages and work.node not in updated]
+    if updated and behind:
+        yield Finding(Severity.WARNING, MIXED.format(updated=list_nodes(updated), behind=list_nodes(behind)))
+
+
+def _newer_packages(children: Sequence[Request]) -> Iterator[Finding]:
+    notes = [(child, one) for child in children for one in child.plan.findings if one.code == NEWER_CODE]
+    yield from (Finding(Severity.NOTE, note.text) for _, note in notes[:NEWER_MAX])
+    if others := [_node(child) for child, _ in notes[NEWER_MAX:]]:
+        yield Finding(Severity.NOTE, ALSO_NEWER.format(nodes=list_nodes(others)), command="updates")
+
+
+_FLAGS = frozenset({"--reboot", "--no-reboot", "--drain", "--dry-run"})
+HEADLINE = Text("{words} ({id}) — {state}. Nodes done: {done} of {n}")
+NOT_STARTED = Text("Not started")
+MARKED = Text("{mark} {what}")
+SKIPPED = Text("skipped, because the work was already done")
+UNCHANGED = Text("unchanged, because no step ran")
+IN_PHASE = Text("phase: {phase}")
+PACKAGES = Text("{n} {n:package|packages}")
+KERNEL = Text("kernel {kernel}")
+REBOOTED = Text("rebooted")
+NOT_REBOOTED = Text("no reboot")
+NODE_ERROR = Text("{node}: {why}", code="rollout.node-error")
+UNKNOWN = Text(
+    "The outcome on {node} is unknown, and the cluster is locked until it is confirmed on the card of request {id}",
+    code="rollout.outcome-unknown",
+)
+STILL_RUNNING = Text("The run on {node} continues, and reports its own result", code="rollout.node-still-running")
+UNCONFIRMED = Text("All steps ran on {node}, but the result was not confirmed", code="rollout.node-unconfirmed")
+OUT_OF_SERVICE = Text(
+    "{node} is not back in service. Its guests may be elsewhere or stopped, and HA maintenance or Ceph's noout may "
+    "still be set.",
+    code="rollout.node-out-of-service",
+)
+UNFINISHED = Text("The installation on {node} may be incomplete", code="rollout.node-unfinished")
+RETURN = Text("Read the node's report in the card's thread, then run /pve-cluster return {node}")
+MIXED = Text(
+    "Versions are mixed. Updated: {updated}. Not updated: {behind}. Live migration to an older version may fail.",
+    code="rollout.mixed-versions",
+)
+ALSO_NEWER = Text("Newer packages were also left on {nodes}", code="rollout.more-newer-packages")
+REST = Text("Request the rest, with --at to schedule it: /pve-cluster {line}")
+REST_AFTERWARDS = Text("After that, request the rest, with --at to schedule it: /pve-cluster {line}")
