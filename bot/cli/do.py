@@ -6,19 +6,17 @@ import os
 import shlex
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import Annotated, Any
 from uuid import uuid4
 
 import typer
-from sqlalchemy import Engine
 from typer.core import TyperCommand
 
 from bot import store
 from bot.app.factories import base
 from bot.app.factories.base import SHELL_TEAM
-from bot.approvals.labels import STATE_LABELS
 from bot.approvals.messages import InboundCommand
 from bot.approvals.outcomes import describe_outcome
 from bot.approvals.repository import RequestRepository
@@ -27,6 +25,7 @@ from bot.cli.options import AsJson, ConfigFile
 from bot.cli.output import language, message_keys, print_json, print_report, print_stderr
 from bot.cli.progress import notice_if_slow, status_line
 from bot.commands.result import Response
+from bot.commands.rollout_status import describe_activity, label_state, rollout_data
 from bot.commands.tokenizer import truncate_line
 from bot.commands.usage import common_options, options
 from bot.config.logins import login_of
@@ -43,7 +42,7 @@ from bot.store import StorageError
 
 POLL_S = 1.0
 LINE_MAX = 100
-OPEN = frozenset({State.PENDING, State.APPROVED, State.RUNNING})
+OPEN = frozenset({State.PENDING, State.APPROVED, State.ACTIVE, State.RUNNING})
 
 
 Words = Annotated[list[str] | None, typer.Argument(metavar="WORDS", help="The command, such as: nodes pve01")]
@@ -79,6 +78,7 @@ def do(
     `do help` lists the actions, and `do help ACTION` shows examples.
     """
     from bot.app.factories import approvals  # deferred for faster startup
+    from bot.slack.views.rollout_report import build_report
 
     line = shlex.join([*_split_quoted_command(words or []), *(("--cluster", cluster) if cluster else ())])
     # Arguments can contain invalid UTF-8, which must not reach the ledger.
@@ -92,10 +92,14 @@ def do(
         if not as_json:
             _print(done.answer)
         asked_for = done.filing.request if done.filing else None
-        ended = _follow_with_progress(session.ledger.engine, asked_for) if follow and asked_for else None
+        requests = store.SqlRequestRepository(session.ledger.engine, now_us)
+        ended = _follow_with_progress(requests, asked_for) if follow and asked_for else None
+        children = _children(requests, ended) if ended else ()
     if as_json:
-        print_json(_json(done) | ({"state": ended.state} if ended else {}))
-    sys.exit(_exit_code(done) if ended is None else exit_code_of(ended))
+        print_json(_json(done) | ({"state": ended.state, **rollout_data(ended, children)} if ended else {}))
+    elif ended and ended.plan.scope and children:
+        print_report(build_report(ended, ended.plan.scope, children), language())
+    sys.exit(_exit_code(done) if ended is None else exit_code_of(ended, children))
 
 
 def _split_quoted_command(words: list[str]) -> list[str]:
@@ -121,14 +125,20 @@ def _print(answer: Response) -> None:
         print_stderr(message.render(language()))
 
 
-def _follow_with_progress(engine: Engine, asked: Request) -> Request:
+def _follow_with_progress(requests: RequestRepository, asked: Request) -> Request:
     with status_line() as tell:
         return follow_request(
-            store.SqlRequestRepository(engine, now_us),
+            requests,
             asked,
-            lambda now: tell(*describe_stage(now, now_us(), language())),
+            lambda now: tell(*describe_stage(now, now_us(), language(), _children(requests, now))),
             time.sleep,
         )
+
+
+def _children(requests: RequestRepository, request: Request) -> Sequence[Request]:
+    with suppress(StorageError):
+        return requests.children(request.id) if request.plan.scope else ()
+    return ()
 
 
 def follow_request(
@@ -145,12 +155,17 @@ def follow_request(
             request = requests.get(request.id) or request
 
 
-def describe_stage(request: Request, now_us: int, spoken: Language) -> tuple[str, str]:
-    """Return a request's current stage and live status."""
+def describe_stage(
+    request: Request, now_us: int, spoken: Language, children: Sequence[Request] = ()
+) -> tuple[str, str]:
+    """Return a request's current stage and live status. `children` are those of a rollout."""
+    if activity := describe_activity(request, children, now_us):
+        doing = BECAME.format(id=request.id, state=activity, why="")
+        return doing.render(spoken), _seconds(request.approved_us or request.created_us, now_us)
     begun = [run for run in request.steps if run.progress is not Progress.TODO]
     if request.state is not State.RUNNING or not begun:
         why = WHY.format(why=describe_outcome(request)) if request.why else ""
-        doing = BECAME.format(id=request.id, state=STATE_LABELS[request.state], why=why)
+        doing = BECAME.format(id=request.id, state=label_state(request)[1], why=why)
         return doing.render(spoken), _seconds(request.approved_us or request.created_us, now_us)
     run = begun[-1]
     step, last = request.plan.steps[run.number], (run.said.strip().splitlines() or [""])[-1]
@@ -177,8 +192,8 @@ def _exit_code(done: HandledCommand) -> int:
     return EXIT_UNKNOWN if done.answer.report.level is Severity.UNKNOWN else 0
 
 
-def exit_code_of(ended: Request) -> int:
-    if ended.state is State.INDETERMINATE:
+def exit_code_of(ended: Request, children: Sequence[Request] = ()) -> int:
+    if any(request.state is State.INDETERMINATE for request in (ended, *children)):
         return EXIT_UNKNOWN
     return int(ended.state is not State.SUCCEEDED and not ended.did)
 

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from bot.approvals.labels import STATE_ICONS, STATE_LABELS
 from bot.approvals.request import Progress, Request, State
+from bot.core.action import Json
 from bot.core.i18n import Text
 from bot.core.rollout import EarlierChild, soak_ends_us
 from bot.core.timeparse import format_timestamp
@@ -53,6 +54,24 @@ def describe_activity(parent: Request, children: Sequence[Request], now_us: int)
         return LAST_CHECK
     node = NODE.format(number=len(children) + 1, n=len(scope.nodes), node=scope.nodes[len(children)].node)
     return AT_NODE.format(node=node, doing=CHECKING)
+
+
+def rollout_data(parent: Request, children: Sequence[Request]) -> dict[str, Json]:
+    """Return the keys that a rollout adds to JSON output. A node that has not started has no request or state."""
+    scope = parent.plan.scope
+    if scope is None:
+        return {}
+    by_position = {child.position: child for child in children}
+    nodes: list[Json] = [
+        {
+            "node": work.node,
+            "request": child.id if (child := by_position.get(position)) else None,
+            "state": str(child.state) if child else None,
+            "skipped": child is not None and not child.steps,
+        }
+        for position, work in enumerate(scope.nodes)
+    ]
+    return {"rollout": {"start_us": scope.start_us, "until_us": scope.until_us, "zone": scope.zone, "nodes": nodes}}
 
 
 def _describe_child(child: Request) -> Text:

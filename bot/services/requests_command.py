@@ -7,7 +7,6 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Self
 
-from bot.approvals.labels import STATE_ICONS, STATE_LABELS
 from bot.approvals.messages import Interaction, InteractionType
 from bot.approvals.repository import RequestRepository
 from bot.approvals.request import OPEN, Request, State
@@ -16,6 +15,8 @@ from bot.commands import policy
 from bot.commands.parser import Command
 from bot.commands.plan_format import format_steps
 from bot.commands.policy import Rule
+from bot.commands.rollout_format import describe_downtime, describe_scope, guest_labels
+from bot.commands.rollout_status import describe_activity, label_state, rollout_data
 from bot.core.action import Action, Cell, Finding, Json, NoFacts, Report, Severity, Subcommand, Table
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.identity import User
@@ -75,14 +76,15 @@ class RequestsHandler:
         which = command.args.which
         if which in {None, PENDING, MINE}:
             closed = policy.forbidden_clusters(who, command, self.rules)
-            return list_report(self._find(which, who, closed), which, closed)
+            return list_report(self._find(which, who, closed), which, closed, now_us=self.requests.clock_us())
         return self._show(command, who, channel)
 
     def _find(self, which: str | None, who: User, closed: Collection[str]) -> list[Request]:
         """Fetch one more request than is shown, to detect truncation."""
         if which == MINE:
             return find_own(self.requests, who, self.people, but=closed, limit=MAX_LISTED + 1)
-        return self.requests.find({State.PENDING} if which == PENDING else OPEN, but=closed, limit=MAX_LISTED + 1)
+        found = self.requests.find({State.PENDING} if which == PENDING else OPEN, but=closed, limit=MAX_LISTED + 1)
+        return [request for request in found if is_listed(request)]
 
     def _show(self, command: Command, who: User, channel: str | None) -> Report:
         """Repost the card in the request's channel if the command came from there, otherwise as a direct message."""
@@ -93,7 +95,15 @@ class RequestsHandler:
         policy.authorize(who, command, ClusterName(request.cluster) if request.cluster else None, self.rules)
         is_here = channel == request.channel or not PERSON.fullmatch(who.account.user)
         self.repost(id_, request.channel if is_here else who.account.user)
-        return request_report(request, IN_ITS_CHANNEL if is_here else TO_YOU)
+        children = self.requests.children(id_) if request.plan.scope else ()
+        return request_report(
+            request, IN_ITS_CHANNEL if is_here else TO_YOU, children=children, now_us=self.requests.clock_us()
+        )
+
+
+def is_listed(request: Request) -> bool:
+    """Return whether an open request is shown. A rollout stands for its child, unless the child needs a person."""
+    return request.parent is None or not request.parent.is_open or request.state is State.INDETERMINATE
 
 
 def find_own(
@@ -103,15 +113,25 @@ def find_own(
     names = {who.person, str(who.account), *people.get(who.person, ())}
     if who.account.enterprise:
         names.add(f"{who.account.enterprise}/{who.account.user}")
-    found = [one for name in names for one in requests.find(frozenset(State), person=name, but=but, limit=limit)]
+    found = [
+        one
+        for name in names
+        for one in requests.find(frozenset(State), person=name, but=but, limit=limit, with_children=False)
+    ]
     return sorted(found, key=lambda request: (-request.created_us, request.id))[:limit]
 
 
-def list_report(found: list[Request], which: str | None, closed: Mapping[ClusterName, Text] | None = None) -> Report:
+def list_report(
+    found: list[Request],
+    which: str | None,
+    closed: Mapping[ClusterName, Text] | None = None,
+    *,
+    now_us: int | None = None,
+) -> Report:
     """List requests, newest first. `closed` holds the hidden clusters and the reasons."""
     count = str(len(found)) if len(found) <= MAX_LISTED else f"{MAX_LISTED}+"
     headline, found = HEADLINES.get(which or "", OPEN_ONES).format(count=count), found[:MAX_LISTED]
-    table = Table((REQUEST, STATE, CLUSTER, WHAT, REQUESTED_BY), tuple(_row(request) for request in found))
+    table = Table((REQUEST, STATE, CLUSTER, WHAT, REQUESTED_BY), tuple(_row(request, now_us) for request in found))
     tables = (table,) if found else ()
     hidden = tuple(
         Finding(Severity.NOTE, NOT_SHOWN.format(cluster=name, why=why)) for name, why in (closed or {}).items()
@@ -120,28 +140,40 @@ def list_report(found: list[Request], which: str | None, closed: Mapping[Cluster
     return Report(Severity.NOTE, headline, findings=hidden, tables=tables, next=(ONE_OF_THEM,), data=data)
 
 
-def request_report(request: Request, where: Text) -> Report:
+def request_report(
+    request: Request, where: Text, *, children: Sequence[Request] = (), now_us: int | None = None
+) -> Report:
     """Describe a request for a user who cannot see its card."""
     pairs: list[tuple[Text, Cell]] = [
-        (STATE, _state(request)),
+        (STATE, _state(request, now_us)),
         (CLUSTER, request.cluster),
         (REQUESTED_BY, f"{request.name} ({request.requester})"),
     ]
-    pairs += [(label, value) for label, value in ((REASON, request.reason), (OUTCOME, request.why)) if value]
+    scope, activity = request.plan.scope, describe_activity(request, children, now_us or 0)
+    rows = (
+        (PART_OF, request.parent_id),
+        (REASON, request.reason),
+        (NOW, activity) if activity else (OUTCOME, request.why),
+    )
+    pairs += [(label, value) for label, value in rows if value]
+    pairs += describe_scope(scope) if scope else ()
     pairs += [(NEEDS, describe_approvers(request.requirements))]
     commands = tuple(
         code for code, *_ in format_steps(request.plan.steps, lambda number, step: verbatim(f"{number}. {step.on}"))
     )
     headline = ONE.format(id=request.id, words=request.plan.summary)
-    return Report(Severity.NOTE, headline, tuple(pairs), code=commands, next=(where,), data=_data(request))
+    downtime = describe_downtime(scope, guest_labels(request.plan)) if scope else ()
+    data = _data(request) | (rollout_data(request, children) if scope else {})
+    return Report(Severity.NOTE, headline, tuple(pairs), downtime, code=commands, next=(where,), data=data)
 
 
-def _row(request: Request) -> tuple[Cell, ...]:
-    return (request.id, _state(request), request.cluster, request.plan.summary, request.name)
+def _row(request: Request, now_us: int | None) -> tuple[Cell, ...]:
+    return (request.id, _state(request, now_us), request.cluster, request.plan.summary, request.name)
 
 
-def _state(request: Request) -> Text:
-    return MARKED.format(mark=STATE_ICONS[request.state], state=STATE_LABELS[request.state])
+def _state(request: Request, now_us: int | None) -> Text:
+    mark, state = label_state(request, now_us)
+    return MARKED.format(mark=mark, state=state)
 
 
 def _data(request: Request) -> dict[str, Json]:
@@ -153,6 +185,7 @@ def _data(request: Request) -> dict[str, Json]:
         "requester": str(request.requester),
         "created_us": request.created_us,
         "approve_by_us": request.approve_by_us,
+        **({"parent": request.parent_id} if request.parent_id else {}),
     }
 
 
@@ -186,6 +219,8 @@ WHAT = Text("Change")
 REQUESTED_BY = Text("Requested by")
 REASON = Text("Reason")
 OUTCOME = Text("Outcome")
+NOW = Text("Now")
+PART_OF = Text("Part of rollout")
 NEEDS = Text("Needs")
 SUMMARY = Text("List, cancel, deny or stop requests")
 HELP = Text(

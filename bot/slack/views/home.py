@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from itertools import chain
 
-from bot.approvals.labels import STATE_ICONS, STATE_LABELS, with_severity
+from bot.approvals.labels import with_severity
 from bot.approvals.messages import InteractionType
 from bot.commands.parser import SLASH
+from bot.commands.rollout_status import label_state
 from bot.core.action import Cell, Finding, Json, Severity
 from bot.core.attachments import NavButton
 from bot.core.i18n import Language, Text, join_texts, literal, verbatim
@@ -45,6 +46,7 @@ def render_home(data: HomeData, calendar: Calendar, language: Language) -> dict[
         [
             *head,
             *_render_requests(NEEDS_YOU if data.waiting else NOTHING_NEEDS_YOU, data.waiting, language),
+            *(_render_requests(ROLLOUTS, data.rollouts, language) if data.rollouts else []),
             *chain.from_iterable(_render_cluster(one, calendar, language) for one in shown),
             *_render_omitted(data.healths[CLUSTERS_MAX:], language),
             *(_render_requests(YOURS, data.mine, language) if data.mine else []),
@@ -132,15 +134,17 @@ def _render_requests(title: Text, offers: tuple[ActionableRequest, ...], languag
 def _render_request(offer: ActionableRequest, language: Language) -> list[Block]:
     """Render a request with the buttons the user may use now. There is no room for the plan, so it opens in a modal."""
     request = offer.request
-    title = REQUEST.format(mark=STATE_ICONS[request.state], words=_shorten(request.plan.summary))
+    mark, state = label_state(request, offer.at_us)
+    title = REQUEST.format(mark=mark, words=_shorten(request.plan.summary))
     where = " · ".join(filter(None, (request.cluster, request.name)))
-    summary = ABOUT.format(state=STATE_LABELS[request.state], where=where, id=request.id)
+    summary = ABOUT.format(state=state, where=where, id=request.id)
     offered = render_buttons(request, language, is_short=False, has_glass=InteractionType.BREAK_GLASS in offer.deeds)
     buttons: list[Json] = [
         one for one in offered if str(one["action_id"]).removeprefix("form/") in UNRESTRICTED_BUTTONS | offer.deeds
     ]
     actions = [Block({"type": "actions", "elements": buttons}, "")] if buttons else []
-    return [*block_kit.pairs(((title, summary),), language), *actions]
+    rows = ((title, summary), *([(NOW, offer.activity)] if offer.activity else []))
+    return [*block_kit.pairs(rows, language), *actions]
 
 
 def _render_events(recent: RecentEvents | None, language: Language) -> list[Block]:
@@ -176,6 +180,8 @@ TITLE = Text("Proxmox VE clusters")
 NEEDS_YOU = Text("Waiting for you")
 NOTHING_NEEDS_YOU = Text("No requests need your attention")
 YOURS = Text("Your latest requests")
+ROLLOUTS = Text("Rollouts")
+NOW = Text("Now")
 RECENT = Text("Recent activity")
 CLUSTER_TITLE = Text("{mark} {cluster} · {verdict}")
 VERDICT = Text("{mark} {said}")

@@ -12,6 +12,7 @@ from bot.approvals.request import OPEN, Request, State
 from bot.commands import policy
 from bot.commands.parser import parse
 from bot.commands.processor import CommandProcessor
+from bot.commands.rollout_status import describe_activity
 from bot.core.events import EventType
 from bot.core.i18n import Text, UserError
 from bot.core.identity import Account, User
@@ -21,12 +22,12 @@ from bot.services.audit.service import AuditService, RecentEvents
 from bot.services.monitoring.repository import SnapshotRepository
 from bot.services.monitoring.snapshot import CERTS, LINKS, STATUS, HealthSnapshot
 from bot.services.monitoring.snoozes import Snooze
-from bot.services.requests_command import find_own
+from bot.services.requests_command import find_own, is_listed
 
 DIAGNOSE = "diagnose"
 WIZARD = "wizard"
 COMMANDS = (DIAGNOSE, STATUS, LINKS, CERTS, WIZARD)
-WAITING_MAX = 10
+WAITING_MAX, ROLLOUTS_MAX = 10, 3
 OWN_REQUESTS_MAX, EVENTS_MAX = 5, 8
 EXECUTED_STATES = (State.SUCCEEDED, State.FAILED, State.ABORTED, State.RECONCILED)
 AWAITED_INTERACTIONS = frozenset(
@@ -69,10 +70,12 @@ class ClusterOverview:
 
 @dataclass(frozen=True)
 class ActionableRequest:
-    """A request and the interactions (`deeds`) that the user may perform on it now."""
+    """A request and the interactions (`deeds`) that the user may perform on it at `at_us`."""
 
     request: Request
     deeds: frozenset[InteractionType]
+    at_us: int | None = None
+    activity: Text | None = None  # of a rollout
 
 
 @dataclass(frozen=True)
@@ -84,6 +87,7 @@ class HomeData:
         mine: The user's other requests.
         recent: Recent events, or None if the user may not read the ledger.
         refused: The reason, if the user may see nothing.
+        rollouts: The approved rollouts, whoever requested them.
     """
 
     who: User | None = None
@@ -92,6 +96,7 @@ class HomeData:
     mine: tuple[ActionableRequest, ...] = ()
     recent: RecentEvents | None = None
     refused: Text | None = None
+    rollouts: tuple[ActionableRequest, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -123,13 +128,13 @@ class HomeLoader:
             for name in self.workflow.clusters
             if self._may_run(who, STATUS, name)
         )
-        waiting, mine = self._load_requests(who) if self._may_run(who, "requests") else ((), ())
+        waiting, rollouts, mine = self._load_requests(who) if self._may_run(who, "requests") else ((), (), ())
         recent = (
             self.audit.recent(who, SHOWN_EVENT_TYPES, EVENTS_MAX, is_opened=is_opened)
             if self._may_run(who, "audit")
             else None
         )
-        return HomeData(who, clusters, waiting, mine, recent)
+        return HomeData(who, clusters, waiting, mine, recent, rollouts=rollouts)
 
     def _load_cluster(self, who: User, name: ClusterName, snapshot: HealthSnapshot | None) -> ClusterOverview:
         commands = frozenset(line for line in COMMANDS if self._may_run(who, line, name))
@@ -140,23 +145,35 @@ class HomeLoader:
         ran = self.requests.find(EXECUTED_STATES, cluster=name, limit=1) if self._may_run(who, "requests", name) else []
         return ClusterOverview(name, commands, snapshot, next(iter(ran), None), self.snoozes(name))
 
-    def _load_requests(self, who: User) -> tuple[tuple[ActionableRequest, ...], tuple[ActionableRequest, ...]]:
-        """Return the requests awaiting the user's decision, and the user's other requests."""
+    def _load_requests(self, who: User) -> tuple[tuple[ActionableRequest, ...], ...]:
+        """Return the requests awaiting the user's decision, the approved rollouts, and the user's other requests."""
         closed = policy.forbidden_clusters(who, parse("requests", self.workflow.actions), self.workflow.rules)
         glass, at_us = self.glass(), self.requests.clock_us()
         unreviewed = self.requests.get(glass.unreviewed) if glass.unreviewed else None
         others = [unreviewed] if unreviewed and unreviewed.cluster not in closed else []
-        found = self._with_interactions([*self.requests.find(OPEN, but=closed), *others], who, at_us, glass)
+        found = self._with_interactions(
+            [*filter(is_listed, self.requests.find(OPEN, but=closed)), *others], who, at_us, glass
+        )
         waiting = [one for one in found if one.deeds & AWAITED_INTERACTIONS][:WAITING_MAX]
-        known = {one.request.id for one in waiting}
+        rollouts = [one for one in found if one.activity][:ROLLOUTS_MAX]
+        known = {one.request.id for one in (*waiting, *rollouts)}
         own = find_own(self.requests, who, self.audit.setting.people, but=closed, limit=OWN_REQUESTS_MAX + len(known))
         mine = [one for one in own if one.id not in known][:OWN_REQUESTS_MAX]
-        return tuple(waiting), tuple(self._with_interactions(mine, who, at_us, glass))
+        return tuple(waiting), tuple(rollouts), tuple(self._with_interactions(mine, who, at_us, glass))
 
     def _with_interactions(
         self, requests: Iterable[Request], who: User, at_us: int, glass: BreakGlassPolicy
     ) -> list[ActionableRequest]:
-        return [ActionableRequest(one, self._allowed_interactions(one, who, at_us, glass)) for one in requests]
+        return [
+            ActionableRequest(
+                one, self._allowed_interactions(one, who, at_us, glass), at_us, self._activity(one, at_us)
+            )
+            for one in requests
+        ]
+
+    def _activity(self, request: Request, at_us: int) -> Text | None:
+        children = self.requests.children(request.id) if request.state is State.ACTIVE else ()
+        return describe_activity(request, children, at_us)
 
     def _allowed_interactions(
         self, request: Request, who: User, at_us: int, glass: BreakGlassPolicy
