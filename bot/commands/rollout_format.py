@@ -13,7 +13,7 @@ from bot.core.action import Cell, CodeBlock, Finding, Severity
 from bot.core.i18n import Text, format_date, join_texts, per_language, verbatim
 from bot.core.plan import Plan
 from bot.core.rollout import NodeScope, Scope
-from bot.core.timeparse import local_time
+from bot.core.units import SECOND_US
 
 NAMES_LENGTH_MAX = 320  # characters of node names on a card
 GUESTS_MAX, GUESTS_LENGTH_MAX = 12, 120
@@ -38,7 +38,9 @@ def describe_window(scope: Scope) -> Text:
         zone = ZoneInfo(scope.zone)
     except (ZoneInfoNotFoundError, ValueError):  # another replica may know more zones
         zone = ZoneInfo("UTC")
-    start, until = (_format_local(local_time(at_us, zone)) for at_us in (scope.start_us, scope.until_us))
+    start, until = (
+        _format_local(datetime.fromtimestamp(at_us // SECOND_US, zone)) for at_us in (scope.start_us, scope.until_us)
+    )
     return (SCHEDULED if scope.scheduled else AT_ONCE).format(start=start, until=until, zone=zone.key)
 
 

@@ -8,7 +8,7 @@ from bot.approvals.labels import STATE_ICONS, STATE_LABELS
 from bot.approvals.request import Progress, Request, State
 from bot.core.action import Json
 from bot.core.i18n import Text
-from bot.core.rollout import EarlierChild, soak_ends_us
+from bot.core.rollout import EarlierChild, Scope, soak_ends_us
 from bot.core.timeparse import format_timestamp
 
 
@@ -37,6 +37,10 @@ def describe_activity(parent: Request, children: Sequence[Request], now_us: int)
         node = NODE.format(number=last.position + 1, n=len(scope.nodes), node=scope.nodes[last.position].node)
         doing = AT_NODE.format(node=node, doing=_describe_child(last))
         return STOPPING.format(name=parent.stop_by, doing=doing) if parent.stop_by else doing
+    return _describe_pause(parent, scope, children, now_us)
+
+
+def _describe_pause(parent: Request, scope: Scope, children: Sequence[Request], now_us: int) -> Text:
     if parent.stop_by:
         return STOPPED.format(name=parent.stop_by)
     if is_scheduled(parent, now_us):

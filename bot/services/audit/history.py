@@ -9,7 +9,8 @@ from dataclasses import replace
 from bot.approvals.labels import STATE_LABELS
 from bot.approvals.repository import BOT
 from bot.commands.plan_format import format_packages
-from bot.core.action import Cell, Finding, Json, Report, Severity
+from bot.commands.rollout_format import format_scope, guest_labels
+from bot.core.action import Cell, CodeBlock, Finding, Json, Report, Severity
 from bot.core.events import EventType
 from bot.core.i18n import Text, verbatim
 from bot.core.names import truncate
@@ -42,10 +43,14 @@ def history_report(
         HEADLINE.format(id=request, words=plan.summary) if plan else OF.format(id=request),
         (*_summary_fields(events, plan, reader), *_timeline(events, reader)),
         findings=altered,
-        code=format_packages(plan) if plan else (),
+        code=_code_blocks(plan) if plan else (),
         next=(EACH.format(id=request), *_output_hints(events)),
         data={"request": request, "events": _events(events), "problems": {str(k): v for k, v in problems.items()}},
     )
+
+
+def _code_blocks(plan: Plan) -> tuple[CodeBlock, ...]:
+    return format_scope(plan.scope, guest_labels(plan)) if plan.scope else format_packages(plan)
 
 
 def _output_hints(history: Sequence[Entry]) -> list[Text]:
@@ -65,6 +70,7 @@ def _summary_fields(history: Sequence[Entry], plan: Plan | None, reader: Display
     pairs: list[tuple[Text, Cell]] = [(CLUSTER, first.cluster)] if first.cluster else []
     pairs += [(PARTICIPANTS, ", ".join(people))] if people else []
     pairs += [(COMMAND, plan.line)] if plan else []
+    pairs += [(PART_OF, plan.parent.parent_id)] if plan and plan.parent else []
     pairs += [(TICKET, str(ticket))] if ticket else []
     span = BEGAN_ENDED.format(
         begun=reader.time(first.at_us), took=format_elapsed(last.at_us - first.at_us), zone=zone_name(reader.zone)
@@ -120,7 +126,15 @@ def _with_actor(text: Text, who: Text) -> Text:
 
 
 def _created(entry: Entry) -> Text:
+    if parent := _detail_text(entry, "parent_id"):
+        return PLANNED.format(number=_detail_number(entry, "position") + 1, id=parent)
     return _with_reason(CREATED, entry, "reason")
+
+
+def _waited(entry: Entry) -> Text:
+    fields = entry.detail.get("set")
+    why = fields.get("why") if isinstance(fields, dict) else None
+    return BECAUSE.format(told=WAITED, why=truncate(str(why), MAX_TEXT_LENGTH)) if why else CONTINUED
 
 
 def _voted(entry: Entry) -> Text:
@@ -194,6 +208,9 @@ HOURS = Text("{hours} h {minutes} min")
 OTHER = Text("{who}: {kind} ({outcome})")
 BECAUSE = Text("{told}: “{why}”")
 CREATED = Text("{who} created the request")
+PLANNED = Text("The bot planned this run as node {number} of rollout {id}, which {who} requested")
+WAITED = Text("The rollout had to wait")
+CONTINUED = Text("The rollout continued")
 VOTED: Mapping[str, Text] = {
     "approve": Text("{who} approved it{via}"),
     "did": Text("{who} confirmed{via} that the step ran"),
@@ -238,6 +255,9 @@ SENTENCES: Mapping[str, Callable[[Entry], Text]] = {
     EventType.RUN_STARTED: _started,
     EventType.RUN_FINISHED: _finished,
     EventType.REQUEST_APPROVED: _template(Text("The request was approved")),
+    EventType.REQUEST_ACTIVATED: _template(Text("The rollout became active")),
+    EventType.REQUEST_RECHECKED: _template(Text("{who} checked the rollout before its start"), "seen"),
+    EventType.REQUEST_WAITING: _waited,
     EventType.REQUEST_DENIED: _template(Text("{who} denied the request")),
     EventType.REQUEST_EXPLAINED: _template(Text("{who} added a reason"), "reason"),
     EventType.REQUEST_CANCELLED: _template(Text("{who} cancelled the request")),
@@ -274,6 +294,7 @@ HEADLINE = Text("History of request {id}: {words}")
 OF = Text("History of request {id}")
 PARTICIPANTS = Text("Participants")
 COMMAND = Text("Command")
+PART_OF = Text("Part of rollout")
 TICKET = Text("Ticket")
 BEGUN = Text("Started")
 BEGAN_ENDED = Text("{begun} ({zone}), took {took}")

@@ -96,7 +96,13 @@ def _describe_node(child: Request) -> Text:
         step = child.plan.steps[run.number]
         return join_texts([state, IN_PHASE.format(phase=step.phase or step.title), *took, verbatim(child.id)], " · ")
     work = link.effects.work
-    parts = [state, *_describe_work(work), *took, describe_guest_downtime(child, link.effects.guests)]
+    parts = [
+        state,
+        *_describe_work(work),
+        *took,
+        describe_guest_downtime(child, link.effects.guests),
+        verbatim(child.id),
+    ]
     return join_texts(parts, " · ")
 
 
