@@ -35,7 +35,7 @@ def test_implementation_conforms_to_model(clock: Clock, walks: int) -> None:
             for passed in _replayed(replay, seed):
                 seen.add(passed.after.state)
                 done.add(passed.step.what)
-    assert seen == set(State) - {State.REFUSED}
+    assert seen == set(State) - {State.REFUSED, State.ACTIVE}  # only a rollout is active: see test_rollouts.py
     assert done >= set(Phase) - {Phase.IDLE} | {
         "crashes",
         "node reboots",

@@ -53,8 +53,8 @@ def test_a_run_that_nobody_takes_over_would_be_stuck() -> None:
     assert {flow.state for flow in stuck_states(search(abandoned).states, abandoned)} == {State.RUNNING}
 
 
-def test_model_reaches_every_state_but_refused(design: SearchResult) -> None:
-    assert {flow.state for flow in design.states} == set(State) - {State.REFUSED}
+def test_model_reaches_every_state_of_a_single_request(design: SearchResult) -> None:
+    assert {flow.state for flow in design.states} == set(State) - {State.REFUSED, State.ACTIVE}
 
 
 def test_a_run_can_succeed_after_two_crashes_a_reboot_excepted(design: SearchResult) -> None:
