@@ -159,7 +159,13 @@ def build_approval_services(
     notices = RequestNotices(clock, language, glass.channel if glass else "", slack.remembered_language_of)
     gate = signing.build_restore_gate(config, engine)
     repository = dependencies.requests(
-        engine, clock, _approval_hook(engine), notices.ended, gate.require, stamp=signing.build_row_mac(config)
+        engine,
+        clock,
+        _approval_hook(engine),
+        notices.ended,
+        gate.require,
+        stamp=signing.build_row_mac(config),
+        build_rollout_notices=notices.rollout_ended,
     )
     cards, pause = store.SqlCards(engine), InterruptibleSleep()
     glass_group, record = glass.group if glass else "", store.SqlLedger(engine, clock).record
@@ -311,8 +317,14 @@ def run_shell_command(
 
 def build_shell_repository(config: Config, engine: Engine) -> store.SqlRequestRepository:
     """Build a repository for the CLI. The running bot delivers the Slack notices that it queues."""
-    notify = RequestNotices(now_us, config.slack.language).ended
-    return store.SqlRequestRepository(engine, now_us, build_notices=notify, stamp=signing.build_row_mac(config))
+    notices = RequestNotices(now_us, config.slack.language)
+    return store.SqlRequestRepository(
+        engine,
+        now_us,
+        build_notices=notices.ended,
+        stamp=signing.build_row_mac(config),
+        build_rollout_notices=notices.rollout_ended,
+    )
 
 
 def with_local_handlers(workflow: CommandProcessor, requests: RequestsHandler, audit: LocalHandler) -> CommandProcessor:
