@@ -25,6 +25,7 @@ from bot.demo.cluster.model.guests import GuestSpec
 from bot.demo.cluster.model.packages import NEW_KERNEL
 from bot.demo.cluster.model.state import Power
 from bot.demo.cluster.program import ProcessOutput
+from bot.services.clock import now_us
 from tests.actions.patch_day.harness import NODES, PLAIN, PatchDay, codes, rendered, stop_at, with_ha_and_ceph
 from tests.actions.patch_day.test_guest_outcomes import rewrite, set_running
 
@@ -39,6 +40,7 @@ class Night:
 
     def __init__(self, day=None, line=ALL, proposal=None):
         self.day = day or PatchDay()
+        self.day.processor = replace(self.day.processor, now_us=now_us)
         response = None if proposal else self.day.ask(line)
         self.proposal = proposal or response.proposal
         assert self.proposal, response.refusal.render("en") if response.refusal else response.report.data
