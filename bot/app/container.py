@@ -122,6 +122,8 @@ def _thread_pools(stack: ExitStack) -> ThreadPools:
 def _background_tasks(services: ApprovalServices, background: BackgroundServices) -> Iterator[Dispatcher]:
     yield services.dispatcher
     yield services.watch
+    if services.rollouts:
+        yield services.rollouts
     yield from feeds.build_tasks(background.forwarders)
     yield from monitoring.build_tasks(background.health_monitor)
     yield checkpoints.build_task(background.checkpointer)
@@ -148,6 +150,8 @@ def _assemble(
         for one in (delivery, card_sync, homes):
             loop.call_soon_threadsafe(one.news.set)
         services.dispatcher.wake()
+        if services.rollouts:
+            services.rollouts.wake()
         loop.call_soon_threadsafe(loop.run_in_executor, threads.recorders, worker.wake)
 
     def send_progress(interim: Sequence[OutboundMessage]) -> None:

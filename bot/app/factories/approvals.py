@@ -30,7 +30,7 @@ from bot.core.i18n import Language, Text
 from bot.core.identity import Account, User
 from bot.core.names import ClusterName
 from bot.core.redact import redact
-from bot.services import requests_command
+from bot.services import requests_command, rollouts
 from bot.services.approval_service import ApprovalService, UserLookup
 from bot.services.audit.action import NAME as AUDIT
 from bot.services.audit.history_action import NAME as HISTORY
@@ -121,6 +121,7 @@ class ApprovalServices:
     audit: AuditService
     make: FileGenerator
     drafts: store.SqlDrafts
+    rollouts: PeriodicTask | None = None
 
     def language_of(self, user: str) -> Language:
         """Return a Slack user's language, as far as it is known."""
@@ -210,7 +211,25 @@ def build_approval_services(
         audit,
         make,
         drafts,
+        _build_rollout_task(runner, notices, dependencies.new_id, dispatcher),
     )
+
+
+def _build_rollout_task(
+    runner: Runner, notices: RequestNotices, new_id: Callable[[], str], dispatcher: Dispatcher
+) -> PeriodicTask:
+    """Give rollouts a thread of their own, since planning a node must not delay timers or other requests."""
+    service = rollouts.RolloutService(
+        runner.requests,
+        runner.workflow,
+        runner.users,
+        new_id,
+        notices.rollout_rechecked,
+        runner.look_up,
+        runner.fresh,
+        dispatcher.wake,
+    )
+    return PeriodicTask((service.advance_all,), rollouts.INTERVAL_S)
 
 
 def _build_audit_service(
