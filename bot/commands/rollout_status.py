@@ -93,7 +93,7 @@ def _describe_child(child: Request) -> Text:
 
 SCHEDULED_ICON = "🕑"
 SCHEDULED = Text("scheduled")
-_ENDINGS = {State.FAILED: Text("halted"), State.ABORTED: Text("stopped", context="rollout")}
+_ENDINGS = {State.FAILED: Text("halted"), State.ABORTED: Text("stopped")}
 NODE = Text("node {number} of {n}, {node}")
 AT_NODE = Text("{node}: {doing}")
 CHECKING = Text("checking before it starts")

@@ -13,7 +13,7 @@ from bot.approvals.request import NEVER_RAN, Progress, Request, State
 from bot.commands.rollout_format import list_nodes
 from bot.commands.rollout_status import label_state
 from bot.commands.tokenizer import tokenize
-from bot.core.action import Cell, Finding, Report, Severity
+from bot.core.action import ROLLOUT_OPTIONS, Cell, Finding, Report, Severity
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.rollout import NodeScope, Scope
 from bot.core.timeparse import format_iso_utc
@@ -22,9 +22,10 @@ from bot.slack.views.guest_downtime import describe_guest_downtime
 
 NEWER_CODE = "rollout.newer-packages"
 NEWER_MAX = 3
+_EXPLAINED = frozenset({State.SUCCEEDED, State.DENIED, State.INDETERMINATE})  # by the rollout's own reason
 _REBOOT_COMMAND = "systemctl reboot"
 _NOT_REPEATED = frozenset({"--at", "--until", "--reason", "--ticket", "--cluster"})
-_ROLLOUT_ONLY = frozenset({"--soak", "--zone"})
+_FLAGS = frozenset({"--reboot", "--no-reboot", "--drain"})
 
 
 def build_report(parent: Request, scope: Scope, children: Sequence[Request]) -> Report:
@@ -43,7 +44,7 @@ def build_report(parent: Request, scope: Scope, children: Sequence[Request]) -> 
     findings = (*_causes(parent, children, level), *left, *_mixed_versions(scope, children), *_newer_packages(children))
     rest = rest_command(parent, scope, children)
     report = Report(level, headline, tuple(rows), findings, findings_first=True)
-    advice = (REST_AFTERWARDS if left else REST).format(line=rest)
+    advice = (REST_AFTERWARDS if left or parent.state is State.FAILED else REST).format(line=rest)
     return replace(report, next=(advice,), commands=(rest,)) if rest else report
 
 
@@ -55,19 +56,22 @@ def rest_command(parent: Request, scope: Scope, children: Sequence[Request]) -> 
         return ""
     is_ahead = scope.scheduled and (parent.ended_us or 0) < scope.start_us
     window = ("--at", format_iso_utc(scope.start_us), "--until", format_iso_utc(scope.until_us)) if is_ahead else ()
-    dropped = _NOT_REPEATED | (frozenset() if is_ahead or len(nodes) > 1 else _ROLLOUT_ONLY)
-    return shlex.join([scope.action, ",".join(nodes), *_options(parent.plan.line, dropped), *window])
+    # One node alone would be an ordinary request, which refuses a --shutdown or --to that was meant for the others.
+    options = [*_options(parent.plan.line), *window]
+    is_rollout = len(nodes) > 1 or any(word.partition("=")[0] in ROLLOUT_OPTIONS for word in options)
+    soak = () if is_rollout else ("--soak", f"{scope.soak_s}s")
+    return shlex.join([scope.action, ",".join(nodes), *options, *soak])
 
 
-def _options(line: str, dropped: frozenset[str]) -> Iterator[str]:
-    """Yield the line's options with their values, without the nodes and the `dropped` options."""
+def _options(line: str) -> Iterator[str]:
+    """Yield the line's options with their values, without the nodes and what is not repeated."""
     words = iter(tokenize(line))
     for word in words:
         name, has_value, _ = word.partition("=")
         if not word.startswith("--") or word == "--all":
             continue
         value = [] if has_value or name in _FLAGS else [next(words, "")]
-        if name not in dropped:
+        if name not in _NOT_REPEATED:
             yield from (word, *value)
 
 
@@ -114,7 +118,7 @@ def _describe_work(work: NodeScope) -> Iterator[Text]:
 
 def _causes(parent: Request, children: Sequence[Request], level: Severity) -> Iterator[Finding]:
     """Name the rollout's reason, and the last node's own error unless that reason includes it."""
-    last = children[-1] if children and children[-1].state is not State.SUCCEEDED else None
+    last = children[-1] if children and children[-1].state not in _EXPLAINED else None
     error = describe_outcome(last) if last else None
     why = parent.why.render("en") if parent.why else ""
     is_repeated = bool(last and last.why and last.why.render("en") in why)
@@ -155,7 +159,6 @@ def _newer_packages(children: Sequence[Request]) -> Iterator[Finding]:
         yield Finding(Severity.NOTE, ALSO_NEWER.format(nodes=list_nodes(others)), command="updates")
 
 
-_FLAGS = frozenset({"--reboot", "--no-reboot", "--drain", "--dry-run"})
 HEADLINE = Text("{words} ({id}) — {state}. Nodes done: {done} of {n}")
 NOT_STARTED = Text("Not started")
 MARKED = Text("{mark} {what}")
@@ -185,5 +188,5 @@ MIXED = Text(
     code="rollout.mixed-versions",
 )
 ALSO_NEWER = Text("Newer packages were also left on {nodes}", code="rollout.more-newer-packages")
-REST = Text("Request the rest, with --at to schedule it: /pve-cluster {line}")
-REST_AFTERWARDS = Text("After that, request the rest, with --at to schedule it: /pve-cluster {line}")
+REST = Text("Request the rest (add --at to schedule it): /pve-cluster {line}")
+REST_AFTERWARDS = Text("Once this is resolved, request the rest (add --at to schedule it): /pve-cluster {line}")

@@ -89,10 +89,13 @@ def test_leftovers_and_the_rest_follow_how_far_the_node_got(state, done, last, c
     assert report.commands[0].split()[1] == rest
 
 
-def test_rest_is_an_ordinary_request_for_one_node_and_keeps_a_window_that_lies_ahead():
+def test_rest_of_one_node_is_still_a_rollout_and_keeps_a_window_that_lies_ahead():
     parent = ended(State.EXPIRED)
     scope = parent.plan.scope
-    assert rest_command(parent, scope, [child(parent, 0), child(parent, 1)]) == "update pve03 --shutdown 101 --reboot"
+    plain = replace(parent, plan_text=replace(parent.plan, line="update --all --reboot --shutdown 101").text)
+    last = rest_command(plain, scope, [child(parent, 0), child(parent, 1)])
+    assert last == "update pve03 --reboot --shutdown 101 --soak 600s"
+    assert parse(last, all_actions()).args.soak_s == scope.soak_s
     assert rest_command(parent, scope, [child(parent, n) for n in range(3)]) == ""
     early = parse(rest_command(replace(parent, ended_us=NOON_US), scope, []), all_actions())
     assert (early.args.at.instant_us, early.args.until.instant_us) == (scope.start_us, scope.until_us)
