@@ -64,9 +64,11 @@ def with_link(created: Event, request: Request) -> Event:
     return replace(created, detail={**created.detail, **link, "position": request.position})
 
 
-def initial_updates(new: NewChild, at_us: int) -> tuple[RequestUpdate, ...]:
-    """Return the updates that approve a new child and, if it has no steps, complete it."""
-    window = {"approved_us": at_us, "not_before_us": at_us, "execute_by_us": new.execute_by_us}
+def initial_updates(parent: Request, new: NewChild, at_us: int) -> tuple[RequestUpdate, ...]:
+    """Return the updates that approve a new child until the window's end at most, and complete one without steps."""
+    scope = parent.plan.scope
+    execute_by_us = min(new.execute_by_us, scope.until_us if scope else at_us)
+    window = {"approved_us": at_us, "not_before_us": at_us, "execute_by_us": execute_by_us}
     moves = [Transition(Trigger.APPROVE, fields=window)]
     if not new.plan.steps:
         moves += [Transition(Trigger.CLAIM, fields={"fence": 1, "owner": BOT})]

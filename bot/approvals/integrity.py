@@ -11,8 +11,10 @@ from dataclasses import dataclass
 from typing import Any
 
 from bot.approvals.request import STATE_EVENTS, Progress, Request, State, Verdict, Vote, field_values
+from bot.approvals.requirements import unfilled_quotas
 from bot.core.events import EventType
 from bot.core.i18n import Text
+from bot.core.identity import MembershipStatus, User
 from bot.core.plan import hash_plan
 
 
@@ -73,15 +75,25 @@ def _family_error(child: Request, events: Sequence[RequestEvent], parent_events:
     is_linked = stored == recorded == (link.parent_id, link.parent_hash, link.position)
     if not is_linked or any(getattr(child, name) != getattr(parent, name) for name in INHERITED_FIELDS):
         return LINK_MISMATCH
-    if error := _submission_error(parent, parent_events):
+    if error := _submission_error(parent, parent_events) or _activation_error(parent, parent_events):
         return error
-    if not _has_own(parent_events, EventType.REQUEST_ACTIVATED):
-        return LINK_MISMATCH
     if child.state is State.APPROVED:
         return None if parent.accepts_children and _is_state_recorded(parent, parent_events) else STATE_MISMATCH
     # A claimed child may outlive its rollout, and its success lets the next one start.
     is_recorded = child.state not in {State.RUNNING, State.SUCCEEDED} or _has_own(events, STATE_EVENTS[child.state])
     return None if is_recorded else STATE_MISMATCH
+
+
+def _activation_error(parent: Request, events: Sequence[RequestEvent]) -> Text | None:
+    """Check that a rollout was activated. Count its votes as an auditor does: by each voter's groups at the time."""
+    if not _has_own(events, EventType.REQUEST_ACTIVATED):
+        return LINK_MISMATCH
+    voters = (
+        User(vote.account, vote.person, vote.name, MembershipStatus.MEMBER, "en", vote.groups)
+        for vote in parent.votes_for(Verdict.APPROVE)
+    )
+    unfilled = unfilled_quotas(parent.requirements.slots, voters, parent.person)
+    return QUOTAS_UNFILLED.format(id=parent.id) if unfilled else None
 
 
 def _has_own(history: Sequence[RequestEvent], kind: EventType) -> bool:
@@ -146,6 +158,9 @@ VOTE_NOT_RECORDED = Text(
 )
 LINK_MISMATCH = Text(
     "The audit log has no approved rollout for this request. The database was modified outside the bot: investigate."
+)
+QUOTAS_UNFILLED = Text(
+    "The approvals of rollout {id} did not satisfy the policy when they were given. Submit a new request."
 )
 STATE_MISMATCH = Text(
     "The request's state does not match the audit log. The database was modified outside the bot: investigate."

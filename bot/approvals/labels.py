@@ -41,7 +41,7 @@ STATE_LABELS: Mapping[State, Text] = {
 STATE_ICONS: Mapping[State, str] = {
     State.PENDING: "🟡",
     State.APPROVED: "🔵",
-    State.ACTIVE: "🔄",
+    State.ACTIVE: "▶️",
     State.RUNNING: "🔄",
     State.SUCCEEDED: "✅",
     State.FAILED: "❌",

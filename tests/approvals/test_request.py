@@ -46,7 +46,8 @@ def test_unlisted_transition_is_illegal_and_emits_no_event(state: State, move: T
 def test_transition_table_matches_design() -> None:
     assert {(str(state), str(to)) for state, _, to in LEGAL} == {
         *(("pending", to) for to in ("approved", "denied", "cancelled", "expired", "superseded")),
-        *(("approved", to) for to in ("running", "denied", "cancelled", "expired", "superseded")),
+        *(("approved", to) for to in ("active", "running", "denied", "cancelled", "expired", "superseded")),
+        *(("active", to) for to in ("succeeded", "failed", "aborted", "cancelled", "expired", "superseded")),
         *(("running", to) for to in ("running", "succeeded", "failed", "aborted", "indeterminate")),
         ("indeterminate", "reconciled"),
     }

@@ -16,12 +16,15 @@ import psycopg
 import pytest
 
 from bot import store
+from bot.approvals.integrity import integrity_error
+from bot.approvals.request import State
 from bot.commands import planner
 from tests.demo.request_cards import Card, blocks_text, cards, messages, until
 from tests.demo.test_wizard import NETWORKS, NEW, opened
 from tests.release.upgrade_fixture import pinned_planner
 from tests.release.upgrade_fixture.deployment import Deployment, deploy
 from tests.store.postgres import Server, running_postgres
+from tests.store.sample_rollouts import add_child, store_rollout
 
 FIXTURE = Path(__file__).with_name("upgrade_fixture")
 RUN_RECORD = "nodes/pve02/pve-cluster-bot.json"
@@ -35,12 +38,11 @@ def server() -> Iterator[Server]:
         yield started
 
 
-@contextmanager
-def upgraded(request: pytest.FixtureRequest, source: Path, folder: Path, *, updating: bool) -> Iterator[Deployment]:
-    """Load a released database and run `db upgrade`."""
-    shutil.copytree(source / request.param, folder, dirs_exist_ok=True)
+def load_dump(request: pytest.FixtureRequest, dialect: str, source: Path, folder: Path) -> str:
+    """Load a released database and return its URL."""
+    shutil.copytree(source / dialect, folder, dirs_exist_ok=True)
     dump = (folder / "dump.sql").read_text("utf-8")
-    if request.param == "sqlite":
+    if dialect == "sqlite":
         url = f"sqlite:///{folder}/bot.db"
         with closing(sqlite3.connect(folder / "bot.db")) as database:
             database.executescript(dump)
@@ -48,7 +50,13 @@ def upgraded(request: pytest.FixtureRequest, source: Path, folder: Path, *, upda
         url = request.getfixturevalue("server").new(f"t{uuid4().hex}")
         with psycopg.connect(url) as database:
             database.execute(dump)
-    with deploy(folder, url, updating=updating) as deployment:
+    return url
+
+
+@contextmanager
+def upgraded(request: pytest.FixtureRequest, source: Path, folder: Path, *, updating: bool) -> Iterator[Deployment]:
+    """Load a released database and run `db upgrade`."""
+    with deploy(folder, load_dump(request, request.param, source, folder), updating=updating) as deployment:
         deployment.cli("db", "upgrade")
         yield deployment
 
@@ -145,6 +153,28 @@ def test_released_data_is_verified_and_listed(site: Deployment, expected: dict[s
     # Prove that verification read the archive instead of skipping it.
     archive.write_text(archive.read_text().replace("ha add 100", "ha add 101"))
     assert site.shell("audit", "verify").returncode == 1
+
+
+@pytest.mark.parametrize("release", ["", "5407db70"], ids=["b9b4cf0", "5407db70"])
+@pytest.mark.parametrize("dialect", DIALECTS)
+def test_released_database_stores_a_rollout(
+    request: pytest.FixtureRequest, tmp_path: Path, dialect: str, release: str
+) -> None:
+    url = load_dump(request, dialect, FIXTURE / release, tmp_path)
+    store.upgrade(url, lambda: 0)
+    engine = store.open_checked_engine(url)
+    try:
+        requests = store.SqlRequestRepository(engine, lambda: 0)
+        released = requests.find(tuple(State))
+        assert {(one.parent_id, one.position, one.is_rollout) for one in released} == {("", 0, False)}
+        assert [integrity_error(one, requests.events(one.id)) for one in released if one.is_open] == [None, None]
+        store_rollout(requests)
+        child = add_child(requests)
+        assert child is not None
+        assert integrity_error(child, requests.events(child.id), requests.events(child.parent_id)) is None
+        assert store.verify_database(engine).problem is None
+    finally:
+        engine.dispose()
 
 
 def test_draft_resumes_and_open_requests_run_or_are_superseded(site: Deployment, expected: dict[str, Any]) -> None:

@@ -18,6 +18,7 @@ from sqlalchemy import (
     Table,
     Text,
     UniqueConstraint,
+    literal_column,
     text,
 )
 
@@ -217,6 +218,8 @@ _partial_index("uq_request_child", "parent_id <> ''", request.c.parent_id, reque
 _partial_index("ix_request_timer", "timer_us IS NOT NULL", request.c.timer_us)
 # At most one break-glass request can await review, even if replicas decide concurrently.
 _partial_index("uq_request_unreviewed_glass", "by_glass AND reviewed_by = ''", request.c.by_glass, unique=True)
+# A literal, because SQLite uses a partial index only for a query that repeats its condition.
+IS_CHILD = request.c.parent_id != literal_column("''")
 
 request_vote = Table(
     "request_vote",

@@ -26,7 +26,7 @@ from bot.ledger.history import (
     Position,
 )
 from bot.ledger.query import AuditQuery
-from bot.store.db.tables import audit_archive, audit_event, request, request_step, request_vote
+from bot.store.db.tables import IS_CHILD, audit_archive, audit_event, request, request_step, request_vote
 from bot.store.ledger.history_plans import PlanOutline, may_match, outline_plan
 
 # The work of a search is counted in bytes of stored plans. Each row costs about as much as this on top.
@@ -38,7 +38,7 @@ _INCIDENT_OUTCOMES = {EventType.INCIDENT_BEGAN: BEGAN, EventType.INCIDENT_OVER: 
 _NUMBERED = re.compile(r"(?:vm:|ct:)?([0-9]{3,9})(?:-[0-9]+)?")  # a VMID, HA resource or replication job
 _r, _v, _e = request.c, request_vote.c, audit_event.c
 _SHOWN = (_r.id, _r.state, _r.cluster, _r.requester, _r.name, _r.plan_text, _r.reason, _r.ticket, _r.created_us)
-_RESULT = (_r.ended_us, _r.by_glass, _r.fence)
+_RESULT = (_r.ended_us, _r.by_glass, _r.fence, _r.parent_id)
 
 
 class _Examined(NamedTuple):
@@ -114,7 +114,7 @@ def _request_filters(query: AuditQuery) -> Iterator[ColumnElement[bool]]:
     if query.cluster:
         yield _r.cluster == query.cluster
     if query.request:
-        yield _r.id == query.request
+        yield or_(_r.id == query.request, IS_CHILD & (_r.parent_id == query.request))
     if query.since_us is not None:
         yield _r.created_us >= query.since_us
     if query.until_us is not None:
@@ -132,7 +132,7 @@ def _request_filters(query: AuditQuery) -> Iterator[ColumnElement[bool]]:
 
 def _took_part(accounts: Collection[str], *votes: ColumnElement[bool]) -> ColumnElement[bool]:
     voted = select(_v.request_id).where(_is_one_of(_v.account, accounts), *votes)
-    return or_(_is_one_of(_r.requester, accounts), _r.id.in_(voted))
+    return or_(_is_one_of(_r.requester, accounts), _r.id.in_(voted), IS_CHILD & _r.parent_id.in_(voted))
 
 
 def _is_one_of(column: ColumnElement[str], accounts: Collection[str]) -> ColumnElement[bool]:
@@ -153,12 +153,13 @@ def _participant(stored: str, name: str) -> Participant:
 def _load_changes(connection: Connection, query: HistoryQuery, ids: list[str]) -> Iterator[_Examined]:
     stored = {row.id: row for row in connection.execute(select(*_SHOWN, *_RESULT).where(_r.id.in_(ids)))}
     plans = {id_: outline_plan(row.plan_text) for id_, row in stored.items() if may_match(row.plan_text, query)}
-    approvers, rebooted = _approvers(connection, [*plans]), _rebooted(connection, plans)
+    voted_on = {id_: stored[id_].parent_id or id_ for id_ in plans}
+    approvers, rebooted = _approvers(connection, [*voted_on.values()]), _rebooted(connection, plans)
     for id_ in ids:
         if id_ not in plans:
             yield _Examined(Position(stored[id_].created_us, id_), (ROW_COST + len(stored[id_].plan_text)) // 2, None)
             continue
-        row = _change_row(stored[id_], plans[id_], tuple(approvers[id_]), has_rebooted=id_ in rebooted)
+        row = _change_row(stored[id_], plans[id_], tuple(approvers[voted_on[id_]]), has_rebooted=id_ in rebooted)
         yield _Examined(row.position, ROW_COST + len(stored[id_].plan_text), row)
 
 
@@ -201,11 +202,11 @@ def _change_row(
         verb=plan.verb,
         line=plan.line,
         requester=_participant(row.requester, row.name),
-        approval=Approval(row.id, approvers, bool(row.by_glass)),
+        approval=Approval(row.parent_id or row.id, approvers, bool(row.by_glass)),
         reason=row.reason,
         ticket=row.ticket,
         ended_us=row.ended_us,
-        has_run=bool(row.fence),
+        has_run=bool(row.fence) and not plan.is_skip,
         has_rebooted=has_rebooted,
     )
 

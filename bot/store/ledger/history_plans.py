@@ -35,6 +35,7 @@ class PlanOutline:
     guests: tuple[int, ...] = ()
     involves: frozenset[str] = frozenset()
     reboot_steps: tuple[int, ...] = ()
+    is_skip: bool = False  # a rollout found its node done
 
 
 def outline_plan(text: str) -> PlanOutline:
@@ -73,6 +74,7 @@ def _outline(plan: Mapping[str, Any]) -> PlanOutline:
         guests,
         frozenset(name.lower() for name in involves),
         tuple(number for number, step in enumerate(steps) if _REBOOT_COMMAND in step.get("key_commands", ())),
+        is_skip="parent" in plan and not steps,
     )
 
 
@@ -90,6 +92,10 @@ def _arguments(plan: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
 
 
 def _nodes(plan: Mapping[str, Any], arguments: list[tuple[str, str]]) -> tuple[str, ...]:
+    if "scope" in plan:
+        return tuple(str(work["node"]) for work in plan["scope"]["nodes"])
+    if "parent" in plan:
+        return (str(plan["parent"]["effects"]["work"]["node"]),)
     if named := [word for option, word in arguments if option == "--node"]:
         return tuple(named)
     plain = [word for option, word in arguments if not option]

@@ -10,7 +10,7 @@ from sqlalchemy import Connection, Engine, func, select
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError
 from bot.store.db.engine import write_tx
-from bot.store.db.tables import CHAIN, audit_event
+from bot.store.db.tables import CHAIN, audit_event, request
 from bot.store.ledger.chain import append_event
 
 
@@ -54,8 +54,10 @@ def _replay_holds(connection: Connection) -> dict[str, int]:
 
 
 def _first_event(connection: Connection, what: str) -> int:
+    """Return an event's number or a request's first event, or 0. A child begins with the rollout that approved it."""
     column = audit_event.c
-    condition = column.seq == int(what) if what.isdecimal() else column.request_id == what
+    parent_id = select(request.c.parent_id).where(request.c.id == what).scalar_subquery()
+    condition = column.seq == int(what) if what.isdecimal() else column.request_id.in_([what, parent_id])
     query = select(func.min(column.seq)).where(column.chain == CHAIN, condition)
     return int(connection.execute(query).scalar_one() or 0)
 

@@ -10,13 +10,14 @@ from typing import Any
 
 from sqlalchemy import Connection, Engine, and_, delete, func, insert, or_, select, text
 
-from bot.approvals.request import BUSY, OPEN
+from bot.approvals.request import BUSY, OPEN, STATE_EVENTS
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError
 from bot.ledger.checkpoint import SignedCheckpoint, Signer
 from bot.store.db.engine import read_tx, write_tx
 from bot.store.db.tables import (
     CHAIN,
+    IS_CHILD,
     audit_anchor,
     audit_archive,
     audit_checkpoint,
@@ -69,6 +70,9 @@ class SqlPruning:
             first = load_chain_start(connection).frontier.size + 1
             limit, reason = min(self._retention_limits(connection), key=lambda entry: entry[0])
             signed = _last_checkpoint(connection, min(limit, _last_seq_before(connection, before_us)), first)
+            spans = _rollout_spans(connection)
+            while signed is not None and (start := _start_of_split_rollout(spans, signed.checkpoint.size)):
+                signed, reason = _last_checkpoint(connection, start - 1, first), SPLITS_ROLLOUT
             if signed is not None:
                 return Segment(first, signed)
             limited = _last_checkpoint(connection, _last_seq_before(connection, before_us), first) is not None
@@ -85,6 +89,8 @@ class SqlPruning:
             limit, reason = min(self._retention_limits(connection), key=lambda entry: entry[0])
             if limit < segment.to_seq or load_chain_start(connection).frontier.size + 1 != segment.from_seq:
                 raise UserError(NOTHING_PRUNED.format(why=reason))
+            if _start_of_split_rollout(_rollout_spans(connection), segment.to_seq):
+                raise UserError(NOTHING_PRUNED.format(why=SPLITS_ROLLOUT))
             if connection.dialect.name == "postgresql":
                 connection.execute(text("SET LOCAL statement_timeout = 0"))
             sealed = _build_archive(connection, segment, path, file_sha256)
@@ -128,6 +134,24 @@ def _first_open_seq(connection: Connection) -> int:
     live = or_(request.c.state.in_(sorted({*OPEN, *BUSY})), and_(request.c.by_glass, request.c.reviewed_by == ""))
     condition = audit_event.c.request_id.in_(select(request.c.id).where(live))
     return int(connection.execute(select(func.min(audit_event.c.seq)).where(condition)).scalar_one() or 2**62)
+
+
+def _rollout_spans(connection: Connection) -> list[tuple[int, int]]:
+    """Return the first and last state change of each rollout together with its children."""
+    children = select(request.c.id, request.c.parent_id.label("family")).where(IS_CHILD)
+    parents = select(request.c.parent_id, request.c.parent_id.label("family")).where(IS_CHILD)
+    members, event = children.union(parents).subquery(), audit_event.c
+    query = select(func.min(event.seq), func.max(event.seq)).join_from(
+        members, audit_event, event.request_id == members.c.id
+    )
+    # The concatenation keeps the database on the index of requests.
+    is_transition = (event.kind + "").in_(sorted(STATE_EVENTS.values()))
+    return [(first, last) for first, last in connection.execute(query.where(is_transition).group_by(members.c.family))]
+
+
+def _start_of_split_rollout(spans: Collection[tuple[int, int]], last_seq: int) -> int:
+    """Return the first event of a rollout that pruning up to `last_seq` would separate from a child, or 0."""
+    return min((first for first, last in spans if first <= last_seq < last), default=0)
 
 
 def _last_checkpoint(connection: Connection, until: int, first: int) -> SignedCheckpoint | None:
@@ -190,5 +214,6 @@ NOTHING_PRUNED = Text("Nothing was pruned: {why}")
 NOTHING_OLD_ENOUGH = Text("no checkpoint that old has events left in the database")
 UNSIGNED = Text("a later checkpoint is needed first: pve-cluster-bot audit checkpoint --config F")
 STILL_OPEN = Text("a request from that period is still open or awaiting review")
+SPLITS_ROLLOUT = Text("a rollout continues past that period, and its events are pruned only together")
 NOT_SENT = Text("{feed} has not received these events yet. See /readyz for the reason.")
 NO_RECEIPT = Text("the receipts of destructive runs have not been issued yet. The bot issues them while it is running.")

@@ -12,6 +12,7 @@ from sqlalchemy import Connection, Row, select
 
 from bot.approvals.request import STATE_EVENTS, TRANSITIONS, IllegalTransitionError, State
 from bot.core.events import EventType
+from bot.ledger.verify_audit import RolloutAudit
 from bot.store.db.tables import audit_blob, request, request_step, request_vote
 from bot.store.ledger import outputs
 
@@ -96,6 +97,7 @@ class RequestReplay:
 
     requests: dict[str, ReplayedRequest] = field(default_factory=dict)
     earlier: frozenset[str] = frozenset()
+    rollouts: RolloutAudit = field(default_factory=RolloutAudit)
 
     def apply(
         self, id_: str | None, kind: str, actor: str, cluster: str | None, outcome: str | None, body: str
@@ -105,6 +107,7 @@ class RequestReplay:
         detail = event["detail"]
         if id_ is None:  # a check blocked the change, so no request was created
             return
+        self.rollouts.add(event)
         replayed = self.requests.setdefault(id_, ReplayedRequest(ENDED if id_ in self.earlier else ""))
         replayed.fields.update(detail.get("set") or {})
         if kind in STATE_BY_EVENT:
@@ -120,7 +123,9 @@ class RequestReplay:
             replayed.apply_erasure(detail["steps"], event["at_us"])
 
     def problems(self, connection: Connection) -> Iterator[str]:
-        """Yield each difference between the tables and the replayed events."""
+        """Yield the unauthorized runs of children, and each difference between the tables and the replayed events."""
+        if self.rollouts.problem:
+            yield self.rollouts.problem
         seen = set()
         for row in connection.execute(select(request).order_by(request.c.created_us, request.c.id)):
             seen.add(row.id)

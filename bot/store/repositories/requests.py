@@ -16,7 +16,6 @@ from sqlalchemy import (
     Row,
     Select,
     insert,
-    literal_column,
     select,
     true,
     union_all,
@@ -60,7 +59,7 @@ from bot.ledger.mac import NO_MAC, RowMac
 from bot.store.db.clock import DatabaseClock
 from bot.store.db.engine import read_tx, write_tx
 from bot.store.db.outbox import encode_message
-from bot.store.db.tables import CHAIN, audit_event, outbox, request_step, request_vote
+from bot.store.db.tables import CHAIN, IS_CHILD, audit_event, outbox, request_step, request_vote
 from bot.store.db.tables import request as table
 from bot.store.ledger.chain import append_event
 from bot.store.ledger.outputs import TAIL_CHARS, store_output
@@ -69,8 +68,6 @@ from bot.store.repositories.cards import add_missing_cards, card_destinations, i
 log = structlog.get_logger()
 MAX_REASON_LENGTH = 200
 _FIELDS_WITHOUT_COLUMN = frozenset({"votes", "steps", "parent"})
-# A literal, because SQLite uses a partial index only for a query that repeats its condition.
-IS_CHILD = table.c.parent_id != literal_column("''")
 
 ApprovalHook = Callable[[Connection, Request], None]
 """A function that hands an approved request to a dispatcher, in the same transaction."""
@@ -185,7 +182,7 @@ class SqlRequestRepository:
             if not child.steps and any(e.cluster == child.cluster and e.state in BUSY for e in load_queue(connection)):
                 raise ClusterBusyError(child.cluster)
             insert_request(connection, child, (), at_us, self.stamp)
-            for change in family.initial_updates(new, at_us):
+            for change in family.initial_updates(parent, new, at_us):
                 child = self._apply_update(connection, child, change, at_us)
             if child.state is State.APPROVED:
                 self.approved(connection, child)

@@ -12,7 +12,7 @@ import pytest
 from sqlalchemy import Connection, Engine, event, select
 
 from bot.approvals.messages import InboundCommand
-from bot.approvals.request import State
+from bot.approvals.request import State, Trigger
 from bot.core.events import Event, EventType
 from bot.core.i18n import UserError
 from bot.core.identity import Account
@@ -44,7 +44,8 @@ from tests.store.conftest import now_us
 from tests.store.ledger.test_chain import without_guards
 from tests.store.postgres import Server, running_postgres
 from tests.store.sample_database import SIGNER, fill, prune
-from tests.store.sample_requests import corrupt_request
+from tests.store.sample_requests import apply_triggers, corrupt_request
+from tests.store.sample_rollouts import add_child, store_rollout
 
 pytestmark = pytest.mark.postgres
 TRUST = TrustSources(Keyring.of([SIGNER.public]))
@@ -263,3 +264,20 @@ def test_tampered_request_aborts_copy(source: str, target: str) -> None:
         corrupt_request(engine, "r2", reason="another")
     with pytest.raises(UserError, match="r2"):
         copied(source, target)
+
+
+def test_rollout_continues_in_the_copy(source: str, target: str) -> None:
+    with engine_of(source) as engine:
+        requests = SqlRequestRepository(engine, now_us)
+        store_rollout(requests)
+        store_rollout(requests, "next", is_active=False)
+        add_child(requests, steps=0)
+        add_child(requests)
+    copied(source, target)
+    with engine_of(target) as engine:
+        with read_tx(engine) as connection:
+            assert JobQueue().active_request_ids(connection) == {"r1", "all-1"}
+        requests = SqlRequestRepository(engine, now_us)
+        apply_triggers(requests, "all-1", Trigger.CLAIM, Trigger.SUCCEED)
+        assert add_child(requests) is not None
+        assert verify_database(engine, TRUST).problem is None

@@ -18,6 +18,7 @@ from bot.core.events import Event, EventType
 from bot.ledger.checkpoint import Keyring
 from bot.store import (
     CurrentSchema,
+    OutdatedSchema,
     SqlRequestRepository,
     StorageError,
     TrustSources,
@@ -41,7 +42,8 @@ ROWS: dict[str, list[dict[str, Any]]] = json.loads(
 )
 ORDER = ["audit_event", *(table.name for table in metadata.sorted_tables if table.name != "audit_event")]
 BEFORE_REQUESTS = 2  # so many events of it are of no request
-REVISIONS = [f"{number:04}" for number in range(1, 11)]
+REVISIONS = [f"{number:04}" for number in range(1, 13)]
+LATER_COLUMNS = {"parent_id": "text", "position": "integer"}
 Rows = dict[str, list[dict[str, Any]]]
 
 
@@ -122,9 +124,15 @@ def test_pruned_ledger_is_migrated(empty_url: str, revision: str, tmp_path: Path
     with write_tx(engine) as connection:
         command.upgrade(_config(connection), revision)
         append_event(connection, started, now_us())
+        for name, definition in LATER_COLUMNS.items():  # today's code writes the data
+            connection.exec_driver_sql(f"ALTER TABLE request ADD COLUMN {name} {definition}")
     record_activity(engine)
     engine.dispose()
     prune(empty_url, tmp_path)
+    with write_tx(engine) as connection:
+        for name in LATER_COLUMNS:
+            connection.exec_driver_sql(f"ALTER TABLE request DROP COLUMN {name}")
+    engine.dispose()
     upgrade(empty_url, now_us)
     engine = open_engine(empty_url)
     verdict = verify_database(engine, TrustSources(Keyring.of([SIGNER.public])))
@@ -133,6 +141,29 @@ def test_pruned_ledger_is_migrated(empty_url: str, revision: str, tmp_path: Path
     engine.dispose()
     assert verdict.problem is None
     assert first > 1
+
+
+@pytest.mark.parametrize(
+    ("tampering", "named"),
+    [
+        ("DROP TRIGGER request_update", "request_update"),
+        ("DROP INDEX uq_request_busy_cluster", "uq_request_busy_cluster"),
+        ("CREATE TRIGGER extra BEFORE UPDATE ON REQUEST BEGIN SELECT RAISE(IGNORE); END", "extra"),
+    ],
+)
+def test_rebuild_of_requests_does_not_hide_tampering(tmp_path: Path, tampering: str, named: str) -> None:
+    url = f"sqlite:///{tmp_path}/bot.db"
+    engine = open_engine(url)
+    with write_tx(engine) as connection:
+        command.upgrade(_config(connection), "0012")
+        written = fill(connection)
+        connection.exec_driver_sql(tampering)
+    with pytest.raises(StorageError, match=named):
+        upgrade(url, now_us)
+    assert inspect_schema(url) == OutdatedSchema("0012")
+    with read_tx(engine) as connection:
+        assert read(connection, written) == written
+    engine.dispose()
 
 
 def test_table_rebuild_is_detected_by_missing_triggers(sqlite_url: str) -> None:
