@@ -44,19 +44,34 @@ class ChildPlanner:
         self, parent: Plan, parent_id: str, position: int, requirements: ApprovalRequirements
     ) -> Ready | Skip | Wait | Halt:
         scope = _scope_of(parent)
-        link = ChildLink(parent_id, hash_plan(parent.text), position, Effects(scope.nodes[position]))
-        found = self._attempt(parent, link, scope.nodes[position:], requirements)
+        remaining = scope.nodes[position:]
+        link = ChildLink(parent_id, hash_plan(parent.text), position, Effects(remaining[0]))
+        try:
+            collector = self._collector_for(parent)
+            facts = collector.gather(ChildFacts, partial(child.child_followups, remaining))
+            found = child.check_remaining(scope, remaining, facts) or self._attempt(
+                parent, link, collector, facts, requirements
+            )
+        except UserError as error:
+            found = [_as_obstacle(remaining[0], error)]
         if isinstance(found, Plan):
             return Ready(found) if found.steps else Skip(found)
         return _judge(found)
 
     def recheck(self, parent: Plan, requirements: ApprovalRequirements) -> Wait | Halt | None:
-        found: list[Finding] = []
-        for position, work in enumerate(_scope_of(parent).nodes):
-            attempt = self._attempt(parent, ChildLink("", "", position, Effects(work)), (work,), requirements)
-            found += () if isinstance(attempt, Plan) else obstacles.lasting(attempt)
-            if len(found) > _MAX_REASONS:
-                break
+        scope, found = _scope_of(parent), list[Finding]()
+        work = scope.nodes[0]
+        try:
+            collector = self._collector_for(parent)
+            facts = collector.gather(ChildFacts, partial(child.recheck_followups, scope))
+            for position, work in enumerate(scope.nodes):
+                link, own = ChildLink("", "", position, Effects(work)), child.ahead_of_turn(work.node, facts)
+                attempt = child.check_remaining(scope, (work,), own) or self._attempt(
+                    parent, link, collector, own, requirements
+                )
+                found += () if isinstance(attempt, Plan) else obstacles.lasting(attempt)
+        except UserError as error:
+            found.append(_as_obstacle(work, error))
         return _judge(found) if found else None
 
     def check_soak(self, plan: Plan, boot_id: str) -> Wait | Halt | None:
@@ -78,25 +93,25 @@ class ChildPlanner:
         facts = collector.gather(ChildFacts, partial(child.child_followups, (link.effects.work,)))
         return self._plan_node(approved.line, collector, facts, link, requirements, approved)
 
+    def _collector_for(self, parent: Plan) -> FactCollector:
+        if _scope_of(parent).planner_version != PLANNER_VERSION:
+            raise UserError(scope_check.PLANNER_CHANGED)
+        return self.collector(self.parse(parent.line))
+
     def _attempt(
-        self, parent: Plan, link: ChildLink, remaining: Sequence[NodeScope], requirements: ApprovalRequirements
+        self,
+        parent: Plan,
+        link: ChildLink,
+        collector: FactCollector,
+        facts: ChildFacts,
+        requirements: ApprovalRequirements,
     ) -> Plan | list[Finding]:
-        """Return the plan for the first of the `remaining` nodes if it is within scope, else the obstacles."""
-        scope, work = _scope_of(parent), remaining[0]
-        if scope.planner_version != PLANNER_VERSION:
-            return [blocker(scope_check.PLANNER_CHANGED)]
-        try:
-            rollout = self.parse(parent.line)
-            collector = self.collector(rollout)
-            facts = collector.gather(ChildFacts, partial(child.child_followups, remaining))
-            if found := child.check_remaining(scope, remaining, facts):
-                return found
-            line = _line_for(rollout, work, facts)
-            if child.is_done(work, facts):
-                return _skipped(parent, line, link, facts)
-            plan = self._plan_node(line, collector, facts, link, requirements, parent).plan
-        except UserError as error:
-            return [_as_obstacle(work, error)]
+        """Return the node's plan if it is within scope, else the obstacles."""
+        scope, work = _scope_of(parent), link.effects.work
+        line = _line_for(self.parse(parent.line), work, facts)
+        if child.is_done(work, facts):
+            return _skipped(parent, line, link, facts)
+        plan = self._plan_node(line, collector, facts, link, requirements, parent).plan
         found = [one for one in plan.findings if one.blocks] or _violations(scope, plan)
         return [*child.check_backups(work, facts), *child.explain_by_refresh(work.node, facts, found)] or plan
 

@@ -8,6 +8,7 @@ from functools import cache
 import pytest
 
 from bot.cluster.host.boot_state import BootState
+from bot.cluster.host.root_disk import RootDisk
 from bot.cluster.operations.reboot import phases
 from bot.cluster.packages.dpkg import DpkgState
 from bot.cluster.packages.transaction import PackageChange, PinnedUpgrade
@@ -21,7 +22,7 @@ from bot.core.i18n import verbatim
 from bot.core.plan import Host, parse_plan
 from bot.core.scope_check import plan_violations
 from bot.demo.cluster.model import pmxcfs
-from bot.demo.cluster.model.guests import GuestSpec
+from bot.demo.cluster.model.guests import NFS, GuestSpec
 from bot.demo.cluster.model.packages import NEW_KERNEL
 from bot.demo.cluster.model.state import Power
 from bot.demo.cluster.program import ProcessOutput
@@ -149,7 +150,8 @@ def test_a_child_is_replanned_and_reported_with_the_approved_versions(night):
     assert stale_reason(plan, night.day.processor.replan(plan, night.requirements).plan) is None
     night.day.change_packages("pve01", withdrawn=frozenset({"qemu-server=9.1.4"}))
     assert stale_reason(plan, night.day.processor.replan(plan, night.requirements).plan)
-    assert "tzdata" not in rendered(night.day.processor.failure_report(plan, None, 0)).findings[-1].text.render("en")
+    report = rendered(night.day.processor.failure_report(plan, None, 0))
+    assert codes(report) == {"request.ended-at-step", "reboot.not-happened", "packages.none-applied"}
 
 
 def resize(night):
@@ -162,7 +164,7 @@ def resize(night):
 @pytest.mark.parametrize(
     "event",
     [
-        pytest.param(lambda night: night.add_guest(GuestSpec(150, "qemu", "new", "pve01")), id="new VM"),
+        pytest.param(lambda night: night.add_guest(GuestSpec(150, "qemu", "new", "pve01", storage=NFS)), id="new VM"),
         pytest.param(lambda night: night.add_guest(GuestSpec(150, "lxc", "new", "pve01", runs=False)), id="stopped CT"),
         pytest.param(resize, id="resized VM"),
         pytest.param(lambda night: night.write(homes=((200, "pve01"), (100, "pve03"))), id="moved VMs"),
@@ -244,6 +246,7 @@ def test_a_failing_mirror_fails_before_the_drain(night):
 
 def test_the_recheck_looks_at_the_guests_of_later_nodes(night):
     night.add_guest(GuestSpec(350, "lxc", "new", "pve03"))
+    night.day.change(tasks=(BACKUP,))
     assert night.recheck() == (Halt, "scope.restarted")
 
 
@@ -308,6 +311,12 @@ def test_an_unfinished_run_of_another_request_halts(night):
     assert outcome(night.verdict()) == (Halt, "rollout.node-unfinished")
 
 
+def test_a_scheduled_reboot_passes_its_recheck_with_ha_and_ceph():
+    night = Night(with_ha_and_ceph(), "reboot --all --at 'in 3h'")
+    assert night.recheck() is None
+    assert isinstance(night.verdict(), Ready)
+
+
 def test_a_guest_is_shut_down_on_the_node_that_holds_it():
     night = Night(line="reboot pve01,pve02 --shutdown 200")
     assert night.ready().line == "reboot pve01"
@@ -334,6 +343,11 @@ def test_a_healthy_canary_passes_its_soak(soaking):
 def test_the_soak_notices(soaking, event, expected):
     event(soaking)
     assert soaking.soak() == expected
+
+
+def test_a_health_check_that_fails_to_run_is_no_pass(soaking):
+    soaking.answer(RootDisk.ARGV, ProcessOutput("", "df: Input/output error", 1))
+    assert soaking.soak() == (Wait, "node.check-failed")
 
 
 def test_a_guest_that_a_backup_may_have_stopped_is_awaited(soaking):

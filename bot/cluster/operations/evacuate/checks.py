@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from bot.cluster.health.changes import Dependencies, check_dependencies
@@ -19,7 +19,7 @@ from bot.cluster.pve import protected
 from bot.cluster.pve.args import GuestIds
 from bot.cluster.pve.resources import LXC
 from bot.core import overrides
-from bot.core.action import Finding, Severity, blocker
+from bot.core.action import Finding, Severity, Subject, blocker
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName
 
@@ -73,7 +73,7 @@ def describe_impact(plan: Placement) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, DOWNTIME.format(guests=format_guests(restarting)))
     if wanting := [guest for guest in moving if guest.conditions.wants]:
         found = [f"{guest.label} ({', '.join(guest.conditions.wants)})" for guest in wanting]
-        yield Finding(Severity.WARNING, NEEDS_DEVICE.format(guests=", ".join(found)))
+        yield Finding(Severity.WARNING, NEEDS_DEVICE.format(guests=", ".join(found)), subject=_about(wanting))
     if stopped := [guest for guest in moving if not guest.runs]:
         yield Finding(Severity.NOTE, STOPPED.format(guests=format_guests(stopped)))
     yield from _disk_copy_warnings(plan)
@@ -100,14 +100,19 @@ def _disk_copy_warnings(plan: Placement) -> Iterator[Finding]:
 
 def _unverified_warnings(plan: Placement) -> Iterator[Finding]:
     evac = plan.evac
-    if unsized := [disk.volume for guest, _ in plan.moves for disk in unsized_disks(evac.model, guest)]:
-        yield Finding(Severity.WARNING, UNKNOWN_SIZE.format(disks=", ".join(unsized), hours=UNKNOWN_SIZE_H))
+    if unsized := [(guest, disk.volume) for guest, _ in plan.moves for disk in unsized_disks(evac.model, guest)]:
+        text = UNKNOWN_SIZE.format(disks=", ".join(volume for _, volume in unsized), hours=UNKNOWN_SIZE_H)
+        yield Finding(Severity.WARNING, text, subject=_about(guest for guest, _ in unsized))
     replicated = [guest for guest, target in plan.moves if has_replica(evac.model, guest, target)]
     if replicated and evac.settings.synced is None:
         text = REPLICA_UNVERIFIED.format(guests=format_guests(replicated))
         yield Finding(Severity.WARNING, text, CHECK_REPLICATION.format(node=evac.node))
     if reason := evac.facts.settings.errors.get(evac.node):
         yield Finding(Severity.NOTE, SETTINGS_UNREAD.format(why=reason))
+
+
+def _about(guests: Iterable[Guest]) -> Subject:
+    return Subject(guests=tuple(dict.fromkeys(guest.id for guest in guests)))
 
 
 def _risk_warnings(plan: Placement) -> Iterator[Finding]:

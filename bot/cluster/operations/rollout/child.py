@@ -5,12 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
-from typing import ClassVar
+from typing import ClassVar, cast
 
 from bot.cluster.operations.maintenance.impact import format_list
 from bot.cluster.operations.reboot import gates
 from bot.cluster.operations.reboot.facts import Facts, followup_facts
 from bot.cluster.operations.reboot.leftovers import RECORDS_UNKNOWN
+from bot.cluster.operations.rollout import survey
 from bot.cluster.operations.rollout.effects import shape_of
 from bot.cluster.operations.rollout.obstacles import BACKUP_DUE, REFRESHING, UNREAD
 from bot.cluster.packages.dpkg import check_dpkg
@@ -25,6 +26,7 @@ from bot.core.names import NodeName
 from bot.core.rollout import NodeScope, Scope
 
 BACKUP_DUE_S = 600
+_REFRESH_TASK = "aptupdate"
 _EVERY_FEW_MINUTES = re.compile(r"(?:.*[ :])?[*\d.]+/\d+|minutely")  # such a job is always about to start
 
 
@@ -40,10 +42,27 @@ class ChildFacts(Facts):
 def child_followups(remaining: Sequence[NodeScope], facts: ChildFacts) -> FollowupReads:
     """Request the reads for the first of the `remaining` nodes, and the simulations for all of them."""
     first = remaining[0]
+    return {**followup_facts(first.node, facts, drains=first.drains), **_package_reads(remaining, facts)}
+
+
+def recheck_followups(scope: Scope, facts: ChildFacts) -> FollowupReads:
+    """Request the reads for all nodes at once. `ahead_of_turn` selects those of one."""
+    return {**survey.followup_reads([work.node for work in scope.nodes], facts), **_package_reads(scope.nodes, facts)}
+
+
+def ahead_of_turn(node: NodeName, facts: ChildFacts) -> ChildFacts:
+    """Return one node's facts as they will be once running tasks have ended. Refreshes stay, to explain apt's errors."""
+    refreshes = {
+        reader: Tasks(tuple(task for task in tasks.running if task.type == _REFRESH_TASK))
+        for reader, tasks in facts.tasks.by_node.items()
+    }
+    return cast("ChildFacts", survey.facts_of(node, survey.at_rest(replace(facts, tasks=PerNode(refreshes, {})))))
+
+
+def _package_reads(remaining: Sequence[NodeScope], facts: ChildFacts) -> FollowupReads:
     differing = (work for work in remaining if work.packages and _differs(work, facts))
     return {
-        **followup_facts(first.node, facts, drains=first.drains),
-        "tasks": {first.node: Tasks.ARGV},
+        "tasks": {remaining[0].node: Tasks.ARGV},
         "pinned": {work.node: PinnedUpgrade.argv(_changes(work)) for work in differing},
     }
 
@@ -121,7 +140,7 @@ def _check_node(work: NodeScope, facts: ChildFacts) -> Iterator[Finding]:
 def explain_by_refresh(node: NodeName, facts: Facts, obstacles: list[Finding]) -> list[Finding]:
     """Add the reason to wait if there are obstacles while the node replaces its lists."""
     tasks = (facts.tasks.any or Tasks()).running
-    is_refreshing = any(task.node == node and task.type == "aptupdate" for task in tasks)
+    is_refreshing = any(task.node == node and task.type == _REFRESH_TASK for task in tasks)
     return [blocker(REFRESHING.format(node=node)), *obstacles] if obstacles and is_refreshing else obstacles
 
 

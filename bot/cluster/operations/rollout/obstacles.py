@@ -33,7 +33,8 @@ _SETTLING = frozenset(
         *("replication.failing", "replication.overdue", "storage.starting", "evacuate.replica-not-checked"),
         *("link.congested", "link.token-timeouts", "link.high-latency", "link.retransmitting"),
         *("service.pvestatd-stale", "service.pvestatd-no-status", "ha.lrm-stale", "ha.master-stale"),
-        *("evacuate.guest-locked", "reboot.peer-stopping"),
+        *("evacuate.guest-locked", "reboot.peer-stopping", "reboot.link-down"),
+        *("ha.standby-lrm-stale", "ha.master-missing", "ha.master-offline", "maintenance.lrm-stale"),
     }
 )
 

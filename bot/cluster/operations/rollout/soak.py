@@ -6,13 +6,14 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from bot.cluster.health import changes as health_checks
+from bot.cluster.health import coverage
 from bot.cluster.health.overview import check_overview
 from bot.cluster.operations.reboot import gates, report
 from bot.cluster.operations.reboot.facts import Facts, followup_facts
 from bot.cluster.operations.reboot.leftovers import OFFLINE
 from bot.cluster.operations.rollout.obstacles import UNREAD
 from bot.cluster.pve.tasks import Tasks
-from bot.core.action import Finding, FollowupReads, Json, blocker, followups_in
+from bot.core.action import Finding, FollowupReads, Json, Severity, blocker, followups_in
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.rollout import NodeScope, caveats_of
@@ -22,7 +23,7 @@ BASELINE_KEY = "health"
 
 def health_baseline(node: NodeName, facts: Facts) -> list[Json]:
     """Return the health warnings that stand before the node's run, by code and subject."""
-    return [*sorted({key for finding in check_overview(facts.health) for key in _keys(finding, node)})]
+    return [*sorted({key for finding in _check_health(facts) for key in _keys(finding, node)})]
 
 
 def soak_followups(node: NodeName, facts: Facts) -> FollowupReads:
@@ -52,9 +53,15 @@ def check_soak(work: NodeScope, facts: Facts, boot_id: str) -> list[Finding]:
 def _new_warnings(node: NodeName, facts: Facts) -> Iterator[Finding]:
     baseline = facts.approved.get(BASELINE_KEY)
     known = baseline if isinstance(baseline, list) else []
-    for finding in check_overview(facts.health):
+    for finding in _check_health(facts):
         if any(key not in known for key in _keys(finding, node)):
             yield replace(finding, text=NEW.format(node=node, warning=finding.text).with_code(finding.code))
+
+
+def _check_health(facts: Facts) -> Iterator[Finding]:
+    """Count a failed read, because a check that could not run has not passed."""
+    for finding in check_overview(facts.health):
+        yield replace(finding, level=Severity.UNKNOWN) if finding.code == coverage.FAILED.code else finding
 
 
 def _keys(finding: Finding, node: NodeName) -> Iterator[str]:

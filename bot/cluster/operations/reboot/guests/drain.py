@@ -100,10 +100,16 @@ class Drain:
 
     @property
     def copied(self) -> tuple[int, ...]:
-        """The guests whose local disks are copied in full, to at least one node on which they may end up."""
-        model = self._placement.evac.model
-        moves = ((guest, target) for guest, _ in self._placement.moves for target in self.destinations[guest.id])
-        return tuple(sorted({guest.id for guest, target in moves if copied_disks(model, guest, target)}))
+        """The guests whose local disks may be copied in full: a later plan can choose a target without a replica."""
+        evac = self._placement.evac
+        found = {
+            guest.id
+            for guest, _ in self._placement.moves
+            for target in {*self.destinations[guest.id], *(() if guest.is_ha else evac.targets)}
+            if copied_disks(evac.model, guest, target)
+            if target in self.destinations[guest.id] or not migration_obstacle(evac.model, guest, target)
+        }
+        return tuple(sorted(found))
 
     @cached_property
     def enters_maintenance(self) -> bool:
