@@ -184,6 +184,7 @@ def _take_cluster_words(arguments: list[_Argument], verb: AnySubcommand, known: 
     parameters, plain = positionals(verb), [one for one in arguments if not one.option]
     spare = len(plain) - sum(not one.optional for one in parameters)
     takes_node = any(one.kind is NodeName for one in (*parameters, *options(verb)))
+    takes_node |= any(one.kind is NodeNames for one in parameters)
     clusters = []
     for at, argument in enumerate(plain):
         word = argument.value or ""

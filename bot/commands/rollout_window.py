@@ -51,7 +51,7 @@ def pin_window(
         count = len(args.nodes.names) if args.nodes else node_count
         waiting_s = requirements.cooldown_s + requirements.approve_within_s if args.at is None else 0
         length_us = min(max(count * _PER_NODE_US, _SHORTEST_US), _LONGEST_US) + (waiting_s + args.soak_s) * SECOND_US
-        until_us = start_us + length_us - length_us % _HOUR_US
+        until_us = start_us - start_us % MINUTE_US + length_us - length_us % _HOUR_US
     closes_us = windows_close_at(requirements.start_hours, start_us, until_us)
     if closes_us == start_us or (args.until and closes_us < until_us):
         text = OUTSIDE_SCHEDULED_HOURS if requirements.scheduled_hours else OUTSIDE_HOURS

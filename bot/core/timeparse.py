@@ -205,6 +205,9 @@ def parse_future_time(words: str, now_us: int, zone: tzinfo, after_us: int | Non
         return now_us
     if (delay := _DELAY.fullmatch(normalized)) and (seconds := parse_duration_s(delay[1])) is not None:
         return now_us + seconds * 1_000_000
+    first, _, last = normalized.rpartition(" ")
+    if last in {*DAYS, *WEEKDAYS, *_TONIGHT}:
+        normalized = f"{last} {first}"
     normalized = _HOUR_ONLY.sub(r"\1:00", _TWELVE_HOUR.sub(_to_24_hours, normalized))
     timed = _AT_END.search(normalized)
     if timed is None:

@@ -15,6 +15,7 @@ from bot.connectors.ssh.login import Login
 from bot.core.action import Severity
 from bot.core.names import ClusterName
 from bot.core.plan import Host
+from bot.services.clock import now_us
 from tests.support.builders import ALICE
 
 ACTIONS = load_actions()
@@ -76,7 +77,7 @@ class _PlanningExecutor:
 def run(nodes, line, **cluster_options):
     """Answer `line` from `nodes`. A change is planned but not executed."""
     cluster = Cluster(ClusterName("lab"), nodes, executor=_PlanningExecutor(), **cluster_options)
-    return Result(CommandProcessor({cluster.name: cluster}, ACTIONS, OPT_IN_RULES).process(line, ALICE))
+    return Result(CommandProcessor({cluster.name: cluster}, ACTIONS, OPT_IN_RULES, now_us=now_us).process(line, ALICE))
 
 
 def ssh_failure(message, node, **values):

@@ -51,7 +51,7 @@ def report(args: Args, _before: Facts, facts: Facts) -> Report:
     )
     level, headline = _verdict(facts, nodes, found)
     is_blocked = bool(unfinished) or _is_too_degraded(facts)
-    asks = () if is_blocked else tuple(filter(None, (next_request(facts, node) for node in nodes)))[:1]
+    asks = () if is_blocked else _next_requests(facts, nodes)
     return Report(
         level,
         headline,
@@ -62,6 +62,15 @@ def report(args: Args, _before: Facts, facts: Facts) -> Report:
         commands=asks,
         data={"nodes": [_data(facts, node) for node in nodes]},
     )
+
+
+def _next_requests(facts: Facts, nodes: list[NodeName]) -> tuple[str, ...]:
+    """Offer the first node's command, and a rollout if several members are due and nothing known prevents it."""
+    requests = {node: next_request(facts, node) for node in nodes}
+    online = {node for members in facts.members.by_node.values() for node, one in members.nodes.items() if one.online}
+    due = [node for node in nodes if node in online and (pending_count(facts, node) != 0 or is_reboot_due(facts, node))]
+    is_possible = len(due) > 1 and all(requests[node].startswith(("update ", "reboot ")) for node in due)
+    return (*tuple(filter(None, requests.values()))[:1], *(("update --all",) if is_possible else ()))
 
 
 def absent_non_members(facts: Facts) -> list[NodeName]:

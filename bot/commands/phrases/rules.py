@@ -156,8 +156,13 @@ CHANGES = (
     _change("migrate", "guest migrate", read="guests"),
     _change("update NODE !object !GUEST", "update NODE", read="updates --node NODE"),
     _change("updates install|run|start|enter NODE", "update NODE", read="updates --node NODE"),
+    _change(f"update all|cluster {_NOT_A_PART} !past !progress !version !QUESTION", "update --all", read="updates"),
+    _change(
+        "updates install|run|start all|cluster !NODE !GUEST !guest !past !progress", "update --all", read="updates"
+    ),
     _change(f"restart NODE {_NOT_A_PART} !pmxcfs", "reboot NODE", read="impact NODE"),
-    _change(f"restart node|all|cluster {_NOT_A_PART} !pmxcfs", "reboot", read="impact"),
+    _change(f"restart all|cluster {_NOT_A_PART} !pmxcfs", "reboot --all", read="impact"),
+    _change(f"restart node {_NOT_A_PART} !pmxcfs", "reboot", read="impact"),
     _unsupported(f"stop NODE {_NOT_A_PART}", NO_POWER, "impact NODE", "evacuate NODE"),
     _unsupported(f"start|stop NODE|node|cluster|all {_NOT_A_PART} !update !updates !create", NO_POWER),
     _unsupported("restart|start|stop daemon|link|pmxcfs|ha", NO_SERVICE),

@@ -37,7 +37,7 @@ def test_an_offline_member_is_unknown():
     assert [one.code for one in refresh.check(status.Args(), DEMO)] == ["updates.node-skipped"]
 
 
-@pytest.mark.parametrize(("needed", "commands"), [(3, ("update pve01",)), (4, ())])
+@pytest.mark.parametrize(("needed", "commands"), [(3, ("update pve01", "update --all")), (4, ())])
 def test_the_next_node_is_offered_while_quorum_can_spare_it(needed, commands):
     views = {node: replace(one, view=replace(one.view, needed=needed)) for node, one in DEMO.quorum.by_node.items()}
     assert report(replace(DEMO, quorum=PerNode(views, {}))).commands == commands

@@ -191,13 +191,13 @@ def test_outcome_names_packages_that_were_not_installed():
 
 def test_update_is_offered_while_the_cluster_can_spare_a_node():
     nodes = SimulatedNodes(SimulatedCluster())
-    assert run(nodes, "updates").report.commands == ("update pve01",)
+    assert run(nodes, "updates").report.commands == ("update pve01", "update --all")
     nodes.cluster.power("pve03", "off")
     assert run(nodes, "updates").report.commands == ()
     for node in ("pve03", "pve04"):
         nodes.cluster.power(node, "on")
     shown = run(nodes, "updates").report
-    assert shown.commands == ("update pve01",)
+    assert shown.commands == ("update pve01", "update --all")
     assert status.AFTER_UPDATE in shown.tables[0].rows[0]
 
 

@@ -13,7 +13,7 @@ from bot.cluster.pve.args import GuestIds, NodeNames
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, Number, truncate
 from bot.core.overrides import AcceptedRisks
-from bot.core.timeparse import MONTHS, UNITS, parse_duration_s
+from bot.core.timeparse import DAYS, MONTHS, UNITS, WEEKDAYS, parse_duration_s
 from bot.core.units import SECOND_US
 
 A = TypeVar("A", bound=NodeArgs)
@@ -27,7 +27,9 @@ class When(str):
     __slots__ = ()
     SHOWN: ClassVar = "TIME"
     CONTINUES: ClassVar = re.compile(
-        rf"\d[\d:+-]*(?:h\d*|[ap]m|z)?|\d*(?:{'|'.join(UNITS)})|[ap]m|at|a|soir|nuit|{'|'.join(MONTHS)}", re.IGNORECASE
+        rf"\d[\d:+-]*(?:h\d*|[ap]m|z)?|\d*(?:{'|'.join(UNITS)})|[ap]m|at|a|soir|nuit|tonight|"
+        + "|".join((*MONTHS, *DAYS, *WEEKDAYS)),
+        re.IGNORECASE,
     )
 
     @classmethod

@@ -16,6 +16,7 @@ from bot.cluster.operations.reboot.guests import drain
 from bot.cluster.operations.reboot.plan import NOTHING_TO_DO, NodeChange, NodeRun
 from bot.cluster.operations.rollout import effects, order, survey
 from bot.cluster.operations.rollout.args import Args
+from bot.cluster.placement.risks import OLDER_TARGET
 from bot.cluster.pve.args import GuestIds
 from bot.core import overrides
 from bot.core.action import Finding, Json, Severity, blocker
@@ -86,9 +87,9 @@ class Rollout:
     def check(self) -> list[Finding]:
         if not self._nodes:
             return [blocker(ALL_CURRENT, command="updates")]
-        if unfinished := [*self._check_unfinished()]:
-            return unfinished
-        found = [*self._check_selection(), *self._node_findings()]
+        if refused := [*self._check_unfinished(), *self._check_selection()]:
+            return refused
+        found = [*self._node_findings()]
         if any(finding.blocks for finding in found):
             refusals = [finding for finding in found if finding.blocks or finding.command]
             return overrides.with_offer([*refusals, *self._offer_shutdown()], self.action, self.args)
@@ -104,6 +105,8 @@ class Rollout:
         alone = [node for node in nodes if self.facts.views.is_unjoined(node)]
         if alone and len(nodes) > 1:
             yield blocker(NOT_ONE_CLUSTER.format(nodes=impact.format_list([*alone])), ONE_BY_ONE)
+        if self.args.to and len(only := self.args.to.names) == 1 and only[0] in nodes and len(nodes) > 1:
+            yield blocker(ONLY_TARGET.format(node=only[0]))
         lists = self.facts.resources
         if self.args.shutdown and lists.by_node and not lists.errors:
             found = {vmid for plan in self._selected if (own := plan.run.args.shutdown) for vmid in own.ids}
@@ -112,9 +115,11 @@ class Rollout:
 
     def _node_findings(self) -> Iterator[Finding]:
         """State each finding once, with the nodes that it applies to unless that is all of them."""
+        # The order updates older nodes before they receive a newer node's guests.
+        solved = {OLDER_TARGET.code} if self.args.all and self.action == "update" else set()
         grouped: dict[tuple[str, str], tuple[Finding, list[str]]] = {}
         for plan in self._nodes:
-            for finding in filter(_is_shown, plan.findings):
+            for finding in (one for one in plan.findings if _is_shown(one) and one.code not in solved):
                 key = finding.code, finding.text.render("en")
                 grouped.setdefault(key, (finding, []))[1].append(plan.run.node)
         for (_, words), (finding, nodes) in grouped.items():
@@ -234,6 +239,9 @@ NOT_ONE_CLUSTER = Text(
 ONE_BY_ONE = Text("Make a separate request for each of them")
 NOT_ON_THESE_NODES = Text(
     "--shutdown lists guests that are on none of these nodes: {guests}", code="rollout.unknown-guest"
+)
+ONLY_TARGET = Text(
+    "{node} is part of the rollout, so --to needs a second node for its guests", code="rollout.only-target"
 )
 ON_NODES = Text("{nodes}: {finding}")
 CURRENT = Text("Left out, with nothing to install: {nodes}", code="rollout.nodes-current")
