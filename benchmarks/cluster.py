@@ -13,6 +13,7 @@ from multiprocessing.connection import Connection
 from pathlib import Path
 
 from bot.app.factories import base
+from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.host.clock import Clock
 from bot.commands.processor import CommandProcessor
 from bot.commands.result import Response
@@ -95,15 +96,18 @@ def simulated(situation: ClusterState, round_trip_s: float = 0) -> Iterator[Clus
             process.join()
 
 
+_TIMED = (Clock.ARGV, Ha.ARGV, Lrms.ARGV)
+
+
 class _CachedCluster(SimulatedCluster):
-    """Computes each answer once, except the time: real nodes do not share one core."""
+    """Computes each answer once, except the time and HA's timestamps: real nodes do not share one core."""
 
     def __init__(self, situation: ClusterState) -> None:
         super().__init__(situation)
         self._answers: dict[tuple[str, tuple[str, ...]], ProcessOutput] = {}
 
     def run(self, node, argv, stdin=lambda _most: b"") -> ProcessOutput:
-        if (node, argv) not in self._answers or argv[-len(Clock.ARGV) :] == Clock.ARGV:
+        if (node, argv) not in self._answers or any(argv[-len(read) :] == read for read in _TIMED):
             self._answers[node, argv] = super().run(node, argv, stdin)
         return self._answers[node, argv]
 

@@ -27,14 +27,14 @@ def run() -> Iterator[Figure]:
     yield Figure("impact: peak memory at 10,000 guests over 1,000", large_peak / peak, "x", LARGE / SMALL, note)
 
 
-def _with_ha(state: ClusterState) -> ClusterState:
+def with_ha(state: ClusterState) -> ClusterState:
     """Put every other guest under HA."""
     guests = [*state.layout.all_guests.values()][::2]
     resources = "".join(f"{'vm' if one.kind == 'qemu' else 'ct'}: {one.id}\n\tstate started\n\n" for one in guests)
     return ClusterState(replace(state.layout, files=(*state.layout.files, ("ha/resources.cfg", resources))))
 
 
-def _warm_up(command: Callable[[], object]) -> None:
+def warm_up(command: Callable[[], object]) -> None:
     """Fill the cache of listings, and the simulator's: on one core, its 32 nodes need several timeouts to answer."""
     for _ in range(WARM_UPS):
         with suppress(RuntimeError):
@@ -45,8 +45,8 @@ def _warm_up(command: Callable[[], object]) -> None:
 
 def _measure(count: int) -> tuple[Timing, int, int]:
     """Return the timing, the peak of Python's allocations in bytes, and the number of commands run on nodes."""
-    with simulated(_with_ha(with_guests(count)), ROUND_TRIP_S) as cluster, cluster.command("impact") as command:
-        _warm_up(command)
+    with simulated(with_ha(with_guests(count)), ROUND_TRIP_S) as cluster, cluster.command("impact") as command:
+        warm_up(command)
         (timing,) = measure(command, rounds=3)
         tracemalloc.start()
         try:
