@@ -1,0 +1,481 @@
+"""Rollouts from approval to their end, on a simulated cluster with a fake clock."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+from sqlalchemy import select
+
+from bot.approvals import decisions
+from bot.approvals.messages import InteractionType as Deed
+from bot.approvals.repository import NewChild
+from bot.approvals.request import Progress, State
+from bot.approvals.requirements import ApproverQuota
+from bot.cluster.packages.transaction import PackageChange
+from bot.commands.policy import Rule
+from bot.core import rollout, scope_check
+from bot.core.events import EventType
+from bot.core.i18n import UserError
+from bot.core.identity import MembershipStatus
+from bot.demo.cluster.handlers.packages import set_packages
+from bot.demo.cluster.model.guests import NFS, GuestSpec
+from bot.demo.cluster.model.packages import NEW_KERNEL
+from bot.services import rollouts
+from bot.services.monitoring.incidents import expected_issues
+from bot.services.periodic import ShutdownRequestedError
+from bot.store.db.tables import outbox
+from tests.support.builders import ALICE, BOB, CAROL
+from tests.support.rollout_harness import RolloutHarness
+
+pytestmark = pytest.mark.exhaustive  # simulated guards run in a real shell
+
+HOUR_S, SOAK_S = 3600, 600
+TWO = "reboot pve01,pve02"
+TONIGHT = f'{TWO} --at "in 3h" --until "in 5h"'
+EMERGENCY = "updates refresh pve03"
+BACKUP = (("pve01", "vzdump", "100"),)
+
+
+@pytest.fixture
+def site(engine):
+    harness = RolloutHarness(engine)
+    yield harness
+    harness.cluster.close()
+
+
+def after_canary(site, line=TWO):
+    id_ = site.approved(line)
+    site.tick()
+    assert states(site, id_) == [State.SUCCEEDED]
+    return id_
+
+
+def states(site, id_):
+    return [child.state for child in site.children(id_)]
+
+
+def why(request):
+    return request.why.render("en")
+
+
+def events(site, id_, kind):
+    return [event for event in site.bot.requests.events(id_) if event.kind == kind]
+
+
+def recipients(site):
+    with site.engine.connect() as connection:
+        return [row.to for row in connection.execute(select(outbox).order_by(outbox.c.id))]
+
+
+def add_guest(site, guest):
+    layout = site.cluster.situation.layout
+    site.change(layout=replace(layout, guests=(*layout.guests, guest)))
+
+
+def emergency(site):
+    id_ = site.submit(EMERGENCY)
+    site.act(Deed.APPROVE, id_, ALICE)
+    return id_
+
+
+def once(site, action, at_step=0):
+    """Run `action` just before the bot sends its step number `at_step`, counted from now."""
+    target = len(site.nodes.started) + at_step
+
+    def hook(ticket):
+        if len(site.nodes.started) == target:
+            site.nodes.before_step = lambda _ticket: None
+            action()
+
+    site.nodes.before_step = hook
+
+
+def kill():
+    raise ShutdownRequestedError
+
+
+@pytest.mark.smoke
+def test_ordinary_night_updates_every_node(site):
+    id_ = site.approved('update --all --at "in 3h"')
+    site.tick(2 * HOUR_S)
+    assert (site.get(id_).state, states(site, id_)) == (State.ACTIVE, [])
+    add_guest(site, GuestSpec(150, "qemu", "new", "pve02", storage=NFS))
+    newer = (PackageChange("openssl", "3.5.4-1~deb13u1", "3.5.4-1~deb13u3"),)
+    site.cluster.change(lambda state: set_packages(state, "pve02", newer=newer))
+    site.clock.advance(HOUR_S)
+
+    assert site.run_to_end(id_).state is State.SUCCEEDED
+    assert states(site, id_) == [State.SUCCEEDED] * 3
+    assert not any(child.votes for child in site.children(id_))
+    after = site.cluster.situation
+    assert {after.packages_of(node).running for node in after.layout.nodes} == {NEW_KERNEL}
+    assert not after.packages_of("pve02").installed_newer
+
+
+def test_soak_follows_every_node_and_survives_a_restart(site):
+    id_ = after_canary(site)
+    site.restart()
+    site.tick(SOAK_S - 1)
+    assert len(states(site, id_)) == 1
+    site.tick(1)
+    assert states(site, id_) == [State.SUCCEEDED] * 2
+    site.tick(119)
+    assert site.get(id_).state is State.ACTIVE
+    site.tick(1)
+    assert site.get(id_).state is State.SUCCEEDED
+    assert not expected_issues([site.get(id_).plan, *(child.plan for child in site.children(id_))])
+
+
+def test_cooldown_delays_the_first_node(site):
+    site.restart([Rule(cooldown_s=1800)])
+    id_ = site.approved(TWO)
+    site.advance(1799)
+    assert (site.get(id_).state, states(site, id_)) == (State.ACTIVE, [])
+    site.advance(1)
+    assert states(site, id_) == [State.APPROVED]
+
+
+def test_vote_is_refused_when_the_cooldown_outlasts_the_window(site):
+    site.restart([Rule(cooldown_s=1800)])
+    id_ = site.submit(f'{TWO} --until "in 1h"')
+    site.clock.advance(1801)
+    with pytest.raises(UserError) as refused:
+        site.act(Deed.APPROVE, id_)
+    assert refused.value.text == decisions.NO_TIME_LEFT
+
+
+def test_second_rollout_on_the_cluster_is_superseded(site):
+    first, second = site.submit(TONIGHT), site.submit("reboot pve02,pve03")
+    for id_ in (first, second):
+        site.act(Deed.APPROVE, id_)
+        site.clock.advance(1)
+    site.tick()
+    assert (site.get(first).state, site.get(second).state) == (State.ACTIVE, State.SUPERSEDED)
+    assert first in why(site.get(second))
+
+
+@pytest.mark.parametrize("is_broken", [False, True])
+def test_recheck_runs_once_an_hour_before_the_start(site, is_broken):
+    id_ = site.approved(TONIGHT)
+    site.tick(2 * HOUR_S - 1)
+    assert not events(site, id_, EventType.REQUEST_RECHECKED)
+    if is_broken:
+        add_guest(site, GuestSpec(150, "lxc", "new", "pve02", storage=NFS))
+    site.tick(1)
+    site.restart()
+    site.tick(60)
+    outcomes = [event.outcome for event in events(site, id_, EventType.REQUEST_RECHECKED)]
+    assert outcomes == ["would_fail" if is_broken else "ok"]
+    assert (ALICE.account.user in recipients(site)) == is_broken
+    assert site.get(id_).state is State.ACTIVE
+
+
+def test_bot_that_returns_within_the_window_starts_late(site):
+    id_ = site.approved(TONIGHT)
+    site.advance(4 * HOUR_S)
+    assert states(site, id_) == [State.APPROVED]
+
+
+@pytest.mark.parametrize("was_active", [False, True])
+def test_bot_that_returns_after_the_window_expires_and_notifies(site, was_active):
+    id_ = site.approved(TONIGHT)
+    if was_active:
+        site.tick()
+    site.tick(6 * HOUR_S)
+    assert (site.get(id_).state, site.nodes.started) == (State.EXPIRED, [])
+    assert ALICE.account.user in recipients(site)
+
+
+def test_window_that_ends_during_a_node_lets_it_finish(site):
+    id_ = site.approved(f'{TWO} --until "in 1h"')
+    site.advance(HOUR_S - 1)
+    once(site, lambda: site.advance(5))
+    site.dispatch()
+    assert site.run_to_end(id_).state is State.EXPIRED
+    assert states(site, id_) == [State.SUCCEEDED]
+
+
+def test_last_soak_is_checked_after_the_window(site):
+    id_ = site.approved('reboot pve01 --at "in 1h" --until "in 2h"')
+    site.tick(2 * HOUR_S - 1)
+    assert site.run_to_end(id_).state is State.SUCCEEDED
+
+
+@pytest.mark.smoke
+def test_backup_is_waited_for_without_the_lock(site):
+    id_ = site.approved(TWO)
+    site.change(tasks=BACKUP)
+    site.tick()
+    site.tick(60)
+    assert (site.get(id_).state, site.bot.requests.line()) == (State.ACTIVE, [])
+    assert len(events(site, id_, EventType.REQUEST_WAITING)) == 1
+    site.change(tasks=())
+    site.advance(60)
+    assert (site.get(id_).why, states(site, id_)) == (None, [State.APPROVED])
+
+
+def test_backup_that_outlasts_the_window_is_named(site):
+    id_ = site.approved(f'{TWO} --until "in 1h"')
+    site.change(tasks=BACKUP)
+    site.tick()
+    waited_for = why(site.get(id_))
+    site.tick(HOUR_S)
+    assert site.get(id_).state is State.EXPIRED
+    assert waited_for in why(site.get(id_))
+
+
+def test_new_container_halts_before_draining_and_notifies(site):
+    id_ = after_canary(site)
+    sent = len(site.nodes.started)
+    add_guest(site, GuestSpec(150, "lxc", "new", "pve02", storage=NFS))
+    site.tick(SOAK_S)
+    assert (site.get(id_).state, len(site.nodes.started)) == (State.FAILED, sent)
+    assert {ALICE.account.user, BOB.account.user} <= {*recipients(site)}
+
+
+def test_changed_host_key_halts(site):
+    id_ = site.approved(TWO)
+    site.nodes.keys["pve01"] = "SHA256:other"
+    site.tick()
+    assert (site.get(id_).state, states(site, id_)) == (State.FAILED, [])
+
+
+def test_node_that_is_done_already_is_skipped_and_is_no_canary(site):
+    id_ = site.approved('reboot --all --at "in 3h"')
+    site.tick()
+    assert site.run_to_end(site.approved("reboot pve01")).state is State.SUCCEEDED
+    site.tick(3 * HOUR_S)
+    site.tick(1)
+    assert [bool(child.steps) for child in site.children(id_)] == [False, True]
+    site.tick(SOAK_S - 1)
+    assert states(site, id_) == [State.SUCCEEDED] * 2
+
+
+@pytest.mark.parametrize("lapse", ["requester", "approver", "policy"])
+def test_lapsed_approval_lets_the_node_finish_and_starts_no_other(site, lapse):
+    id_ = site.approved(TWO)
+
+    def revoke():
+        if lapse == "policy":
+            site.restart([Rule(approvals=(ApproverQuota("ops", 2),))])
+        else:
+            user = ALICE if lapse == "requester" else BOB
+            site.people.known[user.account.user] = replace(user, standing=MembershipStatus.DEACTIVATED)
+        site.advance()
+
+    once(site, revoke)
+    assert site.run_to_end(id_).state is State.FAILED
+    assert states(site, id_) == [State.SUCCEEDED]
+
+
+def test_policy_change_supersedes_a_scheduled_rollout_at_once(site):
+    id_ = site.approved(TONIGHT)
+    site.tick()
+    site.restart([Rule(approvals=(ApproverQuota("ops", 2),))])
+    site.tick()
+    assert site.get(id_).state is State.SUPERSEDED
+
+
+def test_failed_slack_lookup_waits(site):
+    id_ = site.approved(TWO)
+    del site.people.known[BOB.account.user]
+    site.tick()
+    assert (site.get(id_).state, states(site, id_)) == (State.ACTIVE, [])
+    site.people.known[BOB.account.user] = BOB
+    site.advance(60)
+    assert states(site, id_) == [State.APPROVED]
+
+
+def test_approver_revoked_between_creation_and_claim_halts(site):
+    id_ = site.approved(TWO)
+    site.advance()
+    site.people.known[BOB.account.user] = replace(BOB, standing=MembershipStatus.DEACTIVATED)
+    site.dispatch()
+    site.advance()
+    assert (site.get(id_).state, states(site, id_), site.nodes.started) == (State.FAILED, [State.SUPERSEDED], [])
+
+
+def test_scheduled_hours_gate_the_start_and_hours_the_vote(site):
+    site.restart([Rule(hours="Mon-Sun 08:00-13:00 UTC", scheduled_hours="Mon-Sun 14:00-20:00 UTC")])
+    id_ = site.approved(TONIGHT)
+    site.restart()
+    site.tick(3 * HOUR_S)
+    assert states(site, id_) == [State.SUCCEEDED]
+
+
+def test_unrelated_change_before_the_start_runs_at_once(site):
+    id_ = site.approved(TONIGHT)
+    site.tick()
+    other = emergency(site)
+    assert [entry.id for entry in site.bot.requests.line()] == [other]
+    site.tick()
+    assert site.get(other).state is State.SUCCEEDED
+    site.advance(3 * HOUR_S)
+    assert states(site, id_) == [State.APPROVED]
+
+
+def test_unrelated_change_keeps_a_pending_rollout(site):
+    id_ = site.submit(TONIGHT)
+    add_guest(site, GuestSpec(150, "qemu", "new", "pve02", storage=NFS))
+    emergency(site)
+    site.tick()
+    assert site.get(id_).state is State.PENDING
+
+
+@pytest.mark.parametrize("moment", ["soak", "unseen", "child created"])
+def test_emergency_between_nodes_runs_first_and_halts(site, moment):
+    id_ = after_canary(site)
+    if moment == "child created":
+        site.advance(SOAK_S)
+    site.clock.advance(1)
+    other = emergency(site)
+    if moment == "soak":
+        site.advance()
+    while site.get(other).is_open:
+        site.bot.runner.run(site.children(id_)[-1].id)
+        site.bot.runner.run(other)
+    site.tick(SOAK_S)
+    assert (site.get(other).state, site.get(id_).state) == (State.SUCCEEDED, State.FAILED)
+    assert other in why(site.get(id_))
+    assert not any(child.may_have_begun for child in site.children(id_)[1:])
+
+
+@pytest.mark.smoke
+def test_stop_during_a_node_starts_no_further_step(site):
+    id_ = site.approved("update pve01,pve02")
+    once(site, lambda: site.act(Deed.STOP, id_), at_step=1)
+    site.tick()
+    site.tick()
+    assert (site.get(id_).state, states(site, id_)) == (State.ABORTED, [State.ABORTED])
+    assert len(site.nodes.started) == 2
+    assert Progress.STARTED not in {step.progress for step in site.children(id_)[0].steps}
+
+
+@pytest.mark.parametrize("target", ["parent", "child"])
+def test_stop_that_beats_the_claim_starts_nothing(site, target):
+    id_ = site.approved(TWO)
+    site.advance()
+    site.act(Deed.STOP, id_ if target == "parent" else site.children(id_)[0].id)
+    site.dispatch()
+    site.tick()
+    assert (site.get(id_).state, site.nodes.started) == (State.ABORTED, [])
+
+
+def test_only_the_requester_cancels_and_only_before_the_start(site):
+    id_ = site.approved(TONIGHT)
+    site.tick()
+    with pytest.raises(UserError):
+        site.act(Deed.CANCEL, id_, CAROL)
+    site.act(Deed.CANCEL, id_, ALICE)
+    assert site.get(id_).state is State.CANCELLED
+
+    id_ = site.approved(TWO)
+    site.advance()
+    with pytest.raises(UserError, match=f"requests stop {id_}"):
+        site.act(Deed.CANCEL, id_, ALICE)
+
+
+def test_break_glass_is_refused(site):
+    with pytest.raises(UserError) as refused:
+        site.act(Deed.BREAK_GLASS, site.submit(TWO), ALICE, reason="urgent")
+    assert refused.value.text == decisions.BREAK_GLASS_ROLLOUT
+
+
+def test_failed_child_halts(site):
+    id_ = site.approved("update pve01,pve02")
+    site.cluster.change(lambda state: set_packages(state, "pve01", install_fails=True))
+    assert site.run_to_end(id_).state is State.FAILED
+    assert states(site, id_) == [State.FAILED]
+
+
+def test_unknown_outcome_halts_and_reconciling_does_not_resume(site):
+    id_ = site.approved(TWO)
+    once(site, lambda: site.cluster.power("pve01", "off"))
+    site.tick()
+    (child,) = site.children(id_)
+    assert child.state is State.INDETERMINATE
+    site.act(Deed.DID, child.id)
+    site.cluster.power("pve01", "on")
+    assert site.run_to_end(id_).state is State.FAILED
+    assert states(site, id_) == [State.RECONCILED]
+
+
+def test_canary_that_reboots_during_its_soak_halts(site):
+    id_ = after_canary(site)
+    site.cluster.power("pve01", "off")
+    site.cluster.power("pve01", "on")
+    site.tick(SOAK_S)
+    assert (site.get(id_).state, len(states(site, id_))) == (State.FAILED, 1)
+
+
+def test_two_replicas_create_one_child(site, monkeypatch):
+    id_, other = site.approved(TWO), site.new_bot()
+    ask = site.nodes.ask
+
+    def race(calls):
+        monkeypatch.undo()
+        other.rollouts.advance_all()
+        return ask(calls)
+
+    monkeypatch.setattr(site.nodes, "ask", race)
+    site.advance()
+    assert (site.get(id_).state, states(site, id_)) == (State.ACTIVE, [State.APPROVED])
+    site.dispatch()
+    assert states(site, id_) == [State.SUCCEEDED]
+
+
+def test_guest_created_just_after_planning_does_not_supersede_the_child(site):
+    id_ = site.approved(TWO)
+    site.advance()
+    add_guest(site, GuestSpec(150, "qemu", "new", "pve03", storage=NFS))
+    reads = []
+    site.nodes.ask, ask = lambda calls: (reads.append(calls), ask(calls))[1], site.nodes.ask
+    once(site, kill)
+    with pytest.raises(ShutdownRequestedError):
+        site.dispatch()
+    assert (states(site, id_), reads) == ([State.RUNNING], [])
+
+
+def test_child_that_survives_a_restart_waits_for_a_backup(site):
+    id_ = site.approved(TWO)
+    site.advance()
+    site.restart()
+    site.change(tasks=BACKUP)
+    site.tick(60)
+    assert (states(site, id_), site.nodes.started) == ([State.APPROVED], [])
+    site.change(tasks=())
+    site.tick(60)
+    assert states(site, id_) == [State.SUCCEEDED]
+
+
+def test_kill_during_a_node_repeats_no_step(site):
+    id_ = site.approved(TWO)
+    once(site, kill, at_step=1)
+    with pytest.raises(ShutdownRequestedError):
+        site.tick()
+    site.restart()
+    assert site.run_to_end(id_).state is State.SUCCEEDED
+    sent = [ticket.id for ticket in site.nodes.started]
+    assert len(sent) == len({*sent})
+
+
+def test_new_planner_version_ends_the_rollout(site, monkeypatch):
+    id_ = site.approved(TONIGHT)
+    monkeypatch.setattr(rollouts, "PLANNER_VERSION", rollout.PLANNER_VERSION + 1)
+    site.tick()
+    assert (site.get(id_).state, why(site.get(id_))) == (State.SUPERSEDED, scope_check.PLANNER_CHANGED.render("en"))
+
+
+@pytest.mark.parametrize("forgery", ["command", "too early"])
+def test_child_that_the_service_did_not_make_never_runs(site, forgery):
+    id_ = site.approved(TONIGHT)
+    site.tick()
+    parent = site.get(id_)
+    plan = site.bot.runner.workflow.plan_child(parent.plan, id_, 0, parent.requirements).plan
+    if forgery == "command":
+        site.clock.advance(3 * HOUR_S)
+        plan = replace(plan, steps=(replace(plan.steps[0], argv=("true",)), *plan.steps[1:]))
+    site.bot.requests.add_child(id_, lambda *_: NewChild("forged", plan, parent.execute_by_us))
+    site.dispatch()
+    assert (states(site, id_), site.nodes.started) == ([State.SUPERSEDED], [])
