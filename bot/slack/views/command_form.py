@@ -168,6 +168,11 @@ def option(value: str, text: str) -> Object:
     return {"text": plain(text[:OPTION_MAX]), "value": value}
 
 
+_ROLLOUT_LABELS = {
+    "nodes": Text("Only these nodes"),
+    "all": Text("All nodes"),
+    "until": Text("Start no node after"),
+}
 NODE_ADDRESS_LABEL = Text("Address of {node}")
 ADDRESS_HINT = Text("Available: {addresses}")
 YES = Text("Yes")
@@ -191,12 +196,15 @@ class CommandMetadata(ModalMetadata):
 def render_command_form(begun: Command, where: FormChoices, channel: str, language: Language) -> Object:
     """Render a view for views.open, prefilled with the arguments already typed."""
     cluster = begun.cluster or (where.clusters[0] if len(where.clusters) == 1 else "")
-    metadata = CommandMetadata(command_name(begun), cluster, channel)
+    # On submission, these words must select the same arguments again.
+    metadata = CommandMetadata(command_name(begun) + (" --all" if _is_rollout(begun) else ""), cluster, channel)
     blocks = [] if cluster or not where.clusters else [_cluster_field(where.clusters, language)]
     for word in form_arguments(begun):
         fields = render_fields(word, begun.args.get(word.name), where, language)
         if word.kind is NodeName and takes_node_from_links(begun):
             fields = (one | {"optional": True, "hint": plain(NODE_HINT.render(language))} for one in fields)
+        if _is_rollout(begun) and (label := _ROLLOUT_LABELS.get(word.name)):
+            fields = (one | {"label": plain(label.render(language))} for one in fields)
         blocks += fields
     sent: Object = {
         "callback_id": CALLBACK_ID,
@@ -204,6 +212,10 @@ def render_command_form(begun: Command, where: FormChoices, channel: str, langua
         "submit": plain(_TITLES.get(command_name(begun), SEND).render(language)),
     }
     return _modal(begun, [_section(begun.verb.summary, language), *blocks], language) | sent
+
+
+def _is_rollout(command: Command) -> bool:
+    return any(command.verb is verb.rollout for verb in command.action.subcommands)
 
 
 def render_loading(begun: Command, language: Language) -> Object:
@@ -242,7 +254,8 @@ def read_inputs(view: Mapping[str, Any]) -> dict[str, str]:
 
 def build_command_line(about: CommandMetadata, begun: Command, values: Mapping[str, str]) -> str:
     """Build the command line that is equivalent to the form."""
-    words = [*about.words.split(), *_positional_tokens(begun, values), *_option_tokens(begun, values)]
+    name = command_name(begun) if _is_rollout(begun) else about.words
+    words = [*name.split(), *_positional_tokens(begun, values), *_option_tokens(begun, values)]
     cluster = about.cluster or values.get(CLUSTER, "")
     return shlex.join([*words, *(["--cluster", cluster] if cluster else [])])
 
