@@ -28,7 +28,7 @@ from bot.demo.cluster.model.state import Power
 from bot.demo.cluster.program import ProcessOutput
 from bot.services.clock import now_us
 from tests.actions.patch_day.harness import NODES, PLAIN, PatchDay, codes, rendered, stop_at, with_ha_and_ceph
-from tests.actions.patch_day.test_guest_outcomes import rewrite, set_running
+from tests.actions.patch_day.test_guest_outcomes import guest, rewrite, set_running
 
 pytestmark = pytest.mark.integration
 ALL = "update pve01,pve02,pve03"
@@ -70,9 +70,9 @@ class Night:
     def write(self, **fields):
         self.day.cluster.change(lambda state: pmxcfs.write(state, "pve01", **fields))
 
-    def add_guest(self, guest):
+    def add_guest(self, spec):
         layout = self.day.cluster.situation.layout
-        self.day.change(layout=replace(layout, guests=(*layout.all_guests.values(), guest)))
+        self.day.change(layout=replace(layout, guests=(*layout.all_guests.values(), spec)))
 
     def answer(self, argv, output):
         run = self.day.cluster.run
@@ -169,7 +169,7 @@ def resize(night):
         pytest.param(resize, id="resized VM"),
         pytest.param(lambda night: night.write(homes=((200, "pve01"), (100, "pve03"))), id="moved VMs"),
         pytest.param(lambda night: night.write(homes=((202, "pve01"),)), id="moved approved container"),
-        pytest.param(lambda night: night.schedule_backup(1800), id="backup soon"),
+        pytest.param(lambda night: night.schedule_backup(2700), id="backup soon"),
         pytest.param(lambda night: night.schedule_backup(60, "*/5"), id="frequent backup"),
         pytest.param(lambda night: night.day.change(tasks=(("pve01", "aptupdate", ""),)), id="harmless refresh"),
     ],
@@ -291,7 +291,21 @@ def test_ceph_recovery_is_awaited():
 
 def test_a_drained_node_outlasts_a_backup(night):
     waits = [step for step in night.ready().steps if step.argv[-1] == "wait-gates"]
-    assert [step.timeout_s // 60 for step in waits] == [10, 240, 240]
+    assert [step.timeout_s // 60 for step in waits] == [10, 240, 240, 240]
+
+
+def test_guests_return_only_after_a_backup_that_began_during_the_reboot(night):
+    steps = iter(night.ready().steps)
+    for step in steps:
+        if step.phase.en == phases.RECOVER.en:
+            night.day.change(tasks=(BACKUP,))
+        if not night.day.run_step(step):
+            break
+    assert (step.wait, step.phase.en, "vzdump" in night.day.output) == (True, phases.RETURN.en, True)
+    assert guest(night.day, 100)[0] != "pve01"
+    night.day.change(tasks=())
+    assert all(map(night.day.run_step, (step, *steps)))
+    assert guest(night.day, 100) == ("pve01", True)
 
 
 def test_a_node_that_is_updated_and_rebooted_is_skipped(soaking):

@@ -286,6 +286,12 @@ def wait_step(node: NodeName, facts: Facts, minutes: int | None = None) -> Step:
     return Step(node, WAIT.format(node=node), ("sh", "-c", str(script), "wait-gates"), timeout_s=timeout_s, wait=True)
 
 
+def tasks_wait_step(node: NodeName, facts: Facts, minutes: int) -> Step:
+    """Return a wait for backups and other tasks that lock guests. It is also valid after the reboot."""
+    script = guards.build_guard(guards.require_hostname(node), RETRY_ON_FAILURE, _require_no_tasks(node, facts))
+    return Step(node, WAIT_FOR_TASKS, ("sh", "-c", str(script), "wait-gates"), timeout_s=minutes * 60, wait=True)
+
+
 def identity_lines(node: NodeName, facts: Facts) -> tuple[str, ...]:
     """Require the same host and boot, and that no shutdown is scheduled."""
     same_boot = guards.require_output("boot ID", f"cat {BOOT_ID}", boot_id(node, facts))
@@ -295,7 +301,7 @@ def identity_lines(node: NodeName, facts: Facts) -> tuple[str, ...]:
 def _transient_lines(node: NodeName, facts: Facts, *before_votes: str) -> Iterator[str]:
     """Yield the conditions that may clear by themselves. Votes come last, so that they are the freshest."""
     peers, offline = facts.online_peers(node), facts.offline_peers(node)
-    yield precondition(NO_TRANSFERS, _NO_TASKS.replace("@NODE@", node).replace("@OFFLINE@", "|".join(offline)))
+    yield _require_no_tasks(node, facts)
     yield from before_votes
     if facts.views.is_unjoined(node):
         return
@@ -304,6 +310,11 @@ def _transient_lines(node: NodeName, facts: Facts, *before_votes: str) -> Iterat
     links = (_require_link(link, len(peers), may_grow=bool(offline)) for link in facts.working_links(node))
     ring = before_restart(node, facts, facts.views.by_node[node], may_rejoin=offline)
     yield precondition(COROSYNC_UNCHANGED, ring, *links)
+
+
+def _require_no_tasks(node: NodeName, facts: Facts) -> str:
+    offline = "|".join(facts.offline_peers(node))
+    return precondition(NO_TRANSFERS, _NO_TASKS.replace("@NODE@", node).replace("@OFFLINE@", offline))
 
 
 def _require_link(link: int, peers: int, *, may_grow: bool) -> str:
@@ -373,6 +384,7 @@ JUMP_HOST = Text(
     code="reboot.jump-host",
 )
 WAIT = Text("Wait until the cluster can spare {node}")
+WAIT_FOR_TASKS = Text("Wait for backups and migrations to finish")
 NO_OTHER_REBOOT = Text("no other reboot intervenes")
 NO_TRANSFERS = Text("no backup, migration or other task interferes")
 HA_READY = Text("HA is ready")

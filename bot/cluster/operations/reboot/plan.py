@@ -206,7 +206,14 @@ class NodeRun:
             yield from self._reboot()
         if self.drain or self.facts.record_of(self.node):
             yield from in_phase(phases.RECOVER, *self._recover())
-        yield from in_phase(phases.RETURN, *self.restore.late_steps(), record.remove_step(self.node))
+        yield from in_phase(
+            phases.RETURN, *self.restore.late_steps(*self._await_backups()), record.remove_step(self.node)
+        )
+
+    def _await_backups(self) -> Iterator[Step]:
+        """Outlast a backup that began during the reboot: it locks guests, and nobody is there to try again."""
+        if self.facts.IS_UNATTENDED:
+            yield gates.tasks_wait_step(self.node, self.facts, self.args.minutes or UNATTENDED_WAIT_MINUTES)
 
     @property
     def _limit(self) -> dict[str, int]:

@@ -25,7 +25,7 @@ from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.rollout import NodeScope, Scope
 
-BACKUP_DUE_S = 600
+BACKUP_DUE_S = 1800
 _REFRESH_TASK = "aptupdate"
 _EVERY_FEW_MINUTES = re.compile(r"(?:.*[ :])?[*\d.]+/\d+|minutely")  # such a job is always about to start
 

@@ -296,17 +296,23 @@ class Restore:
             for guest in early
         )
 
-    def late_steps(self) -> tuple[Step, ...]:
-        """Start first: a guest that fails on this node keeps the others off it. HA guests await their partners."""
+    def late_steps(self, *before_moves: Step) -> tuple[Step, ...]:
+        """Start first: a guest that fails on this node keeps the others off it. HA guests await their partners.
+
+        `before_moves` precedes the migrations back, except where it would keep guests shut down.
+        """
         managed = [*filter(self.facts.is_ha, self._returning)]
         early, late = steps.split_at_ha(self._starting, self.facts)
+        returns = tuple(self._return_steps())
         return (
             *self._storage_wait(),
             *self._start_all([*early, *self._restarting] if self.is_recorded else []),
+            *(before_moves if managed and not late else ()),
             *self._leave_steps(managed),
             *self._ha_return_steps(managed),
             *self._ordered_starts(late),
-            *self._return_steps(),
+            *(before_moves if returns else ()),
+            *returns,
             *self._restart_steps(),
             *self._final_checks(),
         )
