@@ -18,6 +18,11 @@ def child_outcomes(children: Sequence[Request]) -> list[EarlierChild]:
     ]
 
 
+def first_start_us(children: Sequence[Request]) -> int | None:
+    """Return when the rollout's first step started, or None if none has."""
+    return next((child.steps[0].started_us for child in children if child.steps), None)
+
+
 def transition_for_children(parent: Request, children: Sequence[Request]) -> Transition | None:
     """End the rollout after a Stop, or if its last child did not succeed. Call this only while no child runs."""
     last = children[-1] if children else None

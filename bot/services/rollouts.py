@@ -27,15 +27,14 @@ from bot.core.plan import Plan
 from bot.core.rollout import PLANNER_VERSION, Scope, soak_ends_us
 from bot.core.scope_check import PLANNER_CHANGED
 from bot.core.time_windows import is_within
-from bot.core.units import MINUTE_US, SECOND_US
+from bot.core.units import MINUTE_US
 from bot.services.approval_service import LookupFactory, UserDirectory
 from bot.services.execution.authorization import approval_error
-from bot.services.execution.children import FreshPlans, competing_request, scope_error
+from bot.services.execution.children import RETRY_US, FreshPlans, competing_request, scope_error
 
 log = structlog.get_logger()
 T = TypeVar("T")
 INTERVAL_S = 1.0
-RETRY_US = 30 * SECOND_US  # between attempts while a rollout waits
 RECHECK_AHEAD_US = 60 * MINUTE_US
 _RECHECK_PATIENCE_US = 5 * MINUTE_US  # before the requester is told that the recheck got no answer
 _SOAK_PATIENCE_US = 15 * MINUTE_US  # for the last node's soak check, once the window has ended
@@ -62,11 +61,6 @@ class _Rollout:
     def is_complete(self) -> bool:
         """Whether only the last soak is left."""
         return len(self.children) == len(self.scope.nodes) and self.children[-1].state is State.SUCCEEDED
-
-    @property
-    def begun_us(self) -> int | None:
-        """When the first step on any node started."""
-        return next((child.steps[0].started_us for child in self.children if child.steps), None)
 
     @property
     def soak_ends_us(self) -> int:
@@ -160,7 +154,8 @@ class RolloutService:
             return rollout_outcomes.transition_for_lapsed_approval(children, POLICY_CHANGED)
         if rollout.scope.planner_version != PLANNER_VERSION:
             return rollout_outcomes.transition_for_lapsed_approval(children, PLANNER_CHANGED)
-        if rollout.begun_us is not None and (other := self._intervening(rollout, rollout.begun_us)):
+        begun_us = rollout_outcomes.first_start_us(children)
+        if begun_us is not None and (other := self._intervening(rollout, begun_us)):
             return Transition(Trigger.FAIL, rollout_outcomes.GAVE_WAY.format(id=other))
         return None
 

@@ -12,6 +12,7 @@ from bot.approvals.messages import InteractionType as Deed
 from bot.approvals.repository import NewChild
 from bot.approvals.request import Progress, State
 from bot.approvals.requirements import ApproverQuota
+from bot.cluster.operations.reboot import phases
 from bot.cluster.packages.transaction import PackageChange
 from bot.commands.policy import Rule
 from bot.core import rollout, scope_check
@@ -22,6 +23,7 @@ from bot.demo.cluster.handlers.packages import set_packages
 from bot.demo.cluster.model.guests import NFS, GuestSpec
 from bot.demo.cluster.model.packages import NEW_KERNEL
 from bot.services import rollouts
+from bot.services.execution.children import ChildCheck
 from bot.services.monitoring.incidents import expected_issues
 from bot.services.periodic import ShutdownRequestedError
 from bot.store.db.tables import outbox
@@ -234,6 +236,35 @@ def test_new_container_halts_before_draining_and_notifies(site):
     assert {ALICE.account.user, BOB.account.user} <= {*recipients(site)}
 
 
+@pytest.mark.parametrize(
+    "change",
+    [
+        {"withdrawn": frozenset({"openssl=3.5.4-1~deb13u2"})},
+        {"updated": frozenset({"openssl"})},
+        {"is_mirror_down": True},
+    ],
+    ids=["version vanished", "partial update", "mirror down"],
+)
+def test_packages_that_cannot_be_installed_as_approved_halt_before_draining(site, change):
+    id_ = site.approved("update pve01,pve02")
+    site.cluster.change(lambda state: set_packages(state, "pve01", **change))
+    assert site.run_to_end(id_).state is State.FAILED
+    started = [
+        child.plan.steps[step.number].phase.render("en")
+        for child in site.children(id_)
+        for step in child.steps
+        if step.started_us
+    ]
+    assert {*started} <= {phases.PREPARE.render("en")}
+
+
+def test_node_that_is_off_at_the_start_keeps_the_others_untouched(site):
+    id_ = site.approved(f'{TWO} --until "in 1h"')
+    site.cluster.power("pve03", "off")
+    assert site.run_to_end(id_, step_s=HOUR_S / 2).state in {State.FAILED, State.EXPIRED}
+    assert not site.nodes.started
+
+
 def test_changed_host_key_halts(site):
     id_ = site.approved(TWO)
     site.nodes.keys["pve01"] = "SHA256:other"
@@ -332,13 +363,37 @@ def test_emergency_between_nodes_runs_first_and_halts(site, moment):
     other = emergency(site)
     if moment == "soak":
         site.advance()
-    while site.get(other).is_open:
-        site.bot.runner.run(site.children(id_)[-1].id)
-        site.bot.runner.run(other)
+    site.bot.runner.run(other)
+    site.dispatch()
     site.tick(SOAK_S)
     assert (site.get(other).state, site.get(id_).state) == (State.SUCCEEDED, State.FAILED)
     assert other in why(site.get(id_))
     assert not any(child.may_have_begun for child in site.children(id_)[1:])
+
+
+def test_emergency_overtakes_a_child_that_was_approved_earlier(site):
+    id_ = site.approved(TWO)
+    site.advance()
+    site.clock.advance(1)
+    other = emergency(site)
+    site.dispatch()
+    assert (site.get(other).state, states(site, id_)) == (State.SUCCEEDED, [State.APPROVED])
+
+
+def test_emergency_that_runs_just_before_the_claim_halts(site, monkeypatch):
+    id_ = after_canary(site)
+    site.advance(SOAK_S)
+    check = ChildCheck.before_claim
+
+    def stall(self, **options):
+        why = check(self, **options)
+        site.bot.runner.run(emergency(site))
+        return why
+
+    monkeypatch.setattr(ChildCheck, "before_claim", stall)
+    site.dispatch()
+    site.advance()
+    assert (site.get(id_).state, site.children(id_)[1].may_have_begun) == (State.FAILED, False)
 
 
 @pytest.mark.smoke
@@ -401,10 +456,17 @@ def test_unknown_outcome_halts_and_reconciling_does_not_resume(site):
     assert states(site, id_) == [State.RECONCILED]
 
 
-def test_canary_that_reboots_during_its_soak_halts(site):
+@pytest.mark.parametrize("fault", ["reboot", "guest stopped", "link down"])
+def test_canary_that_fails_its_soak_halts(site, fault):
     id_ = after_canary(site)
-    site.cluster.power("pve01", "off")
-    site.cluster.power("pve01", "on")
+    if fault == "reboot":
+        site.cluster.power("pve01", "off")
+        site.cluster.power("pve01", "on")
+    elif fault == "link down":
+        site.cluster.link("pve01", 1, up=False)
+    else:
+        copies = site.cluster.situation.pve
+        site.change(pve=tuple((node, replace(pve, power=pve.power_with({100: False}))) for node, pve in copies))
     site.tick(SOAK_S)
     assert (site.get(id_).state, len(states(site, id_))) == (State.FAILED, 1)
 
@@ -428,13 +490,9 @@ def test_two_replicas_create_one_child(site, monkeypatch):
 def test_guest_created_just_after_planning_does_not_supersede_the_child(site):
     id_ = site.approved(TWO)
     site.advance()
-    add_guest(site, GuestSpec(150, "qemu", "new", "pve03", storage=NFS))
-    reads = []
-    site.nodes.ask, ask = lambda calls: (reads.append(calls), ask(calls))[1], site.nodes.ask
-    once(site, kill)
-    with pytest.raises(ShutdownRequestedError):
-        site.dispatch()
-    assert (states(site, id_), reads) == ([State.RUNNING], [])
+    add_guest(site, GuestSpec(150, "qemu", "new", "pve01", runs=False, storage=NFS))
+    site.dispatch()
+    assert states(site, id_) == [State.SUCCEEDED]
 
 
 def test_child_that_survives_a_restart_waits_for_a_backup(site):

@@ -88,8 +88,9 @@ class Metrics:
         self._acks.labels("yes" if is_recorded else "no").observe(seconds)
 
     def record_transition(self, request: Request) -> None:
-        """Record an approval's latency or a run's outcome."""
-        if request.state is State.APPROVED and request.approved_us:
+        """Record an approval's latency or a run's outcome. A rollout is one approval, and one run per node."""
+        is_run = not request.is_rollout and (request.steps or not request.parent_id)
+        if request.state is State.APPROVED and request.approved_us and not request.parent_id:
             self._waits.observe((request.approved_us - request.created_us) / SECOND_US)
-        elif request.state in RUN_END_STATES:
+        elif request.state in RUN_END_STATES and is_run:
             self._runs.labels(request.state).inc()

@@ -3,20 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 
-from bot.approvals.repository import ROLLOUT_ENDED, RequestRepository
-from bot.approvals.request import BUSY, Request
-from bot.approvals.rollout_outcomes import child_outcomes
-from bot.cluster.operations.rollout.soak import BASELINE_KEY
-from bot.commands.planner import STEPS_CHANGED, stale_reason
+from bot.approvals.repository import ROLLOUT_ENDED, ClusterBusyError, RequestRepository
+from bot.approvals.request import BUSY, Request, State
+from bot.approvals.rollout_outcomes import GAVE_WAY, child_outcomes, first_start_us
+from bot.commands.planner import stale_reason
 from bot.commands.processor import CommandProcessor
-from bot.commands.verdicts import Halt, Ready, Wait
+from bot.commands.verdicts import Halt, Wait
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.plan import Plan, hash_plan
-from bot.core.scope_check import scope_violations
+from bot.core.scope_check import plan_violations, scope_violations
 from bot.core.units import SECOND_US
 
+RETRY_US = 30 * SECOND_US  # between attempts while a rollout waits
 _FRESH_US = 30 * SECOND_US
 
 
@@ -42,6 +42,62 @@ class FreshPlans:
         return planned_us is not None and at_us - planned_us <= _FRESH_US
 
 
+@dataclass(frozen=True)
+class ChildCheck:
+    """One attempt to start a child. Each check returns why the child must end instead, or None.
+
+    Attributes:
+        earlier: The child's predecessors. They have ended, so they need no lock.
+        now_us: When the attempt began.
+    """
+
+    requests: RequestRepository
+    workflow: CommandProcessor
+    child: Request
+    parent: Request
+    earlier: Sequence[Request]
+    now_us: int
+
+    def before_claim(self, *, is_fresh: bool) -> Text | None:
+        """Raise `UserError` if the child has to wait, or `ClusterBusyError` while another request goes first."""
+        if why := self._give_way():
+            return why
+        is_current = is_fresh and not self.requests.ran_since(self.child.cluster, self.child.created_us)
+        if is_current or self.now_us >= (self.child.execute_by_us or 0):  # the claim expires it
+            return None
+        stale = self._stale_reason()
+        return self._give_way() or stale
+
+    def after_claim(self) -> Text | None:
+        """Look for a request that ran in between. Only now can no further one start."""
+        return self._overtaken_since(first_start_us(self.earlier) or self.now_us + 1)
+
+    def _give_way(self) -> Text | None:
+        """Let any other request that is due go first. A claimed child can do so only by ending."""
+        if other := competing_request(self.requests, self.child.cluster, self.child.id):
+            if self.child.state is State.APPROVED:
+                raise ClusterBusyError(self.child.cluster)
+            return GAVE_WAY.format(id=other)
+        begun_us = first_start_us(self.earlier)
+        return None if begun_us is None else self._overtaken_since(begun_us)
+
+    def _overtaken_since(self, since_us: int) -> Text | None:
+        others = self.requests.ran_since(self.child.cluster, since_us)
+        return GAVE_WAY.format(id=others[0].id) if others else None
+
+    def _stale_reason(self) -> Text | None:
+        """Compare the plan with one that keeps its placement. Only a new plan tells whether to wait or to halt."""
+        child, parent, scope = self.child, self.parent, self.parent.plan.scope
+        current = self.workflow.replan(child.plan, parent.requirements).plan
+        why = stale_reason(child.plan, current) or _joined(plan_violations(scope, current) if scope else ())
+        if why is None and self.now_us - child.created_us <= _FRESH_US:
+            return None
+        verdict = self.workflow.plan_child(parent.plan, parent.id, child.position, parent.requirements)
+        if isinstance(verdict, Wait):
+            raise UserError(verdict.why)
+        return verdict.why if isinstance(verdict, Halt) else why
+
+
 def competing_request(requests: RequestRepository, cluster: str, own_id: str = "") -> str:
     """Return the ID of another request that holds the cluster or is ready to run on it, or an empty string."""
     now_us = requests.clock_us()
@@ -49,22 +105,12 @@ def competing_request(requests: RequestRepository, cluster: str, own_id: str = "
     return next((entry.id for entry in others if entry.state in BUSY or (entry.not_before_us or 0) <= now_us), "")
 
 
-def stale_child_reason(workflow: CommandProcessor, child: Request, parent: Request) -> Text | None:
-    """Plan the child again and return why it must not run, if so. Raise `UserError` while it has to wait."""
-    match workflow.plan_child(parent.plan, parent.id, child.position, parent.requirements):
-        case Wait(why):
-            raise UserError(why)
-        case Halt(why):
-            return why
-        case Ready(plan):
-            baseline = {BASELINE_KEY: child.plan.preconditions.get(BASELINE_KEY)}  # for the soak; no step depends on it
-            return stale_reason(child.plan, replace(plan, preconditions={**plan.preconditions, **baseline}))
-    return STEPS_CHANGED
-
-
 def scope_error(parent: Request, plan: Plan, earlier: Sequence[Request], at_us: int) -> Text | None:
     """Return why the parent does not authorize this child's plan now, or None. The parent must be locked."""
     if parent.plan.scope is None or not parent.accepts_children:
         return ROLLOUT_ENDED.format(id=parent.id)
-    violations = scope_violations(parent.plan.scope, plan, child_outcomes(earlier), at_us)
-    return join_texts(violations, "; ") if violations else None
+    return _joined(scope_violations(parent.plan.scope, plan, child_outcomes(earlier), at_us))
+
+
+def _joined(violations: Sequence[Text]) -> Text | None:
+    return join_texts(violations, ". ") if violations else None

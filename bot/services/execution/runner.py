@@ -5,7 +5,7 @@ A worker that takes over a run reads each started step's outcome from the node. 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
@@ -23,7 +23,6 @@ from bot.approvals.repository import (
     RequestUpdate,
 )
 from bot.approvals.request import Progress, Request, State, StepRun, Transition, Trigger
-from bot.approvals.rollout_outcomes import GAVE_WAY
 from bot.approvals.timers import NOT_RUN
 from bot.commands.planner import stale_reason
 from bot.commands.processor import CommandProcessor
@@ -35,7 +34,7 @@ from bot.core.time_windows import is_within
 from bot.core.units import SECOND_US
 from bot.services.approval_service import LookupFactory, UserDirectory
 from bot.services.execution.authorization import approval_error
-from bot.services.execution.children import FreshPlans, competing_request, scope_error, stale_child_reason
+from bot.services.execution.children import RETRY_US, ChildCheck, FreshPlans, scope_error
 from bot.services.execution.step_monitor import StepMonitor, UnreadableStatusError
 from bot.services.execution.stopping import RunStoppedError, finish_or_detach, read_unless_stopped
 from bot.services.periodic import ShutdownRequestedError
@@ -75,6 +74,7 @@ class Runner:
     glass_group: str = ""
     look_up: LookupFactory | None = None
     fresh: FreshPlans = field(default_factory=FreshPlans)
+    _resting_us: dict[str, int] = field(default_factory=dict, init=False)  # children that wait, perhaps for hours
 
     def run(self, id_: str) -> bool:
         """Run a request to its end. Return False if it must wait for its turn or for an unavailable service."""
@@ -93,47 +93,45 @@ class Runner:
             return True
 
     def _run(self, request: Request) -> bool:
+        if request.id in self._resting_us and self.requests.clock_us() < self._resting_us[request.id]:
+            return False
+        self._resting_us.pop(request.id, None)
         if transition := self._precheck(request):
             self._transition(request, transition)
             return True
-        stale, before = self._check_facts(request) if request.is_unstarted else (None, None)
+        check = self._child_check(request) if request.is_unstarted else None
+        stale, before = self._check_facts(request, check) if request.is_unstarted else (None, None)
         if stale:
             self._transition(request, outcomes.transition_for_unstarted(request, stale))
             return True
-        claimed = self._claim(request)
-        if claimed.state is State.RUNNING:
-            self._run_steps(claimed, before)
-            self._after_run(
-                request, partial(recheck_pending, self.requests, self.workflow, request.cluster, self.sleep)
-            )
+        claimed = self._claim(request, check.earlier if check else ())
+        if claimed.state is not State.RUNNING:
+            return True
+        if check and (overtaken := check.after_claim()):
+            self._record_end(claimed, Transition(Trigger.ABORT, overtaken), None)
+            return True
+        self._run_steps(claimed, before)
+        self._after_run(request, partial(recheck_pending, self.requests, self.workflow, request.cluster, self.sleep))
         return True
 
-    def _check_facts(self, request: Request) -> tuple[Text | None, Any]:
+    def _child_check(self, request: Request) -> ChildCheck | None:
+        if request.parent is None:
+            return None
+        earlier = self.requests.children(request.parent_id)[: request.position]
+        return ChildCheck(self.requests, self.workflow, request, request.parent, earlier, self.requests.clock_us())
+
+    def _check_facts(self, request: Request, check: ChildCheck | None) -> tuple[Text | None, Any]:
         """Return why the plan no longer fits the cluster, if so, and the facts that were read."""
-        if request.parent:
-            return self._check_child(request, request.parent), None
+        if check:
+            try:
+                return check.before_claim(is_fresh=self.fresh.take(request, check.now_us)), None
+            except UserError:
+                if request.state is State.APPROVED:  # a claimed child holds the cluster, so it does not rest
+                    self._resting_us[request.id] = check.now_us + RETRY_US
+                raise
         with progress.reporting_to(progress.throttled(partial(self._notify, request), self.step_monitor.now_us)):
             replanned = self.workflow.replan(request.plan, request.requirements)
         return stale_reason(request.plan, replanned.plan), replanned.facts
-
-    def _check_child(self, child: Request, parent: Request) -> Text | None:
-        """Return why a child must not start, if so. Raise as `_give_way` does, or `UserError` if it has to wait."""
-        now_us = self.requests.clock_us()
-        is_fresh = self.fresh.take(child, now_us)
-        if (why := self._give_way(child)) or is_fresh or now_us >= (child.execute_by_us or 0):  # the claim expires it
-            return why
-        stale = stale_child_reason(self.workflow, child, parent)
-        return self._give_way(child) or stale
-
-    def _give_way(self, child: Request) -> Text | None:
-        """Let any other request that is due go first, whenever it was approved.
-
-        An unclaimed child waits, by raising `ClusterBusyError`. A claimed one has to end, for the reason returned.
-        """
-        other = competing_request(self.requests, child.cluster, child.id)
-        if other and child.state is State.APPROVED:
-            raise ClusterBusyError(child.cluster)
-        return GAVE_WAY.format(id=other) if other else None
 
     def _after_run(self, request: Request, work: Callable[[], object]) -> None:
         """Do work that may read a dead node. On PostgreSQL, the cluster's next job waits until this one returns."""
@@ -179,10 +177,8 @@ class Runner:
         stale = approval_error(request.parent or request, self.workflow, self.users, self.look_up, self.glass_group)
         return outcomes.transition_for_unstarted(request, stale) if stale else None
 
-    def _claim(self, request: Request) -> Request:
+    def _claim(self, request: Request, earlier: Sequence[Request] = ()) -> Request:
         """Claim the request. Raise `ClusterBusyError` if its cluster is locked, or `UserError` if it is too early."""
-        # A child's predecessors have ended, so they need no lock.
-        earlier = self.requests.children(request.parent_id)[: request.position] if request.parent else []
 
         def edit(current: Request, at_us: int) -> RequestUpdate | None:
             if current.state not in {State.APPROVED, State.RUNNING} or not _holds_claim(current, request):
