@@ -66,7 +66,6 @@ class EventType(StrEnum):
     RUN_ABORTED = "run.aborted"
     RUN_INDETERMINATE = "run.indeterminate"
     RUN_RECONCILED = "run.reconciled"
-    RUN_REPORTED = "run.reported"  # the state in which a rollout left a node
     RUN_UNDONE = "run.undone"  # a drift check found that the change no longer holds
     RUN_REMINDED = "run.reminded"  # a temporary state, such as maintenance, is still active
     RUN_OVER = "run.over"  # that temporary state has ended

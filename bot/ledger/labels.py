@@ -57,7 +57,6 @@ EVENT_DESCRIPTIONS: Mapping[str, Text] = {
     EventType.RUN_ABORTED: Text("run aborted"),
     EventType.RUN_INDETERMINATE: Text("run outcome unknown"),
     EventType.RUN_RECONCILED: Text("run resolved manually"),
-    EventType.RUN_REPORTED: Text("result of a rollout's node recorded"),
     EventType.RUN_UNDONE: Text("follow-up check failed"),
     EventType.RUN_REMINDED: Text("reminder sent: temporary change still active"),
     EventType.RUN_OVER: Text("temporary change ended"),
