@@ -118,3 +118,17 @@ CONFIG_TEMPLATE = (
 )
 UNREADABLE = "unreadable"
 R = TypeVar("R", Report, Report | None)
+
+POWER_WORDS = frozenset({"restart", "shutdown", "poweroff", "poweron", "halt", "stop", "start"}).union(
+    {"redemarrer", "redemarre", "redemarrage", "relancer", "eteindre", "arreter", "arret", "demarrer", "allumer"}
+)
+MIGRATION_WORDS = frozenset({"move", "migrate", "relocate", "drain", "deplacer", "migrer"})
+RESTORE_WORDS = frozenset({"restore", "recover", "rollback", "restaurer", "retablir", "recuperer"})
+NO_POWER = Text(
+    "The bot does not power nodes on or off. To prepare a node, see /pve-cluster help maintenance. "
+    "For a reboot, see /pve-cluster help reboot."
+)
+NO_MIGRATION = Text(
+    "To migrate a single guest, use Proxmox VE. To prepare a node for work, see /pve-cluster help maintenance."
+)
+NO_RESTORE = Text("The bot does not restore backups. To troubleshoot a cluster, run /pve-cluster diagnose.")

@@ -4046,4 +4046,11 @@ RENAMED: dict[str, str] = {
     "bot.actions.remove.offline:UNRESOLVED": "bot.cluster.changes.absence:UNRESOLVED",
     "bot.actions.remove.offline:NO_ADDRESS": "bot.cluster.changes.absence:NO_ADDRESS",
     "bot.actions.remove.plan:PORTS": "bot.cluster.changes.absence:PORTS",
+    "bot.commands.aliases:MIGRATION_WORDS": "bot._compat.retired:MIGRATION_WORDS",
+    "bot.commands.aliases:POWER_WORDS": "bot._compat.retired:POWER_WORDS",
+    "bot.commands.aliases:RESTORE_WORDS": "bot._compat.retired:RESTORE_WORDS",
+    "bot.commands.spelling:NO_MIGRATION": "bot._compat.retired:NO_MIGRATION",
+    "bot.commands.spelling:NO_POWER": "bot._compat.retired:NO_POWER",
+    "bot.commands.spelling:NO_RESTORE": "bot._compat.retired:NO_RESTORE",
+    "bot.slack.outbound.card_sync:VOTES": "bot.slack.outbound.plan_files:VOTES",
 }

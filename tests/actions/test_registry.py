@@ -183,7 +183,10 @@ def test_a_verb_that_is_not_in_the_table_counts_as_destructive() -> None:
 
 @every_verb
 def test_risk_class_matches_whether_subcommand_changes_cluster(action: Action, verb: AnySubcommand) -> None:
-    assert (RISKS[action.name, verb.name] is Risk.READ) == (verb.change is None)
+    changes_alerts = (
+        action.name in {"ack", "snooze"} and verb.name != "list"
+    )  # needs no request, but is authorized like one
+    assert (RISKS[action.name, verb.name] is Risk.READ) == (verb.change is None and not changes_alerts)
 
 
 @every_verb

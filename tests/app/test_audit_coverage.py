@@ -31,6 +31,7 @@ ALICE = User(Account("T1", "U1"), "alice", "alice", MembershipStatus.MEMBER, "en
 RUN = {
     "do": ("do", "--", "status"),
     "audit list": ("audit list",),
+    "history": ("history",),
     "audit show": ("audit show", "1"),
     "audit verify": ("audit verify",),
     "db upgrade": ("db upgrade",),

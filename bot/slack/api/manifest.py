@@ -88,7 +88,7 @@ def _settings(request: dict[str, Json], *, over_socket: bool) -> dict[str, Json]
 # Slack truncates this hint, so the most common commands come first.
 HINT = (
     "status | diagnose | nodes | guests | backups | tasks | impact | storage | replication | ceph | links | certs | "
-    "requests | help | guest | daemon | updates | update NODE | reboot NODE | evacuate NODE | return NODE | "
+    "requests | history | help | guest | daemon | updates | update NODE | reboot NODE | evacuate NODE | return NODE | "
     "maintenance | ha | pmxcfs | expected | qdevice | corosync | recover NODE | join | remove NODE | reset NODE | "
     "ack | snooze | wizard | build | create | audit"
 )

@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from bot.actions.diagnose.report import _headline
 from bot.cli.check import check_reads
 from bot.cluster.health import corosync
 from bot.cluster.health.evidence import symptom_codes
@@ -14,7 +15,8 @@ from bot.commands.node_reads import list_node_reads
 from bot.connectors.ssh import messages
 from bot.connectors.ssh.login import Login
 from bot.connectors.ssh.sudoers import sudoers_line
-from bot.core.action import CommandResult, Severity
+from bot.core.action import CommandResult, Finding, Severity
+from bot.core.i18n import verbatim
 from bot.demo.cluster.model.defects import NONE
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new
 from bot.services.monitoring import snapshot
@@ -191,8 +193,9 @@ def test_lost_margin_ranks_above_an_expiring_certificate():
 
 
 def test_headline_counts_the_problems_ranked_below_a_warning():
-    headline = run(SimulatedNodes(SimulatedCluster()), "diagnose").report.headline
-    assert headline.render("en").endswith("including 1 problem)")
+    findings = [Finding(level, verbatim("text")) for level in (Severity.WARNING, Severity.BAD)]
+    assert _headline(findings).render("en") == "text (1 more finding, including 1 problem)"
+    assert _headline(findings[::-1]).render("en") == "text (1 more finding)"
 
 
 def test_healthy_standalone_hosts_have_no_warning():

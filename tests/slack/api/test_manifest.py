@@ -9,11 +9,9 @@ from typing import Any, cast
 import pytest
 
 import bot.slack
-from bot.actions import load_actions
+from bot.app.factories.base import all_actions
 from bot.commands.help import with_help
 from bot.demo.slack.methods.registry import METHODS
-from bot.services.audit.action import ACTION as AUDIT
-from bot.services.requests_command import ACTION as REQUESTS
 from bot.slack.api.manifest import BOT_SCOPES, SCOPES, manifest
 
 URL = "https://bot.example.com/"
@@ -41,7 +39,7 @@ def test_manifest_texts_fit_slack_limits(app_manifest: dict[str, Any]) -> None:
 def test_every_action_is_suggested_while_the_command_is_typed(app_manifest: dict[str, Any]) -> None:
     (slash,) = app_manifest["features"]["slash_commands"]
     suggested = [one.split()[0] for one in slash["usage_hint"].split(" | ")]
-    assert sorted(suggested) == sorted(with_help({**load_actions(), AUDIT.name: AUDIT, REQUESTS.name: REQUESTS}))
+    assert sorted(suggested) == sorted(with_help(all_actions()))
 
 
 def test_socket_mode_manifest_has_no_urls() -> None:
