@@ -146,3 +146,13 @@ def test_dry_run_shows_the_scope():
     assert response.proposal is None
     assert [row[1] for row in report.tables[0].rows] == [node["node"] for node in report.data["scope"]["nodes"]]
     assert "pve-manager" in report.code[0].lines
+
+
+def test_standalone_host_is_offered_a_shutdown_of_its_guests():
+    day = with_clock(PatchDay(replace(PLAIN, layout=replace(PLAIN.layout, standalone=True))))
+    assert day.blockers("update --all") == ["rollout.standalone-hosts"]
+    refused = rendered(day.ask("update pve02 --at 02:00").report)
+    assert [finding.code for finding in refused.findings] == ["reboot.standalone", "guests.shutdown-possible"]
+    scope = day.plan(refused.findings[1].command).scope
+    assert (len(scope.nodes), scope.shape.members, scope.guests.restarted) == (1, (), ())
+    assert scope.guests.shutdown
