@@ -22,10 +22,12 @@ from bot.core.i18n import verbatim
 from bot.core.plan import Host, parse_plan
 from bot.core.scope_check import plan_violations
 from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.defects import DEMO
 from bot.demo.cluster.model.guests import NFS, GuestSpec
-from bot.demo.cluster.model.packages import NEW_KERNEL
+from bot.demo.cluster.model.packages import NEW_KERNEL, PVE, published_updates
 from bot.demo.cluster.model.state import Power
 from bot.demo.cluster.program import ProcessOutput
+from bot.demo.cluster.simulated import pve_prod
 from bot.services.clock import now_us
 from tests.actions.patch_day.harness import NODES, PLAIN, PatchDay, codes, rendered, stop_at, with_ha_and_ceph
 from tests.actions.patch_day.test_guest_outcomes import guest, rewrite, set_running
@@ -322,7 +324,7 @@ def test_a_node_that_is_updated_but_not_rebooted_is_not_skipped(night):
 
 def test_an_unfinished_run_of_another_request_halts(night):
     night.day.run("update pve02", stop_at(phases.DRAIN))
-    assert outcome(night.verdict()) == (Halt, "rollout.node-unfinished")
+    assert outcome(night.verdict()) == (Halt, "rollout.other-run-unfinished")
 
 
 def test_a_scheduled_reboot_passes_its_recheck_with_ha_and_ceph():
@@ -377,3 +379,48 @@ def test_a_standing_warning_passes_the_soak_but_not_on_another_node(night):
     assert outcome(night.day.processor.check_soak(child, "")) is None
     night.day.change(stopped=frozenset({("pve03", "pveproxy")}))
     assert outcome(night.day.processor.check_soak(child, "")) == (Halt, "service.not-running")
+
+
+def standalone():
+    return PatchDay(replace(PLAIN, layout=replace(PLAIN.layout, nodes=("pve01",), standalone=True)))
+
+
+def with_a_node_off():
+    return PatchDay(replace(pve_prod(), power=(("pve04", Power.OFF),)))
+
+
+def with_an_older_release():
+    day = PatchDay()
+    day.cluster._blemishes = DEMO
+    return day
+
+
+@pytest.mark.parametrize(
+    ("make", "line"),
+    [
+        (standalone, "reboot pve01 --at 'in 3h' --shutdown 100,101,102"),
+        (with_a_node_off, "update --all"),
+        (with_an_older_release, "update --all"),
+    ],
+)
+def test_an_untidy_cluster_that_is_unchanged_continues(make, line):
+    night = Night(make(), line)
+    assert night.recheck() is None
+    child = night.run()
+    assert outcome(night.day.processor.check_soak(child, night.boot_id(child.parent.effects.node))) is None
+    assert all(night.ready(position) for position in range(1, len(night.parent.scope.nodes)))
+
+
+def test_an_update_in_place_ignores_backups_and_a_newer_kernel():
+    day = PatchDay()
+    rest = frozenset(change.name for change in published_updates(PVE)) - {"openssl"}
+    for node in NODES:
+        day.change_packages(node, updated=rest, running=NEW_KERNEL)
+    night = Night(day)
+    day.change(tasks=(BACKUP,))
+    day.change_packages("pve01", newer=(PackageChange("proxmox-kernel-6.17.2-1-pve-signed", "", "6.17.2-1"),))
+    child = night.run()
+    assert not child.parent.effects.work.drains
+    assert day.processor.final_report(child, None).level is Severity.GOOD
+    assert outcome(day.processor.check_soak(child, "")) is None
+    assert isinstance(night.verdict(0), Skip)

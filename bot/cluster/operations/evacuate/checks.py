@@ -101,8 +101,8 @@ def _disk_copy_warnings(plan: Placement) -> Iterator[Finding]:
 def _unverified_warnings(plan: Placement) -> Iterator[Finding]:
     evac = plan.evac
     if unsized := [(guest, disk.volume) for guest, _ in plan.moves for disk in unsized_disks(evac.model, guest)]:
-        text = UNKNOWN_SIZE.format(disks=", ".join(volume for _, volume in unsized), hours=UNKNOWN_SIZE_H)
-        yield Finding(Severity.WARNING, text, subject=_about(guest for guest, _ in unsized))
+        disks, subject = ", ".join(volume for _, volume in unsized), _about(guest for guest, _ in unsized)
+        yield Finding(Severity.WARNING, UNKNOWN_SIZE.format(disks=disks, hours=UNKNOWN_SIZE_H), subject=subject)
     replicated = [guest for guest, target in plan.moves if has_replica(evac.model, guest, target)]
     if replicated and evac.settings.synced is None:
         text = REPLICA_UNVERIFIED.format(guests=format_guests(replicated))

@@ -175,7 +175,7 @@ def _transaction(work: NodeScope, facts: ChildFacts) -> PendingUpgrade | None:
 
 
 NOT_CONFIGURED = Text("{node} is no longer in the bot's configuration", code="rollout.node-not-configured")
-UNFINISHED = Text("{node} has an unfinished update or reboot from another request", code="rollout.node-unfinished")
+UNFINISHED = Text("{node} has an unfinished update or reboot from another request", code="rollout.other-run-unfinished")
 UNAVAILABLE = Text(
     "apt can no longer install the approved versions on {node}: {why}", code="rollout.versions-unavailable"
 )
