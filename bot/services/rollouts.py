@@ -210,7 +210,8 @@ class RolloutService:
             case Wait() as waiting:
                 return waiting
         plan = partial(self.workflow.plan_child, parent.plan, parent.id, len(rollout.children), parent.requirements)
-        verdict = self._check_soak(rollout) or _or_wait(parent, plan)
+        objection = self._check_soak(rollout)
+        verdict = _or_wait(parent, plan) if objection is None else objection
         if other := self._intervening(rollout, rollout.now_us):  # the facts may predate its changes
             return Wait(BEHIND.format(id=other))
         return Transition(Trigger.FAIL, verdict.why) if isinstance(verdict, Halt) else verdict

@@ -36,6 +36,7 @@ HOUR_S, SOAK_S = 3600, 600
 TWO = "reboot pve01,pve02"
 TONIGHT = f'{TWO} --at "in 3h" --until "in 5h"'
 EMERGENCY = "updates refresh pve03"
+NEWER = (PackageChange("openssl", "3.5.4-1~deb13u1", "3.5.4-1~deb13u3"),)
 BACKUP = (("pve01", "vzdump", "100"),)
 
 
@@ -103,8 +104,7 @@ def test_ordinary_night_updates_every_node(site):
     site.tick(2 * HOUR_S)
     assert (site.get(id_).state, states(site, id_)) == (State.ACTIVE, [])
     add_guest(site, GuestSpec(150, "qemu", "new", "pve02", storage=NFS))
-    newer = (PackageChange("openssl", "3.5.4-1~deb13u1", "3.5.4-1~deb13u3"),)
-    site.cluster.change(lambda state: set_packages(state, "pve02", newer=newer))
+    site.cluster.change(lambda state: set_packages(state, "pve02", newer=NEWER))
     site.clock.advance(HOUR_S)
 
     assert site.run_to_end(id_).state is State.SUCCEEDED
@@ -239,7 +239,7 @@ def test_new_container_halts_before_draining_and_notifies(site):
 @pytest.mark.parametrize(
     "change",
     [
-        {"withdrawn": frozenset({"openssl=3.5.4-1~deb13u2"})},
+        {"newer": NEWER, "withdrawn": frozenset({"openssl=3.5.4-1~deb13u2"})},
         {"updated": frozenset({"openssl"})},
         {"is_mirror_down": True},
     ],
@@ -456,19 +456,25 @@ def test_unknown_outcome_halts_and_reconciling_does_not_resume(site):
     assert states(site, id_) == [State.RECONCILED]
 
 
-@pytest.mark.parametrize("fault", ["reboot", "guest stopped", "link down"])
+@pytest.mark.parametrize("fault", ["reboot", "guest stopped"])
 def test_canary_that_fails_its_soak_halts(site, fault):
     id_ = after_canary(site)
     if fault == "reboot":
         site.cluster.power("pve01", "off")
         site.cluster.power("pve01", "on")
-    elif fault == "link down":
-        site.cluster.link("pve01", 1, up=False)
     else:
         copies = site.cluster.situation.pve
         site.change(pve=tuple((node, replace(pve, power=pve.power_with({100: False}))) for node, pve in copies))
     site.tick(SOAK_S)
     assert (site.get(id_).state, len(states(site, id_))) == (State.FAILED, 1)
+
+
+def test_link_that_stays_down_after_the_canary_starts_no_other_node(site):
+    id_ = after_canary(site, f'{TWO} --until "in 1h"')
+    site.cluster.link("pve01", 1, up=False)
+    ended = site.run_to_end(id_, step_s=HOUR_S / 2)
+    assert (ended.state, len(states(site, id_))) == (State.EXPIRED, 1)
+    assert "Link 1 is down" in why(ended)
 
 
 def test_two_replicas_create_one_child(site, monkeypatch):
