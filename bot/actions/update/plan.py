@@ -49,9 +49,13 @@ def _run(args: Args, facts: Facts) -> NodeRun:
 
 
 def _check(args: Args, facts: Facts) -> list[Finding]:
+    return _check_run(args, _run(args, facts))
+
+
+def _check_run(args: Args, run: NodeRun) -> list[Finding]:
     if args.reboot and args.no_reboot:
         return [blocker(CONFLICT)]
-    run, packages = _run(args, facts), NodeUpdate(facts, args.node)
+    facts, packages = run.facts, NodeUpdate(run.facts, args.node)
     found = run.check()
     if run.earlier.has_rebooted and packages.count:
         found.append(Finding(Severity.WARNING, POSTPONED.format(n=packages.count)))
@@ -101,7 +105,7 @@ _ONE_NODE = Subcommand(
     report=_result,
     change=replace(declare_change("update", _run, _failure), check=_check),
 )
-UPDATE = with_rollout(_ONE_NODE, RolloutArgs, Text("Update several nodes in turn, now or later"))
+UPDATE = with_rollout(_ONE_NODE, RolloutArgs, Text("Update several nodes in turn, now or later"), _check_run)
 CONFLICT = Text("Use either --reboot or --no-reboot", code="update.flag-conflict")
 PACKAGES = Text("{n} {n:package|packages}: {names}. The full plan lists all versions", code="update.packages")
 MAY_INTERRUPT = Text(

@@ -74,8 +74,8 @@ def _check_hostname(facts: Facts, node: NodeName) -> Iterator[Finding]:
     own, here = facts.own_name.by_node.get(node), facts.addresses.by_node.get(node)
     if own is None:
         return
-    fix = hosts_fix(facts, node)
     for text, address in _resolution_errors(own, here):
+        fix = hosts_fix(facts, node)
         level = Severity.BAD if own.address is None else Severity.WARNING
         yield with_evidence(
             Finding(level, text.format(node=node, address=address), fix, subject=Subject((node,))), HOSTNAME_EVIDENCE

@@ -10,7 +10,7 @@ from bot.cluster.operations.reboot.facts import Facts
 from bot.cluster.operations.reboot.plan import NodeChange
 from bot.cluster.operations.rollout import survey
 from bot.cluster.operations.rollout.args import Args
-from bot.cluster.operations.rollout.plan import Rollout, selected_nodes
+from bot.cluster.operations.rollout.plan import Rollout, RunCheck, selected_nodes
 from bot.core.action import AnySubcommand, Change, Subcommand
 from bot.core.i18n import Text
 
@@ -22,13 +22,15 @@ class RolloutChange(Change[Args, Rollout]):
     prepare: Callable[[Args, Facts], Rollout]
 
 
-def with_rollout(single: AnySubcommand, args: type[Args], summary: Text) -> AnySubcommand:
-    """Return the subcommand for one node with its `rollout`, which takes `args`."""
+def with_rollout(
+    single: AnySubcommand, args: type[Args], summary: Text, check: RunCheck = lambda _args, run: run.check()
+) -> AnySubcommand:
+    """Return the subcommand for one node with its `rollout`, which takes `args`. `check` must match its checks."""
     node_change = single.change
     if not isinstance(node_change, NodeChange):
         raise TypeError(f"{single.name} does not take a node out of service")
     change = RolloutChange(
-        prepare=lambda given, facts: Rollout(single.name, given, facts, single.args, node_change),
+        prepare=lambda given, facts: Rollout(single.name, given, facts, single.args, node_change, check),
         summary=lambda _args, rollout: rollout.summarize(),
         check=lambda _args, rollout: rollout.check(),
         plan=lambda _args, _rollout: (),

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, fields, replace
 from functools import cached_property
 from typing import Any
@@ -25,6 +25,7 @@ from bot.core.introspect import format_command
 from bot.core.names import NodeName
 from bot.core.rollout import Effects, GuestImpact, Scope, is_caveat
 
+RunCheck = Callable[[Any, NodeRun], list[Finding]]
 LATER_SOAK_S = 120
 _IN_SCOPE = frozenset({drain.SHUT_DOWN.code, impact.DOWNTIME.code})  # the card lists these guests for all nodes
 _OFFERS = frozenset({drain.CAN_SHUT_DOWN.code, overrides.CAN_ACCEPT.code})  # repeated with the rollout's command
@@ -57,6 +58,7 @@ class Rollout:
 
     Attributes:
         node_args: The arguments class of the command for one node, which `node_change` plans.
+        check_run: That command's checks, given its run, so that the guests are placed once.
     """
 
     action: str
@@ -64,6 +66,7 @@ class Rollout:
     facts: Facts
     node_args: type[NodeArgs]
     node_change: NodeChange[Any]
+    check_run: RunCheck
 
     @cached_property
     def _selected(self) -> tuple[_NodePlan, ...]:
@@ -72,7 +75,8 @@ class Rollout:
 
     def _plan(self, node: NodeName, facts: Facts) -> _NodePlan:
         args = self.args.for_node(self.node_args, node, {guest.id for guest in facts.for_guests.inventory.on(node)})
-        return _NodePlan(self.node_change.run(args, facts), tuple(self.node_change.check(args, facts)))
+        run = self.node_change.run(args, facts)
+        return _NodePlan(run, tuple(self.check_run(args, run)))
 
     @cached_property
     def _nodes(self) -> tuple[_NodePlan, ...]:
