@@ -49,7 +49,9 @@ def erase_output(engine: Engine, what: str, why: str, actor: str, now_us: Callab
         )
         append_event(connection, event, now_us())
         _overwrite(connection, target)
-        mark_cards_stale(connection, target.request, now_us())
+        parent_id = connection.execute(select(request.c.parent_id).where(request.c.id == target.request)).scalar()
+        for id_ in filter(None, (target.request, parent_id)):  # a rollout's card shows its children
+            mark_cards_stale(connection, id_, now_us())
     return _truncate_wal(engine)
 
 

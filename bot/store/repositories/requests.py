@@ -191,8 +191,12 @@ class SqlRequestRepository:
 
     def ran_since(self, cluster: str, since_us: int) -> list[Request]:
         """Return the cluster's requests outside rollouts that were claimed and have ended since a time."""
-        ran = table.c.cluster == cluster, ~IS_CHILD, table.c.fence > 0, table.c.ended_us >= since_us
-        query = select(table.c.id).where(*ran).order_by(table.c.ended_us, table.c.id)
+        ran = ~IS_CHILD, table.c.fence > 0, table.c.ended_us >= since_us
+        # No index of requests has the cluster or the end, but that of events does.
+        recent = select(audit_event.c.request_id).where(
+            audit_event.c.cluster == cluster, audit_event.c.at_us >= since_us
+        )
+        query = select(table.c.id).where(table.c.id.in_(recent), *ran).order_by(table.c.ended_us, table.c.id)
         with read_tx(self.engine) as connection:
             return self._load_all(connection, query)
 

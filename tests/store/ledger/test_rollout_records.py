@@ -9,8 +9,8 @@ import pytest
 from sqlalchemy import Engine
 
 from bot.approvals import family, integrity
-from bot.approvals.repository import RolloutEndedError
-from bot.approvals.request import State, Trigger
+from bot.approvals.repository import Card, RequestUpdate, RolloutEndedError
+from bot.approvals.request import Progress, State, StepRun, Trigger
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError
 from bot.core.plan import hash_plan
@@ -18,10 +18,12 @@ from bot.ledger.history import RUN, HistoryQuery, HistoryRow
 from bot.ledger.mac import RowMac
 from bot.ledger.query import AuditQuery
 from bot.store import SqlCheckpoints, SqlLedger, SqlRequestRepository, verify_database
+from bot.store.admin.erase import erase_output
 from bot.store.db.engine import read_tx, write_tx
 from bot.store.ledger.history import search_history
 from bot.store.ledger.holds import active_holds, place_hold
 from bot.store.ledger.retention import SqlPruning
+from bot.store.repositories.cards import SqlCards
 from bot.store.repositories.requests import insert_request
 from tests.store.conftest import now_us
 from tests.store.ledger.test_chain import without_guards
@@ -170,6 +172,18 @@ def test_hold_on_a_child_starts_at_its_rollout(engine: Engine) -> None:
     with read_tx(engine) as connection:
         holds = active_holds(connection)
     assert holds["all-0"] == holds["all"]
+
+
+def test_erasing_a_childs_output_redraws_the_rollouts_card(engine: Engine, requests: SqlRequestRepository) -> None:
+    apply_triggers(requests, "all-0", Trigger.CLAIM)
+    step = StepRun(0, Progress.FAILED, 1, "boot-1", exit=1, said="a password", started_us=8, finished_us=9)
+    requests.change("all-0", lambda _current, _at_us: RequestUpdate(step=step))
+    apply_triggers(requests, "all-0", Trigger.FAIL)
+    cards, parent = SqlCards(engine), apply_triggers(requests, "all", Trigger.FAIL)
+    cards.drawn(Card("all", "C1", "C1", "1.1", parent.version), now_us=now_us(), again_us=None)
+    assert cards.due(5, now_us=LATER_US) == []
+    erase_output(engine, "all-0", "a password", "os/root", now_us)
+    assert [card.request_id for card in cards.due(5, now_us=LATER_US)] == ["all"]
 
 
 def test_history_shows_the_rollouts_approvers_for_each_node(engine: Engine, requests: SqlRequestRepository) -> None:
