@@ -32,7 +32,7 @@ def describe_scope(scope: Scope) -> tuple[tuple[Text, Cell], ...]:
     return tuple(row for row in rows if row[1])
 
 
-def describe_window(scope: Scope) -> Text:
+def describe_window(scope: Scope, *, has_begun: bool = False) -> Text:
     """Show the window in the requester's time zone, so that all approvers read the same times."""
     try:
         zone = ZoneInfo(scope.zone)
@@ -41,7 +41,8 @@ def describe_window(scope: Scope) -> Text:
     start, until = (
         _format_local(datetime.fromtimestamp(at_us // SECOND_US, zone)) for at_us in (scope.start_us, scope.until_us)
     )
-    return (SCHEDULED if scope.scheduled else AT_ONCE).format(start=start, until=until, zone=zone.key)
+    text = BEGUN if has_begun else SCHEDULED if scope.scheduled else AT_ONCE
+    return text.format(start=start, until=until, zone=zone.key)
 
 
 def describe_downtime(scope: Scope, labels: Mapping[str, str]) -> tuple[Finding, ...]:
@@ -174,6 +175,7 @@ ORDER = Text("Order")
 WINDOW = Text("Window")
 SCHEDULED = Text("starts {start}; no node starts after {until} ({zone})")
 AT_ONCE = Text("starts once approved; no node starts after {until} ({zone})")
+BEGUN = Text("no node starts after {until} ({zone})")
 SOAK = Text("Soak")
 SOAKS = Text("{first} after {node} (canary), then {later} after each node")
 SOAKS_ONCE = Text("{first} after {node}")

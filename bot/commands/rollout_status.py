@@ -87,8 +87,9 @@ def _describe_child(child: Request) -> Text:
     if run is None:
         return VERIFYING
     step = child.plan.steps[run.number]
-    text = WAITS_IN_PHASE if step.wait and run.progress is Progress.STARTED and step.phase else IN_PHASE
-    return text.format(phase=step.phase or step.title, number=run.number + 1, n=len(child.steps), title=step.title)
+    if step.wait and run.progress is Progress.STARTED and step.phase:
+        return WAITS_IN_PHASE.format(phase=step.phase, title=step.title)
+    return step.phase or step.title  # naming every step would use up Slack's rate limit for hours
 
 
 SCHEDULED_ICON = "🕑"
@@ -98,8 +99,7 @@ NODE = Text("node {number} of {n}, {node}")
 AT_NODE = Text("{node}: {doing}")
 CHECKING = Text("checking before it starts")
 VERIFYING = Text("verifying the result")
-IN_PHASE = Text("{phase} (step {number} of {n})")
-WAITS_IN_PHASE = Text("{phase} (step {number} of {n}: {title})")
+WAITS_IN_PHASE = Text("{phase} ({title})")
 STARTS = Text("scheduled to start {moment}")
 SOAKING = Text("soaking after {node} until {moment}")
 WAITING = Text("waiting. {why}")

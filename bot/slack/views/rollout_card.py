@@ -58,7 +58,7 @@ def render_nodes(parent: Request, scope: Scope, children: Sequence[Request], lan
         (SKIPPED, list_nodes([nodes[child.position] for child in done if not child.steps])),
         (UNFINISHED, ", ".join(f"{nodes[child.position]} ({child.id})" for child in ended)),
         (NEXT if parent.is_open else NOT_STARTED, list_nodes(nodes[len(children) :])),
-        (WINDOW, describe_window(scope) if parent.is_open else ""),
+        (WINDOW, describe_window(scope, has_begun=True) if parent.is_open else ""),
     )
     return block_kit.pairs(tuple(row for row in rows if row[1]), language)
 

@@ -107,7 +107,7 @@ def test_activity_follows_the_rollout():
     assert doing(parent, [], -1).startswith("scheduled to start")
     assert doing(replace(parent, why=verbatim("A backup runs")), [], 0) == "waiting. A backup runs"
     running = child(parent, 0, State.RUNNING, done=1, last=Progress.STARTED)
-    assert doing(parent, [running], 2) == "node 1 of 3, pve01: Drain (step 2 of 5)"
+    assert doing(parent, [running], 2) == "node 1 of 3, pve01: Drain"
     assert "Bob pressed Stop" in doing(replace(parent, stop_by="Bob"), [running], 2)
     assert doing(parent, [first], 14).startswith("soaking after pve01 until")
     assert doing(parent, [first], 15) == "node 2 of 3, pve02: checking before it starts"
