@@ -55,7 +55,7 @@ class RequestNotices:
         report = build_report(parent, scope, children)
         here = self.tell(parent, report)
         if parent.state is State.SUCCEEDED:
-            notice = Finding(report.level, report.headline.with_code("request.outcome"))
+            notice = _summarize(report)
             return (*here, *self._direct_messages(_others(parent, [parent.requester.user]), notice))
         approvers = [vote.account.user for vote in parent.votes_for(Verdict.APPROVE)]
         return (*here, *self._direct_reports(parent, replace(report, pairs=()), [parent.requester.user, *approvers]))

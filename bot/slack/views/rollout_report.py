@@ -181,7 +181,7 @@ OUT_OF_SERVICE = Text(
     "still be set.",
     code="rollout.node-out-of-service",
 )
-UNFINISHED = Text("The installation on {node} may be incomplete", code="rollout.node-unfinished")
+UNFINISHED = Text("The installation on {node} may be incomplete", code="rollout.installation-incomplete")
 RETURN = Text("Read the node's report in the card's thread, then run /pve-cluster return {node}")
 MIXED = Text(
     "Versions are mixed. Updated: {updated}. Not updated: {behind}. Live migration to an older version may fail.",

@@ -5,6 +5,7 @@ from datetime import UTC, datetime
 
 import pytest
 
+from bot.approvals.messages import InteractionType
 from bot.approvals.repository import QueueEntry
 from bot.approvals.request import Progress, State
 from bot.cli.do import describe_stage, exit_code_of
@@ -13,8 +14,11 @@ from bot.commands.rollout_status import describe_activity, rollout_data
 from bot.core.action import Finding, Severity
 from bot.core.i18n import verbatim
 from bot.core.rollout import GuestImpact
+from bot.core.timeparse import Calendar
 from bot.demo.slack.kit.lint import lint_blocks
 from bot.services.requests_command import is_listed, list_report
+from bot.slack.views.home import render_home
+from bot.slack.views.home_data import ActionableRequest, HomeData
 from bot.slack.views.modals import fits_in_modal, render_request_modal
 from bot.slack.views.request_card import render_card
 from tests.demo.request_cards import blocks_text
@@ -167,3 +171,13 @@ def test_requests_and_the_shell_show_a_rollout():
         {"node": "pve01", "request": "node0", "state": "succeeded", "skipped": False},
         {"node": "pve02", "request": None, "state": None, "skipped": False},
     ]
+
+
+def test_home_shows_a_scheduled_rollout_with_stop():
+    parent = rollout()
+    offer = ActionableRequest(
+        parent, frozenset({InteractionType.STOP}), NOON_US, describe_activity(parent, [], NOON_US)
+    )
+    blocks = render_home(HomeData(rollouts=(offer,)), Calendar.at(NOON_US, UTC), "en")["blocks"]
+    assert all(words in blocks_text(blocks) for words in ("scheduled to start", "Stop the rollout"))
+    assert "Cancel" not in blocks_text(blocks)
