@@ -30,7 +30,7 @@ def buttons(asked: Request, language: Language = "en", *, glass: bool = False) -
 BUTTONS = {
     State.PENDING: ["approve", "deny", "cancel"],
     State.APPROVED: ["stop", "cancel"],
-    State.ACTIVE: ["stop", "cancel"],
+    State.ACTIVE: ["stop"],
     State.RUNNING: ["stop"],
     State.INDETERMINATE: ["did", "did_not"],
     State.DENIED: ["form/explain"],
