@@ -361,6 +361,13 @@ def test_the_soak_notices(soaking, event, expected):
     assert soaking.soak() == expected
 
 
+def test_a_link_that_stays_down_fails_the_soak(soaking):
+    soaking.day.change(cut=frozenset({("pve01", 1)}))
+    verdict, code = soaking.soak()
+    assert verdict in {Halt, Wait}
+    assert code.startswith("link")
+
+
 def test_a_health_check_that_fails_to_run_is_no_pass(soaking):
     soaking.answer(RootDisk.ARGV, ProcessOutput("", "df: Input/output error", 1))
     assert soaking.soak() == (Wait, "node.check-failed")

@@ -6,8 +6,9 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from bot.cluster.health import changes as health_checks
-from bot.cluster.health import coverage
+from bot.cluster.health import coverage, registry
 from bot.cluster.health.overview import check_overview
+from bot.cluster.links import checks as links
 from bot.cluster.operations.reboot import gates, report
 from bot.cluster.operations.reboot.facts import Facts, followup_facts
 from bot.cluster.operations.reboot.leftovers import OFFLINE
@@ -19,6 +20,7 @@ from bot.core.names import NodeName
 from bot.core.rollout import NodeScope, caveats_of
 
 BASELINE_KEY = "health"
+_LINK_DOWN = {text.code for text in (links.DOWN, links.ONE_SIDED, links.DOWN_ON_NODE, links.DOWN_EVERYWHERE)}
 
 
 def health_baseline(node: NodeName, facts: Facts) -> list[Json]:
@@ -62,6 +64,8 @@ def _check_health(facts: Facts) -> Iterator[Finding]:
     """Count a failed read, because a check that could not run has not passed."""
     for finding in check_overview(facts.health):
         yield replace(finding, level=Severity.UNKNOWN) if finding.code == coverage.FAILED.code else finding
+    # The overview leaves a redundant link to `links`. Its other findings, such as a recent outage, follow any reboot.
+    yield from (finding for finding in registry.run(registry.select("links"), facts.health) if finding.code in _LINK_DOWN)
 
 
 def _keys(finding: Finding, node: NodeName) -> Iterator[str]:
