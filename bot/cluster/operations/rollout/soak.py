@@ -65,7 +65,9 @@ def _check_health(facts: Facts) -> Iterator[Finding]:
     for finding in check_overview(facts.health):
         yield replace(finding, level=Severity.UNKNOWN) if finding.code == coverage.FAILED.code else finding
     # The overview leaves a redundant link to `links`. Its other findings, such as a recent outage, follow any reboot.
-    yield from (finding for finding in registry.run(registry.select("links"), facts.health) if finding.code in _LINK_DOWN)
+    yield from (
+        finding for finding in registry.run(registry.select("links"), facts.health) if finding.code in _LINK_DOWN
+    )
 
 
 def _keys(finding: Finding, node: NodeName) -> Iterator[str]:
