@@ -5,10 +5,10 @@ from playwright.sync_api import expect
 from tests.browser.conftest import Windows
 from tests.demo.demo_process import Demo
 
-RUN_MS = 120_000
+RUN_MS, ROLLOUT_MS = 120_000, 400_000
 
 
-def test_tour_covers_status_removal_failure_and_update(disposable_demo: Demo, windows: Windows) -> None:
+def test_tour_covers_status_removal_failure_and_rollout(disposable_demo: Demo, windows: Windows) -> None:
     page = windows(disposable_demo.about["page"], toured=False)
     tour, said, form = page.locator("#tour"), page.locator("#messages"), page.locator("#modal")
     tour.get_by_role("button", name="Show the status").click()
@@ -26,13 +26,13 @@ def test_tour_covers_status_removal_failure_and_update(disposable_demo: Demo, wi
     expect(said).to_contain_text("3 of 4 votes")
     tour.get_by_role("button", name="Power on and list updates").click()
     expect(said).to_contain_text("proxmox-kernel")
-    tour.get_by_role("button", name="Request update of pve01").click()
+    tour.get_by_role("button", name="Request update of all nodes").click()
     expect(said).to_contain_text("waiting for approval")
     tour.get_by_role("button", name="Review as carol").click()
-    form.get_by_label("pve01").fill("pve01")
+    form.get_by_label("pve-prod").fill("pve-prod")
     form.get_by_role("button", name="Approve").click()
-    expect(said).to_contain_text("Nodes up to date: 1 of 3", timeout=RUN_MS)
+    expect(said).to_contain_text("Nodes done: 3 of 3", timeout=ROLLOUT_MS)
     expect(tour).to_be_hidden()
     page.reload()
-    expect(said).to_contain_text("Nodes up to date: 1 of 3")
+    expect(said).to_contain_text("Nodes done: 3 of 3")
     expect(tour).to_be_hidden()

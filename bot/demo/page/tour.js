@@ -46,7 +46,7 @@ const BASICS = [
   },
   {
     title: () => say("Patch day", "Jour des mises à jour"),
-    text: () => say("Updating a node needs every member online. Power pve03 back on and see which packages are pending.", "Pour mettre un nœud à jour, tous les membres doivent être en ligne. Rallumez pve03 et consultez les paquets en attente."),
+    text: () => say("An offline node cannot be updated. Power pve03 back on and see which packages are pending.", "Un nœud hors ligne ne peut pas être mis à jour. Rallumez pve03 et consultez les paquets en attente."),
     label: () => say("Power on and list updates", "Rallumer et lister les mises à jour"),
     act: async () => {
       await doing("pve03 on", "/sim/node", { node: "pve03", power: "on" });
@@ -54,14 +54,14 @@ const BASICS = [
     },
   },
   {
-    title: () => say("Update one node", "Mettre un nœud à jour"),
-    text: () => say("One request drains pve01, installs the approved versions, reboots it and brings its guests back.", "Une seule demande vide pve01, installe les versions approuvées, le redémarre et rapatrie ses invités."),
-    label: () => say("Request update of pve01", "Demander la mise à jour de pve01"),
-    act: () => send("/pve-cluster update pve01"),
+    title: () => say("One request for all nodes", "Une demande pour tous les nœuds"),
+    text: () => say("Each node in turn is drained, updated, rebooted and watched for a while before the next. This starts on approval and watches for 5 seconds. For a real night, add --at 02:00.", "Chaque nœud est tour à tour vidé, mis à jour, redémarré puis observé avant de passer au suivant. Ici, tout commence dès l'approbation, avec 5 secondes d'observation. Pour une vraie nuit, ajoutez --at 02:00."),
+    label: () => say("Request update of all nodes", "Demander la mise à jour de tous les nœuds"),
+    act: () => send("/pve-cluster update --all --soak 5s"),
   },
   {
-    title: () => say("Approve and follow the run", "Approuver et suivre l'exécution"),
-    text: () => say("The card shows each phase, and the result has a button for the next node. Try Stop on that one: the bot lists what is left and offers to finish or undo it.", "La carte montre chaque phase et le résultat propose le nœud suivant. Essayez alors Arrêter : le bot indique ce qui reste et propose de terminer ou d'annuler."),
+    title: () => say("Approve once", "Approuver une seule fois"),
+    text: () => say("Check the order, the packages and the guest downtime, then type pve-prod. The card follows each node, and the report arrives in its thread. A failure or Stop ends the rollout, and the bot offers one request for the rest.", "Vérifiez l'ordre, les paquets et les interruptions des invités, puis saisissez pve-prod. La carte suit chaque nœud et le rapport arrive dans son fil. Un échec ou Arrêter met fin au déploiement, et le bot propose une demande pour le reste."),
     label: () => say("Review as carol", "Examiner en tant que carol"),
     user: APPROVES,
     act: () => press("form/approve"),
