@@ -18,6 +18,7 @@ NEVER_RETRIED = {"chaos", "model"}
 # These mostly wait, for a minute or more. Started late, they would end after all others.
 START_FIRST = (
     "tests/lab/test_whole_story.py",
+    "tests/demo/test_rollout.py",
     "tests/demo/test_approval.py",
     "tests/chaos/test_kill.py",
     "tests/demo/test_build.py",

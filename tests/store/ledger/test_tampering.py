@@ -178,6 +178,7 @@ EXPECTED = {
     ),
     "audit_blob_delete": ("DELETE FROM audit_blob", "request r1: step 2: output is missing"),
     "request_update": ("UPDATE request SET reason = 'x' WHERE id = 'r1'", "request r1: its reason does not match"),
+    "request_link": ("UPDATE request SET parent_id = 'r2', position = 0 WHERE id = 'r1'", "request r1: its parent_id"),
     "request_delete": (
         "DELETE FROM request_step WHERE request_id = 'r2'; DELETE FROM card WHERE request_id = 'r2'; DELETE FROM request WHERE id = 'r2'",
         "request r2: its row is missing",
@@ -200,6 +201,7 @@ ON_POSTGRES = {
     "audit_checkpoint_next": "audit_checkpoint_insert",
     "audit_blob_erased": "audit_blob_update",
     "audit_blob_permanent": "audit_blob_delete",
+    "request_link": "request_link",
     "request_bytes": "request_update",
     "request_permanent": "request_delete",
     "request_vote_only_appended": "request_vote_update",
