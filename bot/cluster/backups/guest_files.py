@@ -68,7 +68,7 @@ class ChangeTimes:
 
     ARGV: ClassVar[tuple[str, ...]] = (
         *("find", NODES_DIR, JOBS_FILE, CRON_FILE, USERS_FILE),
-        *("-maxdepth", "3", "-type", "f", "-printf", r"%T@ %p\n"),
+        *("-maxdepth", "3", "-type", "f", "-printf", "%T@ ", "-print"),  # sudoers cannot match "\n"
     )
     MAX_BYTES: ClassVar[int] = 8 << 20
 
