@@ -128,10 +128,9 @@ def test_worker_task_imports_only_minimal_modules(long: Engine, others: Heard) -
     modules = "sorted(name for name in sys.modules if name.startswith(('bot', 'sqlalchemy')))"
     script = f"import pickle, sys; pickle.load(sys.stdin.buffer); print({modules})"
     ran = subprocess.run([sys.executable, "-c", script], input=told, capture_output=True, check=True)
-    assert (
-        ran.stdout.decode().strip()
-        == "['bot', 'bot._compat', 'bot._compat.table', 'bot.ledger', 'bot.ledger.batch_verify', 'bot.ledger.batch_verify.shard']"
-    )
+    compat = [f"bot._compat{name}" for name in ("", ".member_table", ".members", ".table", ".warning")]
+    verifier = ["bot.ledger", "bot.ledger.batch_verify", "bot.ledger.batch_verify.shard"]
+    assert ran.stdout.decode().strip() == str(["bot", *compat, *verifier])
 
 
 def test_concurrent_writes_are_outside_verified_snapshot(long: Engine, others: Heard) -> None:
