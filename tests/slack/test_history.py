@@ -103,7 +103,9 @@ async def test_own_scope_shows_only_requests_taken_part_in(
         incident(slack)
         told = await slack.send_command("history", "U0CAROL")
         assert ("OPS-7" in told, "offline" in told) == (True, False)
-        assert NOTHING in await slack.send_command("history", "U0BOB")
+        assert "Aucune modification ni aucun incident" in await slack.send_command(
+            "history", "U0BOB"
+        )  # Bob reads French
 
 
 async def test_export_is_confirmed_recorded_and_formula_safe(slack: SlackHarness) -> None:
