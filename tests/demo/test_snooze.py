@@ -35,7 +35,7 @@ def test_snooze_from_an_alert_until_it_is_ended(tmp_path: Path) -> None:
 
         assert "parts ordered" in demo.send_command("status")
         demo.sim("open_home", user="U0BOB")
-        assert NOTE in blocks_text(view(demo, "home")["blocks"])
+        assert "Mis en sourdine par alice" in blocks_text(view(demo, "home")["blocks"])  # Bob reads French
         assert "parts ordered" in json.dumps(demo.ask("do", "--json", "status"))
         assert len(alerts(demo)) == 1
 
