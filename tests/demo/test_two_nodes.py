@@ -48,7 +48,10 @@ def test_config_matches_init_output(demo: Demo) -> None:
     ssh = load(demo.folder / "config.toml").ssh
     assert {"key": ssh.key.name, "known_hosts": ssh.known_hosts.name} == written["ssh"]
     assert config["audit"] == {"key": written["audit"]["key"]}
-    assert config.keys().isdisjoint({"groups", "policy", "ssh"})  # policy.toml may define them
+    assert config.keys().isdisjoint({"groups", "ssh"})  # policy.toml may define them
+    assert [{key: sorted(value) for key, value in rule.items()} for rule in config["policy"]] == [
+        {"actions": ["daemon", "guest", "recover"]}  # enables them, and restricts nothing
+    ]
     assert "root_password" not in text
 
 

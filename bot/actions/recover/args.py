@@ -16,7 +16,7 @@ ONBOOT, ALL, NONE = "onboot", "all", "none"
 class StartChoice(str):
     """Which guests to start: a keyword, or VMIDs. Raises `UserError` if invalid."""
 
-    SHOWN: ClassVar = "onboot|all|none|ID,ID…"
+    SHOWN: ClassVar = "WHICH"
     ids: tuple[int, ...]
 
     def __new__(cls, word: str) -> Self:
