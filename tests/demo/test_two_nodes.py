@@ -49,8 +49,8 @@ def test_config_matches_init_output(demo: Demo) -> None:
     assert {"key": ssh.key.name, "known_hosts": ssh.known_hosts.name} == written["ssh"]
     assert config["audit"] == {"key": written["audit"]["key"]}
     assert config.keys().isdisjoint({"groups", "ssh"})  # policy.toml may define them
-    assert [{key: sorted(value) for key, value in rule.items()} for rule in config["policy"]] == [
-        {"actions": ["daemon", "guest", "recover"]}  # enables them, and restricts nothing
+    assert config["policy"] == [
+        {"actions": ["daemon", "guest", "recover"], "execute_within_min": 15}  # enables them, and restricts nothing
     ]
     assert "root_password" not in text
 

@@ -9,6 +9,7 @@ from pathlib import PurePath
 from pkgutil import walk_packages
 
 import bot
+from bot.actions.recover import scripts as recover_scripts
 from bot.actions.remove import scripts as remove_scripts
 from bot.cli.init.bot_key import SURVEY
 from bot.cluster.changes.guards import build_guard
@@ -39,6 +40,7 @@ NODE = NodeName("pve01")
 DEMO_CHANGES = ("update pve02", "reboot pve03", "evacuate pve03", "maintenance enter pve03", "corosync restart")
 DEMO_READS = ("diagnose",)
 PACKAGES = ("bot.actions.", "bot.cluster.", "bot.connectors.ssh.")
+PERL = {"bot.cluster.backups.listing._REDUCE"}
 _MARKER = re.compile(r"@[A-Z_]+@")  # replaced when a plan is made
 # A quoted here-document that a shell runs: ShellCheck takes it for plain text.
 _HERE_DOCUMENT = re.compile(r"<<'(\w+)'[^\n]*\n(.*?)^\1$", re.DOTALL | re.MULTILINE)
@@ -100,7 +102,7 @@ def string_constants():
     for module in walk_packages(bot.__path__, "bot."):
         if module.name.startswith(PACKAGES):
             for name, value in vars(import_module(module.name)).items():
-                if isinstance(value, str) and name.isupper():
+                if isinstance(value, str) and name.isupper() and f"{module.name}.{name}" not in PERL:
                     yield f"{module.name}.{name}", value
 
 
@@ -118,6 +120,7 @@ def rare_scripts():
         ("sh", "-c", next_boot._CHECK_ESPS, next_boot.ESP_CHECK_NAME),
     ):
         yield from in_command(argv, argv[3])
+    yield Script(recover_scripts.CONNECT, "bash", "recover, connection probe")
     values = "kernel=6.17.4-1-pve running=6.17.2-1-pve planned=zfs"
     yield Script(build_guard(values, next_boot._REQUIRE_MODULES, next_boot._REQUIRE_MENU_ENTRY), origin="next boot")
     lrm_runs = boot._LRM_RUNS.replace("@NODE@", NODE).replace("@RECENT@", shlex.join(boot.recent_lrm_status(NODE)))

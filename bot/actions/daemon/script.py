@@ -17,8 +17,7 @@ STAY_S = 10
 PUBLISH_S = 60
 TIMEOUT_S = 420  # systemd waits 90 s after SIGTERM, after SIGKILL and for the start
 
-_START = """set -eu
-systemctl reset-failed {unit} 2>/dev/null || true
+_START = """systemctl reset-failed {unit} 2>/dev/null || true
 {command}
 run=$(systemctl show --property=InvocationID {unit})
 """
@@ -49,4 +48,4 @@ def restart_argv(unit: str, node: NodeName) -> tuple[str, ...]:
     """Return the command for one of `RESTARTABLE`."""
     wait = _AWAIT_STATUS.format(seconds=PUBLISH_S) if unit == PVESTATD else f"sleep {STAY_S}\n"
     script = _START.format(unit=unit, command=systemctl_command(unit)) + wait + _STILL_RUNS.format(unit=unit)
-    return ("sh", "-c", script, NAME, unit, node)
+    return ("sh", "-c", f"set -eu\n{script}", NAME, unit, node)
