@@ -83,8 +83,10 @@ def test_requester_or_approver_can_stop_until_last_step_starts(person: User) -> 
     assert "cannot be stopped" in refusal(InteractionType.STOP, person, replace(running, steps=last))
 
 
-@pytest.mark.parametrize("state", [state for state in State if state not in {State.APPROVED, State.RUNNING}])
-def test_only_running_or_approved_request_can_be_stopped(state: State) -> None:
+@pytest.mark.parametrize(
+    "state", [state for state in State if state not in {State.APPROVED, State.ACTIVE, State.RUNNING}]
+)
+def test_only_approved_active_or_running_request_can_be_stopped(state: State) -> None:
     refusal(InteractionType.STOP, BOB, make_request(state=state))
 
 
