@@ -2,29 +2,40 @@
 
 from __future__ import annotations
 
+import time
 import tracemalloc
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from functools import cache
 
 from benchmarks.cluster import simulated, with_guests
 from benchmarks.figure import Figure
 from benchmarks.guests import LARGE, ROUND_TRIP_S, SMALL
-from benchmarks.timing import Timing, measure
+from benchmarks.timing import measure
+from bot.core.action import CommandResult, RemoteCommand, Report
 from bot.demo.cluster.model.state import ClusterState
+from bot.demo.cluster.simulated import SimulatedCluster
+from tests.support import in_process
+from tests.support.simulated_nodes import SimulatedNodes
 
 WARM_UPS = 8
 
 
 def run() -> Iterator[Figure]:
-    timing, peak, reads = _measure(SMALL)
-    note = f"{timing}, {reads} reads, {peak / 1e6:.1f} MB"
+    with simulated(with_ha(with_guests(SMALL)), ROUND_TRIP_S) as cluster, cluster.command("impact") as command:
+        warm_up(command)
+        (timing,) = measure(command, rounds=3)
+        answer = command()
+    _require_verdicts(answer.report, SMALL)
+    note = f"{timing}, {len(answer.outputs)} reads"
     yield Figure("impact: 32 nodes, 1,000 guests, 30 ms round trips", timing.wall_s, "s", 3.0, note)
-    large, large_peak, large_reads = _measure(LARGE)
-    note = f"{large}, {large_reads} reads"
-    yield Figure("impact: time at 10,000 guests over 1,000", large.wall_s / timing.wall_s, "x", LARGE / SMALL, note)
+    (small_s, small_peak), (large_s, large_peak) = _measure_in_process(SMALL), _measure_in_process(LARGE)
+    yield Figure(
+        "impact: CPU time at 10,000 guests over 1,000", large_s / small_s, "x", LARGE / SMALL, f"{large_s:.1f} s"
+    )
     note = f"{large_peak / 1e6:.1f} MB"
-    yield Figure("impact: peak memory at 10,000 guests over 1,000", large_peak / peak, "x", LARGE / SMALL, note)
+    yield Figure("impact: peak memory at 10,000 guests over 1,000", large_peak / small_peak, "x", LARGE / SMALL, note)
 
 
 def with_ha(state: ClusterState) -> ClusterState:
@@ -43,18 +54,35 @@ def warm_up(command: Callable[[], object]) -> None:
     command()
 
 
-def _measure(count: int) -> tuple[Timing, int, int]:
-    """Return the timing, the peak of Python's allocations in bytes, and the number of commands run on nodes."""
-    with simulated(with_ha(with_guests(count)), ROUND_TRIP_S) as cluster, cluster.command("impact") as command:
-        warm_up(command)
-        (timing,) = measure(command, rounds=3)
-        tracemalloc.start()
-        try:
-            answer = command()
-            _, peak = tracemalloc.get_traced_memory()
-        finally:
-            tracemalloc.stop()
-    verdicts = [guest["verdict"] for node in answer.report.data["nodes"] for guest in node["guests"]]
+class _RememberedNodes:
+    """Simulates each read once. At 10,000 guests, the simulator is too slow to answer over SSH in time."""
+
+    def __init__(self, state: ClusterState) -> None:
+        now = time.time()
+        self._nodes = SimulatedNodes(SimulatedCluster(state, clock=lambda: now))
+        self._sent_at_us, self.names = round(now * 1e6), self._nodes.names
+        self._answer = cache(lambda call: replace(self._nodes.ask([call])[0], sent_at_us=self._sent_at_us))
+
+    def ask(self, calls: Sequence[RemoteCommand]) -> list[CommandResult]:
+        return [self._answer(call) for call in calls]
+
+
+def _measure_in_process(count: int) -> tuple[float, int]:
+    """Return the bot's CPU time, and the peak of Python's allocations in bytes."""
+    nodes = _RememberedNodes(with_ha(with_guests(count)))
+    _require_verdicts(in_process.run(nodes, "impact").report, count)
+    start_s = time.process_time()
+    in_process.run(nodes, "impact")
+    cpu_s = time.process_time() - start_s
+    tracemalloc.start()
+    try:
+        in_process.run(nodes, "impact")
+        return cpu_s, tracemalloc.get_traced_memory()[1]
+    finally:
+        tracemalloc.stop()
+
+
+def _require_verdicts(report: Report, count: int) -> None:
+    verdicts = [guest["verdict"] for node in report.data["nodes"] for guest in node["guests"]]
     if len(verdicts) != count or "unknown" in verdicts:
         raise RuntimeError(f"`impact` did not give {count} guests a verdict")
-    return timing, peak, len(answer.outputs)

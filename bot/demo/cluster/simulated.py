@@ -63,7 +63,7 @@ class SimulatedCluster:
         begin = SavedState(situation or pve_prod())
         known = persistence.read(file, begin.situation) if file else begin
         self._now, self._file = known.situation, file
-        self._blemishes, self._clock, self._pace = defects, clock, pace
+        self._defects, self._clock, self._pace = defects, clock, pace
         self._lock, self._reboot_lock = RLock(), RLock()
         self.bot_key, self.host_keys = "", dict[str, str]()
         nodes = (*self._now.layout.nodes, QNETD)
@@ -170,7 +170,7 @@ class SimulatedCluster:
             self.change(lambda state: packages.boot(state, node).with_power(node, Power.ON).with_reboot(node, booted))
 
     def _host(self, node: str) -> HostContext:
-        known = self._blemishes, self._authorities, self.bot_key, self.host_keys
+        known = self._defects, self._authorities, self.bot_key, self.host_keys
         return HostContext(self._now, node, self._clock(), self._boots[node], *known)
 
     def _create_units(self, node: str, known: dict[str, TicketFiles]) -> UnitManager:
