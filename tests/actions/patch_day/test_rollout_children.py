@@ -398,7 +398,7 @@ def with_a_node_off():
 
 def with_an_older_release():
     day = PatchDay()
-    day.cluster._blemishes = DEMO
+    day.cluster._defects = DEMO
     return day
 
 
