@@ -203,7 +203,8 @@ class World:
 
     def _version(self) -> tuple[int, ...]:
         emergency = self.before_emergency is not None and self.requests.get(self.emergency_id)
-        return self.crashes, self.parent.version, emergency.version if emergency else 0
+        # A deferred attempt counts too: a dispatcher lets the next request overtake it long before the retry.
+        return self.crashes, self.parent.version, emergency.version if emergency else 0, len(self.resting)
 
     def _submit(self, id_: str, plan: Plan) -> None:
         who, at_us = self.people.look_up_user(account("r")), self.clock.at_us
