@@ -293,7 +293,24 @@ def test_ceph_recovery_is_awaited():
 
 def test_a_drained_node_outlasts_a_backup(night):
     waits = [step for step in night.ready().steps if step.argv[-1] == "wait-gates"]
-    assert [step.timeout_s // 60 for step in waits] == [10, 240, 240, 240]
+    first, *others = (step.timeout_s // 60 for step in waits)
+    assert (first, {*others}) == (10, {240})
+
+
+@pytest.mark.parametrize("phase", [phases.DRAIN, phases.RETURN], ids=["drain", "return"])
+def test_a_backup_that_begins_between_two_migrations_is_awaited(night, phase):
+    day, steps = night.day, iter(night.ready().steps)
+    initial = day.service_state()
+    for step in steps:
+        assert day.run_step(step), day.output
+        if step.phase.en == phase.en and (guest(day, 100)[0] == "pve01") != (guest(day, 102)[0] == "pve01"):
+            break
+    day.change(tasks=(BACKUP,))
+    step = next(steps)
+    assert (day.run_step(step), step.wait, "vzdump" in day.output) == (False, True, True)
+    day.change(tasks=())
+    assert all(map(day.run_step, (step, *steps)))
+    assert day.service_state() == initial
 
 
 def test_guests_return_only_after_a_backup_that_began_during_the_reboot(night):

@@ -211,7 +211,7 @@ class NodeRun:
         )
 
     def _await_backups(self) -> Iterator[Step]:
-        """Outlast a backup that began during the reboot: it locks guests, and nobody is there to try again."""
+        """Outlast a backup that began during the run: it locks guests, and nobody is there to try again."""
         if self.facts.IS_UNATTENDED:
             yield gates.tasks_wait_step(self.node, self.facts, self.args.minutes or UNATTENDED_WAIT_MINUTES)
 
@@ -232,7 +232,7 @@ class NodeRun:
         waits = self._wait_for_gates(with_ceph=self._interrupts_ceph, is_drained=False)
         write = record.write_step(self.node, self.changes, *gates.guard_lines(self.node, self.facts))
         yield from in_phase(phases.PREPARE, *self._next_boot.prepare_steps(), *download, *waits, write)
-        yield from in_phase(phases.DRAIN, *drain.steps())
+        yield from in_phase(phases.DRAIN, *drain.steps(*self._await_backups()))
 
     def _install(self, installation: Installation) -> tuple[Step, ...]:
         """Install behind the gates of a reboot: the packages may restart corosync, pmxcfs or the network."""

@@ -291,20 +291,26 @@ class Drain:
         guests = {f"guest {guest.id}": plan.guest_state(guest) for guest in self._whole.guests}
         return {"in_maintenance": [*self.facts.ha_facts.maintenance_nodes], **guests}
 
-    def steps(self) -> tuple[Step, ...]:
-        """HA guests shut down first, or maintenance would move them. The others shut down last, to limit downtime."""
-        migrations = (
-            replace(step, timeout_s=max(step.timeout_s, (self.args.minutes or 0) * 60))
-            for group, target in self._placement.steps
-            if not group[0].is_ha
-            for step in plan.migration_steps(self._placement.evac, group, target)
-        )
-        last, first = steps.split_at_ha((guest.resource for guest in self._stopping if guest.resource), self.facts)
-        return (*self._shutdowns(first), *self._maintenance_steps(), *migrations, *self._shutdowns(last))
+    def steps(self, *between_guests: Step) -> tuple[Step, ...]:
+        """HA guests shut down first, or maintenance would move them. The others shut down last, to limit downtime.
 
-    def _shutdowns(self, in_start_order: list[Resource]) -> Iterator[Step]:
+        `between_guests` separates the steps for one guest, or for HA's maintenance mode, from the next.
+        """
+        last, first = steps.split_at_ha((guest.resource for guest in self._stopping if guest.resource), self.facts)
+        parts = (*self._shutdowns(first), [*self._maintenance_steps()], *self._migrations(), *self._shutdowns(last))
+        separated = tuple(step for part in parts if part for step in (*between_guests, *part))
+        return separated[len(between_guests) :]
+
+    def _migrations(self) -> Iterator[list[Step]]:
+        least_s = (self.args.minutes or 0) * 60
+        for group, target in self._placement.steps:
+            if not group[0].is_ha:
+                planned = plan.migration_steps(self._placement.evac, group, target)
+                yield [replace(step, timeout_s=max(step.timeout_s, least_s)) for step in planned]
+
+    def _shutdowns(self, in_start_order: list[Resource]) -> Iterator[list[Step]]:
         wait_s = (self.args.minutes or ha_steps.DEFAULT_WAIT_MINUTES) * 60
-        return (steps.shutdown_step(guest, self.facts, wait_s) for guest in reversed(in_start_order))
+        return ([steps.shutdown_step(guest, self.facts, wait_s)] for guest in reversed(in_start_order))
 
     def _maintenance_steps(self) -> Iterator[Step]:
         args, ha = maintenance.Args(self.node), self.facts.ha_facts

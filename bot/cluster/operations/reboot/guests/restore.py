@@ -299,11 +299,10 @@ class Restore:
     def late_steps(self, *before_moves: Step) -> tuple[Step, ...]:
         """Start first: a guest that fails on this node keeps the others off it. HA guests await their partners.
 
-        `before_moves` precedes the migrations back, except where it would keep guests shut down.
+        `before_moves` precedes each migration back, except where it would keep guests shut down.
         """
         managed = [*filter(self.facts.is_ha, self._returning)]
         early, late = steps.split_at_ha(self._starting, self.facts)
-        returns = tuple(self._return_steps())
         return (
             *self._storage_wait(),
             *self._start_all([*early, *self._restarting] if self.is_recorded else []),
@@ -311,8 +310,7 @@ class Restore:
             *self._leave_steps(managed),
             *self._ha_return_steps(managed),
             *self._ordered_starts(late),
-            *(before_moves if returns else ()),
-            *returns,
+            *self._return_steps(before_moves),
             *self._restart_steps(),
             *self._final_checks(),
         )
@@ -395,9 +393,10 @@ class Restore:
                 arrival = replace(arrival, argv=ha_scripts.probe(self.node, ha_scripts.SETTLED, sids))
             yield arrival
 
-    def _return_steps(self) -> Iterator[Step]:
+    def _return_steps(self, before_each: Sequence[Step]) -> Iterator[Step]:
         for guest in self._returning:
             if not self.facts.is_ha(guest):
+                yield from before_each
                 yield from self._replication_waits([guest])
                 step = steps.return_step(guest, self.node, self.facts, self._limit_s([guest]))
                 is_home = self.drain is None and guest.id not in self.away
