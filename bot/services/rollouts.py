@@ -30,7 +30,7 @@ from bot.core.time_windows import is_within
 from bot.core.units import MINUTE_US
 from bot.services.approval_service import LookupFactory, UserDirectory
 from bot.services.execution.authorization import approval_error
-from bot.services.execution.children import RETRY_US, FreshPlans, competing_request, scope_error
+from bot.services.execution.children import RETRY_US, FreshPlans, competing_request, intervening_request, scope_error
 
 log = structlog.get_logger()
 T = TypeVar("T")
@@ -160,12 +160,8 @@ class RolloutService:
         return None
 
     def _intervening(self, rollout: _Rollout, since_us: int) -> str:
-        """Return the ID of another request that is due on the cluster, or has run there since `since_us`."""
-        cluster, own = rollout.parent.cluster, rollout.children[-1].id if rollout.children else ""
-        # In this order, so that a run that ends between the two queries is not missed.
-        return competing_request(self.requests, cluster, own) or next(
-            (request.id for request in self.requests.ran_since(cluster, since_us)), ""
-        )
+        own_id = rollout.children[-1].id if rollout.children else ""
+        return intervening_request(self.requests, rollout.parent.cluster, since_us, own_id)
 
     def _next_step(self, rollout: _Rollout) -> Transition | Ready | Skip | Wait | None:
         parent, now_us = rollout.parent, rollout.now_us

@@ -35,7 +35,7 @@ pytestmark = pytest.mark.exhaustive  # simulated guards run in a real shell
 HOUR_S, SOAK_S = 3600, 600
 TWO = "reboot pve01,pve02"
 TONIGHT = f'{TWO} --at "in 3h" --until "in 5h"'
-EMERGENCY = "updates refresh pve03"
+EMERGENCY, ROUTINE = "certs update pve03", "updates refresh pve03"
 NEWER = (PackageChange("openssl", "3.5.4-1~deb13u1", "3.5.4-1~deb13u3"),)
 BACKUP = (("pve01", "vzdump", "100"),)
 
@@ -76,8 +76,8 @@ def add_guest(site, guest):
     site.change(layout=replace(layout, guests=(*layout.guests, guest)))
 
 
-def emergency(site):
-    id_ = site.submit(EMERGENCY)
+def emergency(site, line=EMERGENCY):
+    id_ = site.submit(line)
     site.act(Deed.APPROVE, id_, ALICE)
     return id_
 
@@ -369,6 +369,23 @@ def test_emergency_between_nodes_runs_first_and_halts(site, moment):
     assert (site.get(other).state, site.get(id_).state) == (State.SUCCEEDED, State.FAILED)
     assert other in why(site.get(id_))
     assert not any(child.may_have_begun for child in site.children(id_)[1:])
+
+
+@pytest.mark.parametrize(
+    ("moment", "line"), [("node", ROUTINE), ("soak", ROUTINE), ("child created", ROUTINE), ("soak", "pmxcfs backup")]
+)
+def test_routine_request_runs_between_nodes_without_a_halt(site, moment, line):
+    others = []
+    if moment == "node":
+        once(site, lambda: others.append(emergency(site, line)))
+    id_ = after_canary(site)
+    if moment == "child created":
+        site.advance(SOAK_S)
+    site.clock.advance(1)
+    other = others[0] if others else emergency(site, line)
+    site.tick()
+    assert site.get(other).state is State.SUCCEEDED
+    assert site.run_to_end(id_).state is State.SUCCEEDED
 
 
 def test_emergency_overtakes_a_child_that_was_approved_earlier(site):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 
 from bot.approvals.repository import ROLLOUT_ENDED, ClusterBusyError, RequestRepository
@@ -18,6 +18,8 @@ from bot.core.units import SECOND_US
 
 RETRY_US = 30 * SECOND_US  # between attempts while a rollout waits
 _FRESH_US = 30 * SECOND_US
+# These go first like any other request, but are no sign of an incident, and change nothing that was approved.
+_ROUTINE = frozenset({("updates", "refresh"), ("pmxcfs", "backup")})
 
 
 @dataclass(frozen=True)
@@ -74,16 +76,18 @@ class ChildCheck:
 
     def _give_way(self) -> Text | None:
         """Let any other request that is due go first. A claimed child can do so only by ending."""
-        if other := competing_request(self.requests, self.child.cluster, self.child.id):
-            if self.child.state is State.APPROVED:
-                raise ClusterBusyError(self.child.cluster)
+        cluster, own_id = self.child.cluster, self.child.id
+        if self.child.state is State.APPROVED:
+            if competing_request(self.requests, cluster, own_id):
+                raise ClusterBusyError(cluster)
+        elif other := _due_emergency(self.requests, cluster, own_id):
             return GAVE_WAY.format(id=other)
         begun_us = first_start_us(self.earlier)
         return None if begun_us is None else self._overtaken_since(begun_us)
 
     def _overtaken_since(self, since_us: int) -> Text | None:
-        others = self.requests.ran_since(self.child.cluster, since_us)
-        return GAVE_WAY.format(id=others[0].id) if others else None
+        other = _first_emergency(self.requests.ran_since(self.child.cluster, since_us))
+        return GAVE_WAY.format(id=other) if other else None
 
     def _stale_reason(self) -> Text | None:
         """Compare the plan with one that keeps its placement. Only a new plan tells whether to wait or to halt."""
@@ -100,9 +104,27 @@ class ChildCheck:
 
 def competing_request(requests: RequestRepository, cluster: str, own_id: str = "") -> str:
     """Return the ID of another request that holds the cluster or is ready to run on it, or an empty string."""
+    return next(_due_ids(requests, cluster, own_id), "")
+
+
+def intervening_request(requests: RequestRepository, cluster: str, since_us: int, own_id: str) -> str:
+    """Return the ID of another request that is due on the cluster or has run there since `since_us`, unless routine."""
+    # In this order, so that a run that ends between the two queries is not missed.
+    return _due_emergency(requests, cluster, own_id) or _first_emergency(requests.ran_since(cluster, since_us))
+
+
+def _due_ids(requests: RequestRepository, cluster: str, own_id: str) -> Iterator[str]:
     now_us = requests.clock_us()
     others = (entry for entry in requests.line() if entry.cluster == cluster and entry.id != own_id)
-    return next((entry.id for entry in others if entry.state in BUSY or (entry.not_before_us or 0) <= now_us), "")
+    return (entry.id for entry in others if entry.state in BUSY or (entry.not_before_us or 0) <= now_us)
+
+
+def _due_emergency(requests: RequestRepository, cluster: str, own_id: str) -> str:
+    return _first_emergency(filter(None, map(requests.get, _due_ids(requests, cluster, own_id))))
+
+
+def _first_emergency(others: Iterable[Request]) -> str:
+    return next((other.id for other in others if (other.plan.action, other.plan.verb) not in _ROUTINE), "")
 
 
 def scope_error(parent: Request, plan: Plan, earlier: Sequence[Request], at_us: int) -> Text | None:
