@@ -23,6 +23,7 @@ from bot.core.units import SECOND_US
 from bot.services.checkpointer import Checkpointer
 from bot.services.clock import system_time_us
 from bot.services.monitoring.health_monitor import HealthMonitor
+from bot.services.periodic import PeriodicTask
 from bot.slack.api.socket_mode import SocketConnection
 from bot.store import SqlInbox, check_head, clock_lag_us
 from bot.store.db.stalls import detect_write_stall
@@ -103,13 +104,18 @@ def build_readiness(
     others = {
         "slack": lambda: token() or (slack.health_error() if slack else None),
         "changes": services.gate.reason,
-        "dispatcher": services.dispatcher.health_error,
+        "dispatcher": lambda: services.dispatcher.health_error() or _rollout_error(services.rollouts),
         "anchors": lambda: checkpoints.health_error(beside.checkpointer),
         "feeds": lambda: feeds.health_error(beside.forwarders),
         "watch": lambda: monitoring.health_error(beside.health_monitor),
         "channels": lambda: delivery_error(store.SqlOutbox(inbox.engine), beside.channels),
     }
     return Readiness(inbox, system_time_us, others)
+
+
+def _rollout_error(task: PeriodicTask | None) -> Text | None:
+    why = task.health_error() if task else None
+    return ROLLOUTS_STALLED.format(why=why) if why else None
 
 
 def delivery_error(outbox: store.SqlOutbox, channels: Iterable[str]) -> str | None:
@@ -162,4 +168,5 @@ def _nan_on_error(ask: Callable[[], float]) -> Callable[[], float]:
 
 
 CLOCK_BEHIND = Text("The system clock is {seconds} s behind the last audit event", code="check.clock-behind")
+ROLLOUTS_STALLED = Text("Rollouts are not advancing: {why}")
 UNDELIVERED = Text("The last message to {channel} was not delivered: {why}")

@@ -51,6 +51,7 @@ class PeriodicTask:
     _begun_at: float = field(default=0.0, init=False)
 
     def start(self) -> None:
+        self._begun_at = self.monotonic()
         self._thread = threading.Thread(target=self._loop, name="rounds")
         self._thread.start()
 

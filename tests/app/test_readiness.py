@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import closing
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from sqlalchemy import Engine
 
-from bot.app.health import CHECK_INTERVAL_S, Readiness
+from bot.app.health import CHECK_INTERVAL_S, Readiness, build_readiness
 from bot.app.web.health import COMPONENTS, REQUIRED_COMPONENTS, Health
 from bot.core.i18n import UserError, verbatim
 from bot.services.clock import now_us
+from bot.services.periodic import PeriodicTask
 from bot.store import SqlInbox, SqlLedger, open_engine
 from bot.store.db.engine import read_tx
 from tests.store.ledger.test_chain import without_guards
@@ -92,3 +95,15 @@ def test_only_required_components_affect_readiness(part: str) -> None:
     assert lines[0] == ("ready" if found.is_ready else "not ready")
     assert f"{part}: why" in lines
     assert len(lines) == 1 + len(COMPONENTS)
+
+
+def test_stopped_rollout_thread_is_a_dispatcher_error(engine: Engine) -> None:
+    dispatcher, rollouts = PeriodicTask((), 60), PeriodicTask((), 60)
+    services = SimpleNamespace(gate=SimpleNamespace(reason=lambda: None), dispatcher=dispatcher, rollouts=rollouts)
+    check = build_readiness(SqlInbox(engine, now_us), None, services, None).others["dispatcher"]
+    with closing(dispatcher), closing(rollouts):
+        dispatcher.start()
+        rollouts.start()
+        assert check() is None
+        rollouts.close()
+        assert check().render("en") == "Rollouts are not advancing: the task has stopped"
