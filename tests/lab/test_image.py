@@ -6,6 +6,7 @@ import re
 import shlex
 import shutil
 import subprocess
+import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -74,13 +75,14 @@ def running_engine(host: BotHost, archive: Path) -> Iterator[Engine]:
 
 
 @pytest.fixture
-def archive(tmp_path: Path) -> Iterator[Path]:
-    build, path = commands("docs/operating.md", "Container").partition("\n")[0], tmp_path / "image.tar"
-    argv = [*ALONE, ROOT / "tests/lab/node/image", ROOT, path]
-    built = subprocess.run(argv, input=build, capture_output=True, text=True, check=False)
-    assert built.returncode == 0, built.stderr
-    yield path
-    path.unlink()
+def archive() -> Iterator[Path]:
+    """The built image. `tmp_path` may be in /dev/shm, which the engines replace with their own."""
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as folder:
+        build, path = commands("docs/operating.md", "Container").partition("\n")[0], Path(folder, "image.tar")
+        argv = [*ALONE, ROOT / "tests/lab/node/image", ROOT, path]
+        built = subprocess.run(argv, input=build, capture_output=True, text=True, check=False)
+        assert built.returncode == 0, built.stderr
+        yield path
 
 
 def test_containers_and_the_service_continue_one_audit_log(archive: Path) -> None:
