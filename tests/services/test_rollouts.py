@@ -490,8 +490,8 @@ def test_link_that_stays_down_after_the_canary_starts_no_other_node(site):
     id_ = after_canary(site, f'{TWO} --until "in 1h"')
     site.cluster.link("pve01", 1, up=False)
     ended = site.run_to_end(id_, step_s=HOUR_S / 2)
-    assert (ended.state, len(states(site, id_))) == (State.EXPIRED, 1)
-    assert "Link 1 is down" in why(ended)
+    assert (ended.state, len(states(site, id_))) == (State.FAILED, 1)
+    assert "Link 1 between pve01 and pve02 is down" in why(ended)
 
 
 def test_two_replicas_create_one_child(site, monkeypatch):
