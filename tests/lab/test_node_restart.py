@@ -36,6 +36,12 @@ def test_only_onboot_guests_run_after_a_reboot(booted: Lab) -> None:
     assert run(booted, "qm status 100; pct status 101") == "status: stopped\nstatus: running"
 
 
+def test_exec_ends_when_its_command_is_stopped_and_killed_as_in_a_shutdown(booted: Lab) -> None:
+    script = """(until grep -q 'T (stopped)' /proc/$$/status; do sleep 0.1; done; sleep 1; kill -KILL $$) &
+kill -STOP $$"""
+    assert booted.exec(NODE, "sh", "-c", script, timeout=30).returncode != 0
+
+
 def test_an_upgrade_stays_in_the_node_and_its_kernel_boots_unless_another_is_pinned(booted: Lab) -> None:
     with serve_mirror(booted) as mirror:
         mirror.publish(*kernel(NEW_KERNEL), *userland(1))
