@@ -26,6 +26,7 @@ START_FIRST = (
     "tests/demo/test_update_resume.py",
     "tests/demo/test_story.py",
 )
+START_FIRST_IN_FULL = ("tests/model/",)  # its sweeps take a quarter of an hour in one process
 
 
 def pytest_configure(config):
@@ -61,6 +62,8 @@ def pytest_collection_modifyitems(config, items):
         item.user_properties += [("suite", name) for name in config.getoption("require_suite") if name in markers]
         (selected if wanted in {None, tier_of(markers)} else deselected).append(item)
     config.hook.pytest_deselected(items=deselected)
+    if wanted == "full":
+        selected.sort(key=lambda item: not item.nodeid.startswith(START_FIRST_IN_FULL))
     items[:] = sorted(selected, key=_start_order) if wanted == "ci" else selected
 
 
