@@ -77,7 +77,8 @@ def test_offline_member_is_left_out_only_while_quorum_has_a_margin():
     five = replace(PLAIN.layout, nodes=(*NODES, "pve04", "pve05"))
     plan = with_clock(PatchDay(replace(PLAIN, layout=five, power=off))).plan("update --all")
     assert order(plan) == ["pve01", "pve02", "pve04", "pve05"]
-    assert "rollout.nodes-offline" in [finding.code for finding in plan.findings]
+    found = [finding.code for finding in plan.findings]
+    assert (found.count("rollout.nodes-offline"), found.count("reboot.offline-tolerated")) == (1, 1)
 
 
 def test_a_later_nodes_obstacle_refuses_the_request_and_the_offer_covers_all_nodes():

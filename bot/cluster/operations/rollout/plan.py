@@ -10,6 +10,7 @@ from typing import Any
 
 from bot.cluster.operations.evacuate import checks as evacuate
 from bot.cluster.operations.maintenance import impact
+from bot.cluster.operations.reboot import gates
 from bot.cluster.operations.reboot.args import Args as NodeArgs
 from bot.cluster.operations.reboot.facts import Facts
 from bot.cluster.operations.reboot.guests import drain
@@ -123,7 +124,7 @@ class Rollout:
         solved = {OLDER_TARGET.code} if self.args.all and self.action == "update" else set()
         grouped: dict[tuple[str, str], tuple[Finding, list[str]]] = {}
         for plan in self._nodes:
-            for finding in (one for one in plan.findings if _is_shown(one) and one.code not in solved):
+            for finding in (_generalize(one) for one in plan.findings if _is_shown(one) and one.code not in solved):
                 key = finding.code, finding.text.render("en")
                 grouped.setdefault(key, (finding, []))[1].append(plan.run.node)
         for (_, words), (finding, nodes) in grouped.items():
@@ -226,6 +227,14 @@ def _is_shown(finding: Finding) -> bool:
     return is_caveat(finding) or bool(finding.command) or finding.code.endswith("not-checked")
 
 
+def _generalize(finding: Finding) -> Finding:
+    """Leave the node's name out of a warning that would otherwise be repeated for every node."""
+    if finding.code != gates.OFFLINE_TOLERATED.code:
+        return finding
+    values = {name: value for name, value in finding.text.values.items() if name != "node"}
+    return replace(finding, text=QUORUM_HOLDS.format(**values).with_code(finding.code))
+
+
 def _union(groups: Iterable[Iterable[int]]) -> tuple[int, ...]:
     return tuple(sorted({vmid for group in groups for vmid in group}))
 
@@ -248,6 +257,9 @@ ONLY_TARGET = Text(
     "{node} is part of the rollout, so --to needs a second node for its guests", code="rollout.only-target"
 )
 ON_NODES = Text("{nodes}: {finding}")
+QUORUM_HOLDS = Text(
+    "Offline: {nodes}. Quorum holds with one more node down, with {after} {after:vote|votes} and {needed} needed"
+)
 CURRENT = Text("Left out, with nothing to install: {nodes}", code="rollout.nodes-current")
 OFFLINE = Text("Left out as offline: {nodes}", code="rollout.nodes-offline")
 NOT_MEMBERS = Text("Left out as not in the cluster: {nodes}", code="rollout.not-members")
