@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, get_args, get_origin
 
+from bot.cluster.pve.ceph import is_ceph_absent
 from bot.commands.gather import declared_fields
 from bot.core.action import Action, CommandResult, Fact, ParseError, PerNode
 
@@ -34,6 +35,8 @@ class NodeRead:
 
     def parse_error(self, output: CommandResult) -> str | None:
         """Return an error if no fact can parse the output. One is enough: data for the others may be absent."""
+        if "ceph" in self.argv and is_ceph_absent(output):  # actions send these only to a node that uses Ceph
+            return None
         message = ""
         for fact in self.facts:
             try:

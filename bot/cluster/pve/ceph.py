@@ -25,7 +25,7 @@ class Ceph:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.exit == _NOT_FOUND or (output.exit != 0 and _NOT_SET_UP in output.stderr):
+        if is_ceph_absent(output):
             return cls()
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
@@ -37,6 +37,11 @@ class Ceph:
 
     def on(self, node: str) -> tuple[str, ...]:
         return self.by_node.get(node, ())
+
+
+def is_ceph_absent(output: CommandResult) -> bool:
+    """Return whether a `ceph` command failed because the node does not use Ceph."""
+    return output.exit == _NOT_FOUND or (output.exit != 0 and _NOT_SET_UP in output.stderr)
 
 
 def _by_node(document: Any) -> dict[str, tuple[str, ...]]:

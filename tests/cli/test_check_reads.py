@@ -1,0 +1,49 @@
+"""`check` and `init` try every fixed read, and do not warn on a healthy node that lacks an optional feature."""
+
+from pathlib import Path
+
+import pytest
+
+from bot.cli.check import check_reads
+from bot.cluster.pveceph.osds import OsdStates
+from bot.commands.node_reads import list_node_reads
+from bot.connectors.ssh.login import Login
+from bot.core.action import CommandResult, RemoteCommand
+from bot.demo.cluster.model.defects import NONE
+from bot.demo.cluster.model.state import ClusterState, Layout
+from bot.demo.cluster.simulated import SimulatedCluster, pve_new, pve_prod
+from tests.real_pve.replay import ReplayedNodes
+from tests.support.in_process import ACTIONS
+from tests.support.simulated_nodes import SimulatedNodes
+
+READS = list_node_reads(ACTIONS)
+LOGIN = Login("pve01", 22, "root", Path("key"))
+
+
+def warnings(answers):
+    return [finding.text.render("en") for finding in check_reads("pve01", LOGIN, answers)]
+
+
+def ask(nodes):
+    return dict(zip(READS, nodes.ask([RemoteCommand(nodes.names[0], read.argv) for read in READS]), strict=True))
+
+
+@pytest.mark.parametrize(
+    "state",
+    [ClusterState(Layout(has_qdevice=False)), pve_prod(ceph=True, disks=True), pve_new()],
+    ids=["without Ceph, HA or a QDevice", "with them", "standalone"],
+)
+def test_healthy_node_gets_no_warning(state):
+    assert warnings(ask(SimulatedNodes(SimulatedCluster(state, defects=NONE)))) == []
+
+
+def test_recorded_healthy_node_gets_no_warning():
+    recorded = {read: one for read, one in ask(ReplayedNodes("healthy")).items() if isinstance(one, CommandResult)}
+    assert len(recorded) > 20
+    assert warnings(recorded) == []
+
+
+def test_failure_of_a_configured_ceph_is_reported():
+    (read,) = (read for read in READS if read.argv == OsdStates.ARGV)
+    (warning,) = warnings({read: CommandResult("pve01", 1, "", "[errno 13] RADOS permission denied")})
+    assert "RADOS permission denied" in warning
