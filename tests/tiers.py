@@ -73,9 +73,14 @@ def _start_order(item):
     return START_FIRST.index(file) if file in START_FIRST else len(START_FIRST) + crc32(file.encode())
 
 
+def _is_worker(config):
+    """An xdist worker sees only its share of the results."""
+    return hasattr(config, "workerinput")
+
+
 def _suites_not_run(config):
     """Map each required suite that did not run to the reasons for which its tests were skipped."""
-    if hasattr(config, "workerinput"):  # an xdist worker sees only its share
+    if _is_worker(config):
         return {}
     reporter = config.pluginmanager.get_plugin("terminalreporter")
 
@@ -96,6 +101,8 @@ def pytest_sessionfinish(session, exitstatus):
 
 
 def pytest_terminal_summary(terminalreporter, exitstatus, config):
+    if _is_worker(config):
+        return
     if not_run := _suites_not_run(config):
         for suite, reasons in not_run.items():
             why = "; ".join(reasons) or "no test was selected"

@@ -97,8 +97,9 @@ def test_a_second_failure_fails_the_run(project):
 @pytest.mark.parametrize(
     ("name", "markers"), [("test_strict", ()), ("test_strict", ("exhaustive",)), ("chaos/test_strict", ("lab",))]
 )
-def test_other_failures_are_never_retried(project, name, markers):
+@pytest.mark.parametrize("workers", [0, 2])
+def test_other_failures_are_never_retried(project, name, markers, workers):
     add(project, name, *markers, failures=1)
     add(project, "test_late", "lab", failures=1)
-    result, runs = run(project)
+    result, runs = run(project, workers=workers)
     assert (result.returncode, runs) == (1, {"test_strict": 1, "test_late": 1})
