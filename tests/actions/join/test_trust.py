@@ -35,8 +35,8 @@ def ssh(tmp_path: Path) -> Path:
 
 
 def run(argv: tuple[str, ...], ssh: Path, tools: str = "") -> subprocess.CompletedProcess[str]:
-    """Use the given directory in place of /root/.ssh, leaving `argv` otherwise unchanged."""
-    words = [word.replace("/root/.ssh", str(ssh)).replace("seq 60", "seq 2") for word in argv]
+    """Use the given directory in place of /root/.ssh, and retry for only 2 seconds."""
+    words = [word.replace("/root/.ssh", str(ssh)).replace("retry_for 30", "retry_for 2") for word in argv]
     env = {"PATH": f"{tools}:/usr/bin:/bin"}
     return subprocess.run(words, env=env, capture_output=True, text=True, check=False)
 
