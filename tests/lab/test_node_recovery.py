@@ -80,6 +80,7 @@ def recover_and_rejoin(lab: Lab, team: Team) -> None:
 
     removal.plug_in(lab)
     lab.start(LOST)
+    lab.wait_for(LOST, command="grep -q onboot /etc/pve/local/*/*.conf && systemctl is-active pve-cluster")
     assert removal.run(lab, LOST, "grep -l onboot /etc/pve/local/*/*.conf").count("\n") == 4
     lab.wait_members(1, [LOST], quorate=False)
     until(lambda: "does not respond" not in team.type(f"reset {LOST} --dry-run") or None)
