@@ -182,11 +182,7 @@ class Session:
             timer.join()
 
     def _write(self, channel: paramiko.Channel) -> None:
-        """Send stdin without an EOF; the command knows how many bytes to expect.
-
-        paramiko could send the EOF after a quick command has closed the channel. sshd then drops the whole
-        connection: "ieof packet referred to nonexistent channel".
-        """
+        """Send stdin without an EOF; the command knows how many bytes to expect."""
         try:
             channel.sendall(self.stdin)
         except OSError:

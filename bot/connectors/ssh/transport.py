@@ -13,12 +13,35 @@ import time
 from collections.abc import Sequence
 
 import paramiko
+from paramiko.common import cMSG_CHANNEL_CLOSE
 
 ERRORS = (paramiko.SSHException, EOFError, OSError)
 CURVE25519, CURVE25519_LIBSSH = "curve25519-sha256", "curve25519-sha256@libssh.org"
 CERTIFICATE_SUFFIX = "-cert-v01@openssh.com"
 _PLAIN: tuple[str, ...] = paramiko.Transport._preferred_keys
 HOST_KEY_ALGORITHMS = (*_PLAIN, *(name + CERTIFICATE_SUFFIX for name in _PLAIN))
+
+
+class _ChannelSender:
+    """The transport as one channel sees it, which drops whatever that channel sends after its close.
+
+    paramiko builds a message under the channel's lock but sends it outside, so another thread's close can overtake it
+    (paramiko issue 1115). sshd then ends the connection, or gives the data to the next channel with that number.
+    """
+
+    def __init__(self, transport: paramiko.Transport) -> None:
+        self._transport = transport
+        self._lock = threading.Lock()
+        self._is_close_sent = False
+
+    def __getattr__(self, name: str) -> object:
+        return getattr(self._transport, name)
+
+    def _send_user_message(self, message: paramiko.Message) -> None:
+        with self._lock:
+            if not self._is_close_sent:
+                self._is_close_sent = message.asbytes().startswith(cMSG_CHANNEL_CLOSE)
+                self._transport._send_user_message(message)
 
 
 class Transport(paramiko.Transport):
@@ -74,6 +97,11 @@ class Transport(paramiko.Transport):
             self._caller.forward_ids.append(channel_id)
             self._forward_failures[channel_id] = None
         return channel_id
+
+    def _parse_channel_open_success(self, message: paramiko.Message) -> None:
+        if channel := self._channels.get(paramiko.Message(message.get_remainder()).get_int()):
+            channel.transport = _ChannelSender(self)
+        super()._parse_channel_open_success(message)
 
     def _parse_channel_open_failure(self, message: paramiko.Message) -> None:
         fields = paramiko.Message(message.get_remainder())
