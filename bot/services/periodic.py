@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
+from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import dataclass, field
 
@@ -97,6 +98,46 @@ class PeriodicTask:
             log.exception("background task failed")
             return JOB_FAILED
         return None
+
+
+class ParallelTask(PeriodicTask):
+    """Runs the jobs that `list_jobs` returns side by side, so that a slow one delays only its own next run.
+
+    A job is left out of a round while the previous one with its key is unfinished.
+    """
+
+    def __init__(
+        self,
+        list_jobs: Callable[[], Mapping[str, Job]],
+        every_s: float,
+        max_threads: int,
+        monotonic: Callable[[], float] = time.monotonic,
+    ) -> None:
+        super().__init__((self._start_jobs,), every_s, monotonic)
+        self._list_jobs = list_jobs
+        self._pool = ThreadPoolExecutor(max_threads, "rounds")
+        self._unfinished: dict[str, Future[None]] = {}
+        self._running_since: dict[str, float] = {}
+
+    def health_error(self) -> Text | None:
+        is_stuck = any(self.monotonic() - since > STUCK_S for since in self._running_since.copy().values())
+        return super().health_error() or (STUCK if is_stuck else None)
+
+    def close(self) -> None:
+        super().close()
+        self._pool.shutdown()
+
+    def _start_jobs(self) -> None:
+        # Before the listing, so that no job starts from what was read while its predecessor ran.
+        self._unfinished = {key: future for key, future in self._unfinished.items() if not future.done()}
+        for key, job in self._list_jobs().items():
+            if key not in self._unfinished:
+                self._unfinished[key] = self._pool.submit(self._run_timed, key, job)
+
+    def _run_timed(self, key: str, job: Job) -> None:
+        self._running_since[key] = self.monotonic()
+        self._run_job(job)
+        del self._running_since[key]
 
 
 ENDED = Text("the task has stopped")

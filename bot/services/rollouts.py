@@ -35,6 +35,7 @@ from bot.services.execution.children import RETRY_US, FreshPlans, competing_requ
 log = structlog.get_logger()
 T = TypeVar("T")
 INTERVAL_S = 1.0
+MAX_THREADS = 4  # planning is partly CPU-bound, and must leave time to answer Slack
 RECHECK_AHEAD_US = 60 * MINUTE_US
 _RECHECK_PATIENCE_US = 5 * MINUTE_US  # before the requester is told that the recheck got no answer
 _SOAK_PATIENCE_US = 15 * MINUTE_US  # for the last node's soak check, once the window has ended
@@ -94,11 +95,22 @@ class RolloutService:
 
     def advance_all(self) -> None:
         """Take the next step of every rollout, without sleeping."""
+        for job in self.jobs_by_cluster().values():
+            job()
+
+    def jobs_by_cluster(self) -> dict[str, Callable[[], None]]:
+        """Return the parts of `advance_all`, which may run in parallel."""
         parents = [one for one in self.requests.find((State.APPROVED, State.ACTIVE), limit=_MAX_OPEN) if one.is_rollout]
         for cache in (self._retry_us, self._children):
             for id_ in cache.keys() - {parent.id for parent in parents}:
-                del cache[id_]
+                cache.pop(id_, None)
+        by_cluster: dict[str, list[Request]] = {}
         for parent in sorted(parents, key=lambda one: one.approved_us or 0):
+            by_cluster.setdefault(parent.cluster, []).append(parent)
+        return {cluster: partial(self._advance_each, own) for cluster, own in by_cluster.items()}
+
+    def _advance_each(self, parents: Sequence[Request]) -> None:
+        for parent in parents:
             try:
                 self._advance(self._activate(parent) if parent.state is State.APPROVED else parent)
             except UserError as reason:

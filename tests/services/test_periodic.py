@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import threading
+from contextlib import closing
+from functools import partial
 
 from bot.core.i18n import UserError, verbatim
-from bot.services.periodic import ENDED, JOB_FAILED, STUCK, STUCK_S, InterruptibleSleep, PeriodicTask
+from bot.services.periodic import ENDED, JOB_FAILED, STUCK, STUCK_S, InterruptibleSleep, ParallelTask, PeriodicTask
 from tests.connectors.ssh.sshd import until
 
 
@@ -88,3 +90,50 @@ def test_shutdown_at_round_start_is_immediate() -> None:
     until(lambda: closing.ident is not None)
     closing.join(10)
     assert not closing.is_alive()
+
+
+def test_hung_job_delays_no_other_key_and_is_not_started_twice():
+    gate, at_s, started = threading.Event(), [0.0], []
+
+    def hangs():
+        started.append("hung")
+        gate.wait()
+        started.append("ended")
+
+    def fails():
+        started.append("failing")
+        raise KeyError
+
+    task = ParallelTask(lambda: {"a": hangs, "b": fails}, 0.01, 2, lambda: at_s[0])
+    task.start()
+    try:
+        until(lambda: started.count("failing") > 2 and "hung" in started)
+        assert (started.count("hung"), task.health_error()) == (1, None)
+        at_s[0] = STUCK_S + 1
+        seen = len(started)
+        until(lambda: len(started) > seen + 1)  # the rounds themselves go on
+        assert task.health_error() == STUCK
+    finally:
+        task.end()
+        threading.Timer(0.05, gate.set).start()
+        task.close()
+    assert "ended" in started, "close() waits for running jobs"
+
+
+def test_parallel_job_is_never_listed_before_its_predecessor_ends():
+    version, used = [0], []
+
+    def advance(seen):
+        threading.Event().wait(0.002)
+        used.append(seen)
+        version[0] = seen + 1
+
+    def list_jobs():
+        job = partial(advance, version[0])
+        threading.Event().wait(0.005)
+        return {"a": job}
+
+    with closing(ParallelTask(list_jobs, 0, 2)) as task:
+        task.start()
+        until(lambda: len(used) >= 10)
+    assert used == list(range(len(used)))

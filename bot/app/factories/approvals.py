@@ -45,7 +45,7 @@ from bot.services.inbox_worker import CommandHandler, HandledCommand
 from bot.services.monitoring.post_run import INTERVAL_S, DriftCheck, Reminders, ReminderSchedule
 from bot.services.monitoring.snooze_handler import SnoozeHandler
 from bot.services.monitoring.snoozes import ACK, SNOOZE
-from bot.services.periodic import InterruptibleSleep, PeriodicTask
+from bot.services.periodic import InterruptibleSleep, ParallelTask, PeriodicTask
 from bot.services.request_timers import RequestTimers
 from bot.services.requests_command import CardPoster, RequestsHandler
 from bot.services.sharing import ReportSharing
@@ -218,7 +218,7 @@ def build_approval_services(
 def _build_rollout_task(
     runner: Runner, notices: RequestNotices, new_id: Callable[[], str], dispatcher: Dispatcher
 ) -> PeriodicTask:
-    """Give rollouts a thread of their own, since planning a node must not delay timers or other requests."""
+    """Give rollouts their own threads, since planning a node must not delay timers, requests or other clusters."""
     service = rollouts.RolloutService(
         runner.requests,
         runner.workflow,
@@ -229,7 +229,7 @@ def _build_rollout_task(
         runner.fresh,
         dispatcher.wake,
     )
-    return PeriodicTask((service.advance_all,), rollouts.INTERVAL_S)
+    return ParallelTask(service.jobs_by_cluster, rollouts.INTERVAL_S, rollouts.MAX_THREADS)
 
 
 def _build_audit_service(
