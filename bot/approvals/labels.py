@@ -37,6 +37,11 @@ STATE_LABELS: Mapping[State, Text] = {
     State.RECONCILED: Text("resolved manually"),
     State.REFUSED: Text("blocked by a check"),
 }
+ROLLOUT_STATE_LABELS: Mapping[State, Text] = {
+    **STATE_LABELS,
+    State.FAILED: Text("halted"),
+    State.ABORTED: Text("stopped"),
+}
 # For accessibility, always show an icon together with its label.
 STATE_ICONS: Mapping[State, str] = {
     State.PENDING: "🟡",

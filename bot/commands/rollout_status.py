@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from bot.approvals.labels import STATE_ICONS, STATE_LABELS
+from bot.approvals.labels import ROLLOUT_STATE_LABELS, STATE_ICONS, STATE_LABELS
 from bot.approvals.request import Progress, Request, State
 from bot.core.action import Json
 from bot.core.i18n import Text
@@ -16,8 +16,7 @@ def label_state(request: Request, now_us: int | None = None) -> tuple[str, Text]
     """Return the icon and label of any request's state. Only with the time can a rollout be shown as scheduled."""
     if now_us is not None and is_scheduled(request, now_us):
         return SCHEDULED_ICON, SCHEDULED
-    special = _ENDINGS.get(request.state) if request.plan.scope else None
-    return STATE_ICONS[request.state], special or STATE_LABELS[request.state]
+    return STATE_ICONS[request.state], (ROLLOUT_STATE_LABELS if request.plan.scope else STATE_LABELS)[request.state]
 
 
 def is_scheduled(request: Request, now_us: int) -> bool:
@@ -94,7 +93,6 @@ def _describe_child(child: Request) -> Text:
 
 SCHEDULED_ICON = "🕑"
 SCHEDULED = Text("scheduled")
-_ENDINGS = {State.FAILED: Text("halted"), State.ABORTED: Text("stopped")}
 NODE = Text("node {number} of {n}, {node}")
 AT_NODE = Text("{node}: {doing}")
 CHECKING = Text("checking before it starts")

@@ -78,6 +78,7 @@ class HistoryRow:
     has_rebooted: bool = False
     level: str = ""
     seq: int | None = None
+    is_rollout: bool = False
 
 
 @dataclass(frozen=True)

@@ -6,7 +6,8 @@ import shlex
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
-from bot.approvals.labels import STATE_LABELS
+from bot.approvals.labels import ROLLOUT_STATE_LABELS, STATE_LABELS
+from bot.approvals.request import State
 from bot.approvals.repository import BOT
 from bot.commands.plan_format import format_packages
 from bot.commands.rollout_format import format_scope, guest_labels
@@ -77,11 +78,8 @@ def _summary_fields(history: Sequence[Entry], plan: Plan | None, reader: Display
     )
     pairs += [(BEGUN, span)]
     ended = next((entry.outcome for entry in reversed(history) if entry.outcome in STATE_LABELS), None)
-    return pairs + ([(OUTCOME, _state(ended))] if ended else [])
-
-
-def _state(word: str) -> Text:
-    return next(text for state, text in STATE_LABELS.items() if state == word)
+    labels = ROLLOUT_STATE_LABELS if plan and plan.scope else STATE_LABELS
+    return pairs + ([(OUTCOME, labels[State(ended)])] if ended else [])
 
 
 def _timeline(history: Sequence[Entry], reader: DisplayContext) -> list[tuple[Text, Cell]]:

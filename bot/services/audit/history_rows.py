@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 
-from bot.approvals.labels import STATE_ICONS, STATE_LABELS
+from bot.approvals.labels import ROLLOUT_STATE_LABELS, STATE_ICONS, STATE_LABELS
 from bot.approvals.request import State
 from bot.core.action import Cell, Finding, Json, Report, Severity, Table
 from bot.core.attachments import NavButton
@@ -118,7 +118,8 @@ def _icon(row: HistoryRow) -> str:
 
 
 def _outcome(row: HistoryRow) -> Text:
-    return _INCIDENT_LABELS.get(row.outcome) or STATE_LABELS[State(row.outcome)]
+    labels = ROLLOUT_STATE_LABELS if row.is_rollout else STATE_LABELS
+    return _INCIDENT_LABELS.get(row.outcome) or labels[State(row.outcome)]
 
 
 def _approvers(row: HistoryRow) -> Text | None:

@@ -208,6 +208,7 @@ def _change_row(
         ended_us=row.ended_us,
         has_run=bool(row.fence) and not plan.is_skip,
         has_rebooted=has_rebooted,
+        is_rollout=plan.is_rollout,
     )
 
 

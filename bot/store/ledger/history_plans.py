@@ -36,6 +36,7 @@ class PlanOutline:
     involves: frozenset[str] = frozenset()
     reboot_steps: tuple[int, ...] = ()
     is_skip: bool = False  # a rollout found its node done
+    is_rollout: bool = False
 
 
 def outline_plan(text: str) -> PlanOutline:
@@ -75,6 +76,7 @@ def _outline(plan: Mapping[str, Any]) -> PlanOutline:
         frozenset(name.lower() for name in involves),
         tuple(number for number, step in enumerate(steps) if _REBOOT_COMMAND in step.get("key_commands", ())),
         is_skip="parent" in plan and not steps,
+        is_rollout="scope" in plan,
     )
 
 

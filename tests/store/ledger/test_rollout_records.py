@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from datetime import UTC
 from pathlib import Path
 
 import pytest
@@ -17,6 +18,9 @@ from bot.core.plan import hash_plan
 from bot.ledger.history import RUN, HistoryQuery, HistoryRow
 from bot.ledger.mac import RowMac
 from bot.ledger.query import AuditQuery
+from bot.services.audit.history_filters import HistorySearch
+from bot.services.audit.history_rows import table_report
+from bot.services.audit.listing import DisplayContext
 from bot.store import SqlCheckpoints, SqlLedger, SqlRequestRepository, verify_database
 from bot.store.admin.erase import erase_output
 from bot.store.db.engine import read_tx, write_tx
@@ -207,3 +211,13 @@ def test_history_shows_the_rollouts_approvers_for_each_node(engine: Engine, requ
     assert rows(AuditQuery(node="pve2")).keys() == {"all", "all-1"}
     assert rows(AuditQuery(outcomes=frozenset({State.ACTIVE}))).keys() == {"all"}
     assert "all-1" not in rows(AuditQuery(), RUN)
+
+
+def test_history_calls_a_failed_rollout_halted_as_its_card_does(engine, requests):
+    apply_triggers(requests, "all-0", Trigger.CLAIM, Trigger.FAIL)
+    apply_triggers(requests, "all", Trigger.FAIL)
+    query, reader = HistoryQuery(AuditQuery()), DisplayContext(UTC, {})
+    with read_tx(engine) as connection:
+        page = search_history(connection, query, None, 10, None)
+    (table,) = table_report(page, HistorySearch(query, ""), reader).tables
+    assert {row[-1]: row[-2].render("en") for row in table.rows} == {"all": "halted", "all-0": "failed"}
