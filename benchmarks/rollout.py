@@ -1,24 +1,44 @@
-"""Time to plan `update --all` on 32 nodes with 1,000 guests and 30 ms round trips."""
+"""Time to plan `update --all`, and to check between its nodes, on 32 nodes with 1,000 guests and 30 ms round trips."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import partial
 
 from benchmarks.cluster import simulated, with_guests
 from benchmarks.figure import Figure
 from benchmarks.guests import ROUND_TRIP_S, SMALL
 from benchmarks.impact import warm_up, with_ha
 from benchmarks.timing import measure
+from bot.cluster.operations.reboot.leftovers import NOT_RUNNING
+from bot.commands.processor import CommandProcessor
+from bot.commands.result import Proposal
+from bot.commands.verdicts import Ready, Skip
 
 LINE = "update --all --at 02:00"
 
 
 def run() -> Iterator[Figure]:
-    with simulated(with_ha(with_guests(SMALL)), ROUND_TRIP_S) as cluster, cluster.command(LINE) as command:
-        warm_up(command)
-        (timing,) = measure(command, rounds=3)
-        answer = command()
-    if answer.proposal is None or not answer.proposal.plan.scope or len(answer.proposal.plan.scope.nodes) != 32:
-        raise RuntimeError(f"`{LINE}` did not plan 32 nodes")
-    note = f"{timing}, {len(answer.outputs)} reads"
-    yield Figure("rollout: plan 32 nodes, 1,000 guests, 30 ms round trips", timing.wall_s, "s", 10, note)
+    with simulated(with_ha(with_guests(SMALL)), ROUND_TRIP_S) as cluster:
+        with cluster.command(LINE) as command:
+            warm_up(command)
+            (timing,) = measure(command, rounds=3)
+            answer = command()
+        if answer.proposal is None or not answer.proposal.plan.scope or len(answer.proposal.plan.scope.nodes) != 32:
+            raise RuntimeError(f"`{LINE}` did not plan 32 nodes")
+        note = f"{timing}, {len(answer.outputs)} reads"
+        yield Figure("rollout: plan 32 nodes, 1,000 guests, 30 ms round trips", timing.wall_s, "s", 10, note)
+        with cluster.processor() as processor:
+            turn = partial(_plan_and_check_node, processor, answer.proposal)
+            warm_up(turn)
+            (timing,) = measure(turn, rounds=3)
+    yield Figure("rollout: one node's plan and soak check on that cluster", timing.wall_s, "s", 10, str(timing))
+
+
+def _plan_and_check_node(processor: CommandProcessor, rollout: Proposal) -> None:
+    """Do the two reads of the whole cluster that lie between nodes. The first node has the most others to simulate."""
+    verdict = processor.plan_child(rollout.plan, "parent", 0, rollout.requirements)
+    soak = processor.check_soak(verdict.plan, "") if isinstance(verdict, Ready) else verdict
+    # Nothing runs here, so the stopped guests that HA would have started are an expected objection.
+    if soak and (isinstance(soak, Skip) or soak.why.code != NOT_RUNNING.code):
+        raise RuntimeError(f"the node was not planned and checked: {soak}")
