@@ -7,8 +7,8 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
 from bot.approvals.labels import ROLLOUT_STATE_LABELS, STATE_LABELS
-from bot.approvals.request import State
 from bot.approvals.repository import BOT
+from bot.approvals.request import State
 from bot.commands.plan_format import format_packages
 from bot.commands.rollout_format import format_scope, guest_labels
 from bot.core.action import Cell, CodeBlock, Finding, Json, Report, Severity
