@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from typing import Any, TypeVar
 
 from bot.demo.slack.user_actions import is_interim
+from bot.slack.handlers.modal_window import PLACEHOLDER
 from tests.demo.demo_process import Site
 
 T = TypeVar("T")
@@ -68,9 +69,13 @@ class Card:
         return until(lambda: next((view for view in self._forms(user) if view not in before), None), lambda: self.text)
 
     def _forms(self, user: str) -> list[str]:
-        return [one["id"] for one in self.demo.sim("state")["views"] if (one["user"], one["type"]) == (user, "modal")]
+        return [one["id"] for one in self._modals(user) if one["callback_id"] != PLACEHOLDER]
+
+    def _modals(self, user: str) -> list[dict[str, Any]]:
+        return [one for one in self.demo.sim("state")["views"] if (one["user"], one["type"]) == (user, "modal")]
 
     def send(self, view_id: str, user: str, typed: str = "pve-prod", statement: str = "Plugs") -> dict[str, Any]:
+        until(lambda: (view_id, PLACEHOLDER) not in {(v["id"], v["callback_id"]) for v in self._modals(user)} or None)
         values = {"typed": typed, "statement": statement}
         return self.demo.sim("submit", user=user, view_id=view_id, values=values)
 

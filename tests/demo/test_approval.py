@@ -176,8 +176,10 @@ def test_stopped_approved_request_never_runs(tmp_path: Path) -> None:
     ("user", "word"), [("U0DAVE", "guest"), ("U0SAM", "guest"), ("U0ERIN", "organization"), ("U0FRANK", "deactivated")]
 )
 def test_guests_strangers_and_former_members_do_not_count(card: Card, user: str, word: str) -> None:
-    assert card.click(user, "form/approve")["views"] == []
+    card.click(user, "form/approve")
     assert word in until(lambda: _refused_vote(card.demo, user))
+    # On a busy machine, a loading modal opens first and then shows the refusal.
+    assert [one for one in card.demo.sim("state")["views"] if one["user"] == user and one.get("submit")] == []
     assert "waiting for approval" in card.text
 
 

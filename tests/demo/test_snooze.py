@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from bot.slack.handlers.modal_window import PLACEHOLDER
 from tests.demo.demo_process import Demo, running_demo
 from tests.demo.request_cards import OPS, blocks_text, messages, until
 
@@ -20,7 +21,11 @@ def alerts(demo: Demo) -> list[dict[str, Any]]:
 
 
 def view(demo: Demo, kind: str) -> dict[str, Any]:
-    return until(lambda: next((one for one in demo.sim("state")["views"] if one["type"] == kind), None))
+    def loaded() -> dict[str, Any] | None:
+        views = demo.sim("state")["views"]
+        return next((one for one in views if one["type"] == kind and one["callback_id"] != PLACEHOLDER), None)
+
+    return until(loaded)
 
 
 def test_snooze_from_an_alert_until_it_is_ended(tmp_path: Path) -> None:

@@ -9,8 +9,15 @@ import pytest
 from sqlalchemy import Engine
 
 from bot.demo.slack.server import LocalSlack
+from bot.slack.handlers import modal_window
 from tests.demo.slack.helpers import SlowClock, running_slack
 from tests.slack.harness import SlackHarness
+
+
+@pytest.fixture(autouse=True)
+def _late_placeholder(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Keep a busy machine from opening a loading modal. With `SlowClock`, a trigger lasts 12 s."""
+    monkeypatch.setattr(modal_window, "PLACEHOLDER_AFTER_S", 10)
 
 
 @pytest.fixture
