@@ -1,17 +1,17 @@
 """Everything that the releases offered still exists. Additions are allowed."""
 
-import json
 import os
 import subprocess
 import sys
 from collections.abc import Iterable
+from pathlib import Path
 
 import pytest
 
 from bot.actions import load_actions
 from bot.commands.node_reads import list_node_reads
 from bot.connectors.ssh.sudoers import sudoers_line
-from tests.release.surface import ROOT, declared, find_missing, format_entries, python_api, read_lines
+from tests.release.surface import DATA, ROOT, declared, find_missing, format_entries, python_api, read_lines, released
 
 
 def assert_unbroken(kind: str, problems: Iterable[str]) -> None:
@@ -20,16 +20,18 @@ def assert_unbroken(kind: str, problems: Iterable[str]) -> None:
 
 
 @pytest.fixture(scope="module")
-def observed() -> dict[str, list[str]]:
-    argv = [sys.executable, "-m", "tests.release.surface", "show"]
+def frozen(tmp_path_factory) -> Path:
+    """The folder in which the release procedure froze the current code."""
+    folder = tmp_path_factory.mktemp("surface")
+    argv = [sys.executable, "-m", "tests.release.surface", "freeze", "--to", str(folder)]
     env = {**os.environ, "LC_ALL": "C.UTF-8"}
     result = subprocess.run(argv, cwd=ROOT, env=env, capture_output=True, text=True, timeout=300, check=False)
     assert result.returncode == 0, result.stderr
-    return json.loads(result.stdout)
+    return folder
 
 
 def assert_still_offered(kind: str, current: list[str]) -> None:
-    for name in (kind, f"{kind}-5407db70"):
+    for name in released(kind):
         assert_unbroken(name, find_missing(read_lines(name), current))
 
 
@@ -40,23 +42,34 @@ def test_declared_names_still_exist(kind):
 
 @pytest.mark.integration
 @pytest.mark.parametrize("kind", ["exit_codes", "json_keys", "readyz", "http_routes", "metrics", "slack_ids"])
-def test_running_bot_keeps_its_interfaces(kind, observed):
-    assert_still_offered(kind, observed[kind])
+def test_running_bot_keeps_its_interfaces(kind, frozen):
+    assert_still_offered(kind, read_lines(kind, frozen))
+
+
+@pytest.mark.integration
+def test_freeze_writes_every_kind_and_the_code_passes_its_own_description(frozen):
+    written = {f"{name}.txt" for path in frozen.iterdir() for name in released(path.stem)}
+    assert written == {path.name for path in DATA.iterdir()}
+    api = read_lines("python", frozen)
+    assert any(line.startswith(" Text.render(") for line in api)
+    assert not any(line.startswith(" Text.to(") for line in api), "An old name belongs to the release that had it"
+    assert_unbroken("python", python_api.find_breaks(api))
+    assert_unbroken("constants", python_api.find_missing_constants(read_lines("constants", frozen)))
 
 
 @pytest.mark.filterwarnings("ignore::DeprecationWarning")  # an alias may warn
-@pytest.mark.parametrize("kind", ["python", "python-5407db70"])
+@pytest.mark.parametrize("kind", released("python"))
 def test_python_api_accepts_released_calls(kind):
     assert_unbroken(kind, python_api.find_breaks(read_lines(kind)))
 
 
 @pytest.mark.filterwarnings("ignore::DeprecationWarning")
-@pytest.mark.parametrize("kind", ["constants", "constants-5407db70"])
+@pytest.mark.parametrize("kind", released("constants"))
 def test_released_constants_still_resolve(kind):
     assert_unbroken(kind, python_api.find_missing_constants(read_lines(kind)))
 
 
-@pytest.mark.parametrize("kind", ["sudoers", "sudoers-5407db70"])
+@pytest.mark.parametrize("kind", released("sudoers"))
 def test_released_sudoers_lines_still_match_the_commands_sent(kind):
     """sudo compares every argument, so a node with the released list rejects a modified command."""
     current = {sudoers_line("pvebot", command.argv) for command in list_node_reads(load_actions())}

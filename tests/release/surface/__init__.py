@@ -1,10 +1,11 @@
 """The public surface of the releases, and collectors that read the same surface from the current code.
 
-KIND.txt describes b9b4cf0 (0.1.0), and KIND-5407db70.txt that commit (0.2.0).
+KIND.txt describes b9b4cf0 (0.1.0). KIND-5407db70.txt (0.2.0) and KIND-07097cab.txt (0.3.0) describe those commits.
 
 The files in data/ are frozen. When a test fails, restore the name or add an alias instead of editing them.
-The collectors may change with the code. To freeze a release, copy this package into a checkout of that
-release and run `python -m tests.release.surface freeze` there. Copy the files back under names that end in its commit.
+The collectors may change with the code. To freeze a release, copy this package's modules into an export of its commit
+and run `python -m tests.release.surface freeze --to FOLDER` there. Copy the files to data/ under names that end in the
+commit, and add that ending to RELEASES.
 """
 
 from collections.abc import Iterable, Iterator
@@ -12,13 +13,19 @@ from pathlib import Path
 
 DATA = Path(__file__).parent / "data"
 ROOT = Path(__file__).parents[3]
+RELEASES = ("", "-5407db70", "-07097cab")
 
 Entries = Iterator[tuple[str, Iterable[str]]]
 """Pairs of a subject and its names, such as a command and its flags. A subject may occur more than once."""
 
 
-def read_lines(kind: str) -> list[str]:
-    lines = (DATA / f"{kind}.txt").read_text(encoding="utf-8").splitlines()
+def released(kind: str) -> list[str]:
+    """Return the name of each release's file of this kind."""
+    return [kind + ending for ending in RELEASES]
+
+
+def read_lines(kind: str, folder: Path = DATA) -> list[str]:
+    lines = (folder / f"{kind}.txt").read_text(encoding="utf-8").splitlines()
     return [line for line in lines if not line.startswith("#")]
 
 

@@ -1,4 +1,4 @@
-"""Print the current surface as JSON (`show`), or write it to the data files (`freeze`)."""
+"""Print the current surface as JSON (`show`), or write it to new data files (`freeze`)."""
 
 import argparse
 import json
@@ -6,10 +6,11 @@ import sys
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+import bot
 from bot.actions import load_actions
 from bot.commands.node_reads import list_node_reads
 from bot.connectors.ssh.sudoers import sudoers_line
-from tests.release.surface import DATA, declared, format_entries, observed, python_api
+from tests.release.surface import ROOT, declared, format_entries, observed, python_api
 
 HEADER = "# Generated from the release. Do not edit; see tests/release/surface/__init__.py."
 
@@ -17,18 +18,22 @@ HEADER = "# Generated from the release. Do not edit; see tests/release/surface/_
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("mode", choices=["show", "freeze"])
-    mode = parser.parse_args().mode
+    parser.add_argument("--to", type=Path, default=Path("surface"), help="the folder that `freeze` writes to")
+    args = parser.parse_args()
+    if Path(bot.__file__).parents[1] != ROOT:
+        parser.error(f"bot was imported from {bot.__file__}, not from {ROOT}")
     with TemporaryDirectory() as folder:
         surface = observed.collect(Path(folder))
     surface |= {kind: format_entries(collect()) for kind, collect in declared.COLLECTORS.items()}
-    if mode == "show":
+    if args.mode == "show":
         json.dump(surface, sys.stdout, indent=2)
         return
     surface["sudoers"] = [sudoers_line("pvebot", read.argv) for read in list_node_reads(load_actions())]
     surface["python"] = list(python_api.describe())
     surface["constants"] = list(python_api.describe_constants())
+    args.to.mkdir(parents=True, exist_ok=True)
     for kind, lines in surface.items():
-        (DATA / f"{kind}.txt").write_text("\n".join([HEADER, *lines, ""]), encoding="utf-8")
+        (args.to / f"{kind}.txt").write_text("\n".join([HEADER, *lines, ""]), encoding="utf-8")
 
 
 if __name__ == "__main__":

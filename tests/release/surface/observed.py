@@ -31,7 +31,7 @@ from bot.demo.slack.server import LocalSlack
 from bot.services.clock import now_us
 from bot.slack.handlers import buttons as handlers_buttons
 from bot.slack.handlers import conf_editor
-from bot.slack.views import block_kit, command_form
+from bot.slack.views import block_kit, checkpoints, command_form
 from bot.slack.views import modals as views_modals
 from bot.slack.views.wizard import inputs, pages
 from bot.slack.views.wizard.draft import Page
@@ -47,6 +47,18 @@ READS = (
     *("diagnose", "diagnose join pve05", "diagnose quorum", "diagnose corosync pve01", "diagnose certs"),
     *("wizard --cluster pve-new", "help", "aide", "requests list mine", "requests list REQUEST"),
     *("audit list", "audit show REQUEST", "audit request REQUEST", "audit verify", "audit chart"),
+    *("history", "ack", "snooze", "pmxcfs list"),
+)
+WORKLOAD_READS = (
+    "guests",
+    "guests 131",
+    "storage",
+    "replication",
+    "ceph",
+    "backups",
+    "tasks",
+    "impact",
+    "impact new03",
 )
 # Keys that are data rather than field names: hosts, guests, link numbers and addresses.
 DATA_KEY = re.compile(r"(pve|new)\d+|(vm|ct):\d+|[\d./]+")
@@ -123,6 +135,12 @@ def _run_cluster_commands(cli: Cli, demo: Demo) -> None:
     demo.sim("node", node="pve04", power="on")  # 0.2.0 refuses to reboot while a member is off
     for read in ("updates", "update pve02 --dry-run", "reboot pve02 --dry-run", "return pve02 --dry-run"):
         cli.run(f"do {read}")
+    cli.run("do update --all --dry-run")
+    demo.sim("guests", cluster="pve-new")
+    for read in WORKLOAD_READS:
+        cli.run(f"do {read} --cluster pve-new")
+    demo.sim("node", node="new03", power="off")
+    cli.run("do recover new03 --dry-run --cluster pve-new")
     for node in demo.sim("state")["cluster"]["nodes"]:
         demo.sim("node", node=node["name"], power="off")
     cli.run("do status", "nodes off")
@@ -159,6 +177,9 @@ def _run_offline_commands(cli: Cli) -> None:
     for name in ("csv", "ocsf", "cef"):
         cli.run(f"audit export --format {name} --to export.{name}")
     cli.run("audit verify --jsonl export.jsonl", "no public key", config=False)
+    cli.run("history")
+    cli.run("db backup --to backup.db")
+    cli.run("db restore backup.db")
     cli.run("audit checkpoint")  # pruning keeps the newest checkpoint, so it needs two
     cli.run("audit prune --keep 0 --to .")
     # Only the output matters here, and a real copy needs a PostgreSQL server.
@@ -222,6 +243,10 @@ def _slack_ids(listeners: dict[str, list]) -> Entries:
         handlers_buttons.AGAIN,
         block_kit.COMMAND_ACTION_ID,
         block_kit.FORM_ACTION_ID,
+        block_kit.SHARE_ACTION_ID,
+        checkpoints.RECEIPT_ACTION_ID,
+        views_modals.SEND_PLAN,
+        views_modals.SEND_DIAGRAM,
         *(f"turn/{n}" for n in range(10)),
     ]
     buttons += [f"{pages.BACK}/{page}" for page in (Page.HOSTS, Page.NETWORKS)]

@@ -117,7 +117,7 @@ def _members(cls: type) -> Iterator[str]:
         if name.startswith("_") and name != "__call__":
             continue
         member = inspect.getattr_static(cls, name)
-        if type(member).__module__ == "bot._compat":  # an earlier release's name, which its own description lists
+        if type(member).__module__.startswith("bot._compat"):  # listed with the release that had this name
             continue
         if isinstance(member, property | cached_property):
             yield name
