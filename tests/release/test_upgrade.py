@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gzip
 import json
 import shutil
 import sqlite3
@@ -19,7 +20,10 @@ from bot import store
 from bot.approvals.integrity import integrity_error
 from bot.approvals.request import State
 from bot.commands import planner
-from tests.demo.request_cards import Card, blocks_text, cards, messages, until
+from bot.core.plan import parse_plan
+from bot.core.rollout import PLANNER_VERSION
+from bot.core.scope_check import PLANNER_CHANGED
+from tests.demo.request_cards import OPS, Card, blocks_text, cards, messages, until
 from tests.demo.test_wizard import NETWORKS, NEW, opened
 from tests.release.upgrade_fixture import pinned_planner
 from tests.release.upgrade_fixture.deployment import Deployment, deploy
@@ -27,7 +31,9 @@ from tests.store.postgres import Server, running_postgres
 from tests.store.sample_rollouts import add_child, store_rollout
 
 FIXTURE = Path(__file__).with_name("upgrade_fixture")
+ROLLOUTS = FIXTURE / "07097cab"
 RUN_RECORD = "nodes/pve02/pve-cluster-bot.json"
+HISTORY_KEYS = ("kind", "request", "at_us", "action", "nodes", "requester", "approvers", "outcome")
 WAIT_S = 60
 DIALECTS = ["sqlite", pytest.param("postgresql", marks=pytest.mark.postgres)]
 
@@ -54,9 +60,9 @@ def load_dump(request: pytest.FixtureRequest, dialect: str, source: Path, folder
 
 
 @contextmanager
-def upgraded(request: pytest.FixtureRequest, source: Path, folder: Path, *, updating: bool) -> Iterator[Deployment]:
+def upgraded(request: pytest.FixtureRequest, source: Path, folder: Path, **clusters: bool) -> Iterator[Deployment]:
     """Load a released database and run `db upgrade`."""
-    with deploy(folder, load_dump(request, request.param, source, folder), updating=updating) as deployment:
+    with deploy(folder, load_dump(request, request.param, source, folder), **clusters) as deployment:
         deployment.cli("db", "upgrade")
         yield deployment
 
@@ -75,6 +81,13 @@ def mid_update(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Deplo
         yield deployment
 
 
+@pytest.fixture(params=DIALECTS)
+def with_rollouts(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Deployment]:
+    """The database and clusters of 0.3.0, with two rollouts, a snoozed incident and a pending `recover`."""
+    with upgraded(request, ROLLOUTS, tmp_path, updating=True, recovering=True) as deployment:
+        yield deployment
+
+
 @pytest.fixture
 def expected(site: Deployment) -> dict[str, Any]:
     return json.loads((site.folder / "expected.json").read_text())
@@ -87,7 +100,7 @@ def load_request(site: Deployment, request_id: str) -> Any:
 def wait_for_end(site: Deployment, request_id: str) -> Any:
     def ended() -> Any:
         row = load_request(site, request_id)
-        return None if row.state in {"pending", "approved", "running"} else row
+        return None if row.state in {"pending", "approved", "active", "running"} else row
 
     return until(ended, (site.folder / "serve.log").read_text, WAIT_S)
 
@@ -100,15 +113,15 @@ def wait_for_reason(site: Deployment, row: Any) -> str:
     return reason
 
 
-def approve_unless_ended(site: Deployment, request_id: str, typed: str) -> None:
+def approve_unless_ended(site: Deployment, request_id: str, typed: str, channel: str = OPS) -> None:
     """Repost the card and approve it. The bot may supersede the request at any point on the way."""
 
     def first(look: Callable[[], list[Any]]) -> list[Any]:
         return until(lambda: None if load_request(site, request_id).state == "pending" and not look() else look()[:1])
 
-    site.send_command(f"requests {request_id}")
-    for message in first(lambda: [one for one in cards(site) if "form/approve" in str(one["blocks"])]):
-        card = Card(site, message["ts"])
+    site.send_command(f"requests {request_id}", channel=channel)
+    for message in first(lambda: [one for one in cards(site, channel) if "form/approve" in str(one["blocks"])]):
+        card = Card(site, message["ts"], channel)
         card.click("U0BOB", "form/approve")
         for form in first(lambda: [one for one in site.sim("state")["views"] if one["type"] == "modal"]):
             card.send(form["id"], "U0BOB", typed)
@@ -241,3 +254,76 @@ def test_interrupted_update_finishes_and_pending_update_is_superseded(mid_update
     assert (RUN_RECORD in dict(was["files"]), RUN_RECORD in dict(now["files"])) == (True, False)
     assert dict(was["homes"]) == {200: "pve04", 202: "pve04"}
     assert dict(now["homes"]) == {200: "pve02", 202: "pve02"}
+
+
+def test_rollouts_incidents_and_snoozes_are_verified_and_listed(with_rollouts: Deployment) -> None:
+    site = with_rollouts
+    expected = json.loads((site.folder / "expected.json").read_text())
+    ids, key = expected["requests"], ("--pubkey", expected["checkpoint"]["public_key"])
+    site.cli("audit", "verify", *key)
+    site.cli("audit", "export", "--to", "export.jsonl")
+    result = site.shell("audit", "verify", "--jsonl", "export.jsonl", *key, config=False)
+    assert result.returncode == 0, result.stdout + result.stderr
+    assert expected["events"].items() <= {(event["event_id"], event["kind"]) for event in site.events()}
+    for released, row in zip(expected["history"], json.loads(site.cli("history", "--json"))["rows"], strict=True):
+        assert {name: row[name] for name in HISTORY_KEYS} == {name: released[name] for name in HISTORY_KEYS}
+
+    engine = store.open_checked_engine(site.url)
+    try:
+        requests = store.SqlRequestRepository(engine, lambda: 0)
+        stored = requests.find(tuple(State))
+        assert {one.id: one.state.value for one in stored} == expected["states"]
+        assert [integrity_error(one, requests.events(one.id)) for one in stored if one.is_open] == [None, None]
+        children = requests.children(ids["finished"])
+        assert [child.plan.parent.effects.node for child in children] == ["pve03", "pve01"]
+        for child in children:
+            assert integrity_error(child, requests.events(child.id), requests.events(ids["finished"])) is None
+
+        snapshots = store.SqlSnapshotRepository(engine, lambda: 0)
+        (snooze,) = store.SqlSnoozeRepository(engine, lambda: 0).active("pve-new")
+        assert (snooze.code, snooze.reason) == ("node.offline", "parts ordered")
+        for issues in (snapshots.last()["pve-new"].troubles, snapshots.open_issues("pve-new")):
+            assert any(snooze.covers(issue.about, issue.level) for issue in issues)
+    finally:
+        engine.dispose()
+    status = site.cli("do", "--json", "--", "status", "--cluster", "pve-new")
+    assert "parts ordered" in status, "The snooze must match today's finding"
+
+
+@pytest.mark.integration
+def test_scheduled_rollout_and_pending_recovery_run_or_are_superseded(with_rollouts: Deployment) -> None:
+    """The rollout must run unless PLANNER_VERSION has risen. `recover` runs only if its plan is unchanged."""
+    site = with_rollouts
+    ids = json.loads((site.folder / "expected.json").read_text())["requests"]
+    with site.serving():
+        # This Slack lacks the released card, and the failure of its update would cancel a simultaneous repost.
+        until(lambda: site.query(f"SELECT 1 FROM card WHERE place = '{NEW}' AND attempts > 0") or None, within_s=WAIT_S)
+        approve_unless_ended(site, ids["recover"], typed="new03", channel=NEW)
+        recover, rollout = wait_for_end(site, ids["recover"]), wait_for_end(site, ids["scheduled"])
+        if recover.state == "superseded":
+            wait_for_reason(site, recover)
+
+    children = [
+        load_request(site, id_) for (id_,) in site.query(f"SELECT id FROM request WHERE parent_id = '{rollout.id}'")
+    ]
+    if parse_plan(rollout.plan_text).scope.planner_version == PLANNER_VERSION:
+        assert (rollout.state, [child.state for child in children]) == ("succeeded", ["succeeded"]), rollout.why
+    else:
+        assert (rollout.state, children) == ("superseded", [])
+        assert json.loads(rollout.why)["en"] == PLANNER_CHANGED.render("en")
+    assert_ran_only_as_approved(site, recover, *children)
+    homes = dict(site.nodes.clusters[1].situation.pve_of("new01").homes)
+    assert (homes[131] == "new03") == (recover.state == "superseded")
+
+
+def test_released_backup_is_restored(tmp_path: Path) -> None:
+    expected = json.loads((ROLLOUTS / "sqlite/expected.json").read_text())
+    (tmp_path / "backup.db").write_bytes(gzip.decompress((ROLLOUTS / "sqlite/backup.db.gz").read_bytes()))
+    with deploy(tmp_path, f"sqlite:///{tmp_path}/bot.db") as site:
+        restored = json.loads(site.cli("db", "restore", "backup.db", "--json"))
+        site.cli("audit", "verify", "--pubkey", expected["checkpoint"]["public_key"])
+        assert expected["events"].items() <= {(event["event_id"], event["kind"]) for event in site.events()}
+        states = dict(site.query("SELECT id, state FROM request"))
+    # An open request may have run since the backup, so it must not run again.
+    assert set(restored["closed_requests"]) == {expected["requests"][name] for name in ("scheduled", "recover")}
+    assert {id_ for id_, state in expected["states"].items() if states[id_] != state} == {*restored["closed_requests"]}

@@ -8,7 +8,7 @@ import signal
 import socket
 from collections.abc import Iterator
 from contextlib import chdir, closing, contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from hashlib import sha256
 from pathlib import Path
 from typing import Any
@@ -18,6 +18,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 
 from bot.cli.do import shell_account
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new
+from bot.demo.cluster.workloads import sample_cluster
 from bot.demo.nodes import SimulatedNodes
 from bot.demo.run import DemoEnvironment, DemoOptions
 from bot.demo.slack.server import LocalSlack
@@ -29,6 +30,7 @@ from tests.support.program import Program
 # A plan records the port and host key of each node it runs on. These ports are below Linux's ephemeral range.
 PORTS = {"pve01": 29411, "new01": 29412}
 UPDATE_PORTS = PORTS | {"pve02": 29413, "pve03": 29414, "pve04": 29415}
+RECOVERY_PORTS = {"new02": 29416, "new03": 29417}
 # The audit log records these paths in absolute form. Going through /proc keeps temporary directory names out of it.
 SETTINGS = """
 [ssh]
@@ -78,12 +80,16 @@ class Deployment(Site):
 
 
 @contextmanager
-def deploy(folder: Path, url: str, *, cooldown: bool = True, updating: bool = False) -> Iterator[Deployment]:
+def deploy(
+    folder: Path, url: str, *, cooldown: bool = True, updating: bool = False, recovering: bool = False
+) -> Iterator[Deployment]:
     """Start the clusters and a Slack, and write a configuration for the database at *url*. The bot is not started.
 
-    The clusters are fresh, except that with *updating*, pve-prod keeps its state in `nodes.json`.
+    The clusters are fresh, except that with *updating*, pve-prod keeps its state in `nodes.json`. With
+    *recovering*, pve-new runs the sample guests and has lost new03.
     """
-    ports = UPDATE_PORTS if updating else PORTS
+    ports = (UPDATE_PORTS if updating else PORTS) | (RECOVERY_PORTS if recovering else {})
+    spare = _cluster_with_dead_node() if recovering else SimulatedCluster(pve_new())
     production = SimulatedCluster(file=folder / "nodes.json", pace=0.05) if updating else SimulatedCluster()
     for name, secret in {"audit.key": _seed("audit").hex(), "database_url": url}.items():
         (folder / name).touch(mode=0o600)
@@ -96,7 +102,7 @@ def deploy(folder: Path, url: str, *, cooldown: bool = True, updating: bool = Fa
     with (
         chdir(folder),
         _port_lock(),
-        closing(SimulatedNodes.start(folder, production, SimulatedCluster(pve_new()))) as nodes,
+        closing(SimulatedNodes.start(folder, production, spare)) as nodes,
         LocalSlack() as slack,
     ):
         assert {node: nodes.endpoints[node].port for node in ports} == ports, "A port that the fixture needs is in use"
@@ -106,6 +112,14 @@ def deploy(folder: Path, url: str, *, cooldown: bool = True, updating: bool = Fa
         config = folder / "config.toml"
         config.write_text(config.read_text().replace("sqlite:///bot.db", "file:database_url"))
         yield Deployment(folder, url, nodes)
+
+
+def _cluster_with_dead_node() -> SimulatedCluster:
+    """HA never fences the node, so the cluster stays as it was when a request was planned."""
+    hosts = pve_new()
+    cluster = SimulatedCluster(sample_cluster(replace(hosts, layout=replace(hosts.layout, fence_s=None))), pace=0.05)
+    cluster.power("new03", "off")
+    return cluster
 
 
 def _seed(name: str) -> bytes:
