@@ -13,6 +13,7 @@ from bot.cluster.health import registry
 from bot.cluster.health.coverage import NO_ANSWERS
 from bot.cluster.health.listing import ListingFacts, with_problems, with_table
 from bot.cluster.health.replication import NEVER, OVERDUE
+from bot.cluster.host.versions import Booted
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_selector import GuestSelector, resolve_guest
 from bot.cluster.pve.replication import JobState, Replication, ReplicationJob, ReplicationStates
@@ -51,6 +52,7 @@ class Facts(ListingFacts):
     states: PerNode[ReplicationStates] = NO_ANSWERS
     pmxcfs: PerNode[PmxcfsLog] = NO_ANSWERS
     index: PerNode[GuestIndex] = NOT_QUERIED
+    booted: PerNode[Booted] = NO_ANSWERS
 
     @cached_property
     def health(self) -> health.Facts:
@@ -111,6 +113,9 @@ def _list_rows(facts: Facts, config: Replication, index: GuestIndex, found: Sequ
         age_s = None
         if source and states and runs and runs.last_sync_s:
             age_s = max(0, facts.health.node_time_s(source, states.asked_at_us) - runs.last_sync_s)
+        if source and states and runs and runs.last_try_s and (boot := facts.booted.by_node.get(source)):
+            booted_s = facts.health.node_time_s(source, states.asked_at_us) - boot.uptime_s
+            runs = replace(runs, is_running=runs.is_running and runs.last_try_s >= booted_s)  # a crash leaves its pid
         state = _judge(job, runs, is_overdue=(job.guest, job.target) in overdue)
         name = entry.name if entry else status.name if status else ""
         yield _Row(job, name, source or job.source, state, runs, age_s)

@@ -130,6 +130,7 @@ FIELD_LABELS: Mapping[str, Text] = {
     "days": Text("Days"),
     "delete_replication": Text("Also delete the replication jobs that use the node"),
     "directory": Text("ACME directory"),
+    "detach_missing": Text("Guests to recover without their lost disks"),
     "disable_replication": Text("Disable replication to the dead node"),
     "domain": Text("Domains"),
     "drain": Text("Drain the node in any case"),

@@ -15,7 +15,8 @@ MEMORY = "memory"  # the guests' estimated memory use exceeds what a node has fr
 SPACE = "space"  # the estimated size of copied disks or of an update exceeds the free space
 DKMS = "dkms"  # the next kernel lacks a DKMS module
 BOOT = "boot"  # the boot loader or an ESP may not start the next kernel
-RISKS = (MEMORY, SPACE, DKMS, BOOT)
+REPLICATION = "replication"  # a migration runs a disabled replication job, which overwrites the disks on its target
+RISKS = (MEMORY, SPACE, DKMS, BOOT, REPLICATION)
 
 
 class AcceptedRisks(str):

@@ -171,9 +171,17 @@ def unanswered(lab: Lab) -> Iterator[None]:
         yield
 
 
+@contextmanager
+def replication_disabled(lab: Lab) -> Iterator[None]:
+    job = with_pve_file("replication.cfg", f"local: 100-0\n\ttarget {OTHER}\n\tdisable\n\n")
+    with vm("scsi0: local-lvm:vm-100-disk-0,size=1G")(lab), job(lab):
+        yield
+
+
 # Keyed by finding code.
 REFUSALS: Mapping[str, Refusal] = {
     "guests.protected-restart": Refusal(LINE, partial(protected_container, node=NODE)),
+    "placement.runs-disabled-job": Refusal(LINE, replication_disabled),
     "evacuate.unknown-node": Refusal("evacuate pve09"),
     "evacuate.node-offline": Refusal(LINE, lambda lab: without_corosync(lab, NODE)),
     "evacuate.no-quorum": Refusal(LINE, lambda lab: without_corosync(lab, OTHER, THIRD)),

@@ -132,10 +132,20 @@ def silent_api(lab: Lab) -> AbstractContextManager[object]:
     return stub_tool(FIRST, "pvesh", "exit 9")(lab)
 
 
+def replication_disabled(target: str) -> Scenario:
+    """Give the VM a local disk, and a disabled replication job to `target`."""
+    configs = "/etc/pve/nodes/*/qemu-server/300.conf"
+    add = f"echo 'scsi9: local:300/vm-300-disk-0.raw,size=1G' | tee -a {configs}"
+    remove = f"""kept=$(grep -v ^scsi9: {configs}); echo "$kept" | tee {configs}"""
+    job = f"local: 300-0\n\ttarget {target}\n\tdisable\n\n"
+    return lambda lab: _all(lab, _on(FIRST, add, remove), lambda lab: pve_file(lab, FIRST, "replication.cfg", job))
+
+
 # Keyed by finding code.
 ENTER_REFUSALS: Mapping[str, Refusal] = {
     "guests.protected-restart": Refusal(ENTER, protected_service),
     "maintenance.no-corosync": Refusal(ENTER, all_stopped),
+    "placement.runs-disabled-job": Refusal(ENTER, replication_disabled(SECOND)),
     "maintenance.unknown-node": Refusal("maintenance enter pve09"),
     "maintenance.quorum-required": Refusal(
         ENTER, lambda lab: without_corosync(lab, SECOND, THIRD), also=frozenset({"maintenance.node-offline"})
@@ -153,6 +163,7 @@ ENTER_REFUSALS: Mapping[str, Refusal] = {
 LEAVE_REFUSALS: Mapping[str, Refusal] = {
     "guests.protected-restart": Refusal(LEAVE, lambda lab: _all(lab, protected_service, in_maintenance())),
     "maintenance.no-corosync": Refusal(LEAVE, all_stopped),
+    "placement.runs-disabled-job": Refusal(LEAVE, in_maintenance(replication_disabled(THIRD))),
     "maintenance.unknown-node": Refusal("maintenance leave pve09"),
     "maintenance.quorum-required": Refusal(LEAVE, in_maintenance(lambda lab: without_corosync(lab, SECOND, THIRD))),
     "maintenance.no-writable-node": Refusal(LEAVE, in_maintenance(read_only)),

@@ -20,6 +20,7 @@ from bot.core.action import CommandResult, RemoteCommand
 from bot.core.names import NodeName
 from tests.real_pve.replay import DATA, ReplayedNodes
 from tests.support.recorded_ceph import run_recorded
+from tests.support.recorded_zfs import outputs
 
 NODE = NodeName("pve01")
 
@@ -54,6 +55,17 @@ class CephRecording:
 
     def output(self, fact):
         return run_recorded("healthy", self.argv or fact.ARGV)
+
+
+@dataclass(frozen=True)
+class ZfsRecording:
+    """The command that contains `word`, in a state in tests/data/real-zfs."""
+
+    state: str
+    word: str
+
+    def output(self, _fact):
+        return next(iter(outputs(self.state, self.word).values()))
 
 
 @dataclass(frozen=True)
@@ -211,7 +223,7 @@ EVIDENCE = {
     "QnetdCertificates": DEBIAN,
     "Quorum": HEALTHY,
     "RecoveryState": OwnFormat("bot.actions.recover.scripts"),
-    "ReplicaSnapshots": guest_common("src/PVE/Replication.pm", "src/PVE/ReplicationState.pm"),
+    "ReplicaSnapshots": ZfsRecording("source-died-mid-receive", "replica-snapshots"),
     "Replication": guest_common("src/PVE/ReplicationConfig.pm"),
     "ReplicationStates": guest_common("src/PVE/ReplicationState.pm"),
     "Repositories": AptRecording("unauthorized"),
@@ -225,6 +237,7 @@ EVIDENCE = {
     "ServedCertificate": PveRecording("healthy", ServedCertificate.argv("10.77.0.11")),
     "Services": HEALTHY,
     "SharedConf": HEALTHY,
+    "Snippets": Source("pve-storage", "9.1.7", ("src/PVE/Storage/Plugin.pm",)),
     "SourceOrigins": AptRecording("current"),
     "SshClient": Source("openssh", "9.2", ("ssh.1",)),
     "SshTrust": DEBIAN,
@@ -241,7 +254,8 @@ EVIDENCE = {
     "UpgradeSize": AptRecording("pending"),
     "VzdumpJobs": guest_common("src/PVE/VZDump/Common.pm"),
     "Writable": HEALTHY,
-    "ZfsPools": Source("openzfs", "955a6b5ab239", ("module/zfs/spa_stats.c",)),
+    "ZfsDatasets": ZfsRecording("diverged-old-source", "name,written"),
+    "ZfsPools": ZfsRecording("suspended-target", "kstat"),
 }
 
 

@@ -55,6 +55,10 @@ NEVER_BLOCKING = {
     "placement.cpu-differs",
     "placement.cpu-insufficient",
     "placement.memory-limits",
+    "placement.snippet-missing",
+    "placement.target-shuts-down",
+    "recover.abandons-copy",
+    "recover.not-recovered-by-ha",
     "remove.node-unreachable",
     "remove.referenced-by-storage",
 }

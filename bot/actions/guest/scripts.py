@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bot.cluster.operations.evacuate.scripts import POLL_INTERVAL_S
+from bot.cluster.operations.reboot.guests.scripts import OWN_SCOPE
 
 STATE_NAME, PROCESS_NAME, BACKUPS_NAME = "guest-state", "guest-process", "guest-backups"
 REBOOT_NAME, UNLOCK_NAME = "reboot-guest", "unlock-guest"
@@ -53,7 +54,7 @@ tool=$1 id=$2 wait_s=$3 restart_s=$4
 pid() {{ "$tool" status "$id" --verbose | sed -n 's/^pid: //p'; }}
 old=$(pid)
 [ -n "$old" ] || {{ echo "guest $id is not running" >&2; exit 1; }}
-{REBOOT_COMMAND}
+{OWN_SCOPE} {REBOOT_COMMAND}
 deadline=$(($(date +%s) + restart_s))
 while new=$(pid); [ -z "$new" ] || [ "$new" = "$old" ]; do
   [ "$(date +%s)" -lt "$deadline" ] || {{ echo "guest $id did not restart (PID $old, now ${{new:-none}})" >&2; exit 1; }}

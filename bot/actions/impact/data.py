@@ -33,7 +33,11 @@ def outage_to_json(outage: Outage, now_s: int) -> Json:
         "not_checked": outage.unread.render("en") if outage.unread else None,
         "counts": {str(verdict): outage.counts[verdict] for verdict in Verdict},
         "guests": [_guest_to_json(impact, reasons, now_s) for impact in outage.guests],
-        "recovered": [{"id": guest.id, "node": guest.node, "state": guest.state} for guest in outage.recovered],
+        "recovered": [
+            {"id": guest.id, "node": guest.node, "state": guest.state, "running": guest.is_running}
+            for guest in outage.recovered
+        ],
+        "reversed_jobs": [{"id": job.id, "enabled": job.is_enabled} for job in outage.reversed_jobs],
         "can_recover": outage.can_recover,
     }
 
@@ -62,6 +66,9 @@ def _guest_to_json(impact: GuestImpact, reasons: dict[int, str], now_s: int) -> 
         "template": impact.is_template,
         "verdict": str(impact.verdict),
         "reasons": [reasons[id(reason)] for reason in impact.reasons],
+        "caveats": [caveat.render("en") for caveat in impact.caveats],
+        "lost_disks": [*impact.lost],
+        "surviving_disks": [*impact.surviving],
         "ha": str(impact.ha) if impact.ha else None,
         "nodes": [*impact.nodes],
         "data": _data_to_json(impact, now_s),

@@ -9,10 +9,12 @@ from bot.cluster.backups.latest import listing_age_note
 from bot.cluster.ha.recovery import expects_master
 from bot.cluster.ha.status import ERROR
 from bot.cluster.impact.facts import ImpactFacts
-from bot.cluster.impact.outage import Outage
+from bot.cluster.impact.outage import Outage, RecoveredGuest
+from bot.cluster.impact.reversal import warn_of_reversal
 from bot.cluster.impact.summary import severity, summarize
 from bot.cluster.impact.verdicts import GuestImpact, Verdict
 from bot.cluster.packages.summaries import abbreviate
+from bot.cluster.placement.guest import Guest
 from bot.cluster.quorum.checks import check_forced_quorum, check_margin
 from bot.core.action import Finding, Json, Report, Severity, Subject, Table
 from bot.core.ages import format_age
@@ -25,7 +27,7 @@ def report_all(outages: Sequence[Outage], facts: ImpactFacts, backups: BackupFac
     """Show one line per node. `outages` is ordered worst first."""
     worst, level = outages[0], severity(outages[0])
     troubled = [outage for outage in outages if severity(outage) is not Severity.GOOD]
-    if not worst.is_member and worst.counts:
+    if not worst.is_member and (worst.counts or worst.unstarted):
         headline = _headline(worst)
     else:
         headline = {Severity.GOOD: ALL_SURVIVED, Severity.UNKNOWN: ALL_UNKNOWN}.get(level, SOME_NOT_SURVIVED)
@@ -58,7 +60,7 @@ def report_node(
         _headline(outage),
         pairs=(
             (GUESTS, summarize(outage)),
-            (QUORUM, _describe_quorum(outage)),
+            (QUORUM, _describe_quorum(outage, facts)),
             *([(CEPH, _describe_ceph(outage))] if outage.ceph else []),
             (HA, _describe_ha(facts, outage)),
         ),
@@ -66,6 +68,7 @@ def report_node(
             *_cluster_findings(outage, facts),
             *_recovery_findings(outage),
             *_offer_recover(outage),
+            *warn_of_reversal(outage.node, outage.reversed_jobs),
             *(explained if show_all else explained[:_MAX_GROUPS]),
             *_common_findings(facts, backups),
         ),
@@ -76,7 +79,7 @@ def report_node(
 
 
 def _headline(outage: Outage) -> Text:
-    total, restarting = outage.counts.total(), outage.counts[Verdict.RESTARTS]
+    total, restarting = outage.counts.total() + len(outage.unstarted), outage.counts[Verdict.RESTARTS]
     if outage.unread:
         text = NODE_UNKNOWN
     elif outage.is_down:
@@ -92,10 +95,12 @@ def _headline(outage: Outage) -> Text:
     return text.format(node=outage.node, guests=total, restarting=restarting, stalled=len(outage.stalled_guests))
 
 
-def _describe_quorum(outage: Outage) -> Text:
-    votes = outage.votes
+def _describe_quorum(outage: Outage, facts: ImpactFacts) -> Text:
+    votes, file = outage.votes, facts.views.file
     if votes is None:
         return UNKNOWN
+    if votes.quorate and not outage.is_member and file and votes.expected < file.votes >= 2 * votes.present:
+        return _WAS_FORCED.format(votes=votes.present, configured=file.votes)
     kept, lost = (IS_KEPT, IS_LOST) if outage.is_member else (WAS_KEPT, WAS_LOST)
     return (kept if votes.quorate else lost).format(votes=votes.present, expected=votes.expected, needed=votes.needed)
 
@@ -158,13 +163,31 @@ def _common_findings(facts: ImpactFacts, backups: BackupFacts) -> Iterator[Findi
 
 
 def _recovery_findings(outage: Outage) -> Iterator[Finding]:
-    failed = [guest for guest in outage.recovered if guest.state == ERROR]
-    moved = [guest for guest in outage.recovered if guest.state != ERROR]
-    for guests, level, text, fix in ((failed, Severity.BAD, HA_FAILED, SEE_HA), (moved, Severity.GOOD, HA_MOVED, None)):
+    """Call a guest recovered only once it runs."""
+    failed = [guest for guest in outage.unstarted if guest.state == ERROR]
+    starting = [guest for guest in outage.unstarted if guest.state != ERROR]
+    kinds = (
+        (failed, Severity.BAD, HA_FAILED, SEE_HA),
+        (starting, Severity.WARNING, _HA_STARTING, _SEE_TASKS),
+        ([guest for guest in outage.recovered if guest.is_running], Severity.GOOD, HA_MOVED, None),
+        ([one for one in outage.recovered if not (one.is_running or one.is_down)], Severity.NOTE, _HA_STOPPED, None),
+    )
+    yield from (_explain_missing_disks(guest) for guest in outage.unstarted if guest.replica_nodes)
+    for guests, level, text, fix in kinds:
         if guests:
             named = abbreviate([f"{guest.label} → {guest.node} ({guest.state})" for guest in guests], 10)
             subject = Subject((outage.node,), tuple(guest.id for guest in guests))
-            yield Finding(level, text.format(guests=named), fix, subject=subject)
+            yield Finding(level, text.format(guests=named), fix and fix.format(id=str(guests[0].id)), subject=subject)
+
+
+def _explain_missing_disks(guest: RecoveredGuest) -> Finding:
+    folder, holders = "lxc" if guest.sid.startswith("ct:") else "qemu-server", guest.replica_nodes
+    return Finding(
+        Severity.BAD,
+        _NO_DISKS_THERE.format(guest=guest.label, node=guest.node, holders=", ".join(holders)),
+        _MOVE_TO_REPLICA.format(sid=guest.sid, id=str(guest.id), folder=folder, holder=holders[0]),
+        subject=Subject(holders, (guest.id,)),
+    )
 
 
 def _offer_recover(outage: Outage) -> Iterator[Finding]:
@@ -177,30 +200,56 @@ def _offer_recover(outage: Outage) -> Iterator[Finding]:
             command=f"recover {outage.node}",
             subject=Subject((outage.node,), ids),
         )
+    if outage.allows_recover and (partial := [one.guest for one in outage.guests if one.is_partly_recoverable]):
+        ids = tuple(sorted(guest.id for guest in partial))
+        yield Finding(
+            Severity.WARNING,
+            _PARTLY_RECOVERABLE.format(guests=abbreviate([guest.label for guest in partial])),
+            RECOVER.format(node=outage.node),
+            command=f"recover {outage.node} --detach-missing {','.join(map(str, ids))}",
+            subject=Subject((outage.node,), ids),
+        )
 
 
 def _explain_verdicts(outage: Outage, *, show_all: bool) -> Iterator[Finding]:
     """Yield one finding for the guests that share a verdict and its reasons, worst first."""
-    groups: dict[tuple[Verdict, bool, tuple[str, ...]], list[GuestImpact]] = {}
+    groups: dict[tuple[Severity, str, str, tuple[str, ...]], tuple[Text, Sequence[Text], list[Guest]]] = {}
     for impact in () if outage.unread else outage.guests:
-        if impact.reasons:
-            reasons = tuple(reason.render("en") for reason in impact.reasons[:_MAX_REASONS])
-            groups.setdefault((impact.verdict, impact.is_idle, reasons), []).append(impact)
-    for (verdict, is_idle, _), impacts in groups.items():
-        level, text = _EXPLANATIONS[verdict]
-        first, labels = impacts[0], [impact.guest.label for impact in impacts]
-        why = join_texts(
-            [*first.reasons[:_MAX_REASONS], *(verbatim("…") for _ in first.reasons[_MAX_REASONS:][:1])], "; "
-        )
+        for level, text, reasons in _explanations(impact):
+            key = level, text.en, text.code, tuple(reason.render("en") for reason in reasons[:_MAX_REASONS])
+            groups.setdefault(key, (text, reasons, []))[2].append(impact.guest)
+    for (level, *_), (text, reasons, guests) in groups.items():
+        labels = [guest.label for guest in guests]
+        why = join_texts([*reasons[:_MAX_REASONS], *(verbatim("…") for _ in reasons[_MAX_REASONS:][:1])], "; ")
         yield Finding(
-            Severity.NOTE if is_idle and verdict is not Verdict.NO_COPY else Severity.WARNING if is_idle else level,
+            level,
             text.format(guests=", ".join(labels) if show_all else abbreviate(labels), why=why),
-            subject=Subject((outage.node,), tuple(impact.guest.id for impact in impacts)),
+            subject=Subject((outage.node,), tuple(guest.id for guest in guests)),
         )
+
+
+def _explanations(impact: GuestImpact) -> Iterator[tuple[Severity, Text, Sequence[Text]]]:
+    if impact.waits_for_quorum:
+        yield Severity.WARNING, _WAITS_FOR_QUORUM, ()
+    if reasons := impact.reasons:
+        level, text = _EXPLANATIONS[Verdict.MAY_FAIL if impact.waits_for_quorum else impact.verdict]
+        if impact.surviving:
+            text = _PARTLY_LOST.with_code(text.code)
+            reasons = (
+                reasons[0],
+                _SURVIVE.format(disks=", ".join(impact.surviving)),
+                *reasons[1:],
+            )
+        if impact.is_idle:
+            level = Severity.WARNING if impact.verdict is Verdict.NO_COPY else Severity.NOTE
+        yield level, text, reasons
+    if impact.caveats:
+        yield Severity.WARNING, _CAVEATS, impact.caveats
 
 
 def _verdict(impact: GuestImpact) -> Text:
     label = MOVED_BY_HA if impact.is_idle and impact.verdict is Verdict.RESTARTS else _VERDICTS[impact.verdict]
+    label = _SOME_DISKS_LOST if impact.surviving else _AFTER_QUORUM if impact.waits_for_quorum else label
     if impact.nodes:
         label = ON_NODES.format(verdict=label, nodes=abbreviate(impact.nodes, 2))
     if impact.is_idle:
@@ -209,10 +258,15 @@ def _verdict(impact: GuestImpact) -> Text:
 
 
 def _surviving_data(impact: GuestImpact, now_s: int) -> Text:
-    if impact.backup and (backup := impact.backup.backup):
-        return BACKUP.format(storage=backup.storage, age=format_age(max(0, now_s - backup.at_s)))
+    copies = []
     if impact.replica_s is not None:
-        return REPLICA.format(age=format_age(max(0, now_s - impact.replica_s)))
+        copies.append(REPLICA.format(age=format_age(max(0, now_s - impact.replica_s))))
+    if impact.surviving:
+        copies = [_SOME_DISKS.format(disks=", ".join(impact.surviving), copy=copies[0] if copies else SHARED)]
+    if impact.backup and (backup := impact.backup.backup):
+        copies.append(BACKUP.format(storage=backup.storage, age=format_age(max(0, now_s - backup.at_s))))
+    if copies:
+        return join_texts(copies, "; ")
     if impact.verdict is Verdict.UNKNOWN and not impact.has_data:
         return UNKNOWN
     return SHARED if impact.has_data else NO_DATA
@@ -236,6 +290,7 @@ IS_KEPT = Text("Would be kept: {votes} of {expected} votes, {needed} needed")
 IS_LOST = Text("Would be lost: {votes} of {expected} votes, {needed} needed. No guest could be started")
 WAS_KEPT = Text("Was kept: {votes} of {expected} votes, {needed} needed")
 WAS_LOST = Text("Was lost: {votes} of {expected} votes, {needed} needed")
+_WAS_FORCED = Text("Was lost, then forced: {votes} of {configured} votes")
 CEPH_UNKNOWN = Text("Not checked: {why}")
 CEPH_FIGURES = Text("{state}. OSDs lost: {osds}. Monitors left: {left} of {monitors}")
 CEPH_AVAILABLE = Text("All pools available")
@@ -271,6 +326,25 @@ SEE_HA = Text("See why: /pve-cluster ha status")
 LOG_UNREAD = Text("HA may have recovered further guests. Its log could not be read: {why}", code="impact.log-unread")
 SEE_HA_STATE = Text("For their state: /pve-cluster ha status")
 HA_MOVED = Text("HA has recovered {guests}", code="impact.ha-recovered")
+_HA_STARTING = Text("HA has moved these guests, and is still trying to start them: {guests}", code="impact.ha-starting")
+_HA_STOPPED = Text("HA has moved these guests and left them stopped: {guests}", code="impact.ha-moved")
+_SEE_TASKS = Text("If this takes over a minute, see why: /pve-cluster tasks {id}")
+_NO_DISKS_THERE = Text(
+    "{guest} cannot start on {node}, which has no replica of its disks. The replica is on {holders}",
+    code="impact.no-disks-there",
+)
+_MOVE_TO_REPLICA = Text(
+    "On a member, run `ha-manager set {sid} --state disabled`, which stops the guest. Once `ha status` shows that, run "
+    "`mv /etc/pve/nodes/*/{folder}/{id}.conf /etc/pve/nodes/{holder}/{folder}/`, then "
+    "`ha-manager set {sid} --state started`"
+)
+_PARTLY_RECOVERABLE = Text(
+    "These guests can be recovered without their lost disks: {guests}", code="impact.partly-recoverable"
+)
+_CAVEATS = Text("Check the replica of {guests}: {why}", code="impact.replica-caveat")
+_SURVIVE = Text("surviving: {disks}")
+_PARTLY_LOST = Text("Only some disks of {guests} survive: {why}")
+_WAITS_FOR_QUORUM = Text("HA restarts {guests} only once quorum is back", code="impact.waits-for-quorum")
 RECOVERABLE = Text("{n} {n:guest|guests} of {node} outside HA can be moved to other nodes", code="impact.recoverable")
 RECOVER = Text("Make sure first that {node} is powered off")
 _EXPLANATIONS = {
@@ -291,6 +365,8 @@ _VERDICTS = {
     Verdict.MANUAL: Text("manual recovery"),
     Verdict.RESTARTS: Text("restarts by itself"),
 }
+_SOME_DISKS_LOST, _AFTER_QUORUM = Text("some disks lost"), Text("restarts once quorum is back")
+_SOME_DISKS = Text("{disks}: {copy}")
 MOVED_BY_HA = Text("moved by HA")
 ON_NODES = Text("{verdict} → {nodes}")
 STOPPED = Text("stopped; {verdict}")

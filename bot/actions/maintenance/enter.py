@@ -24,6 +24,7 @@ from bot.cluster.operations.maintenance.impact import (
     suggest_evacuate,
 )
 from bot.cluster.pve import protected
+from bot.core import overrides
 from bot.core.action import Finding, FollowupReads, ReminderSpec, Report, Severity, Step, blocker, followups_in
 from bot.core.i18n import Text, UserError, verbatim
 
@@ -38,12 +39,10 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         *_check_targets(args, room),
         *protected.check_migration(facts.protected, room.leaving),
     ]
-    # The impact is irrelevant if the request is refused.
-    return (
-        found
-        if any(finding.blocks for finding in found)
-        else [*found, *checks.manager_notes(facts), *impact.describe_impact(room), *impact.check_ceph(room)]
-    )
+    if any(finding.blocks for finding in found):  # the impact is then irrelevant
+        return found
+    found += (*checks.manager_notes(facts), *impact.describe_impact(room), *impact.check_ceph(room))
+    return overrides.with_offer(found, "maintenance enter", args)
 
 
 @dataclass(frozen=True)

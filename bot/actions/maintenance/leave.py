@@ -9,6 +9,7 @@ from bot.cluster.operations.maintenance import checks, impact, messages, steps
 from bot.cluster.operations.maintenance.facts import Args, Facts
 from bot.cluster.operations.maintenance.impact import arriving_services, format_list, no_failback_note
 from bot.cluster.pve import protected
+from bot.core import overrides
 from bot.core.action import Finding, Json, Report, Severity, Step, blocker
 from bot.core.i18n import Text
 
@@ -21,10 +22,10 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         *_check_requested(args, facts),
         *protected.check_migration(facts.protected, arriving_services(args.node, facts)),
     ]
-    return (
-        found
-        if any(finding.blocks for finding in found)
-        else [*found, *checks.manager_notes(facts), *_impact(args, facts)]
+    if any(finding.blocks for finding in found):
+        return found
+    return overrides.with_offer(
+        [*found, *checks.manager_notes(facts), *_impact(args, facts)], "maintenance leave", args
     )
 
 

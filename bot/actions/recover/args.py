@@ -38,6 +38,7 @@ class Args:
     to: NodeName | None = field(default=None, kw_only=True)
     start: StartChoice | None = field(default=None, kw_only=True)
     disable_replication: bool = field(default=False, kw_only=True)
+    detach_missing: GuestIds | None = field(default=None, kw_only=True)
     abandon: GuestIds | None = field(default=None, kw_only=True)
     accept: AcceptedRisks | None = field(default=None, kw_only=True)
 
@@ -48,7 +49,11 @@ class Args:
     @property
     def named_ids(self) -> tuple[int, ...]:
         """The guests that are named to be moved or started."""
-        return tuple(dict.fromkeys(id_ for option in (self.guests, self.start) if option for id_ in option.ids))
+        options = (self.guests, self.start, self.detach_missing)
+        return tuple(dict.fromkeys(id_ for option in options if option for id_ in option.ids))
+
+    def detaches(self, vmid: int) -> bool:
+        return self.detach_missing is not None and vmid in self.detach_missing.ids
 
     def selects(self, vmid: int) -> bool:
         return (self.guests is None or vmid in self.guests.ids) and vmid not in self.abandoned_ids

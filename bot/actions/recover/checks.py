@@ -151,7 +151,7 @@ HA_GUEST = Text(
     "HA manages {guests}. Moving the config of an HA guest would stop HA for the whole cluster", code="recover.ha-guest"
 )
 CONFLICT = Text("These guests are named both to be recovered and to be abandoned: {ids}", code="recover.conflict")
-NOT_SELECTED = Text("--start names guests that --guests leaves out: {ids}", code="recover.start-not-selected")
+NOT_SELECTED = Text("--guests leaves out guests that another option names: {ids}", code="recover.start-not-selected")
 PROTECTED = Text("Protected guests cannot be abandoned: {guests}", code="recover.protected")
 NOTHING_TO_DO = Text("There is no guest to move from {node} or to start", code="recover.nothing-to-do")
 MUST_BE_OFF = Text(

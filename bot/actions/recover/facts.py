@@ -20,6 +20,7 @@ from bot.cluster.pve.recovery_state import RecoveryState
 from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, PerNode, RecheckedPreconditions
 
 TARGETS, TO_START, TO_ABANDON = "targets", "guests_to_start", "guests_to_abandon"
+TO_STOP, DETACHED, UNEVEN = "jobs_to_stop", "detached_disks", "uneven_guests"
 
 
 @dataclass(frozen=True)

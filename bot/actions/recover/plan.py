@@ -11,15 +11,16 @@ from dataclasses import replace
 
 from bot.actions.recover import scripts
 from bot.actions.recover.args import Args
-from bot.actions.recover.facts import TARGETS, TO_ABANDON, TO_START, Facts
+from bot.actions.recover.facts import DETACHED, TARGETS, TO_ABANDON, TO_START, TO_STOP, UNEVEN, Facts
 from bot.actions.recover.recovery import Move, Recovery
 from bot.cluster.changes import guards
 from bot.cluster.operations.reboot.guests.scripts import RUNNING, RUNNING_NAME
 from bot.cluster.placement.guest import Guest
 from bot.cluster.pve.recovery_state import note_path
+from bot.cluster.pve.replication import ReplicationJob
 from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Json, Step, Votes
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
 _VERIFY_S = 120
@@ -29,47 +30,60 @@ def summary(args: Args, facts: Facts) -> Text:
     recovery = Recovery(args, facts)
     n, abandoned = sum(move.starts or not move.is_moved for move in recovery.moves), len(recovery.abandoned)
     text = RECOVER if not abandoned else RECOVER_AND_ABANDON if n else ABANDON_ONLY
+    if not (n or abandoned):
+        return _DISABLE_ONLY.format(node=args.node)
     return text.format(n=n, abandoned=abandoned, node=args.node)
 
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     recovery = Recovery(args, facts)
     return (
+        *(_stop_job_step(recovery, job) for job in recovery.jobs_to_stop),
         *(replace(step, phase=RECOVERING) for move in recovery.moves for step in _guest_steps(recovery, move)),
         *(_abandon_step(recovery, guest) for guest in recovery.abandoned),
         *_verify_steps(recovery),
     )
 
 
+def _stop_job_step(recovery: Recovery, job: ReplicationJob) -> Step:
+    executor = next((move.target.node for move in recovery.moves if move.guest.id == job.guest), recovery.hosts[0])
+    title, words = (_DELETE, ("delete", job.id, "--force")) if job.is_being_removed else (DISABLE, ("disable", job.id))
+    guard = guards.build_guard(*_node_guards(recovery, executor))
+    return Step(executor, title.format(job=job.id), ("pvesr", *words), guard, phase=_STOPPING_JOBS)
+
+
 def _guest_steps(recovery: Recovery, move: Move) -> Iterator[Step]:
-    guest, target, node = move.guest, move.target.node, recovery.node
-    if recovery.args.disable_replication:
-        for job in recovery.reversed_jobs(move):
-            if job.is_enabled:
-                guard = guards.build_guard(*_node_guards(recovery, target))
-                yield Step(target, DISABLE.format(job=job.id), ("pvesr", "disable", job.id), guard)
-    progress, note = recovery.progress, note_path(node, guest.id)
+    guest, target = move.guest, move.target.node
+    progress, note = recovery.progress, note_path(recovery.node, guest.id)
     pending = f"{target} {progress.notes[guest.id].digest if move.is_moved else progress.digests[guest.id]}"
     if not move.is_moved:
-        paths = scripts.config_path(guest, node), scripts.config_path(guest, target)
-        yield Step(
-            target,
-            MOVE.format(guest=guest.label, target=target),
-            ("sh", "-c", scripts.MOVE, scripts.MOVE_NAME, *paths, note, pending if move.starts else ""),
-            _guard(recovery, guest, on=target, owner=node),
-            key_commands=(scripts.MOVE_COMMAND,),
-        )
+        yield _move_step(recovery, move, note, pending)
     if move.starts:
         up_s = recovery.startup.of(guest.id).up_s
         words = (scripts.tool(guest), str(guest.id), note, pending, str(up_s), "unlock" if move.unlocks else "")
+        edited = scripts.require_noted_config(guest, target, note) if move.target.missing else ""
         yield Step(
             target,
             START.format(guest=guest.label),
             ("sh", "-c", scripts.START, scripts.START_NAME, *words),
-            _guard(recovery, guest, on=target, owner=target),
+            _guard(recovery, guest, on=target, owner=target, config=edited),
             timeout_s=scripts.START_TIMEOUT_S + _VERIFY_S + up_s,
             key_commands=(*[scripts.UNLOCK_COMMAND] * move.unlocks, scripts.START_COMMAND),
         )
+
+
+def _move_step(recovery: Recovery, move: Move, note: str, pending: str) -> Step:
+    guest, target, missing = move.guest, move.target.node, move.target.missing
+    paths: tuple[str, ...] = scripts.config_path(guest, recovery.node), scripts.config_path(guest, target), note
+    if missing:
+        title = _MOVE_WITHOUT.format(guest=guest.label, target=target, disks=", ".join(disk.key for disk in missing))
+        volumes = " ".join(disk.volume for disk in missing)
+        argv = ("sh", "-c", scripts.DETACH, scripts.DETACH_NAME, *paths, target if move.starts else "", volumes)
+    else:
+        title = MOVE.format(guest=guest.label, target=target)
+        argv = ("sh", "-c", scripts.MOVE, scripts.MOVE_NAME, *paths, pending if move.starts else "")
+    guard = _guard(recovery, guest, on=target, owner=recovery.node)
+    return Step(target, title, argv, guard, key_commands=(scripts.MOVE_COMMAND,))
 
 
 def _abandon_step(recovery: Recovery, guest: Guest) -> Step:
@@ -91,8 +105,8 @@ def _verify_steps(recovery: Recovery) -> Iterator[Step]:
         yield Step(intake.node, VERIFY.format(node=intake.node), argv, timeout_s=_VERIFY_S, wait=True, phase=VERIFYING)
 
 
-def _guard(recovery: Recovery, guest: Guest, *, on: NodeName, owner: NodeName) -> str:
-    config = scripts.require_config(guest, owner, recovery.progress.digests[guest.id])
+def _guard(recovery: Recovery, guest: Guest, *, on: NodeName, owner: NodeName, config: str = "") -> str:
+    config = config or scripts.require_config(guest, owner, recovery.progress.digests[guest.id])
     return guards.build_guard(*_node_guards(recovery, on), config, scripts.require_no_ha(guest))
 
 
@@ -110,7 +124,17 @@ def _node_guards(recovery: Recovery, on: NodeName) -> tuple[str, ...]:
 def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
     recovery = Recovery(args, facts)
     view = recovery.absence.view
+    optional: dict[str, Json] = {
+        TO_STOP: [job.id for job in recovery.jobs_to_stop],
+        DETACHED: {
+            str(move.guest.id): [disk.volume for disk in move.target.missing]
+            for move in recovery.moves
+            if move.target.missing
+        },
+        UNEVEN: [move.guest.id for move in recovery.moves if move.target.replica and move.target.replica.ahead],
+    }
     return {
+        **{key: value for key, value in optional.items() if value},
         "cluster": facts.views.name,
         "config_version": facts.version,
         "node": args.node,
@@ -129,7 +153,15 @@ def votes(args: Args, facts: Facts) -> tuple[Votes, Votes]:
 
 
 def undo(args: Args, _facts: Facts) -> Text:
-    return UNDO.format(node=args.node)
+    recovery = Recovery(args, _facts)
+    has_replicas = any(recovery.reversed_jobs(move) for move in recovery.moves)
+    parts = (
+        (_UNDO_REPLICATED if has_replicas else UNDO, recovery.moves),
+        (_UNDO_ABANDON, recovery.abandoned),
+        (_UNDO_DISABLE, any(not job.is_being_removed for job in recovery.jobs_to_stop)),
+    )
+    found = [text.format(node=args.node, suffix=scripts.ABANDONED) for text, applies in parts if applies]
+    return join_texts(found or [_UNDO_DELETE], ". ")
 
 
 def attestation(args: Args, _facts: Facts) -> Text:
@@ -146,4 +178,15 @@ START = Text("Start {guest}")
 ABANDON = Text("Set the config of {guest} aside")
 VERIFY = Text("Check that the recovered guests run on {node}")
 UNDO = Text("Once {node} is back, migrate the guests to it. Changes that a replica lacked do not come back")
+_UNDO_REPLICATED = Text(
+    "Once {node} is back, copy off the changes that the replicas lack, then migrate the guests to it. A migration "
+    "overwrites its disks, even if the job is disabled"
+)
+_UNDO_ABANDON = Text("While an abandoned guest's ID is free, rename its ID.conf{suffix} back to ID.conf")
+_UNDO_DISABLE = Text("Enable the jobs again with pvesr enable")
+_UNDO_DELETE = Text("Create the jobs again")
+_DISABLE_ONLY = Text("Disable replication to {node}")
+_STOPPING_JOBS = Text("Stop replication")
+_DELETE = Text("Delete replication job {job} without its cleanup")
+_MOVE_WITHOUT = Text("Move the config of {guest} to {target}, without {disks}")
 ATTEST_OFF = Text("How do you know that {node} is powered off, and not just cut off from the network?")

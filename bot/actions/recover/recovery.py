@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
 from bot.actions.recover.args import Args
-from bot.actions.recover.facts import TARGETS, Facts
+from bot.actions.recover.facts import TARGETS, TO_STOP, Facts
 from bot.cluster.changes.absence import Absence
+from bot.cluster.impact.reversal import find_reversed_jobs
 from bot.cluster.impact.targets import Options, Target, TargetFinder
 from bot.cluster.placement.capacity import Intake
 from bot.cluster.placement.guest import Guest
@@ -93,13 +94,18 @@ class Recovery:
         return tuple(guest for guest in self.guests if guest.id in self.args.abandoned_ids and not self.is_ha(guest))
 
     @cached_property
+    def finder(self) -> TargetFinder:
+        return TargetFinder(self.facts, self.node)
+
+    @cached_property
     def options(self) -> Mapping[int, Options]:
         """The possible targets of each guest that HA does not manage."""
-        finder = TargetFinder(self.facts, self.node)
-        return {guest.id: finder.options(guest) for guest in self.guests if not self.is_ha(guest)}
+        return {guest.id: self.finder.options(guest) for guest in self.guests if not self.is_ha(guest)}
 
     def _targets(self, guest: Guest) -> list[Target]:
-        found = self.options[guest.id].targets if guest.id in self.progress.digests else ()
+        options = self.options[guest.id]
+        offered = options.targets or (options.partial if self.args.detaches(guest.id) else ())
+        found = offered if guest.id in self.progress.digests else ()
         return [target for target in found if target.node in self.hosts and self.args.to in {None, target.node}]
 
     @cached_property
@@ -186,8 +192,32 @@ class Recovery:
 
     def reversed_jobs(self, move: Move) -> list[ReplicationJob]:
         """Return the jobs that will replicate to the dead node (pve-guest-common 6.0.2, ReplicationState.pm)."""
-        jobs = (job for job in self.facts.model.replication.jobs if job.guest == move.guest.id)
-        return [job for job in jobs if job.target in {move.target.node, self.node}]
+        return [job for job in self.jobs_of(move.guest) if job.target in {move.target.node, self.node}]
+
+    def jobs_of(self, guest: Guest) -> list[ReplicationJob]:
+        return [job for job in self.facts.model.replication.jobs if job.guest == guest.id]
+
+    @cached_property
+    def overwriting_jobs(self) -> tuple[ReplicationJob, ...]:
+        """The jobs that may replicate a guest of the node to it: after this plan, an earlier one or HA's recovery."""
+        by_ha = (job for guest in self.guests if self.is_ha(guest) for job in self.jobs_of(guest))
+        planned = (job for move in self.moves for job in self.reversed_jobs(move))
+        return _due([*planned, *by_ha, *find_reversed_jobs(self.facts, self.node)])
+
+    @cached_property
+    def jobs_to_stop(self) -> tuple[ReplicationJob, ...]:
+        """The jobs that the plan disables, or deletes if they are marked for removal.
+
+        A job also deletes the volumes on its target that its guest no longer has (pve-manager 9.2.11, pvesr.pm:
+        prepare_local_job). That would hit a detached disk, and an abandoned guest's disks after a restore.
+        """
+        jobs = [job for guest in self.abandoned for job in self.jobs_of(guest)]
+        jobs += (job for move in self.moves if move.target.missing for job in self.reversed_jobs(move))
+        if self.args.disable_replication:
+            jobs += (job for job in self.overwriting_jobs if self.args.selects(job.guest))
+        approved = self.facts.rechecked.get(TO_STOP)  # HA may have chosen among several targets since
+        jobs += (job for job in self.facts.model.replication.jobs if isinstance(approved, list) and job.id in approved)
+        return _due(jobs)
 
     @property
     def configured_votes(self) -> int:
@@ -200,7 +230,11 @@ class Recovery:
 
     @property
     def has_work(self) -> bool:
-        return bool(self.abandoned) or any(move.starts or not move.is_moved for move in self.moves)
+        return bool(self.abandoned or self.jobs_to_stop) or any(move.starts or not move.is_moved for move in self.moves)
+
+
+def _due(jobs: Iterable[ReplicationJob]) -> tuple[ReplicationJob, ...]:
+    return tuple(sorted({job for job in jobs if job.will_run}, key=lambda job: job.id))
 
 
 def _as_running(guest: Guest) -> Guest:

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from bot.actions.recover import checks, notes
 from bot.actions.recover.args import Args
-from bot.actions.recover.facts import TARGETS, TO_ABANDON, TO_START, Facts
+from bot.actions.recover.facts import DETACHED, TARGETS, TO_ABANDON, TO_START, TO_STOP, UNEVEN, Facts
 from bot.actions.recover.recovery import Recovery
+from bot.cluster.impact.reversal import warn_of_reversal
 from bot.cluster.placement.messages import format_guests
+from bot.cluster.pve.replication import ReplicationJob
 from bot.core.action import Finding, Json, Report, Severity, Table
 from bot.core.i18n import Text
 from bot.core.introspect import format_command
@@ -19,12 +22,14 @@ _DONE = frozenset({"started", "moved", "abandoned"})
 def report(args: Args, _before: Facts, after: Facts) -> Report:
     recovery = Recovery(args, after)
     outcomes = _outcomes(recovery)
-    if not (outcomes and after.resources.by_node and after.progress.by_node):
+    is_read = after.resources.by_node and after.progress.by_node and after.replication.by_node
+    if not (is_read and (outcomes or after.approved.get(TO_STOP))):
         return Report(Severity.UNKNOWN, UNKNOWN.format(node=args.node), commands=(f"impact {args.node}",))
-    is_done = _DONE.issuperset(outcomes.values())
+    is_done = _DONE.issuperset(outcomes.values()) and not any(job.will_run for job in _jobs_to_stop(recovery))
     is_back = bool(recovery.absence.seen_by or checks.signs_of_life(recovery))
     findings = [*_failed_starts(recovery), *(_describe_return(recovery) if is_back else notes.describe_left(recovery))]
-    findings += notes.describe_backup_jobs(recovery)
+    flaws = [*_describe_flaws(recovery, outcomes)]
+    findings = [*flaws, *findings, *_describe_replication(recovery, outcomes), *notes.describe_backup_jobs(recovery)]
     next_, commands = ((), ()) if is_back else _next_steps(recovery, is_done=is_done)
     places = {id_: after.model.guest(id_) for id_ in outcomes}
     rows = tuple(
@@ -39,12 +44,12 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
         "left": [guest.id for guest in recovery.guests],
     }
     n = sum(outcome in {"started", "moved"} for outcome in outcomes.values())
-    headline = UNFINISHED if not is_done else RECOVERED if n else ABANDONED
+    headline = UNFINISHED if not is_done else RECOVERED if n else ABANDONED if outcomes else _JOBS_STOPPED
     return Report(
-        Severity.BAD if not is_done else Severity.WARNING if is_back else Severity.GOOD,
+        Severity.BAD if not is_done else Severity.WARNING if is_back or flaws else Severity.GOOD,
         headline.format(node=args.node, n=n or len(outcomes)),
         findings=tuple(findings),
-        tables=(Table((GUEST, NODE, RESULT), rows),),
+        tables=(Table((GUEST, NODE, RESULT), rows),) if rows else (),
         next=next_,
         commands=commands,
         data=data,
@@ -75,6 +80,33 @@ def _outcomes(recovery: Recovery) -> dict[int, str]:
 
 def _ids(value: Json) -> list[int]:
     return sorted(int(str(id_)) for id_ in value) if isinstance(value, list | dict) else []
+
+
+def _jobs_to_stop(recovery: Recovery) -> list[ReplicationJob]:
+    planned = recovery.facts.approved.get(TO_STOP)
+    return [job for job in recovery.facts.model.replication.jobs if isinstance(planned, list) and job.id in planned]
+
+
+def _describe_flaws(recovery: Recovery, outcomes: Mapping[int, str]) -> Iterator[Finding]:
+    """Repeat what the recovered guests lack."""
+    for key, text, fix in ((DETACHED, _WITHOUT_DISKS, notes.originals_kept(recovery)), (UNEVEN, _UNEVEN, None)):
+        moved = (id_ for id_ in _ids(recovery.facts.approved.get(key)) if outcomes.get(id_) != "not-moved")
+        if guests := [*filter(None, map(recovery.facts.model.guest, moved))]:
+            yield Finding(Severity.WARNING, text.format(guests=format_guests(guests)), fix)
+
+
+def _describe_replication(recovery: Recovery, outcomes: Mapping[int, str]) -> Iterator[Finding]:
+    """Say what becomes of the node's disks when it returns."""
+    node, model = recovery.node, recovery.facts.model
+    moved = {id_: guest.node for id_ in outcomes if (guest := model.guest(id_)) and guest.node != node}
+    own = (job for job in model.replication.jobs if job.guest in moved and job.target_from(moved[job.guest]) == node)
+    by_ha = (job for job in recovery.overwriting_jobs if job.guest not in outcomes)
+    if recovery.absence.is_listed:
+        yield from warn_of_reversal(node, [*own, *by_ha])
+    if jobs := ", ".join(job.id for job in _jobs_to_stop(recovery) if not job.is_enabled):
+        yield Finding(Severity.NOTE, _DISABLED.format(jobs=jobs), notes.KEEP_DISABLED.format(node=node))
+    if "abandoned" in outcomes.values():
+        yield Finding(Severity.WARNING, notes.ID_IS_FREE, notes.PROTECT_BACKUPS)
 
 
 def _failed_starts(recovery: Recovery) -> list[Finding]:
@@ -110,6 +142,13 @@ def _next_steps(recovery: Recovery, *, is_done: bool) -> tuple[tuple[Text, ...],
 UNKNOWN = Text("The result of the recovery from {node} could not be read")
 RECOVERED = Text("Recovered {n} {n:guest|guests} from {node}")
 ABANDONED = Text("Abandoned {n} {n:guest|guests} of {node}")
+_JOBS_STOPPED = Text("Replication to {node} is disabled")
+_WITHOUT_DISKS = Text("These guests were recovered without some of their disks: {guests}", code="recover.detached")
+_UNEVEN = Text(
+    "The disks of these guests are from different times. Check the data that spans them: {guests}",
+    code="recover.uneven-disks",
+)
+_DISABLED = Text("These replication jobs are disabled: {jobs}", code="recover.replication-disabled")
 UNFINISHED = Text("The recovery from {node} is unfinished")
 NOT_CONFIRMED = Text("The guests were started, but not all of them were found running afterwards")
 GUEST, NODE, RESULT = Text("Guest"), Text("Node"), Text("Result")
@@ -127,8 +166,8 @@ CHECK_UPTIME = Text(
 )
 STILL_THERE = Text("These guests are still on {node}: {guests}", code="recover.still-there")
 FINISH = Text("Fix the cause, then finish the rest: {command}")
-RESTORE = Text("Restore the abandoned guests from their backups in Proxmox VE")
-MAY_RETURN = Text("After a repair, {node} can boot as it is: it learns of the moves before it starts any guest")
+RESTORE = Text("If the abandoned guests have backups, restore them in Proxmox VE")
+MAY_RETURN = Text("If {node} boots again, it learns of the moves before it starts any guest")
 RETURN_ALONE = Text(
     "Boot the missing nodes one at a time, and let each rejoin first: together they could gain quorum and start the "
     "guests of {node} again"

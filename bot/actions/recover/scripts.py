@@ -9,6 +9,7 @@ from bot.cluster.changes import guards
 from bot.cluster.changes.absence import PING, PORTS
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import Ha
+from bot.cluster.operations.reboot.guests.scripts import OWN_SCOPE
 from bot.cluster.placement.guest import Guest
 from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.resources import QEMU
@@ -18,7 +19,8 @@ from bot.core.names import NodeName
 from bot.core.preconditions import precondition
 
 MOVE_NAME, START_NAME, ABANDON_NAME = "recover-config", "start-recovered-guest", "abandon-guest"
-ABANDONED = ".abandoned"
+DETACH_NAME = "recover-without-disks"
+ABANDONED, ORIGINAL = ".abandoned", ".original"
 START_TIMEOUT_S = 600
 
 # pmxcfs renames atomically, and never lets two nodes hold the same VMID (pmxcfs.adoc).
@@ -26,6 +28,19 @@ MOVE_COMMAND = 'mv "$from" "$to"'
 MOVE = f"""set -eu
 from=$1 to=$2 note=$3 pending=$4
 if [ -n "$pending" ]; then echo "$pending" >"$note"; else rm -f "$note"; fi
+{MOVE_COMMAND}
+"""
+# `qm set --delete` would keep each volume as an unused disk, on which replication and migration then fail.
+# The lines of snapshots go too. The note gets the new digest, for the guard of the start.
+DETACH = f"""set -eu
+from=$1 to=$2 note=$3 target=$4 volumes=$5
+cp "$from" "$from{ORIGINAL}"
+awk -v volumes="$volumes" 'BEGIN {{ split(volumes, lost, " ") }}
+  /^[a-z]+[0-9]+:/ {{ line = $0 ","; gsub(/[ =]/, ",", line); for (i in lost) if (index(line, "," lost[i] ",")) next }}
+  {{ print }}' "$from{ORIGINAL}" >"$from.new"
+if cmp -s "$from" "$from.new"; then rm "$from.new"; echo "the config has none of these volumes: $volumes" >&2; exit 1; fi
+if [ -n "$target" ]; then echo "$target $(sha256sum <"$from.new" | cut -c -64)" >"$note"; else rm -f "$note"; fi
+mv "$from.new" "$from"
 {MOVE_COMMAND}
 """
 ABANDON = f"""set -eu
@@ -42,7 +57,7 @@ log=$(mktemp)
 trap 'rm -f "$log"' EXIT
 if ! runs; then
   [ -z "$unlock" ] || {UNLOCK_COMMAND} >"$log" 2>&1 || true
-  timeout -k 10 {START_TIMEOUT_S} {START_COMMAND} >>"$log" 2>&1 || echo "exit code $?" >>"$log"
+  timeout -k 10 {START_TIMEOUT_S} {OWN_SCOPE} {START_COMMAND} >>"$log" 2>&1 || echo "exit code $?" >>"$log"
   cat "$log"
   if ! runs; then
     echo "$pending $(grep . "$log" | tail -n 3 | tr '\\n' ' ' | cut -c -300)" >"$note"
@@ -94,6 +109,13 @@ def require_config(guest: Guest, node: str, digest: str) -> str:
     command = f"cat {config_path(guest, node)} | sha256sum | cut -c -64"
     words = UNCHANGED.format(id=guest.id)
     return guards.require_output(f"digest of {guest.id}.conf", command, digest, words, ALL_UNCHANGED)
+
+
+def require_noted_config(guest: Guest, node: str, note: str) -> str:
+    """Require the config that the move wrote, whose digest the plan cannot know."""
+    digest = f"cat {config_path(guest, node)} | sha256sum | cut -c -64"
+    line = f'''is 'digest of {guest.id}.conf' "$({digest})" "$(cat {note} | cut -d' ' -f2)"'''
+    return precondition(UNCHANGED.format(id=guest.id), line, general=ALL_UNCHANGED)
 
 
 def require_no_ha(guest: Guest) -> str:

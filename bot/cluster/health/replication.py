@@ -11,8 +11,7 @@ from bot.cluster.pve.replication import JobState, ReplicationJob
 from bot.core.action import Finding, Severity, Subject
 from bot.core.ages import format_age
 from bot.core.i18n import Text
-from bot.core.names import NodeName, truncate
-from bot.core.redact import redact
+from bot.core.names import NodeName
 
 _HOUR_S, _DAY_S = 3600, 86_400
 CATCH_UP_S = 600  # a failed job is retried 5 minutes later, once its target is online (ReplicationState.pm, job_status)
@@ -35,7 +34,10 @@ def check(facts: Facts) -> Iterator[Finding]:
     for (source, target, _), lags in groups.items():
         finding = _finding(source, target, sorted(lags, key=lambda lag: lag.state.last_sync_s))
         has_restarted = any(facts.started_within(node, CATCH_UP_S) for node in (source, target))
-        if has_restarted and finding.level is Severity.WARNING and all(lag.state.fail_count <= 1 for lag in lags):
+        if unsynced := [lag.job.id for lag in lags if not lag.state.last_sync_s]:  # as after a recovery from `target`
+            fix = _MAY_OVERWRITE.format(source=source, target=target, job=unsynced[0])
+            finding = replace(finding, fix=fix)
+        elif has_restarted and finding.level is Severity.WARNING and all(lag.state.fail_count <= 1 for lag in lags):
             finding = replace(finding, level=Severity.NOTE, fix=CATCHING_UP)
         yield finding
 
@@ -67,7 +69,7 @@ def _finding(source: NodeName, target: NodeName, lags: list[_Lag]) -> Finding:
         "source": source,
         "target": target,
         "last": NEVER if oldest.age_s is None else format_age(oldest.age_s),
-        "error": truncate(redact(" ".join(oldest.state.error.split())), 200),
+        "error": oldest.state.short_error,
         "failures": max(lag.state.fail_count for lag in lags),
     }
     is_far_behind = oldest.age_s is not None and oldest.age_s > (oldest.job.max_interval_s or 366 * _DAY_S) + _DAY_S
@@ -85,6 +87,10 @@ FAILING = Text(
     code="replication.failing",
 )
 READ_LOG = Text("Read the job's log under {source} → Replication. To retry, on {source}: pvesr schedule-now {job}")
+_MAY_OVERWRITE = Text(
+    "Read the job's log under {source} → Replication. If the guest was recovered from {target}, the job's first success "
+    "overwrites the newer data there. To keep that data: pvesr disable {job}"
+)
 OVERDUE = Text(
     "Replication {n:job|jobs} {jobs} from {source} to {target} {n:is|are} overdue. Last success: {last}",
     code="replication.overdue",

@@ -15,11 +15,14 @@ from bot.cluster.placement.facts import PlacementFacts
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.pve.ceph import Ceph
+from bot.cluster.pve.datasets import ZfsDatasets
 from bot.cluster.pve.guest_index import GuestIndex
-from bot.cluster.pve.replicas import Replica, ReplicaSnapshots, find_replicas, replica_reads
-from bot.cluster.pve.replication import Replication
+from bot.cluster.pve.pools import ZfsPools
+from bot.cluster.pve.replicas import Replica, ReplicaEvidence, ReplicaSnapshots, find_replicas, replica_reads
+from bot.cluster.pve.replication import Replication, ReplicationStates
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.tasks import Tasks
 from bot.cluster.pveceph.health import CephStatus
 from bot.cluster.pveceph.maps import CephOsdMap, CephPlacementGroups, CephQuorum
 from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode
@@ -46,6 +49,10 @@ class ImpactFacts(HaFacts, FactGroup):
     snapshots: PerNode[ReplicaSnapshots] = NOT_QUERIED
     fence_logs: PerNode[FenceLog] = NOT_QUERIED
     placement: PlacementFacts = field(default_factory=PlacementFacts)
+    pools: PerNode[ZfsPools] = field(default=NOT_QUERIED, kw_only=True)
+    datasets: PerNode[ZfsDatasets] = field(default=NOT_QUERIED, kw_only=True)
+    replication_states: PerNode[ReplicationStates] = field(default=NOT_QUERIED, kw_only=True)
+    tasks: PerNode[Tasks] = field(default=NOT_QUERIED, kw_only=True)
 
     @cached_property
     def model(self) -> ClusterModel:
@@ -73,7 +80,9 @@ class ImpactFacts(HaFacts, FactGroup):
     @cached_property
     def replicas(self) -> Mapping[int, Mapping[NodeName, Replica]]:
         model = self.model
-        return find_replicas(model.needs, model.replication, model.storages, self.snapshots)
+        homes = {id_: guest.node for id_, guest in model.resources.guests.items()}
+        evidence = ReplicaEvidence(self.pools, self.datasets, homes, (self.tasks.any or Tasks()).replaced_s)
+        return find_replicas(model.needs, model.replication, model.storages, self.snapshots, evidence)
 
     @property
     def unread(self) -> Text | None:
@@ -113,15 +122,29 @@ def followup_facts(facts: ImpactFacts, node: NodeName | None = None) -> Followup
     views = facts.views
     if not views.ring:
         return {}
-    asked = [member for member in facts.online if member != node]
     has_failed = not set((node,) if node else facts.nodes).issubset(facts.online)
     return {
         **followup_guests(None, facts),
         **placement.followup_facts(views),  # other nodes' guests may use a storage that fails with this one
         "index": {views.lowest_node: GuestIndex.ARGV},
-        "snapshots": replica_reads(facts.model.replication, asked),
+        **_followup_replicas(facts, has_failed=has_failed),
         **_followup_ceph(facts),
         "fence_logs": dict.fromkeys(views.ring if has_failed and facts.scheduler.config.by_sid else (), FenceLog.ARGV),
+    }
+
+
+def _followup_replicas(facts: ImpactFacts, *, has_failed: bool) -> FollowupReads:
+    """Ask both ends of each job. A dead source cannot vouch for its replicas, so the task list has to date its guests."""
+    replication = facts.model.replication
+    sources = {job.source for job in replication.jobs}
+    ends = [*replica_reads(replication, facts.online), *(node for node in facts.online if sources & {node, ""})]
+    after_failure = ends if has_failed else []
+    return {
+        "snapshots": dict.fromkeys(ends, ReplicaSnapshots.ARGV),
+        "pools": dict.fromkeys(ends, ZfsPools.ARGV),
+        "datasets": dict.fromkeys(facts.online if after_failure else ends, ZfsDatasets.ARGV),
+        "replication_states": dict.fromkeys(after_failure, ReplicationStates.ARGV),
+        "tasks": dict.fromkeys(after_failure[:1], Tasks.ARGV),
     }
 
 

@@ -10,28 +10,48 @@ from functools import cached_property
 from bot.cluster.backups.facts import BackupFacts
 from bot.cluster.ha.watchdog import armed_nodes
 from bot.cluster.impact.facts import ImpactFacts
+from bot.cluster.impact.reversal import find_reversed_jobs
 from bot.cluster.impact.storage import CephImpact, StorageLoss
 from bot.cluster.impact.targets import TargetFinder
 from bot.cluster.impact.verdicts import GuestAssessor, GuestImpact, Verdict
+from bot.cluster.placement.guest import Guest
+from bot.cluster.pve.replicas import dataset_of
+from bot.cluster.pve.replication import ReplicationJob
 from bot.cluster.quorum.votes import as_votes, votes_without, weakest_peer_view
 from bot.core.action import Votes
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US
 
+_KEEP_RUNNING = frozenset({"migrate", "freeze", "ignore"})
+_MEANT_TO_STOP = frozenset({"stopped", "request_stop", "disabled"})
+
 
 @dataclass(frozen=True)
 class RecoveredGuest:
-    """A guest that HA has moved off the node. `node` and `state` are its present ones."""
+    """A guest that HA has moved off the node. `node` and `state` are its present ones.
+
+    Attributes:
+        runs: Whether its node reports it as running.
+        replica_nodes: The nodes that have its disks, if `node` does not.
+    """
 
     id: int
     label: str
     node: str
     state: str
+    sid: str = ""
+    runs: bool = False
+    replica_nodes: tuple[NodeName, ...] = ()
 
     @property
     def is_running(self) -> bool:
-        return self.state == "started"
+        return self.state == "started" or (self.runs and self.state in _KEEP_RUNNING)
+
+    @property
+    def is_down(self) -> bool:
+        """Whether it should run and does not: HA is still trying to start it, or has given up."""
+        return not self.is_running and self.state not in _MEANT_TO_STOP
 
 
 @dataclass(frozen=True)
@@ -47,6 +67,7 @@ class Outage:
         stalled_guests: The guests that run on other nodes with a disk on one of `storages`.
         crowded: The HA candidates whose memory suffices only if HA spreads the guests.
         unread: Why the guests could not be assessed, if so.
+        reversed_jobs: The replication jobs that now replicate the node's former guests to it.
     """
 
     node: NodeName
@@ -62,6 +83,12 @@ class Outage:
     recovered: tuple[RecoveredGuest, ...]
     crowded: tuple[NodeName, ...]
     unread: Text | None
+    reversed_jobs: tuple[ReplicationJob, ...] = ()
+
+    @property
+    def unstarted(self) -> tuple[RecoveredGuest, ...]:
+        """The guests that HA has moved, but not started."""
+        return tuple(guest for guest in self.recovered if guest.is_down)
 
     @cached_property
     def counts(self) -> Counter[Verdict]:
@@ -75,8 +102,11 @@ class Outage:
     @property
     def can_recover(self) -> bool:
         """Whether `recover` would find the cluster quorate, the node silent and a guest to move."""
-        is_quorate = self.votes is not None and self.votes.quorate
-        return self.is_down and is_quorate and any(impact.is_recoverable for impact in self.guests)
+        return self.allows_recover and any(impact.is_recoverable for impact in self.guests)
+
+    @property
+    def allows_recover(self) -> bool:
+        return self.is_down and self.votes is not None and self.votes.quorate
 
 
 def assess_outages(facts: ImpactFacts, nodes: Iterable[NodeName], backups: BackupFacts | None = None) -> list[Outage]:
@@ -111,6 +141,7 @@ def _assess(facts: ImpactFacts, node: NodeName, backups: BackupFacts | None, arm
         recovered=() if node in facts.online else tuple(_recovered(facts, node)),
         crowded=assessor.crowded_nodes(),
         unread=facts.unread,
+        reversed_jobs=() if node in facts.online else tuple(find_reversed_jobs(facts, node)),
     )
 
 
@@ -141,4 +172,14 @@ def _recovered(facts: ImpactFacts, node: NodeName) -> Iterator[RecoveredGuest]:
         guest = facts.model.guest(vmid)
         if guest and guest.node != node:
             state = facts.scheduler.status.display_state(guest.sid) or ("started" if guest.runs else "stopped")
-            yield RecoveredGuest(vmid, guest.label, guest.node, state)
+            found = RecoveredGuest(vmid, guest.label, guest.node, state, guest.sid, guest.runs)
+            yield replace(found, replica_nodes=_replicas_elsewhere(facts, guest)) if found.is_down else found
+
+
+def _replicas_elsewhere(facts: ImpactFacts, guest: Guest) -> tuple[NodeName, ...]:
+    """Return the nodes with a replica if HA chose one without. It does not consider replication."""
+    node, storages = NodeName(guest.node), facts.model.storages
+    own = facts.datasets.by_node.get(node)
+    needed = (dataset_of(disk, storages, node) for disk in facts.model.local_disks(guest) if disk.is_attached)
+    holders = tuple(target for target, replica in facts.replicas.get(guest.id, {}).items() if replica.synced_at_s)
+    return () if node in holders or (own and any(name in own.written for name in needed)) else holders

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from bot.cluster.ha.status import ERROR
 from bot.cluster.impact.outage import Outage
-from bot.cluster.impact.verdicts import Verdict
+from bot.cluster.impact.verdicts import GuestImpact, Verdict
 from bot.core.action import Severity
 from bot.core.i18n import Text, join_texts
 
@@ -15,8 +15,7 @@ _LEVELS = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.GOOD)
 
 def severity(outage: Outage) -> Severity:
     counts = outage.counts
-    has_failed = any(guest.state == ERROR for guest in outage.recovered)
-    if outage.loses_quorum or outage.stalled_guests or counts[Verdict.NO_COPY] or has_failed:
+    if outage.loses_quorum or outage.stalled_guests or counts[Verdict.NO_COPY] or outage.unstarted:
         return Severity.BAD
     if not outage.is_member and counts:
         return Severity.BAD
@@ -24,7 +23,8 @@ def severity(outage: Outage) -> Severity:
         return Severity.WARNING
     if any(not loss.is_unknown for loss in outage.storages.values()):
         return Severity.WARNING
-    if any(impact.verdict is Verdict.NO_COPY for impact in outage.guests):
+    is_flawed = any(impact.verdict is Verdict.NO_COPY or impact.caveats for impact in outage.guests)
+    if is_flawed or any(job.will_run for job in outage.reversed_jobs):
         return Severity.WARNING
     is_unknown = bool(outage.unread or outage.votes is None or (outage.ceph and outage.ceph.unknown))
     is_unknown = is_unknown or any(impact.verdict is Verdict.UNKNOWN for impact in outage.guests)
@@ -33,7 +33,7 @@ def severity(outage: Outage) -> Severity:
 
 def rank(outage: Outage) -> tuple[int, ...]:
     """Return a sort key that puts the worst outage first."""
-    is_open = not outage.is_member and bool(outage.counts)
+    is_open = not outage.is_member and bool(outage.counts or outage.unstarted)
     harms = (is_open, outage.loses_quorum, len(outage.stalled_guests), *(outage.counts[one] for one in Verdict))
     return (_LEVELS.index(severity(outage)), *(-harm for harm in harms))
 
@@ -59,11 +59,18 @@ def _cluster_effects(outage: Outage) -> Iterator[Text]:
 def _guest_effects(outage: Outage) -> list[Text]:
     if outage.unread:
         return [GUESTS_UNKNOWN]
-    found = [COUNTS[verdict].format(n=outage.counts[verdict]) for verdict in Verdict if outage.counts[verdict]]
+    texts = [_count_text(impact) for impact in outage.guests if not impact.is_idle]
+    found = [text.format(n=texts.count(text)) for text in {text.en: text for text in texts}.values()]
     if idle := [impact for impact in outage.guests if impact.is_idle]:
         lost = sum(impact.verdict is Verdict.NO_COPY for impact in idle)
         found.append((IDLE_WITHOUT_COPY if lost else IDLE).format(n=len(idle), lost=lost))
     return [*found, *_recoveries(outage)]
+
+
+def _count_text(impact: GuestImpact) -> Text:
+    if impact.surviving:
+        return _SOME_DISKS_LOST
+    return _AFTER_QUORUM if impact.waits_for_quorum else COUNTS[impact.verdict]
 
 
 def _recoveries(outage: Outage) -> Iterator[Text]:
@@ -71,6 +78,8 @@ def _recoveries(outage: Outage) -> Iterator[Text]:
         yield RESTARTED.format(n=running)
     if failed := sum(guest.state == ERROR for guest in outage.recovered):
         yield NOT_RESTARTED.format(n=failed)
+    if pending := len(outage.unstarted) - failed:
+        yield _STILL_STARTING.format(n=pending)
 
 
 def summarize_failure(outage: Outage, *, offers_recover: bool) -> Text:
@@ -78,17 +87,21 @@ def summarize_failure(outage: Outage, *, offers_recover: bool) -> Text:
     down = [impact for impact in outage.guests if not impact.is_idle]
     by_ha, doubtful = outage.counts[Verdict.RESTARTS], outage.counts[Verdict.MAY_FAIL]
     by_command = sum(impact.is_recoverable for impact in down) if offers_recover else 0
-    no_disks = sum(not impact.has_data and not impact.is_unchecked for impact in down)
+    partial, waiting = sum(bool(impact.surviving) for impact in down), sum(one.waits_for_quorum for one in down)
+    no_disks = sum(not impact.has_data and not impact.is_unchecked for impact in down) - partial
     counts = (
         (COUNTS[Verdict.RESTARTS], by_ha),
         (COUNTS[Verdict.MAY_FAIL], doubtful),
         (NEED_RECOVER, by_command),
-        (COUNTS[Verdict.MANUAL], outage.counts[Verdict.MANUAL] - by_command),
+        (_AFTER_QUORUM, waiting),
+        (COUNTS[Verdict.MANUAL], outage.counts[Verdict.MANUAL] - by_command - waiting),
+        (_SOME_DISKS_LOST, partial),
         (NO_DISKS, no_disks),
         (COUNTS[Verdict.UNKNOWN], sum(impact.is_unchecked for impact in down)),
     )
     parts = join_texts([text.format(n=count) for text, count in counts if count], ", ")
     guests = GUESTS_DOWN.format(node=outage.node, n=len(down), parts=parts) if down else NONE_DOWN
+    guests = _DOWN if outage.unstarted and not down else guests
     further = [*_cluster_effects(outage), *_recoveries(outage)]
     return join_texts([guests.format(node=outage.node), *further], "; ")
 
@@ -107,6 +120,10 @@ GUESTS_DOWN = Text("{node} is down with {n} {n:guest|guests}: {parts}")
 NONE_DOWN = Text("{node} is down, with no guest waiting for recovery")
 RESTARTED = Text("HA has restarted {n} {n:guest|guests}")
 NOT_RESTARTED = Text("HA failed to start {n} {n:guest|guests}")
+_STILL_STARTING = Text("HA is still trying to start {n} {n:guest|guests}")
+_SOME_DISKS_LOST = Text("{n} with some disks lost")
+_AFTER_QUORUM = Text("{n} {n:restarts|restart} once quorum is back")
+_DOWN = Text("{node} is down")
 QUORUM_LOST = Text("quorum is lost")
 FENCED = Text("{n} other {n:node fences itself|nodes fence themselves}")
 STORAGES = Text("storage lost: {storages}")

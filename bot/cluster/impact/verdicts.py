@@ -53,6 +53,10 @@ class GuestImpact:
         is_idle: Whether it is a template or known to be stopped.
         is_unchecked: Whether a failed read leaves open where it could start.
         is_recoverable: Whether `recover` has a target for it. It leaves alone whatever HA has not released.
+        caveats: What is wrong with the replica that it would start from.
+        lost: The options of its configuration whose disks are lost, and `surviving` those of the others.
+        is_partly_recoverable: Whether `recover` has a target for it without the lost disks.
+        waits_for_quorum: Whether HA restarts it once the other nodes have quorum.
     """
 
     guest: Guest
@@ -67,6 +71,11 @@ class GuestImpact:
     is_template: bool = False
     is_unchecked: bool = False
     is_recoverable: bool = False
+    caveats: tuple[Text, ...] = ()
+    lost: tuple[str, ...] = ()
+    surviving: tuple[str, ...] = ()
+    is_partly_recoverable: bool = False
+    waits_for_quorum: bool = False
 
     @property
     def rank(self) -> tuple[bool, bool, int, int]:
@@ -80,11 +89,13 @@ class GuestAssessor:
     Attributes:
         keeps_quorum: Whether the other nodes have quorum without it; None if that is unknown.
         backups: None to skip the backups, so that a guest whose disks are lost is `UNKNOWN`.
+        assumes_master: Whether to assume an HA master, which cannot be elected without quorum.
     """
 
     finder: TargetFinder
     keeps_quorum: bool | None
     backups: BackupFacts | None = None
+    assumes_master: bool = field(default=False, kw_only=True)
     _judged: dict[tuple[NodeName, ...], tuple[list[Text], NodeName | None]] = field(
         default_factory=dict, init=False, repr=False, compare=False
     )
@@ -105,9 +116,13 @@ class GuestAssessor:
             self.finder.lost,
             [guest.sid for guest in self._guests],
             frozenset(facts.online),
-            has_master=expects_master(facts.master_problem),
+            has_master=self.assumes_master or expects_master(facts.master_problem),
             quorate=self.keeps_quorum is not False,
         )
+
+    @cached_property
+    def _with_quorum(self) -> GuestAssessor:
+        return replace(self, keeps_quorum=True, assumes_master=True)
 
     def _assess(self, guest: Guest) -> GuestImpact:
         options, recovery = self.finder.options(guest), self._recoveries.get(guest.sid)
@@ -131,26 +146,35 @@ class GuestAssessor:
         if options.is_unknown:
             return impact
         if not options.has_data:
+            is_movable = bool(options.partial) and not self._is_ha(guest)
+            impact = replace(impact, lost=options.lost, surviving=options.surviving, is_partly_recoverable=is_movable)
             return self._from_backup(impact)
         if recovery and recovery.candidates:
             return self._by_ha(impact, options, recovery)
-        return self._by_hand(impact, options, recovery)
+        impact = self._by_hand(impact, options, recovery)
+        if impact.ha is HaOutcome.NO_QUORUM and not is_stopped:
+            later = self._with_quorum._assess(guest)
+            if later.ha is HaOutcome.STARTED:
+                return replace(later, verdict=Verdict.MANUAL, ha=impact.ha, waits_for_quorum=True)
+        return impact
+
+    def _is_ha(self, guest: Guest) -> bool:
+        return guest.is_ha or guest.sid in self.finder.facts.scheduler.status.services
 
     def _from_backup(self, impact: GuestImpact) -> GuestImpact:
         if self.backups is None:
             return impact
-        latest = latest_backup(self.backups, impact.guest.id, lost=self.finder.lost, without=self._lost_storages)
+        latest = latest_backup(self.backups, impact.guest.id, lost=self.finder.lost, without=self.finder.lost_storages)
         reasons = [*impact.reasons]
         if latest.backup and latest.excluded_disks:
             reasons.append(NOT_BACKED_UP.format(disks=", ".join(latest.excluded_disks)))
+        firmware = {disk.key for disk in impact.guest.needs.disks if not disk.holds_data}
+        if (wanted := {*impact.lost} - firmware) and wanted.issubset(latest.excluded_disks):
+            latest = LatestBackup(excluded_disks=latest.excluded_disks)
         if latest.unknown:
             reasons.append((NEWER_BACKUP if latest.backup else BACKUP_UNKNOWN).format(why=latest.unknown))
         verdict = Verdict.BACKUP_ONLY if latest.backup else Verdict.UNKNOWN if latest.unknown else Verdict.NO_COPY
         return replace(impact, verdict=verdict, reasons=tuple(reasons), backup=latest)
-
-    @cached_property
-    def _lost_storages(self) -> frozenset[str]:
-        return frozenset(id_ for id_, loss in self.finder.storage_losses.items() if loss.loses_data)
 
     def _by_hand(self, impact: GuestImpact, options: Options, recovery: HaRecovery | None) -> GuestImpact:
         best = next(iter(options.targets), None)
@@ -160,11 +184,11 @@ class GuestAssessor:
                 _NOT_RECOVERED[recovery.outcome] if recovery.rules or recovery.outcome is not HaOutcome.STUCK else None
             )
             reasons = ((why or NO_HA_NODE).format(rules=", ".join(recovery.rules)), *reasons)
-        is_ha = impact.guest.is_ha or impact.guest.sid in self.finder.facts.scheduler.status.services
         return replace(
             impact,
             verdict=Verdict.MANUAL,
-            is_recoverable=best is not None and not is_ha,
+            is_recoverable=best is not None and not self._is_ha(impact.guest),
+            caveats=best.caveats if best else (),
             reasons=reasons,
             nodes=tuple(target.node for target in options.targets),
             replica_s=best.replica_s if best else options.replica_s,
@@ -186,6 +210,7 @@ class GuestAssessor:
             verdict=Verdict.MAY_FAIL if reasons else Verdict.RESTARTS,
             reasons=reasons,
             nodes=recovery.candidates,
+            caveats=tuple(caveat for target in usable for caveat in target.caveats),
             replica_s=min((one.replica_s for one in usable if one.replica_s is not None), default=options.replica_s),
         )
         if self.keeps_quorum is None:

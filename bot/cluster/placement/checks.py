@@ -14,7 +14,7 @@ from bot.cluster.placement.obstacles import host_obstacle, migration_obstacle
 from bot.core.action import Finding, Severity, Subject, blocker
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.names import NodeName
-from bot.core.overrides import MEMORY, SPACE
+from bot.core.overrides import MEMORY, REPLICATION, SPACE
 
 Move = tuple[Guest, NodeName, NodeName]
 """A guest, the node that it leaves and a node that it may go to."""
@@ -23,7 +23,10 @@ _MAX_DETAILS = 3
 
 
 def check_moves(model: ClusterModel, moves: Sequence[Move], *, skip: Sequence[Text] = ()) -> Iterator[Finding]:
-    """Warn of each kind of risk once, except those in `skip`, and say what could not be checked."""
+    """Warn of each kind of risk once, except those in `skip`, and say what could not be checked.
+
+    A move that would run a disabled replication job is refused unless the requester accepts that.
+    """
     found: dict[str, dict[int, list[str]]] = {}
     texts: dict[str, Text] = {}
     sources: dict[str, set[NodeName]] = {}
@@ -37,7 +40,9 @@ def check_moves(model: ClusterModel, moves: Sequence[Move], *, skip: Sequence[Te
     for code, by_guest in found.items():
         named = ", ".join(f"{labels[id_]} ({_some(details)})" for id_, details in by_guest.items())
         text = texts[code].format(node=", ".join(sorted(sources[code])), guests=named)
-        yield Finding(Severity.WARNING, text, risks.FIXES[code], subject=Subject(guests=tuple(by_guest)))
+        finding = Finding(Severity.WARNING, text, risks.FIXES[code], subject=Subject(guests=tuple(by_guest)))
+        loses_data = code == risks.RUNS_DISABLED_JOB.code
+        yield replace(finding, level=Severity.BAD, blocks=True, override=REPLICATION) if loses_data else finding
     yield from _unchecked(model, moves)
 
 
@@ -131,7 +136,7 @@ def check_return(
 ) -> list[Finding]:
     """Check that guests fit on `node`. One that is there now is taken to leave first, for the nodes in `via`.
 
-    Only a storage that would fill up blocks, since that stops every guest on it. The rest warns: the guests ran here
+    Only a full storage and a disabled replication job block, since they do harm. The rest warns: the guests ran here
     before. Versions are compared only if `versions` is set, since the caller may be about to update `node`.
     """
     guests = tuple(filter(None, map(model.guest, sorted(set(vmids)))))

@@ -5,9 +5,11 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from bot.cluster.ha.balancer import LoadBalancer
+from bot.cluster.host.boot_state import BootState
 from bot.cluster.host.hardware import Interfaces, Processor
 from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.mappings import Mappings
+from bot.cluster.pve.snippets import Snippets
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode, followups_in
 from bot.core.names import NodeName
@@ -23,6 +25,8 @@ class PlacementFacts(FactGroup):
     interfaces: PerNode[Interfaces] = NOT_QUERIED
     mappings: PerNode[Mappings] = NOT_QUERIED
     balancer: PerNode[LoadBalancer] = NOT_QUERIED
+    snippets: PerNode[Snippets] = NOT_QUERIED
+    boots: PerNode[BootState] = NOT_QUERIED
 
 
 def followup_facts(views: ClusterViews, *, guests_of: NodeName | None = None) -> FollowupReads:
@@ -38,6 +42,8 @@ def followup_facts(views: ClusterViews, *, guests_of: NodeName | None = None) ->
         "configs": {reader: GuestConfigs.argv(*nodes) for reader, nodes in folders.items()},
         "processors": dict.fromkeys(ring, Processor.ARGV),
         "interfaces": dict.fromkeys(ring, Interfaces.ARGV),
+        "snippets": dict.fromkeys(ring, Snippets.ARGV),
+        "boots": dict.fromkeys(ring, BootState.ARGV),
         "mappings": {first: Mappings.ARGV},
         "balancer": {first: LoadBalancer.ARGV},
     }

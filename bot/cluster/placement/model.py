@@ -13,7 +13,7 @@ from bot.cluster.placement.guest import Guest
 from bot.cluster.pve.guest_needs import Disk, GuestNeeds
 from bot.cluster.pve.migration import GuestConditions, MoveConditions
 from bot.cluster.pve.migration_settings import MigrationSettings
-from bot.cluster.pve.replication import Replication
+from bot.cluster.pve.replication import Replication, ReplicationJob
 from bot.cluster.pve.resources import QEMU, Resource, Resources
 from bot.cluster.pve.storages import Storage, Storages
 from bot.core.action import NOT_QUERIED, PerNode
@@ -138,6 +138,16 @@ class ClusterModel:
         for job in self.replication.jobs:
             found[job.guest] = found.get(job.guest, frozenset()) | {job.target}
         return found
+
+    def disabled_job(self, guest: Guest, target: NodeName) -> ReplicationJob | None:
+        """Return the disabled replication job that a migration of the guest to `target` would run."""
+        jobs = (job for job in self._disabled_jobs if job.guest == guest.id and job.target_from(guest.node) == target)
+        job = next(jobs, None)
+        return job if job and (self.local_disks(guest) or not guest.is_known) else None
+
+    @cached_property
+    def _disabled_jobs(self) -> tuple[ReplicationJob, ...]:
+        return tuple(job for job in self.replication.jobs if not job.is_enabled)
 
     def is_older(self, node: NodeName, *, than: NodeName) -> bool:
         """Return whether `node` is known to run an older Proxmox VE, to which live migration may fail (qm(1))."""

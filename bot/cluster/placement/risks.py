@@ -1,4 +1,4 @@
-"""What may make a move fail although Proxmox VE allows it. Such targets are avoided, and otherwise warned of."""
+"""What may make a move fail or do harm although Proxmox VE allows it. Such targets are avoided, and otherwise warned of."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from bot.cluster.host.hardware import Processor
 from bot.cluster.placement.guest import Guest
 from bot.cluster.placement.model import ClusterModel
 from bot.cluster.placement.obstacles import too_few_cpus
+from bot.cluster.pve.guest_needs import Disk
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -21,6 +22,12 @@ def find_risks(model: ClusterModel, guest: Guest, source: NodeName, target: Node
     """Yield (warning, detail) for each risk of moving the guest from `source` to `target`."""
     if missing := missing_bridges(model, guest, target):
         yield NO_BRIDGE, f"{target}: {', '.join(missing)}"
+    if missing := missing_snippets(model, guest, target):
+        yield _NO_SNIPPET, f"{target}: {', '.join(missing)}"
+    if shuts_down(model, target):
+        yield _SHUTS_DOWN, target
+    if job := model.disabled_job(guest, target):
+        yield RUNS_DISABLED_JOB, f"{target}: {job.id}"
     here, there = (model.facts.processors.by_node.get(node) for node in (source, target))
     if lacks_cpu_type(model, guest, target):
         yield CANNOT_START, f"{target}: {guest.needs.cpu}"
@@ -48,6 +55,19 @@ def missing_bridges(model: ClusterModel, guest: Guest, target: NodeName) -> list
     return [bridge for bridge in missing if own is None or bridge in own.names]
 
 
+def missing_snippets(model: ClusterModel, guest: Guest, target: NodeName) -> list[str]:
+    """Return the guest's snippets on unshared storage that the target is not known to have."""
+    listed = model.facts.snippets.by_node.get(target)
+    local = (volume for volume in guest.needs.snippets if not model.is_shared(Disk(volume)))
+    return [volume for volume in local if listed is None or volume not in listed.volumes]
+
+
+def shuts_down(model: ClusterModel, node: NodeName) -> bool:
+    """Return whether a shutdown or reboot is scheduled on the node."""
+    boot = model.facts.boots.by_node.get(node)
+    return boot is not None and boot.has_scheduled_shutdown
+
+
 def _depends_on_difference(cpu: str, here: Processor, there: Processor) -> bool:
     if cpu in _HOST_TYPES:
         return not here.matches(there)
@@ -67,7 +87,23 @@ OTHER_CPU = Text(
 OLDER_TARGET = Text(
     "Live migration from {node} to an older Proxmox VE may fail: {guests}", code="evacuate.older-target"
 )
+_NO_SNIPPET = Text(
+    "A hook script or cloud-init file was not found on the target, so these guests may fail to start there: {guests}",
+    code="placement.snippet-missing",
+)
+_SHUTS_DOWN = Text(
+    "A shutdown is scheduled on the target of these guests: {guests}", code="placement.target-shuts-down"
+)
+# A migration runs the job even if it is disabled (qemu-server 9.2.6, QemuMigrate.pm; pve-container 6.1.10, Migrate.pm).
+RUNS_DISABLED_JOB = Text(
+    "Migrating these guests runs a disabled replication job, which overwrites or deletes their disks on the target. "
+    "After a recovery, those may hold the only copy of newer data: {guests}",
+    code="placement.runs-disabled-job",
+)
 FIXES = {
+    _NO_SNIPPET.code: Text("Copy the file to the target, or move it to shared storage"),
+    _SHUTS_DOWN.code: Text("Choose another target, or cancel the shutdown there with shutdown -c"),
+    RUNS_DISABLED_JOB.code: Text("Copy what you need from those disks first, then enable the job: pvesr enable JOB"),
     NO_BRIDGE.code: Text("Create the bridge on the target first, or apply the SDN configuration there"),
     CANNOT_START.code: Text("Choose a CPU type and count that every node supports"),
     OTHER_CPU.code: Text("Shut the VMs down first, or give them a CPU type that every node supports"),

@@ -15,7 +15,8 @@ from bot.core.names import NodeName
 _VOLUME_KEYS = "rootfs|vmstate|(mp|ide|sata|scsi|virtio|efidisk|tpmstate|unused)[0-9]+"
 _DEVICE_KEYS = "ivshmem|amd-sev|intel-tdx|(hostpci|usb|virtiofs|serial|parallel|dev)[0-9]+"
 # Nothing else: a guest's file may hold passwords.
-_PATTERN = rf"^(\[|(lock|memory|hugepages|cpu|cores|sockets|net[0-9]+|{_VOLUME_KEYS}|{_DEVICE_KEYS}):)"
+_OTHER_KEYS = "lock|memory|hugepages|cpu|cores|sockets|meta|hookscript|cicustom|(net|ipconfig)[0-9]+"
+_PATTERN = rf"^(\[|({_OTHER_KEYS}|{_VOLUME_KEYS}|{_DEVICE_KEYS}):)"
 _LINE = re.compile(rf"{NODES_DIR}/[^/]+/(qemu-server|lxc)/(\d{{1,9}})\.conf:(.*)")
 _VOLUME_KEY, _DEVICE_KEY = re.compile(_VOLUME_KEYS), re.compile(_DEVICE_KEYS)
 _MAPPING_TYPES = {"hostpci": "pci", "usb": "usb", "virtiofs": "directory"}
@@ -43,6 +44,7 @@ class Disk:
         is_shared: Whether it is a host path marked as available on every node. A migration ignores that mark on
             the volumes of a storage (QemuMigrate.pm: scan_local_volumes; LXC/Migrate.pm).
         discards: Whether the drive has `discard=on`.
+        key: Its option in the configuration, such as `scsi0`; "" if the API reported it.
     """
 
     volume: str
@@ -54,6 +56,12 @@ class Disk:
     cdrom_snapshots: tuple[str, ...] = ()
     is_shared: bool = False
     discards: bool = False
+    key: str = field(default="", compare=False)
+
+    @property
+    def holds_data(self) -> bool:
+        """Whether the guest keeps files there, unlike in an EFI disk, a TPM state or a saved memory state."""
+        return not (self.is_cdrom or self.is_cloudinit or self.key.startswith(("efidisk", "tpmstate", "vmstate")))
 
     @property
     def storage(self) -> str:
@@ -95,6 +103,9 @@ class GuestNeeds:
         vcpus: A VM's sockets times cores; 0 for a container, whose count is only a limit.
         memory: The configured memory in bytes; 0 if unset.
         pins_memory: Whether huge pages or a PCI device make the VM allocate all of it.
+        snippets: The hook script and custom cloud-init files. A start fails without them.
+        addresses: The static IP addresses of a container, or those that cloud-init gives a VM.
+        created_s: When a VM was created; 0 for a container. A clone or a restore keeps the original's time.
     """
 
     lock: str = ""
@@ -110,6 +121,9 @@ class GuestNeeds:
     vcpus: int = 0
     memory: int = 0
     pins_memory: bool = False
+    snippets: tuple[str, ...] = ()
+    addresses: tuple[str, ...] = ()
+    created_s: int = 0
 
 
 @dataclass(frozen=True)
@@ -149,16 +163,32 @@ def parse_needs(kind: str, lines: Sequence[str]) -> GuestNeeds:
     entries = [*_entries(lines)]
     now = {key: value for section, key, value in entries if not section}
     nics = [_options(value) for key, value in now.items() if re.fullmatch(r"net\d+", key)]
+    disks = _disks(kind, entries)
     needs = GuestNeeds(
         lock=now.get("lock", ""),
-        disks=_disks(kind, entries),
+        disks=disks,
         bridges=tuple(sorted({nic["bridge"] for nic in nics if nic.get("bridge")})),
         has_firewall=any(nic.get("firewall") in _TRUE for nic in nics),
         memory=_number(_main(now.get("memory", ""), "current"), 0) * 1024**2,
+        snippets=_snippets(now, has_cloudinit=any(disk.is_cloudinit and disk.is_attached for disk in disks)),
+        addresses=_addresses(now),
+        created_s=_number(_options(now.get("meta", "")).get("ctime", ""), 0),
     )
     if kind == LXC:
         return _with_container_paths(needs, now)
     return _with_vm_hardware(needs, now, _local_paths((key, value) for _, key, value in entries))
+
+
+def _snippets(now: Mapping[str, str], *, has_cloudinit: bool) -> tuple[str, ...]:
+    """Count `cicustom` only if the VM has a cloud-init image (qemu-server 9.2.6, Cloudinit.pm)."""
+    custom = _options(now.get("cicustom", "")).values() if has_cloudinit else ()
+    return tuple(dict.fromkeys(filter(None, (now.get("hookscript"), *custom))))
+
+
+def _addresses(now: Mapping[str, str]) -> tuple[str, ...]:
+    interfaces = (_options(value) for key, value in now.items() if key.startswith(("net", "ipconfig")))
+    values = (options.get(key, "") for options in interfaces for key in ("ip", "ip6"))
+    return tuple(value.partition("/")[0].lower() for value in values if "/" in value)
 
 
 def _entries(lines: Sequence[str]) -> Iterator[tuple[str, str, str]]:
@@ -178,7 +208,7 @@ def _disks(kind: str, entries: Sequence[tuple[str, str, str]]) -> tuple[Disk, ..
     for section, key, value in entries:
         if not _VOLUME_KEY.fullmatch(key):
             continue
-        new = _disk(value, is_attached=not section and not key.startswith("unused"))
+        new = _disk(key, value, is_attached=not section and not key.startswith("unused"))
         if not (new.storage or (kind == QEMU and new.is_cdrom and new.volume != "none")):
             continue
         disk = disks.setdefault(new.volume, new)
@@ -191,7 +221,7 @@ def _disks(kind: str, entries: Sequence[tuple[str, str, str]]) -> tuple[Disk, ..
     return tuple(disk for disk in disks.values() if not _UNALLOCATED.fullmatch(disk.volume))
 
 
-def _disk(value: str, *, is_attached: bool) -> Disk:
+def _disk(key: str, value: str, *, is_attached: bool) -> Disk:
     options, volume = _options(value), _volume(value)
     size = _SIZE.fullmatch(options.get("size", ""))
     return Disk(
@@ -202,13 +232,14 @@ def _disk(value: str, *, is_attached: bool) -> Disk:
         is_attached=is_attached,
         is_shared=volume.startswith("/") and options.get("shared") in _TRUE,
         discards=options.get("discard") == "on",
+        key=key,
     )
 
 
 def _local_paths(entries: Iterable[tuple[str, str]]) -> tuple[str, ...]:
     """Name the disks and mount points that are host paths and not marked as shared."""
     paths = ((key, value) for key, value in entries if "/" in value and _VOLUME_KEY.fullmatch(key))
-    disks = [(key, _disk(value, is_attached=True)) for key, value in paths]
+    disks = [(key, _disk(key, value, is_attached=True)) for key, value in paths]
     shared = {disk.volume for _, disk in disks if disk.is_shared}
     local = (
         f"{key} ({disk.volume})"

@@ -12,8 +12,10 @@ from bot.cluster.parsing.section_config import ConfigSection, parse_config_outpu
 from bot.cluster.pve.schedule import max_interval_s
 from bot.core.action import CommandResult, ParseError
 from bot.core.names import NodeName
+from bot.core.redact import redact
 
 _ID = re.compile(r"(\d{1,9})-\d{1,9}")
+_MAX_ERROR, _ERROR_HEAD = 200, 70
 DEFAULT_SCHEDULE = "*/15"
 
 
@@ -33,6 +35,15 @@ class ReplicationJob:
     def max_interval_s(self) -> int | None:
         """An upper bound of the time between two scheduled runs, or None if that is unknown."""
         return max_interval_s(self.schedule)
+
+    @property
+    def will_run(self) -> bool:
+        """Whether the scheduler runs it. It runs a job that is marked for removal even if that is disabled."""
+        return self.is_enabled or self.is_being_removed
+
+    def target_from(self, node: str) -> str:
+        """Return its target with the guest on `node`. It reverses if that is its target (ReplicationState.pm: job_status)."""
+        return self.source if self.target == node else self.target
 
 
 @dataclass(frozen=True)
@@ -73,6 +84,13 @@ class JobState:
     fail_count: int = 0
     error: str = ""
     is_running: bool = False
+    last_try_s: int = field(default=0, compare=False)
+
+    @property
+    def short_error(self) -> str:
+        """The error on one line. A long one keeps its end, where Proxmox VE puts the cause after a command line."""
+        text = redact(" ".join(self.error.split()))
+        return text if len(text) <= _MAX_ERROR else f"{text[:_ERROR_HEAD]}…{text[_ERROR_HEAD + 1 - _MAX_ERROR :]}"
 
 
 @dataclass(frozen=True)
@@ -98,6 +116,7 @@ class ReplicationStates:
                     int(state.get("fail_count", 0)),
                     str(state.get("error", "")),
                     "pid" in state,
+                    int(state.get("last_try", 0)),
                 )
                 for guest, jobs in read_json(output.stdout.strip() or "{}").items()
                 for target, state in jobs.items()

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
-from dataclasses import dataclass
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, field
 from typing import Any, ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
@@ -18,6 +18,7 @@ TRANSFER_TYPES = (
 """The tasks that copy guest data, possibly to or from another node."""
 HARMLESS_TYPES = ("vncshell", "vncproxy", "spiceshell", "spiceproxy", "termproxy", "aptupdate")
 """Consoles, and the refresh of the package lists. A reboot may interrupt these."""
+_REPLACING_TYPES = frozenset({"qmcreate", "qmrestore", "qmdestroy", "vzcreate", "vzrestore", "vzdestroy"})
 
 
 @dataclass(frozen=True)
@@ -31,17 +32,24 @@ class Task:
 
 @dataclass(frozen=True)
 class Tasks:
-    """The unfinished tasks. Nodes broadcast each one as it starts (pve-common, RESTEnvironment.pm: fork_worker)."""
+    """The unfinished tasks. Nodes broadcast each one as it starts (pve-common, RESTEnvironment.pm: fork_worker).
+
+    Attributes:
+        replaced_s: When each guest was last created, restored or destroyed, if that is among its node's last 25 tasks.
+    """
 
     ARGV: ClassVar[tuple[str, ...]] = ("pvesh", "get", "/cluster/tasks", "--output-format", "json")
 
     running: tuple[Task, ...] = ()
+    replaced_s: Mapping[int, int] = field(default_factory=dict, compare=False)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        rows = [row for row in _read_rows(output) if "endtime" not in row]
+        listed = _read_rows(output)
+        rows = [row for row in listed if "endtime" not in row]
         try:
-            return cls(tuple(Task(str(row["node"]), str(row["type"]), str(row.get("id") or "")) for row in rows))
+            running = tuple(Task(str(row["node"]), str(row["type"]), str(row.get("id") or "")) for row in rows)
+            return cls(running, _replacement_times(listed))
         except KeyError as error:
             raise ParseError(f"line 1: a task has no {error}") from error
 
@@ -82,6 +90,16 @@ class BackupJobs:
             return cls(tuple(BackupJob(str(r["id"]), str(r["schedule"]), int(r["next-run"]) - now_s) for r in due))
         except (KeyError, TypeError, ValueError, OverflowError) as error:
             raise ParseError(f"line 1: not a list of backup jobs: {error}") from error
+
+
+def _replacement_times(rows: list[dict[str, Any]]) -> dict[int, int]:
+    found: dict[int, int] = {}
+    for row in rows:
+        id_, started_s = str(row.get("id", "")), row.get("starttime")
+        is_done = str(row.get("status", "")).startswith(("OK", "WARNINGS"))
+        if is_done and str(row.get("type")) in _REPLACING_TYPES and id_.isdecimal() and isinstance(started_s, int):
+            found[int(id_)] = max(started_s, found.get(int(id_), 0))
+    return found
 
 
 def _read_rows(output: CommandResult) -> list[dict[str, Any]]:

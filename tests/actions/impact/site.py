@@ -4,6 +4,7 @@ import json
 import time
 from dataclasses import dataclass, field, replace
 
+from bot.cluster.backups.guest_files import BackupOptions
 from bot.cluster.backups.listing import NAME as LISTING
 from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.resources import Resources
@@ -61,7 +62,12 @@ class Site(SimulatedNodes):
             kept = [line for line in text.splitlines() if not line.startswith(replaced)]
             return "\n".join([*kept, *(f"{path}:{line}" for line in lines if path in text)]) + "\n"
 
+        def change_options(text):
+            excluded = [line for line in lines if "backup=" in line or line.startswith("mp")]
+            return text + "".join(f"{path}:{line}\n" for line in excluded)
+
         self.edit(GuestConfigs.argv(), change)
+        self.edit(BackupOptions.ARGV, change_options)
 
     def set_resource(self, id_, **values):
         def change(text):

@@ -5,11 +5,13 @@ import json
 import pytest
 
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
+from bot.cluster.host.versions import Booted
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.replication import Replication, ReplicationStates
 from bot.core.action import Severity
 from tests.actions.listings.recorded import RECORDED, ask, index_lines
 from tests.field.player import play
+from tests.support.recorded_zfs import outputs
 
 NOW = int(RECORDED["at"])
 JOB = "local: 101-0\n\ttarget pve01\n\tsource pve02\n"
@@ -63,3 +65,18 @@ def test_failing_job_shows_its_error():
 def test_no_jobs():
     result = report({}, "").report
     assert (result.level, result.data["jobs"], result.tables) == (Severity.NOTE, [], ())
+
+
+@pytest.mark.parametrize(("uptime_s", "expected"), [(100, "ok"), (1000, "syncing")])
+def test_run_that_began_before_the_boot_is_over(uptime_s, expected):
+    state = json.loads(outputs("stale-pid-after-power-loss", "state.json")["pve01"].stdout)["109"]["local/pve02"]
+    states = json.dumps({"101": {"local/pve01": state | {"last_sync": NOW - 600, "last_try": NOW - 300}}})
+    changes = {Replication: JOB, ReplicationStates: states, Booted: f"{uptime_s}.00 1.00\n6.17.2-1-pve\n"}
+    assert ask("replication", changes).report.data["jobs"][0]["state"] == expected
+
+
+@pytest.mark.parametrize(("last_sync", "advice"), [(0, "pvesr disable 101-0"), (NOW - 600, "should catch up")])
+def test_job_that_may_have_reversed_is_not_encouraged(last_sync, advice):
+    states = json.dumps({"101": {"local/pve01": {"last_sync": last_sync, "fail_count": 1}}})
+    result = ask("replication", {Replication: JOB, ReplicationStates: states})
+    assert advice in result.finding("replication.failing").fix.render("en")

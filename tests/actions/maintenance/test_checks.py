@@ -100,7 +100,8 @@ def test_every_refusal_has_a_test_case(subcommand: str, check: object, seen: dic
     stranger = Args(NodeName("pve09"))
     assert callable(check)
     assert blocking(check(stranger, facts())) == {"maintenance.unknown-node"}
-    assert refusal_codes("maintenance", subcommand) == {*seen, "maintenance.unknown-node"}
+    in_placement_tests = {"placement.runs-disabled-job"}
+    assert refusal_codes("maintenance", subcommand) == {*seen, "maintenance.unknown-node", *in_placement_tests}
 
 
 def test_all_blockers_are_reported_together() -> None:

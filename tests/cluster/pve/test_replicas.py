@@ -60,7 +60,7 @@ CASES = {
     "never synced": (TWO, [], Replica(missing=(DISK0, DISK1))),
     "disk added since": (TWO, [FIRST], Replica(missing=(DISK1,))),
     "interrupted run": (TWO, [FIRST, SECOND, snapshot("vm-100-disk-0", NEW)], Replica(OLD, ahead=(DISK0,))),
-    "no common snapshot": (TWO, [FIRST, snapshot("vm-100-disk-1", NEW)], Replica(missing=(DISK0,))),
+    "no common snapshot": (TWO, [FIRST, snapshot("vm-100-disk-1", NEW)], Replica(OLD, ahead=(DISK1,))),
     "other pool": (ONE, [snapshot("vm-100-disk-0", pool="tank")], Replica(missing=(DISK0,))),
     "another guest's job": (ONE, [snapshot("vm-100-disk-0", job="1000-0")], Replica(missing=(DISK0,))),
     "not a job's name": (ONE, ["rpool/data/vm-100-disk-0@__replicate_mine"], Replica(missing=(DISK0,))),

@@ -232,6 +232,8 @@ def _check_guests(plan: Placement) -> list[Finding]:
     if evac.ha_master_problem and (managed := [guest for guest in evac.leaving if guest.is_ha]):
         blockers.append(replace(evac.ha_master_problem, blocks=True))
         staying += managed
+    if not overrides.accepts(evac.args.accept, overrides.REPLICATION):
+        staying += plan.overwriting
     return [
         *blockers,
         *check_memory(plan),

@@ -21,7 +21,7 @@ from bot.cluster.operations.evacuate.obstacles import (
 )
 from bot.cluster.placement.capacity import Intake
 from bot.cluster.placement.checks import lack_of_space
-from bot.cluster.placement.risks import OLDER_TARGET, find_risks
+from bot.cluster.placement.risks import OLDER_TARGET, RUNS_DISABLED_JOB, find_risks
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -72,6 +72,12 @@ class Placement:
             guest.id: ha.candidates(guest.sid, others) if self._ha_chooses(guest) else (target,)
             for guest, target in self.moves
         }
+
+    @property
+    def overwriting(self) -> tuple[Guest, ...]:
+        """The guests whose migration may run a disabled replication job."""
+        model, nodes = self.evac.model, self.destinations
+        return tuple(guest for guest, _ in self.moves if any(model.disabled_job(guest, to) for to in nodes[guest.id]))
 
     def arriving(self, target: NodeName) -> tuple[Guest, ...]:
         return tuple(self._by_target.get(target, ()))
@@ -157,6 +163,7 @@ class Placement:
         risks = {text.code for guest in group for text, _ in find_risks(evac.model, guest, evac.node, target)}
         return (
             -sum(ha_priority(evac, guest, target) for guest in group),
+            RUNS_DISABLED_JOB.code in risks,
             intake.expected_memory > intake.free_memory,
             len(risks - {OLDER_TARGET.code}),
             is_tight,

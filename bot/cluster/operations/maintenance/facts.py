@@ -26,6 +26,7 @@ from bot.cluster.pveceph import shutdown
 from bot.cluster.pveceph.health import CephStatus
 from bot.core.action import NOT_QUERIED, ApprovedPreconditions, FollowupReads, PerNode
 from bot.core.names import NodeName, Number
+from bot.core.overrides import AcceptedRisks
 
 ONLINE, MAINTENANCE = "online", "maintenance"
 # HA only moves services in these states (Manager.pm, next_state_started).
@@ -42,6 +43,7 @@ class Args:
 
     node: NodeName
     minutes: Number | None = field(default=None, kw_only=True)
+    accept: AcceptedRisks | None = field(default=None, kw_only=True)
 
 
 @dataclass(frozen=True)

@@ -22,6 +22,7 @@ from bot.cluster.quorum.votes import as_votes, votes_without
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.overrides import REPLICATION
 
 _GIB = 1024**3
 _MAX_LISTED = 12  # longer lists are truncated
@@ -236,10 +237,11 @@ def _placement_findings(room: MigrationForecast) -> Iterator[Finding]:
 
 
 def return_warnings(node: NodeName, facts: Facts, sids: Iterable[str]) -> Iterator[Finding]:
-    """Warn of services that may not fit on `node`. A refusal would leave no way out of maintenance."""
+    """Warn of services that may not fit on `node`, and refuse only a return that would overwrite data there."""
     ids = [guest.id for sid in sids if (guest := facts.guest_of(sid))]
     for finding in (*fit.check_return(facts.model, node, ids, versions=True), *fit.check_balancer(facts.model)):
-        yield Finding(Severity.WARNING, finding.text, finding.fix) if finding.blocks else finding
+        is_estimate = finding.blocks and finding.override != REPLICATION
+        yield Finding(Severity.WARNING, finding.text, finding.fix) if is_estimate else finding
 
 
 def down_services(before: Facts, after: Facts, sids: Iterable[str]) -> list[str]:

@@ -35,6 +35,8 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
             return ProcessOutput(_CPUINFO)
         case Interfaces.ARGV:
             return ProcessOutput("eno1\nlo\nvmbr0\n")
+        case ("sh", "-c", _, "snippets"):
+            return ProcessOutput()
         case LoadBalancer.ARGV:
             return ProcessOutput("", f"grep: {argv[-1]}: No such file or directory\n", 2)
     return None

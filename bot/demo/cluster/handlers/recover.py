@@ -77,6 +77,18 @@ def _move(invocation: Invocation) -> Program:
     return _rename(source, PurePosixPath(target).parts[-3], note, pending)
 
 
+def _move_without_disks(invocation: Invocation) -> Program:
+    """Leave the config as it is, since a simulated guest has only one disk."""
+    source, target, note, home, _volumes = invocation.words
+
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        digest = sha256(guest_config(state, node, int(PurePosixPath(source).stem)).encode()).hexdigest()
+        (stage,) = _rename(source, PurePosixPath(target).parts[-3], note, home and f"{home} {digest}").stages
+        return stage.effect(state, node, clock)
+
+    return single_stage(effect)
+
+
 def _start(invocation: Invocation) -> Program:
     _tool, id_, note, _pending, _up_s, unlock = invocation.words
 
@@ -92,6 +104,7 @@ def _start(invocation: Invocation) -> Program:
 
 SCRIPTS: Scripts = {
     scripts.MOVE_NAME: _move,
+    scripts.DETACH_NAME: _move_without_disks,
     scripts.START_NAME: _start,
     scripts.ABANDON_NAME: lambda invocation: _rename(invocation.words[0], ""),
 }

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+from bot.cluster.pve.datasets import ZfsDatasets
 from bot.cluster.pve.replicas import ReplicaSnapshots
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.program import ProcessOutput
@@ -14,8 +15,12 @@ _INTERVAL_S = 15 * 60
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
-    if argv != ReplicaSnapshots.ARGV:
-        return None
+    if argv == ZfsDatasets.ARGV:
+        return ProcessOutput("".join(sorted({f"{line.partition('@')[0]}\t0\n" for line in _snapshots(host)})))
+    return ProcessOutput("".join(_snapshots(host))) if argv == ReplicaSnapshots.ARGV else None
+
+
+def _snapshots(host: HostContext) -> list[str]:
     jobs = dict(host.now.pve_of(host.node).files).get("replication.cfg", "")
     lost = dict(host.now.lost)
     lines = []
@@ -25,7 +30,7 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
             until_s = int(min(lost.get(node, host.clock) for node in ends))
             dataset = guest.volume.replace(":", "/")  # the demo's pool has the name of its storage
             lines.append(f"{dataset}@__replicate_{job}_{until_s - until_s % _INTERVAL_S}__\n")
-    return ProcessOutput("".join(sorted(lines)))
+    return sorted(lines)
 
 
 HANDLER = ReadHandler(_answer)

@@ -222,6 +222,8 @@ class Drain:
         yield from (finding for finding in way_back if finding.blocks or not self._blocks(refused))
         if not any(text.code in _PREVENT_SHUTDOWN for text, _, _ in stuck):
             staying = [guest for _, guest, _ in stuck if self._blocks(refused)] if evac.targets else [*evac.guests]
+            if not overrides.accepts(self.args.accept, overrides.REPLICATION):
+                staying += self._placement.overwriting
             yield from self._suggest_shutdown(self._with_unreturnable(staying))
 
     def check_way_back(self, guests: Iterable[int] | None = None) -> list[Finding]:

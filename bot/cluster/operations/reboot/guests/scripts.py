@@ -43,6 +43,9 @@ done
 state=stopped
 """
 
+OWN_SCOPE = "${INVOCATION_ID:+systemd-run --scope --quiet --collect}"
+"""A prefix for commands that start a guest. systemd ends all processes of a step's unit with the step, including those
+of a hook script and a container's DHCP client (pve-container 6.1.10, LXC.pm: manage_dhclient)."""
 START_COMMAND = '"$tool" start "$id"'
 # With onboot, the node may be starting the guest at this moment, which makes a second start fail.
 _START = f"""{_STATUS}
@@ -60,7 +63,7 @@ start() {{
 # $4 is set if a later step tries again: the guest's storage may be served by a guest that has not started yet.
 START = f"""set -eu
 tool=$1 id=$2 up_s=${{3:-0}} is_retried=${{4:-}}
-{_START.replace("@START@", START_COMMAND)}
+{_START.replace("@START@", f"{OWN_SCOPE} {START_COMMAND}")}
 start || [ -n "$is_retried" ]
 """
 
@@ -70,7 +73,7 @@ stopped=$stopped$(printf '%s\n' "$cts" | awk 'NR > 1 && $2 == "stopped" { printf
 failed="""
 # Each argument is TOOL:VMID:DELAY. Guests on other nodes are left alone, and a failure does not hold up the others.
 START_ALL = f"""set -eu
-{_START.replace("@START@", 'case $tool in qm) qm start "$id" ;; *) pct start "$id" ;; esac')}
+{_START.replace("@START@", f'case $tool in qm) {OWN_SCOPE} qm start "$id" ;; *) {OWN_SCOPE} pct start "$id" ;; esac')}
 vms=$(qm list)
 cts=$(pct list)
 {_STOPPED}

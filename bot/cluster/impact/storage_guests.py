@@ -1,0 +1,34 @@
+"""The guests that serve a storage of their own cluster, such as a NAS or Proxmox Backup Server."""
+
+from __future__ import annotations
+
+import re
+
+from bot.cluster.impact.facts import ImpactFacts
+from bot.cluster.placement.guest import Guest
+from bot.core.names import NodeName
+
+_HOST = re.compile(r"\[(.+)\](?::\d+)?|([^:]+):\d+|(.+)")
+_ADDRESS = re.compile(r"[\d.]+|.*:.*")
+
+
+def find_serving_guests(facts: ImpactFacts, node: NodeName) -> dict[str, Guest]:
+    """Return, by storage ID, the guest of `node` that has the address or the name of the storage's server."""
+    storages = {id_: storage for id_, storage in facts.model.storages.by_id.items() if not storage.is_disabled}
+    servers = {id_: _host(one.options.get("server") or one.options.get("portal", "")) for id_, one in storages.items()}
+    guests = facts.guests_on(node) if any(servers.values()) else ()
+    found = {id_: guest for id_, host in servers.items() if host for guest in guests if _is_host(guest, host)}
+    bases = {id_: storage.options.get("base", "").partition(":")[0] for id_, storage in storages.items()}
+    return found | {id_: found[base] for id_, base in bases.items() if base in found}  # LVM on an iSCSI volume
+
+
+def _host(value: str) -> str:
+    match = _HOST.fullmatch(value)
+    return match[match.lastindex or 0].lower() if match else ""
+
+
+def _is_host(guest: Guest, host: str) -> bool:
+    if _ADDRESS.fullmatch(host):
+        return host in guest.needs.addresses
+    name = guest.resource.name.lower() if guest.resource else ""
+    return bool(name) and (name == host or name == host.partition(".")[0] or name.partition(".")[0] == host)
