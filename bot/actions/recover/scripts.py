@@ -2,20 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from shlex import join, quote
-
-from bot.cluster.changes import guards
-from bot.cluster.changes.absence import PING, PORTS
+from bot.cluster.changes import absence, guards
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import Ha
 from bot.cluster.operations.reboot.guests.scripts import OWN_SCOPE
 from bot.cluster.placement.guest import Guest
 from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.resources import QEMU
-from bot.cluster.quorum.quorumtool import QuorumView
 from bot.core.i18n import Text
-from bot.core.names import NodeName
 from bot.core.preconditions import precondition
 
 MOVE_NAME, START_NAME, ABANDON_NAME = "recover-config", "start-recovered-guest", "abandon-guest"
@@ -70,16 +64,8 @@ echo "pve-cluster-bot: guest $id is running"
 sleep "$up_s"
 """
 
-# A refused connection proves that a host is there, like an accepted one.
-CONNECT = """timeout 2 bash -c ': <>"/dev/tcp/$0/$1"' "$0" "$1" 2>&1 && echo connected"""
-_SILENCE = f"""command -v ping >/dev/null || {{ echo 'there is no ping here' >&2; exit 1; }}
-heard=$(for address in @ADDRESSES@; do
-  {{ ! {PING} "$address" >/dev/null 2>&1 || echo "$address answers ping"; }} &
-  for port in {" ".join(map(str, PORTS))}; do
-    {{ ! bash -c {quote(CONNECT)} "$address" "$port" | grep -Eq 'connected$|refused' || echo "$address answers on port $port"; }} &
-  done
-done; wait)
-[ -z "$heard" ] || {{ echo "$heard" >&2; exit 1; }}"""
+CONNECT, SILENT = absence.CONNECT, absence.SILENT
+require_silence, require_same_ring = absence.require_silence, absence.require_same_ring
 
 
 def tool(guest: Guest) -> str:
@@ -88,21 +74,6 @@ def tool(guest: Guest) -> str:
 
 def config_path(guest: Guest, node: str) -> str:
     return f"{NODES_DIR}/{node}/{'qemu-server' if guest.kind == QEMU else 'lxc'}/{guest.id}.conf"
-
-
-def require_silence(node: NodeName, node_id: int | None, addresses: Sequence[str]) -> str:
-    """Require that the node has no corosync link to this one, and answers no probe."""
-    lines = [_SILENCE.replace("@ADDRESSES@", join(addresses))] if addresses else []
-    if node_id is not None:
-        link = f"corosync-cfgtool -n | grep -q '^nodeid: {node_id} reachable'"
-        lines.append(f"! {link} || {{ echo '{node} has a corosync link' >&2; exit 1; }}")
-    return precondition(SILENT.format(node=node), *lines)
-
-
-def require_same_ring(view: QuorumView) -> tuple[str, ...]:
-    """Require the approved membership. Its ring ID also reveals a node that returned and left again."""
-    ring = """printf '%s\\n' "$said" | sed -n 's/^Ring ID: *//p'"""
-    return *guards.require_ring(view), guards.require_output("ring ID", ring, view.ring, guards.MEMBERS)
 
 
 def require_config(guest: Guest, node: str, digest: str) -> str:
@@ -136,7 +107,6 @@ def require_no_ha(guest: Guest) -> str:
     )
 
 
-SILENT = Text("{node} answers no probe")
 UNCHANGED = Text("the config of {id} is unchanged")
 ALL_UNCHANGED = Text("each guest's config is unchanged")
 NOT_HA = Text("HA does not manage {id}")

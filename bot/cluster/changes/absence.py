@@ -1,4 +1,4 @@
-"""The evidence that a node is off: the membership, and probes by the bot and by every member."""
+"""The evidence that a node is off: the membership, probes by the bot and by every member, and guards that repeat them."""
 
 from __future__ import annotations
 
@@ -6,11 +6,15 @@ import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from functools import cached_property
+from shlex import join, quote
 from typing import Generic, Protocol, TypeVar
 
+from bot.cluster.changes import guards
 from bot.cluster.conf.model import CorosyncConf, is_ip
 from bot.cluster.host.reachability import Paths, Ping, Port, PortState
+from bot.cluster.links.state import LinkStats
 from bot.cluster.parsing.results import exclude_nodes
+from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.key_lists import KeyLists
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
@@ -18,10 +22,24 @@ from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import FollowupReads, PerNode
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.preconditions import precondition
 
 PORTS = (22, 8006)
 PING = "ping -n -q -c 2 -i 0.3 -W 1"
 _HOST = re.compile(r"[A-Za-z0-9][A-Za-z0-9.-]*")  # no leading dash, which ping would parse as an option
+# Errors that only a running SSH server causes.
+_SSH_ANSWERS = ("ssh.host-key-", "ssh.login-refused", "ssh.sudo-refused", "ssh.second-factor", "ssh.publickey-disabled")
+
+# A refused connection proves that a host is there, like an accepted one.
+CONNECT = """timeout 2 bash -c ': <>"/dev/tcp/$0/$1"' "$0" "$1" 2>&1 && echo connected"""
+_SILENCE = f"""command -v ping >/dev/null || {{ echo 'there is no ping here' >&2; exit 1; }}
+heard=$(for address in @ADDRESSES@; do
+  {{ ! {PING} "$address" >/dev/null 2>&1 || echo "$address answers ping"; }} &
+  for port in {" ".join(map(str, PORTS))}; do
+    {{ ! bash -c {quote(CONNECT)} "$address" "$port" | grep -Eq 'connected$|refused' || echo "$address answers on port $port"; }} &
+  done
+done; wait)
+[ -z "$heard" ] || {{ echo "$heard" >&2; exit 1; }}"""
 
 
 class AbsenceFacts(Protocol):
@@ -139,6 +157,27 @@ class Absence(Generic[F_co]):
                     found.setdefault(address, (member, _answered_probes(paths, address)))
         return found
 
+    def signs_of_life(self, api: PerNode[ApiStatus], link_stats: PerNode[LinkStats]) -> list[Text]:
+        """Describe every answer that the bot or a member got from the node."""
+        node, facts, id_ = self.node, self.facts, self.views.ids.get(self.node)
+        error = facts.quorum.errors.get(node)
+        has_output = any(node in read.by_node for read in (facts.quorum, facts.members, facts.conf, facts.keys))
+        linked = [
+            member
+            for member, stats in link_stats.by_node.items()
+            if member != node and any(peer == id_ and link.connected for (peer, _), link in (stats.links or {}).items())
+        ]
+        return [
+            *([_OVER_SSH] if has_output or (error and error.code.startswith(_SSH_ANSWERS)) else []),
+            *([_OVER_API] if node in api.by_node else []),
+            *([_OVER_COROSYNC.format(members=", ".join(linked))] if linked else []),
+            *(
+                _TO_MEMBER.format(address=address, ways=", ".join(ways), member=member)
+                for address, (member, ways) in self.responding_addresses.items()
+                if address in self.addresses  # the same probes may cover other nodes
+            ),
+        ]
+
     @property
     def probe_errors(self) -> dict[NodeName, Text]:
         """Why a member could not probe every address."""
@@ -161,6 +200,21 @@ def address_probes(members: Iterable[NodeName], addresses: Sequence[str]) -> Fol
     return {"paths": dict.fromkeys(members, Paths.argv(pings, ports))} if pings else {}
 
 
+def require_silence(node: NodeName, node_id: int | None, addresses: Sequence[str]) -> str:
+    """Require that the node has no corosync link to this one, and answers no probe."""
+    lines = [_SILENCE.replace("@ADDRESSES@", join(addresses))] if addresses else []
+    if node_id is not None:
+        link = f"corosync-cfgtool -n | grep -q '^nodeid: {node_id} reachable'"
+        lines.append(f"! {link} || {{ echo '{node} has a corosync link' >&2; exit 1; }}")
+    return precondition(SILENT.format(node=node), *lines)
+
+
+def require_same_ring(view: QuorumView) -> tuple[str, ...]:
+    """Require the approved membership. Its ring ID also reveals a node that returned and left again."""
+    ring = """printf '%s\\n' "$said" | sed -n 's/^Ring ID: *//p'"""
+    return *guards.require_ring(view), guards.require_output("ring ID", ring, view.ring, guards.MEMBERS)
+
+
 def _answered_probes(paths: Paths, address: str) -> tuple[str, ...]:
     pings = ["ping" for ping, echo in paths.echoes.items() if ping.address == address and echo.received]
     ports = [
@@ -174,3 +228,7 @@ def _answered_probes(paths: Paths, address: str) -> tuple[str, ...]:
 NO_PING = Text("ping is not installed")
 UNRESOLVED = Text("cannot resolve {names}; add it to /etc/hosts or DNS")
 NO_ADDRESS = Text("no known address")
+SILENT = Text("{node} answers no probe")
+_OVER_SSH, _OVER_API = Text("the bot's SSH"), Text("the API on port 8006")
+_OVER_COROSYNC = Text("a corosync link to {members}")
+_TO_MEMBER = Text("{address} ({ways}), probed from {member}")
