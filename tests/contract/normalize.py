@@ -48,6 +48,7 @@ from bot.cluster.packages.repositories import Repositories, SourceOrigins
 from bot.cluster.packages.space import PackageSpace, UpgradeSize
 from bot.cluster.packages.transaction import PendingUpgrade
 from bot.cluster.pve.guest_index import GuestIndex
+from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.cluster.pve.key_lists import KeyLists
 from bot.cluster.pve.node_dirs import NodeFiles
 from bot.cluster.pve.node_metrics import FullMetrics, NodeMetrics
@@ -338,6 +339,7 @@ NORMALIZERS: Mapping[Any, Callable[[Any], Plain]] = {
     RestartableDaemons: lambda fact: {
         unit: fact.by_name[unit].active for unit in ("pvedaemon", "pveproxy", "pvestatd")
     },
+    GuestProcesses: _answered,
     GuestIndex: lambda fact: {str(id_): [guest.kind, guest.node] for id_, guest in fact.by_id.items()},
     FullMetrics: lambda fact: bool(fact.updated_s),
     ReplicaSnapshots: lambda fact: to_plain(fact.by_dataset),

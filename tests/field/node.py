@@ -213,7 +213,15 @@ class Node:
 
     def do_sh(self, args):
         """No case has Ceph."""
+        if args[2:] == ["guest-processes"]:
+            return _ok(self.state.get("processes", self._published_processes()))
         return _ok("") if args[2:] == ["ceph-status"] else self.do_bash(args)
+
+    def _published_processes(self):
+        """A node runs the guests that it publishes as running, unless the state lists its `processes`."""
+        guests = re.findall(r'"(\d+)": { ?"node": "([^"]+)", "type": "(\w+)"', self.files.get("/etc/pve/.vmlist", ""))
+        running = re.findall(r"-vm[^/\n]*/(\d+):\d*:[^:]*:(?!stopped)", self.files.get("/etc/pve/.rrd", ""))
+        return "".join(f"{kind} {id_}\n" for id_, node, kind in guests if node == self.name and id_ in running)
 
     def _probe(self, kind, target, size):
         reachable = (self._resolve(target) or target) in self.state["ping"]

@@ -8,7 +8,7 @@ from contextlib import AbstractContextManager, contextmanager
 from bot.actions.ha import arm, disarm, remove, reporting
 from bot.approvals.request import State
 from tests.lab.certs_cases import stub_tool
-from tests.lab.corosync_cases import without_corosync
+from tests.lab.corosync_cases import wait_settled, without_corosync
 from tests.lab.lab import Lab
 from tests.lab.maintenance_cases import (
     FIRST,
@@ -53,6 +53,32 @@ exec /usr/bin/cat "$@\""""
         yield
 
 
+@contextmanager
+def disarmed_and_cut_off(lab: Lab) -> Iterator[None]:
+    """Disarm HA, then stop corosync on the node that has the resources."""
+    with disarmed(lab), without_corosync(lab, THIRD):
+        yield
+
+
+@contextmanager
+def disarmed_and_off(lab: Lab) -> Iterator[None]:
+    """Disarm HA, then cut the power of the node that has the resources."""
+    with disarmed(lab):
+        lab.kill(THIRD)
+        try:
+            lab.wait_members(2, [FIRST, SECOND])
+            yield
+        finally:
+            lab.start(THIRD)
+            wait_settled(lab)
+
+
+@contextmanager
+def off_and_no_ping(lab: Lab) -> Iterator[None]:
+    with disarmed_and_off(lab), stub_tool(SECOND, "ping", "exit 127")(lab):
+        yield
+
+
 def a_template(lab: Lab) -> AbstractContextManager[object]:
     return pve_file(lab, FIRST, f"nodes/{THIRD}/qemu-server/301.conf", "name: base\ntemplate: 1\n")
 
@@ -76,6 +102,8 @@ REFUSALS: Mapping[str, Refusal] = {
     "ha.nothing-to-disarm": Refusal(DISARM, no_resources),
     "ha.already-disarmed": Refusal(DISARM, disarmed),
     "ha.not-disarmed": Refusal(ARM),
+    "ha.missing-node-answers": Refusal(ARM, disarmed_and_cut_off),
+    "ha.probe-failed": Refusal(ARM, off_and_no_ping),
 }
 
 

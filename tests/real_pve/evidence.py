@@ -165,6 +165,7 @@ EVIDENCE = {
     "GuestFile": qemu_server("src/PVE/QemuServer.pm"),
     "GuestIndex": qemu_server("src/PVE/QemuServer.pm"),
     "GuestProcess": qemu_server("src/PVE/QemuServer/Helpers.pm"),
+    "GuestProcesses": qemu_server("src/PVE/QemuServer/Helpers.pm"),
     "GuestState": qemu_server("src/PVE/CLI/qm.pm"),
     "Guests": HEALTHY,
     "Ha": HEALTHY,

@@ -94,6 +94,7 @@ NOT_APPLICABLE = {
         "evacuate.local-snapshots",
         "evacuate.preconditions-unknown",
         "ha.master-offline",
+        "ha.master-starting",
         "ha.recovery-blocked",
         "ha.service-fence",
         "ha.service-node-offline",

@@ -22,7 +22,7 @@ Diagnostic = Callable[[Facts], Iterable[Finding]]
 ALL_CHECKS: tuple[Diagnostic, ...] = tuple(check.run for check in registry.DIAGNOSE)
 _SCOPES = {
     "all": registry.DIAGNOSE,
-    "quorum": registry.select("corosync", "links", "quorum", "corosync-log"),
+    "quorum": registry.select("corosync", "links", "quorum", "guest-copies", "corosync-log"),
     "corosync": registry.select("corosync", "links", "names", "clocks", "nodes", "host-keys", "ha", "corosync-log"),
     "certs": registry.select("certificates"),
 }

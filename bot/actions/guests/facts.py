@@ -7,12 +7,15 @@ from dataclasses import KW_ONLY, dataclass, replace
 from functools import cached_property
 
 from bot.cluster.backups.jobs import PoolMembers
+from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.health import facts as health
+from bot.cluster.health.coverage import NO_ANSWERS
 from bot.cluster.health.listing import ListingFacts
 from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
 from bot.cluster.pve.guest_needs import GuestConfigs
+from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.cluster.pve.guest_selector import GuestSelector, guest_type
 from bot.cluster.pve.replication import Replication
 from bot.cluster.pve.usage import ClusterUsage, GuestStatus
@@ -67,7 +70,7 @@ class ListedGuest:
 
 @dataclass(frozen=True)
 class Facts(ListingFacts):
-    """All of these are read on the sources only. `configs` and `replication` are read only to show one guest."""
+    """The files of /etc/pve are read on the sources only. `configs` and `replication` are read only to show one guest."""
 
     index: PerNode[GuestIndex] = NOT_QUERIED
     pools: PerNode[PoolMembers] = NOT_QUERIED
@@ -77,10 +80,23 @@ class Facts(ListingFacts):
     rules: PerNode[HaRules] = NOT_QUERIED
     configs: PerNode[GuestConfigs] = NOT_QUERIED
     replication: PerNode[Replication] = NOT_QUERIED
+    pmxcfs: PerNode[PmxcfsLog] = NO_ANSWERS
+    processes: PerNode[GuestProcesses] = NO_ANSWERS
+    processes_again: PerNode[GuestProcesses] = NOT_QUERIED
 
     @cached_property
     def health(self) -> health.Facts:
-        return replace(self.base, ha=self.ha, lrm=self.lrm, resources=self.resources, rules=self.rules)
+        return replace(
+            self.base,
+            ha=self.ha,
+            lrm=self.lrm,
+            resources=self.resources,
+            rules=self.rules,
+            pmxcfs=self.pmxcfs,
+            processes=self.processes,
+            processes_again=self.processes_again,
+            guest_index=PerNode({node: own for node, own in self.index.by_node.items() if node == self.member}, {}),
+        )
 
     def has_list(self, source: NodeName) -> bool:
         metrics = self.base.metrics.by_node.get(source)
@@ -129,6 +145,7 @@ def followup_reads(args: GuestsArgs, facts: Facts) -> FollowupReads:
         resources=HaResources.ARGV,
         rules=HaRules.ARGV,
     )
+    reads = {**reads, "processes_again": dict.fromkeys(facts.processes.by_node, GuestProcesses.ARGV)}
     if args.guest is None:
         return reads
     members = facts.base.views.ids

@@ -16,7 +16,8 @@ from bot.core.action import Cell, Finding, Json, Report, Severity
 from bot.core.i18n import Text, UserError, join_texts
 from bot.core.names import truncate
 
-_CHECKS = registry.select("ha", "guests")
+_CHECKS = registry.select("ha", "guests", "guest-copies")
+_ABOUT_ALL_RESOURCES = ("ha.master-", "diagnose.ha-disarmed")
 
 
 def report(args: GuestsArgs, facts: Facts, _after: Facts) -> Report:
@@ -77,7 +78,7 @@ def _find_problems(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]
         # A standalone host has VMIDs of its own.
         is_elsewhere = not others.isdisjoint(finding.subject.nodes)
         is_listed = not is_elsewhere and not vmids.isdisjoint(finding.subject.guests)
-        if is_listed or (uses_ha and finding.code.startswith("ha.master-")):
+        if is_listed or (uses_ha and finding.code.startswith(_ABOUT_ALL_RESOURCES)):
             yield finding
     yield from facts.check_sources({*nodes, *filter(None, [args.node])})
     yield from facts.check_reads(

@@ -8,9 +8,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TypeAlias, TypeVar
 
-from bot.actions.ha import add, arm, disarm, remove, reporting, set_state, status, steps
+from bot.actions.ha import add, arm, disarm, missing_nodes, remove, reporting, set_state, status, steps
 from bot.actions.ha.facts import (
     AddArgs,
+    ArmFacts,
     DisarmArgs,
     Facts,
     RemoveArgs,
@@ -116,14 +117,16 @@ ARM = Subcommand(
     name="arm",
     summary=Text("Resume HA fencing and recovery"),
     args=NoArgs,
-    facts=Facts,
+    facts=ArmFacts,
+    followup_reads=missing_nodes.followup_probes,
     report=arm.report,
     change=Change(
         summary=arm.summarize,
         check=arm.check,
         plan=arm.plan,
-        preconditions=steps.crm_preconditions,
+        preconditions=arm.preconditions,
         undo=arm.describe_undo,
+        statement=missing_nodes.statement,
         votes=steps.predict_votes,
         settle_s=reporting.SETTLE_S,
         failure_report=_failure_report(arm.report),
@@ -138,7 +141,8 @@ HELP = Text(
     "`remove` does not stop the guest. From pve-ha-manager 5.0.7, it also removes it from HA rules. The bot "
     "waits up to 3 minutes for HA to apply a change.\n"
     "`disarm` releases all watchdogs until `arm` (pve-ha-manager 5.1.3 or later), and the bot sends "
-    "reminders. Mode `freeze` holds resources in their state; `ignore` allows manual starts and stops."
+    "reminders. Mode `freeze` holds resources in their state, and a node that powers off kills its HA guests; "
+    "`ignore` allows manual starts and stops. `arm` needs every node with HA resources to be a member or powered off."
 )
 ACTION = Action(
     name="ha",

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.actions.ha import messages, steps
+from bot.actions.ha import messages, missing_nodes, steps
 from bot.actions.ha.checks import NOT_DISARMED, check_disarm_supported, check_prerequisites, failure_count
 from bot.actions.ha.facts import Facts
 from bot.actions.ha.reporting import build_report
 from bot.cluster.ha import checks
 from bot.cluster.ha.status import Ha
 from bot.cluster.quorum.votes import as_votes
-from bot.core.action import Finding, NoArgs, Report, Severity, Step, blocker
+from bot.core.action import Finding, Json, NoArgs, Report, Severity, Step, blocker
 from bot.core.i18n import Text
 
 
@@ -20,7 +20,17 @@ def summarize(_args: NoArgs, facts: Facts) -> Text:
 
 
 def plan(_args: NoArgs, facts: Facts) -> tuple[Step, ...]:
-    return (steps.crm_step(facts, ARM, "arm-ha"),)
+    still_off = missing_nodes.guard_lines(facts, steps.require_executor(facts))
+    return (steps.crm_step(facts, ARM, "arm-ha", also_require=still_off),)
+
+
+def preconditions(args: NoArgs, facts: Facts) -> dict[str, Json]:
+    """Bind the statement to the missing nodes' resources, and to the ring ID, which changes if a node returns briefly."""
+    common = steps.crm_preconditions(args, facts)
+    missing: dict[str, Json] = {node.name: [*node.sids] for node in missing_nodes.find(facts)}
+    if not missing:
+        return common
+    return common | {"missing_nodes": missing, "ring_id": facts.view(steps.require_executor(facts)).ring}
 
 
 def describe_undo(_args: NoArgs, _facts: Facts) -> Text:
@@ -41,7 +51,8 @@ def check(_args: NoArgs, facts: Facts) -> list[Finding]:
         return bad
     is_disarmed = facts.state is not None and bool(facts.state.disarm)
     bad = [*facts.require_master(), *check_disarm_supported(facts), *([] if is_disarmed else [blocker(NOT_DISARMED)])]
-    return bad or [*describe_impact(facts)]
+    found = bad or [*missing_nodes.check(facts)]
+    return [finding for finding in found if finding.blocks] or [*found, *describe_impact(facts)]
 
 
 def report(_args: NoArgs, _before: Facts, after: Facts) -> Report:

@@ -44,7 +44,7 @@ def remind(_args: DisarmArgs, facts: Facts) -> Report | None:
         raise UserError(messages.STATE_UNKNOWN)
     if not facts.state.disarm:
         return None
-    found = Finding(Severity.WARNING, NO_RECOVERY, command="ha arm")
+    found = checks.suggest_arming(Finding(Severity.WARNING, NO_RECOVERY), facts.views, facts.state)
     return Report(
         Severity.WARNING,
         STILL_DISARMED.format(state=facts.state.disarm),
@@ -61,6 +61,9 @@ def describe_impact(args: DisarmArgs, facts: Facts) -> Iterator[Finding]:
         sid for sid, (_, state) in (facts.state.services if facts.state else {}).items() if state not in Ha.AT_REST
     ]
     yield Finding(Severity.WARNING, NOTHING_RECOVERED.format(services=", ".join(sorted(running)) or "–"))
+    # `stopall` skips HA guests, and the LRM stops none that is frozen (pve-manager 9.2.11, API2/Nodes.pm; LRM.pm).
+    if running and mode(args) == FREEZE:
+        yield Finding(Severity.WARNING, _KILLED_AT_POWER_OFF, _USE_IGNORE, command="ha disarm --mode ignore")
     # pve-ha-manager 5.2.0, Manager.pm, handle_disarm
     if waiting := [
         sid for sid in sorted(running) if facts.state and facts.state.display_state(sid) in {FENCE, RECOVERY}
@@ -105,6 +108,12 @@ NO_RECOVERY = Text("Guests are not recovered if their node fails", code="ha.stil
 NOTHING_RECOVERED = Text(
     "While HA is disarmed, these resources are not recovered: {services}", code="ha.disables-recovery"
 )
+_KILLED_AT_POWER_OFF = Text(
+    "In mode `freeze`, a node that powers off or reboots kills its HA guests without a clean shutdown. The mode cannot "
+    "be changed while HA is disarmed",
+    code="ha.freeze-kills-guests",
+)
+_USE_IGNORE = Text("To power nodes off, use /pve-cluster ha disarm --mode ignore instead")
 WATCHDOG_STAYS_ARMED = Text(
     "In mode `ignore`, the watchdog stays armed on nodes in maintenance that still have HA resources: "
     "{nodes}. The default mode `freeze` releases it",

@@ -13,8 +13,14 @@ from bot.cluster.ha.package import HaPackage
 from bot.cluster.health.causes import fold
 from bot.cluster.health.coverage import NO_ANSWERS
 from bot.cluster.host.candidates import Candidates
+from bot.cluster.host.reachability import Paths
 from bot.cluster.host.services import Daemons
+from bot.cluster.links.state import LinkStats
+from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.guest_config import GuestFile
+from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.cluster.pve.key_lists import KeyLists
+from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.resources import Resource, Resources
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode
 from bot.core.names import NodeName
@@ -51,6 +57,12 @@ class Facts(HaFacts):
     daemons: PerNode[Daemons] = field(default=NO_ANSWERS, kw_only=True)
     fence_logs: PerNode[FenceLog] = field(default=NOT_QUERIED, kw_only=True)
     candidates: PerNode[Candidates] = field(default=NOT_QUERIED, kw_only=True)
+    metrics: PerNode[NodeMetrics] = field(default=NOT_QUERIED, kw_only=True)
+    processes: PerNode[GuestProcesses] = field(default=NOT_QUERIED, kw_only=True)
+    keys: PerNode[KeyLists] = field(default=NOT_QUERIED, kw_only=True)
+    api: PerNode[ApiStatus] = field(default=NOT_QUERIED, kw_only=True)
+    link_stats: PerNode[LinkStats] = field(default=NOT_QUERIED, kw_only=True)
+    paths: PerNode[Paths] = field(default=NOT_QUERIED, kw_only=True)
 
     @property
     def waiting_commands(self) -> list[Finding]:
@@ -73,7 +85,7 @@ class Facts(HaFacts):
     @property
     def armed(self) -> frozenset[str]:
         """The nodes that fence themselves when they lose quorum."""
-        holding = self.lrm_statuses.watchdog_nodes if self.lrm_statuses else frozenset[str]()
+        holding = self.lrm_statuses.watchdog_nodes_under(self.state) if self.lrm_statuses else frozenset[str]()
         return holding | (self.state.armed if self.state else frozenset())
 
     def guest(self, sid: ServiceId) -> Resource | None:
@@ -105,6 +117,17 @@ class Facts(HaFacts):
     def rules_of(self, sid: ServiceId) -> tuple[str, ...]:
         """Return the names of the HA rules that refer to the service."""
         return self.rule_config.names_for_service(self.full_sid(sid)) if self.rule_config else ()
+
+
+@dataclass(frozen=True, kw_only=True)
+class ArmFacts(Facts):
+    """Also reads where the guests are, and the signs of life of missing nodes."""
+
+    metrics: PerNode[NodeMetrics] = NO_ANSWERS
+    processes: PerNode[GuestProcesses] = NO_ANSWERS
+    keys: PerNode[KeyLists] = NO_ANSWERS
+    api: PerNode[ApiStatus] = NO_ANSWERS
+    link_stats: PerNode[LinkStats] = NO_ANSWERS
 
 
 def followup_status(args: object, facts: Facts) -> FollowupReads:

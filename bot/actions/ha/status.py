@@ -39,8 +39,10 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     guests = GUEST_COUNT.format(n=len(service_ids(facts)))
     armed = ", ".join(sorted(facts.armed)) or "–"
     text = HEALTHY if facts.lrm_statuses else LRM_NOT_READ
-    if any(item.level is Severity.BAD for item in found):
-        text = NO_MASTER if facts.master_problem else DEGRADED
+    if facts.master_problem:
+        text = NO_MASTER
+    elif any(item.level is Severity.BAD for item in found):
+        text = DEGRADED
     headline = text.format(guests=guests, master=facts.state.master or "?", armed=armed)
     return Report(
         _level(found, Severity.GOOD),

@@ -118,7 +118,7 @@ def manual_undo(*words: str) -> Text:
     return MANUAL_FIX.format(command=join(("ha-manager", *words)))
 
 
-def crm_step(facts: Facts, title: Text, *words: str) -> Step:
+def crm_step(facts: Facts, title: Text, *words: str, also_require: tuple[str, ...] = ()) -> Step:
     node, disarms = require_executor(facts), int(bool(facts.state and facts.state.disarm))
     lines = guards.build_guard(
         guards.require_hostname(node),
@@ -134,6 +134,7 @@ def crm_step(facts: Facts, title: Text, *words: str) -> Step:
             disarms,
             HA_DISARMED if disarms else HA_NOT_DISARMED,
         ),
+        *also_require,
     )
     return Step(node, title, ("ha-manager", "crm-command", *words), lines, timeout_s=COMMAND_TIMEOUT_S)
 

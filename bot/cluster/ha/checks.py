@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 from typing import TypeVar
 
+from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.ha.clock import NO_CLOCKS, offset_s
 from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.selection import HaScheduler
@@ -14,6 +16,7 @@ from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
+from bot.core.units import SECOND_US
 
 T = TypeVar("T")
 STALE_S = 30  # pve-ha-manager 5.2.0, API2/HA/Status.pm
@@ -29,6 +32,7 @@ def check_ha(
     *,
     resources: PerNode[HaResources] = NOT_QUERIED,
     rules: PerNode[HaRules] = NOT_QUERIED,
+    pmxcfs: PerNode[PmxcfsLog] = NOT_QUERIED,
 ) -> list[Finding]:
     """Return HA's problems, worst first. Without quorum no daemon can write, so only services in error are reported."""
     state = from_main_partition(views, ha)
@@ -37,11 +41,12 @@ def check_ha(
     if views.best is None or not views.best.quorate:
         return [*check_service_errors(state)]
     configured = from_main_partition(views, resources)
-    master = master_problem(views, ha, lrm, clocks, resources=resources)
+    master = master_problem(views, ha, lrm, clocks, resources=resources, pmxcfs=pmxcfs)
+    has_master = master is None or master.code in {MASTER_OFFLINE.code, MASTER_STARTING.code}
     found = [
         *([master] if master else []),
         *_check_recovery(views, state, configured or HaResources(), from_main_partition(views, rules) or HaRules()),
-        *_check_lost_nodes(views, state, has_master=master is None or master.code == MASTER_OFFLINE.code),
+        *_check_lost_nodes(views, state, has_master=has_master),
         *check_service_errors(state),
     ]
     if (lrms := from_main_partition(views, lrm)) and _is_in_use(state, configured):
@@ -57,18 +62,20 @@ def master_problem(
     clocks: PerNode[Clock] = NO_CLOCKS,
     *,
     resources: PerNode[HaResources] = NOT_QUERIED,
+    pmxcfs: PerNode[PmxcfsLog] = NOT_QUERIED,
 ) -> Finding | None:
     """Return a finding if a quorate cluster uses HA and no master would carry out a command."""
     state = from_main_partition(views, ha)
-    if state is None or views.best is None or not views.best.quorate:
-        return None
-    if not _is_in_use(state, from_main_partition(views, resources)):
+    is_quorate = views.best is not None and views.best.quorate
+    if state is None or not is_quorate or not _is_in_use(state, from_main_partition(views, resources)):
         return None
     if state == Ha():
         return Finding(Severity.BAD, MASTER_MISSING, CHECK_CRM)
     age_s = master_age_s(state, from_main_partition(views, lrm), clocks)
     if age_s is None or age_s <= STALE_S:
         return None
+    if _is_cold_start(views, pmxcfs, clocks, age_s):
+        return Finding(Severity.WARNING, MASTER_STARTING, _AWAIT_MASTER)
     if age_s <= _TAKEOVER_S and state.master not in _online(views):
         return Finding(
             Severity.BAD,
@@ -79,6 +86,26 @@ def master_problem(
     is_recovering = any(service_state in {FENCE, RECOVERY} for _, service_state in state.services.values())
     fix = READ_CRM_LOG.format(node=state.master) if is_recovering and state.master in _online(views) else CHECK_CRM
     return Finding(Severity.BAD, MASTER_STALE.format(node=state.master, age=_format_duration(age_s)), fix)
+
+
+def _is_cold_start(views: ClusterViews, pmxcfs: PerNode[PmxcfsLog], clocks: PerNode[Clock], age_s: int) -> bool:
+    """Return whether every member started after the master's last write, and its lock may not have expired yet.
+
+    pmxcfs counts the lock's 120 s from its own start (pve-cluster 9.1.6, memdb.c, memdb_update_locks).
+    """
+    uptimes_s = [
+        (log.asked_at_us - log.started_us) // SECOND_US + offset_s(clocks, node)
+        for node, log in pmxcfs.by_node.items()
+        if node in views.ring
+    ]
+    return bool(uptimes_s) and max(uptimes_s) < age_s and min(uptimes_s) <= _TAKEOVER_S
+
+
+def suggest_arming(finding: Finding, views: ClusterViews, ha: Ha) -> Finding:
+    """Add `ha arm` to `finding`, or what must come first if a node with resources is missing."""
+    if missing := sorted({node for node, _ in ha.services.values()} - _online(views)):
+        return replace(finding, fix=_BEFORE_ARMING.format(nodes=", ".join(missing)))
+    return replace(finding, command="ha arm")
 
 
 def master_age_s(ha: Ha, lrms: Lrms | None, clocks: PerNode[Clock]) -> int | None:
@@ -230,6 +257,11 @@ MASTER_OFFLINE = Text(
     code="ha.master-offline",
 )
 AWAIT_TAKEOVER = Text("The takeover takes about two minutes. Then check /pve-cluster ha status")
+MASTER_STARTING = Text(
+    "HA has no master yet, which is normal for about two minutes after all nodes were down", code="ha.master-starting"
+)
+_AWAIT_MASTER = Text("Wait for the previous master's lock to expire, then check /pve-cluster ha status")
+_BEFORE_ARMING = Text("Before arming HA, bring {nodes} back or make sure that the power is off there")
 NODE_OFFLINE = Text(
     "{node} is offline, and its HA services have not been recovered: {services}", code="ha.service-node-offline"
 )

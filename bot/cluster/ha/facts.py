@@ -8,12 +8,14 @@ from functools import cached_property
 from typing import TypeVar
 
 from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.ha import checks
 from bot.cluster.ha.clock import NO_CLOCKS
 from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.package import HaPackage
 from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.ha.status import Ha, Lrms
+from bot.cluster.health.coverage import NO_ANSWERS
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.identity import Identity
 from bot.cluster.pve.members import Members
@@ -42,6 +44,7 @@ class HaFacts:
     rules: PerNode[HaRules]
     resources: PerNode[Resources] = NOT_QUERIED
     clocks: PerNode[Clock] = field(default=NO_CLOCKS, kw_only=True)
+    pmxcfs: PerNode[PmxcfsLog] = field(default=NO_ANSWERS, kw_only=True)
     protected: ProtectedGuests = field(default_factory=ProtectedGuests, kw_only=True)
 
     @property
@@ -82,11 +85,15 @@ class HaFacts:
 
     @property
     def health(self) -> list[Finding]:
-        return checks.check_ha(self.views, self.ha, self.lrm, self.clocks, resources=self.services, rules=self.rules)
+        return checks.check_ha(
+            self.views, self.ha, self.lrm, self.clocks, resources=self.services, rules=self.rules, pmxcfs=self.pmxcfs
+        )
 
     @property
     def master_problem(self) -> Finding | None:
-        return checks.master_problem(self.views, self.ha, self.lrm, self.clocks, resources=self.services)
+        return checks.master_problem(
+            self.views, self.ha, self.lrm, self.clocks, resources=self.services, pmxcfs=self.pmxcfs
+        )
 
     @property
     def start_advice(self) -> Text | None:

@@ -20,6 +20,8 @@ WATCHDOG_STATES = ("active", "lost_agent_lock")
 
 DISARMED, ERROR = "disarmed", "error"
 FENCE, RECOVERY = "fence", "recovery"
+IGNORE_MODE = "ignore"
+_EXITING_MODES = frozenset({"shutdown", "reboot", "restart"})
 _MAINTENANCE_NODE = "maintenance_node"
 _WATCHDOG_S = 60  # ha-manager.adoc: a node with active services and no quorum is reset after this time
 # States in which HA does not keep a service running, so no watchdog protects it.
@@ -89,6 +91,15 @@ class Lrms:
             node for node, lrm in self.by_node.items() if lrm.state in WATCHDOG_STATES and not self.is_stale(node)
         )
 
+    def watchdog_nodes_under(self, ha: Ha | None) -> frozenset[str]:
+        """Return `watchdog_nodes`, without the LRMs that have exited while HA is disarmed.
+
+        Such an LRM turns active to stop its services, and that stays its last status (recorded on pve-ha-manager 5.2.0).
+        """
+        if ha is None or ha.disarm != DISARMED:
+            return self.watchdog_nodes
+        return frozenset(node for node in self.watchdog_nodes if self.by_node[node].mode not in _EXITING_MODES)
+
     def age_s(self, node: str) -> int:
         """Return the seconds since the last write of `node`, which must be in `by_node`."""
         return self.asked_at_s + offset_s(self.clocks, node) - self.by_node[node].at_s
@@ -114,6 +125,7 @@ class Ha:
         running: The services that really started. The state `started` is set before the first attempt (Manager.pm).
         timestamp_s: The master's last write, by its own clock.
         asked_at_s: The time of the read, by the bot's clock.
+        disarm_mode: "freeze" or "ignore" while HA is disarming or disarmed.
     """
 
     ARGV: ClassVar = ("cat", "/etc/pve/ha/manager_status")
@@ -129,6 +141,7 @@ class Ha:
     running: frozenset[str] = frozenset()
     timestamp_s: int | None = field(default=None, compare=False)
     asked_at_s: int = field(default=0, compare=False)
+    disarm_mode: str = field(default="", kw_only=True)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -151,10 +164,11 @@ class Ha:
                 if s.get(_MAINTENANCE_NODE)
             }
             running = frozenset(sid for sid, s in _section_items(document, "service_status") if s.get("running"))
-            disarm, master = (document.get("disarm") or {}).get("state", ""), document.get("master_node") or ""
+            disarm, master = document.get("disarm") or {}, str(document.get("master_node") or "")
+            state, mode = str(disarm.get("state", "")), str(disarm.get("mode", ""))
             timestamp_s = int(document["timestamp"]) if "timestamp" in document else None
             asked_at_s = output.sent_at_us // 1_000_000
-            return cls(services, nodes, str(disarm), str(master), asked, homes, running, timestamp_s, asked_at_s)
+            return cls(services, nodes, state, master, asked, homes, running, timestamp_s, asked_at_s, disarm_mode=mode)
         except (KeyError, TypeError, AttributeError, ValueError, OverflowError) as error:
             raise ParseError(f"line 1: not the state of the HA manager: {error}") from error
 
@@ -169,6 +183,10 @@ class Ha:
         at_rest = _INACTIVE if disarmed else _AT_REST
         active = {node for node, state in self.services.values() if state not in at_rest and state != RECOVERY}
         return frozenset(node for node in active if not disarmed or self.nodes.get(node) == MAINTENANCE)
+
+    def ignores_guests_on(self, node: str) -> bool:
+        """Return whether `qm` and `pct` act directly on the node's HA guests, and no LRM undoes it (Config.pm, LRM.pm)."""
+        return self.disarm == DISARMED and self.disarm_mode == IGNORE_MODE and node not in self.armed
 
     def display_state(self, sid: str) -> str:
         """Return the state that Proxmox VE displays (Tools.pm, Status.pm); "" if HA has not seen the service yet."""

@@ -60,9 +60,10 @@ class WatchdogState:
 def armed_nodes(ha: PerNode[Ha], lrm: PerNode[Lrms], clocks: PerNode[Clock] = NO_CLOCKS) -> frozenset[str]:
     """Return the nodes that have active services or whose LRM still holds the watchdog."""
     services = (item.armed for item in ha.by_node.values())
-    return frozenset[str]().union(
-        *services, *(item.with_clocks(clocks).watchdog_nodes for item in lrm.by_node.values())
+    holding = (
+        item.with_clocks(clocks).watchdog_nodes_under(ha.by_node.get(node)) for node, item in lrm.by_node.items()
     )
+    return frozenset[str]().union(*services, *holding)
 
 
 def check_left_disarmed(before: PerNode[Ha] | None, after: PerNode[Ha]) -> Iterator[Finding]:

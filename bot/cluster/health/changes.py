@@ -21,7 +21,8 @@ from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
 _CHECKS = registry.select(
-    "corosync", "links", "quorum", "names", "nodes", "host-keys", "ha", "storage", "guests", "replication", "ceph"
+    *("corosync", "links", "quorum", "names", "nodes", "host-keys", "ha"),
+    *("storage", "guests", "guest-copies", "replication", "ceph"),
 )
 _UNSTABLE = frozenset({"link.congested", "link.token-timeouts"})
 # Code prefixes of the warnings that can make a migration or a membership change fail.

@@ -64,6 +64,7 @@ CHECKS = {
     "storage": Text("storage state and space"),
     "pools": Text("ZFS and thin pools"),
     "guests": Text("guest states"),
+    "processes": Text("guests that run twice"),
     "replication": Text("replication jobs"),
     "backups": Text("backups"),
     "fencing": Text("recent fencing"),

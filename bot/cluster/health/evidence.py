@@ -17,7 +17,7 @@ ORDER = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.NOTE, Severi
 _IMPACT = (
     ("quorum.split-brain", "node.removed-returned", "guest.runs-twice"),
     ("quorum.lost", "quorum.blocked", "qdevice.vote-denied"),
-    ("ha.config-moved",),
+    ("guest.runs-without-config", "ha.config-moved"),
     ("node.offline",),
     (
         "ha.master-",

@@ -38,6 +38,8 @@ from bot.cluster.links import state
 from bot.cluster.links.state import LinkPair, LinkStats, link_pairs
 from bot.cluster.packages.dpkg import DpkgState
 from bot.cluster.packages.last_install import LastInstall
+from bot.cluster.pve.guest_index import GuestIndex
+from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_dirs import NodeFolders
 from bot.cluster.pve.node_metrics import NodeMetrics
@@ -73,6 +75,8 @@ class Facts(FactGroup):
         bonds: The bonds that carry corosync links.
         acme: The ACME settings of nodes with a custom certificate.
         dpkg: The package state of the nodes where `dpkg_status` is not settled.
+        processes_again: A second read on the nodes concerned by `suspected_copies`.
+        guest_index: The guests' owners and locks at the time of that second read.
     """
 
     quorum: PerNode[Quorum] = NO_ANSWERS
@@ -120,6 +124,9 @@ class Facts(FactGroup):
     dpkg: PerNode[DpkgState] = NOT_QUERIED
     last_install: PerNode[LastInstall] = NOT_QUERIED
     causes: CauseFacts = field(default_factory=CauseFacts)
+    processes: PerNode[GuestProcesses] = field(default=NO_ANSWERS, kw_only=True)
+    processes_again: PerNode[GuestProcesses] = field(default=NOT_QUERIED, kw_only=True)
+    guest_index: PerNode[GuestIndex] = field(default=NOT_QUERIED, kw_only=True)
 
     @property
     def health(self) -> NodeHealth:
@@ -155,6 +162,7 @@ class Facts(FactGroup):
             "storage": (self.storages, self.metrics),
             "pools": (self.zfs_pools, self.thin_pools),
             "guests": (self.metrics,),
+            "processes": (self.processes, self.processes_again, self.guest_index),
             "replication": (self.replication, self.replication_states, self.metrics),
             "fencing": (self.fence_logs,),
             "versions": (self.versions,),
@@ -232,6 +240,18 @@ class Facts(FactGroup):
             offsets_s={node: clock.offset_us // SECOND_US for node, clock in self.clocks.by_node.items()},
         )
 
+    @cached_property
+    def suspected_copies(self) -> dict[tuple[NodeName, int], str]:
+        """The owner of each guest that has a process on another online member, by that member and the VMID."""
+        guests = self.cluster_usage.guests
+        return {
+            (node, vmid): guests[vmid].node
+            for node, own in self.processes.by_node.items()
+            if self.views.online(node)
+            for vmid in own.kinds
+            if vmid in guests and guests[vmid].node != node
+        }
+
     def enabled_storages(self, node: NodeName) -> dict[str, Storage]:
         config = self.from_member(self.storages, node) or Storages()
         return {id_: one for id_, one in config.by_id.items() if not one.is_disabled and node in (one.nodes or (node,))}
@@ -300,7 +320,10 @@ def quick_followups(facts: Facts) -> FollowupReads:
         packages=facts.packages,
         cut_off={node for pair in failed_pairs(facts) for node in (pair.a, pair.b)},
     )
+    suspects = {name for (node, _), owner in facts.suspected_copies.items() for name in (node, owner)}
     return {
+        "processes_again": {node: GuestProcesses.ARGV for node in facts.processes.by_node if node in suspects},
+        "guest_index": dict.fromkeys(facts.readers[:1] if suspects else (), GuestIndex.ARGV),
         "lrm": dict.fromkeys(sorted(facts.views.ring.keys() & facts.readers)[:1], Lrms.ARGV)
         if facts.lrm is NOT_QUERIED
         else {},

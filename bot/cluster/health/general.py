@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from dataclasses import replace
 from ipaddress import ip_address
 
@@ -10,9 +10,11 @@ from bot.cluster.changes.join import messages
 from bot.cluster.corosync.service import REJOIN_FIXED_IN
 from bot.cluster.ha import checks, watchdog
 from bot.cluster.ha.commands import check_commands
+from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.guest_copies import stray_copies
 from bot.cluster.health.ha_recovery import check_moved_configs
 from bot.cluster.health.nodes import ENABLE
 from bot.cluster.health.pinned_host_keys import stale_keys
@@ -20,6 +22,7 @@ from bot.cluster.health.pmxcfs import hosts_fix
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.resolver import OwnName
 from bot.cluster.host.services import CRM, WATCHDOG_MUX
+from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
@@ -118,18 +121,23 @@ def _check_ha(facts: Facts) -> Iterator[Finding]:
     yield from check_commands(
         views, states, mounted(facts.causes.commands), facts.clocks, resources=resources, daemons=facts.daemons
     )
+    strays = {copy.vmid: copy.node for copy in stray_copies(facts)}
     for found in checks.check_ha(
-        views, states, facts.lrm, facts.clocks, resources=resources, rules=mounted(facts.rules)
+        views, states, facts.lrm, facts.clocks, resources=resources, rules=mounted(facts.rules), pmxcfs=facts.pmxcfs
     ):
         lrms = facts.lrm.any if found.code == checks.LRM_STALE.code else None
         if found.code in {checks.MASTER_STALE.code, checks.MASTER_MISSING.code}:
             yield _with_master_cause(facts, found, ha)
+        elif found.code == checks.IN_ERROR.code and (copied := strays.keys() & found.subject.guests):
+            yield replace(found, fix=_END_COPY_FIRST.format(node=strays[min(copied)]))
         else:
             yield _with_lrm_age(found, ha, lrms.with_clocks(facts.clocks)) if lrms else found
     no_master = checks.master_problem(views, states, facts.lrm, facts.clocks, resources=resources)
     takes_commands = views.best is not None and views.best.quorate and no_master is None
     if ha.disarm:
-        yield Finding(Severity.WARNING, DISARMED.format(state=ha.disarm), command="ha arm" if takes_commands else "")
+        disarmed = Finding(Severity.WARNING, DISARMED.format(state=ha.disarm))
+        yield checks.suggest_arming(disarmed, views, ha) if takes_commands and not strays else disarmed
+        yield from _check_stopped_resources(facts, checks.from_main_partition(views, resources), strays.keys())
     for node in sorted(node for node in views.ids if node in ha.asked):
         can_leave = takes_commands and not ha.disarm and views.online(node)
         yield Finding(
@@ -138,6 +146,17 @@ def _check_ha(facts: Facts) -> Iterator[Finding]:
             command=f"maintenance leave {node}" if can_leave else "",
             subject=Subject((node,)),
         )
+
+
+def _check_stopped_resources(facts: Facts, configured: HaResources | None, strays: Container[int]) -> Iterator[Finding]:
+    """Name the guests that HA would start if it were armed."""
+    usage = facts.cluster_usage
+    wanted = [sid for sid, one in (configured or HaResources()).by_sid.items() if one.state in {"started", "enabled"}]
+    vmids = {sid: int(vmid) for sid in wanted if (vmid := sid.partition(":")[2]).isdecimal()}
+    stopped = {sid: id_ for sid, id_ in vmids.items() if usage.current_state(id_) == "stopped" and id_ not in strays}
+    if stopped:
+        text = _STOPPED_RESOURCES.format(n=len(stopped), services=abbreviate(sorted(stopped), 12))
+        yield Finding(Severity.WARNING, text, subject=Subject(guests=tuple(sorted(stopped.values()))))
 
 
 def _with_master_cause(facts: Facts, found: Finding, ha: Ha) -> Finding:
@@ -226,6 +245,11 @@ ONE_LINK = Text(
 )
 ONE_LINK_FIX = Text("Add a second link on a separate network: /pve-cluster help links")
 DISARMED = Text("HA is {state}: no recovery, migration or fencing until it is armed again", code="diagnose.ha-disarmed")
+_STOPPED_RESOURCES = Text(
+    "{n} HA {n:guest is|guests are} stopped but should run, and disarmed HA starts no guest: {services}",
+    code="ha.guests-stopped",
+)
+_END_COPY_FIRST = Text("The guest still runs on {node}. Do not clear the error until that copy has stopped")
 IN_MAINTENANCE = Text("{node} is in maintenance mode: HA places no guests on it", code="ha.left-in-maintenance")
 LRM_EVIDENCE = Text("{node}: {written}; HA resources: {sids}")
 WRITTEN = Text("lrm_status written {ago} s ago")

@@ -20,6 +20,7 @@ from bot.cluster.ha.status import Lrms
 from bot.cluster.health import (
     backups,
     congestion,
+    guest_copies,
     guests,
     ha_recovery,
     locks,
@@ -209,7 +210,7 @@ def build_snapshot(facts: Facts, at_us: int) -> HealthSnapshot:
     verdicts = {line: Verdict(report.level, freeze_text(report.headline)) for line, report in reports.items()}
     findings = {line: report.findings for line, report in reports.items()}
     findings[STATUS] += tuple(registry.run(registry.select("host-keys", "backups"), facts))
-    unchecked = tuple(_unchecked(facts))
+    unchecked = tuple(dict.fromkeys(_unchecked(facts, findings[STATUS])))
     return HealthSnapshot(
         at_us,
         verdicts,
@@ -227,7 +228,7 @@ def _ceph_restart_effects(findings: tuple[Finding, ...]) -> Iterator[tuple[str, 
         yield str(finding.text.values["check"]), int(count[0]) if count else 1
 
 
-def _unchecked(facts: Facts) -> Iterator[str]:
+def _unchecked(facts: Facts, findings: tuple[Finding, ...]) -> Iterator[str]:
     health, cluster = facts.health, facts.views
     ours = {*(cluster.ids or facts.nodes)}
     failed = {topic: {node for fact in reads for node in fact.errors} for topic, reads in facts.reads.items()}
@@ -249,6 +250,10 @@ def _unchecked(facts: Facts) -> Iterator[str]:
     for kind, nodes_unread in (("congested", failed["links"] | facts.log.errors.keys()), ("twice", failed["guests"])):
         if nodes_unread & ours:
             yield kind
+    if not guest_copies.is_conclusive(facts):
+        yield "twice"
+    if any(finding.code == ha_checks.MASTER_STARTING.code for finding in findings):
+        yield "ha"
     readers = (cluster.ring.keys() & facts.ha.by_node.keys() & facts.lrm.by_node.keys()) - health.unavailable
     if not (readers and cluster.best and cluster.best.quorate):
         yield from ("ha", "host-keys", "forced", "twice")
@@ -384,6 +389,7 @@ CHECK_OF = {
     **dict.fromkeys(("ceph-error", "ceph-unresponsive"), CEPH),
     **dict.fromkeys(("space", "space-full"), "storage"),
     "io-error": "guests",
+    "misplaced": "twice",
     **dict.fromkeys(("metadata", "metadata-full", "thin-pool", "zfs", "zfs-failed"), "pools"),
 }
 # Kinds, keys and finding codes.
@@ -453,7 +459,8 @@ _ISSUE_FINDINGS: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (
     ("congested", _LINK, (congestion.CONGESTED,)),
     ("forced", (), (quorum_checks.FORCED,)),
     ("removed", (), (outsiders.RETURNED,)),
-    ("twice", (), (outsiders.RUNS_TWICE,)),
+    ("twice", (), (guest_copies.RUNS_TWICE,)),
+    ("misplaced", (), (guest_copies.MISPLACED,)),
     ("ha-stuck", (), (ha_recovery.STUCK,)),
     ("ha-commands", (), (ha_commands.UNPROCESSED,)),
     ("packages", _NODE, (dpkg.UNFINISHED,)),

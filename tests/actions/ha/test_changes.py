@@ -34,6 +34,7 @@ from tests.actions.ha.helpers import (
     lrms,
     service_in_state,
 )
+from tests.actions.ha.test_missing_nodes import MISSING_NODE_REFUSALS
 from tests.support.healthy_cluster import everywhere, powered_off, without_corosync
 from tests.support.refusals import refusal_codes
 
@@ -118,7 +119,7 @@ def test_ha_may_manage_a_protected_container_that_stays_in_place() -> None:
 
 
 def test_each_refusal_has_a_case() -> None:
-    assert CASES.keys() == refusal_codes("ha")
+    assert {*CASES, *MISSING_NODE_REFUSALS} == refusal_codes("ha")
 
 
 @pytest.mark.parametrize("code", CASES)
@@ -197,6 +198,12 @@ def test_remove_edits_rules_only_from_5_0_7(package: Any, code: str) -> None:
 def test_add_needs_a_live_master() -> None:
     found = add(ha=replace(HA, timestamp_s=0, asked_at_s=600))
     assert [one.code for one in found if one.blocks] == ["ha.master-stale"]
+
+
+@pytest.mark.parametrize(("mode", "offers"), [(None, ["ha disarm --mode ignore"]), (DisarmMode("ignore"), [])])
+def test_freeze_warns_that_a_power_off_kills_guests(mode: DisarmMode | None, offers: list[str]) -> None:
+    found = disarm.check(DisarmArgs(mode=mode), facts())
+    assert [one.command for one in found if one.code == "ha.freeze-kills-guests"] == offers
 
 
 def test_disarm_waits_for_recovery() -> None:

@@ -35,6 +35,7 @@ _SETTLING = frozenset(
         *("service.pvestatd-stale", "service.pvestatd-no-status", "ha.lrm-stale", "ha.master-stale"),
         *("evacuate.guest-locked", "reboot.peer-stopping", "reboot.link-down"),
         *("ha.standby-lrm-stale", "ha.master-missing", "ha.master-offline", "maintenance.lrm-stale"),
+        "ha.master-starting",
     }
 )
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bot.cluster.pve.guest_config import LocalGuests
+from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.output.files import guests
@@ -18,6 +19,9 @@ PROCESSES = {"qemu": "kvm", "lxc": "lxc-start"}
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     state, node = host.now, host.node
     match argv:
+        case GuestProcesses.ARGV:
+            running = ((id_, kind) for id_, owner, kind, runs in guests(state, node) if owner == node and runs)
+            return ProcessOutput("".join(f"{kind} {id_}\n" for id_, kind in running))
         case ("findmnt", *_, "--types", _):
             return ProcessOutput(exit=1)  # findmnt(8): nothing found
         case ("findmnt", *_):

@@ -1,0 +1,48 @@
+"""The guests that really run on a node. `qm list` and pvestatd omit those whose configuration is elsewhere."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import ClassVar, Self
+
+from bot.core.action import CommandResult, ParseError
+
+# These are Proxmox VE's own tests (qemu-server 9.2.6, Helpers.pm, vm_running_locally; pve-container, LXC.pm,
+# list_active_containers). A PID file outlives a killed VM, so the process must name that file.
+_SCRIPT = (
+    "set -e; cd /run; for file in qemu-server/[1-9]*.pid; do "
+    '{ read -r pid <"$file" && args=$(grep -zx -e -incoming -e ".*/$file" "/proc/$pid/cmdline" | xargs -0); } '
+    "2>/dev/null || continue; "
+    "id=${file#*/}; case $args in *.pid*) ;; *) continue ;; esac; "
+    'case $args in *-incoming*) echo "qemu ${id%.pid} incoming" ;; *) echo "qemu ${id%.pid}" ;; esac; done; '
+    "sed -n '/ @.var.lib.lxc.[0-9][0-9]*.command$/ { s|/command$||; s|.*/|lxc |p }' /proc/net/unix"
+)
+_LINE = re.compile(r"(qemu|lxc) (\d{1,9})( incoming)?")
+
+
+@dataclass(frozen=True)
+class GuestProcesses:
+    """The running VMs and containers. Reading them needs root, but neither /etc/pve nor a Perl tool.
+
+    Attributes:
+        kinds: "qemu" or "lxc", by VMID.
+        incoming: The VMs that were started as the target of a live migration, which may have ended long ago.
+    """
+
+    ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "guest-processes")
+
+    kinds: Mapping[int, str] = field(default_factory=dict)
+    incoming: frozenset[int] = frozenset()
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit != 0 or output.truncated:
+            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        rows = []
+        for number, line in enumerate(output.stdout.splitlines(), 1):
+            if not (row := _LINE.fullmatch(line)):
+                raise ParseError(f"line {number}: {line[:80]!r}")
+            rows.append(row)
+        return cls({int(row[2]): row[1] for row in rows}, frozenset(int(row[2]) for row in rows if row[3]))

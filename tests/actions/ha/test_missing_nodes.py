@@ -1,0 +1,163 @@
+"""`ha arm` while a node is missing, on the simulated cluster. VM 300 is on pve03."""
+
+from dataclasses import replace
+
+import pytest
+
+from bot.actions.ha import missing_nodes
+from bot.cluster.ha.config import HaResource, HaResources
+from bot.cluster.ha.status import Ha, Lrm, Lrms
+from bot.cluster.host.reachability import Paths
+from bot.cluster.pve.api_status import ApiStatus
+from bot.cluster.pve.guest_processes import GuestProcesses
+from bot.connectors.ssh import messages
+from bot.core.action import CommandResult, NoArgs, PerNode
+from bot.core.i18n import verbatim
+from bot.core.names import NodeName
+from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.defects import NONE
+from bot.demo.cluster.model.state import Power
+from bot.demo.cluster.simulated import SimulatedCluster
+from tests.actions.patch_day.harness import PLAIN, PatchDay
+from tests.support.healthy_cluster import everywhere, gather_facts, with_answer
+from tests.support.in_process import ACTIONS, run, ssh_failure
+from tests.support.simulated_nodes import SimulatedNodes
+
+PVE01, PVE03 = NodeName("pve01"), NodeName("pve03")
+ARM = next(one for one in ACTIONS["ha"].subcommands if one.name == "arm").change
+
+
+def disarmed(mode="ignore", resources="vm: 300\n\n"):
+    pve = PLAIN.pve_of("pve01")
+    files = {**dict(pve.files), "ha/resources.cfg": resources}
+    return pmxcfs.write(PLAIN, "pve01", files=tuple(files.items()), ha=replace(pve.ha, disarm=mode))
+
+
+def nodes(state, *, off=(), cut_off=()):
+    cluster = SimulatedCluster(state, defects=NONE, pace=0)
+    for node in off:
+        cluster.power(node, Power.OFF)
+    for node in cut_off:
+        cluster.service(node, "corosync", runs=False)
+    return SimulatedNodes(cluster)
+
+
+@pytest.fixture(scope="module")
+def silent():
+    return gather_facts("ha arm", nodes(disarmed(), off=["pve03"]))
+
+
+def blockers(facts):
+    return [finding.code for finding in ARM.check(NoArgs(), facts) if finding.blocks]
+
+
+def probed(facts, line):
+    paths = Paths.parse(CommandResult(PVE01, 0, line.format(missing_nodes.find(facts)[0].absence.addresses[0])))
+    return replace(facts, paths=with_answer(PVE01, paths, facts.paths))
+
+
+def refusing_login(facts):
+    error = ssh_failure(messages.LOGIN_REFUSED, PVE03).text
+    return replace(facts, quorum=PerNode(facts.quorum.by_node, {PVE03: error}))
+
+
+def with_corosync_link(facts):
+    return replace(facts, link_stats=gather_facts("ha arm", nodes(disarmed())).link_stats)
+
+
+MISSING_NODE_REFUSALS = {
+    "ha.missing-node-answers": [
+        refusing_login,
+        with_corosync_link,
+        lambda facts: replace(facts, api=PerNode({PVE03: ApiStatus(quorate=False)}, {})),
+        lambda facts: probed(facts, "tcp {} 22 1|Connection refused\n"),
+    ],
+    "ha.probe-failed": [lambda facts: probed(facts, "ping {} 56 127|not found\n")],
+}
+
+
+@pytest.mark.parametrize(
+    ("code", "edit"), [(code, edit) for code, own in MISSING_NODE_REFUSALS.items() for edit in own]
+)
+def test_any_sign_of_life_or_a_failed_probe_refuses(silent, code, edit):
+    assert blockers(edit(silent)) == [code]
+
+
+@pytest.mark.parametrize("mode", ["ignore", "freeze"])
+def test_a_node_that_is_only_cut_off_is_named_with_its_resources(mode):
+    cluster = nodes(disarmed(mode), cut_off=["pve03"])
+    refusal = run(cluster, "ha arm").finding("ha.missing-node-answers")
+    assert (refusal.blocks, refusal.text.values["node"], refusal.text.values["services"]) == (True, "pve03", "vm:300")
+    for line in ("status", "ha"):
+        assert "ha arm" not in [finding.command for finding in run(cluster, line).findings]
+
+
+def test_a_silent_node_needs_a_statement(silent):
+    assert "ha.node-must-be-off" in [finding.code for finding in ARM.check(NoArgs(), silent)]
+    assert blockers(silent) == []
+    assert ARM.statement(NoArgs(), silent).values["nodes"] == "pve03"
+    assert ARM.preconditions(NoArgs(), silent)["missing_nodes"] == {"pve03": ["vm:300"]}
+
+
+@pytest.mark.parametrize(
+    ("resources", "missing"),
+    [
+        ("vm: 300\n\n", {}),
+        ("vm: 100\n\n", {"off": ["pve03"]}),
+        ("vm: 100\n\n", {"cut_off": ["pve03"]}),
+        ("vm: 100\n\nvm: 300\n\tstate ignored\n\n", {"cut_off": ["pve03"]}),
+    ],
+)
+def test_without_resources_on_a_missing_node_nothing_is_asked(resources, missing):
+    facts = gather_facts("ha arm", nodes(disarmed(resources=resources), **missing))
+    assert [finding.code for finding in ARM.check(NoArgs(), facts)] == ["ha.enables-fencing"]
+    assert ARM.statement(NoArgs(), facts) is None
+    assert "ping" not in ARM.plan(NoArgs(), facts)[0].guard
+
+
+@pytest.mark.parametrize(
+    ("mode", "listed", "configured", "runs_there", "expected"),
+    [
+        ("ignore", {}, "vm:300", (), ["vm:300"]),  # added while HA was disarmed
+        ("ignore", {"vm:300": "pve01"}, "vm:300", (), ["vm:300"]),  # migrated there since
+        ("ignore", {"vm:100": "pve03"}, "vm:100", (), []),  # migrated away since
+        ("ignore", {"vm:100": "pve03"}, "vm:100", (100,), ["vm:100"]),  # only its config was moved
+        ("freeze", {"vm:100": "pve03"}, "vm:100", (), ["vm:100"]),
+        ("ignore", {"vm:300": "pve03"}, "vm:100", (), ["vm:300"]),  # removed, but the manager still has it
+    ],
+)
+def test_resources_are_located_as_the_manager_will(silent, mode, listed, configured, runs_there, expected):
+    manager = Ha({sid: (node, "started") for sid, node in listed.items()}, disarm="disarmed", disarm_mode=mode)
+    facts = replace(
+        silent,
+        ha=everywhere(manager),
+        services=everywhere(HaResources({configured: HaResource("started")})),
+        processes=PerNode({PVE03: GuestProcesses(dict.fromkeys(runs_there, "qemu"))}, {}),
+    )
+    assert [sid for node in missing_nodes.find(facts) for sid in node.sids] == expected
+
+
+def test_an_unreadable_guest_list_refuses_while_a_node_is_missing(silent):
+    assert blockers(replace(silent, metrics=PerNode({}, {PVE01: verbatim("timed out")}))) == ["ha.facts-missing"]
+
+
+@pytest.mark.parametrize(("lrm_mode", "stays_frozen"), [("disarm", True), ("shutdown", True), ("active", False)])
+def test_the_card_says_if_resources_stay_frozen(silent, lrm_mode, stays_frozen):
+    manager = Ha({"vm:300": ("pve03", "freeze")}, disarm="disarmed", disarm_mode="freeze")
+    facts = replace(silent, ha=everywhere(manager), lrm=everywhere(Lrms({"pve03": Lrm(lrm_mode, "active", 0)})))
+    assert ("ha.stays-frozen" in [finding.code for finding in ARM.check(NoArgs(), facts)]) is stays_frozen
+
+
+@pytest.mark.parametrize(("event", "reason"), [("none", ""), ("boots", "answers"), ("came and went", "ring ID")])
+def test_the_step_checks_again_that_the_node_is_off(event, reason):
+    day = PatchDay(disarmed())
+    day.cluster.power("pve03", Power.OFF)
+    (step,) = day.plan("ha arm").steps
+    if event != "none":
+        day.cluster.power("pve03", Power.ON)
+        day.cluster.service("pve03", "corosync", runs=False)
+    if event == "came and went":
+        day.cluster.power("pve03", Power.OFF)
+    assert day.run_step(step) is (not reason)
+    assert reason in day.output
+    assert bool(day.cluster.situation.pve_of("pve01").ha.disarm) is bool(reason)
