@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from shlex import join
+
 from bot.actions.guest.facts import Args, Facts, Selected, select
 from bot.actions.guest.reads import config_path
 from bot.cluster.changes import guards
+from bot.cluster.ha.status import IGNORE_MODE, Ha
 from bot.cluster.operations.evacuate import plan
 from bot.cluster.operations.reboot.guests.steps import host_guard
 from bot.cluster.pve.resources import LXC
@@ -50,8 +53,15 @@ def guard(guest: Selected, *lines: str) -> str:
         guards.require_output(f"lock of guest {guest.id}", _option("lock"), lock, SAME_LOCK if lock else UNLOCKED),
         *(() if guest.is_standalone else (plan.quorum_guard(),)),
         precondition(SAME_HA, plan.ha_unchanged_guard(guest.sid, is_in_ha=guest.sid in guest.facts.ha_config.by_sid)),
+        *([_require_ignore_mode()] if guest.is_released_by_ha else []),
         *lines,
     )
+
+
+def _require_ignore_mode() -> str:
+    """Otherwise `qm` and `pct` hand the command to HA, whose shutdown ends in a forced stop."""
+    count = f"""{join(Ha.ARGV)} | grep -c '"mode": *"{IGNORE_MODE}"' || :"""
+    return guards.require_output("signs that HA ignores its resources", count, 1, _HA_IGNORES)
 
 
 def _option(key: str) -> str:
@@ -62,3 +72,4 @@ SAME_GUEST = Text("{guest} is on {node} under this name")
 SAME_LOCK = Text("its lock is {value}")
 UNLOCKED = Text("it is not locked")
 SAME_HA = Text("it has not joined or left HA")
+_HA_IGNORES = Text("HA is disarmed in mode ignore")

@@ -74,7 +74,7 @@ def check_ha(guest: Selected, *states: str) -> Iterator[Finding]:
     """Refuse an HA guest unless HA would act on a request, and has the guest in one of `states`."""
     if not guest.is_ha:
         return
-    ha = guest.facts.ha_facts
+    ha = replace(guest.facts.ha_facts, pmxcfs=guest.facts.health.pmxcfs)
     if ha.state and ha.state.disarm:
         yield blocker(HA_DISARMED.format(guest=guest.label), REARM)
     elif ha.master_problem:
@@ -85,6 +85,15 @@ def check_ha(guest: Selected, *states: str) -> Iterator[Finding]:
         yield offer(blocker(HA_BUSY.format(guest=guest.label, state=guest.ha_state or "queued")), "ha status")
     elif (lrms := ha.lrm_statuses) and guest.node in lrms.by_node and lrms.is_stale(guest.node):
         yield offer(blocker(LRM_STALE.format(guest=guest.label, node=guest.node)), "ha status")
+
+
+def warn_of_rearming(guest: Selected, *, will_run: bool) -> Iterator[Finding]:
+    """Warn if arming HA will undo the change, which leaves the requested state as it is."""
+    if guest.is_released_by_ha:
+        state = guest.facts.ha_config.by_sid[guest.sid].state
+        if (state in {"stopped", "disabled"}) == will_run:
+            text = _HA_WILL_STOP if will_run else _HA_WILL_START
+            yield Finding(Severity.WARNING, text.format(guest=guest.label, state=state))
 
 
 def boot_warnings(guest: Selected) -> list[Finding]:
@@ -123,6 +132,12 @@ PAUSED = Text("{guest} is paused ({status})", code="guest.paused")
 RESUME = Text("Resume it in Proxmox VE, or on {node}: qm resume {id}")
 HA_DISARMED = Text("HA manages {guest} and is disarmed, so it would not act", code="guest.ha-disarmed")
 REARM = Text("Once the work that needed this is done: /pve-cluster ha arm")
+_HA_WILL_START = Text(
+    "Once HA is armed, it starts {guest} again: the requested state stays {state}", code="guest.ha-will-start"
+)
+_HA_WILL_STOP = Text(
+    "Once HA is armed, it stops {guest} again: the requested state stays {state}", code="guest.ha-will-stop"
+)
 HA_ERROR = Text("{guest} is in HA's error state", code="guest.ha-error")
 CLEAR_ERROR = Text(
     "Fix the cause, then clear the error on {node}, which stops the guest: ha-manager set {sid} --state disabled"

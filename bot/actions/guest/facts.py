@@ -80,6 +80,15 @@ class Facts(guests.Facts):
         return (*(known[members[0]].by_id.values() if members else ()), *own)
 
 
+@dataclass(frozen=True, kw_only=True)
+class PowerFacts(Facts):
+    """The facts of `start`, `shutdown` and `reboot`, for which a guest that disarmed HA ignores is an ordinary one."""
+
+    def is_ha(self, guest: Resource) -> bool:
+        manager = self.ha_facts.state
+        return super().is_ha(guest) and not (manager and manager.ignores_guests_on(guest.node))
+
+
 @dataclass(frozen=True)
 class Selected:
     """The guest that a command is about, with the facts that concern its node."""
@@ -135,6 +144,11 @@ class Selected:
     @property
     def is_ha(self) -> bool:
         return self.facts.is_ha(self.resource)
+
+    @property
+    def is_released_by_ha(self) -> bool:
+        """Whether HA leaves the guest alone only for as long as it is disarmed."""
+        return self.facts.ha_config.manages(self.sid) and not self.is_ha
 
     @property
     def ha_state(self) -> str:

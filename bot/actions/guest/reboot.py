@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bot.actions.guest import binding, checks, outcome, scripts
-from bot.actions.guest.facts import Facts, Selected, ShutdownArgs, boot_reads, select
+from bot.actions.guest.facts import Facts, PowerFacts, Selected, ShutdownArgs, boot_reads, select
 from bot.actions.guest.reads import RUNNING, STOPPED
 from bot.cluster.pve import protected
 from bot.cluster.pve.resources import LXC
@@ -100,7 +100,7 @@ SUBCOMMAND = Subcommand(
     name="reboot",
     summary=Text("Reboot a guest"),
     args=ShutdownArgs,
-    facts=Facts,
+    facts=PowerFacts,
     followup_reads=boot_reads,
     report=report,
     change=Change(

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from bot.actions.guest import binding, checks, outcome
-from bot.actions.guest.facts import Facts, Selected, ShutdownArgs, select, state_reads
+from bot.actions.guest.facts import Facts, PowerFacts, Selected, ShutdownArgs, select, state_reads
 from bot.actions.guest.reads import STOPPED
 from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.operations.reboot.guests import steps
@@ -36,6 +36,7 @@ def _check_running(guest: Selected) -> Iterator[Finding]:
 
 def _describe(guest: Selected, timeout_s: int) -> Iterator[Finding]:
     yield Finding(Severity.WARNING, DOWNTIME.format(guest=guest.label, seconds=timeout_s))
+    yield from checks.warn_of_rearming(guest, will_run=False)
     if guest.is_ha:
         yield Finding(Severity.NOTE, BY_HA)
     elif guest.entry.starts_at_boot:
@@ -78,7 +79,7 @@ SUBCOMMAND = Subcommand(
     name="shutdown",
     summary=Text("Shut a guest down"),
     args=ShutdownArgs,
-    facts=Facts,
+    facts=PowerFacts,
     followup_reads=state_reads,
     report=report,
     change=Change(

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from bot.actions.guest import binding, checks, outcome
-from bot.actions.guest.facts import HIBERNATED_LOCK, Args, Facts, Selected, select, start_reads
+from bot.actions.guest.facts import HIBERNATED_LOCK, Args, Facts, PowerFacts, Selected, select, start_reads
 from bot.actions.guest.reads import RUNNING
 from bot.cluster.ha.status import MAINTENANCE
 from bot.cluster.operations.evacuate.plan import RUN
@@ -44,6 +44,7 @@ def _describe(guest: Selected) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, NOT_CHECKED.format(nodes=", ".join(unchecked)), CONFIRM_OFF)
     if guest.is_ha:
         yield Finding(Severity.NOTE, BY_HA.format(guest=guest.label))
+    yield from checks.warn_of_rearming(guest, will_run=True)
     if guest.entry.lock == HIBERNATED_LOCK:
         yield Finding(Severity.NOTE, checks.HIBERNATED.format(guest=guest.label))
     manager = facts.ha_facts.state
@@ -97,7 +98,7 @@ SUBCOMMAND = Subcommand(
     name="start",
     summary=Text("Start a guest"),
     args=Args,
-    facts=Facts,
+    facts=PowerFacts,
     followup_reads=start_reads,
     report=report,
     change=Change(

@@ -238,3 +238,35 @@ def test_proxmox_spellings(typed, meant):
 @pytest.mark.parametrize("line", ["guest", "guest 101", "guest stop 100"])
 def test_other_operations_are_out_of_scope(line):
     assert "Use Proxmox VE to stop one by force" in ask(line).text
+
+
+def ignored_by_ha(sid, state="started", **manager):
+    managed = in_ha(sid, state)
+    return written(managed, ha=replace(managed.pve_of("pve01").ha, disarm="ignore", **manager))
+
+
+@pytest.mark.parametrize(
+    ("line", "sid", "state", "warnings"),
+    [
+        ("start 101", "vm:101", "started", []),
+        ("start 101", "vm:101", "stopped", ["guest.ha-will-stop"]),
+        ("shutdown 100", "vm:100", "started", ["guest.ha-will-start"]),
+        ("reboot 100", "vm:100", "started", []),
+    ],
+)
+def test_a_guest_that_disarmed_ha_ignores_is_an_ordinary_guest(line, sid, state, warnings):
+    result = ask(f"guest {line}", ignored_by_ha(sid, state))
+    assert [step.argv for step in result.plan.steps] == [step.argv for step in ask(f"guest {line}").plan.steps]
+    assert [code for code in result.codes if code.startswith("guest.ha-")] == warnings
+    assert PatchDay(ignored_by_ha(sid, state)).run(f"guest {line}").level is Severity.GOOD
+
+
+def test_a_direct_shutdown_does_not_run_once_ha_is_armed_again():
+    (step,) = ask("guest shutdown 100", ignored_by_ha("vm:100")).plan.steps
+    day = PatchDay(HA)
+    assert not day.run_step(step)
+    assert "HA ignores its resources" in day.output
+
+
+def test_ha_still_controls_the_guests_of_a_node_in_maintenance():
+    assert ask("guest shutdown 100", ignored_by_ha("vm:100", asked=("pve01",))).finding("guest.ha-disarmed").blocks
