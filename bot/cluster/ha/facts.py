@@ -15,7 +15,6 @@ from bot.cluster.ha.config import HaResources, HaRules
 from bot.cluster.ha.package import HaPackage
 from bot.cluster.ha.selection import HaScheduler
 from bot.cluster.ha.status import Ha, Lrms
-from bot.cluster.health.coverage import NO_ANSWERS
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.identity import Identity
 from bot.cluster.pve.members import Members
@@ -28,6 +27,7 @@ from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 T = TypeVar("T")
+_NO_LOGS: PerNode[PmxcfsLog] = PerNode({}, {})  # unlike with `NOT_QUERIED`, every node is still asked
 
 
 @dataclass(frozen=True)
@@ -44,7 +44,7 @@ class HaFacts:
     rules: PerNode[HaRules]
     resources: PerNode[Resources] = NOT_QUERIED
     clocks: PerNode[Clock] = field(default=NO_CLOCKS, kw_only=True)
-    pmxcfs: PerNode[PmxcfsLog] = field(default=NO_ANSWERS, kw_only=True)
+    pmxcfs: PerNode[PmxcfsLog] = field(default=_NO_LOGS, kw_only=True)
     protected: ProtectedGuests = field(default_factory=ProtectedGuests, kw_only=True)
 
     @property
