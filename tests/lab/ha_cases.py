@@ -24,6 +24,7 @@ from tests.lab.maintenance_cases import (
 )
 from tests.lab.matrix import Refusal, StepFailure
 from tests.lab.pve_files import MANAGER, RESOURCES, pve_file
+from tests.lab.removal import plug_in, unplug
 from tests.lab.service_cases import all_stopped
 
 ADD, REMOVE, SET = "ha add 301", "ha remove 300", "ha set vm:300 --state stopped"
@@ -65,10 +66,12 @@ def disarmed_and_off(lab: Lab) -> Iterator[None]:
     """Disarm HA, then cut the power of the node that has the resources."""
     with disarmed(lab):
         lab.kill(THIRD)
+        unplug(lab, THIRD)
         try:
             lab.wait_members(2, [FIRST, SECOND])
             yield
         finally:
+            plug_in(lab, THIRD)
             lab.start(THIRD)
             wait_settled(lab)
 
