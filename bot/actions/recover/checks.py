@@ -51,22 +51,7 @@ def _check_off(recovery: Recovery) -> Iterator[Finding]:
 
 def signs_of_life(recovery: Recovery) -> list[Text]:
     """Describe every answer that the bot or a member got from the node."""
-    node, facts, absence = recovery.node, recovery.facts, recovery.absence
-    id_ = absence.views.ids.get(node)
-    linked = [
-        member
-        for member, stats in facts.link_stats.by_node.items()
-        if member != node and any(peer == id_ and link.connected for (peer, _), link in (stats.links or {}).items())
-    ]
-    return [
-        *([OVER_SSH] if facts.responds(node) else []),
-        *([OVER_API] if node in facts.api.by_node else []),
-        *([OVER_COROSYNC.format(members=", ".join(linked))] if linked else []),
-        *(
-            TO_MEMBER.format(address=address, ways=", ".join(ways), member=member)
-            for address, (member, ways) in absence.responding_addresses.items()
-        ),
-    ]
+    return recovery.absence.signs_of_life(recovery.facts.api, recovery.facts.link_stats)
 
 
 def _check_cluster(recovery: Recovery) -> Iterator[Finding]:
@@ -132,9 +117,6 @@ UNKNOWN_NODE = Text("Cluster {cluster} has no node “{node}”. Nodes: {known}"
 ONLINE = Text("{node} is online, so its guests need no recovery", code="recover.node-online")
 MIGRATE = Text("To move guests off a running node, use `evacuate`")
 ANSWERS = Text("{node} still responds and may be running its guests: {signs}", code="recover.node-answers")
-OVER_SSH, OVER_API = Text("the bot's SSH"), Text("the API on port 8006")
-OVER_COROSYNC = Text("a corosync link to {members}")
-TO_MEMBER = Text("{address} ({ways}), probed from {member}")
 POWER_OFF = Text("Reconnect {node} to the cluster, or power it off and try again. Stopping corosync is not enough")
 PROBE_FAILED = Text("Cannot probe {node} from {member}: {why}", code="recover.probe-failed")
 NO_QUORUM = Text("No quorum ({votes} of {needed} votes needed): /etc/pve is read-only", code="recover.no-quorum")

@@ -28,7 +28,7 @@ PORTS = (22, 8006)
 PING = "ping -n -q -c 2 -i 0.3 -W 1"
 _HOST = re.compile(r"[A-Za-z0-9][A-Za-z0-9.-]*")  # no leading dash, which ping would parse as an option
 # Errors that only a running SSH server causes.
-_SSH_ANSWERS = ("ssh.host-key-", "ssh.login-refused", "ssh.sudo-refused", "ssh.second-factor", "ssh.publickey-disabled")
+SSH_ANSWERS = ("ssh.host-key-", "ssh.login-refused", "ssh.sudo-refused", "ssh.second-factor", "ssh.publickey-disabled")
 
 # A refused connection proves that a host is there, like an accepted one.
 CONNECT = """timeout 2 bash -c ': <>"/dev/tcp/$0/$1"' "$0" "$1" 2>&1 && echo connected"""
@@ -168,11 +168,11 @@ class Absence(Generic[F_co]):
             if member != node and any(peer == id_ and link.connected for (peer, _), link in (stats.links or {}).items())
         ]
         return [
-            *([_OVER_SSH] if has_output or (error and error.code.startswith(_SSH_ANSWERS)) else []),
-            *([_OVER_API] if node in api.by_node else []),
-            *([_OVER_COROSYNC.format(members=", ".join(linked))] if linked else []),
+            *([OVER_SSH] if has_output or (error and error.code.startswith(SSH_ANSWERS)) else []),
+            *([OVER_API] if node in api.by_node else []),
+            *([OVER_COROSYNC.format(members=", ".join(linked))] if linked else []),
             *(
-                _TO_MEMBER.format(address=address, ways=", ".join(ways), member=member)
+                TO_MEMBER.format(address=address, ways=", ".join(ways), member=member)
                 for address, (member, ways) in self.responding_addresses.items()
                 if address in self.addresses  # the same probes may cover other nodes
             ),
@@ -229,6 +229,6 @@ NO_PING = Text("ping is not installed")
 UNRESOLVED = Text("cannot resolve {names}; add it to /etc/hosts or DNS")
 NO_ADDRESS = Text("no known address")
 SILENT = Text("{node} answers no probe")
-_OVER_SSH, _OVER_API = Text("the bot's SSH"), Text("the API on port 8006")
-_OVER_COROSYNC = Text("a corosync link to {members}")
-_TO_MEMBER = Text("{address} ({ways}), probed from {member}")
+OVER_SSH, OVER_API = Text("the bot's SSH"), Text("the API on port 8006")
+OVER_COROSYNC = Text("a corosync link to {members}")
+TO_MEMBER = Text("{address} ({ways}), probed from {member}")

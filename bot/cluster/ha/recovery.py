@@ -58,7 +58,7 @@ class HaRecovery:
 
 def expects_master(problem: Finding | None) -> bool:
     """Return whether a master works or is about to take over, given the result of `checks.master_problem`."""
-    return problem is None or problem.code == checks.MASTER_OFFLINE.code
+    return problem is None or problem.code in {checks.MASTER_OFFLINE.code, checks.MASTER_STARTING.code}
 
 
 def forecast_recovery(

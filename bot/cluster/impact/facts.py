@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
+from bot.cluster.changes.absence import SSH_ANSWERS
 from bot.cluster.ha.facts import HaFacts, followup_guests
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.health.coverage import NO_ANSWERS
@@ -28,9 +29,6 @@ from bot.cluster.pveceph.maps import CephOsdMap, CephPlacementGroups, CephQuorum
 from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode
 from bot.core.i18n import Text
 from bot.core.names import NodeName
-
-# Errors that only a running SSH server causes.
-_SSH_ANSWERS = ("ssh.host-key-", "ssh.login-refused", "ssh.sudo-refused", "ssh.second-factor", "ssh.publickey-disabled")
 
 
 @dataclass(frozen=True)
@@ -103,7 +101,7 @@ class ImpactFacts(HaFacts, FactGroup):
         """Return whether the node's SSH server answers the bot, if only with a refusal."""
         error = self.quorum.errors.get(node)
         reads = (self.quorum, self.members, self.conf, self.identity, self.clocks)
-        return any(node in read.by_node for read in reads) or bool(error and error.code.startswith(_SSH_ANSWERS))
+        return any(node in read.by_node for read in reads) or bool(error and error.code.startswith(SSH_ANSWERS))
 
     def addresses_of(self, node: NodeName) -> frozenset[str]:
         """Return the node's addresses. Of a dead node, only those in corosync.conf and .members are known."""
