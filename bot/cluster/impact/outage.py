@@ -32,7 +32,7 @@ class RecoveredGuest:
     """A guest that HA has moved off the node. `node` and `state` are its present ones.
 
     Attributes:
-        runs: Whether its node reports it as running.
+        status: What its node reports, such as "running". HA still says "started" while it restarts a guest.
         replica_nodes: The nodes that have its disks, if `node` does not.
     """
 
@@ -41,12 +41,14 @@ class RecoveredGuest:
     node: str
     state: str
     sid: str = ""
-    runs: bool = False
+    status: str = ""
     replica_nodes: tuple[NodeName, ...] = ()
 
     @property
     def is_running(self) -> bool:
-        return self.state == "started" or (self.runs and self.state in _KEEP_RUNNING)
+        if self.state == "started":
+            return self.status != "stopped"
+        return self.status == "running" and self.state in _KEEP_RUNNING
 
     @property
     def is_down(self) -> bool:
@@ -172,7 +174,8 @@ def _recovered(facts: ImpactFacts, node: NodeName) -> Iterator[RecoveredGuest]:
         guest = facts.model.guest(vmid)
         if guest and guest.node != node:
             state = facts.scheduler.status.display_state(guest.sid) or ("started" if guest.runs else "stopped")
-            found = RecoveredGuest(vmid, guest.label, guest.node, state, guest.sid, guest.runs)
+            status = guest.resource.status if guest.resource else ""
+            found = RecoveredGuest(vmid, guest.label, guest.node, state, guest.sid, status)
             yield replace(found, replica_nodes=_replicas_elsewhere(facts, guest)) if found.is_down else found
 
 

@@ -54,7 +54,7 @@ _FOREIGN = Text("{target}: {volumes} is left from an earlier guest or disk with 
 RECEIVING = Text("{target}: a replication is still being received")
 _ORPHANED = Text(
     "{target}: zfs recv is still waiting for the dead node, for up to two hours. To end it and return to the last "
-    "complete replica, run there: kill {pids}"
+    "complete replica, run there: `kill {pids}`"
 )
 UNEVEN = Text(
     "{target}: after an interrupted replication, {volumes} is newer than the other disks, so data that spans them may "
@@ -62,7 +62,7 @@ UNEVEN = Text(
 )
 _UNEVEN_WITH_FIX = Text(
     "{target}: after an interrupted replication, {volumes} is newer than the other disks, so data that spans them may "
-    "be inconsistent. To discard the newer part, run there before the guest starts: {commands}"
+    "be inconsistent. To discard the newer part, run there before the guest starts: `{commands}`"
 )
 _CHANGED = Text("{target}: {volumes} was written there after the last sync, so it differs from the replicated state")
 _DISABLED = Text("{target}: replication job {job} is disabled")

@@ -167,6 +167,7 @@ def recovered_by_ha(site, vmid, node, status, service):
         ("running", {"state": "migrate"}, "impact.ha-recovered", Severity.NOTE),
         ("stopped", {"state": "stopped"}, "impact.ha-moved", Severity.NOTE),
         ("stopped", {"state": "started"}, "impact.ha-starting", Severity.BAD),
+        ("stopped", {"state": "started", "running": 1}, "impact.ha-starting", Severity.BAD),
         ("stopped", {"state": "migrate"}, "impact.ha-starting", Severity.BAD),
         ("stopped", {"state": "relocate"}, "impact.ha-starting", Severity.BAD),
         ("stopped", {"state": "error"}, "impact.ha-failed", Severity.BAD),
