@@ -172,7 +172,7 @@ def _recovery_findings(outage: Outage) -> Iterator[Finding]:
         ([guest for guest in outage.recovered if guest.is_running], Severity.GOOD, HA_MOVED, None),
         ([one for one in outage.recovered if not (one.is_running or one.is_down)], Severity.NOTE, _HA_STOPPED, None),
     )
-    yield from (_explain_missing_disks(guest) for guest in outage.unstarted if guest.replica_nodes)
+    yield from (_explain_missing_disks(guest) for guest in outage.recovered if guest.replica_nodes)
     for guests, level, text, fix in kinds:
         if guests:
             named = abbreviate([f"{guest.label} → {guest.node} ({guest.state})" for guest in guests], 10)

@@ -176,7 +176,7 @@ def _recovered(facts: ImpactFacts, node: NodeName) -> Iterator[RecoveredGuest]:
             state = facts.scheduler.status.display_state(guest.sid) or ("started" if guest.runs else "stopped")
             status = guest.resource.status if guest.resource else ""
             found = RecoveredGuest(vmid, guest.label, guest.node, state, guest.sid, status)
-            yield replace(found, replica_nodes=_replicas_elsewhere(facts, guest)) if found.is_down else found
+            yield found if found.is_running else replace(found, replica_nodes=_replicas_elsewhere(facts, guest))
 
 
 def _replicas_elsewhere(facts: ImpactFacts, guest: Guest) -> tuple[NodeName, ...]:

@@ -17,7 +17,7 @@ def severity(outage: Outage) -> Severity:
     counts = outage.counts
     if outage.loses_quorum or outage.stalled_guests or counts[Verdict.NO_COPY] or outage.unstarted:
         return Severity.BAD
-    if not outage.is_member and counts:
+    if not outage.is_member and (counts or any(guest.replica_nodes for guest in outage.recovered)):
         return Severity.BAD
     if counts[Verdict.BACKUP_ONLY] or counts[Verdict.MAY_FAIL] or counts[Verdict.MANUAL] or outage.crowded:
         return Severity.WARNING

@@ -182,8 +182,9 @@ def test_guest_is_recovered_only_once_it_runs(site, status, service, code, level
 
 
 @pytest.mark.parametrize(("node", "is_misplaced"), [("new01", True), ("new02", False)])
-def test_ha_guest_on_a_node_without_its_replica(site, node, is_misplaced):
-    recovered_by_ha(site, REPLICATED, node, "stopped", {"state": "started"})
+@pytest.mark.parametrize("state", ["started", "error", "stopped"])
+def test_ha_guest_on_a_node_without_its_replica(site, node, is_misplaced, state):
+    recovered_by_ha(site, REPLICATED, node, "stopped", {"state": state})
     found = [one for one in site.impact().findings if one.code == "impact.no-disks-there"]
     assert [one.subject.nodes for one in found] == [("new02",)] * is_misplaced
 
