@@ -12,7 +12,7 @@ from bot.cluster.health.listing import format_bytes, with_problems
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.ceph import Ceph
 from bot.cluster.pve.storages import Storages
-from bot.cluster.pveceph.health import CephDetails, CephStatus, cluster_status, status_to_json
+from bot.cluster.pveceph.health import CephDetails, CephStatus, check_monitor_count, cluster_status, status_to_json
 from bot.cluster.pveceph.osds import OsdStates
 from bot.core.action import (
     NOT_QUERIED,
@@ -60,7 +60,8 @@ def report(args: CephArgs, facts: Facts, _after: Facts) -> Report:
         return _report_without_ceph(args, facts)
     found = registry.run(registry.select("ceph"), health.Facts(ceph=facts.ceph))
     if not status.health:
-        silent = Report(Severity.BAD, UNRESPONSIVE, data={"set_up": True, "health": None})
+        headline = UNKNOWN if status.has_conf_error else UNRESPONSIVE
+        silent = Report(Severity.BAD, headline, data={"set_up": True, "health": None})
         return with_problems(silent, found, show_all=args.all)
     osds, monitors = _faulty_osds(facts), _missing_monitors(facts, status)
     result = Report(
@@ -71,6 +72,7 @@ def report(args: CephArgs, facts: Facts, _after: Facts) -> Report:
     )
     # Ceph sorts its checks by name, but those about placement groups say whether data is at risk.
     found.sort(key=lambda finding: not str(finding.text.values.get("check")).startswith("PG_"))
+    found += check_monitor_count(status.monitors)
     result = with_problems(result, [*found, *not_checked({"ceph": (facts.daemons, facts.osds)})], show_all=args.all)
     return replace(result, findings=_without_repeated_fixes(result.findings))
 

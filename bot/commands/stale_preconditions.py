@@ -79,6 +79,8 @@ LABELS: Mapping[str, Text] = {
     "armed": Text("the nodes with an armed watchdog"),
     "back": Text("the HA resources that return"),
     "best": Text("the node IDs in the main partition"),
+    "ceph": Text("the node's entries in Ceph"),
+    "ceph_copies": Text("the copies that remain in Ceph's pools"),
     "cluster": Text("the cluster name"),
     "config_version": Text("the version of corosync.conf"),
     "connecting": Text("the working links"),

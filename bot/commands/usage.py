@@ -125,6 +125,7 @@ FIELD_LABELS: Mapping[str, Text] = {
     "api": Text("DNS provider"),
     "at": Text("Start time"),
     "at_restart": Text("Allow settings that need a corosync restart"),
+    "ceph": Text("Also remove the node from Ceph"),
     "cleanup": Text("Also clean up the node's leftovers"),
     "cluster": Text("Cluster"),
     "days": Text("Days"),

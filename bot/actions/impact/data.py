@@ -53,6 +53,8 @@ def _ceph_to_json(ceph: CephImpact) -> Json:
         "osds": [*ceph.osds],
         "blocked_pools": [*ceph.blocked_pools],
         "lost_pools": [*ceph.lost_pools],
+        "unknown_pools": [*ceph.unknown_pools],
+        "manager_left": ceph.keeps_manager,
     }
 
 

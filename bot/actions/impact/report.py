@@ -11,6 +11,7 @@ from bot.cluster.ha.status import ERROR
 from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.impact.outage import Outage, RecoveredGuest
 from bot.cluster.impact.reversal import warn_of_reversal
+from bot.cluster.impact.storage import check_manager
 from bot.cluster.impact.summary import severity, summarize
 from bot.cluster.impact.verdicts import GuestImpact, Verdict
 from bot.cluster.packages.summaries import abbreviate
@@ -110,6 +111,8 @@ def _describe_ceph(outage: Outage) -> Text:
     if ceph is None or ceph.unknown:
         return CEPH_UNKNOWN.format(why=ceph.unknown if ceph else "")
     state = CEPH_AVAILABLE if ceph.has_quorum else CEPH_NO_QUORUM
+    if ceph.has_quorum and ceph.unknown_pools:
+        state = _CEPH_POOLS_UNKNOWN.format(pools=abbreviate(ceph.unknown_pools))
     if ceph.has_quorum and ceph.blocked_pools:
         state = CEPH_BLOCKED.format(pools=abbreviate(ceph.blocked_pools))
     return CEPH_FIGURES.format(state=state, osds=len(ceph.osds), left=ceph.monitors_left, monitors=ceph.monitors)
@@ -139,6 +142,7 @@ def _cluster_findings(outage: Outage, facts: ImpactFacts) -> Iterator[Finding]:
         text = (STORAGE_STALLS if stalled else STORAGE_FAILS).format(node=node, why=join_texts(failing, "; "))
         text = text.format(guests=abbreviate([*map(str, stalled)], 10))
         yield Finding(Severity.BAD if stalled else Severity.WARNING, text, subject=Subject((node,), stalled))
+    yield from check_manager(outage.ceph, node)
     if outage.crowded:
         yield Finding(
             Severity.WARNING, CROWDED.format(nodes=abbreviate(outage.crowded)), subject=Subject(outage.crowded)
@@ -296,6 +300,7 @@ CEPH_FIGURES = Text("{state}. OSDs lost: {osds}. Monitors left: {left} of {monit
 CEPH_AVAILABLE = Text("All pools available")
 CEPH_NO_QUORUM = Text("No monitor quorum")
 CEPH_BLOCKED = Text("Pools below min_size ({pools})")
+_CEPH_POOLS_UNKNOWN = Text("Pools in an unknown state ({pools})")
 HA_UNUSED = Text("Not in use, so no guest restarts by itself")
 HA_NO_QUORUM = Text("Recovers nothing without quorum")
 HA_DISARMED = Text("Disarmed, so no guest restarts by itself")

@@ -8,6 +8,7 @@ from bot.actions.recover import notes
 from bot.actions.recover.args import Args
 from bot.actions.recover.facts import Facts
 from bot.actions.recover.recovery import Recovery
+from bot.cluster.impact.storage import assess_ceph, check_manager
 from bot.cluster.placement.checks import check_memory
 from bot.cluster.placement.messages import format_guests
 from bot.cluster.pve.protected import UNPROTECT
@@ -23,11 +24,12 @@ def check(args: Args, facts: Facts) -> list[Finding]:
     for stage in (_check_node, _check_off, _check_cluster, _check_reads, _check_arguments):
         if refusals := [*stage(recovery)]:
             return refusals
+    manager = [*check_manager(assess_ceph(facts, args.node), args.node)]
     if not recovery.has_work:
-        return [blocker(NOTHING_TO_DO.format(node=args.node)), *notes.describe_left(recovery)]
+        return [blocker(NOTHING_TO_DO.format(node=args.node)), *notes.describe_left(recovery), *manager]
     memory = (finding for intake in recovery.intakes for finding in check_memory(intake))
     found = [*memory, *_warn_of_second_copy(recovery), *notes.describe_moves(recovery), *notes.describe_left(recovery)]
-    return overrides.with_offer(found, "recover", args)
+    return overrides.with_offer([*found, *manager], "recover", args)
 
 
 def _check_node(recovery: Recovery) -> Iterator[Finding]:

@@ -1,6 +1,7 @@
-"""`/pve-cluster remove NODE [--cleanup]`: permanently remove a node, or delete its leftovers.
+"""`/pve-cluster remove NODE [--cleanup] [--ceph]`: permanently remove a node, or delete its leftovers.
 
 `checks` combines the checks in `quorum`, `offline` and `resources`. `cleanup` checks and plans `--cleanup`.
+`ceph`, `ceph_checks` and `ceph_plan` do the same for `--ceph`.
 """
 
 from __future__ import annotations
@@ -45,6 +46,9 @@ ACTION = Action(
         "Runs `pvecm delnode` on another member. Unlike pvecm, the bot requires the node to be powered off and to "
         "have no guests, HA resources, replication jobs or Ceph daemons. Migrate guests with `evacuate`; do not "
         "use `ha-manager remove`.\n"
+        "\n"
+        "--ceph first removes a dead node's OSDs, monitor and other entries from Ceph, if all data is active "
+        "without them.\n"
         "\n"
         "The node must not boot on this network again until it is reinstalled or reset. The bot watches for it "
         "for 30 days.\n"

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from bot.actions.remove import cleanup, offline, quorum, refusals, resources
+from bot.actions.remove import ceph_checks, cleanup, offline, quorum, refusals, resources
+from bot.actions.remove.ceph import CephRemoval
 from bot.actions.remove.facts import Args, Facts, Removal
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text
@@ -10,7 +11,19 @@ from bot.core.i18n import Text
 
 def check(args: Args, facts: Facts) -> list[Finding]:
     removal = facts.for_node(args.node)
-    return cleanup.check(removal) if args.cleanup else _check_removal(removal, args)
+    return _check_cleanup(removal, args) if args.cleanup else _check_removal(removal, args)
+
+
+def _check_cleanup(removal: Removal, args: Args) -> list[Finding]:
+    found = cleanup.check(removal)
+    if any(each.blocks and each.code != cleanup.NOTHING_TO_DO.code for each in found):
+        return found
+    in_ceph = ceph_checks.check(args, removal)
+    if CephRemoval(removal).names or any(each.blocks for each in in_ceph):
+        notes = [each for each in found if not each.blocks]
+        only_ceph = [blocker(_ONLY_CEPH.format(node=args.node))] if notes != found and not args.ceph else []
+        found = [*only_ceph, *notes]
+    return [*found, *in_ceph]
 
 
 def _check_removal(removal: Removal, args: Args) -> list[Finding]:
@@ -21,7 +34,8 @@ def _check_removal(removal: Removal, args: Args) -> list[Finding]:
     found = [
         *quorum.check(removal),
         *offline.check(removal),
-        *resources.check(removal, delete_jobs=args.delete_replication),
+        *resources.check(removal, delete_jobs=args.delete_replication, with_ceph=args.ceph),
+        *ceph_checks.check(args, removal),
     ]
     return [
         *found,
@@ -36,6 +50,9 @@ def _check_removal(removal: Removal, args: Args) -> list[Finding]:
 def _no_such_node(removal: Removal) -> Finding:
     known = ", ".join(removal.views.ids)
     text = refusals.NO_SUCH_NODE.format(cluster=removal.views.name, node=removal.node, known=known)
+    if CephRemoval(removal).names:
+        command = f"remove {removal.node} --cleanup --ceph"
+        return blocker(text, _CLEANUP_WITH_CEPH.format(command=command), command)
     can_clean_up = not any(found.blocks for found in cleanup.check(removal))
     return blocker(text, CLEANUP.format(node=removal.node) if can_clean_up else None)
 
@@ -51,6 +68,8 @@ def _notes(removal: Removal) -> list[Finding]:
 
 START_COROSYNC = Text("Start corosync on another member: /pve-cluster status")
 CLEANUP = Text("If it was already removed, delete its leftovers: /pve-cluster remove {node} --cleanup")
+_CLEANUP_WITH_CEPH = Text("If it was already removed, delete its leftovers: /pve-cluster {command}")
+_ONLY_CEPH = Text("Only Ceph has leftovers of {node}, and removing those takes --ceph", code="remove.cleanup-only-ceph")
 HARMLESS = Text(
     "`Could not kill node (error = CS_ERR_NOT_EXIST)` in the output is harmless: the node is offline",
     code="remove.kill-error-expected",

@@ -6,8 +6,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from hashlib import sha256
 
-from bot.actions.remove import offline, quorum, resources, scripts
-from bot.actions.remove.facts import Removal
+from bot.actions.remove import ceph_checks, offline, quorum, resources, scripts
+from bot.actions.remove.facts import Args, Removal
 from bot.cluster.changes import guards
 from bot.cluster.ha.config import HaRule
 from bot.cluster.pve.guest_config import NODES_DIR
@@ -17,6 +17,7 @@ from bot.core.action import Finding, Json, Severity, Step, blocker
 from bot.core.i18n import Text
 
 TIMEOUT_S = 120
+_JOB_WAIT_S = 600  # the scheduler runs every minute, and one job at a time
 
 
 @dataclass(frozen=True)
@@ -128,7 +129,15 @@ def _reference_steps(removal: Removal, found: NodeLeftovers) -> Iterator[Step]:
             removal, RULE_TITLE.format(node=removal.node, rule=rule.name), resources.rule_update_argv(rule, removal)
         )
     for job in found.jobs:
-        yield _step(removal, JOB_TITLE.format(job=job.id), resources.job_deletion_argv(job))
+        yield _step(removal, JOB_TITLE.format(job=job.id), resources.deletion_argv(removal, job))
+    yield from wait_for_jobs(removal)
+
+
+def wait_for_jobs(removal: Removal) -> Iterator[Step]:
+    """Wait for the guests' nodes to delete the jobs, after their snapshots. An offline node does so when it returns."""
+    found = resources.replication_jobs(removal)
+    if jobs := [job.id for job in found if resources.job_owner(removal, job) in removal.ring]:
+        yield Step(removal.executor, _JOB_WAIT, scripts.jobs_gone_probe(jobs), timeout_s=_JOB_WAIT_S, wait=True)
 
 
 def _step(
@@ -198,7 +207,8 @@ def _check_removed(removal: Removal) -> list[Finding]:
 
 def _looks_removable(removal: Removal) -> bool:
     is_off = removal.is_listed and not removal.is_online and not offline.is_reachable(removal)
-    return is_off and not quorum.check(removal) and not resources.check(removal)
+    needs_ceph = any(found.blocks for found in ceph_checks.check(Args(removal.node), removal))
+    return is_off and not (quorum.check(removal) or resources.check(removal) or needs_ceph)
 
 
 def _check_members_answer(removal: Removal) -> list[Finding]:
@@ -302,6 +312,7 @@ KNOWN_HOSTS_TITLE = Text("Remove {node} from known_hosts")
 STORAGE_TITLE = Text("Remove {node} from storage {storage}")
 RULE_TITLE = Text("Remove {node} from HA rule {rule}")
 JOB_TITLE = Text("Delete the replication job {job}")
+_JOB_WAIT = Text("Wait until the jobs and their snapshots are deleted")
 
 CHECK_CONFIG = Text("Correct this cluster's nodes in config.toml, or `reset` the node that is in the wrong cluster")
 REMOVE_FIRST = Text("First: /pve-cluster remove {node}")

@@ -22,8 +22,13 @@ from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_dirs import NodeFolders
 from bot.cluster.pve.replication import Replication
 from bot.cluster.pve.storages import Storages
+from bot.cluster.pveceph.conf import CephConf
+from bot.cluster.pveceph.crush import CephCrushMap
+from bot.cluster.pveceph.health import CephStatus
+from bot.cluster.pveceph.maps import CephMdsMap, CephMonMap, CephOsdMap, CephPlacementGroups
+from bot.cluster.pveceph.remains import CephDaemonKeys
 from bot.cluster.quorum.quorumtool import Quorum
-from bot.core.action import NOT_QUERIED, PerNode
+from bot.core.action import NOT_QUERIED, FactGroup, PerNode, RecheckedPreconditions
 from bot.core.names import NodeName
 
 
@@ -32,6 +37,21 @@ class Args:
     node: NodeName
     cleanup: bool = field(default=False, kw_only=True)
     delete_replication: bool = field(default=False, kw_only=True)
+    ceph: bool = field(default=False, kw_only=True)
+
+
+@dataclass(frozen=True)
+class CephMaps(FactGroup):
+    """The follow-ups are read on one member, and only if Ceph responds."""
+
+    status: PerNode[CephStatus] = field(default_factory=lambda: PerNode({}, {}))
+    conf: PerNode[CephConf] = NOT_QUERIED
+    osds: PerNode[CephOsdMap] = NOT_QUERIED
+    crush: PerNode[CephCrushMap] = NOT_QUERIED
+    monitors: PerNode[CephMonMap] = NOT_QUERIED
+    mds: PerNode[CephMdsMap] = NOT_QUERIED
+    daemon_keys: PerNode[CephDaemonKeys] = NOT_QUERIED
+    groups: PerNode[CephPlacementGroups] = NOT_QUERIED
 
 
 @dataclass(frozen=True)
@@ -55,6 +75,8 @@ class Facts:
     clocks: PerNode[Clock] = NO_CLOCKS
     services: PerNode[HaResources] = field(default_factory=lambda: PerNode({}, {}))
     backups: PerNode[BackupJobConfig] = field(default_factory=lambda: PerNode({}, {}))
+    ceph_maps: CephMaps = field(default_factory=CephMaps)
+    rechecked: RecheckedPreconditions = field(default_factory=RecheckedPreconditions)
 
     def for_node(self, node: NodeName) -> Removal:
         return Removal(node, self)

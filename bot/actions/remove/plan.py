@@ -4,21 +4,22 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from bot.actions.remove import cleanup, quorum, resources, scripts
+from bot.actions.remove import ceph, ceph_plan, cleanup, quorum, resources, scripts
 from bot.actions.remove.facts import Args, Facts, Removal
 from bot.actions.remove.scripts import ARCHIVES
 from bot.cluster.changes import guards
 from bot.cluster.changes.absence import address_probes
 from bot.core.action import FollowupReads, Json, Step, Votes
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts
 
 TIMEOUT_S = 120  # 10 s for the lock, 60 s of work under it (Cluster.pm, cfs_lock), and the reload
 
 
 def followup_facts(args: Args, facts: Facts) -> FollowupReads:
-    """Probe the node's addresses from every member."""
+    """Probe the node's addresses from every member, and read Ceph's maps."""
     removal = facts.for_node(args.node)
-    return {} if args.cleanup else address_probes(removal.ring, removal.addresses)
+    probes = {} if args.cleanup else address_probes(removal.ring, removal.addresses)
+    return {**probes, **ceph.followup_facts(args, removal)}
 
 
 def watch_followup_facts(args: Args, facts: Facts, preconditions: Mapping[str, Json]) -> FollowupReads:
@@ -31,16 +32,25 @@ def watch_followup_facts(args: Args, facts: Facts, preconditions: Mapping[str, J
 def summarize(args: Args, facts: Facts) -> Text:
     removal = facts.for_node(args.node)
     text = CLEAN_UP if args.cleanup else REMOVE
+    if _changes_ceph(args, removal):
+        text = _CLEAN_UP_WITH_CEPH if args.cleanup else _REMOVE_WITH_CEPH
     return text.format(node=args.node, cluster=removal.views.name)
 
 
+def _changes_ceph(args: Args, removal: Removal) -> bool:
+    return args.ceph and bool(ceph.CephRemoval(removal).names)
+
+
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
+    """Ceph comes first: while the node is a member, the same command finishes an interrupted run."""
     removal = facts.for_node(args.node)
+    node_guards = (scripts.not_listed_guard(args.node),) if args.cleanup else _absence_guards(removal)
+    in_ceph = ceph_plan.plan(removal, (*scripts.conf_guards(removal), *node_guards)) if args.ceph else ()
     if args.cleanup:
-        return cleanup.plan(removal)
+        return (*in_ceph, *cleanup.plan(removal))
     delnode = _delnode_step(removal)
     before = (_end_maintenance_step(removal, delnode.guard),) if removal.in_maintenance else ()
-    return (*before, delnode, *(_job_steps(removal) if args.delete_replication else ()))
+    return (*before, *in_ceph, delnode, *(_job_steps(removal) if args.delete_replication else ()))
 
 
 def _job_steps(removal: Removal) -> Iterator[Step]:
@@ -48,7 +58,8 @@ def _job_steps(removal: Removal) -> Iterator[Step]:
     guard = guards.build_guard(guards.require_hostname(removal.executor), scripts.not_listed_guard(removal.node))
     for job in resources.replication_jobs(removal):
         title = cleanup.JOB_TITLE.format(job=job.id)
-        yield Step(removal.executor, title, resources.job_deletion_argv(job), guard, timeout_s=TIMEOUT_S)
+        yield Step(removal.executor, title, resources.deletion_argv(removal, job), guard, timeout_s=TIMEOUT_S)
+    yield from cleanup.wait_for_jobs(removal)
 
 
 def _end_maintenance_step(removal: Removal, preconditions: str) -> Step:
@@ -61,10 +72,8 @@ def _end_maintenance_step(removal: Removal, preconditions: str) -> Step:
     return Step(removal.executor, END_MAINTENANCE.format(node=removal.node), argv, preconditions, timeout_s=TIMEOUT_S)
 
 
-def _delnode_step(removal: Removal) -> Step:
-    n = quorum.lowered_votes(removal)
-    lines = (
-        *scripts.cluster_guards(removal),
+def _absence_guards(removal: Removal) -> tuple[str, ...]:
+    return (
         *guards.require_ring(removal.view),
         scripts.listed_guard(removal.node),
         scripts.no_guests_guard(removal.node),
@@ -76,6 +85,11 @@ def _delnode_step(removal: Removal) -> Step:
             )
         ),
     )
+
+
+def _delnode_step(removal: Removal) -> Step:
+    n = quorum.lowered_votes(removal)
+    lines = (*scripts.cluster_guards(removal), *_absence_guards(removal))
     suspend = quorum.suspends_qdevice(removal)
     argv = quorum.lowering_argv(removal.node, n, suspend_qdevice=suspend) if n else ("pvecm", "delnode", removal.node)
     text = (DELNODE_AND_EXPECT if n else DELNODE).format(node=removal.node, n=n)
@@ -98,6 +112,8 @@ def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
     }
     if args.delete_replication:
         common["replication"] = [job.id for job in resources.replication_jobs(removal)]
+    if args.ceph:
+        common |= ceph_plan.preconditions(removal)
     return common | (cleanup.find_leftovers(removal).data if args.cleanup else _membership_preconditions(removal))
 
 
@@ -120,7 +136,8 @@ def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]
 
 
 def describe_undo(args: Args, _facts: Facts) -> Text:
-    return (UNDO_CLEAN_UP if args.cleanup else UNDO).format(node=args.node, archives=ARCHIVES)
+    undo = (UNDO_CLEAN_UP if args.cleanup else UNDO).format(node=args.node, archives=ARCHIVES)
+    return join_texts([_UNDO_CEPH, undo], ". ") if args.cleanup and args.ceph else undo
 
 
 def confirmation_word(args: Args, _facts: Facts) -> str:
@@ -128,9 +145,9 @@ def confirmation_word(args: Args, _facts: Facts) -> str:
 
 
 def attestation(args: Args, facts: Facts) -> Text | None:
-    if args.cleanup:
-        return None
     removal = facts.for_node(args.node)
+    if args.cleanup:
+        return ATTEST_OFF.format(node=args.node) if _changes_ceph(args, removal) else None
     if quorum.lowered_votes(removal) is None:
         return ATTEST_OFF.format(node=args.node)
     question = ATTEST_WITH_QDEVICE if quorum.suspends_qdevice(removal) else ATTEST_ALL_OFF
@@ -139,6 +156,9 @@ def attestation(args: Args, facts: Facts) -> Text | None:
 
 REMOVE = Text("Remove {node} from {cluster}")
 CLEAN_UP = Text("Delete the leftovers of {node} from {cluster}")
+_REMOVE_WITH_CEPH = Text("Remove {node} from {cluster} and from Ceph")
+_CLEAN_UP_WITH_CEPH = Text("Delete the leftovers of {node} from {cluster} and from Ceph")
+_UNDO_CEPH = Text("The changes to Ceph cannot be undone")
 END_MAINTENANCE = Text("End HA maintenance mode for {node}")
 DELNODE = Text("Remove {node} from corosync.conf")
 DELNODE_AND_EXPECT = Text("Remove {node} from corosync.conf, then set the expected votes to {n}")

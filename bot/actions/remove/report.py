@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from bot.actions.remove import cleanup, offline, quorum, resources
+from bot.actions.remove import ceph_checks, cleanup, offline, quorum, resources
+from bot.actions.remove.ceph import CephRemoval
 from bot.actions.remove.facts import Args, Facts, Removal
 from bot.cluster.changes.conf_lock import HELD_S
 from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.key_lists import HOSTS, LOGINS
+from bot.cluster.pveceph.health import check_monitor_count
 from bot.core.action import CodeBlock, Finding, Json, Report, Severity, Table
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
@@ -30,6 +32,7 @@ def leftover_findings(removal: Removal) -> tuple[Finding, ...]:
         *_key_findings(removal),
         *resources.reference_notes(removal),
         *_job_findings(removal),
+        *ceph_checks.describe_leftovers(Args(removal.node, cleanup=True), removal),
     )
 
 
@@ -68,7 +71,11 @@ def _key_findings(removal: Removal) -> Iterator[Finding]:
 
 def _job_findings(removal: Removal) -> Iterator[Finding]:
     for job in cleanup.find_leftovers(removal).jobs:
-        yield Finding(Severity.NOTE, LEFTOVER_JOB.format(job=job.id, node=removal.node), DROP_JOB.format(job=job.id))
+        owner = resources.job_owner(removal, job)
+        fix = (_DROP_JOB_AND_SNAPSHOTS if owner else DROP_JOB).format(job=job.id)
+        if owner and job.is_being_removed:
+            fix = _JOB_PENDING.format(owner=owner)
+        yield Finding(Severity.NOTE, LEFTOVER_JOB.format(job=job.id, node=removal.node), fix)
 
 
 def _format_guest_files(count: int) -> Text:
@@ -79,7 +86,23 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
     removal = after.for_node(args.node)
     if not removal.ring:
         return Report(Severity.UNKNOWN, STATE_UNKNOWN.format(node=args.node), data={"removed": None})
-    return _cleanup_report(removal) if args.cleanup else _removal_report(before.for_node(args.node), removal)
+    result = _cleanup_report(removal) if args.cleanup else _removal_report(before.for_node(args.node), removal)
+    return _with_ceph(args, result, CephRemoval(removal))
+
+
+def _with_ceph(args: Args, result: Report, ceph: CephRemoval) -> Report:
+    """Judge by Ceph's maps. A plain removal does not set out to change them, so it is complete whatever they hold."""
+    if ceph.executor is None:
+        return result
+    result = replace(result, data={**result.data, "ceph_left": None if ceph.unread else [*ceph.names]})
+    if result.level is Severity.GOOD and (args.ceph or args.cleanup) and (ceph.unread or ceph.names):
+        headline = _CEPH_UNKNOWN if ceph.unread else LEFTOVERS_REMAIN if args.cleanup else _STILL_IN_CEPH
+        return replace(result, level=Severity.WARNING, headline=headline.format(node=args.node))
+    if not (args.ceph and ceph.remains):
+        return result
+    copies = ceph_checks.describe_copies(ceph) if ceph.groups and ceph.status.health != "HEALTH_OK" else ()
+    findings = (*copies, *check_monitor_count(len(ceph.remains.mon_map.addresses)), *result.findings)
+    return replace(result, findings=findings, next=(*result.next, verbatim("/pve-cluster ceph")))
 
 
 def _removal_report(before: Removal, after: Removal) -> Report:
@@ -171,9 +194,17 @@ def _row(after: Removal, member: NodeName) -> tuple[str, ...]:
 
 
 def _next_commands(after: Removal) -> tuple[Text, ...]:
-    is_left = cleanup.find_leftovers(after).any and not after.is_listed
-    more = (verbatim(f"/pve-cluster remove {after.node} --cleanup"),) if is_left else ()
+    command = None if after.is_listed else _cleanup_command(after)
+    more = (verbatim(command),) if command else ()
     return (*more, verbatim("/pve-cluster status")) if after.view.quorate else (verbatim("/pve-cluster expected"),)
+
+
+def _cleanup_command(after: Removal) -> str | None:
+    """Return the command that deletes the node's leftovers, if it has any."""
+    command = f"/pve-cluster remove {after.node} --cleanup"
+    if CephRemoval(after).names:
+        return f"{command} --ceph"
+    return command if cleanup.find_leftovers(after).any else None
 
 
 def _data(after: Removal) -> dict[str, Json]:
@@ -218,12 +249,24 @@ def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Repo
     if args.cleanup:
         return _cleanup_failure(removal, number)
     report = _removal_failure(before.for_node(args.node), removal)
+    if args.ceph and _count_still_listing(removal) == len(removal.ring):
+        report = _ceph_failure(args, removal, number)
     if args.delete_replication and not removal.is_listed and resources.replication_jobs(removal):
         report = replace(report, findings=(*report.findings, *_job_findings(removal)), next=_next_commands(removal))
     if number == 0 or not before.for_node(args.node).in_maintenance:
         return report
     ended = Finding(Severity.NOTE, MAINTENANCE_ENDED.format(node=args.node))
     return replace(report, findings=(*report.findings, ended))
+
+
+def _ceph_failure(args: Args, after: Removal, number: int) -> Report:
+    """Earlier steps may have changed Ceph, so this never says that nothing was changed."""
+    ceph, text = CephRemoval(after), _STOPPED_IN_CEPH.format(node=after.node, number=number + 1)
+    command = f"/pve-cluster {ceph_checks.command_with_ceph(args)}" if after.view.quorate else "/pve-cluster expected"
+    result = _build_failure(Severity.WARNING if after.view.quorate else Severity.BAD, text, after, command)
+    refusals = (Finding(each.level, each.text, each.fix) for each in ceph_checks.check(args, after) if each.blocks)
+    left = ceph_checks.describe_leftovers(args, after) if ceph.remains else ()
+    return replace(result, findings=(*result.findings, *refusals, *(Finding(each.level, each.text) for each in left)))
 
 
 def _removal_failure(before: Removal, after: Removal) -> Report:
@@ -273,9 +316,11 @@ def _build_failure(level: Severity, headline: Text, after: Removal, command: str
 
 
 def _cleanup_failure(after: Removal, number: int) -> Report:
-    is_left = cleanup.find_leftovers(after).any
-    text = (STOPPED_AT if is_left else NOTHING_LEFT).format(number=number + 1, node=after.node)
-    again = verbatim(f"/pve-cluster remove {after.node} --cleanup" if is_left else STATUS)
+    command = _cleanup_command(after)
+    text = (STOPPED_AT if command or CephRemoval(after).unread else NOTHING_LEFT).format(
+        number=number + 1, node=after.node
+    )
+    again = verbatim(command or STATUS)
     return Report(Severity.WARNING, text, findings=leftover_findings(after), next=(again,))
 
 
@@ -287,6 +332,8 @@ _QDEVICE_LEFT = Text("The QDevice ({host}) was set up for the previous number of
 _JOBS_GONE = Text("Deleted replication jobs: {jobs}", code="remove.deleted-replication-jobs")
 LEFTOVER_JOB = Text("Replication job {job} still uses {node}", code="remove.leftover-replication-job")
 DROP_JOB = Text("By hand: pvesr delete {job} --force")
+_DROP_JOB_AND_SNAPSHOTS = Text("By hand: pvesr delete {job} --keep")
+_JOB_PENDING = Text("It is marked for removal, which pvescheduler on {owner} carries out: /pve-cluster replication")
 
 STATE_UNKNOWN = Text("Cannot verify the removal of {node}: no member reported its state")
 STILL_LISTED = Text("{node} is still a cluster member")
@@ -310,6 +357,9 @@ LISTS = Text("Nodes")
 EXPECTED = Text("Votes")
 CLEAN = Text("Cleanup of {node} is complete")
 LEFTOVERS_REMAIN = Text("Cleanup of {node} is incomplete")
+_STILL_IN_CEPH = Text("Incomplete: {node} was removed from the cluster, but not completely from Ceph")
+_CEPH_UNKNOWN = Text("{node} is no longer in the cluster, but Ceph could not be checked")
+_STOPPED_IN_CEPH = Text("Removal of {node} stopped at step {number}. Earlier steps completed, and it is still a member")
 CAME_BACK = Text("{node} was removed but is responding again")
 DANGER = Text(
     "The node still has its old corosync.conf and guest configs: `pvecm expected 1` there would start those "

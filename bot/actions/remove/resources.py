@@ -1,4 +1,4 @@
-"""Resources that depend on the node to remove: guests, HA, replication, Ceph and storage."""
+"""Resources that depend on the node to remove: guests, HA, replication and storage."""
 
 from __future__ import annotations
 
@@ -17,17 +17,14 @@ RequiredFact: TypeAlias = tuple[PerNode[Any], Text]
 """A fact, and its description for the message shown if it cannot be read."""
 
 
-def check(removal: Removal, *, delete_jobs: bool = False) -> list[Finding]:
+def check(removal: Removal, *, delete_jobs: bool = False, with_ceph: bool = False) -> list[Finding]:
     """Refuse while a resource depends on the node, or if that cannot be determined."""
     return [
         *check_guests(removal, refusals.GUESTS),
         *check_ha_services(removal, refusals.SERVICES),
         *_check_rules(removal),
-        *_check_replication(removal, delete_jobs=delete_jobs),
-        *_check_ceph(removal),
-        *require_facts(
-            removal, refusals.READ_FAILED, (*required_facts(removal.facts), (removal.facts.ceph, FACT_DAEMONS))
-        ),
+        *_check_replication(removal, delete_jobs=delete_jobs, with_ceph=with_ceph),
+        *require_facts(removal, refusals.READ_FAILED, required_facts(removal.facts)),
     ]
 
 
@@ -141,7 +138,7 @@ def _ends(job: ReplicationJob, owner: str | None) -> set[str]:
     return {job.target, job.source if owner in {None, job.target} else str(owner)}
 
 
-def _check_replication(removal: Removal, *, delete_jobs: bool) -> list[Finding]:
+def _check_replication(removal: Removal, *, delete_jobs: bool, with_ceph: bool) -> list[Finding]:
     node, found = removal.node, replication_jobs(removal)
     if not found:
         return []
@@ -153,22 +150,29 @@ def _check_replication(removal: Removal, *, delete_jobs: bool) -> list[Finding]:
         return [blocker(text, DELETE_JOBS_ONLINE.format(commands="; ".join(f"pvesr delete {job.id}" for job in found)))]
     if delete_jobs:
         return [Finding(Severity.WARNING, _JOBS_DELETED.format(node=node, jobs=named), RECREATE_JOBS)]
-    fix = DELETE_JOBS.format(node=node, commands="; ".join(" ".join(job_deletion_argv(job)) for job in found))
-    return [blocker(text, fix, f"remove {node} --delete-replication")]
+    command = f"remove {node} --delete-replication{' --ceph' * with_ceph}"
+    commands = "; ".join(" ".join(deletion_argv(removal, job)) for job in found)
+    return [blocker(text, DELETE_JOBS.format(node=node, commands=commands), command)]
 
 
-def job_deletion_argv(job: ReplicationJob) -> tuple[str, ...]:
-    """Return the command that drops a job without contacting its other node."""
-    return ("pvesr", "delete", job.id, "--force")
+def job_deletion_argv(job: ReplicationJob, *, has_guest: bool = False) -> tuple[str, ...]:
+    """Return the command that deletes a job without contacting its other node, and deletes no volume.
+
+    With --keep, the guest's node deletes the job's snapshots and then the job, even a disabled one, at its next
+    scheduler run. No node runs the job of a guest that is gone, so that takes --force (pve-guest-common 6.0.2:
+    Replication.pm, replicate; ReplicationState.pm, job_status).
+    """
+    return ("pvesr", "delete", job.id, "--keep" if has_guest else "--force")
 
 
-def _check_ceph(removal: Removal) -> list[Finding]:
-    daemons = sorted(
-        {d for name, ceph in removal.facts.ceph.by_node.items() if name in removal.ring for d in ceph.on(removal.node)}
-    )
-    # pveceph destroys only the daemons of the node that it runs on (pve-manager 9.2, API2/Ceph/OSD.pm and MON.pm).
-    fix = (TAKE_OUT_OSDS if removal.is_online else PURGE_OSDS).format(node=removal.node)
-    return [blocker(refusals.CEPH.format(node=removal.node, daemons=", ".join(daemons)), fix)] if daemons else []
+def job_owner(removal: Removal, job: ReplicationJob) -> str | None:
+    """Return the node that has the job's guest, if the guest exists."""
+    files = removal.facts.files.by_node.get(removal.executor)
+    return files.owner(job.guest) if files else None
+
+
+def deletion_argv(removal: Removal, job: ReplicationJob) -> tuple[str, ...]:
+    return job_deletion_argv(job, has_guest=job_owner(removal, job) is not None)
 
 
 def required_facts(facts: Facts) -> tuple[RequiredFact, ...]:
@@ -284,7 +288,7 @@ AVOID_FEWER = Text("The rule avoids every other node. Shorten its list: {command
 OBSOLETE_RULE = Text(
     "The HA rule {rule} avoids only {node}, so it has no effect without that node", code="remove.obsolete-rule"
 )
-DELETE_JOBS = Text("Delete them with the node: /pve-cluster remove {node} --delete-replication. That runs {commands}")
+DELETE_JOBS = Text("Add --delete-replication to delete them with {node}. That runs {commands}")
 _JOBS_DELETED = Text(
     "The plan deletes the replication jobs that use {node}: {jobs}. No disk is deleted",
     code="remove.deletes-replication-jobs",
@@ -298,11 +302,7 @@ TAKE_OUT_OSDS = Text(
     "Mark the OSDs out. Once `ceph osd safe-to-destroy ID` agrees, stop them and run `pveceph osd destroy ID` on {node}, "
     "likewise for mon, mgr and mds; keep three monitors. Finally: `ceph osd crush remove {node}`"
 )
-PURGE_OSDS = Text(
-    "If {node} will not return, mark its OSDs out. Once `ceph osd safe-to-destroy ID` agrees, which can take a replacement "
-    "host, run `ceph osd purge ID`. Remove its monitor with `ceph mon remove NAME` and from /etc/pve/ceph.conf. "
-    "Finally: `ceph osd crush remove {node}`"
-)
+PURGE_OSDS = Text("If {node} will not return, add --ceph to remove them with it")
 FACT_GUESTS = Text("the guest list")
 FACT_SERVICES = Text("the HA resources")
 FACT_RULES = Text("the HA rules")

@@ -11,6 +11,7 @@ from bot.cluster.changes.absence import PING
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.pve.guest_config import NODES_DIR, LocalGuests
 from bot.cluster.pve.key_lists import HOSTS, LOGINS
+from bot.core.action import NOT_YET
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 from bot.core.preconditions import precondition
@@ -72,13 +73,22 @@ awk -v want=0 @OF@ "$file" >"$file.new"
 mv "$file.new" "$file"
 echo "pve-cluster-bot: taken out of $file"
 """
+_JOBS_GONE = f"""set -eu
+jobs=$(cat /etc/pve/replication.cfg) || exit {NOT_YET}
+for job; do
+  ! printf '%s\\n' "$jobs" | grep -q "^local: *$job *$" || {{ echo "job $job still exists"; exit {NOT_YET}; }}
+done
+"""
 ARCHIVE_COMMANDS = (f'rm -rf -- "{NODES_DIR}/$node"',)
 AUTHORIZED_KEYS_FILES, KNOWN_HOSTS_FILES = (LOGINS,), (HOSTS,)
 
 
 def cluster_guards(removal: Removal) -> tuple[str, ...]:
-    version = removal.conf.version if removal.conf else 0
-    return guards.require_hostname(removal.executor), *guards.require_conf(removal.views.name, version)
+    return guards.require_hostname(removal.executor), *conf_guards(removal)
+
+
+def conf_guards(removal: Removal) -> tuple[str, ...]:
+    return guards.require_conf(removal.views.name, removal.conf.version if removal.conf else 0)
 
 
 def listed_guard(node: NodeName) -> str:
@@ -120,6 +130,10 @@ def _abort(reason: str) -> str:
 
 def archive_and_remove(node: NodeName) -> tuple[str, ...]:
     return ("sh", "-c", _ARCHIVE, "archive", node)
+
+
+def jobs_gone_probe(jobs: Sequence[str]) -> tuple[str, ...]:
+    return ("sh", "-c", _JOBS_GONE, "jobs-gone", *jobs)
 
 
 def remove_authorized_keys(node: NodeName) -> tuple[str, ...]:

@@ -24,6 +24,7 @@ from bot.cluster.pve.replication import Replication, ReplicationStates
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.storages import Storages
 from bot.cluster.pve.tasks import Tasks
+from bot.cluster.pveceph.crush import CephCrushMap
 from bot.cluster.pveceph.health import CephStatus
 from bot.cluster.pveceph.maps import CephOsdMap, CephPlacementGroups, CephQuorum
 from bot.core.action import NOT_QUERIED, FactGroup, FollowupReads, PerNode
@@ -51,6 +52,7 @@ class ImpactFacts(HaFacts, FactGroup):
     datasets: PerNode[ZfsDatasets] = field(default=NOT_QUERIED, kw_only=True)
     replication_states: PerNode[ReplicationStates] = field(default=NOT_QUERIED, kw_only=True)
     tasks: PerNode[Tasks] = field(default=NOT_QUERIED, kw_only=True)
+    ceph_crush: PerNode[CephCrushMap] = field(default=NOT_QUERIED, kw_only=True)
 
     @cached_property
     def model(self) -> ClusterModel:
@@ -148,7 +150,9 @@ def _followup_replicas(facts: ImpactFacts, *, has_failed: bool) -> FollowupReads
 
 def _followup_ceph(facts: ImpactFacts) -> FollowupReads:
     node = next((node for node, status in facts.ceph_status.by_node.items() if status.health), None)
-    reads = {"ceph_daemons": Ceph.ARGV, "ceph_osds": CephOsdMap.ARGV, "ceph_groups": CephPlacementGroups.ARGV}
+    has_manager = node and facts.ceph_status.by_node[node].details.has_manager
+    copies = {"ceph_groups": CephPlacementGroups.ARGV} if has_manager else {"ceph_crush": CephCrushMap.ARGV}
+    reads = {"ceph_daemons": Ceph.ARGV, "ceph_osds": CephOsdMap.ARGV, **copies}
     return {name: {node: argv} for name, argv in reads.items()} if node else {}
 
 

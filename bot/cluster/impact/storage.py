@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection
-from dataclasses import dataclass
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass, replace
 
 from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.pve.storages import Storage
-from bot.cluster.pveceph.health import NOT_RESPONDING, cluster_status
+from bot.cluster.pveceph.copies import count_copies, estimate_copies
+from bot.cluster.pveceph.crush import CephCrushMap
+from bot.cluster.pveceph.health import CONF_UNREADABLE, NOT_RESPONDING, CephStatus, cluster_status
+from bot.cluster.pveceph.maps import CephOsdMap, CephPlacementGroups
+from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
@@ -40,7 +44,10 @@ class CephImpact:
         blocked_pools: The pools in which a placement group has fewer than `min_size` OSDs left.
         lost_pools: Those in which one has none left.
         cephfs_pools: The pools of all file systems.
-        unknown: Why the maps could not be read. The other fields are then meaningless.
+        unknown: Why the maps could not be read. The fields above are then meaningless.
+        has_manager: Whether a manager is active now. If not, the pools are judged by the OSD and CRUSH maps.
+        loses_manager: Whether the node runs the only manager.
+        unknown_pools: The pools that are not known to be either available or blocked.
     """
 
     monitors: int = 0
@@ -51,10 +58,17 @@ class CephImpact:
     cephfs_pools: tuple[str, ...] = ()
     has_mds: bool = True
     unknown: Text | None = None
+    has_manager: bool = True
+    loses_manager: bool = False
+    unknown_pools: tuple[str, ...] = ()
 
     @property
     def has_quorum(self) -> bool:
         return 2 * self.monitors_left > self.monitors
+
+    @property
+    def keeps_manager(self) -> bool:
+        return self.has_manager and not self.loses_manager
 
 
 def assess_ceph(facts: ImpactFacts, lost: NodeName) -> CephImpact | None:
@@ -63,29 +77,58 @@ def assess_ceph(facts: ImpactFacts, lost: NodeName) -> CephImpact | None:
     if status is None:
         unread = [why for node, why in facts.ceph_status.errors.items() if node in facts.views.ring]
         return CephImpact(unknown=unread[0]) if unread and any(map(_is_local_ceph, _enabled(facts).values())) else None
-    daemons, osd_map, groups = facts.ceph_daemons.any, facts.ceph_osds.any, facts.ceph_groups.any
-    if daemons is None or osd_map is None or groups is None:
-        reads = (facts.ceph_daemons, facts.ceph_osds, facts.ceph_groups)
-        return CephImpact(unknown=next((why for read in reads for why in read.errors.values()), NOT_RESPONDING))
-    own = {name for host, names in daemons.by_node.items() if host.partition(".")[0] == lost for name in names}
-    others = {name for names in daemons.by_node.values() for name in names} - own
+    daemons, osd_map = facts.ceph_daemons.any, facts.ceph_osds.any
+    groups, crush = facts.ceph_groups.any, facts.ceph_crush.any
+    if daemons is None or osd_map is None or not (groups or crush):
+        return CephImpact(unknown=_why_unread(facts, status), has_manager=status.details.has_manager)
+    own = set(daemons.on(lost))
+    others = {name.partition(".")[0] for names in daemons.by_node.values() for name in names if name not in own}
     osds = sorted(int(name.removeprefix("osd.")) for name in own if name.startswith("osd."))
-    up = osd_map.up.difference(osds)
-    copies = {
-        pool: min(len(acting & up) for acting in groups.acting[id_])
-        for id_, pool in osd_map.pools.items()
-        if id_ in groups.acting
-    }
     in_quorum = next((quorum.names for quorum in facts.ceph_quorum.by_node.values() if quorum.names), frozenset())
-    return CephImpact(
+    found = CephImpact(
         status.monitors,
         sum(f"mon.{name}" not in own for name in in_quorum),
         tuple(osds),
-        tuple(pool.name for pool, left in copies.items() if left < pool.min_size),
-        tuple(pool.name for pool, left in copies.items() if not left),
-        tuple(pool.name for pool in copies if pool.is_cephfs),
-        has_mds=any(name.startswith("mds.") for name in others),
+        cephfs_pools=tuple(pool.name for pool in osd_map.pools.values() if pool.is_cephfs),
+        has_mds="mds" in others,
+        has_manager=groups is not None,
+        loses_manager=groups is not None and "mgr" not in others and any(name.startswith("mgr.") for name in own),
     )
+    if groups:
+        return _judge_by_groups(found, osd_map, groups)
+    copies = estimate_copies(osd_map, crush or CephCrushMap(), osd_map.down.union(osds))
+    unproven = (pool.name for id_, pool in osd_map.pools.items() if copies[id_] < pool.min_size)
+    return replace(found, unknown_pools=tuple(unproven))
+
+
+def _why_unread(facts: ImpactFacts, status: CephStatus) -> Text:
+    reads = (facts.ceph_daemons, facts.ceph_osds, facts.ceph_groups, facts.ceph_crush)
+    silent = CONF_UNREADABLE if status.has_conf_error else NOT_RESPONDING
+    return next((why for read in reads for why in read.errors.values()), silent)
+
+
+def _judge_by_groups(found: CephImpact, osd_map: CephOsdMap, groups: CephPlacementGroups) -> CephImpact:
+    pools, copies = osd_map.pools, count_copies(osd_map, groups, found.osds)
+    # A group that no OSD has reported to a new manager has no acting set, whatever its copies.
+    unknown = [id_ for id_ in copies if groups.has_state(id_, "unknown")]
+    known = {id_: left for id_, left in copies.items() if id_ not in unknown}
+    blocked = (
+        id_ for id_, left in known.items() if left < pools[id_].min_size or groups.has_state(id_, "down", "incomplete")
+    )
+    return replace(
+        found,
+        blocked_pools=tuple(pools[id_].name for id_ in blocked),
+        lost_pools=tuple(pools[id_].name for id_, left in known.items() if not left),
+        unknown_pools=tuple(pools[id_].name for id_ in unknown),
+    )
+
+
+def check_manager(ceph: CephImpact | None, lost: NodeName) -> Iterator[Finding]:
+    """Warn if Ceph has no manager, or would have none without `lost`."""
+    if ceph and not ceph.has_manager:
+        yield Finding(Severity.WARNING, _NO_MANAGER if ceph.unknown else _ESTIMATED, _CREATE_MANAGER)
+    elif ceph and ceph.loses_manager:
+        yield Finding(Severity.WARNING, _ONLY_MANAGER.format(node=lost), _CREATE_STANDBY, subject=Subject((lost,)))
 
 
 def find_storage_losses(facts: ImpactFacts, lost: NodeName, ceph: CephImpact | None) -> dict[str, StorageLoss]:
@@ -126,7 +169,12 @@ def _ceph_loss(id_: str, storage: Storage, ceph: CephImpact) -> StorageLoss | No
         return StorageLoss(BELOW_MIN_SIZE.format(storage=id_, pool=blocked[0]), loses_data=loses_data)
     if not ceph.has_quorum:
         return StorageLoss(NO_MONITOR_QUORUM.format(storage=id_))
-    return StorageLoss(NO_MDS.format(storage=id_)) if is_cephfs and not ceph.has_mds else None
+    if is_cephfs and not ceph.has_mds:
+        return StorageLoss(NO_MDS.format(storage=id_))
+    if unknown := [pool for pool in pools if pool in ceph.unknown_pools]:
+        text = _POOL_UNREPORTED if ceph.has_manager else _POOL_NEEDS_MANAGER
+        return StorageLoss(text.format(storage=id_, pool=unknown[0]), is_unknown=True)
+    return None
 
 
 SERVED = Text("storage {storage} is served by {node}")
@@ -134,3 +182,19 @@ CEPH_UNKNOWN = Text("storage {storage} is on Ceph, which could not be checked")
 BELOW_MIN_SIZE = Text("storage {storage} is blocked: Ceph pool {pool} is below min_size")
 NO_MONITOR_QUORUM = Text("storage {storage} is blocked: the Ceph monitors have no quorum")
 NO_MDS = Text("storage {storage} is blocked: no Ceph metadata server is left")
+_POOL_UNREPORTED = Text("storage {storage} may be blocked: Ceph pool {pool} has placement groups in an unknown state")
+_POOL_NEEDS_MANAGER = Text(
+    "storage {storage} may be blocked: only a Ceph manager can tell whether pool {pool} has enough copies"
+)
+_NO_MANAGER = Text("Ceph has no active manager, so its placement groups cannot be checked", code="ceph.no-manager")
+_ESTIMATED = Text(
+    "Ceph has no active manager, so its pools were judged by the OSD map. A pool that was already degraded may still "
+    "be blocked",
+    code="ceph.judged-without-manager",
+)
+_CREATE_MANAGER = Text("To check the placement groups, run `pveceph mgr create` on a Ceph node that has no manager")
+_ONLY_MANAGER = Text(
+    "{node} runs the only Ceph manager. Guests do not need one, but without it Ceph cannot report the state of its data",
+    code="ceph.only-manager",
+)
+_CREATE_STANDBY = Text("Add a standby: run `pveceph mgr create` on another Ceph node")

@@ -21,12 +21,12 @@ def severity(outage: Outage) -> Severity:
         return Severity.BAD
     if counts[Verdict.BACKUP_ONLY] or counts[Verdict.MAY_FAIL] or counts[Verdict.MANUAL] or outage.crowded:
         return Severity.WARNING
-    if any(not loss.is_unknown for loss in outage.storages.values()):
+    if any(not loss.is_unknown for loss in outage.storages.values()) or (outage.ceph and not outage.ceph.keeps_manager):
         return Severity.WARNING
     is_flawed = any(impact.verdict is Verdict.NO_COPY or impact.caveats for impact in outage.guests)
     if is_flawed or any(job.will_run for job in outage.reversed_jobs):
         return Severity.WARNING
-    is_unknown = bool(outage.unread or outage.votes is None or (outage.ceph and outage.ceph.unknown))
+    is_unknown = bool(outage.unread or outage.votes is None or _is_ceph_unknown(outage))
     is_unknown = is_unknown or any(impact.verdict is Verdict.UNKNOWN for impact in outage.guests)
     return Severity.UNKNOWN if is_unknown else Severity.GOOD
 
@@ -52,8 +52,14 @@ def _cluster_effects(outage: Outage) -> Iterator[Text]:
         yield STORAGES.format(storages=", ".join(failing))
     if outage.stalled_guests:
         yield STALLED.format(n=len(outage.stalled_guests))
-    if outage.ceph and outage.ceph.unknown:
+    if _is_ceph_unknown(outage):
         yield CEPH_UNKNOWN
+    if outage.ceph and not outage.ceph.keeps_manager:
+        yield _NO_CEPH_MANAGER
+
+
+def _is_ceph_unknown(outage: Outage) -> bool:
+    return bool(outage.ceph and (outage.ceph.unknown or outage.ceph.unknown_pools))
 
 
 def _guest_effects(outage: Outage) -> list[Text]:
@@ -129,6 +135,7 @@ FENCED = Text("{n} other {n:node fences itself|nodes fence themselves}")
 STORAGES = Text("storage lost: {storages}")
 STALLED = Text("{n} {n:guest hangs|guests hang} on other nodes")
 CEPH_UNKNOWN = Text("Ceph not checked")
+_NO_CEPH_MANAGER = Text("no Ceph manager left")
 GUESTS_UNKNOWN = Text("guests not checked")
 NO_GUESTS = Text("no guests")
 IDLE = Text("{n} stopped or {n:template|templates}")

@@ -11,7 +11,9 @@ from bot.core.action import CommandResult, ParseError
 
 KINDS = ("mon", "mgr", "mds", "osd")
 _REQUIRED = ("mon", "osd")
-_NOT_SET_UP = "error calling conf_read_file"  # the Ceph tools are always installed, even if unconfigured
+# The Ceph tools are always installed, even if unconfigured. A syntax error gives InvalidArgumentError instead.
+CONF_ERROR = "error calling conf_read_file"
+_NOT_FOUND_ERROR = "ObjectNotFound"
 _NOT_FOUND = 127
 
 
@@ -27,6 +29,8 @@ class Ceph:
     def parse(cls, output: CommandResult) -> Self:
         if is_ceph_absent(output):
             return cls()
+        if output.exit != 0 and CONF_ERROR in output.stderr:
+            raise ParseError(f"Ceph cannot read ceph.conf: {output.stderr.strip()[:200]!r}")
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
         document = read_json(output.stdout)
@@ -36,12 +40,13 @@ class Ceph:
             raise ParseError(f"line 1: not a list of Ceph's nodes: {error}") from error
 
     def on(self, node: str) -> tuple[str, ...]:
-        return self.by_node.get(node, ())
+        return tuple(name for host, names in self.by_node.items() if host.partition(".")[0] == node for name in names)
 
 
 def is_ceph_absent(output: CommandResult) -> bool:
     """Return whether a `ceph` command failed because the node does not use Ceph."""
-    return output.exit == _NOT_FOUND or (output.exit != 0 and _NOT_SET_UP in output.stderr)
+    has_no_conf = output.exit != 0 and CONF_ERROR in output.stderr and _NOT_FOUND_ERROR in output.stderr
+    return output.exit == _NOT_FOUND or has_no_conf
 
 
 def _by_node(document: Any) -> dict[str, tuple[str, ...]]:

@@ -8,11 +8,13 @@ from dataclasses import dataclass, field
 from typing import Any, ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
+from bot.cluster.pve.ceph import CONF_ERROR
 from bot.core.action import CommandResult, Finding, Json, ParseError, PerNode, Severity, Subject
 from bot.core.i18n import Text
 
 TIMEOUT_S = 2
 NO_RESPONSE = 69  # EX_UNAVAILABLE
+_MIN_MONITORS = 3
 
 CLOCK_SKEW = "MON_CLOCK_SKEW"
 HARMLESS_CHECKS = (
@@ -69,6 +71,7 @@ class CephDetails:
         total_bytes: The raw capacity of the OSDs that are up, before replication.
         flags: The cluster-wide OSD flags that Ceph warns of, such as noout.
         muted: The codes of the failing health checks that are muted.
+        unfound: The number of objects whose latest version is on no OSD that is up.
     """
 
     osds_in: int | None = None
@@ -79,6 +82,7 @@ class CephDetails:
     used_bytes: int = 0
     flags: tuple[str, ...] = ()
     muted: tuple[str, ...] = ()
+    unfound: int = 0
 
 
 @dataclass(frozen=True)
@@ -88,6 +92,7 @@ class CephStatus:
     Attributes:
         health: HEALTH_OK, HEALTH_WARN or HEALTH_ERR; empty if Ceph is not set up or did not respond.
         checks: The failing health checks that are not muted.
+        has_conf_error: Whether the client could not read ceph.conf, and so never asked the monitors.
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _SCRIPT, "ceph-status")
@@ -100,11 +105,12 @@ class CephStatus:
     monitors: int = 0
     monitors_up: int = 0
     details: CephDetails = field(default_factory=CephDetails, compare=False)
+    has_conf_error: bool = False
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
         if output.exit == NO_RESPONSE:
-            return cls(is_set_up=True)
+            return cls(is_set_up=True, has_conf_error=CONF_ERROR in output.stderr)
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
         if not output.stdout:
@@ -143,6 +149,7 @@ def _parse_details(status: Any) -> CephDetails:
         used_bytes=int(pgmap.get("bytes_used", 0)),
         flags=tuple(flags),
         muted=tuple(code for code, check in checks.items() if check.get("muted")),
+        unfound=int(pgmap.get("unfound_objects", 0)),
     )
 
 
@@ -163,7 +170,9 @@ def check_health(each: PerNode[CephStatus]) -> Iterator[Finding]:
     status = cluster_status(each)
     if status is None:
         return
-    if not status.health:
+    if status.has_conf_error:
+        yield Finding(Severity.BAD, CONF_UNREADABLE, REPAIR_CONF)
+    elif not status.health:
         yield Finding(Severity.BAD, UNRESPONSIVE.format(seconds=TIMEOUT_S), CHECK_MONITORS)
     for check in status.checks:
         values = {"check": check.code, "message": check.message}
@@ -175,6 +184,12 @@ def check_health(each: PerNode[CephStatus]) -> Iterator[Finding]:
             yield Finding(Severity.BAD, ERROR.format(**values), SEE_DETAIL)
         else:
             yield Finding(Severity.WARNING, WARNING.format(**values), SEE_DETAIL)
+
+
+def check_monitor_count(monitors: int) -> Iterator[Finding]:
+    """Warn if quorum needs every monitor. Ceph itself reports HEALTH_OK then."""
+    if monitors < _MIN_MONITORS:
+        yield Finding(Severity.WARNING, _FEW_MONITORS.format(n=monitors), _ADD_MONITOR)
 
 
 def _clock_skew_finding(check: HealthCheck, each: PerNode[CephStatus]) -> Finding:
@@ -192,6 +207,8 @@ def is_restart_effect(finding: Finding) -> bool:
 
 
 def describe_status(status: CephStatus) -> Text:
+    if status.has_conf_error:
+        return _NO_CONF
     return SUMMARY.format(health=status.health, **status.figures) if status.health else NOT_RESPONDING
 
 
@@ -214,3 +231,15 @@ SYNC_CLOCK = Text("Check time synchronization on {nodes}, then on the other moni
 SYNC_MONITOR_CLOCKS = Text("Check time synchronization on the monitors' nodes: `timedatectl`")
 SUMMARY = Text("{health}: {osds_up}/{osds} OSDs up, {monitors_up}/{monitors} monitors in quorum")
 NOT_RESPONDING = Text("Not responding")
+_NO_CONF = Text("Cannot read ceph.conf")
+CONF_UNREADABLE = Text(
+    "Ceph cannot read ceph.conf, so its state is unknown and guests on Ceph storage may fail to start",
+    code="ceph.conf-unreadable",
+)
+REPAIR_CONF = Text(
+    "Correct /etc/pve/ceph.conf, and check that /etc/ceph/ceph.conf links to it. `ceph-conf -L` tests it"
+)
+_FEW_MONITORS = Text(
+    "With {n} {n:monitor|monitors}, Ceph stops if any monitor fails or restarts", code="ceph.few-monitors"
+)
+_ADD_MONITOR = Text("Three monitors tolerate one failure. To add one, run `pveceph mon create` on a node that has none")

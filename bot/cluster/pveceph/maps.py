@@ -3,18 +3,23 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from bot.cluster.parsing.json_output import read_json
+from bot.cluster.pveceph.conf import hosts_of
 from bot.cluster.pveceph.health import CephStatus
 from bot.core.action import CommandResult, ParseError
 
 # The client waits for minutes without monitor quorum, and indefinitely for a manager.
-_CEPH = ("timeout", "-k", "1", "5", "ceph")
-_POOL = re.compile(r"^pool (\d{1,10}) '(.*)' (?:replicated|erasure) .*?\bmin_size (\d{1,4}) (.*)", re.MULTILINE)
-_UP = re.compile(r"^osd\.(\d{1,10}) +up ", re.MULTILINE)
+CEPH_CLIENT = ("timeout", "-k", "1", "5", "ceph")
+_POOL = re.compile(
+    r"^pool (\d{1,10}) '(.*)' (replicated|erasure) .*?\bsize (\d{1,4}) min_size (\d{1,4}) crush_rule (\d{1,4}) (.*)",
+    re.MULTILINE,
+)
+_OSD = re.compile(r"^osd\.(\d{1,10}) +(up|down) +(in|out) (.*)", re.MULTILINE)
 
 
 @dataclass(frozen=True)
@@ -24,51 +29,145 @@ class CephPool:
     name: str
     min_size: int
     is_cephfs: bool = False
+    size: int = 0
+    rule: int = 0
+    is_erasure: bool = False
+
+
+@dataclass(frozen=True)
+class CephOsd:
+    """An OSD's identity, since IDs are reused.
+
+    Attributes:
+        uuid: Empty after `ceph osd destroy`.
+        up_from: The epoch of its last start.
+    """
+
+    uuid: str
+    up_from: int
 
 
 @dataclass(frozen=True)
 class CephOsdMap:
-    """The pools by ID, and the OSDs that are up."""
+    """The pools by ID, the OSDs by ID, and those that are up or out."""
 
-    ARGV: ClassVar[tuple[str, ...]] = (*_CEPH, "osd", "dump")
+    ARGV: ClassVar[tuple[str, ...]] = (*CEPH_CLIENT, "osd", "dump")
 
     pools: Mapping[int, CephPool] = field(default_factory=dict)
     up: frozenset[int] = frozenset()
+    out: frozenset[int] = frozenset()
+    osds: Mapping[int, CephOsd] = field(default_factory=dict)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        _require_success(output)
+        require_success(output)
         if not re.search(r"^(epoch |osd\.)\d", output.stdout, re.MULTILINE):
             raise ParseError(f"line 1: not an OSD map: {output.stdout[:80]!r}")
         pools = {
-            int(id_): CephPool(name, int(min_size), "cephfs" in rest.partition(" application ")[2])
-            for id_, name, min_size, rest in _POOL.findall(output.stdout)
+            int(id_): CephPool(
+                name,
+                int(min_size),
+                "cephfs" in rest.partition(" application ")[2],
+                int(size),
+                int(rule),
+                is_erasure=kind == "erasure",
+            )
+            for id_, name, kind, size, min_size, rule, rest in _POOL.findall(output.stdout)
         }
-        return cls(pools, frozenset(map(int, _UP.findall(output.stdout))))
+        rows = _OSD.findall(output.stdout)
+        return cls(
+            pools,
+            frozenset(int(id_) for id_, up, _, _ in rows if up == "up"),
+            frozenset(int(id_) for id_, _, in_, _ in rows if in_ == "out"),
+            {int(id_): _parse_osd(rest) for id_, _, _, rest in rows},
+        )
+
+    @property
+    def down(self) -> frozenset[int]:
+        return frozenset(self.osds) - self.up
+
+
+def _parse_osd(text: str) -> CephOsd:
+    uuid, up_from = re.search(r" ([0-9a-f-]{36})$", text), re.search(r"\bup_from (\d+) ", text)
+    return CephOsd(uuid[1] if uuid else "", int(up_from[1]) if up_from else 0)
 
 
 @dataclass(frozen=True)
 class CephPlacementGroups:
-    """The distinct acting sets of each pool's placement groups, by pool ID."""
+    """The distinct acting sets of each pool's placement groups, and their number in each state, by pool ID."""
 
-    ARGV: ClassVar[tuple[str, ...]] = (*_CEPH, "pg", "dump", "pgs_brief", "--format", "json")
+    ARGV: ClassVar[tuple[str, ...]] = (*CEPH_CLIENT, "pg", "dump", "pgs_brief", "--format", "json")
     MAX_BYTES: ClassVar[int] = 16 << 20
 
     acting: Mapping[int, frozenset[frozenset[int]]] = field(default_factory=dict)
+    states: Mapping[int, Mapping[str, int]] = field(default_factory=dict)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        _require_success(output)
+        require_success(output)
         document = read_json(output.stdout)
         found: dict[int, set[frozenset[int]]] = {}
+        states: dict[int, Counter[str]] = {}
         try:
             if not document["pg_ready"]:
                 raise ParseError("the Ceph manager has not heard from all OSDs yet")
             for group in document.get("pg_stats", ()):
-                found.setdefault(int(group["pgid"].partition(".")[0]), set()).add(frozenset(map(int, group["acting"])))
+                pool = int(group["pgid"].partition(".")[0])
+                found.setdefault(pool, set()).add(frozenset(map(int, group["acting"])))
+                states.setdefault(pool, Counter())[str(group.get("state", ""))] += 1
         except (KeyError, TypeError, AttributeError) as error:
             raise ParseError(f"line 1: not a list of placement groups: {error}") from error
-        return cls({pool: frozenset(sets) for pool, sets in found.items()})
+        return cls({pool: frozenset(sets) for pool, sets in found.items()}, states)
+
+    def has_state(self, pool: int, *names: str) -> bool:
+        return any(name in state.split("+") for state in self.states.get(pool, ()) for name in names)
+
+
+@dataclass(frozen=True)
+class CephMonMap:
+    """The cluster's ID, the IP addresses of each monitor, and the monitors in quorum."""
+
+    ARGV: ClassVar[tuple[str, ...]] = (*CEPH_CLIENT, "mon", "dump", "--format", "json")
+
+    fsid: str = ""
+    addresses: Mapping[str, frozenset[str]] = field(default_factory=dict)
+    quorum: frozenset[str] = frozenset()
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        require_success(output)
+        document = read_json(output.stdout)
+        try:
+            vectors = {str(one["name"]): one["public_addrs"]["addrvec"] for one in document["mons"]}
+            return cls(
+                str(document["fsid"]),
+                {name: hosts_of(" ".join(one["addr"] for one in vector)) for name, vector in vectors.items()},
+                frozenset(str(one["name"]) for one in document["mons"] if one["rank"] in document["quorum"]),
+            )
+        except (KeyError, TypeError, AttributeError) as error:
+            raise ParseError(f"line 1: not a monitor map: {error}") from error
+
+
+@dataclass(frozen=True)
+class CephMdsMap:
+    """The metadata servers. One that fails stays in the map, as `laggy`, until a standby takes its place."""
+
+    ARGV: ClassVar[tuple[str, ...]] = (*CEPH_CLIENT, "fs", "dump", "--format", "json")
+
+    responsive: frozenset[str] = frozenset()
+    laggy: frozenset[str] = frozenset()
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        require_success(output)
+        document = read_json(output.stdout)
+        try:
+            ranked = (one for system in document["filesystems"] for one in system["mdsmap"]["info"].values())
+            is_laggy = {str(one["name"]): "laggy_since" in one for one in (*ranked, *document["standbys"])}
+        except (KeyError, TypeError, AttributeError) as error:
+            raise ParseError(f"line 1: not a file system map: {error}") from error
+        laggy = frozenset(name for name, value in is_laggy.items() if value)
+        return cls(frozenset(is_laggy) - laggy, laggy)
 
 
 @dataclass(frozen=True)
@@ -85,6 +184,6 @@ class CephQuorum:
         return cls(frozenset(map(str, read_json(output.stdout)["quorum_names"])) if is_responding else frozenset())
 
 
-def _require_success(output: CommandResult) -> None:
+def require_success(output: CommandResult) -> None:
     if output.exit != 0 or output.truncated:
         raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")

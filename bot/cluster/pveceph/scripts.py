@@ -134,3 +134,36 @@ if [ $# -gt 0 ]; then
 {_REQUIRE_CLEAN}exit $result
 """
 """Takes the names of the offline nodes."""
+
+UNSAFE_PG_STATES = ("stale", "down", "incomplete", "inconsistent", "recovery_unfound", "backfill_unfound")
+"""States in which even an active placement group may need a copy on an OSD that is down."""
+
+# `ceph status` is not asked: it keeps old states without a manager. A state is also old while its acting set has an OSD
+# that is down. 2147483647 stands for a missing shard. `safe-to-destroy` cannot replace this: it refuses as long as any
+# group is undersized, which with three hosts lasts until the node is replaced.
+DATA_SURVIVES = rf"""{_COMMON}query osd dump
+up=$(lines | sed -n 's/^osd\.\([0-9]*\) up .*/\1/p' | xargs)
+query_json pg stat
+lines | grep -q 'unfound_objects:[1-9]' && refuse 'some objects are unfound'
+total=$(lines | sed -n 's/.*num_pgs:\([0-9]*\).*/\1/p')
+query_json pg dump pgs_brief
+lines | grep -q pg_ready:true || refuse 'the manager has not heard from all OSDs'
+unsafe=$(lines | tr '{{' '\n' | awk -v up=" $up " -v total="$total" -v approved="$*" '
+  function field(name,  text) {{
+    text = $0; sub(".*" name ":[[]?", "", text); sub(/(]|,[a-z]).*/, "", text); return text
+  }}
+  BEGIN {{ n = split(approved, words, /[ =]/); for (i = 1; i < n; i += 2) needed[words[i]] = words[i + 1] }}
+  /^pgid:/ {{
+    seen++; state = field("state"); copies = 0; why = ""; split(field("pgid"), id, ".")
+    for (i = split(field("acting"), osds, ","); i > 0; i--)
+      if (index(up, " " osds[i] " ")) copies++; else if (osds[i] != "2147483647") why = "with an outdated state"
+    if (copies < needed[id[1]] + 0) why = "with fewer copies than approved"
+    if (state !~ /(^|[+])active([+]|$)/ || state ~ /{"|".join(UNSAFE_PG_STATES)}/) why = state
+    if (why != "") count[why]++
+  }}
+  END {{ for (why in count) print count[why], why; if (total == "" || seen != total + 0) print "not all listed" }}
+') || unsafe='not checked'
+[ -z "$unsafe" ] || refuse "placement groups: $(echo "$unsafe" | paste -sd, - | sed 's/,/, /g')"
+exit $result
+"""
+"""Requires all data to be active on the OSDs that are up. Takes the fewest copies to accept, as `POOL_ID=COPIES`."""

@@ -427,7 +427,7 @@ _ISSUE_FINDINGS: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (
     ("ha-lrm", _NODE, (ha_checks.LRM_STALE, ha_checks.STANDBY_STALE)),
     (CEPH, ("check",), (ceph_health.WARNING,)),
     ("ceph-error", ("check",), (ceph_health.ERROR,)),
-    ("ceph-unresponsive", (), (ceph_health.UNRESPONSIVE,)),
+    ("ceph-unresponsive", (), (ceph_health.UNRESPONSIVE, ceph_health.CONF_UNREADABLE)),
     ("qdevice", (), (quorum_checks.QDEVICE_NOT_VOTING, qdevice_votes.SUSPENDED, qdevice_votes.NOT_COUNTED)),
     ("link", _PAIR, (links_checks.DOWN, links_checks.ONE_SIDED)),
     ("link", _LINK, (links_checks.DOWN_EVERYWHERE,)),
