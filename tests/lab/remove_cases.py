@@ -168,6 +168,16 @@ REFUSALS_CLEANUP: Mapping[str, Refusal] = {
     "remove.cleanup-nothing-to-do": Refusal(CLEANUP, scenario(removal.remove_leftovers, removal.create_leftovers)),
 }
 
+# The lab has no Ceph daemons. tests/actions/remove/test_ceph.py has these cases, on recordings of the real ones.
+TESTED_ON_RECORDINGS: Mapping[str, Refusal] = {
+    "remove.ceph-below-min-size": Refusal(f"{REMOVE} --ceph"),
+    "remove.ceph-daemons-running": Refusal(f"{REMOVE} --ceph"),
+    "remove.ceph-data-inactive": Refusal(f"{REMOVE} --ceph"),
+    "remove.ceph-osd-moved": Refusal(f"{REMOVE} --ceph"),
+    "remove.ceph-unread": Refusal(f"{REMOVE} --ceph"),
+    "remove.cleanup-only-ceph": Refusal(CLEANUP),
+}
+
 
 def cannot_be_replaced(path: str) -> Scenario:
     """Make the file a mount point, so that renaming over it fails."""

@@ -52,7 +52,7 @@ TABLES = {
         prepare_cases.REFUSALS_SERVER,
         prepare_cases.TESTED_SEPARATELY,
     ),
-    "remove": (remove_cases.REFUSALS, remove_cases.REFUSALS_CLEANUP),
+    "remove": (remove_cases.REFUSALS, remove_cases.REFUSALS_CLEANUP, remove_cases.TESTED_ON_RECORDINGS),
 }
 DIRECT, INDIRECT, KEYWORD, METHOD, WARNING, FIX = (
     Text(en=name, fr=name, code=f"sample.{name}")

@@ -1,6 +1,7 @@
 """Runs the bot's Ceph scripts in a real shell, against the recordings in tests/data/ceph-18.2."""
 
 import json
+import re
 import shlex
 from pathlib import Path
 
@@ -30,3 +31,19 @@ def run_recorded(state, argv, changes=None):
     stubs = {tuple(line.split()): output for line, output in answers.items() if output}
     output = run_guard(shlex.join(argv), stubs, 30)
     return CommandResult(NODE, output.exit, output.stdout, output.stderr)
+
+
+def dead_node(*later):
+    """Return the outputs after pve05 died with the only manager, and then the changes of the `later` states."""
+    states = ("dead-node", *(f"dead-node-{name}" for name in later if name))
+    return {line: output for state in states for line, output in recorded(state).items()}
+
+
+def answer_read(outputs, call):
+    """Answer a fact's command from `outputs`. Only scripts need a shell."""
+    if call.argv[0] == "sh":
+        stubs = {tuple(line.split()): output for line, output in (SET_UP | outputs).items()}
+        output = run_guard(shlex.join(call.argv), stubs, 30)
+    else:
+        output = outputs[re.sub(r"^timeout -k 1 5 |--connect-timeout 5 ", "", " ".join(call.argv))]
+    return CommandResult(call.node, output.exit, output.stdout, output.stderr)

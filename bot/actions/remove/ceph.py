@@ -11,7 +11,7 @@ from bot.actions.remove.facts import Args, Removal
 from bot.cluster.pveceph.conf import CephConf
 from bot.cluster.pveceph.copies import count_copies, estimate_copies
 from bot.cluster.pveceph.crush import CephCrushMap
-from bot.cluster.pveceph.health import CONF_UNREADABLE, NOT_RESPONDING, CephStatus
+from bot.cluster.pveceph.health import CephStatus
 from bot.cluster.pveceph.maps import CephMdsMap, CephMonMap, CephOsdMap, CephPlacementGroups
 from bot.cluster.pveceph.remains import CephDaemonKeys, CephRemains
 from bot.cluster.pveceph.scripts import UNSAFE_PG_STATES
@@ -75,7 +75,7 @@ class CephRemoval:
         if self.executor is None or self.remains:
             return None
         if not self.status.health:
-            return CONF_UNREADABLE if self.status.has_conf_error else NOT_RESPONDING
+            return _CONF_ERROR if self.status.has_conf_error else _SILENT
         reads = (facts.ceph, maps.conf, maps.osds, maps.crush, maps.monitors, maps.mds, maps.daemon_keys)
         return next((read.errors[self.executor] for read in reads if self.executor in read.errors), _OTHER_CLUSTER)
 
@@ -137,3 +137,5 @@ def followup_facts(args: Args, removal: Removal) -> FollowupReads:
 
 
 _OTHER_CLUSTER = Text("the `ceph` command reaches another cluster than the fsid in /etc/pve/ceph.conf")
+_CONF_ERROR = Text("Ceph cannot read ceph.conf")
+_SILENT = Text("Ceph does not respond")

@@ -42,8 +42,8 @@ def describe_leftovers(args: Args, removal: Removal) -> Iterator[Finding]:
     elif ceph.remains:
         if ceph.names:
             command = command_with_ceph(args)
-            text = _LEFTOVERS.format(node=node, names=abbreviate(ceph.names, _MAX_NAMES))
-            yield Finding(Severity.WARNING, text, _ADD_FLAG.format(command=command), command=command)
+            names, fix = abbreviate(ceph.names, _MAX_NAMES), _ADD_FLAG.format(command=command)
+            yield Finding(Severity.WARNING, _LEFTOVERS.format(node=node, names=names), fix, command=command)
         yield from _describe_kept(ceph.remains)
 
 

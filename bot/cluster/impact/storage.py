@@ -10,7 +10,7 @@ from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.pve.storages import Storage
 from bot.cluster.pveceph.copies import count_copies, estimate_copies
 from bot.cluster.pveceph.crush import CephCrushMap
-from bot.cluster.pveceph.health import CONF_UNREADABLE, NOT_RESPONDING, CephStatus, cluster_status
+from bot.cluster.pveceph.health import CephStatus, cluster_status, describe_status
 from bot.cluster.pveceph.maps import CephOsdMap, CephPlacementGroups
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
@@ -103,8 +103,7 @@ def assess_ceph(facts: ImpactFacts, lost: NodeName) -> CephImpact | None:
 
 def _why_unread(facts: ImpactFacts, status: CephStatus) -> Text:
     reads = (facts.ceph_daemons, facts.ceph_osds, facts.ceph_groups, facts.ceph_crush)
-    silent = CONF_UNREADABLE if status.has_conf_error else NOT_RESPONDING
-    return next((why for read in reads for why in read.errors.values()), silent)
+    return next((why for read in reads for why in read.errors.values()), describe_status(status))
 
 
 def _judge_by_groups(found: CephImpact, osd_map: CephOsdMap, groups: CephPlacementGroups) -> CephImpact:

@@ -55,7 +55,7 @@ SYSTEMCTL: Mapping[tuple[str, ...], Effect] = {
 
 
 TOOLS: Mapping[str, Callable[[tuple[str, ...], str], Program]] = {
-    "ceph": ceph.change_flag,
+    "ceph": ceph.change,
     "pvenode": acme.pvenode,
     "qm": lambda words, _secret: guests.migrate("qm", words),
     "pct": lambda words, _secret: guests.migrate("pct", words),

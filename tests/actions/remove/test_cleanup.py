@@ -197,7 +197,8 @@ def test_plan_has_one_step_per_leftover() -> None:
         ("pvesm", "set", "nas", "--nodes", "pve01"),
         ("ha-manager", "rules", "set", "node-affinity", "near", "--nodes", "pve01:1"),
         ("ha-manager", "groupset", "old", "--nodes", "pve02"),
-        ("pvesr", "delete", "100-0", "--force"),
+        ("pvesr", "delete", "100-0", "--keep"),
+        ("jobs-gone", "100-0"),
     ]
     only_keys = {**NOTHING, ("pve01", KEYS): head_output(KEYS, "\n".join(LINES), "")}
     assert [step.argv[3] for step in make_plan(cleanup_facts(only_keys)).steps] == ["forget-logins"]
@@ -256,7 +257,7 @@ NODE = st.from_regex(r"[a-zA-Z0-9]([a-zA-Z0-9-]{0,20}[a-zA-Z0-9])?", fullmatch=T
     lambda name: name not in IDS
 )
 ID = st.from_regex(r"[a-zA-Z][a-zA-Z0-9._-]{0,20}[a-zA-Z0-9]", fullmatch=True)
-SAFE = re.compile(r"[A-Za-z0-9][A-Za-z0-9.:,_-]*|--nodes|--force")
+SAFE = re.compile(r"[A-Za-z0-9][A-Za-z0-9.:,_-]*|--nodes|--force|--keep")
 
 
 @settings(max_examples=40, deadline=None)
@@ -276,7 +277,7 @@ def test_plan_words_come_only_from_grammar_or_node_output(
     steps = planner.build_plan(command, name, line, cleanup_facts(said), requirements_for(command, name, ())).steps
     words = [word for step in steps for word in (step.argv[3:] if step.argv[0] == "sh" else step.argv)]
     assert all(SAFE.fullmatch(word) for word in words), words
-    assert len(steps) == 6
+    assert len(steps) == 6 + (guest == 100)  # only the job of a guest that exists is awaited
     guards = "\n".join(step.guard for step in steps)
     assert subprocess.run(["/bin/sh", "-n"], input=guards, text=True, check=False).returncode == 0
 

@@ -1,5 +1,7 @@
 """`remove --delete-replication` drops the jobs that tie guests to a dead node."""
 
+import shlex
+
 import pytest
 
 from bot.actions.remove import plan
@@ -7,6 +9,9 @@ from bot.actions.remove.checks import check
 from bot.actions.remove.facts import Args, Facts
 from bot.actions.remove.report import failure_report
 from bot.cluster.pve.guest_config import NODES_DIR
+from bot.core.action import NOT_YET
+from bot.demo.cluster.guard import run_guard
+from bot.demo.cluster.program import ProcessOutput
 from tests.actions.remove.helpers import FILES, JOBS, PVE05, everywhere, findings, gather_facts
 
 DELETING = Args(PVE05, delete_replication=True)
@@ -15,6 +20,10 @@ DELETING = Args(PVE05, delete_replication=True)
 def with_job(owner: str, source: str, target: str) -> Facts:
     job = f"local: 100-0\n\ttarget {target}\n\tsource {source}\n\n"
     return gather_facts({**everywhere(JOBS, job), **everywhere(FILES, f"{NODES_DIR}/{owner}/qemu-server/100.conf\n")})
+
+
+def commands(facts: Facts) -> list[str]:
+    return [" ".join(step.argv[3:] if step.wait else step.argv) for step in plan.plan(DELETING, facts)]
 
 
 @pytest.mark.parametrize(
@@ -26,8 +35,29 @@ def test_the_refusal_offers_a_removal_that_deletes_the_job_last(ends: tuple[str,
     found = check(DELETING, facts)
     assert not any(each.blocks for each in found)
     assert "remove.deletes-replication-jobs" in [each.code for each in found]
-    commands = [" ".join(step.argv) for step in plan.plan(DELETING, facts)]
-    assert commands == ["pvecm delnode pve05", "pvesr delete 100-0 --force"]
+    assert commands(facts) == ["pvecm delnode pve05", "pvesr delete 100-0 --keep", "jobs-gone 100-0"]
+
+
+def test_job_without_a_guest_is_dropped_at_once() -> None:
+    facts = gather_facts(everywhere(JOBS, "local: 999-0\n\ttarget pve01\n\tsource pve05\n\tdisable 1\n\n"))
+    assert commands(facts) == ["pvecm delnode pve05", "pvesr delete 999-0 --force"]
+
+
+def test_job_of_a_guest_on_an_offline_node_is_not_awaited() -> None:
+    assert commands(with_job("pve09", "pve09", "pve05")) == ["pvecm delnode pve05", "pvesr delete 100-0 --keep"]
+
+
+@pytest.mark.parametrize(
+    ("config", "code"),
+    [
+        (ProcessOutput("local: 100-0\n\tremove_job local\n"), NOT_YET),
+        (ProcessOutput("local: 100-01\n\nlocal: 1100-0\n"), 0),
+        (ProcessOutput(exit=1), NOT_YET),
+    ],
+)
+def test_wait_ends_once_the_job_is_gone(config: ProcessOutput, code: int) -> None:
+    wait = plan.plan(DELETING, with_job("pve01", "pve01", "pve05"))[-1]
+    assert run_guard(shlex.join(wait.argv), {tuple(JOBS.split()): config}, 10).exit == code
 
 
 def test_a_job_between_other_nodes_is_kept() -> None:

@@ -103,3 +103,14 @@ def test_other_output_is_rejected(text):
 
 def test_daemon_placement():
     assert Ceph.parse(run_recorded("healthy", Ceph.ARGV)).on("pve03") == ("mon.pve03", "osd.3")
+
+
+def test_syntax_error_in_ceph_conf_is_neither_absence_nor_silence():
+    assert [finding.code for finding in findings("conf-error")] == ["ceph.conf-unreadable"]
+    with pytest.raises(ParseError, match="cannot read ceph"):
+        Ceph.parse(run_recorded("conf-error", Ceph.ARGV))
+
+
+@pytest.mark.parametrize(("monitors", "warnings"), [(1, 1), (2, 1), (3, 0)])
+def test_fewer_than_three_monitors_are_a_warning(monitors, warnings):
+    assert len([*health.check_monitor_count(monitors)]) == warnings

@@ -61,7 +61,7 @@ def _forget_hosts(invocation: Invocation) -> Program:
 
 
 def pvesr(words: tuple[str, ...]) -> Program:
-    """Simulate `pvesr disable JOB` and `pvesr delete JOB --force`, which only edit replication.cfg."""
+    """Simulate `pvesr disable JOB` and `pvesr delete JOB`. With --keep, a real job lasts until the scheduler runs."""
     verb, job, *_options = words
     edited = r"\1\tdisable 1\n\2" if verb == "disable" else ""
 

@@ -91,6 +91,7 @@ class ClusterState:
         reboots: The latest reboot that the bot armed on each node.
         tasks: The node, type and ID of each running task.
         noout: Ceph OSDs with the noout flag.
+        ceph_removed: What was removed from Ceph, such as `osd.0`, `mon.pve01`, `host.pve01` and `conf.pve01`.
         archives: The node and file name of each backup of /etc/pve.
         cold: Nodes that have had no quorum since they lost power, and so have started no guest.
         lost: Unix time in seconds since which the quorate partition has missed each node. Kept only if HA fences.
@@ -122,6 +123,7 @@ class ClusterState:
     archives: tuple[tuple[str, str], ...] = ()
     cold: frozenset[str] = frozenset()
     lost: tuple[tuple[str, float], ...] = ()
+    ceph_removed: frozenset[str] = frozenset()
 
     def packages_of(self, node: str) -> NodePackages:
         return dict(self.packages).get(node, NodePackages())

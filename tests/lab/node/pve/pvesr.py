@@ -20,8 +20,9 @@ def run(args: list[str]) -> None:
     elif verb == "delete":
         words, options = split(args[1:])
         name = words[0] if words else ""
-        by_itself = {"remove_job": "local" if "keep" in options else "full"}
-        change(FILE, name, None if "force" in options else by_itself, f"no such replication job '{name}'")
+        # The lab has no scheduler to carry out a removal. That of --keep needs no other node, so it happens at once.
+        is_immediate = "force" in options or "keep" in options
+        change(FILE, name, None if is_immediate else {"remove_job": "full"}, f"no such replication job '{name}'")
     else:
         raise CommandError(f"ERROR: unknown command 'pvesr {verb}'")
 

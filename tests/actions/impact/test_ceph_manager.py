@@ -1,0 +1,80 @@
+"""`impact` and `recover` when the only Ceph manager is on the lost node, on recordings of Ceph 18.2."""
+
+import re
+from dataclasses import dataclass, field
+
+import pytest
+
+from bot.cluster.pve.storages import Storages
+from bot.cluster.pveceph.maps import CephPlacementGroups
+from bot.core.action import CommandResult, Severity
+from bot.demo.cluster.program import ProcessOutput
+from tests.actions.impact.site import VM, Site
+from tests.support.in_process import run
+from tests.support.recorded_ceph import answer_read, dead_node
+
+OSD_DUMP, CRUSH, GROUPS = "ceph osd dump", "ceph osd crush dump --format json", "ceph pg dump pgs_brief --format json"
+
+
+@dataclass
+class CephSite(Site):
+    ceph: dict = field(default_factory=dict)
+
+    def _answer(self, call):
+        answer = super()._answer(call)
+        is_ceph = isinstance(answer, CommandResult) and ("ceph" in call.argv or "ceph-status" in call.argv)
+        return answer_read(self.ceph, call) if is_ceph else answer
+
+
+def site(state="", *edits):
+    """Put the shared disks on the pool vm. new03 takes the place of the recordings' pve05."""
+    texts = {line: output.stdout.replace("pve05", "new03") for line, output in dead_node(state).items()}
+    for line, old, new in edits:
+        assert old in texts[line]
+        texts[line] = texts[line].replace(old, new)
+    found = CephSite(ceph={line: ProcessOutput(text) for line, text in texts.items()})
+    found.edit(
+        Storages.ARGV,
+        lambda text: re.sub(r"nfs: (\S+)\n(\t.*\n)*", r"rbd: \1\n\tpool vm\n\tcontent images,rootdir\n", text),
+    )
+    if state != "before":
+        found.cluster.power("new03", "off")
+    return found
+
+
+def test_only_manager_is_a_warning_beforehand():
+    healthy = site("before")
+    assert healthy.impact().finding("ceph.only-manager").level is Severity.WARNING
+    assert "ceph.only-manager" not in healthy.impact("new01").codes
+    standby = site("before", ("ceph node ls --format json", '"mgr":{', '"mgr":{"new01":["new01"],'))
+    assert "ceph.only-manager" not in standby.impact().codes
+
+
+def test_recover_plans_without_a_manager():
+    lost = site()
+    result = run(lost, "recover new03")
+    assert str(VM) in str(result.plan.preconditions["targets"])
+    assert "ceph.judged-without-manager" in result.alarms
+    assert all(call.argv != CephPlacementGroups.ARGV for call in lost.asked)
+    assert (lost.outage()["storages"], lost.outage()["ceph"]["manager_left"]) == ([], False)
+
+
+@pytest.mark.parametrize(
+    "edit",
+    [
+        (OSD_DUMP, "'vm' replicated size 3 min_size 2", "'vm' replicated size 1 min_size 1"),
+        (OSD_DUMP, "'vm' replicated size 3 min_size 2", "'vm' replicated size 2 min_size 2"),
+        (OSD_DUMP, "osd.2 up   in ", "osd.2 down out"),
+        (CRUSH, '"type":"host"', '"type":"osd"'),
+        (CRUSH, '"type":"host"', '"type":"rack"'),
+    ],
+)
+def test_pool_is_unknown_if_the_maps_cannot_show_that_it_is_available(edit):
+    (storage,) = site("", edit).outage()["storages"]
+    assert (storage["unknown"], storage["data_lost"]) == (True, False)
+
+
+@pytest.mark.parametrize(("state", "is_unknown"), [("unknown", True), ("incomplete", False), ("down", False)])
+def test_state_of_a_placement_group_outweighs_its_acting_set(state, is_unknown):
+    (storage,) = site("new-manager", (GROUPS, '"state":"active+', f'"state":"{state}+')).outage()["storages"]
+    assert (storage["unknown"], storage["data_lost"]) == (is_unknown, False)
