@@ -1,7 +1,6 @@
 """`remove --ceph` in the demo, with its real guards."""
 
 import shlex
-from dataclasses import replace
 
 from bot.core.action import Severity
 from bot.demo.cluster.model.state import ClusterState, Layout, Power
@@ -11,7 +10,7 @@ from tests.support.in_process import run
 
 
 def test_dead_ceph_node_is_removed():
-    layout = replace(Layout(), empty=frozenset({"pve03"}), ceph=("pve01", "pve02", "pve03"))
+    layout = Layout(empty=frozenset({"pve03"}), ceph=("pve01", "pve02", "pve03"))
     site = Site(SimulatedCluster(ClusterState(layout).with_power("pve03", Power.OFF)))
     plan = run(site, "remove pve03 --ceph").plan
     for step in plan.steps:

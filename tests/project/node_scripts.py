@@ -28,7 +28,7 @@ from bot.connectors.ssh.prerequisites import PREREQUISITES_COMMAND
 from bot.core.action import CommandResult, RemoteCommand
 from bot.core.names import NodeName
 from bot.core.step_ticket import PROBE_PREFIX, StepTicket
-from bot.demo.cluster.model.state import Power
+from bot.demo.cluster.model.state import ClusterState, Layout, Power
 from bot.demo.cluster.simulated import SimulatedCluster, pve_prod
 from tests.actions.test_registry import EXAMPLES
 from tests.real_pve.evidence import all_facts
@@ -71,6 +71,10 @@ def plans_and_reads():
     """Return plans of all changes, and the commands that the bot reads facts with."""
     nodes = SimulatedNodes(SimulatedCluster(pve_prod(ceph=True).with_power("pve04", Power.ON)))
     plans = [example.plan for example in EXAMPLES] + [run(nodes, line).plan for line in DEMO_CHANGES]
+    dead = ClusterState(Layout(empty=frozenset({"pve03"}), ceph=("pve01", "pve02", "pve03"))).with_power(
+        "pve03", Power.OFF
+    )
+    plans.append(run(SimulatedNodes(SimulatedCluster(dead)), "remove pve03 --ceph").plan)
     for line in DEMO_READS:
         run(nodes, line)
     fixed = [fact.ARGV for fact in all_facts().values() if hasattr(fact, "ARGV")]
