@@ -45,5 +45,5 @@ def answer_read(outputs, call):
         stubs = {tuple(line.split()): output for line, output in (SET_UP | outputs).items()}
         output = run_guard(shlex.join(call.argv), stubs, 30)
     else:
-        output = outputs[re.sub(r"^timeout -k 1 5 |--connect-timeout 5 ", "", " ".join(call.argv))]
+        output = outputs[re.sub(r"^timeout -k 1 \d+ |--connect-timeout 5 ", "", " ".join(call.argv))]
     return CommandResult(call.node, output.exit, output.stdout, output.stderr)

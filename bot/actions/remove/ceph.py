@@ -12,7 +12,7 @@ from bot.cluster.pveceph.conf import CephConf
 from bot.cluster.pveceph.copies import count_copies, estimate_copies
 from bot.cluster.pveceph.crush import CephCrushMap
 from bot.cluster.pveceph.health import CephStatus
-from bot.cluster.pveceph.maps import CephMdsMap, CephMonMap, CephOsdMap, CephPlacementGroups
+from bot.cluster.pveceph.maps import CEPH_CLIENT, CephMdsMap, CephMonMap, CephOsdMap, CephPlacementGroups
 from bot.cluster.pveceph.remains import CephDaemonKeys, CephRemains
 from bot.cluster.pveceph.scripts import UNSAFE_PG_STATES
 from bot.core.action import FollowupReads, followups_in
@@ -20,6 +20,8 @@ from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 COPIES_KEY = "ceph_copies"
+# The usual reads give up after two or five seconds. A node that has just taken over guests can need longer.
+_PATIENT_CLIENT = ("timeout", "-k", "1", "15", "ceph")
 
 
 @dataclass(frozen=True)
@@ -41,7 +43,8 @@ class CephRemoval:
 
     @cached_property
     def status(self) -> CephStatus:
-        return max(self._statuses.values(), key=lambda status: bool(status.health), default=CephStatus())
+        answers = (*self._statuses.values(), *self.removal.facts.ceph_maps.slow_status.by_node.values())
+        return max(answers, key=lambda status: bool(status.health), default=CephStatus())
 
     @property
     def is_absent(self) -> bool:
@@ -56,7 +59,7 @@ class CephRemoval:
     def remains(self) -> CephRemains | None:
         """None without Ceph, or if `unread` says why."""
         removal, maps = self.removal, self.removal.facts.ceph_maps
-        daemons = removal.facts.ceph.by_node.get(self.executor) if self.executor else None
+        daemons = removal.facts.ceph.by_node.get(self.executor) if self.executor and self.status.health else None
         osds, crush, monitors, mds = maps.osds.any, maps.crush.any, maps.monitors.any, maps.mds.any
         conf, keys = maps.conf.any, maps.daemon_keys.any
         if not (daemons and osds and crush and monitors and mds and conf and keys) or conf.fsid != monitors.fsid:
@@ -81,7 +84,7 @@ class CephRemoval:
 
     @property
     def groups(self) -> CephPlacementGroups | None:
-        return self.removal.facts.ceph_maps.groups.any
+        return self.removal.facts.ceph_maps.groups.any if self.has_manager else None
 
     @cached_property
     def copies(self) -> dict[int, int]:
@@ -122,17 +125,18 @@ def _is_safe(state: str) -> bool:
 
 def followup_facts(args: Args, removal: Removal) -> FollowupReads:
     ceph = CephRemoval(removal)
-    if ceph.executor is None or not ceph.status.health:
+    if ceph.executor is None or ceph.status.has_conf_error:
         return {}
-    reads = {
-        "conf": CephConf.ARGV,
+    queries = {
+        **({} if ceph.status.health else {"slow_status": (*CEPH_CLIENT, "status", "--format", "json")}),
         "osds": CephOsdMap.ARGV,
         "crush": CephCrushMap.ARGV,
         "monitors": CephMonMap.ARGV,
         "mds": CephMdsMap.ARGV,
-        "daemon_keys": CephDaemonKeys.argv(),
         **({"groups": CephPlacementGroups.ARGV} if args.ceph and ceph.has_manager else {}),
     }
+    reads = {name: (*_PATIENT_CLIENT, *argv[len(CEPH_CLIENT) :]) for name, argv in queries.items()}
+    reads |= {"conf": CephConf.ARGV, "daemon_keys": CephDaemonKeys.argv()}
     return followups_in("ceph_maps", {name: {ceph.executor: argv} for name, argv in reads.items()})
 
 

@@ -42,9 +42,10 @@ class Args:
 
 @dataclass(frozen=True)
 class CephMaps(FactGroup):
-    """The follow-ups are read on one member, and only if Ceph responds."""
+    """The follow-ups are read on one member, if it has Ceph. `slow_status` repeats a `status` that timed out."""
 
     status: PerNode[CephStatus] = field(default_factory=lambda: PerNode({}, {}))
+    slow_status: PerNode[CephStatus] = NOT_QUERIED
     conf: PerNode[CephConf] = NOT_QUERIED
     osds: PerNode[CephOsdMap] = NOT_QUERIED
     crush: PerNode[CephCrushMap] = NOT_QUERIED

@@ -18,7 +18,7 @@ from bot.core.names import NodeName
 _KINDS = ("mon", "mgr", "mds", "osd")
 # The secrets stay on the node.
 _LIST_KEYS = r"""set -eu
-keys=$(timeout -k 1 5 ceph auth ls)
+keys=$(timeout -k 1 15 ceph auth ls)
 printf '%s\n' "$keys" | sed -nE '/^(mgr|mds)\./p'
 """
 

@@ -10,6 +10,7 @@ from bot.actions.remove import ceph_plan, plan
 from bot.actions.remove.checks import check
 from bot.actions.remove.facts import Args, Facts
 from bot.actions.remove.report import failure_report, report
+from bot.cluster.pveceph.health import NO_RESPONSE, CephStatus
 from bot.commands.gather import FactCollector
 from bot.core.action import NOT_YET, CommandResult, Severity
 from bot.core.i18n import verbatim
@@ -39,20 +40,23 @@ class CephNodes(helpers.ProbingNodes):
     """Only pve02 has Ceph, so it is not the member that runs `pvecm delnode`."""
 
     ceph = None
+    is_slow = False
 
     def _answer(self, call):
         if call.node not in ALIVE or "ceph" not in " ".join(call.argv):
             return super()._answer(call)
+        if call.node == "pve02" and self.is_slow and call.argv == CephStatus.ARGV:
+            return CommandResult(call.node, NO_RESPONSE, "")
         if call.node == "pve02":
             return answer_read(self.ceph, call)
         return CommandResult(call.node, 0 if call.argv[0] == "sh" else 127, "")
 
 
-def gather(ceph, args=WITH_CEPH, more=None, **options):
+def gather(ceph, args=WITH_CEPH, more=None, *, is_slow=False, **options):
     usual = {(name, command): output for name in ALIVE for command, output in helpers.DEFAULT_ANSWERS.items()}
     more = (REMOVED if args.cleanup else {}) if more is None else more
     nodes = CephNodes("one-node-down", {**usual, ("pve05", "*"): verbatim("timed out"), **more}, ("pve05",))
-    nodes.ceph = ceph
+    nodes.ceph, nodes.is_slow = ceph, is_slow
     return FactCollector(nodes, **options).gather(Facts, lambda facts: plan.followup_facts(args, facts))
 
 
@@ -166,6 +170,10 @@ def test_refusal(code, ceph):
 
 def test_refusals_that_the_lab_leaves_out_are_covered():
     assert {code for code, _ in REFUSALS} | {"remove.cleanup-only-ceph"} == TESTED_ON_RECORDINGS.keys()
+
+
+def test_slow_status_is_read_again():
+    assert check(WITH_CEPH, gather(dead_node(), is_slow=True)) == check(WITH_CEPH, gather(dead_node()))
 
 
 def test_old_failed_osd_of_another_node_is_left_to_the_guards():
