@@ -15,6 +15,7 @@ import bot.cluster
 from bot.cluster.certs.facts import ServedCertificate
 from bot.cluster.pve.migration import MoveConditions
 from bot.cluster.pve.node_metrics import NodeMetrics
+from bot.cluster.pveceph.remains import CephDaemonKeys
 from bot.cluster.pveceph.shutdown import CephNode
 from bot.core.action import CommandResult, RemoteCommand
 from bot.core.names import NodeName
@@ -49,12 +50,13 @@ class DebianRecording:
 
 @dataclass(frozen=True)
 class CephRecording:
-    """The healthy cluster in tests/data/ceph-18.2. `argv` defaults to the fact's ARGV."""
+    """A state in tests/data/ceph-18.2. `argv` defaults to the fact's ARGV."""
 
     argv: tuple[str, ...] = ()
+    state: str = "healthy"
 
     def output(self, fact):
-        return run_recorded("healthy", self.argv or fact.ARGV)
+        return run_recorded(self.state, self.argv or fact.ARGV)
 
 
 @dataclass(frozen=True)
@@ -134,9 +136,14 @@ EVIDENCE = {
     "Candidate": DEBIAN,
     "Candidates": DEBIAN,
     "Ceph": CephRecording(),
+    "CephConf": CephRecording(state="dead-node"),
+    "CephCrushMap": CephRecording(state="dead-node"),
+    "CephDaemonKeys": CephRecording(CephDaemonKeys.argv(), "dead-node"),
+    "CephMdsMap": CephRecording(state="dead-node-mds-laggy"),
+    "CephMonMap": CephRecording(state="dead-node"),
     "CephNode": CephRecording(CephNode.argv(NODE)),
     "CephOsdMap": CephRecording(),
-    "CephPlacementGroups": Source("ceph", "a0c7714f0fc0", ("src/mgr/DaemonServer.cc",)),
+    "CephPlacementGroups": CephRecording(state="dead-node-new-manager"),
     "CephQuorum": CephRecording(),
     "CephStatus": CephRecording(),
     "CertificateTexts": HEALTHY,
