@@ -58,6 +58,7 @@ NEVER_BLOCKING = {
     "placement.snippet-missing",
     "placement.target-shuts-down",
     "recover.abandons-copy",
+    "recover.loses-firmware-state",
     "recover.not-recovered-by-ha",
     "remove.node-unreachable",
     "remove.referenced-by-storage",

@@ -42,6 +42,8 @@ def _describe_replicas(recovery: Recovery, moving: Sequence[Move]) -> Iterator[F
     targets = [(move.guest, move.target) for move in moving]
     if partial := [(guest, ", ".join(disk.volume for disk in to.missing)) for guest, to in targets if to.missing]:
         yield Finding(Severity.WARNING, _DETACHES.format(guests=_details(partial)), originals_kept(recovery))
+    if firmware := [guest for guest, to in targets if not all(disk.holds_data for disk in to.missing)]:
+        yield Finding(Severity.WARNING, _LOSES_FIRMWARE_STATE.format(guests=format_guests(firmware)))
     if flawed := [(guest, join_texts(to.caveats, "; ")) for guest, to in targets if to.caveats]:
         yield Finding(Severity.WARNING, _CAVEATS.format(guests=_details(flawed)))
     replicas = ((guest, to.replica) for guest, to in targets if to.replica)
@@ -159,11 +161,11 @@ def _describe_stranded(recovery: Recovery) -> Iterator[Finding]:
         others = ", ".join(target.node for target in offered if target.node in recovery.hosts)
         if others and args.to:
             yield Finding(Severity.WARNING, text, OTHER_TARGETS.format(nodes=others))
+        elif options.partial and not args.detaches(guest.id):
+            yield Finding(Severity.WARNING, text, TRY_AGAIN if options.is_unknown else None)
+            partial.append(guest.id)
         elif options.is_unknown or options.is_waiting:
             yield Finding(Severity.WARNING, text, TRY_AGAIN if options.is_unknown else _REPEAT)
-        elif options.partial and not args.detaches(guest.id):
-            yield Finding(Severity.WARNING, text)
-            partial.append(guest.id)
         else:
             yield Finding(Severity.WARNING, text, DATA_SURVIVES if options.has_data else None)
             lost += [] if options.has_data or guest.id in recovery.facts.protected else [str(guest.id)]
@@ -222,7 +224,13 @@ KEEP_DISABLED = Text(
     "Copy that data off before you enable the jobs or migrate their guests to {node}. A migration runs a disabled job, "
     "also when an HA rule moves a guest back"
 )
-_DETACHES = Text("These guests are recovered without the disks that have no copy: {guests}", code="recover.detaches")
+_DETACHES = Text(
+    "These guests are recovered without these disks, which their new node lacks: {guests}", code="recover.detaches"
+)
+_LOSES_FIRMWARE_STATE = Text(
+    "These VMs lose their EFI variables or TPM keys. They may not boot, or may ask for a disk's recovery key: {guests}",
+    code="recover.loses-firmware-state",
+)
 _ORIGINALS_KEPT = Text("No disk is deleted. The original configs stay under {folder} as ID.conf{suffix}")
 _CAVEATS = Text("Check these replicas before approving: {guests}", code="recover.replica-caveat")
 _LEFT_BEHIND = Text(
@@ -231,8 +239,8 @@ _LEFT_BEHIND = Text(
     code="recover.volumes-left-behind",
 )
 _REMOVE_REFERENCES = Text(
-    "After the recovery, remove the unused disks, and delete the snapshots that were taken after the last sync: "
-    "qm delsnapshot ID NAME --force (containers: pct)"
+    "These volumes exist only on the dead node. To give one up after the recovery, remove that unused disk, or delete "
+    "its snapshot with qm delsnapshot ID NAME --force (containers: pct)"
 )
 _ABANDONS_COPY = Text(
     "Other nodes have, or may have, disks of these guests that are newer than a backup: {guests}",

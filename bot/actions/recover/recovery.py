@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
@@ -13,9 +13,12 @@ from bot.cluster.impact.reversal import find_reversed_jobs
 from bot.cluster.impact.targets import Options, Target, TargetFinder
 from bot.cluster.placement.capacity import Intake
 from bot.cluster.placement.guest import Guest
+from bot.cluster.placement.transfer import ZFS
 from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
+from bot.cluster.pve.guest_needs import Disk
 from bot.cluster.pve.onboot import Startup
 from bot.cluster.pve.recovery_state import RecoveryState
+from bot.cluster.pve.replicas import Replica
 from bot.cluster.pve.replication import ReplicationJob
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -212,12 +215,24 @@ class Recovery:
         prepare_local_job). That would hit a detached disk, and an abandoned guest's disks after a restore.
         """
         jobs = [job for guest in self.abandoned for job in self.jobs_of(guest)]
-        jobs += (job for move in self.moves if move.target.missing for job in self.reversed_jobs(move))
+        jobs += (job for move in self.moves for job in self._deleting_jobs(move))
         if self.args.disable_replication:
             jobs += (job for job in self.overwriting_jobs if self.args.selects(job.guest))
         approved = self.facts.rechecked.get(TO_STOP)  # HA may have chosen among several targets since
         jobs += (job for job in self.facts.model.replication.jobs if isinstance(approved, list) and job.id in approved)
         return _due(jobs)
+
+    def _deleting_jobs(self, move: Move) -> Iterator[ReplicationJob]:
+        """Yield the jobs whose target may have a volume that the guest leaves behind."""
+        model, replica = self.facts.model, move.target.replica
+        left = (
+            volume for volume in (replica.left_behind if replica else ()) if model.storage_of(Disk(volume)).type == ZFS
+        )
+        missing = {disk.volume for disk in move.target.missing}
+        if missing or any(left):
+            yield from self.reversed_jobs(move)
+        others = self.facts.replicas.get(move.guest.id, {})
+        yield from (job for job in self.jobs_of(move.guest) if missing - {*others.get(job.target, Replica()).missing})
 
     @property
     def configured_votes(self) -> int:

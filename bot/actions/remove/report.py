@@ -74,7 +74,7 @@ def _job_findings(removal: Removal) -> Iterator[Finding]:
         owner = resources.job_owner(removal, job)
         fix = (_DROP_JOB_AND_SNAPSHOTS if owner else DROP_JOB).format(job=job.id)
         if owner and job.is_being_removed:
-            fix = _JOB_PENDING.format(owner=owner)
+            fix = _JOB_PENDING.format(owner=owner, job=job.id)
         yield Finding(Severity.NOTE, LEFTOVER_JOB.format(job=job.id, node=removal.node), fix)
 
 
@@ -333,7 +333,9 @@ _JOBS_GONE = Text("Deleted replication jobs: {jobs}", code="remove.deleted-repli
 LEFTOVER_JOB = Text("Replication job {job} still uses {node}", code="remove.leftover-replication-job")
 DROP_JOB = Text("By hand: pvesr delete {job} --force")
 _DROP_JOB_AND_SNAPSHOTS = Text("By hand: pvesr delete {job} --keep")
-_JOB_PENDING = Text("It is marked for removal, which pvescheduler on {owner} carries out: /pve-cluster replication")
+_JOB_PENDING = Text(
+    "It is marked for removal, which pvescheduler on {owner} carries out. If it stays: pvesr delete {job} --force"
+)
 
 STATE_UNKNOWN = Text("Cannot verify the removal of {node}: no member reported its state")
 STILL_LISTED = Text("{node} is still a cluster member")

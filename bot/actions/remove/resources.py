@@ -172,7 +172,8 @@ def job_owner(removal: Removal, job: ReplicationJob) -> str | None:
 
 
 def deletion_argv(removal: Removal, job: ReplicationJob) -> tuple[str, ...]:
-    return job_deletion_argv(job, has_guest=job_owner(removal, job) is not None)
+    """Force a deletion that --keep has not achieved: the cleanup fails if the guest's config names a missing volume."""
+    return job_deletion_argv(job, has_guest=job_owner(removal, job) is not None and job.removal_mode != "local")
 
 
 def required_facts(facts: Facts) -> tuple[RequiredFact, ...]:

@@ -183,6 +183,9 @@ def _replicas_elsewhere(facts: ImpactFacts, guest: Guest) -> tuple[NodeName, ...
     """Return the nodes with a replica if HA chose one without. It does not consider replication."""
     node, storages = NodeName(guest.node), facts.model.storages
     own = facts.datasets.by_node.get(node)
-    needed = (dataset_of(disk, storages, node) for disk in facts.model.local_disks(guest) if disk.is_attached)
-    holders = tuple(target for target, replica in facts.replicas.get(guest.id, {}).items() if replica.synced_at_s)
-    return () if node in holders or (own and any(name in own.written for name in needed)) else holders
+    disks = (disk for disk in facts.model.local_disks(guest) if disk.is_attached and not disk.is_cloudinit)
+    if own is None or any(dataset_of(disk, storages, node) in own.written for disk in disks):
+        return ()
+    replicas = facts.replicas.get(guest.id, {})
+    holders = (target for target, replica in replicas.items() if replica.synced_at_s and target != node)
+    return tuple(sorted(holders, key=lambda target: -(replicas[target].synced_at_s or 0)))

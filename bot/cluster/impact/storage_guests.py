@@ -13,10 +13,16 @@ _ADDRESS = re.compile(r"[\d.]+|.*:.*")
 
 
 def find_serving_guests(facts: ImpactFacts, node: NodeName) -> dict[str, Guest]:
-    """Return, by storage ID, the guest of `node` that has the address or the name of the storage's server."""
-    storages = {id_: storage for id_, storage in facts.model.storages.by_id.items() if not storage.is_disabled}
+    """Return, by storage ID, the guest of `node` that has the address or the name of the storage's server.
+
+    A storage that is still active although the node is gone has another server.
+    """
+    rooms = () if node in facts.online else facts.model.resources.rooms.items()
+    active = {id_ for (user, id_), room in rooms if room.is_there and user in facts.online}
+    storages = {id_: one for id_, one in facts.model.storages.by_id.items() if not (one.is_disabled or id_ in active)}
     servers = {id_: _host(one.options.get("server") or one.options.get("portal", "")) for id_, one in storages.items()}
-    guests = facts.guests_on(node) if any(servers.values()) else ()
+    own = facts.guests_on(node) if any(servers.values()) else ()
+    guests = [guest for guest in own if guest.resource and guest.resource.status != "stopped"]
     found = {id_: guest for id_, host in servers.items() if host for guest in guests if _is_host(guest, host)}
     bases = {id_: storage.options.get("base", "").partition(":")[0] for id_, storage in storages.items()}
     return found | {id_: found[base] for id_, base in bases.items() if base in found}  # LVM on an iSCSI volume

@@ -51,8 +51,8 @@ class Options:
         has_data: Whether every disk survives, on shared storage or in a replica, even if no node can use it now.
         replica_s: If the disks survive in replicas, the Unix time of the newest.
         lost: The options of the configuration, such as `scsi1`, whose disks exist nowhere else.
-        surviving: Those of the other disks, if the guest has lost some but could run without them.
-        partial: The nodes that could start it without its lost disks, best first.
+        surviving: Those of the other disks, if only some are lost.
+        partial: The nodes that could start it without its lost disks, best first. None can if its boot disk is lost.
         is_waiting: Whether a receive has to end, or another guest has to start, before it has a target.
     """
 
@@ -126,7 +126,9 @@ class TargetFinder:
             return Options(blockers=(self._unread or NO_CONFIG,), is_unknown=True)
         replicas = self._replicas(guest)
         found = self._judge(guest, replicas, losses)
-        return found if found.has_data or found.is_unknown else self._with_remains(guest, found, replicas, losses)
+        if found.has_data or (found.is_unknown and not any(one.rest for one in replicas.values())):
+            return found
+        return self._with_remains(guest, found, replicas, losses)
 
     def _replicas(self, guest: Guest) -> dict[NodeName, Replica]:
         found = {node: one for node, one in self.facts.replicas.get(guest.id, {}).items() if node != self.lost}
@@ -161,19 +163,22 @@ class TargetFinder:
         """Add which disks are lost, and where the guest could start without them."""
         disks = _needed_disks(guest)
         local = {disk.volume for disk in disks if not self.facts.model.is_shared(disk)}
-        known = (one for one in replicas.values() if not one.unknown)
+        known = [one for one in replicas.values() if not one.unknown]
         gap = min((local, *({*one.missing} for one in known)), key=len)
-        is_unread = any(one.unknown for one in replicas.values())
+        is_unread = not found.is_unknown and any(one.unknown for one in replicas.values())
         if is_unread and any(disk.replicate and disk.volume in gap for disk in disks):
             unread = (replica_notes.describe_obstacle(node, one) for node, one in replicas.items() if one.unknown)
-            return replace(found, blockers=(*filter(None, unread), *found.blockers), is_unknown=True)
+            found = replace(found, blockers=(*filter(None, unread), *found.blockers), is_unknown=True)
+            if not any(one.rest for one in known):
+                return found
         gone = {name for name, loss in failing.items() if loss.loses_data}
         lost = [disk for disk in disks if disk.volume in gap or disk.storage in gone]
         paths = [name.partition(" ")[0] for name in guest.needs.devices if "/" in name]
         found = replace(found, lost=(*(disk.key for disk in lost), *paths))
-        if not _can_run_without(disks, lost):
+        if any(disk.holds_data for disk in disks if disk not in lost):
+            found = replace(found, surviving=tuple(disk.key for disk in disks if disk not in lost))
+        if not found.surviving or any(disk.key in {guest.needs.boot_disk, "vmstate"} for disk in lost):
             return found
-        found = replace(found, surviving=tuple(disk.key for disk in disks if disk not in lost))
         rests = {node: one.rest or one for node, one in replicas.items() if one.unknown or {*one.missing} == gap}
         kept = tuple(disk for disk in guest.conditions.disks if disk.volume not in gap)
         rest = self._judge(replace(guest, conditions=replace(guest.conditions, disks=kept)), rests, failing)
@@ -289,11 +294,6 @@ def _needed_disks(guest: Guest) -> list[Disk]:
 
 def _fixed_devices(guest: Guest) -> list[str]:
     return [name for name in guest.needs.devices if not name.startswith("usb")]
-
-
-def _can_run_without(disks: list[Disk], lost: list[Disk]) -> bool:
-    is_essential = any(disk.key in {"rootfs", "vmstate"} for disk in lost)
-    return not is_essential and any(disk.holds_data for disk in disks if disk not in lost)
 
 
 def _at_rest(replica: Replica) -> Replica:

@@ -15,7 +15,7 @@ from bot.core.names import NodeName
 _VOLUME_KEYS = "rootfs|vmstate|(mp|ide|sata|scsi|virtio|efidisk|tpmstate|unused)[0-9]+"
 _DEVICE_KEYS = "ivshmem|amd-sev|intel-tdx|(hostpci|usb|virtiofs|serial|parallel|dev)[0-9]+"
 # Nothing else: a guest's file may hold passwords.
-_OTHER_KEYS = "lock|memory|hugepages|cpu|cores|sockets|meta|hookscript|cicustom|(net|ipconfig)[0-9]+"
+_OTHER_KEYS = "lock|memory|hugepages|cpu|cores|sockets|meta|boot|bootdisk|hookscript|cicustom|(net|ipconfig)[0-9]+"
 _PATTERN = rf"^(\[|({_OTHER_KEYS}|{_VOLUME_KEYS}|{_DEVICE_KEYS}):)"
 _LINE = re.compile(rf"{NODES_DIR}/[^/]+/(qemu-server|lxc)/(\d{{1,9}})\.conf:(.*)")
 _VOLUME_KEY, _DEVICE_KEY = re.compile(_VOLUME_KEYS), re.compile(_DEVICE_KEYS)
@@ -106,6 +106,7 @@ class GuestNeeds:
         snippets: The hook script and custom cloud-init files. A start fails without them.
         addresses: The static IP addresses of a container, or those that cloud-init gives a VM.
         created_s: When a VM was created; 0 for a container. A clone or a restore keeps the original's time.
+        boot_disk: The option of the disk that the guest boots from, such as `scsi0`; "" if that is not configured.
     """
 
     lock: str = ""
@@ -124,6 +125,7 @@ class GuestNeeds:
     snippets: tuple[str, ...] = ()
     addresses: tuple[str, ...] = ()
     created_s: int = 0
+    boot_disk: str = ""
 
 
 @dataclass(frozen=True)
@@ -173,6 +175,7 @@ def parse_needs(kind: str, lines: Sequence[str]) -> GuestNeeds:
         snippets=_snippets(now, has_cloudinit=any(disk.is_cloudinit and disk.is_attached for disk in disks)),
         addresses=_addresses(now),
         created_s=_number(_options(now.get("meta", "")).get("ctime", ""), 0),
+        boot_disk=_boot_disk(now, disks),
     )
     if kind == LXC:
         return _with_container_paths(needs, now)
@@ -183,6 +186,12 @@ def _snippets(now: Mapping[str, str], *, has_cloudinit: bool) -> tuple[str, ...]
     """Count `cicustom` only if the VM has a cloud-init image (qemu-server 9.2.6, Cloudinit.pm)."""
     custom = _options(now.get("cicustom", "")).values() if has_cloudinit else ()
     return tuple(dict.fromkeys(filter(None, (now.get("hookscript"), *custom))))
+
+
+def _boot_disk(now: Mapping[str, str], disks: Sequence[Disk]) -> str:
+    order = (*_options(now.get("boot", "")).get("order", "").split(";"), now.get("bootdisk", ""), "rootfs")
+    keys = {disk.key for disk in disks if disk.is_attached and disk.holds_data}
+    return next((key for key in order if key in keys), "")
 
 
 def _addresses(now: Mapping[str, str]) -> tuple[str, ...]:

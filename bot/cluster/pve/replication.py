@@ -30,6 +30,7 @@ class ReplicationJob:
     is_enabled: bool = True
     is_being_removed: bool = False
     schedule: str = DEFAULT_SCHEDULE
+    removal_mode: str = field(default="", compare=False)  # "local" or "full" while it is being removed
 
     @property
     def max_interval_s(self) -> int | None:
@@ -72,6 +73,7 @@ def _parse_job(entry: ConfigSection) -> ReplicationJob:
         is_enabled=not entry.get_bool("disable"),
         is_being_removed="remove_job" in entry.keys,
         schedule=entry.keys.get("schedule", DEFAULT_SCHEDULE),
+        removal_mode=entry.keys.get("remove_job", ""),
     )
 
 

@@ -7,10 +7,10 @@ from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
 
-# Prints "ID DIRECTORY" for each unshared directory storage with snippets. `local` exists even if the file omits it
-# (pve-storage 9.1.7, Plugin.pm: parse_config, get_subdir).
+# Prints "ID DIRECTORY" for each unshared directory storage with snippets, and for `local`, which exists even if the file
+# omits it (pve-storage 9.1.7, Plugin.pm: parse_config, get_subdir). A start does not check a storage's content types.
 _DIRECTORIES = (
-    'function flush() { if (path != "" && snippets && !skip) print id, path "/" folder } '
+    'function flush() { if (path != "" && (snippets || id == "local") && !skip) print id, path "/" folder } '
     '/^[a-z]/ { flush(); id = $2; path = ""; snippets = 0; folder = "snippets"; skip = $1 !~ /^(dir|btrfs):/; '
     'seen = seen || id == "local" } '
     '$1 == "path" { path = $2 } $1 == "content" && /snippets/ { snippets = 1 } '

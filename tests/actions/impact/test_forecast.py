@@ -221,3 +221,23 @@ def test_ha_guest_waits_for_quorum_and_forced_quorum_was_lost(site):
     assert site.impact().finding("impact.waits-for-quorum").subject.guests == (HA_VM,)
     site.cluster.change(lambda now: votes.force(now, "new01", 1))
     assert "Was lost, then forced: 1 of 3 votes" in site.impact().text
+
+
+def test_namesake_of_a_server_is_ruled_out_by_its_state_or_the_storage(site):
+    site.edit(Storages.ARGV, lambda text: text.replace("nas.example.com", "dns2.example.net"))
+    site.configure(CONTAINER, "rootfs: local-lvm:vm-132-disk-0")
+    assert site.guest(VM)["verdict"] == "no-known-copy"
+    site.cluster.power("new03", "off")
+    assert site.guest(VM)["verdict"] == "manual"
+    site.cluster.power("new03", "on")
+    site.set_resource(f"lxc/{CONTAINER}", status="stopped")
+    assert site.guest(VM)["verdict"] == "manual"
+
+
+def test_cloudinit_image_does_not_hide_missing_disks_and_a_failed_read_proves_nothing(site):
+    recovered_by_ha(site, REPLICATED, "new01", "stopped", {"state": "started"})
+    site.configure(REPLICATED, "ide2: tank:vm-133-cloudinit,media=cdrom")
+    site.edit(ZfsDatasets.ARGV, lambda text: f"{text}tank/vm-133-cloudinit\t0\n")
+    assert "impact.no-disks-there" in site.impact().codes
+    site.refuse(ZfsDatasets.ARGV)
+    assert "impact.no-disks-there" not in site.impact().codes

@@ -188,3 +188,41 @@ def test_guest_that_ha_will_not_recover_is_not_left_to_it(state, advice):
     result = site.ask_bot()
     assert "recover.left-to-ha" not in result.codes
     assert advice in result.finding("recover.not-recovered-by-ha").fix.render("en")
+
+
+@pytest.mark.parametrize(("boot", "is_offered"), [("order=ide2;scsi1;scsi0", False), ("order=scsi0;scsi1", True)])
+def test_guest_without_its_boot_disk_needs_a_restore(boot, is_offered):
+    result = with_lines(sample_site(), "scsi1: local-lvm:vm-133-disk-1", f"boot: {boot}").ask_bot("--guests 133")
+    assert "Surviving: scsi0" in result.finding("recover.stranded").text.render("en")
+    assert ("recover.can-detach" in result.codes, "recover.repair-or-restore" in result.codes) == (
+        is_offered,
+        not is_offered,
+    )
+
+
+def test_detached_tpm_state_is_a_warning():
+    site = with_lines(sample_site(), "tpmstate0: local-lvm:vm-133-disk-1")
+    assert "recover.loses-firmware-state" in site.ask_bot("--detach-missing 133").alarms
+
+
+@pytest.mark.parametrize(
+    ("target", "held", "jobs"),
+    [
+        (FIRST, "", ["133-0"]),
+        (FIRST, "tank/vm-133-disk-1@__replicate_133-1_1700000000__\n", ["133-0", "133-1"]),
+        ("gone09", "", ["133-0", "133-1"]),
+    ],
+    ids=["lacks it too", "has it", "cannot be asked"],
+)
+def test_job_whose_target_may_have_a_detached_disk_is_disabled(target, held, jobs):
+    site = with_lines(sample_site(), "scsi1: tank:vm-133-disk-1")
+    site.write_file("replication.cfg", f"local: 133-1\n\ttarget {target}\n\n{JOB}")
+    site.answers[FIRST, "replica-snapshots"] = held
+    site.answers[SECOND, "replica-snapshots"] = "tank/vm-133-disk-0@__replicate_133-0_1700000000__\n"
+    options = "--guests 133 --detach-missing 133"
+    assert [job for _, job in job_steps(site.ask_bot(options).plan)] == jobs
+
+
+@pytest.mark.parametrize(("storage", "steps"), [("tank", [("disable", "133-0")]), ("local-lvm", [])])
+def test_job_that_could_delete_a_volume_left_behind_is_disabled(storage, steps):
+    assert job_steps(with_lines(sample_site(), f"unused0: {storage}:vm-133-disk-7").ask_bot().plan) == steps

@@ -43,6 +43,11 @@ def test_job_without_a_guest_is_dropped_at_once() -> None:
     assert commands(facts) == ["pvecm delnode pve05", "pvesr delete 999-0 --force"]
 
 
+@pytest.mark.parametrize(("mode", "option"), [("full", "--keep"), ("local", "--force")])
+def test_removal_that_is_stuck_is_forced(mode: str, option: str) -> None:
+    assert f"pvesr delete 100-0 {option}" in commands(with_job("pve01", f"pve01\n\tremove_job {mode}", "pve05"))
+
+
 def test_job_of_a_guest_on_an_offline_node_is_not_awaited() -> None:
     assert commands(with_job("pve09", "pve09", "pve05")) == ["pvecm delnode pve05", "pvesr delete 100-0 --keep"]
 

@@ -8,7 +8,7 @@ from bot.core.action import CommandResult
 CONFIG = """\
 dir: local
 \tpath {root}/vz
-\tcontent iso,snippets
+\tcontent iso
 
 dir: custom
 \tcontent snippets
