@@ -48,6 +48,7 @@ nav:
       - commands/impact.md
       - commands/recover.md
       - commands/updates.md
+      - commands/rollouts.md
       - commands/maintenance.md
       - commands/ha.md
       - commands/certs.md

@@ -287,8 +287,9 @@ CORRUPT_REQUEST_FIX = Text(
     "access to the database."
 )
 CLOCK_FIX = Text(
-    "Check time synchronization with timedatectl. Meanwhile the bot counts time from the last audit event, so "
-    "requests do not expire early."
+    "Check time synchronization with timedatectl. If this host's time is right, it was ahead earlier, and the bot's "
+    "time has kept that lead. Rollouts still wait for their start, but their windows end early by that much. The lead "
+    "ends once the bot has been stopped for that long."
 )
 NOT_REACHED = Text("{node}: {why}", code="check.node-unreachable")
 REACHED = Text(

@@ -9,7 +9,7 @@ from typing import Any, cast
 
 from bot.approvals.requirements import ApprovalRequirements
 from bot.cluster.operations.reboot.plan import NodeChange
-from bot.cluster.operations.rollout import child, obstacles, soak
+from bot.cluster.operations.rollout import child, obstacles, soak, window
 from bot.cluster.operations.rollout.child import ChildFacts
 from bot.cluster.operations.rollout.effects import effects_of
 from bot.commands import planner
@@ -49,8 +49,11 @@ class ChildPlanner:
         try:
             collector = self._collector_for(parent)
             facts = collector.gather(ChildFacts, partial(child.child_followups, remaining))
-            found = child.check_remaining(scope, remaining, facts) or self._attempt(
-                parent, link, collector, facts, requirements
+            found = (
+                window.check_clocks(scope, requirements.start_hours, facts)
+                or child.check_remaining(scope, remaining, facts)
+                or window.check_clock_read(remaining[0].node, facts)
+                or self._attempt(parent, link, collector, facts, requirements)
             )
         except UserError as error:
             found = [_as_obstacle(remaining[0], error)]

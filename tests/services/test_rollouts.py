@@ -14,11 +14,13 @@ from bot.approvals.request import Progress, State
 from bot.approvals.requirements import ApproverQuota
 from bot.cluster.operations.reboot import phases
 from bot.cluster.packages.transaction import PackageChange
+from bot.commands import rollout_window
 from bot.commands.policy import Rule
 from bot.core import rollout, scope_check
 from bot.core.events import EventType
 from bot.core.i18n import UserError
 from bot.core.identity import MembershipStatus
+from bot.core.units import SECOND_US
 from bot.demo.cluster.handlers.packages import set_packages
 from bot.demo.cluster.model.guests import NFS, GuestSpec
 from bot.demo.cluster.model.packages import NEW_KERNEL
@@ -333,6 +335,52 @@ def test_scheduled_hours_gate_the_start_and_hours_the_vote(site):
     site.restart()
     site.tick(3 * HOUR_S)
     assert states(site, id_) == [State.SUCCEEDED]
+
+
+@pytest.mark.smoke
+def test_no_node_starts_outside_the_policys_hours(site, monkeypatch):
+    monkeypatch.setattr(rollout_window, "windows_close_at", lambda _hours, _start_us, until_us: until_us)
+    site.restart([Rule(hours="Mon-Sun 08:00-13:00 UTC")])
+    id_ = site.approved(TWO)
+    site.tick(HOUR_S)
+    assert (states(site, id_), site.nodes.started) == ([], [])
+    assert why(site.get(id_)).startswith("The policy allows a node to start only during")
+
+
+def fall_behind(site, host_s, nodes_s):
+    """Let the bot's time lead the real clocks, as it does after they were corrected."""
+    site.nodes.clock = lambda: site.clock() - host_s * SECOND_US
+    site.cluster._clock = lambda: site.clock() / SECOND_US - nodes_s
+
+
+@pytest.mark.smoke
+@pytest.mark.parametrize(("host_s", "clock"), [(HOUR_S, "the bot's host"), (0, "pve01")], ids=["lead", "host-ahead"])
+def test_bot_that_is_ahead_starts_at_the_real_time(site, host_s, clock):
+    id_ = site.approved(TONIGHT)
+    fall_behind(site, host_s, HOUR_S)
+    site.tick(3 * HOUR_S)
+    site.tick(HOUR_S - 60)
+    assert (states(site, id_), site.nodes.started) == ([], [])
+    assert why(site.get(id_)).startswith(f"The clock of {clock} shows ")
+    fall_behind(site, HOUR_S, HOUR_S)
+    site.tick(60)
+    assert states(site, id_) == [State.SUCCEEDED]
+
+
+@pytest.mark.parametrize("is_planned", [False, True])
+def test_bot_that_is_behind_starts_no_node_after_the_real_window(site, is_planned):
+    id_ = site.approved(TONIGHT)
+    site.clock.advance(3 * HOUR_S)
+    if is_planned:
+        site.advance()
+    fall_behind(site, 0, -2 * HOUR_S)
+    site.tick(60)
+    assert (site.get(id_).state, site.nodes.started) == (State.ACTIVE, [])
+
+
+def test_bot_that_is_ahead_does_not_delay_a_rollout_without_a_start_time(site):
+    fall_behind(site, HOUR_S, HOUR_S)
+    after_canary(site)
 
 
 def test_unrelated_change_before_the_start_runs_at_once(site):

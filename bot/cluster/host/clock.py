@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
@@ -13,12 +13,13 @@ _NOW = re.compile(r"(\d{1,12})\.(\d{9})\s*")
 
 @dataclass(frozen=True)
 class Clock:
-    """The node's clock minus the bot's, accurate to `error_us` (half the round-trip time)."""
+    """The node's clock minus the bot's, accurate to `error_us` (half the round-trip time). `at_us` is its reading."""
 
     ARGV: ClassVar = ("date", "+%s.%N")
 
     offset_us: int
     error_us: int
+    at_us: int = field(default=0, compare=False)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -27,7 +28,7 @@ class Clock:
             raise ParseError(f"line 1: {(output.stdout or output.stderr)[:200]!r}")
         now_us = int(match[1]) * 1_000_000 + int(match[2]) // 1000
         half = (output.took_us + 1) // 2
-        return cls(now_us - output.sent_at_us - half, half)
+        return cls(now_us - output.sent_at_us - half, half, now_us)
 
     def is_off_by_more_than(self, limit_us: int) -> bool:
         """Return whether the offset exceeds `limit_us` even after allowing for measurement error."""

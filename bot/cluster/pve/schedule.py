@@ -44,6 +44,27 @@ def max_interval_s(schedule: str) -> int | None:
     return _step(minutes, 60) * _MINUTE_S
 
 
+def daily_gaps_s(schedule: str) -> list[int]:
+    """Return the times between the runs of one day, the last one up to the first run of the next day."""
+    schedule = schedule.strip().lower().removesuffix(" utc")
+    time = {"minutely": "*", "hourly": "*:0"}.get(schedule) or schedule.rpartition(" ")[2]
+    hours, minutes, *_seconds = time.split(":") if ":" in time else ("*", time)
+    starts = [hour * _HOUR_S + minute * _MINUTE_S for hour in _expand(hours, 24) for minute in _expand(minutes, 60)]
+    return [after - before for before, after in pairwise([*starts, starts[0] + _DAY_S])] if starts else [_DAY_S]
+
+
+def _expand(values: str, cycle: int) -> list[int]:
+    """Return the numbers that a list such as `0,20..25,30/10` selects, or none if it is not such a list."""
+    chosen: set[int] = set()
+    for part in values.split(","):
+        if not (match := re.fullmatch(r"(\*|\d{1,2})(?:\.\.(\d{1,2}))?(?:/0?([1-9]\d?))?", part)):
+            return []
+        first, last, step = match.groups()
+        end = int(last) if last else cycle if step or first == "*" else int(first)
+        chosen.update(range(0 if first == "*" else int(first), min(end + 1, cycle), int(step or 1)))
+    return sorted(chosen)
+
+
 def _longest_gap(weekdays: str) -> int:
     """Return the most days between two of the weekdays in a list such as `mon..wed,sat`."""
     chosen: set[int] = set()

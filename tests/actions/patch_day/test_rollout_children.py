@@ -1,6 +1,7 @@
 """A rollout's next node continues through an ordinary night, waits for other work, and halts on anything unapproved."""
 
 import json
+import re
 import time
 from dataclasses import replace
 from functools import cache
@@ -8,10 +9,12 @@ from functools import cache
 import pytest
 
 from bot.cluster.host.boot_state import BootState
+from bot.cluster.host.clock import Clock
 from bot.cluster.host.root_disk import RootDisk
 from bot.cluster.operations.reboot import phases
 from bot.cluster.packages.dpkg import DpkgState
 from bot.cluster.packages.transaction import PackageChange, PinnedUpgrade
+from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.resources import Resources
 from bot.cluster.pve.tasks import BackupJobs
 from bot.cluster.pveceph.shutdown import CephNode
@@ -36,6 +39,7 @@ pytestmark = pytest.mark.integration
 ALL = "update pve01,pve02,pve03"
 NEWER = (PackageChange("qemu-server", "9.1.3", "9.1.5"), PackageChange("tzdata", "2026a-1", "2026b-1"))
 BACKUP = ("pve03", "vzdump", "")
+DAY_S = 86_400
 
 
 class Night:
@@ -65,6 +69,9 @@ class Night:
         for step in plan.steps:
             assert self.day.run_step(step), self.day.output
         return plan
+
+    def open_window(self):
+        self.parent = replace(self.parent, scope=replace(self.parent.scope, start_us=now_us()))
 
     def recheck(self):
         return outcome(self.day.processor.recheck_rollout(self.parent, self.requirements))
@@ -276,6 +283,19 @@ def test_other_work_is_awaited_and_does_not_fail_the_recheck(night, code):
     assert night.recheck() is None
 
 
+@pytest.mark.parametrize(
+    ("schedule", "in_s", "waits"),
+    [
+        *(("02:00", DAY_S - 2, True), ("02:00", DAY_S - 180, False), ("sat 02:00", 7 * DAY_S - 2, True)),
+        *(("2,14:00", DAY_S // 2 - 2, True), ("02:00", DAY_S // 2 - 2, False), ("2:0,30", 600, True)),
+        *(("*:0,30", 600, False), ("*:00,15,30,45", 60, False), ("*/30", 600, False), ("hourly", 600, True)),
+    ],
+)
+def test_a_backup_is_awaited_until_its_task_can_have_appeared_unless_it_is_always_due(night, schedule, in_s, waits):
+    night.schedule_backup(in_s, schedule)
+    assert outcome(night.verdict()) == ((Wait, "rollout.backup-due") if waits else Ready)
+
+
 @pytest.mark.parametrize("node", ["pve01", "pve03"])
 def test_a_member_that_does_not_answer_is_awaited(night, node):
     refuse(night, node)
@@ -347,7 +367,14 @@ def test_an_unfinished_run_of_another_request_halts(night):
 def test_a_scheduled_reboot_passes_its_recheck_with_ha_and_ceph():
     night = Night(with_ha_and_ceph(), "reboot --all --at 'in 3h'")
     assert night.recheck() is None
+    assert outcome(night.verdict()) == (Wait, "rollout.host-clock")
+    night.open_window()
     assert isinstance(night.verdict(), Ready)
+
+
+def test_a_node_whose_clock_is_unknown_does_not_start(night):
+    rewrite(night.day, Clock.ARGV, lambda node, text: "" if node == "pve01" else text)
+    assert outcome(night.verdict()) == (Wait, "rollout.read-failed")
 
 
 def test_a_guest_is_shut_down_on_the_node_that_holds_it():
@@ -383,6 +410,19 @@ def test_a_link_that_stays_down_fails_the_soak(soaking):
     verdict, code = soaking.soak()
     assert verdict in {Halt, Wait}
     assert code.startswith("link")
+
+
+@pytest.mark.parametrize(("content", "verdict"), [("backup", Wait), ("images", Halt)])
+def test_an_inactive_storage_halts_only_if_it_holds_guests(soaking, content, verdict):
+    files = dict(soaking.day.cluster.situation.pve_of("pve01").files)
+    files["storage.cfg"] += f"\nnfs: slow\n\tserver 10.0.0.9\n\texport /slow\n\tcontent {content}\n"
+    soaking.write(files=tuple(files.items()))
+    restore = rewrite(
+        soaking.day, NodeMetrics.ARGV, lambda _node, text: re.sub(r"(?m)^pve-storage-9.0/pve02/slow:.*\n", "", text)
+    )
+    assert soaking.soak() == (verdict, "storage.inactive")
+    restore()
+    assert soaking.soak() is None
 
 
 def test_a_health_check_that_fails_to_run_is_no_pass(soaking):
@@ -430,6 +470,7 @@ def with_an_older_release():
 def test_an_untidy_cluster_that_is_unchanged_continues(make, line):
     night = Night(make(), line)
     assert night.recheck() is None
+    night.open_window()
     child = night.run()
     assert outcome(night.day.processor.check_soak(child, night.boot_id(child.parent.effects.node))) is None
     assert all(night.ready(position) for position in range(1, len(night.parent.scope.nodes)))

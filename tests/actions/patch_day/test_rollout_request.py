@@ -18,6 +18,7 @@ from bot.demo.cluster.model.packages import OLD_KERNEL
 from bot.demo.cluster.model.state import Power
 from bot.services.clock import now_us
 from tests.actions.patch_day.harness import NODES, PLAIN, PatchDay, example_facts, rendered, stop_at, with_ha_and_ceph
+from tests.actions.patch_day.test_guest_outcomes import set_running
 from tests.support.builders import ALICE
 
 pytestmark = pytest.mark.integration
@@ -54,6 +55,13 @@ def test_approval_ends_with_the_window():
     require_no_rollout([])
     with pytest.raises(UserError, match="requests r1"):
         require_no_rollout([request])
+
+
+def test_all_begins_with_the_node_that_has_the_fewest_running_guests_but_some():
+    day = with_clock(PatchDay())
+    for vmid in (200, 201, 202, 300):
+        set_running(day, vmid, False)
+    assert order(day.plan("reboot --all")) == ["pve03", "pve01", "pve02"]
 
 
 def test_all_takes_the_ha_master_last_and_a_list_keeps_its_order():

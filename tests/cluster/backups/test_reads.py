@@ -9,7 +9,7 @@ import pytest
 
 from bot.cluster.backups.jobs import PoolMembers, parse_jobs
 from bot.cluster.backups.listing import LIMIT_S, BackupListings, Newest
-from bot.cluster.pve.schedule import max_interval_s
+from bot.cluster.pve.schedule import daily_gaps_s, max_interval_s
 from bot.core.action import CommandResult
 
 DATA = Path(__file__).parents[2] / "data" / "backups"
@@ -78,3 +78,15 @@ def test_hung_listing_ends(tmp_path):
 )
 def test_longest_interval(schedule, days):
     assert max_interval_s(schedule) == (days and days * 86_400)
+
+
+@pytest.mark.parametrize(
+    ("schedule", "minutes"),
+    [
+        *(("sun 01:00", [1440]), ("*-01 03:00:30 UTC", [1440]), ("2,14:00", [720, 720]), ("2:0,30", [30, 1410])),
+        *(("0/8:15", [480] * 3), ("mon..fri 7..8:0/30", [30, 30, 30, 1350]), ("*:0,45", [45, 15] * 24)),
+        *(("*/20", [20] * 72), ("hourly", [60] * 24), ("daily", [1440]), ("sat", [1440]), ("*/0", [1440])),
+    ],
+)
+def test_times_between_the_runs_of_a_day(schedule, minutes):
+    assert daily_gaps_s(schedule) == [gap * 60 for gap in minutes]

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
+from statistics import median
 from typing import ClassVar, cast
 
 from bot.cluster.operations.maintenance.impact import format_list
@@ -18,7 +18,8 @@ from bot.cluster.packages.dpkg import check_dpkg
 from bot.cluster.packages.overview import is_reboot_due
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.packages.transaction import PackageChange, PendingUpgrade, PinnedUpgrade
-from bot.cluster.pve.tasks import BackupJobs, Tasks
+from bot.cluster.pve.schedule import daily_gaps_s
+from bot.cluster.pve.tasks import BackupJob, BackupJobs, Tasks
 from bot.core import scope_check
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Severity, blocker
 from bot.core.i18n import Text
@@ -27,7 +28,8 @@ from bot.core.rollout import NodeScope, Scope
 
 BACKUP_DUE_S = 1800
 _REFRESH_TASK = "aptupdate"
-_EVERY_FEW_MINUTES = re.compile(r"(?:.*[ :])?[*\d.]+/\d+|minutely")  # such a job is always about to start
+_BACKUP_STARTING_S = 120  # pvescheduler looks for due jobs once a minute, and its loop drifts
+_DAY_S = 86_400
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -106,9 +108,17 @@ def check_remaining(scope: Scope, remaining: Sequence[NodeScope], facts: ChildFa
 def check_backups(work: NodeScope, facts: Facts) -> Iterator[Finding]:
     """Let a backup go first: it locks guests, which would fail their migrations."""
     jobs = (facts.backups.any or BackupJobs()).jobs if work.drains else ()
-    due = (job for job in jobs if 0 <= job.starts_in_s <= BACKUP_DUE_S)
-    if names := [f"{job.id} ({job.schedule})" for job in due if not _EVERY_FEW_MINUTES.fullmatch(job.schedule)]:
+    if names := [f"{job.id} ({job.schedule})" for job in jobs if _is_due(job)]:
         yield blocker(BACKUP_DUE.format(jobs=format_list(names)))
+
+
+def _is_due(job: BackupJob) -> bool:
+    gaps_s = daily_gaps_s(job.schedule)
+    if median(gaps_s) <= BACKUP_DUE_S + _BACKUP_STARTING_S:  # such a job is always about to start
+        return False
+    # The next run moves on at the scheduled second (pve-manager, API2/Backup.pm), before the job has a task.
+    is_starting = any((gap_s - job.starts_in_s) % _DAY_S <= _BACKUP_STARTING_S for gap_s in gaps_s)
+    return is_starting or -_BACKUP_STARTING_S <= job.starts_in_s <= BACKUP_DUE_S
 
 
 def note_newer(work: NodeScope, facts: Facts) -> Iterator[Finding]:

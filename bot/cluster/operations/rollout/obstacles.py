@@ -9,6 +9,15 @@ from bot.core.i18n import Text
 
 BACKUP_DUE = Text("A backup is about to start: {jobs}", code="rollout.backup-due")
 REFRESHING = Text("{node} is refreshing its package lists", code="rollout.lists-refreshing")
+HOST_CLOCK = Text(
+    "The clock of the bot's host shows {time}, when no node may start. Check the time there with timedatectl, and run "
+    "pve-cluster-bot check",
+    code="rollout.host-clock",
+)
+NODE_CLOCK = Text(
+    "The clock of {node} shows {time}, when no node may start. Compare it with the bot's: /pve-cluster nodes",
+    code="rollout.node-clock",
+)
 UNREAD = Text("Cannot check {node}: {why}", code="rollout.read-failed")
 
 # Other work, which ends by itself.
@@ -26,7 +35,7 @@ _UNREAD = frozenset(
         "ceph.stop-not-checked",
     }
 )
-# Usually an aftereffect of the previous node's reboot or of a backup.
+# Usually an aftereffect of a reboot or of a backup.
 _SETTLING = frozenset(
     {
         *("ceph.stop-warnings", "ceph.not-ok-to-stop", "ceph.stop-unresponsive", "ceph.warning", "ceph.unresponsive"),
@@ -35,7 +44,7 @@ _SETTLING = frozenset(
         *("service.pvestatd-stale", "service.pvestatd-no-status", "ha.lrm-stale", "ha.master-stale"),
         *("evacuate.guest-locked", "reboot.peer-stopping", "reboot.link-down"),
         *("ha.standby-lrm-stale", "ha.master-missing", "ha.master-offline", "maintenance.lrm-stale"),
-        "ha.master-starting",
+        *("ha.master-starting", HOST_CLOCK.code, NODE_CLOCK.code),
     }
 )
 
@@ -46,7 +55,7 @@ def may_clear(obstacles: Sequence[Finding]) -> bool:
 
 
 def is_transient(obstacle: Finding) -> bool:
-    return _is_unread(obstacle) or obstacle.code in _BUSY | _SETTLING
+    return _is_unread(obstacle) or obstacle.code in _BUSY | _SETTLING or _is_backup_storage(obstacle)
 
 
 def lasting(obstacles: Sequence[Finding]) -> list[Finding]:
@@ -55,6 +64,11 @@ def lasting(obstacles: Sequence[Finding]) -> list[Finding]:
     if REFRESHING.code in codes or "packages.dpkg-running" in codes:
         return []
     return [one for one in obstacles if one.code not in _BUSY | (_SETTLING if codes & _BUSY else set())]
+
+
+def _is_backup_storage(obstacle: Finding) -> bool:
+    # A Proxmox Backup Server counts as inactive whenever one request takes over 7 s (pve-storage, PBSPlugin.pm).
+    return obstacle.code == "storage.inactive" and obstacle.level is Severity.WARNING
 
 
 def _is_unread(obstacle: Finding) -> bool:
