@@ -43,6 +43,7 @@ POSTPONE_US, POSTPONE_COPY_US = 2 * SECOND_US, 10 * SECOND_US
 INVITATION_S = 10  # between attempts in a channel that is closed to the bot
 REPORT_AT_ATTEMPT = 4  # a transient error has lasted 15 s by then
 REMEMBERED_MAX = 2_000
+_DELETED = "message_not_found"
 
 
 @dataclass(frozen=True)
@@ -150,6 +151,10 @@ class CardSync:
 
     async def _handle_failure(self, card: Card, request: Request, error: RetryableError | PermanentError) -> None:
         """Schedule the next attempt, and tell the requester about a card that could not be posted."""
+        if str(error) == _DELETED and request.is_open and card.ts and not card.needs_repost:
+            log.info("reposting a deleted card", request=card.request_id, place=card.place)
+            await asyncio.to_thread(self.cards.repost, card.request_id, card.place, now_us=self.now_us())
+            return
         is_main, user = not _is_copy(card, request), request.requester.user
         after_s, should_notify = None, True
         if isinstance(error, RetryableError):
@@ -201,7 +206,7 @@ class CardSync:
             if old.ts:
                 with suppress(RetryableError):  # its buttons still act on the same request
                     await self._replace_with_notice(old, MOVED)
-        elif sent != _Sent(card.drawn, request.state, content):
+        elif sent != _Sent(card.drawn, request.state, content) or self._should_probe(card, request):
             if not self._has_room(card, request, sent):
                 wait_us = POSTPONE_COPY_US if _is_copy(card, request) else POSTPONE_US
                 await asyncio.to_thread(self.cards.postpone, card, due_us=self.now_us() + wait_us)
@@ -209,6 +214,14 @@ class CardSync:
             self._sent.pop((card.channel, card.ts), None)  # a call that fails may still have changed the message
             await self._send(card, request, rendered)
         await self._record(replace(card, drawn=request.version), request, content)
+
+    def _should_probe(self, card: Card, request: Request) -> bool:
+        """Return whether to send an unchanged card, since only a failed update reveals that it was deleted.
+
+        A rollout's card holds its Stop button and may not change for days. A cluster has at most one active rollout.
+        """
+        is_idle = request.state is State.ACTIVE and card.drawn == request.version
+        return is_idle and not _is_copy(card, request) and self._budget.is_below(BACKGROUND_MAX)
 
     def _has_room(self, card: Card, request: Request, sent: _Sent | None) -> bool:
         """Share chat.update by priority. A vote or a new state on the channel's card is never held back."""

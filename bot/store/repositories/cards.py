@@ -54,9 +54,18 @@ class SqlCards:
             _update_card(connection, drawn.request_id, drawn.place, due_us=due_us, **values)
 
     def later(self, drawn: Card, *, due_us: int | None) -> None:
-        """Record a failed attempt. Retry at `due_us`, or never if that is None."""
+        """Record a failed attempt. Retry at `due_us`, or never if that is None.
+
+        A repost that was requested or made during the attempt keeps its own schedule.
+        """
+        unchanged = update(card).where(
+            card.c.request_id == drawn.request_id,
+            card.c.place == drawn.place,
+            card.c.ts == drawn.ts,
+            card.c.drawn == drawn.drawn,
+        )
         with write_tx(self.engine) as connection:
-            _update_card(connection, drawn.request_id, drawn.place, due_us=due_us, attempts=drawn.attempts + 1)
+            connection.execute(unchanged.values(due_us=due_us, attempts=drawn.attempts + 1))
 
     def postpone(self, waiting: Card, *, due_us: int) -> None:
         """Release a leased card without counting an attempt."""

@@ -117,6 +117,16 @@ def test_reposted_card_is_due_now_and_keeps_old_message_meanwhile(cards: SqlCard
     assert cards.hung("abc-1", "C1") == "1.5"
 
 
+@pytest.mark.parametrize("retry_us", [None, T0_US + 9 * LEASE_US])
+def test_failing_update_does_not_cancel_a_repost(cards: SqlCards, retry_us: int | None) -> None:
+    drawn(cards, T0_US, again_us=T0_US + 1)
+    (failing,) = cards.due(9, now_us=T0_US + 1)
+    cards.repost("abc-1", "C1", now_us=T0_US + 2)
+    cards.later(failing, due_us=retry_us)
+    (one,) = cards.due(9, now_us=T0_US + 2)
+    assert (one.needs_repost, one.attempts) == (True, 0)
+
+
 def test_card_can_be_reposted_in_new_channel(cards: SqlCards) -> None:
     cards.repost("abc-1", "UBOB", now_us=T0_US)
     assert {one.place for one in cards.due(9, now_us=T0_US)} == {"C1", "UBOB"}
