@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
+from threading import Event
 from types import SimpleNamespace
 
 import pytest
@@ -14,7 +15,7 @@ from bot.app.health import CHECK_INTERVAL_S, Readiness, build_readiness
 from bot.app.web.health import COMPONENTS, REQUIRED_COMPONENTS, Health
 from bot.core.i18n import UserError, verbatim
 from bot.services.clock import now_us
-from bot.services.periodic import PeriodicTask
+from bot.services.periodic import STUCK_S, ParallelTask, PeriodicTask
 from bot.store import SqlInbox, SqlLedger, open_engine
 from bot.store.db.engine import read_tx
 from tests.store.ledger.test_chain import without_guards
@@ -107,3 +108,25 @@ def test_stopped_rollout_thread_is_a_dispatcher_error(engine: Engine) -> None:
         assert check() is None
         rollouts.close()
         assert check().render("en") == "Rollouts are not advancing: the task has stopped"
+
+
+def test_stuck_rollout_is_a_dispatcher_error(engine: Engine) -> None:
+    begun, released, at_s = Event(), Event(), [0.0]
+
+    def hang() -> None:
+        begun.set()
+        released.wait(10)
+
+    rollouts = ParallelTask(lambda: {"prod": hang}, 60, 1, lambda: at_s[0])
+    dispatcher = SimpleNamespace(health_error=lambda: None)
+    services = SimpleNamespace(gate=SimpleNamespace(reason=lambda: None), dispatcher=dispatcher, rollouts=rollouts)
+    check = build_readiness(SqlInbox(engine, now_us), None, services, None).others["dispatcher"]
+    with closing(rollouts):
+        rollouts.start()
+        assert begun.wait(10)
+        healthy = check()
+        at_s[0] = STUCK_S + 1
+        stuck = check()
+        released.set()
+    assert healthy is None
+    assert stuck.render("en") == "Rollouts are not advancing: the task has been stuck for more than two minutes"
