@@ -23,6 +23,7 @@ from bot.services.audit import history_rows
 from bot.services.audit.history_action import Cursor, SearchArgs, Selector
 from bot.services.audit.history_filters import HistorySearch
 from bot.services.audit.listing import DisplayContext
+from bot.services.clock import now_us
 
 DEFAULT_LIMIT = 50
 
@@ -83,7 +84,7 @@ def history(
 
 
 def _print(page: HistoryPage, search: HistorySearch, *, as_json: bool) -> None:
-    report = history_rows.table_report(page, search, DisplayContext(None, {}))
+    report = history_rows.table_report(page, search, DisplayContext(None, {}), now_us=now_us())
     if as_json:
         print_json({"ok": True, **report.data})
     else:

@@ -26,6 +26,12 @@ def is_scheduled(request: Request, now_us: int) -> bool:
     return scope is not None and is_approved and now_us < max(scope.start_us, request.not_before_us or 0)
 
 
+def scheduled_start_us(request: Request, now_us: int) -> int | None:
+    """Return the start time that an approved rollout waits for, or None if the request is not scheduled."""
+    scope = request.plan.scope
+    return max(scope.start_us, request.not_before_us or 0) if scope and is_scheduled(request, now_us) else None
+
+
 def describe_activity(parent: Request, children: Sequence[Request], now_us: int) -> Text | None:
     """Say what an approved rollout is doing or waiting for. Return None in any other state."""
     scope = parent.plan.scope
@@ -42,8 +48,8 @@ def describe_activity(parent: Request, children: Sequence[Request], now_us: int)
 def _describe_pause(parent: Request, scope: Scope, children: Sequence[Request], now_us: int) -> Text:
     if parent.stop_by:
         return STOPPED.format(name=parent.stop_by)
-    if is_scheduled(parent, now_us):
-        return STARTS.format(moment=format_timestamp(max(scope.start_us, parent.not_before_us or 0)))
+    if start_us := scheduled_start_us(parent, now_us):
+        return STARTS.format(moment=format_timestamp(start_us))
     earlier = (
         EarlierChild(one.position, succeeded=True, ended_us=one.ended_us or 0, skipped=not one.steps)
         for one in children

@@ -56,6 +56,7 @@ class HistoryRow:
         has_rebooted: Whether a step that reboots a node was started.
         level: An incident's severity.
         seq: An incident's event number.
+        not_before_us: The earliest start of an approved change.
     """
 
     position: Position
@@ -79,6 +80,7 @@ class HistoryRow:
     level: str = ""
     seq: int | None = None
     is_rollout: bool = False
+    not_before_us: int | None = None
 
 
 @dataclass(frozen=True)

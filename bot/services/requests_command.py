@@ -16,11 +16,12 @@ from bot.commands.parser import Command
 from bot.commands.plan_format import format_steps
 from bot.commands.policy import Rule
 from bot.commands.rollout_format import describe_downtime, describe_scope, guest_labels
-from bot.commands.rollout_status import describe_activity, label_state, rollout_data
+from bot.commands.rollout_status import STARTS, describe_activity, label_state, rollout_data, scheduled_start_us
 from bot.core.action import Action, Cell, Finding, Json, NoFacts, Report, Severity, Subcommand, Table
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.identity import User
 from bot.core.names import ClusterName, truncate
+from bot.core.timeparse import format_timestamp
 from bot.services.approval_service import ApprovalService
 
 NAME = "requests"
@@ -168,7 +169,10 @@ def request_report(
 
 
 def _row(request: Request, now_us: int | None) -> tuple[Cell, ...]:
-    return (request.id, _state(request, now_us), request.cluster, request.plan.summary, request.name)
+    state = _state(request, now_us)
+    if now_us is not None and (start_us := scheduled_start_us(request, now_us)):
+        state = state.format(state=STARTS.format(moment=format_timestamp(start_us)))
+    return (request.id, state, request.cluster, request.plan.summary, request.name)
 
 
 def _state(request: Request, now_us: int | None) -> Text:
@@ -186,6 +190,7 @@ def _data(request: Request) -> dict[str, Json]:
         "created_us": request.created_us,
         "approve_by_us": request.approve_by_us,
         **({"parent": request.parent_id} if request.parent_id else {}),
+        **({"not_before_us": request.not_before_us} if request.plan.scope else {}),
     }
 
 

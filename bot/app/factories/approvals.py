@@ -30,7 +30,7 @@ from bot.core.i18n import Language, Text
 from bot.core.identity import Account, User
 from bot.core.names import ClusterName
 from bot.core.redact import redact
-from bot.services import requests_command, rollouts
+from bot.services import requests_command, rollout_note, rollouts
 from bot.services.approval_service import ApprovalService, UserLookup
 from bot.services.audit.action import NAME as AUDIT
 from bot.services.audit.history_action import NAME as HISTORY
@@ -347,16 +347,22 @@ def build_shell_repository(config: Config, engine: Engine) -> store.SqlRequestRe
 
 
 def with_local_handlers(workflow: CommandProcessor, requests: RequestsHandler, audit: LocalHandler) -> CommandProcessor:
-    """Add the commands that are answered from the bot's own database."""
+    """Add the commands that are answered from the bot's own database, and the rollout in `updates`."""
     answers: dict[str, LocalHandler] = {requests_command.NAME: requests.answer, AUDIT: audit, HISTORY: audit}
-    return replace(workflow, own={**answers, **workflow.own})
+    return replace(
+        workflow, own={**answers, **workflow.own}, mark=partial(rollout_note.with_rollout, requests.requests)
+    )
 
 
 def with_snoozes(workflow: CommandProcessor, engine: Engine, clock: Clock) -> CommandProcessor:
     """Add `snooze` and `ack`, and their marks in health reports."""
     snapshots = store.SqlSnapshotRepository(engine, clock)
     handler = SnoozeHandler(workflow, store.SqlSnoozeRepository(engine, clock), snapshots, snapshots.open_issues, clock)
-    return replace(workflow, own={SNOOZE: handler.answer, ACK: handler.answer, **workflow.own}, mark=handler.mark)
+    return replace(
+        workflow,
+        own={SNOOZE: handler.answer, ACK: handler.answer, **workflow.own},
+        mark=lambda command, cluster, report: handler.mark(command, cluster, workflow.mark(command, cluster, report)),
+    )
 
 
 def card_poster(cards: store.SqlCards, clock: Clock) -> CardPoster:

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from bot.approvals.labels import ROLLOUT_STATE_LABELS, STATE_ICONS, STATE_LABELS
 from bot.approvals.request import State
+from bot.commands.rollout_status import SCHEDULED_ICON, STARTS
 from bot.core.action import Cell, Finding, Json, Report, Severity, Table
 from bot.core.attachments import NavButton
 from bot.core.i18n import Text, join_texts, verbatim
@@ -35,23 +36,27 @@ def with_nodes(page: HistoryPage, nodes: Collection[str]) -> HistoryPage:
     return replace(page, rows=tuple(named(row) if row.action == INCIDENT else row for row in page.rows))
 
 
-def slack_report(page: HistoryPage, search: HistorySearch, reader: DisplayContext, *, is_first: bool) -> Report:
+def slack_report(
+    page: HistoryPage, search: HistorySearch, reader: DisplayContext, *, is_first: bool, now_us: int | None = None
+) -> Report:
     """Build a page of short paragraphs, because a table of eight columns is unreadable on a phone."""
     buttons = [] if is_first else [NavButton(NEWEST, search.line)]
     buttons += [NavButton(listing.OLDER, f"{search.line} --before {page.older}")] if page.older else []
     buttons += [NavButton(EXPORT, f"history export{search.arguments}")] if page.rows else []
     return replace(
         _report(page, search, reader),
-        pairs=tuple(_paragraph(row, reader) for row in page.rows),
+        pairs=tuple(_paragraph(row, reader, now_us) for row in page.rows),
         next=(SEE_REQUEST,) if any(row.request for row in page.rows) else (),
         buttons=tuple(buttons),
     )
 
 
-def table_report(page: HistoryPage, search: HistorySearch, reader: DisplayContext) -> Report:
+def table_report(
+    page: HistoryPage, search: HistorySearch, reader: DisplayContext, *, now_us: int | None = None
+) -> Report:
     when = listing.WHEN.format(zone=zone_name(reader.zone))
     columns = (when, SUBJECT, listing.WHAT, REQUESTER, APPROVERS, REASON, TICKET, listing.OUTCOME, listing.REQUEST)
-    table = Table(columns, tuple(_cells(row, reader) for row in page.rows))
+    table = Table(columns, tuple(_cells(row, reader, now_us) for row in page.rows))
     return replace(_report(page, search, reader), tables=(table,) if page.rows else ())
 
 
@@ -75,9 +80,10 @@ def _notes(page: HistoryPage, search: HistorySearch, reader: DisplayContext) -> 
         yield TAKEN_AS_NODE.format(word=search.bare_node)
 
 
-def _paragraph(row: HistoryRow, reader: DisplayContext) -> tuple[Text, Cell]:
-    what, how = (_outcome(row), _summary(row)) if row.action == INCIDENT else (_summary(row), _outcome(row))
-    title = join_texts((verbatim(_icon(row)), what), " ")
+def _paragraph(row: HistoryRow, reader: DisplayContext, now_us: int | None) -> tuple[Text, Cell]:
+    icon, outcome = _status(row, reader, now_us)
+    what, how = (outcome, _summary(row)) if row.action == INCIDENT else (_summary(row), outcome)
+    title = join_texts((verbatim(icon), what), " ")
     lines = [how, verbatim(f"{_minute(row, reader)} · {_subject(row)}")]
     if row.requester:
         name, approvers = _shorten(row.requester.name), _approvers(row)
@@ -89,10 +95,11 @@ def _paragraph(row: HistoryRow, reader: DisplayContext) -> tuple[Text, Cell]:
     return title, join_texts([*lines, verbatim("")], "\n")  # a blank line separates the rows
 
 
-def _cells(row: HistoryRow, reader: DisplayContext) -> tuple[Cell, ...]:
+def _cells(row: HistoryRow, reader: DisplayContext, now_us: int | None) -> tuple[Cell, ...]:
     people = (row.requester.name if row.requester else "", _approvers(row) or "")
     why = (_shorten(row.reason), _shorten(row.ticket))
-    return (_minute(row, reader), _subject(row), _summary(row), *people, *why, _outcome(row), row.request)
+    _, outcome = _status(row, reader, now_us)
+    return (_minute(row, reader), _subject(row), _summary(row), *people, *why, outcome, row.request)
 
 
 def _minute(row: HistoryRow, reader: DisplayContext) -> str:
@@ -111,6 +118,14 @@ def _summary(row: HistoryRow) -> Text:
 def _subject(row: HistoryRow) -> str:
     names = truncate(", ".join([*row.nodes, *(f"VMID {guest}" for guest in row.guests)]))
     return f"{names} ({row.cluster})" if names else row.cluster
+
+
+def _status(row: HistoryRow, reader: DisplayContext, now_us: int | None) -> tuple[str, Text]:
+    """Return the icon and the outcome. Only with the time can a rollout be shown as scheduled."""
+    is_approved = row.is_rollout and row.outcome in {State.APPROVED, State.ACTIVE}
+    if is_approved and now_us is not None and row.not_before_us and now_us < row.not_before_us:
+        return SCHEDULED_ICON, STARTS.format(moment=reader.time(row.not_before_us)[:16])
+    return _icon(row), _outcome(row)
 
 
 def _icon(row: HistoryRow) -> str:
@@ -161,6 +176,7 @@ def _row_data(row: HistoryRow) -> dict[str, Json]:
         "ended_us": row.ended_us,
         "request": row.request or None,
         "event": row.seq,
+        **({"not_before_us": row.not_before_us} if row.is_rollout else {}),
     }
 
 

@@ -65,7 +65,9 @@ class HistoryService:
         self.audit.record_read(who, search.line, cluster or None)
         page = self._page(search.query, args.before, PAGE_SIZE, 1)
         reader = DisplayContext(self.audit.zone(who), {})
-        report = history_rows.slack_report(page, search, reader, is_first=args.before is None)
+        report = history_rows.slack_report(
+            page, search, reader, is_first=args.before is None, now_us=self.audit.now_us()
+        )
         hidden = self.audit.forbidden_clusters(who, _READING)
         return note_hidden_clusters(report, {name: why for name, why in hidden.items() if cluster in {"", name}})
 

@@ -38,7 +38,7 @@ _INCIDENT_OUTCOMES = {EventType.INCIDENT_BEGAN: BEGAN, EventType.INCIDENT_OVER: 
 _NUMBERED = re.compile(r"(?:vm:|ct:)?([0-9]{3,9})(?:-[0-9]+)?")  # a VMID, HA resource or replication job
 _r, _v, _e = request.c, request_vote.c, audit_event.c
 _SHOWN = (_r.id, _r.state, _r.cluster, _r.requester, _r.name, _r.plan_text, _r.reason, _r.ticket, _r.created_us)
-_RESULT = (_r.ended_us, _r.by_glass, _r.fence, _r.parent_id)
+_RESULT = (_r.ended_us, _r.by_glass, _r.fence, _r.parent_id, _r.not_before_us)
 
 
 class _Examined(NamedTuple):
@@ -209,6 +209,7 @@ def _change_row(
         has_run=bool(row.fence) and not plan.is_skip,
         has_rebooted=has_rebooted,
         is_rollout=plan.is_rollout,
+        not_before_us=row.not_before_us,
     )
 
 
