@@ -58,3 +58,32 @@ def test_stop_return_update_and_next_node(online_demo: Demo, windows: Windows, p
 
     alice.get_by_role("button", name="Run: update pve02").click()
     expect(carol.locator("#messages")).to_contain_text("Install 8 updates on pve02")
+
+
+def test_scheduled_rollout_is_listed_and_stops_only_once_confirmed(
+    online_demo: Demo, windows: Windows, picture: Picture
+) -> None:
+    url = online_demo.about["page"]
+    alice, carol = (windows(f"{url}&as={user}", viewport=PHONE) for user in ("U0ALICE", "U0CAROL"))
+    messages, dialog = alice.locator("#messages"), alice.locator("#confirm")
+
+    def send(line: str) -> None:
+        alice.fill("#line", f"/pve-cluster {line}")
+        alice.press("#line", "Enter")
+
+    send('update --all --at "in 3h"')
+    approve(carol, "pve-prod")
+    starts = messages.get_by_text("scheduled to start")
+    expect(starts).to_have_count(1, timeout=RUN_MS)
+    stop = messages.get_by_role("button", name="Stop the rollout")
+    stop.click()
+    picture(alice, "rollout-stop")
+    dialog.get_by_role("button", name="Go back").click()
+    for count, line in enumerate(("requests", "history", "updates"), 2):
+        send(line)
+        expect(starts).to_have_count(count, timeout=RUN_MS)
+        starts.last.scroll_into_view_if_needed()
+        picture(alice, f"rollout-in-{line}")
+    stop.click()
+    dialog.get_by_role("button", name="Stop the rollout").click()
+    expect(stop).to_have_count(0)

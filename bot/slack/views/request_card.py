@@ -279,7 +279,7 @@ def render_card(
     shown = [*top, *body, *bottom]
     card = _assemble(summary(request, language, now_us), shown, buttons, "" if is_short else plan_text(plan, language))
     if rollout_ahead and not rollout_ahead.stop_by:  # in a row of its own, where its action ID is unique
-        stop = request_button(rollout_ahead, InteractionType.STOP, STOP_ROLLOUT.render(language), "danger")
+        stop = _render_button(rollout_ahead, InteractionType.STOP, STOP_ROLLOUT, "danger", language)
         card.blocks.append({"type": "actions", "elements": [stop]})
     return card
 
@@ -397,7 +397,22 @@ def render_buttons(
         buttons.append((InteractionType.REVIEW, REVIEWED, "primary"))
     if request.state is not State.PENDING:
         buttons.append(("form/plan", FULL_PLAN, ""))
-    return [request_button(request, action_id, label.render(language), style) for action_id, label, style in buttons]
+    return [_render_button(request, action_id, label, style, language) for action_id, label, style in buttons]
+
+
+def _render_button(request: Request, action_id: str, label: Text, style: str, language: Language) -> Object:
+    """Render a button. Slack asks for confirmation before it sends a rollout's Stop."""
+    button = request_button(request, action_id, label.render(language), style)
+    if action_id != InteractionType.STOP or request.plan.scope is None:
+        return button
+    texts = {
+        "title": _CONFIRM_STOP.format(id=request.id),
+        "text": _STOP_IS_FINAL,
+        "confirm": STOP_ROLLOUT,
+        "deny": _GO_BACK,
+    }
+    dialog: Object = {key: block_kit.plain(text.render(language)) for key, text in texts.items()}
+    return button | {"confirm": dialog | {"style": "danger"}}
 
 
 IN_FILE = Text(
@@ -414,6 +429,12 @@ BREAK_GLASS = Text("Break-glass…")
 REVIEWED = Text("Mark as reviewed")
 STOP_NOW = Text("Stop now")
 STOP_ROLLOUT = Text("Stop the rollout")
+_CONFIRM_STOP = Text("Stop rollout {id}?")
+_STOP_IS_FINAL = Text(
+    "No other node will start. A node in progress stops before its next step and may stay drained. "
+    "The remaining nodes will need a new request and approval."
+)
+_GO_BACK = Text("Go back")
 CANCEL = (InteractionType.CANCEL, Text("Cancel my request"), "")
 ASK_AGAIN = ("again", Text("Request again"), "")
 _BUTTONS_BY_STATE: Mapping[State, tuple[tuple[str, Text, str], ...]] = {

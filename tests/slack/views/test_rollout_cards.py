@@ -163,7 +163,8 @@ def test_child_with_an_unknown_outcome_can_be_resolved_and_is_listed():
 
 def test_requests_and_the_shell_show_a_rollout():
     parent = rollout()
-    assert list_report([parent], None, now_us=NOON_US).tables[0].rows[0][1].render("en") == "🕑 scheduled"
+    state = list_report([parent], None, now_us=NOON_US).tables[0].rows[0][1]
+    assert state.render("en") == "🕑 scheduled to start 2027-01-16 00:00:00 UTC"
     assert describe_stage(parent, START_US + 6 * MINUTE_US, "en", [child(parent, 0)])[0].startswith(
         "Request all: soaking"
     )
@@ -181,3 +182,23 @@ def test_home_shows_a_scheduled_rollout_with_stop():
     blocks = render_home(HomeData(rollouts=(offer,)), Calendar.at(NOON_US, UTC), "en")["blocks"]
     assert all(words in blocks_text(blocks) for words in ("scheduled to start", "Stop the rollout"))
     assert "Cancel" not in blocks_text(blocks)
+
+
+def confirmations(blocks):
+    rows = (block["elements"] for block in blocks if block["type"] == "actions")
+    return [(button["action_id"], button["value"].split()[0]) for row in rows for button in row if "confirm" in button]
+
+
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_only_stopping_a_rollout_asks_for_confirmation(language):
+    parent, other = rollout(), make_request(state=State.APPROVED)
+    offer = ActionableRequest(parent, frozenset({InteractionType.STOP}), NOON_US)
+    for blocks in (
+        render_card(parent, NOON_US, language).blocks,
+        render_card(parent, START_US, language).blocks,
+        render_card(rollout(state=State.APPROVED), NOON_US, language).blocks,
+        render_card(other, NOON_US, language, rollout_ahead=parent).blocks,
+        render_home(HomeData(rollouts=(offer,)), Calendar.at(NOON_US, UTC), language)["blocks"],
+    ):
+        assert confirmations(blocks) == [("stop", "all")]
+    assert not lint_blocks(render_card(parent, NOON_US, language).blocks, "message")
