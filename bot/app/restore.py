@@ -1,9 +1,12 @@
-"""Restore the configured SQLite database from a backup, so that no loss goes unnoticed."""
+"""Restore the database from a backup, so that no loss goes unnoticed and no stopped request runs."""
 
 from __future__ import annotations
 
+import time
 from dataclasses import dataclass
 from pathlib import Path
+
+from sqlalchemy import Engine
 
 from bot import store
 from bot.app.factories import base, signing
@@ -12,10 +15,11 @@ from bot.config.loader import Config
 from bot.core.action import Json
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError
-from bot.services.clock import advance_to, now_us
+from bot.core.units import SECOND_US
+from bot.services.clock import advance_to, now_us, system_time_us
 from bot.store.admin import restore
 from bot.store.admin.backup import VerifiedCopy, staged_copy
-from bot.store.admin.log_files import LogSummary
+from bot.store.admin.log_files import LogSummary, read_hash
 from bot.store.admin.recover import close_open_requests
 from bot.store.db.engine import sqlite_url
 from bot.store.db.ownership import create_private
@@ -26,7 +30,8 @@ class Restored:
     """The result of a restore.
 
     Attributes:
-        dropped: The number of events that only the replaced database has, or None if unknown.
+        dropped: The number of events that only the replaced database has, or None if unknown. It is 0 only if
+            nothing was lost.
         closed: The requests that were open in the backup and may have been decided or run since.
         kept: The new name of the replaced database.
         kept_checkpoints: The new name of `audit.file`, if it belonged to another log.
@@ -58,14 +63,39 @@ def restore_database(config: Config, database: Path, backup: Path, actor: str, *
             if conflict and not other_log:
                 raise UserError(OTHER_LOG.format(path=backup, why=conflict))
             dropped = restore.count_dropped(database, current, copy)
+            if dropped == 0 and _may_be_rolled_back(config, copy, trust):
+                dropped = None
             advance_to(copy.log.at_us)
             closed = _prepare(config, copy, actor, {"backup": _printable(backup), "dropped": dropped})
-            if current and current.deployment == copy.log.deployment and dropped != 0 and not conflict:
+            is_same_log = current and current.deployment == copy.log.deployment and not conflict
+            if current and is_same_log and current.hash != copy.log.hash and not restore.is_older(current, copy):
                 _anchor(config, database)
             kept = restore.replace_database(database, copy.path, now_us())
         kept_checkpoints = _renew_checkpoint_file(config, database, is_foreign=bool(conflict and trust.anchors))
         _anchor(config, database)
     return Restored(copy.log, copy.is_outdated, dropped, closed, kept, kept_checkpoints)
+
+
+def finish_restore(config: Config, actor: str) -> tuple[str, ...]:
+    """Close the open requests of a database that another tool put back, record that, and return their IDs."""
+    with base.LedgerSession.open(config) as session:
+        [last] = session.ledger.page(limit=1)
+        detail: dict[str, Json] = {"backup": None, "dropped": None, "events": last.seq, "hash": last.hash}
+        return _close_and_record(config, session.ledger.engine, actor, detail)
+
+
+def _may_be_rolled_back(config: Config, copy: VerifiedCopy, trust: store.TrustSources) -> bool:
+    """Return whether a database that ends with the same event as the copy may itself have been put back."""
+    if copy.log.at_us < _booted_us():  # a disk image takes the checkpoints back with the database
+        return True
+    if not trust.anchors:
+        return config.audit.file is not None and copy.log.checkpoint > 0
+    last = trust.anchors[-1].checkpoint
+    return read_hash(copy.path, last.size) != last.head_hash
+
+
+def _booted_us() -> int:
+    return system_time_us() - int(time.clock_gettime(time.CLOCK_BOOTTIME) * SECOND_US)
 
 
 def _find_conflict(copy: VerifiedCopy, current: LogSummary | None, trust: store.TrustSources) -> Text | None:
@@ -85,15 +115,18 @@ def _prepare(config: Config, copy: VerifiedCopy, actor: str, detail: dict[str, J
     store.upgrade(url, now_us)
     engine = store.open_engine(url)
     try:
-        closed = () if detail["dropped"] == 0 else close_open_requests(build_shell_repository(config, engine), actor)
-        detail = {**detail, "events": copy.log.events, "hash": copy.log.hash}
-        event = Event(EventType.LEDGER_RESTORED, actor, outcome="restored", detail=detail)
-        store.SqlLedger(engine, now_us).record(event)
+        closed = _close_and_record(config, engine, actor, {**detail, "events": copy.log.events, "hash": copy.log.hash})
     finally:
         engine.dispose()
     # Closing moves the WAL into the file, but fails silently on a full disk.
     if Path(f"{copy.path}-wal").exists():
         raise UserError(NO_SPACE.format(path=copy.path.parent.parent))
+    return closed
+
+
+def _close_and_record(config: Config, engine: Engine, actor: str, detail: dict[str, Json]) -> tuple[str, ...]:
+    closed = () if detail["dropped"] == 0 else close_open_requests(build_shell_repository(config, engine), actor)
+    store.SqlLedger(engine, now_us).record(Event(EventType.LEDGER_RESTORED, actor, outcome="restored", detail=detail))
     return closed
 
 

@@ -69,7 +69,10 @@ def _engine(config: Config) -> Iterator[Engine]:
 
 
 NO_FILE = Text("audit.file is not set, so there are no external checkpoints to compare the database with")
-NOTHING = Text("The database matches its external checkpoints: there is nothing to recover")
+NOTHING = Text(
+    "The database matches its external checkpoints: there is nothing to recover. If it was put back without db "
+    "restore, pve-cluster-bot db finish-restore must close its open requests before the bot starts."
+)
 BROKEN = Text("This database was altered ({problem}) and cannot be trusted. Restore another backup.")
 RECOVERED = Text(
     "Recovered the database with {now} events. Later events, up to checkpoint {lost} ({size} events), are "

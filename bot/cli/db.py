@@ -29,6 +29,7 @@ app = typer.Typer(
 )
 app.command()(notice_if_slow()(db_backup.backup))
 app.command()(notice_if_slow()(db_backup.restore))
+app.command("finish-restore")(notice_if_slow()(db_backup.finish_restore))
 
 
 @app.command()

@@ -1,4 +1,4 @@
-"""`pve-cluster-bot db backup` and `db restore`, for SQLite."""
+"""`pve-cluster-bot db backup` and `db restore` for SQLite, and `db finish-restore` for other tools' restores."""
 
 from __future__ import annotations
 
@@ -73,12 +73,7 @@ def restore(
     except store.DatabaseInUseError:
         command = next_steps.stop_command(store.ProcessLock.of_file(database).path)
         raise UserError((STOP_FIRST if command else STOP_CONTAINER).format(path=database, command=command)) from None
-    blocking = [*check_anchors(conf, config)]
-    needs_recovery = any(finding.code == "check.database-restored" for finding in blocking)
-    commands = [*(next_steps.recovery(conf, config) if needs_recovery else ()), *next_steps.verify_and_start(config)]
-    lines = [*_describe(done, file, database, is_checked=had_anchors)]
-    lines += [] if needs_recovery else [finding.text for finding in blocking]
-    lines += [(RECOVER_NEXT if needs_recovery else START_NEXT).format(commands=next_steps.as_lines(commands))]
+    advice, next_keys = _advise(conf, config)
     payload: dict[str, Json] = {
         "database": str(database),
         "events": done.backup.events,
@@ -88,10 +83,30 @@ def restore(
         "kept": str(done.kept) if done.kept else None,
         "kept_checkpoints": str(done.kept_checkpoints) if done.kept_checkpoints else None,
         "upgraded": done.was_upgraded,
-        "needs_recovery": needs_recovery,
-        "next_commands": [*commands],
+        **next_keys,
     }
-    _show(lines, payload, as_json=as_json)
+    _show([*_describe(done, file, database, is_checked=had_anchors), *advice], payload, as_json=as_json)
+
+
+def finish_restore(config: ConfigFile, *, as_json: AsJson = False) -> None:
+    """Close all open requests after pg_restore, or after a disk image was put back. Run it before the bot starts."""
+    from bot.app import restore as app_restore  # deferred for faster startup
+
+    conf = base.load_config(config)
+    closed = app_restore.finish_restore(conf, str(shell_account()))
+    advice, next_keys = _advise(conf, config)
+    outcome = CLOSED.format(ids=", ".join(closed)) if closed else _NONE_TO_CLOSE
+    _show([_RECORDED, outcome, *advice], {"closed_requests": [*closed], **next_keys}, as_json=as_json)
+
+
+def _advise(config: Config, path: Path) -> tuple[list[Text], dict[str, Json]]:
+    """Return what to do after a restore, as lines and as JSON keys."""
+    blocking = [*check_anchors(config, path)]
+    needs_recovery = any(finding.code == "check.database-restored" for finding in blocking)
+    commands = [*(next_steps.recovery(config, path) if needs_recovery else ()), *next_steps.verify_and_start(path)]
+    lines = [] if needs_recovery else [finding.text for finding in blocking]
+    lines += [(RECOVER_NEXT if needs_recovery else START_NEXT).format(commands=next_steps.as_lines(commands))]
+    return lines, {"needs_recovery": needs_recovery, "next_commands": [*commands]}
 
 
 def _database_file(config: Config, on_postgres: Text) -> Path:
@@ -151,7 +166,7 @@ USE_PG_DUMP = Text(
 )
 USE_PG_RESTORE = Text(
     "db restore is for SQLite. For PostgreSQL, stop all replicas and run pg_restore --exit-on-error "
-    "--dbname=EMPTY_DATABASE backup.dump; see docs/backup.md."
+    "--dbname=EMPTY_DATABASE backup.dump, then pve-cluster-bot db finish-restore; see docs/backup.md."
 )
 RESERVED = Text("Cannot back up to '{path}'. Choose a file name that the bot does not use itself.")
 BACKED_UP = Text("Backed up and verified {events} audit {events:event|events}: {path}")
@@ -169,7 +184,9 @@ UNKNOWN_LOSS = Text(
     "show whether there were any."
 )
 KEPT = Text("Kept the replaced file as {path}")
-CLOSED = Text("Closed the requests that were open in the backup, since they may have run since: {ids}")
+CLOSED = Text("Closed the requests that were open in the backup, since they may have run or been stopped: {ids}")
+_RECORDED = Text("Recorded the restore in the audit log.")
+_NONE_TO_CLOSE = Text("There was no request to close.")
 RECOVER_NEXT = Text(
     "The bot refuses changes until an owner accepts the loss. Check the clusters, then run:\n{commands}"
 )

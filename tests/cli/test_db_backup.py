@@ -21,11 +21,13 @@ import pytest
 from sqlalchemy import Engine
 
 from bot import store
+from bot.approvals.messages import InteractionType
 from bot.approvals.request import State, Trigger
 from bot.connectors.anchors import FileAnchor
 from bot.core.events import Event, EventType
 from bot.services.clock import now_us
 from bot.store.admin.log_files import read_summary
+from bot.store.admin.recover import RESTORED_FROM_BACKUP
 from tests.cli.server import local_environment, serving, start_server
 from tests.cli.shell import NODES, SLACK, TOKENS, Shell, ShellResult
 from tests.cli.test_audit_export import KEY
@@ -33,6 +35,7 @@ from tests.cli.test_audit_verify import PEOPLE
 from tests.connectors.ssh.sshd import until
 from tests.store.ledger.test_chain import without_guards
 from tests.store.sample_requests import apply_triggers, store_request
+from tests.support.rollout_harness import RolloutHarness
 
 pytestmark = pytest.mark.integration
 as_root = pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
@@ -253,6 +256,65 @@ def test_approved_request_survives_only_a_restore_without_loss(
     assert bot("db restore backup.db --json").json["closed_requests"] == ["r1"] * is_stale
     with bot.engine() as engine:
         assert store.SqlRequestRepository(engine, now_us).get("r1").state is state
+
+
+@pytest.mark.parametrize("command", ["db restore backup.db", "db finish-restore"])
+def test_stopped_rollout_starts_no_node_after_an_image_is_put_back(bot: Bot, command: str) -> None:
+    files = (bot.database, Path("checkpoints.jsonl"))
+    with bot.engine() as engine:
+        site = RolloutHarness(engine)
+        if command.endswith("backup.db"):
+            bot("audit checkpoint")
+            image = {path: path.read_bytes() for path in files}
+        id_ = site.approved("reboot pve03 --at 'in 3h'")
+        site.advance()
+        assert bot("db backup --to backup.db").code == 0
+        if command == "db finish-restore":
+            image = {bot.database: Path("backup.db").read_bytes()}
+        site.act(InteractionType.STOP, id_)
+        engine.dispose()
+        for path, content in image.items():
+            path.write_bytes(content)
+
+        done = bot(f"{command} --json").json
+        assert (done["closed_requests"], done.get("dropped_events"), done["needs_recovery"]) == ([id_], None, False)
+        site.restart()
+        for _ in range(8):
+            site.tick(1800)
+        assert (site.nodes.started, site.children(id_)) == ([], [])
+        assert site.get(id_).why.render("en") == RESTORED_FROM_BACKUP.render("en")
+        site.cluster.close()
+    assert bot("audit verify").code == 0
+
+
+@pytest.mark.parametrize("sign", ["none", "idle checkpoint", "later checkpoint", "checkpoints lost", "reboot"])
+def test_database_equal_to_the_backup_proves_nothing_if_it_may_have_been_put_back(
+    bot: Bot, monkeypatch: pytest.MonkeyPatch, sign: str
+) -> None:
+    with bot.engine() as engine:
+        store_request(engine, "r1")
+    assert [bot(line).code for line in ("audit checkpoint", "db backup --to backup.db")] == [0, 0]
+    if sign == "idle checkpoint":
+        bot("audit checkpoint")
+    elif sign == "later checkpoint":
+        bot("do nonsense")
+        shutil.copy("backup.db", bot.database)
+    elif sign == "checkpoints lost":
+        Path("checkpoints.jsonl").unlink()
+    elif sign == "reboot":
+        monkeypatch.setattr("bot.app.restore._booted_us", now_us)
+    done = bot("db restore backup.db --json").json
+    expected = (0, []) if sign in {"none", "idle checkpoint"} else (None, ["r1"])
+    assert (done["dropped_events"], done["closed_requests"]) == expected
+
+
+def test_finish_restore_can_be_repeated_and_leaves_the_loss_to_an_owner(saved: Bot) -> None:
+    saved("do nonsense")
+    shutil.copy("backup.db", saved.database)
+    for _ in range(2):
+        done = saved("db finish-restore --json").json
+        assert (done["closed_requests"], done["needs_recovery"]) == ([], True)
+    assert [saved(line).code for line in ("audit verify", "audit recover", "audit verify")] == [1, 0, 0]
 
 
 def test_restore_refuses_unusable_backups(saved: Bot) -> None:

@@ -86,6 +86,6 @@ def _close_request(request: Request, actor: str) -> RequestUpdate | None:
 
 
 RESTORED_FROM_BACKUP = Text(
-    "The database was restored from a backup, so later decisions are unknown. Check the cluster and submit a "
-    "new request."
+    "The database was restored from a backup, and only the progress up to that backup is known. This request may have "
+    "run or been stopped since. Check the cluster before you submit a new one."
 )

@@ -34,12 +34,17 @@ def read_if_healthy(database: Path) -> LogSummary | None:
 
 
 def count_dropped(database: Path, current: LogSummary | None, copy: VerifiedCopy) -> int | None:
-    """Return how many of the database's events the copy lacks, or None if the two cannot be compared."""
+    """Return how many of the database's events the copy lacks, or None unless the database continues the copy."""
     if current is None or current.deployment != copy.log.deployment:
         return None
     if copy.log.hash in {current.hash, read_hash(database, copy.log.events)}:
         return current.events - copy.log.events
-    return 0 if read_hash(copy.path, current.events) == current.hash else None
+    return None
+
+
+def is_older(current: LogSummary, copy: VerifiedCopy) -> bool:
+    """Return whether the copy continues the database's log."""
+    return current.events < copy.log.events and read_hash(copy.path, current.events) == current.hash
 
 
 def contradicts(copy: VerifiedCopy, anchors: Sequence[Checkpoint]) -> bool:
