@@ -196,6 +196,9 @@ class RequestRepository(Protocol):
     def unreviewed(self) -> str:
         """Return the ID of the newest unreviewed break-glass request, or an empty string."""
 
+    def restored_us(self) -> int | None:
+        """Return the time of the last recorded restore from a backup, if any."""
+
 
 @dataclass(frozen=True)
 class Card:

@@ -39,6 +39,7 @@ from bot.core.identity import Account, User, check_membership
 from bot.core.names import truncate
 from bot.core.plan import Plan
 from bot.core.redact import redact
+from bot.core.timeparse import format_timestamp
 
 Alert = Callable[[Request, Text], tuple[OutboundMessage, ...]]
 """Render the messages that announce a break-glass."""
@@ -165,7 +166,7 @@ class ApprovalService:
 
     def _unknown_request(self, interaction: Interaction, account: Account) -> Text:
         """Record and return the refusal for an unknown request, with its ID truncated."""
-        why = NO_SUCH_REQUEST.format(id=truncate(interaction.request_id))
+        why = describe_missing(self.requests, interaction.request_id, NO_SUCH_REQUEST)
         detail = _refusal(interaction, why) | {"request": truncate(interaction.request_id)}
         self.record(Event(EventType.VOTE_REFUSED, str(account), outcome="refused", detail=detail))
         return why
@@ -244,6 +245,12 @@ class ApprovalService:
         messages = self.alert(current, decision.said) if interaction.deed is InteractionType.BREAK_GLASS else ()
         events = _extra_events(current, interaction, who)
         return RequestUpdate(str(who.account), transition, fields, decision.vote, events=events, messages=messages)
+
+
+def describe_missing(requests: RequestRepository, id_: str, otherwise: Text) -> Text:
+    """Return the reply for an unknown request: that a restore may have lost it, if there was one."""
+    at_us, shown = requests.restored_us(), truncate(id_)
+    return otherwise.format(id=shown) if at_us is None else _LOST.format(id=shown, time=format_timestamp(at_us))
 
 
 def requester_error(request: Request, asker: User, rules: PolicySource) -> Text | None:
@@ -359,3 +366,8 @@ REQUESTER_UNAUTHORIZED = Text(
     "The requester, {name}, is no longer authorized. An authorized user must submit a new request."
 )
 NO_SUCH_REQUEST = Text("There is no request {id}")
+_LOST = Text(
+    "There is no request {id}. A restore of the database from a backup was recorded at {time}. Requests made between "
+    "that backup and the restore are lost and will not start, whatever their cards show. Some may already have run, "
+    "so check the cluster before you submit a new one."
+)

@@ -19,7 +19,7 @@ from bot.approvals.repository import RequestRepository
 from bot.approvals.request import Request
 from bot.core.i18n import Text, UserError
 from bot.core.identity import Account, User
-from bot.services.approval_service import ApprovalService
+from bot.services.approval_service import ApprovalService, describe_missing
 from bot.services.inbox_worker import TOO_LONG
 from bot.slack.api.errors import CALL_ERRORS
 from bot.slack.handlers.commands import AFTER_ACK_TIMEOUT_S, LANGUAGE_TIMEOUT_S, CommandReceiver
@@ -113,9 +113,10 @@ class ButtonHandler:
         await reply_privately(self.app, self.receiver, body, respond, text)
 
     def _load_request(self, value: str) -> Request:
-        request = self.requests.get(value.partition(" ")[0])
+        id_ = value.partition(" ")[0]
+        request = self.requests.get(id_)
         if request is None:
-            raise UserError(NO_SUCH_REQUEST)
+            raise UserError(describe_missing(self.requests, id_, NO_SUCH_REQUEST))
         return request
 
     def _build_modal(self, kind: str, value: str, account: Account, channel: str) -> Body:

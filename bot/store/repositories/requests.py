@@ -52,7 +52,7 @@ from bot.approvals.request import (
     next_state,
 )
 from bot.commands.submission import Submission, creation_event
-from bot.core.events import Event
+from bot.core.events import Event, EventType
 from bot.core.i18n import Text, literal
 from bot.core.identity import Account
 from bot.ledger.mac import NO_MAC, RowMac
@@ -225,6 +225,12 @@ class SqlRequestRepository:
         query = select(table.c.id).where(waiting).order_by(table.c.created_us.desc()).limit(1)
         with read_tx(self.engine) as connection:
             return connection.execute(query).scalar_one_or_none() or ""
+
+    def restored_us(self) -> int | None:
+        kinds = (EventType.LEDGER_RESTORED, EventType.AUDIT_RECOVERED)
+        query = select(audit_event.c.at_us).where(audit_event.c.kind.in_(kinds))
+        with read_tx(self.engine) as connection:
+            return max(connection.execute(query).scalars(), default=None)
 
     def _change(self, id_: str, edit: Callable[[Connection, Request, int], RequestUpdate | None]) -> Request:
         self.require()
