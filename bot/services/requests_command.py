@@ -22,7 +22,7 @@ from bot.core.i18n import Text, UserError, verbatim
 from bot.core.identity import User
 from bot.core.names import ClusterName, truncate
 from bot.core.timeparse import format_timestamp
-from bot.services.approval_service import ApprovalService
+from bot.services.approval_service import ApprovalService, describe_missing
 
 NAME = "requests"
 _ID = re.compile(r"[a-z0-9-]{1,20}")
@@ -92,7 +92,7 @@ class RequestsHandler:
         id_ = command.args.which
         request = self.requests.get(id_)
         if request is None:
-            raise UserError(NO_SUCH.format(id=id_))
+            raise UserError(describe_missing(self.requests, id_, NO_SUCH))
         policy.authorize(who, command, ClusterName(request.cluster) if request.cluster else None, self.rules)
         is_here = channel == request.channel or not PERSON.fullmatch(who.account.user)
         self.repost(id_, request.channel if is_here else who.account.user)
