@@ -14,6 +14,7 @@ from bot.commands.submission import build_request
 from bot.core.action import PerNode
 from bot.core.i18n import UserError
 from bot.core.plan import parse_plan
+from bot.demo.cluster.model.defects import DEMO
 from bot.demo.cluster.model.packages import OLD_KERNEL
 from bot.demo.cluster.model.state import Power
 from bot.services.clock import now_us
@@ -68,6 +69,15 @@ def test_all_takes_the_ha_master_last_and_a_list_keeps_its_order():
     day = with_clock(with_ha_and_ceph())
     assert order(day.plan("reboot --all")) == ["pve02", "pve03", "pve01"]
     assert order(day.plan("reboot pve01,pve03")) == ["pve01", "pve03"]
+
+
+@pytest.mark.parametrize("action", ["update", "reboot"])
+def test_node_that_stays_older_is_warned_about(action):
+    day = with_clock(PatchDay())
+    assert "guests.older-home" not in {finding.code for finding in day.plan(f"{action} --all").findings}
+    day.cluster._defects = DEMO
+    (warning,) = (finding for finding in day.plan(f"{action} --all").findings if finding.code == "guests.older-home")
+    assert warning.text.render("en").startswith("pve03 runs an older Proxmox VE than pve01, pve02")
 
 
 def test_current_nodes_are_left_out():

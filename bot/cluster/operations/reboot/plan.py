@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
@@ -101,8 +102,19 @@ class NodeRun:
     def drain(self) -> guests.Drain | None:
         if not self.drains:
             return None
-        updates = self.installation is not None
-        return guests.Drain(self.args, self.facts.for_guests, self.action, updates=updates, reboots=self.reboots)
+        return guests.Drain(
+            self.args,
+            self.facts.for_guests,
+            self.action,
+            updates=self.installation is not None,
+            reboots=self.reboots,
+            updated_version=self._updated_version,
+        )
+
+    @property
+    def _updated_version(self) -> tuple[int, ...]:
+        new = next((change.new for change in self.package_changes if change.name == "pve-manager"), "")
+        return tuple(map(int, re.findall(r"\d+", new))) or self.facts.for_guests.version_of(self.node)
 
     @cached_property
     def restore(self) -> guests.Restore:

@@ -64,6 +64,7 @@ class Drain:
     Attributes:
         command: The command to suggest again with --shutdown.
         updates: Whether the node's packages are upgraded before its guests return.
+        updated_version: The node's pve-manager version after that upgrade, or () if it is unknown.
     """
 
     args: Args
@@ -71,6 +72,7 @@ class Drain:
     command: str = "reboot"
     updates: bool = False
     reboots: bool = True
+    updated_version: tuple[int, ...] = ()
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "facts", seen_from(self.node, self.facts))

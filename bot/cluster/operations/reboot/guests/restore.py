@@ -265,8 +265,8 @@ class Restore:
         yield from protected.check_migration(self.facts.protected, moving)
 
     def _warn_older(self) -> Iterator[Finding]:
-        own = self.facts.version_of(self.node)
-        if not own or (self.drain and self.drain.updates):
+        own = self.drain.updated_version if self.drain and self.drain.updates else self.facts.version_of(self.node)
+        if not own:
             return
         newer = {node for node in self.facts.versions.by_node if self.facts.version_of(node) > own}
         sources = {
