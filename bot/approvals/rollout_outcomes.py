@@ -45,6 +45,17 @@ def transition_for_window(node: str, waited_for: Text | None) -> Transition:
     return Transition(Trigger.EXPIRE, why)
 
 
+def transition_for_soak(child: Request, why: Text, trigger: Trigger = Trigger.FAIL) -> Transition:
+    """End a rollout because the node of `child` was not found healthy after its run."""
+    return Transition(trigger, _SOAK_NOT_PASSED.format(node=node_of(child), why=why))
+
+
+def failed_soak(parent: Request, child: Request) -> bool:
+    """Return whether `transition_for_soak` ended the rollout at this child. A stored reason has no code to test."""
+    start = _SOAK_NOT_PASSED.format(node=node_of(child), why="").render("en")
+    return parent.why is not None and parent.why.render("en").startswith(start)
+
+
 def transition_for_lapsed_approval(children: Sequence[Request], why: Text) -> Transition:
     """End a rollout whose approval no longer holds: supersede it before its first node, halt it afterwards."""
     return Transition(Trigger.FAIL if children else Trigger.SUPERSEDE, why)
@@ -59,6 +70,7 @@ def _halt_at(child: Request, trigger: Trigger) -> Transition:
 
 
 AT_NODE = Text("{node} did not finish. {why}")
+_SOAK_NOT_PASSED = Text("{node} did not pass its soak. {why}")
 OUTCOME_UNKNOWN = Text(
     "The outcome on {node} is unknown (request {id}). Confirming it unlocks the cluster, but does not resume the "
     "rollout."

@@ -176,6 +176,7 @@ FIELD_LABELS: Mapping[str, Text] = {
     "sid": Text("Guest"),
     "since": Text("Since"),
     "soak": Text("Time to watch the first node"),
+    "if_boot": Text("Only nodes with these boot IDs"),
     "start": Text("Guests to start"),
     "state": Text("State"),
     "storage": Text("Storage"),

@@ -25,7 +25,7 @@ READ_TIMEOUT_S = 20
 MAX_OUTPUT_BYTES = 1 << 20
 ROOT_PASSWORD = "root_password"  # noqa: S105 - the name of a secret
 NOT_YET = 75  # a probe's exit code for "keep waiting"; EX_TEMPFAIL in sysexits.h
-ROLLOUT_OPTIONS = frozenset({"--all", "--at", "--until", "--soak", "--zone"})
+ROLLOUT_OPTIONS = frozenset({"--all", "--at", "--until", "--soak", "--zone", "--if-boot"})
 Json: TypeAlias = "str | int | bool | list[Json] | dict[str, Json] | None"
 
 

@@ -191,8 +191,11 @@ class RolloutService:
     def _expire(self, rollout: _Rollout) -> Transition:
         """End the rollout with its window, unless the last node failed its soak, which matters more."""
         if isinstance(verdict := self._check_soak(rollout), Halt):
-            return Transition(Trigger.FAIL, verdict.why)
+            return rollout_outcomes.transition_for_soak(rollout.children[-1], verdict.why)
         node = rollout.scope.nodes[len(rollout.children)].node
+        if verdict:
+            why = rollout_outcomes.WINDOW_ENDED_WAITING.format(node=node, why=verdict.why)
+            return rollout_outcomes.transition_for_soak(rollout.children[-1], why, Trigger.EXPIRE)
         return rollout_outcomes.transition_for_window(node, rollout.parent.why)
 
     def _finish(self, rollout: _Rollout) -> Transition | Wait:
@@ -201,9 +204,10 @@ class RolloutService:
         if verdict is None:
             return Transition(Trigger.SUCCEED, FINISHED)
         if isinstance(verdict, Halt):
-            return Transition(Trigger.FAIL, verdict.why)
+            return rollout_outcomes.transition_for_soak(rollout.children[-1], verdict.why)
         is_overdue = rollout.now_us >= max(rollout.until_us, rollout.soak_ends_us + _SOAK_PATIENCE_US)
-        return Transition(Trigger.FAIL, SOAK_UNCONFIRMED.format(why=verdict.why)) if is_overdue else verdict
+        unconfirmed = Halt(SOAK_UNCONFIRMED.format(why=verdict.why))
+        return _halt(rollout, unconfirmed, in_soak=bool(rollout.children[-1].steps)) if is_overdue else verdict
 
     def _prepare_child(self, rollout: _Rollout) -> Transition | Ready | Skip | Wait:
         parent = rollout.parent
@@ -222,7 +226,7 @@ class RolloutService:
         verdict = _or_wait(parent, plan) if objection is None else objection
         if other := self._intervening(rollout, rollout.now_us):  # the facts may predate its changes
             return Wait(BEHIND.format(id=other))
-        return Transition(Trigger.FAIL, verdict.why) if isinstance(verdict, Halt) else verdict
+        return _halt(rollout, verdict, in_soak=verdict is objection) if isinstance(verdict, Halt) else verdict
 
     def _check_approval(self, rollout: _Rollout) -> Halt | Wait | None:
         parent = rollout.parent
@@ -302,6 +306,12 @@ class RolloutService:
         return self.requests.change(
             seen.id, lambda current, _at_us: update if current.version == seen.version else None
         )
+
+
+def _halt(rollout: _Rollout, verdict: Halt, *, in_soak: bool) -> Transition:
+    if in_soak:
+        return rollout_outcomes.transition_for_soak(rollout.children[-1], verdict.why)
+    return Transition(Trigger.FAIL, verdict.why)
 
 
 def _or_wait(parent: Request, query: Callable[[], T]) -> T | Wait:

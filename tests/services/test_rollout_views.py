@@ -6,6 +6,9 @@ from sqlalchemy import select
 from bot.approvals.messages import InteractionType
 from bot.approvals.repository import Card
 from bot.approvals.request import State
+from bot.commands.processor import CommandProcessor
+from bot.commands.verdicts import Wait
+from bot.core.i18n import verbatim
 from bot.slack.outbound.card_sync import CardSync
 from bot.slack.views.rollout_report import build_report
 from bot.store import SqlCards
@@ -50,6 +53,61 @@ def test_rollout_has_one_card_and_one_report_with_measured_downtime(site):
     first, second = (text.render("en") for _, text in build_report(parent, parent.plan.scope, site.children(id_)).pairs)
     assert "shut down: 100 (down for at most" in first
     assert "no guest downtime" in second
+
+
+def report_of(site, id_):
+    parent = site.get(id_)
+    return build_report(parent, parent.plan.scope, site.children(id_))
+
+
+@pytest.mark.parametrize("nodes", ["pve01,pve02", "pve01 --soak 1m"])
+def test_node_that_dies_in_its_soak_is_not_done_and_leads_the_report(site, nodes):
+    id_ = site.approved(f"reboot {nodes}")
+    site.tick()
+    site.cluster.power("pve01", "off")
+    assert site.run_to_end(id_, step_s=600).state is State.FAILED
+    report = report_of(site, id_)
+    assert [(found.code, found.command) for found in report.findings] == [
+        ("rollout.node-down", "impact pve01"),
+        ("rollout.cause", "diagnose"),
+    ]
+    assert report.headline.values["done"] == 0
+    assert "did not pass its soak" in report.pairs[0][1].render("en")
+    assert "Soak not passed: pve01" in card_text(site, id_)
+    assert "Nodes done" not in card_text(site, id_)
+
+
+def test_soak_that_fails_on_a_running_node_reports_no_outage(site):
+    id_ = site.approved("reboot pve01,pve02")
+    site.tick()
+    site.cluster.power("pve01", "off")
+    site.cluster.power("pve01", "on")
+    site.run_to_end(id_, step_s=600)
+    assert [found.command for found in report_of(site, id_).findings] == ["diagnose"]
+
+
+@pytest.mark.parametrize(("nodes", "state"), [("pve01,pve02", State.EXPIRED), ("pve01", State.FAILED)])
+def test_node_whose_soak_check_waits_out_the_window_is_not_done(site, monkeypatch, nodes, state):
+    monkeypatch.setattr(CommandProcessor, "check_soak", lambda *_: Wait(verbatim("Ceph is degraded")))
+    id_ = site.approved(f'reboot {nodes} --until "in 1h"')
+    site.tick()
+    assert site.run_to_end(id_, step_s=1800).state is state
+    report = report_of(site, id_)
+    assert (report.headline.values["done"], report.findings[0].command) == (0, "diagnose")
+    assert "Ceph is degraded" in report.findings[0].text.render("en")
+
+
+def test_rest_keeps_the_deadline_and_leaves_out_a_node_finished_by_hand(site):
+    id_ = site.approved('reboot pve01,pve02,pve03 --until "in 3h" --shutdown 100')
+    site.tick()
+    site.act(InteractionType.STOP, id_)
+    site.run_to_end(id_)
+    report = report_of(site, id_)
+    assert report.headline.values["done"] == 1
+    assert site.run_to_end(site.approved("reboot pve02")).state is State.SUCCEEDED
+    rest, later = (site.get(site.submit(line)).plan.scope for line in report.commands)
+    assert [work.node for work in rest.nodes] == [work.node for work in later.nodes] == ["pve03"]
+    assert rest.until_us == site.get(id_).plan.scope.until_us < later.until_us
 
 
 def test_other_request_is_queued_only_behind_a_running_node(site):

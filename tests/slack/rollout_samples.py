@@ -36,7 +36,7 @@ def rollout(
     names = [NodeName(f"pve{number:02}") for number in range(1, count + 1)]
     scope = Scope(
         "update",
-        tuple(NodeScope(name, f"boot-of-{name}", lines, kernel=KERNEL) for name in names),
+        tuple(NodeScope(name, f"b007{name[-2:]}00-of-{name}", lines, kernel=KERNEL) for name in names),
         tuple(HostIdentity(name, f"root@{name}:22", f"SHA256:key-of-{name}") for name in names),
         ClusterShape("prod", 7, tuple(range(1, count + 1)), count),
         START_US,

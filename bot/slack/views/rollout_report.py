@@ -10,6 +10,8 @@ from itertools import takewhile
 from bot.approvals.labels import STATE_ICONS, STATE_LABELS
 from bot.approvals.outcomes import describe_outcome
 from bot.approvals.request import NEVER_RAN, Progress, Request, State
+from bot.approvals.rollout_outcomes import failed_soak
+from bot.cluster.operations.reboot.leftovers import OFFLINE
 from bot.commands.rollout_format import list_nodes
 from bot.commands.rollout_status import label_state
 from bot.commands.tokenizer import tokenize
@@ -17,6 +19,7 @@ from bot.core.action import ROLLOUT_OPTIONS, Cell, Finding, Report, Severity
 from bot.core.i18n import Text, join_texts, verbatim
 from bot.core.rollout import NodeScope, Scope
 from bot.core.timeparse import format_iso_utc
+from bot.core.units import SECOND_US
 from bot.services.audit.history import format_elapsed
 from bot.slack.views.guest_downtime import describe_guest_downtime
 
@@ -24,55 +27,85 @@ NEWER_CODE = "rollout.newer-packages"
 NEWER_MAX = 3
 _EXPLAINED = frozenset({State.SUCCEEDED, State.DENIED, State.INDETERMINATE})  # by the rollout's own reason
 _REBOOT_COMMAND = "systemctl reboot"
-_NOT_REPEATED = frozenset({"--at", "--until", "--reason", "--ticket", "--cluster"})
+_NOT_REPEATED = frozenset({"--at", "--until", "--reason", "--ticket", "--cluster", "--if-boot"})
+_BOOT_ID_LENGTH = 8
+_USABLE_WINDOW_S = 1800  # to fix the cause, request the rest and have it approved
 _FLAGS = frozenset({"--reboot", "--no-reboot", "--drain"})
 
 
 def build_report(parent: Request, scope: Scope, children: Sequence[Request]) -> Report:
     """Report on a rollout that has ended. Its buttons lack the reason and ticket, which the sender adds."""
-    done = sum(child.state is State.SUCCEEDED for child in children)
+    done = sum(child.state is State.SUCCEEDED and not failed_soak(parent, child) for child in children)
     headline = HEADLINE.format(
         words=parent.plan.summary, id=parent.id, state=label_state(parent)[1], done=done, n=len(scope.nodes)
     )
-    rows: list[tuple[Text, Cell]] = [(verbatim(_node(child)), _describe_node(child)) for child in children]
+    rows: list[tuple[Text, Cell]] = [(verbatim(_node(child)), _describe_node(parent, child)) for child in children]
     if untouched := [work.node for work in scope.nodes[len(children) :]]:
         rows.append((NOT_STARTED, list_nodes(untouched)))
     if parent.state is State.SUCCEEDED:
         return Report(Severity.GOOD, headline, tuple(rows), tuple(_newer_packages(children)))
     level = Severity.BAD if parent.state is State.FAILED else Severity.WARNING
-    left = [*_leftovers(children[-1])] if children else []
-    findings = (*_causes(parent, children, level), *left, *_mixed_versions(scope, children), *_newer_packages(children))
-    rest = rest_command(parent, scope, children)
+    left = [found for last in children[-1:] for found in (*_outage(parent, last), *_leftovers(last))]
+    findings = (*left, *_causes(parent, children, level), *_mixed_versions(scope, children), *_newer_packages(children))
     report = Report(level, headline, tuple(rows), findings, findings_first=True)
-    advice = (REST_AFTERWARDS if left or parent.state is State.FAILED else REST).format(line=rest)
-    return replace(report, next=(advice,), commands=(rest,)) if rest else report
+    if not (rest := rest_command(parent, scope, children)):
+        return report
+    is_blocked = left or parent.state is State.FAILED or any(failed_soak(parent, child) for child in children)
+    advice = {rest: REST_AFTERWARDS if is_blocked else REST}
+    if "--at" not in rest.split():  # the report of a night is often read after the window has ended
+        advice.setdefault(_rest_command(parent, scope, children, ()), _REST_LATER)
+    return replace(report, next=tuple(text.format(line=line) for line, text in advice.items()), commands=tuple(advice))
 
 
 def rest_command(parent: Request, scope: Scope, children: Sequence[Request]) -> str:
     """Return the command for the nodes that remain, or "". A node that has rebooted is never rebooted again."""
-    finished = {child.position for child in children if _is_finished(child)}
-    nodes = [work.node for position, work in enumerate(scope.nodes) if position not in finished]
+    ended_us = parent.ended_us or 0
+    is_ahead = scope.scheduled and ended_us < scope.start_us
+    is_open = ended_us + (_USABLE_WINDOW_S + parent.requirements.cooldown_s) * SECOND_US <= scope.until_us
+    start = ("--at", format_iso_utc(scope.start_us)) if is_ahead else ()
+    end = ("--until", format_iso_utc(scope.until_us)) if is_ahead or is_open else ()
+    return _rest_command(parent, scope, children, (*start, *end))
+
+
+def _rest_command(parent: Request, scope: Scope, children: Sequence[Request], window: Sequence[str]) -> str:
+    finished = {child.position: child for child in children if _is_finished(child)}
+    remaining = [work for position, work in enumerate(scope.nodes) if position not in finished]
+    nodes = [work.node for work in remaining]
     if not nodes:
         return ""
-    is_ahead = scope.scheduled and (parent.ended_us or 0) < scope.start_us
-    window = ("--at", format_iso_utc(scope.start_us), "--until", format_iso_utc(scope.until_us)) if is_ahead else ()
+    given = _options(parent.plan.line)
+    # A rollout refuses --shutdown for a guest that is on none of its nodes.
+    served = {vmid for child in finished.values() for vmid in _shutdown_ids(child)}
+    if vmids := [vmid for vmid in _shutdown_ids(parent) if vmid not in served]:
+        given["--shutdown"] = (",".join(vmids),)
+    else:
+        given.pop("--shutdown", None)
+    # Somebody may finish a node before this is requested. A plain `update` then finds nothing to do on it.
+    if scope.action == "reboot" or "--reboot" in given:
+        given["--if-boot"] = (",".join(work.boot_id[:_BOOT_ID_LENGTH] for work in remaining),)
+    options = [*window, *(word for name, value in given.items() for word in (name, *value))]
     # One node alone would be an ordinary request, which refuses a --shutdown or --to that was meant for the others.
-    options = [*_options(parent.plan.line), *window]
-    is_rollout = len(nodes) > 1 or any(word.partition("=")[0] in ROLLOUT_OPTIONS for word in options)
+    is_rollout = len(nodes) > 1 or any(word in ROLLOUT_OPTIONS for word in options)
     soak = () if is_rollout else ("--soak", f"{scope.soak_s}s")
     return shlex.join([scope.action, ",".join(nodes), *options, *soak])
 
 
-def _options(line: str) -> Iterator[str]:
-    """Yield the line's options with their values, without the nodes and what is not repeated."""
+def _shutdown_ids(request: Request) -> list[str]:
+    return [vmid for value in _options(request.plan.line).get("--shutdown", ()) for vmid in value.split(",")]
+
+
+def _options(line: str) -> dict[str, tuple[str, ...]]:
+    """Return the line's options with their values, without the nodes and what is not repeated."""
     words = iter(tokenize(line))
+    options: dict[str, tuple[str, ...]] = {}
     for word in words:
-        name, has_value, _ = word.partition("=")
+        name, has_value, attached = word.partition("=")
         if not word.startswith("--") or word == "--all":
             continue
-        value = [] if has_value or name in _FLAGS else [next(words, "")]
+        value = () if name in _FLAGS else (attached if has_value else next(words, ""),)
         if name not in _NOT_REPEATED:
-            yield from (word, *value)
+            options[name] = value
+    return options
 
 
 def _is_finished(child: Request) -> bool:
@@ -87,7 +120,7 @@ def _node(child: Request) -> str:
     return child.plan.parent.effects.node if child.plan.parent else child.id
 
 
-def _describe_node(child: Request) -> Text:
+def _describe_node(parent: Request, child: Request) -> Text:
     link, run = child.plan.parent, child.current_step
     state = MARKED.format(mark=STATE_ICONS[child.state], what=STATE_LABELS[child.state])
     if link is None or not child.steps:
@@ -101,7 +134,7 @@ def _describe_node(child: Request) -> Text:
         return join_texts([state, IN_PHASE.format(phase=step.phase or step.title), *took, verbatim(child.id)], " · ")
     work = link.effects.work
     parts = [
-        state,
+        _SOAK_NOT_PASSED if failed_soak(parent, child) else state,
         *_describe_work(work),
         *took,
         describe_guest_downtime(child, link.effects.guests),
@@ -123,9 +156,24 @@ def _causes(parent: Request, children: Sequence[Request], level: Severity) -> It
     why = parent.why.render("en") if parent.why else ""
     is_repeated = bool(last and last.why and last.why.render("en") in why)
     if parent.why and not (is_repeated and error and error.render("en") not in why):
-        yield Finding(level, parent.why.with_code("rollout.cause"))
+        is_unwell = any(failed_soak(parent, child) for child in children)
+        fix, command = (_DIAGNOSE, "diagnose") if is_unwell else (None, "")
+        yield Finding(level, parent.why.with_code("rollout.cause"), fix, command=command)
     if last and error and error.render("en") not in why:
         yield Finding(level, NODE_ERROR.format(node=_node(last), why=error))
+
+
+def _outage(parent: Request, child: Request) -> Iterator[Finding]:
+    """Name a node that dropped out during its soak, or whose run failed while it rebooted."""
+    node, steps, run = _node(child), child.plan.steps, child.current_step
+    if failed_soak(parent, child):
+        text = _DOWN if parent.why and OFFLINE.format(node=node).render("en") in parent.why.render("en") else None
+    else:
+        rebooting = [step.phase for step in steps if _REBOOT_COMMAND in step.key_commands]
+        has_failed = child.state is State.FAILED and _is_finished(child)
+        text = _MAY_BE_DOWN if has_failed and run and steps[run.number].phase in rebooting else None
+    if text:
+        yield Finding(Severity.BAD, text.format(node=node), _IMPACT.format(node=node), command=f"impact {node}")
 
 
 def _leftovers(child: Request) -> Iterator[Finding]:
@@ -170,6 +218,11 @@ KERNEL = Text("kernel {kernel}")
 REBOOTED = Text("rebooted")
 NOT_REBOOTED = Text("no reboot")
 NODE_ERROR = Text("{node}: {why}", code="rollout.node-error")
+_SOAK_NOT_PASSED = Text("❌ ran, but did not pass its soak")
+_DOWN = Text("{node} is offline, and its guests may be down", code="rollout.node-down")
+_MAY_BE_DOWN = Text("{node} may be offline: its reboot was not confirmed", code="rollout.reboot-unconfirmed")
+_IMPACT = Text("See which guests are affected: /pve-cluster impact {node}")
+_DIAGNOSE = Text("Look for the cause: /pve-cluster diagnose")
 UNKNOWN = Text(
     "The outcome on {node} is unknown, and the cluster is locked until it is confirmed on the card of request {id}",
     code="rollout.outcome-unknown",
@@ -189,4 +242,5 @@ MIXED = Text(
 )
 ALSO_NEWER = Text("Newer packages were also left on {nodes}", code="rollout.more-newer-packages")
 REST = Text("Request the rest (add --at to schedule it): /pve-cluster {line}")
+_REST_LATER = Text("If that time has passed, request the rest with a new window: /pve-cluster {line}")
 REST_AFTERWARDS = Text("Once this is resolved, request the rest (add --at to schedule it): /pve-cluster {line}")

@@ -80,6 +80,17 @@ def test_node_that_stays_older_is_warned_about(action):
     assert warning.text.render("en").startswith("pve03 runs an older Proxmox VE than pve01, pve02")
 
 
+def test_if_boot_leaves_out_only_rebooted_nodes_without_updates():
+    day = with_clock(PatchDay())
+    option = "--if-boot " + ",".join(day.boot_id(node)[:8] for node in NODES)
+    day.run("reboot pve01")
+    day.run("update pve02")
+    assert order(day.plan(f"reboot pve01,pve02,pve03 {option}")) == ["pve03"]
+    assert order(day.plan(f"update pve01,pve02,pve03 --reboot {option}")) == ["pve01", "pve03"]
+    assert day.blockers(f"reboot pve01 {option}") == ["rollout.none-left"]
+    assert "not a list of boot IDs" in day.ask("reboot pve01 --if-boot 12").refusal.render("en")
+
+
 def test_current_nodes_are_left_out():
     day = with_clock(PatchDay())
     day.run("update pve02")

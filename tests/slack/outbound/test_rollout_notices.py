@@ -64,11 +64,14 @@ def test_halt_reaches_requester_and_approvers_with_cause_leftovers_and_the_rest(
     for message in messages:
         text = text_of(message)
         assert all(part in text for part in ("halted", "The cause", "dpkg failed", "pve02 is not back in service"))
+        assert text.index("not back in service") < text.index("The cause")
         assert "Updated: pve01. Not updated: pve02, pve03" in text
-        back, rest = (parse(line, all_actions()) for line in commands_of(message))
+        back, rest, later = (parse(line, all_actions()) for line in commands_of(message))
         assert (back.action.name, back.args.node) == ("return", "pve02")
         assert (rest.args.nodes.names, rest.args.at, rest.args.soak) == (("pve02", "pve03"), None, "5m")
         assert (rest.reason, rest.ticket) == ("patch day", "CHG-7")
+        assert rest.args.until.instant_us == parent.plan.scope.until_us
+        assert later == replace(rest, args=replace(rest.args, until=None))
 
 
 @pytest.mark.parametrize(
@@ -78,6 +81,13 @@ def test_halt_reaches_requester_and_approvers_with_cause_leftovers_and_the_rest(
         (State.FAILED, 0, Progress.FAILED, set(), "pve01,pve02,pve03"),
         (State.ABORTED, 3, Progress.REFUSED, {"node-out-of-service"}, "pve01,pve02,pve03"),
         (State.FAILED, 4, Progress.FAILED, {"node-out-of-service", "mixed-versions"}, "pve02,pve03"),
+        (
+            State.FAILED,
+            3,
+            Progress.FAILED,
+            {"reboot-unconfirmed", "node-out-of-service", "mixed-versions"},
+            "pve02,pve03",
+        ),
         (State.INDETERMINATE, 3, Progress.UNKNOWN, {"outcome-unknown", "mixed-versions"}, "pve02,pve03"),
         (State.FAILED, 5, Progress.TODO, {"node-unconfirmed", "mixed-versions"}, "pve02,pve03"),
     ],
@@ -90,11 +100,14 @@ def test_leftovers_and_the_rest_follow_how_far_the_node_got(state, done, last, c
 
 
 def test_rest_of_one_node_is_still_a_rollout_and_keeps_a_window_that_lies_ahead():
-    parent = ended(State.EXPIRED)
+    parent = ended(State.EXPIRED, ended_us=rollout().plan.scope.until_us)
     scope = parent.plan.scope
     plain = replace(parent, plan_text=replace(parent.plan, line="update --all --reboot --shutdown 101").text)
     last = rest_command(plain, scope, [child(parent, 0), child(parent, 1)])
-    assert last == "update pve03 --reboot --shutdown 101 --soak 600s"
+    assert last == "update pve03 --reboot --shutdown 101 --if-boot b0070300"
+    plain = replace(parent, plan_text=replace(parent.plan, line="update --all --shutdown 101").text)
+    last = rest_command(plain, scope, [child(parent, 0), child(parent, 1)])
+    assert last == "update pve03 --shutdown 101 --soak 600s"
     assert parse(last, all_actions()).args.soak_s == scope.soak_s
     assert rest_command(parent, scope, [child(parent, n) for n in range(3)]) == ""
     early = parse(rest_command(replace(parent, ended_us=NOON_US), scope, []), all_actions())

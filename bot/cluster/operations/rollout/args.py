@@ -72,9 +72,24 @@ class Zone(str):
         return super().__new__(cls, word)
 
 
+class BootIds(str):
+    """Boot IDs, or their first 8 or more characters, separated by commas."""
+
+    __slots__ = ()
+    SHOWN: ClassVar = "ID,ID…"
+
+    def __new__(cls, word: str) -> Self:
+        if not all(re.fullmatch(r"[0-9a-f-]{8,36}", start) for start in word.lower().split(",")):
+            raise UserError(_INVALID_BOOT_IDS.format(word=truncate(word)))
+        return super().__new__(cls, word.lower())
+
+    def includes(self, boot_id: str) -> bool:
+        return boot_id.startswith(tuple(self.split(",")))
+
+
 @dataclass(frozen=True)
 class Args:
-    """Arguments of `reboot` as a rollout. The options after `zone` are those of one node.
+    """Arguments of `reboot` as a rollout. The options from `to` to `accept` are those of one node.
 
     Attributes:
         nodes: The nodes, in the order in which they are taken.
@@ -82,6 +97,7 @@ class Args:
         until: The time after which no node is started.
         soak: How long the first node is watched before the second starts.
         zone: The zone in which times are read and shown, if not the requester's.
+        if_boot: The boots that are to be ended. A node in another boot is left out, unless it has packages to install.
     """
 
     nodes: NodeNames | None = None
@@ -94,6 +110,7 @@ class Args:
     shutdown: GuestIds | None = field(default=None, kw_only=True)
     minutes: Number | None = field(default=None, kw_only=True)
     accept: AcceptedRisks | None = field(default=None, kw_only=True)
+    if_boot: BootIds | None = field(default=None, kw_only=True)
 
     @property
     def soak_s(self) -> int:
@@ -110,4 +127,5 @@ class Args:
 
 
 INVALID_SOAK = Text("“{word}” is not a soak time. Use up to 24 hours with a unit, as in 30s, 10m or 1h")
+_INVALID_BOOT_IDS = Text("“{word}” is not a list of boot IDs. Give at least the first 8 characters of each")
 UNKNOWN_ZONE = Text("“{word}” is not a time zone. Use a name such as Europe/Paris")

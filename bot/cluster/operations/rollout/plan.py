@@ -82,16 +82,29 @@ class Rollout:
     @cached_property
     def _nodes(self) -> tuple[_NodePlan, ...]:
         """The nodes with work to do, in order."""
-        due = [plan for plan in self._selected if not plan.is_current]
+        due = [plan for plan in self._selected if not (plan.is_current or self._has_rebooted(plan.run))]
         if self.args.nodes or not due:
             return tuple(due)
         ranks = {plan.run.node: order.rank(plan.run, plan.findings) for plan in due}
         canary = min(due, key=lambda plan: (ranks[plan.run.node], order.canary_rank(plan.run)))
         return tuple(sorted(due, key=lambda plan: (plan is not canary, ranks[plan.run.node])))
 
+    def _has_rebooted(self, run: NodeRun) -> bool:
+        """Return whether --if-boot leaves the node out: it is in a later boot, in service and has nothing to install."""
+        boot_id = gates.boot_id(run.node, self.facts)
+        if not (self.args.if_boot and boot_id) or self.args.if_boot.includes(boot_id):
+            return False
+        is_updated = self.action != "update" or (run.node in self.facts.upgrade.by_node and not run.package_changes)
+        return is_updated and self.facts.records_for(run.node) is not None and not self.facts.record_of(run.node)
+
+    def _note_rebooted(self) -> Iterator[Finding]:
+        if nodes := [str(plan.run.node) for plan in self._selected if self._has_rebooted(plan.run)]:
+            yield Finding(Severity.NOTE, _REBOOTED.format(nodes=impact.format_list(nodes)))
+
     def check(self) -> list[Finding]:
         if not self._nodes:
-            return [blocker(ALL_CURRENT, command="updates")]
+            rebooted = [*self._note_rebooted()]
+            return [blocker(_NONE_LEFT), *rebooted] if rebooted else [blocker(ALL_CURRENT, command="updates")]
         if refused := [*self._check_unfinished(), *self._check_selection()]:
             return refused
         found = [*self._node_findings()]
@@ -148,6 +161,7 @@ class Rollout:
         facts, selected = self.facts, {plan.run.node for plan in self._selected}
         if current := [str(plan.run.node) for plan in self._selected if plan.is_current]:
             yield Finding(Severity.NOTE, CURRENT.format(nodes=impact.format_list(current)))
+        yield from self._note_rebooted()
         if self.args.all and (offline := [str(node) for node in facts.ids if node not in selected]):
             yield Finding(Severity.WARNING, OFFLINE.format(nodes=impact.format_list(offline)))
         if self.args.all and (others := [str(node) for node in facts.nodes if node not in {*selected, *facts.ids}]):
@@ -261,6 +275,8 @@ QUORUM_HOLDS = Text(
     "Offline: {nodes}. Quorum holds with one more node down, with {after} {after:vote|votes} and {needed} needed"
 )
 CURRENT = Text("Left out, with nothing to install: {nodes}", code="rollout.nodes-current")
+_REBOOTED = Text("Left out as already rebooted: {nodes}", code="rollout.nodes-rebooted")
+_NONE_LEFT = Text("No node is left to reboot", code="rollout.none-left")
 OFFLINE = Text("Left out as offline: {nodes}", code="rollout.nodes-offline")
 NOT_MEMBERS = Text("Left out as not in the cluster: {nodes}", code="rollout.not-members")
 CEPH_RECOVERS = Text(
