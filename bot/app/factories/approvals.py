@@ -21,6 +21,7 @@ from bot.approvals.messages import InboundCommand
 from bot.approvals.request import Request
 from bot.approvals.requirements import ApprovalRequirements
 from bot.commands import policy
+from bot.commands.parser import Command
 from bot.commands.processor import Cluster, CommandProcessor, LocalHandler
 from bot.commands.result import Response
 from bot.config.loader import Config, resolve_secret
@@ -42,6 +43,7 @@ from bot.services.execution.retry import RetryScheduler
 from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
 from bot.services.inbox_worker import CommandHandler, HandledCommand
+from bot.services.monitoring.open_runs import mark_open_runs
 from bot.services.monitoring.post_run import INTERVAL_S, DriftCheck, Reminders, ReminderSchedule
 from bot.services.monitoring.snooze_handler import SnoozeHandler
 from bot.services.monitoring.snoozes import ACK, SNOOZE
@@ -347,11 +349,14 @@ def build_shell_repository(config: Config, engine: Engine) -> store.SqlRequestRe
 
 
 def with_local_handlers(workflow: CommandProcessor, requests: RequestsHandler, audit: LocalHandler) -> CommandProcessor:
-    """Add the commands that are answered from the bot's own database, and the rollout in `updates`."""
+    """Add the commands that are answered from the bot's own database, and its open requests in reports."""
     answers: dict[str, LocalHandler] = {requests_command.NAME: requests.answer, AUDIT: audit, HISTORY: audit}
-    return replace(
-        workflow, own={**answers, **workflow.own}, mark=partial(rollout_note.with_rollout, requests.requests)
-    )
+
+    def mark(command: Command, cluster: ClusterName, report: Report) -> Report:
+        report = rollout_note.with_rollout(requests.requests, command, cluster, report)
+        return mark_open_runs(requests.requests, command, cluster, report)
+
+    return replace(workflow, own={**answers, **workflow.own}, mark=mark)
 
 
 def with_snoozes(workflow: CommandProcessor, engine: Engine, clock: Clock) -> CommandProcessor:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from bot.cluster.certs.facts import Certificates
 from bot.cluster.ha.log import FenceLog
@@ -15,6 +15,7 @@ from bot.cluster.health.dpkg_status import DpkgStatus
 from bot.cluster.health.evidence import symptom_codes, without_evidence
 from bot.cluster.health.facts import Facts, quick_followups
 from bot.cluster.pve.node_dirs import NodeFolders
+from bot.cluster.pve.run_record import RunRecords
 from bot.cluster.pve.storages import Storages
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Severity
 from bot.core.i18n import Text, join_texts
@@ -44,6 +45,7 @@ class ChangeFacts(Facts):
     folders: PerNode[NodeFolders] = NOT_QUERIED
     fence_logs: PerNode[FenceLog] = NOT_QUERIED
     dpkg_status: PerNode[DpkgStatus] = NOT_QUERIED
+    records: PerNode[RunRecords] = field(default=NOT_QUERIED, kw_only=True)
 
 
 @dataclass(frozen=True)

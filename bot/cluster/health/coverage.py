@@ -70,6 +70,7 @@ CHECKS = {
     "fencing": Text("recent fencing"),
     "versions": Text("Proxmox VE versions"),
     "packages": Text("unfinished installations"),
+    "drained": Text("nodes left drained"),
 }
 FAILED = Text("{node}: {check} not checked: {why}", code="node.check-failed")
 REFUSED = Text("{nodes}: not checked, because sudo does not allow the commands: {checks}", code="node.not-checked")

@@ -45,6 +45,7 @@ from bot.cluster.pve.node_dirs import NodeFolders
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.pools import StorageLog, ThinPools, ZfsPools
 from bot.cluster.pve.replication import Replication, ReplicationStates
+from bot.cluster.pve.run_record import RunRecords
 from bot.cluster.pve.storages import Storage, Storages
 from bot.cluster.pve.usage import ClusterUsage, StorageUsage
 from bot.cluster.pveceph.health import CephStatus, cluster_status
@@ -127,6 +128,7 @@ class Facts(FactGroup):
     processes: PerNode[GuestProcesses] = field(default=NO_ANSWERS, kw_only=True)
     processes_again: PerNode[GuestProcesses] = field(default=NOT_QUERIED, kw_only=True)
     guest_index: PerNode[GuestIndex] = field(default=NOT_QUERIED, kw_only=True)
+    records: PerNode[RunRecords] = field(default=NO_ANSWERS, kw_only=True)
 
     @property
     def health(self) -> NodeHealth:
@@ -167,6 +169,7 @@ class Facts(FactGroup):
             "fencing": (self.fence_logs,),
             "versions": (self.versions,),
             "packages": (self.dpkg_status, self.dpkg),
+            "drained": (self.records,),
         }
 
     @property

@@ -12,6 +12,7 @@ from bot.cluster.ha import checks, watchdog
 from bot.cluster.ha.commands import check_commands
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import Ha, Lrms
+from bot.cluster.health.drained import is_in_run_maintenance
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.guest_copies import stray_copies
@@ -138,7 +139,7 @@ def _check_ha(facts: Facts) -> Iterator[Finding]:
         disarmed = Finding(Severity.WARNING, DISARMED.format(state=ha.disarm))
         yield checks.suggest_arming(disarmed, views, ha) if takes_commands and not strays else disarmed
         yield from _check_stopped_resources(facts, checks.from_main_partition(views, resources), strays.keys())
-    for node in sorted(node for node in views.ids if node in ha.asked):
+    for node in sorted(node for node in views.ids if node in ha.asked and not is_in_run_maintenance(facts, node)):
         can_leave = takes_commands and not ha.disarm and views.online(node)
         yield Finding(
             Severity.NOTE,

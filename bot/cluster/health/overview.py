@@ -20,12 +20,12 @@ from bot.cluster.quorum.views import OTHER_PARTITION
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity
 
 _IN_FULL = registry.select(
-    "membership", "nodes", "ha", "fencing", "storage", "guests", "guest-copies", "replication", "ceph"
+    "membership", "nodes", "ha", "drained", "fencing", "storage", "guests", "guest-copies", "replication", "ceph"
 )
 _PROBLEMS_ONLY = registry.select("corosync", "links", "quorum", "certificates", "names", "packages")
 CHECKS = (*_IN_FULL, *_PROBLEMS_ONLY)
 
-_ADVICE = frozenset({"ha.single-link", "ha.left-in-maintenance", "storage.allocated"})
+_ADVICE = frozenset({"ha.single-link", "storage.allocated"})
 # The headline of `status` and the `membership` check state these in their own words.
 _RESTATED = frozenset({"quorum.lost", "corosync.not-running", "ha.armed-without-quorum"})
 

@@ -26,6 +26,7 @@ from bot.services.monitoring.incidents import (
     update_incidents,
 )
 from bot.services.monitoring.node_impact import add_impacts
+from bot.services.monitoring.open_runs import find_open_runs
 from bot.services.monitoring.repository import MonitorLease, SnapshotRepository
 from bot.services.monitoring.run_effects import active_steps
 from bot.services.monitoring.snapshot import HealthIssue, HealthSnapshot, freeze_text
@@ -115,7 +116,7 @@ class HealthMonitor:
     def _take_snapshot(self, name: ClusterName) -> HealthSnapshot:
         at_us = self.now_us()
         facts = self.clusters[name].background_collector().gather(snapshot.Facts, snapshot.followup_reads)
-        built = snapshot.build_snapshot(facts, at_us)
+        built = snapshot.build_snapshot(facts, at_us, find_open_runs(self.requests, name))
         return replace(built, troubles=tuple(self._without_disabled_fix(issue, name) for issue in built.troubles))
 
     def _without_disabled_fix(self, issue: HealthIssue, cluster: ClusterName) -> HealthIssue:

@@ -12,6 +12,7 @@ from typing import Any
 from bot.actions import status
 from bot.actions.certs import status as certs
 from bot.actions.links import status as links
+from bot.approvals.request import Request
 from bot.cluster.backups import findings as backup_findings
 from bot.cluster.certs import checks
 from bot.cluster.ha import checks as ha_checks
@@ -20,6 +21,7 @@ from bot.cluster.ha.status import Lrms
 from bot.cluster.health import (
     backups,
     congestion,
+    drained,
     guest_copies,
     guests,
     ha_recovery,
@@ -44,6 +46,7 @@ from bot.cluster.quorum import qdevice_votes, views
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, NoArgs, PerNode, Severity, Subject
 from bot.core.i18n import Text, join_texts, literal
+from bot.services.monitoring import open_runs
 
 STATUS, LINKS, CERTS = "status", "links status", "certs status"
 
@@ -197,12 +200,12 @@ def decode_issue(document: dict[str, Any]) -> HealthIssue:
     return HealthIssue(**{**document, "level": level, "text": text, "fix": fix, "subject": subject})
 
 
-def build_snapshot(facts: Facts, at_us: int) -> HealthSnapshot:
-    """Build a snapshot from the same reports that the three commands show."""
+def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> HealthSnapshot:
+    """Build a snapshot from the same reports that the three commands show. `runs` are the cluster's open runs."""
     links_of = state.LinkFacts(facts.conf, facts.stats, NOT_QUERIED, facts.addresses)
     certs_of = certs.Facts(facts.certificates, members=facts.members)
     reports = {
-        STATUS: status.ungrouped_report(status.StatusArgs(), facts),
+        STATUS: open_runs.status_with_runs(status.ungrouped_report(status.StatusArgs(), facts), runs),
         LINKS: links.report(NoArgs(), links_of, links_of),
         CERTS: certs.report(NoArgs(), certs_of, certs_of),
     }
@@ -242,6 +245,8 @@ def _unchecked(facts: Facts, findings: tuple[Finding, ...]) -> Iterator[str]:
         "storage": (ours - facts.active_storages.keys()) | no_config | starting,
         "guests": no_status,
         "replication": failed["replication"] | no_jobs | no_status | catching_up,
+        "drained": {node for node in ours if not drained.is_conclusive(facts, node)}
+        | {node for one in findings if one.code == open_runs.IN_PROGRESS.code for node in one.subject.nodes},
     }
     for topic, unread in blind.items():
         yield from (
@@ -307,6 +312,8 @@ def _explanations(about: str) -> Iterator[str]:
         yield from (f"{cause} {names[0]}" for cause in (OFF, "files", "disk-full", "inodes-full"))
     if kind in {"space", "space-full"}:
         yield " ".join(["storage", *names])
+    if kind == "drained":  # reported once the node is back, when `return` works
+        yield from (f"{cause} {names[0]}" for cause in (OFF, "unheard"))
     if kind == "replication":
         yield from (f"{OFF} {names[1]}", f"daemons {names[0]} pvescheduler")
     if kind == "ha-lrm":
@@ -464,6 +471,7 @@ _ISSUE_FINDINGS: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (
     ("ha-stuck", (), (ha_recovery.STUCK,)),
     ("ha-commands", (), (ha_commands.UNPROCESSED,)),
     ("packages", _NODE, (dpkg.UNFINISHED,)),
+    ("drained", _NODE, (drained.DRAINED,)),
 )
 # The monitored findings by code, each with its issue kind and the parts of its subject or text that identify it.
 # Other findings fluctuate with measurements or do not appear suddenly.

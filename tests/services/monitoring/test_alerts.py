@@ -99,7 +99,9 @@ class Channel:
 @pytest.fixture
 def channel(engine, monkeypatch):
     channel = Channel(engine)
-    monkeypatch.setattr(health_monitor.snapshot, "build_snapshot", lambda _, at_us: seen(*channel.issues, at_us=at_us))
+    monkeypatch.setattr(
+        health_monitor.snapshot, "build_snapshot", lambda _, at_us, _runs: seen(*channel.issues, at_us=at_us)
+    )
     return channel
 
 
