@@ -47,6 +47,7 @@ def test_json_has_message_beside_said(audited, capsys, command):
 
 def test_do_passes_on_only_the_options_of_actions(audited, capsys):
     assert audited.here(capsys, "do", "--json", "remove", "pve01", "--dry-run").json["subcommand"] == "remove"
+    assert audited.here(capsys, "do", "--json", "reboot", "--all", "--dry-run").json["action"] == "reboot"
     assert audited.here(capsys, "do", "--jsno", "status").code == 2
 
 
