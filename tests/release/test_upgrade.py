@@ -296,8 +296,6 @@ def test_scheduled_rollout_and_pending_recovery_run_or_are_superseded(with_rollo
     site = with_rollouts
     ids = json.loads((site.folder / "expected.json").read_text())["requests"]
     with site.serving():
-        # This Slack lacks the released card, and the failure of its update would cancel a simultaneous repost.
-        until(lambda: site.query(f"SELECT 1 FROM card WHERE place = '{NEW}' AND attempts > 0") or None, within_s=WAIT_S)
         approve_unless_ended(site, ids["recover"], typed="new03", channel=NEW)
         recover, rollout = wait_for_end(site, ids["recover"]), wait_for_end(site, ids["scheduled"])
         if recover.state == "superseded":
