@@ -16,7 +16,7 @@ from starlette.applications import Starlette
 
 from bot import store
 from bot.app import health as app_health
-from bot.app.factories import base, checkpoints, feeds, monitoring, signing
+from bot.app.factories import base, checkpoints, clock, feeds, monitoring, signing
 from bot.app.factories.approvals import ApprovalServices, Dependencies, Dispatcher, build_approval_services
 from bot.app.factories.base import Connect
 from bot.app.health import BackgroundServices
@@ -119,11 +119,14 @@ def _thread_pools(stack: ExitStack) -> ThreadPools:
     return ThreadPools(workers, recorders, refresh_pool)
 
 
-def _background_tasks(services: ApprovalServices, background: BackgroundServices) -> Iterator[Dispatcher]:
+def _background_tasks(
+    config: Config, services: ApprovalServices, background: BackgroundServices
+) -> Iterator[Dispatcher]:
     yield services.dispatcher
     yield services.watch
     if services.rollouts:
         yield services.rollouts
+    yield clock.build_task(config, services.requests)
     yield from feeds.build_tasks(background.forwarders)
     yield from monitoring.build_tasks(background.health_monitor)
     yield checkpoints.build_task(background.checkpointer)
@@ -177,7 +180,7 @@ def _assemble(
         shared.inbox, slack, services, background, TokenProbe(sync_client(settings), now_us).problem
     )
     app_health.register_gauges(metrics, shared.engine, health, background)
-    web, tasks = build_web_app(metrics, health, endpoint), tuple(_background_tasks(services, background))
+    web, tasks = build_web_app(metrics, health, endpoint), tuple(_background_tasks(config, services, background))
     return Container(services, worker, delivery, card_sync, homes, slack, web, metrics, threads.workers, tasks)
 
 

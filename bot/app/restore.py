@@ -16,7 +16,7 @@ from bot.core.action import Json
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError
 from bot.core.units import SECOND_US
-from bot.services.clock import advance_to, now_us, system_time_us
+from bot.services.clock import now_us, system_time_us
 from bot.store.admin import restore
 from bot.store.admin.backup import VerifiedCopy, staged_copy
 from bot.store.admin.log_files import LogSummary, read_hash
@@ -65,7 +65,6 @@ def restore_database(config: Config, database: Path, backup: Path, actor: str, *
             dropped = restore.count_dropped(database, current, copy)
             if dropped == 0 and _may_be_rolled_back(config, copy, trust):
                 dropped = None
-            advance_to(copy.log.at_us)
             closed = _prepare(config, copy, actor, {"backup": _printable(backup), "dropped": dropped})
             is_same_log = current and current.deployment == copy.log.deployment and not conflict
             if current and is_same_log and current.hash != copy.log.hash and not restore.is_older(current, copy):
@@ -86,7 +85,8 @@ def finish_restore(config: Config, actor: str) -> tuple[str, ...]:
 
 def _may_be_rolled_back(config: Config, copy: VerifiedCopy, trust: store.TrustSources) -> bool:
     """Return whether a database that ends with the same event as the copy may itself have been put back."""
-    if copy.log.at_us < _booted_us():  # a disk image takes the checkpoints back with the database
+    # A disk image takes the checkpoints back with the database. A time in the future says nothing about the boot.
+    if not _booted_us() <= copy.log.at_us <= system_time_us():
         return True
     if not trust.anchors:
         return config.audit.file is not None and copy.log.checkpoint > 0

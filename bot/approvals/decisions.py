@@ -60,10 +60,12 @@ class Decision:
     fields: Mapping[str, object] | None = None
 
 
-def decide(request: Request, act: Interaction, who: User, at_us: int, glass: BreakGlassPolicy) -> Decision:
+def decide(
+    request: Request, act: Interaction, who: User, at_us: int, glass: BreakGlassPolicy, lead_us: int = 0
+) -> Decision:
     """Return the effect of an interaction, or raise `UserError` if the user may not perform it.
 
-    `at_us` must be the database time, read while the request is locked.
+    `at_us` must be the database time, read while the request is locked. `lead_us` is its lead over the host's clock.
     """
     if not (who.is_member or _is_own_cli_cancel(request, act, who)):
         raise UserError(NOT_A_MEMBER[who.standing].format(name=who.name))
@@ -72,7 +74,10 @@ def decide(request: Request, act: Interaction, who: User, at_us: int, glass: Bre
     if act.plan_hash and act.plan_hash != request.plan_hash:
         raise UserError(PLAN_MISMATCH)
     require_short(act.typed, act.statement, act.reason)
-    return _HANDLERS[act.deed](request, act, who, at_us, glass)
+    decision = _HANDLERS[act.deed](request, act, who, at_us, glass)
+    if act.deed is InteractionType.APPROVE:
+        _require_hours(request, at_us - lead_us)
+    return decision
 
 
 def _is_requester(request: Request, user: User) -> bool:
@@ -254,11 +259,15 @@ def _require_confirmation(request: Request, interaction: Interaction) -> None:
         raise UserError(CONFIRMATION_REQUIRED.format(word=word))
 
 
-def _require_time_window(request: Request, at_us: int) -> None:
-    requirements = request.requirements
-    for hours in requirements.hours:
+def _require_hours(request: Request, at_us: int) -> None:
+    for hours in request.requirements.hours:
         if not is_within(hours, at_us):
             raise UserError(OUTSIDE_WINDOW.format(hours=hours))
+
+
+def _require_time_window(request: Request, at_us: int) -> None:
+    requirements = request.requirements
+    _require_hours(request, at_us)
     if request.is_rollout:
         window = _execution_window(requirements, at_us, request.plan.scope)
         if not windows_open_between(requirements.start_hours, window["not_before_us"], window["execute_by_us"]):

@@ -116,6 +116,10 @@ class RequestRepository(Protocol):
     def clock_us(self) -> int:
         """Return the database time, never earlier than the last ledger event. All request times use it."""
 
+    def clock_lead_us(self) -> int:
+        """Return how far `clock_us` is ahead of the host's clock, or 0. A lead remains after that clock was ahead."""
+        return 0
+
     def require_open(self) -> None:
         """Raise `UserError` while the database's integrity is in doubt and only reads are allowed."""
 

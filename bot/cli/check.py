@@ -27,6 +27,7 @@ from bot.core.i18n import Text, UserError, verbatim
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US
 from bot.services.clock import system_time_us
+from bot.services.clock_lead import LEAD_FIX
 from bot.store import VerificationResult, clock_lag_us, find_corrupt_requests
 
 EXIT_NOT_FOUND = 127  # env(1): the program was not found
@@ -286,11 +287,7 @@ CORRUPT_REQUEST_FIX = Text(
     "Run the bot version that created the request. If the bot did not create it, find out who has write "
     "access to the database."
 )
-CLOCK_FIX = Text(
-    "Check time synchronization with timedatectl. If this host's time is right, it was ahead earlier, and the bot's "
-    "time has kept that lead. Rollouts still wait for their start, but their windows end early by that much. The lead "
-    "ends once the bot has been stopped for that long."
-)
+CLOCK_FIX = LEAD_FIX
 NOT_REACHED = Text("{node}: {why}", code="check.node-unreachable")
 REACHED = Text(
     "{node}: logged in, host key {fingerprint} verified, {count} read commands tested", code="check.node-ready"

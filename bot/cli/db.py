@@ -9,7 +9,7 @@ import typer
 
 from bot import store
 from bot.app.factories import base
-from bot.cli import db_backup
+from bot.cli import db_backup, db_clock
 from bot.cli.database_findings import check_anchors, check_other_logs
 from bot.cli.do import shell_account
 from bot.cli.options import AsJson, ConfigFile
@@ -30,6 +30,7 @@ app = typer.Typer(
 app.command()(notice_if_slow()(db_backup.backup))
 app.command()(notice_if_slow()(db_backup.restore))
 app.command("finish-restore")(notice_if_slow()(db_backup.finish_restore))
+app.command("reset-clock")(notice_if_slow()(db_clock.reset_clock))
 
 
 @app.command()

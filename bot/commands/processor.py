@@ -340,6 +340,10 @@ class CommandProcessor:
         """Return why a rollout would not get through all its nodes now, apart from backups and other passing work."""
         return self._children(parent).recheck(parent, requirements)
 
+    def is_window_open_on_nodes(self, parent: Plan) -> bool:
+        """Return whether the clock of every node that answers is before the end of a rollout's window."""
+        return self._children(parent).is_window_open(parent)
+
     def _children(self, plan: Plan) -> ChildPlanner:
         def cluster() -> Cluster:
             return self.cluster_for(ClusterName(plan.cluster), None)

@@ -77,6 +77,9 @@ class ChildPlanner:
             found.append(_as_obstacle(work, error))
         return _judge(found) if found else None
 
+    def is_window_open(self, parent: Plan) -> bool:
+        return window.is_open(_scope_of(parent), self._collector_for(parent).gather(window.ClockFacts))
+
     def check_soak(self, plan: Plan, boot_id: str) -> Wait | Halt | None:
         effects = _link_of(plan).effects
         if effects.skipped:

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from bot.approvals.labels import ROLLOUT_STATE_LABELS, STATE_ICONS, STATE_LABELS
 from bot.approvals.request import Progress, Request, State
 from bot.core.action import Json
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts
 from bot.core.rollout import EarlierChild, Scope, soak_ends_us
 from bot.core.timeparse import format_timestamp
 
@@ -49,7 +49,8 @@ def _describe_pause(parent: Request, scope: Scope, children: Sequence[Request], 
     if parent.stop_by:
         return STOPPED.format(name=parent.stop_by)
     if start_us := scheduled_start_us(parent, now_us):
-        return STARTS.format(moment=format_timestamp(start_us))
+        starts = STARTS.format(moment=format_timestamp(start_us))
+        return join_texts((starts, parent.why), ". ") if parent.why else starts
     earlier = (
         EarlierChild(one.position, succeeded=True, ended_us=one.ended_us or 0, skipped=not one.steps)
         for one in children

@@ -25,6 +25,8 @@ class EventType(StrEnum):
     LEDGER_RESTORED = "ledger.restored"  # all earlier events come from a backup
     BOT_STARTED = "bot.started"
     BOT_STOPPED = "bot.stopped"
+    CLOCK_AHEAD = "clock.ahead"  # the bot's time leads its host's clock
+    CLOCK_RESET = "clock.reset"  # an operator ended that lead
     COMMAND_RECEIVED = "command.received"
     COMMAND_ANSWERED = "command.answered"
     COMMAND_REFUSED = "command.refused"

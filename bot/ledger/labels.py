@@ -14,6 +14,8 @@ EVENT_DESCRIPTIONS: Mapping[str, Text] = {
     EventType.LEDGER_COPIED: Text("audit log copied from another database"),
     EventType.LEDGER_REOPENED: Text("moved database reopened"),
     EventType.LEDGER_RESTORED: Text("database restored from a backup"),
+    EventType.CLOCK_AHEAD: Text("bot's time is ahead of its host's clock"),
+    EventType.CLOCK_RESET: Text("bot's time reset to its host's clock"),
     EventType.BOT_STARTED: Text("bot started"),
     EventType.BOT_STOPPED: Text("bot shut down cleanly"),
     EventType.COMMAND_RECEIVED: Text("command, click or form recorded before processing"),

@@ -179,6 +179,7 @@ class ApprovalService:
         glass = self._break_glass_policy(interaction)
         voters = {str(who.account): who}
         replies: list[Text] = []
+        lead_us = self.requests.clock_lead_us() if request.requirements.hours else 0
 
         def edit(current: Request, at_us: int) -> RequestUpdate:
             requirements = self.rules.current_requirements(current.plan)
@@ -186,7 +187,7 @@ class ApprovalService:
                 replies.append(POLICY_CHANGED)
                 return _supersede_update(current, interaction, who)
             current = _under_current_policy(current, requester, requirements, who)
-            decision = decide(current, interaction, who, at_us, glass)
+            decision = decide(current, interaction, who, at_us, glass, lead_us)
             if decision.vote is not None:
                 _require_first_approval(current, interaction, who)
                 _require_known(current, decision.vote.verdict, voters)

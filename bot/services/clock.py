@@ -30,6 +30,10 @@ class SteadyClock:
             self._then_us = now_us
             return self._at_us
 
+    def reset(self) -> None:
+        with self._lock:
+            self._at_us = 0
+
 
 _clock = SteadyClock()
 
@@ -42,6 +46,16 @@ def system_time_us() -> int:
 def now_us() -> int:
     """Return the steady Unix time in microseconds, used for all of the bot's timestamps."""
     return _clock.after(system_time_us())
+
+
+def host_clock(clock: Callable[[], int]) -> Callable[[], int]:
+    """Return the source of a clock. For `now_us` that is the system time, without any lead from an earlier jump."""
+    return system_time_us if clock is now_us else clock
+
+
+def forget_lead() -> None:
+    """Let `now_us` go back to the system time. Only for a process that is about to end."""
+    _clock.reset()
 
 
 def advance_to(last_us: int) -> None:

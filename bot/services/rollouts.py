@@ -27,8 +27,9 @@ from bot.core.plan import Plan
 from bot.core.rollout import PLANNER_VERSION, Scope, soak_ends_us
 from bot.core.scope_check import PLANNER_CHANGED
 from bot.core.time_windows import is_within
-from bot.core.units import MINUTE_US
+from bot.core.units import MINUTE_US, SECOND_US
 from bot.services.approval_service import LookupFactory, UserDirectory
+from bot.services.clock_lead import MAX_LEAD_US, describe_lead
 from bot.services.execution.authorization import approval_error
 from bot.services.execution.children import RETRY_US, FreshPlans, competing_request, intervening_request, scope_error
 
@@ -92,6 +93,8 @@ class RolloutService:
     # Only to save queries: by parent ID, the time of the next attempt, and the children at a version of the parent.
     _retry_us: dict[str, int] = field(default_factory=dict, init=False)
     _children: dict[str, tuple[int, list[Request]]] = field(default_factory=dict, init=False)
+    # By parent ID: the end of the current soak, and the clock's lead when it began.
+    _soak_leads: dict[str, tuple[int, int]] = field(default_factory=dict, init=False)
 
     def advance_all(self) -> None:
         """Take the next step of every rollout, without sleeping."""
@@ -101,7 +104,7 @@ class RolloutService:
     def jobs_by_cluster(self) -> dict[str, Callable[[], None]]:
         """Return the parts of `advance_all`, which may run in parallel."""
         parents = [one for one in self.requests.find((State.APPROVED, State.ACTIVE), limit=_MAX_OPEN) if one.is_rollout]
-        for cache in (self._retry_us, self._children):
+        for cache in (self._retry_us, self._children, self._soak_leads):
             for id_ in cache.keys() - {parent.id for parent in parents}:
                 cache.pop(id_, None)
         by_cluster: dict[str, list[Request]] = {}
@@ -177,16 +180,37 @@ class RolloutService:
 
     def _next_step(self, rollout: _Rollout) -> Transition | Ready | Skip | Wait | None:
         parent, now_us = rollout.parent, rollout.now_us
-        if rollout.unclaimed or now_us < rollout.soak_ends_us:
+        if rollout.unclaimed or self._is_soaking(rollout):
             return None
         if now_us < (parent.not_before_us or 0):
-            self._recheck_if_due(rollout)
+            if not self._note_lead(parent):
+                self._recheck_if_due(rollout)
             return None
         if now_us >= rollout.until_us and not rollout.is_complete:
-            return self._expire(rollout)
+            is_resting = self._retry_us.get(parent.id, 0) > max(now_us, rollout.until_us + RETRY_US)
+            return None if is_resting else self._wait_for_true_end(rollout) or self._expire(rollout)
         if now_us < self._retry_us.get(parent.id, 0):
             return None
         return self._finish(rollout) if rollout.is_complete else self._prepare_child(rollout)
+
+    def _is_soaking(self, rollout: _Rollout) -> bool:
+        """Return whether the last node is in its soak. A lead that the bot's time gained since does not count."""
+        if not rollout.soak_ends_us:
+            return False
+        lead_us, ends_us = self.requests.clock_lead_us(), rollout.soak_ends_us
+        seen = self._soak_leads.get(rollout.parent.id)
+        if seen is None or seen[0] != ends_us:
+            seen = self._soak_leads[rollout.parent.id] = (ends_us, lead_us)
+        gained_us = lead_us - seen[1]
+        return rollout.now_us - (gained_us if gained_us > SECOND_US else 0) < ends_us
+
+    def _wait_for_true_end(self, rollout: _Rollout) -> Wait | None:
+        """Keep a rollout whose window has ended only by the bot's time, or only by its host's clock too."""
+        lead_us = self.requests.clock_lead_us()
+        if lead_us > MAX_LEAD_US and rollout.now_us - lead_us < rollout.until_us:
+            return Wait(describe_lead(lead_us))
+        is_open = _or_wait(rollout.parent, partial(self.workflow.is_window_open_on_nodes, rollout.parent.plan))
+        return Wait(_HOST_AHEAD) if is_open is True else None
 
     def _expire(self, rollout: _Rollout) -> Transition:
         """End the rollout with its window, unless the last node failed its soak, which matters more."""
@@ -290,6 +314,11 @@ class RolloutService:
         event = request_event(parent, EventType.REQUEST_RECHECKED, BOT, outcome, seen=seen)
         self._change(parent, RequestUpdate(events=(event,), messages=self.render_recheck(parent, problems)))
 
+    def _note_lead(self, parent: Request) -> bool:
+        """Show a lead of the bot's time on a scheduled rollout's card. Return whether that changed the rollout."""
+        lead_us = self.requests.clock_lead_us()
+        return self._record_wait(parent, describe_lead(lead_us) if lead_us > MAX_LEAD_US else None) is not parent
+
     def _record_wait(self, parent: Request, why: Text | None) -> Request:
         """Store what the rollout waits for, if that has changed."""
         if (why and why.render("en")) == (parent.why and parent.why.render("en")):
@@ -331,5 +360,9 @@ ALREADY_ACTIVE = Text(
 BEHIND = Text("Request {id} has the cluster first")
 OUTSIDE_HOURS = Text("The policy allows a node to start only during: {hours}")
 SOAK_UNCONFIRMED = Text("The last node could not be confirmed healthy after its soak. {why}")
+_HOST_AHEAD = Text(
+    "The window has ended by the clock of the bot's host, but not by the nodes' clocks. Correct the one that is wrong",
+    code="rollout.host-ahead",
+)
 FINISHED = Text("All nodes are done")
 INTERNAL_ERROR = Text("A check failed with an internal error. See the bot's log.")

@@ -17,13 +17,13 @@ from bot.store.admin.migrate import (
 )
 from bot.store.admin.recover import Recovery
 from bot.store.admin.relocation import reopen, require_not_moved
-from bot.store.db.clock import clock_lag_us, last_event_us
+from bot.store.db.clock import clock_lag_us, earliest_time_us, last_event_us
 from bot.store.db.engine import open_engine
 from bot.store.db.errors import StorageError
 from bot.store.db.outbox import SqlOutbox
 from bot.store.db.process_lock import DatabaseInUseError, ProcessLock
 from bot.store.ledger.anchoring import SqlAnchoring
-from bot.store.ledger.chain import LedgerRow, VerificationResult, check_head
+from bot.store.ledger.chain import LedgerRow, VerificationResult, check_head, last_event_seq
 from bot.store.ledger.checkpoints import SqlCheckpoints
 from bot.store.ledger.config_history import record_config_changes
 from bot.store.ledger.export import SignedExport, stream_records
@@ -74,8 +74,10 @@ __all__ = [
     "VerificationResult",
     "check_head",
     "clock_lag_us",
+    "earliest_time_us",
     "find_corrupt_requests",
     "inspect_schema",
+    "last_event_seq",
     "last_event_us",
     "open_checked_engine",
     "open_engine",

@@ -53,6 +53,7 @@ WITHOUT = {
     "db backup": "only reads the database: tests/cli/test_db_backup.py",
     "db restore": "needs a backup: tests/cli/test_db_backup.py has its event",
     "db finish-restore": "closes every request: tests/store/admin/test_documented_backup.py has its event",
+    "db reset-clock": "needs a lead: tests/cli/test_db_clock.py has its event",
     "service install": "moves the files, then starts `serve`, which has its events",
     "db reopen": "needs a database that was moved: has its event, and tests of its own",
     "audit recover": "needs a database put back from a backup: has its event, and tests of its own",

@@ -225,7 +225,7 @@ def build_processor(config: Config, known: Mapping[ClusterName, Cluster]) -> Com
         return first_zone(own, config.audit.reading.timezone)
 
     rules = tuple(_rule(rule) for rule in config.policy)
-    return CommandProcessor(known, with_help(all_actions()), rules, now_us=now_us, zone_of=zone_of)
+    return CommandProcessor(known, with_help(all_actions()), rules, now_us=system_time_us, zone_of=zone_of)
 
 
 def audit_settings(config: Config, flow: CommandProcessor) -> AuditSettings:
@@ -378,13 +378,13 @@ class LedgerSession:
         """Open the ledger. Raise `UserError` unless the database is up to date and writable."""
         engine = store.open_checked_engine(database_url(config))
         try:
-            before_us = store.last_event_us(engine)
-            advance_to(before_us)
+            advance_to(store.earliest_time_us(engine))
+            before = store.last_event_seq(engine)
             try:
                 yield cls(config, store.SqlLedger(engine, now_us))
             finally:
                 with suppress(UserError):
-                    if config.audit.sign_promptly and store.last_event_us(engine) != before_us:
+                    if config.audit.sign_promptly and store.last_event_seq(engine) != before:
                         anchor_new_events(config, engine)
         finally:
             engine.dispose()

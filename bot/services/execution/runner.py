@@ -179,13 +179,14 @@ class Runner:
 
     def _claim(self, request: Request, earlier: Sequence[Request] = ()) -> Request:
         """Claim the request. Raise `ClusterBusyError` if its cluster is locked, or `UserError` if it is too early."""
+        lead_us = self.requests.clock_lead_us()
 
         def edit(current: Request, at_us: int) -> RequestUpdate | None:
             if current.state not in {State.APPROVED, State.RUNNING} or not _holds_claim(current, request):
                 return None
             if current.is_unstarted and at_us >= (current.execute_by_us or 0):
                 return RequestUpdate(moved=outcomes.transition_for_unstarted(current, NOT_RUN, Trigger.EXPIRE))
-            if current.is_unstarted and not _may_start(current, at_us):
+            if current.is_unstarted and not _may_start(current, at_us, lead_us):
                 raise UserError(NOT_YET)
             parent = current.parent if current.is_unstarted else None
             if parent and (why := scope_error(parent, current.plan, earlier, at_us)):
@@ -503,10 +504,12 @@ def _never_started(request: Request, number: int, reason: UserError) -> Text:
     return text.format(node=request.plan.steps[number].on, why=reason.text)
 
 
-def _may_start(request: Request, at_us: int) -> bool:
-    """Check the cooldown and the allowed hours. Break-glass ignores the hours."""
+def _may_start(request: Request, at_us: int, lead_us: int) -> bool:
+    """Check the cooldown, and the allowed hours by the bot's time and the host's. Break-glass ignores the hours."""
     windows = request.requirements.start_hours if request.parent_id else request.requirements.hours
-    within = request.is_break_glass or all(is_within(hours, at_us) for hours in windows)
+    within = request.is_break_glass or all(
+        is_within(hours, at_us) and is_within(hours, at_us - lead_us) for hours in windows
+    )
     return within and at_us >= (request.not_before_us or 0)
 
 

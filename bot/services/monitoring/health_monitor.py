@@ -15,7 +15,8 @@ from bot.core.action import Risk
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName
 from bot.core.time_windows import is_within
-from bot.core.units import SECOND_US
+from bot.core.units import MINUTE_US, SECOND_US
+from bot.services.clock import host_clock
 from bot.services.monitoring import snapshot
 from bot.services.monitoring.incidents import (
     Incident,
@@ -128,10 +129,11 @@ class HealthMonitor:
         """Update the incidents, excusing the effects of a run in progress and issues that a plan predicted."""
         # In this order, so that a run that ends between the two queries is not missed.
         running = self.requests.find((State.RUNNING,), cluster=lease.cluster, limit=1)
+        latest_us = self.now_us() + MINUTE_US  # a later end predates a reset of the clock
         ended = [
             request
             for request in self._finished_requests(lease.cluster)
-            if (request.ended_us or 0) >= lease.memory.judged_us
+            if min(lease.memory.judged_us, current.at_us) <= (request.ended_us or 0) <= latest_us
         ]
         just_ended = [request for request in ended if (request.ended_us or 0) >= current.at_us]
         steps = [step for request in (*running, *just_ended) for step in active_steps(request, current)]
@@ -149,7 +151,7 @@ class HealthMonitor:
 
         During quiet hours only severe issues are posted. An incident that ends before it is posted is skipped.
         """
-        is_quiet = bool(watched.hours) and not is_within(watched.hours, self.now_us())
+        is_quiet = bool(watched.hours) and not is_within(watched.hours, host_clock(self.now_us)())
         for incident in lease.memory.incidents:
             is_severe = any(issue.is_severe for issue in incident.unannounced)
             if is_severe or (incident.unannounced and not is_quiet):

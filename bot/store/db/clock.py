@@ -1,15 +1,25 @@
-"""The database clock, which times all requests and never goes backwards."""
+"""The database clock, which times all requests and goes backwards only through `db reset-clock`."""
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from sqlalchemy import Connection, Engine, select, text
+from sqlalchemy import Connection, Engine, func, select, text
 
-from bot.services.clock import SteadyClock
+from bot.core.events import EventType
+from bot.services.clock import SteadyClock, host_clock
 from bot.store.db.engine import read_tx
-from bot.store.db.tables import CHAIN, audit_head
+from bot.store.db.tables import CHAIN, audit_event, audit_head
+
+LAST_RESET_SEQ = (
+    select(func.coalesce(func.max(audit_event.c.seq), 0))
+    .where(audit_event.c.kind == EventType.CLOCK_RESET)
+    .correlate(None)
+    .scalar_subquery()
+)
+"""The number of the last `clock.reset` event, or 0."""
 
 
 @dataclass
@@ -24,12 +34,29 @@ class DatabaseClock:
 
     def read(self, connection: Connection, known_us: int = 0) -> int:
         """Return Unix microseconds, never earlier than the ledger, `known_us` or a previous reading."""
-        return self.steady.after(_wall_clock_us(connection, self.now_us), max(_head_time_us(connection), known_us))
+        wall_us = _wall_clock_us(connection, self.now_us)
+        return self.steady.after(wall_us, max(_floor_us(connection, wall_us), known_us))
+
+    def lead_us(self, connection: Connection) -> int:
+        """Return how far this clock is ahead of the host's or the server's, or 0."""
+        return max(0, self.read(connection) - host_time_us(connection, self.now_us))
 
 
 def clock_us(connection: Connection, now_us: Callable[[], int]) -> int:
     """Read the database clock once. The result is never earlier than the last event."""
-    return max(_wall_clock_us(connection, now_us), _head_time_us(connection))
+    wall_us = _wall_clock_us(connection, now_us)
+    return max(wall_us, _floor_us(connection, wall_us))
+
+
+def host_time_us(connection: Connection, now_us: Callable[[], int]) -> int:
+    """Return the uncorrected time of the host, or of the PostgreSQL server."""
+    return _wall_clock_us(connection, host_clock(now_us))
+
+
+def earliest_time_us(engine: Engine) -> int:
+    """Return the time from which a new process continues, if the host's clock is behind it."""
+    with read_tx(engine) as connection:
+        return _floor_us(connection, 0)
 
 
 def last_event_us(engine: Engine) -> int:
@@ -39,9 +66,25 @@ def last_event_us(engine: Engine) -> int:
 
 
 def clock_lag_us(engine: Engine, now_us: Callable[[], int]) -> int:
-    """Return how far the clock is behind the ledger's last event, or 0."""
+    """Return how far the clock is behind the ledger's last event, or 0. A lead that was reset does not count."""
     with read_tx(engine) as connection:
-        return max(0, _head_time_us(connection) - _wall_clock_us(connection, now_us))
+        wall_us = _wall_clock_us(connection, now_us)
+        return max(0, _floor_us(connection, wall_us) - wall_us)
+
+
+def _floor_us(connection: Connection, wall_us: int) -> int:
+    """Return the time of the last event.
+
+    The log's times never decrease, so after a reset they stand still until the real time has caught up. Until then,
+    the time that the reset recorded takes their place.
+    """
+    head_us = _head_time_us(connection)
+    if head_us <= wall_us:
+        return head_us
+    event = audit_event.c
+    resets = select(event.body).where(event.kind == EventType.CLOCK_RESET, event.at_us == head_us, event.chain == CHAIN)
+    body = connection.execute(resets.order_by(event.seq.desc()).limit(1)).scalar()
+    return head_us if body is None else int(json.loads(body)["detail"]["host_us"])
 
 
 def _wall_clock_us(connection: Connection, now_us: Callable[[], int]) -> int:

@@ -82,6 +82,11 @@ def check_head(engine: Engine) -> Text | None:
     return None if is_last else HEAD_MISMATCH
 
 
+def last_event_seq(engine: Engine) -> int:
+    with read_tx(engine) as connection:
+        return int(connection.execute(select(audit_head.c.seq).where(audit_head.c.chain == CHAIN)).scalar_one())
+
+
 # Built once: rebuilding these statements and looking up their compiled form took half the time of an append.
 _HEAD_FILTER = audit_head.c.chain == CHAIN
 # This lock serializes writers on PostgreSQL. On SQLite, BEGIN IMMEDIATE already has.

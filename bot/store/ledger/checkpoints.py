@@ -19,7 +19,7 @@ from bot.core.events import GENESIS, Event, EventType
 from bot.ledger.checkpoint import Checkpoint, Keyring, Receipt, SignedCheckpoint, Signer
 from bot.ledger.merkle import AuditPaths, Frontier, leaf
 from bot.ledger.trust import LedgerIntegrityError
-from bot.store.db.clock import DatabaseClock
+from bot.store.db.clock import LAST_RESET_SEQ, DatabaseClock
 from bot.store.db.engine import read_tx, write_tx
 from bot.store.db.errors import describe_decode_error
 from bot.store.db.outbox import encode_message
@@ -54,12 +54,13 @@ class _VerifiedPrefix:
 class SqlCheckpoints:
     """The checkpoint repository.
 
-    `now_us` is the clock on SQLite; PostgreSQL uses its own. Time never falls behind the last checkpoint.
+    `now_us` is the clock on SQLite; PostgreSQL uses its own. A checkpoint is never dated before the last one.
     """
 
     engine: Engine
     now_us: Callable[[], int]
     _clock: DatabaseClock = field(init=False, repr=False, compare=False)
+    _signed_us: list[int] = field(default_factory=lambda: [0], init=False, repr=False, compare=False)  # by this process
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "_clock", DatabaseClock(self.now_us))
@@ -127,7 +128,16 @@ class SqlCheckpoints:
         return Receipt(seq, row.prev_hash, body, tuple(item.hex() for item in path), decode_checkpoint(found))
 
     def _is_recent(self, connection: Connection, last: SqlRow[Any] | None, every_us: int) -> bool:
-        return bool(last and every_us and self._clock.read(connection, last.at_us) < last.at_us + every_us)
+        if not (last and every_us):
+            return False
+        now_us = self._now_us(connection, last)
+        # A checkpoint's time is in the future after a reset of the clock, and then does not tell its age.
+        return now_us < (last.at_us if last.at_us <= now_us else self._signed_us[0]) + every_us
+
+    def _now_us(self, connection: Connection, last: SqlRow[Any] | None) -> int:
+        """Continue from the last checkpoint's time, unless that would keep a lead that an operator has ended."""
+        keeps_lead = last is not None and not connection.execute(select(LAST_RESET_SEQ)).scalar_one()
+        return self._clock.read(connection, last.at_us if last and keeps_lead else 0)
 
     def _record_key_change(self, connection: Connection, last: SqlRow[Any] | None, signer: Signer) -> None:
         """Record a new signing key in the ledger before its first checkpoint."""
@@ -141,13 +151,14 @@ class SqlCheckpoints:
         self, connection: Connection, signer: Signer, prefix: _VerifiedPrefix, after: int
     ) -> SignedCheckpoint:
         last = _latest_row(connection)
+        now_us = self._now_us(connection, last)
         checkpoint = Checkpoint(
             deployment=_deployment_id(connection),
             number=max(last.number if last else 0, after) + 1,
             size=prefix.frontier.size,
             root=prefix.frontier.root.hex(),
             head_hash=prefix.hash,
-            at_us=self._clock.read(connection, last.at_us if last else 0),
+            at_us=max(now_us, prefix.at_us, last.at_us if last else 0),
             key_id=signer.key_id,
         )
         signed = signer.sign(checkpoint)
@@ -155,6 +166,7 @@ class SqlCheckpoints:
         connection.execute(
             insert(audit_checkpoint).values(**asdict(checkpoint), signature=signed.signature, frontier=frontier)
         )
+        self._signed_us[0] = now_us
         return signed
 
 

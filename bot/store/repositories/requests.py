@@ -56,7 +56,7 @@ from bot.core.events import Event, EventType
 from bot.core.i18n import Text, literal
 from bot.core.identity import Account
 from bot.ledger.mac import NO_MAC, RowMac
-from bot.store.db.clock import DatabaseClock
+from bot.store.db.clock import LAST_RESET_SEQ, DatabaseClock
 from bot.store.db.engine import read_tx, write_tx
 from bot.store.db.outbox import encode_message
 from bot.store.db.tables import CHAIN, IS_CHILD, audit_event, outbox, request_step, request_vote
@@ -108,6 +108,10 @@ class SqlRequestRepository:
         """Return the database time, which governs creation, votes, expiry and execution."""
         with read_tx(self.engine) as connection:
             return self._clock.read(connection)
+
+    def clock_lead_us(self) -> int:
+        with read_tx(self.engine) as connection:
+            return self._clock.lead_us(connection)
 
     def require_open(self) -> None:
         self.require()
@@ -193,8 +197,10 @@ class SqlRequestRepository:
         """Return the cluster's requests outside rollouts that were claimed and have ended since a time."""
         ran = ~IS_CHILD, table.c.fence > 0, table.c.ended_us >= since_us
         # No index of requests has the cluster or the end, but that of events does.
-        recent = select(audit_event.c.request_id).where(
-            audit_event.c.cluster == cluster, audit_event.c.at_us >= since_us
+        event = audit_event.c
+        # What ran before a reset of the clock may bear a later time. No rollout that has begun outlives a reset.
+        recent = select(event.request_id).where(
+            event.cluster == cluster, event.at_us >= since_us, event.seq > LAST_RESET_SEQ
         )
         query = select(table.c.id).where(table.c.id.in_(recent), *ran).order_by(table.c.ended_us, table.c.id)
         with read_tx(self.engine) as connection:

@@ -48,7 +48,8 @@ class SqlSnapshotRepository:
 
     def take(self, cluster: str, every_us: int) -> MonitorLease | None:
         now_us = self.now_us()
-        is_due = (table.c.lent_us <= now_us) & (table.c.looked_us <= now_us - every_us)
+        # A poll dated in the future, by a process whose time was ahead, must not suspend the watch.
+        is_due = (table.c.lent_us <= now_us) & ~table.c.looked_us.between(now_us - every_us + 1, now_us + LEASE_US)
         with write_tx(self.engine) as connection:
             _ensure_row(connection, cluster)
             statement = update(table).where(table.c.cluster == cluster, is_due)

@@ -171,3 +171,12 @@ def test_on_demand_refresh_raises_no_alerts(monitor_harness: Tower) -> None:
         monitor_harness.bot().refresh(PROD)
     assert monitor_harness.bot().snapshots.last()[PROD].may_still_have("off pve03")
     assert len(monitor_harness.told) == 1
+
+
+def test_poll_dated_in_the_future_does_not_suspend_the_watch(monitor_harness: Tower) -> None:
+    monitor_harness.at_us += 3600 * SECOND_US
+    monitor_harness.looks(1)
+    monitor_harness.at_us -= 3600 * SECOND_US
+    monitor_harness.cluster.power("pve03", "off")
+    monitor_harness.looks()
+    assert monitor_harness.told["2.0"] == ["off pve03"]

@@ -16,7 +16,8 @@ from bot.ledger.checkpoint import Keyring, Signer
 from bot.ledger.merkle import Frontier, leaf, root
 from bot.ledger.verify_audit import root_from_path
 from bot.services.clock import system_time_us
-from bot.store import LedgerIntegrityError, SqlCheckpoints, SqlLedger, SqlOutbox, StorageError
+from bot.store import LedgerIntegrityError, SqlCheckpoints, SqlLedger, SqlOutbox, SqlRequestRepository, StorageError
+from bot.store.admin.clock_reset import reset_clock
 from bot.store.db.engine import write_tx
 from bot.store.db.tables import audit_checkpoint
 from bot.store.ledger.checkpoints import decode_checkpoint
@@ -281,3 +282,14 @@ def test_checkpoint_includes_concurrently_recorded_events(
     signed = SqlCheckpoints(engine, clock).sign(SIGNER, every_us=1)
     assert signed
     assert signed.checkpoint.size == len(ledger.page()) == 3
+
+
+def test_checkpoints_keep_their_schedule_and_lose_the_lead_after_a_reset(engine: Engine) -> None:
+    SqlLedger(engine, ahead_us).record(STARTED)
+    before = SqlCheckpoints(engine, now_us).sign(SIGNER)
+    assert reset_clock(SqlRequestRepository(engine, now_us), "os/alice").lead_us
+    bot = SqlCheckpoints(engine, now_us)
+    first, second = bot.sign(SIGNER, every_us=DAY_US), bot.sign(SIGNER, every_us=1)
+    assert bot.sign(SIGNER, every_us=DAY_US) is None
+    assert before.checkpoint.at_us <= first.checkpoint.at_us == second.checkpoint.at_us
+    assert SqlRequestRepository(engine, now_us).clock_lead_us() < 1_000_000

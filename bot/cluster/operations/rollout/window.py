@@ -6,16 +6,29 @@ The bot's own time never goes back, so it stays ahead once its host's clock has 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 from zoneinfo import ZoneInfo
 
 from bot.cluster.health.general import MAX_CLOCK_SKEW_US
+from bot.cluster.host.clock import Clock
 from bot.cluster.operations.reboot.facts import Facts
 from bot.cluster.operations.rollout.obstacles import HOST_CLOCK, NODE_CLOCK, UNREAD
-from bot.core.action import Finding, blocker
+from bot.core.action import Finding, PerNode, blocker
 from bot.core.names import NodeName
 from bot.core.rollout import Scope
 from bot.core.time_windows import is_within
 from bot.core.timeparse import local_time
+
+
+@dataclass(frozen=True)
+class ClockFacts:
+    clocks: PerNode[Clock]
+
+
+def is_open(scope: Scope, facts: ClockFacts) -> bool:
+    """Return whether some node answers, and none has reached the end of the window."""
+    times_us = [clock.at_us for clock in facts.clocks.by_node.values()]
+    return bool(times_us) and max(times_us) + MAX_CLOCK_SKEW_US < scope.until_us
 
 
 def check_clocks(scope: Scope, hours: Sequence[str], facts: Facts) -> list[Finding]:
