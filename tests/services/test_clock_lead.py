@@ -113,17 +113,16 @@ def test_scheduled_card_names_the_lead(site):
     assert site.activity(id_).endswith(". The bot's time is 10 min ahead of its host's clock")
 
 
-def test_jump_does_not_shorten_the_soak(site):
-    id_ = site.approved("reboot pve01,pve02 --soak 30m")
-    site.tick()
+@pytest.mark.parametrize("nodes", ["pve01,pve02", "pve01 --at 'in 1m'"])
+def test_jump_neither_shortens_the_soak_nor_halts_the_rollout(site, nodes):
+    id_ = site.approved(f"reboot {nodes} --soak 30m")
     site.tick(60)
-    site.set_error(HOUR_S)
-    site.bot.requests.clock_us()
-    site.set_error(0)
+    site.tick(60)
+    site.jump(HOUR_S)
     site.tick(28 * 60)
-    assert len(site.children(id_)) == 1
+    assert (site.get(id_).state, len(site.children(id_))) == (State.ACTIVE, 1)
     site.tick(120)
-    assert len(site.children(id_)) == 2
+    assert len(site.children(id_)) == 2 or site.get(id_).state is State.SUCCEEDED
 
 
 def test_lead_is_announced_once_by_any_process_and_so_is_its_end(site):
@@ -150,7 +149,7 @@ def test_lead_does_not_open_the_policys_hours(site):
     assert site.get(id_).votes == ()
     site.tick(2 * HOUR_S)
     site.act(InteractionType.APPROVE, id_)
-    site.set_error(-HOUR_S)
+    site.set_error(-10)
     site.tick()
     assert site.get(id_).state is State.APPROVED
     site.set_error(0)

@@ -126,7 +126,7 @@ def check(node: NodeName, facts: Facts, *, reboots: bool = True, goes_down: bool
         *(finding for name in (node, *facts.peers(node)) for finding in check_not_rebooting(name, facts)),
         *_check_reads(node, facts),
         *_check_tasks(node, facts),
-        *_check_clock(node, facts),
+        *check_clock(node, facts),
         *(_reboot_warnings(node, facts) if reboots else ()),
     ]
 
@@ -137,7 +137,7 @@ def check_in_place(node: NodeName, facts: Facts) -> list[Finding]:
         *(() if facts.views.is_unjoined(node) else _check_quorum(node, facts, goes_down=False)),
         *check_not_rebooting(node, facts),
         *_require_reads(node, facts.boots, facts.resources),
-        *_check_clock(node, facts),
+        *check_clock(node, facts),
     ]
 
 
@@ -259,7 +259,7 @@ def _check_tasks(node: NodeName, facts: Facts) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, BACKUP_SOON.format(jobs=format_list(soon)))
 
 
-def _check_clock(node: NodeName, facts: Facts) -> Iterator[Finding]:
+def check_clock(node: NodeName, facts: Facts) -> Iterator[Finding]:
     clock = facts.clocks.by_node.get(node)
     if clock and clock.is_off_by_more_than(MAX_CLOCK_SKEW_S * SECOND_US):
         yield blocker(CLOCK_SKEW.format(node=node, seconds=abs(clock.offset_us) // SECOND_US), SYNC_CLOCKS)

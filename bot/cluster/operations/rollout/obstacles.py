@@ -45,6 +45,7 @@ _SETTLING = frozenset(
         *("evacuate.guest-locked", "reboot.peer-stopping", "reboot.link-down"),
         *("ha.standby-lrm-stale", "ha.master-missing", "ha.master-offline", "maintenance.lrm-stale"),
         *("ha.master-starting", HOST_CLOCK.code, NODE_CLOCK.code),
+        *("reboot.clock-skew", "node.clock-ahead", "node.clock-behind"),
     }
 )
 

@@ -43,7 +43,7 @@ def check_soak(work: NodeScope, facts: Facts, boot_id: str) -> list[Finding]:
         return [blocker(UNREAD.format(node=node, why=facts.boots.errors.get(node, "")))]
     if (expected := boot_id or ("" if work.reboots else work.boot_id)) and now != expected:
         return [blocker(REBOOTED.format(node=node))]
-    problems = [*_new_warnings(node, facts)]
+    problems = [*gates.check_clock(node, facts), *_new_warnings(node, facts)]  # a jump may have cut the soak short
     if guests := report.check_back(left, facts):
         # A backup in stop or suspend mode interrupts its guests.
         backups = [task for task in (facts.tasks.any or Tasks()).running if task.type == "vzdump"]
