@@ -365,6 +365,7 @@ class RolloutAudit:
             return ["its position is not in the rollout"]
         rollout.claimed.add(position)
         self._running[id_] = (rollout, position)
+        started_us = claim.get("real_us", claim["at_us"])  # `at_us` stands still after a reset of the bot's time
         rules = {
             "it started without a claim": claim["kind"] == "run.claimed",
             "its plan does not match its hash": _is_hash_of(claim["detail"].get("plan_hash"), created),
@@ -372,7 +373,7 @@ class RolloutAudit:
             "the rollout lacked approvals": rollout.is_approved(),
             "the rollout was not active": rollout.is_active and not rollout.has_ended,
             "it started outside the window": (
-                scope["start_us"] - CLOCK_SLACK_US <= claim["at_us"] <= scope["until_us"] + CLOCK_SLACK_US
+                scope["start_us"] - CLOCK_SLACK_US <= started_us <= scope["until_us"] + CLOCK_SLACK_US
             ),
             "its position was already used": not reused,
             "the previous node had not succeeded": position == 0 or position - 1 in rollout.succeeded,

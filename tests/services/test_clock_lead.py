@@ -91,6 +91,7 @@ def test_rollout_survives_a_jump_and_runs_on_time_after_a_reset(site, error_s):
     assert (site.get(id_).why, site.nodes.started) == (None, [])
     site.tick(60)
     assert [child.state for child in site.children(id_)] == [State.SUCCEEDED]
+    assert SqlLedger(site.engine, site.clock).verify().problem is None
 
 
 def test_rollout_expires_at_its_true_end_and_names_the_lead(site):

@@ -79,12 +79,16 @@ def _floor_us(connection: Connection, wall_us: int) -> int:
     the time that the reset recorded takes their place.
     """
     head_us = _head_time_us(connection)
-    if head_us <= wall_us:
-        return head_us
+    reset_us = reset_time_us(connection, head_us) if head_us > wall_us else None
+    return head_us if reset_us is None else reset_us
+
+
+def reset_time_us(connection: Connection, head_us: int) -> int | None:
+    """Return the real time of the reset since which the log's time has stood at `head_us`, if there was one."""
     event = audit_event.c
     resets = select(event.body).where(event.kind == EventType.CLOCK_RESET, event.at_us == head_us, event.chain == CHAIN)
     body = connection.execute(resets.order_by(event.seq.desc()).limit(1)).scalar()
-    return head_us if body is None else int(json.loads(body)["detail"]["host_us"])
+    return None if body is None else int(json.loads(body)["detail"]["host_us"])
 
 
 def _wall_clock_us(connection: Connection, now_us: Callable[[], int]) -> int:

@@ -13,6 +13,7 @@ from sqlalchemy import Row as SqlRow
 from bot.core.action import Json
 from bot.core.events import Event, canonical, chain_hash
 from bot.core.i18n import Text
+from bot.store.db.clock import reset_time_us
 from bot.store.db.engine import read_tx
 from bot.store.db.errors import WRITE_DISCARDED, StorageError, display_url
 from bot.store.db.tables import CHAIN, audit_event, audit_head
@@ -102,7 +103,8 @@ def append_event(connection: Connection, event: Event, now_us: int) -> int:
     body: dict[str, Json] = {"seq": head.seq + 1, "event_id": str(uuid4()), "at_us": max(now_us, head.at_us)}
     body |= {"kind": str(event.kind), "actor": event.actor, "cluster": event.cluster, "action": event.action}
     body |= {"request_id": event.request_id, "outcome": event.outcome}
-    text = canonical({"v": 1, **body, "detail": dict(event.detail)})
+    is_paused = now_us < head.at_us and reset_time_us(connection, head.at_us) is not None
+    text = canonical({"v": 1, **body, **({"real_us": now_us} if is_paused else {}), "detail": dict(event.detail)})
     new_hash = chain_hash(head.hash, text)
     added = connection.execute(
         _INSERT_EVENT, {"chain": CHAIN, "body": text, "prev_hash": head.hash, "hash": new_hash, **body}
