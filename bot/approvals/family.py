@@ -7,14 +7,15 @@ from dataclasses import replace
 
 from bot.approvals.repository import BOT, ROLLOUT_ENDED, NewChild, RequestUpdate, RolloutEndedError, request_event
 from bot.approvals.request import Progress, Request, State, StepRun, Transition, Trigger
+from bot.approvals.rollout_outcomes import node_runs
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text
 from bot.core.plan import hash_plan
 
 
 def is_ready_for_child(parent: Request, earlier: Sequence[Request]) -> bool:
-    """Return whether the rollout may continue: it is active and not stopped, and every child so far succeeded."""
-    return parent.accepts_children and all(child.state is State.SUCCEEDED for child in earlier)
+    """Return whether the rollout may continue: it is active and not stopped, and every child succeeded or was postponed."""
+    return parent.accepts_children and all(child.state is State.SUCCEEDED for child in node_runs(earlier))
 
 
 def build_child(parent: Request, earlier: Sequence[Request], new: NewChild, at_us: int) -> Request | None:
@@ -30,7 +31,7 @@ def build_child(parent: Request, earlier: Sequence[Request], new: NewChild, at_u
         parent.cluster,
     ):
         raise ValueError(f"the plan is not a child of {parent.id}")
-    if link.position != len(earlier):
+    if link.position != len(node_runs(earlier)):
         return None
     text = new.plan.text
     return Request(
@@ -51,7 +52,7 @@ def build_child(parent: Request, earlier: Sequence[Request], new: NewChild, at_u
         ticket=parent.ticket,
         steps=tuple(StepRun(number) for number in range(len(new.plan.steps))),
         parent_id=parent.id,
-        position=link.position,
+        position=len(earlier),
         parent=parent,
     )
 

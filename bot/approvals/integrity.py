@@ -72,13 +72,16 @@ def _family_error(child: Request, events: Sequence[RequestEvent], parent_events:
     created = next(event.detail for event in events if event.kind == EventType.REQUEST_CREATED)
     recorded = tuple(created.get(key) for key in ("parent_id", "parent_hash", "position"))
     stored = (parent.id, parent.plan_hash, child.position)
-    is_linked = stored == recorded == (link.parent_id, link.parent_hash, link.position)
+    is_linked = stored == recorded and stored[:2] == (link.parent_id, link.parent_hash)
     if not is_linked or any(getattr(child, name) != getattr(parent, name) for name in INHERITED_FIELDS):
         return LINK_MISMATCH
     if error := _submission_error(parent, parent_events) or _activation_error(parent, parent_events):
         return error
     if child.state is State.APPROVED:
         return None if parent.accepts_children and _is_state_recorded(parent, parent_events) else STATE_MISMATCH
+    if child.is_postponed:  # this lets its node start again
+        ends = (event for event in events if event.kind == STATE_EVENTS[child.state] and event.is_own)
+        return None if any((end.detail.get("set") or {}).get("did") is False for end in ends) else STATE_MISMATCH
     # A claimed child may outlive its rollout, and its success lets the next one start.
     is_recorded = child.state not in {State.RUNNING, State.SUCCEEDED} or _has_own(events, STATE_EVENTS[child.state])
     return None if is_recorded else STATE_MISMATCH

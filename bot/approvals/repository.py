@@ -182,8 +182,8 @@ class RequestRepository(Protocol):
         """Lock a rollout, store the child that `build` returns as approved, and return it.
 
         `build` receives the rollout, its children and the database time. The result is None, and nothing is written,
-        unless the rollout accepts children, all earlier ones succeeded and the plan names the next position. A child
-        without steps succeeds at once; any other is handed to the dispatcher.
+        unless the rollout accepts children, all earlier ones succeeded or were postponed, and the plan names the next
+        node. A child without steps succeeds at once; any other is handed to the dispatcher.
 
         Raises:
             ClusterBusyError: The child has no steps and the cluster is locked.

@@ -230,7 +230,8 @@ class Request:
         why: The user-facing reason for the last transition.
         reminded: The number of approval reminders so far.
         parent_id: The ID of the rollout that this request is a child of, or "".
-        position: A child's position in its rollout.
+        did: Whether a reconciled run took effect. Also false for a postponed child.
+        position: How many children the rollout had before this one, including postponed ones.
         parent: A child's rollout, read in the same transaction. None if its row is missing or corrupt.
     """
 
@@ -260,7 +261,7 @@ class Request:
     reviewed_by: str = ""
     ended_by: str = ""  # the person who denied, cancelled or stopped it
     why: Text | None = None
-    did: bool | None = None  # whether a RECONCILED run took effect
+    did: bool | None = None
     reminded: int = 0
     votes: tuple[Vote, ...] = ()
     steps: tuple[StepRun, ...] = ()
@@ -285,6 +286,16 @@ class Request:
     def accepts_children(self) -> bool:
         """Whether it is an active rollout that nobody has stopped."""
         return self.state is State.ACTIVE and not self.stop_by
+
+    @property
+    def node_position(self) -> int:
+        """The index of a child's node in the scope."""
+        return self.plan.parent.position if self.plan.parent else self.position
+
+    @property
+    def is_postponed(self) -> bool:
+        """Whether it is a child that ended before it changed anything, so that its node is planned again."""
+        return bool(self.parent_id) and self.state in {State.ABORTED, State.SUPERSEDED} and self.did is False
 
     @property
     def waits_for_review(self) -> bool:

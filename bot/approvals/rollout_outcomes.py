@@ -5,9 +5,34 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bot.approvals.labels import STATE_LABELS
-from bot.approvals.request import Request, State, Transition, Trigger
+from bot.approvals.request import NEVER_RAN, Progress, Request, State, StepRun, Transition, Trigger
 from bot.core.i18n import Text
-from bot.core.rollout import EarlierChild
+from bot.core.rollout import PREPARATION_KEY, EarlierChild
+
+
+def node_runs(children: Sequence[Request]) -> list[Request]:
+    """Return the children without the postponed ones: one for each node that the rollout has reached."""
+    return [child for child in children if not child.is_postponed]
+
+
+def preparation_steps(child: Request) -> int:
+    """Return how many of a child's first steps change nothing, or 0 if its plan does not say."""
+    count = child.plan.preconditions.get(PREPARATION_KEY)
+    return count if isinstance(count, int) else 0
+
+
+def may_postpone(child: Request, ended: StepRun) -> bool:
+    """Return whether a guard or wait ended the child before its first change. A failed command is no such cause."""
+    count = preparation_steps(child)
+    has_waited = ended.progress is Progress.FAILED and child.plan.steps[ended.number].wait
+    never_ran = ended.progress in NEVER_RAN
+    return count > 0 and ended.number <= count and (has_waited or never_ran)
+
+
+def transition_for_postponement(child: Request, why: Text) -> Transition:
+    """End a child so that its node is planned again. The new plan shows whether the cause lasts."""
+    trigger = Trigger.ABORT if child.state is State.RUNNING else Trigger.SUPERSEDE
+    return Transition(trigger, _POSTPONED.format(node=node_of(child), why=why), {"did": False})
 
 
 def child_outcomes(children: Sequence[Request]) -> list[EarlierChild]:
@@ -69,6 +94,7 @@ def _halt_at(child: Request, trigger: Trigger) -> Transition:
     return Transition(trigger, AT_NODE.format(node=node_of(child), why=child.why or STATE_LABELS[child.state]))
 
 
+_POSTPONED = Text("The work on {node} was postponed before anything changed. {why}")
 AT_NODE = Text("{node} did not finish. {why}")
 _SOAK_NOT_PASSED = Text("{node} did not pass its soak. {why}")
 OUTCOME_UNKNOWN = Text(

@@ -8,6 +8,8 @@ from functools import partial
 from typing import Any, cast
 
 from bot.approvals.requirements import ApprovalRequirements
+from bot.cluster.operations.reboot import record
+from bot.cluster.operations.reboot.leftovers import AWAY
 from bot.cluster.operations.reboot.plan import NodeChange
 from bot.cluster.operations.rollout import child, obstacles, soak, window
 from bot.cluster.operations.rollout.child import ChildFacts
@@ -22,7 +24,7 @@ from bot.core.action import Finding, NodeUnreachableError, Report, blocker
 from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.introspect import format_command
 from bot.core.plan import Plan, hash_plan
-from bot.core.rollout import PLANNER_VERSION, ChildLink, Effects, NodeScope, Scope, caveats_of
+from bot.core.rollout import PLANNER_VERSION, PREPARATION_KEY, ChildLink, Effects, NodeScope, Scope, caveats_of
 
 _MAX_REASONS = 3
 
@@ -80,7 +82,8 @@ class ChildPlanner:
     def is_window_open(self, parent: Plan) -> bool:
         return window.is_open(_scope_of(parent), self._collector_for(parent).gather(window.ClockFacts))
 
-    def check_soak(self, plan: Plan, boot_id: str) -> Wait | Halt | None:
+    def check_soak(self, plan: Plan, boot_id: str, *, has_passed: bool = False) -> Wait | Halt | None:
+        """Check a node after its run. Once it `has_passed`, its guests are free to move, but must still run."""
         effects = _link_of(plan).effects
         if effects.skipped:
             return None
@@ -90,6 +93,7 @@ class ChildPlanner:
         except UserError as error:
             return _judge([_as_obstacle(effects.work, error)])
         found = soak.check_soak(effects.work, facts, boot_id)
+        found = [one for one in found if not (has_passed and one.code == AWAY.code)]
         return _judge(found) if found else None
 
     def replan(self, approved: Plan, requirements: ApprovalRequirements) -> ReplanResult:
@@ -142,6 +146,7 @@ class ChildPlanner:
             fallback.preconditions[soak.BASELINE_KEY] if fallback.parent else soak.health_baseline(run.node, facts)
         )
         preconditions = {**plan.preconditions, soak.BASELINE_KEY: baseline}
+        preconditions[PREPARATION_KEY] = record.steps_before(run.node, plan.steps)
         link = replace(link, effects=effects_of(run, plan.findings))
         return ReplanResult(pinned, replace(plan, preconditions=preconditions, parent=link))
 

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from bot.approvals.labels import ROLLOUT_STATE_LABELS, STATE_ICONS, STATE_LABELS
 from bot.approvals.request import Progress, Request, State
+from bot.approvals.rollout_outcomes import node_runs
 from bot.core.action import Json
 from bot.core.i18n import Text, join_texts
 from bot.core.rollout import EarlierChild, Scope, soak_ends_us
@@ -37,9 +38,10 @@ def describe_activity(parent: Request, children: Sequence[Request], now_us: int)
     scope = parent.plan.scope
     if scope is None or parent.state not in {State.APPROVED, State.ACTIVE}:
         return None
+    children = node_runs(children)
     last = children[-1] if children else None
     if last and last.state is not State.SUCCEEDED:
-        node = NODE.format(number=last.position + 1, n=len(scope.nodes), node=scope.nodes[last.position].node)
+        node = NODE.format(number=last.node_position + 1, n=len(scope.nodes), node=scope.nodes[last.node_position].node)
         doing = AT_NODE.format(node=node, doing=_describe_child(last))
         return STOPPING.format(name=parent.stop_by, doing=doing) if parent.stop_by else doing
     return _describe_pause(parent, scope, children, now_us)
@@ -52,12 +54,12 @@ def _describe_pause(parent: Request, scope: Scope, children: Sequence[Request], 
         starts = STARTS.format(moment=format_timestamp(start_us))
         return join_texts((starts, parent.why), ". ") if parent.why else starts
     earlier = (
-        EarlierChild(one.position, succeeded=True, ended_us=one.ended_us or 0, skipped=not one.steps)
+        EarlierChild(one.node_position, succeeded=True, ended_us=one.ended_us or 0, skipped=not one.steps)
         for one in children
     )
     if (until_us := soak_ends_us(scope, earlier)) > now_us:
         soaked = next(child for child in reversed(children) if child.steps)
-        return SOAKING.format(node=scope.nodes[soaked.position].node, moment=format_timestamp(until_us))
+        return SOAKING.format(node=scope.nodes[soaked.node_position].node, moment=format_timestamp(until_us))
     if parent.why:
         return WAITING.format(why=parent.why)
     if len(children) >= len(scope.nodes):
@@ -71,7 +73,7 @@ def rollout_data(parent: Request, children: Sequence[Request]) -> dict[str, Json
     scope = parent.plan.scope
     if scope is None:
         return {}
-    by_position = {child.position: child for child in children}
+    by_position = {child.node_position: child for child in node_runs(children)}
     nodes: list[Json] = [
         {
             "node": work.node,

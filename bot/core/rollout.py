@@ -14,6 +14,8 @@ from bot.core.names import NodeName
 
 # Raise it when a release changes what the steps of `update` or `reboot` do. Rollouts approved before then halt.
 PLANNER_VERSION = 2
+# Among a child's preconditions: how many of its first steps change nothing, and so may run again in a later child.
+PREPARATION_KEY = "preparation_steps"
 
 
 @dataclass(frozen=True, order=True)
@@ -80,7 +82,7 @@ class Scope:
 
     Attributes:
         action: `update` or `reboot`.
-        nodes: The work, in order. A child's position is its index here.
+        nodes: The work, in order. A child's plan names its index here as its position.
         hosts: Every node on which a step may run, including those that only receive guests.
         start_us: The earliest start of the first node, in Unix microseconds.
         until_us: The latest start of any node.

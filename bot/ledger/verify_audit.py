@@ -315,6 +315,8 @@ class RolloutAudit:
         self._parents: dict[str, _Rollout] = {}
         self._unclaimed: dict[str, JsonObject] = {}  # the creation events of children
         self._running: dict[str, tuple[_Rollout, int]] = {}
+        # By child: how many of its first steps change nothing, and the later steps that may have run.
+        self._changes: dict[str, tuple[int, set[int]]] = {}
 
     @property
     def problem(self) -> str:
@@ -331,6 +333,9 @@ class RolloutAudit:
         elif id_ in self._running and kind == "run.succeeded":
             rollout, position = self._running.pop(id_)
             rollout.succeeded.add(position)
+            self._changes.pop(id_, None)
+        elif id_ in self._changes:
+            self._follow(id_, event)
         elif id_ in self._parents:
             self._parents[id_].add(event)
         elif kind == "request.created":
@@ -339,6 +344,21 @@ class RolloutAudit:
                 self._unclaimed[id_] = event
             elif "scope" in plan:
                 self._parents[id_] = _Rollout(event)
+
+    def _follow(self, id_: str, event: JsonObject) -> None:
+        """Free the position of a child that was aborted before its first change."""
+        (harmless, ran), kind, step = self._changes[id_], event.get("kind"), event["detail"].get("step")
+        if kind in ("run.started", "run.finished"):
+            number = step if type(step) is int else harmless
+            if kind == "run.finished" and event.get("outcome") in ("refused", "never"):
+                ran.discard(number)
+            elif number >= harmless:
+                ran.add(number)
+        elif kind == "run.aborted":
+            del self._changes[id_]
+            rollout, position = self._running.pop(id_)
+            if not ran:
+                rollout.claimed.discard(position)
 
     def _claim(self, id_: str, claim: JsonObject) -> None:
         self.runs.append(id_)
@@ -366,6 +386,9 @@ class RolloutAudit:
         rollout.claimed.add(position)
         self._running[id_] = (rollout, position)
         started_us = claim.get("real_us", claim["at_us"])  # `at_us` stands still after a reset of the bot's time
+        harmless = child["rests_on"].get("preparation_steps")
+        if type(harmless) is int and not reused:
+            self._changes[id_] = (harmless, set())
         rules = {
             "it started without a claim": claim["kind"] == "run.claimed",
             "its plan does not match its hash": _is_hash_of(claim["detail"].get("plan_hash"), created),

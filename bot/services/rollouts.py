@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from functools import partial
+from itertools import takewhile
 from typing import TypeVar
 
 import structlog
@@ -40,6 +41,7 @@ MAX_THREADS = 4  # planning is partly CPU-bound, and must leave time to answer S
 RECHECK_AHEAD_US = 60 * MINUTE_US
 _RECHECK_PATIENCE_US = 5 * MINUTE_US  # before the requester is told that the recheck got no answer
 _SOAK_PATIENCE_US = 15 * MINUTE_US  # for the last node's soak check, once the window has ended
+_MAX_BACKOFF_US = 15 * MINUTE_US  # for a guard that keeps refusing what planning accepts
 _MAX_OPEN = 1_000
 
 RecheckRenderer = Callable[[Request, Sequence[Text]], tuple[OutboundMessage, ...]]
@@ -48,12 +50,18 @@ RecheckRenderer = Callable[[Request, Sequence[Text]], tuple[OutboundMessage, ...
 
 @dataclass(frozen=True)
 class _Rollout:
-    """An active rollout as one pass sees it."""
+    """An active rollout as one pass sees it.
+
+    Attributes:
+        children: One for each node reached.
+        postponed: The children that were postponed since the last of these, newest first.
+    """
 
     parent: Request
     scope: Scope
     children: Sequence[Request]
     now_us: int
+    postponed: Sequence[Request] = ()
 
     @property
     def until_us(self) -> int:
@@ -67,6 +75,16 @@ class _Rollout:
     @property
     def soak_ends_us(self) -> int:
         return soak_ends_us(self.scope, rollout_outcomes.child_outcomes(self.children))
+
+    @property
+    def backoff_ends_us(self) -> int:
+        if not self.postponed:
+            return 0
+        return (self.postponed[0].ended_us or 0) + min(RETRY_US << (len(self.postponed) - 1), _MAX_BACKOFF_US)
+
+    @property
+    def postponed_for(self) -> Text | None:
+        return self.postponed[0].why if self.postponed else None
 
     @property
     def unclaimed(self) -> Request | None:
@@ -135,7 +153,9 @@ class RolloutService:
     def _advance(self, parent: Request) -> None:
         if parent.state is not State.ACTIVE or parent.plan.scope is None or self._has_running_child(parent):
             return
-        rollout = _Rollout(parent, parent.plan.scope, self._load_children(parent), self.requests.clock_us())
+        stored = self._load_children(parent)
+        children, postponed = rollout_outcomes.node_runs(stored), takewhile(lambda one: one.is_postponed, stored[::-1])
+        rollout = _Rollout(parent, parent.plan.scope, children, self.requests.clock_us(), [*postponed])
         if any(child.state is State.RUNNING for child in rollout.children):  # claimed a moment ago
             return
         match self._stored_outcome(rollout) or self._next_step(rollout):
@@ -189,6 +209,9 @@ class RolloutService:
         if now_us >= rollout.until_us and not rollout.is_complete:
             is_resting = self._retry_us.get(parent.id, 0) > max(now_us, rollout.until_us + RETRY_US)
             return None if is_resting else self._wait_for_true_end(rollout) or self._expire(rollout)
+        if now_us < rollout.backoff_ends_us and (why := rollout.postponed_for):
+            self._record_wait(parent, why)
+            return None
         if now_us < self._retry_us.get(parent.id, 0):
             return None
         return self._finish(rollout) if rollout.is_complete else self._prepare_child(rollout)
@@ -220,7 +243,7 @@ class RolloutService:
         if verdict:
             why = rollout_outcomes.WINDOW_ENDED_WAITING.format(node=node, why=verdict.why)
             return rollout_outcomes.transition_for_soak(rollout.children[-1], why, Trigger.EXPIRE)
-        return rollout_outcomes.transition_for_window(node, rollout.parent.why)
+        return rollout_outcomes.transition_for_window(node, rollout.parent.why or rollout.postponed_for)
 
     def _finish(self, rollout: _Rollout) -> Transition | Wait:
         other = competing_request(self.requests, rollout.parent.cluster)
@@ -258,7 +281,7 @@ class RolloutService:
         def check() -> Halt | None:
             events = self.requests.events(parent.id)
             why = integrity_error(parent, events)
-            for last in rollout.children[-1:]:  # the next node starts on the strength of its success
+            for last in (*rollout.children[-1:], *rollout.postponed[:1]):  # the next child relies on how they ended
                 why = why or integrity_error(last, self.requests.events(last.id), events)
             why = why or approval_error(parent, self.workflow, self.users, self.look_up)
             return Halt(why) if why else None
@@ -271,15 +294,17 @@ class RolloutService:
             return None
         child = rollout.children[-1]
         boot_id = child.steps[-1].boot_id  # the last step runs on the node, after any reboot
-        return _or_wait(rollout.parent, partial(self.workflow.check_soak, child.plan, boot_id))
+        check = partial(self.workflow.check_soak, child.plan, boot_id)
+        return _or_wait(rollout.parent, partial(check, has_passed=True) if rollout.postponed else check)
 
     def _add_child(self, rollout: _Rollout, plan: Plan) -> None:
         errors: list[Text] = []
 
         def build(parent: Request, children: Sequence[Request], at_us: int) -> NewChild | None:
-            if len(children) != len(rollout.children) or at_us >= rollout.until_us:
+            seen = [*rollout.children[-1:], *rollout.postponed[:1]]
+            if len(children) != max((one.position + 1 for one in seen), default=0) or at_us >= rollout.until_us:
                 return None
-            if why := scope_error(parent, plan, children, at_us):
+            if why := scope_error(parent, plan, rollout.children, at_us):
                 errors.append(why)
                 return None
             self.fresh.add(plan, at_us)

@@ -121,6 +121,33 @@ def test_votes_must_fill_the_quotas(groups: tuple[str, ...], votes: Events, *, s
     assert ("lacked approvals" not in audit([*rollout(groups, votes), *FIRST]).problem) == suffice
 
 
+@pytest.mark.parametrize(
+    ("harmless", "steps", "end", "is_free"),
+    [
+        (1, [], "run.aborted", True),
+        (1, [(0, "failed")], "run.aborted", True),
+        (1, [(0, "done"), (1, "refused")], "run.aborted", True),
+        (1, [(0, "done"), (1, "never")], "run.aborted", True),
+        (1, [(0, "done"), (1, "")], "run.aborted", False),
+        (1, [(0, "done"), (1, "failed")], "run.aborted", False),
+        (1, [(0, "done"), (1, "done"), (2, "refused")], "run.aborted", False),
+        (1, [(0, "unknown")], "run.indeterminate", False),
+        (1, [(0, "failed")], "run.failed", False),
+        (None, [(0, "refused")], "run.aborted", False),
+    ],
+)
+def test_a_position_is_free_again_only_after_an_abort_before_the_first_change(
+    harmless: int | None, steps: list[tuple[int, str]], end: str, *, is_free: bool
+) -> None:
+    plan = replace(child(), preconditions={**child().preconditions, "preparation_steps": harmless})
+    *attempt, ended = run("other", plan, end)
+    for number, outcome in steps:
+        attempt.append(event("other", "run.started", plan, "started", step=number))
+        attempt += [event("other", "run.finished", plan, outcome, step=number)] if outcome else []
+    problem = audit([*rollout(), *attempt, ended, *FIRST, *run("c1", child(1))]).problem
+    assert problem.partition(": ")[2] == ("" if is_free else "its position was already used")
+
+
 def test_a_run_may_resume_and_finish_after_the_window_and_the_rollout() -> None:
     late = at([event("parent", "request.expired"), *FIRST[2:]], SCOPE.until_us + HOUR_US)
     assert audit([*rollout(), *FIRST[:3], *late]).problem == ""

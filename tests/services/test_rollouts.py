@@ -601,10 +601,12 @@ def test_child_that_the_service_did_not_make_never_runs(site, forgery):
     id_ = site.approved(TONIGHT)
     site.tick()
     parent = site.get(id_)
+    site.clock.advance(3 * HOUR_S)
     plan = site.bot.runner.workflow.plan_child(parent.plan, id_, 0, parent.requirements).plan
     if forgery == "command":
-        site.clock.advance(3 * HOUR_S)
         plan = replace(plan, steps=(replace(plan.steps[0], argv=("true",)), *plan.steps[1:]))
+    else:
+        site.clock.advance(-3 * HOUR_S)
     site.bot.requests.add_child(id_, lambda *_: NewChild("forged", plan, parent.execute_by_us))
     site.dispatch()
     assert (states(site, id_), site.nodes.started) == ([State.SUPERSEDED], [])

@@ -69,6 +69,9 @@ def resolve_program(argv: tuple[str, ...], secret: str = "") -> Program:
     match argv:
         case ("pvecm", verb, *words) if verb in PVECM:
             return PVECM[verb](Invocation(tuple(words), secret))
+        case ("sh", "-c", _, "record-and-run", path, record, *words):
+            write = SCRIPTS["write-run-record"](Invocation((path, record)))
+            return Program((*write.stages, *resolve_program(tuple(words), secret).stages))
         case ("sh", "-c", _, name, *words) if name in SCRIPTS:
             return SCRIPTS[name](Invocation(tuple(words), secret))
         case (tool, *words) if tool in TOOLS:

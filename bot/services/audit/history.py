@@ -125,7 +125,9 @@ def _with_actor(text: Text, who: Text) -> Text:
 
 def _created(entry: Entry) -> Text:
     if parent := _detail_text(entry, "parent_id"):
-        return PLANNED.format(number=_detail_number(entry, "position") + 1, id=parent)
+        plan = _plan([entry])
+        position = plan.parent.position if plan and plan.parent else _detail_number(entry, "position")
+        return PLANNED.format(number=position + 1, id=parent)
     return _with_reason(CREATED, entry, "reason")
 
 

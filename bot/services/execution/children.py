@@ -17,6 +17,7 @@ from bot.core.scope_check import plan_violations, scope_violations
 from bot.core.units import SECOND_US
 
 RETRY_US = 30 * SECOND_US  # between attempts while a rollout waits
+OUTDATED_CODE = "rollout.plan-outdated"  # of the reason why a child must make way for a new plan within the scope
 _FRESH_US = 30 * SECOND_US
 # These go first like any other request, but are no sign of an incident, and change nothing that was approved.
 _ROUTINE = frozenset({("updates", "refresh"), ("pmxcfs", "backup")})
@@ -49,7 +50,7 @@ class ChildCheck:
     """One attempt to start a child. Each check returns why the child must end instead, or None.
 
     Attributes:
-        earlier: The child's predecessors. They have ended, so they need no lock.
+        earlier: The child's predecessors, without postponed ones. They have ended, so they need no lock.
         now_us: When the attempt began.
     """
 
@@ -96,10 +97,10 @@ class ChildCheck:
         why = stale_reason(child.plan, current) or _joined(plan_violations(scope, current) if scope else ())
         if why is None and self.now_us - child.created_us <= _FRESH_US:
             return None
-        verdict = self.workflow.plan_child(parent.plan, parent.id, child.position, parent.requirements)
+        verdict = self.workflow.plan_child(parent.plan, parent.id, child.node_position, parent.requirements)
         if isinstance(verdict, Wait):
             raise UserError(verdict.why)
-        return verdict.why if isinstance(verdict, Halt) else why
+        return verdict.why if isinstance(verdict, Halt) else why and why.with_code(OUTDATED_CODE)
 
 
 def competing_request(requests: RequestRepository, cluster: str, own_id: str = "") -> str:

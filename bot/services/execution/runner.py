@@ -13,7 +13,7 @@ from typing import Any, TypeVar
 
 import structlog
 
-from bot.approvals import outcomes
+from bot.approvals import outcomes, rollout_outcomes
 from bot.approvals.integrity import integrity_error
 from bot.approvals.messages import OutboundMessage
 from bot.approvals.repository import (
@@ -34,7 +34,7 @@ from bot.core.time_windows import is_within
 from bot.core.units import SECOND_US
 from bot.services.approval_service import LookupFactory, UserDirectory
 from bot.services.execution.authorization import approval_error
-from bot.services.execution.children import RETRY_US, ChildCheck, FreshPlans, scope_error
+from bot.services.execution.children import OUTDATED_CODE, RETRY_US, ChildCheck, FreshPlans, scope_error
 from bot.services.execution.step_monitor import StepMonitor, UnreadableStatusError
 from bot.services.execution.stopping import RunStoppedError, finish_or_detach, read_unless_stopped
 from bot.services.periodic import ShutdownRequestedError
@@ -102,7 +102,9 @@ class Runner:
         check = self._child_check(request) if request.is_unstarted else None
         stale, before = self._check_facts(request, check) if request.is_unstarted else (None, None)
         if stale:
-            self._transition(request, outcomes.transition_for_unstarted(request, stale))
+            is_outdated = stale.code == OUTDATED_CODE
+            end = rollout_outcomes.transition_for_postponement if is_outdated else outcomes.transition_for_unstarted
+            self._transition(request, end(request, stale))
             return True
         claimed = self._claim(request, check.earlier if check else ())
         if claimed.state is not State.RUNNING:
@@ -117,7 +119,7 @@ class Runner:
     def _child_check(self, request: Request) -> ChildCheck | None:
         if request.parent is None:
             return None
-        earlier = self.requests.children(request.parent_id)[: request.position]
+        earlier = rollout_outcomes.node_runs(self.requests.children(request.parent_id)[: request.position])
         return ChildCheck(self.requests, self.workflow, request, request.parent, earlier, self.requests.clock_us())
 
     def _check_facts(self, request: Request, check: ChildCheck | None) -> tuple[Text | None, Any]:
@@ -223,7 +225,21 @@ class Runner:
         ended = self._wait(request, number) if is_wait else self._follow(request, number)
         if ended.progress is Progress.DONE:
             return self._record_result(request, ended, None)
+        if rollout_outcomes.may_postpone(request, ended):
+            return self._postpone(request, ended)
         return self._end_with_failure_report(request, number, before, partial(self._record_result, request, ended))
+
+    def _postpone(self, request: Request, ended: StepRun, why: Text | None = None) -> Request:
+        """End a child that has changed nothing, and so has nothing to report. `why` is for a step that was not sent."""
+
+        def edit(current: Request, at_us: int) -> RequestUpdate:
+            self._require_claim(current, request)
+            moved = Transition(Trigger.ABORT, why) if why else outcomes.transition_for_step(current, ended)
+            if not current.stop_by:
+                moved = rollout_outcomes.transition_for_postponement(current, why or _held_up_at(current, ended))
+            return RequestUpdate(step=None if why else ended.ended_at(at_us), moved=moved)
+
+        return self.step_monitor.retry_write(lambda: self.requests.change(request.id, edit))
 
     def _renew_start(self, request: Request, number: int) -> Request:
         """Renew the start deadline of a step that the previous worker never sent. Its ticket stays single-use."""
@@ -310,7 +326,10 @@ class Runner:
         except RunStoppedError:
             boot_id = ""  # the edit below sees the Stop
         except UserError as reason:
-            return self._abort_before_step(request, number, before, _never_started(request, number, reason))
+            why, unsent = _never_started(request, number, reason), request.steps[number]
+            if _is_silent(reason) and rollout_outcomes.may_postpone(request, unsent):
+                return self._postpone(request, unsent, why)
+            return self._abort_before_step(request, number, before, why)
 
         def edit(current: Request, at_us: int) -> RequestUpdate | None:
             self._require_claim(current, request)
@@ -498,9 +517,18 @@ def _holds_claim(current: Request, claimed: Request) -> bool:
     return (current.fence, current.plan_text) == (claimed.fence, claimed.plan_text)
 
 
+def _is_silent(reason: UserError) -> bool:
+    return isinstance(reason, NodeUnreachableError) and not isinstance(reason, UnreadableStatusError)
+
+
+def _held_up_at(request: Request, ended: StepRun) -> Text:
+    step = request.plan.steps[ended.number]
+    text = _WAITED_IN_VAIN if step.wait else _NOT_MET if ended.progress is Progress.REFUSED else _NOT_RECEIVED
+    return text.format(node=step.on, title=step.title)
+
+
 def _never_started(request: Request, number: int, reason: UserError) -> Text:
-    is_silent = isinstance(reason, NodeUnreachableError) and not isinstance(reason, UnreadableStatusError)
-    text = NEVER_STARTED if is_silent else CANNOT_START
+    text = NEVER_STARTED if _is_silent(reason) else CANNOT_START
     return text.format(node=request.plan.steps[number].on, why=reason.text)
 
 
@@ -517,5 +545,8 @@ RECHECKING = Text("Verifying the plan before it runs. {notice}")
 NOT_YET = Text("Waiting for the scheduled time")
 NEVER_STARTED = Text("{node} does not respond, so this step was never started: {why}")
 CANNOT_START = Text("This step on {node} was never started: {why}")
+_WAITED_IN_VAIN = Text("This wait did not succeed: {title}")
+_NOT_MET = Text("A precondition of this step did not hold on {node}: {title}")
+_NOT_RECEIVED = Text("This step did not reach {node}: {title}")
 LEFT_UNSEEN = Text("Cannot check the resulting state: {why}")
 NOT_SEEN = Text("All steps succeeded, but the cluster could not be checked afterwards: {why}")

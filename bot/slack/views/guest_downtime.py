@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 
 from bot.approvals.request import NEVER_RAN, Progress, Request, StepRun
 from bot.cluster.operations.reboot.guests import scripts
+from bot.cluster.operations.reboot.record import without_write
 from bot.commands.rollout_format import list_guests
 from bot.core.action import Step
 from bot.core.i18n import Text, join_texts
@@ -22,7 +23,8 @@ _Ran = Sequence[tuple[Step, StepRun]]
 
 def describe_guest_downtime(child: Request, impact: GuestImpact) -> Text:
     """Name the guests that a finished run shut down or restarted, with the longest outage of each kind."""
-    ran = [pair for pair in zip(child.plan.steps, child.steps, strict=True) if pair[1].progress not in NEVER_RAN]
+    steps = map(without_write, child.plan.steps)
+    ran = [pair for pair in zip(steps, child.steps, strict=True) if pair[1].progress not in NEVER_RAN]
     kinds = (
         (SHUT_DOWN, impact.shutdown, [_shutdown_us(ran, vmid) for vmid in impact.shutdown]),
         (RESTARTED, impact.restarted, [max(_migrations_us(ran, vmid), default=None) for vmid in impact.restarted]),

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bot.approvals.request import Request, State
-from bot.approvals.rollout_outcomes import failed_soak
+from bot.approvals.rollout_outcomes import failed_soak, node_runs
 from bot.commands.rollout_format import (
     WINDOW,
     describe_downtime,
@@ -51,15 +51,15 @@ def activity_rows(parent: Request, children: Sequence[Request], now_us: int) -> 
 
 def render_nodes(parent: Request, scope: Scope, children: Sequence[Request], language: Language) -> list[Block]:
     """Render the nodes by their progress, and the window while it matters."""
-    nodes = [work.node for work in scope.nodes]
+    nodes, children = [work.node for work in scope.nodes], node_runs(children)
     unwell = [child for child in children if failed_soak(parent, child)]
     done = [child for child in children if child.state is State.SUCCEEDED and child not in unwell]
     ended = [child for child in children if child.state is not State.SUCCEEDED and not parent.is_open]
     rows: tuple[tuple[Text, Cell], ...] = (
-        (_SOAK_NOT_PASSED, list_nodes([nodes[child.position] for child in unwell])),
-        (DONE, list_nodes([nodes[child.position] for child in done if child.steps])),
-        (SKIPPED, list_nodes([nodes[child.position] for child in done if not child.steps])),
-        (UNFINISHED, ", ".join(f"{nodes[child.position]} ({child.id})" for child in ended)),
+        (_SOAK_NOT_PASSED, list_nodes([nodes[child.node_position] for child in unwell])),
+        (DONE, list_nodes([nodes[child.node_position] for child in done if child.steps])),
+        (SKIPPED, list_nodes([nodes[child.node_position] for child in done if not child.steps])),
+        (UNFINISHED, ", ".join(f"{nodes[child.node_position]} ({child.id})" for child in ended)),
         (NEXT if parent.is_open else NOT_STARTED, list_nodes(nodes[len(children) :])),
         (WINDOW, describe_window(scope, has_begun=True) if parent.is_open else ""),
     )

@@ -10,7 +10,8 @@ from itertools import takewhile
 from bot.approvals.labels import STATE_ICONS, STATE_LABELS
 from bot.approvals.outcomes import describe_outcome
 from bot.approvals.request import NEVER_RAN, Progress, Request, State
-from bot.approvals.rollout_outcomes import failed_soak
+from bot.approvals.rollout_outcomes import failed_soak, node_runs, preparation_steps
+from bot.approvals.step_output import last_message
 from bot.cluster.operations.reboot.leftovers import OFFLINE
 from bot.commands.rollout_format import list_nodes
 from bot.commands.rollout_status import label_state
@@ -35,6 +36,7 @@ _FLAGS = frozenset({"--reboot", "--no-reboot", "--drain"})
 
 def build_report(parent: Request, scope: Scope, children: Sequence[Request]) -> Report:
     """Report on a rollout that has ended. Its buttons lack the reason and ticket, which the sender adds."""
+    postponed, children = [last for last in children[-1:] if last.is_postponed], node_runs(children)
     done = sum(child.state is State.SUCCEEDED and not failed_soak(parent, child) for child in children)
     headline = HEADLINE.format(
         words=parent.plan.summary, id=parent.id, state=label_state(parent)[1], done=done, n=len(scope.nodes)
@@ -46,7 +48,8 @@ def build_report(parent: Request, scope: Scope, children: Sequence[Request]) -> 
         return Report(Severity.GOOD, headline, tuple(rows), tuple(_newer_packages(children)))
     level = Severity.BAD if parent.state is State.FAILED else Severity.WARNING
     left = [found for last in children[-1:] for found in (*_outage(parent, last), *_leftovers(last))]
-    findings = (*left, *_causes(parent, children, level), *_mixed_versions(scope, children), *_newer_packages(children))
+    causes = (*_causes(parent, children, level), *map(_postponement, postponed))
+    findings = (*left, *causes, *_mixed_versions(scope, children), *_newer_packages(children))
     report = Report(level, headline, tuple(rows), findings, findings_first=True)
     if not (rest := rest_command(parent, scope, children)):
         return report
@@ -68,7 +71,7 @@ def rest_command(parent: Request, scope: Scope, children: Sequence[Request]) -> 
 
 
 def _rest_command(parent: Request, scope: Scope, children: Sequence[Request], window: Sequence[str]) -> str:
-    finished = {child.position: child for child in children if _is_finished(child)}
+    finished = {child.node_position: child for child in children if _is_finished(child)}
     remaining = [work for position, work in enumerate(scope.nodes) if position not in finished]
     nodes = [work.node for work in remaining]
     if not nodes:
@@ -163,6 +166,12 @@ def _causes(parent: Request, children: Sequence[Request], level: Severity) -> It
         yield Finding(level, NODE_ERROR.format(node=_node(last), why=error))
 
 
+def _postponement(child: Request) -> Finding:
+    """Quote the guard or wait, whose output the rollout's own reason lacks."""
+    output = last_message(child.current_step.said) if child.current_step else ""
+    return Finding(Severity.NOTE, _LAST_ATTEMPT.format(node=_node(child), id=child.id, why=output or child.why))
+
+
 def _outage(parent: Request, child: Request) -> Iterator[Finding]:
     """Name a node that dropped out during its soak, or whose run failed while it rebooted."""
     node, steps, run = _node(child), child.plan.steps, child.current_step
@@ -183,14 +192,21 @@ def _leftovers(child: Request) -> Iterator[Finding]:
     elif child.state is State.RUNNING:
         yield Finding(Severity.WARNING, STILL_RUNNING.format(node=node))
     elif child.state is not State.SUCCEEDED and steps:
-        # The first phase changes nothing until its last step records the run on the node.
-        prepared = len([*takewhile(lambda step: step.phase == steps[0].phase, steps)])
         if child.current_step is None:
             yield Finding(Severity.WARNING, UNCONFIRMED.format(node=node), command="diagnose")
-        elif child.steps[prepared - 1].progress is Progress.DONE:
+        elif _is_recorded(child):
             drains = child.plan.parent is None or child.plan.parent.effects.work.drains
             text = (OUT_OF_SERVICE if drains else UNFINISHED).format(node=node)
             yield Finding(Severity.BAD, text, RETURN.format(node=node), command=f"return {node}")
+
+
+def _is_recorded(child: Request) -> bool:
+    """Return whether the run may have left its record on the node."""
+    if count := preparation_steps(child):
+        return child.steps[count].progress not in NEVER_RAN
+    steps = child.plan.steps  # planner version 1 wrote it in the last step of the first phase
+    prepared = len([*takewhile(lambda step: step.phase == steps[0].phase, steps)])
+    return child.steps[prepared - 1].progress is Progress.DONE
 
 
 def _mixed_versions(scope: Scope, children: Sequence[Request]) -> Iterator[Finding]:
@@ -218,6 +234,7 @@ KERNEL = Text("kernel {kernel}")
 REBOOTED = Text("rebooted")
 NOT_REBOOTED = Text("no reboot")
 NODE_ERROR = Text("{node}: {why}", code="rollout.node-error")
+_LAST_ATTEMPT = Text("The last attempt on {node} ({id}) changed nothing: {why}", code="rollout.postponed")
 _SOAK_NOT_PASSED = Text("❌ ran, but did not pass its soak")
 _DOWN = Text("{node} is offline, and its guests may be down", code="rollout.node-down")
 _MAY_BE_DOWN = Text("{node} may be offline: its reboot was not confirmed", code="rollout.reboot-unconfirmed")

@@ -5,10 +5,11 @@ from dataclasses import replace
 
 import pytest
 
-from bot.cluster.operations.reboot.record import remove_step, write_step
+from bot.cluster.operations.reboot.record import remove_step, with_write, write_step
 from bot.cluster.pve.guest_config import NODES_DIR
 from bot.cluster.pve.run_record import RunRecord, RunRecords
-from bot.core.action import CommandResult, ParseError
+from bot.core.action import CommandResult, ParseError, Step
+from bot.core.i18n import verbatim
 
 RECORD = RunRecord("update pve02 --to pve01,pve03 --no-reboot", "boot", maintenance=True, moved=(200, 201), osds=(0,))
 
@@ -29,6 +30,11 @@ def test_round_trip(tmp_path):
     for record in (RECORD, replace(RECORD, stopped=(202,))):
         assert run(write_step("pve02", record).argv).exit == 0
         assert RunRecords.parse(run(RunRecords.ARGV)).by_node == {"pve02": record}
+    step = Step("pve02", verbatim("change"), ("sh", "-c", 'echo "$0|$1"; exit 7', "change", "a b"))
+    changed = run(with_write(step, "pve02", RECORD).argv)
+    assert (changed.exit, changed.stdout) == (7, "change|a b\n")
+    assert RunRecords.parse(run(RunRecords.ARGV)).by_node == {"pve02": RECORD}
+    assert not run(with_write(step, "pve09", RECORD).argv).stdout  # no change without its record
     for _ in range(2):
         assert run(remove_step("pve02").argv).exit == 0
     assert RunRecords.parse(run(RunRecords.ARGV)).by_node == {}

@@ -51,12 +51,13 @@ def request_command(node: NodeName, way: Direction) -> tuple[str, ...]:
     return ("ha-manager", "crm-command", "node-maintenance", way.verb, node)
 
 
-def request_step(args: Args, facts: Facts, way: Direction, title: Text) -> Step:
+def request_step(args: Args, facts: Facts, way: Direction, title: Text, on: NodeName | None = None) -> Step:
+    on = on if on and on in facts.command_nodes else require_executor(args, facts)
     return Step(
-        require_executor(args, facts),
+        on,
         title.format(node=args.node),
         request_command(args.node, way),
-        _request_guard(args, facts, way),
+        _request_guard(args, facts, way, on),
         timeout_s=COMMAND_TIMEOUT_S,
     )
 
@@ -73,9 +74,8 @@ def wait_step(args: Args, facts: Facts, way: Direction, sids: tuple[str, ...]) -
     )
 
 
-def _request_guard(args: Args, facts: Facts, way: Direction) -> str:
+def _request_guard(args: Args, facts: Facts, way: Direction, node: NodeName) -> str:
     """Require the approved cluster, membership, services and maintenance state."""
-    node = require_executor(args, facts)
     return guards.build_guard(
         guards.require_hostname(node),
         *guards.require_conf(facts.views.name, facts.version),
@@ -88,17 +88,29 @@ def _request_guard(args: Args, facts: Facts, way: Direction) -> str:
             int(facts.is_in_maintenance(args.node)),
             SAME_MODE.format(node=args.node),
         ),
-        guards.require_output(
-            "HA's services there",
-            _services_command(args.node),
-            " ".join(facts.services_on(args.node)),
-            SAME_RESOURCES.format(node=args.node),
-        ),
+        _require_same_resources(args.node, facts),
         *(
             [guards.require_output("signs that HA is disarmed", _count_command("^fencing disarm"), 0, HA_NOT_DISARMED)]
             if way is ENTER
             else []
         ),
+    )
+
+
+def require_resources_at_rest(node: NodeName, facts: Facts) -> tuple[str, ...]:
+    """Require the planned resources on the node. HA lists a moving one under its source, before it has a task."""
+    moving = _count_command("^service .*, \\(migrate\\|relocate\\))")
+    return (
+        precondition(_NONE_MOVING, "ha=$(ha-manager status)"),
+        guards.require_output("HA resources in migration", moving, 0, _NONE_MOVING),
+        _require_same_resources(node, facts),
+    )
+
+
+def _require_same_resources(node: NodeName, facts: Facts) -> str:
+    planned = " ".join(facts.services_on(node))
+    return guards.require_output(
+        "HA's services there", _services_command(node), planned, SAME_RESOURCES.format(node=node)
     )
 
 
@@ -142,5 +154,6 @@ WAIT = Text("Wait up to {minutes} min for HA, which continues after a timeout")
 UNDO = Text("Run {line}")
 SAME_MODE = Text("the maintenance state of {node} is unchanged")
 SAME_RESOURCES = Text("{node} has the same HA resources")
+_NONE_MOVING = Text("HA is not migrating any resource")
 ENTER_TITLE = Text("Enable maintenance and migrate HA resources off {node}")
 LEAVE_TITLE = Text("Disable maintenance on {node}")

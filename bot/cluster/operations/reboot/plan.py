@@ -8,7 +8,9 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Protocol, TypeVar
 
+from bot.cluster.changes.guards import build_guard
 from bot.cluster.health.changes import Dependencies, check_dependencies
+from bot.cluster.operations.evacuate.plan import quorum_guard
 from bot.cluster.operations.reboot import boot, gates, guests, phases, record, report, restarts
 from bot.cluster.operations.reboot.args import MAX_MINUTES, Args
 from bot.cluster.operations.reboot.facts import RECORD_KEY, Facts
@@ -210,6 +212,33 @@ class NodeRun:
         return found
 
     def steps(self) -> Iterator[Step]:
+        steps = tuple(self._steps())
+        yield from self._record_with_first_change(steps) if self.facts.IS_UNATTENDED else steps
+
+    def _record_with_first_change(self, steps: tuple[Step, ...]) -> tuple[Step, ...]:
+        """Put every wait and check before the record, so that a rollout can plan the node again if one of them fails."""
+        if not (self.drain or self.installation):
+            return steps
+        at = record.steps_before(self.node, steps)
+        first = next(number for number in range(at + 1, len(steps)) if not steps[number].wait)
+        limit_s = (self.args.minutes or gates.DEFAULT_WAIT_MINUTES) * 60  # no drain begins long after the window
+        waits = (replace(wait, timeout_s=min(wait.timeout_s, limit_s)) for wait in steps[at + 1 : first])
+        write, change = steps[at], steps[first]
+        if change.on != self.node:  # these checks work only on the node
+            changes = replace(write, guard=build_guard(*self._last_checks()), phase=change.phase), change
+            return *steps[:at], *in_phase(phases.PREPARE, *waits), *changes, *steps[first + 1 :]
+        if not change.disrupts:  # otherwise the node is empty, and the step has these checks already
+            guard = build_guard(*self._last_checks(), change.guard)
+            change = replace(change, guard=guard, timeout_s=change.timeout_s + write.timeout_s)
+        change = record.with_write(change, self.node, self.changes)
+        return *steps[:at], *in_phase(phases.PREPARE, *waits), change, *steps[first + 1 :]
+
+    def _last_checks(self) -> tuple[str, ...]:
+        if self.drain:
+            return *gates.guard_lines(self.node, self.facts), *self.drain.guard_lines()
+        return () if self.facts.views.is_unjoined(self.node) else (quorum_guard(),)
+
+    def _steps(self) -> Iterator[Step]:
         if self.drain:
             yield from self._take_out(self.drain)
         if self.installation:
@@ -244,7 +273,7 @@ class NodeRun:
         waits = self._wait_for_gates(with_ceph=self._interrupts_ceph, is_drained=False)
         write = record.write_step(self.node, self.changes, *gates.guard_lines(self.node, self.facts))
         yield from in_phase(phases.PREPARE, *self._next_boot.prepare_steps(), *download, *waits, write)
-        yield from in_phase(phases.DRAIN, *drain.steps(*self._await_backups()))
+        yield from in_phase(phases.DRAIN, *drain.steps(*self._await_backups(), on_node=self.facts.IS_UNATTENDED))
 
     def _install(self, installation: Installation) -> tuple[Step, ...]:
         """Install behind the gates of a reboot: the packages may restart corosync, pmxcfs or the network."""

@@ -295,13 +295,21 @@ class Drain:
         guests = {f"guest {guest.id}": plan.guest_state(guest) for guest in self._whole.guests}
         return {"in_maintenance": [*self.facts.ha_facts.maintenance_nodes], **guests}
 
-    def steps(self, *between_guests: Step) -> tuple[Step, ...]:
+    def guard_lines(self) -> Iterator[str]:
+        """Require, on the node, that the drain as planned would still empty it."""
+        yield steps.require_guests(self.node, [guest.id for guest in self._active])
+        if self.enters_maintenance:
+            yield from ha_steps.require_resources_at_rest(self.node, self.facts.ha_facts)
+
+    def steps(self, *between_guests: Step, on_node: bool = False) -> tuple[Step, ...]:
         """HA guests shut down first, or maintenance would move them. The others shut down last, to limit downtime.
 
         `between_guests` separates the steps for one guest, or for HA's maintenance mode, from the next.
+        `on_node` requests maintenance from the node itself instead of a peer.
         """
         last, first = steps.split_at_ha((guest.resource for guest in self._stopping if guest.resource), self.facts)
-        parts = (*self._shutdowns(first), [*self._maintenance_steps()], *self._migrations(), *self._shutdowns(last))
+        entering = [*self._maintenance_steps(self.node if on_node else None)]
+        parts = (*self._shutdowns(first), entering, *self._migrations(), *self._shutdowns(last))
         separated = tuple(step for part in parts if part for step in (*between_guests, *part))
         return separated[len(between_guests) :]
 
@@ -316,14 +324,14 @@ class Drain:
         wait_s = (self.args.minutes or ha_steps.DEFAULT_WAIT_MINUTES) * 60
         return ([steps.shutdown_step(guest, self.facts, wait_s)] for guest in reversed(in_start_order))
 
-    def _maintenance_steps(self) -> Iterator[Step]:
+    def _maintenance_steps(self, on: NodeName | None) -> Iterator[Step]:
         args, ha = maintenance.Args(self.node), self.facts.ha_facts
         if self.enters_maintenance:
             for guest, target in self._placement.moves:
                 if guest.is_ha and self.facts.model.replication_targets(guest):
                     limit_s = self.args.minutes * 60 if self.args.minutes else plan.timeout_s(self._whole, (guest,))
                     yield plan.replication_wait(self.node, guest.id, guest.label, target, limit_s)
-            yield ha_steps.request_step(args, ha, ha_steps.ENTER, ha_steps.ENTER_TITLE)
+            yield ha_steps.request_step(args, ha, ha_steps.ENTER, ha_steps.ENTER_TITLE, on)
         if self.enters_maintenance or ha.is_requested(self.node):
             leaving = tuple(guest for guest, _ in self._placement.moves if guest.is_ha)
             wait = ha_steps.wait_step(args, ha, ha_steps.ENTER, tuple(guest.sid for guest in leaving))

@@ -138,8 +138,17 @@ _RETURN_ARGUMENTS = "set -eu\ntool=$1 kind=$2 id=$3 here=$4 home=$5 options=$6\n
 RETURN = _RETURN_ARGUMENTS + _RETURN.replace("@RETRY@", "")
 RETURN_REPLICATED = f"{_RETURN_ARGUMENTS}{RETRY_LOCKED}\n{_RETURN.replace('@RETRY@', 'retry_locked ')}"
 
-NONE_RUNNING = r"""vms=$(qm list)
+_LIST_RUNNING = r"""vms=$(qm list)
 cts=$(pct list)
 running=$(printf '%s\n' "$vms" | awk 'NR > 1 && $(NF - 3) != "stopped" { printf " %s", $1 }')
-running=$running$(printf '%s\n' "$cts" | awk 'NR > 1 && $2 != "stopped" { printf " %s", $1 }')
-[ -z "$running" ] || { echo "guests are still running:$running" >&2; exit 1; }"""
+running=$running$(printf '%s\n' "$cts" | awk 'NR > 1 && $2 != "stopped" { printf " %s", $1 }')"""
+NONE_RUNNING = f"""{_LIST_RUNNING}
+[ -z "$running" ] || {{ echo "guests are still running:$running" >&2; exit 1; }}"""
+# Follows a line that sets $planned.
+SAME_GUESTS = rf"""{_LIST_RUNNING}
+for id in $running; do
+  case " $planned " in *" $id "*) ;; *) echo "guest $id has arrived or started" >&2; exit 1 ;; esac
+done
+for id in $planned; do
+  printf '%s\n' "$vms" "$cts" | grep -q "^ *$id " || {{ echo "guest $id has left" >&2; exit 1; }}
+done"""

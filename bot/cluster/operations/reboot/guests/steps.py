@@ -27,6 +27,12 @@ def require_no_running_guests(node: NodeName) -> str:
     return precondition(NONE_RUNNING.format(node=node), scripts.NONE_RUNNING)
 
 
+def require_guests(node: NodeName, vmids: Iterable[int]) -> str:
+    """Return a guard line for a step that runs on `node`: these guests are there, and no other runs."""
+    planned = " ".join(map(str, sorted(vmids)))
+    return precondition(_SAME_GUESTS.format(node=node), f"planned='{planned}'", scripts.SAME_GUESTS)
+
+
 def host_guard(node: NodeName, facts: Facts, *lines: str) -> str:
     views = facts.ha_facts.views
     cluster = () if views.is_unjoined(node) else (guards.require_cluster_name(views.name),)
@@ -160,6 +166,7 @@ def return_step(guest: Resource, home: NodeName, facts: Facts, limit_s: int) -> 
 
 
 NONE_RUNNING = Text("no guest runs on {node}")
+_SAME_GUESTS = Text("{node} runs the planned guests")
 SHUT_DOWN = Text("Shut down {guest}")
 START = Text("Start {guest}")
 START_AND_WAIT = Text("Start {guest}, then wait {seconds} s")
