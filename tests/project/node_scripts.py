@@ -16,7 +16,8 @@ from bot.cluster.changes.guards import build_guard
 from bot.cluster.host.apt import AptTrial
 from bot.cluster.host.reachability import Paths
 from bot.cluster.host.ssh_trust import SshTrust
-from bot.cluster.operations.reboot import boot, gates
+from bot.cluster.operations.reboot import boot, gates, record
+from bot.cluster.operations.reboot.guests.steps import require_guests
 from bot.cluster.packages import next_boot
 from bot.cluster.pve.members import Members
 from bot.connectors.ssh import enrollment, step_unit
@@ -122,6 +123,7 @@ def rare_scripts():
         remove_scripts.remove_authorized_keys(NODE),
         remove_scripts.remove_known_hosts([NODE]),
         ("sh", "-c", next_boot._CHECK_ESPS, next_boot.ESP_CHECK_NAME),
+        ("sh", "-c", record._WRITE_AND_RUN, record._WRITE_AND_RUN_NAME),
     ):
         yield from in_command(argv, argv[3])
     yield Script(recover_scripts.CONNECT, "bash", "recover, connection probe")
@@ -129,6 +131,7 @@ def rare_scripts():
     yield Script(build_guard(values, next_boot._REQUIRE_MODULES, next_boot._REQUIRE_MENU_ENTRY), origin="next boot")
     lrm_runs = boot._LRM_RUNS.replace("@NODE@", NODE).replace("@RECENT@", shlex.join(boot.recent_lrm_status(NODE)))
     yield Script(build_guard(gates.READ_HA, gates.MASTER_ACTIVE, lrm_runs), origin="reboot with HA")
+    yield Script(build_guard(require_guests(NODE, (100, 101))), origin="first change of a rollout's node")
 
 
 class _RecordingAdmin:
