@@ -111,8 +111,8 @@ class RolloutService:
     # Only to save queries: by parent ID, the time of the next attempt, and the children at a version of the parent.
     _retry_us: dict[str, int] = field(default_factory=dict, init=False)
     _children: dict[str, tuple[int, list[Request]]] = field(default_factory=dict, init=False)
-    # By parent ID: the end of the current soak, and the clock's lead when it began.
-    _soak_leads: dict[str, tuple[int, int]] = field(default_factory=dict, init=False)
+    # By parent ID, the clock's lead while the last node ran. If a restart loses it, the soak is longer by the lead.
+    _leads_us: dict[str, int] = field(default_factory=dict, init=False)
 
     def advance_all(self) -> None:
         """Take the next step of every rollout, without sleeping."""
@@ -122,7 +122,7 @@ class RolloutService:
     def jobs_by_cluster(self) -> dict[str, Callable[[], None]]:
         """Return the parts of `advance_all`, which may run in parallel."""
         parents = [one for one in self.requests.find((State.APPROVED, State.ACTIVE), limit=_MAX_OPEN) if one.is_rollout]
-        for cache in (self._retry_us, self._children, self._soak_leads):
+        for cache in (self._retry_us, self._children, self._leads_us):
             for id_ in cache.keys() - {parent.id for parent in parents}:
                 cache.pop(id_, None)
         by_cluster: dict[str, list[Request]] = {}
@@ -151,7 +151,10 @@ class RolloutService:
             return parent
 
     def _advance(self, parent: Request) -> None:
-        if parent.state is not State.ACTIVE or parent.plan.scope is None or self._has_running_child(parent):
+        if parent.state is not State.ACTIVE or parent.plan.scope is None:
+            return
+        if self._has_running_child(parent):
+            self._leads_us[parent.id] = self.requests.clock_lead_us()
             return
         stored = self._load_children(parent)
         children, postponed = rollout_outcomes.node_runs(stored), takewhile(lambda one: one.is_postponed, stored[::-1])
@@ -220,12 +223,8 @@ class RolloutService:
         """Return whether the last node is in its soak. A lead that the bot's time gained since does not count."""
         if not rollout.soak_ends_us:
             return False
-        lead_us, ends_us = self.requests.clock_lead_us(), rollout.soak_ends_us
-        seen = self._soak_leads.get(rollout.parent.id)
-        if seen is None or seen[0] != ends_us:
-            seen = self._soak_leads[rollout.parent.id] = (ends_us, lead_us)
-        gained_us = lead_us - seen[1]
-        return rollout.now_us - (gained_us if gained_us > SECOND_US else 0) < ends_us
+        gained_us = self.requests.clock_lead_us() - self._leads_us.get(rollout.parent.id, 0)
+        return rollout.now_us - (gained_us if gained_us > SECOND_US else 0) < rollout.soak_ends_us
 
     def _wait_for_true_end(self, rollout: _Rollout) -> Wait | None:
         """Keep a rollout whose window has ended only by the bot's time, or only by its host's clock too."""
@@ -316,6 +315,7 @@ class RolloutService:
         except ClusterBusyError:  # a skip, while another request runs; the next pass sees it
             return
         if child:
+            self._leads_us[parent.id] = self.requests.clock_lead_us()
             self.dispatch()
         elif errors:
             self._change(parent, RequestUpdate(moved=Transition(Trigger.FAIL, errors[0])))

@@ -252,3 +252,10 @@ def test_failed_run_that_was_relabelled_in_the_database_is_not_repeated(site):
             update(request_table).where(request_table.c.id == child.id).values(state="aborted", did=False)
         )
     assert site.run_to_end(id_).why.render("en") == STATE_MISMATCH.render("en")
+
+
+def test_node_is_not_drained_if_the_window_ends_while_it_prepares(site):
+    id_ = site.approved('update pve01 --until "in 1h"')
+    site.nodes.before_step = lambda _ticket: site.clock.advance(3600)
+    assert site.run_to_end(id_).state is State.EXPIRED
+    assert (attempts(site, id_), records(site)) == ([(0, "postponed")], [])

@@ -213,7 +213,10 @@ class Runner:
     def _run_step(self, request: Request, number: int, before: Any) -> Request:
         """Start a step unless any worker already has, then follow it to its end."""
         is_wait, must_send = request.plan.steps[number].wait, request.steps[number].progress is Progress.TODO
-        if must_send:
+        if self._is_too_late(request, number):
+            if must_send:  # otherwise, following the step voids its ticket unless it was sent in time
+                return self._postpone(request, request.steps[number], NOT_RUN)
+        elif must_send:
             request = self._record_start(request, number, before)
             if request.state is not State.RUNNING:
                 return request
@@ -228,6 +231,11 @@ class Runner:
         if rollout_outcomes.may_postpone(request, ended):
             return self._postpone(request, ended)
         return self._end_with_failure_report(request, number, before, partial(self._record_result, request, ended))
+
+    def _is_too_late(self, request: Request, number: int) -> bool:
+        """Return whether this is a child's first change, and its rollout's window has ended while it prepared."""
+        is_first_change = 0 < number == rollout_outcomes.preparation_steps(request)
+        return is_first_change and self.requests.clock_us() >= (request.execute_by_us or 0)
 
     def _postpone(self, request: Request, ended: StepRun, why: Text | None = None) -> Request:
         """End a child that has changed nothing, and so has nothing to report. `why` is for a step that was not sent."""
