@@ -64,6 +64,8 @@ def report_of(site, id_):
 def test_node_that_dies_in_its_soak_is_not_done_and_leads_the_report(site, nodes):
     id_ = site.approved(f"reboot {nodes}")
     site.tick()
+    assert "Still being checked: pve01" in card_text(site, id_)
+    assert "Nodes done" not in card_text(site, id_)
     site.cluster.power("pve01", "off")
     assert site.run_to_end(id_, step_s=600).state is State.FAILED
     report = report_of(site, id_)

@@ -10,6 +10,7 @@ from bot.approvals.messages import OutboundMessage
 from bot.approvals.outcomes import describe_outcome
 from bot.approvals.request import Progress, Request, State, Verdict
 from bot.approvals.timers import TimerType
+from bot.cluster.packages.checks import NEW_CONFIGS
 from bot.commands.suggestions import carry_reason_and_ticket
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import Language, Text
@@ -155,9 +156,10 @@ def _is_reported_by_rollout(request: Request) -> bool:
 
 
 def _is_routine(request: Request, report: Report) -> bool:
-    """Return whether this is a child's success, or its progress before the first step. Neither needs a person."""
+    """Return whether this is a child's success that leaves nothing to do, or its progress before the first step."""
     is_progress = report.level is Severity.NOTE and not request.may_have_begun
-    return _is_reported_by_rollout(request) and (report.level is Severity.GOOD or is_progress)
+    is_done = report.level is Severity.GOOD and all(one.code != NEW_CONFIGS.code for one in report.findings)
+    return _is_reported_by_rollout(request) and (is_done or is_progress)
 
 
 def _others(request: Request, persons: Sequence[str]) -> list[str]:

@@ -53,11 +53,13 @@ def render_nodes(parent: Request, scope: Scope, children: Sequence[Request], lan
     """Render the nodes by their progress, and the window while it matters."""
     nodes, children = [work.node for work in scope.nodes], node_runs(children)
     unwell = [child for child in children if failed_soak(parent, child)]
-    done = [child for child in children if child.state is State.SUCCEEDED and child not in unwell]
+    soaking = [child for child in children[-1:] if parent.is_open and child.steps and child.state is State.SUCCEEDED]
+    done = [child for child in children if child.state is State.SUCCEEDED and child not in (*unwell, *soaking)]
     ended = [child for child in children if child.state is not State.SUCCEEDED and not parent.is_open]
     rows: tuple[tuple[Text, Cell], ...] = (
         (_SOAK_NOT_PASSED, list_nodes([nodes[child.node_position] for child in unwell])),
         (DONE, list_nodes([nodes[child.node_position] for child in done if child.steps])),
+        (_UNCONFIRMED, list_nodes([nodes[child.node_position] for child in soaking])),
         (SKIPPED, list_nodes([nodes[child.node_position] for child in done if not child.steps])),
         (UNFINISHED, ", ".join(f"{nodes[child.node_position]} ({child.id})" for child in ended)),
         (NEXT if parent.is_open else NOT_STARTED, list_nodes(nodes[len(children) :])),
@@ -74,6 +76,7 @@ CHECKED = Text(
 )
 DONE = Text("Nodes done")
 _SOAK_NOT_PASSED = Text("Soak not passed")
+_UNCONFIRMED = Text("Still being checked")
 SKIPPED = Text("Nodes skipped")
 UNFINISHED = Text("Not finished")
 NEXT = Text("Next nodes")

@@ -6,6 +6,7 @@ import pytest
 
 from bot.app.factories.base import all_actions
 from bot.approvals.request import Progress, State
+from bot.cluster.packages.checks import NEW_CONFIGS
 from bot.commands.parser import parse
 from bot.core.action import Finding, Report, Severity
 from bot.core.i18n import verbatim
@@ -123,6 +124,12 @@ def test_child_is_silent_unless_it_needs_a_person():
     parent = rollout()
     good, bad = Report(Severity.GOOD, verbatim("back")), Report(Severity.BAD, verbatim("still drained"))
     assert NOTICES.tell(child(parent, 0), good) == ()
+    to_merge = Report(
+        Severity.GOOD,
+        verbatim("back"),
+        findings=(Finding(Severity.NOTE, NEW_CONFIGS.format(node="pve01", files="/etc/x.dpkg-dist")),),
+    )
+    assert [message.to for message in NOTICES.tell(child(parent, 0), to_merge)] == [THREAD]
     assert NOTICES.ended(child(parent, 0), ()) == ()
     failed = child(parent, 0, State.FAILED, done=2, last=Progress.FAILED)
     assert NOTICES.ended(failed, ()) == ()
