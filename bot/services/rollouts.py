@@ -326,6 +326,8 @@ class RolloutService:
         due_us = (parent.not_before_us or 0) - RECHECK_AHEAD_US
         if not parent.created_us < due_us <= rollout.now_us or rollout.now_us < self._retry_us.get(parent.id, 0):
             return
+        if rollout.now_us - self.requests.clock_lead_us() < due_us - MAX_LEAD_US:
+            return
         self._rest(parent)
         if any(event.kind == EventType.REQUEST_RECHECKED for event in self.requests.events(parent.id)):
             return

@@ -114,6 +114,17 @@ def test_scheduled_card_names_the_lead(site):
     assert site.activity(id_).endswith(". The bot's time is 10 min ahead of its host's clock")
 
 
+def test_lead_does_not_bring_the_check_before_the_start_forward(site):
+    id_ = site.approved(TONIGHT)
+    site.tick()
+    site.set_error(150 * 60)
+    site.bot.requests.clock_us()
+    site.set_error(0)
+    for _ in range(2):
+        site.tick(1)
+    assert EventType.REQUEST_RECHECKED not in [event.kind for event in site.bot.requests.events(id_)]
+
+
 @pytest.mark.parametrize("nodes", ["pve01,pve02", "pve01 --at 'in 1m'"])
 def test_jump_neither_shortens_the_soak_nor_halts_the_rollout(site, nodes):
     id_ = site.approved(f"reboot {nodes} --soak 30m")
