@@ -129,6 +129,7 @@ class Instance:
             checkpoints.report_untrusted_database(self.config, self.resources.engine, reason)
         else:
             services.sweep.supersede_on_policy_change()
+            services.sweep.expire_if_ahead()
         for job in self.parts.rounds:
             job.start()
             self._rounds.append(job)

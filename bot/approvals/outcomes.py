@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bot.approvals.request import Progress, Request, State, StepRun, Transition, Trigger
 from bot.approvals.step_output import first_error, last_message
-from bot.approvals.timers import NOT_RUN
+from bot.approvals.timers import transition_for_missed_start
 from bot.core.action import Report, Severity
 from bot.core.i18n import Text
 from bot.core.step_ticket import NODE_STATE_DIR, ticket_id
@@ -75,7 +75,7 @@ def transition_for_orphan(request: Request, at_us: int) -> Transition | None:
         return None
     if request.stop_by:
         return transition_for_unstarted(request, stopped_message(request, 0))
-    return transition_for_unstarted(request, NOT_RUN) if at_us >= (request.execute_by_us or 0) else None
+    return transition_for_missed_start(request) if at_us >= (request.execute_by_us or 0) else None
 
 
 def stopped_message(request: Request, number: int) -> Text:

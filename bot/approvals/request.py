@@ -295,7 +295,7 @@ class Request:
     @property
     def is_postponed(self) -> bool:
         """Whether it is a child that ended before it changed anything, so that its node is planned again."""
-        return bool(self.parent_id) and self.state in {State.ABORTED, State.SUPERSEDED} and self.did is False
+        return bool(self.parent_id) and self.state in ABANDONED and self.did is False
 
     @property
     def waits_for_review(self) -> bool:

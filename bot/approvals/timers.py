@@ -35,8 +35,14 @@ def due_timer(request: Request, at_us: int) -> Timer | None:
             return Timer(TimerType.EXPIRE, Transition(Trigger.EXPIRE, NOT_APPROVED))
         return _due_reminder(request, at_us)
     if request.state is State.APPROVED and at_us >= (request.execute_by_us or 0):
-        return Timer(TimerType.EXPIRE, Transition(Trigger.EXPIRE, NOT_RUN))
+        return Timer(TimerType.EXPIRE, transition_for_missed_start(request))
     return None
+
+
+def transition_for_missed_start(request: Request) -> Transition:
+    """End a request that did not start in time. A child is only postponed, since its rollout consults more clocks."""
+    trigger = Trigger.ABORT if request.state is State.RUNNING else Trigger.EXPIRE
+    return Transition(trigger, NOT_RUN, {"did": False} if request.parent_id else {})
 
 
 def next_timer_us(request: Request) -> int | None:

@@ -27,6 +27,8 @@ def reset_clock(config: ConfigFile, *, as_json: AsJson = False) -> None:
     conf = base.load_config(config)
     with base.LedgerSession.open(conf) as session:
         lock = store.ProcessLock.of(session.ledger.engine)
+        if lock is None:
+            clock_reset.require_no_replica(session.ledger.engine)
         try:
             with lock.held() if lock else nullcontext():
                 done = clock_reset.reset_clock(

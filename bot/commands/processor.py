@@ -332,9 +332,9 @@ class CommandProcessor:
         """Plan a rollout's node. The caller checks with `scope_violations` that its turn has come."""
         return self._children(parent).plan(parent, parent_id, position, requirements)
 
-    def check_soak(self, child: Plan, boot_id: str, *, has_passed: bool = False) -> Wait | Halt | None:
+    def check_soak(self, child: Plan, boot_id: str) -> Wait | Halt | None:
         """Return None if the child's node is still well. `boot_id` is the node's at the child's last step."""
-        return self._children(child).check_soak(child, boot_id, has_passed=has_passed)
+        return self._children(child).check_soak(child, boot_id)
 
     def recheck_rollout(self, parent: Plan, requirements: ApprovalRequirements) -> Wait | Halt | None:
         """Return why a rollout would not get through all its nodes now, apart from backups and other passing work."""

@@ -82,8 +82,8 @@ class ChildPlanner:
     def is_window_open(self, parent: Plan) -> bool:
         return window.is_open(_scope_of(parent), self._collector_for(parent).gather(window.ClockFacts))
 
-    def check_soak(self, plan: Plan, boot_id: str, *, has_passed: bool = False) -> Wait | Halt | None:
-        """Check a node after its run. Once it `has_passed`, its guests are free to move, but must still run."""
+    def check_soak(self, plan: Plan, boot_id: str) -> Wait | Halt | None:
+        """Check a node after its run. The run saw its guests return, so they may have moved since, but must run."""
         effects = _link_of(plan).effects
         if effects.skipped:
             return None
@@ -92,8 +92,7 @@ class ChildPlanner:
             facts = collector.gather(ChildFacts, partial(soak.soak_followups, effects.node))
         except UserError as error:
             return _judge([_as_obstacle(effects.work, error)])
-        found = soak.check_soak(effects.work, facts, boot_id)
-        found = [one for one in found if not (has_passed and one.code == AWAY.code)]
+        found = [one for one in soak.check_soak(effects.work, facts, boot_id) if one.code != AWAY.code]
         return _judge(found) if found else None
 
     def replan(self, approved: Plan, requirements: ApprovalRequirements) -> ReplanResult:

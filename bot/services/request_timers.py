@@ -17,9 +17,10 @@ from bot.approvals.timers import Timer, TimerType
 from bot.commands.planner import POLICY_CHANGED
 from bot.commands.processor import CommandProcessor
 from bot.core.events import EventType
-from bot.core.i18n import UserError
+from bot.core.i18n import Text, UserError, join_texts
 from bot.core.identity import User, assume_unknown_groups
 from bot.core.units import MINUTE_US
+from bot.services.clock_lead import MAX_LEAD_US, describe_lead
 
 log = structlog.get_logger()
 WAITING = (State.PENDING, State.APPROVED)
@@ -80,6 +81,21 @@ class RequestTimers:
         for request in self.requests.find(WAITING, limit=MAX_REQUESTS):
             self._safely(self._on_policy, request)
 
+    def expire_if_ahead(self) -> None:
+        """Expire the approved requests if the bot's time has a lead at startup: it stood still while the bot was down.
+
+        A rollout is kept, since its nodes start only if the real clocks are within its window.
+        """
+        lead_us = self.requests.clock_lead_us()
+        moved = Transition(Trigger.EXPIRE, _AGE_UNKNOWN.format(lead=describe_lead(lead_us)))
+
+        def expire(request: Request, _at_us: int) -> RequestUpdate | None:
+            return RequestUpdate(moved=moved) if request.state is State.APPROVED else None
+
+        for request in self.requests.find((State.APPROVED,), limit=MAX_REQUESTS) if lead_us > MAX_LEAD_US else ():
+            if not (request.is_rollout or request.parent_id):
+                self.requests.change(request.id, expire)
+
     def _safely(self, handle: Callable[[Request], None], request: Request) -> None:
         """Log a bug in handling one request, so that it does not block the others."""
         try:
@@ -92,7 +108,7 @@ class RequestTimers:
     def _on_time(self, at_us: int, request: Request) -> None:
         timer = timers.due_timer(request, at_us)
         if timer is None or timer.moved:
-            self.requests.change(request.id, partial(self._timer_update, Reminder(TimerType.EXPIRE)))
+            self.requests.change(request.id, partial(self._expiry_update, self.requests.clock_lead_us()))
             return
         reminder = self._escalation(at_us, request) if timer.due is TimerType.ESCALATE else Reminder(timer.due)
         if reminder:
@@ -119,6 +135,13 @@ class RequestTimers:
         if self.workflow.current_requirements((request.parent or request).plan) != request.requirements:
             self.requests.change(request.id, _supersede_update)
 
+    def _expiry_update(self, lead_us: int, request: Request, at_us: int) -> RequestUpdate | None:
+        update = self._timer_update(Reminder(TimerType.EXPIRE), request, at_us)
+        if update and update.moved and update.moved.why and lead_us > MAX_LEAD_US:
+            why = join_texts((update.moved.why, describe_lead(lead_us)), ". ")
+            return replace(update, moved=replace(update.moved, why=why))
+        return update
+
     def _timer_update(self, reminder: Reminder, request: Request, at_us: int) -> RequestUpdate | None:
         """Evaluate the timer again under the request's lock, using the database's clock."""
         timer = timers.due_timer(request, at_us)
@@ -141,3 +164,6 @@ def _may_see(who: User, request: Request) -> bool:
 
 def _supersede_update(request: Request, _at_us: int) -> RequestUpdate | None:
     return RequestUpdate(moved=Transition(Trigger.SUPERSEDE, POLICY_CHANGED)) if request.state in WAITING else None
+
+
+_AGE_UNKNOWN = Text("{lead}, so after its restart the bot cannot tell whether this request is still in time")

@@ -78,7 +78,7 @@ class _Rollout:
 
     @property
     def backoff_ends_us(self) -> int:
-        if not self.postponed:
+        if not self.postponed or (self.postponed[0].ended_us or 0) > self.now_us:  # the bot's time was reset since
             return 0
         return (self.postponed[0].ended_us or 0) + min(RETRY_US << (len(self.postponed) - 1), _MAX_BACKOFF_US)
 
@@ -293,8 +293,7 @@ class RolloutService:
             return None
         child = rollout.children[-1]
         boot_id = child.steps[-1].boot_id  # the last step runs on the node, after any reboot
-        check = partial(self.workflow.check_soak, child.plan, boot_id)
-        return _or_wait(rollout.parent, partial(check, has_passed=True) if rollout.postponed else check)
+        return _or_wait(rollout.parent, partial(self.workflow.check_soak, child.plan, boot_id))
 
     def _add_child(self, rollout: _Rollout, plan: Plan) -> None:
         errors: list[Text] = []

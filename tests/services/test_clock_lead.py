@@ -13,7 +13,7 @@ from bot.core.i18n import UserError
 from bot.core.units import SECOND_US
 from bot.services.clock_lead import LeadAnnouncer
 from bot.store import SqlLedger, open_engine
-from bot.store.admin.clock_reset import announced_lead_us, reset_clock
+from bot.store.admin.clock_reset import ClockReset, announced_lead_us, reset_clock
 from tests.support.rollout_harness import RolloutHarness
 
 pytestmark = pytest.mark.smoke
@@ -212,3 +212,45 @@ def test_reset_is_refused_while_a_request_runs(site):
     with pytest.raises(UserError, match=f"Request {running} is running"):
         site.reset()
     assert (site.get(pending).state, site.bot.requests.clock_lead_us()) == (State.PENDING, HOUR_S * SECOND_US)
+
+
+def test_second_jump_after_a_reset_can_be_reset_too(site):
+    site.lead(DAY_S)
+    site.reset()
+    site.set_error(4 * HOUR_S)
+    site.bot.requests.clock_us()
+    site.set_error(0)
+    id_ = site.approved(CHANGE)
+    site.restart()
+    assert site.reset() == ClockReset(4 * HOUR_S * SECOND_US, (id_,))
+    assert (site.bot.requests.clock_lead_us(), SqlLedger(site.engine, site.clock).verify().problem) == (0, None)
+
+
+def test_approved_request_does_not_outlive_a_stop_of_the_bot_during_a_lead(site):
+    rollout = site.approved(TONIGHT)
+    site.bot.timers.expire_if_ahead()
+    site.tick()
+    site.lead(DAY_S)
+    id_ = site.approved(CHANGE)
+    site.clock.advance(2 * HOUR_S)
+    site.restart()
+    site.bot.timers.expire_if_ahead()
+    site.tick()
+    assert (site.get(id_).state, site.get(rollout).state, site.nodes.started) == (State.EXPIRED, State.ACTIVE, [])
+
+
+def test_request_that_a_lead_expires_names_it(site):
+    site.lead(DAY_S)
+    id_ = site.submit(TONIGHT)
+    site.tick(1)
+    assert (site.get(id_).state, "1440 min ahead" in site.get(id_).why.render("en")) == (State.EXPIRED, True)
+
+
+def test_jump_before_a_childs_claim_only_postpones_the_node(site):
+    id_ = site.approved(TONIGHT)
+    site.advance(3 * HOUR_S)
+    site.lead(DAY_S)
+    assert (site.get(id_).state, [child.is_postponed for child in site.children(id_)]) == (State.ACTIVE, [True])
+    assert site.reset().closed == ()
+    assert site.run_to_end(id_, 600).state is State.SUCCEEDED
+    assert SqlLedger(site.engine, site.clock).verify().problem is None

@@ -259,3 +259,10 @@ def test_node_is_not_drained_if_the_window_ends_while_it_prepares(site):
     site.nodes.before_step = lambda _ticket: site.clock.advance(3600)
     assert site.run_to_end(id_).state is State.EXPIRED
     assert (attempts(site, id_), records(site)) == ([(0, "postponed")], [])
+
+
+def test_guest_may_leave_a_node_during_its_soak(site):
+    id_ = site.approved(TWO)
+    site.tick()
+    move(site, 150, "pve03")
+    assert site.run_to_end(id_, 600).state is State.SUCCEEDED

@@ -23,7 +23,7 @@ from bot.approvals.repository import (
     RequestUpdate,
 )
 from bot.approvals.request import Progress, Request, State, StepRun, Transition, Trigger
-from bot.approvals.timers import NOT_RUN
+from bot.approvals.timers import NOT_RUN, transition_for_missed_start
 from bot.commands.planner import stale_reason
 from bot.commands.processor import CommandProcessor
 from bot.core import progress
@@ -187,7 +187,7 @@ class Runner:
             if current.state not in {State.APPROVED, State.RUNNING} or not _holds_claim(current, request):
                 return None
             if current.is_unstarted and at_us >= (current.execute_by_us or 0):
-                return RequestUpdate(moved=outcomes.transition_for_unstarted(current, NOT_RUN, Trigger.EXPIRE))
+                return RequestUpdate(moved=transition_for_missed_start(current))
             if current.is_unstarted and not _may_start(current, at_us, lead_us):
                 raise UserError(NOT_YET)
             parent = current.parent if current.is_unstarted else None

@@ -6,6 +6,7 @@ audit log and cannot be moved, so the requests are closed. All others move back 
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable
 from dataclasses import dataclass
 
@@ -23,6 +24,12 @@ from bot.store.db.clock import host_time_us
 from bot.store.db.engine import read_tx, write_tx
 from bot.store.ledger.chain import append_event, decode_row, select_rows
 from bot.store.repositories.requests import SqlRequestRepository
+
+_CLOSE_ATTEMPTS = 10  # the server lists a session for a moment after its client has closed it
+_OTHER_SESSIONS = """
+    SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND usename = session_user
+    AND application_name = current_setting('application_name') AND pid <> pg_backend_pid()
+"""
 
 
 @dataclass(frozen=True)
@@ -53,6 +60,18 @@ def reset_clock(requests: SqlRequestRepository, actor: str) -> ClockReset:
     return ClockReset(lead_us, closed)
 
 
+def require_no_replica(engine: Engine) -> None:
+    """Raise `UserError` if another bot is connected to PostgreSQL. Its next event would bring the lead back."""
+    engine.dispose()  # this process's other connections
+    with read_tx(engine) as connection:
+        for _ in range(_CLOSE_ATTEMPTS):
+            connection.exec_driver_sql("SELECT pg_stat_clear_snapshot()")
+            if not connection.exec_driver_sql(_OTHER_SESSIONS).scalar_one():
+                return
+            time.sleep(0.1)
+    raise UserError(_REPLICA)
+
+
 def announced_lead_us(engine: Engine) -> int:
     """Return the lead that was last announced in Slack, or 0 if its end was announced too."""
     event = tables.audit_event.c
@@ -65,10 +84,10 @@ def announced_lead_us(engine: Engine) -> int:
 
 
 def _has_only_fixed_times(requests: SqlRequestRepository, request: Request) -> bool:
-    """Return whether this is an approved rollout that waits for the start on its card."""
+    """Return whether this is an approved rollout that has a start on its card and has changed nothing."""
     scope = request.plan.scope
     is_waiting = scope is not None and scope.scheduled and request.not_before_us == scope.start_us
-    return is_waiting and not requests.children(request.id)
+    return is_waiting and all(child.is_postponed for child in requests.children(request.id))
 
 
 def _close(request: Request, actor: str) -> RequestUpdate | None:
@@ -96,5 +115,9 @@ def _record(
 
 _RUNNING = Text(
     "Request {id} is running, so nothing was changed. Start the bot and let the request end, then try again."
+)
+_REPLICA = Text(
+    "Another bot is connected to the database. Nothing was changed. Stop all replicas, let any connection pooler close "
+    "their sessions, and try again."
 )
 _CLOSED = Text("The bot's time was ahead and has been reset, which would have moved this request's deadlines")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass, field
 
 from sqlalchemy import Connection, Engine, func, select, text
@@ -76,19 +77,23 @@ def _floor_us(connection: Connection, wall_us: int) -> int:
     """Return the time of the last event.
 
     The log's times never decrease, so after a reset they stand still until the real time has caught up. Until then,
-    the time that the reset recorded takes their place.
+    the real time that each event also holds takes their place.
     """
     head_us = _head_time_us(connection)
-    reset_us = reset_time_us(connection, head_us) if head_us > wall_us else None
-    return head_us if reset_us is None else reset_us
+    real_us = paused_time_us(connection, head_us) if head_us > wall_us else None
+    return head_us if real_us is None else real_us
 
 
-def reset_time_us(connection: Connection, head_us: int) -> int | None:
-    """Return the real time of the reset since which the log's time has stood at `head_us`, if there was one."""
+def paused_time_us(connection: Connection, head_us: int) -> int | None:
+    """Return the real time of the last event, if the log's time has stood at `head_us` since a reset."""
     event = audit_event.c
-    resets = select(event.body).where(event.kind == EventType.CLOCK_RESET, event.at_us == head_us, event.chain == CHAIN)
-    body = connection.execute(resets.order_by(event.seq.desc()).limit(1)).scalar()
-    return None if body is None else int(json.loads(body)["detail"]["host_us"])
+    newest = select(event.kind, event.body).where(event.at_us == head_us, event.chain == CHAIN)
+    last = connection.execute(newest.order_by(event.seq.desc()).limit(1)).one_or_none()
+    with suppress(ValueError, LookupError, TypeError):  # most events have no such key
+        if last and last.kind == EventType.CLOCK_RESET:
+            return int(json.loads(last.body)["detail"]["host_us"])
+        return int(json.loads(last.body)["real_us"]) if last else None
+    return None
 
 
 def _wall_clock_us(connection: Connection, now_us: Callable[[], int]) -> int:

@@ -11,9 +11,9 @@ from sqlalchemy import Connection, Engine, Select, insert, select, update
 from sqlalchemy import Row as SqlRow
 
 from bot.core.action import Json
-from bot.core.events import Event, canonical, chain_hash
+from bot.core.events import Event, EventType, canonical, chain_hash
 from bot.core.i18n import Text
-from bot.store.db.clock import reset_time_us
+from bot.store.db.clock import paused_time_us
 from bot.store.db.engine import read_tx
 from bot.store.db.errors import WRITE_DISCARDED, StorageError, display_url
 from bot.store.db.tables import CHAIN, audit_event, audit_head
@@ -103,8 +103,9 @@ def append_event(connection: Connection, event: Event, now_us: int) -> int:
     body: dict[str, Json] = {"seq": head.seq + 1, "event_id": str(uuid4()), "at_us": max(now_us, head.at_us)}
     body |= {"kind": str(event.kind), "actor": event.actor, "cluster": event.cluster, "action": event.action}
     body |= {"request_id": event.request_id, "outcome": event.outcome}
-    is_paused = now_us < head.at_us and reset_time_us(connection, head.at_us) is not None
-    text = canonical({"v": 1, **body, **({"real_us": now_us} if is_paused else {}), "detail": dict(event.detail)})
+    paused_us = paused_time_us(connection, head.at_us) if now_us < head.at_us else None
+    real = {} if paused_us is None or event.kind is EventType.CLOCK_RESET else {"real_us": max(now_us, paused_us)}
+    text = canonical({"v": 1, **body, **real, "detail": dict(event.detail)})
     new_hash = chain_hash(head.hash, text)
     added = connection.execute(
         _INSERT_EVENT, {"chain": CHAIN, "body": text, "prev_hash": head.hash, "hash": new_hash, **body}
