@@ -88,6 +88,7 @@ def rollout_plan(cluster: str, count: int, start_us: int) -> Plan:
         ClusterShape(),
         start_us,
         start_us + WINDOW_US,
+        scheduled=True,
         soak_s=SOAK_S,
         later_soak_s=LATER_SOAK_S,
     )
@@ -102,7 +103,7 @@ class WillingPlanner:
         link = ChildLink(parent_id, hash_plan(parent.text), position, Effects(work))
         return Ready(replace(node_plan(parent.cluster, work.node), preconditions={BASELINE_KEY: []}, parent=link))
 
-    def check_soak(self, _child: Plan, _boot_id: str) -> None:
+    def check_soak(self, _child: Plan, _boot_id: str, **_options: bool) -> None:
         return None
 
     def replan(self, approved: Plan, _requirements: object) -> ReplanResult:

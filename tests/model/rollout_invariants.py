@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from itertools import pairwise
 
 from bot.approvals.request import State
+from bot.approvals.rollout_outcomes import node_runs
 from bot.core.units import SECOND_US
 from tests.model.rollout_fakes import LATER_SOAK_S, SOAK_S, Execution
 from tests.model.rollout_world import World
@@ -37,7 +38,8 @@ def _check_nodes(world: World) -> Iterator[str]:
 
 def _check_children(world: World, own: list[Execution]) -> Iterator[str]:
     parent, children = world.parent, world.children
-    if [child.plan.parent.position for child in children] != [*range(len(children))]:
+    runs = node_runs(children)
+    if [child.plan.parent.position for child in runs] != [*range(len(runs))]:
         yield "one child per position"
     sent = {(one.request_id, one.number) for one in (*own, *world.nodes.failed) if one.request_id != world.emergency_id}
     if world.allowed is not None and not sent | world.started <= world.allowed:

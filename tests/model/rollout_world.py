@@ -77,8 +77,8 @@ class Replica:
     def _boot(self) -> None:
         world, fresh = self.world, FreshPlans()
         pausing = partial(Pausing, worker=lambda: self._threads.get(get_ident()))
-        requests, planner = pausing(world.requests), pausing(WillingPlanner())
-        monitor = StepMonitor({world.id: pausing(world.nodes)}, world.clock.now_us, lambda _s: None, Secret)
+        requests, planner = pausing(world.requests), pausing(world.new_planner())
+        monitor = StepMonitor({world.id: pausing(world.nodes)}, world.nodes.now_us, lambda _s: None, Secret)
         self._service = RolloutService(requests, planner, world.people, world.new_id, lambda *_: (), fresh=fresh)
         self._runner = Runner(
             requests, planner, world.people, lambda *_: (), monitor, lambda _s: None, self.name, fresh=fresh
@@ -91,7 +91,7 @@ class Replica:
         world = self.world
         live = {other.holds for other in world.replicas if not other.is_frozen}
         line = [entry for entry in world.requests.line() if entry.cluster == world.id]
-        for entry in find_runnable(line, world.clock.at_us, live, world.resting):
+        for entry in find_runnable(line, world.bot_clock(), live, world.resting):
             self.holds = entry.id
             try:
                 self._as(worker, partial(self._attempt, entry.id))
@@ -133,14 +133,28 @@ class World:
         clock, numbers = self.clock, count()
         self.new_id = lambda: f"{self.id}c{next(numbers)}"
         self.emergency_id = f"{self.id}e"
-        self.nodes = RecordingNodes(clock.now_us)
-        self.requests = SqlRequestRepository(clock.engine, clock.now_us)
-        record = SqlLedger(clock.engine, clock.now_us).record
+        self.nodes = self.new_nodes()
+        self.connect()
+        self.replicas = [Replica(self, name) for name in ("first", "second")]
+        self._submit(self.id, rollout_plan(self.id, self.size, clock.at_us + TICK_US))
+
+    @property
+    def bot_clock(self) -> Callable[[], int]:
+        return self.clock.now_us
+
+    def new_nodes(self) -> RecordingNodes:
+        return RecordingNodes(self.clock.now_us)
+
+    def new_planner(self) -> WillingPlanner:
+        return WillingPlanner()
+
+    def connect(self) -> None:
+        """Open the database, without any memory of an earlier time."""
+        self.requests = SqlRequestRepository(self.clock.engine, self.bot_clock)
+        record = SqlLedger(self.clock.engine, self.bot_clock).record
         self._approvals = ApprovalService(
             self.requests, self.people, record, lambda *_: (), rules=WillingPlanner(), channels=self.people
         )
-        self.replicas = [Replica(self, name) for name in ("first", "second")]
-        self._submit(self.id, rollout_plan(self.id, self.size, clock.at_us + TICK_US))
 
     @property
     def parent(self) -> Request:
