@@ -8,13 +8,10 @@ from itertools import pairwise
 
 from bot.approvals.request import State
 from bot.cluster.operations.reboot.boot import ARM_NAME
-from bot.cluster.operations.reboot.gates import DEFAULT_WAIT_MINUTES
-from bot.core.units import MINUTE_US, SECOND_US
+from bot.core.step_ticket import START_WITHIN_S
+from bot.core.units import SECOND_US
 from bot.store import SqlLedger
 from tests.chaos.night import NODES, SOAK_S, SPARE, Night
-
-# A node that starts in time may wait this long before its first change (docs/commands/rollouts.md).
-_GRACE_US = DEFAULT_WAIT_MINUTES * MINUTE_US
 
 
 def broken_invariants(night: Night) -> set[str]:
@@ -26,7 +23,7 @@ def _check_times(night: Night) -> Iterator[str]:
         at_us = next(one.at_us for one in night.changes if one.node == node)
         if at_us < night.scope.start_us:
             yield "started early"
-        if at_us > night.scope.until_us + _GRACE_US:
+        if at_us > night.scope.until_us + START_WITHIN_S * SECOND_US:  # a ticket stays valid that long
             yield "started late"
     if night.parent.state is State.EXPIRED and night.clock.true_us < night.scope.until_us:
         yield "expired early"

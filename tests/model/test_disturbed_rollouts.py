@@ -19,6 +19,7 @@ from bot.app import restore
 from bot.approvals import rollout_outcomes
 from bot.approvals.request import State
 from bot.cluster.operations.rollout import window
+from bot.core.step_ticket import START_WITHIN_S
 from bot.core.units import SECOND_US
 from bot.services.execution import stopping
 from bot.store import SqlLedger, last_event_us
@@ -91,8 +92,7 @@ def problems_of(world: DisturbedWorld) -> set[str]:
 def _check_disturbed(world: DisturbedWorld) -> Iterator[str]:
     parent, log = world.parent, world.nodes.log
     until_us = parent.plan.scope.until_us
-    # A node that starts in time may wait that long before its first change (docs/commands/rollouts.md).
-    if any(one.verb == "drain" and one.at_us > until_us + WAIT_S * SECOND_US for one in log):
+    if any(one.verb == "drain" and one.at_us > until_us + START_WITHIN_S * SECOND_US for one in log):
         yield "started late"
     if parent.state is State.EXPIRED and world.host.true_us < until_us:
         yield "expired early"
