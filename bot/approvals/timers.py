@@ -34,7 +34,8 @@ def due_timer(request: Request, at_us: int) -> Timer | None:
         if at_us >= request.approve_by_us:
             return Timer(TimerType.EXPIRE, Transition(Trigger.EXPIRE, NOT_APPROVED))
         return _due_reminder(request, at_us)
-    if request.state is State.APPROVED and at_us >= (request.execute_by_us or 0):
+    # A rollout is activated at once, and then consults more clocks before it expires.
+    if request.state is State.APPROVED and not request.is_rollout and at_us >= (request.execute_by_us or 0):
         return Timer(TimerType.EXPIRE, transition_for_missed_start(request))
     return None
 

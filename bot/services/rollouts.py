@@ -252,8 +252,9 @@ class RolloutService:
         if isinstance(verdict, Halt):
             return rollout_outcomes.transition_for_soak(rollout.children[-1], verdict.why)
         is_overdue = rollout.now_us >= max(rollout.until_us, rollout.soak_ends_us + _SOAK_PATIENCE_US)
-        unconfirmed = Halt(SOAK_UNCONFIRMED.format(why=verdict.why))
-        return _halt(rollout, unconfirmed, in_soak=bool(rollout.children[-1].steps)) if is_overdue else verdict
+        if not is_overdue or self._wait_for_true_end(rollout):
+            return verdict
+        return _halt(rollout, Halt(SOAK_UNCONFIRMED.format(why=verdict.why)), in_soak=bool(rollout.children[-1].steps))
 
     def _prepare_child(self, rollout: _Rollout) -> Transition | Ready | Skip | Wait:
         parent = rollout.parent
