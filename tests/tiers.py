@@ -26,7 +26,7 @@ START_FIRST = (
     "tests/demo/test_update_resume.py",
     "tests/demo/test_story.py",
 )
-START_FIRST_IN_FULL = ("tests/model/",)  # its sweeps take a quarter of an hour in one process
+START_FIRST_IN_FULL = ("tests/model/", "tests/chaos/test_rollout_nights.py")  # each takes a quarter of an hour
 
 
 def pytest_configure(config):
