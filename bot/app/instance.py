@@ -13,6 +13,7 @@ from bot.app.factories.approvals import Dispatcher
 from bot.config.loader import Config
 from bot.core.i18n import UserError
 from bot.services.clock import now_us
+from bot.store.admin.clock_reset import announced_lead_us
 
 TICK_S = 2.0  # interval for picking up commands that another process abandoned
 FLUSH_TIMEOUT_S = 3.0
@@ -129,7 +130,7 @@ class Instance:
             checkpoints.report_untrusted_database(self.config, self.resources.engine, reason)
         else:
             services.sweep.supersede_on_policy_change()
-            services.sweep.expire_if_ahead()
+            services.sweep.expire_after_stop(announced_lead_us(self.resources.engine))
         for job in self.parts.rounds:
             job.start()
             self._rounds.append(job)

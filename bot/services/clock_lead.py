@@ -50,7 +50,7 @@ _LEAD = Text("The bot's time is {minutes} min ahead of its host's clock", code="
 _CONSEQUENCE = Text(
     "{lead}. Changes do not start early, but rollout windows and the policy's hours close early by that much, and "
     "the times that the bot shows are ahead.",
-    code="clock.lead",
+    code="clock.lead-announced",
 )
 LEAD_FIX = Text(
     "On the bot's host, check the time with timedatectl. If it is wrong, correct it. If it is right, it was ahead "

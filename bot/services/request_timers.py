@@ -17,7 +17,7 @@ from bot.approvals.timers import Timer, TimerType
 from bot.commands.planner import POLICY_CHANGED
 from bot.commands.processor import CommandProcessor
 from bot.core.events import EventType
-from bot.core.i18n import Text, UserError, join_texts
+from bot.core.i18n import UserError, join_texts
 from bot.core.identity import User, assume_unknown_groups
 from bot.core.units import MINUTE_US
 from bot.services.clock_lead import MAX_LEAD_US, describe_lead
@@ -81,20 +81,20 @@ class RequestTimers:
         for request in self.requests.find(WAITING, limit=MAX_REQUESTS):
             self._safely(self._on_policy, request)
 
-    def expire_if_ahead(self) -> None:
-        """Expire the approved requests if the bot's time has a lead at startup: it stood still while the bot was down.
+    def expire_after_stop(self, announced_lead_us: int) -> None:
+        """At startup, expire the approved requests whose deadline passed while the bot was down.
 
-        A rollout is kept, since its nodes start only if the real clocks are within its window.
+        A time that is ahead stands still while no bot runs, so its lead has shrunk by that much since it was announced.
+        Rollouts are left to their own check of the real clocks.
         """
-        lead_us = self.requests.clock_lead_us()
-        moved = Transition(Trigger.EXPIRE, _AGE_UNKNOWN.format(lead=describe_lead(lead_us)))
+        lost_us = announced_lead_us - self.requests.clock_lead_us() if announced_lead_us else 0
 
-        def expire(request: Request, _at_us: int) -> RequestUpdate | None:
-            return RequestUpdate(moved=moved) if request.state is State.APPROVED else None
+        def expire(request: Request, at_us: int) -> RequestUpdate | None:
+            timer = timers.due_timer(request, at_us + lost_us) if request.state is State.APPROVED else None
+            return RequestUpdate(moved=timer.moved) if timer else None
 
-        for request in self.requests.find((State.APPROVED,), limit=MAX_REQUESTS) if lead_us > MAX_LEAD_US else ():
-            if not (request.is_rollout or request.parent_id):
-                self.requests.change(request.id, expire)
+        for request in self.requests.find((State.APPROVED,), limit=MAX_REQUESTS) if lost_us > MAX_LEAD_US else ():
+            self.requests.change(request.id, expire)
 
     def _safely(self, handle: Callable[[Request], None], request: Request) -> None:
         """Log a bug in handling one request, so that it does not block the others."""
@@ -164,6 +164,3 @@ def _may_see(who: User, request: Request) -> bool:
 
 def _supersede_update(request: Request, _at_us: int) -> RequestUpdate | None:
     return RequestUpdate(moved=Transition(Trigger.SUPERSEDE, POLICY_CHANGED)) if request.state in WAITING else None
-
-
-_AGE_UNKNOWN = Text("{lead}, so after its restart the bot cannot tell whether this request is still in time")

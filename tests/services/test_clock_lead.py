@@ -58,7 +58,7 @@ class Site(RolloutHarness):
 
     def lead(self, lead_s):
         self.jump(lead_s)
-        assert self.announce() == ["clock.lead"]
+        assert self.announce() == ["clock.lead-announced"]
 
     def reset(self):
         done = reset_clock(self.bot.requests, "os/alice")
@@ -141,7 +141,7 @@ def test_lead_is_announced_once_by_any_process_and_so_is_its_end(site):
     site.jump(30)
     assert site.announce() == []
     site.set_error(-HOUR_S)
-    assert site.announce() == ["clock.lead"]
+    assert site.announce() == ["clock.lead-announced"]
     site.restart()
     assert site.announce() == []
     site.set_error(2 * 60)
@@ -226,17 +226,15 @@ def test_second_jump_after_a_reset_can_be_reset_too(site):
     assert (site.bot.requests.clock_lead_us(), SqlLedger(site.engine, site.clock).verify().problem) == (0, None)
 
 
-def test_approved_request_does_not_outlive_a_stop_of_the_bot_during_a_lead(site):
-    rollout = site.approved(TONIGHT)
-    site.bot.timers.expire_if_ahead()
-    site.tick()
+@pytest.mark.parametrize(("down_s", "state"), [(300, State.SUCCEEDED), (2 * HOUR_S, State.EXPIRED)])
+def test_deadline_runs_on_while_the_bot_is_down_during_a_lead(site, down_s, state):
     site.lead(DAY_S)
     id_ = site.approved(CHANGE)
-    site.clock.advance(2 * HOUR_S)
+    site.clock.advance(down_s)
     site.restart()
-    site.bot.timers.expire_if_ahead()
+    site.bot.timers.expire_after_stop(announced_lead_us(site.engine))
     site.tick()
-    assert (site.get(id_).state, site.get(rollout).state, site.nodes.started) == (State.EXPIRED, State.ACTIVE, [])
+    assert site.get(id_).state is state
 
 
 def test_request_that_a_lead_expires_names_it(site):

@@ -289,7 +289,8 @@ def test_checkpoints_keep_their_schedule_and_lose_the_lead_after_a_reset(engine:
     before = SqlCheckpoints(engine, now_us).sign(SIGNER)
     assert reset_clock(SqlRequestRepository(engine, now_us), "os/alice").lead_us
     bot = SqlCheckpoints(engine, now_us)
-    first, second = bot.sign(SIGNER, every_us=DAY_US), bot.sign(SIGNER, every_us=1)
+    first = bot.sign(SIGNER, every_us=DAY_US)
+    second = SqlCheckpoints(engine, now_us).sign(SIGNER)
     assert bot.sign(SIGNER, every_us=DAY_US) is None
     assert before.checkpoint.at_us <= first.checkpoint.at_us == second.checkpoint.at_us
     assert SqlRequestRepository(engine, now_us).clock_lead_us() < 1_000_000
