@@ -60,7 +60,7 @@ class SqlCheckpoints:
     engine: Engine
     now_us: Callable[[], int]
     _clock: DatabaseClock = field(init=False, repr=False, compare=False)
-    _signed_us: list[int] = field(default_factory=lambda: [0], init=False, repr=False, compare=False)  # by this process
+    _signed_us: list[int] = field(default_factory=list, init=False, repr=False, compare=False)  # by this process
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "_clock", DatabaseClock(self.now_us))
@@ -132,7 +132,7 @@ class SqlCheckpoints:
             return False
         now_us = self._now_us(connection, last)
         # A checkpoint's time is in the future after a reset of the clock, and then does not tell its age.
-        return now_us < (last.at_us if last.at_us <= now_us else self._signed_us[0]) + every_us
+        return any(now_us < at_us + every_us for at_us in ([last.at_us] if last.at_us <= now_us else self._signed_us))
 
     def _now_us(self, connection: Connection, last: SqlRow[Any] | None) -> int:
         """Continue from the last checkpoint's time, unless that would keep a lead that an operator has ended."""
@@ -166,7 +166,7 @@ class SqlCheckpoints:
         connection.execute(
             insert(audit_checkpoint).values(**asdict(checkpoint), signature=signed.signature, frontier=frontier)
         )
-        self._signed_us[0] = now_us
+        self._signed_us[:] = [now_us]
         return signed
 
 
