@@ -17,6 +17,7 @@ from bot.app.logs import log_to_stderr
 from bot.cli.service import layout
 from bot.connectors.charts import renderer
 from bot.store import open_engine, upgrade
+from tests.support import declared_checks
 from tests.support.finding_codes import record_uncoded
 from tests.tiers import INTEGRATION_DIRECTORIES, tier_of
 
@@ -93,6 +94,19 @@ def _findings_have_codes() -> Iterator[None]:
     with record_uncoded() as uncoded:
         yield
     assert not uncoded, f"findings need Text(code=…) or with_code(): {sorted(uncoded)}"
+
+
+@pytest.fixture(scope="session")
+def _recorded_checks() -> None:
+    declared_checks.record_undeclared_codes()
+
+
+@pytest.fixture(autouse=True)
+def _checks_declare_their_codes(_recorded_checks: None) -> Iterator[None]:
+    declared_checks.UNDECLARED.clear()
+    yield
+    undeclared = sorted(declared_checks.UNDECLARED)
+    assert not undeclared, f"add these to the check's alerts or without_alert: {undeclared}"
 
 
 @pytest.fixture(scope="session")

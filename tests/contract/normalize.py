@@ -63,6 +63,7 @@ from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceLog
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.commands.gather import NodeReader
 from bot.core.action import CommandResult, Fact, NodeUnreachableError, ParseError, RemoteCommand
+from tests.support.declared_checks import DECLARED_FACTS
 
 ANSWERS = Path(__file__).parents[1] / "data/contract/answers.json"
 Plain = Any  # what JSON can hold
@@ -70,12 +71,12 @@ SILENT, UNREADABLE = "no answer", "not understood"
 
 
 def find_facts() -> dict[str, type[Fact]]:
-    """Return every fact class in `bot.cluster`, by class name."""
+    """Return every fact class in `bot.cluster`, by class name. The own test of a check has a recording of its reads."""
     found: dict[str, type[Fact]] = {}
     for module in walk_packages(bot.cluster.__path__, "bot.cluster."):
         loaded = import_module(module.name)
         found |= {kind.__name__: kind for kind in vars(loaded).values() if _is_fact(kind, module.name)}
-    return found
+    return {name: kind for name, kind in found.items() if kind not in DECLARED_FACTS}
 
 
 def load(path: Path) -> Plain:

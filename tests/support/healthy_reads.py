@@ -14,6 +14,7 @@ from bot.cluster.pve.pools import ThinPools, ZfsPools
 from bot.cluster.pve.run_record import RunRecords
 from bot.cluster.pveceph.health import CephStatus
 from bot.core.action import CommandResult
+from tests.support.declared_checks import healthy_answers
 
 NODES = [f"pve0{number}" for number in range(1, 6)]
 METRICS = "".join(f"pve-node-9.0/{node}:600::0:0.2\n" for node in NODES)
@@ -36,4 +37,6 @@ NO_RULES = "".join(f"head: {path}: No such file or directory\n" for path in HaRu
 
 def healthy_reads():
     reads = {(node, " ".join(fact.ARGV)): text for node in NODES for fact, text in ANSWERS.items()}
+    for argv, answer in healthy_answers().items():
+        reads |= {(node, " ".join(argv)): CommandResult(node, *answer) for node in NODES}
     return reads | {(node, " ".join(HaRules.ARGV)): CommandResult(node, 1, "", NO_RULES) for node in NODES}

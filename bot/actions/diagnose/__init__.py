@@ -5,19 +5,35 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
+
 from bot.actions.diagnose import join, report
 from bot.cluster.changes.join.facts import Facts as JoinFacts
-from bot.cluster.health import backups
+from bot.cluster.health import backups, registry
+from bot.cluster.health.declaration import with_reads
 from bot.cluster.health.facts import Facts, NodeArgs, followup_facts
 from bot.core.action import Action, NoArgs, Subcommand
 from bot.core.i18n import Text
+
+
+@dataclass(frozen=True)
+@with_reads(registry.DIAGNOSE)
+class _AllFacts(backups.FactsWithBackups):
+    pass
+
+
+@dataclass(frozen=True)
+@with_reads(report.PART_CHECKS)
+class _PartFacts(Facts):
+    pass
+
 
 SUMMARY = Text("Find problems, with evidence and fixes")
 DIAGNOSE = Subcommand(
     name="diagnose",
     summary=SUMMARY,
     args=NoArgs,
-    facts=backups.FactsWithBackups,
+    facts=_AllFacts,
     followup_reads=lambda args, facts: {**followup_facts(args, facts), **backups.followup_facts(facts)},
     report=report.report_all,
 )
@@ -33,7 +49,7 @@ QUORUM = Subcommand(
     name="quorum",
     summary=Text("Why votes are missing and how to restore them"),
     args=NoArgs,
-    facts=Facts,
+    facts=_PartFacts,
     followup_reads=followup_facts,
     report=report.report_quorum,
 )
@@ -41,7 +57,7 @@ COROSYNC = Subcommand(
     name="corosync",
     summary=Text("Why corosync is down or unreachable on a node"),
     args=NodeArgs,
-    facts=Facts,
+    facts=_PartFacts,
     followup_reads=followup_facts,
     report=report.report_corosync,
 )
@@ -49,7 +65,7 @@ CERTS = Subcommand(
     name="certs",
     summary=Text("Which certificates are invalid, and why"),
     args=NoArgs,
-    facts=Facts,
+    facts=_PartFacts,
     followup_reads=followup_facts,
     report=report.report_certs,
 )

@@ -26,6 +26,7 @@ _SCOPES = {
     "corosync": registry.select("corosync", "links", "names", "clocks", "nodes", "host-keys", "ha", "corosync-log"),
     "certs": registry.select("certificates"),
 }
+PART_CHECKS = tuple(check for part in ("quorum", "corosync", "certs") for check in _SCOPES[part])
 
 
 def report_all(_args: NoArgs, facts: Facts, _after: Facts) -> Report:

@@ -2,17 +2,27 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
+from typing import Any
 
-from bot.cluster.backups import status
+from bot.cluster.backups import findings, status
 from bot.cluster.backups.findings import check_backups, check_unknown
 from bot.cluster.backups.status import DAY_S, BackupState, BackupStatusFacts, GuestBackups
-from bot.cluster.health.coverage import Reads
+from bot.cluster.health.declaration import (
+    NODE,
+    Alert,
+    InRollout,
+    InStatus,
+    Topic,
+    Unknown,
+    declare,
+)
 from bot.cluster.health.facts import Facts
-from bot.cluster.health.locks import check_backup_locks
+from bot.cluster.health.locks import STALE_LOCK, check_backup_locks
 from bot.cluster.parsing.results import select_nodes
-from bot.core.action import Finding, FollowupReads
+from bot.core.action import Finding, FollowupReads, PerNode
+from bot.core.i18n import Text
 
 AGE, COVERAGE, LOCK = "backups", "backup-coverage", "backup-lock"
 
@@ -22,12 +32,6 @@ class FactsWithBackups(Facts):
     """The health facts and those of backups. With plain `Facts`, the check finds nothing."""
 
     backups: BackupStatusFacts = field(default_factory=BackupStatusFacts, kw_only=True)
-
-    @property
-    def reads(self) -> Reads:
-        own = self.backups
-        reads = (own.job_files, own.tasks, own.index, own.pools, own.options, own.change_times, own.logs)
-        return {**super().reads, AGE: reads if own.jobs else (own.job_files,) if own.jobs is None else ()}
 
 
 def followup_facts(facts: FactsWithBackups) -> FollowupReads:
@@ -83,3 +87,34 @@ def _is_undecided(one: GuestBackups) -> bool:
     is_awaited = one.state is BackupState.PENDING and any(job.max_interval_s for job in one.jobs)
     is_unverified = one.state is BackupState.OK and not one.is_listed
     return is_awaited or is_unverified or one.state is BackupState.UNKNOWN
+
+
+def _reads(facts: Facts) -> Sequence[PerNode[Any]]:
+    if not isinstance(facts, FactsWithBackups):
+        return ()
+    own = facts.backups
+    reads = (own.job_files, own.tasks, own.index, own.pools, own.options, own.change_times, own.logs)
+    return reads if own.jobs else (own.job_files,) if own.jobs is None else ()
+
+
+def _unknown(kind: str) -> Unknown:
+    def select(facts: Facts) -> Iterator[str]:
+        gaps = (gap.partition(" ") for gap in (unchecked(facts) if isinstance(facts, FactsWithBackups) else ()))
+        return (node for own, _, node in gaps if own == kind)
+
+    return select
+
+
+CHECK = declare(
+    "backups",
+    check,
+    Topic(AGE, Text("backups"), _reads, unknown=_unknown(AGE)),
+    status=InStatus.NONE,
+    rollout=InRollout.IGNORE,
+    alerts=(
+        Alert(AGE, {NODE: (findings.FAILED, findings.TASK_FAILED, findings.CORRUPT, findings.OVERDUE)}),
+        Alert(COVERAGE, {NODE: (findings.UNCOVERED,)}, unknown=_unknown(COVERAGE)),
+        Alert(LOCK, {NODE: (STALE_LOCK,)}, unknown=_unknown(LOCK)),
+    ),
+    without_alert=("backup.cached-listing", "backup.dumpdir", "backup.jobs-unreadable", "backup.not-listed"),
+)

@@ -4,8 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from bot.cluster.certs import checks
 from bot.cluster.certs.checks import check_certificates
 from bot.cluster.certs.facts import NODE, Certificates
+from bot.cluster.health.declaration import (
+    Alert,
+    InRollout,
+    InStatus,
+    Topic,
+    declare,
+    unread,
+)
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
 from bot.core.action import Finding, Severity, Subject
@@ -94,3 +103,38 @@ NAME_MISSING = Text(
 )
 NAMES = Text("{node}: the certificate covers {names}")
 RENEW = Text("Renew the certificate; its fingerprint will change")
+
+ENDS = "ends"
+_FILE = ("node", "file")
+CHECK = declare(
+    "certificates",
+    check,
+    Topic(
+        "certificates",
+        Text("certificates"),
+        lambda facts: (facts.certificates, facts.acme),
+        unknown=lambda facts: unread(facts, facts.certificates),
+    ),
+    Topic("web", Text("certificate on port 8006"), lambda facts: (facts.served,)),
+    status=InStatus.PROBLEMS,
+    rollout=InRollout.HALT,
+    command="certs status",
+    alerts=(
+        Alert(
+            ENDS,
+            {_FILE: (checks.EXPIRING,), ("file",): (checks.CA_EXPIRING,)},
+            topic="certificates",
+            is_cluster_wide=True,
+            worse="expired",
+            only_if=lambda finding: finding.level is Severity.BAD,
+            can_wait=True,
+        ),
+        Alert(
+            "expired",
+            {_FILE: (checks.EXPIRED,), ("file",): (checks.CA_EXPIRED,)},
+            topic="certificates",
+            is_cluster_wide=True,
+        ),
+    ),
+    without_alert=("cert.*",),
+)

@@ -8,9 +8,10 @@ from dataclasses import dataclass, field, replace
 from bot.cluster.certs.facts import Certificates
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.ha.watchdog import armed_nodes
-from bot.cluster.health import registry
+from bot.cluster.health import overview, registry
 from bot.cluster.health.causes import group_by_cause
 from bot.cluster.health.coverage import check_names
+from bot.cluster.health.declaration import InRollout, with_reads
 from bot.cluster.health.dpkg_status import DpkgStatus
 from bot.cluster.health.evidence import symptom_codes, without_evidence
 from bot.cluster.health.facts import Facts, quick_followups
@@ -21,10 +22,8 @@ from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode, Severi
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
-_CHECKS = registry.select(
-    *("corosync", "links", "quorum", "names", "nodes", "host-keys", "ha"),
-    *("storage", "guests", "guest-copies", "replication", "ceph"),
-)
+_CHECKS = tuple(check for check in registry.CHECKS if check.is_on_cards)
+_IN_SOAK = tuple(check for check in overview.CHECKS if check.rollout is not InRollout.IGNORE or check.rollout_for)
 _UNSTABLE = frozenset({"link.congested", "link.token-timeouts"})
 # Code prefixes of the warnings that can make a migration or a membership change fail.
 _WARNINGS = (
@@ -38,6 +37,7 @@ _MEMBERSHIP_REFUSALS = ("offline", "quorum")
 
 
 @dataclass(frozen=True)
+@with_reads((*_CHECKS, *_IN_SOAK))
 class ChangeFacts(Facts):
     """The health facts, without those that no plan depends on or that it checks itself."""
 

@@ -9,6 +9,12 @@ from bot.cluster.conf import files
 from bot.cluster.conf.lint.engine import lint
 from bot.cluster.corosync.log_messages import match_corosync_message
 from bot.cluster.health import network
+from bot.cluster.health.declaration import (
+    InRollout,
+    InStatus,
+    Topic,
+    declare,
+)
 from bot.cluster.health.evidence import log_evidence, unit_evidence, with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.pmxcfs import ALSO_ENABLE, explain_outage
@@ -144,3 +150,22 @@ INSPECT = Text(
     "/pve-cluster corosync log {only}"
 ).format(only="")
 LINT_ISSUE = Text("corosync.conf on {nodes}, line {line}: {what}")
+
+_TOPIC = Topic(
+    "corosync",
+    Text("corosync (state, configuration, log)"),
+    lambda facts: (facts.services, facts.shared, facts.local, facts.loaded, facts.log, facts.packages),
+)
+# The watch reports their effect, through `membership`.
+CHECK = declare(
+    "corosync",
+    check,
+    _TOPIC,
+    status=InStatus.PROBLEMS,
+    rollout=InRollout.HALT,
+    is_on_cards=True,
+    without_alert=("conf.*", "corosync.*", "pmxcfs.*"),
+)
+LOG_CHECK = declare(
+    "corosync-log", check_log, _TOPIC, status=InStatus.NONE, rollout=InRollout.HALT, without_alert=("corosync.log-*",)
+)

@@ -1,13 +1,16 @@
-"""Names of the topics that the health checks cover, and findings for those that could not be checked."""
+"""The labels of the topics that the health checks cover, and findings for those that could not be checked."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from bot.core.action import Finding, PerNode, Severity, Subject
-from bot.core.i18n import Text, join_texts, verbatim
+from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
+
+if TYPE_CHECKING:
+    from bot.cluster.health.declaration import Topic
 
 Reads = Mapping[str, Sequence[PerNode[Any]]]
 """The facts that each check needs, by its key in `CHECKS`."""
@@ -16,7 +19,6 @@ NO_ANSWERS: PerNode[Any] = PerNode({}, {})
 """The default of an optional facts field. Unlike with `NOT_QUERIED`, the fact is still read from every node."""
 
 SUDO_REFUSED = "ssh.sudo-refused"
-_MINOR = frozenset({"packages"})  # `updates` and every reboot check these again
 
 
 def not_checked(reads: Reads, skip: Collection[NodeName] = (), level: Severity = Severity.NOTE) -> Iterator[Finding]:
@@ -30,7 +32,7 @@ def not_checked(reads: Reads, skip: Collection[NodeName] = (), level: Severity =
         for node, reason in errors:
             if reason.code != SUDO_REFUSED:
                 text = FAILED.format(node=node, check=CHECKS[check], why=reason)
-                finding = Finding(Severity.NOTE if check in _MINOR else level, text, subject=Subject((node,)))
+                finding = Finding(Severity.NOTE if _topics()[check].is_minor else level, text, subject=Subject((node,)))
                 failed.setdefault((node, reason.render("en")), finding)
     yield from failed.values()
     for where, checks in refused.items():
@@ -42,36 +44,25 @@ def check_names(checks: Collection[str]) -> Text:
     return join_texts((CHECKS[check] for check in checks), ", ")
 
 
-CHECKS = {
-    "quorum": Text("quorum and membership"),
-    "corosync": Text("corosync (state, configuration, log)"),
-    "links": Text("links and MTU"),
-    "network": Text("network probes and bonds"),
-    "qdevice": verbatim("QDevice"),
-    "pmxcfs": Text("pmxcfs log"),
-    "daemons": Text("Proxmox VE daemons"),
-    "metrics": Text("node status updates"),
-    "disk": Text("root disk space"),
-    "inodes": Text("root disk inodes"),
-    "ha": verbatim("HA"),
-    "ceph": verbatim("Ceph"),
-    "certificates": Text("certificates"),
-    "web": Text("certificate on port 8006"),
-    "host-keys": Text("SSH host keys"),
-    "names": Text("host name resolution"),
-    "clocks": Text("clocks"),
-    "leftovers": Text("leftovers of removed nodes"),
-    "storage": Text("storage state and space"),
-    "pools": Text("ZFS and thin pools"),
-    "guests": Text("guest states"),
-    "processes": Text("guests that run twice"),
-    "replication": Text("replication jobs"),
-    "backups": Text("backups"),
-    "fencing": Text("recent fencing"),
-    "versions": Text("Proxmox VE versions"),
-    "packages": Text("unfinished installations"),
-    "drained": Text("nodes left drained"),
-}
+class _Labels(Mapping[str, Text]):
+    def __getitem__(self, key: str) -> Text:
+        return _topics()[key].label
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(_topics())
+
+    def __len__(self) -> int:
+        return len(_topics())
+
+
+def _topics() -> Mapping[str, Topic]:
+    from bot.cluster.health.registry import TOPICS  # its checks import this module
+
+    return TOPICS
+
+
+CHECKS: Mapping[str, Text] = _Labels()
+"""The label of each topic, as the checks declare it."""
 FAILED = Text("{node}: {check} not checked: {why}", code="node.check-failed")
 REFUSED = Text("{nodes}: not checked, because sudo does not allow the commands: {checks}", code="node.not-checked")
 ALLOW = Text(

@@ -6,7 +6,17 @@ from collections.abc import Iterator
 
 from bot.cluster.ha.checks import master_problem
 from bot.cluster.ha.status import Ha
+from bot.cluster.health.declaration import (
+    NODE,
+    Alert,
+    InRollout,
+    InStatus,
+    Topic,
+    declare,
+    members,
+)
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.membership import OFF
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.run_record import IF_ENDED, RunRecord
 from bot.core.action import Finding, Severity, Subject
@@ -79,3 +89,22 @@ DRAINED = Text("{node} is still drained for an update or reboot: {changes}", cod
 _MAINTENANCE = Text("HA maintenance mode is on")
 _AWAY = Text("guests on other nodes: {guests}")
 _DOWN = Text("guests shut down: {guests}")
+
+CHECK = declare(
+    "drained",
+    check,
+    Topic(
+        "drained",
+        Text("nodes left drained"),
+        lambda facts: (facts.records,),
+        unknown=lambda facts: (
+            {node for node in members(facts) if not is_conclusive(facts, node)} | facts.health.unavailable
+        ),
+    ),
+    status=InStatus.ALL,
+    rollout=InRollout.HALT,
+    # It is reported once the node is back, when `return` works.
+    alerts=(
+        Alert("drained", {NODE: (DRAINED,)}, explained_by=lambda parts: (f"{OFF} {parts[0]}", f"unheard {parts[0]}")),
+    ),
+)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field, fields, replace
 from functools import cached_property
 from typing import TypeVar
 
@@ -48,7 +48,7 @@ from bot.cluster.pve.replication import Replication, ReplicationStates
 from bot.cluster.pve.run_record import RunRecords
 from bot.cluster.pve.storages import Storage, Storages
 from bot.cluster.pve.usage import ClusterUsage, StorageUsage
-from bot.cluster.pveceph.health import CephStatus, cluster_status
+from bot.cluster.pveceph.health import CephStatus
 from bot.cluster.quorum.qdevice import QdeviceDaemon
 from bot.cluster.quorum.quorumtool import Quorum
 from bot.cluster.quorum.views import ClusterViews
@@ -58,6 +58,11 @@ from bot.core.units import SECOND_US
 
 T = TypeVar("T")
 LOOPBACK = "127.0.0.1"
+FOLLOWUP = "followup"  # the key of a declared read's selector in its field's metadata
+
+
+def field_of(fact: type) -> str:
+    return f"declared_{fact.__name__}"
 
 
 @dataclass(frozen=True)
@@ -145,32 +150,14 @@ class Facts(FactGroup):
 
     @property
     def reads(self) -> Reads:
-        """The facts of each topic. A check in the registry names the topics that it needs."""
-        return {
-            "quorum": (self.quorum, self.members, self.conf),
-            "corosync": (self.services, self.shared, self.local, self.loaded, self.log, self.packages),
-            "links": (self.stats, self.addresses),
-            "network": (self.paths, self.bonds, self.lacp),
-            "qdevice": (self.daemon,) if self.views.file and self.views.file.device else (),
-            **self.health.reads,
-            "ha": (self.ha, self.lrm, self.resources, self.rules, self.causes.commands),
-            "ceph": (self.ceph,) if cluster_status(self.ceph) or not self.ceph.by_node else (),
-            "certificates": (self.certificates, self.acme),
-            "web": (self.served,),
-            "host-keys": (self.host_keys, self.pinned_keys),
-            "names": (self.own_name,),
-            "clocks": (self.clocks,),
-            "leftovers": (self.folders, self.replication),
-            "storage": (self.storages, self.metrics),
-            "pools": (self.zfs_pools, self.thin_pools),
-            "guests": (self.metrics,),
-            "processes": (self.processes, self.processes_again, self.guest_index),
-            "replication": (self.replication, self.replication_states, self.metrics),
-            "fencing": (self.fence_logs,),
-            "versions": (self.versions,),
-            "packages": (self.dpkg_status, self.dpkg),
-            "drained": (self.records,),
-        }
+        """The facts of each topic."""
+        from bot.cluster.health import registry  # its checks import this module
+
+        return registry.reads_of(registry.CHECKS, self)
+
+    def read(self, fact: type[T]) -> PerNode[T]:
+        """Return a fact that a check declares as its `Read`. It is empty unless this class was given that read."""
+        return getattr(self, field_of(fact), NOT_QUERIED)
 
     @property
     def nodes(self) -> tuple[NodeName, ...]:
@@ -335,6 +322,7 @@ def quick_followups(facts: Facts) -> FollowupReads:
         "dpkg": dict.fromkeys(unsettled, DpkgState.ARGV),
         "last_install": dict.fromkeys(unsettled, LastInstall.ARGV),
         **followups_in("causes", causes),
+        **{one.name: select(facts) for one in fields(facts) if (select := one.metadata.get(FOLLOWUP))},
     }
 
 

@@ -5,6 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bot.cluster.ha.log import FenceLog
+from bot.cluster.health.declaration import (
+    InRollout,
+    InStatus,
+    Topic,
+    declare,
+)
 from bot.cluster.health.facts import Facts
 from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Finding, PerNode, Severity, Subject
@@ -45,4 +51,13 @@ RECOVERED = Text("Recovery of its guests: {moves}")
 REPEATED = Text("{node} was fenced {times} times in {days} days")
 FIND_CAUSE = Text(
     "Find out why {node} lost quorum or stopped: /pve-cluster corosync log, and once it is back, journalctl -b -1 -e there"
+)
+
+CHECK = declare(
+    "fencing",
+    check,
+    Topic("fencing", Text("recent fencing"), lambda facts: (facts.fence_logs,)),
+    status=InStatus.ALL,
+    rollout=InRollout.HALT,
+    without_alert=(FENCED.code,),
 )

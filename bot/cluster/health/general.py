@@ -2,30 +2,42 @@
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterator
+from collections.abc import Container, Iterator, Sequence
 from dataclasses import replace
 from ipaddress import ip_address
 
 from bot.cluster.changes.join import messages
 from bot.cluster.corosync.service import REJOIN_FIXED_IN
 from bot.cluster.ha import checks, watchdog
-from bot.cluster.ha.commands import check_commands
+from bot.cluster.ha.commands import UNPROCESSED, check_commands
 from bot.cluster.ha.config import HaResources
 from bot.cluster.ha.status import Ha, Lrms
+from bot.cluster.health import nodes as node_checks
+from bot.cluster.health.declaration import (
+    NODE,
+    Alert,
+    InRollout,
+    InStatus,
+    Topic,
+    declare,
+    unread,
+    without_ha_view,
+)
 from bot.cluster.health.drained import is_in_run_maintenance
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.guest_copies import stray_copies
-from bot.cluster.health.ha_recovery import check_moved_configs
+from bot.cluster.health.ha_recovery import STUCK, check_moved_configs
+from bot.cluster.health.membership import OFF
 from bot.cluster.health.nodes import ENABLE
-from bot.cluster.health.pinned_host_keys import stale_keys
+from bot.cluster.health.pinned_host_keys import STALE, stale_keys
 from bot.cluster.health.pmxcfs import hosts_fix
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.resolver import OwnName
 from bot.cluster.host.services import CRM, WATCHDOG_MUX
 from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Finding, Severity, Subject
-from bot.core.i18n import Text, UserError
+from bot.core.i18n import Text, UserError, verbatim
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US
 
@@ -226,6 +238,14 @@ def _check_corosync_version(facts: Facts) -> Iterator[Finding]:
         yield Finding(Severity.NOTE, OLD_COROSYNC.format(shown=shown), fix, subject=Subject(tuple(sorted(old))))
 
 
+def _node_topic(key: str, label: Text) -> Topic:
+    return Topic(key, label, lambda facts: facts.health.reads[key])
+
+
+def _node_faults(parts: Sequence[str]) -> list[str]:
+    return [f"{cause} {parts[0]}" for cause in (OFF, "files", "disk-full", "inodes-full")]
+
+
 HOSTNAME_EVIDENCE = Text("pmxcfs and joins resolve the host name to find the node's address")
 AHEAD = Text(
     "The clock of {node} is {seconds} s ahead of the bot's: certificate checks, logins and joins may fail",
@@ -271,4 +291,130 @@ OLD_COROSYNC = Text(
 UPGRADE = Text("Fixed in 3.1.10-pve3. Update one node at a time: /pve-cluster help update")
 NEEDS_PVE_9 = Text(
     "Fixed in 3.1.10-pve3, which needs Proxmox VE 9. Until then, change corosync.conf only while all nodes are online"
+)
+
+NAMES_CHECK = declare(
+    "names",
+    check_names,
+    Topic("names", Text("host name resolution"), lambda facts: (facts.own_name,)),
+    status=InStatus.PROBLEMS,
+    rollout=InRollout.HALT,
+    is_on_cards=True,
+    without_alert=(messages.NAME_UNKNOWN.code, messages.NAME_LOOPBACK.code, messages.NAME_NOT_LOCAL.code),
+)
+CLOCKS_CHECK = declare(
+    "clocks",
+    check_clocks,
+    Topic("clocks", Text("clocks"), lambda facts: (facts.clocks,)),
+    status=InStatus.NONE,
+    rollout=InRollout.WAIT,
+    without_alert=(AHEAD.code, BEHIND.code),
+)
+NODES_CHECK = declare(
+    "nodes",
+    check_nodes,
+    _node_topic("daemons", Text("Proxmox VE daemons")),
+    _node_topic("metrics", Text("node status updates")),
+    _node_topic("disk", Text("root disk space")),
+    _node_topic("inodes", Text("root disk inodes")),
+    _node_topic("pmxcfs", Text("pmxcfs log")),
+    status=InStatus.ALL,
+    rollout=InRollout.HALT,
+    rollout_for=dict.fromkeys((node_checks.METRICS_STALE.code, node_checks.METRICS_MISSING.code), InRollout.WAIT),
+    is_on_cards=True,
+    alerts=(
+        Alert("pmxcfs", {NODE: (node_checks.WRITE_FAILED, node_checks.PMXCFS_ERROR)}, topic="pmxcfs"),
+        Alert(
+            "daemons",
+            {("node", "unit"): (node_checks.DAEMON_DOWN,)},
+            topic="daemons",
+            explained_by=lambda parts: ["ha-master"] if parts[1] == CRM else [],
+        ),
+        Alert(
+            "metrics",
+            {NODE: (node_checks.METRICS_STALE, node_checks.METRICS_MISSING)},
+            topic="metrics",
+            explained_by=_node_faults,
+        ),
+        Alert("disk", {NODE: (node_checks.DISK_LOW,)}, topic="disk", worse="disk-full"),
+        Alert("disk-full", {NODE: (node_checks.DISK_FULL,)}, topic="disk"),
+        Alert("inodes", {NODE: (node_checks.INODES_LOW,)}, topic="inodes", worse="inodes-full"),
+        Alert("inodes-full", {NODE: (node_checks.INODES_FULL,)}, topic="inodes"),
+    ),
+)
+HOST_KEYS_CHECK = declare(
+    "host-keys",
+    check_host_keys,
+    Topic(
+        "host-keys",
+        Text("SSH host keys"),
+        lambda facts: (facts.host_keys, facts.pinned_keys),
+        unknown=lambda facts: (*unread(facts, facts.host_keys, facts.pinned_keys), *without_ha_view(facts)),
+    ),
+    status=InStatus.NONE,
+    rollout=InRollout.HALT,
+    is_on_cards=True,
+    alerts=(Alert("host-keys", {NODE: (STALE,)}),),
+)
+HA_CHECK = declare(
+    "ha",
+    check_ha,
+    Topic(
+        "ha",
+        verbatim("HA"),
+        lambda facts: (facts.ha, facts.lrm, facts.resources, facts.rules, facts.causes.commands),
+        unknown=without_ha_view,
+        unknown_during=(checks.MASTER_STARTING,),
+    ),
+    status=InStatus.ALL,
+    advice=(ONE_LINK.code,),
+    rollout=InRollout.HALT,
+    rollout_for={
+        text.code: InRollout.WAIT
+        for text in (
+            *(checks.LRM_STALE, checks.STANDBY_STALE),
+            *(checks.MASTER_STALE, checks.MASTER_MISSING, checks.MASTER_OFFLINE, checks.MASTER_STARTING),
+        )
+    },
+    is_on_cards=True,
+    alerts=(
+        Alert(
+            "ha-master",
+            {(): (checks.MASTER_STALE, checks.MASTER_MISSING, checks.MASTER_OFFLINE)},
+            is_cluster_wide=True,
+            is_severe=True,
+        ),
+        Alert(
+            "ha-fence",
+            {NODE: (checks.NODE_OFFLINE, checks.IN_FENCE)},
+            outlasts_node=True,
+            worse="ha-recovery",
+            is_severe=True,
+        ),
+        Alert("ha-recovery", {NODE: (checks.IN_RECOVERY, checks.RECOVERY_BLOCKED)}, outlasts_node=True, is_severe=True),
+        Alert("ha-error", {("sid",): (checks.IN_ERROR,)}, is_cluster_wide=True, is_severe=True),
+        Alert(
+            "ha-lrm",
+            {NODE: (checks.LRM_STALE, checks.STANDBY_STALE)},
+            explained_by=lambda parts: (*_node_faults(parts), f"daemons {parts[0]} pve-ha-lrm"),
+        ),
+        Alert("ha-stuck", {(): (STUCK,)}, is_cluster_wide=True, is_severe=True),
+        Alert("ha-commands", {(): (UNPROCESSED,)}, is_cluster_wide=True),
+    ),
+    without_alert=(
+        ONE_LINK.code,
+        DISARMED.code,
+        _STOPPED_RESOURCES.code,
+        IN_MAINTENANCE.code,
+        OLD_COROSYNC.code,
+        *(checks.MASTER_STARTING.code, "ha.idle-master-offline", "ha.idle-master-stopped"),
+    ),
+)
+LEFTOVERS_CHECK = declare(
+    "leftovers",
+    check_leftovers,
+    Topic("leftovers", Text("leftovers of removed nodes"), lambda facts: (facts.folders, facts.replication)),
+    status=InStatus.NONE,
+    rollout=InRollout.HALT,
+    without_alert=(STALE_NODE_DIR.code, ORPHANED_JOBS.code),
 )

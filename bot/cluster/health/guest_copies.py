@@ -5,6 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
+from bot.cluster.health.declaration import (
+    EVERYWHERE,
+    Alert,
+    InRollout,
+    InStatus,
+    Topic,
+    declare,
+    members,
+    without_ha_view,
+)
 from bot.cluster.health.facts import Facts
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.guest_processes import GuestProcesses
@@ -113,6 +123,12 @@ def _kill_commands(copies: Sequence[StrayCopy]) -> str:
     return "; ".join(commands[:_MAX_LISTED]) + ("; …" if len(commands) > _MAX_LISTED else "")
 
 
+def _unknown(facts: Facts) -> Iterator[str]:
+    if members(facts) & facts.metrics.errors.keys() or not is_conclusive(facts):
+        yield EVERYWHERE
+    yield from without_ha_view(facts)
+
+
 RUNS_TWICE = Text(
     "{n} {n:guest runs|guests run} twice, on {node} and on the node with the config, which corrupts disks on shared "
     "storage: {guests}",
@@ -130,4 +146,21 @@ MISPLACED = Text(
 _SHUT_DOWN = Text(
     "Shut down each copy from inside the guest before it is started elsewhere; qm and pct cannot reach it. As a last "
     "resort, kill it on {node}: `{commands}`"
+)
+
+CHECK = declare(
+    "guest-copies",
+    check,
+    Topic(
+        "processes",
+        Text("guests that run twice"),
+        lambda facts: (facts.processes, facts.processes_again, facts.guest_index),
+    ),
+    status=InStatus.ALL,
+    rollout=InRollout.HALT,
+    is_on_cards=True,
+    alerts=(
+        Alert("twice", {(): (RUNS_TWICE,)}, unknown=_unknown),
+        Alert("misplaced", {(): (MISPLACED,)}, unknown=_unknown),
+    ),
 )

@@ -4,6 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from bot.cluster.health.declaration import (
+    NODE,
+    Alert,
+    InRollout,
+    InStatus,
+    Topic,
+    declare,
+    without_status,
+)
 from bot.cluster.health.facts import Facts
 from bot.cluster.packages.summaries import abbreviate
 from bot.core.action import Finding, Severity, Subject
@@ -34,3 +43,13 @@ IO_ERROR = Text("{n:VM|VMs} {guests} on {node} {n:is|are} paused by a disk error
 RESUME = Text("Once the storage has space and works again, resume each VM on {node}: qm resume {vmid}")
 FAILED = Text("{n:VM|VMs} {guests} on {node} stopped working ({state})", code="guest.failed")
 RESTART = Text("Look for the cause in the VM's console and in journalctl -e on {node}, then reset the VM")
+
+CHECK = declare(
+    "guests",
+    check,
+    Topic("guests", Text("guest states"), lambda facts: (facts.metrics,), unknown=without_status),
+    status=InStatus.ALL,
+    rollout=InRollout.HALT,
+    is_on_cards=True,
+    alerts=(Alert("io-error", {NODE: (IO_ERROR,)}, is_severe=True), Alert("guests", {NODE: (FAILED,)}, is_severe=True)),
+)

@@ -3,8 +3,22 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import Any
 
+from bot.cluster.health.declaration import (
+    NODE,
+    Alert,
+    InRollout,
+    InStatus,
+    Topic,
+    declare,
+    without_ha_view,
+)
 from bot.cluster.health.facts import Facts
+from bot.cluster.links import checks as link_checks
+from bot.cluster.quorum import checks as quorum_checks
+from bot.cluster.quorum import qdevice_votes
+from bot.cluster.quorum import views as quorum_views
 from bot.cluster.quorum.checks import (
     check_forced_quorum,
     check_margin,
@@ -13,7 +27,8 @@ from bot.cluster.quorum.checks import (
     check_wait_for_all,
 )
 from bot.cluster.quorum.views import check_views
-from bot.core.action import Finding
+from bot.core.action import Finding, PerNode
+from bot.core.i18n import Text
 
 
 def check(facts: Facts) -> Iterator[Finding]:
@@ -25,3 +40,68 @@ def check(facts: Facts) -> Iterator[Finding]:
         yield from check_wait_for_all(best)
         yield from check_offline_nodes(views)
         yield from check_qdevice_vote(views, best)
+
+
+def _reads(facts: Facts) -> tuple[PerNode[Any], ...]:
+    has_no_cluster = facts.standalone_hosts and not facts.views.best
+    return (facts.quorum, facts.members) if has_no_cluster else (facts.quorum, facts.members, facts.conf)
+
+
+OFF, MARGIN, QUORUM = "off", "margin", "quorum"
+TOPIC = Topic(
+    "quorum",
+    Text("quorum and membership"),
+    _reads,
+    unknown=lambda facts: facts.quorum.errors,
+)
+_OFF_FINDINGS = (
+    *(quorum_checks.OFFLINE, quorum_views.COROSYNC_STOPPED, quorum_views.OTHER_PARTITION),
+    *(link_checks.NODE_UNREACHABLE, link_checks.ISOLATED, link_checks.STOPPED),
+)
+_PMXCFS_FINDINGS = (
+    quorum_views.NO_PMXCFS,
+    quorum_views.READ_ONLY,
+    quorum_views.PMXCFS_OFFLINE,
+    quorum_views.PMXCFS_HANGS,
+)
+_QDEVICE_FINDINGS = (quorum_checks.QDEVICE_NOT_VOTING, qdevice_votes.SUSPENDED, qdevice_votes.NOT_COUNTED)
+WITHOUT_ALERT = (
+    "node.not-a-member",
+    "node.not-configured",
+    "node.standalone",
+    "quorum.nodes-disagree",
+    "quorum.waiting-for-all",
+)
+CHECK = declare(
+    "membership",
+    check,
+    TOPIC,
+    status=InStatus.ALL,
+    rollout=InRollout.HALT,
+    alerts=(
+        Alert(
+            QUORUM,
+            {(): (quorum_checks.BLOCKED, quorum_checks.BLOCKED_ON_REACHABLE)},
+            is_cluster_wide=True,
+            is_severe=True,
+        ),
+        Alert("split", {(): (quorum_views.SPLIT_BRAIN,)}, is_cluster_wide=True),
+        Alert(MARGIN, {(): (quorum_checks.NO_MARGIN,)}, is_cluster_wide=True, worse=QUORUM, is_severe=True),
+        Alert(OFF, {NODE: _OFF_FINDINGS}, is_severe=True),
+        Alert(
+            "unheard",
+            {NODE: (quorum_views.UNREACHABLE, quorum_views.MEMBER_UNREACHABLE)},
+            worse=OFF,
+            severe_for=(quorum_views.UNREACHABLE.code,),
+        ),
+        Alert(
+            "files",
+            {NODE: _PMXCFS_FINDINGS},
+            unknown=lambda facts: {*facts.quorum.errors, *facts.members.errors},
+            is_severe=True,
+        ),
+        Alert("qdevice", {(): _QDEVICE_FINDINGS}, is_cluster_wide=True),
+        Alert("forced", {(): (quorum_checks.FORCED,)}, unknown=without_ha_view, is_cluster_wide=True, is_severe=True),
+    ),
+    without_alert=WITHOUT_ALERT,
+)

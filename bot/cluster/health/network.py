@@ -8,6 +8,15 @@ from dataclasses import replace
 from bot.cluster.conf.model import link_port
 from bot.cluster.corosync import show
 from bot.cluster.health import bonds, congestion, corosync_log, link_causes
+from bot.cluster.health.declaration import (
+    EVERYWHERE,
+    Alert,
+    InRollout,
+    InStatus,
+    Topic,
+    declare,
+    members,
+)
 from bot.cluster.health.evidence import ORDER, with_evidence
 from bot.cluster.health.facts import Facts, failed_pairs
 from bot.cluster.host.reachability import Ping, PingResult
@@ -167,6 +176,11 @@ def _ping_succeeds(facts: Facts, source: NodeName, to: str) -> bool:
     return echo is not None and echo.received > 0
 
 
+def _unread_for_congestion(facts: Facts) -> Iterator[str]:
+    if members(facts) & {*facts.stats.errors, *facts.addresses.errors, *facts.log.errors}:
+        yield EVERYWHERE
+
+
 UDP_BLOCKED = Text(
     "Link {link}: ping works between {node} and {others}, but a firewall blocks corosync's UDP {port}",
     code="network.udp-blocked",
@@ -182,3 +196,40 @@ PINGS = Text("ping {pings}; corosync reports disconnected on both sides")
 LOGGED = Text("corosync's log: {meaning}")
 TIMES = Text("{node}, {times}, last {last}")
 RELOAD_LATER = Text("Bring the missing nodes back first, then reload corosync")
+
+_LINK, _END, _PAIR = ("link",), ("link", "node"), ("link", "a", "b")
+CHECK = declare(
+    "links",
+    check,
+    Topic(
+        "links",
+        Text("links and MTU"),
+        lambda facts: (facts.stats, facts.addresses),
+        unknown=lambda facts: facts.stats.errors,
+    ),
+    Topic("network", Text("network probes and bonds"), lambda facts: (facts.paths, facts.bonds, facts.lacp)),
+    status=InStatus.PROBLEMS,
+    rollout=InRollout.HALT,
+    rollout_for=dict.fromkeys(
+        ("link.congested", "link.token-timeouts", "link.high-latency", "link.retransmitting"), InRollout.WAIT
+    ),
+    is_on_cards=True,
+    command="links status",
+    alerts=(
+        Alert(
+            "link",
+            {_PAIR: (checks.DOWN, checks.ONE_SIDED), _LINK: (checks.DOWN_EVERYWHERE,), _END: (checks.DOWN_ON_NODE,)},
+            topic="links",
+            worse="cut",
+        ),
+        Alert("parted", {("link", "nodes"): (checks.PARTITIONED, checks.PARTITIONED_CUT)}, topic="links", worse="link"),
+        Alert("mtu", {_LINK: (checks.MTU_STALLED, checks.BELOW_INTERFACE, checks.SMALL_MTU)}, topic="links"),
+        Alert(
+            "cut",
+            {_PAIR: (checks.CUT_OFF,), _LINK: (checks.CUT_EVERYWHERE,), _END: (checks.CUT_ON_NODE,)},
+            topic="links",
+        ),
+        Alert("congested", {_LINK: (congestion.CONGESTED,)}, unknown=_unread_for_congestion),
+    ),
+    without_alert=("link.*", "network.*"),
+)

@@ -12,6 +12,7 @@ from bot.cluster.corosync.service import CorosyncPackage
 from bot.cluster.health import registry
 from bot.cluster.health.causes import fold
 from bot.cluster.health.coverage import not_checked
+from bot.cluster.health.declaration import InStatus, with_reads
 from bot.cluster.health.evidence import symptom_codes, without_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.host.versions import PveVersion
@@ -19,18 +20,17 @@ from bot.cluster.pve.node_dirs import NodeFolders
 from bot.cluster.quorum.views import OTHER_PARTITION
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity
 
-_IN_FULL = registry.select(
-    "membership", "nodes", "ha", "drained", "fencing", "storage", "guests", "guest-copies", "replication", "ceph"
-)
-_PROBLEMS_ONLY = registry.select("corosync", "links", "quorum", "certificates", "names", "packages")
+_IN_FULL = tuple(check for check in registry.CHECKS if check.status is InStatus.ALL)
+_PROBLEMS_ONLY = tuple(check for check in registry.CHECKS if check.status is InStatus.PROBLEMS)
 CHECKS = (*_IN_FULL, *_PROBLEMS_ONLY)
 
-_ADVICE = frozenset({"ha.single-link", "storage.allocated"})
+_ADVICE = frozenset(code for check in CHECKS for code in check.advice)
 # The headline of `status` and the `membership` check state these in their own words.
 _RESTATED = frozenset({"quorum.lost", "corosync.not-running", "ha.armed-without-quorum"})
 
 
 @dataclass(frozen=True)
+@with_reads(CHECKS)
 class OverviewFacts(Facts):
     """The health facts, without those that give no Problem. The corosync log is a follow-up."""
 

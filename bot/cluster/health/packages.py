@@ -5,9 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from bot.cluster.health.declaration import (
+    NODE,
+    Alert,
+    InRollout,
+    InStatus,
+    Topic,
+    declare,
+)
 from bot.cluster.health.facts import Facts
 from bot.cluster.host.versions import PveVersion
-from bot.cluster.packages.dpkg import check_dpkg
+from bot.cluster.packages.dpkg import UNFINISHED, check_dpkg
 from bot.cluster.quorum.views import format_by_value
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text
@@ -41,4 +49,22 @@ MIXED_MAJORS = Text(
 )
 FINISH_UPGRADE = Text(
     "Major versions should differ only during an upgrade. Finish it on {nodes}, following Proxmox's upgrade guide"
+)
+
+INSTALLATIONS_CHECK = declare(
+    "packages",
+    check_installations,
+    # `updates` and every reboot check these again.
+    Topic("packages", Text("unfinished installations"), lambda facts: (facts.dpkg_status, facts.dpkg), is_minor=True),
+    status=InStatus.PROBLEMS,
+    rollout=InRollout.HALT,
+    alerts=(Alert("packages", {NODE: (UNFINISHED,)}),),
+)
+VERSIONS_CHECK = declare(
+    "versions",
+    check_versions,
+    Topic("versions", Text("Proxmox VE versions"), lambda facts: (facts.versions,)),
+    status=InStatus.NONE,
+    rollout=InRollout.IGNORE,
+    without_alert=(MIXED_MAJORS.code,),
 )

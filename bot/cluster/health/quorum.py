@@ -7,8 +7,15 @@ from dataclasses import replace
 
 from bot.cluster.ha import watchdog
 from bot.cluster.ha.status import Ha
-from bot.cluster.health import outsiders
+from bot.cluster.health import membership, outsiders
 from bot.cluster.health.corosync import STARTING
+from bot.cluster.health.declaration import (
+    Alert,
+    InRollout,
+    InStatus,
+    Topic,
+    declare,
+)
 from bot.cluster.health.evidence import with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.quorum import qdevice_checks, qdevice_votes, views
@@ -25,7 +32,7 @@ from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views import ClusterViews
 from bot.cluster.quorum.votes import suggest_expected
 from bot.core.action import Finding, Severity
-from bot.core.i18n import Text
+from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US
 
@@ -133,4 +140,20 @@ ARMED = Text(
 )
 ARMED_FIX = Text(
     "Restore quorum first. If a node keeps rebooting, set its HA resources to `ignored` once the cluster is quorate"
+)
+
+CHECK = declare(
+    "quorum",
+    check,
+    membership.TOPIC,
+    Topic(
+        "qdevice",
+        verbatim("QDevice"),
+        lambda facts: (facts.daemon,) if facts.views.file and facts.views.file.device else (),
+    ),
+    status=InStatus.PROBLEMS,
+    rollout=InRollout.HALT,
+    is_on_cards=True,
+    alerts=(Alert("removed", {(): (outsiders.RETURNED,)}, topic="quorum", is_cluster_wide=True),),
+    without_alert=(*membership.WITHOUT_ALERT, NO_QUORUM.code, ARMED.code, "qdevice.*"),
 )

@@ -1,14 +1,15 @@
-"""Every health check, defined once. `diagnose`, `status`, the health watch and the cards of changes select from them."""
+"""The list of health checks. `diagnose`, `status`, the watch, cards and rollouts follow what each one declares."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
-from dataclasses import dataclass
+from collections.abc import Iterable
 
 from bot.cluster.health import (
     backups,
+    ceph,
     certs,
     corosync,
+    declaration,
     drained,
     fencing,
     general,
@@ -23,49 +24,36 @@ from bot.cluster.health import (
 )
 from bot.cluster.health.coverage import Reads
 from bot.cluster.health.facts import Facts
-from bot.cluster.pveceph.health import check_health
 from bot.core.action import Finding
 
-
-@dataclass(frozen=True)
-class Check:
-    """One health check.
-
-    Attributes:
-        topics: The keys in `Facts.reads` of the facts that it needs.
-        run: Yields findings with a code, a severity and a subject. It concludes nothing from a fact that was not read.
-    """
-
-    name: str
-    topics: tuple[str, ...]
-    run: Callable[[Facts], Iterable[Finding]]
-
-
+Check = declaration.Check
 # Causes come before symptoms, because findings of equal severity keep this order.
 CHECKS = (
-    Check("membership", ("quorum",), membership.check),
-    Check("corosync", ("corosync",), corosync.check),
-    Check("links", ("links", "network"), network.check),
-    Check("quorum", ("quorum", "qdevice"), quorum.check),
-    Check("certificates", ("certificates", "web"), certs.check),
-    Check("names", ("names",), general.check_names),
-    Check("clocks", ("clocks",), general.check_clocks),
-    Check("nodes", ("daemons", "metrics", "disk", "inodes", "pmxcfs"), general.check_nodes),
-    Check("host-keys", ("host-keys",), general.check_host_keys),
-    Check("ha", ("ha",), general.check_ha),
-    Check("drained", ("drained",), drained.check),
-    Check("fencing", ("fencing",), fencing.check),
-    Check("storage", ("storage", "pools"), storage.check),
-    Check("guests", ("guests",), guests.check),
-    Check("guest-copies", ("processes",), guest_copies.check),
-    Check("replication", ("replication",), replication.check),
-    Check("backups", ("backups",), backups.check),
-    Check("ceph", ("ceph",), lambda facts: check_health(facts.ceph)),
-    Check("packages", ("packages",), packages.check_installations),
-    Check("versions", ("versions",), packages.check_versions),
-    Check("leftovers", ("leftovers",), general.check_leftovers),
-    Check("corosync-log", ("corosync",), corosync.check_log),
+    membership.CHECK,
+    corosync.CHECK,
+    network.CHECK,
+    quorum.CHECK,
+    certs.CHECK,
+    general.NAMES_CHECK,
+    general.CLOCKS_CHECK,
+    general.NODES_CHECK,
+    general.HOST_KEYS_CHECK,
+    general.HA_CHECK,
+    drained.CHECK,
+    fencing.CHECK,
+    storage.CHECK,
+    guests.CHECK,
+    guest_copies.CHECK,
+    replication.CHECK,
+    backups.CHECK,
+    ceph.CHECK,
+    packages.INSTALLATIONS_CHECK,
+    packages.VERSIONS_CHECK,
+    general.LEFTOVERS_CHECK,
+    corosync.LOG_CHECK,
 )
+TOPICS = {topic.key: topic for check in CHECKS for topic in check.covers}
+ALERTS = {alert.kind: (check, alert) for check in CHECKS for alert in check.alerts}
 
 
 def select(*names: str) -> tuple[Check, ...]:
@@ -87,8 +75,12 @@ def topics_of(checks: Iterable[Check]) -> tuple[str, ...]:
 
 
 def reads_of(checks: Iterable[Check], facts: Facts) -> Reads:
-    topics = topics_of(checks)
-    return {topic: reads for topic, reads in facts.reads.items() if topic in topics}
+    return {key: TOPICS[key].reads(facts) for key in topics_of(checks)}
+
+
+def codes_with(behaviour: declaration.InRollout) -> frozenset[str]:
+    """Return the finding codes for which a rollout behaves that way."""
+    return frozenset(code for check in CHECKS for code in check.codes_with(behaviour))
 
 
 DIAGNOSE = all_except("membership")

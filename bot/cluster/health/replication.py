@@ -5,7 +5,19 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
+from bot.cluster.health.declaration import (
+    Alert,
+    InRollout,
+    InStatus,
+    Topic,
+    declare,
+    members,
+    unread,
+    without_status,
+)
+from bot.cluster.health.evidence import without_evidence
 from bot.cluster.health.facts import Facts
+from bot.cluster.health.membership import OFF
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.replication import JobState, ReplicationJob
 from bot.core.action import Finding, Severity, Subject
@@ -82,6 +94,19 @@ def _finding(source: NodeName, target: NodeName, lags: list[_Lag]) -> Finding:
     )
 
 
+def _unknown(facts: Facts) -> Iterator[str]:
+    yield from unread(facts, facts.replication, facts.replication_states, facts.metrics)
+    yield from without_status(facts)
+    has_no_jobs = facts.from_member(facts.replication) is None
+    yield from (node for node in members(facts) if has_no_jobs or facts.started_within(node, CATCH_UP_S))
+
+
+def _is_lasting(finding: Finding) -> bool:
+    # A job fails once whenever its target reboots, and is retried five minutes later.
+    is_first_failure = finding.code == FAILING.code and without_evidence(finding.text).values.get("failures") == 1
+    return finding.level is Severity.BAD or not is_first_failure
+
+
 FAILING = Text(
     "Replication {n:job|jobs} {jobs} from {source} to {target} {n:fails|fail}. Last success: {last}. Error: “{error}”",
     code="replication.failing",
@@ -98,3 +123,25 @@ OVERDUE = Text(
 CHECK_SCHEDULER = Text("On {source}: pvesr status; systemctl status pvescheduler")
 CATCHING_UP = Text("This is normal after a node restarts: replication should catch up within minutes")
 NEVER = Text("never")
+
+CHECK = declare(
+    "replication",
+    check,
+    Topic(
+        "replication",
+        Text("replication jobs"),
+        lambda facts: (facts.replication, facts.replication_states, facts.metrics),
+        unknown=_unknown,
+    ),
+    status=InStatus.ALL,
+    rollout=InRollout.WAIT,
+    is_on_cards=True,
+    alerts=(
+        Alert(
+            "replication",
+            {("source", "target"): (FAILING, OVERDUE)},
+            explained_by=lambda parts: (f"{OFF} {parts[1]}", f"daemons {parts[0]} pvescheduler"),
+            only_if=_is_lasting,
+        ),
+    ),
+)

@@ -5,6 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
+from bot.cluster.health.declaration import (
+    Alert,
+    InRollout,
+    InStatus,
+    Topic,
+    declare,
+    members,
+    unread,
+)
 from bot.cluster.health.evidence import log_evidence, with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.nodes import LOW_KIB, LOW_PERCENT, STARTUP_S
@@ -148,6 +157,16 @@ def _check_thin_pool(name: str, pool: ThinPool, subject: Subject) -> Iterator[Fi
         yield Finding(Severity.WARNING, METADATA_LOW.format(**values), GROW_METADATA.format(**values), subject=subject)
 
 
+def _without_config(facts: Facts) -> set[NodeName]:
+    return {node for node in members(facts) if facts.from_member(facts.storages, node) is None}
+
+
+def _unknown_states(facts: Facts) -> set[NodeName]:
+    starting = {node for node in members(facts) if facts.started_within(node, STARTUP_S)}
+    unknown = members(facts) - facts.active_storages.keys()
+    return unknown | starting | _without_config(facts) | facts.health.unavailable
+
+
 INACTIVE = Text("Storage {storage} is inactive on {node}: {impact}", code="storage.inactive")
 NO_GUESTS = Text("guests with disks on it cannot run there")
 NO_BACKUPS = Text("its backups, images and templates are unavailable there")
@@ -188,3 +207,48 @@ INSPECT_THIN = Text("On {node}, see lvs -a and journalctl -k. Back up its guests
 ZFS_DEGRADED = Text("ZFS pool {pool} on {node} is DEGRADED: it has lost redundancy", code="storage.zfs-degraded")
 ZFS_FAILED = Text("ZFS pool {pool} on {node} is {state}: its data is unavailable", code="storage.zfs-failed")
 ZFS_FIX = Text("On {node}, zpool status -v {pool} names the failed devices")
+
+_STORAGE, _POOL = ("node", "storage"), ("node", "pool")
+CHECK = declare(
+    "storage",
+    check,
+    Topic(
+        "storage",
+        Text("storage state and space"),
+        lambda facts: (facts.storages, facts.metrics),
+        unknown=_unknown_states,
+    ),
+    Topic(
+        "pools",
+        Text("ZFS and thin pools"),
+        lambda facts: (facts.zfs_pools, facts.thin_pools),
+        unknown=lambda facts: (*unread(facts, facts.zfs_pools, facts.thin_pools), *_without_config(facts)),
+    ),
+    status=InStatus.ALL,
+    advice=(ALLOCATED.code,),
+    rollout=InRollout.HALT,
+    rollout_for={STARTING.code: InRollout.WAIT},
+    is_on_cards=True,
+    alerts=(
+        Alert("storage", {_STORAGE: (INACTIVE,)}, topic="storage", is_severe=True),
+        Alert(
+            "space",
+            {_STORAGE: (NEARLY_FULL,)},
+            topic="storage",
+            worse="space-full",
+            explained_by=lambda parts: [" ".join(["storage", *parts])],
+        ),
+        Alert(
+            "space-full",
+            {_STORAGE: (FULL,)},
+            topic="storage",
+            explained_by=lambda parts: [" ".join(["storage", *parts])],
+        ),
+        Alert("metadata", {_POOL: (METADATA_LOW,)}, topic="pools", worse="metadata-full"),
+        Alert("metadata-full", {_POOL: (METADATA_FULL,)}, topic="pools"),
+        Alert("thin-pool", {_POOL: (THIN_FAILED,)}, topic="pools"),
+        Alert("zfs", {_POOL: (ZFS_DEGRADED,)}, topic="pools", worse="zfs-failed", is_severe=True),
+        Alert("zfs-failed", {_POOL: (ZFS_FAILED,)}, topic="pools"),
+    ),
+    without_alert=(STARTING.code, ALLOCATED.code),
+)

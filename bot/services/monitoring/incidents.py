@@ -151,7 +151,11 @@ def update_incidents(
         opened.setdefault(line.trouble.about, []).append(line.trouble)
     new = [one for one in sight.troubles if one.about not in memory.meant and _is_news(one, opened.get(one.about, []))]
     unexpected = [issue for issue in new if issue.about not in meant and not is_excused(issue)]
-    missed = tuple(about for about, each in opened.items() if not (sight.may_still_have(about) or is_excused(each[-1])))
+    missed = tuple(
+        about
+        for about, (*_, last) in opened.items()
+        if not (sight.may_still_have(about, last.subject.nodes if last.subject else ()) or is_excused(last))
+    )
     resolved = set(missed) & set(memory.missed)
     incidents = tuple(_resolve(one, resolved, sight) for one in known)
     confirmed = [

@@ -13,42 +13,30 @@ from bot.actions import status
 from bot.actions.certs import status as certs
 from bot.actions.links import status as links
 from bot.approvals.request import Request
-from bot.cluster.backups import findings as backup_findings
-from bot.cluster.certs import checks
-from bot.cluster.ha import checks as ha_checks
-from bot.cluster.ha import commands as ha_commands
 from bot.cluster.ha.status import Lrms
 from bot.cluster.health import (
     backups,
-    congestion,
-    drained,
-    guest_copies,
-    guests,
-    ha_recovery,
-    locks,
-    nodes,
-    outsiders,
-    pinned_host_keys,
+    ceph,
+    membership,
     registry,
-    replication,
-    storage,
 )
+from bot.cluster.health import certs as certs_check
 from bot.cluster.health.coverage import NO_ANSWERS
+from bot.cluster.health.declaration import EVERYWHERE, Alert, InStatus, with_reads
 from bot.cluster.health.evidence import impact_rank, without_evidence
 from bot.cluster.health.facts import quick_followups
 from bot.cluster.health.overview import OverviewFacts
-from bot.cluster.links import checks as links_checks
 from bot.cluster.links import state
-from bot.cluster.packages import dpkg
 from bot.cluster.pveceph import health as ceph_health
-from bot.cluster.quorum import checks as quorum_checks
-from bot.cluster.quorum import qdevice_votes, views
 from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, NoArgs, PerNode, Severity, Subject
 from bot.core.i18n import Text, join_texts, literal
 from bot.services.monitoring import open_runs
 
 STATUS, LINKS, CERTS = "status", "links status", "certs status"
+_BEYOND_STATUS = tuple(
+    check for check in registry.CHECKS if check.alerts and check.status is not InStatus.ALL and not check.command
+)
 
 
 @dataclass(frozen=True)
@@ -76,8 +64,9 @@ class _ArgumentOrder:
 
 
 @dataclass(frozen=True)
+@with_reads(check for check in registry.CHECKS if check.alerts)
 class Facts(OverviewFacts, backups.FactsWithBackups, _ArgumentOrder):
-    """The facts of `status`, the SSH host keys and the backups."""
+    """The facts of `status` and of the other checks that alert."""
 
     lrm: PerNode[Lrms] = NO_ANSWERS
 
@@ -123,9 +112,10 @@ class HealthIssue:
     @property
     def is_severe(self) -> bool:
         """Whether it cannot wait until morning: a Problem that is present, or a warning of an outage or data at risk."""
+        alert = _ALERTS.get(self.kind, _UNDECLARED)
         if self.level is Severity.BAD:
-            return self.kind != ENDS
-        return not _SEVERE_WARNINGS.isdisjoint((self.kind, self.about, self.code))
+            return not alert.can_wait
+        return alert.is_severe or not {self.about, self.code}.isdisjoint(alert.severe_for)
 
     @property
     def kind(self) -> str:
@@ -154,16 +144,23 @@ class HealthSnapshot:
     unchecked: tuple[str, ...] = ()
     ceph_restart_effects: Mapping[str, int] = field(default_factory=dict)
 
-    def may_still_have(self, about: str) -> bool:
-        """Return whether an issue persists, got worse or could not be checked. Missing data never resolves it."""
+    def may_still_have(self, about: str, nodes: Sequence[str] = ()) -> bool:
+        """Return whether an issue persists, got worse or could not be checked. Missing data never resolves it.
+
+        `nodes` are those of the issue's subject, for a key that names none.
+        """
         kind, *names = about.split()
         is_blind = self.verdicts[STATUS].level is Severity.UNKNOWN
         is_seen = any(_covers(issue.about, kind, names) for issue in self.troubles)
         is_explained = not {issue.about for issue in self.troubles}.isdisjoint(_explanations(about))
-        if kind in _KNOWN_TO_HA_MASTER:
-            names = []  # the dead node's silence says nothing about them
-        is_unchecked = any(_covers(one, CHECK_OF.get(kind, kind), names) for one in self.unchecked)
-        return is_blind or is_seen or is_explained or is_unchecked or self._is_unverified(kind, names)
+        alert = _ALERTS.get(kind, _UNDECLARED)
+        topics, names = _TOPICS_OF.get(kind, (kind,)), [] if alert.outlasts_node else names
+        names_node = any(_NODE_PARTS & {*parts} for parts in alert.findings if len(parts) == len(about.split()) - 1)
+        if alert.findings and not (names_node or alert.is_cluster_wide):
+            names = [*names, *(nodes or (node for gap in self.unchecked for node in _split(gap)[1]))]
+        is_unchecked = any(_split(gap)[0] in topics and {*_split(gap)[1]} <= {*names} for gap in self.unchecked)
+        is_unverified = not alert.outlasts_node and self._is_unverified(kind, about.split()[1:])
+        return is_blind or is_seen or is_explained or is_unchecked or is_unverified
 
     def _is_unverified(self, kind: str, names: list[str]) -> bool:
         """Return whether a node involved did not answer. An issue with a whole link involves every node."""
@@ -212,7 +209,9 @@ def build_snapshot(facts: Facts, at_us: int, runs: Sequence[Request] = ()) -> He
     cluster = facts.views
     verdicts = {line: Verdict(report.level, freeze_text(report.headline)) for line, report in reports.items()}
     findings = {line: report.findings for line, report in reports.items()}
-    findings[STATUS] += tuple(registry.run(registry.select("host-keys", "backups"), facts))
+    for check in _BEYOND_STATUS:
+        own = {code for alert in check.alerts for code in alert.codes}
+        findings[STATUS] += tuple(finding for finding in check.run(facts) if finding.code in own)
     unchecked = tuple(dict.fromkeys(_unchecked(facts, findings[STATUS])))
     return HealthSnapshot(
         at_us,
@@ -232,41 +231,20 @@ def _ceph_restart_effects(findings: tuple[Finding, ...]) -> Iterator[tuple[str, 
 
 
 def _unchecked(facts: Facts, findings: tuple[Finding, ...]) -> Iterator[str]:
-    health, cluster = facts.health, facts.views
-    ours = {*(cluster.ids or facts.nodes)}
-    failed = {topic: {node for fact in reads for node in fact.errors} for topic, reads in facts.reads.items()}
-    no_status = ours - {node for node, usage in facts.usage_by_node.items() if usage.is_current(node)}
-    no_config = {node for node in ours if facts.from_member(facts.storages, node) is None}
-    starting = {node for node in ours if facts.started_within(node, nodes.STARTUP_S)}
-    catching_up = {node for node in ours if facts.started_within(node, replication.CATCH_UP_S)}
-    no_jobs = ours if facts.from_member(facts.replication) is None else set()
-    blind = {topic: failed[topic] for topic in (*health.reads, "host-keys", "packages")} | {
-        "pools": failed["pools"] | no_config,
-        "storage": (ours - facts.active_storages.keys()) | no_config | starting,
-        "guests": no_status,
-        "replication": failed["replication"] | no_jobs | no_status | catching_up,
-        "drained": {node for node in ours if not drained.is_conclusive(facts, node)}
-        | {node for one in findings if one.code == open_runs.IN_PROGRESS.code for node in one.subject.nodes},
+    codes, ids = {finding.code for finding in findings}, facts.views.ids
+    gaps = {
+        kind: {*alert.unknown(facts), *registry.TOPICS[alert.topic or check.topics[0]].unread_everywhere(facts)}
+        for kind, (check, alert) in registry.ALERTS.items()
+        if alert.unknown
     }
-    for topic, unread in blind.items():
-        yield from (
-            f"{topic} {node}" for node in sorted(unread | health.unavailable) if node in cluster.ids or not cluster.ids
-        )
-    for kind, nodes_unread in (("congested", failed["links"] | facts.log.errors.keys()), ("twice", failed["guests"])):
-        if nodes_unread & ours:
-            yield kind
-    if not guest_copies.is_conclusive(facts):
-        yield "twice"
-    if any(finding.code == ha_checks.MASTER_STARTING.code for finding in findings):
-        yield "ha"
-    readers = (cluster.ring.keys() & facts.ha.by_node.keys() & facts.lrm.by_node.keys()) - health.unavailable
-    if not (readers and cluster.best and cluster.best.quorate):
-        yield from ("ha", "host-keys", "forced", "twice")
-    yield from backups.unchecked(facts)
-    ceph = ceph_health.cluster_status(facts.ceph)
-    may_have_ceph = ceph or any(node in cluster.ids or not cluster.ids for node in facts.ceph.errors)
-    if may_have_ceph and not (ceph and ceph.health):
-        yield CEPH
+    for key in dict.fromkeys(key for keys in _TOPICS_OF.values() for key in keys if key not in gaps):
+        topic = registry.TOPICS[key]
+        gaps[key] = {*topic.unknown_on(facts), *(EVERYWHERE for text in topic.unknown_during if text.code in codes)}
+    gaps["drained"] |= {
+        node for one in findings if one.code == open_runs.IN_PROGRESS.code for node in one.subject.nodes
+    }
+    for key, nodes in gaps.items():
+        yield from (f"{key} {node}".rstrip() for node in sorted(nodes) if node in {*ids, EVERYWHERE} or not ids)
 
 
 def _unresponsive_nodes(facts: Facts, cluster: ClusterViews) -> tuple[str, ...]:
@@ -306,30 +284,15 @@ def _explanations(about: str) -> Iterator[str]:
     """Yield the keys of the issues that make this one redundant."""
     kind, names = _split(about)
     yield _worse(kind, names)
-    if kind == "daemons" and names[1] == "pve-ha-crm":
-        yield "ha-master"
-    if kind in {"metrics", "ha-lrm"}:
-        yield from (f"{cause} {names[0]}" for cause in (OFF, "files", "disk-full", "inodes-full"))
-    if kind in {"space", "space-full"}:
-        yield " ".join(["storage", *names])
-    if kind == "drained":  # reported once the node is back, when `return` works
-        yield from (f"{cause} {names[0]}" for cause in (OFF, "unheard"))
-    if kind == "replication":
-        yield from (f"{OFF} {names[1]}", f"daemons {names[0]} pvescheduler")
-    if kind == "ha-lrm":
-        yield f"daemons {names[0]} pve-ha-lrm"
+    yield from _ALERTS.get(kind, _UNDECLARED).explained_by(names)
 
 
 def _issues_from(findings: tuple[Finding, ...], cluster: ClusterViews) -> Iterator[HealthIssue]:
     for finding in findings:
         kind, names = WATCHED.get(finding.code, ("", ()))
-        is_early = kind == ENDS and finding.level is not Severity.BAD
-        text = without_evidence(finding.text)
-        # A job fails once whenever its target reboots, and is retried five minutes later.
-        is_first_failure = finding.code == replication.FAILING.code and text.values["failures"] == 1
-        is_minor = finding.level is Severity.NOTE or (is_first_failure and finding.level is not Severity.BAD)
-        if not kind or is_minor or is_early:
+        if not kind or finding.level is Severity.NOTE or not _ALERTS[kind].only_if(finding):
             continue
+        text = without_evidence(finding.text)
         fix = freeze_text(finding.fix) if finding.fix else None
         for words in _key_words(finding, names, cluster):
             about, subject = " ".join([kind, *words]), finding.subject
@@ -374,105 +337,21 @@ def _worse(kind: str, names: list[str]) -> str:
     return " ".join([WORSE.get(kind, ""), *names])
 
 
-OFF, MARGIN, QUORUM, ENDS, CEPH = "off", "margin", "quorum", "ends", "ceph"
-WORSE = {
-    "unheard": OFF,
-    MARGIN: QUORUM,
-    "parted": "link",
-    "link": "cut",
-    ENDS: "expired",
-    "disk": "disk-full",
-    "inodes": "inodes-full",
-    "ha-fence": "ha-recovery",
-    CEPH: "ceph-error",
-    "space": "space-full",
-    "metadata": "metadata-full",
-    "zfs": "zfs-failed",
+OFF, MARGIN, QUORUM, ENDS, CEPH = membership.OFF, membership.MARGIN, membership.QUORUM, certs_check.ENDS, ceph.CEPH
+_ALERTS = {kind: alert for kind, (_, alert) in registry.ALERTS.items()}
+_UNDECLARED = Alert("", {})  # a kind that only another release knows
+# The names in `HealthSnapshot.unchecked` that keep each kind open.
+_TOPICS_OF = {
+    kind: (kind,) if alert.unknown else (alert.topic,) if alert.topic else check.topics
+    for kind, (check, alert) in registry.ALERTS.items()
 }
-CHECK_OF = {
-    "disk-full": "disk",
-    "inodes-full": "inodes",
-    **dict.fromkeys(("ha-master", "ha-fence", "ha-recovery", "ha-error", "ha-lrm", "ha-stuck", "ha-commands"), "ha"),
-    **dict.fromkeys(("ceph-error", "ceph-unresponsive"), CEPH),
-    **dict.fromkeys(("space", "space-full"), "storage"),
-    "io-error": "guests",
-    "misplaced": "twice",
-    **dict.fromkeys(("metadata", "metadata-full", "thin-pool", "zfs", "zfs-failed"), "pools"),
-}
-# Kinds, keys and finding codes.
-_SEVERE_WARNINGS = frozenset(
-    {
-        *(OFF, QUORUM, MARGIN, "forced", "files", views.UNREACHABLE.code),
-        *("ha-master", "ha-fence", "ha-recovery", "ha-error", "ha-stuck", "guests", "io-error"),
-        *("storage", "zfs", "ceph-unresponsive"),
-        *(f"{CEPH} {check}" for check in ("MON_DOWN", "OSD_DOWN", "OSD_HOST_DOWN", "PG_AVAILABILITY", "PG_DEGRADED")),
-    }
-)
-_KNOWN_TO_HA_MASTER = frozenset({"ha-fence", "ha-recovery"})
-_NODE, _FILE, _STORAGE, _POOL = ("node",), ("node", "file"), ("node", "storage"), ("node", "pool")
-_LINK, _END, _PAIR, _SIDE = ("link",), ("link", "node"), ("link", "a", "b"), ("link", "nodes")
-_ISSUE_FINDINGS: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (
-    (QUORUM, (), (quorum_checks.BLOCKED, quorum_checks.BLOCKED_ON_REACHABLE)),
-    ("split", (), (views.SPLIT_BRAIN,)),
-    (MARGIN, (), (quorum_checks.NO_MARGIN,)),
-    (OFF, _NODE, (quorum_checks.OFFLINE, views.COROSYNC_STOPPED, views.OTHER_PARTITION)),
-    (OFF, _NODE, (links_checks.NODE_UNREACHABLE, links_checks.ISOLATED, links_checks.STOPPED)),
-    ("unheard", _NODE, (views.UNREACHABLE, views.MEMBER_UNREACHABLE)),
-    ("files", _NODE, (views.NO_PMXCFS, views.READ_ONLY, views.PMXCFS_OFFLINE, views.PMXCFS_HANGS)),
-    ("pmxcfs", _NODE, (nodes.WRITE_FAILED, nodes.PMXCFS_ERROR)),
-    ("daemons", ("node", "unit"), (nodes.DAEMON_DOWN,)),
-    ("metrics", _NODE, (nodes.METRICS_STALE, nodes.METRICS_MISSING)),
-    ("disk", _NODE, (nodes.DISK_LOW,)),
-    ("disk-full", _NODE, (nodes.DISK_FULL,)),
-    ("inodes", _NODE, (nodes.INODES_LOW,)),
-    ("inodes-full", _NODE, (nodes.INODES_FULL,)),
-    ("host-keys", _NODE, (pinned_host_keys.STALE,)),
-    ("ha-master", (), (ha_checks.MASTER_STALE, ha_checks.MASTER_MISSING, ha_checks.MASTER_OFFLINE)),
-    ("ha-fence", _NODE, (ha_checks.NODE_OFFLINE, ha_checks.IN_FENCE)),
-    ("ha-recovery", _NODE, (ha_checks.IN_RECOVERY, ha_checks.RECOVERY_BLOCKED)),
-    ("ha-error", ("sid",), (ha_checks.IN_ERROR,)),
-    ("ha-lrm", _NODE, (ha_checks.LRM_STALE, ha_checks.STANDBY_STALE)),
-    (CEPH, ("check",), (ceph_health.WARNING,)),
-    ("ceph-error", ("check",), (ceph_health.ERROR,)),
-    ("ceph-unresponsive", (), (ceph_health.UNRESPONSIVE, ceph_health.CONF_UNREADABLE)),
-    ("qdevice", (), (quorum_checks.QDEVICE_NOT_VOTING, qdevice_votes.SUSPENDED, qdevice_votes.NOT_COUNTED)),
-    ("link", _PAIR, (links_checks.DOWN, links_checks.ONE_SIDED)),
-    ("link", _LINK, (links_checks.DOWN_EVERYWHERE,)),
-    ("link", _END, (links_checks.DOWN_ON_NODE,)),
-    ("parted", _SIDE, (links_checks.PARTITIONED, links_checks.PARTITIONED_CUT)),
-    ("mtu", _LINK, (links_checks.MTU_STALLED, links_checks.BELOW_INTERFACE, links_checks.SMALL_MTU)),
-    ("cut", _PAIR, (links_checks.CUT_OFF,)),
-    ("cut", _LINK, (links_checks.CUT_EVERYWHERE,)),
-    ("cut", _END, (links_checks.CUT_ON_NODE,)),
-    (ENDS, _FILE, (checks.EXPIRING,)),
-    ("expired", _FILE, (checks.EXPIRED,)),
-    (ENDS, ("file",), (checks.CA_EXPIRING,)),
-    ("expired", ("file",), (checks.CA_EXPIRED,)),
-    ("storage", _STORAGE, (storage.INACTIVE,)),
-    ("space", _STORAGE, (storage.NEARLY_FULL,)),
-    ("space-full", _STORAGE, (storage.FULL,)),
-    ("metadata", _POOL, (storage.METADATA_LOW,)),
-    ("metadata-full", _POOL, (storage.METADATA_FULL,)),
-    ("thin-pool", _POOL, (storage.THIN_FAILED,)),
-    ("zfs", _POOL, (storage.ZFS_DEGRADED,)),
-    ("zfs-failed", _POOL, (storage.ZFS_FAILED,)),
-    ("io-error", _NODE, (guests.IO_ERROR,)),
-    ("guests", _NODE, (guests.FAILED,)),
-    ("replication", ("source", "target"), (replication.FAILING, replication.OVERDUE)),
-    (backups.AGE, _NODE, (backup_findings.FAILED, backup_findings.TASK_FAILED)),
-    (backups.AGE, _NODE, (backup_findings.CORRUPT, backup_findings.OVERDUE)),
-    (backups.COVERAGE, _NODE, (backup_findings.UNCOVERED,)),
-    (backups.LOCK, _NODE, (locks.STALE_LOCK,)),
-    ("congested", _LINK, (congestion.CONGESTED,)),
-    ("forced", (), (quorum_checks.FORCED,)),
-    ("removed", (), (outsiders.RETURNED,)),
-    ("twice", (), (guest_copies.RUNS_TWICE,)),
-    ("misplaced", (), (guest_copies.MISPLACED,)),
-    ("ha-stuck", (), (ha_recovery.STUCK,)),
-    ("ha-commands", (), (ha_commands.UNPROCESSED,)),
-    ("packages", _NODE, (dpkg.UNFINISHED,)),
-    ("drained", _NODE, (drained.DRAINED,)),
-)
+_NODE_PARTS = frozenset({"node", "nodes", "a", "b", "source", "target"})
+WORSE = {kind: alert.worse for kind, alert in _ALERTS.items() if alert.worse}
+CHECK_OF = {kind: topics[0] for kind, topics in _TOPICS_OF.items() if topics[0] != kind}
 # The monitored findings by code, each with its issue kind and the parts of its subject or text that identify it.
-# Other findings fluctuate with measurements or do not appear suddenly.
-WATCHED = {text.code: (kind, names) for kind, names, texts in _ISSUE_FINDINGS for text in texts}
+WATCHED = {
+    text.code: (kind, names)
+    for kind, alert in _ALERTS.items()
+    for names, texts in alert.findings.items()
+    for text in texts
+}

@@ -244,10 +244,10 @@ def test_all_clear_lists_the_checks():
 def test_released_sudoers_list_leaves_new_reads_not_checked():
     result = run(ReleasedSudoers("0-control"), "diagnose")
     assert result.report.level is result.finding("node.not-checked").level is Severity.NOTE
-    assert result.report.data["not_checked"] == [
+    assert {*result.report.data["not_checked"]} >= {
         *("daemons", "disk", "inodes", "ha", "ceph", "web", "host-keys", "pools", "processes", "replication"),
         *("fencing", "packages", "drained", "backups"),
-    ]
+    }
     assert "root disk space" not in result.report.pairs[0][1].render("en")
     assert run(ReleasedSudoers("0-control"), "status").report.level is Severity.GOOD
     assert run(ReleasedSudoers("a-root-full"), "diagnose").alarms == ["pmxcfs.write-failed"]

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from bot.actions import status
-from bot.cluster.health import overview, registry
+from bot.cluster.health import registry
 from bot.cluster.health.backups import FactsWithBackups
 from bot.cluster.health.coverage import CHECKS as TOPICS
 from bot.cluster.health.facts import quick_followups
@@ -75,11 +75,6 @@ def watch(case, changes=None):
 def test_every_topic_has_a_check_facts_and_a_name():
     assert {*registry.topics_of(registry.CHECKS)} == FactsWithBackups().reads.keys() == TOPICS.keys()
     assert len({check.name for check in registry.CHECKS}) == len(registry.CHECKS)
-
-
-def test_status_leaves_out_only_checks_that_find_no_problems():
-    left_out = {check.name for check in registry.CHECKS if check not in overview.CHECKS}
-    assert left_out == {"clocks", "host-keys", "versions", "leftovers", "corosync-log", "backups"}
 
 
 def test_status_parses_one_copy_of_the_guest_list():

@@ -8,6 +8,7 @@ from string import Formatter
 
 import pytest
 
+from bot.cluster.health import registry
 from bot.cluster.links.state import LinkStats
 from bot.commands.gather import FactCollector
 from bot.commands.processor import CommandProcessor
@@ -18,7 +19,6 @@ from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.services.monitoring import snapshot
 from bot.services.monitoring.snapshot import (
-    _ISSUE_FINDINGS,
     CERTS,
     LINKS,
     STATUS,
@@ -147,7 +147,7 @@ def test_snapshot_is_unknown_when_no_node_answers() -> None:
 
 
 def test_watched_findings_have_codes_and_required_placeholders() -> None:
-    for _, names, texts in _ISSUE_FINDINGS:
+    for names, texts in (each for _, alert in registry.ALERTS.values() for each in alert.findings.items()):
         for text in texts:
             assert text.code
             # The node comes from the finding's subject.

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from bot.cluster.health import registry
+from bot.cluster.health.declaration import InRollout
 from bot.cluster.operations.evacuate import checks as evacuate
 from bot.cluster.operations.maintenance import impact
 from bot.cluster.operations.reboot import gates
@@ -29,6 +31,7 @@ TOLERATED = tuple(
             *(evacuate.OVERCOMMITTED.code, placement.MEMORY_LIMITS.code),
             # These are about packages other than the approved ones.
             *(packages.STALE.code, packages.KEPT_BACK.code, packages.HELD.code, packages.VENDOR_MISSED.code),
+            *(code for check in registry.CHECKS if check.is_on_cards for code in check.codes_with(InRollout.IGNORE)),
         }
     )
 )

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from bot.cluster.health import registry
+from bot.cluster.health.declaration import InRollout
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
 
@@ -35,19 +37,12 @@ _UNREAD = frozenset(
         "ceph.stop-not-checked",
     }
 )
-# Usually an aftereffect of a reboot or of a backup.
-_SETTLING = frozenset(
-    {
-        *("ceph.stop-warnings", "ceph.not-ok-to-stop", "ceph.stop-unresponsive", "ceph.warning", "ceph.unresponsive"),
-        *("replication.failing", "replication.overdue", "storage.starting", "evacuate.replica-not-checked"),
-        *("link.congested", "link.token-timeouts", "link.high-latency", "link.retransmitting"),
-        *("service.pvestatd-stale", "service.pvestatd-no-status", "ha.lrm-stale", "ha.master-stale"),
-        *("evacuate.guest-locked", "reboot.peer-stopping", "reboot.link-down"),
-        *("ha.standby-lrm-stale", "ha.master-missing", "ha.master-offline", "maintenance.lrm-stale"),
-        *("ha.master-starting", HOST_CLOCK.code, NODE_CLOCK.code),
-        *("reboot.clock-skew", "node.clock-ahead", "node.clock-behind"),
-    }
-)
+# Usually an aftereffect of a reboot or of a backup. Health checks declare their own.
+_SETTLING = registry.codes_with(InRollout.WAIT) | {
+    *("ceph.stop-warnings", "ceph.not-ok-to-stop", "ceph.stop-unresponsive", "evacuate.replica-not-checked"),
+    *("evacuate.guest-locked", "reboot.peer-stopping", "reboot.link-down", "maintenance.lrm-stale"),
+    *(HOST_CLOCK.code, NODE_CLOCK.code, "reboot.clock-skew"),
+}
 
 
 def may_clear(obstacles: Sequence[Finding]) -> bool:

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from bot.cluster.health import changes as health_checks
 from bot.cluster.health import coverage, registry
+from bot.cluster.health.declaration import InRollout
 from bot.cluster.health.overview import check_overview
 from bot.cluster.links import checks as links
 from bot.cluster.operations.reboot import gates, report
@@ -20,6 +21,7 @@ from bot.core.names import NodeName
 from bot.core.rollout import NodeScope, caveats_of
 
 BASELINE_KEY = "health"
+_IGNORED = registry.codes_with(InRollout.IGNORE)
 _LINK_DOWN = {text.code for text in (links.DOWN, links.ONE_SIDED, links.DOWN_ON_NODE, links.DOWN_EVERYWHERE)}
 
 
@@ -62,7 +64,7 @@ def _new_warnings(node: NodeName, facts: Facts) -> Iterator[Finding]:
 
 def _check_health(facts: Facts) -> Iterator[Finding]:
     """Count a failed read, because a check that could not run has not passed."""
-    for finding in check_overview(facts.health):
+    for finding in (one for one in check_overview(facts.health) if one.code not in _IGNORED):
         yield replace(finding, level=Severity.UNKNOWN) if finding.code == coverage.FAILED.code else finding
     # The overview leaves a redundant link to `links`. Its other findings, such as a recent outage, follow any reboot.
     yield from (

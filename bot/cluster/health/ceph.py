@@ -1,0 +1,53 @@
+"""Check Ceph's health."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bot.cluster.health.declaration import EVERYWHERE, Alert, InRollout, InStatus, Topic, declare
+from bot.cluster.health.facts import Facts
+from bot.cluster.pveceph import health
+from bot.core.i18n import verbatim
+
+CEPH = "ceph"
+_OUTAGES = ("MON_DOWN", "OSD_DOWN", "OSD_HOST_DOWN", "PG_AVAILABILITY", "PG_DEGRADED")
+
+
+def _unknown(facts: Facts) -> Iterator[str]:
+    status, ids = health.cluster_status(facts.ceph), facts.views.ids
+    may_have_ceph = status or any(node in ids or not ids for node in facts.ceph.errors)
+    if may_have_ceph and not (status and status.health):
+        yield EVERYWHERE
+
+
+CHECK = declare(
+    CEPH,
+    lambda facts: health.check_health(facts.ceph),
+    Topic(
+        CEPH,
+        verbatim("Ceph"),
+        lambda facts: (facts.ceph,) if health.cluster_status(facts.ceph) or not facts.ceph.by_node else (),
+        unknown=_unknown,
+    ),
+    status=InStatus.ALL,
+    rollout=InRollout.HALT,
+    rollout_for=dict.fromkeys((health.WARNING.code, health.UNRESPONSIVE.code), InRollout.WAIT),
+    is_on_cards=True,
+    alerts=(
+        Alert(
+            CEPH,
+            {("check",): (health.WARNING,)},
+            is_cluster_wide=True,
+            worse="ceph-error",
+            severe_for=tuple(f"{CEPH} {check}" for check in _OUTAGES),
+        ),
+        Alert("ceph-error", {("check",): (health.ERROR,)}, is_cluster_wide=True),
+        Alert(
+            "ceph-unresponsive",
+            {(): (health.UNRESPONSIVE, health.CONF_UNREADABLE)},
+            is_cluster_wide=True,
+            is_severe=True,
+        ),
+    ),
+    without_alert=("ceph.notice", "ceph.few-monitors"),
+)

@@ -1,0 +1,216 @@
+"""How a health check declares its reads, its findings, and what `status`, the watch and rollouts do with them."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import KW_ONLY, dataclass, field
+from enum import Enum, auto
+from typing import Any, TypeVar
+
+from bot.cluster.health.coverage import NO_ANSWERS
+from bot.cluster.health.facts import FOLLOWUP, Facts, field_of
+from bot.core.action import NOT_QUERIED, Finding, PerNode
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+F = TypeVar("F", bound=Facts)
+EVERYWHERE = ""
+"""In place of a node: nothing is known for the whole cluster."""
+NODE = ("node",)
+"""The parts of the key of an alert about one node."""
+
+Unknown = Callable[[Facts], Iterable[str]]
+"""Return the nodes, or `EVERYWHERE`, where the absence of a finding is no evidence of health."""
+
+
+class InStatus(Enum):
+    """Which of a check's findings `status` shows. `diagnose` shows them all."""
+
+    ALL = auto()
+    PROBLEMS = auto()
+    NONE = auto()
+
+
+class InRollout(Enum):
+    """What a rollout does about a finding that is new since the last node's run began."""
+
+    IGNORE = auto()
+    WAIT = auto()
+    HALT = auto()
+
+
+@dataclass(frozen=True)
+class Read:
+    """A fact that `Facts` has no field for. `Facts.read` returns it.
+
+    Attributes:
+        followup: Returns the command for each node to ask, given the other facts. Otherwise all run the fact's `ARGV`.
+    """
+
+    fact: type[Any]
+    followup: Callable[[Facts], Mapping[NodeName, tuple[str, ...]]] | None = None
+
+
+@dataclass(frozen=True)
+class Topic:
+    """An entry in the list of what was and was not checked.
+
+    Attributes:
+        key: The name in JSON output.
+        reads: Returns the facts that the topic needs.
+        unknown: Replaces the default of `unread`. A read that failed on every node always counts.
+        unknown_during: Findings during which nothing is known for the whole cluster.
+        is_minor: Whether a failed read is only a note.
+    """
+
+    key: str
+    label: Text
+    reads: Callable[[Facts], Sequence[PerNode[Any]]]
+    _: KW_ONLY
+    unknown: Unknown | None = None
+    unknown_during: tuple[Text, ...] = ()
+    is_minor: bool = False
+
+    def unknown_on(self, facts: Facts) -> set[str]:
+        gaps = self.unknown(facts) if self.unknown else unread(facts, *self.reads(facts))
+        return {*gaps, *self.unread_everywhere(facts)}
+
+    def unread_everywhere(self, facts: Facts) -> set[str]:
+        return {EVERYWHERE for read in self.reads(facts) if read.errors and not read.by_node}
+
+
+@dataclass(frozen=True)
+class Alert:
+    """A kind of problem that the health watch reports. Its key is the kind, then the parts. Keys are stored.
+
+    Attributes:
+        findings: The findings, by the parts of their key: `node`, `storage`, `link`, `a` and `b` (two ends) come from
+            the subject, and any other from the text's values.
+        topic: The topic whose gaps keep the alert open. By default, any topic of its check.
+        unknown: Takes the place of its topics' `unknown`.
+        is_cluster_wide: Whether any one member can tell that it is over, if its key names no node. Otherwise the nodes
+            of its subject must be read, or all members if it has none.
+        outlasts_node: Whether it can end while the node in its key does not answer.
+        worse: The kind that replaces this one, with the same parts.
+        explained_by: Returns the keys of the alerts that make this one redundant, given its parts.
+        only_if: Selects the findings that alert. Notes never do.
+        is_severe: Whether a warning cannot wait until morning. A Problem never does, unless it `can_wait`.
+        severe_for: The keys or finding codes for which a warning is severe.
+    """
+
+    kind: str
+    findings: Mapping[tuple[str, ...], tuple[Text, ...]]
+    _: KW_ONLY
+    topic: str = ""
+    unknown: Unknown | None = None
+    is_cluster_wide: bool = False
+    outlasts_node: bool = False
+    worse: str = ""
+    explained_by: Callable[[Sequence[str]], Iterable[str]] = lambda _parts: ()
+    only_if: Callable[[Finding], bool] = lambda _finding: True
+    is_severe: bool = False
+    severe_for: tuple[str, ...] = ()
+    can_wait: bool = False
+
+    @property
+    def codes(self) -> tuple[str, ...]:
+        return tuple(text.code for texts in self.findings.values() for text in texts)
+
+
+@dataclass(frozen=True)
+class Check:
+    """One health check. Tests fail if it yields a finding that is neither in `alerts` nor in `without_alert`.
+
+    Attributes:
+        topics: The keys of `covers`.
+        run: Yields findings with a code, a severity and a subject. It concludes nothing from a fact that was not read.
+        reads: The facts that it adds.
+        without_alert: The codes of the findings that the watch leaves alone. One that ends in `*` is a prefix.
+        advice: The codes that only `diagnose` shows, whatever `status` says.
+        rollout: The behaviour for all its findings, except for the codes in `rollout_for`.
+        is_on_cards: Whether the card of a change shows the findings that concern its plan.
+        command: The command whose report the watch takes the findings from, instead of running the check.
+    """
+
+    name: str
+    topics: tuple[str, ...]
+    run: Callable[[Facts], Iterable[Finding]]
+    covers: tuple[Topic, ...] = field(default=(), kw_only=True, compare=False)
+    reads: tuple[Read, ...] = field(default=(), kw_only=True, compare=False)
+    alerts: tuple[Alert, ...] = field(default=(), kw_only=True, compare=False)
+    without_alert: tuple[str, ...] = field(default=(), kw_only=True, compare=False)
+    status: InStatus = field(default=InStatus.NONE, kw_only=True, compare=False)
+    advice: tuple[str, ...] = field(default=(), kw_only=True, compare=False)
+    rollout: InRollout = field(default=InRollout.HALT, kw_only=True, compare=False)
+    rollout_for: Mapping[str, InRollout] = field(default_factory=dict, kw_only=True, compare=False)
+    is_on_cards: bool = field(default=False, kw_only=True, compare=False)
+    command: str = field(default="", kw_only=True, compare=False)
+
+    @property
+    def codes(self) -> tuple[str, ...]:
+        return (*(code for alert in self.alerts for code in alert.codes), *self.without_alert)
+
+    def declares(self, code: str) -> bool:
+        return any(code.startswith(own[:-1]) if own.endswith("*") else code == own for own in self.codes)
+
+    def codes_with(self, behaviour: InRollout) -> set[str]:
+        """Return the codes for which a rollout behaves that way."""
+        codes = (*self.codes, *self.rollout_for)
+        return {code for code in codes if self.rollout_for.get(code, self.rollout) is behaviour}
+
+
+def declare(
+    name: str,
+    run: Callable[[Facts], Iterable[Finding]],
+    *covers: Topic,
+    status: InStatus,
+    rollout: InRollout,
+    **behaviour: Any,
+) -> Check:
+    """Declare a check. `behaviour` takes the other attributes of `Check`."""
+    keys = tuple(topic.key for topic in covers)
+    return Check(name, keys, run, covers=covers, status=status, rollout=rollout, **behaviour)
+
+
+def with_reads(checks: Iterable[Check]) -> Callable[[type[F]], type[F]]:
+    """Give a subclass of `Facts` a field for each read that the checks add. Put it below `@dataclass`."""
+
+    def add_fields(facts: type[F]) -> type[F]:
+        annotations = inspect.get_annotations(facts)
+        for read in (read for check in checks for read in check.reads):
+            name, default = field_of(read.fact), NOT_QUERIED if read.followup else NO_ANSWERS
+            annotations[name] = PerNode[read.fact]  # type: ignore[name-defined]
+            setattr(facts, name, field(default=default, kw_only=True, metadata={FOLLOWUP: read.followup}))
+        facts.__annotations__ = annotations
+        return facts
+
+    return add_fields
+
+
+def unread(facts: Facts, *reads: PerNode[Any]) -> Iterator[str]:
+    """Yield the nodes where a read failed or /etc/pve is unavailable, and `EVERYWHERE` if one failed on all others."""
+    unavailable = facts.health.unavailable
+    yield from unavailable
+    for read in reads:
+        yield from read.errors
+        if read.errors and read.by_node.keys() <= unavailable:
+            yield EVERYWHERE
+
+
+def members(facts: Facts) -> set[NodeName]:
+    return {*(facts.views.ids or facts.nodes)}
+
+
+def without_status(facts: Facts) -> set[NodeName]:
+    """Return the members whose published status is missing or old."""
+    current = {node for node, usage in facts.usage_by_node.items() if usage.is_current(node)}
+    return (members(facts) - current) | facts.health.unavailable
+
+
+def without_ha_view(facts: Facts) -> Iterator[str]:
+    """Yield `EVERYWHERE` unless a quorate member's HA files were read."""
+    views = facts.views
+    readers = (views.ring.keys() & facts.ha.by_node.keys() & facts.lrm.by_node.keys()) - facts.health.unavailable
+    if not (readers and views.best and views.best.quorate):
+        yield EVERYWHERE

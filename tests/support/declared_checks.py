@@ -1,0 +1,38 @@
+"""What tests derive from the declarations of health checks, so that a new check needs no change to them."""
+
+from __future__ import annotations
+
+from functools import cache
+
+from bot.cluster.health import registry
+
+DECLARED_FACTS = tuple(read.fact for check in registry.CHECKS for read in check.reads)
+UNDECLARED: set[str] = set()
+
+
+@cache
+def healthy_answers():
+    """Return a healthy simulated node's (exit code, stdout, stderr) for each fixed command that a check adds."""
+    from tests.support.healthy_cluster import HealthyNodes
+
+    cluster = HealthyNodes().cluster
+    outputs = {fact.ARGV: cluster.run("pve01", fact.ARGV) for fact in DECLARED_FACTS if hasattr(fact, "ARGV")}
+    return {argv: (output.exit, output.stdout, output.stderr) for argv, output in outputs.items()}
+
+
+def record_undeclared_codes():
+    """Make every check add the codes that it yields without declaring them to `UNDECLARED`."""
+    shared = [check for check in registry.CHECKS if check.alerts]  # several checks yield those of `membership`
+
+    def recording(check, run):
+        def recorded(facts):
+            for finding in run(facts):
+                alerts = (code for one in shared for alert in one.alerts for code in alert.codes)
+                if not check.declares(finding.code) and finding.code not in alerts:
+                    UNDECLARED.add(f"{check.name}: {finding.code}")
+                yield finding
+
+        return recorded
+
+    for check in registry.CHECKS:
+        object.__setattr__(check, "run", recording(check, check.run))
