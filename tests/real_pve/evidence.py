@@ -150,6 +150,7 @@ EVIDENCE = {
     "Certificates": HEALTHY,
     "ChangeTimes": pve_cluster("src/pmxcfs/cfs-plug-memdb.c"),
     "Clock": HEALTHY,
+    "TimeSync": Source("chrony", "4.3", ("doc/chronyc.adoc",)),
     "ClusterUsage": HEALTHY,
     "ConfChange": pve_cluster("src/PVE/Cluster.pm", "src/PVE/Corosync.pm"),
     "ConfTest": DEBIAN,

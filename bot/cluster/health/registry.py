@@ -21,6 +21,7 @@ from bot.cluster.health import (
     quorum,
     replication,
     storage,
+    time_sync,
 )
 from bot.cluster.health.coverage import Reads
 from bot.cluster.health.facts import Facts
@@ -36,6 +37,7 @@ CHECKS = (
     certs.CHECK,
     general.NAMES_CHECK,
     general.CLOCKS_CHECK,
+    time_sync.CHECK,
     general.NODES_CHECK,
     general.HOST_KEYS_CHECK,
     general.HA_CHECK,

@@ -1,0 +1,75 @@
+"""Check that chrony, Proxmox VE's default time service, keeps each node's clock synchronized."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import Any, ClassVar, Self
+
+from bot.cluster.health.declaration import NODE, Alert, InRollout, InStatus, Read, Topic, declare, unread
+from bot.cluster.health.facts import Facts
+from bot.cluster.health.nodes import STARTUP_S
+from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity, Subject
+from bot.core.i18n import Text
+
+_NOT_INSTALLED = 127
+_NO_DAEMON = "506 Cannot talk to daemon"
+_UNSYNCHRONIZED = "Not synchronised"
+_LEAP_STATES = ("Normal", "Insert second", "Delete second", _UNSYNCHRONIZED)  # the last field (chronyc(1), tracking)
+
+
+@dataclass(frozen=True)
+class TimeSync:
+    """The state of chronyd. timedatectl would cover other services too, but starts a unit and logs that each time."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("chronyc", "-n", "-c", "tracking")
+
+    is_installed: bool = True
+    is_running: bool = True
+    is_synchronized: bool = False
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit == _NOT_INSTALLED:
+            return cls(is_installed=False, is_running=False)
+        if _NO_DAEMON in output.stdout + output.stderr:
+            return cls(is_running=False)
+        leap = output.stdout.strip().rpartition(",")[2]
+        if output.exit != 0 or leap not in _LEAP_STATES:
+            raise ParseError(f"line 1: {(output.stdout or output.stderr).strip()[:200]!r}")
+        return cls(is_synchronized=leap != _UNSYNCHRONIZED)
+
+
+def _check(facts: Facts) -> Iterator[Finding]:
+    for node, sync in facts.read(TimeSync).by_node.items():
+        if sync.is_installed and not sync.is_synchronized and not facts.started_within(node, STARTUP_S):
+            fix = (_CHECK_SOURCES if sync.is_running else _START).format(node=node)
+            yield Finding(Severity.WARNING, _NOT_SYNCHRONIZED.format(node=node), fix, subject=Subject((node,)))
+
+
+def _reads(facts: Facts) -> tuple[PerNode[Any], ...]:
+    read = facts.read(TimeSync)
+    return (read,) if read.errors or any(sync.is_installed for sync in read.by_node.values()) else ()
+
+
+def _unknown(facts: Facts) -> Iterator[str]:
+    yield from unread(facts, facts.read(TimeSync))
+    yield from (node for node in facts.nodes if facts.started_within(node, STARTUP_S))
+
+
+_NOT_SYNCHRONIZED = Text(
+    "The clock of {node} is not synchronized, so it will drift from the others", code="node.clock-not-synchronized"
+)
+_CHECK_SOURCES = Text("On {node}, chronyc sources shows which time servers answer")
+_START = Text(
+    "chronyd is not running. On {node}: systemctl status chrony. Disarm HA before you start it if the clock is far off"
+)
+CHECK = declare(
+    "time-sync",
+    _check,
+    Topic("time-sync", Text("time synchronization"), _reads, unknown=_unknown),
+    reads=(Read(TimeSync),),
+    status=InStatus.ALL,
+    rollout=InRollout.WAIT,
+    alerts=(Alert("time-sync", {NODE: (_NOT_SYNCHRONIZED,)}),),
+)
