@@ -2,11 +2,6 @@
 
 from __future__ import annotations
 
-from bot.cluster.quorum.quorumtool import Quorum
-from bot.cluster.quorum.votes import as_votes
-from bot.core.action import PerNode, Votes
+from bot.cluster.quorum.votes import unchanged_votes
 
-
-def unchanged_votes(quorum: PerNode[Quorum]) -> tuple[Votes | None, Votes | None]:
-    now = next((as_votes(answer.view) for answer in quorum.by_node.values() if answer.view), None)
-    return now, now
+__all__ = ["unchanged_votes"]

@@ -252,3 +252,11 @@ def test_repair_is_never_killed_and_its_versions_are_in_the_plan_and_the_audit_h
     created = Entry(1, 0, EventType.REQUEST_CREATED, "U1", "lab", "updates", "r", None, "", "", "", {"plan": plan.text})
     history = history_report("r", [created], {}, DisplayContext(None, {}))
     assert [block.lines for block in history.code] == ["qemu-server 9.1.3 -> 9.1.3"]
+
+
+def test_refresh_shows_the_votes_of_the_main_partition():
+    nodes = HealthyNodes()
+    for link in (0, 1):
+        nodes.cluster.link("pve01", link, up=False)
+    votes = run(nodes, "updates refresh pve02").plan.before
+    assert (votes.present, votes.quorate) == (2, True)
