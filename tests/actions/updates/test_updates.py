@@ -22,6 +22,7 @@ from bot.ledger.query import Entry
 from bot.services.audit.history import history_report
 from bot.services.audit.listing import DisplayContext
 from bot.slack.views.plan import plan_text
+from tests.support.healthy_cluster import HealthyNodes
 from tests.support.in_process import run
 from tests.support.simulated_nodes import SimulatedNodes
 
