@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
@@ -22,11 +23,17 @@ from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.pve.replication import JobState, ReplicationJob
 from bot.core.action import Finding, Severity, Subject
 from bot.core.ages import format_age
-from bot.core.i18n import Text
+from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
 _HOUR_S, _DAY_S = 3600, 86_400
 CATCH_UP_S = 600  # a failed job is retried 5 minutes later, once its target is online (ReplicationState.pm, job_status)
+# The errors that a restart of either node can cause. ssh exits with 255 if it cannot connect or loses its connection.
+_INTERRUPTED = re.compile(
+    r"^$|^command '.*\bssh .*' failed: exit code 255$|interrupted by signal|received interrupt|no quorum"
+    r"|Connection (refused|timed out|reset|closed)|No route to host"
+)
+_NO_BASE = "No common base snapshot"  # Replication.pm, find_common_replication_snapshot
 
 
 @dataclass(frozen=True)
@@ -39,19 +46,30 @@ class _Lag:
 
 
 def check(facts: Facts) -> Iterator[Finding]:
-    """Yield one finding per source, target and kind of trouble, with the details of its oldest replica."""
+    """Yield one finding per source, target and kind of trouble, with each distinct error and the oldest replica's age."""
     groups: dict[tuple[NodeName, NodeName, bool], list[_Lag]] = {}
     for source, lag in _lagging_jobs(facts):
         groups.setdefault((source, lag.job.target, bool(lag.state.fail_count)), []).append(lag)
-    for (source, target, _), lags in groups.items():
+    # Failures come first, because the health watch keeps one finding per source and target.
+    for (source, target, _), lags in sorted(groups.items(), key=lambda group: not group[0][2]):
         finding = _finding(source, target, sorted(lags, key=lambda lag: lag.state.last_sync_s))
         has_restarted = any(facts.started_within(node, CATCH_UP_S) for node in (source, target))
         if unsynced := [lag.job.id for lag in lags if not lag.state.last_sync_s]:  # as after a recovery from `target`
             fix = _MAY_OVERWRITE.format(source=source, target=target, job=unsynced[0])
             finding = replace(finding, fix=fix)
-        elif has_restarted and finding.level is Severity.WARNING and all(lag.state.fail_count <= 1 for lag in lags):
+        elif has_restarted and finding.level is Severity.WARNING and all(map(_may_catch_up, lags)):
             finding = replace(finding, level=Severity.NOTE, fix=CATCHING_UP)
+        if diverged := [lag.job.id for lag in lags if _NO_BASE in lag.state.error]:
+            fix = _CHECK_OLD_VOLUMES.format(jobs=abbreviate(diverged), n=len(diverged), target=target)
+            is_all = len(diverged) == len(lags) and not unsynced
+            finding = replace(finding, fix=fix if is_all else join_texts(filter(None, (fix, finding.fix)), ". "))
         yield finding
+
+
+def _may_catch_up(lag: _Lag) -> bool:
+    """Return whether a restart explains the trouble. An error that is not known to pass counts as permanent."""
+    failures = lag.state.fail_count
+    return not failures or (failures == 1 and bool(_INTERRUPTED.search(lag.state.error.strip())))
 
 
 def _lagging_jobs(facts: Facts) -> Iterator[tuple[NodeName, _Lag]]:
@@ -86,6 +104,8 @@ def _finding(source: NodeName, target: NodeName, lags: list[_Lag]) -> Finding:
     }
     is_far_behind = oldest.age_s is not None and oldest.age_s > (oldest.job.max_interval_s or 366 * _DAY_S) + _DAY_S
     text, fix = (FAILING, READ_LOG) if oldest.state.fail_count else (OVERDUE, CHECK_SCHEDULER)
+    if oldest.state.fail_count and len(errors := _distinct_errors(lags)) > 1:
+        text, values["errors"] = _FAILING_DIFFERENTLY.with_code(FAILING.code), join_texts(errors, "; ")
     return Finding(
         Severity.BAD if is_far_behind else Severity.WARNING,
         text.format(**values),
@@ -107,9 +127,30 @@ def _is_lasting(finding: Finding) -> bool:
     return finding.level is Severity.BAD or not is_first_failure
 
 
+def _distinct_errors(lags: list[_Lag]) -> list[Text]:
+    """Quote each error once. Errors that differ only in the guest's own volumes, job ID and times are the same."""
+    kinds: dict[str, list[_Lag]] = {}
+    for lag in lags:
+        own = re.compile(rf"(?<![\d.]){lag.job.guest}(?!\d)|\d{{10}}|^0'?$")
+        words = (word for word in lag.state.error.split() if not own.search(word))
+        kinds.setdefault(" ".join(words), []).append(lag)
+    return [
+        _JOB_ERROR.format(jobs=abbreviate([lag.job.id for lag in same]), error=same[0].state.short_error)
+        for same in kinds.values()
+    ]
+
+
 FAILING = Text(
     "Replication {n:job|jobs} {jobs} from {source} to {target} {n:fails|fail}. Last success: {last}. Error: “{error}”",
     code="replication.failing",
+)
+_FAILING_DIFFERENTLY = Text(
+    "Replication jobs {jobs} from {source} to {target} fail. Last success: {last}. Errors: {errors}"
+)
+_JOB_ERROR = Text("{jobs}: “{error}”")
+_CHECK_OLD_VOLUMES = Text(
+    "Retrying does not help {n:job|jobs} {jobs}: the volumes on {target} share no snapshot with the guest's disks. They "
+    "may hold newer data or an earlier guest's, so copy off what you need before you remove them or re-create a job"
 )
 READ_LOG = Text("Read the job's log under {source} → Replication. To retry, on {source}: pvesr schedule-now {job}")
 _MAY_OVERWRITE = Text(
