@@ -81,6 +81,10 @@ class _Row:
         states = self.states.values()
         return next((state for state in (_INACTIVE, _ACTIVE, _UNKNOWN) if state in states), _DISABLED)
 
+    @property
+    def metadata_percent(self) -> int | None:
+        return int(self.thin_pool.metadata_percent) if self.thin_pool and self.thin_pool.has_usage else None
+
 
 def followup_reads(_args: StorageArgs, facts: Facts) -> FollowupReads:
     return facts.followups()
@@ -176,7 +180,8 @@ def _describe_state(row: _Row) -> Iterator[Text]:
     if row.zfs_state:
         yield verbatim(row.zfs_state)
     if row.thin_pool:
-        yield METADATA.format(percent=int(row.thin_pool.metadata_percent))
+        percent = row.metadata_percent
+        yield _METADATA_UNKNOWN if percent is None else METADATA.format(percent=percent)
 
 
 def _row_to_json(row: _Row) -> Json:
@@ -190,7 +195,7 @@ def _row_to_json(row: _Row) -> Json:
         "total_bytes": row.usage.total if row.usage else None,
         "used_bytes": row.usage.used if row.usage else None,
         "zfs_health": row.zfs_state,
-        "thin_metadata_percent": int(row.thin_pool.metadata_percent) if row.thin_pool else None,
+        "thin_metadata_percent": row.metadata_percent,
     }
 
 
@@ -217,6 +222,7 @@ INACTIVE_ON = Text("inactive on {nodes}")
 SHARED = Text("shared")
 USED = Text("{percent}% of {total}")
 METADATA = Text("metadata {percent}%")
+_METADATA_UNKNOWN = Text("metadata usage unknown")
 NO_MATCH = Text("No storage matches")
 UNREADABLE = Text("Cannot read the storage configuration")
 INVALID = Text("“{word}” is not a storage ID")

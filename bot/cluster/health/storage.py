@@ -81,13 +81,14 @@ def _check_zfs(facts: Facts) -> Iterator[Finding]:
 
 def _check_inactive(facts: Facts) -> Iterator[Finding]:
     """Report each storage or pool once, with all the nodes on which it is inactive."""
-    groups: dict[tuple[str, bool], tuple[dict[str, Storage], dict[NodeName, None]]] = {}
+    groups: dict[tuple[str, bool, bool], tuple[dict[str, Storage], dict[NodeName, None]]] = {}
     for node, inactive in facts.inactive_storages.items():
         for id_, storage in inactive.items():
-            key = pool_name(storage) or f"storage {id_}", storage.is_shared and facts.started_within(node, STARTUP_S)
+            is_starting = storage.is_shared and facts.started_within(node, STARTUP_S)
+            key = pool_name(storage) or f"storage {id_}", is_starting, _has_inactive_thin_pool(facts, node, storage)
             storages, nodes = groups.setdefault(key, ({}, {}))
             storages[id_], nodes[node] = storage, None
-    for (_, is_starting), (storages, nodes) in groups.items():
+    for (pool, is_starting, is_pool_inactive), (storages, nodes) in groups.items():
         (id_, first), has_guests = next(iter(storages.items())), _holds_guests(storages)
         values = {"storage": ", ".join(storages), "node": ", ".join(nodes)}
         subject = Subject(tuple(nodes), storage=id_)
@@ -96,15 +97,26 @@ def _check_inactive(facts: Facts) -> Iterator[Finding]:
             continue
         hint = _HINTS.get(first.type, CHECK_SERVER if first.is_shared else CHECK_MOUNT)
         fix = ACTIVATE.format(node=next(iter(nodes)), hint=hint)
+        impact = NO_GUESTS if has_guests else NO_BACKUPS
+        if is_pool_inactive:
+            impact = _POOL_INACTIVE.format(pool=pool, impact=impact)
+            fix = _ACTIVATE_POOL.format(node=next(iter(nodes)), pool=pool)
         finding = Finding(
             Severity.BAD if has_guests else Severity.WARNING,
-            INACTIVE.format(**values, impact=NO_GUESTS if has_guests else NO_BACKUPS),
+            INACTIVE.format(**values, impact=impact),
             fix if has_guests else join_texts((fix, DISABLE.format(storage=id_)), ". "),
             subject=subject,
         )
-        logs = facts.storage_logs.by_node
-        errors = [log_evidence(node, line) for node in nodes if node in logs and (line := logs[node].last_error(id_))]
+        logs, volume = facts.storage_logs.by_node, pool if first.type == "lvmthin" else ""
+        lines = ((node, logs[node].last_error(id_, volume)) for node in nodes if node in logs)
+        errors = [log_evidence(node, line) for node, line in lines if line]
         yield with_evidence(finding, *errors[:1])
+
+
+def _has_inactive_thin_pool(facts: Facts, node: NodeName, storage: Storage) -> bool:
+    pools = facts.thin_pools.by_node.get(node)
+    pool = pools.by_name.get(pool_name(storage)) if pools else None
+    return pool is not None and not pool.is_active
 
 
 def _check_space(facts: Facts) -> Iterator[Finding]:
@@ -173,6 +185,11 @@ NO_BACKUPS = Text("its backups, images and templates are unavailable there")
 ACTIVATE = Text(
     "On {node}, pvesm status shows the error. {hint}. If a node is not meant to have this storage, restrict its nodes "
     "under Datacenter → Storage"
+)
+_POOL_INACTIVE = Text("its thin pool {pool} exists but is not active, so {impact}")
+_ACTIVATE_POOL = Text(
+    "On {node}, `lvchange -ay {pool}` shows why LVM does not activate it. If the pool needs a repair, copy its disks "
+    "first, then follow “Metadata check and repair” in `man lvmthin`"
 )
 DISABLE = Text("If it is switched off on purpose, disable it meanwhile: pvesm set {storage} --disable 1")
 STARTING = Text("Storage {storage} is not active yet on {node}, just after a restart", code="storage.starting")

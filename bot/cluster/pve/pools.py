@@ -38,16 +38,24 @@ class ZfsPools:
 
 @dataclass(frozen=True)
 class ThinPool:
-    """One thin pool. `health` is the ninth character of `lv_attr`: F if failed, M if read-only (lvs(8))."""
+    """One thin pool.
+
+    Attributes:
+        health: The ninth character of `lv_attr`: F if failed, M if read-only (lvs(8)).
+        is_active: Whether LVM has activated it.
+        has_usage: Whether LVM reported the percentages. If not, as for an inactive pool, they are 0.
+    """
 
     health: str
     data_percent: float
     metadata_percent: float
+    is_active: bool = True
+    has_usage: bool = True
 
 
 @dataclass(frozen=True)
 class ThinPools:
-    """The active thin pools by VG/LV. pvestatd publishes their data usage, but not that of their metadata."""
+    """The thin pools by VG/LV. pvestatd publishes their data usage, but not that of their metadata."""
 
     ARGV: ClassVar[tuple[str, ...]] = (
         *("timeout", "-k", "1", "2", "lvs", "--noheadings", "--separator", ":", "--select", "segtype=thin-pool"),
@@ -65,7 +73,14 @@ class ThinPools:
         rows = (row.groups() for row in _match_lines(_THIN, output.stdout))
         return cls(
             {
-                f"{group}/{name}": ThinPool(flags[8], float(data or 0), float(metadata or 0))
+                f"{group}/{name}": ThinPool(
+                    flags[8],
+                    float(data or 0),
+                    float(metadata or 0),
+                    # A pool that only its volumes keep active has the state "-", but reports its usage.
+                    is_active=flags[4] != "-" or bool(metadata),
+                    has_usage=bool(metadata),
+                )
                 for group, name, flags, data, metadata in rows
             }
         )
@@ -88,11 +103,12 @@ class StorageLog:
             raise ParseError(output.stderr.strip() or f"exit code {output.exit}, incomplete log")
         return cls(parse_journal(output.stdout))
 
-    def last_error(self, storage: str) -> LogLine | None:
-        names = (f"storage '{storage}'", f"{storage}: ")
-        return next(
-            (line for line in reversed(self.lines) if names[0] in line.text or line.text.startswith(names)), None
-        )
+    def last_error(self, storage: str, volume: str = "") -> LogLine | None:
+        """Return the last line that names the storage, or the VG/LV behind it (LvmThinPlugin.pm: activate_lv)."""
+        names = [f"storage '{re.escape(storage)}'", f"^{re.escape(storage)}: "]
+        if volume:
+            names.append(rf"(?<![\w+./-]){re.escape(volume)}(_t(meta|data))?(?![\w+-]|\.\w)")
+        return next((line for line in reversed(self.lines) if re.search("|".join(names), line.text)), None)
 
 
 def _match_lines(pattern: re.Pattern[str], text: str) -> Iterator[re.Match[str]]:
