@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.health.coverage import NO_ANSWERS, not_checked
 from bot.cluster.health.nodes import NodeHealth
-from bot.cluster.health.packages import check_major_versions
+from bot.cluster.health.packages import check_major_versions, check_support
 from bot.cluster.host.clock import Clock
 from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import Daemons
@@ -86,6 +86,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         *outages.values(),
         *health.findings(),
         *differences,
+        *check_support(facts.pve, facts.clock),
         *_check_clocks(facts),
         *_check_recent_boots(facts),
         *silent,

@@ -1,9 +1,10 @@
-"""Check for unfinished installations, and for nodes on different major versions of Proxmox VE."""
+"""Check for unfinished installations, and for major versions of Proxmox VE that differ or are no longer supported."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
+from datetime import UTC, datetime
 
 from bot.cluster.health.declaration import (
     NODE,
@@ -14,11 +15,17 @@ from bot.cluster.health.declaration import (
     declare,
 )
 from bot.cluster.health.facts import Facts
+from bot.cluster.host.clock import Clock
 from bot.cluster.host.versions import PveVersion
 from bot.cluster.packages.dpkg import UNFINISHED, check_dpkg
+from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.quorum.views import format_by_value
 from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text
+from bot.core.units import SECOND_US
+
+# The last month of support by major version (pve-docs of 2026-04-30, pve-faq.adoc). None is announced for 9.
+_END_OF_SUPPORT = {6: "2022-09", 7: "2024-07", 8: "2026-08"}
 
 
 def check_installations(facts: Facts) -> Iterator[Finding]:
@@ -30,7 +37,19 @@ def check_installations(facts: Facts) -> Iterator[Finding]:
 
 def check_versions(facts: Facts) -> Iterator[Finding]:
     members = {node: version for node, version in facts.versions.by_node.items() if node in facts.views.ids}
-    return check_major_versions(PerNode(members, {}))
+    yield from check_major_versions(PerNode(members, {}))
+    yield from check_support(facts.versions, facts.clocks)
+
+
+def check_support(versions: PerNode[PveVersion], clocks: PerNode[Clock]) -> Iterator[Finding]:
+    """Warn of each major version past its end of support. The date is that of the reads, by the bot's clock."""
+    read_at_us = max((clock.at_us - clock.offset_us for clock in clocks.by_node.values()), default=0)
+    month = f"{datetime.fromtimestamp(read_at_us // SECOND_US, UTC):%Y-%m}"
+    for major, last_month in _END_OF_SUPPORT.items():
+        nodes = tuple(node for node, version in versions.by_node.items() if version.release[0] == major)
+        if nodes and month > last_month:
+            text = END_OF_SUPPORT.format(major=major, month=last_month, nodes=abbreviate(nodes))
+            yield Finding(Severity.WARNING, text, _UPGRADE.format(next=major + 1), subject=Subject(nodes))
 
 
 def check_major_versions(versions: PerNode[PveVersion]) -> Iterator[Finding]:
@@ -50,6 +69,11 @@ MIXED_MAJORS = Text(
 FINISH_UPGRADE = Text(
     "Major versions should differ only during an upgrade. Finish it on {nodes}, following Proxmox's upgrade guide"
 )
+END_OF_SUPPORT = Text(
+    "Support for Proxmox VE {major} ended in {month}: it gets no more security updates on {nodes}",
+    code="node.end-of-support",
+)
+_UPGRADE = Text("Upgrade to Proxmox VE {next}, following Proxmox's upgrade guide")
 
 INSTALLATIONS_CHECK = declare(
     "packages",
@@ -63,8 +87,8 @@ INSTALLATIONS_CHECK = declare(
 VERSIONS_CHECK = declare(
     "versions",
     check_versions,
-    Topic("versions", Text("Proxmox VE versions"), lambda facts: (facts.versions,)),
+    Topic("versions", Text("Proxmox VE versions"), lambda facts: (facts.versions, facts.clocks)),
     status=InStatus.NONE,
     rollout=InRollout.IGNORE,
-    without_alert=(MIXED_MAJORS.code,),
+    without_alert=(MIXED_MAJORS.code, END_OF_SUPPORT.code),
 )

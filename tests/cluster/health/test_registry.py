@@ -248,7 +248,8 @@ def test_mixed_major_versions(version, is_mixed):
     package = [0, f"Status: install ok installed\nVersion: {version}\n", ""]
     changes = {"pve03": {"commands": {"dpkg-query --status pve-manager": package}}}
     assert PACKAGES["pve-manager"].startswith("9.")
-    assert play("0-control", "diagnose", changes).alarms == ["node.mixed-major-versions"] * is_mixed
+    expected = ["node.mixed-major-versions", "node.end-of-support"]
+    assert play("0-control", "diagnose", changes).alarms == expected * is_mixed
     fix = play("0-control", "nodes pve01", changes).finding("nodes.versions-differ").fix
     assert fix.values.get("nodes") == ("pve03" if is_mixed else None)
 
