@@ -264,6 +264,7 @@ EVIDENCE = {
     "VzdumpJobs": guest_common("src/PVE/VZDump/Common.pm"),
     "Writable": HEALTHY,
     "ZfsDatasets": ZfsRecording("diverged-old-source", "name,written"),
+    "ZfsErrors": ZfsRecording("zpool-data-errors", "zpool"),
     "ZfsPools": ZfsRecording("suspended-target", "kstat"),
 }
 

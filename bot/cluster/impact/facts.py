@@ -18,7 +18,7 @@ from bot.cluster.placement.model import ClusterModel
 from bot.cluster.pve.ceph import Ceph
 from bot.cluster.pve.datasets import ZfsDatasets
 from bot.cluster.pve.guest_index import GuestIndex
-from bot.cluster.pve.pools import ZfsPools
+from bot.cluster.pve.pools import ZfsErrors, ZfsPools
 from bot.cluster.pve.replicas import Replica, ReplicaEvidence, ReplicaSnapshots, find_replicas, replica_reads
 from bot.cluster.pve.replication import Replication, ReplicationStates
 from bot.cluster.pve.resources import Resources
@@ -49,6 +49,7 @@ class ImpactFacts(HaFacts, FactGroup):
     fence_logs: PerNode[FenceLog] = NOT_QUERIED
     placement: PlacementFacts = field(default_factory=PlacementFacts)
     pools: PerNode[ZfsPools] = field(default=NOT_QUERIED, kw_only=True)
+    pool_errors: PerNode[ZfsErrors] = field(default=NOT_QUERIED, kw_only=True)
     datasets: PerNode[ZfsDatasets] = field(default=NOT_QUERIED, kw_only=True)
     replication_states: PerNode[ReplicationStates] = field(default=NOT_QUERIED, kw_only=True)
     tasks: PerNode[Tasks] = field(default=NOT_QUERIED, kw_only=True)
@@ -142,6 +143,7 @@ def _followup_replicas(facts: ImpactFacts, *, has_failed: bool) -> FollowupReads
     return {
         "snapshots": dict.fromkeys(ends, ReplicaSnapshots.ARGV),
         "pools": dict.fromkeys(ends, ZfsPools.ARGV),
+        "pool_errors": dict.fromkeys(ends, ZfsErrors.ARGV),
         "datasets": dict.fromkeys(facts.online if after_failure else ends, ZfsDatasets.ARGV),
         "replication_states": dict.fromkeys(after_failure, ReplicationStates.ARGV),
         "tasks": dict.fromkeys(after_failure[:1], Tasks.ARGV),

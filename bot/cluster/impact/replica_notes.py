@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.placement.guest import Guest
-from bot.cluster.pve.replicas import Replica
+from bot.cluster.pve.replicas import Replica, dataset_of
 from bot.cluster.pve.replication import ReplicationJob
 from bot.core.i18n import Text
 from bot.core.names import NodeName
@@ -28,6 +28,7 @@ def describe_obstacle(node: NodeName, replica: Replica) -> Text | None:
 
 def describe_caveats(facts: ImpactFacts, guest: Guest, node: NodeName, replica: Replica) -> Iterator[Text]:
     job = facts.model.replication.find(guest.id, node)
+    yield from _describe_pools(facts, guest, node)
     if replica.ahead:
         text = _UNEVEN_WITH_FIX if replica.rollbacks else UNEVEN
         commands = "; ".join(f"zfs rollback -r {snapshot}" for snapshot in replica.rollbacks)
@@ -38,6 +39,20 @@ def describe_caveats(facts: ImpactFacts, guest: Guest, node: NodeName, replica: 
         yield _DISABLED.format(target=node, job=job.id)
     elif job and _was_overdue(facts, guest, job, replica):
         yield _OVERDUE.format(target=node, job=job.id, node=guest.node)
+
+
+def _describe_pools(facts: ImpactFacts, guest: Guest, node: NodeName) -> Iterator[Text]:
+    """Warn of data errors anywhere in the replica's pools. Listing the damaged volumes can take minutes."""
+    errors = facts.pool_errors.by_node.get(node)
+    if errors is None:
+        if why := facts.pool_errors.errors.get(node):
+            yield _POOL_NOT_CHECKED.format(target=node, why=why)
+    elif errors.is_hung:
+        yield _POOL_NOT_CHECKED.format(target=node, why=_ZPOOL_HANGS)
+    else:
+        disks = (disk for disk in guest.conditions.disks if disk.is_attached)
+        used = {dataset_of(disk, facts.model.storages, node).partition("/")[0] for disk in disks}
+        yield from (_DATA_ERRORS.format(target=node, pool=pool) for pool in errors.pools if pool in used)
 
 
 def _was_overdue(facts: ImpactFacts, guest: Guest, job: ReplicationJob, replica: Replica) -> bool:
@@ -65,6 +80,12 @@ _UNEVEN_WITH_FIX = Text(
     "be inconsistent. To discard the newer part, run there before the guest starts: `{commands}`"
 )
 _CHANGED = Text("{target}: {volumes} was written there after the last sync, so it differs from the replicated state")
+_DATA_ERRORS = Text(
+    "{target}: ZFS pool {pool} has permanent data errors, so the replica may be damaged. To list the affected volumes, "
+    "run there: `zpool status -v {pool}`"
+)
+_POOL_NOT_CHECKED = Text("{target}: ZFS data errors not checked ({why})")
+_ZPOOL_HANGS = Text("zpool status does not respond")
 _DISABLED = Text("{target}: replication job {job} is disabled")
 _OVERDUE = Text(
     "{target}: job {job} had stopped syncing before {node} failed. If the ID was reused, these may be an earlier "

@@ -14,6 +14,19 @@ _KSTAT = "/proc/spl/kstat/zfs"
 _STATE = re.compile(rf"{_KSTAT}/([^/]+)/state:(\w+)")
 _THIN = re.compile(r"\s*([^:\s]+):([^:\s]+):(\S{10}):([\d.]*):([\d.]*)\s*")
 _NOT_INSTALLED = 127
+_TIMED_OUT = 124
+_ZPOOL_TIMEOUT_S = 5
+_ZPOOL_FAILED = "zpool-status: exit"
+# zpool can hang in the kernel, where no signal ends it. So nothing waits for it, and it holds none of the read's pipes.
+# It does hold a lock on its own program file, which keeps later reads from starting another. Without a pool it is not
+# run, because it would load the module. One line, so that sudoers can list it.
+_ZPOOL_SCRIPT = (
+    f"grep -qrs --include=state . {_KSTAT} || exit 0; zpool=$(command -v zpool) || exit; "
+    f'exec 9<"$zpool"; flock -w {_ZPOOL_TIMEOUT_S} -E {_TIMED_OUT} 9 || exit; '
+    f"( (timeout -s KILL {_ZPOOL_TIMEOUT_S + 1} zpool status -x || echo {_ZPOOL_FAILED} $?) 2>&1 & ) "
+    f"| timeout {_ZPOOL_TIMEOUT_S} cat"
+)
+_NO_POOL_LISTED = ("", "all pools are healthy", "no pools available")
 
 
 @dataclass(frozen=True)
@@ -34,6 +47,41 @@ class ZfsPools:
         if output.exit > 2 or errors or output.truncated:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
         return cls({row[1]: row[2] for row in _match_lines(_STATE, output.stdout)})
+
+
+@dataclass(frozen=True)
+class ZfsErrors:
+    """The pools with permanent data errors, which leave a pool ONLINE. Errors that ZFS has repaired do not count.
+
+    Attributes:
+        is_hung: Whether `zpool` did not answer in time, so that the errors are unknown.
+    """
+
+    ARGV: ClassVar[tuple[str, ...]] = ("sh", "-c", _ZPOOL_SCRIPT, "zpool-status")
+
+    pools: tuple[str, ...] = ()
+    is_hung: bool = False
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit == _TIMED_OUT:
+            return cls(is_hung=True)
+        if output.exit != 0 or output.truncated or _ZPOOL_FAILED in output.stdout:
+            raise ParseError(f"zpool status failed: {(output.stderr or output.stdout).strip()[-200:]!r}")
+        start, *sections = re.split(r"(?m)^ *pool: (.+)\n", output.stdout)
+        if not sections and start.strip() not in _NO_POOL_LISTED:
+            raise ParseError(f"line 1: {start[:200]!r}")
+        pools = zip(sections[::2], sections[1::2], strict=True)
+        return cls(tuple(pool for pool, status in pools if _has_data_errors(pool, status)))
+
+
+def _has_data_errors(pool: str, status: str) -> bool:
+    if re.search(r"(?m)^errors: (\d+ data errors|Permanent errors)", status):
+        return True
+    # A pool that cannot be opened has no error count. `ZfsPools` reports its state.
+    if re.search(r"(?m)^(errors: No known data errors| state: (FAULTED|UNAVAIL))$", status):
+        return False
+    raise ParseError(f"no error count for pool {pool}")
 
 
 @dataclass(frozen=True)

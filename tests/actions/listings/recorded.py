@@ -6,7 +6,7 @@ import subprocess
 from bot.cluster.backups.jobs import PoolMembers
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.node_metrics import FullMetrics, NodeMetrics
-from bot.cluster.pve.pools import StorageLog, ThinPools, ZfsPools
+from bot.cluster.pve.pools import StorageLog, ThinPools, ZfsErrors, ZfsPools
 from bot.cluster.pve.storages import Storages
 from bot.core.action import CommandResult
 from tests.real_pve.replay import DATA, replay
@@ -40,7 +40,7 @@ def ask(line, changes=None):
         NodeMetrics: head(),
         Storages: RECORDED["storage.cfg"],
         PoolMembers: pools,
-        **dict.fromkeys((GuestIndex, ZfsPools, ThinPools, StorageLog), ""),
+        **dict.fromkeys((GuestIndex, ZfsPools, ZfsErrors, ThinPools, StorageLog), ""),
         **(changes or {}),
     }
     by_argv = {fact.ARGV: stdout for fact, stdout in outputs.items() if stdout is not None}

@@ -3,19 +3,20 @@
 from __future__ import annotations
 
 from bot.cluster.health.dpkg_status import DpkgStatus
-from bot.cluster.pve.pools import StorageLog, ThinPools, ZfsPools
+from bot.cluster.pve.pools import StorageLog, ThinPools, ZfsErrors, ZfsPools
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.program import ProcessOutput
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     match argv:
-        case DpkgStatus.ARGV if host.now.packages_of(host.node).unfinished:
-            return ProcessOutput("/var/lib/dpkg/status\n")
         case DpkgStatus.ARGV:
-            return ProcessOutput(exit=1)  # nothing matches
+            is_unfinished = host.now.packages_of(host.node).unfinished
+            return ProcessOutput("/var/lib/dpkg/status\n") if is_unfinished else ProcessOutput(exit=1)  # no match
         case ZfsPools.ARGV:
             return _zfs_pools(host)
+        case ZfsErrors.ARGV:
+            return ProcessOutput("all pools are healthy\n" if _zfs_pools(host).stdout else "")
         case ThinPools.ARGV:
             return ProcessOutput("  pve:data:twi-aotz--:12.50:1.20\n")
         case StorageLog.ARGV:
