@@ -31,7 +31,10 @@ CHECK = declare(
     ),
     status=InStatus.ALL,
     rollout=InRollout.HALT,
-    rollout_for=dict.fromkeys((health.WARNING.code, health.UNRESPONSIVE.code), InRollout.WAIT),
+    rollout_for={
+        **dict.fromkeys((health.WARNING.code, health.UNRESPONSIVE.code), InRollout.WAIT),
+        health.INSECURE_KEYS.code: InRollout.IGNORE,  # an update raises it, and the cure needs all nodes updated
+    },
     is_on_cards=True,
     alerts=(
         Alert(
@@ -42,6 +45,7 @@ CHECK = declare(
             severe_for=tuple(f"{CEPH} {check}" for check in _OUTAGES),
         ),
         Alert("ceph-error", {("check",): (health.ERROR,)}, is_cluster_wide=True),
+        Alert("ceph-keys", {("check",): (health.INSECURE_KEYS,)}, is_cluster_wide=True),
         Alert(
             "ceph-unresponsive",
             {(): (health.UNRESPONSIVE, health.CONF_UNREADABLE)},

@@ -42,6 +42,8 @@ HARMLESS_CHECKS = (
     "DAEMON_OLD_VERSION",
 )
 """Health checks that do not make it less safe to stop a node, whatever their severity."""
+# The two errors. The other checks of the key migration can stand for as long as an old client needs its key.
+_INSECURE_KEYS = frozenset({"AUTH_INSECURE_SERVICE_KEY_TYPE", "AUTH_INSECURE_SERVICE_TICKETS"})
 _RESTART_EFFECTS = frozenset(
     {"MON_DOWN", "OSD_DOWN", "OSD_HOST_DOWN", "OSD_FLAGS", "PG_DEGRADED", "FS_DEGRADED", "MDS_INSUFFICIENT_STANDBY"}
 )
@@ -178,6 +180,8 @@ def check_health(each: PerNode[CephStatus]) -> Iterator[Finding]:
         values = {"check": check.code, "message": check.message}
         if check.code == CLOCK_SKEW:
             yield _clock_skew_finding(check, each)
+        elif check.code in _INSECURE_KEYS:
+            yield Finding(Severity.WARNING, INSECURE_KEYS.format(**values), _MIGRATE_KEYS)
         elif check.code in HARMLESS_CHECKS:
             yield Finding(Severity.NOTE, NOTICE.format(**values), SEE_DETAIL)
         elif check.is_error:
@@ -226,6 +230,14 @@ CHECK_MONITORS = Text("On the Ceph nodes, check `ceph status` and `systemctl sta
 ERROR = Text("Ceph error {check}: {message}", code="ceph.error")
 WARNING = Text("Ceph warning {check}: {message}", code="ceph.warning")
 NOTICE = Text("Ceph reports {check}: {message}", code="ceph.notice")
+INSECURE_KEYS = Text(
+    "Ceph's authentication can be bypassed (CVE-2025-30156). Ceph reports {check}: {message}", code="ceph.insecure-keys"
+)
+_MIGRATE_KEYS = Text(
+    "Update all nodes and restart their Ceph daemons. Then migrate the keys as Proxmox's administration guide describes, "
+    "with /usr/share/pve-manager/migrations/pve-cephx-rotate-service-keys (pve-manager 9.2.19 or later). "
+    "Reboots remain allowed"
+)
 SEE_DETAIL = Text("Run `ceph health detail` on a Ceph node")
 SYNC_CLOCK = Text("Check time synchronization on {nodes}, then on the other monitors: `timedatectl`")
 SYNC_MONITOR_CLOCKS = Text("Check time synchronization on the monitors' nodes: `timedatectl`")

@@ -47,10 +47,22 @@ def reported(code, message, *, is_error=False):
 
 
 @pytest.mark.parametrize(
-    ("code", "level"), [("AUTH_INSECURE_SERVICE_TICKETS", Severity.NOTE), ("AUTH_BAD_CAPS", Severity.BAD)]
+    ("code", "level"), [("AUTH_INSECURE_SERVICE_TICKETS", Severity.WARNING), ("AUTH_BAD_CAPS", Severity.BAD)]
 )
 def test_errors_are_judged_by_code(code, level):
     assert reported(code, "text", is_error=True).level is level
+
+
+@pytest.mark.parametrize("code", ["AUTH_INSECURE_SERVICE_KEY_TYPE", "AUTH_INSECURE_SERVICE_TICKETS"])
+def test_authentication_bypass_is_a_warning_that_allows_reboots(code):
+    finding = reported(code, "text", is_error=True)
+    assert (finding.code, finding.level, finding.blocks) == ("ceph.insecure-keys", Severity.WARNING, False)
+    assert "pve-cephx-rotate-service-keys" in finding.fix.render("en")
+    assert code in health.HARMLESS_CHECKS
+
+
+def test_old_client_keys_stay_a_note():
+    assert reported("AUTH_INSECURE_CLIENT_KEY_TYPE", "text").level is Severity.NOTE
 
 
 @pytest.mark.parametrize(("monitor", "nodes"), [("pve02", ("pve02",)), ("a", ())])
