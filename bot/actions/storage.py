@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import KW_ONLY, dataclass, replace
+from dataclasses import KW_ONLY, dataclass, field, fields, replace
 from functools import cached_property
 from typing import Self
 
@@ -13,10 +13,11 @@ from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.health import facts as health
 from bot.cluster.health import registry
 from bot.cluster.health.coverage import NO_ANSWERS
+from bot.cluster.health.declaration import with_reads
 from bot.cluster.health.listing import ListingFacts, format_bytes, with_problems, with_table
-from bot.cluster.health.storage import pool_name
+from bot.cluster.health.storage import ZFS_HUNG, pool_name
 from bot.cluster.packages.summaries import abbreviate
-from bot.cluster.pve.pools import StorageLog, ThinPool, ThinPools, ZfsPools
+from bot.cluster.pve.pools import StorageLog, ThinPool, ThinPools, ZfsErrors, ZfsPools
 from bot.cluster.pve.storages import Storage, Storages
 from bot.cluster.pve.usage import StorageUsage
 from bot.core.action import Action, Cell, Finding, FollowupReads, Json, PerNode, Report, Severity, Subcommand
@@ -24,6 +25,7 @@ from bot.core.i18n import Text, UserError, join_texts, verbatim
 from bot.core.names import NodeName, truncate
 
 _ACTIVE, _INACTIVE, _UNKNOWN, _DISABLED = "active", "inactive", "unknown", "disabled"
+_CHECKS = registry.select("storage")
 _LOCAL = Storage("dir")  # `local` exists even if storage.cfg omits it (pve-storage, Plugin.pm: parse_config)
 
 
@@ -45,17 +47,26 @@ class StorageArgs:
 
 
 @dataclass(frozen=True)
+@with_reads(_CHECKS)
+class _HealthFacts(health.Facts):
+    """The health facts, with the reads that the check of storages adds."""
+
+
+@dataclass(frozen=True)
 class Facts(ListingFacts):
     storages: PerNode[Storages] = NO_ANSWERS
     zfs_pools: PerNode[ZfsPools] = NO_ANSWERS
     thin_pools: PerNode[ThinPools] = NO_ANSWERS
     storage_logs: PerNode[StorageLog] = NO_ANSWERS
     pmxcfs: PerNode[PmxcfsLog] = NO_ANSWERS
+    zfs_errors: PerNode[ZfsErrors] = field(default=NO_ANSWERS, kw_only=True)
 
     @cached_property
     def health(self) -> health.Facts:
+        base = {one.name: getattr(self.base, one.name) for one in fields(self.base)}
+        base[health.field_of(ZfsErrors)] = self.zfs_errors
         return replace(
-            self.base,
+            _HealthFacts(**base),
             storages=self.storages,
             zfs_pools=self.zfs_pools,
             thin_pools=self.thin_pools,
@@ -74,6 +85,7 @@ class _Row:
     usage: StorageUsage | None
     zfs_state: str | None
     thin_pool: ThinPool | None
+    has_data_errors: bool = False
 
     @property
     def state(self) -> str:
@@ -131,17 +143,19 @@ def _build_row(facts: Facts, id_: str, storage: Storage, nodes: Sequence[NodeNam
     zfs = (pools.states.get(pool) for node in nodes if (pools := facts.zfs_pools.by_node.get(node)))
     thin = (lvm.by_name.get(pool) for node in nodes if (lvm := facts.thin_pools.by_node.get(node)))
     usage = max(usages.values(), key=lambda one: one.percent, default=None)
-    return _Row(id_, storage, states, usage, next(zfs, None), next(thin, None))
+    has_errors = any(pool in errors.pools for node in nodes if (errors := facts.zfs_errors.by_node.get(node)))
+    return _Row(id_, storage, states, usage, next(zfs, None), next(thin, None), has_errors)
 
 
 def _find_problems(args: StorageArgs, facts: Facts, rows: Sequence[_Row]) -> Iterator[Finding]:
     nodes = {node for row in rows for node, state in row.states.items() if state != _DISABLED}
-    for finding in registry.run(registry.select("storage"), facts.health):
+    for finding in registry.run(_CHECKS, facts.health):
         is_here = args.node in finding.subject.nodes if args.node else not nodes.isdisjoint(finding.subject.nodes)
         if is_here and (args.storage is None or any(_concerns(finding, row, facts) for row in rows)):
             yield finding
     yield from facts.check_sources(nodes)
-    for finding in facts.check_reads(storage=(facts.base.metrics,), pools=(facts.zfs_pools, facts.thin_pools)):
+    reads = {**registry.reads_of(_CHECKS, facts.health), "storage": (facts.base.metrics,)}
+    for finding in facts.check_reads(**reads):
         if args.node is None or {args.node, facts.member}.intersection(finding.subject.nodes):
             yield finding
 
@@ -150,6 +164,8 @@ def _concerns(finding: Finding, row: _Row, facts: Facts) -> bool:
     """Match also the storages that share a pool or a file system with the finding's subject."""
     if row.id in (finding.subject.storage, *str(finding.text.values.get("storage", "")).split(", ")):
         return True
+    if finding.code == ZFS_HUNG.code:
+        return row.storage.type == "zfspool" and finding.subject.nodes[0] in row.states
     first = facts.health.enabled_storages(finding.subject.nodes[0]).get(finding.subject.storage)
     return first is not None and pool_name(first) == pool_name(row.storage) != ""
 
@@ -179,6 +195,8 @@ def _describe_state(row: _Row) -> Iterator[Text]:
     yield INACTIVE_ON.format(nodes=abbreviate(inactive, 2)) if is_partial else _STATES[row.state]
     if row.zfs_state:
         yield verbatim(row.zfs_state)
+    if row.has_data_errors:
+        yield _DATA_ERRORS
     if row.thin_pool:
         percent = row.metadata_percent
         yield _METADATA_UNKNOWN if percent is None else METADATA.format(percent=percent)
@@ -222,6 +240,7 @@ INACTIVE_ON = Text("inactive on {nodes}")
 SHARED = Text("shared")
 USED = Text("{percent}% of {total}")
 METADATA = Text("metadata {percent}%")
+_DATA_ERRORS = Text("data errors")
 _METADATA_UNKNOWN = Text("metadata usage unknown")
 NO_MATCH = Text("No storage matches")
 UNREADABLE = Text("Cannot read the storage configuration")

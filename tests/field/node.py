@@ -215,7 +215,9 @@ class Node:
         """No case has Ceph."""
         if args[2:] == ["guest-processes"]:
             return _ok(self.state.get("processes", self._published_processes()))
-        return _ok("") if args[2:] in (["ceph-status"], ["zpool-status"]) else self.do_bash(args)
+        if args[2:] == ["zpool-status"]:
+            return self.state.get("zpool", _ok(""))
+        return _ok("") if args[2:] == ["ceph-status"] else self.do_bash(args)
 
     def _published_processes(self):
         """A node runs the guests that it publishes as running, unless the state lists its `processes`."""

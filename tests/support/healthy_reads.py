@@ -10,7 +10,7 @@ from bot.cluster.host.root_disk import RootDisk, RootInodes
 from bot.cluster.host.services import Daemons
 from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.cluster.pve.node_metrics import NodeMetrics
-from bot.cluster.pve.pools import ThinPools, ZfsErrors, ZfsPools
+from bot.cluster.pve.pools import ThinPools, ZfsPools
 from bot.cluster.pve.run_record import RunRecords
 from bot.cluster.pveceph.health import CephStatus
 from bot.core.action import CommandResult
@@ -23,7 +23,7 @@ ANSWERS = {
     CephStatus: "",
     Clock: "0.000000000\n",
     Lrms: "",
-    **dict.fromkeys((FenceLog, GuestProcesses, RunRecords, ThinPools, ZfsErrors, ZfsPools), ""),
+    **dict.fromkeys((FenceLog, GuestProcesses, RunRecords, ThinPools, ZfsPools), ""),
     NodeMetrics: f"==> /etc/pve/.rrd <==\n{METRICS}",
     PmxcfsLog: "",
     RootDisk: "/dev/mapper/pve-root 12340592 74504 12266088 1% /\n",

@@ -6,9 +6,11 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
 from bot.cluster.health.declaration import (
+    NODE,
     Alert,
     InRollout,
     InStatus,
+    Read,
     Topic,
     declare,
     members,
@@ -17,10 +19,10 @@ from bot.cluster.health.declaration import (
 from bot.cluster.health.evidence import log_evidence, with_evidence
 from bot.cluster.health.facts import Facts
 from bot.cluster.health.nodes import LOW_KIB, LOW_PERCENT, STARTUP_S
-from bot.cluster.pve.pools import ThinPool
+from bot.cluster.pve.pools import ThinPool, ZfsErrors, ZfsPools
 from bot.cluster.pve.storages import Storage
 from bot.cluster.pve.usage import StorageUsage
-from bot.core.action import Finding, Severity, Subject
+from bot.core.action import Finding, PerNode, Severity, Subject
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
@@ -39,6 +41,7 @@ class _Pool:
 
 def check(facts: Facts) -> Iterator[Finding]:
     yield from _check_zfs(facts)
+    yield from _check_zfs_errors(facts)
     yield from _check_inactive(facts)
     yield from _check_space(facts)
     for node, pools in facts.thin_pools.by_node.items():
@@ -75,6 +78,26 @@ def _check_zfs(facts: Facts) -> Iterator[Finding]:
                     Severity.BAD,
                     (ZFS_DEGRADED if state == "DEGRADED" else ZFS_FAILED).format(**values),
                     ZFS_FIX.format(**values),
+                    subject=Subject((node,), storage=_first_on_pool(facts, node, pool)),
+                )
+
+
+def _check_zfs_errors(facts: Facts) -> Iterator[Finding]:
+    for node, errors in facts.read(ZfsErrors).by_node.items():
+        if errors.is_hung:
+            yield Finding(
+                Severity.WARNING,
+                ZFS_HUNG.format(node=node),
+                _SEE_KERNEL_LOG.format(node=node),
+                subject=Subject((node,)),
+            )
+        states = facts.zfs_pools.by_node.get(node, ZfsPools()).states
+        for pool in errors.pools:
+            if states.get(pool) != "SUSPENDED":  # its count includes I/O that can succeed once it resumes
+                yield Finding(
+                    Severity.BAD,
+                    ZFS_DATA_ERRORS.format(node=node, pool=pool),
+                    _RESTORE.format(node=node, pool=pool),
                     subject=Subject((node,), storage=_first_on_pool(facts, node, pool)),
                 )
 
@@ -169,6 +192,35 @@ def _check_thin_pool(name: str, pool: ThinPool, subject: Subject) -> Iterator[Fi
         yield Finding(Severity.WARNING, METADATA_LOW.format(**values), GROW_METADATA.format(**values), subject=subject)
 
 
+def _zfs_error_reads(facts: Facts) -> tuple[PerNode[ZfsErrors], ...]:
+    """Count a `zpool` that hangs as a failed read."""
+    read = facts.read(ZfsErrors)
+    hung = {node: _NO_RESPONSE for node, errors in read.by_node.items() if errors.is_hung}
+    answered = {node: errors for node, errors in read.by_node.items() if node not in hung}
+    return (PerNode(answered, {**read.errors, **hung}) if hung else read,)
+
+
+def _unknown_zfs_errors(facts: Facts) -> Iterator[str]:
+    """Include the nodes where a pool is no longer imported: it may still have its errors."""
+    yield from unread(facts, *_zfs_error_reads(facts))
+    for node, inactive in facts.inactive_storages.items():
+        if any(storage.type == "zfspool" for storage in inactive.values()):
+            yield node
+
+
+def _unknown_pools(facts: Facts) -> Iterator[str]:
+    yield from unread(facts, facts.zfs_pools, facts.thin_pools)
+    yield from _without_config(facts)
+
+
+def _unknown_thin_pools(facts: Facts) -> Iterator[str]:
+    """LVM reports neither the usage nor the health of an inactive pool."""
+    yield from _unknown_pools(facts)
+    for node, pools in facts.thin_pools.by_node.items():
+        if any(not pool.has_usage and _first_on_pool(facts, node, name) for name, pool in pools.by_name.items()):
+            yield node
+
+
 def _without_config(facts: Facts) -> set[NodeName]:
     return {node for node in members(facts) if facts.from_member(facts.storages, node) is None}
 
@@ -224,6 +276,17 @@ INSPECT_THIN = Text("On {node}, see lvs -a and journalctl -k. Back up its guests
 ZFS_DEGRADED = Text("ZFS pool {pool} on {node} is DEGRADED: it has lost redundancy", code="storage.zfs-degraded")
 ZFS_FAILED = Text("ZFS pool {pool} on {node} is {state}: its data is unavailable", code="storage.zfs-failed")
 ZFS_FIX = Text("On {node}, zpool status -v {pool} names the failed devices")
+ZFS_DATA_ERRORS = Text(
+    "ZFS pool {pool} on {node} has permanent data errors: some of its data cannot be read",
+    code="storage.zfs-data-errors",
+)
+_RESTORE = Text(
+    "On {node}, zpool status -v {pool} names the damaged volumes and files. Check the disks, and restore that data "
+    "from a backup. Once no damaged data is left, zpool scrub {pool} clears the errors"
+)
+ZFS_HUNG = Text("ZFS does not respond on {node}: a disk or pool may hang", code="storage.zfs-unresponsive")
+_SEE_KERNEL_LOG = Text("On {node}, journalctl -k shows disk errors and blocked tasks")
+_NO_RESPONSE = Text("zpool status does not respond")
 
 _STORAGE, _POOL = ("node", "storage"), ("node", "pool")
 CHECK = declare(
@@ -239,12 +302,14 @@ CHECK = declare(
         "pools",
         Text("ZFS and thin pools"),
         lambda facts: (facts.zfs_pools, facts.thin_pools),
-        unknown=lambda facts: (*unread(facts, facts.zfs_pools, facts.thin_pools), *_without_config(facts)),
+        unknown=_unknown_pools,
     ),
+    Topic("zfs-errors", Text("ZFS data errors"), _zfs_error_reads),
+    reads=(Read(ZfsErrors),),
     status=InStatus.ALL,
     advice=(ALLOCATED.code,),
     rollout=InRollout.HALT,
-    rollout_for={STARTING.code: InRollout.WAIT},
+    rollout_for=dict.fromkeys((STARTING.code, ZFS_HUNG.code), InRollout.WAIT),
     is_on_cards=True,
     alerts=(
         Alert("storage", {_STORAGE: (INACTIVE,)}, topic="storage", is_severe=True),
@@ -261,11 +326,19 @@ CHECK = declare(
             topic="storage",
             explained_by=lambda parts: [" ".join(["storage", *parts])],
         ),
-        Alert("metadata", {_POOL: (METADATA_LOW,)}, topic="pools", worse="metadata-full"),
-        Alert("metadata-full", {_POOL: (METADATA_FULL,)}, topic="pools"),
-        Alert("thin-pool", {_POOL: (THIN_FAILED,)}, topic="pools"),
+        Alert("metadata", {_POOL: (METADATA_LOW,)}, topic="pools", unknown=_unknown_thin_pools, worse="metadata-full"),
+        Alert("metadata-full", {_POOL: (METADATA_FULL,)}, topic="pools", unknown=_unknown_thin_pools),
+        Alert("thin-pool", {_POOL: (THIN_FAILED,)}, topic="pools", unknown=_unknown_thin_pools),
         Alert("zfs", {_POOL: (ZFS_DEGRADED,)}, topic="pools", worse="zfs-failed", is_severe=True),
         Alert("zfs-failed", {_POOL: (ZFS_FAILED,)}, topic="pools"),
+        Alert(
+            "zfs-errors",
+            {_POOL: (ZFS_DATA_ERRORS,)},
+            topic="zfs-errors",
+            unknown=_unknown_zfs_errors,
+            worse="zfs-failed",
+        ),
+        Alert("zfs-hung", {NODE: (ZFS_HUNG,)}, topic="zfs-errors"),
     ),
     without_alert=(STARTING.code, ALLOCATED.code),
 )

@@ -4,7 +4,7 @@ import pytest
 
 from bot.cluster.parsing.journal import LogLine
 from bot.cluster.pve.pools import StorageLog
-from tests.cluster.health.test_registry import BAD, alarms, with_storage
+from tests.cluster.health.test_registry import BAD, alarms, watch, with_storage
 from tests.field.player import play
 from tests.field.states import advice
 
@@ -53,3 +53,10 @@ def test_error_of_another_pool_is_not_quoted(other):
     log = StorageLog((LogLine(0, ERROR.replace("nvme/pool0", other)),))
     assert log.last_error("fast", "nvme/pool0") is None
     assert log.last_error("fast", other) == log.lines[0]
+
+
+@pytest.mark.parametrize("kind", ["metadata", "metadata-full", "thin-pool"])
+def test_alert_stays_open_while_the_pool_is_inactive(kind):
+    key = f"{kind} pve02 nvme/pool0"
+    assert watch("0-control", inactive()).may_still_have(key)
+    assert not watch("0-control", inactive("  nvme:pool0:twi-aotz--:30.00:2.10\n")).may_still_have(key)
