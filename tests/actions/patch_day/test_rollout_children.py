@@ -395,7 +395,6 @@ def test_a_healthy_canary_passes_its_soak(soaking):
         (lambda night: night.reboot("pve01"), (Halt, "rollout.rebooted-in-soak")),
         (lambda night: night.day.change(power=(("pve01", Power.OFF),)), (Halt, "reboot.not-back")),
         (lambda night: set_running(night.day, 100, False), (Halt, "reboot.guests-stopped")),
-        (lambda night: night.write(homes=((100, "pve02"),)), (Halt, "reboot.left-guests")),
         (lambda night: night.day.change(stopped=frozenset({("pve01", "pveproxy")})), (Halt, "service.not-running")),
         (lambda night: refuse(night, "pve01"), (Wait, "rollout.read-failed")),
     ],
@@ -403,6 +402,13 @@ def test_a_healthy_canary_passes_its_soak(soaking):
 def test_the_soak_notices(soaking, event, expected):
     event(soaking)
     assert soaking.soak() == expected
+
+
+def test_a_guest_may_move_during_the_soak_but_must_run(soaking):
+    soaking.write(homes=((100, "pve02"),))
+    assert soaking.soak() is None
+    set_running(soaking.day, 100, False)
+    assert soaking.soak() == (Halt, "reboot.guests-stopped")
 
 
 def test_a_link_that_stays_down_fails_the_soak(soaking):
