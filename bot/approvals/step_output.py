@@ -2,21 +2,10 @@
 
 from __future__ import annotations
 
-import re
+from bot.core.failure_cause import explain_line, find_first_error, is_labelled, message_lines, shorten, without_label
 
-from bot.core.names import truncate
-
-_LINE_MAX = 240  # characters
 _LONG_OUTPUT = 30_000  # characters; the store keeps 32,768 for the card
 _REPEATED = "pve-cluster-bot: first error: "
-_TIMESTAMP = re.compile(r"^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d ")  # starts each line of a migration log
-# Only forms that mark an error: a healthy migration also logs "failed", and apt installs libgpg-error0.
-_ERROR = re.compile(
-    r"(?:^|\s)(?:E:|(?:ERROR|Error|error|FATAL|fatal)[:!]) |^[\w./-]+: error |^can't migrate |cannot grub-install"
-    r"|No space left on device|Read-only file system|Input/output error"
-)
-_WARNING = re.compile(r"(?:^|\s)(?:W|WARN|WARNING|[Ww]arning): ")
-_TASK_ERROR = re.compile(r"(?:TASK )?ERROR: ")
 _TRAILER = "STOPPED with exit code "  # the bot's own scripts print this after the failed command's message
 
 
@@ -25,17 +14,15 @@ def first_error(output: str) -> str:
 
     If a Proxmox VE task logged a cause ahead of its first ERROR line, both are returned.
     """
-    lines = _lines(output)
+    lines = message_lines(output)
     if lines and lines[-1].startswith(_REPEATED):
         return lines[-1].removeprefix(_REPEATED)
-    at = next((at for at, line in enumerate(lines) if _ERROR.search(line) and not _WARNING.search(line)), None)
+    at = find_first_error(lines)
     if at is None:
         return ""
-    # dpkg gives the reason on the next line, and DKMS the module's build log.
-    is_continued = lines[at].endswith(":") or "".join(lines[at + 1 : at + 2]).startswith("Consult ")
-    cause = " ".join(lines[at : at + 2]) if is_continued else lines[at]
-    task_error = next(filter(_TASK_ERROR.match, lines[at:]), lines[at])
-    return _join([cause] if task_error == lines[at] else [cause, task_error])
+    cause = explain_line(lines, at)
+    task_error = shorten(next(filter(is_labelled, lines[at:]), ""))
+    return cause if without_label(task_error) in cause else f"{cause} · {task_error}"
 
 
 def with_first_error_last(output: str) -> str:
@@ -46,8 +33,9 @@ def with_first_error_last(output: str) -> str:
 
 def last_message(output: str) -> str:
     """Return the last line, which is where guards, probes and Proxmox VE's tools give their reason."""
-    lines = _lines(output)
-    return _join(lines[-2:] if lines and _TRAILER in lines[-1] else lines[-1:])
+    lines = message_lines(output)
+    trailer = [shorten(lines.pop())] if lines and _TRAILER in lines[-1] else []
+    return " · ".join([explain_line(lines, len(lines) - 1), *trailer] if lines else trailer)
 
 
 def tail(output: str, limit: int) -> str:
@@ -56,11 +44,3 @@ def tail(output: str, limit: int) -> str:
         return output
     whole = output[-limit - 1 :].partition("\n")[2]
     return whole if whole.strip() else output[-limit:]
-
-
-def _lines(output: str) -> list[str]:
-    return [_TIMESTAMP.sub("", line.strip()) for line in output.splitlines() if line.strip()]
-
-
-def _join(lines: list[str]) -> str:
-    return " · ".join(truncate(line, _LINE_MAX) for line in lines)

@@ -8,9 +8,9 @@ from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from bot.core.action import CommandResult, ParseError
+from bot.core.failure_cause import find_cause
 from bot.core.i18n import Text, verbatim
-from bot.core.names import NodeName, truncate
-from bot.core.redact import redact
+from bot.core.names import NodeName
 from bot.core.units import SECOND_US
 
 NAME = "backup-listing"
@@ -37,7 +37,8 @@ my @lines = grep /\S/, <$reader>;
 waitpid $pid, 0;
 alarm 0;
 my ($json) = grep /^\[[{\]]/, @lines;
-fail substr($lines[-1] // "no output", 0, 300) if $? or not $json;
+fail join("", map { s/^(.{500}).*(.{500})$/$1 $2/r } @lines > 10 ? @lines[-10 .. -1] : @lines) || "no output"
+    if $? or not $json;
 my $decoder = eval { require JSON::XS; JSON::XS->new } || do { require JSON::PP; JSON::PP->new };
 my %newest;
 for my $item (@{$decoder->decode($json)}) {
@@ -91,7 +92,7 @@ class BackupListings:
     def parse(cls, output: CommandResult) -> Self:
         """Parse the output for one storage. `join` gives it its name."""
         if output.exit == _STORAGE_FAILED:
-            return cls({"": verbatim(truncate(redact(" ".join(output.stderr.split())), 200))})
+            return cls({"": verbatim(find_cause(output.stderr))})
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
         by_guest = {}

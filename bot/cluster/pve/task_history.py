@@ -12,8 +12,7 @@ from typing import ClassVar, Self
 
 from bot.cluster.pve.guest_needs import require_grep_output
 from bot.core.action import CommandResult, ParseError
-from bot.core.names import truncate
-from bot.core.redact import redact
+from bot.core.failure_cause import CONTEXT_LINES, find_cause, shorten
 from bot.core.units import SECOND_US
 
 DIRECTORY = "/var/log/pve/tasks"
@@ -24,13 +23,12 @@ _HEX, _WORD = "[0-9A-Fa-f]{8}", r"[^:\s/]"
 _UPID = rf"UPID:([a-zA-Z0-9-]+):{_HEX}:{_HEX}[0-9A-Fa-f]?:({_HEX}):({_WORD}+):({_WORD}*):({_WORD}+):"
 # `active` has a 0 or 1 after the UPID, and no end for a running task.
 _ENTRY = re.compile(rf"({_UPID})(?: [01](?= |$))?(?: ({_HEX})(?: (.*))?)?")
-_LOG_LINE = re.compile(rf"{DIRECTORY}/[0-9A-Fa-f]/({_UPID}):(.*)")
+_LOG_LINE = re.compile(rf"{DIRECTORY}/[0-9A-Fa-f]/({_UPID})[:-](.*)")  # grep marks context with a hyphen
 _FAILED_BACKUP = re.compile(r"ERROR: Backup of VM (\d{1,9}) failed - (.*)")
 _FINISHED_BACKUP = re.compile(r"INFO: Finished Backup of VM (\d{1,9}) ")
-_LOG_PATTERN = "ERROR: |^kvm: |^INFO: Finished Backup of VM "  # QEMU's own errors start with `kvm:`
+_LOG_PATTERN = "ERROR: |^INFO: Finished Backup of VM "
 _WARNINGS = re.compile(r"WARNINGS: \d+")
 _MAX_LOG_LINES = 1000
-_MAX_ERROR_CHARS = 200
 
 
 @dataclass(frozen=True)
@@ -123,7 +121,7 @@ class TaskErrors:
     """What one task's log says went wrong.
 
     Attributes:
-        cause: The first error before the final status, or "".
+        cause: The line that explains the failure, or "".
         failed_backups: The error of each guest that a backup task could not back up, by VMID.
         finished_backups: The VMIDs that it did back up.
     """
@@ -132,19 +130,26 @@ class TaskErrors:
     failed_backups: Mapping[int, str] = field(default_factory=dict)
     finished_backups: frozenset[int] = frozenset()
 
+    def after_status(self, status: str) -> str:
+        """Return a task's status, followed by the cause if that adds anything."""
+        if self.cause in status:
+            return status
+        return self.cause if status in self.cause else f"{status}: {self.cause}"
+
 
 @dataclass(frozen=True)
 class TaskLogs:
     """The errors in some tasks' logs, by UPID. A log that was deleted has no entry."""
 
-    MAX_BYTES: ClassVar[int] = 8 << 20
+    MAX_BYTES: ClassVar[int] = 32 << 20
 
     by_upid: Mapping[str, TaskErrors] = field(default_factory=dict)
 
     @staticmethod
     def argv(tasks: Iterable[TaskEntry]) -> tuple[str, ...]:
         """Return the command for at least one task of one node."""
-        return ("grep", "-aHE", f"-m{_MAX_LOG_LINES}", _LOG_PATTERN, *(task.log_path for task in tasks))
+        limits = f"-m{_MAX_LOG_LINES}", f"-B{CONTEXT_LINES}"
+        return ("grep", "-aHE", *limits, _LOG_PATTERN, *(task.log_path for task in tasks))
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -153,21 +158,28 @@ class TaskLogs:
         for number, line in enumerate(output.stdout.split("\n"), 1):
             if match := _LOG_LINE.fullmatch(line):
                 logs.setdefault(match[1], []).append(match[7])
-            elif line:
+            elif line not in {"", "--"}:
                 raise ParseError(f"line {number}: {line[:80]!r}")
         return cls({upid: _parse_errors(lines) for upid, lines in logs.items()})
 
+    def explain(self, task: TaskEntry) -> str:
+        """Return the status of a failed task, followed by the cause in its log if that adds anything."""
+        return self.by_upid.get(task.upid, TaskErrors()).after_status(task.status)
+
 
 def _parse_errors(lines: list[str]) -> TaskErrors:
-    causes = (line for line in lines if not line.startswith(("TASK ERROR: ", "INFO: ")) and "warning: " not in line)
-    backups = filter(None, map(_FAILED_BACKUP.match, lines))
-    cause = next(causes, "")
-    return TaskErrors(
-        _clean(cause.partition("ERROR: ")[2] or cause),
-        {int(match[1]): _clean(match[2]) for match in backups},
-        frozenset(int(match[1]) for match in map(_FINISHED_BACKUP.match, lines) if match),
-    )
+    failed: dict[int, str] = {}
+    finished: set[int] = set()
+    start = 0  # of the lines about the current guest
+    for at, line in enumerate(lines):
+        if match := _FINISHED_BACKUP.match(line):
+            finished.add(int(match[1]))
+        elif match := _FAILED_BACKUP.match(line):
+            failed[int(match[1])] = find_cause("\n".join([*lines[start:at], f"ERROR: {match[2]}"]))
+        start = at + 1 if match else start
+    cause = find_cause("\n".join(lines)) if any("ERROR: " in line for line in lines) else ""
+    return TaskErrors(cause, failed, frozenset(finished))
 
 
 def _clean(error: str) -> str:
-    return error if error in {"", "OK"} else truncate(redact(" ".join(error.split())), _MAX_ERROR_CHARS)
+    return error if error in {"", "OK"} else shorten(" ".join(error.split()))

@@ -61,6 +61,8 @@ def test_empty_storage_differs_from_a_failure(tmp_path):
         == "storage 'old' is disabled"
     )
     assert listing(tmp_path, "true").render("en") == "no output"
+    rejected = "echo 'Unknown option: x\n400 unable to parse option\npvesh get <api_path> [OPTIONS]' >&2; exit 255"
+    assert listing(tmp_path, rejected).render("en") == "Unknown option: x"
 
 
 @pytest.mark.integration

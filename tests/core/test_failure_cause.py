@@ -1,0 +1,112 @@
+"""The cause of a failure is the same line in a task's log and on a card."""
+
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from bot.approvals.step_output import first_error, last_message
+from bot.cluster.pve.task_history import DIRECTORY, TaskEntry, TaskLogs
+from bot.core.action import CommandResult
+from bot.core.failure_cause import find_cause
+
+DATA = Path(__file__).parents[1] / "data" / "tasks"
+TASK = TaskEntry("UPID:pve01:00000001:00000001:00000000:qmigrate:470:root@pam:", "pve01", "qmigrate", "470", "", 0)
+RECORDED = {
+    "backup-hook": "mount: /mnt/x: special device does not exist",
+    "backup-long-command": "vma: write error - No space left on device",
+    "backup-storage-full": "tar: -: Cannot write: No space left on device",
+    "migrate-local-disk": "can't migrate local disk 'local:102/vm-102-disk-0.raw': "
+    "can't live migrate attached local disks without with-local-disks option",
+    "migrate-local-iso": "can't migrate local disk 'local:iso/setup.iso': local cdrom image",
+    "migrate-mirror": "online migrate failure - drive-virtio0: throttle node without file child node name!",
+    "migrate-ssh-refused": "ssh: connect to host 10.77.0.12 port 22: Connection refused",
+    "start-container": "unable to get PID for CT 200 (not running?)",
+    "start-missing-volume": "volume 'local:iso/x.iso' does not exist",
+    "start-qemu-option": "kvm: -object nope: Parameter 'qom-type' does not accept value 'nope'",
+    "vzdump": "Backup of VM 201 failed - CT is locked (snapshot)",
+}
+BRIDGE = "[pve03] bridge 'vmbr7' does not exist"
+REMOTE = "ERROR: online migrate failure - remote command failed with exit code 255\nTASK ERROR: migration problems"
+STARTING = "2026-12-26 08:00:01 starting VM 470 on remote node 'pve03'"
+LONG = f"command 'set -o pipefail && tar cpf - {'--option ' * 40}./' failed"
+REPORTED = [
+    (f"{STARTING}\n2026-12-26 08:00:02 {BRIDGE}\n{REMOTE}", BRIDGE),
+    (
+        (
+            f"{STARTING}\n{BRIDGE}\n[pve03] kvm: -netdev type=tap: network script pve-bridge failed with status 512\n"
+            f"[pve03] start failed: QEMU exited with code 1\n{REMOTE}"
+        ),
+        BRIDGE,
+    ),
+    (f"{STARTING}\n[pve03] storage 'nas' is not online\n{REMOTE}", "[pve03] storage 'nas' is not online"),
+    (f"{STARTING}\n{REMOTE}", "online migrate failure - remote command failed with exit code 255"),
+    (f"INFO: creating vzdump archive 'a'\nERROR: {LONG}: exit code 2", "command 'tar' failed: exit code 2"),
+    (f"TASK ERROR: {LONG}: got timeout", "command 'tar' failed: got timeout"),
+    ("an earlier step failed\nTASK ERROR: VM is locked (backup)", "VM is locked (backup)"),
+    (
+        (
+            "the share is full\nrun_buffer: 571 Script exited with status 1\n"
+            'lxc_init: 845 Failed to run lxc.hook.pre-start for container "200"\n'
+            '__lxc_start: 2034 Failed to initialize container "200"\n'
+            "TASK ERROR: startup for container '200' failed"
+        ),
+        "the share is full · startup for container '200' failed",
+    ),
+]
+
+
+def read_log(folder, log):
+    """Parse what the real grep selects from `log`."""
+    (folder / "0").mkdir()
+    (folder / "0" / TASK.upid).write_text(log)
+    argv = [word.replace(DIRECTORY, str(folder)) for word in TaskLogs.argv([TASK])]
+    stdout = subprocess.run(argv, capture_output=True, text=True, check=True).stdout
+    return TaskLogs.parse(CommandResult("pve01", 0, stdout.replace(str(folder), DIRECTORY))).by_upid[TASK.upid]
+
+
+@pytest.mark.parametrize(
+    ("log", "cause"),
+    [
+        *(pytest.param((DATA / f"{name}.log").read_text(), cause, id=name) for name, cause in RECORDED.items()),
+        *REPORTED,
+    ],
+)
+def test_cause_of_a_failed_task(tmp_path, log, cause):
+    assert find_cause(log) == read_log(tmp_path, log).cause == cause
+    assert cause in first_error(log)
+    assert "…" not in first_error(log)
+
+
+def test_each_guest_of_a_backup_job_has_its_own_cause(tmp_path):
+    names = ("backup-storage-full", "vzdump")
+    errors = read_log(tmp_path, "".join((DATA / f"{name}.log").read_text() for name in names))
+    assert errors.failed_backups == {200: RECORDED[names[0]], 201: "CT is locked (snapshot)"}
+
+
+@pytest.mark.parametrize(
+    ("output", "cause"),
+    [
+        (
+            "Unknown option: nope\n400 unable to parse option\npvesh get <api_path> [OPTIONS] [FORMAT_OPTIONS]\n",
+            "Unknown option: nope",
+        ),
+        (
+            "400 Parameter verification failed.\nsnapname: invalid format\n\nqm snapshot <vmid> <snapname> [OPTIONS]\n",
+            "snapname: invalid format",
+        ),
+        ("400 not enough arguments\nqm migrate <vmid> <target> [OPTIONS]\n", "400 not enough arguments"),
+        ("no command\nUSAGE: pvecm <COMMAND> [ARGS] [OPTIONS]\n\n       pvecm qdevice remove \n", "no command"),
+        ("kvm: cannot set up guest memory\nstart failed: QEMU exited with code 1\n", "kvm: cannot set up guest memory"),
+        ("", ""),
+    ],
+)
+def test_cause_of_a_failed_command(output, cause):
+    assert find_cause(output) == last_message(output) == cause
+
+
+def test_long_error_keeps_both_ends():
+    cause = find_cause(f"TASK ERROR: unable to restore {'a/' * 300} - permission denied")
+    assert cause.startswith("unable to restore")
+    assert cause.endswith("permission denied")
+    assert len(cause) <= 240
