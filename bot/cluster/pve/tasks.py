@@ -23,11 +23,12 @@ _REPLACING_TYPES = frozenset({"qmcreate", "qmrestore", "qmdestroy", "vzcreate", 
 
 @dataclass(frozen=True)
 class Task:
-    """`id` is usually a VMID. It is empty for a backup of several guests."""
+    """`id` is usually a VMID. It is empty for a backup of several guests. `age_s` is 0 if unknown."""
 
     node: str
     type: str
     id: str = ""
+    age_s: int = field(default=0, compare=False)
 
 
 @dataclass(frozen=True)
@@ -48,7 +49,7 @@ class Tasks:
         listed = _read_rows(output)
         rows = [row for row in listed if "endtime" not in row]
         try:
-            running = tuple(Task(str(row["node"]), str(row["type"]), str(row.get("id") or "")) for row in rows)
+            running = tuple(_parse_task(row, output.sent_at_us // 1_000_000) for row in rows)
             return cls(running, _replacement_times(listed))
         except KeyError as error:
             raise ParseError(f"line 1: a task has no {error}") from error
@@ -90,6 +91,12 @@ class BackupJobs:
             return cls(tuple(BackupJob(str(r["id"]), str(r["schedule"]), int(r["next-run"]) - now_s) for r in due))
         except (KeyError, TypeError, ValueError, OverflowError) as error:
             raise ParseError(f"line 1: not a list of backup jobs: {error}") from error
+
+
+def _parse_task(row: dict[str, Any], now_s: int) -> Task:
+    started_s = row.get("starttime")
+    age_s = max(0, now_s - started_s) if isinstance(started_s, int) else 0
+    return Task(str(row["node"]), str(row["type"]), str(row.get("id") or ""), age_s)
 
 
 def _replacement_times(rows: list[dict[str, Any]]) -> dict[int, int]:

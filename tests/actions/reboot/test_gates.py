@@ -9,7 +9,7 @@ from bot.cluster.changes.guards import build_guard
 from bot.cluster.host.boot_state import BOOT_ID, SCHEDULED_SHUTDOWN
 from bot.cluster.operations.reboot import boot, gates
 from bot.cluster.pve.tasks import BackupJob, BackupJobs, Task, Tasks
-from bot.core.action import NOT_YET, PerNode
+from bot.core.action import NOT_YET, CommandResult, PerNode
 from bot.core.i18n import verbatim
 from bot.core.preconditions import UNDESCRIBED, describe
 from bot.demo.cluster.program import ProcessOutput
@@ -78,6 +78,14 @@ def test_a_fault_blocks_the_request_the_wait_and_the_guard(shape, fault, code, c
     exit_, line = cluster.probe(gates.wait_step(NODE, before))
     assert (exit_, cause in line) == (NOT_YET, True), line
     assert cluster.shell(build_guard(*gates.guard_lines(NODE, before))) == (1, line)
+
+
+@pytest.mark.parametrize(("age_s", "may_be_stuck"), [(600, False), (14 * 3600, True)])
+def test_an_old_task_is_not_simply_awaited(facts, age_s, may_be_stuck):
+    rows = json.dumps([{"node": NODE, "type": "vzdump", "id": "440", "starttime": 1000}])
+    tasks = Tasks.parse(CommandResult(NODE, 0, rows, sent_at_us=(1000 + age_s) * 10**6))
+    (finding,) = gates.check(NODE, replace(facts, tasks=PerNode({NODE: tasks}, {})))
+    assert ("/pve-cluster tasks" in finding.fix.render("en")) == may_be_stuck
 
 
 def test_consoles_and_the_nodes_own_maintenance_do_not_change_the_plan():

@@ -253,7 +253,9 @@ def _require_reads(node: NodeName, *required: PerNode[Any]) -> Iterator[Finding]
 def _check_tasks(node: NodeName, facts: Facts) -> Iterator[Finding]:
     if running := (facts.tasks.any or Tasks()).holding_up(node, facts.offline_peers(node)):
         names = [f"{task.type} {task.id}".rstrip() + f" ({task.node})" for task in running]
-        yield blocker(TASKS_RUNNING.format(tasks=format_list(names)), AWAIT_TASKS)
+        hours = max(task.age_s for task in running) // 3600
+        advice = _CHECK_OLD_TASKS.format(hours=hours) if hours else AWAIT_TASKS
+        yield blocker(TASKS_RUNNING.format(tasks=format_list(names)), advice)
     jobs = (facts.backups.any or BackupJobs()).jobs
     if soon := [f"{job.id} ({job.schedule})" for job in jobs if job.starts_in_s <= BACKUP_SOON_S]:
         yield Finding(Severity.WARNING, BACKUP_SOON.format(jobs=format_list(soon)))
@@ -369,6 +371,9 @@ READ_FAILED = Text("Cannot check whether {node} can be taken out of service: {wh
 BACKUPS_UNKNOWN = Text("The backup schedule was not checked: {why}", code="reboot.backup-schedule-unknown")
 TASKS_RUNNING = Text("Tasks are running that must not be interrupted: {tasks}", code="reboot.tasks-running")
 AWAIT_TASKS = Text("Try again when these tasks have finished")
+_CHECK_OLD_TASKS = Text(
+    "The oldest has run for {hours} h. Before you wait, see whether it is stuck: /pve-cluster tasks"
+)
 BACKUP_SOON = Text(
     "A backup starts within an hour and may hold up this run or miss guests: {jobs}", code="reboot.backup-soon"
 )
