@@ -3,20 +3,49 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
 from bot.actions.guest import binding, checks, outcome
 from bot.actions.guest.facts import HIBERNATED_LOCK, Args, Facts, PowerFacts, Selected, select, start_reads
 from bot.actions.guest.reads import RUNNING
 from bot.cluster.ha.status import MAINTENANCE
+from bot.cluster.health.coverage import NO_ANSWERS
 from bot.cluster.operations.evacuate.plan import RUN
 from bot.cluster.operations.reboot.guests import steps
 from bot.cluster.placement.capacity import Intake
 from bot.cluster.placement.messages import format_gib
-from bot.core.action import Change, Finding, Report, Severity, Step, Subcommand, blocker
+from bot.cluster.pve.power_failures import explain_failures, failed_tasks
+from bot.cluster.pve.task_history import TaskHistory, TaskLogs
+from bot.core.action import (
+    NOT_QUERIED,
+    Change,
+    Finding,
+    FollowupReads,
+    PerNode,
+    Report,
+    Severity,
+    Step,
+    Subcommand,
+    blocker,
+)
 from bot.core.i18n import Text
 
 _TIMEOUT_S = 600
+
+
+@dataclass(frozen=True, kw_only=True)
+class _StartFacts(PowerFacts):
+    """Also reads the tasks, because a step sees only that HA gave up, not why."""
+
+    history: PerNode[TaskHistory] = NO_ANSWERS
+    task_logs: PerNode[TaskLogs] = NOT_QUERIED
+
+
+def _followup_reads(args: Args, facts: Facts) -> FollowupReads:
+    if not (facts.approved and isinstance(facts, _StartFacts)):
+        return start_reads(args, facts)
+    failed = failed_tasks(facts.history, {select(args, facts).id})
+    return {**start_reads(args, facts), "task_logs": {node: TaskLogs.argv(tasks) for node, tasks in failed.items()}}
 
 
 def check(args: Args, facts: Facts) -> list[Finding]:
@@ -73,7 +102,19 @@ def summarize(args: Args, facts: Facts) -> Text:
 
 def report(args: Args, _before: Facts, after: Facts) -> Report:
     guest = select(args, after)
-    return outcome.conclude(guest, STARTED, is_done=guest.status == RUNNING)
+    result = outcome.conclude(guest, STARTED, is_done=guest.status == RUNNING)
+    return result if guest.status == RUNNING else _with_cause(result, guest)
+
+
+def _failure_report(args: Args, before: Facts, after: Facts, number: int) -> Report:
+    return _with_cause(outcome.failure_report(args, before, after, number), select(args, after))
+
+
+def _with_cause(result: Report, guest: Selected) -> Report:
+    facts = guest.facts
+    if not (guest.is_ha and isinstance(facts, _StartFacts)):
+        return result
+    return replace(result, findings=(*explain_failures(facts.history, facts.task_logs, {guest.id}), *result.findings))
 
 
 SUMMARY = Text("Start {guest} on {node}")
@@ -98,8 +139,8 @@ SUBCOMMAND = Subcommand(
     name="start",
     summary=Text("Start a guest"),
     args=Args,
-    facts=PowerFacts,
-    followup_reads=start_reads,
+    facts=_StartFacts,
+    followup_reads=_followup_reads,
     report=report,
     change=Change(
         summary=summarize,
@@ -109,6 +150,6 @@ SUBCOMMAND = Subcommand(
         undo=lambda args, facts: RUN.format(line=f"/pve-cluster {select(args, facts).command('shutdown')}"),
         votes=outcome.predict_votes,
         settle_s=outcome.SETTLE_S,
-        failure_report=outcome.failure_report,
+        failure_report=_failure_report,
     ),
 )

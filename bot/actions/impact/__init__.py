@@ -2,20 +2,25 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from bot.actions.impact.data import outage_to_json
 from bot.actions.impact.report import report_all, report_node
 from bot.cluster.backups import facts as backups
 from bot.cluster.backups.facts import BackupFacts
+from bot.cluster.health.coverage import NO_ANSWERS
 from bot.cluster.impact import facts as impact
 from bot.cluster.impact.facts import ImpactFacts
 from bot.cluster.impact.outage import assess_outages
 from bot.cluster.impact.summary import rank
+from bot.cluster.pve.power_failures import explain_failures, failed_tasks
+from bot.cluster.pve.task_history import TaskHistory, TaskLogs
 from bot.cluster.quorum.views import check_views
-from bot.core.action import Action, FollowupReads, Report, Severity, Subcommand
+from bot.core.action import NOT_QUERIED, Action, FollowupReads, PerNode, Report, Severity, Subcommand
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
+
+_MAX_CAUSES = 3
 
 
 @dataclass(frozen=True)
@@ -29,12 +34,19 @@ class Args:
 @dataclass(frozen=True)
 class Facts(ImpactFacts):
     backups: BackupFacts = field(default_factory=BackupFacts)
+    history: PerNode[TaskHistory] = field(default=NO_ANSWERS, kw_only=True)
+    task_logs: PerNode[TaskLogs] = field(default=NOT_QUERIED, kw_only=True)
 
 
 def followup_reads(args: Args, facts: Facts) -> FollowupReads:
     if not facts.views.ring or (args.node and args.node not in facts.nodes):
         return {}
-    return {**impact.followup_facts(facts, args.node), **backups.followup_facts(facts.backups)}
+    vmids = {int(sid[3:]) for sid in facts.scheduler.config.by_sid if sid[3:].isdecimal()}
+    return {
+        **impact.followup_facts(facts, args.node),
+        **backups.followup_facts(facts.backups),
+        "task_logs": {node: TaskLogs.argv(tasks) for node, tasks in failed_tasks(facts.history, vmids).items()},
+    }
 
 
 def build_report(args: Args, facts: Facts, _after: Facts) -> Report:
@@ -46,9 +58,14 @@ def build_report(args: Args, facts: Facts, _after: Facts) -> Report:
         raise UserError(NOT_A_MEMBER.format(node=args.node, cluster=views.name, nodes=", ".join(facts.nodes)))
     outages = sorted(assess_outages(facts, (args.node,) if args.node else facts.nodes, facts.backups), key=rank)
     data = {"nodes": [outage_to_json(outage, max(facts.now_s, facts.backups.now_s)) for outage in outages]}
+    unstarted = {guest.id for outage in outages for guest in outage.unstarted}
+    causes = [*explain_failures(facts.history, facts.task_logs, unstarted)][: None if args.all else _MAX_CAUSES]
     if args.node:
-        return report_node(outages[0], facts, facts.backups, data, show_all=args.all)
-    return report_all(outages, facts, facts.backups, data)
+        report = report_node(outages[0], facts, facts.backups, data, show_all=args.all)
+    else:
+        report = report_all(outages, facts, facts.backups, data)
+    at = max((at + 1 for at, one in enumerate(report.findings) if unstarted & {*one.subject.guests}), default=0)
+    return replace(report, findings=(*report.findings[:at], *causes, *report.findings[at:]))
 
 
 STANDALONE = Text("Not in a cluster: no other node can take over guests")

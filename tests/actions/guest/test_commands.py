@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 
 from bot.actions.guest import scripts
+from bot.cluster.pve.task_history import DIRECTORY, TaskHistory
 from bot.commands.aliases import expand_alias
 from bot.core.action import Severity
 from bot.demo.cluster.model import pmxcfs
@@ -217,6 +218,24 @@ def test_a_guest_left_stopped_is_offered_a_start():
     plan = PatchDay().plan("guest reboot 100")
     report = PatchDay(written(power=((100, False),))).processor.failure_report(plan, None, 0)
     assert [finding.command for finding in report.findings] == ["guest start 100"]
+
+
+def test_a_failed_start_through_ha_quotes_the_task(monkeypatch):
+    day, answer = PatchDay(in_ha("vm:101", "stopped")), SimulatedNodes._answer
+    plan, upid = day.plan("guest start 101"), "UPID:pve01:00000001:00000001:6B300FD1:qmstart:101:root@pam:"
+    status = "start failed: QEMU exited with code 1"
+    log = "".join(f"{DIRECTORY}/1/{upid}{line}\n" for line in ("-kvm: no memory", f":TASK ERROR: {status}"))
+
+    def with_failed_task(nodes, call):
+        if not call.argv[-1].startswith(DIRECTORY):
+            return answer(nodes, call)
+        return replace(
+            answer(nodes, call), stdout=f"{upid} 6B300FD1 {status}\n" if call.argv == TaskHistory.ARGV else log
+        )
+
+    monkeypatch.setattr(SimulatedNodes, "_answer", with_failed_task)
+    cause = day.processor.failure_report(plan, None, 1).findings[0]
+    assert (cause.code, cause.text.values["error"]) == ("guest.task-failed", f"{status}: kvm: no memory")
 
 
 @pytest.mark.parametrize(

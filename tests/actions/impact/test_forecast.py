@@ -13,6 +13,7 @@ from bot.cluster.pve.replicas import ReplicaSnapshots
 from bot.cluster.pve.replication import Replication, ReplicationStates
 from bot.cluster.pve.snippets import Snippets
 from bot.cluster.pve.storages import Storages
+from bot.cluster.pve.task_history import TaskHistory
 from bot.cluster.pve.tasks import Tasks
 from bot.cluster.pve.usage import ClusterUsage
 from bot.core.action import Severity
@@ -179,6 +180,15 @@ def test_guest_is_recovered_only_once_it_runs(site, status, service, code, level
     result = site.impact()
     assert (result.codes, result.report.level) == ([code], level)
     assert ("1 of its guests is still down" in result.text) == (level is Severity.BAD)
+
+
+@pytest.mark.parametrize(("status", "state"), [("stopped", "started"), ("stopped", "error"), ("running", "started")])
+def test_failed_start_is_quoted_while_the_guest_is_down(site, status, state):
+    recovered_by_ha(site, HA_VM, "new01", status, {"state": state, "running": 1})
+    error = "volume 'local:iso/x.iso' does not exist"
+    entry = f"UPID:new01:00000001:00000001:6B300FD1:qmstart:{HA_VM}:root@pam: 6B300FD1 {error}\n"
+    site.edit(TaskHistory.ARGV, lambda _: entry, "new01")
+    assert (error in site.impact().text) == (status == "stopped")
 
 
 @pytest.mark.parametrize(("node", "is_misplaced"), [("new01", True), ("new02", False)])

@@ -1,0 +1,48 @@
+"""Why a guest last failed to start or stop. HA records no reason, and may have tried on several nodes."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+
+from bot.cluster.pve.task_history import TaskEntry, TaskHistory, TaskLogs
+from bot.core.action import Finding, PerNode, Severity, Subject
+from bot.core.ages import format_age
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+_TYPES = frozenset(f"{prefix}{verb}" for prefix in ("qm", "vz") for verb in ("start", "stop", "shutdown"))
+_MAX_LOGS = 40  # per node
+
+
+def last_failures(histories: PerNode[TaskHistory]) -> dict[int, tuple[NodeName, TaskEntry]]:
+    """Return, by VMID, the latest finished start or stop on any node, if it failed."""
+    tasks = [(node, task) for node, own in histories.by_node.items() for task in own.tasks if task.type in _TYPES]
+    tasks.sort(key=lambda each: (each[1].started_s, each[1].upid))
+    latest = {task.vmid: (node, task) for node, task in tasks if task.vmid and not task.is_running}
+    return {vmid: each for vmid, each in latest.items() if each[1].has_failed}
+
+
+def failed_tasks(histories: PerNode[TaskHistory], vmids: Collection[int]) -> dict[NodeName, list[TaskEntry]]:
+    """Return the tasks whose logs `explain_failures` needs, by node."""
+    found: dict[NodeName, list[TaskEntry]] = {}
+    for vmid, (node, task) in last_failures(histories).items():
+        if vmid in vmids and len(found.setdefault(node, [])) < _MAX_LOGS:
+            found[node].append(task)
+    return found
+
+
+def explain_failures(
+    histories: PerNode[TaskHistory], logs: PerNode[TaskLogs], vmids: Collection[int]
+) -> Iterator[Finding]:
+    for vmid, (node, task) in sorted(last_failures(histories).items()):
+        if vmid in vmids:
+            text = _FAILED.format(
+                task=f"{task.type} {vmid}",
+                node=node,
+                age=format_age(histories.by_node[node].asked_at_s - (task.ended_s or 0)),
+                error=logs.by_node.get(node, TaskLogs()).explain(task),
+            )
+            yield Finding(Severity.WARNING, text, subject=Subject((node,), (vmid,)))
+
+
+_FAILED = Text("{task} failed on {node} {age}: “{error}”", code="guest.task-failed")
