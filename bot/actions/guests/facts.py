@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import KW_ONLY, dataclass, replace
 from functools import cached_property
 
+from bot.cluster.backups.guest_files import ChangeTimes
 from bot.cluster.backups.jobs import PoolMembers
 from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
 from bot.cluster.ha.config import HaResources, HaRules
@@ -17,7 +18,9 @@ from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
 from bot.cluster.pve.guest_needs import GuestConfigs
 from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.cluster.pve.guest_selector import GuestSelector, guest_type
+from bot.cluster.pve.guest_snapshots import UnfinishedSnapshots
 from bot.cluster.pve.replication import Replication
+from bot.cluster.pve.task_activity import RecentTasks
 from bot.cluster.pve.usage import ClusterUsage, GuestStatus
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.names import NodeName
@@ -83,6 +86,9 @@ class Facts(ListingFacts):
     pmxcfs: PerNode[PmxcfsLog] = NO_ANSWERS
     processes: PerNode[GuestProcesses] = NO_ANSWERS
     processes_again: PerNode[GuestProcesses] = NOT_QUERIED
+    tasks: PerNode[RecentTasks] = NOT_QUERIED
+    snapshots: PerNode[UnfinishedSnapshots] = NOT_QUERIED
+    change_times: PerNode[ChangeTimes] = NOT_QUERIED
 
     @cached_property
     def health(self) -> health.Facts:
@@ -144,7 +150,10 @@ def followup_reads(args: GuestsArgs, facts: Facts) -> FollowupReads:
         lrm=Lrms.ARGV,
         resources=HaResources.ARGV,
         rules=HaRules.ARGV,
+        snapshots=UnfinishedSnapshots.ARGV,
+        change_times=ChangeTimes.ARGV,
     )
+    reads = {**reads, "tasks": dict.fromkeys((*facts.base.readers, *facts.sources), RecentTasks.ARGV)}
     reads = {**reads, "processes_again": dict.fromkeys(facts.processes.by_node, GuestProcesses.ARGV)}
     if args.guest is None:
         return reads

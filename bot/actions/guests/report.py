@@ -10,7 +10,9 @@ from bot.actions.guests.details import describe_guest, describe_state, guest_to_
 from bot.actions.guests.facts import UNKNOWN, Facts, GuestsArgs, ListedGuest
 from bot.cluster.health import registry
 from bot.cluster.health.listing import with_problems, with_table
+from bot.cluster.health.locks import find_stale_locks
 from bot.cluster.packages.summaries import abbreviate
+from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_selector import guest_type, resolve_guest
 from bot.core.action import Cell, Finding, Json, Report, Severity
 from bot.core.i18n import Text, UserError, join_texts
@@ -80,6 +82,7 @@ def _find_problems(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]
         is_listed = not is_elsewhere and not vmids.isdisjoint(finding.subject.guests)
         if is_listed or (uses_ha and finding.code.startswith(_ABOUT_ALL_RESOURCES)):
             yield finding
+    yield from _check_locks(facts, [guest for guest in guests if guest.lock])
     yield from facts.check_sources({*nodes, *filter(None, [args.node])})
     yield from facts.check_reads(
         guests=(facts.base.metrics,),
@@ -90,6 +93,20 @@ def _find_problems(args: GuestsArgs, facts: Facts, guests: Sequence[ListedGuest]
         yield from (Finding(Severity.NOTE, text.format(why=why)) for why in fact.errors.values())
     if not facts.member and args.node is None:
         yield from facts.check_reads(guests=(facts.members,))  # a standalone host that is off
+
+
+def _check_locks(facts: Facts, locked: Sequence[ListedGuest]) -> Iterator[Finding]:
+    views, histories = facts.base.views, facts.tasks.by_node
+    for source in dict.fromkeys(guest.source for guest in locked):
+        yield from find_stale_locks(
+            GuestIndex({one.id: one.config for one in locked if one.source == source and one.config}),
+            histories,
+            facts.snapshots.by_node.get(source),
+            facts.change_times.by_node.get(source),
+            has_all_nodes=all(node in histories for node in views.ids if views.online(node)),
+        )
+    if locked:
+        yield from facts.check_reads(locks=(facts.tasks,))
 
 
 def _list_choices(args: GuestsArgs, guests: Sequence[ListedGuest]) -> Iterator[Text]:

@@ -16,6 +16,7 @@ from bot.actions.ha.facts import (
     Facts,
     RemoveArgs,
     SetArgs,
+    StatusFacts,
     followup_candidates,
     followup_facts,
     followup_status,
@@ -36,7 +37,7 @@ STATUS = Subcommand(
     name="status",
     summary=Text("Show HA resources, watchdogs and problems"),
     args=NoArgs,
-    facts=Facts,
+    facts=StatusFacts,
     followup_reads=followup_status,
     report=status.report,
 )

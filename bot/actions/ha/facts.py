@@ -10,18 +10,22 @@ from bot.cluster.ha.config import HaResource
 from bot.cluster.ha.facts import HaFacts, followup_guests, service_id
 from bot.cluster.ha.log import FenceLog
 from bot.cluster.ha.package import HaPackage
+from bot.cluster.ha.status import ERROR
+from bot.cluster.health import ha_migrations
 from bot.cluster.health.causes import fold
 from bot.cluster.health.coverage import NO_ANSWERS
 from bot.cluster.host.candidates import Candidates
 from bot.cluster.host.reachability import Paths
 from bot.cluster.host.services import Daemons
 from bot.cluster.links.state import LinkStats
+from bot.cluster.pve import power_failures
 from bot.cluster.pve.api_status import ApiStatus
 from bot.cluster.pve.guest_config import GuestFile
 from bot.cluster.pve.guest_processes import GuestProcesses
 from bot.cluster.pve.key_lists import KeyLists
 from bot.cluster.pve.node_metrics import NodeMetrics
 from bot.cluster.pve.resources import Resource, Resources
+from bot.cluster.pve.task_history import TaskHistory, TaskLogs
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode
 from bot.core.names import NodeName
 
@@ -63,6 +67,14 @@ class Facts(HaFacts):
     api: PerNode[ApiStatus] = field(default=NOT_QUERIED, kw_only=True)
     link_stats: PerNode[LinkStats] = field(default=NOT_QUERIED, kw_only=True)
     paths: PerNode[Paths] = field(default=NOT_QUERIED, kw_only=True)
+    tasks: PerNode[TaskHistory] = field(default=NOT_QUERIED, kw_only=True)
+    task_logs: PerNode[TaskLogs] = field(default=NOT_QUERIED, kw_only=True)
+
+    @property
+    def failed_guests(self) -> set[int]:
+        """The VMIDs of the resources in the error state."""
+        services = self.state.services.items() if self.state else ()
+        return {int(sid[3:]) for sid, (_, state) in services if state == ERROR and sid[3:].isdecimal()}
 
     @property
     def waiting_commands(self) -> list[Finding]:
@@ -130,9 +142,23 @@ class ArmFacts(Facts):
     link_stats: PerNode[LinkStats] = NO_ANSWERS
 
 
+@dataclass(frozen=True, kw_only=True)
+class StatusFacts(Facts):
+    """Also reads the tasks, which say why a start or a migration failed."""
+
+    tasks: PerNode[TaskHistory] = NO_ANSWERS
+
+
 def followup_status(args: object, facts: Facts) -> FollowupReads:
-    """Request the guest list, and the fencing history from every node that may have been master."""
-    return {**followup_guests(args, facts), "fence_logs": dict.fromkeys(facts.ha.by_node, FenceLog.ARGV)}
+    """Request the guest list, the logs of HA's failed tasks, and the fencing history from every possible master."""
+    tasks = power_failures.failed_tasks(facts.tasks, facts.failed_guests)
+    for node, attempts in ha_migrations.last_attempts(facts.tasks.by_node, facts.resource_config).items():
+        tasks.setdefault(node, []).extend(attempts)
+    return {
+        **followup_guests(args, facts),
+        "fence_logs": dict.fromkeys(facts.ha.by_node, FenceLog.ARGV),
+        "task_logs": {node: TaskLogs.argv(own) for node, own in tasks.items()},
+    }
 
 
 def followup_candidates(_args: DisarmArgs, facts: Facts) -> FollowupReads:

@@ -9,9 +9,12 @@ from bot.actions.ha.checks import warn_disarmed
 from bot.actions.ha.facts import Facts
 from bot.actions.ha.reporting import node_table, report_data, service_ids, service_table
 from bot.cluster.ha.status import ERROR, Ha
+from bot.cluster.health.coverage import not_checked
 from bot.cluster.health.evidence import ORDER
 from bot.cluster.health.fencing import check_fence_logs
+from bot.cluster.health.ha_migrations import find_loops
 from bot.cluster.parsing.results import no_answer_finding
+from bot.cluster.pve.power_failures import explain_failures
 from bot.core.action import Finding, NoArgs, Report, Severity
 from bot.core.i18n import Text
 
@@ -31,6 +34,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     found = (
         *_check_quorum(facts),
         *facts.health,
+        *_check_tasks(facts),
         *facts.waiting_commands,
         *check_fence_logs(facts.fence_logs),
         *warn_disarmed(facts),
@@ -83,6 +87,12 @@ def _check_quorum(facts: Facts) -> Iterator[Finding]:
             NO_QUORUM.format(nodes=", ".join(sorted(facts.armed)) or "–", seconds=Ha.WATCHDOG_S),
             command="diagnose quorum",
         )
+
+
+def _check_tasks(facts: Facts) -> Iterator[Finding]:
+    yield from explain_failures(facts.tasks, facts.task_logs, facts.failed_guests)
+    yield from find_loops(facts.tasks.by_node, facts.resource_config, facts.task_logs)
+    yield from not_checked({"ha-migrations": (facts.tasks,)}, facts.quorum.errors.keys(), Severity.UNKNOWN)
 
 
 def _check_services(facts: Facts) -> Iterator[Finding]:

@@ -5,10 +5,15 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass, field, replace
 
+from bot.cluster.backups.guest_files import ChangeTimes
+from bot.cluster.health import stuck_tasks
 from bot.cluster.parsing.results import select_nodes
 from bot.cluster.pve.guest_index import GuestIndex
 from bot.cluster.pve.guest_selector import GuestSelector, resolve_guest
+from bot.cluster.pve.guest_snapshots import UnfinishedSnapshots
 from bot.cluster.pve.members import Members
+from bot.cluster.pve.node_metrics import NodeMetrics
+from bot.cluster.pve.task_activity import RunningBackups, TaskLogTimes
 from bot.cluster.pve.task_history import BACKUP, CONSOLE_TYPES, TaskEntry, TaskErrors, TaskHistory, TaskLogs
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.i18n import Text, UserError
@@ -33,6 +38,11 @@ class Facts:
     members: PerNode[Members]
     logs: PerNode[TaskLogs] = NOT_QUERIED
     guests: PerNode[GuestIndex] = NOT_QUERIED
+    snapshots: PerNode[UnfinishedSnapshots] = NOT_QUERIED
+    change_times: PerNode[ChangeTimes] = NOT_QUERIED
+    log_times: PerNode[TaskLogTimes] = NOT_QUERIED
+    running_backups: PerNode[RunningBackups] = NOT_QUERIED
+    metrics: PerNode[NodeMetrics] = NOT_QUERIED
 
     @property
     def now_s(self) -> int:
@@ -46,11 +56,17 @@ class Facts:
 
 def followup_reads(args: Args, facts: Facts) -> FollowupReads:
     mounted = {node: members for node, members in facts.members.by_node.items() if members.mounted}
-    readers = sorted(mounted, key=lambda node: not mounted[node].quorate)[:1] if args.guest else []
+    readers = sorted(mounted, key=lambda node: not mounted[node].quorate)[:1]
+    backups = stuck_tasks.backup_reads(facts.history.by_node)
     logs = {node: wanted for node in facts.history.by_node if (wanted := _wanted_logs(args, facts, node))}
     return {
         "logs": {node: TaskLogs.argv(tasks) for node, tasks in logs.items()},
         "guests": dict.fromkeys(readers, GuestIndex.ARGV),
+        "snapshots": dict.fromkeys(readers, UnfinishedSnapshots.ARGV),
+        "change_times": dict.fromkeys(readers, ChangeTimes.ARGV),
+        "log_times": stuck_tasks.time_reads(facts.history.by_node),
+        "running_backups": backups,
+        "metrics": dict.fromkeys(backups, NodeMetrics.ARGV),
     }
 
 

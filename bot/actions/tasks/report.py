@@ -16,9 +16,12 @@ from bot.actions.tasks.facts import (
     since_s,
 )
 from bot.actions.tasks.failures import Failure, find_failures, unattributed_backups
+from bot.cluster.health.locks import find_stale_locks
+from bot.cluster.health.stuck_tasks import find_stuck_tasks
 from bot.cluster.packages.summaries import abbreviate
 from bot.cluster.parsing.results import no_answer_finding
 from bot.cluster.pve.task_history import BACKUP, TaskEntry, TaskErrors
+from bot.cluster.pve.usage import ClusterUsage
 from bot.core.action import Finding, Json, Report, Severity, Subject, Table
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
@@ -38,17 +41,38 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
     shown = failures[: _MAX_WITH_ALL if args.all else min(open_count, _MAX_FAILURES)]
     rows = running[: _MAX_WITH_ALL if args.all else _MAX_RUNNING]
     gaps = [*silent, *_check_logs(args, facts, vmid)]
+    blocked = [one for one in _find_blocked(facts) if vmid is None or vmid in one.subject.guests]
     has_backup = any(failure.task.type == BACKUP and not failure.is_resolved for failure in failures)
     hidden = len(failures) - len(shown) + len(running) - len(rows)
+    hidden += 0 if args.all else len(blocked[_MAX_FAILURES:])
     return Report(
-        Severity.WARNING if open_count else Severity.UNKNOWN if gaps else Severity.GOOD,
+        Severity.WARNING if open_count or blocked else Severity.UNKNOWN if gaps else Severity.GOOD,
         _headline(args, vmid, open_count, len(running), is_partial=bool(gaps)),
         pairs=tuple(_pairs(args, facts, len(failures) - open_count)),
-        findings=(*(_finding(failure, vmid, facts.now_s) for failure in shown), *gaps, *_check_vmid(vmid, facts)),
+        findings=(
+            *blocked[: _MAX_WITH_ALL if args.all else _MAX_FAILURES],
+            *(_finding(failure, vmid, facts.now_s) for failure in shown),
+            *gaps,
+            *_check_vmid(vmid, facts),
+        ),
         tables=(Table(COLUMNS, tuple(_row(task, facts.now_s) for task in rows), RUNNING),) if rows else (),
         next=(*([_more(args, hidden)] if hidden else []), *([CHECK_BACKUPS] if has_backup else [])),
         data=_data(args, facts, vmid, failures, running),
     )
+
+
+def _find_blocked(facts: Facts) -> Iterator[Finding]:
+    """Yield the tasks that seem stuck, and the locks that no task holds."""
+
+    def usage_of(node: NodeName) -> ClusterUsage | None:
+        return facts.metrics.by_node[node].usage if node in facts.metrics.by_node else None
+
+    histories = facts.history.by_node
+    yield from find_stuck_tasks(histories, facts.log_times, facts.running_backups, usage_of)
+    for source, index in facts.guests.by_node.items():
+        online = (name for name, entry in facts.members.by_node[source].nodes.items() if entry.online)
+        details = facts.snapshots.any, facts.change_times.any
+        yield from find_stale_locks(index, histories, *details, has_all_nodes=histories.keys() >= {*online})
 
 
 def _running(args: Args, facts: Facts, vmid: int | None) -> list[TaskEntry]:
@@ -89,10 +113,8 @@ def _finding(failure: Failure, vmid: int | None, now_s: int) -> Finding:
     task, errors = failure.task, failure.errors or TaskErrors()
     backups = {id_: error for id_, error in errors.failed_backups.items() if vmid in {None, id_}}
     guests = tuple(backups) or ((task.vmid,) if task.vmid else ())
-    error = next(iter(backups.values()), task.status)
-    if not backups and errors.cause and errors.cause not in error:
-        error = f"{error}: {errors.cause}"
-    elif len(set(backups.values())) > 1:
+    error = next(iter(backups.values()), errors.after_status(task.status))
+    if len(set(backups.values())) > 1:
         error = f"{guests[0]}: {error}"
     text = (FAILED if failure.count == 1 else FAILED_REPEATEDLY).format(
         task=f"{task.type} {abbreviate([*map(str, guests)], 10) or task.id}".strip(),
@@ -110,9 +132,11 @@ def _finding(failure: Failure, vmid: int | None, now_s: int) -> Finding:
 def _check_logs(args: Args, facts: Facts, vmid: int | None) -> Iterator[Finding]:
     if vmid is not None and (nodes := unattributed_backups(args, facts)):
         yield Finding(Severity.UNKNOWN, MAY_INCLUDE.format(nodes=abbreviate([*nodes]), vmid=vmid), CHECK_BACKUPS)
-    if facts.logs.errors:
-        why = next(iter(facts.logs.errors.values()))
-        yield Finding(Severity.UNKNOWN, LOGS_UNREAD.format(nodes=abbreviate([*facts.logs.errors]), why=why))
+    if errors := {**facts.running_backups.errors, **facts.log_times.errors, **facts.logs.errors}:
+        why = next(iter(errors.values()))
+        yield Finding(Severity.UNKNOWN, LOGS_UNREAD.format(nodes=abbreviate([*errors]), why=why))
+    for why in facts.guests.errors.values():
+        yield Finding(Severity.UNKNOWN, _LOCKS_UNREAD.format(why=why))
 
 
 def _check_vmid(vmid: int | None, facts: Facts) -> Iterator[Finding]:
@@ -192,6 +216,7 @@ MAY_INCLUDE = Text(
 )
 CHECK_BACKUPS = Text("To see the last good backups: /pve-cluster backups")
 LOGS_UNREAD = Text("Cannot read the task logs on {nodes}: {why}", code="tasks.logs-unread")
+_LOCKS_UNREAD = Text("The guests' locks were not checked: {why}", code="tasks.locks-unread")
 NO_GUEST = Text("This cluster has no guest {vmid} now", code="tasks.no-such-guest")
 MORE = Text("To see {n} more: /pve-cluster tasks {options}")
 MORE_IN_JSON = Text("{n} more are not shown. Select a node or a guest")

@@ -1,17 +1,86 @@
-"""Check for guests that an interrupted backup left locked."""
+"""Check for guests that an interrupted operation left locked."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping
 
+from bot.cluster.backups.guest_files import ChangeTimes
+from bot.cluster.backups.status import BackupTasks
+from bot.cluster.health.declaration import EVERYWHERE, NODE, Alert, InRollout, InStatus, Read, Topic, declare
+from bot.cluster.health.facts import Facts
+from bot.cluster.health.task_reads import recent_tasks, without_tasks
 from bot.cluster.packages.summaries import abbreviate
-from bot.cluster.pve.guest_index import GuestIndex
-from bot.cluster.pve.task_history import BACKUP, TaskHistory
+from bot.cluster.pve.guest_index import GuestEntry, GuestIndex
+from bot.cluster.pve.guest_snapshots import UnfinishedSnapshots
+from bot.cluster.pve.task_activity import RecentTasks
+from bot.cluster.pve.task_history import BACKUP, CONSOLE_TYPES, TaskEntry, TaskHistory
 from bot.core.action import Finding, Severity, Subject
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 _SETTLE_S = 60  # the locks and the tasks are not read at the same moment
+# The locks and their holders follow qemu-server 9.2.6, pve-container 6.1.10 and pve-guest-common 6.0.2.
+_HIBERNATED = "suspended"
+_WITHOUT_TASK = frozenset({"mounted", "fstrim"})  # set by `pct mount`, `pct df` and `pct fstrim`
+_WITHOUT_TASK_S = 12 * 3600
+_OF_COPIES = frozenset({"clone", "create"})  # the ID of a clone's task is that of the original
+_ACROSS_NODES = _OF_COPIES | {"migrate"}
+_LOCKS_NOTHING = re.compile(r"ha\w+|(?:qm|vz)(?:start|stop|shutdown|reboot|reset)|vzdump")
+
+
+def find_stale_locks(
+    index: GuestIndex,
+    histories: Mapping[NodeName, TaskHistory],
+    snapshots: UnfinishedSnapshots | None,
+    times: ChangeTimes | None,
+    *,
+    has_all_nodes: bool,
+) -> Iterator[Finding]:
+    """Yield the locks of any kind that no task holds. `has_all_nodes` says that no online node's tasks are missing."""
+    yield from check_backup_locks(index, histories)
+    for guest in index.by_id.values():
+        node = NodeName(guest.node)
+        if guest.lock in {"", "backup", _HIBERNATED} or node not in histories:
+            continue
+        if guest.lock in _WITHOUT_TASK:
+            now_s = histories[node].asked_at_s
+            is_stale = times is not None and now_s - times.guests_s.get(guest.id, now_s) >= _WITHOUT_TASK_S
+        elif guest.lock in _ACROSS_NODES:
+            is_stale = has_all_nodes and not any(_may_be_held(guest, own) for own in histories.values())
+        else:
+            is_stale = not _may_be_held(guest, histories[node])
+        if is_stale:
+            yield _stale_lock(guest, snapshots.by_id.get(guest.id, "") if snapshots else "")
+
+
+def _may_be_held(guest: GuestEntry, history: TaskHistory) -> bool:
+    return any(_is_recent(task, history) and _may_hold(task, guest) for task in history.tasks)
+
+
+def _may_hold(task: TaskEntry, guest: GuestEntry) -> bool:
+    if task.type == BACKUP and guest.kind == "lxc" and guest.lock.startswith("snapshot"):
+        return task.vmid in {None, guest.id}  # it creates and deletes a snapshot
+    if task.type in {"qmclone", "vzclone"} and guest.lock in _OF_COPIES:
+        return True
+    is_harmless = task.type in CONSOLE_TYPES or _LOCKS_NOTHING.fullmatch(task.type)
+    return not is_harmless and str(guest.id) in re.findall(r"\d+", task.id)
+
+
+def _is_recent(task: TaskEntry, history: TaskHistory) -> bool:
+    return task.ended_s is None or history.asked_at_s - task.ended_s < _SETTLE_S
+
+
+def _stale_lock(guest: GuestEntry, snapshot: str) -> Finding:
+    tool = "pct" if guest.kind == "lxc" else "qm"
+    values = {"vmid": str(guest.id), "node": guest.node, "lock": guest.lock, "tool": tool, "snapshot": snapshot}
+    is_of_snapshot = snapshot and guest.lock.startswith("snapshot")
+    return Finding(
+        Severity.WARNING,
+        (_OLD if guest.lock in _WITHOUT_TASK else _STALE).format(**values, hours=_WITHOUT_TASK_S // 3600),
+        (_DELETE_SNAPSHOT if is_of_snapshot else _FIXES.get(guest.lock, _CLEAR)).format(**values),
+        subject=Subject((NodeName(guest.node),), (guest.id,)),
+    )
 
 
 def check_backup_locks(index: GuestIndex | None, histories: Mapping[NodeName, TaskHistory]) -> Iterator[Finding]:
@@ -36,11 +105,44 @@ def check_backup_locks(index: GuestIndex | None, histories: Mapping[NodeName, Ta
 
 def _may_be_backed_up(vmid: int, history: TaskHistory) -> bool:
     return any(
-        task.type == BACKUP
-        and task.vmid in {None, vmid}
-        and (task.ended_s is None or history.asked_at_s - task.ended_s < _SETTLE_S)
-        for task in history.tasks
+        task.type == BACKUP and task.vmid in {None, vmid} and _is_recent(task, history) for task in history.tasks
     )
+
+
+def _sources(facts: Facts) -> list[NodeName]:
+    """Return one node for each distinct /etc/pve."""
+    hosts = [node for node in facts.readers if node in facts.standalone_hosts]
+    return [*[node for node in facts.readers if node not in hosts][:1], *hosts]
+
+
+def _on_sources(fact: type[GuestIndex | UnfinishedSnapshots | ChangeTimes]) -> Read:
+    return Read(fact, lambda facts: dict.fromkeys(_sources(facts), fact.ARGV))
+
+
+def _backup_task_reads(facts: Facts) -> dict[NodeName, tuple[str, ...]]:
+    """Keep checking backup locks on nodes whose sudoers list predates `RecentTasks`."""
+    return {node: BackupTasks.ARGV for node in facts.read(RecentTasks).errors if node in facts.readers}
+
+
+def _check(facts: Facts) -> Iterator[Finding]:
+    histories = recent_tasks(facts)
+    has_all_nodes = all(node in histories for node in facts.views.ids if facts.views.online(node))
+    for source, index in facts.read(GuestIndex).by_node.items():
+        own = {source: histories[source]} if source in facts.standalone_hosts and source in histories else histories
+        details = facts.read(UnfinishedSnapshots).by_node.get(source), facts.read(ChangeTimes).by_node.get(source)
+        yield from find_stale_locks(index, own, *details, has_all_nodes=has_all_nodes)
+        yield from check_backup_locks(index, recent_tasks(facts, BackupTasks))
+
+
+def _locked_nodes(facts: Facts, *, by_backup: bool) -> Iterator[str]:
+    """Yield the nodes with a lock that is not reported. An alert ends with its lock, which a new task merely hides."""
+    reported = {vmid for finding in _check(facts) for vmid in finding.subject.guests}
+    indexes = facts.read(GuestIndex)
+    if indexes.errors or not indexes.by_node:
+        yield EVERYWHERE
+    for guest in (guest for index in indexes.by_node.values() for guest in index.by_id.values()):
+        if guest.lock not in {"", _HIBERNATED} and (guest.lock == "backup") == by_backup and guest.id not in reported:
+            yield guest.node
 
 
 STALE_LOCK = Text(
@@ -49,3 +151,60 @@ STALE_LOCK = Text(
     code="guest.stale-backup-lock",
 )
 UNLOCK = Text("To clear {n:the|the first} lock: /pve-cluster guest unlock {vmid}")
+_STALE = Text(
+    "Guest {vmid} on {node} is locked ({lock}), but no task is working on it. The lock blocks backups, snapshots and "
+    "migrations",
+    code="guest.left-locked",
+)
+_OLD = Text(
+    "Guest {vmid} on {node} has been locked ({lock}) for over {hours} h. The lock blocks backups, snapshots and migrations",
+    code="guest.long-locked",
+)
+_CLEAR = Text("Check on {node} that the operation has ended, then run `{tool} unlock {vmid}`")
+_DELETE_SNAPSHOT = Text(
+    "On {node}, run `{tool} unlock {vmid}`, then delete the unfinished snapshot: `{tool} delsnapshot {vmid} {snapshot}`. "
+    "If that fails, add `--force`, which may leave the snapshot's data on the storage"
+)
+_FIXES = {
+    **dict.fromkeys(
+        ("snapshot", "snapshot-delete"),
+        Text(
+            "On {node}, run `{tool} unlock {vmid}`, then delete any snapshot that has a `snapstate` in the guest's file"
+        ),
+    ),
+    **dict.fromkeys(
+        (*_OF_COPIES, "import"),
+        Text(
+            "The guest's disks may be incomplete. Unless an import is still running on {node}, run "
+            "`{tool} unlock {vmid}` there, then repeat the restore, clone or import"
+        ),
+    ),
+    "migrate": Text("Make sure that no other node runs the guest, then run `{tool} unlock {vmid}` on {node}"),
+    "rollback": Text(
+        "The guest's disks may be partly rolled back. On {node}, run `{tool} unlock {vmid}`, and repeat the rollback "
+        "before you start the guest"
+    ),
+    "mounted": Text("Once nobody needs its files, run `pct unmount {vmid}` on {node}"),
+}
+
+CHECK = declare(
+    "locks",
+    _check,
+    Topic(
+        "locks",
+        Text("guest locks"),
+        lambda facts: (facts.read(GuestIndex), facts.read(RecentTasks), facts.read(ChangeTimes)),
+        unknown=lambda facts: {*without_tasks(facts), *_locked_nodes(facts, by_backup=False)},
+    ),
+    reads=(
+        Read(RecentTasks),
+        Read(BackupTasks, _backup_task_reads),
+        *map(_on_sources, (GuestIndex, UnfinishedSnapshots, ChangeTimes)),
+    ),
+    status=InStatus.NONE,
+    rollout=InRollout.IGNORE,
+    alerts=(
+        Alert("backup-lock", {NODE: (STALE_LOCK,)}, unknown=lambda facts: _locked_nodes(facts, by_backup=True)),
+        Alert("lock", {("vmid",): (_STALE, _OLD)}),
+    ),
+)

@@ -11,6 +11,7 @@ from bot.cluster.ha.package import HaPackage
 from bot.cluster.ha.status import Ha, Lrms
 from bot.cluster.ha.watchdog import WatchdogState
 from bot.cluster.host.clock import Clock
+from bot.cluster.pve.task_history import TaskHistory
 from bot.core.action import CommandResult, NodeUnreachableError, PerNode, Severity
 from bot.core.i18n import verbatim
 from tests.real_pve.replay import ReplayedNodes, records
@@ -35,6 +36,8 @@ class Variant(ReplayedNodes):
         edits = self.edits
         if call.argv == edits.get("unanswered"):
             return NodeUnreachableError(verbatim("timed out"))
+        if call.argv == TaskHistory.ARGV:  # not recorded
+            answer = CommandResult(call.node, 1, "")
         if not isinstance(answer, CommandResult):
             return answer
         answer = replace(answer, sent_at_us=answer.sent_at_us + edits.get("bot_skew_s", 0) * 1_000_000)

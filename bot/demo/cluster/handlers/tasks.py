@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bot.cluster.pve.task_activity import RecentTasks
 from bot.cluster.pve.task_history import DIRECTORY, TaskHistory
 from bot.demo.cluster.host import Argv, HostContext, ReadHandler
 from bot.demo.cluster.program import ProcessOutput
@@ -13,7 +14,7 @@ def _upid(node: str, pid: int, started_s: int, type_: str, id_: str) -> str:
     return f"UPID:{node}:{pid:08X}:{pid * 100:08X}:{started_s:08X}:{type_}:{id_}:root@pam:"
 
 
-def _history(host: HostContext) -> ProcessOutput:
+def _history(host: HostContext, *, with_index: bool) -> ProcessOutput:
     hour_s = int(host.clock) // _HOUR_S * _HOUR_S
     running = [
         f"{_upid(node, 4000 + number, hour_s, type_, id_)} 0\n"
@@ -22,12 +23,15 @@ def _history(host: HostContext) -> ProcessOutput:
     ]
     started_s = hour_s - 9 * _HOUR_S
     finished = f"{_upid(host.node, 2000, started_s, 'aptupdate', '')} {started_s + 4:08X} OK\n"
-    return ProcessOutput("".join(running) + finished, f"grep: {DIRECTORY}/index.1: No such file or directory\n", 2)
+    missing = f"grep: {DIRECTORY}/index.1: No such file or directory\n"
+    return ProcessOutput("".join(running) + finished * with_index, missing, 2)
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
-    if argv == TaskHistory.ARGV:
-        return _history(host)
+    if argv in {TaskHistory.ARGV, RecentTasks.ARGV}:
+        return _history(host, with_index=argv == TaskHistory.ARGV)
+    if argv[:1] == ("stat",) and argv[-1].startswith(DIRECTORY):
+        return ProcessOutput("".join(f"{int(host.clock)} {path}\n" for path in argv[3:]))
     if argv[:2] == ("grep", "-aHE") and argv[-1].startswith(DIRECTORY):
         return ProcessOutput(exit=1)
     return None
