@@ -20,6 +20,8 @@ RECORDED = {
     "can't live migrate attached local disks without with-local-disks option",
     "migrate-local-iso": "can't migrate local disk 'local:iso/setup.iso': local cdrom image",
     "migrate-mirror": "online migrate failure - drive-virtio0: throttle node without file child node name!",
+    "migrate-remote-start": "[pve03] kvm: -chardev file,id=x,path=/dev/null,input-path=/root/only: "
+    "Could not open '/root/only': No such file or directory",
     "migrate-ssh-refused": "ssh: connect to host 10.77.0.12 port 22: Connection refused",
     "start-container": "unable to get PID for CT 200 (not running?)",
     "start-missing-volume": "volume 'local:iso/x.iso' does not exist",
