@@ -163,7 +163,7 @@ _OLD = Text(
 _CLEAR = Text("Check on {node} that the operation has ended, then run `{tool} unlock {vmid}`")
 _DELETE_SNAPSHOT = Text(
     "On {node}, run `{tool} unlock {vmid}`, then delete the unfinished snapshot: `{tool} delsnapshot {vmid} {snapshot}`. "
-    "If that fails, add `--force`, which may leave the snapshot's data on the storage"
+    "If that fails, unlock it again and add `--force`, which may leave the snapshot's data on the storage"
 )
 _FIXES = {
     **dict.fromkeys(
