@@ -26,7 +26,8 @@ _ENTRY = re.compile(rf"({_UPID})(?: [01](?= |$))?(?: ({_HEX})(?: (.*))?)?")
 _LOG_LINE = re.compile(rf"{DIRECTORY}/[0-9A-Fa-f]/({_UPID})[:-](.*)")  # grep marks context with a hyphen
 _FAILED_BACKUP = re.compile(r"ERROR: Backup of VM (\d{1,9}) failed - (.*)")
 _FINISHED_BACKUP = re.compile(r"INFO: Finished Backup of VM (\d{1,9}) ")
-_LOG_PATTERN = "ERROR: |^INFO: Finished Backup of VM "
+_LOG_PATTERN = "ERROR: |^INFO: (Finished Backup of VM|starting new backup job:) "
+_BACKUP_COMMAND = re.compile(r"INFO: starting new backup job: (.*)")
 _WARNINGS = re.compile(r"WARNINGS: \d+")
 _MAX_LOG_LINES = 1000
 
@@ -124,11 +125,13 @@ class TaskErrors:
         cause: The line that explains the failure, or "".
         failed_backups: The error of each guest that a backup task could not back up, by VMID.
         finished_backups: The VMIDs that it did back up.
+        backup_command: The command of a backup task. It is not redacted, so never show it.
     """
 
     cause: str = ""
     failed_backups: Mapping[int, str] = field(default_factory=dict)
     finished_backups: frozenset[int] = frozenset()
+    backup_command: str = ""
 
     def after_status(self, status: str) -> str:
         """Return a task's status, followed by the cause if that adds anything."""
@@ -178,7 +181,8 @@ def _parse_errors(lines: list[str]) -> TaskErrors:
             failed[int(match[1])] = find_cause("\n".join([*lines[start:at], f"ERROR: {match[2]}"]))
         start = at + 1 if match else start
     cause = find_cause("\n".join(lines)) if any("ERROR: " in line for line in lines) else ""
-    return TaskErrors(cause, failed, frozenset(finished))
+    command = next((match[1] for match in map(_BACKUP_COMMAND.match, lines) if match), "")
+    return TaskErrors(cause, failed, frozenset(finished), command)
 
 
 def _clean(error: str) -> str:
