@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import re
-import shlex
-from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import ClassVar, Self
 
+from bot.cluster.backups import cron
 from bot.cluster.parsing.section_config import MAX_FILE_BYTES, ConfigSection, parse_sections, split_head_output
 from bot.cluster.pve.guest_needs import require_grep_output
 from bot.cluster.pve.schedule import max_interval_s
@@ -16,9 +16,6 @@ from bot.core.action import CommandResult, ParseError
 from bot.core.units import SECOND_US
 
 JOBS_FILE, CRON_FILE, USERS_FILE = "/etc/pve/jobs.cfg", "/etc/pve/vzdump.cron", "/etc/pve/user.cfg"
-# Proxmox VE ignores every other line. A "#" disables the job (pve-guest-common, VZDump/Common.pm).
-_CRON_LINE = re.compile(r"(\d+)\s+(\d+)\s+\*\s+\*\s+(\S+)\s+root\s+(?:/\S+/)?(#)?vzdump(?:\s+(.*))?")
-_CRON_DAYS = ("sun", "mon", "tue", "wed", "thu", "fri", "sat")
 
 
 @dataclass(frozen=True)
@@ -29,6 +26,8 @@ class VzdumpJob:
         node: The only node whose guests it backs up, or "" for all.
         storage: The target, or "" if the job leaves it to the node's vzdump.conf or writes to a plain directory.
         file: The file that defines it.
+        cron_schedule: Its schedule in vzdump.cron, or "" if that does not tell when it runs.
+        has_unknown_guests: Whether it is a line of vzdump.cron that may back up any guest, such as a script.
     """
 
     id: str
@@ -42,10 +41,16 @@ class VzdumpJob:
     excluded: frozenset[int] = frozenset()
     has_dumpdir: bool = False
     file: str = JOBS_FILE
+    cron_schedule: str | None = None
+    has_unknown_guests: bool = False
 
     @cached_property
     def max_interval_s(self) -> int | None:
-        return max_interval_s(self.schedule)
+        return max_interval_s(self.schedule) if self.cron_schedule is None else cron.longest_gap_s(self.cron_schedule)
+
+    @property
+    def has_unknown_schedule(self) -> bool:
+        return self.cron_schedule is not None and self.max_interval_s is None
 
     def selects(self, vmid: int, pool: str) -> bool:
         """Return whether the job names the guest, on any node (pve-manager, VZDump.pm: get_included_guests)."""
@@ -69,7 +74,7 @@ class VzdumpJobs:
     def parse(cls, output: CommandResult) -> Self:
         current, legacy = split_head_output(output, (JOBS_FILE, CRON_FILE)).values()
         return cls(
-            (*parse_jobs(current), *(_parse_job(entry, CRON_FILE) for entry in _cron_entries(legacy))),
+            (*parse_jobs(current), *map(_parse_cron_job, cron.parse_lines(legacy))),
             output.sent_at_us // SECOND_US,
         )
 
@@ -99,25 +104,18 @@ def _vmids(text: str) -> frozenset[int]:
     return frozenset(map(int, re.findall(r"[0-9]{1,9}", text)))
 
 
-def _cron_entries(text: str) -> Iterator[ConfigSection]:
-    for number, line in enumerate(text.splitlines(), 1):
-        if not (match := _CRON_LINE.fullmatch(line)):
-            continue
-        minute, hour, days, is_disabled, arguments = match.groups()
-        try:
-            options = _cron_options(shlex.split(arguments or ""))
-        except ValueError:
-            continue
-        weekdays = re.sub(r"\d", lambda day: _CRON_DAYS[int(day[0]) % 7], days.replace("-", "..")).strip("*")
-        keys = {
-            **options,
-            "schedule": f"{weekdays} {hour}:{minute:0>2}".strip(),
-            "enabled": "0" if is_disabled else "1",
-        }
-        yield ConfigSection("vzdump", f"vzdump.cron:{number}", number, keys)
+def _parse_cron_job(line: cron.CronLine) -> VzdumpJob:
+    keys = {**_cron_options(line.arguments or ()), "schedule": line.display_schedule}
+    job = _parse_job(ConfigSection("vzdump", f"vzdump.cron:{line.number}", line.number, keys), CRON_FILE)
+    return replace(
+        job,
+        is_enabled=line.is_enabled,
+        cron_schedule="" if line.is_conditional else line.schedule,
+        has_unknown_guests=not (job.pool or job.vmids or job.takes_all),
+    )
 
 
-def _cron_options(words: list[str]) -> dict[str, str]:
+def _cron_options(words: Iterable[str]) -> dict[str, str]:
     """Parse vzdump's arguments. An option without a value is a flag, and other words are VMIDs."""
     options: dict[str, str] = {}
     waiting = ""

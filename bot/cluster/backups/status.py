@@ -169,6 +169,9 @@ def _judge(facts: BackupStatusFacts, guest: GuestEntry) -> GuestBackups:
         return GuestBackups(guest, BackupState.EXEMPT, latest, jobs, idle)
     if facts.unreadable:
         return GuestBackups(guest, BackupState.UNKNOWN, latest, why=facts.unreadable)
+    unclear = (job for job in facts.jobs or () if job.is_enabled and job.has_unknown_guests)
+    if not (jobs or guest.is_template) and (job := next(unclear, None)):
+        return GuestBackups(guest, BackupState.UNKNOWN, latest, (), idle, why=_UNKNOWN_GUESTS.format(job=job.id))
     if not jobs:
         return GuestBackups(
             guest, BackupState.TEMPLATE if guest.is_template else BackupState.UNCOVERED, latest, (), idle
@@ -195,6 +198,8 @@ def _judge_age(
     facts: BackupStatusFacts, guest: GuestEntry, latest: LatestBackup, job: VzdumpJob
 ) -> tuple[BackupState, Text | None]:
     """Return the state by one job's schedule, and why its storage is not listed. A cached listing is judged at its time."""
+    if job.has_unknown_schedule:
+        return BackupState.UNKNOWN, _UNKNOWN_SCHEDULE.format(job=job.id)
     targets = [*_targets(facts, guest, job)]
     why = next((target for target in targets if isinstance(target, Text)), None)
     listed_s = min((target.listed_s for target in targets if isinstance(target, Listing)), default=facts.now_s)
@@ -243,3 +248,5 @@ def _open_failure(
 UNREADABLE = Text("Cannot tell which guests the backup jobs cover: {why}", code="backup.jobs-unreadable")
 NO_MEMBER = Text("no cluster member responds")
 DUMPDIR = Text("Backup job {job} writes to a directory, which the bot cannot list", code="backup.dumpdir")
+_UNKNOWN_GUESTS = Text("Cannot tell which guests backup job {job} covers", code="backup.unknown-guests")
+_UNKNOWN_SCHEDULE = Text("Cannot tell when backup job {job} runs", code="backup.unknown-schedule")

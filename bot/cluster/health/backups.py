@@ -116,5 +116,8 @@ CHECK = declare(
         Alert(COVERAGE, {NODE: (findings.UNCOVERED,)}, unknown=_unknown(COVERAGE)),
         Alert(LOCK, {NODE: (STALE_LOCK,)}, unknown=_unknown(LOCK)),
     ),
-    without_alert=("backup.cached-listing", "backup.dumpdir", "backup.jobs-unreadable", "backup.not-listed"),
+    without_alert=(
+        *("backup.cached-listing", "backup.dumpdir", "backup.jobs-unreadable", "backup.not-listed"),
+        *("backup.unknown-guests", "backup.unknown-schedule"),
+    ),
 )
